@@ -9,8 +9,6 @@
 #include "base/error.h"
 #include "router/wire.h"
 
-#define RUN_RANGE_MIN 16u /* from so many neighbours on one range delete is cheaper to write and to skip */
-
 void wp_machine_mailbox_dirty(struct wp_machine *machine, struct wp_mailbox *mailbox)
 {
     if (!mailbox->dirty) {
@@ -144,17 +142,9 @@ int wp_machine_put_seen(
 
 static void run_flush_tag(struct wp_machine *machine, const struct wp_delete_run *run, enum wp_key_tag tag)
 {
-    struct wp_key from, to;
-    if (run->to - run->from + 1 >= RUN_RANGE_MIN) {
-        wp_key_position(&from, machine->shard, tag, run->mailbox->number, (uint8_t)run->lane, run->from);
-        wp_key_position(&to, machine->shard, tag, run->mailbox->number, (uint8_t)run->lane, run->to + 1);
-        wp_state_delete_range(machine->batch, wp_key_slice(&from), wp_key_slice(&to));
-        return;
-    }
-    for (uint64_t sequence = run->from; sequence <= run->to; sequence++) {
-        wp_key_position(&from, machine->shard, tag, run->mailbox->number, (uint8_t)run->lane, sequence);
-        wp_state_delete(machine->batch, wp_key_slice(&from));
-    }
+    struct wp_key first;
+    wp_key_position(&first, machine->shard, tag, run->mailbox->number, (uint8_t)run->lane, run->from);
+    wp_state_delete_run(machine->batch, wp_key_slice(&first), run->to - run->from + 1);
 }
 
 static void run_flush(struct wp_machine *machine)

@@ -11,8 +11,6 @@
 #include "proto/address.h"
 #include "router/wire.h"
 
-#define RUN_RANGE_MIN 16u /* from so many neighbours on one range delete is cheaper */
-
 uint32_t wp_machine_shard_of(const struct wp_machine *machine, struct wp_slice name)
 {
     char text[WP_NAME_SIZE_MAX + 1];
@@ -56,17 +54,9 @@ int wp_machine_outbox_add(
 
 static void items_delete(struct wp_machine *machine, uint64_t destination, uint64_t from, uint64_t to)
 {
-    struct wp_key key, end;
-    if (to - from + 1 >= RUN_RANGE_MIN) {
-        wp_key_pair(&key, machine->shard, WP_KEY_ITEM, destination, from);
-        wp_key_pair(&end, machine->shard, WP_KEY_ITEM, destination, to + 1);
-        wp_state_delete_range(machine->batch, wp_key_slice(&key), wp_key_slice(&end));
-        return;
-    }
-    for (uint64_t sequence = from; sequence <= to; sequence++) {
-        wp_key_pair(&key, machine->shard, WP_KEY_ITEM, destination, sequence);
-        wp_state_delete(machine->batch, wp_key_slice(&key));
-    }
+    struct wp_key first;
+    wp_key_pair(&first, machine->shard, WP_KEY_ITEM, destination, from);
+    wp_state_delete_run(machine->batch, wp_key_slice(&first), to - from + 1);
 }
 
 static void peer_advance(

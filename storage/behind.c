@@ -15,11 +15,11 @@
 #define AHEAD 6u       /* operations whose place is fetched before it is their turn */
 #define LATE_FACTOR 4u /* a table so many times too large is settled by who fills it */
 
-enum operation { PUT, INSERT, DELETE, DELETE_RANGE };
+enum operation { PUT, INSERT, DELETE, DELETE_RANGE, DELETE_RUN };
 
 /* An operation of a batch; key and value follow. */
 struct operation_head {
-    uint32_t value_size; /* DELETE_RANGE: of the end */
+    uint32_t value_size; /* DELETE_RANGE: of the end; DELETE_RUN: of the count */
     uint16_t key_size;
     uint8_t operation;
     uint8_t reserved;
@@ -129,6 +129,13 @@ void wp_state_delete_range(struct wp_state_batch *batch, struct wp_slice from, s
     operation_add(batch, DELETE_RANGE, from, to);
 }
 
+void wp_state_delete_run(struct wp_state_batch *batch, struct wp_slice first, uint64_t count)
+{
+    uint8_t packed[sizeof count];
+    wp_put_u64le(packed, count);
+    operation_add(batch, DELETE_RUN, first, wp_slice(packed, sizeof packed));
+}
+
 /* An operation read from a batch; false at its end. */
 static bool operation_next(const struct wp_state_batch *batch, size_t *at, struct operation_head *ret_head,
     struct wp_slice *ret_key, struct wp_slice *ret_value)
@@ -158,6 +165,8 @@ static int operations_apply(const struct wp_state_batch *batch, struct wp_rows *
             error = wp_rows_delete(rows, key);
         } else if (head.operation == DELETE_RANGE) {
             error = wp_rows_delete_range(rows, key, value);
+        } else if (head.operation == DELETE_RUN) {
+            error = wp_rows_delete_run(rows, key, wp_get_u64le(value.data));
         } else {
             error = wp_rows_put(rows, key, value, head.operation == INSERT);
         }
@@ -214,7 +223,9 @@ int wp_state_commit(struct wp_store *store, struct wp_state_batch *batch, uint32
     uint64_t bytes_max = shard_bytes_max(&store->behind);
     pthread_mutex_lock(&shard->guard);
     struct wp_rows *rows = &shard->tables[shard->open];
+    uint64_t bytes_before = wp_rows_bytes(rows);
     error = operations_apply(batch, rows);
+    uint64_t bytes = wp_rows_bytes(rows);
     if (error) { /* before anybody could settle half of it */
         wp_store_fail(store, error, "instance state, commit: out of memory");
     }
@@ -222,11 +233,11 @@ int wp_state_commit(struct wp_store *store, struct wp_state_batch *batch, uint32
     shard->term = applied_term;
     shard->moved = true;
     bool was_due = shard->due;
-    shard->due = wp_rows_full(rows, bytes_max);
-    bool late = wp_rows_full(rows, LATE_FACTOR * bytes_max);
+    shard->due = bytes > bytes_max;
+    bool late = bytes > LATE_FACTOR * bytes_max;
     bool soon = shard->due && !was_due;
     pthread_mutex_unlock(&shard->guard);
-    __atomic_add_fetch(&store->behind.unflushed_bytes, batch->operations.size, __ATOMIC_RELAXED);
+    __atomic_add_fetch(&store->behind.unflushed_bytes, bytes - bytes_before, __ATOMIC_RELAXED);
     wp_state_batch_clear(batch);
     if (soon && !error) {
         store->body->settle_soon(store);

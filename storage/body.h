@@ -74,7 +74,7 @@ struct wp_store {
     bool failure_told;
     void (*on_failure)(void *context, int error, const char *text);
     void *failure_context;
-    uint64_t flush_bytes;     /* committed bytes after which a flush is due; set by the body */
+    uint64_t flush_bytes;     /* growth of the tables after which a flush is due; set by the body */
     uint64_t log_flush_bytes; /* the same for log entries; 0 = no limit */
     struct wp_behind behind;
 };

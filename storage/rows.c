@@ -1,29 +1,29 @@
-/* 1. A slot holds the one row of its key; rows never leave before the reset.
- * 2. A range rules over the rows with a smaller `order` only: what was put after it stays. */
+/* 1. A slot holds the one row of its key, and no free slot lies between it and the place of its hash.
+ * 2. A range rules over the rows that were there before it only: what was put after it stays.
+ * 3. A row that the body never had leaves when it is deleted, and the next one of its size gets its memory.
+ *    So a table grows by what stays, however much passes through it. */
 #include "storage/rows.h"
 
 #include <stdlib.h>
 #include <string.h>
+#define XXH_INLINE_ALL /* keys are short: the call would cost as much as the hash */
 #include <xxhash.h>
 
+#include "base/assert.h"
 #include "base/error.h"
 #include "storage/body.h"
 
 #define SLOTS_MIN 64u
-#define RANGES_MAX 128u
-
-enum row_kind {
-    ROW_PUT,
-    ROW_DELETE,
-    ROW_NOTHING, /* came and went: the body never hears of it */
-};
+#define RANGE_WEIGHT_BYTES 4096u /* reads look through all ranges, so each counts as much */
+#define RUN_RANGE_MIN 16u        /* from so many neighbours on one range is cheaper to write and to skip */
+#define GRAIN 32u                /* rows take multiples of it */
 
 struct row {
-    uint32_t order;
+    uint32_t ranges_before; /* that there were when it changed last */
     uint32_t value_size;
-    uint32_t room; /* for a value */
+    uint32_t grains; /* its memory */
     uint16_t key_size;
-    uint8_t kind;
+    bool deleted;
     bool absent;     /* from the body */
     uint8_t bytes[]; /* key, value */
 };
@@ -34,7 +34,6 @@ struct wp_rows_slot {
 };
 
 struct wp_rows_range {
-    uint32_t order;
     struct wp_slice from;
     struct wp_slice to;
 };
@@ -56,7 +55,8 @@ void wp_rows_reset(struct wp_rows *rows)
 {
     wp_arena_reset(&rows->arena);
     rows->ranges.size = 0;
-    rows->count = rows->changes = 0;
+    rows->count = 0;
+    memset(rows->spare, 0, sizeof rows->spare);
     if (rows->capacity > 0) {
         memset(rows->slots, 0, rows->capacity * sizeof *rows->slots);
     }
@@ -112,61 +112,106 @@ static int grow(struct wp_rows *rows)
     return WP_OK;
 }
 
-/* The row of the key with room for a value of `size` bytes, a new one or the one that was there, whose value
- * it need not keep; NULL: out of memory. *ret_new: it was not there. */
-static struct row *row_get(struct wp_rows *rows, struct wp_slice key, size_t size, bool *ret_new)
+static uint32_t range_count(const struct wp_rows *rows)
 {
-    if (rows->count >= rows->capacity / 4 * 3 && grow(rows)) {
-        return NULL;
+    return (uint32_t)(rows->ranges.size / sizeof(struct wp_rows_range));
+}
+
+static const struct wp_rows_range *range_get(const struct wp_rows *rows, uint32_t index)
+{
+    return (const struct wp_rows_range *)(const void *)rows->ranges.data + index;
+}
+
+static void *row_alloc(struct wp_rows *rows, uint32_t grains)
+{
+    void *spare = grains < WP_ROWS_SPARE_SIZES ? rows->spare[grains] : NULL;
+    if (!spare) {
+        return wp_arena_alloc(&rows->arena, (size_t)grains * GRAIN);
     }
+    memcpy(&rows->spare[grains], spare, sizeof spare);
+    return spare;
+}
+
+/* The memory of a large one stays unused until the reset. */
+static void row_free(struct wp_rows *rows, struct row *row)
+{
+    uint32_t grains = row->grains;
+    if (grains < WP_ROWS_SPARE_SIZES) {
+        memcpy(row, &rows->spare[grains], sizeof(void *));
+        rows->spare[grains] = row;
+    }
+}
+
+/* Sets what became of the key, in a new row or the one that was there; `value` NULL: it was deleted. */
+static int row_set(struct wp_rows *rows, struct wp_slice key, const struct wp_slice *value, bool absent)
+{
+    if (rows->count >= rows->capacity / 2 && grow(rows)) {
+        return WP_E_NOMEM;
+    }
+    size_t size = value ? value->size : 0;
+    uint32_t grains = (uint32_t)((sizeof(struct row) + key.size + size + GRAIN - 1) / GRAIN);
     uint32_t hash = key_hash(key);
     struct wp_rows_slot *slot = slot_find(rows, key, hash);
-    struct row *row = slot->row;
-    *ret_new = !row;
-    if (!row || row->room < size) {
-        struct row *made = wp_arena_alloc(&rows->arena, sizeof *made + key.size + size);
-        if (!made) {
-            return NULL;
+    struct row *old = slot->row, *row = old;
+    if (!old || old->grains < grains) {
+        row = row_alloc(rows, grains);
+        if (!row) {
+            return WP_E_NOMEM;
         }
-        *made = row ? *row : (struct row){.key_size = (uint16_t)key.size};
-        made->room = (uint32_t)size;
+        *row = (struct row){
+            .grains = grains, .key_size = (uint16_t)key.size, .absent = old ? old->absent : absent};
         if (key.size > 0) {
-            memcpy(made->bytes, key.data, key.size);
+            memcpy(row->bytes, key.data, key.size);
         }
-        rows->count += !row;
-        *slot = (struct wp_rows_slot){hash, made};
-        row = made;
+        if (old) {
+            row_free(rows, old);
+        }
+        rows->count += !old;
+        *slot = (struct wp_rows_slot){hash, row};
     }
-    row->order = ++rows->changes;
-    return row;
+    row->ranges_before = range_count(rows);
+    row->deleted = !value;
+    row->value_size = (uint32_t)size;
+    if (size > 0) {
+        memcpy(row->bytes + key.size, value->data, size);
+    }
+    return WP_OK;
 }
 
 int wp_rows_put(struct wp_rows *rows, struct wp_slice key, struct wp_slice value, bool absent)
 {
-    bool is_new;
-    struct row *row = row_get(rows, key, value.size, &is_new);
-    if (!row) {
-        return WP_E_NOMEM;
+    return row_set(rows, key, &value, absent);
+}
+
+/* Backward-shift deletion: those behind it that had to pass its place move up. */
+static void slot_clear(struct wp_rows *rows, uint32_t hole)
+{
+    uint32_t mask = rows->capacity - 1;
+    for (uint32_t at = (hole + 1) & mask; rows->slots[at].row; at = (at + 1) & mask) {
+        if (((at - rows->slots[at].hash) & mask) >= ((at - hole) & mask)) {
+            rows->slots[hole] = rows->slots[at];
+            hole = at;
+        }
     }
-    row->absent = is_new ? absent : row->absent;
-    row->kind = ROW_PUT;
-    row->value_size = (uint32_t)value.size;
-    if (value.size > 0) {
-        memcpy(row->bytes + row->key_size, value.data, value.size);
+    rows->slots[hole].row = NULL;
+    rows->count--;
+}
+
+/* Takes the row away when the body never had its key; false: the body has to hear of the deletion. */
+static bool row_cancel(struct wp_rows *rows, struct wp_slice key)
+{
+    struct wp_rows_slot *slot = rows->count > 0 ? slot_find(rows, key, key_hash(key)) : NULL;
+    if (!slot || !slot->row || !slot->row->absent) {
+        return false;
     }
-    return WP_OK;
+    row_free(rows, slot->row);
+    slot_clear(rows, (uint32_t)(slot - rows->slots));
+    return true;
 }
 
 int wp_rows_delete(struct wp_rows *rows, struct wp_slice key)
 {
-    bool is_new;
-    struct row *row = row_get(rows, key, 0, &is_new);
-    if (!row) {
-        return WP_E_NOMEM;
-    }
-    row->kind = row->absent ? ROW_NOTHING : ROW_DELETE;
-    row->value_size = 0;
-    return WP_OK;
+    return row_cancel(rows, key) ? WP_OK : row_set(rows, key, NULL, false);
 }
 
 static struct wp_slice slice_keep(struct wp_rows *rows, struct wp_slice slice)
@@ -183,25 +228,44 @@ int wp_rows_delete_range(struct wp_rows *rows, struct wp_slice from, struct wp_s
     if (wp_slice_compare(from, to) >= 0) {
         return WP_OK; /* nothing is in it */
     }
-    struct wp_rows_range range = {++rows->changes, slice_keep(rows, from), slice_keep(rows, to)};
+    struct wp_rows_range range = {slice_keep(rows, from), slice_keep(rows, to)};
     return range.from.data && range.to.data ? wp_buffer_append(&rows->ranges, &range, sizeof range)
                                             : WP_E_NOMEM;
 }
 
-static const struct wp_rows_range *ranges_of(const struct wp_rows *rows, size_t *ret_count)
+/* The key of a run with another number, in `room`, which holds the first one. */
+static struct wp_slice run_key(uint8_t *room, size_t size, uint64_t number)
 {
-    *ret_count = rows->ranges.size / sizeof(struct wp_rows_range);
-    return (const struct wp_rows_range *)(const void *)rows->ranges.data;
+    wp_put_u64be(room + size - sizeof number, number);
+    return wp_slice(room, size);
 }
 
-/* Whether a range deleted the key after change `order`. */
-static bool range_covers(const struct wp_rows *rows, struct wp_slice key, uint32_t order)
+/* The youngest of a queue are those that the body has not got yet. */
+int wp_rows_delete_run(struct wp_rows *rows, struct wp_slice first, uint64_t count)
 {
-    size_t count;
-    const struct wp_rows_range *ranges = ranges_of(rows, &count);
-    while (count > 0 && ranges[count - 1].order > order) {
+    uint8_t room[WP_STATE_KEY_SIZE_MAX];
+    WP_ASSERT(first.size >= sizeof count && first.size <= sizeof room);
+    memcpy(room, first.data, first.size);
+    uint64_t number = wp_get_u64be(first.data + first.size - sizeof number);
+    while (count > 0 && row_cancel(rows, run_key(room, first.size, number + count - 1))) {
         count--;
-        if (wp_slice_compare(ranges[count].from, key) <= 0 && wp_slice_compare(key, ranges[count].to) < 0) {
+    }
+    if (count >= RUN_RANGE_MIN) {
+        return wp_rows_delete_range(rows, first, run_key(room, first.size, number + count));
+    }
+    int error = WP_OK;
+    for (uint64_t i = 0; i < count && !error; i++) {
+        error = wp_rows_delete(rows, run_key(room, first.size, number + i));
+    }
+    return error;
+}
+
+/* Whether one of the ranges from `index` on deleted the key. */
+static bool range_covers(const struct wp_rows *rows, struct wp_slice key, uint32_t index)
+{
+    for (; index < range_count(rows); index++) {
+        const struct wp_rows_range *range = range_get(rows, index);
+        if (wp_slice_compare(range->from, key) <= 0 && wp_slice_compare(key, range->to) < 0) {
             return true;
         }
     }
@@ -211,21 +275,19 @@ static bool range_covers(const struct wp_rows *rows, struct wp_slice key, uint32
 enum wp_rows_answer wp_rows_find(const struct wp_rows *rows, struct wp_slice key, struct wp_slice *ret_value)
 {
     const struct row *row = rows->count > 0 ? slot_find(rows, key, key_hash(key))->row : NULL;
-    if (range_covers(rows, key, row ? row->order : 0)) {
+    if (range_covers(rows, key, row ? row->ranges_before : 0)) {
         return WP_ROWS_GONE;
     }
     if (!row) {
         return WP_ROWS_UNKNOWN;
     }
     *ret_value = wp_slice(row->bytes + row->key_size, row->value_size);
-    return row->kind == ROW_PUT ? WP_ROWS_VALUE : WP_ROWS_GONE;
+    return row->deleted ? WP_ROWS_GONE : WP_ROWS_VALUE;
 }
 
-bool wp_rows_full(const struct wp_rows *rows, uint64_t bytes_max)
+uint64_t wp_rows_bytes(const struct wp_rows *rows)
 {
-    size_t range_count;
-    ranges_of(rows, &range_count);
-    return rows->arena.used > bytes_max || range_count > RANGES_MAX;
+    return rows->arena.used + (uint64_t)range_count(rows) * RANGE_WEIGHT_BYTES;
 }
 
 /* A row on its way into a batch. */
@@ -245,7 +307,7 @@ static uint32_t list_make(const struct wp_rows *rows, struct listed *list)
     uint32_t count = 0;
     for (uint32_t i = 0; i < rows->capacity; i++) {
         const struct row *row = rows->slots[i].row;
-        if (row && row->kind != ROW_NOTHING) {
+        if (row) {
             list[count++] = (struct listed){.row = row};
         }
     }
@@ -253,8 +315,9 @@ static uint32_t list_make(const struct wp_rows *rows, struct listed *list)
     return count;
 }
 
-static void range_apply(const struct wp_rows_range *range, struct listed *list, uint32_t count)
+static void range_apply(const struct wp_rows *rows, uint32_t index, struct listed *list, uint32_t count)
 {
+    const struct wp_rows_range *range = range_get(rows, index);
     uint32_t low = 0, high = count;
     while (low < high) {
         uint32_t middle = low + (high - low) / 2;
@@ -265,7 +328,7 @@ static void range_apply(const struct wp_rows_range *range, struct listed *list, 
         }
     }
     for (; low < count && wp_slice_compare(row_key(list[low].row), range->to) < 0; low++) {
-        list[low].gone = list[low].gone || list[low].row->order < range->order;
+        list[low].gone = list[low].gone || list[low].row->ranges_before <= index;
     }
 }
 
@@ -277,15 +340,13 @@ int wp_rows_write(const struct wp_rows *rows, struct wp_body_batch *batch)
         return WP_E_NOMEM;
     }
     uint32_t count = list_make(rows, list);
-    size_t range_count;
-    const struct wp_rows_range *ranges = ranges_of(rows, &range_count);
-    for (size_t i = 0; i < range_count; i++) {
-        range_apply(&ranges[i], list, count);
-        body->batch_delete_range(batch, ranges[i].from, ranges[i].to);
+    for (uint32_t i = 0; i < range_count(rows); i++) {
+        range_apply(rows, i, list, count);
+        body->batch_delete_range(batch, range_get(rows, i)->from, range_get(rows, i)->to);
     }
     for (uint32_t i = 0; i < count; i++) {
         const struct row *row = list[i].row;
-        if (!list[i].gone && row->kind == ROW_PUT) {
+        if (!list[i].gone && !row->deleted) {
             body->batch_put(batch, row_key(row), wp_slice(row->bytes + row->key_size, row->value_size));
         } else if (!list[i].gone) {
             body->batch_delete(batch, row_key(row));

@@ -12,16 +12,18 @@
 #include "base/buffer.h"
 #include "base/bytes.h"
 
+#define WP_ROWS_SPARE_SIZES 160u /* the memory of rows up to 5 KiB is used again */
+
 struct wp_body_batch;
 struct wp_rows_slot;
 
 struct wp_rows {
-    struct wp_arena arena;      /* rows and ranges; `used` tells how much this is */
-    struct wp_rows_slot *slots; /* open addressing; a power of two, at most 3/4 in use */
+    struct wp_arena arena;      /* rows and ranges */
+    struct wp_rows_slot *slots; /* open addressing; a power of two, at most half in use */
     uint32_t capacity;
     uint32_t count;
-    uint32_t changes;        /* so far; tells what came first */
-    struct wp_buffer ranges; /* struct wp_rows_range[], in their order */
+    void *spare[WP_ROWS_SPARE_SIZES]; /* by size: what rows left, each beginning with the next */
+    struct wp_buffer ranges;          /* struct wp_rows_range[], in their order */
 };
 
 void wp_rows_init(struct wp_rows *rows);
@@ -36,14 +38,15 @@ int wp_rows_put(struct wp_rows *rows, struct wp_slice key, struct wp_slice value
 int wp_rows_delete(struct wp_rows *rows, struct wp_slice key);
 /* Every key in [from, to). */
 int wp_rows_delete_range(struct wp_rows *rows, struct wp_slice from, struct wp_slice to);
+/* As wp_state_delete_run. */
+int wp_rows_delete_run(struct wp_rows *rows, struct wp_slice first, uint64_t count);
 
 enum wp_rows_answer { WP_ROWS_UNKNOWN, WP_ROWS_VALUE, WP_ROWS_GONE };
 /* With WP_ROWS_VALUE the value, borrowed until the next change. */
 enum wp_rows_answer wp_rows_find(const struct wp_rows *rows, struct wp_slice key, struct wp_slice *ret_value);
 
-/* Whether it is time to write them: they take `bytes_max`, or reads would have to look through many ranges.
- */
-bool wp_rows_full(const struct wp_rows *rows, uint64_t bytes_max);
+/* The memory that they take, and more for each range. Never falls before the reset. */
+uint64_t wp_rows_bytes(const struct wp_rows *rows);
 
 /* Puts the changes into a batch of a body, rows in the order of their keys. WP_OK or WP_E_NOMEM. */
 int wp_rows_write(const struct wp_rows *rows, struct wp_body_batch *batch);

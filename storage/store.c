@@ -108,7 +108,8 @@ uint64_t wp_state_durable_index(struct wp_store *store, uint32_t shard)
 
 void wp_state_flush_if_due(struct wp_store *store)
 {
-    /* Entries that leave next to nothing in state, as refused submits do, stay in the log until a flush. */
+    /* Entries that leave next to nothing in state, as delivered messages do, stay in the log until a flush.
+     */
     bool long_log = store->log_flush_bytes > 0 &&
                     __atomic_load_n(&store->behind.logged_bytes, __ATOMIC_RELAXED) > store->log_flush_bytes;
     if (long_log || __atomic_load_n(&store->behind.unflushed_bytes, __ATOMIC_RELAXED) > store->flush_bytes) {

@@ -93,6 +93,10 @@ void wp_state_insert(struct wp_state_batch *batch, struct wp_slice key, struct w
 void wp_state_delete(struct wp_state_batch *batch, struct wp_slice key);
 /* Every key in [from, to). */
 void wp_state_delete_range(struct wp_state_batch *batch, struct wp_slice from, struct wp_slice to);
+/* `count` neighbours in a queue: `first` ends with a number (u64be), the others with those after it, and no
+ * other key lies among them. Unlike a range it costs the disk nothing when they were inserted a moment ago.
+ */
+void wp_state_delete_run(struct wp_state_batch *batch, struct wp_slice first, uint64_t count);
 
 /* Applies the batch as one; readers see all or nothing. The batch is cleared. `applied` = the shard's log
  * index and term after this batch, which stand and fall with it. Written behind: what came and went since the

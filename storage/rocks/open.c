@@ -350,6 +350,7 @@ static struct rocks_store *store_create(const struct wp_store_config *config)
     store->base.flush_bytes = store->sizes.write_buffer_bytes / 4 * 3;
     store->base.log_flush_bytes = store->sizes.log_wal_bytes / 2;
     store->base.behind.unflushed_bytes = flush_offset(store->base.flush_bytes);
+    store->base.behind.logged_bytes = flush_offset(store->base.log_flush_bytes);
     pthread_mutex_init(&store->queue_guard, NULL);
     pthread_mutex_init(&store->state_guard, NULL);
     pthread_mutex_init(&store->keeper_guard, NULL);

@@ -128,6 +128,7 @@ struct sim_store *sim_store_create(void)
     store->disk.free_bytes = UINT64_MAX;
     snprintf(store->disk.file_system, sizeof store->disk.file_system, "simulated");
     store->base.flush_bytes = 64ull * 1024;
+    store->base.log_flush_bytes = 32ull * 1024;
     store->base.behind.bytes_max = 16ull * 1024;
     return store;
 }

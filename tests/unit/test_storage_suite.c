@@ -564,7 +564,8 @@ static void many_keys_survive_flush_and_reopen(void **context)
 }
 
 #define MODEL_SHARDS 3u
-#define MODEL_SLOTS 24u
+#define MODEL_SLOTS 48u
+#define MODEL_KEY_SIZE 12u
 
 /* What the store must hold: a number for each slot of each shard, 0 = nothing. */
 struct model {
@@ -574,17 +575,29 @@ struct model {
     uint64_t last;
 };
 
-static struct wp_slice model_key(uint8_t key[5], uint32_t shard, uint32_t slot)
+static struct wp_slice model_key(uint8_t key[MODEL_KEY_SIZE], uint32_t shard, uint32_t slot)
 {
     wp_put_u32be(key, shard);
-    key[4] = (uint8_t)slot;
-    return wp_slice(key, 5);
+    wp_put_u64be(key + 4, slot);
+    return wp_slice(key, MODEL_KEY_SIZE);
+}
+
+/* Of any size, so that rows outgrow their memory and get that of others. */
+static void model_put(struct model *model, uint32_t shard, uint32_t slot, struct wp_state_batch *batch)
+{
+    uint8_t key[MODEL_KEY_SIZE];
+    uint8_t content[128] = {0};
+    bool absent = model->values[shard][slot] == 0;
+    model->values[shard][slot] = ++model->last;
+    wp_put_u64le(content, model->last);
+    (absent ? wp_state_insert : wp_state_put)(batch, model_key(key, shard, slot),
+        wp_slice(content, 8 + wp_prng_below(&model->prng, sizeof content - 8)));
 }
 
 static void model_change(struct model *model, uint32_t shard, struct wp_state_batch *batch)
 {
-    uint8_t key[5];
-    uint8_t end[5];
+    uint8_t key[MODEL_KEY_SIZE];
+    uint8_t end[MODEL_KEY_SIZE];
     uint32_t slot = (uint32_t)wp_prng_below(&model->prng, MODEL_SLOTS);
     uint32_t to = slot + (uint32_t)wp_prng_below(&model->prng, MODEL_SLOTS - slot) + 1;
     uint64_t *value = &model->values[shard][slot];
@@ -592,22 +605,22 @@ static void model_change(struct model *model, uint32_t shard, struct wp_state_ba
     if (dice == 0) {
         wp_state_delete_range(batch, model_key(key, shard, slot), model_key(end, shard, to));
         memset(value, 0, (to - slot) * sizeof *value);
-    } else if (dice < 8) {
+    } else if (dice < 3) {
+        wp_state_delete_run(batch, model_key(key, shard, slot), to - slot);
+        memset(value, 0, (to - slot) * sizeof *value);
+    } else if (dice < 9) {
         wp_state_delete(batch, model_key(key, shard, slot));
         *value = 0;
     } else {
-        bool absent = *value == 0;
-        uint8_t content[8];
-        *value = ++model->last;
-        wp_put_u64le(content, *value);
-        (absent ? wp_state_insert : wp_state_put)(
-            batch, model_key(key, shard, slot), wp_slice(content, sizeof content));
+        for (to = dice < 12 ? to : slot + 1; slot < to; slot++) {
+            model_put(model, shard, slot, batch);
+        }
     }
 }
 
 static void model_get(const struct model *model, uint32_t shard, uint32_t slot)
 {
-    uint8_t key[5];
+    uint8_t key[MODEL_KEY_SIZE];
     struct wp_buffer out = WP_BUFFER_INIT;
     uint64_t expected = model->values[shard][slot];
     int error = wp_state_get(store, model_key(key, shard, slot), &out);
@@ -628,7 +641,7 @@ static void model_iterate(const struct model *model, uint32_t shard)
             slot++;
         }
         assert_in_range(slot, 0, MODEL_SLOTS - 1);
-        assert_int_equal(wp_state_iter_key(view).data[4], slot);
+        assert_int_equal(wp_get_u64be(wp_state_iter_key(view).data + 4), slot);
         assert_int_equal(wp_get_u64le(wp_state_iter_value(view).data), model->values[shard][slot]);
     }
     assert_int_equal(wp_state_iter_error(view), WP_OK);
