@@ -14,6 +14,9 @@
 #define SHARD_BYTES_MIN (256ull * 1024)
 #define AHEAD 6u       /* operations whose place is fetched before it is their turn */
 #define LATE_FACTOR 4u /* a table so many times too large is settled by who fills it */
+/* What came and went costs the disk nothing, but a start has to do it again: so this part of it counts
+ * towards the next flush. */
+#define PASSING_SHARE 4u
 
 enum operation { PUT, INSERT, DELETE, DELETE_RANGE, DELETE_RUN };
 
@@ -223,9 +226,9 @@ int wp_state_commit(struct wp_store *store, struct wp_state_batch *batch, uint32
     uint64_t bytes_max = shard_bytes_max(&store->behind);
     pthread_mutex_lock(&shard->guard);
     struct wp_rows *rows = &shard->tables[shard->open];
-    uint64_t bytes_before = wp_rows_bytes(rows);
+    uint64_t used_before = rows->arena.used;
     error = operations_apply(batch, rows);
-    uint64_t bytes = wp_rows_bytes(rows);
+    uint64_t grown = rows->arena.used - used_before, bytes = wp_rows_bytes(rows);
     if (error) { /* before anybody could settle half of it */
         wp_store_fail(store, error, "instance state, commit: out of memory");
     }
@@ -237,7 +240,8 @@ int wp_state_commit(struct wp_store *store, struct wp_state_batch *batch, uint32
     bool late = bytes > LATE_FACTOR * bytes_max;
     bool soon = shard->due && !was_due;
     pthread_mutex_unlock(&shard->guard);
-    __atomic_add_fetch(&store->behind.unflushed_bytes, bytes - bytes_before, __ATOMIC_RELAXED);
+    uint64_t passing = batch->operations.size / PASSING_SHARE;
+    __atomic_add_fetch(&store->behind.unflushed_bytes, grown > passing ? grown : passing, __ATOMIC_RELAXED);
     wp_state_batch_clear(batch);
     if (soon && !error) {
         store->body->settle_soon(store);

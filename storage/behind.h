@@ -26,7 +26,7 @@ struct wp_behind {
     struct wp_behind_shard *shards[WP_STORE_SHARDS_MAX]; /* NULL: never committed; atomic */
     uint32_t shard_count;
     uint64_t bytes_max;       /* of all tables; the body may set it before the first commit */
-    uint64_t unflushed_bytes; /* by which tables grew since the last flush began; atomic */
+    uint64_t unflushed_bytes; /* what counts towards the next flush; atomic */
     uint64_t logged_bytes;    /* of log entries since then; atomic */
     uint32_t due_from;        /* where wp_behind_settle_due goes on */
 };

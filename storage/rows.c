@@ -16,12 +16,14 @@
 #define SLOTS_MIN 64u
 #define RANGE_WEIGHT_BYTES 4096u /* reads look through all ranges, so each counts as much */
 #define RUN_RANGE_MIN 16u        /* from so many neighbours on one range is cheaper to write and to skip */
-#define GRAIN 32u                /* rows take multiples of it */
+#define RUN_AHEAD 64u            /* rows of a run that are fetched at once */
+#define AHEAD 8u                 /* rows of a list that are fetched before it is their turn */
+#define GRAIN 16u                /* rows take multiples of it */
 
 struct row {
     uint32_t ranges_before; /* that there were when it changed last */
     uint32_t value_size;
-    uint32_t grains; /* its memory */
+    uint32_t size_class;
     uint16_t key_size;
     bool deleted;
     bool absent;     /* from the body */
@@ -67,9 +69,14 @@ static struct wp_slice row_key(const struct row *row)
     return wp_slice(row->bytes, row->key_size);
 }
 
+/* Neighbours in a queue come and go together: four of them have their slots side by side. */
 static uint32_t key_hash(struct wp_slice key)
 {
-    return (uint32_t)XXH3_64bits(key.data, key.size);
+    if (key.size == 0) {
+        return 0;
+    }
+    uint32_t last = key.data[key.size - 1];
+    return (uint32_t)XXH3_64bits(key.data, key.size - 1) + last / 4 * 0x9e3779b1u + last % 4;
 }
 
 /* The slot of the key, or the free one where it belongs. There is a free one. */
@@ -122,24 +129,40 @@ static const struct wp_rows_range *range_get(const struct wp_rows *rows, uint32_
     return (const struct wp_rows_range *)(const void *)rows->ranges.data + index;
 }
 
-static void *row_alloc(struct wp_rows *rows, uint32_t grains)
+/* Rows come in sizes of 16, 32 ... 128 bytes, and from there in eight steps to each doubling. */
+static size_t class_size(uint32_t size_class)
 {
-    void *spare = grains < WP_ROWS_SPARE_SIZES ? rows->spare[grains] : NULL;
-    if (!spare) {
-        return wp_arena_alloc(&rows->arena, (size_t)grains * GRAIN);
+    return size_class < 8 ? size_class * GRAIN : (size_t)(8 + size_class % 8) * GRAIN << (size_class / 8 - 1);
+}
+
+/* The smallest that holds so many bytes. */
+static uint32_t class_of(size_t size)
+{
+    uint32_t doublings = 0;
+    size_t steps = (size + GRAIN - 1) / GRAIN;
+    for (; steps > 16; steps = (steps + 1) / 2) {
+        doublings++;
     }
-    memcpy(&rows->spare[grains], spare, sizeof spare);
+    return 8 * doublings + (uint32_t)steps;
+}
+
+static void *row_alloc(struct wp_rows *rows, uint32_t size_class)
+{
+    WP_ASSERT(size_class < WP_ROWS_SIZE_CLASSES);
+    void *spare = rows->spare[size_class];
+    if (!spare) {
+        return wp_arena_alloc(&rows->arena, class_size(size_class));
+    }
+    memcpy(&rows->spare[size_class], spare, sizeof spare);
+    __builtin_prefetch(rows->spare[size_class]);
     return spare;
 }
 
-/* The memory of a large one stays unused until the reset. */
 static void row_free(struct wp_rows *rows, struct row *row)
 {
-    uint32_t grains = row->grains;
-    if (grains < WP_ROWS_SPARE_SIZES) {
-        memcpy(row, &rows->spare[grains], sizeof(void *));
-        rows->spare[grains] = row;
-    }
+    void **first = &rows->spare[row->size_class];
+    memcpy(row, first, sizeof *first);
+    *first = row;
 }
 
 /* Sets what became of the key, in a new row or the one that was there; `value` NULL: it was deleted. */
@@ -149,17 +172,17 @@ static int row_set(struct wp_rows *rows, struct wp_slice key, const struct wp_sl
         return WP_E_NOMEM;
     }
     size_t size = value ? value->size : 0;
-    uint32_t grains = (uint32_t)((sizeof(struct row) + key.size + size + GRAIN - 1) / GRAIN);
+    uint32_t size_class = class_of(sizeof(struct row) + key.size + size);
     uint32_t hash = key_hash(key);
     struct wp_rows_slot *slot = slot_find(rows, key, hash);
     struct row *old = slot->row, *row = old;
-    if (!old || old->grains < grains) {
-        row = row_alloc(rows, grains);
+    if (!old || old->size_class < size_class) {
+        row = row_alloc(rows, size_class);
         if (!row) {
             return WP_E_NOMEM;
         }
         *row = (struct row){
-            .grains = grains, .key_size = (uint16_t)key.size, .absent = old ? old->absent : absent};
+            .size_class = size_class, .key_size = (uint16_t)key.size, .absent = old ? old->absent : absent};
         if (key.size > 0) {
             memcpy(row->bytes, key.data, key.size);
         }
@@ -240,6 +263,16 @@ static struct wp_slice run_key(uint8_t *room, size_t size, uint64_t number)
     return wp_slice(room, size);
 }
 
+/* Begins to fetch the row that the key probably has. */
+static void row_expect(const struct wp_rows *rows, struct wp_slice key)
+{
+    uint32_t hash = key_hash(key), mask = rows->capacity - 1, at = hash & mask;
+    while (rows->slots[at].row && rows->slots[at].hash != hash) {
+        at = (at + 1) & mask;
+    }
+    __builtin_prefetch(rows->slots[at].row);
+}
+
 /* The youngest of a queue are those that the body has not got yet. */
 int wp_rows_delete_run(struct wp_rows *rows, struct wp_slice first, uint64_t count)
 {
@@ -247,6 +280,9 @@ int wp_rows_delete_run(struct wp_rows *rows, struct wp_slice first, uint64_t cou
     WP_ASSERT(first.size >= sizeof count && first.size <= sizeof room);
     memcpy(room, first.data, first.size);
     uint64_t number = wp_get_u64be(first.data + first.size - sizeof number);
+    for (uint64_t i = 2; i <= count && i <= RUN_AHEAD && rows->count > 0; i++) {
+        row_expect(rows, run_key(room, first.size, number + count - i));
+    }
     while (count > 0 && row_cancel(rows, run_key(room, first.size, number + count - 1))) {
         count--;
     }
@@ -293,13 +329,15 @@ uint64_t wp_rows_bytes(const struct wp_rows *rows)
 /* A row on its way into a batch. */
 struct listed {
     const struct row *row;
-    bool gone; /* a range deleted it */
+    uint8_t head[23]; /* of its key, zeros behind it: sorting hardly has to fetch a row */
+    bool gone;        /* a range deleted it */
 };
 
 static int listed_compare(const void *a, const void *b)
 {
-    return wp_slice_compare(
-        row_key(((const struct listed *)a)->row), row_key(((const struct listed *)b)->row));
+    const struct listed *x = a, *y = b;
+    int order = memcmp(x->head, y->head, sizeof x->head);
+    return order ? order : wp_slice_compare(row_key(x->row), row_key(y->row));
 }
 
 static uint32_t list_make(const struct wp_rows *rows, struct listed *list)
@@ -310,6 +348,11 @@ static uint32_t list_make(const struct wp_rows *rows, struct listed *list)
         if (row) {
             list[count++] = (struct listed){.row = row};
         }
+    }
+    for (uint32_t i = 0; i < count; i++) {
+        __builtin_prefetch(list[i + AHEAD < count ? i + AHEAD : i].row);
+        size_t size = list[i].row->key_size;
+        memcpy(list[i].head, list[i].row->bytes, size < sizeof list->head ? size : sizeof list->head);
     }
     qsort(list, count, sizeof *list, listed_compare);
     return count;
@@ -346,6 +389,7 @@ int wp_rows_write(const struct wp_rows *rows, struct wp_body_batch *batch)
     }
     for (uint32_t i = 0; i < count; i++) {
         const struct row *row = list[i].row;
+        __builtin_prefetch(list[i + AHEAD < count ? i + AHEAD : i].row);
         if (!list[i].gone && !row->deleted) {
             body->batch_put(batch, row_key(row), wp_slice(row->bytes + row->key_size, row->value_size));
         } else if (!list[i].gone) {

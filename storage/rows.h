@@ -12,18 +12,18 @@
 #include "base/buffer.h"
 #include "base/bytes.h"
 
-#define WP_ROWS_SPARE_SIZES 160u /* the memory of rows up to 5 KiB is used again */
+#define WP_ROWS_SIZE_CLASSES 210u /* enough for any value: its size has 32 bits */
 
 struct wp_body_batch;
 struct wp_rows_slot;
 
 struct wp_rows {
-    struct wp_arena arena;      /* rows and ranges */
+    struct wp_arena arena;      /* rows and ranges; `used` tells how much this is */
     struct wp_rows_slot *slots; /* open addressing; a power of two, at most half in use */
     uint32_t capacity;
     uint32_t count;
-    void *spare[WP_ROWS_SPARE_SIZES]; /* by size: what rows left, each beginning with the next */
-    struct wp_buffer ranges;          /* struct wp_rows_range[], in their order */
+    void *spare[WP_ROWS_SIZE_CLASSES]; /* by size: what rows left, each beginning with the next */
+    struct wp_buffer ranges;           /* struct wp_rows_range[], in their order */
 };
 
 void wp_rows_init(struct wp_rows *rows);

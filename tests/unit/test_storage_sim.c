@@ -284,13 +284,15 @@ static void flush_comes_by_bytes(void **state)
     wp_store_close(&store);
 }
 
-/* Megabytes pass through a queue that never holds more than 40 rows: there is nothing to flush. */
-static void what_came_and_went_brings_no_flush(void **state)
+/* Rows pass through a queue that never holds more than 40. Twice the bytes of a flush bring none, but what a
+ * start has to do again stays bounded. */
+static void what_came_and_went_counts_little_towards_a_flush(void **state)
 {
     (void)state;
     enum { RUN = 20, ROUNDS = 2000 };
     struct wp_store *store = wp_sim_create();
     struct wp_state_batch *batch = wp_state_batch_create(store);
+    wp_sim_flush_bytes_set(store, ROUNDS * RUN * 100 / 4);
     uint8_t key[12] = {0, 0, 0, 1}, value[100] = {0};
     for (uint64_t round = 1; round <= ROUNDS; round++) {
         for (uint64_t i = 0; i < RUN; i++) {
@@ -301,8 +303,9 @@ static void what_came_and_went_brings_no_flush(void **state)
         wp_state_delete_run(batch, wp_slice(key, sizeof key), round > 1 ? RUN : 0);
         assert_int_equal(wp_state_commit(store, batch, 1, round, 1), WP_OK);
         wp_state_flush_if_due(store);
+        assert_true(round > ROUNDS / 2 || wp_state_durable_index(store, 1) == 0);
     }
-    assert_int_equal(wp_state_durable_index(store, 1), 0);
+    assert_in_range(wp_state_durable_index(store, 1), ROUNDS / 2, ROUNDS);
     wp_state_batch_destroy(&batch);
     wp_store_close(&store);
 }
@@ -418,7 +421,7 @@ int main(void)
         cmocka_unit_test(disk_is_what_the_driver_says),
         cmocka_unit_test(rows_from_elsewhere_leave_the_reserve_alone),
         cmocka_unit_test(flush_comes_by_bytes),
-        cmocka_unit_test(what_came_and_went_brings_no_flush),
+        cmocka_unit_test(what_came_and_went_counts_little_towards_a_flush),
         cmocka_unit_test(map_agrees_with_an_array_in_every_version),
         cmocka_unit_test(torn_frames_are_told_from_whole_ones),
     };

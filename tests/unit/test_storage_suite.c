@@ -586,7 +586,7 @@ static struct wp_slice model_key(uint8_t key[MODEL_KEY_SIZE], uint32_t shard, ui
 static void model_put(struct model *model, uint32_t shard, uint32_t slot, struct wp_state_batch *batch)
 {
     uint8_t key[MODEL_KEY_SIZE];
-    uint8_t content[128] = {0};
+    uint8_t content[600] = {0};
     bool absent = model->values[shard][slot] == 0;
     model->values[shard][slot] = ++model->last;
     wp_put_u64le(content, model->last);
