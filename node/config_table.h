@@ -74,7 +74,7 @@
     X(T, U64, compaction_bytes_max, "1073741824", 1 << 20, 1ull << 40, "largest compaction")                 \
     X(T, U64, background_bytes_per_s, "134217728", 1 << 24, 1ull << 40,                                      \
         "most that flushes and compactions write, so that messages need not wait for them; less where "      \
-        "several share the disk")                                                                            \
+        "several share the disk. Compactions take an eighth of it while they keep up")                       \
     X(T, BOOL, allow_volatile, "false", 0, 1,                                                                \
         "accept a data directory in memory (tmpfs), which a power cut empties")
 

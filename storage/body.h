@@ -42,6 +42,7 @@ struct wp_store_body {
     void (*iter_destroy)(struct wp_state_iter *iter);
 
     int (*log_submit)(struct wp_store *store, const struct wp_log_write *write);
+    void (*log_push)(struct wp_store *store);
     int (*log_load)(struct wp_store *store, uint32_t shard, uint64_t after,
         struct wp_log_hard_state *ret_hard, int (*each)(void *context, const struct wp_log_entry *entry),
         void *context, uint64_t *ret_first, uint64_t *ret_last);
@@ -74,7 +75,7 @@ struct wp_store {
     bool failure_told;
     void (*on_failure)(void *context, int error, const char *text);
     void *failure_context;
-    uint64_t flush_bytes;     /* growth of the tables after which a flush is due; set by the body */
+    uint64_t flush_bytes;     /* unflushed bytes after which a flush is due; set by the body */
     uint64_t log_flush_bytes; /* the same for log entries; 0 = no limit */
     struct wp_behind behind;
 };

@@ -142,6 +142,11 @@ int wp_log_submit(struct wp_store *store, const struct wp_log_write *write)
     return store->body->log_submit(store, write);
 }
 
+void wp_log_push(struct wp_store *store)
+{
+    store->body->log_push(store);
+}
+
 int wp_log_load(struct wp_store *store, uint32_t shard, uint64_t after, struct wp_log_hard_state *ret_hard,
     int (*each)(void *context, const struct wp_log_entry *entry), void *context, uint64_t *ret_first,
     uint64_t *ret_last)

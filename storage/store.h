@@ -163,6 +163,7 @@ struct wp_log_write {
     uint32_t entry_count;
     const struct wp_log_hard_state *hard; /* NULL = unchanged */
     uint64_t drop_below; /* remove entries < this index (log compaction); 0 = none; needs no sync */
+    bool more;           /* others may follow that can share its sync: it need not begin before wp_log_push */
     void (*done)(void *context, uint64_t tag); /* on the committer thread, after the sync; NULL allowed */
     void *context;
     uint64_t tag;
@@ -174,6 +175,8 @@ struct wp_log_write {
  * index; after a drop above its end it goes on at drop_below. After a failed write nothing completes any
  * more, on_failure has been called, and this returns the error of that failure. */
 int wp_log_submit(struct wp_store *store, const struct wp_log_write *write);
+/* What was queued with `more` is written now. Cheap when there is nothing; any thread. */
+void wp_log_push(struct wp_store *store);
 
 /* Loads what a restart needs: hard state, and every retained entry with index > after, in order, through
  * `each` (which may retain entry->data; a value other than WP_OK ends the load and is returned). *ret_first,

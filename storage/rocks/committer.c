@@ -131,16 +131,26 @@ int rocks_log_submit(struct wp_store *base, const struct wp_log_write *write)
     }
     pthread_mutex_lock(&store->queue_guard);
     error = submit_locked(store, write, sealed);
-    bool wake = error == WP_OK && store->committer_waits;
-    store->committer_waits = store->committer_waits && !wake;
     pthread_mutex_unlock(&store->queue_guard);
-    if (wake) {
-        pthread_cond_signal(&store->queue_filled);
+    if (!write->more) {
+        rocks_log_push(base);
     }
     if (sealed != on_stack) {
         free(sealed);
     }
     return error;
+}
+
+void rocks_log_push(struct wp_store *base)
+{
+    struct rocks_store *store = (struct rocks_store *)base;
+    pthread_mutex_lock(&store->queue_guard);
+    bool wake = store->committer_waits && store->pending->moves.size > 0;
+    store->committer_waits = store->committer_waits && !wake;
+    pthread_mutex_unlock(&store->queue_guard);
+    if (wake) {
+        pthread_cond_signal(&store->queue_filled);
+    }
 }
 
 static void reset_complete(void *context, uint64_t tag)

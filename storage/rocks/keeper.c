@@ -1,5 +1,5 @@
-/* The keeper thread: files of the log, the watermark and the reading of free space, away from every thread
- * that must not wait. */
+/* The keeper thread: files of the log, the watermark, free space and the rate of compactions, away from every
+ * thread that must not wait. */
 #include <errno.h>
 #include <string.h>
 #include <time.h>
@@ -83,6 +83,7 @@ static void keeper_step(struct rocks_store *store, unsigned tick)
             wp_log(WP_LOG_WARN, "disk_unreadable", "path=\"%s\"", store->path);
         }
         store->disk_readable = readable;
+        rocks_throttle_refresh(store);
     }
 }
 

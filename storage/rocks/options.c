@@ -10,7 +10,8 @@
 
 #define KIB 1024ull
 #define MIB (1024ull * 1024ull)
-#define LIMITER_US 10000
+#define LIMITER_US 2500
+#define WRITE_BYTES (128 * KIB)
 
 static rocksdb_options_t *options_create(const struct rocks_store *store)
 {
@@ -40,7 +41,8 @@ static rocksdb_options_t *options_create(const struct rocks_store *store)
     /* Without it a compaction reads block by block. Each of its files has a buffer of this size. */
     rocksdb_options_compaction_readahead_size(options, 256 * KIB);
     /* Spreads the write-back of a flush, so that the next sync of the log does not wait behind all of it. */
-    rocksdb_options_set_bytes_per_sync(options, MIB);
+    rocksdb_options_set_bytes_per_sync(options, WRITE_BYTES);
+    rocksdb_options_set_writable_file_max_buffer_size(options, WRITE_BYTES);
     /* Compactions come in bursts that take disk and processor for a second; who commits waits meanwhile. In
      * small portions: one of a tenth of a second, RocksDB's default, is such a burst again. */
     rocksdb_ratelimiter_t *limiter =
@@ -79,6 +81,8 @@ void rocks_options_create(struct rocks_store *store)
     store->tables = tables_create(store->cache);
     store->options = options_create(store);
     rocksdb_options_set_block_based_table_factory(store->options, store->tables);
+    store->throttle = rocks_throttle_create(store);
+    rocksdb_options_set_compaction_filter(store->options, store->throttle);
     store->write_no_wal = rocksdb_writeoptions_create();
     rocksdb_writeoptions_disable_WAL(store->write_no_wal, 1);
     store->read_plain = rocksdb_readoptions_create();
@@ -94,6 +98,7 @@ void rocks_options_destroy(struct rocks_store *store)
 {
     rocksdb_options_destroy(store->options);
     rocksdb_block_based_options_destroy(store->tables);
+    rocksdb_compactionfilter_destroy(store->throttle);
     rocksdb_cache_destroy(store->cache);
     rocksdb_writeoptions_destroy(store->write_no_wal);
     rocksdb_readoptions_destroy(store->read_plain);

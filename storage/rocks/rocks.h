@@ -81,6 +81,8 @@ struct rocks_store {
     rocksdb_options_t *options;
     rocksdb_block_based_table_options_t *tables;
     rocksdb_cache_t *cache;
+    rocksdb_compactionfilter_t *throttle;
+    uint64_t compaction_bytes_per_s; /* atomic; 0 = compactions do not rest */
     rocksdb_t *state;
     rocksdb_writeoptions_t *write_no_wal;
     rocksdb_readoptions_t *read_plain;
@@ -131,6 +133,13 @@ void rocks_count_nothing(void);
  * wp_store_error_text. */
 int rocks_error(struct rocks_store *store, const char *operation, char **text);
 
+/* throttle.c. The filter is destroyed after the instance that has it in its options. */
+rocksdb_compactionfilter_t *rocks_throttle_create(struct rocks_store *store);
+/* Bytes a second for compactions, with so many files at level 0 and so much free space; 0 = no rests. */
+uint64_t rocks_throttle_rate(const struct wp_store_sizes *sizes, uint64_t level0_files, uint64_t free_bytes);
+/* Sets that rate by how things stand. Any thread, while the instance is open. */
+void rocks_throttle_refresh(struct rocks_store *store);
+
 /* shard.c */
 int rocks_shard_wipe(struct wp_store *store, uint32_t shard, const struct wp_log_hard_state *hard);
 /* Finishes what a crash interrupted, for each shard that carries a marker. Before the threads start. */
@@ -166,6 +175,7 @@ int rocks_check_applied(
 
 /* committer.c */
 void *rocks_committer_run(void *store);
+void rocks_log_push(struct wp_store *base);
 int rocks_log_submit(struct wp_store *store, const struct wp_log_write *write);
 /* Queues the reset and waits until it is synced. A failure is final. */
 int rocks_log_reset(struct rocks_store *store, const struct rocks_reset *reset);

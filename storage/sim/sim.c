@@ -77,6 +77,11 @@ static uint64_t sim_directory_id(struct wp_store *base)
     return ((struct sim_store *)base)->directory_id;
 }
 
+static void sim_log_push(struct wp_store *base)
+{
+    (void)base; /* the driver says when writes are synced */
+}
+
 static const struct wp_store_body sim_body = {
     .close = sim_close,
     .batch_create = sim_batch_create,
@@ -100,6 +105,7 @@ static const struct wp_store_body sim_body = {
     .iter_error = sim_iter_error,
     .iter_destroy = sim_iter_destroy,
     .log_submit = sim_log_submit,
+    .log_push = sim_log_push,
     .log_load = sim_log_load,
     .log_read = sim_log_read,
     .log_term = sim_log_term,
@@ -127,8 +133,7 @@ struct sim_store *sim_store_create(void)
     store->disk.reserve_bytes = RESERVE_BYTES;
     store->disk.free_bytes = UINT64_MAX;
     snprintf(store->disk.file_system, sizeof store->disk.file_system, "simulated");
-    store->base.flush_bytes = 64ull * 1024;
-    store->base.log_flush_bytes = 32ull * 1024;
+    store->base.flush_bytes = 32ull * 1024;
     store->base.behind.bytes_max = 16ull * 1024;
     return store;
 }

@@ -44,7 +44,7 @@ void wp_sim_fail_step(struct wp_store *store, uint32_t count);
 /* Free space that wp_store_disk judges from now on (reserve 1 GiB; unlimited at first). */
 void wp_sim_disk_set(struct wp_store *store, uint64_t free_bytes);
 
-/* Bytes of batches after which wp_state_flush_if_due flushes; 64 KiB at first. */
+/* Unflushed bytes after which wp_state_flush_if_due flushes; 32 KiB at first. */
 void wp_sim_flush_bytes_set(struct wp_store *store, uint64_t bytes);
 
 /* The hard state that the disk has now, what is submitted and not synced left out; zeros when there is none.

@@ -88,6 +88,38 @@ static void what_arrives_during_a_sync_goes_in_the_next_one(void **state)
     assert_int_equal(wp_metric_get(WP_M_LOG_ENTRIES) - entries, 800);
 }
 
+static bool committer_sleeps(void)
+{
+    struct rocks_store *rocks = (struct rocks_store *)store;
+    pthread_mutex_lock(&rocks->queue_guard);
+    bool sleeps = rocks->committer_waits;
+    pthread_mutex_unlock(&rocks->queue_guard);
+    return sleeps;
+}
+
+static void writes_that_announce_more_share_the_sync_of_the_push(void **state)
+{
+    (void)state;
+    enum { SHARDS = 8 };
+    sem_init(&held, 0, 0);
+    sem_init(&release, 0, SHARDS);
+    while (!committer_sleeps()) {
+        sched_yield();
+    }
+    uint64_t syncs = wp_metric_get(WP_M_LOG_SYNCS);
+    struct wp_log_hard_state hard = {.term = 1};
+    for (uint32_t shard = 1; shard <= SHARDS; shard++) {
+        struct wp_log_write write = {.shard = shard, .hard = &hard, .more = true, .done = hold_committer};
+        assert_int_equal(wp_log_submit(store, &write), WP_OK);
+        assert_true(committer_sleeps());
+    }
+    wp_log_push(store);
+    for (uint32_t shard = 1; shard <= SHARDS; shard++) {
+        sem_wait(&held);
+    }
+    assert_int_equal(wp_metric_get(WP_M_LOG_SYNCS) - syncs, 1);
+}
+
 static void a_drop_alone_needs_no_sync(void **state)
 {
     (void)state;
@@ -365,17 +397,58 @@ static void a_long_log_is_a_reason_to_flush(void **state)
     assert_in_range(wp_state_durable_index(store, 1), 1, 4 * MIB / (32 * 1024)); /* within the log's files */
 }
 
+static void compactions_speed_up_when_files_pile_up_or_space_is_short(void **state)
+{
+    (void)state;
+    const struct wp_store_sizes sizes = {
+        .level0_files = 8, .background_bytes_per_s = 128 * MIB, .reserve_bytes = 100 * MIB};
+    assert_int_equal(rocks_throttle_rate(&sizes, 0, UINT64_MAX), 16 * MIB);
+    assert_int_equal(rocks_throttle_rate(&sizes, 8, 200 * MIB), 16 * MIB);
+    assert_int_equal(rocks_throttle_rate(&sizes, 12, 200 * MIB), 44 * MIB);
+    assert_int_equal(rocks_throttle_rate(&sizes, 16, 200 * MIB), 0);
+    assert_int_equal(rocks_throttle_rate(&sizes, 0, 199 * MIB), 0);
+}
+
+/* 1 MiB at an eighth of 16 MiB a second: half a second. */
+static void a_compaction_takes_its_time_and_keeps_every_row(void **state)
+{
+    (void)state;
+    char key[16], value[1024] = "", text[256];
+    struct wp_store_config config = rocks_test_config(directory);
+    config.background_bytes_per_s = 16 * MIB;
+    wp_store_close(&store);
+    assert_int_equal(wp_store_open_rocks(&config, &store, text, sizeof text), WP_OK);
+    memset(value, 'x', sizeof value - 1);
+    for (unsigned i = 1; i <= 1024; i++) {
+        snprintf(key, sizeof key, "key/%u", i);
+        assert_int_equal(suite_put(store, 1, i, 1, key, value), WP_OK);
+    }
+    assert_int_equal(wp_state_flush(store), WP_OK);
+    struct rocks_store *rocks = (struct rocks_store *)store;
+    rocks_throttle_refresh(rocks);
+    uint64_t began_us = __real_wp_clock_mono_us();
+    rocksdb_compact_range(rocks->state, NULL, 0, NULL, 0);
+    assert_true(__real_wp_clock_mono_us() - began_us > 400000);
+    for (unsigned i = 1; i <= 1024; i++) {
+        snprintf(key, sizeof key, "key/%u", i);
+        suite_expect(store, key, value);
+    }
+}
+
 int main(void)
 {
 #define STEP(function) cmocka_unit_test_setup_teardown(function, setup, teardown)
     const struct CMUnitTest tests[] = {
         STEP(what_arrives_during_a_sync_goes_in_the_next_one),
+        STEP(writes_that_announce_more_share_the_sync_of_the_push),
         STEP(a_drop_alone_needs_no_sync),
         STEP(a_slow_write_is_told_for_a_minute),
         STEP(many_threads_do_not_mix),
         STEP(dropped_entries_give_their_space_back),
         STEP(commits_flush_by_themselves_when_due),
         STEP(a_long_log_is_a_reason_to_flush),
+        STEP(compactions_speed_up_when_files_pile_up_or_space_is_short),
+        STEP(a_compaction_takes_its_time_and_keeps_every_row),
     };
 #undef STEP
     return cmocka_run_group_tests(tests, NULL, NULL);
