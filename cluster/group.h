@@ -52,8 +52,9 @@ struct wp_group_config {
     uint32_t election_ms;      /* 0 = 500 */
     uint32_t heartbeat_ms;     /* 0 = 100 */
     uint32_t inflight_entries; /* 0 = 8 */
-    bool accept_loss; /* start although the log ends below the durable applied index; what is missing is lost
-                       */
+    bool owner_pushes; /* the owner ends each turn with wp_log_push, so that its groups share one sync */
+    bool accept_loss;  /* start although the log ends below the durable applied index; what is missing is lost
+                        */
 };
 
 /* Loads hard state, applied index and log tail; does not apply yet. WP_E_CORRUPT, WP_E_FORGOTTEN (the log

@@ -143,6 +143,7 @@ static int submit_write(struct wp_group *group, const struct wp_replica_update *
         .entries = update->entries,
         .entry_count = update->entry_count,
         .hard = update->hard_changed ? &update->hard : NULL,
+        .more = group->config.owner_pushes,
         .done = write_done,
         .context = group,
         .tag = update->write,

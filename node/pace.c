@@ -5,8 +5,8 @@
 #include "base/clock.h"
 #include "base/error.h"
 
-#define INTERVAL_US 1500u
-#define WAIT_MS 1u /* of libuv's clock, which is cut to whole ones: less as a rule */
+#define INTERVAL_US 4000u
+#define WAIT_MS 3u /* of libuv's clock, which is cut to whole ones: less as a rule */
 
 struct wp_pace {
     uv_timer_t timer;
@@ -85,4 +85,10 @@ void wp_pace_left(struct wp_pace *pace)
     if (!turn_holds(pace)) { /* one that could not wait makes the others wait no longer */
         pace->left_us = pace->turn_us;
     }
+}
+
+void wp_pace_answered(struct wp_pace *pace)
+{
+    pace->left_us = 0;
+    uv_timer_stop(&pace->timer);
 }

@@ -92,6 +92,15 @@ void wp_reactor_wake(struct wp_reactor *reactor)
 /* --- turns
  * -------------------------------------------------------------------------------------------------- */
 
+static bool entries_in_flight(struct wp_reactor *reactor)
+{
+    const struct shard *shard = wp_group_next(reactor, NULL);
+    while (shard && shard->in_flight_count == 0) {
+        shard = wp_group_next(reactor, shard);
+    }
+    return shard != NULL;
+}
+
 void wp_reactor_settle(struct wp_reactor *reactor)
 {
     if (reactor->failed || reactor->closing) {
@@ -99,6 +108,9 @@ void wp_reactor_settle(struct wp_reactor *reactor)
     }
     wp_reactor_clock(reactor);
     wp_reactor_time(reactor);
+    if (!entries_in_flight(reactor)) {
+        wp_pace_answered(reactor->pace);
+    }
     bool more = false;
     for (struct shard *shard = wp_shard_next(reactor, NULL); shard && !reactor->failed;
          shard = wp_shard_next(reactor, shard)) {
@@ -108,6 +120,7 @@ void wp_reactor_settle(struct wp_reactor *reactor)
         wp_shard_propose(shard);
     }
     wp_meta_settle(reactor);
+    wp_log_push(reactor->config.store);
     if (more) {
         wp_reactor_wake(reactor);
     }
@@ -341,6 +354,7 @@ void wp_reactor_on_hand_over(void *context)
 void wp_reactor_on_prepare(uv_prepare_t *prepare)
 {
     struct wp_reactor *reactor = prepare->data;
+    wp_log_push(reactor->config.store); /* also when nothing was settled: at the start, after a failure */
     uint64_t now_us = wp_clock_mono_us();
     uint64_t idle_us = uv_metrics_idle_time(&reactor->loop) / 1000;
     uint64_t slept_us = idle_us - reactor->idle_us;

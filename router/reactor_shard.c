@@ -192,6 +192,7 @@ int wp_shard_open(struct shard *shard, uint64_t replica, const struct wp_members
         .log_keep_entries = reactor->roster->node_count > 1 ? LOG_KEEP_ENTRIES : 0,
         .log_keep_bytes = config->log_keep_bytes ? config->log_keep_bytes : 1,
         .inflight_entries = GROUP_INFLIGHT,
+        .owner_pushes = true,
         .accept_loss = config->accept_loss && config->accept_loss[shard->number],
     };
     if (bootstrap) {

@@ -69,7 +69,7 @@ static void after_a_quiet_moment_nothing_waits(void **state)
     (void)state;
     struct round round;
     round_begin(&round);
-    uint64_t until_us = wp_clock_mono_us() + 2000;
+    uint64_t until_us = wp_clock_mono_us() + 5000;
     while (wp_clock_mono_us() < until_us) {
         continue;
     }
@@ -78,10 +78,27 @@ static void after_a_quiet_moment_nothing_waits(void **state)
     round_end(&round);
 }
 
+static void the_answer_ends_the_wait(void **state)
+{
+    (void)state;
+    bool held = false;
+    for (int i = 0; i < TRIES && !held; i++) {
+        struct round round;
+        round_begin(&round);
+        held = wp_pace_holds(round.pace);
+        wp_pace_answered(round.pace);
+        assert_false(wp_pace_holds(round.pace));
+        wp_pace_left(round.pace);
+        assert_false(wp_pace_holds(round.pace)); /* all that waited leaves together */
+        round_end(&round);
+    }
+    assert_true(held);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(what_comes_right_after_waits_and_is_told_when_it_may_leave),
-        cmocka_unit_test(after_a_quiet_moment_nothing_waits)};
+        cmocka_unit_test(the_answer_ends_the_wait), cmocka_unit_test(after_a_quiet_moment_nothing_waits)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
