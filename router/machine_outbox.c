@@ -160,24 +160,29 @@ static int team_item_apply(struct wp_machine *machine, struct wp_slice bytes)
     return WP_OK;
 }
 
+/* OutboxReceipt, and the Receipt in it. */
 static int receipt_apply(struct wp_machine *machine, struct wp_slice bytes)
 {
-    Wp__OutboxReceipt *told;
-    if (wp_schema_decode(
-            &wp__outbox_receipt__descriptor, bytes, &machine->arena, (ProtobufCMessage **)&told) ||
-        !told->receipt || !wp_address_valid(told->sender) || !wp_address_valid(told->receipt->person) ||
-        told->receipt->message_id.len != WP_UUID_SIZE) {
+    enum { SENDER, RECEIPT, TOLD_FIELDS };
+    enum { ID, PERSON, STATE, ERROR, TIME, RECEIPT_FIELDS };
+    struct wp_wire_field told[TOLD_FIELDS], receipt[RECEIPT_FIELDS];
+    if (wp_wire_fields(bytes, told, TOLD_FIELDS) ||
+        wp_wire_fields(told[RECEIPT].bytes, receipt, RECEIPT_FIELDS)) {
+        return WP_OK; /* no shard of ours wrote it */
+    }
+    struct wp_ended ended = {
+        .sender = told[SENDER].bytes,
+        .person = receipt[PERSON].bytes,
+        .state = (uint8_t)receipt[STATE].value,
+        .error = (int16_t)wp_wire_i32(&receipt[ERROR]),
+        .time_ms = receipt[TIME].value,
+    };
+    if (!wp_address_valid_n((const char *)ended.sender.data, ended.sender.size) ||
+        !wp_address_valid_n((const char *)ended.person.data, ended.person.size) ||
+        receipt[ID].bytes.size != WP_UUID_SIZE) {
         return WP_OK;
     }
-    const Wp__Receipt *receipt = told->receipt;
-    struct wp_ended ended = {
-        .sender = wp_slice(told->sender, strlen(told->sender)),
-        .person = wp_slice(receipt->person, strlen(receipt->person)),
-        .state = (uint8_t)receipt->state,
-        .error = (int16_t)receipt->error,
-        .time_ms = receipt->time_ms,
-    };
-    memcpy(ended.id, receipt->message_id.data, WP_UUID_SIZE);
+    memcpy(ended.id, receipt[ID].bytes.data, WP_UUID_SIZE);
     return wp_machine_receipt_append(machine, &ended);
 }
 
@@ -185,7 +190,6 @@ static int receipts_item_apply(struct wp_machine *machine, struct wp_slice bytes
 {
     struct wp_wire_field field;
     while (wp_wire_next(&bytes, &field) == 1) {
-        wp_arena_reset(&machine->arena);
         int error =
             field.number == 1 && field.type == WP_WIRE_BYTES ? receipt_apply(machine, field.bytes) : WP_OK;
         if (error) {

@@ -19,6 +19,16 @@
 #define IDLE_NUMERATOR 5u
 #define IDLE_DENOMINATOR 7u
 
+/* The copies of a message to a team end one after the other. */
+static uint32_t sender_shard(const struct wp_machine *machine, struct wp_slice sender)
+{
+    const struct wp_ended *ended = (const struct wp_ended *)(const void *)machine->ended.data;
+    size_t count = machine->ended.size / sizeof *ended;
+    return count > 0 && wp_slice_equal(ended[count - 1].sender, sender)
+               ? ended[count - 1].destination
+               : wp_machine_shard_of(machine, sender);
+}
+
 int wp_machine_ended(struct wp_machine *machine, struct wp_slice sender, const uint8_t *id,
     struct wp_slice person, Wp__ReceiptState state, int error)
 {
@@ -26,7 +36,7 @@ int wp_machine_ended(struct wp_machine *machine, struct wp_slice sender, const u
         return WP_OK;
     }
     struct wp_ended ended = {
-        .destination = wp_machine_shard_of(machine, sender),
+        .destination = sender_shard(machine, sender),
         .ordinal = (uint32_t)(machine->ended.size / sizeof ended),
         .sender = sender,
         .person = person,
@@ -161,7 +171,11 @@ int wp_machine_ended_close(struct wp_machine *machine)
     struct wp_ended *ended = (struct wp_ended *)(void *)machine->ended.data;
     uint32_t count = (uint32_t)(machine->ended.size / sizeof *ended);
     int error = WP_OK;
-    if (count > 1) {
+    uint32_t sorted = 1;
+    while (sorted < count && ended[sorted - 1].destination <= ended[sorted].destination) {
+        sorted++;
+    }
+    if (sorted < count) {
         qsort(ended, count, sizeof *ended, ended_compare);
     }
     for (uint32_t from = 0, to; from < count && !error; from = to) {

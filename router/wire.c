@@ -2,8 +2,13 @@
 
 #include "base/error.h"
 
-static bool varint_next(struct wp_slice *rest, uint64_t *ret_value)
+static inline bool varint_next(struct wp_slice *rest, uint64_t *ret_value)
 {
+    if (rest->size > 0 && rest->data[0] < 0x80) { /* every tag, and most sizes */
+        *ret_value = rest->data[0];
+        *rest = wp_slice(rest->data + 1, rest->size - 1);
+        return true;
+    }
     uint64_t value = 0;
     for (size_t i = 0; i < rest->size && i < WP_WIRE_VARINT_SIZE_MAX; i++) {
         uint8_t byte = rest->data[i];
@@ -64,6 +69,25 @@ int wp_wire_next(struct wp_slice *rest, struct wp_wire_field *ret_field)
     }
     *ret_field = field;
     return 1;
+}
+
+int wp_wire_fields(struct wp_slice message, struct wp_wire_field *ret_fields, uint32_t count)
+{
+    struct wp_wire_field field;
+    int more;
+    memset(ret_fields, 0, count * sizeof *ret_fields);
+    while ((more = wp_wire_next(&message, &field)) == 1) {
+        if (field.number <= count) {
+            ret_fields[field.number - 1] = field;
+        }
+    }
+    return more;
+}
+
+int32_t wp_wire_i32(const struct wp_wire_field *field)
+{
+    uint32_t zigzag = (uint32_t)field->value;
+    return (int32_t)(zigzag >> 1 ^ (zigzag & 1 ? UINT32_MAX : 0));
 }
 
 uint8_t *wp_wire_put_varint(uint8_t *p, uint64_t value)

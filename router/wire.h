@@ -23,6 +23,11 @@ struct wp_wire_field {
 /* Next field of `rest`: 1 with *ret_field, 0 at the end, WP_E_MALFORMED (also for the group types, which
  * proto3 does not have). */
 int wp_wire_next(struct wp_slice *rest, struct wp_wire_field *ret_field);
+/* Fields 1 to `count` of a message without repeated ones, field n in ret_fields[n - 1]; zeros for one that is
+ * not there. Their types are not checked. WP_OK or WP_E_MALFORMED. */
+int wp_wire_fields(struct wp_slice message, struct wp_wire_field *ret_fields, uint32_t count);
+/* Value of a sint32 field. */
+int32_t wp_wire_i32(const struct wp_wire_field *field);
 
 /* Writers at `p`, which has room; they return the end. A value of 0 writes nothing, as proto3 packs it. */
 #define WP_WIRE_VARINT_SIZE_MAX 10u
