@@ -24,6 +24,7 @@
 struct delivered {
     const Wp__Envelope *envelope;
     const Wp__Receipt *receipt;
+    struct wp_session_shared *shared; /* NULL: it is for one device */
 };
 
 static int delivered_decode(
@@ -64,6 +65,9 @@ static void deliver_write(
     wp_client_turn_begin(client, &turn);
     if (!error && deliver->lane == WP__LANE__RECEIPT) {
         error = wp_session_deliver_receipt(&client->session, &turn, deliver, delivered->receipt);
+    } else if (!error && delivered->shared) {
+        error = wp_session_deliver_shared(&client->session, &turn, deliver, delivered->envelope,
+            left_ms(client, deliver, held_ms), delivered->shared);
     } else if (!error) {
         error = wp_session_deliver(
             &client->session, &turn, deliver, delivered->envelope, left_ms(client, deliver, held_ms));
@@ -173,6 +177,8 @@ void wp_gateway_on_deliver_many(
         wp_metric_add(WP_M_FABRIC_REFUSED, 1);
         return;
     }
+    struct wp_session_shared shared = {0};
+    delivered.shared = &shared;
     for (size_t i = 0; i < many->n_targets; i++) {
         const Wp__DeliverTarget *target = many->targets[i];
         struct wp_client *client = wp_gateway_client_find(gateway, target->session);
@@ -192,6 +198,7 @@ void wp_gateway_on_deliver_many(
         deliver.envelope = many->envelope;
         deliver_take(client, &deliver, &delivered, wp_slice(NULL, 0));
     }
+    wp_buffer_free(&shared.bytes);
 }
 
 void wp_client_held_drain(struct wp_client *client)

@@ -52,6 +52,13 @@ static int publish_send(
     return WP_OK;
 }
 
+/* Rounded up: an expired message is never sent, so 0 would be a lie. */
+static uint32_t expiry_s(uint64_t left_ms)
+{
+    uint64_t left_s = (left_ms - 1) / 1000 + 1;
+    return left_s > UINT32_MAX ? UINT32_MAX : (uint32_t)left_s;
+}
+
 /* Texts that properties point to. */
 struct delivery_texts {
     char id[WP_UUID_TEXT_SIZE];
@@ -88,9 +95,7 @@ static int delivery_properties(struct wp_arena *arena, const Wp__Deliver *delive
         properties->user[count++] = own_property(header->properties[i]->name, header->properties[i]->value);
     }
     properties->user_count = (uint32_t)count;
-    /* Rounded up: an expired message is never sent, so 0 would be a lie. */
-    uint64_t left_s = (left_ms - 1) / 1000 + 1;
-    properties->message_expiry = left_s > UINT32_MAX ? UINT32_MAX : (uint32_t)left_s;
+    properties->message_expiry = expiry_s(left_ms);
     properties->present = 1u << WP_MQTT_P_USER_PROPERTY | 1u << WP_MQTT_P_MESSAGE_EXPIRY;
     if (header->utf8_payload) {
         properties->payload_format = 1;
@@ -131,6 +136,31 @@ int wp_session_deliver(struct wp_session *session, struct wp_session_turn *turn,
         error = delivery_properties(turn->arena, deliver, header, left_ms, &texts, &packet.properties);
     }
     return error ? error : publish_send(session, turn, &packet);
+}
+
+int wp_session_deliver_shared(struct wp_session *session, struct wp_session_turn *turn,
+    const Wp__Deliver *deliver, const Wp__Envelope *envelope, uint64_t left_ms,
+    struct wp_session_shared *shared)
+{
+    bool ordinary = session->state == WP_SESSION_LIVE && left_ms > 0 && !deliver->dup && !deliver->drained &&
+                    envelope->header->sealing == WP__SEALING__PLAIN;
+    struct wp_slice last = wp_slice(shared->bytes.data, shared->bytes.size);
+    bool same = ordinary && last.size > 0 && last.size <= session->packet_bytes_max &&
+                shared->version == session->version && shared->expiry_s == expiry_s(left_ms);
+    uint16_t id = wp_position_packet_id(deliver->lane, deliver->sequence);
+    if (same && wp_mqtt_encode_publish_copy(last, id, turn->out) == WP_OK) {
+        wp_metric_add(WP_M_GATEWAY_DELIVERIES, 1);
+        return WP_OK;
+    }
+    size_t before = turn->out->size;
+    int error = wp_session_deliver(session, turn, deliver, envelope, left_ms);
+    if (!error && ordinary) {
+        shared->version = session->version;
+        shared->expiry_s = expiry_s(left_ms);
+        shared->bytes.size = 0; /* and stays so without memory: the next one is encoded too */
+        (void)wp_buffer_append(&shared->bytes, turn->out->data + before, turn->out->size - before);
+    }
+    return error;
 }
 
 /* The words of a receipt; `error` is empty where there is none. All are names, slugs and numbers: nothing to

@@ -291,3 +291,18 @@ int wp_mqtt_encode_puback(uint16_t id, struct wp_buffer *out)
     out->size += 4;
     return WP_OK;
 }
+
+int wp_mqtt_encode_publish_copy(struct wp_slice encoded, uint16_t id, struct wp_buffer *out)
+{
+    size_t topic = 2;
+    while (encoded.data[topic - 1] & 0x80) { /* Remaining Length goes on */
+        topic++;
+    }
+    size_t place = topic + 2 + wp_get_u16be(encoded.data + topic);
+    WP_ASSERT(id != 0 && place + 2 <= encoded.size);
+    int error = wp_buffer_append(out, encoded.data, encoded.size);
+    if (!error) {
+        wp_put_u16be(out->data + out->size - encoded.size + place, id);
+    }
+    return error;
+}

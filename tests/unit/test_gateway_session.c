@@ -10,6 +10,7 @@
 #include <cmocka.h>
 
 #include "base/error.h"
+#include "base/prng.h"
 #include "gateway/session.h"
 #include "proto/uuid.h"
 
@@ -1086,6 +1087,39 @@ static void test_delivery(void **state)
     assert_int_equal(packet.publish.id, 1 + 16383 + 5);
 }
 
+/* Whoever came before, each member of a team gets the very bytes, or the error, that it would get alone. */
+static void test_shared_delivery_is_what_each_would_get_alone(void **state)
+{
+    static const uint64_t lefts_ms[] = {0, 1100, 1900, 1900, 1900, 2100};
+    struct fixture *fixture = *state;
+    struct wp_session *session = &fixture->session;
+    struct wp_session_shared shared = {0};
+    struct wp_prng prng;
+    wp_prng_init(&prng, 3);
+    go_live(fixture, WP_MQTT_5);
+    for (uint64_t sequence = 1; sequence <= 2000; sequence++) {
+        struct delivery delivery;
+        delivery_make(&delivery, WP__LANE__URGENT, sequence);
+        delivery.deliver.dup = wp_prng_below(&prng, 8) == 0;
+        delivery.deliver.drained = wp_prng_below(&prng, 8) == 0;
+        session->version = wp_prng_below(&prng, 3) ? WP_MQTT_5 : WP_MQTT_311;
+        session->packet_bytes_max = wp_prng_below(&prng, 8) ? UINT32_MAX : 20;
+        uint64_t left_ms = lefts_ms[wp_prng_below(&prng, sizeof lefts_ms / sizeof *lefts_ms)];
+        struct wp_buffer *out = fixture->turn.out;
+        out->size = 0;
+        wp_arena_reset(&fixture->arena);
+        int error =
+            wp_session_deliver(session, &fixture->turn, &delivery.deliver, &delivery.envelope, left_ms);
+        size_t size = out->size;
+        assert_int_equal(wp_session_deliver_shared(session, &fixture->turn, &delivery.deliver,
+                             &delivery.envelope, left_ms, &shared),
+            error);
+        assert_int_equal(out->size, 2 * size);
+        assert_memory_equal(out->data, out->data + size, size);
+    }
+    wp_buffer_free(&shared.bytes);
+}
+
 static void receipt_deliver(struct fixture *fixture, uint64_t sequence, Wp__Receipt *receipt)
 {
     Wp__Deliver deliver = WP__DELIVER__INIT;
@@ -1295,6 +1329,7 @@ int main(void)
         TEST(test_publish_to_a_team),
         TEST(test_subscription_identifier_is_refused),
         TEST(test_delivery),
+        TEST(test_shared_delivery_is_what_each_would_get_alone),
         TEST(test_receipt_says_how_a_message_ended),
         TEST(test_delivery_that_is_not_sent),
         TEST(test_acknowledgements_are_gathered),
