@@ -280,7 +280,8 @@ int wp_client_push(struct wp_client *client, uint64_t publish, const Wp__Envelop
         wp_stream_seal(gateway->submits, stream);
     }
     wp_gateway_pump(gateway, shard);
-    if (header->lane != WP__LANE__STAT && /* who sends STAT is heard whatever waits */
+    /* Who sends STAT is heard whatever waits, and so is who adds nothing to it. */
+    if (header->lane != WP__LANE__STAT && wp_stream_waits(stream) &&
         wp_submits_waiting_bytes(gateway->submits, shard) > WP_SHARD_WAITING_MAX) {
         gateway->choked[shard - 1] = 1;
         client->paused_shard = shard;

@@ -283,6 +283,9 @@ static void on_turn(void *context)
 {
     struct wp_gateway *gateway = context;
     if (gateway->submits) {
+        if (wp_submits_routine_open(gateway->submits) == 0) {
+            wp_pace_answered(gateway->pace);
+        }
         pump_all(gateway); /* what a reply gave back to its stream */
         wp_gateway_lease_turn(gateway);
     }

@@ -96,12 +96,16 @@ static void open_add(struct wp_submits *submits, struct shard *shard, const stru
 {
     submits->open += entry->lane == WP__LANE__ROUTINE;
     shard->open += entry->lane == WP__LANE__ROUTINE;
+    shard->teams_open += entry->to_team;
+    entry->stream->teams_open += entry->to_team;
 }
 
 static void open_remove(struct wp_submits *submits, struct shard *shard, const struct entry *entry)
 {
     submits->open -= entry->lane == WP__LANE__ROUTINE;
     shard->open -= entry->lane == WP__LANE__ROUTINE;
+    shard->teams_open -= entry->to_team;
+    entry->stream->teams_open -= entry->to_team;
 }
 
 static void ready_remove(struct shard *shard, struct wp_stream *stream)
@@ -276,6 +280,7 @@ int wp_stream_push(struct wp_submits *submits, struct wp_stream *stream, uint64_
         .publish = publish,
         .slot = submits->slot_free,
         .lane = envelope->header->lane <= WP__LANE__STAT ? envelope->header->lane : WP__LANE__ROUTINE,
+        .to_team = envelope->header->to_team,
         .line = wp_entry_line(stream, envelope->header),
         .size = size,
         .envelope_size = size};
@@ -288,11 +293,22 @@ int wp_stream_push(struct wp_submits *submits, struct wp_stream *stream, uint64_
     return WP_OK;
 }
 
+bool wp_stream_waits(const struct wp_stream *stream)
+{
+    return stream->unsent || stream->held;
+}
+
 /* Each shard keeps its part, so that one that does not answer holds up no other. */
 static bool routine_may_go(const struct wp_submits *submits, const struct shard *shard, uint64_t now_ms)
 {
     return now_ms >= submits->calm_ms || submits->open < WP_CALM_OPEN_MAX ||
            shard->open * submits->shard_count < WP_CALM_OPEN_MAX;
+}
+
+static bool team_must_wait(const struct shard *shard, const struct wp_stream *stream)
+{
+    return stream->unsent->to_team && stream->teams_open > 0 && shard->teams_open >= WP_TEAMS_OPEN_MAX &&
+           stream->ready_lane == WP__LANE__ROUTINE;
 }
 
 /* The link lane that the next message of the stream is to take. */
@@ -330,7 +346,7 @@ bool wp_submits_next(struct wp_submits *submits, uint32_t shard_number, Wp__Lane
     }
     struct wp_stream *stream;
     while ((stream = ready_choose(shard, lowest, turn))) {
-        if (wp_stream_must_wait(stream)) {
+        if (wp_stream_must_wait(stream) || team_must_wait(shard, stream)) {
             ready_remove(shard, stream); /* each answer puts it back */
         } else if (!wp_stream_hold_next(submits, stream)) {
             break;
@@ -555,4 +571,9 @@ uint64_t wp_submits_waiting_bytes(const struct wp_submits *submits, uint32_t sha
 uint64_t wp_submits_count(const struct wp_submits *submits)
 {
     return submits->count;
+}
+
+uint64_t wp_submits_routine_open(const struct wp_submits *submits)
+{
+    return submits->open;
 }

@@ -27,7 +27,12 @@
 /* So long after a STAT message only about so many routine submits are open: a few hundred of them fill every
  * thread and disk on the way, and the next STAT message would wait its turn at each. */
 #define WP_CALM_MS 1000u
-#define WP_CALM_OPEN_MAX 128u
+#define WP_CALM_OPEN_MAX 80u
+
+/* With so many messages to teams open at a shard, a sender's next one waits for the answer to one of its own,
+ * while all that waits is routine. Each is the work of as many as the team has members: more at once are
+ * accepted faster than devices take them, and hold up their shard. */
+#define WP_TEAMS_OPEN_MAX 16u
 
 #define WP_SUBMIT_SEALINGS_MAX 8u /* of one message, when its recipient's devices keep changing */
 
@@ -77,6 +82,9 @@ void wp_stream_close(struct wp_submits *submits, struct wp_stream **stream);
 int wp_stream_push(struct wp_submits *submits, struct wp_stream *stream, uint64_t publish,
     const Wp__Envelope *envelope, uint64_t now_ms);
 
+/* Whether something that was pushed has not left yet. */
+bool wp_stream_waits(const struct wp_stream *stream);
+
 /* Seals what was pushed last; when that fails it goes as it is. */
 void wp_stream_seal(struct wp_submits *submits, struct wp_stream *stream);
 
@@ -124,5 +132,7 @@ bool wp_submits_give_up(struct wp_submits *submits, uint32_t shard, bool up, uin
 uint64_t wp_submits_waiting_bytes(const struct wp_submits *submits, uint32_t shard);
 /* Submits without an answer, over all shards. */
 uint64_t wp_submits_count(const struct wp_submits *submits);
+/* The routine ones of them that were sent. */
+uint64_t wp_submits_routine_open(const struct wp_submits *submits);
 
 #endif

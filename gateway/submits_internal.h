@@ -16,6 +16,7 @@ struct entry {
     uint64_t pushed_ms;
     uint32_t slot;
     Wp__Lane lane;
+    bool to_team;
     uint32_t line;     /* of a plain message to a team from an integration; 0: another one */
     uint32_t attempts; /* times sent */
     uint32_t sealings; /* times that the shard wanted it sealed, or sealed anew */
@@ -38,6 +39,7 @@ struct wp_stream {
     uint64_t turn;
     uint32_t shard;
     uint32_t waiting[LANE_COUNT]; /* unsent entries by their lane */
+    uint32_t teams_open;          /* entries to teams that were sent and have no answer */
     Wp__Lane turn_lane;
     int8_t ready_lane; /* -1: in no list */
     bool integration;
@@ -56,6 +58,7 @@ struct shard {
     Wp__Lane offered_lane;
     uint64_t waiting_bytes;
     uint64_t open;        /* routine submits that were sent and have no answer */
+    uint64_t teams_open;  /* the same of those to teams, in any lane */
     uint64_t retry_ms;    /* nothing is sent before it */
     uint64_t pause_ms;    /* the last one; 0: it takes submits */
     uint64_t answered_ms; /* when it last answered one for good */
@@ -74,7 +77,7 @@ struct wp_submits {
     uint32_t slot_count;
     uint32_t slot_free; /* UINT32_MAX: none */
     uint64_t count;
-    uint64_t open;    /* the same of all shards */
+    uint64_t open;    /* routine submits without an answer, of all shards */
     uint64_t calm_ms; /* until then routine submits leave room for STAT */
     wp_submit_seal seal;
     void *seal_context;

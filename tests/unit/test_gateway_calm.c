@@ -1,5 +1,5 @@
 /* Routine submits leave room for STAT: how many are open after one, that each shard keeps its part, and that
- * what a device sent before its STAT message does not hold that one up. */
+ * what a device sent before its STAT message does not hold that one up. Few messages to teams are open. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -18,6 +18,7 @@ struct gate {
     uint64_t tickets[SHARDS + 1][2 * MANY];
     unsigned sent[SHARDS + 1], stat_sent, answered[SHARDS + 1];
     uint64_t now_ms;
+    bool to_team;
 };
 
 static int setup(void **state)
@@ -51,6 +52,7 @@ static void push(struct gate *gate, uint32_t shard, Wp__Lane lane, unsigned coun
     header.message_id = (ProtobufCBinaryData){16, id};
     header.sender = header.sender_device = header.recipient = (char *)(uintptr_t) "x";
     header.lane = lane;
+    header.to_team = gate->to_team;
     envelope.header = &header;
     for (unsigned i = 0; i < count; i++) {
         assert_int_equal(
@@ -162,6 +164,44 @@ static void test_what_the_link_refused_does_not_hold_up_stat(void **state)
     assert_false(wp_submits_next(gate->submits, 1, WP__LANE__ROUTINE, 7, gate->now_ms, &submit, &lane));
 }
 
+static void test_few_messages_to_teams_are_open(void **state)
+{
+    struct gate *gate = *state;
+    gate->to_team = true;
+    push(gate, 1, WP__LANE__ROUTINE, MANY);
+    pump(gate, 1);
+    assert_int_equal(gate->sent[1], WP_TEAMS_OPEN_MAX);
+    answer(gate, 1, 3);
+    pump(gate, 1);
+    assert_int_equal(gate->sent[1], WP_TEAMS_OPEN_MAX + 3);
+    wp_submits_shard_lost(gate->submits, 1); /* they are sent again, and no more than those */
+    gate->sent[1] = 0;
+    pump(gate, 1);
+    assert_int_equal(gate->sent[1], WP_TEAMS_OPEN_MAX);
+    push(gate, 1, WP__LANE__URGENT, 1);
+    gate->now_ms++;
+    pump(gate, 1);
+    assert_int_equal(gate->sent[1], MANY - 3 + 1);
+}
+
+static void test_a_busy_sender_does_not_keep_others_from_teams(void **state)
+{
+    struct gate *gate = *state;
+    struct wp_stream *busy = gate->streams[1];
+    gate->to_team = true;
+    push(gate, 1, WP__LANE__ROUTINE, MANY);
+    pump(gate, 1);
+    assert_int_equal(wp_stream_open(gate->submits, 1, 9, "berta", "phone", 1, &gate->streams[1]), WP_OK);
+    push(gate, 1, WP__LANE__ROUTINE, 2);
+    pump(gate, 1);
+    assert_int_equal(gate->sent[1], WP_TEAMS_OPEN_MAX + 1);
+    gate->answered[1] = WP_TEAMS_OPEN_MAX;
+    answer(gate, 1, 1); /* hers */
+    pump(gate, 1);
+    assert_int_equal(gate->sent[1], WP_TEAMS_OPEN_MAX + 2);
+    wp_stream_close(gate->submits, &busy);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
 
 int main(void)
@@ -172,6 +212,8 @@ int main(void)
         TEST(test_each_shard_keeps_its_part),
         TEST(test_stat_takes_along_what_is_before_it),
         TEST(test_what_the_link_refused_does_not_hold_up_stat),
+        TEST(test_few_messages_to_teams_are_open),
+        TEST(test_a_busy_sender_does_not_keep_others_from_teams),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -558,6 +558,33 @@ static void test_backpressure(void **state)
     rig_destroy(&rig);
 }
 
+/* What waits of one sender's messages to a team stops that sender, and nobody else at the same shard. */
+static void test_a_backlog_to_a_team_pauses_its_sender_alone(void **state)
+{
+    (void)state;
+    static uint8_t body[WP_SHARD_WAITING_MAX / 8];
+    struct rig *rig = rig_create(&(struct rig_options){0});
+    struct rig_client *anna = rig_client_attach(rig, WP_MQTT_5, "anna/phone");
+    struct rig_client *berta = rig_client_attach(rig, WP_MQTT_5, "berta/phone");
+    uint64_t pauses = wp_metric_get(WP_M_BACKPRESSURE);
+    rig->router.silent = true;
+    for (uint16_t id = 1; id <= WP_TEAMS_OPEN_MAX + 8; id++) {
+        struct wp_mqtt_packet publish = rig_publish_packet("wp/v1/team/ward", id, "");
+        publish.publish.payload = wp_slice(body, id > WP_TEAMS_OPEN_MAX ? sizeof body : 1);
+        rig_client_send(anna, &publish);
+    }
+    RIG_UNTIL(rig, wp_metric_get(WP_M_BACKPRESSURE) > pauses);
+    for (uint16_t id = 1; id <= 3; id++) {
+        struct wp_mqtt_packet publish = rig_publish_packet("wp/v1/to/ward", id, "the same shard");
+        rig_client_send(berta, &publish);
+    }
+    RIG_UNTIL(rig, rig->router.submit_count == WP_TEAMS_OPEN_MAX + 3);
+    assert_int_equal(wp_metric_get(WP_M_BACKPRESSURE), pauses + 1);
+    rig_client_close(&anna);
+    rig_client_close(&berta);
+    rig_destroy(&rig);
+}
+
 int main(void)
 {
     wp_log_init("test", WP_LOG_ERROR);
@@ -580,6 +607,7 @@ int main(void)
         cmocka_unit_test(test_repeated_refusals_are_slowed_down),
         cmocka_unit_test(test_large_body),
         cmocka_unit_test(test_backpressure),
+        cmocka_unit_test(test_a_backlog_to_a_team_pauses_its_sender_alone),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
