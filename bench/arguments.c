@@ -112,6 +112,8 @@ static const struct option_row option_rows[] = {
         "any MQTT broker instead of a playground: QoS 1, lasting sessions (repeatable)", 0, 0, 0},
     {{"null", no_argument, NULL, 'N'}, NULL,
         "a server that does nothing instead of a playground: what the generator itself can drive", 0, 0, 0},
+    {{"dialect", required_argument, NULL, 'D'}, "NAME",
+        "of --target: generic (the default and only one), topics that any broker takes", 0, 0, 0},
     {{"mqtt", required_argument, NULL, 'M'}, "VERSION", "of --target: 3.1.1 (default) or 5", 0, 0, 0},
     {{"login", required_argument, NULL, 'L'}, "FILE",
         "with --target: what each device shows, NAME:PASSWORD in the file's first line", 0, 0, 0},
@@ -213,7 +215,7 @@ static int options_take(int argc, char **argv, struct wp_bench_arguments *argume
             arguments->dir = optarg;
         } else if (letter == 'j') {
             arguments->json = optarg;
-        } else if (letter == 'A' || letter == 'M' || letter == 'L' || letter == 'w' + 128) {
+        } else if (letter == 'A' || letter == 'D' || letter == 'M' || letter == 'L' || letter == 'w' + 128) {
             if (wp_bench_target_take(arguments, letter, optarg) != WP_OK) {
                 return WP_E_INVALID;
             }
@@ -270,7 +272,8 @@ static const char *misfit_of(const struct wp_bench_arguments *arguments)
                : kind == WP_BENCH_MIXED ? "--target: a plain broker knows no lanes"
                                         : NULL;
     }
-    return arguments->login.name[0]                       ? "--login without --target"
+    return arguments->dialect_named                       ? "--dialect without --target"
+           : arguments->login.name[0]                     ? "--login without --target"
            : kind != WP_BENCH_LOAD && arguments->check    ? "--check, --history or --fault"
            : kind != WP_BENCH_LOAD && arguments->beside   ? "--beside"
            : kind != WP_BENCH_LOAD && arguments->rate_max ? "--rate max"

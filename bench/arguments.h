@@ -59,6 +59,7 @@ struct wp_bench_arguments {
     uint32_t watched_count;
     struct wp_bench_login login;
     bool null_server; /* instead of a playground */
+    bool dialect_named;
     bool mqtt5;
     bool rate_max; /* the highest rate that is sustained */
     bool tls;

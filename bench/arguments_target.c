@@ -42,6 +42,14 @@ static int login_take(struct wp_bench_arguments *arguments, const char *path)
 
 int wp_bench_target_take(struct wp_bench_arguments *arguments, int letter, const char *text)
 {
+    if (letter == 'D') {
+        arguments->dialect_named = strcmp(text, "generic") == 0;
+        if (!arguments->dialect_named) {
+            fprintf(
+                stderr, "wardpost-bench: --dialect is generic; Wardpost's own is spoken with --playground\n");
+        }
+        return arguments->dialect_named ? WP_OK : WP_E_INVALID;
+    }
     if (letter == 'M') {
         arguments->mqtt5 = strcmp(text, "5") == 0;
         if (!arguments->mqtt5 && strcmp(text, "3.1.1") != 0) {

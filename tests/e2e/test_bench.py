@@ -138,7 +138,7 @@ def bench_plain(broker, scenario, *more, check=0):
 @pytest.mark.parametrize("scenario, more", [("online", ("--rate", 50)), ("drain", ("--messages", 100)), ("fanout", ())])
 def test_any_broker_can_be_measured(scenario, more, version, level):
     broker = PlainBroker()
-    answer = json.loads(bench_plain(broker, scenario, *more, "--mqtt", version).stdout)
+    answer = json.loads(bench_plain(broker, scenario, *more, "--dialect", "generic", "--mqtt", version).stdout)
     assert broker.versions == {level}
     assert answer["end_to_end_us"]["count"] >= 8 and answer["undelivered"] == answer["repeated"] == answer["refused"] == 0
     assert [process["name"] for process in answer["processes"]] == ["generator"] and "disk_floor_us" not in answer
@@ -185,6 +185,8 @@ def test_the_generator_shows_what_it_can_drive_by_itself(scenario, more, latency
     (("drain", "--null"), USAGE, "that server only answers"),
     (("online", "--null", "--target", "127.0.0.1:1"), USAGE, "online has no --null with --target"),
     (("online", "--target", "127.0.0.1:1", "--mqtt", 4), USAGE, "3.1.1 or 5"),
+    (("online", "--target", "127.0.0.1:1", "--dialect", "amqp"), USAGE, "is generic"),
+    (("online", "--dialect", "generic"), USAGE, "--dialect without --target"),
     (("online", "--target", "127.0.0.1:1", "--watch", "x"), USAGE, "NAME=PID"),
     (("online", "--target", "127.0.0.1:1"), UNAVAILABLE, "connection refused"),
     (("online", "--target", "127.0.0.1:1", "--login", "/dev/null"), USAGE, "no NAME:PASSWORD"),
