@@ -1,6 +1,6 @@
 # The developer's commands. The work stands in tools/ (set-up, build, test, demo) and in CMake; this file names it.
 .DEFAULT_GOAL := help
-.PHONY: help setup build install demo demo-stop test check soak asan peers compare fuzz coverage format tidy fresh-machine clean
+.PHONY: help setup build install demo demo-stop test check soak asan peers goals compare fuzz coverage format tidy fresh-machine clean
 
 EFFORT ?= full
 MINUTES ?= 10
@@ -51,6 +51,10 @@ peers: ## RabbitMQ, NATS and Wardpost under the same load and the same kills, ab
 	@tools/setup peers
 	@tools/build release $(PROGRAMS)
 	@WP_BUILD=build/release /usr/bin/python3 tests/chaos/peers/peers.py --runs $(RUNS)
+
+goals: build ## the goals for throughput and latency on this machine, RUNS=5 runs of 3 minutes (AGAINST=DIR: in turn with another build's bin)
+	@tools/setup test
+	@WP_BUILD=build/release /usr/bin/python3 tests/perf/goals.py --runs $(if $(filter command line,$(origin RUNS)),$(RUNS),5) $(if $(AGAINST),--against "$(AGAINST)")
 
 compare: ## throughput and latency of Wardpost, NATS, RabbitMQ and mosquitto side by side, RUNS=3 rounds of 4 minutes (root)
 	@tools/setup peers

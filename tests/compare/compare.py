@@ -1,6 +1,6 @@
 """Wardpost and other brokers under the same load: README.md. `make compare` runs it.
 
-    WP_BUILD=build/release /usr/bin/python3 tests/compare/compare.py [--runs N] [--only nats] [--seconds S]
+    WP_BUILD=build/release /usr/bin/python3 tests/compare/compare.py [--runs N] [--only nats] [--scenario accept] [--seconds S]
 """
 import argparse
 import json
@@ -45,7 +45,7 @@ def bench(words, path):
     return None
 
 
-def measure(broker, number, seconds, figures):
+def measure(broker, number, arguments, figures):
     folder = folder_for_playgrounds() / "compare"
     shutil.rmtree(folder, ignore_errors=True)
     folder.mkdir(parents=True)
@@ -53,9 +53,11 @@ def measure(broker, number, seconds, figures):
         broker.start(folder)
         result = None
         for figure, (load, take) in LOADS.items():
-            if load:  # with recipients of its own: for others something may still wait
+            if load and arguments.scenario not in (None, load[0]):
+                result = None
+            elif load:  # with recipients of its own: for others something may still wait
                 path = OUT / "runs" / f"{broker.name}, {' '.join(map(str, load[1:])).strip('-')}, {number}.json"
-                result = bench([*load, "--users", 1000, "--seconds", seconds, "--prefix", f"{load[0]}{load[-1]}", *broker.words()], path)
+                result = bench([*load, "--users", 1000, "--seconds", arguments.seconds, "--prefix", f"{load[0]}{load[-1]}", *broker.words()], path)
             if result and take(result):  # a latency of nothing is none
                 figures[broker.name].setdefault(figure, {})[number] = (take(result), path)
     except RuntimeError as error:
@@ -135,6 +137,7 @@ def main():
     parser.add_argument("--runs", type=int, default=3, help="rounds (default 3)")
     parser.add_argument("--seconds", type=int, default=8, help="of each measurement (default 8)")
     parser.add_argument("--only", default="", help="those whose name has this word, and Wardpost")
+    parser.add_argument("--scenario", choices=sorted({load[0] for load, _ in LOADS.values() if load}), help="this one alone")
     arguments = parser.parse_args()
     wanted = [broker for broker in brokers.every() if arguments.only.lower() in broker.name.lower() or "Wardpost, 3" in broker.name]
     shutil.rmtree(OUT, ignore_errors=True)
@@ -143,7 +146,7 @@ def main():
     for number in range(1, arguments.runs + 1):
         for broker in wanted:
             print(f"round {number} of {arguments.runs}: {broker.name}", flush=True)
-            measure(broker, number, arguments.seconds, figures)
+            measure(broker, number, arguments, figures)
     tell(wanted, figures)
     page_write(wanted, figures)
     return 0 if all(figures.values()) else 1

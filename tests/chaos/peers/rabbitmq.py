@@ -3,15 +3,18 @@
 The client is a socket with the frame codec of python3-pika: its blocking connection waits for each confirm, so it cannot pipeline."""
 import collections
 import os
+import pathlib
 import shutil
 import socket
-import subprocess
 import time
 
 from load import RECIPIENTS, Answer, Closed, Delivery
 from processes import Process, free_ports
 
-FOLDER = "/usr/lib/rabbitmq/bin"  # not the wrapper in PATH, which becomes the user rabbitmq
+# WP_RABBITMQ names another installation than Debian's. Not the wrapper in PATH, which becomes the user rabbitmq.
+PREFIX = os.environ.get("WP_RABBITMQ")
+SERVER = pathlib.Path(f"{PREFIX}/lib/rabbitmq/sbin" if PREFIX else "/usr/lib/rabbitmq/bin").absolute() / "rabbitmq-server"
+PATH = f"{os.path.abspath(PREFIX)}/bin:{os.environ['PATH']}" if PREFIX else os.environ["PATH"]  # its Erlang first
 PREFETCH = 64
 
 
@@ -128,8 +131,8 @@ class Cluster:
         cookie = home / ".erlang.cookie"
         cookie.write_text(f"peers{os.getpid()}")
         cookie.chmod(0o400)
-        common = {"HOME": str(home), "ERL_EPMD_PORT": str(ports[6]), "ERL_EPMD_ADDRESS": "127.0.0.1", "LC_ALL": "C.UTF-8"}
-        self.names = Process([shutil.which("epmd"), "-address", "127.0.0.1", "-port", ports[6]], folder / "epmd.log", common)
+        common = {"HOME": str(home), "PATH": PATH, "ERL_EPMD_PORT": str(ports[6]), "ERL_EPMD_ADDRESS": "127.0.0.1", "LC_ALL": "C.UTF-8"}
+        self.names = Process([shutil.which("epmd", path=PATH), "-address", "127.0.0.1", "-port", ports[6]], folder / "epmd.log", common)
         names = [f"node-{node + 1}@localhost" for node in range(3)]
         lines = ["cluster_formation.peer_discovery_backend = classic_config", "loopback_users.guest = true"]
         lines += [f"cluster_formation.classic_config.nodes.{node + 1} = {name}" for node, name in enumerate(names)]
@@ -142,12 +145,13 @@ class Cluster:
                 "RABBITMQ_LOG_BASE": str(folder), "RABBITMQ_ENABLED_PLUGINS_FILE": str(folder / "plugins"),
                 "RABBITMQ_PID_FILE": str(folder / f"{name}.pid"), "RUNNING_UNDER_SYSTEMD": "1", "NOTIFY_SOCKET": "",
                 "RABBITMQ_SERVER_ADDITIONAL_ERL_ARGS": "-start_epmd false -kernel inet_dist_use_interface {127,0,0,1}"}
-            self.nodes.append(Process([f"{FOLDER}/rabbitmq-server"], folder / f"{name}.out", {**common, **environment}))
+            self.nodes.append(Process([SERVER], folder / f"{name}.out", {**common, **environment}))
 
     @staticmethod
     def version():
-        words = ["dpkg-query", "-W", "-f", "${Version}", "rabbitmq-server"]
-        return subprocess.run(words, capture_output=True, text=True, check=True).stdout.partition("-")[0]
+        for core in SERVER.resolve().parents[1].glob("plugins/rabbit-[0-9]*"):
+            return core.name.partition("-")[2]
+        raise SystemExit(f'no RabbitMQ at "{SERVER}": run tools/setup peers, or look at WP_RABBITMQ')
 
     def start(self, nodes):
         if self.names.ended():
