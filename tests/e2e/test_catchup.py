@@ -11,7 +11,7 @@ SETTINGS = {router: {"storage.log_keep_bytes": 0, "storage.write_buffer_bytes": 
 def test_a_router_that_was_away_becomes_level_under_load(make_playground):
     playground = make_playground("--routers", "3", settings=SETTINGS)
     # Who lacks less than 512 entries of a shard gets those: many entries need many messages, and few in each.
-    words = ["--messages", 20000, "--window", 64, "--queued", 4000 // SLOW, "--emptied", 0, "--replaced", 0, "--rate", 200 // SLOW, "--users", 100,
+    words = ["--messages", 20000, "--window", 24, "--queued", 4000 // SLOW, "--emptied", 0, "--replaced", 0, "--rate", 200 // SLOW, "--users", 100,
              "--settle", 1, "--baseline", 2, "--two", 1, "--after", 1]
     report = measure(playground, arguments_parser().parse_args([str(word) for word in words]))
     away = report["catch_ups"][0]
