@@ -46,9 +46,7 @@ struct wp_connection {
     uint32_t head, next, tail; /* free-running slot numbers: open publishes are [head, tail) */
     uint32_t stream_count;     /* open, and sent on this stream */
     uint32_t open_count;
-    struct open_publish open[OPEN_SLOTS];
     uint32_t ask_count; /* all of them were asked on this stream */
-    struct open_ask asks[ASK_SLOTS];
     struct wp_buffer input;
     size_t input_read; /* bytes of input already handed out as events */
     struct wp_buffer output;
@@ -56,6 +54,9 @@ struct wp_connection {
     struct wp_slice pending_text; /* of a DOWN that we made ourselves */
     uint8_t pending_code;
     bool pending_down;
+    /* Large, and a delivery needs neither: behind the rest. */
+    struct open_publish open[OPEN_SLOTS];
+    struct open_ask asks[ASK_SLOTS];
 };
 
 /* --- connection_incoming.c: packets as events; pure --- */

@@ -45,35 +45,30 @@ void wp_uuid_format(const uint8_t id[WP_UUID_SIZE], char ret_text[WP_UUID_TEXT_S
     *out = '\0';
 }
 
-static int digit_value(uint8_t c)
+/* 0 to 15, or 16 and more for what is no digit. Without a branch: digits and letters come at random. */
+static unsigned digit_value(uint8_t c)
 {
-    if (c >= '0' && c <= '9') {
-        return c - '0';
-    }
-    c |= 0x20;
-    return c >= 'a' && c <= 'f' ? c - 'a' + 10 : -1;
+    unsigned digit = (unsigned)c - '0' < 10, letter = ((unsigned)c | 0x20) - 'a' < 6;
+    return (c & 15u) + 9 * letter + 16 * (1 - (digit | letter));
 }
 
 int wp_uuid_parse(struct wp_slice text, uint8_t ret_id[WP_UUID_SIZE])
 {
     uint8_t id[WP_UUID_SIZE];
-    unsigned nibbles = 0;
+    unsigned all = 0;
     if (text.size != WP_UUID_TEXT_SIZE - 1) {
         return WP_E_INVALID;
     }
-    for (unsigned i = 0; i < text.size; i++) {
-        if (is_dash_place(i)) {
-            if (text.data[i] != '-') {
-                return WP_E_INVALID;
-            }
-            continue;
-        }
-        int value = digit_value(text.data[i]);
-        if (value < 0) {
+    for (unsigned i = 0, place = 0; i < WP_UUID_SIZE; i++, place += 2) {
+        if (is_dash_place(place) && text.data[place++] != '-') {
             return WP_E_INVALID;
         }
-        id[nibbles / 2] = (uint8_t)(nibbles % 2 ? id[nibbles / 2] << 4 | value : value);
-        nibbles++;
+        unsigned high = digit_value(text.data[place]), low = digit_value(text.data[place + 1]);
+        id[i] = (uint8_t)(high << 4 | low);
+        all |= high | low;
+    }
+    if (all >= 16) {
+        return WP_E_INVALID;
     }
     memcpy(ret_id, id, WP_UUID_SIZE);
     return WP_OK;

@@ -48,6 +48,9 @@ bool wp_mqtt_utf8_valid(struct wp_slice text)
             at += 8;
             continue;
         }
+        if (text.size - at < 8 && text.size >= 8 && plain_eight(text.data + text.size - 8)) {
+            return true;
+        }
         size_t size = sequence_size(text.data + at, text.size - at);
         if (size == 0) {
             return false;
