@@ -6,17 +6,16 @@
 
 #include <stdlib.h>
 #include <string.h>
+#include <time.h>
 
 #include "base/error.h"
 #include "storage/body.h"
 #include "storage/rows.h"
 
 #define SHARD_BYTES_MIN (256ull * 1024)
-#define AHEAD 6u       /* operations whose place is fetched before it is their turn */
-#define LATE_FACTOR 4u /* a table so many times too large is settled by who fills it */
-/* What came and went costs the disk nothing, but a start has to do it again: so this part of it counts
- * towards the next flush. */
-#define PASSING_SHARE 4u
+#define AHEAD 6u            /* operations whose place is fetched before it is their turn */
+#define LATE_FACTOR 4u      /* a table so many times too large is settled by who fills it */
+#define BRAKE_US_MAX 20000u /* of one commit */
 
 enum operation { PUT, INSERT, DELETE, DELETE_RANGE, DELETE_RUN };
 
@@ -211,6 +210,15 @@ static uint64_t shard_bytes_max(const struct wp_behind *behind)
     return share > least ? share : least;
 }
 
+static void brake(const struct wp_behind *behind, uint64_t grown_bytes)
+{
+    uint64_t rest_us = __atomic_load_n(&behind->brake_us_per_kib, __ATOMIC_RELAXED) * grown_bytes / 1024;
+    if (rest_us > 0) {
+        const struct timespec rest = {0, (long)(rest_us < BRAKE_US_MAX ? rest_us : BRAKE_US_MAX) * 1000};
+        clock_nanosleep(CLOCK_MONOTONIC, 0, &rest, NULL);
+    }
+}
+
 int wp_state_commit(struct wp_store *store, struct wp_state_batch *batch, uint32_t number,
     uint64_t applied_index, uint64_t applied_term)
 {
@@ -238,14 +246,16 @@ int wp_state_commit(struct wp_store *store, struct wp_state_batch *batch, uint32
     bool was_due = shard->due;
     shard->due = bytes > bytes_max;
     bool late = bytes > LATE_FACTOR * bytes_max;
-    bool soon = shard->due && !was_due;
+    bool behind = was_due && bytes > bytes_max + bytes_max / 2;
+    bool soon = behind || (shard->due && !was_due);
     pthread_mutex_unlock(&shard->guard);
-    uint64_t passing = batch->operations.size / PASSING_SHARE;
-    __atomic_add_fetch(&store->behind.unflushed_bytes, grown > passing ? grown : passing, __ATOMIC_RELAXED);
+    __atomic_add_fetch(&store->behind.unflushed_bytes, grown, __ATOMIC_RELAXED);
+    __atomic_add_fetch(&store->behind.committed_bytes, batch->operations.size, __ATOMIC_RELAXED);
     wp_state_batch_clear(batch);
     if (soon && !error) {
-        store->body->settle_soon(store);
+        store->body->settle_soon(store, behind);
     }
+    brake(&store->behind, grown);
     return error || !late ? error : wp_behind_settle(store, number);
 }
 
@@ -361,6 +371,7 @@ bool wp_behind_moved(struct wp_store *store, uint32_t number)
 void wp_behind_flush_begins(struct wp_store *store)
 {
     __atomic_store_n(&store->behind.unflushed_bytes, 0, __ATOMIC_RELAXED);
+    __atomic_store_n(&store->behind.committed_bytes, 0, __ATOMIC_RELAXED);
     __atomic_store_n(&store->behind.logged_bytes, 0, __ATOMIC_RELAXED);
 }
 

@@ -18,6 +18,7 @@
 #include "storage/store.h"
 
 #define WP_BEHIND_BYTES_MAX (32ull * 1024 * 1024) /* of all tables of a store, roughly */
+#define WP_BEHIND_PASSING_SHARE 4u /* of what is committed counts towards a flush, whatever stays of it */
 
 struct wp_behind_shard;
 
@@ -25,10 +26,12 @@ struct wp_behind {
     pthread_mutex_t guard;                               /* of making a shard's tables */
     struct wp_behind_shard *shards[WP_STORE_SHARDS_MAX]; /* NULL: never committed; atomic */
     uint32_t shard_count;
-    uint64_t bytes_max;       /* of all tables; the body may set it before the first commit */
-    uint64_t unflushed_bytes; /* what counts towards the next flush; atomic */
-    uint64_t logged_bytes;    /* of log entries since then; atomic */
-    uint32_t due_from;        /* where wp_behind_settle_due goes on */
+    uint64_t bytes_max;        /* of all tables; the body may set it before the first commit */
+    uint64_t unflushed_bytes;  /* by which tables grew since the last flush began; atomic */
+    uint64_t committed_bytes;  /* of batches since then, whether they stayed or not; atomic */
+    uint64_t logged_bytes;     /* of log entries since then; atomic */
+    uint64_t brake_us_per_kib; /* that a commit rests for what it adds; set by the body; atomic */
+    uint32_t due_from;         /* where wp_behind_settle_due goes on */
 };
 
 void wp_behind_init(struct wp_behind *behind);

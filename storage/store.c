@@ -112,7 +112,12 @@ void wp_state_flush_if_due(struct wp_store *store)
      */
     bool long_log = store->log_flush_bytes > 0 &&
                     __atomic_load_n(&store->behind.logged_bytes, __ATOMIC_RELAXED) > store->log_flush_bytes;
-    if (long_log || __atomic_load_n(&store->behind.unflushed_bytes, __ATOMIC_RELAXED) > store->flush_bytes) {
+    /* What came and went costs the disk nothing, but a start has to do it again. */
+    bool long_start =
+        __atomic_load_n(&store->behind.committed_bytes, __ATOMIC_RELAXED) / WP_BEHIND_PASSING_SHARE >
+        store->flush_bytes;
+    if (long_log || long_start ||
+        __atomic_load_n(&store->behind.unflushed_bytes, __ATOMIC_RELAXED) > store->flush_bytes) {
         store->body->state_flush_soon(store);
     }
 }

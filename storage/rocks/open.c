@@ -301,6 +301,7 @@ static void store_free(struct rocks_store *store)
     pthread_mutex_destroy(&store->state_guard);
     pthread_cond_destroy(&store->flusher_wake);
     pthread_mutex_destroy(&store->keeper_guard);
+    pthread_mutex_destroy(&store->priority.guard);
     pthread_cond_destroy(&store->keeper_wake);
     free(store->positions);
     free(store->markers);
@@ -351,10 +352,12 @@ static struct rocks_store *store_create(const struct wp_store_config *config)
     store->base.flush_bytes = store->sizes.write_buffer_bytes / 4 * 3;
     store->base.log_flush_bytes = store->sizes.log_wal_bytes / 2;
     store->base.behind.unflushed_bytes = flush_offset(store->base.flush_bytes);
+    store->base.behind.committed_bytes = flush_offset(WP_BEHIND_PASSING_SHARE * store->base.flush_bytes);
     store->base.behind.logged_bytes = flush_offset(store->base.log_flush_bytes);
     pthread_mutex_init(&store->queue_guard, NULL);
     pthread_mutex_init(&store->state_guard, NULL);
     pthread_mutex_init(&store->keeper_guard, NULL);
+    pthread_mutex_init(&store->priority.guard, NULL);
     condition_init(&store->queue_filled);
     condition_init(&store->reset_done);
     condition_init(&store->flusher_wake);

@@ -18,6 +18,7 @@
 
 #include <pthread.h>
 #include <rocksdb/c.h>
+#include <sys/types.h>
 
 #include "base/buffer.h"
 #include "storage/body.h"
@@ -67,6 +68,19 @@ struct rocks_reset {
     const struct wp_log_hard_state *hard; /* NULL = unchanged */
 };
 
+#define ROCKS_SLOWDOWN_FILES 60 /* at level 0, from which on RocksDB holds writes back */
+#define ROCKS_BACKGROUND_MAX 8u
+
+/* The threads whose work can wait. */
+struct rocks_priority {
+    pthread_mutex_t guard; /* of all this */
+    id_t threads[ROCKS_BACKGROUND_MAX];
+    uint32_t count;
+    int usual; /* nice value */
+    bool back; /* they have a higher one now */
+    uint64_t pressed_until_us;
+};
+
 struct rocks_store {
     struct wp_store base;
     struct wp_store_sizes sizes;
@@ -114,6 +128,7 @@ struct rocks_store {
     bool flush_due;
     bool flusher_stop;
     pthread_t flusher;
+    struct rocks_priority priority;
 
     pthread_mutex_t keeper_guard; /* of disk, keeper_stop */
     pthread_cond_t keeper_wake;
@@ -123,6 +138,13 @@ struct rocks_store {
     pthread_t keeper;
     unsigned threads_started; /* committer, keeper, flusher in this order */
 };
+
+/* priority.c */
+/* By the flusher, at its start and its end: in between it and RocksDB's threads may step back. */
+void rocks_priority_begin(struct rocks_priority *priority);
+void rocks_priority_end(struct rocks_priority *priority);
+/* Any thread, now and then: whether their work is `behind`. */
+void rocks_priority_observe(struct rocks_priority *priority, bool behind);
 
 /* options.c */
 void rocks_options_create(struct rocks_store *store);
@@ -137,7 +159,9 @@ int rocks_error(struct rocks_store *store, const char *operation, char **text);
 rocksdb_compactionfilter_t *rocks_throttle_create(struct rocks_store *store);
 /* Bytes a second for compactions, with so many files at level 0 and so much free space; 0 = no rests. */
 uint64_t rocks_throttle_rate(const struct wp_store_sizes *sizes, uint64_t level0_files, uint64_t free_bytes);
-/* Sets that rate by how things stand. Any thread, while the instance is open. */
+/* How long a commit rests for each KiB that it leaves, in microseconds. */
+uint64_t rocks_throttle_brake(uint64_t level0_files);
+/* Sets both, and the priority, by how things stand. Any thread, while the instance is open. */
 void rocks_throttle_refresh(struct rocks_store *store);
 
 /* shard.c */
@@ -217,7 +241,7 @@ int rocks_state_commit(struct wp_store *store, struct wp_body_batch *batch, uint
 int rocks_state_get(struct wp_store *store, struct wp_slice key, struct wp_buffer *out);
 void rocks_state_applied(struct wp_store *store, uint32_t shard, uint64_t *ret_index, uint64_t *ret_term);
 uint64_t rocks_state_durable_index(struct wp_store *store, uint32_t shard);
-void rocks_settle_soon(struct wp_store *store);
+void rocks_settle_soon(struct wp_store *store, bool behind);
 void rocks_state_flush_soon(struct wp_store *store);
 int rocks_state_flush(struct wp_store *store);
 /* Keeps RocksDB's text as the store's failure. */

@@ -301,9 +301,10 @@ static void flusher_tell(struct rocks_store *store, bool *what)
     pthread_cond_signal(&store->flusher_wake);
 }
 
-void rocks_settle_soon(struct wp_store *base)
+void rocks_settle_soon(struct wp_store *base, bool behind)
 {
     struct rocks_store *store = (struct rocks_store *)base;
+    rocks_priority_observe(&store->priority, behind);
     flusher_tell(store, &store->settle_due);
 }
 
@@ -367,6 +368,7 @@ void *rocks_flusher_run(void *context)
 {
     static const struct timespec rest = {0, SETTLE_REST_MS * 1000000L};
     struct rocks_store *store = context;
+    rocks_priority_begin(&store->priority);
     pthread_mutex_lock(&store->state_guard);
     while (!store->flusher_stop) {
         if (!store->flush_due && !store->settle_due) {
@@ -386,5 +388,6 @@ void *rocks_flusher_run(void *context)
         store->settle_due = store->settle_due || more;
     }
     pthread_mutex_unlock(&store->state_guard);
+    rocks_priority_end(&store->priority);
     return NULL;
 }

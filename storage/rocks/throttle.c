@@ -5,10 +5,13 @@
  * RocksDB's C interface cannot change a rate limiter, which flushes would share. A compaction filter sees
  * each row on the thread that compacts, with no lock held: ours keeps all of them and rests between portions.
  *
+ * When they fall behind all the same, commits are braked, little by little. RocksDB would hold up a whole
+ * table at once, and then a reactor stands still for longer than an election takes.
+ *
  * Invariants:
  *   1. No row is changed or removed here.
- *   2. Nothing rests when twice the files that start a compaction wait, which is before RocksDB slows writes
- *      down (options.c), nor when the disk is short of space. */
+ *   2. No compaction rests when twice the files that start a compaction wait, which is before RocksDB slows
+ * writes down (options.c), nor when the disk is short of space. */
 #include <stdlib.h>
 #include <time.h>
 
@@ -18,6 +21,8 @@
 #define PORTION_BYTES (64u * 1024)
 #define ROW_BYTES 64u    /* what a row costs beside its bytes: small ones take the processor, not the disk */
 #define LEISURE_SHARE 8u /* of the background rate, while nothing presses */
+#define BRAKE_FILES 36u  /* at level 0; more than twice the most that start a compaction */
+#define BRAKE_US_PER_KIB_MAX 250u /* 4 MB a second */
 
 uint64_t rocks_throttle_rate(const struct wp_store_sizes *sizes, uint64_t level0_files, uint64_t free_bytes)
 {
@@ -30,15 +35,24 @@ uint64_t rocks_throttle_rate(const struct wp_store_sizes *sizes, uint64_t level0
     return least + (sizes->background_bytes_per_s - least) * over * over / (trigger * trigger);
 }
 
+uint64_t rocks_throttle_brake(uint64_t level0_files)
+{
+    const uint64_t span = ROCKS_SLOWDOWN_FILES - BRAKE_FILES;
+    uint64_t over = level0_files > BRAKE_FILES ? level0_files - BRAKE_FILES : 0;
+    return over < span ? BRAKE_US_PER_KIB_MAX * over * over / (span * span) : BRAKE_US_PER_KIB_MAX;
+}
+
 void rocks_throttle_refresh(struct rocks_store *store)
 {
     struct wp_store_disk disk;
     rocks_disk(&store->base, &disk);
-    char *files = rocksdb_property_value(store->state, "rocksdb.num-files-at-level0");
-    uint64_t rate =
-        files ? rocks_throttle_rate(&store->sizes, strtoull(files, NULL, 10), disk.free_bytes) : 0;
-    rocksdb_free(files);
+    char *text = rocksdb_property_value(store->state, "rocksdb.num-files-at-level0");
+    uint64_t files = text ? strtoull(text, NULL, 10) : 0;
+    uint64_t rate = text ? rocks_throttle_rate(&store->sizes, files, disk.free_bytes) : 0;
+    rocksdb_free(text);
+    __atomic_store_n(&store->base.behind.brake_us_per_kib, rocks_throttle_brake(files), __ATOMIC_RELAXED);
     __atomic_store_n(&store->compaction_bytes_per_s, rate, __ATOMIC_RELAXED);
+    rocks_priority_observe(&store->priority, rate == 0);
 }
 
 static void portion_count(struct rocks_store *store, size_t size)

@@ -9,6 +9,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/resource.h>
 #include <sys/stat.h>
 
 #include "base/error.h"
@@ -409,6 +410,42 @@ static void compactions_speed_up_when_files_pile_up_or_space_is_short(void **sta
     assert_int_equal(rocks_throttle_rate(&sizes, 0, 199 * MIB), 0);
 }
 
+static void commits_are_braked_little_by_little_before_rocksdb_holds_them_up(void **state)
+{
+    (void)state;
+    assert_int_equal(rocks_throttle_brake(36), 0);
+    assert_int_equal(rocks_throttle_brake(48), 62);
+    assert_int_equal(rocks_throttle_brake(ROCKS_SLOWDOWN_FILES), 250);
+    assert_int_equal(rocks_throttle_brake(1000), 250);
+    static char value[64 * 1024];
+    memset(value, 'x', sizeof value - 1);
+    uint64_t longest_us = 0;
+    for (unsigned i = 1; i <= 3; i++) { /* the keeper may release the brake in between */
+        char key[] = {(char)('a' + i), '\0'};
+        __atomic_store_n(&store->behind.brake_us_per_kib, 250, __ATOMIC_RELAXED);
+        uint64_t began_us = __real_wp_clock_mono_us();
+        assert_int_equal(suite_put(store, 1, i, 1, key, value), WP_OK);
+        uint64_t took_us = __real_wp_clock_mono_us() - began_us;
+        longest_us = took_us > longest_us ? took_us : longest_us;
+    }
+    assert_true(longest_us >= 64 * 250);
+}
+
+/* This thread stands for the flusher. That nothing is behind a moment later does not take it back. */
+static void background_threads_come_forward_when_they_are_behind(void **state)
+{
+    (void)state;
+    struct rocks_priority own = {.guard = PTHREAD_MUTEX_INITIALIZER};
+    int usual = getpriority(PRIO_PROCESS, 0);
+    rocks_priority_begin(&own);
+    rocks_priority_observe(&own, false);
+    assert_int_equal(getpriority(PRIO_PROCESS, 0) > usual, own.count > 0 && usual < 19);
+    rocks_priority_observe(&own, true);
+    rocks_priority_observe(&own, false);
+    assert_int_equal(getpriority(PRIO_PROCESS, 0), usual);
+    rocks_priority_end(&own);
+}
+
 /* 1 MiB at an eighth of 16 MiB a second: half a second. */
 static void a_compaction_takes_its_time_and_keeps_every_row(void **state)
 {
@@ -448,6 +485,8 @@ int main(void)
         STEP(commits_flush_by_themselves_when_due),
         STEP(a_long_log_is_a_reason_to_flush),
         STEP(compactions_speed_up_when_files_pile_up_or_space_is_short),
+        STEP(commits_are_braked_little_by_little_before_rocksdb_holds_them_up),
+        STEP(background_threads_come_forward_when_they_are_behind),
         STEP(a_compaction_takes_its_time_and_keeps_every_row),
     };
 #undef STEP

@@ -310,6 +310,27 @@ static void what_came_and_went_counts_little_towards_a_flush(void **state)
     wp_store_close(&store);
 }
 
+/* A busy queue always holds something, which each flush writes in vain: that it is there again a moment later
+ * must not bring the next one nearer, as long as it is less than a flush by itself. */
+static void what_stays_and_what_passes_do_not_add_up(void **state)
+{
+    (void)state;
+    enum { FLUSH_BYTES = 100000 };
+    static const uint8_t value[FLUSH_BYTES * 3 / 4], key[5] = {0, 0, 0, 1, 'k'};
+    struct wp_store *store = wp_sim_create();
+    struct wp_state_batch *batch = wp_state_batch_create(store);
+    wp_sim_flush_bytes_set(store, FLUSH_BYTES);
+    store->behind.bytes_max = 10 * FLUSH_BYTES;
+    for (uint64_t index = 1; index <= 6; index++) {
+        wp_state_put(batch, wp_slice(key, sizeof key), wp_slice(value, sizeof value));
+        assert_int_equal(wp_state_commit(store, batch, 1, index, 1), WP_OK);
+        wp_state_flush_if_due(store);
+        assert_int_equal(wp_state_durable_index(store, 1), index < 6 ? 0 : 6);
+    }
+    wp_state_batch_destroy(&batch);
+    wp_store_close(&store);
+}
+
 /* The map against a plain array, with versions kept along the way. */
 static void map_agrees_with_an_array_in_every_version(void **state)
 {
@@ -422,6 +443,7 @@ int main(void)
         cmocka_unit_test(rows_from_elsewhere_leave_the_reserve_alone),
         cmocka_unit_test(flush_comes_by_bytes),
         cmocka_unit_test(what_came_and_went_counts_little_towards_a_flush),
+        cmocka_unit_test(what_stays_and_what_passes_do_not_add_up),
         cmocka_unit_test(map_agrees_with_an_array_in_every_version),
         cmocka_unit_test(torn_frames_are_told_from_whole_ones),
     };

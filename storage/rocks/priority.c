@@ -1,0 +1,100 @@
+/* What is written behind, flushed or compacted steps back for the threads on a message's way, as long as it
+ * keeps up. It runs for tens of milliseconds at a time; with the same priority a STAT message waits for that
+ * at each of its some ten hand-overs. With a lower one for good, a machine that is busy for long lets tables
+ * pile up until a reactor has to write them itself, and stands still for half a second.
+ *
+ * Linux has a nice value for each thread (sched(7)). To take a higher one back needs RLIMIT_NICE or root.
+ *
+ * Invariants:
+ *   1. No thread steps back that could not come forward again.
+ *   2. `threads` names only threads that live: RocksDB's are the process's for ever, and the flusher takes
+ *      all of them out before it ends. */
+#include <dirent.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/resource.h>
+#include <unistd.h>
+
+#include "base/clock.h"
+#include "storage/rocks/rocks.h"
+
+#define NICE_MORE 10        /* a ninth of the weight */
+#define PRESSED_US 2000000u /* after the last sign that they are behind */
+
+/* On a thread that is thrown away, for it may not come back. */
+static void *return_try(void *ret_possible)
+{
+    int usual = getpriority(PRIO_PROCESS, 0);
+    *(bool *)ret_possible =
+        setpriority(PRIO_PROCESS, 0, usual + 1) == 0 && setpriority(PRIO_PROCESS, 0, usual) == 0;
+    return NULL;
+}
+
+static bool return_possible(void)
+{
+    bool possible = false;
+    pthread_t trial;
+    if (pthread_create(&trial, NULL, return_try, &possible) == 0) {
+        pthread_join(trial, NULL);
+    }
+    return possible;
+}
+
+/* Its C interface does not tell which they are; their names do. */
+static bool is_of_rocksdb(id_t thread)
+{
+    char path[64], name[16] = "";
+    snprintf(path, sizeof path, "/proc/self/task/%u/comm", (unsigned)thread);
+    FILE *file = fopen(path, "re");
+    if (!file) {
+        return false;
+    }
+    bool is = fgets(name, sizeof name, file) && strncmp(name, "rocksdb:", 8) == 0;
+    fclose(file);
+    return is;
+}
+
+void rocks_priority_begin(struct rocks_priority *priority)
+{
+    DIR *threads = return_possible() ? opendir("/proc/self/task") : NULL;
+    if (!threads) {
+        return;
+    }
+    pthread_mutex_lock(&priority->guard);
+    priority->usual = getpriority(PRIO_PROCESS, 0);
+    priority->threads[priority->count++] = (id_t)gettid();
+    for (const struct dirent *row; priority->count < ROCKS_BACKGROUND_MAX && (row = readdir(threads));) {
+        id_t thread = (id_t)strtoul(row->d_name, NULL, 10);
+        if (is_of_rocksdb(thread)) {
+            priority->threads[priority->count++] = thread;
+        }
+    }
+    pthread_mutex_unlock(&priority->guard);
+    closedir(threads);
+}
+
+static void back_set(struct rocks_priority *priority, bool back)
+{
+    for (uint32_t i = 0; i < priority->count && back != priority->back; i++) {
+        (void)setpriority(PRIO_PROCESS, priority->threads[i], priority->usual + (back ? NICE_MORE : 0));
+    }
+    priority->back = back && priority->count > 0;
+}
+
+void rocks_priority_end(struct rocks_priority *priority)
+{
+    pthread_mutex_lock(&priority->guard);
+    back_set(priority, false);
+    priority->count = 0;
+    pthread_mutex_unlock(&priority->guard);
+}
+
+void rocks_priority_observe(struct rocks_priority *priority, bool behind)
+{
+    uint64_t now_us = wp_clock_mono_us();
+    pthread_mutex_lock(&priority->guard);
+    priority->pressed_until_us = behind ? now_us + PRESSED_US : priority->pressed_until_us;
+    back_set(priority, now_us >= priority->pressed_until_us);
+    pthread_mutex_unlock(&priority->guard);
+}
