@@ -17,6 +17,8 @@
     X(SET_ASIDE, counter, "router", "wardpost_router_set_aside_total", "messages set aside for a device after 5 deliveries") \
     X(QUEUED, gauge, "router", "wardpost_router_queued_messages", "messages kept in mailboxes")              \
     X(QUEUED_BYTES, gauge, "router", "wardpost_router_queued_bytes", "bytes of messages kept in mailboxes")  \
+    X(DELIVERIES_GATHERED, counter, "router", "wardpost_router_deliveries_gathered_total",                   \
+        "deliveries to members of a team who were behind that shared the frame of another")                  \
     X(ATTACHED, gauge, "router", "wardpost_router_attached_devices", "devices attached through gateways")    \
     X(LOG_SYNCS, counter, "router", "wardpost_router_log_syncs_total", "synced writes of the committer")     \
     X(LOG_BYTES, counter, "router", "wardpost_router_log_bytes_total", "bytes written to the log")           \
@@ -95,6 +97,8 @@
     X(CONNECTIONS_TOTAL, counter, "gateway", "wardpost_gateway_connections_total", "device connections accepted") \
     X(CONNECTIONS_ABANDONED, counter, "gateway", "wardpost_gateway_connections_abandoned_total",             \
         "TLS connections that ended before the gateway had time for them")                                   \
+    X(WRITES_TOGETHER, counter, "gateway", "wardpost_gateway_writes_together_total",                         \
+        "writes to devices that were so many at once that the writer threads were asked to help")            \
     X(CERTIFICATE_EXPIRES, gauge, "gateway", "wardpost_gateway_certificate_expires_timestamp_seconds",       \
         "when the certificate of mqtts and wss ends, in seconds since 1970; 0 without one")                  \
     X(CONNECTIONS_REFUSED, counter, "gateway", "wardpost_gateway_connections_refused_total",                 \

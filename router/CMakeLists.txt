@@ -5,7 +5,7 @@ if(TARGET wp_storage)
   list(APPEND machine_links wp_storage)
 endif()
 set(WP_MACHINE_SOURCES machine.c machine_submit.c machine_users.c machine_cursors.c machine_holding.c
-  machine_receipt.c machine_team.c machine_body.c machine_outbox.c machine_limits.c
+  machine_receipt.c machine_team.c machine_ahead.c machine_body.c machine_outbox.c machine_limits.c
   machine_enrol.c machine_prekeys.c machine_sealing.c machine_audit.c machine_rules.c machine_share.c
   machine_flush.c machine_load.c machine_read.c machine_hash.c
   keys.c wire.c names.c mailbox.c expiry.c seen.c stream.c intern.c outbox.c bodies.c)

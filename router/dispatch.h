@@ -108,6 +108,8 @@ int wp_dispatch_acknowledged(struct wp_dispatch *dispatch, uint32_t link, uint64
 void wp_dispatch_skipped(struct wp_dispatch *dispatch, uint32_t link, uint64_t session,
     Wp__Positions *const *positions, size_t count);
 
+/* Messages come soon to the mailboxes of these rows: begins to fetch what their deliveries need. */
+void wp_dispatch_expect(const struct wp_dispatch *dispatch, const struct wp_appended *rows, uint32_t count);
 /* A message was applied to a mailbox. Devices that wait for nothing else get it at once, and STAT whatever
  * else they wait for: those deliveries are written to `effects` (room for WP_DEVICES_MAX), with the envelope
  * borrowed from `body`; for the others it is cached. */
@@ -175,6 +177,10 @@ struct wp_effect {
 
 /* Next thing to do; false when there is nothing. Kicks come first. */
 bool wp_dispatch_next(struct wp_dispatch *dispatch, struct wp_effect *ret_effect);
+/* Right after a delivery of a shared body, effects[0]: the same for others whose turn it is, one for each, in
+ * effects[1..]. Returns how many there are with the first, at most `count_max` or 1. Not all need be found.
+ */
+uint32_t wp_dispatch_alike(struct wp_dispatch *dispatch, struct wp_effect *effects, uint32_t count_max);
 /* The link did not take this delivery (no credit): it is due again once the link is writable. Call it before
  * any other event. */
 void wp_dispatch_refused(struct wp_dispatch *dispatch, const struct wp_effect *effect);

@@ -7,10 +7,12 @@
 
 #include "base/assert.h"
 #include "base/error.h"
+#include "base/prefetch.h"
 #include "proto/frame.h"
 #include "router/dispatch_state.h"
 
 #define BURST_MAX 16u /* deliveries of one attachment before the next one's turn */
+#define UNLIKE_MAX 8u /* attachments that are looked at in vain for a shared body, more than were found */
 
 static const uint32_t lane_weight[WP_SEQUENCE_COUNT] = {
     [WP__LANE__ROUTINE] = 1, [WP__LANE__URGENT] = 4, [WP__LANE__STAT] = 8, [WP__LANE__RECEIPT] = 1};
@@ -377,6 +379,25 @@ bool wp_dispatch_next(struct wp_dispatch *dispatch, struct wp_effect *ret_effect
     return false;
 }
 
+uint32_t wp_dispatch_alike(struct wp_dispatch *dispatch, struct wp_effect *effects, uint32_t count_max)
+{
+    const struct wp_body *body = &effects->deliver.body;
+    const Wp__Lane lane = effects->deliver.lane;
+    uint32_t count = 1, unlike = 0;
+    WP_ASSERT(effects->type == WP_EFFECT_DELIVER && body->shared);
+    struct attachment *at = TAILQ_FIRST(&dispatch->ready);
+    for (; at && count < count_max && unlike < UNLIKE_MAX + count; at = TAILQ_NEXT(at, queue)) {
+        struct wp_pending pending;
+        bool other = at->session != effects->session || at->link->number != effects->link;
+        bool alike = other && lane_pick(dispatch, at, &pending) == (int)lane &&
+                     pending.body == body->shared && window_open(dispatch, at, pending.size) &&
+                     deliver(dispatch, at, lane, &pending, body, &effects[count]) == WP_OK;
+        count += alike;
+        unlike += !alike;
+    }
+    return count;
+}
+
 static struct attachment *effect_attachment(struct wp_dispatch *dispatch, const struct wp_effect *effect)
 {
     struct wp_map_node *node =
@@ -410,6 +431,28 @@ void wp_dispatch_refused(struct wp_dispatch *dispatch, const struct wp_effect *e
         (void)wp_body_cache_put(dispatch->cache, &key, &effect->deliver.body);
     }
     wp_dispatch_place(dispatch, at, PLACE_BLOCKED);
+}
+
+static const struct attachment *attachment_first(const struct wp_dispatch *dispatch, uint64_t mailbox)
+{
+    struct wp_map_node *node = wp_map_find(&dispatch->mailboxes, wp_map_hash(mailbox, 0, 3));
+    return node ? WP_MAP_OBJECT(node, struct attachment, mailbox_node) : NULL;
+}
+
+/* In two rounds, for the second finds where to look in what the first has fetched. */
+void wp_dispatch_expect(const struct wp_dispatch *dispatch, const struct wp_appended *rows, uint32_t count)
+{
+    for (uint32_t i = 0; i < count; i++) {
+        const struct attachment *at = attachment_first(dispatch, rows[i].mailbox);
+        wp_prefetch(at, at ? offsetof(struct attachment, device_name) : 0);
+    }
+    for (uint32_t i = 0; i < count; i++) {
+        const struct attachment *at = attachment_first(dispatch, rows[i].mailbox);
+        if (at) {
+            wp_prefetch(at->device, sizeof *at->device);
+            __builtin_prefetch(at->flights.slots ? &at->flights.slots[at->flights.end] : NULL);
+        }
+    }
 }
 
 uint32_t wp_dispatch_message(struct wp_dispatch *dispatch, uint64_t mailbox, Wp__Lane lane, uint64_t sequence,

@@ -188,7 +188,12 @@ static int entry_run(
     int error = time_advance(machine, time_ms);
     uint8_t type;
     struct wp_slice payload;
-    for (uint32_t i = 0; !error && wp_record_next(&reader, &type, &payload) == 1; i++) {
+    for (uint32_t i = 0; !error && i < count; i++) {
+        if (i % WP_AHEAD_COUNT == 0 && count - i > 1) {
+            wp_machine_commands_expect(machine, reader);
+        }
+        int more = wp_record_next(&reader, &type, &payload);
+        WP_ASSERT(more == 1); /* they were counted */
         results[i].ordinal = i;
         results[i].command = type;
         wp_arena_reset(&machine->arena);

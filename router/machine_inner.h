@@ -7,6 +7,7 @@
 #ifndef WP_ROUTER_MACHINE_INNER_H
 #define WP_ROUTER_MACHINE_INNER_H
 
+#include "proto/frame.h"
 #include "router/bodies.h"
 #include "router/expiry.h"
 #include "router/intern.h"
@@ -254,6 +255,17 @@ int wp_mailbox_append(struct wp_machine *machine, struct wp_mailbox *mailbox, ui
 bool wp_machine_expiry_row(const struct wp_machine *machine, const struct wp_expiry_entry *entry,
     struct wp_mailbox **ret_mailbox, uint32_t *ret_lane, uint32_t *ret_index);
 
+/* --- machine_ahead.c: hints that change nothing
+ * --------------------------------------------------------- */
+
+#define WP_AHEAD_COUNT 16u
+
+/* A message comes soon to this lane of these users, at most WP_AHEAD_COUNT. */
+void wp_machine_users_expect(
+    const struct wp_machine *machine, const struct wp_slice *users, uint32_t count, uint32_t lane);
+/* The next WP_AHEAD_COUNT commands are applied soon. */
+void wp_machine_commands_expect(const struct wp_machine *machine, struct wp_record_reader reader);
+
 /* --- machine_submit.c
  * ----------------------------------------------------------------------------------------- */
 
@@ -351,6 +363,8 @@ struct wp_team_message {
     uint64_t accepted_ms;
     uint64_t expires_ms;
     uint64_t body; /* 0 until the first copy; then held for the fan-out until wp_machine_team_close */
+    struct wp_slice members[WP_AHEAD_COUNT]; /* who was named and has not got it yet */
+    uint32_t member_count;
 };
 
 struct wp_slice wp_team_key(const void *team);
@@ -368,10 +382,11 @@ void wp_team_part(const struct wp_machine *machine, const struct wp_team *team, 
  * shard. */
 int wp_machine_team_send(
     struct wp_machine *machine, const struct wp_team *team, struct wp_team_message *message);
-/* Queues it for one member of this shard or refuses it, which the sender is told. */
+/* Queues it for one member of this shard or refuses it, which the sender is told: in their order, at the
+ * latest in wp_machine_team_close. `user` is borrowed until then. */
 int wp_machine_team_take(struct wp_machine *machine, struct wp_team_message *message, struct wp_slice user);
 /* After the last member of this shard. */
-void wp_machine_team_close(struct wp_machine *machine, struct wp_team_message *message);
+int wp_machine_team_close(struct wp_machine *machine, struct wp_team_message *message);
 
 /* --- machine_outbox.c
  * ----------------------------------------------------------------------------------------- */

@@ -367,7 +367,7 @@ static int copy_append(
     return error ? error : wp_mailbox_trim(machine, mailbox);
 }
 
-int wp_machine_team_take(struct wp_machine *machine, struct wp_team_message *message, struct wp_slice user)
+static int member_take(struct wp_machine *machine, struct wp_team_message *message, struct wp_slice user)
 {
     struct wp_mailbox *mailbox = wp_machine_user(machine, user);
     if (mailbox && message->expires_ms <= machine->time_ms) {
@@ -391,12 +391,31 @@ int wp_machine_team_take(struct wp_machine *machine, struct wp_team_message *mes
     return copy_append(machine, mailbox, message);
 }
 
-void wp_machine_team_close(struct wp_machine *machine, struct wp_team_message *message)
+static int members_take(struct wp_machine *machine, struct wp_team_message *message)
 {
+    int error = WP_OK;
+    wp_machine_users_expect(machine, message->members, message->member_count, message->lane);
+    for (uint32_t i = 0; i < message->member_count && !error; i++) {
+        error = member_take(machine, message, message->members[i]);
+    }
+    message->member_count = 0;
+    return error;
+}
+
+int wp_machine_team_take(struct wp_machine *machine, struct wp_team_message *message, struct wp_slice user)
+{
+    message->members[message->member_count++] = user;
+    return message->member_count == WP_AHEAD_COUNT ? members_take(machine, message) : WP_OK;
+}
+
+int wp_machine_team_close(struct wp_machine *machine, struct wp_team_message *message)
+{
+    int error = members_take(machine, message);
     if (message->body) {
         wp_machine_body_release(machine, message->body);
         message->body = 0;
     }
+    return error;
 }
 
 /* OutboxItem{team}: the names of `destinations[i] == destination`. */
@@ -456,7 +475,7 @@ int wp_machine_team_send(
             error = wp_machine_team_take(machine, message, user);
         }
     }
-    wp_machine_team_close(machine, message);
+    error = error ? error : wp_machine_team_close(machine, message);
     for (uint32_t shard = 1; shard <= shards && !error; shard++) {
         if (wanted[shard] && shard != machine->shard) {
             error = item_pack(machine, team, message, destinations, shard);

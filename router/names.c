@@ -41,6 +41,18 @@ void *wp_names_find(const struct wp_names *names, struct wp_slice key, uint64_t 
     return NULL;
 }
 
+const void *wp_names_guess(const struct wp_names *names, uint64_t hash)
+{
+    uint32_t mask = names->capacity - 1;
+    for (uint32_t i = (uint32_t)hash & mask; names->capacity > 0 && names->slots[i].object;
+         i = (i + 1) & mask) {
+        if (names->slots[i].hash == hash) {
+            return names->slots[i].object;
+        }
+    }
+    return NULL;
+}
+
 static void slot_place(struct wp_names_slot *slots, uint32_t mask, struct wp_names_slot taken)
 {
     uint32_t i = (uint32_t)taken.hash & mask;

@@ -29,6 +29,8 @@ void wp_names_fini(struct wp_names *names);
 
 /* NULL when the key is not there. `hash` = wp_names_hash(key). */
 void *wp_names_find(const struct wp_names *names, struct wp_slice key, uint64_t hash);
+/* An object of this hash without a look at it, so most likely that of the key; NULL: there is none. */
+const void *wp_names_guess(const struct wp_names *names, uint64_t hash);
 
 /* Adds an object whose key is not there yet. WP_OK or WP_E_NOMEM. */
 int wp_names_insert(struct wp_names *names, void *object, uint64_t hash);

@@ -13,6 +13,7 @@
 #include "router/reactor_outbox.h"
 
 #define EFFECTS_PER_TURN 512u
+#define ALIKE_PER_EFFECT 8u /* deliveries that share a frame cost as much as one that has its own */
 
 /* --- deliveries ------------------------------------------------------------------------------------------
  */
@@ -86,7 +87,11 @@ bool wp_shard_pump(struct shard *shard)
         if (!wp_dispatch_next(shard->dispatch, &effect)) {
             return false;
         }
-        take[effect.type](shard, &effect);
+        if (effect.type == WP_EFFECT_DELIVER && effect.deliver.body.shared) {
+            i += wp_shard_deliver_alike(shard, &effect) / ALIKE_PER_EFFECT;
+        } else {
+            take[effect.type](shard, &effect);
+        }
     }
     return true;
 }

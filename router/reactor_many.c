@@ -1,5 +1,5 @@
 /* Rows that came to mailboxes, in the order in which they came. The copies of one message for devices behind
- * one gateway leave as one frame with one body. */
+ * one gateway leave as one frame with one body, also when these devices catch up together. */
 #include <stdlib.h>
 
 #include "base/error.h"
@@ -7,6 +7,10 @@
 #include "router/reactor_state.h"
 
 #define TARGETS_MAX 256u /* of one frame */
+#define AHEAD 16u        /* rows whose devices are fetched together */
+/* Of the copies in a frame for those who catch up. Only a frame pays credit, and nothing else keeps a backlog
+ * of large bodies from coming to a gateway faster than it can write them. */
+#define GATHER_BYTES_MAX ((size_t)256 * 1024)
 
 /* Deliveries of one message. */
 struct many {
@@ -75,6 +79,11 @@ static void link_flush(struct shard *shard, const struct wp_effect *effects, uin
         return;
     }
     wp_metric_add(WP_M_DELIVERIES, count);
+    for (uint32_t i = 0; i < count; i++) {
+        if (effects[i].deliver.dup) {
+            wp_metric_add(WP_M_REDELIVERIES, 1);
+        }
+    }
 }
 
 static int link_compare(const void *a, const void *b)
@@ -82,6 +91,17 @@ static int link_compare(const void *a, const void *b)
     uint32_t x = ((const struct wp_effect *)a)->link;
     uint32_t y = ((const struct wp_effect *)b)->link;
     return (x > y) - (x < y);
+}
+
+static void links_sort(struct many *many)
+{
+    uint32_t sorted = 1;
+    while (sorted < many->count && many->effects[sorted - 1].link <= many->effects[sorted].link) {
+        sorted++;
+    }
+    if (sorted < many->count) {
+        qsort(many->effects, many->count, sizeof(*many->effects), link_compare);
+    }
 }
 
 /* Whether every device gets the same bytes. */
@@ -96,7 +116,7 @@ static bool same_for_all(struct shard *shard, const struct wp_effect *effect)
 static void many_flush(struct shard *shard, struct many *many)
 {
     if (many->count > 1 && same_for_all(shard, many->effects)) {
-        qsort(many->effects, many->count, sizeof(*many->effects), link_compare);
+        links_sort(many);
         for (uint32_t from = 0, to; from < many->count; from = to) {
             to = from + 1;
             while (to < many->count && to - from < TARGETS_MAX &&
@@ -113,11 +133,26 @@ static void many_flush(struct shard *shard, struct many *many)
     many->count = 0;
 }
 
+uint32_t wp_shard_deliver_alike(struct shard *shard, const struct wp_effect *first)
+{
+    struct wp_effect effects[TARGETS_MAX];
+    effects[0] = *first;
+    size_t fit = same_for_all(shard, first) ? GATHER_BYTES_MAX / (first->deliver.body.envelope.size + 1) : 0;
+    uint32_t count =
+        wp_dispatch_alike(shard->dispatch, effects, fit < TARGETS_MAX ? (uint32_t)fit : TARGETS_MAX);
+    wp_metric_add(WP_M_DELIVERIES_GATHERED, count - 1);
+    many_flush(shard, &(struct many){effects, count, TARGETS_MAX});
+    return count;
+}
+
 void wp_shard_appended(struct shard *shard, const struct wp_appended *appended, uint32_t count)
 {
     struct many many = {0};
     for (uint32_t i = 0; i < count; i++) {
         const struct wp_appended *row = &appended[i];
+        if (i % AHEAD == 0) {
+            wp_dispatch_expect(shard->dispatch, row, count - i < AHEAD ? count - i : AHEAD);
+        }
         if (i > 0 && row->envelope.data != appended[i - 1].envelope.data) {
             many_flush(shard, &many);
         }

@@ -414,6 +414,8 @@ void wp_shard_deliver(struct shard *shard, const struct wp_effect *effect);
 
 /* reactor_many.c: what was appended goes to the devices that are attached */
 void wp_shard_appended(struct shard *shard, const struct wp_appended *appended, uint32_t count);
+/* Sends a delivery of a shared body with those of others who wait for it; returns how many they were. */
+uint32_t wp_shard_deliver_alike(struct shard *shard, const struct wp_effect *first);
 
 /* reactor_read.c */
 int wp_shard_read(struct shard *shard, const struct wp_read_request *request);

@@ -154,6 +154,11 @@ static const struct seen_bucket *bucket_of(const struct wp_seen *seen, const str
     return bucket_at(seen, index);
 }
 
+void wp_seen_expect(const struct wp_seen *seen, uint64_t sender, const uint8_t id[WP_UUID_SIZE])
+{
+    __builtin_prefetch(&seen->table[id_hash(sender, id) & (seen->table_capacity - 1)]);
+}
+
 bool wp_seen_find(
     const struct wp_seen *seen, uint64_t sender, const uint8_t id[WP_UUID_SIZE], uint64_t *ret_accepted_ms)
 {
@@ -210,6 +215,8 @@ static void table_place(struct wp_seen *seen, uint32_t place)
     *table_slot(seen, id->sender, id->id, hash) = (struct seen_slot){place + 1, hash};
 }
 
+/* The slots move in their order, which is nearly that of their new places: taken from the ring, each id would
+ * be a miss of the cache, and the reactor would stand still for tens of milliseconds. */
 static int table_reserve(struct wp_seen *seen)
 {
     if ((seen->count + 1) * 4 <= (uint64_t)seen->table_capacity * 3) {
@@ -219,12 +226,19 @@ static int table_reserve(struct wp_seen *seen)
     if (!table) {
         return WP_E_NOMEM;
     }
+    const uint32_t mask = seen->table_capacity * 2 - 1;
+    for (const struct seen_slot *old = seen->table; old < seen->table + seen->table_capacity; old++) {
+        uint32_t at = old->hash & mask;
+        while (old->place && table[at].place) {
+            at = (at + 1) & mask;
+        }
+        if (old->place) {
+            table[at] = *old;
+        }
+    }
     free(seen->table);
     seen->table = table;
     seen->table_capacity *= 2;
-    for (uint64_t i = 0; i < seen->count; i++) {
-        table_place(seen, ring_place(seen, seen->first + i));
-    }
     return WP_OK;
 }
 

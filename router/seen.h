@@ -32,6 +32,8 @@ void wp_seen_destroy(struct wp_seen **seen);
  * next inserts. WP_OK or WP_E_NOMEM. */
 int wp_seen_resize(struct wp_seen *seen, uint64_t ids_max);
 
+/* The id is looked for soon: begins to fetch its place. */
+void wp_seen_expect(const struct wp_seen *seen, uint64_t sender, const uint8_t id[WP_UUID_SIZE]);
 /* Whether the id of this sender is in the window; then when it was accepted. */
 bool wp_seen_find(
     const struct wp_seen *seen, uint64_t sender, const uint8_t id[WP_UUID_SIZE], uint64_t *ret_accepted_ms);

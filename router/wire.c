@@ -34,7 +34,10 @@ static bool skip(struct wp_slice *rest, uint64_t size)
     return true;
 }
 
-int wp_wire_next(struct wp_slice *rest, struct wp_wire_field *ret_field)
+/* Inline, so that a field goes from registers to its place: a copy of one that was just stored in parts
+ * stalls the processor. */
+static inline __attribute__((always_inline)) int field_next(
+    struct wp_slice *rest, struct wp_wire_field *ret_field)
 {
     if (rest->size == 0) {
         return 0;
@@ -71,12 +74,17 @@ int wp_wire_next(struct wp_slice *rest, struct wp_wire_field *ret_field)
     return 1;
 }
 
+int wp_wire_next(struct wp_slice *rest, struct wp_wire_field *ret_field)
+{
+    return field_next(rest, ret_field);
+}
+
 int wp_wire_fields(struct wp_slice message, struct wp_wire_field *ret_fields, uint32_t count)
 {
     struct wp_wire_field field;
     int more;
     memset(ret_fields, 0, count * sizeof *ret_fields);
-    while ((more = wp_wire_next(&message, &field)) == 1) {
+    while ((more = field_next(&message, &field)) == 1) {
         if (field.number <= count) {
             ret_fields[field.number - 1] = field;
         }

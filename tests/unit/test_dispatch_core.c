@@ -168,6 +168,31 @@ static void test_shared_body_is_read_once(void **state)
     fix_destroy(&fix);
 }
 
+/* Of four members who are behind, one has something older first and one a STAT message: they get it later. */
+static void test_members_who_wait_for_the_same_body_get_it_together(void **state)
+{
+    (void)state;
+    struct fix *fix = fix_create(NULL, 1u << 20);
+    struct wp_effect effects[WP_DEVICES_MAX];
+    fix_queue(fix, 2, WP__LANE__ROUTINE, 10, HOUR_MS);
+    fix_copies(fix, 0, 4, WP__LANE__ROUTINE, 300, 77);
+    assert_int_equal(fix_attach(fix, 1, 9, 0, 1, 1, 8, NULL), WP_OK);
+    assert_string_equal(fix_deliveries(fix, 9), "r1!"); /* now the body is in the cache */
+    assert_int_equal(fix_attach(fix, 1, 10, 0, 0, 1, 8, NULL), WP_OK);
+    assert_int_equal(fix_attach(fix, 1, 13, 3, 0, 1, 1, NULL), WP_OK);
+    assert_int_equal(fix_message(fix, 3, WP__LANE__STAT, 10, HOUR_MS, effects), 0);
+    assert_int_equal(fix_attach(fix, 1, 12, 2, 0, 1, 8, NULL), WP_OK);
+    assert_int_equal(fix_attach(fix, 1, 11, 1, 0, 1, 8, NULL), WP_OK);
+    assert_true(wp_dispatch_next(fix->dispatch, effects));
+    assert_int_equal(wp_dispatch_alike(fix->dispatch, effects, 8), 2);
+    assert_int_equal(effects[0].session, 10);
+    assert_int_equal(effects[1].session, 11);
+    assert_int_equal(effects[1].deliver.sequence, 1);
+    assert_true(effects[1].deliver.drained);
+    wp_dispatch_assert(fix->dispatch);
+    fix_destroy(&fix);
+}
+
 /* A body that is gone although a message is still pending is a loss like a record that is gone. */
 static void test_shared_body_that_the_store_lost_is_noticed(void **state)
 {
@@ -723,6 +748,7 @@ int main(void)
         cmocka_unit_test(test_catch_up_of_nothing_is_over_at_once),
         cmocka_unit_test(test_reads_are_bounded_and_a_lane_does_not_hold_up_the_others),
         cmocka_unit_test(test_shared_body_is_read_once),
+        cmocka_unit_test(test_members_who_wait_for_the_same_body_get_it_together),
         cmocka_unit_test(test_shared_body_that_the_store_lost_is_noticed),
         cmocka_unit_test(test_message_that_the_store_lost_is_noticed),
         cmocka_unit_test(test_message_gone_during_its_read_is_no_loss),

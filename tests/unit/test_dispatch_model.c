@@ -44,6 +44,7 @@ struct model {
     uint64_t copies; /* queued of team messages; gives their bodies numbers */
     uint32_t read_count;
     uint64_t deliveries;
+    uint64_t alike; /* of them, with another one of the same body */
     uint64_t kicks;
     uint64_t drained;
 };
@@ -107,6 +108,22 @@ static void read_note(struct model *m, const struct wp_read_request *read)
     memcpy(m->shared[at], read->shared, read->shared_count * sizeof *read->shared);
 }
 
+static void alike_take(struct model *m, const struct wp_effect *first)
+{
+    struct wp_effect effects[FIX_MAILBOXES * FIX_DEVICES] = {*first};
+    uint32_t count_max = 1 + (uint32_t)wp_prng_below(&m->prng, FIX_MAILBOXES * FIX_DEVICES);
+    uint32_t count = wp_dispatch_alike(m->fix->dispatch, effects, count_max);
+    MUST(m, count >= 1 && count <= count_max);
+    for (uint32_t i = 0; i < count; i++) {
+        const struct wp_effect *effect = &effects[i];
+        const struct fix_message *copy =
+            fix_find(m->fix, effect->deliver.mailbox, first->deliver.lane, effect->deliver.sequence);
+        MUST(m, copy && copy->body == first->deliver.body.shared);
+        delivery_take(m, effect);
+    }
+    m->alike += count - 1;
+}
+
 static void effects_take(struct model *m)
 {
     struct wp_effect effect;
@@ -125,6 +142,8 @@ static void effects_take(struct model *m)
             } else {
                 MUST(m, effect.error == WP_E_STALE_EPOCH);
             }
+        } else if (effect.deliver.body.shared) {
+            alike_take(m, &effect);
         } else {
             delivery_take(m, &effect);
         }
@@ -392,6 +411,7 @@ static void test_random_lives_of_devices(void **state)
 {
     (void)state;
     uint64_t deliveries = 0;
+    uint64_t alike = 0;
     uint64_t kicks = 0;
     uint64_t drained = 0;
     struct model *m = malloc(sizeof(*m));
@@ -415,6 +435,7 @@ static void test_random_lives_of_devices(void **state)
         effects_take(m);
         drain(m);
         deliveries += m->deliveries;
+        alike += m->alike;
         kicks += m->kicks;
         drained += m->drained;
         fix_destroy(&m->fix);
@@ -422,6 +443,7 @@ static void test_random_lives_of_devices(void **state)
     free(m);
     /* The runs did what they are meant to. */
     assert_true(deliveries > 50000);
+    assert_true(alike > 100);
     assert_true(kicks > 500);
     assert_true(drained > 500);
 }
