@@ -205,15 +205,20 @@ void wp_client_close(struct wp_client **client)
 
 void wp_client_turn_begin(struct wp_client *client, struct wp_session_turn *turn)
 {
+    wp_client_turn_begin_at(client, wp_moment_now(), turn);
+}
+
+void wp_client_turn_begin_at(struct wp_client *client, struct wp_moment now, struct wp_session_turn *turn)
+{
     struct wp_gateway *gateway = client->gateway;
     if (gateway->random_used + 16 > sizeof gateway->random) {
         randombytes_buf(gateway->random, sizeof gateway->random);
         gateway->random_used = 0;
     }
     wp_arena_reset(&gateway->arena);
-    turn->now_us = wp_clock_mono_us();
+    turn->now_us = now.mono_us;
     turn->now_ms = turn->now_us / 1000;
-    turn->cluster_ms = wp_gateway_cluster_ms(gateway, client->shard);
+    turn->cluster_ms = wp_gateway_cluster_ms(gateway, client->shard, now.boot_ms);
     turn->random = gateway->random + gateway->random_used;
     turn->random_used = false;
     turn->arena = &gateway->arena;
@@ -326,11 +331,12 @@ size_t wp_client_input(struct wp_client *client, struct wp_slice input)
 {
     size_t taken = 0;
     size_t consumed = 1;
+    const struct wp_moment now = wp_moment_now();
     while (consumed > 0 && taken < input.size && client->session.state != WP_SESSION_CLOSED &&
            !wp_client_blocked(client)) {
         struct wp_session_turn turn;
         struct wp_session_effect effect;
-        wp_client_turn_begin(client, &turn);
+        wp_client_turn_begin_at(client, now, &turn);
         consumed = wp_session_input(
             &client->session, &turn, wp_slice(input.data + taken, input.size - taken), &effect);
         effect_take(client, &turn, &effect);
@@ -340,7 +346,7 @@ size_t wp_client_input(struct wp_client *client, struct wp_slice input)
     if (client->session.state == WP_SESSION_CLOSED) {
         return input.size;
     }
-    uint64_t now_ms = wp_gateway_now_ms();
+    uint64_t now_ms = now.mono_us / 1000;
     client->starved = wp_client_blocked(client);
     if (taken > 0) {
         wp_session_partial(&client->session, now_ms, false);

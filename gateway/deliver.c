@@ -14,11 +14,13 @@
 #include "base/error.h"
 #include "base/log.h"
 #include "base/metric.h"
+#include "base/prefetch.h"
 #include "gateway/leader_time.h"
 #include "proto/address.h"
 
 /* The bytes that one slow device may hold before the common bound decides about it. */
 #define HELD_BYTES_FAIR ((size_t)1024 * 1024)
+#define AHEAD ((size_t)4) /* targets of a frame whose clients are fetched before it is their turn */
 
 /* What a delivery carries, decoded into the frame's arena: an envelope, or a receipt. */
 struct delivered {
@@ -46,15 +48,16 @@ static int delivered_decode(
 }
 
 /* By the leader's time as it is now, which is known better than how long the frame was on its way. */
-static uint64_t left_ms(const struct wp_client *client, const Wp__Deliver *deliver, uint64_t held_ms)
+static uint64_t left_ms(
+    const struct wp_client *client, const Wp__Deliver *deliver, struct wp_moment now, uint64_t held_ms)
 {
-    uint64_t leader_ms = wp_routing_leader_ms(client->gateway->routing, client->shard, wp_clock_boot_ms());
+    uint64_t leader_ms = wp_routing_leader_ms(client->gateway->routing, client->shard, now.boot_ms);
     return wp_leader_time_left_ms(deliver, held_ms, leader_ms);
 }
 
 /* `delivered` is NULL when it has to be decoded first. */
-static void deliver_write(
-    struct wp_client *client, const Wp__Deliver *deliver, const struct delivered *delivered, uint64_t held_ms)
+static void deliver_write(struct wp_client *client, const Wp__Deliver *deliver,
+    const struct delivered *delivered, struct wp_moment now, uint64_t held_ms)
 {
     struct wp_session_turn turn;
     struct delivered decoded;
@@ -62,15 +65,15 @@ static void deliver_write(
                           : delivered_decode(client->gateway, deliver->lane,
                                 wp_slice(deliver->envelope.data, deliver->envelope.len), &decoded);
     delivered = delivered ? delivered : &decoded;
-    wp_client_turn_begin(client, &turn);
+    wp_client_turn_begin_at(client, now, &turn);
     if (!error && deliver->lane == WP__LANE__RECEIPT) {
         error = wp_session_deliver_receipt(&client->session, &turn, deliver, delivered->receipt);
     } else if (!error && delivered->shared) {
         error = wp_session_deliver_shared(&client->session, &turn, deliver, delivered->envelope,
-            left_ms(client, deliver, held_ms), delivered->shared);
+            left_ms(client, deliver, now, held_ms), delivered->shared);
     } else if (!error) {
         error = wp_session_deliver(
-            &client->session, &turn, deliver, delivered->envelope, left_ms(client, deliver, held_ms));
+            &client->session, &turn, deliver, delivered->envelope, left_ms(client, deliver, now, held_ms));
     }
     if (error && error != WP_E_CLOSED) {
         /* It stays queued in the mailbox: nothing acknowledges it. What cannot be sent on this connection
@@ -95,10 +98,10 @@ static bool has_room(const struct wp_client *client)
     return client->out.size + client->wire_bytes < WP_WRITE_AHEAD_MAX;
 }
 
-static bool may_write(const struct wp_client *client)
+static bool may_write(const struct wp_client *client, struct wp_moment now)
 {
     return client->attach == WP_CLIENT_ATTACHED &&
-           wp_lease_held(client->gateway->leases, client->shard, wp_clock_boot_ms());
+           wp_lease_held(client->gateway->leases, client->shard, now.boot_ms);
 }
 
 /* The packed frame is kept; one that came as a target of many is packed first. */
@@ -137,9 +140,9 @@ static void deliver_hold(struct wp_client *client, const Wp__Deliver *deliver, s
 
 /* `payload`: the packed frame, empty when `deliver` is a target of many. */
 static void deliver_take(struct wp_client *client, const Wp__Deliver *deliver,
-    const struct delivered *delivered, struct wp_slice payload)
+    const struct delivered *delivered, struct wp_slice payload, struct wp_moment now)
 {
-    uint64_t now_ms = wp_gateway_now_ms();
+    uint64_t now_ms = now.mono_us / 1000;
     int error =
         wp_session_deliver_admit(&client->session, now_ms, deliver, now_ms < client->repeats_until_ms);
     if (error == WP_E_EXISTS) {
@@ -150,21 +153,36 @@ static void deliver_take(struct wp_client *client, const Wp__Deliver *deliver,
         wp_metric_add(WP_M_UNDELIVERABLE, error != WP_E_CLOSED);
         return;
     }
-    bool allowed = may_write(client);
+    bool allowed = may_write(client, now);
     if (!allowed || wp_holdback_has(&client->held, deliver->lane) ||
         (deliver->lane != WP__LANE__STAT && !has_room(client))) {
         wp_metric_add(WP_M_DELIVERIES_HELD, !allowed);
         deliver_hold(client, deliver, payload);
         return;
     }
-    deliver_write(client, deliver, delivered, 0);
+    deliver_write(client, deliver, delivered, now, 0);
 }
 
 void wp_gateway_on_deliver(struct wp_gateway *gateway, const Wp__Deliver *deliver, struct wp_slice payload)
 {
     struct wp_client *client = wp_gateway_client_find(gateway, deliver->session);
     if (client && deliver->lane <= WP__LANE__RECEIPT) {
-        deliver_take(client, deliver, NULL, payload);
+        deliver_take(client, deliver, NULL, payload, wp_moment_now());
+    }
+}
+
+/* The client of a target comes soon; what it points to, when it was asked for before. */
+static void target_expect(
+    const struct wp_gateway *gateway, const Wp__DeliverMany *many, size_t index, bool again)
+{
+    uint32_t slot = index < many->n_targets ? (uint32_t)many->targets[index]->session : UINT32_MAX;
+    const struct wp_client *client = slot < gateway->slot_count ? gateway->slots[slot].client : NULL;
+    if (client && again) {
+        __builtin_prefetch(client->session.positions.open);
+        wp_prefetch(
+            client->out.data ? client->out.data + client->out.size : NULL, client->out.data ? 512 : 0);
+    } else if (client) {
+        wp_prefetch(client, sizeof *client);
     }
 }
 
@@ -179,8 +197,11 @@ void wp_gateway_on_deliver_many(
     }
     struct wp_session_shared shared = {0};
     delivered.shared = &shared;
+    const struct wp_moment now = wp_moment_now();
     for (size_t i = 0; i < many->n_targets; i++) {
         const Wp__DeliverTarget *target = many->targets[i];
+        target_expect(gateway, many, i + 2 * AHEAD, false);
+        target_expect(gateway, many, i + AHEAD, true);
         struct wp_client *client = wp_gateway_client_find(gateway, target->session);
         if (!client || !wp_routing_leads(gateway->routing, link, client->shard)) {
             wp_metric_add(WP_M_STALE_FRAMES, client != NULL);
@@ -196,7 +217,7 @@ void wp_gateway_on_deliver_many(
         deliver.expires_ms = many->expires_ms;
         deliver.remaining_ms = many->remaining_ms;
         deliver.envelope = many->envelope;
-        deliver_take(client, &deliver, &delivered, wp_slice(NULL, 0));
+        deliver_take(client, &deliver, &delivered, wp_slice(NULL, 0), now);
     }
     wp_buffer_free(&shared.bytes);
 }
@@ -204,15 +225,18 @@ void wp_gateway_on_deliver_many(
 void wp_client_held_drain(struct wp_client *client)
 {
     struct wp_gateway *gateway = client->gateway;
-    struct wp_held *held;
-    while (client->session.state == WP_SESSION_LIVE && client->held.bytes > 0 && has_room(client) &&
-           may_write(client) && (held = wp_holdback_take(&client->held))) {
+    while (client->session.state == WP_SESSION_LIVE && client->held.bytes > 0 && has_room(client)) {
+        const struct wp_moment now = wp_moment_now();
+        struct wp_held *held = may_write(client, now) ? wp_holdback_take(&client->held) : NULL;
+        if (!held) {
+            return;
+        }
         Wp__Deliver *deliver;
         gateway->held_bytes -= held->size;
         wp_arena_reset(&gateway->frame_arena);
         if (wp_schema_decode(&wp__deliver__descriptor, wp_slice(held->deliver, held->size),
                 &gateway->frame_arena, (ProtobufCMessage **)&deliver) == WP_OK) {
-            deliver_write(client, deliver, NULL, wp_clock_boot_ms() - held->since_ms);
+            deliver_write(client, deliver, NULL, now, now.boot_ms - held->since_ms);
         }
         free(held);
     }

@@ -20,20 +20,25 @@
 #include "proto/frame.h"
 
 #define ARENA_BYTES_MAX ((size_t)8 * 1024 * 1024) /* a frame of 2 MiB, decoded, with its envelope */
+#define OUTPUT_MANY 128u /* clients: for fewer it does not pay to wake other threads */
 
 uint64_t wp_gateway_now_ms(void)
 {
     return wp_clock_mono_us() / 1000;
 }
 
-uint64_t wp_gateway_cluster_ms(struct wp_gateway *gateway, uint32_t shard)
+struct wp_moment wp_moment_now(void)
 {
-    uint64_t now_ms = wp_clock_boot_ms();
-    uint64_t leader_ms = wp_routing_leader_ms(gateway->routing, shard, now_ms);
+    return (struct wp_moment){wp_clock_mono_us(), wp_clock_boot_ms()};
+}
+
+uint64_t wp_gateway_cluster_ms(struct wp_gateway *gateway, uint32_t shard, uint64_t boot_ms)
+{
+    uint64_t leader_ms = wp_routing_leader_ms(gateway->routing, shard, boot_ms);
     if (leader_ms > 0) {
-        gateway->cluster_ahead_ms = leader_ms - now_ms;
+        gateway->cluster_ahead_ms = leader_ms - boot_ms;
     }
-    return gateway->cluster_ahead_ms ? now_ms + gateway->cluster_ahead_ms : wp_clock_wall_ms();
+    return gateway->cluster_ahead_ms ? boot_ms + gateway->cluster_ahead_ms : wp_clock_wall_ms();
 }
 
 static int on_sharded(void *context, uint32_t shard_count)
@@ -306,6 +311,15 @@ static void choke_release(struct wp_gateway *gateway)
     }
 }
 
+static bool many_dirty(const struct wp_gateway *gateway)
+{
+    const struct wp_client *client = gateway->dirty_first;
+    for (uint32_t count = 1; client && count < OUTPUT_MANY; count++) {
+        client = client->dirty_next;
+    }
+    return client != NULL;
+}
+
 void wp_gateway_turn(struct wp_gateway *gateway)
 {
     do {
@@ -314,6 +328,9 @@ void wp_gateway_turn(struct wp_gateway *gateway)
         }
         if (gateway->choke_ended) {
             choke_release(gateway);
+        }
+        if (gateway->config.output_many && many_dirty(gateway)) {
+            gateway->config.output_many(gateway->config.context, gateway->dirty_first);
         }
         while (gateway->dirty_first) {
             struct wp_client *client = gateway->dirty_first;
@@ -378,7 +395,7 @@ static void on_timer(uv_timer_t *timer)
     }
     if (wp_gateway_now_ms() >= gateway->wipe_at_ms) {
         gateway->wipe_at_ms = wp_gateway_now_ms() + WP_WIPE_MS;
-        (void)wp_sealing_wipe(gateway->sealing, wp_gateway_cluster_ms(gateway, 0));
+        (void)wp_sealing_wipe(gateway->sealing, wp_gateway_cluster_ms(gateway, 0, wp_clock_boot_ms()));
     }
     wp_gateway_turn(gateway);
 }

@@ -20,8 +20,8 @@
 
 #define WP_WRITE_AHEAD_MAX                                                                                   \
     (48u * 1024) /* bytes of the two lower lanes written ahead, before the kernel's 16 KiB */
-#define WP_SHARD_WAITING_MAX                                                                                 \
-    (1024u * 1024) /* bytes waiting for a shard, then who adds to them is not read */
+/* Bytes waiting for a shard, then who adds to them is not read. */
+#define WP_SHARD_WAITING_MAX (1024u * 1024)
 #define WP_HELD_BYTES_MAX ((uint64_t)256 * 1024 * 1024) /* deliveries held for slow sockets, all together */
 
 struct wp_gateway;
@@ -37,10 +37,10 @@ enum wp_client_attach {
 struct wp_client {
     struct wp_session session;
     struct wp_gateway *gateway;
-    void *connection; /* the edge's */
+    void *connection;                    /* the edge's */
     const struct sockaddr_storage *peer; /* likewise, for the log; NULL: not known */
-    uint64_t number;  /* of the session, in frames */
-    uint32_t shard;   /* of the user; 0 = not known yet */
+    uint64_t number;                     /* of the session, in frames */
+    uint32_t shard;                      /* of the user; 0 = not known yet */
     enum wp_client_attach attach;
     bool attached_once;    /* the next Attach carries a Resume */
     bool asked_once;       /* an Attach was sent: the next one need not wait when a leader is found */
@@ -73,6 +73,9 @@ struct wp_gateway_setup {
     void *context;
     /* client->out has bytes, or the session is closed: write, then close. Called at the end of each turn. */
     void (*output)(void *context, struct wp_client *client);
+    /* Before that, when they are many: `first` and those behind it (dirty_next). It may write for them, and
+     * calls nothing of the gateway. NULL: not needed. */
+    void (*output_many)(void *context, struct wp_client *first);
     /* A client that was not read (wp_client_blocked) may be read again: offer what is there. */
     void (*resume)(void *context, struct wp_client *client);
 };

@@ -73,13 +73,21 @@ struct wp_gateway {
     uv_prepare_t *prepare;
 };
 
+/* The clocks, read once for all that one frame or one read of a socket brings. */
+struct wp_moment {
+    uint64_t mono_us;
+    uint64_t boot_ms;
+};
+
 uint64_t wp_gateway_now_ms(void);
+struct wp_moment wp_moment_now(void);
 /* What time it is for the leader of `shard`, or was for the last one that was asked about. The wall clock
  * only before any leader told. */
-uint64_t wp_gateway_cluster_ms(struct wp_gateway *gateway, uint32_t shard);
+uint64_t wp_gateway_cluster_ms(struct wp_gateway *gateway, uint32_t shard, uint64_t boot_ms);
 
-/* Fills in what a step of this client may use. */
+/* Fills in what a step of this client may use, now or at that moment. */
 void wp_client_turn_begin(struct wp_client *client, struct wp_session_turn *turn);
+void wp_client_turn_begin_at(struct wp_client *client, struct wp_moment now, struct wp_session_turn *turn);
 /* Looks after the step: output, end, unblocking. */
 void wp_client_turn_end(struct wp_client *client, struct wp_session_turn *turn);
 struct wp_client *wp_gateway_client_find(struct wp_gateway *gateway, uint64_t number);

@@ -227,6 +227,7 @@ static int gateway_start(struct program *program)
             .router_count = config->router_count},
         .context = program->edge,
         .output = wp_edge_output,
+        .output_many = wp_edge_output_many,
         .resume = wp_edge_resume,
     };
     return wp_gateway_create(&setup, &program->gateway);

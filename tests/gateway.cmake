@@ -6,6 +6,7 @@ foreach(part IN ITEMS edge flow cluster)
 endforeach()
 wp_unit_test(test_gateway_person SOURCES unit/test_gateway_person.c unit/secure_fixture.c ${gateway_rig}
   LINK wp_gateway wp_node wp_secure dep_openssl dep_sodium)
+wp_unit_test(test_gateway_writers SOURCES unit/test_gateway_writers.c LINK wp_gateway)
 target_link_options(test_gateway_cluster PRIVATE -Wl,--wrap=wp_clock_boot_ms)
 foreach(part IN ITEMS parts session device rules submits calm copies asks places lease time)
   wp_unit_test(test_gateway_${part} SOURCES unit/test_gateway_${part}.c LINK wp_gateway_core)

@@ -15,11 +15,13 @@
 #include "base/error.h"
 #include "base/log.h"
 #include "base/metric.h"
+#include "base/prefetch.h"
 #include "gateway/edge/edge_internal.h"
 
 #define NOT_SENT_LOW_WATER 16384 /* bytes the kernel takes before they can leave */
 /* Who sends and does not read is not heard while so much waits behind what is being written. */
 #define UNREAD_MAX (4 * WP_WRITE_AHEAD_MAX)
+#define WRITES_AT_ONCE 1024u /* for the writers */
 
 static void connection_flush(struct wp_connection *connection);
 static void reading_update(struct wp_connection *connection);
@@ -236,7 +238,7 @@ static void mqtt_input(struct wp_connection *connection, struct wp_slice bytes)
     }
     connection->in_input = false;
     /* The caller may be in the middle of the gateway's turn: the flush that follows drops it. */
-    connection->failed = error != WP_OK;
+    connection->failed = connection->failed || error != WP_OK;
 }
 
 /* Unwraps what the socket gave. An error ends the connection once what it left for the peer is written. */
@@ -343,6 +345,44 @@ void wp_edge_output(void *context, struct wp_client *client)
     (void)context;
     if (!connection->in_input) {
         connection_flush(connection);
+    }
+}
+
+/* Whether the flush that follows would write at once; then the bytes stand in `wire`. */
+static bool write_prepare(struct wp_connection *connection, struct wp_write *ret_write)
+{
+    if (connection->state != WP_CONNECTION_OPEN || connection->in_input || connection->failed ||
+        connection->writing.size > 0 || connection->client->out.size == 0 ||
+        uv_fileno((uv_handle_t *)&connection->tcp, &ret_write->fd) != 0) {
+        return false;
+    }
+    connection->failed = out_wrap(connection) != WP_OK;
+    ret_write->bytes = wp_slice(connection->wire.data, connection->wire.size);
+    return !connection->failed;
+}
+
+/* What a socket does not take, and why, is found out by the flush that follows. */
+void wp_edge_output_many(void *context, struct wp_client *first)
+{
+    struct wp_edge *edge = context;
+    struct wp_write writes[WRITES_AT_ONCE];
+    struct wp_connection *owners[WRITES_AT_ONCE];
+    for (struct wp_client *client = first; client;) {
+        uint32_t count = 0;
+        for (; client && count < WRITES_AT_ONCE; client = client->dirty_next) {
+            wp_prefetch(client->dirty_next ? client->dirty_next->connection : NULL,
+                offsetof(struct wp_connection, peer));
+            owners[count] = client->connection;
+            count += write_prepare(owners[count], &writes[count]);
+        }
+        wp_writers_run(edge->writers, writes, count);
+        wp_metric_add(WP_M_WRITES_TOGETHER, count);
+        for (uint32_t i = 0; i < count; i++) {
+            wp_buffer_consume(&owners[i]->wire, writes[i].written);
+            if (owners[i]->wire.size == 0) {
+                wp_buffer_free(&owners[i]->wire);
+            }
+        }
     }
 }
 

@@ -48,6 +48,11 @@ int wp_edge_create(const struct wp_edge_config *config, struct wp_edge **ret_edg
     if (!edge) {
         return WP_E_NOMEM;
     }
+    uint32_t others = uv_available_parallelism() - 1;
+    if (wp_writers_create(others < WP_WRITERS_MAX ? others : WP_WRITERS_MAX, &edge->writers) != WP_OK) {
+        free(edge);
+        return WP_E_NOMEM;
+    }
     edge->config = *config;
     for (int kind = 0; kind < WP_EDGE_KIND_COUNT; kind++) {
         edge->listeners[kind].edge = edge;
@@ -144,9 +149,7 @@ static int listener_open(struct wp_edge *edge, enum wp_edge_kind kind, char *ret
     if (failed) {
         snprintf(
             ret_text, text_size, "cannot listen for %s on \"%s\": %s", name, wanted, uv_strerror(failed));
-        return failed == UV_EADDRINUSE ? WP_E_BUSY
-               : failed == UV_EACCES   ? WP_E_CONFIG
-                                       : WP_E_UNAVAILABLE;
+        return failed == UV_EADDRINUSE ? WP_E_BUSY : failed == UV_EACCES ? WP_E_CONFIG : WP_E_UNAVAILABLE;
     }
     bound_tell(listener);
     wp_log(WP_LOG_INFO, "listening", "protocol=%s address=%s", name, listener->address);
@@ -270,6 +273,7 @@ void wp_edge_destroy(struct wp_edge **edge)
         return;
     }
     WP_ASSERT(!(*edge)->connections && !(*edge)->timer);
+    wp_writers_destroy(&(*edge)->writers);
     wp_tls_context_destroy(&(*edge)->tls);
     wp_buffer_free(&(*edge)->plain);
     wp_buffer_free(&(*edge)->mqtt);

@@ -1,8 +1,9 @@
 /* The edge: listeners for MQTT over TCP, TLS, WebSocket and secure WebSocket, and their connections.
  *
- * One loop thread. It accepts, reads, decrypts and unwraps into wp_client_input, and writes what stands in
- * client->out. It stops reading from a connection whose client is blocked. TLS connections wait in line for
- * their handshake, for at most 7 s. Plain listeners are refused off loopback. */
+ * One loop thread, which others (writers.h) help when many sockets are written to at once. It accepts, reads,
+ * decrypts and unwraps into wp_client_input, and writes what stands in client->out. It stops reading from a
+ * connection whose client is blocked. TLS connections wait in line for their handshake, for at most 7 s.
+ * Plain listeners are refused off loopback. */
 #ifndef WP_GATEWAY_EDGE_EDGE_H
 #define WP_GATEWAY_EDGE_EDGE_H
 
@@ -46,8 +47,9 @@ void wp_edge_drop(struct wp_edge *edge);
 /* After the loop has closed every handle. */
 void wp_edge_destroy(struct wp_edge **edge);
 
-/* The two callbacks of struct wp_gateway_setup; context is the edge. */
+/* The callbacks of struct wp_gateway_setup; context is the edge. */
 void wp_edge_output(void *context, struct wp_client *client);
+void wp_edge_output_many(void *context, struct wp_client *first);
 void wp_edge_resume(void *context, struct wp_client *client);
 
 #endif

@@ -7,6 +7,7 @@
 #include "gateway/edge/edge.h"
 #include "gateway/edge/tls.h"
 #include "gateway/edge/websocket.h"
+#include "gateway/edge/writers.h"
 
 #define WP_EDGE_READ_SIZE (64u * 1024)
 #define WP_EDGE_LINGER_MS 500u /* for the peer to read the last bytes after we closed our side */
@@ -64,6 +65,7 @@ struct wp_edge {
     struct wp_edge_config config;
     struct wp_gateway *gateway;
     struct wp_tls_context *tls;
+    struct wp_writers *writers;
     struct wp_listener listeners[WP_EDGE_KIND_COUNT];
     struct wp_connection *connections;
     uint32_t connection_count;

@@ -1,6 +1,8 @@
 """Teams and receipts: one message reaches each member once, and its sender hears of each member once how it ended."""
 import collections
+import contextlib
 import json
+import ssl
 import subprocess
 import threading
 import time
@@ -301,6 +303,34 @@ def test_copies_and_messages_of_ones_own_come_in_order_after_a_restart(make_play
     wait_until(lambda: playground.metric("router-1", "wardpost_router_queued_messages") == 0, 10, "nothing left")
     for name in expected:
         assert member_drain(playground, who[name], quiet_s=0.3) == []
+
+
+@pytest.mark.parametrize("tls", [False, True], ids=["plain", "tls"])
+def test_many_members_who_are_slow_or_behind_get_everything_in_order(make_playground, tls):
+    """Enough of them for the gateway's writers, and more bytes than their sockets take while they do not read. Then
+    they are behind their window, and catch up together. One hangs up in between."""
+    playground = make_playground(settings={"gateway-1": {"limits.window": 16}})
+    take_the_outbox(playground)
+    names = [f"m{i:03}" for i in range(700)]
+    who = people(playground, names + ["ann"])
+    make_team(playground, "all", names + ["ann"])
+    bodies = [f"{number} ".encode().ljust(12000 if 0 < number < 16 else 100, b"x") for number in range(32)]
+    way = {"context": ssl.create_default_context(cafile=playground.dir / "ca.pem")} if tls else {}
+    with contextlib.ExitStack() as stack:
+        members = [stack.enter_context(Device(playground.endpoint("mqtts" if tls else "mqtt"), *who[name], timeout=30, **way))
+                   for name in names]
+        for member in members:
+            member.subscribe()
+        with Device(playground.endpoint(), *who["ann"]) as sender:
+            for body in bodies:
+                assert sender.publish(None, body, topic=team_topic("all")).code == 0
+        members.pop().close()
+        for body in bodies:
+            assert all(member.take(timeout=30).payload == body for member in members)
+        wait_until(lambda: playground.metric("router-1", "wardpost_router_queued_messages") == len(bodies), 20, "only what the last one left")
+        assert all(member.silent(0.001) for member in members)
+    assert playground.metric("gateway-1", "wardpost_gateway_writes_together_total") > 0
+    assert playground.metric("router-1", "wardpost_router_deliveries_gathered_total") > 0
 
 
 class Collector(threading.Thread):

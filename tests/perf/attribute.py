@@ -25,7 +25,7 @@ STAGES = {
     "gateway: answer": ["gateway:wp_gateway_answer", "gateway:wp_submits_reply", "gateway:wp_submits_shard_of"],
     "gateway: deliver": ["gateway:wp_gateway_on_deliver", "gateway:wp_gateway_on_deliver_many", "gateway:wp_session_deliver", "gateway:deliver_take"],
     "gateway: acknowledgements": ["gateway:wp_client_acks_send", "gateway:acks_due"],
-    "gateway out: write to devices": ["gateway:connection_flush", "gateway:wp_edge_output"],
+    "gateway out: write to devices": ["gateway:connection_flush", "gateway:wp_edge_output", "gateway:wp_edge_output_many", "gateway:writer_run"],
     "loops: wait, wake up, rest": ["wp_pace_holds"],
     "other": [],
 }

@@ -611,6 +611,7 @@ struct rig *rig_create(const struct rig_options *options)
             .router_count = options->two ? 2 : 1},
         .context = rig->edge,
         .output = wp_edge_output,
+        .output_many = wp_edge_output_many,
         .resume = wp_edge_resume};
     policy_default(&setup.policy);
     assert_int_equal(wp_gateway_create(&setup, &rig->gateway), WP_OK);
