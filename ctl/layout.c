@@ -137,12 +137,13 @@ static int everything_make(const struct wp_playground *playground, char *ret_tex
     return error ? error : wp_playground_save(playground, ret_text, text_size);
 }
 
-/* One for each core that a router has. All routers of a playground share this machine: with fewer than two
- * cores for each, a second reactor would only make smaller batches and more wake-ups. */
+/* One for each core that a router has. All routers of a playground share this machine, and gateways and
+ * devices need a core too: with fewer than two for each router beside that, a second reactor would only make
+ * smaller batches and more wake-ups. */
 static unsigned reactors_choose(unsigned routers)
 {
     long cores = sysconf(_SC_NPROCESSORS_ONLN);
-    return cores >= (long)(routers * CTL_REACTORS_DEFAULT) ? CTL_REACTORS_DEFAULT : 1;
+    return cores > (long)(routers * CTL_REACTORS_DEFAULT) ? CTL_REACTORS_DEFAULT : 1;
 }
 
 /* As many as threads that lead (docs/sizing.md), and some for routers that come later. */

@@ -1,5 +1,8 @@
 """The playground with the real programs: up, down, kill, start, several gateways, readiness and the pages of each process."""
+import os
+import pathlib
 import subprocess
+import sys
 import time
 
 import pytest
@@ -14,6 +17,19 @@ def test_up_answers_when_every_process_is_ready(playground):
         assert playground.page(node, "/livez")[0] == 200
         assert playground.page(node, "/readyz")[0] == 200
         assert any(key.startswith("wardpost_") for key in playground.metrics(node))
+
+
+def test_what_can_wait_steps_back_where_it_may_return(playground):
+    pid = playground.pid("router-1")
+    usual = os.getpriority(os.PRIO_PROCESS, pid)
+
+    def nicer():
+        return {(thread / "comm").read_text().strip() for thread in pathlib.Path(f"/proc/{pid}/task").iterdir()
+                if os.getpriority(os.PRIO_PROCESS, int(thread.name)) > usual}
+    trial = subprocess.run([sys.executable, "-c", "import os; os.nice(1); os.nice(-1)"], capture_output=True)
+    expected = {"wp-flusher", "rocksdb:low", "rocksdb:high"} if trial.returncode == 0 and usual < 19 else set()
+    wait_until(lambda: nicer() == expected, what=f"a lower priority of {expected}")
+    assert os.sched_getscheduler(pid) == os.SCHED_BATCH
 
 
 def test_several_gateways_are_all_linked(make_playground):
