@@ -9,7 +9,7 @@
  *   1. No thread steps back that could not come forward again.
  *   2. `threads` names only threads that live: RocksDB's are the process's for ever, and the flusher takes
  *      all of them out before it ends. */
-#include <dirent.h>
+#include <glob.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -17,8 +17,10 @@
 #include <unistd.h>
 
 #include "base/clock.h"
+#include "base/log.h"
 #include "storage/rocks/rocks.h"
 
+#define THREADS_PATH "/proc/self/task/"
 #define NICE_MORE 10        /* a ninth of the weight */
 #define PRESSED_US 2000000u /* after the last sign that they are behind */
 
@@ -42,11 +44,10 @@ static bool return_possible(void)
 }
 
 /* Its C interface does not tell which they are; their names do. */
-static bool is_of_rocksdb(id_t thread)
+static bool is_of_rocksdb(const char *name_path)
 {
-    char path[64], name[16] = "";
-    snprintf(path, sizeof path, "/proc/self/task/%u/comm", (unsigned)thread);
-    FILE *file = fopen(path, "re");
+    char name[16] = "";
+    FILE *file = fopen(name_path, "re");
     if (!file) {
         return false;
     }
@@ -57,21 +58,23 @@ static bool is_of_rocksdb(id_t thread)
 
 void rocks_priority_begin(struct rocks_priority *priority)
 {
-    DIR *threads = return_possible() ? opendir("/proc/self/task") : NULL;
-    if (!threads) {
+    glob_t names;
+    bool possible = return_possible();
+    if (!possible || glob(THREADS_PATH "*/comm", GLOB_NOSORT, NULL, &names) != 0) {
+        wp_log(WP_LOG_INFO, "background_priority_kept", "reason=%s", possible ? "no-proc" : "rlimit-nice");
         return;
     }
     pthread_mutex_lock(&priority->guard);
     priority->usual = getpriority(PRIO_PROCESS, 0);
     priority->threads[priority->count++] = (id_t)gettid();
-    for (const struct dirent *row; priority->count < ROCKS_BACKGROUND_MAX && (row = readdir(threads));) {
-        id_t thread = (id_t)strtoul(row->d_name, NULL, 10);
-        if (is_of_rocksdb(thread)) {
-            priority->threads[priority->count++] = thread;
+    for (size_t i = 0; i < names.gl_pathc && priority->count < ROCKS_BACKGROUND_MAX; i++) {
+        const char *path = names.gl_pathv[i];
+        if (is_of_rocksdb(path)) {
+            priority->threads[priority->count++] = (id_t)strtoul(path + strlen(THREADS_PATH), NULL, 10);
         }
     }
     pthread_mutex_unlock(&priority->guard);
-    closedir(threads);
+    globfree(&names);
 }
 
 static void back_set(struct rocks_priority *priority, bool back)

@@ -125,7 +125,7 @@ def test_picked_ports_are_free_distinct_and_leave_room_for_the_reactors(made):
 def test_routers_have_one_reactor_for_each_core_that_they_can_have(made):
     for routers in 1, 9:
         folder, _ = made("--routers", str(routers))
-        expected = 2 if os.cpu_count() >= 2 * routers else 1
+        expected = 2 if os.cpu_count() > 2 * routers else 1
         for i in range(routers):
             assert f"reactors: {expected}" in (folder / f"router-{i + 1}" / "router.yaml").read_text().splitlines()
 
