@@ -14,6 +14,7 @@ from slopes import BIN, Cluster, folder_for_playgrounds
 from conftest import wait_until
 
 MEMBERS = 1000
+STOLEN_MUCH = 0.02
 Load = collections.namedtuple("Load", "routers words figures")
 Figure = collections.namedtuple("Figure", "title take least most", defaults=(None, None))
 
@@ -57,6 +58,12 @@ def settled(cluster):
     return len(leaders) == 1 and all(leaders)
 
 
+def ticks():
+    """Of all processors: those in which a virtual machine's host ran something else, and all (proc(5), /proc/stat)."""
+    counts = list(map(int, pathlib.Path("/proc/stat").read_text().split()[1:9]))
+    return counts[-1], sum(counts)
+
+
 def measure(load, programs, folder):
     """The servers are those in `programs`; the generator is always that of this build."""
     cluster = Cluster(folder, "--routers", load.routers, *(["--reactors", 1] if load.routers > 1 else []))
@@ -93,10 +100,13 @@ def main():
         parser.error(f'no wardpostctl in "{builds[-1]}": name the folder bin of a build')
     print(f"| median (lowest-highest) | goal | this build |{' the other |' * (len(builds) - 1)}\n|{'---|' * (len(builds) + 2)}")
     for name in arguments.loads or LOADS:
-        rounds = []
+        rounds, before = [], ticks()
         for number in range(1, arguments.runs + 1):
             print(f"{name}: run {number} of {arguments.runs}", end="\r", file=sys.stderr, flush=True)
             rounds.append([measure(LOADS[name], programs, folder_for_playgrounds()) for programs in builds])
+        stolen, passed = (now - then for now, then in zip(ticks(), before))
+        if stolen > STOLEN_MUCH * passed:
+            print(f"{name}: the host took {100 * stolen / passed:.0f} % of the processors' time; these figures say little", file=sys.stderr)
         for figure in LOADS[name].figures:
             values = [[figure.take(run) for run in runs] for runs in zip(*rounds)]
             print(f"| {figure.title} | {verdict(figure, values[0])} | {' | '.join(map(spread, values))} |", flush=True)
