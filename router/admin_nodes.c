@@ -60,6 +60,30 @@ static struct admin_answer node_add(struct wp_admin *admin, const json_t *body)
     return done(admin, WP_META_NODE_ADD, &asked, 201, json_pack("{s:s}", "node", asked.name));
 }
 
+/* A router that is removed is cut off at once, and would not hear of it: so it names another one to ask.
+ * False when there is none; it has replicas then, or no majority, and is told so. */
+static bool removal_pass_on(struct wp_admin *admin, struct admin_answer *ret_refusal)
+{
+    struct wp_overview *overview;
+    int error = admin_overview(admin, &overview);
+    if (error) {
+        *ret_refusal = admin_task_refusal(error);
+        return true;
+    }
+    const char *other = NULL;
+    for (uint32_t i = 0; i < overview->node_count && !other; i++) {
+        const struct wp_overview_node *node = &overview->nodes[i];
+        other = !node->self && node->reachable && node->state == WP_NODE_ACTIVE ? node->name : NULL;
+    }
+    if (other) {
+        *ret_refusal = admin_refusal(
+            WP_E_NOT_LEADER, "%s cannot remove itself: ask another router, as %s", admin->config.node, other);
+        json_object_set_new(ret_refusal->body, "leader", json_string(other));
+    }
+    free(overview);
+    return other != NULL;
+}
+
 struct admin_answer admin_nodes(
     struct wp_admin *admin, const char *method, const char *name, const char *verb, const json_t *body)
 {
@@ -81,6 +105,11 @@ struct admin_answer admin_nodes(
         snprintf(asked.name, sizeof(asked.name), "%s", name);
         if (json_object_get(body, "by") && !name_take(body, "by", asked.to)) {
             return admin_refusal(WP_E_INVALID, "\"by\" must be the name of a router");
+        }
+        struct admin_answer refusal;
+        if (!strcmp(verb, "remove") && !strcmp(name, admin->config.node) &&
+            removal_pass_on(admin, &refusal)) {
+            return refusal;
         }
         return done(admin, verbs[i].command, &asked, 200, json_pack("{s:s, s:s}", "node", name, "did", verb));
     }

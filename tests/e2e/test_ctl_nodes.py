@@ -53,6 +53,8 @@ def test_a_fourth_router_is_one_command_and_goes_again(cluster):
     assert "is drained" in waiting(cluster, "node", "drain", "router-2").stdout
     found = nodes(cluster)
     assert found["router-2"]["state"] == "draining" and found["router-2"]["replicas"] == 0 and found["router-2"]["leads"] == 0
+    itself = cluster.admin("POST", "/v1/nodes/router-2/remove", node="router-2", check=421)  # it would not hear the answer
+    assert "router-2 cannot remove itself" in itself["message"] and itself["leader"] in ("router-1", "router-3", "router-4")
     assert cluster.ctl_json("node", "remove", "router-2") == {"node": "router-2", "did": "remove"}
     assert nodes(cluster)["router-2"]["state"] == "removed"
     assert "router-2" not in cluster.ctl("cluster", "status").stdout.split("SHARD")[0]
