@@ -9,7 +9,6 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <linux/close_range.h>
-#include <sched.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -23,6 +22,7 @@
 #include "base/clock.h"
 #include "base/error.h"
 #include "ctl/file.h"
+#include "ctl/processors.h"
 #include "ctl/settings.h"
 
 #define POLL_MS 20
@@ -118,14 +118,13 @@ bool ctl_session_echo(int *ret_status)
     return true;
 }
 
-/* Routers ask for huge pages, as with their unit. And these nodes share few processors: one that is woken
- * lets the one that runs finish its turn (sched(7), SCHED_BATCH). Without either they are only slower. */
+/* Routers ask for huge pages, as with their unit. */
 static void child_tune(const struct wp_playground_node *node)
 {
     if (node->kind == WP_PLAYGROUND_ROUTER) {
         (void)setenv("GLIBC_TUNABLES", "glibc.malloc.hugetlb=1", 0);
     }
-    (void)sched_setscheduler(0, SCHED_BATCH, &(const struct sched_param){0});
+    ctl_processors_take_turns();
 }
 
 /* In the child: becomes the program, or tells errno through `report` and ends. */
@@ -290,6 +289,7 @@ int ctl_node_ready_wait(const struct wp_playground *playground, struct wp_operat
     for (;;) {
         enum ctl_node_state state = ctl_node_state_get(op, node, why, sizeof why);
         if (state == CTL_NODE_READY) {
+            ctl_processors_bind(playground, node);
             return WP_OK;
         }
         if (state == CTL_NODE_DOWN) {

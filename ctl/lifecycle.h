@@ -36,8 +36,8 @@ bool ctl_session_echo(int *ret_status);
 int ctl_node_spawn(const struct wp_playground *playground, struct wp_playground_node *node,
     const struct ctl_arguments *arguments, char *ret_text, size_t text_size);
 
-/* Waits until the node says that it is ready. WP_E_CLOSED: it ended. WP_E_TIMEOUT. Both with a sentence; the
- * lines that it logged since its start are printed on stderr. */
+/* Waits until the node says that it is ready, and gives its threads their processors. WP_E_CLOSED: it ended.
+ * WP_E_TIMEOUT. Both with a sentence; the lines that it logged since its start are printed on stderr. */
 int ctl_node_ready_wait(const struct wp_playground *playground, struct wp_operator *op,
     const struct wp_playground_node *node, unsigned timeout_s, char *ret_text, size_t text_size);
 

@@ -62,6 +62,7 @@ struct program {
     struct wp_admin_heads *heads;
     struct wp_management *management;
     uv_loop_t loop;
+    uv_work_t first_work;
     struct wp_signals *signals;
     struct wp_watchdog *watchdog;
     bool stopping;
@@ -315,8 +316,16 @@ static int reactors_create(struct program *program, char *ret_text, size_t text_
     return WP_OK;
 }
 
+static void nothing_work(uv_work_t *work)
+{
+    (void)work;
+}
+
 static int reactors_start(struct program *program, char *ret_text, size_t text_size)
 {
+    /* libuv starts its worker threads with the first job. A reactor would stand still for that, and pass on
+     * to them the processors that it is bound to. */
+    (void)uv_queue_work(&program->loop, &program->first_work, nothing_work, NULL);
     for (uint32_t i = 0; i < program->reactor_count; i++) {
         int error = wp_reactor_start(program->reactors[i]);
         if (error) {

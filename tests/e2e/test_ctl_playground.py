@@ -32,6 +32,27 @@ def test_what_can_wait_steps_back_where_it_may_return(playground):
     assert os.sched_getscheduler(pid) == os.SCHED_BATCH
 
 
+def test_on_two_processors_the_threads_of_a_commit_share_one(make_playground):
+    usual = os.sched_getaffinity(0)
+    two = sorted(usual)[:2]
+    if len(two) < 2:
+        pytest.skip("one processor")
+    os.sched_setaffinity(0, two)
+    try:
+        playground = make_playground("--routers", "3", "--reactors", "1")
+        playground.kill("router-2")
+        playground.start("router-2")
+    finally:
+        os.sched_setaffinity(0, usual)
+    playground.ctl("user", "list")  # with worker threads, which stay free
+
+    def bound(node):
+        return sorted((thread / "comm").read_text().strip() for thread in pathlib.Path(f"/proc/{playground.pid(node)}/task").iterdir()
+                      if os.sched_getaffinity(int(thread.name)) == {two[1]})
+    assert bound("router-1") == bound("router-2") == ["ZMQbg/IO/0", "reactor-0", "wp-committer"]
+    assert bound("router-3") == [] and bound("gateway-1") == ["ZMQbg/IO/0"]
+
+
 def test_several_gateways_are_all_linked(make_playground):
     playground = make_playground("--gateways", "3")
     assert len(playground.info["gateways"]) == 3
