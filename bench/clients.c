@@ -16,7 +16,8 @@
 #define RETRY_MIN_US 50000u /* after a lost connection, jittered up to */
 #define RETRY_MAX_US 500000u
 #define CONNECT_MS 9000u
-#define STUCK_US 10000000u /* a connection that does not come up */
+/* A connection that does not come up: no sooner than a real device gives up on handshake and CONNACK. */
+#define STUCK_US ((CONNECT_MS + WP_CONNECTION_CONNECT_MS) * UINT64_C(1000))
 
 void wp_client_mark_dirty(struct client *client)
 {

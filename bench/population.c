@@ -16,12 +16,13 @@
 #define TRIES_MAX 20u
 #define PAUSE_MS 250u /* a shard finds a leader within a second or two */
 
-static int secrets_path(const struct wp_playground *playground, char *path, size_t size)
+/* A file for each prefix: generators that run at once do not write over each other's. */
+static int secrets_path(const struct wp_playground *playground, const char *prefix, char *path, size_t size)
 {
     char dir[WP_PLAYGROUND_PATH_SIZE + 16];
     snprintf(dir, sizeof dir, "%s/bench", playground->dir);
     mkdir(dir, 0700); /* it may be there; opening the file below tells when it is not */
-    int length = snprintf(path, size, "%s/secrets.json", dir);
+    int length = snprintf(path, size, "%s/%s.json", dir, prefix);
     return length > 0 && (size_t)length < size ? WP_OK : WP_E_TOO_LARGE;
 }
 
@@ -161,9 +162,9 @@ static int missing_make(const struct wp_playground *playground, const char *pref
 int wp_population_prepare(const struct wp_playground *playground, const char *prefix, uint32_t count,
     struct wp_bench_identity **ret_identities, char *ret_text, size_t text_size)
 {
-    char path[WP_PLAYGROUND_PATH_SIZE + 32];
+    char path[WP_PLAYGROUND_PATH_SIZE + 96];
     uint32_t made = 0;
-    int error = secrets_path(playground, path, sizeof path);
+    int error = secrets_path(playground, prefix, path, sizeof path);
     if (error) {
         return error;
     }

@@ -1,5 +1,5 @@
 /* The users and devices of a run in a playground: made when missing, their secrets kept in
- * DIR/bench/secrets.json (mode 0600), so that a second run finds them. */
+ * DIR/bench/PREFIX.json (mode 0600), so that a second run finds them. */
 #ifndef WP_BENCH_POPULATION_H
 #define WP_BENCH_POPULATION_H
 

@@ -1,6 +1,7 @@
 """What wardpost-bench measures and shows. Whether the cluster kept its promises meanwhile: test_bench_check.py."""
 import asyncio
 import collections
+import concurrent.futures
 import json
 import re
 import signal
@@ -32,6 +33,15 @@ def test_connections_come_back_after_a_storm(shared):
     answer = bench(shared, "connect", "--users", 100, "--seconds", 4, "--prefix", "storm")
     assert answer["connections"]["all_back"] and answer["reconnects"] >= 100
     assert 0 < answer["connections"]["back_after_s"] < 60
+
+
+def test_two_at_once_keep_their_secrets(shared):
+    with concurrent.futures.ThreadPoolExecutor() as pool:
+        list(pool.map(lambda prefix: bench(shared, "accept", "--users", 200, "--rate", 10, "--seconds", 1, "--prefix", prefix), ("east", "west")))
+    for prefix in ("east", "west"):
+        again = run("wardpost-bench", "accept", "--playground", shared.dir, "--users", 200, "--messages", 1, "--warmup", 1, "--seconds", 1,
+                    "--prefix", prefix, check=0, timeout_s=100)
+        assert "making users" not in again.stderr
 
 
 def test_stat_messages_are_measured_alone_and_beside_routine_ones(shared):
