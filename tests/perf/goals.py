@@ -1,6 +1,6 @@
 """The goals for throughput and latency, each as the median of runs on new playgrounds: README.md. `make goals` runs it.
 
-    WP_BUILD=build/release /usr/bin/python3 tests/perf/goals.py [--runs N] [--against FOLDER] [LOAD ...]
+    WP_BUILD=build/release /usr/bin/python3 tests/perf/goals.py [--runs N] [--tries N] [--against FOLDER] [LOAD ...]
 """
 import argparse
 import collections
@@ -53,9 +53,12 @@ LOADS = {
 
 
 def settled(cluster):
-    """Leaders have come together, as they do some seconds after a start."""
-    leaders = {shard["leader"] for shard in cluster.ctl_json("cluster", "status", check=None)["shards"] if shard["shard"] > 0}
-    return len(leaders) == 1 and all(leaders)
+    """Leaders are where they go by themselves ten seconds after a start, which would be in the middle of a run."""
+    shards = cluster.ctl_json("cluster", "status", check=None)["shards"]
+    elsewhere = [shard["shard"] for shard in shards if shard["shard"] > 0 and shard["leader"] != "router-1"]
+    for shard in elsewhere:
+        cluster.ctl("shard", "transfer", shard, "router-1", check=None)
+    return not elsewhere
 
 
 def ticks():
@@ -71,6 +74,17 @@ def measure(load, programs, folder):
     with cluster:
         wait_until(lambda: settled(cluster), 60, "leaders that stay")
         return cluster.bench(*load.words.split())
+
+
+def round_quiet(load, builds, tries):
+    """One run of each build, again while the host takes much: (what it took of the quietest try, its runs, tries)."""
+    done = []
+    while len(done) < tries and not any(share <= STOLEN_MUCH for share, _ in done):
+        before = ticks()
+        runs = [measure(load, programs, folder_for_playgrounds()) for programs in builds]
+        stolen, passed = (now - then for now, then in zip(ticks(), before))
+        done.append((stolen / passed, runs))
+    return (*min(done, key=lambda one: one[0]), len(done))
 
 
 def spread(values):
@@ -91,22 +105,26 @@ def main():
     parser = argparse.ArgumentParser(description=__doc__.partition("\n")[0])
     parser.add_argument("loads", nargs="*", metavar="LOAD", help=f"of {', '.join(LOADS)} (default: all, 3 minutes a run)")
     parser.add_argument("--runs", type=int, default=5, help="of each load (default 5)")
+    parser.add_argument("--tries", type=int, default=1,
+                        help="of a run while a virtual machine's host takes over 2 %% of the time; the quietest counts, whatever it measured (default 1)")
     parser.add_argument("--against", type=pathlib.Path, metavar="FOLDER", help="the programs of another build, measured in turn with these")
     arguments = parser.parse_args()
     builds = [BIN, *([arguments.against.resolve()] if arguments.against else [])]
-    if arguments.runs < 1 or set(arguments.loads) - set(LOADS):
-        parser.error(f"give one run or more, and loads of {', '.join(LOADS)}")
+    if min(arguments.runs, arguments.tries) < 1 or set(arguments.loads) - set(LOADS):
+        parser.error(f"give one run and one try or more, and loads of {', '.join(LOADS)}")
     if not (builds[-1] / "wardpostctl").exists():
         parser.error(f'no wardpostctl in "{builds[-1]}": name the folder bin of a build')
     print(f"| median (lowest-highest) | goal | this build |{' the other |' * (len(builds) - 1)}\n|{'---|' * (len(builds) + 2)}")
     for name in arguments.loads or LOADS:
-        rounds, before = [], ticks()
+        rounds = []
         for number in range(1, arguments.runs + 1):
             print(f"{name}: run {number} of {arguments.runs}", end="\r", file=sys.stderr, flush=True)
-            rounds.append([measure(LOADS[name], programs, folder_for_playgrounds()) for programs in builds])
-        stolen, passed = (now - then for now, then in zip(ticks(), before))
-        if stolen > STOLEN_MUCH * passed:
-            print(f"{name}: the host took {100 * stolen / passed:.0f} % of the processors' time; these figures say little", file=sys.stderr)
+            rounds.append(round_quiet(LOADS[name], builds, arguments.tries))
+        shares, rounds, tries = zip(*rounds)
+        if sum(tries) > arguments.runs:
+            print(f"{name}: {sum(tries) - arguments.runs} runs were made again, since the host was busy", file=sys.stderr)
+        if statistics.mean(shares) > STOLEN_MUCH:
+            print(f"{name}: the host took {100 * statistics.mean(shares):.0f} % of the processors' time; these figures say little", file=sys.stderr)
         for figure in LOADS[name].figures:
             values = [[figure.take(run) for run in runs] for runs in zip(*rounds)]
             print(f"| {figure.title} | {verdict(figure, values[0])} | {' | '.join(map(spread, values))} |", flush=True)

@@ -62,7 +62,7 @@ def stat_while(cluster, running):
 
 def main():
     parser = argparse.ArgumentParser(description=__doc__.partition("\n")[0])
-    parser.add_argument("--devices", type=int, default=9900, help="default 9900")
+    parser.add_argument("--devices", type=int, default=10000, help="default 10000")
     parser.add_argument("--dir", type=pathlib.Path, default=folder_for_playgrounds(), help="scratch folder on a real disk; must not exist")
     arguments = parser.parse_args()
     with Cluster(arguments.dir.resolve(), "--routers", 3, "--gateways", 2) as cluster:
