@@ -8,7 +8,7 @@ set(WP_MACHINE_SOURCES machine.c machine_submit.c machine_users.c machine_cursor
   machine_receipt.c machine_team.c machine_ahead.c machine_body.c machine_outbox.c machine_limits.c
   machine_enrol.c machine_prekeys.c machine_sealing.c machine_audit.c machine_rules.c machine_share.c
   machine_flush.c machine_load.c machine_read.c machine_hash.c
-  keys.c wire.c names.c mailbox.c expiry.c seen.c stream.c intern.c outbox.c bodies.c)
+  keys.c names.c mailbox.c expiry.c seen.c stream.c intern.c outbox.c bodies.c)
 wp_library(wp_machine SOURCES ${WP_MACHINE_SOURCES}
   PUBLIC wp_base wp_proto LINK ${machine_links})
 

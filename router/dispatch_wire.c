@@ -13,96 +13,33 @@
 #include "proto/address.h"
 #include "proto/frame.h"
 #include "proto/schema.h"
-
-enum wire_type { WIRE_VARINT = 0, WIRE_FIXED64 = 1, WIRE_BYTES = 2 };
-
-struct field {
-    uint32_t number;
-    uint32_t type;
-    uint64_t value;        /* WIRE_VARINT */
-    struct wp_slice bytes; /* WIRE_BYTES */
-    struct wp_slice whole; /* tag and value as they stand */
-};
-
-static int varint_read(struct wp_slice *rest, uint64_t *ret_value)
-{
-    uint64_t value = 0;
-    for (size_t i = 0; i < rest->size && i < 10; i++) {
-        uint64_t byte = rest->data[i];
-        value |= (byte & 0x7f) << (7 * i);
-        if (byte < 0x80) {
-            *rest = wp_slice(rest->data + i + 1, rest->size - i - 1);
-            *ret_value = value;
-            return WP_OK;
-        }
-    }
-    return WP_E_MALFORMED;
-}
-
-/* 1 with a field, 0 at the end, WP_E_MALFORMED. */
-static int field_next(struct wp_slice *rest, struct field *ret_field)
-{
-    if (rest->size == 0) {
-        return 0;
-    }
-    const uint8_t *start = rest->data;
-    uint64_t tag;
-    uint64_t value = 0;
-    if (varint_read(rest, &tag) || tag > UINT32_MAX) {
-        return WP_E_MALFORMED;
-    }
-    ret_field->number = (uint32_t)(tag >> 3);
-    ret_field->type = (uint32_t)(tag & 7);
-    if (ret_field->type != WIRE_FIXED64 && varint_read(rest, &value)) {
-        return WP_E_MALFORMED;
-    }
-    ret_field->value = value;
-    if (ret_field->type == WIRE_FIXED64) {
-        if (rest->size < 8) {
-            return WP_E_MALFORMED;
-        }
-        *rest = wp_slice(rest->data + 8, rest->size - 8);
-    } else if (ret_field->type == WIRE_BYTES) {
-        if (value > rest->size) {
-            return WP_E_MALFORMED;
-        }
-        ret_field->bytes = wp_slice(rest->data, (size_t)value);
-        *rest = wp_slice(rest->data + value, rest->size - (size_t)value);
-    } else if (ret_field->type != WIRE_VARINT) {
-        return WP_E_MALFORMED;
-    }
-    ret_field->whole = wp_slice(start, (size_t)(rest->data - start));
-    return 1;
-}
+#include "proto/wire.h"
 
 int wp_submit_view(struct wp_slice payload, struct wp_submit_view *ret_view)
 {
-    static const uint8_t types[9] = {9, WIRE_VARINT, WIRE_VARINT, WIRE_BYTES, WIRE_BYTES, WIRE_VARINT,
-        WIRE_VARINT, WIRE_BYTES, WIRE_VARINT};
-    struct field fields[9] = {0};
-    uint32_t seen = 0;
-    struct field field;
+    enum { TICKET = 1, SHARD, USER, DEVICE, EPOCH, SEQUENCE, ENVELOPE, INTEGRATION, END };
+    struct wp_wire_field fields[END] = {0}, field;
     int more;
-    while ((more = field_next(&payload, &field)) == 1) {
-        if (field.number < 1 || field.number > 8 || field.type != types[field.number] ||
-            (seen & (1u << field.number))) {
+    while ((more = wp_wire_next(&payload, &field)) == 1) {
+        bool bytes = field.number == USER || field.number == DEVICE || field.number == ENVELOPE;
+        if (field.number >= END || field.type != (bytes ? WP_WIRE_BYTES : WP_WIRE_VARINT) ||
+            fields[field.number].number) {
             return WP_E_MALFORMED;
         }
-        seen |= 1u << field.number;
         fields[field.number] = field;
     }
-    if (more < 0 || fields[2].value > UINT32_MAX) {
+    if (more < 0 || fields[SHARD].value > UINT32_MAX) {
         return WP_E_MALFORMED;
     }
     *ret_view = (struct wp_submit_view){
-        .ticket = fields[1].value,
-        .shard = (uint32_t)fields[2].value,
-        .user = fields[3].bytes,
-        .device = fields[4].bytes,
-        .epoch = fields[5].value,
-        .sequence = fields[6].value,
-        .envelope = fields[7].bytes,
-        .integration = fields[8].value != 0,
+        .ticket = fields[TICKET].value,
+        .shard = (uint32_t)fields[SHARD].value,
+        .user = fields[USER].bytes,
+        .device = fields[DEVICE].bytes,
+        .epoch = fields[EPOCH].value,
+        .sequence = fields[SEQUENCE].value,
+        .envelope = fields[ENVELOPE].bytes,
+        .integration = fields[INTEGRATION].value != 0,
     };
     return WP_OK;
 }
@@ -134,12 +71,12 @@ static int envelope_open(
 {
     wp__envelope__init(ret_envelope);
     bool body = false;
-    struct field field;
+    struct wp_wire_field field;
     int more;
     int error = WP_OK;
     *ret_body_size = 0;
-    while (!error && (more = field_next(&rest, &field)) == 1) {
-        if (field.type != WIRE_BYTES || field.number < 1 || field.number > 4) {
+    while (!error && (more = wp_wire_next(&rest, &field)) == 1) {
+        if (field.type != WP_WIRE_BYTES || field.number > 4) {
             return WP_E_MALFORMED;
         }
         if (field.number == 1 && !ret_envelope->header) {
@@ -197,16 +134,6 @@ static size_t varint_size(uint64_t value)
     return size;
 }
 
-static uint8_t *varint_write(uint8_t *p, uint64_t value)
-{
-    while (value >= 0x80) {
-        *p++ = (uint8_t)(value | 0x80);
-        value >>= 7;
-    }
-    *p++ = (uint8_t)value;
-    return p;
-}
-
 /* proto3 leaves out fields that have their default value; so do these. */
 static size_t number_size(uint64_t value)
 {
@@ -218,20 +145,10 @@ static size_t bytes_size(struct wp_slice bytes)
     return bytes.size ? 1 + varint_size(bytes.size) + bytes.size : 0;
 }
 
-static uint8_t *number_write(uint8_t *p, uint32_t number, uint64_t value)
-{
-    if (value) {
-        *p++ = (uint8_t)(number << 3 | WIRE_VARINT);
-        p = varint_write(p, value);
-    }
-    return p;
-}
-
 static uint8_t *bytes_write(uint8_t *p, uint32_t number, struct wp_slice bytes)
 {
     if (bytes.size) {
-        *p++ = (uint8_t)(number << 3 | WIRE_BYTES);
-        p = varint_write(p, bytes.size);
+        p = wp_wire_put_bytes_head(p, number, bytes.size);
         memcpy(p, bytes.data, bytes.size);
         p += bytes.size;
     }
@@ -257,8 +174,8 @@ int wp_submit_append(const struct wp_submit_view *view, struct wp_buffer *entry)
     }
     p = bytes_write(p, 1, view->user);
     p = bytes_write(p, 2, view->device);
-    p = number_write(p, 3, view->epoch);
-    p = number_write(p, 4, view->sequence);
+    p = wp_wire_put_u64(p, 3, view->epoch);
+    p = wp_wire_put_u64(p, 4, view->sequence);
     bytes_write(p, 5, view->envelope);
     return WP_OK;
 }
@@ -266,10 +183,10 @@ int wp_submit_append(const struct wp_submit_view *view, struct wp_buffer *entry)
 /* Whether a packed KeyPart is for "user/device". */
 static bool part_is_for(struct wp_slice part, const char *user, const char *device)
 {
-    struct field field;
+    struct wp_wire_field field;
     size_t user_size = strlen(user);
-    while (field_next(&part, &field) == 1) {
-        if (field.number == 1 && field.type == WIRE_BYTES) {
+    while (wp_wire_next(&part, &field) == 1) {
+        if (field.number == 1 && field.type == WP_WIRE_BYTES) {
             struct wp_slice name = field.bytes;
             return name.size > user_size && name.data[user_size] == '/' &&
                    memcmp(name.data, user, user_size) == 0 &&
@@ -282,11 +199,11 @@ static bool part_is_for(struct wp_slice part, const char *user, const char *devi
 int wp_envelope_for_device(struct wp_slice envelope, const char *user, const char *device,
     struct wp_buffer *scratch, struct wp_slice *ret_envelope)
 {
-    struct field field;
+    struct wp_wire_field field;
     struct wp_slice rest = envelope;
     bool parts = false;
     int more;
-    while ((more = field_next(&rest, &field)) == 1) {
+    while ((more = wp_wire_next(&rest, &field)) == 1) {
         parts = parts || field.number == 2;
     }
     if (more < 0) {
@@ -297,11 +214,10 @@ int wp_envelope_for_device(struct wp_slice envelope, const char *user, const cha
         return WP_OK;
     }
     scratch->size = 0;
-    for (rest = envelope; field_next(&rest, &field) == 1;) {
-        if (field.number == 2 && !part_is_for(field.bytes, user, device)) {
-            continue;
-        }
-        if (wp_buffer_append(scratch, field.whole.data, field.whole.size)) {
+    rest = envelope;
+    for (const uint8_t *start = rest.data; wp_wire_next(&rest, &field) == 1; start = rest.data) {
+        bool stays = field.number != 2 || part_is_for(field.bytes, user, device);
+        if (stays && wp_buffer_append(scratch, start, (size_t)(rest.data - start))) {
             return WP_E_NOMEM;
         }
     }

@@ -7,7 +7,7 @@
 
 #include "base/prefetch.h"
 #include "proto/frame.h"
-#include "router/wire.h"
+#include "proto/wire.h"
 
 static void mailboxes_expect(
     const struct wp_machine *machine, const uint64_t *hashes, const uint32_t *lanes, uint32_t count)

@@ -11,7 +11,7 @@
 #include <stdlib.h>
 
 #include "base/error.h"
-#include "router/wire.h"
+#include "proto/wire.h"
 
 #define GRANT_KEPT_MS (24ull * 3600 * 1000) /* after it expired */
 #define GRANT_LIFE_MAX_MS (24ull * 3600 * 1000)

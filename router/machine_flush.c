@@ -7,7 +7,7 @@
 #include "router/machine_inner.h"
 
 #include "base/error.h"
-#include "router/wire.h"
+#include "proto/wire.h"
 
 void wp_machine_mailbox_dirty(struct wp_machine *machine, struct wp_mailbox *mailbox)
 {

@@ -7,7 +7,7 @@
 #include <stdlib.h>
 
 #include "base/error.h"
-#include "router/wire.h"
+#include "proto/wire.h"
 
 /* What RecordMailbox says of a lane, kept until the rows are there. */
 struct lane_expected {

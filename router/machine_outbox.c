@@ -9,7 +9,7 @@
 
 #include "base/error.h"
 #include "proto/address.h"
-#include "router/wire.h"
+#include "proto/wire.h"
 
 uint32_t wp_machine_shard_of(const struct wp_machine *machine, struct wp_slice name)
 {

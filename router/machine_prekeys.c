@@ -9,7 +9,7 @@
 #include <stdlib.h>
 
 #include "base/error.h"
-#include "router/wire.h"
+#include "proto/wire.h"
 
 #define PREKEY_SIZE_MAX 256u /* packed Signed */
 

@@ -11,7 +11,7 @@
 
 #include "base/assert.h"
 #include "base/error.h"
-#include "router/wire.h"
+#include "proto/wire.h"
 
 #define ITEM_RECEIPTS_MAX 1024u /* a larger entry makes several items, so that each fits into a frame */
 #define RECEIPT_SIZE_MAX (10u + 2u * (2u + WP_NAME_SIZE_MAX) + 18u + 3u * WP_WIRE_FIELD_SIZE_MAX)

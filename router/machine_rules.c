@@ -5,8 +5,8 @@
 #include <stdlib.h>
 
 #include "base/error.h"
+#include "proto/wire.h"
 #include "router/machine_inner.h"
-#include "router/wire.h"
 
 #define FIELD_FROM 2u /* Rules.from */
 

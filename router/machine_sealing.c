@@ -6,7 +6,7 @@
 #include "router/machine_inner.h"
 
 #include "base/error.h"
-#include "router/wire.h"
+#include "proto/wire.h"
 
 /* "user/device" and key id of a packed KeyPart. */
 static bool key_for_read(struct wp_slice part, struct wp_key_for *ret_key)

@@ -9,7 +9,7 @@
 
 #include "base/error.h"
 #include "proto/frame.h"
-#include "router/wire.h"
+#include "proto/wire.h"
 
 #define HEADER_SIZE_MAX (16u * 1024) /* names, 4 KiB of properties and what their framing takes */
 #define KEY_PART_SIZE_MAX 1024u      /* with its device name */

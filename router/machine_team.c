@@ -10,7 +10,7 @@
 #include "base/error.h"
 #include "proto/address.h"
 #include "proto/frame.h"
-#include "router/wire.h"
+#include "proto/wire.h"
 
 struct wp_slice wp_team_key(const void *team)
 {

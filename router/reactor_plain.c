@@ -7,9 +7,9 @@
  *    knows it by its id, and counts its number. */
 #include "base/error.h"
 #include "proto/frame.h"
+#include "proto/wire.h"
 #include "router/policy.h"
 #include "router/reactor_ask.h"
-#include "router/wire.h"
 
 void wp_plain_policies(struct wp_reactor *reactor, const struct wp_roster *roster)
 {

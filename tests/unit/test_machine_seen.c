@@ -13,10 +13,10 @@
 #include "base/error.h"
 #include "base/prng.h"
 #include "proto/schema.h"
+#include "proto/wire.h"
 #include "router/expiry.h"
 #include "router/names.h"
 #include "router/seen.h"
-#include "router/wire.h"
 
 #define START_MS 1700000000000u
 #define MINUTE 60000u

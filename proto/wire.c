@@ -1,4 +1,4 @@
-#include "router/wire.h"
+#include "proto/wire.h"
 
 #include "base/error.h"
 

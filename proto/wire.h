@@ -2,8 +2,8 @@
  * the body, small records written without a packing call. What is written here, proto/record.proto decodes.
  *
  * Pure. The reader never reads past its slice. Source: protobuf encoding guide, "message structure". */
-#ifndef WP_ROUTER_WIRE_H
-#define WP_ROUTER_WIRE_H
+#ifndef WP_PROTO_WIRE_H
+#define WP_PROTO_WIRE_H
 
 #include <stdbool.h>
 #include <stdint.h>
