@@ -8,6 +8,7 @@
 
 #include "base/error.h"
 #include "bench/load.h"
+#include "proto/address.h"
 
 static const struct wp_bench_scenario scenarios[] = {
     {.name = "accept",
@@ -185,6 +186,17 @@ static int fault_take(struct wp_bench_arguments *arguments, const char *text)
     return WP_E_INVALID;
 }
 
+static int prefix_take(struct wp_bench_arguments *arguments, const char *text)
+{
+    if (!wp_address_valid(text) || strlen(text) > WP_BENCH_PREFIX_SIZE_MAX) {
+        fprintf(stderr, "wardpost-bench: --prefix \"%s\" cannot begin a name: use 1 to %u of a-z 0-9 . _ -\n",
+            text, (unsigned)WP_BENCH_PREFIX_SIZE_MAX);
+        return WP_E_INVALID;
+    }
+    arguments->prefix = text;
+    return WP_OK;
+}
+
 static int options_take(int argc, char **argv, struct wp_bench_arguments *arguments)
 {
     struct option options[OPTION_ROWS + 1] = {{0}};
@@ -223,8 +235,10 @@ static int options_take(int argc, char **argv, struct wp_bench_arguments *argume
             arguments->hgrm = optarg;
         } else if (letter == 'r' && strcmp(optarg, "max") == 0) {
             arguments->rate_max = true;
-        } else if (letter == 'P' && strlen(optarg) > 0 && strlen(optarg) <= WP_BENCH_PREFIX_SIZE_MAX) {
-            arguments->prefix = optarg;
+        } else if (letter == 'P') {
+            if (prefix_take(arguments, optarg)) {
+                return WP_E_INVALID;
+            }
         } else if (letter == '?' || index < 0 ||
                    number_take(arguments, &option_rows[index], optarg) != WP_OK) {
             return WP_E_INVALID;

@@ -188,6 +188,7 @@ def test_the_generator_shows_what_it_can_drive_by_itself(scenario, more, latency
     (("report",), USAGE, "report needs -o PAGE.html"),
     (("report", "-o", "/dev/null"), USAGE, "results to show"),
     (("report", "/dev/null", "-o", "/dev/null"), DATA, "/dev/null"),
+    (("accept", "--prefix", "../x"), USAGE, "cannot begin a name"),
     (("connect", "--rate", 5), USAGE, "connect has no --rate"),
     (("drain", "--check"), USAGE, "drain has no --check"),
     (("online", "--rate", "max", "--window", 5), USAGE, "exclude each other"),
