@@ -52,9 +52,9 @@ peers: ## RabbitMQ, NATS and Wardpost under the same load and the same kills, ab
 	@tools/build release $(PROGRAMS)
 	@WP_BUILD=build/release /usr/bin/python3 tests/chaos/peers/peers.py --runs $(RUNS)
 
-goals: build ## the goals for throughput and latency on this machine, RUNS=5 runs of 3 minutes (AGAINST=DIR: in turn with another build's bin)
+goals: build ## the goals for throughput and latency on this machine, RUNS=5 runs of 3 minutes (AGAINST=DIR: in turn with another build's bin; TRIES=N: of a run, while the host is busy)
 	@tools/setup test
-	@WP_BUILD=build/release /usr/bin/python3 tests/perf/goals.py --runs $(if $(filter command line,$(origin RUNS)),$(RUNS),5) $(if $(AGAINST),--against "$(AGAINST)")
+	@WP_BUILD=build/release /usr/bin/python3 tests/perf/goals.py --runs $(if $(filter command line,$(origin RUNS)),$(RUNS),5) $(if $(AGAINST),--against "$(AGAINST)") $(if $(TRIES),--tries $(TRIES))
 
 compare: ## throughput and latency of Wardpost, NATS, RabbitMQ and mosquitto side by side, RUNS=3 rounds of 4 minutes (root)
 	@tools/setup peers

@@ -62,6 +62,7 @@ struct program {
     struct wp_admin_heads *heads;
     struct wp_management *management;
     uv_loop_t loop;
+    uv_async_t keep; /* the loop alive, which the signal handles do not */
     uv_work_t first_work;
     struct wp_signals *signals;
     struct wp_watchdog *watchdog;
@@ -552,11 +553,9 @@ static int program_run(struct program *program)
             WP_VERSION, program->config->cluster.id, program->config->cluster.shards, program->reactor_count,
             (unsigned long long)wp_store_boot(program->store), wp_management_address(program->management));
         (void)wp_notify("READY=1");
-        /* The signal handles do not keep the loop alive; this one does. */
-        uv_async_t keep;
-        uv_async_init(&program->loop, &keep, NULL);
+        uv_async_init(&program->loop, &program->keep, NULL);
         uv_run(&program->loop, UV_RUN_DEFAULT);
-        uv_close((uv_handle_t *)&keep, NULL);
+        uv_close((uv_handle_t *)&program->keep, NULL);
     } else {
         char quoted[sizeof(text) + 64];
         /* An address, not the data directory, when the store is open already. */
