@@ -93,10 +93,7 @@ static bool publish_one(struct load *load, uint64_t due_us)
     char recipient[WP_NAME_SIZE_MAX + 1], device[WP_NAME_SIZE_MAX + 1];
     uint32_t receiver = (uint32_t)wp_prng_below(&load->prng, config->receiver_count);
     const char *to = config->receivers[receiver].username;
-    wp_address_split(to, strlen(to), recipient, device);
-    if (config->team) {
-        snprintf(recipient, sizeof recipient, "%s", config->team);
-    }
+    __builtin_prefetch(to);
     wp_put_u64le(random, wp_prng_next(&load->prng));
     wp_put_u32le(random + 6, (uint32_t)wp_prng_next(&load->prng));
     wp_uuid7_make(wp_clock_wall_ms(), random, id);
@@ -104,7 +101,8 @@ static bool publish_one(struct load *load, uint64_t due_us)
     wp_put_u64le(load->body + 4, load->published);
     wp_put_u64le(load->body + 12, due_us);
     wp_put_u32le(load->body + 20, (uint32_t)config->seed);
-    struct wp_connection_publish publish = {.recipient = recipient,
+    wp_address_split(to, strlen(to), recipient, device);
+    struct wp_connection_publish publish = {.recipient = config->team ? config->team : recipient,
         .to_team = config->team != NULL,
         .lane = config->lane,
         .ttl_s = config->ttl_s,
@@ -149,8 +147,7 @@ void wp_load_publish_due(struct load *load)
     }
     if (config->rate_per_s == 0) {
         while (load->in_flight < config->window &&
-               (config->messages == 0 || load->published < config->messages) &&
-               publish_one(load, wp_clock_mono_us())) {
+               (config->messages == 0 || load->published < config->messages) && publish_one(load, now_us)) {
         }
         return;
     }

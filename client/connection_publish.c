@@ -7,7 +7,6 @@
  * than the one before did.
  *   4. Packet identifiers of open publishes are unique: the identifier is 1 + slot number, and slots are
  * reused only after head has passed them. */
-#include <stdio.h>
 #include <string.h>
 
 #include "base/assert.h"
@@ -91,14 +90,14 @@ int wp_connection_publish(struct wp_connection *connection, const struct wp_conn
     uint32_t slot = connection->tail % OPEN_SLOTS;
     char topic[TOPIC_SIZE_MAX];
     char id_text[WP_UUID_TEXT_SIZE];
-    int topic_size =
-        snprintf(topic, sizeof topic, "wp/v1/%s/%s", publish->to_team ? "team" : "to", publish->recipient);
+    char *topic_end =
+        stpcpy(stpcpy(topic, publish->to_team ? "wp/v1/team/" : "wp/v1/to/"), publish->recipient);
     wp_uuid_format(publish->id, id_text);
     struct wp_mqtt_user_property user[2] = {{wp_slice("wp-id", 5), wp_slice(id_text, WP_UUID_TEXT_SIZE - 1)},
         {wp_slice("wp-priority", 11), wp_slice(lanes[publish->lane], strlen(lanes[publish->lane]))}};
     struct wp_mqtt_packet packet = {.type = WP_MQTT_PUBLISH};
     packet.publish.qos = 1;
-    packet.publish.topic = wp_slice(topic, (size_t)topic_size);
+    packet.publish.topic = wp_slice(topic, (size_t)(topic_end - topic));
     packet.publish.id = (uint16_t)(slot + 1);
     packet.publish.payload = publish->body;
     packet.properties.present = 1u << WP_MQTT_P_USER_PROPERTY;

@@ -284,7 +284,7 @@ int wp_client_push(struct wp_client *client, uint64_t publish, const Wp__Envelop
         wp_sealing_knows(gateway->sealing, header->recipient)) {
         wp_stream_seal(gateway->submits, stream);
     }
-    wp_gateway_pump(gateway, shard);
+    wp_gateway_pump(gateway, shard, now_ms);
     /* Who sends STAT is heard whatever waits, and so is who adds nothing to it. */
     if (header->lane != WP__LANE__STAT && wp_stream_waits(stream) &&
         wp_submits_waiting_bytes(gateway->submits, shard) > WP_SHARD_WAITING_MAX) {

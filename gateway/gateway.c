@@ -71,7 +71,7 @@ static void on_shard_up(void *context, uint32_t shard)
     wp_gateway_waiting_hurry(gateway, shard);
     wp_gateway_waiting_walk(gateway);
     wp_gateway_asks_pump(gateway);
-    wp_gateway_pump(gateway, shard);
+    wp_gateway_pump(gateway, shard, wp_gateway_now_ms());
 }
 
 static void on_shard_down(void *context, uint32_t shard)
@@ -89,9 +89,8 @@ static void on_shard_down(void *context, uint32_t shard)
     }
 }
 
-void wp_gateway_pump(struct wp_gateway *gateway, uint32_t shard)
+void wp_gateway_pump(struct wp_gateway *gateway, uint32_t shard, uint64_t now_ms)
 {
-    uint64_t now_ms = wp_gateway_now_ms();
     Wp__Submit submit;
     Wp__Lane lane, lowest = WP__LANE__ROUTINE;
     uint64_t waiting = wp_submits_waiting_bytes(gateway->submits, shard);
@@ -123,9 +122,10 @@ void wp_gateway_pump(struct wp_gateway *gateway, uint32_t shard)
 static void pump_all(struct wp_gateway *gateway)
 {
     uint32_t count = wp_routing_shard_count(gateway->routing);
+    uint64_t now_ms = wp_gateway_now_ms();
     gateway->pump_first++; /* each is the first in turn, for there may be room for a few only */
     for (uint32_t i = 0; i < count; i++) {
-        wp_gateway_pump(gateway, 1 + (gateway->pump_first + i) % count);
+        wp_gateway_pump(gateway, 1 + (gateway->pump_first + i) % count, now_ms);
     }
 }
 

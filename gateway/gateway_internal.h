@@ -93,7 +93,7 @@ void wp_client_turn_end(struct wp_client *client, struct wp_session_turn *turn);
 struct wp_client *wp_gateway_client_find(struct wp_gateway *gateway, uint64_t number);
 void wp_client_mark(struct wp_client *client);
 /* Sends what the streams have for `shard` while its link takes it. */
-void wp_gateway_pump(struct wp_gateway *gateway, uint32_t shard);
+void wp_gateway_pump(struct wp_gateway *gateway, uint32_t shard, uint64_t now_ms);
 /* Brings the answer of one submit to its session. */
 void wp_gateway_answer(struct wp_gateway *gateway, const struct wp_submit_answer *answer);
 

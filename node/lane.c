@@ -15,7 +15,7 @@
 
 #define BATCH_CLOSE_SIZE (64u * 1024) /* head included; the first record may be larger */
 #define RECORD_SIZE_MAX (WP_CHUNK_SIZE_MAX + 256u)
-#define LANE_QUANTUM_SIZE 2048u        /* per weight and round */
+#define LANE_QUANTUM_SIZE 2048u /* per weight and round */
 #define LANE_KEPT_CAPACITY (1024u * 1024)
 
 static const unsigned lane_weights[WP_LINK_LANE_COUNT] = {
@@ -61,7 +61,7 @@ int wp_link_lanes_append(struct wp_link *link, enum wp_link_lane lane, enum wp_f
         into->offset = 0;
     }
     size_t size_before = into->records.size;
-    int error = size <= WP_CHUNK_SIZE_MAX ? wp_schema_append(&into->records, type, message)
+    int error = size <= WP_CHUNK_SIZE_MAX ? wp_schema_append_measured(&into->records, type, message, size)
                                           : chunks_append(link, lane, type, size, message);
     if (!error) {
         link->queued_bytes += into->records.size - size_before;

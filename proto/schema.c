@@ -5,6 +5,7 @@
 
 #include "base/error.h"
 #include "proto/address.h"
+#include "proto/flat.h"
 #include "proto/frame.h"
 
 static void *arena_alloc(void *data, size_t size)
@@ -65,8 +66,13 @@ int wp_schema_decode(const ProtobufCMessageDescriptor *descriptor, struct wp_sli
     if (payload.size > WP_FRAME_SIZE_MAX) {
         return WP_E_TOO_LARGE;
     }
+    ProtobufCMessage *message = wp_flat_decode(descriptor, payload, arena);
+    if (message) {
+        *ret_message = message;
+        return WP_OK;
+    }
     ProtobufCAllocator allocator = {.alloc = arena_alloc, .free = arena_free, .allocator_data = arena};
-    ProtobufCMessage *message = protobuf_c_message_unpack(descriptor, &allocator, payload.size, payload.data);
+    message = protobuf_c_message_unpack(descriptor, &allocator, payload.size, payload.data);
     if (!message || !numbers_legal(message)) {
         return WP_E_MALFORMED;
     }
@@ -76,7 +82,11 @@ int wp_schema_decode(const ProtobufCMessageDescriptor *descriptor, struct wp_sli
 
 int wp_schema_append(struct wp_buffer *out, uint8_t type, const ProtobufCMessage *message)
 {
-    size_t size = protobuf_c_message_get_packed_size(message);
+    return wp_schema_append_measured(out, type, message, protobuf_c_message_get_packed_size(message));
+}
+
+int wp_schema_append_measured(struct wp_buffer *out, uint8_t type, const ProtobufCMessage *message, size_t size)
+{
     uint8_t *p = wp_record_append_space(out, type, size);
     if (!p) {
         return WP_E_NOMEM;

@@ -29,6 +29,8 @@ int wp_schema_decode(const ProtobufCMessageDescriptor *descriptor, struct wp_sli
 
 /* Packs `message` as one record of `type` at the end of `out` (proto/frame.h). WP_OK or WP_E_NOMEM. */
 int wp_schema_append(struct wp_buffer *out, uint8_t type, const ProtobufCMessage *message);
+/* The same for who knows its packed size. */
+int wp_schema_append_measured(struct wp_buffer *out, uint8_t type, const ProtobufCMessage *message, size_t size);
 
 #define WP_KEY_PARTS_MAX 256u     /* devices that a message is sealed for */
 #define WP_SENDER_CHAIN_MAX 4096u /* bytes */
