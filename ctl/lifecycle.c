@@ -118,18 +118,9 @@ bool ctl_session_echo(int *ret_status)
     return true;
 }
 
-/* Routers ask for huge pages, as with their unit. */
-static void child_tune(const struct wp_playground_node *node)
-{
-    if (node->kind == WP_PLAYGROUND_ROUTER) {
-        (void)setenv("GLIBC_TUNABLES", "glibc.malloc.hugetlb=1", 0);
-    }
-    ctl_processors_take_turns();
-}
-
 /* In the child: becomes the program, or tells errno through `report` and ends. */
-static void child_run(const struct wp_playground_node *node, const char *program, const char *config,
-    int log_fd, int report, const struct ctl_arguments *arguments)
+static void child_run(
+    const char *program, const char *config, int log_fd, int report, const struct ctl_arguments *arguments)
 {
     char option[] = "--config";
     char *const words[] = {(char *)(uintptr_t)program, option, (char *)(uintptr_t)config, NULL};
@@ -140,7 +131,8 @@ static void child_run(const struct wp_playground_node *node, const char *program
         dup2(log_fd, 1) == 1 && dup2(log_fd, 2) == 2 && close_range(3, ~0U, CLOSE_RANGE_CLOEXEC) == 0 &&
         sigprocmask(SIG_SETMASK, &none, NULL) == 0) {
         signal(SIGPIPE, SIG_DFL);
-        child_tune(node);
+        (void)setenv("GLIBC_TUNABLES", "glibc.malloc.hugetlb=1", 0); /* huge pages, as with the units */
+        ctl_processors_take_turns();
         for (unsigned i = 0; i < arguments->environment_count; i++) {
             putenv((char *)(uintptr_t)arguments->environment[i]);
         }
@@ -152,8 +144,8 @@ static void child_run(const struct wp_playground_node *node, const char *program
 }
 
 /* Forks; WP_OK with the pid once the program runs. errno tells the reason otherwise. */
-static int child_start(const struct wp_playground_node *node, const char *program, const char *config,
-    int log_fd, const struct ctl_arguments *arguments, pid_t *ret_pid)
+static int child_start(const char *program, const char *config, int log_fd,
+    const struct ctl_arguments *arguments, pid_t *ret_pid)
 {
     int report[2];
     if (pipe2(report, O_CLOEXEC) != 0) {
@@ -162,7 +154,7 @@ static int child_start(const struct wp_playground_node *node, const char *progra
     fflush(NULL);
     pid_t pid = fork();
     if (pid == 0) {
-        child_run(node, program, config, log_fd, report[1], arguments);
+        child_run(program, config, log_fd, report[1], arguments);
     }
     close(report[1]);
     int reason = pid < 0 ? errno : 0;
@@ -213,7 +205,7 @@ int ctl_node_spawn(const struct wp_playground *playground, struct wp_playground_
         snprintf(ret_text, text_size, "cannot write the log \"%s\": %s", log, strerror(errno));
         return WP_E_IO;
     }
-    int error = child_start(node, program, config, log_fd, arguments, &pid);
+    int error = child_start(program, config, log_fd, arguments, &pid);
     if (error) {
         snprintf(ret_text, text_size, "cannot start \"%s\": %s", program, strerror(errno));
         close(log_fd);
