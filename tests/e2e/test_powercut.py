@@ -10,7 +10,7 @@ import time
 
 import pytest
 
-from conftest import EFFORT, SLOW
+from conftest import EFFORT, SLOW, wait_until
 from power import BUG, BUG_SLOW_MS, SLOW_MS, power_make
 from test_crash import people, start_senders
 from traffic import compare, drain, drain_all
@@ -31,7 +31,12 @@ def cut_under_load(power, cuts, generator):
     sending, receiving = people(playground, 3, 3)
     senders = start_senders(playground, sending, receiving)
     changed = 0
+
+    def acknowledged():
+        return sum(len(sender.acknowledged) for sender in senders)
     for _ in range(cuts):
+        before = acknowledged()  # a cut while the senders still connect could take nothing from them
+        wait_until(lambda: acknowledged() > before, 30, "an acknowledgement since the start")
         time.sleep(generator.uniform(0.1, 0.6) * SLOW)
         changed += power.cut()
         power.on()
