@@ -93,7 +93,6 @@ static bool publish_one(struct load *load, uint64_t due_us)
     char recipient[WP_NAME_SIZE_MAX + 1], device[WP_NAME_SIZE_MAX + 1];
     uint32_t receiver = (uint32_t)wp_prng_below(&load->prng, config->receiver_count);
     const char *to = config->receivers[receiver].username;
-    __builtin_prefetch(to);
     wp_put_u64le(random, wp_prng_next(&load->prng));
     wp_put_u32le(random + 6, (uint32_t)wp_prng_next(&load->prng));
     wp_uuid7_make(wp_clock_wall_ms(), random, id);

@@ -5,7 +5,6 @@
 
 #include "base/error.h"
 #include "proto/address.h"
-#include "proto/flat.h"
 #include "proto/frame.h"
 
 static void *arena_alloc(void *data, size_t size)
@@ -66,13 +65,8 @@ int wp_schema_decode(const ProtobufCMessageDescriptor *descriptor, struct wp_sli
     if (payload.size > WP_FRAME_SIZE_MAX) {
         return WP_E_TOO_LARGE;
     }
-    ProtobufCMessage *message = wp_flat_decode(descriptor, payload, arena);
-    if (message) {
-        *ret_message = message;
-        return WP_OK;
-    }
     ProtobufCAllocator allocator = {.alloc = arena_alloc, .free = arena_free, .allocator_data = arena};
-    message = protobuf_c_message_unpack(descriptor, &allocator, payload.size, payload.data);
+    ProtobufCMessage *message = protobuf_c_message_unpack(descriptor, &allocator, payload.size, payload.data);
     if (!message || !numbers_legal(message)) {
         return WP_E_MALFORMED;
     }

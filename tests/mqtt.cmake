@@ -2,7 +2,7 @@
 foreach(part IN ITEMS arena buffer error histogram log metric)
   wp_unit_test(test_base_${part} SOURCES unit/test_base_${part}.c LINK wp_base m)
 endforeach()
-foreach(part IN ITEMS address flat frame schema)
+foreach(part IN ITEMS address frame schema)
   wp_unit_test(test_proto_${part} SOURCES unit/test_proto_${part}.c LINK wp_proto)
 endforeach()
 
