@@ -36,7 +36,7 @@ endif()
 if(CMAKE_BUILD_TYPE STREQUAL "Release" OR CMAKE_BUILD_TYPE STREQUAL "RelWithDebInfo")
   target_compile_options(wp_flags INTERFACE -O2 -g -fPIE -U_FORTIFY_SOURCE)
   if(NOT WP_ASAN)
-    target_compile_definitions(wp_flags INTERFACE _FORTIFY_SOURCE=2)
+    target_compile_options(wp_flags INTERFACE -D_FORTIFY_SOURCE=2) # as a definition it would stand before -U
   endif()
   target_link_options(wp_flags INTERFACE -pie -Wl,-z,relro,-z,now)
 endif()

@@ -11,7 +11,7 @@ wp_unit_test(test_storage_disk
 wp_unit_test(test_storage_fails
   SOURCES unit/test_storage_fails.c unit/test_storage_rocks_help.c unit/test_storage_suite.c
   LINK wp_storage wp_base dep_rocksdb)
-foreach(call pwrite pread fdatasync fsync mkdir opendir rename renameat rocksdb_write rocksdb_flush
+foreach(call pwrite pread __pread_chk fdatasync fsync mkdir opendir rename renameat rocksdb_write rocksdb_flush
     rocksdb_ingest_external_file rocksdb_iter_get_error rocksdb_sstfilewriter_open rocksdb_sstfilewriter_put
     rocksdb_sstfilewriter_finish rocksdb_open rocksdb_get_pinned)
   target_link_options(test_storage_fails PRIVATE -Wl,--wrap=${call})

@@ -56,6 +56,14 @@ def test_everything_is_in_its_place(installed):
     assert sorted(path.name for path in installed.iterdir()) == ["bin", "include", "lib", "share"]
 
 
+@pytest.mark.parametrize("name", ["wardpost-router", "wardpost-gateway", "wardpostctl", "wardpost"])
+def test_programs_are_hardened(installed, name):
+    """By what is in the program, not by the compiler's options: one of those once undid another."""
+    told = run("readelf", "--wide", "--dynamic", "--dyn-syms", "--segments", installed / "bin" / name, check=0).stdout
+    for sign in (" PIE", "BIND_NOW", "GNU_RELRO", "__stack_chk_fail", "__asan_init" if "libasan" in told else "__snprintf_chk"):
+        assert sign in told, sign
+
+
 def test_each_verb_and_option_has_its_place_in_the_manual(installed):
     for name in ("wardpost", "wardpostctl"):
         page = (installed / f"share/man/man1/{name}.1").read_text().replace("\\-", "-")

@@ -97,6 +97,9 @@ static bool system_fails(const char *call, const void *site)
 WRAP_SYSTEM(
     ssize_t, pwrite, -1, (int fd, const void *data, size_t size, off_t offset), (fd, data, size, offset))
 WRAP_SYSTEM(ssize_t, pread, -1, (int fd, void *data, size_t size, off_t offset), (fd, data, size, offset))
+/* What _FORTIFY_SOURCE makes of a pread into a buffer of known size. */
+WRAP_SYSTEM(ssize_t, __pread_chk, -1, (int fd, void *data, size_t size, off_t offset, size_t room),
+    (fd, data, size, offset, room))
 WRAP_SYSTEM(int, fdatasync, -1, (int fd), (fd))
 WRAP_SYSTEM(int, rename, -1, (const char *from, const char *to), (from, to))
 WRAP_SYSTEM(int, fsync, -1, (int fd), (fd))
