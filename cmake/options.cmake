@@ -1,6 +1,7 @@
 # Build switches. Presets set them; nothing else should.
 option(WP_WERROR "Treat warnings as errors" OFF)
 option(WP_ASAN "AddressSanitizer and UndefinedBehaviorSanitizer" OFF)
+option(WP_LTO "Optimize the programs on a message's way as a whole (release builds with GCC)" ON)
 option(WP_COVERAGE "gcov instrumentation" OFF)
 option(WP_FUZZ "Build libFuzzer targets with fresh-fuzzing support (clang only)" OFF)
 set(WP_BUG 0 CACHE STRING "Seeded bug to compile in, to test the tests (0 = none; see docs/reliability.md)")
@@ -39,4 +40,11 @@ if(CMAKE_BUILD_TYPE STREQUAL "Release" OR CMAKE_BUILD_TYPE STREQUAL "RelWithDebI
     target_compile_options(wp_flags INTERFACE -D_FORTIFY_SOURCE=2) # as a definition it would stand before -U
   endif()
   target_link_options(wp_flags INTERFACE -pie -Wl,-z,relro,-z,now)
+endif()
+
+# Objects hold machine code and what the linker needs to make it anew. Only programs with the property WP_WHOLE have that done: it takes
+# seconds for each, and tests replace functions with --wrap, which does not reach a call that was inlined.
+if(WP_LTO AND CMAKE_BUILD_TYPE STREQUAL "Release" AND CMAKE_C_COMPILER_ID STREQUAL "GNU")
+  target_compile_options(wp_flags INTERFACE -flto -ffat-lto-objects -fno-plt)
+  target_link_options(wp_flags INTERFACE $<IF:$<BOOL:$<TARGET_PROPERTY:WP_WHOLE>>,-flto=auto,-fno-lto>)
 endif()

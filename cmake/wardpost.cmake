@@ -5,11 +5,12 @@ function(wp_library name)
   target_link_libraries(${name} PUBLIC wp_flags ${ARG_PUBLIC} PRIVATE ${ARG_LINK})
 endfunction()
 
-# wp_program(NAME SOURCES ... LINK ...): an executable in build/<preset>/bin.
+# wp_program(NAME [WHOLE] SOURCES ... LINK ...): an executable in build/<preset>/bin. WHOLE: optimized at link time (options.cmake).
 function(wp_program name)
-  cmake_parse_arguments(ARG "" "" "SOURCES;LINK" ${ARGN})
+  cmake_parse_arguments(ARG "WHOLE" "" "SOURCES;LINK" ${ARGN})
   add_executable(${name} ${ARG_SOURCES})
   target_link_libraries(${name} PRIVATE wp_flags ${ARG_LINK})
+  set_target_properties(${name} PROPERTIES WP_WHOLE ${ARG_WHOLE})
 endfunction()
 
 # wp_unit_test(NAME SOURCES ... LINK ...): a cmocka program, registered with ctest under the label "unit".

@@ -6,4 +6,4 @@ wp_library(wp_gateway_core SOURCES refusal.c rules.c topic.c positions.c holdbac
 wp_library(wp_gateway SOURCES routing.c routers.c gateway.c client.c team.c attach.c acks.c deliver.c question.c
   edge/edge.c edge/admission.c edge/connection.c edge/tls.c edge/upgrade.c edge/websocket.c edge/writers.c
   PUBLIC wp_gateway_core wp_node dep_uv LINK dep_openssl dep_wslay dep_sodium)
-wp_program(wardpost-gateway SOURCES main.c LINK wp_gateway wp_node dep_jansson dep_sodium dep_uv)
+wp_program(wardpost-gateway WHOLE SOURCES main.c LINK wp_gateway wp_node dep_jansson dep_sodium dep_uv)

@@ -30,7 +30,7 @@ wp_library(wp_router SOURCES allow.c reactor_meta.c reactor_watch.c reactor_form
   reactor_frames.c reactor_attach.c reactor_ask.c reactor_plain.c reactor_share.c reactor_vault.c reactor_lock.c reactor_refusals.c refusals.c reactor_shard.c reactor_apply.c reactor_read.c reactor_outbox.c route.c reactor_many.c roster_form.c roster_change.c self.c
   admin.c admin_status.c admin_read.c admin_write.c admin_wipe.c admin_device.c admin_team.c admin_cluster.c admin_digest.c admin_look.c admin_audit.c admin_record.c admin_heads.c heads.c admin_rules.c admin_meta.c admin_nodes.c admin_policy.c identity.c data_directory.c memory.c
   PUBLIC wp_machine wp_dispatch wp_vault wp_meta wp_cluster wp_storage wp_node wp_secure dep_uv LINK dep_sodium dep_jansson)
-wp_program(wardpost-router SOURCES main.c LINK wp_router dep_sodium)
+wp_program(wardpost-router WHOLE SOURCES main.c LINK wp_router dep_sodium)
 if(TARGET wp_storage)
   wp_program(wp-bench-machine SOURCES bench_machine.c LINK wp_machine wp_storage wp_proto)
 endif()

@@ -3,7 +3,7 @@ import pathlib
 import subprocess
 import sys
 
-from conftest import BIN
+from conftest import BUILD
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "perf"))
 
@@ -54,7 +54,7 @@ def test_who_called_a_function_shares_its_cost():
 
 
 def test_the_functions_of_the_table_exist():
-    symbols = "".join(subprocess.run(["nm", BIN / program], capture_output=True, text=True, check=True).stdout
-                      for program in ("wardpost-router", "wardpost-gateway")).split()
+    """In the libraries: in the programs of a release some have become part of their callers."""
+    symbols = subprocess.run(["nm", "--defined-only", *BUILD.glob("*/libwp_*.a")], capture_output=True, text=True, check=True).stdout.split()
     names = {name.rpartition(":")[2] for name in attribute.STAGE_OF}
     assert not {name for name in names if name.startswith("wp_")} - set(symbols)

@@ -1,6 +1,6 @@
 """What a message costs at each stage of its way, in microseconds and in instructions: README.md.
 
-    WP_BUILD=build/release /usr/bin/python3 tests/perf/stages.py [--seconds S] [--dir DIR] [--only time|instructions]
+    tools/build profile && WP_BUILD=build/profile /usr/bin/python3 tests/perf/stages.py [--seconds S] [--dir DIR] [--only time|instructions]
 """
 import argparse
 import collections
