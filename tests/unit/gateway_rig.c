@@ -345,7 +345,7 @@ static void on_writable(void *context, struct wp_link *link)
 
 /* To a session of `user`, from its own device. */
 static void deliver_send(
-    struct rig_router *router, Wp__Deliver *deliver, const char *user, const char *body, size_t body_size)
+    struct rig_router *router, Wp__Deliver deliver, const char *user, const char *body, size_t body_size)
 {
     uint8_t id[16] = {1, 2, 3, 4, 5, 6, 0x70, 8, 0x80, 10, 11, 12, 13, 14, 15, 16};
     uint8_t packed[2u * 1024 * 1024];
@@ -356,14 +356,14 @@ static void deliver_send(
     header.sender = (char *)(uintptr_t) "anna";
     header.sender_device = (char *)(uintptr_t) "phone";
     header.recipient = (char *)(uintptr_t)user;
-    header.lane = deliver->lane;
+    header.lane = deliver.lane;
     envelope.header = &header;
     envelope.body = (ProtobufCBinaryData){body_size, (uint8_t *)(uintptr_t)body};
-    deliver->accepted_ms = 1700000000000u;
-    deliver->expires_ms = router->expires_ms;
-    deliver->remaining_ms = router->remaining_ms ? router->remaining_ms : 59500;
-    deliver->envelope = (ProtobufCBinaryData){wp__envelope__pack(&envelope, packed), packed};
-    router_send(router, (enum wp_link_lane)deliver->lane, WP_FRAME_DELIVER, &deliver->base);
+    deliver.accepted_ms = 1700000000000u;
+    deliver.expires_ms = router->expires_ms;
+    deliver.remaining_ms = router->remaining_ms ? router->remaining_ms : 59500;
+    deliver.envelope = (ProtobufCBinaryData){wp__envelope__pack(&envelope, packed), packed};
+    router_send(router, (enum wp_link_lane)deliver.lane, WP_FRAME_DELIVER, &deliver.base);
 }
 
 uint64_t rig_deliver(
@@ -378,7 +378,7 @@ uint64_t rig_deliver(
     deliver.lane = lane;
     deliver.sequence = ++rig->router.next_position;
     deliver.dup = dup;
-    deliver_send(&rig->router, &deliver, row->user, body, body_size);
+    deliver_send(&rig->router, deliver, row->user, body, body_size);
     return deliver.sequence;
 }
 
@@ -441,7 +441,7 @@ void rig_deliver_from(struct rig_router *router, uint64_t session, uint64_t posi
     deliver.session = session;
     deliver.lane = WP__LANE__STAT;
     deliver.sequence = position;
-    deliver_send(router, &deliver, "anna", body, strlen(body));
+    deliver_send(router, deliver, "anna", body, strlen(body));
 }
 
 void rig_kick(struct rig *rig, const char *user, int error)
