@@ -76,7 +76,7 @@ format: ## clang-format every source
 tidy: ## clang-tidy over every source
 	@tools/setup develop
 	@tools/build release
-	@git ls-files '*.c' | grep -v '^tests/' | xargs -P 2 -n 8 clang-tidy --quiet -p build/release
+	@git ls-files '*.c' | grep -v '^tests/' | xargs -P 2 -n 8 clang-tidy --quiet -p build/release --extra-arg=-Wno-ignored-optimization-argument
 
 fresh-machine: ## prove `make demo` and `make test` on a new Debian 12 and a new Debian 13 (root, long)
 	@tools/setup develop

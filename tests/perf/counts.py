@@ -1,6 +1,6 @@
 """What a message asks of the machine: system calls, allocations, copies of its body, bytes written: README.md.
 
-    tools/build profile && WP_BUILD=build/profile /usr/bin/python3 tests/perf/counts.py [--seconds S] [--dir DIR]
+    WP_BUILD=build/release /usr/bin/python3 tests/perf/counts.py [--seconds S] [--dir DIR]
 """
 import contextlib
 import json
