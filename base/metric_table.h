@@ -23,6 +23,7 @@
     X(LOG_SYNCS, counter, "router", "wardpost_router_log_syncs_total", "synced writes of the committer")     \
     X(LOG_BYTES, counter, "router", "wardpost_router_log_bytes_total", "bytes written to the log")           \
     X(LOG_ENTRIES, counter, "router", "wardpost_router_log_entries_total", "log entries written")            \
+    X(BRAKED, counter, "router", "wardpost_router_braked_microseconds_total", "time that reactors rested so that flushes and compactions keep up") \
     X(DISK_FREE, gauge, "router", "wardpost_router_disk_free_bytes", "free bytes on the data file system")   \
     X(DISK_FULL, gauge, "router", "wardpost_router_disk_reserve_reached", "1 while this router takes no submits for want of disk space") \
     X(DISK_STALLED, gauge, "router", "wardpost_router_disk_stalled", "1 while a write of the log takes more than 5 s, and a minute longer") \

@@ -9,12 +9,14 @@
 #include <time.h>
 
 #include "base/error.h"
+#include "base/metric.h"
 #include "storage/body.h"
 #include "storage/rows.h"
 
 #define SHARD_BYTES_MIN (256ull * 1024)
 #define AHEAD 6u            /* operations whose place is fetched before it is their turn */
 #define LATE_FACTOR 4u      /* a table so many times too large is settled by who fills it */
+#define BRAKE_US_MIN 50u    /* no sleep is shorter */
 #define BRAKE_US_MAX 20000u /* of one commit */
 
 enum operation { PUT, INSERT, DELETE, DELETE_RANGE, DELETE_RUN };
@@ -210,12 +212,25 @@ static uint64_t shard_bytes_max(const struct wp_behind *behind)
     return share > least ? share : least;
 }
 
-static void brake(const struct wp_behind *behind, uint64_t grown_bytes)
+uint32_t wp_behind_lag(uint64_t amount, uint64_t from, uint64_t to)
 {
-    uint64_t rest_us = __atomic_load_n(&behind->brake_us_per_kib, __ATOMIC_RELAXED) * grown_bytes / 1024;
-    if (rest_us > 0) {
-        const struct timespec rest = {0, (long)(rest_us < BRAKE_US_MAX ? rest_us : BRAKE_US_MAX) * 1000};
+    if (amount <= from) {
+        return 0;
+    }
+    return amount < to ? (uint32_t)(WP_BEHIND_LAG_MAX * (amount - from) / (to - from)) : WP_BEHIND_LAG_MAX;
+}
+
+static void brake(const struct wp_behind *behind, uint32_t table_lag, uint64_t grown_bytes)
+{
+    uint32_t body_lag = __atomic_load_n(&behind->body_lag, __ATOMIC_RELAXED);
+    uint64_t lag = table_lag > body_lag ? table_lag : body_lag;
+    uint64_t rest_us =
+        behind->brake_us_per_kib * grown_bytes * lag * lag / (1024 * WP_BEHIND_LAG_MAX * WP_BEHIND_LAG_MAX);
+    rest_us = rest_us < BRAKE_US_MAX ? rest_us : BRAKE_US_MAX;
+    if (rest_us >= BRAKE_US_MIN) {
+        const struct timespec rest = {0, (long)rest_us * 1000};
         clock_nanosleep(CLOCK_MONOTONIC, 0, &rest, NULL);
+        wp_metric_add(WP_M_BRAKED, rest_us);
     }
 }
 
@@ -246,16 +261,16 @@ int wp_state_commit(struct wp_store *store, struct wp_state_batch *batch, uint32
     bool was_due = shard->due;
     shard->due = bytes > bytes_max;
     bool late = bytes > LATE_FACTOR * bytes_max;
-    bool behind = was_due && bytes > bytes_max + bytes_max / 2;
-    bool soon = behind || (shard->due && !was_due);
+    uint32_t lag = was_due ? wp_behind_lag(bytes, bytes_max + bytes_max / 2, LATE_FACTOR * bytes_max) : 0;
+    bool soon = lag > 0 || (shard->due && !was_due);
     pthread_mutex_unlock(&shard->guard);
     __atomic_add_fetch(&store->behind.unflushed_bytes, grown, __ATOMIC_RELAXED);
     __atomic_add_fetch(&store->behind.committed_bytes, batch->operations.size, __ATOMIC_RELAXED);
     wp_state_batch_clear(batch);
     if (soon && !error) {
-        store->body->settle_soon(store, behind);
+        store->body->settle_soon(store, lag);
     }
-    brake(&store->behind, grown);
+    brake(&store->behind, lag, grown);
     return error || !late ? error : wp_behind_settle(store, number);
 }
 

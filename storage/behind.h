@@ -6,6 +6,9 @@
  *
  *     commit -> open table --(full, flush, iteration)--> settling --> batch of the body
  *
+ * When what follows lags, commits are braked: each rests for what it adds, with the square of the lag. That
+ * leaves processor and disk to who is behind, long before a commit has to wait for a whole table.
+ *
  * Any thread; commits of one shard come from one thread at a time. Private to storage/. */
 #ifndef WP_STORAGE_BEHIND_H
 #define WP_STORAGE_BEHIND_H
@@ -19,6 +22,7 @@
 
 #define WP_BEHIND_BYTES_MAX (32ull * 1024 * 1024) /* of all tables of a store, roughly */
 #define WP_BEHIND_PASSING_SHARE 4u /* of what is committed counts towards a flush, whatever stays of it */
+#define WP_BEHIND_LAG_MAX 100u     /* the lag at which commits would begin to wait; 0 = all keeps up */
 
 struct wp_behind_shard;
 
@@ -30,12 +34,16 @@ struct wp_behind {
     uint64_t unflushed_bytes;  /* by which tables grew since the last flush began; atomic */
     uint64_t committed_bytes;  /* of batches since then, whether they stayed or not; atomic */
     uint64_t logged_bytes;     /* of log entries since then; atomic */
-    uint64_t brake_us_per_kib; /* that a commit rests for what it adds; set by the body; atomic */
+    uint64_t brake_us_per_kib; /* at the largest lag; the body may set it before the first commit */
+    uint32_t body_lag;         /* set by the body; atomic */
     uint32_t due_from;         /* where wp_behind_settle_due goes on */
 };
 
 void wp_behind_init(struct wp_behind *behind);
 void wp_behind_fini(struct wp_behind *behind);
+
+/* The lag of something that piles up: 0 up to `from`, WP_BEHIND_LAG_MAX at `to` and beyond. */
+uint32_t wp_behind_lag(uint64_t amount, uint64_t from, uint64_t to);
 
 /* Hands everything committed so far to the body: of one shard; of the shard that `key` names, or of all when
  * it names none; of all. WP_OK or the failure of the store. */

@@ -26,9 +26,9 @@ struct wp_store_body {
     int (*state_get)(struct wp_store *store, struct wp_slice key, struct wp_buffer *out);
     void (*state_applied)(struct wp_store *store, uint32_t shard, uint64_t *ret_index, uint64_t *ret_term);
     uint64_t (*state_durable_index)(struct wp_store *store, uint32_t shard);
-    /* Calls wp_behind_settle_due soon, on a thread that may wait; wp_state_flush likewise. `behind`: it was
-     * asked for before, and the table has grown by half since. */
-    void (*settle_soon)(struct wp_store *store, bool behind);
+    /* Calls wp_behind_settle_due soon, on a thread that may wait; wp_state_flush likewise. `lag`, that of
+     * the table (behind.h), is above 0 when it was asked for before and the table has grown by half since. */
+    void (*settle_soon)(struct wp_store *store, uint32_t lag);
     void (*state_flush_soon)(struct wp_store *store);
     int (*state_flush)(struct wp_store *store);
 

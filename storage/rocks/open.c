@@ -351,6 +351,7 @@ static struct rocks_store *store_create(const struct wp_store_config *config)
     wp_segments_init(&store->segments, log_path, store->sizes.segment_bytes, store->sizes.log_wal_bytes);
     store->base.flush_bytes = store->sizes.write_buffer_bytes / 4 * 3;
     store->base.log_flush_bytes = store->sizes.log_wal_bytes / 2;
+    store->base.behind.brake_us_per_kib = ROCKS_BRAKE_US_PER_KIB;
     store->base.behind.unflushed_bytes = flush_offset(store->base.flush_bytes);
     store->base.behind.committed_bytes = flush_offset(WP_BEHIND_PASSING_SHARE * store->base.flush_bytes);
     store->base.behind.logged_bytes = flush_offset(store->base.log_flush_bytes);

@@ -1,7 +1,7 @@
-/* What is written behind, flushed or compacted steps back for the threads on a message's way, as long as it
- * keeps up. It runs for tens of milliseconds at a time; with the same priority a STAT message waits for that
- * at each of its some ten hand-overs. With a lower one for good, a machine that is busy for long lets tables
- * pile up until a reactor has to write them itself, and stands still for half a second.
+/* What is written behind, flushed or compacted steps back for the threads on a message's way. It runs for
+ * tens of milliseconds at a time; with the same priority a STAT message waits for that at each of its some
+ * ten hand-overs. When it lags, the brake (behind.h) makes room for it. Only where that does not help,
+ * because others keep the machine busy, it comes forward again.
  *
  * Linux has a nice value for each thread (sched(7)). To take a higher one back needs RLIMIT_NICE or root.
  *
@@ -10,10 +10,12 @@
  *   2. `threads` names only threads that live: RocksDB's are the process's for ever, and the flusher takes
  *      all of them out before it ends. */
 #include <glob.h>
+#include <sched.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/resource.h>
+#include <sys/syscall.h>
 #include <unistd.h>
 
 #include "base/clock.h"
@@ -21,8 +23,10 @@
 #include "storage/rocks/rocks.h"
 
 #define THREADS_PATH "/proc/self/task/"
-#define NICE_MORE 10        /* a ninth of the weight */
-#define PRESSED_US 2000000u /* after the last sign that they are behind */
+#define NICE_MORE 10 /* a ninth of the weight */
+#define PRESSED_LAG (WP_BEHIND_LAG_MAX / 2)
+#define PRESSED_US 2000000u /* after the last such lag */
+#define SLICE_NS 100000u    /* the least */
 
 /* On a thread that is thrown away, for it may not come back. */
 static void *return_try(void *ret_possible)
@@ -56,6 +60,24 @@ static bool is_of_rocksdb(const char *name_path)
     return is;
 }
 
+/* A thread that has the processor keeps it for its time slice, whatever its nice value, and then as a rule
+ * until the next tick, up to 4 ms. With a short one it gives way to whoever wakes up, and its share stays the
+ * same (sched_setattr(2), from Linux 6.12 on; older ones ignore it). */
+static void slice_shorten(id_t thread, int nice)
+{
+    struct { /* struct sched_attr, which glibc has from 2.41 on */
+        uint32_t size, policy;
+        uint64_t flags;
+        int32_t nice;
+        uint32_t priority;
+        uint64_t runtime_ns, deadline_ns, period_ns;
+    } attributes = {.size = sizeof attributes,
+        .policy = (uint32_t)sched_getscheduler((pid_t)thread),
+        .nice = nice,
+        .runtime_ns = SLICE_NS};
+    (void)syscall(SYS_sched_setattr, thread, &attributes, 0);
+}
+
 void rocks_priority_begin(struct rocks_priority *priority)
 {
     glob_t names;
@@ -72,6 +94,9 @@ void rocks_priority_begin(struct rocks_priority *priority)
         if (is_of_rocksdb(path)) {
             priority->threads[priority->count++] = (id_t)strtoul(path + strlen(THREADS_PATH), NULL, 10);
         }
+    }
+    for (uint32_t i = 0; i < priority->count; i++) {
+        slice_shorten(priority->threads[i], priority->usual);
     }
     pthread_mutex_unlock(&priority->guard);
     globfree(&names);
@@ -93,11 +118,11 @@ void rocks_priority_end(struct rocks_priority *priority)
     pthread_mutex_unlock(&priority->guard);
 }
 
-void rocks_priority_observe(struct rocks_priority *priority, bool behind)
+void rocks_priority_observe(struct rocks_priority *priority, uint32_t lag)
 {
     uint64_t now_us = wp_clock_mono_us();
     pthread_mutex_lock(&priority->guard);
-    priority->pressed_until_us = behind ? now_us + PRESSED_US : priority->pressed_until_us;
+    priority->pressed_until_us = lag >= PRESSED_LAG ? now_us + PRESSED_US : priority->pressed_until_us;
     back_set(priority, now_us >= priority->pressed_until_us);
     pthread_mutex_unlock(&priority->guard);
 }

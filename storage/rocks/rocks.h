@@ -68,7 +68,8 @@ struct rocks_reset {
     const struct wp_log_hard_state *hard; /* NULL = unchanged */
 };
 
-#define ROCKS_SLOWDOWN_FILES 60 /* at level 0, from which on RocksDB holds writes back */
+#define ROCKS_BRAKE_US_PER_KIB 250u /* 4 MB a second */
+#define ROCKS_SLOWDOWN_FILES 60     /* at level 0, from which on RocksDB holds writes back */
 #define ROCKS_BACKGROUND_MAX 8u
 
 /* The threads whose work can wait. */
@@ -143,8 +144,8 @@ struct rocks_store {
 /* By the flusher, at its start and its end: in between it and RocksDB's threads may step back. */
 void rocks_priority_begin(struct rocks_priority *priority);
 void rocks_priority_end(struct rocks_priority *priority);
-/* Any thread, now and then: whether their work is `behind`. */
-void rocks_priority_observe(struct rocks_priority *priority, bool behind);
+/* Any thread, now and then: by how much their work lags (behind.h). */
+void rocks_priority_observe(struct rocks_priority *priority, uint32_t lag);
 
 /* options.c */
 void rocks_options_create(struct rocks_store *store);
@@ -159,8 +160,6 @@ int rocks_error(struct rocks_store *store, const char *operation, char **text);
 rocksdb_compactionfilter_t *rocks_throttle_create(struct rocks_store *store);
 /* Bytes a second for compactions, with so many files at level 0 and so much free space; 0 = no rests. */
 uint64_t rocks_throttle_rate(const struct wp_store_sizes *sizes, uint64_t level0_files, uint64_t free_bytes);
-/* How long a commit rests for each KiB that it leaves, in microseconds. */
-uint64_t rocks_throttle_brake(uint64_t level0_files);
 /* Sets both, and the priority, by how things stand. Any thread, while the instance is open. */
 void rocks_throttle_refresh(struct rocks_store *store);
 
@@ -241,7 +240,7 @@ int rocks_state_commit(struct wp_store *store, struct wp_body_batch *batch, uint
 int rocks_state_get(struct wp_store *store, struct wp_slice key, struct wp_buffer *out);
 void rocks_state_applied(struct wp_store *store, uint32_t shard, uint64_t *ret_index, uint64_t *ret_term);
 uint64_t rocks_state_durable_index(struct wp_store *store, uint32_t shard);
-void rocks_settle_soon(struct wp_store *store, bool behind);
+void rocks_settle_soon(struct wp_store *store, uint32_t lag);
 void rocks_state_flush_soon(struct wp_store *store);
 int rocks_state_flush(struct wp_store *store);
 /* Keeps RocksDB's text as the store's failure. */

@@ -301,10 +301,10 @@ static void flusher_tell(struct rocks_store *store, bool *what)
     pthread_cond_signal(&store->flusher_wake);
 }
 
-void rocks_settle_soon(struct wp_store *base, bool behind)
+void rocks_settle_soon(struct wp_store *base, uint32_t lag)
 {
     struct rocks_store *store = (struct rocks_store *)base;
-    rocks_priority_observe(&store->priority, behind);
+    rocks_priority_observe(&store->priority, lag);
     flusher_tell(store, &store->settle_due);
 }
 

@@ -22,7 +22,6 @@
 #define ROW_BYTES 64u    /* what a row costs beside its bytes: small ones take the processor, not the disk */
 #define LEISURE_SHARE 8u /* of the background rate, while nothing presses */
 #define BRAKE_FILES 36u  /* at level 0; more than twice the most that start a compaction */
-#define BRAKE_US_PER_KIB_MAX 250u /* 4 MB a second */
 
 uint64_t rocks_throttle_rate(const struct wp_store_sizes *sizes, uint64_t level0_files, uint64_t free_bytes)
 {
@@ -35,13 +34,6 @@ uint64_t rocks_throttle_rate(const struct wp_store_sizes *sizes, uint64_t level0
     return least + (sizes->background_bytes_per_s - least) * over * over / (trigger * trigger);
 }
 
-uint64_t rocks_throttle_brake(uint64_t level0_files)
-{
-    const uint64_t span = ROCKS_SLOWDOWN_FILES - BRAKE_FILES;
-    uint64_t over = level0_files > BRAKE_FILES ? level0_files - BRAKE_FILES : 0;
-    return over < span ? BRAKE_US_PER_KIB_MAX * over * over / (span * span) : BRAKE_US_PER_KIB_MAX;
-}
-
 void rocks_throttle_refresh(struct rocks_store *store)
 {
     struct wp_store_disk disk;
@@ -50,9 +42,10 @@ void rocks_throttle_refresh(struct rocks_store *store)
     uint64_t files = text ? strtoull(text, NULL, 10) : 0;
     uint64_t rate = text ? rocks_throttle_rate(&store->sizes, files, disk.free_bytes) : 0;
     rocksdb_free(text);
-    __atomic_store_n(&store->base.behind.brake_us_per_kib, rocks_throttle_brake(files), __ATOMIC_RELAXED);
+    uint32_t lag = wp_behind_lag(files, BRAKE_FILES, ROCKS_SLOWDOWN_FILES);
+    __atomic_store_n(&store->base.behind.body_lag, lag, __ATOMIC_RELAXED);
     __atomic_store_n(&store->compaction_bytes_per_s, rate, __ATOMIC_RELAXED);
-    rocks_priority_observe(&store->priority, rate == 0);
+    rocks_priority_observe(&store->priority, lag);
 }
 
 static void portion_count(struct rocks_store *store, size_t size)

@@ -101,7 +101,7 @@ int sim_state_commit(struct wp_store *store, struct wp_body_batch *batch, uint32
 int sim_state_get(struct wp_store *store, struct wp_slice key, struct wp_buffer *out);
 void sim_state_applied(struct wp_store *store, uint32_t shard, uint64_t *ret_index, uint64_t *ret_term);
 uint64_t sim_state_durable_index(struct wp_store *store, uint32_t shard);
-void sim_settle_soon(struct wp_store *store, bool behind);
+void sim_settle_soon(struct wp_store *store, uint32_t lag);
 void sim_state_flush_soon(struct wp_store *store);
 int sim_state_flush(struct wp_store *store);
 struct wp_state_iter *sim_iter_create(struct wp_store *store, struct wp_slice from, struct wp_slice to);

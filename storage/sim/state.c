@@ -208,9 +208,9 @@ uint64_t sim_state_durable_index(struct wp_store *base, uint32_t shard)
     return index;
 }
 
-void sim_settle_soon(struct wp_store *store, bool behind)
+void sim_settle_soon(struct wp_store *store, uint32_t lag)
 {
-    (void)behind;
+    (void)lag;
     for (bool more = true; more && wp_behind_settle_due(store, &more) == WP_OK;) {
     }
 }

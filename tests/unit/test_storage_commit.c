@@ -16,6 +16,7 @@
 #include "base/metric.h"
 #include "base/prng.h"
 #include "storage/rocks/rocks.h"
+#include "storage/sim/sim.h"
 
 #define MIB (1024ull * 1024ull)
 
@@ -410,38 +411,75 @@ static void compactions_speed_up_when_files_pile_up_or_space_is_short(void **sta
     assert_int_equal(rocks_throttle_rate(&sizes, 0, 199 * MIB), 0);
 }
 
+/* For how many microseconds a commit of a new row of 16 KiB was braked. */
+static uint64_t braked_us(struct wp_store *into, uint64_t index)
+{
+    static char value[16 * 1024];
+    char key[24];
+    memset(value, 'x', sizeof value - 1);
+    snprintf(key, sizeof key, "%u", (unsigned)index);
+    uint64_t before = wp_metric_get(WP_M_BRAKED), began_us = __real_wp_clock_mono_us();
+    assert_int_equal(suite_put(into, 1, index, 1, key, value), WP_OK);
+    uint64_t rest_us = wp_metric_get(WP_M_BRAKED) - before;
+    assert_true(__real_wp_clock_mono_us() - began_us >= rest_us);
+    return rest_us;
+}
+
 static void commits_are_braked_little_by_little_before_rocksdb_holds_them_up(void **state)
 {
     (void)state;
-    assert_int_equal(rocks_throttle_brake(36), 0);
-    assert_int_equal(rocks_throttle_brake(48), 62);
-    assert_int_equal(rocks_throttle_brake(ROCKS_SLOWDOWN_FILES), 250);
-    assert_int_equal(rocks_throttle_brake(1000), 250);
-    static char value[64 * 1024];
-    memset(value, 'x', sizeof value - 1);
-    uint64_t longest_us = 0;
-    for (unsigned i = 1; i <= 3; i++) { /* the keeper may release the brake in between */
-        char key[] = {(char)('a' + i), '\0'};
-        __atomic_store_n(&store->behind.brake_us_per_kib, 250, __ATOMIC_RELAXED);
-        uint64_t began_us = __real_wp_clock_mono_us();
-        assert_int_equal(suite_put(store, 1, i, 1, key, value), WP_OK);
-        uint64_t took_us = __real_wp_clock_mono_us() - began_us;
-        longest_us = took_us > longest_us ? took_us : longest_us;
+    assert_int_equal(wp_behind_lag(36, 36, 60), 0);
+    assert_int_equal(wp_behind_lag(48, 36, 60), WP_BEHIND_LAG_MAX / 2);
+    assert_int_equal(wp_behind_lag(1000, 36, 60), WP_BEHIND_LAG_MAX);
+    assert_int_equal(braked_us(store, 1), 0);
+    uint64_t rest_us = 0;
+    for (unsigned i = 2; i <= 9 && rest_us == 0; i++) { /* the keeper may release the brake in between */
+        __atomic_store_n(&store->behind.body_lag, WP_BEHIND_LAG_MAX / 2, __ATOMIC_RELAXED);
+        rest_us = braked_us(store, i);
     }
-    assert_true(longest_us >= 64 * 250);
+    assert_in_range(rest_us, 16 * ROCKS_BRAKE_US_PER_KIB / 4, 20 * ROCKS_BRAKE_US_PER_KIB / 4);
+}
+
+static uint32_t lag_told;
+
+static void settle_never(struct wp_store *of, uint32_t lag)
+{
+    (void)of;
+    lag_told = lag;
+}
+
+static void commits_are_braked_little_by_little_before_one_has_to_settle_its_table(void **state)
+{
+    (void)state;
+    struct wp_store *stuck = wp_sim_create();
+    struct wp_store_body body = *stuck->body;
+    body.settle_soon = settle_never;
+    stuck->body = &body;
+    stuck->behind.bytes_max = 2 * MIB; /* half of it for the one shard */
+    stuck->behind.brake_us_per_kib = ROCKS_BRAKE_US_PER_KIB;
+    uint64_t index = 0, rest_us = 0;
+    while (++index < 1000 && (index == 1 || wp_behind_moved(stuck, 1))) {
+        uint64_t next_us = braked_us(stuck, index);
+        assert_in_range(next_us, rest_us, index * 16 * 1024 < MIB ? 0 : rest_us + 200);
+        rest_us = next_us;
+    }
+    assert_in_range(index * 16 * 1024, 3 * MIB, 5 * MIB);
+    assert_true(rest_us >= 16 * ROCKS_BRAKE_US_PER_KIB);
+    assert_int_equal(lag_told, WP_BEHIND_LAG_MAX);
+    wp_store_close(&stuck);
 }
 
 /* This thread stands for the flusher. That nothing is behind a moment later does not take it back. */
-static void background_threads_come_forward_when_they_are_behind(void **state)
+static void background_threads_come_forward_when_they_are_far_behind(void **state)
 {
     (void)state;
     struct rocks_priority own = {.guard = PTHREAD_MUTEX_INITIALIZER};
     int usual = getpriority(PRIO_PROCESS, 0);
     rocks_priority_begin(&own);
-    rocks_priority_observe(&own, false);
+    rocks_priority_observe(&own, WP_BEHIND_LAG_MAX / 4);
     assert_int_equal(getpriority(PRIO_PROCESS, 0) > usual, own.count > 0 && usual < 19);
-    rocks_priority_observe(&own, true);
-    rocks_priority_observe(&own, false);
+    rocks_priority_observe(&own, WP_BEHIND_LAG_MAX / 2);
+    rocks_priority_observe(&own, 0);
     assert_int_equal(getpriority(PRIO_PROCESS, 0), usual);
     rocks_priority_end(&own);
 }
@@ -486,7 +524,8 @@ int main(void)
         STEP(a_long_log_is_a_reason_to_flush),
         STEP(compactions_speed_up_when_files_pile_up_or_space_is_short),
         STEP(commits_are_braked_little_by_little_before_rocksdb_holds_them_up),
-        STEP(background_threads_come_forward_when_they_are_behind),
+        STEP(commits_are_braked_little_by_little_before_one_has_to_settle_its_table),
+        STEP(background_threads_come_forward_when_they_are_far_behind),
         STEP(a_compaction_takes_its_time_and_keeps_every_row),
     };
 #undef STEP
