@@ -16,6 +16,7 @@
 #define SHARD_BYTES_MIN (256ull * 1024)
 #define AHEAD 6u            /* operations whose place is fetched before it is their turn */
 #define LATE_FACTOR 4u      /* a table so many times too large is settled by who fills it */
+#define BRAKE_FACTOR 3u     /* all tables so many times too large: the largest lag, before they are late */
 #define BRAKE_US_MIN 50u    /* no sleep is shorter */
 #define BRAKE_US_MAX 20000u /* of one commit */
 
@@ -220,10 +221,13 @@ uint32_t wp_behind_lag(uint64_t amount, uint64_t from, uint64_t to)
     return amount < to ? (uint32_t)(WP_BEHIND_LAG_MAX * (amount - from) / (to - from)) : WP_BEHIND_LAG_MAX;
 }
 
-static void brake(const struct wp_behind *behind, uint32_t table_lag, uint64_t grown_bytes)
+/* One table that lags is no reason: it is soon written, and the other shards would rest for it, too. */
+static void brake(const struct wp_behind *behind, uint64_t grown_bytes)
 {
+    uint32_t tables_lag = wp_behind_lag(__atomic_load_n(&behind->open_bytes, __ATOMIC_RELAXED),
+        behind->bytes_max + behind->bytes_max / 2, BRAKE_FACTOR * behind->bytes_max);
     uint32_t body_lag = __atomic_load_n(&behind->body_lag, __ATOMIC_RELAXED);
-    uint64_t lag = table_lag > body_lag ? table_lag : body_lag;
+    uint64_t lag = tables_lag > body_lag ? tables_lag : body_lag;
     uint64_t rest_us =
         behind->brake_us_per_kib * grown_bytes * lag * lag / (1024 * WP_BEHIND_LAG_MAX * WP_BEHIND_LAG_MAX);
     rest_us = rest_us < BRAKE_US_MAX ? rest_us : BRAKE_US_MAX;
@@ -263,6 +267,7 @@ int wp_state_commit(struct wp_store *store, struct wp_state_batch *batch, uint32
     bool late = bytes > LATE_FACTOR * bytes_max;
     uint32_t lag = was_due ? wp_behind_lag(bytes, bytes_max + bytes_max / 2, LATE_FACTOR * bytes_max) : 0;
     bool soon = lag > 0 || (shard->due && !was_due);
+    __atomic_add_fetch(&store->behind.open_bytes, grown, __ATOMIC_RELAXED); /* before a settle takes it off */
     pthread_mutex_unlock(&shard->guard);
     __atomic_add_fetch(&store->behind.unflushed_bytes, grown, __ATOMIC_RELAXED);
     __atomic_add_fetch(&store->behind.committed_bytes, batch->operations.size, __ATOMIC_RELAXED);
@@ -270,8 +275,11 @@ int wp_state_commit(struct wp_store *store, struct wp_state_batch *batch, uint32
     if (soon && !error) {
         store->body->settle_soon(store, lag);
     }
-    brake(&store->behind, lag, grown);
-    return error || !late ? error : wp_behind_settle(store, number);
+    if (error || late) {
+        return error ? error : wp_behind_settle(store, number);
+    }
+    brake(&store->behind, grown);
+    return WP_OK;
 }
 
 /* --- reads --- */
@@ -358,6 +366,7 @@ int wp_behind_settle(struct wp_store *store, uint32_t number)
     struct wp_rows *rows = &shard->tables[shard->open];
     uint64_t index = shard->index;
     uint64_t term = shard->term;
+    __atomic_sub_fetch(&store->behind.open_bytes, rows->arena.used, __ATOMIC_RELAXED);
     shard->open = !shard->open;
     shard->settling = true;
     shard->moved = shard->due = false;

@@ -6,8 +6,9 @@
  *
  *     commit -> open table --(full, flush, iteration)--> settling --> batch of the body
  *
- * When what follows lags, commits are braked: each rests for what it adds, with the square of the lag. That
- * leaves processor and disk to who is behind, long before a commit has to wait for a whole table.
+ * When the tables together, or the body, lag, commits are braked: each rests for what it adds, with the
+ * square of the lag. That leaves processor and disk to who is behind, long before a commit has to wait for a
+ * whole table.
  *
  * Any thread; commits of one shard come from one thread at a time. Private to storage/. */
 #ifndef WP_STORAGE_BEHIND_H
@@ -31,6 +32,7 @@ struct wp_behind {
     struct wp_behind_shard *shards[WP_STORE_SHARDS_MAX]; /* NULL: never committed; atomic */
     uint32_t shard_count;
     uint64_t bytes_max;        /* of all tables; the body may set it before the first commit */
+    uint64_t open_bytes;       /* in all open tables; atomic */
     uint64_t unflushed_bytes;  /* by which tables grew since the last flush began; atomic */
     uint64_t committed_bytes;  /* of batches since then, whether they stayed or not; atomic */
     uint64_t logged_bytes;     /* of log entries since then; atomic */

@@ -100,8 +100,9 @@ void wp_state_delete_run(struct wp_state_batch *batch, struct wp_slice first, ui
 
 /* Applies the batch as one; readers see all or nothing. The batch is cleared. `applied` = the shard's log
  * index and term after this batch, which stand and fall with it. Written behind: what came and went since the
- * last write never reaches the disk, and after a crash each shard is at a position of its own. While the
- * disk is far behind, it rests for up to 20 ms. WP_OK or a failure that is also reported to on_failure. */
+ * last write never reaches the disk, and after a crash each shard is at a position of its own. While that
+ * writing or the disk lags, it rests for up to 20 ms. WP_OK or a failure that is also reported to on_failure.
+ */
 int wp_state_commit(struct wp_store *store, struct wp_state_batch *batch, uint32_t shard,
     uint64_t applied_index, uint64_t applied_term);
 

@@ -31,7 +31,7 @@ static rocksdb_options_t *options_create(const struct rocks_store *store)
      * catch-up iterates one lane. */
     rocksdb_options_set_level0_file_num_compaction_trigger(options, store->sizes.level0_files);
     rocksdb_options_set_max_bytes_for_level_base(options, store->sizes.compaction_bytes / 2);
-    /* Compaction that lags is answered by the brake (throttle.c) and the disk reserve, not by a stall. */
+    /* Compaction that lags is answered by the brake (behind.h) and the disk reserve, not by a stall. */
     rocksdb_options_set_level0_slowdown_writes_trigger(options, ROCKS_SLOWDOWN_FILES);
     rocksdb_options_set_level0_stop_writes_trigger(options, 80);
     rocksdb_options_set_soft_pending_compaction_bytes_limit(options, 0);

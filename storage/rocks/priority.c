@@ -1,7 +1,7 @@
 /* What is written behind, flushed or compacted steps back for the threads on a message's way. It runs for
  * tens of milliseconds at a time; with the same priority a STAT message waits for that at each of its some
  * ten hand-overs. When it lags, the brake (behind.h) makes room for it. Only where that does not help,
- * because others keep the machine busy, it comes forward again.
+ * because others keep the machine busy, or when the disk is full, it comes forward again.
  *
  * Linux has a nice value for each thread (sched(7)). To take a higher one back needs RLIMIT_NICE or root.
  *
@@ -62,19 +62,21 @@ static bool is_of_rocksdb(const char *name_path)
 
 /* A thread that has the processor keeps it for its time slice, whatever its nice value, and then as a rule
  * until the next tick, up to 4 ms. With a short one it gives way to whoever wakes up, and its share stays the
- * same (sched_setattr(2), from Linux 6.12 on; older ones ignore it). */
+ * same (sched_setattr(2), from Linux 6.12 on; older ones ignore it). As a batch thread it does not
+ * use the short slice to push others aside when it wakes up itself. */
 static void slice_shorten(id_t thread, int nice)
 {
+    int policy = sched_getscheduler((pid_t)thread);
+    if (policy != SCHED_OTHER && policy != SCHED_BATCH) {
+        return; /* the operator chose another */
+    }
     struct { /* struct sched_attr, which glibc has from 2.41 on */
         uint32_t size, policy;
         uint64_t flags;
         int32_t nice;
         uint32_t priority;
         uint64_t runtime_ns, deadline_ns, period_ns;
-    } attributes = {.size = sizeof attributes,
-        .policy = (uint32_t)sched_getscheduler((pid_t)thread),
-        .nice = nice,
-        .runtime_ns = SLICE_NS};
+    } attributes = {.size = sizeof attributes, .policy = SCHED_BATCH, .nice = nice, .runtime_ns = SLICE_NS};
     (void)syscall(SYS_sched_setattr, thread, &attributes, 0);
 }
 

@@ -160,7 +160,7 @@ int rocks_error(struct rocks_store *store, const char *operation, char **text);
 rocksdb_compactionfilter_t *rocks_throttle_create(struct rocks_store *store);
 /* Bytes a second for compactions, with so many files at level 0 and so much free space; 0 = no rests. */
 uint64_t rocks_throttle_rate(const struct wp_store_sizes *sizes, uint64_t level0_files, uint64_t free_bytes);
-/* Sets both, and the priority, by how things stand. Any thread, while the instance is open. */
+/* Sets that, the lag and the priority by how things stand. Any thread, while the instance is open. */
 void rocks_throttle_refresh(struct rocks_store *store);
 
 /* shard.c */

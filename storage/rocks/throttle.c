@@ -45,7 +45,7 @@ void rocks_throttle_refresh(struct rocks_store *store)
     uint32_t lag = wp_behind_lag(files, BRAKE_FILES, ROCKS_SLOWDOWN_FILES);
     __atomic_store_n(&store->base.behind.body_lag, lag, __ATOMIC_RELAXED);
     __atomic_store_n(&store->compaction_bytes_per_s, rate, __ATOMIC_RELAXED);
-    rocks_priority_observe(&store->priority, lag);
+    rocks_priority_observe(&store->priority, disk.full ? WP_BEHIND_LAG_MAX : lag); /* they make room */
 }
 
 static void portion_count(struct rocks_store *store, size_t size)

@@ -412,14 +412,14 @@ static void compactions_speed_up_when_files_pile_up_or_space_is_short(void **sta
 }
 
 /* For how many microseconds a commit of a new row of 16 KiB was braked. */
-static uint64_t braked_us(struct wp_store *into, uint64_t index)
+static uint64_t braked_us(struct wp_store *into, uint32_t shard, uint64_t index)
 {
     static char value[16 * 1024];
     char key[24];
     memset(value, 'x', sizeof value - 1);
     snprintf(key, sizeof key, "%u", (unsigned)index);
     uint64_t before = wp_metric_get(WP_M_BRAKED), began_us = __real_wp_clock_mono_us();
-    assert_int_equal(suite_put(into, 1, index, 1, key, value), WP_OK);
+    assert_int_equal(suite_put(into, shard, index, 1, key, value), WP_OK);
     uint64_t rest_us = wp_metric_get(WP_M_BRAKED) - before;
     assert_true(__real_wp_clock_mono_us() - began_us >= rest_us);
     return rest_us;
@@ -431,11 +431,11 @@ static void commits_are_braked_little_by_little_before_rocksdb_holds_them_up(voi
     assert_int_equal(wp_behind_lag(36, 36, 60), 0);
     assert_int_equal(wp_behind_lag(48, 36, 60), WP_BEHIND_LAG_MAX / 2);
     assert_int_equal(wp_behind_lag(1000, 36, 60), WP_BEHIND_LAG_MAX);
-    assert_int_equal(braked_us(store, 1), 0);
+    assert_int_equal(braked_us(store, 1, 1), 0);
     uint64_t rest_us = 0;
     for (unsigned i = 2; i <= 9 && rest_us == 0; i++) { /* the keeper may release the brake in between */
         __atomic_store_n(&store->behind.body_lag, WP_BEHIND_LAG_MAX / 2, __ATOMIC_RELAXED);
-        rest_us = braked_us(store, i);
+        rest_us = braked_us(store, 1, i);
     }
     assert_in_range(rest_us, 16 * ROCKS_BRAKE_US_PER_KIB / 4, 20 * ROCKS_BRAKE_US_PER_KIB / 4);
 }
@@ -455,17 +455,24 @@ static void commits_are_braked_little_by_little_before_one_has_to_settle_its_tab
     struct wp_store_body body = *stuck->body;
     body.settle_soon = settle_never;
     stuck->body = &body;
-    stuck->behind.bytes_max = 2 * MIB; /* half of it for the one shard */
-    stuck->behind.brake_us_per_kib = ROCKS_BRAKE_US_PER_KIB;
+    stuck->behind.bytes_max = MIB; /* a quarter of it for each of three shards */
+    stuck->behind.brake_us_per_kib = 10;
     uint64_t index = 0, rest_us = 0;
-    while (++index < 1000 && (index == 1 || wp_behind_moved(stuck, 1))) {
-        uint64_t next_us = braked_us(stuck, index);
-        assert_in_range(next_us, rest_us, index * 16 * 1024 < MIB ? 0 : rest_us + 200);
+    assert_int_equal(braked_us(stuck, 2, 1) + braked_us(stuck, 3, 1), 0);
+    do { /* one shard alone is not braked */
+        assert_int_equal(braked_us(stuck, 1, ++index), 0);
+    } while (index < 1000 && wp_behind_moved(stuck, 1));
+    assert_int_equal(lag_told, WP_BEHIND_LAG_MAX);
+    assert_false(wp_behind_moved(stuck, 1));
+    while (index < 1000 && rest_us < 150) {
+        index++;
+        uint64_t next_us = braked_us(stuck, (uint32_t)(1 + index % 3), index);
+        assert_in_range(next_us, rest_us, stuck->behind.open_bytes < 3 * MIB / 2 ? 0 : rest_us + 60);
         rest_us = next_us;
     }
-    assert_in_range(index * 16 * 1024, 3 * MIB, 5 * MIB);
-    assert_true(rest_us >= 16 * ROCKS_BRAKE_US_PER_KIB);
-    assert_int_equal(lag_told, WP_BEHIND_LAG_MAX);
+    assert_in_range(stuck->behind.open_bytes, 5 * MIB / 2, 3 * MIB);
+    assert_int_equal(wp_behind_settle_all(stuck), WP_OK);
+    assert_int_equal(stuck->behind.open_bytes, 0);
     wp_store_close(&stuck);
 }
 
@@ -475,7 +482,9 @@ static void background_threads_come_forward_when_they_are_far_behind(void **stat
     (void)state;
     struct rocks_priority own = {.guard = PTHREAD_MUTEX_INITIALIZER};
     int usual = getpriority(PRIO_PROCESS, 0);
+    int policy = sched_getscheduler(0);
     rocks_priority_begin(&own);
+    assert_int_equal(sched_getscheduler(0), own.count > 0 && policy == SCHED_OTHER ? SCHED_BATCH : policy);
     rocks_priority_observe(&own, WP_BEHIND_LAG_MAX / 4);
     assert_int_equal(getpriority(PRIO_PROCESS, 0) > usual, own.count > 0 && usual < 19);
     rocks_priority_observe(&own, WP_BEHIND_LAG_MAX / 2);
