@@ -8,6 +8,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/ioctl.h>
 #include <unistd.h>
 
 #include "base/error.h"
@@ -60,6 +61,17 @@ static attr_t look_attributes(uint8_t look)
                            : looks[look].without;
 }
 
+/* LINES and COLUMNS tell of the terminal as it was when some program exported them; ncurses would keep to
+ * them whatever becomes of the window. They count only where the terminal does not know its size. */
+static void size_source_choose(void)
+{
+    struct winsize size;
+    if (ioctl(STDOUT_FILENO, TIOCGWINSZ, &size) == 0 && size.ws_row > 0 && size.ws_col > 0) {
+        unsetenv("LINES"); /* with use_env(FALSE) it would not notice a new size either */
+        unsetenv("COLUMNS");
+    }
+}
+
 int wp_screen_open(void)
 {
     const char *kind = getenv("TERM");
@@ -67,6 +79,7 @@ int wp_screen_open(void)
         fprintf(stderr, "wardpost: chat needs a terminal; scripts use: wardpost send, wardpost listen\n");
         return WP_E_CONFIG;
     }
+    size_source_choose();
     screen = newterm(NULL, stdout, stdin);
     if (!screen) {
         fprintf(stderr, "wardpost: the terminal \"%s\" is not known here; try: TERM=xterm wardpost chat\n",

@@ -100,6 +100,13 @@ def test_a_refused_message_that_stays_behind_is_told(home, terminal):
     assert "wardpost: the last message to flooded was not sent: too many messages wait" in screen.shows("ended 75")
 
 
+def test_the_size_is_that_of_the_terminal_whatever_the_environment_says(terminal):
+    screen = terminal("chat bob", columns=60, rows=15, COLUMNS="80", LINES="24")
+    assert "routine>" in screen.shows("routine>").splitlines()[13]
+    screen.tmux("resize-window", "-x", "100", "-y", "40")
+    wait_until(lambda: "routine>" in "".join(screen.screen().splitlines()[38:39]), 20, "a larger screen")
+
+
 def test_a_machine_gets_what_is_not_encrypted_after_a_word_of_the_person(home, terminal):
     screen = terminal("chat pump", columns=60, rows=15)
     screen.shows("routine>")
