@@ -24,6 +24,7 @@ ROOT = pathlib.Path(__file__).resolve().parents[2]
 BUILD = pathlib.Path(os.environ.get("WP_BUILD", ROOT / "build/release")).resolve()
 BIN = BUILD / "bin"
 EFFORT = os.environ.get("WP_EFFORT", "full")
+RUN = f"wp{os.urandom(3).hex()}"  # not the process id: in a container it comes again, and failed runs keep their folders
 SLOW = 4 if "asan" in BUILD.name else 1  # how much longer a sanitizer build may take
 # What must never stand in a log: reports of the sanitizers, failed assertions, acknowledged entries that are gone.
 BREACHES = re.compile(
@@ -54,7 +55,7 @@ def folder_for_playgrounds():
     base = pathlib.Path(os.environ.get("WP_E2E_DIR", BUILD / "e2e"))
     if len(str(base)) > 70:
         base = pathlib.Path("/var/tmp")
-    return base / f"wp{os.getpid()}"
+    return base / RUN
 
 
 class Breach(AssertionError):

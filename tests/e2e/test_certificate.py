@@ -2,6 +2,7 @@
 import json
 import ssl
 import subprocess
+import time
 
 import pytest
 
@@ -82,7 +83,9 @@ def test_a_long_chain_is_not_even_decoded(shared, engine, tmp_path):
 def test_who_shows_a_wrong_certificate_is_told_why(shared, engine, unique, tmp_path):
     failures = shared.metric("gateway-1", "wardpost_gateway_auth_failures_total")
     authority = shared.dir / "authority/clients"
-    assert "renew it with wardpostctl device certificate" in engine.refusal(signed(tmp_path, authority, engine.name, "-days", "-1"))
+    ended = signed(tmp_path, authority, engine.name, "-days", "0")  # OpenSSL 3.5 makes none that ends before it begins
+    time.sleep(1.1)  # it is good for the second in which it was made
+    assert "renew it with wardpostctl device certificate" in engine.refusal(ended)
     assert "is not of this cluster" in engine.refusal(signed(tmp_path, shared.dir / "ca", engine.name))
     # Of this authority, with the name of the device, but for a key that nobody registered.
     assert "the device was removed, or added with another" in engine.refusal(signed(tmp_path, authority, engine.name))

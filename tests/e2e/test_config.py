@@ -6,7 +6,7 @@ import shutil
 
 import pytest
 
-from conftest import run
+from conftest import BIN, run
 
 USAGE, CONFIG = 64, 78
 BOTH = [("wardpost-router", "router-1/router.yaml"), ("wardpost-gateway", "gateway-1/gateway.yaml")]
@@ -96,7 +96,7 @@ def test_file_that_may_not_be_read(files, tmp_path, program, file):
     user = {"user": 65534, "group": 65534} if os.geteuid() == 0 else {}
     for folder in [tmp_path, *tmp_path.parents][:3] if user else []:
         folder.chmod(0o755)
-    done = run(program, "--config", path, **user)
+    done = run(program, "--config", path, cwd=BIN, executable=f"./{program}", **user)  # the way there may be root's alone
     assert done.returncode == CONFIG and "Permission denied" in done.stderr
 
 

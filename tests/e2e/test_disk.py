@@ -366,7 +366,7 @@ def test_a_full_disk_gives_its_shards_to_others(make_playground):
 def test_a_disk_that_hangs_leads_nothing_though_all_are_full(make_playground):
     cluster = make_playground("--routers", "3", settings={router: {"storage.disk_reserve_bytes": 1 << 50} for router in ROUTERS})
     hang = may_hang(cluster)
-    cluster.ctl("shard", "transfer", 1, "router-1")
+    wait_until(lambda: cluster.ctl("shard", "transfer", 1, "router-1", check=None).returncode == 0, 20, "router-1 to be there")
     wait_until(lambda: leaders(cluster).get(1) == "router-1", 20, "router-1 to lead")
     hang.touch()
     cluster.ctl("shard", "transfer", 2, "router-3" if leaders(cluster)[2] == "router-2" else "router-2")  # a term to be written

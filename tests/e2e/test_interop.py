@@ -147,7 +147,8 @@ def mqttjs():
     with open(folder / "package-lock.json", encoding="ascii") as lock:  # several workers may come here at once
         fcntl.flock(lock, fcntl.LOCK_EX)
         if not (folder / "node_modules/.package-lock.json").exists():  # npm writes it last
-            subprocess.run([npm, "ci", "--no-audit", "--no-fund", "--ignore-scripts"], cwd=folder, check=True, capture_output=True, timeout=300)
+            done = subprocess.run([npm, "ci", "--no-audit", "--no-fund", "--ignore-scripts"], cwd=folder, capture_output=True, text=True, timeout=300)
+            assert done.returncode == 0, f"npm cannot install MQTT.js:\n{done.stderr}"
     return node, folder / "device.js"
 
 

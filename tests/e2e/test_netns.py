@@ -1,6 +1,7 @@
 """The lab of network namespaces itself, with echo servers in place of routers: a test of partitions proves nothing when a cut link
 still carries packets, or a healed one none."""
 import os
+import socket
 import subprocess
 import sys
 import time
@@ -146,12 +147,12 @@ def alive(pid):
 
 
 def test_nothing_is_left_behind(tmp_path):
-    before = set(os.listdir("/sys/class/net"))
+    before = socket.if_nameindex()
     lab = make_lab()
     lab.machine("a", "10.77.0.1")
     process = lab.start("a", ["sleep", "60"], tmp_path / "log")
     holders = [lab.hub.holder.pid, lab.machines["a"].holder.pid]
-    assert set(os.listdir("/sys/class/net")) == before  # interfaces are inside only
+    assert socket.if_nameindex() == before  # interfaces are inside only
     lab.close()
     assert process.poll() is not None
     assert not any(map(alive, holders))
