@@ -50,6 +50,9 @@ class Side:
             page = wait_until(lambda: self.page(page), 20, "another page")
             first = said.index(page[0]) if page[0] in said else 0
             if page != said[first:first + len(page)]:
+                time.sleep(1)
+                if SAID.findall(self.screen.screen()) != page:
+                    continue  # it was half drawn
                 place = next(i for i, row in enumerate(page) if row != (said + [None] * len(page))[first + i])
                 raise Breach(f"on the screen of {self.agent.home.name}, row {place} of {len(page)}: {page[max(0, place - 3):place + 5]}")
             missing.difference_update(range(first, first + len(page)))
