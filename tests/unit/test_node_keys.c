@@ -162,7 +162,11 @@ static void test_allow_list_rows(void **state)
     assert_int_equal(wp_zap_check(zap, user_id, &role, node), WP_E_DENIED);
     wp_zap_destroy(&zap);
     assert_null(zap);
-    assert_int_equal(wp_zap_create(zmq, &zap), WP_OK); /* the place is free again */
+    /* The place is free again as soon as a thread of libzmq has ended the socket. */
+    for (unsigned tries = 0; tries < 5000 && wp_zap_create(zmq, &zap) == WP_E_BUSY; tries++) {
+        zmq_poll(NULL, 0, 1);
+    }
+    assert_non_null(zap);
     wp_zap_destroy(&zap);
     wp_fabric_context_destroy(&zmq);
 }
