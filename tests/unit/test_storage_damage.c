@@ -152,16 +152,22 @@ static void make_log(void)
 static void second_open_is_refused_and_names_the_process(void **state)
 {
     (void)state;
+    /* Before the store has threads: a child would keep the locks that they hold, those of malloc too. */
+    int opened[2];
+    assert_int_equal(pipe(opened), 0);
+    pid_t child = fork();
+    close(opened[child == 0 ? 1 : 0]);
+    if (child == 0) {
+        char none;
+        _exit(read(opened[0], &none, 1) == 0 && open_refused(false) == WP_E_BUSY ? 0 : 1);
+    }
     struct wp_store *store = rocks_open(directory);
+    close(opened[1]);
     assert_int_equal(open_refused(false), WP_E_BUSY);
     char pid[32];
     snprintf(pid, sizeof pid, "process %ld", (long)getpid());
     assert_non_null(strstr(text, pid));
     assert_non_null(strstr(text, directory));
-    pid_t child = fork();
-    if (child == 0) {
-        _exit(open_refused(false) == WP_E_BUSY ? 0 : 1);
-    }
     int status;
     assert_int_equal(waitpid(child, &status, 0), child);
     assert_int_equal(status, 0);
