@@ -10,6 +10,7 @@
 #include "base/error.h"
 #include "proto/address.h"
 #include "router/policy.h"
+#include "router/reactor_state.h"
 
 #define WAIT_MS 5000u
 
@@ -173,6 +174,34 @@ void router_fini(struct router *router)
     char command[128];
     snprintf(command, sizeof(command), "rm -rf '%s'", router->dir);
     assert_int_equal(system(command), 0);
+}
+
+struct ticks_job {
+    struct wp_reactor_job job;
+    bool on;
+    uv_sem_t done;
+};
+
+static void ticks_run(struct wp_reactor_job *base, struct wp_reactor *reactor)
+{
+    struct ticks_job *job = (struct ticks_job *)base;
+    uv_timer_stop(&reactor->timer);
+    if (job->on) {
+        uv_timer_again(&reactor->timer);
+        wp_reactor_on_timer(&reactor->timer);
+    }
+    uv_sem_post(&job->done);
+}
+
+void router_ticks(struct router *router, bool on)
+{
+    struct ticks_job job = {.job.run = ticks_run, .on = on};
+    assert_int_equal(uv_sem_init(&job.done, 0), 0);
+    for (uint32_t i = 0; i < router->reactor_count; i++) {
+        assert_int_equal(wp_reactor_post(router->reactors[i], &job.job), WP_OK);
+        uv_sem_wait(&job.done);
+    }
+    uv_sem_destroy(&job.done);
 }
 
 json_t *router_request(

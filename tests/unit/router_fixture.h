@@ -51,6 +51,9 @@ void router_up(struct router *router);
 /* As a clean process end. */
 void router_down(struct router *router);
 void router_fini(struct router *router);
+/* Holds the ticks of all reactors, or lets them go on with one at once: a test of what needs no tick, or of
+ * what the next one does, then does not depend on the machine's speed. A stop needs ticks. */
+void router_ticks(struct router *router, bool on);
 
 /* A request of the operator; the answer's body (new reference). */
 json_t *router_request(

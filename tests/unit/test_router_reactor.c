@@ -196,7 +196,7 @@ static void test_team_and_direct_messages_come_in_order(void **state)
 static void test_team_message_does_not_wait_for_a_tick(void **state)
 {
     (void)state;
-    enum { MESSAGES = 15, PAUSE_MS = 130, SOON_US = 9000, TRIES = 4 };
+    enum { MESSAGES = 15, PAUSE_MS = 130 };
     struct router router;
     struct gateway gateway;
     char anna[64], bob[64], name[16];
@@ -214,19 +214,14 @@ static void test_team_message_does_not_wait_for_a_tick(void **state)
     submit.epoch = gateway_join(&gateway, &to_anna);
     submit.body = "x";
     submit.body_size = 1;
-    uint32_t soon = 0;
-    for (uint32_t tries = 0; tries < TRIES && soon < MESSAGES * 3 / 4; tries++) { /* a busy machine is slow */
-        soon = 0;
-        for (uint32_t i = 0; i < MESSAGES; i++) {
-            uint64_t began_us = wp_clock_mono_us();
-            submit.sequence++;
-            gateway_submit(&gateway, &submit);
-            gateway_next(&gateway, WP_FRAME_DELIVER);
-            soon += wp_clock_mono_us() - began_us < SOON_US;
-            gateway_quiet(&gateway, WP_FRAME_DELIVER, PAUSE_MS);
-        }
+    router_ticks(&router, false);
+    for (uint32_t i = 0; i < MESSAGES; i++) {
+        submit.sequence++;
+        gateway_submit(&gateway, &submit);
+        assert_int_equal(gateway_next(&gateway, WP_FRAME_DELIVER)->number, submit.sequence);
+        gateway_quiet(&gateway, WP_FRAME_DELIVER, PAUSE_MS);
     }
-    assert_true(soon >= MESSAGES * 3 / 4);
+    router_ticks(&router, true);
     gateway_down(&gateway);
     router_down(&router);
     router_fini(&router);
@@ -753,10 +748,18 @@ static void test_disk_reserve_refuses_submits_only(void **state)
     router_fini(&router);
 }
 
+/* The user's reactor takes what was sent to it so far, and is given nothing to write. */
+static void turn_take(struct gateway *gateway, const char *user)
+{
+    assert_int_equal(gateway_subscribe(gateway, user, 99, 0, true)->error, WP_E_STALE_EPOCH);
+    gateway_quiet(gateway, WP_FRAME_KICK, 5);
+}
+
 /* Acknowledgements are gathered for a moment: the message does not expire in it. */
 static void test_what_was_acknowledged_in_time_did_not_expire(void **state)
 {
     (void)state;
+    enum { TTL_MS = 3000 }; /* time enough for a slow disk */
     struct router router;
     struct gateway gateway;
     char anna[64], bob[64];
@@ -771,14 +774,18 @@ static void test_what_was_acknowledged_in_time_did_not_expire(void **state)
     gateway_join(&gateway, &to_bob);
     gateway_quiet(&gateway, WP_FRAME_DELIVER, 3200); /* a new leader waits before it lets anything expire */
     uint64_t expired = wp_metric_get(WP_M_EXPIRED);
-    for (uint64_t sequence = 1; sequence <= 10; sequence++) {
-        struct submit submit = {
-            "anna", "pager", epoch, sequence, "bob", WP__LANE__ROUTINE, 100, "x", 1, 0, NULL, 0, false};
-        gateway_submit(&gateway, &submit);
-        assert_int_equal(gateway_next(&gateway, WP_FRAME_DELIVER)->number, sequence);
-        gateway_acknowledge(&gateway, "bob", 2, WP__LANE__ROUTINE, sequence, sequence);
-        gateway_quiet(&gateway, WP_FRAME_DELIVER, 150);
-    }
+    struct submit submit = {
+        "anna", "pager", epoch, 1, "bob", WP__LANE__ROUTINE, TTL_MS, "x", 1, 0, NULL, 0, false};
+    router_ticks(&router, false); /* the moment lasts until the next tick */
+    gateway_submit(&gateway, &submit);
+    gateway_quiet(&gateway, WP_FRAME_KICK, TTL_MS - 100);
+    assert_int_equal(gateway_next(&gateway, WP_FRAME_DELIVER)->number, 1);
+    turn_take(&gateway, "bob"); /* writes that it was sent, which would take the acknowledgement along */
+    gateway_acknowledge(&gateway, "bob", 2, WP__LANE__ROUTINE, 1, 1);
+    turn_take(&gateway, "bob");
+    gateway_quiet(&gateway, WP_FRAME_DELIVER, 120);
+    router_ticks(&router, true);
+    gateway_quiet(&gateway, WP_FRAME_DELIVER, 300);
     assert_int_equal(wp_metric_get(WP_M_EXPIRED), expired);
     gateway_down(&gateway);
     router_down(&router);
