@@ -9,6 +9,7 @@
 #include <netinet/tcp.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/socket.h>
 
 #include "base/assert.h"
 #include "base/clock.h"
@@ -118,10 +119,10 @@ static void wire_write(struct wp_connection *connection)
     }
 }
 
-/* Moves client->out through the layers into `wire`. */
+/* Moves client->out through the layers into `wire`. Touches nothing that connections share: the writers call
+ * it. */
 static int out_wrap(struct wp_connection *connection)
 {
-    struct wp_edge *edge = connection->edge;
     struct wp_buffer *out = &connection->client->out;
     if (!connection->tls && !connection->websocket && connection->wire.size == 0) {
         wp_buffer_free(&connection->wire);
@@ -130,10 +131,10 @@ static int out_wrap(struct wp_connection *connection)
         return WP_OK;
     }
     struct wp_slice bytes = wp_slice(out->data, out->size);
-    struct wp_buffer *frames = connection->tls ? &edge->frames : &connection->wire;
+    struct wp_buffer between = WP_BUFFER_INIT;
+    struct wp_buffer *frames = connection->tls ? &between : &connection->wire;
     int error = WP_OK;
     if (connection->websocket) {
-        edge->frames.size = 0;
         error = wp_websocket_output(connection->websocket, bytes, frames);
         bytes = wp_slice(frames->data, frames->size);
     }
@@ -142,6 +143,7 @@ static int out_wrap(struct wp_connection *connection)
     } else if (!error && !connection->websocket) {
         error = wp_buffer_append(&connection->wire, bytes.data, bytes.size);
     }
+    wp_buffer_free(&between);
     wp_buffer_free(out);
     return error;
 }
@@ -348,41 +350,46 @@ void wp_edge_output(void *context, struct wp_client *client)
     }
 }
 
-/* Whether the flush that follows would write at once; then the bytes stand in `wire`. */
-static bool write_prepare(struct wp_connection *connection, struct wp_write *ret_write)
+/* What the flush that follows would write at once. That one finds out what the socket did not take, and why.
+ */
+static void write_ahead(struct wp_connection *connection)
 {
+    struct wp_buffer *wire = &connection->wire;
+    uv_os_fd_t fd;
     if (connection->state != WP_CONNECTION_OPEN || connection->in_input || connection->failed ||
-        connection->writing.size > 0 || connection->client->out.size == 0 ||
-        uv_fileno((uv_handle_t *)&connection->tcp, &ret_write->fd) != 0) {
-        return false;
+        connection->writing.size > 0 || uv_fileno((uv_handle_t *)&connection->tcp, &fd) != 0) {
+        return;
     }
     connection->failed = out_wrap(connection) != WP_OK;
-    ret_write->bytes = wp_slice(connection->wire.data, connection->wire.size);
-    return !connection->failed;
+    ssize_t written = connection->failed ? 0 : send(fd, wire->data, wire->size, MSG_DONTWAIT | MSG_NOSIGNAL);
+    wp_buffer_consume(wire, written > 0 ? (size_t)written : 0);
+    if (wire->size == 0) {
+        wp_buffer_free(wire);
+    }
 }
 
-/* What a socket does not take, and why, is found out by the flush that follows. */
+static void writes_ahead(void *const *connections, uint32_t count)
+{
+    for (uint32_t i = 0; i < count; i++) {
+        wp_prefetch(connections[i], offsetof(struct wp_connection, peer));
+    }
+    for (uint32_t i = 0; i < count; i++) {
+        write_ahead(connections[i]);
+    }
+}
+
 void wp_edge_output_many(void *context, struct wp_client *first)
 {
     struct wp_edge *edge = context;
-    struct wp_write writes[WRITES_AT_ONCE];
-    struct wp_connection *owners[WRITES_AT_ONCE];
+    void *connections[WRITES_AT_ONCE];
     for (struct wp_client *client = first; client;) {
         uint32_t count = 0;
         for (; client && count < WRITES_AT_ONCE; client = client->dirty_next) {
-            wp_prefetch(client->dirty_next ? client->dirty_next->connection : NULL,
-                offsetof(struct wp_connection, peer));
-            owners[count] = client->connection;
-            count += write_prepare(owners[count], &writes[count]);
+            connections[count] = client->connection;
+            count += client->out.size > 0;
         }
-        wp_writers_run(edge->writers, writes, count);
+        wp_writers_run(edge->writers, writes_ahead, connections, count);
         wp_metric_add(WP_M_WRITES_TOGETHER, count);
-        for (uint32_t i = 0; i < count; i++) {
-            wp_buffer_consume(&owners[i]->wire, writes[i].written);
-            if (owners[i]->wire.size == 0) {
-                wp_buffer_free(&owners[i]->wire);
-            }
-        }
     }
 }
 

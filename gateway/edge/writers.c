@@ -6,19 +6,19 @@
 #include <sched.h>
 #include <stdbool.h>
 #include <stdlib.h>
-#include <sys/socket.h>
 
 #include "base/assert.h"
 #include "base/error.h"
 
-#define PORTION 8u /* writes that a thread takes at once: the loop may have to wait for as many */
+#define PORTION 24u /* writes that a thread takes at once: the loop may have to wait for as many */
 
 struct wp_writers {
     pthread_t threads[WP_WRITERS_MAX];
     uint32_t thread_count;
     pthread_mutex_t guard; /* of everything below */
     pthread_cond_t work_came, work_done;
-    struct wp_write *writes;
+    wp_writers_write write;
+    void *const *items;
     uint32_t count, taken, done;
     bool stop;
 };
@@ -26,14 +26,12 @@ struct wp_writers {
 /* Takes some of those that are left. Called with the guard, which it lets go of while it writes. */
 static void portion_write(struct wp_writers *writers)
 {
-    struct wp_write *writes = writers->writes + writers->taken;
+    wp_writers_write write = writers->write;
+    void *const *items = writers->items + writers->taken;
     uint32_t left = writers->count - writers->taken, count = left < PORTION ? left : PORTION;
     writers->taken += count;
     pthread_mutex_unlock(&writers->guard);
-    for (struct wp_write *one = writes; one < writes + count; one++) {
-        ssize_t written = send(one->fd, one->bytes.data, one->bytes.size, MSG_DONTWAIT | MSG_NOSIGNAL);
-        one->written = written > 0 ? (size_t)written : 0;
-    }
+    write(items, count);
     pthread_mutex_lock(&writers->guard);
     writers->done += count;
 }
@@ -102,10 +100,11 @@ void wp_writers_destroy(struct wp_writers **writers)
     free(taken);
 }
 
-void wp_writers_run(struct wp_writers *writers, struct wp_write *writes, uint32_t count)
+void wp_writers_run(struct wp_writers *writers, wp_writers_write write, void *const *items, uint32_t count)
 {
     pthread_mutex_lock(&writers->guard);
-    writers->writes = writes;
+    writers->write = write;
+    writers->items = items;
     writers->count = count;
     writers->taken = writers->done = 0;
     pthread_cond_broadcast(&writers->work_came);

@@ -164,11 +164,42 @@ class Packet:
         return f"Packet(kind={self.kind} code={self.code} id={self.id} properties={self.properties})"
 
 
+class WebSocket:
+    """What a Device needs of a socket, in binary frames (RFC 6455 section 5.2); it sends less than 64 KiB at once."""
+
+    def __init__(self, stream):
+        self.stream, self.settimeout, self.close = stream, stream.settimeout, stream.close
+        stream.sendall(b"GET /mqtt HTTP/1.1\r\nHost: gateway\r\nUpgrade: websocket\r\nConnection: Upgrade\r\nSec-WebSocket-Version: 13\r\n"
+                       b"Sec-WebSocket-Key: dGhlIHNhbXBsZSBub25jZQ==\r\nSec-WebSocket-Protocol: mqtt\r\n\r\n")
+        answer = b""
+        while not answer.endswith(b"\r\n\r\n"):
+            answer += self._exactly(1)
+        assert answer.startswith(b"HTTP/1.1 101"), answer
+
+    def _exactly(self, size):
+        data = b""
+        while len(data) < size:
+            more = self.stream.recv(size - len(data))
+            if not more:
+                raise Closed
+            data += more
+        return data
+
+    def sendall(self, data):
+        size = bytes([128 | len(data)]) if len(data) < 126 else b"\xfe" + len(data).to_bytes(2, "big")
+        self.stream.sendall(b"\x82" + size + bytes(4) + data)  # masked with zeros
+
+    def recv(self, _):
+        kind, size = self._exactly(2)
+        data = self._exactly(size if size < 126 else int.from_bytes(self._exactly(2 if size == 126 else 8), "big"))
+        return data if kind == 0x82 else b""
+
+
 class Device:
     """One connection. With connect=True the CONNECT is sent and its CONNACK kept in `connack`."""
 
     def __init__(self, address, username=None, secret=None, version=5, connect=True, ca=None, certificate=None, context=None,
-                 session=None, timeout=10, **options):
+                 session=None, timeout=10, websocket=False, **options):
         self.version, self.buffer, self.next_id = version, b"", 1
         # An address of another network namespace (netcluster.Place) makes the connection itself.
         self.socket = address.connect(timeout) if hasattr(address, "connect") else socket.create_connection(address, timeout=timeout)
@@ -180,6 +211,8 @@ class Device:
             context.load_cert_chain(*map(str, certificate))
         if context:
             self.socket = context.wrap_socket(self.socket, server_hostname=address[0], session=session)
+        if websocket:
+            self.socket = WebSocket(self.socket)
         self.connack = None
         if connect:
             options.setdefault("client_id", "" if version == 5 else "raw")  # 3.1.1 takes none only with Clean Session 1

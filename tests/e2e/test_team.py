@@ -305,8 +305,8 @@ def test_copies_and_messages_of_ones_own_come_in_order_after_a_restart(make_play
         assert member_drain(playground, who[name], quiet_s=0.3) == []
 
 
-@pytest.mark.parametrize("tls", [False, True], ids=["plain", "tls"])
-def test_many_members_who_are_slow_or_behind_get_everything_in_order(make_playground, tls):
+@pytest.mark.parametrize("transport", ["mqtt", "mqtts", "wss"])
+def test_many_members_who_are_slow_or_behind_get_everything_in_order(make_playground, transport):
     """Enough of them for the gateway's writers, and more bytes than their sockets take while they do not read. Then
     they are behind their window, and catch up together. One hangs up in between."""
     playground = make_playground(settings={"gateway-1": {"limits.window": 16}})
@@ -315,10 +315,9 @@ def test_many_members_who_are_slow_or_behind_get_everything_in_order(make_playgr
     who = people(playground, names + ["ann"])
     make_team(playground, "all", names + ["ann"])
     bodies = [f"{number} ".encode().ljust(12000 if 0 < number < 16 else 100, b"x") for number in range(32)]
-    way = {"context": ssl.create_default_context(cafile=playground.dir / "ca.pem")} if tls else {}
+    way = {"context": ssl.create_default_context(cafile=playground.dir / "ca.pem"), "websocket": transport == "wss"} if transport != "mqtt" else {}
     with contextlib.ExitStack() as stack:
-        members = [stack.enter_context(Device(playground.endpoint("mqtts" if tls else "mqtt"), *who[name], timeout=30, **way))
-                   for name in names]
+        members = [stack.enter_context(Device(playground.endpoint(transport), *who[name], timeout=30, **way)) for name in names]
         for member in members:
             member.subscribe()
         with Device(playground.endpoint(), *who["ann"]) as sender:

@@ -1,80 +1,86 @@
-/* Many sockets are written to at once: each gets its bytes once, whoever writes them, and one that is full or
- * closed holds up nobody. */
+/* The threads that help with many writes. Sockets that are full or closed: tests/e2e/test_team.py. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdint.h>
 
 #include <cmocka.h>
-#include <sys/socket.h>
+#include <sched.h>
 #include <unistd.h>
 
+#include "base/clock.h"
 #include "base/error.h"
 #include "gateway/edge/writers.h"
 
-#define SOCKETS 203u
+#define ITEMS 203u
 #define ROUNDS 400u
+#define WAIT_US 20000000u
 
-static void test_each_write_is_done_once_when_the_run_returns(void **state)
+static void count_up(void *const *items, uint32_t count)
+{
+    sched_yield(); /* so that others take some */
+    for (uint32_t i = 0; i < count; i++) {
+        ++*(uint32_t *)items[i];
+    }
+}
+
+static void test_each_item_is_written_once_when_the_run_returns(void **state)
 {
     (void)state;
-    int ends[SOCKETS][2];
-    for (uint32_t i = 0; i < SOCKETS; i++) {
-        assert_int_equal(socketpair(AF_UNIX, SOCK_STREAM, 0, ends[i]), 0);
-    }
     for (uint32_t threads = 0; threads <= WP_WRITERS_MAX; threads++) {
         struct wp_writers *writers;
         assert_int_equal(wp_writers_create(threads, &writers), WP_OK);
         for (uint32_t round = 0; round < ROUNDS; round++) {
-            struct wp_write writes[SOCKETS];
-            uint32_t words[SOCKETS], came[2], count = round % (SOCKETS + 1);
-            for (uint32_t i = 0; i < count; i++) {
-                words[i] = round * SOCKETS + i;
-                writes[i] = (struct wp_write){ends[i][0], wp_slice(&words[i], sizeof *words), 0};
+            uint32_t times[ITEMS] = {0}, count = round % (ITEMS + 1);
+            void *items[ITEMS];
+            for (uint32_t i = 0; i < ITEMS; i++) {
+                items[i] = &times[i];
             }
-            wp_writers_run(writers, writes, count);
-            for (uint32_t i = count; i-- > 0;) {
-                assert_int_equal(writes[i].written, sizeof *words);
-                assert_int_equal(recv(ends[i][1], came, sizeof came, MSG_DONTWAIT), sizeof *words);
-                assert_int_equal(came[0], words[i]);
+            wp_writers_run(writers, count_up, items, count);
+            for (uint32_t i = ITEMS; i-- > 0;) {
+                assert_int_equal(times[i], i < count);
             }
         }
         wp_writers_destroy(&writers);
         assert_null(writers);
     }
-    for (uint32_t i = 0; i < SOCKETS; i++) {
-        close(ends[i][0]);
-        close(ends[i][1]);
+}
+
+struct meeting {
+    uint32_t come;
+    uint64_t until_us;
+};
+
+static void meet(void *const *items, uint32_t count)
+{
+    struct meeting *meeting = items[count - 1];
+    __atomic_add_fetch(&meeting->come, 1, __ATOMIC_RELAXED);
+    while (__atomic_load_n(&meeting->come, __ATOMIC_RELAXED) <= WP_WRITERS_MAX &&
+           wp_clock_mono_us() < meeting->until_us) {
+        usleep(100);
     }
 }
 
-static void test_a_socket_takes_what_it_can_without_waiting_or_a_signal(void **state)
+static void test_all_threads_write_at_once(void **state)
 {
     (void)state;
-    static const uint8_t much[16u << 20];
-    int slow[2], gone[2];
+    struct meeting meeting = {.until_us = wp_clock_mono_us() + WAIT_US};
     struct wp_writers *writers;
-    assert_int_equal(socketpair(AF_UNIX, SOCK_STREAM, 0, slow), 0);
-    assert_int_equal(socketpair(AF_UNIX, SOCK_STREAM, 0, gone), 0);
-    close(gone[1]);
-    assert_int_equal(wp_writers_create(1, &writers), WP_OK);
-    struct wp_write writes[] = {{slow[0], wp_slice(much, sizeof much), 0}, {gone[0], wp_slice(much, 1), 1}};
-    wp_writers_run(writers, writes, 2);
-    assert_in_range(writes[0].written, 1, sizeof much - 1);
-    assert_int_equal(writes[1].written, 0);
-    wp_writers_run(writers, writes, 1);
-    assert_int_equal(writes[0].written, 0);
+    void *items[ITEMS];
+    for (uint32_t i = 0; i < ITEMS; i++) {
+        items[i] = &meeting;
+    }
+    assert_int_equal(wp_writers_create(WP_WRITERS_MAX, &writers), WP_OK);
+    wp_writers_run(writers, meet, items, ITEMS);
+    assert_true(wp_clock_mono_us() < meeting.until_us);
     wp_writers_destroy(&writers);
-    close(slow[0]);
-    close(slow[1]);
-    close(gone[0]);
 }
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_each_write_is_done_once_when_the_run_returns),
-        cmocka_unit_test(test_a_socket_takes_what_it_can_without_waiting_or_a_signal),
+        cmocka_unit_test(test_each_item_is_written_once_when_the_run_returns),
+        cmocka_unit_test(test_all_threads_write_at_once),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
