@@ -54,7 +54,7 @@ static void client_ready(struct client *client)
     }
 }
 
-static void client_events(struct client *client)
+static void client_events(struct client *client, uint64_t at_us)
 {
     struct load *load = client->load;
     struct wp_connection_event event;
@@ -82,7 +82,7 @@ static void client_events(struct client *client)
             wp_tally_answer(client, &event);
             break;
         case WP_CONNECTION_MESSAGE:
-            wp_tally_delivery(client, &event.message);
+            wp_tally_delivery(client, &event.message, at_us);
             break;
         case WP_CONNECTION_RECEIPT: /* of somebody who subscribed with this device by hand */
             dialect_of(client)->acknowledge(client->device, event.receipt.packet_id);
@@ -115,16 +115,59 @@ static void stream_ready(void *context)
     }
 }
 
-static void stream_data(void *context, struct wp_slice bytes)
+/* What a stream gave, and when; in `load->arrivals` the bytes follow it. */
+struct arrival {
+    struct client *client;
+    uint64_t at_us;
+    size_t size;
+};
+
+static void arrival_take(const struct arrival *arrival, const uint8_t *bytes)
 {
-    struct client *client = context;
-    if (dialect_of(client)->receive(client->device, bytes, wp_clock_mono_us() / 1000) != WP_OK) {
+    struct client *client = arrival->client;
+    if (dialect_of(client)->receive(client->device, wp_slice(bytes, arrival->size), arrival->at_us / 1000)) {
         wp_load_fail(client->load, WP_E_NOMEM, "out of memory");
         return;
     }
-    client_events(client);
-    if (client->load->config->rate_per_s == 0) {
-        wp_load_publish_due(client->load);
+    client_events(client, arrival->at_us);
+}
+
+void wp_clients_decode(struct load *load)
+{
+    struct arrival arrival;
+    for (size_t at = 0; at < load->arrivals.size; at += sizeof arrival + arrival.size) {
+        memcpy(&arrival, load->arrivals.data + at, sizeof arrival);
+        arrival_take(&arrival, load->arrivals.data + at + sizeof arrival);
+    }
+    load->arrivals.size = 0;
+}
+
+static void arrival_keep(struct load *load, const struct arrival *arrival, const uint8_t *bytes)
+{
+    uint8_t *end = wp_buffer_reserve(&load->arrivals, sizeof *arrival + arrival->size);
+    if (!end) {
+        wp_load_fail(load, WP_E_NOMEM, "out of memory");
+        return;
+    }
+    memcpy(end, arrival, sizeof *arrival);
+    memcpy(end + sizeof *arrival, bytes, arrival->size);
+    load->arrivals.size += sizeof *arrival + arrival->size;
+}
+
+static void stream_data(void *context, struct wp_slice bytes)
+{
+    struct client *client = context;
+    struct load *load = client->load;
+    const struct arrival arrival = {client, wp_clock_mono_us(), bytes.size};
+    bool copy = load->config->team && client->receiver && client->ready;
+    load->copies_came += copy;
+    if (copy && !load->config->witness) { /* who notes the time by itself */
+        arrival_keep(load, &arrival, bytes.data);
+        return;
+    }
+    arrival_take(&arrival, bytes.data);
+    if (load->config->rate_per_s == 0) {
+        wp_load_publish_due(load);
     }
 }
 
@@ -132,6 +175,7 @@ static void stream_closed(void *context, const char *why)
 {
     struct client *client = context;
     struct load *load = client->load;
+    wp_clients_decode(load); /* what it gave belongs to this stream, not to the next */
     client->stream = NULL;
     load->ready_count -= client->ready;
     client->ready = false;
@@ -270,7 +314,7 @@ void wp_clients_tick(struct load *load, uint64_t now_us)
             continue;
         }
         dialect_of(client)->tick(client->device, now_us / 1000);
-        client_events(client);
+        client_events(client, now_us);
         wp_client_mark_dirty(client);
         if (client->stream && !client->ready && now_us - client->connect_us > STUCK_US) {
             wp_stream_close(client->stream);
@@ -299,5 +343,6 @@ void wp_clients_destroy(struct load *load)
         wp_way_fini(&load->ways[i]);
     }
     wp_tls_client_destroy(&load->tls);
+    wp_buffer_free(&load->arrivals);
     free(load->clients);
 }

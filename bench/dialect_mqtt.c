@@ -27,12 +27,12 @@ struct device {
     bool receiver, up;
     uint32_t window; /* that the broker takes */
     uint32_t open_count, last_id;
-    bool busy[IDS];
-    void *users[IDS];
     uint64_t sent_ms;
     struct wp_buffer input, output;
     size_t read;
     struct wp_arena arena;
+    bool busy[IDS];
+    void *users[IDS];
 };
 
 static void topic_put(struct device *device, const char *name, size_t size)
@@ -181,11 +181,11 @@ static bool packet_take(
 static bool event(void *context, struct wp_connection_event *ret_event)
 {
     struct device *device = context;
-    for (;;) {
+    while (device->read < device->input.size) {
         memset(ret_event, 0, sizeof *ret_event);
         struct wp_slice rest = wp_slice(device->input.data + device->read, device->input.size - device->read);
         uint32_t size = 0;
-        int whole = rest.size > 0 ? wp_mqtt_frame(rest, WP_MQTT_DELIVERY_SIZE_MAX, &size) : 0;
+        int whole = wp_mqtt_frame(rest, WP_MQTT_DELIVERY_SIZE_MAX, &size);
         if (whole == 0) {
             return false;
         }
@@ -202,6 +202,10 @@ static bool event(void *context, struct wp_connection_event *ret_event)
             return true;
         }
     }
+    device->read = 0; /* the next device gets this memory while it is in the cache, as with Wardpost's */
+    wp_buffer_free(&device->input);
+    wp_arena_fini(&device->arena);
+    return false;
 }
 
 static struct wp_buffer *output(void *context)

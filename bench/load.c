@@ -262,9 +262,9 @@ static void hold_run(uv_timer_t *timer)
 }
 
 /* How many receivers may acknowledge now. The members of a team would each read and answer by themselves,
- * over a network; here they are one thread beside the servers. So acknowledgements leave when no copy came
- * for some milliseconds, few at a time with a look for further copies in between: else the last copies would
- * wait for those of the others. */
+ * over a network; here they are one thread beside the servers. So copies are decoded when none came
+ * for some milliseconds, and acknowledged few at a time with a look for further copies in between: else the
+ * last copies would wait for that work of the others. */
 static uint32_t acknowledgements_due(struct load *load, uint64_t now_us)
 {
     uint32_t copies = load->copies_came;
@@ -272,7 +272,7 @@ static uint32_t acknowledgements_due(struct load *load, uint64_t now_us)
     if (!load->config->team) {
         return UINT32_MAX;
     }
-    if (!load->dirty[true]) {
+    if (!load->dirty[true] && load->arrivals.size == 0) {
         load->held_us = 0;
         uv_idle_stop(&load->more);
         return 0;
@@ -284,6 +284,7 @@ static uint32_t acknowledgements_due(struct load *load, uint64_t now_us)
         uv_timer_start(&load->hold, hold_run, 1, 0);
         return 0;
     }
+    wp_clients_decode(load);
     uv_idle_start(&load->more, more_run);
     return copies + ACKNOWLEDGED_AT_ONCE;
 }
@@ -477,6 +478,7 @@ int wp_load_run(
         }
         wp_clients_connect_more(load);
         uv_run(&load->loop, UV_RUN_DEFAULT);
+        wp_clients_decode(load);
         fputc('\n', stderr);
         /* Of devices that did not come back nobody can say what they would have got. */
         bool all_there = load->ready_count == load->client_count;

@@ -50,12 +50,13 @@ struct load {
     uint32_t connecting_next; /* clients[0..connecting_next) were started */
     uint32_t ready_count;
     uint32_t open_streams;
-    struct client *dirty[2]; /* senders, receivers */
-    uv_idle_t more;          /* active: the loop looks for more at once */
-    uv_timer_t hold;         /* until acknowledgements may leave */
-    uint32_t copies_came;    /* of a team's messages, since the last look */
-    uint64_t copy_us;        /* when the last one came */
-    uint64_t held_us;        /* since when acknowledgements of a team's message wait; 0 = none does */
+    struct client *dirty[2];   /* senders, receivers */
+    uv_idle_t more;            /* active: the loop looks for more at once */
+    uv_timer_t hold;           /* until acknowledgements may leave */
+    struct wp_buffer arrivals; /* what a team's members have read and not decoded yet, with its times */
+    uint32_t copies_came;      /* reads of members, since the last look */
+    uint64_t copy_us;          /* when the last one came */
+    uint64_t held_us;          /* since when acknowledgements of a team's message wait; 0 = none does */
     struct wp_prng prng;
     uint64_t connect_start_us;
     uint64_t start_us;            /* schedule start, 0 before everybody is ready */
@@ -102,6 +103,8 @@ void wp_clients_connect_more(struct load *load);
 void wp_clients_tick(struct load *load, uint64_t now_us);
 /* Every receiver loses its connection now, and comes back by itself. */
 void wp_clients_drop(struct load *load);
+/* Gives the members of a team what they have read; each copy counts from the time when it was read. */
+void wp_clients_decode(struct load *load);
 /* Writes what the marked senders or receivers have to say, at most `count_max` of them. */
 void wp_clients_flush(struct load *load, bool receivers, uint32_t count_max);
 /* Says good-bye on every connection; they end in the loop. */
@@ -110,6 +113,6 @@ void wp_client_mark_dirty(struct client *client);
 
 /* tally.c: what answers and deliveries mean for the result. */
 void wp_tally_answer(struct client *client, const struct wp_connection_event *event);
-void wp_tally_delivery(struct client *client, const struct wp_connection_message *message);
+void wp_tally_delivery(struct client *client, const struct wp_connection_message *message, uint64_t read_us);
 
 #endif

@@ -268,6 +268,11 @@ bool wp_connection_event(struct wp_connection *connection, struct wp_connection_
             return true;
         }
     }
+    /* All is read. Of many connections in one thread the next one gets this memory while it is in the cache.
+     */
+    connection->input_read = 0;
+    wp_buffer_free(&connection->input);
+    wp_arena_fini(&connection->arena);
     return false;
 }
 
