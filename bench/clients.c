@@ -54,7 +54,7 @@ static void client_ready(struct client *client)
     }
 }
 
-static void client_events(struct client *client, uint64_t at_us)
+static void client_events(struct client *client, uint64_t kept_us)
 {
     struct load *load = client->load;
     struct wp_connection_event event;
@@ -82,7 +82,7 @@ static void client_events(struct client *client, uint64_t at_us)
             wp_tally_answer(client, &event);
             break;
         case WP_CONNECTION_MESSAGE:
-            wp_tally_delivery(client, &event.message, at_us);
+            wp_tally_delivery(client, &event.message, kept_us ? kept_us : wp_clock_mono_us());
             break;
         case WP_CONNECTION_RECEIPT: /* of somebody who subscribed with this device by hand */
             dialect_of(client)->acknowledge(client->device, event.receipt.packet_id);
@@ -115,57 +115,60 @@ static void stream_ready(void *context)
     }
 }
 
-/* What a stream gave, and when; in `load->arrivals` the bytes follow it. */
+/* `kept_us`: when the bytes were read, if they were kept since; else 0. */
+static void client_receive(struct client *client, struct wp_slice bytes, uint64_t kept_us)
+{
+    if (dialect_of(client)->receive(client->device, bytes, wp_clock_mono_us() / 1000) != WP_OK) {
+        wp_load_fail(client->load, WP_E_NOMEM, "out of memory");
+        return;
+    }
+    client_events(client, kept_us);
+}
+
+/* What a member of a team has read; in `load->arrivals` the bytes follow it. */
 struct arrival {
     struct client *client;
     uint64_t at_us;
     size_t size;
 };
 
-static void arrival_take(const struct arrival *arrival, const uint8_t *bytes)
+static void arrival_keep(struct client *client, struct wp_slice bytes)
 {
-    struct client *client = arrival->client;
-    if (dialect_of(client)->receive(client->device, wp_slice(bytes, arrival->size), arrival->at_us / 1000)) {
+    const struct arrival arrival = {client, wp_clock_mono_us(), bytes.size};
+    uint8_t *end = wp_buffer_reserve(&client->load->arrivals, sizeof arrival + bytes.size);
+    if (!end) {
         wp_load_fail(client->load, WP_E_NOMEM, "out of memory");
         return;
     }
-    client_events(client, arrival->at_us);
+    memcpy(end, &arrival, sizeof arrival);
+    memcpy(end + sizeof arrival, bytes.data, bytes.size);
+    client->load->arrivals.size += sizeof arrival + bytes.size;
 }
 
 void wp_clients_decode(struct load *load)
 {
     struct arrival arrival;
     for (size_t at = 0; at < load->arrivals.size; at += sizeof arrival + arrival.size) {
-        memcpy(&arrival, load->arrivals.data + at, sizeof arrival);
-        arrival_take(&arrival, load->arrivals.data + at + sizeof arrival);
+        const uint8_t *kept = load->arrivals.data + at;
+        memcpy(&arrival, kept, sizeof arrival);
+        client_receive(arrival.client, wp_slice(kept + sizeof arrival, arrival.size), arrival.at_us);
     }
     load->arrivals.size = 0;
-}
-
-static void arrival_keep(struct load *load, const struct arrival *arrival, const uint8_t *bytes)
-{
-    uint8_t *end = wp_buffer_reserve(&load->arrivals, sizeof *arrival + arrival->size);
-    if (!end) {
-        wp_load_fail(load, WP_E_NOMEM, "out of memory");
-        return;
-    }
-    memcpy(end, arrival, sizeof *arrival);
-    memcpy(end + sizeof *arrival, bytes, arrival->size);
-    load->arrivals.size += sizeof *arrival + arrival->size;
 }
 
 static void stream_data(void *context, struct wp_slice bytes)
 {
     struct client *client = context;
     struct load *load = client->load;
-    const struct arrival arrival = {client, wp_clock_mono_us(), bytes.size};
-    bool copy = load->config->team && client->receiver && client->ready;
-    load->copies_came += copy;
-    if (copy && !load->config->witness) { /* who notes the time by itself */
-        arrival_keep(load, &arrival, bytes.data);
-        return;
+    if (load->config->team && client->receiver) {
+        load->copies_came += client->ready;
+        if (client->ready && !load->config->witness) { /* a witness takes its own times */
+            arrival_keep(client, bytes);
+            return;
+        }
+        wp_clients_decode(load); /* copies count in the order in which they were read */
     }
-    arrival_take(&arrival, bytes.data);
+    client_receive(client, bytes, 0);
     if (load->config->rate_per_s == 0) {
         wp_load_publish_due(load);
     }
@@ -314,7 +317,7 @@ void wp_clients_tick(struct load *load, uint64_t now_us)
             continue;
         }
         dialect_of(client)->tick(client->device, now_us / 1000);
-        client_events(client, now_us);
+        client_events(client, 0);
         wp_client_mark_dirty(client);
         if (client->stream && !client->ready && now_us - client->connect_us > STUCK_US) {
             wp_stream_close(client->stream);

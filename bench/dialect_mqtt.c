@@ -3,7 +3,7 @@
  * Invariants
  *   1. A packet identifier is busy from its PUBLISH to its PUBACK; `users` has what the load wants to know
  * again.
- *   2. `read` bytes of the input were handed out; they go when more come. */
+ *   2. `read` bytes of the input were handed out; they go when more come or no event is left. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

@@ -103,7 +103,7 @@ void wp_clients_connect_more(struct load *load);
 void wp_clients_tick(struct load *load, uint64_t now_us);
 /* Every receiver loses its connection now, and comes back by itself. */
 void wp_clients_drop(struct load *load);
-/* Gives the members of a team what they have read; each copy counts from the time when it was read. */
+/* Gives the members of a team what they have read; a copy's latency ends when it was read. */
 void wp_clients_decode(struct load *load);
 /* Writes what the marked senders or receivers have to say, at most `count_max` of them. */
 void wp_clients_flush(struct load *load, bool receivers, uint32_t count_max);
@@ -113,6 +113,6 @@ void wp_client_mark_dirty(struct client *client);
 
 /* tally.c: what answers and deliveries mean for the result. */
 void wp_tally_answer(struct client *client, const struct wp_connection_event *event);
-void wp_tally_delivery(struct client *client, const struct wp_connection_message *message, uint64_t read_us);
+void wp_tally_delivery(struct client *client, const struct wp_connection_message *message, uint64_t came_us);
 
 #endif

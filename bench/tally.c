@@ -101,12 +101,12 @@ void wp_tally_answer(struct client *client, const struct wp_connection_event *ev
     }
 }
 
-void wp_tally_delivery(struct client *client, const struct wp_connection_message *message, uint64_t read_us)
+void wp_tally_delivery(struct client *client, const struct wp_connection_message *message, uint64_t came_us)
 {
     struct load *load = client->load;
     load->config->dialect->acknowledge(client->device, message->packet_id);
     wp_client_mark_dirty(client);
-    load->delivery_us = read_us;
+    load->delivery_us = came_us;
     struct wp_slice body = message->body;
     bool stamped = body.size >= WP_LOAD_STAMP_SIZE && wp_get_u32le(body.data) == STAMP_MAGIC;
     if (stamped && wp_get_u32le(body.data + 20) != (uint32_t)load->config->seed) {

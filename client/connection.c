@@ -268,8 +268,7 @@ bool wp_connection_event(struct wp_connection *connection, struct wp_connection_
             return true;
         }
     }
-    /* All is read. Of many connections in one thread the next one gets this memory while it is in the cache.
-     */
+    /* No event is left. Of many connections in a thread the next gets this memory from the cache. */
     connection->input_read = 0;
     wp_buffer_free(&connection->input);
     wp_arena_fini(&connection->arena);

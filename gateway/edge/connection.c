@@ -350,15 +350,15 @@ void wp_edge_output(void *context, struct wp_client *client)
     }
 }
 
-/* What the flush that follows would write at once. That one finds out what the socket did not take, and why.
- */
-static void write_ahead(struct wp_connection *connection)
+/* Writes what the flush that follows would, which finds out what the socket did not take, and why. True when
+ * the socket took something. */
+static bool write_ahead(struct wp_connection *connection)
 {
     struct wp_buffer *wire = &connection->wire;
     uv_os_fd_t fd;
     if (connection->state != WP_CONNECTION_OPEN || connection->in_input || connection->failed ||
         connection->writing.size > 0 || uv_fileno((uv_handle_t *)&connection->tcp, &fd) != 0) {
-        return;
+        return false;
     }
     connection->failed = out_wrap(connection) != WP_OK;
     ssize_t written = connection->failed ? 0 : send(fd, wire->data, wire->size, MSG_DONTWAIT | MSG_NOSIGNAL);
@@ -366,6 +366,7 @@ static void write_ahead(struct wp_connection *connection)
     if (wire->size == 0) {
         wp_buffer_free(wire);
     }
+    return written > 0;
 }
 
 static void writes_ahead(void *const *connections, uint32_t count)
@@ -373,9 +374,11 @@ static void writes_ahead(void *const *connections, uint32_t count)
     for (uint32_t i = 0; i < count; i++) {
         wp_prefetch(connections[i], offsetof(struct wp_connection, peer));
     }
+    uint32_t written = 0;
     for (uint32_t i = 0; i < count; i++) {
-        write_ahead(connections[i]);
+        written += write_ahead(connections[i]);
     }
+    wp_metric_add(WP_M_WRITES_TOGETHER, written);
 }
 
 void wp_edge_output_many(void *context, struct wp_client *first)
@@ -389,7 +392,6 @@ void wp_edge_output_many(void *context, struct wp_client *first)
             count += client->out.size > 0;
         }
         wp_writers_run(edge->writers, writes_ahead, connections, count);
-        wp_metric_add(WP_M_WRITES_TOGETHER, count);
     }
 }
 

@@ -1,6 +1,6 @@
 /* The edge: listeners for MQTT over TCP, TLS, WebSocket and secure WebSocket, and their connections.
  *
- * One loop thread, which others (writers.h) help when many sockets are written to at once. It accepts, reads,
+ * One loop thread, which others (writers.h) help to encrypt and write for many at once. It accepts, reads,
  * decrypts and unwraps into wp_client_input, and writes what stands in client->out. It stops reading from a
  * connection whose client is blocked. TLS connections wait in line for their handshake, for at most 7 s.
  * Plain listeners are refused off loopback. */

@@ -2,7 +2,7 @@
  *
  * X25519 and P-256, no early data, session tickets on, compression and renegotiation do not exist in 1.3.
  * Certificates can be replaced while connections live: a connection keeps the context it began with. One
- * thread. */
+ * thread at a time; wp_tls_output may run for different connections at once. */
 #ifndef WP_GATEWAY_EDGE_TLS_H
 #define WP_GATEWAY_EDGE_TLS_H
 

@@ -1,5 +1,5 @@
 /* MQTT over WebSocket (MQTT 5 section 6, RFC 6455): the upgrade, then binary frames; bytes in, bytes out. One
- * thread.
+ * thread at a time for a connection; connections share nothing.
  *
  * MQTT packets and frames have nothing to do with each other: a packet may span frames and a frame may hold
  * several. Pings are answered, a close is answered, a text frame ends the connection. */

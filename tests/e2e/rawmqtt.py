@@ -165,7 +165,8 @@ class Packet:
 
 
 class WebSocket:
-    """What a Device needs of a socket, in binary frames (RFC 6455 section 5.2); it sends less than 64 KiB at once."""
+    """What a Device needs of a socket, in binary frames (RFC 6455 section 5.2). It sends less than 64 KiB at once, and is
+    of no use after a timeout within a frame."""
 
     def __init__(self, stream):
         self.stream, self.settimeout, self.close = stream, stream.settimeout, stream.close

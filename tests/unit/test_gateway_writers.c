@@ -1,4 +1,4 @@
-/* The threads that help with many writes. Sockets that are full or closed: tests/e2e/test_team.py. */
+/* The threads that help with many writes. With real sockets, also full ones: tests/e2e/test_team.py. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -6,7 +6,6 @@
 
 #include <cmocka.h>
 #include <sched.h>
-#include <unistd.h>
 
 #include "base/clock.h"
 #include "base/error.h"
@@ -57,7 +56,7 @@ static void meet(void *const *items, uint32_t count)
     __atomic_add_fetch(&meeting->come, 1, __ATOMIC_RELAXED);
     while (__atomic_load_n(&meeting->come, __ATOMIC_RELAXED) <= WP_WRITERS_MAX &&
            wp_clock_mono_us() < meeting->until_us) {
-        usleep(100);
+        sched_yield();
     }
 }
 
