@@ -47,6 +47,8 @@ LOADS = {
     "drain": Load(3, "drain", [Figure("100,000 queued, drained/s", delivered, 80000)]),
     "team": Load(3, f"fanout --users {MEMBERS} --seconds 8 --rate 4", [latency("last of a team of 1,000", "p50", 10),
                                                                        latency("last of a team of 1,000", "p99", 25)]),
+    "team-tls": Load(3, f"fanout --users {MEMBERS} --seconds 8 --rate 4 --tls", [latency("last of that team over TLS", "p50", None),
+                                                                                 latency("last of that team over TLS", "p99", None)]),
     "busy-team": Load(3, f"fanout --users {MEMBERS} --seconds 20 --window 16",
                       [Figure("deliveries/s to that team, 20 s", lambda run: MEMBERS * delivered(run), 200000)]),
 }
