@@ -396,21 +396,36 @@ static struct wp_segment *oldest_take(struct wp_segments *segments)
     return oldest;
 }
 
-/* Whether one with so many bytes is ready. *ret_full: there are enough files. */
-static bool ready_fits(struct wp_segments *segments, uint64_t least, bool *ret_full)
+/* Whether one with so many bytes is ready. */
+static bool ready_fits(struct wp_segments *segments, uint64_t least)
 {
-    uint64_t bytes = 0;
     pthread_mutex_lock(&segments->guard);
     bool fits = segments->ready && segments->ready->size >= least;
-    for (const struct wp_segment *segment = segments->ready; segment; segment = segment->later) {
-        bytes += segment->size;
-    }
+    pthread_mutex_unlock(&segments->guard);
+    return fits;
+}
+
+/* The last one that is ready, when the others are enough and have been for a while. Never one before it: the
+ * writer could begin a later one meanwhile, and after a crash a file without a header would stand between. */
+static struct wp_segment *surplus_take(struct wp_segments *segments, uint64_t now_ms)
+{
+    struct wp_segment *surplus = NULL, **last = &segments->ready;
+    uint64_t bytes = 0;
+    pthread_mutex_lock(&segments->guard);
     for (uint32_t i = 0; i < segments->count; i++) {
         bytes += segments->list[i]->size;
     }
+    for (; *last && (*last)->later; last = &(*last)->later) {
+        bytes += (*last)->size;
+    }
+    if (last == &segments->ready) {
+        segments->needed_ms = now_ms;
+    } else if (bytes >= segments->bytes_max && now_ms >= segments->needed_ms + WP_SEGMENTS_SURPLUS_MS) {
+        surplus = *last;
+        *last = NULL;
+    }
     pthread_mutex_unlock(&segments->guard);
-    *ret_full = bytes >= segments->bytes_max;
-    return fits;
+    return surplus;
 }
 
 /* Twice the last one. */
@@ -427,17 +442,15 @@ static int files_free(struct wp_segments *segments, uint64_t least)
 {
     uint64_t size = size_wanted(segments);
     struct wp_segment *segment;
-    bool full;
     int error = WP_OK;
     size = least > size ? least : size;
-    while (!error && !ready_fits(segments, least, &full) && (segment = ready_take(segments, 0))) {
+    while (!error && !ready_fits(segments, least) && (segment = ready_take(segments, 0))) {
         error = file_remove(segments, segment); /* for a round that is larger than usual */
     }
     /* One after the other for the disk too, so that none is ever missing between others. */
     while (!error && (segment = oldest_take(segments))) {
-        bool wanted = !ready_fits(segments, least, &full) || !full;
         bool fits = segment->size >= size && segment->size <= segments->size_max;
-        error = wanted && fits ? file_renumber(segments, segment) : file_remove(segments, segment);
+        error = fits ? file_renumber(segments, segment) : file_remove(segments, segment);
     }
     return error;
 }
@@ -446,14 +459,15 @@ static int files_free(struct wp_segments *segments, uint64_t least)
 static int next_make(struct wp_segments *segments, uint64_t least)
 {
     uint64_t size = size_wanted(segments);
-    bool full;
-    return ready_fits(segments, least, &full) ? WP_OK : file_make(segments, least > size ? least : size);
+    return ready_fits(segments, least) ? WP_OK : file_make(segments, least > size ? least : size);
 }
 
-int wp_segments_keep(struct wp_segments *segments)
+int wp_segments_keep(struct wp_segments *segments, uint64_t now_ms)
 {
     pthread_mutex_lock(&segments->files);
-    int error = files_free(segments, 0);
+    struct wp_segment *surplus = surplus_take(segments, now_ms);
+    int error = surplus ? file_remove(segments, surplus) : WP_OK;
+    error = error ? error : files_free(segments, 0);
     if (!error) {
         error = next_make(segments, 0);
         error = error == WP_E_NO_SPACE || error == WP_E_NOMEM ? WP_OK : error; /* the writer tries again */

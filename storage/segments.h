@@ -24,6 +24,9 @@
 #include "base/bytes.h"
 
 #define WP_ROUND_HEAD_SIZE 24u
+/* Under load the log swells until each flush. Files beyond bytes_max stay so long after all were needed:
+ * making one again costs as much as filling it, and the writer may have to wait for it. */
+#define WP_SEGMENTS_SURPLUS_MS 10000u
 
 struct wp_segment {
     struct wp_segment *later; /* of those that are ready */
@@ -50,6 +53,7 @@ struct wp_segments {
 
     pthread_mutex_t files; /* who makes and removes files; taken before the guard */
     uint64_t number;       /* highest that a file has */
+    uint64_t needed_ms;    /* when at most one was ready */
     bool hurry;            /* the writer waits for one; atomic */
 
     struct wp_segment *current; /* the writer's own: the last of the list; NULL: one must begin first */
@@ -82,8 +86,9 @@ int wp_segments_append(
 uint64_t wp_segments_bytes(struct wp_segments *segments, uint64_t *ret_oldest);
 
 /* Takes the files that nobody needs, oldest first, for later segments or away, and makes one when none is
- * ready and there is room. Not the writer's thread: it waits for the disk. The same errors; final ones. */
-int wp_segments_keep(struct wp_segments *segments);
+ * ready and there is room. Each call removes at most one of those beyond bytes_max. `now_ms`: monotonic. Not
+ * the writer's thread: it waits for the disk. The same errors; final ones. */
+int wp_segments_keep(struct wp_segments *segments, uint64_t now_ms);
 
 /* Reads from a segment in whose `readers` the caller is, and leaves it. WP_OK or WP_E_IO. */
 int wp_segment_read(

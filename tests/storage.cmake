@@ -2,6 +2,9 @@ wp_unit_test(test_storage_rocks
   SOURCES unit/test_storage_rocks.c unit/test_storage_rocks_help.c unit/test_storage_suite.c
   LINK wp_storage wp_base)
 wp_unit_test(test_storage_record SOURCES unit/test_storage_record.c LINK wp_storage wp_base)
+wp_unit_test(test_storage_segments
+  SOURCES unit/test_storage_segments.c unit/test_storage_rocks_help.c unit/test_storage_suite.c
+  LINK wp_storage wp_base)
 wp_unit_test(test_storage_damage
   SOURCES unit/test_storage_damage.c unit/test_storage_rocks_help.c unit/test_storage_suite.c
   LINK wp_storage wp_base dep_rocksdb)
