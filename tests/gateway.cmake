@@ -1,6 +1,6 @@
 # gateway/: the machines on their own, and a whole gateway with a fake router behind it.
 set(gateway_rig unit/gateway_rig.c unit/gateway_certificate.c)
-foreach(part IN ITEMS edge flow cluster)
+foreach(part IN ITEMS edge flow cluster many)
   wp_unit_test(test_gateway_${part} SOURCES unit/test_gateway_${part}.c ${gateway_rig}
     LINK wp_gateway wp_node dep_openssl dep_sodium)
 endforeach()
@@ -8,6 +8,7 @@ wp_unit_test(test_gateway_person SOURCES unit/test_gateway_person.c unit/secure_
   LINK wp_gateway wp_node wp_secure dep_openssl dep_sodium)
 wp_unit_test(test_gateway_writers SOURCES unit/test_gateway_writers.c LINK wp_gateway)
 target_link_options(test_gateway_cluster PRIVATE -Wl,--wrap=wp_clock_boot_ms)
+target_link_options(test_gateway_many PRIVATE -Wl,--wrap=send)
 foreach(part IN ITEMS parts session device rules submits calm copies asks places lease time)
   wp_unit_test(test_gateway_${part} SOURCES unit/test_gateway_${part}.c LINK wp_gateway_core)
 endforeach()

@@ -104,7 +104,7 @@ static void on_down(void *context, struct wp_link *link, int error)
 
 static struct rig_attached *attached_find(struct rig_router *router, const char *user, const char *device)
 {
-    for (unsigned i = 0; i < 64; i++) {
+    for (unsigned i = 0; i < RIG_ATTACHED_MAX; i++) {
         struct rig_attached *row = &router->attached[i];
         if (row->used && strcmp(row->user, user) == 0 && (!device || strcmp(row->device, device) == 0)) {
             return row;
@@ -146,7 +146,7 @@ static void attach_take(struct rig_router *router, const Wp__Attach *attach)
         if (row && row->session != attach->session) {
             kick_send(router, row->session, WP_E_STALE_EPOCH);
         }
-        for (unsigned i = 0; !row && i < 64; i++) {
+        for (unsigned i = 0; !row && i < RIG_ATTACHED_MAX; i++) {
             row = router->attached[i].used ? NULL : &router->attached[i];
         }
         assert_non_null(row);
@@ -296,7 +296,7 @@ static void on_frame(void *context, struct wp_link *link, enum wp_frame_type typ
     } else if (type == WP_FRAME_DETACH) {
         const Wp__Detach *detach = (Wp__Detach *)message;
         router->detach_count++;
-        for (unsigned i = 0; i < 64; i++) {
+        for (unsigned i = 0; i < RIG_ATTACHED_MAX; i++) {
             struct rig_attached *row = &router->attached[i];
             row->used = row->used && row->session != detach->session;
         }
@@ -306,7 +306,7 @@ static void on_frame(void *context, struct wp_link *link, enum wp_frame_type typ
         reply.session = subscribe->session;
         reply.request = subscribe->request;
         router->subscribe_count++;
-        for (unsigned i = 0; i < 64; i++) {
+        for (unsigned i = 0; i < RIG_ATTACHED_MAX; i++) {
             if (router->attached[i].session == subscribe->session) {
                 router->attached[i].inbox = subscribe->inbox;
             }
@@ -396,8 +396,8 @@ uint64_t rig_deliver_many(struct rig *rig, const char *const *users, size_t coun
     header.to_team = true;
     envelope.header = &header;
     envelope.body = (ProtobufCBinaryData){strlen(body), (uint8_t *)(uintptr_t)body};
-    Wp__DeliverTarget targets[8];
-    Wp__DeliverTarget *pointers[8];
+    Wp__DeliverTarget targets[RIG_ATTACHED_MAX + 1];
+    Wp__DeliverTarget *pointers[RIG_ATTACHED_MAX + 1];
     Wp__DeliverMany many = WP__DELIVER_MANY__INIT;
     uint64_t position = ++rig->router.next_position;
     for (size_t i = 0; i <= count; i++) {

@@ -16,6 +16,7 @@
 
 #define RIG_SHARDS 8u
 #define RIG_LOG_MAX 4096u
+#define RIG_ATTACHED_MAX 160u
 
 /* What the fake router saw. */
 struct rig_submit {
@@ -54,7 +55,7 @@ struct rig_router {
     char endpoint[64];
     struct wp_keypair keys;
     uint8_t hash_key[16];
-    struct rig_attached attached[64];
+    struct rig_attached attached[RIG_ATTACHED_MAX];
     uint64_t next_epoch;
     uint64_t next_position;
     struct rig_submit submits[RIG_LOG_MAX];
