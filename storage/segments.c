@@ -407,7 +407,7 @@ static bool ready_fits(struct wp_segments *segments, uint64_t least)
 
 /* The last one that is ready, when the others are enough and have been for a while. Never one before it: the
  * writer could begin a later one meanwhile, and after a crash a file without a header would stand between. */
-static struct wp_segment *surplus_take(struct wp_segments *segments, uint64_t now_ms)
+static struct wp_segment *surplus_take(struct wp_segments *segments, uint64_t now_ms, bool disk_full)
 {
     struct wp_segment *surplus = NULL, **last = &segments->ready;
     uint64_t bytes = 0;
@@ -420,7 +420,8 @@ static struct wp_segment *surplus_take(struct wp_segments *segments, uint64_t no
     }
     if (last == &segments->ready) {
         segments->needed_ms = now_ms;
-    } else if (bytes >= segments->bytes_max && now_ms >= segments->needed_ms + WP_SEGMENTS_SURPLUS_MS) {
+    } else if (bytes >= segments->bytes_max &&
+               (disk_full || now_ms >= segments->needed_ms + WP_SEGMENTS_SURPLUS_MS)) {
         surplus = *last;
         *last = NULL;
     }
@@ -462,10 +463,10 @@ static int next_make(struct wp_segments *segments, uint64_t least)
     return ready_fits(segments, least) ? WP_OK : file_make(segments, least > size ? least : size);
 }
 
-int wp_segments_keep(struct wp_segments *segments, uint64_t now_ms)
+int wp_segments_keep(struct wp_segments *segments, uint64_t now_ms, bool disk_full)
 {
     pthread_mutex_lock(&segments->files);
-    struct wp_segment *surplus = surplus_take(segments, now_ms);
+    struct wp_segment *surplus = surplus_take(segments, now_ms, disk_full);
     int error = surplus ? file_remove(segments, surplus) : WP_OK;
     error = error ? error : files_free(segments, 0);
     if (!error) {

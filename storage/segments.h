@@ -42,7 +42,7 @@ struct wp_segment {
 struct wp_segments {
     char path[1024];
     uint64_t size_max;  /* of a file, unless a round is larger; files begin small */
-    uint64_t bytes_max; /* of all; files that nobody needs are kept for later up to it */
+    uint64_t bytes_max; /* of all; files that nobody needs are kept up to it, and beyond for a while */
 
     pthread_mutex_t guard;    /* of these */
     struct wp_segment **list; /* ascending; the last one is written to */
@@ -86,9 +86,10 @@ int wp_segments_append(
 uint64_t wp_segments_bytes(struct wp_segments *segments, uint64_t *ret_oldest);
 
 /* Takes the files that nobody needs, oldest first, for later segments or away, and makes one when none is
- * ready and there is room. Each call removes at most one of those beyond bytes_max. `now_ms`: monotonic. Not
- * the writer's thread: it waits for the disk. The same errors; final ones. */
-int wp_segments_keep(struct wp_segments *segments, uint64_t now_ms);
+ * ready and there is room. Each call removes at most one of those beyond bytes_max, without the delay when
+ * `disk_full`. `now_ms`: monotonic. Not the writer's thread: it waits for the disk. The same errors; final
+ * ones. */
+int wp_segments_keep(struct wp_segments *segments, uint64_t now_ms, bool disk_full);
 
 /* Reads from a segment in whose `readers` the caller is, and leaves it. WP_OK or WP_E_IO. */
 int wp_segment_read(

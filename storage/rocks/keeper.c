@@ -66,7 +66,9 @@ static void keeper_step(struct rocks_store *store, unsigned tick)
     if (wp_store_failure(&store->base) != WP_OK) {
         return;
     }
-    int error = wp_segments_keep(&store->segments, wp_clock_mono_us() / 1000);
+    struct wp_store_disk disk;
+    rocks_disk(&store->base, &disk);
+    int error = wp_segments_keep(&store->segments, wp_clock_mono_us() / 1000, disk.full);
     if (error != WP_OK) {
         wp_store_fail(&store->base, error, "instance log, files: %s", strerror(errno));
         return;

@@ -13,7 +13,7 @@
 #include "base/log.h"
 #include "tests/unit/gateway_rig.h"
 
-#define MEMBERS RIG_ATTACHED_MAX
+#define MEMBERS RIG_ATTACHED_MAX /* no fewer than OUTPUT_MANY of gateway/gateway.c */
 
 enum mishap { NONE, PART, FULL, BROKEN };
 

@@ -257,7 +257,7 @@ static int limited_main(const char *path)
     struct wp_store *store = rocks_open(path);
     signal(SIGXFSZ, SIG_IGN);
     struct rlimit limit = {MIB / 4, MIB / 4}; /* half of a file of the log; the next one is there already */
-    if (wp_segments_keep(&((struct rocks_store *)store)->segments, 0) != WP_OK ||
+    if (wp_segments_keep(&((struct rocks_store *)store)->segments, 0, false) != WP_OK ||
         setrlimit(RLIMIT_FSIZE, &limit) != 0) {
         return 2;
     }

@@ -53,7 +53,7 @@ static unsigned files_count(void)
 static void keep_for(uint64_t ms)
 {
     for (uint64_t until_ms = now_ms + ms; now_ms < until_ms; now_ms += 100) {
-        assert_int_equal(wp_segments_keep(&segments, now_ms), WP_OK);
+        assert_int_equal(wp_segments_keep(&segments, now_ms, false), WP_OK);
     }
 }
 
@@ -92,6 +92,17 @@ static void under_load_no_file_is_removed_and_made_again(void **state)
     }
 }
 
+static void on_a_full_disk_they_go_without_the_delay(void **state)
+{
+    (void)state;
+    swell_to(FILES_SWOLLEN);
+    flush();
+    for (unsigned i = 0; i < FILES_SWOLLEN; i++) {
+        assert_int_equal(wp_segments_keep(&segments, now_ms, true), WP_OK);
+    }
+    assert_int_equal(files_count(), FILES_MAX);
+}
+
 static int round_count(void *count, struct wp_segment *segment, uint64_t offset, struct wp_slice payload)
 {
     (void)segment, (void)offset, (void)payload;
@@ -121,6 +132,7 @@ static void after_the_load_the_last_files_go_and_the_log_goes_on(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test_setup_teardown(on_a_full_disk_they_go_without_the_delay, set_up, tear_down),
         cmocka_unit_test_setup_teardown(under_load_no_file_is_removed_and_made_again, set_up, tear_down),
         cmocka_unit_test_setup_teardown(
             after_the_load_the_last_files_go_and_the_log_goes_on, set_up, tear_down)};
