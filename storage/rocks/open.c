@@ -295,6 +295,7 @@ static void store_free(struct rocks_store *store)
         wp_buffer_free(&store->rounds[i].moves);
     }
     wp_watermark_fini(&store->watermark);
+    rocks_batch_free(store->spare_batch);
     pthread_mutex_destroy(&store->queue_guard);
     pthread_cond_destroy(&store->queue_filled);
     pthread_cond_destroy(&store->reset_done);

@@ -103,6 +103,7 @@ struct rocks_store {
     rocksdb_readoptions_t *read_plain;
     rocksdb_readoptions_t *read_persisted;
     rocksdb_flushoptions_t *flush_wait;
+    struct wp_body_batch *spare_batch; /* empty, or NULL; atomic */
 
     pthread_mutex_t queue_guard; /* of pending, positions, stop */
     pthread_cond_t queue_filled;
@@ -231,7 +232,9 @@ int rocks_log_marker(struct rocks_store *store, uint32_t shard, struct wp_marker
 
 /* state.c */
 struct wp_body_batch *rocks_batch_create(struct wp_store *store);
+/* Keeps it as the spare one, unless it was larger than all tables together should be. */
 void rocks_batch_destroy(struct wp_body_batch *batch);
+void rocks_batch_free(struct wp_body_batch *batch); /* may be NULL */
 void rocks_batch_put(struct wp_body_batch *batch, struct wp_slice key, struct wp_slice value);
 void rocks_batch_delete(struct wp_body_batch *batch, struct wp_slice key);
 void rocks_batch_delete_range(struct wp_body_batch *batch, struct wp_slice from, struct wp_slice to);

@@ -41,6 +41,11 @@ static struct user_key user_key(struct wp_slice key)
 
 struct wp_body_batch *rocks_batch_create(struct wp_store *store)
 {
+    struct wp_body_batch *spare =
+        __atomic_exchange_n(&((struct rocks_store *)store)->spare_batch, NULL, __ATOMIC_ACQUIRE);
+    if (spare != NULL) {
+        return spare;
+    }
     struct rocks_batch *batch = calloc(1, sizeof *batch);
     if (batch != NULL) {
         batch->base.store = store;
@@ -49,11 +54,26 @@ struct wp_body_batch *rocks_batch_create(struct wp_store *store)
     return batch != NULL ? &batch->base : NULL;
 }
 
+void rocks_batch_free(struct wp_body_batch *base)
+{
+    if (base != NULL) {
+        rocksdb_writebatch_destroy(((struct rocks_batch *)base)->batch);
+        free(base);
+    }
+}
+
+/* A new batch grows by doubling, which copies it and takes new pages each time: a used one has its room. */
 void rocks_batch_destroy(struct wp_body_batch *base)
 {
-    struct rocks_batch *batch = (struct rocks_batch *)base;
-    rocksdb_writebatch_destroy(batch->batch);
-    free(batch);
+    struct rocks_store *store = (struct rocks_store *)base->store;
+    rocksdb_writebatch_t *batch = ((struct rocks_batch *)base)->batch;
+    size_t size;
+    (void)rocksdb_writebatch_data(batch, &size);
+    if (size <= store->base.behind.bytes_max) {
+        rocksdb_writebatch_clear(batch);
+        base = __atomic_exchange_n(&store->spare_batch, base, __ATOMIC_ACQ_REL);
+    }
+    rocks_batch_free(base);
 }
 
 void rocks_batch_put(struct wp_body_batch *base, struct wp_slice key, struct wp_slice value)

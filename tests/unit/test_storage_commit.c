@@ -519,6 +519,36 @@ static void a_compaction_takes_its_time_and_keeps_every_row(void **state)
     }
 }
 
+static void a_batch_serves_again_without_its_rows(void **state)
+{
+    (void)state;
+    struct wp_body_batch *first = rocks_batch_create(store);
+    rocks_batch_put(first, SLICE("given up"), SLICE("v"));
+    rocks_batch_destroy(first);
+    assert_ptr_equal(((struct rocks_store *)store)->spare_batch, first);
+    struct wp_body_batch *again = rocks_batch_create(store), *beside = rocks_batch_create(store);
+    assert_ptr_equal(again, first);
+    assert_ptr_not_equal(beside, first);
+    rocks_batch_put(again, SLICE("written"), SLICE("v"));
+    assert_int_equal(rocks_state_commit(store, again, 1, 1, 1), WP_OK);
+    rocks_batch_destroy(again);
+    rocks_batch_destroy(beside);
+    suite_expect(store, "given up", NULL);
+    suite_expect(store, "written", "v");
+}
+
+static void a_batch_larger_than_all_tables_gives_its_memory_back(void **state)
+{
+    (void)state;
+    static const uint8_t value[MIB];
+    struct wp_body_batch *batch = rocks_batch_create(store);
+    for (uint64_t size = 0; size < store->behind.bytes_max; size += sizeof value) {
+        rocks_batch_put(batch, SLICE("key"), wp_slice(value, sizeof value));
+    }
+    rocks_batch_destroy(batch);
+    assert_null(((struct rocks_store *)store)->spare_batch);
+}
+
 int main(void)
 {
 #define STEP(function) cmocka_unit_test_setup_teardown(function, setup, teardown)
@@ -536,6 +566,8 @@ int main(void)
         STEP(commits_are_braked_little_by_little_before_one_has_to_settle_its_table),
         STEP(background_threads_come_forward_when_they_are_far_behind),
         STEP(a_compaction_takes_its_time_and_keeps_every_row),
+        STEP(a_batch_serves_again_without_its_rows),
+        STEP(a_batch_larger_than_all_tables_gives_its_memory_back),
     };
 #undef STEP
     return cmocka_run_group_tests(tests, NULL, NULL);
