@@ -333,11 +333,18 @@ struct listed {
     bool gone;        /* a range deleted it */
 };
 
+/* Word by word: calls of memcmp were half of the time of sorting. */
 static int listed_compare(const void *a, const void *b)
 {
     const struct listed *x = a, *y = b;
-    int order = memcmp(x->head, y->head, sizeof x->head);
-    return order ? order : wp_slice_compare(row_key(x->row), row_key(y->row));
+    static const size_t words[] = {0, 8, sizeof x->head - 8};
+    for (size_t i = 0; i < sizeof words / sizeof *words; i++) {
+        uint64_t first = wp_get_u64be(x->head + words[i]), second = wp_get_u64be(y->head + words[i]);
+        if (first != second) {
+            return first < second ? -1 : 1;
+        }
+    }
+    return wp_slice_compare(row_key(x->row), row_key(y->row));
 }
 
 static uint32_t list_make(const struct wp_rows *rows, struct listed *list)

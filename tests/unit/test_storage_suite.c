@@ -175,6 +175,37 @@ static void state_delete_range_takes_from_and_leaves_to(void **context)
     suite_expect(store, "d", "v");
 }
 
+/* A text of 47 bytes: letters, at `place` the byte, and behind it what would sort the other way. */
+static struct wp_slice key_with(char key[48], size_t place, unsigned byte)
+{
+    memset(key, (int)(256 - byte), 47);
+    memset(key, 'k', place);
+    key[place] = (char)byte;
+    key[47] = '\0';
+    return wp_slice(key, 47);
+}
+
+/* Which rows a range took is found in a sorted list, before the body gets them. */
+static void a_range_takes_the_same_rows_wherever_keys_differ(void **context)
+{
+    (void)context;
+    char key[48], end[48];
+    for (size_t place = 0; place < 32; place++) {
+        struct wp_state_batch *batch = wp_state_batch_create(store);
+        for (unsigned byte = 1; byte < 256; byte += 7) {
+            wp_state_put(batch, key_with(key, place, byte), SLICE("v"));
+        }
+        wp_state_delete_range(batch, key_with(key, place, 110), key_with(end, place, 200));
+        assert_int_equal(wp_state_commit(store, batch, 0, place + 1, 1), WP_OK);
+        wp_state_batch_destroy(&batch);
+        assert_int_equal(wp_state_flush(store), WP_OK);
+        for (unsigned byte = 1; byte < 256; byte += 7) {
+            (void)key_with(key, place, byte);
+            suite_expect(store, key, byte >= 110 && byte < 200 ? NULL : "v");
+        }
+    }
+}
+
 static void iterator_is_ordered_bounded_and_a_snapshot(void **context)
 {
     (void)context;
@@ -687,6 +718,7 @@ int suite_run(const struct suite_body *body, const char *name)
         STEP(state_reads_what_was_committed),
         STEP(state_batch_is_one_and_is_cleared),
         STEP(state_delete_range_takes_from_and_leaves_to),
+        STEP(a_range_takes_the_same_rows_wherever_keys_differ),
         STEP(iterator_is_ordered_bounded_and_a_snapshot),
         STEP(applied_position_is_per_shard_and_kept),
         STEP(applied_keys_do_not_show_among_the_machines_keys),
