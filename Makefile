@@ -56,7 +56,7 @@ goals: build ## the goals for throughput and latency on this machine, RUNS=5 run
 	@tools/setup test
 	@WP_BUILD=build/release /usr/bin/python3 tests/perf/goals.py --runs $(if $(filter command line,$(origin RUNS)),$(RUNS),5) $(if $(AGAINST),--against "$(AGAINST)") $(if $(TRIES),--tries $(TRIES))
 
-compare: ## throughput and latency of Wardpost, NATS, RabbitMQ and mosquitto side by side, RUNS=3 rounds of 4 minutes (root)
+compare: ## throughput and latency of Wardpost, NATS, RabbitMQ and mosquitto side by side, RUNS=3 rounds of 11 minutes (root)
 	@tools/setup peers
 	@tools/build release $(PROGRAMS)
 	@WP_BUILD=build/release /usr/bin/python3 tests/compare/compare.py --runs $(if $(filter command line,$(origin RUNS)),$(RUNS),3)

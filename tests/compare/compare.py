@@ -3,6 +3,8 @@
     WP_BUILD=build/release /usr/bin/python3 tests/compare/compare.py [--runs N] [--only nats] [--scenario accept] [--seconds S]
 """
 import argparse
+import collections
+import itertools
 import json
 import pathlib
 import shutil
@@ -17,15 +19,17 @@ from conftest import BIN, folder_for_playgrounds
 
 TRIES = 3
 OUT = pathlib.Path("build/compare")
-# What is asked of each, and which figure of the result is compared.
-LOADS = {
-    "accepted/s": (["accept", "--window", 512], lambda run: run["accepted_per_s"]),
-    "online/s": (["online", "--window", 256], lambda run: run["delivered_per_s"]),
-    "online p50 ms": (["online", "--rate", 500], lambda run: run["end_to_end_us"]["p50"] / 1000),
-    "online p99 ms": (None, lambda run: run["end_to_end_us"]["p99"] / 1000),  # of the same run
-    "team p50 ms": (["fanout", "--rate", 1], lambda run: run["end_to_end_us"]["p50"] / 1000),
-    "drained/s": (["drain", "--messages", 10000], lambda run: run["delivered_per_s"]),
-}
+Load = collections.namedtuple("Load", "name words figures")
+# What is asked of each, and which figures of the result are compared.
+LOADS = [
+    Load("accept", ["accept", "--window", 512], {"accepted/s": lambda run: run["accepted_per_s"]}),
+    Load("online", ["online", "--window", 256], {"online/s": lambda run: run["delivered_per_s"]}),
+    Load("online at 500", ["online", "--rate", 500], {"online p50 ms": lambda run: run["end_to_end_us"]["p50"] / 1000,
+                                                      "online p99 ms": lambda run: run["end_to_end_us"]["p99"] / 1000}),
+    Load("team", ["fanout", "--rate", 1], {"team p50 ms": lambda run: run["end_to_end_us"]["p50"] / 1000}),
+    Load("drain", ["drain", "--messages", 10000], {"drained/s": lambda run: run["delivered_per_s"]}),
+]
+FIGURES = [figure for load in LOADS for figure in load.figures]
 # Messages a second with the broker's own client library, where that is more than with MQTT: RabbitMQ with quorum queues on three nodes,
 # JetStream with three replicas. Measured once with 512 bytes and 1,000 queues on two cores.
 NATIVE = {"RabbitMQ": {"accepted/s": 2600, "online/s": 950}, "NATS JetStream, 3 nodes": {"accepted/s": 15400, "online/s": 1850}}
@@ -45,23 +49,17 @@ def bench(words, path):
     return None
 
 
-def measure(broker, number, arguments, figures):
+def measure(broker, load, seconds, path):
+    """On a broker of its own: what another load left, sessions and a backlog, costs some brokers much more than others."""
     folder = folder_for_playgrounds() / "compare"
     shutil.rmtree(folder, ignore_errors=True)
     folder.mkdir(parents=True)
     try:
         broker.start(folder)
-        result = None
-        for figure, (load, take) in LOADS.items():
-            if load and arguments.scenario not in (None, load[0]):
-                result = None
-            elif load:  # with recipients of its own: for others something may still wait
-                path = OUT / "runs" / f"{broker.name}, {' '.join(map(str, load[1:])).strip('-')}, {number}.json"
-                result = bench([*load, "--users", 1000, "--seconds", arguments.seconds, "--prefix", f"{load[0]}{load[-1]}", *broker.words()], path)
-            if result and take(result):  # a latency of nothing is none
-                figures[broker.name].setdefault(figure, {})[number] = (take(result), path)
+        return bench([*load.words, "--users", 1000, "--seconds", seconds, *broker.words()], path)
     except RuntimeError as error:
         print(f"    {error}", flush=True)
+        return None
     finally:
         broker.stop()
         shutil.rmtree(folder, ignore_errors=True)
@@ -71,7 +69,7 @@ def text_of(values):
     if not values:
         return "-"
     low, middle, high = min(values), statistics.median(values), max(values)
-    digits = 0 if middle >= 100 else 1 if middle >= 10 else 2
+    digits = 0 if middle >= 100 else 1 if middle >= 10 else 2 if middle >= 0.1 else 4
     return f"{middle:,.{digits}f} ({low:,.{digits}f}-{high:,.{digits}f})"
 
 
@@ -92,16 +90,16 @@ def times(ours, theirs):
 
 def tell(all_brokers, figures):
     print("\nmedian (lowest-highest)\n")
-    table([["", *LOADS], *([broker.name, *(text_of(by_round(figures, broker.name, figure).values()) for figure in LOADS)]
-                           for broker in all_brokers)])
+    table([["", *FIGURES], *([broker.name, *(text_of(by_round(figures, broker.name, figure).values()) for figure in FIGURES)]
+                             for broker in all_brokers)])
     print("\nan acknowledgement means: the message is")
     for broker in all_brokers:
         print(f"  {broker.name}: {broker.means}")
     for ours in (broker.name for broker in all_brokers if "Wardpost" in broker.name):
         print(f"\n{ours}, times the figure of (of latencies: less is better)")
-        table([["", *LOADS], *([broker.name, *(text_of(times(by_round(figures, ours, figure), by_round(figures, broker.name, figure)))
-                                               for figure in LOADS)]
-                               for broker in all_brokers if "Wardpost" not in broker.name)])
+        table([["", *FIGURES], *([broker.name, *(text_of(times(by_round(figures, ours, figure), by_round(figures, broker.name, figure)))
+                                                 for figure in FIGURES)]
+                                 for broker in all_brokers if "Wardpost" not in broker.name)])
         native_tell(ours, all_brokers, figures)
 
 
@@ -121,9 +119,9 @@ def page_write(all_brokers, figures):
     shutil.rmtree(chosen, ignore_errors=True)
     chosen.mkdir()
     for broker in all_brokers:
-        for figure, (load, _) in LOADS.items():
-            runs = sorted(figures[broker.name].get(figure, {}).values())
-            if load and runs:
+        for load in LOADS:
+            runs = sorted(figures[broker.name].get(next(iter(load.figures)), {}).values())
+            if runs:
                 path = runs[len(runs) // 2][1]
                 shutil.copy(path, chosen / f"{path.stem.rpartition(',')[0]}.json")
     page = OUT / "page.html"
@@ -137,16 +135,20 @@ def main():
     parser.add_argument("--runs", type=int, default=3, help="rounds (default 3)")
     parser.add_argument("--seconds", type=int, default=8, help="of each measurement (default 8)")
     parser.add_argument("--only", default="", help="those whose name has this word, and Wardpost")
-    parser.add_argument("--scenario", choices=sorted({load[0] for load, _ in LOADS.values() if load}), help="this one alone")
+    parser.add_argument("--scenario", choices=sorted({load.words[0] for load in LOADS}), help="this one alone")
     arguments = parser.parse_args()
     wanted = [broker for broker in brokers.every() if arguments.only.lower() in broker.name.lower() or "Wardpost, 3" in broker.name]
     shutil.rmtree(OUT, ignore_errors=True)
     (OUT / "runs").mkdir(parents=True)
     figures = {broker.name: {} for broker in wanted}
-    for number in range(1, arguments.runs + 1):
-        for broker in wanted:
-            print(f"round {number} of {arguments.runs}: {broker.name}", flush=True)
-            measure(broker, number, arguments, figures)
+    loads = [load for load in LOADS if arguments.scenario in (None, load.words[0])]
+    for number, load, broker in itertools.product(range(1, arguments.runs + 1), loads, wanted):
+        print(f"round {number} of {arguments.runs}, {load.name}: {broker.name}", flush=True)
+        path = OUT / "runs" / f"{broker.name}, {load.name}, {number}.json"
+        result = measure(broker, load, arguments.seconds, path)
+        for figure, take in load.figures.items():
+            if result and take(result):  # a latency of nothing is none
+                figures[broker.name].setdefault(figure, {})[number] = (take(result), path)
     tell(wanted, figures)
     page_write(wanted, figures)
     return 0 if all(figures.values()) else 1
