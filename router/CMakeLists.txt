@@ -27,7 +27,7 @@ wp_library(wp_vault SOURCES vault.c PUBLIC wp_base LINK wp_dispatch wp_storage d
 # The rest of the router: reactors, the operator's requests, the program.
 wp_library(wp_router SOURCES allow.c reactor_meta.c reactor_watch.c reactor_form.c reactor_replica.c reactor_reconcile.c
   reactor.c reactor_life.c reactor_link.c reactor_peer.c reactor_router.c reactor_propose.c reactor_look.c reactor_report.c reactor_clock.c reactor_lead.c reactor_overview.c reactor_gauges.c overview.c reactor_map.c snapshot_source.c snapshot_pull.c snapshot_replace.c
-  reactor_frames.c reactor_attach.c reactor_ask.c reactor_plain.c reactor_share.c reactor_vault.c reactor_lock.c reactor_refusals.c refusals.c reactor_shard.c reactor_apply.c reactor_read.c reactor_outbox.c route.c reactor_many.c roster_form.c roster_change.c self.c
+  reactor_frames.c reactor_attach.c reactor_ask.c reactor_plain.c reactor_share.c reactor_vault.c reactor_lock.c reactor_refusals.c refusals.c reactor_shard.c reactor_apply.c reactor_read.c catch_up.c reactor_outbox.c route.c reactor_many.c roster_form.c roster_change.c self.c
   admin.c admin_status.c admin_read.c admin_write.c admin_wipe.c admin_device.c admin_team.c admin_cluster.c admin_digest.c admin_look.c admin_audit.c admin_record.c admin_heads.c heads.c admin_rules.c admin_meta.c admin_nodes.c admin_policy.c identity.c data_directory.c memory.c
   PUBLIC wp_machine wp_dispatch wp_vault wp_meta wp_cluster wp_storage wp_node wp_secure dep_uv LINK dep_sodium dep_jansson)
 wp_program(wardpost-router WHOLE SOURCES main.c LINK wp_router dep_sodium)

@@ -121,30 +121,25 @@ void wp_dispatch_receipt(struct wp_dispatch *dispatch, uint64_t mailbox);
 /* A message left the mailbox without an acknowledgement. */
 void wp_dispatch_expired(struct wp_dispatch *dispatch, uint64_t mailbox, Wp__Lane lane, uint64_t sequence);
 
-/* What a read found, in order of position, shared bodies among the others; one that is gone is left out.
- * `error` is WP_OK or why it failed. WP_E_CORRUPT: the index knows a message that the store does not have;
- * the process must stop. */
+/* A message whose body is to be read. */
+struct wp_read_wanted {
+    uint64_t sequence;
+    uint64_t shared; /* the number of its shared body; 0 = it has a record of its own */
+};
+struct wp_read_request {
+    uint64_t mailbox;
+    Wp__Lane lane;
+    uint64_t from;                       /* the first position wanted */
+    const struct wp_read_wanted *wanted; /* ascending, at least one; borrowed until the next event */
+    uint32_t count;
+    uint64_t token; /* names the request */
+};
 struct wp_read_row {
     uint64_t sequence;
     struct wp_body body;
 };
-/* A message of the lane whose body stands under a number of its own. */
-struct wp_read_shared {
-    uint64_t sequence;
-    uint64_t body;
-};
-struct wp_read_request {
-    uint64_t mailbox;
-    uint32_t device;
-    Wp__Lane lane;
-    uint64_t from;                       /* first position wanted */
-    const struct wp_read_shared *shared; /* wanted besides the records from there on, ascending; borrowed
-                                            until the next event */
-    uint32_t shared_count;
-    uint32_t count_max;
-    uint64_t bytes_max; /* stop after the row that reaches it */
-    uint64_t token;     /* names the request */
-};
+/* What a read found, in order of position; a message that is gone may be left out. `error` is WP_OK or why it
+ * failed. WP_E_CORRUPT: the index knows a message that the store does not have; the process must stop. */
 int wp_dispatch_read_done(struct wp_dispatch *dispatch, const struct wp_read_request *request, int error,
     const struct wp_read_row *rows, uint32_t row_count);
 

@@ -17,6 +17,7 @@ struct cached {
 struct wp_body_cache {
     struct wp_map map;
     TAILQ_HEAD(, cached) oldest_first;
+    struct cached *taken; /* in neither of the two, and not in `bytes` */
     uint64_t bytes;
     uint64_t bytes_max;
 };
@@ -31,11 +32,16 @@ struct wp_body_cache *wp_body_cache_create(uint64_t bytes_max)
     return cache;
 }
 
-static void cache_evict(struct wp_body_cache *cache, struct cached *cached)
+static void cache_unlink(struct wp_body_cache *cache, struct cached *cached)
 {
     wp_map_remove(&cache->map, &cached->node);
     TAILQ_REMOVE(&cache->oldest_first, cached, age);
     cache->bytes -= cached->body.envelope.size;
+}
+
+static void cache_evict(struct wp_body_cache *cache, struct cached *cached)
+{
+    cache_unlink(cache, cached);
     free(cached);
 }
 
@@ -47,6 +53,7 @@ void wp_body_cache_destroy(struct wp_body_cache **cache)
     for (struct cached *cached; (cached = TAILQ_FIRST(&(*cache)->oldest_first));) {
         cache_evict(*cache, cached);
     }
+    free((*cache)->taken);
     wp_map_fini(&(*cache)->map);
     free(*cache);
     *cache = NULL;
@@ -103,6 +110,18 @@ const struct wp_body *wp_body_cache_find(const struct wp_body_cache *cache, cons
 {
     struct cached *cached = cache_lookup(cache, key);
     return cached ? &cached->body : NULL;
+}
+
+const struct wp_body *wp_body_cache_take(struct wp_body_cache *cache, const struct wp_body_key *key)
+{
+    struct cached *cached = cache_lookup(cache, key);
+    if (!cached) {
+        return NULL;
+    }
+    cache_unlink(cache, cached);
+    free(cache->taken);
+    cache->taken = cached;
+    return &cached->body;
 }
 
 void wp_body_cache_drop(struct wp_body_cache *cache, const struct wp_body_key *key)

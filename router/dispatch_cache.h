@@ -42,6 +42,8 @@ void wp_body_cache_destroy(struct wp_body_cache **cache);
 int wp_body_cache_put(struct wp_body_cache *cache, const struct wp_body_key *key, const struct wp_body *body);
 /* NULL when it is not there. Borrowed until the next put or drop. */
 const struct wp_body *wp_body_cache_find(const struct wp_body_cache *cache, const struct wp_body_key *key);
+/* The same for the last one who needs it: it leaves the cache. Borrowed until the next take. */
+const struct wp_body *wp_body_cache_take(struct wp_body_cache *cache, const struct wp_body_key *key);
 void wp_body_cache_drop(struct wp_body_cache *cache, const struct wp_body_key *key);
 uint64_t wp_body_cache_bytes(const struct wp_body_cache *cache);
 

@@ -237,40 +237,34 @@ static int deliver(struct wp_dispatch *dispatch, struct attachment *at, Wp__Lane
     return WP_OK;
 }
 
-/* Which of the messages wanted share their bodies: those are not found by position. */
-static uint32_t shared_list(
+/* The messages from `pending` on that the window has room for, up to the one that reaches a read's bytes. */
+static uint32_t wanted_list(
     struct wp_dispatch *dispatch, const struct attachment *at, Wp__Lane lane, struct wp_pending pending)
 {
-    uint32_t count = 0;
-    for (uint32_t i = 0; i < WP_READ_COUNT_MAX; i++) {
-        if (pending.body) {
-            dispatch->read_shared[count++] = (struct wp_read_shared){pending.sequence, pending.body};
-        }
-        if (!dispatch->index.next_pending(dispatch->index.context, at->device->mailbox, at->device->number,
-                lane, pending.sequence, dispatch->leader_ms, &pending)) {
-            break;
-        }
-    }
+    uint32_t room = at->window - at->flights.open_count, count = 0;
+    uint64_t bytes = 0;
+    do {
+        dispatch->read_wanted[count++] = (struct wp_read_wanted){pending.sequence, pending.body};
+        bytes += pending.size;
+    } while (count < room && count < WP_READ_COUNT_MAX && bytes < dispatch->config.read_bytes_max &&
+             dispatch->index.next_pending(dispatch->index.context, at->device->mailbox, at->device->number,
+                 lane, pending.sequence, dispatch->leader_ms, &pending));
     return count;
 }
 
 static void read_effect(struct wp_dispatch *dispatch, struct attachment *at, Wp__Lane lane,
     const struct wp_pending *pending, struct wp_effect *ret_effect)
 {
-    uint32_t room = at->window - at->flights.open_count;
     dispatch->reads_under_way++;
     at->lanes[lane].read_token = ++dispatch->read_token_last;
     *ret_effect =
         (struct wp_effect){.type = WP_EFFECT_READ, .link = at->link->number, .session = at->session};
     ret_effect->read = (struct wp_read_request){
         .mailbox = at->device->mailbox,
-        .device = at->device->number,
         .lane = lane,
         .from = pending->sequence,
-        .shared = dispatch->read_shared,
-        .shared_count = shared_list(dispatch, at, lane, *pending),
-        .count_max = room < WP_READ_COUNT_MAX ? room : WP_READ_COUNT_MAX,
-        .bytes_max = dispatch->config.read_bytes_max,
+        .wanted = dispatch->read_wanted,
+        .count = wanted_list(dispatch, at, lane, *pending),
         .token = at->lanes[lane].read_token,
     };
 }
@@ -301,6 +295,22 @@ static bool receipt_body(
     return true;
 }
 
+/* Whether another device of the user is attached that has not come to this position yet. */
+static bool others_behind(
+    const struct wp_dispatch *dispatch, const struct attachment *at, int lane, uint64_t sequence)
+{
+    const uint64_t mailbox = at->device->mailbox;
+    struct wp_map_node *node = wp_map_find(&dispatch->mailboxes, wp_map_hash(mailbox, 0, 3));
+    for (; node; node = wp_map_find_next(node)) {
+        const struct attachment *other = WP_MAP_OBJECT(node, struct attachment, mailbox_node);
+        if (other != at && other->device->mailbox == mailbox && other->subscribed &&
+            other->lanes[lane].after < sequence) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* One step for a ready attachment: true with an effect; false after it was moved to where it waits. */
 static bool attachment_step(struct wp_dispatch *dispatch, struct attachment *at, struct wp_effect *ret_effect)
 {
@@ -327,8 +337,10 @@ static bool attachment_step(struct wp_dispatch *dispatch, struct attachment *at,
             return false;
         }
         body = &receipt;
-    } else {
+    } else if (pending.body || others_behind(dispatch, at, lane, pending.sequence)) {
         body = wp_body_cache_find(dispatch->cache, &key);
+    } else {
+        body = wp_body_cache_take(dispatch->cache, &key);
     }
     if (!body && dispatch->reads_under_way >= dispatch->config.reads_max) {
         wp_dispatch_place(dispatch, at, PLACE_READ_WAIT);

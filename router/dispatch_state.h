@@ -115,7 +115,7 @@ struct wp_dispatch {
     uint64_t read_token_last;
     uint32_t reads_under_way;
     uint64_t timeouts_checked_ms;
-    struct wp_read_shared read_shared[WP_READ_COUNT_MAX]; /* of the read asked for last */
+    struct wp_read_wanted read_wanted[WP_READ_COUNT_MAX]; /* of the read asked for last */
     struct wp_buffer receipt;                             /* the one delivered last, packed */
 };
 

@@ -308,17 +308,6 @@ struct wp_receipt_view {
 int wp_machine_receipt(
     const struct wp_machine *machine, uint64_t mailbox, uint64_t sequence, struct wp_receipt_view *ret_view);
 
-/* Reads bodies for catch-up, on ANY thread, without touching the machine: keys of [from, to] in one lane,
- * which are those with records of their own. WP_OK or WP_E_NOMEM. */
-int wp_machine_message_range(uint32_t shard, uint64_t mailbox, Wp__Lane lane, uint64_t from, uint64_t to,
-    struct wp_buffer *ret_from_key, struct wp_buffer *ret_to_key);
-/* Position and decoded record of an iterator row of that range. WP_OK or WP_E_CORRUPT. */
-int wp_machine_message_decode(struct wp_slice key, struct wp_slice value, struct wp_arena *arena,
-    uint64_t *ret_sequence, Wp__RecordMessage **ret_record);
-
-/* Key of a shared body, whose value is a RecordMessage too. WP_OK or WP_E_NOMEM. */
-int wp_machine_body_key(uint32_t shard, uint64_t body, struct wp_buffer *ret_key);
-
 /* Earliest expiry of any message kept, UINT64_MAX when none: propose EXPIRE when leader time is past it. A
  * lower bound. */
 uint64_t wp_machine_expiry_due_ms(const struct wp_machine *machine);

@@ -35,11 +35,3 @@ void wp_machine_body_release(struct wp_machine *machine, uint64_t number)
         wp_state_delete(machine->batch, wp_key_slice(&key));
     }
 }
-
-int wp_machine_body_key(uint32_t shard, uint64_t body, struct wp_buffer *ret_key)
-{
-    struct wp_key key;
-    wp_key_mailbox(&key, shard, WP_KEY_BODY, body);
-    ret_key->size = 0;
-    return wp_buffer_append(ret_key, key.data, key.size);
-}

@@ -134,39 +134,6 @@ bool wp_machine_next_pending(const struct wp_machine *machine, uint64_t mailbox,
     return false;
 }
 
-static int key_hand_over(const struct wp_key *key, struct wp_buffer *out)
-{
-    out->size = 0;
-    return wp_buffer_append(out, key->data, key->size);
-}
-
-int wp_machine_message_range(uint32_t shard, uint64_t mailbox, Wp__Lane lane, uint64_t from, uint64_t to,
-    struct wp_buffer *ret_from_key, struct wp_buffer *ret_to_key)
-{
-    struct wp_key key;
-    wp_key_position(&key, shard, WP_KEY_MESSAGE, mailbox, (uint8_t)lane, from);
-    int error = key_hand_over(&key, ret_from_key);
-    if (to < UINT64_MAX) {
-        wp_key_position(&key, shard, WP_KEY_MESSAGE, mailbox, (uint8_t)lane, to + 1);
-    } else {
-        wp_key_position(&key, shard, WP_KEY_MESSAGE, mailbox, (uint8_t)(lane + 1), 0);
-    }
-    return error ? error : key_hand_over(&key, ret_to_key);
-}
-
-int wp_machine_message_decode(struct wp_slice key, struct wp_slice value, struct wp_arena *arena,
-    uint64_t *ret_sequence, Wp__RecordMessage **ret_record)
-{
-    uint64_t mailbox;
-    uint8_t lane;
-    int error = wp_key_parse_position(key, &mailbox, &lane, ret_sequence);
-    if (error) {
-        return error;
-    }
-    error = wp_schema_decode(&wp__record_message__descriptor, value, arena, (ProtobufCMessage **)ret_record);
-    return error ? WP_E_CORRUPT : WP_OK;
-}
-
 uint64_t wp_machine_expiry_due_ms(const struct wp_machine *machine)
 {
     const struct wp_expiry_entry *first = wp_expiry_first(&machine->expiry);

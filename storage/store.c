@@ -68,6 +68,12 @@ struct wp_state_iter *wp_state_iter_create(struct wp_store *store, struct wp_sli
     return wp_behind_settle_key(store, from) ? NULL : store->body->iter_create(store, from, to);
 }
 
+struct wp_state_iter *wp_state_iter_create_lagging(
+    struct wp_store *store, struct wp_slice from, struct wp_slice to)
+{
+    return wp_store_failure(store) ? NULL : store->body->iter_create(store, from, to);
+}
+
 bool wp_state_iter_valid(struct wp_state_iter *iter)
 {
     return iter->store->body->iter_valid(iter);

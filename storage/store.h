@@ -113,6 +113,9 @@ int wp_state_get(struct wp_store *store, struct wp_slice key, struct wp_buffer *
  * creation. NULL: out of memory, or the store has failed. Check wp_state_iter_error when it is no longer
  * valid: WP_OK at the end, else WP_E_CORRUPT/WP_E_IO. */
 struct wp_state_iter *wp_state_iter_create(struct wp_store *store, struct wp_slice from, struct wp_slice to);
+/* The same as of an earlier commit: it does not wait for recent ones to be written, as the other does. */
+struct wp_state_iter *wp_state_iter_create_lagging(
+    struct wp_store *store, struct wp_slice from, struct wp_slice to);
 bool wp_state_iter_valid(struct wp_state_iter *iter);
 void wp_state_iter_next(struct wp_state_iter *iter);
 struct wp_slice wp_state_iter_key(struct wp_state_iter *iter);

@@ -4,6 +4,7 @@ foreach(name core submit holding fanout limits devices audit share)
   wp_unit_test(test_machine_${name} SOURCES unit/test_machine_${name}.c ${machine_fixture} LINK wp_machine wp_storage wp_proto)
 endforeach()
 wp_unit_test(test_machine_bodies SOURCES unit/test_machine_bodies.c LINK wp_machine wp_storage wp_proto)
+wp_unit_test(test_catch_up SOURCES unit/test_catch_up.c ${machine_fixture} LINK wp_router)
 wp_unit_test(test_machine_seen SOURCES unit/test_machine_seen.c LINK wp_machine wp_storage wp_proto)
 wp_unit_test(test_machine_load SOURCES unit/test_machine_load.c ${machine_fixture} unit/test_storage_rocks_help.c
   LINK wp_machine wp_storage wp_proto)

@@ -117,28 +117,17 @@ int fix_attach(struct fix *fix, uint32_t link, uint64_t session, uint64_t mailbo
     return wp_dispatch_attached(fix->dispatch, &attach);
 }
 
-/* As the reactor does: records by position, shared bodies as they are asked for. */
-static bool read_finds(const struct wp_read_request *request, const struct fix_message *message)
-{
-    bool asked = message->body == 0;
-    for (uint32_t i = 0; i < request->shared_count; i++) {
-        asked |= request->shared[i].body == message->body && request->shared[i].sequence == message->sequence;
-    }
-    return asked && message->lane == request->lane && message->sequence >= request->from && !message->gone;
-}
-
 int fix_read(struct fix *fix, const struct wp_read_request *request)
 {
     struct wp_read_row rows[64];
     uint32_t count = 0;
-    uint64_t bytes = 0;
-    const struct fix_mailbox *box = &fix->mailboxes[request->mailbox];
-    for (uint32_t i = 0; i < box->count && count < request->count_max && bytes < request->bytes_max; i++) {
-        const struct fix_message *message = &box->messages[i];
-        if (read_finds(request, message)) {
+    assert_true(request->count <= 64);
+    for (uint32_t i = 0; i < request->count; i++) {
+        const struct wp_read_wanted *wanted = &request->wanted[i];
+        const struct fix_message *message = fix_find(fix, request->mailbox, request->lane, wanted->sequence);
+        if (message && !message->gone && message->body == wanted->shared) {
             rows[count++] = (struct wp_read_row){message->sequence,
                 {FIX_EPOCH_MS, message->expires_ms, wp_slice(fix->body, message->size), message->body}};
-            bytes += message->size;
         }
     }
     return wp_dispatch_read_done(fix->dispatch, request, WP_OK, rows, count);

@@ -115,7 +115,7 @@ static void test_reads_are_bounded_and_a_lane_does_not_hold_up_the_others(void *
         assert_int_equal(fix_attach(fix, 1, 10 + box, box, 0, 1, 8, NULL), WP_OK);
     }
     assert_true(wp_dispatch_next(fix->dispatch, &read[0]));
-    assert_true(wp_dispatch_next(fix->dispatch, &read[1]));
+    assert_true(wp_dispatch_next(fix->dispatch, &read[1])); /* all want position 1, so one list serves */
     assert_int_equal(read[0].type, WP_EFFECT_READ);
     assert_int_equal(read[1].type, WP_EFFECT_READ);
     assert_false(wp_dispatch_next(fix->dispatch, &effect)); /* two at most: the third waits */
@@ -135,6 +135,51 @@ static void test_reads_are_bounded_and_a_lane_does_not_hold_up_the_others(void *
     fix_destroy(&fix);
 }
 
+static void test_a_read_asks_for_what_window_and_bytes_allow(void **state)
+{
+    (void)state;
+    static const struct {
+        uint32_t size, window, asked;
+    } cases[] = {{10, 5, 5}, {10, 200, 64}, {8000, 200, 33}}; /* the 33rd reaches 256 KiB */
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        struct fix *fix = fix_create(NULL, 1u << 20);
+        struct wp_effect effect;
+        for (int queued = 0; queued < 100; queued++) {
+            fix_queue(fix, 0, WP__LANE__ROUTINE, cases[i].size, HOUR_MS);
+        }
+        assert_int_equal(fix_attach(fix, 1, 10, 0, 0, 1, cases[i].window, NULL), WP_OK);
+        assert_true(wp_dispatch_next(fix->dispatch, &effect));
+        assert_int_equal(effect.read.count, cases[i].asked);
+        fix_destroy(&fix);
+    }
+}
+
+/* Both devices of a user have their one place taken when the second message comes. */
+static void test_a_body_stays_until_the_last_device_was_sent_it(void **state)
+{
+    (void)state;
+    struct fix *fix = fix_create(NULL, 1u << 20);
+    struct wp_effect effects[WP_DEVICES_MAX];
+    uint32_t known;
+    for (uint32_t device = 0; device < 2; device++) {
+        assert_int_equal(fix_attach(fix, 1, 10 + device, 0, device, 1, 1, NULL), WP_OK);
+    }
+    assert_false(wp_dispatch_next(fix->dispatch, effects));
+    assert_int_equal(fix_message(fix, 0, WP__LANE__ROUTINE, 10, HOUR_MS, effects), 2);
+    assert_int_equal(fix_message(fix, 0, WP__LANE__ROUTINE, 100, HOUR_MS, effects), 0);
+    for (uint32_t device = 0; device < 2; device++) {
+        assert_int_equal(wp_body_cache_bytes(fix->cache), 100);
+        assert_int_equal(fix_acknowledge(fix, 1, 10 + device, WP__LANE__ROUTINE, 1, &known), WP_OK);
+        assert_true(wp_dispatch_next(fix->dispatch, effects));
+        assert_int_equal(effects->type, WP_EFFECT_DELIVER); /* not a read */
+        assert_int_equal(effects->session, 10 + device);
+    }
+    assert_int_equal(wp_body_cache_bytes(fix->cache), 0);
+    wp_dispatch_refused(fix->dispatch, effects); /* by its link: it is needed again */
+    assert_int_equal(wp_body_cache_bytes(fix->cache), 100);
+    fix_destroy(&fix);
+}
+
 /* Members of a team that come back: the first one's read serves them all; a copy that is mixed with messages
  * of the member's own comes in its place. */
 static void test_shared_body_is_read_once(void **state)
@@ -149,10 +194,9 @@ static void test_shared_body_is_read_once(void **state)
     assert_int_equal(fix_attach(fix, 1, 10, 0, 0, 1, 8, NULL), WP_OK);
     assert_true(wp_dispatch_next(fix->dispatch, &effect));
     assert_int_equal(effect.type, WP_EFFECT_READ);
-    assert_int_equal(effect.read.shared_count, 2);
-    assert_int_equal(effect.read.shared[0].sequence, 2);
-    assert_int_equal(effect.read.shared[0].body, 77);
-    assert_int_equal(effect.read.shared[1].sequence, 4);
+    const struct wp_read_wanted wanted[] = {{1, 0}, {2, 77}, {3, 0}, {4, 78}};
+    assert_int_equal(effect.read.count, 4);
+    assert_memory_equal(effect.read.wanted, wanted, sizeof wanted);
     assert_int_equal(fix_read(fix, &effect.read), WP_OK);
     assert_string_equal(fix_deliveries(fix, 10), "r1 r2 r3 r4!");
     for (uint64_t box = 1; box < 3; box++) {
@@ -164,7 +208,7 @@ static void test_shared_body_is_read_once(void **state)
             assert_int_equal(effect.deliver.body.envelope.size, 300);
         }
     }
-    assert_int_equal(wp_body_cache_bytes(fix->cache), 2 * 300 + 2 * 10);
+    assert_int_equal(wp_body_cache_bytes(fix->cache), 2 * 300); /* the member's own have left it */
     fix_destroy(&fix);
 }
 
@@ -204,7 +248,8 @@ static void test_shared_body_that_the_store_lost_is_noticed(void **state)
     assert_int_equal(fix_attach(fix, 1, 10, 0, 0, 1, 8, NULL), WP_OK);
     assert_true(wp_dispatch_next(fix->dispatch, &effect));
     struct wp_read_request request = effect.read;
-    request.shared_count = 0;
+    request.wanted++; /* as if the first were not found */
+    request.count--;
     assert_int_equal(fix_read(fix, &request), WP_E_CORRUPT);
     fix_destroy(&fix);
 }
@@ -747,6 +792,8 @@ int main(void)
         cmocka_unit_test(test_catch_up_ends_with_drained),
         cmocka_unit_test(test_catch_up_of_nothing_is_over_at_once),
         cmocka_unit_test(test_reads_are_bounded_and_a_lane_does_not_hold_up_the_others),
+        cmocka_unit_test(test_a_read_asks_for_what_window_and_bytes_allow),
+        cmocka_unit_test(test_a_body_stays_until_the_last_device_was_sent_it),
         cmocka_unit_test(test_shared_body_is_read_once),
         cmocka_unit_test(test_members_who_wait_for_the_same_body_get_it_together),
         cmocka_unit_test(test_shared_body_that_the_store_lost_is_noticed),

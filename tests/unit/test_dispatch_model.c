@@ -40,7 +40,7 @@ struct model {
     uint64_t session_last;
     bool link_blocked[LINKS + 1];
     struct wp_read_request reads[READS_MAX];
-    struct wp_read_shared shared[READS_MAX][64];
+    struct wp_read_wanted wanted[READS_MAX][64];
     uint64_t copies; /* queued of team messages; gives their bodies numbers */
     uint32_t read_count;
     uint64_t deliveries;
@@ -99,13 +99,13 @@ static void delivery_take(struct model *m, const struct wp_effect *effect)
     m->drained += effect->deliver.drained;
 }
 
-/* Answered later, when the list of shared bodies is no longer dispatch's. */
+/* Answered later, when the list of what is wanted is no longer dispatch's. */
 static void read_note(struct model *m, const struct wp_read_request *read)
 {
     uint32_t at = m->read_count++;
     m->reads[at] = *read;
-    MUST(m, read->shared_count <= 64);
-    memcpy(m->shared[at], read->shared, read->shared_count * sizeof *read->shared);
+    MUST(m, read->count >= 1 && read->count <= 64 && read->wanted[0].sequence == read->from);
+    memcpy(m->wanted[at], read->wanted, read->count * sizeof *read->wanted);
 }
 
 static void alike_take(struct model *m, const struct wp_effect *first)
@@ -155,11 +155,11 @@ static void read_answer(struct model *m)
     if (m->read_count > 0) {
         uint32_t at = (uint32_t)wp_prng_below(&m->prng, m->read_count);
         struct wp_read_request request = m->reads[at];
-        struct wp_read_shared shared[64];
-        memcpy(shared, m->shared[at], sizeof shared);
-        request.shared = shared;
+        struct wp_read_wanted wanted[64];
+        memcpy(wanted, m->wanted[at], sizeof wanted);
+        request.wanted = wanted;
         m->reads[at] = m->reads[--m->read_count];
-        memcpy(m->shared[at], m->shared[m->read_count], sizeof shared);
+        memcpy(m->wanted[at], m->wanted[m->read_count], sizeof wanted);
         MUST(m, fix_read(m->fix, &request) == WP_OK);
     }
 }

@@ -48,51 +48,6 @@ static void test_message_goes_in_and_out(void **state)
     fixture_fini(&f);
 }
 
-static void test_stored_record_is_readable(void **state)
-{
-    (void)state;
-    struct fixture f;
-    fixture_init(&f);
-    uint64_t bob = fixture_user(&f, "bob", 1);
-    struct sender ann = {.user = "ann", .device = "d1", .epoch = 1};
-    fixture_fill(&f, &ann, "bob", WP__LANE__STAT, 3);
-    struct wp_buffer from = WP_BUFFER_INIT;
-    struct wp_buffer to = WP_BUFFER_INIT;
-    assert_int_equal(wp_machine_message_range(FIXTURE_SHARD, bob, WP__LANE__STAT, 2, 3, &from, &to), WP_OK);
-    struct wp_state_iter *iter =
-        wp_state_iter_create(f.store, wp_slice(from.data, from.size), wp_slice(to.data, to.size));
-    for (uint64_t expected = 2; expected <= 3; expected++) {
-        assert_true(wp_state_iter_valid(iter));
-        uint64_t sequence;
-        Wp__RecordMessage *record;
-        assert_int_equal(wp_machine_message_decode(wp_state_iter_key(iter), wp_state_iter_value(iter),
-                             &f.arena, &sequence, &record),
-            WP_OK);
-        assert_int_equal(sequence, expected);
-        assert_int_equal(record->accepted_ms, f.time_ms);
-        assert_int_equal(record->expires_ms, f.time_ms + f.limits.ttl_default_ms);
-        Wp__Envelope *envelope;
-        assert_int_equal(
-            wp_schema_decode(&wp__envelope__descriptor, wp_slice(record->envelope.data, record->envelope.len),
-                &f.arena, (ProtobufCMessage **)&envelope),
-            WP_OK);
-        assert_string_equal(envelope->header->recipient, "bob");
-        assert_int_equal(envelope->body.len, 100);
-        wp_state_iter_next(iter);
-    }
-    assert_false(wp_state_iter_valid(iter));
-    wp_state_iter_destroy(&iter);
-    /* "To the end" stays in the lane. */
-    assert_int_equal(
-        wp_machine_message_range(FIXTURE_SHARD, bob, WP__LANE__URGENT, 1, UINT64_MAX, &from, &to), WP_OK);
-    iter = wp_state_iter_create(f.store, wp_slice(from.data, from.size), wp_slice(to.data, to.size));
-    assert_false(wp_state_iter_valid(iter));
-    wp_state_iter_destroy(&iter);
-    wp_buffer_free(&from);
-    wp_buffer_free(&to);
-    fixture_fini(&f);
-}
-
 static void test_every_device_gets_it(void **state)
 {
     (void)state;
@@ -372,7 +327,6 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_message_goes_in_and_out),
-        cmocka_unit_test(test_stored_record_is_readable),
         cmocka_unit_test(test_every_device_gets_it),
         cmocka_unit_test(test_strange_acknowledgements_do_nothing),
         cmocka_unit_test(test_attach_and_subscribe),
