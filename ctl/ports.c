@@ -9,12 +9,16 @@
 #include <stdio.h>
 #include <string.h>
 #include <sys/socket.h>
+#include <sys/un.h>
 #include <unistd.h>
 
+#include "base/assert.h"
 #include "base/error.h"
 
 #define PICK_LOWEST 10240u
 #define PICK_TRIES 200u
+#define GATEWAY_PORTS 5u
+#define ROW_MAX (WP_PLAYGROUND_NODES_MAX * (CTL_REACTORS_MAX + 1u))
 #define ROUTER_STRIDE 20u
 #define ROUTER_MANAGEMENT 19u
 #define GATEWAYS_AT 200u
@@ -54,6 +58,36 @@ static bool port_free(unsigned port)
     return good;
 }
 
+/* A port stays free for a while after it was picked, until its process listens. So that no other playground
+ * picks it meanwhile, it is claimed by a name in the abstract namespace (unix(7)), which like the port
+ * belongs to the network namespace. The descriptor is the claim; -1: somebody else has it. */
+static int port_claim(unsigned port)
+{
+    struct sockaddr_un address = {.sun_family = AF_UNIX};
+    snprintf(address.sun_path + 1, sizeof address.sun_path - 1, "wardpost-playground-port-%u", port);
+    int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
+    if (fd >= 0 && (bind(fd, (const struct sockaddr *)&address, sizeof address) != 0 || !port_free(port))) {
+        close(fd);
+        fd = -1;
+    }
+    return fd;
+}
+
+/* All or none. The claims end with this process. */
+static bool row_claim(unsigned first, unsigned need)
+{
+    int claims[ROW_MAX];
+    unsigned count = 0;
+    WP_ASSERT(need <= ROW_MAX);
+    while (count < need && (claims[count] = port_claim(first + count)) >= 0) {
+        count++;
+    }
+    for (unsigned i = 0; count < need && i < count; i++) {
+        close(claims[i]);
+    }
+    return count == need;
+}
+
 static unsigned outgoing_lowest(void)
 {
     unsigned lowest = 32768;
@@ -89,11 +123,8 @@ static unsigned row_find(unsigned need, char *ret_text, size_t text_size)
 {
     unsigned range = outgoing_lowest() - PICK_LOWEST - need;
     for (unsigned try = 0; try < PICK_TRIES; try++) {
-        unsigned first = PICK_LOWEST + randombytes_uniform(range), count = 0;
-        while (count < need && port_free(first + count)) {
-            count++;
-        }
-        if (count == need) {
+        unsigned first = PICK_LOWEST + randombytes_uniform(range);
+        if (row_claim(first, need)) {
             return first;
         }
     }
@@ -105,7 +136,7 @@ int ctl_ports_pick(struct wp_playground *playground, char *ret_text, size_t text
 {
     unsigned need = 0;
     for (unsigned i = 0; i < playground->node_count; i++) {
-        need += playground->nodes[i].kind == WP_PLAYGROUND_ROUTER ? playground->reactors + 1u : 5u;
+        need += playground->nodes[i].kind == WP_PLAYGROUND_ROUTER ? playground->reactors + 1u : GATEWAY_PORTS;
     }
     unsigned first = row_find(need, ret_text, text_size);
     if (first == 0) {

@@ -18,8 +18,8 @@
 void ctl_ports_fix(struct wp_playground *playground, unsigned base);
 
 /* Picks ports that are free now, below the range from which the kernel takes ports of outgoing connections
- * (such a one could take a port while its process is down). WP_E_UNAVAILABLE with a sentence when there are
- * none. */
+ * (such a one could take a port while its process is down). Until this process ends nobody else picks them.
+ * WP_E_UNAVAILABLE with a sentence when there are none. */
 int ctl_ports_pick(struct wp_playground *playground, char *ret_text, size_t text_size);
 /* The same for one more router. */
 int ctl_ports_pick_router(
