@@ -125,8 +125,8 @@ static int rows_install(
         return WP_OK;
     }
     int error = rocks_install_restore(store, shard, (uint32_t)marker->file_count);
-    *ret_installed = !error && rocks_state_drop(store, shard) == WP_OK &&
-                     rocks_install_ingest(store, shard, (uint32_t)marker->file_count) == WP_OK;
+    error = error ? error : rocks_state_drop(store, shard);
+    *ret_installed = !error && rocks_install_ingest(store, shard, (uint32_t)marker->file_count) == WP_OK;
     return error;
 }
 

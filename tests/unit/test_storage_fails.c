@@ -402,6 +402,7 @@ static void each_call_of_a_recovery_may_fail(void **state)
         store = life_open(path);
         failed = step_begin(STEP_NONE) != NULL;
         store = store != NULL ? store : rocks_open(path);
+        assert_int_equal(wp_store_failure(store), WP_OK); /* one that failed does not open */
         wp_state_applied(store, INSTALLED_SHARD, &index, &term);
         assert_true(index == INSTALLED_INDEX || (failed && index == 0));
         expect_whole(store);
