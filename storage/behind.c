@@ -307,6 +307,10 @@ int wp_state_get(struct wp_store *store, struct wp_slice key, struct wp_buffer *
     if (error || answer == WP_ROWS_VALUE) {
         return error;
     }
+    error = wp_store_failure(store); /* then a table may be gone that the body never got */
+    if (error) {
+        return error;
+    }
     return answer == WP_ROWS_GONE ? WP_E_NOT_FOUND : store->body->state_get(store, key, out);
 }
 

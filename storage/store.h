@@ -106,7 +106,8 @@ void wp_state_delete_run(struct wp_state_batch *batch, struct wp_slice first, ui
 int wp_state_commit(struct wp_store *store, struct wp_state_batch *batch, uint32_t shard,
     uint64_t applied_index, uint64_t applied_term);
 
-/* Value of `key` appended to `out`. WP_OK, WP_E_NOT_FOUND, WP_E_CORRUPT, WP_E_IO. May read the disk. */
+/* Value of `key` appended to `out`. WP_OK, WP_E_NOT_FOUND, WP_E_CORRUPT, WP_E_IO, or the failure of the
+ * store. May read the disk. */
 int wp_state_get(struct wp_store *store, struct wp_slice key, struct wp_buffer *out);
 
 /* Iterator over [from, to), bounded on both ends, at the first key. A consistent view of its time of

@@ -14,6 +14,7 @@
 #include "router/catch_up.h"
 #include "router/keys.h"
 #include "storage/behind.h"
+#include "storage/body.h"
 #include "storage/sim/sim.h"
 #include "tests/unit/machine_fixture.h"
 
@@ -156,6 +157,20 @@ static void test_those_that_left_meanwhile_are_no_error(void **state)
     fixture_fini(&s.f);
 }
 
+/* Else dispatch would take them for lost, and the operator would be told of damage. */
+static void test_rows_that_a_failed_store_dropped_are_its_failure(void **state)
+{
+    (void)state;
+    struct scene s;
+    scene_init(&s);
+    messages_send(&s, "bob", 2);
+    request_make(&s);
+    wp_store_fail(s.f.store, WP_E_NO_SPACE, "the disk is full");
+    assert_int_equal(wp_behind_settle_all(s.f.store), WP_E_NO_SPACE);
+    assert_string_equal(found(&s), wp_error_slug(WP_E_NO_SPACE));
+    fixture_fini(&s.f);
+}
+
 static void test_a_damaged_record_is_noticed(void **state)
 {
     (void)state;
@@ -177,6 +192,7 @@ int main(void)
         cmocka_unit_test(test_old_and_recent_ones_are_found_and_nothing_is_written),
         cmocka_unit_test(test_a_gap_is_not_read),
         cmocka_unit_test(test_those_that_left_meanwhile_are_no_error),
+        cmocka_unit_test(test_rows_that_a_failed_store_dropped_are_its_failure),
         cmocka_unit_test(test_a_damaged_record_is_noticed),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
