@@ -34,13 +34,14 @@ static inline struct wp_body_key wp_body_key(
                   : (struct wp_body_key){shard, lane, mailbox, sequence};
 }
 
-/* Holds at most `bytes_max` of envelopes (at least one whatever its size). NULL: out of memory. */
+/* Holds at most `bytes_max` of envelopes (at least one whatever its size), and the one taken last. NULL: out
+ * of memory. */
 struct wp_body_cache *wp_body_cache_create(uint64_t bytes_max);
 void wp_body_cache_destroy(struct wp_body_cache **cache);
 
 /* Copies the body in; one that is there already stays. WP_OK or WP_E_NOMEM. */
 int wp_body_cache_put(struct wp_body_cache *cache, const struct wp_body_key *key, const struct wp_body *body);
-/* NULL when it is not there. Borrowed until the next put or drop. */
+/* NULL when it is not there. Borrowed until the next put, take or drop. */
 const struct wp_body *wp_body_cache_find(const struct wp_body_cache *cache, const struct wp_body_key *key);
 /* The same for the last one who needs it: it leaves the cache. Borrowed until the next take. */
 const struct wp_body *wp_body_cache_take(struct wp_body_cache *cache, const struct wp_body_key *key);

@@ -295,7 +295,7 @@ static bool receipt_body(
     return true;
 }
 
-/* Whether another device of the user is attached that has not come to this position yet. */
+/* Whether another attached device of the user may still have to be sent this position. */
 static bool others_behind(
     const struct wp_dispatch *dispatch, const struct attachment *at, int lane, uint64_t sequence)
 {
@@ -304,7 +304,7 @@ static bool others_behind(
     for (; node; node = wp_map_find_next(node)) {
         const struct attachment *other = WP_MAP_OBJECT(node, struct attachment, mailbox_node);
         if (other != at && other->device->mailbox == mailbox && other->subscribed &&
-            other->lanes[lane].after < sequence) {
+            other->lanes[lane].waiting && other->lanes[lane].after < sequence) {
             return true;
         }
     }

@@ -180,6 +180,19 @@ static void test_a_body_stays_until_the_last_device_was_sent_it(void **state)
     fix_destroy(&fix);
 }
 
+static void test_a_device_that_has_everything_keeps_no_body_in_the_cache(void **state)
+{
+    (void)state;
+    struct fix *fix = fix_create(NULL, 1u << 20);
+    fix_queue(fix, 0, WP__LANE__ROUTINE, 10, HOUR_MS);
+    fix_find(fix, 0, WP__LANE__ROUTINE, 1)->acknowledged = 1; /* by the first device */
+    assert_int_equal(fix_attach(fix, 1, 10, 0, 0, 1, 8, NULL), WP_OK);
+    assert_int_equal(fix_attach(fix, 1, 11, 0, 1, 1, 8, NULL), WP_OK);
+    assert_string_equal(fix_deliveries(fix, 11), "r1!");
+    assert_int_equal(wp_body_cache_bytes(fix->cache), 0);
+    fix_destroy(&fix);
+}
+
 /* Members of a team that come back: the first one's read serves them all; a copy that is mixed with messages
  * of the member's own comes in its place. */
 static void test_shared_body_is_read_once(void **state)
@@ -794,6 +807,7 @@ int main(void)
         cmocka_unit_test(test_reads_are_bounded_and_a_lane_does_not_hold_up_the_others),
         cmocka_unit_test(test_a_read_asks_for_what_window_and_bytes_allow),
         cmocka_unit_test(test_a_body_stays_until_the_last_device_was_sent_it),
+        cmocka_unit_test(test_a_device_that_has_everything_keeps_no_body_in_the_cache),
         cmocka_unit_test(test_shared_body_is_read_once),
         cmocka_unit_test(test_members_who_wait_for_the_same_body_get_it_together),
         cmocka_unit_test(test_shared_body_that_the_store_lost_is_noticed),
