@@ -192,8 +192,11 @@ static int zap_open(struct wp_zap *zap, void *zmq_context)
     int linger = 0;
     zmq_setsockopt(zap->responder, ZMQ_LINGER, &linger, sizeof linger);
     zmq_setsockopt(zap->stop_sender, ZMQ_LINGER, &linger, sizeof linger);
+    /* Not named by its address: libzmq frees the name of a closed socket later than we free the memory. */
+    static unsigned opened;
     char endpoint[64];
-    snprintf(endpoint, sizeof endpoint, "inproc://wp-zap-stop-%p", (void *)zap);
+    snprintf(endpoint, sizeof endpoint, "inproc://wp-zap-stop-%u",
+        __atomic_add_fetch(&opened, 1, __ATOMIC_RELAXED));
     if (zmq_bind(zap->responder, ZAP_ENDPOINT) != 0) {
         return errno == EADDRINUSE ? WP_E_BUSY : WP_E_IO;
     }
