@@ -14,7 +14,7 @@
 
 /* Fills `ret_rows`, which has room for request->count, in the order of the request; their envelopes are in
  * `arena`. A message that left since it was asked for may be left out. WP_OK, WP_E_CORRUPT, WP_E_IO,
- * WP_E_NOMEM. */
+ * WP_E_NOMEM, or the failure of the store. */
 int wp_catch_up_read(struct wp_store *store, uint32_t shard, const struct wp_read_request *request,
     struct wp_arena *arena, struct wp_read_row *ret_rows, uint32_t *ret_count);
 
