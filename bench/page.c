@@ -14,6 +14,7 @@ enum { EXIT_USAGE = 64, EXIT_DATA = 65, EXIT_SOFTWARE = 70, EXIT_IO = 74 };
 #define RESULTS_MARK "[/*results*/]"
 
 __asm__(".pushsection .rodata\n"
+        ".globl wp_page_template\n" /* at link time it may get into another object than who reads it */
         "wp_page_template:\n"
         ".incbin \"" WP_PAGE_TEMPLATE "\"\n"
         ".byte 0\n"
