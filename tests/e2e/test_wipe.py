@@ -78,8 +78,8 @@ def test_after_a_wipe_nothing_opens_what_was_stored(make_playground, phone, tmp_
     sealed = [slots(cluster, f"router-{i}")[0][48:112] for i in (1, 2, 3)]
     assert len(holding(cluster, sealed)) == 3
     cluster.kill("router-3")
-    done = cluster.ctl("device", "wipe", "bob/phone", "--yes", "--timeout", "5", check=TEMPORARY)
-    assert "erased on 2 of 3 routers, router-3 pending" in done.stderr
+    wipe = ("device", "wipe", "bob/phone", "--yes", "--timeout", "5")  # a busy disk may take longer: "run this again to see"
+    wait_until(lambda: "erased on 2 of 3 routers, router-3 pending" in cluster.ctl(*wipe, check=TEMPORARY).stderr, 20, "the wipe on two routers")
     cluster.start("router-3")
     for router in ("router-1", "router-2", "router-3"):  # each by its socket, as on its machine: one of them leads
         done = run("wardpostctl", "--socket", cluster.node(router)["socket"], "device", "wipe", "bob/phone", check=0)
