@@ -103,6 +103,31 @@ def test_membership_at_acceptance_decides(shared, crew, unique):
             assert device.take().payload == expected and device.silent(0.4)
 
 
+@pytest.mark.parametrize("way, newcomer_gets", [("plain", [b"second"]), ("sealed", [b"second", b"first"])])
+def test_a_message_that_is_sent_again_after_somebody_joined(make_playground, way, newcomer_gets):
+    """Copies are recognised member by member, so who joined meanwhile gets one late (docs/limits.md, "Order over a connection that breaks")."""
+    playground = make_playground()
+    playground.ctl("policy", "set", "integrations_to_teams", way)
+    who = people(playground, ["ann", "bob", "cyd"])
+    make_team(playground, "icu", ["ann", "bob"])
+    ids = {text: rawmqtt.new_id() for text in ("first", "second")}
+
+    def send(sender, text):
+        assert sender.publish(None, text, topic=team_topic("icu"), extra=[(0x26, ("wp-id", ids[text]))]).code == 0
+
+    with Device(playground.endpoint(), *who["ann"]) as sender:
+        send(sender, "first")
+        playground.ctl("team", "member", "add", "icu", "cyd")
+        send(sender, "second")
+    with Device(playground.endpoint(), *who["ann"]) as sender:  # as if the PUBACKs had been lost
+        send(sender, "first")
+        send(sender, "second")
+    for name, expected in (("bob", [b"first", b"second"]), ("cyd", newcomer_gets)):
+        with Device(playground.endpoint(), *who[name]) as device:
+            device.subscribe()
+            assert [device.take().payload for _ in expected] == expected and device.silent(0.4)
+
+
 def test_receipts_of_messages_to_one_person(shared, crew):
     (ann, bob, _, _), who = crew
     gone, read = rawmqtt.new_id(), rawmqtt.new_id()

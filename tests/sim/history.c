@@ -59,6 +59,7 @@ void sim_history_team_changes(uint32_t team, uint64_t devices, bool join)
         struct sim_message *message = &messages[i];
         if (message->team == team + 1 && message->state == SIM_UNKNOWN) {
             message->allowed |= join ? devices : 0;
+            message->newcomers |= join ? devices : 0;
             message->recipients &= join ? ~UINT64_C(0) : ~devices;
         }
     }
@@ -74,13 +75,15 @@ void sim_history_sent_again(uint32_t sender)
 
 /* What a device sends again over another connection comes behind what it sent later, when the first one was
  * given up by the gateway (docs/limits.md), or refused (no space, mailbox full, no member yet), and the
- * device did not hear of it. */
-static bool may_be_late(const struct sim_message *message, uint64_t accepted_ms)
+ * device did not hear of it. Or when it was copied for the members of a team before this one joined. */
+static bool may_be_late(const struct sim_message *message, uint32_t device, uint64_t accepted_ms)
 {
     uint64_t sent_ms = sim_wall_ms() - (sim_now_us() - message->published_us) / 1000;
     bool roomy = sim_cluster.mailbox_messages_max >= SIM_MAILBOX_ROOMY;
-    return message->again && (message->wavering || !roomy || accepted_ms >= sent_ms + GIVEN_UP_MS_MIN ||
-                                 sim_disks_full_us() >= message->published_us);
+    bool newcomer = !sim_cluster.plain_to_teams && (message->newcomers >> device & 1);
+    return message->again &&
+           (message->wavering || newcomer || !roomy || accepted_ms >= sent_ms + GIVEN_UP_MS_MIN ||
+               sim_disks_full_us() >= message->published_us);
 }
 
 void sim_history_show(uint32_t device, const uint8_t id[WP_UUID_SIZE], uint64_t accepted_ms, bool dup)
@@ -104,7 +107,7 @@ void sim_history_show(uint32_t device, const uint8_t id[WP_UUID_SIZE], uint64_t 
         sim_breach("I3", "device %u shows message %u twice", device, (unsigned)(message - messages));
     }
     uint64_t *last = &last_shown[device][message->stream];
-    if (!dup && !may_be_late(message, accepted_ms) && message->number + 1 < *last) {
+    if (!dup && !may_be_late(message, device, accepted_ms) && message->number + 1 < *last) {
         sim_breach("I2", "device %u shows message %u (number %llu of its stream) after number %llu", device,
             (unsigned)(message - messages), (unsigned long long)message->number,
             (unsigned long long)*last - 1);

@@ -16,6 +16,7 @@ struct sim_message {
     uint32_t sender;     /* device */
     uint64_t recipients; /* devices that must get it */
     uint64_t allowed;    /* devices that may get it: also who joined or left the team at about that time */
+    uint64_t newcomers;  /* those of them that joined the team while its sender had no answer */
     uint32_t team;       /* number + 1; 0: it is to a user */
     uint64_t stream;     /* what its order is kept within: sender, addressee, lane */
     uint64_t number;     /* in the order of sending within the stream */
