@@ -102,8 +102,22 @@ static const char *sentence_of(const struct change *change)
     }
 }
 
+static struct admin_answer unknown_refusal(const char *name, int error)
+{
+    if (error == WP_E_NOT_FOUND) {
+        return admin_refusal(error, "there is no router \"%.64s\": see wardpostctl node list", name);
+    }
+    return admin_refusal(WP_E_UNAVAILABLE,
+        "the router that was asked does not know \"%.64s\", and is not in step with the cluster now: "
+        "try again, or ask another one",
+        name);
+}
+
 static struct admin_answer change_refusal(const struct change *change)
 {
+    if (change->change.unknown) {
+        return unknown_refusal(change->change.unknown, change->error);
+    }
     if (change->change.sentence[0]) {
         return admin_refusal(change->error, "%s", change->change.sentence);
     }

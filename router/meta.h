@@ -42,9 +42,10 @@ void wp_meta_destroy(struct wp_meta **meta);
  *   any             WP_E_INVALID: a field is out of range; WP_E_NOT_FOUND: no such node, gateway or group;
  *                   WP_E_UNAVAILABLE: no roster yet
  *   BOOTSTRAP       WP_E_EXISTS: there is a roster
- *   NODE_ADD        WP_E_EXISTS: the name or the key is in use; WP_E_FULL: as many nodes as a cluster may
- * have NODE_STATE      draining: WP_E_DENIED, fewer active nodes than `replication` would remain. removed:
- *                   WP_E_DENIED, it is active; WP_E_BUSY, replicas of shards are wanted on it
+ *   NODE_ADD        WP_E_EXISTS: the name or the key is in use; WP_E_FULL: no more nodes are allowed
+ *   NODE_STATE      draining: WP_E_DENIED, fewer active nodes than `replication` would remain. removed:
+ *                   WP_E_DENIED, it is active; WP_E_BUSY, replicas of shards are wanted on it.
+ *                   With `unknown`: WP_E_UNAVAILABLE, a node has that name, so the proposer is behind
  *   NODE_SEEN       WP_E_FORGOTTEN: it is another directory than the known one, or that one rolled back
  *   NODE_FORGOT     WP_E_UNAVAILABLE: the roster knows other values than the proposer compared with
  *   NODE_REPLACE    WP_E_DENIED: fewer active nodes than `replication` would remain, or `by` is not active

@@ -19,31 +19,15 @@ __attribute__((format(printf, 3, 4))) static int refuse(
     return error;
 }
 
-/* Whether this router hears of the meta group's leader, and has a roster of it. One with an emptied disk
- * knows those of the configuration alone. */
-static bool in_touch(struct wp_reactor *reactor)
-{
-    struct wp_plan_group meta;
-    wp_meta_group_known(reactor, WP_META_GROUP, &meta);
-    return wp_reactor_roster(reactor)->version > 0 && meta.known;
-}
-
-/* WP_E_NOT_FOUND is believed: who removes a router switches its machine off then. */
-static int node_get(struct wp_roster_change *change, struct wp_reactor *reactor, const char *name,
+static int node_get(struct wp_roster_change *change, struct wp_reactor *reactor, char *name,
     const struct wp_roster_node **ret_node)
 {
     *ret_node = wp_roster_node_named(wp_reactor_roster(reactor), name);
     if (*ret_node && (*ret_node)->state != WP_NODE_REMOVED) {
         return WP_OK;
     }
-    if (!in_touch(reactor)) {
-        return refuse(change, WP_E_UNAVAILABLE,
-            "the router that was asked does not know \"%.64s\", and is not in touch with the cluster now: "
-            "try "
-            "again, or ask another one",
-            name);
-    }
-    return refuse(change, WP_E_NOT_FOUND, "there is no router \"%.64s\": see wardpostctl node list", name);
+    change->unknown = name;
+    return WP_E_NOT_FOUND;
 }
 
 /* --- the commands: each proposes, or answers an error
@@ -249,6 +233,15 @@ static int propose_level(struct wp_roster_change *change, struct wp_reactor *rea
     return wp_reactor_meta_propose(reactor, change->command, &command.base, &change->answer, 0);
 }
 
+/* "No such router" is believed: who removes one switches its machine off then. The roster here may be old
+ * without this router knowing (an emptied disk, one that hangs), so only the meta group's log says it. */
+static int propose_unknown(struct wp_roster_change *change, struct wp_reactor *reactor)
+{
+    Wp__MetaNodeState command = WP__META_NODE_STATE__INIT;
+    command.unknown = change->unknown;
+    return wp_reactor_meta_propose(reactor, WP_META_NODE_STATE, &command.base, &change->answer, 0);
+}
+
 int wp_roster_change_propose(struct wp_roster_change *change, struct wp_reactor *reactor)
 {
     static int (*const proposers[])(struct wp_roster_change * change, struct wp_reactor * reactor) = {
@@ -261,5 +254,7 @@ int wp_roster_change_propose(struct wp_roster_change *change, struct wp_reactor 
         [WP_META_FEATURE_LEVEL] = propose_level,
         [WP_META_POLICY] = propose_policy,
     };
-    return proposers[change->command](change, reactor);
+    change->unknown = NULL;
+    int error = proposers[change->command](change, reactor);
+    return change->unknown ? propose_unknown(change, reactor) : error;
 }

@@ -25,9 +25,11 @@ struct wp_roster_change {
     uint8_t command;         /* enum wp_meta_command */
     struct wp_roster_asked asked;
     char sentence[384]; /* of a refusal that was found before the log; else empty */
+    char *unknown;      /* a name in `asked` that the roster here lacks; NULL: none */
 };
 
-/* Proposes it. WP_OK: `answer` is called with the outcome. Else it is refused, and `answer` is not called. */
+/* Proposes it. WP_OK: `answer` is called with the outcome. Else it is refused, and `answer` is not called.
+ * With `unknown` set nothing is changed: WP_E_NOT_FOUND when the meta group knows no such router either. */
 int wp_roster_change_propose(struct wp_roster_change *change, struct wp_reactor *reactor);
 
 #endif

@@ -6,6 +6,7 @@ import shutil
 import pytest
 
 from conftest import SLOW, run, wait_until
+from frozen import Frozen, thread_of
 
 REFUSED, UNAVAILABLE, TEMPORARY = 65, 69, 75
 PATIENCE = str(60 * SLOW)
@@ -68,6 +69,16 @@ def test_a_fourth_router_is_one_command_and_goes_again(cluster):
     assert cluster.status()["router-2"]["pid"] is None
     cluster.ctl("cluster", "await-safe")
     everybody_is_there(cluster)
+
+
+def test_a_router_whose_disk_hangs_does_not_deny_a_new_one(cluster):
+    """Who hears that a router is none of the cluster may switch it off."""
+    leaders = [shard["leader"] for shard in cluster.ctl_json("shard", "list")["shards"]]
+    behind = min({"router-1", "router-2", "router-3"} - {leaders[0]}, key=leaders.count)
+    with Frozen(thread_of(cluster.pid(behind), "wp-committer")):
+        cluster.admin("POST", "/v1/nodes", {"node": "router-4", "endpoint": "tcp://127.0.0.1:9", "key": "x" * 40}, node=leaders[0])
+        assert "not in step" in cluster.admin("POST", "/v1/nodes/router-4/remove", node=behind, check=503)["message"]
+        assert "there is no router" in cluster.admin("POST", "/v1/nodes/router-5/remove", node=behind, check=404)["message"]
 
 
 def test_a_dead_router_is_replaced(cluster):
