@@ -4,7 +4,7 @@
  *
  *   1. What waits stands in the stream's `held` in the order of its PUBLISHes, and in no other list: the
  * copies that it waits for may go through the same stream.
- *   2. Nothing passes one that waits for the same team and lane. */
+ *   2. Nothing passes one that waits for the same team and lane, or waited and stands at the end again. */
 #include "base/error.h"
 #include "gateway/submits_internal.h"
 
@@ -30,6 +30,11 @@ static bool may_go(const struct wp_submits *submits, const struct entry *entry)
 {
     for (const struct entry *at = entry->stream->held; at && at->publish < entry->publish; at = at->next) {
         if (at->line == entry->line) {
+            return false;
+        }
+    }
+    for (const struct entry *at = entry->next; at; at = at->next) {
+        if (at->line == entry->line && at->publish < entry->publish) {
             return false;
         }
     }

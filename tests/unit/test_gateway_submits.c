@@ -688,6 +688,7 @@ struct alarms {
     struct wp_stream *stream;
     struct wp_copies copies;
     uint64_t ticket; /* of the last one sent */
+    uint64_t waited_ms;
 };
 
 static bool alarm_may_go(void *context, uint64_t owner, uint64_t publish, uint32_t line)
@@ -695,7 +696,8 @@ static bool alarm_may_go(void *context, uint64_t owner, uint64_t publish, uint32
     struct alarms *alarms = context;
     assert_int_equal(owner, 5);
     assert_int_not_equal(line, 0);
-    return !alarms->copies.apart || wp_copies_may_go(&alarms->copies, publish, line, 1000);
+    return !alarms->copies.apart ||
+           wp_copies_may_go(&alarms->copies, publish, line, 1000 + alarms->waited_ms);
 }
 
 static void alarms_open(struct alarms *alarms)
@@ -817,6 +819,38 @@ static void test_copies_do_not_pass_a_large_one_before_them(void **state)
     alarms_close(&alarms);
 }
 
+/* The copies of the first take so long that the second stops waiting for them. It then stands behind the
+ * third, which had left already and comes again: by itself, or by its answer with the members. */
+static void test_one_that_waited_is_not_passed_by_one_under_way(void **state)
+{
+    (void)state;
+    for (int lost = 0; lost <= 1; lost++) {
+        struct alarms alarms;
+        uint64_t tickets[4];
+        alarms_open(&alarms);
+        for (uint64_t publish = 1; publish <= 3; publish++) {
+            alarm_push(&alarms, publish, "icu", true);
+            assert_int_equal(alarm_sent(&alarms, "icu", publish), publish);
+            tickets[publish] = alarms.ticket;
+        }
+        alarms.copies.apart = true;
+        assert_false(wp_submits_hold(alarms.submits, tickets[1]));
+        assert_true(alarm_answer(&alarms, tickets[1], WP_E_NOT_SEALED, 0, 1));
+        assert_true(wp_submits_hold(alarms.submits, tickets[2]));
+        alarms.waited_ms = WP_COPIES_WAIT_MS;
+        wp_stream_release(alarms.submits, alarms.stream, 1000);
+        if (lost) {
+            wp_submits_shard_lost(alarms.submits, 1);
+        } else {
+            assert_true(wp_submits_hold(alarms.submits, tickets[3]));
+        }
+        assert_int_not_equal(alarm_sent(&alarms, "icu", 2), 0);
+        wp_stream_release(alarms.submits, alarms.stream, 1000);
+        assert_int_not_equal(alarm_sent(&alarms, "icu", 3), 0);
+        alarms_close(&alarms);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -835,6 +869,7 @@ int main(void)
         cmocka_unit_test(test_lanes_and_devices_take_turns),
         cmocka_unit_test(test_a_large_one_does_not_pass_the_copies_before_it),
         cmocka_unit_test(test_copies_do_not_pass_a_large_one_before_them),
+        cmocka_unit_test(test_one_that_waited_is_not_passed_by_one_under_way),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
