@@ -209,8 +209,7 @@ struct wp_device_view {
     uint64_t epoch;
     bool inbox_subscribed;
     bool receipts_subscribed;
-    bool is_new; /* never attached since it was added; of the one before of that name it has the epoch */
-    int barred;  /* WP_E_LOCKED or WP_E_WIPED; WP_OK: it may connect */
+    int barred;              /* WP_E_LOCKED or WP_E_WIPED; WP_OK: it may connect */
     uint64_t barred_ms;      /* since when */
     bool confirmed;          /* it knows */
     const uint8_t *sign_key; /* of an enrolled device, borrowed until the next apply; NULL: it has a secret */

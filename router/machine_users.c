@@ -3,8 +3,8 @@
  *
  * 1. Mailbox numbers are 1, 2, 3 ... in the order of USER_ADD; users are never removed.
  * 2. Device numbers of a mailbox grow and are never reused, nor is an attach epoch of a device name: a
- * removed device leaves its epoch behind as the floor for later ones, so that streams in other shards keep
- * their order. */
+ * removed device leaves the epoch after its own as the floor for later ones, so that streams in other shards
+ * keep their order, and its last connection is none of theirs. */
 #include "router/machine_inner.h"
 
 #include <stdlib.h>
@@ -315,8 +315,8 @@ int wp_apply_device_remove(struct wp_machine *machine, struct wp_slice payload, 
     wp_mailbox_touch(machine, mailbox);
     result->admin.mailbox = mailbox->number;
     result->admin.device = device->number;
-    if (device->epoch > mailbox->epoch_floor && WP_BUG != 36) { /* 36: epochs begin anew with a new device */
-        mailbox->epoch_floor = device->epoch;
+    if (device->epoch >= mailbox->epoch_floor && WP_BUG != 36) { /* 36: epochs begin anew with a new device */
+        mailbox->epoch_floor = device->epoch + 1;
     }
     mailbox->dirty_user = true;
     wp_machine_mailbox_dirty(machine, mailbox);

@@ -215,8 +215,11 @@ static void test_removed_device_comes_back_as_another(void **state)
     fixture_begin(&f);
     fixture_device_add(&f, "bob", "d1");
     assert_int_equal(fixture_apply(&f)->admin.device, 2);
-    /* Streams in other shards know epoch 2 of bob/d1; the new device must come after it. */
-    assert_int_equal(fixture_attach_now(&f, "bob", "d1")->attach.epoch, 3);
+    /* Streams in other shards know epoch 2 of bob/d1; the new device must come after it, even before it
+     * attaches. */
+    assert_int_equal(wp_machine_device_find(f.machine, "bob", "d1", &view), WP_OK);
+    assert_int_equal(view.epoch, 3);
+    assert_int_equal(fixture_attach_now(&f, "bob", "d1")->attach.epoch, 4);
     fixture_fini(&f);
 }
 

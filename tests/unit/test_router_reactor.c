@@ -598,13 +598,14 @@ static void test_messages_of_a_removed_device_reach_a_connected_one(void **state
     router_fini(&router);
 }
 
-/* The gateway was not there to be told that the device was removed, and wants to go on where it was. */
+/* The gateway was not there to be told that the device was removed, and wants to go on where it was. Neither
+ * may it when another device of the user, with a higher epoch, is removed afterwards. */
 static void test_attachment_does_not_pass_to_the_next_device_of_a_name(void **state)
 {
     (void)state;
     struct router router;
     struct gateway gateway;
-    char bob[64];
+    char bob[64], pager[64];
     router_init(&router);
     router_up(&router);
     router_device(&router, "bob", "phone", bob);
@@ -612,11 +613,18 @@ static void test_attachment_does_not_pass_to_the_next_device_of_a_name(void **st
     struct attach to_bob = {.user = "bob", .device = "phone", .secret = bob, .session = 3};
     Wp__Resume resume = WP__RESUME__INIT;
     resume.epoch = gateway_join(&gateway, &to_bob);
+    router_device(&router, "bob", "pager", pager);
+    struct attach to_pager = {.user = "bob", .device = "pager", .secret = pager, .session = 4};
+    while (gateway_join(&gateway, &to_pager) <= resume.epoch) {
+        to_pager.session++;
+    }
     gateway_down(&gateway);
     json_decref(router_request(&router, 200, "DELETE", "/v1/users/bob/devices/phone", NULL));
     json_decref(router_request(&router, 201, "POST", "/v1/users/bob/devices", "{\"device\":\"phone\"}"));
     gateway_up(&gateway, &router);
     struct attach renewed = {.user = "bob", .device = "phone", .session = 3, .window = 4, .resume = &resume};
+    assert_int_equal(gateway_attach(&gateway, &renewed)->error, WP_E_STALE_EPOCH);
+    json_decref(router_request(&router, 200, "DELETE", "/v1/users/bob/devices/pager", NULL));
     assert_int_equal(gateway_attach(&gateway, &renewed)->error, WP_E_STALE_EPOCH);
     gateway_down(&gateway);
     router_down(&router);
