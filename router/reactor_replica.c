@@ -181,9 +181,11 @@ void wp_replica_called(struct wp_reactor *reactor, uint32_t group, uint64_t to)
     if (!shard || shard->change || shard->replacing || reactor->stopping || to <= shard->replica) {
         return;
     }
-    /* A node that joins learns its number from who calls it. One of the first routers that was removed,
-     * emptied and added again takes itself for what it was until then. */
-    if ((reactor->config.self == 0 || shard->barred) && group == WP_META_GROUP && roster->version == 0) {
+    /* A node that joins learns its number from who calls it; the first call may be by one that it had before.
+     * One of the first routers that was removed, emptied and added again takes itself for what it was until
+     * then. */
+    bool joins = !wp_roster_node(roster, reactor->config.self);
+    if ((joins || shard->barred) && group == WP_META_GROUP && roster->version == 0) {
         reactor->config.self = wp_raft_id_node(to);
     }
     /* The meta group is where a node with an old roster, or none, learns what is wanted. */

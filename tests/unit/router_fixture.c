@@ -79,8 +79,8 @@ void router_up(struct router *router)
         .name = "router-1",
         .endpoint = "tcp://127.0.0.1:7401",
         .reactors = router->reactor_count};
-    memcpy(roster->nodes[0].key, router->keys.public_text, sizeof(roster->nodes[0].key));
-    memcpy(roster->nodes[0].key, router->keys.public_text, sizeof(roster->nodes[0].key));
+    memcpy(roster->nodes[0].key, (router->joins ? &router->gateway_keys : &router->keys)->public_text,
+        sizeof(roster->nodes[0].key));
     for (; roster->node_count < router->node_count; roster->node_count++) {
         struct wp_roster_node *node = &roster->nodes[roster->node_count];
         *node = roster->nodes[0];
@@ -106,7 +106,7 @@ void router_up(struct router *router)
             .reactor_count = router->reactor_count,
             .shard_count = router->shard_count,
             .node = "router-1",
-            .self = 1,
+            .self = router->joins ? 0 : 1,
             .roster = roster,
             .listen = "tcp://127.0.0.1:*",
             .cluster_id = CLUSTER_ID,

@@ -30,6 +30,7 @@ struct router {
     uint64_t disk_reserve_bytes;
     uint64_t queue_memory_bytes;    /* 0 = no bound */
     uint32_t node_count;            /* 1; with 3, two more are in the roster and the test plays one of them */
+    bool joins;                     /* it is none of the roster, and has no number yet */
     char peer_endpoint[64];         /* of router-2; empty: nobody is there */
     uint64_t peer_directory_id;     /* that the roster knows of router-2 */
     uint32_t peer_counts_from;      /* generation of router-2 from which its replicas count */

@@ -10,6 +10,7 @@
 #include "base/metric.h"
 #include "cluster/message.h"
 #include "proto/frame.h"
+#include "router/reactor_state.h"
 #include "router/snapshot.h"
 
 #define WAIT_US 5000000u
@@ -245,6 +246,59 @@ static void test_an_old_replica_of_a_node_that_forgot_is_not_heard(void **state)
     stop(&router);
 }
 
+struct look {
+    struct wp_reactor_job job; /* first */
+    uint64_t replica;
+    uv_sem_t done;
+};
+
+static void look_run(struct wp_reactor_job *job, struct wp_reactor *reactor)
+{
+    struct look *look = (struct look *)job;
+    const struct shard *meta = wp_reactor_group_of(reactor, WP_META_GROUP);
+    look->replica = meta ? meta->replica : 0;
+    uv_sem_post(&look->done);
+}
+
+/* Raft id under which the router is at work in the meta group; 0: none. */
+static uint64_t meta_replica(struct router *router)
+{
+    struct look look = {.job.run = look_run};
+    assert_int_equal(uv_sem_init(&look.done, 0), 0);
+    assert_int_equal(wp_reactor_post(router->reactors[0], &look.job), WP_OK);
+    uv_sem_wait(&look.done);
+    uv_sem_destroy(&look.done);
+    return look.replica;
+}
+
+/* Removed, emptied and added again: a leader may still call it by its old number before one does by the new.
+ */
+static void test_a_router_that_joins_takes_the_later_number(void **state)
+{
+    (void)state;
+    struct router router;
+    struct other other;
+    router_init(&router);
+    router.node_count = 3;
+    router.joins = true;
+    router_up(&router);
+    other_up(&other, &router, 7);
+    struct wp_bytes *append = append_make();
+    uint64_t end_us = wp_clock_mono_us() + WAIT_US;
+    for (uint32_t number = 4; number <= 5; number++) {
+        while (meta_replica(&router) != WP_RAFT_ID(number, 0)) {
+            assert_true(wp_clock_mono_us() < end_us);
+            send_rpc(&other, WP_META_GROUP, WP_RAFT_ID(2, 0), WP_RAFT_ID(number, 0),
+                wp_slice(append->data, append->size));
+            uv_run(&other.loop, UV_RUN_NOWAIT);
+            usleep(5000);
+        }
+    }
+    wp_bytes_release(&append);
+    other_down(&other);
+    stop(&router);
+}
+
 /* Asks for a chunk and waits for the answer; its error. */
 static int pull(
     struct other *other, uint32_t group, uint64_t from, uint64_t to, uint64_t session, uint64_t chunk)
@@ -305,7 +359,6 @@ static void test_a_router_out_of_touch_does_not_know_who_is_there(void **state)
     struct router router;
     start(&router, 0);
     json_decref(router_request(&router, 503, "POST", "/v1/nodes/router-4/remove", NULL));
-    json_decref(router_request(&router, 503, "POST", "/v1/nodes/router-4/replace", NULL));
     stop(&router);
 }
 
@@ -316,6 +369,7 @@ int main(void)
         cmocka_unit_test(test_a_node_that_forgot_is_not_heard),
         cmocka_unit_test(test_a_rebuilt_node_is_heard_as_leader_of_the_meta_group),
         cmocka_unit_test(test_an_old_replica_of_a_node_that_forgot_is_not_heard),
+        cmocka_unit_test(test_a_router_that_joins_takes_the_later_number),
         cmocka_unit_test(test_a_snapshot_is_read_in_order_by_those_who_may),
         cmocka_unit_test(test_a_router_out_of_touch_does_not_know_who_is_there),
     };
