@@ -31,7 +31,8 @@ static void change_answered(struct wp_answer *answer, uint32_t item, int error)
 {
     (void)item;
     struct change *change = (struct change *)answer;
-    change->error = error;
+    bool asked_only = change->change.unknown && error == WP_E_TIMEOUT; /* so nothing may still be done */
+    change->error = asked_only ? WP_E_UNAVAILABLE : error;
     admin_job_finish(change->task);
 }
 
@@ -94,7 +95,8 @@ static const char *sentence_of(const struct change *change)
     case WP_E_NOT_LEADER:
     case WP_E_UNAVAILABLE:
     case WP_E_CLOSED:
-        return "the meta group has no leader now: try again, or see wardpostctl cluster status";
+        return "the meta group has no leader now, or the router that was asked is behind it: try again, or "
+               "see wardpostctl cluster status";
     case WP_E_TIMEOUT:
         return "the meta group did not answer within 5 seconds; it may still do it";
     default:
@@ -102,21 +104,11 @@ static const char *sentence_of(const struct change *change)
     }
 }
 
-static struct admin_answer unknown_refusal(const char *name, int error)
-{
-    if (error == WP_E_NOT_FOUND) {
-        return admin_refusal(error, "there is no router \"%.64s\": see wardpostctl node list", name);
-    }
-    return admin_refusal(WP_E_UNAVAILABLE,
-        "the router that was asked does not know \"%.64s\", and is not in step with the cluster now: "
-        "try again, or ask another one",
-        name);
-}
-
 static struct admin_answer change_refusal(const struct change *change)
 {
-    if (change->change.unknown) {
-        return unknown_refusal(change->change.unknown, change->error);
+    if (change->change.unknown && change->error == WP_E_NOT_FOUND) {
+        return admin_refusal(
+            change->error, "there is no router \"%.64s\": see wardpostctl node list", change->change.unknown);
     }
     if (change->change.sentence[0]) {
         return admin_refusal(change->error, "%s", change->change.sentence);

@@ -45,7 +45,7 @@ void wp_meta_destroy(struct wp_meta **meta);
  *   NODE_ADD        WP_E_EXISTS: the name or the key is in use; WP_E_FULL: no more nodes are allowed
  *   NODE_STATE      draining: WP_E_DENIED, fewer active nodes than `replication` would remain. removed:
  *                   WP_E_DENIED, it is active; WP_E_BUSY, replicas of shards are wanted on it.
- *                   With `unknown`: WP_E_UNAVAILABLE, a node has that name, so the proposer is behind
+ *                   WP_E_UNAVAILABLE: another node has the `name`, so the proposer's roster is old
  *   NODE_SEEN       WP_E_FORGOTTEN: it is another directory than the known one, or that one rolled back
  *   NODE_FORGOT     WP_E_UNAVAILABLE: the roster knows other values than the proposer compared with
  *   NODE_REPLACE    WP_E_DENIED: fewer active nodes than `replication` would remain, or `by` is not active

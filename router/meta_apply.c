@@ -288,10 +288,10 @@ static int apply_node_state(
 {
     const Wp__MetaNodeState *command = (const Wp__MetaNodeState *)message;
     struct wp_roster_node *node = node_get(roster, command->number);
+    const struct wp_roster_node *named = wp_roster_node_named(roster, command->name);
     (void)result;
-    if (command->unknown[0]) {
-        const struct wp_roster_node *named = wp_roster_node_named(roster, command->unknown);
-        return named && named->state != WP_NODE_REMOVED ? WP_E_UNAVAILABLE : WP_E_NOT_FOUND;
+    if (named && named != node && named->state != WP_NODE_REMOVED) {
+        return WP_E_UNAVAILABLE;
     }
     if (!node || command->state > WP_NODE_REMOVED) {
         return node ? WP_E_INVALID : WP_E_NOT_FOUND;

@@ -99,6 +99,7 @@ static int propose_node_state(struct wp_roster_change *change, struct wp_reactor
             node->name, replicas);
     }
     command.number = node->number;
+    command.name = change->asked.name;
     command.state = change->asked.state;
     error = command.state == WP_NODE_DRAINING ? drain_check(change, reactor, node) : WP_OK;
     if (error) {
@@ -238,7 +239,7 @@ static int propose_level(struct wp_roster_change *change, struct wp_reactor *rea
 static int propose_unknown(struct wp_roster_change *change, struct wp_reactor *reactor)
 {
     Wp__MetaNodeState command = WP__META_NODE_STATE__INIT;
-    command.unknown = change->unknown;
+    command.name = change->unknown;
     return wp_reactor_meta_propose(reactor, WP_META_NODE_STATE, &command.base, &change->answer, 0);
 }
 

@@ -77,7 +77,7 @@ def test_a_router_whose_disk_hangs_does_not_deny_a_new_one(cluster):
     behind = min({"router-1", "router-2", "router-3"} - {leaders[0]}, key=leaders.count)
     with Frozen(thread_of(cluster.pid(behind), "wp-committer")):
         cluster.admin("POST", "/v1/nodes", {"node": "router-4", "endpoint": "tcp://127.0.0.1:9", "key": "x" * 40}, node=leaders[0])
-        assert "not in step" in cluster.admin("POST", "/v1/nodes/router-4/remove", node=behind, check=503)["message"]
+        assert "is behind" in cluster.admin("POST", "/v1/nodes/router-4/remove", node=behind, check=503)["message"]
         assert "there is no router" in cluster.admin("POST", "/v1/nodes/router-5/remove", node=behind, check=404)["message"]
 
 

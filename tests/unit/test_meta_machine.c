@@ -128,25 +128,29 @@ static void test_nodes_come_and_go(void **state)
     assert_int_equal(meta_node_state(f, 1, 9), WP_E_INVALID);
 }
 
-static int ask_for(struct meta_fixture *f, char *name)
+static int remove_named(struct meta_fixture *f, uint32_t number, char *name)
 {
     Wp__MetaNodeState command = WP__META_NODE_STATE__INIT;
-    command.unknown = name;
+    command.number = number;
+    command.state = WP_NODE_REMOVED;
+    command.name = name;
     return meta_command(f, WP_META_NODE_STATE, &command.base);
 }
 
-static void test_it_tells_whether_a_name_is_unknown(void **state)
+static void test_a_name_is_judged_by_the_present_roster(void **state)
 {
     struct meta_fixture *f = *state;
     char name[] = "router-4";
     meta_bootstrap(f, 3, 3);
-    assert_int_equal(ask_for(f, name), WP_E_NOT_FOUND);
+    assert_int_equal(remove_named(f, 0, name), WP_E_NOT_FOUND);
     assert_int_equal(meta_node_add(f, name, 'd'), WP_OK);
-    assert_int_equal(ask_for(f, name), WP_E_UNAVAILABLE);
-    assert_int_equal(meta_roster(f)->version, 2); /* asking changes nothing */
+    assert_int_equal(remove_named(f, 0, name), WP_E_UNAVAILABLE);
+    assert_int_equal(meta_roster(f)->version, 2);
     assert_int_equal(meta_node_state(f, 4, WP_NODE_DRAINING), WP_OK);
-    assert_int_equal(meta_node_state(f, 4, WP_NODE_REMOVED), WP_OK);
-    assert_int_equal(ask_for(f, name), WP_E_NOT_FOUND);
+    assert_int_equal(remove_named(f, 4, name), WP_OK);
+    assert_int_equal(remove_named(f, 0, name), WP_E_NOT_FOUND);
+    assert_int_equal(meta_node_add(f, name, 'd'), WP_OK);
+    assert_int_equal(remove_named(f, 4, name), WP_E_UNAVAILABLE); /* it is number 5 now, and at work */
 }
 
 static void test_removed_nodes_make_room(void **state)
@@ -475,7 +479,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_nothing_is_there_before_bootstrap, setup, teardown),
         cmocka_unit_test_setup_teardown(test_a_roster_that_was_handed_out_stays_as_it_was, setup, teardown),
         cmocka_unit_test_setup_teardown(test_nodes_come_and_go, setup, teardown),
-        cmocka_unit_test_setup_teardown(test_it_tells_whether_a_name_is_unknown, setup, teardown),
+        cmocka_unit_test_setup_teardown(test_a_name_is_judged_by_the_present_roster, setup, teardown),
         cmocka_unit_test_setup_teardown(test_policies_of_the_first_entry, setup, teardown),
         cmocka_unit_test_setup_teardown(test_removed_nodes_make_room, setup, teardown),
         cmocka_unit_test_setup_teardown(test_a_directory_is_known_by_what_it_shows, setup, teardown),
