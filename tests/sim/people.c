@@ -310,7 +310,7 @@ static void publish(struct device *device)
     uint32_t others = ~(1u << device->user); /* of a team: who sends gets no copy */
     message->recipients = sim_people_devices(to_team ? sim_team_surely(to) & others : 1u << to);
     message->allowed = sim_people_devices(to_team ? sim_team_maybe(to) & others : 1u << to);
-    message->newcomers = message->allowed & ~message->recipients;
+    message->newcomers = to_team ? sim_people_devices(sim_team_joining(to)) : 0;
     message->recipients &= people.settled;
     if (to_team && sim_cluster.mailbox_messages_max < SIM_MAILBOX_ROOMY) {
         message->recipients =

@@ -165,6 +165,12 @@ uint32_t sim_team_maybe(uint32_t team)
     return all.teams[team].maybe;
 }
 
+uint32_t sim_team_joining(uint32_t number)
+{
+    const struct team *team = &all.teams[number];
+    return ((team->change && team->joins ? team->users : 0) | team->late_joins) & ~team->surely;
+}
+
 void sim_teams_change(void)
 {
     struct team *team = all.count > 0 ? &all.teams[sim_random(all.count)] : NULL;

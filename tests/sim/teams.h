@@ -15,6 +15,7 @@ const char *sim_team_name(uint32_t team);
 /* Bits of users. */
 uint32_t sim_team_surely(uint32_t team);
 uint32_t sim_team_maybe(uint32_t team);
+uint32_t sim_team_joining(uint32_t team); /* whom a command may still add */
 /* Somebody joins or leaves a team. */
 void sim_teams_change(void);
 /* Every team is there, every change has its answer. */
