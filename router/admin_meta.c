@@ -79,7 +79,7 @@ static const char *sentence_of(const struct change *change)
         {WP_META_GATEWAY_ADD, WP_E_INVALID, "the key must be the public one of 40 characters"},
         {WP_META_GATEWAY_REVOKE, WP_E_NOT_FOUND, "there is no such gateway: see wardpostctl gateway list"},
     };
-    for (size_t i = 0; i < sizeof(rows) / sizeof(*rows); i++) {
+    for (size_t i = 0; i < sizeof(rows) / sizeof(*rows) && !change->change.unknown; i++) {
         if (rows[i].command == change->change.command && rows[i].error == change->error) {
             return rows[i].sentence;
         }

@@ -209,6 +209,7 @@ struct wp_device_view {
     uint64_t epoch;
     bool inbox_subscribed;
     bool receipts_subscribed;
+    bool is_new;             /* never attached, as far as its epoch tells: there is nothing to resume */
     int barred;              /* WP_E_LOCKED or WP_E_WIPED; WP_OK: it may connect */
     uint64_t barred_ms;      /* since when */
     bool confirmed;          /* it knows */

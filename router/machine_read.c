@@ -29,6 +29,8 @@ static struct wp_device_view view_of(const struct wp_mailbox *mailbox, const str
         .epoch = device->epoch,
         .inbox_subscribed = device->inbox_subscribed,
         .receipts_subscribed = device->receipts_subscribed,
+        /* By chance also true of another one, once: it connects again, under an epoch above. */
+        .is_new = device->epoch == mailbox->epoch_floor,
         .barred = wp_device_barred(device),
         .barred_ms = wiped_ms ? wiped_ms : device->locked_ms,
         .confirmed = device->confirmed_ms > 0,

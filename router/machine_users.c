@@ -315,7 +315,8 @@ int wp_apply_device_remove(struct wp_machine *machine, struct wp_slice payload, 
     wp_mailbox_touch(machine, mailbox);
     result->admin.mailbox = mailbox->number;
     result->admin.device = device->number;
-    if (device->epoch >= mailbox->epoch_floor && WP_BUG != 36) { /* 36: epochs begin anew with a new device */
+    /* 36: epochs begin anew with a new device */
+    if (device->epoch > 0 && device->epoch >= mailbox->epoch_floor && WP_BUG != 36) {
         mailbox->epoch_floor = device->epoch + 1;
     }
     mailbox->dirty_user = true;

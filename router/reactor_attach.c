@@ -257,7 +257,7 @@ static int attach_resume(struct shard *shard, struct peer *peer, const Wp__Attac
     if (view.barred) {
         return view.barred;
     }
-    if (view.epoch != attach->resume->epoch) {
+    if (view.epoch != attach->resume->epoch || view.is_new) {
         return WP_E_STALE_EPOCH;
     }
     struct wp_dispatch_attach attached = {

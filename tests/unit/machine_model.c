@@ -838,7 +838,8 @@ int model_device_remove(struct model *model, uint32_t user, const char *name)
     }
     touch(model, user);
     struct model_user *found = &model->users[user];
-    found->epoch_floor = device->epoch >= found->epoch_floor ? device->epoch + 1 : found->epoch_floor;
+    found->epoch_floor =
+        device->epoch > 0 && device->epoch >= found->epoch_floor ? device->epoch + 1 : found->epoch_floor;
     device->exists = false;
     if (found->kind == WP_USER_PERSON && device_count(found) > 0) {
         unreadable_return(model, user);

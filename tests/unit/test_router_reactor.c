@@ -624,6 +624,9 @@ static void test_attachment_does_not_pass_to_the_next_device_of_a_name(void **st
     gateway_up(&gateway, &router);
     struct attach renewed = {.user = "bob", .device = "phone", .session = 3, .window = 4, .resume = &resume};
     assert_int_equal(gateway_attach(&gateway, &renewed)->error, WP_E_STALE_EPOCH);
+    resume.epoch++; /* of the new one, which never attached */
+    assert_int_equal(gateway_attach(&gateway, &renewed)->error, WP_E_STALE_EPOCH);
+    resume.epoch--;
     json_decref(router_request(&router, 200, "DELETE", "/v1/users/bob/devices/pager", NULL));
     assert_int_equal(gateway_attach(&gateway, &renewed)->error, WP_E_STALE_EPOCH);
     gateway_down(&gateway);
