@@ -359,6 +359,7 @@ static void test_a_router_out_of_touch_does_not_know_who_is_there(void **state)
     struct router router;
     start(&router, 0);
     json_decref(router_request(&router, 503, "POST", "/v1/nodes/router-4/remove", NULL));
+    json_decref(router_request(&router, 503, "POST", "/v1/nodes/router-4/replace", NULL));
     stop(&router);
 }
 

@@ -615,9 +615,9 @@ static void test_attachment_does_not_pass_to_the_next_device_of_a_name(void **st
     resume.epoch = gateway_join(&gateway, &to_bob);
     router_device(&router, "bob", "pager", pager);
     struct attach to_pager = {.user = "bob", .device = "pager", .secret = pager, .session = 4};
-    while (gateway_join(&gateway, &to_pager) <= resume.epoch) {
-        to_pager.session++;
-    }
+    gateway_join(&gateway, &to_pager);
+    to_pager.session++;
+    assert_true(gateway_join(&gateway, &to_pager) > resume.epoch);
     gateway_down(&gateway);
     json_decref(router_request(&router, 200, "DELETE", "/v1/users/bob/devices/phone", NULL));
     json_decref(router_request(&router, 201, "POST", "/v1/users/bob/devices", "{\"device\":\"phone\"}"));
