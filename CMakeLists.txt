@@ -6,13 +6,13 @@ set(CMAKE_C_STANDARD_REQUIRED ON)
 set(CMAKE_C_EXTENSIONS ON) # _GNU_SOURCE interfaces of glibc (memfd, accept4, O_TMPFILE)
 set(CMAKE_RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/bin)
 
-include(cmake/options.cmake)
-include(cmake/dependencies.cmake)
-include(cmake/wardpost.cmake)
+include(tools/cmake/options.cmake)
+include(tools/cmake/dependencies.cmake)
+include(tools/cmake/wardpost.cmake)
 enable_testing()
 
 # In the order of the layers: a folder may link only folders above it (tools/layers.py checks includes).
-set(WP_FOLDERS base proto secure storage cluster node router gateway client agent library person ctl check bench deploy tests)
+set(WP_FOLDERS base proto storage cluster node router gateway client ctl bench tools deploy tests)
 foreach(folder IN LISTS WP_FOLDERS)
   if(EXISTS ${CMAKE_SOURCE_DIR}/${folder}/CMakeLists.txt)
     add_subdirectory(${folder})

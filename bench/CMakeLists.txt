@@ -1,6 +1,15 @@
-wp_program(wardpost-bench WHOLE SOURCES main.c arguments.c arguments_target.c prepare.c phases.c load.c clients.c tally.c population.c dialect_wardpost.c dialect_mqtt.c process.c figures.c report.c
-  report_json.c hgrm.c page.c series.c laps.c beside.c witness.c faults.c cut.c null_server.c
+wp_sources(check check/*.c)
+list(FILTER check EXCLUDE REGEX "/main\\.c$")
+wp_library(wp_check SOURCES ${check} PUBLIC wp_base wp_proto dep_jansson)
+wp_program(wardpost-check SOURCES check/main.c LINK wp_check)
+
+wp_program(wardpost-bench WHOLE SOURCES *.c
   LINK wp_check wp_client wp_operator wp_proto dep_uv dep_sodium dep_jansson m)
 set_source_files_properties(page.c PROPERTIES
   COMPILE_DEFINITIONS "WP_PAGE_TEMPLATE=\"${CMAKE_CURRENT_SOURCE_DIR}/page.html\""
   OBJECT_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/page.html)
+
+wp_program(wp-bench-fabric SOURCES micro/fabric.c LINK wp_node dep_zmq)
+wp_program(wp-bench-machine SOURCES micro/machine.c LINK wp_machine wp_storage wp_proto)
+wp_program(wp-bench-secure SOURCES micro/secure.c LINK wp_secure wp_proto dep_sodium)
+wp_program(wp-bench-store SOURCES micro/store.c LINK wp_storage wp_base)

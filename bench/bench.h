@@ -9,7 +9,7 @@
 #include "bench/null_server.h"
 #include "bench/report.h"
 #include "bench/witness.h"
-#include "client/playground.h"
+#include "ctl/api/playground.h"
 
 struct wp_bench {
     struct wp_bench_arguments arguments;

@@ -8,7 +8,7 @@
 #include "base/error.h"
 #include "bench/load_inner.h"
 #include "bench/witness.h"
-#include "client/device.h"
+#include "client/mqtt/device.h"
 #include "proto/mqtt/mqtt.h"
 
 #define CONNECT_AT_ONCE 64u /* connections that may be under way together */

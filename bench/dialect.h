@@ -3,7 +3,7 @@
 #ifndef WP_BENCH_DIALECT_H
 #define WP_BENCH_DIALECT_H
 
-#include "client/connection.h"
+#include "client/mqtt/connection.h"
 
 struct wp_dialect_config {
     struct wp_connection_config connection;

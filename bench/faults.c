@@ -20,8 +20,8 @@
 #include "base/clock.h"
 #include "base/error.h"
 #include "bench/cut.h"
-#include "client/operator.h"
-#include "client/playground.h"
+#include "ctl/api/operator.h"
+#include "ctl/api/playground.h"
 
 #define RESTART_S 1.0 /* RestartSec of the units */
 #define LENGTH_S 15.0 /* longer than every lease */

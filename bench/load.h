@@ -15,7 +15,7 @@
 #include "bench/dialect.h"
 #include "bench/laps.h"
 #include "bench/series.h"
-#include "client/profile.h"
+#include "client/mqtt/profile.h"
 #include "proto/envelope.pb-c.h"
 
 #define WP_BENCH_ERRORS_MAX 16u

@@ -7,7 +7,7 @@
 
 #include "base/prng.h"
 #include "bench/load.h"
-#include "client/stream.h"
+#include "client/mqtt/stream.h"
 
 #define STAMP_MAGIC 0x77706273u
 

@@ -9,7 +9,7 @@
 #include <unistd.h>
 
 #include "base/error.h"
-#include "client/operator.h"
+#include "ctl/api/operator.h"
 #include "proto/address.h"
 
 #define PROVISION_AT_ONCE 1000u

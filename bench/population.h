@@ -7,7 +7,7 @@
 #include <stdint.h>
 
 #include "bench/load.h"
-#include "client/playground.h"
+#include "ctl/api/playground.h"
 
 /* `count` identities PREFIX-0000/d ... in a new array for the caller (free). WP_OK or an error with a
  * sentence. */

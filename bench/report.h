@@ -5,10 +5,10 @@
 #include <stdio.h>
 
 #include "bench/beside.h"
+#include "bench/check/verdict.h"
 #include "bench/faults.h"
 #include "bench/load.h"
 #include "bench/process.h"
-#include "check/verdict.h"
 
 #define WP_REPORT_PROCESSES_MAX 32u
 

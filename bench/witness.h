@@ -4,10 +4,10 @@
 #ifndef WP_BENCH_WITNESS_H
 #define WP_BENCH_WITNESS_H
 
+#include "bench/check/checker.h"
+#include "bench/check/verdict.h"
 #include "bench/load.h"
-#include "check/checker.h"
-#include "check/verdict.h"
-#include "client/connection.h"
+#include "client/mqtt/connection.h"
 
 struct wp_witness;
 

@@ -1,5 +1,10 @@
-# The operator's access (playground file, admin socket) is its own library: devices do not need it.
-include(operator.cmake)
+wp_library(wp_client SOURCES mqtt/*.c PUBLIC wp_base wp_proto dep_uv LINK wp_mqtt dep_openssl dep_jansson dep_sodium)
+wp_library(wp_agent SOURCES core/*.c agent/*.c
+  PUBLIC wp_base wp_proto wp_secure wp_client dep_jansson dep_uv LINK dep_sodium dep_sqlite)
+add_subdirectory(lib)
 
-wp_library(wp_client SOURCES connection.c connection_incoming.c connection_publish.c connection_ask.c stream.c device.c retry.c profile.c seen.c
-  PUBLIC wp_base wp_proto dep_uv LINK wp_mqtt dep_openssl dep_jansson dep_sodium)
+# All of the command line but main() is a library, for tests.
+wp_sources(cli cli/*.c)
+list(FILTER cli EXCLUDE REGEX "/main\\.c$")
+wp_library(wp_person SOURCES ${cli} PUBLIC wp_agent wp_client wp_mqtt wp_proto dep_sodium dep_jansson dep_ncurses)
+wp_program(wardpost SOURCES cli/main.c LINK wp_person)

@@ -5,8 +5,8 @@
 #include <jansson.h>
 #include <stdbool.h>
 
-#include "client/operator.h"
-#include "client/playground.h"
+#include "ctl/api/operator.h"
+#include "ctl/api/playground.h"
 #include "proto/address.h"
 
 /* Exit statuses: X(name, number, meaning). Stable; --help prints them. */

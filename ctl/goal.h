@@ -3,7 +3,7 @@
 #ifndef WP_CTL_GOAL_H
 #define WP_CTL_GOAL_H
 
-#include "ctl/cluster.h"
+#include "ctl/verbs/cluster.h"
 
 /* What is waited for: true when it is reached; else how far it is, in words. */
 struct ctl_goal {

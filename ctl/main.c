@@ -8,7 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "ctl/ports.h"
+#include "ctl/playground/ports.h"
 #include "ctl/verbs.h"
 #include "proto/address.h"
 

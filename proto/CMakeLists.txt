@@ -21,8 +21,6 @@ if(WP_ASAN OR WP_FUZZ)
   target_compile_options(wp_schema PRIVATE -w)
 endif()
 
-wp_library(wp_proto SOURCES frame.c schema.c wire.c address.c uuid.c audit.c
-  PUBLIC wp_base wp_schema LINK dep_sodium)
-if(EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/mqtt/CMakeLists.txt)
-  add_subdirectory(mqtt)
-endif()
+wp_library(wp_proto SOURCES *.c PUBLIC wp_base wp_schema LINK dep_sodium)
+wp_library(wp_mqtt SOURCES mqtt/*.c PUBLIC wp_base)
+wp_library(wp_secure SOURCES crypto/*.c PUBLIC wp_base wp_proto LINK dep_sodium)

@@ -22,6 +22,7 @@
 #define WP_FEATURE_LEVEL_MAX 1u
 #endif
 #define WP_PACKET_IDS_PER_LANE 16383u /* of deliveries: docs/protocol.md */
+#define WP_KEY_TEXT_SIZE 41 /* Z85 text of a 32-byte key with its end mark */
 #define WP_FABRIC_HEAD_SIZE 28u
 #define WP_ENTRY_HEAD_SIZE 12u
 #define WP_RECORD_HEAD_SIZE 5u

@@ -1,2 +1,2 @@
-wp_unit_test(test_bench_series SOURCES ${CMAKE_CURRENT_SOURCE_DIR}/unit/test_bench_series.c ${PROJECT_SOURCE_DIR}/bench/series.c LINK wp_base)
+wp_unit_test(test_bench_series SOURCES unit/bench/test_bench_series.c ${PROJECT_SOURCE_DIR}/bench/series.c LINK wp_base)
 wp_program(wp-bench-floor SOURCES perf/floor.c LINK wp_base)

@@ -1,6 +1,6 @@
 # Servers of the next release, as far as it can be told apart: a build that speaks one feature level more. test_rolling.py
 # puts them in the place of the present ones, node by node. Only the greeting names the level.
-add_library(wp_level_next STATIC ${CMAKE_SOURCE_DIR}/node/hello.c)
+add_library(wp_level_next STATIC ${CMAKE_SOURCE_DIR}/node/fabric/hello.c)
 target_link_libraries(wp_level_next PUBLIC wp_flags wp_base wp_proto dep_uv dep_zmq)
 target_compile_options(wp_level_next PRIVATE -UWP_FEATURE_LEVEL_MAX -DWP_FEATURE_LEVEL_MAX=2u)
 foreach(name router gateway)

@@ -1,14 +1,14 @@
 # The simulator (tests/sim/README.md): the cores of every program once more, with seeded bugs that are chosen at run time,
 # on a simulated machine. tests/sim defines what the cores ask of libuv, of ZeroMQ sockets, of clocks and of randomness.
-file(GLOB sim_cores CONFIGURE_DEPENDS ${CMAKE_SOURCE_DIR}/base/*.c ${CMAKE_SOURCE_DIR}/storage/*.c
-  ${CMAKE_SOURCE_DIR}/storage/sim/*.c ${CMAKE_SOURCE_DIR}/cluster/*.c ${CMAKE_SOURCE_DIR}/router/*.c ${CMAKE_SOURCE_DIR}/gateway/*.c)
-list(FILTER sim_cores EXCLUDE REGEX
-  "/(main|bench_[a-z]+|admin[a-z_]*|identity|data_directory|directory|base/clock|base/log)\\.c$")
-foreach(name fabric pace link link_send link_receive lane hello connect listen)
-  list(APPEND sim_cores ${CMAKE_SOURCE_DIR}/node/${name}.c)
+set(sim_cores base/*.c storage/*.c storage/sim/*.c cluster/*/*.c router/state/*.c router/state/*/*.c router/delivery/*.c
+  router/reactor/*.c router/reactor/*/*.c router/admin/roster_change.c router/memory.c gateway/mqtt/*.c gateway/upstream/*.c
+  gateway/relay/*.c node/pace.c node/fabric/link*.c client/mqtt/connection*.c)
+foreach(name fabric lane hello connect listen)
+  list(APPEND sim_cores node/fabric/${name}.c)
 endforeach()
-list(APPEND sim_cores ${CMAKE_SOURCE_DIR}/client/connection.c ${CMAKE_SOURCE_DIR}/client/connection_incoming.c
-  ${CMAKE_SOURCE_DIR}/client/connection_publish.c ${CMAKE_SOURCE_DIR}/client/connection_ask.c)
+list(TRANSFORM sim_cores PREPEND ${CMAKE_SOURCE_DIR}/)
+wp_sources(sim_cores ${sim_cores})
+list(FILTER sim_cores EXCLUDE REGEX "/(storage/directory|base/clock|base/log)\\.c$")
 add_library(wp_sim_cores OBJECT ${sim_cores})
 target_link_libraries(wp_sim_cores PUBLIC wp_flags wp_schema dep_uv dep_raft dep_sodium dep_zmq dep_xxhash dep_jansson)
 target_compile_options(wp_sim_cores PRIVATE -UWP_BUG -DWP_BUG=wp_sim_bug -include ${CMAKE_CURRENT_SOURCE_DIR}/sim/bug.h)

@@ -1,18 +1,18 @@
 wp_unit_test(test_storage_rocks
-  SOURCES unit/test_storage_rocks.c unit/test_storage_rocks_help.c unit/test_storage_suite.c
+  SOURCES unit/storage/test_storage_rocks.c support/storage_rocks_help.c support/storage_suite.c
   LINK wp_storage wp_base)
-wp_unit_test(test_storage_record SOURCES unit/test_storage_record.c LINK wp_storage wp_base)
+wp_unit_test(test_storage_record SOURCES unit/storage/test_storage_record.c LINK wp_storage wp_base)
 wp_unit_test(test_storage_segments
-  SOURCES unit/test_storage_segments.c unit/test_storage_rocks_help.c unit/test_storage_suite.c
+  SOURCES unit/storage/test_storage_segments.c support/storage_rocks_help.c support/storage_suite.c
   LINK wp_storage wp_base)
 wp_unit_test(test_storage_damage
-  SOURCES unit/test_storage_damage.c unit/test_storage_rocks_help.c unit/test_storage_suite.c
+  SOURCES unit/storage/test_storage_damage.c support/storage_rocks_help.c support/storage_suite.c
   LINK wp_storage wp_base dep_rocksdb)
 wp_unit_test(test_storage_disk
-  SOURCES unit/test_storage_disk.c unit/test_storage_rocks_help.c unit/test_storage_suite.c
+  SOURCES unit/storage/test_storage_disk.c support/storage_rocks_help.c support/storage_suite.c
   LINK wp_storage wp_base dep_rocksdb)
 wp_unit_test(test_storage_fails
-  SOURCES unit/test_storage_fails.c unit/test_storage_rocks_help.c unit/test_storage_suite.c
+  SOURCES unit/storage/test_storage_fails.c support/storage_rocks_help.c support/storage_suite.c
   LINK wp_storage wp_base dep_rocksdb)
 foreach(call pwrite pread __pread_chk fdatasync fsync mkdir opendir rename renameat rocksdb_write rocksdb_flush
     rocksdb_ingest_external_file rocksdb_iter_get_error rocksdb_sstfilewriter_open rocksdb_sstfilewriter_put
@@ -20,20 +20,20 @@ foreach(call pwrite pread __pread_chk fdatasync fsync mkdir opendir rename renam
   target_link_options(test_storage_fails PRIVATE -Wl,--wrap=${call})
 endforeach()
 wp_unit_test(test_storage_commit
-  SOURCES unit/test_storage_commit.c unit/test_storage_rocks_help.c unit/test_storage_suite.c
+  SOURCES unit/storage/test_storage_commit.c support/storage_rocks_help.c support/storage_suite.c
   LINK wp_storage wp_base dep_rocksdb)
 target_link_options(test_storage_commit PRIVATE -Wl,--wrap=wp_clock_mono_us)
-set(WP_STORAGE_SHARD_TEST unit/test_storage_shard.c unit/test_storage_rocks_help.c unit/test_storage_suite.c)
+set(WP_STORAGE_SHARD_TEST unit/storage/test_storage_shard.c support/storage_rocks_help.c support/storage_suite.c)
 set(WP_STORAGE_SHARD_WRAPS
   -Wl,--wrap=rocksdb_write,--wrap=rocksdb_flush,--wrap=rocksdb_ingest_external_file,--wrap=wp_segments_append,--wrap=wp_segments_begin)
 wp_unit_test(test_storage_shard SOURCES ${WP_STORAGE_SHARD_TEST} LINK wp_storage wp_base dep_rocksdb)
 target_link_options(test_storage_shard PRIVATE ${WP_STORAGE_SHARD_WRAPS})
-wp_unit_test(test_storage_sim SOURCES unit/test_storage_sim.c unit/test_storage_suite.c LINK wp_storage wp_base)
+wp_unit_test(test_storage_sim SOURCES unit/storage/test_storage_sim.c support/storage_suite.c LINK wp_storage wp_base)
 
 # Seeded bugs (storage/README.md): the same tests against a storage library that has one, and they must fail.
 function(wp_storage_bug number test filter)
   if(NOT TARGET wp_storage_bug${number})
-    list(TRANSFORM WP_STORAGE_SOURCES PREPEND ${CMAKE_SOURCE_DIR}/storage/ OUTPUT_VARIABLE sources)
+    get_target_property(sources wp_storage SOURCES)
     add_library(wp_storage_bug${number} STATIC ${sources})
     target_compile_options(wp_storage_bug${number} PRIVATE -UWP_BUG -DWP_BUG=${number})
     target_link_libraries(wp_storage_bug${number} PUBLIC wp_flags wp_base PRIVATE dep_rocksdb)
@@ -43,17 +43,17 @@ function(wp_storage_bug number test filter)
   set_tests_properties(${name} PROPERTIES LABELS "unit;bug" WILL_FAIL TRUE ENVIRONMENT "WP_TEST_FILTER=${filter}")
 endfunction()
 wp_storage_bug(2 test_storage_disk failed_write_is_never_acknowledged
-  unit/test_storage_disk.c unit/test_storage_rocks_help.c unit/test_storage_suite.c)
+  unit/storage/test_storage_disk.c support/storage_rocks_help.c support/storage_suite.c)
 wp_storage_bug(3 test_storage_damage record_under_a_wrong_key_is_never_served
-  unit/test_storage_damage.c unit/test_storage_rocks_help.c unit/test_storage_suite.c)
+  unit/storage/test_storage_damage.c support/storage_rocks_help.c support/storage_suite.c)
 wp_storage_bug(5 test_storage_shard *crash_at_every_step ${WP_STORAGE_SHARD_TEST})
 target_link_options(test_storage_shard_bug5 PRIVATE ${WP_STORAGE_SHARD_WRAPS})
 wp_storage_bug(1 test_storage_sim crash_keeps_what_was_acknowledged_and_may_tear_the_rest
-  unit/test_storage_sim.c unit/test_storage_suite.c)
+  unit/storage/test_storage_sim.c support/storage_suite.c)
 wp_storage_bug(2 test_storage_sim failed_sync_acknowledges_nothing
-  unit/test_storage_sim.c unit/test_storage_suite.c)
+  unit/storage/test_storage_sim.c support/storage_suite.c)
 wp_storage_bug(3 test_storage_sim flipped_bits_are_never_served
-  unit/test_storage_sim.c unit/test_storage_suite.c)
+  unit/storage/test_storage_sim.c support/storage_suite.c)
 
 # The power-cut shim. Without sanitizers, whatever the preset: it is loaded before anything else.
 add_library(wp_powercut MODULE shim/powercut.c shim/image.c)
@@ -81,8 +81,8 @@ endfunction()
 wp_powercut_child(powercut_child wp_storage)
 wp_powercut_child(powercut_child_bug1 wp_storage_bug1)
 wp_powercut_child(powercut_child_bug2 wp_storage_bug2)
-add_executable(test_storage_powercut unit/test_storage_powercut.c unit/test_storage_rocks_help.c
-  unit/test_storage_suite.c)
+add_executable(test_storage_powercut unit/storage/test_storage_powercut.c support/storage_rocks_help.c
+  support/storage_suite.c)
 target_link_libraries(test_storage_powercut PRIVATE wp_flags wp_storage wp_base dep_cmocka)
 set_target_properties(test_storage_powercut PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/tests)
 add_dependencies(test_storage_powercut wp_powercut powercut_child powercut_child_bug1 powercut_child_bug2)
@@ -105,7 +105,7 @@ endfunction()
 wp_crash_run(crash_run wp_storage)
 wp_crash_run(crash_run_bug1 wp_storage_bug1)
 wp_crash_run(crash_run_bug5 wp_storage_bug5)
-add_executable(crash_images crash/main.c crash/life.c crash/disk.c crash/image.c crash/plan.c crash/examine.c unit/test_storage_rocks_help.c)
+add_executable(crash_images crash/main.c crash/life.c crash/disk.c crash/image.c crash/plan.c crash/examine.c support/storage_rocks_help.c)
 target_link_libraries(crash_images PRIVATE wp_flags wp_storage wp_base dep_xxhash dep_cmocka)
 set_target_properties(crash_images PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/tests)
 add_dependencies(crash_images wp_recorder crash_run crash_run_bug1 crash_run_bug5)

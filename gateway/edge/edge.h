@@ -11,7 +11,7 @@
 #include <uv.h>
 
 #include "gateway/edge/tls.h"
-#include "gateway/gateway.h"
+#include "gateway/relay/gateway.h"
 
 enum wp_edge_kind { WP_EDGE_MQTT, WP_EDGE_MQTTS, WP_EDGE_WS, WP_EDGE_WSS, WP_EDGE_KIND_COUNT };
 

@@ -20,7 +20,7 @@
 #include "tests/crash/disk.h"
 #include "tests/crash/examine.h"
 #include "tests/crash/life.h"
-#include "tests/unit/test_storage_rocks.h"
+#include "tests/support/storage_rocks.h"
 
 #define SEEN_SLOTS (1u << 20)
 #define LIFE_STEPS 25u

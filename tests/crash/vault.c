@@ -14,11 +14,11 @@
 
 #include "base/error.h"
 #include "base/prng.h"
-#include "router/vault.h"
+#include "router/reactor/devices/vault.h"
 #include "storage/file.h"
 #include "tests/crash/disk.h"
 #include "tests/crash/life.h"
-#include "tests/unit/test_storage_rocks.h"
+#include "tests/support/storage_rocks.h"
 
 #define STEPS 60u /* of a life */
 #define LIVES 4u

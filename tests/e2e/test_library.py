@@ -11,7 +11,7 @@ def test_the_example_answers_through_an_installed_library(playground, tmp_path):
     run("cmake", "--install", BUILD, "--prefix", root, check=0)
     found = {**os.environ, "PKG_CONFIG_PATH": str(root / "lib/pkgconfig")}
     flags = run("pkg-config", "--cflags", "--libs", "wardpost", check=0, env=found).stdout.split()
-    example = (ROOT / "library/example.c").read_text()
+    example = (ROOT / "client/lib/example.c").read_text()
     assert "60000" in example
     (tmp_path / "pong.c").write_text(example.replace("60000", "10"))  # many quiet times go by before the ping
     run("cc", "-Wall", "-Wextra", "-Werror", "-std=c11", "-o", tmp_path / "pong", tmp_path / "pong.c", *flags, check=0)
@@ -38,7 +38,7 @@ LOOP = '''
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
-#include "library/wardpost.h"
+#include "client/lib/wardpost.h"
 
 /* A loop that waits for its own input and for messages at once; each line of input is sent to alice. */
 int main(int argc, char **argv)
@@ -103,7 +103,7 @@ def test_a_loop_of_its_own_waits_for_messages_and_for_more(people, tmp_path):
 def test_a_home_without_a_device_is_a_sentence(tmp_path):
     program = tmp_path / "open.c"
     program.write_text('''
-#include "library/wardpost.h"
+#include "client/lib/wardpost.h"
 #include <stdio.h>
 int main(int argc, char **argv)
 {

@@ -69,7 +69,7 @@ def test_metrics_exist():
 
 
 def test_every_alarm_of_the_status_is_explained():
-    table = (ROOT / "router/overview.h").read_text().split("#define WP_ALARM_TABLE(X)")[1].split("enum ")[0]
+    table = (ROOT / "cluster/meta/overview.h").read_text().split("#define WP_ALARM_TABLE(X)")[1].split("enum ")[0]
     words = re.findall(r'X\(WP_ALARM_\w+, "([a-z-]+)"\)', table)
     assert len(words) >= 6 and [word for word in words if f"| `{word}` |" not in PAGE] == []
 

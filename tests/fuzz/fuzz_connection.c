@@ -7,7 +7,7 @@
 
 #include "base/assert.h"
 #include "base/error.h"
-#include "client/connection.h"
+#include "client/mqtt/connection.h"
 #include "proto/mqtt/mqtt.h"
 
 #define RECORD_HEAD 2u

@@ -6,7 +6,7 @@
 
 #include "base/assert.h"
 #include "base/error.h"
-#include "gateway/session.h"
+#include "gateway/mqtt/session.h"
 
 #define RECORD_HEAD 2u
 

@@ -6,7 +6,7 @@
 
 #include "base/assert.h"
 #include "base/error.h"
-#include "tests/unit/test_mqtt_support.h"
+#include "tests/unit/proto/test_mqtt_support.h"
 
 #define PACKET_SIZE_MAX (1u << 20)
 #define ARENA_LIMIT (4u << 20)

@@ -7,7 +7,7 @@
 
 #include "base/assert.h"
 #include "base/error.h"
-#include "cluster/replica.h"
+#include "cluster/raft/replica.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

@@ -6,10 +6,10 @@
 
 #include "base/assert.h"
 #include "base/error.h"
-#include "secure/letter.h"
-#include "secure/link.h"
-#include "secure/sessions.h"
-#include "tests/unit/secure_fixture.h"
+#include "proto/crypto/letter.h"
+#include "proto/crypto/link.h"
+#include "proto/crypto/sessions.h"
+#include "tests/support/secure_fixture.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

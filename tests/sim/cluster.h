@@ -3,9 +3,9 @@
 #ifndef WP_SIM_CLUSTER_H
 #define WP_SIM_CLUSTER_H
 
-#include "gateway/gateway.h"
-#include "node/keys.h"
-#include "router/reactor.h"
+#include "gateway/relay/gateway.h"
+#include "node/fabric/keys.h"
+#include "router/reactor/reactor.h"
 #include "tests/sim/world.h"
 
 #define SIM_ROUTERS_MAX 8u /* founders and those that are added later */

@@ -1,7 +1,7 @@
 /* See faults.h. One step draws at most one fault; what it breaks it also repairs, later. */
 #include "tests/sim/faults.h"
 
-#include "router/reactor_state.h"
+#include "router/reactor/reactor_state.h"
 #include "tests/sim/cluster.h"
 #include "tests/sim/disk.h"
 #include "tests/sim/net.h"

@@ -5,7 +5,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "client/connection.h"
+#include "client/mqtt/connection.h"
 #include "proto/uuid.h"
 
 #define SIM_DEVICES_MAX 32u

@@ -8,8 +8,8 @@
 
 #include "base/assert.h"
 #include "base/error.h"
-#include "node/port.h"
-#include "node/zap.h"
+#include "node/fabric/port.h"
+#include "node/fabric/zap.h"
 #include "tests/sim/zap.h"
 
 #define RECONNECT_US 100000u

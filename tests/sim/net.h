@@ -9,7 +9,7 @@
 #ifndef WP_SIM_NET_H
 #define WP_SIM_NET_H
 
-#include "node/zloop.h"
+#include "node/fabric/zloop.h"
 #include "tests/sim/world.h"
 
 #define SIM_PROCESSES_MAX 24u

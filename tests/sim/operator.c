@@ -6,8 +6,8 @@
 #include <string.h>
 
 #include "base/error.h"
-#include "router/reactor_meta.h"
-#include "router/reactor_state.h"
+#include "router/reactor/reactor_state.h"
+#include "router/reactor/replicas/meta.h"
 #include "tests/sim/disk.h"
 #include "tests/sim/orders.h"
 

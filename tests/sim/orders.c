@@ -5,7 +5,7 @@
 
 #include "base/assert.h"
 #include "base/error.h"
-#include "router/reactor_meta.h"
+#include "router/reactor/replicas/meta.h"
 #include "tests/sim/cluster.h"
 
 #define PATIENCE_US 6000000u /* the product answers within 5 s, if only that it does not know */

@@ -3,7 +3,7 @@
 #define WP_SIM_ORDERS_H
 
 #include "proto/schema.h"
-#include "router/roster_change.h"
+#include "router/admin/roster_change.h"
 
 struct sim_order {
     struct wp_roster_change

@@ -7,10 +7,10 @@
 
 #include "base/assert.h"
 #include "base/error.h"
-#include "client/connection.h"
+#include "client/mqtt/connection.h"
 #include "proto/address.h"
 #include "proto/frame.h"
-#include "router/machine.h"
+#include "router/state/machine.h"
 #include "tests/sim/cluster.h"
 #include "tests/sim/edge.h"
 #include "tests/sim/history.h"

@@ -14,8 +14,8 @@
 
 #include "base/assert.h"
 #include "base/error.h"
-#include "cluster/replica_step.h"
-#include "router/reactor_state.h"
+#include "cluster/raft/replica_step.h"
+#include "router/reactor/reactor_state.h"
 #include "storage/sim/sim.h"
 #include "tests/sim/bug.h"
 #include "tests/sim/cluster.h"

@@ -11,7 +11,7 @@
 
 #include "base/assert.h"
 #include "base/error.h"
-#include "router/machine.h"
+#include "router/state/machine.h"
 #include "tests/sim/history.h"
 #include "tests/sim/orders.h"
 #include "tests/sim/people.h"

@@ -5,7 +5,7 @@
 #include <stdbool.h>
 #include <stddef.h>
 
-#include "node/zap.h"
+#include "node/fabric/zap.h"
 
 /* `own_key`: the public key of the process. */
 struct wp_zap *sim_zap_create(const char *own_key);

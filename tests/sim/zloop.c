@@ -1,5 +1,5 @@
 /* node/zloop.h on the world's queue: a socket that is ready is an event. */
-#include "node/zloop.h"
+#include "node/fabric/zloop.h"
 
 #include <stdlib.h>
 

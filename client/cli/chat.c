@@ -1,0 +1,445 @@
+/* Why: everything that a conversation knows follows from events and answers of the agent, so a test can tell
+ * it a story and look at the screen.
+ *
+ * Invariants:
+ *   1. `messages` is sorted by key, holds each key once, and lacks none between its first and its last.
+ *   2. What was typed belongs to one conversation and is never sent to another.
+ *   3. A message is marked as read when its end was on the screen. */
+#include "client/cli/chat.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/error.h"
+#include "client/cli/chat_state.h"
+#include "client/cli/show.h"
+
+#define PAGE_COUNT 60  /* messages asked for at a time */
+#define FAR_COUNT 1000 /* on the way to one that was found, or the first new one */
+#define KEPT_COUNT 240 /* messages, or four screens of them */
+
+const char *const wp_chat_lanes[WP_CHAT_LANES] = {"routine", "urgent", "stat"};
+
+void wp_chat_ask(struct wp_chat *chat, json_t *request)
+{
+    const json_t *other;
+    size_t i;
+    json_array_foreach(chat->requests, i, other)
+    {
+        if (json_equal(other, request)) {
+            json_decref(request);
+            return;
+        }
+    }
+    json_array_append_new(chat->requests, request);
+}
+
+int wp_chat_create(const char *open, struct wp_chat **ret_chat)
+{
+    struct wp_chat *chat = calloc(1, sizeof *chat);
+    if (!chat) {
+        return WP_E_NOMEM;
+    }
+    chat->chats = json_array();
+    chat->contacts = json_array();
+    chat->messages = json_array();
+    chat->drafts = json_object();
+    chat->requests = json_array();
+    if (!chat->chats || !chat->contacts || !chat->messages || !chat->drafts || !chat->requests) {
+        wp_chat_destroy(&chat);
+        return WP_E_NOMEM;
+    }
+    wp_chat_refresh(chat);
+    if (open) {
+        wp_chat_open(chat, open);
+    }
+    *ret_chat = chat;
+    return WP_OK;
+}
+
+void wp_chat_destroy(struct wp_chat **chat)
+{
+    struct wp_chat *taken = *chat;
+    *chat = NULL;
+    if (!taken) {
+        return;
+    }
+    json_t *parts[] = {taken->state, taken->chats, taken->contacts, taken->messages, taken->drafts,
+        taken->requests, taken->found};
+    for (size_t i = 0; i < sizeof parts / sizeof parts[0]; i++) {
+        json_decref(parts[i]);
+    }
+    wp_edit_free(&taken->edit);
+    explicit_bzero(taken, sizeof *taken);
+    free(taken);
+}
+
+static void page_ask(struct wp_chat *chat)
+{
+    wp_chat_ask(
+        chat, json_pack("{s:s, s:s, s:i}", "do", "messages", "chat", chat->name, "count", PAGE_COUNT));
+}
+
+/* The line "new" stands above the oldest message that was new when it came into sight. */
+static void unread_note(struct wp_chat *chat)
+{
+    json_t *message;
+    size_t i;
+    json_array_foreach(chat->messages, i, message)
+    {
+        if (wp_show_new(message)) {
+            json_int_t key = wp_json_number(message, "key");
+            chat->unread_key = chat->unread_key && chat->unread_key < key ? chat->unread_key : key;
+            return;
+        }
+    }
+}
+
+void wp_chat_draft_keep(struct wp_chat *chat)
+{
+    if (chat->edit.size > 0) {
+        json_t *draft = json_pack("{s:s, s:i}", "text", chat->edit.text, "lane", (int)chat->lane);
+        json_object_update_missing(draft, json_object_get(chat->drafts, chat->name));
+        json_object_set_new(chat->drafts, chat->name, draft);
+    } else {
+        json_object_del(chat->drafts, chat->name);
+    }
+}
+
+static void draft_show(struct wp_chat *chat)
+{
+    const json_t *draft = json_object_get(chat->drafts, chat->name);
+    wp_edit_set(&chat->edit, wp_json_text(draft, "text"));
+    chat->lane = (enum wp_chat_lane)wp_json_number(draft, "lane");
+}
+
+/* The view begins where something is new, else at the end. */
+static void view_begin(struct wp_chat *chat)
+{
+    chat->unread_key = 0;
+    chat->older_asked = false;
+    chat->jump = true;
+    chat->scroll = 0;
+    unread_note(chat);
+    page_ask(chat);
+}
+
+void wp_chat_open(struct wp_chat *chat, const char *name)
+{
+    if (strcmp(chat->name, name) != 0) {
+        snprintf(chat->name, sizeof chat->name, "%s", name);
+        json_array_clear(chat->messages);
+        chat->older_done = false;
+        wp_edit_free(&chat->edit); /* older lines were for somebody else */
+    }
+    chat->mode = WP_CHAT_TALK;
+    chat->sought_key = 0;
+    draft_show(chat);
+    view_begin(chat);
+}
+
+void wp_chat_top(struct wp_chat *chat)
+{
+    chat->chosen = 0;
+    chat->picked = false;
+}
+
+void wp_chat_older(struct wp_chat *chat)
+{
+    json_int_t first = wp_json_number(json_array_get(chat->messages, 0), "key");
+    if (!chat->older_done && !chat->older_asked && first > 0) {
+        chat->older_asked = true;
+        wp_chat_ask(chat, json_pack("{s:s, s:s, s:I, s:i}", "do", "messages", "chat", chat->name, "before",
+                              first, "count", chat->jump ? FAR_COUNT : PAGE_COUNT));
+    }
+}
+
+/* Puts a message where its key says, in the place of an older version of it. */
+static void message_put(struct wp_chat *chat, json_t *message)
+{
+    json_int_t key = wp_json_number(message, "key");
+    size_t at = json_array_size(chat->messages);
+    while (at > 0 && wp_json_number(json_array_get(chat->messages, at - 1), "key") > key) {
+        at--;
+    }
+    if (at > 0 && wp_json_number(json_array_get(chat->messages, at - 1), "key") == key) {
+        json_array_set(chat->messages, at - 1, message);
+    } else {
+        json_array_insert(chat->messages, at, message);
+    }
+}
+
+/* Nobody looks at what is far above the end; scrolling up asks for it again. */
+static void messages_trim(struct wp_chat *chat)
+{
+    size_t kept = 4 * (size_t)chat->page > KEPT_COUNT ? 4 * (size_t)chat->page : KEPT_COUNT;
+    bool wanted = chat->mode == WP_CHAT_TALK && (chat->scroll > 0 || chat->jump);
+    if (wanted || json_array_size(chat->messages) < 2 * kept) {
+        return;
+    }
+    while (json_array_size(chat->messages) > kept) {
+        json_array_remove(chat->messages, 0);
+    }
+    chat->older_done = false;
+}
+
+/* One that changed or came. What stands before the messages that were asked for comes with those between. */
+static void message_take(struct wp_chat *chat, json_t *message)
+{
+    json_int_t first = wp_json_number(json_array_get(chat->messages, 0), "key");
+    if (strcmp(wp_json_text(message, "chat"), chat->name) != 0) {
+        return;
+    }
+    if (chat->older_done || (first > 0 && wp_json_number(message, "key") >= first)) {
+        message_put(chat, message);
+        messages_trim(chat);
+    } else if (first == 0) {
+        page_ask(chat);
+    }
+}
+
+/* The agent counts them all. */
+json_int_t wp_chat_older_new(const struct wp_chat *chat, bool *ret_stat)
+{
+    json_int_t count = 0;
+    const json_t *row, *message;
+    size_t i;
+    *ret_stat = false;
+    json_array_foreach(chat->chats, i, row)
+    {
+        if (strcmp(wp_json_text(row, "chat"), chat->name) == 0) {
+            count = wp_json_number(row, "unread");
+            *ret_stat = wp_json_true(row, "stat");
+        }
+    }
+    json_array_foreach(chat->messages, i, message)
+    {
+        if (wp_show_new(message)) {
+            count--;
+            *ret_stat = *ret_stat && strcmp(wp_json_text(message, "lane"), "stat") != 0;
+        }
+    }
+    *ret_stat = *ret_stat && count > 0;
+    return count > 0 ? count : 0;
+}
+
+static void messages_take(struct wp_chat *chat, const json_t *request, const json_t *answer)
+{
+    json_t *messages = json_object_get(answer, "messages"), *message;
+    size_t i;
+    json_int_t before = wp_json_number(request, "before");
+    if (strcmp(wp_json_text(request, "chat"), chat->name) != 0) {
+        return; /* another one was opened meanwhile */
+    }
+    if (before && before != wp_json_number(json_array_get(chat->messages, 0), "key")) {
+        chat->older_asked = false; /* asked before everything began anew */
+        return;
+    }
+    json_array_foreach(messages, i, message)
+    {
+        message_put(chat, message);
+    }
+    if (before || json_array_size(messages) == 0) {
+        chat->older_done = json_array_size(messages) == 0;
+        chat->older_asked = false;
+    }
+    unread_note(chat);
+}
+
+static void state_take(struct wp_chat *chat, const json_t *state)
+{
+    json_decref(chat->state);
+    chat->state = json_deep_copy(state);
+    if (wp_json_true(state, "locked")) {
+        const char *refused = wp_json_text(state, "refused");
+        chat->over = true;
+        snprintf(chat->why, sizeof chat->why, "%s",
+            strcmp(refused, "locked") == 0  ? "the administrator locked this device; ask them to unlock it"
+            : strcmp(refused, "wiped") == 0 ? "the administrator wiped this device; ask them for a new link"
+            : strcmp(refused, "removed") == 0
+                ? "the administrator removed this device; ask them for a new link"
+                : "this device is locked; to open it: wardpost chat");
+    }
+}
+
+static void list_take(json_t **list, const json_t *answer, const char *name)
+{
+    json_t *found = json_object_get(answer, name);
+    if (json_is_array(found)) {
+        json_decref(*list);
+        *list = json_incref(found);
+    }
+}
+
+/* The chosen conversation stays chosen when another one moves to the top: Enter opens what was looked at. One
+ * that nobody went to and that leaves the screen on its way down does not take the view along, away from what
+ * is new. */
+static void chats_take(struct wp_chat *chat, const json_t *answer)
+{
+    json_t *before = json_incref(chat->chats);
+    const char *chosen = wp_json_text(json_array_get(before, chat->chosen), "chat");
+    const json_t *row;
+    size_t i, place = chat->chosen;
+    list_take(&chat->chats, answer, "chats");
+    json_array_foreach(chat->chats, i, row)
+    {
+        place = strcmp(wp_json_text(row, "chat"), chosen) == 0 ? i : place;
+    }
+    if (!chat->found) {
+        chat->chosen = !chat->picked && place >= chat->rows ? 0 : place;
+    }
+    json_decref(before);
+}
+
+void wp_chat_event(struct wp_chat *chat, const json_t *event)
+{
+    json_t *message = json_object_get(event, "message");
+    if (strcmp(wp_json_text(event, "event"), "state") == 0) {
+        state_take(chat, event);
+        return;
+    }
+    if (strcmp(wp_json_text(event, "event"), "delete") == 0) {
+        if (strcmp(wp_json_text(event, "chat"), chat->name) == 0) {
+            json_array_clear(chat->messages);
+            page_ask(chat);
+        }
+        wp_chat_ask(chat, json_pack("{s:s}", "do", "chats"));
+        return;
+    }
+    if (strcmp(wp_json_text(event, "event"), "stop") == 0) {
+        chat->over = true;
+        snprintf(chat->why, sizeof chat->why, "%s", "this device was stopped; to go on: wardpost chat");
+        return;
+    }
+    if (!json_is_object(message)) {
+        return;
+    }
+    message_take(chat, message);
+    unread_note(chat);
+    wp_chat_ask(chat, json_pack("{s:s}", "do", "chats"));
+    if (wp_json_true(message, "mine") && !wp_json_true(chat->state, "online")) {
+        wp_chat_ask(chat, json_pack("{s:s}", "do", "state")); /* how many wait */
+    }
+    if (wp_json_true(message, "changed")) {
+        wp_chat_ask(chat, json_pack("{s:s}", "do", "contacts"));
+    }
+}
+
+bool wp_chat_wants(const struct wp_chat *chat)
+{
+    return json_array_size(chat->requests) > 0;
+}
+
+void wp_chat_refresh(struct wp_chat *chat)
+{
+    static const char *const verbs[] = {"watch", "state", "chats", "contacts"};
+    for (size_t i = 0; i < sizeof verbs / sizeof verbs[0]; i++) {
+        wp_chat_ask(chat, json_pack("{s:s}", "do", verbs[i]));
+    }
+    if (chat->name[0]) { /* more than a page may have come meanwhile: what is here has no end to join */
+        json_array_clear(chat->messages);
+        chat->older_done = false;
+        view_begin(chat);
+    }
+}
+
+json_t *wp_chat_request(struct wp_chat *chat)
+{
+    json_t *request = json_incref(json_array_get(chat->requests, 0));
+    if (request) {
+        json_array_remove(chat->requests, 0);
+    }
+    return request;
+}
+
+static enum wp_chat_lane lane_find(const char *name)
+{
+    enum wp_chat_lane lane = WP_CHAT_STAT;
+    while (lane > WP_CHAT_ROUTINE && strcmp(wp_chat_lanes[lane], name) != 0) {
+        lane--;
+    }
+    return lane;
+}
+
+/* The text goes back to where it was typed, before what was begun there meanwhile, as urgent as it was. */
+static void send_undo(struct wp_chat *chat, const char *name, const json_t *request)
+{
+    const json_t *draft = json_object_get(chat->drafts, name);
+    enum wp_chat_lane lane = lane_find(wp_json_text(request, "lane")),
+                      other = (enum wp_chat_lane)wp_json_number(draft, "lane");
+    json_object_set_new(chat->drafts, name,
+        json_pack("{s:s++, s:i}", "text", wp_json_text(request, "text"), draft ? "\n" : "",
+            wp_json_text(draft, "text"), "lane", (int)(lane > other ? lane : other)));
+}
+
+/* Those that were sent after it and still wait here come back with it: none passes another. */
+static void send_failed(struct wp_chat *chat, const json_t *request, int error, const char *text)
+{
+    const char *to = wp_json_text(request, "to"), *team = wp_json_text(request, "team");
+    char name[WP_NAME_SIZE_MAX + 2];
+    snprintf(name, sizeof name, "%c%s", to[0] ? '@' : '#', to[0] ? to : team);
+    bool open = chat->mode == WP_CHAT_TALK && strcmp(name, chat->name) == 0;
+    if (open) {
+        wp_chat_draft_keep(chat);
+    }
+    for (size_t i = json_array_size(chat->requests); i > 0; i--) {
+        const json_t *later = json_array_get(chat->requests, i - 1);
+        if (strcmp(wp_json_text(later, "do"), "send") == 0 && strcmp(wp_json_text(later, "to"), to) == 0 &&
+            strcmp(wp_json_text(later, "team"), team) == 0) {
+            send_undo(chat, name, later);
+            json_array_remove(chat->requests, i - 1);
+        }
+    }
+    send_undo(chat, name, request);
+    json_t *draft = json_object_get(chat->drafts, name);
+    json_object_set_new(draft, "error", json_integer(error));
+    json_object_set_new(draft, "why", json_string(text));
+    if (open) {
+        draft_show(chat);
+    }
+    snprintf(chat->notice, sizeof chat->notice, "not sent%s%s: %s", open ? "" : " to ",
+        open ? "" : name + (name[0] == '@'), text);
+}
+
+void wp_chat_answer(
+    struct wp_chat *chat, const json_t *request, int error, const char *text, const json_t *answer)
+{
+    const char *verb = wp_json_text(request, "do");
+    if (error == WP_E_TIMEOUT && strcmp(verb, "send") == 0) {
+        snprintf(chat->notice, sizeof chat->notice, "%s",
+            "no answer: the message may still leave; look before you write it again");
+    } else if (error && strcmp(verb, "send") == 0) {
+        send_failed(chat, request, error, text);
+    } else if (error) {
+        snprintf(chat->notice, sizeof chat->notice, "%s", text);
+        chat->jump = false; /* what it waits for does not come */
+    } else if (strcmp(verb, "state") == 0) {
+        state_take(chat, answer);
+    } else if (strcmp(verb, "chats") == 0) {
+        chats_take(chat, answer);
+    } else if (strcmp(verb, "contacts") == 0) {
+        list_take(&chat->contacts, answer, "contacts");
+    } else if (strcmp(verb, "messages") == 0) {
+        messages_take(chat, request, answer);
+    } else if (strcmp(verb, "send") == 0 || strcmp(verb, "plain") == 0) {
+        message_take(chat, json_object_get(answer, "message"));
+        wp_chat_ask(chat, json_pack("{s:s}", "do", "chats"));
+    } else if (strcmp(verb, "search") == 0) {
+        wp_chat_found(chat, answer);
+    } /* what was read comes as an event */
+}
+
+json_t *wp_chat_drafts(struct wp_chat *chat)
+{
+    if (chat->mode == WP_CHAT_TALK) {
+        wp_chat_draft_keep(chat);
+    }
+    return chat->drafts;
+}
+
+bool wp_chat_over(const struct wp_chat *chat, const char **ret_why)
+{
+    *ret_why = chat->why;
+    return chat->over;
+}

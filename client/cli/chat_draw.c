@@ -1,0 +1,445 @@
+/* The screen of a conversation, from its end upwards, and of the list. A wide terminal shows both beside each
+ * other. */
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "client/cli/chat_message.h"
+#include "client/cli/chat_state.h"
+#include "client/cli/show.h"
+#include "client/cli/text.h"
+
+#define BESIDE_COLUMNS 100u /* from here on the list stays beside the conversation */
+#define LIST_COLUMNS 28u
+#define NAME_COLUMNS_MAX 14u
+#define INPUT_ROWS_MAX 6
+
+static const char *name_shown(const char *chat)
+{
+    return chat[0] == '@' ? chat + 1 : chat;
+}
+
+/* In other conversations than the open one; `ret_stat` is one with a STAT message, or NULL. */
+static json_int_t unread_elsewhere(const struct wp_chat *chat, const char **ret_stat)
+{
+    json_int_t count = 0;
+    const json_t *row;
+    size_t i;
+    *ret_stat = NULL;
+    json_array_foreach(chat->chats, i, row)
+    {
+        const char *name = wp_json_text(row, "chat");
+        json_int_t unread = wp_json_number(row, "unread");
+        if (unread > 0 && chat->mode == WP_CHAT_TALK && strcmp(name, chat->name) != 0) {
+            count += unread;
+            *ret_stat = wp_json_true(row, "stat") ? name : *ret_stat;
+        }
+    }
+    return count;
+}
+
+static const json_t *contact_of(const struct wp_chat *chat)
+{
+    const json_t *contact;
+    size_t i;
+    json_array_foreach(chat->contacts, i, contact)
+    {
+        if (chat->name[0] == '@' && strcmp(wp_json_text(contact, "user"), chat->name + 1) == 0) {
+            return contact;
+        }
+    }
+    return NULL;
+}
+
+/* The first row, and below it what a person must know: STAT elsewhere, no connection. Returns the rows taken.
+ */
+static int head_draw(const struct wp_chat *chat, struct wp_canvas *canvas, uint64_t now_ms)
+{
+    const json_t *contact = chat->mode == WP_CHAT_TALK ? contact_of(chat) : NULL;
+    const char *stat,
+        *you = canvas->columns < 40 ? "" : "you are "; /* else it seems to be said of the name */
+    char right[96] = "", count[40] = "", left[200], offline[400];
+    json_int_t unread = unread_elsewhere(chat, &stat);
+    if (unread > 0 && canvas->columns >= 50) {
+        snprintf(count, sizeof count, "%lld unread elsewhere  ", (long long)unread);
+    }
+    if (chat->state) {
+        const char *connection = wp_json_true(chat->state, "online") ? "online" : "offline";
+        snprintf(right, sizeof right, "%s%s%s ", count, you, connection);
+    }
+    if (chat->mode == WP_CHAT_TALK) {
+        snprintf(left, sizeof left, " %s%s", name_shown(chat->name),
+            wp_json_true(contact, "verified") ? "  ✓ verified" : "");
+    } else if (chat->found) {
+        snprintf(left, sizeof left, " %zu found", json_array_size(chat->found));
+    } else {
+        snprintf(left, sizeof left, " wardpost  %s", wp_json_text(chat->state, "user"));
+    }
+    unsigned columns = wp_text_columns(right, strlen(right)), end = canvas->columns;
+    wp_canvas_fill(canvas, 0, 0, canvas->columns, WP_LOOK_BAR, " ");
+    if (columns + 12 <= canvas->columns) {
+        end -= columns;
+        wp_canvas_say(canvas, 0, end, canvas->columns, WP_LOOK_BAR, right);
+    }
+    wp_canvas_say(canvas, 0, 0, end - 1, WP_LOOK_BAR, left);
+    wp_show_offline(chat->state, now_ms, offline, sizeof offline);
+    int row = 1, rows_end = canvas->rows >= 12  ? 4
+                            : canvas->rows >= 7 ? 2
+                                                : 1; /* a small screen is for messages */
+    if (stat && row < rows_end) {
+        unsigned column = wp_canvas_say(canvas, row, 1, canvas->columns, WP_LOOK_STAT, " STAT ") + 1;
+        snprintf(left, sizeof left, "unread from %s: Esc goes to the chats", name_shown(stat));
+        wp_canvas_say(canvas, row++, column, canvas->columns, WP_LOOK_STRONG, left);
+    }
+    size_t size = strlen(offline), next = 0;
+    for (const char *text = offline; size > 0 && row < rows_end; text += next, size -= next, row++) {
+        size_t line = wp_text_line(text, size, canvas->columns > 2 ? canvas->columns - 2 : 1, &next);
+        wp_canvas_put(canvas, row, 1, canvas->columns, WP_LOOK_WARNING, text, line);
+    }
+    return row;
+}
+
+/* -- the list */
+
+static void list_row_draw(const struct wp_chat *chat, struct wp_canvas *canvas, const struct wp_area *area,
+    int row, size_t index, uint64_t now_ms)
+{
+    const json_t *entry = json_array_get(wp_chat_rows(chat), index), *last = json_object_get(entry, "last");
+    const char *name = wp_json_text(entry, "chat");
+    json_int_t unread = wp_json_number(entry, "unread");
+    bool stat = wp_json_true(entry, "stat"), stat_last = strcmp(wp_json_text(last, "lane"), "stat") == 0;
+    bool chosen =
+        chat->mode == WP_CHAT_TALK && !chat->found ? strcmp(name, chat->name) == 0 : index == chat->chosen;
+    enum wp_look look = chosen ? WP_LOOK_CHOSEN : unread ? WP_LOOK_STRONG : WP_LOOK_PLAIN;
+    unsigned right = area->right, name_end = area->left + 6 + NAME_COLUMNS_MAX;
+    char count[16] = "", when[32], failure[400];
+    if (unread > 0) {
+        snprintf(count, sizeof count, unread > 99 ? "99+" : "%lld", (long long)unread);
+    }
+    wp_show_when((uint64_t)wp_json_number(last, "time"), now_ms, when, sizeof when);
+    wp_canvas_fill(canvas, row, area->left, right, look, " ");
+    wp_canvas_say(canvas, row, area->left + 4 - (unsigned)strlen(count), right, look, count);
+    wp_canvas_say(canvas, row, area->left + 5, right > name_end ? name_end : right, look, name_shown(name));
+    if (right - area->left <= LIST_COLUMNS) {
+        const char *end = stat ? " STAT " : when;
+        unsigned columns = wp_text_columns(end, strlen(end));
+        bool fits =
+            wp_text_columns(name_shown(name), strlen(name_shown(name))) + 7 + columns <= right - area->left;
+        wp_canvas_say(canvas, row, fits || stat ? right - columns - 1 : right, right,
+            stat     ? WP_LOOK_STAT
+            : chosen ? look
+                     : WP_LOOK_FAINT,
+            end);
+        return;
+    }
+    unsigned column = name_end + 1;
+    wp_canvas_say(canvas, row, column, right, chosen ? look : WP_LOOK_FAINT, when);
+    column += 11;
+    if (stat || stat_last) {
+        column = wp_canvas_say(canvas, row, column, right, WP_LOOK_STAT, " STAT ") + 1;
+        column = wp_canvas_say(canvas, row, column, right, look, stat_last ? "" : "unread; ");
+    }
+    wp_show_failure(last, failure, sizeof failure);
+    if (failure[0]) {
+        column = wp_canvas_say(canvas, row, column, right, chosen ? look : WP_LOOK_FAILED, "✗ ");
+    }
+    if (wp_json_true(last, "mine")) {
+        column = wp_canvas_say(canvas, row, column, right, look, "you: ");
+    }
+    char *text = wp_show_text(last, false);
+    wp_canvas_say(canvas, row, column, right, look, text ? text : "");
+    free(text);
+}
+
+static void list_draw(
+    struct wp_chat *chat, struct wp_canvas *canvas, const struct wp_area *area, uint64_t now_ms)
+{
+    size_t count = json_array_size(wp_chat_rows(chat)),
+           rows = area->bottom > area->top ? (size_t)(area->bottom - area->top) : 0;
+    size_t chosen = chat->mode == WP_CHAT_TALK && !chat->found ? 0 : chat->chosen;
+    size_t first = chosen >= rows ? chosen + 1 - rows : 0;
+    chat->rows = rows;
+    if (count == 0 && area->right - area->left > LIST_COLUMNS) {
+        wp_canvas_say(canvas, area->top + 1, area->left + 2, area->right, WP_LOOK_PLAIN, "No messages yet.");
+        wp_canvas_say(canvas, area->top + 2, area->left + 2, area->right, WP_LOOK_PLAIN,
+            "Press n and type a name: bob, or #icu for a team.");
+    }
+    for (size_t i = 0; i < rows && first + i < count; i++) {
+        list_row_draw(chat, canvas, area, area->top + (int)i, first + i, now_ms);
+    }
+}
+
+/* -- the conversation */
+
+static unsigned name_columns(const struct wp_chat *chat, unsigned wide)
+{
+    unsigned columns = 3, most = wide / 5 < 7 ? 7 : wide / 5 > NAME_COLUMNS_MAX ? NAME_COLUMNS_MAX : wide / 5;
+    const json_t *message;
+    size_t i;
+    json_array_foreach(chat->messages, i, message)
+    {
+        unsigned more = (unsigned)strlen(wp_json_text(message, "from")); /* names are ASCII */
+        columns = !wp_json_true(message, "mine") && more > columns ? more : columns;
+    }
+    return columns < most ? columns : most;
+}
+
+/* The number of messages up to the one that the view hangs on. */
+static size_t messages_above(const struct wp_chat *chat)
+{
+    size_t count = json_array_size(chat->messages);
+    while (chat->scroll > 0 && count > 0 &&
+           wp_json_number(json_array_get(chat->messages, count - 1), "key") > chat->bottom_key) {
+        count--;
+    }
+    return count;
+}
+
+/* From the end upwards; those whose end is on the screen were read then, and have the member "seen". Returns
+ * the row where the oldest message begins, or that of one that fills the area. */
+static int talk_draw(struct wp_chat *chat, struct wp_message_style *style, int row)
+{
+    struct wp_canvas *canvas = style->canvas;
+    json_int_t from = 0, until = 0;
+    for (size_t i = messages_above(chat); i > 0 && row > style->area.top; i--) {
+        json_t *message = json_array_get(chat->messages, i - 1),
+               *previous = i > 1 ? json_array_get(chat->messages, i - 2) : NULL;
+        json_int_t key = wp_json_number(message, "key");
+        if (canvas && row <= style->area.bottom && !chat->jump && wp_show_new(message) &&
+            !wp_json_true(message, "seen")) {
+            json_object_set_new(message, "seen", json_true());
+            from = key;
+            until = until ? until : key;
+        }
+        style->canvas = NULL;
+        row -= wp_message_draw(style, message, previous, 0);
+        style->canvas = canvas;
+        if (canvas && row < style->area.bottom) {
+            wp_message_draw(style, message, previous, row);
+            chat->shown_key = chat->shown_key ? chat->shown_key : key;
+        }
+    }
+    if (until) {
+        wp_chat_ask(chat, json_pack("{s:s, s:s, s:I, s:I}", "do", "read", "chat", chat->name, "from", from,
+                              "until", until));
+    }
+    return row;
+}
+
+/* Begins with this message in the first row, when it and those after it fill more than a page. */
+static void message_jump(struct wp_chat *chat, struct wp_message_style *style, json_int_t key)
+{
+    size_t count = json_array_size(chat->messages);
+    unsigned rows = 0;
+    const json_t *message = NULL;
+    for (size_t i = count; i > 0 && key && wp_json_number(message, "key") != key; i--) {
+        message = json_array_get(chat->messages, i - 1);
+        rows += (unsigned)wp_message_draw(
+            style, message, i > 1 ? json_array_get(chat->messages, i - 2) : NULL, 0);
+    }
+    if (rows > chat->page) {
+        chat->scroll = rows - chat->page;
+        chat->bottom_key = wp_json_number(json_array_get(chat->messages, count - 1), "key");
+    }
+}
+
+/* The message that was found, or the first new one, is shown when everything behind it is here. */
+static void view_jump(struct wp_chat *chat, struct wp_message_style *style)
+{
+    json_int_t key = wp_json_number(json_array_get(chat->messages, 0), "key");
+    bool stat, behind = chat->sought_key ? key > chat->sought_key : wp_chat_older_new(chat, &stat) > 0;
+    if (behind && !chat->older_done) {
+        wp_chat_older(chat);
+    } else if (key > 0) {
+        message_jump(chat, style, chat->sought_key ? chat->sought_key : chat->unread_key);
+        chat->sought_key = 0;
+        chat->jump = false;
+    }
+}
+
+/* Older messages are asked for a page before they are seen. Scrolled past the first message: goes back to
+ * where it stands in the first row. */
+static void messages_draw(struct wp_chat *chat, struct wp_canvas *canvas, const struct wp_area *area)
+{
+    struct wp_message_style style = {.area = *area,
+        .name_columns = name_columns(chat, area->right - area->left),
+        .unread_key = chat->unread_key};
+    chat->page = area->bottom > area->top ? (unsigned)(area->bottom - area->top) : 1;
+    if (chat->jump) {
+        view_jump(chat, &style);
+    }
+    style.area.top -= (int)chat->page;
+    int top = talk_draw(chat, &style, area->bottom + (int)chat->scroll);
+    if (top > style.area.top) {
+        wp_chat_older(chat);
+    }
+    if (top > area->top) {
+        unsigned past = (unsigned)(top - area->top);
+        chat->scroll = chat->scroll > past ? chat->scroll - past : 0;
+    }
+    style.area.top = area->top;
+    style.canvas = canvas;
+    chat->shown_key = 0;
+    talk_draw(chat, &style, area->bottom + (int)chat->scroll);
+}
+
+/* -- what is typed */
+
+struct input_row {
+    size_t first;
+    size_t size;
+};
+
+/* Cuts the text into rows of `columns`; the rows that are shown end with, or hold, the one with the cursor.
+ */
+static int input_rows(const struct wp_edit *edit, unsigned columns, int rows_max,
+    struct input_row rows[INPUT_ROWS_MAX], int *ret_cursor)
+{
+    size_t at = 0;
+    int count = 0;
+    *ret_cursor = -1;
+    for (;;) {
+        const char *end = memchr(edit->text + at, '\n', edit->size - at);
+        size_t whole = end ? (size_t)(end - edit->text) - at : edit->size - at;
+        size_t fit = wp_text_fit(edit->text + at, whole, columns);
+        bool cut = fit < whole;
+        if (count == rows_max) {
+            if (*ret_cursor >= 0) {
+                return count;
+            }
+            memmove(rows, rows + 1, (size_t)(rows_max - 1) * sizeof rows[0]);
+            count--;
+        }
+        rows[count] = (struct input_row){at, fit};
+        if (edit->cursor >= at && (cut ? edit->cursor < at + fit : edit->cursor <= at + fit)) {
+            *ret_cursor = count;
+        }
+        count++;
+        if (!cut && !end) {
+            return count;
+        }
+        at += fit + (cut ? 0 : 1);
+    }
+}
+
+/* The line editor in the last rows before `bottom`; returns its first row. */
+static int input_draw(const struct wp_chat *chat, struct wp_canvas *canvas, unsigned left, int bottom)
+{
+    static const enum wp_look looks[] = {WP_LOOK_FAINT, WP_LOOK_URGENT, WP_LOOK_STAT};
+    static const char *const prompts[] = {"routine", "urgent", " STAT "};
+    bool name = chat->mode != WP_CHAT_TALK;
+    struct input_row rows[INPUT_ROWS_MAX];
+    unsigned column = left + 1;
+    int at, most = bottom / 3 < 1 ? 1 : bottom / 3 > INPUT_ROWS_MAX ? INPUT_ROWS_MAX : bottom / 3;
+    const char *prompt = chat->mode == WP_CHAT_FIND ? "find" : name ? "to" : prompts[chat->lane];
+    column += (unsigned)strlen(prompt) + 2;
+    unsigned wide = canvas->columns > column + 2 ? canvas->columns - column - 1 : 2;
+    int count = input_rows(&chat->edit, wide, most, rows, &at);
+    int top = bottom - count;
+    wp_canvas_say(canvas, top, left + 1, canvas->columns, name ? WP_LOOK_STRONG : looks[chat->lane], prompt);
+    wp_canvas_say(canvas, top, column - 2, canvas->columns, WP_LOOK_STRONG, ">");
+    for (int i = 0; i < count; i++) {
+        wp_canvas_put(canvas, top + i, column, canvas->columns, WP_LOOK_PLAIN,
+            chat->edit.text + rows[i].first, rows[i].size);
+    }
+    if (at >= 0) {
+        canvas->cursor = true;
+        canvas->cursor_row = (unsigned)(top + at);
+        canvas->cursor_column =
+            column + wp_text_columns(chat->edit.text + rows[at].first, chat->edit.cursor - rows[at].first);
+    }
+    return top;
+}
+
+/* Where something new stands that was not on the screen yet, a STAT message before others. False: nowhere. */
+static bool unseen_say(const struct wp_chat *chat, bool *ret_stat, char *ret_text, size_t text_size)
+{
+    json_int_t above = wp_chat_older_new(chat, ret_stat), below = 0;
+    bool up = *ret_stat;
+    const json_t *message;
+    size_t i;
+    json_array_foreach(chat->messages, i, message)
+    {
+        if (wp_show_new(message) && !wp_json_true(message, "seen")) {
+            bool before = wp_json_number(message, "key") < chat->shown_key;
+            above += before;
+            below += !before;
+            if (!*ret_stat && strcmp(wp_json_text(message, "lane"), "stat") == 0) {
+                *ret_stat = true;
+                up = before;
+            }
+        }
+    }
+    up = *ret_stat ? up : below == 0;
+    const char *where = up ? "above: PgUp" : "below: PgDn";
+    if (*ret_stat) {
+        snprintf(ret_text, text_size, "unread %s", where);
+    } else {
+        snprintf(ret_text, text_size, "%lld new %s", (long long)(up ? above : below), where);
+    }
+    return above + below > 0;
+}
+
+static void hint_draw(const struct wp_chat *chat, struct wp_canvas *canvas, unsigned left, int row)
+{
+    static const char *const hints[] = {[WP_CHAT_LIST] = "Enter opens  n new  / finds  d deletes  q ends",
+        [WP_CHAT_TALK] = "Enter sends  Tab urgent  PgUp older  Esc chats  Ctrl-C ends",
+        [WP_CHAT_NAME] = "Enter opens  Tab completes  Esc back",
+        [WP_CHAT_FIND] = "Enter finds it in all conversations  Esc back"};
+    static const char *const lanes[] = {[WP_CHAT_ROUTINE] = "Tab urgent  Esc chats  Ctrl-C ends",
+        [WP_CHAT_URGENT] = "Enter sends it before routine messages  Tab STAT",
+        [WP_CHAT_STAT] = "Enter sends it before all others, and it rings  Tab routine"};
+    char unseen[64];
+    bool stat = false;
+    unsigned column = left + 1;
+    bool small = chat->mode == WP_CHAT_TALK && canvas->columns - left <= strlen(hints[WP_CHAT_TALK]);
+    bool lane = small || (chat->mode == WP_CHAT_TALK && chat->lane != WP_CHAT_ROUTINE);
+    const char *text = chat->notice[0] ? chat->notice : lane ? lanes[chat->lane] : hints[chat->mode];
+    text = chat->found && chat->mode == WP_CHAT_LIST && !chat->notice[0] ? "Enter opens  / finds  Esc chats"
+                                                                         : text;
+    if (!chat->notice[0] && chat->mode == WP_CHAT_TALK) {
+        const json_t *last = json_array_get(chat->messages, json_array_size(chat->messages) - 1);
+        bool some = unseen_say(chat, &stat, unseen, sizeof unseen), end = chat->scroll == 0;
+        text = end && !stat && wp_show_kept(last) ? "Ctrl-Y sends it unencrypted, now and from then on"
+               : some                             ? unseen
+               : end                              ? text
+                                                  : "PgUp older  PgDn newer";
+    }
+    if (stat) {
+        column = wp_canvas_say(canvas, row, column, canvas->columns, WP_LOOK_STAT, " STAT ") + 1;
+    }
+    char *clean = wp_text_clean(text, strlen(text), false);
+    wp_canvas_say(canvas, row, column, canvas->columns,
+        chat->notice[0] ? WP_LOOK_FAILED
+        : stat          ? WP_LOOK_STRONG
+                        : WP_LOOK_FAINT,
+        clean ? clean : "");
+    free(clean);
+}
+
+void wp_chat_draw(struct wp_chat *chat, struct wp_canvas *canvas, uint64_t now_ms)
+{
+    int bottom = (int)canvas->rows;
+    struct wp_area area = {.top = head_draw(chat, canvas, now_ms), .right = canvas->columns};
+    bool beside = chat->mode == WP_CHAT_TALK && canvas->columns >= BESIDE_COLUMNS;
+    unsigned left = beside ? LIST_COLUMNS + 1 : 0;
+    int hint = bottom > 6 || chat->notice[0] ? --bottom : -1;
+    if (beside) {
+        struct wp_area list = {area.top, (int)canvas->rows, 0, LIST_COLUMNS};
+        list_draw(chat, canvas, &list, now_ms);
+        for (int row = area.top; row < (int)canvas->rows; row++) {
+            wp_canvas_say(canvas, row, LIST_COLUMNS, LIST_COLUMNS + 1, WP_LOOK_FAINT, "│");
+        }
+    }
+    area.left = left + (canvas->columns >= 60);
+    area.right -= canvas->columns >= 60;
+    area.bottom = chat->mode == WP_CHAT_LIST ? bottom : input_draw(chat, canvas, left, bottom);
+    if (chat->mode == WP_CHAT_TALK) {
+        messages_draw(chat, canvas, &area);
+    } else {
+        area.left = 0;
+        area.right = canvas->columns;
+        list_draw(chat, canvas, &area, now_ms);
+    }
+    hint_draw(chat, canvas, left, hint); /* scrolling changes it */
+}

@@ -1,0 +1,211 @@
+/* What keys do in the list, in a conversation and while a name is typed. */
+#include <stdio.h>
+#include <string.h>
+
+#include "client/cli/chat_state.h"
+#include "client/cli/show.h"
+
+static void message_send(struct wp_chat *chat)
+{
+    size_t blank = strspn(chat->edit.text, " \n");
+    if (blank == chat->edit.size) {
+        return;
+    }
+    json_array_append_new(chat->requests, /* also when the same words wait there */
+        json_pack("{s:s, s:s, s:s, s:s}", "do", "send", chat->name[0] == '#' ? "team" : "to", chat->name + 1,
+            "text", chat->edit.text, "lane", wp_chat_lanes[chat->lane]));
+    wp_edit_keep(&chat->edit);
+    json_object_del(chat->drafts, chat->name);
+    chat->lane = WP_CHAT_ROUTINE; /* the next message is not urgent by accident */
+    chat->unread_key = 0;
+    chat->scroll = 0;
+}
+
+static void scroll(struct wp_chat *chat, int pages)
+{
+    unsigned step = chat->page > 2 ? chat->page - 1 : 1;
+    if (pages < 0) {
+        if (chat->scroll == 0) {
+            size_t count = json_array_size(chat->messages);
+            chat->bottom_key = count ? wp_json_number(json_array_get(chat->messages, count - 1), "key") : 0;
+        }
+        chat->scroll += step;
+        chat->older_asked = false; /* what was asked for before may have had no answer */
+    } else {
+        chat->scroll = chat->scroll > step ? chat->scroll - step : 0;
+    }
+}
+
+/* The last messages were kept back since they would leave unencrypted: now they may. */
+static void kept_send(struct wp_chat *chat)
+{
+    size_t count = json_array_size(chat->messages), first = count;
+    while (first > 0 && wp_show_kept(json_array_get(chat->messages, first - 1))) {
+        first--;
+    }
+    for (size_t i = first; i < count; i++) {
+        const char *id = wp_json_text(json_array_get(chat->messages, i), "id");
+        wp_chat_ask(chat, json_pack("{s:s, s:s}", "do", "plain", "id", id));
+    }
+}
+
+static void talk_key(struct wp_chat *chat, uint32_t key)
+{
+    switch (key) {
+    case WP_KEY_ENTER:
+        message_send(chat);
+        break;
+    case WP_KEY_AGREE:
+        kept_send(chat);
+        break;
+    case WP_KEY_TAB:
+        chat->lane = (chat->lane + 1) % WP_CHAT_LANES;
+        break;
+    case WP_KEY_PAGE_UP:
+    case WP_KEY_PAGE_DOWN:
+        scroll(chat, key == WP_KEY_PAGE_UP ? -1 : 1);
+        break;
+    case WP_KEY_ESCAPE:
+        wp_chat_draft_keep(chat);
+        chat->mode = WP_CHAT_LIST;
+        if (!chat->found) {
+            wp_chat_top(chat);
+        }
+        break;
+    default:
+        if (!wp_edit_key(&chat->edit, key) && chat->edit.size >= WP_EDIT_SIZE_MAX - 4) {
+            snprintf(chat->notice, sizeof chat->notice,
+                "a message has at most %u bytes; send this one and go on in the next", WP_EDIT_SIZE_MAX);
+        }
+        if (chat->edit.size == 0) {
+            json_object_del(chat->drafts, chat->name);
+        }
+    }
+}
+
+/* Asks first. Only Ctrl-Y deletes: letters may be a message that is typed while the list is open. */
+static void delete_ask(struct wp_chat *chat)
+{
+    const char *name = wp_json_text(json_array_get(chat->chats, chat->chosen), "chat");
+    if (name[0] && !chat->found) {
+        snprintf(chat->doomed, sizeof chat->doomed, "%s", name);
+        snprintf(chat->notice, sizeof chat->notice, "Ctrl-Y deletes the conversation with %s, Esc keeps it",
+            name + (name[0] == '@'));
+    }
+}
+
+static void list_go(struct wp_chat *chat, size_t row)
+{
+    chat->chosen = row;
+    chat->picked = true;
+}
+
+static void list_key(struct wp_chat *chat, uint32_t key)
+{
+    size_t count = json_array_size(wp_chat_rows(chat));
+    switch (key) {
+    case WP_KEY_UP:
+    case 'k':
+        list_go(chat, chat->chosen - (chat->chosen > 0));
+        break;
+    case WP_KEY_DOWN:
+    case 'j':
+        list_go(chat, chat->chosen + (chat->chosen + 1 < count));
+        break;
+    case WP_KEY_HOME:
+        list_go(chat, 0);
+        break;
+    case WP_KEY_END:
+        list_go(chat, count ? count - 1 : 0);
+        break;
+    case WP_KEY_ENTER:
+    case WP_KEY_RIGHT:
+        wp_chat_row_open(chat);
+        break;
+    case '/':
+    case 'n':
+        chat->mode = key == 'n' ? WP_CHAT_NAME : WP_CHAT_FIND;
+        wp_edit_set(&chat->edit, "");
+        break;
+    case 'd':
+        delete_ask(chat);
+        break;
+    case 'q':
+        chat->over = true;
+        break;
+    case WP_KEY_ESCAPE:
+        if (chat->found) {
+            wp_chat_find_end(chat);
+        } else if (chat->name[0]) {
+            wp_chat_open(chat, chat->name);
+        }
+        break;
+    default:
+        snprintf(chat->notice, sizeof chat->notice,
+            "choose with the arrows and Enter; n new, / finds, d deletes, q ends");
+    }
+}
+
+/* Completes the typed name when it begins only one contact's. */
+static void name_complete(struct wp_chat *chat)
+{
+    const json_t *contact;
+    const char *found = NULL;
+    size_t i, matches = 0, skip = chat->edit.text[0] == '@';
+    json_array_foreach(chat->contacts, i, contact)
+    {
+        const char *user = wp_json_text(contact, "user");
+        if (strncmp(user, chat->edit.text + skip, chat->edit.size - skip) == 0) {
+            found = user;
+            matches++;
+        }
+    }
+    if (matches == 1) {
+        wp_edit_set(&chat->edit, found);
+    }
+}
+
+static void name_key(struct wp_chat *chat, uint32_t key)
+{
+    char name[WP_NAME_SIZE_MAX + 2];
+    const char *typed = chat->edit.text;
+    size_t marked = typed[0] == '@' || typed[0] == '#';
+    if (key == WP_KEY_ESCAPE) {
+        chat->mode = WP_CHAT_LIST;
+    } else if (key == WP_KEY_TAB) {
+        name_complete(chat);
+    } else if (key != WP_KEY_ENTER) {
+        wp_edit_key(&chat->edit, key);
+        wp_address_lower(chat->edit.text);
+    } else if (wp_address_valid(typed + marked)) {
+        snprintf(name, sizeof name, "%c%s", typed[0] == '#' ? '#' : '@', typed + marked);
+        wp_chat_open(chat, name);
+    } else {
+        snprintf(chat->notice, sizeof chat->notice,
+            "names have letters a-z, digits, . _ -: bob, or #icu for a team");
+    }
+}
+
+void wp_chat_key(struct wp_chat *chat, uint32_t key)
+{
+    static void (*const modes[])(struct wp_chat *, uint32_t) = {[WP_CHAT_LIST] = list_key,
+        [WP_CHAT_TALK] = talk_key,
+        [WP_CHAT_NAME] = name_key,
+        [WP_CHAT_FIND] = wp_chat_find_key};
+    if (key == WP_KEY_NONE) {
+        return;
+    }
+    chat->notice[0] = '\0';
+    if (key == WP_KEY_QUIT) {
+        chat->over = true;
+    } else if (chat->doomed[0]) {
+        if (key == WP_KEY_AGREE) {
+            wp_chat_ask(chat, json_pack("{s:s, s:s}", "do", "delete", "chat", chat->doomed));
+            json_object_del(chat->drafts, chat->doomed);
+            wp_chat_top(chat);
+        }
+        chat->doomed[0] = '\0';
+    } else {
+        modes[chat->mode](chat, key);
+    }
+}

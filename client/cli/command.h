@@ -1,0 +1,87 @@
+/* What the verbs of `wardpost` share: options, exit codes, the device's profile. */
+#ifndef WP_PERSON_COMMAND_H
+#define WP_PERSON_COMMAND_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "client/agent/talk.h"
+#include "client/mqtt/connection.h"
+#include "client/mqtt/profile.h"
+
+/* Exit codes of `wardpost` (sysexits.h), part of its interface: X(name, number, meaning). */
+#define WP_EXIT_TABLE(X)                                                                                     \
+    X(WP_EXIT_OK, 0, "done")                                                                                 \
+    X(WP_EXIT_USAGE, 64, "wrong options or arguments")                                                       \
+    X(WP_EXIT_REFUSED, 65, "refused for good, or expired")                                                   \
+    X(WP_EXIT_MISSING, 66, "there is no such message, person or conversation")                               \
+    X(WP_EXIT_UNAVAILABLE, 69, "no answer in time: the outcome of a send is unknown")                        \
+    X(WP_EXIT_SOFTWARE, 70, "a fault of this program")                                                       \
+    X(WP_EXIT_IO, 74, "input or output failed")                                                              \
+    X(WP_EXIT_TEMPORARY, 75, "not now; the same may work later")                                             \
+    X(WP_EXIT_DENIED, 77, "wrong PIN or secret, locked, or not vouched for")                                 \
+    X(WP_EXIT_CONFIG, 78, "no device is enrolled here, or the configuration is wrong")
+
+enum wp_exit {
+#define X(name, number, meaning) name = number,
+    WP_EXIT_TABLE(X)
+#undef X
+};
+
+struct wp_command {
+    char home[WP_HOME_SIZE_MAX]; /* of the enrolled device */
+    struct wp_profile profile;   /* of a device with a secret (--as) */
+    bool json;
+    Wp__Lane lane;
+    uint32_t ttl_s;
+    uint32_t timeout_ms;
+    uint32_t count; /* listen: end after so many messages; history, search: so many; 0 = not given */
+    uint8_t id[WP_UUID_SIZE]; /* send --id */
+    bool has_id;
+    const char *team;   /* send: to it, instead of a user */
+    bool plain;         /* send: also unencrypted, to machines that read nothing else */
+    bool wait;          /* send: until it is known how it ended */
+    const char *device; /* enrol: its name */
+    bool pin;           /* enrol: ask for one */
+    bool yes;           /* verify: the numbers are the same; delete: do not ask */
+    bool no;            /* verify: they are not, or not any more */
+    int argument_count; /* what follows the verb */
+    char **arguments;
+};
+
+/* The verbs of an enrolled device, through its agent; each returns an exit code. */
+int wp_person_send(const struct wp_command *command);
+int wp_person_chat(const struct wp_command *command);
+int wp_person_inbox(const struct wp_command *command);
+int wp_person_listen(const struct wp_command *command);
+int wp_person_chats(const struct wp_command *command);
+int wp_person_history(const struct wp_command *command);
+int wp_person_search(const struct wp_command *command);
+int wp_person_delete(const struct wp_command *command);
+int wp_person_status(const struct wp_command *command);
+int wp_person_contacts(const struct wp_command *command);
+int wp_person_verify(const struct wp_command *command);
+int wp_person_enrol(const struct wp_command *command);
+int wp_person_pin(const struct wp_command *command);
+int wp_person_lock(const struct wp_command *command);
+int wp_person_stop(const struct wp_command *command);
+int wp_person_agent(const struct wp_command *command);
+
+/* The verbs of a device with a secret, which connects by itself. */
+int wp_command_send(const struct wp_command *command);
+int wp_command_inbox(const struct wp_command *command);
+int wp_command_listen(const struct wp_command *command);
+int wp_command_receipts(const struct wp_command *command);
+
+/* One line about how a message ended; flushed. WP_OK or WP_E_IO. */
+int wp_receipt_print(const struct wp_command *command, const struct wp_connection_receipt *receipt);
+
+/* Name of a lane: "stat", "urgent", "routine". */
+const char *wp_lane_name(Wp__Lane lane);
+
+/* The text of a message: the arguments from `first` on with spaces between them, or standard input when there
+ * are none or only "-"; a line end at its end is dropped. Bounded by 1 MiB. WP_OK, WP_E_NOMEM, WP_E_IO,
+ * WP_E_BODY_TOO_LARGE. */
+int wp_body_read(const struct wp_command *command, int first, struct wp_buffer *ret_body);
+
+#endif

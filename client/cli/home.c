@@ -1,0 +1,202 @@
+#include "client/cli/home.h"
+
+#include <poll.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <time.h>
+#include <unistd.h>
+
+#include "base/clock.h"
+#include "base/error.h"
+#include "client/cli/show.h"
+
+#define PIN_TRIES 3
+#define REFUSAL_LOOKS 15 /* the agent looks once a second */
+#define REFUSAL_LOOK_MS 150
+#define CONNECT_MS 5000u /* an agent that was just started is connected by then, or will not be soon */
+
+int wp_exit_of(int error)
+{
+    static const struct {
+        int error;
+        enum wp_exit exit;
+    } rows[] = {{WP_OK, WP_EXIT_OK}, {WP_E_INVALID, WP_EXIT_USAGE}, {WP_E_MALFORMED, WP_EXIT_USAGE},
+        {WP_E_NOT_FOUND, WP_EXIT_MISSING}, {WP_E_PIN, WP_EXIT_DENIED}, {WP_E_AUTH, WP_EXIT_DENIED},
+        {WP_E_DENIED, WP_EXIT_DENIED}, {WP_E_LOCKED, WP_EXIT_DENIED}, {WP_E_WIPED, WP_EXIT_DENIED},
+        {WP_E_REMOVED, WP_EXIT_DENIED},
+        {WP_E_UNTRUSTED, WP_EXIT_DENIED}, {WP_E_LINK_USED, WP_EXIT_DENIED},
+        {WP_E_LINK_EXPIRED, WP_EXIT_DENIED}, {WP_E_UNAVAILABLE, WP_EXIT_UNAVAILABLE},
+        {WP_E_TIMEOUT, WP_EXIT_UNAVAILABLE}, {WP_E_CLOSED, WP_EXIT_UNAVAILABLE},
+        {WP_E_BUSY, WP_EXIT_TEMPORARY}, {WP_E_IO, WP_EXIT_IO}, {WP_E_NO_SPACE, WP_EXIT_IO},
+        {WP_E_CORRUPT, WP_EXIT_IO}, {WP_E_CONFIG, WP_EXIT_CONFIG}};
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        if (rows[i].error == error) {
+            return rows[i].exit;
+        }
+    }
+    return wp_error_class(error) == WP_CLASS_RETRY ? WP_EXIT_TEMPORARY : WP_EXIT_REFUSED;
+}
+
+static bool refused(const json_t *state)
+{
+    return wp_json_text(state, "refused")[0] != '\0';
+}
+
+/* No PIN opens what the administrator locked. Asked for something, the agent looks whether that still holds.
+ */
+static int refusal_end(struct wp_talk *talk, json_t **state)
+{
+    char text[512] = "";
+    int error = WP_E_LOCKED;
+    for (int i = 0; error == WP_E_LOCKED && i < REFUSAL_LOOKS; i++) {
+        poll(NULL, 0, i > 0 ? REFUSAL_LOOK_MS : 0);
+        error = wp_talk_ask(talk, json_pack("{s:s}", "do", "chats"), NULL, text, sizeof text);
+    }
+    if (error == WP_E_LOCKED || error == WP_E_WIPED || error == WP_E_REMOVED) {
+        fprintf(stderr, "wardpost: %s\n", text[0] ? text : wp_error_text(error));
+        return wp_exit_of(error);
+    }
+    json_decref(*state);
+    *state = NULL;
+    return wp_home_ask(talk, json_pack("{s:s}", "do", "state"), state);
+}
+
+/* A locked device opens with its PIN. One that the administrator locked says so instead of asking for it. */
+static int unlock(struct wp_talk *talk)
+{
+    json_t *state = NULL;
+    int exit_code = wp_home_ask(talk, json_pack("{s:s}", "do", "state"), &state);
+    if (!exit_code && refused(state)) {
+        exit_code = refusal_end(talk, &state);
+    }
+    bool locked = wp_json_true(state, "locked"), pin_set = wp_json_true(state, "pin");
+    json_decref(state);
+    for (int i = 0; !exit_code && locked && i < PIN_TRIES; i++) {
+        char pin[WP_PIN_SIZE_MAX + 1] = "", text[512] = "";
+        if (pin_set && wp_pin_read("PIN: ", pin) != WP_OK) {
+            return WP_EXIT_DENIED;
+        }
+        int error =
+            wp_talk_ask(talk, json_pack("{s:s, s:s}", "do", "unlock", "pin", pin), NULL, text, sizeof text);
+        explicit_bzero(pin, sizeof pin);
+        locked = error != WP_OK;
+        if (error) {
+            fprintf(stderr, "wardpost: %s\n", text[0] ? text : wp_error_text(error));
+        }
+        if (error && (error != WP_E_PIN || i + 1 == PIN_TRIES || !isatty(STDIN_FILENO))) {
+            exit_code = wp_exit_of(error);
+        }
+    }
+    return exit_code;
+}
+
+int wp_home_open(const struct wp_command *command, bool unlocked, struct wp_talk **ret_talk)
+{
+    char text[1024] = "";
+    int error = wp_talk_open(command->home, ret_talk, text, sizeof text);
+    if (error) {
+        fprintf(stderr, "wardpost: %s\n", text[0] ? text : wp_error_text(error));
+        return error == WP_E_NOT_FOUND ? WP_EXIT_CONFIG : wp_exit_of(error);
+    }
+    int exit_code = unlocked ? unlock(*ret_talk) : WP_EXIT_OK;
+    if (exit_code) {
+        wp_talk_close(ret_talk);
+    }
+    return exit_code;
+}
+
+int wp_home_ask(struct wp_talk *talk, json_t *request, json_t **ret_answer)
+{
+    char text[1024] = "";
+    int error = wp_talk_ask(talk, request, ret_answer, text, sizeof text);
+    if (error) {
+        fprintf(stderr, "wardpost: %s\n", text[0] ? text : wp_error_text(error));
+    }
+    return wp_exit_of(error);
+}
+
+int wp_chat_name(const struct wp_command *command, char ret_chat[WP_NAME_SIZE_MAX + 2], int *ret_first)
+{
+    const char *word = command->team                 ? command->team
+                       : command->argument_count > 0 ? command->arguments[0]
+                                                     : "";
+    char mark = command->team || word[0] == '#' ? '#' : '@';
+    word += word[0] == '#' || word[0] == '@';
+    *ret_first = command->team ? 0 : 1;
+    char name[WP_NAME_SIZE_MAX + 2]; /* one too long stays so */
+    snprintf(name, sizeof name, "%s", word);
+    wp_address_lower(name);
+    if (!wp_address_valid(name)) {
+        fprintf(stderr, "wardpost: %s%s%s; names have letters a-z, digits, . _ -: bob, or --team icu\n",
+            word[0] ? "no such name: \"" : "say to whom or with whom", word, word[0] ? "\"" : "");
+        return WP_EXIT_USAGE;
+    }
+    snprintf(ret_chat, WP_NAME_SIZE_MAX + 2, "%c%.*s", mark, (int)WP_NAME_SIZE_MAX, name);
+    return WP_EXIT_OK;
+}
+
+void wp_lines_print(char **text)
+{
+    char *taken = *text;
+    *text = NULL;
+    for (const char *at = taken ? taken : "", *end; *at; at = end) {
+        end = strchrnul(at, '\n');
+        end += *end == '\n';
+        printf("%s%.*s", at == taken ? "" : "    ", (int)(end - at), at);
+    }
+    if (taken) {
+        explicit_bzero(taken, strlen(taken));
+    }
+    free(taken);
+}
+
+void wp_message_print(const struct wp_command *command, const json_t *message)
+{
+    if (command->json) {
+        wp_json_line(message);
+        return;
+    }
+    char when[32], status[96], failure[400];
+    time_t seconds = (time_t)(wp_json_number(message, "time") / 1000);
+    struct tm local;
+    localtime_r(&seconds, &local);
+    strftime(when, sizeof when, "%Y-%m-%d %H:%M", &local);
+    const char *chat = wp_json_text(message, "chat"), *lane = wp_json_text(message, "lane"),
+               *sealing = wp_show_sealing(message);
+    bool team = chat[0] == '#', mine = wp_json_true(message, "mine");
+    printf("%s  %s%s%s%s%s: %s", when, team ? chat : "", team ? " " : "",
+        mine ? "you" : wp_json_text(message, "from"), mine && !team ? " to " : "",
+        mine && !team ? chat + 1 : "",
+        strcmp(lane, "stat") == 0     ? "STAT "
+        : strcmp(lane, "urgent") == 0 ? "urgent "
+                                      : "");
+    char *text = wp_show_text(message, true);
+    wp_lines_print(&text);
+    wp_show_status(message, status, sizeof status);
+    wp_show_failure(message, failure, sizeof failure);
+    const char *marks[] = {status, sealing, failure,
+        wp_json_true(message, "changed") ? "keys changed: wardpost verify" : "",
+        wp_json_true(message, "missing") ? "one before it did not come: ask what it was" : ""};
+    for (size_t i = 0; i < sizeof marks / sizeof marks[0]; i++) {
+        printf("%s%s%s", marks[i][0] ? "  [" : "", marks[i], marks[i][0] ? "]" : "");
+    }
+    putchar('\n');
+}
+
+bool wp_home_fresh(const json_t *state)
+{
+    uint64_t since_ms = (uint64_t)wp_json_number(state, "since");
+    return wp_json_text(state, "refused")[0] == '\0' && wp_clock_wall_ms() < since_ms + CONNECT_MS;
+}
+
+bool wp_home_connects(const json_t *state)
+{
+    return wp_json_true(state, "online") || wp_home_fresh(state);
+}
+
+void wp_json_line(const json_t *value)
+{
+    json_dumpf(value, stdout, JSON_COMPACT | (isatty(STDOUT_FILENO) ? JSON_ENSURE_ASCII : 0));
+    putchar('\n');
+}

@@ -1,0 +1,49 @@
+/* The line of one verb to the agent of the enrolled device: opens it, asks for the PIN when the device is
+ * locked, turns refusals into a sentence and an exit code. */
+#ifndef WP_PERSON_HOME_H
+#define WP_PERSON_HOME_H
+
+#include "client/agent/talk.h"
+#include "client/cli/command.h"
+#include "proto/address.h"
+
+/* The exit code for an error of the agent. */
+int wp_exit_of(int error);
+
+/* Opens the line; `unlock`: the verb needs messages, so the PIN is asked for when one is needed. WP_EXIT_OK,
+ * or another exit code after a sentence on standard error. */
+int wp_home_open(const struct wp_command *command, bool unlock, struct wp_talk **ret_talk);
+
+/* One request (taken). The exit code; a refusal was printed. */
+int wp_home_ask(struct wp_talk *talk, json_t *request, json_t **ret_answer);
+
+/* Whether the device is connected, or an agent that just started may be in a moment; `state` as the agent
+ * tells it. */
+bool wp_home_connects(const json_t *state);
+
+/* Whether it was connected, or began to try, within the last seconds. */
+bool wp_home_fresh(const json_t *state);
+
+/* Reads a PIN: the next line of WARDPOST_PIN_FD, else from the terminal without showing it. WP_OK;
+ * WP_E_INVALID: there is neither, or it is empty, too long or given up (said on standard error). The caller
+ * wipes it. */
+int wp_pin_read(const char *prompt, char ret_pin[WP_PIN_SIZE_MAX + 1]);
+
+/* Asks for a new PIN, on a terminal twice. Errors as above. */
+int wp_pin_new(char ret_pin[WP_PIN_SIZE_MAX + 1]);
+
+/* The conversation that a word names, "@bob" or "#icu": bob, @bob, #icu, or none and `command->team`. `first`
+ * becomes the number of arguments taken. WP_EXIT_OK, or WP_EXIT_USAGE after a sentence. */
+int wp_chat_name(const struct wp_command *command, char ret_chat[WP_NAME_SIZE_MAX + 2], int *ret_first);
+
+/* Prints clean text (taken and wiped; NULL: nothing). Its lines after the first are indented, so that none
+ * looks like another message. */
+void wp_lines_print(char **text);
+
+/* One message as a row for people (also of several lines), or as JSON. */
+void wp_message_print(const struct wp_command *command, const json_t *message);
+
+/* One JSON value a line on standard output. On a terminal nothing but ASCII, so that no text steers it. */
+void wp_json_line(const json_t *value);
+
+#endif

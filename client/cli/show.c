@@ -1,0 +1,212 @@
+#include "client/cli/show.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <time.h>
+
+#include "client/cli/text.h"
+
+const char *wp_json_text(const json_t *object, const char *name)
+{
+    const char *text = json_string_value(json_object_get(object, name));
+    return text ? text : "";
+}
+
+json_int_t wp_json_number(const json_t *object, const char *name)
+{
+    return json_integer_value(json_object_get(object, name));
+}
+
+bool wp_json_true(const json_t *object, const char *name)
+{
+    return json_is_true(json_object_get(object, name));
+}
+
+/* People of a team by how far the message came to them. */
+struct reach {
+    size_t all, delivered, read, failed;
+    const char *first_failed;
+};
+
+static struct reach reach_count(const json_t *message)
+{
+    const json_t *people = json_object_get(message, "people"), *person;
+    struct reach reach = {.all = json_array_size(people)};
+    size_t i;
+    json_array_foreach(people, i, person)
+    {
+        const char *state = wp_json_text(person, "state");
+        bool read = strcmp(state, "read") == 0,
+             failed = strcmp(state, "refused") == 0 || strcmp(state, "expired") == 0;
+        reach.read += read;
+        reach.delivered += read || strcmp(state, "delivered") == 0;
+        reach.failed += failed;
+        reach.first_failed =
+            failed && !reach.first_failed ? wp_json_text(person, "person") : reach.first_failed;
+    }
+    const json_t *counted =
+        json_object_get(message, "reach"); /* of very many people, who are not all listed */
+    if (counted) {
+        reach.all = (size_t)wp_json_number(counted, "all");
+        reach.delivered = (size_t)wp_json_number(counted, "delivered");
+        reach.read = (size_t)wp_json_number(counted, "read");
+        reach.failed = (size_t)wp_json_number(counted, "failed");
+    }
+    return reach;
+}
+
+void wp_show_status(const json_t *message, char *ret_text, size_t text_size)
+{
+    static const char *const rows[][2] = {
+        {"waiting", "waiting"}, {"sent", "✓ sent"}, {"delivered", "✓✓ delivered"}, {"read", "✓✓ read"}};
+    const char *state = wp_json_text(message, "state");
+    struct reach reach = reach_count(message);
+    ret_text[0] = '\0';
+    if (!wp_json_true(message, "mine")) {
+        return;
+    }
+    if (reach.delivered > 0) {
+        bool read = reach.read > 0;
+        snprintf(ret_text, text_size, "✓✓ %s %zu of %zu", read ? "read by" : "delivered to",
+            read ? reach.read : reach.delivered, reach.all);
+        return;
+    }
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        if (strcmp(state, rows[i][0]) == 0) {
+            snprintf(ret_text, text_size, "%s", rows[i][1]);
+        }
+    }
+}
+
+/* What the sender can do about it, by the slug of the error. */
+static const char *advice(const char *slug)
+{
+    static const char *const rows[][2] = {
+        {"unknown-recipient", "check the name"},
+        {"mailbox-full", "send it again later, or call"},
+        {"denied", "ask your administrator"},
+        {"body-too-large", "send it in parts"},
+        {"rate", "send it again in a minute"},
+        {"untrusted", "tell your administrator"},
+        {"stale-devices", "tell your administrator"},
+    };
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        if (strcmp(slug, rows[i][0]) == 0) {
+            return rows[i][1];
+        }
+    }
+    return "send it again, or call";
+}
+
+bool wp_show_new(const json_t *message)
+{
+    return strcmp(wp_json_text(message, "state"), "new") == 0 || wp_json_true(message, "new");
+}
+
+bool wp_show_kept(const json_t *message)
+{
+    static const char slug[] = "not-encrypted";
+    const json_t *person;
+    size_t i;
+    bool kept = strcmp(wp_json_text(message, "error"), slug) == 0;
+    json_array_foreach(json_object_get(message, "people"), i, person)
+    {
+        kept = kept || strcmp(wp_json_text(person, "error"), slug) == 0;
+    }
+    return kept && wp_json_true(message, "mine");
+}
+
+void wp_show_failure(const json_t *message, char *ret_text, size_t text_size)
+{
+    const char *state = wp_json_text(message, "state"), *reason = wp_json_text(message, "reason");
+    struct reach reach = reach_count(message);
+    ret_text[0] = '\0';
+    if (!wp_json_true(message, "mine")) {
+        return;
+    }
+    if (strcmp(state, "refused") == 0 && wp_show_kept(message)) {
+        const char *name = wp_json_text(message, "chat");
+        name += name[0] == '@';
+        snprintf(ret_text, text_size,
+            "✗ not sent: %s cannot read encrypted messages, so others could read it. If %s is a person, tell "
+            "your administrator",
+            name, name);
+    } else if (strcmp(state, "refused") == 0) {
+        char *clean = wp_text_clean(reason, strlen(reason), false);
+        snprintf(ret_text, text_size, "✗ not delivered%s%s; %s", clean && clean[0] ? ": " : "",
+            clean ? clean : "", advice(wp_json_text(message, "error")));
+        free(clean);
+    } else if (strcmp(state, "expired") == 0) {
+        snprintf(ret_text, text_size, "✗ not delivered in time; send it again, or call");
+    } else if (reach.failed == 1) {
+        snprintf(ret_text, text_size, "✗ not delivered to %s%s", reach.first_failed,
+            wp_show_kept(message) ? ", who cannot read encrypted messages" : "");
+    } else if (reach.failed > 1) {
+        snprintf(
+            ret_text, text_size, "✗ not delivered to %s and %zu more", reach.first_failed, reach.failed - 1);
+    }
+}
+
+const char *wp_show_sealing(const json_t *message)
+{
+    const char *sealing = wp_json_text(message, "sealing");
+    return strcmp(sealing, "plain") == 0     ? "not encrypted"
+           : strcmp(sealing, "gateway") == 0 ? "sealed on the way"
+                                             : "";
+}
+
+char *wp_show_text(const json_t *message, bool lines)
+{
+    static const char closed[] = "(this device cannot open the message; ask the sender to send it again)";
+    const json_t *text = json_object_get(message, "text");
+    if (strcmp(wp_json_text(message, "state"), "unreadable") == 0) {
+        return strdup(closed);
+    }
+    return wp_text_clean(
+        json_string_value(text) ? json_string_value(text) : "", json_string_length(text), lines);
+}
+
+void wp_show_when(uint64_t time_ms, uint64_t now_ms, char *ret_text, size_t text_size)
+{
+    time_t time_s = (time_t)(time_ms / 1000), now_s = (time_t)(now_ms / 1000);
+    struct tm then, now;
+    localtime_r(&time_s, &then);
+    localtime_r(&now_s, &now);
+    /* Noon of both days: summer time moves midnight. */
+    struct tm then_noon = {.tm_year = then.tm_year,
+        .tm_mon = then.tm_mon,
+        .tm_mday = then.tm_mday,
+        .tm_hour = 12,
+        .tm_isdst = -1};
+    struct tm now_noon = {
+        .tm_year = now.tm_year, .tm_mon = now.tm_mon, .tm_mday = now.tm_mday, .tm_hour = 12, .tm_isdst = -1};
+    long days = (long)((difftime(mktime(&now_noon), mktime(&then_noon)) + 43200) / 86400);
+    if (days == 1) {
+        snprintf(ret_text, text_size, "yesterday");
+    } else {
+        strftime(ret_text, text_size, days == 0 ? "%H:%M" : days > 1 && days < 7 ? "%a" : "%Y-%m-%d", &then);
+    }
+}
+
+void wp_show_offline(const json_t *state, uint64_t now_ms, char *ret_text, size_t text_size)
+{
+    json_int_t waiting = wp_json_number(state, "waiting");
+    const char *why = wp_json_text(state, "why");
+    ret_text[0] = '\0';
+    if (!state || wp_json_true(state, "online")) {
+        return;
+    }
+    char when[32] = "", wait[64] = "";
+    if (wp_json_number(state, "since") > 0) {
+        wp_show_when((uint64_t)wp_json_number(state, "since"), now_ms, when, sizeof when);
+    }
+    if (waiting > 0) {
+        snprintf(
+            wait, sizeof wait, ", %lld message%s", (long long)waiting, waiting == 1 ? " waits" : "s wait");
+    }
+    char *clean = wp_text_clean(why, strlen(why), false);
+    snprintf(ret_text, text_size, "offline%s%s%s%s%s%s", when[0] ? " since " : "", when, wait,
+        clean && clean[0] ? " (" : "", clean ? clean : "", clean && clean[0] ? ")" : "");
+    free(clean);
+}

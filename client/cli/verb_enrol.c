@@ -1,0 +1,84 @@
+/* `enrol` makes this machine a device, `agent` is the device at work. */
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "base/error.h"
+#include "client/agent/agent.h"
+#include "client/cli/home.h"
+
+/* The link as an argument, or with "-" from standard input, where other users of the machine do not see it.
+ */
+static const char *link_read(const struct wp_command *command, char *line, size_t line_size)
+{
+    if (strcmp(command->arguments[0], "-") != 0) {
+        return command->arguments[0];
+    }
+    if (!fgets(line, (int)line_size, stdin)) {
+        line[0] = '\0';
+    }
+    line[strcspn(line, "\r\n")] = '\0';
+    return line;
+}
+
+/* From now on messages arrive. When the agent does not start, the next command says why. */
+static void agent_begin(const struct wp_command *command, const char *pin)
+{
+    struct wp_talk *talk;
+    char text[512];
+    unsetenv("WARDPOST_PIN_FD"); /* its PIN was read */
+    if (wp_talk_open(command->home, &talk, text, sizeof text) != WP_OK) {
+        return;
+    }
+    if (pin[0]) {
+        wp_talk_ask(talk, json_pack("{s:s, s:s}", "do", "unlock", "pin", pin), NULL, text, sizeof text);
+    }
+    wp_talk_close(&talk);
+}
+
+int wp_person_enrol(const struct wp_command *command)
+{
+    char pin[WP_PIN_SIZE_MAX + 1] = "", line[4096], text[1024] = "";
+    struct wp_agent_enrolment enrolment = {.home = command->home,
+        .link = link_read(command, line, sizeof line),
+        .device = command->device,
+        .pin = command->pin ? pin : NULL};
+    if (command->pin && wp_pin_new(pin) != WP_OK) {
+        return WP_EXIT_USAGE;
+    }
+    if (isatty(STDERR_FILENO)) {
+        fprintf(stderr, "connecting; without a network this ends after 30 seconds\n");
+    }
+    int error = wp_agent_enrol(&enrolment, text, sizeof text);
+    if (!error) {
+        agent_begin(command, pin);
+    }
+    explicit_bzero(pin, sizeof pin);
+    explicit_bzero(line, sizeof line);
+    if (error) {
+        fprintf(stderr, "wardpost: %s\n", text[0] ? text : wp_error_text(error));
+        return wp_exit_of(error);
+    }
+    if (command->json) {
+        json_t *row = json_pack("{s:s, s:s}", "device", text, "home", command->home);
+        wp_json_line(row);
+        json_decref(row);
+        return WP_EXIT_OK;
+    }
+    printf("This is %s now. Write to somebody: wardpost chat\n", text);
+    if (!command->pin) {
+        printf("Whoever has this machine can read your messages. A PIN prevents that: wardpost pin\n");
+    }
+    return WP_EXIT_OK;
+}
+
+int wp_person_agent(const struct wp_command *command)
+{
+    char text[1024] = "";
+    int error = wp_agent_run(command->home, text, sizeof text);
+    if (error) {
+        fprintf(stderr, "wardpost: %s\n", text[0] ? text : wp_error_text(error));
+    }
+    return error == WP_E_NOT_FOUND ? WP_EXIT_CONFIG : wp_exit_of(error);
+}

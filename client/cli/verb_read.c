@@ -1,0 +1,373 @@
+/* `inbox`, `listen`, `chats`, `history`, `search`, `delete`.
+ *
+ * Invariant: a message is marked as read, and its sender told, only after it was written to standard output.
+ */
+#include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "base/clock.h"
+#include "base/error.h"
+#include "client/cli/home.h"
+#include "client/cli/show.h"
+#include "client/cli/text.h"
+
+#define PAGE_COUNT 100
+#define COUNT_STANDARD 20u
+#define QUIET_MS 400u /* what waited in the cluster comes without such a pause */
+#define SETTLE_MS 8000u
+
+/* Messages that were not read yet, of all conversations, in the order in which they came; also those that
+ * could not be opened. */
+struct unread {
+    json_t *messages; /* {"KEY": message}, keys with leading zeros */
+    json_t *shown;    /* {"@bob": {"from": lowest key shown, "until": highest}} */
+};
+
+static void unread_free(struct unread *unread)
+{
+    json_decref(unread->messages);
+    json_decref(unread->shown);
+}
+
+static void shown_note(struct unread *unread, const char *chat, json_int_t key)
+{
+    const json_t *before = json_object_get(unread->shown, chat);
+    json_int_t from = wp_json_number(before, "from"), until = wp_json_number(before, "until");
+    json_object_set_new(unread->shown, chat,
+        json_pack("{s:I, s:I}", "from", from && from < key ? from : key, "until", until > key ? until : key));
+}
+
+static int chat_collect(struct wp_talk *talk, const char *chat, json_int_t count, struct unread *unread)
+{
+    json_int_t before = 0;
+    while (count > 0) {
+        json_t *request = json_pack("{s:s, s:s, s:i}", "do", "messages", "chat", chat, "count", PAGE_COUNT),
+               *answer = NULL, *message;
+        if (before) {
+            json_object_set_new(request, "before", json_integer(before));
+        }
+        int exit_code = wp_home_ask(talk, request, &answer);
+        json_t *messages = json_object_get(answer, "messages");
+        size_t i;
+        json_array_foreach(messages, i, message)
+        {
+            char key[32];
+            json_int_t number = wp_json_number(message, "key");
+            if (wp_show_new(message)) {
+                snprintf(key, sizeof key, "%020lld", (long long)number);
+                json_object_set(unread->messages, key, message);
+                count--;
+                shown_note(unread, chat, number);
+            }
+        }
+        before = wp_json_number(json_array_get(messages, 0), "key");
+        json_decref(answer);
+        if (exit_code || !before) {
+            return exit_code;
+        }
+    }
+    return WP_EXIT_OK;
+}
+
+static int key_compare(const void *a, const void *b)
+{
+    return strcmp(*(const char *const *)a, *(const char *const *)b);
+}
+
+static int unread_print(const struct wp_command *command, const struct unread *unread)
+{
+    size_t count = json_object_size(unread->messages), at = 0;
+    const char **keys = calloc(count + 1, sizeof *keys), *key;
+    json_t *message;
+    if (!keys) {
+        return WP_EXIT_TEMPORARY;
+    }
+    json_object_foreach(unread->messages, key, message)
+    {
+        keys[at++] = key;
+    }
+    qsort(keys, count, sizeof *keys, key_compare);
+    for (size_t i = 0; i < count; i++) {
+        wp_message_print(command, json_object_get(unread->messages, keys[i]));
+    }
+    free(keys);
+    if (fflush(stdout) != 0) {
+        fprintf(stderr, "wardpost: cannot write; the messages stay unread\n");
+        return WP_EXIT_IO;
+    }
+    return WP_EXIT_OK;
+}
+
+static int read_tell(struct wp_talk *talk, const char *chat, json_int_t from, json_int_t until)
+{
+    return wp_home_ask(talk,
+        json_pack("{s:s, s:s, s:I, s:I}", "do", "read", "chat", chat, "from", from, "until", until), NULL);
+}
+
+/* Shows what is unread and says that it was read. `ret_shown` has the messages' keys. */
+static int unread_show(const struct wp_command *command, struct wp_talk *talk, struct unread *unread)
+{
+    json_t *answer = NULL, *chat, *shown;
+    const char *name;
+    size_t i;
+    int exit_code = wp_home_ask(talk, json_pack("{s:s}", "do", "chats"), &answer);
+    json_array_foreach(json_object_get(answer, "chats"), i, chat)
+    {
+        if (!exit_code && wp_json_number(chat, "unread") > 0) {
+            exit_code =
+                chat_collect(talk, wp_json_text(chat, "chat"), wp_json_number(chat, "unread"), unread);
+        }
+    }
+    json_decref(answer);
+    exit_code = exit_code ? exit_code : unread_print(command, unread);
+    json_object_foreach(unread->shown, name, shown)
+    {
+        exit_code =
+            exit_code ? exit_code
+                      : read_tell(talk, name, wp_json_number(shown, "from"), wp_json_number(shown, "until"));
+    }
+    return exit_code;
+}
+
+/* The agent may have been started by this command: then what waited for this device is on its way. The text
+ * says since when there is no connection; it is empty when there is one. */
+static void settle(struct wp_talk *talk, char *ret_offline, size_t text_size)
+{
+    json_t *state = NULL, *event;
+    uint64_t end_us = wp_clock_mono_us() + 1000ull * SETTLE_MS;
+    wp_home_ask(talk, json_pack("{s:s}", "do", "watch"), NULL);
+    wp_home_ask(talk, json_pack("{s:s}", "do", "state"), &state);
+    while (wp_home_fresh(state) && wp_clock_mono_us() < end_us) {
+        int error = wp_talk_next(talk, QUIET_MS, &event);
+        if (error == WP_OK && strcmp(wp_json_text(event, "event"), "state") == 0) {
+            json_decref(state);
+            state = event;
+        } else if (error == WP_OK) {
+            json_decref(event);
+        } else if (error != WP_E_TIMEOUT || wp_json_true(state, "online")) {
+            break;
+        }
+    }
+    wp_show_offline(state, wp_clock_wall_ms(), ret_offline, text_size);
+    json_decref(state);
+}
+
+int wp_person_inbox(const struct wp_command *command)
+{
+    struct wp_talk *talk;
+    struct unread unread = {json_object(), json_object()};
+    char offline[512] = "";
+    int exit_code = wp_home_open(command, true, &talk);
+    if (!exit_code) {
+        settle(talk, offline, sizeof offline);
+        exit_code = unread_show(command, talk, &unread);
+        wp_talk_close(&talk);
+    }
+    if (!exit_code && json_object_size(unread.messages) == 0 && !command->json) {
+        fprintf(stderr, "no new messages\n");
+    }
+    if (!exit_code && offline[0]) {
+        fprintf(stderr, "%s; there may be newer messages, which come with the connection\n", offline);
+    }
+    unread_free(&unread);
+    return exit_code;
+}
+
+/* Everything that was shown is written and marked: nothing is left to do. */
+static void stop_listening(int number)
+{
+    (void)number;
+    _exit(WP_EXIT_OK);
+}
+
+static int event_show(
+    const struct wp_command *command, struct wp_talk *talk, struct unread *unread, const json_t *event)
+{
+    json_t *message = json_object_get(event, "message");
+    char key[32];
+    snprintf(key, sizeof key, "%020lld", (long long)wp_json_number(message, "key"));
+    const char *before = wp_json_text(json_object_get(unread->messages, key), "state");
+    /* One that could not be opened comes again in its place. */
+    if (wp_json_true(message, "mine") || !wp_show_new(message) ||
+        strcmp(before, wp_json_text(message, "state")) == 0) {
+        return WP_EXIT_OK;
+    }
+    json_object_set_new(unread->messages, key, json_pack("{s:s}", "state", wp_json_text(message, "state")));
+    wp_message_print(command, message);
+    if (fflush(stdout) != 0) {
+        return WP_EXIT_IO;
+    }
+    json_int_t number = wp_json_number(message, "key");
+    return read_tell(talk, wp_json_text(message, "chat"), number, number);
+}
+
+int wp_person_listen(const struct wp_command *command)
+{
+    struct wp_talk *talk;
+    struct unread unread = {json_object(), json_object()};
+    int exit_code = wp_home_open(command, true, &talk);
+    if (exit_code) {
+        unread_free(&unread);
+        return exit_code;
+    }
+    signal(SIGINT, stop_listening);
+    signal(SIGTERM, stop_listening);
+    exit_code = wp_home_ask(talk, json_pack("{s:s}", "do", "watch"), NULL);
+    exit_code = exit_code ? exit_code : unread_show(command, talk, &unread);
+    if (!exit_code && !command->json &&
+        (!command->count || json_object_size(unread.messages) < command->count)) {
+        fprintf(stderr, "listening, Ctrl-C ends\n");
+    }
+    while (!exit_code && (!command->count || json_object_size(unread.messages) < command->count)) {
+        json_t *event = NULL;
+        int error = wp_talk_next(talk, 60000, &event);
+        if (error == WP_OK) {
+            exit_code = event_show(command, talk, &unread, event);
+            json_decref(event);
+        } else if (error != WP_E_TIMEOUT) {
+            fprintf(stderr, "wardpost: the agent of this device ended; start again: wardpost listen\n");
+            exit_code = WP_EXIT_TEMPORARY;
+        }
+    }
+    wp_talk_close(&talk);
+    unread_free(&unread);
+    return exit_code;
+}
+
+int wp_person_chats(const struct wp_command *command)
+{
+    struct wp_talk *talk;
+    json_t *answer = NULL, *chat;
+    size_t i;
+    int exit_code = wp_home_open(command, true, &talk);
+    if (exit_code) {
+        return exit_code;
+    }
+    exit_code = wp_home_ask(talk, json_pack("{s:s}", "do", "chats"), &answer);
+    json_array_foreach(json_object_get(answer, "chats"), i, chat)
+    {
+        const json_t *last = json_object_get(chat, "last");
+        const char *name = wp_json_text(chat, "chat");
+        json_int_t unread = wp_json_number(chat, "unread");
+        char when[32], count[32] = "", failure[400];
+        if (command->json) {
+            wp_json_line(chat);
+            continue;
+        }
+        char *text = wp_show_text(last, false);
+        wp_show_when((uint64_t)wp_json_number(last, "time"), wp_clock_wall_ms(), when, sizeof when);
+        if (unread > 0) {
+            snprintf(count, sizeof count, "%lld new", (long long)unread);
+        }
+        wp_show_failure(last, failure, sizeof failure);
+        printf("%7s  %-16s %-10s  %s%s%s%.*s\n", count, name + (name[0] == '@'), when,
+            wp_json_true(chat, "stat") ? "STAT unread; " : "", failure[0] ? "✗ " : "",
+            wp_json_true(last, "mine") ? "you: " : "", text ? (int)wp_text_fit(text, strlen(text), 60) : 0,
+            text ? text : "");
+        free(text);
+    }
+    if (!exit_code && i == 0 && !command->json) {
+        fprintf(stderr, "no messages yet; write one: wardpost chat bob\n");
+    }
+    json_decref(answer);
+    wp_talk_close(&talk);
+    return exit_code;
+}
+
+/* Asks for messages and prints them, oldest first. */
+static int messages_print(
+    const struct wp_command *command, json_t *request, bool newest_first, const char *none)
+{
+    struct wp_talk *talk;
+    json_t *answer = NULL;
+    int exit_code = wp_home_open(command, true, &talk);
+    if (exit_code) {
+        json_decref(request);
+        return exit_code;
+    }
+    exit_code = wp_home_ask(talk, request, &answer);
+    const json_t *messages = json_object_get(answer, "messages");
+    size_t count = json_array_size(messages);
+    for (size_t i = 0; i < count; i++) {
+        wp_message_print(command, json_array_get(messages, newest_first ? count - 1 - i : i));
+    }
+    if (!exit_code && count == 0) {
+        fprintf(stderr, "%s\n", none);
+        exit_code = WP_EXIT_MISSING;
+    }
+    json_decref(answer);
+    wp_talk_close(&talk);
+    return fflush(stdout) == 0 ? exit_code : WP_EXIT_IO;
+}
+
+int wp_person_history(const struct wp_command *command)
+{
+    char chat[WP_NAME_SIZE_MAX + 2];
+    int first;
+    int exit_code = wp_chat_name(command, chat, &first);
+    return exit_code ? exit_code
+                     : messages_print(command,
+                           json_pack("{s:s, s:s, s:i}", "do", "messages", "chat", chat, "count",
+                               (int)(command->count ? command->count : COUNT_STANDARD)),
+                           false, "no messages with them yet");
+}
+
+int wp_person_search(const struct wp_command *command)
+{
+    struct wp_buffer text = WP_BUFFER_INIT;
+    if (wp_body_read(command, 0, &text) != WP_OK) {
+        return WP_EXIT_IO;
+    }
+    json_t *request =
+        json_pack("{s:s, s:s%, s:i}", "do", "search", "text", text.data ? (const char *)text.data : "",
+            text.size, "count", (int)(command->count ? command->count : COUNT_STANDARD));
+    wp_buffer_free(&text);
+    if (!request) {
+        fprintf(stderr, "wardpost: the words are no UTF-8 text\n");
+        return WP_EXIT_USAGE;
+    }
+    return messages_print(command, request, true, "nothing found");
+}
+
+int wp_person_delete(const struct wp_command *command)
+{
+    char chat[WP_NAME_SIZE_MAX + 2], line[16] = "";
+    struct wp_talk *talk;
+    json_t *answer = NULL;
+    int first;
+    int exit_code = wp_chat_name(command, chat, &first);
+    if (exit_code) {
+        return exit_code;
+    }
+    const char *name = chat + (chat[0] == '@');
+    if (!command->yes && !isatty(STDIN_FILENO)) {
+        fprintf(stderr, "wardpost: nobody can be asked here; to delete the conversation with %s, add --yes\n",
+            name);
+        return WP_EXIT_USAGE;
+    }
+    if (!command->yes) {
+        fprintf(stderr, "Delete the conversation with %s from this device, for ever? [y/N] ", name);
+        if (!fgets(line, sizeof line, stdin) || (line[0] != 'y' && line[0] != 'Y')) {
+            fprintf(stderr, "nothing was deleted\n");
+            return WP_EXIT_OK;
+        }
+    }
+    exit_code = wp_home_open(command, true, &talk);
+    if (exit_code) {
+        return exit_code;
+    }
+    exit_code = wp_home_ask(talk, json_pack("{s:s, s:s}", "do", "delete", "chat", chat), &answer);
+    json_int_t waiting = wp_json_number(answer, "waiting");
+    if (!exit_code && waiting > 0) {
+        printf("deleted, but for %lld that still wait%s to leave: delete again when %s left\n",
+            (long long)waiting, waiting == 1 ? "s" : "", waiting == 1 ? "it has" : "they have");
+    } else if (!exit_code) {
+        printf("deleted\n");
+    }
+    json_decref(answer);
+    wp_talk_close(&talk);
+    return exit_code;
+}

@@ -1,0 +1,232 @@
+/* `wardpost send` of an enrolled device: the agent takes the message, and this says where it is by then. */
+#include <stdio.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "base/clock.h"
+#include "base/error.h"
+#include "client/cli/home.h"
+#include "client/cli/show.h"
+
+#define LEAVE_MS 3000u /* a device that is online needs less to send */
+#define ARRIVE_MS 600u /* and mostly knows by then that the message arrived, or was refused */
+#define SAY_MS 1000u   /* who waits longer is told for what */
+
+static bool state_is(const json_t *message, const char *state)
+{
+    return strcmp(wp_json_text(message, "state"), state) == 0;
+}
+
+static bool failed(const json_t *message)
+{
+    return state_is(message, "refused") || state_is(message, "expired");
+}
+
+/* Whether it is known for everybody how the message ended. */
+static bool ended(const json_t *message)
+{
+    const json_t *people = json_object_get(message, "people"), *reach = json_object_get(message, "reach"),
+                 *person;
+    size_t i, open = 0;
+    json_array_foreach(people, i, person)
+    {
+        open += state_is(person, "waiting") || state_is(person, "sent");
+    }
+    if (failed(message)) {
+        return true;
+    }
+    if (reach) { /* very many people, who are not all listed */
+        return wp_json_number(reach, "delivered") + wp_json_number(reach, "failed") ==
+               wp_json_number(reach, "all");
+    }
+    return json_array_size(people) > 0 ? open == 0
+                                       : state_is(message, "delivered") || state_is(message, "read");
+}
+
+static bool connects(struct wp_talk *talk)
+{
+    json_t *state = NULL;
+    wp_home_ask(talk, json_pack("{s:s}", "do", "state"), &state);
+    bool is = wp_home_connects(state);
+    json_decref(state);
+    return is;
+}
+
+/* Why the device is not connected; empty when it is. */
+static void offline_read(struct wp_talk *talk, char *ret_text, size_t text_size)
+{
+    json_t *state = NULL;
+    wp_home_ask(talk, json_pack("{s:s}", "do", "state"), &state);
+    wp_show_offline(state, wp_clock_wall_ms(), ret_text, text_size);
+    json_decref(state);
+}
+
+/* What --wait waits for, when that takes longer than a moment. */
+static void wait_say(struct wp_talk *talk, const json_t *message)
+{
+    char offline[512];
+    if (state_is(message, "waiting")) {
+        offline_read(talk, offline, sizeof offline);
+        fprintf(stderr,
+            "waiting for a connection%s%s; Ctrl-C ends the waiting, and the message leaves all the same\n",
+            offline[0] ? ": " : "", offline);
+    } else {
+        fprintf(stderr, "✓ sent; waiting until it is delivered\n");
+    }
+}
+
+/* The message as it is after the next event, if that was about it. */
+static json_t *message_next(struct wp_talk *talk, json_t *message, uint64_t end_us, int *ret_error)
+{
+    uint64_t now_us = wp_clock_mono_us();
+    json_t *event = NULL;
+    *ret_error =
+        now_us < end_us ? wp_talk_next(talk, (unsigned)((end_us - now_us) / 1000) + 1, &event) : WP_E_TIMEOUT;
+    json_t *other = json_object_get(event, "message");
+    if (json_is_object(other) && strcmp(wp_json_text(other, "id"), wp_json_text(message, "id")) == 0) {
+        json_decref(message);
+        message = json_incref(other);
+    }
+    json_decref(event);
+    return message;
+}
+
+/* Until it is known how it ended, or the time is over. */
+static json_t *await(const struct wp_command *command, struct wp_talk *talk, json_t *message)
+{
+    uint64_t now_us = wp_clock_mono_us(), end_us = now_us + 1000ull * command->timeout_ms;
+    uint64_t say_us = connects(talk) ? now_us + 1000ull * SAY_MS : now_us;
+    int error = WP_OK;
+    while (!ended(message) && now_us < end_us && (error == WP_OK || error == WP_E_TIMEOUT)) {
+        bool waited = state_is(message, "waiting");
+        if (now_us >= say_us) {
+            wait_say(talk, message);
+            say_us = UINT64_MAX;
+        }
+        message = message_next(talk, message, say_us < end_us ? say_us : end_us, &error);
+        now_us = wp_clock_mono_us();
+        if (waited && !state_is(message, "waiting")) {
+            say_us = now_us + 1000ull * SAY_MS;
+        }
+    }
+    return message;
+}
+
+/* Without --wait the message is followed for as long as that mostly takes: first until it left the device,
+ * then a little for the answer of the other side. */
+static json_t *follow(const struct wp_command *command, struct wp_talk *talk, json_t *message)
+{
+    if (command->wait) {
+        return await(command, talk, message);
+    }
+    uint64_t end_us = wp_clock_mono_us() + 1000ull * LEAVE_MS;
+    bool left = false;
+    int error = connects(talk) ? WP_OK : WP_E_UNAVAILABLE;
+    while (!ended(message) && !error) {
+        if (!left && !state_is(message, "waiting")) {
+            left = true;
+            end_us = wp_clock_mono_us() + 1000ull * ARRIVE_MS;
+        }
+        message = message_next(talk, message, end_us, &error);
+    }
+    return message;
+}
+
+static int outcome_print(
+    const struct wp_command *command, struct wp_talk *talk, const char *chat, const json_t *message)
+{
+    char text[512], offline[512] = "";
+    const char *name = chat + (chat[0] == '@'), *id = wp_json_text(message, "id");
+    bool late = command->wait && !ended(message);
+    const char *kept =
+        wp_show_kept(message) ? "\nwardpost: to send it all the same, now and from then on, add --plain" : "";
+    wp_show_failure(message, text, sizeof text);
+    if (state_is(message, "waiting")) {
+        offline_read(talk, offline, sizeof offline);
+    }
+    if (command->json) {
+        wp_json_line(message);
+    } else if (text[0]) {
+        fprintf(stderr, "wardpost: %s%s\n", text, kept);
+    } else if (state_is(message, "waiting")) {
+        printf("kept for %s; it leaves by itself%s%s\n", name, offline[0] ? ": " : "", offline);
+    } else {
+        wp_show_status(message, text, sizeof text);
+        printf("%s  %s  %s\n", text, name, id);
+    }
+    if (late) {
+        fprintf(stderr, "wardpost: not everybody has it yet; look again: wardpost status %s\n", id);
+    }
+    return failed(message) ? WP_EXIT_REFUSED : late ? WP_EXIT_UNAVAILABLE : WP_EXIT_OK;
+}
+
+/* Asks the person who sits in front of it whether a message that was kept back may leave unencrypted. */
+static json_t *kept_send(const struct wp_command *command, struct wp_talk *talk, json_t *message)
+{
+    char text[512], line[16];
+    json_t *answer = NULL;
+    if (!wp_show_kept(message) || command->json || !isatty(STDIN_FILENO) || !isatty(STDERR_FILENO)) {
+        return message;
+    }
+    wp_show_failure(message, text, sizeof text);
+    fprintf(stderr, "%s.\nSend it unencrypted, now and from then on? [y/N] ", text);
+    clearerr(stdin); /* the message may have been typed there */
+    if (!fgets(line, sizeof line, stdin) || (line[0] != 'y' && line[0] != 'Y') ||
+        wp_home_ask(
+            talk, json_pack("{s:s, s:s}", "do", "plain", "id", wp_json_text(message, "id")), &answer)) {
+        return message;
+    }
+    json_decref(message);
+    message = json_incref(json_object_get(answer, "message"));
+    json_decref(answer);
+    return follow(command, talk, message);
+}
+
+int wp_person_send(const struct wp_command *command)
+{
+    char chat[WP_NAME_SIZE_MAX + 2];
+    struct wp_buffer body = WP_BUFFER_INIT;
+    struct wp_talk *talk;
+    int first;
+    int exit_code = wp_chat_name(command, chat, &first);
+    if (exit_code) {
+        return exit_code;
+    }
+    int error = wp_body_read(command, first, &body);
+    json_t *request = error ? NULL
+                            : json_pack("{s:s, s:s, s:s%, s:s}", "do", "send", chat[0] == '#' ? "team" : "to",
+                                  chat + 1, "text", body.data ? (const char *)body.data : "", body.size,
+                                  "lane", wp_lane_name(command->lane));
+    if (body.data) {
+        explicit_bzero(body.data, body.size);
+    }
+    wp_buffer_free(&body);
+    if (!request) {
+        fprintf(stderr, "wardpost: cannot read the message: %s\n",
+            error ? wp_error_text(error) : "it is no UTF-8 text");
+        return error ? wp_exit_of(error) : WP_EXIT_USAGE;
+    }
+    if (command->ttl_s) {
+        json_object_set_new(request, "ttl", json_integer(command->ttl_s));
+    }
+    if (command->plain) {
+        json_object_set_new(request, "plain", json_true());
+    }
+    exit_code = wp_home_open(command, true, &talk);
+    if (exit_code) {
+        json_decref(request);
+        return exit_code;
+    }
+    json_t *answer = NULL;
+    exit_code = wp_home_ask(talk, json_pack("{s:s}", "do", "watch"), NULL);
+    exit_code = exit_code ? (json_decref(request), exit_code) : wp_home_ask(talk, request, &answer);
+    if (!exit_code) {
+        json_t *message = follow(command, talk, json_incref(json_object_get(answer, "message")));
+        message = kept_send(command, talk, message);
+        exit_code = outcome_print(command, talk, chat, message);
+        json_decref(message);
+    }
+    json_decref(answer);
+    wp_talk_close(&talk);
+    return fflush(stdout) == 0 ? exit_code : WP_EXIT_IO;
+}

@@ -1,0 +1,377 @@
+/* Why: a person's keys are pinned when they are first seen, and people are told when they change.
+ *
+ * Invariants:
+ *   1. Every certificate here was checked up to the root key of the enrolment link.
+ *   2. What is gone stays gone: an old phone that turns up again, or a cluster that names it again, is not
+ * believed.
+ *   3. Of two certificates for one name of a device the later one counts, whoever shows the other. When they
+ * are too close to have an order, the cluster's list decides; a device that only wrote to us replaces none
+ * that is listed or later.
+ *   4. Only what the cluster had listed can be missing from a later list: a device that wrote to us first is
+ * newer than the list may be. */
+#include <string.h>
+
+#include "base/error.h"
+#include "base/log.h"
+#include "client/core/parts.h"
+
+#define GONE_MAX 64u /* remembered for each person */
+#define NEWER_MS (WP_GRANT_LIFE_MS + 2 * WP_TOKEN_WINDOW_MS)
+
+static void contact_mark(const struct wp_core *core, const char *name, uint8_t mark[WP_MARK_SIZE])
+{
+    wp_store_mark(core->store, WP_TABLE_CONTACTS, wp_slice(name, strlen(name)), wp_slice(NULL, 0), mark);
+}
+
+int wp_contact_load(struct wp_core *core, const char *name, Wp__HomeContact **ret_contact)
+{
+    uint8_t mark[WP_MARK_SIZE];
+    struct wp_row row;
+    contact_mark(core, name, mark);
+    int error = wp_store_find(core->store, WP_TABLE_CONTACTS, mark, &row);
+    if (error) {
+        return error == WP_E_NOT_FOUND ? error : wp_core_fail(core, error);
+    }
+    return wp_row_head(core, &row, &wp__home_contact__descriptor, (ProtobufCMessage **)ret_contact);
+}
+
+int wp_contact_save(struct wp_core *core, const Wp__HomeContact *contact)
+{
+    struct wp_row row;
+    uint8_t mark[WP_MARK_SIZE];
+    contact_mark(core, contact->name, mark);
+    int error = wp_store_find(core->store, WP_TABLE_CONTACTS, mark, &row);
+    if (error == WP_E_NOT_FOUND) {
+        row = (struct wp_row){.has_mark = true};
+        memcpy(row.mark, mark, sizeof mark);
+    } else if (error) {
+        return wp_core_fail(core, error);
+    }
+    return wp_row_save(core, WP_TABLE_CONTACTS, &row, &contact->base, wp_slice(NULL, 0));
+}
+
+static Wp__HomeContact *contact_make(struct wp_core *core, const char *name, size_t devices)
+{
+    Wp__HomeContact *contact = wp_arena_alloc(&core->arena, sizeof *contact);
+    Wp__HomeDevice **list = wp_arena_alloc(&core->arena, (devices + 1) * sizeof *list);
+    if (!contact || !list) {
+        wp_core_fail(core, WP_E_NOMEM);
+        return NULL;
+    }
+    wp__home_contact__init(contact);
+    contact->name = wp_text_copy(core, name);
+    contact->devices = list;
+    return contact;
+}
+
+static Wp__HomeDevice *device_make(
+    struct wp_core *core, const Wp__DeviceCertificate *certificate, uint64_t key_id, struct wp_slice packed)
+{
+    Wp__HomeDevice *device = wp_arena_alloc(&core->arena, sizeof *device);
+    if (!device) {
+        wp_core_fail(core, WP_E_NOMEM);
+        return NULL;
+    }
+    wp__home_device__init(device);
+    device->device = wp_text_copy(core, certificate->device);
+    device->key_id = key_id;
+    device->certificate = wp_binary(packed);
+    device->created_ms = certificate->created_ms;
+    return device;
+}
+
+static Wp__HomeDevice *device_find(const Wp__HomeContact *contact, uint64_t key_id)
+{
+    for (size_t i = 0; contact && i < contact->n_devices; i++) {
+        if (contact->devices[i]->key_id == key_id) {
+            return contact->devices[i];
+        }
+    }
+    return NULL;
+}
+
+/* Whether the device was enrolled again under its name after this certificate was made. Clocks differ, and a
+ * grant may wait: certificates that are closer than that have no order. */
+static bool certificate_outdated(const Wp__HomeContact *contact, const Wp__DeviceCertificate *certificate)
+{
+    for (size_t i = 0; contact && i < contact->n_devices; i++) {
+        const Wp__HomeDevice *other = contact->devices[i];
+        if (other->created_ms > certificate->created_ms + NEWER_MS &&
+            strcmp(other->device, certificate->device) == 0) {
+            wp_log(WP_LOG_WARN, "certificate_outdated", "user=%s device=%s", contact->name, other->device);
+            return true;
+        }
+    }
+    return false;
+}
+
+static int device_bury(struct wp_core *core, const char *user, Wp__HomeDevice *device)
+{
+    device->gone = true;
+    device->certificate = wp_binary(wp_slice(NULL, 0));
+    return wp_sessions_drop(core, user, device->device, device->key_id);
+}
+
+/* A certificate joins the contact: another one under the same name is replaced by it. `listed`: the cluster
+ * named it. */
+static int device_join(
+    struct wp_core *core, Wp__HomeContact *contact, Wp__HomeDevice *device, bool first, bool listed)
+{
+    for (size_t i = 0; i < contact->n_devices; i++) {
+        Wp__HomeDevice *other = contact->devices[i];
+        bool replaces = other->listed ? listed : other->created_ms <= device->created_ms;
+        if (replaces && !other->gone && other->key_id != device->key_id &&
+            strcmp(other->device, device->device) == 0) {
+            int error = device_bury(core, contact->name, other);
+            if (error) {
+                return error;
+            }
+        }
+    }
+    contact->devices[contact->n_devices++] = device;
+    if (!first) {
+        contact->changed = true;
+        contact->told = false;
+        contact->verified = false;
+    }
+    return WP_OK;
+}
+
+/* The oldest that are gone are forgotten when there are very many. */
+static void gone_bound(Wp__HomeContact *contact)
+{
+    size_t gone = 0, kept = 0;
+    for (size_t i = 0; i < contact->n_devices; i++) {
+        gone += contact->devices[i]->gone;
+    }
+    for (size_t i = 0; i < contact->n_devices; i++) {
+        bool drop = contact->devices[i]->gone && gone > GONE_MAX;
+        gone -= drop;
+        if (!drop) {
+            contact->devices[kept++] = contact->devices[i];
+        }
+    }
+    contact->n_devices = kept;
+}
+
+/* One device of the cluster's list. WP_E_UNTRUSTED: nobody vouches for it; WP_E_EXPIRED: nobody does any
+ * more. */
+static int entry_take(struct wp_core *core, Wp__HomeContact *contact, const Wp__DeviceKeys *keys, bool first,
+    const char *renew, uint64_t *ret_key_id)
+{
+    const struct wp_enrol_link *link = &core->identity->link;
+    Wp__DeviceCertificate *certificate;
+    *ret_key_id = 0;
+    if (!keys->chain || wp_chain_check(keys->chain, link->root_key, link->cluster_id, contact->name, NULL,
+                            &core->arena, &certificate) != WP_OK) {
+        wp_log(WP_LOG_WARN, "device_untrusted", "user=%s", contact->name);
+        return WP_E_UNTRUSTED;
+    }
+    struct wp_slice body = wp_binary_slice(keys->chain->device->body);
+    uint64_t key_id = wp_certificate_key_id(body);
+    Wp__HomeDevice *device = device_find(contact, key_id);
+    if (device && device->gone) {
+        wp_log(WP_LOG_WARN, "device_returned", "user=%s device=%s", contact->name, device->device);
+        return WP_OK;
+    }
+    if (!device && certificate_outdated(contact, certificate)) {
+        return WP_E_EXPIRED;
+    }
+    if (!device) {
+        device = device_make(core, certificate, key_id, body);
+        int error = device ? device_join(core, contact, device, first, true) : WP_E_NOMEM;
+        if (error) {
+            return error;
+        }
+    }
+    device->listed = true;
+    *ret_key_id = key_id;
+    bool exists = wp_session_exists(core, contact->name, device->device, key_id);
+    device->mute = !exists && renew;
+    if (!wp_device_counts(core, contact, device) || !keys->prekey || !renew ||
+        (exists && strcmp(renew, device->device) != 0)) {
+        return WP_OK;
+    }
+    int error = wp_session_start(core, certificate, key_id, keys->prekey, keys->one_time);
+    if (error == WP_E_UNTRUSTED) {
+        wp_log(WP_LOG_WARN, "prekey_untrusted", "user=%s device=%s", contact->name, device->device);
+        return WP_OK;
+    }
+    device->mute = false;
+    return error;
+}
+
+int wp_contact_listed(struct wp_core *core, const char *user, const Wp__Devices *devices, const char *renew)
+{
+    Wp__HomeContact *old = NULL;
+    int error = wp_contact_load(core, user, &old);
+    if (error && error != WP_E_NOT_FOUND) {
+        return error;
+    }
+    size_t before = old ? old->n_devices : 0;
+    Wp__HomeContact *contact = contact_make(core, user, before + devices->n_devices);
+    uint64_t *listed = wp_arena_alloc(&core->arena, (devices->n_devices + 1) * sizeof *listed);
+    if (!contact || !listed) {
+        return wp_core_fail(core, WP_E_NOMEM);
+    }
+    for (size_t i = 0; i < before; i++) {
+        contact->devices[contact->n_devices++] = old->devices[i];
+    }
+    contact->verified = old && old->verified;
+    contact->changed = old && old->changed;
+    contact->told = old && old->told;
+    contact->plain = old && old->plain;
+    contact->person = devices->person || (old && old->person) ||
+                      before > 0; /* nobody turns back, whatever the cluster says */
+    contact->listed_ms = core->now_ms;
+    bool untrusted = false, outdated = false;
+    for (size_t i = 0; i < devices->n_devices; i++) {
+        error =
+            entry_take(core, contact, devices->devices[i], !old || old->listed_ms == 0, renew, &listed[i]);
+        untrusted = untrusted || error == WP_E_UNTRUSTED;
+        outdated = outdated || error == WP_E_EXPIRED;
+        if (error && error != WP_E_UNTRUSTED && error != WP_E_EXPIRED) {
+            return wp_core_fail(core, error);
+        }
+    }
+    for (size_t i = 0; i < before; i++) {
+        Wp__HomeDevice *device = contact->devices[i];
+        /* A forged or old list removes nobody. */
+        bool there = !device->listed || device->gone || untrusted || outdated;
+        for (size_t j = 0; j < devices->n_devices && !there; j++) {
+            there = listed[j] == device->key_id;
+        }
+        if (!there && device_bury(core, user, device) != WP_OK) {
+            return core->failed;
+        }
+    }
+    gone_bound(contact);
+    error = wp_contact_save(core, contact);
+    if (!error && untrusted) {
+        /* The cluster takes nothing that is not sealed for this device too: people have to know why. */
+        wp_outbox_unknown(core, user, false, WP_E_UNTRUSTED);
+    }
+    return error;
+}
+
+static bool later_exists(const Wp__HomeContact *contact, const Wp__HomeDevice *device)
+{
+    bool found = false;
+    for (size_t i = 0; i < contact->n_devices && !found; i++) {
+        const Wp__HomeDevice *other = contact->devices[i];
+        found = !other->gone && other->created_ms > device->created_ms &&
+                strcmp(other->device, device->device) == 0;
+    }
+    return found;
+}
+
+int wp_contact_met(struct wp_core *core, const Wp__Chain *chain, const char *user, const char *device,
+    Wp__DeviceCertificate **ret_certificate, uint64_t *ret_key_id)
+{
+    const struct wp_enrol_link *link = &core->identity->link;
+    if (!chain || wp_chain_check(chain, link->root_key, link->cluster_id, user, device, &core->arena,
+                      ret_certificate) != WP_OK) {
+        return WP_E_UNTRUSTED;
+    }
+    struct wp_slice body = wp_binary_slice(chain->device->body);
+    Wp__HomeContact *old = NULL;
+    *ret_key_id = wp_certificate_key_id(body);
+    int error = wp_contact_load(core, user, &old);
+    if (error && error != WP_E_NOT_FOUND) {
+        return error;
+    }
+    Wp__HomeDevice *known = device_find(old, *ret_key_id);
+    if (known) {
+        return known->gone ? WP_E_UNTRUSTED : WP_OK;
+    }
+    if (certificate_outdated(old, *ret_certificate)) {
+        return WP_E_UNTRUSTED;
+    }
+    size_t before = old ? old->n_devices : 0;
+    Wp__HomeContact *contact = contact_make(core, user, before + 1);
+    Wp__HomeDevice *entry = device_make(core, *ret_certificate, *ret_key_id, body);
+    if (!contact || !entry) {
+        return WP_E_NOMEM;
+    }
+    for (size_t i = 0; i < before; i++) {
+        contact->devices[contact->n_devices++] = old->devices[i];
+    }
+    contact->verified = old && old->verified;
+    contact->changed = old && old->changed;
+    contact->told = old && old->told;
+    contact->person = true;
+    /* The list that we have is older than this device: it is asked for before the next letter. */
+    contact->listed_ms = old ? old->listed_ms : 0;
+    contact->stale = true;
+    if (!later_exists(contact, entry)) {
+        error = device_join(core, contact, entry, contact->listed_ms == 0, false);
+    }
+    return error ? error : wp_contact_save(core, contact);
+}
+
+bool wp_device_counts(
+    const struct wp_core *core, const Wp__HomeContact *contact, const Wp__HomeDevice *device)
+{
+    bool own = strcmp(contact->name, core->identity->user) == 0 &&
+               strcmp(device->device, core->identity->device) == 0;
+    return !device->gone && !own;
+}
+
+json_t *wp_contact_others_json(struct wp_core *core)
+{
+    Wp__HomeContact *own;
+    json_t *names = json_array();
+    if (wp_contact_load(core, core->identity->user, &own) != WP_OK) {
+        return names;
+    }
+    for (size_t i = 0; i < own->n_devices; i++) {
+        if (wp_device_counts(core, own, own->devices[i])) {
+            json_array_append_new(names, json_string(own->devices[i]->device));
+        }
+    }
+    return names;
+}
+
+bool wp_contact_others(struct wp_core *core)
+{
+    json_t *names = wp_contact_others_json(core);
+    bool some = json_array_size(names) > 0;
+    json_decref(names);
+    return some;
+}
+
+/* Certificates of the devices that are there. */
+static struct wp_slice *certificates(
+    struct wp_core *core, const Wp__HomeContact *contact, unsigned *ret_count)
+{
+    struct wp_slice *list = wp_arena_alloc(&core->arena, (contact->n_devices + 1) * sizeof *list);
+    *ret_count = 0;
+    for (size_t i = 0; list && i < contact->n_devices; i++) {
+        if (!contact->devices[i]->gone) {
+            list[(*ret_count)++] = wp_binary_slice(contact->devices[i]->certificate);
+        }
+    }
+    return list;
+}
+
+json_t *wp_contact_json(struct wp_core *core, const Wp__HomeContact *contact)
+{
+    char safety[WP_SAFETY_SIZE] = "";
+    unsigned own_count = 0, count = 0;
+    Wp__HomeContact *own;
+    if (contact->person && wp_contact_load(core, core->identity->user, &own) == WP_OK) {
+        const struct wp_slice *mine = certificates(core, own, &own_count);
+        const struct wp_slice *theirs = certificates(core, contact, &count);
+        if (mine && theirs && own_count > 0 && count > 0) {
+            wp_safety_number(own->name, mine, own_count, contact->name, theirs, count, safety);
+        }
+    }
+    json_t *devices = json_array();
+    for (size_t i = 0; i < contact->n_devices; i++) {
+        if (!contact->devices[i]->gone) {
+            json_array_append_new(devices, json_string(contact->devices[i]->device));
+        }
+    }
+    return json_pack("{s:s, s:s, s:b, s:b, s:o}", "user", contact->name, "safety", safety, "verified",
+        contact->verified, "changed", contact->changed, "devices", devices);
+}

@@ -1,0 +1,175 @@
+/* The heart of an agent: what a device does with what its connection, its person and the time tell it.
+ * Sans-I/O but for its store; one owner thread.
+ *
+ *     events of the connection, requests, time  ->  changes in the store, and effects that wait
+ *     wp_core_turn                              ->  commit, then the effects leave through the port
+ *
+ * So nobody is told anything that a crash could undo: no answer, no acknowledgement, no sealed byte leaves
+ * before its transaction is safe. When a commit fails, its effects never happen and the connection has to be
+ * begun anew.
+ *
+ * This header is for the files of agent/ and their tests. */
+#ifndef WP_AGENT_CORE_H
+#define WP_AGENT_CORE_H
+
+#include <jansson.h>
+
+#include "base/arena.h"
+#include "client/agent/home.h"
+#include "client/core/store.h"
+#include "client/mqtt/connection.h"
+#include "proto/crypto/letter.h"
+#include "proto/home.pb-c.h"
+#include "proto/schema.h"
+
+#define WP_OUTBOX_MAX 10000u
+#define WP_TEXT_SIZE_MAX 65536u
+#define WP_QUESTIONS_MAX 32u
+
+/* Where effects go. The first three are those of client/connection.h. */
+struct wp_port {
+    void *context;
+    int (*publish)(void *context, const struct wp_connection_publish *publish);
+    int (*ask)(void *context, const char *method, uint64_t number, struct wp_slice question);
+    int (*acknowledge)(void *context, uint16_t packet_id);
+    /* `line` (borrowed) for one program, or for all that watch (0). */
+    void (*tell)(void *context, uint64_t program, json_t *line);
+};
+
+/* A letter that has to leave, as the pump sees it. */
+struct wp_outgoing {
+    int64_t key;
+    char to[WP_NAME_SIZE_MAX + 1];
+    bool to_team;
+    bool alone; /* to one person of a team, or once more */
+    uint8_t lane;
+    bool open;  /* published, not answered */
+    bool asked; /* its recipient's devices were asked for since the last refusal */
+    uint8_t tries;
+    uint8_t stale;     /* refusals in a row because of devices */
+    uint64_t later_ms; /* not before */
+    uint8_t id[WP_UUID_SIZE];
+    char until[WP_NAME_SIZE_MAX + 1];       /* members of the team up to here get what is open; "": all */
+    char asked_until[WP_NAME_SIZE_MAX + 1]; /* and up to here their devices are known, or were asked for */
+    struct wp_buffer sealed; /* what was published last, for the next try; empty: it is to be sealed */
+    uint64_t sealed_ms;
+    uint64_t sealed_with; /* core->session_count then */
+    uint64_t look_at; /* members are looked at again when so many questions were answered (answer_count) */
+};
+
+struct wp_question {
+    uint64_t number; /* 0: free */
+    char method[16];
+    char name[WP_NAME_SIZE_MAX + 1];
+    bool start;                       /* sessions are to be started */
+    char renew[WP_NAME_SIZE_MAX + 1]; /* device that gets a new session in any case */
+    uint64_t asked_ms;                /* 0: has to be asked */
+    uint8_t *payload;
+    size_t payload_size;
+};
+
+/* How a message ended for somebody, or who read it. */
+struct wp_outcome {
+    uint8_t id[WP_UUID_SIZE];
+    char person[WP_NAME_SIZE_MAX + 1];
+    Wp__HomeState state;
+    int error;
+    uint64_t time_ms;
+    bool taken;
+};
+
+struct wp_effect;
+
+struct wp_core {
+    const struct wp_identity *identity;
+    struct wp_device_keys *keys; /* sodium_malloc */
+    struct wp_settings settings;
+    unsigned parts_max; /* devices that a letter is sealed for at a time: WP_KEY_PARTS_MAX; tests need few */
+    struct wp_store *store;
+    struct wp_port port;
+    struct wp_arena arena; /* of the event, request or letter at hand */
+    uint64_t now_ms;       /* the cluster's time */
+    bool up;
+    int failed; /* the transaction is to be given up */
+    struct wp_effect *effects;
+    size_t effect_count, effect_capacity;
+    struct wp_outgoing *outgoing; /* in the order of their keys */
+    size_t outgoing_count, outgoing_capacity;
+    struct wp_outcome *outcomes; /* of this turn */
+    size_t outcome_count, outcome_capacity;
+    struct wp_question questions[WP_QUESTIONS_MAX];
+    uint64_t question_number;
+    uint64_t answer_count;
+    uint64_t session_count;  /* that began since the store was opened */
+    uint64_t prekeys_due_ms; /* the cluster is asked how many it has */
+    uint64_t own_due_ms;     /* and who the other devices of this person are */
+    uint64_t tidy_due_ms;
+    bool time_known;         /* the cluster was reached: this machine's clock is not far off */
+    unsigned one_time_used;  /* since then */
+    uint32_t pin_length_min; /* the cluster's policy, as far as it was told */
+    struct {
+        char peer[2 * WP_NAME_SIZE_MAX + 2];
+        uint64_t time_ms;
+    } mended[16]; /* who got a new session lately */
+    unsigned mended_next;
+};
+
+struct wp_core_config {
+    const struct wp_identity *identity; /* borrowed while the core lives */
+    const char *folder;                 /* of the store */
+    const uint8_t *store_key;
+    struct wp_settings settings;
+    struct wp_port port;
+    uint64_t now_ms;
+};
+
+/* WP_OK, WP_E_CORRUPT, WP_E_IO, WP_E_NO_SPACE, WP_E_NOMEM. */
+int wp_core_open(const struct wp_core_config *config, struct wp_core **ret_core);
+/* What was not committed is gone, as in a crash. Wipes all keys. */
+void wp_core_close(struct wp_core **core);
+
+/* Any event of client/connection.h but REFUSED. Borrowed. */
+void wp_core_event(struct wp_core *core, const struct wp_connection_event *event, uint64_t now_ms);
+/* There is no connection now. `anew`: and the next one knows nothing of what was published on this one. */
+void wp_core_down(struct wp_core *core, bool anew);
+/* Once a second while it is busy, else now and then. */
+bool wp_core_busy(const struct wp_core *core);
+void wp_core_tick(struct wp_core *core, uint64_t now_ms);
+
+/* Ends a turn of the loop. WP_OK or why the commit failed: programs were told; the connection has to be
+ * replaced. */
+int wp_core_turn(struct wp_core *core);
+
+/* --- for the other files of the core --- */
+
+/* Notes a failure; returns `error`. The rest of the turn may go on: all of it is given up. */
+int wp_core_fail(struct wp_core *core, int error);
+/* Effects; each WP_OK or WP_E_NOMEM (noted). `line` is taken. */
+int wp_effect_tell(struct wp_core *core, uint64_t program, json_t *line);
+int wp_effect_acknowledge(struct wp_core *core, uint16_t packet_id);
+int wp_effect_publish(struct wp_core *core, const struct wp_connection_publish *publish);
+int wp_effect_ask(struct wp_core *core, const struct wp_question *question);
+
+/* Packs at the end of `out`. WP_OK or WP_E_NOMEM. */
+int wp_pack(const ProtobufCMessage *message, struct wp_buffer *out);
+/* Saves `head` and, when it is not empty, `body` in `row`. */
+int wp_row_save(struct wp_core *core, enum wp_table table, struct wp_row *row, const ProtobufCMessage *head,
+    struct wp_slice body);
+/* Decodes the head of a row into the arena of the core. */
+int wp_row_head(struct wp_core *core, const struct wp_row *row, const ProtobufCMessageDescriptor *descriptor,
+    ProtobufCMessage **ret_head);
+char *wp_text_copy(struct wp_core *core, const char *text); /* into the arena; "" when it is full */
+static inline ProtobufCBinaryData wp_binary(struct wp_slice bytes)
+{
+    union {
+        const uint8_t *from;
+        uint8_t *to;
+    } pointer = {.from = bytes.data};
+    return (ProtobufCBinaryData){.len = bytes.size, .data = pointer.to};
+}
+static inline struct wp_slice wp_binary_slice(ProtobufCBinaryData bytes)
+{
+    return wp_slice(bytes.data, bytes.len);
+}
+
+#endif

@@ -1,0 +1,435 @@
+/* Why: what people see of their messages, and how long it is kept.
+ *
+ * Invariants:
+ *   1. A message is found by who sent it and its id, so that nobody can take the place of another's.
+ *   2. The key of a message is never given out again: programs and waiting letters may know it still. */
+#include <stdio.h>
+#include <string.h>
+
+#include "base/error.h"
+#include "client/core/parts.h"
+
+#define DAY_MS (24ull * 3600 * 1000)
+#define TIDY_COUNT 500u
+#define PEOPLE_STEP 256u
+#define EARLY_MS (2 * DAY_MS) /* a copy of what another device sent comes sooner, or never */
+#define SEEN_COUNT 50000      /* more than a mailbox holds */
+
+void wp_message_chat(const char *name, bool team, char ret_chat[WP_NAME_SIZE_MAX + 2])
+{
+    snprintf(ret_chat, WP_NAME_SIZE_MAX + 2, "%c%s", team ? '#' : '@', name);
+}
+
+void wp_message_mark(
+    const struct wp_core *core, const char *from, struct wp_slice id, uint8_t ret_mark[WP_MARK_SIZE])
+{
+    wp_store_mark(core->store, WP_TABLE_MESSAGES, wp_slice(from, strlen(from)), id, ret_mark);
+}
+
+static int message_tell(struct wp_core *core, const struct wp_row *row, const Wp__HomeMessage *message)
+{
+    return wp_effect_tell(
+        core, 0, json_pack("{s:s, s:o}", "event", "message", "message", wp_message_json(core, row, message)));
+}
+
+/* `stat`: the message is one of others, and STAT. */
+static int chat_note(struct wp_core *core, const char *chat, const struct wp_row *message, bool stat)
+{
+    struct wp_row row;
+    uint8_t mark[WP_MARK_SIZE];
+    Wp__HomeChat fresh = WP__HOME_CHAT__INIT, *head = &fresh;
+    wp_store_mark(core->store, WP_TABLE_CHATS, wp_slice(chat, strlen(chat)), wp_slice(NULL, 0), mark);
+    int error = wp_store_find(core->store, WP_TABLE_CHATS, mark, &row);
+    if (error && error != WP_E_NOT_FOUND) {
+        return wp_core_fail(core, error);
+    }
+    if (error) {
+        row = (struct wp_row){.has_mark = true};
+        memcpy(row.mark, mark, sizeof mark);
+        head->chat = wp_text_copy(core, chat);
+    } else if (wp_row_head(core, &row, &wp__home_chat__descriptor, (ProtobufCMessage **)&head) != WP_OK) {
+        return core->failed;
+    }
+    row.group = message->key;
+    row.time_ms = message->time_ms;
+    head->stat = stat ? message->key : head->stat;
+    return wp_row_save(core, WP_TABLE_CHATS, &row, &head->base, wp_slice(NULL, 0));
+}
+
+int wp_message_add(struct wp_core *core, const Wp__HomeMessage *message, Wp__HomeState state,
+    struct wp_slice text, int64_t *ret_key)
+{
+    struct wp_row row = {.group = wp_store_group(core->store, WP_TABLE_MESSAGES, message->chat),
+        .state = state,
+        .time_ms = message->time_ms,
+        .has_mark = true};
+    wp_message_mark(core, message->from, wp_binary_slice(message->id), row.mark);
+    struct wp_row other;
+    int error = wp_store_find(core->store, WP_TABLE_MESSAGES, row.mark, &other);
+    if (error != WP_E_NOT_FOUND) {
+        return error ? wp_core_fail(core, error) : WP_E_EXISTS;
+    }
+    error = wp_row_save(core, WP_TABLE_MESSAGES, &row, &message->base, text);
+    bool stat = !message->mine && message->lane == WP__LANE__STAT;
+    error = error ? error : chat_note(core, message->chat, &row, stat);
+    if (!error) {
+        row.body = text;
+        error = message_tell(core, &row, message);
+        *ret_key = row.key;
+    }
+    return error;
+}
+
+int wp_message_get(struct wp_core *core, int64_t key, struct wp_row *ret_row, Wp__HomeMessage **ret_message)
+{
+    int error = wp_store_get(core->store, WP_TABLE_MESSAGES, key, ret_row);
+    if (error) {
+        return error == WP_E_NOT_FOUND ? error : wp_core_fail(core, error);
+    }
+    return wp_row_head(core, ret_row, &wp__home_message__descriptor, (ProtobufCMessage **)ret_message);
+}
+
+int wp_message_find(struct wp_core *core, const char *from, struct wp_slice id, struct wp_row *ret_row,
+    Wp__HomeMessage **ret_message, char ret_person[WP_NAME_SIZE_MAX + 1])
+{
+    uint8_t mark[WP_MARK_SIZE];
+    wp_message_mark(core, from, id, mark);
+    ret_person[0] = '\0';
+    int error = wp_store_find(core->store, WP_TABLE_MESSAGES, mark, ret_row);
+    if (error == WP_OK) {
+        return wp_row_head(core, ret_row, &wp__home_message__descriptor, (ProtobufCMessage **)ret_message);
+    }
+    if (error == WP_E_NOT_FOUND) {
+        error = wp_store_find(core->store, WP_TABLE_SENT, mark, ret_row);
+    }
+    Wp__HomePerson *whom;
+    if (error) {
+        return error == WP_E_NOT_FOUND ? error : wp_core_fail(core, error);
+    }
+    error = wp_row_head(core, ret_row, &wp__home_person__descriptor, (ProtobufCMessage **)&whom);
+    if (!error) {
+        snprintf(ret_person, WP_NAME_SIZE_MAX + 1, "%s", whom->person);
+        error = wp_message_get(core, ret_row->group, ret_row, ret_message);
+    }
+    return error;
+}
+
+int wp_message_change(
+    struct wp_core *core, struct wp_row *row, const Wp__HomeMessage *message, struct wp_slice text)
+{
+    struct wp_slice body = row->body;
+    int error = wp_row_save(core, WP_TABLE_MESSAGES, row, &message->base, text);
+    struct wp_row saved;
+    if (!error && !text.data) {
+        /* The text that was read may have been overwritten by other rows. */
+        error = wp_core_fail(core, wp_store_get(core->store, WP_TABLE_MESSAGES, row->key, &saved));
+        body = saved.body;
+    }
+    row->body = text.data ? text : body;
+    return error ? error : message_tell(core, row, message);
+}
+
+Wp__HomePerson *wp_message_person(
+    struct wp_core *core, Wp__HomeMessage *message, const char *person, size_t *room)
+{
+    for (size_t i = 0; i < message->n_people; i++) {
+        if (strcmp(message->people[i]->person, person) == 0) {
+            return message->people[i];
+        }
+    }
+    Wp__HomePerson *entry = wp_arena_alloc(&core->arena, sizeof *entry);
+    if (*room == 0) {
+        Wp__HomePerson **people =
+            wp_arena_alloc(&core->arena, (message->n_people + PEOPLE_STEP) * sizeof *people);
+        if (people && message->n_people > 0) {
+            memcpy(people, message->people, message->n_people * sizeof *people);
+        }
+        message->people = people;
+        *room = PEOPLE_STEP;
+    }
+    if (!message->people || !entry) {
+        message->n_people = 0;
+        wp_core_fail(core, WP_E_NOMEM);
+        return NULL;
+    }
+    wp__home_person__init(entry);
+    entry->person = wp_text_copy(core, person);
+    message->people[message->n_people++] = entry;
+    --*room;
+    return entry;
+}
+
+int64_t wp_messages_unread(struct wp_core *core, const int64_t *group)
+{
+    return wp_store_count(core->store, WP_TABLE_MESSAGES, WP__HOME_STATE__HOME_NEW, group) +
+           wp_store_count(core->store, WP_TABLE_MESSAGES, WP__HOME_STATE__HOME_UNREADABLE, group);
+}
+
+int wp_message_people(struct wp_core *core, Wp__HomeMessage *message, const Wp__HomeContact *team)
+{
+    size_t known = message->n_people;
+    Wp__HomePerson **people = wp_arena_alloc(&core->arena, (known + team->n_members + 1) * sizeof *people);
+    Wp__HomePerson *fresh = wp_arena_alloc(&core->arena, (team->n_members + 1) * sizeof *fresh);
+    if (!people || !fresh) {
+        return wp_core_fail(core, WP_E_NOMEM);
+    }
+    if (known > 0) {
+        memcpy(people, message->people, known * sizeof *people);
+    }
+    for (size_t i = 0; i < team->n_members; i++) {
+        bool there = strcmp(team->members[i], core->identity->user) == 0;
+        for (size_t j = 0; j < known && !there; j++) {
+            there = strcmp(people[j]->person, team->members[i]) == 0;
+        }
+        if (!there) {
+            wp__home_person__init(&fresh[i]);
+            fresh[i].person = team->members[i];
+            people[message->n_people++] = &fresh[i];
+        }
+    }
+    message->people = people;
+    return WP_OK;
+}
+
+static const char *state_name(int64_t state)
+{
+    static const char *const names[] = {"waiting", "sent", "delivered", "read", "expired", "refused", "new",
+        "read", "unreadable", "unreadable"};
+    return state >= 0 && state < 10 ? names[state] : "";
+}
+
+static bool has_failed(const Wp__HomePerson *person)
+{
+    return person->state == WP__HOME_STATE__HOME_REFUSED || person->state == WP__HOME_STATE__HOME_EXPIRED;
+}
+
+json_t *wp_people_json(const Wp__HomeMessage *message, bool failed)
+{
+    json_t *people = json_array();
+    for (size_t i = 0; i < message->n_people; i++) {
+        const Wp__HomePerson *person = message->people[i];
+        if (!failed || (has_failed(person) && json_array_size(people) < WP_PEOPLE_SHOWN)) {
+            json_t *entry = json_pack("{s:s, s:s, s:I}", "person", person->person, "state",
+                state_name(person->state), "time", (json_int_t)person->time_ms);
+            if (person->error) {
+                json_object_set_new(entry, "error", json_string(wp_error_slug(person->error)));
+            }
+            json_array_append_new(people, entry);
+        }
+    }
+    return people;
+}
+
+static json_t *reach_json(const Wp__HomeMessage *message)
+{
+    json_int_t read = 0, delivered = 0, failed = 0;
+    for (size_t i = 0; i < message->n_people; i++) {
+        const Wp__HomePerson *person = message->people[i];
+        read += person->state == WP__HOME_STATE__HOME_READ;
+        delivered += person->state == WP__HOME_STATE__HOME_DELIVERED;
+        failed += has_failed(person);
+    }
+    return json_pack("{s:I, s:I, s:I, s:I}", "all", (json_int_t)message->n_people, "delivered",
+        delivered + read, "read", read, "failed", failed);
+}
+
+json_t *wp_message_json(struct wp_core *core, const struct wp_row *row, const Wp__HomeMessage *message)
+{
+    static const char *const lanes[] = {"routine", "urgent", "stat"}, *const sealings[] = {
+                                                                          "plain", "device", "gateway"};
+    char id[WP_UUID_TEXT_SIZE] = "";
+    if (message->id.len == WP_UUID_SIZE) {
+        wp_uuid_format(message->id.data, id);
+    }
+    json_t *out = json_pack("{s:I, s:s, s:s, s:s, s:s, s:b, s:o, s:I, s:s, s:s, s:s}", "key",
+        (json_int_t)row->key, "id", id, "chat", message->chat, "from", message->from, "from_device",
+        message->from_device, "mine", message->mine, "text", wp_text_json(row->body), "time",
+        (json_int_t)message->time_ms, "lane", lanes[message->lane <= 2 ? message->lane : 0], "sealing",
+        sealings[message->sealing <= 2 ? message->sealing : 0], "state", state_name(row->state));
+    if (!out) {
+        wp_core_fail(core, WP_E_NOMEM);
+        return NULL;
+    }
+    if (message->error) {
+        json_object_set_new(out, "error", json_string(wp_error_slug(message->error)));
+        json_object_set_new(out, "reason", wp_text_json(wp_slice(message->reason, strlen(message->reason))));
+    }
+    if (row->state == WP__HOME_STATE__HOME_UNREADABLE) {
+        json_object_set_new(out, "new", json_true());
+    }
+    if (message->changed) {
+        json_object_set_new(out, "changed", json_true());
+    }
+    if (wp_order_misses(core, message->from, wp_binary_slice(message->before))) {
+        json_object_set_new(out, "missing", json_true());
+    }
+    if (message->mine && message->chat[0] == '#') {
+        bool many = message->n_people > WP_PEOPLE_SHOWN;
+        json_object_set_new(out, "people", wp_people_json(message, many));
+        json_object_set_new(out, "reach", many ? reach_json(message) : NULL);
+    }
+    return out;
+}
+
+/* The other ids that a message went under. */
+static int sent_delete(struct wp_core *core, int64_t message)
+{
+    struct wp_scan scan = {.table = WP_TABLE_SENT, .by_group = true, .group = message};
+    struct wp_row row;
+    int error;
+    while ((error = wp_store_next(core->store, &scan, &row)) == WP_OK) {
+        error = wp_store_delete(core->store, WP_TABLE_SENT, row.key);
+        if (error) {
+            break;
+        }
+    }
+    return error == WP_E_NOT_FOUND ? WP_OK : error;
+}
+
+#define KEY_VALUE "message-key"
+
+int wp_message_keys_load(struct wp_core *core)
+{
+    struct wp_slice value;
+    int error = wp_store_value_read(core->store, KEY_VALUE, &value);
+    if (!error && value.size == 8) {
+        wp_store_key_skip(core->store, WP_TABLE_MESSAGES, (int64_t)wp_get_u64le(value.data));
+    }
+    return error == WP_E_NOT_FOUND ? WP_OK : error;
+}
+
+/* With the newest messages gone, the table does not show any more which keys were given out. */
+static int keys_keep(struct wp_core *core)
+{
+    uint8_t value[8];
+    wp_put_u64le(value, (uint64_t)wp_store_key_next(core->store, WP_TABLE_MESSAGES) - 1);
+    return wp_core_fail(core, wp_store_value_save(core->store, KEY_VALUE, wp_slice(value, sizeof value)));
+}
+
+int wp_chat_delete(struct wp_core *core, const char *chat, int64_t *ret_left)
+{
+    int64_t group = wp_store_group(core->store, WP_TABLE_MESSAGES, chat);
+    struct wp_scan scan = {.table = WP_TABLE_MESSAGES, .by_group = true, .group = group};
+    struct wp_row row = {0};
+    uint8_t mark[WP_MARK_SIZE];
+    unsigned deleted = 0;
+    wp_store_mark(core->store, WP_TABLE_CHATS, wp_slice(chat, strlen(chat)), wp_slice(NULL, 0), mark);
+    int error = wp_store_find(core->store, WP_TABLE_CHATS, mark, &row);
+    int64_t place = row.key;
+    while (!error && deleted < TIDY_COUNT) {
+        error = wp_store_next(core->store, &scan, &row);
+        if (!error && row.state != WP__HOME_STATE__HOME_WAITING) {
+            int64_t key = row.key;
+            error = wp_store_delete(core->store, WP_TABLE_MESSAGES, key);
+            error = error ? error : sent_delete(core, key);
+            deleted++;
+        }
+    }
+    if (error && error != WP_E_NOT_FOUND) {
+        return wp_core_fail(core, error);
+    }
+    if (deleted > 0 && keys_keep(core) != WP_OK) {
+        return core->failed;
+    }
+    wp_store_forget(core->store);
+    *ret_left = wp_store_count(core->store, WP_TABLE_MESSAGES, WP__HOME_STATE__HOME_WAITING, &group);
+    if (!error) {
+        return WP_E_BUSY;
+    }
+    if (place == 0) {
+        return WP_E_NOT_FOUND;
+    }
+    if (*ret_left == 0) {
+        return wp_core_fail(core, wp_store_delete(core->store, WP_TABLE_CHATS, place));
+    }
+    scan = (struct wp_scan){.table = WP_TABLE_MESSAGES, .by_group = true, .group = group, .down = true};
+    error = wp_core_fail(core, wp_store_next(core->store, &scan, &row));
+    return error ? error : chat_note(core, chat, &row, false);
+}
+
+/* Deletes the oldest rows of a table that are older than `before_ms`. */
+static int old_delete(struct wp_core *core, enum wp_table table, uint64_t before_ms)
+{
+    struct wp_scan scan = {.table = table};
+    struct wp_row row;
+    int64_t until = 0;
+    int error = WP_OK;
+    for (unsigned i = 0; i < TIDY_COUNT && (error = wp_store_next(core->store, &scan, &row)) == WP_OK; i++) {
+        if (row.time_ms >= before_ms) {
+            break;
+        }
+        until = row.key;
+    }
+    if (error && error != WP_E_NOT_FOUND) {
+        return wp_core_fail(core, error);
+    }
+    return until ? wp_core_fail(core, wp_store_delete_until(core->store, table, until)) : WP_OK;
+}
+
+static bool store_large(struct wp_core *core)
+{
+    return wp_store_size_bytes(core->store) > (uint64_t)core->settings.keep_mib << 20;
+}
+
+int wp_messages_tidy(struct wp_core *core)
+{
+    const struct wp_settings *settings = &core->settings;
+    uint64_t kept_ms = settings->keep_days * DAY_MS;
+    /* A clock that is wrong must not cost what nobody has read. */
+    uint64_t before_ms = core->time_known && core->now_ms > kept_ms ? core->now_ms - kept_ms : 0;
+    int64_t highest = wp_store_key_next(core->store, WP_TABLE_MESSAGES) - 1;
+    bool large = store_large(core);
+    struct wp_scan scan = {.table = WP_TABLE_MESSAGES};
+    struct wp_row row;
+    unsigned deleted = 0;
+    int error = WP_OK;
+    while (deleted < TIDY_COUNT && (error = wp_store_next(core->store, &scan, &row)) == WP_OK) {
+        if (row.time_ms >= before_ms && highest - row.key < settings->keep_messages && !large) {
+            break;
+        }
+        if (row.state != WP__HOME_STATE__HOME_WAITING) {
+            error = wp_store_delete(core->store, WP_TABLE_MESSAGES, row.key);
+            deleted++;
+            large = large && store_large(core);
+        }
+        if (error) {
+            wp_core_fail(core, error);
+            return 0;
+        }
+    }
+    if (error && error != WP_E_NOT_FOUND) {
+        wp_core_fail(core, error);
+        return 0;
+    }
+    if (deleted > 0 && keys_keep(core) != WP_OK) {
+        return 0;
+    }
+    int64_t seen = wp_store_key_next(core->store, WP_TABLE_SEEN) - SEEN_COUNT;
+    if (seen > 0) {
+        wp_core_fail(core, wp_store_delete_until(core->store, WP_TABLE_SEEN, seen));
+    }
+    old_delete(core, WP_TABLE_SENT, before_ms);
+    old_delete(
+        core, WP_TABLE_EARLY, core->time_known && core->now_ms > EARLY_MS ? core->now_ms - EARLY_MS : 0);
+    return deleted == TIDY_COUNT;
+}
+
+int wp_message_letter(struct wp_core *core, const struct wp_row *row, const Wp__HomeMessage *message,
+    Wp__HomeOutgoing *ret_outgoing, Wp__Letter *ret_letter)
+{
+    uint8_t *text = wp_arena_alloc(&core->arena, row->body.size + 1);
+    if (!text) {
+        return wp_core_fail(core, WP_E_NOMEM);
+    }
+    if (row->body.size > 0) {
+        memcpy(text, row->body.data, row->body.size);
+    }
+    wp__home_outgoing__init(ret_outgoing);
+    ret_outgoing->lane = message->lane;
+    ret_outgoing->ttl_s = message->ttl_s;
+    ret_outgoing->message = row->key;
+    wp__letter__init(ret_letter);
+    ret_letter->text = wp_binary(wp_slice(text, row->body.size));
+    ret_letter->written_ms = message->time_ms;
+    return WP_OK;
+}

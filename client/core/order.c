@@ -1,0 +1,143 @@
+/* Why: a message that the cluster keeps back leaves a hole that its recipient can see: each message names the
+ * one that left before it to the same person or team in the same lane.
+ *
+ * Invariants:
+ *   1. Only what the cluster accepted is named, so whoever does not have it was to get it.
+ *   2. To a team, whoever was not in every list of its members since that one left is named as well: they
+ * miss nothing. So is who gets something alone that still waits here; that stands in the order of what goes
+ * to this person.
+ *   3. What was sent before this device was enrolled is not missed: it was not for this device. Neither is
+ * what is older than all that the device remembers. */
+#include <stdio.h>
+#include <string.h>
+
+#include "base/error.h"
+#include "base/log.h"
+#include "client/core/parts.h"
+
+#define WITHOUT_MAX 64u /* when there are more, nothing is named */
+
+/* Where the id of the last message to somebody stands; behind it the list of the team that it was for. */
+static void last_name(const Wp__HomeOutgoing *outgoing, char ret_name[WP_NAME_SIZE_MAX + 16])
+{
+    snprintf(ret_name, WP_NAME_SIZE_MAX + 16, "last/%d/%s%s", (int)outgoing->lane,
+        outgoing->to_team ? "#" : "", outgoing->to);
+}
+
+static void without_add(Wp__Letter *letter, char *name, bool *fits)
+{
+    *fits = *fits && letter->n_without < WITHOUT_MAX;
+    if (*fits) {
+        letter->without[letter->n_without++] = name;
+    }
+}
+
+/* `list`: the one that the message before was for. False: they are too many. */
+static bool without_set(
+    struct wp_core *core, const Wp__HomeContact *team, uint64_t list, Wp__Lane lane, Wp__Letter *letter)
+{
+    letter->without = wp_arena_alloc(&core->arena, WITHOUT_MAX * sizeof *letter->without);
+    bool fits = letter->without != NULL;
+    for (size_t i = 0; i < team->n_members && fits; i++) {
+        if (i >= team->n_since || team->since[i] > list) {
+            without_add(letter, team->members[i], &fits);
+        }
+    }
+    for (size_t i = 0; i < core->outgoing_count && fits; i++) {
+        const struct wp_outgoing *entry = &core->outgoing[i];
+        for (size_t j = 0; j < team->n_members && entry->alone && entry->lane == lane; j++) {
+            if (strcmp(entry->to, team->members[j]) == 0) {
+                without_add(letter, team->members[j], &fits);
+            }
+        }
+    }
+    letter->n_without = fits ? letter->n_without : 0;
+    return fits;
+}
+
+int wp_order_name(
+    struct wp_core *core, const Wp__HomeOutgoing *outgoing, const Wp__HomeContact *team, Wp__Letter *letter)
+{
+    char name[WP_NAME_SIZE_MAX + 16];
+    struct wp_slice last;
+    if (letter->kind != WP__LETTER__KIND__TEXT) {
+        return WP_OK;
+    }
+    last_name(outgoing, name);
+    int error = wp_store_value_read(core->store, name, &last);
+    if (error) {
+        return error == WP_E_NOT_FOUND ? WP_OK : wp_core_fail(core, error);
+    }
+    uint8_t *id = wp_arena_alloc(&core->arena, last.size);
+    if (!id) {
+        return wp_core_fail(core, WP_E_NOMEM);
+    }
+    memcpy(id, last.data, last.size);
+    if (!team || without_set(core, team, wp_get_u64le(id + WP_UUID_SIZE), outgoing->lane, letter)) {
+        letter->before = wp_binary(wp_slice(id, WP_UUID_SIZE));
+    }
+    return WP_OK;
+}
+
+int wp_order_sent(struct wp_core *core, const Wp__HomeOutgoing *outgoing, const Wp__Letter *letter)
+{
+    char name[WP_NAME_SIZE_MAX + 16];
+    uint8_t last[WP_UUID_SIZE + 8];
+    if (letter->kind != WP__LETTER__KIND__TEXT) {
+        return WP_OK;
+    }
+    last_name(outgoing, name);
+    memcpy(last, outgoing->id.data, WP_UUID_SIZE);
+    wp_put_u64le(last + WP_UUID_SIZE, outgoing->list);
+    if (outgoing->to_team) {
+        wp_question_team(core, outgoing->to); /* who left a moment ago did not get it */
+    }
+    return wp_core_fail(core, wp_store_value_save(core->store, name,
+                                  wp_slice(last, outgoing->to_team ? sizeof last : WP_UUID_SIZE)));
+}
+
+/* When this device was enrolled. */
+static uint64_t enrolled_ms(struct wp_core *core)
+{
+    struct wp_slice packed;
+    Wp__Chain *chain;
+    Wp__DeviceCertificate *own;
+    bool known = wp_store_value_read(core->store, "chain", &packed) == WP_OK &&
+                 wp_schema_decode(
+                     &wp__chain__descriptor, packed, &core->arena, (ProtobufCMessage **)&chain) == WP_OK &&
+                 chain->device &&
+                 wp_schema_decode(&wp__device_certificate__descriptor, wp_binary_slice(chain->device->body),
+                     &core->arena, (ProtobufCMessage **)&own) == WP_OK;
+    return known ? own->created_ms : UINT64_MAX;
+}
+
+/* What came before this is not known: it was not for this device, or what it took then is forgotten. */
+static uint64_t known_ms(struct wp_core *core)
+{
+    struct wp_scan scan = {.table = WP_TABLE_SEEN};
+    struct wp_row oldest;
+    uint64_t since_ms = enrolled_ms(core);
+    bool forgotten = wp_store_next(core->store, &scan, &oldest) == WP_OK && oldest.key > 1;
+    return forgotten && oldest.time_ms > since_ms ? oldest.time_ms : since_ms;
+}
+
+bool wp_order_misses(struct wp_core *core, const char *sender, struct wp_slice id)
+{
+    struct wp_row row;
+    uint8_t mark[WP_MARK_SIZE];
+    if (id.size != WP_UUID_SIZE) {
+        return false;
+    }
+    wp_store_mark(core->store, WP_TABLE_SEEN, wp_slice(sender, strlen(sender)), id, mark);
+    return wp_store_find(core->store, WP_TABLE_SEEN, mark, &row) == WP_E_NOT_FOUND &&
+           wp_uuid7_time_ms(id.data) > known_ms(core);
+}
+
+bool wp_order_gap(struct wp_core *core, const char *sender, const Wp__Letter *letter)
+{
+    bool meant = true;
+    for (size_t i = 0; i < letter->n_without && meant; i++) {
+        meant = strcmp(letter->without[i], core->identity->user) != 0;
+    }
+    return meant && wp_order_misses(core, sender, wp_binary_slice(letter->before));
+}

@@ -1,0 +1,263 @@
+/* Why: the sender of a message wants to know who has it and who read it.
+ *
+ * Invariant: the state of a person only moves forward: waiting, sent, delivered, read; expired and refused
+ * only from the first two, and a later delivery (it was sent again) replaces them. */
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/error.h"
+#include "base/log.h"
+#include "client/core/parts.h"
+
+/* How far a state is; an end without a delivery is further than "sent". */
+static unsigned rank_of(Wp__HomeState state)
+{
+    static const unsigned ranks[] = {[WP__HOME_STATE__HOME_WAITING] = 0,
+        [WP__HOME_STATE__HOME_SENT] = 1,
+        [WP__HOME_STATE__HOME_EXPIRED] = 2,
+        [WP__HOME_STATE__HOME_REFUSED] = 2,
+        [WP__HOME_STATE__HOME_DELIVERED] = 3,
+        [WP__HOME_STATE__HOME_READ] = 4};
+    return (size_t)state < sizeof ranks / sizeof ranks[0] ? ranks[state] : 0;
+}
+
+/* The least that is true for everybody who can still get it; an end without a delivery only when it is
+ * everybody's. */
+Wp__HomeState wp_outcome_of_all(const Wp__HomeMessage *message, Wp__HomeState now)
+{
+    Wp__HomeState least = WP__HOME_STATE__HOME_READ, ended = now;
+    size_t counted = 0;
+    for (size_t i = 0; i < message->n_people; i++) {
+        Wp__HomeState state = message->people[i]->state;
+        if (rank_of(state) == 2) {
+            ended = state;
+            continue;
+        }
+        counted++;
+        least = rank_of(state) < rank_of(least) ? state : least;
+    }
+    return message->n_people == 0 ? now : counted == 0 ? ended : least;
+}
+
+/* False: nothing is new. The message is to be saved when all is set. */
+static bool outcome_set(struct wp_core *core, struct wp_row *row, Wp__HomeMessage *message, size_t *room,
+    const char *person, Wp__HomeState state, int error, uint64_t time_ms)
+{
+    if (message->chat[0] != '#') {
+        if (rank_of(state) <= rank_of((Wp__HomeState)row->state)) {
+            return false;
+        }
+        row->state = state;
+        message->error = error;
+        message->reason = wp_text_copy(core, error ? wp_error_text(error) : "");
+        return true;
+    }
+    Wp__HomePerson *entry = wp_message_person(core, message, person, room);
+    if (!entry || rank_of(state) <= rank_of(entry->state)) {
+        return false;
+    }
+    entry->state = state;
+    entry->time_ms = time_ms;
+    entry->error = error;
+    return true;
+}
+
+static int outcomes_save(struct wp_core *core, struct wp_row *row, Wp__HomeMessage *message)
+{
+    if (message->people_known && row->state != WP__HOME_STATE__HOME_WAITING) {
+        row->state = wp_outcome_of_all(message, (Wp__HomeState)row->state);
+    }
+    return wp_message_change(core, row, message, wp_slice(NULL, 0));
+}
+
+int wp_outcome_note(struct wp_core *core, struct wp_row *row, Wp__HomeMessage *message, const char *person,
+    Wp__HomeState state, int error, uint64_t time_ms)
+{
+    size_t room = 0;
+    bool changed = outcome_set(core, row, message, &room, person, state, error, time_ms);
+    return changed ? outcomes_save(core, row, message) : core->failed;
+}
+
+static int64_t early_group(const struct wp_core *core, struct wp_slice id)
+{
+    uint8_t mark[WP_MARK_SIZE];
+    int64_t group;
+    wp_message_mark(core, core->identity->user, id, mark);
+    memcpy(&group, mark, sizeof group);
+    return group;
+}
+
+static void outcome_keep(struct wp_core *core, const struct wp_outcome *outcome)
+{
+    Wp__HomePerson head = WP__HOME_PERSON__INIT;
+    struct wp_row row = {
+        .group = early_group(core, wp_slice(outcome->id, WP_UUID_SIZE)), .time_ms = core->now_ms};
+    if (!wp_contact_others(core)) {
+        return; /* nobody else sends in this person's name: it is of a letter that is not shown */
+    }
+    head.person = wp_text_copy(core, outcome->person);
+    head.state = outcome->state;
+    head.error = outcome->error;
+    head.time_ms = outcome->time_ms;
+    wp_row_save(core, WP_TABLE_EARLY, &row, &head.base, wp_slice(NULL, 0));
+}
+
+void wp_outcomes_apply(struct wp_core *core, struct wp_slice id, int64_t key)
+{
+    struct wp_scan scan = {.table = WP_TABLE_EARLY, .by_group = true, .group = early_group(core, id)};
+    struct wp_row early, row;
+    Wp__HomeMessage *message;
+    size_t room = 0;
+    bool changed = false;
+    int error = wp_message_get(core, key, &row, &message);
+    while (!error && !core->failed && wp_store_next(core->store, &scan, &early) == WP_OK) {
+        Wp__HomePerson *head;
+        error = wp_row_head(core, &early, &wp__home_person__descriptor, (ProtobufCMessage **)&head);
+        if (!error) {
+            changed = outcome_set(core, &row, message, &room, head->person, head->state, head->error,
+                          head->time_ms) ||
+                      changed;
+            wp_core_fail(core, wp_store_delete(core->store, WP_TABLE_EARLY, early.key));
+        }
+    }
+    if (changed) {
+        outcomes_save(core, &row, message);
+    }
+}
+
+bool wp_message_had(const Wp__HomeMessage *message, const char *person)
+{
+    bool had = message->chat[0] == '@' && strcmp(message->chat + 1, person) == 0;
+    for (size_t i = 0; i < message->n_people && !had; i++) {
+        had = strcmp(message->people[i]->person, person) == 0;
+    }
+    return had;
+}
+
+int wp_message_again(
+    struct wp_core *core, struct wp_row *row, Wp__HomeMessage *message, const char *person, size_t *room)
+{
+    if (message->chat[0] == '@' && !wp_message_had(message, person)) {
+        wp_log(WP_LOG_WARN, "again_refused", "person=%s", person);
+        return WP_E_INVALID;
+    }
+    Wp__HomePerson *entry = wp_message_person(core, message, person, room);
+    if (!entry || entry->again) {
+        return entry ? WP_E_EXISTS : core->failed;
+    }
+    Wp__HomeOutgoing outgoing;
+    Wp__Letter letter;
+    if (wp_message_letter(core, row, message, &outgoing, &letter)) {
+        return core->failed;
+    }
+    outgoing.to = wp_text_copy(core, person);
+    outgoing.alone = true;
+    letter.id = message->id;
+    letter.to_team = message->chat[0] == '#';
+    letter.to = message->chat + 1;
+    int error = wp_outbox_add(core, &outgoing, &letter);
+    if (error == WP_E_FULL) {
+        return error;
+    }
+    entry->again = true;
+    return error ? error : wp_message_change(core, row, message, wp_slice(NULL, 0));
+}
+
+void wp_receipt_take(struct wp_core *core, const struct wp_connection_receipt *receipt)
+{
+    static const struct {
+        const char *word;
+        Wp__HomeState state;
+    } words[] = {{"delivered", WP__HOME_STATE__HOME_DELIVERED}, {"expired", WP__HOME_STATE__HOME_EXPIRED},
+        {"refused", WP__HOME_STATE__HOME_REFUSED}};
+    char person[WP_NAME_SIZE_MAX + 1] = "";
+    struct wp_slice id = wp_slice(receipt->id, WP_UUID_SIZE);
+    unsigned word = 0;
+    while (
+        word < 3 && !wp_slice_equal(receipt->state, wp_slice(words[word].word, strlen(words[word].word)))) {
+        word++;
+    }
+    wp_effect_acknowledge(core, receipt->packet_id);
+    if (!receipt->has_id || word == 3 || receipt->person.size > WP_NAME_SIZE_MAX) {
+        return;
+    }
+    memcpy(person, receipt->person.data, receipt->person.size);
+    int error = wp_error_find((const char *)receipt->error.data, receipt->error.size);
+    wp_outcome_add(core, id, person, words[word].state, error, receipt->time_ms);
+}
+
+int wp_outcome_add(struct wp_core *core, struct wp_slice id, const char *person, Wp__HomeState state,
+    int error, uint64_t time_ms)
+{
+    if (core->outcome_count == core->outcome_capacity) {
+        size_t capacity = core->outcome_capacity ? core->outcome_capacity * 2 : 64;
+        struct wp_outcome *more = realloc(core->outcomes, capacity * sizeof *more);
+        if (!more) {
+            return wp_core_fail(core, WP_E_NOMEM);
+        }
+        core->outcomes = more;
+        core->outcome_capacity = capacity;
+    }
+    struct wp_outcome *outcome = &core->outcomes[core->outcome_count++];
+    *outcome = (struct wp_outcome){.state = state, .error = error, .time_ms = time_ms};
+    memcpy(outcome->id, id.data, WP_UUID_SIZE);
+    snprintf(outcome->person, sizeof outcome->person, "%s", person);
+    return WP_OK;
+}
+
+/* True: the message has changed and is to be saved. */
+static bool outcome_take(struct wp_core *core, struct wp_row *row, Wp__HomeMessage *message, size_t *room,
+    const struct wp_outcome *outcome)
+{
+    bool ours = strcmp(message->from_device, core->identity->device) == 0;
+    /* A receipt comes from the cluster; that it was read may be said by anybody. */
+    if (outcome->state == WP__HOME_STATE__HOME_READ &&
+        (!message->mine || (message->chat[0] == '@' && strcmp(message->chat + 1, outcome->person) != 0))) {
+        return false;
+    }
+    if (outcome->error == WP_E_STALE_DEVICES && ours &&
+        wp_message_again(core, row, message, outcome->person, room) == WP_OK) {
+        return false;
+    }
+    return outcome_set(
+        core, row, message, room, outcome->person, outcome->state, outcome->error, outcome->time_ms);
+}
+
+/* All of one message, from the first on. */
+static void message_outcomes_take(struct wp_core *core, size_t first)
+{
+    struct wp_row row;
+    Wp__HomeMessage *message;
+    char alone[WP_NAME_SIZE_MAX + 1];
+    struct wp_slice id = wp_slice(core->outcomes[first].id, WP_UUID_SIZE);
+    size_t room = 0;
+    bool changed = false;
+    wp_arena_reset(&core->arena);
+    int found = wp_message_find(core, core->identity->user, id, &row, &message, alone);
+    for (size_t i = first; i < core->outcome_count; i++) {
+        struct wp_outcome *outcome = &core->outcomes[i];
+        if (memcmp(outcome->id, id.data, WP_UUID_SIZE) != 0) {
+            continue;
+        }
+        outcome->taken = true;
+        if (found == WP_E_NOT_FOUND) {
+            outcome_keep(core, outcome);
+        } else if (found == WP_OK) {
+            changed = outcome_take(core, &row, message, &room, outcome) || changed;
+        }
+    }
+    if (changed) {
+        outcomes_save(core, &row, message);
+    }
+}
+
+void wp_outcomes_take(struct wp_core *core)
+{
+    for (size_t i = 0; i < core->outcome_count && !core->failed; i++) {
+        if (!core->outcomes[i].taken) {
+            message_outcomes_take(core, i);
+        }
+    }
+    core->outcome_count = 0;
+}

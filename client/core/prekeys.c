@@ -1,0 +1,156 @@
+/* Why: others start sessions with this device while it is away; the cluster hands out these keys for it.
+ *
+ * Invariant: secret halves are in the store before the public ones leave, and stay as long as a message that
+ * was sealed for them may be on its way. */
+#include <sodium.h>
+#include <string.h>
+
+#include "base/error.h"
+#include "client/core/parts.h"
+
+enum { SIGNED, ONE_TIME };
+#define CHECK_MS (6ull * 3600 * 1000)
+#define ID_SKIP_MAX (1u << 31)
+#define ONE_TIME_KEPT 1000u /* given out and not used yet */
+
+static int secret_save(struct wp_core *core, int kind, const uint8_t secret[WP_KEY_SIZE],
+    struct wp_slice public_half, struct wp_row *ret_row)
+{
+    *ret_row = (struct wp_row){.group = kind, .state = kind, .time_ms = core->now_ms};
+    ret_row->head = wp_slice(secret, WP_KEY_SIZE);
+    ret_row->body = public_half;
+    return wp_core_fail(core, wp_store_save(core->store, WP_TABLE_PREKEYS, ret_row));
+}
+
+/* The signed prekey of today, with its packed form in `out`; old ones go when nobody can have used them
+ * lately. */
+static int signed_get(struct wp_core *core, struct wp_buffer *out)
+{
+    struct wp_scan scan = {.table = WP_TABLE_PREKEYS, .down = true, .by_group = true, .group = SIGNED};
+    struct wp_row row;
+    uint64_t newer_ms = 0; /* when the one after this was made */
+    int error;
+    while ((error = wp_store_next(core->store, &scan, &row)) == WP_OK) {
+        if (newer_ms == 0 && core->now_ms - row.time_ms < WP_PREKEY_LIFE_MS) {
+            error = wp_buffer_append(out, row.body.data, row.body.size);
+        } else if (newer_ms == 0) {
+            newer_ms = core->now_ms; /* one is made below */
+        }
+        if (!error && newer_ms > 0 && newer_ms + WP_PREKEY_KEPT_MS < core->now_ms) {
+            error = wp_store_delete(core->store, WP_TABLE_PREKEYS, row.key);
+        }
+        if (error) {
+            return wp_core_fail(core, error);
+        }
+        newer_ms = row.time_ms;
+    }
+    if (error != WP_E_NOT_FOUND || out->size > 0) {
+        return error == WP_E_NOT_FOUND ? WP_OK : wp_core_fail(core, error);
+    }
+    uint8_t secret[WP_KEY_SIZE];
+    uint32_t id = (uint32_t)wp_store_key_next(core->store, WP_TABLE_PREKEYS);
+    error = wp_core_fail(core, wp_prekey_make(core->keys, id, core->now_ms, secret, out));
+    error = error ? error : secret_save(core, SIGNED, secret, wp_slice(out->data, out->size), &row);
+    sodium_memzero(secret, sizeof secret);
+    return error;
+}
+
+static int one_time_make(struct wp_core *core, Wp__OneTimeKey **ret_key)
+{
+    Wp__OneTimeKey *key = wp_arena_alloc(&core->arena, sizeof *key);
+    uint8_t *public_half = wp_arena_alloc(&core->arena, WP_KEY_SIZE);
+    uint8_t secret[WP_KEY_SIZE];
+    struct wp_row row;
+    if (!key || !public_half) {
+        return wp_core_fail(core, WP_E_NOMEM);
+    }
+    randombytes_buf(secret, sizeof secret);
+    crypto_scalarmult_base(public_half, secret);
+    int error = secret_save(core, ONE_TIME, secret, wp_slice(NULL, 0), &row);
+    sodium_memzero(secret, sizeof secret);
+    wp__one_time_key__init(key);
+    key->id = (uint32_t)row.key;
+    key->key = wp_binary(wp_slice(public_half, WP_KEY_SIZE));
+    *ret_key = key;
+    return error;
+}
+
+int wp_prekeys_tell(struct wp_core *core, uint32_t fresh)
+{
+    struct wp_buffer packed = WP_BUFFER_INIT;
+    Wp__PrekeysPut put = WP__PREKEYS_PUT__INIT;
+    Wp__OneTimeKey *keys[WP_ONE_TIME_COUNT];
+    int error = signed_get(core, &packed);
+    if (!error) {
+        error = wp_schema_decode(&wp__signed__descriptor, wp_slice(packed.data, packed.size), &core->arena,
+            (ProtobufCMessage **)&put.prekey);
+    }
+    for (uint32_t i = 0; i < fresh && i < WP_ONE_TIME_COUNT && !error; i++) {
+        error = one_time_make(core, &keys[i]);
+        put.n_one_time = i + 1;
+    }
+    put.one_time = keys;
+    error = error ? error : wp_question_ask(core, "prekeys", "", "", &put.base);
+    wp_buffer_free(&packed);
+    core->prekeys_due_ms = core->now_ms + CHECK_MS;
+    core->one_time_used = 0;
+    return error;
+}
+
+static const char pin_value[] = "pin_length_min";
+
+int wp_pin_length_load(struct wp_core *core)
+{
+    struct wp_slice value;
+    int error = wp_store_value_read(core->store, pin_value, &value);
+    core->pin_length_min = !error && value.size == 4 ? wp_get_u32le(value.data) : 0;
+    return error == WP_E_NOT_FOUND ? WP_OK : error;
+}
+
+static int pin_length_note(struct wp_core *core, uint32_t length)
+{
+    uint8_t value[4];
+    if (length == core->pin_length_min) {
+        return WP_OK;
+    }
+    core->pin_length_min = length;
+    wp_put_u32le(value, length);
+    return wp_core_fail(core, wp_store_value_save(core->store, pin_value, wp_slice(value, sizeof value)));
+}
+
+int wp_prekeys_answer(struct wp_core *core, const Wp__PrekeysState *state)
+{
+    int noted = pin_length_note(core, state->pin_length_min);
+    if (noted) {
+        return noted;
+    }
+    /* A home that was put back from a copy would give out ids again. No answer may use all of them up. */
+    if (state->one_time_last < ID_SKIP_MAX) {
+        wp_store_key_skip(core->store, WP_TABLE_PREKEYS, state->one_time_last);
+    }
+    if (state->one_time_left >= WP_ONE_TIME_LOW) {
+        return WP_OK;
+    }
+    int64_t kind = ONE_TIME;
+    struct wp_scan scan = {.table = WP_TABLE_PREKEYS, .by_group = true, .group = ONE_TIME};
+    int64_t extra = wp_store_count(core->store, WP_TABLE_PREKEYS, ONE_TIME, &kind) - ONE_TIME_KEPT;
+    struct wp_row row;
+    for (; extra > 0 && wp_store_next(core->store, &scan, &row) == WP_OK; extra--) {
+        int error = wp_core_fail(core, wp_store_delete(core->store, WP_TABLE_PREKEYS, row.key));
+        if (error) {
+            return error;
+        }
+    }
+    return wp_prekeys_tell(core, WP_ONE_TIME_COUNT - state->one_time_left);
+}
+
+int wp_prekey_secret(struct wp_core *core, uint32_t id, bool one_time, uint8_t ret_secret[WP_KEY_SIZE])
+{
+    struct wp_row row;
+    int error = wp_store_get(core->store, WP_TABLE_PREKEYS, id, &row);
+    if (error || row.state != (one_time ? ONE_TIME : SIGNED) || row.head.size != WP_KEY_SIZE) {
+        return error == WP_E_NOT_FOUND || !error ? WP_E_NOT_FOUND : wp_core_fail(core, error);
+    }
+    memcpy(ret_secret, row.head.data, WP_KEY_SIZE);
+    return WP_OK;
+}

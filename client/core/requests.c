@@ -1,0 +1,524 @@
+/* Why: what programs of a person may ask about messages, one function each (docs/device.md). */
+#include <stdarg.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/error.h"
+#include "client/core/parts.h"
+
+#define COUNT_STANDARD 50
+#define COUNT_MAX 1000
+#define ANSWER_SIZE_MAX (2u << 20) /* bytes of texts in one answer */
+#define SEARCH_SLICE 2000u
+
+static int refuse(struct wp_request *request, int error, const char *format, ...)
+    __attribute__((format(printf, 3, 4)));
+static int refuse(struct wp_request *request, int error, const char *format, ...)
+{
+    va_list list;
+    va_start(list, format);
+    vsnprintf(request->text, sizeof request->text, format, list);
+    va_end(list);
+    return error;
+}
+
+static json_int_t number_get(
+    const struct wp_request *request, const char *name, json_int_t standard, json_int_t highest)
+{
+    json_t *value = json_object_get(request->in, name);
+    json_int_t number = json_is_integer(value) ? json_integer_value(value) : standard;
+    return number < 0 ? 0 : number > highest ? highest : number;
+}
+
+/* "@user" or "#team" */
+static int chat_get(struct wp_request *request, const char **ret_chat)
+{
+    const char *chat = json_string_value(json_object_get(request->in, "chat"));
+    if (!chat || (chat[0] != '@' && chat[0] != '#') || !wp_address_valid(chat + 1)) {
+        return refuse(request, WP_E_INVALID, "\"chat\" must be %s", "@ and a user, or # and a team");
+    }
+    *ret_chat = chat;
+    return WP_OK;
+}
+
+static int send_read(struct wp_core *core, struct wp_request *request, Wp__HomeOutgoing *outgoing)
+{
+    static const char *const lanes[] = {"routine", "urgent", "stat"};
+    const char *to = json_string_value(json_object_get(request->in, "to"));
+    const char *team = json_string_value(json_object_get(request->in, "team"));
+    const char *lane = json_string_value(json_object_get(request->in, "lane"));
+    if (!to == !team || !wp_address_valid(team ? team : to)) {
+        return refuse(request, WP_E_INVALID, "a message needs %s",
+            "\"to\" (a user) or \"team\", names of a-z, 0-9, . _ -");
+    }
+    if (to && strcmp(to, core->identity->user) == 0) {
+        return refuse(request, WP_E_INVALID, "%s", "this is you: messages go to others");
+    }
+    outgoing->to = wp_text_copy(core, team ? team : to);
+    outgoing->to_team = team != NULL;
+    outgoing->ttl_s = (uint32_t)number_get(request, "ttl", 0, 30 * 24 * 3600);
+    outgoing->plain = json_is_true(json_object_get(request->in, "plain"));
+    for (int i = 0; lane && i < 3; i++) {
+        if (strcmp(lane, lanes[i]) == 0) {
+            outgoing->lane = (Wp__Lane)i;
+            lane = NULL;
+        }
+    }
+    return lane ? refuse(request, WP_E_INVALID, "\"%s\" is none of stat, urgent, routine", lane) : WP_OK;
+}
+
+static int do_send(struct wp_core *core, struct wp_request *request)
+{
+    Wp__HomeOutgoing outgoing = WP__HOME_OUTGOING__INIT;
+    Wp__HomeMessage message = WP__HOME_MESSAGE__INIT;
+    Wp__Letter letter = WP__LETTER__INIT;
+    json_t *text = json_object_get(request->in, "text");
+    struct wp_slice body = wp_slice(json_string_value(text), json_string_length(text));
+    uint8_t id[WP_UUID_SIZE];
+    char chat[WP_NAME_SIZE_MAX + 2];
+    int error = send_read(core, request, &outgoing);
+    if (error) {
+        return error;
+    }
+    if (body.size == 0 || body.size > WP_TEXT_SIZE_MAX) {
+        return refuse(request, body.size ? WP_E_TOO_LARGE : WP_E_INVALID, "a message has a text of %s",
+            "1 to 65536 bytes");
+    }
+    if (core->outgoing_count >= WP_OUTBOX_MAX) {
+        return refuse(
+            request, WP_E_FULL, "%s", "10000 messages wait to leave: wait until this device was connected");
+    }
+    wp_id_make(core, id);
+    wp_message_chat(outgoing.to, outgoing.to_team, chat);
+    message.id = outgoing.id = wp_binary(wp_slice(id, sizeof id));
+    message.chat = chat;
+    message.from = wp_text_copy(core, core->identity->user);
+    message.from_device = wp_text_copy(core, core->identity->device);
+    message.mine = true;
+    message.time_ms = letter.written_ms = core->now_ms;
+    message.lane = outgoing.lane;
+    message.ttl_s = outgoing.ttl_s;
+    message.sealing = WP__SEALING__DEVICE;
+    letter.text = wp_binary(body);
+    error = wp_message_add(core, &message, WP__HOME_STATE__HOME_WAITING, body, &outgoing.message);
+    error = error ? error : wp_outbox_add(core, &outgoing, &letter);
+    struct wp_row row = {.key = outgoing.message, .state = WP__HOME_STATE__HOME_WAITING, .body = body};
+    return error                                                                                 ? error
+           : json_object_set_new(request->out, "message", wp_message_json(core, &row, &message)) ? WP_E_NOMEM
+                                                                                                 : WP_OK;
+}
+
+static int id_get(struct wp_request *request, uint8_t ret_id[WP_UUID_SIZE])
+{
+    const char *text = json_string_value(json_object_get(request->in, "id"));
+    return text && wp_uuid_parse(wp_slice(text, strlen(text)), ret_id) == WP_OK
+               ? WP_OK
+               : refuse(request, WP_E_INVALID, "%s", "\"id\" is no message id");
+}
+
+static int do_plain(struct wp_core *core, struct wp_request *request)
+{
+    uint8_t id[WP_UUID_SIZE];
+    struct wp_row row;
+    Wp__HomeMessage *message;
+    int error = id_get(request, id);
+    if (error) {
+        return error;
+    }
+    error = wp_plain_send(core, wp_slice(id, sizeof id), &row, &message);
+    if (error) {
+        return refuse(request, error, "%s",
+            error == WP_E_INVALID ? "nothing of this message was kept back because it would leave unencrypted"
+                                  : wp_error_text(error));
+    }
+    json_object_set_new(request->out, "message", wp_message_json(core, &row, message));
+    return WP_OK;
+}
+
+/* Messages of a scan, as many as are wanted; oldest first when `reverse`. */
+static int messages_list(
+    struct wp_core *core, struct wp_request *request, struct wp_scan *scan, json_int_t count, bool reverse)
+{
+    json_t *list = json_array();
+    struct wp_row row;
+    size_t size = 0;
+    int error = list ? WP_OK : WP_E_NOMEM;
+    while (!error && count-- > 0 && size < ANSWER_SIZE_MAX) {
+        Wp__HomeMessage *message;
+        wp_arena_reset(&core->arena);
+        error = wp_store_next(core->store, scan, &row);
+        error = error ? error
+                      : wp_row_head(core, &row, &wp__home_message__descriptor, (ProtobufCMessage **)&message);
+        if (!error) {
+            size += row.head.size + row.body.size; /* the people of a team stand in its head */
+            json_array_append_new(list, wp_message_json(core, &row, message));
+        }
+    }
+    for (size_t i = 0, n = json_array_size(list); reverse && i < n / 2; i++) {
+        json_t *first = json_incref(json_array_get(list, i)),
+               *last = json_incref(json_array_get(list, n - 1 - i));
+        json_array_set_new(list, i, last);
+        json_array_set_new(list, n - 1 - i, first);
+    }
+    json_object_set_new(request->out, "messages", list);
+    return error == WP_E_NOT_FOUND ? WP_OK : wp_core_fail(core, error);
+}
+
+static int do_messages(struct wp_core *core, struct wp_request *request)
+{
+    const char *chat;
+    int error = chat_get(request, &chat);
+    if (error) {
+        return error;
+    }
+    struct wp_scan scan = {.table = WP_TABLE_MESSAGES,
+        .down = true,
+        .by_group = true,
+        .group = wp_store_group(core->store, WP_TABLE_MESSAGES, chat),
+        .from = number_get(request, "before", 0, INT64_MAX)};
+    return messages_list(core, request, &scan, number_get(request, "count", COUNT_STANDARD, COUNT_MAX), true);
+}
+
+static int do_message(struct wp_core *core, struct wp_request *request)
+{
+    uint8_t id[WP_UUID_SIZE];
+    int error = id_get(request, id);
+    if (error) {
+        return error;
+    }
+    /* Ids are found together with their sender: this person, or somebody of whom there are messages. */
+    struct wp_scan scan = {.table = WP_TABLE_CONTACTS};
+    struct wp_row row;
+    Wp__HomeMessage *message;
+    char person[WP_NAME_SIZE_MAX + 1], from[WP_NAME_SIZE_MAX + 2];
+    snprintf(from, sizeof from, "%s", core->identity->user);
+    while ((error = wp_message_find(core, from, wp_slice(id, sizeof id), &row, &message, person)) ==
+           WP_E_NOT_FOUND) {
+        Wp__HomeContact *contact;
+        wp_arena_reset(&core->arena);
+        error = wp_store_next(core->store, &scan, &row);
+        error = error ? error
+                      : wp_row_head(core, &row, &wp__home_contact__descriptor, (ProtobufCMessage **)&contact);
+        if (error) {
+            return error == WP_E_NOT_FOUND ? refuse(request, error, "there is no message \"%s\" here",
+                                                 json_string_value(json_object_get(request->in, "id")))
+                                           : error;
+        }
+        snprintf(from, sizeof from, "%s", contact->name);
+    }
+    json_t *out = error ? NULL : wp_message_json(core, &row, message);
+    if (json_object_get(out, "people")) {
+        json_object_set_new(out, "people", wp_people_json(message, false));
+    }
+    json_object_set_new(request->out, "message", out);
+    return error;
+}
+
+static int chat_compare(const void *a, const void *b)
+{
+    json_int_t first =
+        json_integer_value(json_object_get(json_object_get(*(json_t *const *)a, "last"), "key"));
+    json_int_t second =
+        json_integer_value(json_object_get(json_object_get(*(json_t *const *)b, "last"), "key"));
+    return (first < second) - (first > second);
+}
+
+/* Whether one of the STAT messages up to `newest` is unread. Resets the arena. */
+static bool stat_unread(struct wp_core *core, int64_t group, int64_t newest)
+{
+    static const Wp__HomeState states[] = {WP__HOME_STATE__HOME_NEW, WP__HOME_STATE__HOME_UNREADABLE};
+    for (size_t i = 0; i < sizeof states / sizeof states[0]; i++) {
+        struct wp_scan scan = {.table = WP_TABLE_MESSAGES,
+            .down = true,
+            .by_group = true,
+            .by_state = true,
+            .group = group,
+            .state = states[i],
+            .from = newest + 1};
+        struct wp_row row;
+        Wp__HomeMessage *message;
+        while (wp_store_next(core->store, &scan, &row) == WP_OK) {
+            wp_arena_reset(&core->arena);
+            if (wp_row_head(core, &row, &wp__home_message__descriptor, (ProtobufCMessage **)&message) !=
+                WP_OK) {
+                return false;
+            }
+            if (message->lane == WP__LANE__STAT) {
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
+static json_t *chat_json(struct wp_core *core, const Wp__HomeChat *chat, int64_t last)
+{
+    int64_t group = wp_store_group(core->store, WP_TABLE_MESSAGES, chat->chat);
+    int64_t unread = wp_messages_unread(core, &group);
+    json_t *out = json_pack("{s:s, s:I}", "chat", chat->chat, "unread", (json_int_t)unread);
+    json_object_set_new(out, "stat", json_boolean(unread > 0 && stat_unread(core, group, chat->stat)));
+    struct wp_row row;
+    Wp__HomeMessage *message;
+    if (wp_message_get(core, last, &row, &message) != WP_OK ||
+        json_object_set_new(out, "last", wp_message_json(core, &row, message)) != 0) {
+        json_decref(out);
+        return NULL;
+    }
+    return out;
+}
+
+/* Newest first. A chat whose messages are all gone is gone. */
+static int do_chats(struct wp_core *core, struct wp_request *request)
+{
+    struct wp_scan scan = {.table = WP_TABLE_CHATS};
+    struct wp_row row;
+    json_t **chats = NULL;
+    size_t count = 0, capacity = 0;
+    int error;
+    while ((error = wp_store_next(core->store, &scan, &row)) == WP_OK) {
+        Wp__HomeChat *head;
+        wp_arena_reset(&core->arena);
+        error = wp_row_head(core, &row, &wp__home_chat__descriptor, (ProtobufCMessage **)&head);
+        if (error) {
+            break;
+        }
+        if (count == capacity) {
+            capacity = capacity ? capacity * 2 : 64;
+            json_t **more = realloc(chats, capacity * sizeof(json_t *));
+            if (!more) {
+                error = WP_E_NOMEM;
+                break;
+            }
+            chats = more;
+        }
+        chats[count] = chat_json(core, head, row.group);
+        count += chats[count] != NULL;
+    }
+    json_t *list = json_array();
+    if (count > 0) {
+        qsort(chats, count, sizeof(json_t *), chat_compare);
+    }
+    for (size_t i = 0; i < count; i++) {
+        json_array_append_new(list, chats[i]);
+    }
+    free(chats);
+    json_object_set_new(request->out, "chats", list);
+    return error == WP_E_NOT_FOUND ? WP_OK : error;
+}
+
+/* Tells a sender, or the own devices, which messages of `from` were read. */
+static int marks_send(
+    struct wp_core *core, const char *to, const char *from, ProtobufCBinaryData *ids, size_t count)
+{
+    Wp__HomeOutgoing outgoing = WP__HOME_OUTGOING__INIT;
+    Wp__Letter letter = WP__LETTER__INIT;
+    outgoing.to = wp_text_copy(core, to);
+    letter.kind = WP__LETTER__KIND__READ;
+    letter.written_ms = core->now_ms;
+    letter.to = wp_text_copy(core, from);
+    letter.read = ids;
+    letter.n_read = count;
+    int error = wp_outbox_add(core, &outgoing, &letter);
+    return error == WP_E_FULL ? WP_OK : error; /* the mark is lost, not the message */
+}
+
+/* The person saw that a message could not be opened; its sender knows of that already. */
+static int unreadable_read(struct wp_core *core, struct wp_scan scan, int64_t until)
+{
+    struct wp_row row;
+    int error;
+    scan.state = WP__HOME_STATE__HOME_UNREADABLE;
+    while ((error = wp_store_next(core->store, &scan, &row)) == WP_OK && row.key <= until) {
+        Wp__HomeMessage *message;
+        wp_arena_reset(&core->arena);
+        error = wp_row_head(core, &row, &wp__home_message__descriptor, (ProtobufCMessage **)&message);
+        row.state = WP__HOME_STATE__HOME_UNREADABLE_SEEN;
+        error = error ? error : wp_message_change(core, &row, message, wp_slice(NULL, 0));
+        if (error) {
+            return error;
+        }
+    }
+    return error == WP_E_NOT_FOUND ? WP_OK : wp_core_fail(core, error);
+}
+
+/* Marks what is new, up to WP_READ_MAX messages of one sender at a time. */
+static int do_read(struct wp_core *core, struct wp_request *request)
+{
+    const char *chat;
+    int error = chat_get(request, &chat);
+    if (error) {
+        return error;
+    }
+    struct wp_scan scan = {.table = WP_TABLE_MESSAGES,
+        .by_group = true,
+        .by_state = true,
+        .group = wp_store_group(core->store, WP_TABLE_MESSAGES, chat),
+        .state = WP__HOME_STATE__HOME_NEW,
+        .from = number_get(request, "from", 1, INT64_MAX) - 1};
+    int64_t until = number_get(request, "until", INT64_MAX, INT64_MAX);
+    ProtobufCBinaryData ids[WP_READ_MAX];
+    const char *from = NULL;
+    size_t count = 0;
+    bool more = false;
+    struct wp_row row;
+    error = unreadable_read(core, scan, until);
+    if (error) {
+        return error;
+    }
+    while ((error = wp_store_next(core->store, &scan, &row)) == WP_OK) {
+        Wp__HomeMessage *message;
+        if (row.key > until) {
+            error = WP_E_NOT_FOUND; /* came after what was shown */
+            break;
+        }
+        error = wp_row_head(core, &row, &wp__home_message__descriptor, (ProtobufCMessage **)&message);
+        if (error) {
+            return error;
+        }
+        if (from && strcmp(from, message->from) != 0) {
+            more = true; /* the next time */
+            continue;
+        }
+        from = message->from;
+        ids[count++] = message->id;
+        row.state = WP__HOME_STATE__HOME_SEEN;
+        error = wp_message_change(core, &row, message, wp_slice(NULL, 0));
+        if (error || count == WP_READ_MAX) {
+            break;
+        }
+    }
+    if (error && error != WP_E_NOT_FOUND) {
+        return error;
+    }
+    more = more || error == WP_OK;
+    error = count > 0 ? marks_send(core, from, from, ids, count) : WP_OK;
+    if (!error && count > 0 && wp_contact_others(core)) {
+        error = marks_send(core, core->identity->user, from, ids, count);
+    }
+    return error ? error : more ? WP_E_BUSY : WP_OK;
+}
+
+static int do_delete(struct wp_core *core, struct wp_request *request)
+{
+    const char *chat;
+    int64_t left = 0;
+    int error = chat_get(request, &chat);
+    error = error ? error : wp_chat_delete(core, chat, &left);
+    if (error == WP_E_NOT_FOUND) {
+        return refuse(request, error, "there is no conversation with \"%s\"", chat + (chat[0] == '@'));
+    }
+    if (!error) {
+        json_object_set_new(request->out, "waiting", json_integer(left));
+        wp_effect_tell(core, 0, json_pack("{s:s, s:s}", "event", "delete", "chat", chat));
+    }
+    return error;
+}
+
+static int do_search(struct wp_core *core, struct wp_request *request)
+{
+    json_t *text = json_object_get(request->in, "text");
+    json_t *found = json_object_get(request->out, "messages");
+    size_t wanted = (size_t)number_get(request, "count", COUNT_STANDARD, COUNT_MAX);
+    struct wp_buffer needle = WP_BUFFER_INIT, hay = WP_BUFFER_INIT;
+    struct wp_row row;
+    if (json_string_length(text) == 0) {
+        return refuse(request, WP_E_INVALID, "%s", "\"text\" says what to look for");
+    }
+    if (!found) {
+        found = json_array();
+        json_object_set_new(request->out, "messages", found);
+        request->scan = (struct wp_scan){.table = WP_TABLE_MESSAGES, .down = true};
+    }
+    int error = wp_text_fold(wp_slice(json_string_value(text), json_string_length(text)), &needle);
+    for (unsigned i = 0; i < SEARCH_SLICE && !error && json_array_size(found) < wanted; i++) {
+        Wp__HomeMessage *message;
+        hay.size = 0;
+        error = wp_store_next(core->store, &request->scan, &row);
+        error = error ? error : wp_text_fold(row.body, &hay);
+        if (error || !memmem(hay.data, hay.size, needle.data, needle.size)) {
+            continue;
+        }
+        wp_arena_reset(&core->arena);
+        error = wp_row_head(core, &row, &wp__home_message__descriptor, (ProtobufCMessage **)&message);
+        if (!error) {
+            json_array_append_new(found, wp_message_json(core, &row, message));
+        }
+    }
+    if (hay.data) {
+        explicit_bzero(hay.data, hay.capacity);
+    }
+    wp_buffer_free(&hay);
+    wp_buffer_free(&needle);
+    bool over = error == WP_E_NOT_FOUND || json_array_size(found) >= wanted;
+    return over ? WP_OK : error ? error : WP_E_BUSY;
+}
+
+static int do_contacts(struct wp_core *core, struct wp_request *request)
+{
+    struct wp_scan scan = {.table = WP_TABLE_CONTACTS};
+    struct wp_row row;
+    json_t *list = json_array();
+    int error;
+    json_object_set_new(request->out, "contacts", list);
+    while ((error = wp_store_next(core->store, &scan, &row)) == WP_OK) {
+        Wp__HomeContact *contact;
+        wp_arena_reset(&core->arena);
+        error = wp_row_head(core, &row, &wp__home_contact__descriptor, (ProtobufCMessage **)&contact);
+        if (error) {
+            return error;
+        }
+        if (contact->name[0] != '#' && contact->person && strcmp(contact->name, core->identity->user) != 0) {
+            json_array_append_new(list, wp_contact_json(core, contact));
+        }
+    }
+    return error == WP_E_NOT_FOUND ? WP_OK : error;
+}
+
+static int do_verify(struct wp_core *core, struct wp_request *request)
+{
+    const char *user = json_string_value(json_object_get(request->in, "user"));
+    Wp__HomeContact *contact;
+    if (!user || !wp_address_valid(user)) {
+        return refuse(request, WP_E_INVALID, "%s", "\"user\" says whose safety number was compared");
+    }
+    int error = wp_contact_load(core, user, &contact);
+    if (error) {
+        return error == WP_E_NOT_FOUND
+                   ? refuse(request, error, "there is no contact \"%s\" yet: send a message first", user)
+                   : error;
+    }
+    const char *compared = json_string_value(json_object_get(request->in, "safety"));
+    json_t *now = wp_contact_json(core, contact);
+    bool same = !compared || strcmp(compared, json_string_value(json_object_get(now, "safety"))) == 0;
+    json_decref(now);
+    if (!same) {
+        return refuse(request, WP_E_STALE_DEVICES,
+            "the keys of \"%s\" have changed since the number was shown: compare the new one", user);
+    }
+    contact->verified = json_is_true(json_object_get(request->in, "verified"));
+    contact->changed = false; /* the person looked at it */
+    error = wp_contact_save(core, contact);
+    json_t *answer = error ? NULL : wp_contact_json(core, contact);
+    json_object_update(request->out, answer);
+    json_decref(answer);
+    return error;
+}
+
+int wp_request_do(struct wp_core *core, struct wp_request *request)
+{
+    static const struct {
+        const char *name;
+        int (*run)(struct wp_core *core, struct wp_request *request);
+    } verbs[] = {{"send", do_send}, {"plain", do_plain}, {"chats", do_chats}, {"messages", do_messages},
+        {"message", do_message}, {"read", do_read}, {"delete", do_delete}, {"search", do_search},
+        {"contacts", do_contacts}, {"verify", do_verify}};
+    const char *name = json_string_value(json_object_get(request->in, "do"));
+    for (unsigned i = 0; name && i < sizeof verbs / sizeof verbs[0]; i++) {
+        if (strcmp(verbs[i].name, name) == 0) {
+            wp_arena_reset(&core->arena);
+            return verbs[i].run(core, request);
+        }
+    }
+    return WP_E_VERSION;
+}

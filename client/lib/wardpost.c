@@ -1,0 +1,174 @@
+/* Why: other programs get plain structs and a stable interface; JSON and the agent's socket stay behind it.
+ */
+#include "client/lib/wardpost.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/error.h"
+#include "client/agent/talk.h"
+
+#define EXPORT __attribute__((visibility("default")))
+
+struct wardpost {
+    struct wp_talk *talk;
+    json_t *lent; /* what the caller's strings live in */
+    char sentence[512];
+};
+
+EXPORT int wardpost_open(const char *home, struct wardpost **ret_line, char *ret_text, size_t text_size)
+{
+    char path[WP_HOME_SIZE_MAX];
+    struct wardpost *line = calloc(1, sizeof *line);
+    int error = line ? wp_talk_home(home, path) : WP_E_NOMEM;
+    if (error) {
+        snprintf(ret_text, text_size, "%s",
+            error == WP_E_NOMEM ? wp_error_text(error) : "no home directory: set WARDPOST_HOME");
+    } else {
+        error = wp_talk_open(path, &line->talk, ret_text, text_size);
+    }
+    if (error) {
+        free(line);
+        return error;
+    }
+    *ret_line = line;
+    return WP_OK;
+}
+
+EXPORT void wardpost_close(struct wardpost **line)
+{
+    struct wardpost *taken = *line;
+    *line = NULL;
+    if (taken) {
+        wp_talk_close(&taken->talk);
+        json_decref(taken->lent);
+        free(taken);
+    }
+}
+
+EXPORT const char *wardpost_word(int error)
+{
+    return wp_error_slug(error);
+}
+
+EXPORT const char *wardpost_sentence(const struct wardpost *line)
+{
+    return line->sentence;
+}
+
+static const char *text_of(const json_t *object, const char *name)
+{
+    const char *text = json_string_value(json_object_get(object, name));
+    return text ? text : "";
+}
+
+static void message_fill(const json_t *object, struct wardpost_message *message)
+{
+    *message = (struct wardpost_message){
+        .key = json_integer_value(json_object_get(object, "key")),
+        .id = text_of(object, "id"),
+        .chat = text_of(object, "chat"),
+        .from = text_of(object, "from"),
+        .text = text_of(object, "text"),
+        .lane = text_of(object, "lane"),
+        .state = text_of(object, "state"),
+        .sealing = text_of(object, "sealing"),
+        .reason = text_of(object, "reason"),
+        .time_ms = json_integer_value(json_object_get(object, "time")),
+        .mine = json_is_true(json_object_get(object, "mine")),
+    };
+}
+
+/* Asks and keeps the answer for as long as the caller may look at it. */
+static int ask(struct wardpost *line, json_t *request)
+{
+    json_t *answer = NULL;
+    line->sentence[0] = '\0';
+    int error = wp_talk_ask(line->talk, request, &answer, line->sentence, sizeof line->sentence);
+    if (!error) {
+        json_decref(line->lent);
+        line->lent = answer;
+    }
+    return error;
+}
+
+EXPORT int wardpost_send(
+    struct wardpost *line, const struct wardpost_letter *letter, struct wardpost_message *ret_message)
+{
+    if (!letter->text || !letter->to == !letter->team) {
+        snprintf(line->sentence, sizeof line->sentence, "a letter needs a text, and either a user or a team");
+        return WP_E_INVALID;
+    }
+    json_t *request = json_pack("{s:s, s:s, s:s, s:s}", "do", "send", letter->to ? "to" : "team",
+        letter->to ? letter->to : letter->team, "text", letter->text, "lane",
+        letter->lane ? letter->lane : "routine");
+    if (letter->ttl_s) {
+        json_object_set_new(request, "ttl", json_integer(letter->ttl_s));
+    }
+    if (letter->plain) {
+        json_object_set_new(request, "plain", json_true());
+    }
+    int error = ask(line, request);
+    if (!error && ret_message) {
+        message_fill(json_object_get(line->lent, "message"), ret_message);
+    }
+    return error;
+}
+
+EXPORT int wardpost_history(struct wardpost *line, const char *chat, int64_t before, unsigned count,
+    void (*each)(void *context, const struct wardpost_message *message), void *context)
+{
+    json_t *request = json_pack("{s:s, s:s, s:i}", "do", "messages", "chat", chat, "count", (int)count);
+    if (before > 0) {
+        json_object_set_new(request, "before", json_integer(before));
+    }
+    int error = ask(line, request);
+    size_t i;
+    const json_t *row;
+    /* A callback may use the line, which lends another answer then. */
+    json_t *answer = error ? NULL : json_incref(line->lent);
+    json_array_foreach(json_object_get(answer, "messages"), i, row)
+    {
+        struct wardpost_message message;
+        message_fill(row, &message);
+        each(context, &message);
+    }
+    json_decref(answer);
+    return error;
+}
+
+EXPORT int wardpost_read(struct wardpost *line, const char *chat)
+{
+    return ask(line, json_pack("{s:s, s:s}", "do", "read", "chat", chat));
+}
+
+EXPORT int wardpost_watch(struct wardpost *line)
+{
+    return ask(line, json_pack("{s:s}", "do", "watch"));
+}
+
+EXPORT int wardpost_next(struct wardpost *line, unsigned timeout_ms, struct wardpost_message *ret_message)
+{
+    for (;;) {
+        json_t *event = NULL;
+        int error = wp_talk_next(line->talk, timeout_ms, &event);
+        if (error) {
+            snprintf(line->sentence, sizeof line->sentence, "%s", wp_error_text(error));
+            return error;
+        }
+        const json_t *message = json_object_get(event, "message");
+        if (message) {
+            json_decref(line->lent);
+            line->lent = event;
+            message_fill(message, ret_message);
+            return WP_OK;
+        }
+        json_decref(event); /* about the connection: not told here */
+    }
+}
+
+EXPORT int wardpost_fd(const struct wardpost *line)
+{
+    return wp_talk_fd(line->talk);
+}

@@ -1,0 +1,262 @@
+/* Why this file exists: the audit chains are read and proved here, record by record, from the bytes that were
+ * hashed and nothing else that a router says. */
+#include <sodium.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/error.h"
+#include "ctl/access.h"
+#include "ctl/verbs/audit.h"
+#include "proto/audit.h"
+#include "proto/schema.h"
+
+/* One chain while it is walked. */
+struct chain {
+    uint32_t shard;
+    uint64_t first, last;             /* record walked first, and last; 0 = none */
+    uint8_t hash[WP_AUDIT_HASH_SIZE]; /* of it */
+    json_t *rows;                     /* decoded records are appended */
+    json_t *all;                      /* gets "cluster" and "key", which each answer has */
+};
+
+static int base64_read(const json_t *value, uint8_t *out, size_t out_size, size_t *ret_size)
+{
+    const char *text = json_string_value(value);
+    return text && sodium_base642bin(out, out_size, text, strlen(text), NULL, ret_size, NULL,
+                       sodium_base64_VARIANT_ORIGINAL) == 0
+               ? WP_OK
+               : WP_E_MALFORMED;
+}
+
+static int broken(const struct chain *chain, uint64_t sequence, const char *what)
+{
+    return ctl_fail(CTL_REFUSED, "audit chain of shard %u: record %llu %s", chain->shard,
+        (unsigned long long)sequence, what);
+}
+
+static json_t *row_pack(
+    const struct chain *chain, uint64_t sequence, const Wp__AuditRecord *record, const json_t *packed)
+{
+    return json_pack("{s:i, s:I, s:I, s:s, s:s, s:s, s:s, s:O}", "shard", (int)chain->shard, "sequence",
+        (json_int_t)sequence, "time_ms", (json_int_t)record->time_ms, "actor", record->actor, "action",
+        record->action, "object", record->object, "outcome", record->outcome, "record", packed);
+}
+
+/* Checks the next record against the one before it. */
+static int record_walk(struct chain *chain, const json_t *row)
+{
+    uint8_t bytes[4096];
+    size_t size;
+    Wp__AuditRecord *record;
+    struct wp_arena arena;
+    uint64_t sequence = (uint64_t)json_integer_value(json_object_get(row, "sequence"));
+    const json_t *packed = json_object_get(row, "record");
+    wp_arena_init(&arena, 64 * 1024);
+    int status = CTL_OK;
+    if (base64_read(packed, bytes, sizeof bytes, &size) ||
+        wp_schema_decode(
+            &wp__audit_record__descriptor, wp_slice(bytes, size), &arena, (ProtobufCMessage **)&record) ||
+        record->previous.len != WP_AUDIT_HASH_SIZE) {
+        status = broken(chain, sequence, "cannot be read");
+    } else if (chain->last && sequence != chain->last + 1) {
+        status = broken(chain, chain->last + 1, "is missing");
+    } else if ((chain->last || sequence == 1) &&
+               memcmp(record->previous.data, chain->hash, WP_AUDIT_HASH_SIZE) != 0) {
+        status = broken(chain, sequence, "does not follow the one before it: one of them was changed");
+    } else {
+        chain->first = chain->first ? chain->first : sequence;
+        chain->last = sequence;
+        wp_audit_hash(chain->shard, sequence, wp_slice(bytes, size), chain->hash);
+        /* Text that is no UTF-8 does not fit into a row: it must not hide the record. */
+        status = json_array_append_new(chain->rows, row_pack(chain, sequence, record, packed))
+                     ? broken(chain, sequence, "cannot be read")
+                     : CTL_OK;
+    }
+    wp_arena_fini(&arena);
+    return status;
+}
+
+static int head_check(const struct chain *chain, const json_t *answer)
+{
+    uint8_t hash[WP_AUDIT_HASH_SIZE];
+    size_t size;
+    uint64_t last = (uint64_t)json_integer_value(json_object_get(answer, "last"));
+    if (chain->first > 1 && chain->last - chain->first + 1 < WP_AUDIT_RECORDS_MAX) {
+        return broken(chain, chain->first - 1, "is missing");
+    }
+    if (chain->last < last) {
+        return broken(chain, chain->last + 1, "is missing");
+    }
+    if (chain->last == last && last > 0 &&
+        (base64_read(json_object_get(answer, "hash"), hash, sizeof hash, &size) || size != sizeof hash ||
+            memcmp(hash, chain->hash, sizeof hash) != 0)) {
+        return broken(chain, last, "is not the one that the shard wrote");
+    }
+    return CTL_OK;
+}
+
+/* Reads and proves the whole chain of a shard from whichever router has the longest. */
+static int chain_walk(struct ctl_access *access, struct chain *chain)
+{
+    json_t *head = NULL;
+    int status = CTL_OK;
+    for (bool more = true; more && !status;) {
+        char path[96];
+        json_t *answer;
+        snprintf(path, sizeof path, "/v1/audit/%u/%llu", chain->shard, (unsigned long long)chain->last);
+        status = ctl_call(access, "GET", path, NULL, &answer);
+        if (status) {
+            break;
+        }
+        size_t i;
+        const json_t *row, *records = json_object_get(answer, "records");
+        json_array_foreach(records, i, row)
+        {
+            status = status ? status : record_walk(chain, row);
+        }
+        more = json_array_size(records) > 0;
+        head = head ? head : json_incref(answer);
+        json_decref(answer);
+    }
+    status = status ? status : head_check(chain, head);
+    json_object_set(chain->all, "cluster", json_object_get(head, "cluster"));
+    json_object_set(chain->all, "key", json_object_get(head, "key"));
+    json_decref(head);
+    return status;
+}
+
+static int shard_count_get(struct ctl_access *access, unsigned *ret_count)
+{
+    json_t *answer;
+    size_t i;
+    const json_t *row;
+    int status = ctl_call(access, "GET", "/v1/cluster", NULL, &answer);
+    if (status) {
+        return status;
+    }
+    *ret_count = 0;
+    json_array_foreach(json_object_get(answer, "shards"), i, row)
+    {
+        *ret_count += json_integer_value(json_object_get(row, "shard")) > 0;
+    }
+    json_decref(answer);
+    return CTL_OK;
+}
+
+int ctl_audit_read(const struct ctl_arguments *arguments, json_t **ret_all)
+{
+    struct ctl_access *access;
+    unsigned shards = 0;
+    int status = ctl_access_open(arguments, &access);
+    if (status) {
+        return status;
+    }
+    json_t *rows = json_array(), *heads = json_array();
+    *ret_all = json_pack("{s:o, s:o}", "records", rows, "heads", heads);
+    status = shard_count_get(access, &shards);
+    for (unsigned shard = 1; shard <= shards && !status; shard++) {
+        char text[2 * WP_AUDIT_HASH_SIZE + 1];
+        struct chain chain = {.shard = shard, .rows = rows, .all = *ret_all};
+        status = chain_walk(access, &chain);
+        sodium_bin2hex(text, sizeof text, chain.hash, sizeof chain.hash);
+        json_array_append_new(heads,
+            json_pack("{s:i, s:I, s:s}", "shard", (int)shard, "last", (json_int_t)chain.last, "hash", text));
+    }
+    ctl_access_close(&access);
+    if (status) {
+        json_decref(*ret_all);
+    }
+    return status;
+}
+
+int ctl_audit_export(const struct ctl_arguments *arguments)
+{
+    json_t *all;
+    int status = ctl_audit_read(arguments, &all);
+    if (!status) {
+        ctl_print_json(all);
+        json_decref(all);
+    }
+    return status;
+}
+
+const json_t *ctl_audit_record_from(const json_t *all, json_int_t shard, json_int_t sequence)
+{
+    const json_t *records = json_object_get(all, "records");
+    size_t low = 0, high = json_array_size(records);
+    while (low < high) {
+        size_t middle = low + (high - low) / 2;
+        const json_t *row = json_array_get(records, middle);
+        json_int_t at = json_integer_value(json_object_get(row, "shard"));
+        bool before =
+            at < shard || (at == shard && json_integer_value(json_object_get(row, "sequence")) < sequence);
+        low = before ? middle + 1 : low;
+        high = before ? high : middle;
+    }
+    const json_t *row = json_array_get(records, low);
+    return json_integer_value(json_object_get(row, "shard")) == shard ? row : NULL;
+}
+
+static json_int_t sequence_of(const json_t *row)
+{
+    return json_integer_value(json_object_get(row, "sequence"));
+}
+
+/* Everything that was exported is still there, unless it is older than what is kept. */
+static int witness_check(const json_t *all, const char *path)
+{
+    json_error_t problem;
+    json_t *witness = json_load_file(path, 0, &problem);
+    if (!json_is_array(json_object_get(witness, "records"))) {
+        json_decref(witness);
+        return ctl_fail(
+            CTL_IO, "\"%s\" is no file that \"wardpostctl audit export\" wrote: %s", path, problem.text);
+    }
+    int status = CTL_OK;
+    size_t i;
+    const json_t *row;
+    json_array_foreach(json_object_get(witness, "records"), i, row)
+    {
+        json_int_t shard = json_integer_value(json_object_get(row, "shard"));
+        json_int_t sequence = json_integer_value(json_object_get(row, "sequence"));
+        const json_t *now = ctl_audit_record_from(all, shard, sequence);
+        bool found = now && sequence_of(now) == sequence;
+        bool gone = !found && sequence >= sequence_of(ctl_audit_record_from(all, shard, 0));
+        bool differs = found && !json_equal(json_object_get(now, "record"), json_object_get(row, "record"));
+        if (!status && (gone || differs)) {
+            status =
+                ctl_fail(CTL_REFUSED, "audit chain of shard %lld: record %lld of \"%s\" %s", (long long)shard,
+                    (long long)sequence, path, gone ? "is not there any more" : "was replaced by another");
+        }
+    }
+    json_decref(witness);
+    return status;
+}
+
+/* With the name of an exported file: also that what it holds is still there. With --heads: that the chains
+ * are what was signed. */
+int ctl_audit_verify(const struct ctl_arguments *arguments)
+{
+    const char *witness = arguments->name;
+    json_t *all;
+    FILE *heads = NULL;
+    off_t heads_end = 0;
+    int status = arguments->heads ? ctl_audit_heads_open(arguments->heads, &heads, &heads_end) : CTL_OK;
+    status = status ? status : ctl_audit_read(arguments, &all);
+    if (status) {
+        if (heads) {
+            fclose(heads);
+        }
+        return status;
+    }
+    status = witness ? witness_check(all, witness) : CTL_OK;
+    if (!status) {
+        printf("%zu records in %zu chains, each follows the one before%s\n",
+            json_array_size(json_object_get(all, "records")), json_array_size(json_object_get(all, "heads")),
+            witness ? "; everything exported is there" : "");
+        status = heads ? ctl_audit_heads_check(all, arguments->heads, heads, heads_end) : CTL_OK;
+    }
+    json_decref(all);
+    return status;
+}

@@ -1,0 +1,96 @@
+/* Why this file exists: a wipe is done when every replica says so, and until then the administrator is told
+ * who does not. */
+#include <stdio.h>
+#include <string.h>
+#include <time.h>
+
+#include "base/clock.h"
+#include "base/error.h"
+#include "ctl/access.h"
+#include "ctl/verbs/cluster.h"
+
+#define POLL_MS 200L
+
+/* "erased on 2 of 3 routers, router-3 pending"; whether that is all. */
+static bool progress_text(const json_t *state, char *ret_text, size_t text_size)
+{
+    const json_t *replicas = json_object_get(state, "replicas"), *replica;
+    char pending[512] = "";
+    size_t erased = 0, used = 0, i;
+    json_array_foreach(replicas, i, replica)
+    {
+        if (json_is_true(json_object_get(replica, "erased"))) {
+            erased++;
+        } else if (used < sizeof pending) {
+            used += (size_t)snprintf(pending + used, sizeof pending - used, "%s%s", used ? ", " : "",
+                json_string_value(json_object_get(replica, "node")));
+        }
+    }
+    size_t count = json_array_size(replicas);
+    snprintf(ret_text, text_size, "erased on %zu of %zu router%s%s%s%s", erased, count, count == 1 ? "" : "s",
+        used ? ", " : "", pending, used ? " pending" : "");
+    return count > 0 && erased == count;
+}
+
+static int wipe_wait(const struct ctl_arguments *arguments, struct ctl_access *access, const char *path)
+{
+    uint64_t end_us = wp_clock_mono_us() + (uint64_t)arguments->timeout_s * 1000000;
+    char line[640];
+    for (;;) {
+        json_t *state = NULL;
+        int status = ctl_call(access, "GET", path, NULL, &state);
+        if (!status && !json_is_true(json_object_get(state, "wiped"))) {
+            status = ctl_fail(CTL_TEMPORARY,
+                "%s is not wiped yet: another administrator than %s must run the same command within 10 "
+                "minutes",
+                arguments->name, json_string_value(json_object_get(state, "asked_by")));
+        }
+        bool done = !status && progress_text(state, line, sizeof line);
+        if (done && arguments->json) {
+            ctl_print_json(state);
+        }
+        json_decref(state);
+        if (status || done) {
+            ctl_progress("");
+            if (done && !arguments->json) {
+                printf("%s is wiped: %s; what it stored cannot be opened any more\n", arguments->name, line);
+            }
+            return status;
+        }
+        if (wp_clock_mono_us() >= end_us) {
+            ctl_progress("");
+            return ctl_fail(
+                CTL_TEMPORARY, "%s: %s; it goes on by itself, run this again to see", arguments->name, line);
+        }
+        ctl_progress(line);
+        nanosleep(&(struct timespec){.tv_nsec = POLL_MS * 1000000L}, NULL);
+    }
+}
+
+int ctl_device_wipe(const struct ctl_arguments *arguments)
+{
+    char user[WP_NAME_SIZE_MAX + 1], device[WP_NAME_SIZE_MAX + 1], path[256];
+    struct ctl_access *access;
+    int status = ctl_device_check(arguments->name, user, device);
+    if (!status && arguments->yes && arguments->socket) {
+        status = ctl_fail(
+            CTL_USAGE, "--yes is for playgrounds: here a second administrator must run the same command");
+    }
+    status = status ? status : ctl_access_open(arguments, &access);
+    if (status) {
+        return status;
+    }
+    if (arguments->yes) {
+        status =
+            ctl_call(access, "POST", "/v1/policies/wipe_admins", json_pack("{s:s}", "value", "one"), NULL);
+    }
+    snprintf(path, sizeof path, "/v1/users/%s/devices/%s/wipe", user, device);
+    status = status ? status : ctl_call(access, "POST", path, json_object(), NULL);
+    if (!status && !arguments->json) {
+        printf("%s: the order to wipe it is recorded\n", arguments->name);
+        fflush(stdout);
+    }
+    status = status ? status : wipe_wait(arguments, access, path);
+    ctl_access_close(&access);
+    return status;
+}

@@ -1,0 +1,90 @@
+#include "gateway/mqtt/sealed.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "base/error.h"
+#include "proto/address.h"
+
+#define SENDER_TAG 0x1Au /* field 3 of Sealed, a message */
+#define VARINT_SIZE_MAX 10u
+
+int wp_sealed_take(struct wp_slice payload, uint32_t body_bytes_max, struct wp_arena *arena,
+    Wp__Envelope *envelope, const char **ret_detail)
+{
+    ProtobufCMessage *message;
+    if (wp_schema_decode(&wp__sealed__descriptor, payload, arena, &message) != WP_OK) {
+        *ret_detail = "the payload is no packed Sealed";
+        return WP_E_INVALID;
+    }
+    const Wp__Sealed *sealed = (const Wp__Sealed *)message;
+    if (sealed->body.len > body_bytes_max) {
+        return WP_E_BODY_TOO_LARGE;
+    }
+    envelope->body = sealed->body;
+    envelope->key_parts = sealed->parts;
+    envelope->n_key_parts = sealed->n_parts;
+    envelope->header->sealing = WP__SEALING__DEVICE;
+    envelope->header->after = sealed->after;
+    envelope->header->until = sealed->until;
+    if (sealed->sender) {
+        uint8_t *chain = wp_arena_alloc(arena, wp__chain__get_packed_size(sealed->sender));
+        if (!chain) {
+            return WP_E_NOMEM;
+        }
+        envelope->sender_chain = (ProtobufCBinaryData){wp__chain__pack(sealed->sender, chain), chain};
+    }
+    if (wp_envelope_check(envelope) != WP_OK) {
+        *ret_detail = "more than 256 key parts, or one that is malformed";
+        return WP_E_INVALID;
+    }
+    return WP_OK;
+}
+
+static Wp__KeyPart *part_find(const Wp__Envelope *envelope, const char *user, const char *device)
+{
+    char name[2 * WP_NAME_SIZE_MAX + 2];
+    snprintf(name, sizeof name, "%s/%s", user, device);
+    for (size_t i = 0; i < envelope->n_key_parts; i++) {
+        if (strcmp(envelope->key_parts[i]->device, name) == 0) {
+            return envelope->key_parts[i];
+        }
+    }
+    return NULL;
+}
+
+static size_t varint_write(size_t value, uint8_t *out)
+{
+    size_t size = 0;
+    for (; value >= 0x80; value >>= 7) {
+        out[size++] = (uint8_t)(value | 0x80);
+    }
+    out[size++] = (uint8_t)value;
+    return size;
+}
+
+/* The chain is packed already: it goes behind the rest as it is. */
+int wp_sealed_give(const Wp__Envelope *envelope, const char *user, const char *device, struct wp_arena *arena,
+    struct wp_slice *ret_payload)
+{
+    Wp__KeyPart *part = part_find(envelope, user, device);
+    Wp__Sealed sealed = WP__SEALED__INIT;
+    sealed.parts = &part;
+    sealed.n_parts = part ? 1 : 0;
+    sealed.body = envelope->body;
+    const ProtobufCBinaryData *chain = &envelope->sender_chain;
+    uint8_t *payload =
+        wp_arena_alloc(arena, wp__sealed__get_packed_size(&sealed) + 1 + VARINT_SIZE_MAX + chain->len);
+    if (!payload) {
+        return WP_E_NOMEM;
+    }
+    size_t size = wp__sealed__pack(&sealed, payload);
+    if (chain->len > 0) {
+        payload[size++] = SENDER_TAG;
+        size += varint_write(chain->len, payload + size);
+        memcpy(payload + size, chain->data, chain->len);
+        size += chain->len;
+    }
+    *ret_payload = wp_slice(payload, size);
+    return WP_OK;
+}

@@ -1,0 +1,228 @@
+/* Deliver to PUBLISH: topic, packet identifier and properties of a message on its last hop. */
+#include "gateway/mqtt/session.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "base/error.h"
+#include "base/metric.h"
+#include "gateway/mqtt/sealed.h"
+#include "gateway/mqtt/session_internal.h"
+#include "gateway/mqtt/topic.h"
+#include "proto/crypto/letter.h"
+#include "proto/uuid.h"
+
+#define OWN_PROPERTIES_MAX 6u /* wp-id, wp-from, wp-team, wp-accepted, wp-drained, wp-sealing */
+#define RECEIPT_JSON_SIZE_MAX 400u
+
+int wp_session_deliver_admit(
+    struct wp_session *session, uint64_t now_ms, const Wp__Deliver *deliver, bool resumed)
+{
+    /* While attaching, too: after a second Attach the answer to the first one counts no more, but what came
+     * with it stands before what follows. */
+    bool open = session->state == WP_SESSION_LIVE || session->state == WP_SESSION_ATTACHING;
+    if (!open || deliver->lane > WP__LANE__RECEIPT) {
+        return WP_E_CLOSED;
+    }
+    if (resumed &&
+        wp_positions_acknowledged_again(&session->positions, deliver->lane, deliver->sequence, now_ms)) {
+        return WP_E_EXISTS;
+    }
+    return wp_positions_open(&session->positions, deliver->lane, deliver->sequence);
+}
+
+static struct wp_mqtt_user_property own_property(const char *name, const char *value)
+{
+    return (struct wp_mqtt_user_property){wp_slice(name, strlen(name)), wp_slice(value, strlen(value))};
+}
+
+static int publish_send(
+    struct wp_session *session, struct wp_session_turn *turn, const struct wp_mqtt_packet *packet)
+{
+    if (session->packet_bytes_max != UINT32_MAX &&
+        wp_mqtt_encoded_size(packet, session->version) > session->packet_bytes_max) {
+        return WP_E_TOO_LARGE;
+    }
+    wp_session_send(session, turn, packet);
+    if (session->state == WP_SESSION_CLOSED) {
+        return WP_E_NOMEM;
+    }
+    wp_metric_add(WP_M_GATEWAY_DELIVERIES, 1);
+    return WP_OK;
+}
+
+/* Rounded up: an expired message is never sent, so 0 would be a lie. */
+static uint32_t expiry_s(uint64_t left_ms)
+{
+    uint64_t left_s = (left_ms - 1) / 1000 + 1;
+    return left_s > UINT32_MAX ? UINT32_MAX : (uint32_t)left_s;
+}
+
+/* Texts that properties point to. */
+struct delivery_texts {
+    char id[WP_UUID_TEXT_SIZE];
+    char accepted[24];
+};
+
+static int delivery_properties(struct wp_arena *arena, const Wp__Deliver *deliver, const Wp__Header *header,
+    uint64_t left_ms, struct delivery_texts *texts, struct wp_mqtt_properties *properties)
+{
+    size_t count = 0;
+    bool sealed = header->sealing != WP__SEALING__PLAIN;
+    properties->user =
+        wp_arena_alloc(arena, (OWN_PROPERTIES_MAX + header->n_properties) * sizeof *properties->user);
+    if (!properties->user) {
+        return WP_E_NOMEM;
+    }
+    wp_uuid_format(header->message_id.data, texts->id);
+    snprintf(texts->accepted, sizeof texts->accepted, "%" PRIu64, deliver->accepted_ms);
+    properties->user[count++] = own_property("wp-id", texts->id);
+    properties->user[count++] = own_property("wp-from", header->sender_device);
+    if (header->to_team || header->team[0]) {
+        properties->user[count++] =
+            own_property("wp-team", header->to_team ? header->recipient : header->team);
+    }
+    properties->user[count++] = own_property("wp-accepted", texts->accepted);
+    if (deliver->drained) {
+        properties->user[count++] = own_property("wp-drained", "1");
+    }
+    if (sealed) {
+        properties->user[count++] =
+            own_property("wp-sealing", header->sealing == WP__SEALING__DEVICE ? "device" : "gateway");
+    }
+    for (size_t i = 0; i < header->n_properties; i++) {
+        properties->user[count++] = own_property(header->properties[i]->name, header->properties[i]->value);
+    }
+    properties->user_count = (uint32_t)count;
+    properties->message_expiry = expiry_s(left_ms);
+    properties->present = 1u << WP_MQTT_P_USER_PROPERTY | 1u << WP_MQTT_P_MESSAGE_EXPIRY;
+    if (header->utf8_payload) {
+        properties->payload_format = 1;
+        properties->present |= 1u << WP_MQTT_P_PAYLOAD_FORMAT;
+    }
+    const char *content_type = sealed ? WP_SEALED_CONTENT_TYPE : header->content_type;
+    if (content_type[0]) {
+        properties->content_type = wp_slice(content_type, strlen(content_type));
+        properties->present |= 1u << WP_MQTT_P_CONTENT_TYPE;
+    }
+    return WP_OK;
+}
+
+int wp_session_deliver(struct wp_session *session, struct wp_session_turn *turn, const Wp__Deliver *deliver,
+    const Wp__Envelope *envelope, uint64_t left_ms)
+{
+    if (session->state != WP_SESSION_LIVE) {
+        return WP_E_CLOSED;
+    }
+    if (left_ms == 0) {
+        return WP_E_EXPIRED;
+    }
+    const Wp__Header *header = envelope->header;
+    char topic[WP_TOPIC_SIZE_MAX];
+    struct delivery_texts texts;
+    struct wp_mqtt_packet packet = {.type = WP_MQTT_PUBLISH,
+        .publish = {.dup = deliver->dup,
+            .qos = 1,
+            .topic = wp_slice(topic, wp_topic_inbox_format(header->lane, header->sender, topic)),
+            .id = wp_position_packet_id(deliver->lane, deliver->sequence),
+            .payload = wp_slice(envelope->body.data, envelope->body.len)}};
+    int error = WP_OK;
+    if (header->sealing != WP__SEALING__PLAIN) {
+        error =
+            wp_sealed_give(envelope, session->user, session->device, turn->arena, &packet.publish.payload);
+    }
+    if (!error && session->version == WP_MQTT_5) {
+        error = delivery_properties(turn->arena, deliver, header, left_ms, &texts, &packet.properties);
+    }
+    return error ? error : publish_send(session, turn, &packet);
+}
+
+int wp_session_deliver_shared(struct wp_session *session, struct wp_session_turn *turn,
+    const Wp__Deliver *deliver, const Wp__Envelope *envelope, uint64_t left_ms,
+    struct wp_session_shared *shared)
+{
+    bool ordinary = session->state == WP_SESSION_LIVE && left_ms > 0 && !deliver->dup && !deliver->drained &&
+                    envelope->header->sealing == WP__SEALING__PLAIN;
+    struct wp_slice last = wp_slice(shared->bytes.data, shared->bytes.size);
+    bool same = ordinary && last.size > 0 && last.size <= session->packet_bytes_max &&
+                shared->version == session->version && shared->expiry_s == expiry_s(left_ms);
+    uint16_t id = wp_position_packet_id(deliver->lane, deliver->sequence);
+    if (same && wp_mqtt_encode_publish_copy(last, id, turn->out) == WP_OK) {
+        wp_metric_add(WP_M_GATEWAY_DELIVERIES, 1);
+        return WP_OK;
+    }
+    size_t before = turn->out->size;
+    int error = wp_session_deliver(session, turn, deliver, envelope, left_ms);
+    if (!error && ordinary) {
+        shared->version = session->version;
+        shared->expiry_s = expiry_s(left_ms);
+        shared->bytes.size = 0; /* and stays so without memory: the next one is encoded too */
+        (void)wp_buffer_append(&shared->bytes, turn->out->data + before, turn->out->size - before);
+    }
+    return error;
+}
+
+/* The words of a receipt; `error` is empty where there is none. All are names, slugs and numbers: nothing to
+ * escape. */
+struct receipt_text {
+    char id[WP_UUID_TEXT_SIZE];
+    char time[24];
+    const char *state;
+    const char *error;
+    char json[RECEIPT_JSON_SIZE_MAX];
+};
+
+static void receipt_write(const Wp__Receipt *receipt, struct receipt_text *text)
+{
+    bool idle = receipt->state == WP__RECEIPT_STATE__IDLE;
+    text->id[0] = '\0';
+    if (receipt->message_id.len == WP_UUID_SIZE) {
+        wp_uuid_format(receipt->message_id.data, text->id);
+    }
+    snprintf(text->time, sizeof text->time, "%" PRIu64, receipt->time_ms);
+    text->state = wp_receipt_state_name(receipt->state);
+    text->error = receipt->error ? wp_error_slug(receipt->error) : "";
+    snprintf(text->json, sizeof text->json, "{%s%s%s\"%s\":\"%s\",\"state\":\"%s\"%s%s%s,\"time\":%s}",
+        text->id[0] ? "\"id\":\"" : "", text->id, text->id[0] ? "\"," : "", idle ? "device" : "person",
+        receipt->person, text->state, text->error[0] ? ",\"error\":\"" : "", text->error,
+        text->error[0] ? "\"" : "", text->time);
+}
+
+int wp_session_deliver_receipt(struct wp_session *session, struct wp_session_turn *turn,
+    const Wp__Deliver *deliver, const Wp__Receipt *receipt)
+{
+    if (session->state != WP_SESSION_LIVE) {
+        return WP_E_CLOSED;
+    }
+    char topic[WP_TOPIC_SIZE_MAX];
+    struct receipt_text text;
+    receipt_write(receipt, &text);
+    struct wp_mqtt_packet packet = {.type = WP_MQTT_PUBLISH,
+        .publish = {.dup = deliver->dup,
+            .qos = 1,
+            .topic = wp_slice(topic, wp_topic_receipt_format(receipt->state, receipt->person, topic)),
+            .id = wp_position_packet_id(deliver->lane, deliver->sequence),
+            .payload = wp_slice(text.json, strlen(text.json))}};
+    struct wp_mqtt_user_property properties[5];
+    if (session->version == WP_MQTT_5) {
+        uint32_t count = 0;
+        bool idle = receipt->state == WP__RECEIPT_STATE__IDLE;
+        if (text.id[0]) {
+            properties[count++] = own_property("wp-id", text.id);
+        }
+        properties[count++] = own_property(idle ? "wp-device" : "wp-person", receipt->person);
+        properties[count++] = own_property("wp-state", text.state);
+        properties[count++] = own_property("wp-time", text.time);
+        if (text.error[0]) {
+            properties[count++] = own_property("wp-error", text.error);
+        }
+        packet.properties.user = properties;
+        packet.properties.user_count = count;
+        packet.properties.payload_format = 1;
+        packet.properties.content_type = wp_slice("application/json", 16);
+        packet.properties.present =
+            1u << WP_MQTT_P_USER_PROPERTY | 1u << WP_MQTT_P_PAYLOAD_FORMAT | 1u << WP_MQTT_P_CONTENT_TYPE;
+    }
+    return publish_send(session, turn, &packet);
+}

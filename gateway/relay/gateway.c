@@ -1,0 +1,527 @@
+/* The flow through the gateway, in one place:
+ *
+ *   device bytes -> wp_client_input -> session -> Attach | Subscribe | stream -> router link
+ *   router frame -> on_frame -> session or stream -> client->out -> (end of turn) edge
+ *
+ *   1. A client is in the dirty list at most once; the end of the turn empties the list.
+ *   2. Every turn of the loop that came from a router or the clock ends with wp_gateway_turn. */
+#include "gateway/relay/gateway.h"
+
+#include <sodium.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/assert.h"
+#include "base/clock.h"
+#include "base/error.h"
+#include "base/log.h"
+#include "base/metric.h"
+#include "gateway/relay/gateway_internal.h"
+#include "proto/frame.h"
+
+#define ARENA_BYTES_MAX ((size_t)8 * 1024 * 1024) /* a frame of 2 MiB, decoded, with its envelope */
+#define OUTPUT_MANY 128u /* clients: for fewer it does not pay to wake other threads */
+
+uint64_t wp_gateway_now_ms(void)
+{
+    return wp_clock_mono_us() / 1000;
+}
+
+struct wp_moment wp_moment_now(void)
+{
+    return (struct wp_moment){wp_clock_mono_us(), wp_clock_boot_ms()};
+}
+
+uint64_t wp_gateway_cluster_ms(struct wp_gateway *gateway, uint32_t shard, uint64_t boot_ms)
+{
+    uint64_t leader_ms = wp_routing_leader_ms(gateway->routing, shard, boot_ms);
+    if (leader_ms > 0) {
+        gateway->cluster_ahead_ms = leader_ms - boot_ms;
+    }
+    return gateway->cluster_ahead_ms ? boot_ms + gateway->cluster_ahead_ms : wp_clock_wall_ms();
+}
+
+static int on_sharded(void *context, uint32_t shard_count)
+{
+    struct wp_gateway *gateway = context;
+    uint8_t *choked = calloc(shard_count, 1);
+    if (!choked) {
+        return WP_E_NOMEM;
+    }
+    int error = wp_submits_create(shard_count, &gateway->submits);
+    error = error ? error : wp_leases_create(shard_count, wp_clock_boot_ms(), &gateway->leases);
+    if (error) {
+        wp_submits_destroy(&gateway->submits);
+        free(choked);
+        return error;
+    }
+    wp_submits_sealer_set(gateway->submits, wp_sealing_seal, gateway->sealing);
+    wp_submits_order_set(gateway->submits, wp_gateway_team_may_go, gateway);
+    gateway->choked = choked;
+    gateway->waiting_due = true;
+    return WP_OK;
+}
+
+/* First the sessions of the shard, then the submits that wait for it. */
+static void on_shard_up(void *context, uint32_t shard)
+{
+    struct wp_gateway *gateway = context;
+    wp_leases_hurry(gateway->leases);
+    wp_submits_shard_found(gateway->submits, shard);
+    wp_gateway_waiting_hurry(gateway, shard);
+    wp_gateway_waiting_walk(gateway);
+    wp_gateway_asks_pump(gateway);
+    wp_gateway_pump(gateway, shard, wp_gateway_now_ms());
+}
+
+static void on_shard_down(void *context, uint32_t shard)
+{
+    struct wp_gateway *gateway = context;
+    wp_submits_shard_lost(gateway->submits, shard);
+    wp_asks_shard_lost(gateway->asks, shard);
+    wp_gateway_detaches_forget(gateway, shard);
+    for (uint32_t i = 0; i < gateway->slot_count; i++) {
+        struct wp_client *client = gateway->slots[i].client;
+        if (client && client->shard == shard &&
+            (client->attach == WP_CLIENT_ATTACHED || client->attach == WP_CLIENT_ASKED)) {
+            wp_client_attach_again(client, 0);
+        }
+    }
+}
+
+void wp_gateway_pump(struct wp_gateway *gateway, uint32_t shard, uint64_t now_ms)
+{
+    Wp__Submit submit;
+    Wp__Lane lane, lowest = WP__LANE__ROUTINE;
+    uint64_t waiting = wp_submits_waiting_bytes(gateway->submits, shard);
+    /* Who sent something routine keeps that lane for the turn, STAT included: so none is held after it. */
+    if (waiting > 0 && waiting < WP_PACE_BYTES && gateway->routine_turn != gateway->lane_turn &&
+        wp_pace_holds(gateway->pace)) {
+        lowest = WP__LANE__URGENT;
+    }
+    while (wp_submits_next(gateway->submits, shard, lowest, gateway->lane_turn, now_ms, &submit, &lane)) {
+        int error =
+            wp_routing_send(gateway->routing, shard, (enum wp_link_lane)lane, WP_FRAME_SUBMIT, &submit.base);
+        if (error == WP_E_FULL && lane < WP__LANE__STAT) {
+            lowest = lane + 1; /* the link keeps room for what is more urgent */
+        } else if (error) {
+            break;
+        } else {
+            wp_submits_sent(gateway->submits, shard);
+            wp_pace_left(gateway->pace);
+            gateway->routine_turn = lane == WP__LANE__ROUTINE ? gateway->lane_turn : gateway->routine_turn;
+        }
+    }
+    if (gateway->choked[shard - 1] &&
+        wp_submits_waiting_bytes(gateway->submits, shard) < WP_SHARD_WAITING_MAX / 2) {
+        gateway->choked[shard - 1] = 0;
+        gateway->choke_ended = true;
+    }
+}
+
+static void pump_all(struct wp_gateway *gateway)
+{
+    uint32_t count = wp_routing_shard_count(gateway->routing);
+    uint64_t now_ms = wp_gateway_now_ms();
+    gateway->pump_first++; /* each is the first in turn, for there may be room for a few only */
+    for (uint32_t i = 0; i < count; i++) {
+        wp_gateway_pump(gateway, 1 + (gateway->pump_first + i) % count, now_ms);
+    }
+}
+
+void wp_gateway_answer(struct wp_gateway *gateway, const struct wp_submit_answer *answer)
+{
+    struct wp_client *client = wp_gateway_client_find(gateway, answer->owner);
+    struct wp_submit_answer whole = *answer;
+    if (!client || !wp_copies_answered(&client->copies, &whole)) {
+        return;
+    }
+    wp_client_teams_release(client);
+    struct wp_session_turn turn;
+    wp_client_turn_begin(client, &turn);
+    if (whole.error == WP_E_STALE_EPOCH) {
+        wp_session_close(&client->session, &turn, whole.error, NULL);
+    } else {
+        wp_session_submitted(&client->session, &turn, whole.publish, whole.error, whole.accepted_ms);
+    }
+    wp_client_turn_end(client, &turn);
+}
+
+static void on_submit_reply(struct wp_gateway *gateway, const Wp__SubmitReply *reply)
+{
+    struct wp_submit_answer answer;
+    if (gateway->submits && reply->team.len > 0) {
+        wp_gateway_on_members(gateway, reply);
+        return;
+    }
+    if (gateway->submits && (reply->error == WP_E_NOT_SEALED || reply->error == WP_E_STALE_DEVICES)) {
+        wp_sealing_told(gateway->sealing, wp_submits_envelope(gateway->submits, reply->ticket), reply);
+    }
+    if (gateway->submits && wp_submits_reply(gateway->submits, reply, wp_gateway_now_ms(), &answer)) {
+        wp_gateway_answer(gateway, &answer);
+    }
+}
+
+static void on_kick(struct wp_gateway *gateway, const Wp__Kick *kick)
+{
+    struct wp_client *client = wp_gateway_client_find(gateway, kick->session);
+    if (!client || client->attach == WP_CLIENT_DETACHED) {
+        return;
+    }
+    if (kick->error == WP_E_NOT_LEADER || kick->error == WP_E_UNAVAILABLE) {
+        /* The shard moves, or the device has inherited messages; it need not notice. */
+        wp_client_attach_again(client, wp_gateway_now_ms() + WP_RETRY_MS);
+        return;
+    }
+    struct wp_session_turn turn;
+    wp_client_turn_begin(client, &turn);
+    const char *detail = kick->error == WP_E_STALE_EPOCH ? "the device connected elsewhere"
+                         : kick->error == WP_E_NOT_FOUND ? "the device was removed"
+                         : kick->error == WP_E_LOCKED    ? "the device was locked"
+                         : kick->error == WP_E_TIMEOUT   ? "a delivery was not acknowledged in time"
+                                                         : NULL;
+    wp_session_close(&client->session, &turn, kick->error, detail);
+    if (kick->error == WP_E_LOCKED) {
+        wp_client_detach(client); /* the administrator waits for it */
+    }
+    if (client->attach != WP_CLIENT_WAITING) { /* else it is taken out of that list at its end */
+        client->attach = WP_CLIENT_DETACHED;   /* the router has ended it already */
+    }
+    wp_client_turn_end(client, &turn);
+}
+
+/* The shard that a frame speaks of; 0: none that we know. Session and ticket stand first in each. */
+static uint32_t frame_shard(
+    struct wp_gateway *gateway, enum wp_frame_type type, const ProtobufCMessage *message)
+{
+    switch (type) {
+    case WP_FRAME_ATTACH_REPLY:
+        return wp_gateway_session_shard(gateway, ((const Wp__AttachReply *)message)->session);
+    case WP_FRAME_SUBSCRIBE_REPLY:
+        return wp_gateway_session_shard(gateway, ((const Wp__SubscribeReply *)message)->session);
+    case WP_FRAME_DELIVER:
+        return wp_gateway_session_shard(gateway, ((const Wp__Deliver *)message)->session);
+    case WP_FRAME_ASK_REPLY:
+        return wp_asks_shard_of(gateway->asks, ((const Wp__AskReply *)message)->ticket);
+    case WP_FRAME_KICK:
+        return wp_gateway_session_shard(gateway, ((const Wp__Kick *)message)->session);
+    default:
+        return gateway->submits
+                   ? wp_submits_shard_of(gateway->submits, ((const Wp__SubmitReply *)message)->ticket)
+                   : 0;
+    }
+}
+
+static void on_frame(void *context, struct wp_link *link, enum wp_frame_type type, struct wp_slice payload)
+{
+    static const ProtobufCMessageDescriptor *const descriptors[] = {
+        [WP_FRAME_ATTACH_REPLY] = &wp__attach_reply__descriptor,
+        [WP_FRAME_SUBSCRIBE_REPLY] = &wp__subscribe_reply__descriptor,
+        [WP_FRAME_SUBMIT_REPLY] = &wp__submit_reply__descriptor,
+        [WP_FRAME_DELIVER] = &wp__deliver__descriptor,
+        [WP_FRAME_KICK] = &wp__kick__descriptor,
+        [WP_FRAME_LEASE_REPLY] = &wp__lease_reply__descriptor,
+        [WP_FRAME_DELIVER_MANY] = &wp__deliver_many__descriptor,
+        [WP_FRAME_ASK_REPLY] = &wp__ask_reply__descriptor,
+    };
+    struct wp_gateway *gateway = context;
+    ProtobufCMessage *message;
+    if (type == WP_FRAME_DELIVER || type == WP_FRAME_DELIVER_MANY) {
+        /* It is on the device's account from now on (deliver.c bounds that), not on the link's. */
+        wp_link_credit_return(link, payload.size + WP_RECORD_HEAD_SIZE);
+    }
+    wp_arena_reset(&gateway->frame_arena);
+    if (type >= sizeof descriptors / sizeof descriptors[0] || !descriptors[type] ||
+        wp_schema_decode(descriptors[type], payload, &gateway->frame_arena, &message) != WP_OK) {
+        wp_metric_add(WP_M_FABRIC_REFUSED, 1);
+        return;
+    }
+    if (type == WP_FRAME_LEASE_REPLY) {
+        wp_gateway_on_lease_reply(gateway, link, (const Wp__LeaseReply *)message);
+        return;
+    }
+    if (type == WP_FRAME_DELIVER_MANY) {
+        wp_gateway_on_deliver_many(gateway, link, (const Wp__DeliverMany *)message);
+        return;
+    }
+    uint32_t shard = frame_shard(gateway, type, message);
+    if (!wp_routing_leads(gateway->routing, link, shard)) {
+        /* Of a session that ended meanwhile, or of a router that leads no more: its successor says it again.
+         */
+        wp_metric_add(WP_M_STALE_FRAMES, shard != 0);
+        if (type == WP_FRAME_SUBMIT_REPLY && shard == 0) { /* lists of devices are worth having */
+            wp_sealing_told(gateway->sealing, wp_slice(NULL, 0), (const Wp__SubmitReply *)message);
+        }
+        return;
+    }
+    switch (type) {
+    case WP_FRAME_ATTACH_REPLY:
+        wp_gateway_on_attach_reply(gateway, link, (const Wp__AttachReply *)message);
+        return;
+    case WP_FRAME_SUBSCRIBE_REPLY:
+        wp_gateway_on_subscribe_reply(gateway, (const Wp__SubscribeReply *)message);
+        return;
+    case WP_FRAME_SUBMIT_REPLY:
+        on_submit_reply(gateway, (const Wp__SubmitReply *)message);
+        return;
+    case WP_FRAME_ASK_REPLY:
+        wp_gateway_on_ask_reply(gateway, (const Wp__AskReply *)message);
+        return;
+    case WP_FRAME_DELIVER:
+        wp_gateway_on_deliver(gateway, (const Wp__Deliver *)message, payload);
+        return;
+    default:
+        on_kick(gateway, (const Wp__Kick *)message);
+        return;
+    }
+}
+
+static void on_writable(void *context)
+{
+    struct wp_gateway *gateway = context;
+    gateway->waiting_due = gateway->waiting_due || gateway->waiting_first;
+    wp_gateway_detaches_flush(gateway);
+    pump_all(gateway);
+}
+
+static void on_turn(void *context)
+{
+    struct wp_gateway *gateway = context;
+    if (gateway->submits) {
+        if (wp_submits_routine_open(gateway->submits) == 0) {
+            wp_pace_answered(gateway->pace);
+        }
+        pump_all(gateway); /* what a reply gave back to its stream */
+        wp_gateway_lease_turn(gateway);
+    }
+    wp_routing_send_early(gateway->routing); /* routers need not wait for the writes to devices */
+    wp_gateway_turn(gateway);
+}
+
+/* Clients that were not read because a shard took no more are looked at again. */
+static void choke_release(struct wp_gateway *gateway)
+{
+    gateway->choke_ended = false;
+    for (uint32_t i = 0; i < gateway->slot_count; i++) {
+        struct wp_client *client = gateway->slots[i].client;
+        if (client && client->paused_shard && !gateway->choked[client->paused_shard - 1]) {
+            client->paused_shard = 0;
+            wp_client_mark(client);
+        }
+    }
+}
+
+static bool many_dirty(const struct wp_gateway *gateway)
+{
+    const struct wp_client *client = gateway->dirty_first;
+    for (uint32_t count = 1; client && count < OUTPUT_MANY; count++) {
+        client = client->dirty_next;
+    }
+    return client != NULL;
+}
+
+void wp_gateway_turn(struct wp_gateway *gateway)
+{
+    do {
+        if (gateway->waiting_due) {
+            wp_gateway_waiting_walk(gateway);
+        }
+        if (gateway->choke_ended) {
+            choke_release(gateway);
+        }
+        if (gateway->config.output_many && many_dirty(gateway)) {
+            gateway->config.output_many(gateway->config.context, gateway->dirty_first);
+        }
+        while (gateway->dirty_first) {
+            struct wp_client *client = gateway->dirty_first;
+            gateway->dirty_first = client->dirty_next;
+            if (!gateway->dirty_first) {
+                gateway->dirty_last = NULL;
+            }
+            client->dirty_next = NULL;
+            client->dirty = false;
+            if (client->starved && !wp_client_blocked(client)) {
+                client->starved = false;
+                gateway->config.resume(gateway->config.context, client);
+            }
+            gateway->config.output(gateway->config.context, client);
+        }
+    } while (gateway->waiting_due || gateway->choke_ended);
+}
+
+static void give_up_late(struct wp_gateway *gateway)
+{
+    uint64_t now_ms = wp_gateway_now_ms();
+    struct wp_submit_answer answer;
+    for (uint32_t shard = 1; shard <= wp_routing_shard_count(gateway->routing); shard++) {
+        bool up = wp_routing_shard_up(gateway->routing, shard);
+        while (wp_submits_give_up(gateway->submits, shard, up, now_ms, &answer)) {
+            wp_gateway_answer(gateway, &answer);
+        }
+    }
+}
+
+static void on_timer(uv_timer_t *timer)
+{
+    struct wp_gateway *gateway = timer->data;
+    gateway->phase = (gateway->phase + 1) % WP_TICK_PHASES;
+    wp_gateway_lease_turn(gateway);
+    for (uint32_t i = gateway->phase; i < gateway->slot_count; i += WP_TICK_PHASES) {
+        struct wp_client *client = gateway->slots[i].client;
+        if (!client) {
+            continue;
+        }
+        struct wp_session_turn turn;
+        wp_client_turn_begin(client, &turn);
+        if (client->paused_shard) {
+            client->session.heard_ms = turn.now_ms; /* we do not listen: its silence means nothing */
+        }
+        wp_session_tick(&client->session, &turn);
+        wp_client_turn_end(client, &turn);
+        wp_client_lease_check(client);
+        wp_client_acks_send(client);
+        wp_client_acks_trim(client);
+        wp_client_subscribe_try(client);
+        wp_client_teams_release(client);
+    }
+    if (gateway->phase % 5 == 0 && gateway->submits) {
+        wp_routing_tick(gateway->routing, wp_gateway_now_ms());
+        give_up_late(gateway);
+        wp_gateway_asks_pump(gateway);
+        wp_gateway_asks_give_up(gateway);
+        pump_all(gateway);
+        wp_gateway_detaches_flush(gateway);
+        gateway->waiting_due = gateway->waiting_first != NULL;
+    }
+    if (wp_gateway_now_ms() >= gateway->wipe_at_ms) {
+        gateway->wipe_at_ms = wp_gateway_now_ms() + WP_WIPE_MS;
+        (void)wp_sealing_wipe(gateway->sealing, wp_gateway_cluster_ms(gateway, 0, wp_clock_boot_ms()));
+    }
+    wp_gateway_turn(gateway);
+}
+
+static void on_prepare(uv_prepare_t *prepare)
+{
+    struct wp_gateway *gateway = prepare->data;
+    gateway->lane_turn++;
+}
+
+static void handle_free(uv_handle_t *handle)
+{
+    free(handle);
+}
+
+static void pace_due(void *context)
+{
+    struct wp_gateway *gateway = context;
+    if (gateway->submits) {
+        pump_all(gateway);
+        wp_routing_send_early(gateway->routing);
+        wp_gateway_turn(gateway);
+    }
+}
+
+static int handles_start(struct wp_gateway *gateway)
+{
+    uv_loop_t *loop = gateway->config.routing.fabric.loop;
+    gateway->timer = malloc(sizeof *gateway->timer);
+    gateway->acks_timer = malloc(sizeof *gateway->acks_timer);
+    gateway->prepare = malloc(sizeof *gateway->prepare);
+    if (!gateway->timer || !gateway->acks_timer || !gateway->prepare) {
+        free(gateway->timer);
+        free(gateway->acks_timer);
+        free(gateway->prepare);
+        gateway->timer = gateway->acks_timer = NULL;
+        gateway->prepare = NULL;
+        return WP_E_NOMEM;
+    }
+    uv_timer_init(loop, gateway->acks_timer);
+    gateway->acks_timer->data = gateway;
+    uv_timer_init(loop, gateway->timer);
+    gateway->timer->data = gateway;
+    uv_timer_start(gateway->timer, on_timer, WP_TICK_MS, WP_TICK_MS);
+    uv_prepare_init(loop, gateway->prepare);
+    gateway->prepare->data = gateway;
+    uv_prepare_start(gateway->prepare, on_prepare);
+    return WP_OK;
+}
+
+int wp_gateway_create(const struct wp_gateway_setup *config, struct wp_gateway **ret_gateway)
+{
+    struct wp_gateway *gateway = calloc(1, sizeof *gateway);
+    if (!gateway) {
+        return WP_E_NOMEM;
+    }
+    gateway->config = *config;
+    gateway->slot_free = UINT32_MAX;
+    TAILQ_INIT(&gateway->acks);
+    gateway->random_used = sizeof gateway->random;
+    wp_arena_init(&gateway->arena, ARENA_BYTES_MAX);
+    wp_arena_init(&gateway->frame_arena, ARENA_BYTES_MAX);
+    const struct wp_routing_callbacks callbacks = {.context = gateway,
+        .sharded = on_sharded,
+        .shard_up = on_shard_up,
+        .shard_down = on_shard_down,
+        .frame = on_frame,
+        .turn = on_turn,
+        .writable = on_writable};
+    int error = wp_asks_create(&gateway->asks);
+    error = error ? error : wp_sealing_create(&gateway->sealing);
+    error = error ? error : wp_routing_create(&config->routing, &callbacks, &gateway->routing);
+    error = error ? error : wp_pace_create(config->routing.fabric.loop, pace_due, gateway, &gateway->pace);
+    error = error ? error : handles_start(gateway);
+    if (error) {
+        wp_gateway_destroy(&gateway);
+        return error;
+    }
+    *ret_gateway = gateway;
+    return WP_OK;
+}
+
+void wp_gateway_destroy(struct wp_gateway **gateway)
+{
+    struct wp_gateway *taken = *gateway;
+    if (!taken) {
+        return;
+    }
+    WP_ASSERT(taken->client_count == 0);
+    if (taken->timer) {
+        uv_close((uv_handle_t *)taken->timer, handle_free);
+        uv_close((uv_handle_t *)taken->acks_timer, handle_free);
+        uv_close((uv_handle_t *)taken->prepare, handle_free);
+    }
+    wp_pace_destroy(&taken->pace);
+    wp_routing_destroy(&taken->routing);
+    wp_submits_destroy(&taken->submits);
+    wp_asks_destroy(&taken->asks);
+    wp_sealing_destroy(&taken->sealing);
+    wp_leases_destroy(&taken->leases);
+    wp_arena_fini(&taken->arena);
+    wp_arena_fini(&taken->frame_arena);
+    free(taken->choked);
+    free(taken->slots);
+    free(taken->detaches);
+    free(taken->orphans);
+    free(taken);
+    *gateway = NULL;
+}
+
+struct wp_routing *wp_gateway_routing(struct wp_gateway *gateway)
+{
+    return gateway->routing;
+}
+
+void wp_gateway_stop(struct wp_gateway *gateway)
+{
+    for (uint32_t i = 0; i < gateway->slot_count; i++) {
+        struct wp_client *client = gateway->slots[i].client;
+        if (client) {
+            struct wp_session_turn turn;
+            wp_client_turn_begin(client, &turn);
+            wp_session_close(&client->session, &turn, WP_E_CLOSED, "the gateway stops");
+            wp_client_turn_end(client, &turn);
+        }
+    }
+    wp_gateway_turn(gateway);
+    wp_routing_flush(gateway->routing);
+}

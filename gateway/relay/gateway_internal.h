@@ -1,0 +1,164 @@
+/* Shared by gateway.c, client.c and attach.c; nobody else includes it. */
+#ifndef WP_GATEWAY_GATEWAY_INTERNAL_H
+#define WP_GATEWAY_GATEWAY_INTERNAL_H
+
+#include "base/arena.h"
+#include "gateway/relay/gateway.h"
+#include "gateway/relay/penalty.h"
+#include "gateway/upstream/asks.h"
+#include "gateway/upstream/lease.h"
+#include "gateway/upstream/sealing.h"
+#include "node/pace.h"
+
+#define WP_TICK_MS 20u
+#define WP_TICK_PHASES 10u /* each client is looked at every WP_TICK_MS * WP_TICK_PHASES */
+#define WP_RETRY_MS 100u
+#define WP_WIPE_MS 60000u
+
+struct wp_client_slot {
+    struct wp_client *client;
+    uint32_t generation;
+    uint32_t next_free;
+};
+
+/* A Detach that the link had no room for. */
+struct wp_pending_detach {
+    uint64_t session;
+    uint64_t epoch;
+    uint32_t shard;
+};
+
+/* A client that left while its first Attach was unanswered: the answer is followed by a Detach. */
+struct wp_orphan {
+    uint64_t session;
+    uint32_t shard;
+};
+
+struct wp_gateway {
+    struct wp_gateway_setup config;
+    struct wp_routing *routing;
+    struct wp_submits *submits; /* NULL before the first shard map */
+    struct wp_leases *leases;   /* likewise */
+    struct wp_asks *asks;
+    struct wp_sealing *sealing;
+    uint8_t *choked; /* [shard - 1]: its senders are not read */
+    struct wp_client_slot *slots;
+    uint32_t slot_count, slot_free;
+    uint32_t client_count;
+    struct wp_client *waiting_first, *waiting_last; /* clients whose Attach is to be sent */
+    bool waiting_due;                               /* look at them at the end of the turn */
+    struct wp_client *dirty_first, *dirty_last;
+    TAILQ_HEAD(, wp_client) acks; /* clients whose acknowledgements gather */
+    uint64_t acks_since_ms;
+    uint32_t acks_at_once; /* that did not, since then */
+    bool choke_ended;
+    struct wp_pending_detach *detaches;
+    uint32_t detach_count, detach_capacity;
+    struct wp_orphan *orphans;
+    uint32_t orphan_count, orphan_capacity;
+    uint64_t held_bytes;
+    uint64_t cluster_ahead_ms; /* of the boot clock; 0: no leader told its time yet */
+    uint64_t lane_turn;
+    struct wp_pace *pace;  /* of routine submits */
+    uint64_t routine_turn; /* lane_turn in which some left last */
+    uint32_t pump_first;
+    uint32_t phase;
+    uint64_t wipe_at_ms; /* keys that were agreed with devices are looked at */
+    struct wp_penalties penalties;
+    struct wp_arena arena;       /* of one step */
+    struct wp_arena frame_arena; /* of one frame, around the steps that it causes */
+    uint8_t random[1024];
+    uint32_t random_used;
+    uv_timer_t *timer, *acks_timer;
+    uv_prepare_t *prepare;
+};
+
+/* The clocks, read once for all that one frame or one read of a socket brings. */
+struct wp_moment {
+    uint64_t mono_us;
+    uint64_t boot_ms;
+};
+
+uint64_t wp_gateway_now_ms(void);
+struct wp_moment wp_moment_now(void);
+/* What time it is for the leader of `shard`, or was for the last one that was asked about. The wall clock
+ * only before any leader told. */
+uint64_t wp_gateway_cluster_ms(struct wp_gateway *gateway, uint32_t shard, uint64_t boot_ms);
+
+/* Fills in what a step of this client may use, now or at that moment. */
+void wp_client_turn_begin(struct wp_client *client, struct wp_session_turn *turn);
+void wp_client_turn_begin_at(struct wp_client *client, struct wp_moment now, struct wp_session_turn *turn);
+/* Looks after the step: output, end, unblocking. */
+void wp_client_turn_end(struct wp_client *client, struct wp_session_turn *turn);
+struct wp_client *wp_gateway_client_find(struct wp_gateway *gateway, uint64_t number);
+void wp_client_mark(struct wp_client *client);
+/* Sends what the streams have for `shard` while its link takes it. */
+void wp_gateway_pump(struct wp_gateway *gateway, uint32_t shard, uint64_t now_ms);
+/* Brings the answer of one submit to its session. */
+void wp_gateway_answer(struct wp_gateway *gateway, const struct wp_submit_answer *answer);
+
+/* Queues a message of this client for the recipient's shard, encrypted when that is known to be wanted. What
+ * wp_stream_push returns. */
+int wp_client_push(struct wp_client *client, uint64_t publish, const Wp__Envelope *envelope, uint64_t now_ms);
+
+/* team.c: the shard of a team tells who is to get a copy, or refuses the sender. */
+void wp_gateway_on_members(struct wp_gateway *gateway, const Wp__SubmitReply *reply);
+
+/* Whether a message to a team may be sent now (wp_submit_may_go); `context` is the gateway. */
+bool wp_gateway_team_may_go(void *context, uint64_t owner, uint64_t publish, uint32_t line);
+/* Messages to teams that waited for others stand in their streams again; the next pump sends them. */
+void wp_client_teams_release(struct wp_client *client);
+
+/* attach.c */
+void wp_client_attach_start(struct wp_client *client, const struct wp_session_effect *effect);
+void wp_client_attach_again(struct wp_client *client, uint64_t at_ms);
+void wp_client_subscribe_try(struct wp_client *client);
+void wp_client_detach(struct wp_client *client);
+void wp_gateway_waiting_walk(struct wp_gateway *gateway);
+void wp_gateway_detaches_flush(struct wp_gateway *gateway);
+/* The link of the shard is gone, and with it the sessions there. */
+void wp_gateway_detaches_forget(struct wp_gateway *gateway, uint32_t shard);
+/* The shard of a session that an Attach was sent for; 0: unknown. */
+uint32_t wp_gateway_session_shard(struct wp_gateway *gateway, uint64_t session);
+/* The shard has a leader: whoever waits because it had none is tried now. */
+void wp_gateway_waiting_hurry(struct wp_gateway *gateway, uint32_t shard);
+void wp_gateway_on_attach_reply(
+    struct wp_gateway *gateway, struct wp_link *link, const Wp__AttachReply *reply);
+void wp_gateway_on_subscribe_reply(struct wp_gateway *gateway, const Wp__SubscribeReply *reply);
+
+/* question.c */
+void wp_client_ask(
+    struct wp_client *client, struct wp_session_turn *turn, const struct wp_session_effect *effect);
+/* Sends the questions that no router has. */
+void wp_gateway_asks_pump(struct wp_gateway *gateway);
+void wp_gateway_on_ask_reply(struct wp_gateway *gateway, const Wp__AskReply *reply);
+void wp_gateway_asks_give_up(struct wp_gateway *gateway);
+void wp_client_asks_forget(struct wp_client *client);
+
+/* acks.c */
+typedef uint32_t (*wp_positions_list)(const struct wp_positions *positions, Wp__Lane lane, uint64_t *out);
+/* Up to one Positions per lane, the receipts included, in the arena; returns how many, or WP_E_NOMEM. */
+int wp_positions_pack(struct wp_arena *arena, const struct wp_positions *positions, wp_positions_list list,
+    uint32_t count_max, Wp__Positions ***ret_rows);
+/* What the device acknowledged leaves at once when few others did, or when its window could run out, else
+ * within 10 ms. */
+void wp_client_acks_gather(struct wp_client *client);
+/* At once; what the link does not take is tried again with the next, or by the tick. */
+void wp_client_acks_send(struct wp_client *client);
+/* Forgets old ones, while a leader is there that has them. */
+void wp_client_acks_trim(struct wp_client *client);
+/* The client goes. */
+void wp_client_acks_forget(struct wp_client *client);
+
+/* deliver.c */
+void wp_gateway_on_deliver(struct wp_gateway *gateway, const Wp__Deliver *deliver, struct wp_slice payload);
+void wp_gateway_on_deliver_many(
+    struct wp_gateway *gateway, const struct wp_link *link, const Wp__DeliverMany *many);
+void wp_client_held_drain(struct wp_client *client);
+void wp_gateway_on_lease_reply(struct wp_gateway *gateway, struct wp_link *link, const Wp__LeaseReply *reply);
+/* Asks for leases when it is time. */
+void wp_gateway_lease_turn(struct wp_gateway *gateway);
+/* Ends the connection of a device whose shard has had no lease for too long. */
+void wp_client_lease_check(struct wp_client *client);
+
+#endif

@@ -1,0 +1,132 @@
+/* Questions between sessions and shards: who knows the answer, and how it comes back. */
+#include "gateway/relay/gateway_internal.h"
+
+#include <string.h>
+
+#include "base/error.h"
+#include "proto/address.h"
+
+#define ASKS_OF_CLIENT_MAX 32u
+
+/* Whom a question is about; NULL: it is malformed. */
+static const char *devices_subject(const ProtobufCMessage *question)
+{
+    return ((const Wp__DevicesAsk *)question)->user;
+}
+
+static const char *team_subject(const ProtobufCMessage *question)
+{
+    return ((const Wp__TeamAsk *)question)->team;
+}
+
+/* Without a subject the asker's own shard knows. */
+static const struct method {
+    const char *name;
+    const ProtobufCMessageDescriptor *question;
+    const char *(*subject)(const ProtobufCMessage *question);
+} methods[] = {
+    {"devices", &wp__devices_ask__descriptor, devices_subject},
+    {"team", &wp__team_ask__descriptor, team_subject},
+    {"prekeys", &wp__prekeys_put__descriptor, NULL},
+    {"share", &wp__share_ask__descriptor, NULL},
+};
+
+static const struct method *method_find(struct wp_slice name)
+{
+    for (size_t i = 0; i < sizeof methods / sizeof methods[0]; i++) {
+        if (wp_slice_equal(name, wp_slice(methods[i].name, strlen(methods[i].name)))) {
+            return &methods[i];
+        }
+    }
+    return NULL;
+}
+
+static int question_take(
+    struct wp_client *client, struct wp_session_turn *turn, const struct wp_session_effect *effect)
+{
+    struct wp_gateway *gateway = client->gateway;
+    const struct method *method = method_find(effect->ask.method);
+    ProtobufCMessage *question;
+    if (!method) {
+        return WP_E_NOT_FOUND;
+    }
+    if (client->ask_count >= ASKS_OF_CLIENT_MAX) {
+        return WP_E_FULL;
+    }
+    if (wp_schema_decode(method->question, effect->ask.question, turn->arena, &question) != WP_OK) {
+        return WP_E_INVALID;
+    }
+    const char *subject = method->subject ? method->subject(question) : client->session.user;
+    if (!wp_address_valid(subject)) {
+        return WP_E_INVALID;
+    }
+    const struct wp_question asked = {.owner = client->number,
+        .shard = wp_routing_shard_of(gateway->routing, subject),
+        .user = client->session.user,
+        .device = client->session.device,
+        .method = method->name,
+        .question = effect->ask.question,
+        .correlation = effect->ask.correlation};
+    int error = wp_asks_add(gateway->asks, &asked, turn->now_ms);
+    client->ask_count += error == WP_OK;
+    return error;
+}
+
+void wp_client_ask(
+    struct wp_client *client, struct wp_session_turn *turn, const struct wp_session_effect *effect)
+{
+    int error = question_take(client, turn, effect);
+    if (!error) {
+        wp_gateway_asks_pump(client->gateway);
+    }
+    wp_session_submitted(&client->session, turn, effect->ask.publish, error, 0);
+}
+
+static int ask_send(void *context, const Wp__Ask *ask)
+{
+    struct wp_gateway *gateway = context;
+    return wp_routing_send(gateway->routing, ask->shard, WP_LINK_CONTROL, WP_FRAME_ASK, &ask->base);
+}
+
+void wp_gateway_asks_pump(struct wp_gateway *gateway)
+{
+    wp_asks_pump(gateway->asks, wp_gateway_now_ms(), ask_send, gateway);
+}
+
+static void answer_bring(struct wp_gateway *gateway, const struct wp_answer *answer)
+{
+    struct wp_client *client = wp_gateway_client_find(gateway, answer->owner);
+    if (!client) {
+        return;
+    }
+    struct wp_session_turn turn;
+    client->ask_count--;
+    wp_client_turn_begin(client, &turn);
+    wp_session_answer(
+        &client->session, &turn, answer->method, answer->correlation, answer->error, answer->payload);
+    wp_client_turn_end(client, &turn);
+}
+
+void wp_gateway_on_ask_reply(struct wp_gateway *gateway, const Wp__AskReply *reply)
+{
+    struct wp_answer answer;
+    if (wp_asks_reply(gateway->asks, reply, wp_gateway_now_ms(), &answer)) {
+        answer_bring(gateway, &answer);
+    }
+}
+
+void wp_gateway_asks_give_up(struct wp_gateway *gateway)
+{
+    struct wp_answer answer;
+    while (wp_asks_give_up(gateway->asks, wp_gateway_now_ms(), &answer)) {
+        answer_bring(gateway, &answer);
+    }
+}
+
+void wp_client_asks_forget(struct wp_client *client)
+{
+    if (client->ask_count > 0) {
+        wp_asks_forget(client->gateway->asks, client->number);
+        client->ask_count = 0;
+    }
+}

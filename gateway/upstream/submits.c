@@ -1,0 +1,579 @@
+/* Numbering, sending again and giving up.
+ *
+ *   1. The entries of a stream stand in the order of its PUBLISHes, and so they are sent.
+ *   2. The unsent entries of a stream are a suffix (stream->unsent is its first).
+ *   3. Sequences ascend along a stream; an entry that was never sent, or must get another number, has
+ * sequence 0, and nothing behind it has one.
+ *   4. Each sending has a ticket of its own, so the answer to an earlier sending is recognised as stale. What
+ * the earlier one did is found out by the duplicate window of the shard, since the message id stays.
+ *   5. What was pushed stays in `envelope`; `sealed` is sent in its place while there is one.
+ *   6. A stream is in a ready list of its shard while it has unsent entries: that of the highest lane among
+ * them, and in that lane they leave, for what stands before a STAT message must not hold it up. It is taken
+ * out while the first has to wait for answers. */
+#include "gateway/upstream/submits.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/assert.h"
+#include "base/error.h"
+#include "gateway/upstream/submits_internal.h"
+#include "proto/frame.h"
+
+static const uint32_t lane_weights[LANE_COUNT] = {
+    [WP__LANE__ROUTINE] = 1, [WP__LANE__URGENT] = 4, [WP__LANE__STAT] = 8};
+
+struct shard *wp_submits_shard(const struct wp_submits *submits, uint32_t shard)
+{
+    WP_ASSERT(shard >= 1 && shard <= submits->shard_count);
+    return &submits->shards[shard - 1];
+}
+
+int wp_submits_create(uint32_t shard_count, struct wp_submits **ret_submits)
+{
+    struct wp_submits *submits = calloc(1, sizeof *submits);
+    struct shard *shards = calloc(shard_count, sizeof *shards);
+    if (!submits || !shards) {
+        free(submits);
+        free(shards);
+        return WP_E_NOMEM;
+    }
+    submits->shard_count = shard_count;
+    submits->shards = shards;
+    submits->slot_free = UINT32_MAX;
+    *ret_submits = submits;
+    return WP_OK;
+}
+
+void wp_submits_destroy(struct wp_submits **submits)
+{
+    if (!*submits) {
+        return;
+    }
+    WP_ASSERT((*submits)->count == 0 && (*submits)->open == 0);
+    free((*submits)->shards);
+    free((*submits)->slots);
+    free(*submits);
+    *submits = NULL;
+}
+
+void wp_submits_sealer_set(struct wp_submits *submits, wp_submit_seal seal, void *context)
+{
+    submits->seal = seal;
+    submits->seal_context = context;
+}
+
+static int slots_grow(struct wp_submits *submits)
+{
+    uint32_t count = submits->slot_count ? submits->slot_count * 2 : 64;
+    struct slot *grown = realloc(submits->slots, count * sizeof *grown);
+    if (!grown) {
+        return WP_E_NOMEM;
+    }
+    for (uint32_t i = submits->slot_count; i < count; i++) {
+        grown[i] = (struct slot){.next_free = i + 1 < count ? i + 1 : UINT32_MAX};
+    }
+    submits->slot_free = submits->slot_count;
+    submits->slots = grown;
+    submits->slot_count = count;
+    return WP_OK;
+}
+
+/* An entry either waits (ticket 0) or is open. */
+static void waiting_add(struct shard *shard, const struct entry *entry)
+{
+    shard->waiting_bytes += entry->size;
+    entry->stream->waiting[entry->lane]++;
+}
+
+static void waiting_remove(struct shard *shard, const struct entry *entry)
+{
+    shard->waiting_bytes -= entry->size;
+    entry->stream->waiting[entry->lane]--;
+}
+
+static void open_add(struct wp_submits *submits, struct shard *shard, const struct entry *entry)
+{
+    submits->open += entry->lane == WP__LANE__ROUTINE;
+    shard->open += entry->lane == WP__LANE__ROUTINE;
+    shard->teams_open += entry->to_team;
+    entry->stream->teams_open += entry->to_team;
+}
+
+static void open_remove(struct wp_submits *submits, struct shard *shard, const struct entry *entry)
+{
+    submits->open -= entry->lane == WP__LANE__ROUTINE;
+    shard->open -= entry->lane == WP__LANE__ROUTINE;
+    shard->teams_open -= entry->to_team;
+    entry->stream->teams_open -= entry->to_team;
+}
+
+static void ready_remove(struct shard *shard, struct wp_stream *stream)
+{
+    if (stream->ready_lane < 0) {
+        return;
+    }
+    struct ready_list *list = &shard->ready[stream->ready_lane];
+    *(stream->ready_previous ? &stream->ready_previous->ready_next : &list->first) = stream->ready_next;
+    *(stream->ready_next ? &stream->ready_next->ready_previous : &list->last) = stream->ready_previous;
+    stream->ready_next = stream->ready_previous = NULL;
+    stream->ready_lane = -1;
+}
+
+/* Puts the stream where its unsent entries belong, at the end; takes it out when there are none. */
+static void ready_update(struct shard *shard, struct wp_stream *stream)
+{
+    int8_t lane = LANE_COUNT - 1;
+    while (lane > 0 && stream->waiting[lane] == 0) {
+        lane--;
+    }
+    if (stream->unsent && stream->ready_lane == lane) {
+        return;
+    }
+    ready_remove(shard, stream);
+    if (!stream->unsent) {
+        return;
+    }
+    stream->ready_lane = lane;
+    struct ready_list *list = &shard->ready[stream->ready_lane];
+    stream->ready_previous = list->last;
+    *(list->last ? &list->last->ready_next : &list->first) = stream;
+    list->last = stream;
+}
+
+void wp_entry_unlink(struct wp_submits *submits, struct entry *entry)
+{
+    struct wp_stream *stream = entry->stream;
+    struct shard *shard = wp_submits_shard(submits, stream->shard);
+    if (entry->ticket == 0) {
+        waiting_remove(shard, entry);
+    } else {
+        open_remove(submits, shard, entry);
+    }
+    if (stream->unsent == entry) {
+        stream->unsent = entry->next;
+    }
+    if (entry->previous) {
+        entry->previous->next = entry->next;
+    } else {
+        stream->first = entry->next;
+    }
+    if (entry->next) {
+        entry->next->previous = entry->previous;
+    } else {
+        stream->last = entry->previous;
+    }
+    if (entry->older) {
+        entry->older->younger = entry->younger;
+    } else {
+        shard->oldest = entry->younger;
+    }
+    if (entry->younger) {
+        entry->younger->older = entry->older;
+    } else {
+        shard->youngest = entry->older;
+    }
+    ready_update(shard, stream);
+    /* Nothing numbered is under way any more: the number that a refusal gave back is the next one. */
+    if (stream->refused_sequence && (!stream->first || stream->first->sequence == 0)) {
+        stream->next_sequence = stream->refused_sequence;
+        stream->refused_sequence = 0;
+    }
+}
+
+void wp_entry_free(struct wp_submits *submits, struct entry *entry)
+{
+    struct slot *slot = &submits->slots[entry->slot];
+    slot->entry = NULL;
+    slot->next_free = submits->slot_free;
+    submits->slot_free = entry->slot;
+    submits->count--;
+    free(entry->sealed);
+    free(entry);
+}
+
+static void entry_remove(struct wp_submits *submits, struct entry *entry)
+{
+    wp_entry_unlink(submits, entry);
+    wp_entry_free(submits, entry);
+}
+
+void wp_entry_link(struct wp_submits *submits, struct entry *entry, uint64_t now_ms)
+{
+    struct wp_stream *stream = entry->stream;
+    struct shard *shard = wp_submits_shard(submits, stream->shard);
+    entry->next = entry->younger = NULL;
+    entry->previous = stream->last;
+    entry->older = shard->youngest;
+    entry->pushed_ms = now_ms;
+    entry->ticket = entry->sequence = 0;
+    *(stream->last ? &stream->last->next : &stream->first) = entry;
+    stream->last = entry;
+    *(shard->youngest ? &shard->youngest->younger : &shard->oldest) = entry;
+    shard->youngest = entry;
+    if (!stream->unsent) {
+        stream->unsent = entry;
+    }
+    waiting_add(shard, entry);
+    ready_update(shard, stream);
+}
+
+int wp_stream_open(struct wp_submits *submits, uint32_t shard, uint64_t owner, const char *user,
+    const char *device, uint64_t epoch, struct wp_stream **ret_stream)
+{
+    (void)wp_submits_shard(submits, shard);
+    struct wp_stream *stream = calloc(1, sizeof *stream);
+    if (!stream) {
+        return WP_E_NOMEM;
+    }
+    stream->shard = shard;
+    stream->owner = owner;
+    stream->user = user;
+    stream->device = device;
+    stream->epoch = epoch;
+    stream->next_sequence = 1;
+    stream->ready_lane = -1;
+    *ret_stream = stream;
+    return WP_OK;
+}
+
+void wp_stream_integration_set(struct wp_stream *stream)
+{
+    stream->integration = true;
+}
+
+void wp_stream_close(struct wp_submits *submits, struct wp_stream **stream)
+{
+    if (!*stream) {
+        return;
+    }
+    while ((*stream)->first) {
+        entry_remove(submits, (*stream)->first);
+    }
+    for (struct entry *entry = (*stream)->held, *next; entry; entry = next) {
+        next = entry->next;
+        wp_entry_free(submits, entry);
+    }
+    struct shard *shard = wp_submits_shard(submits, (*stream)->shard);
+    if (shard->offered == *stream) {
+        shard->offered = NULL;
+    }
+    free(*stream);
+    *stream = NULL;
+}
+
+int wp_stream_push(struct wp_submits *submits, struct wp_stream *stream, uint64_t publish,
+    const Wp__Envelope *envelope, uint64_t now_ms)
+{
+    size_t size = wp__envelope__get_packed_size(envelope);
+    if (size > WP_FRAME_SIZE_MAX - 1024) {
+        return WP_E_TOO_LARGE;
+    }
+    if (submits->slot_free == UINT32_MAX && slots_grow(submits) != WP_OK) {
+        return WP_E_NOMEM;
+    }
+    struct entry *entry = malloc(sizeof *entry + size);
+    if (!entry) {
+        return WP_E_NOMEM;
+    }
+    *entry = (struct entry){.stream = stream,
+        .publish = publish,
+        .slot = submits->slot_free,
+        .lane = envelope->header->lane <= WP__LANE__STAT ? envelope->header->lane : WP__LANE__ROUTINE,
+        .to_team = envelope->header->to_team,
+        .line = wp_entry_line(stream, envelope->header),
+        .size = size,
+        .envelope_size = size};
+    wp__envelope__pack(envelope, entry->envelope);
+    submits->slot_free = submits->slots[entry->slot].next_free;
+    submits->slots[entry->slot].entry = entry;
+    submits->count++;
+    submits->calm_ms = entry->lane == WP__LANE__STAT ? now_ms + WP_CALM_MS : submits->calm_ms;
+    wp_entry_link(submits, entry, now_ms);
+    return WP_OK;
+}
+
+bool wp_stream_waits(const struct wp_stream *stream)
+{
+    return stream->unsent || stream->held;
+}
+
+/* Each shard keeps its part, so that one that does not answer holds up no other. */
+static bool routine_may_go(const struct wp_submits *submits, const struct shard *shard, uint64_t now_ms)
+{
+    return now_ms >= submits->calm_ms || submits->open < WP_CALM_OPEN_MAX ||
+           shard->open * submits->shard_count < WP_CALM_OPEN_MAX;
+}
+
+static bool team_must_wait(const struct shard *shard, const struct wp_stream *stream)
+{
+    return stream->unsent->to_team && stream->teams_open > 0 && shard->teams_open >= WP_TEAMS_OPEN_MAX &&
+           stream->ready_lane == WP__LANE__ROUTINE;
+}
+
+/* The link lane that the next message of the stream is to take. */
+static Wp__Lane lane_of(const struct wp_stream *stream, uint64_t turn)
+{
+    return stream->turn == turn ? stream->turn_lane : (Wp__Lane)stream->ready_lane;
+}
+
+static struct wp_stream *ready_choose(struct shard *shard, Wp__Lane lowest, uint64_t turn)
+{
+    for (int round = 0; round < 2; round++) {
+        for (int lane = WP__LANE__STAT; lane >= (int)lowest; lane--) {
+            struct wp_stream *stream = shard->budget[lane] > 0 ? shard->ready[lane].first : NULL;
+            while (stream && lane_of(stream, turn) < lowest) {
+                stream = stream->ready_next;
+            }
+            if (stream) {
+                return stream;
+            }
+        }
+        memcpy(shard->budget, lane_weights, sizeof lane_weights);
+    }
+    return NULL;
+}
+
+bool wp_submits_next(struct wp_submits *submits, uint32_t shard_number, Wp__Lane lowest, uint64_t turn,
+    uint64_t now_ms, Wp__Submit *ret_submit, Wp__Lane *ret_lane)
+{
+    struct shard *shard = wp_submits_shard(submits, shard_number);
+    if (now_ms < shard->retry_ms) {
+        return false;
+    }
+    if (lowest == WP__LANE__ROUTINE && !routine_may_go(submits, shard, now_ms)) {
+        lowest = WP__LANE__URGENT;
+    }
+    struct wp_stream *stream;
+    while ((stream = ready_choose(shard, lowest, turn))) {
+        if (wp_stream_must_wait(stream) || team_must_wait(shard, stream)) {
+            ready_remove(shard, stream); /* each answer puts it back */
+        } else if (!wp_stream_hold_next(submits, stream)) {
+            break;
+        }
+    }
+    shard->offered = stream;
+    if (!stream) {
+        return false;
+    }
+    struct entry *entry = stream->unsent;
+    shard->offered_turn = turn;
+    shard->offered_lane = lane_of(stream, turn);
+    uint32_t generation = submits->slots[entry->slot].generation + 1;
+    wp__submit__init(ret_submit);
+    ret_submit->ticket = (uint64_t)(generation ? generation : 1) << 32 | entry->slot;
+    ret_submit->shard = shard_number;
+    ret_submit->user = (char *)(uintptr_t)stream->user;
+    ret_submit->device = (char *)(uintptr_t)stream->device;
+    ret_submit->epoch = stream->epoch;
+    ret_submit->sequence = entry->sequence ? entry->sequence : stream->next_sequence;
+    ret_submit->envelope =
+        (ProtobufCBinaryData){entry->size, entry->sealed ? entry->sealed : entry->envelope};
+    ret_submit->integration = stream->integration;
+    *ret_lane = shard->offered_lane;
+    return true;
+}
+
+void wp_submits_sent(struct wp_submits *submits, uint32_t shard_number)
+{
+    struct shard *shard = wp_submits_shard(submits, shard_number);
+    struct wp_stream *stream = shard->offered;
+    WP_ASSERT(stream && stream->unsent);
+    struct entry *entry = stream->unsent;
+    struct slot *slot = &submits->slots[entry->slot];
+    slot->generation = slot->generation + 1 ? slot->generation + 1 : 1;
+    entry->ticket = (uint64_t)slot->generation << 32 | entry->slot;
+    entry->attempts++;
+    if (entry->sequence == 0) {
+        entry->sequence = stream->next_sequence++;
+    }
+    waiting_remove(shard, entry);
+    open_add(submits, shard, entry);
+    shard->budget[stream->ready_lane] -= shard->budget[stream->ready_lane] > 0;
+    stream->unsent = entry->next;
+    stream->turn = shard->offered_turn;
+    stream->turn_lane = shard->offered_lane;
+    shard->offered = NULL;
+    /* To the end of its list, also when the lane stays: devices take turns. */
+    ready_remove(shard, stream);
+    ready_update(shard, stream);
+}
+
+void wp_submits_unsend(struct wp_submits *submits, struct entry *entry, bool renumber)
+{
+    struct wp_stream *stream = entry->stream;
+    struct shard *shard = wp_submits_shard(submits, stream->shard);
+    stream->unsent = entry;
+    for (; entry; entry = entry->next) {
+        if (entry->ticket != 0) {
+            waiting_add(shard, entry);
+            open_remove(submits, shard, entry);
+            entry->ticket = 0;
+        }
+        if (renumber) {
+            entry->sequence = 0;
+        }
+    }
+    ready_update(shard, stream);
+}
+
+/* The shard expects `from` next. What stands at or behind it, and all from the refused entry on, gets new
+ * numbers. */
+static void renumber_from(struct wp_submits *submits, struct entry *refused, uint64_t from)
+{
+    struct wp_stream *stream = refused->stream;
+    struct entry *entry = stream->first;
+    while (entry != refused && entry->sequence < from) {
+        entry = entry->next;
+    }
+    wp_submits_unsend(submits, entry, true);
+    stream->next_sequence = from;
+    stream->refused_sequence = 0;
+}
+
+/* An earlier sending may have reached the log, though: the message is not refused then, and whoever sends it
+ * again will know. */
+int wp_entry_refused(struct entry *entry, int error)
+{
+    struct wp_stream *stream = entry->stream;
+    if (entry->attempts > 1) {
+        return WP_E_UNAVAILABLE;
+    }
+    if (stream->refused_sequence == 0 || entry->sequence < stream->refused_sequence) {
+        stream->refused_sequence = entry->sequence;
+    }
+    return error;
+}
+
+struct entry *wp_entry_find(const struct wp_submits *submits, uint64_t ticket)
+{
+    uint32_t slot = (uint32_t)ticket;
+    struct entry *entry = slot < submits->slot_count ? submits->slots[slot].entry : NULL;
+    return entry && entry->ticket != 0 && entry->ticket == ticket ? entry : NULL;
+}
+
+struct wp_slice wp_submits_envelope(const struct wp_submits *submits, uint64_t ticket)
+{
+    const struct entry *entry = wp_entry_find(submits, ticket);
+    return entry ? wp_slice(entry->envelope, entry->envelope_size) : wp_slice(NULL, 0);
+}
+
+uint64_t wp_submits_owner(const struct wp_submits *submits, uint64_t ticket)
+{
+    const struct entry *entry = wp_entry_find(submits, ticket);
+    return entry ? entry->stream->owner : 0;
+}
+
+uint32_t wp_submits_shard_of(const struct wp_submits *submits, uint64_t ticket)
+{
+    const struct entry *entry = wp_entry_find(submits, ticket);
+    return entry ? entry->stream->shard : 0;
+}
+
+/* A hand-over takes milliseconds, an election longer. */
+static void shard_pause(struct shard *shard, uint64_t now_ms)
+{
+    if (now_ms < shard->retry_ms) {
+        return; /* one more answer to the same try */
+    }
+    uint64_t pause_ms = shard->pause_ms ? 2 * shard->pause_ms : WP_SUBMIT_RETRY_MS / 10;
+    shard->pause_ms = pause_ms < WP_SUBMIT_RETRY_MS ? pause_ms : WP_SUBMIT_RETRY_MS;
+    shard->retry_ms = now_ms + shard->pause_ms;
+}
+
+bool wp_submits_reply(struct wp_submits *submits, const Wp__SubmitReply *reply, uint64_t now_ms,
+    struct wp_submit_answer *ret_answer)
+{
+    struct entry *entry = wp_entry_find(submits, reply->ticket);
+    if (!entry) {
+        return false;
+    }
+    struct wp_stream *stream = entry->stream;
+    int error = reply->error;
+    switch (error) {
+    case WP_E_RESEND:
+        if (reply->resend_from > 0) {
+            renumber_from(submits, entry, reply->resend_from);
+            return false;
+        }
+        /* A number that makes no sense: tried again later. */
+        __attribute__((fallthrough));
+    case WP_E_NOT_LEADER:
+    case WP_E_UNAVAILABLE:
+        wp_submits_unsend(submits, entry, false);
+        shard_pause(wp_submits_shard(submits, stream->shard), now_ms);
+        return false;
+    case WP_E_NOT_SEALED:
+    case WP_E_STALE_DEVICES:
+        error = reply->team.len > 0 ? wp_entry_refused(entry, error)
+                                    : wp_submit_seal_again(submits, entry, reply);
+        if (!error) {
+            return false;
+        }
+        break;
+    default:
+        /* A list that comes with a refusal says that the log did not make it. */
+        if (error == WP_E_DISK_RESERVE || error == WP_E_PLAIN_REFUSED || reply->devices.len > 0 ||
+            reply->team.len > 0) {
+            error = wp_entry_refused(entry, error);
+        }
+        break;
+    }
+    struct shard *shard = wp_submits_shard(submits, stream->shard);
+    shard->answered_ms = now_ms;
+    shard->pause_ms = 0;
+    *ret_answer = (struct wp_submit_answer){stream->owner, entry->publish, error, reply->accepted_ms};
+    entry_remove(submits, entry);
+    return true;
+}
+
+void wp_submits_shard_lost(struct wp_submits *submits, uint32_t shard_number)
+{
+    struct shard *shard = wp_submits_shard(submits, shard_number);
+    for (struct entry *entry = shard->oldest; entry; entry = entry->younger) {
+        if (entry->stream->unsent != entry->stream->first) {
+            wp_submits_unsend(submits, entry->stream->first, false);
+        }
+    }
+}
+
+void wp_submits_shard_found(struct wp_submits *submits, uint32_t shard_number)
+{
+    struct shard *shard = wp_submits_shard(submits, shard_number);
+    shard->retry_ms = shard->pause_ms = 0;
+}
+
+bool wp_submits_give_up(struct wp_submits *submits, uint32_t shard_number, bool up, uint64_t now_ms,
+    struct wp_submit_answer *ret_answer)
+{
+    struct shard *shard = wp_submits_shard(submits, shard_number);
+    for (struct entry *entry = shard->oldest; entry; entry = entry->younger) {
+        uint64_t age_ms = now_ms - entry->pushed_ms;
+        if (age_ms < WP_SUBMIT_WAIT_MS) {
+            return false;
+        }
+        bool waits = (entry->ticket == 0 || !up) && now_ms - shard->answered_ms >= WP_SUBMIT_WAIT_MS;
+        if (waits || age_ms >= WP_SUBMIT_ANSWER_MS) {
+            *ret_answer = (struct wp_submit_answer){
+                entry->stream->owner, entry->publish, waits ? WP_E_UNAVAILABLE : WP_E_TIMEOUT, 0};
+            entry_remove(submits, entry);
+            return true;
+        }
+    }
+    return false;
+}
+
+uint64_t wp_submits_waiting_bytes(const struct wp_submits *submits, uint32_t shard)
+{
+    return wp_submits_shard(submits, shard)->waiting_bytes;
+}
+
+uint64_t wp_submits_count(const struct wp_submits *submits)
+{
+    return submits->count;
+}
+
+uint64_t wp_submits_routine_open(const struct wp_submits *submits)
+{
+    return submits->open;
+}

@@ -1,0 +1,115 @@
+/* What an integration writes to a team may become a copy for each member (gateway/team.c), which takes other
+ * ways than what the team's shard takes itself. So the next one to the same team and lane waits for the
+ * answer.
+ *
+ *   1. What waits stands in the stream's `held` in the order of its PUBLISHes, and in no other list: the
+ * copies that it waits for may go through the same stream.
+ *   2. Nothing passes one that waits for the same team and lane, or waited and stands at the end again. */
+#include "base/error.h"
+#include "gateway/upstream/submits_internal.h"
+
+void wp_submits_order_set(struct wp_submits *submits, wp_submit_may_go may_go, void *context)
+{
+    submits->may_go = may_go;
+    submits->order_context = context;
+}
+
+uint32_t wp_entry_line(const struct wp_stream *stream, const Wp__Header *header)
+{
+    if (!stream->integration || !header->to_team || header->sealing != WP__SEALING__PLAIN) {
+        return 0;
+    }
+    uint32_t hash = 2166136261u;
+    for (const char *at = header->recipient; *at; at++) {
+        hash = (hash ^ (uint8_t)*at) * 16777619u;
+    }
+    return ((hash | 4) & ~3u) | ((uint32_t)header->lane & 3);
+}
+
+static bool may_go(const struct wp_submits *submits, const struct entry *entry)
+{
+    for (const struct entry *at = entry->stream->held; at && at->publish < entry->publish; at = at->next) {
+        if (at->line == entry->line) {
+            return false;
+        }
+    }
+    for (const struct entry *at = entry->next; at; at = at->next) {
+        if (at->line == entry->line && at->publish < entry->publish) {
+            return false;
+        }
+    }
+    return submits->may_go(submits->order_context, entry->stream->owner, entry->publish, entry->line);
+}
+
+static void entry_hold(struct wp_submits *submits, struct entry *entry)
+{
+    struct wp_stream *stream = entry->stream;
+    wp_entry_unlink(submits, entry);
+    struct entry **at = &stream->held;
+    while (*at && (*at)->publish < entry->publish) {
+        at = &(*at)->next;
+    }
+    entry->ticket = 0;
+    entry->next = *at;
+    *at = entry;
+}
+
+bool wp_stream_hold_next(struct wp_submits *submits, struct wp_stream *stream)
+{
+    struct entry *entry = stream->unsent;
+    if (!submits->may_go || entry->line == 0 || may_go(submits, entry)) {
+        return false;
+    }
+    entry_hold(submits, entry);
+    return true;
+}
+
+bool wp_submits_hold(struct wp_submits *submits, uint64_t ticket)
+{
+    struct entry *entry = wp_entry_find(submits, ticket);
+    if (!entry || !submits->may_go || entry->line == 0 || may_go(submits, entry)) {
+        return false;
+    }
+    if (wp_entry_refused(entry, WP_E_NOT_SEALED) == WP_E_NOT_SEALED) {
+        entry->attempts = 0; /* nothing of it can be in the log */
+    }
+    entry_hold(submits, entry);
+    return true;
+}
+
+/* What was not looked at yet, since its shard could take nothing, goes behind `entry`. */
+static void followers_hold(struct wp_submits *submits, const struct entry *entry)
+{
+    for (struct entry *at = entry->stream->unsent, *next; at; at = next) {
+        next = at->next;
+        if (at->line == entry->line && at->publish > entry->publish) {
+            entry_hold(submits, at);
+        }
+    }
+}
+
+void wp_stream_release(struct wp_submits *submits, struct wp_stream *stream, uint64_t now_ms)
+{
+    for (struct entry **at = &stream->held; *at;) {
+        struct entry *entry = *at;
+        if (may_go(submits, entry)) {
+            *at = entry->next;
+            followers_hold(submits, entry);
+            wp_entry_link(submits, entry, now_ms);
+        } else {
+            at = &entry->next;
+        }
+    }
+}
+
+uint64_t wp_submits_team_before(const struct wp_submits *submits, uint64_t ticket, uint32_t *ret_line)
+{
+    const struct entry *entry = wp_entry_find(submits, ticket);
+    *ret_line = entry ? entry->line : 0;
+    for (const struct entry *at = entry ? entry->previous : NULL; at; at = at->previous) {
+        if (at->line && at->line == entry->line) {
+            return at->publish;
+        }
+    }
+    return 0;
+}

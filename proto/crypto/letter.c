@@ -1,0 +1,197 @@
+/* A sealed body: version (1 byte), then XChaCha20-Poly1305 over size (4), packed Letter and zeros up to a
+ * step of SIZES. A content key is drawn here, seals once and leaves: the nonce is zero.
+ *
+ * What opens was made by a device of its sender, which may be a hostile one: the letter is checked as
+ * anything from the network. */
+#include "proto/crypto/letter.h"
+
+#include <sodium.h>
+#include <stdlib.h>
+
+#include "base/error.h"
+#include "proto/crypto/signed.h"
+
+#define VERSION 1u
+#define TAG_SIZE crypto_aead_xchacha20poly1305_ietf_ABYTES
+#define SIZE_STEP 65536u
+
+static const uint8_t zero_nonce[crypto_aead_xchacha20poly1305_ietf_NPUBBYTES];
+static const size_t sizes[] = {256, 1024, 4096, 16384, SIZE_STEP};
+
+static size_t padded_size(size_t size)
+{
+    for (size_t i = 0; i < sizeof sizes / sizeof sizes[0]; i++) {
+        if (size <= sizes[i]) {
+            return sizes[i];
+        }
+    }
+    return (size + SIZE_STEP - 1) / SIZE_STEP * SIZE_STEP;
+}
+
+static int text_append(const char *text, struct wp_buffer *out)
+{
+    return wp_buffer_append(out, text, strlen(text) + 1);
+}
+
+int wp_letter_bind(const struct wp_letter_bound *bound, const char *device, struct wp_buffer *out)
+{
+    const uint8_t to_team = bound->to_team;
+    size_t before = out->size;
+    int error = text_append(device ? "wardpost/part/v1" : "wardpost/letter/v1", out);
+    error = error ? error : wp_buffer_append(out, bound->id, sizeof bound->id);
+    error = error ? error : wp_buffer_append(out, &to_team, 1);
+    const char *const names[] = {bound->sender, bound->sender_device, bound->recipient, device ? device : ""};
+    for (size_t i = 0; !error && i < sizeof names / sizeof names[0]; i++) {
+        error = text_append(names[i], out);
+    }
+    out->size = error ? before : out->size;
+    return error;
+}
+
+int wp_letter_seal(const struct wp_letter_bound *bound, const Wp__Letter *letter,
+    uint8_t ret_key[WP_CONTENT_KEY_SIZE], struct wp_buffer *out)
+{
+    size_t packed_size = wp__letter__get_packed_size(letter);
+    size_t size = padded_size(4 + packed_size);
+    struct wp_buffer data = WP_BUFFER_INIT;
+    uint8_t *body = packed_size <= UINT32_MAX ? wp_buffer_reserve(out, 1 + size + TAG_SIZE) : NULL;
+    if (!body || wp_letter_bind(bound, NULL, &data) != WP_OK) {
+        wp_buffer_free(&data);
+        return WP_E_NOMEM;
+    }
+    body[0] = VERSION;
+    wp_put_u32le(body + 1, (uint32_t)packed_size);
+    wp__letter__pack(letter, body + 5);
+    memset(body + 5 + packed_size, 0, size - 4 - packed_size);
+    randombytes_buf(ret_key, WP_CONTENT_KEY_SIZE);
+    crypto_aead_xchacha20poly1305_ietf_encrypt(
+        body + 1, NULL, body + 1, size, data.data, data.size, NULL, zero_nonce, ret_key);
+    out->size += 1 + size + TAG_SIZE;
+    wp_buffer_free(&data);
+    return WP_OK;
+}
+
+static bool ids_whole(const Wp__Letter *letter)
+{
+    for (size_t i = 0; i < letter->n_read; i++) {
+        if (letter->read[i].len != WP_UUID_SIZE) {
+            return false;
+        }
+    }
+    return letter->kind != WP__LETTER__KIND__COPY ||
+           (letter->id.len == WP_UUID_SIZE && wp_address_valid(letter->to));
+}
+
+/* `plain` is size, packed letter, zeros. */
+static int plain_read(struct wp_slice plain, struct wp_arena *arena, Wp__Letter **ret_letter)
+{
+    size_t size = wp_get_u32le(plain.data);
+    if (size > plain.size - 4 || padded_size(4 + size) != plain.size ||
+        !sodium_is_zero(plain.data + 4 + size, plain.size - 4 - size)) {
+        return WP_E_UNREADABLE;
+    }
+    ProtobufCMessage *message;
+    if (wp_schema_decode(&wp__letter__descriptor, wp_slice(plain.data + 4, size), arena, &message) != WP_OK ||
+        !ids_whole((Wp__Letter *)message)) {
+        return WP_E_UNREADABLE;
+    }
+    *ret_letter = (Wp__Letter *)message;
+    return WP_OK;
+}
+
+int wp_letter_open(const struct wp_letter_bound *bound, const uint8_t key[WP_CONTENT_KEY_SIZE],
+    struct wp_slice body, struct wp_arena *arena, Wp__Letter **ret_letter)
+{
+    if (body.size < 1 + sizes[0] + TAG_SIZE || body.data[0] != VERSION) {
+        return WP_E_UNREADABLE;
+    }
+    size_t size = body.size - 1 - TAG_SIZE;
+    struct wp_buffer data = WP_BUFFER_INIT;
+    uint8_t *plain = malloc(size);
+    int error = plain ? wp_letter_bind(bound, NULL, &data) : WP_E_NOMEM;
+    if (!error) {
+        error = crypto_aead_xchacha20poly1305_ietf_decrypt(plain, NULL, NULL, body.data + 1, size + TAG_SIZE,
+                    data.data, data.size, zero_nonce, key) == 0
+                    ? plain_read(wp_slice(plain, size), arena, ret_letter)
+                    : WP_E_UNREADABLE;
+        sodium_memzero(plain, size);
+    }
+    free(plain);
+    wp_buffer_free(&data);
+    return error;
+}
+
+/* --- for senders without keys --- */
+
+/* A box takes no associated data: its hash goes into it. */
+struct anonymous_content {
+    uint8_t bound[32];
+    uint8_t key[WP_CONTENT_KEY_SIZE];
+};
+/* Ephemeral key, nonce, box. */
+#define NONCE_AT crypto_box_PUBLICKEYBYTES
+#define BOX_AT (NONCE_AT + crypto_box_NONCEBYTES)
+#define ANONYMOUS_SIZE (BOX_AT + crypto_box_MACBYTES + sizeof(struct anonymous_content))
+
+static void anonymous_bind(struct wp_slice bound, uint8_t ret_hash[32])
+{
+    crypto_generichash(ret_hash, 32, bound.data, bound.size, NULL, 0);
+}
+
+void wp_agreed_make(const uint8_t agree_key[WP_KEY_SIZE], struct wp_agreed *ret_agreed)
+{
+    uint8_t secret[crypto_box_SECRETKEYBYTES];
+    crypto_box_keypair(ret_agreed->ephemeral, secret);
+    if (crypto_box_beforenm(ret_agreed->shared, agree_key, secret) != 0) {
+        randombytes_buf(ret_agreed->shared, sizeof ret_agreed->shared);
+    }
+    sodium_memzero(secret, sizeof secret);
+}
+
+int wp_key_seal_agreed(const struct wp_agreed *agreed, struct wp_slice bound,
+    const uint8_t key[WP_CONTENT_KEY_SIZE], struct wp_buffer *out)
+{
+    struct anonymous_content content;
+    uint8_t box[ANONYMOUS_SIZE];
+    anonymous_bind(bound, content.bound);
+    memcpy(content.key, key, sizeof content.key);
+    memcpy(box, agreed->ephemeral, sizeof agreed->ephemeral);
+    randombytes_buf(box + NONCE_AT, crypto_box_NONCEBYTES);
+    crypto_box_easy_afternm(
+        box + BOX_AT, (const uint8_t *)&content, sizeof content, box + NONCE_AT, agreed->shared);
+    sodium_memzero(&content, sizeof content);
+    Wp__SealedKey message = WP__SEALED_KEY__INIT;
+    message.anonymous = (ProtobufCBinaryData){.len = sizeof box, .data = box};
+    return wp_message_append(&message.base, out);
+}
+
+int wp_key_seal_anonymous(const Wp__DeviceCertificate *device, struct wp_slice bound,
+    const uint8_t key[WP_CONTENT_KEY_SIZE], struct wp_buffer *out)
+{
+    if (device->agree_key.len != WP_KEY_SIZE) {
+        return WP_E_UNTRUSTED;
+    }
+    struct wp_agreed agreed;
+    wp_agreed_make(device->agree_key.data, &agreed);
+    int error = wp_key_seal_agreed(&agreed, bound, key, out);
+    sodium_memzero(&agreed, sizeof agreed);
+    return error;
+}
+
+int wp_key_open_anonymous(const struct wp_device_keys *own, struct wp_slice bound,
+    const Wp__SealedKey *sealed, uint8_t ret_key[WP_CONTENT_KEY_SIZE])
+{
+    struct anonymous_content content;
+    uint8_t expected[32];
+    anonymous_bind(bound, expected);
+    bool opened =
+        sealed->anonymous.len == ANONYMOUS_SIZE && sealed->sealed.len == 0 && !sealed->start &&
+        crypto_box_open_easy((uint8_t *)&content, sealed->anonymous.data + BOX_AT, ANONYMOUS_SIZE - BOX_AT,
+            sealed->anonymous.data + NONCE_AT, sealed->anonymous.data, own->agree_secret) == 0 &&
+        sodium_memcmp(content.bound, expected, sizeof expected) == 0;
+    if (opened) {
+        memcpy(ret_key, content.key, sizeof content.key);
+    }
+    sodium_memzero(&content, sizeof content);
+    return opened ? WP_OK : WP_E_UNREADABLE;
+}

@@ -1,0 +1,109 @@
+/* The audit chain for the operator: records are read as they were hashed. */
+#include <sodium.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/error.h"
+#include "cluster/raft/group.h"
+#include "router/admin/admin_state.h"
+#include "router/state/tables/keys.h"
+
+#define RECORDS_LIMIT 1000u /* the longest fit into a frame between routers */
+
+static json_t *base64_pack(struct wp_slice bytes)
+{
+    size_t size = sodium_base64_ENCODED_LEN(bytes.size, sodium_base64_VARIANT_ORIGINAL);
+    char *text = malloc(size);
+    json_t *value = text ? json_string(sodium_bin2base64(
+                               text, size, bytes.data, bytes.size, sodium_base64_VARIANT_ORIGINAL))
+                         : NULL;
+    free(text);
+    return value;
+}
+
+/* The head of the chain, from the shard's leader: a follower may be behind. */
+struct head {
+    uint32_t shard;
+    bool leads;
+    struct wp_audit_view view;
+};
+
+static void head_free(struct admin_task *task)
+{
+    free(task->data);
+}
+
+static void head_run(struct admin_task *task, struct wp_reactor *reactor, uint32_t reactor_index)
+{
+    (void)reactor_index;
+    struct head *head = task->data;
+    const struct wp_machine *machine = wp_reactor_machine(reactor, head->shard);
+    head->leads = machine && wp_group_leading(wp_reactor_group(reactor, head->shard));
+    if (head->leads) {
+        wp_machine_audit_head(machine, &head->view);
+    }
+    admin_job_finish(task);
+}
+
+/* WP_OK, WP_E_NOT_LEADER, or the errors of admin_task_perform. */
+static int head_read(struct wp_admin *admin, uint32_t shard, struct wp_audit_view *ret_view)
+{
+    struct head *head = calloc(1, sizeof(*head));
+    struct admin_task *task = head ? admin_task_create(admin, head_run, head_free, head) : NULL;
+    if (!task) {
+        free(head);
+        return WP_E_NOMEM;
+    }
+    head->shard = shard;
+    int error = admin_task_perform(task, UINT64_C(1) << admin_reactor_of(admin, shard));
+    error = error ? error : head->leads ? WP_OK : WP_E_NOT_LEADER;
+    *ret_view = error ? *ret_view : head->view;
+    admin_task_release(task);
+    return error;
+}
+
+static int records_pack(const struct wp_admin *admin, uint32_t shard, uint64_t after, json_t *records)
+{
+    struct wp_key from, to;
+    wp_key_mailbox(&from, shard, WP_KEY_AUDIT, after + 1);
+    wp_key_tag(&to, shard, WP_KEY_AUDIT + 1);
+    struct wp_state_iter *iter =
+        wp_state_iter_create(admin->config.store, wp_key_slice(&from), wp_key_slice(&to));
+    if (!iter) {
+        return WP_E_NOMEM;
+    }
+    int error = WP_OK;
+    for (; !error && wp_state_iter_valid(iter) && json_array_size(records) < RECORDS_LIMIT;
+         wp_state_iter_next(iter)) {
+        uint64_t sequence;
+        error = wp_key_parse_mailbox(wp_state_iter_key(iter), &sequence);
+        json_t *row = json_pack(
+            "{s:I, s:o}", "sequence", (json_int_t)sequence, "record", base64_pack(wp_state_iter_value(iter)));
+        error = error ? error : json_array_append_new(records, row) ? WP_E_NOMEM : WP_OK;
+    }
+    error = error ? error : wp_state_iter_error(iter);
+    wp_state_iter_destroy(&iter);
+    return error;
+}
+
+struct admin_answer admin_audit_read(struct wp_admin *admin, uint32_t shard, uint64_t after)
+{
+    struct wp_audit_view head;
+    /* The head first: records that come meanwhile are simply more than it promises. */
+    int error = head_read(admin, shard, &head);
+    if (error) {
+        return error == WP_E_NOT_LEADER ? admin_not_leader(admin, shard) : admin_task_refusal(error);
+    }
+    json_t *records = json_array();
+    error = records ? records_pack(admin, shard, after, records) : WP_E_NOMEM;
+    if (error) {
+        json_decref(records);
+        return admin_refusal(
+            error, "cannot read the audit chain of shard %u: %s", shard, wp_error_text(error));
+    }
+    return admin_ok(200,
+        json_pack("{s:i, s:I, s:I, s:o, s:o, s:s, s:o}", "shard", (int)shard, "first", (json_int_t)head.first,
+            "last", (json_int_t)head.last, "hash", base64_pack(wp_slice(head.hash, sizeof head.hash)), "key",
+            base64_pack(wp_slice(admin->config.audit_key, sizeof admin->config.audit_key)), "cluster",
+            admin->config.cluster_id, "records", records));
+}

@@ -1,0 +1,12 @@
+/* Changes of the cluster's roster, for router/admin*.c only. */
+#ifndef WP_ROUTER_ADMIN_META_H
+#define WP_ROUTER_ADMIN_META_H
+
+#include "router/admin/admin_state.h"
+#include "router/admin/roster_change.h"
+
+/* Proposes it and waits for the outcome. WP_OK: it holds. Else the refusal in ret_refusal. */
+int admin_change_perform(struct wp_admin *admin, uint8_t command, const struct wp_roster_asked *asked,
+    struct admin_answer *ret_refusal);
+
+#endif

@@ -1,0 +1,442 @@
+/* The vaults of a shard's replicas, on their way to what replicated state says.
+ *
+ * 1. A share goes when state says that nobody will ever need it, or that its device is wiped. Time tells
+ * nothing here: without a majority state stands still, and knows less than was committed. One that is lacking
+ * is asked of the others.
+ * 2. A router that the shard left gives what it still has to the shard's replicas, and keeps it until a
+ * majority of them has it, or one knows that it is wiped.
+ * 3. The disk is waited for by libuv's threads only. All of it may be done twice. */
+#include "router/reactor/devices/vault_sync.h"
+
+#include <sodium.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "base/error.h"
+#include "base/log.h"
+#include "proto/frame.h"
+#include "router/reactor/router.h"
+
+#define COMPARE_ALL_MS 30000u
+#define FETCH_MAX 128u /* of one shard in one second */
+#define HAND_MAX 32u   /* likewise, by a router that it left: several routers write each of them */
+/* Most jobs beside which another share is fetched: the same threads read messages. */
+#define JOBS_MAX_FETCHING 256u
+#define ROWS_AT_ONCE 64u
+
+/* --- the disk ----------------------------------------------------------------------------------------------
+ */
+
+static void job_work(uv_work_t *work)
+{
+    struct vault_job *job = work->data;
+    struct wp_vault *vault = job->reactor->config.vault;
+    switch (job->act) {
+    case VAULT_KEEP:
+        job->error = wp_vault_keep(vault, &job->owner, job->share);
+        break;
+    case VAULT_READ:
+        job->error = wp_vault_read(vault, job->id, job->share);
+        break;
+    case VAULT_ERASE:
+        job->error = wp_vault_erase(vault, &job->owner);
+        break;
+    case VAULT_DROP:
+        job->error = wp_vault_drop(vault, job->id);
+        break;
+    }
+}
+
+static void job_free(struct vault_job *job)
+{
+    sodium_memzero(job, sizeof *job);
+    free(job);
+}
+
+static void job_after(uv_work_t *work, int status)
+{
+    struct vault_job *job = work->data;
+    if (job->error && job->error != WP_E_NOT_FOUND && job->error != WP_E_WIPED) {
+        wp_log(WP_LOG_ERROR, "vault_failed", "shard=%u device=%u reason=%s", job->owner.shard,
+            job->owner.device, wp_error_slug(job->error));
+    }
+    if (job->done && !status && !job->reactor->closing && !job->reactor->failed) {
+        job->done(job);
+        wp_reactor_settle(job->reactor);
+    }
+    job->reactor->vault_jobs--;
+    job_free(job);
+}
+
+int wp_vault_begin(const struct vault_job *job)
+{
+    struct vault_job *begun = malloc(sizeof *begun);
+    if (!begun) {
+        return WP_E_UNAVAILABLE;
+    }
+    *begun = *job;
+    begun->work.data = begun;
+    if (uv_queue_work(&job->reactor->loop, &begun->work, job_work, job_after)) {
+        job_free(begun);
+        return WP_E_UNAVAILABLE;
+    }
+    job->reactor->vault_jobs++;
+    return WP_OK;
+}
+
+/* --- between replicas --------------------------------------------------------------------------------------
+ */
+
+void wp_vault_tell(struct shard *shard, const Wp__Vault *vault)
+{
+    const struct wp_membership *members = wp_replica_membership(wp_group_replica(shard->group));
+    for (uint32_t i = 0; i < members->count; i++) {
+        if (members->members[i].id != shard->replica) {
+            (void)wp_router_send(shard->reactor, wp_raft_id_node(members->members[i].id), shard->number,
+                WP_FRAME_VAULT, &vault->base);
+        }
+    }
+}
+
+static struct wp_share_owner owner_of(const struct shard *shard, uint64_t mailbox, uint32_t device)
+{
+    return (struct wp_share_owner){.shard = shard->number, .device = device, .mailbox = mailbox};
+}
+
+static void reply_send(struct wp_reactor *reactor, uint32_t number, Wp__VaultReply *reply)
+{
+    const struct peer *peer = wp_peer_find(reactor, number);
+    reply->node = reactor->config.self;
+    if (peer) {
+        (void)wp_link_send(
+            peer->link, WP_LINK_CONTROL, WP_FRAME_VAULT_REPLY, &reply->base); /* or it is asked again */
+    }
+}
+
+static void reply_job(struct vault_job *job)
+{
+    Wp__VaultReply reply = WP__VAULT_REPLY__INIT;
+    reply.shard = job->owner.shard;
+    reply.mailbox = job->owner.mailbox;
+    reply.device = job->owner.device;
+    reply.id = (ProtobufCBinaryData){sizeof job->id, job->id};
+    reply.error = job->error;
+    reply.share =
+        (ProtobufCBinaryData){job->act == VAULT_READ && !job->error ? sizeof job->share : 0, job->share};
+    reply_send(job->reactor, job->peer, &reply);
+}
+
+/* Whether the wipe of a device is done here: state knows of it, and nothing is left. */
+static bool wiped_here(const struct shard *shard, uint64_t mailbox, uint32_t device)
+{
+    struct wp_share_view view;
+    const struct wp_share_owner owner = owner_of(shard, mailbox, device);
+    return wp_machine_share_find(shard->machine, mailbox, device, &view) == WP_OK && view.wiped_ms &&
+           !wp_vault_holds(shard->reactor->config.vault, &owner, NULL);
+}
+
+/* Whether nobody will ever need this share: its device is wiped or removed, or has another one. */
+static bool share_over(const struct shard *shard, const struct vault_job *job)
+{
+    const struct wp_share_owner *owner = &job->owner;
+    struct wp_share_view view;
+    return (wp_machine_share_find(shard->machine, owner->mailbox, owner->device, &view) == WP_OK &&
+               view.wiped_ms) ||
+           !wp_machine_share_possible(shard->machine, owner->mailbox, owner->device, job->id);
+}
+
+void wp_vault_take(struct wp_reactor *reactor, struct peer *peer, const ProtobufCMessage *message)
+{
+    const Wp__Vault *ask = (const Wp__Vault *)message;
+    const struct shard *shard = wp_reactor_shard(reactor, ask->shard);
+    if (!shard || !reactor->config.vault) {
+        return;
+    }
+    struct vault_job job = {.reactor = reactor, .peer = peer->number, .done = reply_job};
+    job.owner = owner_of(shard, ask->mailbox, ask->device);
+    if (ask->wiped) {
+        Wp__VaultReply reply = WP__VAULT_REPLY__INIT;
+        reply.shard = ask->shard;
+        reply.mailbox = ask->mailbox;
+        reply.device = ask->device;
+        reply.wiped = wiped_here(shard, ask->mailbox, ask->device);
+        reply_send(reactor, peer->number, &reply);
+    } else if (ask->give.len == sizeof job.id) {
+        job.act = VAULT_READ;
+        memcpy(job.id, ask->give.data, sizeof job.id);
+        (void)wp_vault_begin(&job);
+    } else if (ask->keep.len == sizeof job.share) {
+        job.act = VAULT_KEEP;
+        memcpy(job.share, ask->keep.data, sizeof job.share);
+        wp_share_id(job.share, job.id);
+        if (share_over(shard, &job)) {
+            job.error = WP_E_WIPED;
+            reply_job(&job);
+        } else {
+            (void)wp_vault_begin(&job);
+        }
+    }
+    sodium_memzero(&job, sizeof job);
+}
+
+/* A share that was lacking here came. Without room it is asked for again. */
+static void share_came(struct shard *shard, const Wp__VaultReply *reply)
+{
+    struct vault_job job = {.reactor = shard->reactor, .act = VAULT_KEEP};
+    struct wp_share_view view;
+    memcpy(job.share, reply->share.data, sizeof job.share);
+    wp_share_id(job.share, job.id);
+    if (shard->reactor->vault_jobs < JOBS_MAX_FETCHING &&
+        wp_machine_share_find(shard->machine, reply->mailbox, reply->device, &view) == WP_OK && view.id &&
+        !view.wiped_ms && memcmp(view.id, job.id, sizeof job.id) == 0) {
+        job.owner = owner_of(shard, reply->mailbox, reply->device);
+        (void)wp_vault_begin(&job);
+    }
+    sodium_memzero(&job, sizeof job);
+}
+
+static bool told_by(const struct shard *shard, const struct told *wanted)
+{
+    const struct told *told = (const struct told *)(const void *)shard->told.data;
+    for (size_t i = 0; i < shard->told.size / sizeof *told; i++) {
+        if (told[i].mailbox == wanted->mailbox && told[i].device == wanted->device &&
+            told[i].node == wanted->node && memcmp(told[i].id, wanted->id, sizeof told[i].id) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void told_add(struct shard *shard, const struct told *told)
+{
+    if (!told_by(shard, told)) {
+        (void)wp_buffer_append(&shard->told, told, sizeof *told); /* or it is asked again */
+    }
+}
+
+/* The shard has no replica here, and is to have none. */
+static bool shard_left(const struct shard *shard)
+{
+    const struct wp_reactor *reactor = shard->reactor;
+    return !shard->group && !shard->change && !shard->replacing && reactor->roster->version > 0 &&
+           !wp_roster_replica(reactor->roster, shard->number, reactor->config.self);
+}
+
+/* A replica of a shard that left says that it keeps a share, or that it is wiped. */
+static void share_taken(struct wp_reactor *reactor, const Wp__VaultReply *reply)
+{
+    struct shard *shard = reactor->shards;
+    while (shard < reactor->shards + reactor->shard_count && shard->number != reply->shard) {
+        shard++;
+    }
+    if (shard == reactor->shards + reactor->shard_count || !shard_left(shard) ||
+        reply->id.len != WP_SHARE_ID_SIZE || (reply->error && reply->error != WP_E_WIPED)) {
+        return;
+    }
+    const struct wp_roster_wanted *wanted = &reactor->roster->wanted[shard->number];
+    struct told told = {.mailbox = reply->mailbox, .device = reply->device, .node = reply->node};
+    uint32_t kept = 0;
+    memcpy(told.id, reply->id.data, sizeof told.id);
+    if (!reply->error) {
+        told_add(shard, &told);
+    }
+    for (uint32_t i = 0; i < wanted->count; i++) {
+        told.node = wp_raft_id_node(wanted->ids[i]);
+        kept += told_by(shard, &told);
+    }
+    if (reply->error == WP_E_WIPED || kept > wanted->count / 2) {
+        struct vault_job job = {.reactor = reactor, .act = VAULT_DROP};
+        memcpy(job.id, reply->id.data, sizeof job.id);
+        (void)wp_vault_begin(&job);
+    }
+}
+
+void wp_vault_replied(struct wp_reactor *reactor, const ProtobufCMessage *message)
+{
+    const Wp__VaultReply *reply = (const Wp__VaultReply *)message;
+    struct shard *shard = wp_reactor_shard(reactor, reply->shard);
+    if (!reactor->config.vault) {
+        return;
+    }
+    if (!shard) {
+        share_taken(reactor, reply);
+    } else if (reply->share.len == WP_SHARE_SIZE) {
+        share_came(shard, reply);
+    } else if (reply->id.len == WP_SHARE_ID_SIZE && !reply->error) {
+        wp_share_kept(reactor, reply->id.data, reply->node);
+    } else if (reply->wiped) {
+        told_add(
+            shard, &(struct told){.mailbox = reply->mailbox, .device = reply->device, .node = reply->node});
+    }
+}
+
+/* --- what there must be ------------------------------------------------------------------------------------
+ */
+
+struct compare {
+    struct shard *shard;
+    uint32_t lacking;
+    bool open; /* not everything is as it must be */
+};
+
+/* A share that is here. */
+static void row_compare(struct compare *compare, const struct wp_vault_row *row)
+{
+    const struct shard *shard = compare->shard;
+    struct vault_job job = {.reactor = shard->reactor, .act = VAULT_DROP, .owner = row->owner};
+    struct wp_share_view view;
+    bool there = wp_machine_share_find(shard->machine, row->owner.mailbox, row->owner.device, &view) == WP_OK;
+    memcpy(job.id, row->id, sizeof job.id);
+    if (there && view.wiped_ms) {
+        if (row->state == WP_SHARE_ERASED) {
+            return;
+        }
+        job.act = VAULT_ERASE;
+    } else if (wp_machine_share_possible(shard->machine, row->owner.mailbox, row->owner.device, row->id)) {
+        return;
+    }
+    compare->open = true;
+    (void)wp_vault_begin(&job);
+}
+
+/* A share that there must be. */
+static void view_compare(void *context, const struct wp_share_view *view)
+{
+    struct compare *compare = context;
+    struct shard *shard = compare->shard;
+    if (view->wiped_ms || wp_vault_state(shard->reactor->config.vault, view->id) != WP_SHARE_FREE) {
+        return;
+    }
+    compare->open = true;
+    uint32_t place = compare->lacking++;
+    if (place >= shard->shares_from && place < shard->shares_from + FETCH_MAX) {
+        Wp__Vault vault = WP__VAULT__INIT;
+        vault.shard = shard->number;
+        vault.mailbox = view->mailbox;
+        vault.device = view->device;
+        vault.give.len = WP_SHARE_ID_SIZE;
+        memcpy(&vault.give.data, &view->id, sizeof vault.give.data); /* only read */
+        wp_vault_tell(shard, &vault);
+    }
+}
+
+static void shard_compare(struct shard *shard)
+{
+    struct compare compare = {.shard = shard};
+    struct wp_vault_row rows[ROWS_AT_ONCE];
+    uint32_t cursor = 0, count;
+    while ((count = wp_vault_rows(shard->reactor->config.vault, shard->number, &cursor, rows, ROWS_AT_ONCE)) >
+           0) {
+        for (uint32_t i = 0; i < count; i++) {
+            row_compare(&compare, &rows[i]);
+        }
+    }
+    wp_machine_shares_each(shard->machine, view_compare, &compare);
+    if (compare.lacking >= shard->shares_lacking) { /* nobody may have those that were asked for */
+        shard->shares_from += FETCH_MAX;
+    }
+    if (shard->shares_from >= compare.lacking) {
+        shard->shares_from = 0;
+    }
+    shard->shares_open = compare.open;
+    shard->shares_lacking = compare.lacking;
+    shard->shares_version = wp_machine_shares_version(shard->machine);
+    shard->shares_ms = shard->reactor->mono_ms;
+}
+
+/* Gives a share to the replicas of the shard that left. */
+static void share_hand(struct vault_job *job)
+{
+    const struct wp_roster_wanted *wanted = &job->reactor->roster->wanted[job->owner.shard];
+    Wp__Vault vault = WP__VAULT__INIT;
+    vault.shard = job->owner.shard;
+    vault.mailbox = job->owner.mailbox;
+    vault.device = job->owner.device;
+    vault.keep = (ProtobufCBinaryData){sizeof job->share, job->share};
+    for (uint32_t i = 0; i < wanted->count && !job->error; i++) {
+        (void)wp_router_send(
+            job->reactor, wp_raft_id_node(wanted->ids[i]), job->owner.shard, WP_FRAME_VAULT, &vault.base);
+    }
+}
+
+/* What is left here of a shard that left. */
+static void shard_clear(struct shard *shard)
+{
+    struct wp_vault_row rows[HAND_MAX];
+    uint32_t cursor = 0;
+    uint32_t count = wp_vault_rows(shard->reactor->config.vault, shard->number, &cursor, rows, HAND_MAX);
+    for (uint32_t i = 0; i < count; i++) {
+        struct vault_job job = {.reactor = shard->reactor, .act = VAULT_DROP, .owner = rows[i].owner};
+        memcpy(job.id, rows[i].id, sizeof job.id);
+        if (rows[i].state == WP_SHARE_KEPT) {
+            job.act = VAULT_READ;
+            job.done = share_hand;
+        }
+        (void)wp_vault_begin(&job);
+    }
+    if (count == 0) {
+        wp_buffer_free(&shard->told);
+    }
+    shard->shares_open = count > 0;
+    shard->shares_ms = shard->reactor->mono_ms;
+}
+
+uint32_t wp_vault_lacking(const struct shard *shard)
+{
+    if (!shard->reactor->config.vault || !shard->machine) {
+        return WP_SHARES_NO_WORD;
+    }
+    return shard->shares_ms && shard->shares_version == wp_machine_shares_version(shard->machine)
+               ? WP_SHARES_ALL + shard->shares_lacking
+               : WP_SHARES_UNKNOWN;
+}
+
+void wp_vaults_compare(struct wp_reactor *reactor)
+{
+    if (!reactor->config.vault || reactor->stopping) {
+        return;
+    }
+    for (uint32_t i = 0; i < reactor->shard_count; i++) {
+        struct shard *shard = &reactor->shards[i];
+        bool due = shard->shares_open || reactor->mono_ms >= shard->shares_ms + COMPARE_ALL_MS;
+        if (shard->group && (due || wp_vault_lacking(shard) == WP_SHARES_UNKNOWN)) {
+            shard_compare(shard);
+        } else if (due && shard_left(shard)) {
+            shard_clear(shard);
+        }
+    }
+}
+
+/* --- for the operator --------------------------------------------------------------------------------------
+ */
+
+uint32_t wp_reactor_wiped(struct wp_reactor *reactor, uint32_t number, uint64_t mailbox, uint32_t device,
+    struct wp_wiped_node *ret_nodes, uint32_t count_max)
+{
+    struct shard *shard = wp_reactor_shard(reactor, number);
+    if (!shard || !reactor->config.vault) {
+        return 0;
+    }
+    const struct wp_membership *members = wp_replica_membership(wp_group_replica(shard->group));
+    uint32_t count = 0;
+    bool all = true;
+    for (uint32_t i = 0; i < members->count && count < count_max; i++) {
+        uint32_t node = wp_raft_id_node(members->members[i].id);
+        bool wiped = members->members[i].id == shard->replica
+                         ? wiped_here(shard, mailbox, device)
+                         : told_by(shard, &(struct told){.mailbox = mailbox, .device = device, .node = node});
+        const struct wp_roster_node *named = wp_roster_node(reactor->roster, node);
+        ret_nodes[count] = (struct wp_wiped_node){.wiped = wiped};
+        snprintf(ret_nodes[count++].node, sizeof ret_nodes[0].node, "%s", named ? named->name : "?");
+        all = all && wiped;
+    }
+    if (!all) { /* who asks again learns more */
+        Wp__Vault vault = WP__VAULT__INIT;
+        vault.shard = number;
+        vault.mailbox = mailbox;
+        vault.device = device;
+        vault.wiped = true;
+        wp_vault_tell(shard, &vault);
+    }
+    return count;
+}

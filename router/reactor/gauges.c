@@ -1,0 +1,81 @@
+/* Numbers of a reactor for metrics, gathered once a second and read by any thread. */
+#include "base/log.h"
+#include "cluster/meta/overview.h"
+#include "router/reactor/reactor_state.h"
+#include "router/state/tables/expiry.h"
+#include "router/state/tables/mailbox.h"
+
+/* Of what waits: its row and its entry in the expiry heap, in arrays that grow by half. */
+#define ROW_BYTES (3 * (sizeof(struct wp_row) + sizeof(struct wp_expiry_entry)) / 2)
+
+/* Mailboxes are bounded one by one; many that nobody empties must not take the memory of all replicas.
+ * Reactor 0 decides for all: near the bound each would see another sum. */
+static void memory_check(struct wp_reactor *reactor)
+{
+    const struct wp_reactor_config *config = &reactor->config;
+    if (config->queue_memory_bytes == 0 || config->index > 0) {
+        return;
+    }
+    uint64_t bytes = 0;
+    for (uint32_t i = 0; i < config->reactor_count; i++) {
+        struct wp_reactor_gauges gauges;
+        wp_reactor_gauges(config->reactors[i], &gauges);
+        bytes += (gauges.messages + gauges.receipts) * ROW_BYTES;
+    }
+    uint64_t from = config->queue_memory_bytes / 10 * (reactor->memory_full ? 9 : 10);
+    bool full = bytes > from;
+    if (full != reactor->memory_full) {
+        wp_log(full ? WP_LOG_WARN : WP_LOG_INFO, full ? "memory_bound_reached" : "memory_bound_free",
+            "bytes=%llu bytes_max=%llu", (unsigned long long)bytes,
+            (unsigned long long)config->queue_memory_bytes);
+    }
+    __atomic_store_n(&reactor->memory_full, full, __ATOMIC_RELAXED);
+    wp_metric_set(WP_M_MEMORY_FULL, full);
+}
+
+void wp_reactor_gauges_refresh(struct wp_reactor *reactor)
+{
+    struct wp_reactor_gauges sum = {.seen_window_min_s = UINT64_MAX};
+    for (struct shard *shard = wp_shard_next(reactor, NULL); shard; shard = wp_shard_next(reactor, shard)) {
+        struct wp_machine_totals totals;
+        wp_machine_totals(shard->machine, &totals);
+        sum.messages += totals.messages;
+        sum.bytes += totals.bytes;
+        sum.outbox_bytes += totals.outbox_bytes;
+        sum.receipts += totals.receipts;
+        sum.attached += wp_dispatch_attached_count(shard->dispatch);
+        uint64_t window_s = wp_machine_seen_window_ms(shard->machine, reactor->leader_ms) / 1000;
+        sum.seen_window_min_s = window_s < sum.seen_window_min_s ? window_s : sum.seen_window_min_s;
+        sum.leaderless += wp_group_leader(shard->group) == 0;
+        if (wp_group_leading(shard->group)) {
+            struct wp_overview_group group;
+            wp_reactor_overview_group(reactor, shard->number, &group);
+            sum.leads++;
+            sum.behind += group.wanted_count - wp_overview_in_step(&group);
+        }
+    }
+    __atomic_store_n(&reactor->gauges.messages, sum.messages, __ATOMIC_RELAXED);
+    __atomic_store_n(&reactor->gauges.bytes, sum.bytes, __ATOMIC_RELAXED);
+    __atomic_store_n(&reactor->gauges.attached, sum.attached, __ATOMIC_RELAXED);
+    __atomic_store_n(&reactor->gauges.outbox_bytes, sum.outbox_bytes, __ATOMIC_RELAXED);
+    __atomic_store_n(&reactor->gauges.receipts, sum.receipts, __ATOMIC_RELAXED);
+    __atomic_store_n(&reactor->gauges.seen_window_min_s, sum.seen_window_min_s, __ATOMIC_RELAXED);
+    __atomic_store_n(&reactor->gauges.leads, sum.leads, __ATOMIC_RELAXED);
+    __atomic_store_n(&reactor->gauges.leaderless, sum.leaderless, __ATOMIC_RELAXED);
+    __atomic_store_n(&reactor->gauges.behind, sum.behind, __ATOMIC_RELAXED);
+    reactor->gauges_ms = reactor->mono_ms;
+    memory_check(reactor);
+}
+
+void wp_reactor_gauges(const struct wp_reactor *reactor, struct wp_reactor_gauges *ret_gauges)
+{
+    ret_gauges->messages = __atomic_load_n(&reactor->gauges.messages, __ATOMIC_RELAXED);
+    ret_gauges->bytes = __atomic_load_n(&reactor->gauges.bytes, __ATOMIC_RELAXED);
+    ret_gauges->attached = __atomic_load_n(&reactor->gauges.attached, __ATOMIC_RELAXED);
+    ret_gauges->leads = __atomic_load_n(&reactor->gauges.leads, __ATOMIC_RELAXED);
+    ret_gauges->leaderless = __atomic_load_n(&reactor->gauges.leaderless, __ATOMIC_RELAXED);
+    ret_gauges->behind = __atomic_load_n(&reactor->gauges.behind, __ATOMIC_RELAXED);
+    ret_gauges->outbox_bytes = __atomic_load_n(&reactor->gauges.outbox_bytes, __ATOMIC_RELAXED);
+    ret_gauges->receipts = __atomic_load_n(&reactor->gauges.receipts, __ATOMIC_RELAXED);
+    ret_gauges->seen_window_min_s = __atomic_load_n(&reactor->gauges.seen_window_min_s, __ATOMIC_RELAXED);
+}

@@ -1,0 +1,255 @@
+/* Questions of devices. Those that change nothing are answered at once, the others by the apply of their
+ * command.
+ *
+ * 1. An answer that the link does not take is dropped: who hears nothing for 5 s asks again, and every
+ * question may come twice.
+ * 2. Who asks is known to the gateway by its session. The asker's own shard looks once more: a device that is
+ * locked, removed or connected elsewhere gets no answer from there, so that no gateway speaks for devices of
+ * others. */
+#include "router/reactor/messages/ask.h"
+
+#include <sodium.h>
+#include <stdlib.h>
+
+#include "base/error.h"
+#include "proto/frame.h"
+#include "router/reactor/devices/vault_sync.h"
+#include "router/reactor/policy.h"
+
+#define ASKS_MAX 4096u /* of one reactor, waiting for the log */
+
+void wp_ask_reply(
+    struct wp_reactor *reactor, uint32_t number, uint64_t ticket, int error, const struct wp_buffer *answer)
+{
+    const struct peer *peer = wp_peer_find(reactor, number);
+    Wp__AskReply reply = WP__ASK_REPLY__INIT;
+    reply.ticket = ticket;
+    reply.error = error;
+    if (!error) {
+        reply.answer = (ProtobufCBinaryData){answer->size, answer->data};
+    }
+    if (peer) {
+        (void)wp_link_send(peer->link, WP_LINK_CONTROL, WP_FRAME_ASK_REPLY, &reply.base);
+    }
+}
+
+int wp_ask_pack(const ProtobufCMessage *message, struct wp_buffer *out)
+{
+    uint8_t *p = wp_buffer_reserve(out, protobuf_c_message_get_packed_size(message));
+    if (!p) {
+        return WP_E_UNAVAILABLE;
+    }
+    out->size += protobuf_c_message_pack(message, p);
+    return WP_OK;
+}
+
+/* --- answers that wait for the log -------------------------------------------------------------------------
+ */
+
+void wp_ask_answered(struct shard *shard, struct ask_wait *wait, const struct wp_result *result)
+{
+    struct wp_reactor *reactor = shard->reactor;
+    struct wp_buffer *out = &reactor->scratch;
+    out->size = 0;
+    int error = result->error ? result->error : wait->answer(shard, wait, result, out);
+    wp_ask_reply(reactor, wait->peer, wait->ticket, error, out);
+    reactor->ask_count--;
+    sodium_memzero(wait, sizeof(*wait)); /* it may have had a share */
+    free(wait);
+}
+
+/* Proposes what the answer needs. `wait` is copied. */
+int wp_ask_propose(
+    struct shard *shard, uint8_t type, const ProtobufCMessage *command, const struct ask_wait *wait)
+{
+    struct wp_reactor *reactor = shard->reactor;
+    struct ask_wait *kept = reactor->ask_count < ASKS_MAX ? malloc(sizeof(*kept)) : NULL;
+    if (!kept) {
+        return WP_E_UNAVAILABLE;
+    }
+    *kept = *wait;
+    const struct waiter waiter = {.kind = WAIT_ASK, .ask = kept};
+    int error = wp_shard_command(shard, type, command, &waiter);
+    if (error) {
+        free(kept);
+        return error == WP_E_TOO_LARGE ? error : WP_E_UNAVAILABLE;
+    }
+    reactor->ask_count++;
+    return WP_OK;
+}
+
+/* --- methods: WP_OK with the answer in `out`, WP_OK with *waits, or the refusal
+ * ------------------------------
+ */
+
+static int devices_answer(
+    struct shard *shard, const struct ask_wait *wait, const struct wp_result *result, struct wp_buffer *out)
+{
+    wp_metric_add(WP_M_ONE_TIME_LACKING, result->taken.lacking);
+    return wp_machine_devices_pack(shard->machine, wait->user,
+        wp_machine_keys_given(shard->machine) + result->taken.first, result->taken.count, out);
+}
+
+static int ask_devices(struct shard *shard, const struct asker *asker, const ProtobufCMessage *question,
+    struct ask_wait *wait, bool *waits, struct wp_buffer *out)
+{
+    const Wp__DevicesAsk *ask = (const Wp__DevicesAsk *)question;
+    if (!wp_address_valid(ask->user) || !wp_machine_user_exists(shard->machine, ask->user)) {
+        return WP_E_UNKNOWN_RECIPIENT;
+    }
+    if (!ask->start) {
+        return wp_machine_devices_pack(shard->machine, ask->user, NULL, 0, out);
+    }
+    Wp__CommandPrekeyTake command = WP__COMMAND_PREKEY_TAKE__INIT;
+    command.user = ask->user;
+    command.except = asker->own && !strcmp(asker->user, ask->user) ? asker->view.device : 0;
+    wait->answer = devices_answer;
+    strcpy(wait->user, ask->user); /* a valid name */
+    *waits = true;
+    return wp_ask_propose(shard, WP_COMMAND_PREKEY_TAKE, &command.base, wait);
+}
+
+static int ask_team(struct shard *shard, const struct asker *asker, const ProtobufCMessage *question,
+    struct ask_wait *wait, bool *waits, struct wp_buffer *out)
+{
+    (void)wait;
+    (void)waits;
+    const Wp__TeamAsk *ask = (const Wp__TeamAsk *)question;
+    struct wp_team_view view;
+    if (!wp_address_valid(ask->team) || wp_machine_team_find(shard->machine, ask->team, &view)) {
+        return WP_E_UNKNOWN_RECIPIENT;
+    }
+    return wp_machine_is_member(shard->machine, ask->team, asker->user)
+               ? wp_team_pack(shard, ask->team, true, out)
+               : WP_E_DENIED;
+}
+
+static int prekeys_pack(const struct shard *shard, uint32_t left, uint32_t last, struct wp_buffer *out)
+{
+    Wp__PrekeysState state = WP__PREKEYS_STATE__INIT;
+    state.pin_length_min =
+        WP_PIN_LENGTH_FIRST + wp_policy_get(shard->reactor->roster, WP_POLICY_PIN_LENGTH_MIN);
+    state.one_time_left = left;
+    state.one_time_last = last;
+    return wp_ask_pack(&state.base, out);
+}
+
+static int prekeys_answer(
+    struct shard *shard, const struct ask_wait *wait, const struct wp_result *result, struct wp_buffer *out)
+{
+    (void)wait;
+    return prekeys_pack(shard, result->prekeys.one_time_left, result->prekeys.one_time_last, out);
+}
+
+static int ask_prekeys(struct shard *shard, const struct asker *asker, const ProtobufCMessage *question,
+    struct ask_wait *wait, bool *waits, struct wp_buffer *out)
+{
+    const Wp__PrekeysPut *ask = (const Wp__PrekeysPut *)question;
+    if (!asker->own || !asker->view.sign_key) {
+        return WP_E_DENIED;
+    }
+    if (!ask->prekey && ask->n_one_time == 0) {
+        return prekeys_pack(shard, asker->view.one_time_left, asker->view.one_time_last, out);
+    }
+    Wp__CommandPrekeysPut command = WP__COMMAND_PREKEYS_PUT__INIT;
+    memcpy(&command.user, &asker->user, sizeof(command.user)); /* only read */
+    memcpy(&command.device, &asker->device, sizeof(command.device));
+    command.number = asker->view.device;
+    command.one_time = ask->one_time;
+    command.n_one_time = ask->n_one_time;
+    if (ask->prekey) {
+        int error = wp_ask_pack(&ask->prekey->base, out);
+        if (error) {
+            return error;
+        }
+        command.prekey = (ProtobufCBinaryData){out->size, out->data};
+    }
+    wait->answer = prekeys_answer;
+    *waits = true;
+    return wp_ask_propose(shard, WP_COMMAND_PREKEYS_PUT, &command.base, wait);
+}
+
+static int ask_share(struct shard *shard, const struct asker *asker, const ProtobufCMessage *question,
+    struct ask_wait *wait, bool *waits, struct wp_buffer *out)
+{
+    (void)out;
+    *waits = true;
+    return wp_share_asked(shard, asker, (const Wp__ShareAsk *)question, wait);
+}
+
+static const struct method {
+    const char *name;
+    const ProtobufCMessageDescriptor *question;
+    int (*take)(struct shard *shard, const struct asker *asker, const ProtobufCMessage *question,
+        struct ask_wait *wait, bool *waits, struct wp_buffer *out);
+} methods[] = {
+    {"devices", &wp__devices_ask__descriptor, ask_devices},
+    {"team", &wp__team_ask__descriptor, ask_team},
+    {"prekeys", &wp__prekeys_put__descriptor, ask_prekeys},
+    {"share", &wp__share_ask__descriptor, ask_share},
+};
+
+/* --- frames ------------------------------------------------------------------------------------------------
+ */
+
+/* Not so for a moment when the link was renewed: the gateway asks again. */
+static bool attached_at(const struct shard *shard, const struct peer *peer, const struct wp_device_view *view)
+{
+    uint32_t link;
+    uint64_t session;
+    return wp_dispatch_device_session(shard->dispatch, view->mailbox, view->device, &link, &session) &&
+           link == peer->number;
+}
+
+static int asker_find(
+    const struct shard *shard, const struct peer *peer, const Wp__Ask *ask, struct asker *ret_asker)
+{
+    const struct wp_reactor_config *config = &shard->reactor->config;
+    *ret_asker = (struct asker){.user = ask->user, .device = ask->device};
+    if (!wp_address_valid(ask->user) || !wp_address_valid(ask->device)) {
+        return WP_E_MALFORMED;
+    }
+    ret_asker->own = wp_shard_of(config->hash_key, config->shard_count, ask->user) == shard->number;
+    if (ret_asker->own && wp_machine_device_find(shard->machine, ask->user, ask->device, &ret_asker->view)) {
+        return WP_E_AUTH;
+    }
+    if (ret_asker->own && ret_asker->view.barred) {
+        return ret_asker->view.barred;
+    }
+    return !ret_asker->own || attached_at(shard, peer, &ret_asker->view) ? WP_OK : WP_E_UNAVAILABLE;
+}
+
+static int ask_take(struct wp_reactor *reactor, const struct peer *peer, const Wp__Ask *ask, bool *waits,
+    struct wp_buffer *out)
+{
+    struct shard *shard = wp_reactor_shard(reactor, ask->shard);
+    struct asker asker;
+    int error = wp_shard_serves(shard);
+    error = error ? error : asker_find(shard, peer, ask, &asker);
+    if (error) {
+        return error;
+    }
+    for (size_t i = 0; i < sizeof(methods) / sizeof(*methods); i++) {
+        if (strcmp(ask->method, methods[i].name) != 0) {
+            continue;
+        }
+        ProtobufCMessage *question;
+        struct ask_wait wait = {.peer = peer->number, .ticket = ask->ticket};
+        error = wp_schema_decode(methods[i].question, wp_slice(ask->question.data, ask->question.len),
+            &reactor->frame_arena, &question);
+        return error ? error : methods[i].take(shard, &asker, question, &wait, waits, out);
+    }
+    return WP_E_NOT_FOUND;
+}
+
+void wp_frame_ask(struct wp_reactor *reactor, struct peer *peer, const ProtobufCMessage *message)
+{
+    const Wp__Ask *ask = (const Wp__Ask *)message;
+    struct wp_buffer *out = &reactor->scratch;
+    bool waits = false;
+    out->size = 0;
+    int error = ask_take(reactor, peer, ask, &waits, out);
+    if (error || !waits) {
+        wp_ask_reply(reactor, peer->number, ask->ticket, error, out);
+    }
+}

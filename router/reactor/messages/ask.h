@@ -1,0 +1,51 @@
+/* Questions of devices (docs/device.md, "Questions"): one row of a table for each method. Shared by
+ * router/reactor*.c only. */
+#ifndef WP_ROUTER_REACTOR_ASK_H
+#define WP_ROUTER_REACTOR_ASK_H
+
+#include "proto/dispatch_wire.h"
+#include "router/reactor/reactor_state.h"
+
+/* A question whose answer waits for the log. */
+struct ask_wait {
+    uint32_t peer;
+    uint64_t ticket;
+    /* Packs the answer into `out` once the command was applied without an error. WP_OK or the refusal. */
+    int (*answer)(struct shard *shard, const struct ask_wait *wait, const struct wp_result *result,
+        struct wp_buffer *out);
+    char user[WP_NAME_SIZE_MAX + 1]; /* asked about */
+    uint8_t share[32];               /* to answer with: reactor_share.c */
+};
+
+/* Who asks, as far as this shard knows. */
+struct asker {
+    const char *user;
+    const char *device;
+    bool own; /* it is the asker's shard, and `view` is the device */
+    struct wp_device_view view;
+};
+
+/* Frame ASK. */
+void wp_frame_ask(struct wp_reactor *reactor, struct peer *peer, const ProtobufCMessage *message);
+/* The command of a question was applied, or refused with result->error. Frees `wait`. */
+void wp_ask_answered(struct shard *shard, struct ask_wait *wait, const struct wp_result *result);
+/* For methods of other files. `answer` is not looked at after an error. */
+void wp_ask_reply(
+    struct wp_reactor *reactor, uint32_t peer, uint64_t ticket, int error, const struct wp_buffer *answer);
+/* Proposes what the answer needs. `wait` is copied. WP_OK or the refusal. */
+int wp_ask_propose(
+    struct shard *shard, uint8_t type, const ProtobufCMessage *command, const struct ask_wait *wait);
+/* Appends a packed message. WP_OK or WP_E_UNAVAILABLE. */
+int wp_ask_pack(const ProtobufCMessage *message, struct wp_buffer *out);
+/* reactor_plain.c */
+
+/* Whether the message may get into the log as it stands in `view` then: WP_OK, WP_E_PLAIN_REFUSED, or as
+ * wp_machine_plain_check. One that was accepted before may, without its text. */
+int wp_plain_check(const struct shard *shard, struct wp_submit_view *view, const Wp__Header *header);
+/* Answers the submit with the latter, and with the devices to seal it for, or the members of the team. */
+void wp_plain_refuse(struct shard *shard, struct peer *peer, uint64_t ticket, const Wp__Header *header,
+    int error, uint32_t credit);
+/* Appends the packed Team, with its members or without. WP_OK, WP_E_UNKNOWN_RECIPIENT or WP_E_UNAVAILABLE. */
+int wp_team_pack(const struct shard *shard, const char *name, bool members, struct wp_buffer *out);
+
+#endif

@@ -1,0 +1,124 @@
+/* Plain text that must not get into the log: the submit is answered with what its gateway needs to seal it
+ * (docs/device.md, "Sealing").
+ *
+ * 1. Such an answer comes before the log and consumes no number of the stream.
+ * 2. It is never held back: a submit whose answer finds no room in the link comes again.
+ * 3. What was accepted before and comes again, plain this time, goes into the log without its text: apply
+ *    knows it by its id, and counts its number. */
+#include "base/error.h"
+#include "proto/frame.h"
+#include "proto/wire.h"
+#include "router/reactor/messages/ask.h"
+#include "router/reactor/policy.h"
+
+void wp_plain_policies(struct wp_reactor *reactor, const struct wp_roster *roster)
+{
+    reactor->plain_refused =
+        wp_policy_get(roster, WP_POLICY_PLAIN_INTEGRATIONS) == WP_PLAIN_INTEGRATIONS_REFUSE;
+    reactor->plain_to_teams =
+        wp_policy_get(roster, WP_POLICY_INTEGRATIONS_TO_TEAMS) == WP_INTEGRATIONS_TO_TEAMS_PLAIN;
+}
+
+/* What one integration writes to another is counted, so that it can be seen who needs it before it is
+ * refused. Teams are not meant. */
+static int integrations_check(
+    const struct shard *shard, const struct wp_submit_view *view, const Wp__Header *header)
+{
+    if (!view->integration || header->to_team || header->team[0] ||
+        !wp_machine_user_exists(shard->machine, header->recipient)) {
+        return WP_OK;
+    }
+    wp_metric_add(WP_M_PLAIN_INTEGRATIONS, 1);
+    return shard->reactor->plain_refused ? WP_E_PLAIN_REFUSED : WP_OK;
+}
+
+/* The header's field alone, which is an envelope too. */
+static struct wp_slice header_only(struct wp_slice envelope)
+{
+    struct wp_wire_field field;
+    struct wp_slice rest = envelope;
+    for (const uint8_t *from = rest.data; wp_wire_next(&rest, &field) == 1; from = rest.data) {
+        if (field.number == 1) {
+            return wp_slice(from, (size_t)(rest.data - from));
+        }
+    }
+    return wp_slice(NULL, 0);
+}
+
+int wp_plain_check(const struct shard *shard, struct wp_submit_view *view, const Wp__Header *header)
+{
+    if (header->sealing != WP__SEALING__PLAIN) {
+        return WP_OK;
+    }
+    bool free = header->to_team && shard->reactor->plain_to_teams;
+    int error = free ? WP_OK : wp_machine_plain_check(shard->machine, header, view->envelope.size);
+    error = error ? error : integrations_check(shard, view, header);
+    if (error && wp_machine_accepted(shard->machine, view->user, view->device, header)) {
+        view->envelope = header_only(view->envelope);
+        return WP_OK;
+    }
+    return error;
+}
+
+struct members {
+    Wp__Team *team;
+    size_t capacity;
+};
+
+static void member_add(void *context, const char *user)
+{
+    struct members *members = context;
+    if (members->team->n_members < members->capacity) {
+        memcpy(&members->team->members[members->team->n_members++], &user, sizeof(user)); /* only read */
+    }
+}
+
+int wp_team_pack(const struct shard *shard, const char *name, bool members, struct wp_buffer *out)
+{
+    struct wp_team_view view;
+    if (wp_machine_team_find(shard->machine, name, &view)) {
+        return WP_E_UNKNOWN_RECIPIENT;
+    }
+    Wp__Team team = WP__TEAM__INIT;
+    struct members list = {&team, members ? view.members : 0};
+    team.epoch = view.epoch;
+    team.members = wp_arena_alloc(&shard->reactor->frame_arena, (view.members + 1) * sizeof(*team.members));
+    if (!team.members) {
+        return WP_E_UNAVAILABLE;
+    }
+    (void)wp_machine_members_each(shard->machine, name, member_add, &list);
+    return wp_ask_pack(&team.base, out);
+}
+
+/* Also for a name that is no user: nobody can read what is sealed for it. */
+static int devices_pack(const struct shard *shard, const char *user, struct wp_buffer *out)
+{
+    int error = wp_machine_devices_pack(shard->machine, user, NULL, 0, out);
+    Wp__Devices nobody = WP__DEVICES__INIT;
+    nobody.person = true;
+    return error == WP_E_NOT_FOUND ? wp_ask_pack(&nobody.base, out) : error;
+}
+
+void wp_plain_refuse(struct shard *shard, struct peer *peer, uint64_t ticket, const Wp__Header *header,
+    int error, uint32_t credit)
+{
+    struct wp_reactor *reactor = shard->reactor;
+    struct wp_buffer *out = &reactor->scratch;
+    Wp__SubmitReply reply = WP__SUBMIT_REPLY__INIT;
+    out->size = 0;
+    reply.ticket = ticket;
+    reply.error = error;
+    wp_metric_add(WP_M_REFUSED, error != WP_E_NOT_SEALED); /* of which the sender never hears */
+    int packed = header->to_team ? wp_team_pack(shard, header->recipient, error == WP_E_NOT_SEALED, out)
+                                 : devices_pack(shard, header->recipient, out);
+    if (packed == WP_OK) {
+        *(header->to_team ? &reply.team : &reply.devices) = (ProtobufCBinaryData){out->size, out->data};
+        if (wp_link_send(peer->link, WP_LINK_CONTROL, WP_FRAME_SUBMIT_REPLY, &reply.base) == WP_OK) {
+            wp_link_credit_return(peer->link, credit);
+            return;
+        }
+    }
+    reply.team = reply.devices = (ProtobufCBinaryData){0};
+    reply.error = WP_E_UNAVAILABLE;
+    wp_peer_reply(reactor, peer->number, WP_FRAME_SUBMIT_REPLY, &reply.base, credit);
+}

@@ -1,0 +1,402 @@
+/* GRANT_ADD, DEVICE_ENROL, DEVICE_LOCK: how a person gets a device, and how one is locked (docs/device.md).
+ *
+ * 1. A grant adds one device. Once used it stays used; when it is forgotten, a day after it expired, it is
+ * too old to be added again.
+ * 2. Who has a grant or an enrolled device has no device with a secret, and the other way round.
+ * 3. Nothing of a removed device is ever taken for one that is here: device numbers are not given out again,
+ * and its grant is used. */
+#include "router/state/machine_inner.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "base/error.h"
+#include "proto/wire.h"
+
+#define GRANT_KEPT_MS (24ull * 3600 * 1000) /* after it expired */
+#define GRANT_LIFE_MAX_MS (24ull * 3600 * 1000)
+#define SIGNED_SIZE_MAX 1024u /* the signed records of a chain */
+
+static struct wp_slice text_slice(const char *text)
+{
+    return wp_slice(text, strlen(text));
+}
+
+/* --- grants ------------------------------------------------------------------------------------------------
+ */
+
+static void grant_clear(struct wp_grant *grant)
+{
+    wp_bytes_release(&grant->issuer);
+    wp_bytes_release(&grant->grant);
+}
+
+void wp_grants_destroy(struct wp_mailbox *mailbox)
+{
+    for (uint32_t i = 0; i < mailbox->grant_count; i++) {
+        grant_clear(&mailbox->grants[i]);
+    }
+    free(mailbox->grants);
+    mailbox->grants = NULL;
+    mailbox->grant_count = 0;
+}
+
+static struct wp_grant *grant_find(const struct wp_mailbox *mailbox, const uint8_t key[32])
+{
+    for (uint32_t i = 0; i < mailbox->grant_count; i++) {
+        if (memcmp(mailbox->grants[i].key, key, 32) == 0) {
+            return &mailbox->grants[i];
+        }
+    }
+    return NULL;
+}
+
+static void grant_key(const struct wp_machine *machine, const struct wp_mailbox *mailbox,
+    const uint8_t *grant, struct wp_key *key)
+{
+    wp_key_pair(key, machine->shard, WP_KEY_GRANT, mailbox->number, wp_get_u64be(grant));
+}
+
+static ProtobufCBinaryData bytes_of(struct wp_bytes *bytes)
+{
+    return (ProtobufCBinaryData){bytes ? bytes->size : 0, bytes ? bytes->data : NULL};
+}
+
+static int grant_put(struct wp_machine *machine, const struct wp_mailbox *mailbox, struct wp_grant *grant)
+{
+    Wp__RecordGrant record = WP__RECORD_GRANT__INIT;
+    record.key = (ProtobufCBinaryData){sizeof grant->key, grant->key};
+    record.issuer = bytes_of(grant->issuer);
+    record.grant = bytes_of(grant->grant);
+    record.expires_ms = grant->expires_ms;
+    record.used = grant->used;
+    struct wp_key key;
+    grant_key(machine, mailbox, grant->key, &key);
+    return wp_machine_put_packed(machine, &key, &record.base);
+}
+
+static void grant_remove(struct wp_machine *machine, struct wp_mailbox *mailbox, uint32_t index)
+{
+    struct wp_key key;
+    grant_key(machine, mailbox, mailbox->grants[index].key, &key);
+    wp_state_delete(machine->batch, wp_key_slice(&key));
+    grant_clear(&mailbox->grants[index]);
+    mailbox->grant_count--;
+    memmove(&mailbox->grants[index], &mailbox->grants[index + 1],
+        (mailbox->grant_count - index) * sizeof(struct wp_grant));
+}
+
+void wp_grants_drop(struct wp_machine *machine, struct wp_mailbox *mailbox)
+{
+    while (mailbox->grant_count > 0) {
+        grant_remove(machine, mailbox, mailbox->grant_count - 1u);
+    }
+    if (mailbox->kind == WP_USER_AWAITED) {
+        mailbox->kind = WP_USER_INTEGRATION;
+        mailbox->dirty_user = true;
+        wp_machine_mailbox_dirty(machine, mailbox);
+        machine->persons--;
+    }
+}
+
+/* Copies what the record has. WP_OK or WP_E_NOMEM. */
+static int grant_append(struct wp_mailbox *mailbox, const Wp__RecordGrant *record)
+{
+    struct wp_grant *grants = realloc(mailbox->grants, (mailbox->grant_count + 1u) * sizeof(struct wp_grant));
+    if (!grants) {
+        return WP_E_NOMEM;
+    }
+    mailbox->grants = grants;
+    struct wp_grant *grant = &grants[mailbox->grant_count];
+    *grant = (struct wp_grant){.expires_ms = record->expires_ms, .used = record->used};
+    memcpy(grant->key, record->key.data, sizeof grant->key);
+    if (!record->used) {
+        grant->issuer = wp_bytes_copy(record->issuer.data, record->issuer.len);
+        grant->grant = wp_bytes_copy(record->grant.data, record->grant.len);
+        if (!grant->issuer || !grant->grant) {
+            grant_clear(grant);
+            return WP_E_NOMEM;
+        }
+    }
+    mailbox->grant_count++;
+    return WP_OK;
+}
+
+int wp_grant_load(struct wp_mailbox *mailbox, const Wp__RecordGrant *record)
+{
+    bool legal = record->key.len == 32 && record->issuer.len <= SIGNED_SIZE_MAX &&
+                 record->grant.len <= SIGNED_SIZE_MAX && mailbox->grant_count < UINT8_MAX;
+    return legal ? grant_append(mailbox, record) : WP_E_CORRUPT;
+}
+
+/* Those that nobody will ask for go. How many can still be used. */
+static uint32_t grants_tidy(struct wp_machine *machine, struct wp_mailbox *mailbox)
+{
+    uint32_t open = 0;
+    for (uint32_t i = 0; i < mailbox->grant_count;) {
+        const struct wp_grant *grant = &mailbox->grants[i];
+        if (machine->time_ms >= grant->expires_ms + GRANT_KEPT_MS) {
+            grant_remove(machine, mailbox, i);
+            continue;
+        }
+        open += !grant->used && machine->time_ms < grant->expires_ms;
+        i++;
+    }
+    return open;
+}
+
+static int grant_check(
+    const struct wp_machine *machine, const struct wp_mailbox *mailbox, const Wp__CommandGrantAdd *command)
+{
+    if (command->key.len != 32 || command->issuer.len == 0 || command->issuer.len > SIGNED_SIZE_MAX ||
+        command->grant.len == 0 || command->grant.len > SIGNED_SIZE_MAX ||
+        command->expires_ms > machine->time_ms + GRANT_LIFE_MAX_MS) {
+        return WP_E_INVALID;
+    }
+    if (command->expires_ms <= machine->time_ms) {
+        return WP_E_LINK_EXPIRED;
+    }
+    if (mailbox->kind == WP_USER_INTEGRATION && mailbox->device_count > 0) {
+        return WP_E_DENIED;
+    }
+    for (uint32_t i = 0; i < mailbox->grant_count; i++) { /* by what stands in the key of its row */
+        if (memcmp(mailbox->grants[i].key, command->key.data, 8) == 0) {
+            return WP_E_EXISTS;
+        }
+    }
+    return WP_OK;
+}
+
+int wp_apply_grant_add(struct wp_machine *machine, struct wp_slice payload, struct wp_result *result)
+{
+    Wp__CommandGrantAdd *command;
+    if (wp_schema_decode(
+            &wp__command_grant_add__descriptor, payload, &machine->arena, (ProtobufCMessage **)&command)) {
+        return WP_E_CORRUPT;
+    }
+    struct wp_mailbox *mailbox = wp_machine_user(machine, text_slice(command->user));
+    if (!mailbox) {
+        result->error = WP_E_NOT_FOUND;
+        return WP_OK;
+    }
+    result->admin.mailbox = mailbox->number;
+    uint32_t open = grants_tidy(machine, mailbox);
+    const struct wp_grant *same = command->key.len == 32 ? grant_find(mailbox, command->key.data) : NULL;
+    if (same && !same->used && same->expires_ms == command->expires_ms) {
+        return WP_OK; /* it came again: its answer was lost */
+    }
+    result->error = grant_check(machine, mailbox, command);
+    if (!result->error && (open >= WP_GRANTS_MAX || mailbox->grant_count == UINT8_MAX)) {
+        result->error = WP_E_FULL;
+    }
+    if (result->error) {
+        return WP_OK;
+    }
+    Wp__RecordGrant record = WP__RECORD_GRANT__INIT;
+    record.key = command->key;
+    record.issuer = command->issuer;
+    record.grant = command->grant;
+    record.expires_ms = command->expires_ms;
+    int error = grant_append(mailbox, &record);
+    if (!error && mailbox->kind == WP_USER_INTEGRATION) {
+        mailbox->kind = WP_USER_AWAITED;
+        mailbox->dirty_user = true;
+        wp_machine_mailbox_dirty(machine, mailbox);
+        machine->persons++;
+    }
+    return error ? error : grant_put(machine, mailbox, &mailbox->grants[mailbox->grant_count - 1]);
+}
+
+/* --- enrolment ---------------------------------------------------------------------------------------------
+ */
+
+/* The packed Chain: each part is a packed Signed already. */
+static struct wp_bytes *chain_pack(const struct wp_grant *grant, struct wp_slice certificate)
+{
+    const struct wp_slice parts[] = {wp_slice(grant->issuer->data, grant->issuer->size),
+        wp_slice(grant->grant->data, grant->grant->size), certificate};
+    uint8_t packed[3 * (WP_WIRE_FIELD_SIZE_MAX + SIGNED_SIZE_MAX)];
+    uint8_t *p = packed;
+    for (uint32_t i = 0; i < 3; i++) {
+        p = wp_wire_put_bytes_head(p, i + 1, parts[i].size);
+        memcpy(p, parts[i].data, parts[i].size);
+        p += parts[i].size;
+    }
+    return wp_bytes_copy(packed, (size_t)(p - packed));
+}
+
+/* Whether it is the device that the certificate names, come again. It signs anew each time, with the time;
+ * the first certificate stays. */
+static bool is_same(const struct wp_device *device, const Wp__CommandDeviceEnrol *command)
+{
+    return device->enrolled && memcmp(device->enrolled->sign_key, command->sign_key.data, 32) == 0;
+}
+
+/* WP_OK with the grant to use, or the refusal. */
+static int enrol_check(const struct wp_mailbox *mailbox, const char *device, const uint8_t key[32],
+    uint64_t now_ms, struct wp_grant **ret_grant)
+{
+    struct wp_grant *grant = grant_find(mailbox, key);
+    if (!grant || grant->used) {
+        return grant ? WP_E_LINK_USED : WP_E_AUTH;
+    }
+    if (now_ms >= grant->expires_ms) {
+        return WP_E_LINK_EXPIRED;
+    }
+    if (wp_mailbox_device_named(mailbox, device)) {
+        return WP_E_EXISTS;
+    }
+    *ret_grant = grant;
+    return mailbox->device_count < WP_DEVICES_MAX && mailbox->next_device < UINT32_MAX ? WP_OK : WP_E_FULL;
+}
+
+int wp_machine_grant_find(const struct wp_machine *machine, const char *user, const char *device,
+    const uint8_t key[32], uint64_t now_ms, struct wp_slice *ret_issuer, struct wp_slice *ret_grant)
+{
+    const struct wp_mailbox *mailbox = wp_machine_user(machine, text_slice(user));
+    struct wp_grant *grant;
+    int error = mailbox ? enrol_check(mailbox, device, key, now_ms, &grant) : WP_E_AUTH;
+    if (!error) {
+        *ret_issuer = wp_slice(grant->issuer->data, grant->issuer->size);
+        *ret_grant = wp_slice(grant->grant->data, grant->grant->size);
+    }
+    return error;
+}
+
+static int enrolled_create(
+    struct wp_device *device, struct wp_grant *grant, const Wp__CommandDeviceEnrol *command)
+{
+    struct wp_enrolled *enrolled = calloc(1, sizeof *enrolled);
+    device->enrolled = enrolled;
+    if (!enrolled) {
+        return WP_E_NOMEM;
+    }
+    memcpy(enrolled->sign_key, command->sign_key.data, sizeof enrolled->sign_key);
+    enrolled->key_id = command->key_id;
+    enrolled->chain = chain_pack(grant, wp_slice(command->certificate.data, command->certificate.len));
+    return enrolled->chain ? WP_OK : WP_E_NOMEM;
+}
+
+/* The new device gets what comes from now on, since nothing before is sealed for it; the first one also what
+ * came, unsealed, before the user was known to be a person. */
+static int device_enter(struct wp_machine *machine, struct wp_mailbox *mailbox, struct wp_device *device)
+{
+    for (uint32_t lane = 0; lane < WP_SEQUENCE_COUNT; lane++) {
+        bool unsealed = lane == WP__LANE__RECEIPT || mailbox->kind == WP_USER_AWAITED;
+        wp_device_begin(mailbox, device, lane, unsealed && mailbox->device_count == 1);
+    }
+    mailbox->kind = WP_USER_PERSON;
+    mailbox->dirty_user = true;
+    return wp_mailbox_unreadable_return(machine, mailbox);
+}
+
+static int device_enrol(struct wp_machine *machine, struct wp_mailbox *mailbox, struct wp_grant *grant,
+    const Wp__CommandDeviceEnrol *command)
+{
+    struct wp_device *device = wp_mailbox_device_new(machine, mailbox, command->attach->device);
+    if (!device || enrolled_create(device, grant, command)) {
+        return WP_E_NOMEM;
+    }
+    grant->used = true;
+    grant_clear(grant);
+    int error = WP_BUG == 54 ? WP_OK : grant_put(machine, mailbox, grant); /* 54: its use is not persisted */
+    error = error ? error : wp_enrolled_put(machine, mailbox, device);
+    return error ? error : device_enter(machine, mailbox, device);
+}
+
+static bool enrol_legal(const Wp__CommandDeviceEnrol *command)
+{
+    return command->attach && wp_address_valid(command->attach->device) && command->grant_key.len == 32 &&
+           command->sign_key.len == 32 && command->certificate.len > 0 &&
+           command->certificate.len <= SIGNED_SIZE_MAX;
+}
+
+/* A refusal gets here only when the link was used or ended a moment ago: whoever comes later is refused
+ * before the log (reactor_refusals.c), and cannot fill the chain. */
+static int enrol_audit(struct wp_machine *machine, const Wp__CommandAttach *attach, int refusal)
+{
+    char name[2 * WP_NAME_SIZE_MAX + 2];
+    snprintf(name, sizeof name, "%s/%s", attach->user, attach->device);
+    return wp_machine_audit(machine, name, "enrol", name, refusal);
+}
+
+int wp_apply_device_enrol(struct wp_machine *machine, struct wp_slice payload, struct wp_result *result)
+{
+    Wp__CommandDeviceEnrol *command;
+    if (wp_schema_decode(
+            &wp__command_device_enrol__descriptor, payload, &machine->arena, (ProtobufCMessage **)&command)) {
+        return WP_E_CORRUPT;
+    }
+    if (!enrol_legal(command)) {
+        result->error = WP_E_INVALID;
+        return WP_OK;
+    }
+    struct wp_mailbox *mailbox = wp_machine_user(machine, text_slice(command->attach->user));
+    if (!mailbox) {
+        result->error = WP_E_AUTH;
+        return WP_OK;
+    }
+    wp_mailbox_touch(machine, mailbox);
+    struct wp_device *device = wp_mailbox_device_named(mailbox, command->attach->device);
+    if (!device || !is_same(device, command)) {
+        struct wp_grant *grant;
+        result->error =
+            enrol_check(mailbox, command->attach->device, command->grant_key.data, machine->time_ms, &grant);
+        int error = result->error ? WP_OK : device_enrol(machine, mailbox, grant, command);
+        error = error ? error : enrol_audit(machine, command->attach, result->error);
+        if (error || result->error) {
+            return error;
+        }
+        device = mailbox->devices[mailbox->device_count - 1];
+    }
+    return wp_device_attach(machine, mailbox, device, command->attach, result);
+}
+
+/* --- lock --------------------------------------------------------------------------------------------------
+ */
+
+int wp_apply_device_lock(struct wp_machine *machine, struct wp_slice payload, struct wp_result *result)
+{
+    Wp__CommandDeviceLock *command;
+    if (wp_schema_decode(
+            &wp__command_device_lock__descriptor, payload, &machine->arena, (ProtobufCMessage **)&command)) {
+        return WP_E_CORRUPT;
+    }
+    struct wp_mailbox *mailbox = wp_machine_user(machine, text_slice(command->user));
+    struct wp_device *device = mailbox ? wp_mailbox_device_named(mailbox, command->device) : NULL;
+    if (!device) {
+        result->error = WP_E_NOT_FOUND;
+        return WP_OK;
+    }
+    if (!command->locked && device->enrolled && device->enrolled->share.wiped_ms) {
+        result->error = WP_E_WIPED;
+        return WP_OK;
+    }
+    if (!command->locked || !device->locked_ms) {
+        device->locked_ms = command->locked ? machine->time_ms : 0;
+        device->confirmed_ms = 0;
+    }
+    wp_machine_device_dirty(machine, mailbox, device, WP_DEVICE_DIRTY_RECORD);
+    result->admin.mailbox = mailbox->number;
+    result->admin.device = device->number;
+    result->admin.locked = command->locked;
+    return WP_OK;
+}
+
+int wp_apply_device_confirm(struct wp_machine *machine, struct wp_slice payload, struct wp_result *result)
+{
+    Wp__CommandDeviceConfirm *command;
+    if (wp_schema_decode(&wp__command_device_confirm__descriptor, payload, &machine->arena,
+            (ProtobufCMessage **)&command)) {
+        return WP_E_CORRUPT;
+    }
+    struct wp_mailbox *mailbox = wp_machine_user(machine, text_slice(command->user));
+    struct wp_device *device = mailbox ? wp_mailbox_device_named(mailbox, command->device) : NULL;
+    if (!device || device->number != command->number) {
+        result->error = WP_E_NOT_FOUND;
+    } else if (device->locked_ms && !device->confirmed_ms && wp_device_barred(device) == command->heard) {
+        device->confirmed_ms = machine->time_ms;
+        wp_machine_device_dirty(machine, mailbox, device, WP_DEVICE_DIRTY_RECORD);
+    }
+    return WP_OK;
+}

@@ -1,0 +1,303 @@
+/* What stands with an enrolled device: its chain, its prekey, and one-time keys, each of which is given out
+ * once.
+ *
+ * 1. Ids of one-time keys only grow: what comes again after a lost answer is not taken, so no key is given
+ * out a second time.
+ * 2. A one-time key has a row of its own, which goes when the key does. */
+#include "router/state/machine_inner.h"
+
+#include <stdlib.h>
+
+#include "base/error.h"
+#include "proto/wire.h"
+
+#define PREKEY_SIZE_MAX 256u /* packed Signed */
+
+static struct wp_slice text_slice(const char *text)
+{
+    return wp_slice(text, strlen(text));
+}
+
+static struct wp_slice bytes_slice(const struct wp_bytes *bytes)
+{
+    return bytes ? wp_slice(bytes->data, bytes->size) : wp_slice(NULL, 0);
+}
+
+void wp_enrolled_destroy(struct wp_enrolled **enrolled)
+{
+    struct wp_enrolled *taken = *enrolled;
+    *enrolled = NULL;
+    if (taken) {
+        wp_bytes_release(&taken->chain);
+        wp_bytes_release(&taken->prekey);
+        free(taken->one_time);
+        free(taken);
+    }
+}
+
+/* --- records -----------------------------------------------------------------------------------------------
+ */
+
+int wp_enrolled_load(struct wp_device *device, const Wp__RecordEnrolled *record)
+{
+    if (device->enrolled || record->sign_key.len != 32 || record->chain.len == 0) {
+        return WP_E_CORRUPT;
+    }
+    struct wp_enrolled *enrolled = calloc(1, sizeof *enrolled);
+    device->enrolled = enrolled;
+    if (!enrolled) {
+        return WP_E_NOMEM;
+    }
+    memcpy(enrolled->sign_key, record->sign_key.data, sizeof enrolled->sign_key);
+    enrolled->key_id = record->key_id;
+    enrolled->one_time_last = record->one_time_last;
+    enrolled->chain = wp_bytes_copy(record->chain.data, record->chain.len);
+    enrolled->prekey = record->prekey.len ? wp_bytes_copy(record->prekey.data, record->prekey.len) : NULL;
+    return enrolled->chain && !enrolled->prekey == !record->prekey.len
+               ? wp_share_load(&enrolled->share, record)
+               : WP_E_NOMEM;
+}
+
+static int one_time_append(struct wp_enrolled *enrolled, const Wp__OneTimeKey *key)
+{
+    struct wp_one_time *keys =
+        realloc(enrolled->one_time, (enrolled->one_time_count + 1u) * sizeof(struct wp_one_time));
+    if (!keys) {
+        return WP_E_NOMEM;
+    }
+    enrolled->one_time = keys;
+    struct wp_one_time *one_time = &keys[enrolled->one_time_count++];
+    one_time->id = key->id;
+    memcpy(one_time->key, key->key.data, sizeof one_time->key);
+    return WP_OK;
+}
+
+int wp_enrolled_one_time_load(struct wp_device *device, const Wp__OneTimeKey *key)
+{
+    if (!device->enrolled || key->key.len != 32 || key->id > device->enrolled->one_time_last) {
+        return WP_E_CORRUPT;
+    }
+    return one_time_append(device->enrolled, key);
+}
+
+int wp_enrolled_put(
+    struct wp_machine *machine, const struct wp_mailbox *mailbox, const struct wp_device *device)
+{
+    struct wp_enrolled *enrolled = device->enrolled;
+    Wp__RecordEnrolled record = WP__RECORD_ENROLLED__INIT;
+    record.chain = (ProtobufCBinaryData){enrolled->chain->size, enrolled->chain->data};
+    record.sign_key = (ProtobufCBinaryData){sizeof enrolled->sign_key, enrolled->sign_key};
+    record.key_id = enrolled->key_id;
+    if (enrolled->prekey) {
+        record.prekey = (ProtobufCBinaryData){enrolled->prekey->size, enrolled->prekey->data};
+    }
+    record.one_time_last = enrolled->one_time_last;
+    wp_share_put(&enrolled->share, &record);
+    struct wp_key key;
+    wp_key_pair(&key, machine->shard, WP_KEY_ENROLLED, mailbox->number, device->number);
+    return wp_machine_put_packed(machine, &key, &record.base);
+}
+
+static void one_time_key(struct wp_key *key, const struct wp_machine *machine,
+    const struct wp_mailbox *mailbox, uint64_t device, uint32_t id)
+{
+    wp_key_pair(key, machine->shard, WP_KEY_ONE_TIME, mailbox->number, device << 32 | id);
+}
+
+void wp_enrolled_delete(
+    struct wp_machine *machine, const struct wp_mailbox *mailbox, const struct wp_device *device)
+{
+    if (!device->enrolled) {
+        return;
+    }
+    struct wp_key key, end;
+    wp_key_pair(&key, machine->shard, WP_KEY_ENROLLED, mailbox->number, device->number);
+    wp_state_delete(machine->batch, wp_key_slice(&key));
+    one_time_key(&key, machine, mailbox, device->number, 0);
+    one_time_key(&end, machine, mailbox, device->number + 1ull, 0);
+    wp_state_delete_range(machine->batch, wp_key_slice(&key), wp_key_slice(&end));
+}
+
+/* --- commands ----------------------------------------------------------------------------------------------
+ */
+
+/* Counts the keys that are new: 0 for the others. False: they are not in order, or no keys. */
+static bool new_keys_count(
+    const struct wp_enrolled *enrolled, const Wp__CommandPrekeysPut *command, size_t *ret_count)
+{
+    uint32_t last = 0;
+    *ret_count = 0;
+    for (size_t i = 0; i < command->n_one_time; i++) {
+        const Wp__OneTimeKey *key = command->one_time[i];
+        if (key->id <= last || key->key.len != 32) {
+            return false;
+        }
+        last = key->id;
+        *ret_count +=
+            key->id > enrolled->one_time_last || WP_BUG == 50; /* 50: a key that comes again is taken */
+    }
+    return command->prekey.len <= PREKEY_SIZE_MAX;
+}
+
+static int one_time_add(struct wp_machine *machine, const struct wp_mailbox *mailbox,
+    const struct wp_device *device, const Wp__OneTimeKey *one_time)
+{
+    struct wp_enrolled *enrolled = device->enrolled;
+    if (one_time->id <= enrolled->one_time_last && WP_BUG != 50) {
+        return WP_OK;
+    }
+    enrolled->one_time_last = one_time->id;
+    struct wp_key key;
+    one_time_key(&key, machine, mailbox, device->number, one_time->id);
+    int error = one_time_append(enrolled, one_time);
+    return error ? error : wp_machine_put_packed(machine, &key, &one_time->base);
+}
+
+static int prekey_replace(struct wp_enrolled *enrolled, const ProtobufCBinaryData *prekey)
+{
+    if (prekey->len == 0) {
+        return WP_OK;
+    }
+    wp_bytes_release(&enrolled->prekey);
+    enrolled->prekey = wp_bytes_copy(prekey->data, prekey->len);
+    return enrolled->prekey ? WP_OK : WP_E_NOMEM;
+}
+
+int wp_apply_prekeys_put(struct wp_machine *machine, struct wp_slice payload, struct wp_result *result)
+{
+    Wp__CommandPrekeysPut *command;
+    if (wp_schema_decode(
+            &wp__command_prekeys_put__descriptor, payload, &machine->arena, (ProtobufCMessage **)&command)) {
+        return WP_E_CORRUPT;
+    }
+    const struct wp_mailbox *mailbox = wp_machine_user(machine, text_slice(command->user));
+    const struct wp_device *device = mailbox ? wp_mailbox_device_named(mailbox, command->device) : NULL;
+    size_t count;
+    if (!device || !device->enrolled || device->number != command->number) {
+        result->error = WP_E_NOT_FOUND;
+    } else if (!new_keys_count(device->enrolled, command, &count)) {
+        result->error = WP_E_INVALID;
+    } else if (device->enrolled->one_time_count + count > WP_ONE_TIME_KEYS_MAX) {
+        result->error = WP_E_FULL;
+    }
+    if (result->error) {
+        return WP_OK;
+    }
+    int error = prekey_replace(device->enrolled, &command->prekey);
+    for (size_t i = 0; i < command->n_one_time && !error; i++) {
+        error = one_time_add(machine, mailbox, device, command->one_time[i]);
+    }
+    result->prekeys.one_time_left = device->enrolled->one_time_count;
+    result->prekeys.one_time_last = device->enrolled->one_time_last;
+    return error ? error : wp_enrolled_put(machine, mailbox, device);
+}
+
+/* The oldest key of the device. */
+static int one_time_take(
+    struct wp_machine *machine, const struct wp_mailbox *mailbox, const struct wp_device *device)
+{
+    struct wp_enrolled *enrolled = device->enrolled;
+    struct wp_taken_key taken = {.device = device->number, .id = enrolled->one_time[0].id};
+    memcpy(taken.key, enrolled->one_time[0].key, sizeof taken.key);
+    enrolled->one_time_count--;
+    memmove(
+        enrolled->one_time, enrolled->one_time + 1, enrolled->one_time_count * sizeof(struct wp_one_time));
+    struct wp_key key;
+    one_time_key(&key, machine, mailbox, device->number, taken.id);
+    wp_state_delete(machine->batch, wp_key_slice(&key));
+    return wp_buffer_append(&machine->taken, &taken, sizeof taken);
+}
+
+int wp_apply_prekey_take(struct wp_machine *machine, struct wp_slice payload, struct wp_result *result)
+{
+    Wp__CommandPrekeyTake *command;
+    if (wp_schema_decode(
+            &wp__command_prekey_take__descriptor, payload, &machine->arena, (ProtobufCMessage **)&command)) {
+        return WP_E_CORRUPT;
+    }
+    const struct wp_mailbox *mailbox = wp_machine_user(machine, text_slice(command->user));
+    if (!mailbox) {
+        result->error = WP_E_NOT_FOUND;
+        return WP_OK;
+    }
+    int error = WP_OK;
+    result->taken.first = (uint32_t)(machine->taken.size / sizeof(struct wp_taken_key));
+    for (uint32_t i = 0; i < mailbox->device_count && !error; i++) {
+        const struct wp_device *device = mailbox->devices[i];
+        if (!device->enrolled || device->number == command->except) {
+            continue;
+        }
+        if (device->enrolled->one_time_count == 0) {
+            result->taken.lacking++;
+            continue;
+        }
+        error = one_time_take(machine, mailbox, device);
+        result->taken.count++;
+    }
+    return error;
+}
+
+const struct wp_taken_key *wp_machine_keys_given(const struct wp_machine *machine)
+{
+    return (const struct wp_taken_key *)(const void *)machine->taken.data;
+}
+
+/* --- what others ask ---------------------------------------------------------------------------------------
+ */
+
+static uint8_t *bytes_put(uint8_t *p, uint32_t field, struct wp_slice bytes)
+{
+    p = wp_wire_put_bytes_head(p, field, bytes.size);
+    memcpy(p, bytes.data, bytes.size);
+    return p + bytes.size;
+}
+
+/* One DeviceKeys as field 2 of Devices. */
+static int device_pack(
+    const struct wp_device *device, const struct wp_taken_key *taken, struct wp_buffer *out)
+{
+    uint8_t one_time[WP_WIRE_FIELD_SIZE_MAX + 34];
+    size_t one_time_size = 0;
+    if (taken) {
+        uint8_t *p = wp_wire_put_u64(one_time, 1, taken->id);
+        one_time_size = (size_t)(bytes_put(p, 2, wp_slice(taken->key, sizeof taken->key)) - one_time);
+    }
+    struct wp_slice chain = bytes_slice(device->enrolled->chain);
+    struct wp_slice prekey = bytes_slice(device->enrolled->prekey);
+    size_t size_max = 3 * WP_WIRE_FIELD_SIZE_MAX + chain.size + prekey.size + one_time_size;
+    uint8_t *body = wp_buffer_reserve(out, WP_WIRE_FIELD_SIZE_MAX + size_max);
+    if (!body) {
+        return WP_E_NOMEM;
+    }
+    body += WP_WIRE_FIELD_SIZE_MAX; /* the head goes before it once its size is known */
+    uint8_t *p = bytes_put(body, 1, chain);
+    p = prekey.size ? bytes_put(p, 2, prekey) : p;
+    p = one_time_size ? bytes_put(p, 3, wp_slice(one_time, one_time_size)) : p;
+    size_t size = (size_t)(p - body);
+    uint8_t *start = out->data + out->size;
+    uint8_t *end = wp_wire_put_bytes_head(start, 2, size);
+    memmove(end, body, size);
+    out->size = (size_t)(end + size - out->data);
+    return WP_OK;
+}
+
+int wp_machine_devices_pack(const struct wp_machine *machine, const char *user,
+    const struct wp_taken_key *taken, uint32_t taken_count, struct wp_buffer *out)
+{
+    const struct wp_mailbox *mailbox = wp_machine_user(machine, text_slice(user));
+    if (!mailbox) {
+        return WP_E_NOT_FOUND;
+    }
+    uint8_t head[WP_WIRE_FIELD_SIZE_MAX];
+    const uint8_t *end = wp_wire_put_u64(head, 1, mailbox->kind != WP_USER_INTEGRATION);
+    int error = wp_buffer_append(out, head, (size_t)(end - head));
+    for (uint32_t i = 0; i < mailbox->device_count && !error; i++) {
+        const struct wp_device *device = mailbox->devices[i];
+        const struct wp_taken_key *own = NULL;
+        for (uint32_t k = 0; k < taken_count && !own; k++) {
+            own = taken[k].device == device->number ? &taken[k] : NULL;
+        }
+        error = device->enrolled ? device_pack(device, own, out) : WP_OK;
+    }
+    return error;
+}

@@ -1,0 +1,191 @@
+/* Whether a message can be read by those who are to get it.
+ *
+ * 1. To a person only sealed bodies, with a part for each enrolled device, as it is now, and for no other
+ * device of that person.
+ * 2. To an integration only plain ones: its devices have no keys. */
+#include "router/state/machine_inner.h"
+
+#include "base/error.h"
+#include "proto/wire.h"
+
+/* "user/device" and key id of a packed KeyPart. */
+static bool key_for_read(struct wp_slice part, struct wp_key_for *ret_key)
+{
+    struct wp_wire_field field;
+    struct wp_slice name = {0};
+    *ret_key = (struct wp_key_for){0};
+    while (wp_wire_next(&part, &field) == 1) {
+        if (field.number == 1 && field.type == WP_WIRE_BYTES) {
+            name = field.bytes;
+        } else if (field.number == 3 && field.type == WP_WIRE_FIXED64) {
+            ret_key->key_id = field.value;
+        }
+    }
+    const uint8_t *slash = name.size ? memchr(name.data, '/', name.size) : NULL;
+    if (!slash) {
+        return false;
+    }
+    ret_key->user = wp_slice(name.data, (size_t)(slash - name.data));
+    ret_key->device = wp_slice(slash + 1, name.size - ret_key->user.size - 1);
+    return true;
+}
+
+static void keys_read(struct wp_machine *machine, struct wp_sealed *sealed)
+{
+    struct wp_slice rest = sealed->envelope;
+    struct wp_wire_field field;
+    sealed->read = true;
+    while (wp_wire_next(&rest, &field) == 1 && sealed->key_count < WP_KEY_PARTS_MAX) {
+        if (field.number == 2 && field.type == WP_WIRE_BYTES) {
+            sealed->key_count += key_for_read(field.bytes, &machine->keys_for[sealed->key_count]);
+        }
+    }
+}
+
+static bool text_equal(const char *text, struct wp_slice bytes)
+{
+    return strlen(text) == bytes.size && memcmp(text, bytes.data, bytes.size) == 0;
+}
+
+/* Index of the device that a key part is for; device_count when there is none like it now. */
+static uint32_t device_of(const struct wp_mailbox *mailbox, const struct wp_key_for *key)
+{
+    uint32_t i = 0;
+    while (i < mailbox->device_count &&
+           !(mailbox->devices[i]->enrolled && mailbox->devices[i]->enrolled->key_id == key->key_id &&
+               text_equal(mailbox->devices[i]->name, key->device))) {
+        i++;
+    }
+    return i;
+}
+
+int wp_mailbox_sealed_check(
+    struct wp_machine *machine, const struct wp_mailbox *mailbox, struct wp_sealed *sealed)
+{
+    if (mailbox->kind == WP_USER_INTEGRATION) {
+        return sealed->sealing == WP__SEALING__PLAIN ? WP_OK : WP_E_STALE_DEVICES;
+    }
+    if (mailbox->device_count == 0) {
+        return WP_E_NO_DEVICE;
+    }
+    if (sealed->sealing == WP__SEALING__PLAIN) {
+        return WP_E_NOT_SEALED;
+    }
+    if (!sealed->read) {
+        keys_read(machine, sealed);
+    }
+    _Static_assert(WP_DEVICES_MAX < 32, "a bit for each device");
+    uint32_t lacking = (1u << mailbox->device_count) - 1;
+    struct wp_slice user = wp_slice(mailbox->user, mailbox->user_size);
+    for (uint32_t i = 0; i < mailbox->device_count && wp_slice_equal(user, sealed->sender); i++) {
+        if (text_equal(mailbox->devices[i]->name, sealed->sender_device)) {
+            lacking &= ~(1u << i);
+        }
+    }
+    for (uint32_t i = 0; i < sealed->key_count; i++) {
+        const struct wp_key_for *key = &machine->keys_for[i];
+        if (!wp_slice_equal(key->user, user)) {
+            continue;
+        }
+        uint32_t device = device_of(mailbox, key);
+        if (device == mailbox->device_count) {
+            return WP_E_STALE_DEVICES;
+        }
+        lacking &= ~(1u << device);
+    }
+    return lacking ? WP_E_STALE_DEVICES : WP_OK;
+}
+
+/* Whether a device has the message or will get it. */
+static bool has_reader(const struct wp_mailbox *mailbox, uint32_t lane, const struct wp_row *row)
+{
+    bool found = row->acknowledged;
+    for (uint32_t i = 0; i < mailbox->device_count && !found; i++) {
+        found = wp_cursor_owing(&mailbox->devices[i]->cursors[lane], row->sequence) != WP_SETTLED;
+    }
+    return found;
+}
+
+int wp_mailbox_unreadable_return(struct wp_machine *machine, struct wp_mailbox *mailbox)
+{
+    if (mailbox->kind != WP_USER_PERSON || mailbox->device_count == 0) {
+        return WP_OK; /* without a device nobody could seal them anew: they wait for one, or expire */
+    }
+    struct wp_slice person = wp_slice(mailbox->user, mailbox->user_size);
+    for (uint32_t lane = 0; lane < WP_LANE_COUNT; lane++) {
+        for (uint32_t index = 0; index < mailbox->lanes[lane].count;) {
+            const struct wp_row *row = wp_lane_row(&mailbox->lanes[lane], index);
+            if (has_reader(mailbox, lane, row)) {
+                index++;
+                continue;
+            }
+            int error = wp_machine_ended(machine, wp_intern_name(&machine->intern, row->sender), row->id,
+                person, WP__RECEIPT_STATE__REFUSED, WP_E_STALE_DEVICES);
+            error = error ? error : wp_mailbox_remove(machine, mailbox, lane, index);
+            if (error) {
+                return error;
+            }
+        }
+    }
+    return WP_OK;
+}
+
+size_t wp_envelope_for_shard(
+    const struct wp_machine *machine, struct wp_slice envelope, uint32_t shard, uint8_t *to)
+{
+    struct wp_slice rest = envelope;
+    struct wp_wire_field field;
+    size_t size = 0;
+    for (const uint8_t *from = rest.data; wp_wire_next(&rest, &field) == 1; from = rest.data) {
+        struct wp_key_for key;
+        size_t field_size = (size_t)(rest.data - from);
+        if (field.number == 2 && key_for_read(field.bytes, &key) &&
+            wp_machine_shard_of(machine, key.user) != shard) {
+            continue;
+        }
+        if (to) {
+            memcpy(to + size, from, field_size);
+        }
+        size += field_size;
+    }
+    return size;
+}
+
+bool wp_machine_is_person(const struct wp_machine *machine, const char *user)
+{
+    const struct wp_mailbox *mailbox = wp_machine_user(machine, wp_slice(user, strlen(user)));
+    return mailbox && mailbox->kind != WP_USER_INTEGRATION;
+}
+
+static int plain_to_team_check(
+    const struct wp_machine *machine, const Wp__Header *header, uint64_t envelope_size)
+{
+    const struct wp_team *team =
+        wp_machine_team(machine, wp_slice(header->recipient, strlen(header->recipient)));
+    if (!team) {
+        return WP_OK; /* the log refuses it */
+    }
+    if (!wp_team_has(machine, team, wp_slice(header->sender, strlen(header->sender)))) {
+        return WP_E_DENIED;
+    }
+    bool apart = team->member_count <= WP_TEAM_COPIES_MAX &&
+                 team->member_count * envelope_size <= WP_TEAM_COPIES_BYTES_MAX;
+    return apart ? WP_E_NOT_SEALED : WP_OK;
+}
+
+int wp_machine_plain_check(const struct wp_machine *machine, const Wp__Header *header, uint64_t envelope_size)
+{
+    if (header->to_team) {
+        return plain_to_team_check(machine, header, envelope_size);
+    }
+    const struct wp_mailbox *mailbox =
+        wp_machine_user(machine, wp_slice(header->recipient, strlen(header->recipient)));
+    if (mailbox && mailbox->kind == WP_USER_INTEGRATION) {
+        return WP_OK;
+    }
+    /* A copy that nobody can read is sealed all the same: the log tells the sender, and has no text. */
+    if (header->team[0] || (mailbox && mailbox->device_count > 0)) {
+        return WP_E_NOT_SEALED;
+    }
+    return mailbox ? WP_E_NO_DEVICE : WP_OK;
+}

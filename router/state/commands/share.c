@@ -1,0 +1,263 @@
+/* SHARE_ASK, DEVICE_WIPE: the share of a device's store key that the cluster keeps (docs/device.md, "Lock and
+ * wipe"). The share itself is in the vaults (vault.h); here is only which one there must be.
+ *
+ * 1. A share is named here only after a majority of the replicas keeps it.
+ * 2. A wrong proof is counted before anybody is answered; the tenth locks the device.
+ * 3. A wiped device stays wiped until it is removed.
+ * 4. A device that has a share never gets another: so it can be told which ones nobody will ever need. */
+#include "router/state/machine_inner.h"
+
+#include <sodium.h>
+#include <stdio.h>
+
+#include "base/error.h"
+
+#define PROOFS_WRONG_MAX 10u
+#define WIPE_CONFIRM_MS (10ull * 60 * 1000)
+
+static struct wp_slice text_slice(const char *text)
+{
+    return wp_slice(text, strlen(text));
+}
+
+static struct wp_device *device_named(struct wp_machine *machine, const char *user, const char *device,
+    struct wp_mailbox **ret_mailbox, struct wp_result *result)
+{
+    *ret_mailbox = wp_machine_user(machine, text_slice(user));
+    struct wp_device *found = *ret_mailbox ? wp_mailbox_device_named(*ret_mailbox, device) : NULL;
+    if (found) {
+        result->admin.mailbox = (*ret_mailbox)->number;
+        result->admin.device = found->number;
+    }
+    return found;
+}
+
+static void device_lock(struct wp_machine *machine, struct wp_mailbox *mailbox, struct wp_device *device,
+    struct wp_result *result)
+{
+    device->locked_ms = device->locked_ms ? device->locked_ms : machine->time_ms;
+    device->confirmed_ms = 0; /* it has to hear of this too */
+    result->admin.locked = true;
+    wp_machine_device_dirty(machine, mailbox, device, WP_DEVICE_DIRTY_RECORD);
+}
+
+/* --- the question ------------------------------------------------------------------------------------------
+ */
+
+/* Both count until the new one was used: the device may not have heard that it was taken. */
+static void proof_renew(struct wp_share *share, const Wp__CommandShareAsk *command)
+{
+    if (command->new_proof.len == sizeof share->proof) {
+        memcpy(share->proof_before, command->proof.data, sizeof share->proof_before);
+        memcpy(share->proof, command->new_proof.data, sizeof share->proof);
+        share->changed = true;
+    }
+}
+
+static int proof_first(struct wp_share *share, const Wp__CommandShareAsk *command)
+{
+    if (command->share.len != sizeof share->id) {
+        return WP_E_UNAVAILABLE; /* the leader thought that there was one: it asks again */
+    }
+    memcpy(share->id, command->share.data, sizeof share->id);
+    memcpy(share->proof, command->proof.data, sizeof share->proof);
+    share->named = true;
+    proof_renew(share, command);
+    return WP_OK;
+}
+
+static int proof_check(struct wp_share *share, const Wp__CommandShareAsk *command)
+{
+    bool now = sodium_memcmp(share->proof, command->proof.data, sizeof share->proof) == 0;
+    bool before = share->changed &&
+                  sodium_memcmp(share->proof_before, command->proof.data, sizeof share->proof_before) == 0;
+    if (!now && !before) {
+        share->wrong++;
+        return share->wrong >= PROOFS_WRONG_MAX ? WP_E_LOCKED : WP_E_PIN;
+    }
+    share->wrong = 0;
+    if (now) {
+        sodium_memzero(share->proof_before, sizeof share->proof_before);
+        share->changed = false;
+    }
+    proof_renew(share, command);
+    return WP_OK;
+}
+
+int wp_apply_share_ask(struct wp_machine *machine, struct wp_slice payload, struct wp_result *result)
+{
+    Wp__CommandShareAsk *command;
+    struct wp_mailbox *mailbox;
+    if (wp_schema_decode(
+            &wp__command_share_ask__descriptor, payload, &machine->arena, (ProtobufCMessage **)&command)) {
+        return WP_E_CORRUPT;
+    }
+    struct wp_device *device = device_named(machine, command->user, command->device, &mailbox, result);
+    if (!device || !device->enrolled || device->number != command->number) {
+        result->error = WP_E_NOT_FOUND;
+    } else if (command->proof.len != sizeof device->enrolled->share.proof) {
+        result->error = WP_E_INVALID;
+    } else if (device->enrolled->share.wiped_ms || device->locked_ms) {
+        result->error = device->enrolled->share.wiped_ms ? WP_E_WIPED : WP_E_LOCKED;
+    }
+    if (result->error) {
+        return WP_OK;
+    }
+    struct wp_share *share = &device->enrolled->share;
+    bool first = !share->named;
+    result->error = first ? proof_first(share, command) : proof_check(share, command);
+    int error = WP_OK;
+    if (result->error == WP_E_LOCKED) {
+        char name[2 * WP_NAME_SIZE_MAX + 2];
+        snprintf(name, sizeof name, "%s/%s", mailbox->user, device->name);
+        share->wrong = 0; /* ten more once it is unlocked */
+        device_lock(machine, mailbox, device, result);
+        error = wp_machine_audit(machine, name, "lock", name, WP_E_PIN);
+    }
+    machine->shares_version += first;
+    return error ? error : wp_enrolled_put(machine, mailbox, device);
+}
+
+/* --- wipe --------------------------------------------------------------------------------------------------
+ */
+
+/* Whether another administrator asked for it just now. */
+static bool wipe_confirmed(const struct wp_machine *machine, const struct wp_share *share, const char *by)
+{
+    return share->asked_by[0] && strcmp(share->asked_by, by) != 0 &&
+           machine->time_ms < share->asked_ms + WIPE_CONFIRM_MS;
+}
+
+int wp_apply_device_wipe(struct wp_machine *machine, struct wp_slice payload, struct wp_result *result)
+{
+    Wp__CommandDeviceWipe *command;
+    struct wp_mailbox *mailbox;
+    if (wp_schema_decode(
+            &wp__command_device_wipe__descriptor, payload, &machine->arena, (ProtobufCMessage **)&command)) {
+        return WP_E_CORRUPT;
+    }
+    struct wp_device *device = device_named(machine, command->user, command->device, &mailbox, result);
+    if (!device) {
+        result->error = WP_E_NOT_FOUND;
+    } else if (!device->enrolled) {
+        result->error = WP_E_DENIED;
+    } else if (!command->by[0] || strlen(command->by) > WP_NAME_SIZE_MAX) {
+        result->error = WP_E_INVALID;
+    }
+    if (result->error || device->enrolled->share.wiped_ms) {
+        return WP_OK;
+    }
+    struct wp_share *share = &device->enrolled->share;
+    if (command->alone || wipe_confirmed(machine, share, command->by)) {
+        share->wiped_ms = machine->time_ms;
+        sodium_memzero(share->proof, sizeof share->proof);
+        sodium_memzero(share->proof_before, sizeof share->proof_before);
+        share->changed = false;
+        device_lock(machine, mailbox, device, result);
+    } else {
+        strcpy(share->asked_by, command->by); /* checked before */
+        share->asked_ms = machine->time_ms;
+    }
+    machine->shares_version++;
+    return wp_enrolled_put(machine, mailbox, device);
+}
+
+/* --- records -----------------------------------------------------------------------------------------------
+ */
+
+void wp_share_put(struct wp_share *share, Wp__RecordEnrolled *record)
+{
+    if (share->named) {
+        record->share = (ProtobufCBinaryData){sizeof share->id, share->id};
+        record->proof = (ProtobufCBinaryData){sizeof share->proof, share->proof};
+    }
+    record->proof_before =
+        (ProtobufCBinaryData){share->changed ? sizeof share->proof_before : 0, share->proof_before};
+    record->proofs_wrong = share->wrong;
+    record->wiped_ms = share->wiped_ms;
+    record->wipe_by = share->asked_by;
+    record->wipe_asked_ms = share->asked_ms;
+}
+
+int wp_share_load(struct wp_share *share, const Wp__RecordEnrolled *record)
+{
+    share->named = record->share.len > 0;
+    if ((share->named &&
+            (record->share.len != sizeof share->id || record->proof.len != sizeof share->proof)) ||
+        strlen(record->wipe_by) > WP_NAME_SIZE_MAX) {
+        return WP_E_CORRUPT;
+    }
+    if (share->named) {
+        memcpy(share->id, record->share.data, sizeof share->id);
+        memcpy(share->proof, record->proof.data, sizeof share->proof);
+    }
+    share->changed = record->proof_before.len == sizeof share->proof_before;
+    if (share->changed) {
+        memcpy(share->proof_before, record->proof_before.data, sizeof share->proof_before);
+    }
+    share->wrong = record->proofs_wrong;
+    share->wiped_ms = record->wiped_ms;
+    share->asked_ms = record->wipe_asked_ms;
+    strcpy(share->asked_by, record->wipe_by);
+    return WP_OK;
+}
+
+/* --- reads -------------------------------------------------------------------------------------------------
+ */
+
+static struct wp_share_view view_of(const struct wp_mailbox *mailbox, const struct wp_device *device)
+{
+    const struct wp_share *share = &device->enrolled->share;
+    return (struct wp_share_view){
+        .mailbox = mailbox->number,
+        .device = device->number,
+        .id = share->named ? share->id : NULL,
+        .wiped_ms = share->wiped_ms,
+        .asked_by = share->asked_by,
+        .asked_ms = share->asked_ms,
+    };
+}
+
+int wp_machine_share_find(
+    const struct wp_machine *machine, uint64_t mailbox, uint32_t device, struct wp_share_view *ret_view)
+{
+    const struct wp_mailbox *box = wp_machine_mailbox(machine, mailbox);
+    const struct wp_device *found = box ? wp_mailbox_device(box, device) : NULL;
+    if (!found || !found->enrolled) {
+        return WP_E_NOT_FOUND;
+    }
+    *ret_view = view_of(box, found);
+    return WP_OK;
+}
+
+bool wp_machine_share_possible(
+    const struct wp_machine *machine, uint64_t mailbox, uint32_t device, const uint8_t id[16])
+{
+    const struct wp_mailbox *box = wp_machine_mailbox(machine, mailbox);
+    const struct wp_device *found = box ? wp_mailbox_device(box, device) : NULL;
+    if (!found) {
+        return !box || device >= box->next_device;
+    }
+    const struct wp_share *share = found->enrolled ? &found->enrolled->share : NULL;
+    return share && (!share->named || memcmp(share->id, id, sizeof share->id) == 0);
+}
+
+void wp_machine_shares_each(const struct wp_machine *machine,
+    void (*each)(void *context, const struct wp_share_view *view), void *context)
+{
+    for (uint32_t i = 0; i < machine->mailbox_count && machine->persons > 0; i++) {
+        const struct wp_mailbox *mailbox = machine->mailboxes[i];
+        for (uint32_t d = 0; d < mailbox->device_count; d++) {
+            const struct wp_device *device = mailbox->devices[d];
+            if (device->enrolled && device->enrolled->share.named) {
+                const struct wp_share_view view = view_of(mailbox, device);
+                each(context, &view);
+            }
+        }
+    }
+}
+
+uint64_t wp_machine_shares_version(const struct wp_machine *machine)
+{
+    return machine->shares_version;
+}

@@ -1,0 +1,488 @@
+/* What the files of the state machine share. Private to router/machine*.c; everybody else reads machine.h.
+ *
+ * Memory mirrors the store: what an entry changes in memory it also puts into the one batch of the entry,
+ * rows that change several times (mailboxes, cursors, streams) once at its end (machine_flush.c). After an
+ * error in the middle of an entry the two differ; the machine then refuses every further entry with that
+ * error. */
+#ifndef WP_ROUTER_MACHINE_INNER_H
+#define WP_ROUTER_MACHINE_INNER_H
+
+#include "base/names.h"
+#include "proto/frame.h"
+#include "router/state/machine.h"
+#include "router/state/tables/bodies.h"
+#include "router/state/tables/expiry.h"
+#include "router/state/tables/intern.h"
+#include "router/state/tables/keys.h"
+#include "router/state/tables/mailbox.h"
+#include "router/state/tables/outbox.h"
+#include "router/state/tables/seen.h"
+#include "router/state/tables/stream.h"
+
+#define WP_INDEX_SIZE_MAX                                                                                    \
+    (6u * 11u + 18u + 2u + WP_NAME_SIZE_MAX) /* RecordIndex: six numbers, id, sender                         \
+                                              */
+#define WP_DEVICE_DIRTY_RECORD 1u
+#define WP_DEVICE_DIRTY_CURSOR(lane) (2u << (lane))
+
+/* Whom a message is sealed for. */
+struct wp_key_for {
+    struct wp_slice user;
+    struct wp_slice device;
+    uint64_t key_id;
+};
+
+/* What an enrolled device has in place of a secret (machine_prekeys.c). */
+struct wp_one_time {
+    uint32_t id;
+    uint8_t key[32];
+};
+/* Which share of its store key the cluster keeps for a device, and who may have it (machine_share.c). */
+struct wp_share {
+    bool named; /* `id` and `proof` are there */
+    uint8_t id[16];
+    uint8_t proof[32];
+    uint8_t proof_before[32]; /* counts too until `proof` was used: the device may not have heard that it
+                                 changed */
+    bool changed;             /* there is one */
+    uint32_t wrong;           /* proofs since the last right one */
+    uint64_t wiped_ms;
+    uint64_t asked_ms; /* when the first administrator wanted it wiped */
+    char asked_by[WP_NAME_SIZE_MAX + 1];
+};
+
+struct wp_enrolled {
+    uint8_t sign_key[32];
+    uint64_t key_id;
+    struct wp_bytes *chain;  /* packed Chain */
+    struct wp_bytes *prekey; /* packed Signed; NULL = none yet */
+    uint32_t one_time_last;  /* highest id that ever came */
+    uint32_t one_time_count;
+    struct wp_one_time *one_time; /* ascending by id */
+    struct wp_share share;
+};
+
+/* Permission to enrol one device. Used ones are remembered for a while, so that nobody wonders. */
+struct wp_grant {
+    uint8_t key[32];
+    uint64_t expires_ms;
+    bool used;
+    struct wp_bytes *issuer; /* packed Signed; NULL once used */
+    struct wp_bytes *grant;
+};
+
+struct wp_device {
+    uint32_t number;
+    uint8_t dirty; /* WP_DEVICE_DIRTY_* */
+    bool inbox_subscribed;
+    bool receipts_subscribed;
+    bool warned;   /* its owner was told that it is idle */
+    bool inactive; /* holds no records; kept current by wp_mailbox_touch */
+    uint64_t created_ms;
+    uint64_t active_ms;
+    uint64_t epoch;
+    uint64_t locked_ms;           /* 0 = not locked */
+    uint64_t confirmed_ms;        /* when it confirmed its lock or wipe; 0 = not yet */
+    uint64_t token_ms;            /* of the last token taken */
+    uint64_t connection;          /* that it opened */
+    struct wp_enrolled *enrolled; /* NULL: it has a secret */
+    uint8_t secret_hash[WP_SECRET_HASH_SIZE];
+    struct wp_cursor cursors[WP_SEQUENCE_COUNT];
+    char name[]; /* NUL-terminated */
+};
+
+struct wp_mailbox {
+    struct wp_mailbox *dirty_next;
+    bool dirty;        /* on the dirty list */
+    bool dirty_record; /* RecordMailbox changed */
+    bool dirty_user;   /* RecordUser changed */
+    uint8_t user_size;
+    uint8_t kind;           /* enum wp_user_kind */
+    struct wp_bytes *rules; /* packed Rules of an integration; NULL: none */
+    uint8_t grant_count;
+    uint32_t number;
+    uint32_t next_device;
+    uint32_t device_count;
+    struct wp_device **devices; /* in the order of their numbers */
+    struct wp_grant *grants;    /* in no order */
+    uint64_t created_ms;
+    uint64_t epoch_floor;
+    uint64_t bytes;           /* of all messages kept */
+    uint64_t inactive_due_ms; /* no device turns inactive before */
+    struct wp_lane lanes[WP_SEQUENCE_COUNT];
+    char user[]; /* NUL-terminated */
+};
+
+struct wp_team {
+    uint64_t epoch;
+    uint64_t created_ms;
+    uint32_t *members; /* interned, ascending by name */
+    uint32_t member_count;
+    uint32_t member_capacity;
+    uint8_t name_size;
+    char name[]; /* NUL-terminated */
+};
+
+/* A message that ended, or a device that is idle: told to `sender` at the end of the entry. Names are
+ * borrowed for as long as the entry. */
+struct wp_ended {
+    uint32_t destination; /* shard of `sender` */
+    uint32_t ordinal;
+    struct wp_slice sender;
+    struct wp_slice person;
+    uint8_t id[WP_UUID_SIZE];
+    uint8_t state; /* Wp__ReceiptState */
+    int16_t error;
+    uint64_t time_ms;
+};
+
+/* Messages to delete that follow each other without a gap. */
+struct wp_delete_run {
+    struct wp_mailbox *mailbox; /* NULL = none */
+    uint32_t lane;
+    bool records; /* with records of their own */
+    uint64_t from;
+    uint64_t to;
+};
+
+struct wp_machine {
+    struct wp_store *store;
+    uint32_t shard;
+    int failed; /* error that stopped the machine */
+    struct wp_machine_limits limits;
+    bool limits_known; /* from the log */
+    uint64_t limits_version;
+    uint64_t applied_index;
+    uint64_t time_ms;
+
+    struct wp_names users;
+    struct wp_mailbox **mailboxes; /* number - 1 */
+    uint32_t mailbox_count;
+    uint32_t mailbox_capacity;
+    struct wp_names streams;
+    struct wp_names rates;
+    struct wp_seen *seen;
+    struct wp_expiry expiry;
+    struct wp_intern intern;
+    struct wp_names teams;
+    struct wp_bodies bodies;
+    uint64_t body_last; /* highest number given out */
+    struct wp_outbox outbox;
+    struct wp_audit_view audit;
+    uint64_t receipts;             /* rows kept */
+    uint64_t drops[WP_DROP_COUNT]; /* not replicated: for the operator */
+    uint64_t messages;
+    uint64_t bytes;
+    uint64_t devices;
+    uint32_t persons;        /* users that are not WP_USER_INTEGRATION */
+    uint64_t shares_version; /* not replicated: grows when a share or a wipe changes */
+
+    /* The entry being applied. */
+    struct wp_state_batch *batch;
+    struct wp_mailbox *dirty_mailboxes;
+    struct wp_buffer dirty_streams; /* struct wp_stream * */
+    struct wp_buffer seen_ids;      /* as RecordSeen.ids */
+    uint64_t seen_bucket;
+    uint64_t entry_index;
+    struct wp_delete_run run;
+    struct wp_buffer removals;                    /* struct wp_removal */
+    struct wp_buffer appended;                    /* struct wp_appended */
+    uint64_t appended_bytes;                      /* of their envelopes */
+    struct wp_buffer idle;                        /* struct wp_idle */
+    struct wp_buffer taken;                       /* struct wp_taken_key */
+    struct wp_buffer ended;                       /* struct wp_ended */
+    struct wp_buffer item;                        /* an outbox item being packed */
+    struct wp_buffer scratch;                     /* a value on its way into the batch */
+    struct wp_arena arena;                        /* of one command */
+    struct wp_key_for keys_for[WP_KEY_PARTS_MAX]; /* of the message being looked at */
+};
+
+/* --- machine_flush.c: records into the batch ---------------------------------------------------------------
+ */
+
+void wp_machine_mailbox_dirty(struct wp_machine *machine, struct wp_mailbox *mailbox);
+void wp_machine_device_dirty(
+    struct wp_machine *machine, struct wp_mailbox *mailbox, struct wp_device *device, uint8_t what);
+/* RecordMessage, under the key of a message or of a shared body. */
+int wp_machine_put_record(struct wp_machine *machine, const struct wp_key *key, uint64_t accepted_ms,
+    uint64_t expires_ms, struct wp_slice envelope);
+/* Packs `message` into the scratch buffer and puts it. WP_OK or WP_E_NOMEM. */
+int wp_machine_put_packed(
+    struct wp_machine *machine, const struct wp_key *key, const ProtobufCMessage *message);
+/* RecordIndex of a row; `is_new`: the first one. */
+void wp_machine_put_index(struct wp_machine *machine, const struct wp_mailbox *mailbox, uint32_t lane,
+    const struct wp_row *row, bool is_new);
+int wp_machine_put_rate(struct wp_machine *machine, const struct wp_rate *rate);
+int wp_machine_put_seen(
+    struct wp_machine *machine, uint64_t bucket, uint64_t sender, const uint8_t id[WP_UUID_SIZE]);
+/* Deletes the record (or lets go of the shared body) and the index of a message that leaves its lane, joining
+ * neighbours into ranges. */
+void wp_machine_delete_message(
+    struct wp_machine *machine, struct wp_mailbox *mailbox, uint32_t lane, const struct wp_row *row);
+/* Everything still owed to the batch. */
+int wp_machine_flush(struct wp_machine *machine);
+
+/* --- machine_holding.c: who holds a message, and when it goes
+ * ------------------------------------------------- */
+
+/* Notes devices that turned inactive by machine time and drops what only they held. First step of every
+ * command that looks at a mailbox. */
+void wp_mailbox_touch(struct wp_machine *machine, struct wp_mailbox *mailbox);
+/* The device showed itself. */
+void wp_mailbox_device_active(
+    struct wp_machine *machine, struct wp_mailbox *mailbox, struct wp_device *device);
+/* Erases the row from memory and store. */
+void wp_mailbox_drop(struct wp_machine *machine, struct wp_mailbox *mailbox, uint32_t lane, uint32_t index);
+/* Erases the row and tells the caller of apply that nobody gets it any more. WP_OK or WP_E_NOMEM. */
+int wp_mailbox_remove(struct wp_machine *machine, struct wp_mailbox *mailbox, uint32_t lane, uint32_t index);
+/* Keeps what slow devices hold within WP_MAILBOX_KEPT_FACTOR times the bounds. WP_OK or WP_E_NOMEM. */
+int wp_mailbox_trim(struct wp_machine *machine, struct wp_mailbox *mailbox);
+/* Drops the message when a device acknowledged it and no other holds it. */
+bool wp_mailbox_drop_if_free(
+    struct wp_machine *machine, struct wp_mailbox *mailbox, uint32_t lane, uint32_t index);
+/* The same for every message kept. */
+void wp_mailbox_sweep(struct wp_machine *machine, struct wp_mailbox *mailbox);
+/* What counts against the bounds: what the most advanced active device still has to get. */
+void wp_mailbox_backlog(const struct wp_mailbox *mailbox, uint64_t *ret_messages, uint64_t *ret_bytes);
+/* Whether the bounds leave room for a message of `size` bytes: WP_OK or WP_E_MAILBOX_FULL. */
+int wp_mailbox_room(struct wp_machine *machine, struct wp_mailbox *mailbox, uint32_t lane, uint64_t size);
+/* A new row at the tail of a sequence, which the caller of apply is told of; `row` has everything but
+ * `sequence`, which is set. With `envelope` (borrowed from the entry) its record is put too, unless the row
+ * names a shared body, which it holds from now on. WP_OK or WP_E_NOMEM. */
+int wp_mailbox_append(struct wp_machine *machine, struct wp_mailbox *mailbox, uint32_t lane,
+    struct wp_row *row, uint64_t accepted_ms, struct wp_slice envelope);
+/* Whether a heap entry is a message still kept, and where. */
+bool wp_machine_expiry_row(const struct wp_machine *machine, const struct wp_expiry_entry *entry,
+    struct wp_mailbox **ret_mailbox, uint32_t *ret_lane, uint32_t *ret_index);
+
+/* --- machine_ahead.c: hints that change nothing
+ * --------------------------------------------------------- */
+
+#define WP_AHEAD_COUNT 16u
+
+/* A message comes soon to this lane of these users, at most WP_AHEAD_COUNT. */
+void wp_machine_users_expect(
+    const struct wp_machine *machine, const struct wp_slice *users, uint32_t count, uint32_t lane);
+/* The next WP_AHEAD_COUNT commands are applied soon. */
+void wp_machine_commands_expect(const struct wp_machine *machine, struct wp_record_reader reader);
+
+/* --- machine_submit.c
+ * ----------------------------------------------------------------------------------------- */
+
+/* Drops the buckets of the duplicate window whose time is over, and with `want_room` what must go to take an
+ * id. */
+void wp_machine_seen_drop(struct wp_machine *machine, bool want_room);
+
+/* --- machine_receipt.c: how messages end, and who is told
+ * -------------------------------------------------------- */
+
+/* Notes an end; `id` is NULL with IDLE. WP_OK or WP_E_NOMEM. */
+int wp_machine_ended(struct wp_machine *machine, struct wp_slice sender, const uint8_t *id,
+    struct wp_slice person, Wp__ReceiptState state, int error);
+/* The same for a message that is kept. */
+int wp_machine_row_ended(struct wp_machine *machine, const struct wp_mailbox *mailbox,
+    const struct wp_row *row, Wp__ReceiptState state);
+/* Brings what ended in this entry to its senders or their outboxes. After the last command. */
+int wp_machine_ended_close(struct wp_machine *machine);
+/* A receipt for a user of this shard; nothing when no device of the user wants them. */
+int wp_machine_receipt_append(struct wp_machine *machine, const struct wp_ended *ended);
+
+/* --- machine_body.c: what the copies of a team message share
+ * --------------------------------------------------- */
+
+/* Puts a body under a new number; the caller holds it until wp_machine_body_release. WP_OK or WP_E_NOMEM. */
+int wp_machine_body_put(struct wp_machine *machine, uint64_t accepted_ms, uint64_t expires_ms,
+    struct wp_slice envelope, uint64_t *ret_number);
+/* One holder more. WP_OK or WP_E_NOMEM. */
+int wp_machine_body_hold(struct wp_machine *machine, uint64_t number);
+/* One holder less; the body goes with the last one. */
+void wp_machine_body_release(struct wp_machine *machine, uint64_t number);
+
+/* --- machine_sealing.c: bodies that only the recipient's devices can open
+ * ----------------------------------------------- */
+
+struct wp_sealed {
+    Wp__Sealing sealing;
+    struct wp_slice sender; /* the device whose own part may be missing */
+    struct wp_slice sender_device;
+    struct wp_slice envelope; /* packed */
+    uint32_t key_count;       /* of the machine's keys_for, once a person was asked about */
+    bool read;
+};
+/* Whether the devices of the mailbox, as they are now, can read the message: WP_OK, WP_E_NOT_SEALED,
+ * WP_E_STALE_DEVICES or WP_E_NO_DEVICE. One message at a time. */
+int wp_mailbox_sealed_check(
+    struct wp_machine *machine, const struct wp_mailbox *mailbox, struct wp_sealed *sealed);
+/* The envelope with the key parts for users of `shard` alone. Its size; written to `to` unless that is NULL.
+ */
+size_t wp_envelope_for_shard(
+    const struct wp_machine *machine, struct wp_slice envelope, uint32_t shard, uint8_t *to);
+/* Messages to a person that no device has or will get go back to their senders, who seal them anew. */
+int wp_mailbox_unreadable_return(struct wp_machine *machine, struct wp_mailbox *mailbox);
+
+/* --- machine_prekeys.c: what stands with an enrolled device
+ * ----------------------------------------------------------- */
+
+void wp_enrolled_destroy(struct wp_enrolled **enrolled);
+/* For loading. WP_OK, WP_E_NOMEM or WP_E_CORRUPT. */
+int wp_enrolled_load(struct wp_device *device, const Wp__RecordEnrolled *record);
+int wp_enrolled_one_time_load(struct wp_device *device, const Wp__OneTimeKey *key);
+/* RecordEnrolled, which has everything but the one-time keys. WP_OK or WP_E_NOMEM. */
+int wp_enrolled_put(
+    struct wp_machine *machine, const struct wp_mailbox *mailbox, const struct wp_device *device);
+void wp_enrolled_delete(
+    struct wp_machine *machine, const struct wp_mailbox *mailbox, const struct wp_device *device);
+
+/* --- machine_share.c
+ * ------------------------------------------------------------------------------------------ */
+
+/* The record points into `share` afterwards. */
+void wp_share_put(struct wp_share *share, Wp__RecordEnrolled *record);
+/* WP_OK or WP_E_CORRUPT. */
+int wp_share_load(struct wp_share *share, const Wp__RecordEnrolled *record);
+
+/* --- machine_enrol.c
+ * ------------------------------------------------------------------------------------------ */
+
+void wp_grants_destroy(struct wp_mailbox *mailbox);
+/* The grants go, also from the store. */
+void wp_grants_drop(struct wp_machine *machine, struct wp_mailbox *mailbox);
+int wp_grant_load(struct wp_mailbox *mailbox, const Wp__RecordGrant *record);
+
+/* --- machine_team.c
+ * ------------------------------------------------------------------------------------------- */
+
+/* A message for members of a team, at the shard that keeps it for them. */
+struct wp_team_message {
+    struct wp_sealed sealed;
+    struct wp_slice envelope; /* borrowed from the entry */
+    struct wp_slice sender;   /* likewise */
+    const uint8_t *id;
+    uint32_t first, end; /* members that it is for; only where the team is */
+    uint32_t lane;
+    uint64_t accepted_ms;
+    uint64_t expires_ms;
+    uint64_t body; /* 0 until the first copy; then held for the fan-out until wp_machine_team_close */
+    struct wp_slice members[WP_AHEAD_COUNT]; /* who was named and has not got it yet */
+    uint32_t member_count;
+};
+
+struct wp_slice wp_team_key(const void *team);
+struct wp_team *wp_machine_team(const struct wp_machine *machine, struct wp_slice name);
+bool wp_team_has(const struct wp_machine *machine, const struct wp_team *team, struct wp_slice user);
+/* For loading. WP_OK, WP_E_NOMEM or WP_E_CORRUPT. */
+int wp_machine_team_load(
+    struct wp_machine *machine, struct wp_slice name, uint64_t epoch, uint64_t created_ms);
+int wp_machine_member_load(struct wp_machine *machine, struct wp_slice team, struct wp_slice user);
+void wp_team_destroy(struct wp_team *team);
+/* The members behind the name `after` up to `until` ("": all): members [*ret_first, *ret_end). */
+void wp_team_part(const struct wp_machine *machine, const struct wp_team *team, const char *after,
+    const char *until, uint32_t *ret_first, uint32_t *ret_end);
+/* Queues the message for each of its members but the sender: here, or in the outbox towards the member's
+ * shard. */
+int wp_machine_team_send(
+    struct wp_machine *machine, const struct wp_team *team, struct wp_team_message *message);
+/* Queues it for one member of this shard or refuses it, which the sender is told: in their order, at the
+ * latest in wp_machine_team_close. `user` is borrowed until then. */
+int wp_machine_team_take(struct wp_machine *machine, struct wp_team_message *message, struct wp_slice user);
+/* After the last member of this shard. */
+int wp_machine_team_close(struct wp_machine *machine, struct wp_team_message *message);
+
+/* --- machine_outbox.c
+ * ----------------------------------------------------------------------------------------- */
+
+/* Shard of a user or team. */
+uint32_t wp_machine_shard_of(const struct wp_machine *machine, struct wp_slice name);
+uint64_t wp_machine_outbox_bytes_max(const struct wp_machine *machine);
+/* Adds an item. WP_OK or WP_E_NOMEM. */
+int wp_machine_outbox_add(
+    struct wp_machine *machine, uint32_t destination, struct wp_slice packed, uint32_t receipts);
+/* RecordOutbox and RecordWatermark of what changed. */
+void wp_machine_outbox_flush(struct wp_machine *machine);
+
+/* --- machine_users.c
+ * ------------------------------------------------------------------------------------------ */
+
+/* Key of a mailbox in `users`: the name. */
+struct wp_slice wp_mailbox_key(const void *mailbox);
+struct wp_mailbox *wp_machine_mailbox(const struct wp_machine *machine, uint64_t number);
+struct wp_mailbox *wp_machine_user(const struct wp_machine *machine, struct wp_slice user);
+struct wp_device *wp_mailbox_device(const struct wp_mailbox *mailbox, uint64_t number);
+struct wp_device *wp_mailbox_device_named(const struct wp_mailbox *mailbox, const char *name);
+/* Adds to memory; the caller stores. NULL: out of memory (or, for a mailbox, numbers used up). */
+struct wp_mailbox *wp_machine_mailbox_add(struct wp_machine *machine, struct wp_slice user);
+struct wp_device *wp_machine_device_add(
+    struct wp_machine *machine, struct wp_mailbox *mailbox, const char *name, uint32_t number);
+void wp_mailbox_destroy(struct wp_mailbox *mailbox);
+/* A new device of `mailbox`, its cursors not begun. NULL: out of memory. */
+struct wp_device *wp_mailbox_device_new(
+    struct wp_machine *machine, struct wp_mailbox *mailbox, const char *name);
+/* Where a sequence of a new device begins: with everything kept, or with what comes from now on. */
+void wp_device_begin(struct wp_mailbox *mailbox, struct wp_device *device, uint32_t lane, bool all);
+/* Why the device may not connect: WP_OK, WP_E_LOCKED or WP_E_WIPED. */
+int wp_device_barred(const struct wp_device *device);
+/* ATTACH of a device that was found. An error stops the machine. */
+int wp_device_attach(struct wp_machine *machine, struct wp_mailbox *mailbox, struct wp_device *device,
+    const Wp__CommandAttach *command, struct wp_result *result);
+
+/* --- machine_load.c
+ * ------------------------------------------------------------------------------------------- */
+
+int wp_machine_load(struct wp_machine *machine);
+
+/* --- machine_limits.c
+ * ----------------------------------------------------------------------------------------- */
+
+/* What the log brought replaces what was given at create. Before everything else is loaded. */
+int wp_machine_limits_load(struct wp_machine *machine);
+
+/* --- machine_rules.c
+ * ------------------------------------------------------------------------------------------- */
+
+/* Keeps a copy; empty: none. WP_OK or WP_E_NOMEM. */
+int wp_mailbox_rules_set(struct wp_mailbox *mailbox, struct wp_slice packed);
+/* Whether this user may write to the mailbox: WP_OK or WP_E_DENIED. */
+int wp_mailbox_sender_check(const struct wp_mailbox *mailbox, struct wp_slice sender);
+
+/* --- machine_audit.c
+ * ------------------------------------------------------------------------------------------- */
+
+/* Adds a record with the outcome of this entry's time; `outcome_error` WP_OK is "ok". WP_OK or WP_E_NOMEM. */
+int wp_machine_audit(
+    struct wp_machine *machine, const char *actor, const char *action, const char *object, int outcome_error);
+int wp_machine_audit_text(struct wp_machine *machine, const char *actor, const char *action,
+    const char *object, const char *outcome);
+int wp_machine_audit_load(struct wp_machine *machine);
+
+/* --- commands: WP_OK with the outcome in *result, or an error that stops the machine
+ * -------------------------- */
+
+int wp_apply_submit(struct wp_machine *machine, struct wp_slice payload, struct wp_result *result);
+int wp_apply_attach(struct wp_machine *machine, struct wp_slice payload, struct wp_result *result);
+int wp_apply_subscribe(struct wp_machine *machine, struct wp_slice payload, struct wp_result *result);
+int wp_apply_cursors(struct wp_machine *machine, struct wp_slice payload, struct wp_result *result);
+int wp_apply_expire(struct wp_machine *machine, struct wp_slice payload, struct wp_result *result);
+int wp_apply_user_add(struct wp_machine *machine, struct wp_slice payload, struct wp_result *result);
+int wp_apply_device_add(struct wp_machine *machine, struct wp_slice payload, struct wp_result *result);
+int wp_apply_device_remove(struct wp_machine *machine, struct wp_slice payload, struct wp_result *result);
+int wp_apply_team_add(struct wp_machine *machine, struct wp_slice payload, struct wp_result *result);
+int wp_apply_team_remove(struct wp_machine *machine, struct wp_slice payload, struct wp_result *result);
+int wp_apply_team_member_add(struct wp_machine *machine, struct wp_slice payload, struct wp_result *result);
+int wp_apply_team_member_remove(
+    struct wp_machine *machine, struct wp_slice payload, struct wp_result *result);
+int wp_apply_transfer_in(struct wp_machine *machine, struct wp_slice payload, struct wp_result *result);
+int wp_apply_outbox_advance(struct wp_machine *machine, struct wp_slice payload, struct wp_result *result);
+int wp_apply_idle_check(struct wp_machine *machine, struct wp_slice payload, struct wp_result *result);
+int wp_apply_user_rules(struct wp_machine *machine, struct wp_slice payload, struct wp_result *result);
+int wp_apply_audit(struct wp_machine *machine, struct wp_slice payload, struct wp_result *result);
+int wp_apply_limits(struct wp_machine *machine, struct wp_slice payload, struct wp_result *result);
+int wp_apply_grant_add(struct wp_machine *machine, struct wp_slice payload, struct wp_result *result);
+int wp_apply_device_enrol(struct wp_machine *machine, struct wp_slice payload, struct wp_result *result);
+int wp_apply_share_ask(struct wp_machine *machine, struct wp_slice payload, struct wp_result *result);
+int wp_apply_device_wipe(struct wp_machine *machine, struct wp_slice payload, struct wp_result *result);
+int wp_apply_device_confirm(struct wp_machine *machine, struct wp_slice payload, struct wp_result *result);
+int wp_apply_device_lock(struct wp_machine *machine, struct wp_slice payload, struct wp_result *result);
+int wp_apply_prekeys_put(struct wp_machine *machine, struct wp_slice payload, struct wp_result *result);
+int wp_apply_prekey_take(struct wp_machine *machine, struct wp_slice payload, struct wp_result *result);
+
+#endif

@@ -1,0 +1,101 @@
+/* A cluster in one process for tests of the agent's core: users with devices, mailboxes, keys, receipts and
+ * the rules of docs/device.md, and devices that can be cut off or killed between any two things that they
+ * say. Time stands still unless a test moves it. */
+#ifndef WP_TESTS_AGENT_RIG_H
+#define WP_TESTS_AGENT_RIG_H
+
+#include "client/core/parts.h"
+
+#define RIG_DEVICES_MAX 12u
+#define RIG_NOBODIES_MAX 1000u
+#define RIG_TEAM "nurses" /* everybody is in it but `outsider` */
+
+struct rig_event {
+    struct wp_connection_event event;
+    uint8_t *bytes; /* what its slices show */
+    struct rig_event *next;
+};
+
+/* A message or receipt that a device has to acknowledge. */
+struct rig_delivery {
+    struct rig_event *event;
+    bool done;
+};
+
+struct rig_device {
+    struct rig *rig;
+    char folder[64];
+    struct wp_identity identity;
+    struct wp_device_keys keys;
+    uint8_t store_key[WP_STORE_KEY_SIZE];
+    struct wp_core *core;
+    bool up, gone;
+    struct rig_event *first, **last; /* on their way to the device */
+    struct rig_delivery *box;
+    size_t box_size;
+    Wp__Chain *chain;
+    uint64_t key_id;
+    struct wp_buffer prekey;
+    Wp__OneTimeKey one_time[400];
+    size_t one_time_next, one_time_count;
+    uint8_t one_time_keys[400][WP_KEY_SIZE];
+    int say_left;   /* killed when it said so much more; -1: never */
+    json_t *events; /* what it told those who watch */
+    unsigned publishes;
+};
+
+struct rig {
+    uint64_t now_ms;
+    struct wp_sign_key root, issuer;
+    struct wp_buffer issuer_packed;
+    struct wp_arena arena;
+    struct rig_device devices[RIG_DEVICES_MAX];
+    unsigned count;
+    struct {
+        char sender[2 * (WP_NAME_SIZE_MAX + 1)]; /* and up to which member of a team it was */
+        uint8_t id[WP_UUID_SIZE];
+    } accepted[20000];
+    size_t accepted_count;
+    int refuse_with;         /* the next submit is refused so */
+    unsigned asks_refused;   /* so many questions are not taken by the connection */
+    const char *integration; /* a user of whom the cluster says so: plain bodies are for it alone */
+    char plain[100];         /* the last one */
+    unsigned parts_max;      /* devices that a letter is sealed for at a time; 0: as many as may be */
+    const char *outsider;    /* a user who is not in the team */
+    unsigned nobodies;       /* members of the team that are no users: "x000", "x001" ... */
+    char nobody[RIG_NOBODIES_MAX][16];
+    bool nobodies_silent; /* their shard has no leader: questions about them are not answered */
+    const char *folders;  /* where homes of new devices are */
+};
+
+struct rig *rig_create(void);
+void rig_destroy(struct rig *rig);
+/* A new device with its core, connected. */
+struct rig_device *rig_add(struct rig *rig, const char *user, const char *name);
+/* The cluster forgets it. */
+void rig_remove(struct rig_device *device);
+/* Delivers and commits until nobody has anything to say; restarts who was killed. */
+void rig_run(struct rig *rig);
+/* One event for one device, without a commit; and the same with one. */
+void rig_take(struct rig_device *device);
+bool rig_step(struct rig_device *device);
+void rig_up(struct rig_device *device);
+void rig_down(struct rig_device *device);
+/* The process ends without a word and starts again. */
+void rig_kill(struct rig_device *device);
+
+/* The cluster tells all devices of a sender what became of a message. */
+void rig_receipt(struct rig *rig, const char *sender, const uint8_t *id, const char *state,
+    const char *person, const char *error);
+
+/* Requests; the answer lives until the next one of any device. */
+json_t *rig_ask(struct rig_device *device, json_t *request, int *ret_error);
+void rig_send(struct rig_device *device, const char *to, const char *text);
+/* "state text|state text|..." of a chat, oldest first. */
+const char *rig_chat(struct rig_device *device, const char *chat);
+/* Whether it ever told its person that a message did not come. */
+bool rig_missed(const struct rig_device *device);
+/* Whether any file of the home has these bytes. */
+bool rig_home_has(const struct rig_device *device, const char *bytes);
+
+#endif

@@ -1,0 +1,382 @@
+/* A letter to a large team leaves in parts: here for two devices at a time. Whatever happens between any two
+ * of them, each device of each member has it once. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <stdio.h>
+#include <string.h>
+
+#include <cmocka.h>
+
+#include "base/error.h"
+#include "base/prng.h"
+#include "tests/unit/client/agent_rig.h"
+
+static struct rig *team_rig(void)
+{
+    struct rig *rig = rig_create();
+    rig->parts_max = 2;
+    rig->folders = "/dev/shm"; /* many runs: nothing here depends on a disk */
+    return rig;
+}
+
+/* How often a device shows a text in the team's chat. */
+static unsigned shown(struct rig_device *device, const char *text)
+{
+    unsigned count = 0;
+    char list[1 << 16], *rest = list;
+    snprintf(list, sizeof list, "%s", rig_chat(device, "#" RIG_TEAM));
+    for (char *message; (message = strsep(&rest, "|"));) {
+        const char *its_text = strchr(message, ' ');
+        count += its_text && strcmp(its_text + 1, text) == 0;
+    }
+    return count;
+}
+
+static json_t *last_message(struct rig_device *device)
+{
+    json_t *answer = rig_ask(
+        device, json_pack("{s:s, s:s, s:i}", "do", "messages", "chat", "#" RIG_TEAM, "count", 1), NULL);
+    return json_array_get(json_object_get(answer, "messages"), 0);
+}
+
+static const char *state_of(json_t *message, const char *user)
+{
+    json_t *person;
+    size_t i;
+    json_array_foreach(json_object_get(message, "people"), i, person)
+    {
+        if (strcmp(json_string_value(json_object_get(person, "person")), user) == 0) {
+            return json_string_value(json_object_get(person, "state"));
+        }
+    }
+    return "not there";
+}
+
+static void parts_reach_everybody_once(void **state)
+{
+    (void)state;
+    static const char *const users[] = {"eva", "bob", "dia", "cem"};
+    struct rig *rig = team_rig();
+    struct rig_device *ann = rig_add(rig, "ann", "phone"), *own = rig_add(rig, "ann", "tablet"), *others[6];
+    for (unsigned i = 0; i < 4; i++) {
+        others[i] = rig_add(rig, users[i], "phone");
+    }
+    others[4] = rig_add(rig, "bob", "tablet");
+    others[5] = rig_add(rig, "fay", "phone");
+    rig_down(ann); /* and asks for the person's own devices when it is back */
+    rig_up(ann);
+    rig_run(rig);
+    unsigned before = ann->publishes;
+    rig_send(ann, "#" RIG_TEAM, "hello");
+    rig_run(rig);
+    assert_int_equal(ann->publishes - before, 4); /* bob, cem and dia, eva and fay, and the copy */
+    for (unsigned i = 0; i < 6; i++) {
+        assert_string_equal(rig_chat(others[i], "#" RIG_TEAM), "new hello");
+    }
+    assert_string_equal(rig_chat(ann, "#" RIG_TEAM), "delivered hello");
+    json_t *message = last_message(own); /* it knows the one id that all parts have */
+    assert_int_equal(json_array_size(json_object_get(message, "people")), 5);
+    assert_string_equal(state_of(message, "bob"), "delivered");
+    assert_string_equal(state_of(message, "fay"), "delivered");
+    rig_destroy(rig);
+}
+
+static void a_new_device_in_any_part_gets_it_alone(void **state)
+{
+    (void)state;
+    static const char *const users[] = {"bob", "cem", "dia", "eva"};
+    for (unsigned i = 0; i < 4; i++) {
+        struct rig *rig = team_rig();
+        struct rig_device *ann = rig_add(rig, "ann", "phone");
+        for (unsigned j = 0; j < 4; j++) {
+            rig_add(rig, users[j], "phone");
+        }
+        rig_send(ann, "#" RIG_TEAM, "one");
+        rig_run(rig);
+        struct rig_device *fresh = rig_add(rig, users[i], "new"); /* the sender has not heard of it */
+        rig_send(ann, "#" RIG_TEAM, "two");
+        rig_run(rig);
+        assert_string_equal(rig_chat(fresh, "#" RIG_TEAM), "new two");
+        for (unsigned j = 1; j < 5; j++) {
+            assert_string_equal(rig_chat(&rig->devices[j], "#" RIG_TEAM), "new one|new two");
+        }
+        rig_destroy(rig);
+    }
+}
+
+static void who_left_the_team_gets_nothing_more(void **state)
+{
+    (void)state;
+    struct rig *rig = team_rig();
+    struct rig_device *ann = rig_add(rig, "ann", "phone"), *bob = rig_add(rig, "bob", "phone");
+    struct rig_device *cem = rig_add(rig, "cem", "phone"), *dia = rig_add(rig, "dia", "phone");
+    rig_send(ann, "#" RIG_TEAM, "one");
+    rig_run(rig);
+    rig->outsider = "bob";
+    rig_send(ann, "#" RIG_TEAM, "two"); /* the sender still lists him */
+    rig_run(rig);
+    rig->now_ms += 600 * 1000;
+    rig_send(ann, "#" RIG_TEAM, "three"); /* and now it does not */
+    rig_run(rig);
+    assert_string_equal(rig_chat(bob, "#" RIG_TEAM), "new one");
+    assert_string_equal(rig_chat(cem, "#" RIG_TEAM), "new one|new two|new three");
+    assert_string_equal(rig_chat(dia, "#" RIG_TEAM), "new one|new two|new three");
+    rig_destroy(rig);
+}
+
+/* The first part was accepted when the second is refused for good. */
+static void a_refusal_half_way_names_those_who_lack_it(void **state)
+{
+    (void)state;
+    static const char *const users[] = {"bob", "cem", "dia", "eva"};
+    struct rig *rig = team_rig();
+    struct rig_device *ann = rig_add(rig, "ann", "phone");
+    for (unsigned i = 0; i < 4; i++) {
+        rig_add(rig, users[i], "phone");
+    }
+    struct rig_device *own = rig_add(rig, "ann", "tablet");
+    rig_down(ann); /* and asks for the person's own devices when it is back */
+    rig_up(ann);
+    rig_send(ann, "#" RIG_TEAM, "one");
+    rig_run(rig);
+    unsigned before = ann->publishes;
+    rig_send(ann, "#" RIG_TEAM, "two");
+    while (ann->publishes == before) {
+        rig_step(ann);
+    }
+    rig->refuse_with = WP_E_DENIED;
+    rig_run(rig);
+    json_t *message = last_message(ann);
+    assert_string_equal(state_of(message, "bob"), "delivered");
+    assert_string_equal(state_of(message, "cem"), "delivered");
+    assert_string_equal(state_of(message, "dia"), "refused");
+    assert_string_equal(state_of(message, "eva"), "refused");
+    assert_string_equal(json_string_value(json_object_get(message, "state")), "delivered");
+    assert_int_equal(shown(&rig->devices[1], "two"), 1);
+    assert_int_equal(shown(&rig->devices[4], "two"), 0);
+    assert_int_equal(shown(own, "two"), 1);
+    rig_destroy(rig);
+}
+
+/* Of very many people lists have numbers, and those whom it did not reach; the message alone has everybody.
+ */
+static void very_many_people(void **state)
+{
+    (void)state;
+    struct rig *rig = team_rig();
+    struct rig_device *ann = rig_add(rig, "ann", "phone"), *bob = rig_add(rig, "bob", "phone");
+    struct rig_device *zoe = rig_add(rig, "zoe", "phone");
+    rig->nobodies = RIG_NOBODIES_MAX;
+    rig_send(ann, "#" RIG_TEAM, "hello");
+    rig_run(rig);
+    assert_string_equal(rig_chat(bob, "#" RIG_TEAM), "new hello");
+    assert_string_equal(rig_chat(zoe, "#" RIG_TEAM), "new hello");
+    json_t *message = json_incref(last_message(ann)), *reach = json_object_get(message, "reach");
+    assert_int_equal(json_integer_value(json_object_get(reach, "all")), RIG_NOBODIES_MAX + 2);
+    assert_int_equal(json_integer_value(json_object_get(reach, "delivered")), 2);
+    assert_int_equal(json_integer_value(json_object_get(reach, "failed")), RIG_NOBODIES_MAX);
+    assert_int_equal(json_array_size(json_object_get(message, "people")), WP_PEOPLE_SHOWN);
+    json_t *answer =
+        rig_ask(ann, json_pack("{s:s, s:O}", "do", "message", "id", json_object_get(message, "id")), NULL);
+    json_decref(message);
+    message = json_object_get(answer, "message");
+    assert_int_equal(json_array_size(json_object_get(message, "people")), RIG_NOBODIES_MAX + 2);
+    assert_string_equal(state_of(message, "zoe"), "delivered");
+    assert_string_equal(state_of(message, "x999"), "refused");
+    rig_destroy(rig);
+}
+
+/* One team has members in a shard without a leader; another, whose members are known, does not wait for it.
+ */
+static void unanswered_questions_hold_no_other_team_back(void **state)
+{
+    (void)state;
+    struct rig *rig = team_rig();
+    struct rig_device *ann = rig_add(rig, "ann", "phone"), *bob = rig_add(rig, "bob", "phone");
+    struct rig_device *cem = rig_add(rig, "cem", "phone");
+    rig->parts_max = ann->core->parts_max = 100;
+    rig_send(ann, "#" RIG_TEAM, "one");
+    rig_run(rig);
+    rig->nobodies = 50;
+    rig->nobodies_silent = true;
+    rig_send(ann, "#everybody", "many");
+    rig_run(rig);
+    rig_send(ann, "#" RIG_TEAM, "two");
+    rig_run(rig);
+    assert_string_equal(rig_chat(bob, "#" RIG_TEAM), "new one|new two");
+    assert_string_equal(rig_chat(ann, "#everybody"), "waiting many");
+    struct rig_device *dia = rig_add(rig, "dia", "phone"); /* and people who are not known can be asked for */
+    rig_send(ann, "dia", "three");
+    rig_run(rig);
+    assert_string_equal(rig_chat(dia, "@ann"), "new three");
+    rig->nobodies_silent = false;
+    rig_down(ann);
+    rig_up(ann);
+    rig_run(rig);
+    assert_string_equal(rig_chat(cem, "#" RIG_TEAM), "new one|new two|new many");
+    rig_destroy(rig);
+}
+
+/* What came in one turn changes a message once, and programs are told once. */
+static void receipts_of_a_turn_are_one_change(void **state)
+{
+    (void)state;
+    struct rig *rig = team_rig();
+    struct rig_device *ann = rig_add(rig, "ann", "phone");
+    for (unsigned i = 0; i < 6; i++) {
+        char name[8];
+        snprintf(name, sizeof name, "m%u", i);
+        rig_down(rig_add(rig, name, "phone"));
+    }
+    rig_send(ann, "#" RIG_TEAM, "hello");
+    for (unsigned i = 0; i < 200; i++) {
+        rig_step(ann);
+    }
+    assert_string_equal(rig_chat(ann, "#" RIG_TEAM), "sent hello");
+    for (unsigned i = 1; i < 7; i++) {
+        rig_up(&rig->devices[i]);
+        while (rig->devices[i].first) {
+            rig_step(&rig->devices[i]);
+        }
+    }
+    json_array_clear(ann->events);
+    while (ann->first) {
+        rig_take(ann);
+    }
+    assert_int_equal(wp_core_turn(ann->core), WP_OK);
+    assert_int_equal(json_array_size(ann->events), 1);
+    assert_string_equal(rig_chat(ann, "#" RIG_TEAM), "delivered hello");
+    rig_destroy(rig);
+}
+
+/* False when the sender said less than `said` things in all. */
+static bool kill_after(int said)
+{
+    static const char *const users[] = {"bob", "cem", "dia", "eva", "fay"};
+    struct rig *rig = team_rig();
+    struct rig_device *ann = rig_add(rig, "ann", "phone");
+    for (unsigned i = 0; i < 5; i++) {
+        rig_add(rig, users[i], "phone");
+    }
+    ann->say_left = said;
+    rig_send(ann, "#" RIG_TEAM, "one");
+    rig_send(ann, "#" RIG_TEAM, "two");
+    rig_run(rig);
+    bool reached = ann->say_left == -1;
+    for (unsigned i = 1; i < 6; i++) {
+        assert_string_equal(rig_chat(&rig->devices[i], "#" RIG_TEAM), "new one|new two");
+    }
+    assert_string_equal(rig_chat(ann, "#" RIG_TEAM), "delivered one|delivered two");
+    rig_destroy(rig);
+    return reached;
+}
+
+static void killed_between_any_two_things_it_says(void **state)
+{
+    (void)state;
+    int said = 1;
+    while (kill_after(said)) {
+        said++;
+    }
+    assert_true(said > 15);
+}
+
+/* One random history: members and devices come and go, everybody is killed and cut off. */
+static void schedule_run(uint64_t seed)
+{
+    static const char *const users[] = {"bob", "cem", "dia", "eva"};
+    enum { COUNT = 25 };
+    struct rig *rig = team_rig();
+    struct rig_device *ann = rig_add(rig, "ann", "phone");
+    unsigned there_since[RIG_DEVICES_MAX] = {0};
+    struct wp_prng prng;
+    wp_prng_init(&prng, seed);
+    for (unsigned i = 0; i < 4; i++) {
+        rig_add(rig, users[i], "phone");
+    }
+    for (unsigned i = 0; i < COUNT; i++) {
+        char text[8], name[8];
+        struct rig_device *hit = &rig->devices[wp_prng_below(&prng, rig->count)];
+        snprintf(text, sizeof text, "t%u", i);
+        rig->now_ms += 1000;
+        rig_send(ann, "#" RIG_TEAM, text);
+        switch (hit->gone ? 9 : wp_prng_below(&prng, 8)) {
+        case 0:
+            hit->say_left = 1 + (int)wp_prng_below(&prng, 12);
+            break;
+        case 1:
+            rig_kill(hit);
+            break;
+        case 2:
+            rig_down(hit);
+            rig_up(hit);
+            break;
+        case 3: /* a new device of a member, or a new member */
+            if (rig->count < RIG_DEVICES_MAX) {
+                snprintf(name, sizeof name, "n%u", i);
+                there_since[rig->count] = i + 1;
+                bool joins = wp_prng_below(&prng, 2);
+                rig_add(rig, joins ? name : users[wp_prng_below(&prng, 4)], name);
+            }
+            break;
+        case 4: /* an old one goes; each member keeps one */
+            if (strcmp(hit->identity.device, "phone") != 0) {
+                rig_remove(hit);
+            }
+            break;
+        default:
+            for (uint64_t steps = wp_prng_below(&prng, 30); steps > 0; steps--) {
+                rig_step(hit->gone ? ann : hit);
+            }
+        }
+    }
+    for (unsigned i = 0; i < rig->count; i++) {
+        rig->devices[i].say_left = -1;
+    }
+    for (unsigned i = 0; i < 3; i++) {
+        rig_run(rig);
+        rig->now_ms += 30000; /* what was refused is tried again */
+    }
+    for (unsigned i = 1; i < rig->count; i++) {
+        if (rig_missed(&rig->devices[i])) {
+            fail_msg("seed %llu: %s/%s misses what nobody kept back", (unsigned long long)seed,
+                rig->devices[i].identity.user, rig->devices[i].identity.device);
+        }
+        for (unsigned j = there_since[i]; j < COUNT && !rig->devices[i].gone; j++) {
+            char text[8];
+            snprintf(text, sizeof text, "t%u", j);
+            if (shown(&rig->devices[i], text) != 1) {
+                fail_msg("seed %llu: %s/%s shows %s %u times", (unsigned long long)seed,
+                    rig->devices[i].identity.user, rig->devices[i].identity.device, text,
+                    shown(&rig->devices[i], text));
+            }
+        }
+    }
+    rig_destroy(rig);
+}
+
+static void random_histories(void **state)
+{
+    (void)state;
+    for (uint64_t seed = 1; seed <= 15; seed++) {
+        schedule_run(seed);
+    }
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(parts_reach_everybody_once),
+        cmocka_unit_test(a_new_device_in_any_part_gets_it_alone),
+        cmocka_unit_test(who_left_the_team_gets_nothing_more),
+        cmocka_unit_test(a_refusal_half_way_names_those_who_lack_it),
+        cmocka_unit_test(very_many_people),
+        cmocka_unit_test(unanswered_questions_hold_no_other_team_back),
+        cmocka_unit_test(receipts_of_a_turn_are_one_change),
+        cmocka_unit_test(killed_between_any_two_things_it_says),
+        cmocka_unit_test(random_histories),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

@@ -1,0 +1,1094 @@
+/* `wardpost chat` as a story: what the agent says goes in, the whole screen comes out as text. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <time.h>
+
+#include <cmocka.h>
+
+#include "base/error.h"
+#include "client/cli/chat.h"
+#include "client/cli/text.h"
+
+#define MINUTE_MS 60000ull
+#define NOW_MS (1797775200000ull) /* Sunday 2026-12-20 14:00 UTC */
+
+static struct wp_chat *chat;
+static struct wp_canvas canvas;
+static char asked[64][256]; /* requests since the last `serve`, as JSON */
+static unsigned asked_count;
+static json_t *store; /* messages of the agent, oldest first */
+static bool online;
+
+static json_t *story(const char *text)
+{
+    json_error_t error;
+    json_t *value = json_loads(text, 0, &error);
+    if (!value) {
+        fail_msg("%s in %s", error.text, text);
+    }
+    return value;
+}
+
+/* A message `minutes` before now; `more` has further members. */
+static json_t *message(int key, const char *from, const char *text, int minutes, const char *more)
+{
+    json_t *row = story(more);
+    bool mine = strcmp(from, "alice") == 0;
+    json_t *rest =
+        json_pack("{s:i, s:s, s:s, s:b, s:s, s:I, s:s, s:s, s:s}", "key", key, "chat", "@bob", "from", from,
+            "mine", mine, "text", text, "time", (json_int_t)(NOW_MS - (uint64_t)minutes * MINUTE_MS), "lane",
+            "routine", "sealing", "device", "state", mine ? "sent" : "read");
+    json_object_update_missing(row, rest);
+    json_decref(rest);
+    return row;
+}
+
+static void has(json_t *row)
+{
+    json_array_append_new(store, row);
+}
+
+static bool is(const json_t *row, const char *name, const char *value)
+{
+    const char *text = json_string_value(json_object_get(row, name));
+    return text && strcmp(text, value) == 0;
+}
+
+/* How many messages the agent has as new; in `lane`, or NULL: in all. */
+static int unread(const char *lane)
+{
+    int count = 0;
+    const json_t *row;
+    size_t i;
+    json_array_foreach(store, i, row)
+    {
+        count += is(row, "state", "new") && (!lane || is(row, "lane", lane));
+    }
+    return count;
+}
+
+static void was_read(const json_t *request)
+{
+    json_int_t from = json_integer_value(json_object_get(request, "from")),
+               until = json_integer_value(json_object_get(request, "until"));
+    json_t *row;
+    size_t i;
+    json_array_foreach(store, i, row)
+    {
+        json_int_t key = json_integer_value(json_object_get(row, "key"));
+        if (is(row, "state", "new") && key >= from && key <= until) {
+            json_object_set_new(row, "state", json_string("read"));
+        }
+    }
+}
+
+static json_t *answer_of(const json_t *request)
+{
+    const char *verb = json_string_value(json_object_get(request, "do"));
+    if (strcmp(verb, "read") == 0) {
+        was_read(request);
+        return json_object();
+    }
+    if (strcmp(verb, "state") == 0) {
+        return json_pack("{s:s, s:b, s:s, s:I, s:i}", "user", "alice", "online", online, "why",
+            "no gateway answers", "since", (json_int_t)(NOW_MS - 30 * MINUTE_MS), "waiting", online ? 0 : 2);
+    }
+    if (strcmp(verb, "chats") == 0) {
+        return json_pack("{s:[{s:s, s:i, s:b, s:O}, {s:s, s:i, s:o}]}", "chats", "chat", "@bob", "unread",
+            unread(NULL), "stat", unread("stat") > 0, "last",
+            json_array_get(store, json_array_size(store) - 1), "chat", "#icu", "unread", 3, "last",
+            message(900, "dora", "late", 24 * 60, "{}"));
+    }
+    if (strcmp(verb, "contacts") == 0) {
+        return story("{\"contacts\": [{\"user\": \"bob\", \"verified\": true}, {\"user\": \"carla\"}]}");
+    }
+    json_t *messages = json_array(), *row;
+    const char *sought = json_string_value(json_object_get(request, "text"));
+    json_int_t before = json_integer_value(json_object_get(request, "before"));
+    size_t i;
+    json_array_foreach(store, i, row)
+    {
+        if (strcmp(verb, "messages") == 0 &&
+            (!before || json_integer_value(json_object_get(row, "key")) < before)) {
+            json_array_append_new(messages, json_deep_copy(row));
+        }
+    }
+    for (size_t k = json_array_size(store); strcmp(verb, "search") == 0 && k > 0; k--) {
+        row = json_array_get(store, k - 1);
+        if (strstr(json_string_value(json_object_get(row, "text")), sought)) {
+            json_array_append(messages, row);
+        }
+    }
+    while (json_array_size(messages) > (size_t)json_integer_value(json_object_get(request, "count"))) {
+        json_array_remove(messages, 0);
+    }
+    return json_pack("{s:o}", "messages", messages);
+}
+
+/* Answers everything that is asked, except messages to be sent. */
+static void serve(void)
+{
+    asked_count = 0;
+    for (json_t *request; (request = wp_chat_request(chat)); json_decref(request)) {
+        char *text = json_dumps(request, JSON_COMPACT);
+        assert_true(asked_count < 64);
+        snprintf(asked[asked_count++], sizeof asked[0], "%s", text);
+        free(text);
+        if (strcmp(json_string_value(json_object_get(request, "do")), "send") != 0) {
+            json_t *answer = answer_of(request);
+            wp_chat_answer(chat, request, WP_OK, "", answer);
+            json_decref(answer);
+        }
+    }
+}
+
+/* The agent has another message and tells so. */
+static void arrives(json_t *row)
+{
+    json_t *event = json_pack("{s:s, s:o}", "event", "message", "message", json_deep_copy(row));
+    has(row);
+    wp_chat_event(chat, event);
+    json_decref(event);
+}
+
+static bool was_asked(const char *text)
+{
+    for (unsigned i = 0; i < asked_count; i++) {
+        if (strcmp(asked[i], text) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void screen_is(unsigned rows, unsigned columns, const char *wanted)
+{
+    assert_int_equal(wp_canvas_reset(&canvas, rows, columns), WP_OK);
+    wp_chat_draw(chat, &canvas, NOW_MS);
+    char *text = wp_canvas_text(&canvas);
+    assert_string_equal(text, wanted);
+    free(text);
+}
+
+static bool shows(unsigned rows, unsigned columns, const char *part)
+{
+    assert_int_equal(wp_canvas_reset(&canvas, rows, columns), WP_OK);
+    wp_chat_draw(chat, &canvas, NOW_MS);
+    char *text = wp_canvas_text(&canvas);
+    bool found = strstr(text, part) != NULL;
+    free(text);
+    return found;
+}
+
+static void type(const char *text)
+{
+    for (; *text; text++) {
+        wp_chat_key(chat, (uint32_t)(uint8_t)*text);
+    }
+}
+
+static void begin(const char *open)
+{
+    assert_int_equal(wp_chat_create(open, &chat), WP_OK);
+    serve();
+}
+
+static void a_conversation_shows_days_lanes_ticks_and_marks(void **state)
+{
+    (void)state;
+    has(message(1, "bob", "Can you take the night shift?", 25 * 60, "{}"));
+    has(message(2, "alice", "Yes.", 24 * 60 + 55, "{\"state\": \"read\"}"));
+    has(message(3, "bob", "bed 4: heart rate 38", 9, "{\"lane\": \"stat\"}"));
+    has(message(4, "alice", "coming", 8, "{\"state\": \"delivered\", \"lane\": \"urgent\"}"));
+    has(message(5, "bob", "from the pager", 7, "{\"sealing\": \"gateway\"}"));
+    has(message(6, "bob", "from the old system", 6, "{\"sealing\": \"plain\"}"));
+    has(message(7, "alice", "and now", 5,
+        "{\"state\": \"refused\", \"error\": \"mailbox-full\", \"reason\": \"the mailbox is full\"}"));
+    has(message(8, "bob", "", 4, "{\"state\": \"unreadable\"}"));
+    begin("@bob");
+    screen_is(20, 72,
+        " bob  ✓ verified                     3 unread elsewhere  you are online\n"
+        "\n"
+        "\n"
+        "\n"
+        "\n"
+        " ──────────────────────── Saturday 2026-12-19 ─────────────────────────\n"
+        " 13:00 bob Can you take the night shift?\n"
+        " 13:05 you Yes.  ✓✓ read\n"
+        " ───────────────────────── Sunday 2026-12-20 ──────────────────────────\n"
+        " 13:51 bob  STAT  bed 4: heart rate 38\n"
+        " 13:52 you urgent coming  ✓✓ delivered\n"
+        " 13:53 bob from the pager  sealed on the way\n"
+        " 13:54 bob from the old system  not encrypted\n"
+        " 13:55 you and now\n"
+        "           ✗ not delivered: the mailbox is full; send it again later,\n"
+        "           or call\n"
+        " 13:56 bob (this device cannot open the message; ask the sender to send\n"
+        "           it again)\n"
+        " routine>\n"
+        " Enter sends  Tab urgent  PgUp older  Esc chats  Ctrl-C ends\n");
+}
+
+static void offline_says_since_when_and_how_many_wait(void **state)
+{
+    (void)state;
+    has(message(1, "bob", "hello", 60, "{}"));
+    online = false;
+    begin("@bob");
+    assert_true(shows(24, 80, "offline since 13:30, 2 messages wait (no gateway answers)"));
+    assert_false(shows(24, 80, "you are online"));
+    json_t *event = story("{\"event\": \"state\", \"online\": true}");
+    wp_chat_event(chat, event);
+    json_decref(event);
+    assert_false(shows(24, 80, "offline"));
+}
+
+static void what_is_new_stands_below_a_line_and_is_read(void **state)
+{
+    (void)state;
+    has(message(1, "bob", "old", 60, "{}"));
+    has(message(2, "bob", "first new", 50, "{\"state\": \"new\"}"));
+    has(message(3, "bob", "second new", 40, "{\"state\": \"new\"}"));
+    begin("@bob");
+    assert_int_equal(unread(NULL), 2);
+    screen_is(9, 60,
+        " bob  ✓ verified         3 unread elsewhere  you are online\n"
+        "\n"
+        " ─────────────────── Sunday 2026-12-20 ────────────────────\n"
+        " 13:00 bob old\n"
+        " ────────────────────────── new ───────────────────────────\n"
+        " 13:10 bob first new\n"
+        " 13:20 bob second new\n"
+        " routine>\n"
+        " Enter sends  Tab urgent  PgUp older  Esc chats  Ctrl-C ends\n");
+    serve(); /* now it was on the screen */
+    assert_true(was_asked("{\"do\":\"read\",\"chat\":\"@bob\",\"from\":2,\"until\":3}"));
+}
+
+static void many_new_messages_begin_with_the_first_of_them(void **state)
+{
+    (void)state;
+    char text[32];
+    for (int i = 1; i <= 50; i++) {
+        snprintf(text, sizeof text, "number %d", i);
+        has(message(i, "bob", text, 0, i > 10 ? "{\"state\": \"new\"}" : "{}"));
+    }
+    begin("@bob");
+    screen_is(8, 60,
+        " bob  ✓ verified         3 unread elsewhere  you are online\n"
+        " ────────────────────────── new ───────────────────────────\n"
+        " 14:00 bob number 11\n"
+        " 14:00 bob number 12\n"
+        " 14:00 bob number 13\n"
+        " 14:00 bob number 14\n"
+        " routine>\n"
+        " 36 new below: PgDn\n");
+    serve();
+    assert_true(was_asked("{\"do\":\"read\",\"chat\":\"@bob\",\"from\":11,\"until\":14}"));
+    type("yes"); /* an answer shows the end, and what was jumped over stays new */
+    wp_chat_key(chat, WP_KEY_ENTER);
+    assert_true(shows(8, 60, "number 50\n routine>\n 31 new above: PgUp\n"));
+    serve();
+    assert_true(was_asked("{\"do\":\"read\",\"chat\":\"@bob\",\"from\":46,\"until\":50}"));
+    assert_int_equal(unread(NULL), 31);
+    for (int i = 0; i < 12; i++) {
+        wp_chat_key(chat, WP_KEY_PAGE_UP);
+        shows(8, 60, "");
+    }
+    serve();
+    assert_int_equal(unread(NULL), 0);
+}
+
+static void a_conversation_opens_with_the_first_new_message_each_time(void **state)
+{
+    (void)state;
+    char text[32];
+    has(message(1, "bob", "old", 60, "{}"));
+    begin("@bob");
+    assert_true(shows(24, 80, "old\n"));
+    wp_chat_key(chat, WP_KEY_ESCAPE);
+    for (int i = 2; i <= 41; i++) {
+        snprintf(text, sizeof text, "number %d", i);
+        arrives(message(i, "bob", text, 0, "{\"state\": \"new\"}"));
+    }
+    serve();
+    wp_chat_key(chat, WP_KEY_ENTER);
+    assert_true(shows(24, 80, " new ─"));
+    assert_true(shows(24, 80, "number 2\n"));
+    serve();
+    assert_int_equal(unread(NULL), 40 - 20);
+}
+
+static void has_new(int first, int last)
+{
+    char text[32];
+    for (int i = first; i <= last; i++) {
+        snprintf(text, sizeof text, "number %d", i);
+        has(message(i, "bob", text, 0, "{\"state\": \"new\"}"));
+    }
+}
+
+static void draw_and_serve(void)
+{
+    for (int i = 0; i < 3; i++) {
+        shows(24, 80, "");
+        serve();
+    }
+}
+
+/* Also when the oldest message that is asked for is the person's own, or was read. */
+static void more_new_messages_than_are_asked_for_are_shown_from_the_first_on(void **state)
+{
+    (void)state;
+    has_new(1, 140);
+    has(message(141, "alice", "an answer", 0, "{}"));
+    has_new(142, 200);
+    begin("@bob");
+    draw_and_serve();
+    assert_true(shows(24, 80, "number 1\n"));
+    assert_int_equal(unread(NULL), 199 - 19);
+}
+
+static void what_came_while_the_agent_was_away_is_shown_from_the_first_on(void **state)
+{
+    (void)state;
+    has(message(1, "bob", "old", 60, "{}"));
+    begin("@bob");
+    assert_true(shows(24, 80, "old\n"));
+    has_new(2, 200);
+    wp_chat_refresh(chat);
+    serve();
+    draw_and_serve();
+    assert_true(shows(24, 80, "number 2\n"));
+    assert_int_equal(unread(NULL), 199 - 20);
+}
+
+/* So many that the first of them are not kept here. */
+static void a_stat_message_before_a_flood_is_told(void **state)
+{
+    (void)state;
+    has(message(1, "bob", "old", 60, "{}"));
+    begin("@bob");
+    assert_true(shows(24, 80, "old\n"));
+    arrives(message(2, "bob", "come now", 0, "{\"state\": \"new\", \"lane\": \"stat\"}"));
+    for (int i = 3; i <= 600; i++) {
+        arrives(message(i, "bob", "something else", 0, "{\"state\": \"new\"}"));
+    }
+    serve();
+    assert_true(shows(24, 80, "\n  STAT  unread above: PgUp\n"));
+    serve();
+    assert_int_equal(unread("stat"), 1);
+    wp_chat_key(chat, WP_KEY_ESCAPE);
+    wp_chat_key(chat, WP_KEY_ENTER);
+    draw_and_serve();
+    assert_true(shows(24, 80, "come now\n"));
+    assert_int_equal(unread("stat"), 0);
+}
+
+/* As when the connection comes back: all of them between two looks at the screen. */
+static void a_stat_message_that_others_moved_off_the_screen_stays_new(void **state)
+{
+    (void)state;
+    has(message(1, "bob", "old", 60, "{}"));
+    begin("@bob");
+    assert_true(shows(24, 80, "old\n"));
+    arrives(message(2, "bob", "come now", 0, "{\"state\": \"new\", \"lane\": \"stat\"}"));
+    for (int i = 3; i <= 40; i++) {
+        arrives(message(i, "bob", "something else", 0, "{\"state\": \"new\"}"));
+    }
+    assert_true(shows(24, 80, "\n  STAT  unread above: PgUp\n"));
+    serve();
+    assert_int_equal(unread("stat"), 1);
+    assert_int_equal(unread(NULL), 39 - 21);
+    wp_chat_key(chat, WP_KEY_PAGE_UP);
+    assert_true(shows(24, 80, "come now\n"));
+    assert_false(shows(24, 80, "unread above"));
+    serve();
+    assert_int_equal(unread(NULL), 0);
+    arrives(message(41, "bob", "where are you", 0, "{\"state\": \"new\", \"lane\": \"stat\"}"));
+    assert_true(shows(24, 80, "\n  STAT  unread below: PgDn\n"));
+    wp_chat_key(chat, WP_KEY_PAGE_DOWN);
+    assert_true(shows(24, 80, "where are you\n"));
+    assert_false(shows(24, 80, "unread below"));
+}
+
+static void a_long_message_does_not_hide_where_a_stat_message_stands(void **state)
+{
+    (void)state;
+    has(message(1, "bob", "old", 60, "{}"));
+    begin("@bob");
+    assert_true(shows(24, 80, "old\n"));
+    arrives(message(2, "bob", "come now", 0, "{\"state\": \"new\", \"lane\": \"stat\"}"));
+    char lines[200];
+    memset(lines, '\n', sizeof lines - 1);
+    lines[sizeof lines - 1] = '\0';
+    arrives(message(3, "bob", lines, 0, "{\"state\": \"new\"}"));
+    assert_true(shows(24, 80, "\n  STAT  unread above: PgUp\n"));
+    wp_chat_key(chat, WP_KEY_PAGE_UP);
+    assert_true(shows(24, 80, "\n  STAT  unread above: PgUp\n"));
+}
+
+/* Nothing else says how it leaves. */
+static void a_message_that_was_kept_back_names_its_key_before_others_are_counted(void **state)
+{
+    (void)state;
+    has_new(1, 100);
+    begin("@bob");
+    draw_and_serve();
+    type("slower");
+    wp_chat_key(chat, WP_KEY_ENTER);
+    arrives(message(101, "alice", "slower", 0, "{\"state\": \"refused\", \"error\": \"not-encrypted\"}"));
+    assert_true(shows(24, 80, "\n Ctrl-Y sends it unencrypted, now and from then on\n"));
+    wp_chat_key(chat, WP_KEY_PAGE_UP);
+    assert_true(shows(24, 80, " new above: PgUp\n"));
+}
+
+static void a_message_that_can_be_opened_later_is_read_then(void **state)
+{
+    (void)state;
+    has(message(1, "bob", "old", 60, "{}"));
+    begin("@bob");
+    arrives(message(2, "bob", "", 0, "{\"state\": \"unreadable\", \"new\": true}"));
+    for (int i = 0; i < 2; i++) {
+        shows(24, 80, "");
+        serve();
+        assert_true(was_asked("{\"do\":\"read\",\"chat\":\"@bob\",\"from\":2,\"until\":2}"));
+        arrives(message(2, "bob", "sent again", 0, "{\"state\": \"new\"}"));
+    }
+}
+
+static void a_message_is_sent_with_its_urgency_once(void **state)
+{
+    (void)state;
+    has(message(1, "bob", "hello", 60, "{}"));
+    begin("@bob");
+    wp_chat_key(chat, WP_KEY_TAB);
+    wp_chat_key(chat, WP_KEY_TAB);
+    type("come now");
+    assert_true(shows(24, 80, "  STAT > come now"));
+    wp_chat_key(chat, WP_KEY_ENTER);
+    serve();
+    assert_true(was_asked("{\"do\":\"send\",\"to\":\"bob\",\"text\":\"come now\",\"lane\":\"stat\"}"));
+    assert_true(shows(24, 80, "\n routine>\n"));
+    type("  ");
+    wp_chat_key(chat, WP_KEY_ENTER); /* nothing but spaces */
+    serve();
+    assert_int_equal(asked_count, 0);
+}
+
+static void not_taken(const char *text, const char *lane)
+{
+    json_t *request =
+        json_pack("{s:s, s:s, s:s, s:s}", "do", "send", "to", "bob", "text", text, "lane", lane);
+    wp_chat_answer(chat, request, WP_E_FULL, "too many wait", NULL);
+    json_decref(request);
+}
+
+static void a_text_that_was_not_taken_comes_back(void **state)
+{
+    (void)state;
+    has(message(1, "bob", "hello", 60, "{}"));
+    begin("@bob");
+    not_taken("long typed", "stat");
+    assert_true(shows(24, 80, "  STAT > long typed\n not sent: too many wait\n"));
+    wp_chat_key(chat, WP_KEY_ENTER);
+    serve();
+    assert_true(was_asked("{\"do\":\"send\",\"to\":\"bob\",\"text\":\"long typed\",\"lane\":\"stat\"}"));
+    type("the next");
+    not_taken("long typed", "urgent");
+    assert_true(shows(24, 80, " urgent> long typed\n         the next\n not sent: too many wait\n"));
+}
+
+/* Those behind it are not tried: they would pass it. */
+static void texts_that_were_not_taken_come_back_in_order(void **state)
+{
+    (void)state;
+    static const char *const texts[] = {"first", "second", "third"};
+    has(message(1, "bob", "hello", 60, "{}"));
+    begin("@bob");
+    for (size_t i = 0; i < 3; i++) {
+        type(texts[i]);
+        wp_chat_key(chat, WP_KEY_ENTER);
+    }
+    type("typed");
+    json_t *request = wp_chat_request(chat);
+    wp_chat_answer(chat, request, WP_E_FULL, "too many wait", NULL);
+    json_decref(request);
+    assert_false(wp_chat_wants(chat));
+    assert_true(shows(24, 80, " routine> first\n          second\n          third\n          typed\n"));
+}
+
+static int refused(void)
+{
+    return (int)json_integer_value(json_object_get(json_object_get(wp_chat_drafts(chat), "@bob"), "error"));
+}
+
+static void a_text_that_was_not_taken_is_known_until_it_is_sent_or_erased(void **state)
+{
+    (void)state;
+    has(message(1, "bob", "hello", 60, "{}"));
+    begin("@bob");
+    type("only typed");
+    assert_int_equal(refused(), WP_OK);
+    not_taken("first", "stat");
+    assert_int_equal(refused(), WP_E_FULL);
+    wp_chat_key(chat, WP_KEY_ESCAPE);
+    wp_chat_key(chat, WP_KEY_ENTER);
+    assert_int_equal(refused(), WP_E_FULL);
+    wp_chat_key(chat, WP_KEY_ENTER);
+    type("the next");
+    assert_int_equal(refused(), WP_OK);
+    not_taken("first", "stat");
+    wp_chat_key(chat, WP_KEY_CUT_LEFT);
+    type("another");
+    assert_int_equal(refused(), WP_OK);
+}
+
+static void a_text_that_was_not_taken_waits_in_its_conversation(void **state)
+{
+    (void)state;
+    has(message(1, "bob", "hello", 60, "{}"));
+    begin("@bob");
+    wp_chat_key(chat, WP_KEY_ESCAPE);
+    wp_chat_key(chat, WP_KEY_DOWN);
+    wp_chat_key(chat, WP_KEY_ENTER);
+    type("for the team");
+    not_taken("long typed", "stat");
+    assert_true(shows(24, 80, " routine> for the team\n not sent to bob: too many wait\n"));
+    wp_chat_key(chat, WP_KEY_ESCAPE);
+    wp_chat_key(chat, WP_KEY_ENTER);
+    assert_true(shows(24, 80, "  STAT > long typed\n"));
+}
+
+static void the_same_words_leave_twice(void **state)
+{
+    (void)state;
+    has(message(1, "bob", "hello", 60, "{}"));
+    begin("@bob");
+    for (int i = 0; i < 2; i++) {
+        type("yes");
+        wp_chat_key(chat, WP_KEY_ENTER);
+    }
+    serve();
+    assert_int_equal(asked_count, 2);
+}
+
+static void a_draft_stays_with_its_conversation(void **state)
+{
+    (void)state;
+    has(message(1, "bob", "hello", 60, "{}"));
+    begin("@bob");
+    type("for bob only");
+    wp_chat_key(chat, WP_KEY_ESCAPE);
+    wp_chat_key(chat, WP_KEY_DOWN);
+    wp_chat_key(chat, WP_KEY_ENTER);
+    assert_true(shows(24, 80, " #icu"));
+    assert_false(shows(24, 80, "for bob only"));
+    wp_chat_key(chat, WP_KEY_ESCAPE);
+    wp_chat_key(chat, WP_KEY_ENTER);
+    assert_true(shows(24, 80, " routine> for bob only"));
+}
+
+static void what_was_written_to_one_is_not_offered_to_another(void **state)
+{
+    (void)state;
+    has(message(1, "bob", "hello", 60, "{}"));
+    begin("@bob");
+    type("for bob only");
+    wp_chat_key(chat, WP_KEY_ENTER);
+    wp_chat_key(chat, WP_KEY_UP);
+    assert_true(shows(24, 80, " routine> for bob only"));
+    wp_chat_key(chat, WP_KEY_ESCAPE);
+    wp_chat_key(chat, WP_KEY_DOWN);
+    wp_chat_key(chat, WP_KEY_ENTER);
+    wp_chat_key(chat, WP_KEY_UP);
+    assert_true(shows(24, 80, " #icu"));
+    assert_true(shows(24, 80, " routine>\n"));
+}
+
+static void the_list_shows_unread_times_and_the_last_words(void **state)
+{
+    (void)state;
+    has(message(1, "alice", "on my way", 60, "{}"));
+    begin(NULL);
+    screen_is(7, 70,
+        " wardpost  alice                                       you are online\n"
+        "     bob             13:00      you: on my way\n"
+        "   3 #icu            yesterday  late\n"
+        "\n"
+        "\n"
+        "\n"
+        " Enter opens  n new  / finds  d deletes  q ends\n");
+    has(message(2, "alice", "and now", 60, "{\"state\": \"refused\"}"));
+    json_t *event = json_pack(
+        "{s:s, s:O}", "event", "message", "message", json_array_get(store, json_array_size(store) - 1));
+    wp_chat_event(chat, event);
+    json_decref(event);
+    serve();
+    assert_true(shows(7, 70, "     bob             13:00      ✗ you: and now"));
+    wp_chat_key(chat, 'x');
+    assert_true(shows(7, 70, " choose with the arrows and Enter"));
+    wp_chat_key(chat, 'q');
+    const char *why;
+    assert_true(wp_chat_over(chat, &why));
+    assert_string_equal(why, "");
+}
+
+static void words_typed_in_the_list_delete_nothing(void **state)
+{
+    (void)state;
+    has(message(1, "bob", "hello", 60, "{}"));
+    begin(NULL);
+    type("ready");
+    serve();
+    assert_int_equal(asked_count, 0);
+    type("d");
+    assert_true(shows(24, 80, "Ctrl-Y deletes the conversation with bob, Esc keeps it\n"));
+    wp_chat_key(chat, WP_KEY_AGREE);
+    serve();
+    assert_true(was_asked("{\"do\":\"delete\",\"chat\":\"@bob\"}"));
+}
+
+static void a_new_conversation_begins_with_a_name(void **state)
+{
+    (void)state;
+    has(message(1, "bob", "hello", 60, "{}"));
+    begin(NULL);
+    wp_chat_key(chat, 'n');
+    type("c r");
+    wp_chat_key(chat, WP_KEY_ENTER);
+    assert_true(shows(24, 80, "names have letters a-z, digits, . _ -"));
+    wp_chat_key(chat, WP_KEY_CUT_LEFT);
+    type("Car");
+    wp_chat_key(chat, WP_KEY_TAB); /* the only contact that begins so */
+    wp_chat_key(chat, WP_KEY_ENTER);
+    serve();
+    assert_true(was_asked("{\"do\":\"messages\",\"chat\":\"@carla\",\"count\":60}"));
+    assert_true(shows(24, 80, " carla  "));
+}
+
+static void what_is_found_opens_where_it_stands(void **state)
+{
+    (void)state;
+    char text[32];
+    for (int i = 0; i < 300; i++) {
+        snprintf(text, sizeof text, "number %d", i);
+        has(message(i + 1, "bob", text, 600 - i, "{}"));
+    }
+    begin(NULL);
+    wp_chat_key(chat, '/');
+    type("number 20");
+    assert_true(shows(24, 80, " find> number 20"));
+    wp_chat_key(chat, WP_KEY_ENTER);
+    serve();
+    assert_true(was_asked("{\"do\":\"search\",\"text\":\"number 20\",\"count\":100}"));
+    assert_true(shows(24, 80, " 11 found"));
+    for (int i = 0; i < 10; i++) { /* the oldest of them */
+        wp_chat_key(chat, WP_KEY_DOWN);
+    }
+    wp_chat_key(chat, WP_KEY_ENTER);
+    for (int i = 0; i < 5; i++) {
+        serve();
+        shows(24, 80, "");
+    }
+    assert_true(shows(24, 80, "number 20\n"));
+    assert_false(shows(24, 80, "number 19\n"));
+    assert_true(shows(24, 80, "number 30\n"));
+    wp_chat_key(chat, WP_KEY_ESCAPE);
+    assert_true(shows(24, 80, " 11 found")); /* to look at another one */
+    wp_chat_key(chat, WP_KEY_ESCAPE);
+    assert_true(shows(24, 80, " wardpost  alice"));
+    wp_chat_key(chat, '/');
+    type("nowhere");
+    wp_chat_key(chat, WP_KEY_ENTER);
+    serve();
+    assert_true(shows(24, 80, "nothing found"));
+}
+
+static void scrolling_up_loads_older_messages_and_stays_where_it_is(void **state)
+{
+    (void)state;
+    char text[32];
+    for (int i = 1; i <= 200; i++) {
+        snprintf(text, sizeof text, "number %d", i);
+        has(message(i, "bob", text, 0, "{}"));
+    }
+    begin("@bob");
+    assert_true(shows(24, 80, "number 200\n"));
+    for (int i = 0; i < 8; i++) {
+        wp_chat_key(chat, WP_KEY_PAGE_UP);
+        shows(24, 80, "");
+        serve();
+    }
+    assert_true(shows(24, 80, "number 40\n"));
+    json_t *event = json_pack("{s:s, s:o}", "event", "message", "message",
+        message(201, "bob", "the newest", 0, "{\"state\": \"new\"}"));
+    wp_chat_event(chat, event);
+    json_decref(event);
+    serve();
+    assert_true(shows(24, 80, "number 40\n"));
+    assert_true(shows(24, 80, "1 new below"));
+    for (int i = 0; i < 200; i++) {
+        wp_chat_key(chat, WP_KEY_PAGE_UP);
+        shows(24, 80, "");
+        serve();
+    }
+    assert_true(shows(24, 80, "number 1\n"));
+    for (int i = 0; i < 20; i++) {
+        wp_chat_key(chat, WP_KEY_PAGE_DOWN);
+    }
+    assert_true(shows(24, 80, "the newest\n"));
+}
+
+/* Goes up to the first of 1000 messages: most of them were not here any more. */
+static void was_small(void)
+{
+    unsigned older = 0;
+    for (int i = 0; i < 100 && !shows(24, 80, "the first"); i++) {
+        wp_chat_key(chat, WP_KEY_PAGE_UP);
+        shows(24, 80, "");
+        serve();
+        older += asked_count;
+    }
+    assert_true(shows(24, 80, "the first"));
+    assert_true(older >= (1000 - 480) / 60);
+}
+
+/* However long it is open: what is far above is let go, and comes again to who scrolls there. */
+static void a_long_conversation_stays_small(void **state)
+{
+    (void)state;
+    char text[32];
+    has(message(1, "bob", "the first", 60, "{}"));
+    begin("@bob");
+    for (int i = 2; i <= 1000; i++) {
+        snprintf(text, sizeof text, "number %d", i);
+        has(message(i, "bob", text, 0, "{}"));
+        json_t *event = json_pack("{s:s, s:O}", "event", "message", "message", json_array_get(store, i - 1));
+        wp_chat_event(chat, event);
+        json_decref(event);
+        assert_true(shows(24, 80, text));
+    }
+    serve();
+    was_small();
+}
+
+static void a_conversation_behind_the_list_stays_small(void **state)
+{
+    (void)state;
+    has(message(1, "bob", "the first", 60, "{}"));
+    for (int i = 2; i <= 50; i++) {
+        has(message(i, "bob", "old", 60, "{}"));
+    }
+    begin("@bob");
+    assert_false(shows(24, 80, "the first"));
+    wp_chat_key(chat, WP_KEY_PAGE_UP); /* where it was left */
+    wp_chat_key(chat, WP_KEY_ESCAPE);
+    for (int i = 51; i <= 1000; i++) {
+        arrives(message(i, "bob", "another", 0, "{}"));
+    }
+    serve();
+    wp_chat_key(chat, WP_KEY_ENTER);
+    was_small();
+}
+
+/* While the agent was away more came than it tells at a time, and then somebody reads an old one. */
+static void a_new_agent_and_old_receipts_leave_no_gap(void **state)
+{
+    (void)state;
+    char text[32];
+    for (int i = 1; i <= 200; i++) {
+        snprintf(text, sizeof text, "number %d", i);
+        has(message(i, "bob", text, 0, "{}"));
+        if (i == 20) {
+            begin("@bob");
+        }
+    }
+    wp_chat_refresh(chat);
+    for (int i = 0; i < 2; i++, serve()) { /* before and after the newest are here */
+        json_t *event = json_pack("{s:s, s:O}", "event", "message", "message", json_array_get(store, 30));
+        wp_chat_event(chat, event);
+        json_decref(event);
+    }
+    assert_true(shows(24, 80, "number 200\n"));
+    bool found = false;
+    for (int i = 0; i < 12 && !found; i++) {
+        wp_chat_key(chat, WP_KEY_PAGE_UP);
+        found = shows(24, 80, "number 100\n");
+        serve();
+    }
+    assert_true(found);
+}
+
+static void chats_are_now(const char *text)
+{
+    json_t *answer = story(text), *request = story("{\"do\": \"chats\"}");
+    wp_chat_answer(chat, request, WP_OK, "", answer);
+    json_decref(request);
+    json_decref(answer);
+}
+
+static void a_stat_message_elsewhere_is_told_until_it_is_read(void **state)
+{
+    (void)state;
+    has(message(1, "bob", "hello", 60, "{}"));
+    begin("@bob");
+    chats_are_now("{\"chats\": [{\"chat\": \"#icu\", \"unread\": 2, \"stat\": true, \"last\": {\"lane\": "
+                  "\"routine\"}}, {\"chat\": \"@bob\", \"unread\": 0}]}");
+    assert_true(shows(24, 80, "\n  STAT  unread from #icu: Esc goes to the chats\n"));
+    /* The last one is STAT, and it is one's own. */
+    chats_are_now("{\"chats\": [{\"chat\": \"#icu\", \"unread\": 1, \"stat\": false, \"last\": {\"lane\": "
+                  "\"stat\", \"mine\": true}}, {\"chat\": \"@bob\", \"unread\": 0}]}");
+    assert_false(shows(24, 80, "STAT"));
+}
+
+static void an_unread_stat_message_stands_out_in_the_list(void **state)
+{
+    (void)state;
+    static const char rows[] = "{\"chats\": [{\"chat\": \"#icu\", \"unread\": 2, \"stat\": true, \"last\": "
+                               "{\"lane\": \"routine\", \"text\": \"late\"}}]}";
+    has(message(1, "bob", "hello", 60, "{}"));
+    begin(NULL);
+    chats_are_now(rows);
+    assert_true(shows(24, 80, "   2 #icu "));
+    assert_true(shows(24, 80, "  STAT  unread; late\n"));
+    wp_chat_key(chat, WP_KEY_ENTER);
+    serve();
+    chats_are_now(rows);
+    assert_true(shows(24, 120, "   2 #icu             STAT  │")); /* beside a conversation */
+}
+
+static void enter_opens_what_was_chosen_before_another_one_moved_up(void **state)
+{
+    (void)state;
+    has(message(1, "bob", "hello", 60, "{}"));
+    begin(NULL);
+    assert_true(shows(24, 80, " bob "));
+    chats_are_now("{\"chats\": [{\"chat\": \"#icu\", \"unread\": 4}, {\"chat\": \"@bob\", \"unread\": 0}]}");
+    wp_chat_key(chat, WP_KEY_ENTER);
+    assert_true(shows(24, 80, " bob "));
+    assert_true(shows(24, 80, " routine>"));
+}
+
+/* `count` conversations, "@c1" first, and then "@bob". */
+static void chats_before_bob(unsigned count)
+{
+    char text[4096];
+    int size = snprintf(text, sizeof text, "{\"chats\": [");
+    for (unsigned i = 1; i <= count; i++) {
+        size += snprintf(text + size, sizeof text - (size_t)size, "{\"chat\": \"@c%u\", \"unread\": 1}, ", i);
+    }
+    snprintf(text + size, sizeof text - (size_t)size, "{\"chat\": \"@bob\", \"unread\": 0}]}");
+    chats_are_now(text);
+}
+
+static void the_newest_conversations_stay_on_the_screen(void **state)
+{
+    (void)state;
+    has(message(1, "bob", "hello", 60, "{}"));
+    begin(NULL);
+    for (unsigned count = 0; count < 40; count++) {
+        chats_before_bob(count);
+        assert_true(shows(24, 80, count ? " c1 " : " bob "));
+    }
+    wp_chat_key(chat, WP_KEY_END); /* a person went there */
+    assert_false(shows(24, 80, " c1 "));
+    chats_before_bob(41);
+    assert_true(shows(24, 80, " bob "));
+    wp_chat_key(chat, WP_KEY_ENTER);
+    assert_true(shows(24, 80, " routine>"));
+}
+
+/* The last one on the screen was chosen, and one that was below it moves to the top. */
+static void who_was_chosen_stays_chosen_beyond_the_screen(void **state)
+{
+    (void)state;
+    has(message(1, "bob", "hello", 60, "{}"));
+    begin(NULL);
+    chats_before_bob(21);
+    assert_true(shows(24, 80, " bob "));
+    for (int i = 0; i < 21; i++) {
+        wp_chat_key(chat, WP_KEY_DOWN);
+    }
+    chats_before_bob(22);
+    assert_true(shows(24, 80, " bob "));
+    wp_chat_key(chat, WP_KEY_ENTER);
+    assert_true(shows(24, 80, " bob "));
+    assert_true(shows(24, 80, " routine>"));
+}
+
+static void received_text_does_not_steer_the_terminal(void **state)
+{
+    (void)state;
+    has(message(1, "bob", "x\\u001b[2Jy", 60, "{\"text\": \"a\\u001b[2J\\u009b31mb\\u202ec\"}"));
+    has(message(2, "alice", "z", 59,
+        "{\"state\": \"refused\", \"error\": \"denied\", \"reason\": \"\\u001b]0;title\\u0007\"}"));
+    begin("@bob");
+    assert_true(shows(24, 80, "a␛[2J�31mbc\n"));
+    assert_false(shows(24, 80, "\x1b"));
+    assert_false(shows(24, 80, "\x07"));
+}
+
+static void new_keys_are_told_with_what_to_do(void **state)
+{
+    (void)state;
+    has(message(1, "bob", "hello", 60, "{\"changed\": true}"));
+    begin("@bob");
+    assert_true(
+        shows(24, 120, "keys changed: bob has a new device. Compare the safety number: wardpost verify bob"));
+}
+
+static void a_message_that_did_not_come_is_missed(void **state)
+{
+    (void)state;
+    has(message(1, "bob", "hello", 60, "{\"missing\": true}"));
+    begin("@bob");
+    assert_true(shows(24, 120, "A message of bob before this one did not come: ask what it was"));
+}
+
+static void a_team_message_counts_its_people(void **state)
+{
+    (void)state;
+    has(message(1, "alice", "handover", 60,
+        "{\"state\": \"delivered\", \"people\": [{\"person\": \"bob\", \"state\": \"read\"}, {\"person\": "
+        "\"carla\", \"state\": \"delivered\"},"
+        " {\"person\": \"dora\", \"state\": \"sent\"}, {\"person\": \"emil\", \"state\": \"refused\"}]}"));
+    begin("@bob");
+    assert_true(shows(24, 80, "handover  ✓✓ read by 1 of 4\n"));
+    assert_true(shows(24, 80, "✗ not delivered to emil\n"));
+}
+
+/* Of very many people the agent lists those whom a message did not reach, and counts the others. */
+static void a_message_to_very_many_people_has_their_numbers(void **state)
+{
+    (void)state;
+    has(message(1, "alice", "fire drill", 60,
+        "{\"state\": \"delivered\", \"people\": [{\"person\": \"emil\", \"state\": \"expired\"}],"
+        " \"reach\": {\"all\": 5000, \"delivered\": 4100, \"read\": 320, \"failed\": 3}}"));
+    begin("@bob");
+    assert_true(shows(24, 80, "fire drill  ✓✓ read by 320 of 5000\n"));
+    assert_true(shows(24, 80, "✗ not delivered to emil and 2 more\n"));
+}
+
+static void any_size_of_terminal_can_be_drawn(void **state)
+{
+    (void)state;
+    has(message(1, "bob", "日本語 and a rather long text with\nlines", 60,
+        "{\"changed\": true, \"lane\": \"stat\"}"));
+    online = false;
+    begin("@bob");
+    type("typed text that is longer than a narrow terminal is wide");
+    for (unsigned rows = 1; rows < 30; rows++) {
+        for (unsigned columns = 1; columns < 130; columns += 3) {
+            assert_int_equal(wp_canvas_reset(&canvas, rows, columns), WP_OK);
+            wp_chat_draw(chat, &canvas, NOW_MS);
+            assert_true(!canvas.cursor || (canvas.cursor_row < rows));
+        }
+    }
+    screen_is(8, 30,
+        " bob  ✓ verified      offline\n"
+        " offline since 13:30, 2\n"
+        "          rather long text\n"
+        "          with\n"
+        "          lines\n"
+        " routine> longer than a narro\n"
+        "          w terminal is wide\n"
+        " Tab urgent  Esc chats  Ctrl-C\n");
+}
+
+static void a_locked_device_ends_the_conversation(void **state)
+{
+    (void)state;
+    static const char *const rows[][2] = {{"", "this device is locked; to open it: wardpost chat"},
+        {"locked", "the administrator locked this device; ask them to unlock it"},
+        {"wiped", "the administrator wiped this device; ask them for a new link"}};
+    const char *why;
+    has(message(1, "bob", "hello", 60, "{}"));
+    begin("@bob");
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        json_t *event = json_pack(
+            "{s:s, s:b, s:b, s:s}", "event", "state", "online", 1, "locked", 1, "refused", rows[i][0]);
+        wp_chat_event(chat, event);
+        json_decref(event);
+        assert_true(wp_chat_over(chat, &why));
+        assert_string_equal(why, rows[i][1]);
+    }
+}
+
+static int group_setup(void **state)
+{
+    (void)state;
+    setenv("TZ", "UTC", 1);
+    tzset();
+    return wp_text_init();
+}
+
+static int setup(void **state)
+{
+    (void)state;
+    store = json_array();
+    online = true;
+    return 0;
+}
+
+static int teardown(void **state)
+{
+    (void)state;
+    wp_chat_destroy(&chat);
+    json_decref(store);
+    wp_canvas_free(&canvas);
+    return 0;
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+#define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
+        TEST(a_conversation_shows_days_lanes_ticks_and_marks),
+        TEST(offline_says_since_when_and_how_many_wait),
+        TEST(what_is_new_stands_below_a_line_and_is_read),
+        TEST(many_new_messages_begin_with_the_first_of_them),
+        TEST(a_conversation_opens_with_the_first_new_message_each_time),
+        TEST(more_new_messages_than_are_asked_for_are_shown_from_the_first_on),
+        TEST(what_came_while_the_agent_was_away_is_shown_from_the_first_on),
+        TEST(a_stat_message_before_a_flood_is_told),
+        TEST(a_stat_message_that_others_moved_off_the_screen_stays_new),
+        TEST(a_long_message_does_not_hide_where_a_stat_message_stands),
+        TEST(a_message_that_was_kept_back_names_its_key_before_others_are_counted),
+        TEST(a_message_that_can_be_opened_later_is_read_then),
+        TEST(a_message_is_sent_with_its_urgency_once),
+        TEST(a_text_that_was_not_taken_comes_back),
+        TEST(texts_that_were_not_taken_come_back_in_order),
+        TEST(a_text_that_was_not_taken_is_known_until_it_is_sent_or_erased),
+        TEST(a_text_that_was_not_taken_waits_in_its_conversation),
+        TEST(the_same_words_leave_twice),
+        TEST(a_draft_stays_with_its_conversation),
+        TEST(what_was_written_to_one_is_not_offered_to_another),
+        TEST(the_list_shows_unread_times_and_the_last_words),
+        TEST(words_typed_in_the_list_delete_nothing),
+        TEST(a_new_conversation_begins_with_a_name),
+        TEST(what_is_found_opens_where_it_stands),
+        TEST(scrolling_up_loads_older_messages_and_stays_where_it_is),
+        TEST(a_long_conversation_stays_small),
+        TEST(a_conversation_behind_the_list_stays_small),
+        TEST(a_new_agent_and_old_receipts_leave_no_gap),
+        TEST(a_stat_message_elsewhere_is_told_until_it_is_read),
+        TEST(an_unread_stat_message_stands_out_in_the_list),
+        TEST(enter_opens_what_was_chosen_before_another_one_moved_up),
+        TEST(the_newest_conversations_stay_on_the_screen),
+        TEST(who_was_chosen_stays_chosen_beyond_the_screen),
+        TEST(received_text_does_not_steer_the_terminal),
+        TEST(new_keys_are_told_with_what_to_do),
+        TEST(a_message_that_did_not_come_is_missed),
+        TEST(a_team_message_counts_its_people),
+        TEST(a_message_to_very_many_people_has_their_numbers),
+        TEST(any_size_of_terminal_can_be_drawn),
+        TEST(a_locked_device_ends_the_conversation),
+#undef TEST
+    };
+    return cmocka_run_group_tests(tests, group_setup, NULL);
+}

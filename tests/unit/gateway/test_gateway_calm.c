@@ -1,0 +1,219 @@
+/* Routine submits leave room for STAT: how many are open after one, that each shard keeps its part, and that
+ * what a device sent before its STAT message does not hold that one up. Few messages to teams are open. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+
+#include <cmocka.h>
+
+#include "base/error.h"
+#include "gateway/upstream/submits.h"
+
+#define SHARDS 4u
+#define MANY 300u
+
+struct gate {
+    struct wp_submits *submits;
+    struct wp_stream *streams[SHARDS + 1]; /* by shard */
+    uint64_t tickets[SHARDS + 1][2 * MANY];
+    unsigned sent[SHARDS + 1], stat_sent, answered[SHARDS + 1];
+    uint64_t now_ms;
+    bool to_team;
+};
+
+static int setup(void **state)
+{
+    static struct gate gate;
+    gate = (struct gate){.now_ms = 5000};
+    assert_int_equal(wp_submits_create(SHARDS, &gate.submits), WP_OK);
+    for (uint32_t shard = 1; shard <= SHARDS; shard++) {
+        assert_int_equal(
+            wp_stream_open(gate.submits, shard, shard, "anna", "phone", 1, &gate.streams[shard]), WP_OK);
+    }
+    *state = &gate;
+    return 0;
+}
+
+static int teardown(void **state)
+{
+    struct gate *gate = *state;
+    for (uint32_t shard = 1; shard <= SHARDS; shard++) {
+        wp_stream_close(gate->submits, &gate->streams[shard]);
+    }
+    wp_submits_destroy(&gate->submits);
+    return 0;
+}
+
+static void push(struct gate *gate, uint32_t shard, Wp__Lane lane, unsigned count)
+{
+    uint8_t id[16] = {1};
+    Wp__Header header = WP__HEADER__INIT;
+    Wp__Envelope envelope = WP__ENVELOPE__INIT;
+    header.message_id = (ProtobufCBinaryData){16, id};
+    header.sender = header.sender_device = header.recipient = (char *)(uintptr_t) "x";
+    header.lane = lane;
+    header.to_team = gate->to_team;
+    envelope.header = &header;
+    for (unsigned i = 0; i < count; i++) {
+        assert_int_equal(
+            wp_stream_push(gate->submits, gate->streams[shard], i + 1, &envelope, gate->now_ms), WP_OK);
+    }
+}
+
+/* Sends what may go. */
+static void pump(struct gate *gate, uint32_t shard)
+{
+    Wp__Submit submit;
+    Wp__Lane lane;
+    while (wp_submits_next(
+        gate->submits, shard, WP__LANE__ROUTINE, gate->now_ms, gate->now_ms, &submit, &lane)) {
+        gate->tickets[shard][gate->sent[shard]++] = submit.ticket;
+        gate->stat_sent += lane == WP__LANE__STAT;
+        wp_submits_sent(gate->submits, shard);
+    }
+}
+
+static void answer(struct gate *gate, uint32_t shard, unsigned count)
+{
+    for (unsigned i = 0; i < count; i++) {
+        Wp__SubmitReply reply = WP__SUBMIT_REPLY__INIT;
+        struct wp_submit_answer told;
+        reply.ticket = gate->tickets[shard][gate->answered[shard]++];
+        assert_true(wp_submits_reply(gate->submits, &reply, gate->now_ms, &told));
+    }
+}
+
+static void test_without_stat_all_go(void **state)
+{
+    struct gate *gate = *state;
+    push(gate, 1, WP__LANE__ROUTINE, MANY);
+    pump(gate, 1);
+    assert_int_equal(gate->sent[1], MANY);
+}
+
+static void test_few_are_open_after_stat(void **state)
+{
+    struct gate *gate = *state;
+    push(gate, 2, WP__LANE__STAT, 1);
+    pump(gate, 2);
+    push(gate, 1, WP__LANE__ROUTINE, MANY);
+    pump(gate, 1);
+    assert_int_equal(gate->sent[1], WP_CALM_OPEN_MAX);
+    answer(gate, 1, 10);
+    pump(gate, 1);
+    assert_int_equal(gate->sent[1], WP_CALM_OPEN_MAX + 10);
+    push(gate, 3, WP__LANE__URGENT, 5); /* these are no routine */
+    pump(gate, 3);
+    assert_int_equal(gate->sent[3], 5);
+    gate->now_ms += WP_CALM_MS;
+    pump(gate, 1);
+    assert_int_equal(gate->sent[1], MANY);
+}
+
+/* The open ones of a shard that does not answer take no room from the others. */
+static void test_each_shard_keeps_its_part(void **state)
+{
+    struct gate *gate = *state;
+    push(gate, 1, WP__LANE__ROUTINE, MANY);
+    pump(gate, 1);
+    push(gate, 2, WP__LANE__STAT, 1);
+    pump(gate, 2);
+    push(gate, 3, WP__LANE__ROUTINE, MANY);
+    pump(gate, 3);
+    assert_int_equal(gate->sent[3], WP_CALM_OPEN_MAX / SHARDS);
+    wp_submits_shard_lost(gate->submits, 1); /* its link broke: they are not open any more */
+    pump(gate, 3);
+    assert_int_equal(gate->sent[3], WP_CALM_OPEN_MAX);
+}
+
+/* A device's messages to one shard keep their order, so what stands before a STAT message goes with it. */
+static void test_stat_takes_along_what_is_before_it(void **state)
+{
+    struct gate *gate = *state;
+    push(gate, 2, WP__LANE__STAT, 1);
+    pump(gate, 2);
+    push(gate, 1, WP__LANE__ROUTINE, MANY - 1);
+    pump(gate, 1);
+    assert_int_equal(gate->sent[1], WP_CALM_OPEN_MAX);
+    push(gate, 1, WP__LANE__STAT, 1);
+    push(gate, 1, WP__LANE__ROUTINE, 10);
+    gate->now_ms++;
+    gate->stat_sent = 0;
+    pump(gate, 1);
+    assert_int_equal(gate->sent[1], MANY);
+    assert_int_equal(gate->stat_sent, MANY - WP_CALM_OPEN_MAX); /* in the lane of the last */
+}
+
+/* The link had no room for a routine message; what is more urgent has a reserve there, also that of the same
+ * device and at the same moment. */
+static void test_what_the_link_refused_does_not_hold_up_stat(void **state)
+{
+    struct gate *gate = *state;
+    Wp__Submit submit;
+    Wp__Lane lane;
+    push(gate, 1, WP__LANE__ROUTINE, 1);
+    assert_true(wp_submits_next(gate->submits, 1, WP__LANE__ROUTINE, 7, gate->now_ms, &submit, &lane));
+    assert_int_equal(lane, WP__LANE__ROUTINE);
+    assert_false(wp_submits_next(gate->submits, 1, WP__LANE__URGENT, 7, gate->now_ms, &submit, &lane));
+    push(gate, 1, WP__LANE__STAT, 1);
+    for (int i = 0; i < 2; i++) { /* what is before it goes with it */
+        assert_true(wp_submits_next(gate->submits, 1, WP__LANE__URGENT, 7, gate->now_ms, &submit, &lane));
+        assert_int_equal(lane, WP__LANE__STAT);
+        wp_submits_sent(gate->submits, 1);
+    }
+    assert_false(wp_submits_next(gate->submits, 1, WP__LANE__ROUTINE, 7, gate->now_ms, &submit, &lane));
+}
+
+static void test_few_messages_to_teams_are_open(void **state)
+{
+    struct gate *gate = *state;
+    gate->to_team = true;
+    push(gate, 1, WP__LANE__ROUTINE, MANY);
+    pump(gate, 1);
+    assert_int_equal(gate->sent[1], WP_TEAMS_OPEN_MAX);
+    answer(gate, 1, 3);
+    pump(gate, 1);
+    assert_int_equal(gate->sent[1], WP_TEAMS_OPEN_MAX + 3);
+    wp_submits_shard_lost(gate->submits, 1); /* they are sent again, and no more than those */
+    gate->sent[1] = 0;
+    pump(gate, 1);
+    assert_int_equal(gate->sent[1], WP_TEAMS_OPEN_MAX);
+    push(gate, 1, WP__LANE__URGENT, 1);
+    gate->now_ms++;
+    pump(gate, 1);
+    assert_int_equal(gate->sent[1], MANY - 3 + 1);
+}
+
+static void test_a_busy_sender_does_not_keep_others_from_teams(void **state)
+{
+    struct gate *gate = *state;
+    struct wp_stream *busy = gate->streams[1];
+    gate->to_team = true;
+    push(gate, 1, WP__LANE__ROUTINE, MANY);
+    pump(gate, 1);
+    assert_int_equal(wp_stream_open(gate->submits, 1, 9, "berta", "phone", 1, &gate->streams[1]), WP_OK);
+    push(gate, 1, WP__LANE__ROUTINE, 2);
+    pump(gate, 1);
+    assert_int_equal(gate->sent[1], WP_TEAMS_OPEN_MAX + 1);
+    gate->answered[1] = WP_TEAMS_OPEN_MAX;
+    answer(gate, 1, 1); /* hers */
+    pump(gate, 1);
+    assert_int_equal(gate->sent[1], WP_TEAMS_OPEN_MAX + 2);
+    wp_stream_close(gate->submits, &busy);
+}
+
+#define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        TEST(test_without_stat_all_go),
+        TEST(test_few_are_open_after_stat),
+        TEST(test_each_shard_keeps_its_part),
+        TEST(test_stat_takes_along_what_is_before_it),
+        TEST(test_what_the_link_refused_does_not_hold_up_stat),
+        TEST(test_few_messages_to_teams_are_open),
+        TEST(test_a_busy_sender_does_not_keep_others_from_teams),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

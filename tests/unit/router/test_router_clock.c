@@ -1,0 +1,224 @@
+/* A router leads nothing before it knows the clocks of the others; but it must not wait for routers that may
+ * never come back while a group has its majority. Leader time goes on evenly whatever happens to our clock.
+ */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+
+#include <cmocka.h>
+
+#include "router/reactor/replicas/clock.h"
+#include "router/reactor/replicas/report.h"
+
+#define NODES 4u
+#define START_MS UINT64_C(1700000000000)
+#define DAY_MS (24 * 3600 * 1000)
+#define HOUR_MS (3600 * 1000)
+
+static uint64_t boot_ms;
+static int64_t wall_ahead_ms; /* of START_MS and the boot clock */
+
+uint64_t __wrap_wp_clock_boot_ms(void);
+uint64_t __wrap_wp_clock_boot_ms(void)
+{
+    return boot_ms;
+}
+
+uint64_t __wrap_wp_clock_wall_ms(void);
+uint64_t __wrap_wp_clock_wall_ms(void)
+{
+    return START_MS + boot_ms + (uint64_t)wall_ahead_ms;
+}
+
+static void test_two_of_four_may_lead(void **state)
+{
+    (void)state;
+    static struct node_report reports[WP_ROSTER_NODES_MAX];
+    static struct wp_reactor reactor;
+    struct wp_roster *roster = wp_roster_create(1);
+    assert_non_null(roster);
+    roster->replication = 3;
+    roster->node_count = NODES;
+    for (uint32_t i = 0; i < NODES; i++) {
+        roster->nodes[i].number = i + 1;
+    }
+    reactor.config.self = 1;
+    reactor.roster = roster;
+    reactor.reports = reports;
+    reactor.mono_ms = 1000;
+    assert_false(wp_clock_known(&reactor));
+    reactor.mono_ms = 60000; /* alone it waits for ever */
+    assert_false(wp_clock_known(&reactor));
+
+    reports[0] = (struct node_report){.node = 2, .at_ms = 60000, .has_offset = true};
+    reactor.report_count = 1;
+    assert_false(wp_clock_known(&reactor)); /* the others may be about to come */
+    reactor.mono_ms = reports[0].at_ms = 62000;
+    assert_true(wp_clock_known(&reactor));
+    wp_roster_release(&roster);
+}
+
+/* A cluster of routers with right clocks, seen by the first. */
+struct cluster {
+    struct wp_reactor reactor;
+    struct node_report reports[WP_ROSTER_NODES_MAX];
+    struct wp_roster *roster;
+};
+
+static void cluster_begin(struct cluster *cluster, uint32_t nodes)
+{
+    *cluster = (struct cluster){.roster = wp_roster_create(1)};
+    assert_non_null(cluster->roster);
+    boot_ms = 1000;
+    wall_ahead_ms = 0;
+    cluster->roster->replication = nodes >= 3 ? 3 : 1;
+    cluster->roster->node_count = nodes;
+    for (uint32_t i = 0; i < nodes; i++) {
+        cluster->roster->nodes[i].number = i + 1;
+    }
+    cluster->reactor.config.self = 1;
+    cluster->reactor.roster = cluster->roster;
+    cluster->reactor.reports = cluster->reports;
+}
+
+/* Time passes; `heard`: the others tell their clocks at its end. What leader time is ahead of the right one.
+ */
+static int64_t pass(struct cluster *cluster, uint64_t ms, bool heard)
+{
+    boot_ms += ms;
+    cluster->reactor.mono_ms = boot_ms;
+    for (uint32_t i = 1; heard && i < cluster->roster->node_count; i++) {
+        cluster->reports[i - 1] = (struct node_report){
+            .node = i + 1, .at_ms = boot_ms, .has_offset = true, .offset_ms = -wall_ahead_ms};
+        cluster->reactor.report_count = i;
+    }
+    uint64_t time_ms = wp_reactor_time(&cluster->reactor);
+    wp_clock_check(&cluster->reactor);
+    return (int64_t)(time_ms - START_MS - boot_ms);
+}
+
+static void test_a_clock_that_is_set_ahead_moves_nothing(void **state)
+{
+    (void)state;
+    static struct cluster cluster;
+    cluster_begin(&cluster, 3);
+    assert_int_equal(pass(&cluster, 1000, true), 0);
+    wall_ahead_ms = 2 * DAY_MS;
+    assert_int_equal(pass(&cluster, 25, false), 0); /* the last reports said that it was right */
+    assert_int_equal(pass(&cluster, 1000, true), 0);
+    assert_true(cluster.reactor.clock_off);
+    wall_ahead_ms = 0;
+    assert_int_equal(pass(&cluster, 25, false), 0);
+    assert_int_equal(pass(&cluster, 1000, true), 0);
+    assert_false(cluster.reactor.clock_off);
+    wp_roster_release(&cluster.roster);
+}
+
+static void test_a_wrong_clock_stays_wrong_when_nobody_is_heard(void **state)
+{
+    (void)state;
+    static struct cluster cluster;
+    cluster_begin(&cluster, 3);
+    wall_ahead_ms = HOUR_MS;
+    assert_int_equal(pass(&cluster, 1000, true), WP_CLOCK_AHEAD_MS_MAX);
+    assert_int_equal(pass(&cluster, 60000, false), WP_CLOCK_AHEAD_MS_MAX);
+    assert_true(cluster.reactor.clock_off);
+    wp_roster_release(&cluster.roster);
+}
+
+static void test_a_cluster_that_is_set_right_follows(void **state)
+{
+    (void)state;
+    static struct cluster cluster;
+    cluster_begin(&cluster, 2);
+    assert_int_equal(pass(&cluster, 1000, true), 0);
+    wall_ahead_ms = HOUR_MS;
+    assert_int_equal(pass(&cluster, 25, false), 0);
+    cluster.reports[0] = (struct node_report){.node = 2, .at_ms = boot_ms, .has_offset = true};
+    assert_int_equal(pass(&cluster, 25, false), HOUR_MS); /* the other one was set too */
+    wp_roster_release(&cluster.roster);
+}
+
+static void test_a_single_router_takes_a_clock_that_stays(void **state)
+{
+    (void)state;
+    static struct cluster cluster;
+    cluster_begin(&cluster, 1);
+    assert_int_equal(pass(&cluster, 1000, false), 0);
+    wall_ahead_ms = DAY_MS;
+    assert_int_equal(pass(&cluster, 25, false), 0);
+    wall_ahead_ms = HOUR_MS;
+    assert_int_equal(pass(&cluster, 59000, false), 0);
+    assert_int_equal(pass(&cluster, 59000, false), 0);
+    assert_int_equal(pass(&cluster, 1000, false), HOUR_MS);
+    wp_roster_release(&cluster.roster);
+}
+
+/* Of two routers either serves its shards alone, for as long as the other one is down. */
+static void test_one_of_two_routers_does_not_wait_for_the_other(void **state)
+{
+    (void)state;
+    static struct cluster cluster;
+    cluster_begin(&cluster, 2);
+    wall_ahead_ms = -HOUR_MS;
+    assert_int_equal(pass(&cluster, 1000, false), -HOUR_MS);
+    wall_ahead_ms = 0; /* set right a while after the start */
+    assert_int_equal(pass(&cluster, 25, false), -HOUR_MS);
+    assert_int_equal(pass(&cluster, 60000, false), 0);
+
+    wall_ahead_ms = HOUR_MS;
+    pass(&cluster, 25, false);
+    pass(&cluster, 1000, true);
+    assert_true(cluster.reactor.clock_off);
+    assert_true(pass(&cluster, 59000, false) < HOUR_MS); /* cut off */
+    assert_true(cluster.reactor.clock_off);
+    assert_int_equal(pass(&cluster, 1000, false), HOUR_MS); /* nobody says that it is wrong */
+    assert_false(cluster.reactor.clock_off);
+    wp_roster_release(&cluster.roster);
+}
+
+static void test_time_goes_on_beside_one_wrong_clock(void **state)
+{
+    (void)state;
+    static struct cluster cluster;
+    cluster_begin(&cluster, 2);
+    assert_int_equal(pass(&cluster, 1000, true), 0);
+    for (uint32_t i = 0; i < 10; i++) {
+        cluster.reports[0] = (struct node_report){
+            .node = 2, .at_ms = boot_ms + 1000, .has_offset = true, .offset_ms = -HOUR_MS};
+        assert_int_equal(pass(&cluster, 1000, false), 0);
+    }
+    assert_true(cluster.reactor.clock_off);
+    wp_roster_release(&cluster.roster);
+}
+
+/* The operator removed the other one of two: no router is left to report to. */
+static void test_a_router_that_is_left_alone_trusts_its_clock_again(void **state)
+{
+    (void)state;
+    static struct cluster cluster;
+    cluster_begin(&cluster, 2);
+    cluster.reports[0] =
+        (struct node_report){.node = 2, .at_ms = 2000, .has_offset = true, .offset_ms = -HOUR_MS};
+    cluster.reactor.report_count = 1;
+    pass(&cluster, 1000, false);
+    assert_true(cluster.reactor.clock_off);
+    boot_ms += 60000;
+    cluster.reactor.mono_ms = boot_ms;
+    wp_reports_tick(&cluster.reactor);
+    assert_false(cluster.reactor.clock_off);
+    wp_roster_release(&cluster.roster);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {cmocka_unit_test(test_two_of_four_may_lead),
+        cmocka_unit_test(test_a_clock_that_is_set_ahead_moves_nothing),
+        cmocka_unit_test(test_a_wrong_clock_stays_wrong_when_nobody_is_heard),
+        cmocka_unit_test(test_a_cluster_that_is_set_right_follows),
+        cmocka_unit_test(test_a_single_router_takes_a_clock_that_stays),
+        cmocka_unit_test(test_one_of_two_routers_does_not_wait_for_the_other),
+        cmocka_unit_test(test_time_goes_on_beside_one_wrong_clock),
+        cmocka_unit_test(test_a_router_that_is_left_alone_trusts_its_clock_again)};
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

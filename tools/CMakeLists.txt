@@ -1,0 +1,2 @@
+wp_program(wp-config-doc SOURCES doc_config.c LINK wp_node dep_cyaml)
+wp_program(wp-metrics-doc SOURCES doc_metrics.c LINK wp_base)
