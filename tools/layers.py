@@ -7,46 +7,84 @@ import pathlib
 import re
 import sys
 
+# Each room, and the rooms that it may include besides itself, base and proto. A subfolder without a row is part of
+# the room above it.
+NODE = {"node", "node/fabric", "node/config", "node/http"}
+CLUSTER = {"storage", "cluster/raft", "cluster/meta"}
+STATE = {"storage", "router/state", "router/state/tables"}
+REACTOR = NODE | CLUSTER | STATE | {"proto/crypto", "router/delivery", "router/reactor"}
+CODECS = {"proto/mqtt", "proto/crypto"}
+RELAY = NODE | CODECS | {"gateway/mqtt", "gateway/upstream", "gateway/relay"}
 ALLOWED = {
-    "base": {"base"},
-    "proto": {"base", "proto"},
-    "storage": {"base", "proto", "storage"},
-    "cluster": {"base", "proto", "storage", "cluster"},
-    "node": {"base", "proto", "node"},
-    "router": {"base", "proto", "storage", "cluster", "node", "secure", "router"},
-    "gateway": {"base", "proto", "node", "secure", "gateway"},
-    "secure": {"base", "proto", "secure"},
-    "client": {"base", "proto", "client"},
-    "agent": {"base", "proto", "secure", "client", "agent"},
-    "library": {"base", "agent", "library"},
-    "person": {"base", "proto", "client", "agent", "person"},
-    "ctl": {"base", "proto", "secure", "client", "ctl"},
-    "check": {"base", "proto", "check"},
-    "bench": {"base", "proto", "client", "check", "bench"},
+    "base": set(),
+    "proto": set(),
+    "proto/mqtt": set(),
+    "proto/crypto": set(),
+    "storage": set(),
+    "storage/rocks": {"storage"},
+    "storage/sim": {"storage"},
+    "node": set(),
+    "node/fabric": {"node"},
+    "node/config": {"node", "node/fabric"},
+    "node/http": {"node"},
+    "cluster/raft": {"storage"},
+    "cluster/meta": {"storage", "cluster/raft"},
+    "router/state/tables": set(),
+    "router/state": STATE,
+    "router/delivery": STATE,
+    "router/reactor": REACTOR,
+    "router/admin": REACTOR,
+    "router": REACTOR | {"router/admin"},
+    "gateway/mqtt": NODE | CODECS,
+    "gateway/upstream": NODE | CODECS,
+    "gateway/relay": RELAY,
+    "gateway/edge": RELAY,
+    "gateway": RELAY | {"gateway/edge"},
+    "client/mqtt": {"proto/mqtt"},
+    "client/core": CODECS | {"client/mqtt", "client/agent"},
+    "client/agent": CODECS | {"client/mqtt", "client/core"},
+    "client/lib": {"client/agent"},
+    "client/cli": CODECS | {"client/mqtt", "client/core", "client/agent"},
+    "ctl/api": set(),
+    "ctl": {"proto/crypto", "ctl/api"},
+    "bench/check": set(),
+    "bench/micro": NODE | STATE | {"proto/crypto"},
+    "bench": {"proto/mqtt", "client/mqtt", "ctl/api", "bench/check"},
+    "tools": NODE,
 }
 # Libraries that only the named folders may include; the rest reaches them through a facade.
 LIBRARY_OWNERS = {
     "rocksdb/": {"storage/rocks"},
-    "raft.h": {"cluster"},
-    "zmq.h": {"node", "ctl"},
+    "raft.h": {"cluster/raft"},
+    "zmq.h": {"node", "ctl", "bench/micro"},
     "czmq.h": {"node", "ctl"},
-    "microhttpd.h": {"node"},
-    "cyaml/": {"node"},
-    "yaml.h": {"node"},
-    "openssl/": {"gateway", "client", "ctl"},
-    "wslay/": {"gateway"},
-    "curl/": {"client"},
-    "sqlite3.h": {"agent"},
-    "ncurses.h": {"person"},
+    "microhttpd.h": {"node/http"},
+    "cyaml/": {"node/config"},
+    "yaml.h": {"node/config"},
+    "openssl/": {"gateway/edge", "client/mqtt", "ctl"},
+    "wslay/": {"gateway/edge"},
+    "curl/": {"ctl/api"},
+    "sqlite3.h": {"client/core"},
+    "ncurses.h": {"client/cli"},
     "qrencode.h": {"ctl"},
 }
 INCLUDE = re.compile(r'^\s*#\s*include\s*([<"])([^">]+)[">]')
 
 
+def room_of(path):
+    """The nearest folder above `path` that has a row; None when there is none."""
+    return next((folder.as_posix() for folder in pathlib.PurePosixPath(path).parents if folder.as_posix() in ALLOWED), None)
+
+
 def breaches(root):
-    for folder, allowed in ALLOWED.items():
-        for path in sorted((root / folder).rglob("*.[ch]")):
+    for top in sorted({room.split("/")[0] for room in ALLOWED}):
+        for path in sorted((root / top).rglob("*.[ch]")):
             relative = path.relative_to(root).as_posix()
+            room = room_of(relative)
+            if room is None:
+                yield f"{relative}:1: its folder has no row in tools/layers.py"
+                continue
+            allowed = ALLOWED[room] | {room, "base"} | (set() if room == "base" else {"proto"})
             for number, line in enumerate(path.read_text(encoding="utf-8").splitlines(), 1):
                 match = INCLUDE.match(line)
                 if not match:
@@ -55,8 +93,8 @@ def breaches(root):
                 place = f"{relative}:{number}"
                 if ".." in name.split("/"):
                     yield f"{place}: include \"{name}\" from the repository root, not through .."
-                if match.group(1) == '"' and name.split("/")[0] not in allowed:
-                    yield f"{place}: {folder}/ may not include \"{name}\" (allowed: {', '.join(sorted(allowed))})"
+                if match.group(1) == '"' and room_of(name) not in allowed:
+                    yield f"{place}: {room}/ may not include \"{name}\" (allowed: {', '.join(sorted(allowed))})"
                 for library, owners in LIBRARY_OWNERS.items():
                     if name.startswith(library) and not any(relative.startswith(o + "/") for o in owners):
                         yield f"{place}: only {', '.join(sorted(owners))} may include <{name}>"
