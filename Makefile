@@ -8,7 +8,7 @@ RUNS ?= 1
 ROUTERS ?= 1
 PREFIX ?= /usr/local
 DESTDIR ?=
-PROGRAMS = wardpost-router wardpost-gateway wardpostctl wardpost wardpost-bench wardpost-check manuals
+PROGRAMS = wardpost-router wardpost-gateway wardpostctl wardpost wardpost-bench wardpost-check wardpost_shared manuals
 SOURCES = $(shell git ls-files '*.c' '*.h')
 
 help: ## this list
