@@ -67,7 +67,10 @@ enum wp_error_class {
         "integrations may not write to each other here; the administrator allows it: wardpostctl policy set "  \
         "plain_integrations allow")                                                                           \
     X(WP_E_REMOVED, -48, WP_CLASS_CALLER, "removed",                                                         \
-        "the administrator removed this device; ask them for a new enrolment link")
+        "the administrator removed this device; ask them for a new enrolment link")                          \
+    X(WP_E_FEATURE_LEVEL, -49, WP_CLASS_CALLER, "feature-level",                                             \
+        "the cluster's feature level is too low for this; upgrade every node, "                              \
+        "then run \"wardpostctl cluster upgrade\"")
 
 enum wp_error {
     WP_OK = 0,
