@@ -41,7 +41,7 @@ ALLOWED = {
     "gateway/edge": RELAY,
     "gateway": RELAY | {"gateway/edge"},
     "client/mqtt": {"proto/mqtt"},
-    "client/core": CODECS | {"client/mqtt", "client/agent"},
+    "client/core": CODECS | {"client/mqtt"},
     "client/agent": CODECS | {"client/mqtt", "client/core"},
     "client/lib": {"client/agent"},
     "client/cli": CODECS | {"client/mqtt", "client/core", "client/agent"},

@@ -18,7 +18,7 @@
 #include "base/error.h"
 #include "client/agent/agent.h"
 #include "client/agent/share.h"
-#include "client/core/parts.h"
+#include "client/core/questions.h"
 #include "client/mqtt/device.h"
 #include "proto/schema.h"
 
@@ -273,7 +273,7 @@ static void port_tell(void *context, uint64_t program, json_t *line)
 static void prekeys_begin(struct enrolment *enrolment)
 {
     struct wp_connection_event up = {.kind = WP_CONNECTION_UP};
-    struct wp_core_config config = {.identity = &enrolment->identity,
+    struct wp_core_config config = {.identity = wp_identity_core(&enrolment->identity),
         .folder = enrolment->home.path,
         .store_key = enrolment->store_key,
         .port = {enrolment, port_publish, port_ask, port_acknowledge, port_tell},

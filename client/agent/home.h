@@ -18,21 +18,13 @@
 
 #include "client/agent/talk.h"
 #include "client/agent/unlock.h"
+#include "client/core/core.h"
 #include "client/mqtt/profile.h"
-#include "proto/crypto/link.h"
 
 struct wp_homedir {
     char path[WP_HOME_SIZE_MAX];
     int folder; /* descriptor; -1: closed */
     int lock;
-};
-
-struct wp_settings {
-    uint32_t keep_days;
-    uint32_t keep_messages;
-    uint32_t keep_mib;
-    uint32_t lease_s; /* a device with a PIN that hears nothing for so long locks itself */
-    char alert[256];  /* path of the program for new STAT messages; empty: none */
 };
 
 /* Holds keys: to be in memory that reaches no disk (sodium_malloc). */
@@ -46,6 +38,11 @@ struct wp_identity {
     uint8_t share[WP_SHARE_SIZE];
     bool share_known; /* it stood in the file, or the cluster gave it */
 };
+
+static inline struct wp_core_identity wp_identity_core(const struct wp_identity *identity)
+{
+    return (struct wp_core_identity){identity->user, identity->device, &identity->link};
+}
 
 /* Takes the lock, makes the folder when `make`. WP_OK, WP_E_NOT_FOUND, WP_E_BUSY, WP_E_DENIED (others can
  * read it), WP_E_IO. */

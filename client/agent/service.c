@@ -10,12 +10,14 @@
 #include "base/clock.h"
 #include "base/error.h"
 #include "base/log.h"
+#include "client/core/contacts.h"
+#include "client/core/messages.h"
 
 #define STEPS_US 10000u /* of a turn, for requests that take many of them */
 
 int wp_service_open_with(struct wp_service *service, const uint8_t key[WP_STORE_KEY_SIZE])
 {
-    struct wp_core_config config = {.identity = service->identity,
+    struct wp_core_config config = {.identity = wp_identity_core(service->identity),
         .folder = service->home.path,
         .store_key = key,
         .settings = service->settings,

@@ -7,10 +7,11 @@
 
 #include "base/error.h"
 #include "client/agent/alert.h"
+#include "client/agent/home.h"
 #include "client/agent/lease.h"
 #include "client/agent/network.h"
 #include "client/agent/server.h"
-#include "client/core/parts.h"
+#include "client/core/requests.h"
 #include "client/mqtt/device.h"
 
 #define WP_RUNNING_MAX 32u

@@ -6,9 +6,8 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "proto/home.pb-c.h"
+#include "client/core/store.h"
 
-#define WP_STORE_KEY_SIZE 32u
 #define WP_SHARE_SIZE 32u
 #define WP_PIN_MEMORY_BYTES (64ull << 20) /* of Argon2id */
 

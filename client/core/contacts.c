@@ -9,11 +9,14 @@
  * that is listed or later.
  *   4. Only what the cluster had listed can be missing from a later list: a device that wrote to us first is
  * newer than the list may be. */
+#include "client/core/contacts.h"
+
 #include <string.h>
 
 #include "base/error.h"
 #include "base/log.h"
-#include "client/core/parts.h"
+#include "client/core/outbox.h"
+#include "client/core/sessions.h"
 
 #define GONE_MAX 64u /* remembered for each person */
 #define NEWER_MS (WP_GRANT_LIFE_MS + 2 * WP_TOKEN_WINDOW_MS)
@@ -159,7 +162,7 @@ static void gone_bound(Wp__HomeContact *contact)
 static int entry_take(struct wp_core *core, Wp__HomeContact *contact, const Wp__DeviceKeys *keys, bool first,
     const char *renew, uint64_t *ret_key_id)
 {
-    const struct wp_enrol_link *link = &core->identity->link;
+    const struct wp_enrol_link *link = core->identity.link;
     Wp__DeviceCertificate *certificate;
     *ret_key_id = 0;
     if (!keys->chain || wp_chain_check(keys->chain, link->root_key, link->cluster_id, contact->name, NULL,
@@ -268,7 +271,7 @@ static bool later_exists(const Wp__HomeContact *contact, const Wp__HomeDevice *d
 int wp_contact_met(struct wp_core *core, const Wp__Chain *chain, const char *user, const char *device,
     Wp__DeviceCertificate **ret_certificate, uint64_t *ret_key_id)
 {
-    const struct wp_enrol_link *link = &core->identity->link;
+    const struct wp_enrol_link *link = core->identity.link;
     if (!chain || wp_chain_check(chain, link->root_key, link->cluster_id, user, device, &core->arena,
                       ret_certificate) != WP_OK) {
         return WP_E_UNTRUSTED;
@@ -312,8 +315,8 @@ int wp_contact_met(struct wp_core *core, const Wp__Chain *chain, const char *use
 bool wp_device_counts(
     const struct wp_core *core, const Wp__HomeContact *contact, const Wp__HomeDevice *device)
 {
-    bool own = strcmp(contact->name, core->identity->user) == 0 &&
-               strcmp(device->device, core->identity->device) == 0;
+    bool own =
+        strcmp(contact->name, core->identity.user) == 0 && strcmp(device->device, core->identity.device) == 0;
     return !device->gone && !own;
 }
 
@@ -321,7 +324,7 @@ json_t *wp_contact_others_json(struct wp_core *core)
 {
     Wp__HomeContact *own;
     json_t *names = json_array();
-    if (wp_contact_load(core, core->identity->user, &own) != WP_OK) {
+    if (wp_contact_load(core, core->identity.user, &own) != WP_OK) {
         return names;
     }
     for (size_t i = 0; i < own->n_devices; i++) {
@@ -359,7 +362,7 @@ json_t *wp_contact_json(struct wp_core *core, const Wp__HomeContact *contact)
     char safety[WP_SAFETY_SIZE] = "";
     unsigned own_count = 0, count = 0;
     Wp__HomeContact *own;
-    if (contact->person && wp_contact_load(core, core->identity->user, &own) == WP_OK) {
+    if (contact->person && wp_contact_load(core, core->identity.user, &own) == WP_OK) {
         const struct wp_slice *mine = certificates(core, own, &own_count);
         const struct wp_slice *theirs = certificates(core, contact, &count);
         if (mine && theirs && own_count > 0 && count > 0) {

@@ -11,7 +11,12 @@
 
 #include "base/error.h"
 #include "base/log.h"
-#include "client/core/parts.h"
+#include "client/core/inbox.h"
+#include "client/core/messages.h"
+#include "client/core/outbox.h"
+#include "client/core/outcome.h"
+#include "client/core/prekeys.h"
+#include "client/core/questions.h"
 
 #define ARENA_SIZE (12u << 20)
 #define TIDY_MS (10u * 60 * 1000)

@@ -8,23 +8,39 @@
  * before its transaction is safe. When a commit fails, its effects never happen and the connection has to be
  * begun anew.
  *
- * This header is for the files of agent/ and their tests. */
+ * Two rules hold for every module header in this folder. The function that first sees a store error records
+ * it with wp_core_fail. Returned structs and strings are in core->arena and live until the current event,
+ * request or letter is done; returned JSON values belong to the caller. */
 #ifndef WP_AGENT_CORE_H
 #define WP_AGENT_CORE_H
 
 #include <jansson.h>
 
 #include "base/arena.h"
-#include "client/agent/home.h"
 #include "client/core/store.h"
 #include "client/mqtt/connection.h"
 #include "proto/crypto/letter.h"
+#include "proto/crypto/link.h"
 #include "proto/home.pb-c.h"
 #include "proto/schema.h"
 
 #define WP_OUTBOX_MAX 10000u
 #define WP_TEXT_SIZE_MAX 65536u
 #define WP_QUESTIONS_MAX 32u
+
+struct wp_settings {
+    uint32_t keep_days;
+    uint32_t keep_messages;
+    uint32_t keep_mib;
+    uint32_t lease_s; /* a device with a PIN that hears nothing for so long locks itself */
+    char alert[256];  /* path of the program for new STAT messages; empty: none */
+};
+
+/* Who this device is. The members are borrowed while the core lives. */
+struct wp_core_identity {
+    const char *user, *device;
+    const struct wp_enrol_link *link; /* The cluster id and root key. */
+};
 
 /* Where effects go. The first three are those of client/connection.h. */
 struct wp_port {
@@ -81,7 +97,7 @@ struct wp_outcome {
 struct wp_effect;
 
 struct wp_core {
-    const struct wp_identity *identity;
+    struct wp_core_identity identity;
     struct wp_device_keys *keys; /* sodium_malloc */
     struct wp_settings settings;
     unsigned parts_max; /* devices that a letter is sealed for at a time: WP_KEY_PARTS_MAX; tests need few */
@@ -115,8 +131,8 @@ struct wp_core {
 };
 
 struct wp_core_config {
-    const struct wp_identity *identity; /* borrowed while the core lives */
-    const char *folder;                 /* of the store */
+    struct wp_core_identity identity;
+    const char *folder; /* of the store */
     const uint8_t *store_key;
     struct wp_settings settings;
     struct wp_port port;

@@ -1,10 +1,12 @@
 /* Why: people search without minding capitals, in any script; and JSON takes nothing but UTF-8. */
+#include "client/core/fold.h"
+
 #include <locale.h>
+#include <stdbool.h>
 #include <string.h>
 #include <wctype.h>
 
 #include "base/error.h"
-#include "client/core/parts.h"
 
 /* Size of the character at `p`, 0 when there is none (RFC 3629). */
 static size_t character_read(const uint8_t *p, size_t size, uint32_t *ret_character)

@@ -5,13 +5,20 @@
  * again, and its key opens only once.
  *   2. Whatever it holds, a message is acknowledged: one that cannot be opened is shown as such and answered
  * with a new session, so that the next ones can. */
+#include "client/core/inbox.h"
+
 #include <sodium.h>
 #include <stdio.h>
 #include <string.h>
 
 #include "base/error.h"
 #include "base/log.h"
-#include "client/core/parts.h"
+#include "client/core/contacts.h"
+#include "client/core/messages.h"
+#include "client/core/order.h"
+#include "client/core/outbox.h"
+#include "client/core/outcome.h"
+#include "client/core/sessions.h"
 
 #define MENDED_MS 60000u /* a device gets a new session at most so often */
 
@@ -52,7 +59,7 @@ static int seen_note(struct wp_core *core, const char *sender, struct wp_slice i
 /* WP_E_NOT_FOUND: there is no part for this device. */
 static int letter_open(struct wp_core *core, struct incoming *in, Wp__Letter **ret_letter)
 {
-    const struct wp_identity *own = core->identity;
+    const struct wp_core_identity *own = &core->identity;
     Wp__Sealed *sealed;
     Wp__SealedKey *key_part;
     char peer[2 * WP_NAME_SIZE_MAX + 2];
@@ -182,7 +189,7 @@ static void text_take(struct wp_core *core, const struct incoming *in, const Wp_
 static void copy_take(struct wp_core *core, const struct incoming *in, const Wp__Letter *letter)
 {
     int64_t key;
-    if (strcmp(in->sender, core->identity->user) != 0 || !wp_address_valid(letter->to) ||
+    if (strcmp(in->sender, core->identity.user) != 0 || !wp_address_valid(letter->to) ||
         letter->id.len != WP_UUID_SIZE) {
         return; /* only this person's own devices may say what this person sent */
     }
@@ -200,7 +207,7 @@ static void copy_take(struct wp_core *core, const struct incoming *in, const Wp_
 /* From a recipient: it read ours. From an own device: it showed what `to` had sent. */
 static void read_take(struct wp_core *core, const struct incoming *in, const Wp__Letter *letter)
 {
-    bool own = strcmp(in->sender, core->identity->user) == 0;
+    bool own = strcmp(in->sender, core->identity.user) == 0;
     for (size_t i = 0; i < letter->n_read && i < WP_READ_MAX; i++) {
         struct wp_row row;
         Wp__HomeMessage *message;
@@ -224,13 +231,12 @@ static void confirm_take(struct wp_core *core, const struct incoming *in, const 
         struct wp_row row;
         Wp__HomeMessage *message;
         char person[WP_NAME_SIZE_MAX + 1];
-        const char *own = core->identity->user;
+        const char *own = core->identity.user;
         if (letter->read[i].len != WP_UUID_SIZE || strcmp(in->sender, own) == 0 ||
             wp_message_find(core, own, wp_binary_slice(letter->read[i]), &row, &message, person) != WP_OK) {
             continue;
         }
-        if (wp_message_had(message, in->sender) &&
-            strcmp(message->from_device, core->identity->device) == 0) {
+        if (wp_message_had(message, in->sender) && strcmp(message->from_device, core->identity.device) == 0) {
             size_t room = 0;
             wp_message_again(core, &row, message, in->sender, &room);
         }
@@ -243,7 +249,7 @@ static void unreadable_take(struct wp_core *core, struct incoming *in)
     in->sealing = WP__SEALING__DEVICE;
     Wp__HomeMessage message = message_of(core, in, in->team[0] ? in->team : in->sender, in->team[0] != '\0');
     wp_log(WP_LOG_WARN, "message_unreadable", "from=%s/%s", in->sender, in->device);
-    if (strcmp(in->sender, core->identity->user) != 0) {
+    if (strcmp(in->sender, core->identity.user) != 0) {
         wp_message_add(core, &message, WP__HOME_STATE__HOME_UNREADABLE, wp_slice("", 0), &key);
     }
     session_mend(core, in);

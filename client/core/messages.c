@@ -3,11 +3,14 @@
  * Invariants:
  *   1. A message is found by who sent it and its id, so that nobody can take the place of another's.
  *   2. The key of a message is never given out again: programs and waiting letters may know it still. */
+#include "client/core/messages.h"
+
 #include <stdio.h>
 #include <string.h>
 
 #include "base/error.h"
-#include "client/core/parts.h"
+#include "client/core/fold.h"
+#include "client/core/order.h"
 
 #define DAY_MS (24ull * 3600 * 1000)
 #define TIDY_COUNT 500u
@@ -177,7 +180,7 @@ int wp_message_people(struct wp_core *core, Wp__HomeMessage *message, const Wp__
         memcpy(people, message->people, known * sizeof *people);
     }
     for (size_t i = 0; i < team->n_members; i++) {
-        bool there = strcmp(team->members[i], core->identity->user) == 0;
+        bool there = strcmp(team->members[i], core->identity.user) == 0;
         for (size_t j = 0; j < known && !there; j++) {
             there = strcmp(people[j]->person, team->members[i]) == 0;
         }

@@ -8,12 +8,14 @@
  * to this person.
  *   3. What was sent before this device was enrolled is not missed: it was not for this device. Neither is
  * what is older than all that the device remembers. */
+#include "client/core/order.h"
+
 #include <stdio.h>
 #include <string.h>
 
 #include "base/error.h"
 #include "base/log.h"
-#include "client/core/parts.h"
+#include "client/core/questions.h"
 
 #define WITHOUT_MAX 64u /* when there are more, nothing is named */
 
@@ -137,7 +139,7 @@ bool wp_order_gap(struct wp_core *core, const char *sender, const Wp__Letter *le
 {
     bool meant = true;
     for (size_t i = 0; i < letter->n_without && meant; i++) {
-        meant = strcmp(letter->without[i], core->identity->user) != 0;
+        meant = strcmp(letter->without[i], core->identity.user) != 0;
     }
     return meant && wp_order_misses(core, sender, wp_binary_slice(letter->before));
 }

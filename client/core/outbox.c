@@ -10,13 +10,21 @@
  * one.
  *   5. A letter is sealed once for many tries: each time costs its recipients a key, and of those that they
  * did not see yet they keep no more than WP_RATCHET_SKIPPED_MAX. */
+#include "client/core/outbox.h"
+
 #include <sodium.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/error.h"
 #include "base/log.h"
-#include "client/core/parts.h"
+#include "client/core/contacts.h"
+#include "client/core/messages.h"
+#include "client/core/order.h"
+#include "client/core/outcome.h"
+#include "client/core/plain.h"
+#include "client/core/questions.h"
+#include "client/core/seal.h"
 
 #define OPEN_MAX 32u                  /* letters at a time, to different recipients */
 #define OPEN_STAT 8u                  /* of them are kept for STAT */
@@ -197,7 +205,7 @@ static int copy_send(struct wp_core *core, const Wp__HomeOutgoing *outgoing, Wp_
         return WP_OK;
     }
     Wp__HomeOutgoing copy = WP__HOME_OUTGOING__INIT;
-    copy.to = wp_text_copy(core, core->identity->user);
+    copy.to = wp_text_copy(core, core->identity.user);
     letter->kind = WP__LETTER__KIND__COPY;
     letter->to = outgoing->to;
     letter->to_team = outgoing->to_team;
@@ -230,7 +238,7 @@ static int id_note(struct wp_core *core, const Wp__HomeOutgoing *outgoing)
     struct wp_row row;
     Wp__HomeMessage *message;
     char person[WP_NAME_SIZE_MAX + 1];
-    const char *own = core->identity->user;
+    const char *own = core->identity.user;
     struct wp_slice id = wp_binary_slice(outgoing->id);
     if (!outgoing->message || wp_message_find(core, own, id, &row, &message, person) == WP_OK ||
         wp_message_get(core, outgoing->message, &row, &message) == WP_E_NOT_FOUND) { /* deleted meanwhile */

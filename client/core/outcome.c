@@ -2,13 +2,17 @@
  *
  * Invariant: the state of a person only moves forward: waiting, sent, delivered, read; expired and refused
  * only from the first two, and a later delivery (it was sent again) replaces them. */
+#include "client/core/outcome.h"
+
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/error.h"
 #include "base/log.h"
-#include "client/core/parts.h"
+#include "client/core/contacts.h"
+#include "client/core/messages.h"
+#include "client/core/outbox.h"
 
 /* How far a state is; an end without a delivery is further than "sent". */
 static unsigned rank_of(Wp__HomeState state)
@@ -83,7 +87,7 @@ static int64_t early_group(const struct wp_core *core, struct wp_slice id)
 {
     uint8_t mark[WP_MARK_SIZE];
     int64_t group;
-    wp_message_mark(core, core->identity->user, id, mark);
+    wp_message_mark(core, core->identity.user, id, mark);
     memcpy(&group, mark, sizeof group);
     return group;
 }
@@ -210,7 +214,7 @@ int wp_outcome_add(struct wp_core *core, struct wp_slice id, const char *person,
 static bool outcome_take(struct wp_core *core, struct wp_row *row, Wp__HomeMessage *message, size_t *room,
     const struct wp_outcome *outcome)
 {
-    bool ours = strcmp(message->from_device, core->identity->device) == 0;
+    bool ours = strcmp(message->from_device, core->identity.device) == 0;
     /* A receipt comes from the cluster; that it was read may be said by anybody. */
     if (outcome->state == WP__HOME_STATE__HOME_READ &&
         (!message->mine || (message->chat[0] == '@' && strcmp(message->chat + 1, outcome->person) != 0))) {
@@ -234,7 +238,7 @@ static void message_outcomes_take(struct wp_core *core, size_t first)
     size_t room = 0;
     bool changed = false;
     wp_arena_reset(&core->arena);
-    int found = wp_message_find(core, core->identity->user, id, &row, &message, alone);
+    int found = wp_message_find(core, core->identity.user, id, &row, &message, alone);
     for (size_t i = first; i < core->outcome_count; i++) {
         struct wp_outcome *outcome = &core->outcomes[i];
         if (memcmp(outcome->id, id.data, WP_UUID_SIZE) != 0) {

@@ -4,10 +4,16 @@
  * Invariants:
  *   1. A text leaves unencrypted only to those whose contact says `plain`.
  *   2. Only a request of the person sets `plain`, for those alone whom the message is for. */
+#include "client/core/plain.h"
+
 #include <string.h>
 
 #include "base/error.h"
-#include "client/core/parts.h"
+#include "client/core/contacts.h"
+#include "client/core/messages.h"
+#include "client/core/outbox.h"
+#include "client/core/outcome.h"
+#include "client/core/seal.h"
 
 static int agree(struct wp_core *core, Wp__HomeContact *contact)
 {
@@ -83,8 +89,8 @@ int wp_plain_send(
 {
     char person[WP_NAME_SIZE_MAX + 1];
     bool some = false;
-    int error = wp_message_find(core, core->identity->user, id, ret_row, ret_message, person);
-    if (error || strcmp((*ret_message)->from_device, core->identity->device) != 0) {
+    int error = wp_message_find(core, core->identity.user, id, ret_row, ret_message, person);
+    if (error || strcmp((*ret_message)->from_device, core->identity.device) != 0) {
         return error ? error : WP_E_NOT_FOUND;
     }
     if (ret_row->state == WP__HOME_STATE__HOME_REFUSED && (*ret_message)->error == WP_E_PLAIN) {

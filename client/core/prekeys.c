@@ -2,11 +2,13 @@
  *
  * Invariant: secret halves are in the store before the public ones leave, and stay as long as a message that
  * was sealed for them may be on its way. */
+#include "client/core/prekeys.h"
+
 #include <sodium.h>
 #include <string.h>
 
 #include "base/error.h"
-#include "client/core/parts.h"
+#include "client/core/questions.h"
 
 enum { SIGNED, ONE_TIME };
 #define CHECK_MS (6ull * 3600 * 1000)

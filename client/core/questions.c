@@ -1,12 +1,17 @@
 /* Why: a question may be lost with its connection, and its answer too; asking again is always allowed.
  *
  * Invariant: one question for each method and name is open at a time. */
+#include "client/core/questions.h"
+
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/error.h"
 #include "base/log.h"
-#include "client/core/parts.h"
+#include "client/core/contacts.h"
+#include "client/core/messages.h"
+#include "client/core/outbox.h"
+#include "client/core/prekeys.h"
 
 #define AGAIN_MS 5000u
 
@@ -196,7 +201,7 @@ void wp_questions_tick(struct wp_core *core)
         wp_arena_reset(&core->arena);
         wp_prekeys_tell(core, 0);
     }
-    if (core->now_ms >= core->own_due_ms && wp_question_devices(core, core->identity->user, NULL) == WP_OK) {
+    if (core->now_ms >= core->own_due_ms && wp_question_devices(core, core->identity.user, NULL) == WP_OK) {
         core->own_due_ms = core->now_ms + WP_OWN_DEVICES_MS;
     }
     for (unsigned i = 0; i < WP_QUESTIONS_MAX; i++) {

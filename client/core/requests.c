@@ -1,11 +1,17 @@
 /* Why: what programs of a person may ask about messages, one function each (docs/device.md). */
+#include "client/core/requests.h"
+
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/error.h"
-#include "client/core/parts.h"
+#include "client/core/contacts.h"
+#include "client/core/fold.h"
+#include "client/core/messages.h"
+#include "client/core/outbox.h"
+#include "client/core/plain.h"
 
 #define COUNT_STANDARD 50
 #define COUNT_MAX 1000
@@ -52,7 +58,7 @@ static int send_read(struct wp_core *core, struct wp_request *request, Wp__HomeO
         return refuse(request, WP_E_INVALID, "a message needs %s",
             "\"to\" (a user) or \"team\", names of a-z, 0-9, . _ -");
     }
-    if (to && strcmp(to, core->identity->user) == 0) {
+    if (to && strcmp(to, core->identity.user) == 0) {
         return refuse(request, WP_E_INVALID, "%s", "this is you: messages go to others");
     }
     outgoing->to = wp_text_copy(core, team ? team : to);
@@ -93,8 +99,8 @@ static int do_send(struct wp_core *core, struct wp_request *request)
     wp_message_chat(outgoing.to, outgoing.to_team, chat);
     message.id = outgoing.id = wp_binary(wp_slice(id, sizeof id));
     message.chat = chat;
-    message.from = wp_text_copy(core, core->identity->user);
-    message.from_device = wp_text_copy(core, core->identity->device);
+    message.from = wp_text_copy(core, core->identity.user);
+    message.from_device = wp_text_copy(core, core->identity.device);
     message.mine = true;
     message.time_ms = letter.written_ms = core->now_ms;
     message.lane = outgoing.lane;
@@ -192,7 +198,7 @@ static int do_message(struct wp_core *core, struct wp_request *request)
     struct wp_row row;
     Wp__HomeMessage *message;
     char person[WP_NAME_SIZE_MAX + 1], from[WP_NAME_SIZE_MAX + 2];
-    snprintf(from, sizeof from, "%s", core->identity->user);
+    snprintf(from, sizeof from, "%s", core->identity.user);
     while ((error = wp_message_find(core, from, wp_slice(id, sizeof id), &row, &message, person)) ==
            WP_E_NOT_FOUND) {
         Wp__HomeContact *contact;
@@ -394,7 +400,7 @@ static int do_read(struct wp_core *core, struct wp_request *request)
     more = more || error == WP_OK;
     error = count > 0 ? marks_send(core, from, from, ids, count) : WP_OK;
     if (!error && count > 0 && wp_contact_others(core)) {
-        error = marks_send(core, core->identity->user, from, ids, count);
+        error = marks_send(core, core->identity.user, from, ids, count);
     }
     return error ? error : more ? WP_E_BUSY : WP_OK;
 }
@@ -468,7 +474,7 @@ static int do_contacts(struct wp_core *core, struct wp_request *request)
         if (error) {
             return error;
         }
-        if (contact->name[0] != '#' && contact->person && strcmp(contact->name, core->identity->user) != 0) {
+        if (contact->name[0] != '#' && contact->person && strcmp(contact->name, core->identity.user) != 0) {
             json_array_append_new(list, wp_contact_json(core, contact));
         }
     }

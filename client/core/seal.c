@@ -1,10 +1,15 @@
 /* Why: a letter is sealed once, and its key once for each device that may read it. */
+#include "client/core/seal.h"
+
 #include <sodium.h>
 #include <stdio.h>
 #include <string.h>
 
 #include "base/error.h"
-#include "client/core/parts.h"
+#include "client/core/contacts.h"
+#include "client/core/messages.h"
+#include "client/core/questions.h"
+#include "client/core/sessions.h"
 
 #define TEAM_LIFE_MS (5u * 60 * 1000)
 #define MUTE_LIFE_MS 60000u  /* a device without prekeys may have some by now */
@@ -77,7 +82,7 @@ static int members_ask(
     unsigned count = 0, open = 0, room = WP_QUESTIONS_MAX - 4 + entry->lane;
     for (size_t i = 0; i < list->n_members && count < core->parts_max; i++) {
         const char *name = list->members[i];
-        if (strcmp(name, core->identity->user) == 0 || strcmp(name, after) <= 0) {
+        if (strcmp(name, core->identity.user) == 0 || strcmp(name, after) <= 0) {
             continue;
         }
         count++;
@@ -121,7 +126,7 @@ int wp_recipients_get(
         return wp_core_fail(core, WP_E_NOMEM);
     }
     for (size_t i = 0; i < count; i++) {
-        if (team && (strcmp(names[i], core->identity->user) == 0 || strcmp(names[i], after) <= 0)) {
+        if (team && (strcmp(names[i], core->identity.user) == 0 || strcmp(names[i], after) <= 0)) {
             continue;
         }
         Wp__HomeContact *contact = NULL;
@@ -199,8 +204,8 @@ int wp_letter_pack(struct wp_core *core, const Wp__HomeOutgoing *outgoing, const
     Wp__Sealed sealed = WP__SEALED__INIT;
     Wp__KeyPart *parts[WP_KEY_PARTS_MAX];
     struct wp_buffer body = WP_BUFFER_INIT;
-    struct wp_letter_bound bound = {.sender = core->identity->user,
-        .sender_device = core->identity->device,
+    struct wp_letter_bound bound = {.sender = core->identity.user,
+        .sender_device = core->identity.device,
         .recipient = outgoing->to,
         .to_team = outgoing->to_team};
     uint8_t key[WP_CONTENT_KEY_SIZE];

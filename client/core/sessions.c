@@ -6,6 +6,8 @@
  *   2. A one-time key goes in the transaction that used it.
  *   3. Sessions belong to a certificate: a device that was enrolled anew under an old name has none of them.
  */
+#include "client/core/sessions.h"
+
 #include "proto/crypto/sessions.h"
 
 #include <sodium.h>
@@ -13,7 +15,8 @@
 #include <string.h>
 
 #include "base/error.h"
-#include "client/core/parts.h"
+#include "client/core/contacts.h"
+#include "client/core/prekeys.h"
 
 struct place {
     struct wp_row row;

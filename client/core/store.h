@@ -13,8 +13,8 @@
 
 #include "base/buffer.h"
 #include "base/bytes.h"
-#include "client/agent/unlock.h"
 
+#define WP_STORE_KEY_SIZE 32u
 #define WP_MARK_SIZE 16u
 
 /* X(name, number, table): numbers are part of what is sealed, for ever. */

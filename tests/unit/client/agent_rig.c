@@ -468,7 +468,7 @@ static void port_tell(void *context, uint64_t program, json_t *line)
 
 static void core_open(struct rig_device *device)
 {
-    struct wp_core_config config = {.identity = &device->identity,
+    struct wp_core_config config = {.identity = wp_identity_core(&device->identity),
         .folder = device->folder,
         .store_key = device->store_key,
         .settings = {.keep_days = 90, .keep_messages = 200000, .keep_mib = 1024},

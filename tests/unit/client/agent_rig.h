@@ -4,7 +4,8 @@
 #ifndef WP_TESTS_AGENT_RIG_H
 #define WP_TESTS_AGENT_RIG_H
 
-#include "client/core/parts.h"
+#include "client/agent/home.h"
+#include "client/core/requests.h"
 
 #define RIG_DEVICES_MAX 12u
 #define RIG_NOBODIES_MAX 1000u

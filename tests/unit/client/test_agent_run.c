@@ -19,8 +19,10 @@
 #include "base/clock.h"
 #include "base/error.h"
 #include "client/agent/agent.h"
+#include "client/agent/home.h"
 #include "client/agent/server.h"
-#include "client/core/parts.h"
+#include "client/core/messages.h"
+#include "client/core/outbox.h"
 
 #ifdef __SANITIZE_ADDRESS__
 #define MANY 10000u
@@ -329,7 +331,7 @@ static void store_fill(unsigned count)
 {
     static const uint8_t key[WP_STORE_KEY_SIZE] = {7};
     struct wp_identity identity = {.user = "ann", .device = "phone"};
-    struct wp_core_config config = {.identity = &identity,
+    struct wp_core_config config = {.identity = wp_identity_core(&identity),
         .folder = home,
         .store_key = key,
         .port = {.acknowledge = port_nothing, .tell = port_silence},

@@ -1,0 +1,25 @@
+/* Contacts: which devices each user has, and which of their certificates are trusted. Every stored
+ * certificate has been checked against the root key of the enrolment link. */
+#ifndef WP_CORE_CONTACTS_H
+#define WP_CORE_CONTACTS_H
+
+#include "client/core/core.h"
+
+/* Loads a user, or a team ("#" and its name). WP_E_NOT_FOUND: it has never been looked up. */
+int wp_contact_load(struct wp_core *core, const char *name, Wp__HomeContact **ret_contact);
+int wp_contact_save(struct wp_core *core, const Wp__HomeContact *contact);
+/* Applies the cluster's device list: checks each chain, records added and removed devices, and starts missing
+ * sessions. The device named `renew` always gets a new session; if `renew` is NULL, no session is started. */
+int wp_contact_listed(struct wp_core *core, const char *user, const Wp__Devices *devices, const char *renew);
+/* Checks the chain that a device presents with its first message. WP_OK or WP_E_UNTRUSTED. */
+int wp_contact_met(struct wp_core *core, const Wp__Chain *chain, const char *user, const char *device,
+    Wp__DeviceCertificate **ret_certificate, uint64_t *ret_key_id);
+/* Whether the device is a recipient: it is known, not removed, and not this device. */
+bool wp_device_counts(
+    const struct wp_core *core, const Wp__HomeContact *contact, const Wp__HomeDevice *device);
+/* Whether this user has other devices, and their names. */
+bool wp_contact_others(struct wp_core *core);
+json_t *wp_contact_others_json(struct wp_core *core);
+json_t *wp_contact_json(struct wp_core *core, const Wp__HomeContact *contact);
+
+#endif

@@ -1,0 +1,15 @@
+/* Case folding and JSON conversion of text that may contain invalid UTF-8. Pure. */
+#ifndef WP_CORE_FOLD_H
+#define WP_CORE_FOLD_H
+
+#include <jansson.h>
+
+#include "base/buffer.h"
+#include "base/bytes.h"
+
+/* Appends the text in lower case; invalid UTF-8 is copied unchanged. WP_OK or WP_E_NOMEM. */
+int wp_text_fold(struct wp_slice text, struct wp_buffer *out);
+/* Returns a JSON string with invalid UTF-8 replaced by U+FFFD, or NULL if out of memory. */
+json_t *wp_text_json(struct wp_slice text);
+
+#endif

@@ -1,0 +1,47 @@
+/* The message history that the user sees, and its retention. A message is identified by its sender and id,
+ * and its row key is never reused. Adding or changing one sends an event to watching programs. */
+#ifndef WP_CORE_MESSAGES_H
+#define WP_CORE_MESSAGES_H
+
+#include "client/core/core.h"
+
+#define WP_PEOPLE_SHOWN 256u
+#define WP_READ_MAX 256u /* Messages in one read receipt. */
+
+/* Formats "@user" or "#team". */
+void wp_message_chat(const char *name, bool team, char ret_chat[WP_NAME_SIZE_MAX + 2]);
+/* WP_E_EXISTS: the message is already stored. */
+int wp_message_add(struct wp_core *core, const Wp__HomeMessage *message, Wp__HomeState state,
+    struct wp_slice text, int64_t *ret_key);
+/* Finds by the original id (`ret_person` is then "") or by the id of a resend to `ret_person`. */
+int wp_message_find(struct wp_core *core, const char *from, struct wp_slice id, struct wp_row *ret_row,
+    Wp__HomeMessage **ret_message, char ret_person[WP_NAME_SIZE_MAX + 1]);
+int wp_message_get(struct wp_core *core, int64_t key, struct wp_row *ret_row, Wp__HomeMessage **ret_message);
+/* Saves `row` and `message`. An empty `text` keeps the stored text. */
+int wp_message_change(
+    struct wp_core *core, struct wp_row *row, const Wp__HomeMessage *message, struct wp_slice text);
+/* Finds or adds a recipient; NULL if out of memory. `room` is the spare capacity, 0 after loading. */
+Wp__HomePerson *wp_message_person(
+    struct wp_core *core, Wp__HomeMessage *message, const char *person, size_t *room);
+/* Adds every team member except this user as a recipient. WP_OK or WP_E_NOMEM. */
+int wp_message_people(struct wp_core *core, Wp__HomeMessage *message, const Wp__HomeContact *team);
+/* Prepares a resend with the stored text, lane and time to live. The caller sets the recipient. */
+int wp_message_letter(struct wp_core *core, const struct wp_row *row, const Wp__HomeMessage *message,
+    Wp__HomeOutgoing *ret_outgoing, Wp__Letter *ret_letter);
+/* With more than WP_PEOPLE_SHOWN recipients, the result has only counts and the failed recipients. */
+json_t *wp_message_json(struct wp_core *core, const struct wp_row *row, const Wp__HomeMessage *message);
+/* Counts in one chat, or in all if `group` is NULL. Includes messages that could not be decrypted. */
+int64_t wp_messages_unread(struct wp_core *core, const int64_t *group);
+/* Lists all recipients or, if `failed`, the first WP_PEOPLE_SHOWN who were not reached. */
+json_t *wp_people_json(const Wp__HomeMessage *message, bool failed);
+void wp_message_mark(
+    const struct wp_core *core, const char *from, struct wp_slice id, uint8_t ret_mark[WP_MARK_SIZE]);
+/* Restores the highest row key when the store is opened. */
+int wp_message_keys_load(struct wp_core *core);
+/* Deletes one batch of a chat's messages, keeping those still queued (*ret_left counts them). WP_OK;
+ * WP_E_BUSY: call again; WP_E_NOT_FOUND: no such chat. */
+int wp_chat_delete(struct wp_core *core, const char *chat, int64_t *ret_left);
+/* Deletes one batch of messages beyond the retention settings. Returns 1 if more remain. */
+int wp_messages_tidy(struct wp_core *core);
+
+#endif

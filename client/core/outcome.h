@@ -1,0 +1,26 @@
+/* Delivery and read receipts. A recipient's state only advances: waiting, sent, delivered, read. Expired and
+ * refused can follow only the first two, and a later delivery replaces them. */
+#ifndef WP_CORE_OUTCOME_H
+#define WP_CORE_OUTCOME_H
+
+#include "client/core/core.h"
+
+void wp_receipt_take(struct wp_core *core, const struct wp_connection_receipt *receipt);
+/* Buffers an outcome until wp_outcomes_take, which writes each affected message once per turn. */
+int wp_outcome_add(struct wp_core *core, struct wp_slice id, const char *person, Wp__HomeState state,
+    int error, uint64_t time_ms);
+void wp_outcomes_take(struct wp_core *core);
+/* The state that holds for all recipients of a message whose current state is `now`. */
+Wp__HomeState wp_outcome_of_all(const Wp__HomeMessage *message, Wp__HomeState now);
+/* Sets one recipient's state and derives the message's state from all of them. */
+int wp_outcome_note(struct wp_core *core, struct wp_row *row, Wp__HomeMessage *message, const char *person,
+    Wp__HomeState state, int error, uint64_t time_ms);
+/* Applies outcomes that arrived before the copy of a message sent from another of this user's devices. */
+void wp_outcomes_apply(struct wp_core *core, struct wp_slice id, int64_t key);
+/* Whether `person` was the recipient, or a member of the team when the message was sent. */
+bool wp_message_had(const Wp__HomeMessage *message, const char *person);
+/* Resends to one person, once. WP_E_INVALID: it is a direct message to someone else. */
+int wp_message_again(
+    struct wp_core *core, struct wp_row *row, Wp__HomeMessage *message, const char *person, size_t *room);
+
+#endif

@@ -1,0 +1,20 @@
+/* This device's signed and one-time prekeys. A private key is stored before its public key is published. */
+#ifndef WP_CORE_PREKEYS_H
+#define WP_CORE_PREKEYS_H
+
+#include "client/core/core.h"
+
+#define WP_PREKEY_LIFE_MS (7ull * 24 * 3600 * 1000)
+#define WP_PREKEY_KEPT_MS (30ull * 24 * 3600 * 1000) /* After rotation; equals the longest time to live. */
+#define WP_ONE_TIME_COUNT 100u
+#define WP_ONE_TIME_LOW 25u
+
+/* Generates and publishes the keys that are due. The reply has the number left and the PIN policy. */
+int wp_prekeys_tell(struct wp_core *core, uint32_t fresh);
+int wp_prekeys_answer(struct wp_core *core, const Wp__PrekeysState *state);
+/* Restores the last known PIN policy when the store is opened. */
+int wp_pin_length_load(struct wp_core *core);
+/* Reads the private key of a prekey. WP_OK or WP_E_NOT_FOUND. */
+int wp_prekey_secret(struct wp_core *core, uint32_t id, bool one_time, uint8_t ret_secret[WP_KEY_SIZE]);
+
+#endif

@@ -1,0 +1,24 @@
+/* RPCs to the cluster, retried until they are answered. At most one is open for each method and name. */
+#ifndef WP_CORE_QUESTIONS_H
+#define WP_CORE_QUESTIONS_H
+
+#include "client/core/core.h"
+
+#define WP_OWN_DEVICES_MS (3600u * 1000) /* How often this user's own device list is refreshed. */
+
+/* WP_OK, also if the same RPC is already open; WP_E_FULL: too many are open. */
+int wp_question_ask(struct wp_core *core, const char *method, const char *name, const char *renew,
+    const ProtobufCMessage *message);
+/* If `renew` is NULL, fetches the device list without prekeys, because each is handed out only once. */
+int wp_question_devices(struct wp_core *core, const char *user, const char *renew);
+int wp_question_team(struct wp_core *core, const char *team);
+bool wp_question_open(const struct wp_core *core, const char *method, const char *name);
+unsigned wp_questions_count(const struct wp_core *core);
+void wp_questions_answer(struct wp_core *core, const struct wp_connection_event *event);
+void wp_questions_tick(struct wp_core *core);
+/* The connection rejected the RPC; it is sent again in the next turn. */
+void wp_question_refused(struct wp_core *core, uint64_t number);
+void wp_questions_down(struct wp_core *core);
+void wp_questions_free(struct wp_core *core);
+
+#endif

@@ -1,0 +1,16 @@
+/* Requests about messages and contacts from local programs (docs/device.md). */
+#ifndef WP_CORE_REQUESTS_H
+#define WP_CORE_REQUESTS_H
+
+#include "client/core/core.h"
+
+struct wp_request {
+    json_t *in;          /* Borrowed. */
+    json_t *out;         /* Receives the members of the reply. */
+    struct wp_scan scan; /* Where a search resumes; initially zero. */
+    char text[256];      /* The error message; if empty, the error's standard text applies. */
+};
+/* WP_OK; WP_E_BUSY: unfinished, call again after other work; WP_E_VERSION: unknown request; or an error. */
+int wp_request_do(struct wp_core *core, struct wp_request *request);
+
+#endif

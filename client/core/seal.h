@@ -1,0 +1,23 @@
+/* Encryption of outgoing messages: the body once, and its key once for each recipient device. */
+#ifndef WP_CORE_SEAL_H
+#define WP_CORE_SEAL_H
+
+#include "client/core/core.h"
+
+/* The next batch of recipients of a message. */
+struct wp_recipients {
+    bool persons; /* At least one can decrypt; otherwise the body is sent unencrypted. */
+    size_t count;
+    Wp__HomeContact **contacts;
+    char *until;                 /* The last name in the batch; "" for the final batch. */
+    const Wp__HomeContact *team; /* All members; NULL for a direct message. */
+};
+/* For a team, takes the members after the name `after`, up to core->parts_max devices. WP_OK;
+ * WP_E_UNAVAILABLE: a lookup in the cluster must finish first. */
+int wp_recipients_get(
+    struct wp_core *core, struct wp_outgoing *entry, const char *after, struct wp_recipients *ret_recipients);
+/* Encrypts `letter` and appends the packed Sealed message to `out`. An error fails the turn. */
+int wp_letter_pack(struct wp_core *core, const Wp__HomeOutgoing *outgoing, const Wp__Letter *letter,
+    const struct wp_recipients *recipients, struct wp_buffer *out);
+
+#endif

@@ -1,0 +1,19 @@
+/* Ratchet sessions (proto/crypto/sessions.h) with each peer device. A session is saved in the same
+ * transaction as the message that it encrypted or decrypted. */
+#ifndef WP_CORE_SESSIONS_H
+#define WP_CORE_SESSIONS_H
+
+#include "client/core/core.h"
+
+int wp_session_start(struct wp_core *core, const Wp__DeviceCertificate *peer, uint64_t key_id,
+    const Wp__Signed *prekey, const Wp__OneTimeKey *one_time);
+bool wp_session_exists(struct wp_core *core, const char *user, const char *device, uint64_t key_id);
+/* Encrypts `key`. *ret_answered: the peer already has our certificate. WP_E_NOT_FOUND: no session. */
+int wp_session_seal(struct wp_core *core, const char *user, const Wp__HomeDevice *device,
+    struct wp_slice bound, const uint8_t key[WP_CONTENT_KEY_SIZE], struct wp_buffer *out, bool *ret_answered);
+/* Decrypts with an existing session or the one that the message starts. WP_E_UNREADABLE: neither works. */
+int wp_session_open(struct wp_core *core, const char *user, const char *device, const Wp__Chain *chain,
+    struct wp_slice bound, const Wp__SealedKey *sealed, uint8_t ret_key[WP_CONTENT_KEY_SIZE]);
+int wp_sessions_drop(struct wp_core *core, const char *user, const char *device, uint64_t key_id);
+
+#endif
