@@ -230,6 +230,13 @@ static int roster_load(struct program *program, char *ret_text, size_t text_size
         program->roster = wp_roster_retain(found);
     }
     wp_meta_destroy(&meta);
+    if (wp_roster_level(program->roster) > WP_FEATURE_LEVEL_MAX) {
+        snprintf(ret_text, text_size,
+            "the cluster is at feature level %u, and this version supports up to level %u: install a newer "
+            "version",
+            wp_roster_level(program->roster), WP_FEATURE_LEVEL_MAX);
+        return WP_E_CONFIG;
+    }
     if (wp_self_find(program->store, program->roster, program->keys.public_text, &program->self)) {
         snprintf(ret_text, text_size,
             "this router was removed from the cluster: to add it again, empty its data directory and use "

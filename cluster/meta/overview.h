@@ -24,6 +24,8 @@ struct wp_overview_node {
     bool has_offset;    /* else the next is unknown */
     int64_t offset_ms;  /* of its clock from the median of all; positive: ahead */
     uint32_t level_max; /* highest feature level of its build; 0 = unknown */
+    uint32_t gateway_level; /* the same for the oldest gateway connected to it; 0 = none is connected */
+    char gateway[WP_NAME_SIZE_MAX + 1]; /* that gateway's name */
     uint32_t replicas;  /* from here on: wp_overview_count */
     uint32_t leads;
 };

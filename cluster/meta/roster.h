@@ -70,7 +70,7 @@ struct wp_roster_wanted {
 struct wp_roster {
     uint32_t references; /* atomic */
     uint64_t version;    /* grows with each change; 0 = derived from the configuration */
-    uint32_t feature_level;
+    uint32_t feature_level; /* read it with wp_roster_level */
     uint32_t replication; /* 1, 3 or 5 */
     uint32_t shard_count; /* shards are 1..shard_count */
     uint32_t last_node;   /* highest number given out */
@@ -124,6 +124,13 @@ int wp_roster_endpoint(
 static inline uint32_t wp_reactor_of(uint32_t group, uint32_t reactors)
 {
     return group == WP_META_GROUP ? 0 : (group - 1) % reactors;
+}
+
+/* The cluster's feature level. A roster derived from the configuration only proposes one for a new cluster:
+ * the router may be joining an older one, so the lowest level applies until a roster is committed. */
+static inline uint32_t wp_roster_level(const struct wp_roster *roster)
+{
+    return roster->version > 0 ? roster->feature_level : WP_FEATURE_LEVEL_MIN;
 }
 
 #endif

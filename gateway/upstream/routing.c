@@ -119,6 +119,9 @@ static void map_take(struct wp_routing *routing, struct wp_link *link, struct wp
     int error =
         wp_schema_decode(&wp__shard_map__descriptor, payload, &routing->arena, (ProtobufCMessage **)&map);
     error = error ? error : map_adopt(routing, map);
+    if (!error) {
+        wp_fabric_level_raise(routing->fabric, map->feature_level);
+    }
     if (!error && map->n_routers > 0) {
         error = wp_routers_take(routing->routers, map->version, map->routers, map->n_routers);
     }

@@ -102,6 +102,10 @@ static void link_tick(struct wp_link *link, bool drained)
     if (link->state != WP_LINK_STATE_UP) {
         return;
     }
+    if (link->level_max < fabric->level) {
+        wp_fabric_link_down(link, WP_E_VERSION, fabric->now_us);
+        return;
+    }
     if (drained && fabric->now_us - link->heard_us > WP_LINK_SILENCE_US) {
         wp_fabric_link_down(link, WP_E_TIMEOUT, fabric->now_us);
         return;
@@ -210,6 +214,7 @@ int wp_fabric_create(const struct wp_fabric_config *config, const struct wp_fabr
     }
     fabric->config = *config;
     fabric->callbacks = *callbacks;
+    fabric->level = WP_FEATURE_LEVEL_MIN;
     fabric->config.window_bytes = config->window_bytes ? config->window_bytes : WINDOW_BYTES_DEFAULT;
     fabric->now_us = wp_clock_mono_us();
     struct wp_zloop_callbacks hooks = {fabric, fabric_turn, fabric_tick};
@@ -221,6 +226,11 @@ int wp_fabric_create(const struct wp_fabric_config *config, const struct wp_fabr
     wp_arena_init(&fabric->arena, ARENA_BYTES_MAX);
     *ret_fabric = fabric;
     return WP_OK;
+}
+
+void wp_fabric_level_raise(struct wp_fabric *fabric, uint32_t level)
+{
+    fabric->level = level > fabric->level ? level : fabric->level;
 }
 
 void wp_fabric_destroy(struct wp_fabric **fabric)

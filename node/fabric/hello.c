@@ -22,7 +22,7 @@ int wp_hello_append(struct wp_fabric *fabric, uint64_t nonce, struct wp_buffer *
     hello.software = software;
     hello.directory_id = fabric->config.directory_id;
     hello.start_id = fabric->config.start_id;
-    hello.level_min = WP_FEATURE_LEVEL_MIN;
+    hello.level_min = fabric->level;
     hello.level_max = WP_FEATURE_LEVEL_MAX;
     return wp_schema_append(out, WP_FRAME_HELLO, &hello.base);
 }
@@ -38,7 +38,7 @@ int wp_hello_check(
         return error;
     }
     if (hello->protocol != PROTOCOL || hello->level_min > WP_FEATURE_LEVEL_MAX ||
-        hello->level_max < WP_FEATURE_LEVEL_MIN) {
+        hello->level_max < fabric->level) {
         return WP_E_VERSION; /* no level at which both work */
     }
     if (hello->cluster_id != fabric->config.cluster_id || hello->role != role) {

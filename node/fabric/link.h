@@ -163,6 +163,7 @@ struct wp_fabric {
     unsigned refusal_next;
     uint64_t now_us; /* of this turn */
     uint64_t zap_generation;
+    uint32_t level; /* the cluster's feature level */
     bool in_turn;
     bool handed_up; /* a frame went up in this turn */
     bool tick_due;

@@ -20,9 +20,10 @@
 
 struct type_row {
     bool up, down, peer;
+    uint32_t level;
 };
 static const struct type_row type_rows[] = {
-#define X(name, number, message, up, down, peer) [number] = {up, down, peer},
+#define X(name, number, message, up, down, peer, level) [number] = {up, down, peer, level},
     WP_FRAME_TABLE(X)
 #undef X
 };
@@ -63,10 +64,13 @@ int wp_link_send(
     Wp__Role own = link->fabric->config.role;
     WP_ASSERT(lane < WP_LINK_LANE_COUNT);
     WP_ASSERT(type != WP_FRAME_HELLO && type != WP_FRAME_CREDIT && type != WP_FRAME_CHUNK);
-    if (link->state != WP_LINK_STATE_UP) {
+    if (link->state != WP_LINK_STATE_UP || link->level_max < link->fabric->level) {
         return WP_E_CLOSED;
     }
     WP_ASSERT(wp_link_type_allowed(own, link->role, type));
+    if (type_rows[type].level > link->fabric->level) {
+        return WP_E_FEATURE_LEVEL;
+    }
     size_t size = protobuf_c_message_get_packed_size(message);
     uint64_t bytes = size + WP_RECORD_HEAD_SIZE;
     if (size > WP_FRAME_SIZE_MAX) {

@@ -95,6 +95,7 @@ static int fabric_init(struct wp_reactor *reactor, char *ret_text, size_t text_s
         wp_reactor_link_frame, on_turn, wp_reactor_link_writable};
     int error = wp_fabric_create(&fabric, &callbacks, &reactor->fabric);
     if (!error) {
+        wp_fabric_level_raise(reactor->fabric, wp_roster_level(reactor->roster));
         error =
             wp_fabric_listen(reactor->fabric, config->listen, reactor->endpoint, sizeof(reactor->endpoint));
     }

@@ -2,6 +2,7 @@
  * that the link would not take at once. A reply to a submit holds back the submit's credit, so held replies
  * are bounded; of leases HELD_LEASES_MAX are held. They leave in their order: no lease overtakes the end of a
  * session. */
+#include <stdio.h>
 #include <stdlib.h>
 
 #include "base/assert.h"
@@ -21,6 +22,15 @@ static void held_free(struct held_reply *held)
     free(held);
 }
 
+/* `cluster upgrade` may be asked of any router, so the others learn with the next tick that a peer of an
+ * older build came or left. */
+static void older_report(struct wp_reactor *reactor, const struct wp_link *link)
+{
+    if (wp_link_level_max(link) < WP_FEATURE_LEVEL_MAX) {
+        reactor->reported_ms = 0;
+    }
+}
+
 int wp_peer_open(struct wp_reactor *reactor, struct wp_link *link)
 {
     uint32_t slot = 0;
@@ -38,6 +48,7 @@ int wp_peer_open(struct wp_reactor *reactor, struct wp_link *link)
     STAILQ_INIT(&peer->held);
     reactor->peers[slot] = peer;
     wp_link_set_user(link, peer);
+    older_report(reactor, link);
     return WP_OK;
 }
 
@@ -56,6 +67,7 @@ void wp_peer_close(struct wp_reactor *reactor, struct peer *peer)
         wp_dispatch_link_down(shard->dispatch, peer->number);
     }
     reactor->unsure_ms = reactor->mono_ms;
+    older_report(reactor, peer->link);
     reactor->peers[peer->number % PEERS_MAX] = NULL;
     wp_link_set_user(peer->link, NULL);
     wp_peer_free(peer);
@@ -166,4 +178,19 @@ void wp_peer_flush(struct wp_reactor *reactor, struct peer *peer)
         peer->held_leases -= held->type == WP_FRAME_LEASE_REPLY;
         held_free(held);
     }
+}
+
+uint32_t wp_gateway_oldest(const struct wp_reactor *reactor, char ret_name[WP_NAME_SIZE_MAX + 1])
+{
+    uint32_t level = 0;
+    ret_name[0] = 0;
+    for (uint32_t slot = 0; slot < PEERS_MAX; slot++) {
+        const struct wp_link *link = reactor->peers[slot] ? reactor->peers[slot]->link : NULL;
+        if (link && wp_link_role(link) == WP__ROLE__ROLE_GATEWAY &&
+            (level == 0 || wp_link_level_max(link) < level)) {
+            level = wp_link_level_max(link);
+            snprintf(ret_name, WP_NAME_SIZE_MAX + 1, "%s", wp_link_node(link));
+        }
+    }
+    return level;
 }

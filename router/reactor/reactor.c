@@ -443,6 +443,7 @@ void wp_reactor_roster_set(struct wp_reactor *reactor, const struct wp_roster *r
     }
     wp_roster_release(&reactor->roster);
     reactor->roster = wp_roster_retain(roster);
+    wp_fabric_level_raise(reactor->fabric, wp_roster_level(roster));
     wp_policy_limits(roster, &reactor->limits);
     wp_plain_policies(reactor, roster);
     const struct wp_roster_node *self = wp_roster_node_keyed(roster, reactor->config.keys->public_text);

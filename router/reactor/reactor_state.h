@@ -317,6 +317,9 @@ struct peer *wp_peer_find(struct wp_reactor *reactor, uint32_t number);
 void wp_peer_reply(struct wp_reactor *reactor, uint32_t peer, enum wp_frame_type type,
     const ProtobufCMessage *message, uint32_t credit);
 void wp_peer_flush(struct wp_reactor *reactor, struct peer *peer);
+/* The highest feature level and the name of the connected gateway with the oldest build; 0 without gateways.
+ */
+uint32_t wp_gateway_oldest(const struct wp_reactor *reactor, char ret_name[WP_NAME_SIZE_MAX + 1]);
 
 /* reactor_link.c: callbacks of the fabric */
 void wp_reactor_link_up(void *context, struct wp_link *link);

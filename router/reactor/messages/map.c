@@ -41,6 +41,7 @@ static int map_send(
     Wp__RouterPlace *routers[WP_ROSTER_NODES_MAX];
     Wp__ShardMap map = WP__SHARD_MAP__INIT;
     map.version = roster->version;
+    map.feature_level = wp_roster_level(roster);
     map.hash_key = (ProtobufCBinaryData){sizeof(reactor->config.hash_key), reactor->config.hash_key};
     map.shard_count = reactor->config.shard_count;
     map.places = places;

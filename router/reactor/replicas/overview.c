@@ -37,6 +37,7 @@ static void node_fill(
     if (from->number == reactor->config.self) {
         node->self = node->reachable = true;
         node->level_max = WP_FEATURE_LEVEL_MAX;
+        node->gateway_level = wp_gateway_oldest(reactor, node->gateway);
         node->disk_full = reactor->disk_full;
         node->memory_full = reactor->memory_full;
         node->has_offset = reactor->report_count > 0;
@@ -47,6 +48,8 @@ static void node_fill(
         node->disk_full = report && report->disk_full;
         node->memory_full = report && report->memory_full;
         node->level_max = level_of(reactor, from->number);
+        node->gateway_level = report ? report->gateway_level : 0;
+        snprintf(node->gateway, sizeof(node->gateway), "%s", report ? report->gateway : "");
         node->has_offset = report && report->has_offset;
         node->offset_ms = node->has_offset ? report->offset_ms - median_ms : 0;
     }
@@ -58,7 +61,7 @@ static void nodes_fill(struct wp_reactor *reactor, struct wp_overview *overview)
 {
     const struct wp_roster *roster = reactor->roster;
     overview->roster_version = roster->version;
-    overview->feature_level = roster->feature_level;
+    overview->feature_level = wp_roster_level(roster);
     overview->replication = roster->replication;
     overview->node_count = roster->node_count;
     overview->gateway_count = roster->gateway_count;

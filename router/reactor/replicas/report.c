@@ -2,6 +2,7 @@
  * hears every reactor of every node. */
 #include "router/reactor/replicas/report.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -119,6 +120,9 @@ static void state_send(
     const struct node_report *heard = wp_report_of(reactor, router->node);
     Wp__NodeState state = state_of(reactor, parts);
     uint32_t reaches[WP_ROSTER_NODES_MAX];
+    char gateway[WP_NAME_SIZE_MAX + 1];
+    state.gateway_level = wp_gateway_oldest(reactor, gateway);
+    state.gateway = gateway;
     state.reaches = reaches;
     state.n_reaches = reaches_fill(reactor, reaches);
     if (heard) {
@@ -313,6 +317,8 @@ static void report_take(struct wp_reactor *reactor, uint32_t node, const Wp__Nod
     report->disk_full = state->disk_full;
     report->memory_full = state->memory_full;
     report->yields = state->yields;
+    report->gateway_level = state->gateway_level;
+    snprintf(report->gateway, sizeof report->gateway, "%s", state->gateway);
     uint64_t passed_ms = wall_ms - state->time_echo_ms;
     int64_t set_ms = (int64_t)reactor->clock_set_ms + reactor->wall_ahead_ms;
     /* Half of the way there and back, as NTP does; a clock that was set meanwhile makes no sense of it. */

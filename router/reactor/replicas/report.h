@@ -32,6 +32,8 @@ struct node_report {
     bool disk_full;   /* which is why, or */
     bool memory_full; /* this, or both */
     bool yields;      /* nothing is to be given to it */
+    uint32_t gateway_level; /* wp_gateway_oldest there */
+    char gateway[WP_NAME_SIZE_MAX + 1];
     bool has_offset;
     int64_t offset_ms; /* its wall clock less ours */
     uint32_t reach_count;
