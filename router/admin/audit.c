@@ -22,44 +22,14 @@ static json_t *base64_pack(struct wp_slice bytes)
 }
 
 /* The head of the chain, from the shard's leader: a follower may be behind. */
-struct head {
-    uint32_t shard;
-    bool leads;
-    struct wp_audit_view view;
-};
-
-static void head_free(struct admin_task *task)
+static int head_read(struct wp_reactor *reactor, uint32_t shard, void *ret_view)
 {
-    free(task->data);
-}
-
-static void head_run(struct admin_task *task, struct wp_reactor *reactor, uint32_t reactor_index)
-{
-    (void)reactor_index;
-    struct head *head = task->data;
-    const struct wp_machine *machine = wp_reactor_machine(reactor, head->shard);
-    head->leads = machine && wp_group_leading(wp_reactor_group(reactor, head->shard));
-    if (head->leads) {
-        wp_machine_audit_head(machine, &head->view);
+    const struct wp_machine *machine = wp_reactor_machine(reactor, shard);
+    if (!machine || !wp_group_leading(wp_reactor_group(reactor, shard))) {
+        return WP_E_NOT_LEADER;
     }
-    admin_job_finish(task);
-}
-
-/* WP_OK, WP_E_NOT_LEADER, or the errors of admin_task_perform. */
-static int head_read(struct wp_admin *admin, uint32_t shard, struct wp_audit_view *ret_view)
-{
-    struct head *head = calloc(1, sizeof(*head));
-    struct admin_task *task = head ? admin_task_create(admin, head_run, head_free, head) : NULL;
-    if (!task) {
-        free(head);
-        return WP_E_NOMEM;
-    }
-    head->shard = shard;
-    int error = admin_task_perform(task, UINT64_C(1) << admin_reactor_of(admin, shard));
-    error = error ? error : head->leads ? WP_OK : WP_E_NOT_LEADER;
-    *ret_view = error ? *ret_view : head->view;
-    admin_task_release(task);
-    return error;
+    wp_machine_audit_head(machine, ret_view);
+    return WP_OK;
 }
 
 static int records_pack(const struct wp_admin *admin, uint32_t shard, uint64_t after, json_t *records)
@@ -86,13 +56,16 @@ static int records_pack(const struct wp_admin *admin, uint32_t shard, uint64_t a
     return error;
 }
 
-struct admin_answer admin_audit_read(struct wp_admin *admin, uint32_t shard, uint64_t after)
+/* The records after the sequence number in the path, packed as they were hashed. */
+static struct admin_answer chain_read(struct wp_admin *admin, const struct admin_request *request)
 {
-    struct wp_audit_view head;
+    uint32_t shard = request->shard;
+    uint64_t after = request->parts[3] ? strtoull(request->parts[3], NULL, 10) : 0;
+    struct wp_audit_view head = {0};
     /* The head first: records that come meanwhile are simply more than it promises. */
-    int error = head_read(admin, shard, &head);
+    int error = admin_call(admin, shard, head_read, &head, sizeof(head));
     if (error) {
-        return error == WP_E_NOT_LEADER ? admin_not_leader(admin, shard) : admin_task_refusal(error);
+        return error == WP_E_NOT_LEADER ? admin_not_leader(admin, shard) : admin_failure(error);
     }
     json_t *records = json_array();
     error = records ? records_pack(admin, shard, after, records) : WP_E_NOMEM;
@@ -107,3 +80,9 @@ struct admin_answer admin_audit_read(struct wp_admin *admin, uint32_t shard, uin
             base64_pack(wp_slice(admin->config.audit_key, sizeof admin->config.audit_key)), "cluster",
             admin->config.cluster_id, "records", records));
 }
+
+const struct admin_route admin_audit_routes[] = {
+    {"GET", "/v1/audit/*", WP_OPERATOR_VIEWER, {NULL}, chain_read, ADMIN_READ},
+    {"GET", "/v1/audit/*/*", WP_OPERATOR_VIEWER, {NULL}, chain_read, ADMIN_READ},
+    {0},
+};

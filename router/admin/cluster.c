@@ -44,7 +44,7 @@ struct admin_answer admin_not_leader(struct wp_admin *admin, uint32_t shard)
     struct wp_overview *overview;
     int error = admin_overview(admin, &overview);
     if (error) {
-        return admin_task_refusal(error);
+        return admin_failure(error);
     }
     uint64_t leader = overview->groups[shard].leader;
     struct admin_answer answer;
@@ -181,14 +181,15 @@ json_t *admin_alarms_pack(const struct wp_judgement *judgement)
     return alarms;
 }
 
-struct admin_answer admin_cluster(struct wp_admin *admin)
+static struct admin_answer cluster_get(struct wp_admin *admin, const struct admin_request *request)
 {
+    (void)request;
     struct wp_overview *overview;
     struct wp_judgement *judgement = malloc(sizeof(*judgement));
     int error = judgement ? admin_overview(admin, &overview) : WP_E_NOMEM;
     if (error) {
         free(judgement);
-        return admin_task_refusal(error);
+        return admin_failure(error);
     }
     wp_overview_judge(overview, judgement);
     struct admin_answer answer =
@@ -206,41 +207,9 @@ struct admin_answer admin_cluster(struct wp_admin *admin)
 /* --- transfer
  * ----------------------------------------------------------------------------------------------- */
 
-struct transfer {
-    uint32_t shard;
-    uint32_t to;
-    int error;
-};
-
-static void transfer_free(struct admin_task *task)
+static int transfer_begin(struct wp_reactor *reactor, uint32_t shard, void *to)
 {
-    free(task->data);
-}
-
-static void transfer_run(struct admin_task *task, struct wp_reactor *reactor, uint32_t reactor_index)
-{
-    (void)reactor_index;
-    struct transfer *transfer = task->data;
-    transfer->error = wp_reactor_transfer(reactor, transfer->shard, transfer->to);
-    admin_job_finish(task);
-}
-
-static int transfer_perform(struct wp_admin *admin, uint32_t shard, uint32_t to, int *ret_outcome)
-{
-    struct transfer *transfer = calloc(1, sizeof(*transfer));
-    struct admin_task *task =
-        transfer ? admin_task_create(admin, transfer_run, transfer_free, transfer) : NULL;
-    if (!task) {
-        free(transfer);
-        return WP_E_NOMEM;
-    }
-    *transfer = (struct transfer){shard, to, WP_OK};
-    int error = admin_task_perform(task, UINT64_C(1) << admin_reactor_of(admin, shard));
-    if (!error) {
-        *ret_outcome = transfer->error;
-    }
-    admin_task_release(task);
-    return error;
+    return wp_reactor_transfer(reactor, shard, *(const uint32_t *)to);
 }
 
 /* The last of that name: those that were removed stand before it. */
@@ -267,6 +236,9 @@ static struct admin_answer transfer_answer(
         return admin_refusal(WP_E_EXISTS,
             "%s has no voting replica of shard %u: see wardpostctl shard list for those that have", name,
             shard);
+    case WP_E_TIMEOUT:
+    case WP_E_NOMEM:
+        return admin_failure(outcome);
     default:
         return admin_refusal(outcome,
             "shard %u cannot be handed to %s now: it is not reachable, or another hand-over is under way",
@@ -274,12 +246,16 @@ static struct admin_answer transfer_answer(
     }
 }
 
-struct admin_answer admin_shard_transfer(struct wp_admin *admin, uint32_t shard, const char *name)
+static struct admin_answer shard_transfer(struct wp_admin *admin, const struct admin_request *request)
 {
+    const char *name = admin_body_name(request->body, "to");
+    if (!name) {
+        return admin_refusal(WP_E_INVALID, "the body must be {\"to\": NODE} with the name of a node");
+    }
     struct wp_overview *overview;
     int error = admin_overview(admin, &overview);
     if (error) {
-        return admin_task_refusal(error);
+        return admin_failure(error);
     }
     const struct wp_overview_node *node = node_named(overview, name);
     uint32_t to = node ? node->number : 0;
@@ -288,7 +264,12 @@ struct admin_answer admin_shard_transfer(struct wp_admin *admin, uint32_t shard,
         return admin_refusal(
             WP_E_NOT_FOUND, "there is no node \"%.80s\": see wardpostctl cluster status", name);
     }
-    int outcome = WP_OK;
-    error = transfer_perform(admin, shard, to, &outcome);
-    return error ? admin_task_refusal(error) : transfer_answer(admin, shard, name, outcome);
+    error = admin_call(admin, request->shard, transfer_begin, &to, sizeof(to));
+    return transfer_answer(admin, request->shard, name, error);
 }
+
+const struct admin_route admin_cluster_routes[] = {
+    {"GET", "/v1/cluster", WP_OPERATOR_VIEWER, {NULL}, cluster_get, ADMIN_READ},
+    {"POST", "/v1/shards/*/transfer", WP_OPERATOR_ADMIN, {"to"}, shard_transfer, ADMIN_AUDIT_BEST_EFFORT},
+    {0},
+};

@@ -37,8 +37,10 @@ static int rows_digest(struct wp_state_iter *view, struct digest *digest)
     return wp_state_iter_error(view);
 }
 
-struct admin_answer admin_shard_digest(struct wp_admin *admin, uint32_t shard)
+/* Reads every row of the local replica, on the thread of the request. */
+static struct admin_answer shard_digest(struct wp_admin *admin, const struct admin_request *request)
 {
+    uint32_t shard = request->shard;
     struct digest digest = {0};
     uint64_t index = 0, term = 0;
     char text[17];
@@ -53,3 +55,8 @@ struct admin_answer admin_shard_digest(struct wp_admin *admin, uint32_t shard)
                              (json_int_t)index, "term", (json_int_t)term, "rows", (json_int_t)digest.rows,
                              "bytes", (json_int_t)digest.bytes, "digest", text));
 }
+
+const struct admin_route admin_digest_routes[] = {
+    {"GET", "/v1/shards/*/digest", WP_OPERATOR_VIEWER, {NULL}, shard_digest, ADMIN_READ},
+    {0},
+};

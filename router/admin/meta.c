@@ -110,6 +110,9 @@ static struct admin_answer change_refusal(const struct change *change)
         return admin_refusal(
             change->error, "there is no router \"%.64s\": see wardpostctl node list", change->change.unknown);
     }
+    if (change->error == WP_E_FEATURE_LEVEL) {
+        return admin_failure(change->error);
+    }
     if (change->change.sentence[0]) {
         return admin_refusal(change->error, "%s", change->change.sentence);
     }
@@ -151,7 +154,7 @@ static int change_perform(struct wp_admin *admin, uint8_t command, const struct 
     change->change.asked = *asked;
     int error = admin_task_perform(task, 1);
     if (error) {
-        *ret_refusal = admin_task_refusal(error);
+        *ret_refusal = admin_failure(error);
     } else if (change->error) {
         error = change->error;
         *ret_refusal = change_refusal(change);

@@ -35,8 +35,9 @@ static bool name_take(const json_t *body, const char *member, char out[WP_NAME_S
 /* --- nodes
  * -------------------------------------------------------------------------------------------------- */
 
-static struct admin_answer node_add(struct wp_admin *admin, const json_t *body)
+static struct admin_answer node_add(struct wp_admin *admin, const struct admin_request *request)
 {
+    const json_t *body = request->body;
     struct wp_roster_asked asked = {.reactors = 1};
     const json_t *reactors = json_object_get(body, "reactors");
     bool good = name_take(body, "node", asked.name) &&
@@ -67,7 +68,7 @@ static bool removal_pass_on(struct wp_admin *admin, struct admin_answer *ret_ref
     struct wp_overview *overview;
     int error = admin_overview(admin, &overview);
     if (error) {
-        *ret_refusal = admin_task_refusal(error);
+        *ret_refusal = admin_failure(error);
         return true;
     }
     const char *other = NULL;
@@ -84,46 +85,51 @@ static bool removal_pass_on(struct wp_admin *admin, struct admin_answer *ret_ref
     return other != NULL;
 }
 
-struct admin_answer admin_nodes(
-    struct wp_admin *admin, const char *method, const char *name, const char *verb, const json_t *body)
+static struct admin_answer node_change(
+    struct wp_admin *admin, const struct admin_request *request, uint8_t command, enum wp_node_state state)
 {
-    static const struct {
-        const char *verb;
-        uint8_t command;
-        enum wp_node_state state;
-    } verbs[] = {{"drain", WP_META_NODE_STATE, WP_NODE_DRAINING},
-        {"revive", WP_META_NODE_STATE, WP_NODE_ACTIVE}, {"remove", WP_META_NODE_STATE, WP_NODE_REMOVED},
-        {"replace", WP_META_NODE_REPLACE, WP_NODE_REMOVED}};
-    if (!strcmp(method, "POST") && !name) {
-        return node_add(admin, body);
+    struct wp_roster_asked asked = {.state = state};
+    struct admin_answer refusal;
+    snprintf(asked.name, sizeof(asked.name), "%s", request->name);
+    if (json_object_get(request->body, "by") && !name_take(request->body, "by", asked.to)) {
+        return admin_refusal(WP_E_INVALID, "\"by\" must be the name of a router");
     }
-    for (size_t i = 0; name && verb && !strcmp(method, "POST") && i < sizeof(verbs) / sizeof(*verbs); i++) {
-        struct wp_roster_asked asked = {.state = verbs[i].state};
-        if (strcmp(verbs[i].verb, verb)) {
-            continue;
-        }
-        snprintf(asked.name, sizeof(asked.name), "%s", name);
-        if (json_object_get(body, "by") && !name_take(body, "by", asked.to)) {
-            return admin_refusal(WP_E_INVALID, "\"by\" must be the name of a router");
-        }
-        struct admin_answer refusal;
-        if (!strcmp(verb, "remove") && !strcmp(name, admin->config.node) &&
-            removal_pass_on(admin, &refusal)) {
-            return refusal;
-        }
-        return done(admin, verbs[i].command, &asked, 200, json_pack("{s:s, s:s}", "node", name, "did", verb));
+    bool removal = command == WP_META_NODE_STATE && state == WP_NODE_REMOVED;
+    if (removal && !strcmp(request->name, admin->config.node) && removal_pass_on(admin, &refusal)) {
+        return refusal;
     }
-    return admin_refusal(WP_E_NOT_FOUND, "there is no such request about nodes");
+    return done(admin, command, &asked, 200,
+        json_pack("{s:s, s:s}", "node", request->name, "did", request->parts[3]));
 }
 
-struct admin_answer admin_shard_move(struct wp_admin *admin, uint32_t shard, const json_t *body)
+static struct admin_answer node_drain(struct wp_admin *admin, const struct admin_request *request)
 {
-    struct wp_roster_asked asked = {.shard = shard};
-    if (!name_take(body, "from", asked.name) || !name_take(body, "to", asked.to)) {
+    return node_change(admin, request, WP_META_NODE_STATE, WP_NODE_DRAINING);
+}
+
+static struct admin_answer node_revive(struct wp_admin *admin, const struct admin_request *request)
+{
+    return node_change(admin, request, WP_META_NODE_STATE, WP_NODE_ACTIVE);
+}
+
+static struct admin_answer node_remove(struct wp_admin *admin, const struct admin_request *request)
+{
+    return node_change(admin, request, WP_META_NODE_STATE, WP_NODE_REMOVED);
+}
+
+static struct admin_answer node_replace(struct wp_admin *admin, const struct admin_request *request)
+{
+    return node_change(admin, request, WP_META_NODE_REPLACE, WP_NODE_REMOVED);
+}
+
+static struct admin_answer shard_move(struct wp_admin *admin, const struct admin_request *request)
+{
+    struct wp_roster_asked asked = {.shard = request->shard};
+    if (!name_take(request->body, "from", asked.name) || !name_take(request->body, "to", asked.to)) {
         return admin_refusal(WP_E_INVALID, "the body must be {\"from\": NODE, \"to\": NODE}");
     }
     return done(admin, WP_META_WANTED_SET, &asked, 202,
-        json_pack("{s:i, s:s, s:s}", "shard", (int)shard, "from", asked.name, "to", asked.to));
+        json_pack("{s:i, s:s, s:s}", "shard", (int)asked.shard, "from", asked.name, "to", asked.to));
 }
 
 /* --- feature level
@@ -148,13 +154,14 @@ static uint32_t level_of_all(const struct wp_overview *overview, struct admin_an
     return level;
 }
 
-struct admin_answer admin_upgrade(struct wp_admin *admin)
+static struct admin_answer cluster_upgrade(struct wp_admin *admin, const struct admin_request *request)
 {
+    (void)request;
     struct wp_overview *overview;
     struct admin_answer refusal;
     int error = admin_overview(admin, &overview);
     if (error) {
-        return admin_task_refusal(error);
+        return admin_failure(error);
     }
     struct wp_roster_asked asked = {.level = level_of_all(overview, &refusal)};
     uint32_t before = overview->feature_level;
@@ -170,8 +177,9 @@ struct admin_answer admin_upgrade(struct wp_admin *admin)
 /* --- gateways
  * ----------------------------------------------------------------------------------------------- */
 
-static struct admin_answer gateway_add(struct wp_admin *admin, const json_t *body)
+static struct admin_answer gateway_add(struct wp_admin *admin, const struct admin_request *request)
 {
+    const json_t *body = request->body;
     struct wp_roster_asked asked = {0};
     if (!name_take(body, "gateway", asked.name) || !text_take(body, "key", asked.key, sizeof(asked.key))) {
         return admin_refusal(
@@ -180,19 +188,22 @@ static struct admin_answer gateway_add(struct wp_admin *admin, const json_t *bod
     return done(admin, WP_META_GATEWAY_ADD, &asked, 201, json_pack("{s:s}", "gateway", asked.name));
 }
 
-struct admin_answer admin_gateways(
-    struct wp_admin *admin, const char *method, const char *name, const char *verb, const json_t *body)
+static struct admin_answer gateway_revoke(struct wp_admin *admin, const struct admin_request *request)
 {
-    if (!strcmp(method, "GET") && !name) {
-        return admin_gateway_list(admin);
-    }
-    if (!strcmp(method, "POST") && !name) {
-        return gateway_add(admin, body);
-    }
-    if (!strcmp(method, "POST") && name && verb && !strcmp(verb, "revoke")) {
-        struct wp_roster_asked asked = {0};
-        snprintf(asked.name, sizeof(asked.name), "%s", name);
-        return done(admin, WP_META_GATEWAY_REVOKE, &asked, 200, json_pack("{s:s}", "gateway", name));
-    }
-    return admin_refusal(WP_E_NOT_FOUND, "there is no such request about gateways");
+    struct wp_roster_asked asked = {0};
+    snprintf(asked.name, sizeof(asked.name), "%s", request->name);
+    return done(admin, WP_META_GATEWAY_REVOKE, &asked, 200, json_pack("{s:s}", "gateway", request->name));
 }
+
+const struct admin_route admin_node_routes[] = {
+    {"POST", "/v1/nodes", WP_OPERATOR_ADMIN, {"node"}, node_add, ADMIN_AUDIT_BEST_EFFORT},
+    {"POST", "/v1/nodes/*/drain", WP_OPERATOR_ADMIN, {NULL}, node_drain, ADMIN_AUDIT_BEST_EFFORT},
+    {"POST", "/v1/nodes/*/revive", WP_OPERATOR_ADMIN, {NULL}, node_revive, ADMIN_AUDIT_BEST_EFFORT},
+    {"POST", "/v1/nodes/*/remove", WP_OPERATOR_ADMIN, {NULL}, node_remove, ADMIN_AUDIT_BEST_EFFORT},
+    {"POST", "/v1/nodes/*/replace", WP_OPERATOR_ADMIN, {"by"}, node_replace, ADMIN_AUDIT_BEST_EFFORT},
+    {"POST", "/v1/shards/*/move", WP_OPERATOR_ADMIN, {"from", "to"}, shard_move, ADMIN_AUDIT_BEST_EFFORT},
+    {"POST", "/v1/cluster/upgrade", WP_OPERATOR_ADMIN, {NULL}, cluster_upgrade, ADMIN_AUDIT_BEST_EFFORT},
+    {"POST", "/v1/gateways", WP_OPERATOR_ADMIN, {"gateway"}, gateway_add, ADMIN_AUDIT_BEST_EFFORT},
+    {"POST", "/v1/gateways/*/revoke", WP_OPERATOR_ADMIN, {NULL}, gateway_revoke, ADMIN_AUDIT_BEST_EFFORT},
+    {0},
+};

@@ -65,12 +65,13 @@ static json_t *policies_pack(const struct wp_roster *roster)
     return rows;
 }
 
-static struct admin_answer policy_list(struct wp_admin *admin)
+static struct admin_answer policy_list(struct wp_admin *admin, const struct admin_request *request)
 {
+    (void)request;
     struct wp_roster *roster = NULL;
     int error = roster_get(admin, &roster);
-    struct admin_answer answer = error ? admin_task_refusal(error)
-                                       : admin_ok(200, json_pack("{s:o}", "policies", policies_pack(roster)));
+    struct admin_answer answer =
+        error ? admin_failure(error) : admin_ok(200, json_pack("{s:o}", "policies", policies_pack(roster)));
     wp_roster_release(&roster);
     return answer;
 }
@@ -78,9 +79,10 @@ static struct admin_answer policy_list(struct wp_admin *admin)
 /* --- set
  * --- */
 
-static struct admin_answer policy_set(struct wp_admin *admin, const char *name, const json_t *body)
+static struct admin_answer policy_set(struct wp_admin *admin, const struct admin_request *request)
 {
-    const char *value = json_string_value(json_object_get(body, "value"));
+    const char *name = request->name;
+    const char *value = json_string_value(json_object_get(request->body, "value"));
     struct wp_roster_asked asked = {0};
     struct admin_answer refusal;
     struct wp_roster *roster = NULL;
@@ -96,7 +98,7 @@ static struct admin_answer policy_set(struct wp_admin *admin, const char *name, 
     }
     error = roster_get(admin, &roster);
     if (error) {
-        return admin_task_refusal(error);
+        return admin_failure(error);
     }
     const char *clash = wp_policy_clash(roster, policy, value);
     wp_roster_release(&roster);
@@ -110,14 +112,8 @@ static struct admin_answer policy_set(struct wp_admin *admin, const char *name, 
                : admin_ok(200, json_pack("{s:s, s:s}", "policy", name, "value", asked.value));
 }
 
-struct admin_answer admin_policies(
-    struct wp_admin *admin, const char *method, const char *name, const json_t *body)
-{
-    if (!strcmp(method, "GET") && !name) {
-        return policy_list(admin);
-    }
-    if (!strcmp(method, "POST") && name) {
-        return policy_set(admin, name, body);
-    }
-    return admin_refusal(WP_E_NOT_FOUND, "there is no such request about policies");
-}
+const struct admin_route admin_policy_routes[] = {
+    {"GET", "/v1/policies", WP_OPERATOR_VIEWER, {NULL}, policy_list, ADMIN_READ},
+    {"POST", "/v1/policies/*", WP_OPERATOR_ADMIN, {"value"}, policy_set, ADMIN_AUDIT_REQUIRED},
+    {0},
+};

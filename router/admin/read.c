@@ -9,11 +9,14 @@
 #include "router/admin/admin_state.h"
 #include "router/delivery/dispatch.h"
 
+#define USERS_LIMIT_DEFAULT 1000u
+#define USERS_LIMIT_MAX 10000u
+
 static const char *const lane_names[WP_LANE_COUNT] = {
     [WP__LANE__STAT] = "stat", [WP__LANE__URGENT] = "urgent", [WP__LANE__ROUTINE] = "routine"};
 
 /* In the order in which they are served. */
-json_t *admin_lanes_pack(const uint64_t counts[WP_LANE_COUNT])
+static json_t *admin_lanes_pack(const uint64_t counts[WP_LANE_COUNT])
 {
     json_t *lanes = json_object();
     for (int lane = (int)WP_LANE_COUNT - 1; lane >= 0; lane--) {
@@ -153,22 +156,32 @@ static struct admin_answer users_pack(const struct wp_admin *admin, const struct
                              "users", users, "more", count > data->limit));
 }
 
-struct admin_answer admin_users(struct wp_admin *admin, const char *after, uint32_t limit, bool any)
+static struct admin_answer user_list(struct wp_admin *admin, const struct admin_request *request)
 {
+    const char *after = wp_management_argument(request->http, "after");
+    const char *limit = wp_management_argument(request->http, "limit");
+    char *end;
+    unsigned long count = limit ? strtoul(limit, &end, 10) : USERS_LIMIT_DEFAULT;
+    if ((limit && *end) || count < 1 || count > USERS_LIMIT_MAX) {
+        return admin_refusal(WP_E_INVALID, "\"limit\" must be a number from 1 to %u", USERS_LIMIT_MAX);
+    }
+    if (after && after[0] && !wp_address_valid(after)) {
+        return admin_name_refusal("user", after);
+    }
     struct users_data *data = calloc(1, sizeof(*data));
     struct admin_task *task = data ? admin_task_create(admin, users_run, users_free, data) : NULL;
     if (!task) {
         free(data);
         return admin_refusal(WP_E_NOMEM, "out of memory");
     }
-    strncpy(data->after, after, WP_NAME_SIZE_MAX);
-    data->limit = limit;
-    data->any = any;
+    strncpy(data->after, after ? after : "", WP_NAME_SIZE_MAX);
+    data->limit = (uint32_t)count;
+    data->any = request->any;
     data->parts = calloc(admin->config.reactor_count, sizeof(*data->parts));
     data->covered = calloc(admin->config.shard_count, sizeof(*data->covered));
     int error =
         data->parts && data->covered ? admin_task_perform(task, admin_every_reactor(admin)) : WP_E_NOMEM;
-    struct admin_answer answer = error ? admin_task_refusal(error) : users_pack(admin, data);
+    struct admin_answer answer = error ? admin_failure(error) : users_pack(admin, data);
     admin_task_release(task);
     return answer;
 }
@@ -293,7 +306,7 @@ static struct admin_answer devices_pack(struct wp_admin *admin, const struct dev
             "shard", (int)data->shard, "role", data->leading ? "leader" : "follower", "devices", devices));
 }
 
-struct admin_answer admin_devices(struct wp_admin *admin, const char *user, bool any)
+static struct admin_answer device_list(struct wp_admin *admin, const struct admin_request *request)
 {
     struct devices_data *data = calloc(1, sizeof(*data));
     struct admin_task *task = data ? admin_task_create(admin, devices_run, devices_free, data) : NULL;
@@ -301,11 +314,17 @@ struct admin_answer admin_devices(struct wp_admin *admin, const char *user, bool
         free(data);
         return admin_refusal(WP_E_NOMEM, "out of memory");
     }
-    strncpy(data->user, user, WP_NAME_SIZE_MAX);
-    data->any = any;
-    data->shard = wp_shard_of(admin->config.hash_key, admin->config.shard_count, user);
+    strncpy(data->user, request->name, WP_NAME_SIZE_MAX);
+    data->any = request->any;
+    data->shard = request->shard;
     int error = admin_task_perform(task, UINT64_C(1) << admin_reactor_of(admin, data->shard));
-    struct admin_answer answer = error ? admin_task_refusal(error) : devices_pack(admin, data);
+    struct admin_answer answer = error ? admin_failure(error) : devices_pack(admin, data);
     admin_task_release(task);
     return answer;
 }
+
+const struct admin_route admin_read_routes[] = {
+    {"GET", "/v1/users", WP_OPERATOR_VIEWER, {NULL}, user_list, ADMIN_READ},
+    {"GET", "/v1/users/*/devices", WP_OPERATOR_VIEWER, {NULL}, device_list, ADMIN_READ},
+    {0},
+};

@@ -1,7 +1,7 @@
 /* Every request that changes something is recorded in an audit chain: before it is done, and again with how
  * it ended.
  *
- * 1. What has no row in `changes` is not done.
+ * 1. What has no route is not done.
  * 2. What could not be recorded is not done either, but for what may be needed to bring the chain back, and
  * what takes a device from a thief: with slow disks the record may be in the log without being answered.
  * 3. A record's object is the names of the path, and " MEMBER=VALUE,VALUE" for each member of the body that
@@ -9,7 +9,6 @@
  * one text takes several records, so that no name can be hidden behind others. Of what its actor may not do,
  * there is the path alone, so that nobody fills a chain with it.
  * 4. What is no name is recorded as "?": whoever mistypes may have typed a secret. */
-#include <fnmatch.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -19,55 +18,8 @@
 #include "proto/frame.h"
 #include "router/admin/admin_state.h"
 
-#define HOME_SHARD 1u /* of what is about no user and no team */
-#define MEMBERS_MAX 4u
+#define HOME_SHARD 1u     /* of what is about no user and no team */
 #define RECORDS_MAX 2500u /* of one request: a full team of the longest names */
-
-static const struct admin_change {
-    const char *method;
-    const char *path;
-    const char *members[MEMBERS_MAX]; /* of the body */
-    enum wp_role role;                /* at least */
-    bool anyway;                      /* done also when that could not be recorded */
-} changes[] = {
-    {"POST", "/v1/users", {"user"}, WP_OPERATOR_HELPDESK, false},
-    {"POST", "/v1/users/*/devices", {"device"}, WP_OPERATOR_HELPDESK, false},
-    {"DELETE", "/v1/users/*/devices/*", {NULL}, WP_OPERATOR_HELPDESK, true},
-    {"POST", "/v1/users/*/devices/*/lock", {NULL}, WP_OPERATOR_HELPDESK, true},
-    {"POST", "/v1/users/*/devices/*/unlock", {NULL}, WP_OPERATOR_HELPDESK, false},
-    {"POST", "/v1/users/*/devices/*/wipe", {NULL}, WP_OPERATOR_HELPDESK, true},
-    {"POST", "/v1/users/*/grants", {NULL}, WP_OPERATOR_HELPDESK, false},
-    {"POST", "/v1/users/*/rules", {"to", "from", "lanes", "per_minute"}, WP_OPERATOR_HELPDESK, false},
-    {"POST", "/v1/provision", {"users"}, WP_OPERATOR_ADMIN, false},
-    {"POST", "/v1/teams", {"team"}, WP_OPERATOR_HELPDESK, false},
-    {"DELETE", "/v1/teams/*", {NULL}, WP_OPERATOR_HELPDESK, false},
-    {"POST", "/v1/teams/*/members", {"add", "remove"}, WP_OPERATOR_HELPDESK, false},
-    {"POST", "/v1/policies/*", {"value"}, WP_OPERATOR_ADMIN, false},
-    {"POST", "/v1/gateways", {"gateway"}, WP_OPERATOR_ADMIN, true},
-    {"POST", "/v1/gateways/*/revoke", {NULL}, WP_OPERATOR_ADMIN, true},
-    {"POST", "/v1/nodes", {"node"}, WP_OPERATOR_ADMIN, true},
-    {"POST", "/v1/nodes/*/drain", {NULL}, WP_OPERATOR_ADMIN, true},
-    {"POST", "/v1/nodes/*/revive", {NULL}, WP_OPERATOR_ADMIN, true},
-    {"POST", "/v1/nodes/*/remove", {NULL}, WP_OPERATOR_ADMIN, true},
-    {"POST", "/v1/nodes/*/replace", {"by"}, WP_OPERATOR_ADMIN, true},
-    {"POST", "/v1/shards/*/move", {"from", "to"}, WP_OPERATOR_ADMIN, true},
-    {"POST", "/v1/shards/*/transfer", {"to"}, WP_OPERATOR_ADMIN, true},
-    {"POST", "/v1/cluster/upgrade", {NULL}, WP_OPERATOR_ADMIN, true},
-};
-
-const struct admin_change *admin_change_find(const struct wp_management_request *request)
-{
-    char copy[ADMIN_PATH_SIZE];
-    const char *parts[ADMIN_PARTS_MAX];
-    bool ours = admin_path_split(request->path, copy, parts) > 0;
-    for (size_t i = 0; ours && i < sizeof(changes) / sizeof(*changes); i++) {
-        if (!strcmp(changes[i].method, request->method) &&
-            !fnmatch(changes[i].path, request->path, FNM_PATHNAME)) {
-            return &changes[i];
-        }
-    }
-    return NULL;
-}
 
 /* --- in words ----------------------------------------------------------------------------------------------
  */
@@ -150,31 +102,28 @@ static void row_add(struct objects *objects, const char *member, const json_t *r
     }
 }
 
-static void members_add(struct objects *objects, const struct admin_change *change, const json_t *body)
+static void members_add(struct objects *objects, const char *const *members, const json_t *body)
 {
-    for (size_t i = 0; i < MEMBERS_MAX && change->members[i]; i++) {
-        const json_t *value = json_object_get(body, change->members[i]), *row;
+    for (size_t i = 0; i < ADMIN_AUDITED_MAX && members[i]; i++) {
+        const json_t *value = json_object_get(body, members[i]), *row;
         size_t j;
         if (value && !json_is_array(value)) {
-            row_add(objects, change->members[i], value);
+            row_add(objects, members[i], value);
         } else if (value && json_array_size(value) == 0) {
-            value_add(objects, change->members[i], "");
+            value_add(objects, members[i], "");
         }
         json_array_foreach(value, j, row)
         {
-            row_add(objects, change->members[i], row);
+            row_add(objects, members[i], row);
         }
     }
 }
 
 /* "/v1/users/alice/devices/phone": "POST /v1/users" and "alice/devices/phone". */
-static void path_add(const char *path, struct text *action, struct text *object)
+static void path_add(const struct admin_request *request, struct text *action, struct text *object)
 {
-    char copy[ADMIN_PATH_SIZE];
-    const char *parts[ADMIN_PARTS_MAX];
-    size_t count = admin_path_split(path, copy, parts);
-    for (size_t i = 0; i < count; i++) {
-        const char *name = wp_address_valid(parts[i]) ? parts[i] : "?";
+    for (size_t i = 0; i < request->part_count; i++) {
+        const char *name = wp_address_valid(request->parts[i]) ? request->parts[i] : "?";
         text_add(i < 2 ? action : object, "%s%s", i == 2 ? "" : "/", name);
     }
 }
@@ -250,25 +199,20 @@ static void note_run(struct admin_task *task, struct wp_reactor *reactor, uint32
     note_close_one(note, WP_OK);
 }
 
-uint32_t admin_shard_asked(
-    const struct wp_admin *admin, const struct wp_management_request *request, const json_t *body)
+uint32_t admin_shard_asked(const struct wp_admin *admin, const struct admin_request *request)
 {
-    char copy[ADMIN_PATH_SIZE];
-    const char *parts[ADMIN_PARTS_MAX];
-    size_t count = admin_path_split(request->path, copy, parts);
-    bool user = count >= 2 && !strcmp(parts[1], "users"), team = count >= 2 && !strcmp(parts[1], "teams");
+    bool user = !strcmp(request->parts[1], "users"), team = !strcmp(request->parts[1], "teams");
     if (!user && !team) {
         return WP_META_GROUP;
     }
-    const char *name =
-        count > 2 ? parts[2] : json_string_value(json_object_get(body, user ? "user" : "team"));
+    const char *name = request->name ? request->name : admin_body_name(request->body, user ? "user" : "team");
     return name && wp_address_valid(name)
                ? wp_shard_of(admin->config.hash_key, admin->config.shard_count, name)
                : WP_META_GROUP;
 }
 
-static struct admin_task *note_task(struct wp_admin *admin, const struct admin_change *change,
-    const struct wp_management_request *request, const json_t *body, const char *outcome)
+static struct admin_task *note_task(
+    struct wp_admin *admin, const struct admin_request *request, const char *outcome)
 {
     struct note *note = calloc(1, sizeof(*note));
     struct admin_task *task = note ? admin_task_create(admin, note_run, note_free, note) : NULL;
@@ -276,17 +220,17 @@ static struct admin_task *note_task(struct wp_admin *admin, const struct admin_c
         free(note);
         return NULL;
     }
-    uint32_t shard = admin_shard_asked(admin, request, body);
+    uint32_t shard = admin_shard_asked(admin, request);
     note->shard = shard == WP_META_GROUP ? HOME_SHARD : shard;
-    snprintf(note->actor, sizeof(note->actor), "%s", request->actor);
+    snprintf(note->actor, sizeof(note->actor), "%s", request->http->actor);
     snprintf(note->outcome, sizeof(note->outcome), "%s", outcome);
-    text_add(&note->action, "%s ", request->method);
+    text_add(&note->action, "%s ", request->http->method);
     struct objects *objects = &note->objects;
     objects->texts = json_array();
-    path_add(request->path, &note->action, &objects->text);
+    path_add(request, &note->action, &objects->text);
     objects->path_size = objects->text.used;
-    if (request->role >= change->role) {
-        members_add(objects, change, body);
+    if (request->http->role >= request->route->role) {
+        members_add(objects, request->route->audited, request->body);
     }
     if (objects->error == WP_E_TOO_LARGE) { /* it is refused for that: the path is enough */
         json_array_clear(objects->texts);
@@ -323,10 +267,10 @@ static struct admin_answer record_refusal(struct wp_admin *admin, uint32_t shard
     return answer;
 }
 
-int admin_change_begin(struct wp_admin *admin, const struct admin_change *change,
-    const struct wp_management_request *request, const json_t *body, struct admin_answer *ret_refusal)
+int admin_change_begin(
+    struct wp_admin *admin, const struct admin_request *request, struct admin_answer *ret_refusal)
 {
-    struct admin_task *task = note_task(admin, change, request, body, WP_AUDIT_ASKED);
+    struct admin_task *task = note_task(admin, request, WP_AUDIT_ASKED);
     if (!task) {
         *ret_refusal = admin_refusal(WP_E_NOMEM, "out of memory");
         return WP_E_NOMEM;
@@ -336,28 +280,24 @@ int admin_change_begin(struct wp_admin *admin, const struct admin_change *change
     int error = note_write(admin, task, true);
     error = error ? error : note->error ? note->error : note->objects.error;
     admin_task_release(task);
-    if (request->role < change->role) {
-        *ret_refusal = admin_refusal(WP_E_DENIED, "this takes the role %s, and %s has the role %s",
-            wp_role_name(change->role), request->actor, wp_role_name(request->role));
+    if (request->http->role < request->route->role) {
+        *ret_refusal = admin_role_refusal(request->http, request->route->role);
         return WP_E_DENIED;
     }
-    if (error && !change->anyway) {
+    if (error && request->route->audit != ADMIN_AUDIT_BEST_EFFORT) {
         *ret_refusal = record_refusal(admin, shard, error);
         return error;
     }
     return WP_OK;
 }
 
-void admin_record_outcome(struct wp_admin *admin, const struct admin_change *change,
-    const struct wp_management_request *request, const json_t *body, const struct admin_answer *answer)
+void admin_record_outcome(
+    struct wp_admin *admin, const struct admin_request *request, const struct admin_answer *answer)
 {
     const char *slug = json_string_value(json_object_get(answer->body, "error"));
-    struct admin_task *task = note_task(admin, change, request, body,
-        answer->status < 300 ? "ok"
-        : slug               ? slug
-                             : "failed");
+    struct admin_task *task = note_task(admin, request, answer->status < 300 ? "ok" : slug ? slug : "failed");
     if (!task) {
-        wp_log(WP_LOG_WARN, "audit_record_missing", "actor=%s reason=%s", request->actor,
+        wp_log(WP_LOG_WARN, "audit_record_missing", "actor=%s reason=%s", request->http->actor,
             wp_error_slug(WP_E_NOMEM));
         return;
     }

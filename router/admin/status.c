@@ -202,17 +202,25 @@ static struct admin_answer gather(struct wp_admin *admin,
     int error = data->overview && data->shards && data->up
                     ? admin_task_perform(task, admin_every_reactor(admin))
                     : WP_E_NOMEM;
-    struct admin_answer answer = error ? admin_task_refusal(error) : pack(admin, data);
+    struct admin_answer answer = error ? admin_failure(error) : pack(admin, data);
     admin_task_release(task);
     return answer;
 }
 
-struct admin_answer admin_status(struct wp_admin *admin)
+static struct admin_answer status_get(struct wp_admin *admin, const struct admin_request *request)
 {
+    (void)request;
     return gather(admin, status_pack);
 }
 
-struct admin_answer admin_gateway_list(struct wp_admin *admin)
+static struct admin_answer gateway_list(struct wp_admin *admin, const struct admin_request *request)
 {
+    (void)request;
     return gather(admin, gateway_list_pack);
 }
+
+const struct admin_route admin_status_routes[] = {
+    {"GET", "/v1/status", WP_OPERATOR_VIEWER, {NULL}, status_get, ADMIN_READ},
+    {"GET", "/v1/gateways", WP_OPERATOR_VIEWER, {NULL}, gateway_list, ADMIN_READ},
+    {0},
+};

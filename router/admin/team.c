@@ -10,142 +10,93 @@
 /* --- changes -----------------------------------------------------------------------------------------------
  */
 
-struct change {
-    struct wp_answer answer; /* first: the reactor gives it back */
-    struct admin_task *task;
-    uint8_t command; /* WP_COMMAND_TEAM_* */
-    uint32_t shard;
-    int error;
-    char team[WP_NAME_SIZE_MAX + 1];
-    char **users;
-    size_t user_count;
-};
-
-static void change_free(struct admin_task *task)
-{
-    struct change *change = task->data;
-    for (size_t i = 0; i < change->user_count; i++) {
-        free(change->users[i]);
-    }
-    free(change->users);
-    free(change);
-}
-
-static void change_answered(struct wp_answer *answer, uint32_t item, int error)
-{
-    (void)item;
-    struct change *change = (struct change *)answer;
-    change->error = error;
-    admin_job_finish(change->task);
-}
-
-static void change_run(struct admin_task *task, struct wp_reactor *reactor, uint32_t reactor_index)
-{
-    (void)reactor_index;
-    struct change *change = task->data;
-    Wp__CommandTeamAdd team_add = WP__COMMAND_TEAM_ADD__INIT;
-    Wp__CommandTeamRemove team_remove = WP__COMMAND_TEAM_REMOVE__INIT;
-    Wp__CommandTeamMemberAdd member_add = WP__COMMAND_TEAM_MEMBER_ADD__INIT;
-    Wp__CommandTeamMemberRemove member_remove = WP__COMMAND_TEAM_MEMBER_REMOVE__INIT;
-    team_add.team = team_remove.team = member_add.team = member_remove.team = change->team;
-    member_add.users = member_remove.users = change->users;
-    member_add.n_users = member_remove.n_users = change->user_count;
-    const ProtobufCMessage *message = change->command == WP_COMMAND_TEAM_ADD          ? &team_add.base
-                                      : change->command == WP_COMMAND_TEAM_REMOVE     ? &team_remove.base
-                                      : change->command == WP_COMMAND_TEAM_MEMBER_ADD ? &member_add.base
-                                                                                      : &member_remove.base;
-    change->answer.answered = change_answered;
-    change->task = task;
-    int error = wp_reactor_propose(reactor, change->shard, change->command, message, &change->answer, 0);
-    if (error) {
-        change->error = error;
-        admin_job_finish(task);
-    }
-}
-
-/* WP_OK, WP_E_NOMEM, WP_E_TOO_LARGE: more names than a team may have, or WP_E_INVALID: not a list of names.
- */
-static int users_copy(struct change *change, const json_t *users)
-{
-    size_t count = json_array_size(users);
-    if (count > WP_TEAM_MEMBERS_MAX) {
-        return WP_E_TOO_LARGE;
-    }
-    change->users = calloc(count + 1, sizeof(*change->users));
-    if (!change->users) {
-        return WP_E_NOMEM;
-    }
-    for (size_t i = 0; i < count; i++) {
-        const char *name = json_string_value(json_array_get(users, i));
-        if (!name || !wp_address_valid(name)) {
-            return WP_E_INVALID;
-        }
-        change->users[i] = strdup(name);
-        if (!change->users[i]) {
-            return WP_E_NOMEM;
-        }
-        change->user_count++;
-    }
-    return WP_OK;
-}
-
-static struct admin_answer change_refusal(const struct change *change, int error)
+static struct admin_answer change_answer(const char *team, uint32_t shard, int status, int error)
 {
     switch (error) {
+    case WP_OK:
+        return admin_ok(status, json_pack("{s:s, s:i}", "team", team, "shard", (int)shard));
     case WP_E_EXISTS:
-        return admin_refusal(error, "there is a team \"%s\" already", change->team);
+        return admin_refusal(error, "there is a team \"%s\" already", team);
     case WP_E_NOT_FOUND:
-        return admin_refusal(error, "there is no team \"%s\"", change->team);
-    case WP_E_UNKNOWN_RECIPIENT: /* MEMBER_REMOVE */
-        return change->user_count == 1
+        return admin_refusal(error, "there is no team \"%s\"", team);
+    default:
+        return admin_failure(error);
+    }
+}
+
+static struct admin_answer team_add(struct wp_admin *admin, const struct admin_request *request)
+{
+    const char *team = json_string_value(json_object_get(request->body, "team"));
+    if (!team || !wp_address_valid(team)) {
+        return admin_name_refusal("team", team ? team : "");
+    }
+    Wp__CommandTeamAdd command = WP__COMMAND_TEAM_ADD__INIT;
+    command.team = admin_lend(team);
+    int error = admin_propose(admin, request->shard, WP_COMMAND_TEAM_ADD, &command.base);
+    return error == WP_E_FULL
+               ? admin_refusal(error, "the shard has as many teams as it may have (%u)", WP_TEAMS_MAX)
+               : change_answer(team, request->shard, 201, error);
+}
+
+static struct admin_answer team_remove(struct wp_admin *admin, const struct admin_request *request)
+{
+    Wp__CommandTeamRemove command = WP__COMMAND_TEAM_REMOVE__INIT;
+    command.team = admin_lend(request->name);
+    int error = admin_propose(admin, request->shard, WP_COMMAND_TEAM_REMOVE, &command.base);
+    return change_answer(request->name, request->shard, 200, error);
+}
+
+/* Returns the command's result, WP_E_NOMEM, or WP_E_INVALID if `users` holds an invalid name. */
+static int members_propose(
+    struct wp_admin *admin, const struct admin_request *request, const json_t *users, bool add)
+{
+    size_t count = json_array_size(users);
+    char **names = calloc(count + 1, sizeof(*names));
+    int error = names ? WP_OK : WP_E_NOMEM;
+    for (size_t i = 0; i < count && !error; i++) {
+        names[i] = admin_lend(json_string_value(json_array_get(users, i)));
+        error = names[i] && wp_address_valid(names[i]) ? WP_OK : WP_E_INVALID;
+    }
+    Wp__CommandTeamMemberAdd adding = WP__COMMAND_TEAM_MEMBER_ADD__INIT;
+    Wp__CommandTeamMemberRemove removing = WP__COMMAND_TEAM_MEMBER_REMOVE__INIT;
+    adding.team = removing.team = admin_lend(request->name);
+    adding.users = removing.users = names;
+    adding.n_users = removing.n_users = count;
+    if (!error) {
+        error = add ? admin_propose(admin, request->shard, WP_COMMAND_TEAM_MEMBER_ADD, &adding.base)
+                    : admin_propose(admin, request->shard, WP_COMMAND_TEAM_MEMBER_REMOVE, &removing.base);
+    }
+    free(names);
+    return error;
+}
+
+static struct admin_answer members_change(struct wp_admin *admin, const struct admin_request *request)
+{
+    const json_t *add = json_object_get(request->body, "add");
+    const json_t *remove = json_object_get(request->body, "remove");
+    const json_t *users = add ? add : remove;
+    if (!json_is_array(users) || (add && remove)) {
+        return admin_refusal(WP_E_INVALID, "the body must be {\"add\": [NAME]} or {\"remove\": [NAME]}");
+    }
+    size_t count = json_array_size(users);
+    int error = count > WP_TEAM_MEMBERS_MAX ? WP_E_TOO_LARGE : members_propose(admin, request, users, add);
+    switch (error) {
+    case WP_E_UNKNOWN_RECIPIENT:
+        return count == 1
                    ? admin_refusal(WP_E_NOT_FOUND, "nothing changed: \"%s\" is no member of team \"%s\"",
-                         change->users[0], change->team)
+                         json_string_value(json_array_get(users, 0)), request->name)
                    : admin_refusal(WP_E_NOT_FOUND,
-                         "nothing changed: none of these names is a member of team \"%s\"", change->team);
+                         "nothing changed: none of these names is a member of team \"%s\"", request->name);
     case WP_E_FULL:
-        return change->command == WP_COMMAND_TEAM_ADD
-                   ? admin_refusal(error, "the shard has as many teams as it may have (%u)", WP_TEAMS_MAX)
-                   : admin_refusal(
-                         error, "a team has at most %u members; none was added", WP_TEAM_MEMBERS_MAX);
+        return admin_refusal(error, "a team has at most %u members; none was added", WP_TEAM_MEMBERS_MAX);
     case WP_E_INVALID:
         return admin_refusal(error, "the body must list valid names");
     case WP_E_TOO_LARGE:
         return admin_refusal(
             error, "a request may list at most %u names; nothing was changed", WP_TEAM_MEMBERS_MAX);
-    case WP_E_TIMEOUT:
-        return admin_refusal(error, "the shard did not answer in time; it may still do it");
     default:
-        return admin_refusal(error, "not possible now: %s", wp_error_text(error));
+        return change_answer(request->name, request->shard, 200, error);
     }
-}
-
-static struct admin_answer change_do(
-    struct wp_admin *admin, uint8_t command, const char *team, const json_t *users)
-{
-    struct change *change = calloc(1, sizeof(*change));
-    struct admin_task *task = change ? admin_task_create(admin, change_run, change_free, change) : NULL;
-    if (!task) {
-        free(change);
-        return admin_refusal(WP_E_NOMEM, "out of memory");
-    }
-    change->command = command;
-    change->shard = wp_shard_of(admin->config.hash_key, admin->config.shard_count, team);
-    strncpy(change->team, team, WP_NAME_SIZE_MAX);
-    int error = users_copy(change, users);
-    struct admin_answer answer;
-    if (error) {
-        answer = change_refusal(change, error);
-    } else if ((error = admin_task_perform(task, UINT64_C(1) << admin_reactor_of(admin, change->shard))) !=
-               0) {
-        answer = admin_task_refusal(error);
-    } else if (change->error) {
-        answer = change_refusal(change, change->error);
-    } else {
-        answer = admin_ok(command == WP_COMMAND_TEAM_ADD ? 201 : 200,
-            json_pack("{s:s, s:i}", "team", team, "shard", (int)change->shard));
-    }
-    admin_task_release(task);
-    return answer;
 }
 
 /* --- all teams ---------------------------------------------------------------------------------------------
@@ -201,7 +152,7 @@ static void teams_run(struct admin_task *task, struct wp_reactor *reactor, uint3
     admin_job_finish(task);
 }
 
-static struct admin_answer teams_list(struct wp_admin *admin, bool any)
+static struct admin_answer teams_list(struct wp_admin *admin, const struct admin_request *request)
 {
     struct teams_data *data = calloc(1, sizeof(*data));
     struct admin_task *task = data ? admin_task_create(admin, teams_run, teams_free, data) : NULL;
@@ -209,11 +160,11 @@ static struct admin_answer teams_list(struct wp_admin *admin, bool any)
         free(data);
         return admin_refusal(WP_E_NOMEM, "out of memory");
     }
-    data->any = any;
+    data->any = request->any;
     int error = admin_task_perform(task, admin_every_reactor(admin));
     struct admin_answer answer;
     if (error) {
-        answer = admin_task_refusal(error);
+        answer = admin_failure(error);
     } else {
         json_t *rows = json_array();
         json_t *shards = json_array();
@@ -264,8 +215,9 @@ static void members_run(struct admin_task *task, struct wp_reactor *reactor, uin
     admin_job_finish(task);
 }
 
-static struct admin_answer members_list(struct wp_admin *admin, const char *team, bool any)
+static struct admin_answer members_list(struct wp_admin *admin, const struct admin_request *request)
 {
+    const char *team = request->name;
     struct members_data *data = calloc(1, sizeof(*data));
     struct admin_task *task = data ? admin_task_create(admin, members_run, members_free, data) : NULL;
     if (!task) {
@@ -273,10 +225,10 @@ static struct admin_answer members_list(struct wp_admin *admin, const char *team
         return admin_refusal(WP_E_NOMEM, "out of memory");
     }
     strncpy(data->team, team, WP_NAME_SIZE_MAX);
-    data->any = any;
-    data->shard = wp_shard_of(admin->config.hash_key, admin->config.shard_count, team);
+    data->any = request->any;
+    data->shard = request->shard;
     int error = admin_task_perform(task, UINT64_C(1) << admin_reactor_of(admin, data->shard));
-    struct admin_answer answer = error                            ? admin_task_refusal(error)
+    struct admin_answer answer = error                            ? admin_failure(error)
                                  : data->error == WP_E_NOT_LEADER ? admin_not_leader(admin, data->shard)
                                  : data->error
                                      ? admin_refusal(data->error, "there is no team \"%s\"", team)
@@ -286,39 +238,12 @@ static struct admin_answer members_list(struct wp_admin *admin, const char *team
     return answer;
 }
 
-/* --- routes ------------------------------------------------------------------------------------------------
- */
-
-struct admin_answer admin_route_team(struct wp_admin *admin, const struct wp_management_request *request,
-    const char *const *parts, size_t count, const json_t *body, bool any)
-{
-    const char *method = request->method;
-    const char *name = count == 2 ? json_string_value(json_object_get(body, "team")) : parts[2];
-    const json_t *add = json_object_get(body, "add");
-    const json_t *remove = json_object_get(body, "remove");
-    if (count == 2 && !strcmp(method, "GET")) {
-        return teams_list(admin, any);
-    }
-    if (!name || !wp_address_valid(name)) {
-        return admin_refusal(
-            WP_E_INVALID, "\"%.80s\" is no name of a team: use 1 to 64 of a-z 0-9 . _ -", name ? name : "");
-    }
-    if (count == 2 && !strcmp(method, "POST")) {
-        return change_do(admin, WP_COMMAND_TEAM_ADD, name, NULL);
-    }
-    if (count == 3 && !strcmp(method, "DELETE")) {
-        return change_do(admin, WP_COMMAND_TEAM_REMOVE, name, NULL);
-    }
-    if (count == 4 && !strcmp(parts[3], "members") && !strcmp(method, "GET")) {
-        return members_list(admin, name, any);
-    }
-    if (count == 4 && !strcmp(parts[3], "members") && !strcmp(method, "POST")) {
-        const json_t *users = add ? add : remove;
-        return json_is_array(users) && !(add && remove)
-                   ? change_do(
-                         admin, add ? WP_COMMAND_TEAM_MEMBER_ADD : WP_COMMAND_TEAM_MEMBER_REMOVE, name, users)
-                   : admin_refusal(
-                         WP_E_INVALID, "the body must be {\"add\": [NAME]} or {\"remove\": [NAME]}");
-    }
-    return admin_no_request(request);
-}
+const struct admin_route admin_team_routes[] = {
+    {"GET", "/v1/teams", WP_OPERATOR_VIEWER, {NULL}, teams_list, ADMIN_READ},
+    {"POST", "/v1/teams", WP_OPERATOR_HELPDESK, {"team"}, team_add, ADMIN_AUDIT_REQUIRED},
+    {"DELETE", "/v1/teams/*", WP_OPERATOR_HELPDESK, {NULL}, team_remove, ADMIN_AUDIT_REQUIRED},
+    {"GET", "/v1/teams/*/members", WP_OPERATOR_VIEWER, {NULL}, members_list, ADMIN_READ},
+    {"POST", "/v1/teams/*/members", WP_OPERATOR_HELPDESK, {"add", "remove"}, members_change,
+        ADMIN_AUDIT_REQUIRED},
+    {0},
+};

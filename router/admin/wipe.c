@@ -12,13 +12,8 @@
 #include "router/reactor/replicas/meta.h"
 
 struct wipe {
-    struct wp_answer answer; /* first: the reactor gives it back */
-    struct admin_task *task;
-    uint32_t shard;
-    int error;
     char user[WP_NAME_SIZE_MAX + 1];
     char device[WP_NAME_SIZE_MAX + 1];
-    char by[WP_NAME_SIZE_MAX + 1];
     char asked_by[WP_NAME_SIZE_MAX + 1];
     uint64_t asked_ms;
     uint64_t wiped_ms;
@@ -26,46 +21,13 @@ struct wipe {
     uint32_t node_count;
 };
 
-static void wipe_free(struct admin_task *task)
+static int state_read(struct wp_reactor *reactor, uint32_t shard, void *data)
 {
-    free(task->data);
-}
-
-static void wipe_answered(struct wp_answer *answer, uint32_t item, int error)
-{
-    (void)item;
-    struct wipe *wipe = (struct wipe *)answer;
-    wipe->error = error;
-    admin_job_finish(wipe->task);
-}
-
-static void order_run(struct admin_task *task, struct wp_reactor *reactor, uint32_t reactor_index)
-{
-    (void)reactor_index;
-    struct wipe *wipe = task->data;
-    Wp__CommandDeviceWipe command = WP__COMMAND_DEVICE_WIPE__INIT;
-    command.user = wipe->user;
-    command.device = wipe->device;
-    command.by = wipe->by;
-    command.alone = wp_policy_get(wp_reactor_roster(reactor), WP_POLICY_WIPE_ADMINS) == WP_WIPE_ADMINS_ONE;
-    wipe->answer.answered = wipe_answered;
-    wipe->task = task;
-    int error = !command.alone && strchr(wipe->by, ':')
-                    ? WP_E_AUTH
-                    : wp_reactor_propose(
-                          reactor, wipe->shard, WP_COMMAND_DEVICE_WIPE, &command.base, &wipe->answer, 0);
-    if (error) {
-        wipe->error = error;
-        admin_job_finish(task);
-    }
-}
-
-static int state_read(struct wipe *wipe, struct wp_reactor *reactor)
-{
-    const struct wp_machine *machine = wp_reactor_machine(reactor, wipe->shard);
+    struct wipe *wipe = data;
+    const struct wp_machine *machine = wp_reactor_machine(reactor, shard);
     struct wp_device_view device;
     struct wp_share_view share;
-    if (!machine || !wp_group_leading(wp_reactor_group(reactor, wipe->shard))) {
+    if (!machine || !wp_group_leading(wp_reactor_group(reactor, shard))) {
         return WP_E_NOT_LEADER;
     }
     if (wp_machine_device_find(machine, wipe->user, wipe->device, &device) ||
@@ -77,38 +39,30 @@ static int state_read(struct wipe *wipe, struct wp_reactor *reactor)
     wipe->wiped_ms = share.wiped_ms;
     if (share.wiped_ms) {
         wipe->node_count = wp_reactor_wiped(
-            reactor, wipe->shard, share.mailbox, share.device, wipe->nodes, WP_REPLICA_MEMBERS_MAX);
+            reactor, shard, share.mailbox, share.device, wipe->nodes, WP_REPLICA_MEMBERS_MAX);
     }
     return WP_OK;
 }
 
-static void state_run(struct admin_task *task, struct wp_reactor *reactor, uint32_t reactor_index)
+static struct admin_answer refusal(struct wp_admin *admin, const struct admin_request *request, int error)
 {
-    (void)reactor_index;
-    struct wipe *wipe = task->data;
-    wipe->error = state_read(wipe, reactor);
-    admin_job_finish(task);
-}
-
-static struct admin_answer refusal(struct wp_admin *admin, const struct wipe *wipe)
-{
-    switch (wipe->error) {
+    switch (error) {
     case WP_E_NOT_LEADER:
-        return admin_not_leader(admin, wipe->shard);
+        return admin_not_leader(admin, request->shard);
     case WP_E_NOT_FOUND:
         return admin_refusal(
-            wipe->error, "user \"%s\" has no device \"%s\" with keys", wipe->user, wipe->device);
+            error, "user \"%s\" has no device \"%s\" with keys", request->name, request->device);
     case WP_E_AUTH:
         return admin_refusal(WP_E_DENIED,
             "this machine found no login name for %s, and a wipe takes two administrators with different "
             "names: try again when its directory of users answers",
-            wipe->by);
+            request->http->actor);
     case WP_E_DENIED:
-        return admin_refusal(wipe->error,
-            "\"%s/%s\" has a secret and keeps nothing that the cluster could lock: remove it", wipe->user,
-            wipe->device);
+        return admin_refusal(error,
+            "\"%s/%s\" has a secret and keeps nothing that the cluster could lock: remove it", request->name,
+            request->device);
     default:
-        return admin_refusal(wipe->error, "not possible now: %s", wp_error_text(wipe->error));
+        return admin_failure(error);
     }
 }
 
@@ -124,25 +78,44 @@ static struct admin_answer state_pack(const struct wipe *wipe)
                              (json_int_t)wipe->wiped_ms, "replicas", replicas));
 }
 
-struct admin_answer admin_device_wipe(
-    struct wp_admin *admin, const char *user, const char *device, const char *by)
+static struct admin_answer wipe_get(struct wp_admin *admin, const struct admin_request *request)
 {
-    struct wipe *wipe = calloc(1, sizeof(*wipe));
-    struct admin_task *task =
-        wipe ? admin_task_create(admin, by ? order_run : state_run, wipe_free, wipe) : NULL;
-    if (!task) {
-        free(wipe);
-        return admin_refusal(WP_E_NOMEM, "out of memory");
-    }
-    strncpy(wipe->user, user, WP_NAME_SIZE_MAX);
-    strncpy(wipe->device, device, WP_NAME_SIZE_MAX);
-    strncpy(wipe->by, by ? by : "", WP_NAME_SIZE_MAX);
-    wipe->shard = wp_shard_of(admin->config.hash_key, admin->config.shard_count, user);
-    int error = admin_task_perform(task, UINT64_C(1) << admin_reactor_of(admin, wipe->shard));
-    struct admin_answer answer = error         ? admin_task_refusal(error)
-                                 : wipe->error ? refusal(admin, wipe)
-                                 : by          ? admin_ok(200, json_object())
-                                               : state_pack(wipe);
-    admin_task_release(task);
-    return answer;
+    struct wipe wipe = {0};
+    strncpy(wipe.user, request->name, WP_NAME_SIZE_MAX);
+    strncpy(wipe.device, request->device, WP_NAME_SIZE_MAX);
+    int error = admin_call(admin, request->shard, state_read, &wipe, sizeof(wipe));
+    return error ? refusal(admin, request, error) : state_pack(&wipe);
 }
+
+static int policy_read(struct wp_reactor *reactor, uint32_t shard, void *ret_alone)
+{
+    (void)shard;
+    *(bool *)ret_alone =
+        wp_policy_get(wp_reactor_roster(reactor), WP_POLICY_WIPE_ADMINS) == WP_WIPE_ADMINS_ONE;
+    return WP_OK;
+}
+
+static struct admin_answer device_wipe(struct wp_admin *admin, const struct admin_request *request)
+{
+    char by[WP_NAME_SIZE_MAX + 1] = "";
+    bool alone = false;
+    strncpy(by, request->http->actor, WP_NAME_SIZE_MAX);
+    int error = admin_call(admin, request->shard, policy_read, &alone, sizeof(alone));
+    if (!error && !alone && strchr(by, ':')) {
+        error = WP_E_AUTH;
+    }
+    Wp__CommandDeviceWipe command = WP__COMMAND_DEVICE_WIPE__INIT;
+    command.user = admin_lend(request->name);
+    command.device = admin_lend(request->device);
+    command.by = by;
+    command.alone = alone;
+    error = error ? error : admin_propose(admin, request->shard, WP_COMMAND_DEVICE_WIPE, &command.base);
+    return error ? refusal(admin, request, error) : admin_ok(200, json_object());
+}
+
+const struct admin_route admin_wipe_routes[] = {
+    {"GET", "/v1/users/*/devices/*/wipe", WP_OPERATOR_VIEWER, {NULL}, wipe_get, ADMIN_READ},
+    {"POST", "/v1/users/*/devices/*/wipe", WP_OPERATOR_HELPDESK, {NULL}, device_wipe,
+        ADMIN_AUDIT_BEST_EFFORT},
+    {0},
+};

@@ -19,6 +19,9 @@
 #define SECRET_TEXT_SIZE 44u /* base64url of 32 bytes without padding, and the end mark */
 #define BATCH_ITEMS_MAX 400000u
 
+/* Where a device begins that is not the first one of its user. */
+enum device_from { DEVICE_FROM_POLICY, DEVICE_FROM_NOW, DEVICE_FROM_OLDEST };
+
 struct item {
     uint8_t command;       /* WP_COMMAND_USER_ADD, DEVICE_ADD, DEVICE_REMOVE */
     bool exists_fine;      /* USER_ADD: an existing user is no error */
@@ -217,9 +220,7 @@ static struct admin_answer item_refusal(const struct item *item, int error)
             return admin_refusal(error, "%s", message);
         }
     }
-    return error == WP_E_TIMEOUT
-               ? admin_refusal(error, "the shard did not answer in time; it may still do it")
-               : admin_refusal(error, "not possible now: %s", wp_error_text(error));
+    return admin_failure(error);
 }
 
 static struct admin_answer added_pack(const struct item *item)
@@ -269,14 +270,28 @@ static struct admin_answer one(struct wp_admin *admin, uint8_t command, const ch
     return answer;
 }
 
-struct admin_answer admin_user_add(struct wp_admin *admin, const char *user)
+static struct admin_answer user_add(struct wp_admin *admin, const struct admin_request *request)
 {
-    return one(admin, WP_COMMAND_USER_ADD, user, NULL, DEVICE_FROM_POLICY, NULL);
+    const char *user = admin_body_name(request->body, "user");
+    return user ? one(admin, WP_COMMAND_USER_ADD, user, NULL, DEVICE_FROM_POLICY, NULL)
+                : admin_refusal(WP_E_INVALID, "the body must be {\"user\": NAME} with a valid name");
 }
 
-struct admin_answer admin_device_add(
-    struct wp_admin *admin, const char *user, const char *device, enum device_from from, const char *key_text)
+static struct admin_answer device_add(struct wp_admin *admin, const struct admin_request *request)
 {
+    const char *device = admin_body_name(request->body, "device");
+    const json_t *oldest = json_object_get(request->body, "from_oldest");
+    enum device_from from = !json_is_boolean(oldest) ? DEVICE_FROM_POLICY
+                            : json_is_true(oldest)   ? DEVICE_FROM_OLDEST
+                                                     : DEVICE_FROM_NOW;
+    const json_t *key_value = json_object_get(request->body, "key");
+    const char *key_text = json_string_value(key_value);
+    if (key_value && !key_text) { /* it must not get a secret that nobody asked for */
+        return admin_refusal(WP_E_INVALID, "\"key\" must be a string: the SHA-256 of a public key in hex");
+    }
+    if (!device) {
+        return admin_refusal(WP_E_INVALID, "the body must be {\"device\": NAME} with a valid name");
+    }
     uint8_t key[32];
     size_t size = 0;
     if (key_text && (sodium_hex2bin(key, sizeof(key), key_text, strlen(key_text), NULL, &size, NULL) ||
@@ -284,12 +299,12 @@ struct admin_answer admin_device_add(
         return admin_refusal(
             WP_E_INVALID, "\"key\" must be 64 hex digits: SHA-256 of the device's public key");
     }
-    return one(admin, WP_COMMAND_DEVICE_ADD, user, device, from, key_text ? key : NULL);
+    return one(admin, WP_COMMAND_DEVICE_ADD, request->name, device, from, key_text ? key : NULL);
 }
 
-struct admin_answer admin_device_remove(struct wp_admin *admin, const char *user, const char *device)
+static struct admin_answer device_remove(struct wp_admin *admin, const struct admin_request *request)
 {
-    return one(admin, WP_COMMAND_DEVICE_REMOVE, user, device, DEVICE_FROM_POLICY, NULL);
+    return one(admin, WP_COMMAND_DEVICE_REMOVE, request->name, request->device, DEVICE_FROM_POLICY, NULL);
 }
 
 static int provision_row(struct wp_admin *admin, struct batch *batch, const json_t *row)
@@ -338,8 +353,12 @@ static struct admin_answer provisioned_pack(const struct batch *batch)
     return admin_ok(200, json_pack("{s:o, s:o}", "devices", devices, "errors", errors));
 }
 
-struct admin_answer admin_provision(struct wp_admin *admin, const json_t *users)
+static struct admin_answer provision(struct wp_admin *admin, const struct admin_request *request)
 {
+    const json_t *users = json_object_get(request->body, "users");
+    if (!json_is_array(users)) {
+        return admin_refusal(WP_E_INVALID, "the body must be {\"users\": [...]}");
+    }
     struct admin_task *task = batch_task(admin);
     if (!task) {
         return admin_refusal(WP_E_NOMEM, "out of memory");
@@ -366,3 +385,11 @@ struct admin_answer admin_provision(struct wp_admin *admin, const json_t *users)
     admin_task_release(task);
     return answer;
 }
+
+const struct admin_route admin_write_routes[] = {
+    {"POST", "/v1/users", WP_OPERATOR_HELPDESK, {"user"}, user_add, ADMIN_AUDIT_REQUIRED},
+    {"POST", "/v1/users/*/devices", WP_OPERATOR_HELPDESK, {"device"}, device_add, ADMIN_AUDIT_REQUIRED},
+    {"DELETE", "/v1/users/*/devices/*", WP_OPERATOR_HELPDESK, {NULL}, device_remove, ADMIN_AUDIT_BEST_EFFORT},
+    {"POST", "/v1/provision", WP_OPERATOR_ADMIN, {"users"}, provision, ADMIN_AUDIT_REQUIRED},
+    {0},
+};
