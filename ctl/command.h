@@ -74,59 +74,42 @@ struct ctl_arguments {
 /* Where the authority of a hospital is made when nothing else is said. */
 #define CTL_CA_DIR "wardpost-ca"
 
-/* One function per verb; returns an exit status and has printed what there is to say. */
-int ctl_playground_up(const struct ctl_arguments *arguments);
-int ctl_playground_down(const struct ctl_arguments *arguments);
-int ctl_playground_status(const struct ctl_arguments *arguments);
-int ctl_playground_kill(const struct ctl_arguments *arguments);
-int ctl_playground_router_add(const struct ctl_arguments *arguments);
-int ctl_playground_start(const struct ctl_arguments *arguments);
-int ctl_user_add(const struct ctl_arguments *arguments);
-int ctl_user_limit(const struct ctl_arguments *arguments);
-int ctl_user_deactivate(const struct ctl_arguments *arguments);
-int ctl_user_list(const struct ctl_arguments *arguments);
-int ctl_device_add(const struct ctl_arguments *arguments);
-int ctl_device_certificate(const struct ctl_arguments *arguments);
-int ctl_device_list(const struct ctl_arguments *arguments);
-int ctl_device_remove(const struct ctl_arguments *arguments);
-int ctl_device_lock(const struct ctl_arguments *arguments);
-int ctl_device_unlock(const struct ctl_arguments *arguments);
-int ctl_device_wipe(const struct ctl_arguments *arguments);
-int ctl_team_add(const struct ctl_arguments *arguments);
-int ctl_team_list(const struct ctl_arguments *arguments);
-int ctl_team_remove(const struct ctl_arguments *arguments);
-int ctl_team_member_add(const struct ctl_arguments *arguments);
-int ctl_team_member_list(const struct ctl_arguments *arguments);
-int ctl_team_member_remove(const struct ctl_arguments *arguments);
-int ctl_enrol(const struct ctl_arguments *arguments);
-int ctl_ca_init(const struct ctl_arguments *arguments);
-int ctl_ca_rotate(const struct ctl_arguments *arguments);
-int ctl_ca_show(const struct ctl_arguments *arguments);
-int ctl_ca_gateways(const struct ctl_arguments *arguments);
-int ctl_status(const struct ctl_arguments *arguments);
-int ctl_cluster_status(const struct ctl_arguments *arguments);
-int ctl_cluster_await_safe(const struct ctl_arguments *arguments);
-int ctl_cluster_upgrade(const struct ctl_arguments *arguments);
-int ctl_node_add(const struct ctl_arguments *arguments);
-int ctl_node_list(const struct ctl_arguments *arguments);
-int ctl_node_drain(const struct ctl_arguments *arguments);
-int ctl_node_revive(const struct ctl_arguments *arguments);
-int ctl_node_remove(const struct ctl_arguments *arguments);
-int ctl_node_replace(const struct ctl_arguments *arguments);
-int ctl_gateway_add(const struct ctl_arguments *arguments);
-int ctl_gateway_list(const struct ctl_arguments *arguments);
-int ctl_gateway_revoke(const struct ctl_arguments *arguments);
-int ctl_policy_list(const struct ctl_arguments *arguments);
-int ctl_policy_set(const struct ctl_arguments *arguments);
-int ctl_shard_move(const struct ctl_arguments *arguments);
-int ctl_shard_list(const struct ctl_arguments *arguments);
-int ctl_shard_transfer(const struct ctl_arguments *arguments);
-int ctl_audit_show(const struct ctl_arguments *arguments);
-int ctl_audit_export(const struct ctl_arguments *arguments);
-int ctl_audit_verify(const struct ctl_arguments *arguments);
-int ctl_keygen_id(const struct ctl_arguments *arguments);
-int ctl_keygen_cluster(const struct ctl_arguments *arguments);
-int ctl_keygen_curve(const struct ctl_arguments *arguments);
+/* Options that not every verb takes, as a set. */
+enum option_set {
+    FOR_UP = 1 << 0,
+    FOR_NODE = 1 << 1, /* needs --node */
+    FOR_SIGNAL = 1 << 2,
+    FOR_START = 1 << 3,  /* starts processes */
+    FOR_SECRET = 1 << 4, /* gets a secret */
+    FOR_ALL = 1 << 5,
+    FOR_CLUSTER = 1 << 6,  /* asks a router */
+    FOR_WHICH = 1 << 7,    /* takes --node, need not */
+    FOR_PATIENCE = 1 << 8, /* waits */
+    FOR_DEVICE = 1 << 9,   /* makes a device */
+    FOR_NODE_ADD = 1 << 13,
+    FOR_WAIT = 1 << 10, /* may wait for what it began */
+    FOR_KEY = 1 << 11,
+    FOR_REPLACE = 1 << 12,
+    FOR_CA = 1 << 14, /* uses an authority */
+    FOR_CA_INIT = 1 << 15,
+    FOR_CA_ROTATE = 1 << 16,
+    FOR_CA_GATEWAYS = 1 << 17,
+    FOR_ENROL = 1 << 18,
+    FOR_WIPE = 1 << 19,
+    FOR_LIMIT = 1 << 20, /* rules of an integration */
+    FOR_HEADS = 1 << 21,
+    FOR_CSR = 1 << 22,
+};
+
+/* Each file with verbs exports an array of these, ended by {0} and listed in verbs.c. */
+struct ctl_verb {
+    const char *words; /* one to three */
+    const char *names; /* the words that it takes, "SHARD NODE", "TEAM USER..."; NULL = none */
+    const char *help;
+    const char *example;
+    unsigned options;
+    int (*run)(const struct ctl_arguments *arguments); /* Prints its own output and returns an exit status. */
+};
 
 /* One column of a table: the key in each row's object and its heading. The last row of an array has key NULL.
  */

@@ -235,12 +235,18 @@ int ctl_teams_get(struct ctl_access *access, json_t **ret_teams)
     return rows_get(access, &teams, ret_teams);
 }
 
-int ctl_user_list(const struct ctl_arguments *arguments)
+static int ctl_user_list(const struct ctl_arguments *arguments)
 {
     return list(arguments, &users);
 }
 
-int ctl_team_list(const struct ctl_arguments *arguments)
+static int ctl_team_list(const struct ctl_arguments *arguments)
 {
     return list(arguments, &teams);
 }
+
+const struct ctl_verb ctl_list_verbs[] = {
+    {"user list", NULL, "list the users", "wardpostctl user list -o json", FOR_CLUSTER, ctl_user_list},
+    {"team list", NULL, "list the teams", "wardpostctl team list -o json", FOR_CLUSTER, ctl_team_list},
+    {0},
+};

@@ -44,16 +44,31 @@ static void verb_help(const struct ctl_verb *verb)
     exits_help();
 }
 
-/* All verbs, or those that begin with the word `group`. */
+/* Index of the first verb whose first word is that of `words`. */
+static size_t group_first(const char *words)
+{
+    size_t size = strcspn(words, " "), i = 0;
+    while (strcspn(ctl_verb_at(i)->words, " ") != size || strncmp(ctl_verb_at(i)->words, words, size) != 0) {
+        i++;
+    }
+    return i;
+}
+
+/* All verbs, or those that begin with the word `group`. Verbs with the same first word are listed together.
+ */
 static void verbs_help(const char *group)
 {
+    const struct ctl_verb *verb;
     printf("Usage: wardpostctl VERB [OPTION]...\n\nVerbs\n");
-    for (size_t i = 0; ctl_verbs[i].words; i++) {
-        char left[64];
-        if (!group || strncmp(ctl_verbs[i].words, group, strlen(group)) == 0) {
-            snprintf(left, sizeof left, "%s%s%s", ctl_verbs[i].words, ctl_verbs[i].names ? " " : "",
-                ctl_verbs[i].names ? ctl_verbs[i].names : "");
-            printf("  %-32s %s\n", left, ctl_verbs[i].help);
+    for (size_t first = 0; ctl_verb_at(first); first++) {
+        for (size_t i = first; (verb = ctl_verb_at(i)); i++) {
+            char left[64];
+            if (group_first(verb->words) == first &&
+                (!group || strncmp(verb->words, group, strlen(group)) == 0)) {
+                snprintf(left, sizeof left, "%s%s%s", verb->words, verb->names ? " " : "",
+                    verb->names ? verb->names : "");
+                printf("  %-32s %s\n", left, verb->help);
+            }
         }
     }
     printf("\nwardpostctl VERB --help has the options and an example.\n\nOptions of every verb\n");
@@ -83,9 +98,9 @@ static bool words_open(const char *names)
 
 static bool group_exists(const char *word)
 {
-    for (size_t i = 0; ctl_verbs[i].words; i++) {
+    for (size_t i = 0; ctl_verb_at(i); i++) {
         size_t size = strlen(word);
-        if (strncmp(ctl_verbs[i].words, word, size) == 0 && ctl_verbs[i].words[size] == ' ') {
+        if (strncmp(ctl_verb_at(i)->words, word, size) == 0 && ctl_verb_at(i)->words[size] == ' ') {
             return true;
         }
     }
@@ -95,16 +110,16 @@ static bool group_exists(const char *word)
 /* The verb that the first words are; ret_used says how many. NULL: none. */
 static const struct ctl_verb *verb_find(char *const *words, int count, int *ret_used)
 {
-    for (size_t i = 0; ctl_verbs[i].words; i++) {
+    for (size_t i = 0; ctl_verb_at(i); i++) {
         char text[64];
-        int used = (int)words_count(ctl_verbs[i].words);
+        int used = (int)words_count(ctl_verb_at(i)->words);
         size_t size = 0;
         for (int k = 0; k < used && k < count && size < sizeof text; k++) {
             size += (size_t)snprintf(text + size, sizeof text - size, "%s%s", k ? " " : "", words[k]);
         }
-        if (used <= count && size < sizeof text && strcmp(ctl_verbs[i].words, text) == 0) {
+        if (used <= count && size < sizeof text && strcmp(ctl_verb_at(i)->words, text) == 0) {
             *ret_used = used;
-            return &ctl_verbs[i];
+            return ctl_verb_at(i);
         }
     }
     return NULL;

@@ -6,44 +6,8 @@
 
 #include "ctl/command.h"
 
-/* Options that not every verb takes, as a set. */
-enum option_set {
-    FOR_UP = 1 << 0,
-    FOR_NODE = 1 << 1, /* needs --node */
-    FOR_SIGNAL = 1 << 2,
-    FOR_START = 1 << 3,  /* starts processes */
-    FOR_SECRET = 1 << 4, /* gets a secret */
-    FOR_ALL = 1 << 5,
-    FOR_CLUSTER = 1 << 6,  /* asks a router */
-    FOR_WHICH = 1 << 7,    /* takes --node, need not */
-    FOR_PATIENCE = 1 << 8, /* waits */
-    FOR_DEVICE = 1 << 9,   /* makes a device */
-    FOR_NODE_ADD = 1 << 13,
-    FOR_WAIT = 1 << 10, /* may wait for what it began */
-    FOR_KEY = 1 << 11,
-    FOR_REPLACE = 1 << 12,
-    FOR_CA = 1 << 14, /* uses an authority */
-    FOR_CA_INIT = 1 << 15,
-    FOR_CA_ROTATE = 1 << 16,
-    FOR_CA_GATEWAYS = 1 << 17,
-    FOR_ENROL = 1 << 18,
-    FOR_WIPE = 1 << 19,
-    FOR_LIMIT = 1 << 20, /* rules of an integration */
-    FOR_HEADS = 1 << 21,
-    FOR_CSR = 1 << 22,
-};
-
-struct ctl_verb {
-    const char *words; /* one to three */
-    const char *names; /* the words that it takes, "SHARD NODE", "TEAM USER..."; NULL = none */
-    const char *help;
-    const char *example;
-    unsigned options;
-    int (*run)(const struct ctl_arguments *arguments);
-};
-
-/* The last one has words NULL. */
-extern const struct ctl_verb ctl_verbs[];
+/* The rows of all verb tables in order; NULL past the last one. */
+const struct ctl_verb *ctl_verb_at(size_t index);
 
 enum option_id {
     OPTION_HELP = 'h',

@@ -86,7 +86,7 @@ static int authority_print(const struct ctl_arguments *arguments, const char *di
     return CTL_OK;
 }
 
-int ctl_ca_init(const struct ctl_arguments *arguments)
+static int ctl_ca_init(const struct ctl_arguments *arguments)
 {
     char text[TEXT_SIZE];
     const char *dir = arguments->out ? arguments->out : CTL_CA_DIR;
@@ -99,7 +99,7 @@ int ctl_ca_init(const struct ctl_arguments *arguments)
     return error ? ctl_fail(ctl_exit_of(error), "%s", text) : authority_print(arguments, dir, "made: ");
 }
 
-int ctl_ca_rotate(const struct ctl_arguments *arguments)
+static int ctl_ca_rotate(const struct ctl_arguments *arguments)
 {
     char text[TEXT_SIZE], room[TEXT_SIZE], own[TEXT_SIZE + 16];
     const char *dir = ctl_ca_dir(arguments, room, sizeof room);
@@ -112,13 +112,13 @@ int ctl_ca_rotate(const struct ctl_arguments *arguments)
     return error ? ctl_fail(ctl_exit_of(error), "%s", text) : authority_print(arguments, dir, "new issuer: ");
 }
 
-int ctl_ca_show(const struct ctl_arguments *arguments)
+static int ctl_ca_show(const struct ctl_arguments *arguments)
 {
     char room[TEXT_SIZE];
     return authority_print(arguments, ctl_ca_dir(arguments, room, sizeof room), "");
 }
 
-int ctl_ca_gateways(const struct ctl_arguments *arguments)
+static int ctl_ca_gateways(const struct ctl_arguments *arguments)
 {
     char text[TEXT_SIZE], room[TEXT_SIZE];
     struct wp_enrol_link way = {0};
@@ -138,3 +138,16 @@ int ctl_ca_gateways(const struct ctl_arguments *arguments)
     error = error ? error : ctl_way_save(dir, &way, text, sizeof text);
     return error ? ctl_fail(ctl_exit_of(error), "%s", text) : authority_print(arguments, dir, "");
 }
+
+const struct ctl_verb ctl_ca_verbs[] = {
+    {"ca init", NULL, "make the authority that vouches for persons' devices",
+        "wardpostctl ca init --cluster 00c0ffee00c0ffee", FOR_CA_INIT, ctl_ca_init},
+    {"ca gateways", "HOST:PORT...", "say where devices find the cluster, for enrolment links",
+        "wardpostctl ca gateways wardpost.example:8883 --certificate gateway-tls.pem",
+        FOR_CA | FOR_CA_GATEWAYS, ctl_ca_gateways},
+    {"ca rotate", NULL, "make a new issuer, signed by the root key",
+        "wardpostctl ca rotate --root /media/safe/root.key", FOR_CA | FOR_CA_ROTATE, ctl_ca_rotate},
+    {"ca show", NULL, "show the authority, its issuer and until when it may enrol devices",
+        "wardpostctl ca show", FOR_CA, ctl_ca_show},
+    {0},
+};

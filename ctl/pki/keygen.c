@@ -78,7 +78,7 @@ static void value_print(const struct ctl_arguments *arguments, const char *key, 
     json_decref(root);
 }
 
-int ctl_keygen_id(const struct ctl_arguments *arguments)
+static int ctl_keygen_id(const struct ctl_arguments *arguments)
 {
     char id[CTL_CLUSTER_ID_SIZE];
     ctl_cluster_id_make(id);
@@ -86,7 +86,7 @@ int ctl_keygen_id(const struct ctl_arguments *arguments)
     return CTL_OK;
 }
 
-int ctl_keygen_cluster(const struct ctl_arguments *arguments)
+static int ctl_keygen_cluster(const struct ctl_arguments *arguments)
 {
     char text[TEXT_SIZE];
     int error = ctl_cluster_key_make(arguments->name, text, sizeof text);
@@ -97,7 +97,7 @@ int ctl_keygen_cluster(const struct ctl_arguments *arguments)
     return CTL_OK;
 }
 
-int ctl_keygen_curve(const struct ctl_arguments *arguments)
+static int ctl_keygen_curve(const struct ctl_arguments *arguments)
 {
     char text[TEXT_SIZE], public_text[CTL_KEY_TEXT_SIZE];
     int error = ctl_curve_key_make(arguments->name, public_text, text, sizeof text);
@@ -107,3 +107,12 @@ int ctl_keygen_curve(const struct ctl_arguments *arguments)
     value_print(arguments, "public", public_text);
     return CTL_OK;
 }
+
+const struct ctl_verb ctl_keygen_verbs[] = {
+    {"keygen id", NULL, "print a new cluster.id", "wardpostctl keygen id", 0, ctl_keygen_id},
+    {"keygen cluster", "FILE", "make the key that every router of a cluster has a copy of",
+        "wardpostctl keygen cluster /etc/wardpost/cluster.key", 0, ctl_keygen_cluster},
+    {"keygen curve", "FILE", "make the key pair of one router or gateway and print its public half",
+        "wardpostctl keygen curve /etc/wardpost/router.key", 0, ctl_keygen_curve},
+    {0},
+};

@@ -140,7 +140,7 @@ static int status_print(struct ctl_work *work, const struct ctl_arguments *argum
     return CTL_OK;
 }
 
-int ctl_playground_up(const struct ctl_arguments *arguments)
+static int ctl_playground_up(const struct ctl_arguments *arguments)
 {
     int echoed;
     if (!arguments->no_start && ctl_session_echo(&echoed)) {
@@ -201,7 +201,7 @@ static void kind_stop(struct ctl_work *work, enum wp_playground_kind kind, json_
     }
 }
 
-int ctl_playground_down(const struct ctl_arguments *arguments)
+static int ctl_playground_down(const struct ctl_arguments *arguments)
 {
     static const struct ctl_column columns[] = {{"id", "NODE"}, {"result", "RESULT"}, {NULL, NULL}};
     struct ctl_work *work;
@@ -234,7 +234,7 @@ int ctl_playground_down(const struct ctl_arguments *arguments)
 /* -- single nodes
  * ------------------------------------------------------------------------------------------------ */
 
-int ctl_playground_status(const struct ctl_arguments *arguments)
+static int ctl_playground_status(const struct ctl_arguments *arguments)
 {
     struct ctl_work *work;
     bool ready;
@@ -266,7 +266,7 @@ static bool signal_spares(int number)
            number == SIGWINCH;
 }
 
-int ctl_playground_kill(const struct ctl_arguments *arguments)
+static int ctl_playground_kill(const struct ctl_arguments *arguments)
 {
     struct ctl_work *work;
     struct wp_playground_node *node = NULL;
@@ -294,7 +294,7 @@ int ctl_playground_kill(const struct ctl_arguments *arguments)
     return status;
 }
 
-int ctl_playground_start(const struct ctl_arguments *arguments)
+static int ctl_playground_start(const struct ctl_arguments *arguments)
 {
     struct ctl_work *work;
     struct wp_playground_node *node = NULL;
@@ -313,3 +313,21 @@ int ctl_playground_start(const struct ctl_arguments *arguments)
     ctl_work_close(&work);
     return status;
 }
+
+const struct ctl_verb ctl_playground_verbs[] = {
+    {"playground up", NULL,
+        "make a cluster in a folder of this machine, start what is down of it, print its endpoints",
+        "wardpostctl playground up --gateways 2 --dir /var/tmp/ward --json", FOR_UP | FOR_START,
+        ctl_playground_up},
+    {"playground down", NULL, "stop every process of the playground; its data stays",
+        "wardpostctl playground down --dir /var/tmp/ward", 0, ctl_playground_down},
+    {"playground status", NULL, "show each process and whether it is ready (status 69 when one is not)",
+        "wardpostctl playground status -o json", 0, ctl_playground_status},
+    {"playground kill", NULL,
+        "send one process a signal, SIGKILL unless told otherwise, and wait for its end",
+        "wardpostctl playground kill --node router-1 --signal TERM", FOR_NODE | FOR_SIGNAL,
+        ctl_playground_kill},
+    {"playground start", NULL, "start one process again and wait until it is ready",
+        "wardpostctl playground start --node router-1", FOR_NODE | FOR_START, ctl_playground_start},
+    {0},
+};

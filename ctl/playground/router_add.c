@@ -148,7 +148,7 @@ static void added_print(const struct ctl_arguments *arguments, const struct wp_p
     }
 }
 
-int ctl_playground_router_add(const struct ctl_arguments *arguments)
+static int ctl_playground_router_add(const struct ctl_arguments *arguments)
 {
     struct ctl_work *work;
     struct wp_playground_node *node = NULL;
@@ -180,3 +180,9 @@ int ctl_playground_router_add(const struct ctl_arguments *arguments)
     }
     return status;
 }
+
+const struct ctl_verb ctl_router_add_verbs[] = {
+    {"playground router-add", NULL, "add a router to a playground that runs: files, process, node add",
+        "wardpostctl playground router-add --wait", FOR_START | FOR_WAIT, ctl_playground_router_add},
+    {0},
+};

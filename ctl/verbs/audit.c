@@ -170,7 +170,7 @@ int ctl_audit_read(const struct ctl_arguments *arguments, json_t **ret_all)
     return status;
 }
 
-int ctl_audit_export(const struct ctl_arguments *arguments)
+static int ctl_audit_export(const struct ctl_arguments *arguments)
 {
     json_t *all;
     int status = ctl_audit_read(arguments, &all);
@@ -236,7 +236,7 @@ static int witness_check(const json_t *all, const char *path)
 
 /* With the name of an exported file: also that what it holds is still there. With --heads: that the chains
  * are what was signed. */
-int ctl_audit_verify(const struct ctl_arguments *arguments)
+static int ctl_audit_verify(const struct ctl_arguments *arguments)
 {
     const char *witness = arguments->name;
     json_t *all;
@@ -260,3 +260,14 @@ int ctl_audit_verify(const struct ctl_arguments *arguments)
     json_decref(all);
     return status;
 }
+
+const struct ctl_verb ctl_audit_verbs[] = {
+    {"audit export", NULL, "print all audit records as JSON, to be kept where routers cannot write",
+        "wardpostctl audit export > audit.json", FOR_CLUSTER, ctl_audit_export},
+    {"audit verify", NULL, "prove that no audit record was changed or left out",
+        "wardpostctl audit verify --heads /mnt/witness/audit-heads", FOR_CLUSTER | FOR_HEADS,
+        ctl_audit_verify},
+    {"audit compare", "FILE", "the same, and that everything exported earlier is still there",
+        "wardpostctl audit compare audit.json", FOR_CLUSTER, ctl_audit_verify},
+    {0},
+};

@@ -152,7 +152,7 @@ static void words_put(json_t *row)
     }
 }
 
-int ctl_audit_show(const struct ctl_arguments *arguments)
+static int ctl_audit_show(const struct ctl_arguments *arguments)
 {
     static const struct ctl_column columns[] = {{"time_ms", "TIME"}, {"actor", "WHO"}, {"what", "WHAT"},
         {"of", "OF"}, {"outcome", "OUTCOME"}, {NULL, NULL}};
@@ -177,3 +177,9 @@ int ctl_audit_show(const struct ctl_arguments *arguments)
     json_decref(all);
     return CTL_OK;
 }
+
+const struct ctl_verb ctl_audit_show_verbs[] = {
+    {"audit show", NULL, "show who changed what, newest last", "wardpostctl audit show", FOR_CLUSTER,
+        ctl_audit_show},
+    {0},
+};

@@ -220,7 +220,7 @@ static void nodes_print(const json_t *nodes)
     json_decref(rows);
 }
 
-int ctl_cluster_status(const struct ctl_arguments *arguments)
+static int ctl_cluster_status(const struct ctl_arguments *arguments)
 {
     struct ctl_access *access;
     json_t *view;
@@ -296,7 +296,7 @@ static int safe_wait(struct ctl_access *access, unsigned timeout_s, json_t **ret
     }
 }
 
-int ctl_cluster_await_safe(const struct ctl_arguments *arguments)
+static int ctl_cluster_await_safe(const struct ctl_arguments *arguments)
 {
     struct ctl_access *access;
     json_t *view;
@@ -324,3 +324,12 @@ int ctl_cluster_await_safe(const struct ctl_arguments *arguments)
     ctl_access_close(&access);
     return status;
 }
+
+const struct ctl_verb ctl_cluster_verbs[] = {
+    {"cluster status", NULL, "show all routers and shards, who leads, and what is wrong",
+        "wardpostctl cluster status", FOR_CLUSTER, ctl_cluster_status},
+    {"cluster await-safe", NULL,
+        "wait until every shard has all its replicas in step (status 75 when that takes too long)",
+        "wardpostctl cluster await-safe --timeout 120", FOR_CLUSTER | FOR_PATIENCE, ctl_cluster_await_safe},
+    {0},
+};

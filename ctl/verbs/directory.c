@@ -47,7 +47,7 @@ int ctl_device_check(const char *name, char user[WP_NAME_SIZE_MAX + 1], char dev
 /* -- users
  * ------------------------------------------------------------------------------------------------------- */
 
-int ctl_user_add(const struct ctl_arguments *arguments)
+static int ctl_user_add(const struct ctl_arguments *arguments)
 {
     struct ctl_access *access;
     int status = ctl_user_check(arguments->name);
@@ -79,7 +79,7 @@ static json_t *list_pack(const char *list)
     return names;
 }
 
-int ctl_user_limit(const struct ctl_arguments *arguments)
+static int ctl_user_limit(const struct ctl_arguments *arguments)
 {
     struct ctl_access *access;
     char path[128];
@@ -148,7 +148,7 @@ static void device_print(const struct ctl_arguments *arguments, const char *secr
     }
 }
 
-int ctl_device_add(const struct ctl_arguments *arguments)
+static int ctl_device_add(const struct ctl_arguments *arguments)
 {
     char user[WP_NAME_SIZE_MAX + 1], device[WP_NAME_SIZE_MAX + 1], path[WP_PLAYGROUND_PATH_SIZE + 160],
         request[128];
@@ -221,7 +221,7 @@ static void rows_complete(json_t *answer)
     }
 }
 
-int ctl_device_list(const struct ctl_arguments *arguments)
+static int ctl_device_list(const struct ctl_arguments *arguments)
 {
     static const struct ctl_column columns[] = {{"device", "DEVICE"}, {"kind", "OF"}, {"lock", "LOCKED"},
         {"confirmed_ms", "CONFIRMED"}, {"attached", "CONNECTED"}, {"subscribed", "SUBSCRIBED"},
@@ -265,7 +265,7 @@ static int device_drop(
     return status;
 }
 
-int ctl_device_remove(const struct ctl_arguments *arguments)
+static int ctl_device_remove(const struct ctl_arguments *arguments)
 {
     char user[WP_NAME_SIZE_MAX + 1], device[WP_NAME_SIZE_MAX + 1];
     struct ctl_access *access;
@@ -348,7 +348,7 @@ static int teams_leave(const struct ctl_arguments *arguments, struct ctl_access 
     return status;
 }
 
-int ctl_user_deactivate(const struct ctl_arguments *arguments)
+static int ctl_user_deactivate(const struct ctl_arguments *arguments)
 {
     struct ctl_access *access;
     int status = ctl_user_check(arguments->name);
@@ -383,3 +383,22 @@ int ctl_user_deactivate(const struct ctl_arguments *arguments)
     ctl_access_close(&access);
     return status;
 }
+
+const struct ctl_verb ctl_directory_verbs[] = {
+    {"user add", "NAME", "add a user", "wardpostctl user add alice", FOR_CLUSTER, ctl_user_add},
+    {"user limit", "NAME", "say what an integration may do; without options it may do everything again",
+        "wardpostctl user limit pump --recipients '#icu,alice' --lanes urgent,stat --per-minute 30",
+        FOR_CLUSTER | FOR_LIMIT, ctl_user_limit},
+    {"user deactivate", "NAME",
+        "remove all devices of somebody who leaves, and take the name out of every team",
+        "wardpostctl user deactivate alice", FOR_CLUSTER, ctl_user_deactivate},
+    {"device add", "USER/DEVICE", "add a device and print its secret, once",
+        "wardpostctl device add alice/phone", FOR_CLUSTER | FOR_SECRET | FOR_DEVICE, ctl_device_add},
+    {"device list", "USER", "list a user's devices", "wardpostctl device list alice", FOR_CLUSTER,
+        ctl_device_list},
+    {"device remove", "USER/DEVICE", "remove a device; it cannot connect any more",
+        "wardpostctl device remove alice/phone", FOR_CLUSTER, ctl_device_remove},
+    {"device revoke", "USER/DEVICE", "remove a person's device for good: its certificate is believed no more",
+        "wardpostctl device revoke alice/phone", FOR_CLUSTER, ctl_device_remove},
+    {0},
+};

@@ -122,7 +122,7 @@ static void enrolment_print(const struct ctl_arguments *arguments, const struct 
     }
 }
 
-int ctl_enrol(const struct ctl_arguments *arguments)
+static int ctl_enrol(const struct ctl_arguments *arguments)
 {
     struct ctl_access *access;
     struct enrolment enrolment = {0};
@@ -146,3 +146,9 @@ int ctl_enrol(const struct ctl_arguments *arguments)
     ctl_access_close(&access);
     return status;
 }
+
+const struct ctl_verb ctl_enrol_verbs[] = {
+    {"enrol", "USER", "make a link with which a person enrols one device; adds the user when there is none",
+        "wardpostctl enrol alice --qr", FOR_CLUSTER | FOR_CA | FOR_ENROL, ctl_enrol},
+    {0},
+};

@@ -80,7 +80,7 @@ static int files_write(
                                   text, arguments->name);
 }
 
-int ctl_device_certificate(const struct ctl_arguments *arguments)
+static int ctl_device_certificate(const struct ctl_arguments *arguments)
 {
     char user[WP_NAME_SIZE_MAX + 1], device[WP_NAME_SIZE_MAX + 1], base[160], room[TEXT_SIZE],
         text[TEXT_SIZE];
@@ -116,3 +116,10 @@ int ctl_device_certificate(const struct ctl_arguments *arguments)
     ctl_client_key_free(&key);
     return status;
 }
+
+const struct ctl_verb ctl_integration_verbs[] = {
+    {"device certificate", "USER/DEVICE",
+        "add a device that proves itself with a certificate instead of a secret",
+        "wardpostctl device certificate lab/engine", FOR_CLUSTER | FOR_CA | FOR_CSR, ctl_device_certificate},
+    {0},
+};

@@ -114,12 +114,20 @@ static int lock_set(const struct ctl_arguments *arguments, bool lock)
     return status;
 }
 
-int ctl_device_lock(const struct ctl_arguments *arguments)
+static int ctl_device_lock(const struct ctl_arguments *arguments)
 {
     return lock_set(arguments, true);
 }
 
-int ctl_device_unlock(const struct ctl_arguments *arguments)
+static int ctl_device_unlock(const struct ctl_arguments *arguments)
 {
     return lock_set(arguments, false);
 }
+
+const struct ctl_verb ctl_lock_verbs[] = {
+    {"device lock", "USER/DEVICE", "cut a lost device off and keep it locked; returns when that is in effect",
+        "wardpostctl device lock alice/phone", FOR_CLUSTER | FOR_PATIENCE, ctl_device_lock},
+    {"device unlock", "USER/DEVICE", "let a locked device connect again",
+        "wardpostctl device unlock alice/phone", FOR_CLUSTER | FOR_PATIENCE, ctl_device_unlock},
+    {0},
+};

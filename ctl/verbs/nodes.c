@@ -54,7 +54,7 @@ static bool gone_reached(const struct ctl_goal *goal, const json_t *view, char *
 /* --- nodes
  * -------------------------------------------------------------------------------------------------- */
 
-int ctl_node_add(const struct ctl_arguments *arguments)
+static int ctl_node_add(const struct ctl_arguments *arguments)
 {
     char done[256];
     int status = name_check("router", arguments->name);
@@ -97,34 +97,34 @@ static int node_change(const struct ctl_arguments *arguments, const char *verb, 
     return status || !goes || arguments->socket ? status : ctl_work_mark(arguments, arguments->name, true);
 }
 
-int ctl_node_drain(const struct ctl_arguments *arguments)
+static int ctl_node_drain(const struct ctl_arguments *arguments)
 {
     return node_change(arguments, "drain", NULL, empty_reached,
         "is draining: its shards move to other routers",
         "is drained: wardpostctl node remove lets it go, node revive takes it back");
 }
 
-int ctl_node_revive(const struct ctl_arguments *arguments)
+static int ctl_node_revive(const struct ctl_arguments *arguments)
 {
     return node_change(arguments, "revive", NULL, ctl_goal_even,
         "is active again: its share of the shards moves to it",
         "is active again and has its share of the shards");
 }
 
-int ctl_node_remove(const struct ctl_arguments *arguments)
+static int ctl_node_remove(const struct ctl_arguments *arguments)
 {
     return node_change(arguments, "remove", NULL, gone_reached, "is removed: its process may be stopped",
         "is removed: its process may be stopped");
 }
 
-int ctl_node_replace(const struct ctl_arguments *arguments)
+static int ctl_node_replace(const struct ctl_arguments *arguments)
 {
     json_t *body = arguments->by ? json_pack("{s:s}", "by", arguments->by) : NULL;
     return node_change(arguments, "replace", body, gone_reached,
         "is being replaced: its replicas are made again on other routers", "is replaced, and removed");
 }
 
-int ctl_node_list(const struct ctl_arguments *arguments)
+static int ctl_node_list(const struct ctl_arguments *arguments)
 {
     struct ctl_access *access;
     json_t *view;
@@ -153,13 +153,13 @@ int ctl_node_list(const struct ctl_arguments *arguments)
 /* --- gateways, feature level
  * -------------------------------------------------------------------------- */
 
-int ctl_cluster_upgrade(const struct ctl_arguments *arguments)
+static int ctl_cluster_upgrade(const struct ctl_arguments *arguments)
 {
     return ctl_change(arguments, "/v1/cluster/upgrade", NULL, NULL,
         "the cluster works at the feature level of its programs");
 }
 
-int ctl_gateway_add(const struct ctl_arguments *arguments)
+static int ctl_gateway_add(const struct ctl_arguments *arguments)
 {
     char done[160];
     int status = name_check("gateway", arguments->name);
@@ -174,7 +174,7 @@ int ctl_gateway_add(const struct ctl_arguments *arguments)
         json_pack("{s:s, s:s}", "gateway", arguments->name, "key", arguments->key), NULL, done);
 }
 
-int ctl_gateway_revoke(const struct ctl_arguments *arguments)
+static int ctl_gateway_revoke(const struct ctl_arguments *arguments)
 {
     char path[160], done[200];
     int status = name_check("gateway", arguments->name);
@@ -186,7 +186,7 @@ int ctl_gateway_revoke(const struct ctl_arguments *arguments)
     return ctl_change(arguments, path, NULL, NULL, done);
 }
 
-int ctl_gateway_list(const struct ctl_arguments *arguments)
+static int ctl_gateway_list(const struct ctl_arguments *arguments)
 {
     static const struct ctl_column columns[] = {
         {"node", "GATEWAY"}, {"up", "CONNECTED"}, {"revoked", "REVOKED"}, {"key", "KEY"}, {NULL, NULL}};
@@ -208,3 +208,29 @@ int ctl_gateway_list(const struct ctl_arguments *arguments)
     ctl_access_close(&access);
     return status;
 }
+
+const struct ctl_verb ctl_nodes_verbs[] = {
+    {"cluster upgrade", NULL, "raise the feature level, once every router runs the new programs",
+        "wardpostctl cluster upgrade", FOR_CLUSTER, ctl_cluster_upgrade},
+    {"node add", "NAME", "add a router to the cluster; its share of the shards moves to it",
+        "wardpostctl node add router-4 --endpoint tcp://10.0.0.14:7401 --key 'KEY'",
+        FOR_CLUSTER | FOR_NODE_ADD | FOR_KEY | FOR_WAIT, ctl_node_add},
+    {"node list", NULL, "list the routers of the cluster", "wardpostctl node list", FOR_CLUSTER,
+        ctl_node_list},
+    {"node drain", "NAME", "move everything away from a router; it goes on running",
+        "wardpostctl node drain router-2 --wait", FOR_CLUSTER | FOR_WAIT, ctl_node_drain},
+    {"node revive", "NAME", "take a drained router back", "wardpostctl node revive router-2",
+        FOR_CLUSTER | FOR_WAIT, ctl_node_revive},
+    {"node remove", "NAME", "let a drained router go for ever", "wardpostctl node remove router-2",
+        FOR_CLUSTER | FOR_WAIT, ctl_node_remove},
+    {"node replace", "NAME", "make the replicas of a dead router again on others, and remove it",
+        "wardpostctl node replace router-2 --by router-4", FOR_CLUSTER | FOR_REPLACE | FOR_WAIT,
+        ctl_node_replace},
+    {"gateway add", "NAME", "let a gateway connect to every router",
+        "wardpostctl gateway add gateway-2 --key 'KEY'", FOR_CLUSTER | FOR_KEY, ctl_gateway_add},
+    {"gateway list", NULL, "list the gateways that may connect", "wardpostctl gateway list", FOR_CLUSTER,
+        ctl_gateway_list},
+    {"gateway revoke", "NAME", "cut a gateway off, now and for ever", "wardpostctl gateway revoke gateway-2",
+        FOR_CLUSTER, ctl_gateway_revoke},
+    {0},
+};

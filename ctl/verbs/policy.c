@@ -4,7 +4,7 @@
 #include "ctl/goal.h"
 #include "proto/address.h"
 
-int ctl_policy_list(const struct ctl_arguments *arguments)
+static int ctl_policy_list(const struct ctl_arguments *arguments)
 {
     static const struct ctl_column columns[] = {
         {"policy", "POLICY"}, {"value", "VALUE"}, {"values", "MAY BE"}, {"meaning", "MEANING"}, {NULL, NULL}};
@@ -27,7 +27,7 @@ int ctl_policy_list(const struct ctl_arguments *arguments)
     return status;
 }
 
-int ctl_policy_set(const struct ctl_arguments *arguments)
+static int ctl_policy_set(const struct ctl_arguments *arguments)
 {
     char path[160], done[256];
     const char *value = arguments->words[1];
@@ -39,3 +39,11 @@ int ctl_policy_set(const struct ctl_arguments *arguments)
     snprintf(done, sizeof done, "%s is %s from now on, on every router", arguments->name, value);
     return ctl_change(arguments, path, json_pack("{s:s}", "value", value), NULL, done);
 }
+
+const struct ctl_verb ctl_policy_verbs[] = {
+    {"policy list", NULL, "list the choices and limits that hold for all routers", "wardpostctl policy list",
+        FOR_CLUSTER, ctl_policy_list},
+    {"policy set", "POLICY VALUE", "change one of these choices or limits",
+        "wardpostctl policy set late_device oldest", FOR_CLUSTER, ctl_policy_set},
+    {0},
+};

@@ -27,7 +27,7 @@ static int node_check(const char *name)
     return wp_address_valid(name) ? CTL_OK : ctl_fail(CTL_USAGE, "\"%s\" is no name of a router", name);
 }
 
-int ctl_shard_list(const struct ctl_arguments *arguments)
+static int ctl_shard_list(const struct ctl_arguments *arguments)
 {
     struct ctl_access *access;
     json_t *view;
@@ -90,7 +90,7 @@ static int transfer_wait(struct ctl_access *access, unsigned shard, const char *
                      "shard %u was not taken over by %s: it did not have the whole log in time", shard, node);
 }
 
-int ctl_shard_transfer(const struct ctl_arguments *arguments)
+static int ctl_shard_transfer(const struct ctl_arguments *arguments)
 {
     char path[64];
     const char *node = arguments->words[1];
@@ -139,7 +139,7 @@ static bool moved_reached(const struct ctl_goal *goal, const json_t *view, char 
     return false;
 }
 
-int ctl_shard_move(const struct ctl_arguments *arguments)
+static int ctl_shard_move(const struct ctl_arguments *arguments)
 {
     char path[64], done[256];
     const char *from = arguments->words[1], *to = arguments->words[2];
@@ -156,3 +156,13 @@ int ctl_shard_move(const struct ctl_arguments *arguments)
         arguments->wait ? "moved" : "moves", from, to);
     return ctl_change(arguments, path, json_pack("{s:s, s:s}", "from", from, "to", to), &goal, done);
 }
+
+const struct ctl_verb ctl_shards_verbs[] = {
+    {"shard list", NULL, "list the shards with their replicas", "wardpostctl shard list -o json", FOR_CLUSTER,
+        ctl_shard_list},
+    {"shard transfer", "SHARD NODE", "let the replica on another router lead the shard",
+        "wardpostctl shard transfer 3 router-2", FOR_CLUSTER, ctl_shard_transfer},
+    {"shard move", "SHARD FROM TO", "move a replica of a shard to another router",
+        "wardpostctl shard move 3 router-1 router-4 --wait", FOR_CLUSTER | FOR_WAIT, ctl_shard_move},
+    {0},
+};

@@ -145,7 +145,7 @@ static json_t *routers_make(json_t *all)
     return sorted;
 }
 
-int ctl_status(const struct ctl_arguments *arguments)
+static int ctl_status(const struct ctl_arguments *arguments)
 {
     struct ctl_access *access;
     json_t *all;
@@ -174,3 +174,9 @@ int ctl_status(const struct ctl_arguments *arguments)
     ctl_access_close(&access);
     return status;
 }
+
+const struct ctl_verb ctl_status_verbs[] = {
+    {"status", NULL, "show what each router says about itself, and what is wrong",
+        "wardpostctl status --node router-2", FOR_CLUSTER | FOR_WHICH, ctl_status},
+    {0},
+};

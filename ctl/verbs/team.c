@@ -39,12 +39,12 @@ static int change(const struct ctl_arguments *arguments, const char *method, con
     return status;
 }
 
-int ctl_team_add(const struct ctl_arguments *arguments)
+static int ctl_team_add(const struct ctl_arguments *arguments)
 {
     return change(arguments, "POST", "/v1/teams", json_pack("{s:s}", "team", arguments->name), "added");
 }
 
-int ctl_team_remove(const struct ctl_arguments *arguments)
+static int ctl_team_remove(const struct ctl_arguments *arguments)
 {
     char path[128];
     snprintf(path, sizeof path, "/v1/teams/%.64s", arguments->name);
@@ -62,17 +62,17 @@ static int members_change(const struct ctl_arguments *arguments, const char *wha
     return change(arguments, "POST", path, json_pack("{s:o}", what, users), "changed");
 }
 
-int ctl_team_member_add(const struct ctl_arguments *arguments)
+static int ctl_team_member_add(const struct ctl_arguments *arguments)
 {
     return members_change(arguments, "add");
 }
 
-int ctl_team_member_remove(const struct ctl_arguments *arguments)
+static int ctl_team_member_remove(const struct ctl_arguments *arguments)
 {
     return members_change(arguments, "remove");
 }
 
-int ctl_team_member_list(const struct ctl_arguments *arguments)
+static int ctl_team_member_list(const struct ctl_arguments *arguments)
 {
     struct ctl_access *access;
     char path[128];
@@ -98,3 +98,16 @@ int ctl_team_member_list(const struct ctl_arguments *arguments)
     ctl_access_close(&access);
     return status;
 }
+
+const struct ctl_verb ctl_team_verbs[] = {
+    {"team add", "TEAM", "add a team", "wardpostctl team add icu", FOR_CLUSTER, ctl_team_add},
+    {"team remove", "TEAM", "remove a team; messages that it was sent still reach those who were members",
+        "wardpostctl team remove icu", FOR_CLUSTER, ctl_team_remove},
+    {"team member add", "TEAM USER...", "add users to a team, all or none of them",
+        "wardpostctl team member add icu alice bob", FOR_CLUSTER, ctl_team_member_add},
+    {"team member list", "TEAM", "list the members of a team", "wardpostctl team member list icu",
+        FOR_CLUSTER, ctl_team_member_list},
+    {"team member remove", "TEAM USER...", "remove users from a team",
+        "wardpostctl team member remove icu bob", FOR_CLUSTER, ctl_team_member_remove},
+    {0},
+};

@@ -67,7 +67,7 @@ static int wipe_wait(const struct ctl_arguments *arguments, struct ctl_access *a
     }
 }
 
-int ctl_device_wipe(const struct ctl_arguments *arguments)
+static int ctl_device_wipe(const struct ctl_arguments *arguments)
 {
     char user[WP_NAME_SIZE_MAX + 1], device[WP_NAME_SIZE_MAX + 1], path[256];
     struct ctl_access *access;
@@ -94,3 +94,10 @@ int ctl_device_wipe(const struct ctl_arguments *arguments)
     ctl_access_close(&access);
     return status;
 }
+
+const struct ctl_verb ctl_wipe_verbs[] = {
+    {"device wipe", "USER/DEVICE",
+        "make what a lost device stores unreadable, for ever; a second administrator must run it too",
+        "wardpostctl device wipe alice/phone", FOR_CLUSTER | FOR_PATIENCE | FOR_WIPE, ctl_device_wipe},
+    {0},
+};
