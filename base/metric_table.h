@@ -4,130 +4,144 @@
 
 /* X(id, kind, program, name, help) */
 #define WP_METRIC_TABLE(X)                                                                                   \
-    X(UP, gauge, "all", "wardpost_up", "1 while the process serves")                                         \
+    X(UP, gauge, "all", "wardpost_up", "1 while the process is serving")                                     \
     X(SUBMITS, counter, "router", "wardpost_router_submits_total", "submits received from gateways")         \
     X(ACCEPTED, counter, "router", "wardpost_router_accepted_total", "messages accepted (synced and applied)") \
     X(REFUSED, counter, "router", "wardpost_router_refused_total", "submits refused with an error")          \
-    X(DUPLICATES, counter, "router", "wardpost_router_duplicates_total",                                     \
-        "submits answered from the duplicate window")                                                        \
+    X(DUPLICATES, counter, "router", "wardpost_router_duplicates_total", "submits recognized as duplicates") \
     X(DELIVERIES, counter, "router", "wardpost_router_deliveries_total", "deliveries sent to gateways")      \
     X(REDELIVERIES, counter, "router", "wardpost_router_redeliveries_total", "deliveries with DUP")          \
     X(DELIVERED, counter, "router", "wardpost_router_delivered_total", "deliveries acknowledged by a device") \
     X(EXPIRED, counter, "router", "wardpost_router_expired_total", "messages that expired undelivered")      \
-    X(SET_ASIDE, counter, "router", "wardpost_router_set_aside_total", "messages set aside for a device after 5 deliveries") \
-    X(QUEUED, gauge, "router", "wardpost_router_queued_messages", "messages kept in mailboxes")              \
-    X(QUEUED_BYTES, gauge, "router", "wardpost_router_queued_bytes", "bytes of messages kept in mailboxes")  \
+    X(SET_ASIDE, counter, "router", "wardpost_router_set_aside_total",                                       \
+        "messages skipped for a device after 5 attempts")                                                    \
+    X(QUEUED, gauge, "router", "wardpost_router_queued_messages", "queued messages")                         \
+    X(QUEUED_BYTES, gauge, "router", "wardpost_router_queued_bytes", "bytes of queued messages")             \
     X(DELIVERIES_GATHERED, counter, "router", "wardpost_router_deliveries_gathered_total",                   \
-        "deliveries to members of a team who were behind that shared the frame of another")                  \
-    X(ATTACHED, gauge, "router", "wardpost_router_attached_devices", "devices attached through gateways")    \
-    X(LOG_SYNCS, counter, "router", "wardpost_router_log_syncs_total", "synced writes of the committer")     \
+        "team catch-up deliveries that shared a frame")                                                      \
+    X(ATTACHED, gauge, "router", "wardpost_router_attached_devices", "connected devices")                    \
+    X(LOG_SYNCS, counter, "router", "wardpost_router_log_syncs_total", "synced log writes")                  \
     X(LOG_BYTES, counter, "router", "wardpost_router_log_bytes_total", "bytes written to the log")           \
     X(LOG_ENTRIES, counter, "router", "wardpost_router_log_entries_total", "log entries written")            \
-    X(BRAKED, counter, "router", "wardpost_router_braked_microseconds_total", "time that reactors rested so that flushes and compactions keep up") \
-    X(DISK_FREE, gauge, "router", "wardpost_router_disk_free_bytes", "free bytes on the data file system")   \
-    X(DISK_FULL, gauge, "router", "wardpost_router_disk_reserve_reached", "1 while this router takes no submits for want of disk space") \
-    X(DISK_STALLED, gauge, "router", "wardpost_router_disk_stalled", "1 while a write of the log takes more than 5 s, and a minute longer") \
-    X(MEMORY_FULL, gauge, "router", "wardpost_router_memory_bound_reached", "1 while submits are refused for want of memory") \
+    X(BRAKED, counter, "router", "wardpost_router_braked_microseconds_total",                                \
+        "time spent throttling writes")                                                                      \
+    X(DISK_FREE, gauge, "router", "wardpost_router_disk_free_bytes", "free space on the data disk")          \
+    X(DISK_FULL, gauge, "router", "wardpost_router_disk_reserve_reached",                                    \
+        "1 while the disk counts as full")                                                                   \
+    X(DISK_STALLED, gauge, "router", "wardpost_router_disk_stalled",                                         \
+        "1 during a log write over 5 s, and for a minute after")                                             \
+    X(MEMORY_FULL, gauge, "router", "wardpost_router_memory_bound_reached",                                  \
+        "1 while the memory limit blocks submits")                                                           \
     X(CORRUPT, counter, "router", "wardpost_router_corrupt_records_total", "records that failed their checksum") \
-    X(SEEN_WINDOW, gauge, "router", "wardpost_router_seen_window_min_seconds", "shortest duplicate window of all shards") \
-    X(KICKS, counter, "router", "wardpost_router_kicks_total", "sessions ended by the router (takeover, timeout, removed)") \
-    X(ACKS_IGNORED, counter, "router", "wardpost_router_acks_ignored_total",                                   \
-        "acknowledgements of sessions or positions that were not open")                                      \
-    X(CATCH_UP_READS, counter, "router", "wardpost_router_catch_up_reads_total", "reads of queued messages from the store") \
+    X(SEEN_WINDOW, gauge, "router", "wardpost_router_seen_window_min_seconds",                               \
+        "shortest deduplication window of any shard")                                                        \
+    X(KICKS, counter, "router", "wardpost_router_kicks_total",                                               \
+        "sessions closed by takeover, timeout or removal")                                                   \
+    X(ACKS_IGNORED, counter, "router", "wardpost_router_acks_ignored_total",                                 \
+        "acknowledgements for unknown sessions or positions")                                                \
+    X(CATCH_UP_READS, counter, "router", "wardpost_router_catch_up_reads_total",                             \
+        "storage reads of queued messages")                                                                  \
     X(FABRIC_REFUSED, counter, "all", "wardpost_fabric_refused_total", "fabric peers or frames refused")     \
     X(FABRIC_MESSAGES, counter, "all", "wardpost_fabric_messages_total", "ZeroMQ messages sent")             \
     X(FABRIC_FRAMES, counter, "all", "wardpost_fabric_frames_total", "fabric frames sent")                   \
     X(CLOCK_OFF, gauge, "router", "wardpost_router_clock_off",                                               \
-        "1 while this router's clock is more than 500 ms off the median of all routers")                     \
+        "1 while the clock is over 500 ms from the cluster median")                                          \
     X(NODE_FORGOTTEN, gauge, "router", "wardpost_node_forgotten",                                            \
-        "routers that forgot what they had confirmed and are not yet rebuilt")                               \
+        "routers that lost data and are not yet rebuilt")                                                    \
     X(LEADS, gauge, "router", "wardpost_router_shards_led", "shards that this router leads")                 \
-    X(LEADERLESS, gauge, "router", "wardpost_router_shards_without_leader",                                   \
-        "shards with a replica here of which no leader is known: nothing is accepted there")                  \
-    X(BEHIND, gauge, "router", "wardpost_router_replicas_behind",                                             \
-        "replicas of shards led here that are not reachable or more than 1,000 entries behind")               \
+    X(LEADERLESS, gauge, "router", "wardpost_router_shards_without_leader",                                  \
+        "local shards with no known leader")                                                                 \
+    X(BEHIND, gauge, "router", "wardpost_router_replicas_behind",                                            \
+        "followers unreachable or over 1,000 entries behind")                                                \
     X(SET_ASIDE_DIRECTORY, gauge, "router", "wardpost_router_data_set_aside",                                \
-        "1 when this process found its data damaged, kept it aside and began empty")                         \
-    X(SNAPSHOT_OFFERS, counter, "router", "wardpost_router_snapshot_offers_total",                            \
-        "snapshots offered to replicas that the log no longer reaches")                                     \
-    X(SNAPSHOT_BYTES_SENT, counter, "router", "wardpost_router_snapshot_sent_bytes_total", "bytes of snapshots sent") \
-    X(SNAPSHOT_BYTES_TAKEN, counter, "router", "wardpost_router_snapshot_taken_bytes_total",                \
-        "bytes of snapshots taken from other routers")                                                       \
-    X(SNAPSHOTS_INSTALLED, counter, "router", "wardpost_router_snapshots_installed_total", "shards replaced by a snapshot") \
+        "1 if damaged data was moved aside at startup")                                                      \
+    X(SNAPSHOT_OFFERS, counter, "router", "wardpost_router_snapshot_offers_total",                           \
+        "snapshots offered to lagging replicas")                                                             \
+    X(SNAPSHOT_BYTES_SENT, counter, "router", "wardpost_router_snapshot_sent_bytes_total",                   \
+        "snapshot bytes sent")                                                                               \
+    X(SNAPSHOT_BYTES_TAKEN, counter, "router", "wardpost_router_snapshot_taken_bytes_total",                 \
+        "snapshot bytes received")                                                                           \
+    X(SNAPSHOTS_INSTALLED, counter, "router", "wardpost_router_snapshots_installed_total",                   \
+        "snapshots installed")                                                                               \
     X(SNAPSHOTS_FAILED, counter, "router", "wardpost_router_snapshots_failed_total",                         \
-        "snapshots that were begun and not installed")                                                       \
-    X(SNAPSHOT_PULLING, gauge, "router", "wardpost_router_snapshot_pulling", "1 while a snapshot is on its way here") \
-    X(PEER_DROPPED, counter, "router", "wardpost_router_peer_frames_dropped_total",                             \
-        "frames for other routers that their link did not take")                                             \
+        "snapshots started but not installed")                                                               \
+    X(SNAPSHOT_PULLING, gauge, "router", "wardpost_router_snapshot_pulling", "1 while receiving a snapshot") \
+    X(PEER_DROPPED, counter, "router", "wardpost_router_peer_frames_dropped_total",                          \
+        "outgoing frames dropped on router links")                                                           \
     X(PEER_REFUSED, counter, "router", "wardpost_router_peer_frames_refused_total",                          \
-        "frames of other routers that were not taken")                                                       \
-    X(HEADS, counter, "router", "wardpost_router_audit_heads_total", "signed heads of audit chains written")  \
+        "frames from other routers rejected")                                                                \
+    X(HEADS, counter, "router", "wardpost_router_audit_heads_total", "signed audit heads written")           \
     X(HEADS_FAILED, counter, "router", "wardpost_router_audit_heads_failed_total",                           \
-        "times that a file or syslog did not take them")                                                     \
-    X(OUTBOX_BYTES, gauge, "router", "wardpost_router_outbox_bytes", "team messages and receipts on their way to other shards") \
-    X(RECEIPTS, gauge, "router", "wardpost_router_receipts", "receipts kept for senders")                    \
+        "failed writes of audit heads")                                                                      \
+    X(OUTBOX_BYTES, gauge, "router", "wardpost_router_outbox_bytes",                                         \
+        "team messages and receipts pending for other shards")                                               \
+    X(RECEIPTS, gauge, "router", "wardpost_router_receipts", "receipts queued for senders")                  \
     X(RECEIPTS_DROPPED, counter, "router", "wardpost_router_receipts_dropped_total",                         \
-        "receipts that had no room in the outbox")                                                           \
-    X(RECEIPTS_DISPLACED, counter, "router", "wardpost_router_receipts_displaced_total",                      \
-        "oldest receipts of senders with 10,000 of them that gave way to newer ones")                         \
-    X(RECEIPTS_OLD, counter, "router", "wardpost_router_receipts_old_total",                                  \
-        "receipts that no device took in 30 days")                                                           \
-    X(COPIES_REFUSED, counter, "router", "wardpost_router_copies_refused_total",                              \
-        "copies of team messages refused at the member: unknown user, or mailbox full")                       \
-    X(COPIES_EXPIRED, counter, "router", "wardpost_router_copies_expired_total",                              \
-        "copies of team messages that reached the member's shard after their expiry")                         \
-    X(MESSAGES_TRIMMED, counter, "router", "wardpost_router_messages_trimmed_total",                          \
-        "messages that went before a slow device had them: another has, and the mailbox kept four times its bound") \
-    X(IDLE_DEVICES, counter, "router", "wardpost_router_idle_devices_total",                                 \
-        "devices that were unseen for so long that their owner was told")                                    \
-    X(ATTACH_CREDENTIALS, counter, "router", "wardpost_router_attaches_refused_credentials_total",            \
-        "connections refused: unknown device, wrong secret or key, or a token that was used")                \
-    X(ATTACH_CLOCK, counter, "router", "wardpost_router_attaches_refused_clock_total",                        \
-        "connections refused: the device's clock is wrong")                                                  \
-    X(ATTACH_LOCKED, counter, "router", "wardpost_router_attaches_refused_locked_total",                      \
-        "connections refused: the device is locked")                                                         \
-    X(ATTACH_LINK, counter, "router", "wardpost_router_attaches_refused_link_total",                          \
-        "connections refused: the enrolment link was used or expired")                                       \
-    X(STALE_DEVICES, counter, "router", "wardpost_router_stale_devices_total",                                \
-        "messages refused since they were not sealed for the devices that the recipient has")                \
+        "receipts dropped by a full outbox")                                                                 \
+    X(RECEIPTS_DISPLACED, counter, "router", "wardpost_router_receipts_displaced_total",                     \
+        "receipts evicted at the limit of 10,000 per sender")                                                \
+    X(RECEIPTS_OLD, counter, "router", "wardpost_router_receipts_old_total",                                 \
+        "receipts uncollected after 30 days")                                                                \
+    X(COPIES_REFUSED, counter, "router", "wardpost_router_copies_refused_total",                             \
+        "team copies refused: unknown user or full mailbox")                                                 \
+    X(COPIES_EXPIRED, counter, "router", "wardpost_router_copies_expired_total",                             \
+        "team copies that expired between shards")                                                           \
+    X(MESSAGES_TRIMMED, counter, "router", "wardpost_router_messages_trimmed_total",                         \
+        "messages dropped for a lagging device after another received them")                                 \
+    X(IDLE_DEVICES, counter, "router", "wardpost_router_idle_devices_total", "idle-device warnings issued")  \
+    X(ATTACH_CREDENTIALS, counter, "router", "wardpost_router_attaches_refused_credentials_total",           \
+        "connections refused: invalid credentials")                                                          \
+    X(ATTACH_CLOCK, counter, "router", "wardpost_router_attaches_refused_clock_total",                       \
+        "connections refused: wrong device clock")                                                           \
+    X(ATTACH_LOCKED, counter, "router", "wardpost_router_attaches_refused_locked_total",                     \
+        "connections refused: device locked")                                                                \
+    X(ATTACH_LINK, counter, "router", "wardpost_router_attaches_refused_link_total",                         \
+        "connections refused: enrolment link used or expired")                                               \
+    X(STALE_DEVICES, counter, "router", "wardpost_router_stale_devices_total",                               \
+        "messages refused: encrypted for an outdated device list")                                           \
     X(PLAIN_INTEGRATIONS, counter, "router", "wardpost_router_plain_integrations_total",                     \
-        "messages from one integration to another, which nobody encrypts (policy plain_integrations)")       \
-    X(ONE_TIME_LACKING, counter, "router", "wardpost_router_one_time_keys_lacking_total",                     \
-        "sessions begun without a one-time key: the device had none left")                                   \
+        "unencrypted messages between integrations")                                                         \
+    X(ONE_TIME_LACKING, counter, "router", "wardpost_router_one_time_keys_lacking_total",                    \
+        "sessions started without a one-time key")                                                           \
     X(CONNECTIONS, gauge, "gateway", "wardpost_gateway_connections", "open device connections")              \
     X(CONNECTIONS_TOTAL, counter, "gateway", "wardpost_gateway_connections_total", "device connections accepted") \
     X(CONNECTIONS_ABANDONED, counter, "gateway", "wardpost_gateway_connections_abandoned_total",             \
-        "TLS connections that ended before the gateway had time for them")                                   \
+        "TLS connections closed while waiting for a handshake")                                              \
     X(WRITES_TOGETHER, counter, "gateway", "wardpost_gateway_writes_together_total",                         \
-        "writes to devices that were so many at once that the writer threads were asked to help")            \
+        "device writes shared with the writer threads")                                                      \
     X(CERTIFICATE_EXPIRES, gauge, "gateway", "wardpost_gateway_certificate_expires_timestamp_seconds",       \
-        "when the certificate of mqtts and wss ends, in seconds since 1970; 0 without one")                  \
+        "TLS certificate expiry in Unix time; 0 if none")                                                    \
     X(CONNECTIONS_REFUSED, counter, "gateway", "wardpost_gateway_connections_refused_total",                 \
         "device connections refused before a session")                                                       \
-    X(AUTH_FAILURES, counter, "gateway", "wardpost_gateway_auth_failures_total", "wrong credentials")        \
+    X(AUTH_FAILURES, counter, "gateway", "wardpost_gateway_auth_failures_total", "failed authentications")   \
     X(PUBLISHES, counter, "gateway", "wardpost_gateway_publishes_total", "PUBLISH packets from devices")     \
     X(PUBLISHES_REFUSED, counter, "gateway", "wardpost_gateway_publishes_refused_total", "PUBLISH packets refused") \
-    X(QOS0_REFUSED, counter, "gateway", "wardpost_gateway_qos0_refused_total", "connections ended for a QoS 0 publish") \
+    X(QOS0_REFUSED, counter, "gateway", "wardpost_gateway_qos0_refused_total",                               \
+        "connections closed for a QoS 0 publish")                                                            \
     X(GATEWAY_DELIVERIES, counter, "gateway", "wardpost_gateway_deliveries_total", "PUBLISH packets sent to devices") \
-    X(PROTOCOL_ERRORS, counter, "gateway", "wardpost_gateway_protocol_errors_total", "connections ended for bad packets") \
-    X(TAKEOVERS, counter, "gateway", "wardpost_gateway_takeovers_total", "connections ended by a newer attachment") \
-    X(KEEP_ALIVE_TIMEOUTS, counter, "gateway", "wardpost_gateway_keep_alive_timeouts_total", "connections ended for silence") \
-    X(LEASES, gauge, "gateway", "wardpost_gateway_leases_held", "shards whose deliveries may be written to devices") \
+    X(PROTOCOL_ERRORS, counter, "gateway", "wardpost_gateway_protocol_errors_total",                         \
+        "connections closed for invalid packets")                                                            \
+    X(TAKEOVERS, counter, "gateway", "wardpost_gateway_takeovers_total",                                     \
+        "connections replaced by a newer one")                                                               \
+    X(KEEP_ALIVE_TIMEOUTS, counter, "gateway", "wardpost_gateway_keep_alive_timeouts_total",                 \
+        "connections closed by keep-alive timeout")                                                          \
+    X(LEASES, gauge, "gateway", "wardpost_gateway_leases_held", "shards with a valid delivery lease")        \
     X(DELIVERIES_HELD, counter, "gateway", "wardpost_gateway_deliveries_held_total",                         \
-        "deliveries that had to wait for a lease of their shard")                                            \
+        "deliveries that waited for a lease")                                                                \
     X(SENT_AWAY, counter, "gateway", "wardpost_gateway_devices_sent_away_total",                             \
-        "connections ended because no router granted a lease")                                               \
+        "connections closed for lack of a lease")                                                            \
     X(STALE_FRAMES, counter, "gateway", "wardpost_gateway_stale_frames_total",                               \
-        "frames ignored since their router leads the shard no more")                                         \
-    X(BACKPRESSURE, counter, "gateway", "wardpost_gateway_backpressure_total", "times reading from devices paused for credit") \
+        "frames ignored from former leaders")                                                                \
+    X(BACKPRESSURE, counter, "gateway", "wardpost_gateway_backpressure_total",                               \
+        "device reads paused by flow control")                                                               \
     X(UNDELIVERABLE, counter, "gateway", "wardpost_gateway_undeliverable_total",                             \
-        "deliveries that could not be sent to a connected device and stay queued")
+        "deliveries not sent to a connected device and left queued")
 
 /* X(id, program, name, help) */
 #define WP_METRIC_HISTOGRAM_TABLE(X)                                                                         \
     X(LOG_SYNC, "router", "wardpost_router_log_sync_seconds", "duration of one synced log write")            \
-    X(COMMIT, "router", "wardpost_router_commit_seconds", "submit received to applied")                      \
-    X(TURN, "router", "wardpost_router_turn_seconds", "duration of one reactor turn")                        \
-    X(ACK, "gateway", "wardpost_gateway_ack_seconds", "PUBLISH received to PUBACK sent")
+    X(COMMIT, "router", "wardpost_router_commit_seconds", "time from submit to apply")                       \
+    X(TURN, "router", "wardpost_router_turn_seconds", "duration of one reactor loop iteration")              \
+    X(ACK, "gateway", "wardpost_gateway_ack_seconds", "time from PUBLISH to PUBACK")
 
 #endif
