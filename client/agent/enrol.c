@@ -6,6 +6,7 @@
  *   2. A home counts as enrolled only when the cluster's own chain for this device leads to the root key of
  * the link. */
 #include <ctype.h>
+#include <fcntl.h>
 #include <signal.h>
 #include <sodium.h>
 #include <stdarg.h>
@@ -82,6 +83,12 @@ static int home_fill(
     struct wp_identity *identity = &enrolment->identity;
     uint8_t *key = enrolment->store_key;
     static const char *const old[] = {"store.db", "store.db-wal", "store.db-shm"};
+    /* Opening a leftover store with any key reveals whether it is newer, and must therefore be kept. */
+    if (faccessat(enrolment->home.folder, old[0], F_OK, 0) == 0 &&
+        wp_store_open(enrolment->home.path, key, &enrolment->store) == WP_E_VERSION) {
+        return fail(enrolment, WP_E_VERSION, "%s", wp_store_error_text(WP_E_VERSION));
+    }
+    wp_store_close(&enrolment->store);
     for (unsigned i = 0; i < 3; i++) {
         unlinkat(enrolment->home.folder, old[i], 0); /* of an enrolment that came to nothing */
     }
@@ -122,6 +129,9 @@ static int home_resume(struct enrolment *enrolment, const char *pin, const char 
             enrolment, error, "%s: give the PIN that this enrolment began with", wp_error_text(error));
     }
     error = wp_store_open(enrolment->home.path, key, &enrolment->store);
+    if (error == WP_E_VERSION) {
+        return fail(enrolment, error, "%s", wp_store_error_text(error));
+    }
     error = error ? error : wp_store_value_read(enrolment->store, "keys", &value);
     if (error || value.size != sizeof enrolment->keys) {
         return fail(enrolment, error ? error : WP_E_CORRUPT, "the home \"%s\" is damaged: use another one",

@@ -81,10 +81,12 @@ static void work_run(uv_work_t *work)
 }
 
 /* The store opens, and the connection begins. */
-static int store_open(struct wp_service *service, const struct wp_pin_work *pin)
+static int store_open(struct wp_service *service, struct wp_pin_work *pin)
 {
     int error = service->core ? WP_OK : wp_service_open_with(service, pin->key);
-    if (!error && !service->online) {
+    if (error) {
+        snprintf(pin->request.text, sizeof pin->request.text, "%s", wp_store_error_text(error));
+    } else if (!service->online) {
         service->since_ms = wp_service_now_ms(service); /* programs wait for a connection that just begins */
         service->why[0] = '\0';
     }

@@ -166,7 +166,7 @@ static int store_open(struct wp_service *service, char *text, size_t text_size)
     }
     if (error) {
         snprintf(text, text_size, "cannot open the store in \"%s\": %s", service->home.path,
-            why[0] ? why : wp_error_text(error));
+            why[0] ? why : wp_store_error_text(error));
     }
     return error;
 }

@@ -82,12 +82,13 @@ static void way_up(struct wp_service *service, const struct wp_connection_event 
     service->refused = 0;
     service->doubts = false;
     service->again_ms = 0;
+    int error = WP_OK;
     if (!service->core && !service->identity->unlock.pin) {
-        int error = wp_service_open(service, NULL);
+        error = wp_service_open(service, NULL);
         wp_log(WP_LOG_INFO, "reopened", "result=%s", wp_error_slug(error));
     }
     if (!service->core) {
-        wp_service_disconnect(service, "the PIN is needed");
+        wp_service_disconnect(service, error ? wp_store_error_text(error) : "the PIN is needed");
         return;
     }
     online_set(service, true, "");

@@ -139,7 +139,7 @@ struct wp_core_config {
     uint64_t now_ms;
 };
 
-/* WP_OK, WP_E_CORRUPT, WP_E_IO, WP_E_NO_SPACE, WP_E_NOMEM. */
+/* WP_OK or an error of wp_store_open. */
 int wp_core_open(const struct wp_core_config *config, struct wp_core **ret_core);
 /* What was not committed is gone, as in a crash. Wipes all keys. */
 void wp_core_close(struct wp_core **core);

@@ -106,6 +106,19 @@ static int text_run(struct wp_store *store, const char *text)
     return error_of(sqlite3_exec(store->database, text, NULL, NULL, NULL));
 }
 
+/* Runs a statement that returns one number. */
+static int number_read(struct wp_store *store, const char *text, int64_t *ret_number)
+{
+    sqlite3_stmt *statement = NULL;
+    int status = sqlite3_prepare_v2(store->database, text, -1, &statement, NULL);
+    status = status == SQLITE_OK ? sqlite3_step(statement) : status;
+    if (status == SQLITE_ROW) {
+        *ret_number = sqlite3_column_int64(statement, 0);
+    }
+    sqlite3_finalize(statement);
+    return error_of(status);
+}
+
 static int tables_make(struct wp_store *store)
 {
     int error = WP_OK;
@@ -121,13 +134,39 @@ static int tables_make(struct wp_store *store)
             "CREATE INDEX IF NOT EXISTS %s_state ON %s (state, grp);",
             name, name, name, name, name, name, name);
         error = text_run(store, text);
-        snprintf(text, sizeof text, "SELECT max(key) FROM %s", name);
-        sqlite3_stmt *statement = NULL;
-        error = error ? error : error_of(sqlite3_prepare_v2(store->database, text, -1, &statement, NULL));
-        if (!error && sqlite3_step(statement) == SQLITE_ROW) {
-            store->last[i] = sqlite3_column_int64(statement, 0);
-        }
-        sqlite3_finalize(statement);
+    }
+    return error;
+}
+
+/* Entry N upgrades the schema from version N to N + 1; to change the schema, append an entry. Version 0 is an
+ * empty file or a store of Wardpost 0.1.0, which has the tables of version 1 and ignores the version. */
+static int (*const migrations[])(struct wp_store *store) = {tables_make};
+_Static_assert(sizeof migrations / sizeof migrations[0] == WP_STORE_VERSION, "one migration per version");
+
+/* Each migration commits together with its version number. The caller closes the store after an error. */
+static int schema_upgrade(struct wp_store *store, int64_t version)
+{
+    int error = WP_OK;
+    for (; version < WP_STORE_VERSION && !error; version++) {
+        char commit[64];
+        snprintf(commit, sizeof commit, "PRAGMA user_version = %d; COMMIT", (int)version + 1);
+        error = text_run(store, "BEGIN IMMEDIATE");
+        error = error ? error : migrations[version](store);
+        error = error ? error : text_run(store, commit);
+    }
+    return error;
+}
+
+/* Reads the schema version without writing to the file. */
+static int schema_check(struct wp_store *store, int64_t *ret_version)
+{
+    /* The lock of the home lets nobody else in, so that no shared memory file is needed. */
+    int error = text_run(store, "PRAGMA locking_mode = EXCLUSIVE");
+    error = error ? error : number_read(store, "PRAGMA user_version", ret_version);
+    if (!error && (*ret_version < 0 || *ret_version > WP_STORE_VERSION)) {
+        /* Closing would otherwise copy the write-ahead log into the file. */
+        sqlite3_db_config(store->database, SQLITE_DBCONFIG_NO_CKPT_ON_CLOSE, 1, NULL);
+        return WP_E_VERSION;
     }
     return error;
 }
@@ -170,14 +209,20 @@ int wp_store_open(const char *folder, const uint8_t key[WP_STORE_KEY_SIZE], stru
     int error = error_of(sqlite3_open_v2(
         path, &store->database, SQLITE_OPEN_READWRITE | SQLITE_OPEN_CREATE | SQLITE_OPEN_NOMUTEX, NULL));
     char settings[400];
-    /* The lock of the home lets nobody else in, so that no shared memory file is needed. */
+    int64_t version = 0;
     snprintf(settings, sizeof settings,
-        "PRAGMA locking_mode = EXCLUSIVE; PRAGMA auto_vacuum = INCREMENTAL; PRAGMA journal_mode = WAL;"
+        "PRAGMA auto_vacuum = INCREMENTAL; PRAGMA journal_mode = WAL;"
         "PRAGMA synchronous = FULL; PRAGMA temp_store = MEMORY; PRAGMA cache_size = -%d;"
         "PRAGMA journal_size_limit = 4194304; PRAGMA trusted_schema = OFF; PRAGMA secure_delete = ON;",
         CACHE_KIB);
+    error = error ? error : schema_check(store, &version);
     error = error ? error : text_run(store, settings);
-    error = error ? error : tables_make(store);
+    error = error ? error : schema_upgrade(store, version);
+    for (unsigned i = 1; i < WP_TABLE_COUNT && !error; i++) {
+        char text[64];
+        snprintf(text, sizeof text, "SELECT max(key) FROM %s", table_names[i]);
+        error = number_read(store, text, &store->last[i]);
+    }
     error = error ? error : key_check(store);
     if (error) {
         wp_store_close(&store);
@@ -185,6 +230,13 @@ int wp_store_open(const char *folder, const uint8_t key[WP_STORE_KEY_SIZE], stru
     }
     *ret_store = store;
     return WP_OK;
+}
+
+const char *wp_store_error_text(int error)
+{
+    return error == WP_E_VERSION
+               ? "this device's data was created by a newer version of Wardpost; update Wardpost to open it"
+               : wp_error_text(error);
 }
 
 void wp_store_close(struct wp_store **store)
@@ -550,14 +602,9 @@ void wp_store_rollback(struct wp_store *store)
 
 static uint64_t pragma_read(struct wp_store *store, const char *text)
 {
-    sqlite3_stmt *statement = NULL;
-    uint64_t number = 0;
-    if (sqlite3_prepare_v2(store->database, text, -1, &statement, NULL) == SQLITE_OK &&
-        sqlite3_step(statement) == SQLITE_ROW) {
-        number = (uint64_t)sqlite3_column_int64(statement, 0);
-    }
-    sqlite3_finalize(statement);
-    return number;
+    int64_t number = 0;
+    number_read(store, text, &number);
+    return (uint64_t)number;
 }
 
 uint64_t wp_store_size_bytes(struct wp_store *store)

@@ -14,6 +14,7 @@
 #include "base/buffer.h"
 #include "base/bytes.h"
 
+#define WP_STORE_VERSION 1 /* Of the schema; stored as PRAGMA user_version. */
 #define WP_STORE_KEY_SIZE 32u
 #define WP_MARK_SIZE 16u
 
@@ -50,8 +51,10 @@ struct wp_row {
 struct wp_store;
 
 /* Opens or creates FOLDER/store.db. WP_OK; WP_E_CORRUPT (also: another key); WP_E_IO, WP_E_NO_SPACE,
- * WP_E_NOMEM. */
+ * WP_E_NOMEM. An older schema is upgraded. WP_E_VERSION: the schema is newer; the store is left unchanged. */
 int wp_store_open(const char *folder, const uint8_t key[WP_STORE_KEY_SIZE], struct wp_store **ret_store);
+/* The message for the user about an error of wp_store_open. */
+const char *wp_store_error_text(int error);
 void wp_store_close(struct wp_store **store); /* what was not committed is gone; wipes the keys */
 
 void wp_store_mark(const struct wp_store *store, enum wp_table table, struct wp_slice a, struct wp_slice b,

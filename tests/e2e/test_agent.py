@@ -1,9 +1,11 @@
 """Persons' devices against a cluster: what is sent arrives once and in order, whatever is killed or cut, and is readable nowhere else."""
+import contextlib
 import json
 import os
 import pathlib
 import re
 import shutil
+import sqlite3
 import time
 
 import pytest
@@ -431,3 +433,36 @@ def test_an_idle_device_sends_nothing_but_its_keep_alive(make_playground, tmp_pa
     assert 3 * 5 <= packets() - before <= 3 * exchanges
     assert wakes() - awake <= 3 * exchanges + 6
     ann.stop()
+
+
+@pytest.mark.parametrize("pin", ["", "4711"])
+def test_a_store_of_a_newer_version_is_refused_and_kept(playground, people, tmp_path, pin):
+    """The person is told why, and the messages are still there for the program that can open them."""
+    ann, _ = people("ann"), people("bob")
+    ann.online()
+    ann.send("bob", "still here")
+    if pin:
+        ann.ask("pin", new=pin)
+    ann.stop()
+    store = ann.home / "store.db"
+    with contextlib.closing(sqlite3.connect(store)) as database:
+        version, = database.execute("PRAGMA user_version").fetchone()
+        database.execute(f"PRAGMA user_version = {version + 1}")
+    before = store.read_bytes()
+    if pin:
+        ann.start()
+        told = ann.ask("unlock", pin=pin, error="version")["message"]
+        ann.stop()
+    else:
+        told = run("wardpost", "inbox", "--home", ann.home, check=69).stderr
+    assert "created by a newer version of Wardpost" in told
+    (ann.home / "identity").rename(tmp_path / "identity")  # Enrolment replaces the store of such a home.
+    done = run("wardpost", "enrol", playground.ctl_json("enrol", "ann")["link"], "--home", ann.home, check=65)
+    assert "created by a newer version of Wardpost" in done.stderr
+    assert store.read_bytes() == before
+    (tmp_path / "identity").rename(ann.home / "identity")
+    with contextlib.closing(sqlite3.connect(store)) as database:
+        database.execute(f"PRAGMA user_version = {version}")
+    ann.start()
+    ann.ask("unlock", pin=pin)
+    assert ann.texts("@bob") == ["still here"]

@@ -223,6 +223,100 @@ static void full_disk_gives_the_transaction_up(void **state)
     wp_store_close(&store);
 }
 
+/* Runs `sql` on the closed store and returns its schema version. With `crash`, the change stays in the
+ * write-ahead log. */
+static int version_after(const char *sql, bool crash)
+{
+    char path[128];
+    sqlite3 *database;
+    sqlite3_stmt *statement;
+    snprintf(path, sizeof path, "%s/store.db", folder);
+    assert_int_equal(sqlite3_open(path, &database), SQLITE_OK);
+    sqlite3_db_config(database, SQLITE_DBCONFIG_NO_CKPT_ON_CLOSE, (int)crash, NULL);
+    assert_int_equal(sqlite3_exec(database, sql, NULL, NULL, NULL), SQLITE_OK);
+    assert_int_equal(sqlite3_prepare_v2(database, "PRAGMA user_version", -1, &statement, NULL), SQLITE_OK);
+    assert_int_equal(sqlite3_step(statement), SQLITE_ROW);
+    int version = sqlite3_column_int(statement, 0);
+    sqlite3_finalize(statement);
+    sqlite3_close(database);
+    return version;
+}
+
+/* Hashes the contents of the store and its write-ahead log. */
+static void files_hash(uint8_t ret_hash[32])
+{
+    static const char *const names[] = {"store.db", "store.db-wal"};
+    crypto_generichash_state hash;
+    crypto_generichash_init(&hash, NULL, 0, 32);
+    for (unsigned i = 0; i < 2; i++) {
+        char path[128];
+        uint8_t piece[4096];
+        snprintf(path, sizeof path, "%s/%s", folder, names[i]);
+        int fd = open(path, O_RDONLY);
+        for (ssize_t count; fd >= 0 && (count = read(fd, piece, sizeof piece)) > 0;) {
+            crypto_generichash_update(&hash, piece, (size_t)count);
+        }
+        if (fd >= 0) {
+            close(fd);
+        }
+    }
+    crypto_generichash_final(&hash, ret_hash, 32);
+}
+
+static int64_t store_with_a_message(void)
+{
+    struct wp_store *store = store_open();
+    int64_t kept = message_add(store, 0, 0, "kept");
+    assert_int_equal(wp_store_commit(store), WP_OK);
+    wp_store_close(&store);
+    return kept;
+}
+
+static void an_unversioned_store_is_upgraded_with_its_rows(void **state)
+{
+    (void)state;
+    struct wp_row row;
+    int64_t kept = store_with_a_message();
+    assert_int_equal(version_after("", false), WP_STORE_VERSION);
+    assert_int_equal(version_after("PRAGMA user_version = 0", false), 0);
+    struct wp_store *store = store_open();
+    assert_int_equal(wp_store_get(store, WP_TABLE_MESSAGES, kept, &row), WP_OK);
+    assert_memory_equal(row.body.data, "kept", 4);
+    assert_int_equal(wp_store_key_next(store, WP_TABLE_MESSAGES), kept + 1);
+    wp_store_close(&store);
+    assert_int_equal(version_after("", false), WP_STORE_VERSION);
+}
+
+/* The migration creates `vals` first and then fails on `early`, which cannot be indexed as a view. */
+static void a_failed_migration_changes_nothing(void **state)
+{
+    (void)state;
+    struct wp_store *store = NULL;
+    version_after("CREATE VIEW early AS SELECT 1", false);
+    assert_int_equal(wp_store_open(folder, key, &store), WP_E_IO);
+    assert_int_equal(version_after("CREATE TABLE vals (absent)", false), 0);
+}
+
+static void a_newer_store_is_refused_unchanged(void **state)
+{
+    (void)state;
+    store_with_a_message();
+    for (int crash = 0; crash < 2; crash++) {
+        char sql[128];
+        uint8_t before[32], after[32];
+        struct wp_store *store = NULL;
+        int version = WP_STORE_VERSION + 1 + crash;
+        snprintf(
+            sql, sizeof sql, "DROP TABLE %s; PRAGMA user_version = %d", crash ? "seen" : "early", version);
+        assert_int_equal(version_after(sql, crash), version);
+        files_hash(before);
+        assert_int_equal(wp_store_open(folder, key, &store), WP_E_VERSION);
+        assert_null(store);
+        files_hash(after);
+        assert_memory_equal(before, after, sizeof before);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -232,6 +326,10 @@ int main(void)
         cmocka_unit_test_setup_teardown(moved_values_do_not_open, folder_make, folder_remove),
         cmocka_unit_test_setup_teardown(what_is_forgotten_leaves_the_file, folder_make, folder_remove),
         cmocka_unit_test_setup_teardown(full_disk_gives_the_transaction_up, folder_make, folder_remove),
+        cmocka_unit_test_setup_teardown(
+            an_unversioned_store_is_upgraded_with_its_rows, folder_make, folder_remove),
+        cmocka_unit_test_setup_teardown(a_failed_migration_changes_nothing, folder_make, folder_remove),
+        cmocka_unit_test_setup_teardown(a_newer_store_is_refused_unchanged, folder_make, folder_remove),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
