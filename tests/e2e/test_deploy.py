@@ -56,6 +56,41 @@ def test_everything_is_in_its_place(installed):
     assert sorted(path.name for path in installed.iterdir()) == ["bin", "include", "lib", "share"]
 
 
+# A launcher for the compiler and the linker. It copies an output from the build under test instead of making
+# it again, so the build system still decides which files exist.
+REUSE_OUTPUT = """#!/bin/sh
+for word; do
+    if [ "$previous" = -o ] && [ -f "$TESTED_BUILD/$word" ]; then exec cp "$TESTED_BUILD/$word" "$word"; fi
+    previous=$word
+done
+exec "$@"
+"""
+
+
+def files_below(folder):
+    return sorted(str(path.relative_to(folder)) for path in folder.rglob("*"))
+
+
+def test_make_install_in_a_fresh_source_tree(installed, tmp_path):
+    """The documented commands, with nothing built before, install the same files as a complete build."""
+    source, launcher = tmp_path / "source", tmp_path / "reuse-output"
+    not_sources = {ROOT / name for name in (".git", "build", "playground")}
+    shutil.copytree(ROOT, source, symlinks=True, ignore=lambda folder, names: [
+        name for name in names if name == "node_modules" or ROOT / folder / name in not_sources])
+    launcher.write_text(REUSE_OUTPUT)
+    launcher.chmod(0o755)
+    environment = {"PATH": os.environ["PATH"], "WARDPOST_SETUP": "skip", "TESTED_BUILD": str(BUILD),
+                   "CMAKE_C_COMPILER_LAUNCHER": str(launcher), "CMAKE_C_LINKER_LAUNCHER": str(launcher)}
+    for variables, prefix in (([f"PREFIX={tmp_path}/prefix"], "prefix"),
+                              (["PREFIX=/usr", f"DESTDIR={tmp_path}/package"], "package/usr"),
+                              ([f"DESTDIR={tmp_path}/default"], "default/usr/local")):
+        run("make", "install", *variables, check=0, cwd=source, env=environment, timeout_s=300)
+        assert files_below(tmp_path / prefix) == files_below(installed)
+        assert (tmp_path / prefix / "lib/libwardpost.so").is_file()
+        run(tmp_path / prefix / "bin/wardpostctl", "--version", check=0)
+    shutil.rmtree(tmp_path)  # Several hundred megabytes, which pytest would keep.
+
+
 @pytest.mark.parametrize("name", ["wardpost-router", "wardpost-gateway", "wardpostctl", "wardpost"])
 def test_programs_are_hardened(installed, name):
     """By what is in the program, not by the compiler's options: one of those once undid another."""
