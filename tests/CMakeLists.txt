@@ -1,5 +1,21 @@
-# One file per area: tests/<area>.cmake, so that areas do not collide.
-file(GLOB areas CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/*.cmake)
-foreach(area IN LISTS areas)
-  include(${area})
+# Each folder of unit/, and the simulator, is an area with a file AREA.cmake. What that file defines is built by the target
+# check_AREA, and its tests carry the label AREA (make check AREA=...).
+include(${CMAKE_SOURCE_DIR}/tools/cmake/testing.cmake)
+
+wp_test_library(wp_support_secure SOURCES support/secure_*.c LINK wp_secure dep_sodium dep_cmocka)
+wp_test_library(wp_support_storage SOURCES support/storage_*.c LINK wp_storage dep_cmocka)
+wp_preload_library(wp_recorder crash/recorder.c)
+wp_test_library(wp_crash SOURCES crash/life.c crash/disk.c crash/image.c LINK wp_support_storage)
+add_dependencies(wp_crash wp_recorder)
+foreach(library IN ITEMS wp_secure wp_storage wp_cluster wp_machine wp_gateway)
+  wp_bugs_library(${library})
 endforeach()
+
+file(GLOB areas CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR}/unit unit/*)
+foreach(area IN LISTS areas ITEMS sim)
+  wp_area(${area})
+endforeach()
+
+# Programs for the end-to-end tests.
+include(faults.cmake)
+include(rolling.cmake)

@@ -1,2 +1,3 @@
-wp_unit_test(test_bench_series SOURCES unit/bench/test_bench_series.c ${PROJECT_SOURCE_DIR}/bench/series.c LINK wp_base)
+wp_unit_tests(wp_check)
+target_sources(test_bench_series PRIVATE ${CMAKE_SOURCE_DIR}/bench/series.c)
 wp_program(wp-bench-floor SOURCES perf/floor.c LINK wp_base)

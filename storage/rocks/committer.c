@@ -248,10 +248,7 @@ static int round_write(struct rocks_store *store, struct rocks_round *round)
     size_t size = round->operations.size;
     uint64_t started_us = wp_clock_mono_us();
     int error = rocks_round_write(store, &round->operations, round->sync);
-#if WP_BUG == 2
-    error = WP_OK;
-#endif
-    if (error) {
+    if (error && WP_BUG != 2) {
         return wp_store_fail_noted(&store->base, error);
     }
     if (round->sync) {
@@ -280,9 +277,9 @@ static void round_commit(struct rocks_store *store, struct rocks_round *round)
     if (wp_store_failure(&store->base) != WP_OK) {
         return;
     }
-#if WP_BUG == 1
-    round_complete(round);
-#endif
+    if (WP_BUG == 1) {
+        round_complete(round);
+    }
     if (round_lower_watermark(store, round) != WP_OK || round_write(store, round) != WP_OK) {
         return;
     }

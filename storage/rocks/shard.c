@@ -23,14 +23,13 @@ static int build_marker(struct wp_buffer *round, const struct rocks_reset *reset
     if (reset->marker == NULL) {
         return rocks_round_delete(round, wp_slice(key, sizeof key));
     }
-#if WP_BUG != 5 /* the marker is not written */
+    if (WP_BUG == 5) { /* the marker is not written */
+        return WP_OK;
+    }
     uint8_t record[WP_MARKER_RECORD_SIZE];
     wp_marker_seal(wp_slice(key, sizeof key), reset->marker, record);
     return rocks_round_put(
         round, wp_slice(key, sizeof key), wp_slice(record, sizeof record), wp_slice(NULL, 0));
-#else
-    return WP_OK;
-#endif
 }
 
 static int build_clear(struct wp_buffer *round, const struct rocks_reset *reset)

@@ -2,12 +2,9 @@
  * when the machine is loaded again or loses what was not durable (tests/unit/machine_run.h): whatever comes,
  * it does what the plain model does, and equals its twin that was never loaded again. A breach ends the
  * process. */
-#include "tests/unit/router/machine_bug.h"
 #include "tests/unit/router/machine_run.h"
 
 #define ENTRIES_MAX 400u
-
-int wp_machine_bug;
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)

@@ -18,6 +18,8 @@
 
 #define JOBS_MAX 64u
 
+extern const char wp_sim_commit[]; /* written by tools/cmake/commit.cmake */
+
 int wp_sim_bug; /* which seeded bug the code has: WP_BUG of the simulator's build */
 
 struct job {
@@ -103,7 +105,7 @@ static void breach_print(const struct sim_options *options, const struct sim_res
             before = ",";
         }
     }
-    printf(" --trace --log   (build of %s)\n", WP_SIM_COMMIT);
+    printf(" --trace --log   (build of %s)\n", wp_sim_commit);
 }
 
 /* One seed in a hundred runs twice, and the traces must be equal. */

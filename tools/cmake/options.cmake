@@ -1,12 +1,11 @@
 # Build switches. Presets set them; nothing else should.
 option(WP_WERROR "Treat warnings as errors" OFF)
 option(WP_ASAN "AddressSanitizer and UndefinedBehaviorSanitizer" OFF)
+option(WP_TSAN "ThreadSanitizer" OFF)
 option(WP_LTO "Optimize the programs on a message's way as a whole (release builds with GCC)" ON)
 option(WP_COVERAGE "gcov instrumentation" OFF)
 option(WP_FUZZ "Build libFuzzer targets with fresh-fuzzing support (clang only)" OFF)
 set(WP_BUG 0 CACHE STRING "Seeded bug to compile in, to test the tests (0 = none; see docs/reliability.md)")
-
-set(WP_FEATURE_LEVEL_MAX 1 CACHE STRING "Highest feature level of this build (to try a step up before there is one)")
 
 if(NOT CMAKE_BUILD_TYPE)
   set(CMAKE_BUILD_TYPE Release)
@@ -14,7 +13,7 @@ endif()
 
 add_library(wp_flags INTERFACE)
 target_include_directories(wp_flags INTERFACE ${CMAKE_SOURCE_DIR} ${CMAKE_BINARY_DIR})
-target_compile_definitions(wp_flags INTERFACE _GNU_SOURCE WP_BUG=${WP_BUG} WP_FEATURE_LEVEL_MAX=${WP_FEATURE_LEVEL_MAX}u WP_VERSION="${PROJECT_VERSION}")
+target_compile_definitions(wp_flags INTERFACE _GNU_SOURCE WP_BUG=${WP_BUG} WP_VERSION="${PROJECT_VERSION}")
 target_compile_options(wp_flags INTERFACE
   -Wall -Wextra -Wshadow -Wstrict-prototypes -Wmissing-prototypes -Wpointer-arith -Wundef -Wvla
   -Wwrite-strings -Wcast-qual -Wformat=2 -fno-common -fstack-protector-strong -fno-omit-frame-pointer)
@@ -24,6 +23,10 @@ endif()
 if(WP_ASAN)
   target_compile_options(wp_flags INTERFACE -fsanitize=address,undefined -fno-sanitize-recover=undefined)
   target_link_options(wp_flags INTERFACE -fsanitize=address,undefined)
+endif()
+if(WP_TSAN)
+  target_compile_options(wp_flags INTERFACE -fsanitize=thread)
+  target_link_options(wp_flags INTERFACE -fsanitize=thread)
 endif()
 if(WP_FUZZ)
   target_compile_options(wp_flags INTERFACE -fsanitize=fuzzer-no-link)
@@ -36,7 +39,7 @@ if(WP_COVERAGE)
 endif()
 if(CMAKE_BUILD_TYPE STREQUAL "Release" OR CMAKE_BUILD_TYPE STREQUAL "RelWithDebInfo")
   target_compile_options(wp_flags INTERFACE -O2 -g -fPIE -U_FORTIFY_SOURCE)
-  if(NOT WP_ASAN)
+  if(NOT WP_ASAN AND NOT WP_TSAN)
     target_compile_options(wp_flags INTERFACE -D_FORTIFY_SOURCE=2) # as a definition it would stand before -U
   endif()
   target_link_options(wp_flags INTERFACE -pie -Wl,-z,relro,-z,now)

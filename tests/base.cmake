@@ -1,0 +1,1 @@
+wp_unit_tests(wp_base m)

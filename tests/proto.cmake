@@ -1,0 +1,17 @@
+wp_unit_tests(wp_support_secure wp_mqtt)
+
+wp_wrap(test_secure_schedules crypto_aead_xchacha20poly1305_ietf_encrypt crypto_box_keypair crypto_scalarmult
+  crypto_scalarmult_base crypto_sign_verify_detached)
+wp_with_bugs(test_secure_schedules wp_secure)
+foreach(bug 60 61 62 63 64 65)
+  wp_bug_test(test_secure_bug_${bug} ${bug} COMMAND test_secure_schedules_bugs --count 200)
+endforeach()
+
+# Seeds come from fuzz/make_corpus*.py; the other files of a corpus were found by fuzzing.
+wp_fuzz(mqtt SOURCES unit/proto/test_mqtt_support.c LINK wp_mqtt)
+wp_fuzz(frame LINK wp_proto)
+wp_fuzz(secure LINK wp_support_secure)
+wp_test_library(wp_fuzz_schema SOURCES fuzz/fuzz_schema.c LINK wp_proto)
+foreach(schema IN ITEMS envelope fabric command record)
+  wp_fuzz(schema_${schema} LINK wp_fuzz_schema)
+endforeach()
