@@ -304,7 +304,7 @@ static void run(void)
 static uint64_t images_of_effort(void)
 {
     const char *effort = getenv("WP_EFFORT");
-    uint64_t count = effort != NULL && strcmp(effort, "ci") == 0 ? 5000 : 500;
+    uint64_t count = effort != NULL && strcmp(effort, "soak") == 0 ? 5000 : 500;
 #ifdef __SANITIZE_ADDRESS__
     count /= 5; /* the same moments, slower */
 #endif

@@ -95,7 +95,7 @@ def queue_messages(playground, count):
     assert process.wait() == 0, "the messages were not queued"
     result = json.loads(out.read_text())
     assert result["refused"] == 0 and result["unanswered"] == 0, result
-    wait_until(lambda: held(playground) >= before + count, 30, "all that is queued")
+    wait_until(lambda: held(playground) >= before + count, 30, "all that is queued", final=True)
     return count
 
 

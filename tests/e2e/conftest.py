@@ -20,33 +20,46 @@ import urllib.request
 
 import pytest
 
+from rawmqtt import Undelivered
+
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 BUILD = pathlib.Path(os.environ.get("WP_BUILD", ROOT / "build/release")).resolve()
 BIN = BUILD / "bin"
 EFFORT = os.environ.get("WP_EFFORT", "full")
 RUN = f"wp{os.urandom(3).hex()}"  # not the process id: in a container it comes again, and failed runs keep their folders
-SLOW = 4 if "asan" in BUILD.name else 1  # how much longer a sanitizer build may take
+SLOW = 4 if "asan" in BUILD.name or "tsan" in BUILD.name else 1  # how much longer a sanitizer build may take
 # What must never stand in a log: reports of the sanitizers, failed assertions, acknowledged entries that are gone.
 BREACHES = re.compile(
-    r"(ERROR: (Address|Leak)Sanitizer|SUMMARY: \w+Sanitizer|runtime error:|assertion|holds-less-than-it-acknowledged)", re.IGNORECASE
+    r"(ERROR: (Address|Leak)Sanitizer|ThreadSanitizer|SUMMARY: \w+Sanitizer|runtime error:|assertion|holds-less-than-it-acknowledged)",
+    re.IGNORECASE,
 )
 
 _numbers = itertools.count(1)
 
 
-# What `make test` runs under sanitizers too; continuous integration runs everything under them.
-UNDER_SANITIZERS = {"test_bad_input", "test_crash", "test_delivery", "test_interop", "test_rolling"}
+# What each effort runs under AddressSanitizer: modules, or single tests. Other efforts run everything. CI adds the tests that reach
+# parts of the programs which the first set does not: replication, snapshots, admin routes, the agent, sealing and certificates.
+UNDER_ASAN = {"full": {"test_bad_input", "test_crash", "test_delivery", "test_interop", "test_rolling"}}
+UNDER_ASAN["ci"] = UNDER_ASAN["full"] | {
+    "test_agent", "test_audit", "test_certificate", "test_cluster", "test_ctl_directory", "test_ctl_enrol", "test_device_protocol",
+    "test_management", "test_rules", "test_team_sealing", "test_a_router_with_a_bad_disk_is_rebuilt_under_load[emptied]"}
 # Modules with long tests, the longest first. They begin before the others, so that at the end no worker has long to do while the rest wait.
 LONG = ["test_chaos", "test_partitions", "test_snapshot", "test_rebuild", "test_plans", "test_crash", "test_failover", "test_catchup",
         "test_membership", "test_rolling", "test_bench_check", "test_cluster", "test_team", "test_powercut", "test_gateways",
         "test_gateway_cut", "test_conversation", "test_agent", "test_ctl_nodes", "test_ctl_cluster"]
 
 
+def selected(item):
+    module = item.module.__name__
+    if module == "test_races":
+        return "tsan" in BUILD.name
+    wanted = UNDER_ASAN.get(os.environ.get("WP_EFFORT")) if "asan" in BUILD.name else None
+    return wanted is None or module in wanted or item.name in wanted
+
+
 def pytest_collection_modifyitems(config, items):
-    if SLOW > 1 and os.environ.get("WP_EFFORT") == "full":
-        left_out = [item for item in items if item.module.__name__ not in UNDER_SANITIZERS]
-        config.hook.pytest_deselected(items=left_out)
-        items[:] = [item for item in items if item not in left_out]
+    config.hook.pytest_deselected(items=[item for item in items if not selected(item)])
+    items[:] = filter(selected, items)
     items.sort(key=lambda item: LONG.index(item.module.__name__) if item.module.__name__ in LONG else len(LONG))
 
 
@@ -62,15 +75,36 @@ class Breach(AssertionError):
     """A promise to the people who send and receive was broken. No slow machine excuses it (pytest_runtest_makereport)."""
 
 
-def wait_until(predicate, timeout_s=10, what="condition"):
-    """The first true value of predicate(), polled; fails the test after timeout_s (longer under sanitizers)."""
+class TimedOut(AssertionError):
+    """A deadline passed, and nothing else is known to be wrong. tools/e2e gives the test a second try."""
+
+
+def wait_until(predicate, timeout_s=10, what="condition", final=False):
+    """The first true value of predicate(), polled; TimedOut after timeout_s (longer under sanitizers).
+
+    Pass final=True when the predicate checks which messages arrived. A lost, repeated or reordered message keeps it false, so
+    the wait ends in Breach."""
     end = time.monotonic() + timeout_s * SLOW
     while True:
         value = predicate()
         if value:
             return value
-        assert time.monotonic() < end, f"{what} did not come true in {timeout_s * SLOW} s"
+        if time.monotonic() >= end:
+            raise (Breach if final else TimedOut)(f"{what} did not come true in {timeout_s * SLOW} s")
         time.sleep(0.02)
+
+
+def is_timeout(error):
+    """Whether a failure is only a missed deadline. A time-out while cleaning up after a failed assertion is not."""
+    if isinstance(error, urllib.error.URLError):
+        error = error.reason
+    if not isinstance(error, (TimedOut, TimeoutError, subprocess.TimeoutExpired)):
+        return False
+    while error is not None:
+        if isinstance(error, (AssertionError, Undelivered, pytest.fail.Exception)) and not isinstance(error, TimedOut):
+            return False
+        error = error.__context__
+    return True
 
 
 def counted(what, number=1):
@@ -302,17 +336,16 @@ class Playground:
 
 @pytest.hookimpl(hookwrapper=True)
 def pytest_runtest_makereport(item, call):
-    """A failed test shows the end of the logs of the playgrounds that it used, and they are kept. tools/test learns which failures
-    a crowded machine may explain: no breach, and nothing that the end of a test finds in its logs."""
+    """A failed test shows the end of the logs of the playgrounds that it used, and they are kept. A test that only timed out is
+    listed for tools/e2e, unless that happened in its teardown, which checks the logs."""
     outcome = yield
     report = outcome.get_result()
     if report.failed:
-        if "WP_FAILURES" in os.environ:
-            excused = call.when != "teardown" and not call.excinfo.errisinstance(Breach)
+        if "WP_TIMEOUTS" in os.environ and call.when != "teardown" and call.excinfo and is_timeout(call.excinfo.value):
             group = item.get_closest_marker("xdist_group")  # stands behind the name while tests run side by side
             name = item.nodeid.removesuffix(f"@{group.args[0]}") if group else item.nodeid
-            with open(os.environ["WP_FAILURES"], "a", encoding="utf-8") as file:
-                file.write(f"{'again' if excused else 'breach'} {name}\n")
+            with open(os.environ["WP_TIMEOUTS"], "a", encoding="utf-8") as file:
+                file.write(f"{name}\n")
         item.session.stash.setdefault(FAILED, set()).add(item.nodeid)
         for value in getattr(item, "funcargs", {}).values():
             if isinstance(value, Playground):

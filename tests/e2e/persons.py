@@ -6,7 +6,7 @@ import subprocess
 import sys
 import time
 
-from conftest import BIN, ROOT, SLOW, need_program, run, wait_until
+from conftest import BIN, ROOT, SLOW, TimedOut, need_program, run, wait_until
 
 
 class Terminal:
@@ -28,8 +28,8 @@ class Terminal:
         """Waits for it; returns the whole screen."""
         try:
             wait_until(lambda: text in self.screen(), timeout_s=20, what=text)
-        except AssertionError as error:
-            raise AssertionError(f"{error}; the screen:\n{self.screen()}") from None
+        except TimedOut as error:
+            raise TimedOut(f"{error}; the screen:\n{self.screen()}") from None
         return self.screen()
 
     def keys(self, *keys):

@@ -91,6 +91,10 @@ class Closed(Exception):
     """The gateway closed the connection."""
 
 
+class Undelivered(TimeoutError):
+    """A delivery that was waited for did not come. It may be lost, so the test gets no second try."""
+
+
 class Packet:
     """A received packet, taken apart."""
 
@@ -268,7 +272,12 @@ class Device:
 
     def wait(self, kind, timeout=10):
         """Next packet, which must be of this kind."""
-        got = self.receive(timeout)
+        try:
+            got = self.receive(timeout)
+        except TimeoutError as error:
+            if kind == PUBLISH:
+                raise Undelivered(f"no delivery in {timeout} s") from error
+            raise
         assert got.kind == kind, f"expected packet type {kind}, got {got}"
         return got
 

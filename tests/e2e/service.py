@@ -3,7 +3,7 @@ links are cut and processes die (test_partitions.py, tests/chaos)."""
 import itertools
 import time
 
-from conftest import SLOW, wait_until
+from conftest import SLOW, TimedOut, wait_until
 from history import History
 from netcluster import SHARDS
 from rawmqtt import PUBACK, Closed, Device, new_id
@@ -34,7 +34,8 @@ class Probe:
         started, ids = time.monotonic(), {shard: new_id() for shard in self.recipients}
         left = set(ids)
         while left:
-            assert time.monotonic() - started < timeout_s * SLOW, f"shards {sorted(left)} accept nothing for {timeout_s * SLOW} s"
+            if time.monotonic() - started >= timeout_s * SLOW:
+                raise TimedOut(f"shards {sorted(left)} accept nothing for {timeout_s * SLOW} s")
             try:
                 self._round(ids, left, started + timeout_s * SLOW)
             except (Closed, OSError):

@@ -9,7 +9,7 @@ import threading
 import time
 
 import rawmqtt
-from conftest import Breach
+from conftest import Breach, TimedOut
 from history import OK, UNKNOWN
 from rawmqtt import PUBACK, Closed, Device
 
@@ -101,7 +101,8 @@ class Sender(threading.Thread):
     def finish(self, timeout_s=60):
         self.stopping.set()
         self.join(timeout_s)
-        assert not self.is_alive(), f"a sender got no answer any more; last refusal: {self.last_refusal}"
+        if self.is_alive():
+            raise TimedOut(f"a sender got no answer any more; last refusal: {self.last_refusal}")
         if self.error:
             raise self.error
 
