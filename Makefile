@@ -1,15 +1,15 @@
 # The developer's commands. The work stands in tools/ (set-up, build, test, demo) and in CMake; this file names it.
 .DEFAULT_GOAL := help
-.PHONY: help setup build install demo demo-stop test check soak asan peers goals compare fuzz coverage format tidy fresh-machine clean
+.PHONY: help setup build install demo demo-stop test check soak chaos asan tsan peers goals compare fuzz coverage lint format fresh-machine clean
 
 EFFORT ?= full
+AREA ?=
 MINUTES ?= 10
 RUNS ?= 1
 ROUTERS ?= 1
 PREFIX ?= /usr/local
 DESTDIR ?=
 PROGRAMS = wardpost-router wardpost-gateway wardpostctl wardpost wardpost-bench wardpost-check wardpost_shared manuals
-SOURCES = $(shell git ls-files '*.c' '*.h')
 
 help: ## this list
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  make %-14s %s\n", $$1, $$2 }' Makefile
@@ -30,22 +30,31 @@ demo: build ## start a playground, send to someone who is offline, kill the rout
 demo-stop: ## stop what `make demo` left running
 	@tools/demo stop
 
-test: ## everything that proves the product, some 11 minutes once built (EFFORT=ci: all of it under sanitizers too, never skips)
-	@tools/setup $(if $(filter ci,$(EFFORT)),develop,test)
+test: ## every suite, about 15 minutes once built (EFFORT=ci: also lint, fresh fuzzing and more under sanitizers; never skips)
+	@tools/setup $(if $(filter ci soak,$(EFFORT)),develop,test)
 	@tools/test $(EFFORT)
 
-check: ## the quick part: unit tests and layers, release build
+check: ## unit tests, layers and the simulator in the release build (AREA=router: build and run one folder of tests/unit, or sim)
 	@tools/setup test
-	@tools/test quick
+	@tools/test quick $(AREA)
 
-soak: ## faults of every kind for a cluster under load, MINUTES=10 (tests/chaos); counts add up in build/soak/totals.json
+soak: ## every suite with the large counts and all end-to-end tests under sanitizers (about an hour), then make chaos
+	@tools/setup develop
+	@tools/test soak
+	@$(MAKE) --no-print-directory chaos
+
+chaos: ## faults of every kind for a cluster under load, MINUTES=10 (tests/chaos); counts add up in build/soak/totals.json
 	@tools/setup test
 	@tools/build release
 	@WP_BUILD="$(CURDIR)/build/release" /usr/bin/python3 tests/chaos/chaos.py --minutes $(MINUTES) --totals build/soak/totals.json
 
-asan: ## unit and end-to-end tests under AddressSanitizer and UBSan
+asan: ## all unit and end-to-end tests under AddressSanitizer and UBSan
 	@tools/setup test
 	@tools/test asan
+
+tsan: ## routers and gateways under ThreadSanitizer, about a minute once built
+	@tools/setup test
+	@tools/test tsan
 
 peers: ## RabbitMQ, NATS and Wardpost under the same load and the same kills, about 10 minutes (RUNS=n: n times as many; root)
 	@tools/setup peers
@@ -69,14 +78,13 @@ coverage: ## line and branch coverage, into build/coverage/report (long)
 	@tools/setup develop
 	@tools/coverage
 
-format: ## clang-format every source
+lint: ## run the linters on every file that tools/lint-exempt.txt does not list
 	@tools/setup develop
-	@clang-format -i $(SOURCES)
+	@tools/lint
 
-tidy: ## clang-tidy over every source
+format: ## the same, after reformatting those C files
 	@tools/setup develop
-	@tools/build release
-	@git ls-files '*.c' | grep -v '^tests/' | xargs -P 2 -n 8 clang-tidy --quiet -p build/release --extra-arg=-Wno-ignored-optimization-argument
+	@tools/lint --fix
 
 fresh-machine: ## prove `make demo` and `make test` on a new Debian 12 and a new Debian 13 (root, long)
 	@tools/setup develop

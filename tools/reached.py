@@ -1,6 +1,6 @@
 #!/usr/bin/python3
-"""What a run of tools/test reached: the sums of what its suites tell, with rates. In continuous integration the status is 1 when that is
-less than it is there for, so that nobody takes a run that did little for a proof.
+"""What a run of tools/test reached: the sums of what its suites tell, with rates. For the efforts ci and soak the status is 1 when that
+is less than they are there for, so that nobody takes a run that did little for a proof.
 
 Usage: tools/reached.py EFFORT SECONDS COUNTS LOG...
 SECONDS is how long the tests with real processes took, COUNTS the file of their counts (tests/e2e/conftest.py: counted).
@@ -17,8 +17,11 @@ TOLD = {
     "inputs of fuzz corpora": r"^replayed (?P<number>\d+) inputs$",
     "new inputs of fuzzing": r"^Done (?P<number>\d+) runs in (?P<seconds>\d+) second",
 }
-LEAST_IN_CI = {"simulated clusters": 2000, "crash images": 5000, "inputs of fuzz corpora": 1, "new inputs of fuzzing": 1,
-               "processes killed under load": 100, "partitions": 6, "rounds of chaos": 1}
+# The least that each effort must reach. Other efforts may skip tests for lack of something on the machine.
+EFFORTS = ("ci", "soak")
+LEAST = {"simulated clusters": (500, 2000), "crash images": (500, 5000), "inputs of fuzz corpora": (1, 1), "new inputs of fuzzing": (1, 1),
+         "processes killed under load": (60, 100), "partitions": (6, 10), "rounds of chaos": (12, 30),
+         "messages under ThreadSanitizer": (1000, 1000)}
 
 
 def main():
@@ -36,11 +39,12 @@ def main():
         numbers[what] += int(number)
         times[what] = float(seconds)
     missing = 0
-    for what, least in LEAST_IN_CI.items():
+    for what, by_effort in LEAST.items():
+        least = dict(zip(EFFORTS, by_effort)).get(effort, 0)
         number, took = numbers[what], times[what]
         rate = ("" if took < 1 or number == 0 else f", {number / took:,.0f} a second" if number > 2 * took else
                 f", {60 * number / took:.1f} a minute")
-        few = effort == "ci" and number < least
+        few = number < least
         missing += few
         if number or few:
             print(f"    {number:,} {what}{rate}{f': fewer than {least:,}' if few else ''}")
