@@ -21,12 +21,12 @@ def test_two_people_talk_and_nobody_else_can_read_it(playground, people, tmp_pat
     ann, bob = people("ann"), people("bob")
     ann.online(), bob.online()
     ann.send("bob", SECRET)
-    wait_until(lambda: ann.states("@bob") == ["delivered"], 20, "bob has it")
+    wait_until(lambda: ann.states("@bob") == ["delivered"], 20, "bob has it", final=True)
     message, = bob.chat("@ann")
     assert (message["text"], message["from"], message["sealing"], message["state"]) == (SECRET, "ann", "device", "new")
     bob.ask("read", chat="@ann")
     bob.send("ann", "on my way", lane="stat")
-    wait_until(lambda: ann.states("@bob") == ["read", "new"], 20, "ann sees that it was read, and the answer")
+    wait_until(lambda: ann.states("@bob") == ["read", "new"], 20, "ann sees that it was read, and the answer", final=True)
     contact, = ann.ask("contacts")["contacts"]
     assert contact["safety"] == bob.ask("contacts")["contacts"][0]["safety"] and len(contact["safety"].replace(" ", "")) == 60
     ann.stop(), bob.stop()
@@ -38,7 +38,7 @@ def test_messages_wait_for_the_network_and_leave_in_order(playground, people):
     ann, bob = people("ann"), people("bob")
     ann.online()
     ann.send("bob", "0")
-    wait_until(lambda: bob.texts("@ann") == ["0"], 20, "the first one is there")
+    wait_until(lambda: bob.texts("@ann") == ["0"], 20, "the first one is there", final=True)
     playground.kill("gateway-1")
     wait_until(lambda: not ann.ask("state")["online"], 20, "ann is offline")
     for number in range(1, 20):
@@ -46,7 +46,7 @@ def test_messages_wait_for_the_network_and_leave_in_order(playground, people):
     ann.restart()
     assert ann.ask("state")["waiting"] == 19
     playground.start("gateway-1")
-    wait_until(lambda: ann.states("@bob") == ["delivered"] * 20, 40, "everything is delivered")
+    wait_until(lambda: ann.states("@bob") == ["delivered"] * 20, 40, "everything is delivered", final=True)
     whole(bob.texts("@ann"), 20)
 
 
@@ -55,9 +55,9 @@ def test_a_device_whose_clock_is_wrong_by_an_hour_works(playground, people, skew
     """From its enrolment on; others see the true time of what it sent."""
     ann, bob = people("ann", skew_ms=skew_ms), people("bob")
     ann.send("bob", "one")
-    wait_until(lambda: bob.texts("@ann") == ["one"], 20, "bob has it")
+    wait_until(lambda: bob.texts("@ann") == ["one"], 20, "bob has it", final=True)
     bob.send("ann", "two")
-    wait_until(lambda: ann.texts("@bob") == ["one", "two"], 20, "ann has the answer")
+    wait_until(lambda: ann.texts("@bob") == ["one", "two"], 20, "ann has the answer", final=True)
     assert all(abs(message["time"] / 1000 - time.time()) < 60 for message in bob.chat("@ann") + ann.chat("@bob"))
     assert "wp-error=clock" not in ann.log()
 
@@ -78,21 +78,21 @@ def test_a_first_message_opens_after_weeks_in_the_queue(playground, people):
     for agent in (bob, ann):
         agent.skew_ms = later_ms
         agent.start()
-    wait_until(lambda: bob.texts("@ann") == ["it waited"], 30, "bob can read it")
-    wait_until(lambda: ann.states("@bob") == ["delivered"], 20, "ann knows it")
+    wait_until(lambda: bob.texts("@ann") == ["it waited"], 30, "bob can read it", final=True)
+    wait_until(lambda: ann.states("@bob") == ["delivered"], 20, "ann knows it", final=True)
 
 
 def test_a_new_device_gets_what_comes_next_and_what_is_sent_elsewhere(playground, people):
     ann, phone = people("ann"), people("bob")
     ann.online()
     ann.send("bob", "before")
-    wait_until(lambda: phone.texts("@ann") == ["before"], 20, "the phone has it")
+    wait_until(lambda: phone.texts("@ann") == ["before"], 20, "the phone has it", final=True)
     desk = people("bob", "desk")
     desk.online()
     ann.send("bob", "after")
-    wait_until(lambda: desk.texts("@ann") == ["after"], 20, "the new device has it")
+    wait_until(lambda: desk.texts("@ann") == ["after"], 20, "the new device has it", final=True)
     desk.send("ann", "from the desk")
-    wait_until(lambda: phone.texts("@ann") == ["before", "after", "from the desk"], 20, "the phone shows it too")
+    wait_until(lambda: phone.texts("@ann") == ["before", "after", "from the desk"], 20, "the phone shows it too", final=True)
     assert phone.chat("@ann")[-1]["mine"]
     assert phone.ask("state")["others"] == ["desk"]
     assert "your other devices: desk; " in run("wardpost", "status", "--home", phone.home, check=0).stdout
@@ -108,7 +108,7 @@ def test_a_team_has_a_message_and_its_sender_knows_who(playground, people):
         playground.ctl("team", "member", "add", "icu", user)
     ann.online()
     ann.send("#icu", "hello")
-    wait_until(lambda: ann.states("#icu") == ["delivered"], 20, "everybody has it")
+    wait_until(lambda: ann.states("#icu") == ["delivered"], 20, "everybody has it", final=True)
     assert {row["person"]: row["state"] for row in ann.chat("#icu")[0]["people"]} == {"bob": "delivered", "cem": "delivered"}
     assert bob.texts("#icu") == cem.texts("#icu") == ["hello"]
 
@@ -121,14 +121,14 @@ def test_machines_and_people_write_to_each_other(playground, people):
     with Device(playground.endpoint(), *pump) as device:
         device.subscribe()
         assert device.publish("ann", "pressure is low").code == 0
-        wait_until(lambda: ann.texts("@pump") == ["pressure is low"], 20, "ann is told")
+        wait_until(lambda: ann.texts("@pump") == ["pressure is low"], 20, "ann is told", final=True)
         assert ann.chat("@pump")[0]["sealing"] == "gateway"
         ann.ask("read", chat="@pump")
         ann.send("pump", "seen")
         wait_until(lambda: ann.states("@pump")[1] == "refused", 20, "it is not said in the clear unasked")
         ann.ask("plain", id=ann.chat("@pump")[1]["id"])
         assert device.take().payload == b"seen"
-    wait_until(lambda: ann.chat("@pump")[1]["state"] == "delivered", 20, "the pump has it")
+    wait_until(lambda: ann.chat("@pump")[1]["state"] == "delivered", 20, "the pump has it", final=True)
     assert ann.chat("@pump")[1]["sealing"] == "plain"
 
 
@@ -142,7 +142,7 @@ def test_an_alarm_of_a_machine_reaches_the_people_of_a_team(playground, people):
     with Device(playground.endpoint(), *pump) as device:
         assert device.publish("icu", "pressure is low", topic="wp/v1/team/icu").code == 0
     for person in (ann, bob):
-        wait_until(lambda: person.texts("#icu") == ["pressure is low"], 20, "everybody is told")
+        wait_until(lambda: person.texts("#icu") == ["pressure is low"], 20, "everybody is told", final=True)
         message, = person.chat("#icu")
         assert (message["from"], message["sealing"]) == ("pump", "gateway")
 
@@ -160,7 +160,7 @@ def test_a_stat_message_starts_the_program_of_its_person(people, tmp_path):
     wait_until(rung.exists, 20, "the program ran")
     for number in range(30):
         ann.send("bob", str(number), lane="stat")
-    wait_until(lambda: len(bob.texts("@ann")) == 32, 30, "all are there")
+    wait_until(lambda: len(bob.texts("@ann")) == 32, 30, "all are there", final=True)
     time.sleep(3)
     lines = rung.read_text().splitlines()
     assert 2 <= len(lines) <= 8
@@ -184,7 +184,7 @@ def test_a_device_locked_by_the_administrator_forgets_its_keys_and_comes_back(pl
     ann.send("bob", "for later")
     playground.ctl("device", "unlock", "bob/phone")
     wait_until(lambda: not bob.ask("state")["refused"], 10, "whoever asks makes it try again at once")
-    wait_until(lambda: bob.texts("@ann") == ["for later"], 30, "what came meanwhile is there")
+    wait_until(lambda: bob.texts("@ann") == ["for later"], 30, "what came meanwhile is there", final=True)
 
 
 def test_a_device_that_was_removed_shows_nothing_more(playground, people):
@@ -192,7 +192,7 @@ def test_a_device_that_was_removed_shows_nothing_more(playground, people):
     ann, bob = people("ann"), people("bob")
     ann.online(), bob.online()
     ann.send("bob", SECRET)
-    wait_until(lambda: bob.texts("@ann") == [SECRET], 20, "bob has it")
+    wait_until(lambda: bob.texts("@ann") == [SECRET], 20, "bob has it", final=True)
     ann.stop()
     for user in ("ann", "bob"):
         playground.ctl("device", "revoke", f"{user}/phone")
@@ -371,7 +371,7 @@ def test_programs_start_the_agent_that_they_need(playground, people, tmp_path):
         wardpost("stop")
         assert wardpost("send", "bob", "no", pin="1357", check=None).returncode == 77
         wardpost("send", "bob", "three", pin="2468")
-        wait_until(lambda: bob.texts("@ann") == ["one", "two", "three"], 20, "bob has all of them")
+        wait_until(lambda: bob.texts("@ann") == ["one", "two", "three"], 20, "bob has all of them", final=True)
     finally:
         wardpost("stop")
 

@@ -16,7 +16,7 @@ from chaos import chaos_cluster  # noqa: E402
 
 pytestmark = [pytest.mark.xdist_group("partitions"), pytest.mark.timeout(1200)]
 SEED = int(os.environ.get("WP_SEED", time.time_ns() % 1_000_000))
-ROUNDS = {"ci": 24}.get(EFFORT, 12) if SLOW == 1 else 6
+ROUNDS = {"soak": 24}.get(EFFORT, 12) if SLOW == 1 else 6
 
 
 def test_nothing_is_lost_whatever_happens(playground_folder):

@@ -10,7 +10,7 @@ import time
 from conftest import EFFORT, SLOW
 from traffic import ROOMY, Receiver, Sender, compare, drain
 
-KILLS = {"ci": 25}.get(EFFORT, 20) if SLOW == 1 else 5
+KILLS = {"soak": 25}.get(EFFORT, 20) if SLOW == 1 else 5
 SEED = int(os.environ.get("WP_SEED", time.time_ns() % 1_000_000))
 
 

@@ -14,7 +14,7 @@ from traffic import Receiver, compare
 
 ROOMY = {router: {"limits.mailbox_messages_max": 1000000} for router in ROUTERS}
 SEED = int(os.environ.get("WP_SEED", time.time_ns() % 1_000_000))
-KILLS = {"ci": 30}.get(EFFORT, 8) if SLOW == 1 else 3
+KILLS = {"soak": 30}.get(EFFORT, 8) if SLOW == 1 else 3
 GATEWAYS = ["gateway-1", "gateway-2"]
 
 
@@ -40,7 +40,7 @@ def test_killed_leaders_are_replaced_in_time(cluster):
 
 
 def test_a_stopped_leader_is_replaced_in_time(cluster):
-    rows, refused = measure(cluster, 1, seed=SEED, how="STOP", stop_s=15 if EFFORT == "ci" else 6)
+    rows, refused = measure(cluster, 1, seed=SEED, how="STOP", stop_s=15 if EFFORT in ("ci", "soak") else 6)
     check_times(rows)
     assert refused == 0
 

@@ -14,7 +14,7 @@ from traffic import ROOMY, Receiver, compare
 
 GATEWAYS = ["gateway-1", "gateway-2"]
 SEED = int(os.environ.get("WP_SEED", time.time_ns() % 1_000_000))
-KILLS = ({"ci": 16}.get(EFFORT, 6)) if SLOW == 1 else 3
+KILLS = ({"soak": 16}.get(EFFORT, 6)) if SLOW == 1 else 3
 
 
 @pytest.fixture

@@ -15,7 +15,7 @@ from power import BUG, BUG_SLOW_MS, SLOW_MS, power_make
 from test_crash import people, start_senders
 from traffic import compare, drain, drain_all
 
-CUTS = {"ci": 20}.get(EFFORT, 6) if SLOW == 1 else 3
+CUTS = {"soak": 20}.get(EFFORT, 6) if SLOW == 1 else 3
 CUTS_TO_FIND_THE_BUG = 2
 SEED = int(os.environ.get("WP_SEED", time.time_ns() % 1_000_000))
 

@@ -19,7 +19,7 @@ AWAY = "router-2"
 SETTINGS = {router: {"limits.mailbox_messages_max": 1000000, "storage.log_keep_bytes": 0,
                      "storage.write_buffer_bytes": 1 << 20} for router in ROUTERS}
 SEED = int(os.environ.get("WP_SEED", time.time_ns() % 1_000_000))
-ROUNDS = 2 if EFFORT == "ci" and SLOW == 1 else 1  # for a minute after a snapshot the log is not cut: the second takes longer
+ROUNDS = 2 if EFFORT == "soak" and SLOW == 1 else 1  # for a minute after a snapshot the log is not cut: the second takes longer
 
 
 @pytest.fixture

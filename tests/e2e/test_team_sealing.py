@@ -68,11 +68,11 @@ def test_the_text_of_an_alarm_is_on_no_disk_of_the_cluster(make_playground, tmp_
             for number in range(5, 10):
                 assert alarm_beside_receipts(device, f"{CANARY} {number}", []).code == 0
         expected = [f"{CANARY} {number}" for number in range(10)]
-        wait_until(lambda: ann.texts("#icu") == expected, 30, "ann has everything in order")
+        wait_until(lambda: ann.texts("#icu") == expected, 30, "ann has everything in order", final=True)
         assert {message["sealing"] for message in ann.chat("#icu")} == {"gateway"}
         back_up(cluster.dir, tmp_path / "backup")
         bob.start()
-        wait_until(lambda: bob.texts("#icu") == expected, 30, "bob gets what waited")
+        wait_until(lambda: bob.texts("#icu") == expected, 30, "bob gets what waited", final=True)
     finally:
         for agent in agents.values():
             agent.stop()
@@ -87,20 +87,20 @@ def test_a_new_phone_gets_the_next_alarm(playground, people):
     make_team(playground, "pump", "ann", "bob")
     with Device(playground.endpoint(), *pump) as device:
         assert alarm(device, "first").code == 0
-        wait_until(lambda: bob.texts("#icu") == ["first"], 20, "the old phone has it")
+        wait_until(lambda: bob.texts("#icu") == ["first"], 20, "the old phone has it", final=True)
         new = people("bob", "new")
         new.online()
         assert alarm(device, "second").code == 0
-        wait_until(lambda: new.texts("#icu") == bob.texts("#icu")[1:] == ["second"], 20, "both phones have it")
+        wait_until(lambda: new.texts("#icu") == bob.texts("#icu")[1:] == ["second"], 20, "both phones have it", final=True)
         playground.ctl("device", "revoke", "bob/phone")
         assert alarm(device, "third").code == 0
-        wait_until(lambda: new.texts("#icu") == ["second", "third"], 20, "the new phone alone")
+        wait_until(lambda: new.texts("#icu") == ["second", "third"], 20, "the new phone alone", final=True)
         late = people("cem")  # a person from now on, in the team a moment before the alarm
         playground.ctl("team", "member", "add", "icu", "cem")
         playground.ctl("team", "member", "remove", "icu", "bob")
         assert alarm(device, "fourth").code == 0
-        wait_until(lambda: late.texts("#icu") == ["fourth"], 20, "the new member")
-        wait_until(lambda: ann.texts("#icu") == ["first", "second", "third", "fourth"], 20, "ann has them all")
+        wait_until(lambda: late.texts("#icu") == ["fourth"], 20, "the new member", final=True)
+        wait_until(lambda: ann.texts("#icu") == ["first", "second", "third", "fourth"], 20, "ann has them all", final=True)
         assert new.texts("#icu") == ["second", "third"]
 
 
@@ -118,7 +118,7 @@ def test_integrations_in_the_team_read_it_too(playground, people):
         message = screen.take()
         assert (message.payload, message.user("wp-team"), message.user("wp-id")) == (b"bed 4 calls", "icu", message_id)
         assert message.user("wp-sealing") is None and message.topic == "wp/v1/inbox/stat/pump"
-        wait_until(lambda: ann.texts("#icu") == ["bed 4 calls"], 20, "ann has it")
+        wait_until(lambda: ann.texts("#icu") == ["bed 4 calls"], 20, "ann has it", final=True)
         assert ann.chat("#icu")[0]["sealing"] == "gateway"
         assert receipts(device, 2) == {("board", "delivered", None), ("ann", "delivered", None)}
         assert device.silent(0.5) and screen.silent(0.1)
@@ -137,7 +137,7 @@ def test_a_very_large_team_is_told_in_plain_text(playground, people):
         assert alarm(device, "256 of us").code == 0
         playground.ctl("team", "member", "add", "icu", others[254])
         assert alarm(device, "257 of us").code == 0
-    wait_until(lambda: len(ann.texts("#icu")) == 2, 20, "ann has both")
+    wait_until(lambda: len(ann.texts("#icu")) == 2, 20, "ann has both", final=True)
     assert [message["sealing"] for message in ann.chat("#icu")] == ["gateway", "plain"]
     wait_until(lambda: playground.metric("router-1", "wardpost_router_queued_messages") == 254 + 255, 20, "and so has everybody")
 
