@@ -1,6 +1,6 @@
 """Chaos: a cluster of real processes in network namespaces, load that remembers what was acknowledged, and one fault after the other, often
 two at once. After each round everything is healed and the cluster must serve again by itself; after each few rounds nothing acknowledged
-may be lost, repeated, or out of order, and all replicas must be equal. By hand (MINUTES of it: `make soak`):
+may be lost, repeated, or out of order, and all replicas must be equal. By hand (MINUTES of it: `make chaos`):
 
     WP_BUILD=build/release /usr/bin/python3 tests/chaos/chaos.py --minutes 10 [--seed N] [--only kill-leader,isolate] [--totals FILE]
 
