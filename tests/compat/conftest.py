@@ -1,0 +1,77 @@
+"""Fixtures of the compatibility tests. The module `conftest` imported here is the harness of tests/e2e."""
+import contextlib
+import itertools
+import os
+import socket
+import subprocess
+
+import pytest
+
+import conftest as harness
+
+from .versions import RELEASED, Cluster, Home
+
+# Reports the logs of a failed test, and tells tools/test whether the failure was a time-out.
+pytest_runtest_makereport = harness.pytest_runtest_makereport
+
+_numbers = itertools.count(1)
+NO_HISTORY = 3
+
+
+@pytest.fixture(scope="session", autouse=True)
+def released_build():
+    done = subprocess.run([harness.ROOT / "tools/build-released"], capture_output=True, text=True)
+    if done.returncode == NO_HISTORY:
+        (pytest.fail if harness.EFFORT == "ci" else pytest.skip)(done.stderr.strip())
+    assert done.returncode == 0, done.stdout + done.stderr
+
+
+@pytest.fixture
+def make_cluster(request):
+    """make_cluster(version, *options of `playground up`, settings={node: {key: value}}, start=True)."""
+    folder = harness.folder_for_playgrounds()
+    folder = folder.with_name(f"{folder.name}c")
+
+    def make(version, *options, settings=None, start=True):
+        folder.mkdir(parents=True, exist_ok=True)
+        cluster = Cluster(folder / str(next(_numbers)), version)
+        request.addfinalizer(lambda: cluster.destroy(keep=harness.failed(request)))
+        cluster.up("--no-start", "--shards", "4", *options)
+        for node, values in (settings or {}).items():
+            cluster.configure(node, values)
+        return cluster.up("--shards", "4") if start else cluster
+
+    def remove_if_empty():
+        with contextlib.suppress(OSError):
+            os.rmdir(folder)
+
+    request.addfinalizer(remove_if_empty)
+    return make
+
+
+@pytest.fixture
+def released(make_cluster):
+    """One router and one gateway of the released version."""
+    return make_cluster(RELEASED)
+
+
+@pytest.fixture
+def make_home(request, make_cluster, tmp_path):
+    """make_home(version, link, pin=None, device="phone"): an enrolled device whose agent is running."""
+    def make(version, link, pin=None, device="phone"):
+        home = Home(tmp_path / f"h{next(_numbers)}", version, pin)
+        request.addfinalizer(home.close)
+        home.wardpost("enrol", link, "--device", device, *(["--pin"] if pin else []))
+        home.wardpost("stop")
+        home.start()
+        return home
+
+    return make
+
+
+@pytest.fixture
+def unused_address():
+    """HOST:PORT of a loopback port that the test holds without listening, so it refuses connections."""
+    with socket.socket() as reserved:
+        reserved.bind(("127.0.0.1", 0))
+        yield f"127.0.0.1:{reserved.getsockname()[1]}"

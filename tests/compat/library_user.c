@@ -1,0 +1,57 @@
+/* A program that calls every function of the released wardpost.h and prints every member of a message.
+ * test_clients.py compiles it against that header and runs it with the current library.
+ *
+ * It prints the chat with bob, sends him "ping", waits for his answer and marks the chat as read. */
+#include <stdio.h>
+
+#include "client/lib/wardpost.h"
+
+static void message_print(void *context, const struct wardpost_message *message)
+{
+    (void)context;
+    printf("%lld|%s|%s|%s|%s|%s|%s|%lld|%d|%s|%s\n", (long long)message->key, message->id, message->chat,
+        message->from, message->text, message->lane, message->sealing, (long long)message->time_ms,
+        message->mine, message->state, message->reason);
+}
+
+static int converse(struct wardpost *line)
+{
+    const struct wardpost_letter ping = {.to = "bob", .text = "ping", .lane = "urgent", .ttl_s = 600};
+    const struct wardpost_letter unaddressed = {.text = "ping"};
+    struct wardpost_message message;
+    int error = wardpost_history(line, "@bob", 0, 10, message_print, NULL);
+    if (error) {
+        return error;
+    }
+    puts(wardpost_word(wardpost_send(line, &unaddressed, NULL)));
+    error = wardpost_watch(line);
+    error = error ? error : wardpost_send(line, &ping, &message);
+    if (error) {
+        return error;
+    }
+    message_print(NULL, &message);
+    do {
+        error = wardpost_next(line, 30000, &message);
+    } while (!error && message.mine);
+    if (error) {
+        return error;
+    }
+    message_print(NULL, &message);
+    return wardpost_read(line, "@bob");
+}
+
+int main(int argc, char **argv)
+{
+    struct wardpost *line;
+    char why[256];
+    if (wardpost_open(argv[argc - 1], &line, why, sizeof why) != 0) {
+        puts(why);
+        return 1;
+    }
+    bool failed = converse(line) != 0 || wardpost_fd(line) < 0;
+    if (failed) {
+        puts(wardpost_sentence(line));
+    }
+    wardpost_close(&line);
+    return failed;
+}

@@ -1,0 +1,122 @@
+"""The released client, enrolment links and library users work with the current programs."""
+import ctypes
+import os
+import re
+import subprocess
+
+import pytest
+
+from conftest import ROOT, need_program, run, wait_until
+
+from .versions import CURRENT, RELEASED, RELEASED_SOURCES, released_text
+
+LIBRARY = "lib/libwardpost.so.0"
+
+
+def test_the_released_client_works_with_a_current_cluster(make_cluster, make_home):
+    cluster = make_cluster(CURRENT)
+    old = make_home(RELEASED, cluster.link("old", "--tls"), pin="246813")
+    new = make_home(CURRENT, cluster.link("new"))
+    cluster.add_person("pump")
+    cluster.ctl("team", "add", "icu")
+    cluster.ctl("team", "member", "add", "icu", "old", "new", "pump")
+
+    old.wardpost("send", "new", "to new", "--wait")
+    new.wardpost("send", "old", "to old", "--lane", "stat", "--wait")
+    assert old.texts("@new") == new.texts("@old") == ["to new", "to old"]
+    old.wardpost("inbox")
+    wait_until(lambda: new.states("@old")[1] == "read", 30, "the read receipt")
+    assert old.json("contacts")[0]["safety"] == new.json("contacts")[0]["safety"]
+    RELEASED.run("wardpost", "--dir", cluster.dir, "--as", "pump/phone", "send", "--team", "icu", "alarm")
+    wait_until(lambda: old.texts("#icu") == new.texts("#icu") == ["alarm"], 30, "the alarm", final=True)
+
+    cluster.ctl("device", "lock", "old/phone")
+    wait_until(lambda: old.ask("state")["refused"] == "locked", 30, "the lock")
+    old.wardpost("chats", check=77)
+
+
+def test_links_made_before_the_upgrade_enrol_after_it(released, make_home):
+    plain, tls, used = released.link("ann"), released.link("bob", "--tls"), released.link("cem")
+    make_home(RELEASED, used)
+    released.stop_all()
+    released.start_all(CURRENT)
+
+    ann, bob = make_home(CURRENT, plain), make_home(CURRENT, tls)
+    ann.wardpost("send", "bob", "hello", "--wait")
+    assert bob.texts("@ann") == ["hello"]
+    statuses = [version.run("wardpost", "--home", ann.home.with_name(version.name), "enrol", used,
+                            "--device", "tablet", check=None).returncode for version in (RELEASED, CURRENT)]
+    assert statuses[0] == statuses[1] != 0
+
+
+@pytest.mark.parametrize("commands, agent", [(RELEASED, CURRENT), (CURRENT, RELEASED)],
+                         ids=lambda version: version.name)
+def test_commands_work_with_a_running_agent_of_the_other_version(make_cluster, make_home, commands, agent):
+    """An agent keeps running while the programs on disk are replaced."""
+    cluster = make_cluster(CURRENT)
+    ann, bob = make_home(agent, cluster.link("ann")), make_home(agent, cluster.link("bob"))
+    ann.version = bob.version = commands
+
+    ann.wardpost("send", "bob", "bed 4", "--wait")
+    for command in (["inbox"], ["history", "ann"], ["search", "bed"]):
+        assert [row["text"] for row in bob.json(*command)] == ["bed 4"]
+    assert [row["chat"] for row in bob.json("chats")] == ["@ann"]
+    bob.wardpost("verify", "ann", "--yes")
+    assert bob.json("contacts")[0]["verified"]
+    bob.wardpost("pin", pins=["246813"])
+    bob.wardpost("lock")
+    assert bob.json("status")[0]["locked"]
+    bob.wardpost("delete", "ann", "--yes", pins=["246813"])
+    assert bob.texts("@ann") == []
+    assert bob.pid() == bob.process.pid
+    bob.wardpost("stop")
+    assert bob.process.wait(20) == 0
+
+
+@pytest.mark.parametrize("library, agent", [(CURRENT, CURRENT), (CURRENT, RELEASED), (RELEASED, CURRENT)],
+                         ids=lambda version: version.name)
+def test_a_program_built_against_the_released_header_runs(make_cluster, make_home, tmp_path, library, agent):
+    cluster = make_cluster(CURRENT)
+    ann, bob = make_home(agent, cluster.link("ann")), make_home(CURRENT, cluster.link("bob"))
+    bob.wardpost("send", "ann", "earlier", "--wait")
+    program = tmp_path / "program"
+    (tmp_path / "client").mkdir()
+    (tmp_path / "client/lib").symlink_to(RELEASED_SOURCES / "library")
+    run(need_program("cc"), "-I", tmp_path, "-o", program, ROOT / "tests/compat/library_user.c",
+        RELEASED.tree / LIBRARY, check=0)
+    environment = {**os.environ, "LD_LIBRARY_PATH": str(library.tree / "lib")}
+    assert str(library.tree / LIBRARY) in run("ldd", program, env=environment, check=0).stdout
+
+    with subprocess.Popen([program, ann.home], env=environment, stdout=subprocess.PIPE, text=True) as process:
+        try:
+            wait_until(lambda: "ping" in bob.texts("@ann") or process.poll() is not None, 30, "the ping")
+            bob.send("ann", "pong", lane="stat")
+            lines = process.communicate(timeout=60)[0].splitlines()
+        finally:
+            process.kill()
+
+    def line(message, state):
+        names = ("key", "id", "chat", "from", "text", "lane", "sealing", "time")
+        return "|".join([*(str(message[name]) for name in names), str(int(message["mine"])), state, ""])
+
+    earlier, ping, pong = ann.chat("@bob")
+    assert (ping["text"], ping["lane"]) == ("ping", "urgent")
+    assert lines == [line(earlier, "new"), "invalid", line(ping, "waiting"), line(pong, "new")]
+    assert process.returncode == 0 and pong["state"] == "read"
+
+
+def test_the_library_exports_every_released_symbol():
+    def exported(version):
+        listing = run(need_program("nm"), "-D", "--defined-only", version.tree / LIBRARY, check=0).stdout
+        return {line.split()[-1] for line in listing.splitlines()}
+
+    assert len(exported(RELEASED)) >= 10
+    assert exported(RELEASED) - exported(CURRENT) == set()
+
+
+def test_error_numbers_keep_their_slugs():
+    errors = re.findall(r'X\(WP_E_\w+, (-\d+), \w+, "([a-z-]+)"', released_text("base/error.h"))
+    word = ctypes.CDLL(str(CURRENT.tree / LIBRARY)).wardpost_word
+    word.restype = ctypes.c_char_p
+    assert len(errors) >= 48
+    assert [(number, word(int(number)).decode()) for number, _ in errors] == errors

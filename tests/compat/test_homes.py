@@ -1,0 +1,117 @@
+"""Homes that the released `wardpost` wrote are complete when the current one opens them."""
+import json
+
+import pytest
+
+from conftest import wait_until
+
+from .versions import CURRENT, RELEASED
+
+PIN = "246813"
+SETTINGS = {"keep_days": 30, "keep_messages": 5000, "keep_mib": 64, "lease_s": 3600, "alert": "/bin/true"}
+
+
+def contents(home):
+    """Everything that the agent reports about its store."""
+    chats = home.ask("chats")["chats"]
+    return {"chats": chats, "messages": {row["chat"]: home.chat(row["chat"]) for row in chats},
+            "contacts": home.ask("contacts")["contacts"], "found": home.ask("search", text="bed")["messages"]}
+
+
+def restricted(new, old):
+    """Returns `new` without the object members that `old` lacks, since a later version may add members."""
+    if isinstance(new, dict) and isinstance(old, dict):
+        return {name: restricted(value, old[name]) for name, value in new.items() if name in old}
+    if isinstance(new, list) and isinstance(old, list) and len(new) == len(old):
+        return [restricted(*pair) for pair in zip(new, old)]
+    return new
+
+
+@pytest.mark.parametrize("pin", [None, PIN], ids=["without-pin", "with-pin"])
+def test_a_home_opens_whole(released, make_home, pin):
+    """With a PIN, the store's key also needs the share that the released router put into its vault."""
+    cluster = released
+    ann, bob = make_home(RELEASED, cluster.link("ann"), pin), make_home(RELEASED, cluster.link("bob"))
+    (ann.home / "settings").write_text(json.dumps(SETTINGS))
+    ann.wardpost("chats")  # unlocks
+    cluster.ctl("team", "add", "icu")
+    cluster.ctl("team", "member", "add", "icu", "ann", "bob")
+    for lane in ("routine", "urgent", "stat"):
+        ann.wardpost("send", "bob", f"bed 4: {lane} é☃", "--lane", lane, "--wait")
+        bob.wardpost("send", "ann", f"answer: {lane}", "--lane", lane, "--wait")
+    bob.wardpost("send", "--team", "icu", "bed 5", "--wait")
+    bob.ask("read", chat="@ann")
+    ann.wardpost("verify", "bob", "--yes")
+    wait_until(lambda: ann.states("@bob") == ["read", "new"] * 3 and ann.texts("#icu"), 30, "both chats")
+
+    # Ann writes while the gateway is down, so these stay in her outbox.
+    bob.stop()
+    cluster.kill("gateway-1", "TERM")
+    wait_until(lambda: not ann.ask("state")["online"], 30, "the agent is offline")
+    unsent = [f"unsent {number}" for number in range(3)]
+    for text in unsent:
+        ann.send("bob", text)
+    before = contents(ann)
+    assert [row["verified"] for row in before["contacts"]] == [True] and len(before["found"]) == 4
+    ann.kill()
+    # Bob's message waits in the cluster, encrypted with the session that the released agents share.
+    cluster.start("gateway-1")
+    bob.start()
+    queued = bob.send("ann", "queued")["id"]
+    wait_until(lambda: bob.ask("message", id=queued)["message"]["state"] == "sent", 30, "acceptance")
+    bob.stop()
+
+    cluster.stop_all()
+    cluster.start_all(CURRENT)
+    ann.start(CURRENT)
+    if pin:
+        assert ann.ask("state")["locked"]
+        ann.wardpost("chats", pins=["999999"], check=77)
+        ann.wardpost("chats")
+
+    # Sending and receiving change only the end of the chat with Bob.
+    wait_until(lambda: ann.states("@bob")[6:] == ["sent"] * 3 + ["new"], 30, "the outbox and the mailbox",
+               final=True)
+    after = contents(ann)
+    assert after["messages"]["@bob"].pop()["text"] == "queued"
+    for message in before["messages"]["@bob"][6:]:
+        assert message["state"] == "waiting"
+        message["state"] = "sent"
+    for part in ("messages", "contacts", "found"):
+        assert restricted(after[part], before[part]) == before[part]
+    assert {row["chat"]: row["unread"] for row in after["chats"]} == {"@bob": 4, "#icu": 1}
+
+    # Bob stays on the released client and decrypts what the current one sends in the same session.
+    bob.start()
+    ann.wardpost("send", "bob", "upgraded", "--wait")
+    assert bob.texts("@ann")[6:] == ["queued", *unsent, "upgraded"]
+    for message in bob.chat("@ann") + ann.chat("@bob"):
+        assert message["sealing"] == "device" and message["state"] != "unreadable"
+        assert not message.get("missing") and not message.get("changed")
+
+    # The released client still opens the home, so a device can be rolled back.
+    texts = ann.texts("@bob")
+    ann.stop()
+    ann.start(RELEASED)
+    assert [message["text"] for message in ann.json("history", "bob")] == texts
+
+
+def test_one_released_vault_restores_the_others(make_cluster, make_home):
+    """The current routers read a released vault, and copy its share to the two that lost theirs."""
+    cluster = make_cluster(RELEASED, "--routers", "3")
+    cluster.ctl("cluster", "await-safe")
+    ann = make_home(RELEASED, cluster.link("ann"), PIN)
+    ann.wardpost("chats")
+    ann.stop()
+    vaults = [cluster.dir / f"router-{number}/data.vault" for number in (1, 2, 3)]
+    wait_until(lambda: all(b"WPV1" in vault.read_bytes() for vault in vaults), 30, "a share in each vault")
+    cluster.stop_all()
+    for vault in vaults[:2]:
+        vault.unlink()
+
+    cluster.start_all(CURRENT)
+
+    wait_until(lambda: all(b"WPV1" in vault.read_bytes() for vault in vaults), 30, "the share is copied back")
+    ann.start(CURRENT)
+    ann.wardpost("chats")
+    assert not ann.ask("state")["locked"]

@@ -1,0 +1,354 @@
+"""Every released JSON member, admin route and agent request still exists.
+
+Each scenario runs on both versions, and the shapes of their answers are compared. Each test also checks that
+its scenario covers everything in the released list of verbs, routes or requests.
+"""
+import concurrent.futures
+import copy
+import json
+import re
+import shutil
+import socket
+
+from conftest import AdminConnection, wait_until
+from crowd import crowd
+
+from . import released_help
+from .shapes import Shapes
+from .versions import CURRENT, RELEASED, Home, Version, new_curve_key, released_text
+
+PIN = "246813"
+# The release has no table of its reading routes.
+READ_ROUTES = ["/v1/status", "/v1/cluster", "/v1/gateways", "/v1/policies", "/v1/users",
+               "/v1/users/*/devices", "/v1/users/*/devices/*/wipe", "/v1/teams", "/v1/teams/*/members",
+               "/v1/audit/*", "/v1/audit/*/*", "/v1/shards/*/digest"]
+
+
+def side_by_side(scenario, clusters, *arguments):
+    """Runs a scenario on all clusters concurrently, since scenarios mostly wait."""
+    with concurrent.futures.ThreadPoolExecutor() as pool:
+        return list(pool.map(lambda cluster: scenario(cluster, *arguments), clusters))
+
+
+def without_alarms(value):
+    """Drops alarms, which come and go with timing. The scenarios provoke one and record it separately."""
+    if isinstance(value, dict):
+        return {name: [] if name == "alarms" else without_alarms(member) for name, member in value.items()}
+    return [without_alarms(item) for item in value] if isinstance(value, list) else value
+
+
+def settle(cluster):
+    """Waits until no replica is moving and all are in sync."""
+    def settled():
+        view = cluster.admin("GET", "/v1/cluster")
+        return view["safe"] and not any(shard["moving"] for shard in view["shards"])
+
+    wait_until(settled, 60, "a settled cluster")
+
+
+def a_move(cluster):
+    """Returns (shard, a router that has it, the router that does not) in a cluster of four."""
+    shard = cluster.admin("GET", "/v1/cluster")["shards"][1]
+    (target,) = {f"router-{number}" for number in (1, 2, 3, 4)} - set(shard["wanted"])
+    return shard["shard"], shard["wanted"][-1], target
+
+
+def a_transfer(cluster):
+    """Returns (shard, its leader, a follower)."""
+    shard = cluster.admin("GET", "/v1/cluster")["shards"][1]
+    return shard["shard"], shard["leader"], next(node for node in shard["wanted"] if node != shard["leader"])
+
+
+def operator_scenario(cluster, tmp_path, unused_address):
+    shapes, folder = Shapes(), tmp_path / cluster.version.name
+    folder.mkdir()
+
+    def ctl(verb, *words, check=0, label=None):
+        done = cluster.ctl(*verb.split(), *words, "--json", check=check, cwd=folder, timeout_s=120)
+        return shapes.add_output(label or verb, done.stdout, without_alarms)
+
+    ctl("playground up")
+    ctl("cluster await-safe")
+    for user in ("pump", "lab", "leaver"):
+        ctl("user add", user)
+        ctl("device add", f"{user}/one")
+    ctl("device add", "pump/two", "--from", "oldest", "--no-save")
+    ctl("device certificate", "lab/engine")
+    ctl("user limit", "pump", "--recipients", "#icu", "--senders", "lab", "--lanes", "stat",
+        "--per-minute", "9")
+    ctl("team add", "icu")
+    ctl("team member add", "icu", "pump", "lab", "leaver")
+    ctl("enrol", "ann")
+    crowd(cluster, ["bob", "cem"])
+    ctl("device lock", "pump/two")
+    for user in ("pump", "lab", "bob"):
+        ctl("device list", user)
+    ctl("device unlock", "pump/two")
+    ctl("device remove", "pump/two")
+    ctl("device wipe", "bob/phone", "--yes")
+    ctl("device revoke", "cem/phone")
+    ctl("team member list", "icu")
+    ctl("team member remove", "icu", "lab")
+    ctl("user deactivate", "leaver")
+    ctl("policy set", "late_device", "oldest")
+    ctl("gateway add", "spare", f"--key={new_curve_key(folder / 'spare.key')}")
+    for verb in ("user list", "team list", "policy list", "gateway list", "node list", "shard list", "status",
+                 "cluster status", "cluster upgrade", "playground status", "audit show", "audit verify",
+                 "ca show", "keygen id"):
+        ctl(verb)
+    ctl("gateway revoke", "spare")
+    ctl("team remove", "icu")
+    ctl("audit export")
+    (folder / "export").write_text(cluster.ctl("audit", "export").stdout)
+    ctl("audit compare", "export")
+    ctl("keygen cluster", "cluster.key")
+    ctl("keygen curve", "curve.key")
+    ctl("ca init", "--cluster", cluster.info["cluster_id"], "--out", "ca")
+    ctl("ca gateways", "wardpost.example:8883", "--ca", "ca", "--certificate", cluster.dir / "ca.pem")
+    ctl("ca rotate", "--ca", "ca")
+    ctl("user add", "pump", check=65, label="a conflict")
+    ctl("device list", "nobody", check=66, label="an unknown user")
+
+    settle(cluster)
+    shard, _, follower = a_transfer(cluster)
+    ctl("shard transfer", shard, follower)
+    ctl("playground router-add", "--wait")
+    settle(cluster)
+    ctl("shard move", *a_move(cluster))
+    ctl("node drain", "router-4")
+    ctl("node revive", "router-4")
+    ctl("node drain", "router-4", "--wait")
+    ctl("playground kill", "--node", "router-4")
+    ctl("playground start", "--node", "router-4")
+    ctl("node remove", "router-4", "--wait")
+    ctl("node add", "router-5", "--endpoint", f"tcp://{unused_address}",
+        f"--key={new_curve_key(folder / 'router-5.key')}")
+    shapes.add("alarms", wait_until(
+        lambda: cluster.ctl_json("cluster", "status", check=None)["alarms"], 30, "an alarm"))
+    ctl("node replace", "router-5")
+    ctl("playground down")
+    return shapes
+
+
+def test_wardpostctl_prints_every_released_member(make_cluster, tmp_path, unused_address):
+    """The third run shows that the released wardpostctl operates the current servers."""
+    mixed = Version("mixed", tmp_path / "mixed-programs")
+    (mixed.tree / "bin").mkdir(parents=True)
+    shutil.copy2(RELEASED.program("wardpostctl"), mixed.tree / "bin")
+    for server in ("wardpost-router", "wardpost-gateway"):
+        mixed.program(server).symlink_to(CURRENT.program(server))
+    clusters = [make_cluster(version, "--routers", "3") for version in (RELEASED, CURRENT, mixed)]
+    clusters[2].assert_node_runs("router-1", CURRENT)
+
+    old, new, old_on_new = side_by_side(operator_scenario, clusters, tmp_path, unused_address)
+
+    assert set(released_help.verbs("wardpostctl")) - old.labels() == set()
+    # With --json, the release prints only a sentence for these.
+    assert old.labels_without_members() == {"audit compare", "audit verify", "a conflict", "an unknown user"}
+    assert len(old.types) >= 450
+    assert old.missing_from(new) == []
+    assert old.missing_from(old_on_new) == []
+
+
+def admin_scenario(cluster, tmp_path, unused_address):
+    shapes, folder = Shapes(), tmp_path / cluster.version.name
+    folder.mkdir()
+
+    def request(method, pattern, *names, body=None, node="router-1", check=None):
+        """Each * in the pattern is replaced by the next name."""
+        path = pattern.replace("*", "{}").format(*names)
+        label = f"{method} {pattern}" + (f" refused with {check}" if check else "")
+        status, answer = exchange(cluster.dir / node / "admin.sock", method, path, body)
+        assert status == check if check else status // 100 == 2, (cluster.version.name, label, status, answer)
+        shapes.add_fact(label, f"status {status}")
+        if check:
+            shapes.add_fact(label, f"error {answer['error']}")
+        return shapes.add(label, without_alarms(answer))
+
+    cluster.ctl("cluster", "await-safe")
+    request("POST", "/v1/users", body={"user": "pump"})
+    request("POST", "/v1/users", body={"user": "pump"}, check=409)
+    request("POST", "/v1/users", body={}, check=400)
+    request("GET", "/v1/users/*/devices", "nobody", check=404)
+    request("POST", "/v1/users/*/devices", "pump", body={"device": "one", "from_oldest": True})
+    users = [{"user": f"user-{number}", "devices": ["one"]} for number in range(24)]
+    request("POST", "/v1/provision", body={"users": users})
+    request("POST", "/v1/provision", body={"users": users[:1]})
+    rules = {"to": ["#icu"], "from": ["user-0"], "lanes": ["stat"], "per_minute": 9}
+    request("POST", "/v1/users/*/rules", "pump", body=rules)
+    # crowd() builds a grant and posts it with admin(), which is redirected so that the answer is recorded.
+    recorded = copy.copy(cluster)
+    recorded.provision = cluster.provision
+    recorded.admin = lambda method, _, body: request(method, "/v1/users/*/grants", "bob", body=body)
+    crowd(recorded, ["bob"])
+    request("POST", "/v1/users/*/devices/*/lock", "pump", "one")
+    for user in ("pump", "bob"):
+        request("GET", "/v1/users/*/devices", user)
+    request("POST", "/v1/users/*/devices/*/unlock", "pump", "one")
+    request("DELETE", "/v1/users/*/devices/*", "pump", "one")
+    request("POST", "/v1/policies/*", "wipe_admins", body={"value": "one"})
+    request("POST", "/v1/users/*/devices/*/wipe", "bob", "phone")
+    request("GET", "/v1/users/*/devices/*/wipe", "bob", "phone")
+    request("POST", "/v1/teams", body={"team": "icu"})
+    request("POST", "/v1/teams/*/members", "icu", body={"add": ["pump", "bob"]})
+    request("POST", "/v1/teams/*/members", "icu", body={"remove": ["bob"]})
+    request("GET", "/v1/teams/*/members", "icu")
+    request("POST", "/v1/gateways", body={"gateway": "spare", "key": new_curve_key(folder / "spare.key")})
+    request("POST", "/v1/gateways/*/revoke", "spare")
+    request("POST", "/v1/cluster/upgrade")
+    settle(cluster)
+    for node in ("router-1", "router-2", "router-3"):  # a list covers the shards that the router leads
+        for route in ("status", "cluster", "gateways", "policies", "users", "teams", "teams?replica=any",
+                      "users?replica=any&after=user-1&limit=2"):
+            request("GET", f"/v1/{route}", node=node)
+    for shard in (1, 2, 3, 4):
+        request("GET", "/v1/audit/*", shard)
+        request("GET", "/v1/audit/*/*", shard, 1)
+        request("GET", "/v1/shards/*/digest", shard)
+    request("DELETE", "/v1/teams/*", "icu")
+    shapes.add("gateway status", exchange(cluster.dir / "gateway-1/admin.sock", "GET", "/v1/status")[1])
+
+    shard, leader, follower = a_transfer(cluster)
+    request("POST", "/v1/shards/*/transfer", shard, body={"to": follower}, node=follower, check=421)
+    request("POST", "/v1/shards/*/transfer", shard, body={"to": follower}, node=leader)
+    cluster.ctl("playground", "router-add", "--wait", timeout_s=120)
+    settle(cluster)
+    shard, source, target = a_move(cluster)
+    request("POST", "/v1/shards/*/move", shard, body={"from": source, "to": target})
+    request("POST", "/v1/nodes/*/drain", "router-4")
+    request("POST", "/v1/nodes/*/revive", "router-4")
+    cluster.ctl("node", "drain", "router-4", "--wait", timeout_s=120)
+    request("POST", "/v1/nodes/*/remove", "router-4")
+    joining = {"node": "router-5", "endpoint": f"tcp://{unused_address}", "reactors": 2,
+               "key": new_curve_key(folder / "router-5.key")}
+    request("POST", "/v1/nodes", body=joining)
+    for route in ("/v1/cluster", "/v1/status"):
+        alarms = wait_until(lambda: cluster.admin("GET", route)["alarms"], 30, "an alarm")
+        shapes.add(f"alarms of {route}", alarms)
+    request("POST", "/v1/nodes/*/replace", "router-5", body={})
+    return shapes
+
+
+def exchange(path, method, route, body=None):
+    """Returns (status, answer) of one request to an admin socket."""
+    connection = AdminConnection(str(path), timeout=60)
+    try:
+        connection.request(method, route, None if body is None else json.dumps(body))
+        answer = connection.getresponse()
+        return answer.status, json.loads(answer.read())
+    finally:
+        connection.close()
+
+
+def test_admin_routes_answer_with_every_released_member(make_cluster, tmp_path, unused_address):
+    clusters = [make_cluster(version, "--routers", "3", start=False) for version in (RELEASED, CURRENT)]
+    for cluster in clusters:
+        cluster.configure("gateway-1", {"management.socket": cluster.dir / "gateway-1/admin.sock"})
+        cluster.start_all(cluster.version)
+
+    old, new = side_by_side(admin_scenario, clusters, tmp_path, unused_address)
+
+    changes = re.findall(r'\{"(POST|DELETE)", "(/v1/[^"]+)"', released_text("router/admin_record.c"))
+    assert len(changes) >= 23
+    routes = {f"{method} {route}" for method, route in changes + [("GET", route) for route in READ_ROUTES]}
+    assert routes - old.labels() == set()
+    assert len(old.types) >= 350
+    assert old.missing_from(new) == []
+
+
+def device_scenario(cluster, make_home):
+    """Returns the shapes of the commands and those of the agent's requests."""
+    version, commands, requests = cluster.version, Shapes(), Shapes()
+    ann, bob = (make_home(version, cluster.link(user)) for user in ("ann", "bob"))
+
+    def command(home, verb, *words, label=None, **options):
+        return commands.add_output(label or verb, home.wardpost(verb, *words, "-o", "json", **options).stdout)
+
+    def as_integration(user, verb, *words, check=0):
+        done = version.run("wardpost", "--dir", cluster.dir, "--as", f"{user}/phone", verb, *words,
+                           "-o", "json", check=check)
+        return commands.add_output(f"{verb} --as" + (f" exits with {check}" if check else ""), done.stdout)
+
+    def ask(home, request, **members):
+        return requests.add(f"{request} {members.get('error', '')}".strip(), home.ask(request, **members))
+
+    for user in ("pump", "lab"):
+        cluster.add_person(user)
+    cluster.ctl("team", "add", "icu")
+    cluster.ctl("team", "member", "add", "icu", "ann", "bob")
+    desk = Home(ann.home.with_name(f"{version.name}-desk"), version)
+    try:
+        command(desk, "enrol", cluster.link("ann"), "--device", "desk")
+    finally:
+        desk.close()
+
+    as_integration("pump", "receipts")
+    for text in ("one", "two"):
+        as_integration("pump", "send", "lab", text, "--lane", "stat", "--ttl", "600")
+    as_integration("pump", "send", "nobody", "text", check=65)
+    as_integration("lab", "listen", "--count", "1")
+    as_integration("lab", "inbox")
+    wait_until(lambda: as_integration("pump", "receipts"), 30, "a receipt")
+
+    with socket.socket(socket.AF_UNIX) as line:
+        line.settimeout(60)
+        line.connect(str(bob.home / "agent.sock"))
+        line.sendall(b'{"n": 1, "do": "watch"}\n')
+        events = line.makefile()
+        requests.add("watch", json.loads(events.readline()))
+
+        direct = command(ann, "send", "bob", "bed 4", "--wait")[0]["id"]
+        command(bob, "listen", "--count", "1")
+        team = command(ann, "send", "--team", "icu", "bed 5", "--wait")[0]["id"]
+        command(bob, "inbox")
+        ask(bob, "read", chat="@ann")
+        for message in (direct, team):
+            wait_until(lambda: ann.ask("message", id=message)["message"]["state"] == "read", 30, "a receipt")
+            command(ann, "status", message)
+            ask(ann, "message", id=message)
+        command(ann, "send", "nobody", "text", "--wait", check=65, label="a refused send")
+        kept = ask(ann, "send", to="pump", text="plain", lane="urgent", ttl=600)["message"]["id"]
+        wait_until(lambda: ann.ask("message", id=kept)["message"]["state"] == "refused", 30, "the refusal")
+        ask(ann, "message", id=kept)
+        ask(ann, "plain", id=kept)
+        for words in (["status"], ["chats"], ["contacts"], ["history", "bob"], ["search", "bed"],
+                      ["verify", "bob", "--yes"]):
+            command(ann, *words)
+        for request in ("state", "chats", "contacts"):
+            ask(ann, request)
+        ask(ann, "messages", chat="#icu", count=5)
+        ask(ann, "search", text="bed", count=5)
+        ask(ann, "verify", user="bob", verified=False)
+        ask(ann, "send", text="to nobody", error="invalid")
+        command(ann, "delete", "bob", "--yes")
+        command(ann, "pin", pins=[PIN])
+        command(ann, "lock")
+        command(ann, "stop")
+        ask(bob, "delete", chat="@ann")
+        ask(bob, "pin", old="", new=PIN)
+        ask(bob, "lock")
+        ask(bob, "chats", error="wrong-pin")
+        ask(bob, "unlock", pin=PIN)
+        ask(bob, "stop")
+        for event in map(json.loads, events):
+            requests.add(f"event {event['event']}", event)
+    return commands, requests
+
+
+def test_wardpost_and_its_agent_answer_with_every_released_member(make_cluster, make_home):
+    clusters = [make_cluster(version) for version in (RELEASED, CURRENT)]
+
+    (old_commands, old_requests), (commands, requests) = side_by_side(device_scenario, clusters, make_home)
+
+    # `chat` draws a screen, and `agent` prints only the line "ready", which Home.start expects.
+    covered = {label.removesuffix(" --as") for label in old_commands.labels()} | {"chat", "agent"}
+    assert set(released_help.verbs("wardpost")) - covered == set()
+    tables = released_text("agent/requests.c") + released_text("agent/service.c")
+    offered = set(re.findall(r'\{"([a-z]+)", (?:do|wp_pin)_\w+\}', tables))
+    assert len(offered) >= 16 and offered - old_requests.labels() == set()
+    assert {f"event {name}" for name in ("message", "delete", "state", "stop")} <= old_requests.labels()
+    without_json = {"delete", "lock", "pin", "stop", "send --as exits with 65"}
+    assert old_commands.labels_without_members() == without_json
+    assert len(old_commands.types) >= 180 and len(old_requests.types) >= 180
+    assert old_commands.missing_from(commands) == []
+    assert old_requests.missing_from(requests) == []

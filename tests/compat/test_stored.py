@@ -1,0 +1,187 @@
+"""What the released servers and wardpostctl stored is complete when the current programs open it."""
+import re
+
+import pytest
+
+from conftest import Breach, wait_until
+from rawmqtt import Device, new_id
+
+from .versions import CURRENT, RELEASED, new_curve_key, released_text
+
+LANES = ["stat", "urgent", "routine"]
+USER_PROPERTY = 0x26
+INBOX, RECEIPTS = "wp/v1/inbox/#", "wp/v1/receipts/#"
+
+
+def publish(device, to, body, lane="routine", message_id=None):
+    """Sends to a user or a #team. Returns the error slug, or None if the message was accepted."""
+    properties = [(USER_PROPERTY, ("wp-priority", lane)), (USER_PROPERTY, ("wp-id", message_id or new_id()))]
+    topic = f"wp/v1/team/{to[1:]}" if to.startswith("#") else None
+    answer = device.publish(to, body, topic=topic, extra=properties)
+    return answer.user("wp-error") or answer.code or None
+
+
+def by_lane(messages):
+    return sorted(messages, key=lambda message: message[0])
+
+
+def mailbox(cluster, person, sender):
+    """Takes all waiting messages, grouped by lane. A last message sent in each lane marks its end."""
+    for lane in LANES:
+        assert publish(sender, person[0].partition("/")[0], b"end", lane) is None
+    with Device(cluster.endpoint(), *person) as device:
+        found = []
+        while sum(body == b"end" for _, _, body in found) < len(LANES):
+            message = device.take()
+            found.append((message.topic.split("/")[3], message.user("wp-id"), message.payload))
+        return by_lane(message for message in found if message[2] != b"end")
+
+
+def directory(cluster):
+    """The administrator's settings, as the admin routes report them."""
+    policies = cluster.admin("GET", "/v1/policies")["policies"]
+    found = {"policies": {row["policy"]: row["value"] for row in policies},
+             "gateways": [(row["node"], row["key"], row["revoked"])
+                          for row in cluster.admin("GET", "/v1/gateways")["gateways"]]}
+    for row in cluster.admin("GET", "/v1/teams")["teams"]:
+        found["#" + row["team"]] = cluster.admin("GET", f"/v1/teams/{row['team']}/members")["members"]
+    for row in cluster.admin("GET", "/v1/users")["users"]:
+        user = cluster.admin("GET", f"/v1/users/{row['user']}/devices")
+        devices = [(device["device"], device["locked"]) for device in user["devices"]]
+        found[row["user"]] = (user["kind"], user["rules"], devices)
+    return found
+
+
+@pytest.mark.parametrize("signal", ["TERM", "KILL"])
+def test_a_data_directory_opens_whole(released, signal, tmp_path):
+    """After SIGTERM the state comes from the database; after SIGKILL the released log is replayed."""
+    cluster = released
+    lab, ann, bob, pump, lost = (cluster.add_person(name) for name in ("lab", "ann", "bob", "pump", "lost"))
+    cluster.ctl("team", "add", "icu")
+    cluster.ctl("team", "member", "add", "icu", "ann", "bob", "lab")
+    cluster.ctl("user", "limit", "pump", "--recipients", "#icu", "--lanes", "urgent", "--per-minute", "30")
+    cluster.ctl("policy", "set", "late_device", "oldest")
+    cluster.ctl("policy", "set", "body_bytes_max", "300000")
+    cluster.ctl("device", "lock", "lost/phone")
+    key = new_curve_key(tmp_path / "retired.key")
+    cluster.ctl("gateway", "add", "retired", f"--key={key}")
+    cluster.ctl("gateway", "revoke", "retired")
+
+    for person, topic in ((lab, RECEIPTS), (ann, INBOX), (bob, INBOX)):
+        with Device(cluster.endpoint(), *person) as device:
+            device.subscribe(topic)
+    # Bob takes one message, so its receipt waits for the sender. All later messages stay queued.
+    taken = new_id()
+    with Device(cluster.endpoint(), *lab) as sender, Device(cluster.endpoint(), *bob) as receiver:
+        assert publish(sender, "bob", b"taken", message_id=taken) is None
+        assert receiver.take().payload == b"taken"
+        assert sender.take(acknowledge=False).user("wp-id") == taken
+    direct = [(lane, new_id(), f"{lane} {size} ".encode().ljust(size, b"."))
+              for lane in LANES for size in (20, 5000, 200000)]
+    to_team = [(lane, new_id(), f"team {lane}".encode()) for lane in LANES]
+    with Device(cluster.endpoint(), *lab) as sender:
+        assert sender.take(acknowledge=False).user("wp-id") == taken
+        for to, messages in (("ann", direct), ("#icu", to_team)):
+            for lane, message_id, body in messages:
+                assert publish(sender, to, body, lane, message_id) is None
+    before = directory(cluster)
+
+    cluster.stop_all(signal)
+    cluster.start_all(CURRENT)
+
+    after = directory(cluster)
+    after["policies"] = {name: after["policies"].get(name) for name in before["policies"]}
+    assert after == before
+    with Device(cluster.endpoint(), *lost) as device:
+        assert device.connack.user("wp-error") == "locked"
+    with Device(cluster.endpoint(), *pump) as device:
+        assert publish(device, "ann", b"against the rules", "urgent") == "denied"
+    with Device(cluster.endpoint(), *lab) as sender:
+        receipt = sender.take()
+        assert (receipt.user("wp-id"), receipt.user("wp-state")) == (taken, "delivered")
+    with Device(cluster.endpoint(), *cluster.add_person("marker")) as marker:
+        with Device(cluster.endpoint(), *lab) as sender:
+            # The deduplication window recognizes a delivered message and a queued one.
+            assert publish(sender, "bob", b"taken", message_id=taken) is None
+            assert publish(sender, "ann", direct[0][2], direct[0][0], direct[0][1]) is None
+        assert publish(marker, "ann", b"x" * 300001) == "body-too-large"
+        for person, expected in ((ann, direct + to_team), (bob, to_team)):
+            found = mailbox(cluster, person, marker)
+            if found != by_lane(expected):
+                raise Breach(f"the mailbox of {person[0]} holds {[body[:20] for _, _, body in found]}")
+
+
+def test_audit_chains_exports_and_signed_heads_verify(make_cluster, tmp_path):
+    cluster = make_cluster(RELEASED, settings={"router-1": {"audit.heads_every_s": 1}})
+    for name in ("ann", "bob", "cem", "dee"):
+        cluster.add_person(name)
+    cluster.ctl("device", "lock", "ann/phone")
+    written = cluster.dir / "audit-heads"
+    wait_until(lambda: "; 0 records came after" in
+               cluster.ctl("audit", "verify", "--heads", written, check=None).stdout, 20, "signed heads")
+    export, heads = tmp_path / "export.json", tmp_path / "heads"
+    export.write_text(cluster.ctl("audit", "export").stdout)
+    records = cluster.ctl_json("audit", "show")
+    assert len(records) >= 9
+    cluster.stop_all()
+    heads.write_text(written.read_text())
+
+    cluster.start_all(CURRENT)
+    cluster.add_person("eve")
+
+    shown = [{name: row[name] for name in records[0]} for row in cluster.ctl_json("audit", "show")]
+    assert [row for row in records if row not in shown] == []
+    cluster.ctl("audit", "compare", export)
+    cluster.ctl("audit", "verify", "--heads", heads)
+    # The files are really read: a change in either is refused.
+    export.write_text(re.sub(r"[\w+/-]{60,}", lambda record: record[0].swapcase(), export.read_text()))
+    cluster.ctl("audit", "compare", export, check=65)
+    heads.write_text(heads.read_text().replace(" last=", " last=1"))
+    cluster.ctl("audit", "verify", "--heads", heads, check=65)
+
+
+def test_authorities_and_certificates_stay_valid(released, make_home, tmp_path):
+    """Starting the servers also loads the released cluster key, CURVE keys and TLS keys."""
+    cluster = released
+    cluster.add_user("lab")
+    cluster.ctl("device", "certificate", "lab/old", cwd=tmp_path)
+    authority = cluster.ctl_json("ca", "show")
+    ann = make_home(RELEASED, cluster.link("ann"))
+
+    cluster.stop_all()
+    cluster.start_all(CURRENT)
+
+    assert cluster.ctl_json("ca", "show").items() >= authority.items()
+    cluster.ctl("device", "certificate", "lab/new", cwd=tmp_path)
+    for name in ("lab@old", "lab@new"):
+        files = (tmp_path / f"{name}.pem", tmp_path / f"{name}.key")
+        with Device(cluster.endpoint("mqtts"), ca=cluster.dir / "ca.pem", certificate=files) as device:
+            assert device.connack.code == 0
+    # An issuer signed with the released root key is trusted by a device that pinned that root.
+    cluster.ctl("ca", "rotate")
+    bob = make_home(CURRENT, cluster.link("bob"))
+    bob.send("ann", "from a new issuer")
+    wait_until(lambda: ann.texts("@bob") == ["from a new issuer"], 30, "delivery", final=True)
+
+
+@pytest.mark.parametrize("server", ["router", "gateway"])
+def test_the_example_configurations_load(make_cluster, server, tmp_path):
+    """The examples are completed with keys that the released wardpostctl made."""
+    playground = make_cluster(RELEASED, start=False).dir
+
+    def file_for(match):
+        if match[1].endswith(("-tls.key", "-key.pem")):
+            return str(playground / "gateway-1/tls.key")
+        return str(playground / "gateway-1/tls.pem" if match[1].endswith(".pem") else tmp_path / match[1])
+
+    RELEASED.run("wardpostctl", "keygen", "cluster", tmp_path / "cluster.key")
+    installed = released_text(f"deploy/examples/{server}.yaml")
+    installed = installed.replace("@ROUTER_1_KEY@", new_curve_key(tmp_path / "router.key"))
+    installed = re.sub(r"@\w+_KEY@", lambda match: new_curve_key(tmp_path / match[0]), installed)
+    for name in ("gateway.key", "gateway-1.key", "router-1.key"):
+        new_curve_key(tmp_path / name)
+    manual = released_text("docs/configuration.md")
+    documented = re.search(rf"## wardpost-{server}\s+```yaml\n(.*?)```", manual, re.DOTALL)[1]
+    for text in (installed, documented):
+        (tmp_path / "config.yaml").write_text(re.sub(r"/etc/wardpost/(\S+)", file_for, text))
+        CURRENT.run(f"wardpost-{server}", "--config", tmp_path / "config.yaml", "--check-config")

@@ -1,0 +1,195 @@
+"""Every released verb, flag, configuration key, policy, metric and log event still exists.
+
+The lists come from the released programs and sources. The current programs are asked, never their sources.
+"""
+import itertools
+import os
+import re
+
+import pytest
+
+from . import released_help
+from .versions import CURRENT, RELEASED, RELEASED_SOURCES, released_text
+
+USAGE, CONFIG = 64, 78
+
+# A valid value for each placeholder in the help texts. Paths are relative to an empty folder.
+SAMPLES = {
+    "FORMAT": "json", "LANE": "stat", "now|oldest": "oldest", "SIGNAL": "TERM", "NAME=VALUE": "A=b",
+    "USER/DEVICE": "ann/phone", "HOST:PORT": "{address}", "ENDPOINT": "tcp://{address}", "KEY": "k" * 40,
+    "ID": "00c0ffee00c0ffee", "UUID": "01900000-0000-7000-8000-000000000000", "LIST": "stat", "P": "20000",
+    "SHARD": "1", "SECONDS": "2", "N": "2", "M": "2", "S": "2", "W": "2", "R": "2", "BYTES": "512",
+    "KIND@Ts": "kill-leader@1s", "NAME=PID": f"self={os.getpid()}", "VERSION": "5",
+}
+# What a verb needs besides its arguments. With these, no command starts a process or opens a connection.
+REQUIRED = {
+    "playground up": ["--no-start", "--allow-volatile"],
+    "playground kill": ["--node", "router-1"],
+    "playground start": ["--node", "router-1"],
+    "node add": ["--endpoint", SAMPLES["ENDPOINT"], "--key", SAMPLES["KEY"]],
+    "gateway add": ["--key", SAMPLES["KEY"]],
+    "ca init": ["--cluster", SAMPLES["ID"]],
+    "ca gateways": ["--certificate", "missing"],
+    "delete": ["--yes"],
+    "receipts": ["--as", "ann/phone"],
+    "--gateway": ["--as", "ann/phone", "--secret-file", "missing"],
+}
+
+
+def sample(placeholder):
+    return SAMPLES.get(placeholder, "sample")
+
+
+def exit_status(version, program, words, folder):
+    """Runs a command where there is no playground, home or configuration."""
+    folder.mkdir()
+    environment = {**os.environ, "HOME": str(folder), "WARDPOST_HOME": "home"}
+    return version.run(program, *words, check=None, cwd=folder, env=environment).returncode
+
+
+@pytest.fixture
+def changed_statuses(tmp_path, unused_address):
+    """Returns the commands that exit with USAGE, as an unknown verb or flag does, or differently than before.
+
+    The released program is run once for each verb and exit status."""
+    def compare(program, commands):
+        assert exit_status(CURRENT, program, [*commands[0], "--no-such-flag"], tmp_path / "control") == USAGE
+        changed, confirmed = [], set()
+        for number, command in enumerate(commands):
+            words = [word.format(address=unused_address) for word in command]
+            new = exit_status(CURRENT, program, words, tmp_path / f"current-{number}")
+            outcome = (*itertools.takewhile(lambda word: not word.startswith("-"), words), new)
+            if outcome in confirmed:
+                continue
+            old = exit_status(RELEASED, program, words, tmp_path / f"released-{number}")
+            if new == old != USAGE:
+                confirmed.add(outcome)
+            else:
+                changed.append(f"{words}: exit status {new}, was {old}")
+        return changed
+
+    return compare
+
+
+@pytest.mark.parametrize("program, verbs_min, probes_min", [("wardpostctl", 54, 450), ("wardpost", 17, 160)])
+def test_verbs_accept_their_flags(program, verbs_min, probes_min, changed_statuses):
+    verbs, commands = released_help.verbs(program), []
+    # `wardpost enrol` needs a real link. The other modules run it with each of its own flags.
+    for verb in (verb for verb in verbs if (program, verb) != ("wardpost", "enrol")):
+        arguments = map(sample, released_help.arguments(program, verb))
+        command = [*verb.split(), *arguments, *REQUIRED.get(verb, [])]
+        commands.append(command)
+        for flag, value in released_help.flags(program, verb).items():
+            commands.append([*command, flag, *([sample(value)] if value else []), *REQUIRED.get(flag, [])])
+    assert len(verbs) >= verbs_min and len(commands) >= probes_min, (len(verbs), len(commands))
+    assert changed_statuses(program, commands) == []
+
+
+@pytest.mark.parametrize("program, required, flags_min", [
+    ("wardpost-router", ["--config", "missing"], 5),
+    ("wardpost-gateway", ["--config", "missing"], 4),
+    ("wardpost-check", ["missing"], 4),
+])
+def test_programs_without_verbs_accept_their_flags(program, required, flags_min, changed_statuses):
+    flags = released_help.flags(program)
+    commands = [[*required, flag, *([sample(value)] if value else [])] for flag, value in flags.items()]
+    assert len(commands) >= flags_min
+    assert changed_statuses(program, commands) == []
+
+
+def test_the_benchmark_accepts_its_scenarios_and_flags(changed_statuses, tmp_path):
+    """A flag is followed by --help, which ends the program before it can generate load."""
+    program = "wardpost-bench"
+    listing = released_help.help_text(program, "").partition("Scenarios:")[2].partition("Options:")[0]
+    scenarios = re.findall(r"^  ([a-z]+) ", listing, re.MULTILINE)
+    flags = released_help.flags(program)
+    assert len(scenarios) >= 8 and len(flags) >= 27
+    commands = [[scenario, "--playground", "missing"] for scenario in scenarios]
+    login = tmp_path / "login"
+    login.write_text("name:password\n")
+    login.chmod(0o600)
+    values = {flag: [sample(value)] if value else [] for flag, value in flags.items()}
+    values.update({"--dialect": ["generic"], "--login": [str(login)]})
+    commands += [["online", flag, *value, "--help"] for flag, value in values.items()]
+    commands.append(["report", "missing", "-o", "page"])
+    assert changed_statuses(program, commands) == []
+
+
+def documented_keys(server):
+    """Returns {key: (type or range, default)} from the table that the release generated from its parser."""
+    manual = released_text("docs/configuration.md")
+    section = manual.partition(f"## wardpost-{server}")[2].partition("\n## ")[0]
+    rows = re.findall(r"^\| `([a-z_.]+)` \| (.+?) \| (.+?) \|", section, re.MULTILINE)
+    return {key: (kind, default) for key, kind, default in rows}
+
+
+@pytest.mark.parametrize("server, keys_min", [("router", 40), ("gateway", 22)])
+def test_configuration_keys_accept_their_values(make_cluster, server, keys_min):
+    """Tries each key with its default and the ends of its range. Required keys and lists are in the file."""
+    cluster, node = make_cluster(RELEASED, "--routers", "3", start=False), f"{server}-1"
+    path = cluster.dir / node / f"{server}.yaml"
+    original = path.read_text()
+
+    def status(version):
+        return version.run(f"wardpost-{server}", "--config", path, "--check-config", check=None).returncode
+
+    keys, refused = documented_keys(server), []
+    assert len(keys) >= keys_min and status(CURRENT) == 0
+    for key, (kind, default) in keys.items():
+        values = re.findall(r"\d+|true|false", kind)
+        if default != "*required*" and kind != "list":
+            values.append("''" if default == "*empty*" else default.strip("`"))
+        tried = re.search(rf"^ *{key.rpartition('.')[2]}:", original, re.MULTILINE)
+        for value in dict.fromkeys(values):
+            path.write_text(original)
+            cluster.configure(node, {key: value})
+            if status(CURRENT) == 0:
+                tried = True
+            elif status(RELEASED) == 0:
+                refused.append(f"{key}: {value}")
+        if not tried:
+            refused.append(key)
+    assert refused == []
+    path.write_text(original + "no_such_key: 1\n")
+    assert status(CURRENT) == CONFIG
+
+
+def metric_surface(cluster, node):
+    """Returns a node's metric names with their types, and its sample names with their label names."""
+    page = cluster.page(node, "/metrics")[1]
+    types = set(re.findall(r"^# TYPE (\S+) (\S+)", page, re.MULTILINE))
+    samples = {(sample.partition("{")[0], label) for sample in cluster.metrics(node)
+               for label in ["", *re.findall(r'(\w+)="', sample)]}
+    return types, samples
+
+
+def test_metrics_pages_and_policies_exist(make_cluster):
+    old, new = make_cluster(RELEASED), make_cluster(CURRENT)
+    documented = re.findall(r"^\| `(wardpost_\w+)", released_text("docs/metrics.md"), re.MULTILINE)
+    assert len(documented) >= 86
+    served = set()
+    for node in ("router-1", "gateway-1"):
+        (old_types, old_samples), (types, samples) = metric_surface(old, node), metric_surface(new, node)
+        assert old_types - types == set() and old_samples - samples == set()
+        assert [new.page(node, page)[0] for page in ("/livez", "/readyz")] == [200, 200]
+        served |= {name for name, _ in types}
+    assert set(documented) - served == set()
+
+    policies = old.ctl_json("policy", "list")["policies"]
+    assert len(policies) >= 12
+    for row in policies:
+        new.ctl("policy", "set", row["policy"], row["value"])
+
+
+def test_log_event_names_exist():
+    """Most events need a fault to occur, so this looks for their names in the programs."""
+    sources = "".join(path.read_text() for path in RELEASED_SOURCES.rglob("*.c"))
+    names = {name.encode() + b"\0" for name in re.findall(r'wp_log\w*\([^;"]*"([a-z_]+)",', sources)}
+    count, missing = 0, []
+    for program in ("wardpost-router", "wardpost-gateway", "wardpost"):
+        old, new = (version.program(program).read_bytes() for version in (RELEASED, CURRENT))
+        offered = [name for name in names if b"\0" + name in old]
+        count += len(offered)
+        missing += [(program, name) for name in offered if name not in new]
+    assert count >= 90, count
+    assert missing == []

@@ -1,0 +1,127 @@
+"""The released and the current build, and playgrounds and device homes that can switch between them."""
+import json
+import os
+import pathlib
+import subprocess
+from typing import NamedTuple
+
+from conftest import BUILD, ROOT, Playground, run
+from enrolled import Agent
+
+
+class Version(NamedTuple):
+    """A build tree. Its wardpostctl starts the servers in the same folder."""
+    name: str
+    tree: pathlib.Path
+
+    def program(self, name):
+        return self.tree / "bin" / name
+
+    def run(self, name, *words, check=0, **options):
+        return run(self.program(name), *words, check=check, **options)
+
+
+RELEASED = Version("released", ROOT / "build/released")
+CURRENT = Version("current", BUILD)
+RELEASED_SOURCES = RELEASED.tree / "src"
+
+
+def released_text(path):
+    return (RELEASED_SOURCES / path).read_text()
+
+
+def new_curve_key(path):
+    """Makes a key pair with the released wardpostctl, and returns its public key."""
+    return json.loads(RELEASED.run("wardpostctl", "keygen", "curve", path, "--json").stdout)["public"]
+
+
+def assert_runs(pid, program):
+    """Guards against a test that compares a version with itself."""
+    assert os.path.samefile(f"/proc/{pid}/exe", program), f"process {pid} does not run {program}"
+
+
+class Cluster(Playground):
+    """A playground that is operated by one version's wardpostctl at a time."""
+
+    def __init__(self, path, version):
+        super().__init__(path)
+        self.use(version)
+
+    def use(self, version):
+        self.version, self.control = version, version.program("wardpostctl")
+
+    def assert_node_runs(self, node, version):
+        assert_runs(self.pid(node), version.program("wardpost-" + node.partition("-")[0]))
+
+    def switch_node(self, node, version):
+        """Restarts one node as `version`, as in a rolling upgrade."""
+        self.kill(node, "TERM")
+        self.use(version)
+        self.start(node)
+        self.assert_node_runs(node, version)
+        self.ctl("cluster", "await-safe", timeout_s=90)
+
+    def stop_all(self, signal="TERM"):
+        for node, row in self.status().items():
+            if row["pid"]:
+                self.kill(node, signal)
+
+    def start_all(self, version):
+        self.use(version)
+        self.up("--shards", "4")
+        for node in self.nodes():
+            self.assert_node_runs(node, version)
+
+    def link(self, user, *options):
+        return self.ctl_json("enrol", user, *options)["link"]
+
+    def level(self):
+        return self.ctl_json("cluster", "status")["feature_level"]
+
+
+class Home(Agent):
+    """A device's home whose agent and commands are those of `version`. Commands are given `pin`."""
+
+    def __init__(self, home, version, pin=None):
+        self.home, self.version, self.pin, self.process = home, version, pin, None
+
+    def start(self, version=None):
+        self.version = version or self.version
+        program = self.version.program("wardpost")
+        self.process = subprocess.Popen([program, "agent", "--home", self.home], stdin=subprocess.DEVNULL,
+                                        stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
+        line = self.process.stdout.readline()
+        assert line == "ready\n", line + self.process.stdout.read()
+        assert_runs(self.pid(), program)
+
+    def wardpost(self, *words, version=None, pins=None, check=0):
+        """Runs a command; `pins` replaces the lines that it can read from WARDPOST_PIN_FD."""
+        pins = pins or ([self.pin] if self.pin else [])
+        reader, writer = os.pipe()
+        os.write(writer, "".join(f"{pin}\n" for pin in pins).encode())
+        os.close(writer)
+        environment = {**os.environ, "WARDPOST_PIN_FD": str(reader)} if pins else None
+        try:
+            return (version or self.version).run("wardpost", "--home", self.home, *words, check=check,
+                                                 env=environment, pass_fds=[reader])
+        finally:
+            os.close(reader)
+
+    def json(self, *words, **options):
+        return json_values(self.wardpost(*words, "-o", "json", **options).stdout)
+
+    def close(self):
+        """Stops the agent, including one that a command started."""
+        self.wardpost("stop", check=None)
+        if self.process:
+            self.kill()
+
+
+def json_values(text):
+    """Parses a sequence of JSON values, such as one object per line."""
+    values, text = [], text.strip()
+    while text:
+        value, end = json.JSONDecoder().raw_decode(text)
+        values.append(value)
+        text = text[end:].lstrip()
+    return values
