@@ -23,7 +23,8 @@ install(FILES systemd/wardpost.sysusers.conf DESTINATION lib/sysusers.d RENAME w
 install(FILES systemd/wardpost.tmpfiles.conf DESTINATION lib/tmpfiles.d RENAME wardpost.conf)
 install(FILES examples/router.yaml examples/gateway.yaml README.md DESTINATION ${WP_DOC_FOLDER}/examples)
 install(DIRECTORY ${CMAKE_SOURCE_DIR}/docs/ DESTINATION ${WP_DOC_FOLDER} FILES_MATCHING PATTERN "*.md")
-install(FILES ${CMAKE_SOURCE_DIR}/README.md ${CMAKE_SOURCE_DIR}/CHANGELOG.md DESTINATION ${WP_DOC_FOLDER})
+install(FILES ${CMAKE_SOURCE_DIR}/README.md ${CMAKE_SOURCE_DIR}/CHANGELOG.md ${CMAKE_SOURCE_DIR}/SECURITY.md
+  DESTINATION ${WP_DOC_FOLDER})
 
 # Manual pages and completion are what the programs say with --help.
 set(WP_MANUALS ${CMAKE_CURRENT_BINARY_DIR}/manuals)

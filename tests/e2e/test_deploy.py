@@ -50,7 +50,7 @@ def need_root():
 def test_everything_is_in_its_place(installed):
     for name in ("wardpost-router", "wardpost-gateway", "wardpostctl", "wardpost", "wardpost-bench", "wardpost-check"):
         assert run(installed / "bin" / name, "--version", check=0).stdout.startswith(name)
-    for name in ("lib/sysusers.d/wardpost.conf", "lib/tmpfiles.d/wardpost.conf",
+    for name in ("lib/sysusers.d/wardpost.conf", "lib/tmpfiles.d/wardpost.conf", "share/doc/wardpost/SECURITY.md",
                  "share/doc/wardpost/examples/router.yaml", "share/doc/wardpost/examples/gateway.yaml"):
         assert (installed / name).is_file(), name
     assert sorted(path.name for path in installed.iterdir()) == ["bin", "include", "lib", "share"]
