@@ -12,7 +12,7 @@ import subprocess
 import sys
 
 PAGES = {"wardpost": 1, "wardpostctl": 1, "wardpost-router": 8, "wardpost-gateway": 8}
-PURPOSES = {"wardpost": "messages to people and teams", "wardpostctl": "set up, watch and change a Wardpost cluster"}
+PURPOSES = {"wardpost": "send secure messages to people and teams", "wardpostctl": "set up, monitor and manage a Wardpost cluster"}
 ENTRY = re.compile(r"^  (\S.*?) {2,}(\S.*)$")
 COMMON = {"--home", "--output", "--help", "--version", "--dir", "--json"}
 
@@ -96,11 +96,11 @@ def page_write(program, section, version):
     if described:
         out += [".SH DESCRIPTION", *map(roff, described)]
     if verbs:
-        out.append(".SH VERBS")
+        out.append(".SH COMMANDS")
         for verb, own in verbs.items():
             verb_write(verb, own, out)
     # Some options belong to a kind of device and stand in the help of its verbs only.
-    special = {heading: items for own in verbs.values() for heading, items in own if heading.startswith("Options of")}
+    special = {heading: items for own in verbs.values() for heading, items in own if heading.startswith("Options for")}
     for heading, items in [*special.items(), *sections[1:]]:
         if not any(item[0] == "entry" and item[1].split()[0] in {verb.split()[0] for verb in verbs} for item in items):
             out.append(".SH " + roff(heading.split(" (")[0].upper()))

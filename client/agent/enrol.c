@@ -27,8 +27,8 @@
 #define AGAIN_MS 5000u
 #define NAMES_MAX 17u /* a person has at most 16 devices */
 #define TAKEN                                                                                                \
-    "\"%s\" is the home of %s already: for another person give --home DIR; to begin anew: wardpost stop, "   \
-    "then delete that folder"
+    "\"%s\" is already used by %s. To enrol another person, use --home DIR. To start over, run wardpost "    \
+    "stop and delete that folder."
 #define CHAIN_NUMBER (1ull << 40) /* of the question for our chain; the core counts from 1 */
 
 struct enrolment {
@@ -107,7 +107,8 @@ static int home_fill(
                         enrolment->store, "keys", wp_slice(&enrolment->keys, sizeof enrolment->keys));
     error = error ? error : wp_store_commit(enrolment->store);
     error = error ? error : wp_homedir_identity_write(&enrolment->home, identity);
-    return error ? fail(enrolment, error, "cannot write the home: %s", wp_error_text(error)) : WP_OK;
+    return error ? fail(enrolment, error, "cannot write to the data folder: %s", wp_error_text(error))
+                 : WP_OK;
 }
 
 static int name_set(struct enrolment *enrolment, const char *device)
@@ -115,7 +116,8 @@ static int name_set(struct enrolment *enrolment, const char *device)
     struct wp_identity *identity = &enrolment->identity;
     snprintf(identity->device, sizeof identity->device, "%s", device);
     int error = wp_homedir_identity_write(&enrolment->home, identity);
-    return error ? fail(enrolment, error, "cannot write the home: %s", wp_error_text(error)) : WP_OK;
+    return error ? fail(enrolment, error, "cannot write to the data folder: %s", wp_error_text(error))
+                 : WP_OK;
 }
 
 /* The link was shown already, maybe: only the same keys may show it again, also under another name. */
@@ -125,8 +127,8 @@ static int home_resume(struct enrolment *enrolment, const char *pin, const char 
     struct wp_slice value;
     int error = wp_unlock_open(&enrolment->identity.unlock, pin, enrolment->identity.share, key);
     if (error) {
-        return fail(
-            enrolment, error, "%s: give the PIN that this enrolment began with", wp_error_text(error));
+        return fail(enrolment, error, "%s: enter the PIN that you chose when you started this enrolment",
+            wp_error_text(error));
     }
     error = wp_store_open(enrolment->home.path, key, &enrolment->store);
     if (error == WP_E_VERSION) {
@@ -134,8 +136,8 @@ static int home_resume(struct enrolment *enrolment, const char *pin, const char 
     }
     error = error ? error : wp_store_value_read(enrolment->store, "keys", &value);
     if (error || value.size != sizeof enrolment->keys) {
-        return fail(enrolment, error ? error : WP_E_CORRUPT, "the home \"%s\" is damaged: use another one",
-            enrolment->home.path);
+        return fail(enrolment, error ? error : WP_E_CORRUPT,
+            "the data folder \"%s\" is damaged; choose another with --home DIR", enrolment->home.path);
     }
     memcpy(&enrolment->keys, value.data, sizeof enrolment->keys);
     return device ? name_set(enrolment, device) : WP_OK;
@@ -147,15 +149,18 @@ static int home_prepare(struct enrolment *enrolment, const struct wp_agent_enrol
     char device[WP_NAME_SIZE_MAX + 1];
     if (wp_enrol_link_read(wanted->link, &link) != WP_OK) {
         return fail(enrolment, WP_E_MALFORMED, "%s",
-            "this is no enrolment link, or not all of it: it begins with wardpost://enrol/");
+            "the enrolment link is invalid or incomplete; copy the whole link, starting with "
+            "wardpost://enrol/");
     }
     name_make(device);
     if (wanted->device && !wp_address_valid(wanted->device)) {
-        return fail(enrolment, WP_E_INVALID, "\"%s\" is no name for a device: a-z, 0-9 and . _ -, at most 64",
+        return fail(enrolment, WP_E_INVALID,
+            "\"%s\" is not a valid device name: use up to 64 characters from a-z, 0-9 and . _ -",
             wanted->device);
     }
     if (wanted->pin && wp_pin_check(wanted->pin, 0)) {
-        return fail(enrolment, WP_E_INVALID, "%s", "a PIN has at least 4 characters, and at most 128 bytes");
+        return fail(
+            enrolment, WP_E_INVALID, "%s", "the PIN must have at least 4 characters and at most 128 bytes");
     }
     if (wanted->device) {
         snprintf(device, sizeof device, "%s", wanted->device);
@@ -211,7 +216,7 @@ static void timer_due(uv_timer_t *timer)
     } else if (enrolment->waited_ms >= ENROL_MS) {
         if (!enrolment->text[0]) {
             fail(enrolment, WP_E_UNAVAILABLE, "%s",
-                "the cluster does not answer: try the same link again in a minute");
+                "the server is not responding; try the same link again in a minute");
         }
         enrolment->error = WP_E_UNAVAILABLE;
         enrol_end(enrolment);
@@ -245,11 +250,12 @@ static int chain_take(struct enrolment *enrolment, const Wp__Devices *devices, s
         identity->enrolled = !error;
         sodium_memzero(identity->link.code, sizeof identity->link.code);
         error = error ? error : wp_homedir_identity_write(&enrolment->home, identity);
-        return error ? fail(enrolment, error, "cannot write the home: %s", wp_error_text(error)) : WP_OK;
+        return error ? fail(enrolment, error, "cannot write to the data folder: %s", wp_error_text(error))
+                     : WP_OK;
     }
     return fail(enrolment, WP_E_UNTRUSTED, "%s",
-        "the cluster does not show a certificate for this device that the link vouches for: tell your "
-        "administrator, who has to find out why before you get a new link");
+        "the certificate issued for this device does not match the enrolment link; ask your administrator to "
+        "investigate before giving you a new link");
 }
 
 static int port_publish(void *context, const struct wp_connection_publish *publish)
@@ -335,25 +341,24 @@ static void refusal_take(struct enrolment *enrolment, int error)
     const struct wp_identity *identity = &enrolment->identity;
     switch (error) {
     case WP_E_EXISTS:
-        fail(enrolment, error,
-            "%s has a device called \"%s\" already: give this one another name with --device", identity->user,
-            identity->device);
+        fail(enrolment, error, "%s already has a device named \"%s\"; choose another name with --device",
+            identity->user, identity->device);
         break;
     case WP_E_REMOVED: /* neither the link nor the device */
-        fail(enrolment, error, "the cluster does not know this link: ask for a new one");
+        fail(enrolment, error, "this enrolment link is not recognized; ask your administrator for a new one");
         break;
     case WP_E_UNTRUSTED: /* the link is as good as before */
         fail(enrolment, error,
-            "this link names another authority than the one that vouches for %s here: ask your administrator "
+            "this link is from a different authority than the one that certifies %s; ask your administrator "
             "for a new link",
             identity->user);
         break;
     case WP_E_FULL:
-        fail(enrolment, error, "%s has as many devices as a person may have: one has to be removed",
+        fail(enrolment, error, "%s has the maximum number of devices; ask your administrator to remove one",
             identity->user);
         break;
     default:
-        fail(enrolment, error, "the cluster refused: %s", wp_error_text(error));
+        fail(enrolment, error, "enrolment was rejected: %s", wp_error_text(error));
     }
 }
 
@@ -380,7 +385,7 @@ static void device_offline(void *context, const char *why)
     struct enrolment *enrolment = context;
     if (!enrolment->core && !enrolment->over) {
         fail(enrolment, WP_E_UNAVAILABLE,
-            "no gateway could be reached (%s): check the network, then try the same link again", why);
+            "cannot reach the server (%s); check your network, then try the same link again", why);
     }
 }
 
@@ -432,8 +437,8 @@ static void pin_share(struct enrolment *enrolment, const char *pin)
     if (wp_pin_check(pin, least)) { /* what the cluster wants it says to its devices alone */
         wp_share_pin(&enrolment->home, identity, pin, NULL, enrolment->store_key, NULL, why, sizeof why);
         fail(enrolment, WP_E_INVALID,
-            "this is %s/%s now, but without a PIN: here it needs at least %u characters; choose one with "
-            "wardpost pin",
+            "this device is registered as %s/%s, but has no PIN: the PIN must have at least %u characters. "
+            "To set one, run: wardpost pin",
             identity->user, identity->device, least);
         return;
     }
@@ -441,9 +446,8 @@ static void pin_share(struct enrolment *enrolment, const char *pin)
         wp_share_pin(&enrolment->home, identity, pin, pin, enrolment->store_key, NULL, why, sizeof why);
     if (error) {
         fail(enrolment, error,
-            "this is %s/%s now, but its PIN protects nothing yet from who copies the home (%s): set it again "
-            "with "
-            "wardpost pin",
+            "this device is registered as %s/%s, but PIN setup did not finish (%s), so a copy of its data is "
+            "not protected. To finish, run: wardpost pin",
             identity->user, identity->device, why[0] ? why : wp_error_text(error));
     }
 }

@@ -33,7 +33,7 @@ int wp_homedir_open(
     struct stat about;
     snprintf(home.path, sizeof home.path, "%s", path);
     if (make && mkdir(path, 0700) != 0 && errno != EEXIST) {
-        snprintf(ret_text, text_size, "cannot make the folder \"%s\": %s", path, strerror(errno));
+        snprintf(ret_text, text_size, "cannot create the folder \"%s\": %s", path, strerror(errno));
         return WP_E_IO;
     }
     home.folder = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
@@ -42,7 +42,8 @@ int wp_homedir_open(
         return errno == ENOENT ? WP_E_NOT_FOUND : WP_E_IO;
     }
     if (fstat(home.folder, &about) != 0 || about.st_uid != geteuid() || (about.st_mode & 077) != 0) {
-        snprintf(ret_text, text_size, "\"%s\" must be yours alone: chmod 700 %s", path, path);
+        snprintf(
+            ret_text, text_size, "\"%s\" must be owned by you and private; run: chmod 700 %s", path, path);
         wp_homedir_close(&home);
         return WP_E_DENIED;
     }
@@ -50,7 +51,7 @@ int wp_homedir_open(
     if (home.lock < 0 || flock(home.lock, LOCK_EX | LOCK_NB) != 0) {
         int error = home.lock >= 0 && errno == EWOULDBLOCK ? WP_E_BUSY : WP_E_IO;
         snprintf(ret_text, text_size,
-            error == WP_E_BUSY ? "an agent of \"%s\" is running already" : "cannot lock \"%s\"", path);
+            error == WP_E_BUSY ? "an agent is already running for \"%s\"" : "cannot lock \"%s\"", path);
         wp_homedir_close(&home);
         return error;
     }
@@ -318,7 +319,7 @@ int wp_homedir_settings(
         close(fd);
     }
     if (!json_is_object(settings)) {
-        snprintf(ret_text, text_size, "\"%s/settings\" is no JSON object (line %d)", home->path,
+        snprintf(ret_text, text_size, "\"%s/settings\" is not a valid JSON object (line %d)", home->path,
             settings ? 1 : where.line);
         json_decref(settings);
         return WP_E_CONFIG;
@@ -328,8 +329,8 @@ int wp_homedir_settings(
         json_t *value = json_object_get(settings, rows[i].key);
         json_int_t number = value ? json_integer_value(value) : rows[i].standard;
         if (number < 1 || number > rows[i].highest) {
-            snprintf(ret_text, text_size, "\"%s\" in \"%s/settings\" is no number from 1 to %u", rows[i].key,
-                home->path, rows[i].highest);
+            snprintf(ret_text, text_size, "\"%s\" in \"%s/settings\" must be a number from 1 to %u",
+                rows[i].key, home->path, rows[i].highest);
             error = WP_E_CONFIG;
         }
         uint32_t taken = (uint32_t)number;
@@ -338,7 +339,7 @@ int wp_homedir_settings(
     const json_t *alert = json_object_get(settings, "alert");
     const char *program = json_string_value(alert);
     if (!error && alert && (!program || program[0] != '/' || strlen(program) >= sizeof ret_settings->alert)) {
-        snprintf(ret_text, text_size, "\"alert\" in \"%s/settings\" is no path of a program from / on",
+        snprintf(ret_text, text_size, "\"alert\" in \"%s/settings\" must be the absolute path of a program",
             home->path);
         error = WP_E_CONFIG;
     }

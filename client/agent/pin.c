@@ -47,7 +47,7 @@ static int pin_try(struct wp_service *service, int error, struct wp_request *req
     unsigned wait_s = over == 0 ? 0 : over > 8 ? WRONG_WAIT_S : 1u << over;
     service->try_ms = wp_clock_boot_ms() + wait_s * 1000ull;
     if (wait_s > 0) {
-        snprintf(request->text, sizeof request->text, "wrong PIN; try again in %u s", wait_s);
+        snprintf(request->text, sizeof request->text, "wrong PIN; try again in %u seconds", wait_s);
     }
     return error;
 }
@@ -58,8 +58,9 @@ static int pin_wait(const struct wp_service *service, struct wp_request *request
     if (now_ms >= service->try_ms) {
         return WP_OK;
     }
-    snprintf(request->text, sizeof request->text, "too many wrong PINs: try again in %u s",
-        (unsigned)((service->try_ms - now_ms) / 1000 + 1));
+    unsigned wait_s = (unsigned)((service->try_ms - now_ms) / 1000 + 1);
+    snprintf(request->text, sizeof request->text, "too many wrong PINs; try again in %u second%s", wait_s,
+        wait_s == 1 ? "" : "s");
     return WP_E_RATE;
 }
 
@@ -148,7 +149,7 @@ static void work_done(uv_work_t *work, int status)
     }
     if (!error && pin->change && !pin->checked && !service->stopping) {
         pin->checked = true;
-        wp_service_disconnect(service, "the PIN changes");
+        wp_service_disconnect(service, "the PIN is being changed");
         error = uv_queue_work(&service->loop, &pin->work, work_run, work_done) == 0 ? WP_OK : WP_E_NOMEM;
         if (!error) {
             return;
@@ -214,7 +215,7 @@ int wp_pin_change(struct wp_service *service, uint64_t program, struct wp_reques
     if (!json_is_string(json_object_get(request->in, "new")) || (old && !json_is_string(old)) ||
         wp_pin_check(new_pin, least)) {
         snprintf(request->text, sizeof request->text,
-            "the new PIN needs at least %u characters, and at most 128 bytes; the old one stays",
+            "the new PIN must have at least %u characters and at most 128 bytes; nothing was changed",
             least > WP_PIN_LENGTH_MIN ? least : WP_PIN_LENGTH_MIN);
         return WP_E_INVALID;
     }

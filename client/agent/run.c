@@ -88,7 +88,7 @@ void wp_service_stop(struct wp_service *service)
         return;
     }
     wp_pins_stop(service);
-    wp_service_disconnect(service, "the agent stops");
+    wp_service_disconnect(service, "the background agent is stopping");
     wp_service_close(service);
     wp_alert_stop(&service->alert);
     json_t *stop = json_pack("{s:s}", "event", "stop"); /* who watches is not to start another one */
@@ -135,7 +135,8 @@ static int identity_load(struct wp_service *service, char *text, size_t text_siz
         error = WP_E_NOT_FOUND;
     }
     if (error == WP_E_NOT_FOUND) {
-        snprintf(text, text_size, "no device is enrolled in \"%s\": wardpost enrol LINK", service->home.path);
+        snprintf(
+            text, text_size, "no device is enrolled in \"%s\"; run: wardpost enrol LINK", service->home.path);
     } else if (error) {
         snprintf(
             text, text_size, "cannot read \"%s/identity\": %s", service->home.path, wp_error_text(error));
@@ -165,7 +166,7 @@ static int store_open(struct wp_service *service, char *text, size_t text_size)
         return WP_OK; /* to confirm it, and to notice when it ends */
     }
     if (error) {
-        snprintf(text, text_size, "cannot open the store in \"%s\": %s", service->home.path,
+        snprintf(text, text_size, "cannot open the messages in \"%s\": %s", service->home.path,
             why[0] ? why : wp_store_error_text(error));
     }
     return error;

@@ -112,7 +112,7 @@ static void lines_take(struct program *program)
         if (json_is_object(request)) {
             program->server->callbacks.request(program->server->callbacks.context, program->number, request);
         } else {
-            refuse(program, "a request is one JSON object on a line");
+            refuse(program, "each request must be one JSON object on a single line");
         }
         json_decref(request);
     }
@@ -138,7 +138,7 @@ static void read_done(uv_stream_t *stream, ssize_t count, const uv_buf_t *buffer
     program->input.size += (size_t)count;
     lines_take(program);
     if (program->input.size > WP_SERVER_LINE_MAX && !program->closing) {
-        refuse(program, "a request has at most 1 MiB");
+        refuse(program, "the request exceeds the limit of 1 MiB");
         program_close(program);
     }
 }

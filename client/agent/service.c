@@ -69,7 +69,8 @@ void wp_service_lease(struct wp_service *service)
         wp_log(WP_LOG_INFO, "lease_ended", "offline_s=%u", service->settings.lease_s);
         wp_service_close(service);
         wp_service_share_forget(service);
-        wp_service_disconnect(service, "it was offline for too long: the PIN and a connection are needed");
+        wp_service_disconnect(
+            service, "locked after too long offline; connect to the network and enter your PIN");
     }
 }
 
@@ -146,10 +147,10 @@ static int do_lock(struct wp_service *service, uint64_t program, struct wp_reque
 {
     (void)program;
     if (!service->identity->unlock.pin) {
-        return refuse(request, WP_E_INVALID, "set a PIN first: without one there is nothing to lock with");
+        return refuse(request, WP_E_INVALID, "cannot lock without a PIN; to set one, run: wardpost pin");
     }
     wp_service_close(service);
-    wp_service_disconnect(service, "the PIN is needed");
+    wp_service_disconnect(service, "enter your PIN to reconnect");
     return WP_OK;
 }
 
@@ -185,14 +186,14 @@ static int core_request(struct wp_service *service, struct wp_request *request)
 {
     if (!service->core) {
         wp_service_retry(service);
-        return service->refused ? refuse(request, service->refused, wp_error_text(service->refused))
-                                : refuse(request, WP_E_PIN, "the device is locked: unlock it with the PIN");
+        return service->refused
+                   ? refuse(request, service->refused, wp_error_text(service->refused))
+                   : refuse(request, WP_E_PIN, "this device is locked; enter your PIN to unlock it");
     }
     service->core->now_ms = wp_service_now_ms(service);
     int error = wp_request_do(service->core, request);
-    return error == WP_E_VERSION
-               ? refuse(request, WP_E_INVALID, "there is no such request: see docs/device.md")
-               : error;
+    return error == WP_E_VERSION ? refuse(request, WP_E_INVALID, "unknown request; see docs/device.md")
+                                 : error;
 }
 
 static void idle_turn(uv_idle_t *idle)
@@ -326,7 +327,7 @@ void wp_service_turn(struct wp_service *service)
         if (error) {
             /* What came in was not stored: it comes again on the next connection. */
             wp_service_disconnect(
-                service, error == WP_E_NO_SPACE ? "the disk is full" : "the store cannot be written");
+                service, error == WP_E_NO_SPACE ? "the disk is full" : "cannot save messages on this device");
         }
     }
     if (service->device) {

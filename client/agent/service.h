@@ -50,9 +50,9 @@ struct wp_service {
     char why[200]; /* not online */
     int refused;   /* WP_E_LOCKED, WP_E_WIPED, WP_E_REMOVED: the keys were wiped from memory */
     int heard;     /* what of these the cluster knows that we know */
-    bool replaced; /* the connection ends since another program connected as this device */
     bool doubts;   /* the next connection asks whether the cluster has this device still */
     unsigned again_ms;
+    const char *cause; /* Shown in place of the gateway's reason for ending this connection, or NULL. */
     uint64_t ended_ms; /* the last connection, or try */
     uint64_t newest;   /* program that asked something */
 

@@ -58,10 +58,11 @@ static void timer_due(uv_timer_t *timer)
     struct fetch *fetch = timer->data;
     fetch->waited_ms += LOOK_MS;
     if (fetch->stop && *fetch->stop) {
-        fetch_end(fetch, WP_E_UNAVAILABLE, "the agent stops");
+        fetch_end(fetch, WP_E_UNAVAILABLE, "the background agent is stopping");
     } else if (fetch->waited_ms >= WAIT_MS) {
         fetch_end(fetch, WP_E_UNAVAILABLE,
-            "the cluster cannot be reached, and it keeps a part of the key: try again with a network");
+            "cannot reach the server, which is needed to check or change your PIN; check your network and "
+            "try again");
     } else if (fetch->waited_ms % AGAIN_MS == 0 && fetch->device &&
                wp_connection_is_up(wp_device_connection(fetch->device))) {
         share_ask(fetch);
@@ -113,7 +114,7 @@ static void device_ended(void *context)
 {
     struct fetch *fetch = context;
     fetch->device = NULL;
-    fetch_end(fetch, WP_E_UNAVAILABLE, "the connection to the cluster ended");
+    fetch_end(fetch, WP_E_UNAVAILABLE, "the connection to the server was lost");
 }
 
 static int device_password(void *context, uint64_t time_ms, struct wp_buffer *out)

@@ -170,7 +170,7 @@ static int agent_start(const char *home, char *text, size_t text_size)
 {
     int pipes[2];
     if (pipe2(pipes, O_CLOEXEC) != 0) {
-        snprintf(text, text_size, "cannot start the agent: %s", strerror(errno));
+        snprintf(text, text_size, "cannot start the background agent: %s", strerror(errno));
         return WP_E_IO;
     }
     char program[4096];
@@ -192,7 +192,9 @@ static int agent_start(const char *home, char *text, size_t text_size)
     error = error ? error : agent_listen(pipes[0], now_ms() + START_MS, said, sizeof said);
     close(pipes[0]);
     if (error) {
-        snprintf(text, text_size, "the agent does not start%s%s", said[0] ? ": " : "", said);
+        static const char prefix[] = "wardpost: ";
+        snprintf(text, text_size, "cannot start the background agent%s%s", said[0] ? ": " : "",
+            said + (strncmp(said, prefix, sizeof prefix - 1) == 0 ? sizeof prefix - 1 : 0));
     }
     return error;
 }
@@ -202,14 +204,15 @@ static int line_open(const char *home, int *ret_fd, char *text, size_t text_size
 {
     int error = socket_connect(home, ret_fd);
     if (error != WP_E_UNAVAILABLE && error != WP_E_NOT_FOUND) {
-        snprintf(text, text_size, "cannot reach the agent of \"%s\": %s", home, strerror(errno));
+        snprintf(text, text_size, "cannot reach the background agent for \"%s\": %s", home, strerror(errno));
         return error;
     }
     char identity[WP_HOME_SIZE_MAX + 16];
     snprintf(identity, sizeof identity, "%s/identity", home);
     if (error == WP_E_NOT_FOUND || access(identity, F_OK) != 0) {
         snprintf(text, text_size,
-            "no device is enrolled in \"%s\": ask your administrator for a link, then wardpost enrol LINK",
+            "no device is enrolled in \"%s\"; ask your administrator for a link, then run: wardpost enrol "
+            "LINK",
             home);
         return WP_E_NOT_FOUND;
     }
@@ -219,7 +222,7 @@ static int line_open(const char *home, int *ret_fd, char *text, size_t text_size
         poll(NULL, 0, RETRY_MS);
     }
     if (error && !started) {
-        snprintf(text, text_size, "the agent of \"%s\" started and does not answer", home);
+        snprintf(text, text_size, "the background agent for \"%s\" started but is not responding", home);
     }
     return error ? WP_E_UNAVAILABLE : WP_OK;
 }
@@ -242,7 +245,7 @@ static int pin_give(struct wp_talk *talk, char *text, size_t text_size)
     char pin[WP_PIN_SIZE_MAX + 1];
     error = wp_talk_pin(pin);
     if (error) {
-        snprintf(text, text_size, "WARDPOST_PIN_FD names no descriptor with a PIN of 1 to %u bytes",
+        snprintf(text, text_size, "cannot read a PIN (one line of 1 to %u bytes) from WARDPOST_PIN_FD",
             WP_PIN_SIZE_MAX);
         return WP_E_PIN;
     }
@@ -406,8 +409,8 @@ int wp_talk_ask(struct wp_talk *talk, json_t *request, json_t **ret_answer, char
         return WP_OK;
     }
     snprintf(ret_text, text_size, "%s",
-        error == WP_E_CLOSED    ? "the agent ended; try again"
-        : error == WP_E_INVALID ? "the text is not UTF-8"
+        error == WP_E_CLOSED    ? "the background agent stopped; try again"
+        : error == WP_E_INVALID ? "the text is not valid UTF-8"
                                 : wp_error_text(error));
     return error;
 }

@@ -88,7 +88,7 @@ static void way_up(struct wp_service *service, const struct wp_connection_event 
         wp_log(WP_LOG_INFO, "reopened", "result=%s", wp_error_slug(error));
     }
     if (!service->core) {
-        wp_service_disconnect(service, error ? wp_store_error_text(error) : "the PIN is needed");
+        wp_service_disconnect(service, error ? wp_store_error_text(error) : "enter your PIN to reconnect");
         return;
     }
     online_set(service, true, "");
@@ -109,11 +109,30 @@ void wp_service_bar(struct wp_service *service, int error)
     wp_service_close(service);
 }
 
+/* The gateway's reasons are written for programmers. Returns one for the user, or NULL to keep the original.
+ */
+static const char *cause_of(const struct wp_connection_event *event)
+{
+    if (event->kind != WP_CONNECTION_DOWN && event->kind != WP_CONNECTION_REFUSED) {
+        return NULL;
+    }
+    switch (event->code) {
+    case WP_MQTT_RC_TAKEN_OVER:
+        return "another program is connected as this device; its data may have been copied";
+    case WP_MQTT_RC_SERVER_UNAVAILABLE:
+    case WP_MQTT_RC_SERVER_BUSY:
+    case WP_MQTT_RC_SERVER_SHUTTING_DOWN:
+        return "service unavailable";
+    default:
+        return NULL;
+    }
+}
+
 static void way_event(void *context, const struct wp_connection_event *event)
 {
     struct wp_service *service = context;
     int error = event->error;
-    service->replaced = event->kind == WP_CONNECTION_DOWN && event->code == WP_MQTT_RC_TAKEN_OVER;
+    service->cause = cause_of(event);
     if (event->kind == WP_CONNECTION_UP) {
         way_up(service, event);
     } else if (event->kind == WP_CONNECTION_DOWN && error == WP_E_NOT_FOUND) {
@@ -121,7 +140,7 @@ static void way_event(void *context, const struct wp_connection_event *event)
         wp_service_bar(service, WP_E_REMOVED);
     } else if (event->kind == WP_CONNECTION_REFUSED) {
         snprintf(service->why, sizeof service->why, "%s",
-            error == WP_E_DENIED && event->text.size == 0 ? "the gateway refused this device"
+            error == WP_E_DENIED && event->text.size == 0 ? "the server rejected this device"
                                                           : wp_error_text(error));
         service->doubts = error == WP_E_AUTH || error == WP_E_REMOVED;
         if (wp_refusal_bars(error)) {
@@ -135,10 +154,8 @@ static void way_event(void *context, const struct wp_connection_event *event)
 static void way_offline(void *context, const char *why)
 {
     struct wp_service *service = context;
-    online_set(service, false,
-        service->replaced ? "another program is connected as this device: is there a copy of its home?"
-                          : why);
-    service->replaced = false;
+    online_set(service, false, service->cause ? service->cause : why);
+    service->cause = NULL;
     if (service->core) {
         wp_core_down(service->core, false);
     }

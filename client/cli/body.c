@@ -24,7 +24,7 @@ int wp_body_read(const struct wp_command *command, int first, struct wp_buffer *
         return WP_OK;
     }
     if (isatty(STDIN_FILENO)) {
-        fprintf(stderr, "type the message, end with Ctrl-D\n");
+        fprintf(stderr, "Type your message, then press Ctrl-D on a new line to send it.\n");
     }
     for (;;) {
         uint8_t *end = wp_buffer_reserve(ret_body, 65536);

@@ -255,11 +255,12 @@ static void state_take(struct wp_chat *chat, const json_t *state)
         const char *refused = wp_json_text(state, "refused");
         chat->over = true;
         snprintf(chat->why, sizeof chat->why, "%s",
-            strcmp(refused, "locked") == 0  ? "the administrator locked this device; ask them to unlock it"
-            : strcmp(refused, "wiped") == 0 ? "the administrator wiped this device; ask them for a new link"
+            strcmp(refused, "locked") == 0 ? "your administrator locked this device; ask them to unlock it"
+            : strcmp(refused, "wiped") == 0
+                ? "your administrator wiped this device; ask them for a new enrolment link"
             : strcmp(refused, "removed") == 0
-                ? "the administrator removed this device; ask them for a new link"
-                : "this device is locked; to open it: wardpost chat");
+                ? "your administrator removed this device; ask them for a new enrolment link"
+                : "this device is locked; to unlock it, run: wardpost chat");
     }
 }
 
@@ -309,7 +310,8 @@ void wp_chat_event(struct wp_chat *chat, const json_t *event)
     }
     if (strcmp(wp_json_text(event, "event"), "stop") == 0) {
         chat->over = true;
-        snprintf(chat->why, sizeof chat->why, "%s", "this device was stopped; to go on: wardpost chat");
+        snprintf(chat->why, sizeof chat->why, "%s",
+            "the background agent was stopped; to continue, run: wardpost chat");
         return;
     }
     if (!json_is_object(message)) {
@@ -408,7 +410,7 @@ void wp_chat_answer(
     const char *verb = wp_json_text(request, "do");
     if (error == WP_E_TIMEOUT && strcmp(verb, "send") == 0) {
         snprintf(chat->notice, sizeof chat->notice, "%s",
-            "no answer: the message may still leave; look before you write it again");
+            "no response; the message may still be sent, so check before resending");
     } else if (error && strcmp(verb, "send") == 0) {
         send_failed(chat, request, error, text);
     } else if (error) {

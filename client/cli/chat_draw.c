@@ -19,6 +19,21 @@ static const char *name_shown(const char *chat)
     return chat[0] == '@' ? chat + 1 : chat;
 }
 
+/* Word-wraps `text` into at most `rows_max` rows and returns their number. Only counts if `canvas` is NULL.
+ */
+static int wrap(struct wp_canvas *canvas, int top, int rows_max, unsigned left, unsigned right,
+    enum wp_look look, const char *text)
+{
+    int rows = 0;
+    for (size_t size = strlen(text), next; size > 0 && rows < rows_max; text += next, size -= next, rows++) {
+        size_t line = wp_text_line(text, size, right > left + 1 ? right - left - 1 : 1, &next);
+        if (canvas) {
+            wp_canvas_put(canvas, top + rows, left, right, look, text, line);
+        }
+    }
+    return rows;
+}
+
 /* In other conversations than the open one; `ret_stat` is one with a STAT message, or NULL. */
 static json_int_t unread_elsewhere(const struct wp_chat *chat, const char **ret_stat)
 {
@@ -88,15 +103,10 @@ static int head_draw(const struct wp_chat *chat, struct wp_canvas *canvas, uint6
                                                 : 1; /* a small screen is for messages */
     if (stat && row < rows_end) {
         unsigned column = wp_canvas_say(canvas, row, 1, canvas->columns, WP_LOOK_STAT, " STAT ") + 1;
-        snprintf(left, sizeof left, "unread from %s: Esc goes to the chats", name_shown(stat));
+        snprintf(left, sizeof left, "unread from %s (press Esc)", name_shown(stat));
         wp_canvas_say(canvas, row++, column, canvas->columns, WP_LOOK_STRONG, left);
     }
-    size_t size = strlen(offline), next = 0;
-    for (const char *text = offline; size > 0 && row < rows_end; text += next, size -= next, row++) {
-        size_t line = wp_text_line(text, size, canvas->columns > 2 ? canvas->columns - 2 : 1, &next);
-        wp_canvas_put(canvas, row, 1, canvas->columns, WP_LOOK_WARNING, text, line);
-    }
-    return row;
+    return row + wrap(canvas, row, rows_end - row, 1, canvas->columns, WP_LOOK_WARNING, offline);
 }
 
 /* -- the list */
@@ -161,8 +171,8 @@ static void list_draw(
     chat->rows = rows;
     if (count == 0 && area->right - area->left > LIST_COLUMNS) {
         wp_canvas_say(canvas, area->top + 1, area->left + 2, area->right, WP_LOOK_PLAIN, "No messages yet.");
-        wp_canvas_say(canvas, area->top + 2, area->left + 2, area->right, WP_LOOK_PLAIN,
-            "Press n and type a name: bob, or #icu for a team.");
+        wrap(canvas, area->top + 2, area->bottom - area->top - 2, area->left + 2, area->right, WP_LOOK_PLAIN,
+            "Press n and type a name, such as bob, or #icu for a team.");
     }
     for (size_t i = 0; i < rows && first + i < count; i++) {
         list_row_draw(chat, canvas, area, area->top + (int)i, first + i, now_ms);
@@ -331,7 +341,7 @@ static int input_draw(const struct wp_chat *chat, struct wp_canvas *canvas, unsi
     struct input_row rows[INPUT_ROWS_MAX];
     unsigned column = left + 1;
     int at, most = bottom / 3 < 1 ? 1 : bottom / 3 > INPUT_ROWS_MAX ? INPUT_ROWS_MAX : bottom / 3;
-    const char *prompt = chat->mode == WP_CHAT_FIND ? "find" : name ? "to" : prompts[chat->lane];
+    const char *prompt = chat->mode == WP_CHAT_FIND ? "search" : name ? "to" : prompts[chat->lane];
     column += (unsigned)strlen(prompt) + 2;
     unsigned wide = canvas->columns > column + 2 ? canvas->columns - column - 1 : 2;
     int count = input_rows(&chat->edit, wide, most, rows, &at);
@@ -382,25 +392,24 @@ static bool unseen_say(const struct wp_chat *chat, bool *ret_stat, char *ret_tex
 
 static void hint_draw(const struct wp_chat *chat, struct wp_canvas *canvas, unsigned left, int row)
 {
-    static const char *const hints[] = {[WP_CHAT_LIST] = "Enter opens  n new  / finds  d deletes  q ends",
-        [WP_CHAT_TALK] = "Enter sends  Tab urgent  PgUp older  Esc chats  Ctrl-C ends",
-        [WP_CHAT_NAME] = "Enter opens  Tab completes  Esc back",
-        [WP_CHAT_FIND] = "Enter finds it in all conversations  Esc back"};
-    static const char *const lanes[] = {[WP_CHAT_ROUTINE] = "Tab urgent  Esc chats  Ctrl-C ends",
-        [WP_CHAT_URGENT] = "Enter sends it before routine messages  Tab STAT",
-        [WP_CHAT_STAT] = "Enter sends it before all others, and it rings  Tab routine"};
+    static const char *const hints[] = {[WP_CHAT_LIST] = "Enter open  n new  / search  d delete  q quit",
+        [WP_CHAT_TALK] = "Enter send  Tab urgent  PgUp older  Esc chats  Ctrl-C quit",
+        [WP_CHAT_NAME] = "Enter open  Tab complete  Esc back",
+        [WP_CHAT_FIND] = "Enter search all chats  Esc back"};
+    static const char *const lanes[] = {[WP_CHAT_ROUTINE] = "Tab urgent  Esc chats  Ctrl-C quit",
+        [WP_CHAT_URGENT] = "Enter send as urgent  Tab STAT",
+        [WP_CHAT_STAT] = "Enter send with STAT alert  Tab routine"};
     char unseen[64];
     bool stat = false;
     unsigned column = left + 1;
     bool small = chat->mode == WP_CHAT_TALK && canvas->columns - left <= strlen(hints[WP_CHAT_TALK]);
     bool lane = small || (chat->mode == WP_CHAT_TALK && chat->lane != WP_CHAT_ROUTINE);
-    const char *text = chat->notice[0] ? chat->notice : lane ? lanes[chat->lane] : hints[chat->mode];
-    text = chat->found && chat->mode == WP_CHAT_LIST && !chat->notice[0] ? "Enter opens  / finds  Esc chats"
-                                                                         : text;
-    if (!chat->notice[0] && chat->mode == WP_CHAT_TALK) {
+    const char *text = lane ? lanes[chat->lane] : hints[chat->mode];
+    text = chat->found && chat->mode == WP_CHAT_LIST ? "Enter open  / search  Esc chats" : text;
+    if (chat->mode == WP_CHAT_TALK) {
         const json_t *last = json_array_get(chat->messages, json_array_size(chat->messages) - 1);
         bool some = unseen_say(chat, &stat, unseen, sizeof unseen), end = chat->scroll == 0;
-        text = end && !stat && wp_show_kept(last) ? "Ctrl-Y sends it unencrypted, now and from then on"
+        text = end && !stat && wp_show_kept(last) ? "Ctrl-Y send unencrypted from now on"
                : some                             ? unseen
                : end                              ? text
                                                   : "PgUp older  PgDn newer";
@@ -408,13 +417,10 @@ static void hint_draw(const struct wp_chat *chat, struct wp_canvas *canvas, unsi
     if (stat) {
         column = wp_canvas_say(canvas, row, column, canvas->columns, WP_LOOK_STAT, " STAT ") + 1;
     }
-    char *clean = wp_text_clean(text, strlen(text), false);
-    wp_canvas_say(canvas, row, column, canvas->columns,
-        chat->notice[0] ? WP_LOOK_FAILED
-        : stat          ? WP_LOOK_STRONG
-                        : WP_LOOK_FAINT,
-        clean ? clean : "");
-    free(clean);
+    if (text == hints[WP_CHAT_LIST] && column + strlen(text) > canvas->columns) {
+        text = strstr(text, "n new");
+    }
+    wp_canvas_say(canvas, row, column, canvas->columns, stat ? WP_LOOK_STRONG : WP_LOOK_FAINT, text);
 }
 
 void wp_chat_draw(struct wp_chat *chat, struct wp_canvas *canvas, uint64_t now_ms)
@@ -423,7 +429,11 @@ void wp_chat_draw(struct wp_chat *chat, struct wp_canvas *canvas, uint64_t now_m
     struct wp_area area = {.top = head_draw(chat, canvas, now_ms), .right = canvas->columns};
     bool beside = chat->mode == WP_CHAT_TALK && canvas->columns >= BESIDE_COLUMNS;
     unsigned left = beside ? LIST_COLUMNS + 1 : 0;
-    int hint = bottom > 6 || chat->notice[0] ? --bottom : -1;
+    char *clean = wp_text_clean(chat->notice, strlen(chat->notice), false);
+    const char *notice = clean ? clean : "";
+    int notice_rows =
+        wrap(NULL, 0, bottom < 8 ? 1 : bottom / 4, left + 1, canvas->columns, WP_LOOK_FAILED, notice);
+    bottom -= notice_rows ? notice_rows : bottom > 6;
     if (beside) {
         struct wp_area list = {area.top, (int)canvas->rows, 0, LIST_COLUMNS};
         list_draw(chat, canvas, &list, now_ms);
@@ -441,5 +451,8 @@ void wp_chat_draw(struct wp_chat *chat, struct wp_canvas *canvas, uint64_t now_m
         area.right = canvas->columns;
         list_draw(chat, canvas, &area, now_ms);
     }
-    hint_draw(chat, canvas, left, hint); /* scrolling changes it */
+    if (wrap(canvas, bottom, notice_rows, left + 1, canvas->columns, WP_LOOK_FAILED, notice) == 0) {
+        hint_draw(chat, canvas, left, bottom); /* scrolling changes it */
+    }
+    free(clean);
 }

@@ -40,7 +40,7 @@ void wp_chat_found(struct wp_chat *chat, const json_t *answer)
     size_t i;
     wp_chat_find_end(chat);
     if (json_array_size(messages) == 0) {
-        snprintf(chat->notice, sizeof chat->notice, "nothing found");
+        snprintf(chat->notice, sizeof chat->notice, "no messages found");
         return;
     }
     chat->found = json_array();

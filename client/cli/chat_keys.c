@@ -75,7 +75,7 @@ static void talk_key(struct wp_chat *chat, uint32_t key)
     default:
         if (!wp_edit_key(&chat->edit, key) && chat->edit.size >= WP_EDIT_SIZE_MAX - 4) {
             snprintf(chat->notice, sizeof chat->notice,
-                "a message has at most %u bytes; send this one and go on in the next", WP_EDIT_SIZE_MAX);
+                "message limit reached (%u bytes); send it and continue in a new one", WP_EDIT_SIZE_MAX);
         }
         if (chat->edit.size == 0) {
             json_object_del(chat->drafts, chat->name);
@@ -89,7 +89,7 @@ static void delete_ask(struct wp_chat *chat)
     const char *name = wp_json_text(json_array_get(chat->chats, chat->chosen), "chat");
     if (name[0] && !chat->found) {
         snprintf(chat->doomed, sizeof chat->doomed, "%s", name);
-        snprintf(chat->notice, sizeof chat->notice, "Ctrl-Y deletes the conversation with %s, Esc keeps it",
+        snprintf(chat->notice, sizeof chat->notice, "Ctrl-Y delete chat with %s  Esc cancel",
             name + (name[0] == '@'));
     }
 }
@@ -141,8 +141,8 @@ static void list_key(struct wp_chat *chat, uint32_t key)
         }
         break;
     default:
-        snprintf(chat->notice, sizeof chat->notice,
-            "choose with the arrows and Enter; n new, / finds, d deletes, q ends");
+        snprintf(
+            chat->notice, sizeof chat->notice, "use the arrow keys and Enter to open a chat, or q to quit");
     }
 }
 
@@ -182,7 +182,7 @@ static void name_key(struct wp_chat *chat, uint32_t key)
         wp_chat_open(chat, name);
     } else {
         snprintf(chat->notice, sizeof chat->notice,
-            "names have letters a-z, digits, . _ -: bob, or #icu for a team");
+            "not a valid name: use a-z, 0-9 and . _ - (bob, or #icu for a team)");
     }
 }
 

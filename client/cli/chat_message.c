@@ -93,12 +93,12 @@ static void above(struct pen *pen, const json_t *message, const json_t *previous
     char text[256];
     const char *from = wp_json_text(message, "from");
     if (wp_json_true(message, "missing")) {
-        snprintf(text, sizeof text, "! A message of %s before this one did not come: ask what it was", from);
+        snprintf(text, sizeof text, "! An earlier message is missing. Ask %s to resend it.", from);
         warning(pen, text);
     }
     if (wp_json_true(message, "changed")) {
         snprintf(text, sizeof text,
-            "! keys changed: %s has a new device. Compare the safety number: wardpost verify %s", from, from);
+            "! Safety number changed: %s has a new device. To check it, run: wardpost verify %s", from, from);
         warning(pen, text);
     }
 }

@@ -11,16 +11,16 @@
 
 /* Exit codes of `wardpost` (sysexits.h), part of its interface: X(name, number, meaning). */
 #define WP_EXIT_TABLE(X)                                                                                     \
-    X(WP_EXIT_OK, 0, "done")                                                                                 \
-    X(WP_EXIT_USAGE, 64, "wrong options or arguments")                                                       \
-    X(WP_EXIT_REFUSED, 65, "refused for good, or expired")                                                   \
-    X(WP_EXIT_MISSING, 66, "there is no such message, person or conversation")                               \
-    X(WP_EXIT_UNAVAILABLE, 69, "no answer in time: the outcome of a send is unknown")                        \
-    X(WP_EXIT_SOFTWARE, 70, "a fault of this program")                                                       \
-    X(WP_EXIT_IO, 74, "input or output failed")                                                              \
-    X(WP_EXIT_TEMPORARY, 75, "not now; the same may work later")                                             \
-    X(WP_EXIT_DENIED, 77, "wrong PIN or secret, locked, or not vouched for")                                 \
-    X(WP_EXIT_CONFIG, 78, "no device is enrolled here, or the configuration is wrong")
+    X(WP_EXIT_OK, 0, "success")                                                                              \
+    X(WP_EXIT_USAGE, 64, "invalid options or arguments")                                                     \
+    X(WP_EXIT_REFUSED, 65, "permanently rejected, or expired")                                               \
+    X(WP_EXIT_MISSING, 66, "message, person or conversation not found")                                      \
+    X(WP_EXIT_UNAVAILABLE, 69, "unavailable or timed out; a message may or may not have been sent")          \
+    X(WP_EXIT_SOFTWARE, 70, "internal error")                                                                \
+    X(WP_EXIT_IO, 74, "input or output error")                                                               \
+    X(WP_EXIT_TEMPORARY, 75, "temporary failure; try again later")                                           \
+    X(WP_EXIT_DENIED, 77, "wrong PIN or secret, device locked, or certificate not trusted")                  \
+    X(WP_EXIT_CONFIG, 78, "this device is not enrolled, or the configuration is invalid")
 
 enum wp_exit {
 #define X(name, number, meaning) name = number,

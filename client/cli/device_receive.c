@@ -101,7 +101,7 @@ static void message_take(struct receive_run *run, const struct wp_connection_mes
         run->shown++;
     }
     if (error) {
-        fprintf(stderr, "wardpost: cannot keep the message: %s; it stays queued\n", wp_error_text(error));
+        fprintf(stderr, "wardpost: cannot save the message: %s; it remains queued\n", wp_error_text(error));
         run_end(run, WP_EXIT_IO);
         return;
     }
@@ -145,7 +145,7 @@ int wp_receipt_print(const struct wp_command *command, const struct wp_connectio
 static void receipt_take(struct receive_run *run, const struct wp_connection_receipt *receipt)
 {
     if (wp_receipt_print(run->command, receipt)) {
-        fprintf(stderr, "wardpost: cannot write; the receipt stays queued\n");
+        fprintf(stderr, "wardpost: cannot write the output; the receipt remains queued\n");
         run_end(run, WP_EXIT_IO);
         return;
     }
@@ -165,7 +165,7 @@ static void quiet_due(uv_timer_t *timer)
 static void timed_out(uv_timer_t *timer)
 {
     struct receive_run *run = timer->data;
-    fprintf(stderr, "wardpost: no gateway reached in time%s%s\n", run->offline_why[0] ? ": " : "",
+    fprintf(stderr, "wardpost: timed out connecting to a gateway%s%s\n", run->offline_why[0] ? ": " : "",
         run->offline_why);
     run_end(run, WP_EXIT_UNAVAILABLE);
 }
@@ -197,8 +197,8 @@ static void device_event(void *context, const struct wp_connection_event *event)
         break;
     case WP_CONNECTION_SUBSCRIBED:
         if (event->code >= 0x80) {
-            fprintf(stderr, "wardpost: the %s refused: %s\n", run->receipts ? "receipts are" : "inbox is",
-                wp_mqtt_reason_text(event->code));
+            fprintf(stderr, "wardpost: cannot subscribe to %s: %s\n",
+                run->receipts ? "receipts" : "the inbox", wp_mqtt_reason_text(event->code));
             run_end(run, WP_EXIT_REFUSED);
             return;
         }
@@ -206,7 +206,7 @@ static void device_event(void *context, const struct wp_connection_event *event)
         if (run->until_empty) {
             uv_timer_start(&run->timer, quiet_due, QUIET_MS, 0);
         } else if (!run->command->json) {
-            fprintf(stderr, "listening as %s, Ctrl-C ends\n", run->command->profile.username);
+            fprintf(stderr, "listening as %s; press Ctrl-C to quit\n", run->command->profile.username);
         }
         break;
     case WP_CONNECTION_RECEIPT:
@@ -230,7 +230,7 @@ static void device_event(void *context, const struct wp_connection_event *event)
     }
     case WP_CONNECTION_DOWN:
         if (event->code == WP_MQTT_RC_TAKEN_OVER) {
-            fprintf(stderr, "wardpost: another program attached as %s\n", run->command->profile.username);
+            fprintf(stderr, "wardpost: another program connected as %s\n", run->command->profile.username);
             run_end(run, WP_EXIT_TEMPORARY);
         }
         break;
@@ -274,7 +274,8 @@ static int seen_open(struct receive_run *run)
     }
     int error = wp_seen_open(path, &run->seen);
     if (error == WP_E_BUSY) {
-        fprintf(stderr, "wardpost: another wardpost is receiving as %s\n", run->command->profile.username);
+        fprintf(stderr, "wardpost: another wardpost process is already receiving as %s\n",
+            run->command->profile.username);
     } else if (error) {
         fprintf(stderr, "wardpost: cannot use \"%s\": %s\n", path, wp_error_text(error));
     }

@@ -49,7 +49,7 @@ static void accepted_print(const struct send_run *run)
         putchar('\n');
         json_decref(row);
     } else {
-        printf("accepted %s for %s in %.1f ms (safe on disk)\n", id, run->recipient, elapsed_ms);
+        printf("accepted %s for %s in %.1f ms (stored on disk)\n", id, run->recipient, elapsed_ms);
     }
     fflush(stdout); /* with --wait somebody may read it long before the end */
 }
@@ -78,7 +78,7 @@ static void published(struct send_run *run, const struct wp_connection_event *ev
         }
         return;
     }
-    fprintf(stderr, "wardpost: not accepted by \"%s\": %s%s%.*s\n", run->recipient,
+    fprintf(stderr, "wardpost: the message to \"%s\" was rejected: %s%s%.*s\n", run->recipient,
         wp_mqtt_reason_text(event->code), event->text.size ? ": " : "", (int)event->text.size,
         event->text.size ? (const char *)event->text.data : "");
     run_end(run, refusal_exit(event->code));
@@ -189,12 +189,11 @@ static void timed_out(uv_timer_t *timer)
     }
     if (run->submitted) {
         fprintf(stderr,
-            "wardpost: no answer in time; whether the message was accepted is unknown: send again with --id "
-            "%s, it is "
-            "delivered once\n",
+            "wardpost: timed out; the message may or may not have been accepted. To retry without creating a "
+            "duplicate, add --id %s\n",
             id);
     } else {
-        fprintf(stderr, "wardpost: no gateway reached in time%s%s\n", run->offline_why[0] ? ": " : "",
+        fprintf(stderr, "wardpost: timed out connecting to a gateway%s%s\n", run->offline_why[0] ? ": " : "",
             run->offline_why);
     }
     run_end(run, WP_EXIT_UNAVAILABLE);
@@ -211,7 +210,7 @@ int wp_command_send(const struct wp_command *command)
     }
     if (!wp_address_valid(recipient)) {
         fprintf(stderr,
-            "wardpost: send needs a recipient (a user name like \"bob\"); see wardpost send --help\n");
+            "wardpost: send needs a recipient (a username such as \"bob\"); see wardpost send --help\n");
         return WP_EXIT_USAGE;
     }
     struct send_run run = {.command = command,

@@ -1,7 +1,9 @@
 /* --help. Its form is that of all programs, which tools/manual.py reads to make manual pages and completion:
  * a heading stands at the margin, an entry two columns in, its text after two spaces or more, an example
  * below it. */
+#include <ctype.h>
 #include <stdio.h>
+#include <string.h>
 
 #include "client/cli/verbs.h"
 
@@ -13,7 +15,7 @@ static void options_print(const char *heading, unsigned set)
         if (row->verbs & set) {
             snprintf(left, sizeof left, "--%s%s%s", row->option.name, row->argument ? " " : "",
                 row->argument ? row->argument : "");
-            printf("  %-22s  %s\n", left, row->help);
+            printf("  %-19s  %s\n", left, row->help);
         }
     }
 }
@@ -27,7 +29,8 @@ static void verbs_print(void)
             if (verb->group == group) {
                 snprintf(
                     left, sizeof left, "%s%s%s", verb->name, verb->arguments[0] ? " " : "", verb->arguments);
-                printf("  %-22s  %s\n                            %s\n", left, verb->help, verb->example);
+                printf("  %-19s  %.*s\n%25s%s\n", left, (int)strcspn(verb->help, "\n"), verb->help, "",
+                    verb->example);
             }
         }
     }
@@ -36,17 +39,19 @@ static void verbs_print(void)
 void wp_help_print(const struct wp_verb *verb)
 {
     if (verb) {
-        printf("Usage: wardpost %s%s%s [OPTION]...\n\n%s.\n\nExample\n  %s\n", verb->name,
-            verb->arguments[0] ? " " : "", verb->arguments, verb->help, verb->example);
+        const char *details = strchrnul(verb->help, '\n');
+        printf("Usage: wardpost %s%s%s [OPTION]...\n\n%c%.*s.%s\n\nExample\n  %s\n", verb->name,
+            verb->arguments[0] ? " " : "", verb->arguments, toupper((unsigned char)verb->help[0]),
+            (int)(details - verb->help - 1), verb->help + 1, details, verb->example);
         options_print("Options", verb->options | WP_FOR_ALL);
     } else {
-        printf("Usage: wardpost VERB [OPTION]...\n\nMessages to people and teams, readable by them and by "
-               "nobody else.\n");
+        printf("Usage: wardpost COMMAND [OPTION]...\n\nSend end-to-end encrypted messages to people and "
+               "teams.\n");
         verbs_print();
-        options_print("Options of every verb (wardpost VERB --help has the others)", WP_FOR_ALL);
+        options_print("Options for all commands (see wardpost COMMAND --help for more)", WP_FOR_ALL);
     }
     if (verb && verb->secret) {
-        options_print("Options of a device with a secret", WP_FOR_SECRET);
+        options_print("Options for devices that use a secret", WP_FOR_SECRET);
     }
     printf("\nExit status\n");
 #define X(name, number, meaning) printf("  %-2d  %s\n", number, meaning);

@@ -128,8 +128,8 @@ int wp_chat_name(const struct wp_command *command, char ret_chat[WP_NAME_SIZE_MA
     snprintf(name, sizeof name, "%s", word);
     wp_address_lower(name);
     if (!wp_address_valid(name)) {
-        fprintf(stderr, "wardpost: %s%s%s; names have letters a-z, digits, . _ -: bob, or --team icu\n",
-            word[0] ? "no such name: \"" : "say to whom or with whom", word, word[0] ? "\"" : "");
+        fprintf(stderr, "wardpost: \"%s\" is not a valid %s: use only a-z, 0-9 and . _ -\n", word,
+            mark == '#' ? "team name" : "username");
         return WP_EXIT_USAGE;
     }
     snprintf(ret_chat, WP_NAME_SIZE_MAX + 2, "%c%.*s", mark, (int)WP_NAME_SIZE_MAX, name);
@@ -176,8 +176,8 @@ void wp_message_print(const struct wp_command *command, const json_t *message)
     wp_show_status(message, status, sizeof status);
     wp_show_failure(message, failure, sizeof failure);
     const char *marks[] = {status, sealing, failure,
-        wp_json_true(message, "changed") ? "keys changed: wardpost verify" : "",
-        wp_json_true(message, "missing") ? "one before it did not come: ask what it was" : ""};
+        wp_json_true(message, "changed") ? "safety number changed: run wardpost verify" : "",
+        wp_json_true(message, "missing") ? "an earlier message is missing" : ""};
     for (size_t i = 0; i < sizeof marks / sizeof marks[0]; i++) {
         printf("%s%s%s", marks[i][0] ? "  [" : "", marks[i], marks[i][0] ? "]" : "");
     }

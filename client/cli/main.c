@@ -32,7 +32,8 @@ static int number_parse(const char *name, const char *text, uint32_t highest, ui
     char *end;
     unsigned long value = strtoul(text, &end, 10);
     if (text[0] < '0' || text[0] > '9' || *end != '\0' || value == 0 || value > highest) {
-        fprintf(stderr, "wardpost: --%s \"%s\" is no number from 1 to %u\n", name, text, highest);
+        fprintf(
+            stderr, "wardpost: invalid --%s \"%s\": expected a number from 1 to %u\n", name, text, highest);
         return WP_E_INVALID;
     }
     *ret_value = (uint32_t)value;
@@ -47,7 +48,7 @@ static int lane_parse(const char *text, Wp__Lane *ret_lane)
             return WP_OK;
         }
     }
-    fprintf(stderr, "wardpost: --lane \"%s\" is none of stat, urgent, routine\n", text);
+    fprintf(stderr, "wardpost: invalid --lane \"%s\": expected stat, urgent or routine\n", text);
     return WP_E_INVALID;
 }
 
@@ -56,7 +57,7 @@ static int id_parse(const char *text, struct wp_command *command)
     command->has_id =
         wp_uuid_parse(wp_slice(text, strlen(text)), command->id) == WP_OK && wp_uuid7_valid(command->id);
     if (!command->has_id) {
-        fprintf(stderr, "wardpost: --id \"%s\" is no UUID of version 7\n", text);
+        fprintf(stderr, "wardpost: invalid --id \"%s\": expected a version 7 UUID\n", text);
     }
     return command->has_id ? WP_OK : WP_E_INVALID;
 }
@@ -65,7 +66,7 @@ static int output_parse(const char *text, struct wp_command *command)
 {
     command->json = strcmp(text, "json") == 0;
     if (!command->json && strcmp(text, "table") != 0) {
-        fprintf(stderr, "wardpost: -o \"%s\" is none of table, json\n", text);
+        fprintf(stderr, "wardpost: invalid -o \"%s\": expected table or json\n", text);
         return WP_E_INVALID;
     }
     return WP_OK;
@@ -75,7 +76,7 @@ static int gateway_parse(const char *text, struct wp_command *command)
 {
     int error = wp_profile_gateway_add(&command->profile, text);
     if (error) {
-        fprintf(stderr, "wardpost: --gateway \"%s\" is no HOST:PORT\n", text);
+        fprintf(stderr, "wardpost: invalid --gateway \"%s\": expected HOST:PORT\n", text);
     }
     return error;
 }
@@ -178,7 +179,7 @@ static int profile_fill(struct arguments *arguments, char *text, size_t text_siz
     snprintf(profile->seen_path, sizeof profile->seen_path, "%s",
         arguments->seen_file ? arguments->seen_file : "");
     if (!arguments->secret_file) {
-        snprintf(text, text_size, "--gateway needs --secret-file FILE");
+        snprintf(text, text_size, "--gateway requires --secret-file FILE");
         return WP_E_INVALID;
     }
     return wp_profile_secret_load(arguments->secret_file, profile, text, text_size);
@@ -226,15 +227,14 @@ static int verb_check(const struct wp_verb *verb, const struct arguments *argume
     int count = arguments->command.argument_count;
     for (size_t i = 0; wp_options[i].option.name; i++) {
         if (arguments->seen[i] && !(wp_options[i].verbs & taken)) {
-            fprintf(stderr, "wardpost: %s takes no --%s; see wardpost %s --help\n", verb->name,
+            fprintf(stderr, "wardpost: %s does not accept --%s; see wardpost %s --help\n", verb->name,
                 wp_options[i].option.name, verb->name);
             return WP_EXIT_USAGE;
         }
     }
     bool nobody = (verb->options & WP_FOR_TEAM) && !arguments->command.team && count == 0;
     if (nobody || count < verb->least || (verb->most >= 0 && count > verb->most)) {
-        fprintf(stderr, "wardpost: it is: wardpost %s %s, for example: %s\n", verb->name, verb->arguments,
-            verb->example);
+        fprintf(stderr, "Usage: wardpost %s %s\nExample: %s\n", verb->name, verb->arguments, verb->example);
         return WP_EXIT_USAGE;
     }
     return WP_EXIT_OK;
@@ -254,11 +254,11 @@ static int secret_run(const struct wp_verb *verb, struct arguments *arguments)
 static int person_run(const struct wp_verb *verb, struct arguments *arguments)
 {
     if (!verb->person || arguments->command.profile.gateway_count > 0) {
-        fprintf(stderr, "wardpost: say which device: --as USER/DEVICE\n");
+        fprintf(stderr, "wardpost: specify a device with --as USER/DEVICE\n");
         return WP_EXIT_USAGE;
     }
     if (wp_talk_home(arguments->home, arguments->command.home) != WP_OK) {
-        fprintf(stderr, "wardpost: no home directory is known, or its path is too long; say --home DIR\n");
+        fprintf(stderr, "wardpost: the data folder is not set or its path is too long; use --home DIR\n");
         return WP_EXIT_USAGE;
     }
     return verb->person(&arguments->command);
@@ -301,7 +301,8 @@ int main(int argc, char **argv)
     }
     if (!verb) {
         fprintf(stderr,
-            "wardpost: there is no \"%s\"; did you mean wardpost %s? All verbs: wardpost --help\n",
+            "wardpost: unknown command \"%s\"; did you mean wardpost %s?\nFor a list of commands, run: "
+            "wardpost --help\n",
             argv[optind], verb_guess(argv[optind]));
         return WP_EXIT_USAGE;
     }
@@ -312,7 +313,7 @@ int main(int argc, char **argv)
         return exit_code;
     }
     if (sodium_init() < 0 || wp_text_init() != WP_OK) {
-        fprintf(stderr, "wardpost: libsodium or the locale C.UTF-8 does not start\n");
+        fprintf(stderr, "wardpost: cannot initialize libsodium or the C.UTF-8 locale\n");
         return WP_EXIT_SOFTWARE;
     }
     json_set_alloc_funcs(malloc, memory_wipe);

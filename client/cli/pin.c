@@ -21,7 +21,7 @@ static int script_read(const char *number, char ret_pin[WP_PIN_SIZE_MAX + 1])
         setenv("WARDPOST_PIN_FD", name, 1);
     }
     if (error) {
-        fprintf(stderr, "wardpost: WARDPOST_PIN_FD names no descriptor with a PIN of 1 to %u bytes a line\n",
+        fprintf(stderr, "wardpost: cannot read a PIN (one line of 1 to %u bytes) from WARDPOST_PIN_FD\n",
             WP_PIN_SIZE_MAX);
     }
     return error ? WP_E_INVALID : WP_OK;
@@ -63,8 +63,8 @@ int wp_pin_read(const char *prompt, char ret_pin[WP_PIN_SIZE_MAX + 1])
     }
     int terminal = open("/dev/tty", O_RDWR | O_CLOEXEC | O_NOCTTY);
     if (terminal < 0 || tcgetattr(terminal, &before) != 0) {
-        fprintf(stderr, "wardpost: a PIN is needed and there is no terminal; give it with WARDPOST_PIN_FD=3 "
-                        "and 3<FILE\n");
+        fprintf(stderr,
+            "wardpost: cannot ask for the PIN without a terminal; use WARDPOST_PIN_FD=3 and 3<FILE\n");
         if (terminal >= 0) {
             close(terminal);
         }
@@ -82,7 +82,7 @@ int wp_pin_read(const char *prompt, char ret_pin[WP_PIN_SIZE_MAX + 1])
     close(terminal);
     if (error) {
         explicit_bzero(ret_pin, WP_PIN_SIZE_MAX + 1);
-        fprintf(stderr, "wardpost: no PIN given\n");
+        fprintf(stderr, "wardpost: no PIN entered\n");
     }
     return error;
 }
@@ -94,9 +94,9 @@ int wp_pin_new(char ret_pin[WP_PIN_SIZE_MAX + 1])
     if (error || getenv("WARDPOST_PIN_FD")) {
         return error;
     }
-    error = wp_pin_read("The same again: ", again);
+    error = wp_pin_read("Confirm PIN: ", again);
     if (!error && strcmp(again, ret_pin) != 0) {
-        fprintf(stderr, "wardpost: the two were different; nothing was changed\n");
+        fprintf(stderr, "wardpost: the PINs do not match; nothing was changed\n");
         error = WP_E_INVALID;
     }
     explicit_bzero(again, sizeof again);

@@ -76,13 +76,14 @@ int wp_screen_open(void)
 {
     const char *kind = getenv("TERM");
     if (!isatty(STDIN_FILENO) || !isatty(STDOUT_FILENO)) {
-        fprintf(stderr, "wardpost: chat needs a terminal; scripts use: wardpost send, wardpost listen\n");
+        fprintf(
+            stderr, "wardpost: chat needs a terminal; in scripts, use wardpost send or wardpost listen\n");
         return WP_E_CONFIG;
     }
     size_source_choose();
     screen = newterm(NULL, stdout, stdin);
     if (!screen) {
-        fprintf(stderr, "wardpost: the terminal \"%s\" is not known here; try: TERM=xterm wardpost chat\n",
+        fprintf(stderr, "wardpost: unknown terminal type \"%s\"; try: TERM=xterm wardpost chat\n",
             kind ? kind : "");
         return WP_E_CONFIG;
     }

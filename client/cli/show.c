@@ -59,7 +59,7 @@ static struct reach reach_count(const json_t *message)
 void wp_show_status(const json_t *message, char *ret_text, size_t text_size)
 {
     static const char *const rows[][2] = {
-        {"waiting", "waiting"}, {"sent", "✓ sent"}, {"delivered", "✓✓ delivered"}, {"read", "✓✓ read"}};
+        {"waiting", "queued"}, {"sent", "✓ sent"}, {"delivered", "✓✓ delivered"}, {"read", "✓✓ read"}};
     const char *state = wp_json_text(message, "state");
     struct reach reach = reach_count(message);
     ret_text[0] = '\0';
@@ -84,10 +84,10 @@ static const char *advice(const char *slug)
 {
     static const char *const rows[][2] = {
         {"unknown-recipient", "check the name"},
-        {"mailbox-full", "send it again later, or call"},
+        {"mailbox-full", "try again later, or call"},
         {"denied", "ask your administrator"},
-        {"body-too-large", "send it in parts"},
-        {"rate", "send it again in a minute"},
+        {"body-too-large", "split it into shorter messages"},
+        {"rate", "try again in a minute"},
         {"untrusted", "tell your administrator"},
         {"stale-devices", "tell your administrator"},
     };
@@ -129,8 +129,8 @@ void wp_show_failure(const json_t *message, char *ret_text, size_t text_size)
         const char *name = wp_json_text(message, "chat");
         name += name[0] == '@';
         snprintf(ret_text, text_size,
-            "✗ not sent: %s cannot read encrypted messages, so others could read it. If %s is a person, tell "
-            "your administrator",
+            "✗ not sent: %s cannot read encrypted messages, and others could read an unencrypted one. If %s "
+            "is a person, tell your administrator",
             name, name);
     } else if (strcmp(state, "refused") == 0) {
         char *clean = wp_text_clean(reason, strlen(reason), false);
@@ -138,7 +138,7 @@ void wp_show_failure(const json_t *message, char *ret_text, size_t text_size)
             clean ? clean : "", advice(wp_json_text(message, "error")));
         free(clean);
     } else if (strcmp(state, "expired") == 0) {
-        snprintf(ret_text, text_size, "✗ not delivered in time; send it again, or call");
+        snprintf(ret_text, text_size, "✗ expired before delivery; send it again, or call");
     } else if (reach.failed == 1) {
         snprintf(ret_text, text_size, "✗ not delivered to %s%s", reach.first_failed,
             wp_show_kept(message) ? ", who cannot read encrypted messages" : "");
@@ -152,13 +152,13 @@ const char *wp_show_sealing(const json_t *message)
 {
     const char *sealing = wp_json_text(message, "sealing");
     return strcmp(sealing, "plain") == 0     ? "not encrypted"
-           : strcmp(sealing, "gateway") == 0 ? "sealed on the way"
+           : strcmp(sealing, "gateway") == 0 ? "automated message"
                                              : "";
 }
 
 char *wp_show_text(const json_t *message, bool lines)
 {
-    static const char closed[] = "(this device cannot open the message; ask the sender to send it again)";
+    static const char closed[] = "(this message could not be decrypted; ask the sender to send it again)";
     const json_t *text = json_object_get(message, "text");
     if (strcmp(wp_json_text(message, "state"), "unreadable") == 0) {
         return strdup(closed);
@@ -202,11 +202,15 @@ void wp_show_offline(const json_t *state, uint64_t now_ms, char *ret_text, size_
         wp_show_when((uint64_t)wp_json_number(state, "since"), now_ms, when, sizeof when);
     }
     if (waiting > 0) {
-        snprintf(
-            wait, sizeof wait, ", %lld message%s", (long long)waiting, waiting == 1 ? " waits" : "s wait");
+        snprintf(wait, sizeof wait, ", %lld message%s queued", (long long)waiting, waiting == 1 ? "" : "s");
     }
     char *clean = wp_text_clean(why, strlen(why), false);
-    snprintf(ret_text, text_size, "offline%s%s%s%s%s%s", when[0] ? " since " : "", when, wait,
-        clean && clean[0] ? " (" : "", clean ? clean : "", clean && clean[0] ? ")" : "");
+    char cause[256] = "";
+    if (clean && clean[0]) {
+        clean[0] = clean[0] >= 'a' && clean[0] <= 'z' ? (char)(clean[0] - 'a' + 'A') : clean[0];
+        snprintf(cause, sizeof cause, " %s.", clean);
+    }
+    snprintf(ret_text, text_size, "offline%s%s%s.%s%s", when[0] ? " since " : "", when, wait, cause,
+        wp_json_true(state, "locked") ? "" : " If it is urgent, call.");
     free(clean);
 }

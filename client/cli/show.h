@@ -14,7 +14,7 @@ const char *wp_json_text(const json_t *object, const char *name);
 json_int_t wp_json_number(const json_t *object, const char *name);
 bool wp_json_true(const json_t *object, const char *name);
 
-/* How far an own message came: "waiting", "✓ sent", "✓✓ delivered", "✓✓ read", to a team "✓✓ read by 2 of 5";
+/* How far an own message came: "queued", "✓ sent", "✓✓ delivered", "✓✓ read", to a team "✓✓ read by 2 of 5";
  * empty for messages of others and for those that failed. */
 void wp_show_status(const json_t *message, char *ret_text, size_t text_size);
 

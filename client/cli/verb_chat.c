@@ -154,7 +154,7 @@ static int sends_serve(struct wp_talk *talk, struct wp_chat *chat)
 {
     int late = WP_OK;
     for (json_t *request; (request = wp_chat_request(chat)); json_decref(request)) {
-        char text[1024] = "the agent of this device ended";
+        char text[1024] = "the background agent stopped";
         if (strcmp(wp_json_text(request, "do"), "send") != 0) {
             continue;
         }
@@ -162,7 +162,7 @@ static int sends_serve(struct wp_talk *talk, struct wp_chat *chat)
         if (error == WP_E_TIMEOUT) {
             late = error;
             fprintf(stderr,
-                "wardpost: no answer: the message to %s%s may still leave; look before you write it again\n",
+                "wardpost: no response; the message to %s%s may still be sent, so check before resending\n",
                 wp_json_text(request, "to"), wp_json_text(request, "team"));
         } else if (error) {
             wp_chat_answer(chat, request, error, text, NULL);
@@ -227,8 +227,9 @@ int wp_person_chat(const struct wp_command *command)
         fprintf(stderr, "wardpost: %s\n", why);
     } else if (error) {
         fprintf(stderr, "wardpost: %s\n",
-            error == WP_E_CLOSED ? "the agent of this device ended and does not start again: wardpost status"
-                                 : wp_error_text(error));
+            error == WP_E_CLOSED
+                ? "the background agent stopped and could not be restarted; run: wardpost status"
+                : wp_error_text(error));
     }
     wp_chat_destroy(&chat);
     wp_canvas_free(&canvas);

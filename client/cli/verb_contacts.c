@@ -43,12 +43,12 @@ int wp_person_contacts(const struct wp_command *command)
         }
         size_t devices = json_array_size(json_object_get(contact, "devices"));
         printf("%-16s %zu device%s  %s\n", wp_json_text(contact, "user"), devices, devices == 1 ? " " : "s",
-            wp_json_true(contact, "changed")    ? "keys changed: wardpost verify"
+            wp_json_true(contact, "changed")    ? "safety number changed: run wardpost verify"
             : wp_json_true(contact, "verified") ? "verified"
                                                 : "not verified");
     }
     if (!exit_code && i == 0 && !command->json) {
-        fprintf(stderr, "no contacts yet; they come with the first message: wardpost chat bob\n");
+        fprintf(stderr, "no contacts yet; people are added when you exchange messages with them\n");
     }
     json_decref(answer);
     wp_talk_close(&talk);
@@ -78,7 +78,7 @@ static int numbers_compared(const struct wp_command *command, const char *user)
     if (command->json || !isatty(STDIN_FILENO)) {
         return -1;
     }
-    printf("Read it to %s, on the phone or in person. Is it the same there? [y/n] ", user);
+    printf("Compare it with %s, in person or by phone. Do the numbers match? [y/n] ", user);
     fflush(stdout);
     if (!fgets(answer, sizeof answer, stdin) || !strchr("yYnN", answer[0])) {
         return -1;
@@ -101,11 +101,12 @@ int wp_person_verify(const struct wp_command *command)
     const char *user = chat + 1;
     const json_t *contact = contact_find(answer, user);
     if (!exit_code && !contact) {
-        fprintf(stderr, "wardpost: no contact \"%s\" yet; write to them first: wardpost send %s hello\n",
-            user, user);
+        fprintf(stderr,
+            "wardpost: \"%s\" is not a contact yet; send a message first: wardpost send %s hello\n", user,
+            user);
         exit_code = WP_EXIT_MISSING;
     } else if (!exit_code && !command->json) {
-        printf("Safety number of you and %s:\n", user);
+        printf("Your safety number with %s:\n", user);
         safety_print(wp_json_text(contact, "safety"));
     }
     int same = exit_code ? -1 : numbers_compared(command, user);
@@ -120,7 +121,8 @@ int wp_person_verify(const struct wp_command *command)
         wp_json_line(changed ? changed : contact);
     } else if (!exit_code && same >= 0) {
         printf(same ? "%s is verified.\n"
-                    : "%s is not verified. Tell your administrator: somebody may read along.\n",
+                    : "%s is not verified. Someone else may be able to read your messages.\nTell your "
+                      "administrator.\n",
             user);
     }
     json_decref(changed);

@@ -21,7 +21,7 @@ static void state_print(const json_t *state)
         return; /* the cluster closed it, and the line above says why */
     }
     if (wp_json_true(state, "locked")) {
-        printf("locked; it opens with the next command that needs messages\n");
+        printf("locked; to unlock it, run: wardpost chat\n");
     } else {
         printf("%lld unread\n", (long long)wp_json_number(state, "unread"));
     }
@@ -35,7 +35,7 @@ static void state_print(const json_t *state)
         printf("; if one is not yours, tell your administrator\n");
     }
     if (!wp_json_true(state, "pin")) {
-        printf("no PIN protects this device: wardpost pin\n");
+        printf("no PIN is set; to set one, run: wardpost pin\n");
     }
 }
 
@@ -49,7 +49,9 @@ static void people_print(const json_t *message)
         if (wp_json_number(person, "time") > 0) {
             wp_show_when((uint64_t)wp_json_number(person, "time"), wp_clock_wall_ms(), when, sizeof when);
         }
-        printf("    %-16s %-10s %s\n", wp_json_text(person, "person"), wp_json_text(person, "state"), when);
+        const char *state = wp_json_text(person, "state");
+        printf("    %-16s %-10s %s\n", wp_json_text(person, "person"),
+            strcmp(state, "waiting") == 0 ? "queued" : state, when);
     }
 }
 
@@ -108,7 +110,7 @@ static int pin_change(struct wp_talk *talk, char first[WP_PIN_SIZE_MAX + 1], cha
     if (exit_code) {
         return exit_code;
     }
-    if (!script && set && wp_pin_read("PIN until now: ", first) != WP_OK) {
+    if (!script && set && wp_pin_read("Current PIN: ", first) != WP_OK) {
         return WP_EXIT_DENIED;
     }
     if (locked) {
@@ -119,8 +121,7 @@ static int pin_change(struct wp_talk *talk, char first[WP_PIN_SIZE_MAX + 1], cha
     }
     const char *old = set ? first : "", *fresh = set || !script ? second : first;
     if (!fresh[0]) {
-        fprintf(
-            stderr, "wardpost: WARDPOST_PIN_FD gives one PIN; a second line with the new one is missing\n");
+        fprintf(stderr, "wardpost: WARDPOST_PIN_FD must have a second line with the new PIN\n");
         return WP_EXIT_USAGE;
     }
     return wp_home_ask(talk, json_pack("{s:s, s:s, s:s}", "do", "pin", "old", old, "new", fresh), NULL);
@@ -138,7 +139,7 @@ int wp_person_pin(const struct wp_command *command)
     explicit_bzero(first, sizeof first);
     explicit_bzero(second, sizeof second);
     if (!exit_code) {
-        printf("The new PIN holds from now on. Nobody can tell it to you again.\n");
+        printf("Your new PIN is set. It cannot be recovered if you forget it.\n");
     }
     return exit_code;
 }
@@ -186,10 +187,10 @@ static int order(const struct wp_command *command, const char *verb, const char 
 
 int wp_person_lock(const struct wp_command *command)
 {
-    return order(command, "lock", "locked; until the PIN is given messages wait in the cluster, and nothing rings");
+    return order(command, "lock", "locked; you will not receive messages or alerts until you enter your PIN");
 }
 
 int wp_person_stop(const struct wp_command *command)
 {
-    return order(command, "stop", "stopped; the next command starts it again");
+    return order(command, "stop", "agent stopped; the next command starts it again");
 }

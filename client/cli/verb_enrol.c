@@ -48,7 +48,7 @@ int wp_person_enrol(const struct wp_command *command)
         return WP_EXIT_USAGE;
     }
     if (isatty(STDERR_FILENO)) {
-        fprintf(stderr, "connecting; without a network this ends after 30 seconds\n");
+        fprintf(stderr, "Connecting (this can take up to 30 seconds)...\n");
     }
     int error = wp_agent_enrol(&enrolment, text, sizeof text);
     if (!error) {
@@ -66,9 +66,10 @@ int wp_person_enrol(const struct wp_command *command)
         json_decref(row);
         return WP_EXIT_OK;
     }
-    printf("This is %s now. Write to somebody: wardpost chat\n", text);
+    printf("This device is now registered to %.*s.\nTo start a conversation, run: wardpost chat\n",
+        (int)strcspn(text, "/"), text);
     if (!command->pin) {
-        printf("Whoever has this machine can read your messages. A PIN prevents that: wardpost pin\n");
+        printf("Anyone using this device can read your messages. To set a PIN, run: wardpost pin\n");
     }
     return WP_EXIT_OK;
 }

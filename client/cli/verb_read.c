@@ -95,7 +95,7 @@ static int unread_print(const struct wp_command *command, const struct unread *u
     }
     free(keys);
     if (fflush(stdout) != 0) {
-        fprintf(stderr, "wardpost: cannot write; the messages stay unread\n");
+        fprintf(stderr, "wardpost: cannot write the output; the messages remain unread\n");
         return WP_EXIT_IO;
     }
     return WP_EXIT_OK;
@@ -170,7 +170,7 @@ int wp_person_inbox(const struct wp_command *command)
         fprintf(stderr, "no new messages\n");
     }
     if (!exit_code && offline[0]) {
-        fprintf(stderr, "%s; there may be newer messages, which come with the connection\n", offline);
+        fprintf(stderr, "%s\nNew messages will arrive when this device reconnects.\n", offline);
     }
     unread_free(&unread);
     return exit_code;
@@ -219,7 +219,7 @@ int wp_person_listen(const struct wp_command *command)
     exit_code = exit_code ? exit_code : unread_show(command, talk, &unread);
     if (!exit_code && !command->json &&
         (!command->count || json_object_size(unread.messages) < command->count)) {
-        fprintf(stderr, "listening, Ctrl-C ends\n");
+        fprintf(stderr, "listening for messages; press Ctrl-C to quit\n");
     }
     while (!exit_code && (!command->count || json_object_size(unread.messages) < command->count)) {
         json_t *event = NULL;
@@ -228,7 +228,7 @@ int wp_person_listen(const struct wp_command *command)
             exit_code = event_show(command, talk, &unread, event);
             json_decref(event);
         } else if (error != WP_E_TIMEOUT) {
-            fprintf(stderr, "wardpost: the agent of this device ended; start again: wardpost listen\n");
+            fprintf(stderr, "wardpost: the background agent stopped; to continue, run: wardpost listen\n");
             exit_code = WP_EXIT_TEMPORARY;
         }
     }
@@ -270,7 +270,7 @@ int wp_person_chats(const struct wp_command *command)
         free(text);
     }
     if (!exit_code && i == 0 && !command->json) {
-        fprintf(stderr, "no messages yet; write one: wardpost chat bob\n");
+        fprintf(stderr, "no messages yet; to start a conversation, run: wardpost chat\n");
     }
     json_decref(answer);
     wp_talk_close(&talk);
@@ -312,7 +312,7 @@ int wp_person_history(const struct wp_command *command)
                      : messages_print(command,
                            json_pack("{s:s, s:s, s:i}", "do", "messages", "chat", chat, "count",
                                (int)(command->count ? command->count : COUNT_STANDARD)),
-                           false, "no messages with them yet");
+                           false, "no messages in this conversation");
 }
 
 int wp_person_search(const struct wp_command *command)
@@ -326,10 +326,10 @@ int wp_person_search(const struct wp_command *command)
             text.size, "count", (int)(command->count ? command->count : COUNT_STANDARD));
     wp_buffer_free(&text);
     if (!request) {
-        fprintf(stderr, "wardpost: the words are no UTF-8 text\n");
+        fprintf(stderr, "wardpost: the search text is not valid UTF-8\n");
         return WP_EXIT_USAGE;
     }
-    return messages_print(command, request, true, "nothing found");
+    return messages_print(command, request, true, "no messages found");
 }
 
 int wp_person_delete(const struct wp_command *command)
@@ -344,12 +344,13 @@ int wp_person_delete(const struct wp_command *command)
     }
     const char *name = chat + (chat[0] == '@');
     if (!command->yes && !isatty(STDIN_FILENO)) {
-        fprintf(stderr, "wardpost: nobody can be asked here; to delete the conversation with %s, add --yes\n",
+        fprintf(stderr,
+            "wardpost: cannot confirm without a terminal; to delete the conversation with %s, add --yes\n",
             name);
         return WP_EXIT_USAGE;
     }
     if (!command->yes) {
-        fprintf(stderr, "Delete the conversation with %s from this device, for ever? [y/N] ", name);
+        fprintf(stderr, "Permanently delete the conversation with %s from this device? [y/N] ", name);
         if (!fgets(line, sizeof line, stdin) || (line[0] != 'y' && line[0] != 'Y')) {
             fprintf(stderr, "nothing was deleted\n");
             return WP_EXIT_OK;
@@ -362,8 +363,8 @@ int wp_person_delete(const struct wp_command *command)
     exit_code = wp_home_ask(talk, json_pack("{s:s, s:s}", "do", "delete", "chat", chat), &answer);
     json_int_t waiting = wp_json_number(answer, "waiting");
     if (!exit_code && waiting > 0) {
-        printf("deleted, but for %lld that still wait%s to leave: delete again when %s left\n",
-            (long long)waiting, waiting == 1 ? "s" : "", waiting == 1 ? "it has" : "they have");
+        printf("deleted, except for %lld queued message%s; delete again once %s been sent\n",
+            (long long)waiting, waiting == 1 ? "" : "s", waiting == 1 ? "it has" : "they have");
     } else if (!exit_code) {
         printf("deleted\n");
     }

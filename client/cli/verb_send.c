@@ -67,11 +67,10 @@ static void wait_say(struct wp_talk *talk, const json_t *message)
     char offline[512];
     if (state_is(message, "waiting")) {
         offline_read(talk, offline, sizeof offline);
-        fprintf(stderr,
-            "waiting for a connection%s%s; Ctrl-C ends the waiting, and the message leaves all the same\n",
-            offline[0] ? ": " : "", offline);
+        fprintf(stderr, "%s%sWaiting for a connection. If you press Ctrl-C, the message stays queued.\n",
+            offline, offline[0] ? "\n" : "");
     } else {
-        fprintf(stderr, "✓ sent; waiting until it is delivered\n");
+        fprintf(stderr, "✓ sent; waiting for delivery\n");
     }
 }
 
@@ -138,8 +137,9 @@ static int outcome_print(
     char text[512], offline[512] = "";
     const char *name = chat + (chat[0] == '@'), *id = wp_json_text(message, "id");
     bool late = command->wait && !ended(message);
-    const char *kept =
-        wp_show_kept(message) ? "\nwardpost: to send it all the same, now and from then on, add --plain" : "";
+    const char *kept = wp_show_kept(message)
+                           ? "\nwardpost: to send this and future messages to them unencrypted, add --plain"
+                           : "";
     wp_show_failure(message, text, sizeof text);
     if (state_is(message, "waiting")) {
         offline_read(talk, offline, sizeof offline);
@@ -149,13 +149,13 @@ static int outcome_print(
     } else if (text[0]) {
         fprintf(stderr, "wardpost: %s%s\n", text, kept);
     } else if (state_is(message, "waiting")) {
-        printf("kept for %s; it leaves by itself%s%s\n", name, offline[0] ? ": " : "", offline);
+        printf("queued for %s; it will be sent automatically%s%s\n", name, offline[0] ? "\n" : "", offline);
     } else {
         wp_show_status(message, text, sizeof text);
         printf("%s  %s  %s\n", text, name, id);
     }
     if (late) {
-        fprintf(stderr, "wardpost: not everybody has it yet; look again: wardpost status %s\n", id);
+        fprintf(stderr, "wardpost: not yet delivered to everyone; to check, run: wardpost status %s\n", id);
     }
     return failed(message) ? WP_EXIT_REFUSED : late ? WP_EXIT_UNAVAILABLE : WP_EXIT_OK;
 }
@@ -169,7 +169,7 @@ static json_t *kept_send(const struct wp_command *command, struct wp_talk *talk,
         return message;
     }
     wp_show_failure(message, text, sizeof text);
-    fprintf(stderr, "%s.\nSend it unencrypted, now and from then on? [y/N] ", text);
+    fprintf(stderr, "%s.\nSend this and future messages to them unencrypted? [y/N] ", text);
     clearerr(stdin); /* the message may have been typed there */
     if (!fgets(line, sizeof line, stdin) || (line[0] != 'y' && line[0] != 'Y') ||
         wp_home_ask(
@@ -203,7 +203,7 @@ int wp_person_send(const struct wp_command *command)
     wp_buffer_free(&body);
     if (!request) {
         fprintf(stderr, "wardpost: cannot read the message: %s\n",
-            error ? wp_error_text(error) : "it is no UTF-8 text");
+            error ? wp_error_text(error) : "it is not valid UTF-8");
         return error ? wp_exit_of(error) : WP_EXIT_USAGE;
     }
     if (command->ttl_s) {

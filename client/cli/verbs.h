@@ -29,7 +29,7 @@ struct wp_verb {
     const char *arguments; /* as shown; "" = none */
     int least;             /* arguments that it needs */
     int most;              /* -1: any number */
-    const char *help;
+    const char *help;      /* A summary, then optionally a newline and sentences for the verb's own help. */
     const char *example;
     unsigned options;
     int (*person)(const struct wp_command *command); /* with an enrolled device; NULL: not there */

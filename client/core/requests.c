@@ -42,7 +42,7 @@ static int chat_get(struct wp_request *request, const char **ret_chat)
 {
     const char *chat = json_string_value(json_object_get(request->in, "chat"));
     if (!chat || (chat[0] != '@' && chat[0] != '#') || !wp_address_valid(chat + 1)) {
-        return refuse(request, WP_E_INVALID, "\"chat\" must be %s", "@ and a user, or # and a team");
+        return refuse(request, WP_E_INVALID, "\"chat\" must be %s", "@USER or #TEAM");
     }
     *ret_chat = chat;
     return WP_OK;
@@ -56,10 +56,10 @@ static int send_read(struct wp_core *core, struct wp_request *request, Wp__HomeO
     const char *lane = json_string_value(json_object_get(request->in, "lane"));
     if (!to == !team || !wp_address_valid(team ? team : to)) {
         return refuse(request, WP_E_INVALID, "a message needs %s",
-            "\"to\" (a user) or \"team\", names of a-z, 0-9, . _ -");
+            "either \"to\" (a user) or \"team\"; names use a-z, 0-9 and . _ -");
     }
     if (to && strcmp(to, core->identity.user) == 0) {
-        return refuse(request, WP_E_INVALID, "%s", "this is you: messages go to others");
+        return refuse(request, WP_E_INVALID, "%s", "you cannot send a message to yourself");
     }
     outgoing->to = wp_text_copy(core, team ? team : to);
     outgoing->to_team = team != NULL;
@@ -71,7 +71,8 @@ static int send_read(struct wp_core *core, struct wp_request *request, Wp__HomeO
             lane = NULL;
         }
     }
-    return lane ? refuse(request, WP_E_INVALID, "\"%s\" is none of stat, urgent, routine", lane) : WP_OK;
+    return lane ? refuse(request, WP_E_INVALID, "invalid lane \"%s\": expected stat, urgent or routine", lane)
+                : WP_OK;
 }
 
 static int do_send(struct wp_core *core, struct wp_request *request)
@@ -88,12 +89,12 @@ static int do_send(struct wp_core *core, struct wp_request *request)
         return error;
     }
     if (body.size == 0 || body.size > WP_TEXT_SIZE_MAX) {
-        return refuse(request, body.size ? WP_E_TOO_LARGE : WP_E_INVALID, "a message has a text of %s",
+        return refuse(request, body.size ? WP_E_TOO_LARGE : WP_E_INVALID, "the message text must be %s",
             "1 to 65536 bytes");
     }
     if (core->outgoing_count >= WP_OUTBOX_MAX) {
-        return refuse(
-            request, WP_E_FULL, "%s", "10000 messages wait to leave: wait until this device was connected");
+        return refuse(request, WP_E_FULL, "%s",
+            "10000 messages are already queued; try again after this device reconnects");
     }
     wp_id_make(core, id);
     wp_message_chat(outgoing.to, outgoing.to_team, chat);
@@ -120,7 +121,7 @@ static int id_get(struct wp_request *request, uint8_t ret_id[WP_UUID_SIZE])
     const char *text = json_string_value(json_object_get(request->in, "id"));
     return text && wp_uuid_parse(wp_slice(text, strlen(text)), ret_id) == WP_OK
                ? WP_OK
-               : refuse(request, WP_E_INVALID, "%s", "\"id\" is no message id");
+               : refuse(request, WP_E_INVALID, "%s", "\"id\" is not a valid message ID");
 }
 
 static int do_plain(struct wp_core *core, struct wp_request *request)
@@ -135,7 +136,7 @@ static int do_plain(struct wp_core *core, struct wp_request *request)
     error = wp_plain_send(core, wp_slice(id, sizeof id), &row, &message);
     if (error) {
         return refuse(request, error, "%s",
-            error == WP_E_INVALID ? "nothing of this message was kept back because it would leave unencrypted"
+            error == WP_E_INVALID ? "this message is not waiting for permission to be sent unencrypted"
                                   : wp_error_text(error));
     }
     json_object_set_new(request->out, "message", wp_message_json(core, &row, message));
@@ -207,9 +208,10 @@ static int do_message(struct wp_core *core, struct wp_request *request)
         error = error ? error
                       : wp_row_head(core, &row, &wp__home_contact__descriptor, (ProtobufCMessage **)&contact);
         if (error) {
-            return error == WP_E_NOT_FOUND ? refuse(request, error, "there is no message \"%s\" here",
-                                                 json_string_value(json_object_get(request->in, "id")))
-                                           : error;
+            return error == WP_E_NOT_FOUND
+                       ? refuse(request, error, "there is no message \"%s\" on this device",
+                             json_string_value(json_object_get(request->in, "id")))
+                       : error;
         }
         snprintf(from, sizeof from, "%s", contact->name);
     }
@@ -429,7 +431,7 @@ static int do_search(struct wp_core *core, struct wp_request *request)
     struct wp_buffer needle = WP_BUFFER_INIT, hay = WP_BUFFER_INIT;
     struct wp_row row;
     if (json_string_length(text) == 0) {
-        return refuse(request, WP_E_INVALID, "%s", "\"text\" says what to look for");
+        return refuse(request, WP_E_INVALID, "%s", "\"text\" must contain the text to search for");
     }
     if (!found) {
         found = json_array();
@@ -486,12 +488,12 @@ static int do_verify(struct wp_core *core, struct wp_request *request)
     const char *user = json_string_value(json_object_get(request->in, "user"));
     Wp__HomeContact *contact;
     if (!user || !wp_address_valid(user)) {
-        return refuse(request, WP_E_INVALID, "%s", "\"user\" says whose safety number was compared");
+        return refuse(request, WP_E_INVALID, "%s", "\"user\" must name the contact to verify");
     }
     int error = wp_contact_load(core, user, &contact);
     if (error) {
         return error == WP_E_NOT_FOUND
-                   ? refuse(request, error, "there is no contact \"%s\" yet: send a message first", user)
+                   ? refuse(request, error, "\"%s\" is not a contact yet; send a message first", user)
                    : error;
     }
     const char *compared = json_string_value(json_object_get(request->in, "safety"));
@@ -500,7 +502,7 @@ static int do_verify(struct wp_core *core, struct wp_request *request)
     json_decref(now);
     if (!same) {
         return refuse(request, WP_E_STALE_DEVICES,
-            "the keys of \"%s\" have changed since the number was shown: compare the new one", user);
+            "the safety number for \"%s\" has changed since it was shown; compare the new one", user);
     }
     contact->verified = json_is_true(json_object_get(request->in, "verified"));
     contact->changed = false; /* the person looked at it */

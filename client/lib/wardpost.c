@@ -24,7 +24,7 @@ EXPORT int wardpost_open(const char *home, struct wardpost **ret_line, char *ret
     int error = line ? wp_talk_home(home, path) : WP_E_NOMEM;
     if (error) {
         snprintf(ret_text, text_size, "%s",
-            error == WP_E_NOMEM ? wp_error_text(error) : "no home directory: set WARDPOST_HOME");
+            error == WP_E_NOMEM ? wp_error_text(error) : "no data folder is set; set WARDPOST_HOME");
     } else {
         error = wp_talk_open(path, &line->talk, ret_text, text_size);
     }
@@ -97,7 +97,7 @@ EXPORT int wardpost_send(
     struct wardpost *line, const struct wardpost_letter *letter, struct wardpost_message *ret_message)
 {
     if (!letter->text || !letter->to == !letter->team) {
-        snprintf(line->sentence, sizeof line->sentence, "a letter needs a text, and either a user or a team");
+        snprintf(line->sentence, sizeof line->sentence, "a message needs text and either a user or a team");
         return WP_E_INVALID;
     }
     json_t *request = json_pack("{s:s, s:s, s:s, s:s}", "do", "send", letter->to ? "to" : "team",

@@ -199,7 +199,7 @@ static bool packet_handle(
     struct wp_connection *connection, const struct wp_mqtt_packet *packet, struct wp_connection_event *event)
 {
     if (connection->up == (packet->type == WP_MQTT_CONNACK)) {
-        return down_fill(connection, event, WP_MQTT_RC_PROTOCOL_ERROR, "the gateway answered out of order");
+        return down_fill(connection, event, WP_MQTT_RC_PROTOCOL_ERROR, "the server replied out of order");
     }
     switch (packet->type) {
     case WP_MQTT_CONNACK:
@@ -212,8 +212,8 @@ static bool packet_handle(
         return true;
     case WP_MQTT_PUBLISH:
         if (!wp_incoming_publish(packet, event)) {
-            return down_fill(connection, event, WP_MQTT_RC_PROTOCOL_ERROR,
-                "the gateway sent a message that is no delivery");
+            return down_fill(
+                connection, event, WP_MQTT_RC_PROTOCOL_ERROR, "the server sent an unexpected message");
         }
         return true;
     case WP_MQTT_PINGRESP:
@@ -227,7 +227,7 @@ static bool packet_handle(
     }
     default:
         return down_fill(
-            connection, event, WP_MQTT_RC_PROTOCOL_ERROR, "the gateway sent a packet that only clients send");
+            connection, event, WP_MQTT_RC_PROTOCOL_ERROR, "the server sent an unexpected packet");
     }
 }
 
@@ -261,7 +261,7 @@ bool wp_connection_event(struct wp_connection *connection, struct wp_connection_
         if (whole < 0 || wp_mqtt_decode(wp_slice(rest.data, size), WP_MQTT_5, &connection->arena, &packet,
                              &reason) != WP_OK) {
             return down_fill(
-                connection, ret_event, WP_MQTT_RC_MALFORMED, "the gateway sent a malformed packet");
+                connection, ret_event, WP_MQTT_RC_MALFORMED, "the server sent a malformed packet");
         }
         connection->input_read += size;
         if (packet_handle(connection, &packet, ret_event)) {
@@ -316,7 +316,7 @@ int wp_connection_tick(struct wp_connection *connection, uint64_t now_ms)
     if (connection->up && !connection->ping_open) {
         return ping_send(connection, now_ms, WP_CONNECTION_ANSWER_MS);
     }
-    static const char text[] = "the gateway does not answer";
+    static const char text[] = "the server is not responding";
     connection->pending_down = true;
     connection->pending_code = WP_MQTT_RC_KEEP_ALIVE_TIMEOUT;
     connection->pending_text = wp_slice(text, sizeof text - 1);

@@ -58,7 +58,7 @@ void wp_publish_close(
  * accepted it, so nobody can say more than that there was no answer. */
 bool wp_publish_refuse(struct wp_connection *connection, struct wp_connection_event *event)
 {
-    static const char text[] = "larger than the gateway takes by now";
+    static const char text[] = "the message exceeds the server's current size limit";
     struct open_publish *open = &connection->open[connection->next % OPEN_SLOTS];
     if (!connection->up || connection->next == connection->tail || !open->packet ||
         open->packet->size <= connection->gateway_packet_max) {

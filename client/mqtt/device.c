@@ -268,7 +268,7 @@ static void tick_due(uv_timer_t *timer)
     events_drain(device);
     if (device->stream && !device->stopping && !wp_connection_is_up(device->connection) &&
         now_ms >= device->up_by_ms) {
-        wp_stream_drop(device->stream, "the gateway does not answer");
+        wp_stream_drop(device->stream, "the server is not responding");
     }
 }
 

@@ -49,7 +49,8 @@ int wp_profile_secret_load(const char *path, struct wp_profile *profile, char *r
     }
     int error = WP_OK;
     if (info.st_mode & 077) {
-        snprintf(ret_text, text_size, "the secret file \"%s\" may be read by others: run chmod 600 on it", path);
+        snprintf(ret_text, text_size,
+            "the secret file \"%s\" is accessible to other users; run chmod 600 on it", path);
         error = WP_E_CONFIG;
     } else if (!fgets(profile->secret, sizeof profile->secret, file)) {
         snprintf(ret_text, text_size, "the secret file \"%s\" is empty", path);
@@ -66,7 +67,8 @@ static int gateways_load(const char *path, bool tls, struct wp_profile *profile,
     json_t *root = json_load_file(path, 0, &where);
     if (!root) {
         snprintf(ret_text, text_size,
-            "no playground at \"%s\": give its folder with --dir, or start one: wardpostctl playground up", path);
+            "no playground at \"%s\"; specify its folder with --dir, or start one: wardpostctl playground up",
+            path);
         return WP_E_NOT_FOUND;
     }
     size_t i;
@@ -93,7 +95,8 @@ int wp_profile_from_playground(const char *dir, const char *username, bool tls, 
     char user[WP_NAME_SIZE_MAX + 1], device[WP_NAME_SIZE_MAX + 1], path[1024];
     struct wp_profile profile = {.tls = tls};
     if (wp_address_split(username, strlen(username), user, device) != WP_OK) {
-        snprintf(ret_text, text_size, "\"%s\" is no USER/DEVICE (letters a-z, digits, \".\", \"_\", \"-\")", username);
+        snprintf(ret_text, text_size,
+            "\"%s\" is not a valid USER/DEVICE: use a-z, 0-9 and . _ - in each name", username);
         return WP_E_INVALID;
     }
     snprintf(profile.username, sizeof profile.username, "%s", username);

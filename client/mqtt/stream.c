@@ -84,7 +84,7 @@ int wp_tls_client_create(
                                           : SSL_CTX_set_default_verify_paths(tls->context));
     if (!loaded) {
         snprintf(ret_text, text_size, "cannot load the trusted certificate \"%s\"",
-            ca_path ? ca_path : "of the system");
+            ca_path ? ca_path : "system default");
         wp_tls_client_destroy(&tls);
         return WP_E_CONFIG;
     }
@@ -267,7 +267,7 @@ static void tls_fail(struct wp_stream *stream)
     long verified = SSL_get_verify_result(stream->ssl);
     char text[WHY_SIZE];
     if (verified != X509_V_OK) {
-        snprintf(text, sizeof text, "the gateway's certificate is not trusted: %s",
+        snprintf(text, sizeof text, "the server's certificate is not trusted: %s",
             X509_verify_cert_error_string(verified));
     } else {
         char reason[120];
@@ -328,7 +328,7 @@ static void tls_advance(struct wp_stream *stream)
         }
         int reason = SSL_get_error(stream->ssl, 0);
         if (reason == SSL_ERROR_ZERO_RETURN) {
-            stream_end(stream, "closed by the gateway");
+            stream_end(stream, "the server closed the connection");
         } else if (reason != SSL_ERROR_WANT_READ && reason != SSL_ERROR_WANT_WRITE) {
             tls_fail(stream);
         }
@@ -350,7 +350,7 @@ static void read_done(uv_stream_t *handle, ssize_t count, const uv_buf_t *buffer
 {
     struct wp_stream *stream = handle->data;
     if (count < 0) {
-        stream_end(stream, count == UV_EOF ? "closed by the gateway" : uv_strerror((int)count));
+        stream_end(stream, count == UV_EOF ? "the server closed the connection" : uv_strerror((int)count));
     } else if (count > 0 && stream->ssl) {
         BIO_write(stream->from_network, buffer->base, (int)count);
         tls_advance(stream);
@@ -398,14 +398,14 @@ static void time_up(uv_timer_t *timer)
     struct wp_stream *stream = timer->data;
     struct wp_way *way = stream->way;
     if (stream->trying) {
-        stream_end(stream, "the gateway does not answer");
+        stream_end(stream, "the server is not responding");
         return;
     }
     way->lookup_ms = way->lookup_ms * 2 > LOOKUP_MAX_MS ? LOOKUP_MAX_MS : way->lookup_ms * 2;
     if (way->found) {
         address_try(stream);
     } else {
-        stream_end(stream, "the name server does not answer");
+        stream_end(stream, "the DNS server is not responding");
     }
 }
 

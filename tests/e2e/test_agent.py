@@ -271,8 +271,8 @@ def test_the_cluster_says_how_long_a_pin_is(playground, people, tmp_path):
     home = tmp_path / "bob"
     done = run("wardpost", "--home", home, "enrol", link, "--pin", env={**os.environ, "WARDPOST_PIN_FD": str(reading)}, pass_fds=[reading])
     os.close(reading)
-    assert done.returncode != 0 and "at least 8 characters; choose one with wardpost pin" in done.stderr
-    assert "no PIN protects this device" in run("wardpost", "--home", home, "status", check=0).stdout
+    assert done.returncode != 0 and "at least 8 characters. To set one, run: wardpost pin" in done.stderr
+    assert "no PIN is set" in run("wardpost", "--home", home, "status", check=0).stdout
     run("wardpost", "--home", home, "stop", check=0)
 
 
@@ -341,7 +341,7 @@ def test_a_copied_home_is_told_and_does_not_keep_the_cluster_busy(people):
     ann.online()
     copy = Agent(ann.home.with_name("copy"))
     try:
-        wait_until(lambda: "a copy of its home" in ann.ask("state")["why"], 20, "the person is told")
+        wait_until(lambda: "its data may have been copied" in ann.ask("state")["why"], 20, "the person is told")
         time.sleep(10)
         assert copy.log().count("event=online") < 15
     finally:
@@ -466,3 +466,12 @@ def test_a_store_of_a_newer_version_is_refused_and_kept(playground, people, tmp_
     ann.start()
     ann.ask("unlock", pin=pin)
     assert ann.texts("@bob") == ["still here"]
+
+
+def test_a_gateway_without_routers_is_reported_in_plain_words(playground, people):
+    """The gateway's own reason tells a program to connect elsewhere, which a person cannot act on."""
+    ann = people("ann")
+    ann.online()
+    playground.kill("router-1")
+    wait_until(lambda: "Service unavailable. If it is urgent, call." in run("wardpost", "status", "--home", ann.home).stdout,
+               60, "the person is told")

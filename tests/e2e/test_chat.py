@@ -44,7 +44,7 @@ def test_read_and_write(home, terminal):
     home.is_now(online=False, why="no gateway answers")
     screen.keys("-l", "still there?")
     screen.keys("Enter")
-    screen.shows("1 message waits (no gateway answers)")
+    screen.shows("1 message queued. No gateway answers. If it is urgent, call.")
     screen.shows("still there?  waiting")
     screen.keys("C-c")
     screen.shows("ended 0")
@@ -72,7 +72,7 @@ def test_list_scrolling_and_a_new_size(home, terminal):
     screen.tmux("resize-window", "-x", "40", "-y", "12")
     wait_until(lambda: len(screen.screen().splitlines()) == 12 and "routine>" in screen.screen(), what="the smaller screen")
     screen.keys("Escape")
-    screen.shows("Enter opens")
+    screen.shows("Enter open  n new")
     screen.keys("q")
     screen.shows("ended 0")
 
@@ -113,17 +113,17 @@ def test_a_machine_gets_what_is_not_encrypted_after_a_word_of_the_person(home, t
     screen.keys("-l", "slower")
     screen.keys("Enter")
     screen.shows("✗ not sent: pump cannot read encrypted")
-    screen.shows("Ctrl-Y sends it unencrypted, now and from then on")
+    screen.shows("Ctrl-Y send unencrypted from now on")
     screen.keys("C-y")
     screen.shows("slower  ✓✓ delivered  not encrypted")
 
 
 def test_send_and_delete_ask_who_sits_in_front_of_them(home, terminal):
     screen = terminal("send pump slower; wardpost delete bob", PATH=f"{BIN}:{os.environ['PATH']}")
-    screen.shows("Send it unencrypted, now and from then on? [y/N]")
+    screen.shows("Send this and future messages to them unencrypted? [y/N]")
     screen.keys("y", "Enter")
     screen.shows("✓✓ delivered  pump")
-    screen.shows("Delete the conversation with bob from this device, for ever? [y/N]")
+    screen.shows("Permanently delete the conversation with bob from this device? [y/N]")
     screen.keys("Enter")
     screen.shows("nothing was deleted")
     assert home.ask(do="messages", chat="@bob")["messages"]
@@ -134,7 +134,7 @@ def test_a_device_that_was_stopped_stays_stopped(home, terminal):
     screen = terminal("chat bob")
     screen.shows("bed 4 needs you")
     home.wardpost("stop")
-    assert "this device was stopped; to go on: wardpost chat" in screen.shows("ended 0")
+    assert "the background agent was stopped; to continue, run: wardpost chat" in screen.shows("ended 0")
     assert not (home.path / "agent.sock").exists()
 
 
@@ -142,9 +142,9 @@ def test_a_conversation_is_deleted_after_a_question(home, terminal):
     screen = terminal("chat")
     screen.shows("number 199")
     screen.keys("d")
-    screen.shows("Ctrl-Y deletes the conversation with carl")
+    screen.shows("Ctrl-Y delete chat with carl")
     screen.keys("Escape")
-    screen.shows("Enter opens")
+    screen.shows("Enter open  n new")
     screen.keys("d", "C-y")
     wait_until(lambda: "number 199" not in screen.screen(), what="the conversation is gone")
     assert "bed 4 needs you" in screen.screen()
@@ -177,7 +177,7 @@ def test_the_agent_that_goes_away_is_told(home, terminal):
     screen.shows("bed 4 needs you")
     os.remove(home.path / "identity")  # so that none can be started in its place
     home.close()
-    screen.shows("the agent of this device ended")
+    screen.shows("the background agent stopped")
     screen.shows("ended 69")
 
 

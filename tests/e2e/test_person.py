@@ -32,7 +32,7 @@ def rows(done):
 def test_inbox_shows_what_is_new_once_and_in_order(home):
     lines = home.wardpost("inbox").stdout.splitlines()
     assert [re.sub(r"^[-\d]+ [\d:]+  ", "", line) for line in lines] == [
-        "bob: STAT bed 4: ␛[2Jheart rate", "    38", "#icu dora: late  [sealed on the way]", "bob: look at the ECG"]
+        "bob: STAT bed 4: ␛[2Jheart rate", "    38", "#icu dora: late  [automated message]", "bob: look at the ECG"]
     assert home.wardpost("inbox").stderr == "no new messages\n"
     assert home.ask(do="state")["unread"] == 0
 
@@ -40,7 +40,7 @@ def test_inbox_shows_what_is_new_once_and_in_order(home):
 def test_what_cannot_be_opened_is_shown_once_and_again_when_it_can(home):
     home.wardpost("inbox")
     home.arrives("", chat="@carl", state="unreadable", new=True)
-    assert "carl: (this device cannot open the message" in home.wardpost("inbox").stdout
+    assert "carl: (this message could not be decrypted" in home.wardpost("inbox").stdout
     assert home.wardpost("inbox").stderr == "no new messages\n"
     home.arrives("", chat="@carl", state="unreadable", new=True)
     listener = subprocess.Popen([BIN / "wardpost", "listen", "--count", "2"], env=home.environment, stdout=subprocess.PIPE, text=True)
@@ -88,9 +88,10 @@ def test_send_reads_a_pipe(home):
 def test_send_without_a_connection_keeps_the_message(home):
     home.is_now(online=False, why="no gateway answers", since=0)
     assert home.wardpost("send", "bob", "hello").stdout == (
-        "kept for bob; it leaves by itself: offline, 1 message waits (no gateway answers)\n")
+        "queued for bob; it will be sent automatically\noffline, 1 message queued. No gateway answers. If it is urgent, call.\n")
     done = home.wardpost("send", "bob", "hello", "--wait", "--timeout", "1", check=69)
-    assert done.stderr.startswith("waiting for a connection: offline, 2 messages wait (no gateway answers); Ctrl-C ends the waiting")
+    assert done.stderr.startswith("offline, 2 messages queued. No gateway answers. If it is urgent, call.\n"
+                                  "Waiting for a connection. If you press Ctrl-C, the message stays queued.")
     number = re.search(r"wardpost status (\S+)", done.stderr).group(1)
     assert "you to bob: hello  [waiting]" in home.wardpost("status", number).stdout
 
@@ -99,7 +100,7 @@ def test_inbox_without_a_connection_says_that_there_may_be_more(home):
     home.is_now(online=False, why="no gateway answers", since=0)
     for _ in range(2):
         assert home.wardpost("inbox").stderr.endswith(
-            "offline (no gateway answers); there may be newer messages, which come with the connection\n")
+            "offline. No gateway answers. If it is urgent, call.\nNew messages will arrive when this device reconnects.\n")
 
 
 def test_listen_shows_old_and_new_and_marks_them_as_read(home):
@@ -120,7 +121,7 @@ def test_chats_history_and_search(home):
     assert len(rows(home.wardpost("history", "bob", "--count", "2", "-o", "json"))) == 2
     assert "#icu dora: late" in home.wardpost("history", "--team", "icu").stdout
     assert [row["text"] for row in rows(home.wardpost("search", "ecg", "-o", "json"))] == ["look at the ECG"]
-    assert home.wardpost("search", "unheard", check=66).stderr == "nothing found\n"
+    assert home.wardpost("search", "unheard", check=66).stderr == "no messages found\n"
     home.wardpost("history", "zoe", check=66)
     home.wardpost("send", "nobody", "hello", check=65)
     assert "✗ you: hello" in home.wardpost("chats").stdout
@@ -134,19 +135,19 @@ def test_a_conversation_is_deleted_when_somebody_means_it(home):
 
 
 def test_verify_compares_a_number(home):
-    assert re.search(r"dora .*keys changed: wardpost verify", home.wardpost("contacts").stdout)
+    assert re.search(r"dora .*safety number changed: run wardpost verify", home.wardpost("contacts").stdout)
     done = home.wardpost("verify", "dora")  # no terminal, nobody to ask: only shown
     assert "    12345 12345 12345 12345\n" * 3 in done.stdout and "verified" not in done.stdout
     assert "dora is verified." in home.wardpost("verify", "dora", "--yes").stdout
     assert rows(home.wardpost("verify", "dora", "-o", "json"))[0]["verified"] is True
     assert "Tell your administrator" in home.wardpost("verify", "dora", "--no").stdout
-    assert "write to them first" in home.wardpost("verify", "zoe", check=66).stderr
+    assert "send a message first" in home.wardpost("verify", "zoe", check=66).stderr
 
 
 def test_pin_is_set_changed_and_asked_for(home):
-    assert "no PIN protects this device" in home.wardpost("status").stdout
+    assert "no PIN is set" in home.wardpost("status").stdout
     home.wardpost("pin", pins=["1234"])
-    assert "a second line with the new one is missing" in home.wardpost("pin", pins=["1234"], check=64).stderr
+    assert "must have a second line with the new PIN" in home.wardpost("pin", pins=["1234"], check=64).stderr
     home.wardpost("pin", pins=["0000", "5678"], check=77)
     home.wardpost("pin", pins=["1234", "5678"])
     home.wardpost("lock")
@@ -167,12 +168,12 @@ def test_status_and_stop(home):
 
 @pytest.mark.parametrize("words, sentence", [
     (["snd", "bob"], "did you mean wardpost send?"),
-    (["send"], 'for example: wardpost send bob "bed 4 needs you" --lane stat'),
-    (["inbox", "bob"], "it is: wardpost inbox"),
+    (["send"], 'Example: wardpost send bob "bed 4 needs you" --lane stat'),
+    (["inbox", "bob"], "Usage: wardpost inbox"),
     (["inbox", "--lane", "stat"], "inbox takes no --lane"),
-    (["send", "Zoë", "hi"], 'no such name: "Zoë"'),
-    (["send", "bob", "hi", "--lane", "soon"], "is none of stat, urgent, routine"),
-    (["receipts"], "say which device: --as USER/DEVICE"),
+    (["send", "Zoë", "hi"], '"Zoë" is not a valid username'),
+    (["send", "bob", "hi", "--lane", "soon"], "\"soon\": expected stat, urgent or routine"),
+    (["receipts"], "specify a device with --as USER/DEVICE"),
     (["chats", "--as", "alice/phone"], "chats takes no --as"),
     (["chat"], "chat needs a terminal"),
 ])
@@ -182,7 +183,7 @@ def test_wrong_input_says_what_to_do(home, words, sentence):
 
 def test_without_a_device_the_first_step_is_told(tmp_path):
     done = run("wardpost", "--home", tmp_path, "inbox", check=78)
-    assert "ask your administrator for a link, then wardpost enrol LINK" in done.stderr
+    assert "ask your administrator for a link, then run: wardpost enrol LINK" in done.stderr
 
 
 def test_help_has_each_verb_with_an_example():
@@ -192,3 +193,11 @@ def test_help_has_each_verb_with_an_example():
     for verb, example in verbs:
         assert f" {verb}" in example
         assert run("wardpost", verb, "--help", check=0).stdout.startswith(f"Usage: wardpost {verb}")
+
+
+def test_all_help_fits_80_columns():
+    overview = run("wardpost", "--help", check=0).stdout
+    verbs = re.findall(r"^  ([a-z]+) ", overview, re.MULTILINE)
+    assert {"enrol", "send", "agent"} <= set(verbs)
+    for text in [overview, *(run("wardpost", verb, "--help", check=0).stdout for verb in verbs)]:
+        assert [line for line in text.splitlines() if len(line) > 80] == []

@@ -19,7 +19,7 @@ def enrol(shared, tmp_path):
         person = Person(tmp_path / f"{user}-{device}")
         person.link = link
         done = person.wardpost("enrol", link, "--device", device, *words, **options)
-        assert f"This is {user}/{device} now." in done.stdout
+        assert f"This device is now registered to {user}." in done.stdout
         people.append(person)
         return person
 
@@ -62,7 +62,7 @@ def test_a_link_works_once(enrol, unique, tmp_path):
     assert "used already" in done.stderr
     for _ in range(2):  # whether its agent runs or not
         done = person.wardpost("enrol", person.link, check=None)
-        assert done.returncode != 0 and "to begin anew: wardpost stop, then delete that folder" in done.stderr
+        assert done.returncode != 0 and "To start over, run wardpost stop and delete that folder" in done.stderr
         person.wardpost("stop")
     assert "wardpost://enrol/" in Person(tmp_path / "other").wardpost("enrol", "wardpost://enrol/abc", check=64).stderr
 
@@ -73,10 +73,11 @@ def test_a_second_device_needs_a_name_of_its_own(shared, enrol, unique, tmp_path
     link = json.loads(shared.ctl("enrol", user, "-o", "json").stdout)["link"]
     started = time.monotonic()
     done = Person(tmp_path / "second").wardpost("enrol", link, "--device", "phone", check=65)
-    assert 'has a device called "phone" already: give this one another name with --device' in done.stderr
+    assert 'already has a device named "phone"; choose another name with --device' in done.stderr
     assert time.monotonic() - started < 20  # trying again would not help
     second = Person(tmp_path / "second")
-    assert f"This is {user}/tablet now." in second.wardpost("enrol", link, "--device", "tablet").stdout
+    assert f"This device is now registered to {user}." in second.wardpost("enrol", link, "--device", "tablet").stdout
+    assert f"{user}/tablet is " in second.wardpost("status").stdout
     second.wardpost("stop")
 
 
@@ -132,4 +133,4 @@ def test_a_lost_device_shows_nothing_more(shared, enrol, unique):
     found = enrol(bob, "laptop")
     first.wardpost("send", bob, "to the new one")
     assert re.search(r"to the new one\n$", found.wardpost("inbox").stdout)
-    assert "keys changed" in first.wardpost("contacts").stdout
+    assert "safety number changed" in first.wardpost("contacts").stdout

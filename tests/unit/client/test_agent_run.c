@@ -204,7 +204,7 @@ static void others_are_served_while_a_pin_changes(void **state)
     }
     assert_true(wp_clock_mono_us() - begin_us < 10000000);
     assert_true(read(line, answer, sizeof answer - 1) > 0);
-    assert_non_null(strstr(answer, "the cluster cannot be reached"));
+    assert_non_null(strstr(answer, "cannot reach the server"));
     close(line);
     line = line_ask("{\"do\": \"pin\", \"new\": \"2468\"}\n");
     check("{\"do\": \"chats\"}", WP_OK);

@@ -126,7 +126,7 @@ static void text_that_is_no_utf8_is_named(void **state)
     assert_int_equal(wp_talk_open(home, &talk, text, sizeof text), WP_OK);
     assert_int_equal(
         wp_talk_ask(talk, json_pack("{s:s}", "text", "\xff"), NULL, text, sizeof text), WP_E_INVALID);
-    assert_string_equal(text, "the text is not UTF-8");
+    assert_string_equal(text, "the text is not valid UTF-8");
     wp_talk_close(&talk);
 }
 

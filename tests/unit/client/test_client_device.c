@@ -245,7 +245,7 @@ static void test_a_changed_network_is_noticed_at_once(void **state)
     run(&owner, gateway, NULL, "127.0.0.1");
     assert_in_range(wp_clock_boot_ms() - start_ms, WP_CONNECTION_PROBE_MS, 3 * WP_CONNECTION_PROBE_MS);
     assert_int_equal(owner.offline, 1);
-    assert_string_equal(owner.why, "the gateway does not answer");
+    assert_string_equal(owner.why, "the server is not responding");
     gateway_join(&gateway);
 }
 
@@ -395,7 +395,7 @@ static void test_a_pinned_certificate_is_the_only_one_trusted(void **state)
         run(&owner, gateway, pins[rows[i].pin], "127.0.0.1");
         assert_int_equal(owner.up, rows[i].trusted);
         if (!rows[i].trusted) {
-            assert_non_null(strstr(owner.why, "the gateway's certificate is not trusted"));
+            assert_non_null(strstr(owner.why, "the server's certificate is not trusted"));
             assert_int_equal(gateway->connections, 0); /* it has seen no password */
         }
         gateway_join(&gateway);

@@ -222,15 +222,15 @@ static void a_conversation_shows_days_lanes_ticks_and_marks(void **state)
         " ───────────────────────── Sunday 2026-12-20 ──────────────────────────\n"
         " 13:51 bob  STAT  bed 4: heart rate 38\n"
         " 13:52 you urgent coming  ✓✓ delivered\n"
-        " 13:53 bob from the pager  sealed on the way\n"
+        " 13:53 bob from the pager  automated message\n"
         " 13:54 bob from the old system  not encrypted\n"
         " 13:55 you and now\n"
-        "           ✗ not delivered: the mailbox is full; send it again later,\n"
-        "           or call\n"
-        " 13:56 bob (this device cannot open the message; ask the sender to send\n"
+        "           ✗ not delivered: the mailbox is full; try again later, or\n"
+        "           call\n"
+        " 13:56 bob (this message could not be decrypted; ask the sender to send\n"
         "           it again)\n"
         " routine>\n"
-        " Enter sends  Tab urgent  PgUp older  Esc chats  Ctrl-C ends\n");
+        " Enter send  Tab urgent  PgUp older  Esc chats  Ctrl-C quit\n");
 }
 
 static void offline_says_since_when_and_how_many_wait(void **state)
@@ -239,7 +239,8 @@ static void offline_says_since_when_and_how_many_wait(void **state)
     has(message(1, "bob", "hello", 60, "{}"));
     online = false;
     begin("@bob");
-    assert_true(shows(24, 80, "offline since 13:30, 2 messages wait (no gateway answers)"));
+    assert_true(shows(
+        24, 80, "offline since 13:30, 2 messages queued. No gateway answers. If it is urgent,\n call."));
     assert_false(shows(24, 80, "you are online"));
     json_t *event = story("{\"event\": \"state\", \"online\": true}");
     wp_chat_event(chat, event);
@@ -264,7 +265,7 @@ static void what_is_new_stands_below_a_line_and_is_read(void **state)
         " 13:10 bob first new\n"
         " 13:20 bob second new\n"
         " routine>\n"
-        " Enter sends  Tab urgent  PgUp older  Esc chats  Ctrl-C ends\n");
+        " Enter send  Tab urgent  PgUp older  Esc chats  Ctrl-C quit\n");
     serve(); /* now it was on the screen */
     assert_true(was_asked("{\"do\":\"read\",\"chat\":\"@bob\",\"from\":2,\"until\":3}"));
 }
@@ -442,7 +443,7 @@ static void a_message_that_was_kept_back_names_its_key_before_others_are_counted
     type("slower");
     wp_chat_key(chat, WP_KEY_ENTER);
     arrives(message(101, "alice", "slower", 0, "{\"state\": \"refused\", \"error\": \"not-encrypted\"}"));
-    assert_true(shows(24, 80, "\n Ctrl-Y sends it unencrypted, now and from then on\n"));
+    assert_true(shows(24, 80, "\n Ctrl-Y send unencrypted from now on\n"));
     wp_chat_key(chat, WP_KEY_PAGE_UP);
     assert_true(shows(24, 80, " new above: PgUp\n"));
 }
@@ -622,7 +623,8 @@ static void the_list_shows_unread_times_and_the_last_words(void **state)
         "\n"
         "\n"
         "\n"
-        " Enter opens  n new  / finds  d deletes  q ends\n");
+        " Enter open  n new  / search  d delete  q quit\n");
+    assert_true(shows(7, 40, "\n n new  / search  d delete  q quit\n"));
     has(message(2, "alice", "and now", 60, "{\"state\": \"refused\"}"));
     json_t *event = json_pack(
         "{s:s, s:O}", "event", "message", "message", json_array_get(store, json_array_size(store) - 1));
@@ -631,7 +633,7 @@ static void the_list_shows_unread_times_and_the_last_words(void **state)
     serve();
     assert_true(shows(7, 70, "     bob             13:00      ✗ you: and now"));
     wp_chat_key(chat, 'x');
-    assert_true(shows(7, 70, " choose with the arrows and Enter"));
+    assert_true(shows(7, 70, " use the arrow keys and Enter"));
     wp_chat_key(chat, 'q');
     const char *why;
     assert_true(wp_chat_over(chat, &why));
@@ -647,7 +649,7 @@ static void words_typed_in_the_list_delete_nothing(void **state)
     serve();
     assert_int_equal(asked_count, 0);
     type("d");
-    assert_true(shows(24, 80, "Ctrl-Y deletes the conversation with bob, Esc keeps it\n"));
+    assert_true(shows(24, 80, "Ctrl-Y delete chat with bob  Esc cancel\n"));
     wp_chat_key(chat, WP_KEY_AGREE);
     serve();
     assert_true(was_asked("{\"do\":\"delete\",\"chat\":\"@bob\"}"));
@@ -661,7 +663,8 @@ static void a_new_conversation_begins_with_a_name(void **state)
     wp_chat_key(chat, 'n');
     type("c r");
     wp_chat_key(chat, WP_KEY_ENTER);
-    assert_true(shows(24, 80, "names have letters a-z, digits, . _ -"));
+    assert_true(shows(24, 80, "not a valid name: use a-z, 0-9 and . _ -"));
+    assert_true(shows(24, 40, " not a valid name: use a-z, 0-9 and . _\n - (bob, or #icu for a team)\n"));
     wp_chat_key(chat, WP_KEY_CUT_LEFT);
     type("Car");
     wp_chat_key(chat, WP_KEY_TAB); /* the only contact that begins so */
@@ -682,7 +685,7 @@ static void what_is_found_opens_where_it_stands(void **state)
     begin(NULL);
     wp_chat_key(chat, '/');
     type("number 20");
-    assert_true(shows(24, 80, " find> number 20"));
+    assert_true(shows(24, 80, " search> number 20"));
     wp_chat_key(chat, WP_KEY_ENTER);
     serve();
     assert_true(was_asked("{\"do\":\"search\",\"text\":\"number 20\",\"count\":100}"));
@@ -706,7 +709,7 @@ static void what_is_found_opens_where_it_stands(void **state)
     type("nowhere");
     wp_chat_key(chat, WP_KEY_ENTER);
     serve();
-    assert_true(shows(24, 80, "nothing found"));
+    assert_true(shows(24, 80, "no messages found"));
 }
 
 static void scrolling_up_loads_older_messages_and_stays_where_it_is(void **state)
@@ -839,7 +842,7 @@ static void a_stat_message_elsewhere_is_told_until_it_is_read(void **state)
     begin("@bob");
     chats_are_now("{\"chats\": [{\"chat\": \"#icu\", \"unread\": 2, \"stat\": true, \"last\": {\"lane\": "
                   "\"routine\"}}, {\"chat\": \"@bob\", \"unread\": 0}]}");
-    assert_true(shows(24, 80, "\n  STAT  unread from #icu: Esc goes to the chats\n"));
+    assert_true(shows(24, 80, "\n  STAT  unread from #icu (press Esc)\n"));
     /* The last one is STAT, and it is one's own. */
     chats_are_now("{\"chats\": [{\"chat\": \"#icu\", \"unread\": 1, \"stat\": false, \"last\": {\"lane\": "
                   "\"stat\", \"mine\": true}}, {\"chat\": \"@bob\", \"unread\": 0}]}");
@@ -939,7 +942,7 @@ static void new_keys_are_told_with_what_to_do(void **state)
     has(message(1, "bob", "hello", 60, "{\"changed\": true}"));
     begin("@bob");
     assert_true(
-        shows(24, 120, "keys changed: bob has a new device. Compare the safety number: wardpost verify bob"));
+        shows(24, 120, "Safety number changed: bob has a new device. To check it, run: wardpost verify bob"));
 }
 
 static void a_message_that_did_not_come_is_missed(void **state)
@@ -947,7 +950,7 @@ static void a_message_that_did_not_come_is_missed(void **state)
     (void)state;
     has(message(1, "bob", "hello", 60, "{\"missing\": true}"));
     begin("@bob");
-    assert_true(shows(24, 120, "A message of bob before this one did not come: ask what it was"));
+    assert_true(shows(24, 120, "An earlier message is missing. Ask bob to resend it."));
 }
 
 static void a_team_message_counts_its_people(void **state)
@@ -1003,9 +1006,9 @@ static void any_size_of_terminal_can_be_drawn(void **state)
 static void a_locked_device_ends_the_conversation(void **state)
 {
     (void)state;
-    static const char *const rows[][2] = {{"", "this device is locked; to open it: wardpost chat"},
-        {"locked", "the administrator locked this device; ask them to unlock it"},
-        {"wiped", "the administrator wiped this device; ask them for a new link"}};
+    static const char *const rows[][2] = {{"", "this device is locked; to unlock it, run: wardpost chat"},
+        {"locked", "your administrator locked this device; ask them to unlock it"},
+        {"wiped", "your administrator wiped this device; ask them for a new enrolment link"}};
     const char *why;
     has(message(1, "bob", "hello", 60, "{}"));
     begin("@bob");
