@@ -11,14 +11,14 @@ def test_without_a_router_every_verb_ends_within_its_timeout(playground):
         start = time.monotonic()
         done = playground.wardpost("alice/phone", *words, "--timeout", "2", check=UNAVAILABLE, timeout_s=20)
         assert time.monotonic() - start < 15
-        assert "no gateway reached in time" in done.stderr
+        assert "timed out connecting to a gateway" in done.stderr
 
 
 def test_without_a_gateway_too(playground):
     playground.add_person("alice")
     playground.kill("gateway-1")
     done = playground.wardpost("alice/phone", "inbox", "--timeout", "1", check=UNAVAILABLE, timeout_s=20)
-    assert "no gateway reached in time" in done.stderr
+    assert "timed out connecting to a gateway" in done.stderr
 
 
 def test_a_router_that_comes_back_meanwhile_is_waited_for(playground):
