@@ -205,12 +205,15 @@ void wp_show_offline(const json_t *state, uint64_t now_ms, char *ret_text, size_
         snprintf(wait, sizeof wait, ", %lld message%s queued", (long long)waiting, waiting == 1 ? "" : "s");
     }
     char *clean = wp_text_clean(why, strlen(why), false);
-    char cause[256] = "";
-    if (clean && clean[0]) {
-        clean[0] = clean[0] >= 'a' && clean[0] <= 'z' ? (char)(clean[0] - 'a' + 'A') : clean[0];
-        snprintf(cause, sizeof cause, " %s.", clean);
+    bool cause = clean && clean[0], locked = wp_json_true(state, "locked");
+    if (cause && clean[0] >= 'a' && clean[0] <= 'z') {
+        clean[0] = (char)(clean[0] - 'a' + 'A');
     }
-    snprintf(ret_text, text_size, "offline%s%s%s.%s%s", when[0] ? " since " : "", when, wait, cause,
-        wp_json_true(state, "locked") ? "" : " If it is urgent, call.");
+    snprintf(ret_text, text_size, "offline%s%s%s%s%s%s%s", when[0] ? " since " : "", when, wait,
+        cause || !locked ? "\n" : "", cause ? clean : "",
+        !cause   ? ""
+        : locked ? "."
+                 : ". ",
+        locked ? "" : "If it is urgent, call.");
     free(clean);
 }

@@ -38,7 +38,7 @@ char *wp_show_text(const json_t *message, bool lines);
 /* Local time as "14:02" today, "yesterday", "Tue" within a week, else "2026-12-15". */
 void wp_show_when(uint64_t time_ms, uint64_t now_ms, char *ret_text, size_t text_size);
 
-/* Why the device is not connected and how many messages wait for that; empty while it is online. */
+/* Two lines: since when it is offline and what is queued, then why. Empty while the device is online. */
 void wp_show_offline(const json_t *state, uint64_t now_ms, char *ret_text, size_t text_size);
 
 #endif

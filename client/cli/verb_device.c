@@ -187,7 +187,7 @@ static int order(const struct wp_command *command, const char *verb, const char 
 
 int wp_person_lock(const struct wp_command *command)
 {
-    return order(command, "lock", "locked; you will not receive messages or alerts until you enter your PIN");
+    return order(command, "lock", "locked; new messages are held, without alerts, until you enter your PIN");
 }
 
 int wp_person_stop(const struct wp_command *command)

@@ -44,8 +44,8 @@ def test_read_and_write(home, terminal):
     home.is_now(online=False, why="no gateway answers")
     screen.keys("-l", "still there?")
     screen.keys("Enter")
-    screen.shows("1 message queued. No gateway answers. If it is urgent, call.")
-    screen.shows("still there?  waiting")
+    screen.shows("1 message queued\n No gateway answers. If it is urgent, call.")
+    screen.shows("still there?  queued")
     screen.keys("C-c")
     screen.shows("ended 0")
     assert "bed 4" not in screen.screen()  # nothing is left behind
@@ -72,7 +72,7 @@ def test_list_scrolling_and_a_new_size(home, terminal):
     screen.tmux("resize-window", "-x", "40", "-y", "12")
     wait_until(lambda: len(screen.screen().splitlines()) == 12 and "routine>" in screen.screen(), what="the smaller screen")
     screen.keys("Escape")
-    screen.shows("Enter open  n new")
+    screen.shows("n new  / search  d delete  q quit")
     screen.keys("q")
     screen.shows("ended 0")
 

@@ -62,7 +62,7 @@ def test_a_link_with_another_root_is_refused_recorded_and_not_used_up(shared, un
     packed[-8:] = hashlib.blake2b(packed[:-8], digest_size=32).digest()[:8]
     changed = prefix + base64.urlsafe_b64encode(packed).decode().rstrip("=")
     done = phone("victim", "enrol", changed, "--device", "phone", check=DENIED)
-    assert "another authority" in done.stderr
+    assert "a different authority" in done.stderr
     wait_until(lambda: [row["outcome"] for row in shared.ctl_json("audit", "show") if row["object"] == f"{name}/phone"] == ["untrusted"])
     phone(name, "enrol", link, "--device", "phone")
 

@@ -44,7 +44,7 @@ def test_what_cannot_be_opened_is_shown_once_and_again_when_it_can(home):
     assert home.wardpost("inbox").stderr == "no new messages\n"
     home.arrives("", chat="@carl", state="unreadable", new=True)
     listener = subprocess.Popen([BIN / "wardpost", "listen", "--count", "2"], env=home.environment, stdout=subprocess.PIPE, text=True)
-    assert "cannot open" in listener.stdout.readline()
+    assert "could not be decrypted" in listener.stdout.readline()
     key = home.ask(do="messages", chat="@carl")["messages"][-1]["key"]
     home.arrives("sent again", key=key, state="new")
     assert "sent again" in listener.stdout.readline()
@@ -88,19 +88,19 @@ def test_send_reads_a_pipe(home):
 def test_send_without_a_connection_keeps_the_message(home):
     home.is_now(online=False, why="no gateway answers", since=0)
     assert home.wardpost("send", "bob", "hello").stdout == (
-        "queued for bob; it will be sent automatically\noffline, 1 message queued. No gateway answers. If it is urgent, call.\n")
+        "queued for bob; it will be sent automatically\noffline, 1 message queued\nNo gateway answers. If it is urgent, call.\n")
     done = home.wardpost("send", "bob", "hello", "--wait", "--timeout", "1", check=69)
-    assert done.stderr.startswith("offline, 2 messages queued. No gateway answers. If it is urgent, call.\n"
+    assert done.stderr.startswith("offline, 2 messages queued\nNo gateway answers. If it is urgent, call.\n"
                                   "Waiting for a connection. If you press Ctrl-C, the message stays queued.")
     number = re.search(r"wardpost status (\S+)", done.stderr).group(1)
-    assert "you to bob: hello  [waiting]" in home.wardpost("status", number).stdout
+    assert "you to bob: hello  [queued]" in home.wardpost("status", number).stdout
 
 
 def test_inbox_without_a_connection_says_that_there_may_be_more(home):
     home.is_now(online=False, why="no gateway answers", since=0)
     for _ in range(2):
         assert home.wardpost("inbox").stderr.endswith(
-            "offline. No gateway answers. If it is urgent, call.\nNew messages will arrive when this device reconnects.\n")
+            "offline\nNo gateway answers. If it is urgent, call.\nNew messages will arrive when this device reconnects.\n")
 
 
 def test_listen_shows_old_and_new_and_marks_them_as_read(home):
@@ -163,18 +163,18 @@ def test_status_and_stop(home):
     assert "there is no message" in home.wardpost("status", "0", check=66).stderr
     home.wardpost("stop")
     assert home.agent.wait(timeout=20) == 0
-    assert home.wardpost("stop").stdout == "stopped; the next command starts it again\n"  # and starts none for that
+    assert home.wardpost("stop").stdout == "agent stopped; the next command starts it again\n"  # and starts none for that
 
 
 @pytest.mark.parametrize("words, sentence", [
     (["snd", "bob"], "did you mean wardpost send?"),
     (["send"], 'Example: wardpost send bob "bed 4 needs you" --lane stat'),
     (["inbox", "bob"], "Usage: wardpost inbox"),
-    (["inbox", "--lane", "stat"], "inbox takes no --lane"),
+    (["inbox", "--lane", "stat"], "inbox does not accept --lane"),
     (["send", "Zoë", "hi"], '"Zoë" is not a valid username'),
     (["send", "bob", "hi", "--lane", "soon"], "\"soon\": expected stat, urgent or routine"),
     (["receipts"], "specify a device with --as USER/DEVICE"),
-    (["chats", "--as", "alice/phone"], "chats takes no --as"),
+    (["chats", "--as", "alice/phone"], "chats does not accept --as"),
     (["chat"], "chat needs a terminal"),
 ])
 def test_wrong_input_says_what_to_do(home, words, sentence):

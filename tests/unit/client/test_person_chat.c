@@ -240,7 +240,7 @@ static void offline_says_since_when_and_how_many_wait(void **state)
     online = false;
     begin("@bob");
     assert_true(shows(
-        24, 80, "offline since 13:30, 2 messages queued. No gateway answers. If it is urgent,\n call."));
+        24, 80, "offline since 13:30, 2 messages queued\n No gateway answers. If it is urgent, call.\n"));
     assert_false(shows(24, 80, "you are online"));
     json_t *event = story("{\"event\": \"state\", \"online\": true}");
     wp_chat_event(chat, event);
