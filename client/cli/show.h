@@ -28,7 +28,7 @@ bool wp_show_new(const json_t *message);
 /* Whether it, or the part for somebody of a team, was kept back because it would have left unencrypted. */
 bool wp_show_kept(const json_t *message);
 
-/* Who could read it on the way: "not encrypted", "sealed on the way", or "" when only its people can. */
+/* Who could read it on the way: "not encrypted", "automated message", or "" when only its people can. */
 const char *wp_show_sealing(const json_t *message);
 
 /* Clean text of the message, or a sentence in its place when it cannot be opened. Freed by the caller; NULL:

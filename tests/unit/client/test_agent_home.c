@@ -51,7 +51,7 @@ static void one_agent_has_a_home(void **state)
     (void)state;
     struct wp_homedir home = home_open(), second;
     assert_int_equal(wp_homedir_open(path, false, &second, text, sizeof text), WP_E_BUSY);
-    assert_non_null(strstr(text, "running already"));
+    assert_non_null(strstr(text, "already running"));
     wp_homedir_close(&home);
     home = home_open();
     wp_homedir_close(&home);

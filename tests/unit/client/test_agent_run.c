@@ -404,7 +404,7 @@ static void second_agent_says_why_it_ends(void **state)
 {
     (void)state;
     assert_int_equal(wp_agent_run(home, text, sizeof text), WP_E_BUSY);
-    assert_non_null(strstr(text, "running already"));
+    assert_non_null(strstr(text, "already running"));
 }
 
 int main(void)
