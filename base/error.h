@@ -19,55 +19,63 @@ enum wp_error_class {
 #define WP_ERROR_TABLE(X)                                                                                    \
     X(WP_E_NOMEM, -1, WP_CLASS_RETRY, "no-memory", "out of memory")                                          \
     X(WP_E_INVALID, -2, WP_CLASS_CALLER, "invalid", "invalid argument")                                      \
-    X(WP_E_FULL, -3, WP_CLASS_RETRY, "full", "a bounded buffer or queue is full")                            \
-    X(WP_E_TRUNCATED, -4, WP_CLASS_PEER, "truncated", "input ends before the value does")                    \
+    X(WP_E_FULL, -3, WP_CLASS_RETRY, "full", "a buffer or queue is full")                                    \
+    X(WP_E_TRUNCATED, -4, WP_CLASS_PEER, "truncated", "input is truncated")                                  \
     X(WP_E_MALFORMED, -5, WP_CLASS_PEER, "malformed", "input is malformed")                                  \
-    X(WP_E_TOO_LARGE, -6, WP_CLASS_CALLER, "too-large", "over the size limit")                               \
-    X(WP_E_NOT_FOUND, -7, WP_CLASS_CALLER, "not-found", "no such object")                                    \
-    X(WP_E_EXISTS, -8, WP_CLASS_CALLER, "exists", "exists already")                                          \
-    X(WP_E_CORRUPT, -9, WP_CLASS_FATAL, "corrupt", "stored data fails its checksum")                         \
+    X(WP_E_TOO_LARGE, -6, WP_CLASS_CALLER, "too-large", "size limit exceeded")                               \
+    X(WP_E_NOT_FOUND, -7, WP_CLASS_CALLER, "not-found", "not found")                                         \
+    X(WP_E_EXISTS, -8, WP_CLASS_CALLER, "exists", "already exists")                                          \
+    X(WP_E_CORRUPT, -9, WP_CLASS_FATAL, "corrupt", "stored data is corrupt")                                 \
     X(WP_E_IO, -10, WP_CLASS_FATAL, "io", "input or output error")                                           \
     X(WP_E_NO_SPACE, -11, WP_CLASS_FATAL, "no-space", "no space left on the device")                         \
-    X(WP_E_NOT_LEADER, -12, WP_CLASS_RETRY, "not-leader", "this router does not lead the shard")             \
-    X(WP_E_UNAVAILABLE, -13, WP_CLASS_RETRY, "unavailable", "not available now, try again")                  \
+    X(WP_E_NOT_LEADER, -12, WP_CLASS_RETRY, "not-leader", "this router is not the shard's leader")           \
+    X(WP_E_UNAVAILABLE, -13, WP_CLASS_RETRY, "unavailable", "temporarily unavailable; try again")            \
     X(WP_E_BUSY, -14, WP_CLASS_CALLER, "busy", "in use by another process")                                  \
     X(WP_E_AUTH, -15, WP_CLASS_CALLER, "bad-credentials", "unknown device or wrong secret")                  \
-    X(WP_E_DENIED, -16, WP_CLASS_CALLER, "denied", "not allowed")                                            \
-    X(WP_E_UNKNOWN_RECIPIENT, -17, WP_CLASS_CALLER, "unknown-recipient", "no such recipient")                \
+    X(WP_E_DENIED, -16, WP_CLASS_CALLER, "denied", "permission denied")                                      \
+    X(WP_E_UNKNOWN_RECIPIENT, -17, WP_CLASS_CALLER, "unknown-recipient", "unknown recipient")                \
     X(WP_E_MAILBOX_FULL, -18, WP_CLASS_RETRY, "mailbox-full", "the recipient's mailbox is full")             \
-    X(WP_E_RATE, -19, WP_CLASS_RETRY, "rate", "sending faster than allowed")                                 \
-    X(WP_E_BODY_TOO_LARGE, -20, WP_CLASS_CALLER, "body-too-large", "the body is over the limit")             \
-    X(WP_E_ID_TOO_OLD, -21, WP_CLASS_CALLER, "id-too-old", "the message id is older than the duplicate window") \
-    X(WP_E_ID_IN_FUTURE, -22, WP_CLASS_CALLER, "id-in-future", "the message id is from the future")          \
-    X(WP_E_RESEND, -23, WP_CLASS_RETRY, "resend", "stream gap: resend from the given sequence")              \
-    X(WP_E_STALE_EPOCH, -24, WP_CLASS_CALLER, "stale-epoch", "a newer attachment of this device exists")     \
-    X(WP_E_DISK_RESERVE, -25, WP_CLASS_RETRY, "disk-full", "the routers have no space for more")             \
-    X(WP_E_FORGOTTEN, -26, WP_CLASS_FATAL, "forgotten", "the log ends before a position known to be synced") \
-    X(WP_E_TIMEOUT, -27, WP_CLASS_RETRY, "timeout", "no answer in time")                                     \
+    X(WP_E_RATE, -19, WP_CLASS_RETRY, "rate", "rate limit exceeded")                                         \
+    X(WP_E_BODY_TOO_LARGE, -20, WP_CLASS_CALLER, "body-too-large", "the message is too large")               \
+    X(WP_E_ID_TOO_OLD, -21, WP_CLASS_CALLER, "id-too-old",                                                   \
+        "the message ID is older than the deduplication window")                                             \
+    X(WP_E_ID_IN_FUTURE, -22, WP_CLASS_CALLER, "id-in-future",                                               \
+        "the message ID has a timestamp in the future")                                                      \
+    X(WP_E_RESEND, -23, WP_CLASS_RETRY, "resend",                                                            \
+        "gap in the stream; resend from the given sequence number")                                          \
+    X(WP_E_STALE_EPOCH, -24, WP_CLASS_CALLER, "stale-epoch", "this device has a newer connection")           \
+    X(WP_E_DISK_RESERVE, -25, WP_CLASS_RETRY, "disk-full", "the routers are out of storage space")           \
+    X(WP_E_FORGOTTEN, -26, WP_CLASS_FATAL, "forgotten",                                                      \
+        "the log is missing entries that were synced to disk")                                               \
+    X(WP_E_TIMEOUT, -27, WP_CLASS_RETRY, "timeout", "timed out")                                             \
     X(WP_E_CLOSED, -28, WP_CLASS_RETRY, "closed", "the connection is closed")                                \
     X(WP_E_VERSION, -29, WP_CLASS_PEER, "version", "unknown format version")                                 \
     X(WP_E_EXPIRED, -30, WP_CLASS_CALLER, "expired", "the message expired before it was accepted")           \
-    X(WP_E_SEEN_FULL, -31, WP_CLASS_RETRY, "seen-full", "the duplicate window is full, try again")           \
-    X(WP_E_CONFIG, -32, WP_CLASS_CALLER, "config", "the configuration is wrong")                             \
-    X(WP_E_EXPIRY_TOO_LONG, -33, WP_CLASS_CALLER, "ttl-too-long", "time to live over the maximum")    \
-    X(WP_E_ENGINE, -34, WP_CLASS_FATAL, "engine", "the consensus engine broke an invariant")               \
-    X(WP_E_NOT_SEALED, -35, WP_CLASS_CALLER, "not-sealed", "the recipient takes only encrypted messages")    \
-    X(WP_E_STALE_DEVICES, -36, WP_CLASS_CALLER, "stale-devices", "the recipient's devices changed: encrypt again") \
-    X(WP_E_LOCKED, -37, WP_CLASS_CALLER, "locked", "the device is locked; ask the administrator")            \
+    X(WP_E_SEEN_FULL, -31, WP_CLASS_RETRY, "seen-full", "the deduplication window is full; try again")       \
+    X(WP_E_CONFIG, -32, WP_CLASS_CALLER, "config", "invalid configuration")                                  \
+    X(WP_E_EXPIRY_TOO_LONG, -33, WP_CLASS_CALLER, "ttl-too-long", "the time to live exceeds the maximum")    \
+    X(WP_E_ENGINE, -34, WP_CLASS_FATAL, "engine", "internal error in the consensus engine")                  \
+    X(WP_E_NOT_SEALED, -35, WP_CLASS_CALLER, "not-sealed", "the recipient accepts only encrypted messages")  \
+    X(WP_E_STALE_DEVICES, -36, WP_CLASS_CALLER, "stale-devices",                                             \
+        "the recipient's devices have changed; encrypt the message again")                                   \
+    X(WP_E_LOCKED, -37, WP_CLASS_CALLER, "locked", "this device is locked; contact your administrator")      \
     X(WP_E_CLOCK, -38, WP_CLASS_CALLER, "clock", "the device's clock differs from the cluster's")            \
-    X(WP_E_LINK_USED, -39, WP_CLASS_CALLER, "link-used", "the enrolment link was used already; ask for a new one") \
-    X(WP_E_LINK_EXPIRED, -40, WP_CLASS_CALLER, "link-expired", "the enrolment link expired; ask for a new one") \
-    X(WP_E_WIPED, -41, WP_CLASS_CALLER, "wiped", "the device was wiped; enrol it again")                     \
+    X(WP_E_LINK_USED, -39, WP_CLASS_CALLER, "link-used",                                                     \
+        "the enrolment link has already been used; ask for a new one")                                       \
+    X(WP_E_LINK_EXPIRED, -40, WP_CLASS_CALLER, "link-expired",                                               \
+        "the enrolment link has expired; ask for a new one")                                                 \
+    X(WP_E_WIPED, -41, WP_CLASS_CALLER, "wiped", "this device was wiped; enrol it again")                    \
     X(WP_E_PIN, -42, WP_CLASS_CALLER, "wrong-pin", "wrong PIN")                                              \
-    X(WP_E_UNTRUSTED, -43, WP_CLASS_PEER, "untrusted", "not vouched for by this hospital's root key")        \
-    X(WP_E_UNREADABLE, -44, WP_CLASS_PEER, "unreadable", "the message cannot be decrypted")                   \
-    X(WP_E_NO_DEVICE, -45, WP_CLASS_CALLER, "no-device", "the recipient has no device yet that could read it") \
-    X(WP_E_PLAIN, -46, WP_CLASS_CALLER, "not-encrypted", "the recipient cannot read encrypted messages") \
+    X(WP_E_UNTRUSTED, -43, WP_CLASS_PEER, "untrusted",                                                       \
+        "not signed by this hospital's certificate authority")                                               \
+    X(WP_E_UNREADABLE, -44, WP_CLASS_PEER, "unreadable", "the message cannot be decrypted")                  \
+    X(WP_E_NO_DEVICE, -45, WP_CLASS_CALLER, "no-device", "the recipient has not enrolled a device yet")      \
+    X(WP_E_PLAIN, -46, WP_CLASS_CALLER, "not-encrypted", "the recipient cannot read encrypted messages")     \
     X(WP_E_PLAIN_REFUSED, -47, WP_CLASS_CALLER, "plain-refused",                                             \
-        "integrations may not write to each other here; the administrator allows it: wardpostctl policy set "  \
-        "plain_integrations allow")                                                                           \
+        "messages between integrations are disabled; an administrator can enable them with wardpostctl "     \
+        "policy set plain_integrations allow")                                                               \
     X(WP_E_REMOVED, -48, WP_CLASS_CALLER, "removed",                                                         \
-        "the administrator removed this device; ask them for a new enrolment link")                          \
+        "this device was removed; ask your administrator for a new enrolment link")                          \
     X(WP_E_FEATURE_LEVEL, -49, WP_CLASS_CALLER, "feature-level",                                             \
         "the cluster's feature level is too low for this; upgrade every node, "                              \
         "then run \"wardpostctl cluster upgrade\"")

@@ -11,13 +11,13 @@
 
 /* Exit statuses: X(name, number, meaning). Stable; --help prints them. */
 #define CTL_EXIT_TABLE(X)                                                                                    \
-    X(CTL_OK, 0, "done")                                                                                     \
-    X(CTL_USAGE, 64, "the command line is wrong")                                                            \
-    X(CTL_REFUSED, 65, "refused, or in conflict with what is there")                                         \
+    X(CTL_OK, 0, "success")                                                                                  \
+    X(CTL_USAGE, 64, "invalid command line")                                                                 \
+    X(CTL_REFUSED, 65, "request refused, or it conflicts with the current state")                            \
     X(CTL_NOT_FOUND, 66, "no such playground, node, user or device")                                         \
-    X(CTL_UNAVAILABLE, 69, "a process is down, did not start, or does not answer")                           \
+    X(CTL_UNAVAILABLE, 69, "a process is down, failed to start or is not responding")                        \
     X(CTL_IO, 74, "a file could not be read or written")                                                     \
-    X(CTL_TEMPORARY, 75, "not possible now, try again")
+    X(CTL_TEMPORARY, 75, "temporary failure; try again")
 
 enum ctl_exit {
 #define X(name, number, meaning) name = number,

@@ -24,14 +24,14 @@ int ctl_folder_make(const char *path, char *ret_text, size_t text_size)
     for (char *end = strchr(part + 1, '/'); end; end = strchr(end + 1, '/')) {
         *end = '\0';
         if (mkdir(part, 0700) != 0 && errno != EEXIST) {
-            snprintf(ret_text, text_size, "cannot make the folder \"%s\": %s", part, strerror(errno));
+            snprintf(ret_text, text_size, "cannot create directory \"%s\": %s", part, strerror(errno));
             return WP_E_IO;
         }
         *end = '/';
     }
     struct stat info;
     if (mkdir(part, 0700) != 0 && (errno != EEXIST || stat(part, &info) != 0 || !S_ISDIR(info.st_mode))) {
-        snprintf(ret_text, text_size, "cannot make the folder \"%s\": %s", part, strerror(errno));
+        snprintf(ret_text, text_size, "cannot create directory \"%s\": %s", part, strerror(errno));
         return WP_E_IO;
     }
     return WP_OK;
@@ -113,9 +113,9 @@ int ctl_file_create(
     if (link(fresh, path) != 0) {
         error = errno == EEXIST ? WP_E_EXISTS : WP_E_IO;
         snprintf(ret_text, text_size,
-            error == WP_E_EXISTS ? "\"%s\" is there already and stays as it is: %s"
+            error == WP_E_EXISTS ? "\"%s\" already exists and was not changed: %s"
                                  : "cannot write \"%s\": %s",
-            path, error == WP_E_EXISTS ? "a key is never overwritten" : strerror(errno));
+            path, error == WP_E_EXISTS ? "keys are never overwritten" : strerror(errno));
     }
     unlink(fresh);
     return error;

@@ -54,8 +54,8 @@ bool ctl_goal_even(const struct ctl_goal *goal, const json_t *view, char *ret_li
             most = replicas > most ? replicas : most;
         }
     }
-    snprintf(ret_line, line_size, "%s: routers hold %lld to %lld replicas, %u shard%s moving", goal->node,
-        (long long)least, (long long)most, ctl_moving_count(view),
+    snprintf(ret_line, line_size, "%s: routers have %lld to %lld replicas each, %u shard%s moving",
+        goal->node, (long long)least, (long long)most, ctl_moving_count(view),
         ctl_moving_count(view) == 1 ? " is" : "s are");
     return listed && most - least <= 1 && ctl_moving_count(view) == 0 &&
            json_is_true(json_object_get(view, "safe"));
@@ -88,8 +88,9 @@ int ctl_goal_wait(
         json_decref(view);
         if (!reached && wp_clock_mono_us() >= end_us) {
             ctl_progress("");
-            status = ctl_fail(
-                CTL_TEMPORARY, "not done after %u s, it goes on by itself: %s", arguments->timeout_s, line);
+            status =
+                ctl_fail(CTL_TEMPORARY, "timed out after %u s; the operation continues in the background: %s",
+                    arguments->timeout_s, line);
         } else if (!reached) {
             ctl_progress(line);
             nanosleep(&(struct timespec){.tv_nsec = POLL_MS * 1000000L}, NULL);

@@ -28,8 +28,8 @@ struct kind {
 };
 
 static const struct kind users = {"/v1/users", "users", "user",
-    {{"user", "USER"}, {"devices", "DEVICES"}, {"queued", "WAITING (STAT/URGENT/ROUTINE)"},
-        {"bytes", "BYTES"}, {"shard", "SHARD"}, {"created_ms", "CREATED"}, {NULL, NULL}}};
+    {{"user", "USER"}, {"devices", "DEVICES"}, {"queued", "QUEUED (STAT/URGENT/ROUTINE)"}, {"bytes", "BYTES"},
+        {"shard", "SHARD"}, {"created_ms", "CREATED"}, {NULL, NULL}}};
 static const struct kind teams = {"/v1/teams", "teams", "team",
     {{"team", "TEAM"}, {"members", "MEMBERS"}, {"epoch", "EPOCH"}, {"shard", "SHARD"},
         {"created_ms", "CREATED"}, {NULL, NULL}}};
@@ -157,8 +157,7 @@ static int missing_fail(const struct listing *listing)
         }
     }
     return ctl_fail(CTL_UNAVAILABLE,
-        "the list lacks the %s of shard%s %s: no router that was asked has it; see wardpostctl cluster "
-        "status",
+        "the list is incomplete: no router returned the %s of shard%s %s; see wardpostctl cluster status",
         listing->kind->rows, strchr(text, ',') ? "s" : "", text);
 }
 
@@ -179,7 +178,7 @@ static int shards_count(struct ctl_access *access, unsigned *ret_count)
     json_decref(answer);
     bool told = count > 0 && count <= (json_int_t)SHARDS_MAX;
     if (!error && !told) {
-        snprintf(access->text, sizeof access->text, "the router does not know the shards yet: try again");
+        snprintf(access->text, sizeof access->text, "the router has no shard information yet; try again");
         error = WP_E_UNAVAILABLE;
     }
     *ret_count = error ? 0 : (unsigned)count;
@@ -246,7 +245,7 @@ static int ctl_team_list(const struct ctl_arguments *arguments)
 }
 
 const struct ctl_verb ctl_list_verbs[] = {
-    {"user list", NULL, "list the users", "wardpostctl user list -o json", FOR_CLUSTER, ctl_user_list},
-    {"team list", NULL, "list the teams", "wardpostctl team list -o json", FOR_CLUSTER, ctl_team_list},
+    {"user list", NULL, "list users", "wardpostctl user list -o json", FOR_CLUSTER, ctl_user_list},
+    {"team list", NULL, "list teams", "wardpostctl team list -o json", FOR_CLUSTER, ctl_team_list},
     {0},
 };

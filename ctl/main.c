@@ -1,5 +1,6 @@
 /* Why this file exists: the command line of wardpostctl follows from the two tables of verbs.h; help, parsing
  * and checks read them and nothing else knows a verb's name. */
+#include <ctype.h>
 #include <getopt.h>
 #include <signal.h>
 #include <sodium.h>
@@ -38,8 +39,9 @@ static void exits_help(void)
 
 static void verb_help(const struct ctl_verb *verb)
 {
-    printf("Usage: wardpostctl %s%s%s [OPTION]...\n\n%s.\n\nExample\n  %s\n\nOptions\n", verb->words,
-        verb->names ? " " : "", verb->names ? verb->names : "", verb->help, verb->example);
+    printf("Usage: wardpostctl %s%s%s [OPTION]...\n\n%c%s.\n\nExample\n  %s\n\nOptions\n", verb->words,
+        verb->names ? " " : "", verb->names ? verb->names : "", toupper(verb->help[0]), verb->help + 1,
+        verb->example);
     options_help(verb->options);
     exits_help();
 }
@@ -71,7 +73,7 @@ static void verbs_help(const char *group)
             }
         }
     }
-    printf("\nwardpostctl VERB --help has the options and an example.\n\nOptions of every verb\n");
+    printf("\nRun wardpostctl VERB --help for a verb's options and an example.\n\nOptions for all verbs\n");
     options_help(0);
     exits_help();
 }
@@ -131,7 +133,8 @@ static int number_parse(
     char *end;
     unsigned long number = strtoul(text, &end, 10);
     if (text[0] < '0' || text[0] > '9' || *end != '\0' || number < lowest || number > highest) {
-        return ctl_fail(CTL_USAGE, "--%s \"%s\" is no number from %u to %u", option, text, lowest, highest);
+        return ctl_fail(
+            CTL_USAGE, "invalid --%s \"%s\": expected a number from %u to %u", option, text, lowest, highest);
     }
     *ret_number = (unsigned)number;
     return CTL_OK;
@@ -153,17 +156,17 @@ static int signal_parse(const char *text, int *ret_signal)
             return CTL_OK;
         }
     }
-    return ctl_fail(CTL_USAGE, "--signal \"%s\" is no signal: KILL, TERM, STOP, CONT or a number", text);
+    return ctl_fail(CTL_USAGE, "invalid --signal \"%s\": expected KILL, TERM, STOP, CONT or a number", text);
 }
 
 static int environment_parse(const char *text, struct ctl_arguments *arguments)
 {
     const char *equals = strchr(text, '=');
     if (!equals || equals == text) {
-        return ctl_fail(CTL_USAGE, "--env \"%s\" is no NAME=VALUE", text);
+        return ctl_fail(CTL_USAGE, "invalid --env \"%s\": expected NAME=VALUE", text);
     }
     if (arguments->environment_count == CTL_ENVIRONMENT_MAX) {
-        return ctl_fail(CTL_USAGE, "--env may be given %u times", CTL_ENVIRONMENT_MAX);
+        return ctl_fail(CTL_USAGE, "--env can be given at most %u times", CTL_ENVIRONMENT_MAX);
     }
     arguments->environment[arguments->environment_count++] = text;
     return CTL_OK;
@@ -173,7 +176,7 @@ static int shards_parse(const char *text, unsigned *ret_shards)
 {
     int status = number_parse("shards", text, 1, 1024, ret_shards);
     if (!status && (*ret_shards & (*ret_shards - 1)) != 0) {
-        return ctl_fail(CTL_USAGE, "--shards %u is no power of two", *ret_shards);
+        return ctl_fail(CTL_USAGE, "invalid --shards %u: expected a power of two", *ret_shards);
     }
     return status;
 }
@@ -181,7 +184,7 @@ static int shards_parse(const char *text, unsigned *ret_shards)
 static int output_parse(const char *text, bool *ret_json)
 {
     if (strcmp(text, "json") != 0 && strcmp(text, "table") != 0) {
-        return ctl_fail(CTL_USAGE, "-o \"%s\" is neither table nor json", text);
+        return ctl_fail(CTL_USAGE, "invalid -o \"%s\": expected table or json", text);
     }
     *ret_json = text[0] == 'j';
     return CTL_OK;
@@ -248,10 +251,10 @@ static int plain_take(int id, const char *value, struct ctl_arguments *arguments
         while (ctl_options[row].option.val != id) {
             row++;
         }
-        return ctl_fail(CTL_USAGE, "--%s is empty", ctl_options[row].option.name);
+        return ctl_fail(CTL_USAGE, "--%s must not be empty", ctl_options[row].option.name);
     }
     if (id == OPTION_FROM && strcmp(value, "oldest") != 0 && strcmp(value, "now") != 0) {
-        return ctl_fail(CTL_USAGE, "--from \"%s\" is neither now nor oldest", value);
+        return ctl_fail(CTL_USAGE, "invalid --from \"%s\": expected now or oldest", value);
     }
     return CTL_OK;
 }
@@ -334,7 +337,7 @@ static int verb_check(const struct ctl_verb *verb, const struct asked *asked, in
 {
     for (size_t i = 0; ctl_options[i].option.name; i++) {
         if (asked->seen[i] && !(ctl_options[i].verbs & (verb->options | FOR_ALL))) {
-            return ctl_fail(CTL_USAGE, "%s takes no --%s", verb->words, ctl_options[i].option.name);
+            return ctl_fail(CTL_USAGE, "%s does not accept --%s", verb->words, ctl_options[i].option.name);
         }
     }
     int wanted = (int)words_count(verb->names);
@@ -343,7 +346,7 @@ static int verb_check(const struct ctl_verb *verb, const struct asked *asked, in
             verb->names ? " " : "", verb->names ? verb->names : "");
     }
     if ((verb->options & FOR_NODE) && !arguments->node) {
-        return ctl_fail(CTL_USAGE, "%s needs --node, for example --node router-1", verb->words);
+        return ctl_fail(CTL_USAGE, "%s requires --node, for example --node router-1", verb->words);
     }
     return CTL_OK;
 }
@@ -374,7 +377,7 @@ int main(int argc, char **argv)
     struct ctl_arguments arguments = {.dir = "playground", .routers = 1, .timeout_s = 60, .signal = SIGKILL};
     struct asked asked = {.help = false};
     if (sodium_init() < 0) {
-        return ctl_fail(CTL_UNAVAILABLE, "libsodium does not start");
+        return ctl_fail(CTL_UNAVAILABLE, "cannot initialise libsodium");
     }
     int status = options_parse(argc, argv, &arguments, &asked);
     if (status) {

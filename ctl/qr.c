@@ -37,16 +37,15 @@ int ctl_qr_print(const char *text, char *ret_text, size_t text_size)
     struct winsize window;
     QRcode *code = QRcode_encodeString8bit(text, 0, QR_ECLEVEL_L);
     if (!code) {
-        snprintf(ret_text, text_size, "no QR code: %s", strerror(errno));
+        snprintf(ret_text, text_size, "cannot create the QR code: %s", strerror(errno));
         return WP_E_NOMEM;
     }
     int columns = code->width + 2 * MARGIN, lines = (columns + 1) / 2, error = WP_OK;
     bool terminal = isatty(STDOUT_FILENO) && ioctl(STDOUT_FILENO, TIOCGWINSZ, &window) == 0;
     if (terminal && window.ws_row > 0 && (window.ws_col < columns || window.ws_row <= lines)) {
         snprintf(ret_text, text_size,
-            "the QR code needs a window of %d columns and %d lines, this one has %d and %d: make it larger "
-            "and run "
-            "this again, or use the link",
+            "the QR code needs a terminal of %d columns by %d lines, but this one is %d by %d; enlarge it "
+            "and try again, or use the link",
             columns, lines + 1, window.ws_col, window.ws_row);
         error = WP_E_TOO_LARGE;
     } else {

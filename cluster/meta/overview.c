@@ -196,28 +196,29 @@ static void nodes_judge(const struct wp_overview *overview, struct wp_judgement 
         }
         if (!node->reachable) {
             struct wp_alarm *alarm = alarm_add(judgement, WP_ALARM_NODE_DOWN, node->name);
-            snprintf(alarm->text, sizeof(alarm->text), "%s is down or cannot be reached", node->name);
+            snprintf(alarm->text, sizeof(alarm->text), "%s is down or unreachable", node->name);
         }
         if (node->forgotten) {
             struct wp_alarm *alarm = alarm_add(judgement, WP_ALARM_FORGOTTEN, node->name);
             snprintf(alarm->text, sizeof(alarm->text),
-                "%s lost what it had on disk and is being rebuilt from the others", node->name);
+                "%s lost data on its disk and is being rebuilt from the other routers", node->name);
         }
         if (node->clock_off) {
             struct wp_alarm *alarm = alarm_add(judgement, WP_ALARM_CLOCK_OFF, node->name);
             snprintf(alarm->text, sizeof(alarm->text),
-                "the clock of %s is wrong by %lld ms: it leads no shard until it is set right", node->name,
-                (long long)node->offset_ms);
+                "the clock of %s is off by %lld ms; it cannot lead shards until the clock is corrected",
+                node->name, (long long)node->offset_ms);
         }
         if (node->disk_full) {
             struct wp_alarm *alarm = alarm_add(judgement, WP_ALARM_DISK_FULL, node->name);
-            snprintf(alarm->text, sizeof(alarm->text),
-                "the disk of %s has reached its reserve: make room on it", node->name);
+            snprintf(
+                alarm->text, sizeof(alarm->text), "%s is low on disk space; free some space", node->name);
         }
         if (node->memory_full) {
             struct wp_alarm *alarm = alarm_add(judgement, WP_ALARM_MEMORY_FULL, node->name);
             snprintf(alarm->text, sizeof(alarm->text),
-                "%s has no memory for more waiting messages: find who does not fetch them", node->name);
+                "%s is out of memory for queued messages; check which recipients are not fetching theirs",
+                node->name);
         }
     }
 }
@@ -228,26 +229,26 @@ static void groups_judge(const struct wp_overview *overview, struct wp_judgement
     uint32_t count = shards_text(overview, leaderless, 0, shards);
     if (count) {
         struct wp_alarm *alarm = alarm_add(judgement, WP_ALARM_NO_LEADER, shards);
-        snprintf(alarm->text, sizeof(alarm->text), "shard%s %s ha%s no leader: nothing is accepted there",
+        snprintf(alarm->text, sizeof(alarm->text), "shard%s %s ha%s no leader and cannot accept messages",
             are(count), shards, count == 1 ? "s" : "ve");
     }
     const struct wp_overview_group *meta = &overview->groups[WP_META_GROUP];
     if (meta->known && !meta->leader) {
         struct wp_alarm *alarm = alarm_add(judgement, WP_ALARM_NO_LEADER, "meta");
         snprintf(alarm->text, sizeof(alarm->text),
-            "the meta group has no leader: nodes, gateways and moves stay as they are");
+            "the meta group has no leader; the cluster configuration cannot be changed");
     }
     for (uint32_t in_step = 0; in_step < WP_REPLICA_MEMBERS_MAX; in_step++) {
         count = shards_text(overview, short_of, in_step, shards);
         if (count) {
             struct wp_alarm *alarm = alarm_add(judgement, WP_ALARM_BEHIND, shards);
-            snprintf(alarm->text, sizeof(alarm->text), "shard%s %s run%s on %u of %u replicas", are(count),
-                shards, count == 1 ? "s" : "", in_step, overview->replication);
+            snprintf(alarm->text, sizeof(alarm->text), "shard%s %s ha%s %u of %u replicas in sync",
+                are(count), shards, count == 1 ? "s" : "ve", in_step, overview->replication);
         }
     }
     if (meta->known && meta->leader && voters_in_step(meta) < meta->wanted_count) {
         struct wp_alarm *alarm = alarm_add(judgement, WP_ALARM_BEHIND, "meta");
-        snprintf(alarm->text, sizeof(alarm->text), "the meta group runs on %u of %u replicas",
+        snprintf(alarm->text, sizeof(alarm->text), "the meta group has %u of %u replicas in sync",
             voters_in_step(meta), meta->wanted_count);
     }
 }
@@ -259,7 +260,7 @@ static void summary_write(const struct wp_overview *overview, struct wp_judgemen
     size_t used = 0;
     if (judgement->safe && judgement->alarm_count == 0) {
         snprintf(judgement->summary, sizeof(judgement->summary),
-            "all %u shard%s ha%s %u of %u replica%s in step", overview->shard_count,
+            "all %u shard%s ha%s %u of %u replica%s in sync", overview->shard_count,
             are(overview->shard_count), overview->shard_count == 1 ? "s" : "ve", overview->replication,
             overview->replication, are(overview->replication));
         return;

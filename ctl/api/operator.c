@@ -140,11 +140,13 @@ static const char *perform_text(int error)
 {
     switch (error) {
     case WP_E_CLOSED:
-        return "no router answers: see wardpostctl playground status, or systemctl status wardpost-router";
+        return "cannot connect to a router; check wardpostctl playground status or systemctl status "
+               "wardpost-router";
     case WP_E_TIMEOUT:
-        return "the router did not answer in time: whether the change was made is unknown";
+        return "the router did not respond in time; a requested change may or may not have been made";
     case WP_E_UNAVAILABLE:
-        return "the router went away before it answered: whether the change was made is unknown";
+        return "the router closed the connection before responding; a requested change may or may not have "
+               "been made";
     default:
         return wp_error_text(error);
     }
@@ -234,13 +236,14 @@ static int answer_judge(struct exchange *exchange, long status, const struct wp_
         if (message) {
             snprintf(exchange->text, exchange->text_size, "%s", message);
         } else {
-            snprintf(exchange->text, exchange->text_size, "the router answered with status %ld", status);
+            snprintf(exchange->text, exchange->text_size, "the router returned HTTP status %ld", status);
         }
         snprintf(exchange->leader, sizeof exchange->leader, "%s", leader ? leader : "");
         return status_error(status);
     }
     if (!answer) {
-        snprintf(exchange->text, exchange->text_size, "the router's answer is not JSON: %s", where.text);
+        snprintf(
+            exchange->text, exchange->text_size, "the router's response is not valid JSON: %s", where.text);
         return WP_E_MALFORMED;
     }
     return WP_OK;

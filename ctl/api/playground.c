@@ -22,7 +22,8 @@
 
 #define FILE_NAME "playground.json"
 #define FILE_VERSION 1
-#define ABSENT "no playground in \"%s\": give its folder with --dir, or start one: wardpostctl playground up"
+#define ABSENT                                                                                               \
+    "no playground in \"%s\"; specify its directory with --dir, or start one with wardpostctl playground up"
 
 static const char *const port_names[WP_PLAYGROUND_PORT_COUNT] = {
     [WP_PLAYGROUND_FABRIC] = "fabric",

@@ -33,7 +33,7 @@ static int cluster_read(const char *text, uint64_t *ret_id, char *ret_text, size
     if (strlen(text) != 16 || sodium_hex2bin(bytes, sizeof bytes, text, 16, NULL, &size, NULL) != 0 ||
         size != sizeof bytes) {
         snprintf(ret_text, text_size,
-            "\"%.40s\" is no id of a cluster: 16 hex digits, cluster.id of its routers", text);
+            "\"%.40s\" is not a valid cluster ID: expected 16 hex digits (cluster.id in router.yaml)", text);
         return WP_E_INVALID;
     }
     *ret_id = wp_get_u64be(bytes);
@@ -113,14 +113,15 @@ static int json_read(const char *path, bool secret, json_t **ret_root, char *ret
     }
     if (secret && (info.st_mode & 077) != 0) {
         sodium_memzero(text, sizeof text);
-        snprintf(ret_text, text_size, "others may read \"%s\": run chmod 600 \"%s\"", path, path);
+        snprintf(
+            ret_text, text_size, "\"%s\" is accessible to other users; run chmod 600 \"%s\"", path, path);
         return WP_E_CONFIG;
     }
     json_t *root = json_loadb(text, (size_t)size, 0, NULL);
     sodium_memzero(text, sizeof text);
     if (!json_is_object(root)) {
         json_decref(root);
-        snprintf(ret_text, text_size, "\"%s\" is damaged: bring it back from a copy", path);
+        snprintf(ret_text, text_size, "\"%s\" is corrupt; restore it from a backup", path);
         return WP_E_CONFIG;
     }
     *ret_root = root;
@@ -217,12 +218,12 @@ int ctl_authority_rotate(const char *dir, const char *root, char *ret_text, size
     const char *cluster = json_string_value(json_object_get(file, "cluster"));
     bool old_good = ctl_authority_load(dir, &old, ignored, sizeof ignored) == WP_OK;
     if (!cluster || !sign_key_read(file, &key)) {
-        snprintf(ret_text, text_size, "\"%s\" holds no root key, or a damaged one", root);
+        snprintf(ret_text, text_size, "\"%s\" does not contain a valid root key", root);
         error = WP_E_CONFIG;
     } else if (old_good && (memcmp(key.public_key, old.root_key, WP_KEY_SIZE) != 0 ||
                                strcmp(cluster, old.cluster) != 0)) {
-        snprintf(ret_text, text_size, "\"%s\" is the root key of another authority than the one in \"%s\"",
-            root, dir);
+        snprintf(ret_text, text_size,
+            "the root key in \"%s\" does not belong to the certificate authority in \"%s\"", root, dir);
         error = WP_E_DENIED;
     } else {
         error = issuer_save(dir, cluster, &key, ctl_file_write, ret_text, text_size);
@@ -269,8 +270,8 @@ int ctl_authority_load(const char *dir, struct ctl_authority *ret_authority, cha
     error = error ? error : json_read(path, true, &root, ret_text, text_size);
     if (error == WP_E_NOT_FOUND) {
         snprintf(ret_text, text_size,
-            "no authority in \"%s\": say where it is with --ca DIR (wardpostctl ca init is for a cluster "
-            "that never had one)",
+            "no certificate authority in \"%s\"; specify its directory with --ca DIR (run wardpostctl ca "
+            "init only if the cluster never had one)",
             dir);
     }
     if (error) {
@@ -289,7 +290,9 @@ int ctl_authority_load(const char *dir, struct ctl_authority *ret_authority, cha
     json_decref(root);
     if (!good) {
         snprintf(ret_text, text_size,
-            "\"%s\" is damaged: bring it back from a copy, or give wardpostctl ca rotate the root key", path);
+            "\"%s\" is corrupt; restore it from a backup, or create a new issuer with wardpostctl ca rotate "
+            "--root FILE",
+            path);
         ctl_authority_fini(&authority);
         return error ? error : WP_E_CONFIG;
     }

@@ -152,7 +152,7 @@ static int authority_make(
     request.issuer_key = request.key;
     X509 *certificate = request.key ? certificate_sign(&request) : NULL;
     int error = certificate ? pair_save(&request, certificate, dir, base, ret_text, text_size)
-                            : openssl_fail("cannot make the certificate authority", ret_text, text_size);
+                            : openssl_fail("cannot create the certificate authority", ret_text, text_size);
     X509_free(certificate);
     EVP_PKEY_free(request.key);
     return error;
@@ -191,7 +191,7 @@ int ctl_certificate_make(
     X509 *certificate =
         request.issuer && request.issuer_key && request.key ? certificate_sign(&request) : NULL;
     int error = certificate ? pair_save(&request, certificate, folder, "tls", ret_text, text_size)
-                            : openssl_fail("cannot make a certificate", ret_text, text_size);
+                            : openssl_fail("cannot create a certificate", ret_text, text_size);
     X509_free(certificate);
     X509_free(request.issuer);
     EVP_PKEY_free(request.issuer_key);
@@ -212,12 +212,12 @@ int ctl_certificate_digest(const char *path, uint8_t ret_digest[32], char *ret_t
     if (good && X509_check_ca(last) == 0 && X509_self_signed(last, 0) != 1) {
         good = false;
         snprintf(ret_text, text_size,
-            "\"%s\" lacks the certificate of the authority that signed it: append it, or devices would not "
-            "believe the next certificate of a gateway",
+            "\"%s\" does not include the certificate of the CA that signed it; append it, or devices will "
+            "reject a gateway's next certificate",
             path);
     } else if (!good) {
-        snprintf(ret_text, text_size, bio ? "\"%s\" holds no certificate in PEM form" : "cannot read \"%s\"",
-            path);
+        snprintf(ret_text, text_size,
+            bio ? "\"%s\" does not contain a PEM certificate" : "cannot read \"%s\"", path);
     }
     ERR_clear_error(); /* the end of the file is an error there */
     X509_free(last);
@@ -238,8 +238,9 @@ int ctl_clients_ca_make(const char *dir, char *ret_text, size_t text_size)
     snprintf(path, sizeof path, "%s/%s.pem", dir, CTL_CLIENTS_CA);
     if (access(path, F_OK) == 0) {
         snprintf(ret_text, text_size,
-            "\"%s\" is here and its key %s.key is not: put it back from your copy. If it is lost, move the "
-            ".pem away: the next certificate comes from a new authority, and gateways need both",
+            "\"%s\" exists but its key %s.key is missing; restore the key from a backup. If it is lost, move "
+            "the .pem file away: the next certificate is then issued by a new CA, and gateways must trust "
+            "both",
             path, CTL_CLIENTS_CA);
         return WP_E_NOT_FOUND;
     }
@@ -254,12 +255,12 @@ static EVP_PKEY *request_read(const char *path, char *ret_text, size_t text_size
     EVP_PKEY *key = request ? X509_REQ_get_pubkey(request) : NULL;
     if (!key || X509_REQ_verify(request, key) != 1) {
         snprintf(ret_text, text_size,
-            "\"%s\" is no certificate signing request; make one with: openssl req -new -newkey ec -pkeyopt "
-            "ec_paramgen_curve:P-256 -nodes -subj /CN=x -keyout FILE.key -out FILE.csr",
+            "\"%s\" is not a certificate signing request; create one with: openssl req -new -newkey ec "
+            "-pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=x -keyout FILE.key -out FILE.csr",
             path);
     } else if (EVP_PKEY_get_security_bits(key) < KEY_BITS_MIN) {
         snprintf(ret_text, text_size,
-            "the key of \"%s\" is too weak: use P-256, Ed25519 or RSA with 2048 bits", path);
+            "the key in \"%s\" is too weak: use P-256, Ed25519 or RSA with at least 2048 bits", path);
     } else {
         X509_REQ_free(request);
         BIO_free(bio);
@@ -280,13 +281,13 @@ static EVP_PKEY *certificate_read(const char *path, const char *name, char *ret_
     X509 *certificate = bio ? PEM_read_bio_X509(bio, NULL, NULL, NULL) : NULL;
     EVP_PKEY *key = certificate ? X509_get_pubkey(certificate) : NULL;
     if (!key) {
-        snprintf(ret_text, text_size, "\"%s\" holds no certificate", path);
+        snprintf(ret_text, text_size, "\"%s\" does not contain a certificate", path);
     } else if (X509_NAME_get_text_by_NID(
                    X509_get_subject_name(certificate), NID_commonName, found, sizeof found) < 0 ||
                strcmp(found, name) != 0) {
         snprintf(ret_text, text_size,
-            "\"%s\" is the certificate of \"%s\", not of \"%s\": give the one that this device has", path,
-            found, name);
+            "\"%s\" was issued to \"%s\", not \"%s\"; specify this device's current certificate", path, found,
+            name);
         EVP_PKEY_free(key);
         key = NULL;
     }
@@ -301,7 +302,7 @@ int ctl_client_key_take(const char *csr, const char *certificate, const char *na
 {
     uint8_t *packed = NULL;
     struct ctl_client_key key = {.here = !csr && !certificate};
-    snprintf(ret_text, text_size, "cannot make a key");
+    snprintf(ret_text, text_size, "cannot generate a key");
     key.key = csr           ? request_read(csr, ret_text, text_size)
               : certificate ? certificate_read(certificate, name, ret_text, text_size)
                             : EVP_EC_gen("P-256");

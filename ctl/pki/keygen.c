@@ -38,7 +38,7 @@ int ctl_curve_key_make(const char *path, char ret_public[CTL_KEY_TEXT_SIZE], cha
 {
     char secret_text[CTL_KEY_TEXT_SIZE], text[128];
     if (zmq_curve_keypair(ret_public, secret_text) != 0) {
-        snprintf(ret_text, text_size, "this libzmq is built without CURVE");
+        snprintf(ret_text, text_size, "libzmq was built without CURVE support");
         return WP_E_IO;
     }
     snprintf(text, sizeof text, "public: %s\nsecret: %s\n", ret_public, secret_text);
@@ -54,8 +54,8 @@ int ctl_curve_key_read(const char *path, char ret_public[CTL_KEY_TEXT_SIZE], cha
     bool good =
         file && fscanf(file, "public: %40s", ret_public) == 1 && strlen(ret_public) == CTL_KEY_TEXT_SIZE - 1;
     if (!good) {
-        snprintf(ret_text, text_size, "\"%s\" holds no key: %s", path,
-            file ? "no line \"public:\"" : strerror(errno));
+        snprintf(ret_text, text_size, "cannot read a key from \"%s\": %s", path,
+            file ? "the \"public:\" line is missing or invalid" : strerror(errno));
     }
     if (file) {
         fclose(file);
@@ -109,10 +109,10 @@ static int ctl_keygen_curve(const struct ctl_arguments *arguments)
 }
 
 const struct ctl_verb ctl_keygen_verbs[] = {
-    {"keygen id", NULL, "print a new cluster.id", "wardpostctl keygen id", 0, ctl_keygen_id},
-    {"keygen cluster", "FILE", "make the key that every router of a cluster has a copy of",
+    {"keygen id", NULL, "generate a value for cluster.id", "wardpostctl keygen id", 0, ctl_keygen_id},
+    {"keygen cluster", "FILE", "generate the key that all routers of a cluster share",
         "wardpostctl keygen cluster /etc/wardpost/cluster.key", 0, ctl_keygen_cluster},
-    {"keygen curve", "FILE", "make the key pair of one router or gateway and print its public half",
+    {"keygen curve", "FILE", "generate the key pair of a router or gateway and print the public key",
         "wardpostctl keygen curve /etc/wardpost/router.key", 0, ctl_keygen_curve},
     {0},
 };

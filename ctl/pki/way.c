@@ -47,13 +47,13 @@ int ctl_way_make(char *const *gateways, unsigned count, const char *certificate,
 {
     if (count > WP_LINK_GATEWAYS_MAX) {
         snprintf(ret_text, text_size,
-            "a link has room for %u gateways: give a name that resolves to all of them",
+            "an enrolment link holds at most %u gateways; use a DNS name that resolves to all of them",
             WP_LINK_GATEWAYS_MAX);
         return WP_E_INVALID;
     }
     for (unsigned i = 0; i < count; i++) {
         if (!gateway_good(gateways[i])) {
-            snprintf(ret_text, text_size, "\"%s\" is no HOST:PORT", gateways[i]);
+            snprintf(ret_text, text_size, "\"%s\" is not a valid address: expected HOST:PORT", gateways[i]);
             return WP_E_INVALID;
         }
         snprintf(link->gateways[i], sizeof link->gateways[i], "%s", gateways[i]);
@@ -110,10 +110,9 @@ int ctl_way_load(const char *dir, struct wp_enrol_link *link, char *ret_text, si
     snprintf(path, sizeof path, "%s/gateways.json", dir);
     if (access(path, R_OK) != 0) {
         snprintf(ret_text, text_size,
-            errno == ENOENT
-                ? "devices must be told where the gateways are: wardpostctl ca gateways HOST:PORT "
-                  "--certificate FILE --ca \"%s\""
-                : "cannot read gateways.json in \"%s\"",
+            errno == ENOENT ? "no gateway addresses are set for enrolment links; run wardpostctl ca gateways "
+                              "HOST:PORT --certificate FILE --ca \"%s\""
+                            : "cannot read gateways.json in \"%s\"",
             dir);
         return errno == ENOENT ? WP_E_NOT_FOUND : WP_E_IO;
     }
@@ -121,7 +120,7 @@ int ctl_way_load(const char *dir, struct wp_enrol_link *link, char *ret_text, si
     bool good = way_read(root, link);
     json_decref(root);
     if (!good) {
-        snprintf(ret_text, text_size, "\"%s\" is damaged: write it again with wardpostctl ca gateways", path);
+        snprintf(ret_text, text_size, "\"%s\" is corrupt; recreate it with wardpostctl ca gateways", path);
     }
     return good ? WP_OK : WP_E_CONFIG;
 }

@@ -45,7 +45,7 @@ static int file_system_check(struct wp_playground *playground, char *ret_text, s
 {
     struct statfs info;
     if (statfs(playground->dir, &info) != 0) {
-        snprintf(ret_text, text_size, "cannot look at \"%s\": %s", playground->dir, strerror(errno));
+        snprintf(ret_text, text_size, "cannot access \"%s\": %s", playground->dir, strerror(errno));
         return CTL_IO;
     }
     snprintf(playground->file_system, sizeof playground->file_system, "0x%lx", (unsigned long)info.f_type);
@@ -56,7 +56,7 @@ static int file_system_check(struct wp_playground *playground, char *ret_text, s
         snprintf(playground->file_system, sizeof playground->file_system, "%s", file_systems[i].name);
         if (file_systems[i].is_volatile && !playground->allow_volatile) {
             snprintf(ret_text, text_size,
-                "\"%s\" is on %s, which forgets everything at power-off: choose a folder on a disk, or give "
+                "\"%s\" is on %s, which loses its data on power-off; choose a directory on a disk, or use "
                 "--allow-volatile",
                 playground->dir, file_systems[i].name);
             return CTL_REFUSED;
@@ -82,8 +82,8 @@ static int emptiness_check(const char *dir, char *ret_text, size_t text_size)
         }
         if (!fine) {
             snprintf(ret_text, text_size,
-                "\"%s\" is not empty (\"%s\") and holds no playground: choose another folder", dir,
-                entry->d_name);
+                "\"%s\" is not a playground and is not empty (it contains \"%s\"); choose another directory",
+                dir, entry->d_name);
             status = CTL_REFUSED;
         }
     }
@@ -162,7 +162,7 @@ int ctl_layout_make(const char *dir, const struct ctl_arguments *arguments,
     static const char longest[] = "/router-9/admin.sock";
     if (strlen(dir) + sizeof longest > sizeof((struct sockaddr_un *)0)->sun_path) {
         snprintf(ret_text, text_size,
-            "\"%s\" is too long for the unix sockets in it: choose a folder whose full path has at most %zu "
+            "\"%s\" is too long for Unix socket paths; choose a directory whose absolute path is at most %zu "
             "bytes",
             dir, sizeof((struct sockaddr_un *)0)->sun_path - sizeof longest);
         return CTL_REFUSED;

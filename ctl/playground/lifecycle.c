@@ -80,7 +80,7 @@ enum ctl_node_state ctl_node_state_get(
     int error = wp_operator_page(op, address, "/readyz", PAGE_TIMEOUT_MS, &page, &status);
     bool ready = error == WP_OK && status == 200;
     if (error) {
-        snprintf(ret_why, why_size, "%s does not answer (%s)", address, wp_error_text(error));
+        snprintf(ret_why, why_size, "%s is not responding (%s)", address, wp_error_text(error));
     } else if (!ready) {
         int size = (int)(page.size < 200 ? page.size : 200);
         snprintf(ret_why, why_size, "%.*s", size, page.size ? (const char *)page.data : "");
@@ -248,7 +248,7 @@ static void log_show(const struct wp_playground *playground, const struct wp_pla
     while (fgets(line, sizeof line, file)) {
         count++;
     }
-    fprintf(stderr, "--- end of %s\n", path);
+    fprintf(stderr, "--- last lines of %s\n", path);
     fseek(file, (long)start, SEEK_SET);
     while (fgets(line, sizeof line, file)) {
         if (number++ + LOG_LINES_MAX >= count) {
@@ -269,7 +269,7 @@ static void end_describe(pid_t pid, char *out, size_t out_size)
     if (WIFEXITED(status)) {
         snprintf(out, out_size, " with status %d", WEXITSTATUS(status));
     } else if (WIFSIGNALED(status)) {
-        snprintf(out, out_size, " by SIG%s", sigabbrev_np(WTERMSIG(status)));
+        snprintf(out, out_size, " on SIG%s", sigabbrev_np(WTERMSIG(status)));
     }
 }
 
@@ -288,8 +288,7 @@ int ctl_node_ready_wait(const struct wp_playground *playground, struct wp_operat
             char how[64];
             end_describe(node->process.pid, how, sizeof how);
             log_show(playground, node);
-            snprintf(ret_text, text_size, "\"%s\" ended%s while starting; the lines above are its log",
-                node->id, how);
+            snprintf(ret_text, text_size, "\"%s\" exited%s during startup; see its log above", node->id, how);
             return WP_E_CLOSED;
         }
         if (wp_clock_mono_us() >= end_us) {

@@ -33,8 +33,8 @@ static int node_get(
 {
     struct wp_playground_node *node = wp_playground_find(&work->playground, arguments->node);
     if (!node) {
-        return ctl_fail(CTL_NOT_FOUND, "the playground has no node \"%s\": see wardpostctl playground status",
-            arguments->node);
+        return ctl_fail(CTL_NOT_FOUND,
+            "node \"%s\" not found in the playground; see wardpostctl playground status", arguments->node);
     }
     *ret_node = node;
     return CTL_OK;
@@ -52,7 +52,7 @@ static int shape_check(const struct ctl_work *work, const struct ctl_arguments *
         gateways += work->playground.nodes[i].kind == WP_PLAYGROUND_GATEWAY;
     }
     if (arguments->gateways && arguments->gateways != gateways) {
-        return ctl_fail(CTL_REFUSED, "\"%s\" was made with %u gateway(s): take another folder for %u",
+        return ctl_fail(CTL_REFUSED, "\"%s\" was created with %u gateway(s); use another directory for %u",
             work->playground.dir, gateways, arguments->gateways);
     }
     return CTL_OK;
@@ -216,7 +216,7 @@ static int ctl_playground_down(const struct ctl_arguments *arguments)
     for (unsigned i = 0; i < work->playground.node_count && !status; i++) {
         if (work->playground.nodes[i].process.pid) {
             status = ctl_fail(
-                CTL_UNAVAILABLE, "\"%s\" does not end, not even by SIGKILL", work->playground.nodes[i].id);
+                CTL_UNAVAILABLE, "\"%s\" is still running after SIGKILL", work->playground.nodes[i].id);
         }
     }
     if (arguments->json) {
@@ -284,7 +284,7 @@ static int ctl_playground_kill(const struct ctl_arguments *arguments)
             node->process = (struct wp_playground_process){0};
             status = ctl_work_save(work);
         } else {
-            status = ctl_fail(CTL_TEMPORARY, "\"%s\" got the signal and still runs after 10 s", node->id);
+            status = ctl_fail(CTL_TEMPORARY, "\"%s\" is still running 10 s after the signal", node->id);
         }
     }
     if (!status) {
@@ -316,18 +316,17 @@ static int ctl_playground_start(const struct ctl_arguments *arguments)
 
 const struct ctl_verb ctl_playground_verbs[] = {
     {"playground up", NULL,
-        "make a cluster in a folder of this machine, start what is down of it, print its endpoints",
+        "create a local test cluster if needed, start its stopped processes and print its endpoints",
         "wardpostctl playground up --gateways 2 --dir /var/tmp/ward --json", FOR_UP | FOR_START,
         ctl_playground_up},
-    {"playground down", NULL, "stop every process of the playground; its data stays",
+    {"playground down", NULL, "stop all processes of the playground and keep its data",
         "wardpostctl playground down --dir /var/tmp/ward", 0, ctl_playground_down},
-    {"playground status", NULL, "show each process and whether it is ready (status 69 when one is not)",
+    {"playground status", NULL, "show the state of each process (exit status 69 if one is not ready)",
         "wardpostctl playground status -o json", 0, ctl_playground_status},
-    {"playground kill", NULL,
-        "send one process a signal, SIGKILL unless told otherwise, and wait for its end",
+    {"playground kill", NULL, "send a signal to a process (default SIGKILL) and wait for it to exit",
         "wardpostctl playground kill --node router-1 --signal TERM", FOR_NODE | FOR_SIGNAL,
         ctl_playground_kill},
-    {"playground start", NULL, "start one process again and wait until it is ready",
+    {"playground start", NULL, "start a stopped process and wait until it is ready",
         "wardpostctl playground start --node router-1", FOR_NODE | FOR_START, ctl_playground_start},
     {0},
 };

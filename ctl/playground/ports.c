@@ -128,7 +128,8 @@ static unsigned row_find(unsigned need, char *ret_text, size_t text_size)
             return first;
         }
     }
-    snprintf(ret_text, text_size, "no %u free ports in a row on 127.0.0.1; give --port-base", need);
+    snprintf(
+        ret_text, text_size, "cannot find %u consecutive free ports on 127.0.0.1; use --port-base", need);
     return 0;
 }
 

@@ -51,7 +51,7 @@ static int absence_check(const struct wp_playground *playground, const struct wp
 {
     char path[WP_PLAYGROUND_PATH_SIZE];
     if (wp_playground_path(playground, node, NULL, path, sizeof path) != WP_OK || access(path, F_OK) == 0) {
-        return ctl_fail(CTL_REFUSED, "\"%s\" is there already: move it away", path);
+        return ctl_fail(CTL_REFUSED, "\"%s\" already exists; move or delete it", path);
     }
     return CTL_OK;
 }
@@ -143,8 +143,8 @@ static void added_print(const struct ctl_arguments *arguments, const struct wp_p
         ctl_print_json(root);
         json_decref(root);
     } else {
-        printf("%s (pid %d) is added%s\n", node->id, (int)node->process.pid,
-            arguments->wait ? " and has its share of the shards" : "; its share of the shards moves to it");
+        printf("%s (pid %d) added%s\n", node->id, (int)node->process.pid,
+            arguments->wait ? "; shards are rebalanced" : "; shards are being rebalanced");
     }
 }
 
@@ -182,7 +182,7 @@ static int ctl_playground_router_add(const struct ctl_arguments *arguments)
 }
 
 const struct ctl_verb ctl_router_add_verbs[] = {
-    {"playground router-add", NULL, "add a router to a playground that runs: files, process, node add",
+    {"playground router-add", NULL, "create and start another router, and add it to the running playground",
         "wardpostctl playground router-add --wait", FOR_START | FOR_WAIT, ctl_playground_router_add},
     {0},
 };

@@ -35,7 +35,7 @@ int ctl_work_lock(struct ctl_work *work, const char *dir)
     }
     while (flock(work->lock, LOCK_EX | LOCK_NB) != 0) {
         if (wp_clock_mono_us() >= end_us) {
-            return ctl_fail(CTL_TEMPORARY, "another wardpostctl is working on \"%s\"", dir);
+            return ctl_fail(CTL_TEMPORARY, "\"%s\" is locked by another wardpostctl process", dir);
         }
         nanosleep(&(struct timespec){.tv_nsec = 20000000}, NULL);
     }

@@ -63,7 +63,8 @@ static int record_walk(struct chain *chain, const json_t *row)
         status = broken(chain, chain->last + 1, "is missing");
     } else if ((chain->last || sequence == 1) &&
                memcmp(record->previous.data, chain->hash, WP_AUDIT_HASH_SIZE) != 0) {
-        status = broken(chain, sequence, "does not follow the one before it: one of them was changed");
+        status = broken(
+            chain, sequence, "does not match the hash of the previous record: one of them was modified");
     } else {
         chain->first = chain->first ? chain->first : sequence;
         chain->last = sequence;
@@ -91,7 +92,7 @@ static int head_check(const struct chain *chain, const json_t *answer)
     if (chain->last == last && last > 0 &&
         (base64_read(json_object_get(answer, "hash"), hash, sizeof hash, &size) || size != sizeof hash ||
             memcmp(hash, chain->hash, sizeof hash) != 0)) {
-        return broken(chain, last, "is not the one that the shard wrote");
+        return broken(chain, last, "does not match the shard's head hash");
     }
     return CTL_OK;
 }
@@ -211,7 +212,7 @@ static int witness_check(const json_t *all, const char *path)
     if (!json_is_array(json_object_get(witness, "records"))) {
         json_decref(witness);
         return ctl_fail(
-            CTL_IO, "\"%s\" is no file that \"wardpostctl audit export\" wrote: %s", path, problem.text);
+            CTL_IO, "\"%s\" is not a file written by \"wardpostctl audit export\": %s", path, problem.text);
     }
     int status = CTL_OK;
     size_t i;
@@ -225,9 +226,9 @@ static int witness_check(const json_t *all, const char *path)
         bool gone = !found && sequence >= sequence_of(ctl_audit_record_from(all, shard, 0));
         bool differs = found && !json_equal(json_object_get(now, "record"), json_object_get(row, "record"));
         if (!status && (gone || differs)) {
-            status =
-                ctl_fail(CTL_REFUSED, "audit chain of shard %lld: record %lld of \"%s\" %s", (long long)shard,
-                    (long long)sequence, path, gone ? "is not there any more" : "was replaced by another");
+            status = ctl_fail(CTL_REFUSED, "audit chain of shard %lld: record %lld of \"%s\" %s",
+                (long long)shard, (long long)sequence, path,
+                gone ? "is missing from the cluster" : "differs from the cluster's record");
         }
     }
     json_decref(witness);
@@ -252,9 +253,9 @@ static int ctl_audit_verify(const struct ctl_arguments *arguments)
     }
     status = witness ? witness_check(all, witness) : CTL_OK;
     if (!status) {
-        printf("%zu records in %zu chains, each follows the one before%s\n",
-            json_array_size(json_object_get(all, "records")), json_array_size(json_object_get(all, "heads")),
-            witness ? "; everything exported is there" : "");
+        printf("verified %zu records in %zu chains%s\n", json_array_size(json_object_get(all, "records")),
+            json_array_size(json_object_get(all, "heads")),
+            witness ? "; all exported records are present" : "");
         status = heads ? ctl_audit_heads_check(all, arguments->heads, heads, heads_end) : CTL_OK;
     }
     json_decref(all);
@@ -262,12 +263,13 @@ static int ctl_audit_verify(const struct ctl_arguments *arguments)
 }
 
 const struct ctl_verb ctl_audit_verbs[] = {
-    {"audit export", NULL, "print all audit records as JSON, to be kept where routers cannot write",
+    {"audit export", NULL, "print all audit records as JSON, for storage outside the cluster",
         "wardpostctl audit export > audit.json", FOR_CLUSTER, ctl_audit_export},
-    {"audit verify", NULL, "prove that no audit record was changed or left out",
+    {"audit verify", NULL, "verify that no audit record was modified or removed",
         "wardpostctl audit verify --heads /mnt/witness/audit-heads", FOR_CLUSTER | FOR_HEADS,
         ctl_audit_verify},
-    {"audit compare", "FILE", "the same, and that everything exported earlier is still there",
+    {"audit compare", "FILE",
+        "verify the audit records and check that those of an earlier export are still present",
         "wardpostctl audit compare audit.json", FOR_CLUSTER, ctl_audit_verify},
     {0},
 };

@@ -73,8 +73,9 @@ static int older_check(struct check *check, const struct wp_witness *head)
     if (!gmtime_r(&seconds, &utc) || strftime(time, sizeof time, "%Y-%m-%dT%H:%M:%SZ", &utc) == 0 ||
         strcmp(head->time, time) > 0) {
         return ctl_fail(CTL_REFUSED,
-            "audit chain of shard %u: it ended at record %" PRIu64 " when %s signed it at %s, but the oldest "
-            "that is kept, %lld, says that it is from before: the chain was made anew",
+            "audit chain of shard %u: it ended at record %" PRIu64
+            " when %s signed it at %s, but the oldest retained record, %lld, is dated earlier: the chain was "
+            "recreated",
             head->shard, head->last, head->router, head->time,
             (long long)json_integer_value(json_object_get(oldest, "sequence")));
     }
@@ -86,15 +87,16 @@ static int head_check(struct check *check, const struct wp_witness *head)
 {
     uint8_t hash[WP_AUDIT_HASH_SIZE];
     if (head->shard < 1 || head->shard > check->shards) {
-        return ctl_fail(CTL_REFUSED, "\"%s\" has a head of shard %u, which this cluster does not have",
-            check->path, head->shard);
+        return ctl_fail(CTL_REFUSED,
+            "\"%s\" contains a head for shard %u, which does not exist in this cluster", check->path,
+            head->shard);
     }
     uint64_t last = (uint64_t)json_integer_value(
         json_object_get(json_array_get(json_object_get(check->all, "heads"), head->shard - 1), "last"));
     if (head->last > last) {
         return ctl_fail(CTL_REFUSED,
-            "audit chain of shard %u: record %" PRIu64 " is not there any more, which %s signed at %s: "
-            "the chain ends at %" PRIu64 ", its end was cut off",
+            "audit chain of shard %u: record %" PRIu64
+            ", signed by %s at %s, is missing: the chain ends at %" PRIu64 " and was truncated",
             head->shard, head->last, head->router, head->time, last);
     }
     if (hash_find(check->all, head->shard, head->last, hash)) {
@@ -104,8 +106,8 @@ static int head_check(struct check *check, const struct wp_witness *head)
         }
     } else if (memcmp(hash, head->hash, sizeof hash) != 0) {
         return ctl_fail(CTL_REFUSED,
-            "audit chain of shard %u: record %" PRIu64 " or one before it is not what %s signed at %s: "
-            "it was changed since",
+            "audit chain of shard %u: record %" PRIu64
+            " does not match the head signed by %s at %s: it or an earlier record was modified",
             head->shard, head->last, head->router, head->time);
     }
     check->heads++;
@@ -137,16 +139,14 @@ static int odd_tell(const struct check *check)
     int status = CTL_OK;
     if (check->foreign.count) {
         status = ctl_fail(CTL_REFUSED,
-            "%" PRIu64
-            " heads in \"%s\", the first in line %lu, are of another cluster than the one that was "
-            "asked: give only the lines with cluster=ID, where ID is cluster.id of your routers",
+            "%" PRIu64 " heads in \"%s\" (first on line %lu) belong to another cluster; pass only the lines "
+                       "with cluster=ID, where ID is your routers' cluster.id",
             check->foreign.count, check->path, check->foreign.first);
     }
     if (check->false_ones.count) {
         status = ctl_fail(CTL_REFUSED,
             "%" PRIu64
-            " heads in \"%s\", the first in line %lu, were not signed by this cluster as they stand "
-            "there: somebody changed them, or made them up",
+            " heads in \"%s\" (first on line %lu) have an invalid signature: they were modified or forged",
             check->false_ones.count, check->path, check->false_ones.first);
     }
     return status;
@@ -159,14 +159,14 @@ static void summary_print(const struct check *check)
         const json_t *head = json_array_get(json_object_get(check->all, "heads"), i);
         newer += (uint64_t)json_integer_value(json_object_get(head, "last")) - check->newest[i];
     }
-    printf("%" PRIu64 " signed heads, and the chains are what they say; %" PRIu64
-           " records came after the last head of their chain\n",
+    printf("%" PRIu64 " signed heads match the chains; %" PRIu64
+           " records are newer than the last signed head of their chain\n",
         check->heads, newer);
     if (check->older) {
-        printf("%" PRIu64 " heads are of records older than what is kept\n", check->older);
+        printf("%" PRIu64 " heads refer to records older than the oldest retained record\n", check->older);
     }
     if (check->cut) {
-        printf("%" PRIu64 " heads were cut off and not used\n", check->cut);
+        printf("%" PRIu64 " truncated heads were ignored\n", check->cut);
     }
 }
 
@@ -187,11 +187,12 @@ static int lines_check(struct check *check, FILE *file, off_t end)
     }
     free(line);
     if (!status && (ferror(file) || !line)) {
-        status = ctl_fail(CTL_IO, "\"%s\" could not be read to its end", check->path);
+        status = ctl_fail(CTL_IO, "cannot read all of \"%s\"", check->path);
     }
     if (!status && check->heads == 0 && check->foreign.count + check->false_ones.count == 0) {
         status = ctl_fail(CTL_REFUSED,
-            "\"%s\" has no signed head of this cluster; routers write them to audit.heads_file and to syslog",
+            "\"%s\" contains no signed head of this cluster; routers write heads to audit.heads_file and to "
+            "syslog",
             check->path);
     }
     return status;
@@ -205,7 +206,7 @@ int ctl_audit_heads_open(const char *path, FILE **ret_file, off_t *ret_end)
         if (file) {
             fclose(file);
         }
-        return ctl_fail(CTL_IO, "\"%s\" cannot be read", path);
+        return ctl_fail(CTL_IO, "cannot read \"%s\"", path);
     }
     *ret_file = file;
     *ret_end = S_ISREG(about.st_mode) ? about.st_size : INT64_MAX; /* a pipe ends when its writer does */
@@ -222,7 +223,7 @@ int ctl_audit_heads_check(const json_t *all, const char *path, FILE *file, off_t
             sodium_base64_VARIANT_ORIGINAL) ||
         size != sizeof check.key) {
         fclose(file);
-        return ctl_fail(CTL_UNAVAILABLE, "the router does not sign heads: it runs an older release");
+        return ctl_fail(CTL_UNAVAILABLE, "the router runs an older release that does not sign heads");
     }
     snprintf(check.cluster, sizeof check.cluster, " cluster=%.16s ",
         json_string_value(json_object_get(all, "cluster")));

@@ -154,8 +154,8 @@ static void words_put(json_t *row)
 
 static int ctl_audit_show(const struct ctl_arguments *arguments)
 {
-    static const struct ctl_column columns[] = {{"time_ms", "TIME"}, {"actor", "WHO"}, {"what", "WHAT"},
-        {"of", "OF"}, {"outcome", "OUTCOME"}, {NULL, NULL}};
+    static const struct ctl_column columns[] = {{"time_ms", "TIME"}, {"actor", "ACTOR"}, {"what", "ACTION"},
+        {"of", "OBJECT"}, {"outcome", "OUTCOME"}, {NULL, NULL}};
     json_t *all;
     int status = ctl_audit_read(arguments, &all);
     if (status) {
@@ -179,7 +179,7 @@ static int ctl_audit_show(const struct ctl_arguments *arguments)
 }
 
 const struct ctl_verb ctl_audit_show_verbs[] = {
-    {"audit show", NULL, "show who changed what, newest last", "wardpostctl audit show", FOR_CLUSTER,
+    {"audit show", NULL, "show who changed what, oldest first", "wardpostctl audit show", FOR_CLUSTER,
         ctl_audit_show},
     {0},
 };

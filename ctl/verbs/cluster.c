@@ -89,12 +89,12 @@ static json_t *node_row(const json_t *node)
     bool off = json_is_true(json_object_get(node, "clock_off"));
     if (json_is_integer(offset)) {
         snprintf(
-            clock, sizeof clock, "%s%+lld ms", off ? "WRONG " : "", (long long)json_integer_value(offset));
+            clock, sizeof clock, "%s%+lld ms", off ? "SKEWED " : "", (long long)json_integer_value(offset));
     }
     text_set(row, "clock", off || json_is_integer(offset) ? clock : "-");
     text_set(row, "disk", json_is_true(json_object_get(node, "disk_full")) ? "FULL" : "ok");
     if (json_is_true(json_object_get(node, "forgotten"))) {
-        text_set(row, "disk", "FORGOT");
+        text_set(row, "disk", "REBUILDING");
     }
     if (!json_is_true(json_object_get(node, "reachable"))) {
         text_set(row, "clock", "-");
@@ -135,7 +135,7 @@ static void members_text(const json_t *shard, char *text, size_t size)
 /* The marks that occur. */
 static void marks_print(const json_t *rows)
 {
-    static const char *const marks[][2] = {{"!", "! is down"}, {"+", "+ learns"}, {"-", "- leaves"}};
+    static const char *const marks[][2] = {{"!", "! down"}, {"+", "+ joining"}, {"-", "- leaving"}};
     const char *gap = "";
     for (size_t m = 0; m < sizeof marks / sizeof marks[0]; m++) {
         bool occurs = false;
@@ -181,7 +181,7 @@ static bool shard_fine(const json_t *shard)
 void ctl_shards_print(const json_t *shards, bool shorten)
 {
     static const struct ctl_column columns[] = {{"shard", "SHARD"}, {"leader", "LEADER"}, {"term", "TERM"},
-        {"step", "IN STEP"}, {"lag", "LAG"}, {"replicas", "REPLICAS"}, {NULL, NULL}};
+        {"step", "IN SYNC"}, {"lag", "LAG"}, {"replicas", "REPLICAS"}, {NULL, NULL}};
     json_t *rows = json_array(), *shard;
     size_t i, left_out = 0;
     json_array_foreach(shards, i, shard)
@@ -197,14 +197,14 @@ void ctl_shards_print(const json_t *shards, bool shorten)
         marks_print(rows);
     }
     if (left_out) {
-        printf("%zu shards that are well are left out: wardpostctl shard list has them\n", left_out);
+        printf("%zu healthy shards not shown; see wardpostctl shard list\n", left_out);
     }
     json_decref(rows);
 }
 
 static void nodes_print(const json_t *nodes)
 {
-    static const struct ctl_column columns[] = {{"node", "NODE"}, {"number", "NO"}, {"state", "STATE"},
+    static const struct ctl_column columns[] = {{"node", "NODE"}, {"number", "ID"}, {"state", "STATE"},
         {"reachable", "REACHABLE"}, {"clock", "CLOCK"}, {"disk", "DISK"}, {"replicas", "REPLICAS"},
         {"leads", "LEADS"}, {NULL, NULL}};
     json_t *rows = json_array(), *node;
@@ -288,7 +288,7 @@ static int safe_wait(struct ctl_access *access, unsigned timeout_s, json_t **ret
         }
         char line[600];
         const json_t *shards = json_object_get(view, "shards");
-        snprintf(line, sizeof line, "%zu of %zu shards are safe: %s", fine_count(shards),
+        snprintf(line, sizeof line, "%zu of %zu shards are in sync: %s", fine_count(shards),
             json_array_size(shards), json_string_value(json_object_get(view, "summary")));
         ctl_progress(line);
         json_decref(view);
@@ -318,18 +318,19 @@ static int ctl_cluster_await_safe(const struct ctl_arguments *arguments)
     } else if (safe) {
         printf("%s\n", summary);
     }
-    status =
-        safe ? CTL_OK : ctl_fail(CTL_TEMPORARY, "not safe after %u s: %s", arguments->timeout_s, summary);
+    status = safe ? CTL_OK
+                  : ctl_fail(CTL_TEMPORARY, "the cluster is not in sync after %u s: %s", arguments->timeout_s,
+                        summary);
     json_decref(view);
     ctl_access_close(&access);
     return status;
 }
 
 const struct ctl_verb ctl_cluster_verbs[] = {
-    {"cluster status", NULL, "show all routers and shards, who leads, and what is wrong",
-        "wardpostctl cluster status", FOR_CLUSTER, ctl_cluster_status},
+    {"cluster status", NULL, "show routers, shards, leaders and alarms", "wardpostctl cluster status",
+        FOR_CLUSTER, ctl_cluster_status},
     {"cluster await-safe", NULL,
-        "wait until every shard has all its replicas in step (status 75 when that takes too long)",
+        "wait until all replicas of every shard are in sync (exit status 75 on timeout)",
         "wardpostctl cluster await-safe --timeout 120", FOR_CLUSTER | FOR_PATIENCE, ctl_cluster_await_safe},
     {0},
 };

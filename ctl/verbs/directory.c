@@ -31,7 +31,7 @@ int ctl_user_check(const char *name)
         return CTL_OK;
     }
     return ctl_fail(CTL_USAGE,
-        "\"%s\" is no name: use 1 to 64 of a-z, 0-9, \".\", \"_\" and \"-\", not dots alone", name);
+        "\"%s\" is not a valid username: use 1 to 64 characters from a-z 0-9 . _ - (not only dots)", name);
 }
 
 int ctl_device_check(const char *name, char user[WP_NAME_SIZE_MAX + 1], char device[WP_NAME_SIZE_MAX + 1])
@@ -40,7 +40,8 @@ int ctl_device_check(const char *name, char user[WP_NAME_SIZE_MAX + 1], char dev
         return CTL_OK;
     }
     return ctl_fail(CTL_USAGE,
-        "\"%s\" is no USER/DEVICE: each part is 1 to 64 of a-z, 0-9, \".\", \"_\" and \"-\", not dots alone",
+        "\"%s\" is not a valid USER/DEVICE: for each part, use 1 to 64 characters from a-z 0-9 . _ - (not "
+        "only dots)",
         name);
 }
 
@@ -98,7 +99,7 @@ static int ctl_user_limit(const struct ctl_arguments *arguments)
         ctl_print_json(answer);
     } else if (!status) {
         bool free_again = json_is_null(json_object_get(answer, "rules"));
-        printf("%s %s\n", arguments->name, free_again ? "may do everything" : "has these rules from now on");
+        printf("%s %s\n", arguments->name, free_again ? "has no limits" : "now has the specified limits");
     }
     if (!status) {
         json_decref(answer);
@@ -142,9 +143,9 @@ static void device_print(const struct ctl_arguments *arguments, const char *secr
     }
     printf("device %s added\nusername  %s\nsecret    %s\n", arguments->name, arguments->name, secret);
     if (path) {
-        printf("kept in   %s\n", path);
+        printf("saved to  %s\n", path);
     } else {
-        printf("This is the only time that the secret is shown.\n");
+        printf("Save the secret now; it cannot be shown again.\n");
     }
 }
 
@@ -171,7 +172,7 @@ static int ctl_device_add(const struct ctl_arguments *arguments)
     }
     const char *secret = json_string_value(json_object_get(answer, "secret"));
     if (!secret) {
-        status = ctl_fail(CTL_UNAVAILABLE, "the router's answer holds no secret");
+        status = ctl_fail(CTL_UNAVAILABLE, "the router's response contains no secret");
     } else {
         bool keep = !arguments->no_save && !arguments->socket;
         int error = keep ? secret_save(access, user, device, secret, path, sizeof path) : WP_OK;
@@ -193,7 +194,8 @@ static int devices_get(struct ctl_access *access, const char *path, json_t **ret
     if (error != WP_E_NOT_LEADER || access->playground.node_count > 0) {
         return error ? ctl_fail(ctl_exit_of(error), "%s", access->text) : CTL_OK;
     }
-    fprintf(stderr, "wardpostctl: %s; this is what the router asked here holds\n", access->text);
+    fprintf(
+        stderr, "wardpostctl: %s; showing this router's replica, which may be out of date\n", access->text);
     snprintf(any, sizeof any, "%s?replica=any", path);
     return ctl_call(access, "GET", any, NULL, ret_answer);
 }
@@ -206,7 +208,7 @@ static const char *lock_text(const json_t *answer, const json_t *row)
     }
     return !ctl_text_is(answer, "role", "leader")            ? "yes"
            : json_is_true(json_object_get(row, "in_effect")) ? "in effect"
-                                                             : "ordered";
+                                                             : "requested";
 }
 
 /* What holds for all devices of the user stands in each row of the table, and what people call it. */
@@ -223,9 +225,9 @@ static void rows_complete(json_t *answer)
 
 static int ctl_device_list(const struct ctl_arguments *arguments)
 {
-    static const struct ctl_column columns[] = {{"device", "DEVICE"}, {"kind", "OF"}, {"lock", "LOCKED"},
+    static const struct ctl_column columns[] = {{"device", "DEVICE"}, {"kind", "TYPE"}, {"lock", "LOCKED"},
         {"confirmed_ms", "CONFIRMED"}, {"attached", "CONNECTED"}, {"subscribed", "SUBSCRIBED"},
-        {"receipts", "RECEIPTS"}, {"pending", "WAITING (STAT/URGENT/ROUTINE)"}, {"set_aside", "SET ASIDE"},
+        {"receipts", "RECEIPTS"}, {"pending", "QUEUED (STAT/URGENT/ROUTINE)"}, {"set_aside", "SET ASIDE"},
         {"created_ms", "CREATED"}, {NULL, NULL}};
     char path[128];
     struct ctl_access *access;
@@ -258,8 +260,9 @@ static int device_drop(
     if (!status && !arguments->socket) {
         secret_path(access, user, device, path, sizeof path);
         if (unlink(path) != 0 && errno != ENOENT) {
-            status = ctl_fail(
-                CTL_IO, "the device is removed, its secret \"%s\" is not: %s", path, strerror(errno));
+            status = ctl_fail(CTL_IO,
+                "the device was removed, but its secret file \"%s\" could not be deleted: %s", path,
+                strerror(errno));
         }
     }
     return status;
@@ -372,10 +375,10 @@ static int ctl_user_deactivate(const struct ctl_arguments *arguments)
         }
         json_array_foreach(teams, i, name)
         {
-            printf("%s left team %s\n", arguments->name, json_string_value(name));
+            printf("%s removed from team %s\n", arguments->name, json_string_value(name));
         }
         if (!status) {
-            printf("user %s has no device and is in no team\n", arguments->name);
+            printf("user %s deactivated: no devices or team memberships remain\n", arguments->name);
         }
     }
     json_decref(devices);
@@ -386,19 +389,18 @@ static int ctl_user_deactivate(const struct ctl_arguments *arguments)
 
 const struct ctl_verb ctl_directory_verbs[] = {
     {"user add", "NAME", "add a user", "wardpostctl user add alice", FOR_CLUSTER, ctl_user_add},
-    {"user limit", "NAME", "say what an integration may do; without options it may do everything again",
+    {"user limit", "NAME", "restrict what an integration may do; without options, remove all its limits",
         "wardpostctl user limit pump --recipients '#icu,alice' --lanes urgent,stat --per-minute 30",
         FOR_CLUSTER | FOR_LIMIT, ctl_user_limit},
-    {"user deactivate", "NAME",
-        "remove all devices of somebody who leaves, and take the name out of every team",
+    {"user deactivate", "NAME", "remove all of a user's devices and team memberships",
         "wardpostctl user deactivate alice", FOR_CLUSTER, ctl_user_deactivate},
-    {"device add", "USER/DEVICE", "add a device and print its secret, once",
+    {"device add", "USER/DEVICE", "add a device and print its secret (shown only once)",
         "wardpostctl device add alice/phone", FOR_CLUSTER | FOR_SECRET | FOR_DEVICE, ctl_device_add},
     {"device list", "USER", "list a user's devices", "wardpostctl device list alice", FOR_CLUSTER,
         ctl_device_list},
-    {"device remove", "USER/DEVICE", "remove a device; it cannot connect any more",
+    {"device remove", "USER/DEVICE", "remove a device, so that it cannot connect",
         "wardpostctl device remove alice/phone", FOR_CLUSTER, ctl_device_remove},
-    {"device revoke", "USER/DEVICE", "remove a person's device for good: its certificate is believed no more",
+    {"device revoke", "USER/DEVICE", "permanently remove a person's device and revoke its certificate",
         "wardpostctl device revoke alice/phone", FOR_CLUSTER, ctl_device_remove},
     {0},
 };

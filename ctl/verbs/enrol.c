@@ -38,7 +38,7 @@ static int authority_open(
     }
     if (authority->expires_ms < wp_clock_wall_ms() + WP_GRANT_LIFE_MS) {
         return ctl_fail(CTL_REFUSED,
-            "the issuer in \"%s\" may vouch for nobody any more: make a new one with wardpostctl ca rotate "
+            "the issuer in \"%s\" has expired or is about to; create a new one with wardpostctl ca rotate "
             "--root FILE",
             dir);
     }
@@ -64,7 +64,8 @@ static int link_make(const char *user, struct enrolment *enrolment)
     int error = wp_grant_sign(&authority->issuer, authority->cluster_id, user, enrolment->key.public_key,
         now_ms, &enrolment->grant);
     error = error ? error : wp_enrol_link_write(link, enrolment->text);
-    return error ? ctl_fail(ctl_exit_of(error), "cannot make the link: %s", wp_error_text(error)) : CTL_OK;
+    return error ? ctl_fail(ctl_exit_of(error), "cannot create the enrolment link: %s", wp_error_text(error))
+                 : CTL_OK;
 }
 
 static json_t *packed_json(const void *data, size_t size)
@@ -112,9 +113,8 @@ static void enrolment_print(const struct ctl_arguments *arguments, const struct 
     }
     localtime_r(&seconds, &parts);
     strftime(until, sizeof until, "%H:%M:%S", &parts);
-    printf("%s can enrol one device until %s, with\n\n    wardpost enrol %s\n\nWhoever uses this link first "
-           "is %s: "
-           "give it to nobody else.\n",
+    printf("Enrolment link for %s, valid for one device until %s:\n\n    wardpost enrol %s\n\nAnyone with "
+           "this link can register a device as %s. Do not share it with anyone else.\n",
         user, until, enrolment->text, user);
     if (arguments->qr && ctl_qr_print(enrolment->text, why, sizeof why) != WP_OK) {
         fflush(stdout);
@@ -128,7 +128,7 @@ static int ctl_enrol(const struct ctl_arguments *arguments)
     struct enrolment enrolment = {0};
     int status = ctl_user_check(arguments->name);
     if (!status && arguments->qr && arguments->json) {
-        status = ctl_fail(CTL_USAGE, "--qr is for people: it does not go with --json");
+        status = ctl_fail(CTL_USAGE, "--qr cannot be combined with --json");
     }
     status = status ? status : ctl_access_open(arguments, &access);
     if (status) {
@@ -148,7 +148,7 @@ static int ctl_enrol(const struct ctl_arguments *arguments)
 }
 
 const struct ctl_verb ctl_enrol_verbs[] = {
-    {"enrol", "USER", "make a link with which a person enrols one device; adds the user when there is none",
+    {"enrol", "USER", "create a single-use link to enrol a person's device; adds the user if needed",
         "wardpostctl enrol alice --qr", FOR_CLUSTER | FOR_CA | FOR_ENROL, ctl_enrol},
     {0},
 };

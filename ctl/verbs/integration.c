@@ -19,8 +19,8 @@ static int authority_find(const struct ctl_arguments *arguments, char room[TEXT_
     const char *dir = ctl_ca_dir(arguments, room, TEXT_SIZE);
     if (access(dir, F_OK) != 0) {
         return ctl_fail(CTL_NOT_FOUND,
-            "there is no authority in \"%s\": say where it is with --ca DIR, or make it with wardpostctl ca "
-            "init",
+            "no certificate authority in \"%s\"; specify its directory with --ca DIR, or create one with "
+            "wardpostctl ca init",
             dir);
     }
     int error = ctl_clients_ca_make(dir, text, sizeof text);
@@ -55,11 +55,11 @@ static void certificate_print(
         return;
     }
     printf("device %s %s\ncertificate  %s.pem\n", arguments->name,
-        arguments->renew ? "has a new certificate" : "added", base);
+        arguments->renew ? "certificate renewed" : "added", base);
     if (key_here) {
-        printf("key          %s.key (move it to the device, and leave no copy)\n", base);
+        printf("key          %s.key (move it to the device; do not keep a copy)\n", base);
     }
-    printf("It connects over TLS with these and needs no user name and no password.\n");
+    printf("The device connects over TLS with this certificate and needs no username or password.\n");
     if (arguments->socket && !arguments->renew) {
         printf("Each gateway needs a copy of %s/" CTL_CLIENTS_CA ".pem as tls.client_ca.\n", dir);
     }
@@ -75,8 +75,8 @@ static int files_write(
     }
     return arguments->renew ? ctl_fail(ctl_exit_of(error), "%s", text)
                             : ctl_fail(ctl_exit_of(error),
-                                  "%s; the device was added, but has no certificate: remove it with "
-                                  "wardpostctl device remove %s, then try again",
+                                  "%s; the device was added without a certificate: run wardpostctl device "
+                                  "remove %s, then try again",
                                   text, arguments->name);
 }
 
@@ -88,11 +88,11 @@ static int ctl_device_certificate(const struct ctl_arguments *arguments)
     struct ctl_client_key key;
     int status = ctl_device_check(arguments->name, user, device);
     if (!status && strlen(arguments->name) > CTL_CLIENT_NAME_MAX) {
-        status = ctl_fail(CTL_USAGE, "\"%s\" is too long for a certificate: %u characters at most",
+        status = ctl_fail(CTL_USAGE, "\"%s\" is too long for a certificate: the limit is %u characters",
             arguments->name, CTL_CLIENT_NAME_MAX);
     }
     if (!status && arguments->csr && arguments->renew) {
-        status = ctl_fail(CTL_USAGE, "--csr makes a device and --renew keeps one: give one of them");
+        status = ctl_fail(CTL_USAGE, "--csr cannot be combined with --renew");
     }
     status = status ? status : authority_find(arguments, room, &dir);
     if (status) {
@@ -119,7 +119,7 @@ static int ctl_device_certificate(const struct ctl_arguments *arguments)
 
 const struct ctl_verb ctl_integration_verbs[] = {
     {"device certificate", "USER/DEVICE",
-        "add a device that proves itself with a certificate instead of a secret",
+        "add a device that authenticates with a certificate instead of a secret",
         "wardpostctl device certificate lab/engine", FOR_CLUSTER | FOR_CA | FOR_CSR, ctl_device_certificate},
     {0},
 };

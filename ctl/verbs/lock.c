@@ -44,7 +44,8 @@ static int effect_wait(struct ctl_access *access, const struct ctl_arguments *ar
     while (!status && !ret_effect->done) {
         if (wp_clock_mono_us() >= end_us) {
             return ctl_fail(CTL_TEMPORARY,
-                "ordered, and not in effect after %u s: it will be by itself; see wardpostctl device list %s",
+                "the request was accepted but is not in effect after %u s; it continues in the background, "
+                "see wardpostctl device list %s",
                 arguments->timeout_s, user);
         }
         nanosleep(&(struct timespec){.tv_nsec = POLL_MS * 1000000L}, NULL);
@@ -77,8 +78,9 @@ static void lock_print(const struct ctl_arguments *arguments, bool lock, const s
         json_decref(root);
     } else if (lock) {
         printf("%s: %s\n", arguments->name,
-            effect->confirmed_ms ? "confirmed by the device"
-                                 : "the device has not heard of it yet: it will when it is connected");
+            effect->confirmed_ms
+                ? "confirmed by the device"
+                : "not yet confirmed by the device; it is notified when it next tries to connect");
     }
 }
 
@@ -94,14 +96,14 @@ static int lock_set(const struct ctl_arguments *arguments, bool lock)
     snprintf(path, sizeof path, "/v1/users/%s/devices/%s/%s", user, device, lock ? "lock" : "unlock");
     status = ctl_call(access, "POST", path, json_object(), NULL);
     if (!status && !arguments->json) {
-        printf("%s: %s ordered\n", arguments->name, lock ? "lock" : "unlock");
+        printf("%s: %s requested\n", arguments->name, lock ? "lock" : "unlock");
         fflush(stdout);
     }
     struct effect effect = {0};
     status = status ? status : effect_wait(access, arguments, user, device, lock, &effect);
     if (!status && !arguments->json) {
         printf("%s: in effect: %s\n", arguments->name,
-            lock ? "it is cut off, and cannot connect" : "it may connect again");
+            lock ? "the device is disconnected and cannot reconnect" : "the device can connect again");
         fflush(stdout);
     }
     if (!status && lock) {
@@ -125,9 +127,9 @@ static int ctl_device_unlock(const struct ctl_arguments *arguments)
 }
 
 const struct ctl_verb ctl_lock_verbs[] = {
-    {"device lock", "USER/DEVICE", "cut a lost device off and keep it locked; returns when that is in effect",
+    {"device lock", "USER/DEVICE", "disconnect and lock a lost device; waits until the lock is in effect",
         "wardpostctl device lock alice/phone", FOR_CLUSTER | FOR_PATIENCE, ctl_device_lock},
-    {"device unlock", "USER/DEVICE", "let a locked device connect again",
+    {"device unlock", "USER/DEVICE", "allow a locked device to connect again",
         "wardpostctl device unlock alice/phone", FOR_CLUSTER | FOR_PATIENCE, ctl_device_unlock},
     {0},
 };

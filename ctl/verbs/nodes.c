@@ -15,7 +15,8 @@ static int name_check(const char *what, const char *name)
 {
     return wp_address_valid(name)
                ? CTL_OK
-               : ctl_fail(CTL_USAGE, "\"%s\" is no name of a %s: use 1 to 64 of a-z 0-9 . _ -", name, what);
+               : ctl_fail(CTL_USAGE,
+                     "\"%s\" is not a valid %s name: use 1 to 64 characters from a-z 0-9 . _ -", name, what);
 }
 
 /* --- goals
@@ -59,16 +60,15 @@ static int ctl_node_add(const struct ctl_arguments *arguments)
     char done[256];
     int status = name_check("router", arguments->name);
     if (!status && (!arguments->endpoint || !arguments->key)) {
-        status = ctl_fail(CTL_USAGE,
-            "node add needs --endpoint and --key: the fabric address and public key of the router");
+        status = ctl_fail(
+            CTL_USAGE, "node add requires --endpoint and --key (the router's fabric address and public key)");
     }
     if (status) {
         return status;
     }
     const struct ctl_goal goal = {ctl_goal_even, arguments->name, 0};
     snprintf(done, sizeof done,
-        arguments->wait ? "%s is added and has its share of the shards"
-                        : "%s is added; its share of the shards moves to it",
+        arguments->wait ? "%s added; shards are rebalanced" : "%s added; shards are being rebalanced",
         arguments->name);
     status = ctl_change(arguments, "/v1/nodes",
         json_pack("{s:s, s:s, s:s, s:i}", "node", arguments->name, "endpoint", arguments->endpoint, "key",
@@ -100,28 +100,28 @@ static int node_change(const struct ctl_arguments *arguments, const char *verb, 
 static int ctl_node_drain(const struct ctl_arguments *arguments)
 {
     return node_change(arguments, "drain", NULL, empty_reached,
-        "is draining: its shards move to other routers",
-        "is drained: wardpostctl node remove lets it go, node revive takes it back");
+        "is draining; its replicas are moving to other routers",
+        "is drained; remove it with wardpostctl node remove, or return it to service with wardpostctl node "
+        "revive");
 }
 
 static int ctl_node_revive(const struct ctl_arguments *arguments)
 {
     return node_change(arguments, "revive", NULL, ctl_goal_even,
-        "is active again: its share of the shards moves to it",
-        "is active again and has its share of the shards");
+        "is active again; shards are being rebalanced", "is active again; shards are rebalanced");
 }
 
 static int ctl_node_remove(const struct ctl_arguments *arguments)
 {
-    return node_change(arguments, "remove", NULL, gone_reached, "is removed: its process may be stopped",
-        "is removed: its process may be stopped");
+    return node_change(arguments, "remove", NULL, gone_reached, "was removed; you can stop its process",
+        "was removed; you can stop its process");
 }
 
 static int ctl_node_replace(const struct ctl_arguments *arguments)
 {
     json_t *body = arguments->by ? json_pack("{s:s}", "by", arguments->by) : NULL;
     return node_change(arguments, "replace", body, gone_reached,
-        "is being replaced: its replicas are made again on other routers", "is replaced, and removed");
+        "is being replaced; its replicas are being rebuilt on other routers", "was replaced and removed");
 }
 
 static int ctl_node_list(const struct ctl_arguments *arguments)
@@ -139,7 +139,7 @@ static int ctl_node_list(const struct ctl_arguments *arguments)
             ctl_print_json(root);
             json_decref(root);
         } else {
-            static const struct ctl_column columns[] = {{"node", "NODE"}, {"number", "NO"},
+            static const struct ctl_column columns[] = {{"node", "NODE"}, {"number", "ID"},
                 {"state", "STATE"}, {"reachable", "REACHABLE"}, {"replicas", "REPLICAS"}, {"leads", "LEADS"},
                 {"endpoint", "ENDPOINT"}, {NULL, NULL}};
             ctl_print_table(json_object_get(view, "nodes"), columns);
@@ -156,7 +156,7 @@ static int ctl_node_list(const struct ctl_arguments *arguments)
 static int ctl_cluster_upgrade(const struct ctl_arguments *arguments)
 {
     return ctl_change(arguments, "/v1/cluster/upgrade", NULL, NULL,
-        "the cluster works at the feature level of its programs");
+        "the cluster is at the highest feature level that its nodes support");
 }
 
 static int ctl_gateway_add(const struct ctl_arguments *arguments)
@@ -164,12 +164,12 @@ static int ctl_gateway_add(const struct ctl_arguments *arguments)
     char done[160];
     int status = name_check("gateway", arguments->name);
     if (!status && !arguments->key) {
-        status = ctl_fail(CTL_USAGE, "gateway add needs --key: the public key of the gateway");
+        status = ctl_fail(CTL_USAGE, "gateway add requires --key (the gateway's public key)");
     }
     if (status) {
         return status;
     }
-    snprintf(done, sizeof done, "gateway %s may connect to every router", arguments->name);
+    snprintf(done, sizeof done, "gateway %s added; it can connect to all routers", arguments->name);
     return ctl_change(arguments, "/v1/gateways",
         json_pack("{s:s, s:s}", "gateway", arguments->name, "key", arguments->key), NULL, done);
 }
@@ -182,7 +182,8 @@ static int ctl_gateway_revoke(const struct ctl_arguments *arguments)
         return status;
     }
     snprintf(path, sizeof path, "/v1/gateways/%s/revoke", arguments->name);
-    snprintf(done, sizeof done, "gateway %s is cut off; its key is worth nothing any more", arguments->name);
+    snprintf(done, sizeof done, "gateway %s revoked; it is disconnected and its key is permanently rejected",
+        arguments->name);
     return ctl_change(arguments, path, NULL, NULL, done);
 }
 
@@ -210,27 +211,26 @@ static int ctl_gateway_list(const struct ctl_arguments *arguments)
 }
 
 const struct ctl_verb ctl_nodes_verbs[] = {
-    {"cluster upgrade", NULL, "raise the feature level, once every router runs the new programs",
+    {"cluster upgrade", NULL, "raise the cluster's feature level after all routers and gateways are upgraded",
         "wardpostctl cluster upgrade", FOR_CLUSTER, ctl_cluster_upgrade},
-    {"node add", "NAME", "add a router to the cluster; its share of the shards moves to it",
+    {"node add", "NAME", "add a router to the cluster and rebalance the shards",
         "wardpostctl node add router-4 --endpoint tcp://10.0.0.14:7401 --key 'KEY'",
         FOR_CLUSTER | FOR_NODE_ADD | FOR_KEY | FOR_WAIT, ctl_node_add},
-    {"node list", NULL, "list the routers of the cluster", "wardpostctl node list", FOR_CLUSTER,
-        ctl_node_list},
-    {"node drain", "NAME", "move everything away from a router; it goes on running",
+    {"node list", NULL, "list routers", "wardpostctl node list", FOR_CLUSTER, ctl_node_list},
+    {"node drain", "NAME", "move all replicas off a router, which keeps running",
         "wardpostctl node drain router-2 --wait", FOR_CLUSTER | FOR_WAIT, ctl_node_drain},
-    {"node revive", "NAME", "take a drained router back", "wardpostctl node revive router-2",
+    {"node revive", "NAME", "return a drained router to service", "wardpostctl node revive router-2",
         FOR_CLUSTER | FOR_WAIT, ctl_node_revive},
-    {"node remove", "NAME", "let a drained router go for ever", "wardpostctl node remove router-2",
+    {"node remove", "NAME", "permanently remove a drained router", "wardpostctl node remove router-2",
         FOR_CLUSTER | FOR_WAIT, ctl_node_remove},
-    {"node replace", "NAME", "make the replicas of a dead router again on others, and remove it",
+    {"node replace", "NAME", "rebuild a failed router's replicas on other routers, then remove it",
         "wardpostctl node replace router-2 --by router-4", FOR_CLUSTER | FOR_REPLACE | FOR_WAIT,
         ctl_node_replace},
-    {"gateway add", "NAME", "let a gateway connect to every router",
+    {"gateway add", "NAME", "allow a gateway to connect to the routers",
         "wardpostctl gateway add gateway-2 --key 'KEY'", FOR_CLUSTER | FOR_KEY, ctl_gateway_add},
-    {"gateway list", NULL, "list the gateways that may connect", "wardpostctl gateway list", FOR_CLUSTER,
-        ctl_gateway_list},
-    {"gateway revoke", "NAME", "cut a gateway off, now and for ever", "wardpostctl gateway revoke gateway-2",
-        FOR_CLUSTER, ctl_gateway_revoke},
+    {"gateway list", NULL, "list gateways and their connection state", "wardpostctl gateway list",
+        FOR_CLUSTER, ctl_gateway_list},
+    {"gateway revoke", "NAME", "disconnect a gateway and permanently revoke its key",
+        "wardpostctl gateway revoke gateway-2", FOR_CLUSTER, ctl_gateway_revoke},
     {0},
 };

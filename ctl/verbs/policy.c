@@ -6,8 +6,8 @@
 
 static int ctl_policy_list(const struct ctl_arguments *arguments)
 {
-    static const struct ctl_column columns[] = {
-        {"policy", "POLICY"}, {"value", "VALUE"}, {"values", "MAY BE"}, {"meaning", "MEANING"}, {NULL, NULL}};
+    static const struct ctl_column columns[] = {{"policy", "POLICY"}, {"value", "VALUE"},
+        {"values", "ALLOWED"}, {"meaning", "MEANING"}, {NULL, NULL}};
     struct ctl_access *access;
     json_t *answer;
     int status = ctl_access_open(arguments, &access);
@@ -32,18 +32,17 @@ static int ctl_policy_set(const struct ctl_arguments *arguments)
     char path[160], done[256];
     const char *value = arguments->words[1];
     if (!wp_address_valid(arguments->name)) {
-        return ctl_fail(
-            CTL_NOT_FOUND, "there is no policy \"%s\": see wardpostctl policy list", arguments->name);
+        return ctl_fail(CTL_NOT_FOUND, "unknown policy \"%s\"; see wardpostctl policy list", arguments->name);
     }
     snprintf(path, sizeof path, "/v1/policies/%s", arguments->name);
-    snprintf(done, sizeof done, "%s is %s from now on, on every router", arguments->name, value);
+    snprintf(done, sizeof done, "%s set to %s on all routers", arguments->name, value);
     return ctl_change(arguments, path, json_pack("{s:s}", "value", value), NULL, done);
 }
 
 const struct ctl_verb ctl_policy_verbs[] = {
-    {"policy list", NULL, "list the choices and limits that hold for all routers", "wardpostctl policy list",
-        FOR_CLUSTER, ctl_policy_list},
-    {"policy set", "POLICY VALUE", "change one of these choices or limits",
+    {"policy list", NULL, "list the cluster-wide policies and limits", "wardpostctl policy list", FOR_CLUSTER,
+        ctl_policy_list},
+    {"policy set", "POLICY VALUE", "change a cluster-wide policy or limit",
         "wardpostctl policy set late_device oldest", FOR_CLUSTER, ctl_policy_set},
     {0},
 };

@@ -16,7 +16,7 @@ static int shard_parse(const char *text, unsigned *ret_shard)
     char *end;
     unsigned long shard = strtoul(text, &end, 10);
     if (*end || text[0] < '0' || text[0] > '9' || shard < 1 || shard > 1024) {
-        return ctl_fail(CTL_USAGE, "\"%s\" is no number of a shard", text);
+        return ctl_fail(CTL_USAGE, "\"%s\" is not a valid shard number", text);
     }
     *ret_shard = (unsigned)shard;
     return CTL_OK;
@@ -24,7 +24,7 @@ static int shard_parse(const char *text, unsigned *ret_shard)
 
 static int node_check(const char *name)
 {
-    return wp_address_valid(name) ? CTL_OK : ctl_fail(CTL_USAGE, "\"%s\" is no name of a router", name);
+    return wp_address_valid(name) ? CTL_OK : ctl_fail(CTL_USAGE, "\"%s\" is not a valid router name", name);
 }
 
 static int ctl_shard_list(const struct ctl_arguments *arguments)
@@ -87,7 +87,8 @@ static int transfer_wait(struct ctl_access *access, unsigned shard, const char *
     return status || there
                ? status
                : ctl_fail(CTL_TEMPORARY,
-                     "shard %u was not taken over by %s: it did not have the whole log in time", shard, node);
+                     "leadership of shard %u did not move to %s: its replica did not catch up in time", shard,
+                     node);
 }
 
 static int ctl_shard_transfer(const struct ctl_arguments *arguments)
@@ -152,15 +153,15 @@ static int ctl_shard_move(const struct ctl_arguments *arguments)
     }
     const struct ctl_goal goal = {moved_reached, to, shard};
     snprintf(path, sizeof path, "/v1/shards/%u/move", shard);
-    snprintf(done, sizeof done, "a replica of shard %u %s from %s to %s", shard,
-        arguments->wait ? "moved" : "moves", from, to);
+    snprintf(done, sizeof done, "replica of shard %u %s from %s to %s", shard,
+        arguments->wait ? "moved" : "is moving", from, to);
     return ctl_change(arguments, path, json_pack("{s:s, s:s}", "from", from, "to", to), &goal, done);
 }
 
 const struct ctl_verb ctl_shards_verbs[] = {
-    {"shard list", NULL, "list the shards with their replicas", "wardpostctl shard list -o json", FOR_CLUSTER,
+    {"shard list", NULL, "list shards and their replicas", "wardpostctl shard list -o json", FOR_CLUSTER,
         ctl_shard_list},
-    {"shard transfer", "SHARD NODE", "let the replica on another router lead the shard",
+    {"shard transfer", "SHARD NODE", "transfer leadership of a shard to another router",
         "wardpostctl shard transfer 3 router-2", FOR_CLUSTER, ctl_shard_transfer},
     {"shard move", "SHARD FROM TO", "move a replica of a shard to another router",
         "wardpostctl shard move 3 router-1 router-4 --wait", FOR_CLUSTER | FOR_WAIT, ctl_shard_move},

@@ -23,7 +23,7 @@ static int one_get(struct ctl_access *access, const char *name, json_t **ret_all
         int error = wp_operator_call_router(
             access->op, i, 0, "GET", "/v1/status", NULL, &answer, access->text, sizeof access->text);
         if (error == WP_E_CLOSED) {
-            return ctl_fail(CTL_UNAVAILABLE, "%s is down: see wardpostctl playground status", name);
+            return ctl_fail(CTL_UNAVAILABLE, "%s is down; see wardpostctl playground status", name);
         }
         if (error) {
             return ctl_fail(ctl_exit_of(error), "%s", access->text);
@@ -31,7 +31,7 @@ static int one_get(struct ctl_access *access, const char *name, json_t **ret_all
         *ret_all = json_pack("{s:[o], s:[]}", "answers", answer, "silent");
         return CTL_OK;
     }
-    return ctl_fail(CTL_NOT_FOUND, "there is no router \"%s\"", name);
+    return ctl_fail(CTL_NOT_FOUND, "router \"%s\" not found", name);
 }
 
 /* --- showing
@@ -95,7 +95,7 @@ static json_t *row_make(const json_t *answer)
 
 static void table_print(const json_t *routers, const json_t *answers)
 {
-    static const struct ctl_column columns[] = {{"node", "ROUTER"}, {"state", "STATE"}, {"uptime", "UP FOR"},
+    static const struct ctl_column columns[] = {{"node", "ROUTER"}, {"state", "STATE"}, {"uptime", "UPTIME"},
         {"leads", "LEADS"}, {"follows", "FOLLOWS"}, {"messages", "MESSAGES"}, {"gateways", "GATEWAYS"},
         {"disk", "DISK"}, {NULL, NULL}};
     static const struct ctl_column shard_columns[] = {{"shard", "SHARD"}, {"role", "ROLE"},
@@ -176,7 +176,7 @@ static int ctl_status(const struct ctl_arguments *arguments)
 }
 
 const struct ctl_verb ctl_status_verbs[] = {
-    {"status", NULL, "show what each router says about itself, and what is wrong",
-        "wardpostctl status --node router-2", FOR_CLUSTER | FOR_WHICH, ctl_status},
+    {"status", NULL, "show each router's own status and the alarms", "wardpostctl status --node router-2",
+        FOR_CLUSTER | FOR_WHICH, ctl_status},
     {0},
 };

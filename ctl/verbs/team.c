@@ -12,8 +12,8 @@ static int team_check(const char *name)
 {
     return wp_address_valid(name)
                ? CTL_OK
-               : ctl_fail(
-                     CTL_USAGE, "\"%s\" is no name: use 1 to 64 of a-z, 0-9, \".\", \"_\" and \"-\"", name);
+               : ctl_fail(CTL_USAGE,
+                     "\"%s\" is not a valid team name: use 1 to 64 characters from a-z 0-9 . _ -", name);
 }
 
 /* One request about `arguments->name`; `done` is said of it. */
@@ -59,7 +59,7 @@ static int members_change(const struct ctl_arguments *arguments, const char *wha
         json_array_append_new(users, json_string(arguments->all_words[i]));
     }
     snprintf(path, sizeof path, "/v1/teams/%.64s/members", arguments->name);
-    return change(arguments, "POST", path, json_pack("{s:o}", what, users), "changed");
+    return change(arguments, "POST", path, json_pack("{s:o}", what, users), "updated");
 }
 
 static int ctl_team_member_add(const struct ctl_arguments *arguments)
@@ -101,9 +101,9 @@ static int ctl_team_member_list(const struct ctl_arguments *arguments)
 
 const struct ctl_verb ctl_team_verbs[] = {
     {"team add", "TEAM", "add a team", "wardpostctl team add icu", FOR_CLUSTER, ctl_team_add},
-    {"team remove", "TEAM", "remove a team; messages that it was sent still reach those who were members",
+    {"team remove", "TEAM", "remove a team; messages already sent to it are still delivered",
         "wardpostctl team remove icu", FOR_CLUSTER, ctl_team_remove},
-    {"team member add", "TEAM USER...", "add users to a team, all or none of them",
+    {"team member add", "TEAM USER...", "add users to a team (all or none)",
         "wardpostctl team member add icu alice bob", FOR_CLUSTER, ctl_team_member_add},
     {"team member list", "TEAM", "list the members of a team", "wardpostctl team member list icu",
         FOR_CLUSTER, ctl_team_member_list},

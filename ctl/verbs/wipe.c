@@ -41,7 +41,7 @@ static int wipe_wait(const struct ctl_arguments *arguments, struct ctl_access *a
         int status = ctl_call(access, "GET", path, NULL, &state);
         if (!status && !json_is_true(json_object_get(state, "wiped"))) {
             status = ctl_fail(CTL_TEMPORARY,
-                "%s is not wiped yet: another administrator than %s must run the same command within 10 "
+                "%s is not wiped yet: an administrator other than %s must run the same command within 10 "
                 "minutes",
                 arguments->name, json_string_value(json_object_get(state, "asked_by")));
         }
@@ -53,14 +53,16 @@ static int wipe_wait(const struct ctl_arguments *arguments, struct ctl_access *a
         if (status || done) {
             ctl_progress("");
             if (done && !arguments->json) {
-                printf("%s is wiped: %s; what it stored cannot be opened any more\n", arguments->name, line);
+                printf("%s is wiped: key %s; the data stored on the device is permanently unreadable\n",
+                    arguments->name, line);
             }
             return status;
         }
         if (wp_clock_mono_us() >= end_us) {
             ctl_progress("");
-            return ctl_fail(
-                CTL_TEMPORARY, "%s: %s; it goes on by itself, run this again to see", arguments->name, line);
+            return ctl_fail(CTL_TEMPORARY,
+                "%s: key %s; the wipe continues in the background, run this command again to check",
+                arguments->name, line);
         }
         ctl_progress(line);
         nanosleep(&(struct timespec){.tv_nsec = POLL_MS * 1000000L}, NULL);
@@ -74,7 +76,7 @@ static int ctl_device_wipe(const struct ctl_arguments *arguments)
     int status = ctl_device_check(arguments->name, user, device);
     if (!status && arguments->yes && arguments->socket) {
         status = ctl_fail(
-            CTL_USAGE, "--yes is for playgrounds: here a second administrator must run the same command");
+            CTL_USAGE, "--yes works only in a playground; a second administrator must run the same command");
     }
     status = status ? status : ctl_access_open(arguments, &access);
     if (status) {
@@ -87,7 +89,7 @@ static int ctl_device_wipe(const struct ctl_arguments *arguments)
     snprintf(path, sizeof path, "/v1/users/%s/devices/%s/wipe", user, device);
     status = status ? status : ctl_call(access, "POST", path, json_object(), NULL);
     if (!status && !arguments->json) {
-        printf("%s: the order to wipe it is recorded\n", arguments->name);
+        printf("%s: wipe requested\n", arguments->name);
         fflush(stdout);
     }
     status = status ? status : wipe_wait(arguments, access, path);
@@ -97,7 +99,7 @@ static int ctl_device_wipe(const struct ctl_arguments *arguments)
 
 const struct ctl_verb ctl_wipe_verbs[] = {
     {"device wipe", "USER/DEVICE",
-        "make what a lost device stores unreadable, for ever; a second administrator must run it too",
+        "make a lost device's data permanently unreadable; a second administrator must run the same command",
         "wardpostctl device wipe alice/phone", FOR_CLUSTER | FOR_PATIENCE | FOR_WIPE, ctl_device_wipe},
     {0},
 };

@@ -81,7 +81,7 @@ static bool path_below(const struct admin_request *request, const char *collecti
 
 static struct admin_answer no_route(const struct wp_management_request *http)
 {
-    return admin_refusal(WP_E_NOT_FOUND, "there is no request %s %.200s", http->method, http->path);
+    return admin_refusal(WP_E_NOT_FOUND, "unknown route: %s %.200s", http->method, http->path);
 }
 
 /* Validates the names in the path, checks the role and calls the handler. */
@@ -106,7 +106,7 @@ static struct admin_answer route(struct wp_admin *admin, struct admin_request *r
         char *end;
         unsigned long shard = strtoul(request->name, &end, 10);
         if (*end || shard < 1 || shard > admin->config.shard_count) {
-            return admin_refusal(WP_E_NOT_FOUND, "there is no shard \"%.20s\": they are 1 to %u",
+            return admin_refusal(WP_E_NOT_FOUND, "shard \"%.20s\" not found: shards are numbered 1 to %u",
                 request->name, admin->config.shard_count);
         }
         request->shard = (uint32_t)shard;
@@ -162,7 +162,7 @@ static struct admin_answer answer_change(struct wp_admin *admin, struct admin_re
         answer = route(admin, request);
         if (answer.status == 503) {
             admin_majority_explain(
-                admin, admin_shard_asked(admin, request), "look whether this was done", &answer);
+                admin, admin_shard_asked(admin, request), "check whether the change was made", &answer);
         }
     }
     if (answer.status != 400) { /* who mistypes may have typed a secret */
@@ -184,7 +184,7 @@ int wp_admin_handle(void *context, const struct wp_management_request *request, 
     }
     if (request->body.size > 0 && !json_is_object(body)) {
         answer = admin_refusal(
-            WP_E_INVALID, "the body is no JSON object (line %d: %.200s)", problem.line, problem.text);
+            WP_E_INVALID, "the body is not a JSON object (line %d: %.200s)", problem.line, problem.text);
     } else {
         struct admin_request parsed;
         bool read = !strcmp(request->method, "GET");

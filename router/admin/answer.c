@@ -48,12 +48,12 @@ struct admin_answer admin_failure(int error)
 
 struct admin_answer admin_name_refusal(const char *what, const char *name)
 {
-    return admin_refusal(
-        WP_E_INVALID, "\"%.80s\" is no name of a %s: use 1 to 64 of a-z 0-9 . _ -", name, what);
+    return admin_refusal(WP_E_INVALID,
+        "\"%.80s\" is not a valid %s name: use 1 to 64 characters from a-z 0-9 . _ -", name, what);
 }
 
 struct admin_answer admin_role_refusal(const struct wp_management_request *request, enum wp_role needed)
 {
-    return admin_refusal(WP_E_DENIED, "this takes the role %s, and %s has the role %s", wp_role_name(needed),
-        request->actor, wp_role_name(request->role));
+    return admin_refusal(WP_E_DENIED, "permission denied: this requires the %s role, but %s has the %s role",
+        wp_role_name(needed), request->actor, wp_role_name(request->role));
 }

@@ -49,11 +49,11 @@ struct admin_answer admin_not_leader(struct wp_admin *admin, uint32_t shard)
     uint64_t leader = overview->groups[shard].leader;
     struct admin_answer answer;
     if (leader) {
-        answer = admin_refusal(WP_E_NOT_LEADER, "shard %u is led by %s: ask that router", shard,
-            wp_overview_name(overview, leader));
+        answer = admin_refusal(WP_E_NOT_LEADER, "shard %u is led by %s; send the request to that router",
+            shard, wp_overview_name(overview, leader));
         json_object_set_new(answer.body, "leader", json_string(wp_overview_name(overview, leader)));
     } else {
-        answer = admin_refusal(WP_E_NOT_LEADER, "shard %u has no leader now, try again", shard);
+        answer = admin_refusal(WP_E_NOT_LEADER, "shard %u currently has no leader; try again", shard);
         json_object_set_new(answer.body, "leader", json_null());
     }
     json_object_set_new(answer.body, "shard", json_integer(shard));
@@ -90,8 +90,8 @@ void admin_majority_explain(
     if (absent > 0 && 2 * (voters - absent) <= voters) {
         char text[768];
         snprintf(text, sizeof(text),
-            "%s has no majority: of its %u routers these cannot be reached: %s. Bring them back, then %s",
-            what, voters, missing, then);
+            "%s has no quorum: of its %u routers, these are unreachable: %s. Restore them, then %s", what,
+            voters, missing, then);
         json_object_set_new(answer->body, "message", json_string(text));
     }
     free(overview);
@@ -233,15 +233,14 @@ static struct admin_answer transfer_answer(
     case WP_E_EXISTS:
         return admin_ok(200, json_pack("{s:i, s:s}", "shard", (int)shard, "to", name));
     case WP_E_NOT_FOUND:
-        return admin_refusal(WP_E_EXISTS,
-            "%s has no voting replica of shard %u: see wardpostctl shard list for those that have", name,
-            shard);
+        return admin_refusal(
+            WP_E_EXISTS, "%s has no voting replica of shard %u; see wardpostctl shard list", name, shard);
     case WP_E_TIMEOUT:
     case WP_E_NOMEM:
         return admin_failure(outcome);
     default:
         return admin_refusal(outcome,
-            "shard %u cannot be handed to %s now: it is not reachable, or another hand-over is under way",
+            "cannot transfer shard %u to %s: the router is unavailable, or another transfer is in progress",
             shard, name);
     }
 }
@@ -250,7 +249,7 @@ static struct admin_answer shard_transfer(struct wp_admin *admin, const struct a
 {
     const char *name = admin_body_name(request->body, "to");
     if (!name) {
-        return admin_refusal(WP_E_INVALID, "the body must be {\"to\": NODE} with the name of a node");
+        return admin_refusal(WP_E_INVALID, "the body must be {\"to\": NODE} with a valid router name");
     }
     struct wp_overview *overview;
     int error = admin_overview(admin, &overview);
@@ -262,7 +261,7 @@ static struct admin_answer shard_transfer(struct wp_admin *admin, const struct a
     free(overview);
     if (to == 0) {
         return admin_refusal(
-            WP_E_NOT_FOUND, "there is no node \"%.80s\": see wardpostctl cluster status", name);
+            WP_E_NOT_FOUND, "router \"%.80s\" not found; see wardpostctl cluster status", name);
     }
     error = admin_call(admin, request->shard, transfer_begin, &to, sizeof(to));
     return transfer_answer(admin, request->shard, name, error);

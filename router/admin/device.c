@@ -42,8 +42,8 @@ static struct admin_answer user_rules(struct wp_admin *admin, const struct admin
     struct wp_buffer packed = WP_BUFFER_INIT;
     if (admin_rules_read(request->body, &packed)) {
         return admin_refusal(WP_E_INVALID,
-            "the body must be {\"to\": [USER or #TEAM], \"from\": [USER], \"lanes\": [LANE], \"per_minute\": "
-            "N}, at most %u names each",
+            "invalid limits: expected at most %u valid names each for recipients (\"to\") and senders "
+            "(\"from\"), \"lanes\" from routine, urgent and stat, and \"per_minute\" up to 1000000",
             WP_RULE_NAMES_MAX);
     }
     Wp__CommandUserRules command = WP__COMMAND_USER_RULES__INIT;
@@ -56,10 +56,9 @@ static struct admin_answer user_rules(struct wp_admin *admin, const struct admin
     case WP_OK:
         return admin_ok(200, json_pack("{s:s, s:o}", "user", user, "rules", rules));
     case WP_E_NOT_FOUND:
-        return admin_refusal(error, "there is no user \"%s\"; add the user first", user);
+        return admin_refusal(error, "user \"%s\" not found; add the user first", user);
     case WP_E_DENIED:
-        return admin_refusal(
-            error, "\"%s\" is a person: only integrations, whose devices have secrets, have rules", user);
+        return admin_refusal(error, "\"%s\" is a person; limits apply only to integrations", user);
     default:
         return admin_failure(error);
     }
@@ -101,23 +100,22 @@ static struct admin_answer grant_refusal(const char *user, int error)
 {
     switch (error) {
     case WP_E_NOT_FOUND:
-        return admin_refusal(error, "there is no user \"%s\"; add the user first", user);
+        return admin_refusal(error, "user \"%s\" not found; add the user first", user);
     case WP_E_DENIED:
         return admin_refusal(error,
-            "\"%s\" is an integration: its devices have secrets; remove them to make a person of it, or add "
-            "a user",
+            "\"%s\" is an integration, whose devices use secrets; remove those devices first, or enrol "
+            "another user",
             user);
     case WP_E_FULL:
-        return admin_refusal(error,
-            "\"%s\" has %u enrolment links that were not used yet; wait until one expires", user,
-            WP_GRANTS_MAX);
+        return admin_refusal(error, "\"%s\" already has %u unused enrolment links; wait until one expires",
+            user, WP_GRANTS_MAX);
     case WP_E_EXISTS:
-        return admin_refusal(error, "this grant was added before; make a new link");
+        return admin_refusal(error, "this grant already exists; create a new enrolment link");
     case WP_E_LINK_EXPIRED:
-        return admin_refusal(
-            error, "the grant has expired by the cluster's clock; look at the clock of this machine");
+        return admin_refusal(error,
+            "the grant has already expired according to the cluster's clock; check this machine's clock");
     case WP_E_INVALID:
-        return admin_refusal(error, "the grant is valid for too long, or no grant");
+        return admin_refusal(error, "the grant is invalid or its validity period is too long");
     default:
         return admin_failure(error);
     }
@@ -136,11 +134,11 @@ static struct admin_answer grant_add(struct wp_admin *admin, const struct admin_
     if (!bytes_read(body, "issuer", &command.issuer) || !bytes_read(body, "grant", &command.grant) ||
         !bytes_read(body, "key", &command.key) || command.key.len != sizeof(key)) {
         return admin_refusal(WP_E_INVALID, "the body must be {\"issuer\", \"grant\", \"key\", \"expires\"}: "
-                                           "three times base64url, and ms since 1970");
+                                           "three base64url values and a Unix time in milliseconds");
     }
     if (!grant_fits(admin, &command)) {
         return admin_refusal(WP_E_INVALID,
-            "the grant is for another user, key, time or cluster than the request (this cluster is %s)",
+            "the grant does not match the request's user, key, expiry time or cluster (this cluster is %s)",
             admin->config.cluster_id);
     }
     int error = admin_propose(admin, request->shard, WP_COMMAND_GRANT_ADD, &command.base);

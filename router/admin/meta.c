@@ -61,23 +61,23 @@ static const char *sentence_of(const struct change *change)
         int error;
         const char *sentence;
     } rows[] = {
-        {WP_META_NODE_ADD, WP_E_EXISTS, "a router of this name or with this key is there already"},
-        {WP_META_NODE_ADD, WP_E_FULL, "the cluster has as many routers as it may have: remove one first"},
+        {WP_META_NODE_ADD, WP_E_EXISTS, "a router with this name or key already exists"},
+        {WP_META_NODE_ADD, WP_E_FULL, "the cluster has the maximum number of routers; remove one first"},
         {WP_META_NODE_ADD, WP_E_INVALID,
-            "the endpoint must be tcp://ADDRESS:PORT and the key the public one of 40 characters"},
+            "the endpoint must be tcp://ADDRESS:PORT and the key must be a 40-character public key"},
         {WP_META_NODE_STATE, WP_E_BUSY,
-            "replicas are still on it, or a shard has no leader now: wardpostctl node drain it first and "
-            "wait"},
+            "the router still has replicas, or a shard has no leader; run wardpostctl node drain and wait "
+            "for it to finish"},
         {WP_META_NODE_REPLACE, WP_E_DENIED,
-            "too few active routers would remain for the replicas of each shard: wardpostctl node add "
-            "another "
-            "one first"},
-        {WP_META_WANTED_SET, WP_E_UNAVAILABLE, "the cluster changed meanwhile, try again"},
-        {WP_META_WANTED_SET, WP_E_DENIED, "the replica cannot be moved there"},
-        {WP_META_GATEWAY_ADD, WP_E_EXISTS, "a gateway of this name or with this key is there already"},
-        {WP_META_GATEWAY_ADD, WP_E_FULL, "the cluster has as many gateways as it may have"},
-        {WP_META_GATEWAY_ADD, WP_E_INVALID, "the key must be the public one of 40 characters"},
-        {WP_META_GATEWAY_REVOKE, WP_E_NOT_FOUND, "there is no such gateway: see wardpostctl gateway list"},
+            "too few active routers would remain for the replication factor; add one first with wardpostctl "
+            "node add"},
+        {WP_META_WANTED_SET, WP_E_UNAVAILABLE,
+            "the cluster configuration changed during the request; try again"},
+        {WP_META_WANTED_SET, WP_E_DENIED, "the replica cannot be moved to that router"},
+        {WP_META_GATEWAY_ADD, WP_E_EXISTS, "a gateway with this name or key already exists"},
+        {WP_META_GATEWAY_ADD, WP_E_FULL, "the cluster has the maximum number of gateways"},
+        {WP_META_GATEWAY_ADD, WP_E_INVALID, "the key must be a 40-character public key"},
+        {WP_META_GATEWAY_REVOKE, WP_E_NOT_FOUND, "gateway not found; see wardpostctl gateway list"},
     };
     for (size_t i = 0; i < sizeof(rows) / sizeof(*rows) && !change->change.unknown; i++) {
         if (rows[i].command == change->change.command && rows[i].error == change->error) {
@@ -86,19 +86,19 @@ static const char *sentence_of(const struct change *change)
     }
     if (change->change.command == WP_META_NODE_STATE && change->error == WP_E_DENIED) {
         return change->change.asked.state == WP_NODE_REMOVED
-                   ? "it is active: wardpostctl node drain it first, or node replace a dead one"
-                   : "too few active routers would remain for the replicas of each shard: wardpostctl node "
-                     "add "
-                     "another one first";
+                   ? "the router is active; run wardpostctl node drain first, or wardpostctl node replace if "
+                     "it has failed"
+                   : "too few active routers would remain for the replication factor; add one first with "
+                     "wardpostctl node add";
     }
     switch (change->error) {
     case WP_E_NOT_LEADER:
     case WP_E_UNAVAILABLE:
     case WP_E_CLOSED:
-        return "the meta group has no leader now, or the router that was asked is behind it: try again, or "
-               "see wardpostctl cluster status";
+        return "the meta group has no leader, or this router has not caught up with it; try again, or see "
+               "wardpostctl cluster status";
     case WP_E_TIMEOUT:
-        return "the meta group did not answer within 5 seconds; it may still do it";
+        return "the meta group did not respond within 5 seconds; the change may still take effect";
     default:
         return wp_error_text(change->error);
     }
@@ -108,7 +108,7 @@ static struct admin_answer change_refusal(const struct change *change)
 {
     if (change->change.unknown && change->error == WP_E_NOT_FOUND) {
         return admin_refusal(
-            change->error, "there is no router \"%.64s\": see wardpostctl node list", change->change.unknown);
+            change->error, "router \"%.64s\" not found; see wardpostctl node list", change->change.unknown);
     }
     if (change->error == WP_E_FEATURE_LEVEL) {
         return admin_failure(change->error);

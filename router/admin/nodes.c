@@ -55,7 +55,7 @@ static struct admin_answer node_add(struct wp_admin *admin, const struct admin_r
     }
     if (!wp_config_endpoint_valid(asked.endpoint)) {
         return admin_refusal(WP_E_INVALID,
-            "the endpoint must be tcp://ADDRESS:PORT with an IPv4 address (no name), not \"%s\"",
+            "the endpoint must be tcp://ADDRESS:PORT with an IPv4 address (not a host name), not \"%s\"",
             asked.endpoint);
     }
     return done(admin, WP_META_NODE_ADD, &asked, 201, json_pack("{s:s}", "node", asked.name));
@@ -77,8 +77,9 @@ static bool removal_pass_on(struct wp_admin *admin, struct admin_answer *ret_ref
         other = !node->self && node->reachable && node->state == WP_NODE_ACTIVE ? node->name : NULL;
     }
     if (other) {
-        *ret_refusal = admin_refusal(
-            WP_E_NOT_LEADER, "%s cannot remove itself: ask another router, as %s", admin->config.node, other);
+        *ret_refusal = admin_refusal(WP_E_NOT_LEADER,
+            "%s cannot remove itself; send the request to another router, such as %s", admin->config.node,
+            other);
         json_object_set_new(ret_refusal->body, "leader", json_string(other));
     }
     free(overview);
@@ -92,7 +93,7 @@ static struct admin_answer node_change(
     struct admin_answer refusal;
     snprintf(asked.name, sizeof(asked.name), "%s", request->name);
     if (json_object_get(request->body, "by") && !name_take(request->body, "by", asked.to)) {
-        return admin_refusal(WP_E_INVALID, "\"by\" must be the name of a router");
+        return admin_refusal(WP_E_INVALID, "\"by\" must be a valid router name");
     }
     bool removal = command == WP_META_NODE_STATE && state == WP_NODE_REMOVED;
     if (removal && !strcmp(request->name, admin->config.node) && removal_pass_on(admin, &refusal)) {
@@ -135,10 +136,19 @@ static struct admin_answer shard_move(struct wp_admin *admin, const struct admin
 /* --- feature level
  * ------------------------------------------------------------------------------------------ */
 
-/* The highest level that every node speaks; 0 with a refusal when one cannot be asked. */
+static uint32_t outdated(
+    const char *kind, const char *name, uint32_t has, uint32_t level, struct admin_answer *ret_refusal)
+{
+    *ret_refusal = admin_refusal(WP_E_FEATURE_LEVEL,
+        "cannot raise the feature level to %u: %s %s supports only level %u; upgrade it first", level, kind,
+        name, has);
+    return 0;
+}
+
+/* The highest level of any router; 0 with a refusal unless every router and connected gateway supports it. */
 static uint32_t level_of_all(const struct wp_overview *overview, struct admin_answer *ret_refusal)
 {
-    uint32_t level = UINT32_MAX;
+    uint32_t level = 0;
     for (uint32_t i = 0; i < overview->node_count; i++) {
         const struct wp_overview_node *node = &overview->nodes[i];
         if (node->state == WP_NODE_REMOVED) {
@@ -146,10 +156,24 @@ static uint32_t level_of_all(const struct wp_overview *overview, struct admin_an
         }
         if (!node->reachable || node->level_max == 0) {
             *ret_refusal = admin_refusal(WP_E_UNAVAILABLE,
-                "%s cannot be asked which level it speaks: bring it back, or remove it, first", node->name);
+                "cannot determine the feature level of %s because it is unreachable; restore or remove it "
+                "first",
+                node->name);
             return 0;
         }
-        level = node->level_max < level ? node->level_max : level;
+        level = node->level_max > level ? node->level_max : level;
+    }
+    for (uint32_t i = 0; i < overview->node_count; i++) {
+        const struct wp_overview_node *node = &overview->nodes[i];
+        if (node->state == WP_NODE_REMOVED) {
+            continue;
+        }
+        if (node->level_max < level) {
+            return outdated("router", node->name, node->level_max, level, ret_refusal);
+        }
+        if (node->gateway_level && node->gateway_level < level) {
+            return outdated("gateway", node->gateway, node->gateway_level, level, ret_refusal);
+        }
     }
     return level;
 }
@@ -182,8 +206,8 @@ static struct admin_answer gateway_add(struct wp_admin *admin, const struct admi
     const json_t *body = request->body;
     struct wp_roster_asked asked = {0};
     if (!name_take(body, "gateway", asked.name) || !text_take(body, "key", asked.key, sizeof(asked.key))) {
-        return admin_refusal(
-            WP_E_INVALID, "the body must be {\"gateway\": NAME, \"key\": PUBLIC KEY of 40 characters}");
+        return admin_refusal(WP_E_INVALID,
+            "the body must be {\"gateway\": NAME, \"key\": KEY} with a 40-character public key");
     }
     return done(admin, WP_META_GATEWAY_ADD, &asked, 201, json_pack("{s:s}", "gateway", asked.name));
 }

@@ -89,12 +89,12 @@ static struct admin_answer policy_set(struct wp_admin *admin, const struct admin
     enum wp_policy policy;
     int error = wp_policy_check(name, value ? value : "", &policy);
     if (error == WP_E_NOT_FOUND) {
-        return admin_refusal(error, "there is no policy \"%.40s\": see wardpostctl policy list", name);
+        return admin_refusal(error, "unknown policy \"%.40s\"; see wardpostctl policy list", name);
     }
     if (error) {
         char values[WP_POLICY_VALUE_SIZE];
         wp_policy_values(policy, values);
-        return admin_refusal(error, "%s may be: %s", name, values);
+        return admin_refusal(error, "invalid value for %s; allowed: %s", name, values);
     }
     error = roster_get(admin, &roster);
     if (error) {
@@ -103,7 +103,7 @@ static struct admin_answer policy_set(struct wp_admin *admin, const struct admin
     const char *clash = wp_policy_clash(roster, policy, value);
     wp_roster_release(&roster);
     if (clash) {
-        return admin_refusal(WP_E_INVALID, "%s: see wardpostctl policy list", clash);
+        return admin_refusal(WP_E_INVALID, "%s; see wardpostctl policy list", clash);
     }
     snprintf(asked.name, sizeof(asked.name), "%s", name);
     snprintf(asked.value, sizeof(asked.value), "%s", value);

@@ -283,7 +283,7 @@ static struct admin_answer devices_pack(struct wp_admin *admin, const struct dev
         return admin_not_leader(admin, data->shard);
     }
     if (data->error) {
-        return admin_refusal(data->error, "there is no user \"%s\"; see wardpostctl user list", data->user);
+        return admin_refusal(data->error, "user \"%s\" not found; see wardpostctl user list", data->user);
     }
     json_t *devices = json_array();
     for (uint32_t i = 0; i < data->count; i++) {

@@ -257,12 +257,12 @@ static int note_write(struct wp_admin *admin, struct admin_task *task, bool wait
 static struct admin_answer record_refusal(struct wp_admin *admin, uint32_t shard, int error)
 {
     if (error == WP_E_TOO_LARGE) {
-        return admin_refusal(error, "nothing was changed: it is about too many names for one request");
+        return admin_refusal(error, "nothing was changed: the request contains too many names");
     }
     struct admin_answer answer = admin_refusal(error,
-        "nothing was changed, since it cannot be recorded in shard %u now: %s", shard, wp_error_text(error));
+        "nothing was changed: cannot write the audit record to shard %u: %s", shard, wp_error_text(error));
     if (answer.status == 503) {
-        admin_majority_explain(admin, shard, "try again: nothing was changed", &answer);
+        admin_majority_explain(admin, shard, "try again; nothing was changed", &answer);
     }
     return answer;
 }

@@ -78,8 +78,8 @@ static int drain_check(
         return WP_OK; /* that, the meta group judges */
     }
     return refuse(change, WP_E_DENIED,
-        "only %u of the other active routers can be reached, and %u copies of each shard need as many: start "
-        "those that are down, or replace them, first",
+        "only %u of the other active routers are reachable, but each shard needs %u replicas; start or "
+        "replace the routers that are down first",
         takers, view.roster->replication);
 }
 
@@ -94,8 +94,8 @@ static int propose_node_state(struct wp_roster_change *change, struct wp_reactor
     uint32_t replicas = wp_roster_replica_count(wp_reactor_roster(reactor), node->number);
     if (change->asked.state == WP_NODE_REMOVED && replicas > 0) {
         return refuse(change, WP_E_DENIED,
-            "%s has replicas of %u shards: wardpostctl node drain it first, or node replace it when it is "
-            "dead",
+            "%s still has replicas of %u shards; run wardpostctl node drain first, or wardpostctl node "
+            "replace if it has failed",
             node->name, replicas);
     }
     command.number = node->number;
@@ -122,7 +122,7 @@ static int propose_node_replace(struct wp_roster_change *change, struct wp_react
         return error;
     }
     if (by == node) {
-        return refuse(change, WP_E_INVALID, "%s cannot be put in the place of itself", node->name);
+        return refuse(change, WP_E_INVALID, "%s cannot replace itself", node->name);
     }
     struct wp_plan_view view;
     if (reach_look(reactor, &view)) {
@@ -130,7 +130,8 @@ static int propose_node_replace(struct wp_roster_change *change, struct wp_react
     }
     if (view.reachable[node - roster->nodes]) {
         return refuse(change, WP_E_DENIED,
-            "%s is up: replace is for a router that is dead; wardpostctl node drain moves its replicas away",
+            "%s is running, and only a failed router can be replaced; use wardpostctl node drain to move its "
+            "replicas",
             node->name);
     }
     command.number = node->number;
@@ -145,27 +146,29 @@ static int move_check(struct wp_roster_change *change, const struct wp_plan_view
     uint32_t group = change->asked.shard;
     const struct wp_roster *roster = view->roster;
     if (!wp_roster_replica(roster, group, from->number)) {
-        return refuse(change, WP_E_DENIED, "shard %u has no replica on %s: see wardpostctl shard list", group,
+        return refuse(change, WP_E_DENIED, "shard %u has no replica on %s; see wardpostctl shard list", group,
             from->name);
     }
     if (wp_roster_replica(roster, group, to->number)) {
-        return refuse(change, WP_E_DENIED, "shard %u has a replica on %s already", group, to->name);
+        return refuse(change, WP_E_DENIED, "shard %u already has a replica on %s", group, to->name);
     }
     if (to->state != WP_NODE_ACTIVE) {
-        return refuse(change, WP_E_DENIED, "%s is draining and takes no replicas: wardpostctl node revive %s",
-            to->name, to->name);
+        return refuse(change, WP_E_DENIED,
+            "%s is draining and cannot take replicas; run wardpostctl node revive %s first", to->name,
+            to->name);
     }
     if (!view->reachable[to - roster->nodes]) {
-        return refuse(change, WP_E_UNAVAILABLE, "%s cannot be reached: nothing can be moved to it", to->name);
+        return refuse(
+            change, WP_E_UNAVAILABLE, "cannot move a replica to %s: the router is unreachable", to->name);
     }
     if (wp_plan_moving(view, group)) {
         return refuse(
-            change, WP_E_UNAVAILABLE, "shard %u is moving already, or has no leader: wait for it", group);
+            change, WP_E_UNAVAILABLE, "shard %u is already moving or has no leader; try again later", group);
     }
     if (!wp_plan_majority(view, group, from->number)) {
         return refuse(change, WP_E_DENIED,
-            "without its replica on %s, shard %u would have no majority that can be reached: bring the "
-            "routers that are down back first",
+            "without its replica on %s, shard %u would lose its quorum; restore the routers that are down "
+            "first",
             from->name, group);
     }
     return WP_OK;

@@ -16,9 +16,9 @@ static struct admin_answer change_answer(const char *team, uint32_t shard, int s
     case WP_OK:
         return admin_ok(status, json_pack("{s:s, s:i}", "team", team, "shard", (int)shard));
     case WP_E_EXISTS:
-        return admin_refusal(error, "there is a team \"%s\" already", team);
+        return admin_refusal(error, "team \"%s\" already exists", team);
     case WP_E_NOT_FOUND:
-        return admin_refusal(error, "there is no team \"%s\"", team);
+        return admin_refusal(error, "team \"%s\" not found", team);
     default:
         return admin_failure(error);
     }
@@ -34,7 +34,7 @@ static struct admin_answer team_add(struct wp_admin *admin, const struct admin_r
     command.team = admin_lend(team);
     int error = admin_propose(admin, request->shard, WP_COMMAND_TEAM_ADD, &command.base);
     return error == WP_E_FULL
-               ? admin_refusal(error, "the shard has as many teams as it may have (%u)", WP_TEAMS_MAX)
+               ? admin_refusal(error, "the shard has the maximum number of teams (%u)", WP_TEAMS_MAX)
                : change_answer(team, request->shard, 201, error);
 }
 
@@ -82,18 +82,21 @@ static struct admin_answer members_change(struct wp_admin *admin, const struct a
     int error = count > WP_TEAM_MEMBERS_MAX ? WP_E_TOO_LARGE : members_propose(admin, request, users, add);
     switch (error) {
     case WP_E_UNKNOWN_RECIPIENT:
-        return count == 1
-                   ? admin_refusal(WP_E_NOT_FOUND, "nothing changed: \"%s\" is no member of team \"%s\"",
-                         json_string_value(json_array_get(users, 0)), request->name)
-                   : admin_refusal(WP_E_NOT_FOUND,
-                         "nothing changed: none of these names is a member of team \"%s\"", request->name);
+        return count == 1 ? admin_refusal(WP_E_NOT_FOUND,
+                                "nothing was changed: \"%s\" is not a member of team \"%s\"",
+                                json_string_value(json_array_get(users, 0)), request->name)
+                          : admin_refusal(WP_E_NOT_FOUND,
+                                "nothing was changed: none of these users is a member of team \"%s\"",
+                                request->name);
     case WP_E_FULL:
-        return admin_refusal(error, "a team has at most %u members; none was added", WP_TEAM_MEMBERS_MAX);
+        return admin_refusal(
+            error, "nothing was changed: a team can have at most %u members", WP_TEAM_MEMBERS_MAX);
     case WP_E_INVALID:
-        return admin_refusal(error, "the body must list valid names");
+        return admin_refusal(
+            error, "the member list contains an invalid username: use 1 to 64 characters from a-z 0-9 . _ -");
     case WP_E_TOO_LARGE:
         return admin_refusal(
-            error, "a request may list at most %u names; nothing was changed", WP_TEAM_MEMBERS_MAX);
+            error, "nothing was changed: a request can list at most %u names", WP_TEAM_MEMBERS_MAX);
     default:
         return change_answer(request->name, request->shard, 200, error);
     }
@@ -231,7 +234,7 @@ static struct admin_answer members_list(struct wp_admin *admin, const struct adm
     struct admin_answer answer = error                            ? admin_failure(error)
                                  : data->error == WP_E_NOT_LEADER ? admin_not_leader(admin, data->shard)
                                  : data->error
-                                     ? admin_refusal(data->error, "there is no team \"%s\"", team)
+                                     ? admin_refusal(data->error, "team \"%s\" not found", team)
                                      : admin_ok(200, json_pack("{s:s, s:i, s:O}", "team", team, "shard",
                                                          (int)data->shard, "members", data->rows));
     admin_task_release(task);

@@ -51,16 +51,17 @@ static struct admin_answer refusal(struct wp_admin *admin, const struct admin_re
         return admin_not_leader(admin, request->shard);
     case WP_E_NOT_FOUND:
         return admin_refusal(
-            error, "user \"%s\" has no device \"%s\" with keys", request->name, request->device);
+            error, "user \"%s\" has no enrolled device \"%s\"", request->name, request->device);
     case WP_E_AUTH:
         return admin_refusal(WP_E_DENIED,
-            "this machine found no login name for %s, and a wipe takes two administrators with different "
-            "names: try again when its directory of users answers",
+            "cannot resolve %s to a login name, and a wipe requires two administrators with different names; "
+            "try again when the user directory is available",
             request->http->actor);
     case WP_E_DENIED:
         return admin_refusal(error,
-            "\"%s/%s\" has a secret and keeps nothing that the cluster could lock: remove it", request->name,
-            request->device);
+            "\"%s/%s\" is an integration's device and has no data that can be wiped; use wardpostctl device "
+            "remove",
+            request->name, request->device);
     default:
         return admin_failure(error);
     }

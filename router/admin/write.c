@@ -202,12 +202,12 @@ static struct admin_answer item_refusal(const struct item *item, int error)
         int error;
         const char *sentence;
     } rows[] = {
-        {WP_COMMAND_USER_ADD, WP_E_EXISTS, "there is a user \"%s\" already"},
-        {WP_COMMAND_DEVICE_ADD, WP_E_EXISTS, "user \"%s\" has a device \"%s\" already"},
-        {WP_COMMAND_DEVICE_ADD, WP_E_NOT_FOUND, "there is no user \"%s\"; add the user first"},
-        {WP_COMMAND_DEVICE_ADD, WP_E_FULL, "user \"%s\" has as many devices as a user may have"},
+        {WP_COMMAND_USER_ADD, WP_E_EXISTS, "user \"%s\" already exists"},
+        {WP_COMMAND_DEVICE_ADD, WP_E_EXISTS, "user \"%s\" already has a device \"%s\""},
+        {WP_COMMAND_DEVICE_ADD, WP_E_NOT_FOUND, "user \"%s\" not found; add the user first"},
+        {WP_COMMAND_DEVICE_ADD, WP_E_FULL, "user \"%s\" has the maximum number of devices"},
         {WP_COMMAND_DEVICE_ADD, WP_E_DENIED,
-            "\"%s\" is a person, whose devices have keys: see wardpostctl enrol"},
+            "\"%s\" is a person; add a person's device with wardpostctl enrol"},
         {WP_COMMAND_DEVICE_REMOVE, WP_E_NOT_FOUND, "user \"%s\" has no device \"%s\""},
     };
     char message[256];
@@ -376,7 +376,7 @@ static struct admin_answer provision(struct wp_admin *admin, const struct admin_
     struct admin_answer answer;
     if (error) {
         answer = admin_refusal(
-            error, "\"users\" entry %zu: give {\"user\": NAME, \"devices\": [NAME]} with valid names", i);
+            error, "\"users\" entry %zu must be {\"user\": NAME, \"devices\": [NAME]} with valid names", i);
     } else {
         error = batch_perform(admin, task);
         answer = error ? item_refusal(&(struct item){.command = WP_COMMAND_USER_ADD}, error)

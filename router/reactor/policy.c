@@ -165,9 +165,9 @@ const char *wp_policy_clash(const struct wp_roster *roster, enum wp_policy polic
         enum wp_policy less, more;
         const char *sentence;
     } pairs[] = {
-        {WP_POLICY_ttl_default_s, WP_POLICY_ttl_max_s, "ttl_default_s may not be over ttl_max_s"},
+        {WP_POLICY_ttl_default_s, WP_POLICY_ttl_max_s, "ttl_default_s must not exceed ttl_max_s"},
         {WP_POLICY_body_bytes_max, WP_POLICY_mailbox_bytes_max,
-            "mailbox_bytes_max may not be less than one body of body_bytes_max"},
+            "mailbox_bytes_max must be at least body_bytes_max"},
     };
     for (size_t i = 0; i < sizeof(pairs) / sizeof(*pairs); i++) {
         uint64_t less = number_get(roster, pairs[i].less);

@@ -14,18 +14,17 @@
 /* Choices between words. X(symbol, name, words parted by blanks with the default first, meaning) */
 #define WP_POLICY_TABLE(X)                                                                                   \
     X(LATE_DEVICE, "late_device", "now oldest",                                                              \
-        "where a second or later device of a user begins: with what comes from now on, or with the oldest "  \
-        "message kept")                                                                                      \
+        "whether a user's additional device gets only new messages (now) or all stored ones (oldest)")       \
     X(WIPE_ADMINS, "wipe_admins", "two one",                                                                 \
-        "how many administrators must want a device wiped; each is another login name")                      \
+        "number of administrators, with different login names, required to wipe a device")                   \
     X(PLAIN_INTEGRATIONS, "plain_integrations", "allow refuse",                                              \
-        "whether integrations may write to each other: nobody encrypts that for them, and routers could "    \
-        "read it")                                                                                           \
+        "whether integrations may message each other; such messages are not end-to-end encrypted, so "       \
+        "routers can read them")                                                                             \
     X(INTEGRATIONS_TO_TEAMS, "integrations_to_teams", "sealed plain",                                        \
-        "what integrations write to teams: encrypted for each of up to 256 members, or plain, which is "     \
-        "faster and can be read by routers, for a cluster without persons")                                  \
+        "whether integrations' messages to teams are encrypted for each of up to 256 members (sealed) or "   \
+        "readable by routers (plain: faster, for clusters with only integrations)")                          \
     X(PIN_LENGTH_MIN, "pin_length_min", "4 5 6 7 8 9 10 11 12",                                              \
-        "how many characters the PIN of a person's device needs, when one is chosen or changed")
+        "minimum length of a new or changed device PIN")
 
 /* Then the limits, whose names, bounds and defaults are those of the configuration. */
 enum wp_policy {

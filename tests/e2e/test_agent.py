@@ -201,7 +201,7 @@ def test_a_device_that_was_removed_shows_nothing_more(playground, people):
     wait_until(lambda: ann.ask("state")["locked"], 10, "and the other when it connects again")
     for person in (ann, bob):
         assert person.ask("state")["refused"] == "removed"
-        assert "ask them for a new enrolment link" in person.ask("chats", error="removed")["message"]
+        assert "ask your administrator for a new enrolment link" in person.ask("chats", error="removed")["message"]
         done = run("wardpost", "history", "bob", "--home", person.home)
         assert done.returncode == 77 and "new enrolment link" in done.stderr and SECRET not in done.stdout
         assert "new enrolment link" in run("wardpost", "status", "--home", person.home, check=0).stdout

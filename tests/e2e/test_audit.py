@@ -154,7 +154,7 @@ def test_the_chain_survives_the_leader_and_what_was_exported_is_compared(make_pl
     witness.write_text(cluster.ctl("audit", "export").stdout)
     cluster.ctl("playground", "kill", "--node", "router-1")
     cluster.ctl("user", "add", "dave")
-    assert "everything exported is there" in cluster.ctl("audit", "compare", str(witness)).stdout
+    assert "all exported records are present" in cluster.ctl("audit", "compare", str(witness)).stdout
     assert [row[2] for row in shown(cluster)] == ["user=alice", "user=bob", "user=carol", "user=dave"]
 
     exported = json.loads(witness.read_text())
@@ -164,12 +164,12 @@ def test_the_chain_survives_the_leader_and_what_was_exported_is_compared(make_pl
     record["record"] = base64.b64encode(packed).decode()
     witness.write_text(json.dumps(exported))
     refused = cluster.ctl("audit", "compare", str(witness), check=None)
-    assert refused.returncode == REFUSED and "was replaced by another" in refused.stderr
+    assert refused.returncode == REFUSED and "differs from the cluster's record" in refused.stderr
 
     record["sequence"] = 1000  # a record that the cluster has no more
     witness.write_text(json.dumps(exported))
     refused = cluster.ctl("audit", "compare", str(witness), check=None)
-    assert refused.returncode == REFUSED and "is not there any more" in refused.stderr
+    assert refused.returncode == REFUSED and "is missing from the cluster" in refused.stderr
 
 
 def test_signed_heads_show_what_was_changed_since(make_playground, tmp_path):
@@ -183,34 +183,34 @@ def test_signed_heads_show_what_was_changed_since(make_playground, tmp_path):
 
     def everything_signed():
         found = cluster.ctl(*words, str(written), check=None)
-        return found.returncode == 0 and "; 0 records came after" in found.stdout
+        return found.returncode == 0 and "; 0 records are newer than" in found.stdout
     wait_until(everything_signed, 20 * SLOW, "heads of all chains")
-    assert "signed heads, and the chains are what they say" in cluster.ctl(*words, str(written)).stdout
+    assert "signed heads match the chains" in cluster.ctl(*words, str(written)).stdout
 
     # As a log server keeps them, with lines of others between; of another cluster; cut off.
     lines = [line for line in written.read_text().splitlines() if line]
     witness = tmp_path / "syslog"
     logged = [f"Dec 20 10:00:00 host wardpost-audit[12]: {line}" for line in lines]
     witness.write_text("\n".join(["kernel: hello", *logged, lines[0][:200]]))
-    assert "1 heads were cut off and not used" in cluster.ctl(*words, str(witness)).stdout
+    assert "1 truncated heads were ignored" in cluster.ctl(*words, str(witness)).stdout
 
     witness.write_text("\n".join([*lines, lines[0].replace(lines[0].split()[2], "cluster=0123456789abcdef")]))
     refused = cluster.ctl(*words, str(witness), check=None)
-    assert refused.returncode == REFUSED and "are of another cluster than the one that was asked" in refused.stderr
+    assert refused.returncode == REFUSED and "belong to another cluster" in refused.stderr
 
     witness.write_text(lines[0].replace(" last=", " last=1"))
     refused = cluster.ctl(*words, str(witness), check=None)
-    assert refused.returncode == REFUSED and "were not signed by this cluster as they stand there" in refused.stderr
+    assert refused.returncode == REFUSED and "have an invalid signature" in refused.stderr
 
     # Anybody may write to a log: the others are checked all the same, also one behind a head that was cut off.
     witness.write_text("\n".join([lines[0].replace(" last=", " last=1"), lines[1][:100] + lines[0], lines[1]]))
     refused = cluster.ctl(*words, str(witness), check=None)
-    assert refused.returncode == REFUSED and "1 heads in" in refused.stderr and "the first in line 1," in refused.stderr
-    assert "2 signed heads, and the chains are what they say" in refused.stdout
-    assert "1 heads were cut off" in refused.stdout
+    assert refused.returncode == REFUSED and "1 heads in" in refused.stderr and "(first on line 1)" in refused.stderr
+    assert "2 signed heads match the chains" in refused.stdout
+    assert "1 truncated heads were ignored" in refused.stdout
     witness.write_text("nothing\n")
     refused = cluster.ctl(*words, str(witness), check=None)
-    assert refused.returncode == REFUSED and "has no signed head" in refused.stderr
+    assert refused.returncode == REFUSED and "contains no signed head" in refused.stderr
     assert cluster.ctl(*words, str(tmp_path / "none"), check=None).returncode == 74
 
 
@@ -229,12 +229,12 @@ def test_signed_heads_find_a_chain_that_was_made_anew(make_playground, tmp_path)
     cluster.ctl("policy", "set", "late_device", "oldest")
     cluster.ctl("audit", "verify")
     refused = cluster.ctl("audit", "verify", "--heads", str(witness), check=None)
-    assert refused.returncode == REFUSED and "not there any more" in refused.stderr
+    assert refused.returncode == REFUSED and "is missing: the chain ends at" in refused.stderr
 
     for _ in range(6):  # the chain had three changes of the policy, and those users who are in this shard
         cluster.ctl("policy", "set", "late_device", "now")
     refused = cluster.ctl("audit", "verify", "--heads", str(witness), check=None)
-    assert refused.returncode == REFUSED and "it was changed since" in refused.stderr
+    assert refused.returncode == REFUSED and "it or an earlier record was modified" in refused.stderr
 
 
 class Liar(socketserver.ThreadingUnixStreamServer):
@@ -273,7 +273,7 @@ def test_a_chain_with_a_gap_is_noticed(playground, tmp_path):
             (lambda records: records.pop(0), "record 1 is missing"),
             (lambda records: records.pop(2), "record 3 is missing"),
             (lambda records: records.pop(), "record 10 is missing"),
-            (swap, "record 2 does not follow the one before it")]):
+            (swap, "record 2 does not match the hash of the previous record")]):
         with Liar(tmp_path / f"{number}", playground, change) as liar:
             done = run("wardpostctl", "--socket", tmp_path / f"{number}", "audit", "verify")
             liar.shutdown()
@@ -307,4 +307,4 @@ def test_a_chain_made_anew_behind_the_last_signed_head_is_noticed(make_playgroun
             done = run("wardpostctl", "--socket", tmp_path / f"{number}", "audit", "verify", "--heads", heads)
             liar.shutdown()
         assert done.returncode == status, done.stderr
-        assert "the chain was made anew" in done.stderr if status else "older than what is kept" in done.stdout
+        assert "the chain was recreated" in done.stderr if status else "older than the oldest retained record" in done.stdout

@@ -125,10 +125,10 @@ def test_a_certificate_is_renewed_for_the_same_key(shared, engine):
     assert key.read_text() == before[1] and certificate.read_text() != before[0]
     with engine.connect() as device:
         assert device.connack.code == 0
-    assert "holds no certificate" in engine.certify("--renew", key, check=64).stderr
-    assert "one of them" in engine.certify("--renew", key, "--csr", key, check=64).stderr
+    assert "does not contain a certificate" in engine.certify("--renew", key, check=64).stderr
+    assert "--csr cannot be combined with --renew" in engine.certify("--renew", key, "--csr", key, check=64).stderr
     other = signed(key.parent, shared.dir / "authority/clients", "lab/other")[0]
-    assert "is the certificate of \"lab/other\"" in engine.certify("--renew", other, check=64).stderr
+    assert "was issued to \"lab/other\"" in engine.certify("--renew", other, check=64).stderr
 
 
 def test_a_failure_leaves_no_device_without_its_key(shared, unique, tmp_path):
@@ -165,7 +165,7 @@ def test_a_signing_request_keeps_the_key_where_it_is(shared, unique, tmp_path):
     with Device(shared.endpoint("mqtts"), ca=shared.dir / "ca.pem", certificate=(tmp_path / f"{name.replace('/', '@')}.pem", tmp_path / "own.key")) as device:
         assert device.connack.code == 0
     refused = shared.ctl("device", "certificate", name, "--csr", "own.key", check=64, cwd=tmp_path)
-    assert "is no certificate signing request; make one with" in refused.stderr
+    assert "is not a certificate signing request; create one with" in refused.stderr
 
 
 def test_others_are_not_touched(shared, engine, unique):

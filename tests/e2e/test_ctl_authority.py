@@ -38,7 +38,7 @@ def test_it_is_made_once_and_tells_what_to_do_with_the_root_key(tmp_path):
 def test_a_wrong_id_of_a_cluster_makes_nothing(tmp_path):
     for wrong in ("c0ffee", "g" * 16, "0" * 17):
         done = ctl("ca", "init", "--cluster", wrong, "--out", tmp_path / "ca", check=REFUSED)
-        assert "is no id of a cluster" in done.stderr
+        assert "is not a valid cluster ID" in done.stderr
         assert not (tmp_path / "ca").exists()
 
 
@@ -67,7 +67,7 @@ def test_the_root_key_of_another_authority_is_refused(authority, tmp_path):
     ctl("ca", "init", "--cluster", CLUSTER, "--out", tmp_path / "other")
     before = (authority / "issuer.key").read_text()
     done = ctl("ca", "rotate", "--ca", authority, "--root", tmp_path / "other/root.key", check=REFUSED)
-    assert "another authority" in done.stderr
+    assert "does not belong to the certificate authority" in done.stderr
     assert (authority / "issuer.key").read_text() == before
 
 
@@ -83,7 +83,7 @@ def test_every_part_of_the_issuer_is_checked(authority):
     for key in ("cluster", "root", "public", "secret", "certificate"):
         for wrong in (None, 7, "", good[key][:-2], "A" * len(good[key])):
             path.write_text(json.dumps({**good, key: wrong}))
-            assert "is damaged" in ctl("ca", "show", "--ca", authority, check=IO).stderr, (key, wrong)
+            assert "is corrupt" in ctl("ca", "show", "--ca", authority, check=IO).stderr, (key, wrong)
     path.write_text(json.dumps(good))
     show(authority)
 
@@ -98,7 +98,7 @@ def test_where_the_gateways_are_is_said_once(authority, tmp_path):
     assert json.loads((authority / "gateways.json").read_text()) == first
     for wrong in ("wardpost.example", ":8883", "a b:1", "x:0", "x:99999", "x:1x"):
         done = ctl("ca", "gateways", wrong, "--ca", authority, "--certificate", tmp_path / "p/ca.pem", check=REFUSED)
-        assert "is no HOST:PORT" in done.stderr
+        assert "is not a valid address: expected HOST:PORT" in done.stderr
     ctl(*words, authority / "issuer.key", check=IO)
     assert json.loads((authority / "gateways.json").read_text()) == first
 
@@ -106,7 +106,7 @@ def test_where_the_gateways_are_is_said_once(authority, tmp_path):
 def test_a_playground_has_its_own(tmp_path):
     ctl("playground", "up", "--no-start", "--dir", tmp_path / "p")
     text = ctl("ca", "show", "--dir", tmp_path / "p").stdout
-    assert "for trying out" in text
+    assert "for testing only" in text
     first = show(tmp_path / "p/authority")
     assert first["cluster"] == json.loads((tmp_path / "p/playground.json").read_text())["cluster_id"]
     (tmp_path / "p/authority/issuer.key").unlink()  # as an interrupted start leaves it

@@ -43,7 +43,7 @@ def leader_of(playground, shard):
 
 def test_cluster_status_shows_routers_and_shards(three):
     view = three.ctl_json("cluster", "status")
-    assert view["safe"] and view["summary"] == "all 8 shards have 3 of 3 replicas in step" and view["alarms"] == []
+    assert view["safe"] and view["summary"] == "all 8 shards have 3 of 3 replicas in sync" and view["alarms"] == []
     assert [node["node"] for node in view["nodes"]] == ROUTERS
     for node in view["nodes"]:
         assert node["reachable"] and node["state"] == "active" and node["replicas"] == 8
@@ -55,7 +55,7 @@ def test_cluster_status_shows_routers_and_shards(three):
         assert row["in_step"] == row["replicas"] == 3 and row["wanted"] == ROUTERS and not row["moving"]
         assert row["leader"] in ROUTERS and row["lag"] < 1000
     text = three.ctl("cluster", "status").stdout
-    assert text.startswith("all 8 shards have 3 of 3 replicas in step\n")
+    assert text.startswith("all 8 shards have 3 of 3 replicas in sync\n")
     assert "router-2" in text and "3 of 3" in text
     assert max(map(len, text.splitlines())) <= 80 and len(text.splitlines()) <= 24
 
@@ -83,7 +83,7 @@ def test_status_says_what_each_router_is_for_each_shard(three):
     one = three.ctl_json("status", "--node", "router-2")
     assert [router["node"] for router in one["routers"]] == ["router-2"]
     assert "SHARD" in three.ctl("status", "--node", "router-2").stdout
-    assert "no router" in three.ctl("status", "--node", "router-7", check=NOT_FOUND).stderr
+    assert 'router "router-7" not found' in three.ctl("status", "--node", "router-7", check=NOT_FOUND).stderr
 
 
 def test_users_of_all_shards_are_listed_whoever_leads_them(three, unique):
@@ -172,9 +172,9 @@ def test_a_router_that_is_down_is_said_so_everywhere(cluster):
     view = cluster.ctl_json("cluster", "status")
     assert not view["safe"] and "node-down" in [alarm["alarm"] for alarm in view["alarms"]]
     # A new leader hears within a second how far the others are.
-    wait_until(lambda: "shards 1-8 run on 2 of 3 replicas" in cluster.ctl_json("cluster", "status")["summary"], what="reports")
+    wait_until(lambda: "shards 1-8 have 2 of 3 replicas in sync" in cluster.ctl_json("cluster", "status")["summary"], what="reports")
     text = cluster.ctl("shard", "list").stdout
-    assert "!router-2" in text and text.endswith("! is down\n")
+    assert "!router-2" in text and text.endswith("! down\n")
     assert max(map(len, cluster.ctl("cluster", "status").stdout.splitlines())) <= 80
     done = cluster.ctl("cluster", "await-safe", "--timeout", "1", check=TEMPORARY)
     assert "router-2" in done.stderr and done.stdout == ""
@@ -182,7 +182,7 @@ def test_a_router_that_is_down_is_said_so_everywhere(cluster):
     for name in names[:10]:
         assert cluster.ctl_json("device", "list", name)["role"] == "leader"
     cluster.start("router-2")
-    assert cluster.ctl("cluster", "await-safe").stdout == "all 8 shards have 3 of 3 replicas in step\n"
+    assert cluster.ctl("cluster", "await-safe").stdout == "all 8 shards have 3 of 3 replicas in sync\n"
 
 
 def test_without_a_majority_a_list_says_what_it_lacks(cluster):
@@ -192,14 +192,14 @@ def test_without_a_majority_a_list_says_what_it_lacks(cluster):
     # One that led every shard answers until its lease ends.
     wait_until(lambda: cluster.ctl("user", "list", check=None).returncode == UNAVAILABLE, 10, "the last router gives up what it led")
     done = cluster.ctl("user", "list", check=UNAVAILABLE)
-    assert "the list lacks the users of shards" in done.stderr
+    assert "the list is incomplete: no router returned the users of shards" in done.stderr
     done = cluster.ctl("team", "list", check=UNAVAILABLE)
-    assert "the list lacks the teams of shards" in done.stderr
+    assert "the list is incomplete: no router returned the teams of shards" in done.stderr
     view = cluster.ctl_json("cluster", "status")
     assert "have no leader" in view["summary"] and "router-1 is down" in view["summary"]
     begun = time.monotonic()
     answer = cluster.admin("POST", "/v1/users", {"user": "late"}, check=503, node="router-2")
-    assert "has no majority" in answer["message"] and "router-1, router-3" in answer["message"]
+    assert "has no quorum" in answer["message"] and "router-1, router-3" in answer["message"]
     assert time.monotonic() - begun < 6.5 * SLOW  # one time limit of 4 s, not another one for its record
 
 
@@ -268,9 +268,9 @@ def test_routers_that_stop_together_do_not_hand_shards_to_and_fro(cluster):
 
 
 @pytest.mark.parametrize("words, status, complaint", [
-    (["shard", "transfer", "9", "router-1"], NOT_FOUND, 'no shard "9"'),
-    (["shard", "transfer", "1", "router-9"], NOT_FOUND, 'no node "router-9"'),
-    (["shard", "transfer", "1", "Router"], REFUSED, "name of a node"),
+    (["shard", "transfer", "9", "router-1"], NOT_FOUND, 'shard "9" not found'),
+    (["shard", "transfer", "1", "router-9"], NOT_FOUND, 'router "router-9" not found'),
+    (["shard", "transfer", "1", "Router"], REFUSED, "a valid router name"),
 ])
 def test_what_cannot_be_transferred_is_refused_with_a_reason(three, words, status, complaint):
     assert complaint in three.ctl(*words, check=status).stderr
@@ -281,20 +281,20 @@ def test_what_cannot_be_transferred_is_refused_with_a_reason(three, words, statu
 
 @pytest.mark.parametrize("words, status, complaint", [
     (["node", "drain", "router-2"], REFUSED, "router-2: too few active routers would remain"),
-    (["node", "replace", "router-2"], REFUSED, "replace is for a router that is dead"),
-    (["node", "remove", "router-2"], REFUSED, "drain it first"),
-    (["node", "drain", "router-9"], NOT_FOUND, 'no router "router-9"'),
-    (["node", "replace", "router-2", "--by", "router-9"], NOT_FOUND, 'no router "router-9"'),
-    (["node", "replace", "router-2", "--by", "router-2"], REFUSED, "in the place of itself"),
-    (["node", "add", "router-2", "--endpoint", "tcp://127.0.0.1:9", "--key", "x" * 40], REFUSED, "there already"),
+    (["node", "replace", "router-2"], REFUSED, "only a failed router can be replaced"),
+    (["node", "remove", "router-2"], REFUSED, "run wardpostctl node drain first"),
+    (["node", "drain", "router-9"], NOT_FOUND, 'router "router-9" not found'),
+    (["node", "replace", "router-2", "--by", "router-9"], NOT_FOUND, 'router "router-9" not found'),
+    (["node", "replace", "router-2", "--by", "router-2"], REFUSED, "cannot replace itself"),
+    (["node", "add", "router-2", "--endpoint", "tcp://127.0.0.1:9", "--key", "x" * 40], REFUSED, "already exists"),
     (["node", "add", "router-4", "--endpoint", "127.0.0.1:9", "--key", "x" * 40], REFUSED, "tcp://ADDRESS:PORT"),
     (["node", "add", "router-4", "--endpoint", "tcp://router-4:9", "--key", "x" * 40], REFUSED, "IPv4 address"),
-    (["node", "add", "router-4", "--endpoint", "tcp://127.0.0.1:9", "--key", "short"], REFUSED, "40 characters"),
-    (["shard", "move", "1", "router-1", "router-2"], REFUSED, "has a replica on router-2 already"),
-    (["shard", "move", "1", "router-9", "router-2"], NOT_FOUND, 'no router "router-9"'),
-    (["shard", "move", "99", "router-1", "router-2"], NOT_FOUND, 'no shard "99"'),
-    (["gateway", "revoke", "gateway-9"], NOT_FOUND, "no such gateway"),
-    (["gateway", "add", "gateway-9", "--key", "short"], REFUSED, "40 characters"),
+    (["node", "add", "router-4", "--endpoint", "tcp://127.0.0.1:9", "--key", "short"], REFUSED, "40-character public key"),
+    (["shard", "move", "1", "router-1", "router-2"], REFUSED, "already has a replica on router-2"),
+    (["shard", "move", "1", "router-9", "router-2"], NOT_FOUND, 'router "router-9" not found'),
+    (["shard", "move", "99", "router-1", "router-2"], NOT_FOUND, 'shard "99" not found'),
+    (["gateway", "revoke", "gateway-9"], NOT_FOUND, "gateway not found"),
+    (["gateway", "add", "gateway-9", "--key", "short"], REFUSED, "40-character public key"),
 ])
 def test_refusals_say_why_and_what_to_do(three, words, status, complaint):
     before = three.ctl_json("node", "list")
@@ -312,7 +312,7 @@ def test_reviving_what_is_active_and_upgrading_to_what_is_there_change_nothing(t
 def test_upgrade_needs_every_router_and_replacing_a_dead_one_another(cluster):
     cluster.kill("router-3")
     assert "node add" in cluster.ctl("node", "replace", "router-3", check=REFUSED).stderr
-    assert "router-3 cannot be asked" in cluster.ctl("cluster", "upgrade", check=TEMPORARY).stderr
+    assert "cannot determine the feature level of router-3" in cluster.ctl("cluster", "upgrade", check=TEMPORARY).stderr
 
 
 def test_without_a_leader_of_the_meta_group_changes_are_put_off(cluster):
@@ -320,13 +320,13 @@ def test_without_a_leader_of_the_meta_group_changes_are_put_off(cluster):
     cluster.kill("router-3")
     done = cluster.ctl("node", "revive", "router-1", check=TEMPORARY, timeout_s=30)
     # The first when router-1 knows already that nobody leads, the second when it waited in vain.
-    assert "meta group" in done.stderr or "has no majority" in done.stderr
+    assert "meta group" in done.stderr or "has no quorum" in done.stderr
 
 
 def test_gateways_are_added_listed_and_revoked(three, tmp_path):
     key = run("wardpostctl", "keygen", "curve", tmp_path / "gateway.key", check=0).stdout.strip()
     assert three.ctl_json("gateway", "add", "gateway-8", "--key", key) == {"gateway": "gateway-8"}
-    assert "there already" in three.ctl("gateway", "add", "gateway-9", "--key", key, check=REFUSED).stderr
+    assert "already exists" in three.ctl("gateway", "add", "gateway-9", "--key", key, check=REFUSED).stderr
     rows = {row["node"]: row for row in three.ctl_json("gateway", "list")["gateways"]}
     assert rows["gateway-1"]["up"] and rows["gateway-8"]["key"] == key and not rows["gateway-8"]["up"] and not rows["gateway-8"]["revoked"]
     three.ctl("gateway", "revoke", "gateway-8")

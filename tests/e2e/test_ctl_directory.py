@@ -54,7 +54,7 @@ def test_a_secret_that_is_not_to_be_kept_is_only_printed(shared, unique):
     name = unique("dora")
     shared.add_user(name)
     done = shared.ctl("device", "add", f"{name}/phone", "--no-save")
-    assert "only time" in done.stdout and "secret" in done.stdout
+    assert "cannot be shown again" in done.stdout and "secret" in done.stdout
     assert not (shared.dir / "devices" / name).exists()
 
 
@@ -92,7 +92,7 @@ def test_who_leaves_has_no_device_and_is_in_no_team(shared, unique):
     assert not (shared.dir / "devices" / name / "phone").exists()
     assert [shared.ctl_json("team", "member", "list", team)["members"] for team in (*left, stays)] == [[other]] * 3
     assert len(shared.ctl_json("device", "list", other)["devices"]) == 2
-    assert shared.ctl("user", "deactivate", name).stdout == f"user {name} has no device and is in no team\n"
+    assert shared.ctl("user", "deactivate", name).stdout == f"user {name} deactivated: no devices or team memberships remain\n"
 
 
 def test_a_removed_device_can_be_added_again_with_another_secret(shared, unique):
@@ -129,7 +129,7 @@ def test_names_at_their_limits(shared):
 
 def test_status_tells_about_shards_disk_and_gateways(shared):
     answer = shared.ctl_json("status")
-    assert answer["alarms"] == [] and answer["cluster"] == "all 8 shards have 1 of 1 replica in step"
+    assert answer["alarms"] == [] and answer["cluster"] == "all 8 shards have 1 of 1 replica in sync"
     answer = answer["routers"][0]
     assert answer["node"] == "router-1" and answer["ready"] is True
     assert [row["shard"] for row in answer["shards"]] == list(range(1, 9))
@@ -154,4 +154,4 @@ def test_a_router_that_is_down_is_said_so_at_once(playground):
     playground.kill("router-1")
     for words in (["user", "add", "alice"], ["user", "list"], ["status"]):
         done = playground.ctl(*words, check=UNAVAILABLE, timeout_s=5)
-        assert "no router answers" in done.stderr
+        assert "cannot connect to a router" in done.stderr

@@ -51,7 +51,7 @@ def test_a_link_works_once(shared, unique, phone):
     link = link_of(shared, name)
     phone(name, "enrol", link, "--device", "phone")
     done = phone("thief", "enrol", link, "--device", "tablet", check=None)
-    assert done.returncode != 0 and "used already" in done.stderr
+    assert done.returncode != 0 and "already been used" in done.stderr
 
 
 def test_a_link_with_another_root_is_refused_recorded_and_not_used_up(shared, unique, phone):
@@ -85,7 +85,7 @@ def test_a_lock_is_in_effect_when_it_returns(shared, unique, phone):
     phone(name, "enrol", link_of(shared, name), "--device", "phone")
     phone(name, "status")  # an agent runs and connects
     told = shared.ctl("device", "lock", f"{name}/phone").stdout
-    assert "in effect" in told and "confirmed by the device" in told
+    assert "in effect" in told and ": confirmed by the device" in told
     row = shared.ctl_json("device", "list", name)["devices"][0]
     assert row["locked"] and row["in_effect"] and row["confirmed_ms"] and not row["attached"]
     assert shared.ctl_json("device", "unlock", f"{name}/phone") == {"device": f"{name}/phone", "locked": False}
@@ -97,7 +97,7 @@ def test_a_lock_that_the_device_has_not_heard_of(shared, unique, phone):
     name = unique("anna")
     phone(name, "enrol", link_of(shared, name), "--device", "phone")
     phone(name, "stop")
-    assert "has not heard of it yet" in shared.ctl("device", "lock", f"{name}/phone").stdout
+    assert "not yet confirmed by the device" in shared.ctl("device", "lock", f"{name}/phone").stdout
     assert shared.ctl("device", "list", name).stdout.splitlines()[1].split()[2:5] == ["in", "effect", "-"]
     phone(name, "status", check=None)  # its agent starts, connects, closes its store and says so
     wait_until(lambda: shared.ctl_json("device", "list", name)["devices"][0]["confirmed_ms"], what="the confirmation")
@@ -150,4 +150,4 @@ def test_the_code_for_cameras_fits_the_window_or_says_what_it_needs(shared, uniq
     for y, x in ((0, 0), (0, len(code) - 7), (len(code) - 7, 0)):
         assert ["".join("#" if dark else "." for dark in row[x:x + 7]) for row in code[y:y + 7]] == finder
     text, errors = in_terminal(words, 20, 80)
-    assert "make it larger" in errors and "█" not in text and "wardpost://enrol/" in text
+    assert "enlarge it" in errors and "█" not in text and "wardpost://enrol/" in text

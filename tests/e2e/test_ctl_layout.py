@@ -143,4 +143,4 @@ def test_up_again_keeps_everything_and_another_shape_is_refused(made):
     assert json.loads(done.stdout) == info
     assert {path: path.read_bytes() for path in folder.rglob("*") if path.is_file()} == before
     done = run("wardpostctl", "playground", "up", "--no-start", "--dir", folder, "--gateways", "2", check=65)
-    assert "was made with 1 gateway(s)" in done.stderr
+    assert "was created with 1 gateway(s)" in done.stderr

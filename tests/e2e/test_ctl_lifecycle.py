@@ -125,7 +125,7 @@ def test_up_again_starts_only_what_is_down(stage):
 def test_a_program_that_ends_at_once_is_reported_with_status_and_log(stage):
     stage.router("#!/bin/sh\necho 'level=error event=config text=\"no such key\"' >&2\nexit 78\n")
     done = stage("playground", "up", check=UNAVAILABLE)
-    assert '"router-1" ended with status 78 while starting' in done.stderr
+    assert '"router-1" exited with status 78 during startup' in done.stderr
     assert "no such key" in done.stderr
     assert stage.pids() == {"router-1": None, "gateway-1": None}
 
@@ -206,7 +206,7 @@ def test_unknown_nodes_are_not_found(stage):
     stage("playground", "up")
     for verb in ("kill", "start"):
         done = stage("playground", verb, "--node", "router-7", check=NOT_FOUND)
-        assert 'no node "router-7"' in done.stderr
+        assert 'node "router-7" not found' in done.stderr
 
 
 def test_a_pid_that_belongs_to_somebody_else_now_is_never_signalled(stage):
@@ -279,4 +279,4 @@ def test_users_and_devices_without_a_running_router_say_so(stage):
     for words in (["user", "add", "alice"], ["user", "list"], ["device", "add", "alice/phone"], ["device", "list", "alice"],
                   ["device", "remove", "alice/phone"], ["status"]):
         done = stage(*words, check=UNAVAILABLE)
-        assert "no router answers" in done.stderr
+        assert "cannot connect to a router" in done.stderr

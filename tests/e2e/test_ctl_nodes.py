@@ -46,7 +46,7 @@ def send_and_receive(cluster, text):
 
 def test_a_fourth_router_is_one_command_and_goes_again(cluster):
     done = waiting(cluster, "playground", "router-add")
-    assert "router-4" in done.stdout and "has its share of the shards" in done.stdout
+    assert "router-4" in done.stdout and "shards are rebalanced" in done.stdout
     found = nodes(cluster)
     assert [found[node]["replicas"] for node in sorted(found)] == [3, 3, 3, 3]
     everybody_is_there(cluster)
@@ -77,15 +77,15 @@ def test_a_router_whose_disk_hangs_does_not_deny_a_new_one(cluster):
     behind = min({"router-1", "router-2", "router-3"} - {leaders[0]}, key=leaders.count)
     with Frozen(thread_of(cluster.pid(behind), "wp-committer")):
         cluster.admin("POST", "/v1/nodes", {"node": "router-4", "endpoint": "tcp://127.0.0.1:9", "key": "x" * 40}, node=leaders[0])
-        assert "is behind" in cluster.admin("POST", "/v1/nodes/router-4/remove", node=behind, check=503)["message"]
-        assert "there is no router" in cluster.admin("POST", "/v1/nodes/router-5/remove", node=behind, check=404)["message"]
+        assert "has not caught up" in cluster.admin("POST", "/v1/nodes/router-4/remove", node=behind, check=503)["message"]
+        assert 'router "router-5" not found' in cluster.admin("POST", "/v1/nodes/router-5/remove", node=behind, check=404)["message"]
 
 
 def test_a_dead_router_is_replaced(cluster):
     waiting(cluster, "playground", "router-add")
     cluster.kill("router-1")
-    assert "is replaced, and removed" in waiting(cluster, "node", "replace", "router-1", "--by", "router-4").stdout
-    assert cluster.ctl("cluster", "await-safe").stdout == "all 4 shards have 3 of 3 replicas in step\n"
+    assert "was replaced and removed" in waiting(cluster, "node", "replace", "router-1", "--by", "router-4").stdout
+    assert cluster.ctl("cluster", "await-safe").stdout == "all 4 shards have 3 of 3 replicas in sync\n"
     found = nodes(cluster)
     assert found["router-1"]["state"] == "removed" and [found[f"router-{i}"]["replicas"] for i in (2, 3, 4)] == [4, 4, 4]
     everybody_is_there(cluster)
@@ -110,7 +110,7 @@ def test_one_of_the_first_routers_comes_back_as_a_new_one(cluster):
 def test_a_drain_is_taken_back(cluster):
     waiting(cluster, "playground", "router-add")
     cluster.ctl("node", "drain", "router-3")
-    assert waiting(cluster, "node", "revive", "router-3").stdout == "router-3 is active again and has its share of the shards\n"
+    assert waiting(cluster, "node", "revive", "router-3").stdout == "router-3 is active again; shards are rebalanced\n"
     found = nodes(cluster)
     assert {node["state"] for node in found.values()} == {"active"} and {node["replicas"] for node in found.values()} == {3}
 
@@ -121,7 +121,7 @@ def test_a_replica_moves_where_it_is_told(cluster):
     number, source = str(shard["shard"]), shard["wanted"][0]
     assert "has no replica on router-4" in cluster.ctl("shard", "move", number, "router-4", source, check=REFUSED).stderr
     done = waiting(cluster, "shard", "move", number, source, "router-4")
-    assert done.stdout == f"a replica of shard {number} moved from {source} to router-4\n"
+    assert done.stdout == f"replica of shard {number} moved from {source} to router-4\n"
     # The cluster evens the counts out again, with another shard or with this one.
     wait_until(lambda: {node["replicas"] for node in nodes(cluster).values()} == {3}, 60, "even counts")
     everybody_is_there(cluster)
@@ -133,9 +133,9 @@ def test_what_would_lose_a_majority_is_refused(cluster):
     cluster.kill("router-1")
     wait_until(lambda: all(row["leader"] for row in cluster.ctl_json("shard", "list")["shards"]), 20, "leaders")
     done = cluster.ctl("shard", "move", str(shard["shard"]), "router-2", "router-4", check=REFUSED)
-    assert "no majority" in done.stderr
-    assert "only 2 of the other active routers can be reached" in cluster.ctl("node", "drain", "router-2", check=REFUSED).stderr
-    assert "cannot be reached" in cluster.ctl(
+    assert "would lose its quorum" in done.stderr
+    assert "only 2 of the other active routers are reachable" in cluster.ctl("node", "drain", "router-2", check=REFUSED).stderr
+    assert "the router is unreachable" in cluster.ctl(
         "shard", "move", str(next(row["shard"] for row in cluster.ctl_json("shard", "list")["shards"] if row["shard"] and "router-1" not in row["wanted"])),
         "router-2", "router-1", check=TEMPORARY).stderr
 
@@ -144,7 +144,7 @@ def test_a_router_that_the_cluster_refuses_leaves_nothing_behind(cluster):
     cluster.kill("router-2")
     cluster.kill("router-3")
     done = cluster.ctl("playground", "router-add", check=TEMPORARY, timeout_s=60)
-    assert "meta group" in done.stderr or "has no majority" in done.stderr
+    assert "meta group" in done.stderr or "has no quorum" in done.stderr
     assert not (cluster.dir / "router-4").exists()
     assert "router-4" not in cluster.status()
 
@@ -153,5 +153,5 @@ def test_waiting_ends_with_the_reason(cluster):
     waiting(cluster, "playground", "router-add")
     cluster.kill("router-4")
     done = cluster.ctl("node", "drain", "router-4", "--wait", "--timeout", "2", check=TEMPORARY)
-    assert "not done after 2 s, it goes on by itself" in done.stderr and "router-4" in done.stderr
+    assert "timed out after 2 s; the operation continues in the background" in done.stderr and "router-4" in done.stderr
     assert json.loads(run("wardpostctl", "--dir", cluster.dir, "node", "list", "--json", check=0).stdout)["nodes"][3]["state"] == "draining"

@@ -279,11 +279,11 @@ def test_operator_through_the_socket_alone(shared, unique, tmp_path):
     user = unique("ward")
     run("wardpostctl", "--socket", socket, "user", "add", user, check=0, cwd=tmp_path)
     made = run("wardpostctl", "--socket", socket, "device", "add", f"{user}/phone", check=0, cwd=tmp_path).stdout
-    assert "only time" in made
+    assert "cannot be shown again" in made
     assert user in run("wardpostctl", "user", "list", "--socket", socket, check=0, cwd=tmp_path).stdout
     run("wardpostctl", "--socket", socket, "device", "remove", f"{user}/phone", check=0, cwd=tmp_path)
     assert run("wardpostctl", "--socket", socket, "status", check=0, cwd=tmp_path).stdout
     assert list(tmp_path.iterdir()) == [] and not (shared.dir / "devices" / user).exists()
     done = run("wardpostctl", "--socket", tmp_path / "none.sock", "user", "list", check=69)
-    assert "no router answers" in done.stderr and "systemctl" in done.stderr
+    assert "cannot connect to a router" in done.stderr and "systemctl" in done.stderr
     assert "empty" in run("wardpostctl", "--socket", "", "user", "list", check=64).stderr

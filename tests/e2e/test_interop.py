@@ -46,7 +46,7 @@ def test_mosquitto_is_told_of_refusals(shared, pair):
     done = mosquitto("mosquitto_pub", shared, "mqtt", "mqttv5", (alice[0], "wrong"), "-t", "wp/v1/to/x", "-m", "x")
     assert done.returncode != 0 and "Bad User Name or Password" in done.stderr + done.stdout
     done = mosquitto("mosquitto_pub", shared, "mqtt", "mqttv5", alice, "-t", "wp/v1/to/nobody-there", "-m", "x")
-    assert "no such recipient" in done.stderr + done.stdout
+    assert "unknown recipient" in done.stderr + done.stdout
 
 
 def test_mosquitto_expiry_and_large_body(shared, pair, tmp_path):

@@ -38,7 +38,7 @@ def test_wrong_rules_change_nothing(playground):
     playground.add_person("pump")
     playground.ctl_json("enrol", "ann")
     assert "is a person" in playground.ctl("user", "limit", "ann", "--lanes", "stat", check=REFUSED).stderr
-    assert "the body must be" in playground.ctl("user", "limit", "pump", "--lanes", "slow", check=REFUSED).stderr
+    assert "invalid limits" in playground.ctl("user", "limit", "pump", "--lanes", "slow", check=REFUSED).stderr
     playground.ctl("user", "limit", "nobody", check=66)
     playground.ctl("user", "limit", "pump", "--per-minute", "0", check=INVALID)
     assert playground.admin("GET", "/v1/users/pump/devices", check=200)["rules"] is None

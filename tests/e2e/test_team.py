@@ -204,9 +204,9 @@ def test_teams_in_the_hands_of_the_operator(shared, unique):
     shared.ctl("team", "member", "remove", team, "zoe", "never-there")
     assert shared.ctl_json("team", "member", "list", team)["members"] == ["ann"]
     for names in (["zoe"], ["zoe", "never-there"]):
-        assert "nothing changed" in shared.ctl("team", "member", "remove", team, *names, check=66).stderr
+        assert "nothing was changed" in shared.ctl("team", "member", "remove", team, *names, check=66).stderr
     shared.ctl("team", "member", "add", team, "ann")
-    assert "no team" in shared.ctl("team", "member", "add", "no-such-team", "ann", check=66).stderr
+    assert 'team "no-such-team" not found' in shared.ctl("team", "member", "add", "no-such-team", "ann", check=66).stderr
     shared.ctl("team", "member", "add", team, check=64)
     shared.ctl("team", "member", "add", team, "No Name", check=65)
     shared.ctl("team", "remove", team)
@@ -244,7 +244,7 @@ def test_the_device_on_the_command_line(shared, crew, unique):
     assert "accepted" in sender.stdout.readline()
     assert "one" in shared.wardpost(f"{bob}/desk", "inbox").stdout
     assert sender.wait(30) == 0 and f"delivered  {bob}" in sender.stdout.read()
-    assert "no such recipient" in shared.wardpost(f"{bob}/desk", "send", "--team", "none-such", "x", check=65).stderr
+    assert "unknown recipient" in shared.wardpost(f"{bob}/desk", "send", "--team", "none-such", "x", check=65).stderr
 
 
 def test_bench_fanout(playground, tmp_path):

@@ -42,7 +42,7 @@ def test_write_read_and_see_how_far_it_came(enrol, unique):
     assert second.wardpost("send", ann, "coming", "--wait").stdout.startswith("✓✓ delivered ")
     numbers = [person.wardpost("verify", other).stdout.splitlines()[1:] for person, other in ((first, bob), (second, ann))]
     assert numbers[0] == numbers[1] and len(numbers[0]) == 3
-    assert "no such recipient" in first.wardpost("send", unique("nobody"), "hello", check=65).stderr
+    assert "unknown recipient" in first.wardpost("send", unique("nobody"), "hello", check=65).stderr
 
 
 def test_a_new_person_writes_within_seconds(enrol, unique):
@@ -59,7 +59,7 @@ def test_a_new_person_writes_within_seconds(enrol, unique):
 def test_a_link_works_once(enrol, unique, tmp_path):
     person = enrol(unique("ann"), "phone")
     done = Person(tmp_path / "other").wardpost("enrol", person.link, "--device", "thief", check=77)
-    assert "used already" in done.stderr
+    assert "already been used" in done.stderr
     for _ in range(2):  # whether its agent runs or not
         done = person.wardpost("enrol", person.link, check=None)
         assert done.returncode != 0 and "To start over, run wardpost stop and delete that folder" in done.stderr
@@ -124,9 +124,9 @@ def test_a_lost_device_shows_nothing_more(shared, enrol, unique):
     assert "wrong PIN" in lost.wardpost("history", ann, pins=["0000"], check=77).stderr
     assert "a secret" in lost.wardpost("history", ann, pins=["1234"]).stdout
     shared.ctl("device", "lock", f"{bob}/phone")
-    wait_until(lambda: "ask the administrator" in lost.wardpost("status").stdout, 30, "the device knows that it is locked")
+    wait_until(lambda: "contact your administrator" in lost.wardpost("status").stdout, 30, "the device knows that it is locked")
     done = lost.wardpost("history", ann, pins=["1234"], check=77)
-    assert "secret" not in done.stdout and "ask the administrator" in done.stderr
+    assert "secret" not in done.stdout and "contact your administrator" in done.stderr
     shared.ctl("device", "unlock", f"{bob}/phone")
     assert "a secret" in lost.wardpost("history", ann, pins=["1234"]).stdout  # at once: whoever opens it makes it look
     shared.ctl("device", "lock", f"{bob}/phone")

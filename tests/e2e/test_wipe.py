@@ -78,7 +78,7 @@ def test_after_a_wipe_nothing_opens_what_was_stored(make_playground, phone, tmp_
     sealed = [slots(cluster, f"router-{i}")[0][48:112] for i in (1, 2, 3)]
     assert len(holding(cluster, sealed)) == 3
     cluster.kill("router-3")
-    wipe = ("device", "wipe", "bob/phone", "--yes", "--timeout", "5")  # a busy disk may take longer: "run this again to see"
+    wipe = ("device", "wipe", "bob/phone", "--yes", "--timeout", "5")  # a busy disk may take longer: "run this command again to check"
     wait_until(lambda: "erased on 2 of 3 routers, router-3 pending" in cluster.ctl(*wipe, check=TEMPORARY).stderr, 20, "the wipe on two routers")
     cluster.start("router-3")
     for router in ("router-1", "router-2", "router-3"):  # each by its socket, as on its machine: one of them leads
@@ -204,7 +204,7 @@ def test_a_router_with_another_key_leaves_the_shares_alone(make_playground, phon
 
 def locked(cluster):
     """The administrator locks the device, which has not heard of it."""
-    assert "has not heard of it yet" in cluster.ctl("device", "lock", "bob/phone").stdout
+    assert "not yet confirmed by the device" in cluster.ctl("device", "lock", "bob/phone").stdout
 
 
 def confirmed(cluster):
@@ -295,5 +295,5 @@ def test_two_administrators_must_want_it(make_playground, phone):
     cluster = make_playground()
     home = phone(cluster, "bob")
     done = cluster.ctl("device", "wipe", "bob/phone", check=TEMPORARY)
-    assert "another administrator" in done.stderr
+    assert "an administrator other than" in done.stderr
     assert opens(home, PIN)

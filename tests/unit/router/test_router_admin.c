@@ -11,6 +11,7 @@
 #include "base/clock.h"
 #include "base/error.h"
 #include "proto/frame.h"
+#include "router/admin/answer.h"
 #include "router/reactor/router.h"
 
 static void assert_refusal(struct router *router, int status, const char *slug, const char *method,
@@ -76,6 +77,17 @@ static void test_a_user_has_so_many_devices_and_no_more(void **state)
     router_fini(&router);
 }
 
+static void test_a_command_above_the_feature_level_is_a_conflict(void **state)
+{
+    (void)state;
+    struct admin_answer answer = admin_failure(WP_E_FEATURE_LEVEL);
+    assert_int_equal(answer.status, 409);
+    assert_string_equal(json_string_value(json_object_get(answer.body, "error")), "feature-level");
+    assert_non_null(
+        strstr(json_string_value(json_object_get(answer.body, "message")), "wardpostctl cluster upgrade"));
+    json_decref(answer.body);
+}
+
 static void test_bad_requests_say_what_is_wrong(void **state)
 {
     (void)state;
@@ -99,6 +111,11 @@ static void test_bad_requests_say_what_is_wrong(void **state)
         {400, "DELETE", "/v1/users/anna/devices/A", NULL},
         {400, "POST", "/v1/provision", "{\"users\":7}"},
         {400, "POST", "/v1/provision", "{\"users\":[{\"user\":\"x\",\"devices\":[\"y\",\"Z\"]}]}"},
+        {400, "GET", "/v1/users/anna/devices/A/wipe", NULL},
+        {400, "GET", "/v1/teams/UPPER/members", NULL},
+        {400, "POST", "/v1/teams", "{}"},
+        {400, "POST", "/v1/teams/icu/members", "{\"add\":[7]}"},
+        {404, "GET", "/v1/audit/0", NULL},
         {404, "GET", "/v1/nothing", NULL},
         {404, "PUT", "/v1/users", "{}"},
         {404, "GET", "/v1/users/anna", NULL},
@@ -517,6 +534,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_users_and_devices),
         cmocka_unit_test(test_a_user_has_so_many_devices_and_no_more),
+        cmocka_unit_test(test_a_command_above_the_feature_level_is_a_conflict),
         cmocka_unit_test(test_bad_requests_say_what_is_wrong),
         cmocka_unit_test(test_a_list_of_members_has_a_bound),
         cmocka_unit_test(test_a_denied_request_is_recorded_as_plain_text),

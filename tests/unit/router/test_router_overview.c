@@ -49,7 +49,7 @@ static void test_all_is_well(void **state)
 {
     (void)state;
     struct wp_overview *overview = healthy(8);
-    assert_summary(overview, true, "all 8 shards have 3 of 3 replicas in step");
+    assert_summary(overview, true, "all 8 shards have 3 of 3 replicas in sync");
     wp_overview_count(overview);
     assert_int_equal(overview->nodes[0].replicas, 8);
     assert_int_equal(overview->nodes[0].leads, 3);
@@ -66,7 +66,7 @@ static void test_a_node_that_is_down(void **state)
         overview->groups[g].members[1].reachable = false;
     }
     assert_summary(
-        overview, false, "router-2 is down or cannot be reached; shards 1-4 run on 2 of 3 replicas");
+        overview, false, "router-2 is down or unreachable; shards 1-4 have 2 of 3 replicas in sync");
     free(overview);
 }
 
@@ -75,9 +75,9 @@ static void test_shards_without_a_leader_are_named_in_ranges(void **state)
     (void)state;
     struct wp_overview *overview = healthy(8);
     overview->groups[2].leader = overview->groups[3].leader = overview->groups[8].leader = 0;
-    assert_summary(overview, false, "shards 2-3, 8 have no leader: nothing is accepted there");
+    assert_summary(overview, false, "shards 2-3, 8 have no leader and cannot accept messages");
     overview->groups[2].leader = overview->groups[3].leader = WP_RAFT_ID(1, 1);
-    assert_summary(overview, false, "shard 8 has no leader: nothing is accepted there");
+    assert_summary(overview, false, "shard 8 has no leader and cannot accept messages");
     free(overview);
 }
 
@@ -109,7 +109,7 @@ static void test_a_replica_is_in_step_up_to_a_bound(void **state)
     assert_int_equal(lag, WP_OVERVIEW_STEP_LAG_MAX);
     group->members[2].lag++;
     assert_false(wp_overview_safe(group));
-    assert_summary(overview, false, "shard 1 runs on 2 of 3 replicas");
+    assert_summary(overview, false, "shard 1 has 2 of 3 replicas in sync");
     group->members[2].has_lag = false;
     assert_false(wp_overview_lag(group, &lag));
     free(overview);
@@ -125,7 +125,7 @@ static void test_a_shard_that_moves(void **state)
     group->members[2].voter = false;
     assert_true(wp_overview_moving(group));
     assert_int_equal(wp_overview_in_step(group), 2);
-    assert_summary(overview, false, "shard 1 runs on 2 of 3 replicas");
+    assert_summary(overview, false, "shard 1 has 2 of 3 replicas in sync");
     /* One that is not wanted any more votes until the wanted one does: no reason for an alarm. */
     group->members[3] = group->members[1];
     group->members[3].replica = WP_RAFT_ID(4, 1);
@@ -143,12 +143,12 @@ static void test_the_meta_group_counts_too(void **state)
     (void)state;
     struct wp_overview *overview = healthy(2);
     overview->groups[WP_META_GROUP] = overview->groups[1];
-    assert_summary(overview, true, "all 2 shards have 3 of 3 replicas in step");
+    assert_summary(overview, true, "all 2 shards have 3 of 3 replicas in sync");
     overview->groups[WP_META_GROUP].members[1].reachable = false;
-    assert_summary(overview, false, "the meta group runs on 2 of 3 replicas");
+    assert_summary(overview, false, "the meta group has 2 of 3 replicas in sync");
     overview->groups[WP_META_GROUP].leader = 0;
     assert_summary(
-        overview, false, "the meta group has no leader: nodes, gateways and moves stay as they are");
+        overview, false, "the meta group has no leader; the cluster configuration cannot be changed");
     free(overview);
 }
 
@@ -183,7 +183,7 @@ static void test_alarms_of_nodes(void **state)
     assert_string_equal(wp_alarm_word(judgement.alarms[0].kind), "disk-full");
     assert_string_equal(judgement.alarms[0].subject, "router-1");
     assert_string_equal(judgement.alarms[1].text,
-        "the clock of router-2 is wrong by -3600000 ms: it leads no shard until it is set right");
+        "the clock of router-2 is off by -3600000 ms; it cannot lead shards until the clock is corrected");
     assert_string_equal(wp_alarm_word(judgement.alarms[2].kind), "forgotten");
     assert_string_equal(wp_alarm_word(judgement.alarms[3].kind), "memory-full");
     /* One that was removed is nobody's business any more. */
