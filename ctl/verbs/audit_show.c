@@ -87,11 +87,21 @@ static const struct wording {
     {"DELETE /v1/users", "devices", 3, "device remove"},
     {"POST /v1/users", "devices", 4, "device "},
     {"POST /v1/users", "grants", 2, "enrol"},
-    {"POST /v1/users", "rules", 2, "user limit "},
+    {"POST /v1/users", "rules", 2, "user limit"},
     {"POST /v1/teams", NULL, 0, "team add"},
     {"DELETE /v1/teams", NULL, 1, "team remove"},
     {"POST /v1/teams", "members", 2, "team member "},
     {"POST /v1/policies", NULL, 1, "policy set"},
+    {"POST /v1/nodes", NULL, 0, "node add"},
+    {"POST /v1/nodes", "drain", 2, "node drain"},
+    {"POST /v1/nodes", "revive", 2, "node revive"},
+    {"POST /v1/nodes", "remove", 2, "node remove"},
+    {"POST /v1/nodes", "replace", 2, "node replace"},
+    {"POST /v1/gateways", NULL, 0, "gateway add"},
+    {"POST /v1/gateways", "revoke", 2, "gateway revoke"},
+    {"POST /v1/shards", "move", 2, "shard move"},
+    {"POST /v1/shards", "transfer", 2, "shard transfer"},
+    {"POST /v1/cluster", NULL, 1, "cluster"},
     {"enrol", NULL, 2, "enrolled"},
 };
 
@@ -145,6 +155,10 @@ static void words_put(json_t *row)
         const char *of[] = {
             object.names[0], wording->second ? object.names[2] : object.names[1], object.value};
         json_object_set_new(row, "what", json_sprintf("%s%s", wording->what, more));
+        if (strchr(object.value, '=')) { /* Several members are shown with their names. */
+            json_object_set_new(row, "of", json_sprintf("%s %s=%s", of[0], object.member, object.value));
+            return;
+        }
         json_object_set_new(row, "of",
             json_sprintf("%s%s%s%s%s", of[0], of[0][0] && of[1][0] ? "/" : "", of[1],
                 of[0][0] && of[2][0] ? "/" : "", of[2]));

@@ -47,6 +47,10 @@ def test_each_change_is_recorded_with_who_and_outcome(playground):
         "team member remove icu/alice ok", "policy set late_device/oldest ok"]
     # One when it was asked for, one with its outcome.
     assert "14 records in 8 chains" in playground.ctl("audit", "verify").stdout
+    playground.ctl("user", "limit", "alice", "--lanes", "stat")
+    playground.ctl("node", "revive", "router-1")
+    assert [" ".join(line.split()[3:]) for line in playground.ctl("audit", "show").stdout.splitlines()[-2:]] == [
+        "user limit alice to= from= lanes=stat per_minute=0 ok", "node revive router-1 ok"]
 
 
 def test_a_record_cannot_be_made_to_look_like_another(playground):
