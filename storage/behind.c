@@ -50,7 +50,6 @@ struct wp_behind_shard {
 
 void wp_behind_init(struct wp_behind *behind)
 {
-    pthread_mutex_init(&behind->guard, NULL);
     behind->bytes_max = WP_BEHIND_BYTES_MAX;
 }
 
@@ -66,7 +65,6 @@ void wp_behind_fini(struct wp_behind *behind)
             free(shard);
         }
     }
-    pthread_mutex_destroy(&behind->guard);
 }
 
 /* --- batches --- */
@@ -198,9 +196,7 @@ static struct wp_behind_shard *shard_make(struct wp_store *store, uint32_t numbe
         pthread_cond_init(&shard->settled, NULL);
         wp_rows_init(&shard->tables[0]);
         wp_rows_init(&shard->tables[1]);
-        pthread_mutex_lock(&store->behind.guard);
-        store->behind.shard_count++;
-        pthread_mutex_unlock(&store->behind.guard);
+        __atomic_add_fetch(&store->behind.shard_count, 1, __ATOMIC_RELAXED);
         __atomic_store_n(&store->behind.shards[number], shard, __ATOMIC_RELEASE);
     }
     return shard;

@@ -28,9 +28,8 @@
 struct wp_behind_shard;
 
 struct wp_behind {
-    pthread_mutex_t guard;                               /* of making a shard's tables */
     struct wp_behind_shard *shards[WP_STORE_SHARDS_MAX]; /* NULL: never committed; atomic */
-    uint32_t shard_count;
+    uint32_t shard_count;      /* atomic */
     uint64_t bytes_max;        /* of all tables; the body may set it before the first commit */
     uint64_t open_bytes;       /* in all open tables; atomic */
     uint64_t unflushed_bytes;  /* by which tables grew since the last flush began; atomic */

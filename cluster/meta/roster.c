@@ -28,8 +28,8 @@ struct wp_roster *wp_roster_copy(const struct wp_roster *roster)
     struct wp_roster *copy = wp_roster_create(roster->shard_count);
     if (copy) {
         size_t wanted_size = (size_t)(roster->shard_count + 1) * sizeof(struct wp_roster_wanted);
-        memcpy(copy, roster, sizeof(*roster) + wanted_size);
-        copy->references = 1;
+        size_t start = offsetof(struct wp_roster, version); /* other threads change the reference count */
+        memcpy((char *)copy + start, (const char *)roster + start, sizeof(*roster) + wanted_size - start);
     }
     return copy;
 }
