@@ -19,3 +19,7 @@ endforeach()
 # Programs for the end-to-end tests.
 include(faults.cmake)
 include(rolling.cmake)
+if(WP_TSAN)
+  target_sources(wp_node PRIVATE ${CMAKE_CURRENT_SOURCE_DIR}/support/tsan.c)
+  target_link_options(wp_node INTERFACE -Wl,--wrap=zmq_msg_init_data,--wrap=pthread_clockjoin_np)
+endif()
