@@ -6,6 +6,7 @@ Only the tsan build runs this module (make tsan).
 import itertools
 import os
 import pathlib
+import re
 
 import pytest
 
@@ -31,15 +32,21 @@ def cluster(make_playground, monkeypatch):
 
 
 def operate(cluster, routers):
-    """Does what operators and monitoring do, on threads other than those that carry messages."""
-    for router in routers:
-        cluster.admin("POST", "/v1/provision",
-                      {"users": [{"user": f"new-{next(_numbers)}", "devices": ["d"]}]}, node=router)
-        for path in ("/v1/status", "/v1/cluster", "/v1/users"):
-            cluster.admin("GET", path, node=router)
+    """Does what operators and monitoring do. Returns False if a change of leader interrupted it."""
     for node in (*routers, *GATEWAYS):
         assert cluster.metrics(node)
         cluster.page(node, "/readyz")
+    try:
+        for router in routers:
+            users = [{"user": f"new-{next(_numbers)}", "devices": ["d"]}]
+            cluster.admin("POST", "/v1/provision", {"users": users}, node=router)
+            for path in ("/v1/status", "/v1/cluster", "/v1/users"):
+                cluster.admin("GET", path, node=router)
+    except AssertionError as error:
+        if not re.search(r'"error":"(not-leader|unavailable|timeout)"', str(error)):
+            raise
+        return False
+    return True
 
 
 def acknowledged(senders):
@@ -49,8 +56,7 @@ def acknowledged(senders):
 def work(cluster, senders, routers):
     """Operates the cluster for as long as the messages of one phase take."""
     goal = acknowledged(senders) + MESSAGES_PER_PHASE
-    wait_until(lambda: len(leaders(cluster)) == 8, 30, "a leader for every shard")
-    wait_until(lambda: operate(cluster, routers) or acknowledged(senders) >= goal, 30, "the load of a phase")
+    wait_until(lambda: operate(cluster, routers) and acknowledged(senders) >= goal, 30, "the load of a phase")
 
 
 def test_no_data_races_under_load_and_failover(cluster):
