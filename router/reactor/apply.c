@@ -233,23 +233,14 @@ void wp_waiter_refuse(struct shard *shard, const struct waiter *waiter, int erro
 /* --- apply ------------------------------------------------------------------------------------------------
  */
 
-/* What was submitted is not looked at here: all rows are delivered in the order in which they came to their
- * mailboxes (wp_shard_appended). */
-static void result_dispatch(struct shard *shard, const struct wp_result *result)
+static void event_take(struct shard *shard, const struct wp_event *event)
 {
-    if (result->command == WP_COMMAND_USER_RULES && !result->error) {
-        wp_dispatch_renew(shard->dispatch, result->admin.mailbox); /* its gateways get the new ones */
-    }
-    bool locks = result->command == WP_COMMAND_DEVICE_WIPE || result->command == WP_COMMAND_SHARE_ASK ||
-                 (result->command == WP_COMMAND_DEVICE_LOCK && !result->error);
-    if (locks && result->admin.locked) {
-        wp_lock_applied(shard, result->admin.mailbox, result->admin.device);
-    }
-    if (!result->error && result->command == WP_COMMAND_DEVICE_REMOVE) {
-        wp_dispatch_kick(shard->dispatch, result->admin.mailbox, result->admin.device, WP_E_NOT_FOUND);
-        if (result->admin.inherited) {
-            wp_dispatch_renew(shard->dispatch, result->admin.mailbox);
-        }
+    if (event->type == WP_EVENT_DEVICE_LOCKED) {
+        wp_lock_applied(shard, event->mailbox, event->device);
+    } else if (event->type == WP_EVENT_DEVICE_REMOVED) {
+        wp_dispatch_kick(shard->dispatch, event->mailbox, event->device, WP_E_NOT_FOUND);
+    } else if (event->type == WP_EVENT_MAILBOX_CHANGED) {
+        wp_dispatch_renew(shard->dispatch, event->mailbox);
     }
 }
 
@@ -266,6 +257,7 @@ static void idle_log(struct shard *shard, const struct wp_applied *applied)
 
 static void results_take(struct shard *shard, const struct wp_applied *applied, struct waiters *waiters)
 {
+    uint32_t event = 0;
     for (uint32_t i = 0; i < applied->result_count; i++) {
         const struct wp_result *result = &applied->results[i];
         if (waiters && result->ordinal < waiters->count) {
@@ -275,7 +267,9 @@ static void results_take(struct shard *shard, const struct wp_applied *applied, 
         if (waiters && result->command == WP_COMMAND_EXPIRE) { /* not what a restart only applies again */
             wp_metric_add(WP_M_EXPIRED, result->expire.expired);
         }
-        result_dispatch(shard, result);
+        while (event < applied->event_count && applied->events[event].ordinal == result->ordinal) {
+            event_take(shard, &applied->events[event++]);
+        }
     }
     for (uint32_t i = 0; waiters && i < waiters->count; i++) {
         WP_ASSERT(waiters->items[i].kind == WAIT_NONE);

@@ -10,6 +10,7 @@
 #include "base/error.h"
 #include "proto/frame.h"
 #include "router/reactor/router.h"
+#include "router/state/command.h"
 
 #define FORWARD_MS_MAX 4000u
 #define FORWARD_RETRY_MS 100u
@@ -28,30 +29,14 @@ struct forward {
     struct wp_buffer payload;
 };
 
-/* Commands that an operator gives; the others are the leader's own business. */
-static const ProtobufCMessageDescriptor *const operator_commands[] = {
-    [WP_COMMAND_USER_ADD] = &wp__command_user_add__descriptor,
-    [WP_COMMAND_DEVICE_ADD] = &wp__command_device_add__descriptor,
-    [WP_COMMAND_DEVICE_REMOVE] = &wp__command_device_remove__descriptor,
-    [WP_COMMAND_GRANT_ADD] = &wp__command_grant_add__descriptor,
-    [WP_COMMAND_DEVICE_LOCK] = &wp__command_device_lock__descriptor,
-    [WP_COMMAND_DEVICE_WIPE] = &wp__command_device_wipe__descriptor,
-    [WP_COMMAND_TEAM_ADD] = &wp__command_team_add__descriptor,
-    [WP_COMMAND_TEAM_REMOVE] = &wp__command_team_remove__descriptor,
-    [WP_COMMAND_TEAM_MEMBER_ADD] = &wp__command_team_member_add__descriptor,
-    [WP_COMMAND_TEAM_MEMBER_REMOVE] = &wp__command_team_member_remove__descriptor,
-    [WP_COMMAND_AUDIT] = &wp__command_audit__descriptor,
-    [WP_COMMAND_USER_RULES] = &wp__command_user_rules__descriptor,
-};
-
 /* NULL: not one that comes from elsewhere. */
 static const ProtobufCMessageDescriptor *command_descriptor(uint32_t shard, uint32_t command)
 {
-    size_t rows = sizeof(operator_commands) / sizeof(*operator_commands);
+    const struct wp_command_kind *kind = wp_command_find(command);
     if (shard == WP_META_GROUP) {
         return wp_meta_descriptor(command);
     }
-    return command < rows ? operator_commands[command] : NULL;
+    return kind && kind->flags & WP_CMD_OPERATOR ? kind->descriptor : NULL;
 }
 
 static bool leads(struct wp_reactor *reactor, uint32_t number)

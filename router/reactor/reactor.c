@@ -24,6 +24,7 @@
 #include "router/reactor/replicas/lead.h"
 #include "router/reactor/replicas/meta.h"
 #include "router/reactor/replicas/roster_form.h"
+#include "router/state/command.h"
 
 #define GAUGES_MS 1000u
 #define STOP_MS_MAX 3000u
@@ -160,7 +161,6 @@ static void shard_tick(struct shard *shard)
         reactor->mono_ms < shard->leading_ms + EXPIRE_SETTLED_MS) {
         return;
     }
-    wp_shard_cursors(shard); /* what was acknowledged in time did not expire */
     static const struct waiter waiter = {.kind = WAIT_EXPIRE};
     Wp__CommandExpire command = WP__COMMAND_EXPIRE__INIT;
     command.limit = EXPIRE_LIMIT;
@@ -466,14 +466,6 @@ void wp_reactor_roster_set(struct wp_reactor *reactor, const struct wp_roster *r
     wp_map_tell_routers(reactor);
 }
 
-/* What protects somebody or makes room is done, and recorded, while there is no space: it is little. */
-static bool passes_full(uint8_t command)
-{
-    return command == WP_COMMAND_DEVICE_REMOVE || command == WP_COMMAND_DEVICE_LOCK ||
-           command == WP_COMMAND_DEVICE_WIPE || command == WP_COMMAND_TEAM_REMOVE ||
-           command == WP_COMMAND_TEAM_MEMBER_REMOVE || command == WP_COMMAND_AUDIT;
-}
-
 int wp_reactor_propose(struct wp_reactor *reactor, uint32_t number, uint8_t command,
     const ProtobufCMessage *message, struct wp_answer *answer, uint32_t item)
 {
@@ -484,11 +476,9 @@ int wp_reactor_propose(struct wp_reactor *reactor, uint32_t number, uint8_t comm
     if (!shard || !wp_group_leading(shard->group)) {
         return wp_reactor_forward(reactor, number, command, message, answer, item);
     }
-    if (number != WP_META_GROUP && wp_shard_full(shard) && !passes_full(command)) {
+    if (number != WP_META_GROUP && wp_shard_full(shard) &&
+        !(wp_command_find(command)->flags & WP_CMD_WHEN_FULL)) {
         return WP_E_DISK_RESERVE;
-    }
-    if (number != WP_META_GROUP && command == WP_COMMAND_DEVICE_REMOVE) { /* that group has other commands */
-        wp_shard_cursors(shard);                                          /* it has what it acknowledged */
     }
     const struct waiter waiter = {.kind = WAIT_ANSWER, .number = item, .answer = answer};
     return wp_shard_command(shard, command, message, &waiter);

@@ -19,6 +19,7 @@
 #include "router/reactor/policy.h"
 #include "router/reactor/replicas/clock.h"
 #include "router/reactor/replicas/meta.h"
+#include "router/state/command.h"
 
 #define GROUP_INFLIGHT 8u
 /* Kept below what a crash would leave applied, for peers that were away for a moment, and log_keep_bytes of
@@ -302,6 +303,9 @@ int wp_shard_command(
     size_t size = WP_RECORD_HEAD_SIZE + protobuf_c_message_get_packed_size(message);
     if (size > WP_ENTRY_SIZE_MAX - WP_ENTRY_HEAD_SIZE) {
         return WP_E_TOO_LARGE; /* the group would refuse the whole entry, which nobody could answer */
+    }
+    if (shard->number != WP_META_GROUP && wp_command_find(type)->flags & WP_CMD_AFTER_CURSORS) {
+        wp_shard_cursors(shard);
     }
     struct wp_buffer *entry = wp_shard_entry(shard, size);
     if (!entry || wp_shard_waiter_reserve(shard) || wp_schema_append(entry, type, message)) {

@@ -79,6 +79,7 @@ void wp_machine_destroy(struct wp_machine **machine)
     wp_buffer_free(&taken->removals);
     wp_buffer_free(&taken->appended);
     wp_buffer_free(&taken->idle);
+    wp_buffer_free(&taken->events);
     wp_buffer_free(&taken->taken);
     wp_buffer_free(&taken->ended);
     wp_buffer_free(&taken->item);
@@ -86,39 +87,6 @@ void wp_machine_destroy(struct wp_machine **machine)
     wp_arena_fini(&taken->arena);
     free(taken);
 }
-
-typedef int (*apply_command)(struct wp_machine *machine, struct wp_slice payload, struct wp_result *result);
-
-static const apply_command commands[] = {
-    [WP_COMMAND_SUBMIT] = wp_apply_submit,
-    [WP_COMMAND_ATTACH] = wp_apply_attach,
-    [WP_COMMAND_SUBSCRIBE] = wp_apply_subscribe,
-    [WP_COMMAND_CURSORS] = wp_apply_cursors,
-    [WP_COMMAND_EXPIRE] = wp_apply_expire,
-    [WP_COMMAND_USER_ADD] = wp_apply_user_add,
-    [WP_COMMAND_DEVICE_ADD] = wp_apply_device_add,
-    [WP_COMMAND_DEVICE_REMOVE] = wp_apply_device_remove,
-    [WP_COMMAND_TEAM_ADD] = wp_apply_team_add,
-    [WP_COMMAND_TEAM_REMOVE] = wp_apply_team_remove,
-    [WP_COMMAND_TEAM_MEMBER_ADD] = wp_apply_team_member_add,
-    [WP_COMMAND_TEAM_MEMBER_REMOVE] = wp_apply_team_member_remove,
-    [WP_COMMAND_TRANSFER_IN] = wp_apply_transfer_in,
-    [WP_COMMAND_OUTBOX_ADVANCE] = wp_apply_outbox_advance,
-    [WP_COMMAND_IDLE_CHECK] = wp_apply_idle_check,
-    [WP_COMMAND_LIMITS] = wp_apply_limits,
-    [WP_COMMAND_GRANT_ADD] = wp_apply_grant_add,
-    [WP_COMMAND_DEVICE_ENROL] = wp_apply_device_enrol,
-    [WP_COMMAND_DEVICE_LOCK] = wp_apply_device_lock,
-    [WP_COMMAND_PREKEYS_PUT] = wp_apply_prekeys_put,
-    [WP_COMMAND_PREKEY_TAKE] = wp_apply_prekey_take,
-    [WP_COMMAND_AUDIT] = wp_apply_audit,
-    [WP_COMMAND_USER_RULES] = wp_apply_user_rules,
-    [WP_COMMAND_SHARE_ASK] = wp_apply_share_ask,
-    [WP_COMMAND_DEVICE_WIPE] = wp_apply_device_wipe,
-    [WP_COMMAND_DEVICE_CONFIRM] = wp_apply_device_confirm,
-};
-
-#define COMMAND_COUNT (sizeof commands / sizeof commands[0])
 
 /* Number of commands; WP_E_CORRUPT when the entry is not one that this version writes. */
 static int commands_count(struct wp_record_reader reader, uint32_t *ret_count)
@@ -128,7 +96,7 @@ static int commands_count(struct wp_record_reader reader, uint32_t *ret_count)
     struct wp_slice payload;
     int more;
     while ((more = wp_record_next(&reader, &type, &payload)) == 1) {
-        if (type >= COMMAND_COUNT || !commands[type]) {
+        if (!wp_command_find(type)) {
             return WP_E_CORRUPT;
         }
         count++;
@@ -171,6 +139,26 @@ static int time_advance(struct wp_machine *machine, uint64_t given_ms)
     return rates_drop(machine, previous_ms);
 }
 
+static int command_run(struct wp_machine *machine, struct wp_slice payload, struct wp_result *result)
+{
+    const struct wp_command_kind *kind = wp_command_find(result->command);
+    ProtobufCMessage *message;
+    machine->ordinal = result->ordinal;
+    if (!kind->descriptor) {
+        return kind->apply(machine, &payload, result);
+    }
+    if (wp_schema_decode(kind->descriptor, payload, &machine->arena, &message)) {
+        return WP_E_CORRUPT;
+    }
+    return kind->apply(machine, message, result);
+}
+
+int wp_machine_emit(struct wp_machine *machine, enum wp_event_type type, uint64_t mailbox, uint32_t device)
+{
+    const struct wp_event event = {machine->ordinal, type, mailbox, device};
+    return wp_buffer_append(&machine->events, &event, sizeof event);
+}
+
 static int entry_run(
     struct wp_machine *machine, struct wp_slice entry, struct wp_arena *arena, struct wp_applied *applied)
 {
@@ -197,7 +185,7 @@ static int entry_run(
         results[i].ordinal = i;
         results[i].command = type;
         wp_arena_reset(&machine->arena);
-        error = commands[type](machine, payload, &results[i]);
+        error = command_run(machine, payload, &results[i]);
     }
     applied->results = results;
     applied->result_count = count;
@@ -211,6 +199,7 @@ static void lent_take_back(struct wp_machine *machine)
     machine->appended.size = 0;
     machine->appended_bytes = 0;
     machine->idle.size = 0;
+    machine->events.size = 0;
     machine->taken.size = 0;
 }
 
@@ -223,6 +212,8 @@ static void lend(const struct wp_machine *machine, struct wp_applied *applied)
     applied->appended_count = (uint32_t)(machine->appended.size / sizeof *applied->appended);
     applied->idle = (const void *)machine->idle.data;
     applied->idle_count = (uint32_t)(machine->idle.size / sizeof *applied->idle);
+    applied->events = (const void *)machine->events.data;
+    applied->event_count = (uint32_t)(machine->events.size / sizeof *applied->events);
 }
 
 int wp_machine_apply(struct wp_machine *machine, uint64_t index, uint64_t term, struct wp_slice entry,

@@ -116,8 +116,6 @@ struct wp_result {
                     GRANT_ADD */
             uint64_t mailbox;
             uint32_t device;
-            bool inherited; /* DEVICE_REMOVE: those that remain are owed what only this one was to get */
-            bool locked;    /* DEVICE_LOCK */
         } admin;
         struct { /* EXPIRE */
             uint32_t expired;
@@ -180,6 +178,21 @@ struct wp_removal {
     uint64_t sequence;
 };
 
+enum wp_event_type {
+    WP_EVENT_DEVICE_LOCKED, /* Also when it is wiped. */
+    WP_EVENT_DEVICE_REMOVED,
+    WP_EVENT_MAILBOX_CHANGED, /* Its devices must attach again, to get new rules or inherited messages. */
+};
+
+/* A change that concerns connected devices. It takes effect after the answer to the command that made it, and
+ * before the answer to the next. */
+struct wp_event {
+    uint32_t ordinal; /* of that command */
+    enum wp_event_type type;
+    uint64_t mailbox;
+    uint32_t device;
+};
+
 struct wp_applied {
     const struct wp_result *results; /* in the arena given to apply */
     uint32_t result_count;
@@ -190,6 +203,8 @@ struct wp_applied {
     uint32_t appended_count;
     const struct wp_idle *idle;
     uint32_t idle_count;
+    const struct wp_event *events;
+    uint32_t event_count;
 };
 
 /* Applies one entry and commits state with (index, term) in one batch. Results live in `arena`. An entry at

@@ -8,8 +8,7 @@
 #define WP_ROUTER_MACHINE_INNER_H
 
 #include "base/names.h"
-#include "proto/frame.h"
-#include "router/state/machine.h"
+#include "router/state/command.h"
 #include "router/state/tables/bodies.h"
 #include "router/state/tables/expiry.h"
 #include "router/state/tables/intern.h"
@@ -184,11 +183,13 @@ struct wp_machine {
     struct wp_buffer seen_ids;      /* as RecordSeen.ids */
     uint64_t seen_bucket;
     uint64_t entry_index;
+    uint32_t ordinal; /* of the command being applied */
     struct wp_delete_run run;
     struct wp_buffer removals;                    /* struct wp_removal */
     struct wp_buffer appended;                    /* struct wp_appended */
     uint64_t appended_bytes;                      /* of their envelopes */
     struct wp_buffer idle;                        /* struct wp_idle */
+    struct wp_buffer events;                      /* struct wp_event */
     struct wp_buffer taken;                       /* struct wp_taken_key */
     struct wp_buffer ended;                       /* struct wp_ended */
     struct wp_buffer item;                        /* an outbox item being packed */
@@ -196,6 +197,9 @@ struct wp_machine {
     struct wp_arena arena;                        /* of one command */
     struct wp_key_for keys_for[WP_KEY_PARTS_MAX]; /* of the message being looked at */
 };
+
+/* Tells the caller of apply what the current command did to a device. WP_OK or WP_E_NOMEM. */
+int wp_machine_emit(struct wp_machine *machine, enum wp_event_type type, uint64_t mailbox, uint32_t device);
 
 /* --- machine_flush.c: records into the batch ---------------------------------------------------------------
  */
@@ -453,36 +457,5 @@ int wp_machine_audit(
 int wp_machine_audit_text(struct wp_machine *machine, const char *actor, const char *action,
     const char *object, const char *outcome);
 int wp_machine_audit_load(struct wp_machine *machine);
-
-/* --- commands: WP_OK with the outcome in *result, or an error that stops the machine
- * -------------------------- */
-
-int wp_apply_submit(struct wp_machine *machine, struct wp_slice payload, struct wp_result *result);
-int wp_apply_attach(struct wp_machine *machine, struct wp_slice payload, struct wp_result *result);
-int wp_apply_subscribe(struct wp_machine *machine, struct wp_slice payload, struct wp_result *result);
-int wp_apply_cursors(struct wp_machine *machine, struct wp_slice payload, struct wp_result *result);
-int wp_apply_expire(struct wp_machine *machine, struct wp_slice payload, struct wp_result *result);
-int wp_apply_user_add(struct wp_machine *machine, struct wp_slice payload, struct wp_result *result);
-int wp_apply_device_add(struct wp_machine *machine, struct wp_slice payload, struct wp_result *result);
-int wp_apply_device_remove(struct wp_machine *machine, struct wp_slice payload, struct wp_result *result);
-int wp_apply_team_add(struct wp_machine *machine, struct wp_slice payload, struct wp_result *result);
-int wp_apply_team_remove(struct wp_machine *machine, struct wp_slice payload, struct wp_result *result);
-int wp_apply_team_member_add(struct wp_machine *machine, struct wp_slice payload, struct wp_result *result);
-int wp_apply_team_member_remove(
-    struct wp_machine *machine, struct wp_slice payload, struct wp_result *result);
-int wp_apply_transfer_in(struct wp_machine *machine, struct wp_slice payload, struct wp_result *result);
-int wp_apply_outbox_advance(struct wp_machine *machine, struct wp_slice payload, struct wp_result *result);
-int wp_apply_idle_check(struct wp_machine *machine, struct wp_slice payload, struct wp_result *result);
-int wp_apply_user_rules(struct wp_machine *machine, struct wp_slice payload, struct wp_result *result);
-int wp_apply_audit(struct wp_machine *machine, struct wp_slice payload, struct wp_result *result);
-int wp_apply_limits(struct wp_machine *machine, struct wp_slice payload, struct wp_result *result);
-int wp_apply_grant_add(struct wp_machine *machine, struct wp_slice payload, struct wp_result *result);
-int wp_apply_device_enrol(struct wp_machine *machine, struct wp_slice payload, struct wp_result *result);
-int wp_apply_share_ask(struct wp_machine *machine, struct wp_slice payload, struct wp_result *result);
-int wp_apply_device_wipe(struct wp_machine *machine, struct wp_slice payload, struct wp_result *result);
-int wp_apply_device_confirm(struct wp_machine *machine, struct wp_slice payload, struct wp_result *result);
-int wp_apply_device_lock(struct wp_machine *machine, struct wp_slice payload, struct wp_result *result);
-int wp_apply_prekeys_put(struct wp_machine *machine, struct wp_slice payload, struct wp_result *result);
-int wp_apply_prekey_take(struct wp_machine *machine, struct wp_slice payload, struct wp_result *result);
 
 #endif

@@ -308,8 +308,6 @@ static int attach_propose(
         free(wait);
         return WP_E_UNAVAILABLE;
     }
-    /* What the old connection acknowledged must stand before the new epoch counts its attempts. */
-    wp_shard_cursors(shard);
     bool enrols = proof->enrol.attach != NULL;
     struct waiter waiter = {
         .kind = WAIT_ATTACH, .peer = peer->number, .number = attach->session, .attach = wait};

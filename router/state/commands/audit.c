@@ -62,13 +62,9 @@ int wp_machine_audit_text(struct wp_machine *machine, const char *actor, const c
     return error ? error : head_put(machine);
 }
 
-int wp_apply_audit(struct wp_machine *machine, struct wp_slice payload, struct wp_result *result)
+static int apply_audit(struct wp_machine *machine, const void *message, struct wp_result *result)
 {
-    Wp__CommandAudit *command;
-    if (wp_schema_decode(
-            &wp__command_audit__descriptor, payload, &machine->arena, (ProtobufCMessage **)&command)) {
-        return WP_E_CORRUPT;
-    }
+    const Wp__CommandAudit *command = message;
     if (strlen(command->actor) > WP_AUDIT_TEXT_MAX || strlen(command->action) > WP_AUDIT_TEXT_MAX ||
         strlen(command->object) > WP_AUDIT_TEXT_MAX || strlen(command->outcome) > WP_AUDIT_TEXT_MAX) {
         result->error = WP_E_TOO_LARGE;
@@ -76,6 +72,9 @@ int wp_apply_audit(struct wp_machine *machine, struct wp_slice payload, struct w
     }
     return wp_machine_audit_text(machine, command->actor, command->action, command->object, command->outcome);
 }
+
+const struct wp_command_kind wp_command_audit = {
+    &wp__command_audit__descriptor, apply_audit, 1, WP_CMD_OPERATOR | WP_CMD_WHEN_FULL};
 
 void wp_machine_audit_head(const struct wp_machine *machine, struct wp_audit_view *ret_view)
 {

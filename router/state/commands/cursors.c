@@ -85,14 +85,10 @@ static int advance_apply(struct wp_machine *machine, const Wp__CursorAdvance *ad
     return WP_OK;
 }
 
-int wp_apply_cursors(struct wp_machine *machine, struct wp_slice payload, struct wp_result *result)
+static int apply_cursors(struct wp_machine *machine, const void *message, struct wp_result *result)
 {
     (void)result;
-    Wp__CommandCursors *command;
-    if (wp_schema_decode(
-            &wp__command_cursors__descriptor, payload, &machine->arena, (ProtobufCMessage **)&command)) {
-        return WP_E_CORRUPT;
-    }
+    const Wp__CommandCursors *command = message;
     for (size_t i = 0; i < command->n_advances; i++) {
         int error = advance_apply(machine, command->advances[i]);
         if (error) {
@@ -101,6 +97,8 @@ int wp_apply_cursors(struct wp_machine *machine, struct wp_slice payload, struct
     }
     return WP_OK;
 }
+
+const struct wp_command_kind wp_command_cursors = {&wp__command_cursors__descriptor, apply_cursors, 1, 0};
 
 /* The next message past its expiry; dead entries before it go. */
 static bool due_next(
@@ -118,13 +116,9 @@ static bool due_next(
     return false;
 }
 
-int wp_apply_expire(struct wp_machine *machine, struct wp_slice payload, struct wp_result *result)
+static int apply_expire(struct wp_machine *machine, const void *message, struct wp_result *result)
 {
-    Wp__CommandExpire *command;
-    if (wp_schema_decode(
-            &wp__command_expire__descriptor, payload, &machine->arena, (ProtobufCMessage **)&command)) {
-        return WP_E_CORRUPT;
-    }
+    const Wp__CommandExpire *command = message;
     struct wp_mailbox *mailbox;
     uint32_t lane, index;
     for (uint32_t i = 0; due_next(machine, &mailbox, &lane, &index); i++) {
@@ -148,3 +142,7 @@ int wp_apply_expire(struct wp_machine *machine, struct wp_slice payload, struct 
     }
     return WP_OK;
 }
+
+/* A message that was acknowledged in time must not expire. */
+const struct wp_command_kind wp_command_expire = {
+    &wp__command_expire__descriptor, apply_expire, 1, WP_CMD_AFTER_CURSORS};

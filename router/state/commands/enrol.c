@@ -167,13 +167,9 @@ static int grant_check(
     return WP_OK;
 }
 
-int wp_apply_grant_add(struct wp_machine *machine, struct wp_slice payload, struct wp_result *result)
+static int apply_grant_add(struct wp_machine *machine, const void *message, struct wp_result *result)
 {
-    Wp__CommandGrantAdd *command;
-    if (wp_schema_decode(
-            &wp__command_grant_add__descriptor, payload, &machine->arena, (ProtobufCMessage **)&command)) {
-        return WP_E_CORRUPT;
-    }
+    const Wp__CommandGrantAdd *command = message;
     struct wp_mailbox *mailbox = wp_machine_user(machine, text_slice(command->user));
     if (!mailbox) {
         result->error = WP_E_NOT_FOUND;
@@ -206,6 +202,9 @@ int wp_apply_grant_add(struct wp_machine *machine, struct wp_slice payload, stru
     }
     return error ? error : grant_put(machine, mailbox, &mailbox->grants[mailbox->grant_count - 1]);
 }
+
+const struct wp_command_kind wp_command_grant_add = {
+    &wp__command_grant_add__descriptor, apply_grant_add, 1, WP_CMD_OPERATOR};
 
 /* --- enrolment ---------------------------------------------------------------------------------------------
  */
@@ -320,13 +319,9 @@ static int enrol_audit(struct wp_machine *machine, const Wp__CommandAttach *atta
     return wp_machine_audit(machine, name, "enrol", name, refusal);
 }
 
-int wp_apply_device_enrol(struct wp_machine *machine, struct wp_slice payload, struct wp_result *result)
+static int apply_device_enrol(struct wp_machine *machine, const void *message, struct wp_result *result)
 {
-    Wp__CommandDeviceEnrol *command;
-    if (wp_schema_decode(
-            &wp__command_device_enrol__descriptor, payload, &machine->arena, (ProtobufCMessage **)&command)) {
-        return WP_E_CORRUPT;
-    }
+    const Wp__CommandDeviceEnrol *command = message;
     if (!enrol_legal(command)) {
         result->error = WP_E_INVALID;
         return WP_OK;
@@ -352,16 +347,15 @@ int wp_apply_device_enrol(struct wp_machine *machine, struct wp_slice payload, s
     return wp_device_attach(machine, mailbox, device, command->attach, result);
 }
 
+const struct wp_command_kind wp_command_device_enrol = {
+    &wp__command_device_enrol__descriptor, apply_device_enrol, 1, WP_CMD_AFTER_CURSORS};
+
 /* --- lock --------------------------------------------------------------------------------------------------
  */
 
-int wp_apply_device_lock(struct wp_machine *machine, struct wp_slice payload, struct wp_result *result)
+static int apply_device_lock(struct wp_machine *machine, const void *message, struct wp_result *result)
 {
-    Wp__CommandDeviceLock *command;
-    if (wp_schema_decode(
-            &wp__command_device_lock__descriptor, payload, &machine->arena, (ProtobufCMessage **)&command)) {
-        return WP_E_CORRUPT;
-    }
+    const Wp__CommandDeviceLock *command = message;
     struct wp_mailbox *mailbox = wp_machine_user(machine, text_slice(command->user));
     struct wp_device *device = mailbox ? wp_mailbox_device_named(mailbox, command->device) : NULL;
     if (!device) {
@@ -379,17 +373,16 @@ int wp_apply_device_lock(struct wp_machine *machine, struct wp_slice payload, st
     wp_machine_device_dirty(machine, mailbox, device, WP_DEVICE_DIRTY_RECORD);
     result->admin.mailbox = mailbox->number;
     result->admin.device = device->number;
-    result->admin.locked = command->locked;
-    return WP_OK;
+    return command->locked ? wp_machine_emit(machine, WP_EVENT_DEVICE_LOCKED, mailbox->number, device->number)
+                           : WP_OK;
 }
 
-int wp_apply_device_confirm(struct wp_machine *machine, struct wp_slice payload, struct wp_result *result)
+const struct wp_command_kind wp_command_device_lock = {
+    &wp__command_device_lock__descriptor, apply_device_lock, 1, WP_CMD_OPERATOR | WP_CMD_WHEN_FULL};
+
+static int apply_device_confirm(struct wp_machine *machine, const void *message, struct wp_result *result)
 {
-    Wp__CommandDeviceConfirm *command;
-    if (wp_schema_decode(&wp__command_device_confirm__descriptor, payload, &machine->arena,
-            (ProtobufCMessage **)&command)) {
-        return WP_E_CORRUPT;
-    }
+    const Wp__CommandDeviceConfirm *command = message;
     struct wp_mailbox *mailbox = wp_machine_user(machine, text_slice(command->user));
     struct wp_device *device = mailbox ? wp_mailbox_device_named(mailbox, command->device) : NULL;
     if (!device || device->number != command->number) {
@@ -400,3 +393,6 @@ int wp_apply_device_confirm(struct wp_machine *machine, struct wp_slice payload,
     }
     return WP_OK;
 }
+
+const struct wp_command_kind wp_command_device_confirm = {
+    &wp__command_device_confirm__descriptor, apply_device_confirm, 1, 0};

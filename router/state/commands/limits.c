@@ -34,13 +34,9 @@ static bool limits_valid(const Wp__CommandLimits *command)
     return command->seen_ids_max >= 1 && command->seen_ids_max <= WP_SEEN_IDS_MAX;
 }
 
-int wp_apply_limits(struct wp_machine *machine, struct wp_slice payload, struct wp_result *result)
+static int apply_limits(struct wp_machine *machine, const void *message, struct wp_result *result)
 {
-    Wp__CommandLimits *command;
-    if (wp_schema_decode(
-            &wp__command_limits__descriptor, payload, &machine->arena, (ProtobufCMessage **)&command)) {
-        return WP_E_CORRUPT;
-    }
+    const Wp__CommandLimits *command = message;
     if (machine->limits_known && command->version <= machine->limits_version) {
         result->error = WP_E_UNAVAILABLE; /* of a leader that has an older roster than the one before it */
         return WP_OK;
@@ -58,6 +54,8 @@ int wp_apply_limits(struct wp_machine *machine, struct wp_slice payload, struct 
     }
     return wp_machine_put_packed(machine, &key, &command->base);
 }
+
+const struct wp_command_kind wp_command_limits = {&wp__command_limits__descriptor, apply_limits, 1, 0};
 
 int wp_machine_limits_load(struct wp_machine *machine)
 {

@@ -81,13 +81,9 @@ static void peer_advance(
     }
 }
 
-int wp_apply_outbox_advance(struct wp_machine *machine, struct wp_slice payload, struct wp_result *result)
+static int apply_outbox_advance(struct wp_machine *machine, const void *message, struct wp_result *result)
 {
-    Wp__CommandOutboxAdvance *command;
-    if (wp_schema_decode(&wp__command_outbox_advance__descriptor, payload, &machine->arena,
-            (ProtobufCMessage **)&command)) {
-        return WP_E_CORRUPT;
-    }
+    const Wp__CommandOutboxAdvance *command = message;
     struct wp_outbox_peer *peer = wp_outbox_peer(&machine->outbox, command->destination);
     if (!peer || command->destination == machine->shard) {
         result->error = WP_E_INVALID;
@@ -96,6 +92,9 @@ int wp_apply_outbox_advance(struct wp_machine *machine, struct wp_slice payload,
     }
     return WP_OK;
 }
+
+const struct wp_command_kind wp_command_outbox_advance = {
+    &wp__command_outbox_advance__descriptor, apply_outbox_advance, 1, 0};
 
 /* --- receiving side: read in place, since what is appended borrows from the entry
  * -----------------------------
@@ -228,8 +227,9 @@ static int item_take(struct wp_machine *machine, struct wp_outbox_peer *peer, ui
     return item_apply(machine, item);
 }
 
-int wp_apply_transfer_in(struct wp_machine *machine, struct wp_slice payload, struct wp_result *result)
+static int apply_transfer_in(struct wp_machine *machine, const void *message, struct wp_result *result)
 {
+    const struct wp_slice payload = *(const struct wp_slice *)message;
     struct wp_wire_field field;
     uint64_t source = 0;
     uint64_t sequence = 0;
@@ -260,6 +260,8 @@ int wp_apply_transfer_in(struct wp_machine *machine, struct wp_slice payload, st
     result->transfer.watermark = peer->taken;
     return WP_OK;
 }
+
+const struct wp_command_kind wp_command_transfer_in = {NULL, apply_transfer_in, 1, 0};
 
 /* --- records
  * ------------------------------------------------------------------------------------------------

@@ -163,13 +163,9 @@ static int prekey_replace(struct wp_enrolled *enrolled, const ProtobufCBinaryDat
     return enrolled->prekey ? WP_OK : WP_E_NOMEM;
 }
 
-int wp_apply_prekeys_put(struct wp_machine *machine, struct wp_slice payload, struct wp_result *result)
+static int apply_prekeys_put(struct wp_machine *machine, const void *message, struct wp_result *result)
 {
-    Wp__CommandPrekeysPut *command;
-    if (wp_schema_decode(
-            &wp__command_prekeys_put__descriptor, payload, &machine->arena, (ProtobufCMessage **)&command)) {
-        return WP_E_CORRUPT;
-    }
+    const Wp__CommandPrekeysPut *command = message;
     const struct wp_mailbox *mailbox = wp_machine_user(machine, text_slice(command->user));
     const struct wp_device *device = mailbox ? wp_mailbox_device_named(mailbox, command->device) : NULL;
     size_t count;
@@ -192,6 +188,9 @@ int wp_apply_prekeys_put(struct wp_machine *machine, struct wp_slice payload, st
     return error ? error : wp_enrolled_put(machine, mailbox, device);
 }
 
+const struct wp_command_kind wp_command_prekeys_put = {
+    &wp__command_prekeys_put__descriptor, apply_prekeys_put, 1, 0};
+
 /* The oldest key of the device. */
 static int one_time_take(
     struct wp_machine *machine, const struct wp_mailbox *mailbox, const struct wp_device *device)
@@ -208,13 +207,9 @@ static int one_time_take(
     return wp_buffer_append(&machine->taken, &taken, sizeof taken);
 }
 
-int wp_apply_prekey_take(struct wp_machine *machine, struct wp_slice payload, struct wp_result *result)
+static int apply_prekey_take(struct wp_machine *machine, const void *message, struct wp_result *result)
 {
-    Wp__CommandPrekeyTake *command;
-    if (wp_schema_decode(
-            &wp__command_prekey_take__descriptor, payload, &machine->arena, (ProtobufCMessage **)&command)) {
-        return WP_E_CORRUPT;
-    }
+    const Wp__CommandPrekeyTake *command = message;
     const struct wp_mailbox *mailbox = wp_machine_user(machine, text_slice(command->user));
     if (!mailbox) {
         result->error = WP_E_NOT_FOUND;
@@ -236,6 +231,9 @@ int wp_apply_prekey_take(struct wp_machine *machine, struct wp_slice payload, st
     }
     return error;
 }
+
+const struct wp_command_kind wp_command_prekey_take = {
+    &wp__command_prekey_take__descriptor, apply_prekey_take, 1, 0};
 
 const struct wp_taken_key *wp_machine_keys_given(const struct wp_machine *machine)
 {

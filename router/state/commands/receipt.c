@@ -248,9 +248,9 @@ static int device_warn(struct wp_machine *machine, struct wp_mailbox *mailbox, s
                        wp_intern_name(&machine->intern, name), WP__RECEIPT_STATE__IDLE, WP_OK);
 }
 
-int wp_apply_idle_check(struct wp_machine *machine, struct wp_slice payload, struct wp_result *result)
+static int apply_idle_check(struct wp_machine *machine, const void *message, struct wp_result *result)
 {
-    (void)payload;
+    (void)message;
     (void)result;
     for (uint32_t i = 0; i < machine->mailbox_count; i++) {
         struct wp_mailbox *mailbox = machine->mailboxes[i];
@@ -265,3 +265,5 @@ int wp_apply_idle_check(struct wp_machine *machine, struct wp_slice payload, str
     }
     return WP_OK;
 }
+
+const struct wp_command_kind wp_command_idle_check = {NULL, apply_idle_check, 1, 0};

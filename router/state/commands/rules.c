@@ -42,13 +42,9 @@ int wp_mailbox_rules_set(struct wp_mailbox *mailbox, struct wp_slice packed)
     return WP_OK;
 }
 
-int wp_apply_user_rules(struct wp_machine *machine, struct wp_slice payload, struct wp_result *result)
+static int apply_user_rules(struct wp_machine *machine, const void *message, struct wp_result *result)
 {
-    Wp__CommandUserRules *command;
-    if (wp_schema_decode(
-            &wp__command_user_rules__descriptor, payload, &machine->arena, (ProtobufCMessage **)&command)) {
-        return WP_E_CORRUPT;
-    }
+    const Wp__CommandUserRules *command = message;
     struct wp_mailbox *mailbox = wp_machine_user(machine, wp_slice(command->user, strlen(command->user)));
     struct wp_slice packed = wp_slice(command->rules.data, command->rules.len);
     result->error = !mailbox                               ? WP_E_NOT_FOUND
@@ -61,8 +57,12 @@ int wp_apply_user_rules(struct wp_machine *machine, struct wp_slice payload, str
     mailbox->dirty_user = true;
     wp_machine_mailbox_dirty(machine, mailbox);
     result->admin.mailbox = mailbox->number;
-    return wp_mailbox_rules_set(mailbox, packed);
+    int error = wp_mailbox_rules_set(mailbox, packed);
+    return error ? error : wp_machine_emit(machine, WP_EVENT_MAILBOX_CHANGED, mailbox->number, 0);
 }
+
+const struct wp_command_kind wp_command_user_rules = {
+    &wp__command_user_rules__descriptor, apply_user_rules, 1, WP_CMD_OPERATOR};
 
 struct wp_slice wp_machine_rules(const struct wp_machine *machine, const char *user)
 {

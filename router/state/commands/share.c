@@ -32,13 +32,12 @@ static struct wp_device *device_named(struct wp_machine *machine, const char *us
     return found;
 }
 
-static void device_lock(struct wp_machine *machine, struct wp_mailbox *mailbox, struct wp_device *device,
-    struct wp_result *result)
+static int device_lock(struct wp_machine *machine, struct wp_mailbox *mailbox, struct wp_device *device)
 {
     device->locked_ms = device->locked_ms ? device->locked_ms : machine->time_ms;
     device->confirmed_ms = 0; /* it has to hear of this too */
-    result->admin.locked = true;
     wp_machine_device_dirty(machine, mailbox, device, WP_DEVICE_DIRTY_RECORD);
+    return wp_machine_emit(machine, WP_EVENT_DEVICE_LOCKED, mailbox->number, device->number);
 }
 
 /* --- the question ------------------------------------------------------------------------------------------
@@ -84,14 +83,10 @@ static int proof_check(struct wp_share *share, const Wp__CommandShareAsk *comman
     return WP_OK;
 }
 
-int wp_apply_share_ask(struct wp_machine *machine, struct wp_slice payload, struct wp_result *result)
+static int apply_share_ask(struct wp_machine *machine, const void *message, struct wp_result *result)
 {
-    Wp__CommandShareAsk *command;
+    const Wp__CommandShareAsk *command = message;
     struct wp_mailbox *mailbox;
-    if (wp_schema_decode(
-            &wp__command_share_ask__descriptor, payload, &machine->arena, (ProtobufCMessage **)&command)) {
-        return WP_E_CORRUPT;
-    }
     struct wp_device *device = device_named(machine, command->user, command->device, &mailbox, result);
     if (!device || !device->enrolled || device->number != command->number) {
         result->error = WP_E_NOT_FOUND;
@@ -111,12 +106,15 @@ int wp_apply_share_ask(struct wp_machine *machine, struct wp_slice payload, stru
         char name[2 * WP_NAME_SIZE_MAX + 2];
         snprintf(name, sizeof name, "%s/%s", mailbox->user, device->name);
         share->wrong = 0; /* ten more once it is unlocked */
-        device_lock(machine, mailbox, device, result);
-        error = wp_machine_audit(machine, name, "lock", name, WP_E_PIN);
+        error = device_lock(machine, mailbox, device);
+        error = error ? error : wp_machine_audit(machine, name, "lock", name, WP_E_PIN);
     }
     machine->shares_version += first;
     return error ? error : wp_enrolled_put(machine, mailbox, device);
 }
+
+const struct wp_command_kind wp_command_share_ask = {
+    &wp__command_share_ask__descriptor, apply_share_ask, 1, 0};
 
 /* --- wipe --------------------------------------------------------------------------------------------------
  */
@@ -128,14 +126,10 @@ static bool wipe_confirmed(const struct wp_machine *machine, const struct wp_sha
            machine->time_ms < share->asked_ms + WIPE_CONFIRM_MS;
 }
 
-int wp_apply_device_wipe(struct wp_machine *machine, struct wp_slice payload, struct wp_result *result)
+static int apply_device_wipe(struct wp_machine *machine, const void *message, struct wp_result *result)
 {
-    Wp__CommandDeviceWipe *command;
+    const Wp__CommandDeviceWipe *command = message;
     struct wp_mailbox *mailbox;
-    if (wp_schema_decode(
-            &wp__command_device_wipe__descriptor, payload, &machine->arena, (ProtobufCMessage **)&command)) {
-        return WP_E_CORRUPT;
-    }
     struct wp_device *device = device_named(machine, command->user, command->device, &mailbox, result);
     if (!device) {
         result->error = WP_E_NOT_FOUND;
@@ -148,19 +142,23 @@ int wp_apply_device_wipe(struct wp_machine *machine, struct wp_slice payload, st
         return WP_OK;
     }
     struct wp_share *share = &device->enrolled->share;
+    int error = WP_OK;
     if (command->alone || wipe_confirmed(machine, share, command->by)) {
         share->wiped_ms = machine->time_ms;
         sodium_memzero(share->proof, sizeof share->proof);
         sodium_memzero(share->proof_before, sizeof share->proof_before);
         share->changed = false;
-        device_lock(machine, mailbox, device, result);
+        error = device_lock(machine, mailbox, device);
     } else {
         strcpy(share->asked_by, command->by); /* checked before */
         share->asked_ms = machine->time_ms;
     }
     machine->shares_version++;
-    return wp_enrolled_put(machine, mailbox, device);
+    return error ? error : wp_enrolled_put(machine, mailbox, device);
 }
+
+const struct wp_command_kind wp_command_device_wipe = {
+    &wp__command_device_wipe__descriptor, apply_device_wipe, 1, WP_CMD_OPERATOR | WP_CMD_WHEN_FULL};
 
 /* --- records -----------------------------------------------------------------------------------------------
  */

@@ -537,10 +537,10 @@ bool wp_machine_accepted(
     return wp_seen_find(machine->seen, copy_sender(sender, header), header->message_id.data, &accepted_ms);
 }
 
-int wp_apply_submit(struct wp_machine *machine, struct wp_slice payload, struct wp_result *result)
+static int apply_submit(struct wp_machine *machine, const void *message, struct wp_result *result)
 {
     struct submit submit = {0};
-    int error = command_read(payload, &submit);
+    int error = command_read(*(const struct wp_slice *)message, &submit);
     if (error) {
         return error;
     }
@@ -564,3 +564,5 @@ int wp_apply_submit(struct wp_machine *machine, struct wp_slice payload, struct 
     }
     return submit_accept(machine, &submit, result);
 }
+
+const struct wp_command_kind wp_command_submit = {NULL, apply_submit, 1, 0};

@@ -183,13 +183,9 @@ static struct wp_slice text_slice(const char *text)
     return wp_slice(text, strlen(text));
 }
 
-int wp_apply_team_add(struct wp_machine *machine, struct wp_slice payload, struct wp_result *result)
+static int apply_team_add(struct wp_machine *machine, const void *message, struct wp_result *result)
 {
-    Wp__CommandTeamAdd *command;
-    if (wp_schema_decode(
-            &wp__command_team_add__descriptor, payload, &machine->arena, (ProtobufCMessage **)&command)) {
-        return WP_E_CORRUPT;
-    }
+    const Wp__CommandTeamAdd *command = message;
     if (!wp_address_valid(command->team)) {
         result->error = WP_E_INVALID;
         return WP_OK;
@@ -208,13 +204,12 @@ int wp_apply_team_add(struct wp_machine *machine, struct wp_slice payload, struc
     return put_team(machine, team);
 }
 
-int wp_apply_team_remove(struct wp_machine *machine, struct wp_slice payload, struct wp_result *result)
+const struct wp_command_kind wp_command_team_add = {
+    &wp__command_team_add__descriptor, apply_team_add, 1, WP_CMD_OPERATOR};
+
+static int apply_team_remove(struct wp_machine *machine, const void *message, struct wp_result *result)
 {
-    Wp__CommandTeamRemove *command;
-    if (wp_schema_decode(
-            &wp__command_team_remove__descriptor, payload, &machine->arena, (ProtobufCMessage **)&command)) {
-        return WP_E_CORRUPT;
-    }
+    const Wp__CommandTeamRemove *command = message;
     struct wp_team *team = wp_machine_team(machine, text_slice(command->team));
     if (!team) {
         result->error = WP_E_NOT_FOUND;
@@ -230,6 +225,9 @@ int wp_apply_team_remove(struct wp_machine *machine, struct wp_slice payload, st
     wp_team_destroy(team);
     return WP_OK;
 }
+
+const struct wp_command_kind wp_command_team_remove = {
+    &wp__command_team_remove__descriptor, apply_team_remove, 1, WP_CMD_OPERATOR | WP_CMD_WHEN_FULL};
 
 /* The team and the names of a command on members. WP_OK or the refusal. */
 static int members_check(const struct wp_team *team, char *const *users, size_t count)
@@ -284,13 +282,9 @@ static int members_add(struct wp_machine *machine, struct wp_team *team, char *c
     return error;
 }
 
-int wp_apply_team_member_add(struct wp_machine *machine, struct wp_slice payload, struct wp_result *result)
+static int apply_team_member_add(struct wp_machine *machine, const void *message, struct wp_result *result)
 {
-    Wp__CommandTeamMemberAdd *command;
-    if (wp_schema_decode(&wp__command_team_member_add__descriptor, payload, &machine->arena,
-            (ProtobufCMessage **)&command)) {
-        return WP_E_CORRUPT;
-    }
+    const Wp__CommandTeamMemberAdd *command = message;
     struct wp_team *team = wp_machine_team(machine, text_slice(command->team));
     result->error = members_check(team, command->users, command->n_users);
     if (result->error) {
@@ -308,13 +302,12 @@ int wp_apply_team_member_add(struct wp_machine *machine, struct wp_slice payload
     return error;
 }
 
-int wp_apply_team_member_remove(struct wp_machine *machine, struct wp_slice payload, struct wp_result *result)
+const struct wp_command_kind wp_command_team_member_add = {
+    &wp__command_team_member_add__descriptor, apply_team_member_add, 1, WP_CMD_OPERATOR};
+
+static int apply_team_member_remove(struct wp_machine *machine, const void *message, struct wp_result *result)
 {
-    Wp__CommandTeamMemberRemove *command;
-    if (wp_schema_decode(&wp__command_team_member_remove__descriptor, payload, &machine->arena,
-            (ProtobufCMessage **)&command)) {
-        return WP_E_CORRUPT;
-    }
+    const Wp__CommandTeamMemberRemove *command = message;
     struct wp_team *team = wp_machine_team(machine, text_slice(command->team));
     result->error = members_check(team, command->users, command->n_users);
     if (result->error) {
@@ -343,6 +336,9 @@ int wp_apply_team_member_remove(struct wp_machine *machine, struct wp_slice payl
     result->error = changed == 0 ? WP_E_UNKNOWN_RECIPIENT : WP_OK;
     return error;
 }
+
+const struct wp_command_kind wp_command_team_member_remove = {&wp__command_team_member_remove__descriptor,
+    apply_team_member_remove, 1, WP_CMD_OPERATOR | WP_CMD_WHEN_FULL};
 
 /* --- messages ----------------------------------------------------------------------------------------------
  */

@@ -132,20 +132,9 @@ struct wp_device *wp_machine_device_add(
     return device;
 }
 
-static int command_decode(struct wp_machine *machine, const ProtobufCMessageDescriptor *descriptor,
-    struct wp_slice payload, ProtobufCMessage **ret_command)
+static int apply_user_add(struct wp_machine *machine, const void *message, struct wp_result *result)
 {
-    return wp_schema_decode(descriptor, payload, &machine->arena, ret_command) ? WP_E_CORRUPT : WP_OK;
-}
-
-int wp_apply_user_add(struct wp_machine *machine, struct wp_slice payload, struct wp_result *result)
-{
-    Wp__CommandUserAdd *command;
-    int error =
-        command_decode(machine, &wp__command_user_add__descriptor, payload, (ProtobufCMessage **)&command);
-    if (error) {
-        return error;
-    }
+    const Wp__CommandUserAdd *command = message;
     if (!wp_address_valid(command->user)) {
         result->error = WP_E_INVALID;
         return WP_OK;
@@ -171,6 +160,9 @@ int wp_apply_user_add(struct wp_machine *machine, struct wp_slice payload, struc
     result->admin.mailbox = mailbox->number;
     return WP_OK;
 }
+
+const struct wp_command_kind wp_command_user_add = {
+    &wp__command_user_add__descriptor, apply_user_add, 1, WP_CMD_OPERATOR};
 
 struct wp_device *wp_mailbox_device_new(
     struct wp_machine *machine, struct wp_mailbox *mailbox, const char *name)
@@ -211,14 +203,9 @@ static int device_add_check(const struct wp_mailbox *mailbox, const Wp__CommandD
     return mailbox->device_count < WP_DEVICES_MAX && mailbox->next_device < UINT32_MAX ? WP_OK : WP_E_FULL;
 }
 
-int wp_apply_device_add(struct wp_machine *machine, struct wp_slice payload, struct wp_result *result)
+static int apply_device_add(struct wp_machine *machine, const void *message, struct wp_result *result)
 {
-    Wp__CommandDeviceAdd *command;
-    int error =
-        command_decode(machine, &wp__command_device_add__descriptor, payload, (ProtobufCMessage **)&command);
-    if (error) {
-        return error;
-    }
+    const Wp__CommandDeviceAdd *command = message;
     struct wp_mailbox *mailbox = user_find(machine, command->user);
     if (!mailbox) {
         result->error = WP_E_NOT_FOUND;
@@ -243,6 +230,9 @@ int wp_apply_device_add(struct wp_machine *machine, struct wp_slice payload, str
     result->admin.device = device->number;
     return WP_OK;
 }
+
+const struct wp_command_kind wp_command_device_add = {
+    &wp__command_device_add__descriptor, apply_device_add, 1, WP_CMD_OPERATOR};
 
 /* Messages that only the removed device would still have got go to the ones that stay: adding a new phone and
  * then removing the lost one must not leave anything behind. */
@@ -298,14 +288,9 @@ static void device_delete_rows(
     wp_enrolled_delete(machine, mailbox, device);
 }
 
-int wp_apply_device_remove(struct wp_machine *machine, struct wp_slice payload, struct wp_result *result)
+static int apply_device_remove(struct wp_machine *machine, const void *message, struct wp_result *result)
 {
-    Wp__CommandDeviceRemove *command;
-    int error = command_decode(
-        machine, &wp__command_device_remove__descriptor, payload, (ProtobufCMessage **)&command);
-    if (error) {
-        return error;
-    }
+    const Wp__CommandDeviceRemove *command = message;
     struct wp_mailbox *mailbox = user_find(machine, command->user);
     struct wp_device *device = mailbox ? wp_mailbox_device_named(mailbox, command->device) : NULL;
     if (!device) {
@@ -331,8 +316,16 @@ int wp_apply_device_remove(struct wp_machine *machine, struct wp_slice payload, 
         (mailbox->device_count - index) * sizeof(struct wp_device *));
     device_destroy(device);
     machine->devices--;
-    return device_removed(machine, mailbox, &result->admin.inherited);
+    bool inherited = false;
+    int error = device_removed(machine, mailbox, &inherited);
+    error = error ? error
+                  : wp_machine_emit(machine, WP_EVENT_DEVICE_REMOVED, mailbox->number, result->admin.device);
+    return error || !inherited ? error
+                               : wp_machine_emit(machine, WP_EVENT_MAILBOX_CHANGED, mailbox->number, 0);
 }
+
+const struct wp_command_kind wp_command_device_remove = {&wp__command_device_remove__descriptor,
+    apply_device_remove, 1, WP_CMD_OPERATOR | WP_CMD_WHEN_FULL | WP_CMD_AFTER_CURSORS};
 
 /* What is set aside counts as passed, so an acknowledged message may be free to go now. */
 static int lane_attach(struct wp_machine *machine, struct wp_mailbox *mailbox, struct wp_device *device,
@@ -367,14 +360,9 @@ static void subscribe_receipts(
     }
 }
 
-int wp_apply_attach(struct wp_machine *machine, struct wp_slice payload, struct wp_result *result)
+static int apply_attach(struct wp_machine *machine, const void *message, struct wp_result *result)
 {
-    Wp__CommandAttach *command;
-    int error =
-        command_decode(machine, &wp__command_attach__descriptor, payload, (ProtobufCMessage **)&command);
-    if (error) {
-        return error;
-    }
+    const Wp__CommandAttach *command = message;
     struct wp_mailbox *mailbox = user_find(machine, command->user);
     struct wp_device *device = mailbox ? wp_mailbox_device_named(mailbox, command->device) : NULL;
     if (!device) {
@@ -383,6 +371,10 @@ int wp_apply_attach(struct wp_machine *machine, struct wp_slice payload, struct 
     }
     return wp_device_attach(machine, mailbox, device, command, result);
 }
+
+/* What the old connection acknowledged must be recorded before the new epoch counts delivery attempts. */
+const struct wp_command_kind wp_command_attach = {
+    &wp__command_attach__descriptor, apply_attach, 1, WP_CMD_AFTER_CURSORS};
 
 int wp_device_barred(const struct wp_device *device)
 {
@@ -440,14 +432,9 @@ int wp_device_attach(struct wp_machine *machine, struct wp_mailbox *mailbox, str
     return error;
 }
 
-int wp_apply_subscribe(struct wp_machine *machine, struct wp_slice payload, struct wp_result *result)
+static int apply_subscribe(struct wp_machine *machine, const void *message, struct wp_result *result)
 {
-    Wp__CommandSubscribe *command;
-    int error =
-        command_decode(machine, &wp__command_subscribe__descriptor, payload, (ProtobufCMessage **)&command);
-    if (error) {
-        return error;
-    }
+    const Wp__CommandSubscribe *command = message;
     struct wp_mailbox *mailbox = user_find(machine, command->user);
     struct wp_device *device = mailbox ? wp_mailbox_device_named(mailbox, command->device) : NULL;
     if (!device) {
@@ -466,3 +453,6 @@ int wp_apply_subscribe(struct wp_machine *machine, struct wp_slice payload, stru
     wp_machine_device_dirty(machine, mailbox, device, WP_DEVICE_DIRTY_RECORD);
     return WP_OK;
 }
+
+const struct wp_command_kind wp_command_subscribe = {
+    &wp__command_subscribe__descriptor, apply_subscribe, 1, 0};

@@ -224,7 +224,8 @@ static void test_a_token_opens_one_connection(void **state)
     fixture_begin(&f);
     fixture_lock(&f, "bob", "phone", true);
     assert_int_equal(error_of(&f), WP_OK);
-    assert_true(f.applied.results[0].admin.locked);
+    assert_int_equal(f.applied.event_count, 1);
+    assert_int_equal(f.applied.events[0].type, WP_EVENT_DEVICE_LOCKED);
     reload(&f);
     assert_int_equal(attach(&f, "phone", 1, last_ms + 2, 9), WP_E_LOCKED);
     assert_int_equal(enrol(&f, "phone", 1, 1, last_ms + 3), WP_E_LOCKED);

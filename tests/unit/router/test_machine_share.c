@@ -114,7 +114,8 @@ static void test_ten_wrong_proofs_lock(void **state)
         reload(&f);
     }
     assert_int_equal(ask(&f, 8, 0, 0), WP_E_LOCKED);
-    assert_true(f.applied.results[0].admin.locked);
+    assert_int_equal(f.applied.event_count, 1);
+    assert_int_equal(f.applied.events[0].type, WP_EVENT_DEVICE_LOCKED);
     assert_int_equal(ask(&f, 7, 0, 0), WP_E_LOCKED);
     reload(&f);
     fixture_begin(&f);
@@ -143,7 +144,8 @@ static void test_a_wipe_takes_two(void **state)
     assert_int_equal(ask(&f, 7, 0, 0), WP_OK);
     f.time_ms += 10 * MINUTE_MS - 1;
     assert_int_equal(wipe(&f, "phone", "ann", false), WP_OK);
-    assert_true(f.applied.results[0].admin.locked);
+    assert_int_equal(f.applied.event_count, 1);
+    assert_int_equal(f.applied.events[0].type, WP_EVENT_DEVICE_LOCKED);
     assert_int_equal(view(&f).wiped_ms, f.time_ms);
     reload(&f);
 
