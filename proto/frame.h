@@ -19,7 +19,7 @@
 /* Feature levels that this build can work at (docs/cluster.md). A build may raise the upper one to try a step up. */
 #define WP_FEATURE_LEVEL_MIN 1u
 #ifndef WP_FEATURE_LEVEL_MAX
-#define WP_FEATURE_LEVEL_MAX 1u
+#define WP_FEATURE_LEVEL_MAX 2u
 #endif
 #define WP_PACKET_IDS_PER_LANE 16383u /* of deliveries: docs/protocol.md */
 #define WP_KEY_TEXT_SIZE 41 /* Z85 text of a 32-byte key with its end mark */
@@ -98,7 +98,8 @@ enum wp_frame_type {
     X(SHARE_ASK, 23, command_share_ask)                                                                      \
     X(DEVICE_WIPE, 24, command_device_wipe)                                                                  \
     X(USER_RULES, 25, command_user_rules)                                                                    \
-    X(DEVICE_CONFIRM, 26, command_device_confirm)
+    X(DEVICE_CONFIRM, 26, command_device_confirm)                                                            \
+    X(LEVEL, 27, command_level)
 
 enum wp_command_type {
 #define X(name, number, message) WP_COMMAND_##name = number,

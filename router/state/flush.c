@@ -6,6 +6,7 @@
  */
 #include "router/state/machine_inner.h"
 
+#include "base/assert.h"
 #include "base/error.h"
 #include "proto/wire.h"
 
@@ -183,6 +184,7 @@ void wp_machine_delete_message(
 int wp_machine_put_packed(
     struct wp_machine *machine, const struct wp_key *key, const ProtobufCMessage *message)
 {
+    WP_ASSERT(machine->level == WP_FEATURE_LEVEL_MAX || wp_record_level(key) <= machine->level);
     uint8_t *p = value_begin(machine, protobuf_c_message_get_packed_size(message));
     if (!p) {
         return WP_E_NOMEM;

@@ -25,14 +25,15 @@ int wp_machine_create(struct wp_store *store, uint32_t shard, const struct wp_ma
     machine->store = store;
     machine->shard = shard;
     machine->limits = *limits;
+    machine->level = WP_FEATURE_LEVEL_MIN;
+    machine->audit.first = 1;
     wp_names_init(&machine->users, wp_mailbox_key);
     wp_streams_init(&machine->streams);
     wp_rates_init(&machine->rates);
     wp_names_init(&machine->teams, wp_team_key);
     wp_intern_init(&machine->intern);
     wp_arena_init(&machine->arena, COMMAND_ARENA_MAX);
-    int error = wp_machine_limits_load(machine);
-    error = error ? error : wp_seen_create(machine->limits.seen_ids_max, &machine->seen);
+    int error = wp_seen_create(machine->limits.seen_ids_max, &machine->seen);
     error = error ? error : wp_outbox_init(&machine->outbox, limits->shard_count);
     machine->batch = wp_state_batch_create(store);
     error = error ? error : machine->batch ? wp_machine_load(machine) : WP_E_NOMEM;
@@ -144,6 +145,10 @@ static int command_run(struct wp_machine *machine, struct wp_slice payload, stru
     const struct wp_command_kind *kind = wp_command_find(result->command);
     ProtobufCMessage *message;
     machine->ordinal = result->ordinal;
+    if (kind->level > machine->level && result->command != WP_COMMAND_LEVEL) {
+        result->error = WP_E_FEATURE_LEVEL;
+        return WP_OK;
+    }
     if (!kind->descriptor) {
         return kind->apply(machine, &payload, result);
     }

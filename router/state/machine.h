@@ -335,6 +335,9 @@ uint64_t wp_machine_seen_window_ms(const struct wp_machine *machine, uint64_t no
 bool wp_machine_limits_due(
     const struct wp_machine *machine, uint64_t version, const struct wp_machine_limits *limits);
 
+/* The feature level that the shard's log has reached. */
+uint32_t wp_machine_level(const struct wp_machine *machine);
+
 /* Whether a device was unseen for long and its owner was not told yet: propose IDLE_CHECK. O(devices). */
 bool wp_machine_idle_due(const struct wp_machine *machine, uint64_t now_ms);
 

@@ -9,10 +9,10 @@
 
 #include "base/names.h"
 #include "router/state/command.h"
+#include "router/state/records.h"
 #include "router/state/tables/bodies.h"
 #include "router/state/tables/expiry.h"
 #include "router/state/tables/intern.h"
-#include "router/state/tables/keys.h"
 #include "router/state/tables/mailbox.h"
 #include "router/state/tables/outbox.h"
 #include "router/state/tables/seen.h"
@@ -151,6 +151,8 @@ struct wp_machine {
     struct wp_machine_limits limits;
     bool limits_known; /* from the log */
     uint64_t limits_version;
+    uint32_t level;                       /* the feature level that the log has reached */
+    struct lane_expected *lanes_expected; /* while loading: (mailbox - 1) * WP_SEQUENCE_COUNT + lane */
     uint64_t applied_index;
     uint64_t time_ms;
 
@@ -374,10 +376,6 @@ struct wp_team_message {
 struct wp_slice wp_team_key(const void *team);
 struct wp_team *wp_machine_team(const struct wp_machine *machine, struct wp_slice name);
 bool wp_team_has(const struct wp_machine *machine, const struct wp_team *team, struct wp_slice user);
-/* For loading. WP_OK, WP_E_NOMEM or WP_E_CORRUPT. */
-int wp_machine_team_load(
-    struct wp_machine *machine, struct wp_slice name, uint64_t epoch, uint64_t created_ms);
-int wp_machine_member_load(struct wp_machine *machine, struct wp_slice team, struct wp_slice user);
 void wp_team_destroy(struct wp_team *team);
 /* The members behind the name `after` up to `until` ("": all): members [*ret_first, *ret_end). */
 void wp_team_part(const struct wp_machine *machine, const struct wp_team *team, const char *after,
@@ -429,17 +427,6 @@ int wp_device_barred(const struct wp_device *device);
 int wp_device_attach(struct wp_machine *machine, struct wp_mailbox *mailbox, struct wp_device *device,
     const Wp__CommandAttach *command, struct wp_result *result);
 
-/* --- machine_load.c
- * ------------------------------------------------------------------------------------------- */
-
-int wp_machine_load(struct wp_machine *machine);
-
-/* --- machine_limits.c
- * ----------------------------------------------------------------------------------------- */
-
-/* What the log brought replaces what was given at create. Before everything else is loaded. */
-int wp_machine_limits_load(struct wp_machine *machine);
-
 /* --- machine_rules.c
  * ------------------------------------------------------------------------------------------- */
 
@@ -456,6 +443,5 @@ int wp_machine_audit(
     struct wp_machine *machine, const char *actor, const char *action, const char *object, int outcome_error);
 int wp_machine_audit_text(struct wp_machine *machine, const char *actor, const char *action,
     const char *object, const char *outcome);
-int wp_machine_audit_load(struct wp_machine *machine);
 
 #endif

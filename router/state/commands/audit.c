@@ -81,20 +81,11 @@ void wp_machine_audit_head(const struct wp_machine *machine, struct wp_audit_vie
     *ret_view = machine->audit;
 }
 
-int wp_machine_audit_load(struct wp_machine *machine)
+static int load_audit_head(struct wp_machine *machine, struct wp_slice key, const void *value)
 {
-    struct wp_key key;
-    Wp__AuditHead *record;
-    machine->audit = (struct wp_audit_view){.first = 1};
-    wp_key_tag(&key, machine->shard, WP_KEY_AUDIT_HEAD);
-    machine->scratch.size = 0;
-    int error = wp_state_get(machine->store, wp_key_slice(&key), &machine->scratch);
-    if (error) {
-        return error == WP_E_NOT_FOUND ? WP_OK : error;
-    }
-    struct wp_slice value = wp_slice(machine->scratch.data, machine->scratch.size);
-    if (wp_schema_decode(&wp__audit_head__descriptor, value, &machine->arena, (ProtobufCMessage **)&record) ||
-        record->hash.len != WP_AUDIT_HASH_SIZE || record->first < 1 || record->first > record->last) {
+    const Wp__AuditHead *record = value;
+    (void)key;
+    if (record->hash.len != WP_AUDIT_HASH_SIZE || record->first < 1 || record->first > record->last) {
         return WP_E_CORRUPT;
     }
     machine->audit.first = record->first;
@@ -102,3 +93,13 @@ int wp_machine_audit_load(struct wp_machine *machine)
     memcpy(machine->audit.hash, record->hash.data, WP_AUDIT_HASH_SIZE);
     return WP_OK;
 }
+
+static void hash_audit(const struct wp_machine *machine, XXH3_state_t *state)
+{
+    wp_hash_u64(state, machine->audit.first);
+    wp_hash_u64(state, machine->audit.last);
+    wp_hash_bytes(state, wp_slice(machine->audit.hash, sizeof machine->audit.hash));
+}
+
+const struct wp_record_kind wp_audit_head_records = {
+    WP_KEY_AUDIT_HEAD, 1, &wp__audit_head__descriptor, load_audit_head, .hash = hash_audit};

@@ -57,25 +57,32 @@ static int apply_limits(struct wp_machine *machine, const void *message, struct 
 
 const struct wp_command_kind wp_command_limits = {&wp__command_limits__descriptor, apply_limits, 1, 0};
 
-int wp_machine_limits_load(struct wp_machine *machine)
+static int load_limits(struct wp_machine *machine, struct wp_slice key, const void *value)
 {
-    struct wp_key key;
-    Wp__CommandLimits *record;
-    wp_key_tag(&key, machine->shard, WP_KEY_LIMITS);
-    machine->scratch.size = 0;
-    int error = wp_state_get(machine->store, wp_key_slice(&key), &machine->scratch);
-    if (error) {
-        return error == WP_E_NOT_FOUND ? WP_OK : error;
-    }
-    struct wp_slice value = wp_slice(machine->scratch.data, machine->scratch.size);
-    if (wp_schema_decode(
-            &wp__command_limits__descriptor, value, &machine->arena, (ProtobufCMessage **)&record) ||
-        !limits_valid(record)) {
+    (void)key;
+    if (!limits_valid(value)) {
         return WP_E_CORRUPT;
     }
-    limits_take(machine, record);
-    return WP_OK;
+    limits_take(machine, value);
+    return wp_seen_resize(machine->seen, machine->limits.seen_ids_max);
 }
+
+static void hash_limits(const struct wp_machine *machine, XXH3_state_t *state)
+{
+    const struct wp_machine_limits *limits = &machine->limits;
+    wp_hash_u64(state, machine->limits_known);
+    wp_hash_u64(state, machine->limits_version);
+    wp_hash_u64(state, limits->mailbox_messages_max);
+    wp_hash_u64(state, limits->mailbox_bytes_max);
+    wp_hash_u64(state, limits->body_bytes_max);
+    wp_hash_u64(state, limits->ttl_default_ms);
+    wp_hash_u64(state, limits->ttl_max_ms);
+    wp_hash_u64(state, limits->seen_ids_max);
+    wp_hash_u64(state, limits->stat_per_minute_max);
+}
+
+const struct wp_record_kind wp_limits_records = {
+    WP_KEY_LIMITS, 1, &wp__command_limits__descriptor, load_limits, .hash = hash_limits};
 
 bool wp_machine_limits_due(
     const struct wp_machine *machine, uint64_t version, const struct wp_machine_limits *limits)

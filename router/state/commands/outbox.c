@@ -330,3 +330,96 @@ uint64_t wp_machine_taken(const struct wp_machine *machine, uint32_t source)
     const struct wp_outbox_peer *peer = wp_outbox_peer(&machine->outbox, source);
     return peer ? peer->taken : 0;
 }
+
+static int load_outbox(struct wp_machine *machine, struct wp_slice key, const void *value)
+{
+    const Wp__RecordOutbox *record = value;
+    uint64_t shard;
+    if (wp_key_parse_mailbox(key, &shard)) {
+        return WP_E_CORRUPT;
+    }
+    struct wp_outbox_peer *peer = wp_outbox_peer(&machine->outbox, shard);
+    if (!peer || record->watermark > record->last) {
+        return WP_E_CORRUPT;
+    }
+    peer->last = record->last;
+    peer->watermark = record->watermark;
+    return WP_OK;
+}
+
+static uint32_t receipts_count(struct wp_slice item)
+{
+    uint32_t count = 0;
+    struct wp_wire_field outer, inner;
+    while (wp_wire_next(&item, &outer) == 1) {
+        while (outer.number == 2 && wp_wire_next(&outer.bytes, &inner) == 1) {
+            count++;
+        }
+    }
+    return count;
+}
+
+static int load_item(struct wp_machine *machine, struct wp_slice key, const void *value)
+{
+    uint64_t shard, sequence;
+    if (wp_key_parse_pair(key, &shard, &sequence)) {
+        return WP_E_CORRUPT;
+    }
+    struct wp_outbox_peer *peer = wp_outbox_peer(&machine->outbox, shard);
+    if (!peer || sequence > peer->last || sequence <= peer->watermark) {
+        return WP_E_CORRUPT;
+    }
+    const struct wp_slice *item = value;
+    return wp_outbox_push(&machine->outbox, peer, sequence, *item, receipts_count(*item));
+}
+
+static int load_taken(struct wp_machine *machine, struct wp_slice key, const void *value)
+{
+    const Wp__RecordWatermark *record = value;
+    uint64_t shard;
+    if (wp_key_parse_mailbox(key, &shard)) {
+        return WP_E_CORRUPT;
+    }
+    struct wp_outbox_peer *peer = wp_outbox_peer(&machine->outbox, shard);
+    if (!peer) {
+        return WP_E_CORRUPT;
+    }
+    peer->taken = record->sequence;
+    return WP_OK;
+}
+
+static int outbox_finish(struct wp_machine *machine)
+{
+    for (uint32_t i = 0; i < machine->outbox.peer_count; i++) {
+        const struct wp_outbox_peer *peer = &machine->outbox.peers[i];
+        if (peer->count != peer->last - peer->watermark) {
+            return WP_E_CORRUPT;
+        }
+    }
+    return WP_OK;
+}
+
+static void hash_outbox(const struct wp_machine *machine, XXH3_state_t *state)
+{
+    const struct wp_outbox *outbox = &machine->outbox;
+    wp_hash_u64(state, outbox->bytes);
+    wp_hash_u64(state, outbox->items);
+    for (uint32_t i = 0; i < outbox->peer_count; i++) {
+        const struct wp_outbox_peer *peer = &outbox->peers[i];
+        wp_hash_u64(state, peer->last);
+        wp_hash_u64(state, peer->watermark);
+        wp_hash_u64(state, peer->taken);
+        for (uint32_t k = 0; k < peer->count; k++) {
+            const struct wp_outbox_item *item = &peer->items[peer->start + k];
+            wp_hash_u64(state, item->sequence);
+            wp_hash_u64(state, item->receipts);
+            wp_hash_bytes(state, wp_slice(item->data->data, item->data->size));
+        }
+    }
+}
+
+const struct wp_record_kind wp_outbox_records = {
+    WP_KEY_OUTBOX, 1, &wp__record_outbox__descriptor, load_outbox, .hash = hash_outbox};
+const struct wp_record_kind wp_item_records = {WP_KEY_ITEM, 1, NULL, load_item, .loaded = outbox_finish};
+const struct wp_record_kind wp_taken_records = {
+    WP_KEY_TAKEN, 1, &wp__record_watermark__descriptor, load_taken, NULL, NULL};

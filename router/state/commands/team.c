@@ -121,27 +121,6 @@ static int member_insert(struct wp_machine *machine, struct wp_team *team, struc
     return WP_OK;
 }
 
-int wp_machine_team_load(
-    struct wp_machine *machine, struct wp_slice name, uint64_t epoch, uint64_t created_ms)
-{
-    struct wp_team *team = team_add(machine, name);
-    if (!team) {
-        return WP_E_NOMEM;
-    }
-    team->epoch = epoch;
-    team->created_ms = created_ms;
-    return WP_OK;
-}
-
-int wp_machine_member_load(struct wp_machine *machine, struct wp_slice name, struct wp_slice user)
-{
-    struct wp_team *team = wp_machine_team(machine, name);
-    if (!team || !wp_address_valid_n((const char *)user.data, user.size)) {
-        return WP_E_CORRUPT;
-    }
-    return member_insert(machine, team, user);
-}
-
 static int put_team(struct wp_machine *machine, const struct wp_team *team)
 {
     Wp__RecordTeam record = WP__RECORD_TEAM__INIT;
@@ -533,3 +512,55 @@ int wp_machine_members_each(const struct wp_machine *machine, const char *name,
     }
     return WP_OK;
 }
+
+static int load_team(struct wp_machine *machine, struct wp_slice key, const void *value)
+{
+    const Wp__RecordTeam *record = value;
+    struct wp_slice name;
+    if (wp_key_parse_name(key, &name)) {
+        return WP_E_CORRUPT;
+    }
+    struct wp_team *team = team_add(machine, name);
+    if (!team) {
+        return WP_E_NOMEM;
+    }
+    team->epoch = record->epoch;
+    team->created_ms = record->created_ms;
+    return WP_OK;
+}
+
+static int load_member(struct wp_machine *machine, struct wp_slice key, const void *value)
+{
+    struct wp_slice name, user;
+    (void)value;
+    struct wp_team *team = wp_key_parse_names(key, &name, &user) ? NULL : wp_machine_team(machine, name);
+    if (!team || !wp_address_valid_n((const char *)user.data, user.size)) {
+        return WP_E_CORRUPT;
+    }
+    return member_insert(machine, team, user);
+}
+
+static uint64_t team_hash(const struct wp_machine *machine, const struct wp_team *team)
+{
+    const uint64_t head[] = {wp_names_hash(wp_team_key(team)), team->epoch, team->created_ms};
+    uint64_t hash = XXH3_64bits(head, sizeof head);
+    for (uint32_t i = 0; i < team->member_count; i++) {
+        struct wp_slice name = wp_intern_name(&machine->intern, team->members[i]);
+        hash = XXH3_64bits_withSeed(name.data, name.size, hash);
+    }
+    return hash;
+}
+
+static void hash_teams(const struct wp_machine *machine, XXH3_state_t *state)
+{
+    uint64_t sum = 0;
+    for (uint32_t i = 0; i < machine->teams.capacity; i++) {
+        const struct wp_team *team = machine->teams.slots[i].object;
+        sum += team ? team_hash(machine, team) : 0;
+    }
+    wp_hash_u64(state, sum);
+}
+
+const struct wp_record_kind wp_team_records = {
+    WP_KEY_TEAM, 1, &wp__record_team__descriptor, load_team, .hash = hash_teams};
+const struct wp_record_kind wp_member_records = {WP_KEY_MEMBER, 1, NULL, load_member, NULL, NULL};

@@ -415,6 +415,13 @@ void fixture_limits(struct fixture *f, uint64_t version, const struct wp_machine
     append(f, WP_COMMAND_LIMITS, &command.base);
 }
 
+void fixture_level(struct fixture *f, uint32_t level)
+{
+    Wp__CommandLevel command = WP__COMMAND_LEVEL__INIT;
+    command.level = level;
+    append(f, WP_COMMAND_LEVEL, &command.base);
+}
+
 void fixture_id(struct fixture *f, uint64_t time_ms, uint8_t ret_id[16])
 {
     uint8_t random[10];

@@ -112,6 +112,7 @@ const struct wp_result *fixture_enrol_now(
 void fixture_audit(struct fixture *f, const char *actor, const char *object);
 /* LIMITS: those of `limits` that a command can change. */
 void fixture_limits(struct fixture *f, uint64_t version, const struct wp_machine_limits *limits);
+void fixture_level(struct fixture *f, uint32_t level);
 /* Submits under the sender's epoch and next sequence. */
 void fixture_submit(struct fixture *f, struct sender *sender, struct message *message);
 /* Submits exactly this (epoch, sequence). */

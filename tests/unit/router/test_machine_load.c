@@ -43,6 +43,7 @@ static void fill(struct fixture *f)
     fixture_ring(f, 4);
     fixture_begin(f);
     fixture_limits(f, 1, &f->limits);
+    fixture_level(f, WP_FEATURE_LEVEL_MAX);
     fixture_apply(f);
     uint64_t bob = fixture_user(f, "bob", 2);
     uint64_t eve = fixture_user(f, "eve", 1);
@@ -232,7 +233,8 @@ static void test_contradicting_rows_never_harm_a_start(void **state)
             uint8_t *byte = &value.data[wp_prng_below(&prng, value.size)], before = *byte;
             *byte = (uint8_t)(turn % 2 ? wp_prng_below(&prng, 256) : *byte ^ 1u << wp_prng_below(&prng, 8));
             int error = start_with(&f, key, wp_slice(value.data, value.size));
-            assert_true(error == WP_OK || error == WP_E_CORRUPT);
+            assert_true(
+                error == WP_OK || error == WP_E_CORRUPT || (tag == WP_KEY_LEVEL && error == WP_E_VERSION));
             refused += error != WP_OK;
             *byte = before;
         }

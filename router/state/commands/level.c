@@ -1,0 +1,51 @@
+/* The feature level of a shard. LEVEL records it in the shard's own log, so every replica changes its rules
+ * at the same entry and older entries replay as they did. A rule of level N tests `machine->level >= N`. */
+#include "base/error.h"
+#include "router/state/machine_inner.h"
+
+static int level_take(struct wp_machine *machine, const Wp__CommandLevel *command)
+{
+    if (command->level > WP_FEATURE_LEVEL_MAX) {
+        return WP_E_VERSION; /* This build does not know the rules of the entries that follow. */
+    }
+    machine->level = command->level;
+    return WP_OK;
+}
+
+static int apply_level(struct wp_machine *machine, const void *message, struct wp_result *result)
+{
+    const Wp__CommandLevel *command = message;
+    struct wp_key key;
+    (void)result;
+    if (command->level <= machine->level) {
+        return WP_OK;
+    }
+    int error = level_take(machine, command);
+    if (error || WP_BUG == 56) { /* 56: the level is not persisted */
+        return error;
+    }
+    wp_key_tag(&key, machine->shard, WP_KEY_LEVEL);
+    return wp_machine_put_packed(machine, &key, &command->base);
+}
+
+const struct wp_command_kind wp_command_level = {&wp__command_level__descriptor, apply_level, 2, 0};
+
+static int load_level(struct wp_machine *machine, struct wp_slice key, const void *value)
+{
+    const Wp__CommandLevel *record = value;
+    (void)key;
+    return record->level <= WP_FEATURE_LEVEL_MIN ? WP_E_CORRUPT : level_take(machine, record);
+}
+
+static void hash_level(const struct wp_machine *machine, XXH3_state_t *state)
+{
+    wp_hash_u64(state, machine->level);
+}
+
+const struct wp_record_kind wp_level_records = {
+    WP_KEY_LEVEL, 2, &wp__command_level__descriptor, load_level, .hash = hash_level};
+
+uint32_t wp_machine_level(const struct wp_machine *machine)
+{
+    return machine->level;
+}

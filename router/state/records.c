@@ -1,0 +1,114 @@
+/* Walks the record table to load a shard and to hash it. The hash covers every stored row and the memory
+ * built from the rows, so a machine whose memory has drifted from its store differs from one that was just
+ * loaded. */
+#include <stdlib.h>
+
+#include "base/error.h"
+#include "router/state/machine_inner.h"
+
+static const struct wp_record_kind *const kinds[] = {
+#define X(name) &wp_##name##_records,
+    WP_RECORD_TABLE(X)
+#undef X
+};
+
+#define KIND_COUNT (sizeof kinds / sizeof kinds[0])
+
+static int load_machine(struct wp_machine *machine, struct wp_slice key, const void *value)
+{
+    const Wp__RecordMachine *record = value;
+    (void)key;
+    machine->time_ms = record->time_ms;
+    if (machine->body_last > record->last_body && WP_BUG != 49) {
+        return WP_E_CORRUPT; /* A row names a body that was never allocated. */
+    }
+    machine->body_last = record->last_body;
+    int error = wp_seen_load_end(machine->seen, record->seen_floor_ms, record->seen_bucket);
+    return error ? error : (machine->mailbox_count == record->last_mailbox ? WP_OK : WP_E_CORRUPT);
+}
+
+static void hash_machine(const struct wp_machine *machine, XXH3_state_t *state)
+{
+    wp_hash_u64(state, machine->time_ms);
+    wp_hash_u64(state, machine->body_last);
+}
+
+const struct wp_record_kind wp_machine_records = {
+    WP_KEY_MACHINE, 1, &wp__record_machine__descriptor, load_machine, .hash = hash_machine};
+
+static struct wp_state_iter *tags_iterate(
+    const struct wp_machine *machine, enum wp_key_tag first, enum wp_key_tag end)
+{
+    struct wp_key from, to;
+    wp_key_tag(&from, machine->shard, first);
+    wp_key_tag(&to, machine->shard, end);
+    return wp_state_iter_create(machine->store, wp_key_slice(&from), wp_key_slice(&to));
+}
+
+static int kind_load(struct wp_machine *machine, const struct wp_record_kind *kind)
+{
+    struct wp_state_iter *iter = tags_iterate(machine, kind->tag, kind->tag + 1);
+    if (!iter) {
+        return WP_E_NOMEM;
+    }
+    int error = WP_OK;
+    for (; wp_state_iter_valid(iter) && !error; wp_state_iter_next(iter)) {
+        struct wp_slice value = wp_state_iter_value(iter);
+        ProtobufCMessage *record = NULL;
+        wp_arena_reset(&machine->arena);
+        error = kind->descriptor && wp_schema_decode(kind->descriptor, value, &machine->arena, &record)
+                    ? WP_E_CORRUPT
+                    : kind->load(machine, wp_state_iter_key(iter), record ? (void *)record : &value);
+    }
+    error = error ? error : wp_state_iter_error(iter);
+    wp_state_iter_destroy(&iter);
+    return error || !kind->loaded ? error : kind->loaded(machine);
+}
+
+int wp_machine_load(struct wp_machine *machine)
+{
+    int error = WP_OK;
+    for (size_t i = 0; i < KIND_COUNT && !error; i++) {
+        error = kind_load(machine, kinds[i]);
+    }
+    free(machine->lanes_expected);
+    machine->lanes_expected = NULL;
+    return error;
+}
+
+uint32_t wp_record_level(const struct wp_key *key)
+{
+    for (size_t i = 0; i < KIND_COUNT; i++) {
+        if (kinds[i]->tag == key->data[sizeof(uint32_t)]) { /* The tag follows the shard number. */
+            return kinds[i]->level;
+        }
+    }
+    return WP_FEATURE_LEVEL_MIN;
+}
+
+int wp_machine_hash(struct wp_machine *machine, uint64_t *ret_hash)
+{
+    XXH3_state_t *state = XXH3_createState();
+    struct wp_state_iter *iter = state ? tags_iterate(machine, 0, WP_KEY_END) : NULL;
+    if (!iter) {
+        XXH3_freeState(state);
+        return WP_E_NOMEM;
+    }
+    XXH3_64bits_reset(state);
+    for (size_t i = 0; i < KIND_COUNT; i++) {
+        if (kinds[i]->hash) {
+            kinds[i]->hash(machine, state);
+        }
+    }
+    for (; wp_state_iter_valid(iter); wp_state_iter_next(iter)) {
+        wp_hash_bytes(state, wp_state_iter_key(iter));
+        wp_hash_bytes(state, wp_state_iter_value(iter));
+    }
+    int error = wp_state_iter_error(iter);
+    if (!error) {
+        *ret_hash = XXH3_64bits_digest(state);
+    }
+    wp_state_iter_destroy(&iter);
+    XXH3_freeState(state);
+    return error;
+}
