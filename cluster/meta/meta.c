@@ -72,11 +72,21 @@ enum wp_meta_seen wp_meta_node_check(
 const ProtobufCMessageDescriptor *wp_meta_descriptor(uint32_t command)
 {
     static const ProtobufCMessageDescriptor *const rows[] = {
-#define X(name, number, message) [number] = &wp__##message##__descriptor,
+#define X(name, number, message, level) [number] = &wp__##message##__descriptor,
         WP_META_COMMAND_TABLE(X)
 #undef X
     };
     return command < sizeof(rows) / sizeof(*rows) ? rows[command] : NULL;
+}
+
+uint32_t wp_meta_level(uint32_t command)
+{
+    static const uint32_t levels[] = {
+#define X(name, number, message, level) [number] = level,
+        WP_META_COMMAND_TABLE(X)
+#undef X
+    };
+    return levels[command];
 }
 
 /* --- apply

@@ -11,22 +11,23 @@
 #include "proto/schema.h"
 #include "storage/store.h"
 
-/* Command types of the meta group's log; numbers are for ever. X(name, number, message) */
+/* Command types of the meta group's log; numbers are for ever. X(name, number, message, lowest feature level)
+ */
 #define WP_META_COMMAND_TABLE(X)                                                                             \
-    X(BOOTSTRAP, 1, meta_bootstrap)                                                                          \
-    X(NODE_ADD, 2, meta_node_add)                                                                            \
-    X(NODE_STATE, 3, meta_node_state)                                                                        \
-    X(NODE_SEEN, 4, meta_node_seen)                                                                          \
-    X(NODE_FORGOT, 5, meta_node_forgot)                                                                      \
-    X(NODE_REPLACE, 6, meta_node_replace)                                                                    \
-    X(WANTED_SET, 7, meta_wanted_set)                                                                        \
-    X(GATEWAY_ADD, 8, meta_gateway)                                                                          \
-    X(GATEWAY_REVOKE, 9, meta_gateway_revoke)                                                                \
-    X(FEATURE_LEVEL, 10, meta_feature_level)                                                                 \
-    X(POLICY, 11, meta_policy)
+    X(BOOTSTRAP, 1, meta_bootstrap, 1)                                                                       \
+    X(NODE_ADD, 2, meta_node_add, 1)                                                                         \
+    X(NODE_STATE, 3, meta_node_state, 1)                                                                     \
+    X(NODE_SEEN, 4, meta_node_seen, 1)                                                                       \
+    X(NODE_FORGOT, 5, meta_node_forgot, 1)                                                                   \
+    X(NODE_REPLACE, 6, meta_node_replace, 1)                                                                 \
+    X(WANTED_SET, 7, meta_wanted_set, 1)                                                                     \
+    X(GATEWAY_ADD, 8, meta_gateway, 1)                                                                       \
+    X(GATEWAY_REVOKE, 9, meta_gateway_revoke, 1)                                                             \
+    X(FEATURE_LEVEL, 10, meta_feature_level, 1)                                                              \
+    X(POLICY, 11, meta_policy, 1)
 
 enum wp_meta_command {
-#define X(name, number, message) WP_META_##name = number,
+#define X(name, number, message, level) WP_META_##name = number,
     WP_META_COMMAND_TABLE(X)
 #undef X
 };
@@ -91,5 +92,7 @@ enum wp_meta_seen wp_meta_node_check(
 Wp__MetaBootstrap *wp_meta_bootstrap_fill(const struct wp_roster *roster, struct wp_arena *arena);
 /* The descriptor of a command's message; NULL when there is no such command. */
 const ProtobufCMessageDescriptor *wp_meta_descriptor(uint32_t command);
+/* The lowest feature level at which a command, which must exist, may be proposed. */
+uint32_t wp_meta_level(uint32_t command);
 
 #endif

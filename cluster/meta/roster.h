@@ -130,7 +130,8 @@ static inline uint32_t wp_reactor_of(uint32_t group, uint32_t reactors)
  * the router may be joining an older one, so the lowest level applies until a roster is committed. */
 static inline uint32_t wp_roster_level(const struct wp_roster *roster)
 {
-    return roster->version > 0 ? roster->feature_level : WP_FEATURE_LEVEL_MIN;
+    bool known = roster->version > 0 && roster->feature_level > WP_FEATURE_LEVEL_MIN;
+    return known ? roster->feature_level : WP_FEATURE_LEVEL_MIN;
 }
 
 #endif

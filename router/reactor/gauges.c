@@ -54,28 +54,29 @@ void wp_reactor_gauges_refresh(struct wp_reactor *reactor)
             sum.behind += group.wanted_count - wp_overview_in_step(&group);
         }
     }
-    __atomic_store_n(&reactor->gauges.messages, sum.messages, __ATOMIC_RELAXED);
-    __atomic_store_n(&reactor->gauges.bytes, sum.bytes, __ATOMIC_RELAXED);
-    __atomic_store_n(&reactor->gauges.attached, sum.attached, __ATOMIC_RELAXED);
-    __atomic_store_n(&reactor->gauges.outbox_bytes, sum.outbox_bytes, __ATOMIC_RELAXED);
-    __atomic_store_n(&reactor->gauges.receipts, sum.receipts, __ATOMIC_RELAXED);
-    __atomic_store_n(&reactor->gauges.seen_window_min_s, sum.seen_window_min_s, __ATOMIC_RELAXED);
-    __atomic_store_n(&reactor->gauges.leads, sum.leads, __ATOMIC_RELAXED);
-    __atomic_store_n(&reactor->gauges.leaderless, sum.leaderless, __ATOMIC_RELAXED);
-    __atomic_store_n(&reactor->gauges.behind, sum.behind, __ATOMIC_RELAXED);
-    reactor->gauges_ms = reactor->mono_ms;
+    __atomic_store_n(&reactor->core->gauges.messages, sum.messages, __ATOMIC_RELAXED);
+    __atomic_store_n(&reactor->core->gauges.bytes, sum.bytes, __ATOMIC_RELAXED);
+    __atomic_store_n(&reactor->core->gauges.attached, sum.attached, __ATOMIC_RELAXED);
+    __atomic_store_n(&reactor->core->gauges.outbox_bytes, sum.outbox_bytes, __ATOMIC_RELAXED);
+    __atomic_store_n(&reactor->core->gauges.receipts, sum.receipts, __ATOMIC_RELAXED);
+    __atomic_store_n(&reactor->core->gauges.seen_window_min_s, sum.seen_window_min_s, __ATOMIC_RELAXED);
+    __atomic_store_n(&reactor->core->gauges.leads, sum.leads, __ATOMIC_RELAXED);
+    __atomic_store_n(&reactor->core->gauges.leaderless, sum.leaderless, __ATOMIC_RELAXED);
+    __atomic_store_n(&reactor->core->gauges.behind, sum.behind, __ATOMIC_RELAXED);
+    reactor->core->gauges_ms = reactor->mono_ms;
     memory_check(reactor);
 }
 
 void wp_reactor_gauges(const struct wp_reactor *reactor, struct wp_reactor_gauges *ret_gauges)
 {
-    ret_gauges->messages = __atomic_load_n(&reactor->gauges.messages, __ATOMIC_RELAXED);
-    ret_gauges->bytes = __atomic_load_n(&reactor->gauges.bytes, __ATOMIC_RELAXED);
-    ret_gauges->attached = __atomic_load_n(&reactor->gauges.attached, __ATOMIC_RELAXED);
-    ret_gauges->leads = __atomic_load_n(&reactor->gauges.leads, __ATOMIC_RELAXED);
-    ret_gauges->leaderless = __atomic_load_n(&reactor->gauges.leaderless, __ATOMIC_RELAXED);
-    ret_gauges->behind = __atomic_load_n(&reactor->gauges.behind, __ATOMIC_RELAXED);
-    ret_gauges->outbox_bytes = __atomic_load_n(&reactor->gauges.outbox_bytes, __ATOMIC_RELAXED);
-    ret_gauges->receipts = __atomic_load_n(&reactor->gauges.receipts, __ATOMIC_RELAXED);
-    ret_gauges->seen_window_min_s = __atomic_load_n(&reactor->gauges.seen_window_min_s, __ATOMIC_RELAXED);
+    ret_gauges->messages = __atomic_load_n(&reactor->core->gauges.messages, __ATOMIC_RELAXED);
+    ret_gauges->bytes = __atomic_load_n(&reactor->core->gauges.bytes, __ATOMIC_RELAXED);
+    ret_gauges->attached = __atomic_load_n(&reactor->core->gauges.attached, __ATOMIC_RELAXED);
+    ret_gauges->leads = __atomic_load_n(&reactor->core->gauges.leads, __ATOMIC_RELAXED);
+    ret_gauges->leaderless = __atomic_load_n(&reactor->core->gauges.leaderless, __ATOMIC_RELAXED);
+    ret_gauges->behind = __atomic_load_n(&reactor->core->gauges.behind, __ATOMIC_RELAXED);
+    ret_gauges->outbox_bytes = __atomic_load_n(&reactor->core->gauges.outbox_bytes, __ATOMIC_RELAXED);
+    ret_gauges->receipts = __atomic_load_n(&reactor->core->gauges.receipts, __ATOMIC_RELAXED);
+    ret_gauges->seen_window_min_s =
+        __atomic_load_n(&reactor->core->gauges.seen_window_min_s, __ATOMIC_RELAXED);
 }

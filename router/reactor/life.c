@@ -5,9 +5,8 @@
 #include "base/assert.h"
 #include "base/clock.h"
 #include "base/error.h"
-#include "router/reactor/devices/vault_sync.h"
 #include "router/reactor/policy.h"
-#include "router/reactor/replicas/meta.h"
+#include "router/reactor/reactor_state.h"
 #include "router/reactor/replicas/report.h"
 
 #define FRAME_ARENA_BYTES (8u * 1024 * 1024)
@@ -29,11 +28,11 @@ static void on_turn(void *context)
 
 static int hand_over_init(struct wp_reactor *reactor)
 {
-    reactor->completions = calloc(COMPLETIONS_MIN, sizeof(*reactor->completions));
-    reactor->completions_taken = calloc(COMPLETIONS_MIN, sizeof(*reactor->completions_taken));
-    reactor->completion_capacity = reactor->completions_taken_capacity = COMPLETIONS_MIN;
-    reactor->jobs_last = &reactor->jobs_first;
-    return reactor->completions && reactor->completions_taken ? WP_OK : WP_E_NOMEM;
+    reactor->core->completions = calloc(COMPLETIONS_MIN, sizeof(*reactor->core->completions));
+    reactor->core->completions_taken = calloc(COMPLETIONS_MIN, sizeof(*reactor->core->completions_taken));
+    reactor->core->completion_capacity = reactor->core->completions_taken_capacity = COMPLETIONS_MIN;
+    reactor->core->jobs_last = &reactor->core->jobs_first;
+    return reactor->core->completions && reactor->core->completions_taken ? WP_OK : WP_E_NOMEM;
 }
 
 static int loop_init(struct wp_reactor *reactor)
@@ -41,29 +40,72 @@ static int loop_init(struct wp_reactor *reactor)
     if (uv_loop_init(&reactor->loop)) {
         return WP_E_NOMEM;
     }
-    if (wp_waker_init(&reactor->waker, &reactor->loop, wp_reactor_on_hand_over, reactor)) {
+    if (wp_waker_init(&reactor->core->waker, &reactor->loop, wp_reactor_on_hand_over, reactor)) {
         uv_loop_close(&reactor->loop);
         return WP_E_NOMEM;
     }
     uv_loop_configure(&reactor->loop, UV_METRICS_IDLE_TIME);
-    uv_timer_init(&reactor->loop, &reactor->timer);
-    uv_prepare_init(&reactor->loop, &reactor->prepare);
-    reactor->timer.data = reactor->prepare.data = reactor;
-    uv_timer_start(&reactor->timer, wp_reactor_on_timer, TICK_MS, TICK_MS);
-    uv_prepare_start(&reactor->prepare, wp_reactor_on_prepare);
+    uv_timer_init(&reactor->loop, &reactor->core->timer);
+    uv_prepare_init(&reactor->loop, &reactor->core->prepare);
+    reactor->core->timer.data = reactor->core->prepare.data = reactor;
+    uv_timer_start(&reactor->core->timer, wp_reactor_on_timer, TICK_MS, TICK_MS);
+    uv_prepare_start(&reactor->core->prepare, wp_reactor_on_prepare);
     return WP_OK;
 }
 
-static int shards_init(struct wp_reactor *reactor, char *ret_text, size_t text_size)
+static int slot_init(struct wp_reactor *reactor, struct shard *shard, uint32_t number)
+{
+    *shard = (struct shard){.reactor = reactor, .number = number, .log = calloc(1, sizeof(*shard->log))};
+    if (!shard->log) {
+        return WP_E_NOMEM;
+    }
+    STAILQ_INIT(&shard->log->sealed);
+    STAILQ_INIT(&shard->log->in_flight);
+    return wp_services_alloc(shard->services, true);
+}
+
+/* Every reactor has a slot for the meta group, but only reactor 0 opens it. */
+static int services_start(struct wp_reactor *reactor)
 {
     const struct wp_reactor_config *config = &reactor->config;
     uint32_t count =
         (config->shard_count - config->index + config->reactor_count - 1) / config->reactor_count;
     reactor->shards = calloc(count + 1, sizeof(*reactor->shards));
     reactor->shard_count = count;
-    uint32_t slots = config->index == 0 ? count + 1 : count;
-    for (uint32_t i = 0; reactor->shards && i < slots; i++) {
+    int error = reactor->shards ? wp_services_alloc(reactor->services, false) : WP_E_NOMEM;
+    for (uint32_t i = 0; i <= count && !error; i++) {
         uint32_t number = i < count ? 1 + config->index + i * config->reactor_count : WP_META_GROUP;
+        error = slot_init(reactor, &reactor->shards[i], number);
+    }
+    if (!error) {
+        WP_SERVICES_CALL(start, reactor);
+        reactor->core->services_started = true;
+    }
+    return error;
+}
+
+static void services_end(struct wp_reactor *reactor)
+{
+    if (reactor->core->services_started) {
+        for (uint32_t i = 0; i <= reactor->shard_count; i++) {
+            wp_shard_shut(&reactor->shards[i]);
+        }
+        WP_SERVICES_CALL(destroy, reactor);
+    }
+    for (uint32_t i = 0; i <= reactor->shard_count && reactor->shards; i++) {
+        wp_services_free(reactor->shards[i].services);
+        free(reactor->shards[i].log);
+    }
+    wp_services_free(reactor->services);
+    free(reactor->shards);
+}
+
+static int shards_init(struct wp_reactor *reactor, char *ret_text, size_t text_size)
+{
+    const struct wp_reactor_config *config = &reactor->config;
+    uint32_t slots = config->index == 0 ? reactor->shard_count + 1 : reactor->shard_count;
+    for (uint32_t i = 0; i < slots; i++) {
+        uint32_t number = reactor->shards[i].number;
         int error = wp_replica_find(reactor, &reactor->shards[i], number);
         if (error) {
             char store_text[256];
@@ -73,7 +115,7 @@ static int shards_init(struct wp_reactor *reactor, char *ret_text, size_t text_s
             return error;
         }
     }
-    return reactor->shards ? WP_OK : WP_E_NOMEM;
+    return WP_OK;
 }
 
 static int fabric_init(struct wp_reactor *reactor, char *ret_text, size_t text_size)
@@ -96,8 +138,8 @@ static int fabric_init(struct wp_reactor *reactor, char *ret_text, size_t text_s
     int error = wp_fabric_create(&fabric, &callbacks, &reactor->fabric);
     if (!error) {
         wp_fabric_level_raise(reactor->fabric, wp_roster_level(reactor->roster));
-        error =
-            wp_fabric_listen(reactor->fabric, config->listen, reactor->endpoint, sizeof(reactor->endpoint));
+        error = wp_fabric_listen(
+            reactor->fabric, config->listen, reactor->core->endpoint, sizeof(reactor->core->endpoint));
     }
     if (!error) {
         error = wp_routers_update(reactor);
@@ -111,36 +153,40 @@ static int fabric_init(struct wp_reactor *reactor, char *ret_text, size_t text_s
 int wp_reactor_create(
     const struct wp_reactor_config *config, struct wp_reactor **ret_reactor, char *ret_text, size_t text_size)
 {
-    struct wp_reactor *reactor = calloc(1, sizeof(*reactor));
+    struct {
+        struct wp_reactor reactor; /* first: freeing it frees both */
+        struct reactor_core core;
+    } *both = calloc(1, sizeof(*both));
     snprintf(ret_text, text_size, "out of memory");
-    if (!reactor) {
+    if (!both) {
         return WP_E_NOMEM;
     }
+    struct wp_reactor *reactor = &both->reactor;
+    reactor->core = &both->core;
     reactor->config = *config;
     reactor->roster = wp_roster_retain(config->roster);
     wp_policy_limits(config->roster, &reactor->limits);
     wp_plain_policies(reactor, config->roster);
-    TAILQ_INIT(&reactor->forwards);
     reactor->reports = calloc(WP_ROSTER_NODES_MAX, sizeof(*reactor->reports));
-    pthread_mutex_init(&reactor->guard, NULL);
+    pthread_mutex_init(&reactor->core->guard, NULL);
     wp_arena_init(&reactor->frame_arena, FRAME_ARENA_BYTES);
-    wp_arena_init(&reactor->apply_arena, APPLY_ARENA_BYTES);
-    reactor->cache = wp_body_cache_create(config->body_cache_bytes);
-    int error = reactor->cache && reactor->reports ? hand_over_init(reactor) : WP_E_NOMEM;
+    wp_arena_init(&reactor->core->apply_arena, APPLY_ARENA_BYTES);
+    reactor->core->cache = wp_body_cache_create(config->body_cache_bytes);
+    int error = reactor->core->cache && reactor->reports ? hand_over_init(reactor) : WP_E_NOMEM;
     error = error ? error : loop_init(reactor);
     if (error) {
         /* The loop is the last thing that can fail here, so there is nothing of it to close. */
-        wp_body_cache_destroy(&reactor->cache);
-        free(reactor->completions);
-        free(reactor->completions_taken);
-        pthread_mutex_destroy(&reactor->guard);
+        wp_body_cache_destroy(&reactor->core->cache);
+        free(reactor->core->completions);
+        free(reactor->core->completions_taken);
+        pthread_mutex_destroy(&reactor->core->guard);
         wp_roster_release(&reactor->roster);
         free(reactor->reports);
         free(reactor);
         return error;
     }
-    error = wp_pace_create(&reactor->loop, on_turn, reactor, &reactor->pace);
-    error = error || config->index > 0 ? error : wp_meta_work_create(reactor);
+    error = wp_pace_create(&reactor->loop, on_turn, reactor, &reactor->core->pace);
+    error = error ? error : services_start(reactor);
     error = error ? error : shards_init(reactor, ret_text, text_size);
     error = error ? error : fabric_init(reactor, ret_text, text_size);
     if (error) {
@@ -153,7 +199,7 @@ int wp_reactor_create(
 
 const char *wp_reactor_endpoint(const struct wp_reactor *reactor)
 {
-    return reactor->endpoint;
+    return reactor->core->endpoint;
 }
 
 void wp_reactor_begin(struct wp_reactor *reactor)
@@ -181,10 +227,10 @@ static void *reactor_run(void *context)
 
 int wp_reactor_start(struct wp_reactor *reactor)
 {
-    if (pthread_create(&reactor->thread, NULL, reactor_run, reactor)) {
+    if (pthread_create(&reactor->core->thread, NULL, reactor_run, reactor)) {
         return WP_E_NOMEM;
     }
-    reactor->thread_started = true;
+    reactor->core->thread_started = true;
     return WP_OK;
 }
 
@@ -195,40 +241,32 @@ void wp_reactor_destroy(struct wp_reactor **handle)
     if (!reactor) {
         return;
     }
-    WP_ASSERT(!reactor->thread_started);
+    WP_ASSERT(!reactor->core->thread_started);
     if (reactor->fabric) {
         wp_fabric_destroy(&reactor->fabric);
     }
-    wp_pace_destroy(&reactor->pace);
+    wp_pace_destroy(&reactor->core->pace);
     uv_walk(&reactor->loop, close_walk, NULL);
     uv_run(&reactor->loop, UV_RUN_DEFAULT);
     uv_loop_close(&reactor->loop);
-    wp_waker_fini(&reactor->waker);
-    for (uint32_t i = 0; i <= reactor->shard_count && reactor->shards; i++) {
-        wp_shard_shut(&reactor->shards[i]);
-    }
-    wp_replicas_free(reactor);
-    wp_shares_end(reactor);
-    free(reactor->shards);
-    wp_snapshots_free(reactor);
+    wp_waker_fini(&reactor->core->waker);
+    services_end(reactor);
     wp_routers_free(reactor);
-    wp_reports_free(reactor);
     free(reactor->reports);
-    free(reactor->meta_work);
     wp_roster_release(&reactor->roster);
     for (uint32_t slot = 0; slot < PEERS_MAX; slot++) {
-        if (reactor->peers[slot]) {
-            wp_peer_free(reactor->peers[slot]);
+        if (reactor->core->peers[slot]) {
+            wp_peer_free(reactor->core->peers[slot]);
         }
     }
-    wp_map_fini(&reactor->attaches);
-    wp_body_cache_destroy(&reactor->cache);
+    wp_map_fini(&reactor->core->attaches);
+    wp_body_cache_destroy(&reactor->core->cache);
     wp_arena_fini(&reactor->frame_arena);
-    wp_arena_fini(&reactor->apply_arena);
+    wp_arena_fini(&reactor->core->apply_arena);
     wp_buffer_free(&reactor->scratch);
-    free(reactor->completions);
-    free(reactor->completions_taken);
-    pthread_mutex_destroy(&reactor->guard);
+    free(reactor->core->completions);
+    free(reactor->core->completions_taken);
+    pthread_mutex_destroy(&reactor->core->guard);
     free(reactor);
 }
 

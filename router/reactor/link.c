@@ -2,7 +2,9 @@
  * connections to routers (struct router_link). */
 #include "base/error.h"
 #include "base/log.h"
+#include "router/reactor/reactor_state.h"
 #include "router/reactor/replicas/report.h"
+#include "router/reactor/replicas/snapshot.h"
 
 static struct peer *peer_of(struct link_user *user)
 {
@@ -94,7 +96,7 @@ void wp_reactor_link_frame(
         wp_metric_add(WP_M_FABRIC_REFUSED, 1);
         return;
     }
-    reactor->turn_worked = true;
+    reactor->core->turn_worked = true;
     wp_arena_reset(&reactor->frame_arena);
     if (router_of(user)) {
         wp_router_answer(reactor, router_of(user), type, payload);

@@ -6,7 +6,7 @@
 
 #include "base/error.h"
 #include "proto/frame.h"
-#include "router/reactor/router.h"
+#include "router/reactor/reactor_state.h"
 
 int wp_reactor_look(struct wp_reactor *reactor, uint32_t shard, const char *path, struct wp_answer *answer)
 {

@@ -12,6 +12,22 @@
 
 #define HELD_LEASES_MAX 4u /* a gateway asks once a second, and counts five */
 
+/* A reply that the link would not take yet. What its pointers point to is its own. */
+struct held_reply {
+    STAILQ_ENTRY(held_reply) next;
+    enum wp_frame_type type;
+    uint32_t credit;
+    union {
+        Wp__SubmitReply submit;
+        Wp__AttachReply attach;
+        Wp__SubscribeReply subscribe;
+        Wp__Kick kick;
+        Wp__ProposeReply propose;
+        Wp__TransferReply transfer;
+        Wp__LeaseReply lease;
+    };
+};
+
 static void held_free(struct held_reply *held)
 {
     if (held->type == WP_FRAME_LEASE_REPLY) {
@@ -34,19 +50,19 @@ static void older_report(struct wp_reactor *reactor, const struct wp_link *link)
 int wp_peer_open(struct wp_reactor *reactor, struct wp_link *link)
 {
     uint32_t slot = 0;
-    while (slot < PEERS_MAX && reactor->peers[slot]) {
+    while (slot < PEERS_MAX && reactor->core->peers[slot]) {
         slot++;
     }
     struct peer *peer = slot < PEERS_MAX ? calloc(1, sizeof(*peer)) : NULL;
     if (!peer) {
         return slot < PEERS_MAX ? WP_E_NOMEM : WP_E_FULL;
     }
-    reactor->peer_generation++;
-    peer->number = reactor->peer_generation * PEERS_MAX + slot;
+    reactor->core->peer_generation++;
+    peer->number = reactor->core->peer_generation * PEERS_MAX + slot;
     peer->kind = LINK_PEER;
     peer->link = link;
     STAILQ_INIT(&peer->held);
-    reactor->peers[slot] = peer;
+    reactor->core->peers[slot] = peer;
     wp_link_set_user(link, peer);
     older_report(reactor, link);
     return WP_OK;
@@ -68,14 +84,14 @@ void wp_peer_close(struct wp_reactor *reactor, struct peer *peer)
     }
     reactor->unsure_ms = reactor->mono_ms;
     older_report(reactor, peer->link);
-    reactor->peers[peer->number % PEERS_MAX] = NULL;
+    reactor->core->peers[peer->number % PEERS_MAX] = NULL;
     wp_link_set_user(peer->link, NULL);
     wp_peer_free(peer);
 }
 
 struct peer *wp_peer_find(struct wp_reactor *reactor, uint32_t number)
 {
-    struct peer *peer = reactor->peers[number % PEERS_MAX];
+    struct peer *peer = reactor->core->peers[number % PEERS_MAX];
     return peer && peer->number == number ? peer : NULL;
 }
 
@@ -185,7 +201,7 @@ uint32_t wp_gateway_oldest(const struct wp_reactor *reactor, char ret_name[WP_NA
     uint32_t level = 0;
     ret_name[0] = 0;
     for (uint32_t slot = 0; slot < PEERS_MAX; slot++) {
-        const struct wp_link *link = reactor->peers[slot] ? reactor->peers[slot]->link : NULL;
+        const struct wp_link *link = reactor->core->peers[slot] ? reactor->core->peers[slot]->link : NULL;
         if (link && wp_link_role(link) == WP__ROLE__ROLE_GATEWAY &&
             (level == 0 || wp_link_level_max(link) < level)) {
             level = wp_link_level_max(link);

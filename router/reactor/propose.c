@@ -9,9 +9,11 @@
 
 #include "base/error.h"
 #include "proto/frame.h"
-#include "router/reactor/router.h"
+#include "router/reactor/reactor_state.h"
+#include "router/reactor/replicas/report.h"
 #include "router/state/command.h"
 
+#define FORWARDS_MAX 65536u
 #define FORWARD_MS_MAX 4000u
 #define FORWARD_RETRY_MS 100u
 #define FORWARD_AROUND_BYTES 64u /* what a frame and an entry add to a command, at most */
@@ -28,6 +30,17 @@ struct forward {
     uint32_t item;
     struct wp_buffer payload;
 };
+
+struct forwarding {
+    TAILQ_HEAD(, forward) forwards;
+    uint32_t count;
+    uint64_t last; /* the number of the newest */
+};
+
+static struct forwarding *forwarding_of(const struct wp_reactor *reactor)
+{
+    return reactor->services[WP_SERVICE_forwarding];
+}
 
 /* NULL: not one that comes from elsewhere. */
 static const ProtobufCMessageDescriptor *command_descriptor(uint32_t shard, uint32_t command)
@@ -64,8 +77,8 @@ static int packed_propose(struct wp_reactor *reactor, uint32_t shard, uint32_t c
 
 static void forward_destroy(struct wp_reactor *reactor, struct forward *forward)
 {
-    TAILQ_REMOVE(&reactor->forwards, forward, next);
-    reactor->forward_count--;
+    TAILQ_REMOVE(&forwarding_of(reactor)->forwards, forward, next);
+    forwarding_of(reactor)->count--;
     wp_buffer_free(&forward->payload);
     free(forward);
 }
@@ -126,7 +139,7 @@ static void forward_try(struct wp_reactor *reactor, struct forward *forward)
 int wp_reactor_forward(struct wp_reactor *reactor, uint32_t shard, uint8_t command,
     const ProtobufCMessage *message, struct wp_answer *answer, uint32_t item)
 {
-    if (reactor->forward_count == FORWARDS_MAX || shard > reactor->roster->shard_count) {
+    if (forwarding_of(reactor)->count == FORWARDS_MAX || shard > reactor->roster->shard_count) {
         return WP_E_NOT_LEADER;
     }
     size_t size = protobuf_c_message_get_packed_size(message);
@@ -140,22 +153,41 @@ int wp_reactor_forward(struct wp_reactor *reactor, uint32_t shard, uint8_t comma
         return WP_E_NOMEM;
     }
     forward->payload.size = protobuf_c_message_pack(message, payload);
-    forward->number = ++reactor->forward_last;
+    forward->number = ++forwarding_of(reactor)->last;
     forward->shard = shard;
     forward->command = command;
     forward->answer = answer;
     forward->item = item;
     forward->deadline_ms = reactor->mono_ms + FORWARD_MS_MAX;
-    TAILQ_INSERT_TAIL(&reactor->forwards, forward, next);
-    reactor->forward_count++;
+    TAILQ_INSERT_TAIL(&forwarding_of(reactor)->forwards, forward, next);
+    forwarding_of(reactor)->count++;
     forward_try(reactor, forward);
     return WP_OK;
 }
 
-void wp_forwards_tick(struct wp_reactor *reactor)
+int wp_reactor_propose(struct wp_reactor *reactor, uint32_t number, uint8_t command,
+    const ProtobufCMessage *message, struct wp_answer *answer, uint32_t item)
+{
+    struct shard *shard = wp_reactor_group_of(reactor, number);
+    if (reactor->stopping || reactor->failed) {
+        return WP_E_CLOSED;
+    }
+    if (!shard || !wp_group_leading(shard->group)) {
+        int error = wp_level_check(reactor, number, command); /* the leader may be too old to know it */
+        return error ? error : wp_reactor_forward(reactor, number, command, message, answer, item);
+    }
+    if (number != WP_META_GROUP && wp_shard_full(shard) &&
+        !(wp_command_find(command)->flags & WP_CMD_WHEN_FULL)) {
+        return WP_E_DISK_RESERVE;
+    }
+    const struct waiter waiter = {.answer = wp_answer_relay, .number = item, .context = answer};
+    return wp_shard_command(shard, command, message, &waiter);
+}
+
+static void wp_forwards_tick(struct wp_reactor *reactor)
 {
     struct forward *next;
-    for (struct forward *forward = TAILQ_FIRST(&reactor->forwards); forward; forward = next) {
+    for (struct forward *forward = TAILQ_FIRST(&forwarding_of(reactor)->forwards); forward; forward = next) {
         next = TAILQ_NEXT(forward, next);
         if (reactor->mono_ms >= forward->deadline_ms) {
             forward_end(reactor, forward, WP_E_TIMEOUT);
@@ -165,10 +197,13 @@ void wp_forwards_tick(struct wp_reactor *reactor)
     }
 }
 
-void wp_forwards_lost(struct wp_reactor *reactor, uint32_t node)
+/* The connection to `node` is gone; 0: this reactor ends. */
+static void wp_forwards_lost(struct wp_reactor *reactor, uint32_t node, uint32_t index, bool was_up)
 {
+    (void)index;
+    (void)was_up;
     struct forward *next;
-    for (struct forward *forward = TAILQ_FIRST(&reactor->forwards); forward; forward = next) {
+    for (struct forward *forward = TAILQ_FIRST(&forwarding_of(reactor)->forwards); forward; forward = next) {
         next = TAILQ_NEXT(forward, next);
         if (forward->node != 0 && (node == 0 || forward->node == node)) {
             forward_end(reactor, forward, WP_E_TIMEOUT);
@@ -177,6 +212,22 @@ void wp_forwards_lost(struct wp_reactor *reactor, uint32_t node)
         }
     }
 }
+
+static void forwarding_start(struct wp_reactor *reactor)
+{
+    TAILQ_INIT(&forwarding_of(reactor)->forwards);
+}
+
+static void forwarding_stop(struct wp_reactor *reactor)
+{
+    wp_forwards_lost(reactor, 0, 0, true);
+}
+
+const struct wp_reactor_service wp_forwarding_service = {.reactor_bytes = sizeof(struct forwarding),
+    .start = forwarding_start,
+    .tick = wp_forwards_tick,
+    .stop = forwarding_stop,
+    .router_lost = wp_forwards_lost};
 
 static int found_take(struct forward *forward, const Wp__ProposeReply *reply)
 {
@@ -188,7 +239,7 @@ static int found_take(struct forward *forward, const Wp__ProposeReply *reply)
 void wp_forward_answered(struct wp_reactor *reactor, const ProtobufCMessage *message)
 {
     const Wp__ProposeReply *reply = (const Wp__ProposeReply *)message;
-    for (struct forward *forward = TAILQ_FIRST(&reactor->forwards); forward;
+    for (struct forward *forward = TAILQ_FIRST(&forwarding_of(reactor)->forwards); forward;
          forward = TAILQ_NEXT(forward, next)) {
         if (forward->number != reply->number || forward->node == 0) {
             continue;

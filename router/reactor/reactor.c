@@ -5,8 +5,7 @@
  *   2. Each source of events ends with wp_reactor_settle: nothing that could be proposed or sent waits for
  * the tick.
  *   3. After wp_reactor_fail nothing is proposed, applied or answered. */
-#include "router/reactor/devices/vault_sync.h"
-#include "router/reactor/reactor.h"
+#include "router/reactor/reactor_state.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -16,21 +15,14 @@
 #include "base/error.h"
 #include "base/log.h"
 #include "proto/frame.h"
-#include "router/reactor/messages/outbox.h"
 #include "router/reactor/policy.h"
 #include "router/reactor/replicas/allow.h"
 #include "router/reactor/replicas/clock.h"
-#include "router/reactor/replicas/form.h"
-#include "router/reactor/replicas/lead.h"
 #include "router/reactor/replicas/meta.h"
 #include "router/reactor/replicas/roster_form.h"
-#include "router/state/command.h"
 
 #define GAUGES_MS 1000u
 #define STOP_MS_MAX 3000u
-#define EXPIRE_LIMIT 1000u
-#define EXPIRE_SETTLED_MS 3000u /* a new leader hears first what devices acknowledged to the old one */
-#define IDLE_CHECK_MS (3600u * 1000)
 
 void wp_reactor_fail(struct wp_reactor *reactor, int error, const char *what)
 {
@@ -87,7 +79,7 @@ void wp_reactor_clock(struct wp_reactor *reactor)
 
 void wp_reactor_wake(struct wp_reactor *reactor)
 {
-    wp_waker_wake(&reactor->waker);
+    wp_waker_wake(&reactor->core->waker);
 }
 
 /* --- turns
@@ -96,7 +88,7 @@ void wp_reactor_wake(struct wp_reactor *reactor)
 static bool entries_in_flight(struct wp_reactor *reactor)
 {
     const struct shard *shard = wp_group_next(reactor, NULL);
-    while (shard && shard->in_flight_count == 0) {
+    while (shard && shard->log->in_flight_count == 0) {
         shard = wp_group_next(reactor, shard);
     }
     return shard != NULL;
@@ -110,34 +102,20 @@ void wp_reactor_settle(struct wp_reactor *reactor)
     wp_reactor_clock(reactor);
     wp_reactor_time(reactor);
     if (!entries_in_flight(reactor)) {
-        wp_pace_answered(reactor->pace);
+        wp_pace_answered(reactor->core->pace);
     }
     bool more = false;
     for (struct shard *shard = wp_shard_next(reactor, NULL); shard && !reactor->failed;
          shard = wp_shard_next(reactor, shard)) {
         wp_dispatch_tick(shard->dispatch, reactor->mono_ms, reactor->leader_ms);
         more = wp_shard_pump(shard) || more;
-        wp_outbox_pump(shard, false);
+        WP_SERVICES_CALL(turn, shard);
         wp_shard_propose(shard);
     }
     wp_meta_settle(reactor);
     wp_log_push(reactor->config.store);
     if (more) {
         wp_reactor_wake(reactor);
-    }
-}
-
-static void idle_check(struct shard *shard)
-{
-    struct wp_reactor *reactor = shard->reactor;
-    static const struct waiter nobody = {.kind = WAIT_NONE};
-    if (shard->idle_checked_ms && reactor->mono_ms < shard->idle_checked_ms + IDLE_CHECK_MS) {
-        return;
-    }
-    Wp__CommandIdleCheck command = WP__COMMAND_IDLE_CHECK__INIT;
-    if (!wp_machine_idle_due(shard->machine, reactor->leader_ms) ||
-        wp_shard_command(shard, WP_COMMAND_IDLE_CHECK, &command.base, &nobody) == WP_OK) {
-        shard->idle_checked_ms = reactor->mono_ms;
     }
 }
 
@@ -150,21 +128,7 @@ static void shard_tick(struct shard *shard)
         wp_reactor_fail(reactor, error, "group tick");
         return;
     }
-    wp_outbox_pump(shard, true);
-    wp_refusals_tick(shard);
-    if (reactor->stopping || reactor->clock_off || !wp_group_leading(shard->group)) {
-        return;
-    }
-    wp_shard_limits_tell(shard);
-    idle_check(shard);
-    if (shard->expire_open || wp_machine_expiry_due_ms(shard->machine) > reactor->leader_ms ||
-        reactor->mono_ms < shard->leading_ms + EXPIRE_SETTLED_MS) {
-        return;
-    }
-    static const struct waiter waiter = {.kind = WAIT_EXPIRE};
-    Wp__CommandExpire command = WP__COMMAND_EXPIRE__INIT;
-    command.limit = EXPIRE_LIMIT;
-    shard->expire_open = wp_shard_command(shard, WP_COMMAND_EXPIRE, &command.base, &waiter) == WP_OK;
+    WP_SERVICES_CALL(shard_tick, shard);
 }
 
 void wp_reactor_ready_refresh(struct wp_reactor *reactor)
@@ -174,13 +138,14 @@ void wp_reactor_ready_refresh(struct wp_reactor *reactor)
          shard = wp_group_next(reactor, shard)) {
         uint64_t leader = wp_group_leader(shard->group);
         ready = leader == shard->replica ? wp_group_leading(shard->group) : leader != 0;
+        ready = ready && reactor->roster->version > 0; /* before that the feature level is unknown */
     }
-    __atomic_store_n(&reactor->ready, ready, __ATOMIC_RELAXED);
+    __atomic_store_n(&reactor->core->ready, ready, __ATOMIC_RELAXED);
 }
 
 bool wp_reactor_ready(const struct wp_reactor *reactor)
 {
-    return __atomic_load_n(&reactor->ready, __ATOMIC_RELAXED);
+    return __atomic_load_n(&reactor->core->ready, __ATOMIC_RELAXED);
 }
 
 /* --- stop
@@ -189,55 +154,59 @@ bool wp_reactor_ready(const struct wp_reactor *reactor)
 /* Once nothing waits for an answer: replies leave, handles close, the loop ends. */
 static void stop_if_idle(struct wp_reactor *reactor)
 {
-    bool idle = wp_leads_handed_over(reactor) && !wp_replicas_busy(reactor) && !wp_snapshots_busy(reactor);
+    bool idle = true;
+    for (int i = 0; i < WP_SERVICE_COUNT && idle; i++) {
+        idle = !wp_services[i]->busy || !wp_services[i]->busy(reactor);
+    }
     for (struct shard *shard = wp_group_next(reactor, NULL); shard; shard = wp_group_next(reactor, shard)) {
         idle = idle && wp_shard_idle(shard);
     }
-    if (reactor->closing || (!idle && !reactor->failed && reactor->mono_ms < reactor->stop_deadline_ms)) {
+    if (reactor->closing ||
+        (!idle && !reactor->failed && reactor->mono_ms < reactor->core->stop_deadline_ms)) {
         return;
     }
     reactor->closing = true;
-    pthread_mutex_lock(&reactor->guard);
-    reactor->hand_over_closed = true;
-    struct wp_reactor_job *jobs = reactor->jobs_first;
-    reactor->jobs_first = NULL;
-    reactor->jobs_last = &reactor->jobs_first;
-    pthread_mutex_unlock(&reactor->guard);
+    pthread_mutex_lock(&reactor->core->guard);
+    reactor->core->hand_over_closed = true;
+    struct wp_reactor_job *jobs = reactor->core->jobs_first;
+    reactor->core->jobs_first = NULL;
+    reactor->core->jobs_last = &reactor->core->jobs_first;
+    pthread_mutex_unlock(&reactor->core->guard);
     while (jobs) {
         struct wp_reactor_job *job = jobs;
         jobs = job->next;
         job->run(job, reactor);
     }
-    wp_forwards_lost(reactor, 0);
+    WP_SERVICES_CALL(stop, reactor);
     wp_fabric_flush(reactor->fabric);
     wp_fabric_destroy(&reactor->fabric);
-    wp_waker_close(&reactor->waker);
-    wp_pace_destroy(&reactor->pace);
-    uv_close((uv_handle_t *)&reactor->timer, NULL);
-    uv_close((uv_handle_t *)&reactor->prepare, NULL);
+    wp_waker_close(&reactor->core->waker);
+    wp_pace_destroy(&reactor->core->pace);
+    uv_close((uv_handle_t *)&reactor->core->timer, NULL);
+    uv_close((uv_handle_t *)&reactor->core->prepare, NULL);
 }
 
 /* At the tick after it was asked for. */
 static void stop_begin(struct wp_reactor *reactor)
 {
     reactor->stopping = true;
-    reactor->stop_deadline_ms = reactor->mono_ms + STOP_MS_MAX;
+    reactor->core->stop_deadline_ms = reactor->mono_ms + STOP_MS_MAX;
     reactor->reported_ms = 0; /* the others are told before anything is handed over */
 }
 
 void wp_reactor_stop_begin(struct wp_reactor *reactor)
 {
-    __atomic_store_n(&reactor->stop_asked, true, __ATOMIC_RELAXED);
+    __atomic_store_n(&reactor->core->stop_asked, true, __ATOMIC_RELAXED);
 }
 
 void wp_reactor_stop(struct wp_reactor *reactor)
 {
-    if (!reactor->thread_started) {
+    if (!reactor->core->thread_started) {
         return;
     }
     wp_reactor_stop_begin(reactor);
-    pthread_join(reactor->thread, NULL);
-    reactor->thread_started = false;
+    pthread_join(reactor->core->thread, NULL);
+    reactor->core->thread_started = false;
 }
 
 /* --- sources of events
@@ -266,32 +235,24 @@ void wp_reactor_on_timer(uv_timer_t *timer)
     struct wp_reactor *reactor = timer->data;
     wp_reactor_clock(reactor);
     wp_reactor_time(reactor);
-    if (!reactor->stopping && __atomic_load_n(&reactor->stop_asked, __ATOMIC_RELAXED)) {
+    if (!reactor->stopping && __atomic_load_n(&reactor->core->stop_asked, __ATOMIC_RELAXED)) {
         stop_begin(reactor);
     }
     for (struct shard *shard = wp_shard_next(reactor, NULL); shard && !reactor->failed;
          shard = wp_shard_next(reactor, shard)) {
         shard_tick(shard);
     }
-    wp_meta_tick(reactor);
-    wp_form_tick(reactor);
-    wp_replicas_tick(reactor);
-    wp_forwards_tick(reactor);
-    wp_snapshots_tick(reactor);
-    wp_reports_tick(reactor);
-    wp_leads_tick(reactor);
-    wp_reconcile_tick(reactor);
-    wp_shares_tick(reactor);
+    WP_SERVICES_CALL(tick, reactor);
     wp_reactor_ready_refresh(reactor);
     space_look(reactor);
     if (reactor->config.index == 0) {
         wp_state_flush_if_due(reactor->config.store);
     }
-    if (reactor->mono_ms - reactor->gauges_ms >= GAUGES_MS) {
+    if (reactor->mono_ms - reactor->core->gauges_ms >= GAUGES_MS) {
         wp_reactor_gauges_refresh(reactor);
     }
     for (uint32_t slot = 0; slot < PEERS_MAX; slot++) {
-        struct peer *peer = reactor->peers[slot];
+        struct peer *peer = reactor->core->peers[slot];
         if (peer && peer->held_count > 0) {
             wp_peer_flush(reactor, peer);
         }
@@ -308,20 +269,20 @@ void wp_reactor_on_timer(uv_timer_t *timer)
 /* Swaps the arrays, so that the committer never waits for the work of this thread. */
 static uint32_t completions_take(struct wp_reactor *reactor, struct wp_reactor_job **ret_jobs)
 {
-    pthread_mutex_lock(&reactor->guard);
-    struct completion *items = reactor->completions;
-    uint32_t capacity = reactor->completion_capacity;
-    uint32_t count = reactor->completion_count;
-    reactor->completions = reactor->completions_taken;
-    reactor->completion_capacity = reactor->completions_taken_capacity;
-    reactor->completion_count = 0;
-    *ret_jobs = reactor->jobs_first;
-    reactor->jobs_first = NULL;
-    reactor->jobs_last = &reactor->jobs_first;
-    reactor->job_count = 0;
-    pthread_mutex_unlock(&reactor->guard);
-    reactor->completions_taken = items;
-    reactor->completions_taken_capacity = capacity;
+    pthread_mutex_lock(&reactor->core->guard);
+    struct completion *items = reactor->core->completions;
+    uint32_t capacity = reactor->core->completion_capacity;
+    uint32_t count = reactor->core->completion_count;
+    reactor->core->completions = reactor->core->completions_taken;
+    reactor->core->completion_capacity = reactor->core->completions_taken_capacity;
+    reactor->core->completion_count = 0;
+    *ret_jobs = reactor->core->jobs_first;
+    reactor->core->jobs_first = NULL;
+    reactor->core->jobs_last = &reactor->core->jobs_first;
+    reactor->core->job_count = 0;
+    pthread_mutex_unlock(&reactor->core->guard);
+    reactor->core->completions_taken = items;
+    reactor->core->completions_taken_capacity = capacity;
     return count;
 }
 
@@ -330,14 +291,15 @@ void wp_reactor_on_hand_over(void *context)
     struct wp_reactor *reactor = context;
     struct wp_reactor_job *jobs;
     uint32_t count = completions_take(reactor, &jobs);
-    reactor->turn_worked = true;
+    reactor->core->turn_worked = true;
     wp_reactor_clock(reactor);
     for (uint32_t i = 0; i < count && !reactor->failed; i++) {
-        struct shard *shard = wp_reactor_group_of(reactor, reactor->completions_taken[i].shard);
+        struct shard *shard = wp_reactor_group_of(reactor, reactor->core->completions_taken[i].shard);
         if (!shard) {
             continue;
         }
-        int error = wp_group_persisted(shard->group, reactor->mono_ms, reactor->completions_taken[i].tag);
+        int error =
+            wp_group_persisted(shard->group, reactor->mono_ms, reactor->core->completions_taken[i].tag);
         if (error) {
             wp_reactor_fail(reactor, error, "applying the log");
         }
@@ -357,35 +319,37 @@ void wp_reactor_on_prepare(uv_prepare_t *prepare)
     wp_log_push(reactor->config.store); /* also when nothing was settled: at the start, after a failure */
     uint64_t now_us = wp_clock_mono_us();
     uint64_t idle_us = uv_metrics_idle_time(&reactor->loop) / 1000;
-    uint64_t slept_us = idle_us - reactor->idle_us;
-    uint64_t passed_us = now_us - reactor->prepared_us;
-    if (reactor->turn_worked) {
+    uint64_t slept_us = idle_us - reactor->core->idle_us;
+    uint64_t passed_us = now_us - reactor->core->prepared_us;
+    if (reactor->core->turn_worked) {
         wp_metric_observe_us(WP_H_TURN, passed_us > slept_us ? passed_us - slept_us : 0);
     }
-    reactor->prepared_us = now_us;
-    reactor->idle_us = idle_us;
-    reactor->turn_worked = false;
-    __atomic_store_n(&reactor->turns, reactor->turns + 1, __ATOMIC_RELAXED);
+    reactor->core->prepared_us = now_us;
+    reactor->core->idle_us = idle_us;
+    reactor->core->turn_worked = false;
+    __atomic_store_n(&reactor->core->turns, reactor->core->turns + 1, __ATOMIC_RELAXED);
 }
 
 uint64_t wp_reactor_turns(const struct wp_reactor *reactor)
 {
-    return __atomic_load_n(&reactor->turns, __ATOMIC_RELAXED);
+    return __atomic_load_n(&reactor->core->turns, __ATOMIC_RELAXED);
 }
 
 int wp_reactor_post(struct wp_reactor *reactor, struct wp_reactor_job *job)
 {
-    pthread_mutex_lock(&reactor->guard);
-    int error = reactor->hand_over_closed ? WP_E_CLOSED : reactor->job_count >= JOBS_MAX ? WP_E_FULL : WP_OK;
+    pthread_mutex_lock(&reactor->core->guard);
+    int error = reactor->core->hand_over_closed        ? WP_E_CLOSED
+                : reactor->core->job_count >= JOBS_MAX ? WP_E_FULL
+                                                       : WP_OK;
     if (!error) {
         job->next = NULL;
-        *reactor->jobs_last = job;
-        reactor->jobs_last = &job->next;
-        reactor->job_count++;
+        *reactor->core->jobs_last = job;
+        reactor->core->jobs_last = &job->next;
+        reactor->core->job_count++;
     }
-    pthread_mutex_unlock(&reactor->guard);
+    pthread_mutex_unlock(&reactor->core->guard);
     if (!error) {
-        wp_waker_wake(&reactor->waker);
+        wp_waker_wake(&reactor->core->waker);
     }
     return error;
 }
@@ -427,8 +391,9 @@ void wp_reactor_peers_each(
     const struct wp_reactor *reactor, void (*each)(void *context, const char *node), void *context)
 {
     for (uint32_t slot = 0; slot < PEERS_MAX; slot++) {
-        if (reactor->peers[slot] && wp_link_role(reactor->peers[slot]->link) == WP__ROLE__ROLE_GATEWAY) {
-            each(context, wp_link_node(reactor->peers[slot]->link));
+        if (reactor->core->peers[slot] &&
+            wp_link_role(reactor->core->peers[slot]->link) == WP__ROLE__ROLE_GATEWAY) {
+            each(context, wp_link_node(reactor->core->peers[slot]->link));
         }
     }
 }
@@ -457,29 +422,11 @@ void wp_reactor_roster_set(struct wp_reactor *reactor, const struct wp_roster *r
         return;
     }
     for (uint32_t slot = 0; slot < PEERS_MAX; slot++) {
-        struct peer *peer = reactor->peers[slot];
+        struct peer *peer = reactor->core->peers[slot];
         if (peer && wp_link_role(peer->link) == WP__ROLE__ROLE_ROUTER) {
             const struct wp_roster_node *node = wp_roster_node_named(roster, wp_link_node(peer->link));
             peer->node = node ? node->number : 0;
         }
     }
     wp_map_tell_routers(reactor);
-}
-
-int wp_reactor_propose(struct wp_reactor *reactor, uint32_t number, uint8_t command,
-    const ProtobufCMessage *message, struct wp_answer *answer, uint32_t item)
-{
-    struct shard *shard = wp_reactor_group_of(reactor, number);
-    if (reactor->stopping || reactor->failed) {
-        return WP_E_CLOSED;
-    }
-    if (!shard || !wp_group_leading(shard->group)) {
-        return wp_reactor_forward(reactor, number, command, message, answer, item);
-    }
-    if (number != WP_META_GROUP && wp_shard_full(shard) &&
-        !(wp_command_find(command)->flags & WP_CMD_WHEN_FULL)) {
-        return WP_E_DISK_RESERVE;
-    }
-    const struct waiter waiter = {.kind = WAIT_ANSWER, .number = item, .answer = answer};
-    return wp_shard_command(shard, command, message, &waiter);
 }

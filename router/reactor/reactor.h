@@ -75,7 +75,7 @@ void wp_reactor_destroy(struct wp_reactor **reactor);
 /* Waits until the log has completed all writes of `shard` handed to it so far; false after the timeout. */
 bool wp_reactor_log_drain(struct wp_store *store, uint32_t shard, uint32_t timeout_ms);
 
-/* Any thread: every shard with a replica here has a leader that is known here. */
+/* Any thread: every shard with a replica here has a leader that is known here, and so is the roster. */
 bool wp_reactor_ready(const struct wp_reactor *reactor);
 
 /* Any thread: how often the loop has turned; it does so at each tick at least, unless it hangs. */
@@ -146,7 +146,8 @@ struct wp_answer {
     struct wp_buffer *found; /* of wp_reactor_look: where it goes */
 };
 /* Job: proposes a command with the next entry, here or at the leader elsewhere. WP_E_NOT_LEADER,
- * WP_E_DISK_RESERVE, WP_E_CLOSED, WP_E_TOO_LARGE or WP_E_NOMEM: refused, and `answer` is not called. */
+ * WP_E_FEATURE_LEVEL, WP_E_UNAVAILABLE, WP_E_DISK_RESERVE, WP_E_CLOSED, WP_E_TOO_LARGE or WP_E_NOMEM:
+ * refused, and `answer` is not called. */
 int wp_reactor_propose(struct wp_reactor *reactor, uint32_t shard, uint8_t command,
     const ProtobufCMessage *message, struct wp_answer *answer, uint32_t item);
 /* Job: what the leader of a shard that is led elsewhere has to say about `path` (its `look`). Refused as

@@ -7,7 +7,9 @@
  *   2. Raft frames are dropped rather than queued when the link is over its byte cap: Raft repeats them. */
 #include "router/reactor/devices/vault_sync.h"
 #include "router/reactor/messages/outbox.h"
-#include "router/reactor/replicas/lead.h"
+#include "router/reactor/reactor_state.h"
+#include "router/reactor/replicas/report.h"
+#include "router/reactor/replicas/snapshot.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -23,9 +25,9 @@
 
 static struct router_link *router_find(const struct wp_reactor *reactor, uint32_t node, uint32_t index)
 {
-    for (uint32_t i = 0; i < reactor->router_count; i++) {
-        if (reactor->routers[i]->node == node && reactor->routers[i]->index == index) {
-            return reactor->routers[i];
+    for (uint32_t i = 0; i < reactor->core->router_count; i++) {
+        if (reactor->core->routers[i]->node == node && reactor->core->routers[i]->index == index) {
+            return reactor->core->routers[i];
         }
     }
     return NULL;
@@ -66,24 +68,24 @@ static int router_open(struct wp_reactor *reactor, const struct wp_roster_node *
         return error == WP_E_NOMEM ? error : WP_OK;
     }
     wp_link_set_user(router->link, router);
-    reactor->routers[reactor->router_count++] = router;
+    reactor->core->routers[reactor->core->router_count++] = router;
     return WP_OK;
 }
 
 static void routers_close_unfit(struct wp_reactor *reactor)
 {
     uint32_t kept = 0;
-    for (uint32_t i = 0; i < reactor->router_count; i++) {
-        struct router_link *router = reactor->routers[i];
+    for (uint32_t i = 0; i < reactor->core->router_count; i++) {
+        struct router_link *router = reactor->core->routers[i];
         if (router_fits(reactor, router)) {
-            reactor->routers[kept++] = router;
+            reactor->core->routers[kept++] = router;
             continue;
         }
         wp_link_set_user(router->link, NULL);
         wp_fabric_disconnect(reactor->fabric, &router->link);
         free(router);
     }
-    reactor->router_count = kept;
+    reactor->core->router_count = kept;
 }
 
 int wp_routers_update(struct wp_reactor *reactor)
@@ -96,7 +98,8 @@ int wp_routers_update(struct wp_reactor *reactor)
             continue;
         }
         for (uint32_t index = 0; index < node->reactors; index++) {
-            if (router_find(reactor, node->number, index) || reactor->router_count == ROUTER_LINKS_MAX) {
+            if (router_find(reactor, node->number, index) ||
+                reactor->core->router_count == ROUTER_LINKS_MAX) {
                 continue;
             }
             int error = router_open(reactor, node, index);
@@ -110,10 +113,10 @@ int wp_routers_update(struct wp_reactor *reactor)
 
 void wp_routers_free(struct wp_reactor *reactor)
 {
-    for (uint32_t i = 0; i < reactor->router_count; i++) {
-        free(reactor->routers[i]); /* the fabric owns the link */
+    for (uint32_t i = 0; i < reactor->core->router_count; i++) {
+        free(reactor->core->routers[i]); /* the fabric owns the link */
     }
-    reactor->router_count = 0;
+    reactor->core->router_count = 0;
 }
 
 void wp_router_link_up(struct wp_reactor *reactor, struct router_link *router)
@@ -129,11 +132,10 @@ void wp_router_link_down(struct wp_reactor *reactor, struct router_link *router)
     if (router->up) {
         wp_log(WP_LOG_WARN, "router_down", "peer=%s endpoint=%s reactor=%u", wp_link_node(router->link),
             router->endpoint, reactor->config.index);
-        wp_leads_lost(reactor, router);
     }
+    bool was_up = router->up;
     router->up = false;
-    wp_forwards_lost(reactor, router->node);
-    wp_outbox_node_lost(reactor, router->node);
+    WP_SERVICES_CALL(router_lost, reactor, router->node, router->index, was_up);
 }
 
 /* --- sending

@@ -4,7 +4,18 @@
 #ifndef WP_ROUTER_REACTOR_ROUTER_H
 #define WP_ROUTER_REACTOR_ROUTER_H
 
-#include "router/reactor/reactor_state.h"
+#include "router/reactor/peer.h"
+
+/* Our connection to one reactor of another router. */
+struct router_link {
+    enum link_kind kind; /* first: a link_user */
+    bool up;
+    uint32_t node;
+    uint32_t index; /* of the reactor there */
+    struct wp_link *link;
+    char endpoint[WP_ENDPOINT_SIZE_MAX];
+    char key[WP_KEY_TEXT_SIZE];
+};
 
 /* Brings the links in line with the roster: new nodes are connected, removed ones let go. WP_OK or
  * WP_E_NOMEM. */
@@ -29,9 +40,6 @@ void wp_router_answer(
 /* reactor_propose.c: commands for leaders elsewhere, and commands from elsewhere */
 int wp_reactor_forward(struct wp_reactor *reactor, uint32_t shard, uint8_t command,
     const ProtobufCMessage *message, struct wp_answer *answer, uint32_t item);
-void wp_forwards_tick(struct wp_reactor *reactor);
-/* The connection to `node` is gone; 0: this reactor ends. */
-void wp_forwards_lost(struct wp_reactor *reactor, uint32_t node);
 void wp_forward_answered(struct wp_reactor *reactor, const ProtobufCMessage *message);
 void wp_propose_take(struct wp_reactor *reactor, struct peer *peer, const ProtobufCMessage *message);
 void wp_propose_reply(struct wp_reactor *reactor, uint32_t peer, uint64_t number, int error);

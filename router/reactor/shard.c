@@ -14,11 +14,12 @@
 #include "base/error.h"
 #include "base/log.h"
 #include "proto/frame.h"
-#include "router/reactor/devices/refusals.h"
 #include "router/reactor/messages/outbox.h"
 #include "router/reactor/policy.h"
+#include "router/reactor/reactor_state.h"
 #include "router/reactor/replicas/clock.h"
 #include "router/reactor/replicas/meta.h"
+#include "router/reactor/replicas/snapshot.h"
 #include "router/state/command.h"
 
 #define GROUP_INFLIGHT 8u
@@ -75,15 +76,14 @@ static int index_receipt(
 static void shard_leading(void *context, bool leading)
 {
     struct shard *shard = context;
-    wp_outbox_leading(shard, leading);
     wp_log(WP_LOG_INFO, "leadership", "shard=%u leading=%d term=%llu", shard->number, leading,
         (unsigned long long)wp_group_term(shard->group));
     if (leading) {
         shard->leading_ms = shard->reactor->mono_ms;
-        shard->handover = (struct wp_handover){0};
-        shard->placed_to = 0;
         shard->reactor->reported_ms = 0; /* the others hear of it with the next tick */
-        wp_shard_limits_tell(shard);     /* before anything is submitted */
+    }
+    WP_SERVICES_CALL(leading, shard, leading);
+    if (leading) {
         wp_map_tell_shard(shard);
         return;
     }
@@ -95,25 +95,26 @@ static void shard_leading(void *context, bool leading)
 static void shard_wake(void *context, uint32_t number, uint64_t tag)
 {
     struct wp_reactor *reactor = ((struct shard *)context)->reactor;
-    pthread_mutex_lock(&reactor->guard);
-    bool first = reactor->completion_count == 0;
-    if (!reactor->hand_over_closed && reactor->completion_count < reactor->completion_capacity) {
-        reactor->completions[reactor->completion_count++] = (struct completion){number, tag};
-    } else if (!reactor->hand_over_closed) {
-        uint32_t capacity = reactor->completion_capacity * 2;
-        struct completion *grown = realloc(reactor->completions, capacity * sizeof(*grown));
+    pthread_mutex_lock(&reactor->core->guard);
+    bool first = reactor->core->completion_count == 0;
+    if (!reactor->core->hand_over_closed &&
+        reactor->core->completion_count < reactor->core->completion_capacity) {
+        reactor->core->completions[reactor->core->completion_count++] = (struct completion){number, tag};
+    } else if (!reactor->core->hand_over_closed) {
+        uint32_t capacity = reactor->core->completion_capacity * 2;
+        struct completion *grown = realloc(reactor->core->completions, capacity * sizeof(*grown));
         if (!grown) {
             /* A completion that is lost would hang its shard for ever. */
             reactor->config.fatal(reactor->config.context, WP_E_NOMEM, "cannot take a completion of the log");
         } else {
-            reactor->completions = grown;
-            reactor->completion_capacity = capacity;
-            reactor->completions[reactor->completion_count++] = (struct completion){number, tag};
+            reactor->core->completions = grown;
+            reactor->core->completion_capacity = capacity;
+            reactor->core->completions[reactor->core->completion_count++] = (struct completion){number, tag};
         }
     }
-    pthread_mutex_unlock(&reactor->guard);
+    pthread_mutex_unlock(&reactor->core->guard);
     if (first) {
-        wp_waker_wake(&reactor->waker); /* without the lock, for which it would wait at once */
+        wp_waker_wake(&reactor->core->waker); /* without the lock, for which it would wait at once */
     }
 }
 
@@ -128,26 +129,6 @@ struct wp_machine_limits wp_shard_limits(const struct wp_reactor *reactor)
     return limits;
 }
 
-void wp_shard_limits_tell(struct shard *shard)
-{
-    const struct wp_reactor *reactor = shard->reactor;
-    const struct wp_machine_limits *limits = &reactor->limits;
-    static const struct waiter waiter = {.kind = WAIT_LIMITS};
-    if (shard->limits_open || !wp_machine_limits_due(shard->machine, reactor->roster->version, limits)) {
-        return;
-    }
-    Wp__CommandLimits command = WP__COMMAND_LIMITS__INIT;
-    command.version = reactor->roster->version;
-    command.mailbox_messages_max = limits->mailbox_messages_max;
-    command.mailbox_bytes_max = limits->mailbox_bytes_max;
-    command.body_bytes_max = limits->body_bytes_max;
-    command.ttl_default_ms = limits->ttl_default_ms;
-    command.ttl_max_ms = limits->ttl_max_ms;
-    command.seen_ids_max = limits->seen_ids_max;
-    command.stat_per_minute_max = limits->stat_per_minute_max;
-    shard->limits_open = wp_shard_command(shard, WP_COMMAND_LIMITS, &command.base, &waiter) == WP_OK;
-}
-
 /* What a shard has and the meta group has not. */
 static int delivery_create(struct shard *shard)
 {
@@ -158,7 +139,9 @@ static int delivery_create(struct shard *shard)
         struct wp_machine_limits limits = wp_shard_limits(reactor);
         error = wp_machine_create(config->store, shard->number, &limits, &shard->machine);
     }
-    error = error ? error : wp_outbox_sends_create(shard);
+    for (int i = 0; i < WP_SERVICE_COUNT && !error; i++) {
+        error = wp_services[i]->open ? wp_services[i]->open(shard) : WP_OK;
+    }
     if (error) {
         return error;
     }
@@ -171,7 +154,7 @@ static int delivery_create(struct shard *shard)
     };
     const struct wp_dispatch_index index = {
         shard->machine, index_next_pending, index_receipt, index_set_aside};
-    return wp_dispatch_create(&dispatch, &index, reactor->cache, &shard->dispatch);
+    return wp_dispatch_create(&dispatch, &index, reactor->core->cache, &shard->dispatch);
 }
 
 int wp_shard_open(struct shard *shard, uint64_t replica, const struct wp_membership *bootstrap)
@@ -212,26 +195,24 @@ static void proposal_free(struct proposal *proposal)
 
 void wp_shard_shut(struct shard *shard)
 {
-    struct proposals *const lists[] = {&shard->sealed, &shard->in_flight};
+    struct proposals *const lists[] = {&shard->log->sealed, &shard->log->in_flight};
     for (int i = 0; i < 2; i++) {
-        for (struct proposal *proposal; lists[i]->stqh_last && (proposal = STAILQ_FIRST(lists[i]));) {
+        for (struct proposal *proposal; (proposal = STAILQ_FIRST(lists[i]));) {
             STAILQ_REMOVE_HEAD(lists[i], next);
             proposal_free(proposal);
         }
     }
-    free(shard->open_waiters.items);
-    shard->open_waiters = (struct waiters){0};
-    wp_buffer_free(&shard->open);
-    wp_buffer_free(&shard->locks);
-    wp_refusals_destroy(&shard->refusals);
-    wp_buffer_free(&shard->told);
-    shard->shares_ms = 0;
-    shard->in_flight_count = 0;
-    shard->expire_open = shard->limits_open = shard->open_hurries = false;
+    free(shard->log->open_waiters.items);
+    shard->log->open_waiters = (struct waiters){0};
+    wp_buffer_free(&shard->log->open);
+    if (shard->number != WP_META_GROUP) {
+        WP_SERVICES_CALL(close, shard);
+    }
+    shard->log->in_flight_count = 0;
+    shard->log->open_hurries = false;
     shard->replica = 0;
     wp_group_destroy(&shard->group);
     wp_dispatch_destroy(&shard->dispatch);
-    wp_outbox_sends_destroy(shard);
     wp_machine_destroy(&shard->machine);
     wp_meta_destroy(&shard->meta);
 }
@@ -240,38 +221,39 @@ void wp_shard_shut(struct shard *shard)
 static int shard_seal(struct shard *shard)
 {
     struct proposal *proposal = calloc(1, sizeof(*proposal));
-    struct wp_bytes *entry = wp_bytes_copy(shard->open.data, shard->open.size);
+    struct wp_bytes *entry = wp_bytes_copy(shard->log->open.data, shard->log->open.size);
     if (!proposal || !entry) {
         free(proposal);
         wp_bytes_release(&entry);
         return WP_E_NOMEM;
     }
     proposal->entry = entry;
-    proposal->waiters = shard->open_waiters;
-    shard->open_waiters = (struct waiters){0};
-    STAILQ_INSERT_TAIL(&shard->sealed, proposal, next);
-    if (shard->open.capacity > OPEN_KEEP_BYTES) {
-        wp_buffer_free(&shard->open);
+    proposal->waiters = shard->log->open_waiters;
+    shard->log->open_waiters = (struct waiters){0};
+    STAILQ_INSERT_TAIL(&shard->log->sealed, proposal, next);
+    if (shard->log->open.capacity > OPEN_KEEP_BYTES) {
+        wp_buffer_free(&shard->log->open);
     }
-    shard->open.size = 0;
-    shard->open_hurries = false;
+    shard->log->open.size = 0;
+    shard->log->open_hurries = false;
     return WP_OK;
 }
 
 struct wp_buffer *wp_shard_entry(struct shard *shard, size_t size)
 {
-    if (shard->open_waiters.count > 0 && shard->open.size + size > ENTRY_TARGET_BYTES && shard_seal(shard)) {
+    if (shard->log->open_waiters.count > 0 && shard->log->open.size + size > ENTRY_TARGET_BYTES &&
+        shard_seal(shard)) {
         return NULL;
     }
-    if (shard->open.size == 0 && wp_entry_head_encode(shard->reactor->leader_ms, &shard->open)) {
+    if (shard->log->open.size == 0 && wp_entry_head_encode(shard->reactor->leader_ms, &shard->log->open)) {
         return NULL;
     }
-    return &shard->open;
+    return &shard->log->open;
 }
 
 int wp_shard_waiter_reserve(struct shard *shard)
 {
-    struct waiters *waiters = &shard->open_waiters;
+    struct waiters *waiters = &shard->log->open_waiters;
     if (waiters->count < waiters->capacity) {
         return WP_OK;
     }
@@ -287,14 +269,41 @@ int wp_shard_waiter_reserve(struct shard *shard)
 
 void wp_shard_wait(struct shard *shard, const struct waiter *waiter)
 {
-    WP_ASSERT(shard->open_waiters.count < shard->open_waiters.capacity);
-    shard->open_hurries = shard->open_hurries || waiter->hurries;
+    WP_ASSERT(shard->log->open_waiters.count < shard->log->open_waiters.capacity);
+    shard->log->open_hurries = shard->log->open_hurries || waiter->hurries;
     if (!waiter->patient) {
-        shard->open_leaves_ms = 0;
-    } else if (shard->open_waiters.count == 0) {
-        shard->open_leaves_ms = shard->reactor->mono_ms + PATIENT_MS;
+        shard->log->open_leaves_ms = 0;
+    } else if (shard->log->open_waiters.count == 0) {
+        shard->log->open_leaves_ms = shard->reactor->mono_ms + PATIENT_MS;
     }
-    shard->open_waiters.items[shard->open_waiters.count++] = *waiter;
+    shard->log->open_waiters.items[shard->log->open_waiters.count++] = *waiter;
+}
+
+int wp_level_check(const struct wp_reactor *reactor, uint32_t number, uint8_t type)
+{
+    uint32_t level = number == WP_META_GROUP ? wp_meta_level(type) : wp_command_find(type)->level;
+    return reactor->roster->version > 0 && level > wp_roster_level(reactor->roster) ? WP_E_FEATURE_LEVEL
+                                                                                    : WP_OK;
+}
+
+/* The feature-level gate, and what must precede the command in the log. A shard's own level suffices, since
+ * this router's roster may be older than the shard's log. */
+static int command_prepare(struct shard *shard, uint8_t type)
+{
+    if (shard->number == WP_META_GROUP) {
+        return wp_level_check(shard->reactor, WP_META_GROUP, type);
+    }
+    const struct wp_command_kind *kind = wp_command_find(type);
+    int error = WP_OK;
+    if (kind->level > wp_machine_level(shard->machine)) {
+        error = shard->reactor->roster->version == 0 ? WP_E_UNAVAILABLE
+                                                     : wp_level_check(shard->reactor, shard->number, type);
+        error = error || type == WP_COMMAND_LEVEL ? error : wp_shard_level_propose(shard, NULL);
+    }
+    if (!error && kind->flags & WP_CMD_AFTER_CURSORS) {
+        wp_shard_cursors(shard);
+    }
+    return error;
 }
 
 int wp_shard_command(
@@ -304,20 +313,45 @@ int wp_shard_command(
     if (size > WP_ENTRY_SIZE_MAX - WP_ENTRY_HEAD_SIZE) {
         return WP_E_TOO_LARGE; /* the group would refuse the whole entry, which nobody could answer */
     }
-    if (shard->number != WP_META_GROUP && wp_command_find(type)->flags & WP_CMD_AFTER_CURSORS) {
-        wp_shard_cursors(shard);
+    int error = command_prepare(shard, type);
+    if (error) {
+        return error;
     }
     struct wp_buffer *entry = wp_shard_entry(shard, size);
     if (!entry || wp_shard_waiter_reserve(shard) || wp_schema_append(entry, type, message)) {
         return WP_E_NOMEM;
     }
-    wp_shard_wait(shard, waiter);
+    wp_shard_wait(shard, waiter ? waiter : &(struct waiter){0});
+    return WP_OK;
+}
+
+int wp_shard_level_propose(struct shard *shard, const struct waiter *waiter)
+{
+    Wp__CommandLevel command = WP__COMMAND_LEVEL__INIT;
+    command.level = wp_roster_level(shard->reactor->roster);
+    return wp_shard_command(shard, WP_COMMAND_LEVEL, &command.base, waiter);
+}
+
+bool wp_shard_backlogged(const struct shard *shard, uint32_t count)
+{
+    for (const struct proposal *at = STAILQ_FIRST(&shard->log->sealed); at && count > 0;
+         at = STAILQ_NEXT(at, next)) {
+        count--;
+    }
+    return count == 0;
+}
+
+int wp_shard_serves(const struct shard *shard)
+{
+    if (!shard || shard->reactor->stopping || !wp_group_leading(shard->group)) {
+        return WP_E_NOT_LEADER;
+    }
     return WP_OK;
 }
 
 void wp_shard_cursors(struct shard *shard)
 {
-    static const struct waiter nobody = {.kind = WAIT_NONE};
+    static const struct waiter nobody;
     bool added = true;
     while (added) {
         struct wp_buffer *entry = wp_shard_entry(shard, 64u * 1024);
@@ -335,7 +369,8 @@ void wp_shard_cursors(struct shard *shard)
 static bool open_leaves(const struct shard *shard)
 {
     const struct wp_reactor *reactor = shard->reactor;
-    return shard->open_waiters.count > 0 && (reactor->stopping || reactor->mono_ms >= shard->open_leaves_ms);
+    return shard->log->open_waiters.count > 0 &&
+           (reactor->stopping || reactor->mono_ms >= shard->log->open_leaves_ms);
 }
 
 static bool cursors_due(const struct shard *shard)
@@ -353,26 +388,26 @@ static bool cursors_due(const struct shard *shard)
 bool wp_shard_gathers(const struct shard *shard)
 {
     const struct wp_reactor *reactor = shard->reactor;
-    return shard->open.size < WP_PACE_BYTES && !shard->open_hurries && !reactor->stopping &&
-           (shard->in_flight_count >= GATHER_IN_FLIGHT || wp_pace_holds(reactor->pace));
+    return shard->log->open.size < WP_PACE_BYTES && !shard->log->open_hurries && !reactor->stopping &&
+           (shard->log->in_flight_count >= GATHER_IN_FLIGHT || wp_pace_holds(reactor->core->pace));
 }
 
 /* The next entry to propose, closing the open one when there is none; NULL when nothing waits. */
 static struct proposal *shard_next(struct shard *shard)
 {
-    if (STAILQ_EMPTY(&shard->sealed)) {
+    if (STAILQ_EMPTY(&shard->log->sealed)) {
         if (cursors_due(shard)) {
             wp_shard_cursors(shard);
         }
         if (shard->machine && wp_outbox_advances_due(shard, open_leaves(shard))) {
             wp_outbox_advances_take(shard);
         }
-        if (STAILQ_EMPTY(&shard->sealed) &&
+        if (STAILQ_EMPTY(&shard->log->sealed) &&
             (!open_leaves(shard) || wp_shard_gathers(shard) || shard_seal(shard))) {
             return NULL;
         }
     }
-    return STAILQ_FIRST(&shard->sealed);
+    return STAILQ_FIRST(&shard->log->sealed);
 }
 
 static void entry_set_time(struct wp_bytes *entry, uint64_t time_ms)
@@ -386,10 +421,10 @@ void wp_shard_propose(struct shard *shard)
     struct wp_reactor *reactor = shard->reactor;
     struct proposal *proposal;
     while (!reactor->failed && wp_group_can_propose(shard->group) && (proposal = shard_next(shard))) {
-        STAILQ_REMOVE_HEAD(&shard->sealed, next);
-        STAILQ_INSERT_TAIL(&shard->in_flight, proposal, next);
-        shard->in_flight_count++;
-        wp_pace_left(reactor->pace);
+        STAILQ_REMOVE_HEAD(&shard->log->sealed, next);
+        STAILQ_INSERT_TAIL(&shard->log->in_flight, proposal, next);
+        shard->log->in_flight_count++;
+        wp_pace_left(reactor->core->pace);
         entry_set_time(proposal->entry, wp_reactor_time(reactor));
         struct wp_bytes *entry = proposal->entry;
         proposal->entry = NULL;
@@ -397,9 +432,9 @@ void wp_shard_propose(struct shard *shard)
         int error = wp_group_propose(shard->group, reactor->mono_ms, &entry, &index);
         if (error == WP_E_FULL || error == WP_E_NOT_LEADER) {
             proposal->entry = entry;
-            STAILQ_REMOVE(&shard->in_flight, proposal, proposal, next);
-            STAILQ_INSERT_HEAD(&shard->sealed, proposal, next);
-            shard->in_flight_count--;
+            STAILQ_REMOVE(&shard->log->in_flight, proposal, proposal, next);
+            STAILQ_INSERT_HEAD(&shard->log->sealed, proposal, next);
+            shard->log->in_flight_count--;
             return;
         }
         if (error) {
@@ -411,35 +446,69 @@ void wp_shard_propose(struct shard *shard)
 
 bool wp_shard_idle(const struct shard *shard)
 {
-    return shard->open_waiters.count == 0 && STAILQ_EMPTY(&shard->sealed) &&
-           STAILQ_EMPTY(&shard->in_flight) &&
+    return shard->log->open_waiters.count == 0 && STAILQ_EMPTY(&shard->log->sealed) &&
+           STAILQ_EMPTY(&shard->log->in_flight) &&
            (!shard->dispatch || wp_dispatch_cursors_due_ms(shard->dispatch) == UINT64_MAX);
+}
+
+struct waiters wp_shard_committed(struct shard *shard)
+{
+    struct proposal *proposal = STAILQ_FIRST(&shard->log->in_flight);
+    struct waiters waiters = {0};
+    if (proposal) {
+        STAILQ_REMOVE_HEAD(&shard->log->in_flight, next);
+        shard->log->in_flight_count--;
+        waiters = proposal->waiters;
+        proposal->waiters.items = NULL;
+        proposal_free(proposal);
+    }
+    return waiters;
+}
+
+void wp_answer_relay(struct shard *shard, const struct waiter *waiter, const struct wp_result *result)
+{
+    struct wp_answer *answer = waiter->context;
+    (void)shard;
+    answer->answered(answer, (uint32_t)waiter->number, result->error);
 }
 
 static void waiters_refuse(struct shard *shard, const struct waiters *waiters, int error, int answer_error)
 {
     for (uint32_t i = 0; i < waiters->count; i++) {
         const struct waiter *waiter = &waiters->items[i];
-        wp_waiter_refuse(shard, waiter, waiter->kind == WAIT_ANSWER ? answer_error : error);
+        if (waiter->answer) {
+            waiter->answer(shard, waiter,
+                &(struct wp_result){.error = waiter->answer == wp_answer_relay ? answer_error : error});
+        }
     }
 }
 
 void wp_shard_refuse_all(struct shard *shard, int error)
 {
-    struct proposals *const lists[] = {&shard->in_flight, &shard->sealed};
+    struct proposals *const lists[] = {&shard->log->in_flight, &shard->log->sealed};
     for (int i = 0; i < 2; i++) {
         /* What gateways sent is known again by its ids and numbers. A command of the operator is not: what is
          * in flight may still be committed, and must not be given again by itself. */
-        int answer_error = lists[i] == &shard->in_flight ? WP_E_TIMEOUT : error;
+        int answer_error = lists[i] == &shard->log->in_flight ? WP_E_TIMEOUT : error;
         for (struct proposal *proposal; (proposal = STAILQ_FIRST(lists[i]));) {
             STAILQ_REMOVE_HEAD(lists[i], next);
             waiters_refuse(shard, &proposal->waiters, error, answer_error);
             proposal_free(proposal);
         }
     }
-    shard->in_flight_count = 0;
-    waiters_refuse(shard, &shard->open_waiters, error, error);
-    shard->open_waiters.count = 0;
-    shard->open.size = 0;
-    shard->open_hurries = false;
+    shard->log->in_flight_count = 0;
+    waiters_refuse(shard, &shard->log->open_waiters, error, error);
+    shard->log->open_waiters.count = 0;
+    shard->log->open.size = 0;
+    shard->log->open_hurries = false;
+}
+
+void wp_shard_evict(struct shard *shard)
+{
+    wp_shard_refuse_all(shard, WP_E_NOT_LEADER);
+    if (shard->dispatch) {
+        wp_dispatch_kick_all(shard->dispatch, WP_E_NOT_LEADER);
+        while (wp_shard_pump(shard)) {
+        }
+    }
 }

@@ -252,7 +252,7 @@ static struct wp_reactor *reactor_next(uint32_t *at)
 /* Counters of what may grow, against what was configured. */
 static void bounds_look(const struct wp_reactor *reactor)
 {
-    uint64_t cached = wp_body_cache_bytes(reactor->cache);
+    uint64_t cached = wp_body_cache_bytes(reactor->core->cache);
     if (cached > reactor->config.body_cache_bytes) {
         sim_breach(
             "I10", "the body cache of %s holds %llu bytes", reactor->config.node, (unsigned long long)cached);

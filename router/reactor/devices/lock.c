@@ -4,7 +4,7 @@
  * is gone, or when no gateway can hold a lease any more that is older than the lock (docs/cluster.md,
  * "Leases"). Soft state: a new leader knows nothing and waits for the leases. */
 #include "base/error.h"
-#include "router/reactor/reactor_state.h"
+#include "router/reactor/devices/devices.h"
 #include "router/reactor/replicas/clock.h"
 
 #define LEASE_OVER_MS 6000u /* 5 s from the request for it, and its way */
@@ -18,14 +18,19 @@ struct lock_wait {
     bool confirmed;
 };
 
+static struct wp_buffer *locks_buffer(const struct shard *shard)
+{
+    return shard->services[WP_SERVICE_locks];
+}
+
 static uint32_t locks_count(const struct shard *shard)
 {
-    return (uint32_t)(shard->locks.size / sizeof(struct lock_wait));
+    return (uint32_t)(locks_buffer(shard)->size / sizeof(struct lock_wait));
 }
 
 static struct lock_wait *locks_of(const struct shard *shard)
 {
-    return (struct lock_wait *)(void *)shard->locks.data;
+    return (struct lock_wait *)(void *)locks_buffer(shard)->data;
 }
 
 /* Those whose leases are over need no entry. */
@@ -36,7 +41,7 @@ static void locks_tidy(struct shard *shard)
            shard->reactor->mono_ms >= locks_of(shard)[over].since_ms + LEASE_OVER_MS) {
         over++;
     }
-    wp_buffer_consume(&shard->locks, over * sizeof(struct lock_wait));
+    wp_buffer_consume(locks_buffer(shard), over * sizeof(struct lock_wait));
 }
 
 /* Whether a gateway may still have a lease without a session that we know: a link was lost, a session ended
@@ -47,16 +52,18 @@ static bool leases_unsure(const struct shard *shard)
     return now_ms < shard->leading_ms + LEASE_OVER_MS || now_ms < shard->reactor->unsure_ms + LEASE_OVER_MS;
 }
 
-void wp_lock_applied(struct shard *shard, uint64_t mailbox, uint32_t device)
+static void locks_event(struct shard *shard, const struct wp_event *event)
 {
-    if (!wp_group_leading(shard->group)) {
+    uint64_t mailbox = event->mailbox;
+    uint32_t device = event->device;
+    if (event->type != WP_EVENT_DEVICE_LOCKED || !wp_group_leading(shard->group)) {
         return;
     }
     struct lock_wait wait = {.mailbox = mailbox, .device = device, .since_ms = shard->reactor->mono_ms};
     bool attached = wp_dispatch_device_session(shard->dispatch, mailbox, device, &wait.link, &wait.session);
     wait.confirmed = !attached && !leases_unsure(shard);
     locks_tidy(shard);
-    if (wp_buffer_append(&shard->locks, &wait, sizeof(wait))) {
+    if (wp_buffer_append(locks_buffer(shard), &wait, sizeof(wait))) {
         shard->reactor->unsure_ms = shard->reactor->mono_ms; /* said later, never too early */
     }
     wp_dispatch_kick(shard->dispatch, mailbox, device, WP_E_LOCKED);
@@ -65,7 +72,7 @@ void wp_lock_applied(struct shard *shard, uint64_t mailbox, uint32_t device)
 void wp_lock_heard(
     struct shard *shard, const Wp__Attach *attach, const struct wp_device_view *view, int heard)
 {
-    static const struct waiter nobody = {.kind = WAIT_NONE, .patient = true};
+    static const struct waiter nobody = {.patient = true};
     Wp__CommandDeviceConfirm command = WP__COMMAND_DEVICE_CONFIRM__INIT;
     if (!heard || heard != view->barred || view->confirmed) {
         return;
@@ -99,3 +106,11 @@ bool wp_reactor_lock_in_effect(
     }
     return confirmed || wp_reactor_time(reactor) >= locked_ms + LEASE_OVER_MS;
 }
+
+static void locks_close(struct shard *shard)
+{
+    wp_buffer_free(locks_buffer(shard));
+}
+
+const struct wp_reactor_service wp_locks_service = {
+    .shard_bytes = sizeof(struct wp_buffer), .event = locks_event, .close = locks_close};

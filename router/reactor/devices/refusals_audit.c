@@ -4,12 +4,12 @@
 #include <string.h>
 
 #include "proto/frame.h"
+#include "router/reactor/devices/devices.h"
 #include "router/reactor/devices/refusals.h"
-#include "router/reactor/reactor_state.h"
 
 static int refusal_record(struct shard *shard, struct wp_refusal *refusal)
 {
-    static const struct waiter nobody = {.kind = WAIT_NONE, .patient = true};
+    static const struct waiter nobody = {.patient = true};
     char object[2 * WP_NAME_SIZE_MAX + 2], outcome[64], action[16];
     snprintf(object, sizeof object, "%s%s%s", refusal->user[0] ? refusal->user : "(others)",
         refusal->device[0] ? "/" : "", refusal->device);
@@ -24,29 +24,38 @@ static int refusal_record(struct shard *shard, struct wp_refusal *refusal)
     return wp_shard_command(shard, WP_COMMAND_AUDIT, &command.base, &nobody);
 }
 
-void wp_refusals_tick(struct shard *shard)
+static void refusals_close(struct shard *shard)
 {
+    struct wp_refusals *refusals = shard->services[WP_SERVICE_refusals];
+    wp_refusals_destroy(&refusals);
+    shard->services[WP_SERVICE_refusals] = NULL;
+}
+
+static void wp_refusals_tick(struct shard *shard)
+{
+    struct wp_refusals *refusals = shard->services[WP_SERVICE_refusals];
     struct wp_refusal refusal;
-    if (!shard->refusals) {
+    if (refusals && !wp_group_leading(shard->group)) {
+        refusals_close(shard); /* the next leader begins anew */
         return;
     }
-    if (!wp_group_leading(shard->group)) {
-        wp_refusals_destroy(&shard->refusals); /* the next leader begins anew */
-        return;
-    }
-    while (wp_refusals_next(shard->refusals, shard->reactor->mono_ms, &refusal)) {
+    while (refusals && wp_refusals_next(refusals, shard->reactor->mono_ms, &refusal)) {
         if (refusal_record(shard, &refusal)) {
             return; /* out of memory: this one is lost */
         }
     }
 }
 
+const struct wp_reactor_service wp_refusals_service = {
+    .shard_tick = wp_refusals_tick, .close = refusals_close};
+
 void wp_refusal_note(struct shard *shard, const struct peer *peer, const Wp__Attach *attach,
     const char *action, const char *outcome, bool proved)
 {
     struct wp_refusal refusal = {.action = action, .outcome = outcome, .proved = proved};
-    shard->refusals = shard->refusals ? shard->refusals : wp_refusals_create();
-    if (!shard->refusals) {
+    void **refusals = &shard->services[WP_SERVICE_refusals];
+    *refusals = *refusals ? *refusals : wp_refusals_create();
+    if (!*refusals) {
         return; /* the gateway's log has it, and the metrics */
     }
     snprintf(refusal.gateway, sizeof refusal.gateway, "%s", wp_link_node(peer->link));
@@ -55,6 +64,6 @@ void wp_refusal_note(struct shard *shard, const struct peer *peer, const Wp__Att
         snprintf(refusal.device, sizeof refusal.device, "%s",
             wp_address_valid(attach->device) ? attach->device : "");
     }
-    wp_refusals_note(shard->refusals, shard->reactor->mono_ms, &refusal);
+    wp_refusals_note(*refusals, shard->reactor->mono_ms, &refusal);
     wp_refusals_tick(shard); /* a first one does not wait */
 }

@@ -31,6 +31,13 @@ struct share_ask {
     uint64_t until_ms;
 };
 
+LIST_HEAD(share_asks, share_ask);
+
+static struct share_asks *asks_of(const struct wp_reactor *reactor)
+{
+    return reactor->services[WP_SERVICE_shares];
+}
+
 static void ask_free(struct share_ask *ask)
 {
     LIST_REMOVE(ask, next);
@@ -41,7 +48,7 @@ static void ask_free(struct share_ask *ask)
 static struct share_ask *ask_find(const struct wp_reactor *reactor, const uint8_t id[WP_SHARE_ID_SIZE])
 {
     struct share_ask *ask;
-    LIST_FOREACH(ask, &reactor->share_asks, next)
+    LIST_FOREACH(ask, asks_of(reactor), next)
     {
         if (memcmp(ask->id, id, sizeof ask->id) == 0) {
             return ask;
@@ -164,7 +171,7 @@ static void proof_hash(const struct shard *shard, const struct asker *asker, con
 static bool asked_already(const struct wp_reactor *reactor, const struct wp_share_owner *owner)
 {
     const struct share_ask *ask;
-    LIST_FOREACH(ask, &reactor->share_asks, next)
+    LIST_FOREACH(ask, asks_of(reactor), next)
     {
         if (ask->owner.shard == owner->shard && ask->owner.mailbox == owner->mailbox &&
             ask->owner.device == owner->device) {
@@ -213,7 +220,7 @@ int wp_share_asked(
         wp_share_id(job.share, job.id);
     }
     memcpy(ask->id, job.id, sizeof ask->id);
-    LIST_INSERT_HEAD(&reactor->share_asks, ask, next);
+    LIST_INSERT_HEAD(asks_of(reactor), ask, next);
     int error = wp_vault_begin(&job);
     if (error) {
         ask_free(ask);
@@ -230,9 +237,9 @@ void wp_share_kept(struct wp_reactor *reactor, const uint8_t id[WP_SHARE_ID_SIZE
     }
 }
 
-void wp_shares_tick(struct wp_reactor *reactor)
+static void wp_shares_tick(struct wp_reactor *reactor)
 {
-    struct share_ask *ask = LIST_FIRST(&reactor->share_asks);
+    struct share_ask *ask = LIST_FIRST(asks_of(reactor));
     while (ask) {
         struct share_ask *next = LIST_NEXT(ask, next);
         if (reactor->mono_ms >= ask->until_ms) {
@@ -242,9 +249,12 @@ void wp_shares_tick(struct wp_reactor *reactor)
     }
 }
 
-void wp_shares_end(struct wp_reactor *reactor)
+static void wp_shares_end(struct wp_reactor *reactor)
 {
-    while (!LIST_EMPTY(&reactor->share_asks)) {
-        ask_free(LIST_FIRST(&reactor->share_asks));
+    while (!LIST_EMPTY(asks_of(reactor))) {
+        ask_free(LIST_FIRST(asks_of(reactor)));
     }
 }
+
+const struct wp_reactor_service wp_shares_service = {
+    .reactor_bytes = sizeof(struct share_asks), .tick = wp_shares_tick, .destroy = wp_shares_end};

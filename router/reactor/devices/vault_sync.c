@@ -24,6 +24,35 @@
 #define JOBS_MAX_FETCHING 256u
 #define ROWS_AT_ONCE 64u
 
+/* What a replica said of a device's share: that a wipe left nothing of it; or, when it was asked by a router
+ * that the shard left, that it keeps it. */
+struct told {
+    uint64_t mailbox;
+    uint32_t device;
+    uint32_t node;
+    uint8_t id[WP_SHARE_ID_SIZE]; /* of the share that it keeps; zeros: of a wipe */
+};
+
+struct vault_sync {
+    struct wp_buffer told; /* struct told */
+    bool shares_open;      /* this and the rest: when the vault was last compared, and with what */
+    uint64_t shares_version;
+    uint64_t shares_ms; /* 0 = not yet */
+    uint32_t shares_lacking;
+    uint32_t shares_from; /* the first of them to be asked for next */
+};
+
+static struct vault_sync *sync_of(const struct shard *shard)
+{
+    return shard->services[WP_SERVICE_vault];
+}
+
+/* The number of jobs that are waiting for the disk. */
+static uint32_t *jobs_of(const struct wp_reactor *reactor)
+{
+    return reactor->services[WP_SERVICE_vault];
+}
+
 /* --- the disk ----------------------------------------------------------------------------------------------
  */
 
@@ -64,7 +93,7 @@ static void job_after(uv_work_t *work, int status)
         job->done(job);
         wp_reactor_settle(job->reactor);
     }
-    job->reactor->vault_jobs--;
+    (*jobs_of(job->reactor))--;
     job_free(job);
 }
 
@@ -80,7 +109,7 @@ int wp_vault_begin(const struct vault_job *job)
         job_free(begun);
         return WP_E_UNAVAILABLE;
     }
-    job->reactor->vault_jobs++;
+    (*jobs_of(job->reactor))++;
     return WP_OK;
 }
 
@@ -186,7 +215,7 @@ static void share_came(struct shard *shard, const Wp__VaultReply *reply)
     struct wp_share_view view;
     memcpy(job.share, reply->share.data, sizeof job.share);
     wp_share_id(job.share, job.id);
-    if (shard->reactor->vault_jobs < JOBS_MAX_FETCHING &&
+    if (*jobs_of(shard->reactor) < JOBS_MAX_FETCHING &&
         wp_machine_share_find(shard->machine, reply->mailbox, reply->device, &view) == WP_OK && view.id &&
         !view.wiped_ms && memcmp(view.id, job.id, sizeof job.id) == 0) {
         job.owner = owner_of(shard, reply->mailbox, reply->device);
@@ -197,8 +226,8 @@ static void share_came(struct shard *shard, const Wp__VaultReply *reply)
 
 static bool told_by(const struct shard *shard, const struct told *wanted)
 {
-    const struct told *told = (const struct told *)(const void *)shard->told.data;
-    for (size_t i = 0; i < shard->told.size / sizeof *told; i++) {
+    const struct told *told = (const struct told *)(const void *)sync_of(shard)->told.data;
+    for (size_t i = 0; i < sync_of(shard)->told.size / sizeof *told; i++) {
         if (told[i].mailbox == wanted->mailbox && told[i].device == wanted->device &&
             told[i].node == wanted->node && memcmp(told[i].id, wanted->id, sizeof told[i].id) == 0) {
             return true;
@@ -210,7 +239,7 @@ static bool told_by(const struct shard *shard, const struct told *wanted)
 static void told_add(struct shard *shard, const struct told *told)
 {
     if (!told_by(shard, told)) {
-        (void)wp_buffer_append(&shard->told, told, sizeof *told); /* or it is asked again */
+        (void)wp_buffer_append(&sync_of(shard)->told, told, sizeof *told); /* or it is asked again */
     }
 }
 
@@ -309,7 +338,7 @@ static void view_compare(void *context, const struct wp_share_view *view)
     }
     compare->open = true;
     uint32_t place = compare->lacking++;
-    if (place >= shard->shares_from && place < shard->shares_from + FETCH_MAX) {
+    if (place >= sync_of(shard)->shares_from && place < sync_of(shard)->shares_from + FETCH_MAX) {
         Wp__Vault vault = WP__VAULT__INIT;
         vault.shard = shard->number;
         vault.mailbox = view->mailbox;
@@ -332,16 +361,16 @@ static void shard_compare(struct shard *shard)
         }
     }
     wp_machine_shares_each(shard->machine, view_compare, &compare);
-    if (compare.lacking >= shard->shares_lacking) { /* nobody may have those that were asked for */
-        shard->shares_from += FETCH_MAX;
+    if (compare.lacking >= sync_of(shard)->shares_lacking) { /* nobody may have those that were asked for */
+        sync_of(shard)->shares_from += FETCH_MAX;
     }
-    if (shard->shares_from >= compare.lacking) {
-        shard->shares_from = 0;
+    if (sync_of(shard)->shares_from >= compare.lacking) {
+        sync_of(shard)->shares_from = 0;
     }
-    shard->shares_open = compare.open;
-    shard->shares_lacking = compare.lacking;
-    shard->shares_version = wp_machine_shares_version(shard->machine);
-    shard->shares_ms = shard->reactor->mono_ms;
+    sync_of(shard)->shares_open = compare.open;
+    sync_of(shard)->shares_lacking = compare.lacking;
+    sync_of(shard)->shares_version = wp_machine_shares_version(shard->machine);
+    sync_of(shard)->shares_ms = shard->reactor->mono_ms;
 }
 
 /* Gives a share to the replicas of the shard that left. */
@@ -375,10 +404,10 @@ static void shard_clear(struct shard *shard)
         (void)wp_vault_begin(&job);
     }
     if (count == 0) {
-        wp_buffer_free(&shard->told);
+        wp_buffer_free(&sync_of(shard)->told);
     }
-    shard->shares_open = count > 0;
-    shard->shares_ms = shard->reactor->mono_ms;
+    sync_of(shard)->shares_open = count > 0;
+    sync_of(shard)->shares_ms = shard->reactor->mono_ms;
 }
 
 uint32_t wp_vault_lacking(const struct shard *shard)
@@ -386,8 +415,9 @@ uint32_t wp_vault_lacking(const struct shard *shard)
     if (!shard->reactor->config.vault || !shard->machine) {
         return WP_SHARES_NO_WORD;
     }
-    return shard->shares_ms && shard->shares_version == wp_machine_shares_version(shard->machine)
-               ? WP_SHARES_ALL + shard->shares_lacking
+    return sync_of(shard)->shares_ms &&
+                   sync_of(shard)->shares_version == wp_machine_shares_version(shard->machine)
+               ? WP_SHARES_ALL + sync_of(shard)->shares_lacking
                : WP_SHARES_UNKNOWN;
 }
 
@@ -398,7 +428,8 @@ void wp_vaults_compare(struct wp_reactor *reactor)
     }
     for (uint32_t i = 0; i < reactor->shard_count; i++) {
         struct shard *shard = &reactor->shards[i];
-        bool due = shard->shares_open || reactor->mono_ms >= shard->shares_ms + COMPARE_ALL_MS;
+        bool due =
+            sync_of(shard)->shares_open || reactor->mono_ms >= sync_of(shard)->shares_ms + COMPARE_ALL_MS;
         if (shard->group && (due || wp_vault_lacking(shard) == WP_SHARES_UNKNOWN)) {
             shard_compare(shard);
         } else if (due && shard_left(shard)) {
@@ -406,6 +437,15 @@ void wp_vaults_compare(struct wp_reactor *reactor)
         }
     }
 }
+
+static void vault_close(struct shard *shard)
+{
+    wp_buffer_free(&sync_of(shard)->told);
+    sync_of(shard)->shares_ms = 0;
+}
+
+const struct wp_reactor_service wp_vault_service = {
+    .reactor_bytes = sizeof(uint32_t), .shard_bytes = sizeof(struct vault_sync), .close = vault_close};
 
 /* --- for the operator --------------------------------------------------------------------------------------
  */

@@ -14,9 +14,6 @@ int wp_share_asked(struct shard *shard, const struct asker *asker, const Wp__Sha
     const struct ask_wait *wait);
 /* The replica on `node` keeps a new share. */
 void wp_share_kept(struct wp_reactor *reactor, const uint8_t id[WP_SHARE_ID_SIZE], uint32_t node);
-void wp_shares_tick(struct wp_reactor *reactor);
-/* Forgets all questions. */
-void wp_shares_end(struct wp_reactor *reactor);
 
 /* --- reactor_vault.c ------------------------------------------------------------------------------------ */
 

@@ -15,6 +15,7 @@
 #include "proto/frame.h"
 #include "router/reactor/devices/vault_sync.h"
 #include "router/reactor/policy.h"
+#include "router/reactor/reactor_state.h"
 
 #define ASKS_MAX 4096u /* of one reactor, waiting for the log */
 
@@ -46,14 +47,15 @@ int wp_ask_pack(const ProtobufCMessage *message, struct wp_buffer *out)
 /* --- answers that wait for the log -------------------------------------------------------------------------
  */
 
-void wp_ask_answered(struct shard *shard, struct ask_wait *wait, const struct wp_result *result)
+static void ask_answer(struct shard *shard, const struct waiter *waiter, const struct wp_result *result)
 {
+    struct ask_wait *wait = waiter->context;
     struct wp_reactor *reactor = shard->reactor;
     struct wp_buffer *out = &reactor->scratch;
     out->size = 0;
     int error = result->error ? result->error : wait->answer(shard, wait, result, out);
     wp_ask_reply(reactor, wait->peer, wait->ticket, error, out);
-    reactor->ask_count--;
+    reactor->core->ask_count--;
     sodium_memzero(wait, sizeof(*wait)); /* it may have had a share */
     free(wait);
 }
@@ -63,18 +65,18 @@ int wp_ask_propose(
     struct shard *shard, uint8_t type, const ProtobufCMessage *command, const struct ask_wait *wait)
 {
     struct wp_reactor *reactor = shard->reactor;
-    struct ask_wait *kept = reactor->ask_count < ASKS_MAX ? malloc(sizeof(*kept)) : NULL;
+    struct ask_wait *kept = reactor->core->ask_count < ASKS_MAX ? malloc(sizeof(*kept)) : NULL;
     if (!kept) {
         return WP_E_UNAVAILABLE;
     }
     *kept = *wait;
-    const struct waiter waiter = {.kind = WAIT_ASK, .ask = kept};
+    const struct waiter waiter = {.answer = ask_answer, .context = kept};
     int error = wp_shard_command(shard, type, command, &waiter);
     if (error) {
         free(kept);
-        return error == WP_E_TOO_LARGE ? error : WP_E_UNAVAILABLE;
+        return error == WP_E_NOMEM ? WP_E_UNAVAILABLE : error;
     }
-    reactor->ask_count++;
+    reactor->core->ask_count++;
     return WP_OK;
 }
 

@@ -4,7 +4,7 @@
 #define WP_ROUTER_REACTOR_ASK_H
 
 #include "proto/dispatch_wire.h"
-#include "router/reactor/reactor_state.h"
+#include "router/reactor/peer.h"
 
 /* A question whose answer waits for the log. */
 struct ask_wait {
@@ -27,8 +27,6 @@ struct asker {
 
 /* Frame ASK. */
 void wp_frame_ask(struct wp_reactor *reactor, struct peer *peer, const ProtobufCMessage *message);
-/* The command of a question was applied, or refused with result->error. Frees `wait`. */
-void wp_ask_answered(struct shard *shard, struct ask_wait *wait, const struct wp_result *result);
 /* For methods of other files. `answer` is not looked at after an error. */
 void wp_ask_reply(
     struct wp_reactor *reactor, uint32_t peer, uint64_t ticket, int error, const struct wp_buffer *answer);

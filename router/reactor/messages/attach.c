@@ -9,8 +9,19 @@
 #include "base/error.h"
 #include "proto/crypto/certificate.h"
 #include "proto/frame.h"
+#include "router/reactor/devices/devices.h"
 #include "router/reactor/reactor_state.h"
 #include "router/reactor/replicas/clock.h"
+
+struct attach_wait {
+    struct wp_map_node node; /* in attaches, by (peer, session) */
+    uint32_t peer;
+    uint64_t session;
+    uint64_t stamp_ms;
+    uint32_t window;
+    bool cancelled; /* the device was gone before its attach was applied */
+    char device_name[WP_NAME_SIZE_MAX + 1];
+};
 
 /* What was proved, as the command that it becomes. */
 struct proof {
@@ -36,7 +47,8 @@ static void refusal_count(int error)
     }
 }
 
-void wp_attach_refuse(
+/* Tells why not, and the time. */
+static void wp_attach_refuse(
     struct wp_reactor *reactor, uint32_t peer, uint64_t session, int error, uint64_t retry_ms)
 {
     Wp__AttachReply reply = WP__ATTACH_REPLY__INIT;
@@ -291,11 +303,77 @@ static int attach_resume(struct shard *shard, struct peer *peer, const Wp__Attac
     return WP_OK;
 }
 
+static void attach_wait_free(struct wp_reactor *reactor, struct attach_wait *wait)
+{
+    wp_map_remove(&reactor->core->attaches, &wait->node);
+    free(wait);
+}
+
+static int attach_enter(struct shard *shard, const struct attach_wait *wait, const struct wp_result *result)
+{
+    if (wait->cancelled || !wp_peer_find(shard->reactor, wait->peer)) {
+        /* The new epoch stands although its connection is gone; the old connection must end all the same. */
+        wp_dispatch_kick(shard->dispatch, result->attach.mailbox, result->attach.device, WP_E_STALE_EPOCH);
+        return WP_E_CLOSED;
+    }
+    const struct wp_dispatch_attach attach = {
+        .link = wait->peer,
+        .session = wait->session,
+        .mailbox = result->attach.mailbox,
+        .device = result->attach.device,
+        .device_name = wait->device_name,
+        .epoch = result->attach.epoch,
+        .stamp_ms = wait->stamp_ms,
+        .window = wait->window,
+        .subscribed = result->attach.inbox_subscribed,
+        .receipts = result->attach.receipts_subscribed,
+    };
+    return wp_dispatch_attached(shard->dispatch, &attach) ? WP_E_UNAVAILABLE : WP_OK;
+}
+
+static void attach_answer(struct shard *shard, const struct waiter *waiter, const struct wp_result *result)
+{
+    struct attach_wait *wait = waiter->context;
+    int error = result->error ? result->error : attach_enter(shard, wait, result);
+    Wp__AttachReply reply = WP__ATTACH_REPLY__INIT;
+    reply.session = waiter->number;
+    reply.time_ms = shard->reactor->leader_ms;
+    reply.epoch = result->attach.epoch;
+    reply.session_present = result->attach.session_present;
+    reply.inbox_subscribed = result->attach.inbox_subscribed;
+    reply.receipts_subscribed = result->attach.receipts_subscribed;
+    reply.stamp_ms = wait->stamp_ms;
+    struct wp_slice rules =
+        wp_machine_rules(shard->machine, wp_machine_mailbox_user(shard->machine, result->attach.mailbox));
+    reply.rules = (ProtobufCBinaryData){rules.size, (uint8_t *)(uintptr_t)rules.data};
+    if (!result->error && result->attach.set_aside > 0) {
+        wp_metric_add(WP_M_SET_ASIDE, result->attach.set_aside);
+    }
+    attach_wait_free(shard->reactor, wait);
+    if (!error) {
+        wp_peer_reply(shard->reactor, waiter->peer, WP_FRAME_ATTACH_REPLY, &reply.base, 0);
+    } else if (error != WP_E_CLOSED) {
+        wp_attach_refuse(shard->reactor, waiter->peer, waiter->number, error, 0);
+    }
+}
+
+void wp_attach_cancel(struct wp_reactor *reactor, uint32_t peer, uint64_t session)
+{
+    struct wp_map_node *node = wp_map_find(&reactor->core->attaches, wp_map_hash(peer, session, 4));
+    for (; node; node = wp_map_find_next(node)) {
+        struct attach_wait *wait = WP_MAP_OBJECT(node, struct attach_wait, node);
+        if (wait->peer == peer && wait->session == session) {
+            wait->cancelled = true;
+            return;
+        }
+    }
+}
+
 static int attach_propose(
     struct shard *shard, struct peer *peer, const Wp__Attach *attach, const struct proof *proof)
 {
     struct wp_reactor *reactor = shard->reactor;
-    struct attach_wait *wait = reactor->attaches.count < ATTACHES_MAX ? calloc(1, sizeof(*wait)) : NULL;
+    struct attach_wait *wait = reactor->core->attaches.count < ATTACHES_MAX ? calloc(1, sizeof(*wait)) : NULL;
     if (!wait) {
         return WP_E_UNAVAILABLE;
     }
@@ -304,16 +382,16 @@ static int attach_propose(
     wait->stamp_ms = attach->stamp_ms;
     wait->window = attach->window;
     memcpy(wait->device_name, attach->device, strlen(attach->device)); /* a valid name: it was found */
-    if (wp_map_insert(&reactor->attaches, &wait->node, wp_map_hash(peer->number, attach->session, 4))) {
+    if (wp_map_insert(&reactor->core->attaches, &wait->node, wp_map_hash(peer->number, attach->session, 4))) {
         free(wait);
         return WP_E_UNAVAILABLE;
     }
     bool enrols = proof->enrol.attach != NULL;
     struct waiter waiter = {
-        .kind = WAIT_ATTACH, .peer = peer->number, .number = attach->session, .attach = wait};
+        .answer = attach_answer, .peer = peer->number, .number = attach->session, .context = wait};
     if (wp_shard_command(shard, enrols ? WP_COMMAND_DEVICE_ENROL : WP_COMMAND_ATTACH,
             enrols ? &proof->enrol.base : &proof->attach.base, &waiter)) {
-        wp_map_remove(&reactor->attaches, &wait->node);
+        wp_map_remove(&reactor->core->attaches, &wait->node);
         free(wait);
         return WP_E_UNAVAILABLE;
     }

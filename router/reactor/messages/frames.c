@@ -1,17 +1,15 @@
 /* What gateways send, one function per frame type. Each frame is answered, or counted when it asks for no
- * answer.
- *
- * A submit that is refused here (this router does not lead, the disk reserve is reached) never reached the
- * log and does not consume the number of its stream; everything else is decided by apply. */
+ * answer. */
 #include <stdlib.h>
 
 #include "base/clock.h"
 #include "base/error.h"
 #include "base/log.h"
 #include "proto/frame.h"
+#include "router/reactor/devices/devices.h"
 #include "router/reactor/messages/ask.h"
+#include "router/reactor/reactor_state.h"
 #include "router/reactor/replicas/clock.h"
-#include "router/reactor/replicas/report.h"
 
 #define LEASE_ECHO_MS 500u /* the shortest election timeout of the groups */
 
@@ -23,139 +21,29 @@ static void frame_bad(struct wp_reactor *reactor, struct peer *peer, enum wp_fra
         wp_error_slug(error));
 }
 
-int wp_shard_serves(const struct shard *shard)
-{
-    if (!shard || shard->reactor->stopping || !wp_group_leading(shard->group)) {
-        return WP_E_NOT_LEADER;
-    }
-    return WP_OK;
-}
-
-static void submit_reply(
-    struct wp_reactor *reactor, struct peer *peer, uint64_t ticket, int error, uint32_t credit)
-{
-    Wp__SubmitReply reply = WP__SUBMIT_REPLY__INIT;
-    reply.ticket = ticket;
-    reply.error = error;
-    wp_metric_add(WP_M_REFUSED, 1);
-    wp_peer_reply(reactor, peer->number, WP_FRAME_SUBMIT_REPLY, &reply.base, credit);
-}
-
-static bool has_submits(const struct waiters *waiters)
-{
-    for (uint32_t i = 0; i < waiters->count; i++) {
-        if (waiters->items[i].kind == WAIT_SUBMIT) {
-            return true;
-        }
-    }
-    return false;
-}
-
-static bool submits_under_way(const struct shard *shard)
-{
-    const struct proposals *const lists[] = {&shard->in_flight, &shard->sealed};
-    bool found = has_submits(&shard->open_waiters);
-    for (int i = 0; i < 2; i++) {
-        for (const struct proposal *at = STAILQ_FIRST(lists[i]); at && !found; at = STAILQ_NEXT(at, next)) {
-            found = has_submits(&at->waiters);
-        }
-    }
-    return found;
-}
-
-/* Without space nothing new is taken. What comes again may have been accepted long ago, and is not called
- * refused then: apply tells. While submits are under way it may be one of them: it is to come once more. */
-static int space_check(const struct shard *shard, const struct wp_submit_view *view, const Wp__Header *header)
-{
-    if (!wp_shard_full(shard) || wp_machine_accepted(shard->machine, view->user, view->device, header)) {
-        return WP_OK;
-    }
-    return submits_under_way(shard) ? WP_E_UNAVAILABLE : WP_E_DISK_RESERVE;
-}
-
-static int submit_take(
-    struct wp_reactor *reactor, struct peer *peer, struct wp_submit_view *view, uint32_t credit)
-{
-    struct shard *shard = wp_reactor_shard(reactor, view->shard);
-    int error = wp_shard_serves(shard);
-    if (error) {
-        return error;
-    }
-    size_t body_size;
-    const Wp__Header *header;
-    error = wp_submit_check(view, &reactor->frame_arena, &body_size, &header);
-    error = error ? error : space_check(shard, view, header);
-    if (error) {
-        return error;
-    }
-    error = wp_plain_check(shard, view, header);
-    if (error == WP_E_PLAIN_REFUSED) {
-        return error;
-    }
-    if (error) {
-        wp_plain_refuse(shard, peer, view->ticket, header, error, credit);
-        return WP_OK;
-    }
-    size_t size = wp_submit_command_size(view);
-    if (size > WP_ENTRY_SIZE_MAX - WP_ENTRY_HEAD_SIZE) {
-        return WP_E_BODY_TOO_LARGE;
-    }
-    struct wp_buffer *entry = wp_shard_entry(shard, size);
-    if (!entry || wp_shard_waiter_reserve(shard) || wp_submit_append(view, entry)) {
-        return WP_E_UNAVAILABLE;
-    }
-    struct waiter waiter = {.kind = WAIT_SUBMIT,
-        .hurries = header->lane == WP__LANE__STAT,
-        .peer = peer->number,
-        .credit = credit,
-        .number = view->ticket};
-    waiter.received_us = wp_clock_mono_us();
-    wp_shard_wait(shard, &waiter);
-    return WP_OK;
-}
-
-static void frame_submit(struct wp_reactor *reactor, struct peer *peer, struct wp_slice payload)
-{
-    uint32_t credit = (uint32_t)payload.size + WP_RECORD_HEAD_SIZE;
-    struct wp_submit_view view;
-    wp_metric_add(WP_M_SUBMITS, 1);
-    int error = wp_submit_view(payload, &view);
-    if (error) {
-        frame_bad(reactor, peer, WP_FRAME_SUBMIT, error);
-        wp_link_credit_return(peer->link, credit);
-        return;
-    }
-    error = submit_take(reactor, peer, &view, credit);
-    if (error) {
-        submit_reply(reactor, peer, view.ticket, error, credit);
-    }
-}
-
-static struct attach_wait *attach_find(struct wp_reactor *reactor, uint32_t peer, uint64_t session)
-{
-    struct wp_map_node *node = wp_map_find(&reactor->attaches, wp_map_hash(peer, session, 4));
-    for (; node; node = wp_map_find_next(node)) {
-        struct attach_wait *wait = WP_MAP_OBJECT(node, struct attach_wait, node);
-        if (wait->peer == peer && wait->session == session) {
-            return wait;
-        }
-    }
-    return NULL;
-}
-
 static void frame_detach(struct wp_reactor *reactor, struct peer *peer, const ProtobufCMessage *message)
 {
     const Wp__Detach *detach = (const Wp__Detach *)message;
-    struct attach_wait *wait = attach_find(reactor, peer->number, detach->session);
-    if (wait) {
-        wait->cancelled = true;
-    }
+    wp_attach_cancel(reactor, peer->number, detach->session);
     struct shard *shard = wp_reactor_shard(reactor, detach->shard);
     /* Not found is ordinary: kicked a moment ago, or the attach is still on its way. */
     if (shard) {
         (void)wp_dispatch_detached(shard->dispatch, peer->number, detach->session);
         wp_lock_detached(shard, peer->number, detach->session);
     }
+}
+
+static void subscribe_answer(struct shard *shard, const struct waiter *waiter, const struct wp_result *result)
+{
+    if (!result->error) {
+        wp_dispatch_subscribed(
+            shard->dispatch, result->admin.mailbox, result->admin.device, waiter->inbox, waiter->receipts);
+    }
+    Wp__SubscribeReply reply = WP__SUBSCRIBE_REPLY__INIT;
+    reply.session = waiter->number;
+    reply.request = waiter->request;
+    reply.error = result->error;
+    wp_peer_reply(shard->reactor, waiter->peer, WP_FRAME_SUBSCRIBE_REPLY, &reply.base, 0);
 }
 
 static int subscribe_take(struct wp_reactor *reactor, struct peer *peer, const Wp__Subscribe *subscribe)
@@ -185,7 +73,7 @@ static int subscribe_take(struct wp_reactor *reactor, struct peer *peer, const W
     command.epoch = subscribe->epoch;
     command.inbox = subscribe->inbox;
     command.receipts = subscribe->receipts;
-    struct waiter waiter = {.kind = WAIT_SUBSCRIBE, .peer = peer->number, .number = subscribe->session};
+    struct waiter waiter = {.answer = subscribe_answer, .peer = peer->number, .number = subscribe->session};
     waiter.inbox = subscribe->inbox;
     waiter.receipts = subscribe->receipts;
     waiter.request = subscribe->request;
@@ -265,7 +153,10 @@ void wp_reactor_frame(
     struct wp_reactor *reactor, struct peer *peer, enum wp_frame_type type, struct wp_slice payload)
 {
     if (type == WP_FRAME_SUBMIT) {
-        frame_submit(reactor, peer, payload);
+        int error = wp_frame_submit(reactor, peer, payload);
+        if (error) {
+            frame_bad(reactor, peer, type, error);
+        }
         return;
     }
     if ((size_t)type >= sizeof(frame_rows) / sizeof(*frame_rows) || !frame_rows[type].take) {

@@ -94,7 +94,7 @@ void wp_map_tell_shard(struct shard *shard)
         return;
     }
     for (uint32_t slot = 0; slot < PEERS_MAX; slot++) {
-        struct peer *peer = reactor->peers[slot];
+        struct peer *peer = reactor->core->peers[slot];
         if (!peer || wp_link_role(peer->link) != WP__ROLE__ROLE_GATEWAY) {
             continue;
         }
@@ -106,8 +106,9 @@ void wp_map_tell_shard(struct shard *shard)
 void wp_map_tell_routers(struct wp_reactor *reactor)
 {
     for (uint32_t slot = 0; slot < PEERS_MAX; slot++) {
-        if (reactor->peers[slot] && wp_link_role(reactor->peers[slot]->link) == WP__ROLE__ROLE_GATEWAY) {
-            wp_map_tell_all(reactor, reactor->peers[slot]);
+        if (reactor->core->peers[slot] &&
+            wp_link_role(reactor->core->peers[slot]->link) == WP__ROLE__ROLE_GATEWAY) {
+            wp_map_tell_all(reactor, reactor->core->peers[slot]);
         }
     }
 }

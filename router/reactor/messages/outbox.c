@@ -28,11 +28,18 @@
 /* A team message of this size travels alone: what it becomes is its body times its members. */
 #define TEAM_ITEM_ALONE_BYTES (32u * 1024)
 #define OPEN_MAX 8u /* Transfers without an answer */
-#define TRANSFER_SEALED_MAX 16u
+#define TRANSFER_SEALED_MAX 16u /* while a disk hangs, what is sent again must not pile up */
 #define RETRY_MS 500u   /* without an answer */
 #define REFUSED_MS 100u /* after a leader that could not take it now */
 #define ADVANCE_MS 200u /* arrived items are deleted after it at the latest */
 #define ADVANCE_ALONG_MS (ADVANCE_MS / 2)
+
+/* Who is told what was taken of an outbox. */
+struct transfer_wait {
+    uint32_t source;
+    uint32_t peer;             /* link of another router, or */
+    struct wp_reactor *origin; /* a reactor of this process */
+};
 
 /* What is on its way to one destination. */
 struct outbox_send {
@@ -55,29 +62,35 @@ struct outbox_sends {
     struct outbox_send to[];       /* by shard */
 };
 
-int wp_outbox_sends_create(struct shard *shard)
+static struct outbox_sends *sends_of(const struct shard *shard)
 {
-    uint32_t shards = shard->reactor->config.shard_count;
-    shard->sends = calloc(1, sizeof(*shard->sends) + (shards + 1) * sizeof(*shard->sends->to));
-    return shard->sends ? WP_OK : WP_E_NOMEM;
+    return shard->services[WP_SERVICE_outbox];
 }
 
-void wp_outbox_sends_destroy(struct shard *shard)
-{
-    free(shard->sends);
-    shard->sends = NULL;
-}
-
-void wp_outbox_leading(struct shard *shard, bool leading)
+static int outbox_open(struct shard *shard)
 {
     uint32_t shards = shard->reactor->config.shard_count;
-    memset(shard->sends, 0, sizeof(*shard->sends) + (shards + 1) * sizeof(*shard->sends->to));
+    shard->services[WP_SERVICE_outbox] =
+        calloc(1, sizeof(struct outbox_sends) + (shards + 1) * sizeof(struct outbox_send));
+    return sends_of(shard) ? WP_OK : WP_E_NOMEM;
+}
+
+static void outbox_close(struct shard *shard)
+{
+    free(sends_of(shard));
+    shard->services[WP_SERVICE_outbox] = NULL;
+}
+
+static void wp_outbox_leading(struct shard *shard, bool leading)
+{
+    uint32_t shards = shard->reactor->config.shard_count;
+    memset(sends_of(shard), 0, sizeof(*sends_of(shard)) + (shards + 1) * sizeof(*sends_of(shard)->to));
     struct wp_machine_totals totals;
     wp_machine_totals(shard->machine, &totals);
-    shard->sends->items = totals.outbox_items;
-    shard->sends->pushed = totals.outbox_pushed;
-    memcpy(shard->sends->drops, totals.drops, sizeof(totals.drops));
-    shard->sends->news = leading;
+    sends_of(shard)->items = totals.outbox_items;
+    sends_of(shard)->pushed = totals.outbox_pushed;
+    memcpy(sends_of(shard)->drops, totals.drops, sizeof(totals.drops));
+    sends_of(shard)->news = leading;
 }
 
 /* Only the leader counts, so that the sum over all routers is right. */
@@ -92,21 +105,21 @@ static void drops_count(struct shard *shard, const struct wp_machine_totals *tot
         [WP_DROP_MESSAGE_TRIMMED] = WP_M_MESSAGES_TRIMMED,
     };
     for (int i = 0; i < WP_DROP_COUNT; i++) {
-        if (totals->drops[i] > shard->sends->drops[i]) {
-            wp_metric_add(metrics[i], totals->drops[i] - shard->sends->drops[i]);
-            shard->sends->drops[i] = totals->drops[i];
+        if (totals->drops[i] > sends_of(shard)->drops[i]) {
+            wp_metric_add(metrics[i], totals->drops[i] - sends_of(shard)->drops[i]);
+            sends_of(shard)->drops[i] = totals->drops[i];
         }
     }
 }
 
-void wp_outbox_applied(struct shard *shard)
+static void wp_outbox_applied(struct shard *shard)
 {
     struct wp_machine_totals totals;
     wp_machine_totals(shard->machine, &totals);
     /* Not by how many are pending: an entry may delete as many as it adds. */
-    shard->sends->news = shard->sends->news || totals.outbox_pushed != shard->sends->pushed;
-    shard->sends->items = totals.outbox_items;
-    shard->sends->pushed = totals.outbox_pushed;
+    sends_of(shard)->news = sends_of(shard)->news || totals.outbox_pushed != sends_of(shard)->pushed;
+    sends_of(shard)->items = totals.outbox_items;
+    sends_of(shard)->pushed = totals.outbox_pushed;
     if (wp_group_leading(shard->group)) {
         drops_count(shard, &totals);
     }
@@ -143,20 +156,6 @@ struct outbox_job {
     size_t size;
     uint8_t packed[];
 };
-
-/* While the log takes nothing (a disk that hangs), what is sent again must not pile up. */
-static bool sealed_full(const struct shard *shard)
-{
-    uint32_t count = 0;
-    const struct proposal *proposal;
-    STAILQ_FOREACH(proposal, &shard->sealed, next)
-    {
-        if (++count == TRANSFER_SEALED_MAX) {
-            return true;
-        }
-    }
-    return false;
-}
 
 static void transfer_propose(
     struct wp_reactor *reactor, const Wp__Transfer *transfer, uint32_t peer, struct wp_reactor *origin);
@@ -263,7 +262,7 @@ static void send_again(struct outbox_send *send, uint64_t at_ms)
 /* Sends one Transfer; false when no other may follow at once. */
 static bool destination_pump(struct shard *shard, uint32_t destination)
 {
-    struct outbox_send *send = &shard->sends->to[destination];
+    struct outbox_send *send = &sends_of(shard)->to[destination];
     uint64_t now_ms = shard->reactor->mono_ms;
     struct wp_outbox_view view;
     if (send->open > 0 && now_ms >= send->retry_ms) {
@@ -305,14 +304,14 @@ static bool destination_pump(struct shard *shard, uint32_t destination)
     send->sent = first + batch.count - 1;
     send->since_ms = 0;
     bool much = batch.bytes >= BATCH_BYTES; /* then what Raft has to say gets its turn first */
-    shard->sends->news = shard->sends->news || much;
+    sends_of(shard)->news = sends_of(shard)->news || much;
     return !much;
 }
 
-void wp_outbox_pump(struct shard *shard, bool tick)
+static void outbox_tick(struct shard *shard)
 {
-    struct outbox_sends *sends = shard->sends;
-    if (sends->items == 0 || (!tick && !sends->news) || !wp_group_leading(shard->group)) {
+    struct outbox_sends *sends = sends_of(shard);
+    if (sends->items == 0 || !wp_group_leading(shard->group)) {
         return;
     }
     sends->news = false;
@@ -322,14 +321,24 @@ void wp_outbox_pump(struct shard *shard, bool tick)
     }
 }
 
-void wp_outbox_node_lost(struct wp_reactor *reactor, uint32_t node)
+static void outbox_turn(struct shard *shard)
 {
+    if (sends_of(shard)->news) {
+        outbox_tick(shard);
+    }
+}
+
+/* What the router did not answer is sent again, to whoever leads then. */
+static void wp_outbox_node_lost(struct wp_reactor *reactor, uint32_t node, uint32_t index, bool was_up)
+{
+    (void)index;
+    (void)was_up;
     for (struct shard *shard = wp_shard_next(reactor, NULL); shard; shard = wp_shard_next(reactor, shard)) {
         for (uint32_t i = 1; i <= reactor->config.shard_count; i++) {
-            struct outbox_send *send = &shard->sends->to[i];
+            struct outbox_send *send = &sends_of(shard)->to[i];
             if (send->open > 0 && send->node == node && !wp_router_up(reactor, node, i)) {
                 send_again(send, 0);
-                shard->sends->news = true;
+                sends_of(shard)->news = true;
             }
         }
     }
@@ -343,12 +352,12 @@ void wp_transfer_replied(struct wp_reactor *reactor, const ProtobufCMessage *mes
         reply->destination > reactor->config.shard_count) {
         return;
     }
-    struct outbox_send *send = &shard->sends->to[reply->destination];
+    struct outbox_send *send = &sends_of(shard)->to[reply->destination];
     if (reply->error) {
         uint32_t wait_ms =
             reply->error == WP_E_NOT_LEADER ? wp_route_refused(&send->route, reply->leader) : REFUSED_MS;
         send_again(send, reactor->mono_ms + wait_ms);
-        shard->sends->news = true;
+        sends_of(shard)->news = true;
         return;
     }
     wp_route_taken(&send->route);
@@ -356,7 +365,7 @@ void wp_transfer_replied(struct wp_reactor *reactor, const ProtobufCMessage *mes
     if (send->open == 0) {
         send_again(send, 0);
     }
-    shard->sends->news = true;
+    sends_of(shard)->news = true;
     if (reply->watermark <= send->arrived) {
         return;
     }
@@ -366,13 +375,13 @@ void wp_transfer_replied(struct wp_reactor *reactor, const ProtobufCMessage *mes
     }
     if (send->arrived_ms == 0) {
         send->arrived_ms = reactor->mono_ms;
-        shard->sends->ahead++;
+        sends_of(shard)->ahead++;
     }
 }
 
 bool wp_outbox_advances_due(const struct shard *shard, bool along)
 {
-    const struct outbox_sends *sends = shard->sends;
+    const struct outbox_sends *sends = sends_of(shard);
     uint64_t age_ms = along ? ADVANCE_ALONG_MS : ADVANCE_MS;
     for (uint32_t i = 1; sends->ahead > 0 && i <= shard->reactor->config.shard_count; i++) {
         uint64_t since_ms = sends->to[i].arrived_ms;
@@ -385,14 +394,13 @@ bool wp_outbox_advances_due(const struct shard *shard, bool along)
 
 void wp_outbox_advances_take(struct shard *shard)
 {
-    static const struct waiter nobody = {.kind = WAIT_NONE};
-    struct outbox_sends *sends = shard->sends;
+    struct outbox_sends *sends = sends_of(shard);
     for (uint32_t i = 1; sends->ahead > 0 && i <= shard->reactor->config.shard_count; i++) {
         struct outbox_send *send = &sends->to[i];
         Wp__CommandOutboxAdvance advance = WP__COMMAND_OUTBOX_ADVANCE__INIT;
         advance.destination = i;
         advance.watermark = send->arrived;
-        if (!send->arrived_ms || wp_shard_command(shard, WP_COMMAND_OUTBOX_ADVANCE, &advance.base, &nobody)) {
+        if (!send->arrived_ms || wp_shard_command(shard, WP_COMMAND_OUTBOX_ADVANCE, &advance.base, NULL)) {
             continue; /* nothing to say, or no memory: the next turn tries again */
         }
         send->arrived_ms = 0;
@@ -420,10 +428,10 @@ static void reply_send(struct wp_reactor *reactor, const struct transfer_wait *w
     }
 }
 
-void wp_transfer_answer(struct shard *shard, struct transfer_wait *wait, int error, uint64_t watermark)
+static void transfer_answer(struct shard *shard, const struct waiter *waiter, const struct wp_result *result)
 {
-    reply_send(shard->reactor, wait, shard->number, error, watermark);
-    free(wait);
+    reply_send(shard->reactor, waiter->context, shard->number, result->error, result->transfer.watermark);
+    free(waiter->context);
 }
 
 static void transfer_propose(
@@ -437,7 +445,7 @@ static void transfer_propose(
     struct shard *shard = wp_reactor_shard(reactor, transfer->destination);
     int error = !shard || reactor->stopping || !wp_group_leading(shard->group) ? WP_E_NOT_LEADER
                 : wp_shard_full(shard)                                         ? WP_E_DISK_RESERVE
-                : sealed_full(shard)                                           ? WP_E_FULL
+                : wp_shard_backlogged(shard, TRANSFER_SEALED_MAX)              ? WP_E_FULL
                                                                                : WP_OK;
     if (!error) {
         Wp__CommandTransferIn command = WP__COMMAND_TRANSFER_IN__INIT;
@@ -445,10 +453,10 @@ static void transfer_propose(
         command.first = transfer->first;
         command.items = transfer->items;
         command.n_items = transfer->n_items;
-        const struct waiter waiter = {.kind = WAIT_TRANSFER,
+        const struct waiter waiter = {.answer = transfer_answer,
             .patient = transfer->patient,
             .hurries = !transfer->patient,
-            .transfer = wait};
+            .context = wait};
         error = wp_shard_command(shard, WP_COMMAND_TRANSFER_IN, &command.base, &waiter);
     }
     if (error) {
@@ -461,3 +469,11 @@ void wp_transfer_take(struct wp_reactor *reactor, struct peer *peer, const Proto
 {
     transfer_propose(reactor, (const Wp__Transfer *)message, peer->number, NULL);
 }
+
+const struct wp_reactor_service wp_outbox_service = {.router_lost = wp_outbox_node_lost,
+    .open = outbox_open,
+    .shard_tick = outbox_tick,
+    .turn = outbox_turn,
+    .applied = wp_outbox_applied,
+    .leading = wp_outbox_leading,
+    .close = outbox_close};

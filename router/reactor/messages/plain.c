@@ -10,6 +10,7 @@
 #include "proto/wire.h"
 #include "router/reactor/messages/ask.h"
 #include "router/reactor/policy.h"
+#include "router/reactor/reactor_state.h"
 
 void wp_plain_policies(struct wp_reactor *reactor, const struct wp_roster *roster)
 {

@@ -43,7 +43,7 @@ static void read_after(uv_work_t *work, int status)
     wp_arena_fini(&job->arena);
     free(job->rows);
     free(job);
-    reactor->turn_worked = true;
+    reactor->core->turn_worked = true;
     wp_reactor_settle(reactor);
 }
 

@@ -19,6 +19,27 @@
  * set back at once, and those who know that it is wrong may be cut off for a moment. */
 #define CLOCK_SETTLED_MS 60000u
 
+struct leader_clock {
+    bool known;            /* wp_clock_known */
+    int64_t wall_ahead_ms; /* wall clock less boot clock */
+    int64_t time_ahead_ms; /* leader time less boot clock; 0 = the clocks are not known yet */
+    uint64_t set_ms;       /* when the wall clock was set last; 0 = not since the start */
+    uint64_t alone_ms;     /* since when it was not set and no other one was heard; 0 = the start */
+    uint64_t heard_ms;     /* since when a majority of a group is heard, while the clocks are not known */
+};
+
+const struct wp_reactor_service wp_clock_service = {.reactor_bytes = sizeof(struct leader_clock)};
+
+static struct leader_clock *clock_of(const struct wp_reactor *reactor)
+{
+    return reactor->services[WP_SERVICE_clock];
+}
+
+int64_t wp_clock_set_wall_ms(const struct wp_reactor *reactor)
+{
+    return (int64_t)clock_of(reactor)->set_ms + clock_of(reactor)->wall_ahead_ms;
+}
+
 static int offset_compare(const void *a, const void *b)
 {
     int64_t left = *(const int64_t *)a;
@@ -51,7 +72,8 @@ int64_t wp_clock_median_ms(const struct wp_reactor *reactor)
 bool wp_clock_known(struct wp_reactor *reactor)
 {
     const struct wp_roster *roster = reactor->roster;
-    if (reactor->clock_known || roster->replication < 3) { /* of two nobody can say whose clock is wrong */
+    if (clock_of(reactor)->known ||
+        roster->replication < 3) { /* of two nobody can say whose clock is wrong */
         return true;
     }
     uint32_t nodes = 0, heard = 1, known = 1; /* the last two with our own */
@@ -64,13 +86,14 @@ bool wp_clock_known(struct wp_reactor *reactor)
         known += other && report->has_offset;
     }
     if (heard <= roster->replication / 2) {
-        reactor->heard_ms = 0;
-    } else if (reactor->heard_ms == 0) {
-        reactor->heard_ms = reactor->mono_ms;
+        clock_of(reactor)->heard_ms = 0;
+    } else if (clock_of(reactor)->heard_ms == 0) {
+        clock_of(reactor)->heard_ms = reactor->mono_ms;
     }
-    reactor->clock_known =
-        known >= nodes || (reactor->heard_ms > 0 && reactor->mono_ms >= reactor->heard_ms + CLOCK_WAIT_MS);
-    return reactor->clock_known;
+    clock_of(reactor)->known =
+        known >= nodes ||
+        (clock_of(reactor)->heard_ms > 0 && reactor->mono_ms >= clock_of(reactor)->heard_ms + CLOCK_WAIT_MS);
+    return clock_of(reactor)->known;
 }
 
 /* By how many clocks ours can be judged now: those of a majority, or itself alone where one router is one; 0:
@@ -82,24 +105,24 @@ static uint32_t clock_judge(struct wp_reactor *reactor, int64_t *ret_median_ms, 
     *ret_median_ms = median_of(reactor, &count);
     *ret_off = llabs(*ret_median_ms) > WP_CLOCK_AHEAD_MS_MAX;
     if (count > 1) {
-        reactor->clock_alone_ms = boot_ms;
+        clock_of(reactor)->alone_ms = boot_ms;
     }
     bool judged = count > reactor->roster->replication / 2 &&
-                  (count > 1 || boot_ms >= reactor->clock_alone_ms + CLOCK_SETTLED_MS);
+                  (count > 1 || boot_ms >= clock_of(reactor)->alone_ms + CLOCK_SETTLED_MS);
     return judged ? count : 0;
 }
 
 /* Notices that the wall clock was set. */
 static void clock_watch(struct wp_reactor *reactor, uint64_t boot_ms, int64_t wall_ahead_ms)
 {
-    if (reactor->wall_ahead_ms != 0 &&
-        llabs(wall_ahead_ms - reactor->wall_ahead_ms) > WP_CLOCK_AHEAD_MS_MAX) {
-        reactor->clock_set_ms = reactor->clock_alone_ms = boot_ms;
+    if (clock_of(reactor)->wall_ahead_ms != 0 &&
+        llabs(wall_ahead_ms - clock_of(reactor)->wall_ahead_ms) > WP_CLOCK_AHEAD_MS_MAX) {
+        clock_of(reactor)->set_ms = clock_of(reactor)->alone_ms = boot_ms;
         for (uint32_t i = 0; i < reactor->report_count; i++) {
             reactor->reports[i].has_offset = false;
         }
     }
-    reactor->wall_ahead_ms = wall_ahead_ms;
+    clock_of(reactor)->wall_ahead_ms = wall_ahead_ms;
 }
 
 /* How far leader time is ahead of the boot clock from now on. */
@@ -108,16 +131,17 @@ static int64_t time_ahead_ms(struct wp_reactor *reactor)
     int64_t median_ms;
     bool off;
     uint32_t clocks = clock_judge(reactor, &median_ms, &off);
-    int64_t wall_ms = reactor->wall_ahead_ms;
+    int64_t wall_ms = clock_of(reactor)->wall_ahead_ms;
     int64_t most_ms = wall_ms + median_ms + WP_CLOCK_AHEAD_MS_MAX;
-    if (reactor->time_ahead_ms == 0) {
+    if (clock_of(reactor)->time_ahead_ms == 0) {
         return wall_ms < most_ms ? wall_ms : most_ms;
     }
     if (clocks > 0 && !off) {
         return wall_ms;
     }
     /* Of two clocks nobody can say which one is wrong: ours does not wait for the other. */
-    return clocks > 2 && most_ms < reactor->time_ahead_ms ? most_ms : reactor->time_ahead_ms;
+    return clocks > 2 && most_ms < clock_of(reactor)->time_ahead_ms ? most_ms
+                                                                    : clock_of(reactor)->time_ahead_ms;
 }
 
 uint64_t wp_reactor_time(struct wp_reactor *reactor)
@@ -126,8 +150,8 @@ uint64_t wp_reactor_time(struct wp_reactor *reactor)
     uint64_t boot_ms = wp_clock_boot_ms();
     clock_watch(reactor, boot_ms, wall_ms - (int64_t)boot_ms);
     if (wp_clock_known(reactor)) {
-        reactor->time_ahead_ms = time_ahead_ms(reactor);
-        uint64_t time_ms = (uint64_t)((int64_t)boot_ms + reactor->time_ahead_ms);
+        clock_of(reactor)->time_ahead_ms = time_ahead_ms(reactor);
+        uint64_t time_ms = (uint64_t)((int64_t)boot_ms + clock_of(reactor)->time_ahead_ms);
         reactor->leader_ms = time_ms > reactor->leader_ms ? time_ms : reactor->leader_ms;
     }
     return reactor->leader_ms;

@@ -4,7 +4,7 @@
 #ifndef WP_ROUTER_REACTOR_CLOCK_H
 #define WP_ROUTER_REACTOR_CLOCK_H
 
-#include "router/reactor/reactor_state.h"
+#include "router/reactor/shard.h"
 
 /* Leader time beyond the median of the clocks; further off is an alarm. */
 #define WP_CLOCK_AHEAD_MS_MAX 500
@@ -18,6 +18,8 @@ bool wp_clock_known(struct wp_reactor *reactor);
 /* Leader time now, never running back. It stands still until the other clocks are known. From then on it
  * advances as the boot clock does, and follows our wall clock while that agrees with those of a majority. */
 uint64_t wp_reactor_time(struct wp_reactor *reactor);
+/* The wall-clock time at which our wall clock was last set. Earlier readings cannot be compared with it. */
+int64_t wp_clock_set_wall_ms(const struct wp_reactor *reactor);
 /* Once a second: raises or ends the alarm. */
 void wp_clock_check(struct wp_reactor *reactor);
 

@@ -75,11 +75,12 @@ static uint32_t member_holding(const struct shard *shard)
 
 static void waiting_tell(struct wp_reactor *reactor, uint32_t waits_for)
 {
-    bool first = reactor->form_told_ms == 0;
-    if (!first && reactor->mono_ms < reactor->form_told_ms + TELL_MS) {
+    uint64_t *told_ms = reactor->services[WP_SERVICE_form];
+    bool first = *told_ms == 0;
+    if (!first && reactor->mono_ms < *told_ms + TELL_MS) {
         return;
     }
-    reactor->form_told_ms = reactor->mono_ms;
+    *told_ms = reactor->mono_ms;
     const struct wp_roster_node *node = wp_roster_node(reactor->roster, waits_for);
     if (!first) { /* a cluster that forms needs no such line */
         wp_log(WP_LOG_WARN, "forming_waits",
@@ -90,7 +91,7 @@ static void waiting_tell(struct wp_reactor *reactor, uint32_t waits_for)
     }
 }
 
-void wp_form_tick(struct wp_reactor *reactor)
+static void wp_form_tick(struct wp_reactor *reactor)
 {
     uint32_t waits_for = 0;
     for (struct shard *shard = wp_group_next(reactor, NULL); shard && !reactor->failed;
@@ -108,3 +109,5 @@ void wp_form_tick(struct wp_reactor *reactor)
         waiting_tell(reactor, waits_for);
     }
 }
+
+const struct wp_reactor_service wp_form_service = {.reactor_bytes = sizeof(uint64_t), .tick = wp_form_tick};

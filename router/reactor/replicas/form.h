@@ -10,7 +10,7 @@
 #ifndef WP_ROUTER_REACTOR_FORM_H
 #define WP_ROUTER_REACTOR_FORM_H
 
-#include "router/reactor/reactor_state.h"
+#include "router/reactor/shard.h"
 
 /* Notes that the group's replica on this data directory has nothing that it forgot: it may vote, after later
  * starts too. For a replica that the leader of its group called, under an id given for it. May wait for the
@@ -18,7 +18,5 @@
 int wp_form_accept(struct wp_store *store, uint32_t group);
 /* A replica was opened at the start of the process. */
 void wp_form_bar(struct shard *shard);
-/* Each tick. */
-void wp_form_tick(struct wp_reactor *reactor);
 
 #endif

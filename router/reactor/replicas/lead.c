@@ -12,7 +12,7 @@
 #include "base/log.h"
 #include "cluster/meta/overview.h"
 #include "router/reactor/replicas/clock.h"
-#include "router/reactor/replicas/meta.h"
+#include "router/reactor/replicas/handover.h"
 
 /* A leadership is given to the replica that should have it at most so often, and not before it settled. */
 #define PREFER_MS 500u
@@ -27,6 +27,27 @@
 #define STALLED_TOLD_MS 1500u
 /* Entries that the one who should lead may be behind. */
 #define LAG_MAX 1000u
+
+struct leadership {
+    struct wp_handover handover;
+    uint64_t placed_to; /* raft id that the operator gave it, when that was us; 0 = nobody */
+    uint64_t narrow_ms; /* since when another voter reaches more routers than we; 0 = none does */
+};
+
+static struct leadership *lead_of(const struct shard *shard)
+{
+    return shard->services[WP_SERVICE_leadership];
+}
+
+uint64_t wp_leads_placed_to(const struct shard *shard)
+{
+    return lead_of(shard)->placed_to;
+}
+
+void wp_leads_pin(struct shard *shard)
+{
+    lead_of(shard)->handover.placed = true;
+}
 
 /* Whether the node is there for the shard, and gives nothing away itself. */
 static bool serves(const struct shard *shard, uint32_t node)
@@ -61,7 +82,7 @@ static void hand_over(struct shard *shard, uint64_t to, const char *reason)
     }
     int error = wp_group_transfer(shard->group, shard->reactor->mono_ms, to);
     if (!error) {
-        shard->handover.to = to;
+        lead_of(shard)->handover.to = to;
         wp_log(WP_LOG_INFO, "leadership_handed_over", "shard=%u term=%llu to=%u reason=%s", shard->number,
             (unsigned long long)wp_group_term(shard->group), wp_raft_id_node(to), reason);
     } else if (wp_error_class(error) == WP_CLASS_FATAL) {
@@ -72,12 +93,12 @@ static void hand_over(struct shard *shard, uint64_t to, const char *reason)
 /* We lead although we gave it away, and nothing is under way any more. */
 static void failure_take(struct shard *shard)
 {
-    uint64_t to = shard->handover.to;
+    uint64_t to = lead_of(shard)->handover.to;
     if (to == 0 || wp_group_transferring(shard->group) != 0) {
         return;
     }
-    shard->placed_to = 0;
-    if (wp_handover_failed(&shard->handover, shard->reactor->mono_ms)) {
+    lead_of(shard)->placed_to = 0;
+    if (wp_handover_failed(&lead_of(shard)->handover, shard->reactor->mono_ms)) {
         wp_log(WP_LOG_WARN, "leadership_not_taken", "shard=%u term=%llu to=%u reason=\"%s\"", shard->number,
             (unsigned long long)wp_group_term(shard->group), wp_raft_id_node(to),
             wp_replica_transfer_failure(wp_group_replica(shard->group)));
@@ -88,8 +109,8 @@ static void failure_take(struct shard *shard)
 static void placed_forget(struct shard *shard)
 {
     uint64_t leader = wp_group_leader(shard->group);
-    if (leader != 0 && leader != shard->replica && leader != shard->placed_to) {
-        shard->placed_to = 0;
+    if (leader != 0 && leader != shard->replica && leader != lead_of(shard)->placed_to) {
+        lead_of(shard)->placed_to = 0;
     }
 }
 
@@ -228,7 +249,7 @@ static uint64_t wider(const struct shard *meta)
 {
     struct wp_reactor *reactor = meta->reactor;
     const struct wp_membership *membership = wp_replica_membership(wp_group_replica(meta->group));
-    uint64_t *since_ms = &reactor->meta_work->narrow_ms;
+    uint64_t *since_ms = &lead_of(meta)->narrow_ms;
     for (uint32_t i = 0; i < membership->count; i++) {
         const struct wp_member *member = &membership->members[i];
         uint32_t node = wp_raft_id_node(member->id);
@@ -274,9 +295,11 @@ static const char *unfit(const struct shard *shard)
     return reactor->full && shard->number != WP_META_GROUP && wp_shard_space(shard) ? "full" : NULL;
 }
 
-void wp_leads_tick(struct wp_reactor *reactor)
+static void wp_leads_tick(struct wp_reactor *reactor)
 {
-    bool may_prefer = reactor->stalled_ms == 0 && reactor->mono_ms >= reactor->preferred_ms + PREFER_MS;
+    uint64_t *preferred_ms =
+        reactor->services[WP_SERVICE_leadership]; /* when it last asked who should lead */
+    bool may_prefer = reactor->stalled_ms == 0 && reactor->mono_ms >= *preferred_ms + PREFER_MS;
     for (struct shard *shard = wp_group_next(reactor, NULL); shard; shard = wp_group_next(reactor, shard)) {
         if (!wp_group_leading(shard->group)) {
             placed_forget(shard);
@@ -287,17 +310,17 @@ void wp_leads_tick(struct wp_reactor *reactor)
         uint64_t wider_id = shard->number == WP_META_GROUP ? wider(shard) : 0;
         if (reactor->stopping) {
             hand_over(shard, successor(shard), "stop");
-        } else if (!wp_handover_may(&shard->handover, reactor->mono_ms)) {
+        } else if (!wp_handover_may(&lead_of(shard)->handover, reactor->mono_ms)) {
             continue;
         } else if (why && reactor->mono_ms >= shard->leading_ms + UNFIT_MS) {
             hand_over(shard, successor(shard), why);
         } else if (wider_id) {
             hand_over(shard, wider_id, "reaches-more");
-        } else if (may_prefer && !why && !shard->handover.placed &&
+        } else if (may_prefer && !why && !lead_of(shard)->handover.placed &&
                    reactor->mono_ms >= shard->leading_ms + PREFER_SETTLED_MS) {
             uint64_t to = preferred(shard);
             hand_over(shard, to, "preferred");
-            reactor->preferred_ms = reactor->mono_ms; /* also when nobody should: the question is not cheap */
+            *preferred_ms = reactor->mono_ms; /* also when nobody should: the question is not cheap */
             may_prefer = to == 0;
         }
     }
@@ -310,7 +333,7 @@ int wp_reactor_transfer(struct wp_reactor *reactor, uint32_t number, uint32_t to
         return WP_E_NOT_LEADER;
     }
     if (to == reactor->config.self) {
-        shard->handover.placed = true; /* it leads already, and is to go on */
+        wp_leads_pin(shard); /* it leads already, and is to go on */
         return WP_E_EXISTS;
     }
     const struct wp_membership *membership = wp_replica_membership(wp_group_replica(shard->group));
@@ -332,28 +355,42 @@ int wp_reactor_transfer(struct wp_reactor *reactor, uint32_t number, uint32_t to
     if (wp_group_transferring(shard->group) != found->id) {
         return WP_E_UNAVAILABLE;
     }
-    shard->placed_to = found->id;
+    lead_of(shard)->placed_to = found->id;
     return WP_OK;
 }
 
-bool wp_leads_handed_over(struct wp_reactor *reactor)
+/* A clean stop waits while a group is led here that another node could lead. */
+static bool leads_busy(struct wp_reactor *reactor)
 {
     for (struct shard *shard = wp_group_next(reactor, NULL); shard; shard = wp_group_next(reactor, shard)) {
         if (wp_group_leading(shard->group) && successor(shard) != 0) {
-            return false;
+            return true;
         }
     }
-    return true;
+    return false;
 }
 
-void wp_leads_lost(struct wp_reactor *reactor, const struct router_link *router)
+/* Elections for the groups that it led begin at once. */
+static void wp_leads_lost(struct wp_reactor *reactor, uint32_t number, uint32_t index, bool was_up)
 {
-    const struct wp_roster_node *node = wp_roster_node(reactor->roster, router->node);
+    const struct wp_roster_node *node = was_up ? wp_roster_node(reactor->roster, number) : NULL;
     for (struct shard *shard = wp_group_next(reactor, NULL); node && shard;
          shard = wp_group_next(reactor, shard)) {
-        if (wp_raft_id_node(wp_group_leader(shard->group)) == router->node &&
-            wp_reactor_of(shard->number, node->reactors) == router->index) {
+        if (wp_raft_id_node(wp_group_leader(shard->group)) == number &&
+            wp_reactor_of(shard->number, node->reactors) == index) {
             wp_group_leader_lost(shard->group, reactor->mono_ms);
         }
     }
 }
+
+static void leads_changed(struct shard *shard, bool leading)
+{
+    *lead_of(shard) = (struct leadership){.placed_to = leading ? 0 : lead_of(shard)->placed_to};
+}
+
+const struct wp_reactor_service wp_leadership_service = {.reactor_bytes = sizeof(uint64_t),
+    .shard_bytes = sizeof(struct leadership),
+    .tick = wp_leads_tick,
+    .busy = leads_busy,
+    .router_lost = wp_leads_lost,
+    .leading = leads_changed};

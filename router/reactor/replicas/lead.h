@@ -5,14 +5,12 @@
 
 #include "router/reactor/replicas/report.h"
 
-/* Every tick. */
-void wp_leads_tick(struct wp_reactor *reactor);
-/* Whether nothing is led here that another node could lead: what a clean stop waits for. */
-bool wp_leads_handed_over(struct wp_reactor *reactor);
+/* The Raft id to which the operator moved the shard from here, while that replica leads; else 0. */
+uint64_t wp_leads_placed_to(const struct shard *shard);
+/* The operator put the leadership here: it stays even if another replica is preferred. */
+void wp_leads_pin(struct shard *shard);
 /* Whether leadership may be offered to the node: it takes some, and is connected to all that we are connected
  * to. Who reaches fewer routers may win no election, or would shut some out. */
 bool wp_leads_offer(const struct wp_reactor *reactor, uint32_t node);
-/* The connection to `node` broke: elections of the shards that it led begin at once. */
-void wp_leads_lost(struct wp_reactor *reactor, const struct router_link *router);
 
 #endif

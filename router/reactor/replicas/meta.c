@@ -13,6 +13,7 @@
 #include "base/error.h"
 #include "base/log.h"
 #include "proto/frame.h"
+#include "router/reactor/reactor_state.h"
 #include "router/reactor/replicas/report.h"
 #include "router/reactor/replicas/watch.h"
 
@@ -20,10 +21,9 @@
 #define PLAN_MS 1000u
 #define BOOTSTRAP_ARENA_MAX (4u << 20)
 
-int wp_meta_work_create(struct wp_reactor *reactor)
+struct meta_work *wp_meta_work(const struct wp_reactor *reactor)
 {
-    reactor->meta_work = calloc(1, sizeof(*reactor->meta_work));
-    return reactor->meta_work ? WP_OK : WP_E_NOMEM;
+    return reactor->services[WP_SERVICE_meta];
 }
 
 static struct shard *meta_of(struct wp_reactor *reactor)
@@ -35,25 +35,13 @@ static struct shard *meta_of(struct wp_reactor *reactor)
  * ----------------------------------------------------------------------------------------------------
  */
 
-static void proposal_answer(
-    struct shard *shard, const struct proposal *proposal, const struct wp_meta_applied *applied)
-{
-    (void)shard;
-    for (uint32_t i = 0; i < applied->result_count && i < proposal->waiters.count; i++) {
-        const struct waiter *waiter = &proposal->waiters.items[i];
-        if (waiter->kind == WAIT_ANSWER) {
-            waiter->answer->answered(waiter->answer, (uint32_t)waiter->number, applied->results[i].error);
-        }
-    }
-}
-
 int wp_meta_group_apply(void *context, uint64_t index, uint64_t term, struct wp_slice entry, bool ours)
 {
     struct shard *shard = context;
     struct wp_reactor *reactor = shard->reactor;
     struct wp_meta_applied applied;
-    wp_arena_reset(&reactor->apply_arena);
-    int error = wp_meta_apply(shard->meta, index, term, entry, &reactor->apply_arena, &applied);
+    wp_arena_reset(&reactor->core->apply_arena);
+    int error = wp_meta_apply(shard->meta, index, term, entry, &reactor->core->apply_arena, &applied);
     if (error) {
         return error;
     }
@@ -70,15 +58,14 @@ int wp_meta_group_apply(void *context, uint64_t index, uint64_t term, struct wp_
             wp_state_flush_soon(reactor->config.store);
         }
     }
-    struct proposal *proposal = ours ? STAILQ_FIRST(&shard->in_flight) : NULL;
-    if (proposal) {
-        STAILQ_REMOVE_HEAD(&shard->in_flight, next);
-        shard->in_flight_count--;
-        proposal_answer(shard, proposal, &applied);
-        wp_bytes_release(&proposal->entry);
-        free(proposal->waiters.items);
-        free(proposal);
+    struct waiters waiters = ours ? wp_shard_committed(shard) : (struct waiters){0};
+    for (uint32_t i = 0; i < applied.result_count && i < waiters.count; i++) {
+        if (waiters.items[i].answer) {
+            waiters.items[i].answer(
+                shard, &waiters.items[i], &(struct wp_result){.error = applied.results[i].error});
+        }
     }
+    free(waiters.items);
     return WP_OK;
 }
 
@@ -88,8 +75,7 @@ void wp_meta_group_leading(void *context, bool leading)
     wp_log(WP_LOG_INFO, "leadership", "shard=meta leading=%d term=%llu", leading,
         (unsigned long long)wp_group_term(shard->group));
     shard->leading_ms = shard->reactor->mono_ms;
-    shard->handover = (struct wp_handover){0};
-    shard->reactor->meta_work->narrow_ms = 0;
+    wp_leadership_service.leading(shard, leading);
     shard->reactor->reported_ms = 0; /* the others hear of it with the next tick */
     if (!leading) {
         wp_shard_refuse_all(shard, WP_E_NOT_LEADER);
@@ -149,8 +135,8 @@ void wp_meta_settle(struct wp_reactor *reactor)
         wp_reactor_roster_set(reactor, roster);
     }
     for (uint32_t i = 1; i < config->reactor_count && i < SIBLINGS_MAX && config->reactors; i++) {
-        if (reactor->meta_work->told[i] < roster->version) {
-            sibling_tell(reactor->meta_work, config->reactors[i], i, roster);
+        if (wp_meta_work(reactor)->told[i] < roster->version) {
+            sibling_tell(wp_meta_work(reactor), config->reactors[i], i, roster);
         }
     }
 }
@@ -163,16 +149,15 @@ void wp_meta_settle(struct wp_reactor *reactor)
 static void bootstrap_if_due(struct shard *shard)
 {
     struct wp_reactor *reactor = shard->reactor;
-    static const struct waiter nobody = {.kind = WAIT_NONE};
     if (wp_meta_roster(shard->meta) || !wp_group_leading(shard->group) ||
-        reactor->mono_ms < reactor->meta_work->bootstrap_ms + BOOTSTRAP_RETRY_MS) {
+        reactor->mono_ms < wp_meta_work(reactor)->bootstrap_ms + BOOTSTRAP_RETRY_MS) {
         return;
     }
     struct wp_arena arena;
     wp_arena_init(&arena, BOOTSTRAP_ARENA_MAX);
     Wp__MetaBootstrap *command = wp_meta_bootstrap_fill(reactor->roster, &arena);
-    if (command && wp_shard_command(shard, WP_META_BOOTSTRAP, &command->base, &nobody) == WP_OK) {
-        reactor->meta_work->bootstrap_ms = reactor->mono_ms;
+    if (command && wp_shard_command(shard, WP_META_BOOTSTRAP, &command->base, NULL) == WP_OK) {
+        wp_meta_work(reactor)->bootstrap_ms = reactor->mono_ms;
     }
     wp_arena_fini(&arena);
 }
@@ -217,8 +202,7 @@ void wp_reactor_plan_view(
 void wp_meta_command(
     struct shard *shard, uint8_t command, const ProtobufCMessage *message, uint64_t *ret_asked_ms)
 {
-    static const struct waiter nobody = {.kind = WAIT_NONE};
-    if (wp_shard_command(shard, command, message, &nobody) == WP_OK) {
+    if (wp_shard_command(shard, command, message, NULL) == WP_OK) {
         *ret_asked_ms = shard->reactor->mono_ms;
     }
 }
@@ -249,12 +233,12 @@ static void plan_next(struct shard *shard)
     struct wp_reactor *reactor = shard->reactor;
     struct wp_plan_view view;
     struct wp_plan plan;
-    if (reactor->mono_ms < reactor->meta_work->planned_ms + PLAN_MS || reactor->stopping ||
+    if (reactor->mono_ms < wp_meta_work(reactor)->planned_ms + PLAN_MS || reactor->stopping ||
         reactor->mono_ms < shard->leading_ms + WP_REPORT_FRESH_MS ||
         reactor->roster->version != wp_meta_roster(shard->meta)->version) {
         return;
     }
-    reactor->meta_work->planned_ms = reactor->mono_ms;
+    wp_meta_work(reactor)->planned_ms = reactor->mono_ms;
     struct wp_plan_group *groups = calloc(reactor->roster->shard_count + 1, sizeof(*groups));
     if (groups) {
         wp_reactor_plan_view(reactor, groups, &view);
@@ -264,7 +248,7 @@ static void plan_next(struct shard *shard)
     free(groups);
 }
 
-void wp_meta_tick(struct wp_reactor *reactor)
+static void wp_meta_tick(struct wp_reactor *reactor)
 {
     struct shard *shard = meta_of(reactor);
     if (!shard || reactor->failed) {
@@ -282,6 +266,9 @@ void wp_meta_tick(struct wp_reactor *reactor)
         plan_next(shard);
     }
 }
+
+const struct wp_reactor_service wp_meta_service = {
+    .reactor_bytes = sizeof(struct meta_work), .tick = wp_meta_tick};
 
 /* --- jobs
  * ---------------------------------------------------------------------------------------------------------

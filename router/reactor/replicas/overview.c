@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "proto/frame.h"
+#include "router/reactor/reactor_state.h"
 #include "router/reactor/replicas/clock.h"
 #include "router/reactor/replicas/meta.h"
 #include "router/reactor/replicas/report.h"
@@ -17,8 +18,8 @@
 /* What the build of a node said that it can speak, on our connection to it. */
 static uint32_t level_of(const struct wp_reactor *reactor, uint32_t node)
 {
-    for (uint32_t i = 0; i < reactor->router_count; i++) {
-        const struct router_link *router = reactor->routers[i];
+    for (uint32_t i = 0; i < reactor->core->router_count; i++) {
+        const struct router_link *router = reactor->core->routers[i];
         if (router->node == node && router->up) {
             return wp_link_level_max(router->link);
         }

@@ -161,18 +161,22 @@ static void shard_reconcile(struct shard *shard)
     }
 }
 
-void wp_reconcile_tick(struct wp_reactor *reactor)
+static void wp_reconcile_tick(struct wp_reactor *reactor)
 {
     if (reactor->roster->version == 0 || reactor->stopping) {
         return;
     }
     for (struct shard *shard = wp_group_next(reactor, NULL); shard && !reactor->failed;
          shard = wp_group_next(reactor, shard)) {
+        uint64_t *steps_ms = shard->services[WP_SERVICE_reconcile]; /* the last look */
         if (!wp_group_leading(shard->group) || wp_group_transferring(shard->group) ||
-            reactor->mono_ms < shard->steps_ms + STEP_MS) {
+            reactor->mono_ms < *steps_ms + STEP_MS) {
             continue;
         }
-        shard->steps_ms = reactor->mono_ms;
+        *steps_ms = reactor->mono_ms;
         shard_reconcile(shard);
     }
 }
+
+const struct wp_reactor_service wp_reconcile_service = {
+    .shard_bytes = sizeof(uint64_t), .tick = wp_reconcile_tick};

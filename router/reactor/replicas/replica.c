@@ -15,6 +15,7 @@
 #include "base/error.h"
 #include "base/log.h"
 #include "cluster/meta/self.h"
+#include "router/reactor/reactor_state.h"
 #include "router/reactor/replicas/form.h"
 #include "router/reactor/replicas/report.h"
 
@@ -29,10 +30,6 @@ static int replica_find(struct wp_reactor *reactor, struct shard *shard, uint32_
     const struct wp_roster *roster = reactor->roster;
     struct wp_membership founders;
     bool written;
-    shard->reactor = reactor;
-    shard->number = number;
-    STAILQ_INIT(&shard->sealed);
-    STAILQ_INIT(&shard->in_flight);
     uint64_t stored = wp_replica_stored(reactor->config.store, number, &written);
     uint64_t wanted = wp_roster_replica(roster, number, reactor->config.self);
     wp_roster_membership(roster, number, &founders);
@@ -77,6 +74,12 @@ static void log_done(void *context, uint64_t tag)
     __atomic_store_n(&change->log_done, true, __ATOMIC_RELEASE);
 }
 
+/* Since when this replica seems to have been removed; 0 if it does not. */
+static uint64_t *unwanted_ms(const struct shard *shard)
+{
+    return shard->services[WP_SERVICE_replicas];
+}
+
 /* From here on nobody finds the replica that is here. */
 static void change_begin(struct shard *shard, uint64_t replica, const char *why)
 {
@@ -88,19 +91,14 @@ static void change_begin(struct shard *shard, uint64_t replica, const char *why)
     wp_log(WP_LOG_INFO, "replica_changes", "shard=%u from=%llx to=%llx reason=%s", shard->number,
         (unsigned long long)shard->replica, (unsigned long long)replica, why);
     if (shard->group) {
-        wp_shard_refuse_all(shard, WP_E_NOT_LEADER);
-    }
-    if (shard->group && shard->dispatch) {
-        wp_dispatch_kick_all(shard->dispatch, WP_E_NOT_LEADER);
-        while (wp_shard_pump(shard)) {
-        }
+        wp_shard_evict(shard);
     }
     change->shard = shard;
     change->replica = replica;
     change->closed = shard->group;
     shard->group = NULL;
     shard->change = change;
-    shard->unwanted_ms = 0;
+    *unwanted_ms(shard) = 0;
     const struct wp_log_write write = {.shard = shard->number, .done = log_done, .context = change};
     int error = wp_log_submit(reactor->config.store, &write);
     if (error) {
@@ -216,24 +214,24 @@ static bool removed(struct wp_reactor *reactor, const struct shard *shard)
     return false;
 }
 
-void wp_replicas_tick(struct wp_reactor *reactor)
+static void wp_replicas_tick(struct wp_reactor *reactor)
 {
     for (uint32_t i = 0; i <= reactor->shard_count && !reactor->failed; i++) {
         struct shard *shard = &reactor->shards[i];
         if (shard->change) {
             change_tick(shard->change);
         } else if (shard->group && removed(reactor, shard)) {
-            shard->unwanted_ms = shard->unwanted_ms ? shard->unwanted_ms : reactor->mono_ms;
-            if (reactor->mono_ms - shard->unwanted_ms >= UNWANTED_MS && !reactor->stopping) {
+            *unwanted_ms(shard) = *unwanted_ms(shard) ? *unwanted_ms(shard) : reactor->mono_ms;
+            if (reactor->mono_ms - *unwanted_ms(shard) >= UNWANTED_MS && !reactor->stopping) {
                 change_begin(shard, 0, "removed");
             }
         } else {
-            shard->unwanted_ms = 0;
+            *unwanted_ms(shard) = 0;
         }
     }
 }
 
-bool wp_replicas_busy(const struct wp_reactor *reactor)
+static bool wp_replicas_busy(struct wp_reactor *reactor)
 {
     for (uint32_t i = 0; i <= reactor->shard_count; i++) {
         if (reactor->shards[i].change && reactor->shards[i].change->working) {
@@ -243,7 +241,7 @@ bool wp_replicas_busy(const struct wp_reactor *reactor)
     return false;
 }
 
-void wp_replicas_free(struct wp_reactor *reactor)
+static void wp_replicas_free(struct wp_reactor *reactor)
 {
     for (uint32_t i = 0; i <= reactor->shard_count && reactor->shards; i++) {
         struct replica_change *change = reactor->shards[i].change;
@@ -253,3 +251,8 @@ void wp_replicas_free(struct wp_reactor *reactor)
         }
     }
 }
+
+const struct wp_reactor_service wp_replicas_service = {.shard_bytes = sizeof(uint64_t),
+    .tick = wp_replicas_tick,
+    .busy = wp_replicas_busy,
+    .destroy = wp_replicas_free};

@@ -11,7 +11,9 @@
 #include "base/log.h"
 #include "proto/frame.h"
 #include "router/reactor/devices/vault_sync.h"
+#include "router/reactor/reactor_state.h"
 #include "router/reactor/replicas/clock.h"
+#include "router/reactor/replicas/lead.h"
 
 #define FORGOT_REPORTS 2u
 
@@ -36,7 +38,7 @@ static void group_fill(const struct shard *shard, Wp__GroupState *out, uint64_t 
     out->last_index = wp_replica_durable_index(replica);
     out->applied_index = wp_group_applied_index(shard->group);
     out->leading = wp_group_leading(shard->group);
-    out->placed = shard->placed_to;
+    out->placed = wp_leads_placed_to(shard);
     out->shares_lacking = wp_vault_lacking(shard);
     if (!out->leading) {
         return;
@@ -187,14 +189,14 @@ void wp_reports_tick(struct wp_reactor *reactor)
     reactor->reported_ms = reactor->mono_ms;
     wp_vaults_compare(reactor); /* what is told of them is true now, however many shares are made */
     wp_clock_check(reactor);
-    if (reactor->router_count == 0) {
+    if (reactor->core->router_count == 0) {
         return;
     }
     struct state_parts parts = {0};
     if (parts_fill(reactor, &parts) == WP_OK) {
-        for (uint32_t i = 0; i < reactor->router_count; i++) {
-            if (reactor->routers[i]->up) {
-                state_send(reactor, reactor->routers[i], &parts);
+        for (uint32_t i = 0; i < reactor->core->router_count; i++) {
+            if (reactor->core->routers[i]->up) {
+                state_send(reactor, reactor->core->routers[i], &parts);
             }
         }
         if (reactor->config.index > 0 && reactor->config.reactors && reactor->config.self) {
@@ -270,7 +272,9 @@ static void group_take(struct wp_reactor *reactor, struct node_report *report, c
         bool less = state->term == wp_group_term(shard->group) &&
                     state->last_index < wp_replica_acknowledged(replica, state->replica);
         group->less_count = less ? less_count + 1 : 0;
-        shard->handover.placed = shard->handover.placed || state->placed == shard->replica;
+        if (state->placed == shard->replica) {
+            wp_leads_pin(shard);
+        }
     }
     if (state->n_voters + state->n_learners > WP_REPLICA_MEMBERS_MAX) {
         return;
@@ -293,9 +297,9 @@ void wp_report_take(struct wp_reactor *reactor, struct peer *peer, const Protobu
     const Wp__NodeState *state = (const Wp__NodeState *)message;
     report_take(reactor, peer->node, state);
     /* It heard nothing of us yet: with an answer it knows at once how our clocks differ. */
-    for (uint32_t i = 0; i < reactor->router_count && state->time_echo_ms == 0; i++) {
-        if (reactor->routers[i]->up && reactor->routers[i]->node == peer->node) {
-            wp_report_send(reactor, reactor->routers[i]);
+    for (uint32_t i = 0; i < reactor->core->router_count && state->time_echo_ms == 0; i++) {
+        if (reactor->core->routers[i]->up && reactor->core->routers[i]->node == peer->node) {
+            wp_report_send(reactor, reactor->core->routers[i]);
         }
     }
 }
@@ -320,7 +324,7 @@ static void report_take(struct wp_reactor *reactor, uint32_t node, const Wp__Nod
     report->gateway_level = state->gateway_level;
     snprintf(report->gateway, sizeof report->gateway, "%s", state->gateway);
     uint64_t passed_ms = wall_ms - state->time_echo_ms;
-    int64_t set_ms = (int64_t)reactor->clock_set_ms + reactor->wall_ahead_ms;
+    int64_t set_ms = wp_clock_set_wall_ms(reactor);
     /* Half of the way there and back, as NTP does; a clock that was set meanwhile makes no sense of it. */
     if (state->time_echo_ms > 0 && (int64_t)state->time_echo_ms >= set_ms && wall_ms >= state->time_echo_ms &&
         passed_ms >= state->time_held_ms && passed_ms - state->time_held_ms < WP_REPORT_MS) {
@@ -345,13 +349,15 @@ void wp_report_drop(struct wp_reactor *reactor, uint32_t node)
     }
 }
 
-void wp_reports_free(struct wp_reactor *reactor)
+static void wp_reports_free(struct wp_reactor *reactor)
 {
     for (uint32_t i = 0; i < reactor->report_count; i++) {
         free(reactor->reports[i].groups);
     }
     reactor->report_count = 0;
 }
+
+const struct wp_reactor_service wp_reports_service = {.tick = wp_reports_tick, .destroy = wp_reports_free};
 
 /* --- what follows from them
  * ---------------------------------------------------------------------------------

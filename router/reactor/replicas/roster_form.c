@@ -119,7 +119,7 @@ int wp_roster_form(const struct wp_router_config *config, const char *own_key, s
         config->cluster.replication ? config->cluster.replication : replication_default(roster->node_count);
     gateways_fill(config, roster);
     policies_fill(config, roster);
-    roster->feature_level = WP_FEATURE_LEVEL_MIN;
+    roster->feature_level = WP_FEATURE_LEVEL_MAX;
     roster->last_node = roster->node_count;
     wp_roster_place_first(roster);
     *ret_self = self ? self->number : 0;

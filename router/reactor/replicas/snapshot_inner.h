@@ -3,7 +3,37 @@
 #ifndef WP_ROUTER_SNAPSHOT_INNER_H
 #define WP_ROUTER_SNAPSHOT_INNER_H
 
+#include "router/reactor/replicas/snapshot.h"
 #include "router/reactor/router.h"
+
+#define SNAPSHOT_SESSIONS_MAX 8u /* of one reactor as a source */
+#define SNAPSHOT_OFFERS_KEPT 64u
+#define SNAPSHOT_CHUNK_BYTES (256u * 1024)
+#define SNAPSHOT_CHUNK_ROWS 4096u
+
+/* Of one reactor. */
+struct snapshots {
+    struct snapshot_session *sessions[SNAPSHOT_SESSIONS_MAX];
+    struct snapshot_pull *pull; /* NULL = none */
+    uint64_t pull_from_ms;      /* after a pull that failed none begins before */
+    struct {
+        uint64_t peer; /* raft id */
+        uint32_t group;
+        uint64_t at_ms;
+    } offers[SNAPSHOT_OFFERS_KEPT]; /* the last ones made */
+    uint32_t offer_next;
+};
+
+static inline struct snapshots *snapshots_of(const struct wp_reactor *reactor)
+{
+    return reactor->services[WP_SERVICE_snapshots];
+}
+
+/* When a snapshot was last installed in the slot; 0 if never. */
+static inline uint64_t *installed_ms(const struct shard *shard)
+{
+    return shard->services[WP_SERVICE_snapshots];
+}
 
 enum pull_phase { PULLING, DRAINING, DRAINED, REPLACING };
 
@@ -44,5 +74,9 @@ void wp_snapshot_pull_end(struct snapshot_pull *pull, int error, const char *why
 /* All rows are there: closes the shard. */
 void wp_snapshot_replace_begin(struct snapshot_pull *pull);
 void wp_snapshot_replace_tick(struct snapshot_pull *pull);
+
+/* snapshot_source.c, snapshot_pull.c */
+void wp_snapshot_sessions_tick(struct wp_reactor *reactor);
+void wp_snapshot_sessions_free(struct wp_reactor *reactor);
 
 #endif

@@ -61,9 +61,9 @@ void wp_snapshot_pull_end(struct snapshot_pull *pull, int error, const char *why
         wp_metric_add(WP_M_SNAPSHOTS_FAILED, 1);
         wp_log(WP_LOG_WARN, "snapshot_failed", "shard=%u from=%u reason=%s error=%s bytes=%llu", pull->group,
             wp_raft_id_node(pull->from), why, wp_error_slug(error), (unsigned long long)pull->byte_count);
-        reactor->snapshots.pull_from_ms = reactor->mono_ms + AFTER_FAILURE_MS;
+        snapshots_of(reactor)->pull_from_ms = reactor->mono_ms + AFTER_FAILURE_MS;
     }
-    reactor->snapshots.pull = NULL;
+    snapshots_of(reactor)->pull = NULL;
     wp_metric_add(WP_M_SNAPSHOT_PULLING, UINT64_MAX); /* one less */
     pull_free(pull);
 }
@@ -123,7 +123,7 @@ static int pull_connect(struct snapshot_pull *pull, const struct wp_roster_node 
  * now. */
 static bool just_installed(const struct shard *shard)
 {
-    return shard->installed_ms && shard->reactor->mono_ms < shard->installed_ms + AFTER_INSTALL_MS;
+    return *installed_ms(shard) && shard->reactor->mono_ms < *installed_ms(shard) + AFTER_INSTALL_MS;
 }
 
 void wp_snapshot_offer_take(struct wp_reactor *reactor, struct peer *peer, const ProtobufCMessage *message)
@@ -133,8 +133,9 @@ void wp_snapshot_offer_take(struct wp_reactor *reactor, struct peer *peer, const
     const struct wp_roster_node *node = wp_roster_node(reactor->roster, peer->node);
     if (!shard || !node || offer->to != shard->replica || wp_raft_id_node(offer->from) != peer->node ||
         !wp_roster_counts(reactor->roster, offer->from) || offer->term < wp_group_term(shard->group) ||
-        offer->index <= wp_group_applied_index(shard->group) || reactor->snapshots.pull ||
-        reactor->stopping || reactor->mono_ms < reactor->snapshots.pull_from_ms || just_installed(shard)) {
+        offer->index <= wp_group_applied_index(shard->group) || snapshots_of(reactor)->pull ||
+        reactor->stopping || reactor->mono_ms < snapshots_of(reactor)->pull_from_ms ||
+        just_installed(shard)) {
         return; /* outdated, or later: it is offered again */
     }
     struct snapshot_pull *pull = calloc(1, sizeof(*pull));
@@ -149,7 +150,7 @@ void wp_snapshot_offer_take(struct wp_reactor *reactor, struct peer *peer, const
     pull->offer_term = offer->term;
     pull->offer_index = offer->index;
     pull->began_ms = pull->progress_ms = reactor->mono_ms;
-    reactor->snapshots.pull = pull;
+    snapshots_of(reactor)->pull = pull;
     wp_metric_add(WP_M_SNAPSHOT_PULLING, 1);
     wp_log(WP_LOG_INFO, "snapshot_begins", "shard=%u from=%s index=%llu applied=%llu", pull->group,
         node->name, (unsigned long long)offer->index,
@@ -293,26 +294,32 @@ static void pull_tick(struct snapshot_pull *pull)
     }
 }
 
-void wp_snapshots_tick(struct wp_reactor *reactor)
+static void wp_snapshots_tick(struct wp_reactor *reactor)
 {
     wp_snapshot_sessions_tick(reactor);
-    if (reactor->snapshots.pull) {
-        pull_tick(reactor->snapshots.pull);
+    if (snapshots_of(reactor)->pull) {
+        pull_tick(snapshots_of(reactor)->pull);
     }
 }
 
-bool wp_snapshots_busy(const struct wp_reactor *reactor)
+static bool wp_snapshots_busy(struct wp_reactor *reactor)
 {
-    const struct snapshot_pull *pull = reactor->snapshots.pull;
+    const struct snapshot_pull *pull = snapshots_of(reactor)->pull;
     return pull && (pull->busy || pull->phase != PULLING);
 }
 
-void wp_snapshots_free(struct wp_reactor *reactor)
+static void wp_snapshots_free(struct wp_reactor *reactor)
 {
     wp_snapshot_sessions_free(reactor);
-    if (reactor->snapshots.pull) {
-        WP_ASSERT(!reactor->snapshots.pull->busy);
-        pull_free(reactor->snapshots.pull);
-        reactor->snapshots.pull = NULL;
+    if (snapshots_of(reactor)->pull) {
+        WP_ASSERT(!snapshots_of(reactor)->pull->busy);
+        pull_free(snapshots_of(reactor)->pull);
+        snapshots_of(reactor)->pull = NULL;
     }
 }
+
+const struct wp_reactor_service wp_snapshots_service = {.reactor_bytes = sizeof(struct snapshots),
+    .shard_bytes = sizeof(uint64_t),
+    .tick = wp_snapshots_tick,
+    .busy = wp_snapshots_busy,
+    .destroy = wp_snapshots_free};

@@ -31,12 +31,7 @@ void wp_snapshot_replace_begin(struct snapshot_pull *pull)
         wp_snapshot_pull_end(pull, WP_E_CLOSED, "the replica is another one by now");
         return;
     }
-    wp_shard_refuse_all(shard, WP_E_NOT_LEADER);
-    if (shard->dispatch) {
-        wp_dispatch_kick_all(shard->dispatch, WP_E_NOT_LEADER);
-        while (wp_shard_pump(shard)) {
-        }
-    }
+    wp_shard_evict(shard);
     pull->phase = DRAINING;
     pull->group_closed = shard->group;
     shard->group = NULL;
@@ -90,7 +85,7 @@ static void replace_after(uv_work_t *work, int status)
         return;
     }
     if (!pull->error) {
-        shard->installed_ms = reactor->mono_ms;
+        *installed_ms(shard) = reactor->mono_ms;
         wp_metric_add(WP_M_SNAPSHOTS_INSTALLED, 1);
         wp_log(WP_LOG_INFO, "snapshot_installed", "shard=%u index=%llu rows=%llu bytes=%llu duration_ms=%llu",
             pull->group, (unsigned long long)pull->index, (unsigned long long)pull->row_count,

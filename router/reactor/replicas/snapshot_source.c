@@ -12,7 +12,7 @@
 #include "base/clock.h"
 #include "base/error.h"
 #include "base/log.h"
-#include "router/reactor/router.h"
+#include "router/reactor/replicas/snapshot_inner.h"
 
 #define SESSION_IDLE_MS 60000u
 #define OFFER_EVERY_MS 1000u
@@ -70,7 +70,7 @@ static void rate_charge(uint64_t bytes)
 
 static bool offer_due(struct wp_reactor *reactor, uint32_t group, uint64_t peer)
 {
-    struct snapshots *snapshots = &reactor->snapshots;
+    struct snapshots *snapshots = snapshots_of(reactor);
     uint32_t at = 0;
     while (at < SNAPSHOT_OFFERS_KEPT &&
            (snapshots->offers[at].group != group || snapshots->offers[at].peer != peer)) {
@@ -116,14 +116,14 @@ static void session_free(struct snapshot_session *session)
 static struct snapshot_session **session_slot(struct wp_reactor *reactor, const Wp__SnapshotPull *pull)
 {
     for (uint32_t i = 0; i < SNAPSHOT_SESSIONS_MAX; i++) {
-        struct snapshot_session *session = reactor->snapshots.sessions[i];
+        struct snapshot_session *session = snapshots_of(reactor)->sessions[i];
         if (session && session->group == pull->group && session->replica == pull->from) {
-            return &reactor->snapshots.sessions[i]; /* one per replica: a new number ends the old one */
+            return &snapshots_of(reactor)->sessions[i]; /* one per replica: a new number ends the old one */
         }
     }
     for (uint32_t i = 0; i < SNAPSHOT_SESSIONS_MAX; i++) {
-        if (!reactor->snapshots.sessions[i]) {
-            return &reactor->snapshots.sessions[i];
+        if (!snapshots_of(reactor)->sessions[i]) {
+            return &snapshots_of(reactor)->sessions[i];
         }
     }
     return NULL;
@@ -340,14 +340,14 @@ void wp_snapshot_pull_take(struct wp_reactor *reactor, struct peer *peer, const 
 void wp_snapshot_sessions_tick(struct wp_reactor *reactor)
 {
     for (uint32_t i = 0; i < SNAPSHOT_SESSIONS_MAX; i++) {
-        struct snapshot_session *session = reactor->snapshots.sessions[i];
+        struct snapshot_session *session = snapshots_of(reactor)->sessions[i];
         if (!session || session->busy) {
             continue;
         }
         bool done = session->last && reactor->mono_ms - session->used_ms > 5000;
         if (done || reactor->stopping || reactor->mono_ms - session->used_ms > SESSION_IDLE_MS) {
             session_free(session);
-            reactor->snapshots.sessions[i] = NULL;
+            snapshots_of(reactor)->sessions[i] = NULL;
         } else if (session->wanted) {
             session_read(session);
         }
@@ -357,9 +357,9 @@ void wp_snapshot_sessions_tick(struct wp_reactor *reactor)
 void wp_snapshot_sessions_free(struct wp_reactor *reactor)
 {
     for (uint32_t i = 0; i < SNAPSHOT_SESSIONS_MAX; i++) {
-        if (reactor->snapshots.sessions[i]) {
-            session_free(reactor->snapshots.sessions[i]);
+        if (snapshots_of(reactor)->sessions[i]) {
+            session_free(snapshots_of(reactor)->sessions[i]);
         }
-        reactor->snapshots.sessions[i] = NULL;
+        snapshots_of(reactor)->sessions[i] = NULL;
     }
 }

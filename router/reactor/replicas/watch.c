@@ -1,6 +1,7 @@
 /* Why the leader of the meta group watches: what a node has confirmed counts only while its disk still has
  * it, and one place must decide that it has not, once. */
 #include "router/reactor/replicas/watch.h"
+#include "router/reactor/reactor_state.h"
 
 #include "base/error.h"
 #include "base/log.h"
@@ -112,7 +113,7 @@ static void peer_watch(struct shard *meta, struct peer *peer)
     if (!node || node->state == WP_NODE_REMOVED || start.directory_id == 0) {
         return;
     }
-    uint64_t *asked_ms = &reactor->meta_work->watch.asked_ms[node - roster->nodes];
+    uint64_t *asked_ms = &wp_meta_work(reactor)->watch.asked_ms[node - roster->nodes];
     enum wp_meta_seen seen = wp_meta_node_check(roster, peer->node, start.directory_id, start.boot, start.id);
     if (seen != WP_META_SEEN_FORGOTTEN) {
         peer->forgot_ms = 0;
@@ -132,14 +133,14 @@ void wp_watch_nodes(struct shard *meta)
     const struct wp_reactor_config *config = &reactor->config;
     const struct wp_roster *roster = wp_meta_roster(meta->meta);
     const struct wp_roster_node *self = wp_roster_node(roster, config->self);
-    struct wp_watch *watch = &reactor->meta_work->watch;
+    struct wp_watch *watch = &wp_meta_work(reactor)->watch;
     if (reactor->mono_ms < watch->watched_ms + WATCH_MS) {
         return;
     }
     watch->watched_ms = reactor->mono_ms;
     for (uint32_t slot = 0; slot < PEERS_MAX; slot++) {
-        if (reactor->peers[slot] && reactor->peers[slot]->node) {
-            peer_watch(meta, reactor->peers[slot]);
+        if (reactor->core->peers[slot] && reactor->core->peers[slot]->node) {
+            peer_watch(meta, reactor->core->peers[slot]);
         }
     }
     struct start start = {config->directory_id, config->incarnation, config->start_id};
@@ -168,7 +169,7 @@ bool wp_watch_rebuilding(struct wp_reactor *reactor, const struct wp_roster_node
 void wp_watch_count(struct wp_reactor *reactor)
 {
     const struct wp_roster *roster = reactor->roster;
-    struct wp_watch *watch = &reactor->meta_work->watch;
+    struct wp_watch *watch = &wp_meta_work(reactor)->watch;
     uint64_t count = 0;
     if (reactor->mono_ms < watch->counted_ms + COUNT_MS) {
         return;
@@ -186,8 +187,8 @@ bool wp_watch_known(const struct wp_reactor *reactor, const struct wp_roster_nod
     if (node->number == config->self) {
         return node->start_id == config->start_id;
     }
-    for (uint32_t i = 0; i < reactor->router_count; i++) {
-        const struct router_link *router = reactor->routers[i];
+    for (uint32_t i = 0; i < reactor->core->router_count; i++) {
+        const struct router_link *router = reactor->core->routers[i];
         if (router->node == node->number && router->up && wp_link_start_id(router->link) == node->start_id) {
             return true;
         }

@@ -185,10 +185,10 @@ struct ticks_job {
 static void ticks_run(struct wp_reactor_job *base, struct wp_reactor *reactor)
 {
     struct ticks_job *job = (struct ticks_job *)base;
-    uv_timer_stop(&reactor->timer);
+    uv_timer_stop(&reactor->core->timer);
     if (job->on) {
-        uv_timer_again(&reactor->timer);
-        wp_reactor_on_timer(&reactor->timer);
+        uv_timer_again(&reactor->core->timer);
+        wp_reactor_on_timer(&reactor->core->timer);
     }
     uv_sem_post(&job->done);
 }

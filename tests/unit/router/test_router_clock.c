@@ -7,6 +7,7 @@
 
 #include <cmocka.h>
 
+#include "router/reactor/reactor_state.h"
 #include "router/reactor/replicas/clock.h"
 #include "router/reactor/replicas/report.h"
 
@@ -42,6 +43,7 @@ static void test_two_of_four_may_lead(void **state)
     for (uint32_t i = 0; i < NODES; i++) {
         roster->nodes[i].number = i + 1;
     }
+    assert_int_equal(wp_services_alloc(reactor.services, false), 0);
     reactor.config.self = 1;
     reactor.roster = roster;
     reactor.reports = reports;
@@ -61,6 +63,7 @@ static void test_two_of_four_may_lead(void **state)
 /* A cluster of routers with right clocks, seen by the first. */
 struct cluster {
     struct wp_reactor reactor;
+    struct reactor_core core;
     struct node_report reports[WP_ROSTER_NODES_MAX];
     struct wp_roster *roster;
 };
@@ -76,6 +79,8 @@ static void cluster_begin(struct cluster *cluster, uint32_t nodes)
     for (uint32_t i = 0; i < nodes; i++) {
         cluster->roster->nodes[i].number = i + 1;
     }
+    assert_int_equal(wp_services_alloc(cluster->reactor.services, false), 0);
+    cluster->reactor.core = &cluster->core;
     cluster->reactor.config.self = 1;
     cluster->reactor.roster = cluster->roster;
     cluster->reactor.reports = cluster->reports;

@@ -79,10 +79,12 @@ static void attach(struct wp_reactor *reactor, uint64_t session)
 
 static struct peer *peer_make(struct wp_reactor *reactor)
 {
+    static struct reactor_core core;
     struct peer *peer = calloc(1, sizeof *peer);
+    reactor->core = &core;
     peer->number = 5;
     STAILQ_INIT(&peer->held);
-    reactor->peers[5] = peer;
+    reactor->core->peers[5] = peer;
     room = sent_count = 0;
     return peer;
 }

@@ -32,7 +32,7 @@ static struct waiters waiters_of(struct asked *asked, uint32_t item)
 {
     struct waiters waiters = {.items = calloc(1, sizeof(*waiters.items)), .count = 1, .capacity = 1};
     assert_non_null(waiters.items);
-    waiters.items[0] = (struct waiter){.kind = WAIT_ANSWER, .number = item, .answer = &asked->answer};
+    waiters.items[0] = (struct waiter){.answer = wp_answer_relay, .number = item, .context = &asked->answer};
     return waiters;
 }
 
@@ -51,19 +51,19 @@ static void test_only_what_never_left_is_said_to_be_refused(void **state)
     (void)state;
     enum { IN_FLIGHT, SEALED, OPEN };
     struct asked asked = {.answer.answered = asked_answered, .errors = {1, 1, 1}};
-    struct shard shard = {.number = 1};
-    STAILQ_INIT(&shard.sealed);
-    STAILQ_INIT(&shard.in_flight);
-    proposal_add(&shard.in_flight, &asked, IN_FLIGHT);
-    shard.in_flight_count = 1;
-    proposal_add(&shard.sealed, &asked, SEALED);
-    shard.open_waiters = waiters_of(&asked, OPEN);
+    struct shard shard = {.number = 1, .log = &(struct shard_log){0}};
+    STAILQ_INIT(&shard.log->sealed);
+    STAILQ_INIT(&shard.log->in_flight);
+    proposal_add(&shard.log->in_flight, &asked, IN_FLIGHT);
+    shard.log->in_flight_count = 1;
+    proposal_add(&shard.log->sealed, &asked, SEALED);
+    shard.log->open_waiters = waiters_of(&asked, OPEN);
     wp_shard_refuse_all(&shard, WP_E_NOT_LEADER);
     assert_int_equal(asked.errors[IN_FLIGHT], WP_E_TIMEOUT);
     assert_int_equal(asked.errors[SEALED], WP_E_NOT_LEADER);
     assert_int_equal(asked.errors[OPEN], WP_E_NOT_LEADER);
-    assert_int_equal(shard.in_flight_count, 0);
-    free(shard.open_waiters.items);
+    assert_int_equal(shard.log->in_flight_count, 0);
+    free(shard.log->open_waiters.items);
 }
 
 /* Under load entries become larger, not more: every replica pays for each. An idle shard waits for nothing.
@@ -72,17 +72,17 @@ static void test_a_small_entry_waits_while_others_are_in_flight(void **state)
 {
     (void)state;
     uv_loop_t loop;
-    struct wp_reactor reactor = {0};
-    struct shard shard = {.number = 1, .reactor = &reactor, .open.size = 100};
+    struct wp_reactor reactor = {.core = &(struct reactor_core){0}};
+    struct shard shard = {.number = 1, .reactor = &reactor, .log = &(struct shard_log){.open.size = 100}};
     uv_loop_init(&loop);
-    assert_int_equal(wp_pace_create(&loop, no_matter, NULL, &reactor.pace), WP_OK);
-    for (shard.in_flight_count = 0; shard.in_flight_count < 2; shard.in_flight_count++) {
+    assert_int_equal(wp_pace_create(&loop, no_matter, NULL, &reactor.core->pace), WP_OK);
+    for (shard.log->in_flight_count = 0; shard.log->in_flight_count < 2; shard.log->in_flight_count++) {
         assert_false(wp_shard_gathers(&shard));
     }
     assert_true(wp_shard_gathers(&shard));
-    shard.open.size = 16 * 1024;
+    shard.log->open.size = 16 * 1024;
     assert_false(wp_shard_gathers(&shard));
-    wp_pace_destroy(&reactor.pace);
+    wp_pace_destroy(&reactor.core->pace);
     uv_run(&loop, UV_RUN_DEFAULT);
     uv_loop_close(&loop);
 }
@@ -91,12 +91,13 @@ static void test_a_small_entry_waits_while_others_are_in_flight(void **state)
 static void test_an_entry_that_hurries_does_not_wait(void **state)
 {
     (void)state;
-    struct wp_reactor reactor = {0};
-    struct shard shard = {.number = 1, .reactor = &reactor, .open.size = 100, .in_flight_count = 2};
-    const struct waiter routine = {.kind = WAIT_NONE};
-    const struct waiter stat = {.kind = WAIT_NONE, .hurries = true};
-    STAILQ_INIT(&shard.sealed);
-    STAILQ_INIT(&shard.in_flight);
+    struct wp_reactor reactor = {.core = &(struct reactor_core){0}};
+    struct shard shard = {
+        .number = 1, .reactor = &reactor, .log = &(struct shard_log){.open.size = 100, .in_flight_count = 2}};
+    const struct waiter routine = {0};
+    const struct waiter stat = {.hurries = true};
+    STAILQ_INIT(&shard.log->sealed);
+    STAILQ_INIT(&shard.log->in_flight);
     for (int round = 0; round < 2; round++) {
         assert_int_equal(wp_shard_waiter_reserve(&shard), WP_OK);
         wp_shard_wait(&shard, &routine);
@@ -105,10 +106,10 @@ static void test_an_entry_that_hurries_does_not_wait(void **state)
         wp_shard_wait(&shard, &routine);
         assert_false(wp_shard_gathers(&shard));
         wp_shard_refuse_all(&shard, WP_E_NOT_LEADER);
-        shard.in_flight_count = 2;
-        shard.open.size = 100;
+        shard.log->in_flight_count = 2;
+        shard.log->open.size = 100;
     }
-    free(shard.open_waiters.items);
+    free(shard.log->open_waiters.items);
 }
 
 int main(void)

@@ -6,8 +6,10 @@
 #include "proto/dispatch_wire.h"
 #include "router/reactor/reactor_state.h"
 
-#define TARGETS_MAX 256u /* of one frame */
-#define AHEAD 16u        /* rows whose devices are fetched together */
+#define EFFECTS_PER_TURN 512u
+#define ALIKE_PER_EFFECT 8u /* deliveries that share a frame cost as much as one that has its own */
+#define TARGETS_MAX 256u    /* of one frame */
+#define AHEAD 16u           /* rows whose devices are fetched together */
 /* Of the copies in a frame for those who catch up. Only a frame pays credit, and nothing else keeps a backlog
  * of large bodies from coming to a gateway faster than it can write them. */
 #define GATHER_BYTES_MAX ((size_t)256 * 1024)
@@ -18,6 +20,44 @@ struct many {
     uint32_t count;
     uint32_t capacity;
 };
+
+static void wp_shard_deliver(struct shard *shard, const struct wp_effect *effect)
+{
+    struct wp_reactor *reactor = shard->reactor;
+    struct peer *peer = wp_peer_find(reactor, effect->link);
+    const struct wp_body *body = &effect->deliver.body;
+    struct wp_slice envelope = body->envelope;
+    bool receipt = effect->deliver.lane == WP__LANE__RECEIPT; /* which has no parts for devices */
+    const char *user = wp_machine_mailbox_user(shard->machine, effect->deliver.mailbox);
+    if (!peer || !user ||
+        (!receipt && wp_envelope_for_device(
+                         body->envelope, user, effect->deliver.device_name, &reactor->scratch, &envelope))) {
+        wp_dispatch_refused(shard->dispatch, effect);
+        return;
+    }
+    Wp__Deliver deliver = WP__DELIVER__INIT;
+    deliver.session = effect->session;
+    deliver.lane = effect->deliver.lane;
+    deliver.sequence = effect->deliver.sequence;
+    deliver.dup = effect->deliver.dup;
+    deliver.drained = effect->deliver.drained;
+    deliver.accepted_ms = body->accepted_ms;
+    deliver.expires_ms = body->expires_ms;
+    deliver.remaining_ms = body->expires_ms > reactor->leader_ms ? body->expires_ms - reactor->leader_ms : 0;
+    /* Packing only reads it. */
+    memcpy(&deliver.envelope.data, &envelope.data, sizeof(envelope.data));
+    deliver.envelope.len = envelope.size;
+    enum wp_link_lane lane =
+        effect->deliver.lane == WP__LANE__RECEIPT ? WP_LINK_ROUTINE : (enum wp_link_lane)effect->deliver.lane;
+    if (wp_link_send(peer->link, lane, WP_FRAME_DELIVER, &deliver.base)) {
+        wp_dispatch_refused(shard->dispatch, effect);
+        return;
+    }
+    wp_metric_add(WP_M_DELIVERIES, 1);
+    if (effect->deliver.dup) {
+        wp_metric_add(WP_M_REDELIVERIES, 1);
+    }
+}
 
 static int many_reserve(struct many *many)
 {
@@ -133,7 +173,8 @@ static void many_flush(struct shard *shard, struct many *many)
     many->count = 0;
 }
 
-uint32_t wp_shard_deliver_alike(struct shard *shard, const struct wp_effect *first)
+/* Sends a delivery of a shared body with those of others who wait for it; returns how many they were. */
+static uint32_t wp_shard_deliver_alike(struct shard *shard, const struct wp_effect *first)
 {
     struct wp_effect effects[TARGETS_MAX];
     effects[0] = *first;
@@ -171,4 +212,44 @@ void wp_shard_appended(struct shard *shard, const struct wp_appended *appended, 
     }
     many_flush(shard, &many);
     free(many.effects);
+}
+
+static void effect_kick(struct shard *shard, const struct wp_effect *effect)
+{
+    Wp__Kick kick = WP__KICK__INIT;
+    kick.session = effect->session;
+    kick.error = effect->error;
+    wp_metric_add(WP_M_KICKS, 1);
+    shard->reactor->unsure_ms = shard->reactor->mono_ms;
+    wp_peer_reply(shard->reactor, effect->link, WP_FRAME_KICK, &kick.base, 0);
+}
+
+static void effect_read(struct shard *shard, const struct wp_effect *effect)
+{
+    int error = wp_shard_read(shard, &effect->read);
+    if (error) {
+        error = wp_dispatch_read_done(shard->dispatch, &effect->read, error, NULL, 0);
+        if (error) {
+            wp_reactor_fail(shard->reactor, error, "reading messages");
+        }
+    }
+}
+
+bool wp_shard_pump(struct shard *shard)
+{
+    static void (*const take[])(struct shard *, const struct wp_effect *) = {[WP_EFFECT_KICK] = effect_kick,
+        [WP_EFFECT_DELIVER] = wp_shard_deliver,
+        [WP_EFFECT_READ] = effect_read};
+    struct wp_effect effect;
+    for (uint32_t i = 0; i < EFFECTS_PER_TURN; i++) {
+        if (!wp_dispatch_next(shard->dispatch, &effect)) {
+            return false;
+        }
+        if (effect.type == WP_EFFECT_DELIVER && effect.deliver.body.shared) {
+            i += wp_shard_deliver_alike(shard, &effect) / ALIKE_PER_EFFECT;
+        } else {
+            take[effect.type](shard, &effect);
+        }
+    }
+    return true;
 }

@@ -1,0 +1,121 @@
+/* Commands that a shard's leader proposes on its own once they are due. Each is one row; at most one command
+ * of a row is in flight. What is due follows from replicated state, so a new leader continues where the last
+ * one stopped, and apply decides again, so a repeated command does nothing. */
+#include "base/error.h"
+#include "router/reactor/shard.h"
+
+#define EXPIRE_LIMIT 1000u
+
+struct deadline {
+    /* Returns WP_E_NOT_FOUND if nothing is due, else the result of wp_shard_command. */
+    int (*propose)(struct shard *shard, const struct waiter *waiter);
+    bool at_election;     /* It must precede the first message that a new leader accepts. */
+    uint32_t settle_ms;   /* A new leader waits this long first. */
+    uint32_t interval_ms; /* The minimum time between two checks. */
+};
+
+static int level_propose(struct shard *shard, const struct waiter *waiter)
+{
+    bool due = wp_machine_level(shard->machine) < wp_roster_level(shard->reactor->roster);
+    return due ? wp_shard_level_propose(shard, waiter) : WP_E_NOT_FOUND;
+}
+
+static int limits_propose(struct shard *shard, const struct waiter *waiter)
+{
+    const struct wp_machine_limits *limits = &shard->reactor->limits;
+    Wp__CommandLimits command = WP__COMMAND_LIMITS__INIT;
+    command.version = shard->reactor->roster->version;
+    if (!wp_machine_limits_due(shard->machine, command.version, limits)) {
+        return WP_E_NOT_FOUND;
+    }
+    command.mailbox_messages_max = limits->mailbox_messages_max;
+    command.mailbox_bytes_max = limits->mailbox_bytes_max;
+    command.body_bytes_max = limits->body_bytes_max;
+    command.ttl_default_ms = limits->ttl_default_ms;
+    command.ttl_max_ms = limits->ttl_max_ms;
+    command.seen_ids_max = limits->seen_ids_max;
+    command.stat_per_minute_max = limits->stat_per_minute_max;
+    return wp_shard_command(shard, WP_COMMAND_LIMITS, &command.base, waiter);
+}
+
+static int idle_propose(struct shard *shard, const struct waiter *waiter)
+{
+    Wp__CommandIdleCheck command = WP__COMMAND_IDLE_CHECK__INIT;
+    bool due = wp_machine_idle_due(shard->machine, shard->reactor->leader_ms);
+    return due ? wp_shard_command(shard, WP_COMMAND_IDLE_CHECK, &command.base, waiter) : WP_E_NOT_FOUND;
+}
+
+static int expire_propose(struct shard *shard, const struct waiter *waiter)
+{
+    Wp__CommandExpire command = WP__COMMAND_EXPIRE__INIT;
+    command.limit = EXPIRE_LIMIT;
+    bool due = wp_machine_expiry_due_ms(shard->machine) <= shard->reactor->leader_ms;
+    return due ? wp_shard_command(shard, WP_COMMAND_EXPIRE, &command.base, waiter) : WP_E_NOT_FOUND;
+}
+
+static const struct deadline deadlines[] = {
+    {level_propose, .at_election = true}, {limits_propose, .at_election = true},
+    {idle_propose, .interval_ms = 3600u * 1000},
+    {expire_propose,
+        .settle_ms = 3000}, /* Devices first repeat what they acknowledged to the previous leader. */
+};
+
+#define DEADLINE_COUNT (sizeof deadlines / sizeof deadlines[0])
+
+struct deadline_state {
+    bool in_flight;
+    uint64_t next_ms;
+};
+
+static void deadline_answer(struct shard *shard, const struct waiter *waiter, const struct wp_result *result)
+{
+    (void)shard;
+    ((struct deadline_state *)waiter->context)->in_flight = false;
+    if (result->command == WP_COMMAND_EXPIRE) {
+        wp_metric_add(WP_M_EXPIRED, result->expire.expired);
+    }
+}
+
+static void deadlines_check(struct shard *shard, bool elected)
+{
+    struct deadline_state *states = shard->services[WP_SERVICE_deadlines];
+    uint64_t now_ms = shard->reactor->mono_ms;
+    for (size_t i = 0; i < DEADLINE_COUNT; i++) {
+        const struct deadline *deadline = &deadlines[i];
+        if (states[i].in_flight || now_ms < states[i].next_ms || (elected && !deadline->at_election) ||
+            now_ms < shard->leading_ms + deadline->settle_ms) {
+            continue;
+        }
+        int error = deadline->propose(shard, &(struct waiter){deadline_answer, .context = &states[i]});
+        states[i].in_flight = error == WP_OK;
+        if (error == WP_OK || error == WP_E_NOT_FOUND) {
+            states[i].next_ms = now_ms + deadline->interval_ms;
+        }
+    }
+}
+
+static void deadlines_tick(struct shard *shard)
+{
+    if (wp_shard_serves(shard) == WP_OK && !shard->reactor->clock_off) {
+        deadlines_check(shard, false);
+    }
+}
+
+static void deadlines_leading(struct shard *shard, bool leading)
+{
+    if (leading) {
+        deadlines_check(shard, true);
+    }
+}
+
+static void deadlines_close(struct shard *shard)
+{
+    memset(shard->services[WP_SERVICE_deadlines], 0, DEADLINE_COUNT * sizeof(struct deadline_state));
+}
+
+const struct wp_reactor_service wp_deadlines_service = {
+    .shard_bytes = DEADLINE_COUNT * sizeof(struct deadline_state),
+    .shard_tick = deadlines_tick,
+    .leading = deadlines_leading,
+    .close = deadlines_close,
+};

@@ -1,0 +1,129 @@
+/* The path of a submitted message through the reactor: checks before the log, its command, and the reply.
+ *
+ * A submit that is refused here never reached the log and does not consume its stream's sequence number.
+ * Everything else is decided by apply. */
+#include "base/clock.h"
+#include "base/error.h"
+#include "router/reactor/messages/ask.h"
+#include "router/reactor/reactor_state.h"
+#include "router/reactor/replicas/report.h"
+
+static void submit_answer(struct shard *shard, const struct waiter *waiter, const struct wp_result *result)
+{
+    Wp__SubmitReply reply = WP__SUBMIT_REPLY__INIT;
+    reply.ticket = waiter->number;
+    reply.error = result->error;
+    if (result->error == WP_OK) {
+        reply.accepted_ms = result->submit.accepted_ms;
+        reply.duplicate = result->submit.duplicate;
+        wp_metric_add(result->submit.duplicate ? WP_M_DUPLICATES : WP_M_ACCEPTED, 1);
+    } else {
+        reply.resend_from = result->error == WP_E_RESEND ? result->submit.resend_from : 0;
+        wp_metric_add(WP_M_REFUSED, 1);
+        if (result->error == WP_E_STALE_DEVICES) {
+            wp_metric_add(WP_M_STALE_DEVICES, 1);
+        }
+    }
+    wp_metric_observe_us(WP_H_COMMIT, wp_clock_mono_us() - waiter->received_us);
+    wp_peer_reply(shard->reactor, waiter->peer, WP_FRAME_SUBMIT_REPLY, &reply.base, waiter->credit);
+}
+
+static void submit_reply(
+    struct wp_reactor *reactor, struct peer *peer, uint64_t ticket, int error, uint32_t credit)
+{
+    Wp__SubmitReply reply = WP__SUBMIT_REPLY__INIT;
+    reply.ticket = ticket;
+    reply.error = error;
+    wp_metric_add(WP_M_REFUSED, 1);
+    wp_peer_reply(reactor, peer->number, WP_FRAME_SUBMIT_REPLY, &reply.base, credit);
+}
+
+static bool has_submits(const struct waiters *waiters)
+{
+    for (uint32_t i = 0; i < waiters->count; i++) {
+        if (waiters->items[i].answer == submit_answer) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool submits_under_way(const struct shard *shard)
+{
+    const struct proposals *const lists[] = {&shard->log->in_flight, &shard->log->sealed};
+    bool found = has_submits(&shard->log->open_waiters);
+    for (int i = 0; i < 2; i++) {
+        for (const struct proposal *at = STAILQ_FIRST(lists[i]); at && !found; at = STAILQ_NEXT(at, next)) {
+            found = has_submits(&at->waiters);
+        }
+    }
+    return found;
+}
+
+/* Without space nothing new is taken. What comes again may have been accepted long ago, and is not called
+ * refused then: apply tells. While submits are under way it may be one of them: it is to come once more. */
+static int space_check(const struct shard *shard, const struct wp_submit_view *view, const Wp__Header *header)
+{
+    if (!wp_shard_full(shard) || wp_machine_accepted(shard->machine, view->user, view->device, header)) {
+        return WP_OK;
+    }
+    return submits_under_way(shard) ? WP_E_UNAVAILABLE : WP_E_DISK_RESERVE;
+}
+
+static int submit_take(
+    struct wp_reactor *reactor, struct peer *peer, struct wp_submit_view *view, uint32_t credit)
+{
+    struct shard *shard = wp_reactor_shard(reactor, view->shard);
+    int error = wp_shard_serves(shard);
+    if (error) {
+        return error;
+    }
+    size_t body_size;
+    const Wp__Header *header;
+    error = wp_submit_check(view, &reactor->frame_arena, &body_size, &header);
+    error = error ? error : space_check(shard, view, header);
+    if (error) {
+        return error;
+    }
+    error = wp_plain_check(shard, view, header);
+    if (error == WP_E_PLAIN_REFUSED) {
+        return error;
+    }
+    if (error) {
+        wp_plain_refuse(shard, peer, view->ticket, header, error, credit);
+        return WP_OK;
+    }
+    size_t size = wp_submit_command_size(view);
+    if (size > WP_ENTRY_SIZE_MAX - WP_ENTRY_HEAD_SIZE) {
+        return WP_E_BODY_TOO_LARGE;
+    }
+    struct wp_buffer *entry = wp_shard_entry(shard, size);
+    if (!entry || wp_shard_waiter_reserve(shard) || wp_submit_append(view, entry)) {
+        return WP_E_UNAVAILABLE;
+    }
+    struct waiter waiter = {.answer = submit_answer,
+        .hurries = header->lane == WP__LANE__STAT,
+        .peer = peer->number,
+        .credit = credit,
+        .number = view->ticket};
+    waiter.received_us = wp_clock_mono_us();
+    wp_shard_wait(shard, &waiter);
+    return WP_OK;
+}
+
+int wp_frame_submit(struct wp_reactor *reactor, struct peer *peer, struct wp_slice payload)
+{
+    uint32_t credit = (uint32_t)payload.size + WP_RECORD_HEAD_SIZE;
+    struct wp_submit_view view;
+    wp_metric_add(WP_M_SUBMITS, 1);
+    int error = wp_submit_view(payload, &view);
+    if (error) {
+        wp_link_credit_return(peer->link, credit);
+        return error;
+    }
+    error = submit_take(reactor, peer, &view, credit);
+    if (error) {
+        submit_reply(reactor, peer, view.ticket, error, credit);
+    }
+    return WP_OK;
+}
