@@ -2,6 +2,8 @@ wp_unit_tests(wp_support_storage wp_router dep_sodium dep_jansson)
 wp_wrap(test_router_keepers wp_heads_write)
 wp_wrap(test_router_clock wp_clock_wall_ms wp_clock_boot_ms)
 wp_wrap(test_router_held wp_link_send)
+wp_wrap(test_router_level wp_command_find)
+wp_wrap(test_machine_level wp_command_find)
 
 # The model runs against a state machine with limits small enough to reach. These objects replace the product's.
 set(tiny_limits WP_RECEIPTS_MAX=12 WP_ONE_TIME_KEYS_MAX=6)

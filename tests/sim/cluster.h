@@ -53,6 +53,7 @@ struct sim_cluster {
     struct sim_gateway gateways[SIM_GATEWAYS_MAX];
     uint64_t mailbox_messages_max;
     bool plain_to_teams; /* policy integrations_to_teams */
+    bool before_upgrade; /* founded at feature level 1, and nobody has asked for the upgrade yet */
     uint64_t delivery_timeout_ms;
     uint8_t hash_key[16], secret_key[32];
 };

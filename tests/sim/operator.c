@@ -35,6 +35,7 @@ struct script {
 static struct {
     struct plan plans[PLANS_MAX];
     bool stepping;
+    struct sim_order *upgrade; /* NULL: none is planned */
 } operator;
 
 /* --- what is there --- */
@@ -418,8 +419,29 @@ void sim_operator_plan(void)
     }
 }
 
+static void upgrade_step(void *context, uint64_t argument)
+{
+    sim_cluster.before_upgrade = false;
+    if (!sim_order_pursue(operator.upgrade)) {
+        sim_after(STEP_US, NULL, upgrade_step, context, argument);
+    } else if (operator.upgrade->error) {
+        sim_breach("I8", "the cluster cannot be upgraded: %s", wp_error_slug(operator.upgrade->error));
+    }
+}
+
+void sim_operator_upgrade(uint64_t after_us)
+{
+    operator.upgrade = sim_order_create();
+    operator.upgrade->change.command = WP_META_FEATURE_LEVEL;
+    operator.upgrade->change.asked.level = WP_FEATURE_LEVEL_MAX;
+    sim_after(after_us, NULL, upgrade_step, NULL, 0);
+}
+
 bool sim_operator_done(void)
 {
+    if (operator.upgrade && !operator.upgrade->answered) {
+        return false;
+    }
     for (uint32_t i = 0; i < PLANS_MAX; i++) {
         if (operator.plans[i].script) {
             return false;

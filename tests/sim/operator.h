@@ -10,6 +10,8 @@
 
 /* Begins one more plan, if there is something to do. */
 void sim_operator_plan(void);
+/* Raises the cluster's feature level after this time. */
+void sim_operator_upgrade(uint64_t after_us);
 /* Every plan came to its end. */
 bool sim_operator_done(void);
 /* The newest that a living router has; NULL: none is there. */

@@ -116,6 +116,10 @@ int __wrap_wp_shard_apply(void *context, uint64_t index, uint64_t term, struct w
         sim_breach("I5", "the time of shard %u is %llu ms ahead", shard->number,
             (unsigned long long)(shard->machine->time_ms - sim_wall_ms()));
     }
+    if (sim_cluster.before_upgrade && shard->machine->level > 1) {
+        sim_breach(
+            "I7", "shard %u reaches level %u before the upgrade", shard->number, shard->machine->level);
+    }
     epochs_look(shard, &epochs);
     return error;
 }
@@ -313,6 +317,10 @@ const char *sim_replicas_unfinished(void)
             if (wanted && index + BEHIND_MAX < most[shard->number]) {
                 return sim_text("%s has applied entry %llu of group %u, others %llu", reactor->config.node,
                     (unsigned long long)index, shard->number, (unsigned long long)most[shard->number]);
+            }
+            if (wanted && shard->machine && shard->machine->level < WP_FEATURE_LEVEL_MAX) {
+                return sim_text("%s has shard %u at feature level %u", reactor->config.node, shard->number,
+                    shard->machine->level);
             }
             if (left) {
                 return left;

@@ -80,6 +80,9 @@ static void phases(const struct sim_options *options)
     sim_trace("everybody is there");
     sim_people_active(true);
     sim_faults_begin(options->kinds, options->without);
+    if (sim_cluster.before_upgrade) {
+        sim_operator_upgrade(1 + sim_random(options->seconds * 1000000 + 1));
+    }
     if (!sim_run_until(sim_now_us() + options->seconds * 1000000)) {
         return;
     }
@@ -100,6 +103,7 @@ void sim_run(const struct sim_options *options, struct sim_result *result)
     uint32_t routers = sim_chance(250) ? 5 : sim_chance(150) ? 1 + (uint32_t)sim_random(2) : 3;
     sim_cluster_create(routers, 1 + (uint32_t)sim_random(2));
     uint32_t users = 4 + (uint32_t)sim_random(5);
+    sim_cluster.before_upgrade = sim_chance(500);
     sim_people_create(users);
     sim_teams_create((uint32_t)sim_random(3), users);
     for (uint32_t i = 0; i < sim_cluster.router_count; i++) {

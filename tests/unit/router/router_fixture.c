@@ -25,8 +25,11 @@ static void keys_make(const struct router *router, const char *name, struct wp_k
 
 void router_init(struct router *router)
 {
-    *router =
-        (struct router){.shard_count = 4, .reactor_count = 2, .node_count = 1, .delivery_timeout_ms = 30000};
+    *router = (struct router){.feature_level = WP_FEATURE_LEVEL_MAX,
+        .shard_count = 4,
+        .reactor_count = 2,
+        .node_count = 1,
+        .delivery_timeout_ms = 30000};
     const char *base = getenv("TMPDIR");
     snprintf(
         router->dir, sizeof(router->dir), "%s/wp-router-XXXXXX", base && strlen(base) < 30 ? base : "/tmp");
@@ -96,6 +99,7 @@ void router_up(struct router *router)
         node->counts_from = node->number == 2 ? router->peer_counts_from : 0;
     }
     roster->replication = router->node_count;
+    roster->feature_level = router->feature_level;
     wp_roster_place_first(roster);
     wp_policy_put(roster, WP_POLICY_ttl_default_s, "86400");
     wp_policy_put(roster, WP_POLICY_INTEGRATIONS_TO_TEAMS, router->plain_to_teams ? "plain" : "sealed");

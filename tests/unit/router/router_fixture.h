@@ -26,6 +26,7 @@ struct router {
     uint32_t shard_count;
     uint32_t reactor_count;
     uint64_t delivery_timeout_ms;
+    uint32_t feature_level; /* with which a new cluster starts */
     bool plain_to_teams; /* policy integrations_to_teams */
     uint64_t disk_reserve_bytes;
     uint64_t queue_memory_bytes;    /* 0 = no bound */

@@ -11,6 +11,7 @@
 
 #include "base/error.h"
 #include "base/prng.h"
+#include "proto/frame.h"
 #include "router/state/tables/keys.h"
 #include "storage/sim/sim.h"
 #include "tests/support/storage_rocks.h"

@@ -1,0 +1,133 @@
+/* The feature-level gate of a running router. TEAM_ADD stands in for a command of level 2. */
+#include "tests/unit/router/router_fixture.h"
+
+#include <string.h>
+#include <unistd.h>
+
+#include "router/reactor/shard.h"
+#include "router/state/command.h"
+
+static struct wp_command_kind newer;
+
+const struct wp_command_kind *__real_wp_command_find(uint32_t type);
+const struct wp_command_kind *__wrap_wp_command_find(uint32_t type);
+const struct wp_command_kind *__wrap_wp_command_find(uint32_t type)
+{
+    return type == WP_COMMAND_TEAM_ADD ? &newer : __real_wp_command_find(type);
+}
+
+struct levels {
+    struct wp_reactor_job job;
+    uint32_t shard;
+    uint32_t of_cluster;
+    uint32_t of_shard;
+    uv_sem_t done;
+};
+
+static void levels_run(struct wp_reactor_job *job, struct wp_reactor *reactor)
+{
+    struct levels *levels = (struct levels *)job;
+    levels->of_cluster = wp_roster_level(reactor->roster);
+    levels->of_shard = wp_machine_level(wp_reactor_machine(reactor, levels->shard));
+    uv_sem_post(&levels->done);
+}
+
+/* Waits until the reactor of the team "icu" sees these levels. */
+static void levels_await(struct router *router, uint32_t of_cluster, uint32_t of_shard)
+{
+    struct levels levels = {.job.run = levels_run, .shard = router_shard(router, "icu")};
+    struct wp_reactor *reactor = router->reactors[(levels.shard - 1) % router->reactor_count];
+    assert_int_equal(uv_sem_init(&levels.done, 0), 0);
+    for (int tries = 0; levels.of_cluster != of_cluster || levels.of_shard != of_shard; tries++) {
+        assert_true(tries < 5000);
+        usleep(1000);
+        assert_int_equal(wp_reactor_post(reactor, &levels.job), 0);
+        uv_sem_wait(&levels.done);
+    }
+    uv_sem_destroy(&levels.done);
+}
+
+static json_t *team_add(struct router *router, int status)
+{
+    return router_request(router, status, "POST", "/v1/teams", "{\"team\":\"icu\"}");
+}
+
+static void test_a_newer_command_is_refused_until_the_upgrade(void **state)
+{
+    (void)state;
+    struct router router;
+    router_init(&router);
+    router.feature_level = 1;
+    router_up(&router);
+    json_t *answer = team_add(&router, 409);
+    assert_string_equal(json_string_value(json_object_get(answer, "error")), "feature-level");
+    assert_non_null(
+        strstr(json_string_value(json_object_get(answer, "message")), "wardpostctl cluster upgrade"));
+    json_decref(answer);
+
+    /* Without ticks only the command itself can bring the level into the shard's log. */
+    router_ticks(&router, false);
+    json_decref(router_request(&router, 200, "POST", "/v1/cluster/upgrade", "{}"));
+    levels_await(&router, 2, 1);
+    json_decref(team_add(&router, 201));
+    levels_await(&router, 2, 2);
+    router_ticks(&router, true);
+    router_down(&router);
+    router_fini(&router);
+}
+
+static void test_an_idle_shard_records_the_level_too(void **state)
+{
+    (void)state;
+    struct router router;
+    router_init(&router);
+    router.feature_level = 1;
+    router_up(&router);
+    levels_await(&router, 1, 1);
+    json_decref(router_request(&router, 200, "POST", "/v1/cluster/upgrade", "{}"));
+    levels_await(&router, 2, 2);
+    router_down(&router);
+    router_fini(&router);
+}
+
+/* After an upgrade of the programs, the configuration proposes the highest level at every start. */
+static void test_a_restart_does_not_raise_the_level(void **state)
+{
+    (void)state;
+    struct router router;
+    router_init(&router);
+    router.feature_level = 1;
+    router_up(&router);
+    router_down(&router);
+    router.feature_level = WP_FEATURE_LEVEL_MAX;
+    router_up(&router);
+    json_decref(team_add(&router, 409));
+    levels_await(&router, 1, 1);
+    router_down(&router);
+    router_fini(&router);
+}
+
+static void test_a_new_cluster_takes_newer_commands_once_it_is_ready(void **state)
+{
+    (void)state;
+    struct router router;
+    router_init(&router);
+    router.feature_level = WP_FEATURE_LEVEL_MAX;
+    router_up(&router);
+    json_decref(team_add(&router, 201));
+    router_down(&router);
+    router_fini(&router);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_a_newer_command_is_refused_until_the_upgrade),
+        cmocka_unit_test(test_an_idle_shard_records_the_level_too),
+        cmocka_unit_test(test_a_restart_does_not_raise_the_level),
+        cmocka_unit_test(test_a_new_cluster_takes_newer_commands_once_it_is_ready),
+    };
+    newer = wp_command_team_add;
+    newer.level = 2;
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
