@@ -9,10 +9,11 @@
 #include "router/state/tables/keys.h"
 
 /* In loading order: a kind comes after the kinds that it refers to. */
-#define WP_RECORD_TABLE(X)                                                                                   \
-    X(level)                                                                                                 \
-    X(limits) X(user) X(device) X(enrolled) X(one_time) X(grant) X(mailbox) X(index) X(cursor) X(stream)     \
-        X(seen) X(rate) X(team) X(member) X(outbox) X(item) X(taken) X(audit_head) X(machine)
+// clang-format off
+#define WP_RECORD_TABLE(X) \
+    X(level) X(limits) X(user) X(device) X(enrolled) X(one_time) X(grant) X(mailbox) X(index) X(cursor) \
+    X(stream) X(seen) X(rate) X(team) X(member) X(outbox) X(item) X(taken) X(audit_head) X(machine)
+// clang-format on
 
 struct wp_record_kind {
     enum wp_key_tag tag;

@@ -99,10 +99,10 @@ def test_nothing_missing_means_nothing_done(machine):
 
 
 def test_only_what_is_missing_is_installed(machine):
-    it = machine(missing=["uthash-dev", "libczmq-dev"])
+    it = machine(missing=["libxxhash-dev", "libczmq-dev"])
     it.setup()
     install = [call for call in it.asked() if "install" in call]
-    assert len(install) == 1 and install[0].endswith("--no-install-recommends libczmq-dev uthash-dev")
+    assert len(install) == 1 and install[0].endswith("--no-install-recommends libczmq-dev libxxhash-dev")
     assert it.written("sources.list.d/wardpost-backports.sources") is None
 
 
@@ -179,7 +179,7 @@ def test_no_usable_entry_of_the_machine_stops_with_one_sentence(machine, sources
 
 @pytest.mark.parametrize("candidate", ["0.15.0-2", "(none)", ""])
 def test_an_old_raft_is_never_a_fallback(machine, candidate):
-    it = machine(missing=["libraft-dev", "uthash-dev"], candidate=candidate)
+    it = machine(missing=["libraft-dev", "libxxhash-dev"], candidate=candidate)
     done = it.setup(check=69)
     sentence = done.stderr.splitlines()[-1]
     assert "libraft-dev 0.22.1 or later cannot be reached" in sentence and "bookworm-backports" in sentence
@@ -203,7 +203,7 @@ def test_debian_13_has_raft_in_main(machine):
 
 
 def test_a_failing_install_shows_the_end_of_apts_words(machine):
-    it = machine(missing=["uthash-dev"], install_fails=True)
+    it = machine(missing=["libxxhash-dev"], install_fails=True)
     done = it.setup(check=69)
     assert "E: dpkg was interrupted" in done.stderr and done.stderr.splitlines()[-1] == "wardpost: installing the packages failed"
 

@@ -1,7 +1,7 @@
 /* See faults.h. One step draws at most one fault; what it breaks it also repairs, later. */
 #include "tests/sim/faults.h"
 
-#include "router/reactor/reactor_state.h"
+#include "router/reactor/replicas/clock.h"
 #include "tests/sim/cluster.h"
 #include "tests/sim/disk.h"
 #include "tests/sim/net.h"
@@ -300,7 +300,8 @@ static void clock_jump(void)
     struct sim_router *router = any_router();
     bool known = router->process.alive && router->built && sim_cluster.router_count >= 3;
     for (uint32_t i = 0; i < SIM_REACTORS; i++) {
-        known = known && router->reactors[i] && router->reactors[i]->clock_known;
+        known = known && router->reactors[i] && router->reactors[i]->roster->replication >= 3 &&
+                wp_clock_known(router->reactors[i]);
     }
     for (uint32_t i = 0; i < sim_cluster.router_count; i++) {
         sim_clock_right(&sim_cluster.routers[i]);

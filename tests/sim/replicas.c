@@ -9,6 +9,7 @@
 #include "base/error.h"
 #include "gateway/upstream/lease.h"
 #include "proto/address.h"
+#include "router/reactor/reactor_state.h"
 #include "router/reactor/replicas/clock.h"
 #include "router/state/machine_inner.h"
 #include "router/state/tables/keys.h"

@@ -11,7 +11,7 @@
 #include "cluster/raft/message.h"
 #include "proto/frame.h"
 #include "router/reactor/reactor_state.h"
-#include "router/reactor/replicas/snapshot.h"
+#include "router/reactor/replicas/snapshot_inner.h"
 
 #define WAIT_US 5000000u
 #define SHARD 1u

@@ -11,7 +11,7 @@
 #include "base/metric.h"
 #include "cluster/raft/group.h"
 #include "proto/frame.h"
-#include "router/reactor/replicas/snapshot.h"
+#include "router/reactor/replicas/snapshot_inner.h"
 
 #define WAIT_US 20000000u
 #define SHARD 1u

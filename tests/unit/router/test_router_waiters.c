@@ -51,7 +51,7 @@ static void test_only_what_never_left_is_said_to_be_refused(void **state)
     (void)state;
     enum { IN_FLIGHT, SEALED, OPEN };
     struct asked asked = {.answer.answered = asked_answered, .errors = {1, 1, 1}};
-    struct shard shard = {.number = 1, .log = &(struct shard_log){0}};
+    struct shard shard = {.number = 1, .log = &(struct shard_log){.in_flight_count = 0}};
     STAILQ_INIT(&shard.log->sealed);
     STAILQ_INIT(&shard.log->in_flight);
     proposal_add(&shard.log->in_flight, &asked, IN_FLIGHT);
@@ -72,7 +72,7 @@ static void test_a_small_entry_waits_while_others_are_in_flight(void **state)
 {
     (void)state;
     uv_loop_t loop;
-    struct wp_reactor reactor = {.core = &(struct reactor_core){0}};
+    struct wp_reactor reactor = {.core = &(struct reactor_core){.pace = NULL}};
     struct shard shard = {.number = 1, .reactor = &reactor, .log = &(struct shard_log){.open.size = 100}};
     uv_loop_init(&loop);
     assert_int_equal(wp_pace_create(&loop, no_matter, NULL, &reactor.core->pace), WP_OK);
@@ -91,7 +91,7 @@ static void test_a_small_entry_waits_while_others_are_in_flight(void **state)
 static void test_an_entry_that_hurries_does_not_wait(void **state)
 {
     (void)state;
-    struct wp_reactor reactor = {.core = &(struct reactor_core){0}};
+    struct wp_reactor reactor = {.core = &(struct reactor_core){.pace = NULL}};
     struct shard shard = {
         .number = 1, .reactor = &reactor, .log = &(struct shard_log){.open.size = 100, .in_flight_count = 2}};
     const struct waiter routine = {0};
