@@ -4,7 +4,6 @@
 #include <getopt.h>
 #include <signal.h>
 #include <sodium.h>
-#include <stddef.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -190,70 +189,29 @@ static int output_parse(const char *text, bool *ret_json)
     return CTL_OK;
 }
 
-/* Options whose text or presence is all there is to know. */
-static const struct {
-    int id;
-    size_t place; /* in struct ctl_arguments: a text, or a bool for a mere switch */
-    bool text;
-} plain_options[] = {
-#define TEXT(id, member)                                                                                     \
-    {                                                                                                        \
-        id, offsetof(struct ctl_arguments, member), true                                                     \
-    }
-#define SWITCH(id, member)                                                                                   \
-    {                                                                                                        \
-        id, offsetof(struct ctl_arguments, member), false                                                    \
-    }
-    TEXT(OPTION_DIR, dir),
-    TEXT(OPTION_SOCKET, socket),
-    TEXT(OPTION_NODE, node),
-    TEXT(OPTION_FROM, from),
-    TEXT(OPTION_ENDPOINT, endpoint),
-    TEXT(OPTION_KEY, key),
-    TEXT(OPTION_BY, by),
-    TEXT(OPTION_CA, ca),
-    TEXT(OPTION_OUT, out),
-    TEXT(OPTION_CLUSTER, cluster),
-    TEXT(OPTION_ROOT, root),
-    TEXT(OPTION_CERTIFICATE, certificate),
-    TEXT(OPTION_HEADS, heads),
-    TEXT(OPTION_CSR, csr),
-    TEXT(OPTION_RENEW, renew),
-    TEXT(OPTION_RECIPIENTS, recipients),
-    TEXT(OPTION_SENDERS, senders),
-    TEXT(OPTION_LANES, lanes),
-    SWITCH(OPTION_JSON, json),
-    SWITCH(OPTION_ALLOW_VOLATILE, allow_volatile),
-    SWITCH(OPTION_NO_START, no_start),
-    SWITCH(OPTION_NO_SAVE, no_save),
-    SWITCH(OPTION_WAIT, wait),
-    SWITCH(OPTION_QR, qr),
-    SWITCH(OPTION_TLS, tls),
-    SWITCH(OPTION_YES, yes),
-#undef TEXT
-#undef SWITCH
-};
-
-static int plain_take(int id, const char *value, struct ctl_arguments *arguments)
+static size_t row_of(int id)
 {
     size_t i = 0;
-    while (plain_options[i].id != id) {
+    while (ctl_options[i + 1].option.name && ctl_options[i].option.val != id) {
         i++;
     }
-    char *member = (char *)arguments + plain_options[i].place;
-    if (!plain_options[i].text) {
+    return i;
+}
+
+/* An option whose ID is OPTION_MEMBER(...). */
+static int plain_take(int id, const char *value, struct ctl_arguments *arguments)
+{
+    const struct ctl_option *row = &ctl_options[row_of(id)];
+    char *member = (char *)arguments + (id - OPTION_MEMBER_BASE);
+    if (!row->argument) {
         *(bool *)member = true;
         return CTL_OK;
     }
     *(const char **)(void *)member = value;
     if (!value[0]) {
-        size_t row = 0;
-        while (ctl_options[row].option.val != id) {
-            row++;
-        }
-        return ctl_fail(CTL_USAGE, "--%s must not be empty", ctl_options[row].option.name);
+        return ctl_fail(CTL_USAGE, "--%s must not be empty", row->option.name);
     }
-    if (id == OPTION_FROM && strcmp(value, "oldest") != 0 && strcmp(value, "now") != 0) {
+    if (id == OPTION_MEMBER(from) && strcmp(value, "oldest") != 0 && strcmp(value, "now") != 0) {
         return ctl_fail(CTL_USAGE, "invalid --from \"%s\": expected now or oldest", value);
     }
     return CTL_OK;
@@ -295,15 +253,6 @@ struct asked {
     bool seen[CTL_OPTIONS_MAX];
 };
 
-static size_t row_of(int id)
-{
-    size_t i = 0;
-    while (ctl_options[i + 1].option.name && ctl_options[i].option.val != id) {
-        i++;
-    }
-    return i;
-}
-
 static int options_parse(int argc, char **argv, struct ctl_arguments *arguments, struct asked *asked)
 {
     struct option options[CTL_OPTIONS_MAX] = {{0}};
@@ -317,7 +266,7 @@ static int options_parse(int argc, char **argv, struct ctl_arguments *arguments,
             return CTL_USAGE; /* getopt_long has said what is wrong */
         }
         asked->seen[row_of(id)] = true;
-        if (id == OPTION_RECIPIENTS || id == OPTION_SENDERS) {
+        if (id == OPTION_MEMBER(recipients) || id == OPTION_MEMBER(senders)) {
             wp_address_lower(optarg);
         }
         if (id == OPTION_HELP) {

@@ -3,6 +3,7 @@
 #define WP_CTL_VERBS_H
 
 #include <getopt.h>
+#include <stddef.h>
 
 #include "ctl/command.h"
 
@@ -12,43 +13,22 @@ const struct ctl_verb *ctl_verb_at(size_t index);
 enum option_id {
     OPTION_HELP = 'h',
     OPTION_OUTPUT = 'o',
-    OPTION_DIR = 256,
-    OPTION_JSON,
-    OPTION_VERSION,
+    OPTION_VERSION = 256,
     OPTION_ROUTERS,
     OPTION_GATEWAYS,
     OPTION_SHARDS,
     OPTION_REACTORS,
     OPTION_PORT_BASE,
-    OPTION_ALLOW_VOLATILE,
-    OPTION_NO_START,
-    OPTION_NODE,
     OPTION_SIGNAL,
     OPTION_ENV,
     OPTION_TIMEOUT,
-    OPTION_NO_SAVE,
-    OPTION_SOCKET,
-    OPTION_FROM,
-    OPTION_ENDPOINT,
-    OPTION_KEY,
-    OPTION_BY,
-    OPTION_WAIT,
-    OPTION_RECIPIENTS,
-    OPTION_SENDERS,
-    OPTION_LANES,
     OPTION_PER_MINUTE,
-    OPTION_CA,
-    OPTION_OUT,
-    OPTION_CLUSTER,
-    OPTION_ROOT,
-    OPTION_CERTIFICATE,
-    OPTION_HEADS,
-    OPTION_CSR,
-    OPTION_RENEW,
-    OPTION_QR,
-    OPTION_TLS,
-    OPTION_YES,
+    OPTION_MEMBER_BASE,
 };
+
+/* The ID of an option that is stored unparsed in struct ctl_arguments: as a string, or as a bool if it has no
+ * argument. */
+#define OPTION_MEMBER(member) (OPTION_MEMBER_BASE + (int)offsetof(struct ctl_arguments, member))
 
 #define CTL_OPTIONS_MAX 48u
 
