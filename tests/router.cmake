@@ -20,7 +20,7 @@ if(WP_BUG_TESTS)
   target_sources(test_machine_model PRIVATE "$<FILTER:$<TARGET_OBJECTS:wp_machine_bugs>,EXCLUDE,${replaced}>")
 endif()
 foreach(bug 30 31 32 33 34 35 36 37 38 39 41 42 43 44 45 46 47 48 49 50 51 52 53 54 55)
-  wp_bug_test(test_machine_bug_${bug} ${bug} COMMAND test_machine_model ENV WP_MACHINE_BUG=${bug})
+  wp_bug_test(test_machine_bug_${bug} ${bug} COMMAND test_machine_model)
 endforeach()
 
 wp_fuzz(machine SOURCES unit/router/machine_*.c LINK wp_machine_tiny wp_machine wp_storage dep_cmocka)

@@ -15,12 +15,11 @@
 #include "tests/sim/run.h"
 #include "tests/sim/shrink.h"
 #include "tests/sim/world.h"
+#include "tests/support/bug.h"
 
 #define JOBS_MAX 64u
 
 extern const char wp_sim_commit[]; /* written by tools/cmake/commit.cmake */
-
-int wp_sim_bug; /* which seeded bug the code has: WP_BUG of the simulator's build */
 
 struct job {
     struct sim_options options;
@@ -92,8 +91,8 @@ void sim_run_apart(const struct sim_options *options, struct sim_result *ret_res
 static void breach_print(const struct sim_options *options, const struct sim_result *result)
 {
     char bug[32] = "";
-    if (wp_sim_bug) {
-        snprintf(bug, sizeof bug, "WP_BUG=%d ", wp_sim_bug);
+    if (wp_bug) {
+        snprintf(bug, sizeof bug, "WP_BUG=%d ", wp_bug);
     }
     printf("BREACH seed %llu: %s\n  replay: %swardpost-sim --seed %llu --seconds %llu --faults %u",
         (unsigned long long)options->seed, result->breach, bug, (unsigned long long)options->seed,
@@ -164,7 +163,7 @@ static void run_all(void)
         busy = 0;
         for (uint32_t i = 0; i < plan.jobs; i++) {
             bool late = plan.real_seconds && real_ms() > start_ms + plan.real_seconds * 1000;
-            bool found = wp_sim_bug && sum.breaches;
+            bool found = wp_bug && sum.breaches;
             if (!jobs[i].pid && next < plan.count && !late && !found) {
                 jobs[i] = (struct job){.options = plan.options};
                 jobs[i].options.seed += next++;
@@ -287,8 +286,6 @@ int main(int argc, char **argv)
         {"for", 1, 0, 'r'}, {"seconds", 1, 0, 't'}, {"faults", 1, 0, 'f'}, {"without", 1, 0, 'w'},
         {"shrink", 0, 0, 'x'}, {"twice", 0, 0, '2'}, {"trace", 0, 0, 'v'}, {"log", 0, 0, 'l'},
         {"help", 0, 0, 'h'}, {0, 0, 0, 0}};
-    const char *bug = getenv("WP_BUG");
-    wp_sim_bug = bug ? atoi(bug) : 0;
     for (int choice; (choice = getopt_long(argc, argv, "", rows, NULL)) != -1;) {
         if (choice == 'h') {
             fputs(usage, stdout);

@@ -17,9 +17,9 @@
 #include "cluster/raft/replica_step.h"
 #include "router/reactor/reactor_state.h"
 #include "storage/sim/sim.h"
-#include "tests/sim/bug.h"
 #include "tests/sim/cluster.h"
 #include "tests/sim/faults.h"
+#include "tests/support/bug.h"
 
 #define ENTRIES_MAX (1u << 18) /* a power of two */
 #define TERMS_MAX 1024u
@@ -218,7 +218,7 @@ int __wrap_wp_replica_finish(struct wp_replica *replica, enum wp_replica_role ro
     uint64_t commit_before, struct wp_replica_update *ret_update)
 {
     bool led = role_before == WP_REPLICA_LEADER;
-    if (wp_sim_bug == ENGINE_COUNTS_REPLICAS && led && replica->raft.state == RAFT_LEADER) {
+    if (wp_bug == ENGINE_COUNTS_REPLICAS && led && replica->raft.state == RAFT_LEADER) {
         commit_by_counting(replica);
     }
     int error = __real_wp_replica_finish(replica, role_before, commit_before, ret_update);

@@ -1,14 +1,13 @@
 /* Random schedules of devices that write to each other over a network that loses, repeats, reorders and
  * changes, and that die at the worst moments (secure_people.h has what must be true).
  *
- * test_secure_schedules [--seed N] [--count N]; WP_SECURE_BUG=n in the environment switches a seeded bug on
+ * test_secure_schedules [--seed N] [--count N]; for test_secure_schedules_bugs, WP_BUG=n selects a seeded bug
  * (secure/README.md). A breach names its seed; --seed N --count 1 shows it again. */
 #include <inttypes.h>
 #include <sodium.h>
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "tests/unit/proto/secure_bug.h"
 #include "tests/unit/proto/secure_people.h"
 
 #if defined(__SANITIZE_ADDRESS__)
@@ -16,8 +15,6 @@
 #else
 #define COUNT 2000u
 #endif
-
-int wp_secure_bug;
 
 static const char *const event_names[PEOPLE_EVENTS] = {
     [PEOPLE_SENT] = "sent",
@@ -48,8 +45,6 @@ int main(int argc, char **argv)
         fprintf(stderr, "usage: test_secure_schedules [--seed N] [--count N]\n");
         return 64;
     }
-    const char *bug = getenv("WP_SECURE_BUG");
-    wp_secure_bug = bug ? atoi(bug) : 0;
     if (sodium_init() < 0) {
         return 70;
     }

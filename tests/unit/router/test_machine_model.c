@@ -14,7 +14,6 @@
 #include <unistd.h>
 
 #include "base/error.h"
-#include "tests/unit/router/machine_bug.h"
 #include "tests/unit/router/machine_run.h"
 
 #define ENTRIES 600u
@@ -90,8 +89,6 @@ static void test_against_the_model(void **state)
     }
 }
 
-int wp_machine_bug;
-
 /* A machine with a bug may also stop at an assertion of its own; to the test runner that is a find like any
  * other. */
 static void on_abort(int signal)
@@ -102,9 +99,7 @@ static void on_abort(int signal)
 
 int main(void)
 {
-    const char *bug = getenv("WP_MACHINE_BUG");
-    if (bug) {
-        wp_machine_bug = atoi(bug);
+    if (getenv("WP_BUG")) {
         signal(SIGABRT, on_abort);
     }
     const struct CMUnitTest tests[] = {
