@@ -397,7 +397,10 @@ static bool on_disk(const struct router *router, const char *text)
 {
     char command[256];
     snprintf(command, sizeof(command), "grep -rqaF '%s' '%s/data'", text, router->dir);
-    int status = system(command); /* NOLINT(cert-env33-c) */
+    int status = 0;
+    for (int tries = 0; tries < 10 && (tries == 0 || WEXITSTATUS(status) == 2); tries++) {
+        status = system(command); /* NOLINT(cert-env33-c): 2 means that the router renamed a file meanwhile */
+    }
     assert_true(WIFEXITED(status) && WEXITSTATUS(status) < 2);
     return WEXITSTATUS(status) == 0;
 }
