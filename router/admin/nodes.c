@@ -148,6 +148,8 @@ static uint32_t outdated(
 /* The highest level of any router; 0 with a refusal unless every router and connected gateway supports it. */
 static uint32_t level_of_all(const struct wp_overview *overview, struct admin_answer *ret_refusal)
 {
+    const struct wp_overview_node *router = NULL;  /* The oldest router. */
+    const struct wp_overview_node *gateway = NULL; /* The router that has the oldest gateway. */
     uint32_t level = 0;
     for (uint32_t i = 0; i < overview->node_count; i++) {
         const struct wp_overview_node *node = &overview->nodes[i];
@@ -162,18 +164,22 @@ static uint32_t level_of_all(const struct wp_overview *overview, struct admin_an
             return 0;
         }
         level = node->level_max > level ? node->level_max : level;
+        if (!router || node->level_max < router->level_max) {
+            router = node;
+        }
+        if (node->gateway_level && (!gateway || node->gateway_level < gateway->gateway_level)) {
+            gateway = node;
+        }
     }
-    for (uint32_t i = 0; i < overview->node_count; i++) {
-        const struct wp_overview_node *node = &overview->nodes[i];
-        if (node->state == WP_NODE_REMOVED) {
-            continue;
-        }
-        if (node->level_max < level) {
-            return outdated("router", node->name, node->level_max, level, ret_refusal);
-        }
-        if (node->gateway_level && node->gateway_level < level) {
-            return outdated("gateway", node->gateway, node->gateway_level, level, ret_refusal);
-        }
+    if (!router) { /* A router that is joining has no roster yet. */
+        *ret_refusal = admin_failure(WP_E_UNAVAILABLE);
+        return 0;
+    }
+    if (router->level_max < level) {
+        return outdated("router", router->name, router->level_max, level, ret_refusal);
+    }
+    if (gateway && gateway->gateway_level < level) {
+        return outdated("gateway", gateway->gateway, gateway->gateway_level, level, ret_refusal);
     }
     return level;
 }
