@@ -352,7 +352,8 @@ static bool on_ready(void *context, char *ret_why, size_t why_size)
     const struct program *program = context;
     for (uint32_t i = 0; i < program->reactor_count; i++) {
         if (!wp_reactor_ready(program->reactors[i])) {
-            snprintf(ret_why, why_size, "a shard of reactor %u has no leader yet", i);
+            snprintf(ret_why, why_size,
+                "a shard of reactor %u has no leader yet, or the cluster is still forming", i);
             return false;
         }
     }

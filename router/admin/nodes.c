@@ -171,7 +171,8 @@ static uint32_t level_of_all(const struct wp_overview *overview, struct admin_an
             gateway = node;
         }
     }
-    if (!router) { /* A router that is joining has no roster yet. */
+    if (!router ||
+        overview->roster_version == 0) { /* Without a roster, routers may be missing from the list. */
         *ret_refusal = admin_failure(WP_E_UNAVAILABLE);
         return 0;
     }

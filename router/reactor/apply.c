@@ -65,6 +65,9 @@ int wp_shard_apply(void *context, uint64_t index, uint64_t term, struct wp_slice
     reactor->leader_ms = time_ms > reactor->leader_ms ? time_ms : reactor->leader_ms;
     wp_arena_reset(&reactor->core->apply_arena);
     error = wp_machine_apply(shard->machine, index, term, entry, &reactor->core->apply_arena, &applied);
+    if (error == WP_E_VERSION) { /* Callers would take this error for a peer's fault. */
+        wp_reactor_fail(reactor, error, "the log needs a newer version of Wardpost");
+    }
     if (error) {
         return error;
     }

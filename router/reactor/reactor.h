@@ -75,7 +75,7 @@ void wp_reactor_destroy(struct wp_reactor **reactor);
 /* Waits until the log has completed all writes of `shard` handed to it so far; false after the timeout. */
 bool wp_reactor_log_drain(struct wp_store *store, uint32_t shard, uint32_t timeout_ms);
 
-/* Any thread: every shard with a replica here has a leader that is known here, and so is the roster. */
+/* Any thread: every replica here knows its leader and the roster. True without replicas. */
 bool wp_reactor_ready(const struct wp_reactor *reactor);
 
 /* Any thread: how often the loop has turned; it does so at each tick at least, unless it hangs. */

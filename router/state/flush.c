@@ -36,6 +36,7 @@ static uint8_t *value_begin(struct wp_machine *machine, size_t size)
 static void value_put(struct wp_machine *machine, const struct wp_key *key, const uint8_t *end)
 {
     const uint8_t *value = machine->scratch.data;
+    WP_ASSERT(machine->level == WP_FEATURE_LEVEL_MAX || wp_record_level(key) <= machine->level);
     wp_state_put(machine->batch, wp_key_slice(key), wp_slice(value, (size_t)(end - value)));
 }
 
@@ -184,7 +185,6 @@ void wp_machine_delete_message(
 int wp_machine_put_packed(
     struct wp_machine *machine, const struct wp_key *key, const ProtobufCMessage *message)
 {
-    WP_ASSERT(machine->level == WP_FEATURE_LEVEL_MAX || wp_record_level(key) <= machine->level);
     uint8_t *p = value_begin(machine, protobuf_c_message_get_packed_size(message));
     if (!p) {
         return WP_E_NOMEM;

@@ -383,7 +383,7 @@ static void wp_leads_lost(struct wp_reactor *reactor, uint32_t number, uint32_t 
     }
 }
 
-static void leads_changed(struct shard *shard, bool leading)
+void wp_leads_changed(struct shard *shard, bool leading)
 {
     *lead_of(shard) = (struct leadership){.placed_to = leading ? 0 : lead_of(shard)->placed_to};
 }
@@ -393,4 +393,4 @@ const struct wp_reactor_service wp_leadership_service = {.reactor_bytes = sizeof
     .tick = wp_leads_tick,
     .busy = leads_busy,
     .router_lost = wp_leads_lost,
-    .leading = leads_changed};
+    .leading = wp_leads_changed};

@@ -5,6 +5,8 @@
 
 #include "router/reactor/replicas/report.h"
 
+/* The `leading` hook, which the meta group needs too. */
+void wp_leads_changed(struct shard *shard, bool leading);
 /* The Raft id to which the operator moved the shard from here, while that replica leads; else 0. */
 uint64_t wp_leads_placed_to(const struct shard *shard);
 /* The operator put the leadership here: it stays even if another replica is preferred. */

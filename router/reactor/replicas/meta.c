@@ -14,7 +14,7 @@
 #include "base/log.h"
 #include "proto/frame.h"
 #include "router/reactor/reactor_state.h"
-#include "router/reactor/replicas/report.h"
+#include "router/reactor/replicas/lead.h"
 #include "router/reactor/replicas/watch.h"
 
 #define BOOTSTRAP_RETRY_MS 2000u
@@ -75,7 +75,7 @@ void wp_meta_group_leading(void *context, bool leading)
     wp_log(WP_LOG_INFO, "leadership", "shard=meta leading=%d term=%llu", leading,
         (unsigned long long)wp_group_term(shard->group));
     shard->leading_ms = shard->reactor->mono_ms;
-    wp_leadership_service.leading(shard, leading);
+    wp_leads_changed(shard, leading);
     shard->reactor->reported_ms = 0; /* the others hear of it with the next tick */
     if (!leading) {
         wp_shard_refuse_all(shard, WP_E_NOT_LEADER);
@@ -156,6 +156,13 @@ static void bootstrap_if_due(struct shard *shard)
     struct wp_arena arena;
     wp_arena_init(&arena, BOOTSTRAP_ARENA_MAX);
     Wp__MetaBootstrap *command = wp_meta_bootstrap_fill(reactor->roster, &arena);
+    for (uint32_t i = 0; command && i < reactor->core->router_count;
+         i++) { /* Founders may be older builds. */
+        uint32_t level = wp_link_level_max(reactor->core->routers[i]->link);
+        if (level > 0 && level < command->head->feature_level) {
+            command->head->feature_level = level;
+        }
+    }
     if (command && wp_shard_command(shard, WP_META_BOOTSTRAP, &command->base, NULL) == WP_OK) {
         wp_meta_work(reactor)->bootstrap_ms = reactor->mono_ms;
     }
