@@ -1,0 +1,139 @@
+"""A released cluster is upgraded node by node under load, and loses nothing."""
+import subprocess
+import time
+
+import pytest
+
+from catchup import check_digests
+from conftest import wait_until
+from history import History
+from test_crash import people, start_senders
+from traffic import Receiver, compare
+
+from .versions import CURRENT, RELEASED
+
+ROUTERS = ["router-1", "router-2", "router-3"]
+GATEWAYS = ("gateway-1", "gateway-2")
+RELEASED_LEVEL, CURRENT_LEVEL = 1, 2
+REFUSED = 65
+
+
+class Load:
+    """Devices that send and receive through both gateways. One recipient stays offline until the end."""
+
+    def __init__(self, cluster, history_path):
+        sending, receiving = people(cluster, 3, 4)
+        self.history = History(history_path)
+        for device, _ in receiving:
+            self.history.member(device.partition("/")[0], device)
+        orders = [GATEWAYS, GATEWAYS[::-1]]
+        self.receivers = [Receiver(cluster, person, orders[number % 2], self.history)
+                          for number, person in enumerate(receiving)]
+        for receiver in self.receivers[1:]:
+            receiver.start()
+        self.senders = []
+        for number, person in enumerate(sending):
+            self.senders += start_senders(cluster, [person], receiving, pause_s=0.01,
+                                          gateways=orders[number % 2], history=self.history)
+
+    def flows(self, when):
+        """Waits until each sender and each online recipient has made progress."""
+        def counts():
+            return [len(s.acknowledged) for s in self.senders] + [len(r.got) for r in self.receivers[1:]]
+
+        before = counts()
+        wait_until(lambda: all(now > then + 20 for now, then in zip(counts(), before)), 30, f"load {when}")
+
+    def stop_sending(self):
+        for sender in self.senders:
+            sender.finish()
+
+    def judge(self):
+        """Delivers the rest. A message that does not arrive is reported as lost, not as a time-out."""
+        self.receivers[0].start()
+        missing = set().union(*(sender.acknowledged for sender in self.senders))
+        deadline = time.monotonic() + 60
+        while missing and time.monotonic() < deadline:
+            time.sleep(0.1)
+            missing -= {row[0] for receiver in self.receivers for row in list(receiver.got)}
+        received = {r.person[0].partition("/")[0]: r.finish(quiet_s=0.1) for r in self.receivers}
+        acknowledged = compare(self.senders, received)
+        self.history.judge()
+        return acknowledged
+
+    def abandon(self):
+        for thread in self.senders + self.receivers:
+            thread.stopping.set()
+
+
+def assert_upgrade_is_refused(cluster, naming):
+    assert naming in cluster.ctl("cluster", "upgrade", check=REFUSED).stderr
+    assert cluster.level() == RELEASED_LEVEL
+
+
+def test_a_rolling_upgrade_under_load_loses_nothing(make_cluster, request, tmp_path):
+    roomy = {router: {"limits.mailbox_messages_max": 1000000} for router in ROUTERS}
+    cluster = make_cluster(RELEASED, "--routers", "3", "--gateways", "2", settings=roomy)
+    cluster.ctl("cluster", "await-safe")
+    load = Load(cluster, tmp_path / "history")
+    request.addfinalizer(load.abandon)
+    load.flows("before the upgrade")
+
+    def switch(node, version):
+        cluster.switch_node(node, version)
+        load.flows(f"with {node} {version.name}")
+        assert cluster.level() == RELEASED_LEVEL
+
+    switch("router-1", CURRENT)
+    switch("gateway-1", CURRENT)
+    switch("gateway-2", CURRENT)
+    switch("router-2", CURRENT)
+    assert_upgrade_is_refused(cluster, naming="router-3")
+    switch("router-3", CURRENT)
+
+    # Every node can still be rolled back: the released router opens what the current one wrote.
+    switch("router-1", RELEASED)
+    switch("router-1", CURRENT)
+    switch("gateway-2", RELEASED)
+
+    assert_upgrade_is_refused(cluster, naming="gateway-2")
+    switch("gateway-2", CURRENT)
+    # The routers notice a moment later that the released gateway has left.
+    wait_until(lambda: cluster.ctl("cluster", "upgrade", check=None).returncode == 0, 30, "cluster upgrade")
+    wait_until(lambda: cluster.level() == CURRENT_LEVEL, 30, "the new level")
+    load.flows("at the new level")
+    load.stop_sending()
+    check_digests(cluster)
+
+    # A crash makes every router replay entries of both levels.
+    cluster.stop_all("KILL")
+    cluster.start_all(CURRENT)
+    assert cluster.level() == CURRENT_LEVEL
+    print(f"{load.judge()} acknowledged messages, none lost")
+    check_digests(cluster)
+
+
+@pytest.mark.parametrize("version, level", [(RELEASED, RELEASED_LEVEL), (CURRENT, CURRENT_LEVEL)],
+                         ids=["released", "current"])
+def test_a_new_cluster_starts_at_the_highest_level_of_its_version(make_cluster, version, level):
+    assert make_cluster(version).level() == level
+
+
+def test_a_released_gateway_is_refused_after_the_upgrade(released):
+    cluster = released
+    cluster.stop_all()
+    cluster.start_all(CURRENT)
+    assert cluster.level() == RELEASED_LEVEL
+    upgraded = cluster.ctl_json("cluster", "upgrade")
+    assert (upgraded["before"], upgraded["feature_level"]) == (RELEASED_LEVEL, CURRENT_LEVEL)
+
+    cluster.kill("gateway-1", "TERM")
+    command = [RELEASED.program("wardpost-gateway"), "--config", cluster.dir / "gateway-1/gateway.yaml"]
+    with subprocess.Popen(command, stdin=subprocess.DEVNULL, stderr=subprocess.DEVNULL) as gateway:
+        try:
+            wait_until(lambda: "event=fabric_hello_refused" in cluster.log("router-1"), 30, "the refusal")
+            assert cluster.page("gateway-1", "/readyz")[0] == 503
+            assert not cluster.admin("GET", "/v1/gateways")["gateways"][0]["up"]
+        finally:
+            gateway.kill()
+    cluster.start("gateway-1")
