@@ -8,7 +8,7 @@ else()
   set(WP_BUG_TESTS ON)
 endif()
 
-# Test code is never optimized at link time, and the test cases themselves are not optimized at all. Both libraries must follow
+# Test code is never optimized at link time, and most test cases are not optimized at all. Both libraries must follow
 # wp_flags in a link list.
 add_library(wp_test_flags INTERFACE)
 target_compile_options(wp_test_flags INTERFACE -fno-lto)
@@ -85,7 +85,11 @@ function(wp_unit_tests)
   endif()
   foreach(source IN LISTS tests)
     cmake_path(GET source STEM name)
-    wp_test_program(${name} SOURCES ${source} LINK wp_case_flags ${libraries})
+    set(flags wp_case_flags)
+    if(name MATCHES "_(model|sim|schedules)$") # long random runs: optimizing saves more time than it costs
+      set(flags "")
+    endif()
+    wp_test_program(${name} SOURCES ${source} LINK ${flags} ${libraries})
     wp_test(${name} COMMAND ${name})
   endforeach()
 endfunction()
