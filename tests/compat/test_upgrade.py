@@ -1,4 +1,5 @@
 """A released cluster is upgraded node by node under load, and loses nothing."""
+import contextlib
 import subprocess
 import time
 
@@ -137,3 +138,19 @@ def test_a_released_gateway_is_refused_after_the_upgrade(released):
         finally:
             gateway.kill()
     cluster.start("gateway-1")
+
+
+def test_a_cluster_founded_by_both_versions_starts_at_the_released_level(make_cluster, request):
+    cluster = make_cluster(CURRENT, "--routers", "3", start=False)
+    for router, version in zip(ROUTERS, [CURRENT, CURRENT, RELEASED]):
+        command = [version.program("wardpost-router"), "--config", cluster.dir / router / "router.yaml"]
+        process = subprocess.Popen(command, stdin=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
+        request.addfinalizer(process.wait)
+        request.addfinalizer(process.kill)
+
+    def view():
+        with contextlib.suppress(OSError):
+            answer = cluster.admin("GET", "/v1/cluster")
+            return answer["roster_version"] > 0 and answer
+
+    assert wait_until(view, 30, "the first roster")["feature_level"] == RELEASED_LEVEL
