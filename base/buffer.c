@@ -56,6 +56,20 @@ void wp_buffer_free(struct wp_buffer *buffer)
     *buffer = (struct wp_buffer)WP_BUFFER_INIT;
 }
 
+int wp_array_grow(void *items_address, uint32_t *capacity, size_t item_size, uint32_t first)
+{
+    uint32_t wanted = *capacity ? *capacity * 2 : first;
+    void *items;
+    memcpy(&items, items_address, sizeof items);
+    items = wanted > *capacity ? realloc(items, wanted * item_size) : NULL;
+    if (!items) {
+        return WP_E_NOMEM;
+    }
+    memcpy(items_address, &items, sizeof items);
+    *capacity = wanted;
+    return WP_OK;
+}
+
 struct wp_bytes *wp_bytes_create(size_t size)
 {
     if (size > SIZE_MAX - sizeof(struct wp_bytes)) {

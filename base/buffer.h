@@ -5,6 +5,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "base/error.h"
+
 struct wp_buffer {
     uint8_t *data;
     size_t size;     /* bytes in use */
@@ -24,6 +26,12 @@ void wp_buffer_consume(struct wp_buffer *buffer, size_t size);
 
 /* Releases the memory; the buffer is empty and usable again. */
 void wp_buffer_free(struct wp_buffer *buffer);
+
+/* Makes room for one more element in the heap array `items`, whose uint32_t `capacity` starts at `first` and
+ * then doubles. WP_OK, or WP_E_NOMEM with the array unchanged. Arguments may be evaluated twice. */
+#define WP_ARRAY_RESERVE(items, count, capacity, first)                                                      \
+    ((count) < (capacity) ? WP_OK : wp_array_grow(&(items), &(capacity), sizeof *(items), (first)))
+int wp_array_grow(void *items_address, uint32_t *capacity, size_t item_size, uint32_t first);
 
 /* Immutable bytes shared between threads. Created with one reference. */
 struct wp_bytes {

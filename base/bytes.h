@@ -18,6 +18,11 @@ static inline struct wp_slice wp_slice(const void *data, size_t size)
     return (struct wp_slice){(const uint8_t *)data, size};
 }
 
+static inline struct wp_slice wp_text_slice(const char *text)
+{
+    return wp_slice(text, strlen(text));
+}
+
 static inline int wp_slice_equal(struct wp_slice a, struct wp_slice b)
 {
     return a.size == b.size && (a.size == 0 || memcmp(a.data, b.data, a.size) == 0);

@@ -31,3 +31,8 @@ uint64_t wp_clock_boot_ms(void)
 {
     return clock_read_us(CLOCK_BOOTTIME) / 1000u;
 }
+
+void wp_clock_sleep_ms(uint32_t ms)
+{
+    nanosleep(&(struct timespec){.tv_sec = ms / 1000, .tv_nsec = ms % 1000 * 1000000L}, NULL);
+}

@@ -13,4 +13,7 @@ uint64_t wp_clock_mono_us(void);
 /* Milliseconds since boot including suspend (CLOCK_BOOTTIME). For leases. */
 uint64_t wp_clock_boot_ms(void);
 
+/* Sleeps; a signal may end the sleep early. */
+void wp_clock_sleep_ms(uint32_t ms);
+
 #endif

@@ -45,17 +45,6 @@ void wp_histogram_record(struct wp_histogram *histogram, uint64_t value)
     }
 }
 
-void wp_histogram_merge(struct wp_histogram *into, const struct wp_histogram *from)
-{
-    for (unsigned i = 0; i < WP_HISTOGRAM_BUCKETS; i++) {
-        into->counts[i] += from->counts[i];
-    }
-    into->count += from->count;
-    into->sum += from->sum;
-    into->max = from->max > into->max ? from->max : into->max;
-    into->min = from->min < into->min ? from->min : into->min;
-}
-
 bool wp_histogram_walk(const struct wp_histogram *histogram, struct wp_histogram_step *step)
 {
     while (step->next < WP_HISTOGRAM_BUCKETS && histogram->counts[step->next] == 0) {

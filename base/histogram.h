@@ -21,9 +21,6 @@ void wp_histogram_init(struct wp_histogram *histogram);
 /* Counts `value`; values over the range land in the last bucket, max stays exact. */
 void wp_histogram_record(struct wp_histogram *histogram, uint64_t value);
 
-/* Adds all of `from` to `into`. */
-void wp_histogram_merge(struct wp_histogram *into, const struct wp_histogram *from);
-
 /* Smallest recorded value v (upper edge of its bucket, never above max) with at least `quantile` (0..1) of
  * all values <= v; 0 when empty. */
 uint64_t wp_histogram_quantile(const struct wp_histogram *histogram, double quantile);

@@ -120,10 +120,7 @@ struct sorted {
 
 static int sorted_compare(const void *a, const void *b)
 {
-    struct wp_slice x = ((const struct sorted *)a)->key;
-    struct wp_slice y = ((const struct sorted *)b)->key;
-    int order = memcmp(x.data, y.data, x.size < y.size ? x.size : y.size);
-    return order ? order : (x.size > y.size) - (x.size < y.size);
+    return wp_slice_compare(((const struct sorted *)a)->key, ((const struct sorted *)b)->key);
 }
 
 void **wp_names_sorted(const struct wp_names *names, uint32_t *ret_count)

@@ -182,7 +182,6 @@ static void stream_closed(void *context, const char *why)
     client->stream = NULL;
     load->ready_count -= client->ready;
     client->ready = false;
-    load->open_streams--;
     dialect_of(client)->lost(client->device);
     if (load->closing) {
         return;
@@ -213,7 +212,6 @@ static void client_connect(struct client *client)
         wp_load_fail(load, WP_E_UNAVAILABLE, "cannot start a connection");
         return;
     }
-    load->open_streams++;
 }
 
 void wp_clients_connect_more(struct load *load)

@@ -49,7 +49,6 @@ struct load {
     uint32_t connect_count;   /* of them that are to be connected now */
     uint32_t connecting_next; /* clients[0..connecting_next) were started */
     uint32_t ready_count;
-    uint32_t open_streams;
     struct client *dirty[2];   /* senders, receivers */
     uv_idle_t more;            /* active: the loop looks for more at once */
     uv_timer_t hold;           /* until acknowledgements may leave */

@@ -54,6 +54,19 @@ int ctl_call(
     return error ? ctl_fail(ctl_exit_of(error), "%s", access->text) : CTL_OK;
 }
 
+int ctl_call_once(const struct ctl_arguments *arguments, const char *method, const char *path, json_t *body,
+    json_t **ret_answer)
+{
+    struct ctl_access *access;
+    int status = ctl_access_open(arguments, &access);
+    if (!status) {
+        status = ctl_call(access, method, path, json_incref(body), ret_answer);
+        ctl_access_close(&access);
+    }
+    json_decref(body);
+    return status;
+}
+
 /* Why a router among others gave no answer. */
 static const char *silence_text(int error, const char *text)
 {

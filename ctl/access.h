@@ -18,6 +18,9 @@ void ctl_access_close(struct ctl_access **access);
 /* One request to whichever router can answer it (wp_operator_call); a refusal is printed. `body` is taken. */
 int ctl_call(
     struct ctl_access *access, const char *method, const char *path, json_t *body, json_t **ret_answer);
+/* Opens the access, makes one such request and closes it. */
+int ctl_call_once(const struct ctl_arguments *arguments, const char *method, const char *path, json_t *body,
+    json_t **ret_answer);
 
 /* Asks every router for `path`: {"answers": [each answer], "silent": [{"node", "reason"}]}. New reference.
  * CTL_UNAVAILABLE when none answers, which is printed. */

@@ -120,6 +120,8 @@ struct ctl_column {
 
 /* Prints `value` as JSON on stdout. */
 void ctl_print_json(const json_t *value);
+/* Prints `value` likewise and drops the reference to it. */
+void ctl_print_json_new(json_t *value);
 /* Prints an array of objects as an aligned table; "-" for null or a missing key. Arrays are listed with
  * spaces. */
 void ctl_print_table(const json_t *rows, const struct ctl_column *columns);

@@ -7,12 +7,12 @@
 #include <ftw.h>
 #include <stdbool.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include "base/error.h"
+#include "base/io.h"
 
 int ctl_folder_make(const char *path, char *ret_text, size_t text_size)
 {
@@ -51,21 +51,6 @@ void ctl_folder_remove(const char *path)
     nftw(path, entry_remove, 16, FTW_DEPTH | FTW_PHYS);
 }
 
-static bool all_write(int fd, const char *data, size_t size)
-{
-    while (size > 0) {
-        ssize_t done = write(fd, data, size);
-        if (done < 0 && errno != EINTR) {
-            return false;
-        }
-        if (done > 0) {
-            data += done;
-            size -= (size_t)done;
-        }
-    }
-    return true;
-}
-
 /* Writes PATH.new with exactly `mode`, synced. */
 static int fresh_write(const char *path, mode_t mode, const void *data, size_t size, char *ret_fresh,
     size_t fresh_size, char *ret_text, size_t text_size)
@@ -76,7 +61,7 @@ static int fresh_write(const char *path, mode_t mode, const void *data, size_t s
     }
     unlink(ret_fresh);
     int fd = open(ret_fresh, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, mode);
-    bool good = fd >= 0 && fchmod(fd, mode) == 0 && all_write(fd, data, size) && fsync(fd) == 0;
+    bool good = fd >= 0 && fchmod(fd, mode) == 0 && wp_write_all(fd, data, size) && fsync(fd) == 0;
     if (fd >= 0 && close(fd) != 0) {
         good = false;
     }

@@ -6,7 +6,6 @@
 #include <time.h>
 
 #include "base/clock.h"
-#include "base/error.h"
 
 #define POLL_MS 250L
 

@@ -5,7 +5,6 @@
  * 1. Every row comes from a router that led the row's shard, and each shard from one router only.
  * 2. A list that lacks shards says so and is no success. */
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 #include <time.h>
 
@@ -218,9 +217,7 @@ static int list(const struct ctl_arguments *arguments, const struct kind *kind)
     }
     status = rows_get(access, kind, &rows);
     if (rows && arguments->json) {
-        json_t *root = json_pack("{s:O}", kind->rows, rows);
-        ctl_print_json(root);
-        json_decref(root);
+        ctl_print_json_new(json_pack("{s:O}", kind->rows, rows));
     } else if (rows) {
         ctl_print_table(rows, kind->columns);
     }

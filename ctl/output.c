@@ -17,6 +17,12 @@ void ctl_print_json(const json_t *value)
     putchar('\n');
 }
 
+void ctl_print_json_new(json_t *value)
+{
+    ctl_print_json(value);
+    json_decref(value);
+}
+
 /* Members of a small object, "0/1/27". */
 static const char *members_text(const json_t *object, char *room, size_t room_size)
 {

@@ -1,5 +1,4 @@
 /* wardpost-gateway: configuration, assembly, signals, management endpoint, clean stop. */
-#include <errno.h>
 #include <inttypes.h>
 #include <jansson.h>
 #include <malloc.h>
@@ -290,23 +289,17 @@ static void program_release(struct program *program)
 {
     wp_watchdog_destroy(&program->watchdog);
     wp_management_destroy(&program->management);
-    if (program->signals) {
-        wp_signals_destroy(&program->signals);
-    }
+    wp_signals_destroy(&program->signals);
     if (program->edge) {
         wp_edge_drop(program->edge);
     }
-    if (program->gateway) {
-        wp_gateway_destroy(&program->gateway);
-    }
+    wp_gateway_destroy(&program->gateway);
     uv_close((uv_handle_t *)&program->status_timer, NULL);
     uv_close((uv_handle_t *)&program->stop_timer, NULL);
     while (uv_run(&program->loop, UV_RUN_DEFAULT)) {
     }
     wp_edge_destroy(&program->edge);
-    if (program->zmq_context) {
-        wp_fabric_context_destroy(&program->zmq_context);
-    }
+    wp_fabric_context_destroy(&program->zmq_context);
     (void)uv_loop_close(&program->loop);
     free(program->status.json);
     pthread_mutex_destroy(&program->status.lock);

@@ -32,6 +32,17 @@ int wp_schema_append(struct wp_buffer *out, uint8_t type, const ProtobufCMessage
 /* The same for who knows its packed size. */
 int wp_schema_append_measured(struct wp_buffer *out, uint8_t type, const ProtobufCMessage *message, size_t size);
 
+/* These lend data to a protobuf message, whose fields are not const although packing only reads them. */
+static inline ProtobufCBinaryData wp_lend_bytes(const void *data, size_t size)
+{
+    return (ProtobufCBinaryData){.len = size, .data = (uint8_t *)(uintptr_t)data};
+}
+
+static inline char *wp_lend_text(const char *text)
+{
+    return (char *)(uintptr_t)text;
+}
+
 #define WP_KEY_PARTS_MAX 256u     /* devices that a message is sealed for */
 #define WP_SENDER_CHAIN_MAX 4096u /* bytes */
 

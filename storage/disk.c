@@ -3,9 +3,7 @@
  * WAL, one compaction) and for the cursor advances and deletes that make room again. */
 #include "storage/disk.h"
 
-#include <errno.h>
 #include <stdio.h>
-#include <string.h>
 #include <sys/statvfs.h>
 #include <sys/vfs.h>
 

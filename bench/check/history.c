@@ -11,6 +11,7 @@
 
 #include "base/clock.h"
 #include "base/error.h"
+#include "base/io.h"
 
 #define BUFFER_RECORDS 2048u
 
@@ -47,16 +48,10 @@ struct wp_history_reader {
 
 static int bytes_write(int fd, const void *data, size_t size)
 {
-    const char *next = data;
-    while (size > 0) {
-        ssize_t written = write(fd, next, size);
-        if (written < 0 && errno != EINTR) {
-            return errno == ENOSPC || errno == EDQUOT ? WP_E_NO_SPACE : WP_E_IO;
-        }
-        next += written > 0 ? written : 0;
-        size -= written > 0 ? (size_t)written : 0;
+    if (wp_write_all(fd, data, size)) {
+        return WP_OK;
     }
-    return WP_OK;
+    return errno == ENOSPC || errno == EDQUOT ? WP_E_NO_SPACE : WP_E_IO;
 }
 
 static void records_flush(struct wp_history_writer *writer)
@@ -114,23 +109,6 @@ int wp_history_close(struct wp_history_writer **writer)
 
 /* --- reading --- */
 
-/* As many bytes as there are, up to `size`. */
-static ssize_t bytes_read(int fd, void *data, size_t size)
-{
-    size_t got = 0;
-    while (got < size) {
-        ssize_t count = read(fd, (char *)data + got, size - got);
-        if (count < 0 && errno != EINTR) {
-            return -1;
-        }
-        if (count == 0) {
-            break;
-        }
-        got += count > 0 ? (size_t)count : 0;
-    }
-    return (ssize_t)got;
-}
-
 static int head_check(
     const struct head *head, ssize_t size, const char *path, char *ret_text, size_t text_size)
 {
@@ -158,7 +136,7 @@ int wp_history_open(const char *path, struct wp_history_reader **ret_reader, cha
         return WP_E_NOMEM;
     }
     reader->fd = open(path, O_RDONLY | O_CLOEXEC);
-    ssize_t size = reader->fd < 0 ? -1 : bytes_read(reader->fd, &head, sizeof head);
+    ssize_t size = reader->fd < 0 ? -1 : wp_read_all(reader->fd, &head, sizeof head);
     int error = head_check(&head, size, path, ret_text, text_size);
     if (error) {
         wp_history_reader_close(&reader);
@@ -172,7 +150,7 @@ int wp_history_next(struct wp_history_reader *reader, const struct wp_history_re
 {
     const size_t record_size = sizeof *reader->records;
     if (reader->size - reader->read < record_size) {
-        ssize_t size = bytes_read(reader->fd, reader->records, sizeof reader->records);
+        ssize_t size = wp_read_all(reader->fd, reader->records, sizeof reader->records);
         reader->size = size > 0 ? (size_t)size : 0;
         reader->read = 0;
         if (size < 0) {

@@ -8,7 +8,6 @@
 #include "bench/check/ledger.h"
 
 #include <stdlib.h>
-#include <string.h>
 
 #include "base/error.h"
 

@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/buffer.h"
 #include "base/error.h"
 
 void wp_people_fini(struct wp_people *people)
@@ -84,14 +85,8 @@ int wp_people_join(struct wp_people *people, uint32_t number, uint32_t client)
     if (address->used) {
         return WP_E_MALFORMED;
     }
-    if (address->count == address->capacity) {
-        uint32_t capacity = address->capacity ? address->capacity * 2 : 1;
-        uint32_t *clients = realloc(address->clients, capacity * sizeof *clients);
-        if (!clients) {
-            return WP_E_NOMEM;
-        }
-        address->clients = clients;
-        address->capacity = capacity;
+    if (WP_ARRAY_RESERVE(address->clients, address->count, address->capacity, 1)) {
+        return WP_E_NOMEM;
     }
     uint32_t *at = address->clients + place;
     memmove(at + 1, at, (address->count - place) * sizeof *at);

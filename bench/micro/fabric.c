@@ -5,8 +5,7 @@
 #include <pthread.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
-#include <sys/resource.h>
+#include <time.h>
 #include <zmq.h>
 
 #include "base/clock.h"
@@ -30,7 +29,7 @@ struct end {
     struct wp_link *link;
     struct wp_histogram stat_us;
     struct wp_fabric *fabric;
-    uint64_t sent, received, turns;
+    uint64_t sent, received;
     size_t body_size;
     pthread_t thread;
 };
@@ -102,8 +101,7 @@ static void probe_run(uv_timer_t *timer)
 
 static void on_turn(void *context)
 {
-    struct end *end = context;
-    end->turns++;
+    (void)context;
 }
 
 static void stop_run(uv_async_t *handle)
@@ -165,16 +163,7 @@ static uint64_t received_get(const struct end *end)
 
 static double cpu_seconds(void)
 {
-    struct rusage usage;
-    getrusage(RUSAGE_SELF, &usage);
-    return (double)(usage.ru_utime.tv_sec + usage.ru_stime.tv_sec) +
-           (double)(usage.ru_utime.tv_usec + usage.ru_stime.tv_usec) / 1e6;
-}
-
-static void pause_ms(unsigned ms)
-{
-    struct timespec time = {ms / 1000, (long)(ms % 1000) * 1000000};
-    nanosleep(&time, NULL);
+    return (double)clock() / CLOCKS_PER_SEC;
 }
 
 int main(int argc, char **argv)
@@ -200,11 +189,11 @@ int main(int argc, char **argv)
     pthread_create(&router.thread, NULL, end_run, &router);
     pthread_create(&gateway.thread, NULL, end_run, &gateway);
 
-    pause_ms(500); /* connected and warm */
+    wp_clock_sleep_ms(500); /* connected and warm */
     uint64_t begin_us = wp_clock_mono_us(), submits = received_get(&router),
              delivers = received_get(&gateway);
     double cpu = cpu_seconds();
-    pause_ms(seconds * 1000);
+    wp_clock_sleep_ms(seconds * 1000);
     double elapsed = (double)(wp_clock_mono_us() - begin_us) / 1e6;
     submits = received_get(&router) - submits;
     delivers = received_get(&gateway) - delivers;

@@ -11,7 +11,6 @@
 #include "base/assert.h"
 #include "base/error.h"
 #include "proto/crypto/letter.h"
-#include "proto/crypto/sessions.h"
 
 #define CLUSTER_ID 1u
 #define NOW_MS 1790000000000u

@@ -147,24 +147,6 @@ int wp_homedir_identity_read(const struct wp_homedir *home, struct wp_identity *
     return error;
 }
 
-static ProtobufCBinaryData bytes_of(const void *data, size_t size)
-{
-    union {
-        const void *from;
-        uint8_t *to;
-    } pointer = {.from = data};
-    return (ProtobufCBinaryData){.len = size, .data = pointer.to};
-}
-
-static char *text_of(const char *text)
-{
-    union {
-        const char *from;
-        char *to;
-    } pointer = {.from = text};
-    return pointer.to;
-}
-
 static int file_replace(const struct wp_homedir *home, const char *name, const void *data, size_t size)
 {
     char beside[64];
@@ -186,24 +168,24 @@ int wp_homedir_identity_write(const struct wp_homedir *home, const struct wp_ide
     Wp__HomeIdentity out = WP__HOME_IDENTITY__INIT;
     char *gateways[WP_LINK_GATEWAYS_MAX];
     for (unsigned i = 0; i < link->gateway_count; i++) {
-        gateways[i] = text_of(link->gateways[i]);
+        gateways[i] = wp_lend_text(link->gateways[i]);
     }
-    lock.salt = unlock->pin ? bytes_of(unlock->salt, sizeof unlock->salt) : bytes_of("", 0);
-    lock.local = unlock->pin ? bytes_of("", 0) : bytes_of(unlock->local, sizeof unlock->local);
-    lock.share = bytes_of(identity->share, unlock->pin && unlock->proved ? 0 : sizeof identity->share);
+    lock.salt = unlock->pin ? wp_lend_bytes(unlock->salt, sizeof unlock->salt) : wp_lend_bytes("", 0);
+    lock.local = unlock->pin ? wp_lend_bytes("", 0) : wp_lend_bytes(unlock->local, sizeof unlock->local);
+    lock.share = wp_lend_bytes(identity->share, unlock->pin && unlock->proved ? 0 : sizeof identity->share);
     lock.proved = unlock->proved;
-    lock.sealed = bytes_of(unlock->sealed, sizeof unlock->sealed);
+    lock.sealed = wp_lend_bytes(unlock->sealed, sizeof unlock->sealed);
     out.version = IDENTITY_VERSION;
     out.cluster_id = link->cluster_id;
-    out.user = text_of(identity->user);
-    out.device = text_of(identity->device);
-    out.root_key = bytes_of(link->root_key, sizeof link->root_key);
+    out.user = wp_lend_text(identity->user);
+    out.device = wp_lend_text(identity->device);
+    out.root_key = wp_lend_bytes(link->root_key, sizeof link->root_key);
     out.tls = link->tls;
-    out.tls_pin = bytes_of(link->tls_pin, link->tls ? sizeof link->tls_pin : 0);
+    out.tls_pin = wp_lend_bytes(link->tls_pin, link->tls ? sizeof link->tls_pin : 0);
     out.gateways = gateways;
     out.n_gateways = link->gateway_count;
-    out.sign_secret = bytes_of(identity->sign.secret_key, sizeof identity->sign.secret_key);
-    out.code = bytes_of(link->code, identity->enrolled ? 0 : sizeof link->code);
+    out.sign_secret = wp_lend_bytes(identity->sign.secret_key, sizeof identity->sign.secret_key);
+    out.code = wp_lend_bytes(link->code, identity->enrolled ? 0 : sizeof link->code);
     out.lock = &lock;
     uint8_t bytes[IDENTITY_SIZE_MAX];
     size_t size = wp__home_identity__get_packed_size(&out);

@@ -4,7 +4,6 @@
 #include <sodium.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
 #include <sys/prctl.h>
 #include <sys/resource.h>
 #include <sys/stat.h>
@@ -239,9 +238,7 @@ int wp_agent_run(const char *home, char *ret_text, size_t text_size)
         }
         result = error;
     }
-    if (service->core) {
-        wp_core_close(&service->core);
-    }
+    wp_core_close(&service->core);
     sodium_free(service->identity);
     wp_homedir_close(&service->home);
     if (uv_loop_alive(&service->loop)) { /* a name lookup, and exit() would wait for its thread */

@@ -4,9 +4,7 @@
  *   1. There is a connection only while the store is open, or to ask whether a refusal still holds.
  *   2. When a connection ended for good or by our wish, `again` is armed, the store is closed or a PIN is at
  * work, which connects at its end. */
-#include <sodium.h>
 #include <stdio.h>
-#include <string.h>
 
 #include "base/clock.h"
 #include "base/error.h"

@@ -1,5 +1,4 @@
 /* `wardpost chat`: joins the agent, the conversation (chat.h) and the terminal (screen.h). */
-#include <errno.h>
 #include <poll.h>
 #include <signal.h>
 #include <stdio.h>

@@ -3,7 +3,6 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "base/error.h"
 #include "client/cli/home.h"
 #include "client/cli/show.h"
 

@@ -53,10 +53,12 @@ int wp_contact_save(struct wp_core *core, const Wp__HomeContact *contact)
     return wp_row_save(core, WP_TABLE_CONTACTS, &row, &contact->base, wp_slice(NULL, 0));
 }
 
-static Wp__HomeContact *contact_make(struct wp_core *core, const char *name, size_t devices)
+static Wp__HomeContact *contact_make(
+    struct wp_core *core, const char *name, const Wp__HomeContact *old, size_t added)
 {
+    size_t before = old ? old->n_devices : 0;
     Wp__HomeContact *contact = wp_arena_alloc(&core->arena, sizeof *contact);
-    Wp__HomeDevice **list = wp_arena_alloc(&core->arena, (devices + 1) * sizeof *list);
+    Wp__HomeDevice **list = wp_arena_alloc(&core->arena, (before + added + 1) * sizeof *list);
     if (!contact || !list) {
         wp_core_fail(core, WP_E_NOMEM);
         return NULL;
@@ -64,6 +66,12 @@ static Wp__HomeContact *contact_make(struct wp_core *core, const char *name, siz
     wp__home_contact__init(contact);
     contact->name = wp_text_copy(core, name);
     contact->devices = list;
+    for (size_t i = 0; i < before; i++) {
+        contact->devices[contact->n_devices++] = old->devices[i];
+    }
+    contact->verified = old && old->verified;
+    contact->changed = old && old->changed;
+    contact->told = old && old->told;
     return contact;
 }
 
@@ -212,17 +220,11 @@ int wp_contact_listed(struct wp_core *core, const char *user, const Wp__Devices 
         return error;
     }
     size_t before = old ? old->n_devices : 0;
-    Wp__HomeContact *contact = contact_make(core, user, before + devices->n_devices);
+    Wp__HomeContact *contact = contact_make(core, user, old, devices->n_devices);
     uint64_t *listed = wp_arena_alloc(&core->arena, (devices->n_devices + 1) * sizeof *listed);
     if (!contact || !listed) {
         return wp_core_fail(core, WP_E_NOMEM);
     }
-    for (size_t i = 0; i < before; i++) {
-        contact->devices[contact->n_devices++] = old->devices[i];
-    }
-    contact->verified = old && old->verified;
-    contact->changed = old && old->changed;
-    contact->told = old && old->told;
     contact->plain = old && old->plain;
     contact->person = devices->person || (old && old->person) ||
                       before > 0; /* nobody turns back, whatever the cluster says */
@@ -290,18 +292,11 @@ int wp_contact_met(struct wp_core *core, const Wp__Chain *chain, const char *use
     if (certificate_outdated(old, *ret_certificate)) {
         return WP_E_UNTRUSTED;
     }
-    size_t before = old ? old->n_devices : 0;
-    Wp__HomeContact *contact = contact_make(core, user, before + 1);
+    Wp__HomeContact *contact = contact_make(core, user, old, 1);
     Wp__HomeDevice *entry = device_make(core, *ret_certificate, *ret_key_id, body);
     if (!contact || !entry) {
         return WP_E_NOMEM;
     }
-    for (size_t i = 0; i < before; i++) {
-        contact->devices[contact->n_devices++] = old->devices[i];
-    }
-    contact->verified = old && old->verified;
-    contact->changed = old && old->changed;
-    contact->told = old && old->told;
     contact->person = true;
     /* The list that we have is older than this device: it is asked for before the next letter. */
     contact->listed_ms = old ? old->listed_ms : 0;

@@ -45,15 +45,9 @@ int wp_core_fail(struct wp_core *core, int error)
 
 static struct wp_effect *effect_add(struct wp_core *core, enum effect_kind kind, struct wp_slice bytes)
 {
-    if (core->effect_count == core->effect_capacity) {
-        size_t capacity = core->effect_capacity ? core->effect_capacity * 2 : 64;
-        struct wp_effect *more = realloc(core->effects, capacity * sizeof *more);
-        if (!more) {
-            wp_core_fail(core, WP_E_NOMEM);
-            return NULL;
-        }
-        core->effects = more;
-        core->effect_capacity = capacity;
+    if (WP_ARRAY_RESERVE(core->effects, core->effect_count, core->effect_capacity, 64)) {
+        wp_core_fail(core, WP_E_NOMEM);
+        return NULL;
     }
     struct wp_effect *effect = &core->effects[core->effect_count];
     *effect = (struct wp_effect){.kind = kind, .size = bytes.size};

@@ -108,11 +108,11 @@ struct wp_core {
     bool up;
     int failed; /* the transaction is to be given up */
     struct wp_effect *effects;
-    size_t effect_count, effect_capacity;
+    uint32_t effect_count, effect_capacity;
     struct wp_outgoing *outgoing; /* in the order of their keys */
-    size_t outgoing_count, outgoing_capacity;
+    uint32_t outgoing_count, outgoing_capacity;
     struct wp_outcome *outcomes; /* of this turn */
-    size_t outcome_count, outcome_capacity;
+    uint32_t outcome_count, outcome_capacity;
     struct wp_question questions[WP_QUESTIONS_MAX];
     uint64_t question_number;
     uint64_t answer_count;
@@ -177,11 +177,7 @@ int wp_row_head(struct wp_core *core, const struct wp_row *row, const ProtobufCM
 char *wp_text_copy(struct wp_core *core, const char *text); /* into the arena; "" when it is full */
 static inline ProtobufCBinaryData wp_binary(struct wp_slice bytes)
 {
-    union {
-        const uint8_t *from;
-        uint8_t *to;
-    } pointer = {.from = bytes.data};
-    return (ProtobufCBinaryData){.len = bytes.size, .data = pointer.to};
+    return wp_lend_bytes(bytes.data, bytes.size);
 }
 static inline struct wp_slice wp_binary_slice(ProtobufCBinaryData bytes)
 {

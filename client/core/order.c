@@ -14,7 +14,6 @@
 #include <string.h>
 
 #include "base/error.h"
-#include "base/log.h"
 #include "client/core/questions.h"
 
 #define WITHOUT_MAX 64u /* when there are more, nothing is named */

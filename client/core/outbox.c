@@ -62,14 +62,8 @@ void wp_id_make(const struct wp_core *core, uint8_t ret_id[WP_UUID_SIZE])
 
 static int entry_add(struct wp_core *core, int64_t key, const Wp__HomeOutgoing *outgoing)
 {
-    if (core->outgoing_count == core->outgoing_capacity) {
-        size_t capacity = core->outgoing_capacity ? core->outgoing_capacity * 2 : 16;
-        struct wp_outgoing *more = realloc(core->outgoing, capacity * sizeof *more);
-        if (!more) {
-            return wp_core_fail(core, WP_E_NOMEM);
-        }
-        core->outgoing = more;
-        core->outgoing_capacity = capacity;
+    if (WP_ARRAY_RESERVE(core->outgoing, core->outgoing_count, core->outgoing_capacity, 16)) {
+        return wp_core_fail(core, WP_E_NOMEM);
     }
     struct wp_outgoing *entry = &core->outgoing[core->outgoing_count++];
     *entry = (struct wp_outgoing){

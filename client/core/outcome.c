@@ -5,7 +5,6 @@
 #include "client/core/outcome.h"
 
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "base/error.h"
@@ -194,14 +193,8 @@ void wp_receipt_take(struct wp_core *core, const struct wp_connection_receipt *r
 int wp_outcome_add(struct wp_core *core, struct wp_slice id, const char *person, Wp__HomeState state,
     int error, uint64_t time_ms)
 {
-    if (core->outcome_count == core->outcome_capacity) {
-        size_t capacity = core->outcome_capacity ? core->outcome_capacity * 2 : 64;
-        struct wp_outcome *more = realloc(core->outcomes, capacity * sizeof *more);
-        if (!more) {
-            return wp_core_fail(core, WP_E_NOMEM);
-        }
-        core->outcomes = more;
-        core->outcome_capacity = capacity;
+    if (WP_ARRAY_RESERVE(core->outcomes, core->outcome_count, core->outcome_capacity, 64)) {
+        return wp_core_fail(core, WP_E_NOMEM);
     }
     struct wp_outcome *outcome = &core->outcomes[core->outcome_count++];
     *outcome = (struct wp_outcome){.state = state, .error = error, .time_ms = time_ms};

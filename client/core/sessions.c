@@ -120,9 +120,7 @@ static int session_accept(struct wp_core *core, const Wp__DeviceCertificate *pee
     error = error ? error : wp_ratchet_open(ratchet, bound, sealed, core->now_ms, ret_key);
     sodium_memzero(secrets, sizeof secrets);
     if (error) {
-        if (ratchet) {
-            wp_ratchet_destroy(&ratchet);
-        }
+        wp_ratchet_destroy(&ratchet);
         return WP_E_UNREADABLE;
     }
     wp_sessions_add(&place->sessions, &ratchet);

@@ -613,13 +613,6 @@ uint64_t wp_store_size_bytes(struct wp_store *store)
     return pages * pragma_read(store, "PRAGMA page_size");
 }
 
-void wp_store_shrink(struct wp_store *store)
-{
-    if (!store->changed) {
-        text_run(store, "PRAGMA incremental_vacuum(256)");
-    }
-}
-
 void wp_store_limit(struct wp_store *store, uint32_t pages)
 {
     char text[64];

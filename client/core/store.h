@@ -107,8 +107,6 @@ void wp_store_rollback(struct wp_store *store);
 
 /* Size of the file without what is free in it. */
 uint64_t wp_store_size_bytes(struct wp_store *store);
-/* Gives free room back to the file system, a little at a time. */
-void wp_store_shrink(struct wp_store *store);
 /* For tests of a full disk: the file takes no more than `pages` more. */
 void wp_store_limit(struct wp_store *store, uint32_t pages);
 

@@ -4,7 +4,6 @@
  *   1. The version grows by one with each command that changed something, and with nothing else.
  *   2. A raft id is given out once: its generation is above every generation that its node had before.
  *   3. Nodes and wanted ids stand in ascending order. */
-#include <stdio.h>
 #include <string.h>
 
 #include "base/error.h"
@@ -40,12 +39,8 @@ static bool endpoint_valid(const char *endpoint, uint32_t reactors)
 
 static struct wp_roster_node *node_get(struct wp_roster *roster, uint32_t number)
 {
-    for (uint32_t i = 0; i < roster->node_count; i++) {
-        if (roster->nodes[i].number == number) {
-            return &roster->nodes[i];
-        }
-    }
-    return NULL;
+    const struct wp_roster_node *node = wp_roster_node(roster, number);
+    return node ? &roster->nodes[node - roster->nodes] : NULL;
 }
 
 static struct wp_roster_gateway *gateway_get(struct wp_roster *roster, const char *name)

@@ -42,9 +42,7 @@ void wp_meta_destroy(struct wp_meta **handle)
     wp_roster_release(&meta->next);
     wp_arena_fini(&meta->arena);
     wp_buffer_free(&meta->scratch);
-    if (meta->batch) {
-        wp_state_batch_destroy(&meta->batch);
-    }
+    wp_state_batch_destroy(&meta->batch);
     free(meta);
 }
 

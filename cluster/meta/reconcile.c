@@ -4,8 +4,6 @@
 
 #include <stddef.h>
 
-#include "base/assert.h"
-
 static bool listed(const uint64_t *ids, uint32_t count, uint64_t id)
 {
     for (uint32_t i = 0; i < count; i++) {

@@ -6,7 +6,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <time.h>
 
 #include "base/clock.h"
 #include "base/error.h"
@@ -357,7 +356,7 @@ int wp_operator_call(struct wp_operator *op, const char *method, const char *pat
         }
         error = leader ? call_one(op, leader, &exchange) : WP_E_NOT_LEADER;
         if (error == WP_E_NOT_LEADER || error == WP_E_CLOSED) {
-            nanosleep(&(struct timespec){.tv_nsec = LEADER_PAUSE_MS * 1000000L}, NULL);
+            wp_clock_sleep_ms(LEADER_PAUSE_MS);
             error = call_first(op, &exchange);
         }
     }

@@ -2,7 +2,6 @@
  * to a cluster. */
 #include <sodium.h>
 #include <stdio.h>
-#include <string.h>
 #include <time.h>
 #include <unistd.h>
 

@@ -73,9 +73,7 @@ static void value_print(const struct ctl_arguments *arguments, const char *key, 
         printf("%s\n", value);
         return;
     }
-    json_t *root = json_pack("{s:s}", key, value);
-    ctl_print_json(root);
-    json_decref(root);
+    ctl_print_json_new(json_pack("{s:s}", key, value));
 }
 
 static int ctl_keygen_id(const struct ctl_arguments *arguments)

@@ -16,7 +16,6 @@
 #include <sys/prctl.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
-#include <time.h>
 #include <unistd.h>
 
 #include "base/clock.h"
@@ -28,12 +27,6 @@
 #define POLL_MS 20
 #define PAGE_TIMEOUT_MS 1000L
 #define LOG_LINES_MAX 15u
-
-static void pause_ms(long ms)
-{
-    struct timespec time = {.tv_sec = ms / 1000, .tv_nsec = ms % 1000 * 1000000};
-    nanosleep(&time, NULL);
-}
 
 /* -- state
  * ------------------------------------------------------------------------------------------------------- */
@@ -297,7 +290,7 @@ int ctl_node_ready_wait(const struct wp_playground *playground, struct wp_operat
                 why[0] ? ": " : "", why);
             return WP_E_TIMEOUT;
         }
-        pause_ms(POLL_MS);
+        wp_clock_sleep_ms(POLL_MS);
     }
 }
 
@@ -312,7 +305,7 @@ bool ctl_process_gone_wait(const struct wp_playground_process *process, unsigned
         if (wp_clock_mono_us() >= end_us) {
             return false;
         }
-        pause_ms(POLL_MS / 4);
+        wp_clock_sleep_ms(POLL_MS / 4);
     }
     return true;
 }

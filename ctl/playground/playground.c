@@ -220,9 +220,7 @@ static int ctl_playground_down(const struct ctl_arguments *arguments)
         }
     }
     if (arguments->json) {
-        json_t *root = json_pack("{s:O}", "nodes", rows);
-        ctl_print_json(root);
-        json_decref(root);
+        ctl_print_json_new(json_pack("{s:O}", "nodes", rows));
     } else {
         ctl_print_table(rows, columns);
     }
@@ -250,9 +248,7 @@ static int ctl_playground_status(const struct ctl_arguments *arguments)
 static void node_print(const struct ctl_arguments *arguments, const char *id, pid_t pid, const char *did)
 {
     if (arguments->json) {
-        json_t *root = json_pack("{s:s, s:i, s:s}", "node", id, "pid", (int)pid, "result", did);
-        ctl_print_json(root);
-        json_decref(root);
+        ctl_print_json_new(json_pack("{s:s, s:i, s:s}", "node", id, "pid", (int)pid, "result", did));
     } else {
         printf("%s (pid %d): %s\n", id, (int)pid, did);
     }

@@ -5,7 +5,6 @@
  * 1. A router that the cluster refuses leaves nothing behind. */
 #include <signal.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -13,7 +12,6 @@
 #include "ctl/file.h"
 #include "ctl/goal.h"
 #include "ctl/pki/keygen.h"
-#include "ctl/playground/layout.h"
 #include "ctl/playground/lifecycle.h"
 #include "ctl/playground/ports.h"
 #include "ctl/playground/settings.h"
@@ -138,10 +136,8 @@ static void added_print(const struct ctl_arguments *arguments, const struct wp_p
     char endpoint[32];
     wp_playground_endpoint(node, WP_PLAYGROUND_FABRIC, endpoint);
     if (arguments->json) {
-        json_t *root =
-            json_pack("{s:s, s:i, s:s}", "node", node->id, "pid", (int)node->process.pid, "fabric", endpoint);
-        ctl_print_json(root);
-        json_decref(root);
+        ctl_print_json_new(json_pack(
+            "{s:s, s:i, s:s}", "node", node->id, "pid", (int)node->process.pid, "fabric", endpoint));
     } else {
         printf("%s (pid %d) added%s\n", node->id, (int)node->process.pid,
             arguments->wait ? "; shards are rebalanced" : "; shards are being rebalanced");

@@ -2,7 +2,6 @@
  * hashed and nothing else that a router says. */
 #include <sodium.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "base/error.h"

@@ -2,7 +2,6 @@
 #include "ctl/verbs/cluster.h"
 
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 #include <time.h>
 #include <unistd.h>
@@ -57,6 +56,17 @@ int ctl_view_get(struct ctl_access *access, json_t **ret_view)
     *ret_view = json_incref((json_t *)(uintptr_t)ctl_view_best(json_object_get(all, "answers")));
     json_decref(all);
     return CTL_OK;
+}
+
+int ctl_view_once(const struct ctl_arguments *arguments, json_t **ret_view)
+{
+    struct ctl_access *access;
+    int status = ctl_access_open(arguments, &access);
+    if (!status) {
+        status = ctl_view_get(access, ret_view);
+        ctl_access_close(&access);
+    }
+    return status;
 }
 
 void ctl_summary_print(const char *summary, const json_t *alarms)
@@ -222,36 +232,26 @@ static void nodes_print(const json_t *nodes)
 
 static int ctl_cluster_status(const struct ctl_arguments *arguments)
 {
-    struct ctl_access *access;
     json_t *view;
-    int status = ctl_access_open(arguments, &access);
+    int status = ctl_view_once(arguments, &view);
     if (status) {
         return status;
     }
-    status = ctl_view_get(access, &view);
-    if (!status && arguments->json) {
+    if (arguments->json) {
         ctl_print_json(view);
-    } else if (!status) {
+    } else {
         ctl_summary_print(
             json_string_value(json_object_get(view, "summary")), json_object_get(view, "alarms"));
         nodes_print(json_object_get(view, "nodes"));
         printf("\n");
         ctl_shards_print(json_object_get(view, "shards"), true);
     }
-    if (!status) {
-        json_decref(view);
-    }
-    ctl_access_close(&access);
-    return status;
+    json_decref(view);
+    return CTL_OK;
 }
 
 /* --- waiting
  * ------------------------------------------------------------------------------------------------ */
-
-static void pause_ms(long ms)
-{
-    nanosleep(&(struct timespec){.tv_sec = ms / 1000, .tv_nsec = ms % 1000 * 1000000L}, NULL);
-}
 
 void ctl_progress(const char *text)
 {
@@ -292,7 +292,7 @@ static int safe_wait(struct ctl_access *access, unsigned timeout_s, json_t **ret
             json_array_size(shards), json_string_value(json_object_get(view, "summary")));
         ctl_progress(line);
         json_decref(view);
-        pause_ms(POLL_MS);
+        wp_clock_sleep_ms(POLL_MS);
     }
 }
 
@@ -312,9 +312,7 @@ static int ctl_cluster_await_safe(const struct ctl_arguments *arguments)
     const char *summary = json_string_value(json_object_get(view, "summary"));
     bool safe = json_is_true(json_object_get(view, "safe"));
     if (arguments->json) {
-        json_t *root = json_pack("{s:b, s:s}", "safe", safe, "summary", summary);
-        ctl_print_json(root);
-        json_decref(root);
+        ctl_print_json_new(json_pack("{s:b, s:s}", "safe", safe, "summary", summary));
     } else if (safe) {
         printf("%s\n", summary);
     }

@@ -5,7 +5,6 @@
  * kept in DIR/devices/USER/DEVICE, where `wardpost` looks for it; with --socket there is no playground. */
 #include <errno.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -16,8 +15,6 @@
 #include "ctl/goal.h"
 #include "ctl/list.h"
 #include "proto/address.h"
-
-#define PATH_SIZE 512
 
 /* "." and ".." are names on the wire, but no names of files. */
 static bool name_good(const char *name)
@@ -50,21 +47,16 @@ int ctl_device_check(const char *name, char user[WP_NAME_SIZE_MAX + 1], char dev
 
 static int ctl_user_add(const struct ctl_arguments *arguments)
 {
-    struct ctl_access *access;
     int status = ctl_user_check(arguments->name);
-    status = status ? status : ctl_access_open(arguments, &access);
     if (status) {
         return status;
     }
-    status = ctl_call(access, "POST", "/v1/users", json_pack("{s:s}", "user", arguments->name), NULL);
+    status = ctl_call_once(arguments, "POST", "/v1/users", json_pack("{s:s}", "user", arguments->name), NULL);
     if (!status && arguments->json) {
-        json_t *root = json_pack("{s:s}", "user", arguments->name);
-        ctl_print_json(root);
-        json_decref(root);
+        ctl_print_json_new(json_pack("{s:s}", "user", arguments->name));
     } else if (!status) {
         printf("user %s added\n", arguments->name);
     }
-    ctl_access_close(&access);
     return status;
 }
 
@@ -82,11 +74,9 @@ static json_t *list_pack(const char *list)
 
 static int ctl_user_limit(const struct ctl_arguments *arguments)
 {
-    struct ctl_access *access;
     char path[128];
     json_t *answer;
     int status = ctl_user_check(arguments->name);
-    status = status ? status : ctl_access_open(arguments, &access);
     if (status) {
         return status;
     }
@@ -94,7 +84,7 @@ static int ctl_user_limit(const struct ctl_arguments *arguments)
     json_t *rules = json_pack("{s:o, s:o, s:o, s:i}", "to", list_pack(arguments->recipients), "from",
         list_pack(arguments->senders), "lanes", list_pack(arguments->lanes), "per_minute",
         (int)arguments->per_minute);
-    status = ctl_call(access, "POST", path, rules, &answer);
+    status = ctl_call_once(arguments, "POST", path, rules, &answer);
     if (!status && arguments->json) {
         ctl_print_json(answer);
     } else if (!status) {
@@ -104,7 +94,6 @@ static int ctl_user_limit(const struct ctl_arguments *arguments)
     if (!status) {
         json_decref(answer);
     }
-    ctl_access_close(&access);
     return status;
 }
 
@@ -135,10 +124,8 @@ static int secret_save(struct ctl_access *access, const char *user, const char *
 static void device_print(const struct ctl_arguments *arguments, const char *secret, const char *path)
 {
     if (arguments->json) {
-        json_t *root =
-            json_pack("{s:s, s:s, s:s*}", "username", arguments->name, "secret", secret, "file", path);
-        ctl_print_json(root);
-        json_decref(root);
+        ctl_print_json_new(
+            json_pack("{s:s, s:s, s:s*}", "username", arguments->name, "secret", secret, "file", path));
         return;
     }
     printf("device %s added\nusername  %s\nsecret    %s\n", arguments->name, arguments->name, secret);
@@ -279,9 +266,7 @@ static int ctl_device_remove(const struct ctl_arguments *arguments)
     }
     status = device_drop(arguments, access, user, device);
     if (!status && arguments->json) {
-        json_t *root = json_pack("{s:s}", "removed", arguments->name);
-        ctl_print_json(root);
-        json_decref(root);
+        ctl_print_json_new(json_pack("{s:s}", "removed", arguments->name));
     } else if (!status) {
         printf("device %s removed\n", arguments->name);
     }
@@ -364,10 +349,8 @@ static int ctl_user_deactivate(const struct ctl_arguments *arguments)
     status = devices_drop(arguments, access, devices);
     status = status ? status : teams_leave(arguments, access, teams);
     if (arguments->json) {
-        json_t *root =
-            json_pack("{s:s, s:O, s:O}", "user", arguments->name, "devices", devices, "teams", teams);
-        ctl_print_json(root);
-        json_decref(root);
+        ctl_print_json_new(
+            json_pack("{s:s, s:O, s:O}", "user", arguments->name, "devices", devices, "teams", teams));
     } else {
         json_array_foreach(devices, i, name)
         {

@@ -105,10 +105,8 @@ static void enrolment_print(const struct ctl_arguments *arguments, const struct 
     time_t seconds = (time_t)(enrolment->expires_ms / 1000);
     const char *user = enrolment->link.user;
     if (arguments->json) {
-        json_t *root = json_pack("{s:s, s:s, s:I}", "user", user, "link", enrolment->text, "expires_ms",
-            (json_int_t)enrolment->expires_ms);
-        ctl_print_json(root);
-        json_decref(root);
+        ctl_print_json_new(json_pack("{s:s, s:s, s:I}", "user", user, "link", enrolment->text, "expires_ms",
+            (json_int_t)enrolment->expires_ms));
         return;
     }
     localtime_r(&seconds, &parts);

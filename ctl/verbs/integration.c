@@ -32,26 +32,18 @@ static int device_add(const struct ctl_arguments *arguments, const char *user, c
     const struct ctl_client_key *key)
 {
     char path[128], digest[2 * sizeof key->digest + 1];
-    struct ctl_access *access;
-    int status = ctl_access_open(arguments, &access);
-    if (status) {
-        return status;
-    }
     snprintf(path, sizeof path, "/v1/users/%s/devices", user);
     sodium_bin2hex(digest, sizeof digest, key->digest, sizeof key->digest);
-    status = ctl_call(access, "POST", path, json_pack("{s:s, s:s}", "device", device, "key", digest), NULL);
-    ctl_access_close(&access);
-    return status;
+    return ctl_call_once(
+        arguments, "POST", path, json_pack("{s:s, s:s}", "device", device, "key", digest), NULL);
 }
 
 static void certificate_print(
     const struct ctl_arguments *arguments, const char *dir, const char *base, bool key_here)
 {
     if (arguments->json) {
-        json_t *root = json_pack("{s:s, s:o, s:o}", "username", arguments->name, "certificate",
-            json_sprintf("%s.pem", base), "key", key_here ? json_sprintf("%s.key", base) : json_null());
-        ctl_print_json(root);
-        json_decref(root);
+        ctl_print_json_new(json_pack("{s:s, s:o, s:o}", "username", arguments->name, "certificate",
+            json_sprintf("%s.pem", base), "key", key_here ? json_sprintf("%s.key", base) : json_null()));
         return;
     }
     printf("device %s %s\ncertificate  %s.pem\n", arguments->name,

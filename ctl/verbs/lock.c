@@ -1,11 +1,9 @@
 /* Why this file exists: who has lost a phone wants to know when it is harmless, not when a command was taken.
  */
 #include <stdio.h>
-#include <string.h>
 #include <time.h>
 
 #include "base/clock.h"
-#include "base/error.h"
 #include "ctl/access.h"
 #include "ctl/goal.h"
 

@@ -126,28 +126,21 @@ static int ctl_node_replace(const struct ctl_arguments *arguments)
 
 static int ctl_node_list(const struct ctl_arguments *arguments)
 {
-    struct ctl_access *access;
     json_t *view;
-    int status = ctl_access_open(arguments, &access);
+    int status = ctl_view_once(arguments, &view);
     if (status) {
         return status;
     }
-    status = ctl_view_get(access, &view);
-    if (!status) {
-        if (arguments->json) {
-            json_t *root = json_pack("{s:O}", "nodes", json_object_get(view, "nodes"));
-            ctl_print_json(root);
-            json_decref(root);
-        } else {
-            static const struct ctl_column columns[] = {{"node", "NODE"}, {"number", "ID"},
-                {"state", "STATE"}, {"reachable", "REACHABLE"}, {"replicas", "REPLICAS"}, {"leads", "LEADS"},
-                {"endpoint", "ENDPOINT"}, {NULL, NULL}};
-            ctl_print_table(json_object_get(view, "nodes"), columns);
-        }
-        json_decref(view);
+    if (arguments->json) {
+        ctl_print_json_new(json_pack("{s:O}", "nodes", json_object_get(view, "nodes")));
+    } else {
+        static const struct ctl_column columns[] = {{"node", "NODE"}, {"number", "ID"}, {"state", "STATE"},
+            {"reachable", "REACHABLE"}, {"replicas", "REPLICAS"}, {"leads", "LEADS"},
+            {"endpoint", "ENDPOINT"}, {NULL, NULL}};
+        ctl_print_table(json_object_get(view, "nodes"), columns);
     }
-    ctl_access_close(&access);
-    return status;
+    json_decref(view);
+    return CTL_OK;
 }
 
 /* --- gateways, feature level
@@ -191,13 +184,8 @@ static int ctl_gateway_list(const struct ctl_arguments *arguments)
 {
     static const struct ctl_column columns[] = {
         {"node", "GATEWAY"}, {"up", "CONNECTED"}, {"revoked", "REVOKED"}, {"key", "KEY"}, {NULL, NULL}};
-    struct ctl_access *access;
     json_t *answer;
-    int status = ctl_access_open(arguments, &access);
-    if (status) {
-        return status;
-    }
-    status = ctl_call(access, "GET", "/v1/gateways", NULL, &answer);
+    int status = ctl_call_once(arguments, "GET", "/v1/gateways", NULL, &answer);
     if (!status) {
         if (arguments->json) {
             ctl_print_json(answer);
@@ -206,7 +194,6 @@ static int ctl_gateway_list(const struct ctl_arguments *arguments)
         }
         json_decref(answer);
     }
-    ctl_access_close(&access);
     return status;
 }
 

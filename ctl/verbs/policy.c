@@ -8,13 +8,8 @@ static int ctl_policy_list(const struct ctl_arguments *arguments)
 {
     static const struct ctl_column columns[] = {{"policy", "POLICY"}, {"value", "VALUE"},
         {"values", "ALLOWED"}, {"meaning", "MEANING"}, {NULL, NULL}};
-    struct ctl_access *access;
     json_t *answer;
-    int status = ctl_access_open(arguments, &access);
-    if (status) {
-        return status;
-    }
-    status = ctl_call(access, "GET", "/v1/policies", NULL, &answer);
+    int status = ctl_call_once(arguments, "GET", "/v1/policies", NULL, &answer);
     if (!status) {
         if (arguments->json) {
             ctl_print_json(answer);
@@ -23,7 +18,6 @@ static int ctl_policy_list(const struct ctl_arguments *arguments)
         }
         json_decref(answer);
     }
-    ctl_access_close(&access);
     return status;
 }
 

@@ -5,7 +5,6 @@
 #include <time.h>
 
 #include "base/clock.h"
-#include "base/error.h"
 #include "ctl/goal.h"
 #include "proto/address.h"
 
@@ -29,25 +28,18 @@ static int node_check(const char *name)
 
 static int ctl_shard_list(const struct ctl_arguments *arguments)
 {
-    struct ctl_access *access;
     json_t *view;
-    int status = ctl_access_open(arguments, &access);
+    int status = ctl_view_once(arguments, &view);
     if (status) {
         return status;
     }
-    status = ctl_view_get(access, &view);
-    if (!status && arguments->json) {
-        json_t *root = json_pack("{s:O}", "shards", json_object_get(view, "shards"));
-        ctl_print_json(root);
-        json_decref(root);
-    } else if (!status) {
+    if (arguments->json) {
+        ctl_print_json_new(json_pack("{s:O}", "shards", json_object_get(view, "shards")));
+    } else {
         ctl_shards_print(json_object_get(view, "shards"), false);
     }
-    if (!status) {
-        json_decref(view);
-    }
-    ctl_access_close(&access);
-    return status;
+    json_decref(view);
+    return CTL_OK;
 }
 
 /* --- leadership
@@ -106,9 +98,7 @@ static int ctl_shard_transfer(const struct ctl_arguments *arguments)
     status = ctl_call(access, "POST", path, json_pack("{s:s}", "to", node), NULL);
     status = status ? status : transfer_wait(access, shard, node);
     if (!status && arguments->json) {
-        json_t *root = json_pack("{s:i, s:s}", "shard", (int)shard, "leader", node);
-        ctl_print_json(root);
-        json_decref(root);
+        ctl_print_json_new(json_pack("{s:i, s:s}", "shard", (int)shard, "leader", node));
     } else if (!status) {
         printf("shard %u is led by %s\n", shard, node);
     }

@@ -1,7 +1,6 @@
 /* Why this file exists: `status` puts what every router says of itself side by side, and says which ones say
  * nothing. */
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "base/error.h"
@@ -159,11 +158,9 @@ static int ctl_status(const struct ctl_arguments *arguments)
         json_t *routers = routers_make(all);
         const json_t *answers = json_object_get(all, "answers");
         if (arguments->json) {
-            json_t *root =
+            ctl_print_json_new(
                 json_pack("{s:O, s:O, s:O}", "cluster", json_object_get(ctl_view_best(answers), "cluster"),
-                    "alarms", json_object_get(ctl_view_best(answers), "alarms"), "routers", routers);
-            ctl_print_json(root);
-            json_decref(root);
+                    "alarms", json_object_get(ctl_view_best(answers), "alarms"), "routers", routers));
         } else {
             table_print(routers, answers);
         }

@@ -1,9 +1,7 @@
 /* Why this file exists: the verbs about teams are requests to the router that leads the shard of the team's
  * name. */
 #include <stdio.h>
-#include <string.h>
 
-#include "base/error.h"
 #include "ctl/access.h"
 #include "ctl/command.h"
 #include "proto/address.h"
@@ -20,22 +18,19 @@ static int team_check(const char *name)
 static int change(const struct ctl_arguments *arguments, const char *method, const char *path, json_t *body,
     const char *done)
 {
-    struct ctl_access *access;
     int status = team_check(arguments->name);
-    status = status ? status : ctl_access_open(arguments, &access);
     if (status) {
         json_decref(body);
         return status;
     }
     json_t *answer = NULL;
-    status = ctl_call(access, method, path, body, &answer);
+    status = ctl_call_once(arguments, method, path, body, &answer);
     if (!status && arguments->json) {
         ctl_print_json(answer);
     } else if (!status) {
         printf("team %s %s\n", arguments->name, done);
     }
     json_decref(answer);
-    ctl_access_close(&access);
     return status;
 }
 
@@ -74,16 +69,14 @@ static int ctl_team_member_remove(const struct ctl_arguments *arguments)
 
 static int ctl_team_member_list(const struct ctl_arguments *arguments)
 {
-    struct ctl_access *access;
     char path[128];
     json_t *answer = NULL;
     int status = team_check(arguments->name);
-    status = status ? status : ctl_access_open(arguments, &access);
     if (status) {
         return status;
     }
     snprintf(path, sizeof path, "/v1/teams/%s/members", arguments->name);
-    status = ctl_call(access, "GET", path, NULL, &answer);
+    status = ctl_call_once(arguments, "GET", path, NULL, &answer);
     if (!status && arguments->json) {
         ctl_print_json(answer);
     } else if (!status) {
@@ -95,7 +88,6 @@ static int ctl_team_member_list(const struct ctl_arguments *arguments)
         }
     }
     json_decref(answer);
-    ctl_access_close(&access);
     return status;
 }
 

@@ -1,11 +1,9 @@
 /* Why this file exists: a wipe is done when every replica says so, and until then the administrator is told
  * who does not. */
 #include <stdio.h>
-#include <string.h>
 #include <time.h>
 
 #include "base/clock.h"
-#include "base/error.h"
 #include "ctl/access.h"
 #include "ctl/verbs/cluster.h"
 

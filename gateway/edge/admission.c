@@ -15,6 +15,7 @@
 #include "base/error.h"
 #include "base/metric.h"
 #include "gateway/edge/edge_internal.h"
+#include "node/fabric/zloop.h"
 
 /* What stands ready in the socket: POLLIN, and POLLRDHUP or the like when the device gave up. */
 static short ready(const struct wp_connection *connection)
@@ -93,15 +94,10 @@ void wp_admission_leave(struct wp_connection *connection)
     }
 }
 
-static void handle_free(uv_handle_t *handle)
-{
-    free(handle);
-}
-
 void wp_admission_stop(struct wp_edge *edge)
 {
     if (edge->admission) {
-        uv_close((uv_handle_t *)edge->admission, handle_free);
+        uv_close((uv_handle_t *)edge->admission, wp_handle_free);
         edge->admission = NULL;
     }
 }

@@ -12,6 +12,7 @@
 #include "base/log.h"
 #include "base/metric.h"
 #include "gateway/edge/edge_internal.h"
+#include "node/fabric/zloop.h"
 
 #define DAY_S (24 * 60 * 60)
 #define EXPIRY_WARN_S (21u * DAY_S)
@@ -172,11 +173,6 @@ static void on_timer(uv_timer_t *timer)
     }
 }
 
-static void handle_free(uv_handle_t *handle)
-{
-    free(handle);
-}
-
 int wp_edge_start(struct wp_edge *edge, struct wp_gateway *gateway, char *ret_text, size_t text_size)
 {
     edge->gateway = gateway;
@@ -262,7 +258,7 @@ void wp_edge_drop(struct wp_edge *edge)
         wp_connection_drop(connection);
     }
     if (edge->timer) {
-        uv_close((uv_handle_t *)edge->timer, handle_free);
+        uv_close((uv_handle_t *)edge->timer, wp_handle_free);
         edge->timer = NULL;
     }
 }

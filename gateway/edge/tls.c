@@ -12,7 +12,6 @@
 #include <string.h>
 #include <time.h>
 
-#include "base/assert.h"
 #include "base/error.h"
 
 #define READ_STEP 16384u /* one TLS record */

@@ -12,8 +12,6 @@
 #include "base/bytes.h"
 
 #define WP_WEBSOCKET_NORMAL 1000
-#define WP_WEBSOCKET_GOING_AWAY 1001
-#define WP_WEBSOCKET_PROTOCOL 1002
 #define WP_WEBSOCKET_UNSUPPORTED 1003
 
 struct wp_websocket;

@@ -155,14 +155,8 @@ int wp_positions_acknowledge(struct wp_positions *positions, uint16_t id, uint64
 
 static int skipped_push(struct wp_positions *positions, struct wp_position position)
 {
-    if (positions->skipped_count == positions->skipped_capacity) {
-        uint32_t capacity = positions->skipped_capacity ? positions->skipped_capacity * 2 : 16;
-        struct wp_position *grown = realloc(positions->skipped, capacity * sizeof *grown);
-        if (!grown) {
-            return WP_E_NOMEM;
-        }
-        positions->skipped = grown;
-        positions->skipped_capacity = capacity;
+    if (WP_ARRAY_RESERVE(positions->skipped, positions->skipped_count, positions->skipped_capacity, 16)) {
+        return WP_E_NOMEM;
     }
     positions->skipped[positions->skipped_count++] = position;
     return WP_OK;

@@ -3,7 +3,6 @@
 #include "gateway/mqtt/session.h"
 
 #include <stdio.h>
-#include <string.h>
 
 #include "base/error.h"
 #include "gateway/mqtt/session_internal.h"

@@ -4,10 +4,6 @@
  *   2. What was acknowledged while the link was away travels in the Resume. */
 #include "gateway/relay/gateway_internal.h"
 
-#include <stdlib.h>
-#include <string.h>
-
-#include "base/assert.h"
 #include "base/clock.h"
 #include "base/error.h"
 #include "base/log.h"
@@ -150,14 +146,8 @@ static void detach_send(struct wp_gateway *gateway, uint64_t session, uint32_t s
     if (error == WP_OK || error == WP_E_CLOSED) {
         return; /* a lost link has forgotten the session anyway */
     }
-    if (gateway->detach_count == gateway->detach_capacity) {
-        uint32_t capacity = gateway->detach_capacity ? gateway->detach_capacity * 2 : 64;
-        struct wp_pending_detach *grown = realloc(gateway->detaches, capacity * sizeof *grown);
-        if (!grown) {
-            return; /* the router's delivery timeout finds the dead session */
-        }
-        gateway->detaches = grown;
-        gateway->detach_capacity = capacity;
+    if (WP_ARRAY_RESERVE(gateway->detaches, gateway->detach_count, gateway->detach_capacity, 64)) {
+        return; /* the router's delivery timeout finds the dead session */
     }
     gateway->detaches[gateway->detach_count++] = (struct wp_pending_detach){session, epoch, shard};
 }
@@ -192,14 +182,8 @@ void wp_gateway_detaches_forget(struct wp_gateway *gateway, uint32_t shard)
 
 static void orphan_add(struct wp_gateway *gateway, uint64_t session, uint32_t shard)
 {
-    if (gateway->orphan_count == gateway->orphan_capacity) {
-        uint32_t capacity = gateway->orphan_capacity ? gateway->orphan_capacity * 2 : 64;
-        struct wp_orphan *grown = realloc(gateway->orphans, capacity * sizeof *grown);
-        if (!grown) {
-            return; /* as with a lost Detach: the router's delivery timeout finds the dead session */
-        }
-        gateway->orphans = grown;
-        gateway->orphan_capacity = capacity;
+    if (WP_ARRAY_RESERVE(gateway->orphans, gateway->orphan_count, gateway->orphan_capacity, 64)) {
+        return; /* as with a lost Detach: the router's delivery timeout finds the dead session */
     }
     gateway->orphans[gateway->orphan_count++] = (struct wp_orphan){session, shard};
 }

@@ -7,9 +7,7 @@
  *   2. Every turn of the loop that came from a router or the clock ends with wp_gateway_turn. */
 #include "gateway/relay/gateway.h"
 
-#include <sodium.h>
 #include <stdlib.h>
-#include <string.h>
 
 #include "base/assert.h"
 #include "base/clock.h"
@@ -17,6 +15,7 @@
 #include "base/log.h"
 #include "base/metric.h"
 #include "gateway/relay/gateway_internal.h"
+#include "node/fabric/zloop.h"
 #include "proto/frame.h"
 
 #define ARENA_BYTES_MAX ((size_t)8 * 1024 * 1024) /* a frame of 2 MiB, decoded, with its envelope */
@@ -406,11 +405,6 @@ static void on_prepare(uv_prepare_t *prepare)
     gateway->lane_turn++;
 }
 
-static void handle_free(uv_handle_t *handle)
-{
-    free(handle);
-}
-
 static void pace_due(void *context)
 {
     struct wp_gateway *gateway = context;
@@ -486,9 +480,9 @@ void wp_gateway_destroy(struct wp_gateway **gateway)
     }
     WP_ASSERT(taken->client_count == 0);
     if (taken->timer) {
-        uv_close((uv_handle_t *)taken->timer, handle_free);
-        uv_close((uv_handle_t *)taken->acks_timer, handle_free);
-        uv_close((uv_handle_t *)taken->prepare, handle_free);
+        uv_close((uv_handle_t *)taken->timer, wp_handle_free);
+        uv_close((uv_handle_t *)taken->acks_timer, wp_handle_free);
+        uv_close((uv_handle_t *)taken->prepare, wp_handle_free);
     }
     wp_pace_destroy(&taken->pace);
     wp_routing_destroy(&taken->routing);

@@ -11,7 +11,6 @@
 #include <string.h>
 
 #include "base/arena.h"
-#include "base/assert.h"
 #include "base/error.h"
 #include "base/log.h"
 #include "gateway/upstream/places.h"

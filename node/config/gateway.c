@@ -1,5 +1,4 @@
 /* The configuration of wardpost-gateway. */
-#include <string.h>
 
 #include "base/error.h"
 #include "node/config/load.h"
@@ -120,28 +119,17 @@ const struct wp_config_kind wp_config_gateway_kind = {
 int wp_gateway_config_load(
     const char *path, struct wp_gateway_config **ret_config, char *ret_text, size_t text_size)
 {
-    void *config;
-    int error = wp_config_load(&wp_config_gateway_kind, path, &config, ret_text, text_size);
-    if (!error) {
-        *ret_config = config;
-    }
-    return error;
+    return wp_config_load(&wp_config_gateway_kind, path, (void **)ret_config, ret_text, text_size);
 }
 
 int wp_gateway_config_parse(const char *text_in, size_t size, const char *name,
     struct wp_gateway_config **ret_config, char *ret_text, size_t text_size)
 {
-    void *config;
-    int error = wp_config_parse(&wp_config_gateway_kind, text_in, size, name, &config, ret_text, text_size);
-    if (!error) {
-        *ret_config = config;
-    }
-    return error;
+    return wp_config_parse(
+        &wp_config_gateway_kind, text_in, size, name, (void **)ret_config, ret_text, text_size);
 }
 
 void wp_gateway_config_free(struct wp_gateway_config **config)
 {
-    void *taken = *config;
-    *config = NULL;
-    wp_config_free(&wp_config_gateway_kind, &taken);
+    wp_config_free(&wp_config_gateway_kind, (void **)config);
 }

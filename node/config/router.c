@@ -180,28 +180,17 @@ const struct wp_config_kind wp_config_router_kind = {
 int wp_router_config_load(
     const char *path, struct wp_router_config **ret_config, char *ret_text, size_t text_size)
 {
-    void *config;
-    int error = wp_config_load(&wp_config_router_kind, path, &config, ret_text, text_size);
-    if (!error) {
-        *ret_config = config;
-    }
-    return error;
+    return wp_config_load(&wp_config_router_kind, path, (void **)ret_config, ret_text, text_size);
 }
 
 int wp_router_config_parse(const char *text_in, size_t size, const char *name,
     struct wp_router_config **ret_config, char *ret_text, size_t text_size)
 {
-    void *config;
-    int error = wp_config_parse(&wp_config_router_kind, text_in, size, name, &config, ret_text, text_size);
-    if (!error) {
-        *ret_config = config;
-    }
-    return error;
+    return wp_config_parse(
+        &wp_config_router_kind, text_in, size, name, (void **)ret_config, ret_text, text_size);
 }
 
 void wp_router_config_free(struct wp_router_config **config)
 {
-    void *taken = *config;
-    *config = NULL;
-    wp_config_free(&wp_config_router_kind, &taken);
+    wp_config_free(&wp_config_router_kind, (void **)config);
 }

@@ -4,13 +4,8 @@
  * 2. `up` is called only after the router's hello was checked; libzmq has checked its key before. */
 #include "node/fabric/link.h"
 
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
-
 #include "base/clock.h"
 #include "base/error.h"
-#include "base/log.h"
 
 static void state_enter(struct wp_link *link, enum wp_link_state state)
 {

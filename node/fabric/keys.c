@@ -14,6 +14,7 @@
 #include <zmq.h>
 
 #include "base/error.h"
+#include "base/io.h"
 
 #define KEY_FILE_SIZE_MAX 512
 
@@ -49,19 +50,9 @@ static int key_line_find(const char *content, const char *name, char ret_value[W
 
 static int key_file_read(int fd, char content[KEY_FILE_SIZE_MAX])
 {
-    size_t used = 0;
-    while (used < KEY_FILE_SIZE_MAX - 1) {
-        ssize_t count = read(fd, content + used, KEY_FILE_SIZE_MAX - 1 - used);
-        if (count < 0 && errno == EINTR) {
-            continue;
-        }
-        if (count < 0) {
-            return WP_E_IO;
-        }
-        if (count == 0) {
-            break;
-        }
-        used += (size_t)count;
+    ssize_t used = wp_read_all(fd, content, KEY_FILE_SIZE_MAX - 1);
+    if (used < 0) {
+        return WP_E_IO;
     }
     content[used] = '\0';
     return WP_OK;
@@ -102,22 +93,6 @@ int wp_keypair_load(const char *path, struct wp_keypair *ret_keys, char *ret_tex
     return WP_OK;
 }
 
-static int write_all(int fd, const char *data, size_t size)
-{
-    while (size > 0) {
-        ssize_t count = write(fd, data, size);
-        if (count < 0 && errno == EINTR) {
-            continue;
-        }
-        if (count < 0) {
-            return errno == ENOSPC ? WP_E_NO_SPACE : WP_E_IO;
-        }
-        data += count;
-        size -= (size_t)count;
-    }
-    return WP_OK;
-}
-
 int wp_keypair_generate(const char *path, struct wp_keypair *ret_keys)
 {
     struct wp_keypair keys;
@@ -131,7 +106,7 @@ int wp_keypair_generate(const char *path, struct wp_keypair *ret_keys)
     char content[KEY_FILE_SIZE_MAX];
     int size =
         snprintf(content, sizeof content, "public: %s\nsecret: %s\n", keys.public_text, keys.secret_text);
-    int error = write_all(fd, content, (size_t)size);
+    int error = wp_write_all(fd, content, (size_t)size) ? WP_OK : errno == ENOSPC ? WP_E_NO_SPACE : WP_E_IO;
     if (!error && fsync(fd) != 0) {
         error = WP_E_IO;
     }

@@ -15,7 +15,6 @@
 #include <string.h>
 #include <zmq.h>
 
-#include "base/assert.h"
 #include "base/clock.h"
 #include "base/error.h"
 #include "base/log.h"

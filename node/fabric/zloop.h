@@ -42,4 +42,7 @@ void wp_zsocket_touch(struct wp_zsocket *zsocket);
  * until something is sent: each question costs two system calls. */
 bool wp_zsocket_writable(struct wp_zsocket *zsocket);
 
+/* The uv_close callback of a handle that is a heap allocation of its own. */
+void wp_handle_free(uv_handle_t *handle);
+
 #endif

@@ -20,7 +20,6 @@
 #include <sys/un.h>
 #include <unistd.h>
 
-#include "base/assert.h"
 #include "base/error.h"
 #include "base/log.h"
 #include "base/metric.h"

@@ -2,7 +2,6 @@
 
 #include <sodium.h>
 
-#include "base/error.h"
 #include "proto/crypto/hkdf.h"
 #include "proto/crypto/ratchet.h"
 #include "proto/crypto/signed.h"

@@ -35,24 +35,13 @@ void wp_grant_key_derive(const uint8_t code[WP_GRANT_CODE_SIZE], struct wp_sign_
     sodium_memzero(seed, sizeof seed);
 }
 
-/* protobuf-c's structs have no const members; packing only reads. */
-static ProtobufCBinaryData key_field(const uint8_t key[WP_KEY_SIZE])
-{
-    return (ProtobufCBinaryData){.len = WP_KEY_SIZE, .data = (uint8_t *)(uintptr_t)key};
-}
-
-static char *text_field(const char *text)
-{
-    return (char *)(uintptr_t)text;
-}
-
 int wp_issuer_sign(const struct wp_sign_key *root, uint64_t cluster_id, const uint8_t issuer[WP_KEY_SIZE],
     uint64_t now_ms, struct wp_buffer *out)
 {
     Wp__IssuerCertificate body = WP__ISSUER_CERTIFICATE__INIT;
     body.version = VERSION;
     body.cluster_id = cluster_id;
-    body.key = key_field(issuer);
+    body.key = wp_lend_bytes(issuer, WP_KEY_SIZE);
     body.created_ms = now_ms;
     body.expires_ms = now_ms + WP_ISSUER_LIFE_MS;
     return wp_signed_append(root, WP_SIGNED_ISSUER, &body.base, out);
@@ -65,8 +54,8 @@ int wp_grant_sign(const struct wp_sign_key *issuer, uint64_t cluster_id, const c
     Wp__Grant body = WP__GRANT__INIT;
     body.version = VERSION;
     body.cluster_id = cluster_id;
-    body.user = text_field(user);
-    body.key = key_field(grant);
+    body.user = wp_lend_text(user);
+    body.key = wp_lend_bytes(grant, WP_KEY_SIZE);
     body.created_ms = now_ms;
     body.expires_ms = now_ms + WP_GRANT_LIFE_MS;
     return wp_signed_append(issuer, WP_SIGNED_GRANT, &body.base, out);
@@ -79,10 +68,10 @@ int wp_device_sign(const struct wp_sign_key *grant, uint64_t cluster_id, const c
     Wp__DeviceCertificate body = WP__DEVICE_CERTIFICATE__INIT;
     body.version = VERSION;
     body.cluster_id = cluster_id;
-    body.user = text_field(user);
-    body.device = text_field(device);
-    body.sign_key = key_field(keys->sign.public_key);
-    body.agree_key = key_field(keys->agree_public);
+    body.user = wp_lend_text(user);
+    body.device = wp_lend_text(device);
+    body.sign_key = wp_lend_bytes(keys->sign.public_key, WP_KEY_SIZE);
+    body.agree_key = wp_lend_bytes(keys->agree_public, WP_KEY_SIZE);
     body.created_ms = now_ms;
     return wp_signed_append(grant, WP_SIGNED_DEVICE, &body.base, out);
 }

@@ -4,7 +4,6 @@
 #include "proto/crypto/link.h"
 
 #include <sodium.h>
-#include <stdio.h>
 #include <stdlib.h>
 
 #include "base/error.h"

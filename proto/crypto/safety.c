@@ -1,7 +1,6 @@
 #include <sodium.h>
 #include <stdio.h>
 
-#include "base/assert.h"
 #include "proto/crypto/certificate.h"
 
 #define HASH_SIZE 64u

@@ -63,12 +63,6 @@ static inline const char *admin_body_name(const json_t *body, const char *member
     return name && wp_address_valid(name) ? name : NULL;
 }
 
-/* Lends a string to a protobuf message, whose fields are not const although packing only reads them. */
-static inline char *admin_lend(const char *text)
-{
-    return (char *)(uintptr_t)text;
-}
-
 /* record.c */
 /* Records that it was asked for. It is carried out only with WP_OK: else *ret_refusal says why not, since it
  * takes another role or could not be recorded. */

@@ -1,7 +1,6 @@
 /* The audit chain for the operator: records are read as they were hashed. */
 #include <sodium.h>
 #include <stdlib.h>
-#include <string.h>
 
 #include "base/error.h"
 #include "cluster/raft/group.h"

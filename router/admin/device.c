@@ -13,8 +13,8 @@ static struct admin_answer lock_set(struct wp_admin *admin, const struct admin_r
 {
     const char *user = request->name, *device = request->device;
     Wp__CommandDeviceLock command = WP__COMMAND_DEVICE_LOCK__INIT;
-    command.user = admin_lend(user);
-    command.device = admin_lend(device);
+    command.user = wp_lend_text(user);
+    command.device = wp_lend_text(device);
     command.locked = locked;
     int error = admin_propose(admin, request->shard, WP_COMMAND_DEVICE_LOCK, &command.base);
     if (error == WP_E_NOT_FOUND) {
@@ -47,7 +47,7 @@ static struct admin_answer user_rules(struct wp_admin *admin, const struct admin
             WP_RULE_NAMES_MAX);
     }
     Wp__CommandUserRules command = WP__COMMAND_USER_RULES__INIT;
-    command.user = admin_lend(user);
+    command.user = wp_lend_text(user);
     command.rules = (ProtobufCBinaryData){packed.size, packed.data};
     int error = admin_propose(admin, request->shard, WP_COMMAND_USER_RULES, &command.base);
     json_t *rules = error ? NULL : admin_rules_pack(wp_slice(packed.data, packed.size));
@@ -126,7 +126,7 @@ static struct admin_answer grant_add(struct wp_admin *admin, const struct admin_
     uint8_t key[32], issuer[SIGNED_SIZE_MAX], grant[SIGNED_SIZE_MAX];
     const json_t *body = request->body;
     Wp__CommandGrantAdd command = WP__COMMAND_GRANT_ADD__INIT;
-    command.user = admin_lend(request->name);
+    command.user = wp_lend_text(request->name);
     command.key = (ProtobufCBinaryData){sizeof(key), key};
     command.issuer = (ProtobufCBinaryData){sizeof(issuer), issuer};
     command.grant = (ProtobufCBinaryData){sizeof(grant), grant};

@@ -1,7 +1,6 @@
 /* Why this file exists: whoever asks one router is shown what only the leader of a shard knows, also when
  * that is another router. */
 #include <stdlib.h>
-#include <string.h>
 
 #include "base/error.h"
 #include "router/admin/admin_state.h"

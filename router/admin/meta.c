@@ -1,8 +1,6 @@
 /* Requests that change who belongs to the cluster: each is one command of the meta group, proposed from
  * reactor 0 of whichever router was asked. What the group refuses is put into words here, with what to do. */
-#include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
 #include <time.h>
 
 #include "base/error.h"

@@ -1,7 +1,6 @@
 /* /v1/policies: what holds for all routers, kept by the meta group. */
 #include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
 
 #include "base/error.h"
 #include "router/admin/meta.h"

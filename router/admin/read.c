@@ -41,7 +41,7 @@ struct user_row {
 struct users_part {
     struct user_row *rows;
     size_t count;
-    size_t capacity;
+    uint32_t capacity;
     bool failed;
 };
 
@@ -79,15 +79,9 @@ static void user_each(void *context, const struct wp_user_view *view)
     if (walk->taken > walk->data->limit || part->failed || strcmp(view->user, walk->data->after) <= 0) {
         return;
     }
-    if (part->count == part->capacity) {
-        size_t capacity = part->capacity ? 2 * part->capacity : 256;
-        struct user_row *rows = realloc(part->rows, capacity * sizeof(*rows));
-        if (!rows) {
-            part->failed = true;
-            return;
-        }
-        part->rows = rows;
-        part->capacity = capacity;
+    if (WP_ARRAY_RESERVE(part->rows, part->count, part->capacity, 256)) {
+        part->failed = true;
+        return;
     }
     struct user_row *row = &part->rows[part->count++];
     *row = (struct user_row){.shard = walk->shard, .devices = view->devices, .bytes = view->queued_bytes};

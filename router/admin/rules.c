@@ -1,5 +1,4 @@
 /* Rules of an integration as JSON and as the cluster keeps them. */
-#include <stdlib.h>
 #include <string.h>
 
 #include "base/error.h"

@@ -31,7 +31,7 @@ static struct admin_answer team_add(struct wp_admin *admin, const struct admin_r
         return admin_name_refusal("team", team ? team : "");
     }
     Wp__CommandTeamAdd command = WP__COMMAND_TEAM_ADD__INIT;
-    command.team = admin_lend(team);
+    command.team = wp_lend_text(team);
     int error = admin_propose(admin, request->shard, WP_COMMAND_TEAM_ADD, &command.base);
     return error == WP_E_FULL
                ? admin_refusal(error, "the shard has the maximum number of teams (%u)", WP_TEAMS_MAX)
@@ -41,7 +41,7 @@ static struct admin_answer team_add(struct wp_admin *admin, const struct admin_r
 static struct admin_answer team_remove(struct wp_admin *admin, const struct admin_request *request)
 {
     Wp__CommandTeamRemove command = WP__COMMAND_TEAM_REMOVE__INIT;
-    command.team = admin_lend(request->name);
+    command.team = wp_lend_text(request->name);
     int error = admin_propose(admin, request->shard, WP_COMMAND_TEAM_REMOVE, &command.base);
     return change_answer(request->name, request->shard, 200, error);
 }
@@ -54,12 +54,12 @@ static int members_propose(
     char **names = calloc(count + 1, sizeof(*names));
     int error = names ? WP_OK : WP_E_NOMEM;
     for (size_t i = 0; i < count && !error; i++) {
-        names[i] = admin_lend(json_string_value(json_array_get(users, i)));
+        names[i] = wp_lend_text(json_string_value(json_array_get(users, i)));
         error = names[i] && wp_address_valid(names[i]) ? WP_OK : WP_E_INVALID;
     }
     Wp__CommandTeamMemberAdd adding = WP__COMMAND_TEAM_MEMBER_ADD__INIT;
     Wp__CommandTeamMemberRemove removing = WP__COMMAND_TEAM_MEMBER_REMOVE__INIT;
-    adding.team = removing.team = admin_lend(request->name);
+    adding.team = removing.team = wp_lend_text(request->name);
     adding.users = removing.users = names;
     adding.n_users = removing.n_users = count;
     if (!error) {

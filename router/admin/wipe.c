@@ -1,7 +1,6 @@
 /* /v1/users/U/devices/D/wipe: POST wants it, GET tells how far it is (docs/device.md, "Lock and wipe"). Who
  * asks is known from the connection, so the second administrator is another login name; one whose name the
  * machine did not find (a number, "uid:1000") could be the first one again. */
-#include <stdlib.h>
 #include <string.h>
 
 #include "base/error.h"
@@ -106,8 +105,8 @@ static struct admin_answer device_wipe(struct wp_admin *admin, const struct admi
         error = WP_E_AUTH;
     }
     Wp__CommandDeviceWipe command = WP__COMMAND_DEVICE_WIPE__INIT;
-    command.user = admin_lend(request->name);
-    command.device = admin_lend(request->device);
+    command.user = wp_lend_text(request->name);
+    command.device = wp_lend_text(request->device);
     command.by = by;
     command.alone = alone;
     error = error ? error : admin_propose(admin, request->shard, WP_COMMAND_DEVICE_WIPE, &command.base);

@@ -72,9 +72,7 @@ void wp_machine_destroy(struct wp_machine **machine)
     wp_rates_fini(&taken->rates);
     wp_seen_destroy(&taken->seen);
     wp_expiry_fini(&taken->expiry);
-    if (taken->batch) {
-        wp_state_batch_destroy(&taken->batch);
-    }
+    wp_state_batch_destroy(&taken->batch);
     wp_buffer_free(&taken->dirty_streams);
     wp_buffer_free(&taken->seen_ids);
     wp_buffer_free(&taken->removals);

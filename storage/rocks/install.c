@@ -12,7 +12,6 @@
 #include <unistd.h>
 
 #include "base/error.h"
-#include "base/log.h"
 #include "storage/file.h"
 #include "storage/rocks/rocks.h"
 

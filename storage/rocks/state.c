@@ -5,6 +5,7 @@
  *   1. The applied position is in the same batch and the same family as what it describes: a flush writes
  * whole batches in their order, so after a crash both are of the same earlier boundary.
  *   2. durable_index never exceeds what a persisted read found. */
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>
@@ -176,10 +177,7 @@ int rocks_state_corrupt(struct rocks_store *store, struct wp_slice key)
     char hex[2 * 48 + 1] = "";
     size_t shown = key.size < 48 ? key.size : 48;
     for (size_t i = 0; i < shown; i++) {
-        static const char digits[] = "0123456789abcdef";
-        hex[2 * i] = digits[key.data[i] >> 4];
-        hex[2 * i + 1] = digits[key.data[i] & 15];
-        hex[2 * i + 2] = '\0';
+        snprintf(hex + 2 * i, 3, "%02x", key.data[i]);
     }
     return wp_store_note(&store->base, WP_E_CORRUPT,
         "instance state, key %s%s: the record fails its checksum", hex, shown < key.size ? "..." : "");

@@ -17,11 +17,6 @@
 #define GRANT_LIFE_MAX_MS (24ull * 3600 * 1000)
 #define SIGNED_SIZE_MAX 1024u /* the signed records of a chain */
 
-static struct wp_slice text_slice(const char *text)
-{
-    return wp_slice(text, strlen(text));
-}
-
 /* --- grants ------------------------------------------------------------------------------------------------
  */
 
@@ -170,7 +165,7 @@ static int grant_check(
 static int apply_grant_add(struct wp_machine *machine, const void *message, struct wp_result *result)
 {
     const Wp__CommandGrantAdd *command = message;
-    struct wp_mailbox *mailbox = wp_machine_user(machine, text_slice(command->user));
+    struct wp_mailbox *mailbox = wp_machine_user(machine, wp_text_slice(command->user));
     if (!mailbox) {
         result->error = WP_E_NOT_FOUND;
         return WP_OK;
@@ -252,7 +247,7 @@ static int enrol_check(const struct wp_mailbox *mailbox, const char *device, con
 int wp_machine_grant_find(const struct wp_machine *machine, const char *user, const char *device,
     const uint8_t key[32], uint64_t now_ms, struct wp_slice *ret_issuer, struct wp_slice *ret_grant)
 {
-    const struct wp_mailbox *mailbox = wp_machine_user(machine, text_slice(user));
+    const struct wp_mailbox *mailbox = wp_machine_user(machine, wp_text_slice(user));
     struct wp_grant *grant;
     int error = mailbox ? enrol_check(mailbox, device, key, now_ms, &grant) : WP_E_AUTH;
     if (!error) {
@@ -326,7 +321,7 @@ static int apply_device_enrol(struct wp_machine *machine, const void *message, s
         result->error = WP_E_INVALID;
         return WP_OK;
     }
-    struct wp_mailbox *mailbox = wp_machine_user(machine, text_slice(command->attach->user));
+    struct wp_mailbox *mailbox = wp_machine_user(machine, wp_text_slice(command->attach->user));
     if (!mailbox) {
         result->error = WP_E_AUTH;
         return WP_OK;
@@ -356,7 +351,7 @@ const struct wp_command_kind wp_command_device_enrol = {
 static int apply_device_lock(struct wp_machine *machine, const void *message, struct wp_result *result)
 {
     const Wp__CommandDeviceLock *command = message;
-    struct wp_mailbox *mailbox = wp_machine_user(machine, text_slice(command->user));
+    struct wp_mailbox *mailbox = wp_machine_user(machine, wp_text_slice(command->user));
     struct wp_device *device = mailbox ? wp_mailbox_device_named(mailbox, command->device) : NULL;
     if (!device) {
         result->error = WP_E_NOT_FOUND;
@@ -383,7 +378,7 @@ const struct wp_command_kind wp_command_device_lock = {
 static int apply_device_confirm(struct wp_machine *machine, const void *message, struct wp_result *result)
 {
     const Wp__CommandDeviceConfirm *command = message;
-    struct wp_mailbox *mailbox = wp_machine_user(machine, text_slice(command->user));
+    struct wp_mailbox *mailbox = wp_machine_user(machine, wp_text_slice(command->user));
     struct wp_device *device = mailbox ? wp_mailbox_device_named(mailbox, command->device) : NULL;
     if (!device || device->number != command->number) {
         result->error = WP_E_NOT_FOUND;

@@ -13,11 +13,6 @@
 
 #define PREKEY_SIZE_MAX 256u /* packed Signed */
 
-static struct wp_slice text_slice(const char *text)
-{
-    return wp_slice(text, strlen(text));
-}
-
 static struct wp_slice bytes_slice(const struct wp_bytes *bytes)
 {
     return bytes ? wp_slice(bytes->data, bytes->size) : wp_slice(NULL, 0);
@@ -166,7 +161,7 @@ static int prekey_replace(struct wp_enrolled *enrolled, const ProtobufCBinaryDat
 static int apply_prekeys_put(struct wp_machine *machine, const void *message, struct wp_result *result)
 {
     const Wp__CommandPrekeysPut *command = message;
-    const struct wp_mailbox *mailbox = wp_machine_user(machine, text_slice(command->user));
+    const struct wp_mailbox *mailbox = wp_machine_user(machine, wp_text_slice(command->user));
     const struct wp_device *device = mailbox ? wp_mailbox_device_named(mailbox, command->device) : NULL;
     size_t count;
     if (!device || !device->enrolled || device->number != command->number) {
@@ -210,7 +205,7 @@ static int one_time_take(
 static int apply_prekey_take(struct wp_machine *machine, const void *message, struct wp_result *result)
 {
     const Wp__CommandPrekeyTake *command = message;
-    const struct wp_mailbox *mailbox = wp_machine_user(machine, text_slice(command->user));
+    const struct wp_mailbox *mailbox = wp_machine_user(machine, wp_text_slice(command->user));
     if (!mailbox) {
         result->error = WP_E_NOT_FOUND;
         return WP_OK;
@@ -282,7 +277,7 @@ static int device_pack(
 int wp_machine_devices_pack(const struct wp_machine *machine, const char *user,
     const struct wp_taken_key *taken, uint32_t taken_count, struct wp_buffer *out)
 {
-    const struct wp_mailbox *mailbox = wp_machine_user(machine, text_slice(user));
+    const struct wp_mailbox *mailbox = wp_machine_user(machine, wp_text_slice(user));
     if (!mailbox) {
         return WP_E_NOT_FOUND;
     }

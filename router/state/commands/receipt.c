@@ -9,7 +9,6 @@
 
 #include <stdlib.h>
 
-#include "base/assert.h"
 #include "base/error.h"
 #include "proto/wire.h"
 

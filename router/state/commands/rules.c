@@ -2,7 +2,6 @@
  * first three are kept by its gateway, which gets them with each attachment; the last one here.
  *
  * Kept packed, as they came and as they are stored: nobody but these two reads them. */
-#include <stdlib.h>
 
 #include "base/error.h"
 #include "proto/wire.h"

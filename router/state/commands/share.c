@@ -15,15 +15,10 @@
 #define PROOFS_WRONG_MAX 10u
 #define WIPE_CONFIRM_MS (10ull * 60 * 1000)
 
-static struct wp_slice text_slice(const char *text)
-{
-    return wp_slice(text, strlen(text));
-}
-
 static struct wp_device *device_named(struct wp_machine *machine, const char *user, const char *device,
     struct wp_mailbox **ret_mailbox, struct wp_result *result)
 {
-    *ret_mailbox = wp_machine_user(machine, text_slice(user));
+    *ret_mailbox = wp_machine_user(machine, wp_text_slice(user));
     struct wp_device *found = *ret_mailbox ? wp_mailbox_device_named(*ret_mailbox, device) : NULL;
     if (found) {
         result->admin.mailbox = (*ret_mailbox)->number;

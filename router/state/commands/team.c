@@ -23,12 +23,6 @@ struct wp_team *wp_machine_team(const struct wp_machine *machine, struct wp_slic
     return wp_names_find(&machine->teams, name, wp_names_hash(name));
 }
 
-static int slice_compare(struct wp_slice a, struct wp_slice b)
-{
-    int order = memcmp(a.data, b.data, a.size < b.size ? a.size : b.size);
-    return order ? order : (a.size > b.size) - (a.size < b.size);
-}
-
 static struct wp_slice member_name(
     const struct wp_machine *machine, const struct wp_team *team, uint32_t index)
 {
@@ -43,7 +37,7 @@ static uint32_t member_lower_bound(
     uint32_t high = team->member_count;
     while (low < high) {
         uint32_t middle = low + (high - low) / 2;
-        if (slice_compare(member_name(machine, team, middle), user) < 0) {
+        if (wp_slice_compare(member_name(machine, team, middle), user) < 0) {
             low = middle + 1;
         } else {
             high = middle;
@@ -101,14 +95,8 @@ void wp_team_destroy(struct wp_team *team)
 static int member_insert(struct wp_machine *machine, struct wp_team *team, struct wp_slice user)
 {
     uint32_t number = wp_intern_get(&machine->intern, user);
-    if (team->member_count == team->member_capacity) {
-        uint32_t capacity = team->member_capacity ? team->member_capacity * 2 : 8;
-        uint32_t *members = realloc(team->members, capacity * sizeof *members);
-        if (!members) {
-            return WP_E_NOMEM;
-        }
-        team->members = members;
-        team->member_capacity = capacity;
+    if (WP_ARRAY_RESERVE(team->members, team->member_count, team->member_capacity, 8)) {
+        return WP_E_NOMEM;
     }
     if (!number) {
         return WP_E_NOMEM;
@@ -157,11 +145,6 @@ static void result_fill(struct wp_result *result, const struct wp_team *team, ui
     result->team.changed = changed;
 }
 
-static struct wp_slice text_slice(const char *text)
-{
-    return wp_slice(text, strlen(text));
-}
-
 static int apply_team_add(struct wp_machine *machine, const void *message, struct wp_result *result)
 {
     const Wp__CommandTeamAdd *command = message;
@@ -169,11 +152,11 @@ static int apply_team_add(struct wp_machine *machine, const void *message, struc
         result->error = WP_E_INVALID;
         return WP_OK;
     }
-    if (wp_machine_team(machine, text_slice(command->team)) || machine->teams.count >= WP_TEAMS_MAX) {
-        result->error = wp_machine_team(machine, text_slice(command->team)) ? WP_E_EXISTS : WP_E_FULL;
+    if (wp_machine_team(machine, wp_text_slice(command->team)) || machine->teams.count >= WP_TEAMS_MAX) {
+        result->error = wp_machine_team(machine, wp_text_slice(command->team)) ? WP_E_EXISTS : WP_E_FULL;
         return WP_OK;
     }
-    struct wp_team *team = team_add(machine, text_slice(command->team));
+    struct wp_team *team = team_add(machine, wp_text_slice(command->team));
     if (!team) {
         return WP_E_NOMEM;
     }
@@ -189,7 +172,7 @@ const struct wp_command_kind wp_command_team_add = {
 static int apply_team_remove(struct wp_machine *machine, const void *message, struct wp_result *result)
 {
     const Wp__CommandTeamRemove *command = message;
-    struct wp_team *team = wp_machine_team(machine, text_slice(command->team));
+    struct wp_team *team = wp_machine_team(machine, wp_text_slice(command->team));
     if (!team) {
         result->error = WP_E_NOT_FOUND;
         return WP_OK;
@@ -246,8 +229,8 @@ static int members_add(struct wp_machine *machine, struct wp_team *team, char *c
     }
     int error = WP_OK;
     for (size_t i = 0; i < count && !error && team->member_count <= WP_TEAM_MEMBERS_MAX; i++) {
-        if (!wp_team_has(machine, team, text_slice(users[i]))) {
-            error = member_insert(machine, team, text_slice(users[i]));
+        if (!wp_team_has(machine, team, wp_text_slice(users[i]))) {
+            error = member_insert(machine, team, wp_text_slice(users[i]));
         }
     }
     if (!error && team->member_count > WP_TEAM_MEMBERS_MAX) {
@@ -264,7 +247,7 @@ static int members_add(struct wp_machine *machine, struct wp_team *team, char *c
 static int apply_team_member_add(struct wp_machine *machine, const void *message, struct wp_result *result)
 {
     const Wp__CommandTeamMemberAdd *command = message;
-    struct wp_team *team = wp_machine_team(machine, text_slice(command->team));
+    struct wp_team *team = wp_machine_team(machine, wp_text_slice(command->team));
     result->error = members_check(team, command->users, command->n_users);
     if (result->error) {
         return WP_OK;
@@ -275,7 +258,7 @@ static int apply_team_member_add(struct wp_machine *machine, const void *message
     error = error ? error : team_changed(machine, team, changed);
     /* Names that were members already are put again with the others: cheaper than to tell them apart. */
     for (size_t i = 0; i < command->n_users && changed > 0 && !error; i++) {
-        error = put_member(machine, team, text_slice(command->users[i]));
+        error = put_member(machine, team, wp_text_slice(command->users[i]));
     }
     result_fill(result, team, changed);
     return error;
@@ -287,14 +270,14 @@ const struct wp_command_kind wp_command_team_member_add = {
 static int apply_team_member_remove(struct wp_machine *machine, const void *message, struct wp_result *result)
 {
     const Wp__CommandTeamMemberRemove *command = message;
-    struct wp_team *team = wp_machine_team(machine, text_slice(command->team));
+    struct wp_team *team = wp_machine_team(machine, wp_text_slice(command->team));
     result->error = members_check(team, command->users, command->n_users);
     if (result->error) {
         return WP_OK;
     }
     uint32_t changed = 0;
     for (size_t i = 0; i < command->n_users; i++) {
-        struct wp_slice user = text_slice(command->users[i]);
+        struct wp_slice user = wp_text_slice(command->users[i]);
         if (!wp_team_has(machine, team, user)) {
             continue;
         }
@@ -474,7 +457,7 @@ static struct wp_team_view view_of(const struct wp_team *team)
 
 int wp_machine_team_find(const struct wp_machine *machine, const char *name, struct wp_team_view *ret_view)
 {
-    const struct wp_team *team = wp_machine_team(machine, text_slice(name));
+    const struct wp_team *team = wp_machine_team(machine, wp_text_slice(name));
     if (!team) {
         return WP_E_NOT_FOUND;
     }
@@ -496,14 +479,14 @@ void wp_machine_teams_each(const struct wp_machine *machine,
 
 bool wp_machine_is_member(const struct wp_machine *machine, const char *name, const char *user)
 {
-    const struct wp_team *team = wp_machine_team(machine, text_slice(name));
-    return team && wp_team_has(machine, team, text_slice(user));
+    const struct wp_team *team = wp_machine_team(machine, wp_text_slice(name));
+    return team && wp_team_has(machine, team, wp_text_slice(user));
 }
 
 int wp_machine_members_each(const struct wp_machine *machine, const char *name,
     void (*each)(void *context, const char *user), void *context)
 {
-    const struct wp_team *team = wp_machine_team(machine, text_slice(name));
+    const struct wp_team *team = wp_machine_team(machine, wp_text_slice(name));
     if (!team) {
         return WP_E_NOT_FOUND;
     }

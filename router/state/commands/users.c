@@ -53,24 +53,10 @@ struct wp_device *wp_mailbox_device_named(const struct wp_mailbox *mailbox, cons
     return NULL;
 }
 
-static int mailboxes_reserve(struct wp_machine *machine)
-{
-    if (machine->mailbox_count < machine->mailbox_capacity) {
-        return WP_OK;
-    }
-    uint32_t capacity = machine->mailbox_capacity ? machine->mailbox_capacity * 2 : 64;
-    struct wp_mailbox **mailboxes = realloc(machine->mailboxes, capacity * sizeof(struct wp_mailbox *));
-    if (!mailboxes) {
-        return WP_E_NOMEM;
-    }
-    machine->mailboxes = mailboxes;
-    machine->mailbox_capacity = capacity;
-    return WP_OK;
-}
-
 struct wp_mailbox *wp_machine_mailbox_add(struct wp_machine *machine, struct wp_slice user)
 {
-    if (machine->mailbox_count == WP_EXPIRY_MAILBOX_MAX || mailboxes_reserve(machine)) {
+    if (machine->mailbox_count == WP_EXPIRY_MAILBOX_MAX ||
+        WP_ARRAY_RESERVE(machine->mailboxes, machine->mailbox_count, machine->mailbox_capacity, 64)) {
         return NULL;
     }
     struct wp_mailbox *mailbox = calloc(1, sizeof *mailbox + user.size + 1);

@@ -3,6 +3,7 @@
 #include <stdlib.h>
 
 #include "base/assert.h"
+#include "base/buffer.h"
 
 #define CAPACITY_MIN 64u
 
@@ -36,14 +37,8 @@ void wp_intern_fini(struct wp_intern *intern)
 
 static struct wp_interned *item_add(struct wp_intern *intern, struct wp_slice name, uint64_t hash)
 {
-    if (intern->count == intern->capacity) {
-        uint32_t capacity = intern->capacity ? intern->capacity * 2 : CAPACITY_MIN;
-        struct wp_interned **items = realloc(intern->items, capacity * sizeof(struct wp_interned *));
-        if (!items) {
-            return NULL;
-        }
-        intern->items = items;
-        intern->capacity = capacity;
+    if (WP_ARRAY_RESERVE(intern->items, intern->count, intern->capacity, CAPACITY_MIN)) {
+        return NULL;
     }
     struct wp_interned *item = calloc(1, sizeof *item + name.size + 1);
     if (!item) {

@@ -102,35 +102,12 @@ static void test_small_values_are_exact(void **state)
     free(histogram);
 }
 
-static void test_merging_is_recording_both(void **state)
-{
-    (void)state;
-    struct wp_histogram *parts = calloc(3, sizeof *parts);
-    struct wp_prng prng;
-    assert_non_null(parts);
-    for (unsigned i = 0; i < 3; i++) {
-        wp_histogram_init(&parts[i]);
-    }
-    wp_histogram_merge(&parts[0], &parts[1]);
-    assert_int_equal(wp_histogram_quantile(&parts[0], 1.0), 0);
-    wp_prng_init(&prng, 12);
-    for (unsigned i = 0; i < 10000; i++) {
-        uint64_t value = wp_prng_next(&prng) >> wp_prng_below(&prng, 60);
-        wp_histogram_record(&parts[i % 2], value);
-        wp_histogram_record(&parts[2], value);
-    }
-    wp_histogram_merge(&parts[0], &parts[1]);
-    assert_memory_equal(&parts[0], &parts[2], sizeof parts[0]);
-    free(parts);
-}
-
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_quantiles_of_random_samples),
         cmocka_unit_test(test_one_value_is_every_quantile),
         cmocka_unit_test(test_small_values_are_exact),
-        cmocka_unit_test(test_merging_is_recording_both),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
