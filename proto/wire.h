@@ -39,4 +39,11 @@ uint8_t *wp_wire_put_i32(uint8_t *p, uint32_t field, int32_t value);
 /* Tag and size of a BYTES field; the caller puts `size` bytes after it. */
 uint8_t *wp_wire_put_bytes_head(uint8_t *p, uint32_t field, uint64_t size);
 
+static inline uint8_t *wp_wire_put_slice(uint8_t *p, uint32_t field, struct wp_slice bytes)
+{
+    p = wp_wire_put_bytes_head(p, field, bytes.size);
+    memcpy(p, bytes.data, bytes.size);
+    return p + bytes.size;
+}
+
 #endif

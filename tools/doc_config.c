@@ -1,7 +1,6 @@
 /* wp-config-doc: prints docs/configuration.md from the table of keys; a test compares them. */
 #include <inttypes.h>
 #include <stdio.h>
-#include <string.h>
 
 #include "node/config/load.h"
 

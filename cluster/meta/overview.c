@@ -2,7 +2,6 @@
  * waits, and for alarms. */
 #include "cluster/meta/overview.h"
 
-#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

@@ -4,7 +4,6 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "base/assert.h"
 #include "base/error.h"
 
 /* The engine reads the pre-vote flag of an RPC only from this version on. Our own version byte covers the

@@ -5,7 +5,6 @@
  * update's write;
  *   2. while hard state is unsynced none of that update's messages leaves;
  *   3. apply sees every index once, in order, never above what is committed and durable here. */
-#include <stdlib.h>
 
 #include "base/error.h"
 #include "cluster/raft/group_inner.h"

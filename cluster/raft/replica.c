@@ -7,7 +7,6 @@
 #include "cluster/raft/replica.h"
 
 #include <stdlib.h>
-#include <string.h>
 
 #include "base/assert.h"
 #include "base/error.h"

@@ -8,7 +8,6 @@
  *      the order names another end of the log. */
 #include <stdlib.h>
 
-#include "base/assert.h"
 #include "base/error.h"
 #include "cluster/raft/replica_step.h"
 

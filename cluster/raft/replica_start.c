@@ -2,7 +2,6 @@
  *
  * The engine only asserts on what it is given here, so everything that cannot be true together is refused
  * first. */
-#include <stdlib.h>
 
 #include "base/assert.h"
 #include "base/error.h"

@@ -8,7 +8,6 @@
 #include "cluster/raft/replica_step.h"
 
 #include <stdlib.h>
-#include <string.h>
 
 #include "base/assert.h"
 #include "base/error.h"

@@ -54,29 +54,16 @@ void wp_reactor_gauges_refresh(struct wp_reactor *reactor)
             sum.behind += group.wanted_count - wp_overview_in_step(&group);
         }
     }
-    __atomic_store_n(&reactor->core->gauges.messages, sum.messages, __ATOMIC_RELAXED);
-    __atomic_store_n(&reactor->core->gauges.bytes, sum.bytes, __ATOMIC_RELAXED);
-    __atomic_store_n(&reactor->core->gauges.attached, sum.attached, __ATOMIC_RELAXED);
-    __atomic_store_n(&reactor->core->gauges.outbox_bytes, sum.outbox_bytes, __ATOMIC_RELAXED);
-    __atomic_store_n(&reactor->core->gauges.receipts, sum.receipts, __ATOMIC_RELAXED);
-    __atomic_store_n(&reactor->core->gauges.seen_window_min_s, sum.seen_window_min_s, __ATOMIC_RELAXED);
-    __atomic_store_n(&reactor->core->gauges.leads, sum.leads, __ATOMIC_RELAXED);
-    __atomic_store_n(&reactor->core->gauges.leaderless, sum.leaderless, __ATOMIC_RELAXED);
-    __atomic_store_n(&reactor->core->gauges.behind, sum.behind, __ATOMIC_RELAXED);
+    pthread_mutex_lock(&reactor->core->guard);
+    reactor->core->gauges = sum;
+    pthread_mutex_unlock(&reactor->core->guard);
     reactor->core->gauges_ms = reactor->mono_ms;
     memory_check(reactor);
 }
 
 void wp_reactor_gauges(const struct wp_reactor *reactor, struct wp_reactor_gauges *ret_gauges)
 {
-    ret_gauges->messages = __atomic_load_n(&reactor->core->gauges.messages, __ATOMIC_RELAXED);
-    ret_gauges->bytes = __atomic_load_n(&reactor->core->gauges.bytes, __ATOMIC_RELAXED);
-    ret_gauges->attached = __atomic_load_n(&reactor->core->gauges.attached, __ATOMIC_RELAXED);
-    ret_gauges->leads = __atomic_load_n(&reactor->core->gauges.leads, __ATOMIC_RELAXED);
-    ret_gauges->leaderless = __atomic_load_n(&reactor->core->gauges.leaderless, __ATOMIC_RELAXED);
-    ret_gauges->behind = __atomic_load_n(&reactor->core->gauges.behind, __ATOMIC_RELAXED);
-    ret_gauges->outbox_bytes = __atomic_load_n(&reactor->core->gauges.outbox_bytes, __ATOMIC_RELAXED);
-    ret_gauges->receipts = __atomic_load_n(&reactor->core->gauges.receipts, __ATOMIC_RELAXED);
-    ret_gauges->seen_window_min_s =
-        __atomic_load_n(&reactor->core->gauges.seen_window_min_s, __ATOMIC_RELAXED);
+    pthread_mutex_lock(&reactor->core->guard);
+    *ret_gauges = reactor->core->gauges;
+    pthread_mutex_unlock(&reactor->core->guard);
 }

@@ -11,7 +11,6 @@
 
 #define FRAME_ARENA_BYTES (8u * 1024 * 1024)
 #define APPLY_ARENA_BYTES (64u * 1024 * 1024)
-#define COMPLETIONS_MIN 256u
 
 static void close_walk(uv_handle_t *handle, void *context)
 {
@@ -24,15 +23,6 @@ static void close_walk(uv_handle_t *handle, void *context)
 static void on_turn(void *context)
 {
     wp_reactor_settle(context);
-}
-
-static int hand_over_init(struct wp_reactor *reactor)
-{
-    reactor->core->completions = calloc(COMPLETIONS_MIN, sizeof(*reactor->core->completions));
-    reactor->core->completions_taken = calloc(COMPLETIONS_MIN, sizeof(*reactor->core->completions_taken));
-    reactor->core->completion_capacity = reactor->core->completions_taken_capacity = COMPLETIONS_MIN;
-    reactor->core->jobs_last = &reactor->core->jobs_first;
-    return reactor->core->completions && reactor->core->completions_taken ? WP_OK : WP_E_NOMEM;
 }
 
 static int loop_init(struct wp_reactor *reactor)
@@ -172,13 +162,11 @@ int wp_reactor_create(
     wp_arena_init(&reactor->frame_arena, FRAME_ARENA_BYTES);
     wp_arena_init(&reactor->core->apply_arena, APPLY_ARENA_BYTES);
     reactor->core->cache = wp_body_cache_create(config->body_cache_bytes);
-    int error = reactor->core->cache && reactor->reports ? hand_over_init(reactor) : WP_E_NOMEM;
-    error = error ? error : loop_init(reactor);
+    reactor->core->jobs_last = &reactor->core->jobs_first;
+    int error = reactor->core->cache && reactor->reports ? loop_init(reactor) : WP_E_NOMEM;
     if (error) {
         /* The loop is the last thing that can fail here, so there is nothing of it to close. */
         wp_body_cache_destroy(&reactor->core->cache);
-        free(reactor->core->completions);
-        free(reactor->core->completions_taken);
         pthread_mutex_destroy(&reactor->core->guard);
         wp_roster_release(&reactor->roster);
         free(reactor->reports);

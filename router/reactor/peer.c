@@ -5,9 +5,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "base/assert.h"
 #include "base/error.h"
-#include "base/log.h"
 #include "router/reactor/reactor_state.h"
 
 #define HELD_LEASES_MAX 4u /* a gateway asks once a second, and counts five */

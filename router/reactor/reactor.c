@@ -8,13 +8,10 @@
 #include "router/reactor/reactor_state.h"
 
 #include <stdio.h>
-#include <stdlib.h>
 
-#include "base/assert.h"
 #include "base/clock.h"
 #include "base/error.h"
 #include "base/log.h"
-#include "proto/frame.h"
 #include "router/reactor/policy.h"
 #include "router/reactor/replicas/allow.h"
 #include "router/reactor/replicas/clock.h"

@@ -78,6 +78,7 @@ struct reactor_core {
     struct wp_reactor_job **jobs_last;
     uint32_t job_count;
     bool hand_over_closed;
+    struct wp_reactor_gauges gauges;
     struct completion *completions_taken; /* the other half of the double buffer */
     uint32_t completions_taken_capacity;
 
@@ -85,7 +86,6 @@ struct reactor_core {
     bool ready;
     bool stop_asked;
     uint64_t turns;
-    struct wp_reactor_gauges gauges;
 };
 
 /* reactor.c */

@@ -96,21 +96,13 @@ static void shard_wake(void *context, uint32_t number, uint64_t tag)
 {
     struct wp_reactor *reactor = ((struct shard *)context)->reactor;
     pthread_mutex_lock(&reactor->core->guard);
-    bool first = reactor->core->completion_count == 0;
-    if (!reactor->core->hand_over_closed &&
-        reactor->core->completion_count < reactor->core->completion_capacity) {
-        reactor->core->completions[reactor->core->completion_count++] = (struct completion){number, tag};
-    } else if (!reactor->core->hand_over_closed) {
-        uint32_t capacity = reactor->core->completion_capacity * 2;
-        struct completion *grown = realloc(reactor->core->completions, capacity * sizeof(*grown));
-        if (!grown) {
-            /* A completion that is lost would hang its shard for ever. */
-            reactor->config.fatal(reactor->config.context, WP_E_NOMEM, "cannot take a completion of the log");
-        } else {
-            reactor->core->completions = grown;
-            reactor->core->completion_capacity = capacity;
-            reactor->core->completions[reactor->core->completion_count++] = (struct completion){number, tag};
-        }
+    struct reactor_core *core = reactor->core;
+    bool first = core->completion_count == 0;
+    if (WP_ARRAY_RESERVE(core->completions, core->completion_count, core->completion_capacity, 256)) {
+        /* A completion that is lost would hang its shard for ever. */
+        reactor->config.fatal(reactor->config.context, WP_E_NOMEM, "cannot take a completion of the log");
+    } else if (!core->hand_over_closed) {
+        core->completions[core->completion_count++] = (struct completion){number, tag};
     }
     pthread_mutex_unlock(&reactor->core->guard);
     if (first) {
@@ -254,17 +246,7 @@ struct wp_buffer *wp_shard_entry(struct shard *shard, size_t size)
 int wp_shard_waiter_reserve(struct shard *shard)
 {
     struct waiters *waiters = &shard->log->open_waiters;
-    if (waiters->count < waiters->capacity) {
-        return WP_OK;
-    }
-    uint32_t capacity = waiters->capacity ? 2 * waiters->capacity : 32;
-    struct waiter *items = realloc(waiters->items, capacity * sizeof(*items));
-    if (!items) {
-        return WP_E_NOMEM;
-    }
-    waiters->items = items;
-    waiters->capacity = capacity;
-    return WP_OK;
+    return WP_ARRAY_RESERVE(waiters->items, waiters->count, waiters->capacity, 32);
 }
 
 void wp_shard_wait(struct shard *shard, const struct waiter *waiter)

@@ -56,13 +56,6 @@ int wp_machine_put_record(struct wp_machine *machine, const struct wp_key *key, 
     return WP_OK;
 }
 
-static uint8_t *bytes_put(uint8_t *p, uint32_t field, struct wp_slice bytes)
-{
-    p = wp_wire_put_bytes_head(p, field, bytes.size);
-    memcpy(p, bytes.data, bytes.size);
-    return p + bytes.size;
-}
-
 void wp_machine_put_index(struct wp_machine *machine, const struct wp_mailbox *mailbox, uint32_t lane,
     const struct wp_row *row, bool is_new)
 {
@@ -71,8 +64,8 @@ void wp_machine_put_index(struct wp_machine *machine, const struct wp_mailbox *m
     p = wp_wire_put_u64(p, 2, row->size);
     p = wp_wire_put_u64(p, 3, row->acknowledged);
     if (row->sender) {
-        p = bytes_put(p, 4, wp_slice(row->id, WP_UUID_SIZE));
-        p = bytes_put(p, 5, wp_intern_name(&machine->intern, row->sender));
+        p = wp_wire_put_slice(p, 4, wp_slice(row->id, WP_UUID_SIZE));
+        p = wp_wire_put_slice(p, 5, wp_intern_name(&machine->intern, row->sender));
     }
     p = wp_wire_put_u64(p, 6, row->receipt_state);
     p = wp_wire_put_i32(p, 7, row->receipt_error);

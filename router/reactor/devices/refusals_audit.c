@@ -1,7 +1,6 @@
 /* Why: who tried a stolen link or token is to be seen by who reads the audit chain, and refusing stays free
  * of the log: records of it leave together with other commands, and as many as refusals.h allows. */
 #include <stdio.h>
-#include <string.h>
 
 #include "proto/frame.h"
 #include "router/reactor/devices/devices.h"

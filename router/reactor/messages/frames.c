@@ -1,6 +1,5 @@
 /* What gateways send, one function per frame type. Each frame is answered, or counted when it asks for no
  * answer. */
-#include <stdlib.h>
 
 #include "base/clock.h"
 #include "base/error.h"

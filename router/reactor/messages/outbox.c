@@ -14,9 +14,7 @@
 
 #include <stdlib.h>
 
-#include "base/assert.h"
 #include "base/error.h"
-#include "base/log.h"
 #include "proto/frame.h"
 #include "router/reactor/messages/route.h"
 #include "router/reactor/replicas/report.h"

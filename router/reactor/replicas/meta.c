@@ -7,7 +7,6 @@
 #include "router/reactor/replicas/meta.h"
 
 #include <stdlib.h>
-#include <string.h>
 
 #include "base/assert.h"
 #include "base/error.h"

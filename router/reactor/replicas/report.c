@@ -8,7 +8,6 @@
 
 #include "base/clock.h"
 #include "base/error.h"
-#include "base/log.h"
 #include "proto/frame.h"
 #include "router/reactor/devices/vault_sync.h"
 #include "router/reactor/reactor_state.h"

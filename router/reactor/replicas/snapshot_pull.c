@@ -12,7 +12,6 @@
  *   2. A worker has the pull while `busy`; meanwhile this thread only notes that it was cancelled. */
 #include <sodium.h>
 #include <stdlib.h>
-#include <string.h>
 
 #include "base/assert.h"
 #include "base/clock.h"

@@ -11,7 +11,6 @@
 
 #include "base/clock.h"
 #include "base/error.h"
-#include "base/log.h"
 #include "router/reactor/replicas/snapshot_inner.h"
 
 #define SESSION_IDLE_MS 60000u

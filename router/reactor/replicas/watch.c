@@ -3,9 +3,7 @@
 #include "router/reactor/replicas/watch.h"
 #include "router/reactor/reactor_state.h"
 
-#include "base/error.h"
 #include "base/log.h"
-#include "proto/frame.h"
 #include "router/reactor/replicas/meta.h"
 #include "router/reactor/replicas/report.h"
 

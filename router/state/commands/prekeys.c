@@ -238,13 +238,6 @@ const struct wp_taken_key *wp_machine_keys_given(const struct wp_machine *machin
 /* --- what others ask ---------------------------------------------------------------------------------------
  */
 
-static uint8_t *bytes_put(uint8_t *p, uint32_t field, struct wp_slice bytes)
-{
-    p = wp_wire_put_bytes_head(p, field, bytes.size);
-    memcpy(p, bytes.data, bytes.size);
-    return p + bytes.size;
-}
-
 /* One DeviceKeys as field 2 of Devices. */
 static int device_pack(
     const struct wp_device *device, const struct wp_taken_key *taken, struct wp_buffer *out)
@@ -253,7 +246,7 @@ static int device_pack(
     size_t one_time_size = 0;
     if (taken) {
         uint8_t *p = wp_wire_put_u64(one_time, 1, taken->id);
-        one_time_size = (size_t)(bytes_put(p, 2, wp_slice(taken->key, sizeof taken->key)) - one_time);
+        one_time_size = (size_t)(wp_wire_put_slice(p, 2, wp_slice(taken->key, sizeof taken->key)) - one_time);
     }
     struct wp_slice chain = bytes_slice(device->enrolled->chain);
     struct wp_slice prekey = bytes_slice(device->enrolled->prekey);
@@ -263,9 +256,9 @@ static int device_pack(
         return WP_E_NOMEM;
     }
     body += WP_WIRE_FIELD_SIZE_MAX; /* the head goes before it once its size is known */
-    uint8_t *p = bytes_put(body, 1, chain);
-    p = prekey.size ? bytes_put(p, 2, prekey) : p;
-    p = one_time_size ? bytes_put(p, 3, wp_slice(one_time, one_time_size)) : p;
+    uint8_t *p = wp_wire_put_slice(body, 1, chain);
+    p = prekey.size ? wp_wire_put_slice(p, 2, prekey) : p;
+    p = one_time_size ? wp_wire_put_slice(p, 3, wp_slice(one_time, one_time_size)) : p;
     size_t size = (size_t)(p - body);
     uint8_t *start = out->data + out->size;
     uint8_t *end = wp_wire_put_bytes_head(start, 2, size);

@@ -106,26 +106,19 @@ static int ended_compare(const void *a, const void *b)
     return x->ordinal < y->ordinal ? -1 : 1;
 }
 
-static uint8_t *bytes_put(uint8_t *p, uint32_t field, struct wp_slice bytes)
-{
-    p = wp_wire_put_bytes_head(p, field, bytes.size);
-    memcpy(p, bytes.data, bytes.size);
-    return p + bytes.size;
-}
-
 /* OutboxReceipt as field 1. */
 static uint8_t *receipt_put(uint8_t *p, const struct wp_ended *ended)
 {
     uint8_t inner[RECEIPT_SIZE_MAX];
-    uint8_t *q = bytes_put(inner, 1, wp_slice(ended->id, WP_UUID_SIZE));
-    q = bytes_put(q, 2, ended->person);
+    uint8_t *q = wp_wire_put_slice(inner, 1, wp_slice(ended->id, WP_UUID_SIZE));
+    q = wp_wire_put_slice(q, 2, ended->person);
     q = wp_wire_put_u64(q, 3, ended->state);
     q = wp_wire_put_i32(q, 4, ended->error);
     q = wp_wire_put_u64(q, 5, ended->time_ms);
     uint8_t outer[2 * RECEIPT_SIZE_MAX];
-    uint8_t *o = bytes_put(outer, 1, ended->sender);
-    o = bytes_put(o, 2, wp_slice(inner, (size_t)(q - inner)));
-    return bytes_put(p, 1, wp_slice(outer, (size_t)(o - outer)));
+    uint8_t *o = wp_wire_put_slice(outer, 1, ended->sender);
+    o = wp_wire_put_slice(o, 2, wp_slice(inner, (size_t)(q - inner)));
+    return wp_wire_put_slice(p, 1, wp_slice(outer, (size_t)(o - outer)));
 }
 
 static int receipts_send(struct wp_machine *machine, const struct wp_ended *ended, uint32_t count)

@@ -42,18 +42,13 @@ static void keys_read(struct wp_machine *machine, struct wp_sealed *sealed)
     }
 }
 
-static bool text_equal(const char *text, struct wp_slice bytes)
-{
-    return strlen(text) == bytes.size && memcmp(text, bytes.data, bytes.size) == 0;
-}
-
 /* Index of the device that a key part is for; device_count when there is none like it now. */
 static uint32_t device_of(const struct wp_mailbox *mailbox, const struct wp_key_for *key)
 {
     uint32_t i = 0;
     while (i < mailbox->device_count &&
            !(mailbox->devices[i]->enrolled && mailbox->devices[i]->enrolled->key_id == key->key_id &&
-               text_equal(mailbox->devices[i]->name, key->device))) {
+               wp_slice_equal(wp_text_slice(mailbox->devices[i]->name), key->device))) {
         i++;
     }
     return i;
@@ -78,7 +73,7 @@ int wp_mailbox_sealed_check(
     uint32_t lacking = (1u << mailbox->device_count) - 1;
     struct wp_slice user = wp_slice(mailbox->user, mailbox->user_size);
     for (uint32_t i = 0; i < mailbox->device_count && wp_slice_equal(user, sealed->sender); i++) {
-        if (text_equal(mailbox->devices[i]->name, sealed->sender_device)) {
+        if (wp_slice_equal(wp_text_slice(mailbox->devices[i]->name), sealed->sender_device)) {
             lacking &= ~(1u << i);
         }
     }

@@ -143,11 +143,6 @@ static int envelope_read(struct wp_machine *machine, struct submit *submit)
     return more ? WP_E_MALFORMED : wp_envelope_check(envelope);
 }
 
-static bool text_equal(const char *text, struct wp_slice bytes)
-{
-    return strlen(text) == bytes.size && memcmp(text, bytes.data, bytes.size) == 0;
-}
-
 static void envelope_open(struct wp_machine *machine, struct submit *submit)
 {
     submit->envelope_error = envelope_read(machine, submit);
@@ -158,7 +153,8 @@ static void envelope_open(struct wp_machine *machine, struct submit *submit)
     if (submit->envelope_error) {
         return;
     }
-    if (!text_equal(header->sender, submit->user) || !text_equal(header->sender_device, submit->device) ||
+    if (!wp_slice_equal(wp_text_slice(header->sender), submit->user) ||
+        !wp_slice_equal(wp_text_slice(header->sender_device), submit->device) ||
         !wp_uuid7_valid(submit->id)) {
         submit->envelope_error = WP_E_MALFORMED;
     } else {
