@@ -229,10 +229,10 @@ int wp_contact_listed(struct wp_core *core, const char *user, const Wp__Devices 
     contact->person = devices->person || (old && old->person) ||
                       before > 0; /* nobody turns back, whatever the cluster says */
     contact->listed_ms = core->now_ms;
-    bool untrusted = false, outdated = false;
+    /* Removed devices stay in the contact, so an empty one has never had a device. */
+    bool first = before == 0 || old->listed_ms == 0, untrusted = false, outdated = false;
     for (size_t i = 0; i < devices->n_devices; i++) {
-        error =
-            entry_take(core, contact, devices->devices[i], !old || old->listed_ms == 0, renew, &listed[i]);
+        error = entry_take(core, contact, devices->devices[i], first, renew, &listed[i]);
         untrusted = untrusted || error == WP_E_UNTRUSTED;
         outdated = outdated || error == WP_E_EXPIRED;
         if (error && error != WP_E_UNTRUSTED && error != WP_E_EXPIRED) {
@@ -302,7 +302,7 @@ int wp_contact_met(struct wp_core *core, const Wp__Chain *chain, const char *use
     contact->listed_ms = old ? old->listed_ms : 0;
     contact->stale = true;
     if (!later_exists(contact, entry)) {
-        error = device_join(core, contact, entry, contact->listed_ms == 0, false);
+        error = device_join(core, contact, entry, contact->n_devices == 0 || contact->listed_ms == 0, false);
     }
     return error ? error : wp_contact_save(core, contact);
 }
