@@ -2,6 +2,7 @@
  * to a cluster. */
 #include <sodium.h>
 #include <stdio.h>
+#include <string.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -71,7 +72,7 @@ static int authority_print(const struct ctl_arguments *arguments, const char *di
              i++) {
             printf("gateway    %s\n", way.gateways[i]);
         }
-        if (ca_of_playground(arguments, text, sizeof text)) {
+        if (ca_of_playground(arguments, text, sizeof text) && strcmp(dir, text) == 0) {
             printf("\nThis certificate authority is for testing only: its root key is stored in the same "
                    "directory.\n");
         } else if (ctl_authority_root_here(dir)) {

@@ -103,6 +103,12 @@ def test_where_the_gateways_are_is_said_once(authority, tmp_path):
     assert json.loads((authority / "gateways.json").read_text()) == first
 
 
+def test_a_new_authority_beside_a_playground_is_not_called_a_test_authority(tmp_path):
+    ctl("playground", "up", "--no-start", cwd=tmp_path)
+    text = ctl("ca", "init", "--cluster", CLUSTER, cwd=tmp_path).stdout
+    assert "Take the root key offline: copy wardpost-ca/root.key" in text and "for testing only" not in text
+
+
 def test_a_playground_has_its_own(tmp_path):
     ctl("playground", "up", "--no-start", "--dir", tmp_path / "p")
     text = ctl("ca", "show", "--dir", tmp_path / "p").stdout
