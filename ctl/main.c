@@ -60,7 +60,7 @@ static size_t group_first(const char *words)
 static void verbs_help(const char *group)
 {
     const struct ctl_verb *verb;
-    printf("Usage: wardpostctl VERB [OPTION]...\n\nVerbs\n");
+    printf("Usage: wardpostctl COMMAND [OPTION]...\n\nCommands\n");
     for (size_t first = 0; ctl_verb_at(first); first++) {
         for (size_t i = first; (verb = ctl_verb_at(i)); i++) {
             char left[64];
@@ -72,7 +72,8 @@ static void verbs_help(const char *group)
             }
         }
     }
-    printf("\nRun wardpostctl VERB --help for a verb's options and an example.\n\nOptions for all verbs\n");
+    printf("\nCluster commands act on a playground, or with --socket PATH on that router's cluster.\n"
+           "Run wardpostctl COMMAND --help for its options and an example.\n\nOptions for all commands\n");
     options_help(0);
     exits_help();
 }
@@ -314,10 +315,10 @@ static void names_lower(const struct ctl_verb *verb, char *const *words, int cou
 static int verb_unknown(char *const *words, int count)
 {
     if (count == 0) {
-        return ctl_fail(CTL_USAGE, "no verb given; see wardpostctl --help");
+        return ctl_fail(CTL_USAGE, "no command given; see wardpostctl --help");
     }
     bool group = group_exists(words[0]);
-    return ctl_fail(CTL_USAGE, "unknown verb \"%s%s%s\"; see wardpostctl %s%s--help", words[0],
+    return ctl_fail(CTL_USAGE, "unknown command \"%s%s%s\"; see wardpostctl %s%s--help", words[0],
         count > 1 ? " " : "", count > 1 ? words[1] : "", group ? words[0] : "", group ? " " : "");
 }
 

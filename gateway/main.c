@@ -340,8 +340,7 @@ static int program_run(struct program *program)
 int main(int argc, char **argv)
 {
     static const struct wp_program description = {.name = "wardpost-gateway",
-        .purpose =
-            "takes the connections of devices (MQTT 5 and 3.1.1) and brings their messages to the routers",
+        .purpose = "accept device connections (MQTT 5 and 3.1.1) and relay messages to and from routers",
         .example = "wardpost-gateway --config /etc/wardpost/gateway.yaml",
         .check = config_check};
     static struct program program;

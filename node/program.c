@@ -45,20 +45,21 @@ static void help_print(const struct wp_program *program)
     static const struct {
         int code;
         const char *meaning;
-    } exits[] = {{0, "clean stop"}, {64, "wrong arguments"}, {65, "stored data damaged or rolled back"},
-        {69, "address in use or not there"}, {73, "file or directory not allowed"},
-        {74, "disk full or failing"}, {75, "data directory in use"}, {78, "wrong configuration"}};
+    } exits[] = {{0, "clean stop"}, {64, "invalid command line"},
+        {65, "stored data is damaged or was rolled back"}, {69, "listen address is in use or unavailable"},
+        {73, "cannot create or access a file or directory"}, {74, "disk is full or failing"},
+        {75, "data directory is in use"}, {78, "invalid configuration"}};
     printf("%s: %s\n\nUsage: %s --config FILE [OPTION...]\n\nOptions\n", program->name, program->purpose,
         program->name);
-    printf("  --config FILE          configuration (YAML, docs/configuration.md)\n");
-    printf("  --check-config         read and check the configuration, say what is wrong, and end\n");
+    printf("  --config FILE          configuration file (YAML; see docs/configuration.md)\n");
+    printf("  --check-config         validate the configuration and exit\n");
     for (size_t i = 0; i < program->option_count; i++) {
         char left[64];
         snprintf(left, sizeof left, "%s %s", program->options[i].name, program->options[i].value);
         printf("  %-22s %s\n", left, program->options[i].help);
     }
-    printf("  --version              print the version and end\n");
-    printf("  --help                 print this and end\n");
+    printf("  --version              show the version and exit\n");
+    printf("  --help                 show this help and exit\n");
     printf("\nExample\n  %s\n\nExit status\n", program->example);
     for (size_t i = 0; i < sizeof exits / sizeof exits[0]; i++) {
         printf("  %-2d  %s\n", exits[i].code, exits[i].meaning);
@@ -89,7 +90,7 @@ static int config_check(const struct wp_program *program, const char *path)
         fprintf(stderr, "%s\n", text[0] ? text : wp_error_text(error));
         return WP_EXIT_CONFIG;
     }
-    printf("%s: configuration \"%s\" is good\n", program->name, path);
+    printf("%s: configuration \"%s\" is valid\n", program->name, path);
     return WP_EXIT_OK;
 }
 
@@ -102,13 +103,13 @@ static int value_take(const struct wp_program *program, const char *name, const 
         return complain(program, "unknown argument", name);
     }
     if (!value) {
-        return complain(program, "no value after", name);
+        return complain(program, "missing value for", name);
     }
     if (!option) {
         ret_arguments->config_path = value;
         return -1;
     }
-    return option->take(program->context, value) == WP_OK ? -1 : complain(program, "wrong value", value);
+    return option->take(program->context, value) == WP_OK ? -1 : complain(program, "invalid value", value);
 }
 
 int wp_program_parse(

@@ -157,8 +157,8 @@ static int config_take(struct program *program, const char *path, char *ret_text
         return WP_E_CONFIG;
     }
     if (program->accept_loss_max > config->cluster.shards) {
-        snprintf(ret_text, text_size, "--accept-loss %u: there are shards 1 to %u", program->accept_loss_max,
-            config->cluster.shards);
+        snprintf(ret_text, text_size, "--accept-loss %u: the shard must be from 1 to %u",
+            program->accept_loss_max, config->cluster.shards);
         return WP_E_CONFIG;
     }
     error = wp_identity_load(config->cluster.id, config->cluster.shards, config->cluster.key_file,
@@ -606,13 +606,13 @@ int main(int argc, char **argv)
     static struct program program;
     static const struct wp_program_option options[] = {
         {"--accept-loss", "SHARD",
-            "start although the log of SHARD (or of all) ends before a position known to be synced; what is "
-            "missing is lost; may be repeated",
+            "start even if the log of SHARD (a number, or all) is truncated; the missing entries are lost "
+            "(repeatable)",
             accept_loss_take},
     };
     const struct wp_program description = {
         .name = "wardpost-router",
-        .purpose = "keeps the mailboxes of its shards and delivers to the gateways",
+        .purpose = "store and replicate messages, and deliver them through gateways",
         .example = "wardpost-router --config /etc/wardpost/router.yaml",
         .options = options,
         .option_count = 1,
@@ -624,7 +624,7 @@ int main(int argc, char **argv)
     mallopt(M_TRIM_THRESHOLD, MEMORY_KEEP_BYTES);
     mallopt(M_MMAP_THRESHOLD, MEMORY_KEEP_BYTES);
     if (sodium_init() < 0) {
-        fprintf(stderr, "wardpost-router: libsodium does not start\n");
+        fprintf(stderr, "wardpost-router: cannot initialize libsodium\n");
         return WP_EXIT_INTERNAL;
     }
     struct wp_program_arguments arguments;

@@ -384,6 +384,9 @@ static void device_offline(void *context, const char *why)
 {
     struct enrolment *enrolment = context;
     if (!enrolment->core && !enrolment->over) {
+        if (!enrolment->text[0]) {
+            fprintf(stderr, "wardpost: cannot reach the server; retrying for up to 30 seconds\n");
+        }
         fail(enrolment, WP_E_UNAVAILABLE,
             "cannot reach the server (%s); check your network, then try the same link again", why);
     }

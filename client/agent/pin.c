@@ -215,7 +215,9 @@ int wp_pin_change(struct wp_service *service, uint64_t program, struct wp_reques
     if (!json_is_string(json_object_get(request->in, "new")) || (old && !json_is_string(old)) ||
         wp_pin_check(new_pin, least)) {
         snprintf(request->text, sizeof request->text,
-            "the new PIN must have at least %u characters and at most 128 bytes; nothing was changed",
+            new_pin && strlen(new_pin) > WP_PIN_SIZE_MAX
+                ? "the new PIN is too long; nothing was changed"
+                : "the new PIN must have at least %u characters; nothing was changed",
             least > WP_PIN_LENGTH_MIN ? least : WP_PIN_LENGTH_MIN);
         return WP_E_INVALID;
     }

@@ -5,6 +5,7 @@
  *   2. When a connection ended for good or by our wish, `again` is armed, the store is closed or a PIN is at
  * work, which connects at its end. */
 #include <stdio.h>
+#include <string.h>
 
 #include "base/clock.h"
 #include "base/error.h"
@@ -152,6 +153,7 @@ static void way_event(void *context, const struct wp_connection_event *event)
 static void way_offline(void *context, const char *why)
 {
     struct wp_service *service = context;
+    why = strcmp(why, uv_strerror(UV_ECONNREFUSED)) == 0 ? "service unavailable" : why;
     online_set(service, false, service->cause ? service->cause : why);
     service->cause = NULL;
     if (service->core) {

@@ -299,6 +299,10 @@ int main(int argc, char **argv)
         wp_help_print(verb);
         return arguments.help ? WP_EXIT_OK : WP_EXIT_USAGE;
     }
+    if (!verb && strcmp(argv[optind], "unlock") == 0) {
+        fprintf(stderr, "wardpost: there is no unlock command; run wardpost inbox and enter your PIN\n");
+        return WP_EXIT_USAGE;
+    }
     if (!verb) {
         fprintf(stderr,
             "wardpost: unknown command \"%s\"; did you mean wardpost %s?\nFor a list of commands, run: "

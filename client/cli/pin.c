@@ -63,8 +63,8 @@ int wp_pin_read(const char *prompt, char ret_pin[WP_PIN_SIZE_MAX + 1])
     }
     int terminal = open("/dev/tty", O_RDWR | O_CLOEXEC | O_NOCTTY);
     if (terminal < 0 || tcgetattr(terminal, &before) != 0) {
-        fprintf(stderr,
-            "wardpost: cannot ask for the PIN without a terminal; use WARDPOST_PIN_FD=3 and 3<FILE\n");
+        fprintf(stderr, "wardpost: cannot ask for the PIN without a terminal; to read it from a file, run: "
+                        "WARDPOST_PIN_FD=3 wardpost COMMAND 3<FILE\n");
         if (terminal >= 0) {
             close(terminal);
         }

@@ -5,6 +5,7 @@
 #include <string.h>
 #include <time.h>
 
+#include "base/error.h"
 #include "client/cli/text.h"
 
 const char *wp_json_text(const json_t *object, const char *name)
@@ -26,7 +27,7 @@ bool wp_json_true(const json_t *object, const char *name)
 /* People of a team by how far the message came to them. */
 struct reach {
     size_t all, delivered, read, failed;
-    const char *first_failed;
+    const json_t *first_failed;
 };
 
 static struct reach reach_count(const json_t *message)
@@ -42,8 +43,7 @@ static struct reach reach_count(const json_t *message)
         reach.read += read;
         reach.delivered += read || strcmp(state, "delivered") == 0;
         reach.failed += failed;
-        reach.first_failed =
-            failed && !reach.first_failed ? wp_json_text(person, "person") : reach.first_failed;
+        reach.first_failed = failed && !reach.first_failed ? person : reach.first_failed;
     }
     const json_t *counted =
         json_object_get(message, "reach"); /* of very many people, who are not all listed */
@@ -84,6 +84,7 @@ static const char *advice(const char *slug)
 {
     static const char *const rows[][2] = {
         {"unknown-recipient", "check the name"},
+        {"no-device", "call them instead"},
         {"mailbox-full", "try again later, or call"},
         {"denied", "ask your administrator"},
         {"body-too-large", "split it into shorter messages"},
@@ -121,6 +122,10 @@ void wp_show_failure(const json_t *message, char *ret_text, size_t text_size)
 {
     const char *state = wp_json_text(message, "state"), *reason = wp_json_text(message, "reason");
     struct reach reach = reach_count(message);
+    const char *who = wp_json_text(reach.first_failed, "person");
+    const char *slug = wp_json_text(reach.first_failed, "error");
+    int error = wp_error_find(slug, strlen(slug));
+    const char *why = error ? wp_error_text(error) : wp_json_text(reach.first_failed, "state");
     ret_text[0] = '\0';
     if (!wp_json_true(message, "mine")) {
         return;
@@ -140,11 +145,9 @@ void wp_show_failure(const json_t *message, char *ret_text, size_t text_size)
     } else if (strcmp(state, "expired") == 0) {
         snprintf(ret_text, text_size, "✗ expired before delivery; send it again, or call");
     } else if (reach.failed == 1) {
-        snprintf(ret_text, text_size, "✗ not delivered to %s%s", reach.first_failed,
-            wp_show_kept(message) ? ", who cannot read encrypted messages" : "");
+        snprintf(ret_text, text_size, "✗ not delivered to %s (%s)", who, why);
     } else if (reach.failed > 1) {
-        snprintf(
-            ret_text, text_size, "✗ not delivered to %s and %zu more", reach.first_failed, reach.failed - 1);
+        snprintf(ret_text, text_size, "✗ not delivered to %s (%s) and %zu more", who, why, reach.failed - 1);
     }
 }
 

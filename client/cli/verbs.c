@@ -76,7 +76,7 @@ const struct wp_option wp_options[] = {
     {{"ttl", required_argument, NULL, WP_OPTION_TTL}, "SECONDS",
         "expiry time (default: set by the server, usually 7 days)", WP_FOR_SEND},
     {{"count", required_argument, NULL, WP_OPTION_NUMBER}, "N",
-        "number of messages (of receipts, with --as and --wait)", WP_FOR_COUNT},
+        "messages to show; for send --as --wait, receipts to await", WP_FOR_COUNT},
     {{"timeout", required_argument, NULL, WP_OPTION_TIMEOUT}, "SECONDS", "how long to wait (default: 30)",
         WP_FOR_TIME},
     {{"device", required_argument, NULL, WP_OPTION_DEVICE}, "NAME",

@@ -121,7 +121,7 @@ static int id_get(struct wp_request *request, uint8_t ret_id[WP_UUID_SIZE])
     const char *text = json_string_value(json_object_get(request->in, "id"));
     return text && wp_uuid_parse(wp_slice(text, strlen(text)), ret_id) == WP_OK
                ? WP_OK
-               : refuse(request, WP_E_INVALID, "%s", "\"id\" is not a valid message ID");
+               : refuse(request, WP_E_INVALID, "%s", "invalid message ID: expected a UUID");
 }
 
 static int do_plain(struct wp_core *core, struct wp_request *request)

@@ -147,7 +147,7 @@ struct wp_connection_publish {
  * over the gateway's Maximum Packet Size; WP_E_INVALID: recipient is no valid name; WP_E_NOMEM. */
 int wp_connection_publish(struct wp_connection *connection, const struct wp_connection_publish *publish);
 
-/* Asks the cluster (docs/device.md, "Questions"): `method` and the packed message of it. ANSWER comes with
+/* Asks the cluster (docs/device.md, "RPCs"): `method` and the packed message of it. ANSWER comes with
  * the same `number`. Nothing here repeats a question: ask again after 5 s without an answer, and when the
  * connection is up again. WP_OK, WP_E_UNAVAILABLE (not up), WP_E_FULL (as many are open as may be),
  * WP_E_INVALID (method), WP_E_BODY_TOO_LARGE, WP_E_NOMEM. */

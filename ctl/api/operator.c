@@ -3,9 +3,11 @@
 #include "ctl/api/operator.h"
 
 #include <curl/curl.h>
+#include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "base/clock.h"
 #include "base/error.h"
@@ -138,9 +140,6 @@ static int perform(CURL *curl, long *ret_status)
 static const char *perform_text(int error)
 {
     switch (error) {
-    case WP_E_CLOSED:
-        return "cannot connect to a router; check wardpostctl playground status or systemctl status "
-               "wardpost-router";
     case WP_E_TIMEOUT:
         return "the router did not respond in time; a requested change may or may not have been made";
     case WP_E_UNAVAILABLE:
@@ -274,7 +273,12 @@ static int call_one(struct wp_operator *op, const struct way *way, struct exchan
     struct wp_buffer out = WP_BUFFER_INIT;
     long status = 0;
     int error = request_perform(op, way, exchange, &out, &status);
-    if (error) {
+    if (error == WP_E_CLOSED) {
+        snprintf(exchange->text, exchange->text_size,
+            "cannot connect to a router at \"%s\": %s; check wardpostctl playground status or systemctl "
+            "status wardpost-router",
+            way->socket, strerror(access(way->socket, W_OK) == 0 ? ECONNREFUSED : errno));
+    } else if (error) {
         snprintf(exchange->text, exchange->text_size, "%s", perform_text(error));
     } else {
         error = answer_judge(exchange, status, &out);

@@ -102,7 +102,7 @@ static const struct wording {
     {"POST /v1/shards", "move", 2, "shard move"},
     {"POST /v1/shards", "transfer", 2, "shard transfer"},
     {"POST /v1/cluster", NULL, 1, "cluster"},
-    {"enrol", NULL, 2, "enrolled"},
+    {"enrol", NULL, 2, "enrol"},
 };
 
 /* "icu/members add=ann,bob" in pieces. */

@@ -159,7 +159,7 @@ static void marks_print(const json_t *rows)
             }
         }
         if (occurs) {
-            printf("%s%s", gap, marks[m][1]);
+            printf("%s%s", gap[0] ? gap : "Legend: ", marks[m][1]);
             gap = "   ";
         }
     }

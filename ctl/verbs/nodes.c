@@ -148,8 +148,16 @@ static int ctl_node_list(const struct ctl_arguments *arguments)
 
 static int ctl_cluster_upgrade(const struct ctl_arguments *arguments)
 {
-    return ctl_change(arguments, "/v1/cluster/upgrade", NULL, NULL,
-        "the cluster is at the highest feature level that its nodes support");
+    json_t *answer = NULL;
+    int status = ctl_call_once(arguments, "POST", "/v1/cluster/upgrade", NULL, &answer);
+    if (!status && arguments->json) {
+        ctl_print_json(answer);
+    } else if (!status) {
+        printf("the cluster is at feature level %d, the highest that its nodes support\n",
+            (int)json_integer_value(json_object_get(answer, "feature_level")));
+    }
+    json_decref(answer);
+    return status;
 }
 
 static int ctl_gateway_add(const struct ctl_arguments *arguments)

@@ -39,8 +39,8 @@ static int wipe_wait(const struct ctl_arguments *arguments, struct ctl_access *a
         int status = ctl_call(access, "GET", path, NULL, &state);
         if (!status && !json_is_true(json_object_get(state, "wiped"))) {
             status = ctl_fail(CTL_TEMPORARY,
-                "%s is not wiped yet: an administrator other than %s must run the same command within 10 "
-                "minutes",
+                "%s is not wiped yet: a second administrator (not \"%s\") must run the same command within "
+                "10 minutes",
                 arguments->name, json_string_value(json_object_get(state, "asked_by")));
         }
         bool done = !status && progress_text(state, line, sizeof line);

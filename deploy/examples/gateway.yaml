@@ -1,13 +1,13 @@
-# /etc/wardpost/gateway.yaml: one of several gateways; they know nothing of each other and keep nothing.
-# docs/configuration.md has every key with its default; `wardpost-gateway --check-config --config FILE` says what
-# is wrong with a file.
+# /etc/wardpost/gateway.yaml: example for one gateway. Gateways are stateless and independent of each other.
+# docs/configuration.md lists every key and its default.
+# Validate this file with `wardpost-gateway --check-config --config FILE`.
 
-# The name of this gateway, as in fabric.allow of every router.
+# This gateway's name. It must match its entry in fabric.allow on every router.
 node: gateway-1
 cluster_id: 5ca1ab1e0ddba11a
 fabric_key_file: /etc/wardpost/gateway.key        # wardpostctl keygen curve /etc/wardpost/gateway.key
 
-# Where to connect first.
+# Routers to contact at startup.
 routers:
   - node: router-1
     endpoint: tcp://10.20.0.1:7401
@@ -19,16 +19,16 @@ routers:
     endpoint: tcp://10.20.0.3:7401
     key: '@ROUTER_3_KEY@'
 
-# Devices come over TLS 1.3. Listeners without TLS exist for loopback only.
+# Devices connect over TLS. Listeners without TLS are allowed only on loopback.
 listen:
   mqtts: 0.0.0.0:8883
   wss: 0.0.0.0:8443
 
 tls:
-  # The certificate with its intermediates, and its key; read again on `systemctl reload wardpost-gateway`.
+  # The certificate chain and its private key. `systemctl reload wardpost-gateway` reloads both.
   certificate: /etc/wardpost/gateway-tls.pem
   key: /etc/wardpost/gateway-tls.key
-  # For integrations with a certificate in place of a secret: clients.pem of the authority (docs/operating.md).
+  # To accept integrations that use client certificates, set this to the CA's clients.pem (docs/operating.md).
   # client_ca: /etc/wardpost/clients.pem
 
 management:
@@ -37,6 +37,6 @@ management:
 
 limits:
   connections_max: 20000
-  # Behind a translating or balancing machine many devices share one address: leave it at 0 there.
+  # 0 means no limit. Keep it at 0 behind NAT or a load balancer, where many devices share one address.
   connections_per_address_max: 0
   publish_per_second_max: 50

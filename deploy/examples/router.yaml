@@ -1,17 +1,18 @@
-# /etc/wardpost/router.yaml: one of three routers. docs/configuration.md has every key with its default;
-# `wardpost-router --check-config --config FILE` says what is wrong with a file.
+# /etc/wardpost/router.yaml: example for one of three routers. docs/configuration.md lists every key and its default.
+# Validate this file with `wardpost-router --check-config --config FILE`.
 
-# The name of this router, as in cluster.routers. Each router has its own.
+# This router's unique name. It must match its entry in cluster.routers.
 node: router-1
 
-# Below StateDirectory= of the unit. A disk of its own is mounted at /var/lib/wardpost-router, not at data: a
-# directory that turns out damaged is moved aside within its parent.
+# The data directory, inside the unit's StateDirectory=. Mount a dedicated disk at /var/lib/wardpost-router, not at
+# this path: the router must be able to rename a damaged data directory.
 data: /var/lib/wardpost-router/data
 
-# Threads that own shards; reactor i listens on fabric.port + i. One for each core that is to be used.
-reactors: 2
+# Event-loop threads; reactor i listens on fabric.port + i. One is enough for up to four cores (docs/sizing.md).
+# The number must match this router's entry in cluster.routers, and cannot be changed while it is a member.
+reactors: 1
 
-# The same on every router, forever: id, number of shards and key cannot be changed once the cluster runs.
+# Identical on every router. The ID, shard count, key and replication factor cannot be changed after the first start.
 cluster:
   id: 5ca1ab1e0ddba11a            # wardpostctl keygen id
   shards: 16
@@ -21,22 +22,22 @@ cluster:
     - node: router-1
       endpoint: tcp://10.20.0.1:7401
       key: '@ROUTER_1_KEY@'
-      reactors: 2
+      reactors: 1
     - node: router-2
       endpoint: tcp://10.20.0.2:7401
       key: '@ROUTER_2_KEY@'
-      reactors: 2
+      reactors: 1
     - node: router-3
       endpoint: tcp://10.20.0.3:7401
       key: '@ROUTER_3_KEY@'
-      reactors: 2
+      reactors: 1
 
 fabric:
-  # The address of this machine in the network that only routers and gateways are in.
+  # This machine's address on the private network of routers and gateways.
   host: 10.20.0.1
   port: 7401
   key_file: /etc/wardpost/router.key      # wardpostctl keygen curve /etc/wardpost/router.key
-  # The gateways that may connect. The other routers are known from cluster.routers.
+  # Gateways that may connect. Routers in cluster.routers are allowed automatically.
   allow:
     - node: gateway-1
       role: gateway
@@ -46,18 +47,18 @@ fabric:
       key: '@GATEWAY_2_KEY@'
 
 management:
-  # /livez, /readyz and /metrics, for a collector on this machine.
+  # Serves /livez, /readyz and /metrics to a local monitoring agent.
   address: 127.0.0.1:7490
-  # The operator's commands; whoever may open this socket may do everything.
+  # The admin socket for wardpostctl. Root has full access; other logins need one of the groups below.
   socket: /run/wardpost-router/admin.sock
-  # Whoever is in this group of the machine may use it too, for example over SSH; without one only root.
+  # Members of admin_group have full access. helpdesk_group and viewer_group grant less (docs/operating.md).
   # admin_group: wardpost-admins
 
 storage:
-  # Below so much free space new messages are refused while everything else goes on. 0 works out what is needed.
+  # With less free space than this, new messages are refused but delivery continues. 0 selects the size automatically.
   disk_reserve_bytes: 0
 
-# Of a new cluster; later: wardpostctl policy set.
+# Initial values for a new cluster. Change them later with `wardpostctl policy set`.
 limits:
   mailbox_messages_max: 10000
   ttl_default_s: 604800

@@ -25,7 +25,7 @@ def test_the_released_client_works_with_a_current_cluster(make_cluster, make_hom
     new.wardpost("send", "old", "to old", "--lane", "stat", "--wait")
     assert old.texts("@new") == new.texts("@old") == ["to new", "to old"]
     old.wardpost("inbox")
-    wait_until(lambda: new.states("@old")[1] == "read", 30, "the read receipt")
+    wait_until(lambda: new.states("@old")[1] == "read", 30, "the read receipt", final=True)
     assert old.json("contacts")[0]["safety"] == new.json("contacts")[0]["safety"]
     RELEASED.run("wardpost", "--dir", cluster.dir, "--as", "pump/phone", "send", "--team", "icu", "alarm")
     wait_until(lambda: old.texts("#icu") == new.texts("#icu") == ["alarm"], 30, "the alarm", final=True)
@@ -89,7 +89,8 @@ def test_a_program_built_against_the_released_header_runs(make_cluster, make_hom
 
     with subprocess.Popen([program, ann.home], env=environment, stdout=subprocess.PIPE, text=True) as process:
         try:
-            wait_until(lambda: "ping" in bob.texts("@ann") or process.poll() is not None, 30, "the ping")
+            wait_until(lambda: "ping" in bob.texts("@ann") or process.poll() is not None, 30, "the ping",
+                       final=True)
             bob.send("ann", "pong", lane="stat")
             lines = process.communicate(timeout=60)[0].splitlines()
         finally:

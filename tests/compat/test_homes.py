@@ -42,7 +42,8 @@ def test_a_home_opens_whole(released, make_home, pin):
     bob.wardpost("send", "--team", "icu", "bed 5", "--wait")
     bob.ask("read", chat="@ann")
     ann.wardpost("verify", "bob", "--yes")
-    wait_until(lambda: ann.states("@bob") == ["read", "new"] * 3 and ann.texts("#icu"), 30, "both chats")
+    wait_until(lambda: ann.states("@bob") == ["read", "new"] * 3 and ann.texts("#icu"), 30, "both chats",
+               final=True)
 
     # Ann writes while the gateway is down, so these stay in her outbox.
     bob.stop()
@@ -58,7 +59,8 @@ def test_a_home_opens_whole(released, make_home, pin):
     cluster.start("gateway-1")
     bob.start()
     queued = bob.send("ann", "queued")["id"]
-    wait_until(lambda: bob.ask("message", id=queued)["message"]["state"] == "sent", 30, "acceptance")
+    wait_until(lambda: bob.ask("message", id=queued)["message"]["state"] == "sent", 30, "acceptance",
+               final=True)
     bob.stop()
 
     cluster.stop_all()

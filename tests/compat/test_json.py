@@ -288,7 +288,7 @@ def device_scenario(cluster, make_home):
     as_integration("pump", "send", "nobody", "text", check=65)
     as_integration("lab", "listen", "--count", "1")
     as_integration("lab", "inbox")
-    wait_until(lambda: as_integration("pump", "receipts"), 30, "a receipt")
+    wait_until(lambda: as_integration("pump", "receipts"), 30, "a receipt", final=True)
 
     with socket.socket(socket.AF_UNIX) as line:
         line.settimeout(60)
@@ -303,12 +303,14 @@ def device_scenario(cluster, make_home):
         command(bob, "inbox")
         ask(bob, "read", chat="@ann")
         for message in (direct, team):
-            wait_until(lambda: ann.ask("message", id=message)["message"]["state"] == "read", 30, "a receipt")
+            wait_until(lambda: ann.ask("message", id=message)["message"]["state"] == "read", 30, "a receipt",
+                       final=True)
             command(ann, "status", message)
             ask(ann, "message", id=message)
         command(ann, "send", "nobody", "text", "--wait", check=65, label="a refused send")
         kept = ask(ann, "send", to="pump", text="plain", lane="urgent", ttl=600)["message"]["id"]
-        wait_until(lambda: ann.ask("message", id=kept)["message"]["state"] == "refused", 30, "the refusal")
+        wait_until(lambda: ann.ask("message", id=kept)["message"]["state"] == "refused", 30, "the refusal",
+                   final=True)
         ask(ann, "message", id=kept)
         ask(ann, "plain", id=kept)
         for words in (["status"], ["chats"], ["contacts"], ["history", "bob"], ["search", "bed"],

@@ -6,11 +6,12 @@ import pathlib
 import re
 import shutil
 import sqlite3
+import subprocess
 import time
 
 import pytest
 
-from conftest import SLOW, need_program, run, wait_until
+from conftest import BIN, SLOW, need_program, run, wait_until
 from rawmqtt import Device
 from enrolled import Agent, enrol, found_in, memory_kib, whole
 
@@ -99,6 +100,28 @@ def test_a_new_device_gets_what_comes_next_and_what_is_sent_elsewhere(playground
     assert ann.ask("contacts")["contacts"][0]["changed"]
     phone.ask("read", chat="@ann")
     wait_until(lambda: desk.ask("state")["unread"] == 0, 20, "what was read on the phone is read")
+
+
+@pytest.mark.parametrize("writer", ["ann", "hal"])
+@pytest.mark.parametrize("had_a_device", [False, True])
+def test_a_first_device_is_no_change_of_the_safety_number(playground, people, writer, had_a_device):
+    """Ann sees Hal without devices, then he enrols. She is warned only if she knew an earlier device of his."""
+    ann = people("ann")
+    if had_a_device:
+        people("hal", "old")
+        ann.send("hal", "to the old device")
+        wait_until(lambda: ann.states("@hal") == ["delivered"], 20, "the old device has it", final=True)
+        playground.ctl("device", "revoke", "hal/old")
+    else:
+        playground.ctl("enrol", "hal")
+    refusal = run("wardpost", "--home", ann.home, "send", "hal", "too early", "--wait", check=None).stderr
+    assert "has not enrolled a device yet; call them instead" in refusal
+    hal = people("hal")
+    sender, recipient, to, chat = (ann, hal, "hal", "@ann") if writer == "ann" else (hal, ann, "ann", "@hal")
+    sender.send(to, "hello")
+    wait_until(lambda: "hello" in recipient.texts(chat), 20, "it arrives", final=True)
+    contact, = ann.ask("contacts")["contacts"]
+    assert "phone" in contact["devices"] and contact["changed"] == had_a_device
 
 
 def test_a_team_has_a_message_and_its_sender_knows_who(playground, people):
@@ -256,7 +279,8 @@ def test_the_cluster_says_how_long_a_pin_is(playground, people, tmp_path):
     playground.ctl("policy", "set", "pin_length_min", "3", check=65)
     ann.restart()  # it asks when it connects
     ann.online()
-    wait_until(lambda: "at least 8 characters" in ann.ask("pin", new="12", error="invalid")["message"], 20, "it was told")
+    wait_until(lambda: "at least 8 characters;" in ann.ask("pin", new="12", error="invalid")["message"], 20, "it was told")
+    assert "too long" in ann.ask("pin", new="1" * 129, error="invalid")["message"]
     ann.ask("pin", new="üüüü", error="invalid")  # characters, not bytes
     ann.ask("pin", new="24681357")
     ann.ask("lock")
@@ -468,10 +492,24 @@ def test_a_store_of_a_newer_version_is_refused_and_kept(playground, people, tmp_
     assert ann.texts("@bob") == ["still here"]
 
 
-def test_a_gateway_without_routers_is_reported_in_plain_words(playground, people):
-    """The gateway's own reason tells a program to connect elsewhere, which a person cannot act on."""
+def test_an_enrolment_says_once_that_it_is_retrying(playground, tmp_path):
+    link = re.search(r"wardpost://\S+", playground.ctl("enrol", "ann").stdout).group()
+    home = tmp_path / "ann"
+    playground.kill("gateway-1")
+    try:
+        with subprocess.Popen([BIN / "wardpost", "--home", home, "enrol", link], stderr=subprocess.PIPE, text=True) as process:
+            assert process.stderr.readline() == "wardpost: cannot reach the server; retrying for up to 30 seconds\n"
+            playground.start("gateway-1")
+            assert process.communicate(timeout=60 * SLOW)[1] == "" and process.returncode == 0
+    finally:
+        run("wardpost", "--home", home, "stop", check=None)
+
+
+@pytest.mark.parametrize("node", ["router-1", "gateway-1"])
+def test_an_outage_is_reported_in_plain_words(playground, people, node):
+    """A person cannot act on the gateway's own reason, or on the socket error."""
     ann = people("ann")
     ann.online()
-    playground.kill("router-1")
+    playground.kill(node)
     wait_until(lambda: "Service unavailable. If it is urgent, call." in run("wardpost", "status", "--home", ann.home).stdout,
                60, "the person is told")

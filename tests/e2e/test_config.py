@@ -72,7 +72,7 @@ def test_wrong_arguments(program, words):
 @pytest.mark.parametrize("program,file", BOTH)
 def test_check_says_good_and_starts_nothing(files, program, file):
     done = run(program, "--check-config", "--config", files / file, check=0)
-    assert "is good" in done.stdout and str(files / file) in done.stdout
+    assert "is valid" in done.stdout and str(files / file) in done.stdout
     assert not (files / "router-1/data").exists()
 
 

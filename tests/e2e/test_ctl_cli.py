@@ -33,7 +33,8 @@ def test_help_of_each_verb_has_usage_example_options_and_statuses(verb):
 
 def test_help_lists_every_verb_and_no_other():
     text = ctl("--help", check=0).stdout
-    listed = [line.split("  ")[1] for line in text.split("Verbs\n")[1].split("\n\n")[0].splitlines()]
+    assert "--socket PATH" in text
+    listed = [line.split("  ")[1] for line in text.split("Commands\n")[1].split("\n\n")[0].splitlines()]
     assert [" ".join(word for word in line.split() if word.islower()) for line in listed] == VERBS
 
 
@@ -47,9 +48,9 @@ def test_version():
 
 
 @pytest.mark.parametrize("words, complaint", [
-    ([], "no verb given"),
-    (["fly"], 'unknown verb "fly"'),
-    (["playground", "fly"], 'unknown verb "playground fly"; see wardpostctl playground --help'),
+    ([], "no command given"),
+    (["fly"], 'unknown command "fly"'),
+    (["playground", "fly"], 'unknown command "playground fly"; see wardpostctl playground --help'),
     (["user", "add"], "usage: wardpostctl user add NAME"),
     (["user", "add", "alice", "bob"], "usage: wardpostctl user add NAME"),
     (["user", "add", "Zoë"], '"zoë" is not a valid username'),
@@ -64,14 +65,14 @@ def test_version():
     (["device", "list", "alice", "--from", "now"], "device list does not accept --from"),
     (["team", "add", "icu 2"], '"icu 2" is not a valid team name'),
     (["team", "member", "add", "icu"], "usage: wardpostctl team member add TEAM USER..."),
-    (["team", "member", "fly"], 'unknown verb "team member"'),
+    (["team", "member", "fly"], 'unknown command "team member"'),
     (["device", "lock", "alice"], "is not a valid USER/DEVICE"),
     (["device", "lock", "alice/phone", "--timeout", "0"], "--timeout"),
     (["enrol"], "usage: wardpostctl enrol USER"),
     (["enrol", "alice smith"], '"alice smith" is not a valid username'),
     (["enrol", "alice", "--out", "x"], "enrol does not accept --out"),
     (["enrol", "alice", "--qr", "--json"], "--qr"),
-    (["ca", "fly"], 'unknown verb "ca fly"'),
+    (["ca", "fly"], 'unknown command "ca fly"'),
     (["ca", "init"], "requires --cluster"),
     (["ca", "init", "--cluster", ""], "--cluster must not be empty"),
     (["ca", "gateways", "wardpost.example:8883"], "requires --certificate"),
@@ -95,7 +96,7 @@ def test_version():
     (["node", "drain", "a/b"], '"a/b" is not a valid router name'),
     (["node", "list", "--wait"], "node list does not accept --wait"),
     (["node", "drain", "router-1", "--by", "router-2"], "node drain does not accept --by"),
-    (["node", "fly"], 'unknown verb "node fly"'),
+    (["node", "fly"], 'unknown command "node fly"'),
     (["gateway", "add", "gateway-2"], "requires --key"),
     (["gateway", "revoke", "G"], '"G" is not a valid gateway name'),
     (["cluster", "upgrade", "--wait"], "cluster upgrade does not accept --wait"),

@@ -174,7 +174,7 @@ def test_a_router_that_is_down_is_said_so_everywhere(cluster):
     # A new leader hears within a second how far the others are.
     wait_until(lambda: "shards 1-8 have 2 of 3 replicas in sync" in cluster.ctl_json("cluster", "status")["summary"], what="reports")
     text = cluster.ctl("shard", "list").stdout
-    assert "!router-2" in text and text.endswith("! down\n")
+    assert "!router-2" in text and text.endswith("\nLegend: ! down\n")
     assert max(map(len, cluster.ctl("cluster", "status").stdout.splitlines())) <= 80
     done = cluster.ctl("cluster", "await-safe", "--timeout", "1", check=TEMPORARY)
     assert "router-2" in done.stderr and done.stdout == ""
@@ -306,6 +306,7 @@ def test_refusals_say_why_and_what_to_do(three, words, status, complaint):
 def test_reviving_what_is_active_and_upgrading_to_what_is_there_change_nothing(three):
     assert three.ctl_json("node", "revive", "router-1") == {"node": "router-1", "did": "revive"}
     answer = three.ctl_json("cluster", "upgrade")
+    assert f"at feature level {answer['feature_level']}," in three.ctl("cluster", "upgrade").stdout
     assert answer["before"] == answer["feature_level"]
 
 

@@ -225,7 +225,7 @@ def etc(installed, tmp_path):
 
 @pytest.mark.parametrize("role", ROLES)
 def test_the_example_is_a_good_configuration(etc, role):
-    assert "is good" in run(f"wardpost-{role}", "--check-config", "--config", etc / f"{role}.yaml", check=0).stdout
+    assert "is valid" in run(f"wardpost-{role}", "--check-config", "--config", etc / f"{role}.yaml", check=0).stdout
 
 
 @pytest.mark.parametrize("role", ROLES)
@@ -285,5 +285,5 @@ def test_operator_through_the_socket_alone(shared, unique, tmp_path):
     assert run("wardpostctl", "--socket", socket, "status", check=0, cwd=tmp_path).stdout
     assert list(tmp_path.iterdir()) == [] and not (shared.dir / "devices" / user).exists()
     done = run("wardpostctl", "--socket", tmp_path / "none.sock", "user", "list", check=69)
-    assert "cannot connect to a router" in done.stderr and "systemctl" in done.stderr
+    assert f'cannot connect to a router at "{tmp_path}/none.sock": No such file or directory' in done.stderr and "systemctl" in done.stderr
     assert "empty" in run("wardpostctl", "--socket", "", "user", "list", check=64).stderr

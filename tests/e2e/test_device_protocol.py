@@ -1,4 +1,4 @@
-"""What a person's device may rely on, on the wire (docs/protocol.md, "Persons' devices")."""
+"""What a person's device may rely on, on the wire (docs/protocol.md, "Personal devices")."""
 import pytest
 
 import rawmqtt

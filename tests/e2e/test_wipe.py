@@ -295,5 +295,5 @@ def test_two_administrators_must_want_it(make_playground, phone):
     cluster = make_playground()
     home = phone(cluster, "bob")
     done = cluster.ctl("device", "wipe", "bob/phone", check=TEMPORARY)
-    assert "an administrator other than" in done.stderr
+    assert 'a second administrator (not "' in done.stderr
     assert opens(home, PIN)

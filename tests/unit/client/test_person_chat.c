@@ -959,10 +959,11 @@ static void a_team_message_counts_its_people(void **state)
     has(message(1, "alice", "handover", 60,
         "{\"state\": \"delivered\", \"people\": [{\"person\": \"bob\", \"state\": \"read\"}, {\"person\": "
         "\"carla\", \"state\": \"delivered\"},"
-        " {\"person\": \"dora\", \"state\": \"sent\"}, {\"person\": \"emil\", \"state\": \"refused\"}]}"));
+        " {\"person\": \"dora\", \"state\": \"sent\"}, {\"person\": \"emil\", \"state\": \"refused\","
+        " \"error\": \"unknown-recipient\"}]}"));
     begin("@bob");
     assert_true(shows(24, 80, "handover  ✓✓ read by 1 of 4\n"));
-    assert_true(shows(24, 80, "✗ not delivered to emil\n"));
+    assert_true(shows(24, 80, "✗ not delivered to emil (unknown recipient)\n"));
 }
 
 /* Of very many people the agent lists those whom a message did not reach, and counts the others. */
@@ -974,7 +975,7 @@ static void a_message_to_very_many_people_has_their_numbers(void **state)
         " \"reach\": {\"all\": 5000, \"delivered\": 4100, \"read\": 320, \"failed\": 3}}"));
     begin("@bob");
     assert_true(shows(24, 80, "fire drill  ✓✓ read by 320 of 5000\n"));
-    assert_true(shows(24, 80, "✗ not delivered to emil and 2 more\n"));
+    assert_true(shows(24, 80, "✗ not delivered to emil (expired) and 2 more\n"));
 }
 
 static void any_size_of_terminal_can_be_drawn(void **state)

@@ -112,7 +112,7 @@ static void test_answers_that_end_the_program(void **state)
     assert_int_equal(
         parse(&taken, &arguments, printed, sizeof printed, "--check-config", "--config", "a.yaml", NULL),
         WP_EXIT_OK);
-    assert_string_equal(printed, "wardpost-test: configuration \"a.yaml\" is good\n");
+    assert_string_equal(printed, "wardpost-test: configuration \"a.yaml\" is valid\n");
     assert_string_equal(taken.checked, "a.yaml");
     taken.check_error = WP_E_CONFIG;
     assert_int_equal(
@@ -127,9 +127,9 @@ static void test_wrong_arguments(void **state)
     (void)state;
     static const struct {
         const char *a, *b, *said;
-    } wrong[] = {{NULL, NULL, "no configuration given"}, {"--config", NULL, "no value after \"--config\""},
+    } wrong[] = {{NULL, NULL, "no configuration given"}, {"--config", NULL, "missing value for \"--config\""},
         {"--confg", "a", "unknown argument \"--confg\""}, {"a.yaml", NULL, "unknown argument \"a.yaml\""},
-        {"--accept-loss", "x", "wrong value \"x\""}, {"--accept-loss", NULL, "no value after"},
+        {"--accept-loss", "x", "invalid value \"x\""}, {"--accept-loss", NULL, "missing value for"},
         {"--check-config", NULL, "no configuration"}};
     for (unsigned i = 0; i < sizeof wrong / sizeof wrong[0]; i++) {
         struct taken taken = {0};
