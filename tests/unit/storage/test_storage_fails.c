@@ -296,6 +296,10 @@ static bool step_end(void)
 {
     enum step step = disk.step;
     const char *failed = step_begin(STEP_NONE);
+    for (int ms = 0; ms < 5000 && failed != NULL && __atomic_load_n(&seen.errors, __ATOMIC_SEQ_CST) == 0;
+         ms++) {
+        usleep(1000); /* A background thread of the store may be about to report it. */
+    }
     if (failed != NULL && __atomic_load_n(&seen.errors, __ATOMIC_SEQ_CST) == 0) {
         fail_msg("%s: %s failed and nobody was told", step_names[step], failed);
     }
