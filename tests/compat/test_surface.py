@@ -185,10 +185,14 @@ def test_log_event_names_exist():
     """Most events need a fault to occur, so this looks for their names in the programs."""
     sources = "".join(path.read_text() for path in RELEASED_SOURCES.rglob("*.c"))
     names = {name.encode() + b"\0" for name in re.findall(r'wp_log\w*\([^;"]*"([a-z_]+)",', sources)}
+    # A gateway never listens for nodes, so link-time optimisation drops the code of this event.
+    names_of_router = {b"fabric_key_denied\0"}
     count, missing = 0, []
     for program in ("wardpost-router", "wardpost-gateway", "wardpost"):
         old, new = (version.program(program).read_bytes() for version in (RELEASED, CURRENT))
         offered = [name for name in names if b"\0" + name in old]
+        if program == "wardpost-gateway":
+            offered = [name for name in offered if name not in names_of_router]
         count += len(offered)
         missing += [(program, name) for name in offered if name not in new]
     assert count >= 90, count

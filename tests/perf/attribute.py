@@ -20,7 +20,7 @@ STAGES = {
     "router: state written behind": ["rocks_flusher_run", "wp_behind_settle", "rocks_state_commit"],
     "router: RocksDB's flushes, compactions": [],
     "router: answer": ["submit_answer"],
-    "router: deliver": ["wp_shard_pump", "wp_shard_appended", "wp_dispatch_tick", "wp_shard_deliver"],
+    "router: deliver": ["wp_shard_pump", "wp_shard_appended", "wp_dispatch_tick"],
     "router: acknowledgements": ["frame_ack"],
     "gateway: answer": ["gateway:wp_gateway_answer", "gateway:wp_submits_reply", "gateway:wp_submits_shard_of"],
     "gateway: deliver": ["gateway:wp_gateway_on_deliver", "gateway:wp_gateway_on_deliver_many", "gateway:wp_session_deliver", "gateway:deliver_take"],
