@@ -220,8 +220,3 @@ bool wp_zsocket_writable(struct wp_zsocket *zsocket)
 {
     return zsocket->writable || (events_ask(zsocket) & ZMQ_POLLOUT);
 }
-
-void wp_handle_free(uv_handle_t *handle)
-{
-    free(handle);
-}

@@ -8,6 +8,7 @@
 
 #include <stdbool.h>
 #include <stdint.h>
+#include <stdlib.h>
 #include <uv.h>
 
 struct wp_zloop;
@@ -43,6 +44,9 @@ void wp_zsocket_touch(struct wp_zsocket *zsocket);
 bool wp_zsocket_writable(struct wp_zsocket *zsocket);
 
 /* The uv_close callback of a handle that is a heap allocation of its own. */
-void wp_handle_free(uv_handle_t *handle);
+static inline void wp_handle_free(uv_handle_t *handle)
+{
+    free(handle);
+}
 
 #endif
