@@ -23,7 +23,8 @@ enum header {
     HEADER_KEY,
     HEADER_VERSION,
     HEADER_PROTOCOL,
-    HEADER_BODY, /* announces one: refused */
+    HEADER_LENGTH,
+    HEADER_ENCODING,
     HEADER_COUNT,
 };
 
@@ -38,8 +39,8 @@ static const struct header_row {
     {"sec-websocket-key", HEADER_KEY, false},
     {"sec-websocket-version", HEADER_VERSION, false},
     {"sec-websocket-protocol", HEADER_PROTOCOL, true},
-    {"content-length", HEADER_BODY, true},
-    {"transfer-encoding", HEADER_BODY, true},
+    {"content-length", HEADER_LENGTH, true},
+    {"transfer-encoding", HEADER_ENCODING, true},
 };
 
 struct request {
@@ -48,6 +49,7 @@ struct request {
     bool connection_upgrade;
     bool protocol_mqtt;
     bool version_13;
+    bool has_body;
     struct wp_slice key;
 };
 
@@ -117,6 +119,19 @@ static int line_take(struct wp_slice *rest, struct wp_slice *ret_line)
     return 0;
 }
 
+/* Returns the path of a request target in origin form or absolute form (RFC 9112 section 3.2). */
+static struct wp_slice target_path(struct wp_slice target)
+{
+    const uint8_t *query = memchr(target.data, '?', target.size);
+    const uint8_t *end = query ? query : target.data + target.size;
+    const uint8_t *path = target.data;
+    const uint8_t *scheme_end = memmem(path, (size_t)(end - path), "://", 3);
+    if (scheme_end && path[0] != '/') {
+        path = memchr(scheme_end + 3, '/', (size_t)(end - scheme_end - 3));
+    }
+    return path ? wp_slice(path, (size_t)(end - path)) : wp_slice("/", 1);
+}
+
 static int request_line_check(struct wp_slice line)
 {
     const uint8_t *first = memchr(line.data, ' ', line.size);
@@ -137,7 +152,8 @@ static int request_line_check(struct wp_slice line)
     if (!slice_is(method, "GET")) {
         return STATUS_METHOD;
     }
-    return slice_is(path, "/mqtt") || slice_is(path, "/") ? 1 : STATUS_NOT_FOUND;
+    path = target_path(path);
+    return slice_is(path, "/mqtt") || slice_is(path, "/mqtt/") || slice_is(path, "/") ? 1 : STATUS_NOT_FOUND;
 }
 
 static void header_value_take(struct request *request, enum header header, struct wp_slice value)
@@ -157,6 +173,12 @@ static void header_value_take(struct request *request, enum header header, struc
         return;
     case HEADER_KEY:
         request->key = value;
+        return;
+    case HEADER_LENGTH:
+        request->has_body |= !slice_is(value, "0");
+        return;
+    case HEADER_ENCODING:
+        request->has_body = true;
         return;
     default:
         return;
@@ -206,7 +228,7 @@ static bool key_valid(struct wp_slice key)
 
 static int request_check(const struct request *request)
 {
-    if (!request->seen[HEADER_HOST] || request->seen[HEADER_BODY] || !request->upgrade_websocket ||
+    if (!request->seen[HEADER_HOST] || request->has_body || !request->upgrade_websocket ||
         !request->connection_upgrade) {
         return STATUS_BAD;
     }

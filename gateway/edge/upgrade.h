@@ -1,7 +1,7 @@
 /* The HTTP/1.1 request that opens a WebSocket (RFC 6455 section 4.2.1), and nothing else of HTTP. Pure.
  *
- * Strict: one GET of "/mqtt" or "/", CRLF lines, no folding, no body, no header twice that matters. The
- * subprotocol `mqtt` must be offered (MQTT 5 section 6). */
+ * Strict: one GET of "/mqtt", "/mqtt/" or "/" (a query is ignored), CRLF lines, no folding, no body, no
+ * header twice that matters. The subprotocol `mqtt` must be offered (MQTT 5 section 6). */
 #ifndef WP_GATEWAY_EDGE_UPGRADE_H
 #define WP_GATEWAY_EDGE_UPGRADE_H
 

@@ -44,6 +44,13 @@ enum wp_session_state {
     WP_SESSION_CLOSED, /* nothing more is taken in or given out: write what is in the buffer, then close */
 };
 
+/* A subscription that a step denied, for the log. Of several in one packet, this is the last. */
+struct wp_session_denial {
+    const char *detail;     /* static text; NULL: none was denied */
+    struct wp_slice filter; /* points into the input; empty if the whole request failed */
+    int error;
+};
+
 /* What one step may use. */
 struct wp_session_turn {
     uint64_t now_ms;       /* monotonic */
@@ -53,6 +60,7 @@ struct wp_session_turn {
     bool random_used;
     struct wp_arena *arena; /* reset by the caller between steps */
     struct wp_buffer *out;  /* bytes for the device are appended */
+    struct wp_session_denial denial; /* cleared by the caller, set by the step */
 };
 
 enum wp_session_effect_kind {

@@ -308,7 +308,7 @@ static int envelope_make(struct wp_session *session, struct wp_session_turn *tur
     const char **ret_detail)
 {
     struct wp_topic_to to;
-    int error = wp_topic_to_parse(packet->publish.topic, session->version, &to);
+    int error = wp_topic_to_parse(packet->publish.topic, &to);
     if (error) {
         *ret_detail = "no such topic";
         return error;
@@ -331,17 +331,23 @@ static int envelope_make(struct wp_session *session, struct wp_session_turn *tur
     }
     wp__envelope__init(envelope);
     wp__header__init(header);
-    struct publish_wish wish = {.has_lane = to.has_lane, .lane = to.lane};
+    struct publish_wish wish = {.lane = to.lane};
     if (session->version == WP_MQTT_5) {
         error = properties_take(turn->arena, &packet->properties, header, &wish, ret_detail);
         if (error) {
             return error;
         }
+        if (to.has_lane && wish.lane != to.lane) {
+            *ret_detail = "the topic and wp-priority name different lanes";
+            return WP_E_INVALID;
+        }
         if (wp_mqtt_has(&packet->properties, WP_MQTT_P_MESSAGE_EXPIRY)) {
-            if (packet->properties.message_expiry == 0) {
+            uint32_t expiry_s = packet->properties.message_expiry;
+            if (expiry_s == 0) {
                 return WP_E_EXPIRED;
             }
-            to.ttl_s = packet->properties.message_expiry;
+            /* A bridge counts the interval down, so it may differ from the topic's. */
+            to.ttl_s = to.ttl_s > 0 && to.ttl_s < expiry_s ? to.ttl_s : expiry_s;
         }
     }
     error = wp_rules_check(session->rules, to.user, to.team, wish.lane, turn->now_ms, ret_detail);

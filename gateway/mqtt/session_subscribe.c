@@ -90,6 +90,8 @@ void wp_session_on_subscribe(struct wp_session *session, struct wp_session_turn 
             granted = true;
             wanted.inbox = wanted.inbox || wp_topic_is_inbox(item->filter);
             wanted.receipts = wanted.receipts || wp_topic_is_receipts(item->filter);
+        } else {
+            turn->denial = (struct wp_session_denial){detail, item->filter, WP_E_INVALID};
         }
     }
     if (granted) {
@@ -152,6 +154,8 @@ void wp_session_subscribed(
     if (!error) {
         session->inbox_subscribed = session->request_inbox;
         session->receipts_subscribed = session->request_receipts;
+    } else if (!ends) {
+        turn->denial = (struct wp_session_denial){.detail = wp_error_text(error), .error = error};
     }
     session->request_since_ms = 0;
     uint8_t *codes = session->request_codes;

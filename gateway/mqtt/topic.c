@@ -58,7 +58,7 @@ static bool prefix_take(struct wp_slice *topic, const char *prefix, size_t size)
     return true;
 }
 
-int wp_topic_to_parse(struct wp_slice topic, enum wp_mqtt_version version, struct wp_topic_to *ret_to)
+int wp_topic_to_parse(struct wp_slice topic, struct wp_topic_to *ret_to)
 {
     struct wp_slice rest = topic;
     bool team = prefix_take(&rest, TOPIC_TEAM, sizeof TOPIC_TEAM - 1);
@@ -72,9 +72,6 @@ int wp_topic_to_parse(struct wp_slice topic, enum wp_mqtt_version version, struc
     }
     struct wp_topic_to to = {.team = team, .lane = WP__LANE__ROUTINE};
     memcpy(to.user, user.data, user.size);
-    if (more && version != WP_MQTT_311) {
-        return WP_E_UNKNOWN_RECIPIENT;
-    }
     if (more) {
         struct wp_slice lane;
         more = part_take(&rest, &lane);

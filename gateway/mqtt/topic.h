@@ -16,14 +16,14 @@
 struct wp_topic_to {
     char user[WP_NAME_SIZE_MAX + 1]; /* or team */
     bool team;
-    bool has_lane; /* the 3.1.1 form named a lane */
+    bool has_lane; /* the topic names a lane */
     Wp__Lane lane;
     uint64_t ttl_s; /* 0: not named */
 };
 
-/* Reads `wp/v1/to/{user}` or `wp/v1/team/{team}`; with `version` 3.1.1 also `/{lane}` and `/{lane}/{ttl_s}`.
+/* Reads `wp/v1/to/{user}` or `wp/v1/team/{team}`, optionally followed by `/{lane}` or `/{lane}/{ttl_s}`.
  * WP_OK, or WP_E_UNKNOWN_RECIPIENT: no such topic. */
-int wp_topic_to_parse(struct wp_slice topic, enum wp_mqtt_version version, struct wp_topic_to *ret_to);
+int wp_topic_to_parse(struct wp_slice topic, struct wp_topic_to *ret_to);
 
 /* Whether the topic is a question, `wp/v1/rpc/{method}`; and its method. */
 bool wp_topic_is_question(struct wp_slice topic);

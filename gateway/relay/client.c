@@ -6,6 +6,7 @@
 
 #include <arpa/inet.h>
 #include <sodium.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -14,6 +15,7 @@
 #include "base/error.h"
 #include "base/log.h"
 #include "base/metric.h"
+#include "base/names.h"
 
 static int slots_grow(struct wp_gateway *gateway)
 {
@@ -137,6 +139,26 @@ static void address_write(const struct sockaddr_storage *peer, char text[INET6_A
     }
 }
 
+/* Logs a warning unless `limit` suppresses it. Lines with the same fields share a key. */
+static void limited_log(struct wp_log_limit *limit, const char *event, const char *fields)
+{
+    uint64_t key = wp_names_hash(wp_slice(fields, strlen(fields))), suppressed;
+    if (wp_log_limit_allow(limit, key, wp_gateway_now_ms(), &suppressed)) {
+        wp_log(WP_LOG_WARN, event, "%s suppressed=%llu", fields, (unsigned long long)suppressed);
+    }
+}
+
+static void denial_log(const struct wp_client *client, const struct wp_session_denial *denial)
+{
+    char filter[128], quoted[160], detail[160], fields[512];
+    snprintf(filter, sizeof filter, "%.*s", (int)denial->filter.size,
+        denial->filter.size > 0 ? (const char *)denial->filter.data : "");
+    snprintf(fields, sizeof fields, "device=%s/%s filter=%s reason=%s detail=%s", client->session.user,
+        client->session.device, wp_log_quote(filter, quoted, sizeof quoted), wp_error_slug(denial->error),
+        wp_log_quote(denial->detail, detail, sizeof detail));
+    limited_log(&client->gateway->subscription_log, "subscription_denied", fields);
+}
+
 static void end_log(const struct wp_client *client)
 {
     const struct wp_session *session = &client->session;
@@ -223,12 +245,16 @@ void wp_client_turn_begin_at(struct wp_client *client, struct wp_moment now, str
     turn->random_used = false;
     turn->arena = &gateway->arena;
     turn->out = &client->out;
+    turn->denial.detail = NULL;
 }
 
 void wp_client_turn_end(struct wp_client *client, struct wp_session_turn *turn)
 {
     if (turn->random_used) {
         client->gateway->random_used += 16;
+    }
+    if (turn->denial.detail) {
+        denial_log(client, &turn->denial);
     }
     if (client->session.state == WP_SESSION_CLOSED) {
         client_end(client);

@@ -4,6 +4,7 @@
 
 #include "base/arena.h"
 #include "gateway/relay/gateway.h"
+#include "gateway/relay/log_limit.h"
 #include "gateway/relay/penalty.h"
 #include "gateway/upstream/asks.h"
 #include "gateway/upstream/lease.h"
@@ -65,6 +66,7 @@ struct wp_gateway {
     uint32_t phase;
     uint64_t wipe_at_ms; /* keys that were agreed with devices are looked at */
     struct wp_penalties penalties;
+    struct wp_log_limit subscription_log;
     struct wp_arena arena;       /* of one step */
     struct wp_arena frame_arena; /* of one frame, around the steps that it causes */
     uint8_t random[1024];

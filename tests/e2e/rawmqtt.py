@@ -172,9 +172,10 @@ class WebSocket:
     """What a Device needs of a socket, in binary frames (RFC 6455 section 5.2). It sends less than 64 KiB at once, and is
     of no use after a timeout within a frame."""
 
-    def __init__(self, stream):
+    def __init__(self, stream, target="/mqtt", headers=""):
         self.stream, self.settimeout, self.close = stream, stream.settimeout, stream.close
-        stream.sendall(b"GET /mqtt HTTP/1.1\r\nHost: gateway\r\nUpgrade: websocket\r\nConnection: Upgrade\r\nSec-WebSocket-Version: 13\r\n"
+        stream.sendall(f"GET {target} HTTP/1.1\r\nHost: gateway\r\n{headers}".encode() +
+                       b"Upgrade: websocket\r\nConnection: Upgrade\r\nSec-WebSocket-Version: 13\r\n"
                        b"Sec-WebSocket-Key: dGhlIHNhbXBsZSBub25jZQ==\r\nSec-WebSocket-Protocol: mqtt\r\n\r\n")
         answer = b""
         while not answer.endswith(b"\r\n\r\n"):
@@ -217,7 +218,7 @@ class Device:
         if context:
             self.socket = context.wrap_socket(self.socket, server_hostname=address[0], session=session)
         if websocket:
-            self.socket = WebSocket(self.socket)
+            self.socket = WebSocket(self.socket, **(websocket if isinstance(websocket, dict) else {}))
         self.connack = None
         if connect:
             options.setdefault("client_id", "" if version == 5 else "raw")  # 3.1.1 takes none only with Clean Session 1

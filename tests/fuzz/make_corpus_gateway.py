@@ -70,6 +70,7 @@ def upgrades():
     yield "version-8", b"\x00\x00" + HEAD.replace(b"13", b"8")
     yield "no-protocol", b"\x00\x00" + HEAD.replace(b", mqtt", b"")
     yield "body", b"\x00\x00" + HEAD.replace(b"Host", b"Content-Length: 1\r\nHost")
+    yield "proxied", b"\x00\x00" + HEAD.replace(b"/mqtt", b"https://a/mqtt/?x=1", 1).replace(b"Host", b"Content-Length: 0\r\nHost")
     yield "bare-lf", b"\x00\x00" + HEAD.replace(b"\r\n", b"\n")
 
 

@@ -52,7 +52,7 @@ static void test_topics_of_311(void **state)
     };
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         struct wp_topic_to to;
-        int error = wp_topic_to_parse(slice_of(rows[i].topic), WP_MQTT_311, &to);
+        int error = wp_topic_to_parse(slice_of(rows[i].topic), &to);
         assert_int_equal(error, rows[i].error);
         if (!error) {
             assert_int_equal(to.lane, rows[i].lane);
@@ -64,11 +64,10 @@ static void test_topics_of_311(void **state)
     char topic[128] = "wp/v1/to/";
     struct wp_topic_to to;
     memset(topic + 9, 'x', WP_NAME_SIZE_MAX);
-    assert_int_equal(wp_topic_to_parse(wp_slice(topic, 9 + WP_NAME_SIZE_MAX), WP_MQTT_5, &to), WP_OK);
+    assert_int_equal(wp_topic_to_parse(wp_slice(topic, 9 + WP_NAME_SIZE_MAX), &to), WP_OK);
     assert_int_equal(strlen(to.user), WP_NAME_SIZE_MAX);
     topic[9 + WP_NAME_SIZE_MAX] = 'x';
-    assert_int_equal(
-        wp_topic_to_parse(wp_slice(topic, 10 + WP_NAME_SIZE_MAX), WP_MQTT_5, &to), WP_E_UNKNOWN_RECIPIENT);
+    assert_int_equal(wp_topic_to_parse(wp_slice(topic, 10 + WP_NAME_SIZE_MAX), &to), WP_E_UNKNOWN_RECIPIENT);
     char inbox[WP_TOPIC_SIZE_MAX];
     assert_int_equal(wp_topic_inbox_format(WP__LANE__ROUTINE, "x", inbox), strlen("wp/v1/inbox/routine/x"));
 }

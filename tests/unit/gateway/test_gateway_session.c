@@ -604,7 +604,8 @@ static void test_refused_here(void **state)
     } rows[] = {
         {"wp/v1/to/", 5, NULL, NULL, 0x90, "unknown-recipient"},
         {"wp/v1/to/Berta", 5, NULL, NULL, 0x90, "unknown-recipient"},
-        {"wp/v1/to/berta/stat", 5, NULL, NULL, 0x90, "unknown-recipient"}, /* the 3.1.1 form */
+        {"wp/v1/to/berta/now", 5, NULL, NULL, 0x90, "unknown-recipient"},
+        {"wp/v1/to/berta/stat", 5, "wp-priority", "routine", 0x99, "invalid"},
         {"wp/v1/read/ann", 5, NULL, NULL, 0x90, "unknown-recipient"},
         {"wp/v1/reply/x", 5, NULL, NULL, 0x90, "unknown-recipient"},
         {"wp/v2/to/berta", 5, NULL, NULL, 0x90, "unknown-recipient"},
