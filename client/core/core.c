@@ -181,6 +181,7 @@ int wp_core_turn(struct wp_core *core)
         wp_log(WP_LOG_ERROR, "store_failed", "reason=%s", wp_error_slug(error));
         wp_store_rollback(core->store);
         core->failed = 0;
+        memset(core->mended, 0, sizeof core->mended); /* Requests for new sessions were rolled back too. */
         wp_outbox_free(core);
         wp_questions_free(core);
     }

@@ -365,10 +365,12 @@ static int statement_end(sqlite3_stmt *statement)
     return error;
 }
 
+/* After a full disk or an I/O error, even in a read, SQLite may have rolled the transaction back and returned
+ * to autocommit mode (sqlite.org/c3ref/get_autocommit.html). A write would then commit on its own. */
 static int change_begin(struct wp_store *store)
 {
     if (store->changed) {
-        return WP_OK;
+        return sqlite3_get_autocommit(store->database) ? WP_E_IO : WP_OK;
     }
     int error = text_run(store, "BEGIN IMMEDIATE");
     store->changed = !error;

@@ -4,7 +4,8 @@
  * table, row and column are associated data), names and ids that rows are found by are keyed hashes (marks):
  * no plain text reaches the file. Numbers (states, times, how much there is) stand in the clear.
  *
- * What is written belongs to one transaction until wp_store_commit; after it, it survives power cuts. */
+ * What is written belongs to one transaction until wp_store_commit; after it, it survives power cuts.
+ * If SQLite rolls the transaction back after an error, further writes and the commit fail with WP_E_IO. */
 #ifndef WP_AGENT_STORE_H
 #define WP_AGENT_STORE_H
 
