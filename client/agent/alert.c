@@ -93,10 +93,11 @@ void wp_alert_event(struct wp_alert *alert, const json_t *event)
     bool fresh =
         strcmp(text_of(message, "state"), "new") == 0 || json_is_true(json_object_get(message, "new"));
     int64_t key = json_integer_value(json_object_get(message, "key"));
-    if (!alert->program[0] || !fresh || key <= alert->key || strcmp(text_of(message, "lane"), "stat") != 0) {
+    bool known = key <= alert->key && !json_is_true(json_object_get(message, "replaced"));
+    if (!alert->program[0] || !fresh || known || strcmp(text_of(message, "lane"), "stat") != 0) {
         return;
     }
-    alert->key = key;
+    alert->key = key > alert->key ? key : alert->key;
     const char *chat = text_of(message, "chat");
     snprintf(alert->from, sizeof alert->from, "%s", text_of(message, "from"));
     snprintf(alert->team, sizeof alert->team, "%s", chat[0] == '#' ? chat + 1 : "");

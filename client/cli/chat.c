@@ -189,6 +189,13 @@ static void message_take(struct wp_chat *chat, json_t *message)
 {
     json_int_t first = wp_json_number(json_array_get(chat->messages, 0), "key");
     if (strcmp(wp_json_text(message, "chat"), chat->name) != 0) {
+        /* It may have replaced a forged or unreadable message that was shown in this conversation. */
+        for (size_t i = json_array_size(chat->messages); i > 0; i--) {
+            if (wp_json_number(json_array_get(chat->messages, i - 1), "key") ==
+                wp_json_number(message, "key")) {
+                json_array_remove(chat->messages, i - 1);
+            }
+        }
         return;
     }
     if (chat->older_done || (first > 0 && wp_json_number(message, "key") >= first)) {

@@ -156,6 +156,8 @@ static void list_row_draw(const struct wp_chat *chat, struct wp_canvas *canvas, 
     if (wp_json_true(last, "mine")) {
         column = wp_canvas_say(canvas, row, column, right, look, "you: ");
     }
+    column =
+        wp_canvas_say(canvas, row, column, right, chosen ? look : WP_LOOK_WARNING, wp_show_caution(last));
     char *text = wp_show_text(last, false);
     wp_canvas_say(canvas, row, column, right, look, text ? text : "");
     free(text);

@@ -96,6 +96,13 @@ static void above(struct pen *pen, const json_t *message, const json_t *previous
         snprintf(text, sizeof text, "! An earlier message is missing. Ask %s to resend it.", from);
         warning(pen, text);
     }
+    if (wp_json_true(message, "unauthenticated")) {
+        snprintf(text, sizeof text, "! This message may not be from %s. Call before you act on it.", from);
+        warning(pen, text);
+    }
+    if (wp_json_true(message, "replaced")) {
+        warning(pen, "! This message replaces a forged one. Tell your administrator.");
+    }
     if (wp_json_true(message, "changed")) {
         snprintf(text, sizeof text,
             "! Safety number changed: %s has a new device. To check it, run: wardpost verify %s", from, from);

@@ -154,9 +154,15 @@ void wp_show_failure(const json_t *message, char *ret_text, size_t text_size)
 const char *wp_show_sealing(const json_t *message)
 {
     const char *sealing = wp_json_text(message, "sealing");
-    return strcmp(sealing, "plain") == 0     ? "not encrypted"
-           : strcmp(sealing, "gateway") == 0 ? "automated message"
-                                             : "";
+    return wp_json_true(message, "unauthenticated") ? "sender not verified"
+           : strcmp(sealing, "plain") == 0          ? "not encrypted"
+           : strcmp(sealing, "gateway") == 0        ? "automated message"
+                                                    : "";
+}
+
+const char *wp_show_caution(const json_t *message)
+{
+    return wp_json_true(message, "unauthenticated") ? "(sender not verified) " : "";
 }
 
 char *wp_show_text(const json_t *message, bool lines)

@@ -28,8 +28,12 @@ bool wp_show_new(const json_t *message);
 /* Whether it, or the part for somebody of a team, was kept back because it would have left unencrypted. */
 bool wp_show_kept(const json_t *message);
 
-/* Who could read it on the way: "not encrypted", "automated message", or "" when only its people can. */
+/* Who could read it on the way: "not encrypted", "automated message", or "" when only its people can.
+ * "sender not verified" replaces the first two for text in the name of a person. */
 const char *wp_show_sealing(const json_t *message);
+
+/* The warning that goes before the text in a one-line preview, with a trailing space; or "". */
+const char *wp_show_caution(const json_t *message);
 
 /* Clean text of the message, or a sentence in its place when it cannot be opened. Freed by the caller; NULL:
  * no memory. */

@@ -189,13 +189,16 @@ static int event_show(
     json_t *message = json_object_get(event, "message");
     char key[32];
     snprintf(key, sizeof key, "%020lld", (long long)wp_json_number(message, "key"));
-    const char *before = wp_json_text(json_object_get(unread->messages, key), "state");
-    /* One that could not be opened comes again in its place. */
+    const json_t *before = json_object_get(unread->messages, key);
+    bool replaced = wp_json_true(message, "replaced");
+    /* One that could not be opened, or was forged, comes again in its place. */
     if (wp_json_true(message, "mine") || !wp_show_new(message) ||
-        strcmp(before, wp_json_text(message, "state")) == 0) {
+        (strcmp(wp_json_text(before, "state"), wp_json_text(message, "state")) == 0 &&
+            wp_json_true(before, "replaced") == replaced)) {
         return WP_EXIT_OK;
     }
-    json_object_set_new(unread->messages, key, json_pack("{s:s}", "state", wp_json_text(message, "state")));
+    json_object_set_new(unread->messages, key,
+        json_pack("{s:s, s:b}", "state", wp_json_text(message, "state"), "replaced", replaced));
     wp_message_print(command, message);
     if (fflush(stdout) != 0) {
         return WP_EXIT_IO;
@@ -263,10 +266,10 @@ int wp_person_chats(const struct wp_command *command)
             snprintf(count, sizeof count, "%lld new", (long long)unread);
         }
         wp_show_failure(last, failure, sizeof failure);
-        printf("%7s  %-16s %-10s  %s%s%s%.*s\n", count, name + (name[0] == '@'), when,
+        printf("%7s  %-16s %-10s  %s%s%s%s%.*s\n", count, name + (name[0] == '@'), when,
             wp_json_true(chat, "stat") ? "STAT unread; " : "", failure[0] ? "✗ " : "",
-            wp_json_true(last, "mine") ? "you: " : "", text ? (int)wp_text_fit(text, strlen(text), 60) : 0,
-            text ? text : "");
+            wp_json_true(last, "mine") ? "you: " : "", wp_show_caution(last),
+            text ? (int)wp_text_fit(text, strlen(text), 60) : 0, text ? text : "");
         free(text);
     }
     if (!exit_code && i == 0 && !command->json) {

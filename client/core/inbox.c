@@ -4,7 +4,9 @@
  *   1. A message that was taken is known by its sender and id before its acknowledgement leaves: it may come
  * again, and its key opens only once.
  *   2. Whatever it holds, a message is acknowledged: one that cannot be opened is shown as such and answered
- * with a new session, so that the next ones can. */
+ * with a new session, so that the next ones can.
+ *   3. The cluster chooses the sender and id of a delivery. So an id is recorded only for what opened, and
+ * only an authenticated message keeps a later one with the same id out. */
 #include "client/core/inbox.h"
 
 #include <sodium.h>
@@ -39,21 +41,6 @@ static bool name_take(struct wp_slice from, char to[WP_NAME_SIZE_MAX + 1])
     memcpy(to, from.data, from.size);
     to[from.size] = '\0';
     return true;
-}
-
-/* WP_E_EXISTS: it was taken before. */
-static int seen_note(struct wp_core *core, const char *sender, struct wp_slice id)
-{
-    struct wp_row row;
-    uint8_t mark[WP_MARK_SIZE];
-    wp_store_mark(core->store, WP_TABLE_SEEN, wp_slice(sender, strlen(sender)), id, mark);
-    int error = wp_store_find(core->store, WP_TABLE_SEEN, mark, &row);
-    if (error != WP_E_NOT_FOUND) {
-        return error ? wp_core_fail(core, error) : WP_E_EXISTS;
-    }
-    row = (struct wp_row){.time_ms = core->now_ms, .has_mark = true};
-    memcpy(row.mark, mark, sizeof mark);
-    return wp_core_fail(core, wp_store_save(core->store, WP_TABLE_SEEN, &row));
 }
 
 /* WP_E_NOT_FOUND: there is no part for this device. */
@@ -102,6 +89,19 @@ static int letter_open(struct wp_core *core, struct incoming *in, Wp__Letter **r
     return error && !core->failed ? WP_E_UNREADABLE : error;
 }
 
+/* Asks the sender for message `id` again, in a new session with the device `renew` unless that is empty. */
+static void resend_ask(struct wp_core *core, const char *sender, ProtobufCBinaryData id, const char *renew)
+{
+    Wp__HomeOutgoing outgoing = WP__HOME_OUTGOING__INIT;
+    Wp__Letter letter = WP__LETTER__INIT;
+    outgoing.to = wp_text_copy(core, sender);
+    outgoing.renew = wp_text_copy(core, renew);
+    letter.kind = WP__LETTER__KIND__CONFIRM;
+    letter.read = &id;
+    letter.n_read = 1;
+    wp_outbox_add(core, &outgoing, &letter);
+}
+
 /* The next letter tells the device that its last one was not read, in a session that is new. */
 static void session_mend(struct wp_core *core, const struct incoming *in)
 {
@@ -117,15 +117,7 @@ static void session_mend(struct wp_core *core, const struct incoming *in)
         memcpy(core->mended[place].peer, peer, sizeof peer);
         core->mended[place].time_ms = core->now_ms;
     }
-    Wp__HomeOutgoing outgoing = WP__HOME_OUTGOING__INIT;
-    Wp__Letter letter = WP__LETTER__INIT;
-    ProtobufCBinaryData id = wp_binary(in->id);
-    outgoing.to = wp_text_copy(core, in->sender);
-    outgoing.renew = wp_text_copy(core, lately ? "" : in->device);
-    letter.kind = WP__LETTER__KIND__CONFIRM;
-    letter.read = &id;
-    letter.n_read = 1;
-    wp_outbox_add(core, &outgoing, &letter);
+    resend_ask(core, in->sender, wp_binary(in->id), lately ? "" : in->device);
 }
 
 static Wp__HomeMessage message_of(
@@ -156,6 +148,52 @@ static bool contact_changed(struct wp_core *core, const char *user)
     return true;
 }
 
+/* Adds the message, or puts it in the place of an unreadable or unauthenticated one with the same id.
+ * WP_E_EXISTS: it is a duplicate. */
+static int message_store(struct wp_core *core, Wp__HomeMessage *message, Wp__HomeState state,
+    struct wp_slice text, int64_t *ret_key)
+{
+    struct wp_row row;
+    Wp__HomeMessage *old;
+    char person[WP_NAME_SIZE_MAX + 1];
+    text = text.data ? text : wp_slice("", 0);
+    int error = wp_message_add(core, message, state, text, ret_key);
+    if (error != WP_E_EXISTS) {
+        return error;
+    }
+    error = wp_message_find(core, message->from, wp_binary_slice(message->id), &row, &old, person);
+    if (error) {
+        return error;
+    }
+    if (row.state != WP__HOME_STATE__HOME_UNREADABLE && row.state != WP__HOME_STATE__HOME_UNREADABLE_SEEN) {
+        if (old->mine || old->sealing == WP__SEALING__DEVICE || message->sealing != WP__SEALING__DEVICE) {
+            return WP_E_EXISTS;
+        }
+        message->replaced =
+            message->mine || strcmp(old->chat, message->chat) != 0 || !wp_slice_equal(row.body, text);
+        state = message->replaced ? state : (Wp__HomeState)row.state;
+    }
+    row.state = state;
+    *ret_key = row.key;
+    return wp_message_replace(core, &row, old->chat, message, text);
+}
+
+/* Keeps the name of a missing predecessor. If only an unauthenticated copy of it came, asks for the original.
+ */
+static void gap_note(struct wp_core *core, const Wp__Letter *letter, Wp__HomeMessage *message)
+{
+    message->before = letter->before;
+    if (!wp_order_expects(core, letter) || !wp_order_misses(core, message)) {
+        message->before = wp_binary(wp_slice(NULL, 0));
+        return;
+    }
+    wp_log(WP_LOG_WARN, "message_missing", "from=%s/%s", message->from, message->from_device);
+    if (wp_order_arrival(core, message->from, wp_binary_slice(letter->before)) ==
+        WP_ARRIVAL_UNAUTHENTICATED) {
+        resend_ask(core, message->from, letter->before, "");
+    }
+}
+
 static void text_take(struct wp_core *core, const struct incoming *in, const Wp__Letter *letter)
 {
     /* Sent again alone, it belongs where it was sent first, under its first id. */
@@ -163,27 +201,15 @@ static void text_take(struct wp_core *core, const struct incoming *in, const Wp_
     bool team = in->team[0] || (again && letter->to_team && wp_address_valid(letter->to));
     const char *name = in->team[0] ? in->team : team ? letter->to : in->sender;
     Wp__HomeMessage message = message_of(core, in, name, team);
-    struct wp_slice text = wp_binary_slice(letter->text);
-    struct wp_row row;
-    Wp__HomeMessage *old;
-    char person[WP_NAME_SIZE_MAX + 1];
     int64_t key;
     if (again) {
         message.id = letter->id;
-        seen_note(core, in->sender, wp_binary_slice(letter->id)); /* the next one may name it so */
+        /* the next one may name it so */
+        wp_order_arrived(core, in->sender, wp_binary_slice(letter->id), in->sealing);
     }
     message.changed = in->sealing == WP__SEALING__DEVICE && contact_changed(core, in->sender);
-    text = text.data ? text : wp_slice("", 0);
-    if (wp_order_gap(core, in->sender, letter)) {
-        wp_log(WP_LOG_WARN, "message_missing", "from=%s/%s", in->sender, in->device);
-        message.before = letter->before;
-    }
-    if (wp_message_add(core, &message, WP__HOME_STATE__HOME_NEW, text, &key) == WP_E_EXISTS &&
-        wp_message_find(core, in->sender, wp_binary_slice(message.id), &row, &old, person) == WP_OK &&
-        (row.state == WP__HOME_STATE__HOME_UNREADABLE || row.state == WP__HOME_STATE__HOME_UNREADABLE_SEEN)) {
-        row.state = WP__HOME_STATE__HOME_NEW;
-        wp_message_change(core, &row, &message, text);
-    }
+    gap_note(core, letter, &message);
+    message_store(core, &message, WP__HOME_STATE__HOME_NEW, wp_binary_slice(letter->text), &key);
 }
 
 static void copy_take(struct wp_core *core, const struct incoming *in, const Wp__Letter *letter)
@@ -198,8 +224,7 @@ static void copy_take(struct wp_core *core, const struct incoming *in, const Wp_
     message.id = letter->id;
     message.mine = true;
     message.time_ms = letter->written_ms;
-    if (wp_message_add(core, &message, WP__HOME_STATE__HOME_SENT, text.data ? text : wp_slice("", 0), &key) ==
-        WP_OK) {
+    if (message_store(core, &message, WP__HOME_STATE__HOME_SENT, text, &key) == WP_OK) {
         wp_outcomes_apply(core, wp_binary_slice(letter->id), key);
     }
 }
@@ -281,7 +306,8 @@ void wp_inbox_take(struct wp_core *core, const struct wp_connection_message *mes
         wp_log(WP_LOG_WARN, "message_malformed", "%s", "");
         return;
     }
-    if (seen_note(core, in.sender, in.id) != WP_OK) {
+    enum wp_arrival earlier = wp_order_arrival(core, in.sender, in.id);
+    if (core->failed || earlier == WP_ARRIVAL_AUTHENTICATED) {
         return;
     }
     Wp__Letter plain = WP__LETTER__INIT, *letter = &plain;
@@ -291,7 +317,8 @@ void wp_inbox_take(struct wp_core *core, const struct wp_connection_message *mes
     } else {
         error = letter_open(core, &in, &letter);
     }
-    if (error == WP_OK) {
+    if (error == WP_OK && (earlier == WP_ARRIVAL_NONE || in.sealing == WP__SEALING__DEVICE)) {
+        wp_order_arrived(core, in.sender, in.id, in.sealing);
         letter_take(core, &in, letter);
     } else if (error == WP_E_UNREADABLE) {
         unreadable_take(core, &in);

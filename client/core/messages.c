@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "base/error.h"
+#include "client/core/contacts.h"
 #include "client/core/fold.h"
 #include "client/core/order.h"
 
@@ -35,8 +36,14 @@ static int message_tell(struct wp_core *core, const struct wp_row *row, const Wp
         core, 0, json_pack("{s:s, s:o}", "event", "message", "message", wp_message_json(core, row, message)));
 }
 
-/* `stat`: the message is one of others, and STAT. */
-static int chat_note(struct wp_core *core, const char *chat, const struct wp_row *message, bool stat)
+/* The key of a STAT message from someone else; 0 for any other message. */
+static int64_t stat_key(const struct wp_row *row, const Wp__HomeMessage *message)
+{
+    return !message->mine && message->lane == WP__LANE__STAT ? row->key : 0;
+}
+
+/* `message` is the last one of the chat; `stat` is a result of stat_key. */
+static int chat_note(struct wp_core *core, const char *chat, const struct wp_row *message, int64_t stat)
 {
     struct wp_row row;
     uint8_t mark[WP_MARK_SIZE];
@@ -55,7 +62,7 @@ static int chat_note(struct wp_core *core, const char *chat, const struct wp_row
     }
     row.group = message->key;
     row.time_ms = message->time_ms;
-    head->stat = stat ? message->key : head->stat;
+    head->stat = stat > head->stat ? stat : head->stat;
     return wp_row_save(core, WP_TABLE_CHATS, &row, &head->base, wp_slice(NULL, 0));
 }
 
@@ -73,8 +80,7 @@ int wp_message_add(struct wp_core *core, const Wp__HomeMessage *message, Wp__Hom
         return error ? wp_core_fail(core, error) : WP_E_EXISTS;
     }
     error = wp_row_save(core, WP_TABLE_MESSAGES, &row, &message->base, text);
-    bool stat = !message->mine && message->lane == WP__LANE__STAT;
-    error = error ? error : chat_note(core, message->chat, &row, stat);
+    error = error ? error : chat_note(core, message->chat, &row, stat_key(&row, message));
     if (!error) {
         row.body = text;
         error = message_tell(core, &row, message);
@@ -130,6 +136,42 @@ int wp_message_change(
     }
     row->body = text.data ? text : body;
     return error ? error : message_tell(core, row, message);
+}
+
+/* Looks up the last message of a chat again. A chat without messages is deleted. */
+static int chat_refresh(struct wp_core *core, const char *chat, int64_t stat)
+{
+    struct wp_scan scan = {.table = WP_TABLE_MESSAGES,
+        .down = true,
+        .by_group = true,
+        .group = wp_store_group(core->store, WP_TABLE_MESSAGES, chat)};
+    struct wp_row row;
+    uint8_t mark[WP_MARK_SIZE];
+    int error = wp_store_next(core->store, &scan, &row);
+    if (error != WP_E_NOT_FOUND) {
+        return error ? wp_core_fail(core, error) : chat_note(core, chat, &row, stat);
+    }
+    wp_store_mark(core->store, WP_TABLE_CHATS, wp_slice(chat, strlen(chat)), wp_slice(NULL, 0), mark);
+    error = wp_store_find(core->store, WP_TABLE_CHATS, mark, &row);
+    error = error ? error : wp_store_delete(core->store, WP_TABLE_CHATS, row.key);
+    return error == WP_E_NOT_FOUND ? WP_OK : wp_core_fail(core, error);
+}
+
+int wp_message_replace(struct wp_core *core, struct wp_row *row, const char *old_chat,
+    const Wp__HomeMessage *message, struct wp_slice text)
+{
+    row->group = wp_store_group(core->store, WP_TABLE_MESSAGES, message->chat);
+    row->time_ms = message->time_ms;
+    int error = wp_message_change(core, row, message, text);
+    error = error ? error : chat_refresh(core, old_chat, 0);
+    return error ? error : chat_refresh(core, message->chat, stat_key(row, message));
+}
+
+bool wp_message_unauthenticated(struct wp_core *core, const Wp__HomeMessage *message)
+{
+    Wp__HomeContact *sender;
+    return !message->mine && message->sealing != WP__SEALING__DEVICE &&
+           wp_contact_load(core, message->from, &sender) == WP_OK && sender->n_devices > 0;
 }
 
 Wp__HomePerson *wp_message_person(
@@ -263,7 +305,13 @@ json_t *wp_message_json(struct wp_core *core, const struct wp_row *row, const Wp
     if (message->changed) {
         json_object_set_new(out, "changed", json_true());
     }
-    if (wp_order_misses(core, message->from, wp_binary_slice(message->before))) {
+    if (wp_message_unauthenticated(core, message)) {
+        json_object_set_new(out, "unauthenticated", json_true());
+    }
+    if (message->replaced) {
+        json_object_set_new(out, "replaced", json_true());
+    }
+    if (wp_order_misses(core, message)) {
         json_object_set_new(out, "missing", json_true());
     }
     if (message->mine && message->chat[0] == '#') {
@@ -342,12 +390,7 @@ int wp_chat_delete(struct wp_core *core, const char *chat, int64_t *ret_left)
     if (place == 0) {
         return WP_E_NOT_FOUND;
     }
-    if (*ret_left == 0) {
-        return wp_core_fail(core, wp_store_delete(core->store, WP_TABLE_CHATS, place));
-    }
-    scan = (struct wp_scan){.table = WP_TABLE_MESSAGES, .by_group = true, .group = group, .down = true};
-    error = wp_core_fail(core, wp_store_next(core->store, &scan, &row));
-    return error ? error : chat_note(core, chat, &row, false);
+    return chat_refresh(core, chat, 0);
 }
 
 /* Deletes the oldest rows of a table that are older than `before_ms`. */

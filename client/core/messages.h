@@ -20,6 +20,11 @@ int wp_message_get(struct wp_core *core, int64_t key, struct wp_row *ret_row, Wp
 /* Saves `row` and `message`. An empty `text` keeps the stored text. */
 int wp_message_change(
     struct wp_core *core, struct wp_row *row, const Wp__HomeMessage *message, struct wp_slice text);
+/* Overwrites the message in `row`, which belongs to `old_chat`, and moves it to its own chat. */
+int wp_message_replace(struct wp_core *core, struct wp_row *row, const char *old_chat,
+    const Wp__HomeMessage *message, struct wp_slice text);
+/* Whether it is plain or anonymously encrypted although keys of its sender are known. */
+bool wp_message_unauthenticated(struct wp_core *core, const Wp__HomeMessage *message);
 /* Finds or adds a recipient; NULL if out of memory. `room` is the spare capacity, 0 after loading. */
 Wp__HomePerson *wp_message_person(
     struct wp_core *core, Wp__HomeMessage *message, const char *person, size_t *room);

@@ -122,23 +122,47 @@ static uint64_t known_ms(struct wp_core *core)
     return forgotten && oldest.time_ms > since_ms ? oldest.time_ms : since_ms;
 }
 
-bool wp_order_misses(struct wp_core *core, const char *sender, struct wp_slice id)
+/* Without a row for the id, returns a new one in the state WP_ARRIVAL_NONE. */
+static struct wp_row seen_find(struct wp_core *core, const char *sender, struct wp_slice id)
 {
-    struct wp_row row;
-    uint8_t mark[WP_MARK_SIZE];
-    if (id.size != WP_UUID_SIZE) {
-        return false;
-    }
-    wp_store_mark(core->store, WP_TABLE_SEEN, wp_slice(sender, strlen(sender)), id, mark);
-    return wp_store_find(core->store, WP_TABLE_SEEN, mark, &row) == WP_E_NOT_FOUND &&
-           wp_uuid7_time_ms(id.data) > known_ms(core);
+    struct wp_row fresh = {.state = WP_ARRIVAL_NONE, .time_ms = core->now_ms, .has_mark = true}, row;
+    wp_store_mark(core->store, WP_TABLE_SEEN, wp_slice(sender, strlen(sender)), id, fresh.mark);
+    int error = wp_store_find(core->store, WP_TABLE_SEEN, fresh.mark, &row);
+    wp_core_fail(core, error == WP_E_NOT_FOUND ? WP_OK : error);
+    return error ? fresh : row;
 }
 
-bool wp_order_gap(struct wp_core *core, const char *sender, const Wp__Letter *letter)
+enum wp_arrival wp_order_arrival(struct wp_core *core, const char *sender, struct wp_slice id)
+{
+    return (enum wp_arrival)seen_find(core, sender, id).state;
+}
+
+int wp_order_arrived(struct wp_core *core, const char *sender, struct wp_slice id, Wp__Sealing sealing)
+{
+    struct wp_row row = seen_find(core, sender, id);
+    if (core->failed || row.state == WP_ARRIVAL_AUTHENTICATED) {
+        return core->failed;
+    }
+    row.state = sealing == WP__SEALING__DEVICE ? WP_ARRIVAL_AUTHENTICATED : WP_ARRIVAL_UNAUTHENTICATED;
+    return wp_core_fail(core, wp_store_save(core->store, WP_TABLE_SEEN, &row));
+}
+
+bool wp_order_misses(struct wp_core *core, const Wp__HomeMessage *message)
+{
+    if (message->before.len != WP_UUID_SIZE) {
+        return false;
+    }
+    enum wp_arrival arrival = wp_order_arrival(core, message->from, wp_binary_slice(message->before));
+    bool arrived = message->sealing == WP__SEALING__DEVICE ? arrival == WP_ARRIVAL_AUTHENTICATED
+                                                           : arrival != WP_ARRIVAL_NONE;
+    return !arrived && wp_uuid7_time_ms(message->before.data) > known_ms(core);
+}
+
+bool wp_order_expects(const struct wp_core *core, const Wp__Letter *letter)
 {
     bool meant = true;
     for (size_t i = 0; i < letter->n_without && meant; i++) {
         meant = strcmp(letter->without[i], core->identity.user) != 0;
     }
-    return meant && wp_order_misses(core, sender, wp_binary_slice(letter->before));
+    return meant;
 }

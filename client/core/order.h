@@ -9,9 +9,20 @@ int wp_order_name(
     struct wp_core *core, const Wp__HomeOutgoing *outgoing, const Wp__HomeContact *team, Wp__Letter *letter);
 /* Records an accepted message as the predecessor of the next one. */
 int wp_order_sent(struct wp_core *core, const Wp__HomeOutgoing *outgoing, const Wp__Letter *letter);
-/* Whether message `id` has not arrived and is recent enough that this device would remember it. */
-bool wp_order_misses(struct wp_core *core, const char *sender, struct wp_slice id);
-/* Whether the predecessor of `letter` was meant for this user and is missing. */
-bool wp_order_gap(struct wp_core *core, const char *sender, const Wp__Letter *letter);
+
+/* How a message id has arrived. The first two values are stored as the state of a row of the table SEEN. */
+enum wp_arrival {
+    WP_ARRIVAL_AUTHENTICATED = 0,   /* Opened by a session with its sender. */
+    WP_ARRIVAL_UNAUTHENTICATED = 1, /* As plain or anonymously encrypted text, which the cluster can forge. */
+    WP_ARRIVAL_NONE,
+};
+enum wp_arrival wp_order_arrival(struct wp_core *core, const char *sender, struct wp_slice id);
+/* Records that message `id` was opened. An authenticated arrival is never downgraded. */
+int wp_order_arrived(struct wp_core *core, const char *sender, struct wp_slice id, Wp__Sealing sealing);
+/* Whether message->before has not arrived and is recent enough that this device would remember it. The
+ * predecessor of an authenticated message must be authenticated too. */
+bool wp_order_misses(struct wp_core *core, const Wp__HomeMessage *message);
+/* Whether the predecessor of `letter` was meant for this user. */
+bool wp_order_expects(const struct wp_core *core, const Wp__Letter *letter);
 
 #endif

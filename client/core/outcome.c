@@ -141,7 +141,7 @@ bool wp_message_had(const Wp__HomeMessage *message, const char *person)
 int wp_message_again(
     struct wp_core *core, struct wp_row *row, Wp__HomeMessage *message, const char *person, size_t *room)
 {
-    if (message->chat[0] == '@' && !wp_message_had(message, person)) {
+    if (!message->mine || (message->chat[0] == '@' && !wp_message_had(message, person))) {
         wp_log(WP_LOG_WARN, "again_refused", "person=%s", person);
         return WP_E_INVALID;
     }
@@ -209,8 +209,8 @@ static bool outcome_take(struct wp_core *core, struct wp_row *row, Wp__HomeMessa
 {
     bool ours = strcmp(message->from_device, core->identity.device) == 0;
     /* A receipt comes from the cluster; that it was read may be said by anybody. */
-    if (outcome->state == WP__HOME_STATE__HOME_READ &&
-        (!message->mine || (message->chat[0] == '@' && strcmp(message->chat + 1, outcome->person) != 0))) {
+    if (!message->mine || (outcome->state == WP__HOME_STATE__HOME_READ && message->chat[0] == '@' &&
+                              strcmp(message->chat + 1, outcome->person) != 0)) {
         return false;
     }
     if (outcome->error == WP_E_STALE_DEVICES && ours &&

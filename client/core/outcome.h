@@ -19,7 +19,7 @@ int wp_outcome_note(struct wp_core *core, struct wp_row *row, Wp__HomeMessage *m
 void wp_outcomes_apply(struct wp_core *core, struct wp_slice id, int64_t key);
 /* Whether `person` was the recipient, or a member of the team when the message was sent. */
 bool wp_message_had(const Wp__HomeMessage *message, const char *person);
-/* Resends to one person, once. WP_E_INVALID: it is a direct message to someone else. */
+/* Resends to one person, once. WP_E_INVALID: it is incoming, or a direct message to someone else. */
 int wp_message_again(
     struct wp_core *core, struct wp_row *row, Wp__HomeMessage *message, const char *person, size_t *room);
 

@@ -367,7 +367,7 @@ static int do_read(struct wp_core *core, struct wp_request *request)
     int64_t until = number_get(request, "until", INT64_MAX, INT64_MAX);
     ProtobufCBinaryData ids[WP_READ_MAX];
     const char *from = NULL;
-    size_t count = 0;
+    size_t count = 0, marked = 0;
     bool more = false;
     struct wp_row row;
     error = unreadable_read(core, scan, until);
@@ -389,10 +389,12 @@ static int do_read(struct wp_core *core, struct wp_request *request)
             continue;
         }
         from = message->from;
-        ids[count++] = message->id;
+        if (!wp_message_unauthenticated(core, message)) { /* The real message with its id may be unread. */
+            ids[count++] = message->id;
+        }
         row.state = WP__HOME_STATE__HOME_SEEN;
         error = wp_message_change(core, &row, message, wp_slice(NULL, 0));
-        if (error || count == WP_READ_MAX) {
+        if (error || ++marked == WP_READ_MAX) {
             break;
         }
     }

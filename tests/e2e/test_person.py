@@ -52,6 +52,19 @@ def test_what_cannot_be_opened_is_shown_once_and_again_when_it_can(home):
     assert listener.wait(timeout=20) == 0
 
 
+def test_a_forged_message_is_marked_and_its_replacement_is_shown(home):
+    home.wardpost("inbox")
+    home.arrives("give 10 mg", chat="@carl", sealing="plain", unauthenticated=True)
+    assert "(sender not verified) give 10 mg" in home.wardpost("chats").stdout
+    listener = subprocess.Popen([BIN / "wardpost", "listen", "--count", "2"], env=home.environment, stdout=subprocess.PIPE, text=True)
+    assert "give 10 mg  [sender not verified]  [may be forged" in listener.stdout.readline()
+    key = home.ask(do="messages", chat="@carl")["messages"][-1]["key"]
+    home.arrives("give 1 mg", key=key, state="new", sealing="device", unauthenticated=False, replaced=True)
+    home.arrives("the end")
+    assert "give 1 mg  [replaces a forged message" in listener.stdout.readline()
+    assert listener.wait(timeout=20) == 0
+
+
 def test_inbox_leaves_what_came_meanwhile(home):
     """`read` says up to which message, so that one that was not shown stays new."""
     home.ask(do="read", chat="@bob", until=3)

@@ -222,11 +222,13 @@ static void message_give(struct rig_device *from, const char *user,
         message->lane = publish->lane;
         message->sender = wp_slice(from->identity.user, strlen(from->identity.user));
         message->sender_device = wp_slice(from->identity.device, strlen(from->identity.device));
-        message->team = publish->to_team ? wp_slice(RIG_TEAM, strlen(RIG_TEAM)) : wp_slice(NULL, 0);
         message->accepted_ms = rig->now_ms;
         message->sealing = WP__SEALING__DEVICE;
         message->body = wp_slice(NULL, packed.size);
         box_add(device, &event, packed.data, packed.size);
+        struct rig_event *kept = device->box[device->box_size - 1].event;
+        snprintf(kept->team, sizeof kept->team, "%s", publish->to_team ? publish->recipient : "");
+        kept->event.message.team = wp_slice(kept->team, strlen(kept->team));
         wp_buffer_free(&packed);
         if (device->up) {
             box_send(device, device->box_size - 1);

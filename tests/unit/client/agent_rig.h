@@ -14,6 +14,7 @@
 struct rig_event {
     struct wp_connection_event event;
     uint8_t *bytes; /* what its slices show */
+    char team[WP_NAME_SIZE_MAX + 1];
     struct rig_event *next;
 };
 

@@ -216,7 +216,8 @@ static void unanswered_questions_hold_no_other_team_back(void **state)
     rig_down(ann);
     rig_up(ann);
     rig_run(rig);
-    assert_string_equal(rig_chat(cem, "#" RIG_TEAM), "new one|new two|new many");
+    assert_string_equal(rig_chat(cem, "#" RIG_TEAM), "new one|new two");
+    assert_string_equal(rig_chat(cem, "#everybody"), "new many");
     rig_destroy(rig);
 }
 

@@ -953,6 +953,25 @@ static void a_message_that_did_not_come_is_missed(void **state)
     assert_true(shows(24, 120, "An earlier message is missing. Ask bob to resend it."));
 }
 
+static void a_forged_message_is_marked_and_then_replaced(void **state)
+{
+    (void)state;
+    has(message(1, "bob", "hello", 60, "{}"));
+    has(message(2, "bob", "give 10 mg", 5, "{\"sealing\": \"gateway\", \"unauthenticated\": true}"));
+    begin("@bob");
+    assert_true(shows(24, 80, "! This message may not be from bob. Call before you act on it."));
+    assert_false(shows(24, 80, "automated"));
+    wp_chat_key(chat, WP_KEY_ESCAPE);
+    assert_true(shows(24, 80, "(sender not verified) give 10 mg"));
+    wp_chat_key(chat, WP_KEY_ENTER);
+    serve();
+    assert_true(shows(24, 80, "give 10 mg  sender not verified"));
+    arrives(message(2, "bob", "give 1 mg", 5, "{\"replaced\": true, \"chat\": \"#icu\"}"));
+    assert_false(shows(24, 80, "mg"));
+    arrives(message(3, "bob", "give 2 mg", 5, "{\"replaced\": true}"));
+    assert_true(shows(24, 80, "! This message replaces a forged one."));
+}
+
 static void a_team_message_counts_its_people(void **state)
 {
     (void)state;
@@ -1088,6 +1107,7 @@ int main(void)
         TEST(received_text_does_not_steer_the_terminal),
         TEST(new_keys_are_told_with_what_to_do),
         TEST(a_message_that_did_not_come_is_missed),
+        TEST(a_forged_message_is_marked_and_then_replaced),
         TEST(a_team_message_counts_its_people),
         TEST(a_message_to_very_many_people_has_their_numbers),
         TEST(any_size_of_terminal_can_be_drawn),
