@@ -52,6 +52,14 @@ struct program {
     bool stopping;
 };
 
+static struct wp_tls_files tls_files(const struct wp_gateway_config *config)
+{
+    return (struct wp_tls_files){.certificate = config->tls.certificate,
+        .key = config->tls.key,
+        .client_ca = config->tls.client_ca,
+        .allow_tls_1_2 = strcmp(config->tls.version_min, "1.2") == 0};
+}
+
 /* Loads what TLS needs, as a start would. */
 static int certificate_check(const struct wp_gateway_config *config, char *ret_text, size_t text_size)
 {
@@ -59,7 +67,7 @@ static int certificate_check(const struct wp_gateway_config *config, char *ret_t
     if (!config->listen.mqtts[0] && !config->listen.wss[0]) {
         return WP_OK;
     }
-    const struct wp_tls_files files = {config->tls.certificate, config->tls.key, config->tls.client_ca};
+    const struct wp_tls_files files = tls_files(config);
     int error = wp_tls_context_create(&files, NULL, &tls, ret_text, text_size);
     wp_tls_context_destroy(&tls);
     return error;
@@ -240,7 +248,8 @@ static int edge_make(struct program *program)
             [WP_EDGE_MQTTS] = config->listen.mqtts,
             [WP_EDGE_WS] = config->listen.ws,
             [WP_EDGE_WSS] = config->listen.wss},
-        .tls = {config->tls.certificate, config->tls.key, config->tls.client_ca},
+        .tls = tls_files(config),
+        .allowed_origins = config->tls.allowed_origins,
         .connections_max = config->limits.connections_max,
         .connections_per_address_max = config->limits.connections_per_address_max};
     return wp_edge_create(&edge, &program->edge);

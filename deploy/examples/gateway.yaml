@@ -30,6 +30,8 @@ tls:
   key: /etc/wardpost/gateway-tls.key
   # To accept integrations that use client certificates, set this to the CA's clients.pem (docs/operating.md).
   # client_ca: /etc/wardpost/clients.pem
+  # For interface engines that lack TLS 1.3.
+  # version_min: 1.2
 
 management:
   address: 127.0.0.1:7491

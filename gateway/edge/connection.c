@@ -274,14 +274,29 @@ static void certificate_ask(struct wp_connection *connection)
     struct wp_certificate certificate;
     connection->asked = true;
     if (connection->tls && wp_tls_certificate(connection->tls, &certificate)) {
+        /* A browser presents its certificate for any page that opens a WebSocket (RFC 6455 section 10.2). */
+        if (connection->websocket && wp_websocket_cross_origin(connection->websocket)) {
+            certificate.state = WP_CERTIFICATE_CROSS_ORIGIN;
+        }
         wp_client_certificate(connection->client, &certificate);
     }
+}
+
+/* Tells the client what to log if the connection ends before its next input. */
+static void handshake_note(struct wp_connection *connection)
+{
+    struct wp_client *client = connection->client;
+    client->tls_failure = connection->tls ? wp_tls_handshake_failure(connection->tls) : NULL;
+    client->upgrade_failure = connection->websocket ? wp_websocket_refusal(connection->websocket) : NULL;
 }
 
 static void connection_input(struct wp_connection *connection, struct wp_slice bytes)
 {
     struct wp_slice mqtt;
     int error = wire_unwrap(connection, bytes, &mqtt);
+    if (!connection->asked) {
+        handshake_note(connection);
+    }
     if (mqtt.size > 0) {
         if (!connection->asked) {
             certificate_ask(connection);
@@ -461,7 +476,7 @@ static int connection_equip(struct wp_connection *connection)
         error = wp_tls_create(edge->tls, &connection->tls);
     }
     if (!error && (kind == WP_EDGE_WS || kind == WP_EDGE_WSS)) {
-        error = wp_websocket_create(&connection->websocket);
+        error = wp_websocket_create(edge->config.allowed_origins, &connection->websocket);
     }
     error = error ? error : wp_client_open(edge->gateway, connection, &connection->client);
     if (!error) {

@@ -30,7 +30,9 @@ struct wp_tls {
     SSL *ssl;
     struct wp_slice input;    /* what the BIO reads */
     struct wp_buffer *output; /* where the BIO writes; set during a call */
+    const char *failure;      /* why reading failed; static text */
     bool failed;
+    bool established; /* the handshake has completed */
 };
 
 static int bio_write(BIO *bio, const char *data, size_t size, size_t *ret_size)
@@ -95,6 +97,23 @@ static int policy_set(SSL_CTX *ssl)
            SSL_CTX_set_session_id_context(ssl, session_context, sizeof session_context - 1) == 1;
 }
 
+/* A TLS 1.2 ticket contains the master secret, so whoever obtained the ticket key could decrypt recorded
+ * sessions. */
+static int not_resumable(SSL *ssl, int forward_secure)
+{
+    (void)forward_secure;
+    return SSL_version(ssl) < TLS1_3_VERSION;
+}
+
+/* In TLS 1.2 the groups also limit the curves of client certificates, hence P-384. */
+static bool tls_1_2_allow(SSL_CTX *ssl)
+{
+    SSL_CTX_set_not_resumable_session_callback(ssl, not_resumable);
+    return SSL_CTX_set_min_proto_version(ssl, TLS1_2_VERSION) == 1 &&
+           SSL_CTX_set_cipher_list(ssl, "ECDHE+AESGCM:ECDHE+CHACHA20") == 1 &&
+           SSL_CTX_set1_groups_list(ssl, "X25519:P-256:P-384") == 1;
+}
+
 static int tickets_take_over(SSL_CTX *ssl, SSL_CTX *previous)
 {
     unsigned char keys[TICKET_KEYS_SIZE];
@@ -153,6 +172,8 @@ int wp_tls_context_create(const struct wp_tls_files *files, const struct wp_tls_
         error = WP_E_NOMEM;
     } else if (!policy_set(context->ssl)) {
         error = error_text("this OpenSSL cannot do", "TLS 1.3 with X25519 and P-256", ret_text, text_size);
+    } else if (files->allow_tls_1_2 && !tls_1_2_allow(context->ssl)) {
+        error = error_text("this OpenSSL cannot do", "TLS 1.2 with ECDHE and AEAD", ret_text, text_size);
     } else if (SSL_CTX_use_certificate_chain_file(context->ssl, certificate) != 1) {
         error = error_text("cannot use the certificate chain", certificate, ret_text, text_size);
     } else if (SSL_CTX_use_PrivateKey_file(context->ssl, key, SSL_FILETYPE_PEM) != 1) {
@@ -191,6 +212,14 @@ void wp_tls_context_destroy(struct wp_tls_context **context)
     *context = NULL;
 }
 
+/* SSL_is_init_finished cannot tell, because it is false again after any fatal error. */
+static void on_progress(const SSL *ssl, int where, int value)
+{
+    struct wp_tls *tls = BIO_get_data(SSL_get_rbio(ssl));
+    (void)value;
+    tls->established = tls->established || (where & SSL_CB_HANDSHAKE_DONE);
+}
+
 int wp_tls_create(struct wp_tls_context *context, struct wp_tls **ret_tls)
 {
     struct wp_tls *tls = calloc(1, sizeof *tls);
@@ -206,6 +235,7 @@ int wp_tls_create(struct wp_tls_context *context, struct wp_tls **ret_tls)
     BIO_set_init(bio, 1);
     SSL_set_bio(ssl, bio, bio);
     SSL_set_accept_state(ssl);
+    SSL_set_info_callback(ssl, on_progress);
     tls->ssl = ssl;
     *ret_tls = tls;
     return WP_OK;
@@ -219,6 +249,41 @@ void wp_tls_destroy(struct wp_tls **tls)
     SSL_free((*tls)->ssl);
     free(*tls);
     *tls = NULL;
+}
+
+/* Explains the common failures, and returns OpenSSL's reason for the others. */
+static const char *failure_text(unsigned long code)
+{
+    static const struct {
+        int reason;
+        const char *text;
+    } rows[] = {
+        {SSL_R_UNSUPPORTED_PROTOCOL,
+            "unsupported protocol: the client's TLS version is below tls.version_min"},
+        {SSL_R_WRONG_VERSION_NUMBER, "wrong version number: the client is probably not using TLS"},
+        {SSL_R_HTTP_REQUEST, "http request: the client is not using TLS"},
+        {SSL_R_NO_SHARED_CIPHER,
+            "no shared cipher: TLS 1.2 needs ECDHE with AES-GCM or ChaCha20, for the gateway's key type"},
+        {SSL_R_NO_SUITABLE_KEY_SHARE, "no suitable key share: the client must offer X25519 or P-256"},
+        {SSL_R_TLSV1_ALERT_UNKNOWN_CA, "alert unknown ca: the client does not trust the gateway's CA"},
+        {SSL_R_SSLV3_ALERT_BAD_CERTIFICATE,
+            "alert bad certificate: the client rejected the gateway's certificate; check its host names"},
+    };
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        if (ERR_GET_LIB(code) == ERR_LIB_SSL && ERR_GET_REASON(code) == rows[i].reason) {
+            return rows[i].text;
+        }
+    }
+    const char *reason = ERR_reason_error_string(code);
+    return reason ? reason : "unknown TLS error";
+}
+
+const char *wp_tls_handshake_failure(const struct wp_tls *tls)
+{
+    if (tls->established) {
+        return NULL;
+    }
+    return tls->failure ? tls->failure : "the connection closed or timed out during the handshake";
 }
 
 /* Reads what one record gave. 1: go on; 0: more input is needed; else the error. */
@@ -235,6 +300,7 @@ static int record_read(struct wp_tls *tls, struct wp_buffer *plain)
         return 1;
     }
     int reason = SSL_get_error(tls->ssl, got);
+    unsigned long code = ERR_peek_error();
     ERR_clear_error();
     if (reason == SSL_ERROR_WANT_READ) {
         return 0;
@@ -243,6 +309,7 @@ static int record_read(struct wp_tls *tls, struct wp_buffer *plain)
         return WP_E_CLOSED;
     }
     tls->failed = true;
+    tls->failure = failure_text(code);
     return WP_E_MALFORMED;
 }
 

@@ -1,6 +1,6 @@
-/* TLS 1.3 of device connections: bytes in, bytes out; the sockets are the edge's.
+/* TLS of device connections: bytes in, bytes out; the sockets are the edge's.
  *
- * X25519 and P-256, no early data, session tickets on, compression and renegotiation do not exist in 1.3.
+ * X25519 and P-256, no early data, session tickets on, no compression or renegotiation. TLS 1.2 is optional.
  * Certificates can be replaced while connections live: a connection keeps the context it began with. One
  * thread at a time; wp_tls_output may run for different connections at once. */
 #ifndef WP_GATEWAY_EDGE_TLS_H
@@ -19,6 +19,7 @@ struct wp_tls;         /* one connection */
 struct wp_tls_files {
     const char *certificate, *key; /* PEM */
     const char *client_ca; /* whose certificates devices may show; NULL or empty: none are asked for */
+    bool allow_tls_1_2;    /* with ECDHE and AEAD suites only, and without resumption */
 };
 
 /* Loads a PEM chain and its key. `previous` (NULL allowed) gives its ticket keys, so that clients still
@@ -42,6 +43,9 @@ int wp_tls_input(
 
 /* Encrypts `plain`. WP_OK, WP_E_NOMEM, WP_E_CLOSED (no handshake yet, or over). */
 int wp_tls_output(struct wp_tls *tls, struct wp_slice plain, struct wp_buffer *wire);
+
+/* Why the handshake has not completed, as static text; NULL once it has. */
+const char *wp_tls_handshake_failure(const struct wp_tls *tls);
 
 /* What the device showed, once the handshake is over, judged now. False: nothing; it may have a password. */
 bool wp_tls_certificate(const struct wp_tls *tls, struct wp_certificate *ret_certificate);

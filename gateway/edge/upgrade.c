@@ -23,6 +23,7 @@ enum header {
     HEADER_KEY,
     HEADER_VERSION,
     HEADER_PROTOCOL,
+    HEADER_ORIGIN,
     HEADER_LENGTH,
     HEADER_ENCODING,
     HEADER_COUNT,
@@ -39,6 +40,7 @@ static const struct header_row {
     {"sec-websocket-key", HEADER_KEY, false},
     {"sec-websocket-version", HEADER_VERSION, false},
     {"sec-websocket-protocol", HEADER_PROTOCOL, true},
+    {"origin", HEADER_ORIGIN, true},
     {"content-length", HEADER_LENGTH, true},
     {"transfer-encoding", HEADER_ENCODING, true},
 };
@@ -50,7 +52,7 @@ struct request {
     bool protocol_mqtt;
     bool version_13;
     bool has_body;
-    struct wp_slice key;
+    struct wp_slice key, host, origin;
 };
 
 static bool slice_is(struct wp_slice text, const char *word)
@@ -174,6 +176,12 @@ static void header_value_take(struct request *request, enum header header, struc
     case HEADER_KEY:
         request->key = value;
         return;
+    case HEADER_HOST:
+        request->host = value;
+        return;
+    case HEADER_ORIGIN:
+        request->origin = request->seen[HEADER_ORIGIN] ? wp_slice("null", 4) : value;
+        return;
     case HEADER_LENGTH:
         request->has_body |= !slice_is(value, "0");
         return;
@@ -204,8 +212,8 @@ static int header_take(struct request *request, struct wp_slice line)
         if (request->seen[row->header] && !row->list) {
             return STATUS_BAD;
         }
-        request->seen[row->header] = true;
         header_value_take(request, row->header, value);
+        request->seen[row->header] = true;
     }
     return 1;
 }
@@ -266,6 +274,9 @@ int wp_upgrade_parse(struct wp_slice input, struct wp_upgrade *ret_upgrade, size
     if (result == 1) {
         memcpy(ret_upgrade->key, request.key.data, WP_UPGRADE_KEY_SIZE);
         ret_upgrade->key[WP_UPGRADE_KEY_SIZE] = '\0';
+        ret_upgrade->host = request.host;
+        ret_upgrade->origin = request.origin;
+        ret_upgrade->has_origin = request.seen[HEADER_ORIGIN];
         *ret_size = (size_t)(rest.data - input.data);
     }
     return result;
@@ -287,6 +298,22 @@ int wp_upgrade_accept(const struct wp_upgrade *upgrade, struct wp_buffer *out)
         "Sec-WebSocket-Accept: %s\r\nSec-WebSocket-Protocol: mqtt\r\n\r\n",
         (const char *)accept);
     return wp_buffer_append(out, answer, (size_t)size);
+}
+
+const char *wp_upgrade_refusal_text(int status)
+{
+    switch (status) {
+    case STATUS_NOT_FOUND:
+        return "404: the path must be /mqtt or /";
+    case STATUS_METHOD:
+        return "405: the method must be GET";
+    case STATUS_VERSION:
+        return "426: Sec-WebSocket-Version must be 13";
+    case STATUS_TOO_LARGE:
+        return "431: the request headers exceed 8 KiB";
+    default:
+        return "400: not an HTTP/1.1 WebSocket upgrade with the subprotocol mqtt and no body";
+    }
 }
 
 int wp_upgrade_refuse(int status, struct wp_buffer *out)

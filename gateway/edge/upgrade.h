@@ -15,6 +15,8 @@
 
 struct wp_upgrade {
     char key[WP_UPGRADE_KEY_SIZE + 1];
+    struct wp_slice host, origin; /* point into the input; a repeated Origin is reported as "null" */
+    bool has_origin;
 };
 
 /* Reads the request at the start of `input`. 1: whole and good, *ret_size bytes long; 0: more is needed;
@@ -23,6 +25,9 @@ int wp_upgrade_parse(struct wp_slice input, struct wp_upgrade *ret_upgrade, size
 
 /* Appends the 101 answer. WP_OK or WP_E_NOMEM. */
 int wp_upgrade_accept(const struct wp_upgrade *upgrade, struct wp_buffer *out);
+
+/* What a refusal with `status` means, as static text for the log. */
+const char *wp_upgrade_refusal_text(int status);
 
 /* Appends a refusal with `status`. WP_OK or WP_E_NOMEM. */
 int wp_upgrade_refuse(int status, struct wp_buffer *out);

@@ -10,12 +10,16 @@
 
 #include "base/error.h"
 #include "gateway/edge/upgrade.h"
+#include "proto/origin.h"
 
 struct wp_websocket {
     wslay_event_context_ptr wslay;
     struct wp_buffer head; /* of the upgrade request, until it is whole */
     struct wp_slice input;
     struct wp_buffer *mqtt, *wire; /* set during a call */
+    const char *allowed_origins;
+    const char *refusal;
+    bool cross_origin;
     bool open;                     /* the upgrade was accepted */
     bool out_of_memory;
     bool carries; /* the frame that is being read has MQTT bytes */
@@ -71,12 +75,13 @@ static void on_frame_chunk(
     }
 }
 
-int wp_websocket_create(struct wp_websocket **ret_websocket)
+int wp_websocket_create(const char *allowed_origins, struct wp_websocket **ret_websocket)
 {
     struct wp_websocket *websocket = calloc(1, sizeof *websocket);
     if (!websocket) {
         return WP_E_NOMEM;
     }
+    websocket->allowed_origins = allowed_origins ? allowed_origins : "";
     *ret_websocket = websocket;
     return WP_OK;
 }
@@ -92,6 +97,16 @@ void wp_websocket_destroy(struct wp_websocket **websocket)
     wp_buffer_free(&(*websocket)->head);
     free(*websocket);
     *websocket = NULL;
+}
+
+bool wp_websocket_cross_origin(const struct wp_websocket *websocket)
+{
+    return websocket->cross_origin;
+}
+
+const char *wp_websocket_refusal(const struct wp_websocket *websocket)
+{
+    return websocket->refusal;
 }
 
 /* Reads the request; on success the rest of the bytes is left in websocket->input. */
@@ -113,8 +128,11 @@ static int upgrade_take(struct wp_websocket *websocket)
         return WP_OK;
     }
     if (result != 1) {
+        websocket->refusal = wp_upgrade_refusal_text(result);
         return wp_upgrade_refuse(result, websocket->wire) == WP_OK ? WP_E_MALFORMED : WP_E_NOMEM;
     }
+    websocket->cross_origin =
+        upgrade.has_origin && !wp_origin_allowed(upgrade.origin, upgrade.host, websocket->allowed_origins);
     if (wslay_event_context_server_init(&websocket->wslay, &callbacks, websocket) != 0) {
         websocket->wslay = NULL;
         return WP_E_NOMEM;

@@ -6,6 +6,7 @@
 #ifndef WP_GATEWAY_EDGE_WEBSOCKET_H
 #define WP_GATEWAY_EDGE_WEBSOCKET_H
 
+#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/buffer.h"
@@ -16,9 +17,14 @@
 
 struct wp_websocket;
 
-/* WP_E_NOMEM. */
-int wp_websocket_create(struct wp_websocket **ret_websocket);
+/* `allowed_origins` is a borrowed list (proto/origin.h), or NULL. WP_E_NOMEM. */
+int wp_websocket_create(const char *allowed_origins, struct wp_websocket **ret_websocket);
 void wp_websocket_destroy(struct wp_websocket **websocket);
+
+/* Whether the upgrade had an Origin that is neither the requested host nor allowed. */
+bool wp_websocket_cross_origin(const struct wp_websocket *websocket);
+/* Why the upgrade was refused, as static text; NULL if it was not. */
+const char *wp_websocket_refusal(const struct wp_websocket *websocket);
 
 /* Takes all of `wire_in`; MQTT bytes are appended to `mqtt`, answers (101, pong, close) to `wire`. WP_OK;
  * WP_E_CLOSED: a close frame came, its answer stands in `wire`; WP_E_MALFORMED: refused upgrade or broken

@@ -11,8 +11,9 @@
 enum wp_certificate_state {
     WP_CERTIFICATE_GOOD,
     WP_CERTIFICATE_EXPIRED,
-    WP_CERTIFICATE_EARLY,   /* not valid yet */
-    WP_CERTIFICATE_FOREIGN, /* of another authority, or not for clients */
+    WP_CERTIFICATE_EARLY,        /* not valid yet */
+    WP_CERTIFICATE_FOREIGN,      /* of another authority, or not for clients */
+    WP_CERTIFICATE_CROSS_ORIGIN, /* presented over WebSocket for a web page that is not allowed */
 };
 
 struct wp_certificate {

@@ -74,6 +74,8 @@ static const struct connect_refusal *certificate_take(
             REFUSAL("the device's certificate is not valid yet: compare the gateway's clock"),
         [WP_CERTIFICATE_FOREIGN] = REFUSAL(
             "the device's certificate is not of this cluster: make one with wardpostctl device certificate"),
+        [WP_CERTIFICATE_CROSS_ORIGIN] =
+            REFUSAL("a client certificate is not accepted from this Origin: add it to tls.allowed_origins"),
     };
     static const struct connect_refusal nameless =
         REFUSAL("the device's certificate does not name user/device");

@@ -159,6 +159,16 @@ static void denial_log(const struct wp_client *client, const struct wp_session_d
     limited_log(&client->gateway->subscription_log, "subscription_denied", fields);
 }
 
+static void handshake_log(
+    const struct wp_client *client, struct wp_log_limit *limit, const char *event, const char *failure)
+{
+    char address[INET6_ADDRSTRLEN], detail[160], fields[256];
+    address_write(client->peer, address);
+    snprintf(
+        fields, sizeof fields, "address=%s detail=%s", address, wp_log_quote(failure, detail, sizeof detail));
+    limited_log(limit, event, fields);
+}
+
 static void end_log(const struct wp_client *client)
 {
     const struct wp_session *session = &client->session;
@@ -167,7 +177,11 @@ static void end_log(const struct wp_client *client)
     const char *named = session->user[0] ? session->user : "-";
     const char *device = session->device[0] ? session->device : "-";
     wp_log_quote(end->detail ? end->detail : "", detail, sizeof detail);
-    if (end->error == WP_OK) {
+    if (client->tls_failure) {
+        handshake_log(client, &client->gateway->tls_log, "tls_handshake_failed", client->tls_failure);
+    } else if (client->upgrade_failure) {
+        handshake_log(client, &client->gateway->upgrade_log, "websocket_refused", client->upgrade_failure);
+    } else if (end->error == WP_OK) {
         wp_log(WP_LOG_DEBUG, "session_end", "device=%s/%s", named, device);
     } else if (end->refused_publish) {
         wp_log(WP_LOG_WARN, "publish_refused", "device=%s/%s protocol=3.1.1 reason=%s detail=%s", named,

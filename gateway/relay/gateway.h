@@ -61,6 +61,8 @@ struct wp_client {
     struct wp_holdback held;    /* deliveries for which the socket has no room, or the shard no lease */
     struct wp_buffer out;       /* bytes for the device; the edge takes them */
     size_t wire_bytes;          /* set by the edge: taken, not yet in the kernel */
+    /* Set by the edge: why the TLS handshake or WebSocket upgrade has not succeeded. Static text, or NULL. */
+    const char *tls_failure, *upgrade_failure;
     struct wp_client *waiting_next, *waiting_previous;
     struct wp_client *dirty_next;
     TAILQ_ENTRY(wp_client) acks_next;

@@ -91,6 +91,8 @@ struct wp_gateway_config {
         char *certificate; /* PEM chain */
         char *key;         /* PEM */
         char *client_ca;   /* PEM; empty = no certificates of devices */
+        char *version_min; /* "1.2" or "1.3" */
+        char *allowed_origins; /* a list as in proto/origin.h */
     } tls;
     struct {
         char *address;

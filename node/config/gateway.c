@@ -3,6 +3,7 @@
 #include "base/error.h"
 #include "node/config/load.h"
 #include "node/config/table.h"
+#include "proto/origin.h"
 
 #define GATEWAY struct wp_gateway_config
 #define SECTION(name) __typeof__(((GATEWAY *)0)->name)
@@ -100,6 +101,22 @@ static int listen_check(struct wp_config_guard *guard, const GATEWAY *config)
                      guard, 1, "no device could connect: set at least one of listen.mqtts, wss, mqtt, ws");
 }
 
+static int tls_check(struct wp_config_guard *guard, const GATEWAY *config)
+{
+    const char *version = config->tls.version_min;
+    if (strcmp(version, "1.2") != 0 && strcmp(version, "1.3") != 0) {
+        return wp_config_guard_fail(guard, wp_config_guard_line(guard, "tls", "version_min"),
+            "\"version_min\" must be 1.2 or 1.3, not \"%s\"", version);
+    }
+    struct wp_slice invalid = wp_origin_find_invalid(config->tls.allowed_origins);
+    if (invalid.size > 0) {
+        return wp_config_guard_fail(guard, wp_config_guard_line(guard, "tls", "allowed_origins"),
+            "\"allowed_origins\" must list origins such as https://ward.example:8443, not \"%.*s\"",
+            (int)invalid.size, (const char *)invalid.data);
+    }
+    return WP_OK;
+}
+
 static int gateway_check(struct wp_config_guard *guard, const void *loaded)
 {
     const GATEWAY *config = loaded;
@@ -110,6 +127,7 @@ static int gateway_check(struct wp_config_guard *guard, const void *loaded)
                         "cluster_id", config->cluster_id);
     error = error ? error : routers_check(guard, config);
     error = error ? error : listen_check(guard, config);
+    error = error ? error : tls_check(guard, config);
     return error ? error : wp_config_check_management(guard, config->management.address);
 }
 

@@ -102,14 +102,17 @@
 
 #define WP_CONFIG_GATEWAY_LISTEN(X, T)                                                                       \
     X(T, TEXT, mqtt, "", 0, 64, "HOST:PORT of MQTT without TLS; loopback only; empty = off")                 \
-    X(T, TEXT, mqtts, "", 0, 64, "HOST:PORT of MQTT over TLS 1.3; empty = off")                              \
+    X(T, TEXT, mqtts, "", 0, 64, "HOST:PORT of MQTT over TLS; empty = off")                                  \
     X(T, TEXT, ws, "", 0, 64, "HOST:PORT of MQTT over WebSocket without TLS; loopback only; empty = off")    \
-    X(T, TEXT, wss, "", 0, 64, "HOST:PORT of MQTT over WebSocket and TLS 1.3; empty = off")
+    X(T, TEXT, wss, "", 0, 64, "HOST:PORT of MQTT over WebSocket and TLS; empty = off")
 
 #define WP_CONFIG_GATEWAY_TLS(X, T)                                                                          \
     X(T, TEXT, certificate, "", 0, 4000, "certificate chain (PEM) for mqtts and wss")                        \
     X(T, TEXT, key, "", 0, 4000, "private key (PEM) for mqtts and wss")                                      \
-    X(T, TEXT, client_ca, "", 0, 4000, "CA (PEM) for integrations' client certificates; empty = off")
+    X(T, TEXT, client_ca, "", 0, 4000, "CA (PEM) for integrations' client certificates; empty = off")        \
+    X(T, TEXT, version_min, "1.3", 0, 16, "lowest TLS version: 1.3, or 1.2 (ECDHE with AEAD suites only)")   \
+    X(T, TEXT, allowed_origins, "", 0, 4000,                                                                 \
+        "web origins, separated by commas, whose pages may log in with a client certificate")
 
 #define WP_CONFIG_GATEWAY_LIMITS(X, T)                                                                       \
     X(T, U32, connections_max, "20000", 1, 1000000, "open device connections")                               \

@@ -51,7 +51,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     request_check(data, size);
     struct wp_websocket *websocket;
     struct wp_buffer mqtt = WP_BUFFER_INIT, wire = WP_BUFFER_INIT;
-    WP_ASSERT(wp_websocket_create(&websocket) == WP_OK);
+    WP_ASSERT(wp_websocket_create("https://ward.example, http://[::1]:81", &websocket) == WP_OK);
     uint8_t *first = exact_copy(data, cut), *second = exact_copy(data + cut, size - cut);
     int error = wp_websocket_input(websocket, wp_slice(first, cut), &mqtt, &wire);
     if (!error) {

@@ -71,6 +71,7 @@ def upgrades():
     yield "no-protocol", b"\x00\x00" + HEAD.replace(b", mqtt", b"")
     yield "body", b"\x00\x00" + HEAD.replace(b"Host", b"Content-Length: 1\r\nHost")
     yield "proxied", b"\x00\x00" + HEAD.replace(b"/mqtt", b"https://a/mqtt/?x=1", 1).replace(b"Host", b"Content-Length: 0\r\nHost")
+    yield "origin", b"\x00\x00" + HEAD.replace(b"Host: a", b"Origin: https://ward.example:443/\r\nHost: [::1]:8443")
     yield "bare-lf", b"\x00\x00" + HEAD.replace(b"\r\n", b"\n")
 
 

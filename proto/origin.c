@@ -1,0 +1,112 @@
+#include "proto/origin.h"
+
+#include <stdint.h>
+#include <strings.h>
+
+#define LETTERS_AND_DIGITS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789"
+#define SEPARATORS ", \t\r\n"
+
+struct origin {
+    struct wp_slice scheme, host;
+    struct wp_slice port; /* empty for the scheme's default */
+};
+
+static bool equal_folded(struct wp_slice a, struct wp_slice b)
+{
+    return a.size == b.size &&
+           (a.size == 0 || strncasecmp((const char *)a.data, (const char *)b.data, a.size) == 0);
+}
+
+static bool is_word(struct wp_slice text, const char *word)
+{
+    return equal_folded(text, wp_slice(word, strlen(word)));
+}
+
+static struct wp_slice take(struct wp_slice *rest, size_t size)
+{
+    struct wp_slice taken = wp_slice(rest->data, size);
+    *rest = wp_slice(rest->data + size, rest->size - size);
+    return taken;
+}
+
+/* Removes and returns the longest prefix that consists of `characters`. */
+static struct wp_slice take_span(struct wp_slice *rest, const char *characters)
+{
+    size_t size = 0;
+    while (size < rest->size && rest->data[size] != 0 && strchr(characters, rest->data[size])) {
+        size++;
+    }
+    return take(rest, size);
+}
+
+static bool skip(struct wp_slice *rest, const char *prefix)
+{
+    size_t size = strlen(prefix);
+    bool found = rest->size >= size && memcmp(rest->data, prefix, size) == 0;
+    take(rest, found ? size : 0);
+    return found;
+}
+
+/* Parses "host", "[IPv6 address]", or either with ":port". */
+static bool authority_parse(struct wp_slice rest, struct origin *origin)
+{
+    bool bracketed = skip(&rest, "[");
+    origin->host = take_span(&rest, bracketed ? "0123456789abcdefABCDEF:." : LETTERS_AND_DIGITS "-._");
+    if (origin->host.size == 0 || (bracketed && !skip(&rest, "]"))) {
+        return false;
+    }
+    origin->port = take_span(&rest, skip(&rest, ":") ? "0123456789" : "");
+    skip(&rest, "/");
+    return rest.size == 0;
+}
+
+static bool origin_parse(struct wp_slice rest, struct origin *origin)
+{
+    origin->scheme = take_span(&rest, LETTERS_AND_DIGITS "+-.");
+    if (origin->scheme.size == 0 || !skip(&rest, "://") || !authority_parse(rest, origin)) {
+        return false;
+    }
+    if ((is_word(origin->scheme, "https") && is_word(origin->port, "443")) ||
+        (is_word(origin->scheme, "http") && is_word(origin->port, "80"))) {
+        origin->port.size = 0;
+    }
+    return true;
+}
+
+/* Returns the next entry and advances the list; empty at its end. */
+static struct wp_slice list_next(const char **list)
+{
+    const char *entry = *list + strspn(*list, SEPARATORS);
+    size_t size = strcspn(entry, SEPARATORS);
+    *list = entry + size;
+    return wp_slice(entry, size);
+}
+
+struct wp_slice wp_origin_find_invalid(const char *list)
+{
+    struct origin origin;
+    struct wp_slice entry = list_next(&list);
+    while (entry.size > 0 && origin_parse(entry, &origin)) {
+        entry = list_next(&list);
+    }
+    return entry;
+}
+
+bool wp_origin_allowed(struct wp_slice origin, struct wp_slice host, const char *list)
+{
+    struct origin given, other;
+    if (!origin_parse(origin, &given)) {
+        /* Eclipse Paho omits the brackets of an IPv6 address in both headers. */
+        return skip(&origin, "https://") && host.size > 0 && equal_folded(origin, host);
+    }
+    if (authority_parse(host, &other) && equal_folded(given.host, other.host)) {
+        return true;
+    }
+    for (struct wp_slice entry = list_next(&list); entry.size > 0; entry = list_next(&list)) {
+        if (origin_parse(entry, &other) && equal_folded(given.scheme, other.scheme) &&
+            equal_folded(given.host, other.host) && equal_folded(given.port, other.port)) {
+            return true;
+        }
+    }
+    return false;
+}

@@ -1,0 +1,19 @@
+/* Web origins (RFC 6454), "scheme://host" or "scheme://host:port", as in the Origin header. Pure.
+ *
+ * A list is a string of origins separated by commas or blanks. Letter case, a default port and a trailing
+ * slash make no difference. */
+#ifndef WP_PROTO_ORIGIN_H
+#define WP_PROTO_ORIGIN_H
+
+#include <stdbool.h>
+
+#include "base/bytes.h"
+
+/* Returns the first entry of `list` that is not an origin, or an empty slice if all are valid. */
+struct wp_slice wp_origin_find_invalid(const char *list);
+
+/* Returns whether `origin` is in `list`, or names the same host as the Host header `host`, with any scheme
+ * and port. The opaque origin "null" is never allowed. */
+bool wp_origin_allowed(struct wp_slice origin, struct wp_slice host, const char *list);
+
+#endif
