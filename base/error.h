@@ -78,7 +78,9 @@ enum wp_error_class {
         "this device was removed; ask your administrator for a new enrolment link")                          \
     X(WP_E_FEATURE_LEVEL, -49, WP_CLASS_CALLER, "feature-level",                                             \
         "the cluster's feature level is too low for this; upgrade every node, "                              \
-        "then run \"wardpostctl cluster upgrade\"")
+        "then run \"wardpostctl cluster upgrade\"")                                                          \
+    X(WP_E_NOT_TEXT, -50, WP_CLASS_CALLER, "not-text",                                                       \
+        "a person can receive only text; the body is binary or its charset is not supported")
 
 enum wp_error {
     WP_OK = 0,

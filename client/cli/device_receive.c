@@ -4,9 +4,11 @@
  * shown ids, both flushed; so a crash repeats a delivery at most, and the repeated one is not shown again. */
 #include <jansson.h>
 #include <signal.h>
+#include <sodium.h>
 #include <stdio.h>
 #include <time.h>
 
+#include "base/charset.h"
 #include "base/clock.h"
 #include "base/error.h"
 #include "client/cli/home.h"
@@ -48,8 +50,38 @@ static void run_end(struct receive_run *run, int exit_code)
     }
 }
 
-static void message_print(const struct receive_run *run, const struct wp_connection_message *message)
+/* Adds `text` unless the body is binary, and the exact bytes unless `text` holds them. `decoded` is the
+ * converted body, or NULL. Returns false if memory runs out. */
+static bool body_add(json_t *row, struct wp_slice body, const struct wp_slice *decoded)
 {
+    struct wp_slice text = decoded ? *decoded : body;
+    json_t *string = json_stringn(text.size > 0 ? (const char *)text.data : "", text.size);
+    if (string && json_object_set_new(row, "text", string) != 0) {
+        return false;
+    }
+    if (string && wp_slice_equal(text, body)) {
+        return true;
+    }
+    size_t size = sodium_base64_encoded_len(body.size, sodium_base64_VARIANT_ORIGINAL);
+    char *base64 = malloc(size);
+    if (!base64) {
+        return false;
+    }
+    sodium_bin2base64(base64, size, body.data, body.size, sodium_base64_VARIANT_ORIGINAL);
+    bool added = json_object_set_new(row, "body_bytes", json_integer((json_int_t)body.size)) == 0 &&
+                 json_object_set_new(row, "body_base64", json_string(base64)) == 0;
+    free(base64);
+    return added;
+}
+
+static int message_print(
+    const struct receive_run *run, const struct wp_connection_message *message, struct wp_arena *arena)
+{
+    struct wp_slice body = message->body;
+    int converted = wp_charset_decode(&body, message->content_type, arena);
+    if (converted == WP_E_NOMEM) {
+        return converted;
+    }
     char id[WP_UUID_TEXT_SIZE] = "";
     if (message->has_id) {
         wp_uuid_format(message->id, id);
@@ -60,27 +92,27 @@ static void message_print(const struct receive_run *run, const struct wp_connect
     localtime_r(&seconds, &local);
     if (run->command->json) {
         strftime(when, sizeof when, "%Y-%m-%dT%H:%M:%S%z", &local);
-        json_t *body = json_stringn((const char *)message->body.data, message->body.size);
-        json_t *row = json_pack("{s:s,s:s%,s:s%,s:s,s:s,s:b,s:o*}", "id", id, "from", message->sender.data,
+        json_t *row = json_pack("{s:s,s:s%,s:s%,s:s,s:s,s:b}", "id", id, "from", message->sender.data,
             message->sender.size, "device",
             message->sender_device.data ? (const char *)message->sender_device.data : "",
             message->sender_device.size, "lane", wp_lane_name(message->lane), "accepted", when, "repeated",
-            message->dup, "text", body);
-        if (!body && row) {
-            json_object_set_new(row, "body_bytes", json_integer((json_int_t)message->body.size));
+            message->dup);
+        bool whole = row && body_add(row, message->body, converted == 1 ? &body : NULL);
+        if (whole) {
+            wp_json_line(row);
         }
-        wp_json_line(row);
         json_decref(row);
-        return;
+        return whole ? WP_OK : WP_E_NOMEM;
     }
     strftime(when, sizeof when, "%Y-%m-%d %H:%M:%S", &local);
     printf("%s  %-7s  %.*s/%.*s: ", when,
         message->lane == WP__LANE__STAT ? "STAT" : wp_lane_name(message->lane), (int)message->sender.size,
         (const char *)message->sender.data, (int)message->sender_device.size,
         message->sender_device.data ? (const char *)message->sender_device.data : "");
-    char *text = wp_text_clean((const char *)message->body.data, message->body.size, true);
+    char *text = wp_text_clean((const char *)body.data, body.size, true);
     wp_lines_print(&text);
     putchar('\n');
+    return WP_OK;
 }
 
 static void message_take(struct receive_run *run, const struct wp_connection_message *message)
@@ -88,7 +120,10 @@ static void message_take(struct receive_run *run, const struct wp_connection_mes
     bool known = run->seen && message->has_id && wp_seen_has(run->seen, message);
     int error = WP_OK;
     if (!known) {
-        message_print(run, message);
+        struct wp_arena arena;
+        wp_arena_init(&arena, 3 * message->body.size + 16);
+        error = message_print(run, message, &arena);
+        wp_arena_fini(&arena);
         if (fflush(stdout) != 0) {
             error = WP_E_IO;
         }

@@ -6,6 +6,7 @@
 #include <string.h>
 #include <wctype.h>
 
+#include "base/charset.h"
 #include "base/error.h"
 
 /* Size of the character at `p`, 0 when there is none (RFC 3629). */
@@ -83,7 +84,10 @@ json_t *wp_text_json(struct wp_slice text)
     for (size_t i = 0, size = 0; to && i < text.size; clean.size = size) {
         uint32_t character;
         size_t length = character_read(text.data + i, text.size - i, &character);
-        size += character_write(length && character ? character : 0xfffd, to + size);
+        size += character_write(!length     ? wp_charset_windows_1252(text.data[i])
+                                : character ? character
+                                            : 0xfffd,
+            to + size);
         i += length ? length : 1;
     }
     string = to ? json_stringn((const char *)clean.data, clean.size) : NULL;

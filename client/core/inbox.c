@@ -13,6 +13,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/charset.h"
 #include "base/error.h"
 #include "base/log.h"
 #include "client/core/contacts.h"
@@ -209,7 +210,12 @@ static void text_take(struct wp_core *core, const struct incoming *in, const Wp_
     }
     message.changed = in->sealing == WP__SEALING__DEVICE && contact_changed(core, in->sender);
     gap_note(core, letter, &message);
-    message_store(core, &message, WP__HOME_STATE__HOME_NEW, wp_binary_slice(letter->text), &key);
+    struct wp_slice text = wp_binary_slice(letter->text);
+    struct wp_slice type = wp_slice(letter->content_type, strlen(letter->content_type));
+    /* What is not text is stored as it is. */
+    (void)wp_charset_decode(
+        &text, in->sealing == WP__SEALING__PLAIN ? in->message->content_type : type, &core->arena);
+    message_store(core, &message, WP__HOME_STATE__HOME_NEW, text, &key);
 }
 
 static void copy_take(struct wp_core *core, const struct incoming *in, const Wp__Letter *letter)

@@ -9,17 +9,16 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/charset.h"
 #include "base/error.h"
 #include "proto/address.h"
 #include "proto/crypto/letter.h"
 #include "proto/frame.h"
-#include "proto/mqtt/mqtt.h"
 
 #define WAYS 4u
 #define SET_COUNT (WP_SEALING_PERSONS_MAX / WAYS)
 #define DEVICES_MAX 64u /* of a person; the shard allows fewer */
 #define ARENA_BYTES_MAX ((size_t)4 * WP_FRAME_SIZE_MAX)
-#define UTF8_CHECKED_MAX 65535u
 #define AGREED_LIFE_MS (60ull * 60 * 1000)
 #define CLOCKS_APART_MS 60000u /* by which the clocks of two leaders may differ */
 
@@ -276,20 +275,20 @@ static int part_seal(const struct wp_letter_bound *bound, const struct known_dev
     return error ? error : copy ? WP_OK : WP_E_NOMEM;
 }
 
-/* What the recipient's program is told inside the letter instead of the header. Without a Content Type a
- * letter is text. */
-static void letter_fill(Wp__Letter *letter, const Wp__Envelope *envelope)
+/* Fills in the text as UTF-8. The Content Type moves from the header into the letter, unless its charset
+ * would misdescribe the text. */
+static int letter_fill(Wp__Letter *letter, const Wp__Envelope *envelope, struct wp_arena *arena)
 {
     const Wp__Header *header = envelope->header;
-    struct wp_slice text = wp_slice(envelope->body.data, envelope->body.len);
-    bool binary = text.size <= UTF8_CHECKED_MAX && !wp_mqtt_utf8_valid(text);
-    letter->text = envelope->body;
+    struct wp_slice body = wp_slice(envelope->body.data, envelope->body.len), text = body;
+    int result =
+        wp_charset_decode(&text, wp_slice(header->content_type, strlen(header->content_type)), arena);
+    letter->text = (ProtobufCBinaryData){text.size, (uint8_t *)(uintptr_t)text.data};
     letter->written_ms = header->received_ms;
-    if (header->content_type[0]) {
+    if (wp_slice_equal(text, body)) {
         letter->content_type = header->content_type;
-    } else if (binary) {
-        letter->content_type = (char *)(uintptr_t) "application/octet-stream";
     }
+    return result < 0 ? result : WP_OK;
 }
 
 static int body_seal(
@@ -303,9 +302,12 @@ static int body_seal(
         .to_team = header->team[0] != '\0'};
     memcpy(bound.id, header->message_id.data, sizeof bound.id);
     Wp__Letter letter = WP__LETTER__INIT;
-    letter_fill(&letter, envelope);
+    int error = letter_fill(&letter, envelope, &sealing->arena);
+    if (error && person->count > 0) { /* a member without devices is the shard's to refuse, with a receipt */
+        return error;
+    }
     envelope->key_parts = wp_arena_alloc(&sealing->arena, person->count * sizeof *envelope->key_parts);
-    int error = envelope->key_parts ? wp_letter_seal(&bound, &letter, key, body) : WP_E_NOMEM;
+    error = envelope->key_parts ? wp_letter_seal(&bound, &letter, key, body) : WP_E_NOMEM;
     for (uint32_t i = 0; !error && i < person->count; i++) {
         device_agree(&person->devices[i], header->received_ms);
         error = part_seal(&bound, &person->devices[i], key, &sealing->arena, &envelope->key_parts[i]);

@@ -27,9 +27,9 @@ void wp_sealing_told(struct wp_sealing *sealing, struct wp_slice envelope, const
 /* Whether messages to `recipient` can be sealed now. */
 bool wp_sealing_knows(const struct wp_sealing *sealing, const char *recipient);
 
-/* Appends the packed envelope with its body sealed for all devices of the recipient. `context` is the
- * wp_sealing. WP_OK; WP_E_NOT_FOUND: the devices are not known, or it is not to be sealed here; WP_E_NOMEM,
- * WP_E_BODY_TOO_LARGE, WP_E_UNTRUSTED (a device with a weak key). */
+/* Appends the packed envelope with its body converted to UTF-8 and sealed for all devices of the recipient.
+ * `context` is the wp_sealing. WP_OK; WP_E_NOT_FOUND: the devices are not known, or it is not to be sealed
+ * here; WP_E_NOMEM, WP_E_BODY_TOO_LARGE, WP_E_NOT_TEXT, WP_E_UNTRUSTED (a device with a weak key). */
 int wp_sealing_seal(
     void *context, struct wp_slice envelope, struct wp_buffer *out, struct wp_submit_list *ret_list);
 

@@ -150,29 +150,30 @@ static Wp__Letter *open(struct fixture *fixture, unsigned number, const struct d
 static void test_each_device_opens_it_and_no_other(void **state)
 {
     struct fixture *fixture = *state;
-    static const uint8_t binary[] = {0xff, 0, 1};
     static const struct {
-        const char *content_type, *told;
-        struct wp_slice body;
-    } rows[] = {{"", "", {(const uint8_t *)"bed 4 calls", 11}},
-        {"text/html", "text/html", {(const uint8_t *)"<b>", 3}},
-        {"", "application/octet-stream", {binary, 3}}};
+        const char *content_type, *told, *body, *text;
+    } rows[] = {{"", "", "bed 4 calls", "bed 4 calls"}, {"text/html", "text/html", "<b>", "<b>"},
+        {"text/plain; charset=ISO-8859-1", "", "250 \xb5g", "250 \xc2\xb5g"}};
     for (size_t i = 0; i < 3; i++) {
-        plain_pack(fixture, "berta", rows[i].content_type, rows[i].body, false);
+        plain_pack(
+            fixture, "berta", rows[i].content_type, wp_slice(rows[i].body, strlen(rows[i].body)), false);
         tell(fixture, WP_E_NOT_SEALED, 2);
         assert_int_equal(seal(fixture), WP_OK);
         for (unsigned device = 0; device < 2; device++) {
             const Wp__Letter *letter = open(fixture, device, &fixture->devices[device]);
             assert_non_null(letter);
             assert_int_equal(letter->kind, WP__LETTER__KIND__TEXT);
-            assert_true(wp_slice_equal(wp_slice(letter->text.data, letter->text.len), rows[i].body));
+            assert_true(wp_slice_equal(
+                wp_slice(letter->text.data, letter->text.len), wp_slice(rows[i].text, strlen(rows[i].text))));
             assert_string_equal(letter->content_type, rows[i].told);
             assert_int_equal(letter->written_ms, NOW_MS);
             assert_null(open(fixture, device, &fixture->devices[1 - device]));
         }
     }
     /* None of the text is left outside. */
-    assert_null(memmem(fixture->sealed.data, fixture->sealed.size, binary, sizeof binary));
+    assert_null(memmem(fixture->sealed.data, fixture->sealed.size, "250 ", 4));
+    plain_pack(fixture, "berta", "", wp_slice("\xff\0\x01", 3), false);
+    assert_int_equal(seal(fixture), WP_E_NOT_TEXT);
 }
 
 /* Devices see the team that it was sent to. One without devices gets a body that nobody can open. */
@@ -261,6 +262,7 @@ static void test_only_what_can_be_sealed_is(void **state)
     tell(fixture, WP_E_NOT_SEALED, 2); /* devices of somebody else */
     assert_false(wp_sealing_knows(fixture->sealing, "carla"));
     static uint8_t large[WP_FRAME_SIZE_MAX - 4096];
+    memset(large, 'x', sizeof large);
     plain_pack(fixture, "berta", "", wp_slice(large, sizeof large), false);
     tell(fixture, WP_E_NOT_SEALED, 2);
     assert_int_equal(seal(fixture), WP_E_BODY_TOO_LARGE);
