@@ -97,8 +97,7 @@ static void give_up(int code, const char *event, const char *text)
 static void on_store_failure(void *context, int error, const char *text)
 {
     (void)context;
-    (void)error;
-    give_up(WP_EXIT_IO, "storage_failed", text);
+    give_up(error == WP_E_CORRUPT ? EXIT_DATA : WP_EXIT_IO, "storage_failed", text);
 }
 
 static void on_reactor_fatal(void *context, int error, const char *text)

@@ -67,12 +67,13 @@ struct wp_store_body {
 
 struct wp_store {
     const struct wp_store_body *body;
+    pthread_mutex_t damage_guard; /* Protects damage_noted. Never taken while `guard` is held. */
+    bool damage_noted;
     pthread_mutex_t guard; /* of everything below */
     char error_text[512];
     int failure; /* first failure for good; WP_OK while the store works */
     char failure_text[512];
     bool running; /* set by the body when its open is done: from here on damage is noted as a fact */
-    bool damage_noted;
     bool failure_told;
     void (*on_failure)(void *context, int error, const char *text);
     void *failure_context;

@@ -225,6 +225,7 @@ void wp_store_init(struct wp_store *store, const struct wp_store_body *body)
     memset(store, 0, sizeof *store);
     store->body = body;
     pthread_mutex_init(&store->guard, NULL);
+    pthread_mutex_init(&store->damage_guard, NULL);
     wp_behind_init(&store->behind);
 }
 
@@ -232,6 +233,7 @@ void wp_store_fini(struct wp_store *store)
 {
     wp_behind_fini(&store->behind);
     pthread_mutex_destroy(&store->guard);
+    pthread_mutex_destroy(&store->damage_guard);
 }
 
 int wp_store_note(struct wp_store *store, int error, const char *format, ...)
@@ -242,15 +244,20 @@ int wp_store_note(struct wp_store *store, int error, const char *format, ...)
     vsnprintf(store->error_text, sizeof store->error_text, format, args);
     char text[sizeof store->error_text];
     memcpy(text, store->error_text, sizeof text);
-    bool first = error == WP_E_CORRUPT && store->running && !store->damage_noted;
-    store->damage_noted = store->damage_noted || first;
+    bool damage = error == WP_E_CORRUPT && store->running;
     pthread_mutex_unlock(&store->guard);
     va_end(args);
     if (error == WP_E_CORRUPT) {
         wp_metric_add(WP_M_CORRUPT, 1);
     }
-    if (first) {
-        store->body->fact_set(store, WP_FACT_DAMAGED, wp_slice(text, strlen(text)));
+    if (damage) {
+        /* Any thread that finds damage may end the process, so each waits until the fact is on disk. */
+        pthread_mutex_lock(&store->damage_guard);
+        if (!store->damage_noted) {
+            store->damage_noted = true;
+            store->body->fact_set(store, WP_FACT_DAMAGED, wp_slice(text, strlen(text)));
+        }
+        pthread_mutex_unlock(&store->damage_guard);
     }
     return error;
 }

@@ -62,7 +62,8 @@ uint64_t wp_store_reserve_bytes_min(const struct wp_store_config *config);
 void wp_store_close(struct wp_store **store);
 
 /* Called (on any thread) when a write, flush or sync failed for good: WP_E_IO, WP_E_NO_SPACE or WP_E_CORRUPT.
- * The process must stop with exit code 74 and acknowledge nothing more. At most once. */
+ * The process must stop (exit code 65 for WP_E_CORRUPT, else 74) and acknowledge nothing more. At most once.
+ */
 void wp_store_on_failure(
     struct wp_store *store, void (*callback)(void *context, int error, const char *text), void *context);
 

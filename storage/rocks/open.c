@@ -431,13 +431,13 @@ int wp_store_open_rocks(
         wp_store_error_text(&store->base, ret_text, text_size);
     }
     if (error == WP_OK) {
+        store->base.running = true;
         error = threads_start(store, ret_text, text_size);
     }
     if (error != WP_OK) {
         store_free(store);
         return error;
     }
-    store->base.running = true;
     *ret_store = &store->base;
     return WP_OK;
 }

@@ -337,9 +337,21 @@ static void background_check(struct rocks_store *store)
 {
     uint64_t errors = 0;
     rocksdb_property_int(store->state, "rocksdb.background-errors", &errors);
-    if (errors > 0 && wp_store_failure(&store->base) == WP_OK) {
+    if (errors == 0 || wp_store_failure(&store->base) != WP_OK) {
+        return;
+    }
+    /* The C API has no call that returns the error, but after a serious one every write fails with it. */
+    char *text = NULL;
+    rocksdb_writebatch_t *empty = rocksdb_writebatch_create();
+    rocksdb_write(store->state, store->write_no_wal, empty, &text);
+    rocksdb_writebatch_destroy(empty);
+    if (text != NULL) {
+        rocks_state_fail(store, "instance state, background flush or compaction", &text);
+    } else {
         wp_store_fail(&store->base, WP_E_IO,
-            "instance state: a background flush or compaction failed; see \"%s/state/LOG\"", store->path);
+            "instance state: a background flush or compaction failed in \"%s/state\"; check the disk and its "
+            "free space",
+            store->path);
     }
 }
 

@@ -302,6 +302,31 @@ static void bit_in_a_state_file_is_noticed(void **state)
     assert_non_null(strstr(text, "instance state"));
 }
 
+/* No read touches the damaged block, and nothing is written after the compaction starts. */
+static void bit_found_by_a_compaction_fails_an_idle_store(void **state)
+{
+    (void)state;
+    static char filler[40000];
+    memset(filler, 'x', sizeof filler - 1);
+    struct wp_store *store = rocks_open(directory);
+    assert_int_equal(suite_put(store, 1, 1, 1, "a", filler), WP_OK);
+    assert_int_equal(suite_put(store, 1, 2, 1, "b", "a value that can be found again"), WP_OK);
+    assert_int_equal(suite_put(store, 1, 3, 1, "c", filler), WP_OK);
+    wp_store_close(&store);
+    assert_int_equal(flip_bit("state", ".sst", "found again"), 1);
+    store = rocks_open(directory);
+    assert_int_equal(suite_put(store, 1, 4, 1, "d", "a second table starts the compaction"), WP_OK);
+    (void)wp_state_flush(store); /* It may already report the failure. */
+    for (int i = 0; i < 3000 && wp_store_failure(store) == WP_OK; i++) {
+        usleep(10000);
+    }
+    assert_int_equal(wp_store_failure(store), WP_E_CORRUPT);
+    wp_store_error_text(store, text, sizeof text);
+    assert_non_null(strstr(text, "Corruption: block checksum mismatch"));
+    assert_true(wp_store_damaged(directory));
+    wp_store_close(&store);
+}
+
 static void bit_in_the_manifest_is_noticed(void **state)
 {
     (void)state;
@@ -686,6 +711,7 @@ int main(int argc, char **argv)
         STEP(bit_in_the_log_is_noticed),
         STEP(damage_between_files_of_the_log_is_noticed),
         STEP(bit_in_a_state_file_is_noticed),
+        STEP(bit_found_by_a_compaction_fails_an_idle_store),
         STEP(bit_in_the_manifest_is_noticed),
         STEP(record_under_a_wrong_key_is_never_served),
         STEP(entry_copied_over_another_is_noticed),

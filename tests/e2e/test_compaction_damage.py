@@ -1,0 +1,41 @@
+"""Damage in a block that only a compaction reads stops the router, and its next start rebuilds it."""
+import re
+
+from conftest import wait_until
+from rawmqtt import PUBACK, Device
+from traffic import drain
+
+VICTIM = "router-3"
+# Tables of 1 MiB; two of them start a compaction.
+SMALL = {"storage.write_buffer_bytes": 1 << 20, "storage.compaction_bytes_max": 4 << 20}
+
+
+def test_corruption_found_by_a_compaction_exits_65_and_is_rebuilt(make_playground):
+    cluster = make_playground("--routers", "3", settings={VICTIM: SMALL})
+    sender, receiver = cluster.add_person("lab"), cluster.add_person("pump")
+    sent = []
+
+    def send(count):
+        with Device(cluster.endpoint(), *sender) as device:
+            for _ in range(count):
+                sent.append(f"body-{len(sent):04}." * 3000)
+                device.submit("pump", sent[-1])
+                assert device.wait(PUBACK).code == 0
+
+    send(9)
+    cluster.ctl("cluster", "await-safe", "--timeout", "60", timeout_s=90)
+    cluster.kill(VICTIM, signal="TERM")
+    data = cluster.dir / VICTIM / "data"
+    table = next(path for path in data.glob("state/*.sst") if b"body-0004." in path.read_bytes())
+    table.write_bytes(table.read_bytes().replace(b"body-0004.", b"body-0004!", 1))
+    cluster.start(VICTIM)
+    send(40)
+
+    wait_until(lambda: cluster.status()[VICTIM]["state"] == "down", 30, "the router exits")
+    log = cluster.log(VICTIM)
+    assert re.search(rf"event=(storage|router)_failed exit=65 text=.*Corruption: .*{table.name}", log), log
+    cluster.start(VICTIM)
+    assert len(list(data.parent.glob("data.damaged-*"))) == 1
+    cluster.ctl("cluster", "await-safe", "--timeout", "90", timeout_s=120)
+    cluster.kill("router-1")
+    assert [payload for _, payload, _ in drain(cluster, receiver)] == sent
