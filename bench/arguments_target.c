@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "base/error.h"
+#include "base/input.h"
 #include "bench/arguments.h"
 
 static int watched_take(struct wp_bench_arguments *arguments, const char *text)
@@ -23,11 +24,10 @@ static int login_take(struct wp_bench_arguments *arguments, const char *path)
 {
     struct wp_bench_login *login = &arguments->login;
     char line[sizeof login->name + sizeof login->password + 1] = "";
-    FILE *file = fopen(path, "re");
-    bool read = file && fgets(line, sizeof line, file);
-    if (file) {
-        fclose(file);
-    }
+    struct wp_input file = {0};
+    bool read = wp_input_read(path, WP_INPUT_SIZE_MAX, &file) == WP_OK;
+    snprintf(line, sizeof line, "%s", read ? file.text : "");
+    wp_input_free(&file);
     line[strcspn(line, "\r\n")] = 0;
     size_t name_size = strcspn(line, ":");
     if (!read || name_size == 0 || name_size >= sizeof login->name || !line[name_size] ||

@@ -1,6 +1,7 @@
 /* Why the assembler takes the template in: it stays an HTML file that a browser opens while it is worked on.
  */
 #include "bench/page.h"
+#include "base/input_json.h"
 
 #include <getopt.h>
 #include <jansson.h>
@@ -47,7 +48,7 @@ static json_t *name_of(const char *path)
 static int result_add(const char *path, json_t *results)
 {
     json_error_t error;
-    json_t *result = json_load_file(path, 0, &error);
+    json_t *result = wp_input_json(path, SIZE_MAX, &error);
     if (!result) {
         fprintf(stderr, "wardpost-bench: \"%s\": %s\n", path, error.text);
         return EXIT_DATA;

@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "base/error.h"
+#include "base/input_json.h"
 #include "ctl/api/operator.h"
 #include "proto/address.h"
 
@@ -168,7 +169,7 @@ int wp_population_prepare(const struct wp_playground *playground, const char *pr
     if (error) {
         return error;
     }
-    json_t *secrets = json_load_file(path, 0, NULL);
+    json_t *secrets = wp_input_json(path, SIZE_MAX, NULL);
     if (!json_is_object(secrets)) {
         json_decref(secrets);
         secrets = json_object();

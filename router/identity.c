@@ -1,50 +1,41 @@
 #include "router/identity.h"
 
 #include <errno.h>
-#include <fcntl.h>
 #include <sodium.h>
 #include <stdbool.h>
 #include <stdio.h>
 #include <string.h>
-#include <sys/stat.h>
-#include <unistd.h>
 
 #include "base/buffer.h"
 #include "base/error.h"
+#include "base/input.h"
 
-#define KEY_TEXT_SIZE (2u * crypto_kdf_KEYBYTES)
 #define FACT_SIZE_MAX 64u
 
 static int key_file_read(
     const char *path, uint8_t ret_key[crypto_kdf_KEYBYTES], char *ret_text, size_t text_size)
 {
-    int fd = open(path, O_RDONLY | O_CLOEXEC);
-    struct stat file;
-    if (fd < 0 || fstat(fd, &file)) {
+    struct wp_input file;
+    if (wp_input_read(path, WP_INPUT_SIZE_MAX, &file) != WP_OK) {
         snprintf(ret_text, text_size, "cluster.key_file: cannot read \"%s\": %s", path, strerror(errno));
-        if (fd >= 0) {
-            close(fd);
-        }
         return WP_E_CONFIG;
     }
-    char text[KEY_TEXT_SIZE + 1];
-    ssize_t size = read(fd, text, sizeof(text));
-    close(fd);
-    if (file.st_mode & 077) {
+    size_t bytes = 0;
+    bool exposed = file.mode & 077;
+    bool valid =
+        sodium_hex2bin(ret_key, crypto_kdf_KEYBYTES, file.text, file.size, " \t\n", &bytes, NULL) == 0 &&
+        bytes == crypto_kdf_KEYBYTES;
+    wp_input_free(&file);
+    if (exposed) {
         snprintf(
             ret_text, text_size, "cluster.key_file: others may read \"%s\"; run: chmod 600 %s", path, path);
         return WP_E_CONFIG;
     }
-    bool end =
-        size == (ssize_t)KEY_TEXT_SIZE || (size == (ssize_t)KEY_TEXT_SIZE + 1 && text[KEY_TEXT_SIZE] == '\n');
-    size_t bytes = 0;
-    if (!end || sodium_hex2bin(ret_key, crypto_kdf_KEYBYTES, text, KEY_TEXT_SIZE, NULL, &bytes, NULL) ||
-        bytes != crypto_kdf_KEYBYTES) {
+    if (!valid) {
         snprintf(
             ret_text, text_size, "cluster.key_file: \"%s\" must hold exactly 64 hexadecimal digits", path);
         return WP_E_CONFIG;
     }
-    sodium_memzero(text, sizeof(text));
     return WP_OK;
 }
 

@@ -84,15 +84,18 @@ static void kind_print(const struct wp_config_kind *kind, const char *example)
 
 int main(void)
 {
-    printf("# Configuration\n\n"
-           "Generated from `node/config/table.h` by `wp-config-doc`.\n\n"
-           "Each server reads one YAML file, given with `--config FILE`. `--check-config` validates it and\n"
-           "exits with code 0 or 78. Unknown keys, anchors, aliases, tags and multiple documents are errors.\n"
-           "Numbers are decimal, sizes are in bytes, and times use the unit in the key's name. Relative\n"
-           "paths start at the working directory. Put Z85 keys in single quotes.\n\n"
-           "The router's `limits` up to `stat_per_minute_max` are cluster-wide policies. A new cluster\n"
-           "reads them from the file of its first meta group leader. After that, use `wardpostctl policy\n"
-           "list` and `policy set`, which need no restart; a file that differs only logs `limits_ignored`.\n");
+    printf(
+        "# Configuration\n\n"
+        "Generated from `node/config/table.h` by `wp-config-doc`.\n\n"
+        "Each server reads one YAML file, given with `--config FILE`. `--check-config` validates it and\n"
+        "exits with code 0 or 78. Unknown keys, anchors, aliases, tags and multiple documents are errors.\n"
+        "Numbers are decimal, sizes are in bytes, and times use the unit in the key's name. Relative\n"
+        "paths start at the working directory. Put Z85 keys in single quotes.\n"
+        "Booleans are `true` or `false`, in any letter case. Configuration, key and PEM files may have\n"
+        "CRLF line ends, trailing blanks and a UTF-8 or UTF-16 byte order mark.\n\n"
+        "The router's `limits` up to `stat_per_minute_max` are cluster-wide policies. A new cluster\n"
+        "reads them from the file of its first meta group leader. After that, use `wardpostctl policy\n"
+        "list` and `policy set`, which need no restart; a file that differs only logs `limits_ignored`.\n");
     kind_print(&wp_config_router_kind, router_example);
     kind_print(&wp_config_gateway_kind, gateway_example);
     return 0;

@@ -4,9 +4,9 @@
 #include <jansson.h>
 #include <stdio.h>
 #include <string.h>
-#include <sys/stat.h>
 
 #include "base/error.h"
+#include "base/input_json.h"
 #include "proto/address.h"
 
 int wp_profile_gateway_add(struct wp_profile *profile, const char *text)
@@ -37,33 +37,31 @@ int wp_profile_gateway_add(struct wp_profile *profile, const char *text)
 
 int wp_profile_secret_load(const char *path, struct wp_profile *profile, char *ret_text, size_t text_size)
 {
-    struct stat info;
-    FILE *file = fopen(path, "re");
-    if (!file || fstat(fileno(file), &info) != 0) {
+    struct wp_input file;
+    if (wp_input_read(path, WP_INPUT_SIZE_MAX, &file) != WP_OK) {
         snprintf(ret_text, text_size, "cannot read the secret file \"%s\": %s", path, strerror(errno));
-        if (file) {
-            fclose(file);
-        }
         return WP_E_NOT_FOUND;
     }
+    const char *secret = file.text + strspn(file.text, " \t\n");
     int error = WP_OK;
-    if (info.st_mode & 077) {
+    if (file.mode & 077) {
         snprintf(ret_text, text_size,
             "the secret file \"%s\" is accessible to other users; run chmod 600 on it", path);
         error = WP_E_CONFIG;
-    } else if (!fgets(profile->secret, sizeof profile->secret, file)) {
+    } else if (!secret[0]) {
         snprintf(ret_text, text_size, "the secret file \"%s\" is empty", path);
         error = WP_E_CONFIG;
+    } else {
+        snprintf(profile->secret, sizeof profile->secret, "%.*s", (int)strcspn(secret, "\n"), secret);
     }
-    profile->secret[strcspn(profile->secret, "\r\n")] = '\0';
-    fclose(file);
+    wp_input_free(&file);
     return error;
 }
 
 static int gateways_load(const char *path, bool tls, struct wp_profile *profile, char *ret_text, size_t text_size)
 {
     json_error_t where;
-    json_t *root = json_load_file(path, 0, &where);
+    json_t *root = wp_input_json(path, WP_INPUT_SIZE_MAX, &where);
     if (!root) {
         snprintf(ret_text, text_size,
             "no playground at \"%s\"; specify its folder with --dir, or start one: wardpostctl playground up",

@@ -18,6 +18,7 @@
 #include <unistd.h>
 
 #include "base/error.h"
+#include "base/input.h"
 
 #define READ_SIZE (64u * 1024)
 #define WHY_SIZE 200u
@@ -80,8 +81,11 @@ int wp_tls_client_create(
         return WP_E_NOMEM;
     }
     tls->context = SSL_CTX_new(TLS_client_method());
-    int loaded = tls->context && (ca_path ? SSL_CTX_load_verify_locations(tls->context, ca_path, NULL)
-                                          : SSL_CTX_set_default_verify_paths(tls->context));
+    struct wp_input_copy copy = {.fd = -1};
+    int loaded =
+        tls->context && (ca_path ? SSL_CTX_load_verify_file(tls->context, wp_input_copy_open(ca_path, &copy))
+                                 : SSL_CTX_set_default_verify_paths(tls->context));
+    wp_input_copy_close(&copy);
     if (!loaded) {
         snprintf(ret_text, text_size, "cannot load the trusted certificate \"%s\"",
             ca_path ? ca_path : "system default");

@@ -19,6 +19,7 @@
 #include <unistd.h>
 
 #include "base/error.h"
+#include "base/input_json.h"
 
 #define FILE_NAME "playground.json"
 #define FILE_VERSION 1
@@ -161,7 +162,7 @@ int wp_playground_load(
         return WP_E_NOT_FOUND;
     }
     json_error_t where;
-    json_t *root = json_load_file(path, 0, &where);
+    json_t *root = wp_input_json(path, WP_INPUT_SIZE_MAX, &where);
     if (!root) {
         snprintf(ret_text, text_size, "%s:%d: %s", path, where.line, where.text);
         return WP_E_CONFIG;

@@ -19,6 +19,7 @@
 #include "base/bytes.h"
 #include "base/clock.h"
 #include "base/error.h"
+#include "base/input.h"
 #include "ctl/file.h"
 
 #define PATH_SIZE (WP_PLAYGROUND_PATH_SIZE + 32)
@@ -99,26 +100,20 @@ static int json_save(const char *path, mode_t mode, json_t *root,
 /* The JSON object in a file; one with a secret must be its owner's alone. */
 static int json_read(const char *path, bool secret, json_t **ret_root, char *ret_text, size_t text_size)
 {
-    char text[FILE_SIZE_MAX];
-    struct stat info;
-    int fd = open(path, O_RDONLY | O_CLOEXEC);
-    ssize_t size = fd >= 0 && fstat(fd, &info) == 0 ? read(fd, text, sizeof text) : -1;
-    int reason = errno;
-    if (fd >= 0) {
-        close(fd);
+    struct wp_input file;
+    int error = wp_input_read(path, WP_INPUT_SIZE_MAX, &file);
+    if (error) {
+        snprintf(ret_text, text_size, "cannot read \"%s\": %s", path, strerror(errno));
+        return error == WP_E_NOT_FOUND ? error : WP_E_IO;
     }
-    if (size < 0) {
-        snprintf(ret_text, text_size, "cannot read \"%s\": %s", path, strerror(reason));
-        return reason == ENOENT || reason == ENOTDIR ? WP_E_NOT_FOUND : WP_E_IO;
-    }
-    if (secret && (info.st_mode & 077) != 0) {
-        sodium_memzero(text, sizeof text);
+    if (secret && (file.mode & 077) != 0) {
+        wp_input_free(&file);
         snprintf(
             ret_text, text_size, "\"%s\" is accessible to other users; run chmod 600 \"%s\"", path, path);
         return WP_E_CONFIG;
     }
-    json_t *root = json_loadb(text, (size_t)size, 0, NULL);
-    sodium_memzero(text, sizeof text);
+    json_t *root = json_loadb(file.text, file.size, 0, NULL);
+    wp_input_free(&file);
     if (!json_is_object(root)) {
         json_decref(root);
         snprintf(ret_text, text_size, "\"%s\" is corrupt; restore it from a backup", path);

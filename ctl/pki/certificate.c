@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 #include "base/error.h"
+#include "base/input.h"
 #include "ctl/file.h"
 
 #define DAY_S (24L * 60 * 60)
@@ -162,9 +163,17 @@ int ctl_ca_make(const char *dir, char *ret_text, size_t text_size)
     return authority_make(dir, "ca", "Wardpost playground", ret_text, text_size);
 }
 
+static BIO *pem_open(const char *path)
+{
+    struct wp_input_copy copy;
+    BIO *bio = BIO_new_file(wp_input_copy_open(path, &copy), "r");
+    wp_input_copy_close(&copy);
+    return bio;
+}
+
 static EVP_PKEY *key_load(const char *path)
 {
-    BIO *bio = BIO_new_file(path, "r");
+    BIO *bio = pem_open(path);
     EVP_PKEY *key = bio ? PEM_read_bio_PrivateKey(bio, NULL, NULL, NULL) : NULL;
     BIO_free(bio);
     return key;
@@ -174,7 +183,7 @@ static void authority_load(const char *dir, const char *base, struct request *re
 {
     char path[4096];
     snprintf(path, sizeof path, "%s/%s.pem", dir, base);
-    BIO *bio = BIO_new_file(path, "r");
+    BIO *bio = pem_open(path);
     request->issuer = bio ? PEM_read_bio_X509(bio, NULL, NULL, NULL) : NULL;
     BIO_free(bio);
     snprintf(path, sizeof path, "%s/%s.key", dir, base);
@@ -200,7 +209,7 @@ int ctl_certificate_make(
 
 int ctl_certificate_digest(const char *path, uint8_t ret_digest[32], char *ret_text, size_t text_size)
 {
-    BIO *bio = BIO_new_file(path, "r");
+    BIO *bio = pem_open(path);
     X509 *last = NULL;
     for (X509 *next = bio ? PEM_read_bio_X509(bio, NULL, NULL, NULL) : NULL; next;
          next = PEM_read_bio_X509(bio, NULL, NULL, NULL)) {
@@ -249,7 +258,7 @@ int ctl_clients_ca_make(const char *dir, char *ret_text, size_t text_size)
 /* The key that a signing request is about, or NULL with a sentence. */
 static EVP_PKEY *request_read(const char *path, char *ret_text, size_t text_size)
 {
-    BIO *bio = BIO_new_file(path, "r");
+    BIO *bio = pem_open(path);
     X509_REQ *request = bio ? PEM_read_bio_X509_REQ(bio, NULL, NULL, NULL) : NULL;
     EVP_PKEY *key = request ? X509_REQ_get_pubkey(request) : NULL;
     if (!key || X509_REQ_verify(request, key) != 1) {
@@ -276,7 +285,7 @@ static EVP_PKEY *request_read(const char *path, char *ret_text, size_t text_size
 static EVP_PKEY *certificate_read(const char *path, const char *name, char *ret_text, size_t text_size)
 {
     char found[CTL_CLIENT_NAME_MAX + 2] = "";
-    BIO *bio = BIO_new_file(path, "r");
+    BIO *bio = pem_open(path);
     X509 *certificate = bio ? PEM_read_bio_X509(bio, NULL, NULL, NULL) : NULL;
     EVP_PKEY *key = certificate ? X509_get_pubkey(certificate) : NULL;
     if (!key) {

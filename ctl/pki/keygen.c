@@ -9,6 +9,7 @@
 #include <zmq.h>
 
 #include "base/error.h"
+#include "base/input.h"
 #include "ctl/command.h"
 #include "ctl/file.h"
 
@@ -50,16 +51,15 @@ int ctl_curve_key_make(const char *path, char ret_public[CTL_KEY_TEXT_SIZE], cha
 
 int ctl_curve_key_read(const char *path, char ret_public[CTL_KEY_TEXT_SIZE], char *ret_text, size_t text_size)
 {
-    FILE *file = fopen(path, "re");
-    bool good =
-        file && fscanf(file, "public: %40s", ret_public) == 1 && strlen(ret_public) == CTL_KEY_TEXT_SIZE - 1;
+    struct wp_input file = {0};
+    bool good = wp_input_read(path, WP_INPUT_SIZE_MAX, &file) == WP_OK &&
+                sscanf(file.text, " public: %40s", ret_public) == 1 &&
+                strlen(ret_public) == CTL_KEY_TEXT_SIZE - 1;
     if (!good) {
         snprintf(ret_text, text_size, "cannot read a key from \"%s\": %s", path,
-            file ? "the \"public:\" line is missing or invalid" : strerror(errno));
+            file.text ? "the \"public:\" line is missing or invalid" : strerror(errno));
     }
-    if (file) {
-        fclose(file);
-    }
+    wp_input_free(&file);
     return good ? WP_OK : WP_E_IO;
 }
 

@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "base/error.h"
+#include "base/input_json.h"
 #include "ctl/file.h"
 #include "ctl/pki/certificate.h"
 
@@ -116,7 +117,7 @@ int ctl_way_load(const char *dir, struct wp_enrol_link *link, char *ret_text, si
             dir);
         return errno == ENOENT ? WP_E_NOT_FOUND : WP_E_IO;
     }
-    json_t *root = json_load_file(path, 0, NULL);
+    json_t *root = wp_input_json(path, WP_INPUT_SIZE_MAX, NULL);
     bool good = way_read(root, link);
     json_decref(root);
     if (!good) {

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/error.h"
+#include "base/input_json.h"
 #include "ctl/access.h"
 #include "ctl/verbs/audit.h"
 #include "proto/audit.h"
@@ -207,7 +208,7 @@ static json_int_t sequence_of(const json_t *row)
 static int witness_check(const json_t *all, const char *path)
 {
     json_error_t problem;
-    json_t *witness = json_load_file(path, 0, &problem);
+    json_t *witness = wp_input_json(path, SIZE_MAX, &problem);
     if (!json_is_array(json_object_get(witness, "records"))) {
         json_decref(witness);
         return ctl_fail(

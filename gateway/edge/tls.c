@@ -13,6 +13,7 @@
 #include <time.h>
 
 #include "base/error.h"
+#include "base/input.h"
 
 #define READ_STEP 16384u /* one TLS record */
 #define TICKET_KEYS_SIZE 80u
@@ -145,8 +146,12 @@ static bool clients_ask(SSL_CTX *ssl, const char *authority)
     if (!authority || !authority[0]) {
         return true;
     }
-    STACK_OF(X509_NAME) *names = SSL_load_client_CA_file(authority);
-    if (!names || SSL_CTX_load_verify_file(ssl, authority) != 1) {
+    struct wp_input_copy copy;
+    const char *path = wp_input_copy_open(authority, &copy);
+    STACK_OF(X509_NAME) *names = SSL_load_client_CA_file(path);
+    bool loaded = names && SSL_CTX_load_verify_file(ssl, path) == 1;
+    wp_input_copy_close(&copy);
+    if (!loaded) {
         sk_X509_NAME_pop_free(names, X509_NAME_free);
         return false;
     }
@@ -162,6 +167,7 @@ int wp_tls_context_create(const struct wp_tls_files *files, const struct wp_tls_
 {
     const char *certificate = files->certificate, *key = files->key;
     struct wp_tls_context *context = calloc(1, sizeof *context);
+    struct wp_input_copy chain_copy = {.fd = -1}, key_copy = {.fd = -1};
     int error = WP_OK;
     ERR_clear_error();
     if (context) {
@@ -174,9 +180,11 @@ int wp_tls_context_create(const struct wp_tls_files *files, const struct wp_tls_
         error = error_text("this OpenSSL cannot do", "TLS 1.3 with X25519 and P-256", ret_text, text_size);
     } else if (files->allow_tls_1_2 && !tls_1_2_allow(context->ssl)) {
         error = error_text("this OpenSSL cannot do", "TLS 1.2 with ECDHE and AEAD", ret_text, text_size);
-    } else if (SSL_CTX_use_certificate_chain_file(context->ssl, certificate) != 1) {
+    } else if (SSL_CTX_use_certificate_chain_file(
+                   context->ssl, wp_input_copy_open(certificate, &chain_copy)) != 1) {
         error = error_text("cannot use the certificate chain", certificate, ret_text, text_size);
-    } else if (SSL_CTX_use_PrivateKey_file(context->ssl, key, SSL_FILETYPE_PEM) != 1) {
+    } else if (SSL_CTX_use_PrivateKey_file(
+                   context->ssl, wp_input_copy_open(key, &key_copy), SSL_FILETYPE_PEM) != 1) {
         error = error_text("cannot use the private key", key, ret_text, text_size);
     } else if (SSL_CTX_check_private_key(context->ssl) != 1) {
         error = error_text("the private key does not belong to the certificate:", key, ret_text, text_size);
@@ -185,6 +193,8 @@ int wp_tls_context_create(const struct wp_tls_files *files, const struct wp_tls_
     } else if (previous && !tickets_take_over(context->ssl, previous->ssl)) {
         error = error_text("cannot take over", "ticket keys", ret_text, text_size);
     }
+    wp_input_copy_close(&chain_copy);
+    wp_input_copy_close(&key_copy);
     if (error) {
         wp_tls_context_destroy(&context);
         return error;

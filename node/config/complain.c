@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 
 #include "base/error.h"
 
@@ -64,8 +65,8 @@ bool wp_config_number_parse(const char *text, uint64_t *ret_value)
 
 bool wp_config_bool_parse(const char *text, bool *ret_value)
 {
-    bool yes = strcmp(text, "true") == 0;
-    if (!yes && strcmp(text, "false") != 0) {
+    bool yes = strcasecmp(text, "true") == 0;
+    if (!yes && strcasecmp(text, "false") != 0) {
         return false;
     }
     *ret_value = yes;

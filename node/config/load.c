@@ -6,14 +6,12 @@
 
 #include <arpa/inet.h>
 #include <errno.h>
-#include <fcntl.h>
 #include <stdio.h>
 #include <string.h>
-#include <unistd.h>
 #include <zmq.h>
 
-#include "base/buffer.h"
 #include "base/error.h"
+#include "base/input.h"
 #include "base/log.h"
 #include "node/fabric/keys.h"
 #include "proto/address.h"
@@ -87,46 +85,26 @@ int wp_config_parse(const struct wp_config_kind *kind, const char *content, size
     return WP_OK;
 }
 
-static int file_read(const char *path, struct wp_buffer *out)
-{
-    int fd = open(path, O_RDONLY | O_CLOEXEC);
-    if (fd < 0) {
-        return WP_E_NOT_FOUND;
-    }
-    int error = WP_OK;
-    for (;;) {
-        uint8_t *to = wp_buffer_reserve(out, 4096);
-        ssize_t count = to ? read(fd, to, 4096) : -1;
-        if (count < 0 && errno == EINTR && to) {
-            continue;
-        }
-        if (count < 0) {
-            error = to ? WP_E_NOT_FOUND : WP_E_NOMEM;
-        }
-        if (count <= 0 || out->size > WP_CONFIG_SIZE_MAX) {
-            break;
-        }
-        out->size += (size_t)count;
-    }
-    int reason = errno;
-    close(fd);
-    errno = reason;
-    return error;
-}
-
 int wp_config_load(
     const struct wp_config_kind *kind, const char *path, void **ret_config, char *ret_text, size_t text_size)
 {
-    struct wp_buffer content = WP_BUFFER_INIT;
-    int error = file_read(path, &content);
-    if (error) {
-        snprintf(ret_text, text_size, "cannot read configuration \"%s\": %s", path,
-            error == WP_E_NOMEM ? wp_error_text(error) : strerror(errno));
-    } else {
-        error = wp_config_parse(kind, content.data ? (const char *)content.data : "", content.size, path,
-            ret_config, ret_text, text_size);
+    struct wp_input content;
+    int error = wp_input_read(path, WP_CONFIG_SIZE_MAX, &content);
+    if (error == WP_E_TOO_LARGE) {
+        snprintf(
+            ret_text, text_size, "%s:1: the file is larger than %u KiB", path, WP_CONFIG_SIZE_MAX / 1024);
+        return WP_E_CONFIG;
     }
-    wp_buffer_free(&content);
+    if (error == WP_E_MALFORMED) {
+        snprintf(ret_text, text_size, "%s:1: not valid YAML: invalid UTF-16; save the file as UTF-8", path);
+        return WP_E_CONFIG;
+    }
+    if (error) {
+        snprintf(ret_text, text_size, "cannot read configuration \"%s\": %s", path, strerror(errno));
+        return error == WP_E_NOMEM ? error : WP_E_NOT_FOUND;
+    }
+    error = wp_config_parse(kind, content.text, content.size, path, ret_config, ret_text, text_size);
+    wp_input_free(&content);
     return error;
 }
 

@@ -7,6 +7,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <stdbool.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -14,6 +15,7 @@
 #include <zmq.h>
 
 #include "base/error.h"
+#include "base/input.h"
 #include "base/io.h"
 
 #define KEY_FILE_SIZE_MAX 512
@@ -32,7 +34,7 @@ static int key_line_find(const char *content, const char *name, char ret_value[W
         return WP_E_MALFORMED;
     }
     line += strlen(name);
-    line += strspn(line, " ");
+    line += strspn(line, " \t");
     size_t size = strcspn(line, "\r\n");
     uint8_t raw[32];
     if (size != WP_KEY_TEXT_SIZE - 1) {
@@ -48,39 +50,27 @@ static int key_line_find(const char *content, const char *name, char ret_value[W
     return WP_OK;
 }
 
-static int key_file_read(int fd, char content[KEY_FILE_SIZE_MAX])
-{
-    ssize_t used = wp_read_all(fd, content, KEY_FILE_SIZE_MAX - 1);
-    if (used < 0) {
-        return WP_E_IO;
-    }
-    content[used] = '\0';
-    return WP_OK;
-}
-
 int wp_keypair_load(const char *path, struct wp_keypair *ret_keys, char *ret_text, size_t text_size)
 {
-    int fd = open(path, O_RDONLY | O_CLOEXEC);
-    if (fd < 0) {
-        int missing = errno == ENOENT;
-        snprintf(ret_text, text_size, "key file \"%s\" cannot be opened: %s", path, strerror(errno));
-        return missing ? WP_E_NOT_FOUND : WP_E_CONFIG;
+    struct wp_input file = {0};
+    int error = wp_input_read(path, WP_INPUT_SIZE_MAX, &file);
+    if (error && errno != EISDIR) {
+        snprintf(ret_text, text_size, "key file \"%s\" cannot be read: %s", path, strerror(errno));
+        return error == WP_E_NOT_FOUND ? error : WP_E_CONFIG;
     }
-    struct stat info;
-    char content[KEY_FILE_SIZE_MAX];
-    int stat_failed = fstat(fd, &info) != 0 || !S_ISREG(info.st_mode);
-    int error = stat_failed ? WP_E_IO : key_file_read(fd, content);
-    close(fd);
-    if (error) {
+    struct wp_keypair keys;
+    mode_t mode = file.mode;
+    bool complete = !error && key_line_find(file.text, "public:", keys.public_text) == WP_OK &&
+                    key_line_find(file.text, "secret:", keys.secret_text) == WP_OK;
+    wp_input_free(&file);
+    if (!S_ISREG(mode)) {
         return key_complain(ret_text, text_size, path, "cannot be read: it must be a regular file");
     }
-    if (info.st_mode & (S_IRWXG | S_IRWXO)) {
+    if (mode & (S_IRWXG | S_IRWXO)) {
         return key_complain(ret_text, text_size, path,
             "may be read by others: run chmod 600 on it, and replace the key when others had access");
     }
-    struct wp_keypair keys;
-    if (key_line_find(content, "public:", keys.public_text) != WP_OK ||
-        key_line_find(content, "secret:", keys.secret_text) != WP_OK) {
+    if (!complete) {
         return key_complain(ret_text, text_size, path,
             "does not hold two lines \"public: KEY\" and \"secret: KEY\" with 40 characters of Z85 each");
     }

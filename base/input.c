@@ -1,0 +1,182 @@
+#include "base/input.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <stdbool.h>
+#include <stdint.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/mman.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "base/buffer.h"
+#include "base/error.h"
+
+#define UTF8_BOM "\xef\xbb\xbf"
+#define UTF8_BOM_SIZE 3u
+#define READ_SIZE 32768u
+
+/* The size of `text` without the characters of `set` at its end. */
+static size_t trimmed_size(const char *text, size_t size, const char *set)
+{
+    while (size > 0 && text[size - 1] != '\0' && strchr(set, text[size - 1])) {
+        size--;
+    }
+    return size;
+}
+
+size_t wp_input_tidy(char *text, size_t size)
+{
+    size_t out = 0;
+    for (size_t at = 0; at < size;) {
+        bool line_start = out == 0 || text[out - 1] == '\n';
+        if (line_start && size - at >= UTF8_BOM_SIZE && memcmp(text + at, UTF8_BOM, UTF8_BOM_SIZE) == 0) {
+            at += UTF8_BOM_SIZE;
+        } else if (text[at] == '\r' || text[at] == '\n') {
+            /* CRs before an LF are part of that line end; without an LF, each CR ends a line. */
+            size_t first = at;
+            while (at < size && text[at] == '\r') {
+                at++;
+            }
+            bool feed = at < size && text[at] == '\n';
+            size_t lines = feed ? 1 : at - first;
+            at += feed;
+            out = trimmed_size(text, out, " \t");
+            memset(text + out, '\n', lines);
+            out += lines;
+        } else {
+            text[out++] = text[at++];
+        }
+    }
+    out = trimmed_size(text, out, " \t\n");
+    explicit_bzero(text + out, size - out);
+    return out;
+}
+
+static size_t utf8_put(uint32_t point, char *out)
+{
+    static const uint8_t leads[] = {0, 0, 0xc0, 0xe0, 0xf0};
+    size_t size = 1u + (point >= 0x80) + (point >= 0x800) + (point >= 0x10000);
+    for (size_t i = size - 1; i > 0; i--, point >>= 6) {
+        out[i] = (char)(0x80 | (point & 0x3f));
+    }
+    out[0] = (char)(leads[size] | point);
+    return size;
+}
+
+/* RFC 2781 section 2.2. `data` starts with its byte order mark. Two bytes yield at most three. */
+static bool utf16_convert(const uint8_t *data, size_t size, struct wp_input *input)
+{
+    size_t high = data[0] == 0xff;
+    uint32_t lead = 0;
+    for (size_t at = 2; at + 1 < size; at += 2) {
+        uint32_t unit = (uint32_t)data[at + high] << 8 | data[at + 1 - high];
+        if ((lead != 0) != ((unit & 0xfc00) == 0xdc00)) {
+            return false;
+        }
+        if ((unit & 0xfc00) == 0xd800) {
+            lead = unit;
+            continue;
+        }
+        uint32_t point = lead ? 0x10000 + ((lead & 0x3ff) << 10 | (unit & 0x3ff)) : unit;
+        input->size += utf8_put(point, input->text + input->size);
+        lead = 0;
+    }
+    return lead == 0 && size % 2 == 0;
+}
+
+int wp_input_decode(const void *data, size_t size, struct wp_input *ret_input)
+{
+    bool utf16 = size >= 2 && (memcmp(data, "\xff\xfe", 2) == 0 || memcmp(data, "\xfe\xff", 2) == 0);
+    struct wp_input input = {.text = calloc(1, size + (utf16 ? size / 2 : 0) + 1)};
+    if (!input.text) {
+        return WP_E_NOMEM;
+    }
+    if (utf16 && !utf16_convert(data, size, &input)) {
+        wp_input_free(&input);
+        errno = EILSEQ;
+        return WP_E_MALFORMED;
+    }
+    if (!utf16 && size > 0) {
+        memcpy(input.text, data, size);
+        input.size = size;
+    }
+    input.size = wp_input_tidy(input.text, input.size);
+    *ret_input = input;
+    return WP_OK;
+}
+
+static int read_all(int fd, size_t size_max, struct wp_buffer *raw)
+{
+    /* Secrets fit into the first allocation, so that growing leaves no copy of one behind. */
+    while (raw->size < raw->capacity || wp_buffer_reserve(raw, READ_SIZE)) {
+        ssize_t count = read(fd, raw->data + raw->size, raw->capacity - raw->size);
+        if (count == 0) {
+            return WP_OK;
+        }
+        if (count < 0 && errno != EINTR) {
+            return WP_E_IO;
+        }
+        raw->size += count > 0 ? (size_t)count : 0;
+        if (raw->size > size_max) {
+            errno = EFBIG;
+            return WP_E_TOO_LARGE;
+        }
+    }
+    errno = ENOMEM;
+    return WP_E_NOMEM;
+}
+
+int wp_input_read(const char *path, size_t size_max, struct wp_input *ret_input)
+{
+    struct wp_buffer raw = WP_BUFFER_INIT;
+    struct stat file;
+    int fd = open(path, O_RDONLY | O_CLOEXEC);
+    if (fd < 0) {
+        return errno == ENOENT || errno == ENOTDIR ? WP_E_NOT_FOUND : WP_E_IO;
+    }
+    int error = fstat(fd, &file) == 0 ? read_all(fd, size_max, &raw) : WP_E_IO;
+    error = error ? error : wp_input_decode(raw.data, raw.size, ret_input);
+    if (!error) {
+        ret_input->mode = file.st_mode;
+    }
+    int reason = errno;
+    close(fd);
+    if (raw.data) {
+        explicit_bzero(raw.data, raw.size);
+    }
+    wp_buffer_free(&raw);
+    errno = reason;
+    return error;
+}
+
+void wp_input_free(struct wp_input *input)
+{
+    if (input->text) {
+        explicit_bzero(input->text, input->size);
+    }
+    free(input->text);
+    *input = (struct wp_input){0};
+}
+
+const char *wp_input_copy_open(const char *path, struct wp_input_copy *ret_copy)
+{
+    struct wp_input input = {0};
+    ret_copy->fd = memfd_create("input", MFD_CLOEXEC);
+    snprintf(ret_copy->path, sizeof ret_copy->path, "/proc/self/fd/%d", ret_copy->fd);
+    bool copied = access(ret_copy->path, R_OK) == 0 &&
+                  wp_input_read(path, WP_INPUT_SIZE_MAX, &input) == WP_OK &&
+                  write(ret_copy->fd, input.text, input.size) == (ssize_t)input.size;
+    wp_input_free(&input);
+    return copied ? ret_copy->path : path;
+}
+
+void wp_input_copy_close(struct wp_input_copy *copy)
+{
+    if (copy->fd >= 0) {
+        close(copy->fd);
+    }
+    copy->fd = -1;
+}
