@@ -11,7 +11,7 @@ const char *const wp_verb_groups[WP_GROUP_COUNT] = {
 };
 
 const struct wp_verb wp_verbs[] = {
-    {WP_GROUP_BEGIN, "enrol", "LINK", 1, 1,
+    {WP_GROUP_BEGIN, "enrol", "LINK", 1, -1,
         "register this device using an enrolment link\nYour administrator gives you the link. Use - to read "
         "it from standard input.",
         "wardpost enrol wardpost://enrol/...", WP_FOR_ENROL, wp_person_enrol, NULL},

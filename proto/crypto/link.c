@@ -153,21 +153,54 @@ static bool packed_read(struct wp_slice rest, struct wp_enrol_link *link)
     return whole && rest.size == 0 && link_valid(link);
 }
 
+/* Keeps only the characters that a link can contain. The checksum catches any that were wrongly dropped. */
+static void link_characters_keep(const char *text, char *ret_kept)
+{
+    static const char alphabet[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_:/";
+    for (; *text; text++) {
+        if (strchr(alphabet, *text)) {
+            *ret_kept++ = *text;
+        }
+    }
+    *ret_kept = '\0';
+}
+
+/* Finds what follows the scheme. Mail programs repeat a link as "text<target>"; all copies must be equal. */
+static const char *payload_find(const char *text, size_t *ret_size)
+{
+    const char *first = NULL;
+    for (const char *at = strcasestr(text, scheme); at;) {
+        const char *payload = at + SCHEME_SIZE;
+        at = strcasestr(payload, scheme);
+        size_t size = at ? (size_t)(at - payload) : strlen(payload);
+        while (size > 0 && (payload[size - 1] == '/' || payload[size - 1] == ':')) {
+            size--;
+        }
+        if (first && (size != *ret_size || memcmp(first, payload, size) != 0)) {
+            return NULL;
+        }
+        first = payload;
+        *ret_size = size;
+    }
+    return first;
+}
+
 int wp_enrol_link_read(const char *text, struct wp_enrol_link *ret_link)
 {
-    static const char blanks[] = " \t\r\n";
-    text += strspn(text, blanks);
-    size_t size = strcspn(text, blanks);
-    if (text[size + strspn(text + size, blanks)] != '\0' || size < SCHEME_SIZE || size >= WP_LINK_SIZE_MAX ||
-        memcmp(text, scheme, SCHEME_SIZE) != 0) {
+    char kept[WP_LINK_PASTED_SIZE_MAX];
+    if (strnlen(text, sizeof kept) == sizeof kept) {
         return WP_E_MALFORMED;
     }
-    uint8_t packed[WP_LINK_SIZE_MAX];
-    size_t packed_size;
+    link_characters_keep(text, kept);
+    uint8_t packed[PACKED_SIZE_MAX];
+    size_t size = 0, packed_size;
     struct wp_enrol_link link = {0};
-    bool whole = sodium_base642bin(packed, sizeof packed, text + SCHEME_SIZE, size - SCHEME_SIZE, NULL,
-                     &packed_size, NULL, sodium_base64_VARIANT_URLSAFE_NO_PADDING) == 0 &&
+    const char *payload = payload_find(kept, &size);
+    bool whole = payload &&
+                 sodium_base642bin(packed, sizeof packed, payload, size, NULL, &packed_size, NULL,
+                     sodium_base64_VARIANT_URLSAFE_NO_PADDING) == 0 &&
                  packed_read(wp_slice(packed, packed_size), &link);
+    sodium_memzero(kept, sizeof kept);
     if (whole) {
         *ret_link = link;
     }

@@ -6,6 +6,7 @@
 
 #define WP_LINK_GATEWAYS_MAX 8u
 #define WP_LINK_SIZE_MAX 1024u
+#define WP_LINK_PASTED_SIZE_MAX 16384u /* A link with the text around it, and the NUL. */
 
 struct wp_enrol_link {
     uint64_t cluster_id;
@@ -21,7 +22,8 @@ struct wp_enrol_link {
 
 /* WP_OK; WP_E_INVALID: the user's name, a gateway, or none of them; WP_E_TOO_LARGE: the gateways' names. */
 int wp_enrol_link_write(const struct wp_enrol_link *link, char ret_text[WP_LINK_SIZE_MAX]);
-/* Takes blanks and line ends around it. WP_OK; WP_E_MALFORMED: no such link, or damaged (it has a checksum).
+/* Accepts a link as mail programs leave it: after other text, in brackets or quotes, followed by punctuation,
+ * wrapped, quoted with ">" or repeated. WP_OK; WP_E_MALFORMED: no such link, or damaged (it has a checksum).
  */
 int wp_enrol_link_read(const char *text, struct wp_enrol_link *ret_link);
 

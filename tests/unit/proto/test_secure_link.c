@@ -38,6 +38,37 @@ static void test_round_trip(void **state)
     }
 }
 
+static void test_link_from_a_mail(void **state)
+{
+    (void)state;
+    static const char *const around[][2] = {{"<", ">"}, {"\"", "\"."}, {"(", "),"}, {"\u201c", "\u201d"},
+        {"<URL:", "/>"}, {"Run: wardpost enrol ", "!"}, {"\xef\xbb\xbf", "\u00a0\r\n"}};
+    static const char *const breaks[] = {"\n", " \r\n> > ", "=\r\n", "\u200b"};
+    struct wp_enrol_link link = sample(true), other = sample(false), read;
+    char text[WP_LINK_SIZE_MAX], second[WP_LINK_SIZE_MAX], pasted[WP_LINK_PASTED_SIZE_MAX + 1];
+    assert_int_equal(wp_enrol_link_write(&link, text), WP_OK);
+    for (size_t i = 0; i < sizeof around / sizeof around[0]; i++) {
+        snprintf(pasted, sizeof pasted, "%s%s%s", around[i][0], text, around[i][1]);
+        assert_int_equal(wp_enrol_link_read(pasted, &read), WP_OK);
+        assert_memory_equal(&read, &link, sizeof link);
+    }
+    for (size_t i = 0; i < sizeof breaks / sizeof breaks[0]; i++) {
+        for (int at = 1; text[at]; at++) {
+            snprintf(pasted, sizeof pasted, "%.*s%s%s", at, text, breaks[i], text + at);
+            assert_int_equal(wp_enrol_link_read(pasted, &read), WP_OK);
+        }
+    }
+    snprintf(pasted, sizeof pasted, "W%s<%s>", text + 1, text);
+    assert_int_equal(wp_enrol_link_read(pasted, &read), WP_OK);
+
+    /* Two different links are ambiguous. */
+    assert_int_equal(wp_enrol_link_write(&other, second), WP_OK);
+    snprintf(pasted, sizeof pasted, "%s <%s>", text, second);
+    assert_int_equal(wp_enrol_link_read(pasted, &read), WP_E_MALFORMED);
+    snprintf(pasted, sizeof pasted, "%*s", (int)WP_LINK_PASTED_SIZE_MAX, text);
+    assert_int_equal(wp_enrol_link_read(pasted, &read), WP_E_MALFORMED);
+}
+
 static void test_every_character_counts(void **state)
 {
     (void)state;
@@ -168,6 +199,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_round_trip),
+        cmocka_unit_test(test_link_from_a_mail),
         cmocka_unit_test(test_every_character_counts),
         cmocka_unit_test(test_packed_nonsense),
         cmocka_unit_test(test_what_is_not_written),
