@@ -2,9 +2,12 @@
  * be open here. */
 #include "client/agent/alert.h"
 
+#include <errno.h>
 #include <signal.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
 
 #include "base/log.h"
 
@@ -21,7 +24,11 @@ static void run_closed(uv_handle_t *handle)
 
 static void run_ended(uv_process_t *process, int64_t status, int signal)
 {
+    struct wp_alert *alert = ((struct wp_alert_run *)process->data)->alert;
+    alert->failure[0] = '\0';
     if (status != 0 || signal != 0) {
+        snprintf(alert->failure, sizeof alert->failure, signal ? "killed by signal %d" : "exit status %d",
+            signal ? signal : (int)status);
         wp_log(WP_LOG_WARN, "alert_failed", "status=%d signal=%d", (int)status, signal);
     }
     uv_close((uv_handle_t *)process, run_closed);
@@ -69,6 +76,7 @@ static void alert_go(struct wp_alert *alert)
     run->process.data = run;
     uv_timer_start(&alert->pause, pause_over, PAUSE_MS, 0);
     if (status < 0) {
+        snprintf(alert->failure, sizeof alert->failure, "%s", uv_strerror(status));
         wp_log(WP_LOG_WARN, "alert_failed", "error=%s", uv_err_name(status));
         uv_close((uv_handle_t *)&run->process, run_closed);
     }
@@ -105,6 +113,56 @@ void wp_alert_event(struct wp_alert *alert, const json_t *event)
         json_integer_value(json_object_get(message, "time")) / 1000);
     alert->waits = true;
     alert_go(alert);
+}
+
+/* Why the kernel cannot execute `path`, or NULL. */
+static const char *execute_problem(const char *path)
+{
+    struct stat file;
+    if (stat(path, &file) != 0) {
+        return strerror(errno);
+    }
+    if (!S_ISREG(file.st_mode)) {
+        return "it is not a file";
+    }
+    return access(path, X_OK) == 0 ? NULL : "it is not executable; run chmod +x on it";
+}
+
+/* The same for the "#!" line of a script. */
+static const char *script_problem(const char *path)
+{
+    char line[256] = "";
+    FILE *file = fopen(path, "re");
+    bool script = file && fgets(line, sizeof line, file) && strncmp(line, "#!", 2) == 0;
+    if (file) {
+        fclose(file);
+    }
+    if (!script) {
+        return NULL;
+    }
+    if (strchr(line, '\r')) {
+        return "it has Windows line ends (CRLF); save it with LF";
+    }
+    char *interpreter = line + 2 + strspn(line + 2, " \t");
+    interpreter[strcspn(interpreter, " \t\n")] = '\0';
+    return interpreter[0] && execute_problem(interpreter) ? "the interpreter in its first line cannot be run"
+                                                          : NULL;
+}
+
+json_t *wp_alert_warning(const struct wp_alert *alert)
+{
+    if (!alert->program[0]) {
+        return NULL;
+    }
+    const char *problem = execute_problem(alert->program);
+    problem = problem ? problem : script_problem(alert->program);
+    if (problem) {
+        return json_sprintf(
+            "STAT alerts will not ring: cannot run the alert program \"%s\": %s", alert->program, problem);
+    }
+    return alert->failure[0] ? json_sprintf("the alert program \"%s\" failed when it last ran: %s",
+                                   alert->program, alert->failure)
+                             : NULL;
 }
 
 void wp_alert_stop(struct wp_alert *alert)

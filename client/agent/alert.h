@@ -28,6 +28,7 @@ struct wp_alert {
     char from[WP_NAME_SIZE_MAX + 1];
     char team[WP_NAME_SIZE_MAX + 1]; /* empty: to this person alone */
     char time[24];                   /* seconds since 1970 */
+    char failure[64];                /* How the last run failed; empty if it succeeded. */
 };
 
 void wp_alert_start(uv_loop_t *loop, char *program, struct wp_alert *alert);
@@ -36,6 +37,9 @@ void wp_alert_start(uv_loop_t *loop, char *program, struct wp_alert *alert);
  * text. It is started once a second at most, for the last message then. When WP_ALERTS_MAX run, the oldest is
  * killed for the next one. */
 void wp_alert_event(struct wp_alert *alert, const json_t *event);
+
+/* A new string that says why the program cannot run, or that its last run failed; otherwise NULL. */
+json_t *wp_alert_warning(const struct wp_alert *alert);
 
 /* Waits for no program. */
 void wp_alert_stop(struct wp_alert *alert);

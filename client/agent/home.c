@@ -19,12 +19,14 @@
 
 #include "base/arena.h"
 #include "base/error.h"
+#include "base/input_json.h"
 #include "base/log.h"
 #include "proto/crypto/certificate.h"
 #include "proto/schema.h"
 
 #define IDENTITY_SIZE_MAX 16384u
 #define IDENTITY_VERSION 1u
+#define UNKNOWN_SETTINGS_SHOWN 8u
 
 int wp_homedir_open(
     const char *path, bool make, struct wp_homedir *ret_home, char *ret_text, size_t text_size)
@@ -281,8 +283,9 @@ void wp_homedir_refused_write(const struct wp_homedir *home, int refused)
     }
 }
 
-int wp_homedir_settings(
-    const struct wp_homedir *home, struct wp_settings *ret_settings, char *ret_text, size_t text_size)
+/* `warnings` may be NULL. Problems that are added to it do not keep the agent from receiving messages. */
+static int settings_load(const struct wp_homedir *home, struct wp_settings *ret_settings, json_t *warnings,
+    char *ret_text, size_t text_size)
 {
     static const struct {
         const char *key;
@@ -295,14 +298,23 @@ int wp_homedir_settings(
         {"lease_s", offsetof(struct wp_settings, lease_s), 8 * 3600, 7 * 24 * 3600},
     };
     json_error_t where;
-    int fd = openat(home->folder, "settings", O_RDONLY | O_CLOEXEC);
-    json_t *settings = fd < 0 ? json_object() : json_loadfd(fd, 0, &where);
-    if (fd >= 0) {
-        close(fd);
+    char path[WP_HOME_SIZE_MAX + 16];
+    snprintf(path, sizeof path, "%s/settings", home->path);
+    json_t *settings;
+    if (access(path, R_OK) == 0) {
+        settings = wp_input_json(path, WP_INPUT_SIZE_MAX, &where);
+    } else {
+        if (errno != ENOENT) {
+            json_array_append_new(warnings,
+                json_sprintf(
+                    "cannot read the settings file, so the defaults apply and no alert will ring: %s",
+                    strerror(errno)));
+        }
+        settings = json_object();
     }
     if (!json_is_object(settings)) {
-        snprintf(ret_text, text_size, "\"%s/settings\" is not a valid JSON object (line %d)", home->path,
-            settings ? 1 : where.line);
+        snprintf(ret_text, text_size, "\"%s\" is not a valid JSON object (line %d)%s%s", path,
+            settings || where.line < 1 ? 1 : where.line, settings ? "" : ": ", settings ? "" : where.text);
         json_decref(settings);
         return WP_E_CONFIG;
     }
@@ -317,6 +329,7 @@ int wp_homedir_settings(
         }
         uint32_t taken = (uint32_t)number;
         memcpy((char *)ret_settings + rows[i].offset, &taken, sizeof taken);
+        json_object_del(settings, rows[i].key);
     }
     const json_t *alert = json_object_get(settings, "alert");
     const char *program = json_string_value(alert);
@@ -326,8 +339,38 @@ int wp_homedir_settings(
         error = WP_E_CONFIG;
     }
     snprintf(ret_settings->alert, sizeof ret_settings->alert, "%s", program ? program : "");
+    json_object_del(settings, "alert");
+    void *unknown = error ? NULL : json_object_iter(settings);
+    for (unsigned i = 0; unknown && i < UNKNOWN_SETTINGS_SHOWN;
+         i++, unknown = json_object_iter_next(settings, unknown)) {
+        json_array_append_new(warnings, json_sprintf("unknown setting \"%s\" is ignored; the settings are "
+                                                     "alert, keep_days, keep_messages, keep_mib and lease_s",
+                                            json_object_iter_key(unknown)));
+    }
     json_decref(settings);
     return error;
+}
+
+int wp_homedir_settings(
+    const struct wp_homedir *home, struct wp_settings *ret_settings, char *ret_text, size_t text_size)
+{
+    return settings_load(home, ret_settings, NULL, ret_text, text_size);
+}
+
+json_t *wp_homedir_settings_warnings(const struct wp_homedir *home, const struct wp_settings *in_use)
+{
+    struct wp_settings found = {0};
+    char text[WP_HOME_SIZE_MAX + 256];
+    json_t *warnings = json_array();
+    if (settings_load(home, &found, warnings, text, sizeof text) != WP_OK) {
+        json_array_append_new(
+            warnings, json_sprintf("the agent cannot start again until this is fixed: %s", text));
+    } else if (memcmp(&found, in_use, offsetof(struct wp_settings, alert)) != 0 ||
+               strcmp(found.alert, in_use->alert) != 0) {
+        json_array_append_new(warnings,
+            json_string("the settings have changed; to apply them, run: wardpost stop; wardpost chats"));
+    }
+    return warnings;
 }
 
 int wp_homedir_listen(const struct wp_homedir *home, int *ret_fd)

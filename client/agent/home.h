@@ -78,6 +78,10 @@ void wp_homedir_refused_write(const struct wp_homedir *home, int refused);
 int wp_homedir_settings(
     const struct wp_homedir *home, struct wp_settings *ret_settings, char *ret_text, size_t text_size);
 
+/* Reads the settings file again. Returns a new array with a sentence for each reason why it does not have the
+ * intended effect: it is unreadable, invalid, has unknown keys, or differs from `in_use`. */
+json_t *wp_homedir_settings_warnings(const struct wp_homedir *home, const struct wp_settings *in_use);
+
 /* A socket that listens at agent.sock, mode 0600; one of an agent that died is replaced. WP_OK or WP_E_IO. */
 int wp_homedir_listen(const struct wp_homedir *home, int *ret_fd);
 

@@ -76,9 +76,7 @@ static void work_run(uv_work_t *work)
             wp_share_pin(home, &pin->identity, pin->old_pin, pin->new_pin, pin->key, &pin->stop, text, size);
         return;
     }
-    int error = wp_share_need(home, &pin->identity, pin->old_pin, &pin->stop, text, size);
-    pin->error =
-        error ? error : wp_unlock_open(&pin->identity.unlock, pin->old_pin, pin->identity.share, pin->key);
+    pin->error = wp_share_unlock(home, &pin->identity, pin->old_pin, pin->key, &pin->stop, text, size);
 }
 
 /* The store opens, and the connection begins. */

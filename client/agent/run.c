@@ -126,6 +126,17 @@ static void ready_say(const struct wp_service *service)
     }
 }
 
+static void warnings_log(const struct wp_service *service)
+{
+    json_t *warnings = wp_service_warnings(service);
+    for (size_t i = 0; i < json_array_size(warnings); i++) {
+        char quoted[600];
+        wp_log(WP_LOG_WARN, "settings_warning", "text=%s",
+            wp_log_quote(json_string_value(json_array_get(warnings, i)), quoted, sizeof quoted));
+    }
+    json_decref(warnings);
+}
+
 static int identity_load(struct wp_service *service, char *text, size_t text_size)
 {
     service->identity = sodium_malloc(sizeof *service->identity);
@@ -157,8 +168,11 @@ static int store_open(struct wp_service *service, char *text, size_t text_size)
         return WP_OK;
     }
     char why[256] = "";
-    int error = wp_share_need(&service->home, service->identity, pin, NULL, why, sizeof why);
-    error = error ? error : wp_service_open(service, pin);
+    uint8_t *key = sodium_malloc(WP_STORE_KEY_SIZE);
+    int error = key ? wp_share_unlock(&service->home, service->identity, pin, key, NULL, why, sizeof why)
+                    : WP_E_NOMEM;
+    error = error ? error : wp_service_open_with(service, key);
+    sodium_free(key);
     sodium_memzero(pin, sizeof pin);
     if (wp_refusal_bars(error)) {
         wp_service_bar(service, error);
@@ -233,6 +247,7 @@ int wp_agent_run(const char *home, char *ret_text, size_t text_size)
         service->told_locked = service->core == NULL;
         wp_service_connect(service);
         ready_say(service);
+        warnings_log(service);
         while (service->pins || handles_left(&service->loop)) {
             uv_run(&service->loop, UV_RUN_ONCE);
         }

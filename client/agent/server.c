@@ -112,7 +112,7 @@ static void lines_take(struct program *program)
         if (json_is_object(request)) {
             program->server->callbacks.request(program->server->callbacks.context, program->number, request);
         } else {
-            refuse(program, "each request must be one JSON object on a single line");
+            refuse(program, "each request must be one JSON object on a single line, without NUL characters");
         }
         json_decref(request);
     }

@@ -123,12 +123,23 @@ void wp_service_close(struct wp_service *service)
     }
 }
 
+json_t *wp_service_warnings(const struct wp_service *service)
+{
+    json_t *warnings = wp_homedir_settings_warnings(&service->home, &service->settings);
+    json_t *alert = wp_alert_warning(&service->alert);
+    if (alert) {
+        json_array_append_new(warnings, alert);
+    }
+    return warnings;
+}
+
 static int do_state(struct wp_service *service, uint64_t program, struct wp_request *request)
 {
     (void)program;
     json_t *state = state_json(service);
     json_object_update(request->out, state);
     json_decref(state);
+    json_object_set_new(request->out, "warnings", wp_service_warnings(service));
     if (service->core) {
         wp_arena_reset(&service->core->arena);
         json_object_set_new(request->out, "others", wp_contact_others_json(service->core));

@@ -113,4 +113,7 @@ int wp_pin_change(struct wp_service *service, uint64_t program, struct wp_reques
 /* The agent stops: what the cluster is asked for is given up. */
 void wp_pins_stop(struct wp_service *service);
 
+/* A new array of sentences about the settings and the alert program; empty if nothing is wrong. */
+json_t *wp_service_warnings(const struct wp_service *service);
+
 #endif

@@ -9,6 +9,7 @@
 #include <uv.h>
 
 #include "base/error.h"
+#include "base/input.h"
 #include "client/mqtt/device.h"
 #include "proto/schema.h"
 
@@ -160,7 +161,8 @@ static int share_fetch(const struct wp_homedir *home, struct wp_identity *identi
     return error;
 }
 
-int wp_share_need(const struct wp_homedir *home, struct wp_identity *identity, const char *pin,
+/* Gets the share when it is not known. */
+static int share_need(const struct wp_homedir *home, struct wp_identity *identity, const char *pin,
     const atomic_bool *stop, char *ret_text, size_t text_size)
 {
     uint8_t proof[32];
@@ -170,6 +172,26 @@ int wp_share_need(const struct wp_homedir *home, struct wp_identity *identity, c
     int error = wp_unlock_prove(&identity->unlock, pin, proof);
     error = error ? error : share_fetch(home, identity, proof, NULL, stop, ret_text, text_size);
     sodium_memzero(proof, sizeof proof);
+    return error;
+}
+
+int wp_share_unlock(const struct wp_homedir *home, struct wp_identity *identity,
+    char pin[WP_PIN_SIZE_MAX + 1], uint8_t ret_key[WP_STORE_KEY_SIZE], const atomic_bool *stop,
+    char *ret_text, size_t text_size)
+{
+    char given[WP_PIN_SIZE_MAX + 1];
+    snprintf(given, sizeof given, "%s", pin);
+    wp_input_tidy(pin, strlen(pin));
+    int error;
+    for (;;) {
+        error = share_need(home, identity, pin, stop, ret_text, text_size);
+        error = error ? error : wp_unlock_open(&identity->unlock, pin, identity->share, ret_key);
+        if (error != WP_E_PIN || strcmp(pin, given) == 0) {
+            break;
+        }
+        snprintf(pin, WP_PIN_SIZE_MAX + 1, "%s", given);
+    }
+    sodium_memzero(given, sizeof given);
     return error;
 }
 

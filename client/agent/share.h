@@ -12,9 +12,12 @@
  * that early. Of WP_OK, WP_E_PIN, WP_E_LOCKED, WP_E_WIPED, WP_E_REMOVED, WP_E_NOMEM and WP_E_UNAVAILABLE (no
  * answer), all but the first leave a sentence in ret_text. */
 
-/* For a store that is to be opened with this PIN: gets the share when it is not known. */
-int wp_share_need(const struct wp_homedir *home, struct wp_identity *identity, const char *pin,
-    const atomic_bool *stop, char *ret_text, size_t text_size);
+/* Derives the store's key from the PIN, and gets the share when it is not known. The PIN is first tried
+ * without what an editor adds to a file (wp_input_tidy), then as given, since a PIN may really end in a blank
+ * or CR. After WP_OK, `pin` holds the form that was accepted. */
+int wp_share_unlock(const struct wp_homedir *home, struct wp_identity *identity,
+    char pin[WP_PIN_SIZE_MAX + 1], uint8_t ret_key[WP_STORE_KEY_SIZE], const atomic_bool *stop,
+    char *ret_text, size_t text_size);
 
 /* Gives the home another PIN (NULL or empty: none) and writes its identity. `key` is the store's, `old_pin`
  * the one that it opens with. With a PIN the share is with the cluster alone afterwards. Also WP_E_IO; after

@@ -27,6 +27,7 @@
 
 struct wp_talk {
     int fd;
+    bool started;    /* Opening this connection started the agent. */
     uint64_t number; /* of the last request */
     struct wp_buffer input;
     size_t searched; /* bytes of input without a line end */
@@ -78,7 +79,7 @@ int wp_talk_pin(char ret_pin[WP_PIN_SIZE_MAX + 1])
     }
     close((int)fd);
     unsetenv("WARDPOST_PIN_FD");
-    if (size == 0 || size > WP_PIN_SIZE_MAX) {
+    if (size == 0 || size > WP_PIN_SIZE_MAX || memchr(ret_pin, '\0', size)) {
         explicit_bzero(ret_pin, WP_PIN_SIZE_MAX + 1);
         return WP_E_INVALID;
     }
@@ -200,7 +201,7 @@ static int agent_start(const char *home, char *text, size_t text_size)
 }
 
 /* Two programs may start an agent at once: one of the agents ends, and both programs find the other. */
-static int line_open(const char *home, int *ret_fd, char *text, size_t text_size)
+static int line_open(const char *home, int *ret_fd, bool *ret_started, char *text, size_t text_size)
 {
     int error = socket_connect(home, ret_fd);
     if (error != WP_E_UNAVAILABLE && error != WP_E_NOT_FOUND) {
@@ -217,6 +218,7 @@ static int line_open(const char *home, int *ret_fd, char *text, size_t text_size
         return WP_E_NOT_FOUND;
     }
     int started = agent_start(home, text, text_size);
+    *ret_started = true;
     for (uint64_t end_ms = now_ms() + 2000;
          (error = socket_connect(home, ret_fd)) != WP_OK && now_ms() < end_ms;) {
         poll(NULL, 0, RETRY_MS);
@@ -263,7 +265,7 @@ int wp_talk_open(const char *home, struct wp_talk **ret_talk, char *ret_text, si
     }
     talk->fd = -1;
     talk->events = json_array();
-    int error = talk->events ? line_open(home, &talk->fd, ret_text, text_size) : WP_E_NOMEM;
+    int error = talk->events ? line_open(home, &talk->fd, &talk->started, ret_text, text_size) : WP_E_NOMEM;
     if (!error) {
         error = pin_give(talk, ret_text, text_size);
     } else {
@@ -298,6 +300,11 @@ void wp_talk_close(struct wp_talk **talk)
 void wp_talk_listen(struct wp_talk *talk, void (*heard)(const json_t *event))
 {
     talk->heard = heard;
+}
+
+bool wp_talk_started(const struct wp_talk *talk)
+{
+    return talk->started;
 }
 
 int wp_talk_fd(const struct wp_talk *talk)
@@ -388,7 +395,9 @@ int wp_talk_ask(struct wp_talk *talk, json_t *request, json_t **ret_answer, char
             json_decref(line);
             continue;
         }
-        if ((uint64_t)json_integer_value(json_object_get(line, "n")) != talk->number) {
+        /* The refusal of a request that the agent could not parse has no number. */
+        const json_t *number = json_object_get(line, "n");
+        if (number ? (uint64_t)json_integer_value(number) != talk->number : !json_object_get(line, "error")) {
             json_decref(line); /* of a question that was given up */
             continue;
         }

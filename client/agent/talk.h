@@ -12,6 +12,7 @@
 #define WP_AGENT_TALK_H
 
 #include <jansson.h>
+#include <stdbool.h>
 #include <stddef.h>
 
 #define WP_HOME_SIZE_MAX 1024u       /* path of a home directory, with the end mark */
@@ -43,6 +44,9 @@ int wp_talk_next(struct wp_talk *talk, unsigned timeout_ms, json_t **ret_event);
 
 /* `heard` gets each event as soon as it comes, also while wp_talk_ask waits, before wp_talk_next gives it. */
 void wp_talk_listen(struct wp_talk *talk, void (*heard)(const json_t *event));
+
+/* Whether wp_talk_open had to start the agent. */
+bool wp_talk_started(const struct wp_talk *talk);
 
 /* Readable when something came. */
 int wp_talk_fd(const struct wp_talk *talk);

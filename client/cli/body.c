@@ -6,13 +6,21 @@
 
 #include "base/buffer.h"
 #include "base/error.h"
+#include "base/input.h"
 #include "client/cli/command.h"
+#include "client/cli/home.h"
 
 #define BODY_SIZE_MAX (1024u * 1024)
 
-int wp_body_read(const struct wp_command *command, int first, struct wp_buffer *ret_body)
+static bool piped(const struct wp_command *command, int first)
 {
-    if (command->argument_count > first && strcmp(command->arguments[first], "-") != 0) {
+    int count = command->argument_count - first;
+    return count <= 0 || (count == 1 && strcmp(command->arguments[first], "-") == 0);
+}
+
+static int bytes_read(const struct wp_command *command, int first, struct wp_buffer *ret_body)
+{
+    if (!piped(command, first)) {
         for (int i = first; i < command->argument_count; i++) {
             if (i > first && wp_buffer_append(ret_body, " ", 1) != WP_OK) {
                 return WP_E_NOMEM;
@@ -43,8 +51,53 @@ int wp_body_read(const struct wp_command *command, int first, struct wp_buffer *
             return WP_E_BODY_TOO_LARGE;
         }
     }
+    return WP_OK;
+}
+
+int wp_body_read(const struct wp_command *command, int first, struct wp_buffer *ret_body)
+{
+    int error = bytes_read(command, first, ret_body);
+    if (error || !piped(command, first)) {
+        return error;
+    }
+    bool text = !memchr(ret_body->data, '\0', ret_body->size);
+    if (text && ret_body->size >= 3 && memcmp(ret_body->data, "\xef\xbb\xbf", 3) == 0) {
+        wp_buffer_consume(ret_body, 3);
+    }
     if (ret_body->size > 0 && ret_body->data[ret_body->size - 1] == '\n') {
         ret_body->size--; /* the line end that `echo` adds is not part of the text */
+        ret_body->size -= text && ret_body->size > 0 && ret_body->data[ret_body->size - 1] == '\r';
     }
     return WP_OK;
+}
+
+int wp_body_text_read(const struct wp_command *command, int first, json_t **ret_text)
+{
+    struct wp_buffer raw = WP_BUFFER_INIT;
+    struct wp_input decoded = {0};
+    int error = bytes_read(command, first, &raw);
+    if (!error && piped(command, first)) {
+        error = wp_input_decode(raw.data, raw.size, &decoded);
+    }
+    const char *text = decoded.text ? decoded.text : raw.data ? (const char *)raw.data : "";
+    size_t size = decoded.text ? decoded.size : raw.size;
+    const char *problem = NULL;
+    if (error) {
+        problem = error == WP_E_MALFORMED ? "it is not valid UTF-16" : wp_error_text(error);
+    } else if (memchr(text, '\0', size)) {
+        problem = "it contains a NUL byte; only text is allowed";
+    } else {
+        *ret_text = json_stringn(text, size);
+        problem = *ret_text ? NULL : "it is not valid UTF-8";
+    }
+    if (raw.data) {
+        explicit_bzero(raw.data, raw.size);
+    }
+    wp_buffer_free(&raw);
+    wp_input_free(&decoded);
+    if (problem) {
+        fprintf(stderr, "wardpost: cannot read the text: %s\n", problem);
+        return error ? wp_exit_of(error) : WP_EXIT_USAGE;
+    }
+    return WP_EXIT_OK;
 }

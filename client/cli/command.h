@@ -79,9 +79,13 @@ int wp_receipt_print(const struct wp_command *command, const struct wp_connectio
 /* Name of a lane: "stat", "urgent", "routine". */
 const char *wp_lane_name(Wp__Lane lane);
 
-/* The text of a message: the arguments from `first` on with spaces between them, or standard input when there
- * are none or only "-"; a line end at its end is dropped. Bounded by 1 MiB. WP_OK, WP_E_NOMEM, WP_E_IO,
- * WP_E_BODY_TOO_LARGE. */
+/* The body of a message: the arguments from `first` on with spaces between them, or standard input when there
+ * are none or only "-". It may be binary, so standard input loses only a final line end and a UTF-8 byte
+ * order mark. Bounded by 1 MiB. WP_OK, WP_E_NOMEM, WP_E_IO, WP_E_BODY_TOO_LARGE. */
 int wp_body_read(const struct wp_command *command, int first, struct wp_buffer *ret_body);
+
+/* The same as a JSON string, for text that people read: standard input goes through wp_input_decode, and a
+ * NUL byte or invalid UTF-8 is refused. Returns an exit code, after printing any error. */
+int wp_body_text_read(const struct wp_command *command, int first, json_t **ret_text);
 
 #endif

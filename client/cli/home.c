@@ -10,6 +10,7 @@
 #include "base/clock.h"
 #include "base/error.h"
 #include "client/cli/show.h"
+#include "client/cli/text.h"
 
 #define PIN_TRIES 3
 #define REFUSAL_LOOKS 15 /* the agent looks once a second */
@@ -91,6 +92,26 @@ static int unlock(struct wp_talk *talk)
     return exit_code;
 }
 
+void wp_warnings_print(FILE *out, const char *prefix, const json_t *state)
+{
+    const json_t *warnings = json_object_get(state, "warnings");
+    for (size_t i = 0; i < json_array_size(warnings); i++) {
+        const json_t *warning = json_array_get(warnings, i);
+        char *text = wp_text_clean(json_string_value(warning), json_string_length(warning), false);
+        fprintf(out, "%swarning: %s\n", prefix, text ? text : "");
+        free(text);
+    }
+}
+
+void wp_home_warn(struct wp_talk *talk)
+{
+    json_t *state = NULL;
+    if (wp_talk_started(talk) && wp_home_ask(talk, json_pack("{s:s}", "do", "state"), &state) == WP_EXIT_OK) {
+        wp_warnings_print(stderr, "wardpost: ", state);
+    }
+    json_decref(state);
+}
+
 int wp_home_open(const struct wp_command *command, bool unlocked, struct wp_talk **ret_talk)
 {
     char text[1024] = "";
@@ -98,6 +119,9 @@ int wp_home_open(const struct wp_command *command, bool unlocked, struct wp_talk
     if (error) {
         fprintf(stderr, "wardpost: %s\n", text[0] ? text : wp_error_text(error));
         return error == WP_E_NOT_FOUND ? WP_EXIT_CONFIG : wp_exit_of(error);
+    }
+    if (unlocked) { /* Of the other commands, `status` prints the warnings itself. */
+        wp_home_warn(*ret_talk);
     }
     int exit_code = unlocked ? unlock(*ret_talk) : WP_EXIT_OK;
     if (exit_code) {

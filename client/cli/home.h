@@ -4,6 +4,8 @@
 #define WP_PERSON_HOME_H
 
 #include "client/agent/talk.h"
+#include <stdio.h>
+
 #include "client/cli/command.h"
 #include "proto/address.h"
 
@@ -13,6 +15,12 @@ int wp_exit_of(int error);
 /* Opens the line; `unlock`: the verb needs messages, so the PIN is asked for when one is needed. WP_EXIT_OK,
  * or another exit code after a sentence on standard error. */
 int wp_home_open(const struct wp_command *command, bool unlock, struct wp_talk **ret_talk);
+
+/* Prints the `warnings` of the agent's `state`, one per line. */
+void wp_warnings_print(FILE *out, const char *prefix, const json_t *state);
+
+/* Prints them to standard error if opening `talk` started the agent. */
+void wp_home_warn(struct wp_talk *talk);
 
 /* One request (taken). The exit code; a refusal was printed. */
 int wp_home_ask(struct wp_talk *talk, json_t *request, json_t **ret_answer);
@@ -28,6 +36,10 @@ bool wp_home_fresh(const json_t *state);
  * WP_E_INVALID: there is neither, or it is empty, too long or given up (said on standard error). The caller
  * wipes it. */
 int wp_pin_read(const char *prompt, char ret_pin[WP_PIN_SIZE_MAX + 1]);
+
+/* Applies wp_input_tidy to a new PIN from WARDPOST_PIN_FD. WP_E_INVALID, reported on standard error, if
+ * nothing is left. */
+int wp_pin_tidy(char pin[WP_PIN_SIZE_MAX + 1]);
 
 /* Asks for a new PIN, on a terminal twice. Errors as above. */
 int wp_pin_new(char ret_pin[WP_PIN_SIZE_MAX + 1]);

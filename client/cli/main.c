@@ -146,6 +146,21 @@ static int option_take(struct arguments *arguments, int id, const char *value)
     }
 }
 
+/* getopt_long takes a word of a message for an option if it begins with a dash. */
+static void dash_hint(int argc, char **argv)
+{
+    for (int i = 1; i < argc; i++) {
+        bool send = strcmp(argv[i], "send") == 0;
+        if (send || strcmp(argv[i], "search") == 0) {
+            fprintf(stderr,
+                "wardpost: if the text begins with a dash, put -- before it, after all options:\n  wardpost "
+                "%s -- \"-5 mmol/L\"\n",
+                send ? "send bob" : "search");
+            return;
+        }
+    }
+}
+
 static int options_parse(int argc, char **argv, struct arguments *arguments)
 {
     struct option options[WP_OPTIONS_MAX] = {{0}};
@@ -157,6 +172,9 @@ static int options_parse(int argc, char **argv, struct arguments *arguments)
             wp_address_lower(optarg);
         }
         if (option_take(arguments, id, optarg) != WP_OK) {
+            if (id == '?' || id == WP_OPTION_OUTPUT) {
+                dash_hint(argc, argv);
+            }
             return WP_E_INVALID;
         }
         for (size_t i = 0; options[i].name; i++) {

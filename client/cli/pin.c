@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "base/error.h"
+#include "base/input.h"
 #include "client/cli/home.h"
 
 /* wp_talk_pin closes the descriptor after one line; a copy keeps the next line for the next question. */
@@ -87,12 +88,21 @@ int wp_pin_read(const char *prompt, char ret_pin[WP_PIN_SIZE_MAX + 1])
     return error;
 }
 
+int wp_pin_tidy(char pin[WP_PIN_SIZE_MAX + 1])
+{
+    if (wp_input_tidy(pin, strlen(pin)) == 0) {
+        fprintf(stderr, "wardpost: WARDPOST_PIN_FD has no line with the new PIN\n");
+        return WP_E_INVALID;
+    }
+    return WP_OK;
+}
+
 int wp_pin_new(char ret_pin[WP_PIN_SIZE_MAX + 1])
 {
     char again[WP_PIN_SIZE_MAX + 1];
     int error = wp_pin_read("New PIN: ", ret_pin);
     if (error || getenv("WARDPOST_PIN_FD")) {
-        return error;
+        return error ? error : wp_pin_tidy(ret_pin);
     }
     error = wp_pin_read("Confirm PIN: ", again);
     if (!error && strcmp(again, ret_pin) != 0) {

@@ -17,6 +17,7 @@ static void state_print(const json_t *state)
     wp_show_offline(state, wp_clock_wall_ms(), text, sizeof text);
     printf("%s/%s is %s\n", wp_json_text(state, "user"), wp_json_text(state, "device"),
         text[0] ? text : "online");
+    wp_warnings_print(stdout, "", state);
     if (wp_json_text(state, "refused")[0]) {
         return; /* the cluster closed it, and the line above says why */
     }
@@ -119,9 +120,13 @@ static int pin_change(struct wp_talk *talk, char first[WP_PIN_SIZE_MAX + 1], cha
     if (exit_code || (!script && wp_pin_new(second) != WP_OK)) {
         return exit_code ? exit_code : WP_EXIT_USAGE;
     }
-    const char *old = set ? first : "", *fresh = set || !script ? second : first;
+    const char *old = set ? first : "";
+    char *fresh = set || !script ? second : first;
     if (!fresh[0]) {
         fprintf(stderr, "wardpost: WARDPOST_PIN_FD must have a second line with the new PIN\n");
+        return WP_EXIT_USAGE;
+    }
+    if (script && wp_pin_tidy(fresh) != WP_OK) {
         return WP_EXIT_USAGE;
     }
     return wp_home_ask(talk, json_pack("{s:s, s:s, s:s}", "do", "pin", "old", old, "new", fresh), NULL);

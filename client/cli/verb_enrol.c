@@ -7,19 +7,47 @@
 #include "base/error.h"
 #include "client/agent/agent.h"
 #include "client/cli/home.h"
+#include "proto/crypto/link.h"
 
-/* The link as an argument, or with "-" from standard input, where other users of the machine do not see it.
- */
-static const char *link_read(const struct wp_command *command, char *line, size_t line_size)
+/* Reads lines until they hold a whole link, which may be wrapped. On a terminal an empty line also ends the
+ * input. NUL bytes are skipped, which is enough to read a link in UTF-16. */
+static void link_lines_read(char ret_text[WP_LINK_PASTED_SIZE_MAX])
 {
-    if (strcmp(command->arguments[0], "-") != 0) {
-        return command->arguments[0];
+    struct wp_enrol_link link;
+    bool terminal = isatty(STDIN_FILENO);
+    size_t size = 0;
+    for (size_t count = 1; count < WP_LINK_PASTED_SIZE_MAX; count++) {
+        int byte = getchar();
+        if (byte == EOF || (terminal && byte == '\n' && (size == 0 || ret_text[size - 1] == '\n'))) {
+            break;
+        }
+        ret_text[size] = (char)byte;
+        size += byte != '\0';
+        ret_text[size] = '\0';
+        if (byte == '\n' && wp_enrol_link_read(ret_text, &link) == WP_OK) {
+            break;
+        }
     }
-    if (!fgets(line, (int)line_size, stdin)) {
-        line[0] = '\0';
+    explicit_bzero(&link, sizeof link);
+}
+
+/* The link is in the arguments (several, if the shell split a wrapped one), or with "-" on standard input,
+ * where other users of the machine do not see it. */
+static const char *link_read(const struct wp_command *command, char ret_text[WP_LINK_PASTED_SIZE_MAX])
+{
+    ret_text[0] = '\0';
+    if (command->argument_count == 1 && strcmp(command->arguments[0], "-") == 0) {
+        if (isatty(STDIN_FILENO)) {
+            fprintf(stderr, "Paste the link and press Enter. An empty line ends the input.\n");
+        }
+        link_lines_read(ret_text);
+        return ret_text;
     }
-    line[strcspn(line, "\r\n")] = '\0';
-    return line;
+    for (int i = 0; i < command->argument_count; i++) {
+        size_t size = strlen(ret_text);
+        snprintf(ret_text + size, WP_LINK_PASTED_SIZE_MAX - size, "%s", command->arguments[i]);
+    }
+    return ret_text;
 }
 
 /* From now on messages arrive. When the agent does not start, the next command says why. */
@@ -31,6 +59,7 @@ static void agent_begin(const struct wp_command *command, const char *pin)
     if (wp_talk_open(command->home, &talk, text, sizeof text) != WP_OK) {
         return;
     }
+    wp_home_warn(talk);
     if (pin[0]) {
         wp_talk_ask(talk, json_pack("{s:s, s:s}", "do", "unlock", "pin", pin), NULL, text, sizeof text);
     }
@@ -39,9 +68,9 @@ static void agent_begin(const struct wp_command *command, const char *pin)
 
 int wp_person_enrol(const struct wp_command *command)
 {
-    char pin[WP_PIN_SIZE_MAX + 1] = "", line[4096], text[1024] = "";
+    char pin[WP_PIN_SIZE_MAX + 1] = "", line[WP_LINK_PASTED_SIZE_MAX], text[1024] = "";
     struct wp_agent_enrolment enrolment = {.home = command->home,
-        .link = link_read(command, line, sizeof line),
+        .link = link_read(command, line),
         .device = command->device,
         .pin = command->pin ? pin : NULL};
     if (command->pin && wp_pin_new(pin) != WP_OK) {

@@ -15,6 +15,7 @@
 #include "client/cli/text.h"
 
 #define PAGE_COUNT 100
+#define ANSWER_COUNT_MAX 1000 /* The most messages that the agent puts in one answer. */
 #define COUNT_STANDARD 20u
 #define QUIET_MS 400u /* what waited in the cluster comes without such a pause */
 #define SETTLE_MS 8000u
@@ -280,28 +281,96 @@ int wp_person_chats(const struct wp_command *command)
     return exit_code;
 }
 
+/* A part of a listing: up to `count` messages with keys below `before` (0: the newest). */
+struct page {
+    json_int_t before;
+    json_int_t count;
+};
+
+static int page_fetch(struct wp_talk *talk, const json_t *query, struct page page, json_t **ret_messages)
+{
+    json_t *request = json_deep_copy(query), *answer = NULL;
+    json_object_set_new(request, "count", json_integer(page.count));
+    if (page.before) {
+        json_object_set_new(request, "before", json_integer(page.before));
+    }
+    int exit_code = wp_home_ask(talk, request, &answer);
+    *ret_messages = json_incref(json_object_get(answer, "messages"));
+    json_decref(answer);
+    return exit_code;
+}
+
+static const json_t *nth_oldest(const json_t *messages, bool newest_first, size_t index)
+{
+    return json_array_get(messages, newest_first ? json_array_size(messages) - 1 - index : index);
+}
+
+/* Walks back until `wanted` messages are found. Only the bounds of the pages are kept, newest page first, so
+ * that a long listing is never in memory as a whole. `*oldest` gets the messages of the last one. */
+static int pages_find(struct wp_talk *talk, const json_t *query, bool newest_first, json_int_t wanted,
+    struct wp_buffer *pages, json_t **oldest)
+{
+    for (json_int_t before = 0; wanted > 0;) {
+        json_t *messages;
+        struct page page = {before, wanted < ANSWER_COUNT_MAX ? wanted : ANSWER_COUNT_MAX};
+        int exit_code = page_fetch(talk, query, page, &messages);
+        size_t count = json_array_size(messages);
+        json_int_t newest = wp_json_number(nth_oldest(messages, newest_first, count - 1), "key");
+        /* An agent of release 0.1.0 ignores `before` in a search. */
+        if (count == 0 || (before && newest >= before)) {
+            json_decref(messages);
+            return exit_code;
+        }
+        json_decref(*oldest);
+        *oldest = messages;
+        page = (struct page){newest + 1, (json_int_t)count};
+        if (wp_buffer_append(pages, &page, sizeof page) != WP_OK) {
+            fprintf(stderr, "wardpost: %s\n", wp_error_text(WP_E_NOMEM));
+            return WP_EXIT_TEMPORARY;
+        }
+        before = wp_json_number(nth_oldest(messages, newest_first, 0), "key");
+        wanted -= page.count;
+    }
+    return WP_EXIT_OK;
+}
+
 /* Asks for messages and prints them, oldest first. */
 static int messages_print(
     const struct wp_command *command, json_t *request, bool newest_first, const char *none)
 {
     struct wp_talk *talk;
-    json_t *answer = NULL;
+    struct wp_buffer pages = WP_BUFFER_INIT;
+    json_t *messages = NULL;
     int exit_code = wp_home_open(command, true, &talk);
     if (exit_code) {
         json_decref(request);
         return exit_code;
     }
-    exit_code = wp_home_ask(talk, request, &answer);
-    const json_t *messages = json_object_get(answer, "messages");
-    size_t count = json_array_size(messages);
-    for (size_t i = 0; i < count; i++) {
-        wp_message_print(command, json_array_get(messages, newest_first ? count - 1 - i : i));
-    }
-    if (!exit_code && count == 0) {
+    exit_code = pages_find(
+        talk, request, newest_first, command->count ? command->count : COUNT_STANDARD, &pages, &messages);
+    if (!exit_code && pages.size == 0) {
         fprintf(stderr, "%s\n", none);
         exit_code = WP_EXIT_MISSING;
     }
-    json_decref(answer);
+    json_int_t printed = 0;
+    for (size_t left = pages.size / sizeof(struct page); !exit_code && left > 0; left--) {
+        if (!messages) {
+            exit_code =
+                page_fetch(talk, request, ((const struct page *)(void *)pages.data)[left - 1], &messages);
+        }
+        for (size_t i = 0; i < json_array_size(messages); i++) {
+            const json_t *message = nth_oldest(messages, newest_first, i);
+            if (wp_json_number(message, "key") > printed) { /* Pages overlap if a message was just deleted. */
+                printed = wp_json_number(message, "key");
+                wp_message_print(command, message);
+            }
+        }
+        json_decref(messages);
+        messages = NULL;
+    }
+    json_decref(messages);
+    json_decref(request);
+    wp_buffer_free(&pages);
     wp_talk_close(&talk);
     return fflush(stdout) == 0 ? exit_code : WP_EXIT_IO;
 }
@@ -312,26 +381,18 @@ int wp_person_history(const struct wp_command *command)
     int first;
     int exit_code = wp_chat_name(command, chat, &first);
     return exit_code ? exit_code
-                     : messages_print(command,
-                           json_pack("{s:s, s:s, s:i}", "do", "messages", "chat", chat, "count",
-                               (int)(command->count ? command->count : COUNT_STANDARD)),
-                           false, "no messages in this conversation");
+                     : messages_print(command, json_pack("{s:s, s:s}", "do", "messages", "chat", chat), false,
+                           "no messages in this conversation");
 }
 
 int wp_person_search(const struct wp_command *command)
 {
-    struct wp_buffer text = WP_BUFFER_INIT;
-    if (wp_body_read(command, 0, &text) != WP_OK) {
-        return WP_EXIT_IO;
+    json_t *text = NULL;
+    int exit_code = wp_body_text_read(command, 0, &text);
+    if (exit_code) {
+        return exit_code;
     }
-    json_t *request =
-        json_pack("{s:s, s:s%, s:i}", "do", "search", "text", text.data ? (const char *)text.data : "",
-            text.size, "count", (int)(command->count ? command->count : COUNT_STANDARD));
-    wp_buffer_free(&text);
-    if (!request) {
-        fprintf(stderr, "wardpost: the search text is not valid UTF-8\n");
-        return WP_EXIT_USAGE;
-    }
+    json_t *request = json_pack("{s:s, s:o}", "do", "search", "text", text);
     return messages_print(command, request, true, "no messages found");
 }
 

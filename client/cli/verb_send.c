@@ -185,27 +185,16 @@ static json_t *kept_send(const struct wp_command *command, struct wp_talk *talk,
 int wp_person_send(const struct wp_command *command)
 {
     char chat[WP_NAME_SIZE_MAX + 2];
-    struct wp_buffer body = WP_BUFFER_INIT;
+    json_t *text = NULL;
     struct wp_talk *talk;
     int first;
     int exit_code = wp_chat_name(command, chat, &first);
+    exit_code = exit_code ? exit_code : wp_body_text_read(command, first, &text);
     if (exit_code) {
         return exit_code;
     }
-    int error = wp_body_read(command, first, &body);
-    json_t *request = error ? NULL
-                            : json_pack("{s:s, s:s, s:s%, s:s}", "do", "send", chat[0] == '#' ? "team" : "to",
-                                  chat + 1, "text", body.data ? (const char *)body.data : "", body.size,
-                                  "lane", wp_lane_name(command->lane));
-    if (body.data) {
-        explicit_bzero(body.data, body.size);
-    }
-    wp_buffer_free(&body);
-    if (!request) {
-        fprintf(stderr, "wardpost: cannot read the message: %s\n",
-            error ? wp_error_text(error) : "it is not valid UTF-8");
-        return error ? wp_exit_of(error) : WP_EXIT_USAGE;
-    }
+    json_t *request = json_pack("{s:s, s:s, s:o, s:s}", "do", "send", chat[0] == '#' ? "team" : "to",
+        chat + 1, "text", text, "lane", wp_lane_name(command->lane));
     if (command->ttl_s) {
         json_object_set_new(request, "ttl", json_integer(command->ttl_s));
     }

@@ -438,7 +438,8 @@ static int do_search(struct wp_core *core, struct wp_request *request)
     if (!found) {
         found = json_array();
         json_object_set_new(request->out, "messages", found);
-        request->scan = (struct wp_scan){.table = WP_TABLE_MESSAGES, .down = true};
+        request->scan = (struct wp_scan){
+            .table = WP_TABLE_MESSAGES, .down = true, .from = number_get(request, "before", 0, INT64_MAX)};
     }
     int error = wp_text_fold(wp_slice(json_string_value(text), json_string_length(text)), &needle);
     for (unsigned i = 0; i < SEARCH_SLICE && !error && json_array_size(found) < wanted; i++) {

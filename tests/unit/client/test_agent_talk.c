@@ -116,6 +116,20 @@ static void refusal_is_an_error_with_its_sentence(void **state)
     wp_talk_close(&talk);
 }
 
+static void refusal_of_an_unparsable_request_is_its_answer(void **state)
+{
+    (void)state;
+    static const char *const answers[] = {"{\"error\": \"malformed\", \"message\": \"no NUL\"}\n", NULL};
+    agent_play(answers);
+    struct wp_talk *talk;
+    char text[200] = "";
+    assert_int_equal(wp_talk_open(home, &talk, text, sizeof text), WP_OK);
+    json_t *request = json_pack("{s:s#}", "text", "a\0b", 3);
+    assert_int_equal(wp_talk_ask(talk, request, NULL, text, sizeof text), WP_E_MALFORMED);
+    assert_string_equal(text, "no NUL");
+    wp_talk_close(&talk);
+}
+
 static void text_that_is_no_utf8_is_named(void **state)
 {
     (void)state;
@@ -208,6 +222,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(answer_is_told_from_events_and_late_answers, home_make, home_remove),
         cmocka_unit_test_setup_teardown(refusal_is_an_error_with_its_sentence, home_make, home_remove),
+        cmocka_unit_test_setup_teardown(
+            refusal_of_an_unparsable_request_is_its_answer, home_make, home_remove),
         cmocka_unit_test_setup_teardown(text_that_is_no_utf8_is_named, home_make, home_remove),
         cmocka_unit_test_setup_teardown(script_gives_the_pin_when_it_is_wanted, home_make, home_remove),
         cmocka_unit_test(pin_is_one_line_of_bounded_size),
