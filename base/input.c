@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 #include "base/buffer.h"
+#include "base/charset.h"
 #include "base/error.h"
 
 #define UTF8_BOM "\xef\xbb\xbf"
@@ -55,56 +56,36 @@ size_t wp_input_tidy(char *text, size_t size)
     return out;
 }
 
-static size_t utf8_put(uint32_t point, char *out)
-{
-    static const uint8_t leads[] = {0, 0, 0xc0, 0xe0, 0xf0};
-    size_t size = 1u + (point >= 0x80) + (point >= 0x800) + (point >= 0x10000);
-    for (size_t i = size - 1; i > 0; i--, point >>= 6) {
-        out[i] = (char)(0x80 | (point & 0x3f));
-    }
-    out[0] = (char)(leads[size] | point);
-    return size;
-}
-
-/* RFC 2781 section 2.2. `data` starts with its byte order mark. Two bytes yield at most three. */
-static bool utf16_convert(const uint8_t *data, size_t size, struct wp_input *input)
-{
-    size_t high = data[0] == 0xff;
-    uint32_t lead = 0;
-    for (size_t at = 2; at + 1 < size; at += 2) {
-        uint32_t unit = (uint32_t)data[at + high] << 8 | data[at + 1 - high];
-        if ((lead != 0) != ((unit & 0xfc00) == 0xdc00)) {
-            return false;
-        }
-        if ((unit & 0xfc00) == 0xd800) {
-            lead = unit;
-            continue;
-        }
-        uint32_t point = lead ? 0x10000 + ((lead & 0x3ff) << 10 | (unit & 0x3ff)) : unit;
-        input->size += utf8_put(point, input->text + input->size);
-        lead = 0;
-    }
-    return lead == 0 && size % 2 == 0;
-}
-
 int wp_input_decode(const void *data, size_t size, struct wp_input *ret_input)
 {
     bool utf16 = size >= 2 && (memcmp(data, "\xff\xfe", 2) == 0 || memcmp(data, "\xfe\xff", 2) == 0);
-    struct wp_input input = {.text = calloc(1, size + (utf16 ? size / 2 : 0) + 1)};
-    if (!input.text) {
-        return WP_E_NOMEM;
-    }
-    if (utf16 && !utf16_convert(data, size, &input)) {
-        wp_input_free(&input);
+    if (utf16 && size % 2 != 0) {
         errno = EILSEQ;
         return WP_E_MALFORMED;
     }
-    if (!utf16 && size > 0) {
-        memcpy(input.text, data, size);
-        input.size = size;
+    struct wp_slice text = wp_slice(data, size);
+    struct wp_arena arena;
+    wp_arena_init(&arena, 3 * size + 16);
+    int converted = wp_charset_decode(&text, wp_slice("", 0), &arena);
+    if (converted != 1 && !utf16) {
+        text = wp_slice(data, size); /* With its NUL bytes, for the caller to refuse. */
     }
-    input.size = wp_input_tidy(input.text, input.size);
-    *ret_input = input;
+    int error = converted == WP_E_NOT_TEXT ? (utf16 ? WP_E_MALFORMED : WP_OK)
+                : converted < 0            ? converted
+                                           : WP_OK;
+    char *copy = error ? NULL : calloc(1, text.size + 1);
+    if (copy && text.size > 0) {
+        memcpy(copy, text.data, text.size);
+    }
+    if (converted == 1) {
+        explicit_bzero((void *)(uintptr_t)text.data, text.size); /* It is in the arena. */
+    }
+    wp_arena_fini(&arena);
+    if (!copy) {
+        errno = error == WP_E_MALFORMED ? EILSEQ : ENOMEM;
+        return error ? error : WP_E_NOMEM;
+    }
+    *ret_input = (struct wp_input){.text = copy, .size = wp_input_tidy(copy, text.size)};
     return WP_OK;
 }
 

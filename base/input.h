@@ -22,8 +22,9 @@ struct wp_input {
  * Returns the new size and zeroes the bytes after it. */
 size_t wp_input_tidy(char *text, size_t size);
 
-/* Copies `data`, converts it to UTF-8 if it starts with a UTF-16 byte order mark, and tidies it. Other
- * encodings are not checked. WP_OK, WP_E_MALFORMED (invalid UTF-16) or WP_E_NOMEM. */
+/* Copies `data`, converts it to UTF-8 if it is UTF-16 with a byte order mark or Windows-1252 (charset.h), and
+ * tidies it. Other data that is not text is not converted. WP_OK, WP_E_MALFORMED (invalid UTF-16) or
+ * WP_E_NOMEM. */
 int wp_input_decode(const void *data, size_t size, struct wp_input *ret_input);
 
 /* Reads a file or pipe to its end and decodes it. Also WP_E_NOT_FOUND, WP_E_TOO_LARGE (more than `size_max`

@@ -99,10 +99,11 @@ def test_a_link_from_a_mail_enrols(shared, unique, home, way):
 def test_piped_text_is_sent_without_what_the_editor_added(ann):
     for form in SAVED.values():
         wardpost(ann, "send", "nobody", data=form("250 µg\n\n  at 14:00\n"), check=65)
+    wardpost(ann, "send", "nobody", data=b"250 \xb5g\r\n", check=65)
     wardpost(ann, "send", "nobody", "-", "first", "item", data=b"not this", check=65)
     said, _ = wardpost(ann, "history", "nobody", "-o", "json")
     texts = [json.loads(line)["text"] for line in said.splitlines()]
-    assert texts == ["250 µg\n\n  at 14:00"] * 2 + ["- first item"]
+    assert texts == ["250 µg\n\n  at 14:00"] * 2 + ["250 µg", "- first item"]
 
 
 def test_an_integration_keeps_the_line_ends_inside_its_body(shared, unique):

@@ -17,7 +17,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         WP_ASSERT(error == WP_E_MALFORMED && size >= 2 && data[0] >= 0xfe);
         return 0;
     }
-    WP_ASSERT(input.size <= size + size / 2 && input.text[input.size] == '\0');
+    WP_ASSERT(input.size <= 3 * size && input.text[input.size] == '\0');
     WP_ASSERT(!memchr(input.text, '\r', input.size));
     WP_ASSERT(wp_input_tidy(input.text, input.size) == input.size);
     wp_input_free(&input);

@@ -32,10 +32,11 @@ static void variations_decode_to_the_same_text(void **state)
         {BYTES("x\r\r\n\n" BOM "  y z"), "x\n\n  y z"},
         {BYTES("\xff\xfex\0\xb5\0\xac\x20\x3d\xd8\x00\xde\r\0\n\0"), "x\u00b5\u20ac\U0001f600"},
         {BYTES("\xfe\xff\0x\0\xb5\x20\xac\xd8\x3d\xde\x00\0\r\0\n"), "x\u00b5\u20ac\U0001f600"},
-        {BYTES("\xff\xfex"), NULL},
+        {BYTES("250 \xb5g\r\n"), "250 \u00b5g"},
+        {BYTES("\xff\xfe"), ""},
+        {BYTES("\xff\xfex\0y"), NULL},
         {BYTES("\xff\xfe\x3d\xd8"), NULL},
-        {BYTES("\xff\xfe\x3d\xd8x\0"), NULL},
-        {BYTES("\xff\xfe\x00\xde"), NULL},
+        {BYTES("\xff\xfex\0\0\0y\0"), NULL},
     };
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
         struct wp_input input = {0};
