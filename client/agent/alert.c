@@ -109,8 +109,9 @@ void wp_alert_event(struct wp_alert *alert, const json_t *event)
     const char *chat = text_of(message, "chat");
     snprintf(alert->from, sizeof alert->from, "%s", text_of(message, "from"));
     snprintf(alert->team, sizeof alert->team, "%s", chat[0] == '#' ? chat + 1 : "");
+    const json_t *written = json_object_get(message, "written");
     snprintf(alert->time, sizeof alert->time, "%" JSON_INTEGER_FORMAT,
-        json_integer_value(json_object_get(message, "time")) / 1000);
+        json_integer_value(written ? written : json_object_get(message, "time")) / 1000);
     alert->waits = true;
     alert_go(alert);
 }

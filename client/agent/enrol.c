@@ -19,6 +19,7 @@
 #include "base/error.h"
 #include "client/agent/agent.h"
 #include "client/agent/share.h"
+#include "client/agent/timekeeper.h"
 #include "client/core/questions.h"
 #include "client/mqtt/device.h"
 #include "proto/schema.h"
@@ -294,6 +295,9 @@ static void prekeys_begin(struct enrolment *enrolment)
         .store_key = enrolment->store_key,
         .port = {enrolment, port_publish, port_ask, port_acknowledge, port_tell},
         .now_ms = wp_device_cluster_ms(enrolment->device)};
+    struct wp_timekeeper timekeeper;
+    wp_timekeeper_open(enrolment->home.folder, &timekeeper);
+    wp_timekeeper_sync(&timekeeper, config.now_ms);
     wp_store_close(&enrolment->store);
     if (wp_core_open(&config, &enrolment->core) != WP_OK) {
         enrol_end(enrolment);

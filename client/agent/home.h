@@ -3,6 +3,7 @@
  *     identity    who this device is, its key towards the cluster, how its store is opened
  *     store.db    everything else, sealed (store.h)
  *     clock       the last time that the cluster was told: it takes only later ones
+ *     clock-offset  how this machine's clocks relate to the cluster's (timekeeper.h)
  *     refused     "locked", "wiped" or "removed" by the administrator; else there is none
  *     settings    JSON, written by people: keep_days (90), keep_messages (200000), keep_mib (1024),
  *                 lease_s (28800), alert (none)

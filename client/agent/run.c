@@ -31,6 +31,7 @@ static void memory_protect(void)
 static void tick_due(uv_timer_t *timer)
 {
     struct wp_service *service = timer->data;
+    wp_timekeeper_tick(&service->timekeeper);
     if (service->core) {
         wp_core_tick(service->core, wp_service_now_ms(service));
     }
@@ -189,6 +190,7 @@ static int service_start(struct wp_service *service, char *text, size_t text_siz
 {
     int fd = -1;
     int error = identity_load(service, text, text_size);
+    wp_timekeeper_open(service->home.folder, &service->timekeeper);
     wp_lease_begin(&service->lease, wp_clock_boot_ms(), wp_clock_mono_us() / 1000);
     error = error ? error : wp_homedir_settings(&service->home, &service->settings, text, text_size);
     error = error ? error : store_open(service, text, text_size);

@@ -15,6 +15,12 @@
 
 #define STEPS_US 10000u /* of a turn, for requests that take many of them */
 
+static struct wp_time_sample time_sample(void *context)
+{
+    const struct wp_service *service = context;
+    return wp_timekeeper_sample(&service->timekeeper);
+}
+
 int wp_service_open_with(struct wp_service *service, const uint8_t key[WP_STORE_KEY_SIZE])
 {
     struct wp_core_config config = {.identity = wp_identity_core(service->identity),
@@ -22,7 +28,8 @@ int wp_service_open_with(struct wp_service *service, const uint8_t key[WP_STORE_
         .store_key = key,
         .settings = service->settings,
         .port = wp_service_port(service),
-        .now_ms = wp_service_now_ms(service)};
+        .now_ms = wp_service_now_ms(service),
+        .sample = time_sample};
     return wp_core_open(&config, &service->core);
 }
 
@@ -90,11 +97,13 @@ static json_t *state_json(const struct wp_service *service)
     int64_t unread = service->core ? wp_messages_unread(service->core, NULL) : 0;
     int64_t waiting =
         core ? wp_store_count(core->store, WP_TABLE_MESSAGES, WP__HOME_STATE__HOME_WAITING, NULL) : 0;
-    return json_pack("{s:s, s:s, s:b, s:s, s:I, s:I, s:I, s:b, s:b, s:s, s:I}", "user", identity->user,
+    json_int_t offset_ms = (json_int_t)(wp_service_now_ms(service) - wp_clock_wall_ms());
+    return json_pack("{s:s, s:s, s:b, s:s, s:I, s:I, s:I, s:b, s:b, s:s, s:I, s:I}", "user", identity->user,
         "device", identity->device, "online", service->online, "why", service->why, "since",
         (json_int_t)service->since_ms, "waiting", (json_int_t)waiting, "unread", (json_int_t)unread, "locked",
         core == NULL, "pin", identity->unlock.pin, "refused",
-        service->refused ? wp_error_slug(service->refused) : "", "lease_ends", (json_int_t)lease_ms);
+        service->refused ? wp_error_slug(service->refused) : "", "lease_ends", (json_int_t)lease_ms,
+        "clock_offset", offset_ms);
 }
 
 static int refuse(struct wp_request *request, int error, const char *text)

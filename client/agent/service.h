@@ -11,6 +11,7 @@
 #include "client/agent/lease.h"
 #include "client/agent/network.h"
 #include "client/agent/server.h"
+#include "client/agent/timekeeper.h"
 #include "client/core/requests.h"
 #include "client/mqtt/device.h"
 
@@ -28,6 +29,7 @@ struct wp_service {
     uv_loop_t loop;
     struct wp_homedir home;
     struct wp_settings settings;
+    struct wp_timekeeper timekeeper;
     struct wp_identity *identity; /* sodium_malloc */
     struct wp_core *core;         /* NULL: the store is closed */
     struct wp_server *server;

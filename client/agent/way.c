@@ -21,7 +21,7 @@
 
 uint64_t wp_service_now_ms(const struct wp_service *service)
 {
-    return service->device ? wp_device_cluster_ms(service->device) : wp_clock_wall_ms();
+    return wp_timekeeper_now_ms(&service->timekeeper);
 }
 
 static int port_publish(void *context, const struct wp_connection_publish *publish)
@@ -75,6 +75,7 @@ static void online_set(struct wp_service *service, bool online, const char *why)
 static void way_up(struct wp_service *service, const struct wp_connection_event *event)
 {
     struct wp_connection *connection = wp_device_connection(service->device);
+    wp_timekeeper_sync(&service->timekeeper, wp_device_cluster_ms(service->device));
     if (service->refused) {
         wp_homedir_refused_write(&service->home, WP_OK);
     }
@@ -178,7 +179,6 @@ static void way_ended(void *context)
     service->ended_ms = wp_clock_boot_ms();
     if (service->core) {
         wp_core_down(service->core, true);
-        service->core->time_known = false; /* what the connection knew of it is gone */
     }
     if (service->stopping || (!service->core && !service->refused)) {
         return;

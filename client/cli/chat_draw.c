@@ -126,7 +126,7 @@ static void list_row_draw(const struct wp_chat *chat, struct wp_canvas *canvas, 
     if (unread > 0) {
         snprintf(count, sizeof count, unread > 99 ? "99+" : "%lld", (long long)unread);
     }
-    wp_show_when((uint64_t)wp_json_number(last, "time"), now_ms, when, sizeof when);
+    wp_show_when(wp_show_written_ms(last), wp_show_now_ms(chat->state, now_ms), when, sizeof when);
     wp_canvas_fill(canvas, row, area->left, right, look, " ");
     wp_canvas_say(canvas, row, area->left + 4 - (unsigned)strlen(count), right, look, count);
     wp_canvas_say(canvas, row, area->left + 5, right > name_end ? name_end : right, look, name_shown(name));

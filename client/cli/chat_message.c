@@ -63,7 +63,7 @@ static unsigned paragraph(struct pen *pen, enum wp_look look, const char *text, 
 
 static struct tm day_of(const json_t *message)
 {
-    time_t seconds = (time_t)(wp_json_number(message, "time") / 1000);
+    time_t seconds = (time_t)(wp_show_written_ms(message) / 1000);
     struct tm local;
     localtime_r(&seconds, &local);
     return local;
@@ -106,6 +106,12 @@ static void above(struct pen *pen, const json_t *message, const json_t *previous
     if (wp_json_true(message, "changed")) {
         snprintf(text, sizeof text,
             "! Safety number changed: %s has a new device. To check it, run: wardpost verify %s", from, from);
+        warning(pen, text);
+    }
+    char late[80];
+    wp_show_late(message, late, sizeof late);
+    if (late[0]) {
+        snprintf(text, sizeof text, "! This message is %s.", late);
         warning(pen, text);
     }
 }

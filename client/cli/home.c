@@ -181,8 +181,8 @@ void wp_message_print(const struct wp_command *command, const json_t *message)
         wp_json_line(message);
         return;
     }
-    char when[32], status[96], failure[400];
-    time_t seconds = (time_t)(wp_json_number(message, "time") / 1000);
+    char when[32], status[96], late[80], failure[400];
+    time_t seconds = (time_t)(wp_show_written_ms(message) / 1000);
     struct tm local;
     localtime_r(&seconds, &local);
     strftime(when, sizeof when, "%Y-%m-%d %H:%M", &local);
@@ -199,7 +199,8 @@ void wp_message_print(const struct wp_command *command, const json_t *message)
     wp_lines_print(&text);
     wp_show_status(message, status, sizeof status);
     wp_show_failure(message, failure, sizeof failure);
-    const char *marks[] = {status, sealing, failure,
+    wp_show_late(message, late, sizeof late);
+    const char *marks[] = {late, status, sealing, failure,
         wp_json_true(message, "unauthenticated") ? "may be forged: call before you act on it" : "",
         wp_json_true(message, "replaced") ? "replaces a forged message: tell your administrator" : "",
         wp_json_true(message, "changed") ? "safety number changed: run wardpost verify" : "",
@@ -210,10 +211,21 @@ void wp_message_print(const struct wp_command *command, const json_t *message)
     putchar('\n');
 }
 
+uint64_t wp_home_now_ms(struct wp_talk *talk)
+{
+    json_t *state = NULL;
+    char text[256];
+    wp_talk_ask(talk, json_pack("{s:s}", "do", "state"), &state, text, sizeof text);
+    uint64_t now_ms = wp_show_now_ms(state, wp_clock_wall_ms());
+    json_decref(state);
+    return now_ms;
+}
+
 bool wp_home_fresh(const json_t *state)
 {
     uint64_t since_ms = (uint64_t)wp_json_number(state, "since");
-    return wp_json_text(state, "refused")[0] == '\0' && wp_clock_wall_ms() < since_ms + CONNECT_MS;
+    return wp_json_text(state, "refused")[0] == '\0' &&
+           wp_show_now_ms(state, wp_clock_wall_ms()) < since_ms + CONNECT_MS;
 }
 
 bool wp_home_connects(const json_t *state)

@@ -58,4 +58,7 @@ void wp_message_print(const struct wp_command *command, const json_t *message);
 /* One JSON value a line on standard output. On a terminal nothing but ASCII, so that no text steers it. */
 void wp_json_line(const json_t *value);
 
+/* The cluster's time as the agent knows it; the wall clock if the agent does not answer. */
+uint64_t wp_home_now_ms(struct wp_talk *talk);
+
 #endif

@@ -162,7 +162,38 @@ const char *wp_show_sealing(const json_t *message)
 
 const char *wp_show_caution(const json_t *message)
 {
-    return wp_json_true(message, "unauthenticated") ? "(sender not verified) " : "";
+    bool late = wp_json_true(message, "late");
+    if (wp_json_true(message, "unauthenticated")) {
+        return late ? "(late, sender not verified) " : "(sender not verified) ";
+    }
+    return late ? "(late) " : "";
+}
+
+uint64_t wp_show_written_ms(const json_t *message)
+{
+    return (uint64_t)wp_json_number(message, json_object_get(message, "written") ? "written" : "time");
+}
+
+void wp_show_late(const json_t *message, char *ret_text, size_t text_size)
+{
+    ret_text[0] = '\0';
+    if (!wp_json_true(message, "late")) {
+        return;
+    }
+    long long minutes = (wp_json_number(message, "received") - wp_json_number(message, "written")) / 60000;
+    long long hours = minutes / 60;
+    snprintf(ret_text, text_size, "late: arrived %lld %s after it was written",
+        hours < 2    ? minutes
+        : hours < 48 ? hours
+                     : hours / 24,
+        hours < 2    ? "min"
+        : hours < 48 ? "hours"
+                     : "days");
+}
+
+uint64_t wp_show_now_ms(const json_t *state, uint64_t wall_ms)
+{
+    return wall_ms + (uint64_t)wp_json_number(state, "clock_offset");
 }
 
 char *wp_show_text(const json_t *message, bool lines)
@@ -198,7 +229,7 @@ void wp_show_when(uint64_t time_ms, uint64_t now_ms, char *ret_text, size_t text
     }
 }
 
-void wp_show_offline(const json_t *state, uint64_t now_ms, char *ret_text, size_t text_size)
+void wp_show_offline(const json_t *state, uint64_t wall_ms, char *ret_text, size_t text_size)
 {
     json_int_t waiting = wp_json_number(state, "waiting");
     const char *why = wp_json_text(state, "why");
@@ -208,7 +239,8 @@ void wp_show_offline(const json_t *state, uint64_t now_ms, char *ret_text, size_
     }
     char when[32] = "", wait[64] = "";
     if (wp_json_number(state, "since") > 0) {
-        wp_show_when((uint64_t)wp_json_number(state, "since"), now_ms, when, sizeof when);
+        wp_show_when(
+            (uint64_t)wp_json_number(state, "since"), wp_show_now_ms(state, wall_ms), when, sizeof when);
     }
     if (waiting > 0) {
         snprintf(wait, sizeof wait, ", %lld message%s queued", (long long)waiting, waiting == 1 ? "" : "s");

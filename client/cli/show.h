@@ -35,6 +35,15 @@ const char *wp_show_sealing(const json_t *message);
 /* The warning that goes before the text in a one-line preview, with a trailing space; or "". */
 const char *wp_show_caution(const json_t *message);
 
+/* When the message was written. An agent of 0.1.0 tells only when the cluster accepted it. */
+uint64_t wp_show_written_ms(const json_t *message);
+
+/* "late: arrived 3 hours after it was written"; empty for a message that arrived in time. */
+void wp_show_late(const json_t *message, char *ret_text, size_t text_size);
+
+/* Converts this machine's wall clock to the cluster's time, in which the agent gives all times. */
+uint64_t wp_show_now_ms(const json_t *state, uint64_t wall_ms);
+
 /* Clean text of the message, or a sentence in its place when it cannot be opened. Freed by the caller; NULL:
  * no memory. */
 char *wp_show_text(const json_t *message, bool lines);
@@ -43,6 +52,6 @@ char *wp_show_text(const json_t *message, bool lines);
 void wp_show_when(uint64_t time_ms, uint64_t now_ms, char *ret_text, size_t text_size);
 
 /* Two lines: since when it is offline and what is queued, then why. Empty while the device is online. */
-void wp_show_offline(const json_t *state, uint64_t now_ms, char *ret_text, size_t text_size);
+void wp_show_offline(const json_t *state, uint64_t wall_ms, char *ret_text, size_t text_size);
 
 #endif

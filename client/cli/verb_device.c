@@ -40,7 +40,7 @@ static void state_print(const json_t *state)
     }
 }
 
-static void people_print(const json_t *message)
+static void people_print(const json_t *message, uint64_t now_ms)
 {
     const json_t *person;
     size_t i;
@@ -48,7 +48,7 @@ static void people_print(const json_t *message)
     {
         char when[32] = "";
         if (wp_json_number(person, "time") > 0) {
-            wp_show_when((uint64_t)wp_json_number(person, "time"), wp_clock_wall_ms(), when, sizeof when);
+            wp_show_when((uint64_t)wp_json_number(person, "time"), now_ms, when, sizeof when);
         }
         const char *state = wp_json_text(person, "state");
         printf("    %-16s %-10s %s\n", wp_json_text(person, "person"),
@@ -73,7 +73,7 @@ int wp_person_status(const struct wp_command *command)
     if (!exit_code && one) {
         wp_message_print(command, message);
         if (!command->json) {
-            people_print(message);
+            people_print(message, wp_home_now_ms(talk));
         }
     } else if (!exit_code && command->json) {
         json_object_del(answer, "n");

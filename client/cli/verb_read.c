@@ -250,6 +250,7 @@ int wp_person_chats(const struct wp_command *command)
     if (exit_code) {
         return exit_code;
     }
+    uint64_t now_ms = wp_home_now_ms(talk);
     exit_code = wp_home_ask(talk, json_pack("{s:s}", "do", "chats"), &answer);
     json_array_foreach(json_object_get(answer, "chats"), i, chat)
     {
@@ -262,7 +263,7 @@ int wp_person_chats(const struct wp_command *command)
             continue;
         }
         char *text = wp_show_text(last, false);
-        wp_show_when((uint64_t)wp_json_number(last, "time"), wp_clock_wall_ms(), when, sizeof when);
+        wp_show_when(wp_show_written_ms(last), now_ms, when, sizeof when);
         if (unread > 0) {
             snprintf(count, sizeof count, "%lld new", (long long)unread);
         }

@@ -229,6 +229,7 @@ int wp_core_open(const struct wp_core_config *config, struct wp_core **ret_core)
     core->settings = config->settings;
     core->port = config->port;
     core->now_ms = config->now_ms;
+    core->sample = config->sample;
     core->parts_max = WP_KEY_PARTS_MAX;
     wp_arena_init(&core->arena, ARENA_SIZE);
     core->keys = sodium_malloc(sizeof *core->keys);

@@ -17,6 +17,7 @@
 #include <jansson.h>
 
 #include "base/arena.h"
+#include "client/core/cluster_time.h"
 #include "client/core/store.h"
 #include "client/mqtt/connection.h"
 #include "proto/crypto/letter.h"
@@ -51,6 +52,9 @@ struct wp_port {
     /* `line` (borrowed) for one program, or for all that watch (0). */
     void (*tell)(void *context, uint64_t program, json_t *line);
 };
+
+/* Reads this machine's clocks; `context` is that of the port. */
+typedef struct wp_time_sample wp_time_sampler(void *context);
 
 /* A letter that has to leave, as the pump sees it. */
 struct wp_outgoing {
@@ -105,6 +109,7 @@ struct wp_core {
     struct wp_port port;
     struct wp_arena arena; /* of the event, request or letter at hand */
     uint64_t now_ms;       /* the cluster's time */
+    wp_time_sampler *sample;
     bool up;
     int failed; /* the transaction is to be given up */
     struct wp_effect *effects;
@@ -137,6 +142,7 @@ struct wp_core_config {
     struct wp_settings settings;
     struct wp_port port;
     uint64_t now_ms;
+    wp_time_sampler *sample; /* Optional. With it, times given before the first connection are corrected. */
 };
 
 /* WP_OK or an error of wp_store_open. */

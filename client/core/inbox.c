@@ -132,9 +132,16 @@ static Wp__HomeMessage message_of(
     message.from = wp_text_copy(core, in->sender);
     message.from_device = wp_text_copy(core, in->device);
     message.time_ms = in->message->accepted_ms ? in->message->accepted_ms : core->now_ms;
+    message.received_ms = core->now_ms;
     message.lane = in->message->lane;
     message.sealing = in->sealing;
     return message;
+}
+
+/* A letter cannot have been written after the cluster accepted it, whatever its sender's clock said. */
+static uint64_t written_of(const Wp__Letter *letter, uint64_t accepted_ms)
+{
+    return letter->written_ms > 0 && letter->written_ms < accepted_ms ? letter->written_ms : accepted_ms;
 }
 
 /* The first message after a change of the sender's keys says so. */
@@ -172,7 +179,10 @@ static int message_store(struct wp_core *core, Wp__HomeMessage *message, Wp__Hom
         }
         message->replaced =
             message->mine || strcmp(old->chat, message->chat) != 0 || !wp_slice_equal(row.body, text);
-        state = message->replaced ? state : (Wp__HomeState)row.state;
+        if (!message->replaced) {
+            state = (Wp__HomeState)row.state;
+            message->received_ms = old->received_ms;
+        }
     }
     row.state = state;
     *ret_key = row.key;
@@ -209,6 +219,7 @@ static void text_take(struct wp_core *core, const struct incoming *in, const Wp_
         wp_order_arrived(core, in->sender, wp_binary_slice(letter->id), in->sealing);
     }
     message.changed = in->sealing == WP__SEALING__DEVICE && contact_changed(core, in->sender);
+    message.written_ms = written_of(letter, message.time_ms);
     gap_note(core, letter, &message);
     struct wp_slice text = wp_binary_slice(letter->text);
     struct wp_slice type = wp_slice(letter->content_type, strlen(letter->content_type));
@@ -229,7 +240,7 @@ static void copy_take(struct wp_core *core, const struct incoming *in, const Wp_
     struct wp_slice text = wp_binary_slice(letter->text);
     message.id = letter->id;
     message.mine = true;
-    message.time_ms = letter->written_ms;
+    message.time_ms = written_of(letter, message.time_ms);
     if (message_store(core, &message, WP__HOME_STATE__HOME_SENT, text, &key) == WP_OK) {
         wp_outcomes_apply(core, wp_binary_slice(letter->id), key);
     }

@@ -14,6 +14,8 @@
 #include "client/core/order.h"
 
 #define DAY_MS (24ull * 3600 * 1000)
+#define LATE_ROUTINE_MS (5ull * 60 * 1000)
+#define LATE_URGENT_MS (60ull * 1000) /* Also for STAT. */
 #define TIDY_COUNT 500u
 #define PEOPLE_STEP 256u
 #define EARLY_MS (2 * DAY_MS) /* a copy of what another device sent comes sooner, or never */
@@ -278,6 +280,20 @@ static json_t *reach_json(const Wp__HomeMessage *message)
         delivered + read, "read", read, "failed", failed);
 }
 
+static void times_add(const Wp__HomeMessage *message, json_t *out)
+{
+    uint64_t written_ms = message->written_ms ? message->written_ms : message->time_ms;
+    uint64_t late_ms = message->lane == WP__LANE__ROUTINE ? LATE_ROUTINE_MS : LATE_URGENT_MS;
+    json_object_set_new(out, "written", json_integer((json_int_t)written_ms));
+    if (message->mine || message->received_ms == 0) {
+        return;
+    }
+    json_object_set_new(out, "received", json_integer((json_int_t)message->received_ms));
+    if (message->received_ms >= written_ms + late_ms) {
+        json_object_set_new(out, "late", json_true());
+    }
+}
+
 json_t *wp_message_json(struct wp_core *core, const struct wp_row *row, const Wp__HomeMessage *message)
 {
     static const char *const lanes[] = {"routine", "urgent", "stat"}, *const sealings[] = {
@@ -295,6 +311,7 @@ json_t *wp_message_json(struct wp_core *core, const struct wp_row *row, const Wp
         wp_core_fail(core, WP_E_NOMEM);
         return NULL;
     }
+    times_add(message, out);
     if (message->error) {
         json_object_set_new(out, "error", json_string(wp_error_slug(message->error)));
         json_object_set_new(out, "reason", wp_text_json(wp_slice(message->reason, strlen(message->reason))));

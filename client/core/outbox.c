@@ -99,29 +99,40 @@ void wp_outbox_free(struct wp_core *core)
     core->outgoing_count = core->outgoing_capacity = 0;
 }
 
+static int entry_save(
+    struct wp_core *core, struct wp_row *row, const Wp__HomeOutgoing *outgoing, const Wp__Letter *letter)
+{
+    struct wp_buffer packed = WP_BUFFER_INIT;
+    int error = wp_core_fail(core, wp_pack(&letter->base, &packed));
+    error =
+        error ? error
+              : wp_row_save(core, WP_TABLE_OUTBOX, row, &outgoing->base, wp_slice(packed.data, packed.size));
+    if (packed.data) {
+        sodium_memzero(packed.data, packed.size);
+    }
+    wp_buffer_free(&packed);
+    return error;
+}
+
 int wp_outbox_add(struct wp_core *core, Wp__HomeOutgoing *outgoing, const Wp__Letter *letter)
 {
     if (core->outgoing_count >= WP_OUTBOX_MAX) {
         return WP_E_FULL;
     }
-    uint8_t id[WP_UUID_SIZE];
-    struct wp_buffer packed = WP_BUFFER_INIT;
+    uint8_t id[WP_UUID_SIZE], clock[WP_TIME_SAMPLE_SIZE];
     struct wp_row row = {0};
     if (outgoing->id.len == 0) {
         wp_id_make(core, id);
         outgoing->id = wp_binary(wp_slice(id, sizeof id));
     }
     outgoing->created_ms = core->now_ms;
-    int error = wp_core_fail(core, wp_pack(&letter->base, &packed));
-    error =
-        error ? error
-              : wp_row_save(core, WP_TABLE_OUTBOX, &row, &outgoing->base, wp_slice(packed.data, packed.size));
-    error = error ? error : entry_add(core, row.key, outgoing);
-    if (packed.data) {
-        sodium_memzero(packed.data, packed.size);
+    if (!core->time_known && core->sample) {
+        struct wp_time_sample sample = core->sample(core->port.context);
+        wp_time_sample_encode(&sample, clock);
+        outgoing->clock = wp_binary(wp_slice(clock, sizeof clock));
     }
-    wp_buffer_free(&packed);
-    return error;
+    int error = entry_save(core, &row, outgoing, letter);
+    return error ? error : entry_add(core, row.key, outgoing);
 }
 
 static struct wp_outgoing *entry_find(struct wp_core *core, int64_t key)
@@ -134,6 +145,39 @@ static struct wp_outgoing *entry_find(struct wp_core *core, int64_t key)
     return NULL;
 }
 
+/* Moves the time of message `key` from `old_ms` to `new_ms`, unless it has another time. */
+static int message_redate(struct wp_core *core, int64_t key, uint64_t old_ms, uint64_t new_ms)
+{
+    struct wp_row row;
+    Wp__HomeMessage *message;
+    if (wp_message_get(core, key, &row, &message) != WP_OK || message->time_ms != old_ms) {
+        return core->failed;
+    }
+    row.time_ms = message->time_ms = new_ms;
+    return wp_message_change(core, &row, message, wp_slice(NULL, 0));
+}
+
+/* Corrects the times of an entry that was queued before the cluster's time was known. A resend keeps the time
+ * at which its text was written. */
+static int entry_redate(
+    struct wp_core *core, struct wp_row *row, Wp__HomeOutgoing *outgoing, Wp__Letter *letter)
+{
+    struct wp_time_sample then;
+    if (!core->time_known || !core->sample ||
+        !wp_time_sample_decode(wp_binary_slice(outgoing->clock), &then)) {
+        return WP_OK;
+    }
+    struct wp_time_sample now = core->sample(core->port.context);
+    uint64_t old_ms = outgoing->created_ms, new_ms = wp_time_correct_ms(old_ms, &then, &now);
+    if (wp_time_distance_ms(old_ms, new_ms) >= WP_TIME_STEP_MS) {
+        outgoing->created_ms = new_ms;
+        letter->written_ms = letter->written_ms == old_ms ? new_ms : letter->written_ms;
+        message_redate(core, outgoing->message, old_ms, new_ms);
+    }
+    outgoing->clock = wp_binary(wp_slice(NULL, 0));
+    return core->failed ? core->failed : entry_save(core, row, outgoing, letter);
+}
+
 static int entry_load(struct wp_core *core, const struct wp_outgoing *entry, struct wp_row *row,
     Wp__HomeOutgoing **ret_outgoing, Wp__Letter **ret_letter)
 {
@@ -144,7 +188,7 @@ static int entry_load(struct wp_core *core, const struct wp_outgoing *entry, str
         error = wp_schema_decode(
             &wp__letter__descriptor, row->body, &core->arena, (ProtobufCMessage **)ret_letter);
     }
-    return wp_core_fail(core, error);
+    return error ? wp_core_fail(core, error) : entry_redate(core, row, *ret_outgoing, *ret_letter);
 }
 
 static int entry_remove(struct wp_core *core, struct wp_outgoing *entry)
@@ -271,7 +315,8 @@ static int entry_publish(struct wp_core *core, struct wp_outgoing *entry, struct
 {
     uint64_t age_ms = age_of(core, outgoing);
     uint8_t id[WP_UUID_SIZE];
-    if (!outgoing->submitted && age_ms > ID_LIFE_MS) {
+    if (!outgoing->submitted &&
+        wp_time_distance_ms(wp_uuid7_time_ms(outgoing->id.data), core->now_ms) > ID_LIFE_MS) {
         wp_id_make(core, id);
         outgoing->id = wp_binary(wp_slice(id, sizeof id));
     }
@@ -474,18 +519,13 @@ static void entry_refused(
     Wp__Letter *letter;
     if (refusal == NEW_ID && entry_load(core, entry, &row, &outgoing, &letter) == WP_OK) {
         /* It may have been accepted long ago: its recipients know it by the id that it had first. */
-        struct wp_buffer packed = WP_BUFFER_INIT;
         uint8_t id[WP_UUID_SIZE];
         if (letter->id.len == 0 && letter->kind == WP__LETTER__KIND__TEXT) {
             letter->id = outgoing->id;
         }
         wp_id_make(core, id);
-        int error = wp_core_fail(core, wp_pack(&letter->base, &packed));
         outgoing->id = wp_binary(wp_slice(id, sizeof id));
-        if (!error) {
-            wp_row_save(core, WP_TABLE_OUTBOX, &row, &outgoing->base, wp_slice(packed.data, packed.size));
-        }
-        wp_buffer_free(&packed);
+        entry_save(core, &row, outgoing, letter);
     }
 }
 

@@ -64,6 +64,7 @@ static const char *text_of(const json_t *object, const char *name)
 
 static void message_fill(const json_t *object, struct wardpost_message *message)
 {
+    const json_t *written = json_object_get(object, "written"); /* An agent of 0.1.0 does not send it. */
     *message = (struct wardpost_message){
         .key = json_integer_value(json_object_get(object, "key")),
         .id = text_of(object, "id"),
@@ -74,7 +75,7 @@ static void message_fill(const json_t *object, struct wardpost_message *message)
         .state = text_of(object, "state"),
         .sealing = text_of(object, "sealing"),
         .reason = text_of(object, "reason"),
-        .time_ms = json_integer_value(json_object_get(object, "time")),
+        .time_ms = json_integer_value(written ? written : json_object_get(object, "time")),
         .mine = json_is_true(json_object_get(object, "mine")),
     };
 }

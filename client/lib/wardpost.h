@@ -50,7 +50,7 @@ struct wardpost_message {
     const char
         *sealing; /* who could read it on its way: "device" (nobody), "gateway", "plain" (the cluster) */
     const char *reason; /* of a refusal; else "" */
-    int64_t time_ms;    /* since 1970 */
+    int64_t time_ms;    /* when it was written, since 1970 */
     bool mine;          /* written by this person */
 };
 

@@ -972,6 +972,20 @@ static void a_forged_message_is_marked_and_then_replaced(void **state)
     assert_true(shows(24, 80, "! This message replaces a forged one."));
 }
 
+static void a_late_message_shows_when_it_was_written(void **state)
+{
+    (void)state;
+    json_t *row = message(1, "bob", "give it now", 0, "{\"late\": true}");
+    json_object_set_new(row, "written", json_integer((json_int_t)(NOW_MS - 15 * 60 * MINUTE_MS)));
+    json_object_set_new(row, "received", json_integer((json_int_t)NOW_MS));
+    has(row);
+    begin("@bob");
+    assert_true(shows(24, 80, "Saturday 2026-12-19"));
+    assert_true(shows(24, 80, "! This message is late: arrived 15 hours after it was written.\n 23:00 bob"));
+    wp_chat_key(chat, WP_KEY_ESCAPE);
+    assert_true(shows(24, 80, "yesterday  (late) give it now"));
+}
+
 static void a_team_message_counts_its_people(void **state)
 {
     (void)state;
@@ -1108,6 +1122,7 @@ int main(void)
         TEST(new_keys_are_told_with_what_to_do),
         TEST(a_message_that_did_not_come_is_missed),
         TEST(a_forged_message_is_marked_and_then_replaced),
+        TEST(a_late_message_shows_when_it_was_written),
         TEST(a_team_message_counts_its_people),
         TEST(a_message_to_very_many_people_has_their_numbers),
         TEST(any_size_of_terminal_can_be_drawn),
