@@ -13,6 +13,7 @@
 struct wardpost {
     struct wp_talk *talk;
     json_t *lent; /* what the caller's strings live in */
+    int64_t written_ms;
     char sentence[512];
 };
 
@@ -62,7 +63,7 @@ static const char *text_of(const json_t *object, const char *name)
     return text ? text : "";
 }
 
-static void message_fill(const json_t *object, struct wardpost_message *message)
+static void message_fill(struct wardpost *line, const json_t *object, struct wardpost_message *message)
 {
     const json_t *written = json_object_get(object, "written"); /* An agent of 0.1.0 does not send it. */
     *message = (struct wardpost_message){
@@ -75,9 +76,15 @@ static void message_fill(const json_t *object, struct wardpost_message *message)
         .state = text_of(object, "state"),
         .sealing = text_of(object, "sealing"),
         .reason = text_of(object, "reason"),
-        .time_ms = json_integer_value(written ? written : json_object_get(object, "time")),
+        .time_ms = json_integer_value(json_object_get(object, "time")),
         .mine = json_is_true(json_object_get(object, "mine")),
     };
+    line->written_ms = written ? json_integer_value(written) : message->time_ms;
+}
+
+EXPORT int64_t wardpost_written_ms(const struct wardpost *line)
+{
+    return line->written_ms;
 }
 
 /* Asks and keeps the answer for as long as the caller may look at it. */
@@ -111,7 +118,7 @@ EXPORT int wardpost_send(
     }
     int error = ask(line, request);
     if (!error && ret_message) {
-        message_fill(json_object_get(line->lent, "message"), ret_message);
+        message_fill(line, json_object_get(line->lent, "message"), ret_message);
     }
     return error;
 }
@@ -131,7 +138,7 @@ EXPORT int wardpost_history(struct wardpost *line, const char *chat, int64_t bef
     json_array_foreach(json_object_get(answer, "messages"), i, row)
     {
         struct wardpost_message message;
-        message_fill(row, &message);
+        message_fill(line, row, &message);
         each(context, &message);
     }
     json_decref(answer);
@@ -161,7 +168,7 @@ EXPORT int wardpost_next(struct wardpost *line, unsigned timeout_ms, struct ward
         if (message) {
             json_decref(line->lent);
             line->lent = event;
-            message_fill(message, ret_message);
+            message_fill(line, message, ret_message);
             return WP_OK;
         }
         json_decref(event); /* about the connection: not told here */

@@ -50,9 +50,13 @@ struct wardpost_message {
     const char
         *sealing; /* who could read it on its way: "device" (nobody), "gateway", "plain" (the cluster) */
     const char *reason; /* of a refusal; else "" */
-    int64_t time_ms;    /* when it was written, since 1970 */
+    int64_t time_ms;    /* since 1970 */
     bool mine;          /* written by this person */
 };
+
+/* When the message that this line gave out last was written, in ms since 1970. Show this time to people: the
+ * time_ms of an incoming message is when the cluster accepted it, which can be hours later. */
+int64_t wardpost_written_ms(const struct wardpost *line);
 
 struct wardpost_letter {
     const char *to; /* a user; or NULL and */

@@ -1,10 +1,28 @@
 """Messages keep the time at which they were written, whatever the device's clock says."""
+import os
 import time
 
-from conftest import run, wait_until
+from conftest import BUILD, ROOT, run, wait_until
 from enrolled import skewed
 
 HOUR_MS = 3600_000
+PRINT_WRITTEN = """
+#include <stdio.h>
+#include "client/lib/wardpost.h"
+
+static void print(void *line, const struct wardpost_message *message)
+{
+    printf("%lld %s", (long long)wardpost_written_ms(line), message->text);
+}
+
+int main(int argc, char **argv)
+{
+    struct wardpost *line;
+    char why[256];
+    return wardpost_open(argv[argc - 1], &line, why, sizeof why) ||
+           wardpost_history(line, "@ann", 0, 1, print, line);
+}
+"""
 
 
 def now_ms():
@@ -64,7 +82,7 @@ def test_commands_wait_for_the_connection_of_a_device_with_a_fast_clock(people):
     assert shown.stdout.endswith("bob: are you there?\n") and "offline" not in shown.stderr
 
 
-def test_a_message_that_waited_for_hours_is_marked_as_late(playground, people):
+def test_a_message_that_waited_for_hours_is_marked_as_late(playground, people, tmp_path):
     ann, bob = people("ann"), people("bob")
     ann.online()
     playground.kill("gateway-1")
@@ -78,3 +96,9 @@ def test_a_message_that_waited_for_hours_is_marked_as_late(playground, people):
     written = time.strftime("%Y-%m-%d %H:%M", time.localtime(written_ms // 1000))
     assert run("wardpost", "history", "ann", "--home", bob.home, check=0).stdout == (
         f"{written}  ann: STAT give it now  [late: arrived 3 hours after it was written]\n")
+
+    program = tmp_path / "written"
+    program.with_suffix(".c").write_text(PRINT_WRITTEN)
+    run("cc", "-I", ROOT, "-o", program, program.with_suffix(".c"), BUILD / "lib/libwardpost.so", check=0)
+    shown = run(program, bob.home, check=0, env={**os.environ, "LD_LIBRARY_PATH": str(BUILD / "lib")})
+    assert shown.stdout == f"{written_ms} give it now"

@@ -117,10 +117,31 @@ static void a_message_that_changes_rings_once(void **state)
     assert_int_equal(uv_loop_close(&loop), 0);
 }
 
+static void the_replacement_of_a_forged_message_rings_with_its_time_of_writing(void **state)
+{
+    (void)state;
+    char quiet[] = "/bin/true";
+    struct wp_alert alert;
+    uv_loop_t loop;
+    uv_loop_init(&loop);
+    wp_alert_start(&loop, quiet, &alert);
+    message_come(&alert, 7);
+    json_t *event = json_pack("{s:{s:i, s:s, s:s, s:b, s:i, s:i}}", "message", "key", 7, "state", "new",
+        "lane", "stat", "replaced", 1, "time", 9000, "written", 5000);
+    wp_alert_event(&alert, event);
+    json_decref(event);
+    assert_true(alert.waits);
+    assert_string_equal(alert.time, "5");
+    wp_alert_stop(&alert);
+    uv_run(&loop, UV_RUN_DEFAULT);
+    assert_int_equal(uv_loop_close(&loop), 0);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_message_that_changes_rings_once),
+        cmocka_unit_test(the_replacement_of_a_forged_message_rings_with_its_time_of_writing),
         cmocka_unit_test(programs_that_do_not_end_silence_nothing),
     };
     return cmocka_run_group_tests(tests, program_make, program_remove);
