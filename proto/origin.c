@@ -92,6 +92,18 @@ struct wp_slice wp_origin_find_invalid(const char *list)
     return entry;
 }
 
+/* Anyone on the network can forge a page that is served without TLS. No such page can come from the gateway's
+ * TLS port, so that origin is a library's, not a browser's. */
+static bool is_protected(const struct origin *origin, struct wp_slice tls_port)
+{
+    if (is_word(origin->scheme, "https") || is_word(origin->scheme, "wss")) {
+        return true;
+    }
+    return is_word(origin->scheme, "http") &&
+           equal_folded(origin->port.size > 0 ? origin->port : wp_slice("80", 2),
+               tls_port.size > 0 ? tls_port : wp_slice("443", 3));
+}
+
 bool wp_origin_allowed(struct wp_slice origin, struct wp_slice host, const char *list)
 {
     struct origin given, other;
@@ -99,7 +111,8 @@ bool wp_origin_allowed(struct wp_slice origin, struct wp_slice host, const char 
         /* Eclipse Paho omits the brackets of an IPv6 address in both headers. */
         return skip(&origin, "https://") && host.size > 0 && equal_folded(origin, host);
     }
-    if (authority_parse(host, &other) && equal_folded(given.host, other.host)) {
+    if (authority_parse(host, &other) && equal_folded(given.host, other.host) &&
+        is_protected(&given, other.port)) {
         return true;
     }
     for (struct wp_slice entry = list_next(&list); entry.size > 0; entry = list_next(&list)) {

@@ -12,8 +12,8 @@
 /* Returns the first entry of `list` that is not an origin, or an empty slice if all are valid. */
 struct wp_slice wp_origin_find_invalid(const char *list);
 
-/* Returns whether `origin` is in `list`, or names the same host as the Host header `host`, with any scheme
- * and port. The opaque origin "null" is never allowed. */
+/* Returns whether `origin` is in `list`, or names the same host as the Host header `host`: by https or
+ * wss with any port, or by http with the port of `host`. The opaque origin "null" is never allowed. */
 bool wp_origin_allowed(struct wp_slice origin, struct wp_slice host, const char *list);
 
 #endif

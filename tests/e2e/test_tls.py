@@ -88,7 +88,7 @@ def test_a_certificate_login_over_websocket_checks_the_origin(make_playground, t
     for origins in ([], ["https://gateway:8443"], ["https://ward.example"], ["https://desk.example:8443"]):
         with engine.connect(**upgrade(*origins)) as device:
             assert device.connack.code == 0, origins
-    for origins in (["https://other.example"], ["https://desk.example"], ["null"], [""],
+    for origins in (["https://other.example"], ["https://desk.example"], ["null"], [""], ["http://gateway"],
                     ["https://other.example", "https://ward.example"]):
         assert "tls.allowed_origins" in engine.refusal(**upgrade(*origins))
     assert "tls.allowed_origins" in playground.log("gateway-1")

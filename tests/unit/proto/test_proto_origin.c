@@ -23,6 +23,13 @@ static void test_own_host_and_listed_origins_are_allowed(void **state)
     } rows[] = {
         {"https://gw.example:8443", "gw.example:8443", true},
         {"https://GW.example", "gw.example:8443", true},
+        {"http://gw.example:8443", "gw.example:8443", true},
+        {"http://gw.example:443", "gw.example", true},
+        {"wss://gw.example", "gw.example:8443", true},
+        {"http://gw.example", "gw.example:8443", false},
+        {"http://gw.example", "gw.example", false},
+        {"http://gw.example:8080", "gw.example:8443", false},
+        {"ftp://gw.example:8443", "gw.example:8443", false},
         {"https://[::1]:8443", "[::1]", true},
         {"https://::1:8443", "::1:8443", true},
         {"https://[::2]:8443", "[::1]:8443", false},
