@@ -114,6 +114,12 @@ static void above(struct pen *pen, const json_t *message, const json_t *previous
         snprintf(text, sizeof text, "! This message is %s.", late);
         warning(pen, text);
     }
+    char claimed[80];
+    wp_show_claimed(message, claimed, sizeof claimed);
+    if (claimed[0]) {
+        snprintf(text, sizeof text, "! This message was %s.", claimed);
+        warning(pen, text);
+    }
 }
 
 /* Time, name and lane; returns how many columns the lane takes of the first line of text. */

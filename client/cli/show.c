@@ -166,7 +166,7 @@ const char *wp_show_caution(const json_t *message)
     if (wp_json_true(message, "unauthenticated")) {
         return late ? "(late, sender not verified) " : "(sender not verified) ";
     }
-    return late ? "(late) " : "";
+    return late ? "(late) " : json_object_get(message, "claimed") ? "(may be old) " : "";
 }
 
 uint64_t wp_show_written_ms(const json_t *message)
@@ -189,6 +189,23 @@ void wp_show_late(const json_t *message, char *ret_text, size_t text_size)
         hours < 2    ? "min"
         : hours < 48 ? "hours"
                      : "days");
+}
+
+void wp_show_claimed(const json_t *message, char *ret_text, size_t text_size)
+{
+    time_t claimed_s = (time_t)(wp_json_number(message, "claimed") / 1000);
+    time_t shown_s = (time_t)(wp_show_written_ms(message) / 1000);
+    struct tm claimed;
+    struct tm shown;
+    ret_text[0] = '\0';
+    if (!json_object_get(message, "claimed") || !localtime_r(&claimed_s, &claimed) ||
+        !localtime_r(&shown_s, &shown)) {
+        return;
+    }
+    char when[32];
+    bool same_day = claimed.tm_year == shown.tm_year && claimed.tm_yday == shown.tm_yday;
+    strftime(when, sizeof when, same_day ? "%H:%M" : "%Y-%m-%d %H:%M", &claimed);
+    snprintf(ret_text, text_size, "written %s by the sender's clock", when);
 }
 
 uint64_t wp_show_now_ms(const json_t *state, uint64_t wall_ms)

@@ -41,6 +41,9 @@ uint64_t wp_show_written_ms(const json_t *message);
 /* "late: arrived 3 hours after it was written"; empty for a message that arrived in time. */
 void wp_show_late(const json_t *message, char *ret_text, size_t text_size);
 
+/* "written 09:02 by the sender's clock"; empty unless that unverified time is long before the message's. */
+void wp_show_claimed(const json_t *message, char *ret_text, size_t text_size);
+
 /* Converts this machine's wall clock to the cluster's time, in which the agent gives all times. */
 uint64_t wp_show_now_ms(const json_t *state, uint64_t wall_ms);
 

@@ -219,7 +219,12 @@ static void text_take(struct wp_core *core, const struct incoming *in, const Wp_
         wp_order_arrived(core, in->sender, wp_binary_slice(letter->id), in->sealing);
     }
     message.changed = in->sealing == WP__SEALING__DEVICE && contact_changed(core, in->sender);
-    message.written_ms = written_of(letter, message.time_ms);
+    /* A gateway always has the cluster's time; a device of 0.1.0 may have used its own clock. */
+    if (letter->time_corrected || in->sealing == WP__SEALING__GATEWAY) {
+        message.written_ms = written_of(letter, message.time_ms);
+    } else {
+        message.claimed_ms = written_of(letter, message.time_ms);
+    }
     gap_note(core, letter, &message);
     struct wp_slice text = wp_binary_slice(letter->text);
     struct wp_slice type = wp_slice(letter->content_type, strlen(letter->content_type));

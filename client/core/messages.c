@@ -292,6 +292,9 @@ static void times_add(const Wp__HomeMessage *message, json_t *out)
     if (message->received_ms >= written_ms + late_ms) {
         json_object_set_new(out, "late", json_true());
     }
+    if (message->claimed_ms > 0 && message->time_ms >= message->claimed_ms + late_ms) {
+        json_object_set_new(out, "claimed", json_integer((json_int_t)message->claimed_ms));
+    }
 }
 
 json_t *wp_message_json(struct wp_core *core, const struct wp_row *row, const Wp__HomeMessage *message)
@@ -494,5 +497,6 @@ int wp_message_letter(struct wp_core *core, const struct wp_row *row, const Wp__
     wp__letter__init(ret_letter);
     ret_letter->text = wp_binary(wp_slice(text, row->body.size));
     ret_letter->written_ms = message->time_ms;
+    ret_letter->time_corrected = message->time_corrected;
     return WP_OK;
 }

@@ -104,6 +104,8 @@ static int do_send(struct wp_core *core, struct wp_request *request)
     message.from_device = wp_text_copy(core, core->identity.device);
     message.mine = true;
     message.time_ms = letter.written_ms = core->now_ms;
+    message.time_corrected = letter.time_corrected =
+        true; /* The outbox corrects an estimate before sending. */
     message.lane = outgoing.lane;
     message.ttl_s = outgoing.ttl_s;
     message.sealing = WP__SEALING__DEVICE;

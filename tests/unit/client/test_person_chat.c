@@ -986,6 +986,18 @@ static void a_late_message_shows_when_it_was_written(void **state)
     assert_true(shows(24, 80, "yesterday  (late) give it now"));
 }
 
+static void an_unverified_time_of_writing_is_only_a_note(void **state)
+{
+    (void)state;
+    json_t *row = message(1, "bob", "give it now", 0, "{}");
+    json_object_set_new(row, "claimed", json_integer((json_int_t)(NOW_MS - 3 * 60 * MINUTE_MS)));
+    has(row);
+    begin("@bob");
+    assert_true(shows(24, 80, "! This message was written 11:00 by the sender's clock.\n 14:00 bob"));
+    wp_chat_key(chat, WP_KEY_ESCAPE);
+    assert_true(shows(24, 80, "(may be old) give it now"));
+}
+
 static void a_team_message_counts_its_people(void **state)
 {
     (void)state;
@@ -1123,6 +1135,7 @@ int main(void)
         TEST(a_message_that_did_not_come_is_missed),
         TEST(a_forged_message_is_marked_and_then_replaced),
         TEST(a_late_message_shows_when_it_was_written),
+        TEST(an_unverified_time_of_writing_is_only_a_note),
         TEST(a_team_message_counts_its_people),
         TEST(a_message_to_very_many_people_has_their_numbers),
         TEST(any_size_of_terminal_can_be_drawn),
