@@ -111,6 +111,7 @@ static int identity_take(const Wp__HomeIdentity *from, struct wp_identity *to)
     }
     to->unlock.pin = good && lock->salt.len > 0;
     to->unlock.proved = good && lock->proved;
+    to->unlock.tidy = good && lock->tidy;
     to->share_known = good && lock->share.len > 0;
     good = good && (to->share_known || to->unlock.proved);
     good = good && (to->unlock.pin ? bytes_take(lock->salt, to->unlock.salt, sizeof to->unlock.salt)
@@ -176,6 +177,7 @@ int wp_homedir_identity_write(const struct wp_homedir *home, const struct wp_ide
     lock.local = unlock->pin ? wp_lend_bytes("", 0) : wp_lend_bytes(unlock->local, sizeof unlock->local);
     lock.share = wp_lend_bytes(identity->share, unlock->pin && unlock->proved ? 0 : sizeof identity->share);
     lock.proved = unlock->proved;
+    lock.tidy = unlock->tidy;
     lock.sealed = wp_lend_bytes(unlock->sealed, sizeof unlock->sealed);
     out.version = IDENTITY_VERSION;
     out.cluster_id = link->cluster_id;

@@ -179,20 +179,11 @@ int wp_share_unlock(const struct wp_homedir *home, struct wp_identity *identity,
     char pin[WP_PIN_SIZE_MAX + 1], uint8_t ret_key[WP_STORE_KEY_SIZE], const atomic_bool *stop,
     char *ret_text, size_t text_size)
 {
-    char given[WP_PIN_SIZE_MAX + 1];
-    snprintf(given, sizeof given, "%s", pin);
-    wp_input_tidy(pin, strlen(pin));
-    int error;
-    for (;;) {
-        error = share_need(home, identity, pin, stop, ret_text, text_size);
-        error = error ? error : wp_unlock_open(&identity->unlock, pin, identity->share, ret_key);
-        if (error != WP_E_PIN || strcmp(pin, given) == 0) {
-            break;
-        }
-        snprintf(pin, WP_PIN_SIZE_MAX + 1, "%s", given);
+    if (identity->unlock.tidy) {
+        wp_input_tidy(pin, strlen(pin));
     }
-    sodium_memzero(given, sizeof given);
-    return error;
+    int error = share_need(home, identity, pin, stop, ret_text, text_size);
+    return error ? error : wp_unlock_open(&identity->unlock, pin, identity->share, ret_key);
 }
 
 int wp_share_pin(const struct wp_homedir *home, struct wp_identity *identity, const char *old_pin,

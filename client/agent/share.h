@@ -12,9 +12,9 @@
  * that early. Of WP_OK, WP_E_PIN, WP_E_LOCKED, WP_E_WIPED, WP_E_REMOVED, WP_E_NOMEM and WP_E_UNAVAILABLE (no
  * answer), all but the first leave a sentence in ret_text. */
 
-/* Derives the store's key from the PIN, and gets the share when it is not known. The PIN is first tried
- * without what an editor adds to a file (wp_input_tidy), then as given, since a PIN may really end in a blank
- * or CR. After WP_OK, `pin` holds the form that was accepted. */
+/* Derives the store's key from the PIN, and gets the share when it is not known. This is one attempt, since
+ * the cluster counts wrong ones. What an editor adds to a file (wp_input_tidy) is first removed from `pin`,
+ * unless the real PIN may contain it. */
 int wp_share_unlock(const struct wp_homedir *home, struct wp_identity *identity,
     char pin[WP_PIN_SIZE_MAX + 1], uint8_t ret_key[WP_STORE_KEY_SIZE], const atomic_bool *stop,
     char *ret_text, size_t text_size);

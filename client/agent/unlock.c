@@ -3,9 +3,11 @@
 #include "client/agent/unlock.h"
 
 #include <sodium.h>
+#include <stdio.h>
 #include <string.h>
 
 #include "base/error.h"
+#include "base/input.h"
 #include "client/agent/talk.h"
 #include "proto/crypto/hkdf.h"
 
@@ -66,7 +68,13 @@ void wp_unlock_begin(struct wp_unlock *ret_unlock, const char *pin)
     randombytes_buf(ret_unlock->salt, sizeof ret_unlock->salt);
     if (!ret_unlock->pin) {
         randombytes_buf(ret_unlock->local, sizeof ret_unlock->local);
+        return;
     }
+    char tidied[WP_PIN_SIZE_MAX + 1];
+    snprintf(tidied, sizeof tidied, "%s", pin);
+    wp_input_tidy(tidied, strlen(tidied));
+    ret_unlock->tidy = strcmp(tidied, pin) == 0;
+    sodium_memzero(tidied, sizeof tidied);
 }
 
 int wp_unlock_close(struct wp_unlock *unlock, const char *pin, const uint8_t share[WP_SHARE_SIZE],

@@ -20,6 +20,7 @@ int wp_pin_check(const char *pin, uint32_t least);
 struct wp_unlock {
     bool pin;    /* one is needed */
     bool proved; /* the cluster knows its proof, and has the share */
+    bool tidy;   /* the PIN is known to have nothing that wp_input_tidy removes */
     uint8_t salt[16];
     uint8_t local[32]; /* in the place of a PIN */
     uint8_t sealed[24 + WP_STORE_KEY_SIZE + 16];
