@@ -6,9 +6,6 @@
 
 #define REPLACEMENT 0xfffdu
 #define PARAMETER_SIZE 32u
-/* C0 controls that occur in text: the framing of HL7 (VT, FS) and of ASTM and pager protocols (SOH to EOT,
- * ETB), BEL, white space and ESC. The others count as binary. */
-#define TEXT_CONTROLS "\x01\x02\x03\x04\a\t\n\v\f\r\x17\x1b\x1c"
 
 /* The characters of the last 128 or 96 bytes of each single-byte charset. */
 static const uint_least16_t windows_1250[] = u"€\ufffd‚\ufffd„…†‡\ufffd‰Š‹ŚŤŽŹ\ufffd‘’“”•–—\ufffd™š›śťžź"
@@ -49,7 +46,16 @@ static const uint_least16_t ibm_850[] = u"ÇüéâäàåçêëèïîìÄÅÉæÆ
                                         u"└┴┬├─┼ãÃ╚╔╩╦╠═╬¤ðÐÊËÈıÍÎÏ┘┌█▄¦Ì▀"
                                         u"ÓßÔÒõÕµþÞÚÛÙýÝ¯´\u00ad±‗¾¶§÷¸°¨·¹³²■\u00a0";
 
-enum form { FORM_UNDECLARED, FORM_UNKNOWN, FORM_UTF8, FORM_UTF16, FORM_UTF16LE, FORM_UTF16BE, FORM_TABLE };
+enum form {
+    FORM_UNDECLARED,
+    FORM_UNKNOWN,
+    FORM_MEDIA,
+    FORM_UTF8,
+    FORM_UTF16,
+    FORM_UTF16LE,
+    FORM_UTF16BE,
+    FORM_TABLE
+};
 
 struct charset {
     enum form form;
@@ -123,13 +129,12 @@ static struct wp_slice parameter_take(struct wp_slice *rest, uint8_t out[PARAMET
 static struct charset charset_declared(struct wp_slice content_type)
 {
     static const char name[] = "charset=";
-    const struct charset unknown = {.form = FORM_UNKNOWN};
     uint8_t buffer[PARAMETER_SIZE];
     while (content_type.size > 0) {
         struct wp_slice part = parameter_take(&content_type, buffer);
         if (has_prefix(part, "image/") || has_prefix(part, "audio/") || has_prefix(part, "video/") ||
             has_prefix(part, "application/pdf")) {
-            return unknown;
+            return (struct charset){.form = FORM_MEDIA};
         }
         if (!has_prefix(part, name) || part.size == strlen(name)) {
             continue;
@@ -140,12 +145,54 @@ static struct charset charset_declared(struct wp_slice content_type)
                 return charsets[i].charset;
             }
         }
-        return unknown;
+        return (struct charset){.form = FORM_UNKNOWN};
     }
     return (struct charset){.form = FORM_UNDECLARED};
 }
 
-/* Applies rules 1 and 2 of the header, and removes the byte order mark. */
+bool wp_charset_overrides_utf8(struct wp_slice content_type)
+{
+    enum form form = charset_declared(content_type).form;
+    return form == FORM_TABLE || form == FORM_UTF16 || form == FORM_UTF16LE || form == FORM_UTF16BE;
+}
+
+/* Recognises PNG, JPEG, GIF, TIFF, PDF, ZIP, gzip and UTF-32. */
+static bool has_file_signature(struct wp_slice body)
+{
+    static const struct {
+        const char *bytes;
+        size_t size;
+    } signatures[] = {{"\x89PNG", 4}, {"\xff\xd8\xff", 3}, {"GIF87a", 6}, {"GIF89a", 6}, {"II*\0", 4},
+        {"MM\0*", 4}, {"%PDF-", 5}, {"PK\x03\x04", 4}, {"\x1f\x8b", 2}, {"\xff\xfe\0\0", 4},
+        {"\0\0\xfe\xff", 4}};
+    for (size_t i = 0; i < sizeof signatures / sizeof signatures[0]; i++) {
+        if (body.size >= signatures[i].size &&
+            memcmp(body.data, signatures[i].bytes, signatures[i].size) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* In UTF-16 text of a Latin script, most code units have a zero high byte. */
+static bool looks_like_utf16(struct wp_slice body)
+{
+    if (body.size == 0 || body.size % 2 != 0 || !memchr(body.data, 0, body.size)) {
+        return false;
+    }
+    size_t units = 0;
+    size_t little = 0;
+    size_t big = 0;
+    for (size_t i = 0; i < body.size; i += 2) {
+        units += body.data[i] != 0 || body.data[i + 1] != 0;
+        little += body.data[i] != 0 && body.data[i + 1] == 0;
+        big += body.data[i] == 0 && body.data[i + 1] != 0;
+    }
+    size_t most = little > big ? little : big;
+    return most >= 2 && 3 * most > 2 * units;
+}
+
+/* Applies rules 1 to 3 of the header, and removes the byte order mark. */
 static struct charset charset_take(struct wp_slice *body, struct wp_slice content_type)
 {
     static const struct {
@@ -160,7 +207,7 @@ static struct charset charset_take(struct wp_slice *body, struct wp_slice conten
         }
     }
     struct charset charset = charset_declared(content_type);
-    if (charset.form == FORM_UTF16) {
+    if (charset.form == FORM_UTF16 || (charset.form == FORM_UNDECLARED && looks_like_utf16(*body))) {
         /* Java and .NET disagree on the default order. Digits and spaces have a zero high byte. */
         long big_endian = 0;
         for (size_t i = 0; i + 1 < body->size; i += 2) {
@@ -255,6 +302,10 @@ static size_t character_read(
                                                  : charset->table[p[0] - charset->first];
         return 1;
     }
+    if (charset->form == FORM_UNKNOWN) {
+        *ret_character = p[0] < 0x80 ? p[0] : REPLACEMENT;
+        return 1;
+    }
     size_t size = utf8_read(p, left, ret_character);
     if (size == 0) {
         *ret_character = wp_charset_windows_1252(p[0]);
@@ -262,52 +313,60 @@ static size_t character_read(
     return size > 0 ? size : 1;
 }
 
-/* Checks that `body` is text, and finds the size of its UTF-8 without trailing NULs. `guessed` is rule 4. */
-static bool text_measure(const struct charset *charset, struct wp_slice body, bool guessed, size_t *ret_size)
+/* Consumes one character of a body that is not empty. A run of NULs is one U+FFFD, or 0 at the end. */
+static uint32_t character_take(const struct charset *charset, struct wp_slice *rest)
 {
-    size_t size = 0, characters = 0, controls = 0, unreadable = 0;
-    bool ended = false;
-    for (size_t at = 0; at < body.size;) {
+    for (bool padding = false; rest->size > 0; padding = true) {
         uint32_t character;
-        uint8_t bytes[4];
-        at += character_read(charset, body.data + at, body.size - at, &character);
-        if (character == 0) {
-            ended = true;
-            continue;
+        size_t size = character_read(charset, rest->data, rest->size, &character);
+        if (character != 0 && padding) {
+            return REPLACEMENT;
         }
-        if (ended) {
-            return false;
+        *rest = wp_slice(rest->data + size, rest->size - size);
+        if (character != 0) {
+            return character;
+        }
+    }
+    return 0;
+}
+
+/* Checks that at least half of `body` is readable, and finds the size of its UTF-8. */
+static bool text_measure(const struct charset *charset, struct wp_slice body, size_t *ret_size)
+{
+    size_t size = 0, characters = 0, unreadable = 0;
+    for (struct wp_slice rest = body; rest.size > 0;) {
+        uint8_t bytes[4];
+        uint32_t character = character_take(charset, &rest);
+        if (character == 0) {
+            break;
         }
         characters++;
-        controls += character < 0x20 && !strchr(TEXT_CONTROLS, (int)character);
         unreadable +=
             character == REPLACEMENT || (character < 0x20 && (character < '\a' || character > '\r'));
         size += utf8_write(character, bytes);
     }
     *ret_size = size;
-    bool only_nuls = ended && characters == 0;
-    return !only_nuls && !(guessed && controls > 0) && 2 * unreadable <= characters;
+    bool only_nuls = body.size > 0 && characters == 0;
+    return !only_nuls && 2 * unreadable <= characters;
 }
 
 int wp_charset_decode(struct wp_slice *text, struct wp_slice content_type, struct wp_arena *arena)
 {
     struct wp_slice body = *text;
     struct charset charset = charset_take(&body, content_type);
-    bool may_be_utf8 =
-        charset.form == FORM_UNDECLARED || charset.form == FORM_UNKNOWN || charset.form == FORM_UTF8;
+    /* ISO-8859-1 is the default label of many libraries, whatever the bytes are. */
+    bool may_be_utf8 = charset.form == FORM_TABLE
+                           ? charset.table == windows_1252
+                           : charset.form != FORM_UTF16LE && charset.form != FORM_UTF16BE;
     bool is_utf8 = may_be_utf8 && utf8_valid(body);
-    bool guessed = !is_utf8 && charset.form == FORM_UNDECLARED;
-    if (!is_utf8 && charset.form == FORM_UNKNOWN) {
-        return WP_E_NOT_TEXT;
-    }
-    if (guessed) {
-        charset = (struct charset)TABLE(windows_1252);
+    if (is_utf8) {
+        charset.form = FORM_UTF8;
     }
     size_t size;
-    if (!text_measure(&charset, body, guessed, &size)) {
+    if (charset.form == FORM_MEDIA || has_file_signature(*text) || !text_measure(&charset, body, &size)) {
         return WP_E_NOT_TEXT;
     }
-    if (is_utf8 || size == 0) {
+    if (size == 0 || (is_utf8 && size <= body.size && !memchr(body.data, 0, size))) {
         *text = wp_slice(body.data, size);
         return 0;
     }
@@ -315,10 +374,8 @@ int wp_charset_decode(struct wp_slice *text, struct wp_slice content_type, struc
     if (!out) {
         return WP_E_NOMEM;
     }
-    for (size_t at = 0, used = 0; used < size;) {
-        uint32_t character;
-        at += character_read(&charset, body.data + at, body.size - at, &character);
-        used += utf8_write(character, out + used);
+    for (size_t used = 0; used < size;) {
+        used += utf8_write(character_take(&charset, &body), out + used);
     }
     *text = wp_slice(out, size);
     return 1;

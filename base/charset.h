@@ -2,17 +2,19 @@
  *
  * The encoding is the first that applies:
  *   1. A byte order mark of UTF-8 or UTF-16.
- *   2. The `charset` of the Content Type, if docs/protocol.md lists it. Where a body is declared as UTF-8 and
- * is not, its invalid bytes are read as Windows-1252.
- *   3. UTF-8, if the body is valid UTF-8.
- *   4. Windows-1252, unless an unknown charset, an image, audio, video or a PDF is declared.
+ *   2. The `charset` of the Content Type, if docs/protocol.md lists it. Valid UTF-8 overrides ISO-8859-1 and
+ *      Windows-1252.
+ *   3. UTF-16, if no charset is declared and over two thirds of the code units have a zero high byte.
+ *   4. UTF-8, with each invalid byte read as Windows-1252. If an unknown charset is declared and the body is
+ *      not valid UTF-8, every byte outside ASCII becomes U+FFFD instead.
  *
- * A body is not text if no encoding applies, if it has a NUL other than at the end of its text, if most of it
- * is undefined or control characters other than BEL to CR, or if it is read by rule 4 and has a control
- * character that text does not use. */
+ * A run of NULs inside the text becomes one U+FFFD. A body is not text if it starts with the signature of a
+ * binary file, if it is declared as an image, audio, video or a PDF and is not valid UTF-8, or if most of it
+ * is U+FFFD or control characters other than BEL to CR. */
 #ifndef WP_BASE_CHARSET_H
 #define WP_BASE_CHARSET_H
 
+#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/arena.h"
@@ -22,6 +24,9 @@
  * may be empty. Returns 0 if the text is part of the body, and 1 if it was converted into `arena`, where it
  * takes at most three times the size. On WP_E_NOT_TEXT or WP_E_NOMEM, *text is unchanged. */
 int wp_charset_decode(struct wp_slice *text, struct wp_slice content_type, struct wp_arena *arena);
+
+/* Returns whether `content_type` declares a supported charset other than UTF-8 and ASCII. */
+bool wp_charset_overrides_utf8(struct wp_slice content_type);
 
 /* Returns the code point of a byte in Windows-1252, or U+FFFD if it is undefined. */
 uint32_t wp_charset_windows_1252(uint8_t byte);

@@ -56,6 +56,16 @@ size_t wp_input_tidy(char *text, size_t size)
     return out;
 }
 
+static bool has_nul(const uint8_t *data, size_t size, size_t unit_size)
+{
+    for (size_t i = 0; i + unit_size <= size; i += unit_size) {
+        if (data[i] == 0 && data[i + unit_size - 1] == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
 int wp_input_decode(const void *data, size_t size, struct wp_input *ret_input)
 {
     bool utf16 = size >= 2 && (memcmp(data, "\xff\xfe", 2) == 0 || memcmp(data, "\xfe\xff", 2) == 0);
@@ -66,7 +76,8 @@ int wp_input_decode(const void *data, size_t size, struct wp_input *ret_input)
     struct wp_slice text = wp_slice(data, size);
     struct wp_arena arena;
     wp_arena_init(&arena, 3 * size + 16);
-    int converted = wp_charset_decode(&text, wp_slice("", 0), &arena);
+    int converted = has_nul(data, size, utf16 ? 2 : 1) ? WP_E_NOT_TEXT
+                                                       : wp_charset_decode(&text, wp_slice("", 0), &arena);
     if (converted != 1 && !utf16) {
         text = wp_slice(data, size); /* With its NUL bytes, for the caller to refuse. */
     }
@@ -85,7 +96,8 @@ int wp_input_decode(const void *data, size_t size, struct wp_input *ret_input)
         errno = error == WP_E_MALFORMED ? EILSEQ : ENOMEM;
         return error ? error : WP_E_NOMEM;
     }
-    *ret_input = (struct wp_input){.text = copy, .size = wp_input_tidy(copy, text.size)};
+    *ret_input = (struct wp_input){
+        .text = copy, .size = wp_input_tidy(copy, text.size), .guessed = converted == 1 && !utf16};
     return WP_OK;
 }
 

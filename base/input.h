@@ -5,6 +5,7 @@
 #ifndef WP_BASE_INPUT_H
 #define WP_BASE_INPUT_H
 
+#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <sys/types.h>
@@ -14,7 +15,8 @@
 struct wp_input {
     char *text; /* NUL-terminated, but it may also contain NUL bytes. */
     size_t size;
-    mode_t mode; /* Type and permissions of the file that was read. */
+    mode_t mode;  /* Type and permissions of the file that was read. */
+    bool guessed; /* Bytes that are not UTF-8 were read as Windows-1252. */
 };
 
 /* In place: turns CRLF and CR into LF, and removes UTF-8 byte order marks at the start of a line

@@ -54,19 +54,30 @@ static int bytes_read(const struct wp_command *command, int first, struct wp_buf
     return WP_OK;
 }
 
+/* Returns whether `body` is plain text whose every CR is part of a CRLF. Binary data, HL7 segments and MLLP
+ * frames are not. */
+static bool has_crlf_lines(const struct wp_buffer *body)
+{
+    for (size_t i = 0; i < body->size; i++) {
+        uint8_t byte = body->data[i];
+        bool crlf = byte == '\r' && i + 1 < body->size && body->data[i + 1] == '\n';
+        if (byte < ' ' && byte != '\t' && byte != '\n' && !crlf) {
+            return false;
+        }
+    }
+    return true;
+}
+
 int wp_body_read(const struct wp_command *command, int first, struct wp_buffer *ret_body)
 {
     int error = bytes_read(command, first, ret_body);
     if (error || !piped(command, first)) {
         return error;
     }
-    bool text = !memchr(ret_body->data, '\0', ret_body->size);
-    if (text && ret_body->size >= 3 && memcmp(ret_body->data, "\xef\xbb\xbf", 3) == 0) {
-        wp_buffer_consume(ret_body, 3);
-    }
-    if (ret_body->size > 0 && ret_body->data[ret_body->size - 1] == '\n') {
-        ret_body->size--; /* the line end that `echo` adds is not part of the text */
-        ret_body->size -= text && ret_body->size > 0 && ret_body->data[ret_body->size - 1] == '\r';
+    size_t size = ret_body->size;
+    if (size > 0 && ret_body->data[size - 1] == '\n') {
+        /* the line end that `echo` adds is not part of the text */
+        ret_body->size -= size > 1 && ret_body->data[size - 2] == '\r' && has_crlf_lines(ret_body) ? 2 : 1;
     }
     return WP_OK;
 }
@@ -89,6 +100,10 @@ int wp_body_text_read(const struct wp_command *command, int first, json_t **ret_
     } else {
         *ret_text = json_stringn(text, size);
         problem = *ret_text ? NULL : "it is not valid UTF-8";
+    }
+    if (!problem && decoded.guessed) {
+        fprintf(stderr, "wardpost: warning: the text is not valid UTF-8 and was read as Windows-1252; "
+                        "check its accents and units\n");
     }
     if (raw.data) {
         explicit_bzero(raw.data, raw.size);

@@ -51,11 +51,18 @@ static void run_end(struct receive_run *run, int exit_code)
 }
 
 /* Adds `text` unless the body is binary, and the exact bytes unless `text` holds them. `decoded` is the
- * converted body, or NULL. Returns false if memory runs out. */
-static bool body_add(json_t *row, struct wp_slice body, const struct wp_slice *decoded)
+ * converted body, or NULL. Programs get valid UTF-8 as it is, NULs included, unless another charset is
+ * declared. Returns false if memory runs out. */
+static bool body_add(json_t *row, const struct wp_connection_message *message, const struct wp_slice *decoded)
 {
-    struct wp_slice text = decoded ? *decoded : body;
+    struct wp_slice body = message->body;
+    struct wp_slice text = body;
     json_t *string = json_stringn(text.size > 0 ? (const char *)text.data : "", text.size);
+    if (decoded && (!string || wp_charset_overrides_utf8(message->content_type))) {
+        json_decref(string);
+        text = *decoded;
+        string = json_stringn((const char *)text.data, text.size);
+    }
     if (string && json_object_set_new(row, "text", string) != 0) {
         return false;
     }
@@ -97,7 +104,7 @@ static int message_print(
             message->sender_device.data ? (const char *)message->sender_device.data : "",
             message->sender_device.size, "lane", wp_lane_name(message->lane), "accepted", when, "repeated",
             message->dup);
-        bool whole = row && body_add(row, message->body, converted == 1 ? &body : NULL);
+        bool whole = row && body_add(row, message, converted == 1 ? &body : NULL);
         if (whole) {
             wp_json_line(row);
         }

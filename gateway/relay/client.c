@@ -303,6 +303,10 @@ static int stream_get(struct wp_client *client, uint32_t shard, struct wp_stream
         if (!client->session.person) {
             wp_stream_integration_set(*stream);
         }
+        /* A refused MQTT 3.1.1 client repeats the PUBLISH, which blocks every message behind it. */
+        if (client->session.version == WP_MQTT_311) {
+            wp_stream_binary_allow(*stream);
+        }
     }
     *ret_stream = *stream;
     return WP_OK;

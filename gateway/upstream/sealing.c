@@ -276,8 +276,9 @@ static int part_seal(const struct wp_letter_bound *bound, const struct known_dev
 }
 
 /* Fills in the text as UTF-8. The Content Type moves from the header into the letter, unless its charset
- * would misdescribe the text. */
-static int letter_fill(Wp__Letter *letter, const Wp__Envelope *envelope, struct wp_arena *arena)
+ * would misdescribe the text. With `allow_binary`, a body that is not text goes in as it is. */
+static int letter_fill(
+    Wp__Letter *letter, const Wp__Envelope *envelope, bool allow_binary, struct wp_arena *arena)
 {
     const Wp__Header *header = envelope->header;
     struct wp_slice body = wp_slice(envelope->body.data, envelope->body.len), text = body;
@@ -285,14 +286,18 @@ static int letter_fill(Wp__Letter *letter, const Wp__Envelope *envelope, struct 
         wp_charset_decode(&text, wp_slice(header->content_type, strlen(header->content_type)), arena);
     letter->text = (ProtobufCBinaryData){text.size, (uint8_t *)(uintptr_t)text.data};
     letter->written_ms = header->received_ms;
+    if (result == WP_E_NOT_TEXT && allow_binary) {
+        letter->content_type = (char *)(uintptr_t) "application/octet-stream";
+        return WP_OK;
+    }
     if (wp_slice_equal(text, body)) {
         letter->content_type = header->content_type;
     }
     return result < 0 ? result : WP_OK;
 }
 
-static int body_seal(
-    struct wp_sealing *sealing, struct person *person, Wp__Envelope *envelope, struct wp_buffer *body)
+static int body_seal(struct wp_sealing *sealing, struct person *person, Wp__Envelope *envelope,
+    bool allow_binary, struct wp_buffer *body)
 {
     Wp__Header *header = envelope->header;
     uint8_t key[WP_CONTENT_KEY_SIZE];
@@ -302,7 +307,7 @@ static int body_seal(
         .to_team = header->team[0] != '\0'};
     memcpy(bound.id, header->message_id.data, sizeof bound.id);
     Wp__Letter letter = WP__LETTER__INIT;
-    int error = letter_fill(&letter, envelope, &sealing->arena);
+    int error = letter_fill(&letter, envelope, allow_binary, &sealing->arena);
     if (error && person->count > 0) { /* a member without devices is the shard's to refuse, with a receipt */
         return error;
     }
@@ -321,8 +326,8 @@ static int body_seal(
     return error;
 }
 
-int wp_sealing_seal(
-    void *context, struct wp_slice packed, struct wp_buffer *out, struct wp_submit_list *ret_list)
+int wp_sealing_seal(void *context, struct wp_slice packed, bool allow_binary, struct wp_buffer *out,
+    struct wp_submit_list *ret_list)
 {
     struct wp_sealing *sealing = context;
     Wp__Envelope *envelope = envelope_open(sealing, packed);
@@ -336,7 +341,7 @@ int wp_sealing_seal(
         return WP_E_NOT_FOUND;
     }
     struct wp_buffer body = WP_BUFFER_INIT;
-    int error = body_seal(sealing, person, envelope, &body);
+    int error = body_seal(sealing, person, envelope, allow_binary, &body);
     size_t size = error ? 0 : wp__envelope__get_packed_size(envelope);
     uint8_t *p = error || size > WP_FRAME_SIZE_MAX - 1024 ? NULL : wp_buffer_reserve(out, size);
     if (p) {

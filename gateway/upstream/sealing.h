@@ -29,9 +29,10 @@ bool wp_sealing_knows(const struct wp_sealing *sealing, const char *recipient);
 
 /* Appends the packed envelope with its body converted to UTF-8 and sealed for all devices of the recipient.
  * `context` is the wp_sealing. WP_OK; WP_E_NOT_FOUND: the devices are not known, or it is not to be sealed
- * here; WP_E_NOMEM, WP_E_BODY_TOO_LARGE, WP_E_NOT_TEXT, WP_E_UNTRUSTED (a device with a weak key). */
-int wp_sealing_seal(
-    void *context, struct wp_slice envelope, struct wp_buffer *out, struct wp_submit_list *ret_list);
+ * here; WP_E_NOMEM, WP_E_BODY_TOO_LARGE, WP_E_NOT_TEXT (unless `allow_binary`), WP_E_UNTRUSTED (a device with
+ * a weak key). */
+int wp_sealing_seal(void *context, struct wp_slice envelope, bool allow_binary, struct wp_buffer *out,
+    struct wp_submit_list *ret_list);
 
 /* Wipes the keys that were agreed with devices more than an hour ago, or over a minute later than `now_ms`
  * (the clock of the messages); returns how many. To be called every now and then. */

@@ -2,10 +2,8 @@
 import base64
 import json
 
-import pytest
-
 from conftest import wait_until
-from rawmqtt import PUBACK, Closed, Device
+from rawmqtt import PUBACK, Device
 from test_team_sealing import make_team
 
 CONTENT_TYPE = 0x03
@@ -30,6 +28,8 @@ def test_a_person_reads_text_in_any_supported_charset(playground, people):
     rows = [(None, DOSE.encode("cp1252"), DOSE), (None, DOSE.encode("utf-16"), DOSE),
             (None, DOSE.encode(), DOSE), ("ISO-8859-1", DOSE.encode("latin-1"), DOSE),
             ("UTF-16BE", DOSE.encode("utf-16-be"), DOSE), (None, b"\xb5" * 70000, "µ" * 70000)]
+    rows += [(None, DOSE.encode("utf-16-le"), DOSE), (None, b"K 6.1\0mmol/L", "K 6.1\ufffdmmol/L"),
+             ("macintosh", b"250 \xb5g", "250 \ufffdg"), ("ISO-8859-1", DOSE.encode(), DOSE)]
     for charset in SINGLE_BYTE:
         body = every_byte if charset.startswith("ISO") else bytes(range(0x80, 0xA0)) + every_byte
         rows.append((charset, body, body.decode(charset, "replace")))
@@ -55,9 +55,19 @@ def test_what_is_not_text_is_refused_and_the_rest_arrives_in_order(playground, p
                 (0x99, "not-text") if body == PNG else (0, None) for body in bodies]
         japanese = device.publish("noor", "薬".encode("shift_jis"), extra=declared("Shift_JIS"))
         assert japanese.user("wp-error") == "not-text"
-    with Device(playground.endpoint(), *lab, version=4) as device, pytest.raises(Closed):
-        device.publish("noor", PNG)
     assert received(noor, "@lab", 3) == received(noor, "#icu", 3) == ["one", "two", "three"]
+
+
+def test_a_binary_body_does_not_block_an_mqtt_311_sender(playground, people):
+    noor, lab = people("noor"), playground.add_person("lab", "engine")
+    make_team(playground, "lab", "noor")
+    with Device(playground.endpoint(), *lab, version=4) as device:
+        for topic in ("wp/v1/to/noor", "wp/v1/team/icu"):
+            for body in (PNG, b"code blue"):
+                device.publish(None, body, topic=topic)
+    for chat in ("@lab", "#icu"):
+        binary, page = received(noor, chat, 2)
+        assert "PNG" in binary and page == "code blue"
 
 
 def test_a_device_decodes_what_the_gateway_did_not(playground, people):
@@ -76,7 +86,8 @@ def test_a_device_decodes_what_the_gateway_did_not(playground, people):
 def test_bytes_between_integrations_are_untouched(shared, unique):
     user = unique("engine")
     lab, engine = shared.add_person(unique("lab")), shared.add_person(user)
-    rows = [("IBM850", DOSE.encode("cp850")), (None, PNG), (None, DOSE.encode()), (None, b"")]
+    rows = [("IBM850", DOSE.encode("cp850")), (None, PNG), (None, DOSE.encode()), (None, b""),
+            (None, b"K 6.1\0mmol/L")]
 
     def send_all():
         with Device(shared.endpoint(), *lab) as device:
@@ -87,11 +98,11 @@ def test_bytes_between_integrations_are_untouched(shared, unique):
         return shared.wardpost(engine[0], "listen", "--count", len(rows), *options).stdout
 
     send_all()
-    converted, binary, utf8, empty = map(json.loads, listen("-o", "json").splitlines())
+    converted, binary, utf8, empty, padded = map(json.loads, listen("-o", "json").splitlines())
     assert (converted["text"], base64.b64decode(converted["body_base64"])) == (DOSE, rows[0][1])
     assert (binary["body_bytes"], base64.b64decode(binary["body_base64"])) == (len(PNG), PNG)
     assert "text" not in binary and "body_base64" not in utf8
-    assert (utf8["text"], empty["text"]) == (DOSE, "")
+    assert (utf8["text"], empty["text"], padded["text"]) == (DOSE, "", "K 6.1\0mmol/L")
     send_all()
     assert listen().count(DOSE) == 2
     send_all()

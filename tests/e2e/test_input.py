@@ -9,6 +9,7 @@ import pytest
 from conftest import BIN, SLOW, run, wait_until
 from enrolled import enrol
 from persons import Person
+from rawmqtt import Device
 
 BOM = b"\xef\xbb\xbf"
 SAVED = {
@@ -98,19 +99,25 @@ def test_a_link_from_a_mail_enrols(shared, unique, home, way):
 
 def test_piped_text_is_sent_without_what_the_editor_added(ann):
     for form in SAVED.values():
-        wardpost(ann, "send", "nobody", data=form("250 µg\n\n  at 14:00\n"), check=65)
-    wardpost(ann, "send", "nobody", data=b"250 \xb5g\r\n", check=65)
+        _, warned = wardpost(ann, "send", "nobody", data=form("250 µg\n\n  at 14:00\n"), check=65)
+        assert "Windows-1252" not in warned
+    assert "Windows-1252" in wardpost(ann, "send", "nobody", data=b"250 \xb5g\r\n", check=65)[1]
     wardpost(ann, "send", "nobody", "-", "first", "item", data=b"not this", check=65)
     said, _ = wardpost(ann, "history", "nobody", "-o", "json")
     texts = [json.loads(line)["text"] for line in said.splitlines()]
     assert texts == ["250 µg\n\n  at 14:00"] * 2 + ["250 µg", "- first item"]
 
 
-def test_an_integration_keeps_the_line_ends_inside_its_body(shared, unique):
-    sender, receiver = (shared.add_person(unique(name))[0] for name in ("lab", "pump"))
-    wardpost(shared.dir, "--dir", shared.dir, "--as", sender, "send", receiver.split("/")[0],
-             data=BOM + b"MSH|a \rPID|b\r\n")
-    assert json.loads(shared.wardpost(receiver, "inbox", "-o", "json").stdout)["text"] == "MSH|a \rPID|b"
+def test_an_integration_sends_its_bytes_without_only_the_final_line_end(shared, unique):
+    sender, receiver = (shared.add_person(unique(name)) for name in ("lab", "pump"))
+    rows = [(b"one \r\ntwo", b"\r\n"), (BOM + b"one", b"\n"), (b"MSH|a \rPID|b\r", b"\n"), (b"MSH|a\r", b""),
+            (b"\vMSH|a\x1c\r", b"\n"), (BOM + b"\x02\xff\r", b"\n"), (bytes(range(256)) + b"\r", b"")]
+    for body, end in rows:
+        wardpost(shared.dir, "--dir", shared.dir, "--as", sender[0], "send", receiver[0].split("/")[0],
+                 data=body + end)
+    with Device(shared.endpoint(), *receiver) as device:
+        device.subscribe()
+        assert [device.take().payload for _ in rows] == [body for body, _ in rows]
 
 
 def test_a_pin_file_from_windows_holds_the_pin_that_is_typed(ann):
@@ -128,6 +135,18 @@ def test_a_pin_that_really_ends_in_cr_still_unlocks(shared, unique, home):
     agent.stop()
     wardpost(home, "chats", data=b"2468\r\n", WARDPOST_PIN_FD="0")
     wardpost(home, "pin", data=b"2468\r\n1357\r\n", WARDPOST_PIN_FD="0")
+
+
+@pytest.mark.parametrize("pin", ["2468", "2468 "])
+def test_a_pin_with_a_trailing_blank_is_one_attempt(shared, unique, home, pin):
+    """The cluster locks the device at the tenth wrong PIN."""
+    agent = enrol(shared, home, unique("ann"))
+    agent.ask("pin", old="", new=pin)
+    agent.stop()
+    for _ in range(9):
+        wardpost(home, "chats", data=b"1357 \n", check=77, WARDPOST_PIN_FD="0")
+        wardpost(home, "stop")
+    wardpost(home, "chats", data=b"2468 \n", WARDPOST_PIN_FD="0")
 
 
 # -- nothing fails silently
@@ -168,7 +187,8 @@ def test_status_reports_settings_that_are_not_in_effect_and_an_alert_that_failed
 
 def test_a_nul_byte_is_refused_at_once(ann):
     for words in (["send", "bob"], ["search", "-"]):
-        assert "NUL byte" in wardpost(ann, *words, data=b"bed 4 calls\0", check=64)[1]
+        for data in (b"bed 4 calls\0", b"K 6.1\0mmol/L"):
+            assert "NUL byte" in wardpost(ann, *words, data=data, check=64)[1]
 
 
 @pytest.mark.parametrize("text", ["-5 base excess", "-ok", "--- urgent", "-he is awake"])
