@@ -24,8 +24,11 @@ def test_the_example_answers_through_an_installed_library(playground, tmp_path):
     environment = {**os.environ, "LD_LIBRARY_PATH": str(root / "lib"), "PATH": f"{BIN}:{os.environ['PATH']}"}
     pong = subprocess.Popen([tmp_path / "pong", homes["bob"]], env=environment, stderr=subprocess.PIPE, text=True)
     try:
-        run("wardpost", "--home", homes["alice"], "send", "bob", "ping", check=0)
-        wait_until(lambda: "pong" in run("wardpost", "--home", homes["alice"], "history", "bob", check=0).stdout)
+        def answered():
+            """A ping that arrives before the example watches gets no answer."""
+            run("wardpost", "--home", homes["alice"], "send", "bob", "ping", check=0)
+            return "pong" in run("wardpost", "--home", homes["alice"], "history", "bob", check=0).stdout
+        wait_until(answered)
     finally:
         pong.terminate()
         pong.wait(10)

@@ -117,6 +117,9 @@ def test_a_replica_counts_when_it_has_all_shares(make_playground):
     """Else the last router that has them could go while they are copied."""
     cluster = make_playground("--routers", "3", "--shards", "2")
     cluster.ctl("cluster", "await-safe")
+    for row in cluster.ctl_json("shard", "list")["shards"]:
+        if row["shard"] > 0:  # pins the leader: these devices do not retry when leadership is rebalanced
+            cluster.admin("POST", f"/v1/shards/{row['shard']}/transfer", {"to": row["leader"]}, node=row["leader"])
 
     def keep(device):
         with device.connect() as connection:
