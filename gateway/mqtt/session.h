@@ -47,7 +47,6 @@ enum wp_session_state {
 /* A subscription that a step denied, for the log. Of several in one packet, this is the last. */
 struct wp_session_denial {
     const char *detail;     /* static text; NULL: none was denied */
-    struct wp_slice filter; /* points into the input; empty if the whole request failed */
     int error;
 };
 

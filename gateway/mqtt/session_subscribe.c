@@ -91,7 +91,7 @@ void wp_session_on_subscribe(struct wp_session *session, struct wp_session_turn 
             wanted.inbox = wanted.inbox || wp_topic_is_inbox(item->filter);
             wanted.receipts = wanted.receipts || wp_topic_is_receipts(item->filter);
         } else {
-            turn->denial = (struct wp_session_denial){detail, item->filter, WP_E_INVALID};
+            turn->denial = (struct wp_session_denial){detail, WP_E_INVALID};
         }
     }
     if (granted) {

@@ -150,11 +150,9 @@ static void limited_log(struct wp_log_limit *limit, const char *event, const cha
 
 static void denial_log(const struct wp_client *client, const struct wp_session_denial *denial)
 {
-    char filter[128], quoted[160], detail[160], fields[512];
-    snprintf(filter, sizeof filter, "%.*s", (int)denial->filter.size,
-        denial->filter.size > 0 ? (const char *)denial->filter.data : "");
-    snprintf(fields, sizeof fields, "device=%s/%s filter=%s reason=%s detail=%s", client->session.user,
-        client->session.device, wp_log_quote(filter, quoted, sizeof quoted), wp_error_slug(denial->error),
+    char detail[160], fields[512]; /* Not the filter: a client could put patient data into it. */
+    snprintf(fields, sizeof fields, "device=%s/%s reason=%s detail=%s", client->session.user,
+        client->session.device, wp_error_slug(denial->error),
         wp_log_quote(denial->detail, detail, sizeof detail));
     limited_log(&client->gateway->subscription_log, "subscription_denied", fields);
 }

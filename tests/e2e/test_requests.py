@@ -56,16 +56,15 @@ def denials(playground, name):
 def test_a_denied_subscription_is_logged_with_its_reason(shared, engine, version):
     with Device(shared.endpoint(), *engine, version=version) as device:
         assert device.subscribe("wp/v1/inbox/#").codes == b"\x01"
-        assert device.subscribe("wp/v1/inbox/#", qos=0).codes[0] >= 0x80
         for _ in range(20):
             assert device.subscribe("#").codes[0] >= 0x80
         # The second of two filters is granted.
         filters = rawmqtt.text('ward "4"\n') + b"\x01" + rawmqtt.text("wp/v1/receipts/#") + b"\x01"
         device.send(rawmqtt.packet(rawmqtt.SUBSCRIBE, b"\x00\x09" + b"\x00" * (version == 5) + filters, 2))
         assert device.wait(rawmqtt.SUBACK).codes[1] == 1
-    wait_until(lambda: len(denials(shared, engine[0])) >= 7, what="seven log lines")
-    wrong_qos, *wildcards, mixed = denials(shared, engine[0])
-    assert 'filter="wp/v1/inbox/#" reason=invalid detail="subscribe with QoS 1"' in wrong_qos
+        assert device.subscribe("wp/v1/inbox/#", qos=0).codes[0] >= 0x80
+    wait_until(lambda: len(denials(shared, engine[0])) >= 6, what="six log lines")
+    *wildcards, wrong_qos = denials(shared, engine[0])
     assert len(wildcards) == 5
-    assert 'filter="#" reason=invalid detail="the only subscriptions are' in wildcards[0]
-    assert r'filter="ward \"4\"?"' in mixed and mixed.endswith("suppressed=15")
+    assert 'reason=invalid detail="the only subscriptions are' in wildcards[0]
+    assert wrong_qos.endswith('reason=invalid detail="subscribe with QoS 1" suppressed=16')
