@@ -57,11 +57,12 @@ def changed_statuses(tmp_path, unused_address):
         changed, confirmed = [], set()
         for number, command in enumerate(commands):
             words = [word.format(address=unused_address) for word in command]
-            new = exit_status(CURRENT, program, words, tmp_path / f"current-{number}")
+            new = exit_status(CURRENT, program, words, tmp_path / f"new-{number}")
             outcome = (*itertools.takewhile(lambda word: not word.startswith("-"), words), new)
             if outcome in confirmed:
                 continue
-            old = exit_status(RELEASED, program, words, tmp_path / f"released-{number}")
+            # Both names have one length, since the limit on socket paths decides some statuses.
+            old = exit_status(RELEASED, program, words, tmp_path / f"old-{number}")
             if new == old != USAGE:
                 confirmed.add(outcome)
             else:

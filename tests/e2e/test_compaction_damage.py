@@ -28,7 +28,8 @@ def test_corruption_found_by_a_compaction_exits_65_and_is_rebuilt(make_playgroun
     data = cluster.dir / VICTIM / "data"
     table = next(path for path in data.glob("state/*.sst") if b"body-0004." in path.read_bytes())
     table.write_bytes(table.read_bytes().replace(b"body-0004.", b"body-0004!", 1))
-    cluster.start(VICTIM)
+    # Newer versions of RocksDB may compact, and find the damage, before the router is ready.
+    cluster.ctl("playground", "start", "--node", VICTIM, check=None, timeout_s=120)
     send(40)
 
     wait_until(lambda: cluster.status()[VICTIM]["state"] == "down", 30, "the router exits")

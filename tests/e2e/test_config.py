@@ -226,4 +226,4 @@ def test_data_under_another_cluster_key(playground):
 def test_accept_loss_names_a_shard_that_is_not_there(files):
     assert run("wardpost-router", "--config", files / BOTH[0][1], "--accept-loss", "0").returncode == USAGE
     done = run("wardpost-router", "--config", files / BOTH[0][1], "--accept-loss", "5")
-    assert done.returncode == CONFIG and "shards 1 to 4" in done.stderr
+    assert done.returncode == CONFIG and "must be from 1 to 4" in done.stderr

@@ -208,7 +208,13 @@ def test_a_router_that_is_stopped_holds_nobody_up(cluster):
     cluster.kill("router-1", signal="STOP")
     wait_until(lambda: all(row["leader"] not in (None, "router-1") for row in cluster.ctl_json("shard", "list", timeout_s=30)["shards"]),
                30, "other leaders")
-    assert len(cluster.ctl_json("user", "list", timeout_s=60)["users"]) == 10
+
+    def whole_list():
+        """A list is incomplete, and says so, while a shard is handed to its preferred leader."""
+        done = cluster.ctl("user", "list", "-o", "json", check=None, timeout_s=60)
+        assert done.returncode == 0 or "the list is incomplete" in done.stderr, done.stderr
+        return done.returncode == 0 and json.loads(done.stdout)
+    assert len(wait_until(whole_list, 60, "a complete list")["users"]) == 10
     done = cluster.ctl("status", check=UNAVAILABLE, timeout_s=30)
     assert "does not answer" in done.stdout
     cluster.kill("router-1", signal="CONT")
