@@ -80,7 +80,11 @@ enum wp_error_class {
         "the cluster's feature level is too low for this; upgrade every node, "                              \
         "then run \"wardpostctl cluster upgrade\"")                                                          \
     X(WP_E_NOT_TEXT, -50, WP_CLASS_CALLER, "not-text",                                                       \
-        "a person can receive only text; the body is binary or its charset is not supported")
+        "a person can receive only text; the body is binary or its charset is not supported")                \
+    X(WP_E_DEACTIVATED, -51, WP_CLASS_CALLER, "deactivated",                                                 \
+        "the user is deactivated; give the name to a new user with wardpostctl user add NAME --reuse")       \
+    X(WP_E_REASSIGNED, -52, WP_CLASS_CALLER, "reassigned",                                                   \
+        "this name now belongs to someone else; send the message again only if it is meant for them")
 
 enum wp_error {
     WP_OK = 0,

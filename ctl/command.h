@@ -69,6 +69,7 @@ struct ctl_arguments {
     bool qr;
     bool tls;
     bool yes;
+    bool reuse;
 };
 
 /* Where the authority of a hospital is made when nothing else is said. */
@@ -99,6 +100,7 @@ enum option_set {
     FOR_LIMIT = 1 << 20, /* rules of an integration */
     FOR_HEADS = 1 << 21,
     FOR_CSR = 1 << 22,
+    FOR_REUSE = 1 << 29, /* may give a deactivated name to a new user */
 };
 
 /* Each file with verbs exports an array of these, ended by {0} and listed in verbs.c. */
@@ -137,6 +139,10 @@ enum ctl_exit ctl_exit_of(int error);
 int ctl_user_check(const char *name);
 int ctl_device_check(
     const char *name, char ret_user[WP_NAME_SIZE_MAX + 1], char ret_device[WP_NAME_SIZE_MAX + 1]);
+
+/* Adds the user, or with --reuse gives it the name of a deactivated one. CTL_OK, or an exit status and
+ * printed. `exists_fine`: without --reuse, an active user of that name is no error. */
+int ctl_user_create(const struct ctl_arguments *arguments, bool exists_fine);
 
 /* The folder of the authority that the command line means; may be `room`. */
 const char *ctl_ca_dir(const struct ctl_arguments *arguments, char *room, size_t room_size);

@@ -23,15 +23,15 @@ struct kind {
     const char *path;
     const char *rows; /* the answer's member that has them, and what they are called */
     const char *name; /* of a row */
-    struct ctl_column columns[7];
+    struct ctl_column columns[12];
 };
 
 static const struct kind users = {"/v1/users", "users", "user",
     {{"user", "USER"}, {"devices", "DEVICES"}, {"queued", "QUEUED (STAT/URGENT/ROUTINE)"}, {"bytes", "BYTES"},
-        {"shard", "SHARD"}, {"created_ms", "CREATED"}, {NULL, NULL}}};
+        {"shard", "SHARD"}, {"created_ms", "CREATED"}, {"state", "STATE"}, {NULL, NULL}}};
 static const struct kind teams = {"/v1/teams", "teams", "team",
     {{"team", "TEAM"}, {"members", "MEMBERS"}, {"epoch", "EPOCH"}, {"shard", "SHARD"},
-        {"created_ms", "CREATED"}, {NULL, NULL}}};
+        {"created_ms", "CREATED"}, {"senders", "SENDERS"}, {NULL, NULL}}};
 
 struct listing {
     const struct kind *kind;

@@ -156,6 +156,8 @@ enum ctl_exit ctl_exit_of(int error)
     case WP_E_EXISTS:
     case WP_E_DENIED:
     case WP_E_TOO_LARGE:
+    case WP_E_DEACTIVATED:
+    case WP_E_FEATURE_LEVEL:
         return CTL_REFUSED;
     case WP_E_UNAVAILABLE:
     case WP_E_TIMEOUT:

@@ -109,5 +109,7 @@ const struct ctl_option ctl_options[] = {
         "make a playground's link use TLS; other links always do", FOR_ENROL},
     {{"yes", no_argument, NULL, OPTION_MEMBER(yes)}, NULL,
         "do not require a second administrator (playground only; sets policy wipe_admins to one)", FOR_WIPE},
+    {{"reuse", no_argument, NULL, OPTION_MEMBER(reuse)}, NULL,
+        "give the name of a deactivated user to a new one, who inherits nothing", FOR_REUSE},
     {{NULL, 0, NULL, 0}, NULL, NULL, 0},
 };

@@ -94,12 +94,15 @@ enum wp_frame_type {
     X(DEVICE_LOCK, 19, command_device_lock)                                                                  \
     X(PREKEYS_PUT, 20, command_prekeys_put)                                                                  \
     X(PREKEY_TAKE, 21, command_prekey_take)                                                                  \
-    X(AUDIT, 22, command_audit)                                                                           \
+    X(AUDIT, 22, command_audit)                                                                              \
     X(SHARE_ASK, 23, command_share_ask)                                                                      \
     X(DEVICE_WIPE, 24, command_device_wipe)                                                                  \
     X(USER_RULES, 25, command_user_rules)                                                                    \
     X(DEVICE_CONFIRM, 26, command_device_confirm)                                                            \
-    X(LEVEL, 27, command_level)
+    X(LEVEL, 27, command_level)                                                                              \
+    X(TEAM_SENDERS, 28, command_team_senders)                                                                \
+    X(USER_DEACTIVATE, 29, command_user_deactivate)                                                          \
+    X(USER_REUSE, 30, command_user_reuse)
 
 enum wp_command_type {
 #define X(name, number, message) WP_COMMAND_##name = number,

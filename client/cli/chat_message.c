@@ -100,6 +100,9 @@ static void above(struct pen *pen, const json_t *message, const json_t *previous
         snprintf(text, sizeof text, "! This message may not be from %s. Call before you act on it.", from);
         warning(pen, text);
     }
+    if (wp_json_true(message, "non_member")) {
+        warning(pen, "! The sender is not in this team. Reply to them directly.");
+    }
     if (wp_json_true(message, "replaced")) {
         warning(pen, "! This message replaces a forged one. Tell your administrator.");
     }

@@ -204,6 +204,7 @@ void wp_message_print(const struct wp_command *command, const json_t *message)
     const char *marks[] = {late, claimed, status, sealing, failure,
         wp_json_true(message, "unauthenticated") ? "may be forged: call before you act on it" : "",
         wp_json_true(message, "replaced") ? "replaces a forged message: tell your administrator" : "",
+        wp_json_true(message, "non_member") ? "not in this team: reply directly" : "",
         wp_json_true(message, "changed") ? "safety number changed: run wardpost verify" : "",
         wp_json_true(message, "missing") ? "an earlier message is missing" : ""};
     for (size_t i = 0; i < sizeof marks / sizeof marks[0]; i++) {

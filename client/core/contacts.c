@@ -72,6 +72,8 @@ static Wp__HomeContact *contact_make(
     contact->verified = old && old->verified;
     contact->changed = old && old->changed;
     contact->told = old && old->told;
+    contact->reused_ms = old ? old->reused_ms : 0;
+    contact->warned_ms = old ? old->warned_ms : 0;
     return contact;
 }
 
@@ -226,6 +228,10 @@ int wp_contact_listed(struct wp_core *core, const char *user, const Wp__Devices 
         return wp_core_fail(core, WP_E_NOMEM);
     }
     contact->plain = old && old->plain;
+    if (devices->reused_ms > contact->reused_ms) { /* consent was given for the earlier holder */
+        contact->reused_ms = devices->reused_ms;
+        contact->plain = false;
+    }
     contact->person = devices->person || (old && old->person) ||
                       before > 0; /* nobody turns back, whatever the cluster says */
     contact->listed_ms = core->now_ms;

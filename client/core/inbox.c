@@ -225,6 +225,7 @@ static void text_take(struct wp_core *core, const struct incoming *in, const Wp_
     } else {
         message.claimed_ms = written_of(letter, message.time_ms);
     }
+    message.non_member = team && letter->non_member;
     gap_note(core, letter, &message);
     struct wp_slice text = wp_binary_slice(letter->text);
     struct wp_slice type = wp_slice(letter->content_type, strlen(letter->content_type));

@@ -328,6 +328,9 @@ json_t *wp_message_json(struct wp_core *core, const struct wp_row *row, const Wp
     if (wp_message_unauthenticated(core, message)) {
         json_object_set_new(out, "unauthenticated", json_true());
     }
+    if (message->non_member) {
+        json_object_set_new(out, "non_member", json_true());
+    }
     if (message->replaced) {
         json_object_set_new(out, "replaced", json_true());
     }

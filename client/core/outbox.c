@@ -19,6 +19,7 @@
 #include "base/error.h"
 #include "base/log.h"
 #include "client/core/contacts.h"
+#include "client/core/holder.h"
 #include "client/core/messages.h"
 #include "client/core/order.h"
 #include "client/core/outcome.h"
@@ -368,6 +369,15 @@ static int message_prepare(
     return wp_message_change(core, &row, message, wp_slice(NULL, 0));
 }
 
+static bool team_lists(const Wp__HomeContact *team, const char *user)
+{
+    bool found = false;
+    for (size_t i = 0; i < team->n_members && !found; i++) {
+        found = strcmp(team->members[i], user) == 0;
+    }
+    return found;
+}
+
 /* The letter leaves, or what it needs is asked for, or it ends here. */
 static void entry_try(struct wp_core *core, struct wp_outgoing *entry, bool *ret_removed)
 {
@@ -393,6 +403,13 @@ static void entry_try(struct wp_core *core, struct wp_outgoing *entry, bool *ret
         return; /* each try looks at all of maybe thousands of members */
     }
     int error = wp_recipients_get(core, entry, outgoing->after, &recipients);
+    if (!error && !entry->to_team && wp_holder_check(core, recipients.contacts[0], outgoing, letter)) {
+        *ret_removed =
+            !core->failed && entry_refuse(core, entry, WP_E_REASSIGNED, wp_slice(NULL, 0)) == WP_OK;
+        return;
+    }
+    letter->non_member =
+        !error && entry->to_team ? !team_lists(recipients.team, core->identity.user) : letter->non_member;
     if (!error && !recipients.persons && letter->kind != WP__LETTER__KIND__TEXT) {
         *ret_removed = entry_remove(core, entry) == WP_OK; /* programs do not care */
     } else if (!error && letter->kind == WP__LETTER__KIND__TEXT &&
@@ -489,6 +506,10 @@ static void entry_refused(
     struct wp_core *core, struct wp_outgoing *entry, const struct wp_connection_event *event)
 {
     enum refusal refusal = refusal_of(event->error);
+    if (!entry->to_team && entry->tries == 0 &&
+        (event->error == WP_E_UNKNOWN_RECIPIENT || event->error == WP_E_REASSIGNED)) {
+        refusal = ASK_AGAIN; /* the device list says whether the name has a new holder */
+    }
     entry->stale = event->error == WP_E_STALE_DEVICES ? entry->stale + 1 : 0;
     if (entry->stale > STALE_MAX) {
         /* The cluster wants a part for a device that is gone, or lists other devices than it counts. */

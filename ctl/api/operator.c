@@ -237,7 +237,9 @@ static int answer_judge(struct exchange *exchange, long status, const struct wp_
             snprintf(exchange->text, exchange->text_size, "the router returned HTTP status %ld", status);
         }
         snprintf(exchange->leader, sizeof exchange->leader, "%s", leader ? leader : "");
-        return status_error(status);
+        const char *slug = json_string_value(json_object_get(answer, "error"));
+        int named = slug ? wp_error_find(slug, strlen(slug)) : WP_OK;
+        return named == WP_E_DEACTIVATED || named == WP_E_FEATURE_LEVEL ? named : status_error(status);
     }
     if (!answer) {
         snprintf(

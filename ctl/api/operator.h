@@ -25,7 +25,8 @@ void wp_operator_destroy(struct wp_operator **op);
  * answer in 8 s.
  *
  * WP_OK: status 2xx, the answer in ret_answer (new reference; JSON null when the body is empty). ret_answer
- * may be NULL. Refusals by status: WP_E_INVALID (400), WP_E_NOT_FOUND (404), WP_E_EXISTS (409),
+ * may be NULL. Refusals by status: WP_E_INVALID (400), WP_E_NOT_FOUND (404), WP_E_EXISTS (409,
+ * unless the answer says WP_E_DEACTIVATED or WP_E_FEATURE_LEVEL),
  * WP_E_NOT_LEADER (421; the leader is none of the routers known here), WP_E_UNAVAILABLE (503), WP_E_DENIED
  * (any other). WP_E_CLOSED: no router takes the connection. WP_E_TIMEOUT. WP_E_MALFORMED: not JSON. A
  * sentence in ret_text, the router's own where it gave one. */

@@ -51,7 +51,7 @@ static int ctl_user_add(const struct ctl_arguments *arguments)
     if (status) {
         return status;
     }
-    status = ctl_call_once(arguments, "POST", "/v1/users", json_pack("{s:s}", "user", arguments->name), NULL);
+    status = ctl_user_create(arguments, false);
     if (!status && arguments->json) {
         ctl_print_json_new(json_pack("{s:s}", "user", arguments->name));
     } else if (!status) {
@@ -237,22 +237,26 @@ static int ctl_device_list(const struct ctl_arguments *arguments)
     return status;
 }
 
-/* With the secret that the playground keeps of it. */
+/* Deletes the secret that a playground keeps of a removed device. */
+static int secret_delete(
+    const struct ctl_arguments *arguments, struct ctl_access *access, const char *user, const char *device)
+{
+    char path[WP_PLAYGROUND_PATH_SIZE + 160];
+    secret_path(access, user, device, path, sizeof path);
+    if (!arguments->socket && unlink(path) != 0 && errno != ENOENT) {
+        return ctl_fail(CTL_IO, "the device was removed, but its secret file \"%s\" could not be deleted: %s",
+            path, strerror(errno));
+    }
+    return CTL_OK;
+}
+
 static int device_drop(
     const struct ctl_arguments *arguments, struct ctl_access *access, const char *user, const char *device)
 {
-    char path[WP_PLAYGROUND_PATH_SIZE + 160], request[256];
+    char request[256];
     snprintf(request, sizeof request, "/v1/users/%s/devices/%s", user, device);
     int status = ctl_call(access, "DELETE", request, NULL, NULL);
-    if (!status && !arguments->socket) {
-        secret_path(access, user, device, path, sizeof path);
-        if (unlink(path) != 0 && errno != ENOENT) {
-            status = ctl_fail(CTL_IO,
-                "the device was removed, but its secret file \"%s\" could not be deleted: %s", path,
-                strerror(errno));
-        }
-    }
-    return status;
+    return status ? status : secret_delete(arguments, access, user, device);
 }
 
 static int ctl_device_remove(const struct ctl_arguments *arguments)
@@ -277,19 +281,34 @@ static int ctl_device_remove(const struct ctl_arguments *arguments)
 /* -- who leaves
  * --------------------------------------------------------------------------------------------------- */
 
-/* Their names are appended to `gone`. */
-static int devices_drop(const struct ctl_arguments *arguments, struct ctl_access *access, json_t *gone)
+/* Deactivates the user in its shard and appends the names of its devices to `gone`. A cluster at feature
+ * level 1 can only remove the devices, and clears *ret_marked. */
+static int devices_drop(
+    const struct ctl_arguments *arguments, struct ctl_access *access, json_t *gone, bool *ret_marked)
 {
-    char path[128];
+    char path[WP_PLAYGROUND_PATH_SIZE + 160];
     size_t i;
     const json_t *row;
     json_t *answer = NULL;
     snprintf(path, sizeof path, "/v1/users/%s/devices", arguments->name);
     int status = devices_get(access, path, &answer);
+    if (status) {
+        return status;
+    }
+    snprintf(path, sizeof path, "/v1/users/%s/deactivate", arguments->name);
+    int error = wp_operator_call(access->op, "POST", path, NULL, NULL, access->text, sizeof access->text);
+    *ret_marked = !error;
+    /* The user exists, so "not found" is a router of 0.1.0, which lacks the route. */
+    if (error && error != WP_E_FEATURE_LEVEL && error != WP_E_NOT_FOUND) {
+        status = ctl_fail(ctl_exit_of(error), "%s", access->text);
+    }
     json_array_foreach(json_object_get(answer, "devices"), i, row)
     {
         const char *device = json_string_value(json_object_get(row, "device"));
-        status = status ? status : device_drop(arguments, access, arguments->name, device);
+        if (!status) {
+            status = *ret_marked ? secret_delete(arguments, access, arguments->name, device)
+                                 : device_drop(arguments, access, arguments->name, device);
+        }
         if (status) {
             break;
         }
@@ -336,6 +355,40 @@ static int teams_leave(const struct ctl_arguments *arguments, struct ctl_access 
     return status;
 }
 
+/* The deactivation may have stopped before it reached every team. */
+static int name_reuse(const struct ctl_arguments *arguments, struct ctl_access *access)
+{
+    char path[128];
+    json_t *left = json_array();
+    int status = teams_leave(arguments, access, left);
+    json_decref(left);
+    snprintf(path, sizeof path, "/v1/users/%s/reuse", arguments->name);
+    return status ? status : ctl_call(access, "POST", path, NULL, NULL);
+}
+
+int ctl_user_create(const struct ctl_arguments *arguments, bool exists_fine)
+{
+    struct ctl_access *access;
+    int status = ctl_access_open(arguments, &access);
+    if (status) {
+        return status;
+    }
+    json_t *body = json_pack("{s:s}", "user", arguments->name);
+    int error =
+        wp_operator_call(access->op, "POST", "/v1/users", body, NULL, access->text, sizeof access->text);
+    json_decref(body);
+    if (arguments->reuse && error == WP_E_DEACTIVATED) {
+        status = name_reuse(arguments, access);
+    } else if (arguments->reuse && error == WP_E_EXISTS) {
+        status = ctl_fail(
+            CTL_REFUSED, "user \"%s\" is active; only a deactivated name can be reused", arguments->name);
+    } else if (error && !(exists_fine && error == WP_E_EXISTS)) {
+        status = ctl_fail(ctl_exit_of(error), "%s", access->text);
+    }
+    ctl_access_close(&access);
+    return status;
+}
+
 static int ctl_user_deactivate(const struct ctl_arguments *arguments)
 {
     struct ctl_access *access;
@@ -346,7 +399,13 @@ static int ctl_user_deactivate(const struct ctl_arguments *arguments)
     }
     json_t *devices = json_array(), *teams = json_array(), *name;
     size_t i;
-    status = devices_drop(arguments, access, devices);
+    bool marked = false;
+    status = devices_drop(arguments, access, devices, &marked);
+    if (!status && !marked) {
+        fprintf(stderr,
+            "wardpostctl: warning: at feature level 1, waiting messages and enrolment links remain and the "
+            "name is not reserved; repeat this command after wardpostctl cluster upgrade\n");
+    }
     status = status ? status : teams_leave(arguments, access, teams);
     if (arguments->json) {
         ctl_print_json_new(
@@ -371,11 +430,12 @@ static int ctl_user_deactivate(const struct ctl_arguments *arguments)
 }
 
 const struct ctl_verb ctl_directory_verbs[] = {
-    {"user add", "NAME", "add a user", "wardpostctl user add alice", FOR_CLUSTER, ctl_user_add},
+    {"user add", "NAME", "add a user", "wardpostctl user add alice", FOR_CLUSTER | FOR_REUSE, ctl_user_add},
     {"user limit", "NAME", "restrict what an integration may do; without options, remove all its limits",
         "wardpostctl user limit pump --recipients '#icu,alice' --lanes urgent,stat --per-minute 30",
         FOR_CLUSTER | FOR_LIMIT, ctl_user_limit},
-    {"user deactivate", "NAME", "remove all of a user's devices and team memberships",
+    {"user deactivate", "NAME",
+        "end a user's waiting messages; remove its devices, links and team memberships",
         "wardpostctl user deactivate alice", FOR_CLUSTER, ctl_user_deactivate},
     {"device add", "USER/DEVICE", "add a device and print its secret (shown only once)",
         "wardpostctl device add alice/phone", FOR_CLUSTER | FOR_SECRET | FOR_DEVICE, ctl_device_add},

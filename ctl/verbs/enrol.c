@@ -78,17 +78,10 @@ static json_t *packed_json(const void *data, size_t size)
         sodium_bin2base64(text, sizeof text, data, size, sodium_base64_VARIANT_URLSAFE_NO_PADDING));
 }
 
-/* Adds the user when it is not there and leaves the grant with its shard. */
+/* Leaves the grant with the user's shard. */
 static int grant_leave(struct ctl_access *access, const char *user, const struct enrolment *enrolment)
 {
     char path[128];
-    json_t *body = json_pack("{s:s}", "user", user);
-    int error =
-        wp_operator_call(access->op, "POST", "/v1/users", body, NULL, access->text, sizeof access->text);
-    json_decref(body);
-    if (error && error != WP_E_EXISTS) {
-        return ctl_fail(ctl_exit_of(error), "%s", access->text);
-    }
     const struct wp_buffer *issuer = &enrolment->authority.certificate, *grant = &enrolment->grant;
     snprintf(path, sizeof path, "/v1/users/%s/grants", user);
     return ctl_call(access, "POST", path,
@@ -134,6 +127,7 @@ static int ctl_enrol(const struct ctl_arguments *arguments)
     }
     status = authority_open(arguments, access, &enrolment);
     status = status ? status : link_make(arguments->name, &enrolment);
+    status = status ? status : ctl_user_create(arguments, true);
     status = status ? status : grant_leave(access, arguments->name, &enrolment);
     if (!status) {
         enrolment_print(arguments, &enrolment);
@@ -147,6 +141,6 @@ static int ctl_enrol(const struct ctl_arguments *arguments)
 
 const struct ctl_verb ctl_enrol_verbs[] = {
     {"enrol", "USER", "create a single-use link to enrol a person's device; adds the user if needed",
-        "wardpostctl enrol alice --qr", FOR_CLUSTER | FOR_CA | FOR_ENROL, ctl_enrol},
+        "wardpostctl enrol alice --qr", FOR_CLUSTER | FOR_CA | FOR_ENROL | FOR_REUSE, ctl_enrol},
     {0},
 };

@@ -1,7 +1,9 @@
 /* Why this file exists: the verbs about teams are requests to the router that leads the shard of the team's
  * name. */
 #include <stdio.h>
+#include <string.h>
 
+#include "base/error.h"
 #include "ctl/access.h"
 #include "ctl/command.h"
 #include "proto/address.h"
@@ -57,9 +59,54 @@ static int members_change(const struct ctl_arguments *arguments, const char *wha
     return change(arguments, "POST", path, json_pack("{s:o}", what, users), "updated");
 }
 
+/* A team's shard does not know the users of other shards, so each name is looked up. */
+static void strangers_warn(const struct ctl_arguments *arguments)
+{
+    struct ctl_access *access;
+    if (ctl_access_open(arguments, &access)) {
+        return;
+    }
+    int error = WP_OK;
+    for (unsigned i = 1; i < arguments->word_count && (!error || error == WP_E_NOT_FOUND); i++) {
+        const char *user = arguments->all_words[i];
+        char path[128];
+        json_t *answer = NULL;
+        snprintf(path, sizeof path, "/v1/users/%.64s/devices", user);
+        error = wp_operator_call(access->op, "GET", path, NULL, &answer, access->text, sizeof access->text);
+        const char *state = json_string_value(json_object_get(answer, "state"));
+        if (error == WP_E_NOT_FOUND) {
+            fprintf(stderr, "wardpostctl: warning: \"%s\" is not a user and receives nothing until added\n",
+                user);
+        } else if (error) {
+            fprintf(stderr, "wardpostctl: warning: cannot check that the members exist: %s\n", access->text);
+        } else if (state && strcmp(state, "deactivated") == 0) {
+            fprintf(stderr, "wardpostctl: warning: \"%s\" is deactivated and receives nothing\n", user);
+        }
+        json_decref(answer);
+    }
+    ctl_access_close(&access);
+}
+
 static int ctl_team_member_add(const struct ctl_arguments *arguments)
 {
-    return members_change(arguments, "add");
+    int status = members_change(arguments, "add");
+    if (!status) {
+        strangers_warn(arguments);
+    }
+    return status;
+}
+
+static int ctl_team_senders(const struct ctl_arguments *arguments)
+{
+    char path[128];
+    const char *senders = arguments->words[1];
+    bool anyone = strcmp(senders, "anyone") == 0;
+    if (!anyone && strcmp(senders, "members") != 0) {
+        return ctl_fail(CTL_USAGE, "invalid senders \"%s\": expected members or anyone", senders);
+    }
+    snprintf(path, sizeof path, "/v1/teams/%.64s/senders", arguments->name);
+    return change(arguments, "POST", path, json_pack("{s:s}", "senders", senders),
+        anyone ? "accepts messages from anyone" : "accepts messages only from its members");
 }
 
 static int ctl_team_member_remove(const struct ctl_arguments *arguments)
@@ -95,6 +142,8 @@ const struct ctl_verb ctl_team_verbs[] = {
     {"team add", "TEAM", "add a team", "wardpostctl team add icu", FOR_CLUSTER, ctl_team_add},
     {"team remove", "TEAM", "remove a team; messages already sent to it are still delivered",
         "wardpostctl team remove icu", FOR_CLUSTER, ctl_team_remove},
+    {"team senders", "TEAM WHO", "set who may send to a team: members (the default) or anyone",
+        "wardpostctl team senders code anyone", FOR_CLUSTER, ctl_team_senders},
     {"team member add", "TEAM USER...", "add users to a team (all or none)",
         "wardpostctl team member add icu alice bob", FOR_CLUSTER, ctl_team_member_add},
     {"team member list", "TEAM", "list the members of a team", "wardpostctl team member list icu",

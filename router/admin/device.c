@@ -64,6 +64,36 @@ static struct admin_answer user_rules(struct wp_admin *admin, const struct admin
     }
 }
 
+static struct admin_answer holder_answer(const char *user, int error)
+{
+    switch (error) {
+    case WP_OK:
+        return admin_ok(200, json_pack("{s:s}", "user", user));
+    case WP_E_NOT_FOUND:
+        return admin_refusal(error, "user \"%s\" not found; see wardpostctl user list", user);
+    case WP_E_EXISTS:
+        return admin_refusal(error, "user \"%s\" is active; only a deactivated name can be reused", user);
+    default:
+        return admin_failure(error);
+    }
+}
+
+static struct admin_answer user_deactivate(struct wp_admin *admin, const struct admin_request *request)
+{
+    Wp__CommandUserDeactivate command = WP__COMMAND_USER_DEACTIVATE__INIT;
+    command.user = wp_lend_text(request->name);
+    return holder_answer(
+        request->name, admin_propose(admin, request->shard, WP_COMMAND_USER_DEACTIVATE, &command.base));
+}
+
+static struct admin_answer user_reuse(struct wp_admin *admin, const struct admin_request *request)
+{
+    Wp__CommandUserReuse command = WP__COMMAND_USER_REUSE__INIT;
+    command.user = wp_lend_text(request->name);
+    return holder_answer(
+        request->name, admin_propose(admin, request->shard, WP_COMMAND_USER_REUSE, &command.base));
+}
+
 /* --- grants ------------------------------------------------------------------------------------------------
  */
 
@@ -155,5 +185,8 @@ const struct admin_route admin_device_routes[] = {
     {"POST", "/v1/users/*/rules", WP_OPERATOR_HELPDESK, {"to", "from", "lanes", "per_minute"}, user_rules,
         ADMIN_AUDIT_REQUIRED},
     {"POST", "/v1/users/*/grants", WP_OPERATOR_HELPDESK, {NULL}, grant_add, ADMIN_AUDIT_REQUIRED},
+    {"POST", "/v1/users/*/deactivate", WP_OPERATOR_HELPDESK, {NULL}, user_deactivate,
+        ADMIN_AUDIT_BEST_EFFORT},
+    {"POST", "/v1/users/*/reuse", WP_OPERATOR_HELPDESK, {NULL}, user_reuse, ADMIN_AUDIT_REQUIRED},
     {0},
 };

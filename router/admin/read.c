@@ -35,6 +35,7 @@ struct user_row {
     uint64_t queued[WP_LANE_COUNT];
     uint64_t bytes;
     uint64_t created_ms;
+    bool deactivated;
 };
 
 /* One reactor's part; nobody else writes it. */
@@ -86,6 +87,7 @@ static void user_each(void *context, const struct wp_user_view *view)
     struct user_row *row = &part->rows[part->count++];
     *row = (struct user_row){.shard = walk->shard, .devices = view->devices, .bytes = view->queued_bytes};
     row->created_ms = view->created_ms;
+    row->deactivated = view->deactivated_ms != 0;
     memcpy(row->queued, view->queued, sizeof(row->queued));
     strncpy(row->user, view->user, WP_NAME_SIZE_MAX);
     walk->taken++;
@@ -135,9 +137,10 @@ static struct admin_answer users_pack(const struct wp_admin *admin, const struct
     json_t *users = json_array();
     for (size_t i = 0; i < count && i < data->limit; i++) {
         json_array_append_new(users,
-            json_pack("{s:s, s:i, s:i, s:o, s:I, s:I}", "user", all[i].user, "shard", (int)all[i].shard,
+            json_pack("{s:s, s:i, s:i, s:o, s:I, s:I, s:s}", "user", all[i].user, "shard", (int)all[i].shard,
                 "devices", (int)all[i].devices, "queued", admin_lanes_pack(all[i].queued), "bytes",
-                (json_int_t)all[i].bytes, "created_ms", (json_int_t)all[i].created_ms));
+                (json_int_t)all[i].bytes, "created_ms", (json_int_t)all[i].created_ms, "state",
+                all[i].deactivated ? "deactivated" : "active"));
     }
     free(all);
     json_t *shards = json_array();
@@ -207,6 +210,7 @@ struct devices_data {
     bool any;
     bool leading;
     bool person;
+    bool active;
     int error;
     struct wp_buffer rules; /* packed */
     struct device_row rows[WP_DEVICES_MAX];
@@ -255,6 +259,7 @@ static void devices_run(struct admin_task *task, struct wp_reactor *reactor, uin
     }
     data->error = wp_machine_devices_each(machine, data->user, device_each, data);
     data->person = wp_machine_is_person(machine, data->user);
+    data->active = wp_machine_user_active(machine, data->user);
     struct wp_slice rules = wp_machine_rules(machine, data->user);
     data->error = data->error ? data->error : wp_buffer_append(&data->rules, rules.data, rules.size);
     for (uint32_t i = 0; i < data->count; i++) {
@@ -294,8 +299,8 @@ static struct admin_answer devices_pack(struct wp_admin *admin, const struct dev
                 admin_lanes_pack(row->pending), "set_aside", (json_int_t)row->set_aside));
     }
     return admin_ok(200,
-        json_pack("{s:s, s:s, s:o, s:s, s:i, s:s, s:o}", "user", data->user, "kind",
-            data->person ? "person" : "integration", "rules",
+        json_pack("{s:s, s:s, s:s, s:o, s:s, s:i, s:s, s:o}", "user", data->user, "state",
+            data->active ? "active" : "deactivated", "kind", data->person ? "person" : "integration", "rules",
             admin_rules_pack(wp_slice(data->rules.data, data->rules.size)), "node", admin->config.node,
             "shard", (int)data->shard, "role", data->leading ? "leader" : "follower", "devices", devices));
 }

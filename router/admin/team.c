@@ -46,6 +46,19 @@ static struct admin_answer team_remove(struct wp_admin *admin, const struct admi
     return change_answer(request->name, request->shard, 200, error);
 }
 
+static struct admin_answer team_senders(struct wp_admin *admin, const struct admin_request *request)
+{
+    const char *senders = json_string_value(json_object_get(request->body, "senders"));
+    Wp__CommandTeamSenders command = WP__COMMAND_TEAM_SENDERS__INIT;
+    command.team = wp_lend_text(request->name);
+    command.open = senders && strcmp(senders, "anyone") == 0;
+    if (!command.open && (!senders || strcmp(senders, "members") != 0)) {
+        return admin_refusal(WP_E_INVALID, "\"senders\" must be \"members\" or \"anyone\"");
+    }
+    int error = admin_propose(admin, request->shard, WP_COMMAND_TEAM_SENDERS, &command.base);
+    return change_answer(request->name, request->shard, 200, error);
+}
+
 /* Returns the command's result, WP_E_NOMEM, or WP_E_INVALID if `users` holds an invalid name. */
 static int members_propose(
     struct wp_admin *admin, const struct admin_request *request, const json_t *users, bool add)
@@ -133,8 +146,9 @@ static void team_each(void *context, const struct wp_team_view *view)
 {
     struct teams_walk *walk = context;
     json_array_append_new(walk->rows,
-        json_pack("{s:s, s:i, s:I, s:i, s:I}", "team", view->team, "members", (int)view->members, "epoch",
-            (json_int_t)view->epoch, "shard", (int)walk->shard, "created_ms", (json_int_t)view->created_ms));
+        json_pack("{s:s, s:i, s:I, s:i, s:I, s:s}", "team", view->team, "members", (int)view->members,
+            "epoch", (json_int_t)view->epoch, "shard", (int)walk->shard, "created_ms",
+            (json_int_t)view->created_ms, "senders", view->open ? "anyone" : "members"));
 }
 
 static void teams_run(struct admin_task *task, struct wp_reactor *reactor, uint32_t reactor_index)
@@ -248,5 +262,6 @@ const struct admin_route admin_team_routes[] = {
     {"GET", "/v1/teams/*/members", WP_OPERATOR_VIEWER, {NULL}, members_list, ADMIN_READ},
     {"POST", "/v1/teams/*/members", WP_OPERATOR_HELPDESK, {"add", "remove"}, members_change,
         ADMIN_AUDIT_REQUIRED},
+    {"POST", "/v1/teams/*/senders", WP_OPERATOR_HELPDESK, {"senders"}, team_senders, ADMIN_AUDIT_REQUIRED},
     {0},
 };

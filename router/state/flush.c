@@ -194,6 +194,9 @@ static int put_user(struct wp_machine *machine, struct wp_mailbox *mailbox)
     record.created_ms = mailbox->created_ms;
     record.next_device = mailbox->next_device;
     record.epoch_floor = mailbox->epoch_floor;
+    record.deactivated_ms = mailbox->deactivated_ms;
+    record.reused_ms = mailbox->reused_ms;
+    record.reused_device = mailbox->reused_device;
     record.kind = mailbox->kind;
     if (mailbox->rules) {
         record.rules = (ProtobufCBinaryData){mailbox->rules->size, mailbox->rules->data};

@@ -296,6 +296,8 @@ int wp_machine_devices_pack(const struct wp_machine *machine, const char *user,
 bool wp_machine_accepted(
     const struct wp_machine *machine, struct wp_slice user, struct wp_slice device, const Wp__Header *header);
 bool wp_machine_user_exists(const struct wp_machine *machine, const char *user);
+/* Whether the user exists and is not deactivated. */
+bool wp_machine_user_active(const struct wp_machine *machine, const char *user);
 /* The name that belongs to a mailbox number; NULL when there is none. */
 const char *wp_machine_mailbox_user(const struct wp_machine *machine, uint64_t mailbox);
 
@@ -372,6 +374,7 @@ struct wp_user_view {
     uint64_t queued[WP_LANE_COUNT];
     uint64_t queued_bytes;
     uint32_t devices;
+    uint64_t deactivated_ms; /* 0: active */
 };
 void wp_machine_users_each(const struct wp_machine *machine,
     void (*each)(void *context, const struct wp_user_view *view), void *context);
@@ -402,12 +405,15 @@ struct wp_team_view {
     uint64_t created_ms;
     uint64_t epoch;
     uint32_t members;
+    bool open; /* users who are not members may send to it */
 };
 /* Calls `each` for every team in name order. */
 void wp_machine_teams_each(const struct wp_machine *machine,
     void (*each)(void *context, const struct wp_team_view *view), void *context);
 /* WP_E_NOT_FOUND without the team. */
 int wp_machine_team_find(const struct wp_machine *machine, const char *team, struct wp_team_view *ret_view);
+/* Whether the team exists and `user` is a member, or it is open. */
+bool wp_machine_may_send(const struct wp_machine *machine, const char *team, const char *user);
 bool wp_machine_is_member(const struct wp_machine *machine, const char *team, const char *user);
 /* Calls `each` for every member of `team` in name order; WP_E_NOT_FOUND without the team. */
 int wp_machine_members_each(const struct wp_machine *machine, const char *team,

@@ -106,6 +106,9 @@ struct wp_mailbox {
     struct wp_grant *grants;    /* in no order */
     uint64_t created_ms;
     uint64_t epoch_floor;
+    uint64_t deactivated_ms;  /* 0: active */
+    uint64_t reused_ms;       /* when the name passed to its present holder; 0: it never had another */
+    uint32_t reused_device;   /* next_device at that time */
     uint64_t bytes;           /* of all messages kept */
     uint64_t inactive_due_ms; /* no device turns inactive before */
     struct wp_lane lanes[WP_SEQUENCE_COUNT];
@@ -118,6 +121,7 @@ struct wp_team {
     uint32_t *members; /* interned, ascending by name */
     uint32_t member_count;
     uint32_t member_capacity;
+    bool open; /* users who are not members may send to it */
     uint8_t name_size;
     char name[]; /* NUL-terminated */
 };
@@ -314,6 +318,7 @@ struct wp_sealed {
     struct wp_slice envelope; /* packed */
     uint32_t key_count;       /* of the machine's keys_for, once a person was asked about */
     bool read;
+    bool removed; /* result: it has a part for a device that the recipient no longer has */
 };
 /* Whether the devices of the mailbox, as they are now, can read the message: WP_OK, WP_E_NOT_SEALED,
  * WP_E_STALE_DEVICES or WP_E_NO_DEVICE. One message at a time. */
@@ -376,6 +381,8 @@ struct wp_team_message {
 struct wp_slice wp_team_key(const void *team);
 struct wp_team *wp_machine_team(const struct wp_machine *machine, struct wp_slice name);
 bool wp_team_has(const struct wp_machine *machine, const struct wp_team *team, struct wp_slice user);
+/* Whether `user` may send to the team. */
+bool wp_team_admits(const struct wp_machine *machine, const struct wp_team *team, struct wp_slice user);
 void wp_team_destroy(struct wp_team *team);
 /* The members behind the name `after` up to `until` ("": all): members [*ret_first, *ret_end). */
 void wp_team_part(const struct wp_machine *machine, const struct wp_team *team, const char *after,
@@ -426,6 +433,14 @@ int wp_device_barred(const struct wp_device *device);
 /* ATTACH of a device that was found. An error stops the machine. */
 int wp_device_attach(struct wp_machine *machine, struct wp_mailbox *mailbox, struct wp_device *device,
     const Wp__CommandAttach *command, struct wp_result *result);
+
+/* --- commands/leaver.c */
+
+/* Whether a message dated `time_ms` can be meant for the user who holds the name now: WP_OK,
+ * WP_E_UNKNOWN_RECIPIENT (deactivated) or WP_E_REASSIGNED. */
+int wp_mailbox_holder_check(const struct wp_mailbox *mailbox, uint64_t time_ms);
+/* Whether the name was reused and every device that it has lost was an earlier holder's. */
+bool wp_mailbox_lost_only_former(const struct wp_mailbox *mailbox);
 
 /* --- machine_rules.c
  * ------------------------------------------------------------------------------------------- */

@@ -28,6 +28,9 @@ static int load_user(struct wp_machine *machine, struct wp_slice key, const void
     mailbox->created_ms = record->created_ms;
     mailbox->next_device = record->next_device;
     mailbox->epoch_floor = record->epoch_floor;
+    mailbox->deactivated_ms = record->deactivated_ms;
+    mailbox->reused_ms = record->reused_ms;
+    mailbox->reused_device = record->reused_device;
     mailbox->kind = (uint8_t)record->kind;
     machine->persons += mailbox->kind != WP_USER_INTEGRATION;
     return wp_mailbox_rules_set(mailbox, wp_slice(record->rules.data, record->rules.len));
@@ -388,6 +391,9 @@ static void hash_mailbox(
     wp_hash_u64(state, mailbox->created_ms);
     wp_hash_u64(state, mailbox->next_device);
     wp_hash_u64(state, mailbox->epoch_floor);
+    wp_hash_u64(state, mailbox->deactivated_ms);
+    wp_hash_u64(state, mailbox->reused_ms);
+    wp_hash_u64(state, mailbox->reused_device);
     wp_hash_u64(state, mailbox->kind);
     wp_hash_bytes(
         state, mailbox->rules ? wp_slice(mailbox->rules->data, mailbox->rules->size) : wp_slice(NULL, 0));

@@ -176,6 +176,7 @@ void wp_machine_users_each(const struct wp_machine *machine,
             .created_ms = mailbox->created_ms,
             .queued_bytes = mailbox->bytes,
             .devices = mailbox->device_count,
+            .deactivated_ms = mailbox->deactivated_ms,
         };
         for (uint32_t lane = 0; lane < WP_LANE_COUNT; lane++) {
             view.queued[lane] = mailbox->lanes[lane].count;

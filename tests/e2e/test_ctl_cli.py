@@ -9,7 +9,7 @@ from conftest import run
 VERBS = ["playground up", "playground down", "playground status", "playground kill", "playground start",
          "playground router-add", "user add", "user limit", "user deactivate",
          "user list", "device add", "device list", "device remove", "device revoke", "device certificate",
-         "device lock", "device unlock", "device wipe", "enrol", "team add", "team remove", "team member add",
+         "device lock", "device unlock", "device wipe", "enrol", "team add", "team remove", "team senders", "team member add",
          "team member list", "team member remove", "team list", "status", "cluster status",
          "cluster await-safe", "cluster upgrade", "node add", "node list", "node drain", "node revive", "node remove", "node replace",
          "gateway add", "gateway list", "gateway revoke", "policy list", "policy set", "shard list", "shard transfer", "shard move",

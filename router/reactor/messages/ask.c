@@ -96,7 +96,7 @@ static int ask_devices(struct shard *shard, const struct asker *asker, const Pro
     struct ask_wait *wait, bool *waits, struct wp_buffer *out)
 {
     const Wp__DevicesAsk *ask = (const Wp__DevicesAsk *)question;
-    if (!wp_address_valid(ask->user) || !wp_machine_user_exists(shard->machine, ask->user)) {
+    if (!wp_address_valid(ask->user) || !wp_machine_user_active(shard->machine, ask->user)) {
         return WP_E_UNKNOWN_RECIPIENT;
     }
     if (!ask->start) {
@@ -121,7 +121,7 @@ static int ask_team(struct shard *shard, const struct asker *asker, const Protob
     if (!wp_address_valid(ask->team) || wp_machine_team_find(shard->machine, ask->team, &view)) {
         return WP_E_UNKNOWN_RECIPIENT;
     }
-    return wp_machine_is_member(shard->machine, ask->team, asker->user)
+    return wp_machine_may_send(shard->machine, ask->team, asker->user)
                ? wp_team_pack(shard, ask->team, true, out)
                : WP_E_DENIED;
 }

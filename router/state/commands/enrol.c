@@ -148,6 +148,9 @@ static int grant_check(
         command->expires_ms > machine->time_ms + GRANT_LIFE_MAX_MS) {
         return WP_E_INVALID;
     }
+    if (mailbox->deactivated_ms) {
+        return WP_E_DEACTIVATED;
+    }
     if (command->expires_ms <= machine->time_ms) {
         return WP_E_LINK_EXPIRED;
     }

@@ -72,6 +72,10 @@ int wp_machine_receipt_append(struct wp_machine *machine, const struct wp_ended 
     if (!mailbox || !receipts_wanted(mailbox)) {
         return WP_OK;
     }
+    if (ended->state != WP__RECEIPT_STATE__IDLE &&
+        wp_mailbox_holder_check(mailbox, wp_uuid7_time_ms(ended->id))) {
+        return WP_OK; /* an earlier holder of the name sent the message */
+    }
     wp_mailbox_touch(machine, mailbox);
     while (mailbox->lanes[WP__LANE__RECEIPT].count >= WP_RECEIPTS_MAX) {
         bool taken = wp_lane_row(&mailbox->lanes[WP__LANE__RECEIPT], 0)->acknowledged;

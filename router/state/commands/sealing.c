@@ -84,6 +84,7 @@ int wp_mailbox_sealed_check(
         }
         uint32_t device = device_of(mailbox, key);
         if (device == mailbox->device_count) {
+            sealed->removed = true;
             return WP_E_STALE_DEVICES;
         }
         lacking &= ~(1u << device);
@@ -160,7 +161,7 @@ static int plain_to_team_check(
     if (!team) {
         return WP_OK; /* the log refuses it */
     }
-    if (!wp_team_has(machine, team, wp_slice(header->sender, strlen(header->sender)))) {
+    if (!wp_team_admits(machine, team, wp_slice(header->sender, strlen(header->sender)))) {
         return WP_E_DENIED;
     }
     bool apart = team->member_count <= WP_TEAM_COPIES_MAX &&
@@ -175,6 +176,9 @@ int wp_machine_plain_check(const struct wp_machine *machine, const Wp__Header *h
     }
     const struct wp_mailbox *mailbox =
         wp_machine_user(machine, wp_slice(header->recipient, strlen(header->recipient)));
+    if (mailbox && mailbox->deactivated_ms) {
+        return header->team[0] ? WP_E_NOT_SEALED : WP_E_UNKNOWN_RECIPIENT; /* the text stays out of the log */
+    }
     if (mailbox && mailbox->kind == WP_USER_INTEGRATION) {
         return WP_OK;
     }

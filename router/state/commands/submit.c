@@ -192,7 +192,13 @@ static int check_recipient(struct wp_machine *machine, struct submit *submit)
     } else {
         submit->mailbox = wp_machine_user(machine, recipient);
     }
-    return submit->mailbox || submit->team ? WP_OK : member_refuse(submit, WP_E_UNKNOWN_RECIPIENT);
+    int error = submit->mailbox ? wp_mailbox_holder_check(submit->mailbox, wp_uuid7_time_ms(submit->id))
+                : submit->team  ? WP_OK
+                                : WP_E_UNKNOWN_RECIPIENT;
+    if (error) {
+        submit->mailbox = NULL;
+    }
+    return error ? member_refuse(submit, error) : WP_OK;
 }
 
 static int check_ttl(struct wp_machine *machine, struct submit *submit)
@@ -253,6 +259,11 @@ static int check_sealed(struct wp_machine *machine, struct submit *submit)
     struct wp_sealed sealed = sealed_of(submit);
     int error = wp_mailbox_sender_check(submit->mailbox, submit->user);
     error = error ? error : wp_mailbox_sealed_check(machine, submit->mailbox, &sealed);
+    /* Told that the devices changed, a device of 0.1.0 would encrypt it again, for the new holder. */
+    if (sealed.removed && sealed.sealing == WP__SEALING__DEVICE &&
+        wp_mailbox_lost_only_former(submit->mailbox)) {
+        return WP_E_UNKNOWN_RECIPIENT;
+    }
     return error == WP_E_DENIED || error == WP_E_NO_DEVICE ? member_refuse(submit, error) : error;
 }
 
@@ -305,7 +316,7 @@ static int check_team(const struct wp_machine *machine, const struct submit *sub
 {
     uint64_t members = submit->end - submit->first;
     uint64_t names_bytes = members * (WP_NAME_SIZE_MAX + 2);
-    if (!wp_team_has(machine, submit->team, submit->user)) {
+    if (!wp_team_admits(machine, submit->team, submit->user)) {
         return WP_E_DENIED;
     }
     if (members * submit->packed.size > WP_TEAM_BYTES_MAX ||

@@ -52,6 +52,11 @@ bool wp_team_has(const struct wp_machine *machine, const struct wp_team *team, s
     return index < team->member_count && wp_slice_equal(member_name(machine, team, index), user);
 }
 
+bool wp_team_admits(const struct wp_machine *machine, const struct wp_team *team, struct wp_slice user)
+{
+    return team->open || wp_team_has(machine, team, user);
+}
+
 /* How many names of members are not behind `name`. */
 static uint32_t member_upper_bound(
     const struct wp_machine *machine, const struct wp_team *team, struct wp_slice name)
@@ -114,6 +119,7 @@ static int put_team(struct wp_machine *machine, const struct wp_team *team)
     Wp__RecordTeam record = WP__RECORD_TEAM__INIT;
     record.epoch = team->epoch;
     record.created_ms = team->created_ms;
+    record.open = team->open;
     struct wp_key key;
     wp_key_name(&key, machine->shard, WP_KEY_TEAM, wp_team_key(team));
     return wp_machine_put_packed(machine, &key, &record.base);
@@ -190,6 +196,22 @@ static int apply_team_remove(struct wp_machine *machine, const void *message, st
 
 const struct wp_command_kind wp_command_team_remove = {
     &wp__command_team_remove__descriptor, apply_team_remove, 1, WP_CMD_OPERATOR | WP_CMD_WHEN_FULL};
+
+static int apply_team_senders(struct wp_machine *machine, const void *message, struct wp_result *result)
+{
+    const Wp__CommandTeamSenders *command = message;
+    struct wp_team *team = wp_machine_team(machine, wp_text_slice(command->team));
+    if (!team) {
+        result->error = WP_E_NOT_FOUND;
+        return WP_OK;
+    }
+    team->open = command->open;
+    result_fill(result, team, 0);
+    return put_team(machine, team);
+}
+
+const struct wp_command_kind wp_command_team_senders = {
+    &wp__command_team_senders__descriptor, apply_team_senders, 2, WP_CMD_OPERATOR | WP_CMD_WHEN_FULL};
 
 /* The team and the names of a command on members. WP_OK or the refusal. */
 static int members_check(const struct wp_team *team, char *const *users, size_t count)
@@ -333,8 +355,8 @@ static int member_take(struct wp_machine *machine, struct wp_team_message *messa
         return wp_machine_ended(
             machine, message->sender, message->id, user, WP__RECEIPT_STATE__EXPIRED, WP_OK);
     }
-    int refusal =
-        mailbox ? wp_mailbox_sealed_check(machine, mailbox, &message->sealed) : WP_E_UNKNOWN_RECIPIENT;
+    int refusal = mailbox ? wp_mailbox_holder_check(mailbox, message->accepted_ms) : WP_E_UNKNOWN_RECIPIENT;
+    refusal = refusal ? refusal : wp_mailbox_sealed_check(machine, mailbox, &message->sealed);
     /* An integration's message comes here plain when it was too large for copies, or by policy. It reaches
      * persons all the same: an alarm that nobody hears is worse than one that the cluster could read. */
     refusal = refusal == WP_E_NOT_SEALED ? WP_OK : refusal;
@@ -452,6 +474,7 @@ static struct wp_team_view view_of(const struct wp_team *team)
         .created_ms = team->created_ms,
         .epoch = team->epoch,
         .members = team->member_count,
+        .open = team->open,
     };
 }
 
@@ -475,6 +498,12 @@ void wp_machine_teams_each(const struct wp_machine *machine,
         each(context, &view);
     }
     free(teams);
+}
+
+bool wp_machine_may_send(const struct wp_machine *machine, const char *name, const char *user)
+{
+    const struct wp_team *team = wp_machine_team(machine, wp_text_slice(name));
+    return team && wp_team_admits(machine, team, wp_text_slice(user));
 }
 
 bool wp_machine_is_member(const struct wp_machine *machine, const char *name, const char *user)
@@ -509,6 +538,7 @@ static int load_team(struct wp_machine *machine, struct wp_slice key, const void
     }
     team->epoch = record->epoch;
     team->created_ms = record->created_ms;
+    team->open = record->open;
     return WP_OK;
 }
 
@@ -525,7 +555,7 @@ static int load_member(struct wp_machine *machine, struct wp_slice key, const vo
 
 static uint64_t team_hash(const struct wp_machine *machine, const struct wp_team *team)
 {
-    const uint64_t head[] = {wp_names_hash(wp_team_key(team)), team->epoch, team->created_ms};
+    const uint64_t head[] = {wp_names_hash(wp_team_key(team)), team->epoch, team->created_ms, team->open};
     uint64_t hash = XXH3_64bits(head, sizeof head);
     for (uint32_t i = 0; i < team->member_count; i++) {
         struct wp_slice name = wp_intern_name(&machine->intern, team->members[i]);

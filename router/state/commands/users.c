@@ -127,7 +127,7 @@ static int apply_user_add(struct wp_machine *machine, const void *message, struc
     }
     struct wp_mailbox *mailbox = user_find(machine, command->user);
     if (mailbox) {
-        result->error = WP_E_EXISTS;
+        result->error = mailbox->deactivated_ms ? WP_E_DEACTIVATED : WP_E_EXISTS;
         result->admin.mailbox = mailbox->number;
         return WP_OK;
     }
@@ -179,6 +179,9 @@ static int device_add_check(const struct wp_mailbox *mailbox, const Wp__CommandD
 {
     if (!wp_address_valid(command->device) || command->secret_hash.len != WP_SECRET_HASH_SIZE) {
         return WP_E_INVALID;
+    }
+    if (mailbox->deactivated_ms) {
+        return WP_E_DEACTIVATED;
     }
     if (wp_mailbox_device_named(mailbox, command->device)) {
         return WP_E_EXISTS;

@@ -422,6 +422,28 @@ void fixture_level(struct fixture *f, uint32_t level)
     append(f, WP_COMMAND_LEVEL, &command.base);
 }
 
+void fixture_deactivate(struct fixture *f, const char *user)
+{
+    Wp__CommandUserDeactivate command = WP__COMMAND_USER_DEACTIVATE__INIT;
+    command.user = wp_lend_text(user);
+    append(f, WP_COMMAND_USER_DEACTIVATE, &command.base);
+}
+
+void fixture_reuse(struct fixture *f, const char *user)
+{
+    Wp__CommandUserReuse command = WP__COMMAND_USER_REUSE__INIT;
+    command.user = wp_lend_text(user);
+    append(f, WP_COMMAND_USER_REUSE, &command.base);
+}
+
+void fixture_team_open(struct fixture *f, const char *team, bool open)
+{
+    Wp__CommandTeamSenders command = WP__COMMAND_TEAM_SENDERS__INIT;
+    command.team = wp_lend_text(team);
+    command.open = open;
+    append(f, WP_COMMAND_TEAM_SENDERS, &command.base);
+}
+
 void fixture_id(struct fixture *f, uint64_t time_ms, uint8_t ret_id[16])
 {
     uint8_t random[10];

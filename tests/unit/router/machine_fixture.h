@@ -113,6 +113,9 @@ void fixture_audit(struct fixture *f, const char *actor, const char *object);
 /* LIMITS: those of `limits` that a command can change. */
 void fixture_limits(struct fixture *f, uint64_t version, const struct wp_machine_limits *limits);
 void fixture_level(struct fixture *f, uint32_t level);
+void fixture_deactivate(struct fixture *f, const char *user);
+void fixture_reuse(struct fixture *f, const char *user);
+void fixture_team_open(struct fixture *f, const char *team, bool open);
 /* Submits under the sender's epoch and next sequence. */
 void fixture_submit(struct fixture *f, struct sender *sender, struct message *message);
 /* Submits exactly this (epoch, sequence). */

@@ -1,0 +1,50 @@
+/* Compares the time of a letter with the time at which its recipient's name was reused. */
+#include "client/core/holder.h"
+
+#include "base/error.h"
+#include "client/core/contacts.h"
+#include "client/core/messages.h"
+
+/* Whether the conversation began with an earlier holder. */
+static bool chat_inherited(struct wp_core *core, const Wp__HomeContact *contact)
+{
+    char chat[WP_NAME_SIZE_MAX + 2];
+    struct wp_row first;
+    wp_message_chat(contact->name, false, chat);
+    struct wp_scan scan = {.table = WP_TABLE_MESSAGES,
+        .by_group = true,
+        .group = wp_store_group(core->store, WP_TABLE_MESSAGES, chat)};
+    int error = wp_store_next(core->store, &scan, &first);
+    wp_core_fail(core, error == WP_E_NOT_FOUND ? WP_OK : error);
+    return !error && first.time_ms < contact->reused_ms;
+}
+
+/* A read mark or a request to resend is as old as the newest message that it names. */
+static uint64_t letter_time_ms(const Wp__Letter *letter)
+{
+    uint64_t newest_ms = 0;
+    for (size_t i = 0; i < letter->n_read; i++) {
+        uint64_t made_ms = letter->read[i].len == WP_UUID_SIZE ? wp_uuid7_time_ms(letter->read[i].data) : 0;
+        newest_ms = made_ms > newest_ms ? made_ms : newest_ms;
+    }
+    return letter->kind == WP__LETTER__KIND__TEXT ? letter->written_ms : newest_ms ? newest_ms : UINT64_MAX;
+}
+
+int wp_holder_check(struct wp_core *core, Wp__HomeContact *contact, const Wp__HomeOutgoing *outgoing,
+    const Wp__Letter *letter)
+{
+    uint64_t time_ms = letter_time_ms(letter);
+    bool earlier = time_ms < contact->reused_ms;
+    if (!contact->reused_ms || letter->kind != WP__LETTER__KIND__TEXT || outgoing->alone) {
+        return earlier ? WP_E_REASSIGNED : WP_OK;
+    }
+    if (contact->warned_ms >= contact->reused_ms) {
+        return time_ms <= contact->warned_ms ? WP_E_REASSIGNED : WP_OK;
+    }
+    if (!earlier && !chat_inherited(core, contact)) {
+        return WP_OK;
+    }
+    contact->warned_ms = core->now_ms > contact->reused_ms ? core->now_ms : contact->reused_ms;
+    wp_contact_save(core, contact);
+    return WP_E_REASSIGNED;
+}

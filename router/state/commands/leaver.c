@@ -1,0 +1,105 @@
+/* USER_DEACTIVATE and USER_REUSE: a user leaves, and the name passes to someone else.
+ *
+ * 1. A deactivated mailbox has no device, grant, message or receipt, and takes none.
+ * 2. A reused name keeps its mailbox, so that positions, device numbers and attach epochs never repeat.
+ * 3. Nothing dated before the reuse reaches the new holder. */
+#include "router/state/machine_inner.h"
+
+#include "base/error.h"
+
+int wp_mailbox_holder_check(const struct wp_mailbox *mailbox, uint64_t time_ms)
+{
+    if (mailbox->deactivated_ms) {
+        return WP_E_UNKNOWN_RECIPIENT;
+    }
+    return time_ms < mailbox->reused_ms ? WP_E_REASSIGNED : WP_OK;
+}
+
+bool wp_mailbox_lost_only_former(const struct wp_mailbox *mailbox)
+{
+    return mailbox->reused_ms && mailbox->next_device - mailbox->reused_device == mailbox->device_count;
+}
+
+bool wp_machine_user_active(const struct wp_machine *machine, const char *user)
+{
+    const struct wp_mailbox *mailbox = wp_machine_user(machine, wp_text_slice(user));
+    return mailbox && !mailbox->deactivated_ms;
+}
+
+/* An acknowledged message has had its receipt. */
+static int lane_empty(struct wp_machine *machine, struct wp_mailbox *mailbox, uint32_t lane)
+{
+    int error = WP_OK;
+    while (mailbox->lanes[lane].count > 0 && !error) {
+        const struct wp_row *row = wp_lane_row(&mailbox->lanes[lane], 0);
+        if (lane != WP__LANE__RECEIPT && !row->acknowledged) {
+            error = wp_machine_ended(machine, wp_intern_name(&machine->intern, row->sender), row->id,
+                wp_mailbox_key(mailbox), WP__RECEIPT_STATE__REFUSED, WP_E_UNKNOWN_RECIPIENT);
+        }
+        error = error ? error : wp_mailbox_remove(machine, mailbox, lane, 0);
+    }
+    return error;
+}
+
+static int devices_remove(struct wp_machine *machine, struct wp_mailbox *mailbox)
+{
+    int error = WP_OK;
+    for (uint32_t left = mailbox->device_count; left > 0 && !error; left--) {
+        Wp__CommandDeviceRemove command = WP__COMMAND_DEVICE_REMOVE__INIT;
+        struct wp_result result = {0};
+        command.user = mailbox->user;
+        command.device = mailbox->devices[0]->name;
+        error = wp_command_device_remove.apply(machine, &command, &result);
+    }
+    return error;
+}
+
+static void user_changed(struct wp_machine *machine, struct wp_mailbox *mailbox, struct wp_result *result)
+{
+    mailbox->dirty_user = true;
+    wp_machine_mailbox_dirty(machine, mailbox);
+    result->admin.mailbox = mailbox->number;
+}
+
+static int apply_user_deactivate(struct wp_machine *machine, const void *message, struct wp_result *result)
+{
+    const Wp__CommandUserDeactivate *command = message;
+    struct wp_mailbox *mailbox = wp_machine_user(machine, wp_text_slice(command->user));
+    if (!mailbox) {
+        result->error = WP_E_NOT_FOUND;
+        return WP_OK;
+    }
+    wp_mailbox_touch(machine, mailbox);
+    if (!mailbox->deactivated_ms) {
+        mailbox->deactivated_ms = machine->time_ms;
+    }
+    user_changed(machine, mailbox, result);
+    wp_grants_drop(machine, mailbox);
+    /* The messages go first: removing a device would ask their senders to send them again. */
+    int error = WP_OK;
+    for (uint32_t lane = 0; lane < WP_SEQUENCE_COUNT && !error; lane++) {
+        error = lane_empty(machine, mailbox, lane);
+    }
+    return error ? error : devices_remove(machine, mailbox);
+}
+
+const struct wp_command_kind wp_command_user_deactivate = {&wp__command_user_deactivate__descriptor,
+    apply_user_deactivate, 2, WP_CMD_OPERATOR | WP_CMD_WHEN_FULL | WP_CMD_AFTER_CURSORS};
+
+static int apply_user_reuse(struct wp_machine *machine, const void *message, struct wp_result *result)
+{
+    const Wp__CommandUserReuse *command = message;
+    struct wp_mailbox *mailbox = wp_machine_user(machine, wp_text_slice(command->user));
+    if (!mailbox || !mailbox->deactivated_ms) {
+        result->error = mailbox ? WP_E_EXISTS : WP_E_NOT_FOUND;
+        return WP_OK;
+    }
+    mailbox->deactivated_ms = 0;
+    mailbox->created_ms = mailbox->reused_ms = machine->time_ms;
+    mailbox->reused_device = mailbox->next_device;
+    user_changed(machine, mailbox, result);
+    return wp_mailbox_rules_set(mailbox, wp_slice(NULL, 0));
+}
+
+const struct wp_command_kind wp_command_user_reuse = {
+    &wp__command_user_reuse__descriptor, apply_user_reuse, 2, WP_CMD_OPERATOR};

@@ -1,0 +1,138 @@
+/* Deactivation, the reuse of a name, and teams that are open to non-members. */
+#include "tests/unit/router/machine_fixture.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+
+#include <cmocka.h>
+
+#include "base/error.h"
+
+static void level_two(struct fixture *f)
+{
+    fixture_init(f);
+    fixture_begin(f);
+    fixture_level(f, 2);
+    fixture_apply(f);
+}
+
+/* Applies the entry, and checks that a restart finds the same state. */
+static void apply_kept(struct fixture *f)
+{
+    assert_int_equal(fixture_apply(f)->error, WP_OK);
+    uint64_t hash = fixture_hash(f);
+    fixture_restart(f);
+    assert_int_equal(fixture_hash(f), hash);
+}
+
+static void hand_over(struct fixture *f, const char *user)
+{
+    f->time_ms += MINUTE_MS;
+    fixture_begin(f);
+    fixture_deactivate(f, user);
+    fixture_reuse(f, user);
+    apply_kept(f);
+}
+
+static void receipts_subscribe(struct fixture *f, const char *user)
+{
+    uint64_t epoch = fixture_attach_now(f, user, "d1")->attach.epoch;
+    fixture_begin(f);
+    fixture_subscribe_receipts(f, user, "d1", epoch, true, true);
+    assert_int_equal(fixture_apply(f)->error, WP_OK);
+}
+
+static void test_deactivation_ends_waiting_messages_with_a_receipt(void **state)
+{
+    (void)state;
+    struct fixture f;
+    struct sender lab = {"lab", "d1", 1, 0};
+    struct wp_receipt_view receipt;
+    level_two(&f);
+    uint64_t mailbox = fixture_user(&f, "lab", 1);
+    fixture_user(&f, "bob", 2);
+    receipts_subscribe(&f, "lab");
+    fixture_fill(&f, &lab, "bob", WP__LANE__URGENT, 2);
+    fixture_begin(&f);
+    fixture_deactivate(&f, "bob");
+    apply_kept(&f);
+    assert_int_equal(fixture_messages(&f), 0);
+    assert_string_equal(fixture_pending(&f, mailbox, 1, WP__LANE__RECEIPT), "1,2");
+    assert_int_equal(wp_machine_receipt(f.machine, mailbox, 2, &receipt), WP_OK);
+    assert_int_equal(receipt.error, WP_E_UNKNOWN_RECIPIENT);
+    assert_int_equal(
+        fixture_send(&f, &lab, &(struct message){.recipient = "bob"})->error, WP_E_UNKNOWN_RECIPIENT);
+    assert_int_equal(fixture_attach_now(&f, "bob", "d2")->error, WP_E_NOT_FOUND);
+    fixture_fini(&f);
+}
+
+static void test_a_new_holder_gets_no_earlier_message_or_receipt(void **state)
+{
+    (void)state;
+    struct fixture f;
+    struct sender lab = {"lab", "d1", 1, 0}, bob = {"bob", "d1", 1, 0};
+    struct message old = {.recipient = "bob"};
+    level_two(&f);
+    uint64_t theirs = fixture_user(&f, "lab", 1), mailbox = fixture_user(&f, "bob", 1);
+    fixture_fill(&f, &bob, "lab", WP__LANE__URGENT, 1);
+    fixture_id(&f, f.time_ms, old.id);
+    hand_over(&f, "bob");
+    fixture_begin(&f);
+    fixture_device_add(&f, "bob", "d1");
+    fixture_apply(&f);
+    receipts_subscribe(&f, "bob");
+    fixture_acknowledge_one(&f, theirs, 1, WP__LANE__URGENT, 1);
+    assert_string_equal(fixture_pending(&f, mailbox, 2, WP__LANE__RECEIPT), "");
+    assert_int_equal(fixture_send(&f, &lab, &old)->error, WP_E_REASSIGNED);
+    assert_int_equal(fixture_send(&f, &lab, &(struct message){.recipient = "bob"})->error, WP_OK);
+    fixture_fini(&f);
+}
+
+static void test_a_sender_is_not_asked_to_encrypt_again_for_a_new_holder(void **state)
+{
+    (void)state;
+    struct fixture f;
+    struct sender ann = {"ann", "d1", 1, 0};
+    struct message old = {.recipient = "bob", .sealing = WP__SEALING__DEVICE, .parts = {{"bob/phone", 1}}};
+    level_two(&f);
+    fixture_user(&f, "bob", 0);
+    assert_int_equal(fixture_enrol_now(&f, "bob", "phone", 1)->error, WP_OK);
+    hand_over(&f, "bob");
+    assert_int_equal(fixture_enrol_now(&f, "bob", "phone", 2)->error, WP_OK);
+    assert_int_equal(fixture_send(&f, &ann, &old)->error, WP_E_UNKNOWN_RECIPIENT);
+    fixture_fini(&f);
+}
+
+static void test_a_non_member_sends_only_to_an_open_team(void **state)
+{
+    (void)state;
+    struct fixture f;
+    struct sender lab = {"lab", "d1", 1, 0};
+    level_two(&f);
+    fixture_user(&f, "bob", 1);
+    fixture_begin(&f);
+    fixture_team_add(&f, "code");
+    fixture_members_add(&f, "code", (const char *[]){"bob"}, 1);
+    fixture_apply(&f);
+    for (int round = 0; round < 3; round++) {
+        struct message page = {.recipient = "code", .to_team = true};
+        fixture_begin(&f);
+        fixture_team_open(&f, "code", round == 1);
+        apply_kept(&f);
+        assert_int_equal(fixture_send(&f, &lab, &page)->error, round == 1 ? WP_OK : WP_E_DENIED);
+    }
+    assert_int_equal(fixture_messages(&f), 1);
+    fixture_fini(&f);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_deactivation_ends_waiting_messages_with_a_receipt),
+        cmocka_unit_test(test_a_new_holder_gets_no_earlier_message_or_receipt),
+        cmocka_unit_test(test_a_sender_is_not_asked_to_encrypt_again_for_a_new_holder),
+        cmocka_unit_test(test_a_non_member_sends_only_to_an_open_team),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
