@@ -6,11 +6,9 @@
  *      of two voters none, before another one is promoted;
  *   2. learners that nobody wants go;
  *   3. what is missing is added as learner, a newer replica of a node not before its older one is out;
- *   4. once a wanted voter has caught up, voters that are not wanted and not reachable go: with them the
- *      promotion could not be carried;
- *   5. wanted voters that have caught up are promoted;
- *   6. a leader whose node is to have a newer replica hands over, since that cannot begin beside it;
- *   7. only then what is not wanted is removed (or made a learner), the leader itself last, after it handed
+ *   4. wanted voters that have caught up are promoted; a voter that is only down stays until then;
+ *   5. a leader whose node is to have a newer replica hands over, since that cannot begin beside it;
+ *   6. only then what is not wanted is removed (or made a learner), the leader itself last, after it handed
  *      over.
  *
  * A step is taken only when a majority of the voters after it is reachable. */

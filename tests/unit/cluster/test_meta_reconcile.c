@@ -82,12 +82,14 @@ static const struct row rows[] = {
     {"1 2 3 4", "3", "1 2 4", "", "1 2 4", "1 2 4", "", "transfer 1"},
     {"1 2 3 4", "3", "1 2 4", "", "1 2 4", "4", "", "transfer 4"},
     {"1 2 3 4", "3", "1 2 4", "", "1 2 4", "", "", ""},
-    /* a dead voter that is not wanted goes before the one in its place is promoted, not sooner */
-    {"1 2 3 4?", "1", "1 2 4", "", "2 4", "2 4", "", "remove 3"},
+    /* a voter that is down may return: it stays until its successor votes, unless it is given up */
+    {"1 2 3 4?", "1", "1 2 4", "", "2 4", "2 4", "", "promote 4"},
+    {"1 2 3 4", "1", "1 2 4", "", "2 4", "2 4", "", "remove 3"},
     {"1 2 3 4?", "1", "1 2 4", "", "2 4", "2", "", ""},
+    {"1 2 3 4?", "1", "1 2 4", "", "2 4", "2 4", "3", "remove 3"},
     {"1 2 4?", "1", "1 2 4", "", "2 4", "2 4", "", "promote 4"},
-    {"1 2 3 4?", "1", "1 2 4", "3", "2 4", "2 4", "", "demote 3"},
-    {"1 2 3 4 5 6? 7?", "1", "1 2 3 6 7", "", "2 3 6 7", "2 3 6 7", "", "remove 4"},
+    {"1 2 3 4?", "1", "1 2 4", "3", "2 4", "2 4", "", "promote 4"},
+    {"1 2 3 4 5 6? 7?", "1", "1 2 3 6 7", "", "2 3 6 7", "2 3 6 7", "", "promote 6"},
     /* not without a majority of what follows */
     {"1 2 3 4?", "1", "1 2 4", "", "4", "4", "", ""},
     {"1 2 3 4", "1", "1 2 4", "", "3", "3", "", ""},
@@ -309,6 +311,16 @@ static void change_take(struct world *world, const struct wp_step *step)
     for (uint32_t i = 0; adds && i < world->members.count; i++) {
         /* it would be wiped */
         assert_int_not_equal(wp_raft_id_node(world->members.members[i].id), wp_raft_id_node(step->id));
+    }
+    uint32_t voters = wp_membership_voter_count(&step->next);
+    if (voters < wp_membership_voter_count(&world->members) && voters < world->voter_count) {
+        /* Only a replica that its node is to start anew may leave the group short of voters. */
+        bool renewed = false;
+        for (uint32_t i = 0; i < world->voter_count + world->learner_count; i++) {
+            uint64_t id = i < world->voter_count ? world->voters[i] : world->learners[i - world->voter_count];
+            renewed = renewed || (id > step->id && wp_raft_id_node(id) == wp_raft_id_node(step->id));
+        }
+        assert_true(renewed);
     }
     world->members = step->next;
     assert_true(majority_up(world));
