@@ -63,6 +63,7 @@ struct ctl_arguments {
     const char *cluster; /* id */
     const char *root;    /* file of the root key */
     const char *certificate;
+    const char *web;   /* URL of the web app */
     const char *heads; /* file with signed heads */
     const char *csr;   /* certificate signing request */
     const char *renew; /* older certificate */

@@ -49,7 +49,7 @@ const struct ctl_option ctl_options[] = {
         FOR_UP | FOR_NODE_ADD},
     {{"port-base", required_argument, NULL, OPTION_PORT_BASE}, "P",
         "use fixed ports: router i at P+20(i-1); gateway j from P+200+10(j-1) for mqtt, mqtts, ws, wss, "
-        "management (default: any free ports)",
+        "management, web (default: any free ports)",
         FOR_UP},
     {{"allow-volatile", no_argument, NULL, OPTION_MEMBER(allow_volatile)}, NULL,
         "allow a directory on a memory file system (tmpfs)", FOR_UP},
@@ -95,6 +95,9 @@ const struct ctl_option ctl_options[] = {
         "root key file (default: root.key in the certificate authority directory)", FOR_CA_ROTATE},
     {{"certificate", required_argument, NULL, OPTION_MEMBER(certificate)}, "FILE",
         "TLS certificate chain of the gateways; devices pin the last certificate in the file, the CA's",
+        FOR_CA_GATEWAYS},
+    {{"web", required_argument, NULL, OPTION_MEMBER(web)}, "URL",
+        "URL of the web app, for enrolment links that open it; kept until changed; none removes it",
         FOR_CA_GATEWAYS},
     {{"heads", required_argument, NULL, OPTION_MEMBER(heads)}, "FILE",
         "also check the chains against the signed heads in this file or log, kept outside the cluster",

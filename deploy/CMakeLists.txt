@@ -21,6 +21,7 @@ install(CODE "
   endforeach()")
 install(FILES systemd/wardpost.sysusers.conf DESTINATION lib/sysusers.d RENAME wardpost.conf)
 install(FILES systemd/wardpost.tmpfiles.conf DESTINATION lib/tmpfiles.d RENAME wardpost.conf)
+install(DIRECTORY ${CMAKE_SOURCE_DIR}/build/web/ DESTINATION share/wardpost/web OPTIONAL)
 install(FILES examples/router.yaml examples/gateway.yaml README.md DESTINATION ${WP_DOC_FOLDER}/examples)
 install(DIRECTORY ${CMAKE_SOURCE_DIR}/docs/ DESTINATION ${WP_DOC_FOLDER} FILES_MATCHING PATTERN "*.md")
 install(FILES ${CMAKE_SOURCE_DIR}/README.md ${CMAKE_SOURCE_DIR}/CHANGELOG.md ${CMAKE_SOURCE_DIR}/SECURITY.md

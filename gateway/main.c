@@ -16,6 +16,7 @@
 #include "gateway/edge/edge.h"
 #include "gateway/edge/tls.h"
 #include "gateway/relay/gateway.h"
+#include "gateway/web/server.h"
 #include "node/config/config.h"
 #include "node/fabric/fabric.h"
 #include "node/fabric/keys.h"
@@ -44,6 +45,7 @@ struct program {
     void *zmq_context;
     struct wp_gateway *gateway;
     struct wp_edge *edge;
+    struct wp_web *web;
     struct wp_signals *signals;
     struct wp_management *management;
     struct wp_watchdog *watchdog;
@@ -82,6 +84,7 @@ static int config_check(void *context, const char *path, char *ret_text, size_t 
     error = error ? error : wp_keypair_load(config->fabric_key_file, &keys, ret_text, text_size);
     sodium_memzero(&keys, sizeof keys);
     error = error ? error : certificate_check(config, ret_text, text_size);
+    error = error ? error : wp_web_check(config, ret_text, text_size);
     wp_gateway_config_free(&config);
     return error;
 }
@@ -204,6 +207,7 @@ static void on_reload(void *context)
     struct program *program = context;
     char text[TEXT_SIZE] = "", quoted[TEXT_SIZE];
     int error = wp_edge_reload(program->edge, text, sizeof text);
+    error = error ? error : wp_web_reload(program->web, text, sizeof text);
     if (error) {
         wp_log(WP_LOG_ERROR, "certificate_kept", "reason=%s", wp_log_quote(text, quoted, sizeof quoted));
     } else {
@@ -282,6 +286,7 @@ static int program_start(struct program *program, char *ret_text, size_t text_si
         return error;
     }
     error = wp_edge_start(program->edge, program->gateway, ret_text, text_size);
+    error = error ? error : wp_web_create(program->config, &program->web, ret_text, text_size);
     error = error ? error : wp_signals_create(&program->loop, &signals, &program->signals);
     if (error) {
         return error;
@@ -298,6 +303,7 @@ static void program_release(struct program *program)
 {
     wp_watchdog_destroy(&program->watchdog);
     wp_management_destroy(&program->management);
+    wp_web_destroy(&program->web);
     wp_signals_destroy(&program->signals);
     if (program->edge) {
         wp_edge_drop(program->edge);

@@ -73,8 +73,7 @@ static bool origin_parse(struct wp_slice rest, struct origin *origin)
     return true;
 }
 
-/* Returns the next entry and advances the list; empty at its end. */
-static struct wp_slice list_next(const char **list)
+struct wp_slice wp_origin_list_next(const char **list)
 {
     const char *entry = *list + strspn(*list, SEPARATORS);
     size_t size = strcspn(entry, SEPARATORS);
@@ -85,11 +84,38 @@ static struct wp_slice list_next(const char **list)
 struct wp_slice wp_origin_find_invalid(const char *list)
 {
     struct origin origin;
-    struct wp_slice entry = list_next(&list);
+    struct wp_slice entry = wp_origin_list_next(&list);
     while (entry.size > 0 && origin_parse(entry, &origin)) {
-        entry = list_next(&list);
+        entry = wp_origin_list_next(&list);
     }
     return entry;
+}
+
+struct wp_slice wp_origin_of_secure_url(struct wp_slice url, const char *scheme)
+{
+    const struct wp_slice none = {0};
+    struct wp_slice rest = url;
+    if (!skip(&rest, scheme)) {
+        return none;
+    }
+    bool tls = skip(&rest, "s");
+    struct wp_slice host = skip(&rest, "://") ? take_span(&rest, LETTERS_AND_DIGITS "-.") : none;
+    if (host.size == 0 || (!tls && !is_word(host, "localhost") && !is_word(host, "127.0.0.1"))) {
+        return none;
+    }
+    if (skip(&rest, ":")) {
+        struct wp_slice digits = take_span(&rest, "0123456789");
+        uint32_t port = 0;
+        for (size_t i = 0; i < digits.size && port <= UINT16_MAX; i++) {
+            port = port * 10 + (uint32_t)(digits.data[i] - '0');
+        }
+        if (port == 0 || port > UINT16_MAX) {
+            return none;
+        }
+    }
+    struct wp_slice origin = wp_slice(url.data, url.size - rest.size);
+    take_span(&rest, skip(&rest, "/") ? LETTERS_AND_DIGITS "-._~%/" : "");
+    return rest.size == 0 ? origin : none;
 }
 
 /* Anyone on the network can forge a page that is served without TLS. No such page can come from the gateway's
@@ -115,7 +141,8 @@ bool wp_origin_allowed(struct wp_slice origin, struct wp_slice host, const char 
         is_protected(&given, other.port)) {
         return true;
     }
-    for (struct wp_slice entry = list_next(&list); entry.size > 0; entry = list_next(&list)) {
+    for (struct wp_slice entry = wp_origin_list_next(&list); entry.size > 0;
+        entry = wp_origin_list_next(&list)) {
         if (origin_parse(entry, &other) && equal_folded(given.scheme, other.scheme) &&
             equal_folded(given.host, other.host) && equal_folded(given.port, other.port)) {
             return true;

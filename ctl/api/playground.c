@@ -95,6 +95,9 @@ static bool node_read(const json_t *object, enum wp_playground_kind kind, struct
             return false;
         }
     }
+    if (json_is_string(json_object_get(object, "web")) && !endpoint_read(object, "web", &node->web_port)) {
+        return false;
+    }
     node->joined = json_is_true(json_object_get(object, "joined"));
     node->removed = json_is_true(json_object_get(object, "removed"));
     const json_t *pid = json_object_get(object, "pid");
@@ -194,6 +197,10 @@ static json_t *node_json(const struct wp_playground *playground, const struct wp
             json_object_set_new(object, port_names[port], json_string(text));
         }
     }
+    if (node->kind == WP_PLAYGROUND_GATEWAY) {
+        wp_playground_web_url(node, text);
+        json_object_set_new(object, "web", text[0] ? json_string(text) : json_null());
+    }
     if (node->joined) {
         json_object_set_new(object, "joined", json_true());
     }
@@ -282,6 +289,14 @@ void wp_playground_endpoint(
     const struct wp_playground_node *node, enum wp_playground_port port, char ret_text[32])
 {
     snprintf(ret_text, 32, "127.0.0.1:%u", (unsigned)node->ports[port]);
+}
+
+void wp_playground_web_url(const struct wp_playground_node *node, char ret_url[32])
+{
+    ret_url[0] = '\0';
+    if (node->web_port) {
+        snprintf(ret_url, 32, "http://localhost:%u", (unsigned)node->web_port);
+    }
 }
 
 int wp_playground_path(const struct wp_playground *playground, const struct wp_playground_node *node,

@@ -43,6 +43,7 @@ struct wp_playground_node {
     bool joined;  /* a router that was added to a cluster that was there */
     bool removed; /* a router that is no part of the cluster any more: not started, not asked */
     uint16_t ports[WP_PLAYGROUND_PORT_COUNT];
+    uint16_t web_port; /* where a gateway serves the web app; 0 = it does not */
     struct wp_playground_process process;
 };
 
@@ -66,8 +67,8 @@ int wp_playground_load(
 int wp_playground_save(const struct wp_playground *playground, char *ret_text, size_t text_size);
 
 /* The JSON object that `playground up` prints and the file holds: routers[] {id,pid,fabric,management,...},
- * gateways[] {id,pid,mqtt,mqtts,ws,wss,management,...}, ca. New reference, NULL when out of memory. pid is
- * null when down. */
+ * gateways[] {id,pid,mqtt,mqtts,ws,wss,management,web,...}, ca. New reference, NULL when out of memory. pid
+ * is null when down. */
 json_t *wp_playground_json(const struct wp_playground *playground);
 
 /* The node called `id`, or NULL. */
@@ -76,6 +77,9 @@ struct wp_playground_node *wp_playground_find(struct wp_playground *playground, 
 /* "127.0.0.1:PORT" into `ret_text`. */
 void wp_playground_endpoint(
     const struct wp_playground_node *node, enum wp_playground_port port, char ret_text[32]);
+
+/* "http://localhost:PORT" into `ret_url`; empty if the node does not serve the web app. */
+void wp_playground_web_url(const struct wp_playground_node *node, char ret_url[32]);
 
 /* Path of `name` in the node's folder (NULL: the folder itself); WP_E_TOO_LARGE when it does not fit. */
 int wp_playground_path(const struct wp_playground *playground, const struct wp_playground_node *node,

@@ -10,6 +10,7 @@
 #include "ctl/command.h"
 #include "ctl/pki/authority.h"
 #include "ctl/pki/way.h"
+#include "ctl/pki/web_link.h"
 
 #define TEXT_SIZE 1024
 #define KEY_TEXT_SIZE (WP_KEY_SIZE * 2 + 1)
@@ -55,12 +56,16 @@ static int authority_print(const struct ctl_arguments *arguments, const char *di
 {
     struct ctl_authority authority;
     struct wp_enrol_link way;
-    char text[TEXT_SIZE], day[16];
+    char text[TEXT_SIZE], day[16], web[CTL_WEB_URL_SIZE];
     int error = ctl_authority_load(dir, &authority, text, sizeof text);
     if (error) {
         return ctl_fail(ctl_exit_of(error), "%s", text);
     }
     json_t *root = authority_json(dir, &authority);
+    if (ctl_web_url_load(dir, NULL, web, text, sizeof text) != WP_OK) {
+        fprintf(stderr, "wardpostctl: %s\n", text);
+    }
+    json_object_set_new(root, "web", web[0] ? json_string(web) : json_null());
     if (arguments->json) {
         ctl_print_json(root);
     } else {
@@ -71,6 +76,9 @@ static int authority_print(const struct ctl_arguments *arguments, const char *di
         for (unsigned i = 0; ctl_way_load(dir, &way, text, sizeof text) == WP_OK && i < way.gateway_count;
              i++) {
             printf("gateway    %s\n", way.gateways[i]);
+        }
+        if (web[0]) {
+            printf("web app    %s\n", web);
         }
         if (ca_of_playground(arguments, text, sizeof text) && strcmp(dir, text) == 0) {
             printf("\nThis certificate authority is for testing only: its root key is stored in the same "
@@ -133,6 +141,9 @@ static int ctl_ca_gateways(const struct ctl_arguments *arguments)
         error = ctl_way_make(
             arguments->all_words, arguments->word_count, arguments->certificate, &way, text, sizeof text);
     }
+    if (!error && arguments->web) {
+        error = ctl_web_url_save(dir, arguments->web, text, sizeof text);
+    }
     error = error ? error : ctl_way_save(dir, &way, text, sizeof text);
     return error ? ctl_fail(ctl_exit_of(error), "%s", text) : authority_print(arguments, dir, "");
 }
@@ -140,7 +151,7 @@ static int ctl_ca_gateways(const struct ctl_arguments *arguments)
 const struct ctl_verb ctl_ca_verbs[] = {
     {"ca init", NULL, "create the certificate authority (CA) that enrols people's devices",
         "wardpostctl ca init --cluster 00c0ffee00c0ffee", FOR_CA_INIT, ctl_ca_init},
-    {"ca gateways", "HOST:PORT...", "set the gateway addresses that enrolment links contain",
+    {"ca gateways", "HOST:PORT...", "set the gateway addresses and the web app's URL for enrolment links",
         "wardpostctl ca gateways wardpost.example:8883 --certificate gateway-tls.pem",
         FOR_CA | FOR_CA_GATEWAYS, ctl_ca_gateways},
     {"ca rotate", NULL, "create a new issuer, signed by the root key",

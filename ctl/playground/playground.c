@@ -15,6 +15,7 @@
 #include "ctl/pki/certificate.h"
 #include "ctl/playground/layout.h"
 #include "ctl/playground/lifecycle.h"
+#include "ctl/playground/web.h"
 #include "ctl/playground/work.h"
 
 #define STOP_TIMEOUT_MS 10000u
@@ -22,7 +23,7 @@
 
 static const struct ctl_column status_columns[] = {{"id", "NODE"}, {"pid", "PID"}, {"state", "STATE"},
     {"fabric", "FABRIC"}, {"mqtt", "MQTT"}, {"mqtts", "MQTTS"}, {"ws", "WS"}, {"wss", "WSS"},
-    {"management", "MANAGEMENT"}, {"reason", "REASON"}, {NULL, NULL}};
+    {"management", "MANAGEMENT"}, {"web", "WEB"}, {"reason", "REASON"}, {NULL, NULL}};
 
 /* -- nodes
  * ------ */
@@ -101,6 +102,11 @@ static int up_open(const struct ctl_arguments *arguments, struct ctl_work *work)
         status = ctl_fail(ctl_exit_of(error), "%s", work->text);
     }
     status = status ? status : authority_make(work);
+    if (!status) {
+        error = ctl_playground_web_provide(
+            &work->playground, arguments->port_base, work->text, sizeof work->text);
+        status = error ? ctl_fail(ctl_exit_of(error), "%s", work->text) : CTL_OK;
+    }
     if (!status && wp_operator_create(&work->playground, &work->op) != WP_OK) {
         status = ctl_fail(CTL_TEMPORARY, "out of memory");
     }

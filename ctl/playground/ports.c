@@ -157,3 +157,32 @@ int ctl_ports_pick_router(
     node->ports[WP_PLAYGROUND_MANAGEMENT] = (uint16_t)(first + reactors);
     return WP_OK;
 }
+
+static bool port_assigned(const struct wp_playground *playground, unsigned port)
+{
+    bool found = false;
+    for (unsigned i = 0; i < playground->node_count; i++) {
+        const struct wp_playground_node *node = &playground->nodes[i];
+        unsigned fabric = node->ports[WP_PLAYGROUND_FABRIC];
+        found = found || port == node->web_port || (port >= fabric && port < fabric + playground->reactors);
+        for (unsigned kind = 0; kind < WP_PLAYGROUND_PORT_COUNT; kind++) {
+            found = found || port == node->ports[kind];
+        }
+    }
+    return found;
+}
+
+int ctl_ports_pick_web(const struct wp_playground *playground, struct wp_playground_node *node, unsigned base,
+    char *ret_text, size_t text_size)
+{
+    bool fixed = base != 0 && playground->nodes[0].ports[WP_PLAYGROUND_FABRIC] == base;
+    unsigned port = fixed ? node->ports[WP_PLAYGROUND_MANAGEMENT] + 1u : 0;
+    while (!node->web_port) {
+        if (port != 0 && !port_assigned(playground, port)) {
+            node->web_port = (uint16_t)port;
+        } else if ((port = row_find(1, ret_text, text_size)) == 0) {
+            return WP_E_UNAVAILABLE;
+        }
+    }
+    return WP_OK;
+}

@@ -24,5 +24,9 @@ int ctl_ports_pick(struct wp_playground *playground, char *ret_text, size_t text
 /* The same for one more router. */
 int ctl_ports_pick_router(
     struct wp_playground_node *node, unsigned reactors, char *ret_text, size_t text_size);
+/* Gives a gateway its web port unless it has one: the port after management if the gateway has the fixed
+ * layout of `base`, otherwise a free one that no node of the playground uses, even a stopped one. */
+int ctl_ports_pick_web(const struct wp_playground *playground, struct wp_playground_node *node, unsigned base,
+    char *ret_text, size_t text_size);
 
 #endif

@@ -165,3 +165,30 @@ int ctl_settings_write(const struct wp_playground *playground, unsigned index, c
     free(text);
     return error;
 }
+
+int ctl_settings_add_web(const struct wp_playground *playground, const struct wp_playground_node *node,
+    const char *content, char *ret_text, size_t text_size)
+{
+    char path[WP_PLAYGROUND_PATH_SIZE], *text = NULL;
+    size_t size = 0;
+    snprintf(ret_text, text_size, "cannot add the web app to the configuration of \"%s\"", node->id);
+    int error = wp_playground_path(playground, node, ctl_settings_name(node), path, sizeof path);
+    FILE *out = error ? NULL : open_memstream(&text, &size);
+    if (!out) {
+        return error ? error : WP_E_NOMEM;
+    }
+    fprintf(out, "%s\nweb:\n", content);
+    path_put(out, "  root", playground, "", "web");
+    fprintf(out, "  http: '127.0.0.1:%u'\n", (unsigned)node->web_port);
+    fprintf(out, "  gateways: 'ws://127.0.0.1:%u/mqtt", (unsigned)node->ports[WP_PLAYGROUND_WS]);
+    for (unsigned i = 0; i < playground->node_count; i++) {
+        const struct wp_playground_node *other = &playground->nodes[i];
+        if (other->kind == WP_PLAYGROUND_GATEWAY && other != node) {
+            fprintf(out, ", ws://127.0.0.1:%u/mqtt", (unsigned)other->ports[WP_PLAYGROUND_WS]);
+        }
+    }
+    fputs("'\n", out);
+    error = fclose(out) == 0 ? ctl_file_write(path, 0600, text, size, ret_text, text_size) : WP_E_NOMEM;
+    free(text);
+    return error;
+}

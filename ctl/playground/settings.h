@@ -18,6 +18,10 @@ struct ctl_keys {
 int ctl_settings_write(const struct wp_playground *playground, unsigned index, const struct ctl_keys *keys,
     char *ret_text, size_t text_size);
 
+/* Replaces a gateway's file by `content`, its present text, followed by a `web` section. The same errors. */
+int ctl_settings_add_web(const struct wp_playground *playground, const struct wp_playground_node *node,
+    const char *content, char *ret_text, size_t text_size);
+
 /* Name of the file in the node's folder. */
 const char *ctl_settings_name(const struct wp_playground_node *node);
 

@@ -11,6 +11,7 @@
 #include "ctl/access.h"
 #include "ctl/pki/authority.h"
 #include "ctl/pki/way.h"
+#include "ctl/pki/web_link.h"
 #include "ctl/qr.h"
 #include "proto/address.h"
 
@@ -24,6 +25,7 @@ struct enrolment {
     struct wp_buffer grant; /* packed Signed */
     uint64_t expires_ms;
     char text[WP_LINK_SIZE_MAX];
+    char web_url[CTL_WEB_URL_SIZE], web_link[CTL_WEB_LINK_SIZE]; /* empty without a web app */
 };
 
 static int authority_open(
@@ -46,6 +48,10 @@ static int authority_open(
     error = playground ? ctl_way_playground(&access->playground, arguments->tls, &enrolment->link,
                              access->text, sizeof access->text)
                        : ctl_way_load(dir, &enrolment->link, access->text, sizeof access->text);
+    if (!error) {
+        error = ctl_web_url_load(dir, playground ? &access->playground : NULL, enrolment->web_url,
+            access->text, sizeof access->text);
+    }
     return error ? ctl_fail(ctl_exit_of(error), "%s", access->text) : CTL_OK;
 }
 
@@ -64,6 +70,9 @@ static int link_make(const char *user, struct enrolment *enrolment)
     int error = wp_grant_sign(&authority->issuer, authority->cluster_id, user, enrolment->key.public_key,
         now_ms, &enrolment->grant);
     error = error ? error : wp_enrol_link_write(link, enrolment->text);
+    if (!error) {
+        ctl_web_link_write(enrolment->web_url, enrolment->text, enrolment->web_link);
+    }
     return error ? ctl_fail(ctl_exit_of(error), "cannot create the enrolment link: %s", wp_error_text(error))
                  : CTL_OK;
 }
@@ -96,18 +105,22 @@ static void enrolment_print(const struct ctl_arguments *arguments, const struct 
     char until[32], why[256];
     struct tm parts;
     time_t seconds = (time_t)(enrolment->expires_ms / 1000);
-    const char *user = enrolment->link.user;
+    const char *user = enrolment->link.user, *web = enrolment->web_link[0] ? enrolment->web_link : NULL;
     if (arguments->json) {
-        ctl_print_json_new(json_pack("{s:s, s:s, s:I}", "user", user, "link", enrolment->text, "expires_ms",
-            (json_int_t)enrolment->expires_ms));
+        ctl_print_json_new(json_pack("{s:s, s:s, s:s?, s:I}", "user", user, "link", enrolment->text,
+            "web_link", web, "expires_ms", (json_int_t)enrolment->expires_ms));
         return;
     }
     localtime_r(&seconds, &parts);
     strftime(until, sizeof until, "%H:%M:%S", &parts);
-    printf("Enrolment link for %s, valid for one device until %s:\n\n    wardpost enrol %s\n\nAnyone with "
-           "this link can register a device as %s. Do not share it with anyone else.\n",
-        user, until, enrolment->text, user);
-    if (arguments->qr && ctl_qr_print(enrolment->text, why, sizeof why) != WP_OK) {
+    printf("Enrolment link for %s, valid for one device until %s:\n\n", user, until);
+    if (web) {
+        printf("    %s\n\nOr, in a terminal:\n\n", web);
+    }
+    printf("    wardpost enrol %s\n\nAnyone with this link can register a device as %s. Do not share it with "
+           "anyone else.\n",
+        enrolment->text, user);
+    if (arguments->qr && ctl_qr_print(web ? web : enrolment->text, why, sizeof why) != WP_OK) {
         fflush(stdout);
         fprintf(stderr, "wardpostctl: %s\n", why);
     }

@@ -95,6 +95,12 @@ struct wp_gateway_config {
         char *allowed_origins; /* a list as in proto/origin.h */
     } tls;
     struct {
+        char *root;
+        char *http, *https; /* HOST:PORT; empty = off */
+        char *gateways;     /* WebSocket URLs, a list as in proto/origin.h */
+        uint32_t connections_max;
+    } web;
+    struct {
         char *address;
         char *socket;
     } management;

@@ -16,6 +16,8 @@ static const cyaml_schema_field_t listen_fields[] = {
     WP_CONFIG_GATEWAY_LISTEN(WP_CONFIG_FIELD, SECTION(listen)) CYAML_FIELD_END};
 static const cyaml_schema_field_t tls_fields[] = {
     WP_CONFIG_GATEWAY_TLS(WP_CONFIG_FIELD, SECTION(tls)) CYAML_FIELD_END};
+static const cyaml_schema_field_t web_fields[] = {
+    WP_CONFIG_GATEWAY_WEB(WP_CONFIG_FIELD, SECTION(web)) CYAML_FIELD_END};
 static const cyaml_schema_field_t management_fields[] = {
     WP_CONFIG_MANAGEMENT(WP_CONFIG_FIELD, SECTION(management)) CYAML_FIELD_END};
 static const cyaml_schema_field_t limits_fields[] = {
@@ -26,6 +28,7 @@ static const cyaml_schema_field_t root_fields[] = {
             router_count, &routers_schema, 0, WP_CONFIG_ITEMS_MAX),
     CYAML_FIELD_MAPPING("listen", CYAML_FLAG_OPTIONAL, GATEWAY, listen, listen_fields),
     CYAML_FIELD_MAPPING("tls", CYAML_FLAG_OPTIONAL, GATEWAY, tls, tls_fields),
+    CYAML_FIELD_MAPPING("web", CYAML_FLAG_OPTIONAL, GATEWAY, web, web_fields),
     CYAML_FIELD_MAPPING("management", CYAML_FLAG_OPTIONAL, GATEWAY, management, management_fields),
     CYAML_FIELD_MAPPING("limits", CYAML_FLAG_OPTIONAL, GATEWAY, limits, limits_fields), CYAML_FIELD_END};
 static const cyaml_schema_value_t gateway_schema = {
@@ -43,7 +46,7 @@ static const struct wp_config_row routers_rows[] = {WP_CONFIG_ROUTERS(ITEM, stru
 static const struct wp_config_row gateway_rows[] = {
     WP_CONFIG_GATEWAY_ROOT(ROOT_ROW, GATEWAY){"", "routers", WP_CONFIG_LIST, NULL, 1, WP_CONFIG_ITEMS_MAX,
         "routers of the cluster", 0, routers_rows, WP_CONFIG_COUNT(routers_rows)},
-    WP_CONFIG_GATEWAY_LISTEN(ROW, listen) WP_CONFIG_GATEWAY_TLS(ROW, tls)
+    WP_CONFIG_GATEWAY_LISTEN(ROW, listen) WP_CONFIG_GATEWAY_TLS(ROW, tls) WP_CONFIG_GATEWAY_WEB(ROW, web)
         WP_CONFIG_MANAGEMENT(ROW, management) WP_CONFIG_GATEWAY_LIMITS(ROW, limits)};
 _Static_assert(WP_CONFIG_COUNT(gateway_rows) <= WP_CONFIG_ROWS_MAX, "the guard keeps a line per row");
 
@@ -57,12 +60,12 @@ static int routers_check(struct wp_config_guard *guard, const GATEWAY *config)
 }
 
 /* One listener: an address, plain ones on loopback only, TLS ones with a certificate. */
-static int listener_check(
-    struct wp_config_guard *guard, const GATEWAY *config, const char *key, const char *address, bool secure)
+static int listener_check(struct wp_config_guard *guard, const GATEWAY *config, const char *section,
+    const char *key, const char *address, bool secure)
 {
     char host[64];
     uint32_t port;
-    unsigned line = wp_config_guard_line(guard, "listen", key);
+    unsigned line = wp_config_guard_line(guard, section, key);
     if (address[0] == '\0') {
         return WP_OK;
     }
@@ -89,8 +92,8 @@ static int listen_check(struct wp_config_guard *guard, const GATEWAY *config)
         {"ws", config->listen.ws, false}, {"wss", config->listen.wss, true}};
     bool any = false;
     for (unsigned i = 0; i < WP_CONFIG_COUNT(listeners); i++) {
-        int error =
-            listener_check(guard, config, listeners[i].key, listeners[i].address, listeners[i].secure);
+        int error = listener_check(
+            guard, config, "listen", listeners[i].key, listeners[i].address, listeners[i].secure);
         if (error) {
             return error;
         }
@@ -117,6 +120,38 @@ static int tls_check(struct wp_config_guard *guard, const GATEWAY *config)
     return WP_OK;
 }
 
+static int web_check(struct wp_config_guard *guard, const GATEWAY *config)
+{
+    int error = listener_check(guard, config, "web", "http", config->web.http, false);
+    error = error ? error : listener_check(guard, config, "web", "https", config->web.https, true);
+    if (error) {
+        return error;
+    }
+    const char *listener = config->web.https[0] ? "https" : config->web.http[0] ? "http" : NULL;
+    if (listener && !config->web.root[0]) {
+        return wp_config_guard_fail(guard, wp_config_guard_line(guard, "web", listener),
+            "\"%s\" needs web.root, the directory of the web app", listener);
+    }
+    if (!listener && config->web.root[0]) {
+        return wp_config_guard_fail(
+            guard, wp_config_guard_line(guard, "web", "root"), "\"root\" needs web.https or web.http");
+    }
+    /* Only a reverse proxy, which uses the plain listener, can offer /mqtt on the app's own origin. */
+    if (config->web.https[0] && !config->web.gateways[0]) {
+        return wp_config_guard_fail(guard, wp_config_guard_line(guard, "web", "https"),
+            "\"https\" needs web.gateways, such as wss://ward.example:8443/mqtt");
+    }
+    const char *list = config->web.gateways;
+    for (struct wp_slice url; (url = wp_origin_list_next(&list)).size > 0;) {
+        if (wp_origin_of_secure_url(url, "ws").size == 0) {
+            return wp_config_guard_fail(guard, wp_config_guard_line(guard, "web", "gateways"),
+                "\"gateways\" must list URLs such as wss://ward.example:8443/mqtt, not \"%.*s\"",
+                (int)url.size, (const char *)url.data);
+        }
+    }
+    return WP_OK;
+}
+
 static int gateway_check(struct wp_config_guard *guard, const void *loaded)
 {
     const GATEWAY *config = loaded;
@@ -128,6 +163,7 @@ static int gateway_check(struct wp_config_guard *guard, const void *loaded)
     error = error ? error : routers_check(guard, config);
     error = error ? error : listen_check(guard, config);
     error = error ? error : tls_check(guard, config);
+    error = error ? error : web_check(guard, config);
     return error ? error : wp_config_check_management(guard, config->management.address);
 }
 

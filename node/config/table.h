@@ -107,12 +107,20 @@
     X(T, TEXT, wss, "", 0, 64, "HOST:PORT of MQTT over WebSocket and TLS; empty = off")
 
 #define WP_CONFIG_GATEWAY_TLS(X, T)                                                                          \
-    X(T, TEXT, certificate, "", 0, 4000, "certificate chain (PEM) for mqtts and wss")                        \
-    X(T, TEXT, key, "", 0, 4000, "private key (PEM) for mqtts and wss")                                      \
+    X(T, TEXT, certificate, "", 0, 4000, "certificate chain (PEM) for mqtts, wss and https")                 \
+    X(T, TEXT, key, "", 0, 4000, "private key (PEM) for mqtts, wss and https")                               \
     X(T, TEXT, client_ca, "", 0, 4000, "CA (PEM) for integrations' client certificates; empty = off")        \
     X(T, TEXT, version_min, "1.3", 0, 16, "lowest TLS version: 1.3, or 1.2 (ECDHE with AEAD suites only)")   \
     X(T, TEXT, allowed_origins, "", 0, 4000,                                                                 \
         "web origins, separated by commas, whose pages may log in with a client certificate")
+
+#define WP_CONFIG_GATEWAY_WEB(X, T)                                                                          \
+    X(T, TEXT, root, "", 0, 4000, "directory of the web app, PREFIX/share/wardpost/web")                     \
+    X(T, TEXT, http, "", 0, 64, "HOST:PORT of the web app without TLS; loopback only; empty = off")          \
+    X(T, TEXT, https, "", 0, 64, "HOST:PORT of the web app over TLS; empty = off")                           \
+    X(T, TEXT, gateways, "", 0, 4000,                                                                        \
+        "WebSocket URLs that the app connects to, separated by commas; empty = /mqtt of its own origin")     \
+    X(T, U32, connections_max, "1024", 1, 16384, "open connections per web listener")
 
 #define WP_CONFIG_GATEWAY_LIMITS(X, T)                                                                       \
     X(T, U32, connections_max, "20000", 1, 1000000, "open device connections")                               \

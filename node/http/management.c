@@ -353,7 +353,7 @@ static int management_start(struct wp_management *management, char *ret_text, si
     }
     int fd = -1;
     if (config->address) {
-        int error = wp_management_tcp_listen(config->address, &fd, ret_text, text_size);
+        int error = wp_http_listen("management", config->address, true, &fd, ret_text, text_size);
         if (error) {
             return error;
         }

@@ -15,10 +15,10 @@
 
 #include "base/error.h"
 
-#define LISTEN_BACKLOG 64
+#define LISTEN_BACKLOG 1024
 
-/* Splits "HOST:PORT" or "[HOST]:PORT" into a socket address on loopback; its size, 0 when it is none. */
-static socklen_t address_parse(const char *text, struct sockaddr_storage *ret_address)
+/* Splits "HOST:PORT" or "[HOST]:PORT" into a socket address; its size, 0 when it is none. */
+static socklen_t address_parse(const char *text, bool loopback, struct sockaddr_storage *ret_address)
 {
     char host[64];
     const char *colon = strrchr(text, ':');
@@ -37,13 +37,14 @@ static socklen_t address_parse(const char *text, struct sockaddr_storage *ret_ad
     if (inet_pton(AF_INET, host, &v4->sin_addr) == 1) {
         v4->sin_family = AF_INET;
         v4->sin_port = htons((uint16_t)port);
-        return ntohl(v4->sin_addr.s_addr) >> 24 == 127 ? sizeof *v4 : 0;
+        return !loopback || ntohl(v4->sin_addr.s_addr) >> 24 == 127 ? sizeof *v4 : 0;
     }
     if (host_size > 2 && host[0] == '[' && host[host_size - 1] == ']') {
         host[host_size - 1] = '\0';
         v6->sin6_family = AF_INET6;
         v6->sin6_port = htons((uint16_t)port);
-        return inet_pton(AF_INET6, host + 1, &v6->sin6_addr) == 1 && IN6_IS_ADDR_LOOPBACK(&v6->sin6_addr)
+        return inet_pton(AF_INET6, host + 1, &v6->sin6_addr) == 1 &&
+                       (!loopback || IN6_IS_ADDR_LOOPBACK(&v6->sin6_addr))
                    ? sizeof *v6
                    : 0;
     }
@@ -75,26 +76,29 @@ static int complain(char *ret_text, size_t text_size, int error, const char *wha
     return error;
 }
 
-int wp_management_tcp_listen(const char *text, int *ret_fd, char *ret_text, size_t text_size)
+int wp_http_listen(
+    const char *name, const char *text, bool loopback, int *ret_fd, char *ret_text, size_t text_size)
 {
     struct sockaddr_storage address;
-    socklen_t address_size = address_parse(text, &address);
+    socklen_t address_size = address_parse(text, loopback, &address);
     if (address_size == 0) {
-        return complain(
-            ret_text, text_size, WP_E_CONFIG, "the address must be 127.x.y.z:PORT or [::1]:PORT, not", text);
+        snprintf(ret_text, text_size, "%s: the address must be %s, not \"%s\"", name,
+            loopback ? "127.x.y.z:PORT or [::1]:PORT" : "IPV4:PORT or [IPV6]:PORT", text);
+        return WP_E_CONFIG;
     }
     int fd = socket(address.ss_family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
     if (fd < 0) {
-        return complain(ret_text, text_size, WP_E_IO, "cannot open a socket for", text);
+        snprintf(ret_text, text_size, "%s: cannot open a socket for \"%s\"", name, text);
+        return WP_E_IO;
     }
     int on = 1;
     setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &on, sizeof on);
     if (bind(fd, (struct sockaddr *)&address, address_size) != 0 || listen(fd, LISTEN_BACKLOG) != 0) {
         int why = errno;
-        int error = why == EADDRINUSE ? WP_E_BUSY : why == EACCES ? WP_E_CONFIG : WP_E_UNAVAILABLE;
         close(fd);
-        return complain(ret_text, text_size, error,
-            why == EADDRINUSE ? "another process listens on" : "cannot listen on", text);
+        snprintf(ret_text, text_size, "%s: %s \"%s\": %s", name,
+            why == EADDRINUSE ? "another process listens on" : "cannot listen on", text, strerror(why));
+        return why == EADDRINUSE ? WP_E_BUSY : why == EACCES ? WP_E_CONFIG : WP_E_UNAVAILABLE;
     }
     *ret_fd = fd;
     return WP_OK;

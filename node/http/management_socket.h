@@ -1,13 +1,14 @@
-/* Listening sockets of the management endpoint: loopback only, or a file that only its owner may open. */
+/* Listening sockets of the HTTP servers. */
 #ifndef WP_NODE_MANAGEMENT_SOCKET_H
 #define WP_NODE_MANAGEMENT_SOCKET_H
 
 #include <stdbool.h>
 #include <stddef.h>
 
-/* Listens on "127.x.y.z:PORT" or "[::1]:PORT". WP_E_CONFIG (bad or not loopback), WP_E_BUSY,
- * WP_E_UNAVAILABLE, WP_E_IO; the text names the address. The caller owns the descriptor. */
-int wp_management_tcp_listen(const char *address, int *ret_fd, char *ret_text, size_t text_size);
+/* Listens on "IPV4:PORT" or "[IPV6]:PORT". WP_E_CONFIG (bad, or not on loopback although `loopback` demands
+ * it), WP_E_BUSY, WP_E_UNAVAILABLE, WP_E_IO; the text begins with `name`. The caller owns the descriptor. */
+int wp_http_listen(
+    const char *name, const char *address, bool loopback, int *ret_fd, char *ret_text, size_t text_size);
 
 /* Writes what a listening TCP socket is really bound to. */
 void wp_management_address_format(int fd, char *out, size_t size);

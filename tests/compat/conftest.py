@@ -26,6 +26,12 @@ def released_build():
     assert done.returncode == 0, done.stdout + done.stderr
 
 
+@pytest.fixture(autouse=True)
+def without_web_app(monkeypatch):
+    """Both versions share the configuration files, and the released gateway rejects a `web` section."""
+    monkeypatch.setenv("WARDPOST_WEB", "")
+
+
 @pytest.fixture
 def make_cluster(request):
     """make_cluster(version, *options of `playground up`, settings={node: {key: value}}, start=True)."""
