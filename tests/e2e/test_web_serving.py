@@ -1,4 +1,7 @@
-"""Gateways serve the web app, playgrounds set that up, and enrolment links open it. The app here is a stand-in."""
+"""Gateways serve the web app, playgrounds set that up, and enrolment links open it.
+
+The app here is a stand-in.
+"""
 import gzip
 import http.client
 import json
@@ -16,7 +19,8 @@ from rawmqtt import Device
 SCRIPT = "app-0123456789abcdef.js"
 FILES = {"index.html": "text/html; charset=utf-8", "sw.js": "text/javascript; charset=utf-8",
          SCRIPT: "text/javascript; charset=utf-8", "app-ABCD2345.css": "text/css; charset=utf-8",
-         "wardpost-0123456789abcdef.wasm": "application/wasm", "manifest.webmanifest": "application/manifest+json",
+         "wardpost-0123456789abcdef.wasm": "application/wasm",
+         "manifest.webmanifest": "application/manifest+json",
          "icon-maskable.png": "image/png", "SHA256SUMS": "text/plain; charset=utf-8"}
 
 
@@ -58,15 +62,18 @@ def test_every_gateway_of_a_playground_serves_the_app(app, make_playground):
         for url in (gateway["web"], gateway["web"].replace("localhost", "127.0.0.1")):
             status, headers, body = fetch(url)
             assert (status, body) == (200, b"index.html one")
-            policy = {name: values for name, *values in map(str.split, headers["Content-Security-Policy"].split(";"))}
+            directives = headers["Content-Security-Policy"].split(";")
+            policy = {name: values for name, *values in map(str.split, directives)}
             assert sorted(policy.pop("connect-src")) == sorted(["'self'", *sockets])
             assert policy == {
                 **dict.fromkeys(["default-src", "frame-ancestors", "form-action", "base-uri"], ["'none'"]),
                 **dict.fromkeys(["style-src", "worker-src", "manifest-src"], ["'self'"]),
                 "script-src": ["'self'", "'wasm-unsafe-eval'"], "img-src": ["'self'", "blob:"]}
-            assert headers["X-Content-Type-Options"] == "nosniff" and "camera=(self)" in headers["Permissions-Policy"]
+            assert headers["X-Content-Type-Options"] == "nosniff"
+            assert "camera=(self)" in headers["Permissions-Policy"]
             assert "Strict-Transport-Security" not in headers
-            assert sorted(json.loads(fetch(url, "/config.json")[2])["gateways"]) == sorted(f"{one}/mqtt" for one in sockets)
+            config = json.loads(fetch(url, "/config.json")[2])
+            assert sorted(config["gateways"]) == sorted(f"{one}/mqtt" for one in sockets)
     url = playground.node("gateway-1")["web"]
     with Device(playground.endpoint("ws", "gateway-2"), *playground.add_person("pager"),
                 websocket={"headers": f"Origin: {url}\r\n"}) as device:
@@ -78,7 +85,8 @@ def test_every_gateway_of_a_playground_serves_the_app(app, make_playground):
 
     # A URL that the operator records replaces localhost, and stays until it is removed.
     record = ["ca", "gateways", "ward.example:8883", "--certificate", playground.dir / "ca.pem"]
-    assert playground.ctl_json(*record, "--web", "https://ward.example/app/")["web"] == "https://ward.example/app"
+    recorded = playground.ctl_json(*record, "--web", "https://ward.example/app/")
+    assert recorded["web"] == "https://ward.example/app"
     for bad in ("http://ward.example", "ward.example", "https://ward.example/#x", "https://" + "a" * 300):
         assert "not a valid URL" in playground.ctl(*record, "--web", bad, check=65).stderr
     playground.ctl(*record)
@@ -96,7 +104,8 @@ def test_types_compression_caching_and_refusals(app, playground):
         assert (status, headers["Content-Type"], headers["Vary"]) == (200, kind, "Accept-Encoding")
         assert headers["Content-Encoding"] == (None if name.endswith(".png") else "gzip")
         assert (gzip.decompress(body) if headers["Content-Encoding"] else body) == f"{name} one".encode()
-        assert ("immutable" if name.startswith(("app-", "wardpost-")) else "no-cache") in headers["Cache-Control"]
+        caching = "immutable" if name.startswith(("app-", "wardpost-")) else "no-cache"
+        assert caching in headers["Cache-Control"]
     assert fetch(url, headers={"Accept-Encoding": "gzip;q=0, br"})[2] == b"index.html one"
     status, headers, body = fetch(url, "/sw.js", "HEAD")
     assert (status, headers["Content-Length"], body) == (200, str(len("sw.js one")), b"")
@@ -140,7 +149,8 @@ def test_https_follows_a_reload_and_connections_are_bounded(app, make_playground
     with pytest.raises((ssl.SSLError, ConnectionError)):
         fetch(url, context=old)
 
-    for name, event, context in (("tls.pem", "certificate_kept", own), ("tls.key", "certificate_reloaded", others)):
+    steps = ("tls.pem", "certificate_kept", own), ("tls.key", "certificate_reloaded", others)
+    for name, event, context in steps:
         shutil.copy(other.dir / "gateway-1" / name, playground.dir / "gateway-1")
         playground.kill("gateway-1", "HUP")
         wait_until(lambda: event in playground.log("gateway-1"), what=event)
@@ -161,7 +171,8 @@ def test_https_follows_a_reload_and_connections_are_bounded(app, make_playground
 def test_an_existing_playground_gains_the_app_and_survives_its_loss(make_playground, tmp_path, monkeypatch):
     monkeypatch.setenv("WARDPOST_WEB", "")
     playground = make_playground()
-    assert playground.node("gateway-1")["web"] is None and playground.ctl_json("enrol", "ann")["web_link"] is None
+    assert playground.node("gateway-1")["web"] is None
+    assert playground.ctl_json("enrol", "ann")["web_link"] is None
     monkeypatch.setenv("WARDPOST_WEB", str(tmp_path))
     assert "index.html" in playground.ctl("playground", "up", check=66).stderr
     playground.kill("gateway-1")
@@ -175,15 +186,17 @@ def test_an_existing_playground_gains_the_app_and_survives_its_loss(make_playgro
     assert "index.html" in run("wardpost-gateway", "--check-config", "--config", config, check=78).stderr
 
 
-@pytest.mark.parametrize("programs, folder", [("usr/bin", "usr/share/wardpost/web"), ("build/any/bin", "build/web")])
+@pytest.mark.parametrize("programs, folder",
+                         [("usr/bin", "usr/share/wardpost/web"), ("build/any/bin", "build/web")])
 def test_the_app_is_found_beside_the_program(programs, folder, tmp_path, monkeypatch):
     monkeypatch.delenv("WARDPOST_WEB", raising=False)
     (tmp_path / programs).mkdir(parents=True)
     program = shutil.copy(BIN / "wardpostctl", tmp_path / programs)
     app = write_app(tmp_path / folder)
-    done = run(program, "playground", "up", "--dir", tmp_path / "p", "--no-start", "--allow-volatile", "--gateways", "2",
-               "--port-base", "21000", "--json", check=0)
-    assert [one["web"] for one in json.loads(done.stdout)["gateways"]] == ["http://localhost:21205", "http://localhost:21215"]
+    done = run(program, "playground", "up", "--dir", tmp_path / "p", "--no-start", "--allow-volatile",
+               "--gateways", "2", "--port-base", "21000", "--json", check=0)
+    urls = [one["web"] for one in json.loads(done.stdout)["gateways"]]
+    assert urls == ["http://localhost:21205", "http://localhost:21215"]
     assert (tmp_path / "p/web").resolve() == app.resolve()
 
 
@@ -193,7 +206,8 @@ def test_the_app_is_found_beside_the_program(programs, folder, tmp_path, monkeyp
     ({"web.root": "''"}, "needs web.root"),
     ({"web.https": "0.0.0.0:443", "web.gateways": "''"}, "needs web.gateways"),
     *[({"web.gateways": f"wss://a.example/mqtt, {url}"}, f'not "{url}"')
-      for url in ("ws://b.example", "https://b.example", "wss://b.example;script-src", "wss://b.example:70000", "wss://*")],
+      for url in ("ws://b.example", "https://b.example", "wss://b.example;script-src",
+                  "wss://b.example:70000", "wss://*")],
 ])
 def test_an_invalid_setting_is_reported(app, make_playground, settings, message):
     config = make_playground(settings={"gateway-1": settings}, start=False).dir / "gateway-1/gateway.yaml"
