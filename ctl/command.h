@@ -67,6 +67,11 @@ struct ctl_arguments {
     const char *heads; /* file with signed heads */
     const char *csr;   /* certificate signing request */
     const char *renew; /* older certificate */
+    const char *display_name; /* This and the next two may be empty, which clears the field. */
+    const char *title;
+    const char *department;
+    const char *valid; /* a duration */
+    bool dry_run;
     bool qr;
     bool tls;
     bool yes;
@@ -101,6 +106,9 @@ enum option_set {
     FOR_LIMIT = 1 << 20, /* rules of an integration */
     FOR_HEADS = 1 << 21,
     FOR_CSR = 1 << 22,
+    FOR_PROFILE = 1 << 26,
+    FOR_IMPORT = 1 << 27,
+    FOR_LINKS = 1 << 28, /* makes enrolment links */
     FOR_REUSE = 1 << 29, /* may give a deactivated name to a new user */
 };
 

@@ -15,7 +15,7 @@
 #include "ctl/list.h"
 #include "proto/address.h"
 
-#define PAGE_COUNT 1000u
+#define PAGE_COUNT 10000u
 #define SHARDS_MAX 1024u
 #define COMPLETE_TIMEOUT_MS 5000u /* as long as an election may take, several times */
 
@@ -28,7 +28,8 @@ struct kind {
 
 static const struct kind users = {"/v1/users", "users", "user",
     {{"user", "USER"}, {"devices", "DEVICES"}, {"queued", "QUEUED (STAT/URGENT/ROUTINE)"}, {"bytes", "BYTES"},
-        {"shard", "SHARD"}, {"created_ms", "CREATED"}, {"state", "STATE"}, {NULL, NULL}}};
+        {"shard", "SHARD"}, {"created_ms", "CREATED"}, {"state", "STATE"}, {"name", "NAME"},
+        {"title", "TITLE"}, {"department", "DEPARTMENT"}, {NULL, NULL}}};
 static const struct kind teams = {"/v1/teams", "teams", "team",
     {{"team", "TEAM"}, {"members", "MEMBERS"}, {"epoch", "EPOCH"}, {"shard", "SHARD"},
         {"created_ms", "CREATED"}, {"senders", "SENDERS"}, {NULL, NULL}}};
@@ -229,6 +230,21 @@ static int list(const struct ctl_arguments *arguments, const struct kind *kind)
 int ctl_teams_get(struct ctl_access *access, json_t **ret_teams)
 {
     return rows_get(access, &teams, ret_teams);
+}
+
+int ctl_list_by_name(struct ctl_access *access, enum ctl_list which, json_t **ret_rows)
+{
+    const struct kind *kind = which == CTL_LIST_USERS ? &users : &teams;
+    json_t *rows, *row;
+    size_t i;
+    int status = rows_get(access, kind, &rows);
+    *ret_rows = json_object();
+    json_array_foreach(rows, i, row)
+    {
+        json_object_set(*ret_rows, json_string_value(json_object_get(row, kind->name)), row);
+    }
+    json_decref(rows);
+    return status;
 }
 
 static int ctl_user_list(const struct ctl_arguments *arguments)

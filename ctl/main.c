@@ -209,7 +209,7 @@ static int plain_take(int id, const char *value, struct ctl_arguments *arguments
         return CTL_OK;
     }
     *(const char **)(void *)member = value;
-    if (!value[0]) {
+    if (!value[0] && row->verbs != FOR_PROFILE) {
         return ctl_fail(CTL_USAGE, "--%s must not be empty", row->option.name);
     }
     if (id == OPTION_MEMBER(from) && strcmp(value, "oldest") != 0 && strcmp(value, "now") != 0) {
@@ -305,6 +305,9 @@ static int verb_check(const struct ctl_verb *verb, const struct asked *asked, in
 static void names_lower(const struct ctl_verb *verb, char *const *words, int count)
 {
     static const char *const groups[] = {"user ", "device ", "enrol", "team "};
+    if (verb->names && strncmp(verb->names, "FILE", 4) == 0) {
+        return;
+    }
     for (unsigned i = 0; i < sizeof groups / sizeof groups[0]; i++) {
         for (int k = 0; k < count && strncmp(verb->words, groups[i], strlen(groups[i])) == 0; k++) {
             wp_address_lower(words[k]);

@@ -1,13 +1,16 @@
 /* Why this file exists: all verbs print alike, as one JSON value for programs or as an aligned table for
  * people. */
+#include <locale.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>
+#include <wchar.h>
 
 #include "base/error.h"
 #include "ctl/command.h"
+#include "proto/profile.h"
 
 #define COLUMNS_MAX 12u
 
@@ -78,13 +81,27 @@ static const char *cell_text(const json_t *row, const char *key, char *room, siz
     }
 }
 
+/* Terminal columns of UTF-8 text. */
+static size_t text_width(const char *text)
+{
+    size_t width = 0;
+    while (*text) {
+        uint32_t character = '?';
+        size_t size = wp_profile_character(text, &character);
+        int columns = wcwidth((wchar_t)character);
+        width += columns < 0 ? 1 : (size_t)columns;
+        text += size ? size : 1;
+    }
+    return width;
+}
+
 static void row_print(const json_t *row, const struct ctl_column *columns, const size_t *widths)
 {
     char room[64];
     for (unsigned c = 0; columns[c].key; c++) {
         const char *text = row ? cell_text(row, columns[c].key, room, sizeof room) : columns[c].heading;
         bool last = !columns[c + 1].key;
-        printf("%-*s%s", last ? 0 : (int)widths[c], text, last ? "\n" : "  ");
+        printf("%s%*s%s", text, last ? 0 : (int)(widths[c] - text_width(text)), "", last ? "\n" : "  ");
     }
 }
 
@@ -93,11 +110,12 @@ void ctl_print_table(const json_t *rows, const struct ctl_column *columns)
     size_t widths[COLUMNS_MAX] = {0}, i;
     char room[64];
     json_t *row;
+    setlocale(LC_CTYPE, "C.UTF-8"); /* for wcwidth */
     for (unsigned c = 0; columns[c].key && c < COLUMNS_MAX; c++) {
         widths[c] = strlen(columns[c].heading);
         json_array_foreach(rows, i, row)
         {
-            size_t width = strlen(cell_text(row, columns[c].key, room, sizeof room));
+            size_t width = text_width(cell_text(row, columns[c].key, room, sizeof room));
             widths[c] = width > widths[c] ? width : widths[c];
         }
     }

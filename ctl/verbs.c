@@ -7,11 +7,13 @@ extern const struct ctl_verb ctl_playground_verbs[], ctl_router_add_verbs[], ctl
     ctl_integration_verbs[], ctl_lock_verbs[], ctl_wipe_verbs[], ctl_enrol_verbs[], ctl_team_verbs[],
     ctl_list_verbs[], ctl_status_verbs[], ctl_cluster_verbs[], ctl_nodes_verbs[], ctl_policy_verbs[],
     ctl_shards_verbs[], ctl_ca_verbs[], ctl_audit_show_verbs[], ctl_audit_verbs[], ctl_keygen_verbs[];
+extern const struct ctl_verb ctl_profile_verbs[], ctl_import_verbs[];
 
 static const struct ctl_verb *const verb_tables[] = {ctl_playground_verbs, ctl_router_add_verbs,
-    ctl_directory_verbs, ctl_integration_verbs, ctl_lock_verbs, ctl_wipe_verbs, ctl_enrol_verbs,
-    ctl_team_verbs, ctl_list_verbs, ctl_status_verbs, ctl_cluster_verbs, ctl_nodes_verbs, ctl_policy_verbs,
-    ctl_shards_verbs, ctl_ca_verbs, ctl_audit_show_verbs, ctl_audit_verbs, ctl_keygen_verbs};
+    ctl_directory_verbs, ctl_profile_verbs, ctl_import_verbs, ctl_integration_verbs, ctl_lock_verbs,
+    ctl_wipe_verbs, ctl_enrol_verbs, ctl_team_verbs, ctl_list_verbs, ctl_status_verbs, ctl_cluster_verbs,
+    ctl_nodes_verbs, ctl_policy_verbs, ctl_shards_verbs, ctl_ca_verbs, ctl_audit_show_verbs, ctl_audit_verbs,
+    ctl_keygen_verbs};
 
 const struct ctl_verb *ctl_verb_at(size_t index)
 {
@@ -75,6 +77,12 @@ const struct ctl_option ctl_options[] = {
         "the node's public key, as printed by keygen curve", FOR_KEY},
     {{"by", required_argument, NULL, OPTION_MEMBER(by)}, "NAME",
         "router that takes over the replicas (default: any)", FOR_REPLACE},
+    {{"name", required_argument, NULL, OPTION_MEMBER(display_name)}, "TEXT", "display name, in any script",
+        FOR_PROFILE},
+    {{"title", required_argument, NULL, OPTION_MEMBER(title)}, "TEXT", "job title", FOR_PROFILE},
+    {{"department", required_argument, NULL, OPTION_MEMBER(department)}, "TEXT", "department", FOR_PROFILE},
+    {{"dry-run", no_argument, NULL, OPTION_MEMBER(dry_run)}, NULL,
+        "show what would change, and change nothing", FOR_IMPORT},
     {{"recipients", required_argument, NULL, OPTION_MEMBER(recipients)}, "LIST",
         "comma-separated users and #teams that the integration may send to", FOR_LIMIT},
     {{"senders", required_argument, NULL, OPTION_MEMBER(senders)}, "LIST",

@@ -102,7 +102,8 @@ enum wp_frame_type {
     X(LEVEL, 27, command_level)                                                                              \
     X(TEAM_SENDERS, 28, command_team_senders)                                                                \
     X(USER_DEACTIVATE, 29, command_user_deactivate)                                                          \
-    X(USER_REUSE, 30, command_user_reuse)
+    X(USER_REUSE, 30, command_user_reuse)                                                                    \
+    X(PROFILES, 31, command_profiles)
 
 enum wp_command_type {
 #define X(name, number, message) WP_COMMAND_##name = number,

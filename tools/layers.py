@@ -70,6 +70,7 @@ LIBRARY_OWNERS = {
     "sqlite3.h": {"client/core"},
     "ncurses.h": {"client/cli"},
     "qrencode.h": {"ctl"},
+    "csv.h": {"ctl"},
 }
 INCLUDE = re.compile(r'^\s*#\s*include\s*([<"])([^">]+)[">]')
 

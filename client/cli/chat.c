@@ -12,6 +12,7 @@
 #include <string.h>
 
 #include "base/error.h"
+#include "client/cli/chat_new.h"
 #include "client/cli/chat_state.h"
 #include "client/cli/show.h"
 
@@ -66,7 +67,7 @@ void wp_chat_destroy(struct wp_chat **chat)
         return;
     }
     json_t *parts[] = {taken->state, taken->chats, taken->contacts, taken->messages, taken->drafts,
-        taken->requests, taken->found};
+        taken->requests, taken->found, taken->matches};
     for (size_t i = 0; i < sizeof parts / sizeof parts[0]; i++) {
         json_decref(parts[i]);
     }
@@ -315,6 +316,10 @@ void wp_chat_event(struct wp_chat *chat, const json_t *event)
         wp_chat_ask(chat, json_pack("{s:s}", "do", "chats"));
         return;
     }
+    if (strcmp(wp_json_text(event, "event"), "names") == 0) {
+        wp_chat_ask(chat, json_pack("{s:s}", "do", "chats"));
+        return;
+    }
     if (strcmp(wp_json_text(event, "event"), "stop") == 0) {
         chat->over = true;
         snprintf(chat->why, sizeof chat->why, "%s",
@@ -434,6 +439,8 @@ void wp_chat_answer(
     } else if (strcmp(verb, "send") == 0 || strcmp(verb, "plain") == 0) {
         message_take(chat, json_object_get(answer, "message"));
         wp_chat_ask(chat, json_pack("{s:s}", "do", "chats"));
+    } else if (strcmp(verb, "directory") == 0) {
+        wp_chat_new_found(chat, request, answer);
     } else if (strcmp(verb, "search") == 0) {
         wp_chat_found(chat, answer);
     } /* what was read comes as an event */

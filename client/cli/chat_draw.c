@@ -5,7 +5,9 @@
 #include <string.h>
 
 #include "client/cli/chat_message.h"
+#include "client/cli/chat_new.h"
 #include "client/cli/chat_state.h"
+#include "client/cli/people.h"
 #include "client/cli/show.h"
 #include "client/cli/text.h"
 
@@ -66,6 +68,19 @@ static const json_t *contact_of(const struct wp_chat *chat)
     return NULL;
 }
 
+static const json_t *profile_of(const struct wp_chat *chat)
+{
+    const json_t *row;
+    size_t i;
+    json_array_foreach(chat->chats, i, row)
+    {
+        if (strcmp(wp_json_text(row, "chat"), chat->name) == 0) {
+            return row;
+        }
+    }
+    return NULL;
+}
+
 /* The first row, and below it what a person must know: STAT elsewhere, no connection. Returns the rows taken.
  */
 static int head_draw(const struct wp_chat *chat, struct wp_canvas *canvas, uint64_t now_ms)
@@ -73,7 +88,7 @@ static int head_draw(const struct wp_chat *chat, struct wp_canvas *canvas, uint6
     const json_t *contact = chat->mode == WP_CHAT_TALK ? contact_of(chat) : NULL;
     const char *stat,
         *you = canvas->columns < 40 ? "" : "you are "; /* else it seems to be said of the name */
-    char right[96] = "", count[40] = "", left[200], offline[400];
+    char right[96] = "", count[40] = "", left[WP_LABEL_SIZE + 32], offline[400];
     json_int_t unread = unread_elsewhere(chat, &stat);
     if (unread > 0 && canvas->columns >= 50) {
         snprintf(count, sizeof count, "%lld unread elsewhere  ", (long long)unread);
@@ -83,8 +98,9 @@ static int head_draw(const struct wp_chat *chat, struct wp_canvas *canvas, uint6
         snprintf(right, sizeof right, "%s%s%s ", count, you, connection);
     }
     if (chat->mode == WP_CHAT_TALK) {
-        snprintf(left, sizeof left, " %s%s", name_shown(chat->name),
-            wp_json_true(contact, "verified") ? "  ✓ verified" : "");
+        char label[WP_LABEL_SIZE];
+        wp_label_user(chat->name, profile_of(chat), label);
+        snprintf(left, sizeof left, " %s%s", label, wp_json_true(contact, "verified") ? "  ✓ verified" : "");
     } else if (chat->found) {
         snprintf(left, sizeof left, " %zu found", json_array_size(chat->found));
     } else {
@@ -111,6 +127,18 @@ static int head_draw(const struct wp_chat *chat, struct wp_canvas *canvas, uint6
 
 /* -- the list */
 
+/* The column of names is wider when there are display names to show. */
+static unsigned list_name_columns(const struct wp_chat *chat, const struct wp_area *area)
+{
+    unsigned third = (area->right - area->left) / 3;
+    for (size_t i = 0; third > NAME_COLUMNS_MAX && i < json_array_size(chat->chats); i++) {
+        if (json_object_get(json_array_get(chat->chats, i), "name")) {
+            return third;
+        }
+    }
+    return NAME_COLUMNS_MAX;
+}
+
 static void list_row_draw(const struct wp_chat *chat, struct wp_canvas *canvas, const struct wp_area *area,
     int row, size_t index, uint64_t now_ms)
 {
@@ -121,7 +149,9 @@ static void list_row_draw(const struct wp_chat *chat, struct wp_canvas *canvas, 
     bool chosen =
         chat->mode == WP_CHAT_TALK && !chat->found ? strcmp(name, chat->name) == 0 : index == chat->chosen;
     enum wp_look look = chosen ? WP_LOOK_CHOSEN : unread ? WP_LOOK_STRONG : WP_LOOK_PLAIN;
-    unsigned right = area->right, name_end = area->left + 6 + NAME_COLUMNS_MAX;
+    unsigned right = area->right, name_end = area->left + 6 + list_name_columns(chat, area);
+    char label[WP_LABEL_SIZE];
+    wp_label_user(name, right - area->left > LIST_COLUMNS ? entry : NULL, label);
     char count[16] = "", when[32], failure[400];
     if (unread > 0) {
         snprintf(count, sizeof count, unread > 99 ? "99+" : "%lld", (long long)unread);
@@ -129,7 +159,7 @@ static void list_row_draw(const struct wp_chat *chat, struct wp_canvas *canvas, 
     wp_show_when(wp_show_written_ms(last), wp_show_now_ms(chat->state, now_ms), when, sizeof when);
     wp_canvas_fill(canvas, row, area->left, right, look, " ");
     wp_canvas_say(canvas, row, area->left + 4 - (unsigned)strlen(count), right, look, count);
-    wp_canvas_say(canvas, row, area->left + 5, right > name_end ? name_end : right, look, name_shown(name));
+    wp_canvas_say(canvas, row, area->left + 5, right > name_end ? name_end : right, look, label);
     if (right - area->left <= LIST_COLUMNS) {
         const char *end = stat ? " STAT " : when;
         unsigned columns = wp_text_columns(end, strlen(end));
@@ -396,7 +426,7 @@ static void hint_draw(const struct wp_chat *chat, struct wp_canvas *canvas, unsi
 {
     static const char *const hints[] = {[WP_CHAT_LIST] = "Enter open  n new  / search  d delete  q quit",
         [WP_CHAT_TALK] = "Enter send  Tab urgent  PgUp older  Esc chats  Ctrl-C quit",
-        [WP_CHAT_NAME] = "Enter open  Tab complete  Esc back",
+        [WP_CHAT_NAME] = "Enter open  ↑↓ choose  Esc back",
         [WP_CHAT_FIND] = "Enter search all chats  Esc back"};
     static const char *const lanes[] = {[WP_CHAT_ROUTINE] = "Tab urgent  Esc chats  Ctrl-C quit",
         [WP_CHAT_URGENT] = "Enter send as urgent  Tab STAT",
@@ -448,6 +478,8 @@ void wp_chat_draw(struct wp_chat *chat, struct wp_canvas *canvas, uint64_t now_m
     area.bottom = chat->mode == WP_CHAT_LIST ? bottom : input_draw(chat, canvas, left, bottom);
     if (chat->mode == WP_CHAT_TALK) {
         messages_draw(chat, canvas, &area);
+    } else if (chat->mode == WP_CHAT_NAME) {
+        wp_chat_new_draw(chat, canvas, &area);
     } else {
         area.left = 0;
         area.right = canvas->columns;

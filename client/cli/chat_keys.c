@@ -2,6 +2,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "client/cli/chat_new.h"
 #include "client/cli/chat_state.h"
 #include "client/cli/show.h"
 
@@ -122,9 +123,11 @@ static void list_key(struct wp_chat *chat, uint32_t key)
     case WP_KEY_RIGHT:
         wp_chat_row_open(chat);
         break;
-    case '/':
     case 'n':
-        chat->mode = key == 'n' ? WP_CHAT_NAME : WP_CHAT_FIND;
+        wp_chat_new_begin(chat);
+        break;
+    case '/':
+        chat->mode = WP_CHAT_FIND;
         wp_edit_set(&chat->edit, "");
         break;
     case 'd':
@@ -146,51 +149,11 @@ static void list_key(struct wp_chat *chat, uint32_t key)
     }
 }
 
-/* Completes the typed name when it begins only one contact's. */
-static void name_complete(struct wp_chat *chat)
-{
-    const json_t *contact;
-    const char *found = NULL;
-    size_t i, matches = 0, skip = chat->edit.text[0] == '@';
-    json_array_foreach(chat->contacts, i, contact)
-    {
-        const char *user = wp_json_text(contact, "user");
-        if (strncmp(user, chat->edit.text + skip, chat->edit.size - skip) == 0) {
-            found = user;
-            matches++;
-        }
-    }
-    if (matches == 1) {
-        wp_edit_set(&chat->edit, found);
-    }
-}
-
-static void name_key(struct wp_chat *chat, uint32_t key)
-{
-    char name[WP_NAME_SIZE_MAX + 2];
-    const char *typed = chat->edit.text;
-    size_t marked = typed[0] == '@' || typed[0] == '#';
-    if (key == WP_KEY_ESCAPE) {
-        chat->mode = WP_CHAT_LIST;
-    } else if (key == WP_KEY_TAB) {
-        name_complete(chat);
-    } else if (key != WP_KEY_ENTER) {
-        wp_edit_key(&chat->edit, key);
-        wp_address_lower(chat->edit.text);
-    } else if (wp_address_valid(typed + marked)) {
-        snprintf(name, sizeof name, "%c%s", typed[0] == '#' ? '#' : '@', typed + marked);
-        wp_chat_open(chat, name);
-    } else {
-        snprintf(chat->notice, sizeof chat->notice,
-            "not a valid name: use a-z, 0-9 and . _ - (bob, or #icu for a team)");
-    }
-}
-
 void wp_chat_key(struct wp_chat *chat, uint32_t key)
 {
     static void (*const modes[])(struct wp_chat *, uint32_t) = {[WP_CHAT_LIST] = list_key,
         [WP_CHAT_TALK] = talk_key,
-        [WP_CHAT_NAME] = name_key,
+        [WP_CHAT_NAME] = wp_chat_new_key,
         [WP_CHAT_FIND] = wp_chat_find_key};
     if (key == WP_KEY_NONE) {
         return;

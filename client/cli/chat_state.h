@@ -24,6 +24,9 @@ struct wp_chat {
     json_t *drafts;   /* as wp_chat_drafts says */
     json_t *requests; /* for the agent, in order */
     json_t *found;    /* rows in the place of `chats`, one for each message that was found; NULL: none */
+    json_t *matches;  /* of the directory for the typed name (people.h); NULL: not answered yet */
+    size_t match;     /* the chosen one */
+    bool entered;     /* Enter came before the answer */
     bool older_done;  /* the first message is the first one there is */
     bool older_asked;
     json_int_t unread_key; /* the line "new" stands above it; 0: there is none */

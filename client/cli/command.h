@@ -59,6 +59,7 @@ int wp_person_history(const struct wp_command *command);
 int wp_person_search(const struct wp_command *command);
 int wp_person_delete(const struct wp_command *command);
 int wp_person_status(const struct wp_command *command);
+int wp_person_find(const struct wp_command *command);
 int wp_person_contacts(const struct wp_command *command);
 int wp_person_verify(const struct wp_command *command);
 int wp_person_enrol(const struct wp_command *command);

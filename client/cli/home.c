@@ -9,6 +9,7 @@
 
 #include "base/clock.h"
 #include "base/error.h"
+#include "client/cli/people.h"
 #include "client/cli/show.h"
 #include "client/cli/text.h"
 
@@ -189,9 +190,10 @@ void wp_message_print(const struct wp_command *command, const json_t *message)
     const char *chat = wp_json_text(message, "chat"), *lane = wp_json_text(message, "lane"),
                *sealing = wp_show_sealing(message);
     bool team = chat[0] == '#', mine = wp_json_true(message, "mine");
-    printf("%s  %s%s%s%s%s: %s", when, team ? chat : "", team ? " " : "",
-        mine ? "you" : wp_json_text(message, "from"), mine && !team ? " to " : "",
-        mine && !team ? chat + 1 : "",
+    char sender[WP_LABEL_SIZE];
+    wp_label_sender(message, sender);
+    printf("%s  %s%s%s%s%s: %s", when, team ? chat : "", team ? " " : "", mine ? "you" : sender,
+        mine && !team ? " to " : "", mine && !team ? chat + 1 : "",
         strcmp(lane, "stat") == 0     ? "[STAT] "
         : strcmp(lane, "urgent") == 0 ? "[urgent] "
                                       : "");

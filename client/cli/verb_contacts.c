@@ -4,6 +4,7 @@
 #include <unistd.h>
 
 #include "client/cli/home.h"
+#include "client/cli/people.h"
 #include "client/cli/show.h"
 
 #define GROUP_DIGITS 5u
@@ -41,7 +42,9 @@ int wp_person_contacts(const struct wp_command *command)
             continue;
         }
         size_t devices = json_array_size(json_object_get(contact, "devices"));
-        printf("%-16s %zu device%s  %s\n", wp_json_text(contact, "user"), devices, devices == 1 ? " " : "s",
+        char label[WP_LABEL_SIZE];
+        wp_label_user(wp_json_text(contact, "user"), contact, label);
+        printf("%-16s %zu device%s  %s\n", label, devices, devices == 1 ? " " : "s",
             wp_json_true(contact, "changed")    ? "safety number changed: run wardpost verify"
             : wp_json_true(contact, "verified") ? "verified"
                                                 : "not verified");

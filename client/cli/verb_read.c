@@ -11,6 +11,7 @@
 #include "base/clock.h"
 #include "base/error.h"
 #include "client/cli/home.h"
+#include "client/cli/people.h"
 #include "client/cli/show.h"
 #include "client/cli/text.h"
 
@@ -268,7 +269,9 @@ int wp_person_chats(const struct wp_command *command)
             snprintf(count, sizeof count, "%lld new", (long long)unread);
         }
         wp_show_failure(last, failure, sizeof failure);
-        printf("%7s  %-16s %-10s  %s%s%s%s%.*s\n", count, name + (name[0] == '@'), when,
+        char label[WP_LABEL_SIZE];
+        wp_label_user(name, chat, label);
+        printf("%7s  %-16s %-10s  %s%s%s%s%.*s\n", count, label, when,
             wp_json_true(chat, "stat") ? "STAT unread; " : "", failure[0] ? "✗ " : "",
             wp_json_true(last, "mine") ? "you: " : "", wp_show_caution(last),
             text ? (int)wp_text_fit(text, strlen(text), 60) : 0, text ? text : "");

@@ -40,6 +40,9 @@ const struct wp_verb wp_verbs[] = {
         "show new delivery receipts (requires --as)\nEach receipt is shown once. Receipts are kept only "
         "after the first use.",
         "wardpost --as alice/phone receipts", WP_FOR_TIME, NULL, wp_command_receipts},
+    {WP_GROUP_PEOPLE, "find", "[WORDS]", 0, -1,
+        "search the staff directory and your teams\nWORDS begin a name, title, department or username.",
+        "wardpost find anna cardio", WP_FOR_COUNT, wp_person_find, NULL},
     {WP_GROUP_PEOPLE, "contacts", "", 0, 0, "list your contacts and whether they are verified",
         "wardpost contacts", 0, wp_person_contacts, NULL},
     {WP_GROUP_PEOPLE, "verify", "USER", 1, 1,

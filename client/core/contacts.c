@@ -15,6 +15,7 @@
 
 #include "base/error.h"
 #include "base/log.h"
+#include "client/core/names.h"
 #include "client/core/outbox.h"
 #include "client/core/sessions.h"
 
@@ -376,6 +377,8 @@ json_t *wp_contact_json(struct wp_core *core, const Wp__HomeContact *contact)
             json_array_append_new(devices, json_string(contact->devices[i]->device));
         }
     }
-    return json_pack("{s:s, s:s, s:b, s:b, s:o}", "user", contact->name, "safety", safety, "verified",
+    json_t *out = json_pack("{s:s, s:s, s:b, s:b, s:o}", "user", contact->name, "safety", safety, "verified",
         contact->verified, "changed", contact->changed, "devices", devices);
+    wp_name_add_profile(core, out, contact->name);
+    return out;
 }

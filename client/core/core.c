@@ -11,8 +11,10 @@
 
 #include "base/error.h"
 #include "base/log.h"
+#include "client/core/directory.h"
 #include "client/core/inbox.h"
 #include "client/core/messages.h"
+#include "client/core/names.h"
 #include "client/core/outbox.h"
 #include "client/core/outcome.h"
 #include "client/core/prekeys.h"
@@ -171,6 +173,7 @@ int wp_core_turn(struct wp_core *core)
     wp_outcomes_take(core);
     wp_questions_tick(core);
     wp_outbox_pump(core);
+    wp_directory_turn(core);
     int error = core->failed ? core->failed : wp_store_commit(core->store);
     /* What a refused publish changes is committed with the next turn. */
     struct wp_effect *effects = core->effects;
@@ -184,6 +187,7 @@ int wp_core_turn(struct wp_core *core)
         memset(core->mended, 0, sizeof core->mended); /* Requests for new sessions were rolled back too. */
         wp_outbox_free(core);
         wp_questions_free(core);
+        wp_directory_down(core);
     }
     for (size_t i = 0; i < count; i++) {
         if (error) {
@@ -201,6 +205,7 @@ int wp_core_turn(struct wp_core *core)
     }
     if (error) {
         int loaded = wp_outbox_load(core);
+        loaded = loaded ? loaded : wp_name_cache_load(core);
         return loaded ? loaded : error;
     }
     return WP_OK;
@@ -238,6 +243,7 @@ int wp_core_open(const struct wp_core_config *config, struct wp_core **ret_core)
     error = error ? error : wp_message_keys_load(core);
     error = error ? error : wp_pin_length_load(core);
     error = error ? error : wp_outbox_load(core);
+    error = error ? error : wp_name_cache_load(core);
     if (error) {
         wp_core_close(&core);
         return error;
@@ -259,6 +265,8 @@ void wp_core_close(struct wp_core **core)
     free(taken->effects);
     wp_outbox_free(taken);
     wp_questions_free(taken);
+    wp_directory_down(taken);
+    wp_name_cache_free(taken);
     free(taken->outcomes);
     wp_store_close(&taken->store);
     wp_arena_fini(&taken->arena);
@@ -289,7 +297,9 @@ void wp_core_event(struct wp_core *core, const struct wp_connection_event *event
         wp_receipt_take(core, &event->receipt);
         break;
     case WP_CONNECTION_ANSWER:
-        wp_questions_answer(core, event);
+        if (!wp_directory_answer(core, event)) {
+            wp_questions_answer(core, event);
+        }
         break;
     default:
         break;
@@ -300,6 +310,7 @@ void wp_core_down(struct wp_core *core, bool anew)
 {
     core->up = false;
     wp_questions_down(core);
+    wp_directory_down(core);
     wp_outbox_down(core, anew);
 }
 

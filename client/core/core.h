@@ -98,6 +98,25 @@ struct wp_outcome {
     bool taken;
 };
 
+#define WP_SEARCHES_MAX 8u
+
+struct wp_directory_rpc {
+    uint64_t number; /* 0: free. */
+    uint64_t asked_ms;
+    bool answered;
+    struct wp_buffer payload; /* The question; a search replaces it by the answer. */
+};
+
+/* The state of names.c and directory.c. */
+struct wp_directory {
+    json_t *names;  /* By username. */
+    json_t *wanted; /* Its keys are the users to look up. */
+    struct wp_directory_rpc look_up;
+    uint32_t pause_ms; /* Between the last look-up and the next. */
+    struct wp_directory_rpc searches[WP_SEARCHES_MAX];
+    unsigned search_count;
+};
+
 struct wp_effect;
 
 struct wp_core {
@@ -133,6 +152,7 @@ struct wp_core {
         uint64_t time_ms;
     } mended[16]; /* who got a new session lately */
     unsigned mended_next;
+    struct wp_directory directory;
 };
 
 struct wp_core_config {

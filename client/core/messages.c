@@ -11,6 +11,7 @@
 #include "base/error.h"
 #include "client/core/contacts.h"
 #include "client/core/fold.h"
+#include "client/core/names.h"
 #include "client/core/order.h"
 
 #define DAY_MS (24ull * 3600 * 1000)
@@ -250,7 +251,7 @@ static bool has_failed(const Wp__HomePerson *person)
     return person->state == WP__HOME_STATE__HOME_REFUSED || person->state == WP__HOME_STATE__HOME_EXPIRED;
 }
 
-json_t *wp_people_json(const Wp__HomeMessage *message, bool failed)
+json_t *wp_people_json(struct wp_core *core, const Wp__HomeMessage *message, bool failed)
 {
     json_t *people = json_array();
     for (size_t i = 0; i < message->n_people; i++) {
@@ -261,6 +262,7 @@ json_t *wp_people_json(const Wp__HomeMessage *message, bool failed)
             if (person->error) {
                 json_object_set_new(entry, "error", json_string(wp_error_slug(person->error)));
             }
+            wp_name_add(core, entry, "name", person->person);
             json_array_append_new(people, entry);
         }
     }
@@ -315,6 +317,7 @@ json_t *wp_message_json(struct wp_core *core, const struct wp_row *row, const Wp
         return NULL;
     }
     times_add(message, out);
+    wp_name_add(core, out, "from_name", message->from);
     if (message->error) {
         json_object_set_new(out, "error", json_string(wp_error_slug(message->error)));
         json_object_set_new(out, "reason", wp_text_json(wp_slice(message->reason, strlen(message->reason))));
@@ -339,7 +342,7 @@ json_t *wp_message_json(struct wp_core *core, const struct wp_row *row, const Wp
     }
     if (message->mine && message->chat[0] == '#') {
         bool many = message->n_people > WP_PEOPLE_SHOWN;
-        json_object_set_new(out, "people", wp_people_json(message, many));
+        json_object_set_new(out, "people", wp_people_json(core, message, many));
         json_object_set_new(out, "reach", many ? reach_json(message) : NULL);
     }
     return out;

@@ -38,7 +38,7 @@ json_t *wp_message_json(struct wp_core *core, const struct wp_row *row, const Wp
 /* Counts in one chat, or in all if `group` is NULL. Includes messages that could not be decrypted. */
 int64_t wp_messages_unread(struct wp_core *core, const int64_t *group);
 /* Lists all recipients or, if `failed`, the first WP_PEOPLE_SHOWN who were not reached. */
-json_t *wp_people_json(const Wp__HomeMessage *message, bool failed);
+json_t *wp_people_json(struct wp_core *core, const Wp__HomeMessage *message, bool failed);
 void wp_message_mark(
     const struct wp_core *core, const char *from, struct wp_slice id, uint8_t ret_mark[WP_MARK_SIZE]);
 /* Restores the highest row key when the store is opened. */

@@ -8,8 +8,10 @@
 
 #include "base/error.h"
 #include "client/core/contacts.h"
+#include "client/core/directory.h"
 #include "client/core/fold.h"
 #include "client/core/messages.h"
+#include "client/core/names.h"
 #include "client/core/outbox.h"
 #include "client/core/plain.h"
 
@@ -219,7 +221,7 @@ static int do_message(struct wp_core *core, struct wp_request *request)
     }
     json_t *out = error ? NULL : wp_message_json(core, &row, message);
     if (json_object_get(out, "people")) {
-        json_object_set_new(out, "people", wp_people_json(message, false));
+        json_object_set_new(out, "people", wp_people_json(core, message, false));
     }
     json_object_set_new(request->out, "message", out);
     return error;
@@ -267,6 +269,9 @@ static json_t *chat_json(struct wp_core *core, const Wp__HomeChat *chat, int64_t
     int64_t group = wp_store_group(core->store, WP_TABLE_MESSAGES, chat->chat);
     int64_t unread = wp_messages_unread(core, &group);
     json_t *out = json_pack("{s:s, s:I}", "chat", chat->chat, "unread", (json_int_t)unread);
+    if (chat->chat[0] == '@') {
+        wp_name_add_profile(core, out, chat->chat + 1);
+    }
     json_object_set_new(out, "stat", json_boolean(unread > 0 && stat_unread(core, group, chat->stat)));
     struct wp_row row;
     Wp__HomeMessage *message;
@@ -525,7 +530,7 @@ int wp_request_do(struct wp_core *core, struct wp_request *request)
         int (*run)(struct wp_core *core, struct wp_request *request);
     } verbs[] = {{"send", do_send}, {"plain", do_plain}, {"chats", do_chats}, {"messages", do_messages},
         {"message", do_message}, {"read", do_read}, {"delete", do_delete}, {"search", do_search},
-        {"contacts", do_contacts}, {"verify", do_verify}};
+        {"contacts", do_contacts}, {"verify", do_verify}, {"directory", wp_directory_request}};
     const char *name = json_string_value(json_object_get(request->in, "do"));
     for (unsigned i = 0; name && i < sizeof verbs / sizeof verbs[0]; i++) {
         if (strcmp(verbs[i].name, name) == 0) {

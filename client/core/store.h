@@ -15,7 +15,7 @@
 #include "base/buffer.h"
 #include "base/bytes.h"
 
-#define WP_STORE_VERSION 1 /* Of the schema; stored as PRAGMA user_version. */
+#define WP_STORE_VERSION 2 /* Of the schema; stored as PRAGMA user_version. */
 #define WP_STORE_KEY_SIZE 32u
 #define WP_MARK_SIZE 16u
 
@@ -30,7 +30,8 @@
     X(CONTACTS, 7, "contacts")                                                                               \
     X(SESSIONS, 8, "sessions")                                                                               \
     X(PREKEYS, 9, "prekeys") /* key: id; state: 0 signed, 1 one-time */                                      \
-    X(EARLY, 10, "early")    /* outcomes that came before their message; group: of its id */
+    X(EARLY, 10, "early")    /* outcomes that came before their message; group: of its id */                 \
+    X(NAMES, 11, "names")    /* DirectoryEntry */
 
 enum wp_table {
 #define X(name, number, table) WP_TABLE_##name = number,

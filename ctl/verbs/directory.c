@@ -14,6 +14,7 @@
 #include "ctl/file.h"
 #include "ctl/goal.h"
 #include "ctl/list.h"
+#include "ctl/verbs/profile.h"
 #include "proto/address.h"
 
 /* "." and ".." are names on the wire, but no names of files. */
@@ -51,7 +52,15 @@ static int ctl_user_add(const struct ctl_arguments *arguments)
     if (status) {
         return status;
     }
+    json_t *profile = ctl_profile_read(arguments);
+    if (!profile) {
+        return CTL_USAGE;
+    }
     status = ctl_user_create(arguments, false);
+    if (!status && (status = ctl_profile_send(arguments, profile))) {
+        ctl_fail(CTL_OK, "the user was added without a name; set it with wardpostctl user set");
+    }
+    json_decref(profile);
     if (!status && arguments->json) {
         ctl_print_json_new(json_pack("{s:s}", "user", arguments->name));
     } else if (!status) {
@@ -430,7 +439,8 @@ static int ctl_user_deactivate(const struct ctl_arguments *arguments)
 }
 
 const struct ctl_verb ctl_directory_verbs[] = {
-    {"user add", "NAME", "add a user", "wardpostctl user add alice", FOR_CLUSTER | FOR_REUSE, ctl_user_add},
+    {"user add", "NAME", "add a user", "wardpostctl user add alice --name 'Alice Smith' --title Nurse",
+        FOR_CLUSTER | FOR_PROFILE | FOR_REUSE, ctl_user_add},
     {"user limit", "NAME", "restrict what an integration may do; without options, remove all its limits",
         "wardpostctl user limit pump --recipients '#icu,alice' --lanes urgent,stat --per-minute 30",
         FOR_CLUSTER | FOR_LIMIT, ctl_user_limit},

@@ -15,6 +15,7 @@
 #include "base/log.h"
 #include "base/metric.h"
 #include "gateway/relay/gateway_internal.h"
+#include "gateway/relay/search.h"
 #include "node/fabric/zloop.h"
 #include "proto/frame.h"
 
@@ -488,6 +489,7 @@ void wp_gateway_destroy(struct wp_gateway **gateway)
     wp_routing_destroy(&taken->routing);
     wp_submits_destroy(&taken->submits);
     wp_asks_destroy(&taken->asks);
+    wp_searches_free(taken);
     wp_sealing_destroy(&taken->sealing);
     wp_leases_destroy(&taken->leases);
     wp_arena_fini(&taken->arena);

@@ -41,6 +41,8 @@ struct wp_gateway {
     struct wp_submits *submits; /* NULL before the first shard map */
     struct wp_leases *leases;   /* likewise */
     struct wp_asks *asks;
+    struct wp_search *searches; /* Open directory searches (search.h). */
+    uint64_t search_count;
     struct wp_sealing *sealing;
     uint8_t *choked; /* [shard - 1]: its senders are not read */
     struct wp_client_slot *slots;

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/error.h"
+#include "gateway/relay/search.h"
 #include "proto/address.h"
 
 #define ASKS_OF_CLIENT_MAX 32u
@@ -47,6 +48,9 @@ static int question_take(
     struct wp_gateway *gateway = client->gateway;
     const struct method *method = method_find(effect->ask.method);
     ProtobufCMessage *question;
+    if (wp_slice_equal(effect->ask.method, wp_text_slice(WP_SEARCH_METHOD))) {
+        return wp_search_begin(client, effect->ask.question, effect->ask.correlation);
+    }
     if (!method) {
         return WP_E_NOT_FOUND;
     }
@@ -95,6 +99,10 @@ void wp_gateway_asks_pump(struct wp_gateway *gateway)
 
 static void answer_bring(struct wp_gateway *gateway, const struct wp_answer *answer)
 {
+    if (strcmp(answer->method, WP_SEARCH_METHOD) == 0) {
+        wp_search_answered(gateway, answer);
+        return;
+    }
     struct wp_client *client = wp_gateway_client_find(gateway, answer->owner);
     if (!client) {
         return;
@@ -118,6 +126,7 @@ void wp_gateway_on_ask_reply(struct wp_gateway *gateway, const Wp__AskReply *rep
 void wp_gateway_asks_give_up(struct wp_gateway *gateway)
 {
     struct wp_answer answer;
+    wp_searches_tick(gateway);
     while (wp_asks_give_up(gateway->asks, wp_gateway_now_ms(), &answer)) {
         answer_bring(gateway, &answer);
     }

@@ -8,6 +8,7 @@
 #include "cluster/raft/group.h"
 #include "router/admin/admin_state.h"
 #include "router/delivery/dispatch.h"
+#include "router/state/directory.h"
 
 #define USERS_LIMIT_DEFAULT 1000u
 #define USERS_LIMIT_MAX 10000u
@@ -34,6 +35,7 @@ struct user_row {
     uint32_t devices;
     uint64_t queued[WP_LANE_COUNT];
     uint64_t bytes;
+    struct wp_bytes *profile; /* One reference, or NULL. */
     uint64_t created_ms;
     bool deactivated;
 };
@@ -58,6 +60,9 @@ static void users_free(struct admin_task *task)
 {
     struct users_data *data = task->data;
     for (uint32_t i = 0; data->parts && i < task->admin->config.reactor_count; i++) {
+        for (size_t k = 0; k < data->parts[i].count; k++) {
+            wp_bytes_release(&data->parts[i].rows[k].profile);
+        }
         free(data->parts[i].rows);
     }
     free(data->parts);
@@ -88,6 +93,7 @@ static void user_each(void *context, const struct wp_user_view *view)
     *row = (struct user_row){.shard = walk->shard, .devices = view->devices, .bytes = view->queued_bytes};
     row->created_ms = view->created_ms;
     row->deactivated = view->deactivated_ms != 0;
+    row->profile = view->profile ? wp_bytes_retain(view->profile) : NULL;
     memcpy(row->queued, view->queued, sizeof(row->queued));
     strncpy(row->user, view->user, WP_NAME_SIZE_MAX);
     walk->taken++;
@@ -141,6 +147,12 @@ static struct admin_answer users_pack(const struct wp_admin *admin, const struct
                 "devices", (int)all[i].devices, "queued", admin_lanes_pack(all[i].queued), "bytes",
                 (json_int_t)all[i].bytes, "created_ms", (json_int_t)all[i].created_ms, "state",
                 all[i].deactivated ? "deactivated" : "active"));
+        const char *fields[WP_PROFILE_FIELDS];
+        wp_profile_unpack(all[i].profile, fields);
+        for (int k = 0; k < WP_PROFILE_FIELDS; k++) {
+            json_object_set_new(json_array_get(users, i), wp_profile_fields[k],
+                fields[k][0] ? json_string(fields[k]) : json_null());
+        }
     }
     free(all);
     json_t *shards = json_array();

@@ -30,6 +30,7 @@ struct wp_reactor;
     X(reports) \
     X(leadership) \
     X(reconcile) \
+    X(directory) \
     X(shares)
 // clang-format on
 

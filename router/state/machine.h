@@ -373,6 +373,7 @@ struct wp_user_view {
     uint64_t created_ms;
     uint64_t queued[WP_LANE_COUNT];
     uint64_t queued_bytes;
+    struct wp_bytes *profile; /* For wp_profile_unpack (directory.h); NULL: none. Retain it to keep it. */
     uint32_t devices;
     uint64_t deactivated_ms; /* 0: active */
 };

@@ -98,6 +98,7 @@ struct wp_mailbox {
     uint8_t user_size;
     uint8_t kind;           /* enum wp_user_kind */
     struct wp_bytes *rules; /* packed Rules of an integration; NULL: none */
+    struct wp_bytes *profile; /* Name, title and department (commands/profile.c); NULL: none. */
     uint8_t grant_count;
     uint32_t number;
     uint32_t next_device;
@@ -449,6 +450,9 @@ bool wp_mailbox_lost_only_former(const struct wp_mailbox *mailbox);
 int wp_mailbox_rules_set(struct wp_mailbox *mailbox, struct wp_slice packed);
 /* Whether this user may write to the mailbox: WP_OK or WP_E_DENIED. */
 int wp_mailbox_sender_check(const struct wp_mailbox *mailbox, struct wp_slice sender);
+
+/* Removes the user's name, title and department, also from the store (commands/profile.c). */
+void wp_mailbox_profile_drop(struct wp_machine *machine, struct wp_mailbox *mailbox);
 
 /* --- machine_audit.c
  * ------------------------------------------------------------------------------------------- */

@@ -175,6 +175,7 @@ void wp_machine_users_each(const struct wp_machine *machine,
             .mailbox = mailbox->number,
             .created_ms = mailbox->created_ms,
             .queued_bytes = mailbox->bytes,
+            .profile = mailbox->profile,
             .devices = mailbox->device_count,
             .deactivated_ms = mailbox->deactivated_ms,
         };

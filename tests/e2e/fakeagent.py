@@ -146,6 +146,10 @@ class FakeAgent:
         found = [m for m in reversed(self.messages) if request["text"].lower() in m["text"].lower()]
         return {"messages": found[:request.get("count", 50)]}
 
+    def do_directory(self, request):
+        users = sorted({m["chat"][1:] for m in self.messages if m["chat"].startswith("@" + request["text"])})
+        return {"people": [{"user": user, "reachable": True} for user in users], "teams": [], "more": False, "partial": False}
+
     def do_contacts(self, _):
         return {"contacts": list(self.contacts.values())}
 

@@ -30,7 +30,7 @@ wp_need(dep_qrencode "libqrencode>=4.1")
 # 0.15 of plain bookworm loses committed entries (Raft figure 8): refuse anything older than 0.22.
 wp_need(dep_raft "raft>=0.22.1")
 
-# Debian ships these two without a pkg-config file.
+# Debian ships these without a pkg-config file.
 function(wp_need_plain target header library)
   find_path(${target}_INCLUDE ${header} REQUIRED)
   find_library(${target}_LIBRARY ${library} REQUIRED)
@@ -40,5 +40,6 @@ function(wp_need_plain target header library)
 endfunction()
 wp_need_plain(dep_rocksdb rocksdb/c.h rocksdb)
 wp_need_plain(dep_wslay wslay/wslay.h wslay)
+wp_need_plain(dep_csv csv.h csv)
 
 find_program(PROTOC_C protoc-c REQUIRED)

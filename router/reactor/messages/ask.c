@@ -14,6 +14,7 @@
 #include "base/error.h"
 #include "proto/frame.h"
 #include "router/reactor/devices/vault_sync.h"
+#include "router/reactor/messages/directory.h"
 #include "router/reactor/policy.h"
 #include "router/reactor/reactor_state.h"
 
@@ -179,6 +180,14 @@ static int ask_share(struct shard *shard, const struct asker *asker, const Proto
     return wp_share_asked(shard, asker, (const Wp__ShareAsk *)question, wait);
 }
 
+static int ask_directory(struct shard *shard, const struct asker *asker, const ProtobufCMessage *question,
+    struct ask_wait *wait, bool *waits, struct wp_buffer *out)
+{
+    (void)wait;
+    (void)waits;
+    return wp_directory_asked(shard, asker, (const Wp__DirectoryAsk *)question, out);
+}
+
 static const struct method {
     const char *name;
     const ProtobufCMessageDescriptor *question;
@@ -189,6 +198,7 @@ static const struct method {
     {"team", &wp__team_ask__descriptor, ask_team},
     {"prekeys", &wp__prekeys_put__descriptor, ask_prekeys},
     {"share", &wp__share_ask__descriptor, ask_share},
+    {"directory", &wp__directory_ask__descriptor, ask_directory},
 };
 
 /* --- frames ------------------------------------------------------------------------------------------------

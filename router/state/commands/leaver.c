@@ -97,6 +97,7 @@ static int apply_user_reuse(struct wp_machine *machine, const void *message, str
     mailbox->deactivated_ms = 0;
     mailbox->created_ms = mailbox->reused_ms = machine->time_ms;
     mailbox->reused_device = mailbox->next_device;
+    wp_mailbox_profile_drop(machine, mailbox);
     user_changed(machine, mailbox, result);
     return wp_mailbox_rules_set(mailbox, wp_slice(NULL, 0));
 }

@@ -90,6 +90,7 @@ void wp_mailbox_destroy(struct wp_mailbox *mailbox)
         device_destroy(mailbox->devices[i]);
     }
     free(mailbox->devices);
+    wp_bytes_release(&mailbox->profile);
     wp_bytes_release(&mailbox->rules);
     wp_grants_destroy(mailbox);
     for (uint32_t lane = 0; lane < WP_SEQUENCE_COUNT; lane++) {

@@ -404,6 +404,11 @@ static int port_ask(void *context, const char *method, uint64_t number, struct w
         answer.person = !integration;
         event.error = answer.n_devices || integration ? WP_OK : WP_E_UNKNOWN_RECIPIENT;
         wp_pack(&answer.base, &packed);
+    } else if (strcmp(method, "directory") == 0) {
+        event.error = rig->directory ? WP_OK : WP_E_NOT_FOUND;
+        if (rig->directory) {
+            wp_pack(&rig->directory->base, &packed);
+        }
     } else if (strcmp(method, "team") == 0) {
         Wp__Team team = WP__TEAM__INIT;
         char *members[RIG_DEVICES_MAX + RIG_NOBODIES_MAX];

@@ -68,6 +68,7 @@ struct rig {
     char nobody[RIG_NOBODIES_MAX][16];
     bool nobodies_silent; /* their shard has no leader: questions about them are not answered */
     const char *folders;  /* where homes of new devices are */
+    const Wp__Directory *directory; /* The answer to every search; NULL: the cluster is too old. */
 };
 
 struct rig *rig_create(void);

@@ -103,6 +103,13 @@ static json_t *answer_of(const json_t *request)
             json_array_get(store, json_array_size(store) - 1), "chat", "#icu", "unread", 3, "last",
             message(900, "dora", "late", 24 * 60, "{}"));
     }
+    if (strcmp(verb, "directory") == 0) {
+        return story(!is(request, "text", "Car")
+                         ? "{}"
+                         : "{\"people\": [{\"user\": \"carl\", \"name\": \"Carl\\u001b[2J\\u202e Roy\"},"
+                           "{\"user\": \"carla\", \"name\": \"Carla Díaz\", \"title\": \"Nurse\", "
+                           "\"reachable\": true}]}");
+    }
     if (strcmp(verb, "contacts") == 0) {
         return story("{\"contacts\": [{\"user\": \"bob\", \"verified\": true}, {\"user\": \"carla\"}]}");
     }
@@ -661,13 +668,17 @@ static void a_new_conversation_begins_with_a_name(void **state)
     has(message(1, "bob", "hello", 60, "{}"));
     begin(NULL);
     wp_chat_key(chat, 'n');
-    type("c r");
+    type("nobody");
     wp_chat_key(chat, WP_KEY_ENTER);
-    assert_true(shows(24, 80, "not a valid name: use a-z, 0-9 and . _ -"));
-    assert_true(shows(24, 40, " not a valid name: use a-z, 0-9 and . _\n - (bob, or #icu for a team)\n"));
+    serve();
+    wp_chat_key(chat, WP_KEY_ENTER);
+    assert_true(shows(24, 80, "No people or teams found."));
     wp_chat_key(chat, WP_KEY_CUT_LEFT);
     type("Car");
-    wp_chat_key(chat, WP_KEY_TAB); /* the only contact that begins so */
+    wp_chat_key(chat, WP_KEY_ENTER); /* Too early: a guess opens nothing. */
+    serve();
+    assert_true(shows(24, 80, " carl (Carl␛[2J Roy)  [no device]\n  carla (Carla Díaz, Nurse)\n"));
+    wp_chat_key(chat, WP_KEY_DOWN);
     wp_chat_key(chat, WP_KEY_ENTER);
     serve();
     assert_true(was_asked("{\"do\":\"messages\",\"chat\":\"@carla\",\"count\":60}"));

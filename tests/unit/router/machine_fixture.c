@@ -436,6 +436,19 @@ void fixture_reuse(struct fixture *f, const char *user)
     append(f, WP_COMMAND_USER_REUSE, &command.base);
 }
 
+void fixture_name(struct fixture *f, const char *user, const char *name)
+{
+    Wp__ProfileChange change = WP__PROFILE_CHANGE__INIT, *changes[] = {&change};
+    change.user = wp_lend_text(user);
+    change.name = wp_lend_text(name);
+    change.fields = 1;
+    Wp__CommandProfiles command = WP__COMMAND_PROFILES__INIT;
+    command.changes = changes;
+    command.n_changes = 1;
+    command.add = true;
+    append(f, WP_COMMAND_PROFILES, &command.base);
+}
+
 void fixture_team_open(struct fixture *f, const char *team, bool open)
 {
     Wp__CommandTeamSenders command = WP__COMMAND_TEAM_SENDERS__INIT;

@@ -115,6 +115,8 @@ void fixture_limits(struct fixture *f, uint64_t version, const struct wp_machine
 void fixture_level(struct fixture *f, uint32_t level);
 void fixture_deactivate(struct fixture *f, const char *user);
 void fixture_reuse(struct fixture *f, const char *user);
+/* Sets the display name, and adds the user if needed. */
+void fixture_name(struct fixture *f, const char *user, const char *name);
 void fixture_team_open(struct fixture *f, const char *team, bool open);
 /* Submits under the sender's epoch and next sequence. */
 void fixture_submit(struct fixture *f, struct sender *sender, struct message *message);

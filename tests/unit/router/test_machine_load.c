@@ -75,6 +75,7 @@ static void fill(struct fixture *f)
     assert_int_equal(fixture_send(f, &zoe, &sealed)->error, WP_OK);
     fixture_begin(f);
     fixture_audit(f, "root", "bob");
+    fixture_name(f, "bob", "Bob Müller");
     fixture_apply(f);
 }
 

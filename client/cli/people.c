@@ -1,0 +1,129 @@
+/* The username comes first in a label, so that neither a narrow screen nor right-to-left text can hide it. */
+#include "client/cli/people.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "client/cli/home.h"
+#include "client/cli/show.h"
+#include "client/cli/text.h"
+#include "proto/profile.h"
+
+static void label_write(const char *user, const char *const *parts, size_t count, char label[WP_LABEL_SIZE])
+{
+    char text[WP_LABEL_SIZE];
+    int size = snprintf(text, sizeof text, "%.65s", user + (user[0] == '@'));
+    bool some = false;
+    for (size_t i = 0; i < count; i++) {
+        if (parts[i][0]) {
+            size +=
+                snprintf(text + size, sizeof text - (size_t)size, "%s%.200s", some ? ", " : " (", parts[i]);
+            some = true;
+        }
+    }
+    char *clean = wp_text_clean(text, (size_t)size, false);
+    (void)snprintf(label, WP_LABEL_SIZE, "%s%s", clean ? clean : "", some ? ")" : "");
+    free(clean);
+}
+
+void wp_label_user(const char *user, const json_t *profile, char ret_label[WP_LABEL_SIZE])
+{
+    const char *parts[WP_PROFILE_FIELDS];
+    for (int i = 0; i < WP_PROFILE_FIELDS; i++) {
+        parts[i] = wp_json_text(profile, wp_profile_fields[i]);
+    }
+    label_write(user, parts, WP_PROFILE_FIELDS, ret_label);
+}
+
+void wp_label_sender(const json_t *message, char ret_label[WP_LABEL_SIZE])
+{
+    const char *name = wp_json_text(message, "from_name");
+    label_write(wp_json_text(message, "from"), &name, 1, ret_label);
+}
+
+json_t *wp_directory_rows(const json_t *answer)
+{
+    json_t *rows = json_array();
+    const json_t *entry;
+    size_t i;
+    json_array_foreach(json_object_get(answer, "people"), i, entry)
+    {
+        char label[WP_LABEL_SIZE];
+        const char *user = wp_json_text(entry, "user");
+        wp_label_user(user, entry, label);
+        json_array_append_new(rows, json_pack("{s:s+, s:s+}", "chat", "@", user, "label", label,
+                                        wp_json_true(entry, "reachable") ? "" : "  [no device]"));
+    }
+    json_array_foreach(json_object_get(answer, "teams"), i, entry)
+    {
+        const char *team = wp_json_text(entry, "team");
+        long long members = wp_json_number(entry, "members");
+        json_array_append_new(
+            rows, json_pack("{s:s+, s:o}", "chat", "#", team, "label",
+                      json_sprintf("#%s (%lld member%s)", team, members, members == 1 ? "" : "s")));
+    }
+    return rows;
+}
+
+static void found_print(const json_t *answer)
+{
+    json_t *rows = wp_directory_rows(answer);
+    for (size_t i = 0; i < json_array_size(rows); i++) {
+        puts(wp_json_text(json_array_get(rows, i), "label"));
+    }
+    (void)fflush(stdout);
+    if (json_array_size(rows) == 0) {
+        (void)fputs("no people or teams found\n", stderr);
+    } else if (wp_json_true(answer, "more")) {
+        (void)fputs("there are more matches; add a word to narrow the search\n", stderr);
+    }
+    if (wp_json_true(answer, "partial")) {
+        (void)fputs("the directory is not fully available, so some people may be missing\n", stderr);
+    }
+    json_decref(rows);
+}
+
+/* An agent that this command has just started needs a moment to connect. */
+static void connection_await(struct wp_talk *talk)
+{
+    for (bool waiting = wp_talk_started(talk); waiting;) {
+        json_t *state = NULL;
+        json_t *event = NULL;
+        wp_home_ask(talk, json_pack("{s:s}", "do", "state"), &state);
+        waiting = state && !wp_json_true(state, "online") && wp_home_fresh(state);
+        if (waiting) {
+            wp_talk_next(talk, 50, &event);
+        }
+        json_decref(event);
+        json_decref(state);
+    }
+}
+
+int wp_person_find(const struct wp_command *command)
+{
+    char text[2 * WP_PROFILE_TEXT_MAX] = "";
+    for (int i = 0; i < command->argument_count; i++) {
+        size_t used = strlen(text);
+        (void)snprintf(text + used, sizeof text - used, "%s%s", i ? " " : "", command->arguments[i]);
+    }
+    struct wp_talk *talk;
+    int exit_code = wp_home_open(command, true, &talk);
+    if (exit_code) {
+        return exit_code;
+    }
+    connection_await(talk);
+    json_t *answer = NULL;
+    exit_code = wp_home_ask(talk,
+        json_pack("{s:s, s:s, s:I}", "do", "directory", "text", text, "count", (json_int_t)command->count),
+        &answer);
+    if (!exit_code && command->json) {
+        json_object_del(answer, "n");
+        wp_json_line(answer);
+    } else if (!exit_code) {
+        found_print(answer);
+    }
+    json_decref(answer);
+    wp_talk_close(&talk);
+    return exit_code;
+}

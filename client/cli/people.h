@@ -1,0 +1,19 @@
+/* People's names on a terminal, and the verb that searches the directory. A display name is chosen by an
+ * administrator and is not unique, so it is never shown in place of the username, only with it. */
+#ifndef WP_CLI_PEOPLE_H
+#define WP_CLI_PEOPLE_H
+
+#include <jansson.h>
+
+#define WP_LABEL_SIZE 1024U
+
+/* Writes clean text: "bob (Bob Müller, Nurse, ICU)", with as much as `profile` has. `user` may begin with
+ * '@'. */
+void wp_label_user(const char *user, const json_t *profile, char ret_label[WP_LABEL_SIZE]);
+/* Likewise "bob (Bob Müller)" for the sender of a message. */
+void wp_label_sender(const json_t *message, char ret_label[WP_LABEL_SIZE]);
+
+/* Returns the people and teams of a `directory` reply as a new array of {"chat", "label"}. */
+json_t *wp_directory_rows(const json_t *answer);
+
+#endif

@@ -1,0 +1,18 @@
+/* The staff directory on a device: the `directory` request, and the RPCs that refresh the cache of names
+ * (names.h). Nothing here is retried for long, because the device can always answer from what it knows. */
+#ifndef WP_CORE_DIRECTORY_H
+#define WP_CORE_DIRECTORY_H
+
+#include "client/core/requests.h"
+
+/* The request (docs/device.md). Returns WP_E_BUSY, with request->waits set, until the cluster has answered.
+ */
+int wp_directory_request(struct wp_core *core, struct wp_request *request);
+/* Takes the answer to an RPC. Returns false if it belongs to another module. */
+bool wp_directory_answer(struct wp_core *core, const struct wp_connection_event *event);
+/* At the end of each turn: asks for the names that are wanted. */
+void wp_directory_turn(struct wp_core *core);
+/* The connection is lost, or the core closes: no answer will come. */
+void wp_directory_down(struct wp_core *core);
+
+#endif

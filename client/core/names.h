@@ -1,0 +1,25 @@
+/* The cache of users' display names, titles and departments. It is held in memory, so that showing a name
+ * costs no read, and is written through to the store. Showing a name that is missing or old makes it wanted;
+ * directory.h then asks the cluster. */
+#ifndef WP_CORE_NAMES_H
+#define WP_CORE_NAMES_H
+
+#include "client/core/core.h"
+
+/* Replaces the cache by what the store has. WP_OK or an error of the store. */
+int wp_name_cache_load(struct wp_core *core);
+void wp_name_cache_free(struct wp_core *core);
+
+/* Sets `member` of `object` to the user's display name, if it is known. Does not touch the store or arena. */
+void wp_name_add(struct wp_core *core, json_t *object, const char *member, const char *user);
+/* Likewise sets "name", "title" and "department". */
+void wp_name_add_profile(struct wp_core *core, json_t *object, const char *user);
+/* Returns the cached {"name", "title", "department", "deactivated"}, borrowed, or NULL. Does not make the
+ * name wanted. */
+const json_t *wp_name_peek(const struct wp_core *core, const char *user);
+
+/* Records what the cluster said about a user and returns whether a name that was shown has changed. Names
+ * that have never been wanted, such as search results, are kept in memory only. */
+bool wp_name_learn(struct wp_core *core, const Wp__DirectoryEntry *entry);
+
+#endif

@@ -1,0 +1,70 @@
+/* `user set`: changes a user's display name, title or department. */
+#include "ctl/verbs/profile.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "ctl/access.h"
+#include "proto/profile.h"
+
+json_t *ctl_profile_read(const struct ctl_arguments *arguments)
+{
+    const char *const given[WP_PROFILE_FIELDS] = {
+        arguments->display_name, arguments->title, arguments->department};
+    json_t *profile = json_object();
+    for (int i = 0; i < WP_PROFILE_FIELDS && profile; i++) {
+        if (!given[i]) {
+            continue;
+        }
+        char *text = strdup(given[i]);
+        const char *problem = "does not fit into memory";
+        if (text) {
+            wp_profile_text_tidy(text);
+            problem = wp_profile_text_problem(text);
+        }
+        if (problem) {
+            ctl_fail(CTL_USAGE, "--%s %s", wp_profile_fields[i], problem);
+            json_decref(profile);
+            profile = NULL;
+        } else {
+            json_object_set_new(profile, wp_profile_fields[i], json_string(text));
+        }
+        free(text);
+    }
+    return profile;
+}
+
+int ctl_profile_send(const struct ctl_arguments *arguments, json_t *profile)
+{
+    char path[128];
+    (void)snprintf(path, sizeof path, "/v1/users/%s/profile", arguments->name);
+    return json_object_size(profile) ? ctl_call_once(arguments, "POST", path, json_incref(profile), NULL)
+                                     : CTL_OK;
+}
+
+static int user_set(const struct ctl_arguments *arguments)
+{
+    json_t *profile = ctl_user_check(arguments->name) ? NULL : ctl_profile_read(arguments);
+    if (!profile) {
+        return CTL_USAGE;
+    }
+    int status = json_object_size(profile)
+                     ? ctl_profile_send(arguments, profile)
+                     : ctl_fail(CTL_USAGE, "user set requires --name, --title or --department");
+    if (!status && arguments->json) {
+        json_object_set_new(profile, "user", json_string(arguments->name));
+        ctl_print_json(profile);
+    } else if (!status) {
+        printf("user %s updated\n", arguments->name);
+    }
+    json_decref(profile);
+    return status;
+}
+
+const struct ctl_verb ctl_profile_verbs[] = {
+    {"user set", "NAME", "change a user's display name, title or department; an empty value clears it",
+        "wardpostctl user set alice --name 'Alice Müller' --title Nurse --department ICU",
+        FOR_CLUSTER | FOR_PROFILE, user_set},
+    {0},
+};

@@ -1,0 +1,116 @@
+/* Sets users' display names, titles and departments, for one user or for many. */
+#include <stdlib.h>
+
+#include "base/error.h"
+#include "proto/frame.h"
+#include "proto/profile.h"
+#include "router/admin/admin_state.h"
+
+#define ROWS_MAX 1000U /* With the longest texts, one shard's command still fits into a log entry. */
+
+/* The change borrows from `row`. Returns false with the refusal in *ret_answer. */
+static bool change_read(
+    const char *user, const json_t *row, Wp__ProfileChange *ret_change, struct admin_answer *ret_answer)
+{
+    char **const fields[WP_PROFILE_FIELDS] = {&ret_change->name, &ret_change->title, &ret_change->department};
+    wp__profile_change__init(ret_change);
+    ret_change->user = wp_lend_text(user);
+    for (int i = 0; i < WP_PROFILE_FIELDS; i++) {
+        const json_t *value = json_object_get(row, wp_profile_fields[i]);
+        if (!value) {
+            continue;
+        }
+        const char *text = json_string_value(value);
+        const char *problem = text ? wp_profile_text_problem(text) : "is not a string";
+        if (problem) {
+            *ret_answer = admin_refusal(WP_E_INVALID, "nothing was changed: the %s of \"%s\" %s",
+                wp_profile_fields[i], user, problem);
+            return false;
+        }
+        *fields[i] = wp_lend_text(text);
+        ret_change->fields |= 1U << i;
+    }
+    return true;
+}
+
+static struct admin_answer profile_set(struct wp_admin *admin, const struct admin_request *request)
+{
+    Wp__ProfileChange change;
+    Wp__ProfileChange *changes[] = {&change};
+    struct admin_answer answer;
+    if (!change_read(request->name, request->body, &change, &answer)) {
+        return answer;
+    }
+    Wp__CommandProfiles command = WP__COMMAND_PROFILES__INIT;
+    command.changes = changes;
+    command.n_changes = 1;
+    int error = admin_propose(admin, request->shard, WP_COMMAND_PROFILES, &command.base);
+    if (error == WP_E_NOT_FOUND) {
+        return admin_refusal(error, "user \"%s\" not found; add the user first", request->name);
+    }
+    return error ? admin_failure(error) : admin_ok(200, json_pack("{s:s}", "user", request->name));
+}
+
+struct profile_rows {
+    Wp__ProfileChange changes[ROWS_MAX];
+    uint32_t shards[ROWS_MAX]; /* 0 once the change has been proposed. */
+    Wp__ProfileChange *of_shard[ROWS_MAX];
+};
+
+/* Proposes one command for each shard that has rows. */
+static int rows_propose(struct wp_admin *admin, struct profile_rows *rows, size_t count)
+{
+    int error = WP_OK;
+    for (size_t first = 0; first < count && !error; first++) {
+        uint32_t shard = rows->shards[first];
+        Wp__CommandProfiles command = WP__COMMAND_PROFILES__INIT;
+        command.add = true;
+        command.changes = rows->of_shard;
+        for (size_t i = first; shard && i < count; i++) {
+            if (rows->shards[i] == shard) {
+                command.changes[command.n_changes++] = &rows->changes[i];
+                rows->shards[i] = 0;
+            }
+        }
+        error = shard ? admin_propose(admin, shard, WP_COMMAND_PROFILES, &command.base) : WP_OK;
+    }
+    return error;
+}
+
+static struct admin_answer rows_import(struct wp_admin *admin, const json_t *users, struct profile_rows *rows)
+{
+    size_t count = json_array_size(users);
+    for (size_t i = 0; i < count; i++) {
+        const json_t *row = json_array_get(users, i);
+        const char *user = admin_body_name(row, "user");
+        struct admin_answer refusal;
+        if (!user) {
+            return admin_refusal(WP_E_INVALID, "\"users\" entry %zu must have a valid \"user\"", i);
+        }
+        if (!change_read(user, row, &rows->changes[i], &refusal)) {
+            return refusal;
+        }
+        rows->shards[i] = wp_shard_of(admin->config.hash_key, admin->config.shard_count, user);
+    }
+    int error = rows_propose(admin, rows, count);
+    return error ? admin_failure(error) : admin_ok(200, json_pack("{s:I}", "users", (json_int_t)count));
+}
+
+static struct admin_answer profiles_import(struct wp_admin *admin, const struct admin_request *request)
+{
+    const json_t *users = json_object_get(request->body, "users");
+    if (!json_is_array(users) || json_array_size(users) > ROWS_MAX) {
+        return admin_refusal(
+            WP_E_INVALID, "the body must be {\"users\": [...]} with at most %u entries", ROWS_MAX);
+    }
+    struct profile_rows *rows = malloc(sizeof *rows);
+    struct admin_answer answer = rows ? rows_import(admin, users, rows) : admin_failure(WP_E_NOMEM);
+    free(rows);
+    return answer;
+}
+
+const struct admin_route admin_profile_routes[] = {
+    {"POST", "/v1/users/*/profile", WP_OPERATOR_HELPDESK, {NULL}, profile_set, ADMIN_AUDIT_REQUIRED},
+    {"POST", "/v1/profiles", WP_OPERATOR_HELPDESK, {"users"}, profiles_import, ADMIN_AUDIT_REQUIRED},
+    {0},
+};

@@ -1,0 +1,50 @@
+/* Answers directory searches in slices, so that a scan never holds up messages. All searches of one loop turn
+ * share a budget; the answer says where the slice ended, and the gateway asks for the next one. */
+#include "router/reactor/messages/directory.h"
+
+#include "base/error.h"
+#include "router/reactor/shard.h"
+#include "router/state/directory.h"
+
+#define TURN_ENTRIES 2048U
+#define SLICE_ENTRIES_MIN 32U /* Every search advances, also when the budget is spent. */
+
+struct directory_service {
+    uint32_t examined; /* In this turn. */
+    struct wp_search_result result;
+};
+
+int wp_directory_asked(
+    struct shard *shard, const struct asker *asker, const Wp__DirectoryAsk *ask, struct wp_buffer *out)
+{
+    struct directory_service *service = shard->reactor->services[WP_SERVICE_directory];
+    if (asker->own && !asker->view.sign_key) {
+        return WP_E_DENIED; /* The gateway asks this shard before any other. */
+    }
+    if (ask->n_users > WP_SEARCH_HITS_MAX) {
+        return WP_E_INVALID;
+    }
+    wp_search_result_init(&service->result, ask->count);
+    for (size_t i = 0; i < ask->n_users; i++) {
+        wp_machine_look_up(shard->machine, ask->users[i], &service->result);
+    }
+    uint64_t cursor = 0;
+    if (ask->n_users == 0) {
+        bool spent = service->examined + SLICE_ENTRIES_MIN >= TURN_ENTRIES;
+        cursor = ask->cursor;
+        service->examined += wp_machine_search(shard->machine, asker->user, ask->text,
+            spent ? SLICE_ENTRIES_MIN : TURN_ENTRIES - service->examined, &cursor, &service->result);
+    }
+    Wp__Directory answer = wp_search_answer(&service->result);
+    answer.cursor = cursor;
+    return wp_ask_pack(&answer.base, out);
+}
+
+static void directory_turn(struct shard *shard)
+{
+    struct directory_service *service = shard->reactor->services[WP_SERVICE_directory];
+    service->examined = 0;
+}
+
+const struct wp_reactor_service wp_directory_service = {
+    .reactor_bytes = sizeof(struct directory_service), .turn = directory_turn};

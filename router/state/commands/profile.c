@@ -1,0 +1,241 @@
+/* Users' profiles and the search over them. In memory a profile is one immutable block of NUL-terminated
+ * strings: the three fields, then their folded forms. The folded forms are derived, so they are neither
+ * stored nor hashed. */
+#include "base/error.h"
+#include "router/state/directory.h"
+#include "router/state/machine_inner.h"
+
+/* A cursor below this is a slot of the team table; from here on it counts mailboxes. */
+#define CURSOR_USERS (UINT64_C(1) << 32)
+
+static const char *const no_fields[WP_PROFILE_FIELDS] = {"", "", ""};
+
+static const char *strings_split(const char *at, const char *ret_fields[WP_PROFILE_FIELDS])
+{
+    for (int i = 0; i < WP_PROFILE_FIELDS; i++) {
+        ret_fields[i] = at;
+        at += strlen(at) + 1;
+    }
+    return at;
+}
+
+static const char *profile_text(const struct wp_bytes *profile)
+{
+    return profile ? (const char *)profile->data : "\0\0\0\0\0";
+}
+
+void wp_profile_unpack(const struct wp_bytes *profile, const char *ret_fields[WP_PROFILE_FIELDS])
+{
+    strings_split(profile_text(profile), ret_fields);
+}
+
+static bool fields_valid(const char *const fields[WP_PROFILE_FIELDS])
+{
+    for (int i = 0; i < WP_PROFILE_FIELDS; i++) {
+        if (wp_profile_text_problem(fields[i])) {
+            return false;
+        }
+    }
+    return true;
+}
+
+/* The fields are valid and may point into the present profile. */
+static int profile_set(struct wp_mailbox *mailbox, const char *const fields[WP_PROFILE_FIELDS])
+{
+    char block[WP_PROFILE_FIELDS * (WP_PROFILE_TEXT_MAX + 1 + WP_SEARCH_FOLDED_SIZE)];
+    char *at = block;
+    for (int i = 0; i < WP_PROFILE_FIELDS; i++) {
+        at = stpcpy(at, fields[i]) + 1;
+    }
+    bool empty = at == block + WP_PROFILE_FIELDS;
+    for (int i = 0; i < WP_PROFILE_FIELDS; i++) {
+        at += wp_search_fold(fields[i], at) + 1;
+    }
+    struct wp_bytes *profile = empty ? NULL : wp_bytes_copy(block, (size_t)(at - block));
+    if (!empty && !profile) {
+        return WP_E_NOMEM;
+    }
+    wp_bytes_release(&mailbox->profile);
+    mailbox->profile = profile;
+    return WP_OK;
+}
+
+void wp_mailbox_profile_drop(struct wp_machine *machine, struct wp_mailbox *mailbox)
+{
+    struct wp_key key;
+    wp_bytes_release(&mailbox->profile);
+    wp_key_mailbox(&key, machine->shard, WP_KEY_PROFILE, mailbox->number);
+    if (WP_BUG != 72) { /* 72: a cleared profile stays in the store */
+        wp_state_delete(machine->batch, wp_key_slice(&key));
+    }
+}
+
+static int profile_change(
+    struct wp_machine *machine, struct wp_mailbox *mailbox, const Wp__ProfileChange *change)
+{
+    const char *const given[WP_PROFILE_FIELDS] = {change->name, change->title, change->department};
+    const char *fields[WP_PROFILE_FIELDS];
+    wp_profile_unpack(mailbox->profile, fields);
+    for (int i = 0; i < WP_PROFILE_FIELDS; i++) {
+        fields[i] = change->fields & 1U << i ? given[i] : fields[i];
+    }
+    int error = profile_set(mailbox, fields);
+    if (error || WP_BUG == 71) { /* 71: a profile is not persisted */
+        return error;
+    }
+    if (!mailbox->profile) {
+        wp_mailbox_profile_drop(machine, mailbox);
+        return WP_OK;
+    }
+    wp_profile_unpack(mailbox->profile, fields);
+    Wp__RecordProfile record = WP__RECORD_PROFILE__INIT;
+    record.name = wp_lend_text(fields[WP_PROFILE_NAME]);
+    record.title = wp_lend_text(fields[WP_PROFILE_TITLE]);
+    record.department = wp_lend_text(fields[WP_PROFILE_DEPARTMENT]);
+    struct wp_key key;
+    wp_key_mailbox(&key, machine->shard, WP_KEY_PROFILE, mailbox->number);
+    return wp_machine_put_packed(machine, &key, &record.base);
+}
+
+static int changes_check(const struct wp_machine *machine, const Wp__CommandProfiles *command)
+{
+    size_t missing = 0;
+    for (size_t i = 0; i < command->n_changes; i++) {
+        const Wp__ProfileChange *change = command->changes[i];
+        const char *const fields[WP_PROFILE_FIELDS] = {change->name, change->title, change->department};
+        if (!wp_address_valid(change->user) || !fields_valid(fields)) {
+            return WP_E_INVALID;
+        }
+        missing += !wp_machine_user(machine, wp_text_slice(change->user));
+    }
+    if (missing > 0 && !command->add) {
+        return WP_E_NOT_FOUND;
+    }
+    return missing > WP_EXPIRY_MAILBOX_MAX - machine->mailbox_count ? WP_E_FULL : WP_OK;
+}
+
+static int apply_profiles(struct wp_machine *machine, const void *message, struct wp_result *result)
+{
+    const Wp__CommandProfiles *command = message;
+    int error = WP_OK;
+    result->error = changes_check(machine, command);
+    for (size_t i = 0; i < command->n_changes && !result->error && !error; i++) {
+        const Wp__ProfileChange *change = command->changes[i];
+        struct wp_slice user = wp_text_slice(change->user);
+        if (!wp_machine_user(machine, user)) {
+            Wp__CommandUserAdd add = WP__COMMAND_USER_ADD__INIT;
+            add.user = change->user;
+            error = wp_command_user_add.apply(machine, &add, result);
+        }
+        if (!error && !result->error) {
+            error = profile_change(machine, wp_machine_user(machine, user), change);
+        }
+    }
+    return error;
+}
+
+const struct wp_command_kind wp_command_profiles = {
+    &wp__command_profiles__descriptor, apply_profiles, 2, WP_CMD_OPERATOR};
+
+static int load_profile(struct wp_machine *machine, struct wp_slice key, const void *value)
+{
+    const Wp__RecordProfile *record = value;
+    const char *const fields[WP_PROFILE_FIELDS] = {record->name, record->title, record->department};
+    uint64_t number;
+    struct wp_mailbox *mailbox =
+        wp_key_parse_mailbox(key, &number) ? NULL : wp_machine_mailbox(machine, number);
+    return mailbox && fields_valid(fields) ? profile_set(mailbox, fields) : WP_E_CORRUPT;
+}
+
+static void hash_profiles(const struct wp_machine *machine, XXH3_state_t *state)
+{
+    for (uint32_t i = 0; i < machine->mailbox_count; i++) {
+        const struct wp_bytes *profile = machine->mailboxes[i]->profile;
+        const char *fields[WP_PROFILE_FIELDS];
+        if (profile) {
+            const char *end = strings_split(profile_text(profile), fields);
+            wp_hash_u64(state, i);
+            wp_hash_bytes(state, wp_slice(fields[0], (size_t)(end - fields[0])));
+        }
+    }
+}
+
+const struct wp_record_kind wp_profile_records = {
+    WP_KEY_PROFILE, 2, &wp__record_profile__descriptor, load_profile, .hash = hash_profiles};
+
+static void user_offer(
+    const struct wp_mailbox *mailbox, const struct wp_search_query *query, struct wp_search_result *result)
+{
+    const char *fields[WP_PROFILE_FIELDS];
+    const char *folded[WP_PROFILE_FIELDS];
+    uint8_t order[WP_SEARCH_ORDER_SIZE];
+    strings_split(strings_split(profile_text(mailbox->profile), fields), folded);
+    if (!wp_search_match(query, mailbox->user, folded, order)) {
+        return;
+    }
+    Wp__DirectoryEntry entry = WP__DIRECTORY_ENTRY__INIT;
+    entry.id = wp_lend_text(mailbox->user);
+    entry.name = wp_lend_text(fields[WP_PROFILE_NAME]);
+    entry.title = wp_lend_text(fields[WP_PROFILE_TITLE]);
+    entry.department = wp_lend_text(fields[WP_PROFILE_DEPARTMENT]);
+    entry.reachable = mailbox->device_count > 0;
+    entry.deactivated = mailbox->deactivated_ms != 0;
+    entry.order = wp_lend_bytes(order, sizeof order);
+    wp_search_offer(&result->people, &entry);
+}
+
+static void team_offer(const struct wp_machine *machine, const struct wp_team *team, struct wp_slice asker,
+    const struct wp_search_query *query, struct wp_search_result *result)
+{
+    uint8_t order[WP_SEARCH_ORDER_SIZE];
+    if (!wp_search_match(query, team->name, no_fields, order) ||
+        !(query->empty ? wp_team_has(machine, team, asker) : wp_team_admits(machine, team, asker))) {
+        return;
+    }
+    Wp__DirectoryEntry entry = WP__DIRECTORY_ENTRY__INIT;
+    entry.id = wp_lend_text(team->name);
+    entry.members = team->member_count;
+    entry.order = wp_lend_bytes(order, sizeof order);
+    wp_search_offer(&result->teams, &entry);
+}
+
+static bool is_listed(const struct wp_mailbox *mailbox, struct wp_slice asker)
+{
+    return !mailbox->deactivated_ms && !wp_slice_equal(wp_mailbox_key(mailbox), asker) &&
+           wp_mailbox_sender_check(mailbox, asker) == WP_OK;
+}
+
+uint32_t wp_machine_search(const struct wp_machine *machine, const char *asker, const char *text,
+    uint32_t budget, uint64_t *cursor, struct wp_search_result *result)
+{
+    struct wp_search_query query;
+    wp_search_query_parse(text, &query);
+    struct wp_slice sender = wp_text_slice(asker);
+    uint64_t teams_end = query.teams ? machine->teams.capacity : 0;
+    uint64_t users_end = CURSOR_USERS + (query.people && !query.empty ? machine->mailbox_count : 0);
+    uint64_t at = *cursor;
+    uint32_t examined = 0;
+    for (; at < teams_end && examined < budget; at++, examined++) {
+        if (machine->teams.slots[at].object) {
+            team_offer(machine, machine->teams.slots[at].object, sender, &query, result);
+        }
+    }
+    at = at >= teams_end && at < CURSOR_USERS ? CURSOR_USERS : at;
+    for (; at < users_end && examined < budget; at++, examined++) {
+        const struct wp_mailbox *mailbox = machine->mailboxes[at - CURSOR_USERS];
+        if (is_listed(mailbox, sender)) {
+            user_offer(mailbox, &query, result);
+        }
+    }
+    *cursor = at < users_end ? at : 0;
+    return examined;
+}
+
+void wp_machine_look_up(const struct wp_machine *machine, const char *user, struct wp_search_result *result)
+{
+    static const struct wp_search_query everybody = {.empty = true};
+    const struct wp_mailbox *mailbox = wp_machine_user(machine, wp_text_slice(user));
+    if (mailbox) {
+        user_offer(mailbox, &everybody, result);
+    }
+}

@@ -1,0 +1,21 @@
+/* A shard's part of the staff directory: its users' profiles, and searches over its users and teams. These
+ * are reads of the state machine, on its thread. */
+#ifndef WP_ROUTER_STATE_DIRECTORY_H
+#define WP_ROUTER_STATE_DIRECTORY_H
+
+#include "proto/search.h"
+#include "router/state/machine.h"
+
+/* Points `ret_fields` into the profile of a struct wp_user_view. With NULL, all fields are empty. */
+void wp_profile_unpack(const struct wp_bytes *profile, const char *ret_fields[WP_PROFILE_FIELDS]);
+
+/* Offers the matching users and teams that `asker` may write to, from position *cursor on (0 at first).
+ * Examines at most `budget` entries and returns their number. Afterwards *cursor is where to continue, or 0
+ * at the end. An empty text finds the asker's own teams and no users. */
+uint32_t wp_machine_search(const struct wp_machine *machine, const char *asker, const char *text,
+    uint32_t budget, uint64_t *cursor, struct wp_search_result *result);
+
+/* Offers the user, if this shard has it. */
+void wp_machine_look_up(const struct wp_machine *machine, const char *user, struct wp_search_result *result);
+
+#endif

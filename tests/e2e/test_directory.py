@@ -1,0 +1,73 @@
+"""People by their names: profiles, the directory search of a device, and the import of a staff list."""
+from conftest import wait_until
+from persons import Person
+
+STAFF = """Staff of the ward;;;;
+
+USER;Name;Title;Department;Teams
+ann;Ann Smith;Nurse;ICU;"icu; nights"
+Mo;Márta O'Brien;Registrar;Cardiology;icu
+;;;;
+li;李小明;Porter;Maria Ward;porters
+"""
+
+
+def found(agent, text):
+    answer = agent.ask("directory", text=text)
+    assert not answer["partial"]
+    return [row["user"] for row in answer["people"]] + ["#" + row["team"] for row in answer["teams"]]
+
+
+def test_an_imported_colleague_is_found_and_shown_by_name(playground, people, tmp_path):
+    staff = tmp_path / "Staff.csv"
+    staff.write_text(STAFF + "not valid;X\n", encoding="utf-16")
+    assert "line 8" in playground.ctl("user", "import", staff, check=65).stderr
+    staff.write_text(STAFF, encoding="utf-16")
+    assert playground.ctl_json("user", "import", staff, "--dry-run")["added"] == 3
+    assert playground.ctl_json("user", "list")["users"] == []
+    assert playground.ctl_json("user", "import", staff)["memberships_added"] == 4
+    again = playground.ctl_json("user", "import", staff)
+    assert [again[key] for key in ("added", "updated", "unchanged", "memberships_added")] == [0, 0, 3, 0]
+    assert "Márta O'Brien" in playground.ctl("user", "list").stdout
+
+    ann, mo = people("ann"), people("mo")
+    wait_until(ann.online)
+    assert found(ann, "MAR") == ["mo", "li"]
+    assert found(ann, "obrien card") == ["mo"]
+    assert found(ann, "小明") == ["li"]
+    assert found(ann, "icu") == ["#icu"]
+    assert found(ann, "porters") == found(ann, "arta") == []
+    assert found(ann, "") == ["#icu", "#nights"]
+    assert Person(ann.home).wardpost("find", "porter").stdout == "li (李小明, Porter, Maria Ward)  [no device]\n"
+
+    mo.send("ann", "hello")
+    wait_until(lambda: [m.get("from_name") for m in ann.chat("@mo")] == ["Márta O'Brien"])
+    playground.ctl("user", "set", "mo", "--name", "Márta\u202e Kiss", "--title", "")
+    assert "control character" in playground.ctl("user", "set", "mo", "--name", "a\x1b[2J", check=64).stderr
+    playground.restart("router-1")
+    ann.restart()
+    wait_until(lambda: ann.ask("chats")["chats"][0]["name"] == "Márta Kiss", timeout_s=30)
+    assert "title" not in ann.ask("chats")["chats"][0]
+
+    playground.down()
+    ann.restart()
+    offline = ann.ask("directory", text="kiss")
+    assert offline["partial"] and [row["name"] for row in offline["people"]] == ["Márta Kiss"]
+
+
+def test_a_leaver_is_not_listed_revived_or_inherited(playground, people, tmp_path):
+    staff = tmp_path / "staff.csv"
+    staff.write_text(STAFF)
+    playground.ctl("user", "import", staff)
+    ann = people("ann")
+    wait_until(ann.online)
+    playground.admin("POST", "/v1/teams", {"team": "porters-on-call"})
+    playground.ctl("team", "senders", "porters", "anyone")
+    assert found(ann, "porter") == ["li", "#porters"]
+
+    playground.ctl("user", "deactivate", "li")
+    assert playground.ctl_json("user", "import", staff)["skipped"] == ["li"]
+    assert playground.ctl_json("team", "member", "list", "porters")["members"] == []
+    assert found(ann, "li") == []
+    playground.ctl("user", "add", "li", "--reuse", "--name", "Li Na")
+    assert ann.ask("directory", text="li")["people"] == [{"user": "li", "name": "Li Na", "reachable": False}]
