@@ -84,7 +84,8 @@ enum wp_error_class {
     X(WP_E_DEACTIVATED, -51, WP_CLASS_CALLER, "deactivated",                                                 \
         "the user is deactivated; give the name to a new user with wardpostctl user add NAME --reuse")       \
     X(WP_E_REASSIGNED, -52, WP_CLASS_CALLER, "reassigned",                                                   \
-        "this name now belongs to someone else; send the message again only if it is meant for them")
+        "this name now belongs to someone else; send the message again only if it is meant for them")        \
+    X(WP_E_PIN_REQUIRED, -53, WP_CLASS_CALLER, "pin-required", "your organisation requires a PIN")
 
 enum wp_error {
     WP_OK = 0,

@@ -14,7 +14,7 @@ int wp_agent_run(const char *home, char *ret_text, size_t text_size);
 
 struct wp_agent_enrolment {
     const char *home;   /* is made when it is not there */
-    const char *link;   /* wardpost://enrol/... */
+    const char *link;   /* wardpost://enrol/... or a web link */
     const char *device; /* name of this device; NULL: from the name of the machine */
     const char *pin;    /* opens the store from now on; NULL: none */
 };
@@ -24,7 +24,8 @@ struct wp_agent_enrolment {
  * again on the same home when this was interrupted. WP_OK, with "USER/DEVICE" in ret_text. Otherwise a
  * sentence: WP_E_MALFORMED (no such link), WP_E_LINK_USED, WP_E_LINK_EXPIRED, WP_E_AUTH, WP_E_UNTRUSTED,
  * WP_E_EXISTS (the home has a device already, or the name is taken), WP_E_INVALID (name or PIN),
- * WP_E_UNAVAILABLE (no gateway answers), WP_E_DENIED, WP_E_IO, WP_E_NOMEM. */
+ * WP_E_UNAVAILABLE (no gateway answers), WP_E_DENIED, WP_E_IO, WP_E_NOMEM; WP_E_PIN_REQUIRED (enrolled, but
+ * unusable without a PIN). */
 int wp_agent_enrol(const struct wp_agent_enrolment *enrolment, char *ret_text, size_t text_size);
 
 #endif

@@ -9,16 +9,27 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "base/clock.h"
 #include "base/error.h"
 #include "base/log.h"
 #include "client/agent/agent.h"
-#include "client/agent/service.h"
-#include "client/agent/share.h"
+#include "client/agent/alert.h"
+#include "client/agent/host.h"
+#include "client/agent/network.h"
+#include "client/agent/server.h"
+#include "client/device/identity.h"
 
 #define LOCK_TRIES 40u
 #define LOCK_WAIT_MS 50u
 #define LOG_SIZE_MAX (4 << 20) /* the log begins anew when an agent starts and finds it larger */
+
+struct agent {
+    struct wp_agent_host host;
+    struct wp_settings settings;
+    struct wp_server *server; /* NULL: not listening */
+    uv_signal_t signals[2];
+    struct wp_network network;
+    struct wp_alert alert;
+};
 
 /* No keys in core dumps, none for a debugger of the same user. */
 static void memory_protect(void)
@@ -28,87 +39,92 @@ static void memory_protect(void)
     prctl(PR_SET_DUMPABLE, 0, 0, 0, 0);
 }
 
-static void tick_due(uv_timer_t *timer)
+static void agent_tell(void *context, uint64_t program, json_t *line)
 {
-    struct wp_service *service = timer->data;
-    wp_timekeeper_tick(&service->timekeeper);
-    if (service->core) {
-        wp_core_tick(service->core, wp_service_now_ms(service));
+    struct agent *agent = context;
+    if (agent->server) {
+        wp_server_tell(agent->server, program, line);
     }
-    wp_service_lease(service);
+    if (program == 0) {
+        wp_alert_event(&agent->alert, line);
+    }
 }
 
-static void prepare_due(uv_prepare_t *prepare)
+static void agent_watch(void *context, uint64_t program)
 {
-    wp_service_turn(prepare->data);
+    struct agent *agent = context;
+    wp_server_watch(agent->server, program);
 }
 
-static void check_due(uv_check_t *check)
+static json_t *agent_warnings(void *context)
 {
-    wp_service_turn(check->data);
+    struct agent *agent = context;
+    json_t *warnings = wp_homedir_settings_warnings(&agent->host.home, &agent->settings);
+    json_t *alert = wp_alert_warning(&agent->alert);
+    if (alert) {
+        json_array_append_new(warnings, alert);
+    }
+    return warnings;
+}
+
+static void agent_stopping(void *context)
+{
+    struct agent *agent = context;
+    wp_alert_stop(&agent->alert);
+    if (agent->server) {
+        wp_server_stop(agent->server);
+        agent->server = NULL;
+    }
+    wp_network_stop(&agent->network);
+    for (unsigned i = 0; i < 2; i++) {
+        uv_close((uv_handle_t *)&agent->signals[i], NULL);
+    }
+}
+
+static void program_request(void *context, uint64_t program, json_t *request)
+{
+    wp_service_request(context, program, request);
+}
+
+static void program_gone(void *context, uint64_t program)
+{
+    wp_service_gone(context, program);
+}
+
+static void network_changed(void *context)
+{
+    wp_service_hurry(context);
 }
 
 static void signal_come(uv_signal_t *signal, int number)
 {
-    struct wp_service *service = signal->data;
     (void)number;
-    service->stopping = true;
+    wp_service_stop(signal->data);
 }
 
-static void handles_start(struct wp_service *service)
+static void handles_start(struct agent *agent)
 {
     static const int numbers[] = {SIGTERM, SIGINT};
-    uv_loop_t *loop = &service->loop;
-    uv_timer_init(loop, &service->tick);
-    uv_timer_init(loop, &service->again);
-    uv_prepare_init(loop, &service->prepare);
-    uv_check_init(loop, &service->check);
-    uv_idle_init(loop, &service->idle);
-    service->tick.data = service->again.data = service->prepare.data = service->check.data = service;
+    uv_loop_t *loop = &agent->host.loop;
     for (unsigned i = 0; i < 2; i++) {
-        uv_signal_init(loop, &service->signals[i]);
-        service->signals[i].data = service;
-        uv_signal_start(&service->signals[i], signal_come, numbers[i]);
+        uv_signal_init(loop, &agent->signals[i]);
+        agent->signals[i].data = agent->host.service;
+        uv_signal_start(&agent->signals[i], signal_come, numbers[i]);
     }
-    if (wp_network_start(loop, wp_service_hurry, service, &service->network) != WP_OK) {
+    if (wp_network_start(loop, network_changed, agent->host.service, &agent->network) != WP_OK) {
         wp_log(WP_LOG_WARN, "network_unwatched", "%s", "");
     }
-    wp_alert_start(loop, service->settings.alert, &service->alert);
-    uv_timer_start(&service->tick, tick_due, WP_TICK_MS, WP_TICK_MS);
-    uv_prepare_start(&service->prepare, prepare_due);
-    uv_check_start(&service->check, check_due);
-}
-
-void wp_service_stop(struct wp_service *service)
-{
-    uv_handle_t *const handles[] = {(uv_handle_t *)&service->tick, (uv_handle_t *)&service->again,
-        (uv_handle_t *)&service->prepare, (uv_handle_t *)&service->check, (uv_handle_t *)&service->idle,
-        (uv_handle_t *)&service->signals[0], (uv_handle_t *)&service->signals[1]};
-    if (uv_is_closing(handles[0])) {
-        return;
-    }
-    wp_pins_stop(service);
-    wp_service_disconnect(service, "the background agent is stopping");
-    wp_service_close(service);
-    wp_alert_stop(&service->alert);
-    json_t *stop = json_pack("{s:s}", "event", "stop"); /* who watches is not to start another one */
-    wp_server_tell(service->server, 0, stop);
-    json_decref(stop);
-    wp_server_stop(service->server);
-    wp_network_stop(&service->network);
-    for (unsigned i = 0; i < sizeof handles / sizeof handles[0]; i++) {
-        uv_close(handles[i], NULL);
-    }
+    wp_alert_start(loop, agent->settings.alert, &agent->alert);
 }
 
 /* Who started us reads "ready" and goes on; what we say later is for the log. */
-static void ready_say(const struct wp_service *service)
+static void ready_say(const struct agent *agent)
 {
     struct stat out, errors;
     bool same = fstat(STDOUT_FILENO, &out) == 0 && fstat(STDERR_FILENO, &errors) == 0 &&
                 S_ISFIFO(out.st_mode) && out.st_ino == errors.st_ino && out.st_dev == errors.st_dev;
     int log = same
-                  ? openat(service->home.folder, "agent.log", O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0600)
+                  ? openat(agent->host.home.folder, "agent.log", O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0600)
                   : -1;
     int null = open("/dev/null", O_WRONLY | O_CLOEXEC);
     struct stat about;
@@ -127,9 +143,9 @@ static void ready_say(const struct wp_service *service)
     }
 }
 
-static void warnings_log(const struct wp_service *service)
+static void warnings_log(struct agent *agent)
 {
-    json_t *warnings = wp_service_warnings(service);
+    json_t *warnings = agent_warnings(agent);
     for (size_t i = 0; i < json_array_size(warnings); i++) {
         char quoted[600];
         wp_log(WP_LOG_WARN, "settings_warning", "text=%s",
@@ -138,67 +154,50 @@ static void warnings_log(const struct wp_service *service)
     json_decref(warnings);
 }
 
-static int identity_load(struct wp_service *service, char *text, size_t text_size)
+/* Other errors of the identity are reported when the service reads it. */
+static int identity_check(struct wp_homedir *home, bool *ret_has_pin, char *text, size_t text_size)
 {
-    service->identity = sodium_malloc(sizeof *service->identity);
-    int error = service->identity ? wp_homedir_identity_read(&service->home, service->identity) : WP_E_NOMEM;
-    if (!error && !service->identity->enrolled) {
-        error = WP_E_NOT_FOUND;
+    struct wp_files files = wp_homedir_files(home);
+    struct wp_identity *identity = sodium_malloc(sizeof *identity);
+    int error = identity ? wp_identity_read(&files, identity) : WP_E_NOMEM;
+    bool missing = error == WP_E_NOT_FOUND || (!error && !identity->enrolled);
+    *ret_has_pin = !error && identity->unlock.pin;
+    sodium_free(identity);
+    if (missing) {
+        snprintf(text, text_size, "no device is enrolled in \"%s\"; run: wardpost enrol LINK", home->path);
     }
-    if (error == WP_E_NOT_FOUND) {
-        snprintf(
-            text, text_size, "no device is enrolled in \"%s\"; run: wardpost enrol LINK", service->home.path);
-    } else if (error) {
-        snprintf(
-            text, text_size, "cannot read \"%s/identity\": %s", service->home.path, wp_error_text(error));
-    }
-    return error;
+    return missing ? WP_E_NOT_FOUND : WP_OK;
 }
 
-/* Without a PIN at once, unless the administrator is known to be against it; with one, a script may give it.
- */
-static int store_open(struct wp_service *service, char *text, size_t text_size)
+/* A script may give the PIN. A device that the administrator has barred starts all the same, to confirm that
+ * and to notice when it ends. */
+static int pin_enter(struct agent *agent, char *text, size_t text_size)
 {
-    char pin[WP_PIN_SIZE_MAX + 1] = "";
-    bool wanted = service->identity->unlock.pin;
-    service->refused = wanted ? WP_OK : wp_homedir_refused_read(&service->home);
-    if (service->refused) {
+    char pin[WP_PIN_SIZE_MAX + 1] = "", why[256] = "";
+    if (wp_talk_pin(pin) != WP_OK) {
         return WP_OK;
     }
-    if (wanted && wp_talk_pin(pin) != WP_OK) {
-        return WP_OK;
-    }
-    char why[256] = "";
-    uint8_t *key = sodium_malloc(WP_STORE_KEY_SIZE);
-    int error = key ? wp_share_unlock(&service->home, service->identity, pin, key, NULL, why, sizeof why)
-                    : WP_E_NOMEM;
-    error = error ? error : wp_service_open_with(service, key);
-    sodium_free(key);
+    json_t *request = json_pack("{s:s, s:o}", "do", "unlock", "pin", json_string_nocheck(pin));
     sodium_memzero(pin, sizeof pin);
-    if (wp_refusal_bars(error)) {
-        wp_service_bar(service, error);
-        return WP_OK; /* to confirm it, and to notice when it ends */
+    int error = wp_agent_host_ask(&agent->host, request, NULL, why, sizeof why);
+    if (!error || wp_refusal_bars(error)) {
+        return WP_OK;
     }
-    if (error) {
-        snprintf(text, text_size, "cannot open the messages in \"%s\": %s", service->home.path,
-            why[0] ? why : wp_store_error_text(error));
-    }
+    snprintf(text, text_size, "cannot open the messages in \"%s\": %s", agent->host.home.path,
+        why[0] ? why : wp_error_text(error));
     return error;
 }
 
-static int service_start(struct wp_service *service, char *text, size_t text_size)
+static int socket_open(struct agent *agent, char *text, size_t text_size)
 {
+    struct wp_server_callbacks callbacks = {agent->host.service, program_request, program_gone};
     int fd = -1;
-    int error = identity_load(service, text, text_size);
-    wp_timekeeper_open(service->home.folder, &service->timekeeper);
-    wp_lease_begin(&service->lease, wp_clock_boot_ms(), wp_clock_mono_us() / 1000);
-    error = error ? error : wp_homedir_settings(&service->home, &service->settings, text, text_size);
-    error = error ? error : store_open(service, text, text_size);
-    if (!error && wp_homedir_listen(&service->home, &fd) != WP_OK) {
-        snprintf(text, text_size, "cannot open the socket \"%s/agent.sock\"", service->home.path);
-        error = WP_E_IO;
+    int error = wp_homedir_listen(&agent->host.home, &fd);
+    error = error ? error : wp_server_start(&agent->host.loop, fd, &callbacks, &agent->server);
+    if (error) {
+        snprintf(text, text_size, "cannot open the socket \"%s/agent.sock\"", agent->host.home.path);
     }
-    return error ? error : fd;
+    return error;
 }
 
 /* An agent that was told to stop may take a moment. */
@@ -214,54 +213,57 @@ static int home_take(const char *path, struct wp_homedir *home, char *text, size
     return error;
 }
 
-static void handle_see(uv_handle_t *handle, void *context)
+/* The loop has been created, and this returns when the agent has stopped. */
+static int agent_serve(struct agent *agent, bool has_pin, char *text, size_t text_size)
 {
-    (void)handle;
-    *(bool *)context = true;
-}
-
-static bool handles_left(uv_loop_t *loop)
-{
-    bool any = false;
-    uv_walk(loop, handle_see, &any);
-    return any;
+    handles_start(agent);
+    int error = has_pin ? pin_enter(agent, text, text_size) : WP_OK;
+    if (wp_service_stopping(agent->host.service)) { /* A signal came first. */
+        error = WP_OK;
+    } else if (error || (error = socket_open(agent, text, text_size)) != WP_OK) {
+        wp_service_stop(agent->host.service);
+    } else {
+        ready_say(agent);
+        warnings_log(agent);
+    }
+    wp_agent_host_run(&agent->host);
+    return error;
 }
 
 int wp_agent_run(const char *home, char *ret_text, size_t text_size)
 {
-    struct wp_service *service = calloc(1, sizeof *service);
-    if (!service || sodium_init() < 0) {
-        free(service);
+    struct agent *agent = calloc(1, sizeof *agent);
+    if (!agent || sodium_init() < 0) {
+        free(agent);
         snprintf(ret_text, text_size, "%s", wp_error_text(WP_E_NOMEM));
         return WP_E_NOMEM;
     }
     umask(0077);
     signal(SIGPIPE, SIG_IGN); /* the other end of a socket may be gone */
     memory_protect();
-    uv_loop_init(&service->loop);
-    int result = home_take(home, &service->home, ret_text, text_size);
-    result = result ? result : service_start(service, ret_text, text_size);
-    if (result >= 0) {
-        struct wp_server_callbacks callbacks = {service, wp_service_request, wp_service_gone};
-        handles_start(service);
-        int error = wp_server_start(&service->loop, result, &callbacks, &service->server);
-        service->since_ms = wp_service_now_ms(service);
-        service->told_locked = service->core == NULL;
-        wp_service_connect(service);
-        ready_say(service);
-        warnings_log(service);
-        while (service->pins || handles_left(&service->loop)) {
-            uv_run(&service->loop, UV_RUN_ONCE);
-        }
-        result = error;
+    struct wp_agent_host *host = &agent->host;
+    *host = (struct wp_agent_host){.home = {.folder = -1, .lock = -1},
+        .context = agent,
+        .tell = agent_tell,
+        .watch = agent_watch,
+        .warnings = agent_warnings,
+        .stopping = agent_stopping};
+    bool has_pin = false;
+    int error = home_take(home, &host->home, ret_text, text_size);
+    error = error ? error : identity_check(&host->home, &has_pin, ret_text, text_size);
+    error = error ? error : wp_homedir_settings(&host->home, &agent->settings, ret_text, text_size);
+    struct wp_service_options options = {.settings = agent->settings};
+    error = error ? error : wp_agent_host_start(host, options, ret_text, text_size);
+    bool started = !error;
+    error = error ? error : agent_serve(agent, has_pin, ret_text, text_size);
+    wp_homedir_close(&host->home);
+    if (started && uv_loop_alive(&host->loop) && !error) { /* a name lookup, and exit() would wait for it */
+        _exit(EXIT_SUCCESS);
     }
-    wp_core_close(&service->core);
-    sodium_free(service->identity);
-    wp_homedir_close(&service->home);
-    if (uv_loop_alive(&service->loop)) { /* a name lookup, and exit() would wait for its thread */
-        _exit(result ? EXIT_FAILURE : EXIT_SUCCESS);
+    if (started) {
+        uv_run(&host->loop, UV_RUN_DEFAULT);
+        uv_loop_close(&host->loop);
     }
-    uv_loop_close(&service->loop);
-    free(service);
-    return result;
+    free(agent);
+    return error;
 }

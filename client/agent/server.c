@@ -171,6 +171,7 @@ int wp_server_start(
         return WP_E_NOMEM;
     }
     server->callbacks = *callbacks;
+    server->last = WP_PROGRAM_HOST;
     server->handles = 2;
     server->listener.data = server;
     server->end.data = server;

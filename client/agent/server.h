@@ -7,6 +7,7 @@
 #include <stdint.h>
 #include <uv.h>
 
+#define WP_PROGRAM_HOST 1u /* The agent itself; programs on the socket get higher numbers. */
 #define WP_PROGRAMS_MAX 64u
 #define WP_SERVER_LINE_MAX (1u << 20)    /* bytes of a request */
 #define WP_SERVER_UNREAD_MAX (32u << 20) /* bytes that wait for one program: over it, it is cut off */

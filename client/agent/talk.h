@@ -15,8 +15,9 @@
 #include <stdbool.h>
 #include <stddef.h>
 
+#include "client/device/host.h"
+
 #define WP_HOME_SIZE_MAX 1024u       /* path of a home directory, with the end mark */
-#define WP_PIN_SIZE_MAX 128u         /* bytes, without the end mark */
 #define WP_TALK_LINE_MAX (32u << 20) /* bytes of one answer or event; a byte may take six in JSON */
 #define WP_TALK_ANSWER_MS 60000u     /* search and unlock may take a while */
 

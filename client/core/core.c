@@ -241,7 +241,7 @@ int wp_core_open(const struct wp_core_config *config, struct wp_core **ret_core)
     int error = core->keys ? wp_store_open(config->folder, config->store_key, &core->store) : WP_E_NOMEM;
     error = error ? error : keys_read(core);
     error = error ? error : wp_message_keys_load(core);
-    error = error ? error : wp_pin_length_load(core);
+    error = error ? error : wp_device_policy_load(core);
     error = error ? error : wp_outbox_load(core);
     error = error ? error : wp_name_cache_load(core);
     if (error) {

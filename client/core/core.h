@@ -37,6 +37,13 @@ struct wp_settings {
     char alert[256];  /* path of the program for new STAT messages; empty: none */
 };
 
+/* The cluster's policies for devices, as last heard. All zero until then. */
+struct wp_device_policy {
+    uint32_t pin_length_min;
+    bool pin_required;
+    bool offline_unlock;
+};
+
 /* Who this device is. The members are borrowed while the core lives. */
 struct wp_core_identity {
     const char *user, *device;
@@ -146,7 +153,7 @@ struct wp_core {
     uint64_t tidy_due_ms;
     bool time_known;         /* the cluster was reached: this machine's clock is not far off */
     unsigned one_time_used;  /* since then */
-    uint32_t pin_length_min; /* the cluster's policy, as far as it was told */
+    struct wp_device_policy policy;
     struct {
         char peer[2 * WP_NAME_SIZE_MAX + 2];
         uint64_t time_ms;

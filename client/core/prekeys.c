@@ -99,30 +99,54 @@ int wp_prekeys_tell(struct wp_core *core, uint32_t fresh)
     return error;
 }
 
-static const char pin_value[] = "pin_length_min";
+/* The length has a value of its own, which release 0.1.0 reads too. */
+static const char length_value[] = "pin_length_min";
+static const char flags_value[] = "device_policy";
+enum { PIN_REQUIRED = 1, OFFLINE_UNLOCK = 2 };
 
-int wp_pin_length_load(struct wp_core *core)
+/* A missing value is 0. */
+static int number_load(struct wp_core *core, const char *name, uint32_t *ret_number)
 {
     struct wp_slice value;
-    int error = wp_store_value_read(core->store, pin_value, &value);
-    core->pin_length_min = !error && value.size == 4 ? wp_get_u32le(value.data) : 0;
+    int error = wp_store_value_read(core->store, name, &value);
+    *ret_number = !error && value.size == 4 ? wp_get_u32le(value.data) : 0;
     return error == WP_E_NOT_FOUND ? WP_OK : error;
 }
 
-static int pin_length_note(struct wp_core *core, uint32_t length)
+static int number_save(struct wp_core *core, const char *name, uint32_t number)
 {
     uint8_t value[4];
-    if (length == core->pin_length_min) {
+    wp_put_u32le(value, number);
+    return wp_core_fail(core, wp_store_value_save(core->store, name, wp_slice(value, sizeof value)));
+}
+
+int wp_device_policy_load(struct wp_core *core)
+{
+    uint32_t flags = 0;
+    int error = number_load(core, length_value, &core->policy.pin_length_min);
+    error = error ? error : number_load(core, flags_value, &flags);
+    core->policy.pin_required = flags & PIN_REQUIRED;
+    core->policy.offline_unlock = flags & OFFLINE_UNLOCK;
+    return error;
+}
+
+static int policy_note(struct wp_core *core, const Wp__PrekeysState *state)
+{
+    struct wp_device_policy old = core->policy;
+    struct wp_device_policy now = {state->pin_length_min, state->pin_required, !state->online_unlock_only};
+    if (now.pin_length_min == old.pin_length_min && now.pin_required == old.pin_required &&
+        now.offline_unlock == old.offline_unlock) {
         return WP_OK;
     }
-    core->pin_length_min = length;
-    wp_put_u32le(value, length);
-    return wp_core_fail(core, wp_store_value_save(core->store, pin_value, wp_slice(value, sizeof value)));
+    core->policy = now;
+    uint32_t flags = (now.pin_required ? PIN_REQUIRED : 0u) | (now.offline_unlock ? OFFLINE_UNLOCK : 0u);
+    int error = number_save(core, length_value, now.pin_length_min);
+    return error ? error : number_save(core, flags_value, flags);
 }
 
 int wp_prekeys_answer(struct wp_core *core, const Wp__PrekeysState *state)
 {
-    int noted = pin_length_note(core, state->pin_length_min);
+    int noted = policy_note(core, state);
     if (noted) {
         return noted;
     }

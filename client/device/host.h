@@ -13,6 +13,7 @@
 #include "base/bytes.h"
 #include "client/mqtt/transport.h"
 
+#define WP_PIN_SIZE_MAX 128u /* Bytes, without the NUL. */
 #define WP_PIN_SALT_SIZE 16u
 #define WP_PIN_HASH_SIZE 32u
 #define WP_FILE_SIZE_MAX 16384u

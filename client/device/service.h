@@ -21,6 +21,9 @@ struct wp_service_options {
     /* Used when `enrol` names no device, with "-2", "-3" and so on appended if it is taken. Borrowed while
      * the service lives. NULL: "device". */
     const char *device_name;
+    /* Optional. Appended to messages about a missing PIN; borrowed while the service lives. */
+    const char *pin_advice;
+    bool replace_damaged;    /* A damaged identity counts as an empty home, which `enrol` overwrites. */
     unsigned gateway_count;  /* Of a transport that has its own addresses; 0: those of the link. */
     uint32_t pin_length_min; /* In characters; the cluster's policy may raise it. */
     bool keep_share; /* Keeps WP_FILE_SHARE, so that the PIN opens the store offline after a restart. */
@@ -57,7 +60,8 @@ uint64_t wp_service_turn(struct wp_service *service);
 
 /* Does the same as the request `stop`: the next turn closes the store and the connection. */
 void wp_service_stop(struct wp_service *service);
-/* Whether it has been told to stop, and its stream has ended. */
+/* Whether that turn has run, and whether the stream has ended too. */
+bool wp_service_stopping(const struct wp_service *service);
 bool wp_service_stopped(const struct wp_service *service);
 
 #endif

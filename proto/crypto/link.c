@@ -154,24 +154,41 @@ static bool packed_read(struct wp_slice rest, struct wp_enrol_link *link)
 }
 
 /* Keeps only the characters that a link can contain. The checksum catches any that were wrongly dropped. */
-static void link_characters_keep(const char *text, char *ret_kept)
+static void link_characters_keep(const char *text, bool web, char *ret_kept)
 {
     static const char alphabet[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_:/";
     for (; *text; text++) {
-        if (strchr(alphabet, *text)) {
+        if (strchr(alphabet, *text) || (web && *text == '#')) {
             *ret_kept++ = *text;
         }
     }
     *ret_kept = '\0';
 }
 
-/* Finds what follows the scheme. Mail programs repeat a link as "text<target>"; all copies must be equal. */
-static const char *payload_find(const char *text, size_t *ret_size)
+/* Returns where the next link begins, or NULL. The record of a web link is its fragment. */
+static const char *link_next(const char *text, bool web, const char **ret_payload)
+{
+    if (!web) {
+        const char *at = strcasestr(text, scheme);
+        *ret_payload = at ? at + SCHEME_SIZE : NULL;
+        return at;
+    }
+    const char *plain = strcasestr(text, "http://");
+    const char *secure = strcasestr(text, "https://");
+    const char *at = !plain || (secure && secure < plain) ? secure : plain;
+    const char *mark = at ? strchr(at, '#') : NULL;
+    *ret_payload = mark ? mark + 1 : NULL;
+    return mark ? at : NULL;
+}
+
+/* Finds the record. Mail programs repeat a link as "text<target>"; all copies must be equal. */
+static const char *payload_find(const char *text, bool web, size_t *ret_size)
 {
     const char *first = NULL;
-    for (const char *at = strcasestr(text, scheme); at;) {
-        const char *payload = at + SCHEME_SIZE;
-        at = strcasestr(payload, scheme);
+    const char *next = NULL;
+    for (const char *at = link_next(text, web, &next); at;) {
+        const char *payload = next;
+        at = link_next(payload, web, &next);
         size_t size = at ? (size_t)(at - payload) : strlen(payload);
         while (size > 0 && (payload[size - 1] == '/' || payload[size - 1] == ':')) {
             size--;
@@ -191,11 +208,15 @@ int wp_enrol_link_read(const char *text, struct wp_enrol_link *ret_link)
     if (strnlen(text, sizeof kept) == sizeof kept) {
         return WP_E_MALFORMED;
     }
-    link_characters_keep(text, kept);
+    link_characters_keep(text, false, kept);
+    bool web = !strcasestr(kept, scheme);
+    if (web) {
+        link_characters_keep(text, true, kept);
+    }
     uint8_t packed[PACKED_SIZE_MAX];
     size_t size = 0, packed_size;
     struct wp_enrol_link link = {0};
-    const char *payload = payload_find(kept, &size);
+    const char *payload = payload_find(kept, web, &size);
     bool whole = payload &&
                  sodium_base642bin(packed, sizeof packed, payload, size, NULL, &packed_size, NULL,
                      sodium_base64_VARIANT_URLSAFE_NO_PADDING) == 0 &&

@@ -22,7 +22,8 @@ struct wp_enrol_link {
 
 /* WP_OK; WP_E_INVALID: the user's name, a gateway, or none of them; WP_E_TOO_LARGE: the gateways' names. */
 int wp_enrol_link_write(const struct wp_enrol_link *link, char ret_text[WP_LINK_SIZE_MAX]);
-/* Accepts a link as mail programs leave it: after other text, in brackets or quotes, followed by punctuation,
+/* Also reads a web link, "http[s]://NAME/#RECORD", if the text has no other kind.
+ * Accepts a link as mail programs leave it: after other text, in brackets or quotes, followed by punctuation,
  * wrapped, quoted with ">" or repeated. WP_OK; WP_E_MALFORMED: no such link, or damaged (it has a checksum).
  */
 int wp_enrol_link_read(const char *text, struct wp_enrol_link *ret_link);

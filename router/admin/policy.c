@@ -100,7 +100,13 @@ static struct admin_answer policy_set(struct wp_admin *admin, const struct admin
         return admin_failure(error);
     }
     const char *clash = wp_policy_clash(roster, policy, value);
+    /* A router of level 1 would go on telling devices the default. */
+    bool too_new = (policy == WP_POLICY_PIN_REQUIRED || policy == WP_POLICY_OFFLINE_UNLOCK) &&
+                   wp_roster_level(roster) < 2;
     wp_roster_release(&roster);
+    if (too_new) {
+        return admin_failure(WP_E_FEATURE_LEVEL);
+    }
     if (clash) {
         return admin_refusal(WP_E_INVALID, "%s; see wardpostctl policy list", clash);
     }

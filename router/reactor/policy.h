@@ -24,7 +24,11 @@
         "whether integrations' messages to teams are encrypted for each of up to 256 members (sealed) or "   \
         "readable by routers (plain: faster, for clusters with only integrations)")                          \
     X(PIN_LENGTH_MIN, "pin_length_min", "4 5 6 7 8 9 10 11 12",                                              \
-        "minimum length of a new or changed device PIN")
+        "minimum length of a new or changed device PIN")                                                     \
+    X(PIN_REQUIRED, "pin_required", "off on", "whether a device needs a PIN before it can read or send")     \
+    X(OFFLINE_UNLOCK, "offline_unlock", "on off",                                                            \
+        "whether the web app can be opened without a network, which delays a lock or wipe until its lease "  \
+        "ends")
 
 /* Then the limits, whose names, bounds and defaults are those of the configuration. */
 enum wp_policy {
@@ -46,6 +50,10 @@ enum wp_wipe_admins { WP_WIPE_ADMINS_TWO, WP_WIPE_ADMINS_ONE };
 enum wp_plain_integrations { WP_PLAIN_INTEGRATIONS_ALLOW, WP_PLAIN_INTEGRATIONS_REFUSE };
 /* Likewise of INTEGRATIONS_TO_TEAMS. */
 enum wp_integrations_to_teams { WP_INTEGRATIONS_TO_TEAMS_SEALED, WP_INTEGRATIONS_TO_TEAMS_PLAIN };
+
+/* Likewise of PIN_REQUIRED and OFFLINE_UNLOCK. */
+enum wp_pin_required { WP_PIN_REQUIRED_OFF, WP_PIN_REQUIRED_ON };
+enum wp_offline_unlock { WP_OFFLINE_UNLOCK_ON, WP_OFFLINE_UNLOCK_OFF };
 
 /* The first word of PIN_LENGTH_MIN. */
 #define WP_PIN_LENGTH_FIRST 4u

@@ -132,6 +132,9 @@ static int prekeys_pack(const struct shard *shard, uint32_t left, uint32_t last,
     Wp__PrekeysState state = WP__PREKEYS_STATE__INIT;
     state.pin_length_min =
         WP_PIN_LENGTH_FIRST + wp_policy_get(shard->reactor->roster, WP_POLICY_PIN_LENGTH_MIN);
+    state.pin_required = wp_policy_get(shard->reactor->roster, WP_POLICY_PIN_REQUIRED) == WP_PIN_REQUIRED_ON;
+    state.online_unlock_only =
+        wp_policy_get(shard->reactor->roster, WP_POLICY_OFFLINE_UNLOCK) == WP_OFFLINE_UNLOCK_OFF;
     state.one_time_left = left;
     state.one_time_last = last;
     return wp_ask_pack(&state.base, out);

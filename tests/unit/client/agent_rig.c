@@ -686,3 +686,18 @@ bool rig_home_has(const struct rig_device *device, const char *bytes)
     closedir(folder);
     return found;
 }
+
+void rig_seal(struct wp_identity *identity, const char *pin, const uint8_t key[WP_STORE_KEY_SIZE])
+{
+    uint8_t hash[WP_PIN_HASH_SIZE] = {0};
+    wp_unlock_begin(&identity->unlock, pin);
+    assert_int_equal(pin ? wp_pin_hash(pin, identity->unlock.salt, hash) : WP_OK, WP_OK);
+    wp_unlock_close(&identity->unlock, hash, identity->share, key);
+}
+
+int rig_unseal(const struct wp_identity *identity, const char *pin, uint8_t ret_key[WP_STORE_KEY_SIZE])
+{
+    uint8_t hash[WP_PIN_HASH_SIZE] = {0};
+    assert_int_equal(pin ? wp_pin_hash(pin, identity->unlock.salt, hash) : WP_OK, WP_OK);
+    return wp_unlock_open(&identity->unlock, hash, identity->share, ret_key);
+}

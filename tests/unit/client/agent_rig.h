@@ -4,8 +4,8 @@
 #ifndef WP_TESTS_AGENT_RIG_H
 #define WP_TESTS_AGENT_RIG_H
 
-#include "client/agent/home.h"
 #include "client/core/requests.h"
+#include "client/device/identity.h"
 
 #define RIG_DEVICES_MAX 12u
 #define RIG_NOBODIES_MAX 1000u
@@ -98,6 +98,9 @@ void rig_send(struct rig_device *device, const char *to, const char *text);
 const char *rig_chat(struct rig_device *device, const char *chat);
 /* Whether it ever told its person that a message did not come. */
 bool rig_missed(const struct rig_device *device);
+/* Locks the store's key with a PIN (NULL: none) and the identity's share, and unlocks it. */
+void rig_seal(struct wp_identity *identity, const char *pin, const uint8_t key[WP_STORE_KEY_SIZE]);
+int rig_unseal(const struct wp_identity *identity, const char *pin, uint8_t ret_key[WP_STORE_KEY_SIZE]);
 /* Whether any file of the home has these bytes. */
 bool rig_home_has(const struct rig_device *device, const char *bytes);
 

@@ -14,6 +14,7 @@
 
 #include "base/error.h"
 #include "client/agent/home.h"
+#include "tests/unit/client/agent_rig.h"
 
 static char path[64];
 static char text[300];
@@ -75,7 +76,7 @@ static struct wp_identity identity_make(const char *pin, uint8_t key[WP_STORE_KE
         .gateways = {"a.example:8883", "[::1]:8883"},
         .root_key = {1},
         .tls_pin = {2}};
-    assert_int_equal(wp_unlock_seal(&identity.unlock, pin, identity.share, key), WP_OK);
+    rig_seal(&identity, pin, key);
     return identity;
 }
 
@@ -83,46 +84,46 @@ static void identity_comes_back_as_it_was(void **state)
 {
     (void)state;
     struct wp_homedir home = home_open();
+    struct wp_files files = wp_homedir_files(&home);
     uint8_t key[WP_STORE_KEY_SIZE], opened[WP_STORE_KEY_SIZE];
     struct wp_identity identity = identity_make(NULL, key), read;
-    assert_int_equal(wp_homedir_identity_read(&home, &read), WP_E_NOT_FOUND);
-    assert_int_equal(wp_homedir_identity_write(&home, &identity), WP_OK);
-    assert_int_equal(wp_homedir_identity_read(&home, &read), WP_OK);
+    assert_int_equal(wp_identity_read(&files, &read), WP_E_NOT_FOUND);
+    assert_int_equal(wp_identity_write(&files, &identity), WP_OK);
+    assert_int_equal(wp_identity_read(&files, &read), WP_OK);
     assert_true(read.enrolled);
     assert_string_equal(read.device, "phone");
     assert_string_equal(read.link.gateways[1], "[::1]:8883");
     assert_memory_equal(&read.sign, &identity.sign, sizeof read.sign);
     assert_memory_equal(read.link.tls_pin, identity.link.tls_pin, sizeof read.link.tls_pin);
-    assert_int_equal(wp_unlock_open(&read.unlock, NULL, read.share, opened), WP_OK);
+    assert_int_equal(rig_unseal(&read, NULL, opened), WP_OK);
     assert_memory_equal(opened, key, sizeof key);
     identity.enrolled = false;
     identity.link.code[3] = 9;
-    assert_int_equal(wp_homedir_identity_write(&home, &identity), WP_OK);
-    assert_int_equal(wp_homedir_identity_read(&home, &read), WP_OK);
+    assert_int_equal(wp_identity_write(&files, &identity), WP_OK);
+    assert_int_equal(wp_identity_read(&files, &read), WP_OK);
     assert_false(read.enrolled);
     assert_int_equal(read.link.code[3], 9);
     char file[128];
     snprintf(file, sizeof file, "%s/identity", path);
     chmod(file, 0640);
-    assert_int_equal(wp_homedir_identity_read(&home, &read), WP_E_DENIED);
+    assert_int_equal(wp_identity_read(&files, &read), WP_E_DENIED);
     chmod(file, 0600);
     assert_int_equal(truncate(file, 40), 0);
-    assert_int_equal(wp_homedir_identity_read(&home, &read), WP_E_CORRUPT);
+    assert_int_equal(wp_identity_read(&files, &read), WP_E_CORRUPT);
     wp_homedir_close(&home);
 }
 
 static void store_opens_with_pin_and_share(void **state)
 {
     (void)state;
-    uint8_t key[WP_STORE_KEY_SIZE], opened[WP_STORE_KEY_SIZE], share[WP_SHARE_SIZE];
+    uint8_t key[WP_STORE_KEY_SIZE], opened[WP_STORE_KEY_SIZE];
     struct wp_identity identity = identity_make("2468", key);
-    memcpy(share, identity.share, sizeof share);
-    assert_int_equal(wp_unlock_open(&identity.unlock, "2468", share, opened), WP_OK);
+    assert_int_equal(rig_unseal(&identity, "2468", opened), WP_OK);
     assert_memory_equal(opened, key, sizeof key);
-    assert_int_equal(wp_unlock_open(&identity.unlock, "2469", share, opened), WP_E_PIN);
-    assert_int_equal(wp_unlock_open(&identity.unlock, NULL, share, opened), WP_E_PIN);
-    share[0] ^= 1;
-    assert_int_equal(wp_unlock_open(&identity.unlock, "2468", share, opened), WP_E_PIN);
+    assert_int_equal(rig_unseal(&identity, "2469", opened), WP_E_PIN);
+    assert_int_equal(rig_unseal(&identity, NULL, opened), WP_E_PIN);
+    identity.share[0] ^= 1;
+    assert_int_equal(rig_unseal(&identity, "2468", opened), WP_E_PIN);
 }
 
 static void settings_have_defaults_and_limits(void **state)
@@ -156,9 +157,10 @@ static void clock_is_kept(void **state)
 {
     (void)state;
     struct wp_homedir home = home_open();
-    assert_int_equal(wp_homedir_clock_read(&home), 0);
-    wp_homedir_clock_write(&home, 123456789012);
-    assert_int_equal(wp_homedir_clock_read(&home), 123456789012);
+    struct wp_files files = wp_homedir_files(&home);
+    assert_int_equal(wp_token_time_read(&files), 0);
+    wp_token_time_write(&files, 123456789012);
+    assert_int_equal(wp_token_time_read(&files), 123456789012);
     wp_homedir_close(&home);
 }
 
@@ -167,10 +169,11 @@ static void a_refusal_is_kept_until_it_ends(void **state)
     (void)state;
     static const int errors[] = {WP_E_LOCKED, WP_E_WIPED, WP_E_REMOVED, WP_OK, WP_OK};
     struct wp_homedir home = home_open();
-    assert_int_equal(wp_homedir_refused_read(&home), WP_OK);
+    struct wp_files files = wp_homedir_files(&home);
+    assert_int_equal(wp_refusal_read(&files), WP_OK);
     for (unsigned i = 0; i < sizeof errors / sizeof errors[0]; i++) {
-        wp_homedir_refused_write(&home, errors[i]);
-        assert_int_equal(wp_homedir_refused_read(&home), errors[i]);
+        wp_refusal_write(&files, errors[i]);
+        assert_int_equal(wp_refusal_read(&files), errors[i]);
     }
     wp_homedir_close(&home);
 }

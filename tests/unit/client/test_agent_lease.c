@@ -6,7 +6,7 @@
 
 #include <cmocka.h>
 
-#include "client/agent/lease.h"
+#include "client/device/lease.h"
 
 #define HOUR_MS 3600000u
 

@@ -23,6 +23,7 @@
 #include "client/agent/server.h"
 #include "client/core/messages.h"
 #include "client/core/outbox.h"
+#include "tests/unit/client/agent_rig.h"
 
 #ifdef __SANITIZE_ADDRESS__
 #define MANY 10000u
@@ -54,6 +55,7 @@ int getaddrinfo(const char *name, const char *port, const struct addrinfo *hints
 static void home_fill(void)
 {
     struct wp_homedir folder;
+    struct wp_files files = wp_homedir_files(&folder);
     struct wp_identity identity = {.user = "ann", .device = "phone", .enrolled = true};
     struct wp_device_keys keys;
     struct wp_store *store;
@@ -61,9 +63,9 @@ static void home_fill(void)
     identity.link = (struct wp_enrol_link){.user = "ann", .gateway_count = 1, .gateways = {"127.0.0.1:1"}};
     wp_device_keys_make(&keys);
     identity.sign = keys.sign;
-    assert_int_equal(wp_unlock_seal(&identity.unlock, NULL, identity.share, key), WP_OK);
+    rig_seal(&identity, NULL, key);
     assert_int_equal(wp_homedir_open(home, false, &folder, text, sizeof text), WP_OK);
-    assert_int_equal(wp_homedir_identity_write(&folder, &identity), WP_OK);
+    assert_int_equal(wp_identity_write(&files, &identity), WP_OK);
     assert_int_equal(wp_store_open(home, key, &store), WP_OK);
     assert_int_equal(wp_store_value_save(store, "keys", wp_slice(&keys, sizeof keys)), WP_OK);
     assert_int_equal(wp_store_commit(store), WP_OK);
@@ -171,12 +173,13 @@ static void messages_survive_a_kill(void **state)
 static void home_pin(const char *pin)
 {
     struct wp_homedir folder;
+    struct wp_files files = wp_homedir_files(&folder);
     struct wp_identity identity;
     uint8_t key[WP_STORE_KEY_SIZE] = {7};
     assert_int_equal(wp_homedir_open(home, false, &folder, text, sizeof text), WP_OK);
-    assert_int_equal(wp_homedir_identity_read(&folder, &identity), WP_OK);
-    assert_int_equal(wp_unlock_seal(&identity.unlock, pin, identity.share, key), WP_OK);
-    assert_int_equal(wp_homedir_identity_write(&folder, &identity), WP_OK);
+    assert_int_equal(wp_identity_read(&files, &identity), WP_OK);
+    rig_seal(&identity, pin, key);
+    assert_int_equal(wp_identity_write(&files, &identity), WP_OK);
     wp_homedir_close(&folder);
 }
 

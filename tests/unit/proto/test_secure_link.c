@@ -69,6 +69,31 @@ static void test_link_from_a_mail(void **state)
     assert_int_equal(wp_enrol_link_read(pasted, &read), WP_E_MALFORMED);
 }
 
+static void test_web_link(void **state)
+{
+    (void)state;
+    static const char *const prefixes[] = {
+        "https://chat.example.org/#", "http://localhost:8080/#", "Open <HTTPS://example.org/app/\r\n> #"};
+    struct wp_enrol_link link = sample(true), read;
+    char text[WP_LINK_SIZE_MAX], pasted[3 * WP_LINK_SIZE_MAX];
+    assert_int_equal(wp_enrol_link_write(&link, text), WP_OK);
+    const char *record = strrchr(text, '/') + 1;
+    for (size_t i = 0; i < sizeof prefixes / sizeof prefixes[0]; i++) {
+        snprintf(pasted, sizeof pasted, "%s%s.", prefixes[i], record);
+        assert_int_equal(wp_enrol_link_read(pasted, &read), WP_OK);
+        assert_memory_equal(&read, &link, sizeof link);
+    }
+    snprintf(pasted, sizeof pasted, "https://a.example/#%s<https://a.example/#%s>", record, record);
+    assert_int_equal(wp_enrol_link_read(pasted, &read), WP_OK);
+    snprintf(pasted, sizeof pasted, "See https://a.example/#help, then use %s", text);
+    assert_int_equal(wp_enrol_link_read(pasted, &read), WP_OK);
+    snprintf(pasted, sizeof pasted, "https://a.example/%s", record);
+    assert_int_equal(wp_enrol_link_read(pasted, &read), WP_E_MALFORMED);
+    snprintf(pasted, sizeof pasted, "https://a.example/#%s", record + 1);
+    assert_int_equal(wp_enrol_link_read(pasted, &read), WP_E_MALFORMED);
+    assert_int_equal(wp_enrol_link_read("https://a.example/#", &read), WP_E_MALFORMED);
+}
+
 static void test_every_character_counts(void **state)
 {
     (void)state;
@@ -200,6 +225,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_round_trip),
         cmocka_unit_test(test_link_from_a_mail),
+        cmocka_unit_test(test_web_link),
         cmocka_unit_test(test_every_character_counts),
         cmocka_unit_test(test_packed_nonsense),
         cmocka_unit_test(test_what_is_not_written),

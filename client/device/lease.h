@@ -1,13 +1,13 @@
 /* How long a device with a PIN was without the cluster. Pure. Times: CLOCK_BOOTTIME, which goes on while the
  * machine sleeps, and CLOCK_MONOTONIC, which does not. */
-#ifndef WP_AGENT_LEASE_H
-#define WP_AGENT_LEASE_H
+#ifndef WP_DEVICE_LEASE_H
+#define WP_DEVICE_LEASE_H
 
 #include <stdbool.h>
 #include <stdint.h>
 
 /* After it woke up, a machine has its connections still, also those that ended while it slept: by then each
- * has shown whether it is alive (client/device.h). */
+ * has shown whether it is alive (mqtt/dialer.h). */
 #define WP_LEASE_PROVE_MS 30000u
 
 struct wp_lease {

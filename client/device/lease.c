@@ -1,4 +1,4 @@
-#include "client/agent/lease.h"
+#include "client/device/lease.h"
 
 #define SLEEP_MS 1000u /* less is the difference of two looks at two clocks */
 

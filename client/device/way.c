@@ -1,0 +1,293 @@
+/* The connection for messages. A device that is barred forgets its keys at once, and notices when it may go
+ * on.
+ *
+ * Invariants:
+ *   1. There is such a connection only while the store is open, or to ask whether a refusal still holds.
+ *   2. After one has ended, `again_ms` is set, or the store is closed, or a PIN or an enrolment is running
+ * and connects at its end. */
+#include <sodium.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "base/log.h"
+#include "client/device/service_internal.h"
+#include "proto/mqtt/mqtt.h"
+
+#define AGAIN_MIN_MS 1000u
+#define AGAIN_MAX_MS 60000u
+#define REFUSED_MIN_MS 30000u /* locked, wiped or removed */
+#define REFUSED_MAX_MS 240000u
+#define CONFIRM_MS 100u /* until the administrator is told that the store is closed */
+
+/* The connection that the core may use, or NULL. */
+static struct wp_connection *core_connection(const struct wp_service *service)
+{
+    return service->dialer && service->use != WP_DIAL_SHARE ? wp_dialer_connection(service->dialer) : NULL;
+}
+
+static int port_publish(void *context, const struct wp_connection_publish *publish)
+{
+    struct wp_connection *connection = core_connection(context);
+    return connection ? wp_connection_publish(connection, publish) : WP_E_UNAVAILABLE;
+}
+
+static int port_ask(void *context, const char *method, uint64_t number, struct wp_slice question)
+{
+    struct wp_connection *connection = core_connection(context);
+    return connection ? wp_connection_ask(connection, method, number, question) : WP_E_UNAVAILABLE;
+}
+
+static int port_acknowledge(void *context, uint16_t packet_id)
+{
+    struct wp_connection *connection = core_connection(context);
+    return connection ? wp_connection_acknowledge(connection, packet_id) : WP_E_UNAVAILABLE;
+}
+
+/* A device that lacks a required PIN still announces messages, so that alerts ring, but not their text. */
+static void port_tell(void *context, uint64_t program, json_t *line)
+{
+    struct wp_service *service = context;
+    if (program == 0 && wp_service_pin_missing(service)) {
+        json_object_set_new(json_object_get(line, "message"), "text", json_string(""));
+    }
+    service->host.tell(service->host.context, program, line);
+}
+
+struct wp_port wp_service_port(struct wp_service *service)
+{
+    return (struct wp_port){service, port_publish, port_ask, port_acknowledge, port_tell};
+}
+
+static void online_set(struct wp_service *service, bool online, const char *why)
+{
+    struct wp_clocks clocks = service->host.clocks(service->host.context);
+    wp_lease_tick(&service->lease, clocks.boot_ms, clocks.awake_ms, service->online);
+    if (service->online != online) {
+        service->since_ms = wp_service_now_ms(service);
+        wp_log(WP_LOG_INFO, online ? "online" : "offline", "%s", "");
+    }
+    service->online = online;
+    snprintf(service->why, sizeof service->why, "%s", online ? "" : why);
+}
+
+/* The cluster takes this device: after a refusal the store is opened again, when that needs no PIN. */
+static void way_up(struct wp_service *service, const struct wp_connection_event *event)
+{
+    struct wp_connection *connection = wp_dialer_connection(service->dialer);
+    wp_timekeeper_sync(&service->timekeeper, wp_dialer_cluster_ms(service->dialer));
+    if (service->refused) {
+        wp_refusal_write(&service->host.files, WP_OK);
+    }
+    service->refused = 0;
+    service->doubts = false;
+    service->backoff_ms = 0;
+    int error = WP_OK;
+    if (!service->core && !service->identity->unlock.pin) {
+        error = wp_service_open(service);
+        wp_log(WP_LOG_INFO, "reopened", "result=%s", wp_error_slug(error));
+    }
+    if (!service->core) {
+        wp_service_disconnect(service, error ? wp_store_error_text(error) : "enter your PIN to reconnect");
+        return;
+    }
+    online_set(service, true, "");
+    wp_lease_heard(&service->lease, wp_service_boot_ms(service));
+    wp_core_event(service->core, event, wp_service_now_ms(service));
+    wp_connection_subscribe(connection);
+    wp_connection_subscribe_receipts(connection);
+}
+
+void wp_service_bar(struct wp_service *service, int error)
+{
+    wp_log(WP_LOG_WARN, "refused", "reason=%s", wp_error_slug(error));
+    if (service->refused != error && !service->identity->unlock.pin) {
+        wp_refusal_write(&service->host.files, error); /* nothing else keeps the next start from opening */
+    }
+    service->refused = error;
+    wp_share_forget(service);
+    wp_service_close(service);
+}
+
+/* The gateway's reasons are written for programmers. Returns one for the user, or NULL to keep the original.
+ */
+static const char *cause_of(const struct wp_connection_event *event)
+{
+    if (event->kind != WP_CONNECTION_DOWN && event->kind != WP_CONNECTION_REFUSED) {
+        return NULL;
+    }
+    switch (event->code) {
+    case WP_MQTT_RC_TAKEN_OVER:
+        return "another program is connected as this device; its data may have been copied";
+    case WP_MQTT_RC_SERVER_UNAVAILABLE:
+    case WP_MQTT_RC_SERVER_BUSY:
+    case WP_MQTT_RC_SERVER_SHUTTING_DOWN:
+        return "service unavailable";
+    default:
+        return NULL;
+    }
+}
+
+static void way_event(void *context, const struct wp_connection_event *event)
+{
+    struct wp_service *service = context;
+    int error = event->error;
+    service->cause = cause_of(event);
+    if (event->kind == WP_CONNECTION_UP) {
+        way_up(service, event);
+    } else if (event->kind == WP_CONNECTION_DOWN && error == WP_E_NOT_FOUND) {
+        service->doubts = true;
+        wp_service_bar(service, WP_E_REMOVED);
+    } else if (event->kind == WP_CONNECTION_REFUSED) {
+        snprintf(service->why, sizeof service->why, "%s",
+            error == WP_E_DENIED && event->text.size == 0 ? "the server rejected this device"
+                                                          : wp_error_text(error));
+        service->doubts = error == WP_E_AUTH || error == WP_E_REMOVED;
+        if (wp_refusal_bars(error)) {
+            wp_service_bar(service, error);
+        }
+    } else if (service->core) {
+        wp_core_event(service->core, event, wp_service_now_ms(service));
+    }
+}
+
+static void way_offline(void *context, const char *why)
+{
+    struct wp_service *service = context;
+    why = strcmp(why, "connection refused") == 0 ? "service unavailable" : why;
+    online_set(service, false, service->cause ? service->cause : why);
+    service->cause = NULL;
+    if (service->core) {
+        wp_core_down(service->core, false);
+    }
+}
+
+static void way_ended(struct wp_service *service)
+{
+    char why[sizeof service->why];
+    unsigned least = service->refused ? REFUSED_MIN_MS : AGAIN_MIN_MS;
+    unsigned most = service->refused ? REFUSED_MAX_MS : AGAIN_MAX_MS;
+    snprintf(why, sizeof why, "%s", service->why);
+    online_set(service, false, why);
+    service->ended_ms = wp_service_boot_ms(service);
+    if (service->core) {
+        wp_core_down(service->core, true);
+    }
+    if (service->stopping || (!service->core && !service->refused)) {
+        return;
+    }
+    if (service->refused && service->refused != WP_E_REMOVED && service->heard != service->refused) {
+        service->again_ms = service->ended_ms + CONFIRM_MS;
+        return;
+    }
+    unsigned doubled_ms = service->backoff_ms * 2 > most ? most : service->backoff_ms * 2;
+    service->backoff_ms = service->backoff_ms < least ? least : doubled_ms;
+    service->again_ms = service->ended_ms + service->backoff_ms;
+}
+
+static int way_password(void *context, uint64_t time_ms, struct wp_buffer *out)
+{
+    struct wp_service *service = context;
+    service->heard = service->refused;
+    wp_token_time_write(&service->host.files, time_ms);
+    return wp_identity_password(service->identity, service->doubts, service->heard, time_ms, out);
+}
+
+static uint64_t dialer_boot_ms(void *context)
+{
+    return wp_service_boot_ms(context);
+}
+
+int wp_service_dial(struct wp_service *service, enum wp_dialer_use use, struct wp_dialer_config callbacks)
+{
+    struct wp_profile profile;
+    wp_identity_profile(service->identity, &profile);
+    profile.token_ms = wp_token_time_read(&service->host.files);
+    if (service->options.gateway_count > 0) {
+        profile.gateway_count = service->options.gateway_count;
+    }
+    callbacks.transport = service->host.transport;
+    callbacks.wall_ms = service->host.clocks(service->host.context).wall_ms;
+    randombytes_buf(&callbacks.seed, sizeof callbacks.seed);
+    callbacks.context = service;
+    callbacks.boot_ms = dialer_boot_ms;
+    service->use = use;
+    return wp_dialer_create(&profile, &callbacks, &service->dialer);
+}
+
+void wp_service_connect(struct wp_service *service)
+{
+    if (service->dialer || service->stopping || service->pins || service->enrolment ||
+        (!service->core && !service->refused)) {
+        return;
+    }
+    service->again_ms = WP_NEVER;
+    int error = wp_service_dial(service, WP_DIAL_MESSAGES,
+        (struct wp_dialer_config){.event = way_event, .offline = way_offline, .password = way_password});
+    if (error) {
+        online_set(service, false, wp_error_text(error));
+        service->again_ms = wp_service_boot_ms(service) + AGAIN_MAX_MS;
+    }
+}
+
+void wp_service_retry(struct wp_service *service)
+{
+    if (service->refused && wp_service_boot_ms(service) >= service->ended_ms + AGAIN_MIN_MS) {
+        wp_service_connect(service);
+    }
+}
+
+void wp_service_disconnect(struct wp_service *service, const char *why)
+{
+    online_set(service, false, why);
+    service->again_ms = WP_NEVER;
+    if (service->dialer && service->use == WP_DIAL_MESSAGES) {
+        wp_dialer_stop(service->dialer); /* way_ended follows. */
+    }
+}
+
+void wp_way_turn(struct wp_service *service)
+{
+    if (service->dialer) {
+        wp_dialer_tick(service->dialer);
+    }
+    if (service->dialer && wp_dialer_ended(service->dialer)) {
+        wp_dialer_destroy(&service->dialer);
+        if (service->use == WP_DIAL_MESSAGES) {
+            way_ended(service);
+        } else {
+            wp_service_connect(service);
+        }
+    }
+    if (wp_service_boot_ms(service) >= service->again_ms) {
+        service->again_ms = WP_NEVER;
+        wp_service_connect(service);
+    }
+}
+
+void wp_service_hurry(struct wp_service *service)
+{
+    if (service->dialer) {
+        wp_dialer_hurry(service->dialer);
+    }
+}
+
+void wp_service_stream_ready(struct wp_service *service)
+{
+    if (service->dialer) {
+        wp_dialer_stream_ready(service->dialer);
+    }
+}
+
+void wp_service_stream_data(struct wp_service *service, struct wp_slice bytes)
+{
+    if (service->dialer) {
+        wp_dialer_stream_data(service->dialer, bytes);
+    }
+}
+
+void wp_service_stream_end(struct wp_service *service, const struct wp_stream_end *end)
+{
+    if (service->dialer) {
+        wp_dialer_stream_end(service->dialer, end);
+    }
+}
