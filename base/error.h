@@ -69,7 +69,7 @@ enum wp_error_class {
     X(WP_E_UNTRUSTED, -43, WP_CLASS_PEER, "untrusted",                                                       \
         "not signed by this hospital's certificate authority")                                               \
     X(WP_E_UNREADABLE, -44, WP_CLASS_PEER, "unreadable", "the message cannot be decrypted")                  \
-    X(WP_E_NO_DEVICE, -45, WP_CLASS_CALLER, "no-device", "the recipient has not enrolled a device yet")      \
+    X(WP_E_NO_DEVICE, -45, WP_CLASS_CALLER, "no-device", "the recipient has no usable device")               \
     X(WP_E_PLAIN, -46, WP_CLASS_CALLER, "not-encrypted", "the recipient cannot read encrypted messages")     \
     X(WP_E_PLAIN_REFUSED, -47, WP_CLASS_CALLER, "plain-refused",                                             \
         "messages between integrations are disabled; an administrator can enable them with wardpostctl "     \

@@ -76,6 +76,8 @@ struct ctl_arguments {
     bool tls;
     bool yes;
     bool reuse;
+    bool replace;
+    const char *device; /* that is replaced */
 };
 
 /* Where the authority of a hospital is made when nothing else is said. */
@@ -109,6 +111,7 @@ enum option_set {
     FOR_PROFILE = 1 << 26,
     FOR_IMPORT = 1 << 27,
     FOR_LINKS = 1 << 28, /* makes enrolment links */
+    FOR_SUCCESSOR = 1 << 30, /* may replace a device */
     FOR_REUSE = 1 << 29, /* may give a deactivated name to a new user */
 };
 

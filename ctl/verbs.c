@@ -122,5 +122,9 @@ const struct ctl_option ctl_options[] = {
         "do not require a second administrator (playground only; sets policy wipe_admins to one)", FOR_WIPE},
     {{"reuse", no_argument, NULL, OPTION_MEMBER(reuse)}, NULL,
         "give the name of a deactivated user to a new one, who inherits nothing", FOR_REUSE},
+    {{"replace", no_argument, NULL, OPTION_MEMBER(replace)}, NULL,
+        "remove the user's old device when the link is used", FOR_SUCCESSOR},
+    {{"device", required_argument, NULL, OPTION_MEMBER(device)}, "NAME",
+        "the device to replace, if the user has several", FOR_SUCCESSOR},
     {{NULL, 0, NULL, 0}, NULL, NULL, 0},
 };

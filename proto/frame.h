@@ -103,7 +103,8 @@ enum wp_frame_type {
     X(TEAM_SENDERS, 28, command_team_senders)                                                                \
     X(USER_DEACTIVATE, 29, command_user_deactivate)                                                          \
     X(USER_REUSE, 30, command_user_reuse)                                                                    \
-    X(PROFILES, 31, command_profiles)
+    X(PROFILES, 31, command_profiles)                                                                        \
+    X(GRANT_REPLACE, 32, command_grant_replace)
 
 enum wp_command_type {
 #define X(name, number, message) WP_COMMAND_##name = number,

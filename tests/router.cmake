@@ -23,6 +23,13 @@ foreach(bug 30 31 32 33 34 35 36 37 38 39 41 42 43 44 45 46 47 48 49 50 51 52 53
   wp_bug_test(test_machine_bug_${bug} ${bug} COMMAND test_machine_model)
 endforeach()
 
+if(WP_BUG_TESTS)
+  target_link_libraries(test_machine_lost PRIVATE wp_bug wp_machine_bugs)
+endif()
+foreach(bug 57 63 64)
+  wp_bug_test(test_machine_bug_${bug} ${bug} COMMAND test_machine_lost)
+endforeach()
+
 wp_fuzz(machine SOURCES unit/router/machine_*.c LINK wp_machine_tiny wp_machine wp_storage dep_cmocka)
 target_compile_definitions(fuzz_machine PRIVATE MODEL_MESSAGES=20000u)
 

@@ -168,6 +168,12 @@ static void status(struct pen *pen, const json_t *message, unsigned column)
         pen->row++;
         paragraph(pen, WP_LOOK_FAILED, failure, 0);
     }
+    char locked[200];
+    wp_show_warning(message, locked, sizeof locked);
+    if (locked[0]) {
+        pen->row++;
+        paragraph(pen, WP_LOOK_WARNING, locked, 0);
+    }
 }
 
 int wp_message_draw(

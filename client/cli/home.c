@@ -181,7 +181,7 @@ void wp_message_print(const struct wp_command *command, const json_t *message)
         wp_json_line(message);
         return;
     }
-    char when[32], status[96], late[80], claimed[80], failure[400];
+    char when[32], status[96], late[80], claimed[80], failure[400], locked[200];
     time_t seconds = (time_t)(wp_show_written_ms(message) / 1000);
     struct tm local;
     localtime_r(&seconds, &local);
@@ -200,9 +200,10 @@ void wp_message_print(const struct wp_command *command, const json_t *message)
     wp_lines_print(&text);
     wp_show_status(message, status, sizeof status);
     wp_show_failure(message, failure, sizeof failure);
+    wp_show_warning(message, locked, sizeof locked);
     wp_show_late(message, late, sizeof late);
     wp_show_claimed(message, claimed, sizeof claimed);
-    const char *marks[] = {late, claimed, status, sealing, failure,
+    const char *marks[] = {late, claimed, status, sealing, failure, locked,
         wp_json_true(message, "unauthenticated") ? "may be forged: call before you act on it" : "",
         wp_json_true(message, "replaced") ? "replaces a forged message: tell your administrator" : "",
         wp_json_true(message, "non_member") ? "not in this team: reply directly" : "",

@@ -151,9 +151,34 @@ void wp_show_failure(const json_t *message, char *ret_text, size_t text_size)
     }
 }
 
+void wp_show_warning(const json_t *message, char *ret_text, size_t text_size)
+{
+    const char *who = wp_json_text(message, "warning")[0] ? wp_json_text(message, "chat") + 1 : NULL;
+    const json_t *person;
+    size_t i, others = 0;
+    json_array_foreach(json_object_get(message, "people"), i, person)
+    {
+        if (wp_json_text(person, "warning")[0]) {
+            others += who != NULL;
+            who = who ? who : wp_json_text(person, "person");
+        }
+    }
+    char more[40] = "";
+    if (others > 0) {
+        snprintf(more, sizeof more, " and %zu more", others);
+    }
+    ret_text[0] = '\0';
+    if (who) {
+        snprintf(ret_text, text_size, "! all devices of %s%s are locked; if it is urgent, call", who, more);
+    }
+}
+
 const char *wp_show_sealing(const json_t *message)
 {
     const char *sealing = wp_json_text(message, "sealing");
+    if (wp_json_text(message, "notice")[0]) {
+        return "lost message";
+    }
     return wp_json_true(message, "unauthenticated") ? "sender not verified"
            : strcmp(sealing, "plain") == 0          ? "not encrypted"
            : strcmp(sealing, "gateway") == 0        ? "automated message"

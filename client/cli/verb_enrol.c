@@ -6,6 +6,7 @@
 
 #include "base/error.h"
 #include "client/agent/agent.h"
+#include "client/agent/reenrol.h"
 #include "client/cli/home.h"
 #include "proto/crypto/link.h"
 
@@ -79,7 +80,7 @@ int wp_person_enrol(const struct wp_command *command)
     if (isatty(STDERR_FILENO)) {
         fprintf(stderr, "Connecting (this can take up to 30 seconds)...\n");
     }
-    int error = wp_agent_enrol(&enrolment, text, sizeof text);
+    int error = wp_agent_reenrol(&enrolment, text, sizeof text);
     if (!error) {
         agent_begin(command, pin);
     }

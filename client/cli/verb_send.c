@@ -96,6 +96,7 @@ static json_t *await(const struct wp_command *command, struct wp_talk *talk, jso
     uint64_t now_us = wp_clock_mono_us(), end_us = now_us + 1000ull * command->timeout_ms;
     uint64_t say_us = connects(talk) ? now_us + 1000ull * SAY_MS : now_us;
     int error = WP_OK;
+    char warning[200] = "";
     while (!ended(message) && now_us < end_us && (error == WP_OK || error == WP_E_TIMEOUT)) {
         bool waited = state_is(message, "waiting");
         if (now_us >= say_us) {
@@ -104,6 +105,10 @@ static json_t *await(const struct wp_command *command, struct wp_talk *talk, jso
         }
         message = message_next(talk, message, say_us < end_us ? say_us : end_us, &error);
         now_us = wp_clock_mono_us();
+        if (!warning[0]) {
+            wp_show_warning(message, warning, sizeof warning);
+            fprintf(stderr, "%s%s", warning, warning[0] ? "\n" : "");
+        }
         if (waited && !state_is(message, "waiting")) {
             say_us = now_us + 1000ull * SAY_MS;
         }
@@ -153,6 +158,11 @@ static int outcome_print(
     } else {
         wp_show_status(message, text, sizeof text);
         printf("%s  %s  %s\n", text, name, id);
+    }
+    wp_show_warning(message, text, sizeof text);
+    if (text[0] && !command->json && !command->wait) { /* --wait has said it */
+        fflush(stdout);
+        fprintf(stderr, "%s\n", text);
     }
     if (late) {
         fprintf(stderr, "wardpost: not yet delivered to everyone; to check, run: wardpost status %s\n", id);

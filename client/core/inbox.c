@@ -44,6 +44,16 @@ static bool name_take(struct wp_slice from, char to[WP_NAME_SIZE_MAX + 1])
     return true;
 }
 
+/* Whether a key part is for an earlier device that had this one's name. */
+static bool part_inherited(struct wp_core *core, const Wp__KeyPart *part)
+{
+    struct wp_slice packed;
+    Wp__Chain *chain;
+    return part->key_id != 0 && wp_store_value_read(core->store, "chain", &packed) == WP_OK &&
+           wp_schema_decode(&wp__chain__descriptor, packed, &core->arena, (ProtobufCMessage **)&chain) == WP_OK &&
+           chain->device && wp_certificate_key_id(wp_binary_slice(chain->device->body)) != part->key_id;
+}
+
 /* WP_E_NOT_FOUND: there is no part for this device. */
 static int letter_open(struct wp_core *core, struct incoming *in, Wp__Letter **ret_letter)
 {
@@ -87,7 +97,10 @@ static int letter_open(struct wp_core *core, struct incoming *in, Wp__Letter **r
     error =
         error ? error : wp_letter_open(&bound, key, wp_binary_slice(sealed->body), &core->arena, ret_letter);
     sodium_memzero(key, sizeof key);
-    return error && !core->failed ? WP_E_UNREADABLE : error;
+    if (!error || core->failed) {
+        return error;
+    }
+    return part_inherited(core, part) ? WP_E_NOT_FOUND : WP_E_UNREADABLE;
 }
 
 /* Asks the sender for message `id` again, in a new session with the device `renew` unless that is empty. */
@@ -173,7 +186,7 @@ static int message_store(struct wp_core *core, Wp__HomeMessage *message, Wp__Hom
     if (error) {
         return error;
     }
-    if (row.state != WP__HOME_STATE__HOME_UNREADABLE && row.state != WP__HOME_STATE__HOME_UNREADABLE_SEEN) {
+    if (!old->lost && row.state != WP__HOME_STATE__HOME_UNREADABLE && row.state != WP__HOME_STATE__HOME_UNREADABLE_SEEN) {
         if (old->mine || old->sealing == WP__SEALING__DEVICE || message->sealing != WP__SEALING__DEVICE) {
             return WP_E_EXISTS;
         }
@@ -250,6 +263,9 @@ static void copy_take(struct wp_core *core, const struct incoming *in, const Wp_
     if (message_store(core, &message, WP__HOME_STATE__HOME_SENT, text, &key) == WP_OK) {
         wp_outcomes_apply(core, wp_binary_slice(letter->id), key);
     }
+    if (letter->resent_id.len == WP_UUID_SIZE && wp_address_valid(letter->resent_to)) {
+        wp_message_resent(core, letter);
+    }
 }
 
 /* From a recipient: it read ours. From an own device: it showed what `to` had sent. */
@@ -303,6 +319,21 @@ static void unreadable_take(struct wp_core *core, struct incoming *in)
     session_mend(core, in);
 }
 
+/* An integration's message that only a removed device could decrypt. It has not arrived, so the integration
+ * can still send it under the same id. */
+static void lost_take(struct wp_core *core, struct incoming *in)
+{
+    char text[2 * WP_NAME_SIZE_MAX + 160];
+    int64_t key;
+    in->sealing = WP__SEALING__GATEWAY;
+    Wp__HomeMessage message = message_of(core, in, in->team[0] ? in->team : in->sender, in->team[0] != '\0');
+    message.lost = true;
+    snprintf(text, sizeof text,
+        "A message from %s was sent to a device that you no longer have, and cannot be shown here. Ask %s what it said.",
+        in->sender, in->sender);
+    wp_message_add(core, &message, WP__HOME_STATE__HOME_NEW, wp_slice(text, strlen(text)), &key);
+}
+
 static void letter_take(struct wp_core *core, const struct incoming *in, const Wp__Letter *letter)
 {
     static void (*const takers[])(struct wp_core *, const struct incoming *, const Wp__Letter *) = {
@@ -345,5 +376,7 @@ void wp_inbox_take(struct wp_core *core, const struct wp_connection_message *mes
         letter_take(core, &in, letter);
     } else if (error == WP_E_UNREADABLE) {
         unreadable_take(core, &in);
+    } else if (error == WP_E_NOT_FOUND && message->sealing == WP__SEALING__GATEWAY) {
+        lost_take(core, &in);
     }
 }

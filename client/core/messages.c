@@ -101,6 +101,15 @@ int wp_message_get(struct wp_core *core, int64_t key, struct wp_row *ret_row, Wp
     return wp_row_head(core, ret_row, &wp__home_message__descriptor, (ProtobufCMessage **)ret_message);
 }
 
+int wp_message_alias_add(struct wp_core *core, int64_t key, struct wp_slice id, const char *person)
+{
+    Wp__HomePerson whom = WP__HOME_PERSON__INIT;
+    struct wp_row row = {.group = key, .time_ms = core->now_ms, .has_mark = true};
+    whom.person = wp_text_copy(core, person);
+    wp_message_mark(core, core->identity.user, id, row.mark);
+    return wp_row_save(core, WP_TABLE_SENT, &row, &whom.base, wp_slice(NULL, 0));
+}
+
 int wp_message_find(struct wp_core *core, const char *from, struct wp_slice id, struct wp_row *ret_row,
     Wp__HomeMessage **ret_message, char ret_person[WP_NAME_SIZE_MAX + 1])
 {
@@ -251,18 +260,32 @@ static bool has_failed(const Wp__HomePerson *person)
     return person->state == WP__HOME_STATE__HOME_REFUSED || person->state == WP__HOME_STATE__HOME_EXPIRED;
 }
 
+/* A warning holds while the message waits in the cluster. */
+static void warning_add(json_t *out, bool locked, int64_t state)
+{
+    if (locked && state == WP__HOME_STATE__HOME_SENT) {
+        json_object_set_new(out, "warning", json_string("locked"));
+    }
+}
+
+static bool is_warned(const Wp__HomePerson *person)
+{
+    return person->locked && person->state == WP__HOME_STATE__HOME_SENT;
+}
+
 json_t *wp_people_json(struct wp_core *core, const Wp__HomeMessage *message, bool failed)
 {
     json_t *people = json_array();
     for (size_t i = 0; i < message->n_people; i++) {
         const Wp__HomePerson *person = message->people[i];
-        if (!failed || (has_failed(person) && json_array_size(people) < WP_PEOPLE_SHOWN)) {
+        if (!failed || ((has_failed(person) || is_warned(person)) && json_array_size(people) < WP_PEOPLE_SHOWN)) {
             json_t *entry = json_pack("{s:s, s:s, s:I}", "person", person->person, "state",
                 state_name(person->state), "time", (json_int_t)person->time_ms);
             if (person->error) {
                 json_object_set_new(entry, "error", json_string(wp_error_slug(person->error)));
             }
             wp_name_add(core, entry, "name", person->person);
+            warning_add(entry, person->locked, person->state);
             json_array_append_new(people, entry);
         }
     }
@@ -333,6 +356,10 @@ json_t *wp_message_json(struct wp_core *core, const struct wp_row *row, const Wp
     }
     if (message->non_member) {
         json_object_set_new(out, "non_member", json_true());
+    }
+    warning_add(out, message->locked, row->state);
+    if (message->lost) {
+        json_object_set_new(out, "notice", json_string("lost"));
     }
     if (message->replaced) {
         json_object_set_new(out, "replaced", json_true());

@@ -16,6 +16,8 @@ int wp_message_add(struct wp_core *core, const Wp__HomeMessage *message, Wp__Hom
 /* Finds by the original id (`ret_person` is then "") or by the id of a resend to `ret_person`. */
 int wp_message_find(struct wp_core *core, const char *from, struct wp_slice id, struct wp_row *ret_row,
     Wp__HomeMessage **ret_message, char ret_person[WP_NAME_SIZE_MAX + 1]);
+/* Records another id of message `key`: that of a resend to `person`, or with "" to all its recipients. */
+int wp_message_alias_add(struct wp_core *core, int64_t key, struct wp_slice id, const char *person);
 int wp_message_get(struct wp_core *core, int64_t key, struct wp_row *ret_row, Wp__HomeMessage **ret_message);
 /* Saves `row` and `message`. An empty `text` keeps the stored text. */
 int wp_message_change(

@@ -29,7 +29,7 @@
 
 #define OPEN_MAX 32u                  /* letters at a time, to different recipients */
 #define OPEN_STAT 8u                  /* of them are kept for STAT */
-#define OWN_FRESH_MS 60000u           /* the list of the person's own devices is new enough */
+#define ENROLLING_MS 120000u          /* so long a new device of this user may take to upload prekeys */
 #define WAYS_MAX 256u                 /* recipients and lanes that are looked at in one turn */
 #define ID_LIFE_MS (10u * 60 * 1000)  /* an id that was not used yet is made anew after it */
 #define SEALED_LIFE_MS (3600u * 1000) /* far less than recipients keep keys that they did not see yet */
@@ -231,24 +231,23 @@ static int message_note(struct wp_core *core, const Wp__HomeOutgoing *outgoing, 
     return wp_message_change(core, &row, message, wp_slice(NULL, 0));
 }
 
-/* The person's other devices show what was sent here. */
+/* The person's other devices show what was sent here. Whether there are any is decided by own_ready. */
 static int copy_send(struct wp_core *core, const Wp__HomeOutgoing *outgoing, Wp__Letter *letter)
 {
-    if (letter->kind != WP__LETTER__KIND__TEXT || outgoing->alone) {
-        return WP_OK;
-    }
-    if (!wp_contact_others(core)) {
-        /* Unless there is one since the list came. It gets what is sent from then on. */
-        bool fresh = core->own_due_ms + OWN_FRESH_MS > core->now_ms + WP_OWN_DEVICES_MS;
-        core->own_due_ms = fresh ? core->own_due_ms : 0;
+    if (letter->kind != WP__LETTER__KIND__TEXT) {
         return WP_OK;
     }
     Wp__HomeOutgoing copy = WP__HOME_OUTGOING__INIT;
     copy.to = wp_text_copy(core, core->identity.user);
     letter->kind = WP__LETTER__KIND__COPY;
-    letter->to = outgoing->to;
-    letter->to_team = outgoing->to_team;
-    letter->id = outgoing->id;
+    if (outgoing->alone) { /* The letter names its conversation and first id already. */
+        letter->resent_to = outgoing->to;
+        letter->resent_id = outgoing->id;
+    } else {
+        letter->to = outgoing->to;
+        letter->to_team = outgoing->to_team;
+        letter->id = outgoing->id;
+    }
     int error = wp_outbox_add(core, &copy, letter);
     return error == WP_E_FULL ? WP_OK : error;
 }
@@ -283,11 +282,7 @@ static int id_note(struct wp_core *core, const Wp__HomeOutgoing *outgoing)
         wp_message_get(core, outgoing->message, &row, &message) == WP_E_NOT_FOUND) { /* deleted meanwhile */
         return core->failed;
     }
-    Wp__HomePerson whom = WP__HOME_PERSON__INIT;
-    row = (struct wp_row){.group = outgoing->message, .time_ms = core->now_ms, .has_mark = true};
-    whom.person = outgoing->alone ? outgoing->to : wp_text_copy(core, "");
-    wp_message_mark(core, own, id, row.mark);
-    return wp_row_save(core, WP_TABLE_SENT, &row, &whom.base, wp_slice(NULL, 0));
+    return wp_message_alias_add(core, outgoing->message, id, outgoing->alone ? outgoing->to : "");
 }
 
 /* The cluster's time may turn out to be earlier than this machine's. */
@@ -378,6 +373,47 @@ static bool team_lists(const Wp__HomeContact *team, const char *user)
     return found;
 }
 
+static bool is_own(const struct wp_core *core, const struct wp_outgoing *entry)
+{
+    return !entry->to_team && strcmp(entry->to, core->identity.user) == 0;
+}
+
+/* Whether a device of this user has just been enrolled and has no prekeys yet. It would ignore a letter
+ * that does not come in a session. */
+static bool own_enrolling(const struct wp_core *core, const Wp__HomeContact *own)
+{
+    bool found = false;
+    for (size_t i = 0; i < own->n_devices && !found; i++) {
+        const Wp__HomeDevice *device = own->devices[i];
+        found = device->mute && wp_device_counts(core, own, device) &&
+                wp_time_distance_ms(device->created_ms, core->now_ms) < ENROLLING_MS;
+    }
+    return found;
+}
+
+/* Whether a letter to this user's other devices may be encrypted now. While some are known, the cluster
+ * refuses a letter that lacks a new one. That there are none takes a list that is newer than the letter. */
+static bool own_ready(struct wp_core *core, struct wp_outgoing *entry, bool *ret_removed)
+{
+    Wp__HomeContact *own;
+    if (wp_contact_others(core)) {
+        if (wp_contact_load(core, entry->to, &own) != WP_OK || own->stale || !own_enrolling(core, own)) {
+            return !core->failed;
+        }
+        entry->later_ms = core->now_ms + ((uint64_t)LATER_MIN_MS << (entry->tries < 6 ? entry->tries : 6));
+        entry->tries += entry->tries < UINT8_MAX;
+        own->stale = true;
+        wp_contact_save(core, own);
+    } else if (entry->asked) {
+        *ret_removed = entry_remove(core, entry) == WP_OK;
+    } else if (wp_question_devices(core, entry->to, NULL) == WP_OK) {
+        for (size_t i = 0; i < core->outgoing_count; i++) {
+            core->outgoing[i].asked = core->outgoing[i].asked || is_own(core, &core->outgoing[i]);
+        }
+    }
+    return false;
+}
+
 /* The letter leaves, or what it needs is asked for, or it ends here. */
 static void entry_try(struct wp_core *core, struct wp_outgoing *entry, bool *ret_removed)
 {
@@ -401,6 +437,9 @@ static void entry_try(struct wp_core *core, struct wp_outgoing *entry, bool *ret
     if ((!entry->to_team && wp_question_open(core, "devices", entry->to)) ||
         core->answer_count < entry->look_at) {
         return; /* each try looks at all of maybe thousands of members */
+    }
+    if (is_own(core, entry) && !own_ready(core, entry, ret_removed)) {
+        return;
     }
     int error = wp_recipients_get(core, entry, outgoing->after, &recipients);
     if (!error && !entry->to_team && wp_holder_check(core, recipients.contacts[0], outgoing, letter)) {
@@ -571,6 +610,10 @@ void wp_outbox_published(struct wp_core *core, const struct wp_connection_event 
         wp_buffer_free(&entry->sealed);
         wp_row_save(core, WP_TABLE_OUTBOX, &row, &outgoing->base, wp_slice(NULL, 0));
         return;
+    }
+    if (!error && event->locked && outgoing->message && !entry->to_team) {
+        error = wp_outcome_add(core, wp_binary_slice(outgoing->id), entry->to, WP__HOME_STATE__HOME_SENT,
+            WP_E_LOCKED, core->now_ms);
     }
     error = error ? error : message_note(core, outgoing, WP__HOME_STATE__HOME_SENT, WP_OK, "");
     error = error ? error : entry_remove(core, entry);

@@ -13,6 +13,8 @@
 #include "client/core/messages.h"
 #include "client/core/outbox.h"
 
+#define RETURNED_MAX 3u /* resends to one person that may come back and be sent once more */
+
 /* How far a state is; an end without a delivery is further than "sent". */
 static unsigned rank_of(Wp__HomeState state)
 {
@@ -43,6 +45,20 @@ Wp__HomeState wp_outcome_of_all(const Wp__HomeMessage *message, Wp__HomeState no
     return message->n_people == 0 ? now : counted == 0 ? ended : least;
 }
 
+/* The state SENT is no outcome: its error says whether the person's devices are all locked. */
+static bool warning_set(
+    struct wp_core *core, Wp__HomeMessage *message, size_t *room, const char *person, bool locked)
+{
+    Wp__HomePerson *entry = message->chat[0] == '#' ? wp_message_person(core, message, person, room) : NULL;
+    protobuf_c_boolean *flag = entry ? &entry->locked : &message->locked;
+    bool changed = *flag != locked;
+    *flag = locked;
+    if (entry && !message->people_known && entry->state == WP__HOME_STATE__HOME_WAITING) {
+        entry->state = WP__HOME_STATE__HOME_SENT; /* of a copy, which lists only who was heard of */
+    }
+    return changed;
+}
+
 /* False: nothing is new. The message is to be saved when all is set. */
 static bool outcome_set(struct wp_core *core, struct wp_row *row, Wp__HomeMessage *message, size_t *room,
     const char *person, Wp__HomeState state, int error, uint64_t time_ms)
@@ -64,6 +80,15 @@ static bool outcome_set(struct wp_core *core, struct wp_row *row, Wp__HomeMessag
     entry->time_ms = time_ms;
     entry->error = error;
     return true;
+}
+
+/* The same for what the cluster or a reader reports. */
+static bool report_set(struct wp_core *core, struct wp_row *row, Wp__HomeMessage *message, size_t *room,
+    const char *person, Wp__HomeState state, int error, uint64_t time_ms)
+{
+    return state == WP__HOME_STATE__HOME_SENT
+               ? warning_set(core, message, room, person, error == WP_E_LOCKED)
+               : outcome_set(core, row, message, room, person, state, error, time_ms);
 }
 
 static int outcomes_save(struct wp_core *core, struct wp_row *row, Wp__HomeMessage *message)
@@ -118,7 +143,7 @@ void wp_outcomes_apply(struct wp_core *core, struct wp_slice id, int64_t key)
         Wp__HomePerson *head;
         error = wp_row_head(core, &early, &wp__home_person__descriptor, (ProtobufCMessage **)&head);
         if (!error) {
-            changed = outcome_set(core, &row, message, &room, head->person, head->state, head->error,
+            changed = report_set(core, &row, message, &room, head->person, head->state, head->error,
                           head->time_ms) ||
                       changed;
             wp_core_fail(core, wp_store_delete(core->store, WP_TABLE_EARLY, early.key));
@@ -164,7 +189,35 @@ int wp_message_again(
         return error;
     }
     entry->again = true;
+    warning_set(core, message, room, person, false);
     return error ? error : wp_message_change(core, row, message, wp_slice(NULL, 0));
+}
+
+void wp_message_resent(struct wp_core *core, const Wp__Letter *copy)
+{
+    struct wp_row row, other;
+    Wp__HomeMessage *message, *known;
+    char alone[WP_NAME_SIZE_MAX + 1];
+    size_t room = 0;
+    const char *own = core->identity.user;
+    struct wp_slice id = wp_binary_slice(copy->resent_id);
+    if (wp_message_find(core, own, id, &other, &known, alone) != WP_E_NOT_FOUND ||
+        wp_message_find(core, own, wp_binary_slice(copy->id), &row, &message, alone) != WP_OK) {
+        return;
+    }
+    Wp__HomePerson *entry = wp_message_person(core, message, copy->resent_to, &room);
+    if (!entry || wp_message_alias_add(core, row.key, id, copy->resent_to) != WP_OK) {
+        return;
+    }
+    entry->again = true;
+    if (entry->error == WP_E_STALE_DEVICES || message->error == WP_E_STALE_DEVICES) {
+        row.state = entry->state = WP__HOME_STATE__HOME_SENT;
+        message->error = entry->error = WP_OK;
+    }
+    warning_set(core, message, &room, copy->resent_to, false);
+    if (outcomes_save(core, &row, message) == WP_OK) {
+        wp_outcomes_apply(core, id, row.key);
+    }
 }
 
 void wp_receipt_take(struct wp_core *core, const struct wp_connection_receipt *receipt)
@@ -173,16 +226,17 @@ void wp_receipt_take(struct wp_core *core, const struct wp_connection_receipt *r
         const char *word;
         Wp__HomeState state;
     } words[] = {{"delivered", WP__HOME_STATE__HOME_DELIVERED}, {"expired", WP__HOME_STATE__HOME_EXPIRED},
-        {"refused", WP__HOME_STATE__HOME_REFUSED}};
+        {"refused", WP__HOME_STATE__HOME_REFUSED}, {"queued", WP__HOME_STATE__HOME_SENT}};
+    const unsigned count = sizeof words / sizeof words[0];
     char person[WP_NAME_SIZE_MAX + 1] = "";
     struct wp_slice id = wp_slice(receipt->id, WP_UUID_SIZE);
     unsigned word = 0;
     while (
-        word < 3 && !wp_slice_equal(receipt->state, wp_slice(words[word].word, strlen(words[word].word)))) {
+        word < count && !wp_slice_equal(receipt->state, wp_slice(words[word].word, strlen(words[word].word)))) {
         word++;
     }
     wp_effect_acknowledge(core, receipt->packet_id);
-    if (!receipt->has_id || word == 3 || receipt->person.size > WP_NAME_SIZE_MAX) {
+    if (!receipt->has_id || word == count || receipt->person.size > WP_NAME_SIZE_MAX) {
         return;
     }
     memcpy(person, receipt->person.data, receipt->person.size);
@@ -203,21 +257,38 @@ int wp_outcome_add(struct wp_core *core, struct wp_slice id, const char *person,
     return WP_OK;
 }
 
-/* True: the message has changed and is to be saved. */
-static bool outcome_take(struct wp_core *core, struct wp_row *row, Wp__HomeMessage *message, size_t *room,
-    const struct wp_outcome *outcome)
+/* Whether a message that came back from `person` is sent again, here or by the device that wrote it.
+ * `resend`: it was a resend that came back. */
+static bool return_take(struct wp_core *core, struct wp_row *row, Wp__HomeMessage *message, size_t *room,
+    const char *person, bool resend)
 {
     bool ours = strcmp(message->from_device, core->identity.device) == 0;
+    Wp__HomePerson *entry =
+        wp_message_had(message, person) ? wp_message_person(core, message, person, room) : NULL;
+    if (!ours) {
+        return entry && entry->again && !resend;
+    }
+    if (entry && resend && entry->returned < RETURNED_MAX) {
+        entry->returned++;
+        entry->again = false;
+    }
+    return wp_message_again(core, row, message, person, room) == WP_OK;
+}
+
+/* True: the message has changed and is to be saved. */
+static bool outcome_take(struct wp_core *core, struct wp_row *row, Wp__HomeMessage *message, size_t *room,
+    const struct wp_outcome *outcome, bool resend)
+{
     /* A receipt comes from the cluster; that it was read may be said by anybody. */
     if (!message->mine || (outcome->state == WP__HOME_STATE__HOME_READ && message->chat[0] == '@' &&
                               strcmp(message->chat + 1, outcome->person) != 0)) {
         return false;
     }
-    if (outcome->error == WP_E_STALE_DEVICES && ours &&
-        wp_message_again(core, row, message, outcome->person, room) == WP_OK) {
+    if (outcome->error == WP_E_STALE_DEVICES &&
+        return_take(core, row, message, room, outcome->person, resend)) {
         return false;
     }
-    return outcome_set(
+    return report_set(
         core, row, message, room, outcome->person, outcome->state, outcome->error, outcome->time_ms);
 }
 
@@ -241,7 +312,7 @@ static void message_outcomes_take(struct wp_core *core, size_t first)
         if (found == WP_E_NOT_FOUND) {
             outcome_keep(core, outcome);
         } else if (found == WP_OK) {
-            changed = outcome_take(core, &row, message, &room, outcome) || changed;
+            changed = outcome_take(core, &row, message, &room, outcome, alone[0] != '\0') || changed;
         }
     }
     if (changed) {

@@ -6,7 +6,8 @@
 #include "client/core/core.h"
 
 void wp_receipt_take(struct wp_core *core, const struct wp_connection_receipt *receipt);
-/* Buffers an outcome until wp_outcomes_take, which writes each affected message once per turn. */
+/* Buffers an outcome until wp_outcomes_take, which writes each affected message once per turn. The
+ * state SENT sets the warning `locked` if `error` is WP_E_LOCKED, and otherwise clears it. */
 int wp_outcome_add(struct wp_core *core, struct wp_slice id, const char *person, Wp__HomeState state,
     int error, uint64_t time_ms);
 void wp_outcomes_take(struct wp_core *core);
@@ -19,6 +20,8 @@ int wp_outcome_note(struct wp_core *core, struct wp_row *row, Wp__HomeMessage *m
 void wp_outcomes_apply(struct wp_core *core, struct wp_slice id, int64_t key);
 /* Whether `person` was the recipient, or a member of the team when the message was sent. */
 bool wp_message_had(const Wp__HomeMessage *message, const char *person);
+/* Applies the COPY by which another of this user's devices reports a resend. */
+void wp_message_resent(struct wp_core *core, const Wp__Letter *copy);
 /* Resends to one person, once. WP_E_INVALID: it is incoming, or a direct message to someone else. */
 int wp_message_again(
     struct wp_core *core, struct wp_row *row, Wp__HomeMessage *message, const char *person, size_t *room);

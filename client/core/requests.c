@@ -396,7 +396,8 @@ static int do_read(struct wp_core *core, struct wp_request *request)
             continue;
         }
         from = message->from;
-        if (!wp_message_unauthenticated(core, message)) { /* The real message with its id may be unread. */
+        /* The real message with its id may be unread. */
+        if (!message->lost && !wp_message_unauthenticated(core, message)) {
             ids[count++] = message->id;
         }
         row.state = WP__HOME_STATE__HOME_SEEN;
@@ -410,7 +411,7 @@ static int do_read(struct wp_core *core, struct wp_request *request)
     }
     more = more || error == WP_OK;
     error = count > 0 ? marks_send(core, from, from, ids, count) : WP_OK;
-    if (!error && count > 0 && wp_contact_others(core)) {
+    if (!error && count > 0) {
         error = marks_send(core, core->identity.user, from, ids, count);
     }
     return error ? error : more ? WP_E_BUSY : WP_OK;

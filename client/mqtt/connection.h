@@ -71,7 +71,7 @@ struct wp_connection_receipt {
     uint16_t packet_id;
     bool has_id; /* not when it is about a device that is idle */
     uint8_t id[WP_UUID_SIZE];
-    struct wp_slice state;  /* "delivered", "expired", "refused", "idle" */
+    struct wp_slice state;  /* "delivered", "expired", "refused", "idle", "queued" */
     struct wp_slice person; /* or device */
     struct wp_slice error;  /* slug of a refusal; empty */
     uint64_t time_ms;
@@ -85,6 +85,7 @@ struct wp_connection_event {
                    * here,    WP_E_CLOSED for a DOWN that we made ourselves */
     uint64_t time_ms; /* UP, REFUSED: the cluster's time, since 1970; 0 = not told */
     bool session_present;
+    bool locked;              /* PUBLISHED: accepted, but all devices of a recipient are locked */
     struct wp_slice text;     /* Reason String */
     struct wp_slice slug;     /* property wp-error */
     void *user;               /* PUBLISHED: as given to publish */

@@ -51,6 +51,7 @@ void wp_incoming_outcome(const struct wp_mqtt_packet *packet, uint8_t code, stru
     event->text = packet->properties.reason_string;
     event->slug = user_property_find(&packet->properties, "wp-error");
     event->time_ms = number_parse(user_property_find(&packet->properties, "wp-time"));
+    event->locked = wp_slice_equal(user_property_find(&packet->properties, "wp-warning"), wp_slice("locked", 6));
     event->error = code >= REFUSED_FROM ? slug_error(event->slug) : WP_OK;
 }
 

@@ -13,6 +13,7 @@
 #include "ctl/pki/way.h"
 #include "ctl/pki/web_link.h"
 #include "ctl/qr.h"
+#include "ctl/verbs/replace.h"
 #include "proto/address.h"
 
 #define TEXT_SIZE 1024
@@ -25,6 +26,7 @@ struct enrolment {
     struct wp_buffer grant; /* packed Signed */
     uint64_t expires_ms;
     char text[WP_LINK_SIZE_MAX];
+    char replaces[WP_NAME_SIZE_MAX + 1]; /* device; empty: none */
     char web_url[CTL_WEB_URL_SIZE], web_link[CTL_WEB_LINK_SIZE]; /* empty without a web app */
 };
 
@@ -93,11 +95,18 @@ static int grant_leave(struct ctl_access *access, const char *user, const struct
     char path[128];
     const struct wp_buffer *issuer = &enrolment->authority.certificate, *grant = &enrolment->grant;
     snprintf(path, sizeof path, "/v1/users/%s/grants", user);
-    return ctl_call(access, "POST", path,
-        json_pack("{s:o, s:o, s:o, s:I}", "issuer", packed_json(issuer->data, issuer->size), "grant",
+    const char *replaces = enrolment->replaces[0] ? enrolment->replaces : NULL;
+    json_t *answer = NULL;
+    int status = ctl_call(access, "POST", path,
+        json_pack("{s:o, s:o, s:o, s:I, s:s*}", "issuer", packed_json(issuer->data, issuer->size), "grant",
             packed_json(grant->data, grant->size), "key", packed_json(enrolment->key.public_key, WP_KEY_SIZE),
-            "expires", (json_int_t)enrolment->expires_ms),
-        NULL);
+            "expires", (json_int_t)enrolment->expires_ms, "replaces", replaces),
+        &answer);
+    if (!status && replaces && !json_object_get(answer, "replaces")) { /* A router of 0.1.0 ignores it. */
+        status = ctl_fail(ctl_exit_of(WP_E_FEATURE_LEVEL), "%s", wp_error_text(WP_E_FEATURE_LEVEL));
+    }
+    json_decref(answer);
+    return status;
 }
 
 static void enrolment_print(const struct ctl_arguments *arguments, const struct enrolment *enrolment)
@@ -107,8 +116,9 @@ static void enrolment_print(const struct ctl_arguments *arguments, const struct 
     time_t seconds = (time_t)(enrolment->expires_ms / 1000);
     const char *user = enrolment->link.user, *web = enrolment->web_link[0] ? enrolment->web_link : NULL;
     if (arguments->json) {
-        ctl_print_json_new(json_pack("{s:s, s:s, s:s?, s:I}", "user", user, "link", enrolment->text,
-            "web_link", web, "expires_ms", (json_int_t)enrolment->expires_ms));
+        ctl_print_json_new(json_pack("{s:s, s:s, s:s?, s:I, s:s*}", "user", user, "link", enrolment->text,
+            "web_link", web, "expires_ms", (json_int_t)enrolment->expires_ms, "replaces",
+            enrolment->replaces[0] ? enrolment->replaces : NULL));
         return;
     }
     localtime_r(&seconds, &parts);
@@ -120,6 +130,10 @@ static void enrolment_print(const struct ctl_arguments *arguments, const struct 
     printf("    wardpost enrol %s\n\nAnyone with this link can register a device as %s. Do not share it with "
            "anyone else.\n",
         enrolment->text, user);
+    if (enrolment->replaces[0]) {
+        printf("Using it removes %s/%s. If that device is lost, lock it now: wardpostctl device lock %s/%s\n",
+            user, enrolment->replaces, user, enrolment->replaces);
+    }
     if (arguments->qr && ctl_qr_print(web ? web : enrolment->text, why, sizeof why) != WP_OK) {
         fflush(stdout);
         fprintf(stderr, "wardpostctl: %s\n", why);
@@ -139,8 +153,9 @@ static int ctl_enrol(const struct ctl_arguments *arguments)
         return status;
     }
     status = authority_open(arguments, access, &enrolment);
+    status = status ? status : ctl_replaced_find(arguments, access, enrolment.replaces);
     status = status ? status : link_make(arguments->name, &enrolment);
-    status = status ? status : ctl_user_create(arguments, true);
+    status = status || arguments->replace ? status : ctl_user_create(arguments, true);
     status = status ? status : grant_leave(access, arguments->name, &enrolment);
     if (!status) {
         enrolment_print(arguments, &enrolment);
@@ -154,6 +169,6 @@ static int ctl_enrol(const struct ctl_arguments *arguments)
 
 const struct ctl_verb ctl_enrol_verbs[] = {
     {"enrol", "USER", "create a single-use link to enrol a person's device; adds the user if needed",
-        "wardpostctl enrol alice --qr", FOR_CLUSTER | FOR_CA | FOR_ENROL | FOR_REUSE, ctl_enrol},
+        "wardpostctl enrol alice --qr", FOR_CLUSTER | FOR_CA | FOR_ENROL | FOR_REUSE | FOR_SUCCESSOR, ctl_enrol},
     {0},
 };

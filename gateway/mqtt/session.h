@@ -99,6 +99,7 @@ struct wp_session_publish {
     const char *detail; /* Reason String; NULL: the text of `error` */
     uint16_t packet_id;
     bool answered;
+    bool locked;  /* all devices of a recipient are locked */
     bool made_id; /* `id` was made here and goes back in the PUBACK */
     bool again;   /* with DUP: an earlier connection has sent it too */
     bool copied;  /* plain text to a team: a copy for each member, of which the team's shard knows nothing */
@@ -179,6 +180,9 @@ void wp_session_subscribed(
     struct wp_session *session, struct wp_session_turn *turn, uint64_t request, int error);
 void wp_session_submitted(struct wp_session *session, struct wp_session_turn *turn, uint64_t publish,
     int error, uint64_t accepted_ms);
+
+/* Before wp_session_submitted: a successful PUBACK is to warn that all devices of a recipient are locked. */
+void wp_session_warn_locked(struct wp_session *session, uint64_t publish);
 
 /* The answer to a question: `payload`, or `error`. */
 void wp_session_answer(struct wp_session *session, struct wp_session_turn *turn, const char *method,

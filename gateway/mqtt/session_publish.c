@@ -57,7 +57,8 @@ static void puback_send_full(
 {
     struct wp_mqtt_packet packet = {
         .type = WP_MQTT_PUBACK, .ack = {.id = publish->packet_id, .code = wp_refusal_puback(publish->error)}};
-    struct wp_mqtt_user_property property;
+    struct wp_mqtt_user_property properties[2];
+    uint32_t count = 0;
     char id_text[WP_UUID_TEXT_SIZE];
     if (session->problem_info) {
         if (publish->error) {
@@ -65,14 +66,21 @@ static void puback_send_full(
             const char *slug = wp_error_slug(publish->error);
             packet.properties.reason_string = wp_slice(text, strlen(text));
             packet.properties.present |= 1u << WP_MQTT_P_REASON_STRING;
-            property = (struct wp_mqtt_user_property){wp_slice("wp-error", 8), wp_slice(slug, strlen(slug))};
-        } else {
+            properties[count++] = (struct wp_mqtt_user_property){wp_slice("wp-error", 8), wp_slice(slug, strlen(slug))};
+        } else if (publish->locked) {
+            static const char text[] = "queued, but all devices of a recipient are locked";
+            packet.properties.reason_string = wp_slice(text, sizeof text - 1);
+            packet.properties.present |= 1u << WP_MQTT_P_REASON_STRING;
+            properties[count++] =
+                (struct wp_mqtt_user_property){wp_slice("wp-warning", 10), wp_slice("locked", 6)};
+        }
+        if (!publish->error && publish->made_id) {
             wp_uuid_format(publish->id, id_text);
-            property = (struct wp_mqtt_user_property){
+            properties[count++] = (struct wp_mqtt_user_property){
                 wp_slice("wp-id", 5), wp_slice(id_text, WP_UUID_TEXT_SIZE - 1)};
         }
-        packet.properties.user = &property;
-        packet.properties.user_count = 1;
+        packet.properties.user = properties;
+        packet.properties.user_count = count;
         packet.properties.present |= 1u << WP_MQTT_P_USER_PROPERTY;
         if (wp_mqtt_encoded_size(&packet, WP_MQTT_5) > session->packet_bytes_max) {
             packet.properties.present = 0;
@@ -85,7 +93,7 @@ static void puback_send_full(
 static void puback_send(
     struct wp_session *session, struct wp_session_turn *turn, const struct wp_session_publish *publish)
 {
-    bool plain = session->version == WP_MQTT_311 || (publish->error == WP_OK && !publish->made_id);
+    bool plain = session->version == WP_MQTT_311 || (publish->error == WP_OK && !publish->made_id && !publish->locked);
     if (!plain) {
         puback_send_full(session, turn, publish);
     } else if (wp_mqtt_encode_puback(publish->packet_id, turn->out) != WP_OK) {
@@ -131,6 +139,14 @@ static void publish_refuse(struct wp_session *session, struct wp_session_turn *t
 static int refusal_outside_the_log(const struct wp_session_publish *publish, int error)
 {
     return publish->again ? WP_E_UNAVAILABLE : error;
+}
+
+void wp_session_warn_locked(struct wp_session *session, uint64_t publish)
+{
+    uint64_t head = session->publish_number - session->publish_count + 1;
+    if (session->state == WP_SESSION_LIVE && publish >= head && publish <= session->publish_number) {
+        publish_at(session, (uint32_t)(publish - head))->locked = true;
+    }
 }
 
 void wp_session_submitted(struct wp_session *session, struct wp_session_turn *turn, uint64_t publish,

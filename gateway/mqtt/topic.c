@@ -139,6 +139,7 @@ const char *wp_receipt_state_name(Wp__ReceiptState state)
         [WP__RECEIPT_STATE__EXPIRED] = "expired",
         [WP__RECEIPT_STATE__REFUSED] = "refused",
         [WP__RECEIPT_STATE__IDLE] = "idle",
+        [WP__RECEIPT_STATE__QUEUED] = "queued",
     };
     const char *name = (size_t)state < sizeof names / sizeof names[0] ? names[state] : NULL;
     return name ? name : "unknown";

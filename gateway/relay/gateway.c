@@ -142,6 +142,9 @@ void wp_gateway_answer(struct wp_gateway *gateway, const struct wp_submit_answer
     if (whole.error == WP_E_STALE_EPOCH) {
         wp_session_close(&client->session, &turn, whole.error, NULL);
     } else {
+        if (whole.locked) {
+            wp_session_warn_locked(&client->session, whole.publish);
+        }
         wp_session_submitted(&client->session, &turn, whole.publish, whole.error, whole.accepted_ms);
     }
     wp_client_turn_end(client, &turn);

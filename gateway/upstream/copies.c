@@ -12,6 +12,7 @@ struct wp_copies_open {
     uint32_t left;
     int error; /* the first one */
     bool accepted;
+    bool locked; /* of any member */
 };
 
 void wp_copies_fini(struct wp_copies *copies)
@@ -82,6 +83,7 @@ bool wp_copies_answered(struct wp_copies *copies, struct wp_submit_answer *answe
         return true;
     }
     open->accepted = open->accepted || answer->error == WP_OK;
+    open->locked = open->locked || answer->locked;
     open->error = open->error ? open->error : answer->error;
     open->accepted_ms = answer->accepted_ms > open->accepted_ms ? answer->accepted_ms : open->accepted_ms;
     if (--open->left > 0) {
@@ -90,6 +92,7 @@ bool wp_copies_answered(struct wp_copies *copies, struct wp_submit_answer *answe
     bool wavers = open->error && open->accepted && wp_error_class(open->error) == WP_CLASS_RETRY;
     answer->error = wavers ? WP_E_UNAVAILABLE : open->error;
     answer->accepted_ms = open->accepted_ms;
+    answer->locked = open->locked;
     *open = copies->open[--copies->count];
     return true;
 }

@@ -59,6 +59,7 @@ struct wp_submit_answer {
     uint64_t publish;
     int error;
     uint64_t accepted_ms;
+    bool locked; /* all devices of a recipient are locked */
 };
 
 /* For shards 1..shard_count. WP_E_NOMEM. */

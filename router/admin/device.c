@@ -171,10 +171,23 @@ static struct admin_answer grant_add(struct wp_admin *admin, const struct admin_
             "the grant does not match the request's user, key, expiry time or cluster (this cluster is %s)",
             admin->config.cluster_id);
     }
-    int error = admin_propose(admin, request->shard, WP_COMMAND_GRANT_ADD, &command.base);
+    const json_t *replaces = json_object_get(body, "replaces");
+    const char *device = json_string_value(replaces);
+    if (replaces && (!device || !wp_address_valid(device))) {
+        return admin_refusal(WP_E_INVALID, "\"replaces\" must be the name of a device");
+    }
+    Wp__CommandGrantReplace replace = WP__COMMAND_GRANT_REPLACE__INIT;
+    replace.grant = &command;
+    replace.device = wp_lend_text(device ? device : "");
+    int error = device ? admin_propose(admin, request->shard, WP_COMMAND_GRANT_REPLACE, &replace.base)
+                       : admin_propose(admin, request->shard, WP_COMMAND_GRANT_ADD, &command.base);
+    if (device && error == WP_E_NOT_FOUND) {
+        return admin_refusal(error, "user \"%s\" has no device \"%s\"; see wardpostctl device list %s",
+            request->name, device, request->name);
+    }
     return error ? grant_refusal(request->name, error)
-                 : admin_ok(201, json_pack("{s:s, s:I}", "user", request->name, "expires",
-                                     (json_int_t)command.expires_ms));
+                 : admin_ok(201, json_pack("{s:s, s:I, s:s*}", "user", request->name, "expires",
+                                     (json_int_t)command.expires_ms, "replaces", device));
 }
 
 const struct admin_route admin_device_routes[] = {

@@ -95,6 +95,7 @@ struct wp_result {
         struct { /* SUBMIT: when error is WP_OK and not duplicate, a message stands in the mailbox. `mailbox`
                     is 0 when it went to a team. What to deliver: wp_applied.appended */
             bool duplicate;
+            bool locked; /* the recipient is a person who has no usable device */
             uint64_t accepted_ms;
             uint64_t expires_ms;
             uint64_t resend_from; /* with WP_E_RESEND */

@@ -19,7 +19,7 @@
 #include "router/state/tables/stream.h"
 
 #define WP_INDEX_SIZE_MAX                                                                                    \
-    (6u * 11u + 18u + 2u + WP_NAME_SIZE_MAX) /* RecordIndex: six numbers, id, sender                         \
+    (7u * 11u + 18u + 2u + WP_NAME_SIZE_MAX) /* RecordIndex: seven numbers, id, sender                       \
                                               */
 #define WP_DEVICE_DIRTY_RECORD 1u
 #define WP_DEVICE_DIRTY_CURSOR(lane) (2u << (lane))
@@ -66,6 +66,7 @@ struct wp_grant {
     uint8_t key[32];
     uint64_t expires_ms;
     bool used;
+    uint32_t replaces;       /* number of the device that its use removes; 0: none */
     struct wp_bytes *issuer; /* packed Signed; NULL once used */
     struct wp_bytes *grant;
 };
@@ -329,7 +330,8 @@ int wp_mailbox_sealed_check(
  */
 size_t wp_envelope_for_shard(
     const struct wp_machine *machine, struct wp_slice envelope, uint32_t shard, uint8_t *to);
-/* Messages to a person that no device has or will get go back to their senders, who seal them anew. */
+/* Messages to a person that no device has or will get go back to their senders, who seal them anew.
+ * Only at feature level 1; see reroute.h. */
 int wp_mailbox_unreadable_return(struct wp_machine *machine, struct wp_mailbox *mailbox);
 
 /* --- machine_prekeys.c: what stands with an enrolled device
@@ -427,6 +429,10 @@ void wp_mailbox_destroy(struct wp_mailbox *mailbox);
 /* A new device of `mailbox`, its cursors not begun. NULL: out of memory. */
 struct wp_device *wp_mailbox_device_new(
     struct wp_machine *machine, struct wp_mailbox *mailbox, const char *name);
+/* Removes and frees the device. wp_mailbox_orphans_take must follow. WP_OK or WP_E_NOMEM. */
+int wp_mailbox_device_remove(struct wp_machine *machine, struct wp_mailbox *mailbox, struct wp_device *device);
+/* Decides about what only removed devices were to get; see wp_mailbox_reroute. WP_OK or WP_E_NOMEM. */
+int wp_mailbox_orphans_take(struct wp_machine *machine, struct wp_mailbox *mailbox, bool was_unreachable);
 /* Where a sequence of a new device begins: with everything kept, or with what comes from now on. */
 void wp_device_begin(struct wp_mailbox *mailbox, struct wp_device *device, uint32_t lane, bool all);
 /* Why the device may not connect: WP_OK, WP_E_LOCKED or WP_E_WIPED. */

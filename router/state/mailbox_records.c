@@ -148,6 +148,7 @@ static int load_index(struct wp_machine *machine, struct wp_slice key, const voi
         .acknowledged = record->acknowledged,
         .receipt_state = (uint8_t)record->receipt_state,
         .receipt_error = (int16_t)record->receipt_error,
+        .sealing = (uint8_t)record->sealing,
     };
     if (record->sender[0]) {
         memcpy(row.id, record->message_id.data, record->message_id.len);
@@ -340,7 +341,7 @@ static uint64_t grants_sum(const struct wp_mailbox *mailbox)
         for (uint32_t k = 0; k < 2 && parts[k]; k++) {
             hash = XXH3_64bits_withSeed(parts[k]->data, parts[k]->size, hash);
         }
-        sum += hash;
+        sum += hash + grant->replaces;
     }
     return sum;
 }
@@ -377,7 +378,7 @@ static void hash_lane(XXH3_state_t *state, const struct wp_intern *intern, const
         wp_hash_u64(state, row->size);
         wp_hash_u64(state, row->body);
         wp_hash_u64(state, row->acknowledged);
-        wp_hash_u64(state, row->receipt_state);
+        wp_hash_u64(state, row->receipt_state | (uint64_t)row->sealing << 8);
         wp_hash_u64(state, (uint64_t)row->receipt_error);
         wp_hash_bytes(state, wp_slice(row->id, sizeof row->id));
         wp_hash_bytes(state, wp_intern_name(intern, row->sender));

@@ -15,6 +15,7 @@ static void submit_answer(struct shard *shard, const struct waiter *waiter, cons
     reply.error = result->error;
     if (result->error == WP_OK) {
         reply.accepted_ms = result->submit.accepted_ms;
+        reply.locked = result->submit.locked;
         reply.duplicate = result->submit.duplicate;
         wp_metric_add(result->submit.duplicate ? WP_M_DUPLICATES : WP_M_ACCEPTED, 1);
     } else {

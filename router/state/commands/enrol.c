@@ -1,4 +1,4 @@
-/* GRANT_ADD, DEVICE_ENROL, DEVICE_LOCK: how a person gets a device, and how one is locked (docs/device.md).
+/* GRANT_ADD, GRANT_REPLACE, DEVICE_ENROL, DEVICE_LOCK: how a person gets a device, and how one is locked (docs/device.md).
  *
  * 1. A grant adds one device. Once used it stays used; when it is forgotten, a day after it expired, it is
  * too old to be added again.
@@ -11,6 +11,7 @@
 #include <stdlib.h>
 
 #include "base/error.h"
+#include "router/state/reroute.h"
 #include "proto/wire.h"
 
 #define GRANT_KEPT_MS (24ull * 3600 * 1000) /* after it expired */
@@ -65,6 +66,7 @@ static int grant_put(struct wp_machine *machine, const struct wp_mailbox *mailbo
     record.grant = bytes_of(grant->grant);
     record.expires_ms = grant->expires_ms;
     record.used = grant->used;
+    record.replaces = WP_BUG == 64 ? 0 : grant->replaces; /* 64: what it replaces is not persisted */
     struct wp_key key;
     grant_key(machine, mailbox, grant->key, &key);
     return wp_machine_put_packed(machine, &key, &record.base);
@@ -103,7 +105,7 @@ static int grant_append(struct wp_mailbox *mailbox, const Wp__RecordGrant *recor
     }
     mailbox->grants = grants;
     struct wp_grant *grant = &grants[mailbox->grant_count];
-    *grant = (struct wp_grant){.expires_ms = record->expires_ms, .used = record->used};
+    *grant = (struct wp_grant){.expires_ms = record->expires_ms, .used = record->used, .replaces = record->replaces};
     memcpy(grant->key, record->key.data, sizeof grant->key);
     if (!record->used) {
         grant->issuer = wp_bytes_copy(record->issuer.data, record->issuer.len);
@@ -165,11 +167,13 @@ static int grant_check(
     return WP_OK;
 }
 
-static int apply_grant_add(struct wp_machine *machine, const void *message, struct wp_result *result)
+/* `replaced` names the device that the grant replaces, or is NULL. */
+static int grant_add(struct wp_machine *machine, const Wp__CommandGrantAdd *command, const char *replaced,
+    struct wp_result *result)
 {
-    const Wp__CommandGrantAdd *command = message;
     struct wp_mailbox *mailbox = wp_machine_user(machine, wp_text_slice(command->user));
-    if (!mailbox) {
+    const struct wp_device *old = mailbox && replaced ? wp_mailbox_device_named(mailbox, replaced) : NULL;
+    if (!mailbox || (replaced && !old)) {
         result->error = WP_E_NOT_FOUND;
         return WP_OK;
     }
@@ -191,6 +195,7 @@ static int apply_grant_add(struct wp_machine *machine, const void *message, stru
     record.issuer = command->issuer;
     record.grant = command->grant;
     record.expires_ms = command->expires_ms;
+    record.replaces = old ? old->number : 0;
     int error = grant_append(mailbox, &record);
     if (!error && mailbox->kind == WP_USER_INTEGRATION) {
         mailbox->kind = WP_USER_AWAITED;
@@ -200,6 +205,24 @@ static int apply_grant_add(struct wp_machine *machine, const void *message, stru
     }
     return error ? error : grant_put(machine, mailbox, &mailbox->grants[mailbox->grant_count - 1]);
 }
+
+static int apply_grant_add(struct wp_machine *machine, const void *message, struct wp_result *result)
+{
+    return grant_add(machine, message, NULL, result);
+}
+
+static int apply_grant_replace(struct wp_machine *machine, const void *message, struct wp_result *result)
+{
+    const Wp__CommandGrantReplace *command = message;
+    if (!command->grant) {
+        result->error = WP_E_INVALID;
+        return WP_OK;
+    }
+    return grant_add(machine, command->grant, command->device, result);
+}
+
+const struct wp_command_kind wp_command_grant_replace = {
+    &wp__command_grant_replace__descriptor, apply_grant_replace, 2, WP_CMD_OPERATOR};
 
 const struct wp_command_kind wp_command_grant_add = {
     &wp__command_grant_add__descriptor, apply_grant_add, 1, WP_CMD_OPERATOR};
@@ -240,11 +263,13 @@ static int enrol_check(const struct wp_mailbox *mailbox, const char *device, con
     if (now_ms >= grant->expires_ms) {
         return WP_E_LINK_EXPIRED;
     }
-    if (wp_mailbox_device_named(mailbox, device)) {
+    const struct wp_device *old = wp_mailbox_device(mailbox, grant->replaces);
+    const struct wp_device *namesake = wp_mailbox_device_named(mailbox, device);
+    if (namesake && namesake != old) {
         return WP_E_EXISTS;
     }
     *ret_grant = grant;
-    return mailbox->device_count < WP_DEVICES_MAX && mailbox->next_device < UINT32_MAX ? WP_OK : WP_E_FULL;
+    return (old || mailbox->device_count < WP_DEVICES_MAX) && mailbox->next_device < UINT32_MAX ? WP_OK : WP_E_FULL;
 }
 
 int wp_machine_grant_find(const struct wp_machine *machine, const char *user, const char *device,
@@ -276,7 +301,7 @@ static int enrolled_create(
 
 /* The new device gets what comes from now on, since nothing before is sealed for it; the first one also what
  * came, unsealed, before the user was known to be a person. */
-static int device_enter(struct wp_machine *machine, struct wp_mailbox *mailbox, struct wp_device *device)
+static void device_enter(struct wp_mailbox *mailbox, struct wp_device *device)
 {
     for (uint32_t lane = 0; lane < WP_SEQUENCE_COUNT; lane++) {
         bool unsealed = lane == WP__LANE__RECEIPT || mailbox->kind == WP_USER_AWAITED;
@@ -284,12 +309,28 @@ static int device_enter(struct wp_machine *machine, struct wp_mailbox *mailbox, 
     }
     mailbox->kind = WP_USER_PERSON;
     mailbox->dirty_user = true;
-    return wp_mailbox_unreadable_return(machine, mailbox);
+}
+
+/* Removes the device that a grant replaces. The audit record names the new device as the actor. */
+static int replaced_remove(struct wp_machine *machine, struct wp_mailbox *mailbox, struct wp_device *old,
+    const char *successor)
+{
+    char actor[2 * WP_NAME_SIZE_MAX + 2], object[2 * WP_NAME_SIZE_MAX + 2];
+    snprintf(actor, sizeof actor, "%s/%s", mailbox->user, successor);
+    snprintf(object, sizeof object, "%s/%s", mailbox->user, old->name);
+    int error = wp_mailbox_device_remove(machine, mailbox, old);
+    return error ? error : wp_machine_audit(machine, actor, "replace", object, WP_OK);
 }
 
 static int device_enrol(struct wp_machine *machine, struct wp_mailbox *mailbox, struct wp_grant *grant,
     const Wp__CommandDeviceEnrol *command)
 {
+    bool unreachable = wp_mailbox_unreachable(mailbox);
+    struct wp_device *old = wp_mailbox_device(mailbox, grant->replaces);
+    bool replaces = old != NULL;
+    if (replaces && replaced_remove(machine, mailbox, old, command->attach->device)) {
+        return WP_E_NOMEM;
+    }
     struct wp_device *device = wp_mailbox_device_new(machine, mailbox, command->attach->device);
     if (!device || enrolled_create(device, grant, command)) {
         return WP_E_NOMEM;
@@ -298,7 +339,15 @@ static int device_enrol(struct wp_machine *machine, struct wp_mailbox *mailbox, 
     grant_clear(grant);
     int error = WP_BUG == 54 ? WP_OK : grant_put(machine, mailbox, grant); /* 54: its use is not persisted */
     error = error ? error : wp_enrolled_put(machine, mailbox, device);
-    return error ? error : device_enter(machine, mailbox, device);
+    if (error) {
+        return error;
+    }
+    device_enter(mailbox, device);
+    if (replaces) {
+        return wp_mailbox_orphans_take(machine, mailbox, unreachable);
+    }
+    error = wp_mailbox_unreadable_return(machine, mailbox);
+    return error ? error : wp_mailbox_reroute(machine, mailbox, unreachable);
 }
 
 static bool enrol_legal(const Wp__CommandDeviceEnrol *command)
@@ -364,6 +413,7 @@ static int apply_device_lock(struct wp_machine *machine, const void *message, st
         result->error = WP_E_WIPED;
         return WP_OK;
     }
+    bool unreachable = wp_mailbox_unreachable(mailbox);
     if (!command->locked || !device->locked_ms) {
         device->locked_ms = command->locked ? machine->time_ms : 0;
         device->confirmed_ms = 0;
@@ -371,12 +421,13 @@ static int apply_device_lock(struct wp_machine *machine, const void *message, st
     wp_machine_device_dirty(machine, mailbox, device, WP_DEVICE_DIRTY_RECORD);
     result->admin.mailbox = mailbox->number;
     result->admin.device = device->number;
-    return command->locked ? wp_machine_emit(machine, WP_EVENT_DEVICE_LOCKED, mailbox->number, device->number)
+    int error = command->locked ? wp_machine_emit(machine, WP_EVENT_DEVICE_LOCKED, mailbox->number, device->number)
                            : WP_OK;
+    return error ? error : wp_mailbox_reroute(machine, mailbox, unreachable);
 }
 
 const struct wp_command_kind wp_command_device_lock = {
-    &wp__command_device_lock__descriptor, apply_device_lock, 1, WP_CMD_OPERATOR | WP_CMD_WHEN_FULL};
+    &wp__command_device_lock__descriptor, apply_device_lock, 1, WP_CMD_OPERATOR | WP_CMD_WHEN_FULL | WP_CMD_AFTER_CURSORS};
 
 static int apply_device_confirm(struct wp_machine *machine, const void *message, struct wp_result *result)
 {

@@ -9,6 +9,7 @@
 #include <stdlib.h>
 
 #include "base/error.h"
+#include "router/state/reroute.h"
 #include "proto/wire.h"
 
 #define PREKEY_SIZE_MAX 256u /* packed Signed */
@@ -161,7 +162,7 @@ static int prekey_replace(struct wp_enrolled *enrolled, const ProtobufCBinaryDat
 static int apply_prekeys_put(struct wp_machine *machine, const void *message, struct wp_result *result)
 {
     const Wp__CommandPrekeysPut *command = message;
-    const struct wp_mailbox *mailbox = wp_machine_user(machine, wp_text_slice(command->user));
+    struct wp_mailbox *mailbox = wp_machine_user(machine, wp_text_slice(command->user));
     const struct wp_device *device = mailbox ? wp_mailbox_device_named(mailbox, command->device) : NULL;
     size_t count;
     if (!device || !device->enrolled || device->number != command->number) {
@@ -174,7 +175,11 @@ static int apply_prekeys_put(struct wp_machine *machine, const void *message, st
     if (result->error) {
         return WP_OK;
     }
+    bool first = !device->enrolled->prekey && command->prekey.len > 0;
     int error = prekey_replace(device->enrolled, &command->prekey);
+    if (!error && first) {
+        error = wp_mailbox_reroute(machine, mailbox, wp_mailbox_unreachable(mailbox));
+    }
     for (size_t i = 0; i < command->n_one_time && !error; i++) {
         error = one_time_add(machine, mailbox, device, command->one_time[i]);
     }

@@ -52,6 +52,9 @@ int wp_machine_ended(struct wp_machine *machine, struct wp_slice sender, const u
 int wp_machine_row_ended(struct wp_machine *machine, const struct wp_mailbox *mailbox,
     const struct wp_row *row, Wp__ReceiptState state)
 {
+    if (row->receipt_state) {
+        return WP_OK; /* it has ended already, and was kept as a notice */
+    }
     return wp_machine_ended(machine, wp_intern_name(&machine->intern, row->sender), row->id,
         wp_slice(mailbox->user, mailbox->user_size), state, WP_OK);
 }

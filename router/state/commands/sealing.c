@@ -6,6 +6,7 @@
 #include "router/state/machine_inner.h"
 
 #include "base/error.h"
+#include "router/state/reroute.h"
 #include "proto/wire.h"
 
 /* "user/device" and key id of a packed KeyPart. */
@@ -60,7 +61,7 @@ int wp_mailbox_sealed_check(
     if (mailbox->kind == WP_USER_INTEGRATION) {
         return sealed->sealing == WP__SEALING__PLAIN ? WP_OK : WP_E_STALE_DEVICES;
     }
-    if (mailbox->device_count == 0) {
+    if (mailbox->device_count == 0 || wp_mailbox_wiped(machine, mailbox)) {
         return WP_E_NO_DEVICE;
     }
     if (sealed->sealing == WP__SEALING__PLAIN) {
@@ -104,7 +105,7 @@ static bool has_reader(const struct wp_mailbox *mailbox, uint32_t lane, const st
 
 int wp_mailbox_unreadable_return(struct wp_machine *machine, struct wp_mailbox *mailbox)
 {
-    if (mailbox->kind != WP_USER_PERSON || mailbox->device_count == 0) {
+    if (mailbox->kind != WP_USER_PERSON || mailbox->device_count == 0 || machine->level >= 2) {
         return WP_OK; /* without a device nobody could seal them anew: they wait for one, or expire */
     }
     struct wp_slice person = wp_slice(mailbox->user, mailbox->user_size);
@@ -183,7 +184,7 @@ int wp_machine_plain_check(const struct wp_machine *machine, const Wp__Header *h
         return WP_OK;
     }
     /* A copy that nobody can read is sealed all the same: the log tells the sender, and has no text. */
-    if (header->team[0] || (mailbox && mailbox->device_count > 0)) {
+    if (header->team[0] || (mailbox && mailbox->device_count > 0 && !wp_mailbox_wiped(machine, mailbox))) {
         return WP_E_NOT_SEALED;
     }
     return mailbox ? WP_E_NO_DEVICE : WP_OK;

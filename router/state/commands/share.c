@@ -11,6 +11,7 @@
 #include <stdio.h>
 
 #include "base/error.h"
+#include "router/state/reroute.h"
 
 #define PROOFS_WRONG_MAX 10u
 #define WIPE_CONFIRM_MS (10ull * 60 * 1000)
@@ -29,10 +30,12 @@ static struct wp_device *device_named(struct wp_machine *machine, const char *us
 
 static int device_lock(struct wp_machine *machine, struct wp_mailbox *mailbox, struct wp_device *device)
 {
+    bool unreachable = wp_mailbox_unreachable(mailbox);
     device->locked_ms = device->locked_ms ? device->locked_ms : machine->time_ms;
     device->confirmed_ms = 0; /* it has to hear of this too */
     wp_machine_device_dirty(machine, mailbox, device, WP_DEVICE_DIRTY_RECORD);
-    return wp_machine_emit(machine, WP_EVENT_DEVICE_LOCKED, mailbox->number, device->number);
+    int error = wp_machine_emit(machine, WP_EVENT_DEVICE_LOCKED, mailbox->number, device->number);
+    return error ? error : wp_mailbox_reroute(machine, mailbox, unreachable);
 }
 
 /* --- the question ------------------------------------------------------------------------------------------
@@ -153,7 +156,7 @@ static int apply_device_wipe(struct wp_machine *machine, const void *message, st
 }
 
 const struct wp_command_kind wp_command_device_wipe = {
-    &wp__command_device_wipe__descriptor, apply_device_wipe, 1, WP_CMD_OPERATOR | WP_CMD_WHEN_FULL};
+    &wp__command_device_wipe__descriptor, apply_device_wipe, 1, WP_CMD_OPERATOR | WP_CMD_WHEN_FULL | WP_CMD_AFTER_CURSORS};
 
 /* --- records -----------------------------------------------------------------------------------------------
  */

@@ -8,6 +8,7 @@
 #include "router/state/machine_inner.h"
 
 #include "base/error.h"
+#include "router/state/reroute.h"
 #include "proto/frame.h"
 #include "proto/wire.h"
 
@@ -215,6 +216,10 @@ static bool is_duplicate(struct wp_machine *machine, const struct submit *submit
     if (!submit->id || !wp_seen_find(machine->seen, submit->sender, submit->id, &accepted_ms)) {
         return false;
     }
+    const Wp__Header *header = submit->envelope.header;
+    const struct wp_mailbox *mailbox =
+        header->to_team ? NULL : wp_machine_user(machine, wp_text_slice(header->recipient));
+    result->submit.locked = mailbox && mailbox->device_count > 0 && wp_mailbox_unreachable(mailbox);
     result->submit.duplicate = true;
     result->submit.accepted_ms = accepted_ms;
     return true;
@@ -429,11 +434,13 @@ static int message_append(struct wp_machine *machine, const struct submit *submi
         .size = (uint32_t)submit->packed.size,
     };
     memcpy(row.id, submit->id, WP_UUID_SIZE);
-    int error = row.sender ? wp_mailbox_append(machine, mailbox, lane, &row, machine->time_ms, submit->packed)
+    int error = row.sender ? wp_mailbox_queue(machine, mailbox, lane, &row, machine->time_ms, submit->packed,
+                                 submit->envelope.header->sealing)
                            : WP_E_NOMEM;
     if (error) {
         return error;
     }
+    result->submit.locked = wp_mailbox_unreachable(mailbox);
     result->submit.mailbox = mailbox->number;
     result->submit.lane = (Wp__Lane)lane;
     result->submit.sequence = row.sequence;

@@ -8,6 +8,7 @@
 #include <stdlib.h>
 
 #include "base/error.h"
+#include "router/state/reroute.h"
 #include "proto/address.h"
 #include "proto/frame.h"
 #include "proto/wire.h"
@@ -343,7 +344,8 @@ static int copy_append(
     if (error || !row.sender) {
         return WP_E_NOMEM;
     }
-    error = wp_mailbox_append(machine, mailbox, message->lane, &row, message->accepted_ms, message->envelope);
+    error = wp_mailbox_queue(machine, mailbox, message->lane, &row, message->accepted_ms, message->envelope,
+        message->sealed.sealing);
     return error ? error : wp_mailbox_trim(machine, mailbox);
 }
 

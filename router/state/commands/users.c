@@ -10,6 +10,7 @@
 #include <stdlib.h>
 
 #include "base/error.h"
+#include "router/state/reroute.h"
 #include "proto/address.h"
 
 struct wp_slice wp_mailbox_key(const void *mailbox)
@@ -246,23 +247,26 @@ static int orphans_adopt(struct wp_machine *machine, struct wp_mailbox *mailbox,
     return WP_OK;
 }
 
-static int device_removed(struct wp_machine *machine, struct wp_mailbox *mailbox, bool *inherited)
+int wp_mailbox_orphans_take(struct wp_machine *machine, struct wp_mailbox *mailbox, bool was_unreachable)
 {
-    int returned = wp_mailbox_unreadable_return(machine, mailbox);
+    bool inherited = false;
+    bool reroutes = wp_mailbox_reroutes(machine, mailbox);
+    int returned = reroutes ? wp_mailbox_reroute(machine, mailbox, was_unreachable)
+                            : wp_mailbox_unreadable_return(machine, mailbox);
     if (returned) {
         return returned;
     }
-    for (uint32_t lane = 0; lane < WP_SEQUENCE_COUNT; lane++) {
+    for (uint32_t lane = reroutes ? WP__LANE__RECEIPT : 0; lane < WP_SEQUENCE_COUNT; lane++) {
         for (uint32_t index = 0; index < mailbox->lanes[lane].count; index++) {
             const struct wp_row *row = wp_lane_row(&mailbox->lanes[lane], index);
-            int error = row->acknowledged ? WP_OK : orphans_adopt(machine, mailbox, lane, row, inherited);
+            int error = row->acknowledged ? WP_OK : orphans_adopt(machine, mailbox, lane, row, &inherited);
             if (error) {
                 return error;
             }
         }
     }
     wp_mailbox_sweep(machine, mailbox);
-    return WP_OK;
+    return inherited ? wp_machine_emit(machine, WP_EVENT_MAILBOX_CHANGED, mailbox->number, 0) : WP_OK;
 }
 
 static void device_delete_rows(
@@ -278,18 +282,9 @@ static void device_delete_rows(
     wp_enrolled_delete(machine, mailbox, device);
 }
 
-static int apply_device_remove(struct wp_machine *machine, const void *message, struct wp_result *result)
+int wp_mailbox_device_remove(struct wp_machine *machine, struct wp_mailbox *mailbox, struct wp_device *device)
 {
-    const Wp__CommandDeviceRemove *command = message;
-    struct wp_mailbox *mailbox = user_find(machine, command->user);
-    struct wp_device *device = mailbox ? wp_mailbox_device_named(mailbox, command->device) : NULL;
-    if (!device) {
-        result->error = WP_E_NOT_FOUND;
-        return WP_OK;
-    }
-    wp_mailbox_touch(machine, mailbox);
-    result->admin.mailbox = mailbox->number;
-    result->admin.device = device->number;
+    uint32_t number = device->number;
     /* 36: epochs begin anew with a new device */
     if (device->epoch > 0 && device->epoch >= mailbox->epoch_floor && WP_BUG != 36) {
         mailbox->epoch_floor = device->epoch + 1;
@@ -306,12 +301,24 @@ static int apply_device_remove(struct wp_machine *machine, const void *message, 
         (mailbox->device_count - index) * sizeof(struct wp_device *));
     device_destroy(device);
     machine->devices--;
-    bool inherited = false;
-    int error = device_removed(machine, mailbox, &inherited);
-    error = error ? error
-                  : wp_machine_emit(machine, WP_EVENT_DEVICE_REMOVED, mailbox->number, result->admin.device);
-    return error || !inherited ? error
-                               : wp_machine_emit(machine, WP_EVENT_MAILBOX_CHANGED, mailbox->number, 0);
+    return wp_machine_emit(machine, WP_EVENT_DEVICE_REMOVED, mailbox->number, number);
+}
+
+static int apply_device_remove(struct wp_machine *machine, const void *message, struct wp_result *result)
+{
+    const Wp__CommandDeviceRemove *command = message;
+    struct wp_mailbox *mailbox = user_find(machine, command->user);
+    struct wp_device *device = mailbox ? wp_mailbox_device_named(mailbox, command->device) : NULL;
+    if (!device) {
+        result->error = WP_E_NOT_FOUND;
+        return WP_OK;
+    }
+    wp_mailbox_touch(machine, mailbox);
+    result->admin.mailbox = mailbox->number;
+    result->admin.device = device->number;
+    bool unreachable = wp_mailbox_unreachable(mailbox);
+    int error = wp_mailbox_device_remove(machine, mailbox, device);
+    return error ? error : wp_mailbox_orphans_take(machine, mailbox, unreachable);
 }
 
 const struct wp_command_kind wp_command_device_remove = {&wp__command_device_remove__descriptor,

@@ -20,7 +20,8 @@ struct wp_row {
     uint8_t id[16];  /* of the message */
     uint32_t sender; /* interned: who hears how the message ends; of a receipt: the person. 0 = nobody */
     uint32_t size;   /* what counts against the bounds; 0 of a receipt */
-    uint8_t receipt_state; /* Wp__ReceiptState of a receipt */
+    uint8_t receipt_state; /* Wp__ReceiptState of a receipt, or of a message that has ended and stays */
+    uint8_t sealing;       /* of a message to a person: 1 + Wp__Sealing; 0: not known */
     int16_t receipt_error;
     bool acknowledged; /* by at least one device */
 };

@@ -190,16 +190,33 @@ static ProtobufCBinaryData bytes_of(const char *constant)
     return (ProtobufCBinaryData){.len = strlen(constant), .data = (uint8_t *)text(constant)};
 }
 
-void fixture_grant_add(struct fixture *f, const char *user, uint8_t grant, uint64_t life_ms)
+static Wp__CommandGrantAdd grant_of(
+    const struct fixture *f, const char *user, uint8_t grant, uint64_t life_ms, uint8_t key[32])
 {
-    uint8_t key[32];
     Wp__CommandGrantAdd command = WP__COMMAND_GRANT_ADD__INIT;
     command.user = text(user);
     command.key = key_of(grant, key);
     command.issuer = bytes_of("\n\001i"); /* packed Signed, each */
     command.grant = bytes_of("\n\001g");
     command.expires_ms = f->time_ms + life_ms;
+    return command;
+}
+
+void fixture_grant_add(struct fixture *f, const char *user, uint8_t grant, uint64_t life_ms)
+{
+    uint8_t key[32];
+    Wp__CommandGrantAdd command = grant_of(f, user, grant, life_ms, key);
     append(f, WP_COMMAND_GRANT_ADD, &command.base);
+}
+
+void fixture_grant_replace(struct fixture *f, const char *user, uint8_t grant, const char *device)
+{
+    uint8_t key[32];
+    Wp__CommandGrantAdd add = grant_of(f, user, grant, MINUTE_MS, key);
+    Wp__CommandGrantReplace command = WP__COMMAND_GRANT_REPLACE__INIT;
+    command.grant = &add;
+    command.device = text(device);
+    append(f, WP_COMMAND_GRANT_REPLACE, &command.base);
 }
 
 void fixture_enrol(

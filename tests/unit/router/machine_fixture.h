@@ -90,6 +90,7 @@ void fixture_idle_check(struct fixture *f);
 /* Persons: grants and devices have a number that stands for their keys; the key id of a device is its number.
  */
 void fixture_grant_add(struct fixture *f, const char *user, uint8_t grant, uint64_t life_ms);
+void fixture_grant_replace(struct fixture *f, const char *user, uint8_t grant, const char *device);
 void fixture_enrol(
     struct fixture *f, const char *user, const char *device, uint8_t grant, uint8_t keys, uint64_t token_ms);
 /* ATTACH as the leader proposes it for a token. */

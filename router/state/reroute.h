@@ -1,0 +1,24 @@
+/* Waiting messages of a person whose devices change (docs/device.md, "Lost devices"). A device is usable
+ * while it is neither locked nor wiped. */
+#ifndef WP_ROUTER_STATE_REROUTE_H
+#define WP_ROUTER_STATE_REROUTE_H
+
+#include "router/state/machine_inner.h"
+
+/* Whether the mailbox is a person's and has no usable device. */
+bool wp_mailbox_unreachable(const struct wp_mailbox *mailbox);
+/* Whether it has no device that could ever connect again. */
+bool wp_mailbox_wiped(const struct wp_machine *machine, const struct wp_mailbox *mailbox);
+
+/* Queues a message as wp_mailbox_append does, and warns a person who sent it if it cannot be delivered now.
+ */
+int wp_mailbox_queue(struct wp_machine *machine, struct wp_mailbox *mailbox, uint32_t lane,
+    struct wp_row *row, uint64_t accepted_ms, struct wp_slice envelope, Wp__Sealing sealing);
+
+/* Whether wp_mailbox_reroute decides about this mailbox's messages: a person's, from feature level 2. */
+bool wp_mailbox_reroutes(const struct wp_machine *machine, const struct wp_mailbox *mailbox);
+/* The last step of every command that changes a device. `was_unreachable` is wp_mailbox_unreachable before
+ * the change. WP_OK or WP_E_NOMEM. */
+int wp_mailbox_reroute(struct wp_machine *machine, struct wp_mailbox *mailbox, bool was_unreachable);
+
+#endif

@@ -1,0 +1,103 @@
+"""Messages for a lost phone, its replacement, and a person's second device, on a real cluster."""
+import json
+
+import pytest
+
+from conftest import BIN, wait_until
+from persons import Person, Terminal
+from rawmqtt import Device
+
+
+@pytest.fixture
+def enrol(shared, tmp_path):
+    """enrol(user, device, *options of wardpostctl enrol) returns a Person with a new home."""
+    people = []
+
+    def make(user, device, *words, pins=None):
+        person = Person(tmp_path / f"home-{len(people)}")
+        people.append(person)
+        link = shared.ctl_json("enrol", user, *words)["link"]
+        person.wardpost("enrol", link, "--device", device, *(["--pin"] if pins else []), pins=pins)
+        return person
+
+    yield make
+    for person in people:
+        person.wardpost("stop")
+
+
+def history(person, *chat):
+    lines = person.wardpost("history", *chat, "-o", "json", check=None).stdout.splitlines()
+    return [json.loads(line) for line in lines]
+
+
+def until(person, chat, member, values):
+    wait_until(lambda: [each.get(member) for each in history(person, chat)] == values, 20, f"{member} {values}", final=True)
+
+
+def test_a_lost_phone_warns_senders_and_its_replacement_misses_nothing(shared, enrol, unique, tmp_path):
+    ann, noor, lab, ward = unique("ann"), unique("noor"), unique("lab"), unique("ward")
+    sender = enrol(ann, "phone")
+    enrol(noor, "phone").wardpost("stop")
+    engine = Device(shared.endpoint(), *shared.add_person(lab))
+    shared.ctl("team", "add", ward)
+    shared.ctl("team", "member", "add", ward, ann, noor, lab)
+    assert engine.publish(noor, b"sodium 140").user("wp-warning") is None
+    shared.ctl("device", "lock", f"{noor}/phone")
+
+    for topic in (f"wp/v1/to/{noor}/stat", f"wp/v1/team/{ward}"):
+        answer = engine.publish(noor, b"potassium 7.1", topic=topic)
+        assert (answer.code, answer.user("wp-warning")) == (0, "locked")
+    warning = f"all devices of {noor} are locked"
+    assert warning in sender.wardpost("send", noor, "bed 4").stderr
+    terminal = Terminal(tmp_path, sender.environment, 100, 20, f"{BIN / 'wardpost'} chat {noor}")
+    try:
+        terminal.shows(warning)
+    finally:
+        terminal.close()
+
+    new = enrol(noor, "phone", "--replace")
+    until(new, lab, "notice", ["lost", "lost"])
+    assert sorted((each["from"], each["lane"]) for each in history(new, lab)) == [(lab, "routine"), (lab, "stat")]
+    until(new, ann, "text", ["bed 4"])
+    assert history(new, ann)[0]["sealing"] == "device"
+    until(sender, noor, "warning", [None])
+    assert [each["locked"] for each in shared.admin("GET", f"/v1/users/{noor}/devices", check=200)["devices"]] == [False]
+    engine.close()
+
+
+def test_a_locked_phone_is_bypassed_and_wiped_ones_refuse(shared, enrol, unique):
+    ann, noor = unique("ann"), unique("noor")
+    sender = enrol(ann, "phone")
+    enrol(noor, "old").wardpost("stop")
+    shared.ctl("device", "lock", f"{noor}/old")
+    sender.wardpost("send", noor, "bed 4")
+    new = enrol(noor, "new")
+    until(new, ann, "text", ["bed 4"])
+    assert "old (locked), new; name one with --device" in shared.ctl("enrol", noor, "--replace", check=64).stderr
+    assert shared.ctl_json("enrol", noor, "--replace", "--device", "old")["replaces"] == "old"
+    for device in ("old", "new"):
+        shared.ctl("device", "wipe", f"{noor}/{device}", "--yes")
+    assert "no usable device" in sender.wardpost("send", noor, "anyone?", "--wait", check=65).stderr
+
+
+def test_a_forgotten_pin_is_replaced_in_the_same_home(shared, enrol, unique):
+    ann, noor = unique("ann"), unique("noor")
+    sender, person = enrol(ann, "phone"), enrol(noor, "desk", pins=["4711"])
+    person.wardpost("lock")
+    sender.wardpost("send", noor, "bed 4")
+    identity = (person.path / "identity").read_bytes()
+    refused = person.wardpost("enrol", shared.ctl_json("enrol", noor)["link"], check=None)
+    assert refused.returncode != 0 and (person.path / "identity").read_bytes() == identity
+    person.wardpost("enrol", shared.ctl_json("enrol", noor, "--replace")["link"], "--pin", pins=["0815"])
+    until(person, ann, "text", ["bed 4"])
+    assert not (person.path / "replacement").exists()
+
+
+def test_a_second_device_gets_the_first_message_after_its_enrolment(enrol, unique):
+    ann, bob = unique("ann"), unique("bob")
+    phone = enrol(ann, "phone")
+    enrol(bob, "phone")
+    phone.wardpost("send", bob, "before", "--wait")
+    tablet = enrol(ann, "tablet")
+    phone.wardpost("send", bob, "after")
+    until(tablet, bob, "text", ["after"])

@@ -1,0 +1,129 @@
+/* What a person's devices show when somebody's devices are locked, replaced or added. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <string.h>
+
+#include <cmocka.h>
+
+#include "base/error.h"
+#include "tests/unit/client/agent_rig.h"
+
+static json_t *last_of(struct rig_device *device, const char *chat)
+{
+    json_t *answer = rig_ask(device, json_pack("{s:s, s:s, s:i}", "do", "messages", "chat", chat, "count", 1), NULL);
+    return json_array_get(json_object_get(answer, "messages"), 0);
+}
+
+static const char *text_of(const json_t *object, const char *name)
+{
+    const char *text = json_string_value(json_object_get(object, name));
+    return text ? text : "";
+}
+
+/* A receipt for the last letter in the mailbox of `device`. */
+static void tell(struct rig_device *device, const char *state, const char *error)
+{
+    const uint8_t *id = device->box[device->box_size - 1].event->event.message.id;
+    rig_receipt(device->rig, "ann", id, state, device->identity.user, error);
+    rig_run(device->rig);
+}
+
+static void a_new_device_gets_the_very_next_message(void **state)
+{
+    (void)state;
+    struct rig *rig = rig_create();
+    struct rig_device *ann = rig_add(rig, "ann", "phone");
+    rig_add(rig, "bob", "phone");
+    rig_send(ann, "bob", "before");
+    rig_run(rig);
+    assert_int_equal(ann->core->outgoing_count, 0);
+    struct rig_device *tablet = rig_add(rig, "ann", "tablet");
+    rig_send(ann, "bob", "after");
+    rig_run(rig);
+    assert_string_equal(rig_chat(tablet, "@bob"), "delivered after");
+    rig_destroy(rig);
+}
+
+static void a_copy_waits_for_the_prekeys_of_a_new_device(void **state)
+{
+    (void)state;
+    struct rig *rig = rig_create();
+    struct rig_device *ann = rig_add(rig, "ann", "phone");
+    rig_add(rig, "bob", "phone");
+    struct rig_device *tablet = rig_add(rig, "ann", "tablet");
+    size_t size = tablet->prekey.size;
+    tablet->prekey.size = 0;
+    rig_send(ann, "bob", "hello");
+    rig_run(rig);
+    tablet->prekey.size = size;
+    rig->now_ms += 1000;
+    for (unsigned i = 0; i < 2; i++) { /* One turn to ask, and one to send the question. */
+        rig_run(rig);
+    }
+    assert_string_equal(rig_chat(tablet, "@bob"), "delivered hello");
+    rig_destroy(rig);
+}
+
+static void a_warning_lasts_while_the_devices_are_locked(void **state)
+{
+    (void)state;
+    struct rig *rig = rig_create();
+    struct rig_device *ann = rig_add(rig, "ann", "phone"), *bob = rig_add(rig, "bob", "phone");
+    rig_down(bob);
+    rig_send(ann, "bob", "hello");
+    rig_run(rig);
+    tell(bob, "queued", "locked");
+    assert_string_equal(text_of(last_of(ann, "@bob"), "warning"), "locked");
+    assert_string_equal(rig_chat(ann, "@bob"), "sent hello");
+    tell(bob, "queued", "");
+    assert_string_equal(text_of(last_of(ann, "@bob"), "warning"), "");
+    rig_send(ann, "#" RIG_TEAM, "all");
+    rig_run(rig);
+    tell(bob, "queued", "locked");
+    json_t *person = json_array_get(json_object_get(last_of(ann, "#" RIG_TEAM), "people"), 0);
+    assert_string_equal(text_of(person, "warning"), "locked");
+    rig_up(bob);
+    rig_run(rig);
+    person = json_array_get(json_object_get(last_of(ann, "#" RIG_TEAM), "people"), 0);
+    assert_string_equal(text_of(person, "warning"), "");
+    rig_destroy(rig);
+}
+
+static void a_resend_follows_two_replacements_on_all_devices_of_the_sender(void **state)
+{
+    (void)state;
+    struct rig *rig = rig_create();
+    struct rig_device *ann = rig_add(rig, "ann", "phone"), *tablet = rig_add(rig, "ann", "tablet");
+    struct rig_device *bob = rig_add(rig, "bob", "first");
+    rig_down(bob);
+    rig_send(ann, "bob", "hello");
+    rig_run(rig);
+    for (unsigned i = 0; i < 2; i++) {
+        struct rig_device *old = bob;
+        rig_remove(old);
+        bob = rig_add(rig, "bob", i == 0 ? "second" : "third");
+        rig_down(bob);
+        tell(old, "refused", "stale-devices");
+        assert_string_equal(rig_chat(ann, "@bob"), "sent hello");
+        assert_string_equal(rig_chat(tablet, "@bob"), "sent hello");
+    }
+    rig_up(bob);
+    rig_run(rig);
+    assert_string_equal(rig_chat(bob, "@ann"), "new hello");
+    assert_string_equal(rig_chat(ann, "@bob"), "delivered hello");
+    assert_string_equal(rig_chat(tablet, "@bob"), "delivered hello");
+    rig_destroy(rig);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_new_device_gets_the_very_next_message),
+        cmocka_unit_test(a_copy_waits_for_the_prekeys_of_a_new_device),
+        cmocka_unit_test(a_warning_lasts_while_the_devices_are_locked),
+        cmocka_unit_test(a_resend_follows_two_replacements_on_all_devices_of_the_sender),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

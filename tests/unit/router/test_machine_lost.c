@@ -1,0 +1,268 @@
+/* Messages for a person whose devices are locked, wiped, removed or replaced. Every step ends with a restart,
+ * so all state that decides must be stored. */
+#include "tests/unit/router/machine_fixture.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+
+#include <cmocka.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "base/error.h"
+
+#define ANN 1u /* Mailbox of the sender, a person or an integration according to the message's sealing. */
+#define BOB 2u
+
+static struct fixture f;
+static struct sender ann;
+static uint64_t receipts_seen;
+
+static struct wp_result apply(void)
+{
+    struct wp_result result = *fixture_apply(&f);
+    fixture_restart(&f);
+    fixture_begin(&f);
+    return result;
+}
+
+static void done(void)
+{
+    assert_int_equal(apply().error, WP_OK);
+}
+
+/* Bob's device `number` enrols with a grant of the same number. */
+static int enrol(const char *device, uint8_t number, const char *replaces)
+{
+    if (replaces) {
+        fixture_grant_replace(&f, "bob", number, replaces);
+    } else {
+        fixture_grant_add(&f, "bob", number, MINUTE_MS);
+    }
+    int error = apply().error;
+    fixture_enrol(&f, "bob", device, number, number, f.time_ms);
+    int enrolled = apply().error;
+    return error ? error : enrolled;
+}
+
+static void prekey(const char *device, uint32_t number)
+{
+    fixture_prekeys_put(&f, "bob", device, number, "\n\001p", 1, 1);
+    done();
+}
+
+static void lock(const char *device, bool locked)
+{
+    fixture_lock(&f, "bob", device, locked);
+    done();
+}
+
+static void revoke_device(const char *device)
+{
+    fixture_device_remove(&f, "bob", device);
+    done();
+}
+
+static struct wp_result send_to(const char *recipient, Wp__Sealing sealing)
+{
+    struct message message = {.recipient = recipient,
+        .to_team = strcmp(recipient, "ward") == 0,
+        .sealing = sealing,
+        .parts = {{sealing ? "bob/phone" : NULL, 1}},
+        .body_size = 10};
+    fixture_submit(&f, &ann, &message);
+    return apply();
+}
+
+/* Ann's receipts since the last call. */
+static const char *receipts(void)
+{
+    static const char *const states[] = {"", "delivered", "expired", "refused", "idle", "queued"};
+    static char text[512];
+    struct wp_pending pending;
+    text[0] = '\0';
+    while (wp_machine_next_pending(f.machine, ANN, 1, WP__LANE__RECEIPT, receipts_seen, f.time_ms, &pending)) {
+        struct wp_receipt_view view;
+        assert_int_equal(wp_machine_receipt(f.machine, ANN, pending.sequence, &view), WP_OK);
+        size_t size = strlen(text);
+        snprintf(text + size, sizeof text - size, "%s%s:%s", size ? " " : "", states[view.state],
+            wp_error_slug(view.error));
+        receipts_seen = pending.sequence;
+    }
+    return text;
+}
+
+static const char *pending_of(uint32_t device)
+{
+    return fixture_pending(&f, BOB, device, WP__LANE__ROUTINE);
+}
+
+static void acknowledge(uint32_t device, uint64_t position)
+{
+    fixture_acknowledge(&f, BOB, device, WP__LANE__ROUTINE, &position, 1);
+    done();
+}
+
+static int begin_at_level_1(void **state)
+{
+    (void)state;
+    static const char *const members[] = {"ann", "bob"};
+    fixture_init(&f);
+    fixture_user(&f, "ann", 1);
+    ann = (struct sender){.user = "ann", .device = "d1", .epoch = 1};
+    receipts_seen = 0;
+    fixture_attach_now(&f, "ann", "d1");
+    fixture_begin(&f);
+    fixture_subscribe_receipts(&f, "ann", "d1", 1, true, true);
+    fixture_user_add(&f, "bob");
+    fixture_team_add(&f, "ward");
+    fixture_members_add(&f, "ward", members, 2);
+    done();
+    assert_int_equal(enrol("phone", 1, NULL), WP_OK);
+    prekey("phone", 1);
+    return 0;
+}
+
+static int begin(void **state)
+{
+    begin_at_level_1(state);
+    fixture_level(&f, 2);
+    done();
+    return 0;
+}
+
+static int end(void **state)
+{
+    (void)state;
+    fixture_fini(&f);
+    return 0;
+}
+
+static void test_a_locked_phone_warns_and_may_turn_up(void **state)
+{
+    (void)state;
+    assert_false(send_to("bob", WP__SEALING__DEVICE).submit.locked);
+    lock("phone", true);
+    assert_string_equal(receipts(), "queued:locked");
+    assert_true(send_to("bob", WP__SEALING__GATEWAY).submit.locked);
+    assert_string_equal(receipts(), ""); /* An integration gets one receipt, at the end. */
+    assert_int_equal(send_to("ward", WP__SEALING__DEVICE).error, WP_OK);
+    assert_string_equal(receipts(), "queued:locked");
+    lock("phone", false);
+    assert_string_equal(receipts(), "queued:ok queued:ok");
+    assert_string_equal(pending_of(1), "1,2,3");
+    acknowledge(1, 2);
+    assert_string_equal(receipts(), "delivered:ok");
+}
+
+static void test_a_wiped_phone_refuses(void **state)
+{
+    (void)state;
+    fixture_wipe(&f, "bob", "phone", "root", true);
+    done();
+    assert_int_equal(send_to("bob", WP__SEALING__GATEWAY).error, WP_E_NO_DEVICE);
+    assert_int_equal(send_to("ward", WP__SEALING__DEVICE).error, WP_OK);
+    assert_string_equal(receipts(), "refused:no-device");
+    assert_int_equal(fixture_messages(&f), 0);
+}
+
+static void test_a_new_phone_beside_a_locked_one(void **state)
+{
+    (void)state;
+    send_to("bob", WP__SEALING__DEVICE);
+    send_to("bob", WP__SEALING__GATEWAY);
+    assert_int_equal(enrol("new", 2, NULL), WP_OK);
+    lock("phone", true);
+    assert_string_equal(receipts(), ""); /* Without a prekey, a resend would be unauthenticated. */
+    prekey("new", 2);
+    assert_string_equal(receipts(), "refused:stale-devices");
+    assert_string_equal(pending_of(1), "2");
+    assert_string_equal(pending_of(2), "");
+    revoke_device("phone");
+    assert_string_equal(receipts(), "refused:stale-devices");
+    assert_string_equal(pending_of(2), "2");
+    acknowledge(2, 2);
+    assert_string_equal(receipts(), "");
+    assert_int_equal(fixture_messages(&f), 0);
+}
+
+static void test_a_notice_waits_for_a_usable_device_and_ends_once(void **state)
+{
+    (void)state;
+    send_to("bob", WP__SEALING__GATEWAY);
+    assert_int_equal(enrol("tablet", 2, NULL), WP_OK);
+    lock("tablet", true);
+    revoke_device("phone");
+    assert_string_equal(pending_of(2), "");
+    assert_string_equal(receipts(), "");
+    lock("tablet", false);
+    assert_string_equal(pending_of(2), "1");
+    assert_int_equal(enrol("third", 3, "tablet"), WP_OK);
+    assert_string_equal(pending_of(3), "1");
+    f.time_ms += 8ull * DAY_MS;
+    fixture_begin(&f);
+    fixture_expire(&f, 10);
+    done();
+    assert_string_equal(receipts(), "refused:stale-devices");
+    assert_int_equal(fixture_messages(&f), 0);
+}
+
+static void test_a_plain_message_reaches_the_new_phone(void **state)
+{
+    (void)state;
+    send_to("ward", WP__SEALING__PLAIN);
+    assert_int_equal(enrol("new", 2, "phone"), WP_OK);
+    acknowledge(2, 1);
+    assert_string_equal(receipts(), "delivered:ok");
+}
+
+static void test_a_grant_replaces_only_its_device(void **state)
+{
+    (void)state;
+    struct wp_device_view view;
+    assert_int_equal(enrol("new", 9, "nothing"), WP_E_NOT_FOUND);
+    fixture_grant_replace(&f, "bob", 8, "phone");
+    done();
+    assert_int_equal(wp_machine_device_find(f.machine, "bob", "phone", &view), WP_OK);
+    uint64_t epoch = view.epoch;
+    assert_int_equal(enrol("phone", 2, "phone"), WP_OK);
+    assert_int_equal(wp_machine_device_find(f.machine, "bob", "phone", &view), WP_OK);
+    assert_int_equal(view.device, 2);
+    assert_true(view.epoch > epoch);
+    fixture_enrol(&f, "bob", "phone", 8, 8, f.time_ms); /* That grant was for the first phone. */
+    assert_int_equal(apply().error, WP_E_EXISTS);
+}
+
+static void test_level_1_keeps_its_rules_and_its_messages_carry_over(void **state)
+{
+    (void)state;
+    fixture_grant_replace(&f, "bob", 9, "phone");
+    assert_int_equal(apply().error, WP_E_FEATURE_LEVEL);
+    fixture_wipe(&f, "bob", "phone", "root", true);
+    done();
+    assert_int_equal(send_to("bob", WP__SEALING__DEVICE).error, WP_OK);
+    assert_int_equal(enrol("new", 2, NULL), WP_OK);
+    prekey("new", 2);
+    assert_string_equal(receipts(), "");
+    fixture_level(&f, 2);
+    revoke_device("phone");
+    assert_string_equal(pending_of(2), "1");
+    acknowledge(2, 1);
+    assert_string_equal(receipts(), "refused:stale-devices");
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test_setup_teardown(test_a_locked_phone_warns_and_may_turn_up, begin, end),
+        cmocka_unit_test_setup_teardown(test_a_wiped_phone_refuses, begin, end),
+        cmocka_unit_test_setup_teardown(test_a_new_phone_beside_a_locked_one, begin, end),
+        cmocka_unit_test_setup_teardown(test_a_notice_waits_for_a_usable_device_and_ends_once, begin, end),
+        cmocka_unit_test_setup_teardown(test_a_plain_message_reaches_the_new_phone, begin, end),
+        cmocka_unit_test_setup_teardown(test_a_grant_replaces_only_its_device, begin, end),
+        cmocka_unit_test_setup_teardown(
+            test_level_1_keeps_its_rules_and_its_messages_carry_over, begin_at_level_1, end),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
