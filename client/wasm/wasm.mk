@@ -1,0 +1,69 @@
+# Builds the device as WebAssembly. tools/build-wasm runs this from the repository's root, after it has fetched the
+# libraries' sources.
+out := build/wasm
+src := $(out)/sources
+gen := $(out)/generated
+sodium := $(src)/libsodium/src/libsodium
+cc := $(shell command -v ccache) clang --target=wasm32-wasi
+
+# The linker drops code that the device does not call, so the globs may match more than it needs. These files do not
+# compile here; platform.c replaces the first two.
+native := base/assert.c base/log.c base/io.c base/names.c
+own := $(filter-out $(native),$(wildcard base/*.c proto/*.c proto/crypto/*.c proto/mqtt/*.c client/core/*.c client/device/*.c \
+	client/wasm/*.c $(addprefix client/mqtt/,connection*.c dialer.c profile.c retry.c)))
+schemas := $(wildcard proto/*.proto)
+schema_code := $(schemas:%.proto=$(gen)/%.pb-c.c)
+libraries := $(gen)/sqlite/sqlite3.c $(wildcard $(src)/jansson/src/*.c) $(src)/protobuf-c/protobuf-c/protobuf-c.c \
+	$(sort $(shell find $(sodium) -name '*.c'))
+objects_of = $(patsubst %.c,$(out)/objects/%.o,$(1))
+objects := $(call objects_of,$(libraries) $(schema_code) $(own))
+headers := $(gen)/sqlite/sqlite3.c $(gen)/sodium/version.h $(gen)/jansson_config.h
+
+# Every supported browser has these two extensions.
+common := -mcpu=mvp -mbulk-memory -msign-ext -ftls-model=local-exec -D_GNU_SOURCE -MD -MP \
+	$(addprefix -isystem ,$(gen) $(gen)/proto $(gen)/sodium $(gen)/sqlite $(sodium)/include $(src)/jansson/src $(src)/protobuf-c)
+flags = -Os -std=gnu11 -I. -DWP_BUG=0 -DCLOCK_BOOTTIME=CLOCK_MONOTONIC -Wall -Wextra -Wshadow -Wmissing-prototypes \
+	-Werror=implicit-function-declaration
+$(out)/objects/$(gen)/proto/%: flags = -Os
+$(out)/objects/$(src)/protobuf-c/%: flags = -Os -w -DNDEBUG
+$(out)/objects/$(src)/jansson/%: flags = -Os -w -DNDEBUG -DHAVE_STDINT_H
+$(out)/objects/$(sodium)/%: flags = -O2 -w -fno-strict-aliasing -fno-strict-overflow -I$(sodium)/include/sodium -DCONFIGURED \
+	-DNATIVE_LITTLE_ENDIAN -DHAVE_EXPLICIT_BZERO -D_WASI_EMULATED_SIGNAL
+$(out)/objects/$(gen)/sqlite/%: flags = -Oz -w $(addprefix -DSQLITE_,OS_OTHER=1 THREADSAFE=0 TEMP_STORE=3 DQS=0 DEFAULT_MEMSTATUS=0 \
+	MAX_MMAP_SIZE=0 $(addprefix OMIT_,DEPRECATED LOAD_EXTENSION SHARED_CACHE JSON UTF16 LOCALTIME DESERIALIZE TRACE))
+
+# With the stack first, an overflow traps instead of overwriting data.
+link := -Wl,--stack-first,-z,stack-size=1048576,--max-memory=536870912,--wrap=free
+
+.DELETE_ON_ERROR:
+.SECONDARY:
+
+$(out)/wardpost.wasm: $(objects)
+	$(cc) -mexec-model=reactor $(link) -Wl,--strip-all $^ -o $@
+
+$(out)/objects/%.o: %.c client/wasm/wasm.mk | $(headers)
+	mkdir -p $(@D)
+	$(cc) $(common) $(flags) -c $< -o $@
+
+$(call objects_of,$(own)): | $(schema_code)
+
+$(schema_code) &: $(schemas)
+	mkdir -p $(gen)/proto
+	protoc-c --proto_path=proto --c_out=$(gen)/proto $^
+
+# SQLite's own build makes the amalgamation, with a compiler for this machine and tclsh.
+$(gen)/sqlite/sqlite3.c:
+	rm -rf $(@D)
+	mkdir -p $(@D)
+	cd $(@D) && { CFLAGS=-O0 sh $(abspath $(src))/sqlite3/configure --disable-tcl && env -u MAKEFLAGS make sqlite3.c; } >make.log 2>&1 || \
+		{ tail make.log; false; }
+
+$(gen)/sodium/version.h: $(sodium)/../../builds/msvc/version.h
+	install -D -m 644 $< $@
+
+$(gen)/jansson_config.h: $(src)/jansson/src/jansson_config.h.in
+	mkdir -p $(@D)
+	touch $(@D)/jansson_private_config.h
+	sed 's/@json_inline@/inline/; s/@json_have_long_long@/1/; s/@json_have_[a-z_]*@/0/' $< >$@
+
+-include $(objects:.o=.d)
