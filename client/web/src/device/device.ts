@@ -31,6 +31,8 @@ export interface Device {
 export interface DeviceOptions {
   /** Takes the device from another tab instead of failing with `busy`. */
   takeOver: boolean;
+  /** Erases the device first. It is the way out when opening fails with `corrupt`. */
+  erase?: boolean;
   onEvent(event: DeviceEvent): void;
   /** Another tab took the device. This one's worker has ended and every request now fails. */
   onTakenOver(): void;
