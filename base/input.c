@@ -7,9 +7,11 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/mman.h>
 #include <sys/stat.h>
 #include <unistd.h>
+#ifndef __wasi__
+#include <sys/mman.h>
+#endif
 
 #include "base/buffer.h"
 #include "base/charset.h"
@@ -154,6 +156,7 @@ void wp_input_free(struct wp_input *input)
     *input = (struct wp_input){0};
 }
 
+#ifndef __wasi__ /* It has no memfd. */
 const char *wp_input_copy_open(const char *path, struct wp_input_copy *ret_copy)
 {
     struct wp_input input = {0};
@@ -173,3 +176,4 @@ void wp_input_copy_close(struct wp_input_copy *copy)
     }
     copy->fd = -1;
 }
+#endif

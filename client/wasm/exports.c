@@ -21,7 +21,8 @@
 static struct wp_service *service;
 static uint64_t boot_id;
 
-static int transport_open(void *context, const struct wp_profile *profile, unsigned gateway, unsigned patience_ms)
+static int transport_open(
+    void *context, const struct wp_profile *profile, unsigned gateway, unsigned patience_ms)
 {
     (void)context;
     (void)profile;
@@ -86,7 +87,8 @@ EXPORT(void, release, (void *block))
     free(block);
 }
 
-/* Call it once. `key` encrypts the small files. On failure, it tells `program` the error and returns false. */
+/* Call it once. `key` encrypts the small files. On failure, it tells `program` the error and returns false.
+ */
 EXPORT(bool, start, (uint32_t program, const uint8_t key[WP_SLOTS_KEY_SIZE], const char *device_name))
 {
     static struct wp_slots slots = {.folder = "."};
@@ -96,7 +98,8 @@ EXPORT(bool, start, (uint32_t program, const uint8_t key[WP_SLOTS_KEY_SIZE], con
     randombytes_buf(&boot_id, sizeof boot_id);
     memcpy(slots.key, key, sizeof slots.key);
     snprintf(name, sizeof name, "%s", device_name);
-    struct wp_host host = {.transport = {.open = transport_open, .write = transport_write, .close = transport_close},
+    struct wp_host host = {
+        .transport = {.open = transport_open, .write = transport_write, .close = transport_close},
         .clocks = host_clocks,
         .hash = host_hash,
         .tell = host_tell};

@@ -50,7 +50,8 @@ static bool slot_read(const struct wp_slots *slots, int slot, struct record *ret
 {
     const char *name = names[slot / 2];
     uint8_t sealed[NONCE_SIZE + sizeof *ret_record + TAG_SIZE];
-    return wp_import_file_read(slots->file, sealed, sizeof sealed, slot * (double)SLOT_SIZE) == sizeof sealed &&
+    return wp_import_file_read(slots->file, sealed, sizeof sealed, slot * (double)SLOT_SIZE) ==
+               sizeof sealed &&
            crypto_aead_xchacha20poly1305_ietf_decrypt((uint8_t *)ret_record, NULL, NULL, sealed + NONCE_SIZE,
                sizeof sealed - NONCE_SIZE, (const uint8_t *)name, strlen(name), sealed, slots->key) == 0;
 }

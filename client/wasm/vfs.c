@@ -39,7 +39,8 @@ static int file_read(sqlite3_file *file, void *ret_bytes, int size, sqlite3_int6
 
 static int file_write(sqlite3_file *file, const void *bytes, int size, sqlite3_int64 offset)
 {
-    return wp_import_file_write(handle_of(file), bytes, (size_t)size, (double)offset) ? SQLITE_OK : SQLITE_FULL;
+    return wp_import_file_write(handle_of(file), bytes, (size_t)size, (double)offset) ? SQLITE_OK
+                                                                                      : SQLITE_FULL;
 }
 
 static int file_truncate(sqlite3_file *file, sqlite3_int64 size)

@@ -19,7 +19,7 @@ objects_of = $(patsubst %.c,$(out)/objects/%.o,$(1))
 objects := $(call objects_of,$(libraries) $(schema_code) $(own))
 headers := $(gen)/sqlite/sqlite3.c $(gen)/sodium/version.h $(gen)/jansson_config.h
 
-# Every supported browser has these two extensions.
+# Every supported browser has these two extensions. With bulk memory, Clang 14 needs the TLS model for errno.
 common := -mcpu=mvp -mbulk-memory -msign-ext -ftls-model=local-exec -D_GNU_SOURCE -MD -MP \
 	$(addprefix -isystem ,$(gen) $(gen)/proto $(gen)/sodium $(gen)/sqlite $(sodium)/include $(src)/jansson/src $(src)/protobuf-c)
 flags = -Os -std=gnu11 -I. -DWP_BUG=0 -DCLOCK_BOOTTIME=CLOCK_MONOTONIC -Wall -Wextra -Wshadow -Wmissing-prototypes \
@@ -59,7 +59,8 @@ $(gen)/sqlite/sqlite3.c:
 		{ tail make.log; false; }
 
 $(gen)/sodium/version.h: $(sodium)/../../builds/msvc/version.h
-	install -D -m 644 $< $@
+	mkdir -p $(@D)
+	sed 's|"export.h"|<sodium/export.h>|' $< >$@
 
 $(gen)/jansson_config.h: $(src)/jansson/src/jansson_config.h.in
 	mkdir -p $(@D)

@@ -52,6 +52,11 @@ export class Core {
         }
         return 0;
       },
+      // The C library exits if it cannot read the environment, which is empty.
+      environ_sizes_get(countAt: number, sizeAt: number) {
+        for (const at of [countAt, sizeAt]) core.view().setUint32(at, 0, true);
+        return 0;
+      },
       clock_time_get(_clock: number, _precision: bigint, at: number) {
         core.view().setBigUint64(at, BigInt(Date.now()) * 1_000_000n, true);
         return 0;
