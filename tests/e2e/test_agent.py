@@ -300,6 +300,32 @@ def test_the_cluster_says_how_long_a_pin_is(playground, people, tmp_path):
     run("wardpost", "--home", home, "stop", check=0)
 
 
+def test_a_required_pin_must_be_set_before_reading_or_sending(playground, people, tmp_path):
+    ann, bob = people("ann"), people("bob")
+    bob.online()
+    playground.ctl("policy", "set", "pin_required", "on")
+
+    def told():
+        ann.restart()  # it asks when it connects
+        ann.online()
+        return ann.ask("state")["pin_required"]
+    wait_until(told, 30, "ann knows the policy")
+    ann.ask("send", to="bob", text="x", error="pin-required")
+    done = run("wardpost", "--home", ann.home, "chats", check=77)
+    assert "requires a PIN" in done.stderr and "wardpost pin" in done.stderr
+    bob.send("ann", SECRET)
+    wait_until(lambda: ann.ask("state")["unread"] == 1, 20, "it still receives", final=True)
+    ann.ask("messages", chat="@bob", error="pin-required")
+
+    ann.ask("pin", new="2468")
+    assert ann.texts("@bob") == [SECRET]
+    ann.ask("pin", old="2468", new="", error="pin-required")
+
+    link = playground.ctl_json("enrol", "cat")["link"].replace("wardpost://enrol/", "https://ward.example/#")
+    done = run("wardpost", "--home", tmp_path / "cat", "enrol", link, "--device", "desk", check=77)
+    assert "registered as cat/desk" in done.stderr and "requires a PIN" in done.stderr
+
+
 def test_a_device_that_is_offline_for_too_long_locks_itself(playground, people):
     """Then the PIN alone opens nothing: the cluster has the other half of the key."""
     ann = people("ann")

@@ -4,6 +4,7 @@
 Usage: tests/fuzz/make_corpus_secure.py   (rewrites tests/fuzz/corpus/secure/seed-*, leaves found inputs alone)
 """
 import base64
+import hashlib
 
 from make_corpus import write
 
@@ -20,6 +21,7 @@ def change(*changes):
 
 KEY = bytes(range(32))
 LINK = b"\x01" + b"\x11" * 8 + b"c" * 16 + KEY + b"\x01\x05alice\x06\x00host:1"
+RECORD = base64.urlsafe_b64encode(LINK + hashlib.blake2b(LINK, digest_size=32).digest()[:8]).rstrip(b"=")
 TOKEN = field(1, 7) + field(2, b"s" * 64)
 SIGNED = field(1, b"body") + field(2, b"s" * 64)
 ENROL = field(1, SIGNED) + field(2, KEY) + field(3, TOKEN) + field(4, KEY)
@@ -35,6 +37,7 @@ def password(prefix, packed):
 if __name__ == "__main__":
     write("secure", {
         "link-text": b"\x00 wardpost://enrol/AQID\r\n",
+        "link-web": b"\x00https://ward.example/#" + RECORD + b"<http://ward.example:80/app/#" + RECORD + b">",
         "link": b"\x01" + LINK,
         "link-tls": b"\x01" + LINK[:57] + b"\x81" + KEY + LINK[58:],
         "password-token": password(b"t1.", TOKEN),

@@ -1,0 +1,297 @@
+/* Enrolment, PIN, lease, kept share, lock and wipe of a phone, on a simulated host. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <string.h>
+
+#include <cmocka.h>
+
+#include "tests/unit/client/fake_host.h"
+
+#define PIN "246813"
+#define WRONG "111111"
+#define MINUTE_MS 60000ull
+
+static json_t *enrol_request(const struct fake *fake, const char *pin)
+{
+    return json_pack("{s:s, s:s, s:s*}", "do", "enrol", "link", fake->link, "pin", pin);
+}
+
+static const char *enrol(struct fake *fake, const char *pin)
+{
+    return fake_ask(fake, enrol_request(fake, pin));
+}
+
+static const char *unlock(struct fake *fake, const char *pin)
+{
+    return fake_ask(fake, json_pack("{s:s, s:s}", "do", "unlock", "pin", pin));
+}
+
+static const char *ask(struct fake *fake, const char *verb)
+{
+    return fake_ask(fake, json_pack("{s:s}", "do", verb));
+}
+
+static bool is(struct fake *fake, const char *member)
+{
+    return json_is_true(fake_state(fake, member));
+}
+
+/* An enrolled phone whose app has started again without a network. */
+static struct fake *cold_start(void **state)
+{
+    struct fake *fake = *state;
+    assert_string_equal(enrol(fake, PIN), "");
+    fake->offline = true;
+    fake_restart(fake, 0);
+    return fake;
+}
+
+static void assert_needs_cluster(struct fake *fake)
+{
+    assert_null(fake_file(fake, WP_FILE_SHARE));
+    assert_string_equal(unlock(fake, PIN), "unavailable");
+    fake->offline = false;
+    assert_string_equal(unlock(fake, PIN), "");
+}
+
+static void a_link_is_used_only_by_a_valid_enrolment(void **state)
+{
+    struct fake *fake = *state;
+    assert_false(is(fake, "enrolled"));
+    assert_int_equal(json_integer_value(fake_state(fake, "pin_length_min")), 6);
+    assert_string_equal(ask(fake, "chats"), "not-found");
+    assert_string_equal(ask(fake, "link"), "malformed");
+    assert_string_equal(fake_ask(fake, json_pack("{s:s, s:s}", "do", "link", "link", fake->link)), "");
+    assert_string_equal(json_string_value(json_object_get(fake->reply, "user")), "ann");
+    assert_string_equal(enrol(fake, "12345"), "invalid");
+    fake->offline = true;
+    assert_string_equal(enrol(fake, PIN), "unavailable");
+    assert_int_equal(fake->cluster.certificate.size, 0);
+
+    fake->offline = false;
+    assert_string_equal(enrol(fake, PIN), "");
+    assert_string_equal(json_string_value(json_object_get(fake->reply, "user")), "ann");
+    assert_string_equal(json_string_value(json_object_get(fake->reply, "device")), "phone");
+    assert_true(is(fake, "enrolled") && is(fake, "pin") && is(fake, "online") && !is(fake, "locked"));
+    assert_string_equal(enrol(fake, PIN), "exists");
+}
+
+static void an_enrolment_killed_at_any_step_can_be_repeated(void **state)
+{
+    bool finished = false;
+    unsigned after_use = 0;
+    for (unsigned steps = 0; !finished; steps++) {
+        fake_teardown(state);
+        assert_int_equal(fake_setup(state), 0);
+        struct fake *fake = *state;
+        fake_request(fake, enrol_request(fake, PIN));
+        for (unsigned i = 0; i < steps; i++) {
+            assert_true(fake_step(fake));
+        }
+        finished = fake->reply != NULL;
+        fake_restart(fake, 0);
+        if (!is(fake, "enrolled")) {
+            assert_false(finished);
+            if (fake->cluster.certificate.size > 0) {
+                after_use++;
+                assert_string_equal(enrol(fake, WRONG), "wrong-pin");
+            }
+            assert_string_equal(enrol(fake, PIN), "");
+        }
+        assert_string_equal(unlock(fake, PIN), "");
+        assert_true(is(fake, "online"));
+        assert_int_equal(fake->cluster.wrong_pins, 0);
+    }
+    assert_true(after_use > 3);
+}
+
+static void the_pin_opens_offline_until_the_lease_ends(void **state)
+{
+    struct fake *fake = cold_start(state);
+    assert_string_equal(ask(fake, "chats"), "wrong-pin");
+    fake_restart(fake, FAKE_LEASE_MS - MINUTE_MS);
+    assert_string_equal(unlock(fake, PIN), "");
+    assert_string_equal(
+        fake_ask(fake, json_pack("{s:s, s:s, s:s}", "do", "send", "to", "bob", "text", "bed 4")), "");
+    fake_wait(fake, MINUTE_MS - 2000);
+    assert_false(is(fake, "locked"));
+    fake_wait(fake, 4000);
+    assert_true(is(fake, "locked"));
+    assert_needs_cluster(fake);
+    assert_int_equal(json_integer_value(fake_state(fake, "waiting")), 1);
+}
+
+static void the_lease_ends_while_the_app_is_closed(void **state)
+{
+    struct fake *fake = cold_start(state);
+    fake_restart(fake, FAKE_LEASE_MS);
+    assert_needs_cluster(fake);
+}
+
+static void a_connection_renews_the_lease(void **state)
+{
+    struct fake *fake = *state;
+    assert_string_equal(enrol(fake, PIN), "");
+    fake_wait(fake, 2 * FAKE_LEASE_MS);
+    fake->offline = true;
+    fake_restart(fake, FAKE_LEASE_MS - 2 * MINUTE_MS);
+    assert_string_equal(unlock(fake, PIN), "");
+}
+
+static void a_clock_set_back_before_a_start_deletes_the_share(void **state)
+{
+    struct fake *fake = cold_start(state);
+    fake_wait(fake, 5 * MINUTE_MS);
+    fake->clocks.wall_ms -= 4 * MINUTE_MS;
+    fake_restart(fake, 0);
+    assert_needs_cluster(fake);
+}
+
+static void a_clock_set_back_while_running_does_not_extend_the_lease(void **state)
+{
+    struct fake *fake = cold_start(state);
+    fake->clocks.wall_ms -= 60 * MINUTE_MS;
+    fake_wait(fake, FAKE_LEASE_MS / 2);
+    fake_restart(fake, 0);
+    assert_non_null(fake_file(fake, WP_FILE_SHARE));
+    fake_wait(fake, FAKE_LEASE_MS / 2 + 2000);
+    assert_needs_cluster(fake);
+}
+
+static void three_wrong_pins_delete_the_share_across_restarts(void **state)
+{
+    struct fake *fake = cold_start(state);
+    assert_string_equal(unlock(fake, WRONG), "wrong-pin");
+    assert_string_equal(unlock(fake, WRONG), "wrong-pin");
+    assert_string_equal(unlock(fake, PIN), ""); /* The count starts again. */
+    for (unsigned i = 0; i < 3; i++) {
+        fake_restart(fake, 0);
+        assert_non_null(fake_file(fake, WP_FILE_SHARE));
+        assert_string_equal(unlock(fake, WRONG), "wrong-pin");
+    }
+    assert_needs_cluster(fake);
+}
+
+static void an_interrupted_attempt_counts_as_wrong(void **state)
+{
+    struct fake *fake = cold_start(state);
+    for (unsigned i = 0; i < 3; i++) {
+        fake_request(fake, json_pack("{s:s, s:s}", "do", "unlock", "pin", WRONG));
+        fake_restart(fake, 0);
+    }
+    assert_needs_cluster(fake);
+}
+
+static void further_wrong_pins_reach_the_cluster_and_then_wait(void **state)
+{
+    struct fake *fake = cold_start(state);
+    fake->offline = false;
+    for (unsigned i = 0; i < 6; i++) {
+        assert_string_equal(unlock(fake, WRONG), "wrong-pin");
+    }
+    assert_int_equal(fake->cluster.wrong_pins, 3);
+    assert_string_equal(unlock(fake, PIN), wp_error_slug(WP_E_RATE));
+    fake_wait(fake, 2000);
+    assert_string_equal(unlock(fake, PIN), "");
+}
+
+static void a_changed_pin_opens_offline(void **state)
+{
+    struct fake *fake = *state;
+    assert_string_equal(enrol(fake, PIN), "");
+    assert_string_equal(
+        fake_ask(fake, json_pack("{s:s, s:s, s:s}", "do", "pin", "old", PIN, "new", "975310")), "");
+    fake->offline = true;
+    fake_restart(fake, 0);
+    assert_string_equal(unlock(fake, PIN), "wrong-pin");
+    assert_string_equal(unlock(fake, "975310"), "");
+}
+
+static void a_lock_deletes_the_share_and_is_confirmed(void **state)
+{
+    struct fake *fake = *state;
+    assert_string_equal(enrol(fake, PIN), "");
+    fake_refuse(fake, WP_E_LOCKED);
+    fake_wait(fake, 3000);
+    assert_string_equal(ask(fake, "chats"), "locked");
+    assert_int_equal(fake->cluster.confirmed, WP_E_LOCKED);
+    fake->offline = true;
+    fake_restart(fake, 0);
+    fake_refuse(fake, WP_OK);
+    assert_needs_cluster(fake);
+}
+
+static void a_wipe_reaches_an_offline_phone_when_it_connects(void **state)
+{
+    struct fake *fake = cold_start(state);
+    fake_refuse(fake, WP_E_WIPED);
+    assert_string_equal(unlock(fake, PIN), "");
+    fake->offline = false;
+    wp_service_hurry(fake->service);
+    fake_wait(fake, 3000);
+    assert_string_equal(ask(fake, "chats"), "wiped");
+    assert_null(fake_file(fake, WP_FILE_SHARE));
+    assert_int_equal(fake->cluster.confirmed, WP_E_WIPED);
+    fake_restart(fake, 0);
+    assert_string_equal(unlock(fake, PIN), "wiped");
+}
+
+static void the_policy_turns_offline_unlock_off(void **state)
+{
+    struct fake *fake = cold_start(state);
+    fake->cluster.policy.online_unlock_only = true;
+    fake->offline = false;
+    assert_string_equal(unlock(fake, PIN), "");
+    fake->offline = true;
+    fake_restart(fake, 0);
+    assert_needs_cluster(fake);
+    assert_null(fake_file(fake, WP_FILE_SHARE));
+}
+
+static void a_terminal_never_keeps_the_share(void **state)
+{
+    struct fake *fake = *state;
+    fake->options.keep_share = false;
+    fake_restart(fake, 0);
+    assert_needs_cluster(cold_start(state));
+}
+
+static void a_required_pin_is_set_after_enrolment(void **state)
+{
+    struct fake *fake = *state;
+    fake->cluster.policy.pin_required = true;
+    fake->cluster.policy.pin_length_min = 8;
+    assert_string_equal(enrol(fake, PIN), "invalid");
+    assert_true(is(fake, "enrolled") && is(fake, "pin_required") && !is(fake, "pin"));
+    assert_int_equal(json_integer_value(fake_state(fake, "pin_length_min")), 8);
+    assert_string_equal(ask(fake, "chats"), "pin-required");
+    assert_string_equal(fake_ask(fake, json_pack("{s:s, s:s}", "do", "pin", "new", "24681357")), "");
+    assert_string_equal(ask(fake, "chats"), "");
+}
+
+#define TEST(name) cmocka_unit_test_setup_teardown(name, fake_setup, fake_teardown)
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        TEST(a_link_is_used_only_by_a_valid_enrolment),
+        TEST(an_enrolment_killed_at_any_step_can_be_repeated),
+        TEST(the_pin_opens_offline_until_the_lease_ends),
+        TEST(the_lease_ends_while_the_app_is_closed),
+        TEST(a_connection_renews_the_lease),
+        TEST(a_clock_set_back_before_a_start_deletes_the_share),
+        TEST(a_clock_set_back_while_running_does_not_extend_the_lease),
+        TEST(three_wrong_pins_delete_the_share_across_restarts),
+        TEST(an_interrupted_attempt_counts_as_wrong),
+        TEST(further_wrong_pins_reach_the_cluster_and_then_wait),
+        TEST(a_changed_pin_opens_offline),
+        TEST(a_lock_deletes_the_share_and_is_confirmed),
+        TEST(a_wipe_reaches_an_offline_phone_when_it_connects),
+        TEST(the_policy_turns_offline_unlock_off),
+        TEST(a_terminal_never_keeps_the_share),
+        TEST(a_required_pin_is_set_after_enrolment),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
