@@ -98,8 +98,8 @@ static int stage_move(const char *path, const char *stage, char *ret_text, size_
     if (faccessat(home.folder, STAGE "/store.db", F_OK, 0) == 0) {
         unlinkat(home.folder, "store.db-wal", 0);
         unlinkat(home.folder, "store.db-shm", 0);
-        done = fsync(home.folder) == 0 &&
-               renameat(home.folder, STAGE "/store.db", home.folder, "store.db") == 0;
+        done =
+            fsync(home.folder) == 0 && renameat(home.folder, STAGE "/store.db", home.folder, "store.db") == 0;
     }
     done = done && stage_empty(stage, home.folder) && fsync(home.folder) == 0 &&
            renameat(home.folder, STAGE "/identity", home.folder, "identity") == 0 && fsync(home.folder) == 0;

@@ -147,7 +147,8 @@ int wp_mailbox_reroute(struct wp_machine *machine, struct wp_mailbox *mailbox, b
     if (!wp_mailbox_reroutes(machine, mailbox)) {
         return WP_OK;
     }
-    struct pass pass = {.machine = machine, .mailbox = mailbox, .unreachable = wp_mailbox_unreachable(mailbox)};
+    struct pass pass = {
+        .machine = machine, .mailbox = mailbox, .unreachable = wp_mailbox_unreachable(mailbox)};
     pass.changed = pass.unreachable != was_unreachable;
     for (uint32_t i = 0; i < mailbox->device_count; i++) {
         const struct wp_device *device = mailbox->devices[i];

@@ -3,6 +3,7 @@ import json
 
 from conftest import wait_until
 from persons import Person
+from rawmqtt import Device
 from test_using import enrol  # noqa: F401
 
 
@@ -55,5 +56,14 @@ def test_a_non_member_pages_an_open_team(shared, enrol, unique):  # noqa: F811
     assert (page["text"], page["sealing"], page["non_member"]) == ("bed 4", "device", True)
     doctor.wardpost("send", ann, "coming", "--wait")
 
+    lab = unique("lab")
+    engine = Device(shared.endpoint(), *shared.add_person(lab))
+    assert engine.publish(team, b"potassium 7.1", topic=f"wp/v1/team/{team}").code == 0
+    wait_until(lambda: len(history(doctor, f"#{team}")) == 2, what="the integration's page", final=True)
+    alarm = history(doctor, f"#{team}")[-1]
+    assert (alarm["from"], alarm["text"], alarm["sealing"]) == (lab, "potassium 7.1", "gateway")
+
     shared.ctl("team", "senders", team, "members")
+    assert engine.publish(team, b"too late", topic=f"wp/v1/team/{team}").user("wp-error") == "denied"
+    engine.close()
     assert nurse.wardpost("send", f"#{team}", "too late", check=None).returncode != 0

@@ -31,7 +31,8 @@ def history(person, *chat):
 
 
 def until(person, chat, member, values):
-    wait_until(lambda: [each.get(member) for each in history(person, chat)] == values, 20, f"{member} {values}", final=True)
+    wait_until(lambda: [each.get(member) for each in history(person, chat)] == values, 20,
+               f"{member} {values}", final=True)
 
 
 def test_a_lost_phone_warns_senders_and_its_replacement_misses_nothing(shared, enrol, unique, tmp_path):
@@ -57,11 +58,13 @@ def test_a_lost_phone_warns_senders_and_its_replacement_misses_nothing(shared, e
 
     new = enrol(noor, "phone", "--replace")
     until(new, lab, "notice", ["lost", "lost"])
-    assert sorted((each["from"], each["lane"]) for each in history(new, lab)) == [(lab, "routine"), (lab, "stat")]
+    notices = sorted((each["from"], each["lane"]) for each in history(new, lab))
+    assert notices == [(lab, "routine"), (lab, "stat")]
     until(new, ann, "text", ["bed 4"])
     assert history(new, ann)[0]["sealing"] == "device"
     until(sender, noor, "warning", [None])
-    assert [each["locked"] for each in shared.admin("GET", f"/v1/users/{noor}/devices", check=200)["devices"]] == [False]
+    devices = shared.admin("GET", f"/v1/users/{noor}/devices", check=200)["devices"]
+    assert [each["locked"] for each in devices] == [False]
     engine.close()
 
 
@@ -73,7 +76,8 @@ def test_a_locked_phone_is_bypassed_and_wiped_ones_refuse(shared, enrol, unique)
     sender.wardpost("send", noor, "bed 4")
     new = enrol(noor, "new")
     until(new, ann, "text", ["bed 4"])
-    assert "old (locked), new; name one with --device" in shared.ctl("enrol", noor, "--replace", check=64).stderr
+    refusal = shared.ctl("enrol", noor, "--replace", check=64).stderr
+    assert "old (locked), new; name one with --device" in refusal
     assert shared.ctl_json("enrol", noor, "--replace", "--device", "old")["replaces"] == "old"
     for device in ("old", "new"):
         shared.ctl("device", "wipe", f"{noor}/{device}", "--yes")

@@ -23,6 +23,7 @@ static struct sim_message messages[MESSAGES_MAX];
 static uint32_t message_count;
 static uint32_t buckets[2 * MESSAGES_MAX]; /* place + 1 */
 static uint64_t shown_count;
+static uint64_t removed_devices;
 static uint64_t last_shown[SIM_DEVICES_MAX][STREAMS_MAX]; /* number + 1 of the last first delivery */
 
 static uint32_t bucket_of(const uint8_t id[WP_UUID_SIZE])
@@ -119,6 +120,7 @@ void sim_history_show(uint32_t device, const uint8_t id[WP_UUID_SIZE], uint64_t 
     }
     *last = message->number + 1 > *last ? message->number + 1 : *last;
     message->surfaced |= bit;
+    message->accepted_ms = accepted_ms;
     shown_count++;
 }
 
@@ -147,6 +149,9 @@ void sim_history_receipt(const struct wp_connection_receipt *receipt)
     sim_trace("receipt of message %u: %.*s %.*s %.*s", message->place, (int)receipt->person.size,
         (const char *)receipt->person.data, (int)receipt->state.size, (const char *)receipt->state.data,
         (int)receipt->error.size, (const char *)receipt->error.data);
+    if (wp_slice_equal(receipt->state, wp_slice("queued", 6))) {
+        return; /* a warning, not an end */
+    }
     receipt_once(message, receipt);
     if (wp_slice_equal(receipt->state, wp_slice("delivered", 9)) && !message->surfaced) {
         sim_breach("I1", "message %u is said to be delivered, and no device has it", message->place);
@@ -159,8 +164,21 @@ void sim_history_receipt(const struct wp_connection_receipt *receipt)
     }
 }
 
+const struct sim_message *sim_history_unended(uint32_t user)
+{
+    for (uint32_t i = 0; i < message_count; i++) {
+        const struct sim_message *message = &messages[i];
+        if (message->to_holder && message->state == SIM_ACCEPTED && !message->receipts[user] &&
+            !(removed_devices >> message->sender & 1)) {
+            return message;
+        }
+    }
+    return NULL;
+}
+
 void sim_history_device_removed(uint32_t device)
 {
+    removed_devices |= UINT64_C(1) << device;
     for (uint32_t i = 0; i < message_count; i++) {
         messages[i].recipients &= ~(UINT64_C(1) << device);
     }

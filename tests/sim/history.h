@@ -20,7 +20,7 @@ struct sim_message {
     uint32_t team;       /* number + 1; 0: it is to a user */
     uint64_t stream;     /* what its order is kept within: sender, addressee, lane */
     uint64_t number;     /* in the order of sending within the stream */
-    uint32_t size;       /* of its body, whose bytes are all the sender's number */
+    uint32_t size;       /* of its body, whose bytes are all 'A' + the sender's number */
     uint32_t ttl_s;      /* 0: the default, which outlives every run */
     uint64_t published_us;
     enum { SIM_UNKNOWN, SIM_ACCEPTED, SIM_REFUSED } state;
@@ -30,6 +30,10 @@ struct sim_message {
     uint64_t acknowledged;            /* devices of people who said so with any of theirs */
     uint32_t place;                   /* in the order of sending */
     uint16_t receipts[SIM_USERS_MAX]; /* packet identifier of each person's receipt; 0: none came */
+    uint64_t accepted_ms;             /* as a device saw it; 0: none did */
+    bool to_holder;                   /* the person of holder.h is a recipient */
+    bool rerouted;                    /* that person's shard was at feature level 2 before it was sent */
+    uint64_t sealed_for;              /* that person's phones, if its sender encrypted it */
 };
 
 struct sim_message *sim_history_add(void);
@@ -52,6 +56,9 @@ void sim_history_device_removed(uint32_t device);
 uint64_t sim_history_missing(const struct sim_message *message);
 /* At the end: whether every accepted message is where it must be; false with the first that is missing. */
 bool sim_history_complete(const struct sim_message **ret_missing);
+/* An accepted message with `to_holder` whose sender still lacks the final receipt of `user`, or NULL. A
+ * sender that was ever removed may miss receipts. */
+const struct sim_message *sim_history_unended(uint32_t user);
 void sim_history_counts(uint64_t *ret_sent, uint64_t *ret_accepted, uint64_t *ret_shown);
 void sim_history_free(void);
 

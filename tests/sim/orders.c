@@ -5,7 +5,9 @@
 
 #include "base/assert.h"
 #include "base/error.h"
+#include "router/reactor/reactor_state.h"
 #include "router/reactor/replicas/meta.h"
+#include "router/state/command.h"
 #include "tests/sim/cluster.h"
 
 #define PATIENCE_US 6000000u /* the product answers within 5 s, if only that it does not know */
@@ -46,13 +48,27 @@ static void on_answer(struct wp_answer *answer, uint32_t item, int error)
     outcome((struct sim_order *)answer, error);
 }
 
+/* Routers forward only an operator's commands. A device's go to the leader, as a gateway sends them. */
+static bool may_propose(const struct sim_order *order, const struct sim_router *router)
+{
+    if (!order->name || (wp_command_find(order->command)->flags & WP_CMD_OPERATOR)) {
+        return true;
+    }
+    uint32_t number = wp_shard_of(sim_cluster.hash_key, SIM_SHARDS, order->name);
+    struct wp_reactor *reactor = router->reactors[(number - 1) % SIM_REACTORS];
+    const struct shard *shard = reactor ? wp_reactor_shard(reactor, number) : NULL;
+    return shard && wp_group_leading(shard->group);
+}
+
 static void fire(void *context, uint64_t place)
 {
     struct sim_order *order = context;
     struct sim_router *router = &sim_cluster.routers[place];
     order->change.answer.answered = on_answer;
     int error;
-    if (order->name) {
+    if (!may_propose(order, router)) {
+        error = WP_E_NOT_LEADER;
+    } else if (order->name) {
         uint32_t shard = wp_shard_of(sim_cluster.hash_key, SIM_SHARDS, order->name);
         error = wp_reactor_propose(router->reactors[(shard - 1) % SIM_REACTORS], shard, order->command,
             order->message, &order->change.answer, 0);
@@ -72,7 +88,7 @@ bool sim_order_pursue(struct sim_order *order)
     }
     order->doubtful = order->doubtful || order->open;
     struct sim_router *router = &sim_cluster.routers[sim_random(sim_cluster.router_count)];
-    if (router->process.alive && router->built && !router->retired) {
+    if (router->process.alive && router->built && !router->retired && may_propose(order, router)) {
         order->open = true;
         order->asked_us = sim_now_us();
         sim_after(10, &router->process, fire, order, router->process.index);

@@ -9,11 +9,13 @@
 #include "base/error.h"
 #include "client/mqtt/connection.h"
 #include "proto/address.h"
+#include "proto/crypto/letter.h"
 #include "proto/frame.h"
 #include "router/state/machine.h"
 #include "tests/sim/cluster.h"
 #include "tests/sim/edge.h"
 #include "tests/sim/history.h"
+#include "tests/sim/holder.h"
 #include "tests/sim/orders.h"
 #include "tests/sim/replicas.h"
 #include "tests/sim/teams.h"
@@ -144,7 +146,7 @@ static bool on_message(struct device *device, const struct wp_connection_message
 {
     struct sim_message *known = message->has_id ? sim_history_find(message->id) : NULL;
     bool seen = known && (known->surfaced & (UINT64_C(1) << device->index));
-    if (known && (message->body.size != known->size || message->body.data[0] != known->sender ||
+    if (known && (message->body.size != known->size || message->body.data[0] != 'A' + known->sender ||
                      memcmp(message->body.data, message->body.data + 1, known->size - 1) != 0)) {
         sim_breach("I1", "device %u gets message %u with another body", device->index, known->place);
     }
@@ -299,6 +301,8 @@ static void publish(struct device *device)
     if (to_team && !(sim_team_maybe(to) & (1u << device->user))) {
         return; /* only members send to a team */
     }
+    bool to_holder = !to_team && sim_holder_present() && sim_chance(150);
+    to = to_holder ? SIM_HOLDER : to;
     uint32_t lane = (uint32_t)sim_random(LANES);
     uint32_t place = to_team ? people.user_count + to : to;
     struct sim_message *message = sim_history_add();
@@ -319,16 +323,25 @@ static void publish(struct device *device)
     uint8_t body[2048];
     size_t size = 1 + sim_random(sim_chance(50) ? sizeof body : 64);
     message->size = (uint32_t)size;
-    memset(body, (int)device->index, size);
-    const struct wp_connection_publish what = {
-        .recipient = to_team ? sim_team_name(to) : people.users[to].name,
+    memset(body, 'A' + (int)device->index, size); /* a person gets only text */
+    struct wp_buffer sealed = WP_BUFFER_INIT;
+    if (to_team || to_holder) {
+        sim_holder_address(message);
+    }
+    if (to_holder && sim_chance(500)) {
+        sim_holder_seal(message, &sealed);
+    }
+    const char *user = to_holder ? SIM_HOLDER_NAME : people.users[to].name;
+    const struct wp_connection_publish what = {.recipient = to_team ? sim_team_name(to) : user,
         .to_team = to_team,
         .lane = (Wp__Lane)lane,
         .ttl_s = message->ttl_s,
         .id = message->id,
-        .body = wp_slice(body, size),
+        .body = sealed.size ? wp_slice(sealed.data, sealed.size) : wp_slice(body, size),
+        .content_type = sealed.size ? WP_SEALED_CONTENT_TYPE : NULL,
         .user = message};
     int error = wp_connection_publish(device->connection, &what);
+    wp_buffer_free(&sealed);
     sim_trace("device %u sends %u stream=%u to=%s lane=%u error=%d", device->index, message->place,
         (unsigned)message->stream, what.recipient, lane, error);
     if (error) {

@@ -16,6 +16,7 @@
 #include "tests/sim/cluster.h"
 #include "tests/sim/faults.h"
 #include "tests/sim/history.h"
+#include "tests/sim/holder.h"
 #include "tests/sim/operator.h"
 #include "tests/sim/ports.h"
 #include "tests/sim/world.h"
@@ -122,6 +123,9 @@ int __wrap_wp_shard_apply(void *context, uint64_t index, uint64_t term, struct w
             "I7", "shard %u reaches level %u before the upgrade", shard->number, shard->machine->level);
     }
     epochs_look(shard, &epochs);
+    if (sim_effective() && !error) {
+        sim_holder_look(shard->machine, index);
+    }
     return error;
 }
 

@@ -6,6 +6,7 @@
 #include "tests/sim/cluster.h"
 #include "tests/sim/edge.h"
 #include "tests/sim/history.h"
+#include "tests/sim/holder.h"
 #include "tests/sim/net.h"
 #include "tests/sim/operator.h"
 #include "tests/sim/orders.h"
@@ -41,7 +42,7 @@ static bool all_there(void)
 {
     const struct sim_message *missing;
     return sim_people_quiet() && sim_teams_quiet() && sim_operator_done() && sim_history_complete(&missing) &&
-           !sim_cluster_lacks() && !sim_replicas_unfinished();
+           !sim_cluster_lacks() && !sim_holder_unfinished() && !sim_replicas_unfinished();
 }
 
 static bool ready(void)
@@ -66,6 +67,8 @@ static void unfinished(void)
             sim_teams_quiet() ? "device" : "change of a team");
     } else if (!sim_operator_done() || lacks) {
         sim_breach("I8", "a change of the cluster does not end%s%s", lacks ? ": " : "", lacks ? lacks : "");
+    } else if (sim_holder_unfinished()) {
+        sim_breach("I12", "%s", sim_holder_unfinished());
     } else {
         sim_breach("I10", "%s", sim_replicas_unfinished());
     }
@@ -89,6 +92,7 @@ static void phases(const struct sim_options *options)
     sim_trace("healing");
     sim_faults_end();
     sim_people_active(false);
+    sim_holder_leave();
     if (!run_until_true(all_there, HEAL_US_MAX)) {
         unfinished();
         return;
@@ -105,6 +109,9 @@ void sim_run(const struct sim_options *options, struct sim_result *result)
     uint32_t users = 4 + (uint32_t)sim_random(5);
     sim_cluster.before_upgrade = sim_chance(500);
     sim_people_create(users);
+    if (options->seed % 3 == 0) {
+        sim_holder_create();
+    }
     sim_teams_create((uint32_t)sim_random(3), users);
     for (uint32_t i = 0; i < sim_cluster.router_count; i++) {
         sim_router_start(&sim_cluster.routers[i]);

@@ -13,6 +13,7 @@
 #include "base/error.h"
 #include "router/state/machine.h"
 #include "tests/sim/history.h"
+#include "tests/sim/holder.h"
 #include "tests/sim/orders.h"
 #include "tests/sim/people.h"
 #include "tests/sim/world.h"
@@ -109,6 +110,10 @@ static void team_create(struct team *team, uint32_t number)
         if (founders & (1u << user)) {
             team->founders[team->founding.n_users++] = all.users[user];
         }
+    }
+    if (sim_holder_present()) {
+        static char holder[] = SIM_HOLDER_NAME;
+        team->founders[team->founding.n_users++] = holder;
     }
     team->making = sim_order_create();
     team->making->name = team->name;

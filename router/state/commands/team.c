@@ -357,7 +357,9 @@ static int member_take(struct wp_machine *machine, struct wp_team_message *messa
         return wp_machine_ended(
             machine, message->sender, message->id, user, WP__RECEIPT_STATE__EXPIRED, WP_OK);
     }
-    int refusal = mailbox ? wp_mailbox_holder_check(mailbox, message->accepted_ms) : WP_E_UNKNOWN_RECIPIENT;
+    /* 59: a team message in flight reaches the next holder of a name */
+    uint64_t dated_ms = WP_BUG == 59 ? machine->time_ms : message->accepted_ms;
+    int refusal = mailbox ? wp_mailbox_holder_check(mailbox, dated_ms) : WP_E_UNKNOWN_RECIPIENT;
     refusal = refusal ? refusal : wp_mailbox_sealed_check(machine, mailbox, &message->sealed);
     /* An integration's message comes here plain when it was too large for copies, or by policy. It reaches
      * persons all the same: an alarm that nobody hears is worse than one that the cluster could read. */

@@ -402,6 +402,7 @@ static int port_ask(void *context, const char *method, uint64_t number, struct w
         answer.devices = list;
         answer.n_devices = integration ? 0 : answer.n_devices;
         answer.person = !integration;
+        answer.reused_ms = rig->reused && strcmp(ask->user, rig->reused) == 0 ? rig->reused_ms : 0;
         event.error = answer.n_devices || integration ? WP_OK : WP_E_UNKNOWN_RECIPIENT;
         wp_pack(&answer.base, &packed);
     } else if (strcmp(method, "directory") == 0) {

@@ -63,6 +63,8 @@ struct rig {
     const char *integration; /* a user of whom the cluster says so: plain bodies are for it alone */
     char plain[100];         /* the last one */
     unsigned parts_max;      /* devices that a letter is sealed for at a time; 0: as many as may be */
+    const char *reused;      /* a name that passed to a new user, */
+    uint64_t reused_ms;      /* and when */
     const char *outsider;    /* a user who is not in the team */
     unsigned nobodies;       /* members of the team that are no users: "x000", "x001" ... */
     char nobody[RIG_NOBODIES_MAX][16];

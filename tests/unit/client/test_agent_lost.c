@@ -12,7 +12,8 @@
 
 static json_t *last_of(struct rig_device *device, const char *chat)
 {
-    json_t *answer = rig_ask(device, json_pack("{s:s, s:s, s:i}", "do", "messages", "chat", chat, "count", 1), NULL);
+    json_t *answer =
+        rig_ask(device, json_pack("{s:s, s:s, s:i}", "do", "messages", "chat", chat, "count", 1), NULL);
     return json_array_get(json_object_get(answer, "messages"), 0);
 }
 
@@ -117,6 +118,38 @@ static void a_resend_follows_two_replacements_on_all_devices_of_the_sender(void 
     rig_destroy(rig);
 }
 
+/* With `state`, the sender already has a session with the leaver. */
+static void an_offline_outbox_sends_nothing_to_the_next_holder_of_a_name(void **state)
+{
+    struct rig *rig = rig_create();
+    struct rig_device *ann = rig_add(rig, "ann", "phone"), *leaver = rig_add(rig, "bob", "phone");
+    if (*state) {
+        rig_send(ann, "bob", "hello");
+        rig_run(rig);
+    }
+    rig_down(ann);
+    rig_send(ann, "bob", "first for the leaver");
+    rig_send(ann, "bob", "second for the leaver");
+    rig_run(rig);
+    rig_remove(leaver);
+    rig->reused = "bob";
+    rig->reused_ms = rig->now_ms += 60000;
+    struct rig_device *successor = rig_add(rig, "bob", "phone");
+    rig->now_ms += 60000;
+    rig_up(ann);
+    for (unsigned i = 0; i < 4; i++) {
+        rig_run(rig);
+        rig->now_ms += 1000;
+    }
+    assert_non_null(
+        strstr(rig_chat(ann, "@bob"), "refused first for the leaver|refused second for the leaver"));
+    assert_string_equal(text_of(last_of(ann, "@bob"), "error"), "reassigned");
+    rig_send(ann, "bob", "welcome");
+    rig_run(rig);
+    assert_string_equal(rig_chat(successor, "@ann"), "new welcome");
+    rig_destroy(rig);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -124,6 +157,9 @@ int main(void)
         cmocka_unit_test(a_copy_waits_for_the_prekeys_of_a_new_device),
         cmocka_unit_test(a_warning_lasts_while_the_devices_are_locked),
         cmocka_unit_test(a_resend_follows_two_replacements_on_all_devices_of_the_sender),
+        cmocka_unit_test(an_offline_outbox_sends_nothing_to_the_next_holder_of_a_name),
+        cmocka_unit_test_prestate(
+            an_offline_outbox_sends_nothing_to_the_next_holder_of_a_name, &(bool){true}),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -126,6 +126,38 @@ static void test_a_non_member_sends_only_to_an_open_team(void **state)
     fixture_fini(&f);
 }
 
+static void test_level_1_refuses_the_commands_and_keeps_its_messages(void **state)
+{
+    (void)state;
+    struct fixture f;
+    struct sender lab = {"lab", "d1", 1, 0};
+    fixture_init(&f);
+    uint64_t mailbox = fixture_user(&f, "lab", 1);
+    fixture_user(&f, "bob", 1);
+    receipts_subscribe(&f, "lab");
+    fixture_fill(&f, &lab, "bob", WP__LANE__URGENT, 1);
+    fixture_begin(&f);
+    fixture_team_add(&f, "code");
+    fixture_deactivate(&f, "bob");
+    assert_int_equal(fixture_apply(&f)->error, WP_E_FEATURE_LEVEL);
+    fixture_begin(&f);
+    fixture_reuse(&f, "bob");
+    assert_int_equal(fixture_apply(&f)->error, WP_E_FEATURE_LEVEL);
+    fixture_begin(&f);
+    fixture_team_open(&f, "code", true);
+    assert_int_equal(fixture_apply(&f)->error, WP_E_FEATURE_LEVEL);
+    struct message page = {.recipient = "code", .to_team = true};
+    assert_int_equal(fixture_send(&f, &lab, &page)->error, WP_E_DENIED);
+    assert_int_equal(fixture_messages(&f), 1);
+    fixture_begin(&f);
+    fixture_level(&f, 2);
+    fixture_deactivate(&f, "bob");
+    apply_kept(&f);
+    assert_int_equal(fixture_messages(&f), 0);
+    assert_string_equal(fixture_pending(&f, mailbox, 1, WP__LANE__RECEIPT), "1");
+    fixture_fini(&f);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -133,6 +165,7 @@ int main(void)
         cmocka_unit_test(test_a_new_holder_gets_no_earlier_message_or_receipt),
         cmocka_unit_test(test_a_sender_is_not_asked_to_encrypt_again_for_a_new_holder),
         cmocka_unit_test(test_a_non_member_sends_only_to_an_open_team),
+        cmocka_unit_test(test_level_1_refuses_the_commands_and_keeps_its_messages),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -82,7 +82,8 @@ static const char *receipts(void)
     static char text[512];
     struct wp_pending pending;
     text[0] = '\0';
-    while (wp_machine_next_pending(f.machine, ANN, 1, WP__LANE__RECEIPT, receipts_seen, f.time_ms, &pending)) {
+    while (
+        wp_machine_next_pending(f.machine, ANN, 1, WP__LANE__RECEIPT, receipts_seen, f.time_ms, &pending)) {
         struct wp_receipt_view view;
         assert_int_equal(wp_machine_receipt(f.machine, ANN, pending.sequence, &view), WP_OK);
         size_t size = strlen(text);

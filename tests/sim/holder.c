@@ -1,0 +1,345 @@
+/* The operator chooses each command from the newest applied state and ignores refusals, because a command
+ * that timed out may take effect at any later time. The checks take a message's kind and recipients from the
+ * history, never from the replica. */
+#include "tests/sim/holder.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "base/assert.h"
+#include "base/error.h"
+#include "proto/crypto/certificate.h"
+#include "proto/frame.h"
+#include "router/state/machine_inner.h"
+#include "tests/sim/cluster.h"
+#include "tests/sim/orders.h"
+#include "tests/sim/ports.h"
+
+#define PHONES_MAX 64u /* In a whole run; a bit for each. */
+#define PHONES_AT_ONCE 3u
+#define STEP_US 20000u
+#define PAUSE_US_MAX 500000u
+#define STALLED_US 60000u
+#define GRANT_LIFE_MS 3600000u
+
+/* A phone has its own commands, so that a late attempt says what the first one said. */
+struct phone {
+    char name[16], address[32];
+    uint8_t key[32], certificate[192];
+    const struct phone *replaces;
+    Wp__CommandGrantAdd grant;
+    Wp__CommandGrantReplace replace;
+    Wp__CommandAttach attach;
+    Wp__CommandDeviceEnrol enrol;
+    Wp__CommandPrekeysPut prekeys;
+    Wp__CommandDeviceLock lock, unlock;
+    Wp__CommandDeviceRemove remove;
+};
+
+/* The mailbox after the newest entry; the sets have a bit for each phone. */
+struct view {
+    uint64_t index;
+    bool exists, deactivated, person, upgraded;
+    uint64_t phones, locked, with_prekey;
+};
+
+static char user_name[] = SIM_HOLDER_NAME;
+static uint8_t any_signed[] = {0x0a, 1, 's'};
+
+static struct {
+    bool present, leaving;
+    struct view view;
+    struct sim_order *order;
+    struct phone *granted; /* Enrols next. */
+    uint64_t next_us;
+    uint64_t indexes[SIM_SHARDS + 1];   /* Newest entry of each shard. */
+    uint64_t outbox_us[SIM_SHARDS + 1]; /* When that entry left items in the outbox; 0 if it left none. */
+    uint32_t phone_count;
+    struct phone phones[PHONES_MAX];
+    Wp__CommandUserAdd add;
+    Wp__CommandUserDeactivate deactivate;
+    Wp__CommandUserReuse reuse;
+} holder = {.add = WP__COMMAND_USER_ADD__INIT,
+    .deactivate = WP__COMMAND_USER_DEACTIVATE__INIT,
+    .reuse = WP__COMMAND_USER_REUSE__INIT};
+
+static uint64_t bit_of(const struct phone *phone)
+{
+    return UINT64_C(1) << (phone - holder.phones);
+}
+
+static void order(uint8_t command, const ProtobufCMessage *message, const struct phone *phone)
+{
+    sim_trace("holder: %s %s", message->descriptor->short_name, phone ? phone->name : "");
+    holder.order = sim_order_create();
+    holder.order->name = user_name;
+    holder.order->command = command;
+    holder.order->message = message;
+}
+
+/* Gateways read the certificate to encrypt for the phone; nobody checks its signature. */
+static void certificate_make(struct phone *phone)
+{
+    uint8_t body[128];
+    Wp__DeviceCertificate certificate = WP__DEVICE_CERTIFICATE__INIT;
+    certificate.user = user_name;
+    certificate.device = phone->name;
+    certificate.agree_key = phone->grant.key;
+    Wp__Signed item = WP__SIGNED__INIT;
+    item.body = (ProtobufCBinaryData){wp__device_certificate__pack(&certificate, body), body};
+    phone->enrol.key_id = wp_certificate_key_id(wp_slice(body, item.body.len));
+    phone->enrol.certificate =
+        (ProtobufCBinaryData){wp__signed__pack(&item, phone->certificate), phone->certificate};
+}
+
+static struct phone *phone_create(void)
+{
+    struct phone *phone = &holder.phones[holder.phone_count];
+    *phone = (struct phone){.grant = WP__COMMAND_GRANT_ADD__INIT,
+        .replace = WP__COMMAND_GRANT_REPLACE__INIT,
+        .attach = WP__COMMAND_ATTACH__INIT,
+        .enrol = WP__COMMAND_DEVICE_ENROL__INIT,
+        .prekeys = WP__COMMAND_PREKEYS_PUT__INIT,
+        .lock = WP__COMMAND_DEVICE_LOCK__INIT,
+        .remove = WP__COMMAND_DEVICE_REMOVE__INIT};
+    snprintf(phone->name, sizeof phone->name, "phone-%u", holder.phone_count);
+    snprintf(phone->address, sizeof phone->address, "%s/phone-%u", user_name, holder.phone_count++);
+    sim_random_bytes(phone->key, sizeof phone->key);
+    phone->grant.user = phone->attach.user = phone->prekeys.user = user_name;
+    phone->lock.user = phone->remove.user = user_name;
+    phone->attach.device = phone->prekeys.device = phone->lock.device = phone->remove.device = phone->name;
+    phone->grant.key = (ProtobufCBinaryData){sizeof phone->key, phone->key};
+    phone->enrol.grant_key = phone->enrol.sign_key = phone->grant.key;
+    phone->prekeys.prekey = (ProtobufCBinaryData){sizeof any_signed, any_signed};
+    phone->grant.issuer = phone->grant.grant = phone->prekeys.prekey;
+    phone->grant.expires_ms = sim_wall_ms() + GRANT_LIFE_MS;
+    phone->replace.grant = &phone->grant;
+    phone->attach.token_ms = sim_wall_ms();
+    phone->enrol.attach = &phone->attach;
+    phone->unlock = phone->lock;
+    phone->lock.locked = true;
+    certificate_make(phone);
+    return phone;
+}
+
+static void grant(struct phone *replaces)
+{
+    if (holder.phone_count == PHONES_MAX) {
+        return;
+    }
+    struct phone *phone = holder.granted = phone_create();
+    phone->replaces = replaces;
+    if (replaces) {
+        phone->replace.device = replaces->name;
+        order(WP_COMMAND_GRANT_REPLACE, &phone->replace.base, phone);
+    } else {
+        order(WP_COMMAND_GRANT_ADD, &phone->grant.base, phone);
+    }
+}
+
+static void phone_change(const struct view *view)
+{
+    uint64_t phones = view->phones;
+    uint32_t count = (uint32_t)__builtin_popcountll(phones);
+    for (uint64_t skip = sim_random(count); skip > 0; skip--) {
+        phones &= phones - 1;
+    }
+    struct phone *phone = &holder.phones[__builtin_ctzll(phones)];
+    if (!(view->with_prekey & bit_of(phone)) && sim_chance(700)) {
+        order(WP_COMMAND_PREKEYS_PUT, &phone->prekeys.base, phone);
+    } else if (sim_chance(300)) {
+        bool locked = view->locked & bit_of(phone);
+        order(WP_COMMAND_DEVICE_LOCK, locked ? &phone->unlock.base : &phone->lock.base, phone);
+    } else if (view->upgraded && sim_chance(400)) {
+        grant(phone);
+    } else if (count < PHONES_AT_ONCE && sim_chance(600)) {
+        grant(NULL);
+    } else {
+        order(WP_COMMAND_DEVICE_REMOVE, &phone->remove.base, phone);
+    }
+}
+
+static void command_choose(const struct view *view)
+{
+    if (!view->exists) {
+        order(WP_COMMAND_USER_ADD, &holder.add.base, NULL);
+    } else if (holder.leaving) {
+        if (view->upgraded && !view->deactivated) {
+            order(WP_COMMAND_USER_DEACTIVATE, &holder.deactivate.base, NULL);
+        }
+    } else if (view->deactivated) {
+        order(WP_COMMAND_USER_REUSE, &holder.reuse.base, NULL);
+    } else if (holder.granted) {
+        order(WP_COMMAND_DEVICE_ENROL, &holder.granted->enrol.base, holder.granted);
+        holder.granted = NULL;
+    } else if (!view->phones) {
+        grant(NULL);
+    } else if (view->upgraded && sim_chance(150)) {
+        order(WP_COMMAND_USER_DEACTIVATE, &holder.deactivate.base, NULL);
+    } else {
+        phone_change(view);
+    }
+}
+
+/* Whether a transfer between shards is overdue; each delay is reported once. */
+static bool transfer_stalled(void)
+{
+    for (uint32_t shard = 1; shard <= SIM_SHARDS; shard++) {
+        if (holder.outbox_us[shard] && sim_now_us() > holder.outbox_us[shard] + STALLED_US) {
+            holder.outbox_us[shard] = 0;
+            return true;
+        }
+    }
+    return false;
+}
+
+/* A name is reused without a pause, while messages for the earlier holder are still on their way. */
+static void step(void *context, uint64_t argument)
+{
+    sim_after(STEP_US, NULL, step, context, argument);
+    if (holder.order && sim_order_pursue(holder.order)) {
+        WP_ASSERT(holder.order->error != WP_E_INVALID);
+        sim_trace("holder: %s", wp_error_slug(holder.order->error));
+        holder.order = NULL;
+        holder.next_us = sim_now_us() + (holder.view.phones ? sim_random(PAUSE_US_MAX) : 0);
+    }
+    bool may_leave = sim_cluster.plain_to_teams && holder.view.upgraded && holder.view.phones;
+    if (!holder.order && may_leave && transfer_stalled()) {
+        order(WP_COMMAND_USER_DEACTIVATE, &holder.deactivate.base, NULL);
+    } else if (!holder.order && sim_now_us() >= holder.next_us) {
+        command_choose(&holder.view);
+    }
+}
+
+void sim_holder_create(void)
+{
+    holder.present = true;
+    holder.add.user = holder.deactivate.user = holder.reuse.user = user_name;
+    sim_after(100000, NULL, step, NULL, 0);
+}
+
+bool sim_holder_present(void)
+{
+    return holder.present;
+}
+
+void sim_holder_address(struct sim_message *message)
+{
+    message->to_holder = holder.present;
+    message->rerouted = holder.view.upgraded && holder.view.person;
+}
+
+void sim_holder_seal(struct sim_message *message, struct wp_buffer *out)
+{
+    Wp__KeyPart parts[PHONES_MAX], *pointers[PHONES_MAX];
+    Wp__Sealed sealed = WP__SEALED__INIT;
+    sealed.parts = pointers;
+    sealed.body = (ProtobufCBinaryData){sizeof any_signed, any_signed};
+    message->sealed_for = holder.view.phones;
+    for (uint64_t phones = holder.view.phones; phones; phones &= phones - 1) {
+        struct phone *phone = &holder.phones[__builtin_ctzll(phones)];
+        Wp__KeyPart *part = &parts[sealed.n_parts];
+        wp__key_part__init(part);
+        part->device = phone->address;
+        part->key_id = phone->enrol.key_id;
+        part->part = sealed.body;
+        pointers[sealed.n_parts++] = part;
+    }
+    uint8_t *bytes = wp_buffer_reserve(out, wp__sealed__get_packed_size(&sealed));
+    WP_ASSERT(bytes);
+    out->size += wp__sealed__pack(&sealed, bytes);
+}
+
+static struct phone *phone_of(const struct wp_device *device)
+{
+    struct phone *phone = holder.phones;
+    while (phone->enrol.key_id != device->enrolled->key_id) {
+        phone++;
+        WP_ASSERT(phone < holder.phones + holder.phone_count);
+    }
+    return phone;
+}
+
+static void row_look(
+    const struct wp_mailbox *mailbox, const struct view *view, uint32_t lane, const struct wp_row *row)
+{
+    const struct sim_message *message = sim_history_find(row->id);
+    WP_ASSERT(message);
+    bool fanned_out = message->team && sim_cluster.plain_to_teams;
+    uint64_t dated_ms = fanned_out ? message->accepted_ms : wp_uuid7_time_ms(message->id);
+    if (view->deactivated || (dated_ms && dated_ms < mailbox->reused_ms)) {
+        sim_breach("I12", "message %u for a user who left waits in the mailbox", message->place);
+    }
+    uint64_t owed = 0, usable = view->phones & ~view->locked;
+    for (uint32_t i = 0; i < mailbox->device_count; i++) {
+        const struct wp_device *device = mailbox->devices[i];
+        if (wp_cursor_owing(&device->cursors[lane], row->sequence) != WP_SETTLED) {
+            owed |= bit_of(phone_of(device));
+        }
+    }
+    if (!message->rerouted) {
+        return;
+    }
+    if (message->sealed_for && (owed & ~message->sealed_for)) {
+        sim_breach("I11", "a person's message %u waits for a phone that cannot decrypt it", message->place);
+    }
+    /* Only what a gateway encrypted may wait for a locked phone, because nobody can send it again. */
+    uint64_t readers = message->sealed_for || fanned_out ? usable : view->phones;
+    if ((usable & view->with_prekey) && !(owed & readers)) {
+        sim_breach("I11", "message %u is neither returned nor passed to a usable phone", message->place);
+    }
+}
+
+void sim_holder_look(const struct wp_machine *machine, uint64_t index)
+{
+    if (holder.present && index > holder.indexes[machine->shard]) {
+        struct wp_machine_totals totals;
+        wp_machine_totals(machine, &totals);
+        holder.indexes[machine->shard] = index;
+        holder.outbox_us[machine->shard] = totals.outbox_items ? sim_now_us() : 0;
+    }
+    const struct wp_mailbox *mailbox = wp_machine_user(machine, wp_text_slice(user_name));
+    if (!mailbox) {
+        return;
+    }
+    struct view view = {.index = index,
+        .exists = true,
+        .deactivated = mailbox->deactivated_ms != 0,
+        .person = mailbox->kind == WP_USER_PERSON,
+        .upgraded = machine->level >= 2};
+    uint64_t replaced = 0;
+    for (uint32_t i = 0; i < mailbox->device_count; i++) {
+        const struct wp_device *device = mailbox->devices[i];
+        struct phone *phone = phone_of(device);
+        phone->prekeys.number = device->number;
+        view.phones |= bit_of(phone);
+        view.locked |= device->locked_ms ? bit_of(phone) : 0;
+        view.with_prekey |= device->enrolled->prekey ? bit_of(phone) : 0;
+        replaced |= phone->replaces ? bit_of(phone->replaces) : 0;
+    }
+    if (view.phones & (view.deactivated ? view.phones : replaced)) {
+        sim_breach("I11", "a phone remains after its replacement or its user's deactivation");
+    }
+    for (uint32_t lane = 0; lane < WP_LANE_COUNT; lane++) {
+        for (uint32_t i = 0; i < mailbox->lanes[lane].count; i++) {
+            row_look(mailbox, &view, lane, wp_lane_row(&mailbox->lanes[lane], i));
+        }
+    }
+    if (index > holder.view.index) {
+        holder.view = view;
+    }
+}
+
+void sim_holder_leave(void)
+{
+    holder.leaving = true;
+}
+
+const char *sim_holder_unfinished(void)
+{
+    if (holder.present && (holder.order || !holder.view.deactivated)) {
+        return "the last deactivation does not take effect";
+    }
+    const struct sim_message *message = sim_history_unended(SIM_HOLDER);
+    return message ? sim_text("message %u for a user who left has no receipt", message->place) : NULL;
+}
