@@ -6,12 +6,14 @@
 #define WP_METRIC_TABLE(X)                                                                                   \
     X(UP, gauge, "all", "wardpost_up", "1 while the process is serving")                                     \
     X(SUBMITS, counter, "router", "wardpost_router_submits_total", "submits received from gateways")         \
-    X(ACCEPTED, counter, "router", "wardpost_router_accepted_total", "messages accepted (synced and applied)") \
+    X(ACCEPTED, counter, "router", "wardpost_router_accepted_total",                                         \
+        "messages accepted (synced and applied)")                                                            \
     X(REFUSED, counter, "router", "wardpost_router_refused_total", "submits refused with an error")          \
     X(DUPLICATES, counter, "router", "wardpost_router_duplicates_total", "submits recognized as duplicates") \
     X(DELIVERIES, counter, "router", "wardpost_router_deliveries_total", "deliveries sent to gateways")      \
     X(REDELIVERIES, counter, "router", "wardpost_router_redeliveries_total", "deliveries with DUP")          \
-    X(DELIVERED, counter, "router", "wardpost_router_delivered_total", "deliveries acknowledged by a device") \
+    X(DELIVERED, counter, "router", "wardpost_router_delivered_total",                                       \
+        "deliveries acknowledged by a device")                                                               \
     X(EXPIRED, counter, "router", "wardpost_router_expired_total", "messages that expired undelivered")      \
     X(SET_ASIDE, counter, "router", "wardpost_router_set_aside_total",                                       \
         "messages skipped for a device after 5 attempts")                                                    \
@@ -26,13 +28,13 @@
     X(BRAKED, counter, "router", "wardpost_router_braked_microseconds_total",                                \
         "time spent throttling writes")                                                                      \
     X(DISK_FREE, gauge, "router", "wardpost_router_disk_free_bytes", "free space on the data disk")          \
-    X(DISK_FULL, gauge, "router", "wardpost_router_disk_reserve_reached",                                    \
-        "1 while the disk counts as full")                                                                   \
+    X(DISK_FULL, gauge, "router", "wardpost_router_disk_reserve_reached", "1 while the disk counts as full") \
     X(DISK_STALLED, gauge, "router", "wardpost_router_disk_stalled",                                         \
         "1 during a log write over 5 s, and for a minute after")                                             \
     X(MEMORY_FULL, gauge, "router", "wardpost_router_memory_bound_reached",                                  \
         "1 while the memory limit blocks submits")                                                           \
-    X(CORRUPT, counter, "router", "wardpost_router_corrupt_records_total", "records that failed their checksum") \
+    X(CORRUPT, counter, "router", "wardpost_router_corrupt_records_total",                                   \
+        "records that failed their checksum")                                                                \
     X(SEEN_WINDOW, gauge, "router", "wardpost_router_seen_window_min_seconds",                               \
         "shortest deduplication window of any shard")                                                        \
     X(KICKS, counter, "router", "wardpost_router_kicks_total",                                               \
@@ -104,21 +106,24 @@
     X(ONE_TIME_LACKING, counter, "router", "wardpost_router_one_time_keys_lacking_total",                    \
         "sessions started without a one-time key")                                                           \
     X(CONNECTIONS, gauge, "gateway", "wardpost_gateway_connections", "open device connections")              \
-    X(CONNECTIONS_TOTAL, counter, "gateway", "wardpost_gateway_connections_total", "device connections accepted") \
+    X(CONNECTIONS_TOTAL, counter, "gateway", "wardpost_gateway_connections_total",                           \
+        "device connections accepted")                                                                       \
     X(CONNECTIONS_ABANDONED, counter, "gateway", "wardpost_gateway_connections_abandoned_total",             \
         "TLS connections closed while waiting for a handshake")                                              \
     X(WRITES_TOGETHER, counter, "gateway", "wardpost_gateway_writes_together_total",                         \
         "device writes shared with the writer threads")                                                      \
     X(CERTIFICATE_EXPIRES, gauge, "gateway", "wardpost_gateway_certificate_expires_timestamp_seconds",       \
-        "TLS certificate expiry in Unix time; 0 if none")                                                    \
+        "Earliest expiry in the TLS chain, in Unix time; 0 if none")                                         \
     X(CONNECTIONS_REFUSED, counter, "gateway", "wardpost_gateway_connections_refused_total",                 \
         "device connections refused before a session")                                                       \
     X(AUTH_FAILURES, counter, "gateway", "wardpost_gateway_auth_failures_total", "failed authentications")   \
     X(PUBLISHES, counter, "gateway", "wardpost_gateway_publishes_total", "PUBLISH packets from devices")     \
-    X(PUBLISHES_REFUSED, counter, "gateway", "wardpost_gateway_publishes_refused_total", "PUBLISH packets refused") \
+    X(PUBLISHES_REFUSED, counter, "gateway", "wardpost_gateway_publishes_refused_total",                     \
+        "PUBLISH packets refused")                                                                           \
     X(QOS0_REFUSED, counter, "gateway", "wardpost_gateway_qos0_refused_total",                               \
         "connections closed for a QoS 0 publish")                                                            \
-    X(GATEWAY_DELIVERIES, counter, "gateway", "wardpost_gateway_deliveries_total", "PUBLISH packets sent to devices") \
+    X(GATEWAY_DELIVERIES, counter, "gateway", "wardpost_gateway_deliveries_total",                           \
+        "PUBLISH packets sent to devices")                                                                   \
     X(PROTOCOL_ERRORS, counter, "gateway", "wardpost_gateway_protocol_errors_total",                         \
         "connections closed for invalid packets")                                                            \
     X(TAKEOVERS, counter, "gateway", "wardpost_gateway_takeovers_total",                                     \

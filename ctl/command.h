@@ -63,6 +63,7 @@ struct ctl_arguments {
     const char *cluster; /* id */
     const char *root;    /* file of the root key */
     const char *certificate;
+    const char *next;  /* chain of a CA that the gateways will use */
     const char *web;   /* URL of the web app */
     const char *heads; /* file with signed heads */
     const char *csr;   /* certificate signing request */
@@ -113,6 +114,7 @@ enum option_set {
     FOR_LINKS = 1 << 28, /* makes enrolment links */
     FOR_SUCCESSOR = 1 << 30, /* may replace a device */
     FOR_REUSE = 1 << 29, /* may give a deactivated name to a new user */
+    FOR_CA_PUBLISH = 1 << 30,
 };
 
 /* Each file with verbs exports an array of these, ended by {0} and listed in verbs.c. */

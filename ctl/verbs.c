@@ -7,13 +7,13 @@ extern const struct ctl_verb ctl_playground_verbs[], ctl_router_add_verbs[], ctl
     ctl_integration_verbs[], ctl_lock_verbs[], ctl_wipe_verbs[], ctl_enrol_verbs[], ctl_team_verbs[],
     ctl_list_verbs[], ctl_status_verbs[], ctl_cluster_verbs[], ctl_nodes_verbs[], ctl_policy_verbs[],
     ctl_shards_verbs[], ctl_ca_verbs[], ctl_audit_show_verbs[], ctl_audit_verbs[], ctl_keygen_verbs[];
-extern const struct ctl_verb ctl_profile_verbs[], ctl_import_verbs[];
+extern const struct ctl_verb ctl_profile_verbs[], ctl_import_verbs[], ctl_trust_verbs[];
 
 static const struct ctl_verb *const verb_tables[] = {ctl_playground_verbs, ctl_router_add_verbs,
     ctl_directory_verbs, ctl_profile_verbs, ctl_import_verbs, ctl_integration_verbs, ctl_lock_verbs,
     ctl_wipe_verbs, ctl_enrol_verbs, ctl_team_verbs, ctl_list_verbs, ctl_status_verbs, ctl_cluster_verbs,
-    ctl_nodes_verbs, ctl_policy_verbs, ctl_shards_verbs, ctl_ca_verbs, ctl_audit_show_verbs, ctl_audit_verbs,
-    ctl_keygen_verbs};
+    ctl_nodes_verbs, ctl_policy_verbs, ctl_shards_verbs, ctl_ca_verbs, ctl_trust_verbs, ctl_audit_show_verbs,
+    ctl_audit_verbs, ctl_keygen_verbs};
 
 const struct ctl_verb *ctl_verb_at(size_t index)
 {
@@ -102,8 +102,10 @@ const struct ctl_option ctl_options[] = {
     {{"root", required_argument, NULL, OPTION_MEMBER(root)}, "FILE",
         "root key file (default: root.key in the certificate authority directory)", FOR_CA_ROTATE},
     {{"certificate", required_argument, NULL, OPTION_MEMBER(certificate)}, "FILE",
-        "TLS certificate chain of the gateways; devices pin the last certificate in the file, the CA's",
+        "TLS certificate chain of the gateways; devices trust the CA whose certificate is last in the file",
         FOR_CA_GATEWAYS},
+    {{"next", required_argument, NULL, OPTION_MEMBER(next)}, "FILE",
+        "certificate chain from a new CA, which devices are to trust as well", FOR_CA_PUBLISH},
     {{"web", required_argument, NULL, OPTION_MEMBER(web)}, "URL",
         "URL of the web app, for enrolment links that open it; kept until changed; none removes it",
         FOR_CA_GATEWAYS},

@@ -14,6 +14,7 @@
 #include "base/log.h"
 #include "base/metric.h"
 #include "gateway/edge/edge.h"
+#include "gateway/edge/renewal.h"
 #include "gateway/edge/tls.h"
 #include "gateway/relay/gateway.h"
 #include "gateway/web/server.h"
@@ -51,6 +52,7 @@ struct program {
     struct wp_watchdog *watchdog;
     uv_timer_t status_timer, stop_timer;
     struct status status;
+    struct wp_renewal_trust trust;
     bool stopping;
 };
 
@@ -62,17 +64,63 @@ static struct wp_tls_files tls_files(const struct wp_gateway_config *config)
         .allow_tls_1_2 = strcmp(config->tls.version_min, "1.2") == 0};
 }
 
-/* Loads what TLS needs, as a start would. */
-static int certificate_check(const struct wp_gateway_config *config, char *ret_text, size_t text_size)
+static bool tls_used(const struct wp_gateway_config *config)
+{
+    return config->listen.mqtts[0] || config->listen.wss[0] || config->web.https[0];
+}
+
+/* Judges the files for all listeners before any of them loads them. With WP_OK, ret_text may be a warning.
+ * Browsers have their own CAs, so `trust` matters only for mqtts. */
+static int certificate_check(const struct wp_gateway_config *config, const struct wp_renewal_trust *trust,
+    char *ret_text, size_t text_size)
 {
     struct wp_tls_context *tls = NULL;
-    if (!config->listen.mqtts[0] && !config->listen.wss[0]) {
+    if (!tls_used(config)) {
         return WP_OK;
     }
     const struct wp_tls_files files = tls_files(config);
     int error = wp_tls_context_create(&files, NULL, &tls, ret_text, text_size);
     wp_tls_context_destroy(&tls);
+    return error ? error
+                 : wp_renewal_check(
+                       config->listen.mqtts[0] ? trust : NULL, files.certificate, ret_text, text_size);
+}
+
+/* Takes what devices trust from the gateway that runs with this configuration, if there is one. */
+static int certificate_precheck(const struct wp_gateway_config *config, char *ret_text, size_t text_size)
+{
+    struct wp_renewal_trust trust = {0};
+    if (config->listen.mqtts[0]) {
+        (void)wp_renewal_fetch(config->management.address, config->node, &trust);
+    }
+    ret_text[0] = '\0';
+    int error = certificate_check(config, &trust, ret_text, text_size);
+    if (!error && ret_text[0]) {
+        fprintf(stderr, "warning: %s\n", ret_text);
+    }
     return error;
+}
+
+/* A published list replaces what the gateway has concluded from its own chain. */
+static const struct wp_renewal_trust *trust_get(struct program *program)
+{
+    const struct wp_gateway_list *list = &wp_routing_published(wp_gateway_routing(program->gateway))->list;
+    if (list->serial > program->trust.list.serial) {
+        program->trust.list = *list;
+    }
+    return &program->trust;
+}
+
+/* The files have come into use. `warning` may be empty. */
+static void certificate_note(struct program *program, const char *warning)
+{
+    char quoted[TEXT_SIZE];
+    if (warning[0]) {
+        wp_log(WP_LOG_WARN, "certificate_warning", "reason=%s", wp_log_quote(warning, quoted, sizeof quoted));
+    }
+    if (tls_used(program->config)) {
+        wp_renewal_note(&program->trust, program->config->tls.certificate);
+    }
 }
 
 static int config_check(void *context, const char *path, char *ret_text, size_t text_size)
@@ -83,7 +131,7 @@ static int config_check(void *context, const char *path, char *ret_text, size_t 
     int error = wp_gateway_config_load(path, &config, ret_text, text_size);
     error = error ? error : wp_keypair_load(config->fabric_key_file, &keys, ret_text, text_size);
     sodium_memzero(&keys, sizeof keys);
-    error = error ? error : certificate_check(config, ret_text, text_size);
+    error = error ? error : certificate_precheck(config, ret_text, text_size);
     error = error ? error : wp_web_check(config, ret_text, text_size);
     wp_gateway_config_free(&config);
     return error;
@@ -118,6 +166,7 @@ static void status_refresh(struct program *program)
         WP_VERSION, "connections", (json_int_t)wp_edge_connections(program->edge), "sessions",
         (json_int_t)wp_gateway_sessions(program->gateway), "listen", listeners, "routers", links, "shards",
         shards);
+    json_object_set_new(root, "trust", wp_renewal_json(trust_get(program)));
     char *json = root ? json_dumps(root, JSON_COMPACT) : NULL;
     json_decref(root);
     wp_metric_set(WP_M_UP, ready);
@@ -206,11 +255,14 @@ static void on_reload(void *context)
 {
     struct program *program = context;
     char text[TEXT_SIZE] = "", quoted[TEXT_SIZE];
-    int error = wp_edge_reload(program->edge, text, sizeof text);
+    int error = certificate_check(program->config, trust_get(program), text, sizeof text);
+    /* GnuTLS may refuse what OpenSSL has just accepted, so it comes first. */
     error = error ? error : wp_web_reload(program->web, text, sizeof text);
+    error = error ? error : wp_edge_reload(program->edge, text, sizeof text);
     if (error) {
         wp_log(WP_LOG_ERROR, "certificate_kept", "reason=%s", wp_log_quote(text, quoted, sizeof quoted));
     } else {
+        certificate_note(program, text);
         wp_log(WP_LOG_INFO, "certificate_reloaded", "file=%s",
             program->config->tls.certificate ? program->config->tls.certificate : "-");
     }
@@ -291,6 +343,10 @@ static int program_start(struct program *program, char *ret_text, size_t text_si
     if (error) {
         return error;
     }
+    /* A start has no working certificate to keep, so it only warns. */
+    char warning[TEXT_SIZE] = "";
+    (void)certificate_check(program->config, &program->trust, warning, sizeof warning);
+    certificate_note(program, warning);
     status_refresh(program);
     uv_timer_start(&program->status_timer, on_status_timer, STATUS_EVERY_MS, STATUS_EVERY_MS);
     error = management_start(program, ret_text, text_size);

@@ -557,6 +557,26 @@ static int apply_policy(
     return WP_OK;
 }
 
+static int apply_gateway_list(
+    struct wp_roster *roster, const ProtobufCMessage *message, struct wp_meta_result *result, bool *changed)
+{
+    const Wp__MetaGatewayList *command = (const Wp__MetaGatewayList *)message;
+    struct wp_roster_gateway_list *list = &roster->gateway_list;
+    (void)result;
+    if (command->serial == 0 || command->packed.len == 0 || command->packed.len > sizeof(list->packed)) {
+        return WP_E_INVALID;
+    }
+    if (command->serial <= list->serial && WP_BUG != 69) { /* 69: an older list replaces a newer one */
+        bool same = wp_slice_equal(
+            wp_slice(list->packed, list->size), wp_slice(command->packed.data, command->packed.len));
+        return same ? WP_OK : WP_E_EXISTS;
+    }
+    *list = (struct wp_roster_gateway_list){.serial = command->serial, .size = command->packed.len};
+    memcpy(list->packed, command->packed.data, list->size);
+    *changed = true;
+    return WP_OK;
+}
+
 static const apply_command commands[] = {
     [WP_META_BOOTSTRAP] = apply_bootstrap,
     [WP_META_NODE_ADD] = apply_node_add,
@@ -569,6 +589,7 @@ static const apply_command commands[] = {
     [WP_META_GATEWAY_REVOKE] = apply_gateway_revoke,
     [WP_META_FEATURE_LEVEL] = apply_feature_level,
     [WP_META_POLICY] = apply_policy,
+    [WP_META_GATEWAY_LIST] = apply_gateway_list,
 };
 
 int wp_meta_command_apply(

@@ -24,7 +24,8 @@
     X(GATEWAY_ADD, 8, meta_gateway, 1)                                                                       \
     X(GATEWAY_REVOKE, 9, meta_gateway_revoke, 1)                                                             \
     X(FEATURE_LEVEL, 10, meta_feature_level, 1)                                                              \
-    X(POLICY, 11, meta_policy, 1)
+    X(POLICY, 11, meta_policy, 1)                                                                            \
+    X(GATEWAY_LIST, 12, meta_gateway_list, 2)
 
 enum wp_meta_command {
 #define X(name, number, message, level) WP_META_##name = number,
@@ -55,6 +56,7 @@ void wp_meta_destroy(struct wp_meta **meta);
  *   GATEWAY_ADD     WP_E_EXISTS: the name or the key is in use; WP_E_FULL
  *   FEATURE_LEVEL   WP_E_INVALID: lower than the present one. Whether every node speaks it is checked before
  *   POLICY          WP_E_FULL
+ *   GATEWAY_LIST    WP_E_EXISTS: another list has this or a higher serial
  *
  * A command that asks for what is so already succeeds and changes nothing. */
 struct wp_meta_result {

@@ -11,6 +11,7 @@
 
 #include "cluster/raft/membership.h"
 #include "proto/address.h"
+#include "proto/anchor.h"
 #include "proto/frame.h"
 
 #define WP_META_GROUP 0u
@@ -60,6 +61,13 @@ struct wp_roster_gateway {
     bool revoked;
 };
 
+/* The signed list for devices (proto/crypto/gateways.h), which the cluster only stores. */
+struct wp_roster_gateway_list {
+    uint64_t serial; /* 0 = none was published */
+    size_t size;
+    uint8_t packed[WP_GATEWAY_LIST_SIZE_MAX];
+};
+
 /* Raft ids that a group is wanted to have as voters, ascending. In the meta group every other node that is
  * not removed is wanted as learner. */
 struct wp_roster_wanted {
@@ -80,6 +88,7 @@ struct wp_roster {
     struct wp_roster_gateway gateways[WP_ROSTER_GATEWAYS_MAX];
     uint32_t policy_count;
     struct wp_roster_policy policies[WP_ROSTER_POLICIES_MAX];
+    struct wp_roster_gateway_list gateway_list;
     struct wp_roster_wanted wanted[]; /* [group], 0..shard_count */
 };
 

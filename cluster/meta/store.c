@@ -5,6 +5,7 @@
  *     0:u32be 3 slot:u32be       MetaGateway
  *     0:u32be 4 group:u32be      MetaWanted
  *     0:u32be 5 slot:u32be       MetaPolicy
+ *     0:u32be 6 0:u32be          MetaGatewayList
  *
  * The wanted replicas of the meta group follow from the nodes and are not stored. */
 #include <string.h>
@@ -12,7 +13,14 @@
 #include "base/error.h"
 #include "cluster/meta/meta_inner.h"
 
-enum tag { TAG_HEAD = 1, TAG_NODE = 2, TAG_GATEWAY = 3, TAG_WANTED = 4, TAG_POLICY = 5 };
+enum tag {
+    TAG_HEAD = 1,
+    TAG_NODE = 2,
+    TAG_GATEWAY = 3,
+    TAG_WANTED = 4,
+    TAG_POLICY = 5,
+    TAG_GATEWAY_LIST = 6
+};
 
 #define KEY_SIZE 9u
 
@@ -199,6 +207,19 @@ static int slots_put(struct wp_meta *meta, const struct wp_roster *before, const
     return error;
 }
 
+static int gateway_list_put(
+    struct wp_meta *meta, const struct wp_roster *before, const struct wp_roster *after)
+{
+    const struct wp_roster_gateway_list *list = &after->gateway_list;
+    if (list->serial == (before ? before->gateway_list.serial : 0) || WP_BUG == 70) { /* 70: not persisted */
+        return WP_OK;
+    }
+    Wp__MetaGatewayList record = WP__META_GATEWAY_LIST__INIT;
+    record.serial = list->serial;
+    record.packed = wp_lend_bytes(list->packed, list->size);
+    return record_put(meta, TAG_GATEWAY_LIST, 0, &record.base);
+}
+
 int wp_meta_put(struct wp_meta *meta, const struct wp_roster *before, const struct wp_roster *after)
 {
     Wp__MetaHead head;
@@ -206,6 +227,7 @@ int wp_meta_put(struct wp_meta *meta, const struct wp_roster *before, const stru
     int error = record_put(meta, TAG_HEAD, 0, &head.base);
     error = error ? error : nodes_put(meta, before, after);
     error = error ? error : slots_put(meta, before, after);
+    error = error ? error : gateway_list_put(meta, before, after);
     for (uint32_t shard = 1; shard <= after->shard_count && !error; shard++) {
         Wp__MetaWanted record;
         wanted_fill(after, shard, &record);
@@ -292,6 +314,19 @@ static int policy_load(struct wp_roster *roster, const ProtobufCMessage *message
     return fits ? WP_OK : WP_E_CORRUPT;
 }
 
+static int gateway_list_load(struct wp_roster *roster, const ProtobufCMessage *message, uint32_t slot)
+{
+    const Wp__MetaGatewayList *record = (const Wp__MetaGatewayList *)message;
+    struct wp_roster_gateway_list *list = &roster->gateway_list;
+    if (slot != 0 || record->packed.len == 0 || record->packed.len > sizeof(list->packed)) {
+        return WP_E_CORRUPT;
+    }
+    list->serial = record->serial;
+    list->size = record->packed.len;
+    memcpy(list->packed, record->packed.data, list->size);
+    return WP_OK;
+}
+
 struct load_row {
     enum tag tag;
     const ProtobufCMessageDescriptor *descriptor;
@@ -349,6 +384,7 @@ static int roster_load(struct wp_meta *meta, struct wp_roster *roster)
         {TAG_GATEWAY, &wp__meta_gateway__descriptor, gateway_load},
         {TAG_WANTED, &wp__meta_wanted__descriptor, wanted_load},
         {TAG_POLICY, &wp__meta_policy__descriptor, policy_load},
+        {TAG_GATEWAY_LIST, &wp__meta_gateway_list__descriptor, gateway_list_load},
     };
     int error = head_load(meta, roster);
     for (size_t i = 0; i < sizeof(rows) / sizeof(*rows) && !error; i++) {

@@ -9,6 +9,7 @@
 #include "base/error.h"
 #include "ctl/command.h"
 #include "ctl/pki/authority.h"
+#include "ctl/pki/trust.h"
 #include "ctl/pki/way.h"
 #include "ctl/pki/web_link.h"
 
@@ -144,6 +145,7 @@ static int ctl_ca_gateways(const struct ctl_arguments *arguments)
     if (!error && arguments->web) {
         error = ctl_web_url_save(dir, arguments->web, text, sizeof text);
     }
+    error = error ? error : ctl_trust_record(dir, &way, arguments->certificate, text, sizeof text);
     error = error ? error : ctl_way_save(dir, &way, text, sizeof text);
     return error ? ctl_fail(ctl_exit_of(error), "%s", text) : authority_print(arguments, dir, "");
 }

@@ -10,10 +10,10 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <time.h>
 
 #include "base/error.h"
 #include "base/input.h"
+#include "proto/x509/chain.h"
 
 #define READ_STEP 16384u /* one TLS record */
 #define TICKET_KEYS_SIZE 80u
@@ -183,6 +183,8 @@ int wp_tls_context_create(const struct wp_tls_files *files, const struct wp_tls_
     } else if (SSL_CTX_use_certificate_chain_file(
                    context->ssl, wp_input_copy_open(certificate, &chain_copy)) != 1) {
         error = error_text("cannot use the certificate chain", certificate, ret_text, text_size);
+    } else if (wp_x509_key_encrypted(key, ret_text, text_size)) {
+        error = WP_E_CONFIG;
     } else if (SSL_CTX_use_PrivateKey_file(
                    context->ssl, wp_input_copy_open(key, &key_copy), SSL_FILETYPE_PEM) != 1) {
         error = error_text("cannot use the private key", key, ret_text, text_size);
@@ -205,11 +207,13 @@ int wp_tls_context_create(const struct wp_tls_files *files, const struct wp_tls_
 
 uint64_t wp_tls_context_expires_s(const struct wp_tls_context *context)
 {
-    struct tm parts;
-    const X509 *certificate = SSL_CTX_get0_certificate(context->ssl);
-    bool known = certificate && ASN1_TIME_to_tm(X509_get0_notAfter(certificate), &parts) == 1;
-    time_t end = known ? timegm(&parts) : 0;
-    return end > 0 ? (uint64_t)end : 0;
+    STACK_OF(X509) *issuers = NULL;
+    SSL_CTX_get0_chain_certs(context->ssl, &issuers);
+    STACK_OF(X509) *chain = issuers ? sk_X509_dup(issuers) : sk_X509_new_null();
+    bool whole = chain && sk_X509_push(chain, SSL_CTX_get0_certificate(context->ssl)) > 0;
+    uint64_t expires_s = whole ? wp_x509_expires_s(chain) : 0;
+    sk_X509_free(chain);
+    return expires_s;
 }
 
 void wp_tls_context_destroy(struct wp_tls_context **context)

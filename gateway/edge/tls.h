@@ -27,7 +27,7 @@ struct wp_tls_files {
  * to the certificate. */
 int wp_tls_context_create(const struct wp_tls_files *files, const struct wp_tls_context *previous,
     struct wp_tls_context **ret_context, char *ret_text, size_t text_size);
-/* When its certificate ends, in seconds since 1970. */
+/* The earliest expiry in its chain, in seconds since 1970. */
 uint64_t wp_tls_context_expires_s(const struct wp_tls_context *context);
 void wp_tls_context_destroy(struct wp_tls_context **context);
 

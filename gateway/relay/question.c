@@ -42,6 +42,21 @@ static const struct method *method_find(struct wp_slice name)
     return NULL;
 }
 
+/* The RPC "gateways", which needs no shard. */
+static int gateways_answer(
+    struct wp_client *client, struct wp_session_turn *turn, const struct wp_session_effect *effect)
+{
+    const struct wp_published_list *published = wp_routing_published(client->gateway->routing);
+    Wp__GatewaysAsk *ask;
+    if (wp_schema_decode(&wp__gateways_ask__descriptor, effect->ask.question, turn->arena,
+            (ProtobufCMessage **)&ask) != WP_OK) {
+        return WP_E_INVALID;
+    }
+    wp_session_answer(&client->session, turn, "gateways", effect->ask.correlation, WP_OK,
+        wp_slice(published->packed, ask->serial == published->list.serial ? 0 : published->size));
+    return WP_OK;
+}
+
 static int question_take(
     struct wp_client *client, struct wp_session_turn *turn, const struct wp_session_effect *effect)
 {
@@ -50,6 +65,9 @@ static int question_take(
     ProtobufCMessage *question;
     if (wp_slice_equal(effect->ask.method, wp_text_slice(WP_SEARCH_METHOD))) {
         return wp_search_begin(client, effect->ask.question, effect->ask.correlation);
+    }
+    if (wp_slice_equal(effect->ask.method, wp_text_slice("gateways"))) {
+        return gateways_answer(client, turn, effect);
     }
     if (!method) {
         return WP_E_NOT_FOUND;

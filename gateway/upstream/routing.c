@@ -20,6 +20,7 @@
 #define SHARDS_MAX 4096u
 
 struct wp_routing {
+    struct wp_published_list published;
     struct wp_fabric *fabric;
     struct wp_routing_callbacks callbacks;
     struct wp_routers *routers;
@@ -111,6 +112,23 @@ static int map_places(struct wp_routing *routing, const Wp__ShardMap *map, uint3
     return error;
 }
 
+/* Routers may lag, so only a higher serial counts. */
+static void published_take(struct wp_published_list *published, struct wp_slice packed)
+{
+    struct wp_gateway_list list;
+    if (wp_gateway_list_open(packed, NULL, 0, &list) == WP_OK && list.serial > published->list.serial) {
+        published->list = list;
+        published->size = packed.size;
+        memcpy(published->packed, packed.data, packed.size);
+        wp_log(WP_LOG_INFO, "gateway_list", "serial=%llu", (unsigned long long)list.serial);
+    }
+}
+
+const struct wp_published_list *wp_routing_published(const struct wp_routing *routing)
+{
+    return &routing->published;
+}
+
 static void map_take(struct wp_routing *routing, struct wp_link *link, struct wp_slice payload)
 {
     Wp__ShardMap *map;
@@ -120,6 +138,9 @@ static void map_take(struct wp_routing *routing, struct wp_link *link, struct wp
     error = error ? error : map_adopt(routing, map);
     if (!error) {
         wp_fabric_level_raise(routing->fabric, map->feature_level);
+    }
+    if (!error && map->gateway_list.len > 0) {
+        published_take(&routing->published, wp_slice(map->gateway_list.data, map->gateway_list.len));
     }
     if (!error && map->n_routers > 0) {
         error = wp_routers_take(routing->routers, map->version, map->routers, map->n_routers);

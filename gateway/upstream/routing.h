@@ -12,6 +12,7 @@
 #include "base/buffer.h"
 #include "node/config/config.h"
 #include "node/fabric/fabric.h"
+#include "proto/crypto/gateways.h"
 
 struct wp_routing;
 
@@ -43,6 +44,14 @@ struct wp_routing_callbacks {
 int wp_routing_create(const struct wp_routing_config *config, const struct wp_routing_callbacks *callbacks,
     struct wp_routing **ret_routing);
 void wp_routing_destroy(struct wp_routing **routing);
+
+/* The newest gateway list that a router has sent. It is not verified here. All zero if there is none. */
+struct wp_published_list {
+    struct wp_gateway_list list;
+    size_t size;
+    uint8_t packed[WP_GATEWAY_LIST_SIZE_MAX];
+};
+const struct wp_published_list *wp_routing_published(const struct wp_routing *routing);
 
 /* Shard of `user`; 0 while no map is known. */
 uint32_t wp_routing_shard_of(const struct wp_routing *routing, const char *user);

@@ -23,10 +23,9 @@ static void checksum(const uint8_t *packed, size_t size, uint8_t ret_sum[CHECKSU
     memcpy(ret_sum, hash, CHECKSUM_SIZE);
 }
 
-/* "HOST:PORT", where a host may be an IPv6 address in brackets. */
-static bool gateway_valid(const char *gateway, size_t size)
+bool wp_link_gateway_valid(const char *gateway)
 {
-    if (strnlen(gateway, size) == size) {
+    if (strnlen(gateway, WP_LINK_GATEWAY_SIZE) == WP_LINK_GATEWAY_SIZE) {
         return false;
     }
     const char *colon = strrchr(gateway, ':');
@@ -47,7 +46,7 @@ static bool link_valid(const struct wp_enrol_link *link)
     bool valid = wp_address_valid(link->user) && link->gateway_count > 0 &&
                  link->gateway_count <= WP_LINK_GATEWAYS_MAX;
     for (unsigned i = 0; valid && i < link->gateway_count; i++) {
-        valid = gateway_valid(link->gateways[i], sizeof link->gateways[i]);
+        valid = wp_link_gateway_valid(link->gateways[i]);
     }
     return valid;
 }

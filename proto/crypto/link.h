@@ -5,6 +5,7 @@
 #include "proto/crypto/certificate.h"
 
 #define WP_LINK_GATEWAYS_MAX 8u
+#define WP_LINK_GATEWAY_SIZE 264u
 #define WP_LINK_SIZE_MAX 1024u
 #define WP_LINK_PASTED_SIZE_MAX 16384u /* A link with the text around it, and the NUL. */
 
@@ -17,8 +18,11 @@ struct wp_enrol_link {
     uint8_t
         tls_pin[32]; /* SHA-256 of the DER form of the certificate that signed the gateways', or of theirs */
     unsigned gateway_count;
-    char gateways[WP_LINK_GATEWAYS_MAX][264]; /* "HOST:PORT" */
+    char gateways[WP_LINK_GATEWAYS_MAX][WP_LINK_GATEWAY_SIZE]; /* "HOST:PORT" */
 };
+
+/* Whether it is "HOST:PORT", where the host may be an IPv6 address in brackets. */
+bool wp_link_gateway_valid(const char *gateway);
 
 /* WP_OK; WP_E_INVALID: the user's name, a gateway, or none of them; WP_E_TOO_LARGE: the gateways' names. */
 int wp_enrol_link_write(const struct wp_enrol_link *link, char ret_text[WP_LINK_SIZE_MAX]);

@@ -14,7 +14,8 @@ enum wp_signed_kind {
     WP_SIGNED_GRANT,
     WP_SIGNED_DEVICE,
     WP_SIGNED_TOKEN,
-    WP_SIGNED_PREKEY
+    WP_SIGNED_PREKEY,
+    WP_SIGNED_GATEWAYS
 };
 
 /* `body` has at most WP_SIGNED_BODY_SIZE_MAX bytes. */

@@ -9,4 +9,8 @@
 int admin_change_perform(struct wp_admin *admin, uint8_t command, const struct wp_roster_asked *asked,
     struct admin_answer *ret_refusal);
 
+/* policy.c: this router's roster, with one reference for the caller. WP_E_NOMEM, errors of
+ * admin_task_perform. */
+int admin_roster_get(struct wp_admin *admin, struct wp_roster **ret_roster);
+
 #endif

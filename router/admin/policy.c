@@ -28,8 +28,7 @@ static void policies_run(struct admin_task *task, struct wp_reactor *reactor, ui
     admin_job_finish(task);
 }
 
-/* One reference for the caller. WP_E_NOMEM, errors of admin_task_perform. */
-static int roster_get(struct wp_admin *admin, struct wp_roster **ret_roster)
+int admin_roster_get(struct wp_admin *admin, struct wp_roster **ret_roster)
 {
     struct policies *policies = calloc(1, sizeof(*policies));
     struct admin_task *task =
@@ -68,7 +67,7 @@ static struct admin_answer policy_list(struct wp_admin *admin, const struct admi
 {
     (void)request;
     struct wp_roster *roster = NULL;
-    int error = roster_get(admin, &roster);
+    int error = admin_roster_get(admin, &roster);
     struct admin_answer answer =
         error ? admin_failure(error) : admin_ok(200, json_pack("{s:o}", "policies", policies_pack(roster)));
     wp_roster_release(&roster);
@@ -95,7 +94,7 @@ static struct admin_answer policy_set(struct wp_admin *admin, const struct admin
         wp_policy_values(policy, values);
         return admin_refusal(error, "invalid value for %s; allowed: %s", name, values);
     }
-    error = roster_get(admin, &roster);
+    error = admin_roster_get(admin, &roster);
     if (error) {
         return admin_failure(error);
     }

@@ -230,6 +230,15 @@ static int propose_policy(struct wp_roster_change *change, struct wp_reactor *re
     return wp_reactor_meta_propose(reactor, change->command, &command.base, &change->answer, 0);
 }
 
+static int propose_gateway_list(struct wp_roster_change *change, struct wp_reactor *reactor)
+{
+    const struct wp_roster_gateway_list *list = &change->asked.gateway_list;
+    Wp__MetaGatewayList command = WP__META_GATEWAY_LIST__INIT;
+    command.serial = list->serial;
+    command.packed = wp_lend_bytes(list->packed, list->size);
+    return wp_reactor_meta_propose(reactor, change->command, &command.base, &change->answer, 0);
+}
+
 static int propose_level(struct wp_roster_change *change, struct wp_reactor *reactor)
 {
     Wp__MetaFeatureLevel command = WP__META_FEATURE_LEVEL__INIT;
@@ -248,7 +257,7 @@ static int propose_unknown(struct wp_roster_change *change, struct wp_reactor *r
 
 int wp_roster_change_propose(struct wp_roster_change *change, struct wp_reactor *reactor)
 {
-    static int (*const proposers[])(struct wp_roster_change * change, struct wp_reactor * reactor) = {
+    static int (*const proposers[])(struct wp_roster_change *change, struct wp_reactor *reactor) = {
         [WP_META_NODE_ADD] = propose_node_add,
         [WP_META_NODE_STATE] = propose_node_state,
         [WP_META_NODE_REPLACE] = propose_node_replace,
@@ -257,6 +266,7 @@ int wp_roster_change_propose(struct wp_roster_change *change, struct wp_reactor 
         [WP_META_GATEWAY_REVOKE] = propose_gateway_revoke,
         [WP_META_FEATURE_LEVEL] = propose_level,
         [WP_META_POLICY] = propose_policy,
+        [WP_META_GATEWAY_LIST] = propose_gateway_list,
     };
     change->unknown = NULL;
     int error = proposers[change->command](change, reactor);

@@ -13,7 +13,7 @@ VERBS = ["playground up", "playground down", "playground status", "playground ki
          "team member list", "team member remove", "team list", "status", "cluster status",
          "cluster await-safe", "cluster upgrade", "node add", "node list", "node drain", "node revive", "node remove", "node replace",
          "gateway add", "gateway list", "gateway revoke", "policy list", "policy set", "shard list", "shard transfer", "shard move",
-         "ca init", "ca gateways", "ca rotate", "ca show", "audit show", "audit export", "audit verify", "audit compare", "keygen id",
+         "ca init", "ca gateways", "ca rotate", "ca show", "ca publish", "audit show", "audit export", "audit verify", "audit compare", "keygen id",
          "keygen cluster", "keygen curve"]
 USAGE, REFUSED, NOT_FOUND, UNAVAILABLE, IO = 64, 65, 66, 69, 74
 

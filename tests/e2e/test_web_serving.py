@@ -149,6 +149,9 @@ def test_https_follows_a_reload_and_connections_are_bounded(app, make_playground
     with pytest.raises((ssl.SSLError, ConnectionError)):
         fetch(url, context=old)
 
+    playground.ctl("ca", "gateways", "localhost:1", "--certificate", other.dir / "ca.pem")
+    playground.ctl("ca", "publish")
+    wait_until(lambda: "event=gateway_list" in playground.log("gateway-1"), what="the new CA")
     steps = ("tls.pem", "certificate_kept", own), ("tls.key", "certificate_reloaded", others)
     for name, event, context in steps:
         shutil.copy(other.dir / "gateway-1" / name, playground.dir / "gateway-1")

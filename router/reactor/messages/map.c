@@ -60,6 +60,8 @@ static int map_send(
         routers[at] = &rows[at];
     }
     map.routers = routers;
+    map.gateway_list =
+        wp_lend_bytes(roster->gateway_list.packed, with_routers ? roster->gateway_list.size : 0);
     return wp_link_send(peer->link, WP_LINK_CONTROL, WP_FRAME_SHARD_MAP, &map.base);
 }
 

@@ -190,5 +190,6 @@ void meta_assert_equal(const struct wp_roster *a, const struct wp_roster *b)
     assert_memory_equal(a->nodes, b->nodes, sizeof(a->nodes));
     assert_memory_equal(a->gateways, b->gateways, sizeof(a->gateways));
     assert_memory_equal(a->policies, b->policies, sizeof(a->policies));
+    assert_memory_equal(&a->gateway_list, &b->gateway_list, sizeof(a->gateway_list));
     assert_memory_equal(a->wanted, b->wanted, (META_SHARDS + 1) * sizeof(a->wanted[0]));
 }

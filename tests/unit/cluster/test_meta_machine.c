@@ -303,6 +303,27 @@ static void test_gateways_level_and_policy(void **state)
 }
 
 /* The limits of a new cluster come with its first entry. */
+static int gateway_list(struct meta_fixture *f, uint64_t serial, const char *bytes)
+{
+    Wp__MetaGatewayList command = WP__META_GATEWAY_LIST__INIT;
+    command.serial = serial;
+    command.packed = wp_lend_bytes(bytes, strlen(bytes));
+    return meta_command(f, WP_META_GATEWAY_LIST, &command.base);
+}
+
+static void test_the_gateway_list_never_goes_back(void **state)
+{
+    struct meta_fixture *f = *state;
+    assert_int_equal(meta_bootstrap(f, 3, 3), WP_OK);
+    assert_int_equal(level(f, 2), WP_OK);
+    assert_int_equal(gateway_list(f, 5, "five"), WP_OK);
+    assert_int_equal(gateway_list(f, 5, "five"), WP_OK);
+    assert_int_equal(gateway_list(f, 5, "other"), WP_E_EXISTS);
+    assert_int_equal(gateway_list(f, 4, "four"), WP_E_EXISTS);
+    assert_int_equal(gateway_list(f, 6, ""), WP_E_INVALID);
+    assert_int_equal(meta_roster(f)->gateway_list.serial, 5);
+}
+
 static void test_policies_of_the_first_entry(void **state)
 {
     struct meta_fixture *f = *state;
@@ -338,7 +359,7 @@ static void random_command(struct meta_fixture *f, struct wp_prng *prng)
     char name[16];
     uint32_t number = 1 + (uint32_t)wp_prng_below(prng, 9);
     snprintf(name, sizeof(name), "n-%u", number);
-    switch (wp_prng_below(prng, 8)) {
+    switch (wp_prng_below(prng, 9)) {
     case 0:
         meta_node_add(f, name, (char)('a' + wp_prng_below(prng, 26)));
         break;
@@ -359,6 +380,9 @@ static void random_command(struct meta_fixture *f, struct wp_prng *prng)
         break;
     case 6:
         gateway_revoke(f, name);
+        break;
+    case 7:
+        gateway_list(f, wp_prng_below(prng, 100), name);
         break;
     default:
         policy(f, name, wp_prng_below(prng, 2) ? "v" : "");
@@ -480,6 +504,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_a_roster_that_was_handed_out_stays_as_it_was, setup, teardown),
         cmocka_unit_test_setup_teardown(test_nodes_come_and_go, setup, teardown),
         cmocka_unit_test_setup_teardown(test_a_name_is_judged_by_the_present_roster, setup, teardown),
+        cmocka_unit_test_setup_teardown(test_the_gateway_list_never_goes_back, setup, teardown),
         cmocka_unit_test_setup_teardown(test_policies_of_the_first_entry, setup, teardown),
         cmocka_unit_test_setup_teardown(test_removed_nodes_make_room, setup, teardown),
         cmocka_unit_test_setup_teardown(test_a_directory_is_known_by_what_it_shows, setup, teardown),

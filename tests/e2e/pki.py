@@ -1,0 +1,54 @@
+"""A hospital's TLS certificates, made with the openssl program, and their installation on a gateway."""
+import itertools
+import re
+import subprocess
+
+from conftest import wait_until
+
+CA = "basicConstraints=critical,CA:TRUE"
+
+
+class Pki:
+    """Keeps NAME.pem and NAME.key in `folder`."""
+
+    def __init__(self, folder):
+        self.folder = folder
+        self.serials = itertools.count(1)
+
+    def openssl(self, *words):
+        subprocess.run(["openssl", *words], cwd=self.folder, check=True, capture_output=True)
+
+    def issue(self, name, issuer=None, extension="subjectAltName=DNS:localhost", days=30, renews=None):
+        """Without an issuer, makes a root. With `renews`, reuses that certificate's subject and key."""
+        if renews:
+            (self.folder / f"{name}.key").write_bytes((self.folder / f"{renews}.key").read_bytes())
+        else:
+            self.openssl("ecparam", "-genkey", "-noout", "-name", "prime256v1", "-out", f"{name}.key")
+        (self.folder / "extensions").write_text(extension if issuer else CA)
+        self.openssl("req", "-new", "-key", f"{name}.key", "-subj", f"/CN={renews or name}", "-out", "csr")
+        signer = ["-CA", f"{issuer}.pem", "-CAkey", f"{issuer}.key"] if issuer else ["-key", f"{name}.key"]
+        self.openssl("x509", "-req", "-in", "csr", *signer, "-set_serial", str(next(self.serials)),
+                     "-days", str(days), "-extfile", "extensions", "-out", f"{name}.pem")
+
+    def chain(self, *names):
+        path = self.folder / ("+".join(names) + ".chain")
+        path.write_text("".join((self.folder / f"{name}.pem").read_text() for name in names))
+        return path
+
+    def install(self, playground, *names, gateway="gateway-1"):
+        (playground.dir / gateway / "tls.pem").write_bytes(self.chain(*names).read_bytes())
+        (playground.dir / gateway / "tls.key").write_bytes((self.folder / f"{names[0]}.key").read_bytes())
+
+
+def reload(playground, gateway="gateway-1"):
+    """Returns the log line with the result, from "reloaded" or "kept" on."""
+    def results():
+        return re.findall(r"event=certificate_((?:reloaded|kept).*)", playground.log(gateway))
+
+    before = len(results())
+    playground.kill(gateway, "HUP")
+    return wait_until(lambda: results()[before:], what="the reload")[0]
+
+
+def tls_address(playground, gateway="gateway-1"):
+    return "localhost:" + playground.node(gateway)["mqtts"].rpartition(":")[2]
