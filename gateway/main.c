@@ -37,6 +37,7 @@ struct status {
     bool ready;
     char why[256];
     char *json; /* body of /v1/status */
+    json_t *trust; /* body of /trust */
 };
 
 struct program {
@@ -166,12 +167,14 @@ static void status_refresh(struct program *program)
         WP_VERSION, "connections", (json_int_t)wp_edge_connections(program->edge), "sessions",
         (json_int_t)wp_gateway_sessions(program->gateway), "listen", listeners, "routers", links, "shards",
         shards);
-    json_object_set_new(root, "trust", wp_renewal_json(trust_get(program)));
+    json_t *trust = wp_renewal_json(trust_get(program), program->config->node);
     char *json = root ? json_dumps(root, JSON_COMPACT) : NULL;
     json_decref(root);
     wp_metric_set(WP_M_UP, ready);
     pthread_mutex_lock(&program->status.lock);
     char *old = program->status.json;
+    json_decref(program->status.trust);
+    program->status.trust = trust;
     program->status.ready = ready;
     memcpy(program->status.why, why, sizeof why);
     program->status.json = json ? json : old;
@@ -195,6 +198,18 @@ static bool on_ready(void *context, char *ret_why, size_t why_size)
     snprintf(ret_why, why_size, "%s", program->status.why);
     pthread_mutex_unlock(&program->status.lock);
     return ready;
+}
+
+/* On a thread of the management server. */
+static int on_trust(void *context, struct wp_buffer *out)
+{
+    struct program *program = context;
+    pthread_mutex_lock(&program->status.lock);
+    char *json = json_dumps(program->status.trust, JSON_COMPACT);
+    pthread_mutex_unlock(&program->status.lock);
+    int error = json ? wp_buffer_append(out, json, strlen(json)) : WP_E_NOMEM;
+    free(json);
+    return error;
 }
 
 /* On a thread of the management server. */
@@ -322,6 +337,7 @@ static int management_start(struct program *program, char *ret_text, size_t text
                            : NULL,
         .context = program,
         .ready = on_ready,
+        .trust = on_trust,
         .handle = on_request};
     return wp_management_create(&management, &program->management, ret_text, text_size);
 }
@@ -373,6 +389,7 @@ static void program_release(struct program *program)
     wp_fabric_context_destroy(&program->zmq_context);
     (void)uv_loop_close(&program->loop);
     free(program->status.json);
+    json_decref(program->status.trust);
     pthread_mutex_destroy(&program->status.lock);
     sodium_memzero(&program->keys, sizeof program->keys);
     wp_gateway_config_free(&program->config);

@@ -21,6 +21,13 @@ struct wp_anchors {
     struct wp_anchor items[WP_ANCHORS_MAX];
 };
 
+/* What a device trusts beside its pinned certificate; `proven` replaces the pin unless it is empty. Both are
+ * borrowed and read at each handshake, or both are NULL. */
+struct wp_tls_anchors {
+    const struct wp_anchors *offered;
+    const struct wp_anchors *proven;
+};
+
 static inline bool wp_anchors_contain(const struct wp_anchors *anchors, const struct wp_anchor *anchor)
 {
     for (unsigned i = 0; i < anchors->count; i++) {

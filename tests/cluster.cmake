@@ -9,3 +9,7 @@ foreach(bug 4 10 11 12 13 14 15 16 17 18 19 20 21)
 endforeach()
 
 wp_fuzz(raft LINK wp_cluster)
+
+# 69: an older gateway list replaces a newer one.
+wp_with_bugs(test_meta_machine wp_meta)
+wp_bug_test(test_meta_machine_bug_69 69 COMMAND test_meta_machine_bugs)

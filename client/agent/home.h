@@ -4,6 +4,7 @@
  *     store.db    everything else, sealed (store.h)
  *     clock       the last time that the cluster was told: it takes only later ones
  *     clock-offset  how this machine's clocks relate to the cluster's (device/timekeeper.h)
+ *     gateways    addresses and trust anchors learned since the enrolment (device/trust.h)
  *     refused     "locked", "wiped" or "removed" by the administrator; else there is none
  *     settings    JSON, written by people: keep_days (90), keep_messages (200000), keep_mib (1024),
  *                 lease_s (28800), alert (none)

@@ -23,6 +23,7 @@
 #define WP_FILE_CLOCK "clock"
 #define WP_FILE_CLOCK_OFFSET "clock-offset"
 #define WP_FILE_REFUSED "refused"
+#define WP_FILE_GATEWAYS "gateways" /* Only if the transport has `anchor`; may exceed WP_FILE_SIZE_MAX. */
 /* Holds the cluster's key share, and is written only with wp_service_options.keep_share. The host must
  * encrypt it with a key that a copy of the files does not contain. */
 #define WP_FILE_SHARE "share"

@@ -9,6 +9,7 @@
 #include "client/device/lease.h"
 #include "client/device/service.h"
 #include "client/device/timekeeper.h"
+#include "client/device/trust.h"
 #include "client/mqtt/dialer.h"
 
 #define WP_RUNNING_MAX 32u
@@ -63,6 +64,9 @@ struct wp_service {
     unsigned backoff_ms;
     uint64_t again_ms; /* When to connect again, or WP_NEVER. */
     uint64_t ended_ms; /* When the last connection or attempt ended. */
+
+    struct wp_trust trust; /* Loaded with each dialer. */
+    uint64_t list_ask_ms;  /* When to ask for the gateway list again. */
 
     struct wp_lease lease;
     struct wp_kept_share kept;

@@ -17,6 +17,7 @@
 #define AGAIN_MAX_MS 60000u
 #define REFUSED_MIN_MS 30000u /* locked, wiped or removed */
 #define REFUSED_MAX_MS 240000u
+#define LIST_EVERY_MS 270000u /* With the idle tick, this is within 5 minutes. */
 #define CONFIRM_MS 100u /* until the administrator is told that the store is closed */
 
 /* The connection that the core may use, or NULL. */
@@ -70,6 +71,50 @@ static void online_set(struct wp_service *service, bool online, const char *why)
     snprintf(service->why, sizeof service->why, "%s", online ? "" : why);
 }
 
+/* A browser has its own addresses and CAs, and a link without TLS is for a playground. */
+static bool trust_kept(const struct wp_service *service)
+{
+    return service->host.transport.anchor && service->identity->link.tls;
+}
+
+/* Learns from the stream, which is ready, and gives the dialer the present addresses. */
+static void trust_update(struct wp_service *service)
+{
+    const struct wp_transport *transport = &service->host.transport;
+    struct wp_profile_gateway gateway;
+    struct wp_profile profile = {0};
+    const struct wp_anchor *anchor = transport->anchor(transport->context, &gateway);
+    if (anchor && wp_trust_reached(&service->trust, &gateway, anchor)) {
+        wp_log(
+            WP_LOG_INFO, "gateways_proven", "serial=%llu", (unsigned long long)service->trust.proven.serial);
+    }
+    wp_trust_profile(&service->trust, &profile);
+    wp_dialer_gateways_set(service->dialer, &profile);
+}
+
+static void list_ask(struct wp_service *service)
+{
+    uint8_t question[16];
+    Wp__GatewaysAsk ask = WP__GATEWAYS_ASK__INIT;
+    ask.serial = service->trust.offered.serial;
+    if (port_ask(service, "gateways", 0, wp_slice(question, wp__gateways_ask__pack(&ask, question))) ==
+        WP_OK) {
+        service->list_ask_ms = wp_service_boot_ms(service) + LIST_EVERY_MS;
+    }
+}
+
+/* A gateway without a new list answers with nothing, and one of release 0.1.0 with an error. */
+static void list_take(struct wp_service *service, const struct wp_connection_event *event)
+{
+    if (event->error || event->answer.payload.size == 0 || !trust_kept(service)) {
+        return;
+    }
+    int error = wp_trust_offer(&service->trust, event->answer.payload);
+    wp_log(error ? WP_LOG_WARN : WP_LOG_INFO, "gateway_list", "result=%s serial=%llu", wp_error_slug(error),
+        (unsigned long long)service->trust.offered.serial);
+    trust_update(service);
+}
+
 /* The cluster takes this device: after a refusal the store is opened again, when that needs no PIN. */
 static void way_up(struct wp_service *service, const struct wp_connection_event *event)
 {
@@ -91,6 +136,7 @@ static void way_up(struct wp_service *service, const struct wp_connection_event 
         return;
     }
     online_set(service, true, "");
+    service->list_ask_ms = 0;
     wp_lease_heard(&service->lease, wp_service_boot_ms(service));
     wp_core_event(service->core, event, wp_service_now_ms(service));
     wp_connection_subscribe(connection);
@@ -145,6 +191,9 @@ static void way_event(void *context, const struct wp_connection_event *event)
         if (wp_refusal_bars(error)) {
             wp_service_bar(service, error);
         }
+    } else if (event->kind == WP_CONNECTION_ANSWER &&
+               wp_slice_equal(event->answer.method, wp_slice("gateways", strlen("gateways")))) {
+        list_take(service, event);
     } else if (service->core) {
         wp_core_event(service->core, event, wp_service_now_ms(service));
     }
@@ -201,6 +250,13 @@ int wp_service_dial(struct wp_service *service, enum wp_dialer_use use, struct w
 {
     struct wp_profile profile;
     wp_identity_profile(service->identity, &profile);
+    if (trust_kept(service)) {
+        if (use == WP_DIAL_ENROL) {
+            service->host.files.remove(service->host.files.context, WP_FILE_GATEWAYS);
+        }
+        wp_trust_load(&service->trust, &service->host.files, &service->identity->link);
+        wp_trust_profile(&service->trust, &profile);
+    }
     profile.token_ms = wp_token_time_read(&service->host.files);
     if (service->options.gateway_count > 0) {
         profile.gateway_count = service->options.gateway_count;
@@ -258,6 +314,9 @@ void wp_way_turn(struct wp_service *service)
             wp_service_connect(service);
         }
     }
+    if (service->online && trust_kept(service) && wp_service_boot_ms(service) >= service->list_ask_ms) {
+        list_ask(service);
+    }
     if (wp_service_boot_ms(service) >= service->again_ms) {
         service->again_ms = WP_NEVER;
         wp_service_connect(service);
@@ -273,6 +332,9 @@ void wp_service_hurry(struct wp_service *service)
 
 void wp_service_stream_ready(struct wp_service *service)
 {
+    if (service->dialer && trust_kept(service)) {
+        trust_update(service);
+    }
     if (service->dialer) {
         wp_dialer_stream_ready(service->dialer);
     }

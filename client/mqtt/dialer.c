@@ -266,6 +266,13 @@ void wp_dialer_destroy(struct wp_dialer **dialer)
     }
 }
 
+void wp_dialer_gateways_set(struct wp_dialer *dialer, const struct wp_profile *profile)
+{
+    dialer->profile.gateway_count = profile->gateway_count;
+    memcpy(dialer->profile.gateways, profile->gateways, sizeof dialer->profile.gateways);
+    dialer->gateway %= profile->gateway_count;
+}
+
 struct wp_connection *wp_dialer_connection(struct wp_dialer *dialer)
 {
     return dialer->connection;

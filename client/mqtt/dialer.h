@@ -38,6 +38,9 @@ int wp_dialer_create(
 /* Does not close the stream. */
 void wp_dialer_destroy(struct wp_dialer **dialer);
 
+/* Takes the gateways of `profile`, which has at least one, for later streams. */
+void wp_dialer_gateways_set(struct wp_dialer *dialer, const struct wp_profile *profile);
+
 /* Events of the transport. */
 void wp_dialer_stream_ready(struct wp_dialer *dialer);
 void wp_dialer_stream_data(struct wp_dialer *dialer, struct wp_slice bytes);

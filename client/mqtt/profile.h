@@ -6,6 +6,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "proto/anchor.h"
+
 #define WP_PROFILE_GATEWAYS_MAX 16u
 
 struct wp_profile_gateway {
@@ -21,6 +23,7 @@ struct wp_profile {
     bool tls_pinned;    /* in place of the roots: a certificate in the gateway's chain has this SHA-256 (DER
                            form) */
     uint8_t tls_pin[32];
+    struct wp_tls_anchors tls_anchors; /* with tls_pinned */
     uint16_t keep_alive_s; /* 0 = 16: a dead connection is noticed within 18 s */
     uint64_t
         token_ms; /* last time that wp_device_callbacks.password was given, by an earlier run; 0 = none */

@@ -19,6 +19,7 @@
 
 #include "base/error.h"
 #include "base/input.h"
+#include "proto/x509/chain.h"
 
 #define READ_SIZE (64u * 1024)
 #define WHY_SIZE 200u
@@ -29,6 +30,8 @@
 struct wp_tls_client {
     SSL_CTX *context;
     uint8_t pin[WP_TLS_PIN_SIZE];
+    struct wp_tls_anchors anchors;
+    struct wp_anchor used;
 };
 
 struct wp_stream {
@@ -97,53 +100,49 @@ int wp_tls_client_create(
     return WP_OK;
 }
 
-static X509 *pinned_find(X509_STORE_CTX *check, const uint8_t pin[WP_TLS_PIN_SIZE])
+static int anchors_verify(struct wp_tls_client *tls, STACK_OF(X509) * sent, const char *host)
 {
-    STACK_OF(X509) *sent = X509_STORE_CTX_get0_untrusted(check);
-    for (int i = 0; i < sk_X509_num(sent); i++) {
-        uint8_t digest[EVP_MAX_MD_SIZE];
-        unsigned size = 0;
-        X509 *certificate = sk_X509_value(sent, i);
-        if (X509_digest(certificate, EVP_sha256(), digest, &size) == 1 && size == WP_TLS_PIN_SIZE &&
-            memcmp(digest, pin, WP_TLS_PIN_SIZE) == 0) {
-            return certificate;
-        }
+    struct wp_anchors pinned = {0};
+    const struct wp_anchors *own = tls->anchors.proven;
+    const struct wp_anchor *used = NULL;
+    if (!own || own->count == 0) {
+        const X509 *certificate = wp_x509_pinned(sent, tls->pin);
+        pinned.count = certificate && wp_x509_anchor(certificate, &pinned.items[0]);
+        own = &pinned;
     }
-    return NULL;
-}
-
-/* The pinned certificate, found among those that the gateway sent, is the only trusted one; all else is
- * checked by OpenSSL. A gateway that proves itself with just this certificate needs no name. */
-static int pinned_verify(X509_STORE_CTX *check, void *context)
-{
-    const struct wp_tls_client *tls = context;
-    X509 *pinned = pinned_find(check, tls->pin);
-    STACK_OF(X509) *trusted = pinned ? sk_X509_new_null() : NULL;
-    if (!trusted || sk_X509_push(trusted, pinned) <= 0) {
-        sk_X509_free(trusted);
-        X509_STORE_CTX_set_error(check, X509_V_ERR_CERT_UNTRUSTED);
-        return 0;
+    int result = tls->anchors.offered ? wp_x509_verify_any(sent, tls->anchors.offered, host, &used)
+                                      : X509_V_ERR_CERT_UNTRUSTED;
+    if (result != X509_V_OK) {
+        int second = wp_x509_verify_any(sent, own, host, &used);
+        result = second == X509_V_ERR_CERT_UNTRUSTED ? result : second;
     }
-    X509_VERIFY_PARAM *rules = X509_STORE_CTX_get0_param(check);
-    X509_VERIFY_PARAM_set_flags(rules, X509_V_FLAG_PARTIAL_CHAIN);
-    if (pinned == X509_STORE_CTX_get0_cert(check)) {
-        X509_VERIFY_PARAM_set1_host(rules, NULL, 0);
-        X509_VERIFY_PARAM_set1_ip(rules, NULL, 0);
-    }
-    X509_STORE_CTX_set0_trusted_stack(check, trusted);
-    int result = X509_verify_cert(check);
-    X509_STORE_CTX_set0_trusted_stack(check, NULL);
-    sk_X509_free(trusted);
+    tls->used = used ? *used : (struct wp_anchor){0};
     return result;
 }
 
-int wp_tls_client_create_pinned(
-    const uint8_t pin[WP_TLS_PIN_SIZE], struct wp_tls_client **ret_tls, char *ret_text, size_t text_size)
+/* The untrusted certificates of `check` are all that the gateway sent, with its own first. */
+static int pinned_verify(X509_STORE_CTX *check, void *context)
+{
+    const SSL *ssl = X509_STORE_CTX_get_ex_data(check, SSL_get_ex_data_X509_STORE_CTX_idx());
+    const struct wp_stream *stream = SSL_get_app_data(ssl);
+    int result = anchors_verify(context, X509_STORE_CTX_get0_untrusted(check), stream->way->host);
+    X509_STORE_CTX_set_error(check, result);
+    return result == X509_V_OK;
+}
+
+const struct wp_anchor *wp_tls_client_anchor(const struct wp_tls_client *tls)
+{
+    return tls && tls->used.size > 0 ? &tls->used : NULL;
+}
+
+int wp_tls_client_create_pinned(const uint8_t pin[WP_TLS_PIN_SIZE], struct wp_tls_anchors anchors,
+    struct wp_tls_client **ret_tls, char *ret_text, size_t text_size)
 {
     struct wp_tls_client *tls = calloc(1, sizeof *tls);
     if (!tls) {
         return WP_E_NOMEM;
     }
+    tls->anchors = anchors;
     memcpy(tls->pin, pin, WP_TLS_PIN_SIZE);
     tls->context = SSL_CTX_new(TLS_client_method());
     if (!tls->context) {
@@ -471,6 +470,7 @@ static int tls_prepare(struct wp_stream *stream, struct wp_tls_client *tls, cons
         return WP_E_NOMEM;
     }
     SSL_set_bio(stream->ssl, stream->from_network, stream->to_network);
+    SSL_set_app_data(stream->ssl, stream);
     SSL_set_connect_state(stream->ssl);
     X509_VERIFY_PARAM *rules = SSL_get0_param(stream->ssl);
     if (X509_VERIFY_PARAM_set1_ip_asc(rules, host) != 1) {

@@ -9,6 +9,7 @@
 
 #include "base/buffer.h"
 #include "base/bytes.h"
+#include "proto/anchor.h"
 
 struct wp_stream;
 struct wp_tls_client; /* shared TLS settings: trusted roots, session cache */
@@ -19,10 +20,13 @@ int wp_tls_client_create(
     const char *ca_path, struct wp_tls_client **ret_tls, char *ret_text, size_t text_size);
 
 #define WP_TLS_PIN_SIZE 32u
-/* Trusts the one certificate whose DER form has this SHA-256, and what it signed. The gateway must send it.
- * When it is another one than the gateway's own, host names are checked as usual. Errors as above. */
-int wp_tls_client_create_pinned(
-    const uint8_t pin[WP_TLS_PIN_SIZE], struct wp_tls_client **ret_tls, char *ret_text, size_t text_size);
+/* Trusts `anchors`, or the name and key of the certificate whose DER form has this SHA-256, which the gateway
+ * must send. Unless the anchor is the gateway's own certificate, host names are checked as usual. Errors as
+ * above. */
+int wp_tls_client_create_pinned(const uint8_t pin[WP_TLS_PIN_SIZE], struct wp_tls_anchors anchors,
+    struct wp_tls_client **ret_tls, char *ret_text, size_t text_size);
+/* The anchor that vouched in the latest handshake, or NULL. */
+const struct wp_anchor *wp_tls_client_anchor(const struct wp_tls_client *tls);
 void wp_tls_client_destroy(struct wp_tls_client **tls);
 
 struct wp_stream_callbacks {

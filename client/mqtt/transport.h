@@ -24,6 +24,9 @@ struct wp_transport {
     /* Optional. The network has changed, so the gateway's name may have other addresses now. Returns true if
      * there is a stream and this machine has lost the address that it comes from. */
     bool (*reroute)(void *context, unsigned gateway);
+    /* Optional; for a transport that takes addresses and trust anchors from the profile. Returns the anchor
+     * that vouched for the stream, which is ready, and sets its address. NULL if no anchor did. */
+    const struct wp_anchor *(*anchor)(void *context, struct wp_profile_gateway *ret_gateway);
 };
 
 struct wp_stream_end {

@@ -8,7 +8,8 @@
 static int tls_create(
     const struct wp_profile *profile, struct wp_tls_client **ret_tls, char *ret_text, size_t text_size)
 {
-    return profile->tls_pinned ? wp_tls_client_create_pinned(profile->tls_pin, ret_tls, ret_text, text_size)
+    return profile->tls_pinned ? wp_tls_client_create_pinned(
+                                     profile->tls_pin, profile->tls_anchors, ret_tls, ret_text, text_size)
                                : wp_tls_client_create(profile->ca_path[0] ? profile->ca_path : NULL, ret_tls,
                                      ret_text, text_size);
 }
@@ -60,12 +61,26 @@ static void stream_closed(void *context, const char *why)
     uplink->end(uplink->context, &end);
 }
 
+static bool gateways_same(const struct wp_uplink *uplink, const struct wp_profile *profile)
+{
+    bool same = uplink->gateway_count == profile->gateway_count;
+    for (unsigned i = 0; same && i < profile->gateway_count; i++) {
+        same = strcmp(uplink->gateways[i].host, profile->gateways[i].host) == 0 &&
+               strcmp(uplink->gateways[i].port, profile->gateways[i].port) == 0;
+    }
+    return same;
+}
+
 static int transport_open(
     void *context, const struct wp_profile *profile, unsigned gateway, unsigned patience_ms)
 {
     struct wp_uplink *uplink = context;
     struct wp_stream_callbacks callbacks = {uplink, stream_ready, stream_data, stream_closed};
     char text[256];
+    if (uplink->gateway_count > 0 && !gateways_same(uplink, profile)) {
+        wp_uplink_fini(uplink);
+        uplink->gateway_count = 0;
+    }
     int error = uplink->gateway_count ? WP_OK : wp_uplink_prepare(uplink, profile, text, sizeof text);
     if (error) {
         return error;
@@ -101,7 +116,15 @@ static bool transport_reroute(void *context, unsigned gateway)
     return uplink->stream && wp_stream_stranded(uplink->stream);
 }
 
+static const struct wp_anchor *transport_anchor(void *context, struct wp_profile_gateway *ret_gateway)
+{
+    const struct wp_uplink *uplink = context;
+    *ret_gateway = uplink->gateways[uplink->gateway];
+    return wp_tls_client_anchor(uplink->tls);
+}
+
 struct wp_transport wp_uplink_transport(struct wp_uplink *uplink)
 {
-    return (struct wp_transport){uplink, transport_open, transport_write, transport_close, transport_reroute};
+    return (struct wp_transport){
+        uplink, transport_open, transport_write, transport_close, transport_reroute, transport_anchor};
 }

@@ -211,7 +211,7 @@ static int gateway_list_put(
     struct wp_meta *meta, const struct wp_roster *before, const struct wp_roster *after)
 {
     const struct wp_roster_gateway_list *list = &after->gateway_list;
-    if (list->serial == (before ? before->gateway_list.serial : 0) || WP_BUG == 70) { /* 70: not persisted */
+    if (list->serial == (before ? before->gateway_list.serial : 0)) {
         return WP_OK;
     }
     Wp__MetaGatewayList record = WP__META_GATEWAY_LIST__INIT;

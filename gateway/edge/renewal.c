@@ -11,7 +11,7 @@
 #include "proto/x509/chain.h"
 
 #define FETCH_TIMEOUT_S 2
-#define STATUS_SIZE_MAX (256u << 10)
+#define STATUS_SIZE_MAX (32u << 10)
 
 void wp_renewal_note(struct wp_renewal_trust *trust, const char *certificate)
 {
@@ -86,15 +86,15 @@ int wp_renewal_check(
     return error;
 }
 
-json_t *wp_renewal_json(const struct wp_renewal_trust *trust)
+json_t *wp_renewal_json(const struct wp_renewal_trust *trust, const char *node)
 {
     char list[2 * WP_GATEWAY_LIST_SIZE_MAX + 1];
     char pin[2 * sizeof trust->pin + 1];
     struct wp_buffer packed = WP_BUFFER_INIT;
     json_t *value = NULL;
     if (wp_gateway_list_pack(&trust->list, 0, &packed) == WP_OK && packed.size <= WP_GATEWAY_LIST_SIZE_MAX) {
-        value = json_pack("{s:I, s:s, s:s}", "serial", (json_int_t)trust->list.serial, "list",
-            sodium_bin2hex(list, sizeof list, packed.data, packed.size), "certificate_sha256",
+        value = json_pack("{s:s, s:I, s:s, s:s}", "node", node, "serial", (json_int_t)trust->list.serial,
+            "list", sodium_bin2hex(list, sizeof list, packed.data, packed.size), "certificate_sha256",
             sodium_bin2hex(pin, sizeof pin, trust->pin, sizeof trust->pin));
     }
     wp_buffer_free(&packed);
@@ -103,7 +103,7 @@ json_t *wp_renewal_json(const struct wp_renewal_trust *trust)
 
 static json_t *status_get(const struct addrinfo *address)
 {
-    static const char request[] = "GET /v1/status HTTP/1.0\r\nHost: localhost\r\n\r\n";
+    static const char request[] = "GET /trust HTTP/1.0\r\nHost: localhost\r\n\r\n";
     static char answer[STATUS_SIZE_MAX];
     const struct timeval timeout = {.tv_sec = FETCH_TIMEOUT_S};
     ssize_t size = 0;
@@ -144,8 +144,8 @@ bool wp_renewal_fetch(const char *address, const char *node, struct wp_renewal_t
     size_t size;
     uint64_t cluster_id;
     bool good =
-        json_unpack(status, "{s:s, s:{s:s, s:s}}", "node", &name, "trust", "list", &list,
-            "certificate_sha256", &pin) == 0 &&
+        json_unpack(status, "{s:s, s:s, s:s}", "node", &name, "list", &list, "certificate_sha256", &pin) ==
+            0 &&
         strcmp(name, node) == 0 &&
         sodium_hex2bin(ret_trust->pin, sizeof ret_trust->pin, pin, strlen(pin), NULL, NULL, NULL) == 0 &&
         sodium_hex2bin(packed, sizeof packed, list, strlen(list), NULL, &size, NULL) == 0 &&

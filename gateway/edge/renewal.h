@@ -21,8 +21,8 @@ void wp_renewal_note(struct wp_renewal_trust *trust, const char *certificate);
 int wp_renewal_check(
     const struct wp_renewal_trust *trust, const char *certificate, char *ret_text, size_t text_size);
 
-/* The member "trust" of /v1/status. A new reference, or NULL. */
-json_t *wp_renewal_json(const struct wp_renewal_trust *trust);
+/* The management page /trust, which holds nothing secret. A new reference, or NULL. */
+json_t *wp_renewal_json(const struct wp_renewal_trust *trust, const char *node);
 /* Asks the gateway that runs with this management address, for a few seconds. False if none answers. */
 bool wp_renewal_fetch(const char *address, const char *node, struct wp_renewal_trust *ret_trust);
 

@@ -111,6 +111,18 @@ static enum MHD_Result ready_answer(struct wp_management *management, struct MHD
     return answer(connection, MHD_HTTP_OK, TYPE_TEXT, NULL, "ready\n", 6);
 }
 
+static enum MHD_Result trust_answer(struct wp_management *management, struct MHD_Connection *connection)
+{
+    const struct wp_management_config *config = &management->config;
+    struct wp_buffer out = WP_BUFFER_INIT;
+    enum MHD_Result result =
+        config->trust && config->trust(config->context, &out) == WP_OK
+            ? answer(connection, MHD_HTTP_OK, TYPE_JSON, NULL, out.data, out.size)
+            : answer_error(connection, MHD_HTTP_NOT_FOUND, WP_E_NOT_FOUND, "no such path");
+    wp_buffer_free(&out);
+    return result;
+}
+
 static enum MHD_Result metrics_answer(struct wp_management *management, struct MHD_Connection *connection)
 {
     const struct wp_management_config *config = &management->config;
@@ -129,7 +141,8 @@ static enum MHD_Result metrics_answer(struct wp_management *management, struct M
 static const struct page {
     const char *path;
     enum MHD_Result (*answer)(struct wp_management *management, struct MHD_Connection *connection);
-} pages[] = {{"/livez", live_answer}, {"/readyz", ready_answer}, {"/metrics", metrics_answer}};
+} pages[] = {{"/livez", live_answer}, {"/readyz", ready_answer}, {"/metrics", metrics_answer},
+    {"/trust", trust_answer}};
 
 /* A request for one of the pages, or for nothing that we have. */
 static enum MHD_Result page_answer(

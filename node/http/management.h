@@ -36,6 +36,7 @@ struct wp_management_config {
     /* Anything under /v1/, unix socket only. Answers an HTTP status and a JSON body appended to `out`. Called
      * on a server thread; may block up to a few seconds. NULL = 404. */
     int (*handle)(void *context, const struct wp_management_request *request, struct wp_buffer *out);
+    int (*trust)(void *context, struct wp_buffer *out); /* /trust: appends JSON, or fails; NULL = 404 */
     void (*before_metrics)(void *context); /* refresh gauges; NULL allowed */
 };
 

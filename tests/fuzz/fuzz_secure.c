@@ -6,6 +6,7 @@
 
 #include "base/assert.h"
 #include "base/error.h"
+#include "proto/crypto/gateways.h"
 #include "proto/crypto/letter.h"
 #include "proto/crypto/link.h"
 #include "proto/crypto/sessions.h"
@@ -209,6 +210,13 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     case 0x84:
         part(changed(&real.message, input));
         break;
+    case 0x87: {
+        struct wp_gateway_list list;
+        uint64_t cluster_id;
+        (void)wp_gateway_list_unpack(input, &cluster_id, &list);
+        WP_ASSERT(wp_gateway_list_open(input, real.hospital.root.public_key, CLUSTER_ID, &list) != WP_OK);
+        break;
+    }
     case 0x86:
         stored(changed(&real.sessions, input));
         break;
