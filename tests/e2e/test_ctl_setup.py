@@ -107,11 +107,11 @@ def test_only_what_is_missing_is_installed(machine):
 
 
 def test_scopes_and_releases_choose_from_the_one_list(machine):
-    it = machine(release="12", missing=["python3-pytest", "clang", "libclang-rt-14-dev", "libclang-rt-19-dev"])
+    it = machine(release="12", missing=["python3-pytest", "flake8", "libclang-rt-14-dev", "libclang-rt-19-dev"])
     it.setup("build")
     assert it.asked() == []
     it.setup("develop")
-    assert it.asked()[-1].split("--no-install-recommends ")[1] == "python3-pytest clang libclang-rt-14-dev"
+    assert it.asked()[-1].split("--no-install-recommends ")[1] == "python3-pytest flake8 libclang-rt-14-dev"
 
 
 @pytest.mark.parametrize("has_policy", [False, True])
