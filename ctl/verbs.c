@@ -81,6 +81,11 @@ const struct ctl_option ctl_options[] = {
         FOR_PROFILE},
     {{"title", required_argument, NULL, OPTION_MEMBER(title)}, "TEXT", "job title", FOR_PROFILE},
     {{"department", required_argument, NULL, OPTION_MEMBER(department)}, "TEXT", "department", FOR_PROFILE},
+    {{"valid", required_argument, NULL, OPTION_MEMBER(valid)}, "DURATION",
+        "how long a link can be used, such as 30m, 8h or 7d; at most the policy link_valid_max (default 10m; "
+        "on "
+        "a sheet, 1d)",
+        FOR_LINKS},
     {{"dry-run", no_argument, NULL, OPTION_MEMBER(dry_run)}, NULL,
         "show what would change, and change nothing", FOR_IMPORT},
     {{"recipients", required_argument, NULL, OPTION_MEMBER(recipients)}, "LIST",

@@ -11,6 +11,7 @@
 
 #include "client/core/contacts.h"
 #include "client/core/messages.h"
+#include "client/core/names.h"
 #include "client/device/service_internal.h"
 
 #define STEPS_MS 10u /* Of a turn, for requests that take many steps. */
@@ -138,14 +139,18 @@ static json_t *state_json(const struct wp_service *service)
     int64_t unread = core ? wp_messages_unread(core, NULL) : 0;
     int64_t waiting =
         core ? wp_store_count(core->store, WP_TABLE_MESSAGES, WP__HOME_STATE__HOME_WAITING, NULL) : 0;
-    return json_pack("{s:s, s:s, s:b, s:s, s:I, s:I, s:I, s:b, s:b, s:s, s:I, s:I, s:b, s:I, s:b}", "user",
-        identity->user, "device", identity->device, "online", service->online, "why", service->why, "since",
-        (json_int_t)service->since_ms, "waiting", (json_int_t)waiting, "unread", (json_int_t)unread, "locked",
-        identity->enrolled && !core, "pin", identity->unlock.pin, "refused",
+    json_t *out = json_pack("{s:s, s:s, s:b, s:s, s:I, s:I, s:I, s:b, s:b, s:s, s:I, s:I, s:b, s:I, s:b}",
+        "user", identity->user, "device", identity->device, "online", service->online, "why", service->why,
+        "since", (json_int_t)service->since_ms, "waiting", (json_int_t)waiting, "unread", (json_int_t)unread,
+        "locked", identity->enrolled && !core, "pin", identity->unlock.pin, "refused",
         service->refused ? wp_error_slug(service->refused) : "", "lease_ends", (json_int_t)lease_ms,
         "clock_offset", (json_int_t)(now_ms - clocks.wall_ms), "enrolled", identity->enrolled,
         "pin_length_min", (json_int_t)wp_service_pin_length_min(service), "pin_required",
         service->policy.pin_required);
+    if (core) {
+        wp_name_add_profile(core, out, identity->user);
+    }
+    return out;
 }
 
 /* Programs that watch get an event when this changes. */
@@ -314,7 +319,7 @@ void wp_service_gone(struct wp_service *service, uint64_t program)
     }
 }
 
-/* Takes several steps of each, which share the turn's commit. Returns whether any is unfinished. */
+/* Takes several steps of each, which share the turn's commit. Returns whether any can go on at once. */
 static bool running_go(struct wp_service *service)
 {
     bool any = false;
@@ -324,7 +329,7 @@ static bool running_go(struct wp_service *service)
         int error = WP_E_BUSY;
         while (running->program && error == WP_E_BUSY) {
             error = core_request(service, &running->request);
-            if (wp_service_boot_ms(service) >= until_ms) {
+            if (running->request.waits || wp_service_boot_ms(service) >= until_ms) {
                 break;
             }
         }
@@ -332,7 +337,7 @@ static bool running_go(struct wp_service *service)
             wp_service_answer(service, running->program, &running->request, error);
             wp_running_end(running);
         }
-        any |= running->program != 0;
+        any |= running->program && !running->request.waits;
     }
     return any;
 }
@@ -343,6 +348,9 @@ static uint64_t tick_due_ms(const struct wp_service *service)
     uint64_t end_ms = service->online ? 0 : wp_share_end_ms(service);
     bool soon = end_ms && end_ms < wp_service_boot_ms(service) + 2 * TICK_IDLE_MS;
     bool busy = soon || (service->core && wp_core_busy(service->core));
+    for (unsigned i = 0; i < WP_RUNNING_MAX; i++) {
+        busy = busy || service->running[i].program;
+    }
     return service->ticked_ms + (busy ? TICK_MS : TICK_IDLE_MS);
 }
 

@@ -1,22 +1,32 @@
 /* Why this file exists: a person's device gets its certificate through a link, and an administrator makes
  * that link in one step. The code in it exists here and in the link alone: the cluster gets only what it
  * needs to recognise the device that has it. */
+#include <errno.h>
+#include <fcntl.h>
 #include <sodium.h>
 #include <stdio.h>
 #include <string.h>
 #include <time.h>
+#include <unistd.h>
 
 #include "base/clock.h"
+#include "base/duration.h"
 #include "base/error.h"
 #include "ctl/access.h"
+#include "ctl/list.h"
 #include "ctl/pki/authority.h"
 #include "ctl/pki/way.h"
 #include "ctl/pki/web_link.h"
 #include "ctl/qr.h"
+#include "ctl/sheet.h"
+#include "ctl/staff.h"
 #include "ctl/verbs/replace.h"
 #include "proto/address.h"
 
 #define TEXT_SIZE 1024
+#define SHEET_LIFE_MS (24ull * 3600 * 1000)
+#define SHEET_CARDS_MAX 5000u
+#define SHEET_FAILURES_MAX 3u /* In a row: then the cause is not the person. */
 
 /* Everything that one enrolment needs. Wiped at its end. */
 struct enrolment {
@@ -24,11 +34,19 @@ struct enrolment {
     struct wp_enrol_link link;
     struct wp_sign_key key; /* of the grant: what the code stands for */
     struct wp_buffer grant; /* packed Signed */
-    uint64_t expires_ms;
+    uint64_t life_ms, expires_ms;
     char text[WP_LINK_SIZE_MAX];
     char replaces[WP_NAME_SIZE_MAX + 1]; /* device; empty: none */
     char web_url[CTL_WEB_URL_SIZE], web_link[CTL_WEB_LINK_SIZE]; /* empty without a web app */
 };
+
+static int life_read(const struct ctl_arguments *arguments, uint64_t default_ms, struct enrolment *enrolment)
+{
+    enrolment->life_ms = arguments->valid ? wp_duration_parse_ms(arguments->valid) : default_ms;
+    return enrolment->life_ms
+               ? CTL_OK
+               : ctl_fail(CTL_USAGE, "--valid must be a number with the unit s, m, h or d, such as 8h");
+}
 
 static int authority_open(
     const struct ctl_arguments *arguments, struct ctl_access *access, struct enrolment *enrolment)
@@ -68,9 +86,10 @@ static int link_make(const char *user, struct enrolment *enrolment)
     snprintf(link->user, sizeof link->user, "%s", user);
     randombytes_buf(link->code, sizeof link->code);
     wp_grant_key_derive(link->code, &enrolment->key);
-    enrolment->expires_ms = now_ms + WP_GRANT_LIFE_MS;
-    int error = wp_grant_sign(&authority->issuer, authority->cluster_id, user, enrolment->key.public_key,
-        now_ms, &enrolment->grant);
+    enrolment->expires_ms = now_ms + enrolment->life_ms;
+    enrolment->grant.size = 0;
+    int error = wp_grant_sign_for(&authority->issuer, authority->cluster_id, user, enrolment->key.public_key,
+        now_ms, enrolment->life_ms, &enrolment->grant);
     error = error ? error : wp_enrol_link_write(link, enrolment->text);
     if (!error) {
         ctl_web_link_write(enrolment->web_url, enrolment->text, enrolment->web_link);
@@ -122,7 +141,8 @@ static void enrolment_print(const struct ctl_arguments *arguments, const struct 
         return;
     }
     localtime_r(&seconds, &parts);
-    strftime(until, sizeof until, "%H:%M:%S", &parts);
+    strftime(
+        until, sizeof until, enrolment->life_ms > WP_GRANT_LIFE_MS ? "%Y-%m-%d %H:%M" : "%H:%M:%S", &parts);
     printf("Enrolment link for %s, valid for one device until %s:\n\n", user, until);
     if (web) {
         printf("    %s\n\nOr, in a terminal:\n\n", web);
@@ -148,6 +168,7 @@ static int ctl_enrol(const struct ctl_arguments *arguments)
     if (!status && arguments->qr && arguments->json) {
         status = ctl_fail(CTL_USAGE, "--qr cannot be combined with --json");
     }
+    status = status ? status : life_read(arguments, WP_GRANT_LIFE_MS, &enrolment);
     status = status ? status : ctl_access_open(arguments, &access);
     if (status) {
         return status;
@@ -167,8 +188,115 @@ static int ctl_enrol(const struct ctl_arguments *arguments)
     return status;
 }
 
+/* Replaces each row of a staff list by the cluster's row for that user, and drops deactivated users. */
+static int invited_find(struct ctl_access *access, json_t *rows)
+{
+    if (json_array_size(rows) == 0 || json_array_size(rows) > SHEET_CARDS_MAX) {
+        return ctl_fail(CTL_REFUSED, "a sheet takes 1 to %u people, but the file has %zu", SHEET_CARDS_MAX,
+            json_array_size(rows));
+    }
+    json_t *users;
+    int status = ctl_list_by_name(access, CTL_LIST_USERS, &users);
+    for (size_t i = 0; i < json_array_size(rows) && !status;) {
+        const char *user = json_string_value(json_object_get(json_array_get(rows, i), "user"));
+        long long line = json_integer_value(json_object_get(json_array_get(rows, i), "line"));
+        json_t *known = json_object_get(users, user);
+        const char *state = json_string_value(json_object_get(known, "state"));
+        if (!known) {
+            status = ctl_fail(CTL_REFUSED,
+                "line %lld: user \"%s\" not found; run wardpostctl user import first", line, user);
+        } else if (state && strcmp(state, "deactivated") == 0) {
+            ctl_fail(CTL_OK, "line %lld: skipping \"%s\", who is deactivated", line, user);
+            json_array_remove(rows, i);
+        } else {
+            json_array_set(rows, i++, known);
+        }
+    }
+    json_decref(users);
+    return status;
+}
+
+static int card_make(struct ctl_access *access, const json_t *person, struct enrolment *enrolment, FILE *out)
+{
+    const char *user = json_string_value(json_object_get(person, "user"));
+    int status = link_make(user, enrolment);
+    status = status ? status : grant_leave(access, user, enrolment);
+    bool web = enrolment->web_link[0];
+    if (!status && ctl_sheet_card(out, person, web ? enrolment->web_link : enrolment->text, web,
+                       enrolment->expires_ms)) {
+        status = ctl_fail(CTL_REFUSED, "the link is too long for a QR code");
+    }
+    return status;
+}
+
+/* A person who cannot get a link is left out, and the status is then that of the last failure. */
+static int sheet_write(const struct ctl_arguments *arguments, struct ctl_access *access, const json_t *people,
+    struct enrolment *enrolment)
+{
+    const char *path = arguments->words[1];
+    int fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
+    FILE *out = fd < 0 ? NULL : fdopen(fd, "w");
+    if (!out) {
+        return ctl_fail(
+            errno == EEXIST ? CTL_REFUSED : CTL_IO, "cannot create %s: %s", path, strerror(errno));
+    }
+    int status = CTL_OK;
+    size_t cards = 0, count = json_array_size(people);
+    ctl_sheet_begin(out);
+    for (size_t i = 0, failures = 0; i < count && failures < SHEET_FAILURES_MAX && !ferror(out); i++) {
+        int failed = card_make(access, json_array_get(people, i), enrolment, out);
+        failures = failed ? failures + 1 : 0;
+        status = failed ? failed : status;
+        cards += !failed;
+    }
+    ctl_sheet_end(out);
+    bool broken = ferror(out);
+    if (fclose(out) != 0 || broken) {
+        status = ctl_fail(CTL_IO, "cannot write %s: %s", path, strerror(errno));
+        cards = 0;
+    }
+    if (cards == 0) {
+        unlink(path);
+        return ctl_fail(status ? status : CTL_REFUSED, "no sheet was written");
+    }
+    if (arguments->json) {
+        ctl_print_json_new(json_pack("{s:I, s:I, s:I}", "links", (json_int_t)cards, "failed",
+            (json_int_t)(count - cards), "expires_ms", (json_int_t)enrolment->expires_ms));
+    } else {
+        printf("%s has links for %zu of %zu people. Print it from a browser, then delete it.\n", path, cards,
+            count);
+    }
+    return status;
+}
+
+static int ctl_user_invite(const struct ctl_arguments *arguments)
+{
+    struct ctl_access *access;
+    struct enrolment enrolment = {0};
+    json_t *people = NULL;
+    int status = life_read(arguments, SHEET_LIFE_MS, &enrolment);
+    status = status ? status : ctl_staff_read(arguments->name, &people);
+    status = status ? status : ctl_access_open(arguments, &access);
+    if (!status) {
+        status = authority_open(arguments, access, &enrolment);
+        status = status ? status : invited_find(access, people);
+        status = status ? status : sheet_write(arguments, access, people, &enrolment);
+        ctl_authority_fini(&enrolment.authority);
+        ctl_access_close(&access);
+    }
+    json_decref(people);
+    wp_buffer_free(&enrolment.grant);
+    sodium_memzero(&enrolment, sizeof enrolment);
+    return status;
+}
+
 const struct ctl_verb ctl_enrol_verbs[] = {
     {"enrol", "USER", "create a single-use link to enrol a person's device; adds the user if needed",
-        "wardpostctl enrol alice --qr", FOR_CLUSTER | FOR_CA | FOR_ENROL | FOR_REUSE | FOR_SUCCESSOR, ctl_enrol},
+        "wardpostctl enrol alice --qr", FOR_CLUSTER | FOR_CA | FOR_ENROL | FOR_LINKS | FOR_REUSE | FOR_SUCCESSOR,
+        ctl_enrol},
+    {"user invite", "FILE SHEET",
+        "write enrolment links for everybody in a CSV file as a printable page of QR codes",
+        "wardpostctl user invite staff.csv cards.html --valid 1d", FOR_CLUSTER | FOR_CA | FOR_LINKS,
+        ctl_user_invite},
     {0},
 };

@@ -50,6 +50,12 @@ int wp_issuer_sign(const struct wp_sign_key *root, uint64_t cluster_id, const ui
 int wp_grant_sign(const struct wp_sign_key *issuer, uint64_t cluster_id, const char *user,
     const uint8_t grant[WP_KEY_SIZE], uint64_t now_ms, struct wp_buffer *out)
 {
+    return wp_grant_sign_for(issuer, cluster_id, user, grant, now_ms, WP_GRANT_LIFE_MS, out);
+}
+
+int wp_grant_sign_for(const struct wp_sign_key *issuer, uint64_t cluster_id, const char *user,
+    const uint8_t grant[WP_KEY_SIZE], uint64_t now_ms, uint64_t life_ms, struct wp_buffer *out)
+{
     WP_ASSERT(wp_address_valid(user));
     Wp__Grant body = WP__GRANT__INIT;
     body.version = VERSION;
@@ -57,7 +63,7 @@ int wp_grant_sign(const struct wp_sign_key *issuer, uint64_t cluster_id, const c
     body.user = wp_lend_text(user);
     body.key = wp_lend_bytes(grant, WP_KEY_SIZE);
     body.created_ms = now_ms;
-    body.expires_ms = now_ms + WP_GRANT_LIFE_MS;
+    body.expires_ms = now_ms + life_ms;
     return wp_signed_append(issuer, WP_SIGNED_GRANT, &body.base, out);
 }
 

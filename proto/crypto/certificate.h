@@ -17,7 +17,7 @@
 #define WP_KEY_SIZE 32u
 #define WP_SIGN_SECRET_SIZE 64u
 #define WP_GRANT_CODE_SIZE 16u
-#define WP_GRANT_LIFE_MS (10ull * 60 * 1000)
+#define WP_GRANT_LIFE_MS (10ull * 60 * 1000) /* unless another is asked for */
 #define WP_TOKEN_WINDOW_MS (5ull * 60 * 1000)
 #define WP_ISSUER_LIFE_MS (5ull * 365 * 24 * 3600 * 1000)
 #define WP_PASSWORD_SIZE_MAX 2048u /* of a Token or an Enrol, as text */
@@ -45,6 +45,8 @@ int wp_issuer_sign(const struct wp_sign_key *root, uint64_t cluster_id, const ui
     uint64_t now_ms, struct wp_buffer *out);
 int wp_grant_sign(const struct wp_sign_key *issuer, uint64_t cluster_id, const char *user,
     const uint8_t grant[WP_KEY_SIZE], uint64_t now_ms, struct wp_buffer *out);
+int wp_grant_sign_for(const struct wp_sign_key *issuer, uint64_t cluster_id, const char *user,
+    const uint8_t grant[WP_KEY_SIZE], uint64_t now_ms, uint64_t life_ms, struct wp_buffer *out);
 int wp_device_sign(const struct wp_sign_key *grant, uint64_t cluster_id, const char *user, const char *device,
     const struct wp_device_keys *keys, uint64_t now_ms, struct wp_buffer *out);
 

@@ -3,9 +3,13 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/clock.h"
+#include "base/duration.h"
 #include "base/error.h"
+#include "proto/crypto/certificate.h"
 #include "proto/frame.h"
 #include "router/admin/admin_state.h"
+#include "router/admin/meta.h"
 
 #define SIGNED_SIZE_MAX 1024u /* a packed Signed of the chain */
 
@@ -171,6 +175,17 @@ static struct admin_answer grant_add(struct wp_admin *admin, const struct admin_
             "the grant does not match the request's user, key, expiry time or cluster (this cluster is %s)",
             admin->config.cluster_id);
     }
+    char longest[WP_POLICY_VALUE_SIZE];
+    int error = admin_policy_text(admin, WP_POLICY_LINK_VALID_MAX, longest);
+    if (error) {
+        return admin_failure(error);
+    }
+    if (command.expires_ms > wp_clock_wall_ms() + wp_duration_parse_ms(longest) + WP_TOKEN_WINDOW_MS) {
+        return admin_refusal(WP_E_INVALID,
+            "an enrolment link may be valid for at most %s; choose a shorter time or raise the policy "
+            "link_valid_max",
+            longest);
+    }
     const json_t *replaces = json_object_get(body, "replaces");
     const char *device = json_string_value(replaces);
     if (replaces && (!device || !wp_address_valid(device))) {
@@ -179,8 +194,8 @@ static struct admin_answer grant_add(struct wp_admin *admin, const struct admin_
     Wp__CommandGrantReplace replace = WP__COMMAND_GRANT_REPLACE__INIT;
     replace.grant = &command;
     replace.device = wp_lend_text(device ? device : "");
-    int error = device ? admin_propose(admin, request->shard, WP_COMMAND_GRANT_REPLACE, &replace.base)
-                       : admin_propose(admin, request->shard, WP_COMMAND_GRANT_ADD, &command.base);
+    error = device ? admin_propose(admin, request->shard, WP_COMMAND_GRANT_REPLACE, &replace.base)
+                   : admin_propose(admin, request->shard, WP_COMMAND_GRANT_ADD, &command.base);
     if (device && error == WP_E_NOT_FOUND) {
         return admin_refusal(error, "user \"%s\" has no device \"%s\"; see wardpostctl device list %s",
             request->name, device, request->name);

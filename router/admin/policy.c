@@ -45,6 +45,15 @@ int admin_roster_get(struct wp_admin *admin, struct wp_roster **ret_roster)
     return error;
 }
 
+int admin_policy_text(struct wp_admin *admin, enum wp_policy policy, char ret_text[WP_POLICY_VALUE_SIZE])
+{
+    struct wp_roster *roster = NULL;
+    int error = admin_roster_get(admin, &roster);
+    wp_policy_text(roster, policy, ret_text);
+    wp_roster_release(&roster);
+    return error;
+}
+
 /* --- list
  * --- */
 
@@ -100,7 +109,8 @@ static struct admin_answer policy_set(struct wp_admin *admin, const struct admin
     }
     const char *clash = wp_policy_clash(roster, policy, value);
     /* A router of level 1 would go on telling devices the default. */
-    bool too_new = (policy == WP_POLICY_PIN_REQUIRED || policy == WP_POLICY_OFFLINE_UNLOCK) &&
+    bool too_new = (policy == WP_POLICY_PIN_REQUIRED || policy == WP_POLICY_OFFLINE_UNLOCK ||
+                       policy == WP_POLICY_LINK_VALID_MAX) &&
                    wp_roster_level(roster) < 2;
     wp_roster_release(&roster);
     if (too_new) {

@@ -23,6 +23,8 @@
     X(INTEGRATIONS_TO_TEAMS, "integrations_to_teams", "sealed plain",                                        \
         "whether integrations' messages to teams are encrypted for each of up to 256 members (sealed) or "   \
         "readable by routers (plain: faster, for clusters with only integrations)")                          \
+    X(LINK_VALID_MAX, "link_valid_max", "1d 10m 1h 8h 3d 7d 14d 30d",                                        \
+        "longest time for which a new enrolment link may be valid")                                          \
     X(PIN_LENGTH_MIN, "pin_length_min", "4 5 6 7 8 9 10 11 12",                                              \
         "minimum length of a new or changed device PIN")                                                     \
     X(PIN_REQUIRED, "pin_required", "off on", "whether a device needs a PIN before it can read or send")     \

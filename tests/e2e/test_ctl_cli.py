@@ -7,7 +7,7 @@ import pytest
 from conftest import run
 
 VERBS = ["playground up", "playground down", "playground status", "playground kill", "playground start",
-         "playground router-add", "user add", "user limit", "user deactivate", "user set", "user import",
+         "playground router-add", "user add", "user limit", "user deactivate", "user set", "user import", "user invite",
          "user list", "device add", "device list", "device remove", "device revoke", "device certificate",
          "device lock", "device unlock", "device wipe", "enrol", "team add", "team remove", "team senders", "team member add",
          "team member list", "team member remove", "team list", "status", "cluster status",

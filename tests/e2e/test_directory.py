@@ -1,5 +1,9 @@
 """People by their names: profiles, the directory search of a device, and the import of a staff list."""
-from conftest import wait_until
+import html
+import re
+import time
+
+from conftest import run, wait_until
 from persons import Person
 
 STAFF = """Staff of the ward;;;;
@@ -32,6 +36,7 @@ def test_an_imported_colleague_is_found_and_shown_by_name(playground, people, tm
 
     ann, mo = people("ann"), people("mo")
     wait_until(ann.online)
+    wait_until(lambda: ann.ask("state").get("name") == "Ann Smith")
     assert found(ann, "MAR") == ["mo", "li"]
     assert found(ann, "obrien card") == ["mo"]
     assert found(ann, "小明") == ["li"]
@@ -71,3 +76,46 @@ def test_a_leaver_is_not_listed_revived_or_inherited(playground, people, tmp_pat
     assert found(ann, "li") == []
     playground.ctl("user", "add", "li", "--reuse", "--name", "Li Na")
     assert ann.ask("directory", text="li")["people"] == [{"user": "li", "name": "Li Na", "reachable": False}]
+
+
+def test_staff_lists_are_read_as_spreadsheets_save_them(playground, tmp_path):
+    staff = tmp_path / "staff.csv"
+    text = 'Title|User|Name\r\n|jo|"Groß, Jörg; ""Œ"""\r\n||\r\n'
+    for number, (delimiter, encoding) in enumerate([(",", "utf-8"), (";", "utf-8-sig"), ("\t", "utf-16"),
+                                                    (";", "cp1252")]):
+        staff.write_bytes(text.replace("|", delimiter).encode(encoding))
+        assert playground.ctl_json("user", "import", staff)["unchanged"] == min(number, 1)
+    staff.write_text("user\n" + "".join(f"u{number}\n" for number in range(200_001)))
+    refusal = playground.ctl("user", "import", staff, check=65).stderr
+    assert "line 200002: the file has more than 200000 rows" in refusal
+    users = playground.ctl_json("user", "list")["users"]
+    assert [(row["user"], row["name"], row["title"]) for row in users] == [("jo", 'Groß, Jörg; "Œ"', None)]
+
+
+def test_links_last_as_long_as_policy_allows_and_print_as_a_sheet(playground, tmp_path):
+    assert "unit" in playground.ctl("enrol", "ann", "--valid", "8", check=64).stderr
+    assert "at most 1d" in playground.ctl("enrol", "ann", "--valid", "7d", check=65).stderr
+    playground.ctl("policy", "set", "link_valid_max", "7d")
+    left_s = playground.ctl_json("enrol", "ann", "--valid", "7d")["expires_ms"] / 1000 - time.time()
+    assert 7 * 86400 - 60 < left_s <= 7 * 86400
+
+    staff, sheet = tmp_path / "Staff.csv", tmp_path / "Cards.html"
+    staff.write_text(STAFF.replace("Ann Smith", "<script>&Ann"))
+    assert "line 5" in playground.ctl("user", "invite", staff, sheet, check=65).stderr
+    playground.ctl("user", "import", staff)
+    playground.ctl("user", "deactivate", "li")
+    playground.ctl("user", "invite", staff, sheet, "--valid", "8d", check=65)
+    assert not sheet.exists()
+    playground.ctl("ca", "gateways", playground.node("gateway-1")["mqtts"], "--certificate",
+                   playground.dir / "ca.pem", "--web", "https://ward.example")
+    assert playground.ctl_json("user", "invite", staff, sheet, "--valid", "7d")["links"] == 2
+    playground.ctl("user", "invite", staff, sheet, check=65)
+    page = sheet.read_text()
+    assert sheet.stat().st_mode & 0o777 == 0o600
+    assert "<script" not in page and "<script>&Ann" in html.unescape(page) and page.count("<svg") == 2
+    _, code = re.findall("<code>https://ward.example/#(.*?)</code>", page)
+    try:
+        run("wardpost", "enrol", f"wardpost://enrol/{code}", "--home", tmp_path / "mo", check=0)
+        assert len(playground.ctl_json("device", "list", "mo")["devices"]) == 1
+    finally:
+        run("wardpost", "stop", "--home", tmp_path / "mo")

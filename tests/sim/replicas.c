@@ -19,6 +19,7 @@
 #include "tests/sim/holder.h"
 #include "tests/sim/operator.h"
 #include "tests/sim/ports.h"
+#include "tests/sim/profiles.h"
 #include "tests/sim/world.h"
 
 #define APPLIED_MAX 65536u
@@ -381,6 +382,9 @@ void sim_replicas_compare(void)
             uint32_t number = shard->number;
             uint64_t index = wp_group_applied_index(shard->group), hash;
             stored_look(reactor, shard);
+            if (is_wanted(shard)) {
+                sim_profiles_check(reactor->config.node, number, shard->machine);
+            }
             if (wp_machine_hash(shard->machine, &hash)) {
                 continue;
             }

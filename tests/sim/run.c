@@ -11,6 +11,7 @@
 #include "tests/sim/operator.h"
 #include "tests/sim/orders.h"
 #include "tests/sim/people.h"
+#include "tests/sim/profiles.h"
 #include "tests/sim/replicas.h"
 #include "tests/sim/teams.h"
 #include "tests/sim/uv.h"
@@ -42,7 +43,8 @@ static bool all_there(void)
 {
     const struct sim_message *missing;
     return sim_people_quiet() && sim_teams_quiet() && sim_operator_done() && sim_history_complete(&missing) &&
-           !sim_cluster_lacks() && !sim_holder_unfinished() && !sim_replicas_unfinished();
+           !sim_cluster_lacks() && !sim_holder_unfinished() && !sim_replicas_unfinished() &&
+           sim_profiles_done();
 }
 
 static bool ready(void)
@@ -69,12 +71,14 @@ static void unfinished(void)
         sim_breach("I8", "a change of the cluster does not end%s%s", lacks ? ": " : "", lacks ? lacks : "");
     } else if (sim_holder_unfinished()) {
         sim_breach("I12", "%s", sim_holder_unfinished());
+    } else if (!sim_profiles_done()) {
+        sim_breach("I8", "a change of a name does not end");
     } else {
         sim_breach("I10", "%s", sim_replicas_unfinished());
     }
 }
 
-static void phases(const struct sim_options *options)
+static void phases(const struct sim_options *options, uint32_t users)
 {
     if (!run_until_true(ready, FORM_US_MAX)) {
         sim_breach("I8", "the cluster does not come up");
@@ -82,6 +86,7 @@ static void phases(const struct sim_options *options)
     }
     sim_trace("everybody is there");
     sim_people_active(true);
+    sim_profiles_begin(users);
     sim_faults_begin(options->kinds, options->without);
     if (sim_cluster.before_upgrade) {
         sim_operator_upgrade(1 + sim_random(options->seconds * 1000000 + 1));
@@ -120,7 +125,7 @@ void sim_run(const struct sim_options *options, struct sim_result *result)
         sim_gateway_start(&sim_cluster.gateways[i]);
     }
     sim_after(LOOK_US, NULL, look, NULL, 0);
-    phases(options);
+    phases(options, users);
     result->hash = sim_trace_hash();
     result->events = sim_event_count();
     result->faults = sim_faults_count();

@@ -192,6 +192,10 @@ static int enrol_prove(
         wp_token_check(enrol->token, certificate->sign_key.data, cluster, attach->user, attach->device)) {
         return WP_E_AUTH;
     }
+    /* Under a long grant, a certificate that is dated ahead would outrank the device that replaces it. */
+    if (certificate->created_ms > enrol->token->time_ms + WP_TOKEN_WINDOW_MS) {
+        return WP_E_AUTH;
+    }
     int error = token_time_check(reactor, enrol->token->time_ms);
     bool known =
         wp_machine_device_find(shard->machine, attach->user, attach->device, &proof->view) == WP_OK &&

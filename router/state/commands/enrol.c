@@ -15,7 +15,7 @@
 #include "proto/wire.h"
 
 #define GRANT_KEPT_MS (24ull * 3600 * 1000) /* after it expired */
-#define GRANT_LIFE_MAX_MS (24ull * 3600 * 1000)
+#define DAY_MS (24ull * 3600 * 1000)
 #define SIGNED_SIZE_MAX 1024u /* the signed records of a chain */
 
 /* --- grants ------------------------------------------------------------------------------------------------
@@ -145,9 +145,11 @@ static uint32_t grants_tidy(struct wp_machine *machine, struct wp_mailbox *mailb
 static int grant_check(
     const struct wp_machine *machine, const struct wp_mailbox *mailbox, const Wp__CommandGrantAdd *command)
 {
+    /* The policy link_valid_max goes up to 30 days; one more allows for the administrator's clock. */
+    uint64_t life_max_ms = machine->level >= 2 ? 31 * DAY_MS : DAY_MS;
     if (command->key.len != 32 || command->issuer.len == 0 || command->issuer.len > SIGNED_SIZE_MAX ||
         command->grant.len == 0 || command->grant.len > SIGNED_SIZE_MAX ||
-        command->expires_ms > machine->time_ms + GRANT_LIFE_MAX_MS) {
+        command->expires_ms > machine->time_ms + life_max_ms) {
         return WP_E_INVALID;
     }
     if (mailbox->deactivated_ms) {

@@ -65,9 +65,7 @@ void wp_mailbox_profile_drop(struct wp_machine *machine, struct wp_mailbox *mail
     struct wp_key key;
     wp_bytes_release(&mailbox->profile);
     wp_key_mailbox(&key, machine->shard, WP_KEY_PROFILE, mailbox->number);
-    if (WP_BUG != 72) { /* 72: a cleared profile stays in the store */
-        wp_state_delete(machine->batch, wp_key_slice(&key));
-    }
+    wp_state_delete(machine->batch, wp_key_slice(&key));
 }
 
 static int profile_change(

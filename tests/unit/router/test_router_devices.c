@@ -110,6 +110,35 @@ static int enrol(struct rig *rig, struct person *person, uint64_t time_ms)
     return error;
 }
 
+static Wp__Enrol *enrol_made(struct rig *rig, struct person *person, uint64_t time_ms)
+{
+    struct wp_buffer password = WP_BUFFER_INIT;
+    uint8_t packed[WP_PASSWORD_SIZE_MAX];
+    size_t size;
+    assert_int_equal(wp_enrol_write(&person->keys, &person->grant, rig->root.public_key, CLUSTER_ID,
+                         person->user, person->device, time_ms, &password),
+        WP_OK);
+    assert_int_equal(sodium_base642bin(packed, sizeof packed, (char *)password.data + 3, password.size - 3,
+                         NULL, &size, NULL, sodium_base64_VARIANT_URLSAFE_NO_PADDING),
+        0);
+    wp_buffer_free(&password);
+    return wp__enrol__unpack(NULL, size, packed);
+}
+
+/* With a current token and a certificate that is dated `ahead_ms` later. */
+static int enrol_ahead(struct rig *rig, struct person *person, uint64_t now_ms, uint64_t ahead_ms)
+{
+    Wp__Enrol *now = enrol_made(rig, person, now_ms), *later = enrol_made(rig, person, now_ms + ahead_ms);
+    Wp__Enrol mixed = *now;
+    uint8_t packed[WP_PASSWORD_SIZE_MAX], text[2 * WP_PASSWORD_SIZE_MAX] = "e1.";
+    mixed.device = later->device;
+    sodium_bin2base64((char *)text + 3, sizeof text - 3, packed, wp__enrol__pack(&mixed, packed),
+        sodium_base64_VARIANT_URLSAFE_NO_PADDING);
+    wp__enrol__free_unpacked(now, NULL);
+    wp__enrol__free_unpacked(later, NULL);
+    return attach_with(rig, person, &(struct wp_buffer){.data = text});
+}
+
 static int token_heard(struct rig *rig, struct person *person, uint64_t cluster, uint64_t time_ms, int heard)
 {
     struct wp_buffer password = WP_BUFFER_INIT;
@@ -243,7 +272,8 @@ static void test_enrolment_and_tokens(void **state)
     grant_add(&rig, &bob, 503, "bob", now_ms - WP_GRANT_LIFE_MS); /* it has expired */
     grant_add(&rig, &bob, 201, "bob", now_ms);
     assert_int_equal(enrol(&rig, &bob, now_ms - 10 * 60000), WP_E_CLOCK);
-    assert_int_equal(enrol(&rig, &bob, now_ms), WP_OK);
+    assert_int_equal(enrol_ahead(&rig, &bob, now_ms, WP_TOKEN_WINDOW_MS + 1), WP_E_AUTH);
+    assert_int_equal(enrol_ahead(&rig, &bob, now_ms, 0), WP_OK);
     assert_int_equal(enrol(&rig, &bob, now_ms + 1), WP_OK);     /* its answer was lost */
     assert_int_equal(enrol(&rig, &bob, now_ms + 1), WP_E_AUTH); /* somebody listened */
     recorded(&rig, "bob", "bob/phone", "token-used");

@@ -1,0 +1,17 @@
+/* A printable page of enrolment links: one card to cut out for each person. The HTML is self-contained and
+ * has no scripts. Write errors are left in the stream's error flag. */
+#ifndef WP_CTL_SHEET_H
+#define WP_CTL_SHEET_H
+
+#include <jansson.h>
+#include <stdbool.h>
+#include <stdint.h>
+#include <stdio.h>
+
+void ctl_sheet_begin(FILE *out);
+/* `person` has "user" and the fields of a profile. `web` says whether `link` opens the web app. Returns
+ * WP_OK, or WP_E_TOO_LARGE if the link does not fit into a QR code. */
+int ctl_sheet_card(FILE *out, const json_t *person, const char *link, bool web, uint64_t expires_ms);
+void ctl_sheet_end(FILE *out);
+
+#endif

@@ -1,0 +1,50 @@
+/* Parses arbitrary bytes as a staff list. A list without problems holds only what a router accepts, and the
+ * directory finds each of its users. The bytes also serve as a search text and a duration. */
+#include <string.h>
+
+#include "base/assert.h"
+#include "base/duration.h"
+#include "base/input.h"
+#include "ctl/staff.h"
+#include "proto/search.h"
+
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
+
+static void row_check(const json_t *row, const struct wp_search_query *arbitrary)
+{
+    const char *user = json_string_value(json_object_get(row, "user"));
+    WP_ASSERT(user && wp_address_valid(user));
+    char folded[WP_PROFILE_FIELDS][WP_SEARCH_FOLDED_SIZE];
+    for (int i = 0; i < WP_PROFILE_FIELDS; i++) {
+        const char *text = json_string_value(json_object_get(row, wp_profile_fields[i]));
+        WP_ASSERT(!text || !wp_profile_text_problem(text));
+        WP_ASSERT(wp_search_fold(text ? text : "", folded[i]) < WP_SEARCH_FOLDED_SIZE);
+    }
+    const char *const fields[WP_PROFILE_FIELDS] = {folded[0], folded[1], folded[2]};
+    uint8_t order[WP_SEARCH_ORDER_SIZE];
+    struct wp_search_query query;
+    wp_search_query_parse(user, &query);
+    WP_ASSERT(wp_search_match(&query, user, fields, order));
+    wp_search_match(arbitrary, user, fields, order);
+}
+
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
+{
+    struct wp_input input;
+    if (wp_input_decode(data, size, &input)) {
+        return 0;
+    }
+    struct wp_search_query query;
+    wp_search_query_parse(input.text, &query);
+    WP_ASSERT(wp_duration_parse_ms(input.text) % 1000 == 0);
+    json_t *staff = ctl_staff_parse(input.text, input.size);
+    size_t problems = json_array_size(json_object_get(staff, "problems"));
+    const json_t *users = json_object_get(staff, "users");
+    WP_ASSERT(staff && problems <= CTL_STAFF_PROBLEMS_MAX);
+    for (size_t i = 0; problems == 0 && i < json_array_size(users); i++) {
+        row_check(json_array_get(users, i), &query);
+    }
+    json_decref(staff);
+    wp_input_free(&input);
+    return 0;
+}
