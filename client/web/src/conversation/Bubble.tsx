@@ -1,0 +1,82 @@
+import type { VNode } from "preact";
+import { useEffect, useState } from "preact/hooks";
+
+import { isTeam, type Message } from "../device/api";
+import { ask } from "../session";
+import { clock, LANES, senderName, visible } from "../text";
+import { Confirm } from "../ui/Confirm";
+import { Icon } from "../ui/Icon";
+import { Photo } from "./Photo";
+import { labelsOf, statusOf, warningsOf } from "./status";
+
+const STUCK_MS = 10_000;
+
+/** Whether an urgent or STAT message has been queued for so long that its writer should use another way. */
+function useStuck(message: Message): boolean {
+  const queued = message.state === "waiting" && message.lane !== "routine";
+  const [stuck, setStuck] = useState(false);
+  useEffect(() => {
+    const timer = queued ? setTimeout(() => setStuck(true), STUCK_MS) : undefined;
+    return () => clearTimeout(timer);
+  }, [queued]);
+  return queued && stuck;
+}
+
+interface Props {
+  message: Message;
+  found: boolean;
+  /** The message above has the same sender. */
+  follows: boolean;
+  onDetails: (message: Message) => void;
+}
+
+export function Bubble({ message, found, follows, onDetails }: Props): VNode {
+  const stuck = useStuck(message);
+  const status = message.mine ? statusOf(message) : undefined;
+  const named = isTeam(message.chat) && !message.mine && !follows;
+  const classes = ["message", message.mine ? "mine" : "theirs", message.lane, found && "found", follows && "follows"];
+  const progress = status && (
+    <>
+      <Icon name={status.icon} />
+      {status.text}
+    </>
+  );
+  return (
+    <li class={classes.filter(Boolean).join(" ")} data-key={message.key}>
+      <div class="bubble">
+        <bdi class={named ? "sender" : "reader-only"}>{message.mine ? "You" : senderName(message)}</bdi>
+        {message.lane !== "routine" && <span class={`tag ${message.lane}`}>{LANES[message.lane]}</span>}
+        {message.photo && <Photo message={message} size={message.photo} />}
+        {message.text && (
+          <p class="text" dir="auto">
+            {visible(message.text)}
+          </p>
+        )}
+        <p class="meta">
+          {labelsOf(message).map((label) => (
+            <span key={label}>{label} ·</span>
+          ))}
+          <time>{clock(message.written)}</time>
+          {status && message.people ? (
+            <button type="button" class={`status ${status.tone}`} aria-haspopup="dialog" onClick={() => onDetails(message)}>
+              {progress}
+            </button>
+          ) : (
+            status && <span class={`status ${status.tone}`}>{progress}</span>
+          )}
+        </p>
+      </div>
+      {[...warningsOf(message), ...(stuck ? ["Not sent yet. If it is urgent, call."] : [])].map((warning) => (
+        <p key={warning} class={`note ${status?.tone ?? ""}`} role={message.mine ? "alert" : undefined}>
+          <Icon name="warning" />
+          {warning}
+        </p>
+      ))}
+      {message.error === "not-encrypted" && (
+        <Confirm label="Send without encryption" title="Send without encryption?" verb="Send" act={() => ask("plain", { id: message.id })}>
+          <p>This and later messages to this recipient will be readable on the hospital's servers. Do this only for a system, never for a person.</p>
+        </Confirm>
+      )}
+    </li>
+  );
+}

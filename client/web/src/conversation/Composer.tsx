@@ -1,0 +1,139 @@
+import type { VNode } from "preact";
+import { useLayoutEffect, useState } from "preact/hooks";
+
+import { isTeam, type Lane } from "../device/api";
+import { explain } from "../errors";
+import { pictureOf } from "../platform/picture";
+import { ask } from "../session";
+import { LANES } from "../text";
+import { Problem } from "../ui/action";
+import { hasKeyboard, useFocus } from "../ui/focus";
+import { Icon, IconButton } from "../ui/Icon";
+import { type Draft, draftOf, EMPTY, useDraft } from "./drafts";
+import { Canvas } from "./Photo";
+
+const REPLIES = ["On my way", "Will call you", "Received", "Busy, 10 min"];
+const TEXT_BYTES_MAX = 65_536;
+
+/** Keeps the focus, and so the phone's keyboard, in the text field. */
+const keepFocus = (event: Event): void => event.preventDefault();
+
+function Picker({ camera, onFile }: { camera?: boolean; onFile: (file: File) => void }): VNode {
+  const label = camera ? "Take a photo" : "Choose a photo";
+  return (
+    <label class={`icon-button ${camera ? "camera" : "gallery"}`} title={label}>
+      <Icon name={camera ? "camera" : "gallery"} />
+      <input
+        class="reader-only"
+        type="file"
+        accept="image/*"
+        capture={camera ? "environment" : undefined}
+        aria-label={label}
+        onChange={({ currentTarget }) => {
+          if (currentTarget.files?.[0]) onFile(currentTarget.files[0]);
+          currentTarget.value = "";
+        }}
+      />
+    </label>
+  );
+}
+
+interface Props {
+  chat: string;
+  /** Nothing has been exchanged yet, so the user has come to write. */
+  fresh: boolean;
+  /** The last message is somebody else's. */
+  answerable: boolean;
+  onSent: () => void;
+}
+
+export function Composer({ chat, fresh, answerable, onSent }: Props): VNode {
+  const [draft, change] = useDraft(chat);
+  const [problem, setProblem] = useState("");
+  const [answered, setAnswered] = useState(false);
+  const field = useFocus<HTMLTextAreaElement>(fresh || hasKeyboard());
+  const empty = !draft.text.trim() && !draft.picture;
+
+  useLayoutEffect(() => setAnswered(false), [answerable]);
+  useLayoutEffect(() => {
+    field.current?.style.setProperty("height", "auto");
+    field.current?.style.setProperty("height", `${field.current.scrollHeight + 2}px`);
+  }, [draft.text]);
+
+  /** The field empties at once, so that a second tap sends nothing, and fills again if the message was not stored. */
+  function send({ text, lane, picture }: Draft): void {
+    if (!text.trim() && !picture) return;
+    if (new TextEncoder().encode(text).length > TEXT_BYTES_MAX) return setProblem("This message is too long. Send it in parts.");
+    change(EMPTY);
+    setProblem("");
+    ask("send", { [isTeam(chat) ? "team" : "to"]: chat.slice(1), text: text.trim(), lane, ...picture }).then(onSent, (error: unknown) => {
+      const since = draftOf(chat);
+      change({ text: [text, since.text].filter(Boolean).join("\n"), lane, picture: since.picture ?? picture });
+      setProblem(`Not sent. ${explain(error)}`);
+    });
+  }
+
+  function attach(file: File): void {
+    setProblem("");
+    pictureOf(file).then(
+      (picture) => change({ picture }),
+      (error: unknown) => setProblem(explain(error)),
+    );
+  }
+
+  function onKeyDown(event: KeyboardEvent): void {
+    if (event.key !== "Enter" || event.shiftKey || event.isComposing || !hasKeyboard()) return;
+    event.preventDefault();
+    send(draftOf(chat));
+  }
+
+  const { picture } = draft;
+  return (
+    <div class={`composer ${draft.lane}`}>
+      <Problem text={problem} />
+      {answerable && empty && !answered && (
+        <div class="replies" role="group" aria-label="Quick replies">
+          {REPLIES.map((text) => (
+            <button key={text} type="button" onClick={() => (setAnswered(true), send({ text, lane: draft.lane }))}>
+              {text}
+            </button>
+          ))}
+        </div>
+      )}
+      {picture && (
+        <div class="attachment">
+          <Canvas key={picture} load={() => Promise.resolve(picture.photo)} side={320} label="Photo to send" />
+          <IconButton name="close" label="Remove photo" onClick={() => change({ picture: undefined })} />
+        </div>
+      )}
+      <div class="options">
+        <div class="lanes" role="group" aria-label="Priority">
+          {(Object.keys(LANES) as Lane[]).map((lane) => (
+            <button key={lane} type="button" class={lane} aria-pressed={lane === draft.lane} onMouseDown={keepFocus} onClick={() => change({ lane })}>
+              {LANES[lane]}
+            </button>
+          ))}
+        </div>
+        <Picker camera onFile={attach} />
+        <Picker onFile={attach} />
+      </div>
+      <div class="entry">
+        <textarea
+          ref={field}
+          rows={1}
+          dir="auto"
+          aria-label="Message"
+          placeholder={picture ? "Caption" : draft.lane === "routine" ? "Message" : `${LANES[draft.lane]} message`}
+          autocomplete="off"
+          spellcheck={false} // Some browsers check spelling on their maker's servers.
+          value={draft.text}
+          onInput={(event) => change({ text: event.currentTarget.value })}
+          onKeyDown={onKeyDown}
+        />
+        <button type="button" class="icon-button send" aria-label="Send" aria-disabled={empty} onMouseDown={keepFocus} onClick={() => send(draftOf(chat))}>
+          <Icon name="send" />
+        </button>
+      </div>
+    </div>
+  );
+}

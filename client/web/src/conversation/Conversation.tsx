@@ -1,0 +1,54 @@
+import type { VNode } from "preact";
+import { useState } from "preact/hooks";
+
+import { type Chat, isTeam, type Message, type Peer } from "../device/api";
+import type { Open } from "../pages/Home";
+import { peerName, role } from "../text";
+import { Avatar } from "../ui/Avatar";
+import { hasKeyboard, useFocus } from "../ui/focus";
+import { IconButton } from "../ui/Icon";
+import { Composer } from "./Composer";
+import { About, Receipts } from "./Details";
+import { useHistory } from "./history";
+import { Timeline } from "./Timeline";
+
+interface Props {
+  peer: Peer;
+  /** Absent until the first message. */
+  chat?: Chat;
+  at?: number;
+  open: Open;
+  onBack: () => void;
+}
+
+export function Conversation({ peer, chat, at, open, onBack }: Props): VNode {
+  const history = useHistory(peer.chat, chat?.unread ?? 0, chat?.last.key ?? 0, at);
+  const [about, setAbout] = useState(false);
+  const [receipts, setReceipts] = useState<Message>();
+  const title = useFocus<HTMLHeadingElement>(chat !== undefined && !hasKeyboard());
+  const last = history.messages?.at(-1);
+  const behind = at !== undefined && last !== undefined && last.key < (chat?.last.key ?? 0);
+  const showNewest = (): void => open(peer);
+
+  return (
+    <section class="conversation" aria-label="Conversation">
+      <header class="bar">
+        <IconButton name="back" label="Back" onClick={onBack} />
+        <Avatar peer={peer} />
+        <div class="lines">
+          <h1 ref={title} tabIndex={-1}>
+            <bdi>{peerName(peer)}</bdi>
+          </h1>
+          <p class="detail">
+            <bdi>{isTeam(peer.chat) ? "Team" : role(peer) || peer.chat.slice(1)}</bdi>
+          </p>
+        </div>
+        <IconButton name="info" label="Details" onClick={() => setAbout(true)} />
+      </header>
+      <Timeline chat={peer.chat} history={history} at={at} showNewest={behind ? showNewest : undefined} onDetails={setReceipts} />
+      <Composer chat={peer.chat} fresh={!chat} answerable={!behind && last?.mine === false && last.sealing === "device"} onSent={() => at && showNewest()} />
+      {about && <About peer={peer} stored={chat !== undefined} onClose={() => setAbout(false)} onDeleted={onBack} />}
+      {receipts && <Receipts id={receipts.id} onClose={() => setReceipts(undefined)} />}
+    </section>
+  );
+}

@@ -1,0 +1,89 @@
+// The dialogs of a conversation.
+import type { VNode } from "preact";
+
+import { type Contact, isTeam, type Peer } from "../device/api";
+import { explain, reason } from "../errors";
+import { ask, refresh, useLoaded } from "../session";
+import { moment, peerName, role } from "../text";
+import { Problem, useAction } from "../ui/action";
+import { Confirm } from "../ui/Confirm";
+import { Dialog } from "../ui/Dialog";
+import { Icon } from "../ui/Icon";
+import { memberName, PROGRESS } from "./status";
+
+const ORDER = ["refused", "expired", "waiting", "sent", "delivered", "read"];
+
+/** How far a team message has got with each member. Those who have not seen it come first. */
+export function Receipts({ id, onClose }: { id: string; onClose: () => void }): VNode {
+  const { value, error } = useLoaded(() => ask("message", { id }), [id]);
+  const members = [...(value?.message.people ?? [])].sort((one, other) => ORDER.indexOf(one.state) - ORDER.indexOf(other.state));
+  return (
+    <Dialog title="Who has it" onClose={onClose}>
+      <Problem text={error ? explain(error) : ""} />
+      {value && members.length === 0 && <p>It has not been sent to anybody yet.</p>}
+      <ul class="members">
+        {members.map((member) => {
+          const { icon, text, tone } = PROGRESS[member.state];
+          return (
+            <li key={member.person}>
+              <bdi>{memberName(member)}</bdi>
+              <span class={`status ${tone}`}>
+                <Icon name={icon} />
+                {text} {member.time > 0 && moment(member.time)}
+              </span>
+              {member.error && <small>{reason(member.error, member.error.replaceAll("-", " "))}</small>}
+              {member.warning && <small>All devices are locked.</small>}
+            </li>
+          );
+        })}
+      </ul>
+    </Dialog>
+  );
+}
+
+function Safety({ contact }: { contact: Contact }): VNode {
+  const { user, safety, verified, changed } = contact;
+  const action = useAction();
+  const toggle = (): void => action.run(() => ask("verify", { user, safety, verified: !verified }).finally(refresh));
+  return (
+    <>
+      <h3>Safety number{verified && ": verified"}</h3>
+      {changed && !verified && <p class="banner warning">This number has changed. The person has a new device, or someone is impersonating them.</p>}
+      <p class="safety">{safety.replace(/\D/g, "").replace(/\d{5}(?!$)/g, "$& ")}</p>
+      <p class="hint">Compare it in person or by phone. If you both see the same number, nobody else can read your messages.</p>
+      <Problem text={action.problem} />
+      <button type="button" class="button" onClick={toggle}>
+        {verified ? "Remove verification" : "The numbers match"}
+      </button>
+    </>
+  );
+}
+
+interface Props {
+  peer: Peer;
+  stored: boolean;
+  onClose: () => void;
+  onDeleted: () => void;
+}
+
+export function About({ peer, stored, onClose, onDeleted }: Props): VNode {
+  const { value } = useLoaded(() => ask("contacts", {}), []);
+  const contact = value?.contacts.find(({ user, safety }) => `@${user}` === peer.chat && safety);
+  const remove = (): Promise<void> => ask("delete", { chat: peer.chat }).then(onDeleted);
+  return (
+    <Dialog title={peerName(peer)} onClose={onClose}>
+      <p class="hint">
+        <bdi>{role(peer)}</bdi>
+        {role(peer) && " · "}
+        {isTeam(peer.chat) ? "A message here goes to every member of the team." : peer.chat.slice(1)}
+      </p>
+      {contact && <Safety contact={contact} />}
+      {value && !stored && !isTeam(peer.chat) && <p>The safety number appears after the first message.</p>}
+      {stored && (
+        <Confirm label="Delete conversation" title="Delete this conversation?" verb="Delete" act={remove}>
+          <p>Its messages and photos are deleted from this device only. Queued messages are still sent.</p>
+        </Confirm>
+      )}
+    </Dialog>
+  );
+}

@@ -1,0 +1,113 @@
+import { Fragment, type VNode } from "preact";
+import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
+
+import { isUnread, type Message } from "../device/api";
+import { count, day } from "../text";
+import { Problem } from "../ui/action";
+import { Icon } from "../ui/Icon";
+import { Bubble } from "./Bubble";
+import type { History } from "./history";
+import { useReading } from "./reading";
+
+const NEAR_PX = 60;
+
+interface Props {
+  chat: string;
+  history: History;
+  /** The key of a message that a search found. */
+  at?: number;
+  /** Present if the history ends before the newest message. */
+  showNewest?: () => void;
+  onDetails: (message: Message) => void;
+}
+
+export function Timeline({ chat, history: { messages, more, problem }, at, showNewest, onDetails }: Props): VNode {
+  const list = useRef<HTMLDivElement>(null);
+  const latest = useRef(messages);
+  latest.current = messages;
+  const place = useRef({ begun: false, atEnd: true, first: 0, last: 0, height: 0, firstUnread: 0 }).current;
+  const [atEnd, setAtEnd] = useState(true);
+  useReading(list, chat, latest);
+
+  const unread = messages?.filter(isUnread) ?? [];
+  const stat = unread.find((message) => message.lane === "stat");
+  if (!place.begun) place.firstUnread = unread[0]?.key ?? 0;
+
+  function measure(): void {
+    const frame = list.current;
+    if (!frame) return;
+    place.atEnd = frame.scrollHeight - frame.scrollTop - frame.clientHeight < NEAR_PX;
+    place.height = frame.scrollHeight;
+    setAtEnd(place.atEnd);
+  }
+
+  function show(key?: number): void {
+    const frame = list.current;
+    const target = frame?.querySelector<HTMLElement>(`[data-key="${key}"]`);
+    if (frame) frame.scrollTop = target ? target.offsetTop - NEAR_PX : frame.scrollHeight;
+    measure();
+  }
+
+  useLayoutEffect(() => {
+    if (!messages || !list.current) return;
+    const first = messages[0]?.key ?? 0;
+    const last = messages.at(-1);
+    const grown = (last?.key ?? 0) > place.last;
+    if (!place.begun) show(at ?? stat?.key ?? unread[0]?.key);
+    else if (first < place.first) list.current.scrollTop += list.current.scrollHeight - place.height;
+    else if (grown && last?.mine) show();
+    // Following stops at the first unread message, so that none is pushed off the screen unseen.
+    else if (place.atEnd) show(unread.find(({ key }) => key >= place.firstUnread && isAhead(key))?.key);
+    measure();
+    Object.assign(place, { begun: true, first, last: last?.key ?? 0 });
+  }, [messages]);
+
+  function isAhead(key: number): boolean {
+    const target = list.current?.querySelector<HTMLElement>(`[data-key="${key}"]`);
+    return (target?.offsetTop ?? 0) >= (list.current?.scrollTop ?? 0);
+  }
+
+  // The keyboard and the composer change the list's height.
+  useEffect(() => {
+    const observer = new ResizeObserver(() => place.atEnd && show());
+    if (list.current) observer.observe(list.current);
+    return () => observer.disconnect();
+  }, []);
+
+  function onScroll(): void {
+    measure();
+    if ((list.current?.scrollTop ?? 0) < NEAR_PX) more?.();
+  }
+
+  return (
+    <div class="timeline">
+      <div ref={list} class="scroll" tabIndex={0} role="region" aria-label="Messages" onScroll={onScroll}>
+        <Problem text={problem} />
+        {more && (
+          <button type="button" class="button quiet" onClick={more}>
+            Show earlier messages
+          </button>
+        )}
+        <ol>
+          {messages?.map((message, index) => {
+            const previous = messages[index - 1];
+            const newDay = !previous || day(previous.written) !== day(message.written);
+            return (
+              <Fragment key={message.key}>
+                {newDay && <li class="divider">{day(message.written)}</li>}
+                {message.key === place.firstUnread && previous && <li class="divider new">New</li>}
+                <Bubble message={message} found={message.key === at} follows={!newDay && previous.from === message.from} onDetails={onDetails} />
+              </Fragment>
+            );
+          })}
+        </ol>
+      </div>
+      {(showNewest ?? !atEnd) && (
+        <button type="button" class={`jump${stat ? " stat" : ""}`} onClick={stat || !showNewest ? () => show(stat?.key) : showNewest}>
+          <Icon name="down" />
+          {stat ? "Unread STAT" : unread.length > 0 ? count(unread.length, "unread message") : "Newest"}
+        </button>
+      )}
+    </div>
+  );
+}

@@ -1,0 +1,75 @@
+// The part of a conversation that is loaded.
+import { useEffect, useRef, useState } from "preact/hooks";
+
+import type { Message } from "../device/api";
+import { explain } from "../errors";
+import { ask, useEvents } from "../session";
+
+const PAGE = 50;
+const REQUEST_MAX = 1000;
+const AFTER_FOUND = 30;
+
+export interface History {
+  /** Oldest first; undefined until the first page has loaded. */
+  messages?: Message[];
+  problem: string;
+  /** Loads earlier messages. It is absent when there are none. */
+  more?: () => void;
+}
+
+function merge(known: Message[], fresh: Message[]): Message[] {
+  const byKey = new Map([...known, ...fresh].map((message) => [message.key, message]));
+  return [...byKey.values()].sort((one, other) => one.key - other.key);
+}
+
+/**
+ * Loads the newest messages, with the `unread` ones, or those around the key `at`. `newest` is the conversation's last
+ * key: new messages are appended only to a history that reaches it, so that there is never a gap.
+ */
+export function useHistory(chat: string, unread: number, newest: number, at?: number): History {
+  const [messages, setMessages] = useState<Message[]>();
+  const [problem, setProblem] = useState("");
+  const [complete, setComplete] = useState(false);
+  const [end] = useState(at !== undefined && at + AFTER_FOUND <= newest ? at + AFTER_FOUND : undefined);
+  const loading = useRef(false);
+
+  async function load(before: number | undefined, count: number, keep: boolean): Promise<void> {
+    loading.current = true;
+    try {
+      const page = (await ask("messages", { chat, before, count })).messages;
+      // A short page can also mean long texts, so only the device can say that nothing precedes it.
+      const earlier = page[0] ? (await ask("messages", { chat, before: page[0].key, count: 1 })).messages : [];
+      const last = page.at(-1)?.key ?? 0;
+      const changed = early.current.splice(0).filter((message) => message.key >= (page[0]?.key ?? 0) && (!end || message.key <= last));
+      setMessages((known = []) => merge(keep ? known : [], merge(page, changed)));
+      setComplete(earlier.length === 0);
+      setProblem("");
+    } catch (error) {
+      setProblem(explain(error));
+    } finally {
+      loading.current = false;
+    }
+  }
+
+  // Changes that arrive while a page loads may be newer than that page.
+  const early = useRef<Message[]>([]);
+  const reload = (): void => void load(end, Math.min(Math.max(PAGE + unread, messages?.length ?? 0), REQUEST_MAX), false);
+  useEffect(reload, []);
+  useEvents((event) => {
+    if (event.event === "message") {
+      const message = event.message as Message;
+      if (loading.current && message.chat === chat) early.current.push(message);
+      setMessages((known) => {
+        // An authentic message can replace a forged one in another conversation.
+        if (message.chat !== chat) return known?.some(({ key }) => key === message.key) ? known.filter(({ key }) => key !== message.key) : known;
+        const inside = message.key >= (known?.[0]?.key ?? 0) && (!end || message.key < end);
+        return known && inside ? merge(known, [message]) : known;
+      });
+    } else if (event.event !== "state" && (event.event !== "delete" || event.chat === chat)) {
+      reload();
+    }
+  });
+
+  const more = (): void => void (loading.current || load(messages?.[0]?.key, PAGE, true));
+  return { messages, problem, more: complete || !messages ? undefined : more };
+}

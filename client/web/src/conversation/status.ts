@@ -1,0 +1,74 @@
+// The words for a message's progress and for what is unusual about it. docs/using.md explains each.
+import { isTeam, type Member, type Message, type Progress } from "../device/api";
+import { reason } from "../errors";
+import { moment, visible } from "../text";
+import type { IconName } from "../ui/Icon";
+
+export interface Status {
+  text: string;
+  icon: IconName;
+  tone: "" | "read" | "failed";
+}
+
+export const PROGRESS: Record<Progress, Status> = {
+  waiting: { text: "Queued", icon: "waiting", tone: "" },
+  sent: { text: "Sent", icon: "sent", tone: "" },
+  delivered: { text: "Delivered", icon: "delivered", tone: "" },
+  read: { text: "Read", icon: "delivered", tone: "read" },
+  expired: { text: "Expired", icon: "warning", tone: "failed" },
+  refused: { text: "Not delivered", icon: "warning", tone: "failed" },
+};
+
+export const memberName = (member: Member): string => visible(member.name || member.person);
+
+function reachOf({ reach, people = [] }: Message): NonNullable<Message["reach"]> {
+  const having = (...states: Progress[]): number => people.filter((member) => states.includes(member.state)).length;
+  return reach ?? { all: people.length, read: having("read"), delivered: having("read", "delivered"), failed: having("expired", "refused") };
+}
+
+/** For an outgoing message. */
+export function statusOf(message: Message): Status {
+  const own = PROGRESS[message.state as Progress];
+  const { all, read, delivered, failed } = reachOf(message);
+  if (all === 0 || message.state === "waiting") return own;
+  if (failed === all) return PROGRESS.refused;
+  if (read > 0) return { ...PROGRESS[read === all ? "read" : "delivered"], text: `Read by ${read} of ${all}` };
+  return delivered > 0 ? { ...PROGRESS.delivered, text: `Delivered to ${delivered} of ${all}` } : own;
+}
+
+function outgoingNotes(message: Message): (string | false)[] {
+  const { all, failed } = reachOf(message);
+  const locked = message.people?.filter((member) => member.warning) ?? [];
+  return [
+    message.state === "refused" && (all === 0 || failed === 0) && reason(message.error ?? "", message.reason || "It was refused"),
+    message.state === "expired" && "It was not collected in time, and will not arrive.",
+    failed > 0 && `It did not reach ${failed} of ${all}.`,
+    message.warning !== undefined && !isTeam(message.chat) && "All of this person's devices are locked. If it is urgent, call.",
+    locked.length > 0 && `All devices of ${locked.slice(0, 3).map(memberName).join(", ")}${locked.length > 3 ? " and others" : ""} are locked. If it is urgent, call.`,
+  ];
+}
+
+function incomingNotes(message: Message): (string | false | undefined)[] {
+  return [
+    message.state === "unreadable" && "This message could not be decrypted. If it is not resent, ask the sender.",
+    message.notice !== undefined && "Lost message",
+    message.unauthenticated && "Sender not verified. Call before you act on it.",
+    message.replaced && "Replaces a forged message. Tell your administrator.",
+    message.late && `Late: written ${moment(message.written)}, received ${moment(message.received ?? 0)}. Check that it still applies.`,
+    message.claimed !== undefined && `May be old: written ${moment(message.claimed)} by the sender's clock.`,
+    message.missing && "An earlier message is missing. Ask the sender.",
+    message.changed && "Safety number changed. This person may have a new device.",
+  ];
+}
+
+/** What the reader must notice. */
+export const warningsOf = (message: Message): string[] =>
+  (message.mine ? outgoingNotes(message) : incomingNotes(message)).filter((note) => typeof note === "string");
+
+/** What the reader may want to know. */
+export const labelsOf = (message: Message): string[] =>
+  [
+    message.sealing === "gateway" && !message.mine && "Automated message",
+    message.sealing === "plain" && !message.notice && "Not encrypted",
+    message.non_member && "Not in this team",
+  ].filter((label) => typeof label === "string");

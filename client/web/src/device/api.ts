@@ -1,0 +1,125 @@
+// The requests that the pages use, with the shapes of docs/device.md.
+
+export type Lane = "routine" | "urgent" | "stat";
+export type Progress = "waiting" | "sent" | "delivered" | "read" | "expired" | "refused";
+
+export interface State {
+  enrolled: boolean;
+  user: string;
+  name?: string;
+  device: string;
+  online: boolean;
+  why: string;
+  waiting: number;
+  unread: number;
+  locked: boolean;
+  pin: boolean;
+  pin_required: boolean;
+  pin_length_min: number;
+  refused: string;
+  clock_offset: number;
+}
+
+export interface Profile {
+  name?: string;
+  title?: string;
+  department?: string;
+}
+
+export interface Member {
+  person: string;
+  name?: string;
+  state: Progress;
+  time: number;
+  error?: string;
+  warning?: string;
+}
+
+export interface Message {
+  key: number;
+  id: string;
+  chat: string;
+  from: string;
+  from_name?: string;
+  mine: boolean;
+  text: string;
+  photo?: { width: number; height: number };
+  written: number;
+  received?: number;
+  claimed?: number;
+  lane: Lane;
+  sealing: "device" | "gateway" | "plain";
+  state: Progress | "new" | "unreadable";
+  error?: string;
+  reason?: string;
+  warning?: string;
+  notice?: string;
+  people?: Member[];
+  reach?: { all: number; delivered: number; read: number; failed: number };
+  new?: boolean;
+  changed?: boolean;
+  missing?: boolean;
+  unauthenticated?: boolean;
+  replaced?: boolean;
+  late?: boolean;
+  non_member?: boolean;
+}
+
+/** `chat` is `@user` or `#team`. */
+export interface Peer extends Profile {
+  chat: string;
+}
+
+export interface Chat extends Peer {
+  unread: number;
+  stat: boolean;
+  last: Message;
+}
+
+export interface Contact extends Profile {
+  user: string;
+  safety: string;
+  verified: boolean;
+  changed: boolean;
+}
+
+export interface Directory {
+  people: (Profile & { user: string; reachable: boolean })[];
+  teams: { team: string; members: number }[];
+  more: boolean;
+  partial: boolean;
+}
+
+/** A JPEG in base64. */
+export interface Picture {
+  photo: string;
+  width: number;
+  height: number;
+}
+
+type Nothing = Record<string, never>;
+
+/** Each request's members and its reply. */
+export interface Requests {
+  state: [Nothing, State];
+  watch: [Nothing, unknown];
+  link: [{ link: string }, { user: string }];
+  enrol: [{ link: string; pin?: string }, unknown];
+  unlock: [{ pin: string; check: true }, unknown];
+  pin: [{ old?: string; new: string }, unknown];
+  chats: [Nothing, { chats: Chat[] }];
+  messages: [{ chat: string; before?: number; count: number }, { messages: Message[] }];
+  message: [{ id: string }, { message: Message }];
+  send: [{ to?: string; team?: string; text: string; lane: Lane } & Partial<Picture>, { message: Message }];
+  plain: [{ id: string }, unknown];
+  photo: [{ key: number }, { data: string }];
+  read: [{ chat: string; from: number; until: number }, unknown];
+  delete: [{ chat: string }, { waiting: number }];
+  search: [{ text: string; count: number }, { messages: Message[] }];
+  directory: [{ text: string; count: number }, Directory];
+  contacts: [Nothing, { contacts: Contact[] }];
+  verify: [{ user: string; verified: boolean; safety: string }, unknown];
+}
+
+export const isTeam = (chat: string): boolean => chat.startsWith("#");
+export const isUnread = (message: Message): boolean => message.state === "new" || message.new === true;

@@ -1,0 +1,22 @@
+// Errors in a clinician's words. Where the device's own sentence will do, it is used.
+import { DeviceError } from "./device/device";
+import { sentence, visible } from "./text";
+
+const SENTENCES: Record<string, string> = {
+  unsupported:
+    "This browser cannot run Wardpost. Use Chrome 110, Safari 16.4, Firefox 115 or later, outside private browsing, at an address " +
+    "that begins with https.",
+  closed: "Wardpost had to restart. Check whether it worked before you try again.",
+  "no-space": "Storage on this device is full. Free some space, then try again.",
+  "link-used": "This link has already been used. Ask your administrator for a new one.",
+  "link-expired": "This link has expired. Ask your administrator for a new one.",
+  "unknown-recipient": "This recipient does not exist or has left.",
+  "no-device": "This person has not set up Wardpost.",
+  "mailbox-full": "Their mailbox is full.",
+  denied: "You are not allowed to do this.",
+  "not-encrypted": "This recipient cannot read encrypted messages. If it is a person, tell your administrator.",
+};
+
+export const slugOf = (error: unknown): string => (error instanceof DeviceError ? error.slug : "");
+export const reason = (slug: string, otherwise: string): string => SENTENCES[slug] ?? sentence(visible(otherwise));
+export const explain = (error: unknown): string => reason(slugOf(error), error instanceof Error ? error.message : String(error));

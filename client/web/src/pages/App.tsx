@@ -1,0 +1,93 @@
+// Opens the device and chooses the page for its state.
+import type { VNode } from "preact";
+import { useEffect, useState } from "preact/hooks";
+
+import { explain, slugOf } from "../errors";
+import { useIdle } from "../platform/idle";
+import { useUpdate } from "../platform/update";
+import { ask, start, useLoaded } from "../session";
+import { setClockOffset } from "../text";
+import { Panel } from "../ui/Panel";
+import { Announcer } from "./Announcer";
+import { AlreadyEnrolled, Enrol } from "./Enrol";
+import { Home } from "./Home";
+import { InstallFirst, isIosTab } from "./InstallFirst";
+import { Refused, RequirePin, Unlock } from "./Locked";
+
+/** Takes an enrolment link out of the address bar. */
+function takeLink(): string {
+  if (location.hash.length < 2) return "";
+  const link = location.href;
+  history.replaceState(null, "", location.pathname);
+  return link;
+}
+
+function Stopped({ title, text, verb, act }: { title: string; text: string; verb: string; act: () => void }): VNode {
+  return (
+    <Panel title={title}>
+      <p role="alert">{text}</p>
+      <button type="button" class="button primary" onClick={act}>
+        {verb}
+      </button>
+    </Panel>
+  );
+}
+
+const reload = (): void => location.reload();
+
+function Pages({ link, setLink }: { link: string; setLink: (link: string) => void }): VNode {
+  const { value: state, error } = useLoaded(() => ask("state", {}), []);
+  // Inactivity covers the screen but leaves the device connected, so that a STAT still rings and the outbox empties.
+  const [covered, setCovered] = useState(false);
+  const open = state?.enrolled === true && !state.locked;
+  useIdle(open && state.pin && !covered, () => setCovered(true));
+  const update = useUpdate(state !== undefined && !link && !(open && state.pin));
+  const clearLink = (): void => setLink("");
+
+  if (!state) return error ? <Stopped title="Wardpost cannot start" text={explain(error)} verb="Try again" act={reload} /> : <Panel title="Wardpost" />;
+  setClockOffset(state.clock_offset);
+  if (!state.enrolled) return <Enrol state={state} link={link} setLink={setLink} onDone={() => setCovered(false)} />;
+  const hidden = state.locked || (covered && state.pin);
+  function page(): VNode | undefined {
+    if (!state) return;
+    if (link) return <AlreadyEnrolled state={state} link={link} onDismiss={clearLink} />;
+    if (state.refused) return <Refused state={state} />;
+    if (state.locked && !state.pin) return <Stopped title="Wardpost cannot open its data" text={explain(state.why)} verb="Try again" act={reload} />;
+    if (hidden) return <Unlock state={state} onUnlock={() => setCovered(false)} />;
+    if (state.pin_required && !state.pin) return <RequirePin state={state} />;
+  }
+  return (
+    <>
+      {page() ?? <Home state={state} update={update} onLock={() => setCovered(true)} />}
+      <Announcer state={state} discreet={hidden} />
+    </>
+  );
+}
+
+export function App(): VNode {
+  // In a Safari tab the link stays in the address, which "Add to Home Screen" may pass on.
+  const [link, setLink] = useState(() => (isIosTab() ? "" : takeLink()));
+  const [status, setStatus] = useState<"opening" | "open" | "elsewhere" | { error: unknown }>("opening");
+
+  function open(takeOver: boolean): void {
+    setStatus("opening");
+    start(takeOver, () => setStatus("elsewhere")).then(
+      () => setStatus("open"),
+      (error: unknown) => setStatus(slugOf(error) === "busy" ? "elsewhere" : { error }),
+    );
+  }
+
+  useEffect(() => {
+    if (isIosTab()) return;
+    addEventListener("hashchange", () => setLink(takeLink()));
+    open(false);
+  }, []);
+
+  if (isIosTab()) return <InstallFirst />;
+  if (status === "open") return <Pages link={link} setLink={setLink} />;
+  if (status === "opening") return <Panel title="Wardpost" />;
+  if (status === "elsewhere") {
+    return <Stopped title="Wardpost is open in another tab" text="It runs in one tab at a time." verb="Use it here" act={() => open(true)} />;
+  }
+  return <Stopped title="Wardpost cannot start" text={explain(status.error)} verb="Try again" act={reload} />;
+}

@@ -1,0 +1,102 @@
+// The conversation list beside the open conversation. A narrow screen shows one of them.
+import type { VNode } from "preact";
+import { useEffect, useState } from "preact/hooks";
+
+import { Conversation } from "../conversation/Conversation";
+import type { Peer, State } from "../device/api";
+import { ask, useLoaded } from "../session";
+import { peerName } from "../text";
+import { Icon, IconButton } from "../ui/Icon";
+import { ChatList } from "./ChatList";
+import { Outage } from "./Outage";
+import { Search } from "./Search";
+import { Settings } from "./Settings";
+
+/** `at` is the key of a message to show. */
+export type Open = (peer: Peer, at?: number) => void;
+
+interface View {
+  searching?: boolean;
+  peer?: Peer;
+  at?: number;
+}
+
+// It outlives the lock screen, so that unlocking returns to the same place.
+let lastView: View = {};
+
+/** Any view but the list has one history entry, so that the phone's Back returns to the list. The entry names nobody. */
+function useView(): [View, (view: View) => void, () => void] {
+  const [view, setView] = useState(lastView);
+  lastView = view;
+  useEffect(() => {
+    const toList = (): void => setView({});
+    addEventListener("popstate", toList);
+    return () => removeEventListener("popstate", toList);
+  }, []);
+  function go(next: View): void {
+    if (history.state !== "inside") history.pushState("inside", "");
+    setView(next);
+  }
+  function back(): void {
+    if (history.state === "inside") history.back();
+    setView({});
+  }
+  return [view, go, back];
+}
+
+export function Home({ state, update, onLock }: { state: State; update?: () => void; onLock: () => void }): VNode {
+  const chats = useLoaded(() => ask("chats", {}), []).value?.chats;
+  const [view, go, back] = useView();
+  const [settings, setSettings] = useState(false);
+  const open: Open = ({ chat, name, title, department }, at) => go({ peer: { chat, name, title, department }, at });
+  const search = (): void => go({ ...view, searching: true });
+  const chat = chats?.find((other) => other.chat === view.peer?.chat);
+  const stat = chats?.find((other) => other.stat && other !== chat);
+
+  return (
+    <div class={`home${view.peer && !view.searching ? " in-conversation" : ""}`}>
+      <aside aria-label="Alerts">
+        <Outage state={state} />
+        {stat && (view.peer ?? view.searching) && (
+          <button type="button" class="banner stat" onClick={() => open(stat)}>
+            <b>
+              Unread STAT: <bdi>{peerName(stat)}</bdi>
+            </b>
+          </button>
+        )}
+        {update && (
+          <button type="button" class="banner calm" onClick={update}>
+            A new version is ready. Restart now
+          </button>
+        )}
+      </aside>
+      <main>
+        <section class="list-pane" aria-label="Conversations">
+          {view.searching ? (
+            <Search user={state.user} chats={chats ?? []} open={open} onBack={back} />
+          ) : (
+            <>
+              <header class="bar">
+                <h1>Messages</h1>
+                <IconButton name="search" label="Search" onClick={search} />
+                {state.pin && <IconButton name="lock" label="Lock" onClick={onLock} />}
+                <IconButton name="settings" label="Settings" onClick={() => setSettings(true)} />
+              </header>
+              {chats && <ChatList chats={chats} current={view.peer?.chat} open={open} />}
+              <button type="button" class="button primary compose" onClick={search}>
+                <Icon name="write" />
+                New message
+              </button>
+            </>
+          )}
+        </section>
+        {view.peer && chats ? (
+          <Conversation key={`${view.peer.chat} ${view.at}`} peer={chat ?? view.peer} chat={chat} at={view.at} open={open} onBack={back} />
+        ) : (
+          <p class="conversation empty">Choose a conversation, or start a new one.</p>
+        )}
+      </main>
+      {settings && <Settings state={state} onClose={() => setSettings(false)} />}
+    </div>
+  );
+}

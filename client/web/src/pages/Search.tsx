@@ -1,0 +1,108 @@
+// One search over the staff directory, the teams and this device's messages.
+import type { ComponentChildren, VNode } from "preact";
+import { useState } from "preact/hooks";
+
+import type { Chat } from "../device/api";
+import { explain } from "../errors";
+import { ask, useLoaded } from "../session";
+import { count, role } from "../text";
+import { Problem } from "../ui/action";
+import { useFocus } from "../ui/focus";
+import { IconButton } from "../ui/Icon";
+import { Preview, Row } from "./ChatList";
+import type { Open } from "./Home";
+
+const RESULTS = 30;
+
+function Group({ title, children }: { title: string; children: ComponentChildren[] }): VNode | null {
+  if (children.length === 0) return null;
+  return (
+    <>
+      <h2 class="group">{title}</h2>
+      <ul class="rows" aria-label={title}>
+        {children}
+      </ul>
+    </>
+  );
+}
+
+export function Search({ user, chats, open, onBack }: { user: string; chats: Chat[]; open: Open; onBack: () => void }): VNode {
+  const [typed, setTyped] = useState("");
+  const text = typed.trim();
+  const directory = useLoaded(
+    async () => ({ text, ...(await ask("directory", { text, count: RESULTS })) }),
+    [text],
+    (event) => event.event === "state",
+  );
+  const found = useLoaded(
+    async () => (text ? (await ask("search", { text, count: RESULTS })).messages : []),
+    [text],
+    (event) => event.event === "delete",
+  );
+  const people = directory.value?.people.filter((person) => person.user !== user) ?? [];
+  const teams = directory.value?.teams ?? [];
+  const messages = found.value ?? [];
+  const settled = directory.value?.text === text;
+  const total = people.length + teams.length + messages.length;
+
+  return (
+    <>
+      <header class="bar">
+        <IconButton name="back" label="Back" onClick={onBack} />
+        <h1 class="reader-only">Search</h1>
+        <input
+          ref={useFocus<HTMLInputElement>()}
+          type="search"
+          dir="auto"
+          aria-label="Search people, teams and messages"
+          placeholder="Name, role, team or message"
+          autocomplete="off"
+          spellcheck={false}
+          maxlength={60}
+          onInput={(event) => setTyped(event.currentTarget.value)}
+          onKeyDown={(event) => event.key === "Escape" && onBack()}
+        />
+      </header>
+      <div class="scroll" aria-busy={!settled}>
+        <Problem text={directory.error ? explain(directory.error) : ""} />
+        <Group title="People">
+          {people.map((person) => {
+            const peer = { ...person, chat: `@${person.user}` };
+            return (
+              <Row key={peer.chat} peer={peer} onClick={() => open(peer)}>
+                <span class="preview">
+                  <bdi>{role(person)}</bdi>
+                  {role(person) && " · "}
+                  {person.user}
+                </span>
+                {!person.reachable && <span class="tag">No device</span>}
+              </Row>
+            );
+          })}
+        </Group>
+        <Group title="Teams">
+          {teams.map(({ team, members }) => (
+            <Row key={team} peer={{ chat: `#${team}` }} onClick={() => open({ chat: `#${team}` })}>
+              {members > 0 ? count(members, "member") : "Team"}
+            </Row>
+          ))}
+        </Group>
+        <Group title="Messages">
+          {messages.map((message) => {
+            const peer = chats.find((chat) => chat.chat === message.chat) ?? { chat: message.chat };
+            return (
+              <Row key={message.key} peer={peer} time={message.written} onClick={() => open(peer, message.key)}>
+                <Preview message={message} />
+              </Row>
+            );
+          })}
+        </Group>
+        <p class="empty" role="status">
+          {settled && total === 0 && (text ? "Nothing found. " : "Type a colleague's name, role or department. ")}
+          {settled && text && directory.value?.partial && "The staff directory is not available now, so some people may be missing. "}
+          {settled && text && (directory.value?.more || messages.length === RESULTS) && "There are more results. Type more to narrow them."}
+        </p>
+      </div>
+    </>
+  );
+}

@@ -1,0 +1,54 @@
+import type { VNode } from "preact";
+import { useState } from "preact/hooks";
+
+import type { State } from "../device/api";
+import { IDLE_MINUTES } from "../platform/idle";
+import { ask, refresh, useLoaded } from "../session";
+import { visible } from "../text";
+import { Dialog } from "../ui/Dialog";
+import { StartAgain } from "./Enrol";
+import { ChoosePin } from "./Pin";
+
+export function Settings({ state, onClose }: { state: State; onClose: () => void }): VNode {
+  const [step, setStep] = useState<"" | "choosing" | "saved">("");
+  const { value: persistent } = useLoaded(() => navigator.storage.persist(), [], () => false);
+
+  async function save(pin: string, old?: string): Promise<void> {
+    await ask("pin", { old, new: pin });
+    setStep("saved");
+    refresh();
+  }
+
+  return (
+    <Dialog title="Settings" onClose={onClose}>
+      <dl class="facts">
+        <dt>You</dt>
+        <dd>
+          <bdi>{visible(state.name || state.user)}</bdi>
+        </dd>
+        <dt>This device</dt>
+        <dd>
+          {state.user}/{state.device}
+        </dd>
+        <dt>Connection</dt>
+        <dd>{state.online ? "Connected" : "Not connected"}</dd>
+        <dt>Lock</dt>
+        <dd>{state.pin ? `After ${IDLE_MINUTES} minutes without use` : "Off: no PIN is set"}</dd>
+      </dl>
+      {persistent === false && (
+        <p class="hint">The browser may delete your messages when storage runs low. To prevent that, install Wardpost from the browser's menu.</p>
+      )}
+      {step === "saved" && <p role="status">Your new PIN is saved.</p>}
+      {step === "choosing" ? (
+        <ChoosePin least={state.pin_length_min} verb="Save PIN" change={state.pin} save={save} />
+      ) : (
+        <>
+          <button type="button" class="button" onClick={() => setStep("choosing")}>
+            {state.pin ? "Change PIN" : "Set a PIN"}
+          </button>
+          <StartAgain label="Erase this device" state={state} />
+        </>
+      )}
+    </Dialog>
+  );
+}

@@ -1,0 +1,86 @@
+// This tab's device, and hooks that keep a component up to date with it.
+import { useEffect, useRef, useState } from "preact/hooks";
+
+import type { Requests } from "./device/api";
+import { type Device, DeviceError, type DeviceEvent } from "./device/device";
+import { openDevice } from "./device/open";
+
+const REFRESH_GAP_MS = 100;
+
+let device: Device | undefined;
+const listeners = new Set<(event: DeviceEvent) => void>();
+
+function publish(event: DeviceEvent): void {
+  for (const listener of [...listeners]) listener(event);
+}
+
+export async function start(takeOver: boolean, onTakenOver: () => void): Promise<void> {
+  device = await openDevice({ takeOver, onEvent: publish, onTakenOver });
+  await ask("watch", {});
+}
+
+export function ask<Name extends keyof Requests>(name: Name, members: Requests[Name][0]): Promise<Requests[Name][1]> {
+  if (!device) return Promise.reject(new DeviceError("closed", "the device is not open"));
+  return device.ask({ do: name, ...members });
+}
+
+/** Reloads everything on screen, after a change that the device does not announce. */
+export function refresh(): void {
+  publish({ event: "refresh" });
+}
+
+export async function erase(): Promise<void> {
+  await device?.erase();
+  refresh();
+}
+
+export function useEvents(listener: (event: DeviceEvent) => void): void {
+  const latest = useRef(listener);
+  latest.current = listener;
+  useEffect(() => {
+    const relay = (event: DeviceEvent): void => latest.current(event);
+    listeners.add(relay);
+    return () => void listeners.delete(relay);
+  }, []);
+}
+
+export interface Loaded<Value> {
+  value?: Value;
+  error?: unknown;
+}
+
+/**
+ * Runs `load` when `inputs` change and after each event that `stale` accepts. One load runs at a time, so a burst of
+ * events costs little. The last value stays while the next one loads, or if that fails.
+ */
+export function useLoaded<Value>(
+  load: () => Promise<Value>,
+  inputs: unknown[],
+  stale: (event: DeviceEvent) => boolean = () => true,
+): Loaded<Value> {
+  const [loaded, setLoaded] = useState<Loaded<Value>>({});
+  const work = useRef({ load, running: false, again: false }).current;
+  work.load = load;
+
+  async function run(): Promise<void> {
+    work.again = true;
+    if (work.running) return;
+    work.running = true;
+    while (work.again) {
+      work.again = false;
+      try {
+        setLoaded({ value: await work.load() });
+      } catch (error) {
+        setLoaded(({ value }) => ({ value, error }));
+      }
+      await new Promise((resolve) => setTimeout(resolve, REFRESH_GAP_MS));
+    }
+    work.running = false;
+  }
+
+  useEvents((event) => {
+    if (stale(event)) void run();
+  });
+  useEffect(() => void run(), inputs);
+  return loaded;
+}

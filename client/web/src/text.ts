@@ -1,0 +1,43 @@
+// How names, times and people's text are shown.
+import { isTeam, type Lane, type Message, type Peer, type Profile } from "./device/api";
+
+const DAY_MS = 86_400_000;
+// Control characters, and the bidirectional controls that could make "10 mg" read "01 mg".
+const HIDDEN = /(?![\t\n\r])[\p{Cc}\u202a-\u202e\u2066-\u2069]/gu;
+
+export const LANES: Record<Lane, string> = { routine: "Routine", urgent: "Urgent", stat: "STAT" };
+
+/** Replaces each character that would act instead of showing with its code. */
+export function visible(text: string): string {
+  return text.replace(HIDDEN, (found) => `[U+${found.charCodeAt(0).toString(16).toUpperCase().padStart(4, "0")}]`);
+}
+
+export const peerName = (peer: Peer): string => (isTeam(peer.chat) ? peer.chat : visible(peer.name || peer.chat.slice(1)));
+export const senderName = (message: Message): string => visible(message.from_name || message.from);
+export const role = (profile: Profile): string => visible([profile.title, profile.department].filter(Boolean).join(", "));
+export const count = (number: number, noun: string): string => `${number} ${noun}${number === 1 ? "" : "s"}`;
+export const sentence = (text: string): string => text.replace(/^./, (first) => first.toUpperCase()).replace(/\.?$/, ".");
+
+export function preview(message: Message): string {
+  if (message.state === "unreadable") return "This message could not be decrypted";
+  const text = visible(message.text.slice(0, 200));
+  return message.photo ? `Photo${text && ": "}${text}` : text;
+}
+
+const clockFormat = new Intl.DateTimeFormat(undefined, { hour: "2-digit", minute: "2-digit", hourCycle: "h23" });
+const shortFormat = new Intl.DateTimeFormat(undefined, { day: "numeric", month: "short" });
+const longFormat = new Intl.DateTimeFormat(undefined, { weekday: "short", day: "numeric", month: "short", year: "numeric" });
+let clockOffset = 0;
+
+/** Messages carry the cluster's time, so "today" must not depend on the phone's clock. */
+export function setClockOffset(milliseconds: number): void {
+  clockOffset = milliseconds;
+}
+
+const midnight = (time: number): number => new Date(time).setHours(0, 0, 0, 0);
+const daysAgo = (time: number): number => Math.round((midnight(Date.now() + clockOffset) - midnight(time)) / DAY_MS);
+
+export const clock = (time: number): string => clockFormat.format(time);
+export const day = (time: number): string => ["Today", "Yesterday"][daysAgo(time)] ?? longFormat.format(time);
+export const moment = (time: number): string => (daysAgo(time) === 0 ? clock(time) : `${day(time)}, ${clock(time)}`);
+export const brief = (time: number): string => [clock(time), "Yesterday"][daysAgo(time)] ?? shortFormat.format(time);

@@ -1,0 +1,22 @@
+import type { VNode } from "preact";
+
+import { isTeam, type Peer } from "../device/api";
+import { Icon } from "./Icon";
+
+const HUES = 6;
+
+function initials(name: string): string {
+  const words = name.split(",")[0]?.match(/\p{L}[\p{L}\p{M}'’]*/gu) ?? [];
+  const names = words.length > 1 ? words.filter((word) => !/^(dr|prof|mrs?|ms)$/i.test(word)) : words;
+  const ends = names.length > 1 ? [names[0], names.at(-1)] : names;
+  return ends.map((word) => [...(word ?? "")][0]?.toUpperCase()).join("");
+}
+
+export function Avatar({ peer }: { peer: Peer }): VNode {
+  const hue = [...peer.chat].reduce((sum, letter) => sum + letter.charCodeAt(0), 0) % HUES;
+  return (
+    <span class={`avatar hue-${hue}${isTeam(peer.chat) ? " team" : ""}`} aria-hidden="true">
+      {isTeam(peer.chat) ? <Icon name="team" /> : initials(peer.name || peer.chat)}
+    </span>
+  );
+}
