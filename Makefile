@@ -1,9 +1,10 @@
 # Developer commands. Each target calls a script in tools/ or tests/, or CMake.
 .DEFAULT_GOAL := help
-.PHONY: help setup build install demo demo-stop test check soak chaos asan tsan peers goals compare fuzz coverage lint format fresh-machine clean
+.PHONY: help setup build install demo demo-stop test test-web bench-web screenshots check soak chaos asan tsan peers goals compare fuzz coverage lint format fresh-machine clean
 
 EFFORT ?= full
 AREA ?=
+ONLY ?=
 MINUTES ?= 10
 RUNS ?= 1
 ROUTERS ?= 1
@@ -17,9 +18,10 @@ help: ## list the targets
 setup: ## install missing packages (Debian 12 and 13, as root or with sudo)
 	@tools/setup develop
 
-build: ## install missing packages, then build the programs into build/release/bin
+build: ## install missing packages, then build the programs into build/release/bin and the web app into build/web
 	@tools/setup build
 	@tools/build release $(PROGRAMS)
+	@tools/build-web
 
 install: build ## install under PREFIX=/usr/local (DESTDIR=DIR for packaging); see deploy/README.md
 	@DESTDIR="$(DESTDIR)" cmake --install build/release --prefix "$(PREFIX)"
@@ -33,6 +35,18 @@ demo-stop: ## stop the demo cluster
 test: ## every suite, about 25 minutes on two cores once built (EFFORT=ci: also lint, fresh fuzzing and more under sanitizers; never skips)
 	@tools/setup $(if $(filter ci soak,$(EFFORT)),develop,test)
 	@tools/test $(EFFORT)
+
+test-web: build ## the web app in Chromium against real playgrounds (ONLY=NAME: one file of client/web/test, or matching titles)
+	@tools/setup test
+	@tools/test-web "$(ONLY)"
+
+bench-web: build ## the web app's download size, and its opening time with 100 and 10,000 messages
+	@tools/setup test
+	@node client/web/test/benchmark.mjs
+
+screenshots: build ## every screen of the web app into build/screenshots, and the README's into docs/images
+	@tools/setup test
+	@node client/web/test/screenshots.mjs
 
 check: ## unit tests, layers and the simulator in the release build (AREA=router: build and run one folder of tests/unit, or sim)
 	@tools/setup test
