@@ -1,0 +1,197 @@
+// Everyday messaging between browsers, terminals and integrations.
+import assert from "node:assert/strict";
+import { after, before, test } from "node:test";
+import { setTimeout as sleep } from "node:timers/promises";
+
+import { DESKTOP, Phone } from "./phone.mjs";
+import { eventually, Ward } from "./ward.mjs";
+
+const MARKUP = '<img src=x onerror="document.title=1"><script>document.title=1</script>';
+const ward = new Ward();
+let ann, ben, cy;
+
+before(async () => {
+  await ward.start();
+  await ward.staff(
+    ["ann", "Ann Öberg", "Nurse", "Intensive care", "icu"],
+    ["ben", "Ben Okafor", "Registrar", "Cardiology", "icu"],
+    ["cy", "李 静", "Pharmacist", "Pharmacy", "icu"],
+    ["dee", "Dee Newcomer", "Nurse", "Intensive care", "icu"],
+    ["eve", "<b>Eve</b>", "<script>1</script>", "", "theatre"],
+  );
+  ann = await Phone.enrolled(ward, "ann");
+  ben = await Phone.enrolled(ward, "ben");
+  cy = await ward.terminal("cy");
+});
+after(() => ward.stop());
+
+test("a STAT to a colleague found by name takes four taps, and is delivered, read and answered", async () => {
+  await ann.audit();
+  await ann.button("New message").tap();
+  await ann.page.keyboard.type("okaf");
+  await ann.sees("Registrar, Cardiology");
+  await ann.audit();
+  await ann.row("Ben Okafor").tap();
+  await ann.button("STAT").tap();
+  await ann.page.keyboard.type("Bed 4: K 6.1");
+  await ann.button("Send").tap();
+  await ann.status("Bed 4", "Delivered");
+  assert.equal(await ann.button("Routine").getAttribute("aria-pressed"), "true");
+
+  await ben.row("Ann Öberg").getByText("STAT").waitFor();
+  await ben.open("Ann Öberg");
+  await ann.status("Bed 4", "Read");
+  await ben.audit();
+  await ben.tap("On my way");
+  await ann.shows(["Bed 4: K 6.1", "On my way"]);
+  await ann.audit();
+});
+
+test("an unknown name opens no conversation, and closed teams are not offered", async () => {
+  await ann.toList();
+  await ann.tap("New message");
+  for (const text of ["nobody", "theatre"]) {
+    await ann.page.getByRole("searchbox").fill(text);
+    await ann.sees("Nothing found");
+    await ann.page.keyboard.press("Enter");
+    assert.equal(await ann.page.locator(".row, .composer").count(), 0);
+  }
+});
+
+test("browser and terminal write to each other", async () => {
+  await ann.find("李 静");
+  await ann.send("250 µg?");
+  await eventually(async () => assert.deepEqual(await cy.texts("ann"), ["250 µg?"]));
+  await cy.wardpost("send", "ann", "是的 👍");
+  await ann.shows(["250 µg?", "是的 👍"]);
+  await eventually(async () => assert.equal((await cy.history("ann")).at(-1).state, "read"));
+});
+
+test("an integration's STAT stays on top of newer messages, with unread counts", async () => {
+  const publish = await ward.integration("lab");
+  await ben.toList();
+  await publish("ben", "Troponin 412", "stat");
+  await cy.wardpost("send", "ben", "one");
+  await cy.wardpost("send", "ben", "two");
+  await eventually(async () => {
+    assert.deepEqual(await ben.page.locator(".row .name").allTextContents(), ["lab", "李 静", "Ann Öberg"]);
+    assert.deepEqual(await ben.page.locator(".row .count").allTextContents(), ["1 unread", "2 unread"]);
+    assert.equal(await ben.page.title(), "(3) Wardpost");
+  });
+  await ben.audit();
+  await ben.open("李 静");
+  await ben.tap("Unread STAT: lab");
+  await ben.message("Troponin 412").getByText("Automated message").waitFor();
+});
+
+test("a team message shows each member's progress", async () => {
+  await ben.toList();
+  await ann.find("#icu");
+  await ann.send("Handover at 14:00", "Urgent");
+  await ben.open("#icu");
+  await ben.message("Handover").getByText("Ann Öberg").waitFor();
+  await ann.tap("Read by 1 of 3");
+  await eventually(async () => {
+    const rows = await ann.page.locator(".members li").allTextContents();
+    assert.match(rows.join("|"), /^Dee NewcomerNot delivered.*not set up.*\|李 静Delivered.*\|Ben OkaforRead/);
+  });
+  await ann.audit();
+  await ann.tap("Close");
+});
+
+test("read is sent only for a message on screen in a visible, focused page", async () => {
+  const pretend = (hidden, focused) =>
+    ben.page.evaluate(([value, focus]) => {
+      Object.defineProperty(document, "hidden", { value, configurable: true });
+      document.hasFocus = () => focus;
+    }, [hidden, focused]);
+  async function staysUnread(text) {
+    await ann.status(text, "Delivered");
+    await sleep(1200); // Several times as long as reading takes.
+    assert.equal(await ann.message(text).locator(".status").textContent(), "Delivered");
+  }
+  await ann.open("Ben Okafor");
+  await ben.open("Ann Öberg");
+  await pretend(true, true);
+  await ann.send("while hidden");
+  await staysUnread("while hidden");
+  await pretend(false, false);
+  await staysUnread("while hidden");
+  await ann.send(`long${"\nline".repeat(60)}`);
+  await ann.send("below the edge");
+  await ben.message("below the edge").waitFor();
+  await pretend(false, true);
+  await ann.status("while hidden", "Read");
+  await staysUnread("below the edge");
+  await ben.page.locator(".jump").click();
+  await ann.status("below the edge", "Read");
+});
+
+test("markup and bidirectional controls in messages and names stay text", async () => {
+  const eve = await ward.terminal("eve");
+  await eve.wardpost("send", "ann", `${MARKUP} give \u202e01\u202c mg ${"x".repeat(200)}`);
+  await ann.open("<b>Eve</b>");
+  await ann.shows([`${MARKUP} give [U+202E]01[U+202C] mg ${"x".repeat(200)}`]);
+  await ann.sees("<script>1</script>");
+  assert.equal(await ann.page.locator("#app :is(img, script, .bar b)").count(), 0);
+  await ann.audit();
+});
+
+test("both sides see the same safety number, and can mark it verified", async () => {
+  await ann.open("Ben Okafor");
+  await ben.open("Ann Öberg");
+  for (const phone of [ann, ben]) await phone.tap("Details");
+  const number = await ann.page.locator(".safety").textContent();
+  assert.match(number, /^(\d{5} ){11}\d{5}$/);
+  assert.equal(await ben.page.locator(".safety").textContent(), number);
+  await ann.tap("The numbers match");
+  await ann.sees("Safety number: verified");
+  await ann.audit();
+  for (const phone of [ann, ben]) await phone.tap("Close");
+});
+
+test("search finds an old message, earlier ones load, and delete removes them", async () => {
+  const publish = await ward.integration("monitor");
+  const texts = Array.from({ length: 90 }, (_, index) => `reading ${index};`);
+  await ann.toList();
+  for (const text of texts) await publish("ann", text);
+  await ann.row("monitor").getByText("90 unread").waitFor();
+  await ann.tap("Search");
+  await ann.page.keyboard.type("READING 55;");
+  await ann.row("monitor").getByText("reading 55;").click();
+  await ann.page.locator(".found", { hasText: "reading 55;" }).waitFor();
+  await ann.page.getByRole("region", { name: "Messages" }).evaluate((list) => list.scrollTo(0, 0));
+  await ann.shows(texts.slice(0, 85));
+  await ann.page.locator(".jump").click();
+  await ann.message("reading 89;").waitFor();
+
+  await ann.tap("Details");
+  await ann.tap("Delete conversation");
+  await ann.audit();
+  await ann.tap("Delete");
+  await ann.tap("Search");
+  await ann.page.keyboard.type("reading");
+  await ann.sees("Nothing found");
+});
+
+test("a desktop shows two panes and works by keyboard alone", async () => {
+  const dee = await Phone.enrolled(ward, "dee", { options: DESKTOP });
+  const { keyboard } = dee.page;
+  const focused = (locator) => locator.evaluate((element) => element === document.activeElement);
+  const tabTo = (locator, key = "Tab") => eventually(async () => assert.ok((await keyboard.press(key), await focused(locator))));
+  await tabTo(dee.button("New message"));
+  await keyboard.press("Enter");
+  await keyboard.type("oberg");
+  await tabTo(dee.row("Ann Öberg"));
+  await keyboard.press("Enter");
+  await dee.field.waitFor();
+  await keyboard.type("first line");
+  await keyboard.press("Shift+Enter");
+  await keyboard.type("second");
+  await keyboard.press("Enter");
+  await dee.shows(["first line\nsecond"]);
+  await dee.row("Ann Öberg").getByText("first line").waitFor();
+  await dee.audit();
+  await dee.tap("Settings");
+  await dee.audit();
+});

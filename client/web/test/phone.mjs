@@ -1,0 +1,149 @@
+// A person's browser: Chromium with its own profile on disk, used through what is on the screen.
+import assert from "node:assert/strict";
+import { mkdtempSync } from "node:fs";
+import { join } from "node:path";
+
+import axe from "axe-core";
+import { chromium, devices } from "playwright-core";
+
+import { eventually, WAIT_MS } from "./ward.mjs";
+
+export const PIN = "246810";
+export const PHONE = { ...devices["Pixel 7"], viewport: { width: 360, height: 740 }, deviceScaleFactor: 1 };
+export const DESKTOP = { viewport: { width: 1200, height: 760 } };
+
+export class Phone {
+  /** Uncaught errors, policy violations and requests to other hosts. */
+  faults = [];
+
+  constructor(ward, options = PHONE) {
+    this.ward = ward;
+    this.options = options;
+    this.profile = mkdtempSync(join(ward.folder, "profile-"));
+    ward.closers.push(() => this.close());
+  }
+
+  static async enrolled(ward, user, { pin = PIN, options } = {}) {
+    const phone = new Phone(ward, options);
+    await phone.launch(await ward.link(user));
+    await phone.choosePin(pin);
+    await phone.button("New message").waitFor();
+    return phone;
+  }
+
+  async launch(url = this.ward.url) {
+    this.context = await chromium.launchPersistentContext(this.profile, { executablePath: "/usr/bin/chromium", locale: "en-GB", ...this.options });
+    this.context.setDefaultTimeout(WAIT_MS);
+    this.context.on("weberror", (event) => this.faults.push(event.error().message));
+    this.context.on("console", (line) => /Content.Security.Policy/.test(line.text()) && this.faults.push(line.text()));
+    this.context.on("request", (request) => /^(blob:)?http:\/\/(localhost|127\.0\.0\.1):/.test(request.url()) || this.faults.push(request.url()));
+    [this.page] = this.context.pages();
+    await this.page.goto(url);
+  }
+
+  async close() {
+    await this.context?.close();
+    this.context = undefined;
+  }
+
+  button(name) {
+    return this.page.getByRole("button", { name, exact: true });
+  }
+
+  tap(name) {
+    return this.button(name).click();
+  }
+
+  sees(text) {
+    return this.page.getByText(text).filter({ visible: true }).first().waitFor();
+  }
+
+  async choosePin(pin) {
+    if (!pin) return this.tap("Continue without a PIN");
+    await this.page.getByLabel("New PIN").fill(pin);
+    await this.page.getByLabel("Repeat the PIN").fill(pin);
+    await this.page.keyboard.press("Enter");
+  }
+
+  async unlock(pin = PIN) {
+    await this.page.getByLabel("PIN", { exact: true }).fill(pin);
+    await this.tap("Unlock");
+  }
+
+  async toList() {
+    if (await this.button("Back").isVisible()) await this.tap("Back");
+    await this.button("New message").waitFor();
+    await this.page.waitForFunction(() => history.state === null || innerWidth > 720);
+  }
+
+  row(name) {
+    return this.page.locator(".row").filter({ has: this.page.locator(".name", { hasText: name }) }).first();
+  }
+
+  /** Opens a conversation from the list. */
+  async open(name) {
+    await this.toList();
+    await this.row(name).click();
+    await this.page.locator(".message").first().waitFor();
+  }
+
+  /** Opens a conversation through the directory. */
+  async find(name) {
+    await this.toList();
+    await this.tap("New message");
+    await this.page.getByRole("searchbox").fill(name.replace("#", ""));
+    await this.row(name).click();
+  }
+
+  get field() {
+    return this.page.getByRole("textbox", { name: "Message" });
+  }
+
+  message(text) {
+    return this.page.locator(".message", { hasText: text });
+  }
+
+  async send(text, lane) {
+    if (lane) await this.tap(lane);
+    await this.field.fill(text);
+    await this.tap("Send");
+    await this.message(text).last().waitFor();
+  }
+
+  status(text, status) {
+    return this.message(text).locator(".status", { hasText: status }).waitFor();
+  }
+
+  texts() {
+    return this.page.locator(".message .text").allTextContents();
+  }
+
+  /** Waits until the conversation is exactly `texts`: none lost, repeated or out of order. */
+  shows(texts) {
+    return eventually(async () => assert.deepEqual(await this.texts(), texts));
+  }
+
+  attach(buffer, name = "photo.jpg") {
+    return this.page.getByLabel("Choose a photo").setInputFiles({ name, mimeType: "image/jpeg", buffer });
+  }
+
+  /** Waits until the service worker has the app. */
+  installed() {
+    return this.page.waitForFunction(() => navigator.serviceWorker.controller);
+  }
+
+  /** Checks the screen with axe-core in light and dark, and that nothing makes it scroll sideways. */
+  async audit() {
+    if (await this.page.evaluate(() => !window.axe)) await this.page.evaluate(axe.source);
+    for (const colorScheme of ["dark", "light"]) {
+      await this.page.emulateMedia({ colorScheme });
+      const { violations, passes } = await this.page.evaluate(() => window.axe.run());
+      const serious = violations.filter(({ impact }) => impact === "serious" || impact === "critical");
+      assert.deepEqual(serious.flatMap(({ id, nodes }) => nodes.map((node) => `${colorScheme} ${id}: ${node.html} ${node.failureSummary}`)), []);
+      assert.ok(passes.length > 0);
+    }
+    const overflows = () => [document.documentElement, ...document.querySelectorAll(".scroll, dialog")].some((box) => box.scrollWidth > box.clientWidth);
+    assert.equal(await this.page.evaluate(overflows), false);
+    assert.deepEqual(this.faults, []);
+  }
+}

@@ -1,0 +1,101 @@
+// Photos, and what is left on disk.
+import assert from "node:assert/strict";
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+import { after, before, test } from "node:test";
+
+import { Phone } from "./phone.mjs";
+import { eventually, filesWith, Ward } from "./ward.mjs";
+
+const CANARY = "canary-7f3a-biopsy";
+const PLACE = "GPS-51.4991N-0.1187W";
+const ward = new Ward();
+let ann, ben, cy, saved;
+
+/** A 12-megapixel JPEG with noise, red on the left, whose Exif block has a place and turns it a quarter clockwise. */
+async function cameraFile(page) {
+  const url = await page.evaluate(() => {
+    const noise = Object.assign(document.createElement("canvas"), { width: 1000, height: 750 });
+    const pixels = new ImageData(Uint8ClampedArray.from({ length: 3_000_000 }, (_, at) => (at % 4 === 3 ? 255 : Math.random() * 255)), 1000);
+    noise.getContext("2d").putImageData(pixels, 0, 0);
+    const canvas = Object.assign(document.createElement("canvas"), { width: 4000, height: 3000 });
+    const context = Object.assign(canvas.getContext("2d"), { fillStyle: "red" });
+    context.drawImage(noise, 0, 0, 4000, 3000);
+    context.fillRect(0, 0, 800, 3000);
+    return canvas.toDataURL("image/jpeg", 0.8);
+  });
+  const jpeg = Buffer.from(url.split(",")[1], "base64");
+  const orientation = Buffer.from("4d4d002a00000008" + "0001" + "011200030000000100060000" + "00000000", "hex");
+  const exif = Buffer.concat([Buffer.from("Exif\0\0"), orientation, Buffer.from(PLACE)]);
+  return Buffer.concat([jpeg.subarray(0, 2), Buffer.from([0xff, 0xe1, 0, exif.length + 2]), exif, jpeg.subarray(2)]);
+}
+
+async function sendPhoto(file, caption) {
+  await ann.attach(file);
+  await ann.page.getByRole("img", { name: "Photo to send" }).waitFor();
+  await ann.send(caption);
+}
+
+before(async () => {
+  await ward.start();
+  await ward.staff(["ann", "Ann", "", "", "icu"], ["ben", "Ben", "", "", "icu"], ["cy", "Cy", "", "", "icu"]);
+  ann = await Phone.enrolled(ward, "ann");
+  ben = await Phone.enrolled(ward, "ben");
+  cy = await ward.terminal("cy");
+});
+after(() => ward.stop());
+
+test("a photo arrives upright, small and without metadata, in a browser and a terminal", async () => {
+  const file = await cameraFile(ann.page);
+  assert.ok(file.length > 2_000_000);
+  await ann.find("#icu");
+  await sendPhoto(file, CANARY);
+  await ben.open("#icu");
+  await ben.page.locator(".photo").click();
+  const shown = ben.page.getByRole("dialog").getByRole("img", { name: "Photo from Ann" });
+  await eventually(async () => {
+    const look = (canvas) => [canvas.width / canvas.height, ...canvas.getContext("2d").getImageData(canvas.width / 2, 20, 1, 1).data];
+    const [shape, red, green] = await shown.evaluate(look);
+    assert.ok(shape === 0.75 && red > 240 && green < 15);
+  });
+  await ben.audit();
+  await ben.tap("Close");
+
+  const { id } = await eventually(async () => (await cy.history("#icu"))[0] ?? assert.fail("no message"));
+  await cy.wardpost("photo", id, join(ward.folder, "saved.jpg"));
+  saved = readFileSync(join(ward.folder, "saved.jpg"));
+  assert.ok(saved.length > 20_000 && saved.length <= 300_000, `${saved.length} bytes`);
+  assert.ok(!saved.includes("Exif") && !saved.includes(PLACE));
+});
+
+test("a broken or oversized picture gets a clear message and keeps the caption", async () => {
+  await ann.field.fill("my caption");
+  const huge = Buffer.from(saved);
+  huge.write("7fff7fff", huge.indexOf(Buffer.from("ffc00011", "hex")) + 5, "hex");
+  for (const [file, message] of [
+    [Buffer.from("not a picture"), /not a picture that this browser can open/],
+    [Buffer.alloc(41_000_000), /too large. The limit is 40 MB/],
+    [Buffer.alloc(0), /not a picture that this browser can open/],
+    [huge, /too large|not a picture/],
+  ]) {
+    await ann.attach(file);
+    await ann.page.getByRole("alert").getByText(message).waitFor();
+    assert.equal(await ann.field.inputValue(), "my caption");
+  }
+  await ann.audit();
+});
+
+test("the canary text and photo are in no file of a browser's profile or of the cluster", async () => {
+  await ann.field.fill(`${CANARY} as a draft`);
+  for (const phone of [ann, ben]) await phone.close();
+  await ward.ctl("playground", "down");
+  const middle = saved.subarray(9000, 9048); // Aligned, so that its base64 is a part of the photo's.
+  const needles = [CANARY, middle.toString("base64")].flatMap((text) => [Buffer.from(text), Buffer.from(text, "utf16le")]);
+  assert.deepEqual(filesWith(ward.folder, [middle]).found, [join(ward.folder, "saved.jpg")]);
+  for (const folder of [ann.profile, ben.profile, ward.cluster]) {
+    const { found, searched } = filesWith(folder, needles);
+    assert.ok(searched > 10);
+    assert.deepEqual(found, []);
+  }
+  assert.notDeepEqual(filesWith(ben.profile, ["SQLite format 3"]).found.filter((path) => path.includes("File System")), []);
+});
