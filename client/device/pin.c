@@ -113,6 +113,10 @@ static void wrong_count(struct wp_service *service)
     }
     service->attempting = false;
     service->try_ms = wp_service_boot_ms(service) + wait_s * 1000ull;
+    if (service->wrong >= WP_WRONG_PINS_OFFLINE && service->core && !service->pins->change) {
+        wp_service_close(service); /* A lock screen over an open store allows no more guesses than a closed one. */
+        wp_service_disconnect(service, "enter your PIN to reconnect");
+    }
     if (service->wrong >= WP_WRONG_PINS_OFFLINE && !service->core) {
         wp_share_forget(service);
     }
@@ -231,7 +235,8 @@ static int work_add(struct wp_service *service, uint64_t program, const struct w
 
 int wp_pin_unlock(struct wp_service *service, uint64_t program, struct wp_request *request)
 {
-    if (service->core) {
+    bool check = service->identity->unlock.pin && json_is_true(json_object_get(request->in, "check"));
+    if (service->core && !check) {
         return WP_OK;
     }
     if (service->refused) {
