@@ -154,7 +154,7 @@ test("search finds an old message, earlier ones load, and delete removes them", 
   const publish = await ward.integration("monitor");
   const texts = Array.from({ length: 90 }, (_, index) => `reading ${index};`);
   await ann.toList();
-  for (const text of texts) await publish("ann", text);
+  await publish("ann", texts);
   await ann.row("monitor").getByText("90 unread").waitFor();
   await ann.tap("Search");
   await ann.page.keyboard.type("READING 55;");

@@ -102,13 +102,15 @@ export class Ward {
     return { home, wardpost, history, texts: async (peer) => (await history(peer)).map((message) => message.text) };
   }
 
-  /** Returns a function that publishes as a new integration. */
+  /** Returns a function that publishes a text, or a list of one-line texts, as a new integration. */
   async integration(user) {
     await this.ctl("user", "add", user);
     const { secret } = await this.ctl("device", "add", `${user}/main`);
     const [host, port] = this.info.gateways[0].mqtt.split(":");
     const login = ["-h", host, "-p", port, "-V", "5", "-q", "1", "-u", `${user}/main`, "-P", secret];
-    return (to, text, lane = "routine") =>
-      run("mosquitto_pub", [...login, "-t", `wp/v1/to/${to}`, "-m", text, "-D", "publish", "user-property", "wp-priority", lane]);
+    return (to, texts, lane = "routine") =>
+      run("mosquitto_pub", [...login, "-t", `wp/v1/to/${to}`, "-l", "-D", "publish", "user-property", "wp-priority", lane], {
+        input: `${[texts].flat().join("\n")}\n`,
+      });
   }
 }

@@ -1,0 +1,125 @@
+// Saves each screen at phone and desktop size, in light and dark, into build/screenshots, and the README's into docs/images.
+import { copyFileSync, mkdirSync } from "node:fs";
+import { join } from "node:path";
+
+import { DESKTOP, Phone, PHONE, PIN } from "./phone.mjs";
+import { ROOT, Ward } from "./ward.mjs";
+
+const FOLDER = join(ROOT, "build/screenshots");
+const README = { list: "list-phone-light", conversation: "conversation-phone-light", team: "team-phone-dark" };
+
+/** A drawn rhythm strip stands in for a photo. */
+async function strip(page) {
+  const url = await page.evaluate(() => {
+    const canvas = Object.assign(document.createElement("canvas"), { width: 1200, height: 600 });
+    const context = Object.assign(canvas.getContext("2d"), { fillStyle: "#fdf1ee", lineWidth: 5, lineJoin: "round" });
+    context.fillRect(0, 0, 1200, 600);
+    context.fillStyle = "#efb9b0";
+    for (let at = 0; at < 1200; at += 50) for (const box of [[at, 0, 2, 600], [0, at, 1200, 2]]) context.fillRect(...box);
+    context.stroke(new Path2D(`M0 380${"h40q20 -40 40 0h25l10 25l18 -240l18 290l12 -75h32q35 -220 70 0h35".repeat(4)}`));
+    return canvas.toDataURL("image/jpeg");
+  });
+  return Buffer.from(url.split(",")[1], "base64");
+}
+
+const ward = new Ward();
+try {
+  mkdirSync(FOLDER, { recursive: true });
+  await ward.start();
+  await ward.staff(
+    ["maya", "Maya Lindqvist", "Charge nurse", "Intensive care", "icu"],
+    ["omar", "Omar Haddad", "Registrar", "Cardiology", "icu"],
+    ["priya", "Priya Raman", "Consultant", "Intensive care", "icu"],
+    ["tom", "Tomás Ferreira", "Pharmacist", "Pharmacy", "icu"],
+  );
+  const [priya, tom] = [await ward.terminal("priya"), await ward.terminal("tom")];
+  const lab = await ward.integration("lab");
+  await ward.staff(["lab", "Laboratory", "", "", ""]);
+  const omar = await Phone.enrolled(ward, "omar");
+  const maya = new Phone(ward, { ...PHONE, deviceScaleFactor: 2 });
+
+  async function shoot(name) {
+    for (const [size, { viewport }] of [["desktop", DESKTOP], ["phone", PHONE]]) {
+      await maya.page.setViewportSize(viewport);
+      for (const colorScheme of ["dark", "light"]) {
+        await maya.page.emulateMedia({ colorScheme });
+        await maya.page.screenshot({ path: join(FOLDER, `${name}-${size}-${colorScheme}.png`) });
+      }
+    }
+  }
+
+  await maya.launch();
+  await maya.sees("Welcome");
+  await shoot("welcome");
+  await maya.page.goto(await ward.link("maya"));
+  await maya.sees("Choose a PIN");
+  await shoot("pin");
+  await maya.choosePin(PIN);
+  await maya.sees("No messages yet");
+  await shoot("empty");
+  await maya.tap("New message");
+  await maya.page.keyboard.type("i");
+  await maya.sees("Priya");
+  await shoot("search");
+
+  await maya.find("Omar");
+  await maya.attach(await strip(maya.page));
+  await maya.page.getByRole("img", { name: "Photo to send" }).waitFor();
+  await maya.tap("STAT");
+  await shoot("attachment");
+  await maya.send("Bed 4: K 6.1, peaked T waves. Please review.");
+  await omar.open("Maya");
+  await omar.send("Two minutes away. Please repeat the gas.");
+  await maya.status("Bed 4", "Read");
+  await maya.sees("Two minutes");
+  await shoot("conversation");
+  await maya.page.locator(".photo").click();
+  await shoot("photo");
+  await maya.tap("Close");
+  await maya.tap("Details");
+  await maya.sees("Safety number");
+  await shoot("details");
+  await maya.tap("Close");
+
+  await priya.wardpost("send", "--team", "icu", "Ward round moves to 14:00 today.");
+  await tom.wardpost("send", "--team", "icu", "Noted. I will bring the updated charts.");
+  await maya.open("#icu");
+  await maya.send("Admission from theatre in 20 minutes. Who can take bed 9?", "Urgent");
+  await omar.open("#icu");
+  await omar.send("I can, after bed 4.");
+  await maya.status("Admission", "Read by 1");
+  await shoot("team");
+  await maya.tap("Read by 1 of 3");
+  await maya.sees("Delivered");
+  await shoot("receipts");
+  await maya.tap("Close");
+
+  await maya.toList();
+  await lab("maya", "Bed 7: troponin 412 ng/L", "stat");
+  await priya.wardpost("send", "maya", "Family meeting for bed 2 at 16:00");
+  await tom.wardpost("send", "maya", "Vancomycin level is due before the next dose", "--lane", "urgent");
+  await maya.sees("Vancomycin");
+  await shoot("list");
+  await maya.tap("Settings");
+  await shoot("settings");
+  await maya.tap("Close");
+  await maya.tap("Lock");
+  await maya.sees("including STAT");
+  await shoot("lock");
+  await maya.unlock();
+
+  await ward.gateways("kill");
+  await maya.open("Priya");
+  await maya.send("Bed 2 is deteriorating", "STAT");
+  await maya.sees("Not connected");
+  await shoot("offline");
+  await ward.gateways("start");
+  await ward.ctl("device", "lock", await ward.device("maya"));
+  await maya.sees("This device is locked");
+  await shoot("locked");
+
+  mkdirSync(join(ROOT, "docs/images"), { recursive: true });
+  for (const [name, source] of Object.entries(README)) copyFileSync(join(FOLDER, `${source}.png`), join(ROOT, `docs/images/${name}.png`));
+} finally {
+  await ward.stop();
+}
