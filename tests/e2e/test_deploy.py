@@ -18,6 +18,8 @@ EXPOSURE_MAX = {"router": 1.8, "gateway": 1.5}
 def installed(tmp_path_factory):
     """The prefix of an installation."""
     prefix = tmp_path_factory.mktemp("installed") / "usr"
+    if not (ROOT / "build/web/index.html").exists():
+        run(ROOT / "tools/build-web", check=0, timeout_s=600)
     run("cmake", "--install", BUILD, "--prefix", prefix, check=0)
     return prefix
 
@@ -68,7 +70,8 @@ exec "$@"
 
 
 def files_below(folder):
-    return sorted(str(path.relative_to(folder)) for path in folder.rglob("*"))
+    """Without the content hashes in the web app's file names."""
+    return sorted(re.sub(r"-[0-9a-f]{16}\.", ".", str(path.relative_to(folder))) for path in folder.rglob("*"))
 
 
 def test_make_install_in_a_fresh_source_tree(installed, tmp_path):
@@ -77,6 +80,10 @@ def test_make_install_in_a_fresh_source_tree(installed, tmp_path):
     not_sources = {ROOT / name for name in (".git", "build", "playground")}
     shutil.copytree(ROOT, source, symlinks=True, ignore=lambda folder, names: [
         name for name in names if name == "node_modules" or ROOT / folder / name in not_sources])
+    # The web app's downloads and compiled objects are reused too.
+    shutil.copytree(ROOT / "build/wasm", source / "build/wasm", ignore=shutil.ignore_patterns("sources", "wardpost.wasm"))
+    for name in ("build/wasm/sources", "client/web/node_modules"):
+        (source / name).symlink_to(ROOT / name)
     launcher.write_text(REUSE_OUTPUT)
     launcher.chmod(0o755)
     environment = {"PATH": os.environ["PATH"], "WARDPOST_SETUP": "skip", "TESTED_BUILD": str(BUILD),
@@ -87,6 +94,7 @@ def test_make_install_in_a_fresh_source_tree(installed, tmp_path):
         run("make", "install", *variables, check=0, cwd=source, env=environment, timeout_s=300)
         assert files_below(tmp_path / prefix) == files_below(installed)
         assert (tmp_path / prefix / "lib/libwardpost.so").is_file()
+        assert (tmp_path / prefix / "share/wardpost/web/index.html").is_file()
         run(tmp_path / prefix / "bin/wardpostctl", "--version", check=0)
     shutil.rmtree(tmp_path)  # Several hundred megabytes, which pytest would keep.
 
