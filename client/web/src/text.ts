@@ -12,11 +12,14 @@ export function visible(text: string): string {
   return text.replace(HIDDEN, (found) => `[U+${found.charCodeAt(0).toString(16).toUpperCase().padStart(4, "0")}]`);
 }
 
-export const peerName = (peer: Peer): string => (isTeam(peer.chat) ? peer.chat : visible(peer.name || peer.chat.slice(1)));
+export const peerName = (peer: Peer): string =>
+  isTeam(peer.chat) ? peer.chat : visible(peer.name || peer.chat.slice(1));
 export const senderName = (message: Message): string => visible(message.from_name || message.from);
-export const role = (profile: Profile): string => visible([profile.title, profile.department].filter(Boolean).join(", "));
+export const role = (profile: Profile): string =>
+  visible([profile.title, profile.department].filter(Boolean).join(", "));
 export const count = (number: number, noun: string): string => `${number} ${noun}${number === 1 ? "" : "s"}`;
-export const sentence = (text: string): string => text.replace(/^./, (first) => first.toUpperCase()).replace(/\.?$/, ".");
+export const sentence = (text: string): string =>
+  text.replace(/^./, (first) => first.toUpperCase()).replace(/\.?$/, ".");
 
 export function preview(message: Message): string {
   if (message.state === "unreadable") return "This message could not be decrypted";
@@ -26,7 +29,12 @@ export function preview(message: Message): string {
 
 const clockFormat = new Intl.DateTimeFormat(undefined, { hour: "2-digit", minute: "2-digit", hourCycle: "h23" });
 const shortFormat = new Intl.DateTimeFormat(undefined, { day: "numeric", month: "short" });
-const longFormat = new Intl.DateTimeFormat(undefined, { weekday: "short", day: "numeric", month: "short", year: "numeric" });
+const longFormat = new Intl.DateTimeFormat(undefined, {
+  weekday: "short",
+  day: "numeric",
+  month: "short",
+  year: "numeric",
+});
 let clockOffset = 0;
 
 /** Messages carry the cluster's time, so "today" must not depend on the phone's clock. */

@@ -27,11 +27,17 @@ async function hides(phone, text) {
 async function film(link) {
   const rows = (await run("qrencode", ["-t", "ASCII", "-m", "4", "-o", "-", link])).split("\n").filter(Boolean);
   const side = rows.length * 6;
-  const luma = Buffer.alloc(side * side).map((_, at) => (rows[Math.floor(at / side / 6)][2 * Math.floor((at % side) / 6)] === "#" ? 16 : 235));
+  const luma = Buffer.alloc(side * side).map((_, at) =>
+    rows[Math.floor(at / side / 6)][2 * Math.floor((at % side) / 6)] === "#" ? 16 : 235,
+  );
   const file = join(ward.folder, "camera.y4m");
   const header = `YUV4MPEG2 W${side} H${side} F10:1 Ip A1:1 C420jpeg\nFRAME\n`;
   writeFileSync(file, Buffer.concat([Buffer.from(header), luma, Buffer.alloc((side * side) / 2, 128)]));
-  return ["--use-fake-ui-for-media-stream", "--use-fake-device-for-media-stream", `--use-file-for-fake-video-capture=${file}`];
+  return [
+    "--use-fake-ui-for-media-stream",
+    "--use-fake-device-for-media-stream",
+    `--use-file-for-fake-video-capture=${file}`,
+  ];
 }
 
 before(async () => {
@@ -77,7 +83,10 @@ test("a broken, used or expired link gets a clear message", async () => {
   const phone = await visit(annLink.slice(0, -60));
   await phone.sees("link is invalid or incomplete");
   await sleep(1500);
-  for (const [link, message] of [[annLink, "already been used"], [expired, "has expired"]]) {
+  for (const [link, message] of [
+    [annLink, "already been used"],
+    [expired, "has expired"],
+  ]) {
     await phone.page.getByLabel("paste your link").fill(`<${link}>.`);
     await phone.tap("Continue");
     await phone.choosePin(PIN);
@@ -166,7 +175,10 @@ test("a remote lock closes the app until it is lifted, and a wipe for good", asy
 test("a store that the browser deleted is reported", async () => {
   await ann.page.goto("about:blank");
   const session = await ann.context.newCDPSession(ann.page);
-  await session.send("Storage.clearDataForOrigin", { origin: new URL(ward.url).origin, storageTypes: "file_systems,indexeddb" });
+  await session.send("Storage.clearDataForOrigin", {
+    origin: new URL(ward.url).origin,
+    storageTypes: "file_systems,indexeddb",
+  });
   await ann.page.goto(ward.url);
   await ann.sees("has deleted Wardpost's data");
 });

@@ -101,10 +101,13 @@ test("a team message shows each member's progress", async () => {
 
 test("read is sent only for a message on screen in a visible, focused page", async () => {
   const pretend = (hidden, focused) =>
-    ben.page.evaluate(([value, focus]) => {
-      Object.defineProperty(document, "hidden", { value, configurable: true });
-      document.hasFocus = () => focus;
-    }, [hidden, focused]);
+    ben.page.evaluate(
+      ([value, focus]) => {
+        Object.defineProperty(document, "hidden", { value, configurable: true });
+        document.hasFocus = () => focus;
+      },
+      [hidden, focused],
+    );
   async function staysUnread(text) {
     await ann.status(text, "Delivered");
     await sleep(1200); // Several times as long as reading takes.
@@ -178,7 +181,8 @@ test("a desktop shows two panes and works by keyboard alone", async () => {
   const dee = await Phone.enrolled(ward, "dee", { options: DESKTOP });
   const { keyboard } = dee.page;
   const focused = (locator) => locator.evaluate((element) => element === document.activeElement);
-  const tabTo = (locator, key = "Tab") => eventually(async () => assert.ok((await keyboard.press(key), await focused(locator))));
+  const tabTo = (locator, key = "Tab") =>
+    eventually(async () => assert.ok((await keyboard.press(key), await focused(locator))));
   await tabTo(dee.button("New message"));
   await keyboard.press("Enter");
   await keyboard.type("oberg");

@@ -87,7 +87,8 @@ test("a page is killed in mid-send", async () => {
         document.querySelector(".send").click();
         await new Promise((resolve) => setTimeout(resolve, 5));
       }
-      const count = () => [...document.querySelectorAll(".text")].filter((text) => texts.includes(text.textContent)).length;
+      const count = () =>
+        [...document.querySelectorAll(".text")].filter((text) => texts.includes(text.textContent)).length;
       while (count() === 0) await new Promise((resolve) => setTimeout(resolve));
       return count();
     }, burst);
@@ -123,7 +124,8 @@ test("a second tab takes over only when asked", async () => {
 
 test("a new version installs itself and keeps the store and the outbox", async () => {
   const source = join(ward.folder, "next/client/web");
-  for (const name of ["build.mjs", "tsconfig.json", "src", "static"]) cpSync(join(ROOT, "client/web", name), join(source, name), { recursive: true });
+  for (const name of ["build.mjs", "tsconfig.json", "src", "static"])
+    cpSync(join(ROOT, "client/web", name), join(source, name), { recursive: true });
   symlinkSync(join(ROOT, "client/web/node_modules"), join(source, "node_modules"));
   symlinkSync(join(ROOT, "build"), join(ward.folder, "next/build"));
   const main = join(source, "src/main.tsx");

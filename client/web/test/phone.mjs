@@ -32,11 +32,18 @@ export class Phone {
   }
 
   async launch(url = this.ward.url) {
-    this.context = await chromium.launchPersistentContext(this.profile, { executablePath: "/usr/bin/chromium", locale: "en-GB", ...this.options });
+    this.context = await chromium.launchPersistentContext(this.profile, {
+      executablePath: "/usr/bin/chromium",
+      locale: "en-GB",
+      ...this.options,
+    });
     this.context.setDefaultTimeout(WAIT_MS);
     this.context.on("weberror", (event) => this.faults.push(event.error().message));
     this.context.on("console", (line) => /Content.Security.Policy/.test(line.text()) && this.faults.push(line.text()));
-    this.context.on("request", (request) => /^(blob:)?http:\/\/(localhost|127\.0\.0\.1):/.test(request.url()) || this.faults.push(request.url()));
+    this.context.on(
+      "request",
+      (request) => /^(blob:)?http:\/\/(localhost|127\.0\.0\.1):/.test(request.url()) || this.faults.push(request.url()),
+    );
     [this.page] = this.context.pages();
     await this.page.goto(url);
   }
@@ -77,7 +84,10 @@ export class Phone {
   }
 
   row(name) {
-    return this.page.locator(".row").filter({ has: this.page.locator(".name", { hasText: name }) }).first();
+    return this.page
+      .locator(".row")
+      .filter({ has: this.page.locator(".name", { hasText: name }) })
+      .first();
   }
 
   /** Opens a conversation from the list. */
@@ -139,10 +149,18 @@ export class Phone {
       await this.page.emulateMedia({ colorScheme });
       const { violations, passes } = await this.page.evaluate(() => window.axe.run());
       const serious = violations.filter(({ impact }) => impact === "serious" || impact === "critical");
-      assert.deepEqual(serious.flatMap(({ id, nodes }) => nodes.map((node) => `${colorScheme} ${id}: ${node.html} ${node.failureSummary}`)), []);
+      assert.deepEqual(
+        serious.flatMap(({ id, nodes }) =>
+          nodes.map((node) => `${colorScheme} ${id}: ${node.html} ${node.failureSummary}`),
+        ),
+        [],
+      );
       assert.ok(passes.length > 0);
     }
-    const overflows = () => [document.documentElement, ...document.querySelectorAll(".scroll, dialog")].some((box) => box.scrollWidth > box.clientWidth);
+    const overflows = () =>
+      [document.documentElement, ...document.querySelectorAll(".scroll, dialog")].some(
+        (box) => box.scrollWidth > box.clientWidth,
+      );
     assert.equal(await this.page.evaluate(overflows), false);
     assert.deepEqual(this.faults, []);
   }

@@ -16,7 +16,10 @@ let ann, ben, cy, saved;
 async function cameraFile(page) {
   const url = await page.evaluate(() => {
     const noise = Object.assign(document.createElement("canvas"), { width: 1000, height: 750 });
-    const pixels = new ImageData(Uint8ClampedArray.from({ length: 3_000_000 }, (_, at) => (at % 4 === 3 ? 255 : Math.random() * 255)), 1000);
+    const pixels = new ImageData(
+      Uint8ClampedArray.from({ length: 3_000_000 }, (_, at) => (at % 4 === 3 ? 255 : Math.random() * 255)),
+      1000,
+    );
     noise.getContext("2d").putImageData(pixels, 0, 0);
     const canvas = Object.assign(document.createElement("canvas"), { width: 4000, height: 3000 });
     const context = Object.assign(canvas.getContext("2d"), { fillStyle: "red" });
@@ -54,7 +57,10 @@ test("a photo arrives upright, small and without metadata, in a browser and a te
   await ben.page.locator(".photo").click();
   const shown = ben.page.getByRole("dialog").getByRole("img", { name: "Photo from Ann" });
   await eventually(async () => {
-    const look = (canvas) => [canvas.width / canvas.height, ...canvas.getContext("2d").getImageData(canvas.width / 2, 20, 1, 1).data];
+    const look = (canvas) => [
+      canvas.width / canvas.height,
+      ...canvas.getContext("2d").getImageData(canvas.width / 2, 20, 1, 1).data,
+    ];
     const [shape, red, green] = await shown.evaluate(look);
     assert.ok(shape === 0.75 && red > 240 && green < 15);
   });
@@ -90,12 +96,18 @@ test("the canary text and photo are in no file of a browser's profile or of the 
   for (const phone of [ann, ben]) await phone.close();
   await ward.ctl("playground", "down");
   const middle = saved.subarray(9000, 9048); // Aligned, so that its base64 is a part of the photo's.
-  const needles = [CANARY, middle.toString("base64")].flatMap((text) => [Buffer.from(text), Buffer.from(text, "utf16le")]);
+  const needles = [CANARY, middle.toString("base64")].flatMap((text) => [
+    Buffer.from(text),
+    Buffer.from(text, "utf16le"),
+  ]);
   assert.deepEqual(filesWith(ward.folder, [middle]).found, [join(ward.folder, "saved.jpg")]);
   for (const folder of [ann.profile, ben.profile, ward.cluster]) {
     const { found, searched } = filesWith(folder, needles);
     assert.ok(searched > 10);
     assert.deepEqual(found, []);
   }
-  assert.notDeepEqual(filesWith(ben.profile, ["SQLite format 3"]).found.filter((path) => path.includes("File System")), []);
+  assert.notDeepEqual(
+    filesWith(ben.profile, ["SQLite format 3"]).found.filter((path) => path.includes("File System")),
+    [],
+  );
 });

@@ -15,8 +15,15 @@ async function strip(page) {
     const context = Object.assign(canvas.getContext("2d"), { fillStyle: "#fdf1ee", lineWidth: 5, lineJoin: "round" });
     context.fillRect(0, 0, 1200, 600);
     context.fillStyle = "#efb9b0";
-    for (let at = 0; at < 1200; at += 50) for (const box of [[at, 0, 2, 600], [0, at, 1200, 2]]) context.fillRect(...box);
-    context.stroke(new Path2D(`M0 380${"h40q20 -40 40 0h25l10 25l18 -240l18 290l12 -75h32q35 -220 70 0h35".repeat(4)}`));
+    for (let at = 0; at < 1200; at += 50)
+      for (const box of [
+        [at, 0, 2, 600],
+        [0, at, 1200, 2],
+      ])
+        context.fillRect(...box);
+    context.stroke(
+      new Path2D(`M0 380${"h40q20 -40 40 0h25l10 25l18 -240l18 290l12 -75h32q35 -220 70 0h35".repeat(4)}`),
+    );
     return canvas.toDataURL("image/jpeg");
   });
   return Buffer.from(url.split(",")[1], "base64");
@@ -39,7 +46,10 @@ try {
   const maya = new Phone(ward, { ...PHONE, deviceScaleFactor: 2 });
 
   async function shoot(name) {
-    for (const [size, { viewport }] of [["desktop", DESKTOP], ["phone", PHONE]]) {
+    for (const [size, { viewport }] of [
+      ["desktop", DESKTOP],
+      ["phone", PHONE],
+    ]) {
       await maya.page.setViewportSize(viewport);
       for (const colorScheme of ["dark", "light"]) {
         await maya.page.emulateMedia({ colorScheme });
@@ -119,7 +129,8 @@ try {
   await shoot("locked");
 
   mkdirSync(join(ROOT, "docs/images"), { recursive: true });
-  for (const [name, source] of Object.entries(README)) copyFileSync(join(FOLDER, `${source}.png`), join(ROOT, `docs/images/${name}.png`));
+  for (const [name, source] of Object.entries(README))
+    copyFileSync(join(FOLDER, `${source}.png`), join(ROOT, `docs/images/${name}.png`));
 } finally {
   await ward.stop();
 }

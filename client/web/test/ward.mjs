@@ -11,7 +11,11 @@ export const WAIT_MS = 45_000;
 const BIN = resolve(ROOT, process.env.WP_BUILD ?? "build/release", "bin");
 
 export async function run(program, words, { input, env } = {}) {
-  const running = promisify(execFile)(program, words, { timeout: 90_000, maxBuffer: 1 << 26, env: { ...process.env, ...env } });
+  const running = promisify(execFile)(program, words, {
+    timeout: 90_000,
+    maxBuffer: 1 << 26,
+    env: { ...process.env, ...env },
+  });
   running.child.stdin.on("error", () => undefined).end(input);
   return (await running).stdout;
 }
@@ -45,7 +49,11 @@ export function filesWith(folder, needles) {
   return result;
 }
 
-const lines = (text) => text.split("\n").filter(Boolean).map((line) => JSON.parse(line));
+const lines = (text) =>
+  text
+    .split("\n")
+    .filter(Boolean)
+    .map((line) => JSON.parse(line));
 
 export class Ward {
   // Socket paths must be short, and a playground refuses a memory file system.
@@ -67,7 +75,9 @@ export class Ward {
   }
 
   async ctl(...words) {
-    const output = await run(join(BIN, "wardpostctl"), ["--dir", this.cluster, "--json", ...words], { env: { WARDPOST_WEB: this.app } });
+    const output = await run(join(BIN, "wardpostctl"), ["--dir", this.cluster, "--json", ...words], {
+      env: { WARDPOST_WEB: this.app },
+    });
     return output && JSON.parse(output);
   }
 
@@ -75,7 +85,10 @@ export class Ward {
   async staff(...rows) {
     const file = join(this.folder, "staff.csv");
     const quote = (cell) => `"${cell.replaceAll('"', '""')}"`;
-    writeFileSync(file, ["user,name,title,department,teams", ...rows.map((row) => row.map(quote).join(","))].join("\n"));
+    writeFileSync(
+      file,
+      ["user,name,title,department,teams", ...rows.map((row) => row.map(quote).join(","))].join("\n"),
+    );
     await this.ctl("user", "import", file);
   }
 
@@ -109,8 +122,12 @@ export class Ward {
     const [host, port] = this.info.gateways[0].mqtt.split(":");
     const login = ["-h", host, "-p", port, "-V", "5", "-q", "1", "-u", `${user}/main`, "-P", secret];
     return (to, texts, lane = "routine") =>
-      run("mosquitto_pub", [...login, "-t", `wp/v1/to/${to}`, "-l", "-D", "publish", "user-property", "wp-priority", lane], {
-        input: `${[texts].flat().join("\n")}\n`,
-      });
+      run(
+        "mosquitto_pub",
+        [...login, "-t", `wp/v1/to/${to}`, "-l", "-D", "publish", "user-property", "wp-priority", lane],
+        {
+          input: `${[texts].flat().join("\n")}\n`,
+        },
+      );
   }
 }

@@ -58,7 +58,12 @@ export function Bubble({ message, found, follows, onDetails }: Props): VNode {
           ))}
           <time>{clock(message.written)}</time>
           {status && message.people ? (
-            <button type="button" class={`status ${status.tone}`} aria-haspopup="dialog" onClick={() => onDetails(message)}>
+            <button
+              type="button"
+              class={`status ${status.tone}`}
+              aria-haspopup="dialog"
+              onClick={() => onDetails(message)}
+            >
               {progress}
             </button>
           ) : (
@@ -73,8 +78,16 @@ export function Bubble({ message, found, follows, onDetails }: Props): VNode {
         </p>
       ))}
       {message.error === "not-encrypted" && (
-        <Confirm label="Send without encryption" title="Send without encryption?" verb="Send" act={() => ask("plain", { id: message.id })}>
-          <p>This and later messages to this recipient will be readable on the hospital's servers. Do this only for a system, never for a person.</p>
+        <Confirm
+          label="Send without encryption"
+          title="Send without encryption?"
+          verb="Send"
+          act={() => ask("plain", { id: message.id })}
+        >
+          <p>
+            This and later messages to this recipient will be readable on the hospital's servers. Do this only for a
+            system, never for a person.
+          </p>
         </Confirm>
       )}
     </li>

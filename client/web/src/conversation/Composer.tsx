@@ -63,14 +63,18 @@ export function Composer({ chat, fresh, answerable, onSent }: Props): VNode {
   /** The field empties at once, so that a second tap sends nothing, and fills again if the message was not stored. */
   function send({ text, lane, picture }: Draft): void {
     if (!text.trim() && !picture) return;
-    if (new TextEncoder().encode(text).length > TEXT_BYTES_MAX) return setProblem("This message is too long. Send it in parts.");
+    if (new TextEncoder().encode(text).length > TEXT_BYTES_MAX)
+      return setProblem("This message is too long. Send it in parts.");
     change(EMPTY);
     setProblem("");
-    ask("send", { [isTeam(chat) ? "team" : "to"]: chat.slice(1), text: text.trim(), lane, ...picture }).then(onSent, (error: unknown) => {
-      const since = draftOf(chat);
-      change({ text: [text, since.text].filter(Boolean).join("\n"), lane, picture: since.picture ?? picture });
-      setProblem(`Not sent. ${explain(error)}`);
-    });
+    ask("send", { [isTeam(chat) ? "team" : "to"]: chat.slice(1), text: text.trim(), lane, ...picture }).then(
+      onSent,
+      (error: unknown) => {
+        const since = draftOf(chat);
+        change({ text: [text, since.text].filter(Boolean).join("\n"), lane, picture: since.picture ?? picture });
+        setProblem(`Not sent. ${explain(error)}`);
+      },
+    );
   }
 
   function attach(file: File): void {
@@ -109,7 +113,14 @@ export function Composer({ chat, fresh, answerable, onSent }: Props): VNode {
       <div class="options">
         <div class="lanes" role="group" aria-label="Priority">
           {(Object.keys(LANES) as Lane[]).map((lane) => (
-            <button key={lane} type="button" class={lane} aria-pressed={lane === draft.lane} onMouseDown={keepFocus} onClick={() => change({ lane })}>
+            <button
+              key={lane}
+              type="button"
+              class={lane}
+              aria-pressed={lane === draft.lane}
+              onMouseDown={keepFocus}
+              onClick={() => change({ lane })}
+            >
               {LANES[lane]}
             </button>
           ))}
@@ -130,7 +141,14 @@ export function Composer({ chat, fresh, answerable, onSent }: Props): VNode {
           onInput={(event) => change({ text: event.currentTarget.value })}
           onKeyDown={onKeyDown}
         />
-        <button type="button" class="icon-button send" aria-label="Send" aria-disabled={empty} onMouseDown={keepFocus} onClick={() => send(draftOf(chat))}>
+        <button
+          type="button"
+          class="icon-button send"
+          aria-label="Send"
+          aria-disabled={empty}
+          onMouseDown={keepFocus}
+          onClick={() => send(draftOf(chat))}
+        >
           <Icon name="send" />
         </button>
       </div>

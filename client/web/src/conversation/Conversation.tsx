@@ -45,8 +45,19 @@ export function Conversation({ peer, chat, at, open, onBack }: Props): VNode {
         </div>
         <IconButton name="info" label="Details" onClick={() => setAbout(true)} />
       </header>
-      <Timeline chat={peer.chat} history={history} at={at} showNewest={behind ? showNewest : undefined} onDetails={setReceipts} />
-      <Composer chat={peer.chat} fresh={!chat} answerable={!behind && last?.mine === false && last.sealing === "device"} onSent={() => at && showNewest()} />
+      <Timeline
+        chat={peer.chat}
+        history={history}
+        at={at}
+        showNewest={behind ? showNewest : undefined}
+        onDetails={setReceipts}
+      />
+      <Composer
+        chat={peer.chat}
+        fresh={!chat}
+        answerable={!behind && last?.mine === false && last.sealing === "device"}
+        onSent={() => at && showNewest()}
+      />
       {about && <About peer={peer} stored={chat !== undefined} onClose={() => setAbout(false)} onDeleted={onBack} />}
       {receipts && <Receipts id={receipts.id} onClose={() => setReceipts(undefined)} />}
     </section>

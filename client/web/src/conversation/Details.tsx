@@ -16,7 +16,9 @@ const ORDER = ["refused", "expired", "waiting", "sent", "delivered", "read"];
 /** How far a team message has got with each member. Those who have not seen it come first. */
 export function Receipts({ id, onClose }: { id: string; onClose: () => void }): VNode {
   const { value, error } = useLoaded(() => ask("message", { id }), [id]);
-  const members = [...(value?.message.people ?? [])].sort((one, other) => ORDER.indexOf(one.state) - ORDER.indexOf(other.state));
+  const members = [...(value?.message.people ?? [])].sort(
+    (one, other) => ORDER.indexOf(one.state) - ORDER.indexOf(other.state),
+  );
   return (
     <Dialog title="Who has it" onClose={onClose}>
       <Problem text={error ? explain(error) : ""} />
@@ -48,9 +50,15 @@ function Safety({ contact }: { contact: Contact }): VNode {
   return (
     <>
       <h3>Safety number{verified && ": verified"}</h3>
-      {changed && !verified && <p class="banner warning">This number has changed. The person has a new device, or someone is impersonating them.</p>}
+      {changed && !verified && (
+        <p class="banner warning">
+          This number has changed. The person has a new device, or someone is impersonating them.
+        </p>
+      )}
       <p class="safety">{safety.replace(/\D/g, "").replace(/\d{5}(?!$)/g, "$& ")}</p>
-      <p class="hint">Compare it in person or by phone. If you both see the same number, nobody else can read your messages.</p>
+      <p class="hint">
+        Compare it in person or by phone. If you both see the same number, nobody else can read your messages.
+      </p>
       <Problem text={action.problem} />
       <button type="button" class="button" onClick={toggle}>
         {verified ? "Remove verification" : "The numbers match"}

@@ -96,14 +96,23 @@ export function Timeline({ chat, history: { messages, more, problem }, at, showN
               <Fragment key={message.key}>
                 {newDay && <li class="divider">{day(message.written)}</li>}
                 {message.key === place.firstUnread && previous && <li class="divider new">New</li>}
-                <Bubble message={message} found={message.key === at} follows={!newDay && previous.from === message.from} onDetails={onDetails} />
+                <Bubble
+                  message={message}
+                  found={message.key === at}
+                  follows={!newDay && previous.from === message.from}
+                  onDetails={onDetails}
+                />
               </Fragment>
             );
           })}
         </ol>
       </div>
       {(showNewest ?? !atEnd) && (
-        <button type="button" class={`jump${stat ? " stat" : ""}`} onClick={stat || !showNewest ? () => show(stat?.key) : showNewest}>
+        <button
+          type="button"
+          class={`jump${stat ? " stat" : ""}`}
+          onClick={stat || !showNewest ? () => show(stat?.key) : showNewest}
+        >
           <Icon name="down" />
           {stat ? "Unread STAT" : unread.length > 0 ? count(unread.length, "unread message") : "Newest"}
         </button>

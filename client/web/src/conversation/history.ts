@@ -40,7 +40,9 @@ export function useHistory(chat: string, unread: number, newest: number, at?: nu
       // A short page can also mean long texts, so only the device can say that nothing precedes it.
       const earlier = page[0] ? (await ask("messages", { chat, before: page[0].key, count: 1 })).messages : [];
       const last = page.at(-1)?.key ?? 0;
-      const changed = early.current.splice(0).filter((message) => message.key >= (page[0]?.key ?? 0) && (!end || message.key <= last));
+      const changed = early.current
+        .splice(0)
+        .filter((message) => message.key >= (page[0]?.key ?? 0) && (!end || message.key <= last));
       setMessages((known = []) => merge(keep ? known : [], merge(page, changed)));
       setComplete(earlier.length === 0);
       setProblem("");
@@ -53,7 +55,8 @@ export function useHistory(chat: string, unread: number, newest: number, at?: nu
 
   // Changes that arrive while a page loads may be newer than that page.
   const early = useRef<Message[]>([]);
-  const reload = (): void => void load(end, Math.min(Math.max(PAGE + unread, messages?.length ?? 0), REQUEST_MAX), false);
+  const reload = (): void =>
+    void load(end, Math.min(Math.max(PAGE + unread, messages?.length ?? 0), REQUEST_MAX), false);
   useEffect(reload, []);
   useEvents((event) => {
     if (event.event === "message") {
@@ -61,7 +64,8 @@ export function useHistory(chat: string, unread: number, newest: number, at?: nu
       if (loading.current && message.chat === chat) early.current.push(message);
       setMessages((known) => {
         // An authentic message can replace a forged one in another conversation.
-        if (message.chat !== chat) return known?.some(({ key }) => key === message.key) ? known.filter(({ key }) => key !== message.key) : known;
+        if (message.chat !== chat)
+          return known?.some(({ key }) => key === message.key) ? known.filter(({ key }) => key !== message.key) : known;
         const inside = message.key >= (known?.[0]?.key ?? 0) && (!end || message.key < end);
         return known && inside ? merge(known, [message]) : known;
       });

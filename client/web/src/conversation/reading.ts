@@ -12,28 +12,44 @@ function isShown(element: Element | null, frame: DOMRect): boolean {
   const box = element?.getBoundingClientRect();
   if (!box || box.height === 0) return false;
   const top = Math.max(frame.top, visualViewport?.offsetTop ?? 0);
-  const bottom = Math.min(frame.bottom, visualViewport ? visualViewport.offsetTop + visualViewport.height : innerHeight);
+  const bottom = Math.min(
+    frame.bottom,
+    visualViewport ? visualViewport.offsetTop + visualViewport.height : innerHeight,
+  );
   const shown = Math.min(box.bottom, bottom) - Math.max(box.top, top);
   return shown > 0 && shown >= Math.min(box.height * 0.8, (bottom - top) / 2);
 }
 
 /** A message counts once it was on screen at two looks in a row, so scrolling past it does not. */
-export function useReading(list: RefObject<HTMLElement | null>, chat: string, latest: RefObject<Message[] | undefined>): void {
+export function useReading(
+  list: RefObject<HTMLElement | null>,
+  chat: string,
+  latest: RefObject<Message[] | undefined>,
+): void {
   useEffect(() => {
     let before = new Set<number>();
     const timer = setInterval(() => {
       const unread = latest.current?.filter(isUnread) ?? [];
       const frame = list.current;
-      if (!frame || unread.length === 0 || document.hidden || !document.hasFocus() || document.querySelector("dialog[open]")) {
+      if (
+        !frame ||
+        unread.length === 0 ||
+        document.hidden ||
+        !document.hasFocus() ||
+        document.querySelector("dialog[open]")
+      ) {
         return before.clear();
       }
       const box = frame.getBoundingClientRect();
-      const now = unread.map(({ key }) => key).filter((key) => isShown(frame.querySelector(`[data-key="${key}"] .bubble`), box));
+      const now = unread
+        .map(({ key }) => key)
+        .filter((key) => isShown(frame.querySelector(`[data-key="${key}"] .bubble`), box));
       // Those on screen are neighbours, so one range names them all.
       const seen = now.filter((key) => before.has(key));
       before = new Set(now);
       // After a failure they stay unread, and the next look tries again.
-      if (seen.length > 0) ask("read", { chat, from: Math.min(...seen), until: Math.max(...seen) }).catch(() => undefined);
+      if (seen.length > 0)
+        ask("read", { chat, from: Math.min(...seen), until: Math.max(...seen) }).catch(() => undefined);
     }, LOOK_MS);
     return () => clearInterval(timer);
   }, [chat]);

@@ -23,7 +23,14 @@ export const memberName = (member: Member): string => visible(member.name || mem
 
 function reachOf({ reach, people = [] }: Message): NonNullable<Message["reach"]> {
   const having = (...states: Progress[]): number => people.filter((member) => states.includes(member.state)).length;
-  return reach ?? { all: people.length, read: having("read"), delivered: having("read", "delivered"), failed: having("expired", "refused") };
+  return (
+    reach ?? {
+      all: people.length,
+      read: having("read"),
+      delivered: having("read", "delivered"),
+      failed: having("expired", "refused"),
+    }
+  );
 }
 
 /** For an outgoing message. */
@@ -40,11 +47,16 @@ function outgoingNotes(message: Message): (string | false)[] {
   const { all, failed } = reachOf(message);
   const locked = message.people?.filter((member) => member.warning) ?? [];
   return [
-    message.state === "refused" && (all === 0 || failed === 0) && reason(message.error ?? "", message.reason || "It was refused"),
+    message.state === "refused" &&
+      (all === 0 || failed === 0) &&
+      reason(message.error ?? "", message.reason || "It was refused"),
     message.state === "expired" && "It was not collected in time, and will not arrive.",
     failed > 0 && `It did not reach ${failed} of ${all}.`,
-    message.warning !== undefined && !isTeam(message.chat) && "All of this person's devices are locked. If it is urgent, call.",
-    locked.length > 0 && `All devices of ${locked.slice(0, 3).map(memberName).join(", ")}${locked.length > 3 ? " and others" : ""} are locked. If it is urgent, call.`,
+    message.warning !== undefined &&
+      !isTeam(message.chat) &&
+      "All of this person's devices are locked. If it is urgent, call.",
+    locked.length > 0 &&
+      `All devices of ${locked.slice(0, 3).map(memberName).join(", ")}${locked.length > 3 ? " and others" : ""} are locked. If it is urgent, call.`,
   ];
 }
 
@@ -54,7 +66,8 @@ function incomingNotes(message: Message): (string | false | undefined)[] {
     message.notice !== undefined && "Lost message",
     message.unauthenticated && "Sender not verified. Call before you act on it.",
     message.replaced && "Replaces a forged message. Tell your administrator.",
-    message.late && `Late: written ${moment(message.written)}, received ${moment(message.received ?? 0)}. Check that it still applies.`,
+    message.late &&
+      `Late: written ${moment(message.written)}, received ${moment(message.received ?? 0)}. Check that it still applies.`,
     message.claimed !== undefined && `May be old: written ${moment(message.claimed)} by the sender's clock.`,
     message.missing && "An earlier message is missing. Ask the sender.",
     message.changed && "Safety number changed. This person may have a new device.",

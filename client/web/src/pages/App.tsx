@@ -44,7 +44,12 @@ function Pages({ link, setLink }: { link: string; setLink: (link: string) => voi
   const update = useUpdate(state !== undefined && !link && !(open && state.pin));
   const clearLink = (): void => setLink("");
 
-  if (!state) return error ? <Stopped title="Wardpost cannot start" text={explain(error)} verb="Try again" act={reload} /> : <Panel title="Wardpost" />;
+  if (!state)
+    return error ? (
+      <Stopped title="Wardpost cannot start" text={explain(error)} verb="Try again" act={reload} />
+    ) : (
+      <Panel title="Wardpost" />
+    );
   setClockOffset(state.clock_offset);
   if (!state.enrolled) return <Enrol state={state} link={link} setLink={setLink} onDone={() => setCovered(false)} />;
   const hidden = state.locked || (covered && state.pin);
@@ -52,7 +57,8 @@ function Pages({ link, setLink }: { link: string; setLink: (link: string) => voi
     if (!state) return;
     if (link) return <AlreadyEnrolled state={state} link={link} onDismiss={clearLink} />;
     if (state.refused) return <Refused state={state} />;
-    if (state.locked && !state.pin) return <Stopped title="Wardpost cannot open its data" text={explain(state.why)} verb="Try again" act={reload} />;
+    if (state.locked && !state.pin)
+      return <Stopped title="Wardpost cannot open its data" text={explain(state.why)} verb="Try again" act={reload} />;
     if (hidden) return <Unlock state={state} onUnlock={() => setCovered(false)} />;
     if (state.pin_required && !state.pin) return <RequirePin state={state} />;
   }
@@ -87,7 +93,14 @@ export function App(): VNode {
   if (status === "open") return <Pages link={link} setLink={setLink} />;
   if (status === "opening") return <Panel title="Wardpost" />;
   if (status === "elsewhere") {
-    return <Stopped title="Wardpost is open in another tab" text="It runs in one tab at a time." verb="Use it here" act={() => open(true)} />;
+    return (
+      <Stopped
+        title="Wardpost is open in another tab"
+        text="It runs in one tab at a time."
+        verb="Use it here"
+        act={() => open(true)}
+      />
+    );
   }
   return <Stopped title="Wardpost cannot start" text={explain(status.error)} verb="Try again" act={reload} />;
 }

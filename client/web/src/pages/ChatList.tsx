@@ -57,7 +57,8 @@ export function Preview({ message }: { message: Message }): VNode {
 }
 
 export function ChatList({ chats, current, open }: { chats: Chat[]; current?: string; open: Open }): VNode {
-  if (chats.length === 0) return <p class="scroll empty">No messages yet. Find a colleague or a team by name to write the first.</p>;
+  if (chats.length === 0)
+    return <p class="scroll empty">No messages yet. Find a colleague or a team by name to write the first.</p>;
   const sorted = [...chats].sort((one, other) => Number(other.stat) - Number(one.stat));
   return (
     <ul class="scroll rows">

@@ -14,7 +14,8 @@ import { Scanner } from "./Scanner";
 
 // A cookie usually outlives a browser's eviction of the store, and so tells a lost store from a new device.
 const MARK = "wardpost-enrolled=1";
-const setMark = (days: number): string => (document.cookie = `${MARK}; max-age=${days * 86_400}; samesite=strict; secure`);
+const setMark = (days: number): string =>
+  (document.cookie = `${MARK}; max-age=${days * 86_400}; samesite=strict; secure`);
 const DEAD_LINK = ["link-used", "link-expired", "not-found", "malformed"];
 
 function Welcome({ problem, onLink }: { problem: string; onLink: (link: string) => void }): VNode {
@@ -40,7 +41,13 @@ function Welcome({ problem, onLink }: { problem: string; onLink: (link: string) 
       >
         <label>
           Or paste your link
-          <input required autocomplete="off" autocapitalize="off" spellcheck={false} onInput={(event) => setText(event.currentTarget.value)} />
+          <input
+            required
+            autocomplete="off"
+            autocapitalize="off"
+            spellcheck={false}
+            onInput={(event) => setText(event.currentTarget.value)}
+          />
         </label>
         <button class="button">Continue</button>
       </form>
@@ -62,7 +69,11 @@ export function Enrol({ state, link, setLink, onDone }: Props): VNode {
     setProblem(explain(error));
     setLink("");
   }
-  const { value: owner } = useLoaded(async () => (link ? ask("link", { link }).catch(giveUp) : undefined), [link], () => false);
+  const { value: owner } = useLoaded(
+    async () => (link ? ask("link", { link }).catch(giveUp) : undefined),
+    [link],
+    () => false,
+  );
 
   async function enrol(pin?: string): Promise<void> {
     try {
@@ -84,7 +95,8 @@ export function Enrol({ state, link, setLink, onDone }: Props): VNode {
   return (
     <Panel title="Choose a PIN">
       <p>
-        You are setting up Wardpost as <b>{owner.user}</b>. The PIN protects your messages if this device is lost. Nobody can recover it for you.
+        You are setting up Wardpost as <b>{owner.user}</b>. The PIN protects your messages if this device is lost.
+        Nobody can recover it for you.
       </p>
       <ChoosePin least={state.pin_length_min} verb="Start messaging" save={enrol} skip={() => enrol()} />
     </Panel>
@@ -100,19 +112,34 @@ async function startAgain(): Promise<void> {
 export function StartAgain({ label, state }: { label: string; state: State }): VNode {
   return (
     <Confirm label={label} title="Erase this device?" verb="Erase and start again" act={startAgain}>
-      <p>This permanently deletes all of {state.user}'s messages on this device, including any that have not been sent.</p>
+      <p>
+        This permanently deletes all of {state.user}'s messages on this device, including any that have not been sent.
+      </p>
       <p>To use Wardpost here again, you need a replacement link from your administrator.</p>
     </Confirm>
   );
 }
 
 /** People often open the app by tapping their old link again, so the way on must be the harmless one. */
-export function AlreadyEnrolled({ state, link, onDismiss }: { state: State; link: string; onDismiss: () => void }): VNode {
-  const { value: owner } = useLoaded(() => ask("link", { link }), [link], () => false);
+export function AlreadyEnrolled({
+  state,
+  link,
+  onDismiss,
+}: {
+  state: State;
+  link: string;
+  onDismiss: () => void;
+}): VNode {
+  const { value: owner } = useLoaded(
+    () => ask("link", { link }),
+    [link],
+    () => false,
+  );
   return (
     <Panel title="Wardpost is already set up">
       <p>
-        This device belongs to <bdi>{visible(state.name || state.user)}</bdi>.{owner && owner.user !== state.user && ` The link is for ${owner.user}.`}
+        This device belongs to <bdi>{visible(state.name || state.user)}</bdi>.
+        {owner && owner.user !== state.user && ` The link is for ${owner.user}.`}
       </p>
       <button type="button" class="button primary" onClick={onDismiss}>
         Open messages

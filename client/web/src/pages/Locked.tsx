@@ -42,7 +42,9 @@ export function Unlock({ state, onUnlock }: { state: State; onUnlock: () => void
       } catch (error) {
         setPin("");
         if (!["unavailable", "timeout"].includes(slugOf(error))) throw error;
-        throw new Error("Wardpost must reach the hospital's servers to unlock now. Connect, then try again. If it is urgent, call");
+        throw new Error(
+          "Wardpost must reach the hospital's servers to unlock now. Connect, then try again. If it is urgent, call",
+        );
       } finally {
         refresh();
       }

@@ -14,10 +14,13 @@ export function Scanner({ onCode, onClose }: { onCode: (text: string) => void; o
   useEffect(() => {
     const canvas = document.createElement("canvas");
     const context = canvas.getContext("2d", { willReadFrequently: true });
-    const camera = navigator.mediaDevices.getUserMedia({ video: { facingMode: "environment", width: { ideal: 1280 } } });
+    const camera = navigator.mediaDevices.getUserMedia({
+      video: { facingMode: "environment", width: { ideal: 1280 } },
+    });
     camera.then(
       (stream) => element.current && (element.current.srcObject = stream),
-      () => setProblem("Wardpost cannot use the camera. Allow it in the browser's settings, or paste your link instead."),
+      () =>
+        setProblem("Wardpost cannot use the camera. Allow it in the browser's settings, or paste your link instead."),
     );
     const timer = setInterval(() => {
       const video = element.current;

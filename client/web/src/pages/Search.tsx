@@ -26,7 +26,17 @@ function Group({ title, children }: { title: string; children: ComponentChildren
   );
 }
 
-export function Search({ user, chats, open, onBack }: { user: string; chats: Chat[]; open: Open; onBack: () => void }): VNode {
+export function Search({
+  user,
+  chats,
+  open,
+  onBack,
+}: {
+  user: string;
+  chats: Chat[];
+  open: Open;
+  onBack: () => void;
+}): VNode {
   const [typed, setTyped] = useState("");
   const text = typed.trim();
   const directory = useLoaded(
@@ -99,8 +109,14 @@ export function Search({ user, chats, open, onBack }: { user: string; chats: Cha
         </Group>
         <p class="empty" role="status">
           {settled && total === 0 && (text ? "Nothing found. " : "Type a colleague's name, role or department. ")}
-          {settled && text && directory.value?.partial && "The staff directory is not available now, so some people may be missing. "}
-          {settled && text && (directory.value?.more || messages.length === RESULTS) && "There are more results. Type more to narrow them."}
+          {settled &&
+            text &&
+            directory.value?.partial &&
+            "The staff directory is not available now, so some people may be missing. "}
+          {settled &&
+            text &&
+            (directory.value?.more || messages.length === RESULTS) &&
+            "There are more results. Type more to narrow them."}
         </p>
       </div>
     </>

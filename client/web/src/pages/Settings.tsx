@@ -11,7 +11,11 @@ import { ChoosePin } from "./Pin";
 
 export function Settings({ state, onClose }: { state: State; onClose: () => void }): VNode {
   const [step, setStep] = useState<"" | "choosing" | "saved">("");
-  const { value: persistent } = useLoaded(() => navigator.storage.persist(), [], () => false);
+  const { value: persistent } = useLoaded(
+    () => navigator.storage.persist(),
+    [],
+    () => false,
+  );
 
   async function save(pin: string, old?: string): Promise<void> {
     await ask("pin", { old, new: pin });
@@ -36,7 +40,10 @@ export function Settings({ state, onClose }: { state: State; onClose: () => void
         <dd>{state.pin ? `After ${IDLE_MINUTES} minutes without use` : "Off: no PIN is set"}</dd>
       </dl>
       {persistent === false && (
-        <p class="hint">The browser may delete your messages when storage runs low. To prevent that, install Wardpost from the browser's menu.</p>
+        <p class="hint">
+          The browser may delete your messages when storage runs low. To prevent that, install Wardpost from the
+          browser's menu.
+        </p>
       )}
       {step === "saved" && <p role="status">Your new PIN is saved.</p>}
       {step === "choosing" ? (

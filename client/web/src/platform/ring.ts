@@ -23,7 +23,9 @@ export function ring(lane: Lane): void {
   for (const [index, frequency] of TONES[lane].entries()) {
     const start = audio.currentTime + index * TONE_S;
     const volume = new GainNode(audio, { gain: 0 });
-    volume.gain.setValueAtTime(lane === "routine" ? 0.1 : 0.4, start).exponentialRampToValueAtTime(0.01, start + TONE_S);
+    volume.gain
+      .setValueAtTime(lane === "routine" ? 0.1 : 0.4, start)
+      .exponentialRampToValueAtTime(0.01, start + TONE_S);
     const tone = new OscillatorNode(audio, { frequency });
     tone.connect(volume).connect(audio.destination);
     tone.start(start);
