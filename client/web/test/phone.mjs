@@ -61,8 +61,13 @@ export class Phone {
     return this.button(name).click();
   }
 
-  sees(text) {
-    return this.page.getByText(text).filter({ visible: true }).first().waitFor();
+  async sees(text) {
+    try {
+      await this.page.getByText(text).filter({ visible: true }).first().waitFor();
+    } catch (cause) {
+      const screen = await this.page.locator("body").innerText();
+      throw new Error(`"${text}" is not on the screen: ${JSON.stringify(screen.slice(0, 600))}`, { cause });
+    }
   }
 
   async choosePin(pin) {
