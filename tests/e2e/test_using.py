@@ -1,4 +1,4 @@
-"""What docs/using.md promises, by people with enrolled devices and a real cluster."""
+"""What docs/terminal.md promises, by people with enrolled devices and a real cluster."""
 import json
 import re
 import time
