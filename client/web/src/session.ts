@@ -2,7 +2,7 @@
 import { useEffect, useRef, useState } from "preact/hooks";
 
 import type { Requests } from "./device/api";
-import { type Device, DeviceError, type DeviceEvent } from "./device/device";
+import { type Device, DeviceError, type DeviceEvent, type DeviceOptions } from "./device/device";
 import { openDevice } from "./device/open";
 
 const REFRESH_GAP_MS = 100;
@@ -14,9 +14,8 @@ function publish(event: DeviceEvent): void {
   for (const listener of [...listeners]) listener(event);
 }
 
-export async function start(takeOver: boolean, onTakenOver: () => void): Promise<void> {
-  device = await openDevice({ takeOver, onEvent: publish, onTakenOver });
-  await ask("watch", {});
+export async function start(options: Omit<DeviceOptions, "onEvent">): Promise<void> {
+  device = await openDevice({ ...options, onEvent: publish });
 }
 
 export function ask<Name extends keyof Requests>(name: Name, members: Requests[Name][0]): Promise<Requests[Name][1]> {
@@ -29,7 +28,7 @@ export function refresh(): void {
   publish({ event: "refresh" });
 }
 
-export async function erase(): Promise<void> {
+export async function eraseDevice(): Promise<void> {
   await device?.erase();
   refresh();
 }

@@ -150,7 +150,6 @@ test("a remote lock closes the app until it is lifted, and a wipe for good", asy
   await hides(ann, "secret");
   await ann.audit();
   await ward.ctl("device", "unlock", device);
-  await ann.tap("Check again");
   await ann.unlock();
   await ann.sees("secret two");
 

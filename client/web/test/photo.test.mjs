@@ -67,8 +67,8 @@ test("a photo arrives upright, small and without metadata, in a browser and a te
   await ben.audit();
   await ben.tap("Close");
 
-  const { id } = await eventually(async () => (await cy.history("#icu"))[0] ?? assert.fail("no message"));
-  await cy.wardpost("photo", id, join(ward.folder, "saved.jpg"));
+  const { key } = await eventually(async () => (await cy.history("#icu"))[0] ?? assert.fail("no message"));
+  await cy.wardpost("photo", String(key), join(ward.folder, "saved.jpg"));
   saved = readFileSync(join(ward.folder, "saved.jpg"));
   assert.ok(saved.length > 20_000 && saved.length <= 300_000, `${saved.length} bytes`);
   assert.ok(!saved.includes("Exif") && !saved.includes(PLACE));

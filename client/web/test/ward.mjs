@@ -102,7 +102,7 @@ export class Ward {
 
   /** Kills or starts every gateway. They also serve the app, so without them a phone has no network at all. */
   async gateways(verb) {
-    for (const { name } of this.info.gateways) await this.ctl("playground", verb, "--node", name);
+    for (const { id } of this.info.gateways) await this.ctl("playground", verb, "--node", id);
   }
 
   async terminal(user) {

@@ -102,7 +102,6 @@ type Nothing = Record<string, never>;
 /** Each request's members and its reply. */
 export interface Requests {
   state: [Nothing, State];
-  watch: [Nothing, unknown];
   link: [{ link: string }, { user: string }];
   enrol: [{ link: string; pin?: string }, unknown];
   unlock: [{ pin: string; check: true }, unknown];

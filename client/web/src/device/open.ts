@@ -3,7 +3,7 @@ import { type Device, DeviceError, type DeviceOptions, type OpenDevice, type Req
 import { Session, closedError } from "./session";
 
 const LOCK = "wardpost-device";
-const LOCK_TRIES = 5; // After a reload, the previous page keeps the lock for a moment.
+const LOCK_TRIES = 14; // After a reload, the previous page keeps the lock for a moment.
 const LOCK_RETRY_MS = 150;
 const RESTART_MS_MIN = 250;
 const RESTART_MS_MAX = 10_000;

@@ -9,7 +9,7 @@ import { ask, start, useLoaded } from "../session";
 import { setClockOffset } from "../text";
 import { Panel } from "../ui/Panel";
 import { Announcer } from "./Announcer";
-import { AlreadyEnrolled, Enrol } from "./Enrol";
+import { AlreadyEnrolled, Enrol, StartAgain } from "./Enrol";
 import { Home } from "./Home";
 import { InstallFirst, isIosTab } from "./InstallFirst";
 import { Refused, RequirePin, Unlock } from "./Locked";
@@ -75,9 +75,9 @@ export function App(): VNode {
   const [link, setLink] = useState(() => (isIosTab() ? "" : takeLink()));
   const [status, setStatus] = useState<"opening" | "open" | "elsewhere" | { error: unknown }>("opening");
 
-  function open(takeOver: boolean): void {
+  function open(takeOver: boolean, erase = false): void {
     setStatus("opening");
-    start(takeOver, () => setStatus("elsewhere")).then(
+    start({ takeOver, erase, onTakenOver: () => setStatus("elsewhere") }).then(
       () => setStatus("open"),
       (error: unknown) => setStatus(slugOf(error) === "busy" ? "elsewhere" : { error }),
     );
@@ -100,6 +100,14 @@ export function App(): VNode {
         verb="Use it here"
         act={() => open(true)}
       />
+    );
+  }
+  if (slugOf(status.error) === "corrupt") {
+    return (
+      <Panel title="Wardpost's data is damaged">
+        <p role="alert">Messages cannot reach you here. Ask your administrator for a replacement link.</p>
+        <StartAgain label="Set up again" erase={() => Promise.resolve(open(false, true))} />
+      </Panel>
     );
   }
   return <Stopped title="Wardpost cannot start" text={explain(status.error)} verb="Try again" act={reload} />;

@@ -4,7 +4,7 @@ import { useState } from "preact/hooks";
 import { forgetDrafts } from "../conversation/drafts";
 import type { State } from "../device/api";
 import { explain, slugOf } from "../errors";
-import { ask, erase, refresh, useLoaded } from "../session";
+import { ask, eraseDevice, refresh, useLoaded } from "../session";
 import { visible } from "../text";
 import { Problem } from "../ui/action";
 import { Confirm } from "../ui/Confirm";
@@ -103,18 +103,15 @@ export function Enrol({ state, link, setLink, onDone }: Props): VNode {
   );
 }
 
-async function startAgain(): Promise<void> {
-  setMark(0);
-  forgetDrafts();
-  await erase();
-}
-
-export function StartAgain({ label, state }: { label: string; state: State }): VNode {
+export function StartAgain({ label, erase = eraseDevice }: { label: string; erase?: () => Promise<void> }): VNode {
+  function act(): Promise<void> {
+    setMark(0);
+    forgetDrafts();
+    return erase();
+  }
   return (
-    <Confirm label={label} title="Erase this device?" verb="Erase and start again" act={startAgain}>
-      <p>
-        This permanently deletes all of {state.user}'s messages on this device, including any that have not been sent.
-      </p>
+    <Confirm label={label} title="Erase this device?" verb="Erase and start again" act={act}>
+      <p>This permanently deletes all messages on this device, including any that have not been sent.</p>
       <p>To use Wardpost here again, you need a replacement link from your administrator.</p>
     </Confirm>
   );
@@ -144,7 +141,7 @@ export function AlreadyEnrolled({
       <button type="button" class="button primary" onClick={onDismiss}>
         Open messages
       </button>
-      {owner && <StartAgain label="Start again with this link" state={state} />}
+      {owner && <StartAgain label="Start again with this link" />}
     </Panel>
   );
 }

@@ -1,6 +1,6 @@
 // The pages that stand in for the conversations while those may not be shown.
 import type { VNode } from "preact";
-import { useState } from "preact/hooks";
+import { useEffect, useState } from "preact/hooks";
 
 import type { State } from "../device/api";
 import { slugOf } from "../errors";
@@ -11,6 +11,8 @@ import { Panel } from "../ui/Panel";
 import { StartAgain } from "./Enrol";
 import { Outage } from "./Outage";
 import { ChoosePin, PinField } from "./Pin";
+
+const RECHECK_MS = 5000;
 
 /** Says what is waiting, without names or text. */
 function Unread({ state }: { state: State }): VNode {
@@ -62,31 +64,25 @@ export function Unlock({ state, onUnlock }: { state: State; onUnlock: () => void
           {action.busy ? "Unlocking…" : "Unlock"}
         </button>
       </form>
-      <StartAgain label="Forgot your PIN?" state={state} />
+      <StartAgain label="Forgot your PIN?" />
     </Panel>
   );
 }
 
 export function Refused({ state }: { state: State }): VNode {
-  const action = useAction();
-  if (state.refused !== "locked") {
-    return (
-      <Panel title={`This device was ${state.refused}`}>
-        <p role="alert">It no longer shows or receives messages. Ask your administrator for a new link.</p>
-        <StartAgain label="Set up again" state={state} />
-      </Panel>
-    );
-  }
-  // Any request to a locked device makes it ask the cluster again. The answer arrives as an event.
-  const check = (): void => action.run(() => ask("chats", {}));
+  const locked = state.refused === "locked";
+  // Any request makes a locked device ask the cluster again. If the lock has been lifted, an event follows.
+  useEffect(() => {
+    const check = (): void => void (locked && !document.hidden && ask("chats", {}).catch(() => undefined));
+    const timer = setInterval(check, RECHECK_MS);
+    return () => clearInterval(timer);
+  }, [locked]);
   return (
-    <Panel title="This device is locked">
-      <p role="alert">Messages cannot reach you here. Ask your administrator to unlock it.</p>
-      <button type="button" class="button primary" onClick={check}>
-        Check again
-      </button>
-      <Problem text={action.problem && "It is still locked."} />
-      <StartAgain label="Set up again" state={state} />
+    <Panel title={locked ? "This device is locked" : `This device was ${state.refused}`}>
+      <p role="alert">
+        Messages cannot reach you here. Ask your administrator {locked ? "to unlock it" : "for a new link"}.
+      </p>
+      <StartAgain label="Set up again" />
     </Panel>
   );
 }

@@ -53,7 +53,7 @@ export function Settings({ state, onClose }: { state: State; onClose: () => void
           <button type="button" class="button" onClick={() => setStep("choosing")}>
             {state.pin ? "Change PIN" : "Set a PIN"}
           </button>
-          <StartAgain label="Erase this device" state={state} />
+          <StartAgain label="Erase this device" />
         </>
       )}
     </Dialog>
