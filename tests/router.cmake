@@ -22,6 +22,8 @@ endif()
 foreach(bug 30 31 32 33 34 35 36 37 38 39 41 42 43 44 45 46 47 48 49 50 51 52 53 54 55)
   wp_bug_test(test_machine_bug_${bug} ${bug} COMMAND test_machine_model)
 endforeach()
+wp_with_bugs(test_machine_reserve wp_machine)
+wp_bug_test(test_machine_bug_74 74 COMMAND test_machine_reserve_bugs)
 
 if(WP_BUG_TESTS)
   target_link_libraries(test_machine_lost PRIVATE wp_bug wp_machine_bugs)

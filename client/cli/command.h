@@ -57,6 +57,7 @@ int wp_person_listen(const struct wp_command *command);
 int wp_person_chats(const struct wp_command *command);
 int wp_person_history(const struct wp_command *command);
 int wp_person_search(const struct wp_command *command);
+int wp_person_photo(const struct wp_command *command);
 int wp_person_delete(const struct wp_command *command);
 int wp_person_status(const struct wp_command *command);
 int wp_person_find(const struct wp_command *command);

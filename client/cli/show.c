@@ -88,6 +88,7 @@ static const char *advice(const char *slug)
         {"mailbox-full", "try again later, or call"},
         {"denied", "ask your administrator"},
         {"body-too-large", "split it into shorter messages"},
+        {"not-text", "describe it in a text message"},
         {"rate", "try again in a minute"},
         {"untrusted", "tell your administrator"},
         {"stale-devices", "tell your administrator"},
@@ -245,8 +246,20 @@ char *wp_show_text(const json_t *message, bool lines)
     if (strcmp(wp_json_text(message, "state"), "unreadable") == 0) {
         return strdup(closed);
     }
-    return wp_text_clean(
+    char *clean = wp_text_clean(
         json_string_value(text) ? json_string_value(text) : "", json_string_length(text), lines);
+    if (!clean || !json_object_get(message, "photo")) {
+        return clean;
+    }
+    char label[80] = "[photo]", *labelled;
+    if (lines) {
+        snprintf(label, sizeof label, "[photo; to save it: wardpost photo %lld FILE]",
+            (long long)wp_json_number(message, "key"));
+    }
+    int size = asprintf(&labelled, "%s%s%s", label, clean[0] ? " " : "", clean);
+    explicit_bzero(clean, strlen(clean));
+    free(clean);
+    return size < 0 ? NULL : labelled;
 }
 
 void wp_show_when(uint64_t time_ms, uint64_t now_ms, char *ret_text, size_t text_size)

@@ -31,6 +31,10 @@ const struct wp_verb wp_verbs[] = {
         "wardpost history bob --count 50", WP_FOR_TEAM | WP_FOR_COUNT, wp_person_history, NULL},
     {WP_GROUP_MESSAGES, "search", "WORDS", 1, -1, "search all conversations", "wardpost search potassium",
         WP_FOR_COUNT, wp_person_search, NULL},
+    {WP_GROUP_MESSAGES, "photo", "NUMBER FILE", 2, 2,
+        "save a photo to a new JPEG file\nNUMBER is shown with the photo's message. The file is not "
+        "encrypted.",
+        "wardpost photo 17 wound.jpg", 0, wp_person_photo, NULL},
     {WP_GROUP_MESSAGES, "delete", "USER", 0, 1,
         "delete a conversation from this device\nOther people and your other devices keep their copies.",
         "wardpost delete bob", WP_FOR_TEAM | WP_FOR_DELETE, wp_person_delete, NULL},

@@ -70,6 +70,7 @@ struct wp_outgoing {
     bool to_team;
     bool alone; /* to one person of a team, or once more */
     uint8_t lane;
+    int64_t photo; /* HomeOutgoing.photo */
     bool open;  /* published, not answered */
     bool asked; /* its recipient's devices were asked for since the last refusal */
     uint8_t tries;
@@ -80,6 +81,7 @@ struct wp_outgoing {
     char asked_until[WP_NAME_SIZE_MAX + 1]; /* and up to here their devices are known, or were asked for */
     struct wp_buffer sealed; /* what was published last, for the next try; empty: it is to be sealed */
     uint64_t sealed_ms;
+    uint64_t published_ms;
     uint64_t sealed_with; /* core->session_count then */
     uint64_t look_at; /* members are looked at again when so many questions were answered (answer_count) */
 };

@@ -21,6 +21,7 @@
 #include "client/core/order.h"
 #include "client/core/outbox.h"
 #include "client/core/outcome.h"
+#include "client/core/photos.h"
 #include "client/core/sessions.h"
 
 #define MENDED_MS 60000u /* a device gets a new session at most so often */
@@ -190,8 +191,8 @@ static int message_store(struct wp_core *core, Wp__HomeMessage *message, Wp__Hom
         if (old->mine || old->sealing == WP__SEALING__DEVICE || message->sealing != WP__SEALING__DEVICE) {
             return WP_E_EXISTS;
         }
-        message->replaced =
-            message->mine || strcmp(old->chat, message->chat) != 0 || !wp_slice_equal(row.body, text);
+        message->replaced = message->mine || message->photo || strcmp(old->chat, message->chat) != 0 ||
+                            !wp_slice_equal(row.body, text);
         if (!message->replaced) {
             state = (Wp__HomeState)row.state;
             message->received_ms = old->received_ms;
@@ -240,12 +241,14 @@ static void text_take(struct wp_core *core, const struct incoming *in, const Wp_
     }
     message.non_member = team && letter->non_member;
     gap_note(core, letter, &message);
-    struct wp_slice text = wp_binary_slice(letter->text);
+    struct wp_slice text = wp_photo_receive(core, letter, &message);
     struct wp_slice type = wp_slice(letter->content_type, strlen(letter->content_type));
     /* What is not text is stored as it is. */
     (void)wp_charset_decode(
         &text, in->sealing == WP__SEALING__PLAIN ? in->message->content_type : type, &core->arena);
-    message_store(core, &message, WP__HOME_STATE__HOME_NEW, text, &key);
+    if (message_store(core, &message, WP__HOME_STATE__HOME_NEW, text, &key) == WP_OK && message.photo) {
+        wp_photo_save(core, key, wp_binary_slice(letter->photo->jpeg));
+    }
 }
 
 static void copy_take(struct wp_core *core, const struct incoming *in, const Wp__Letter *letter)
@@ -256,11 +259,14 @@ static void copy_take(struct wp_core *core, const struct incoming *in, const Wp_
         return; /* only this person's own devices may say what this person sent */
     }
     Wp__HomeMessage message = message_of(core, in, letter->to, letter->to_team);
-    struct wp_slice text = wp_binary_slice(letter->text);
+    struct wp_slice text = wp_photo_receive(core, letter, &message);
     message.id = letter->id;
     message.mine = true;
     message.time_ms = written_of(letter, message.time_ms);
     if (message_store(core, &message, WP__HOME_STATE__HOME_SENT, text, &key) == WP_OK) {
+        if (message.photo) {
+            wp_photo_save(core, key, wp_binary_slice(letter->photo->jpeg));
+        }
         wp_outcomes_apply(core, wp_binary_slice(letter->id), key);
     }
     if (letter->resent_id.len == WP_UUID_SIZE && wp_address_valid(letter->resent_to)) {

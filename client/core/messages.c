@@ -13,11 +13,13 @@
 #include "client/core/fold.h"
 #include "client/core/names.h"
 #include "client/core/order.h"
+#include "client/core/photos.h"
 
 #define DAY_MS (24ull * 3600 * 1000)
 #define LATE_ROUTINE_MS (5ull * 60 * 1000)
 #define LATE_URGENT_MS (60ull * 1000) /* Also for STAT. */
 #define TIDY_COUNT 500u
+#define TIDY_PHOTO 20u /* In a batch, a photo counts as this many messages: its pages are overwritten. */
 #define PEOPLE_STEP 256u
 #define EARLY_MS (2 * DAY_MS) /* a copy of what another device sent comes sooner, or never */
 #define SEEN_COUNT 50000      /* more than a mailbox holds */
@@ -340,6 +342,12 @@ json_t *wp_message_json(struct wp_core *core, const struct wp_row *row, const Wp
         return NULL;
     }
     times_add(message, out);
+    if (message->photo) {
+        json_object_set_new(out, "photo",
+            json_pack("{s:s, s:I, s:I, s:I}", "type", WP_PHOTO_TYPE, "bytes",
+                (json_int_t)message->photo->size, "width", (json_int_t)message->photo->width, "height",
+                (json_int_t)message->photo->height));
+    }
     wp_name_add(core, out, "from_name", message->from);
     if (message->error) {
         json_object_set_new(out, "error", json_string(wp_error_slug(message->error)));
@@ -426,7 +434,7 @@ int wp_chat_delete(struct wp_core *core, const char *chat, int64_t *ret_left)
             int64_t key = row.key;
             error = wp_store_delete(core->store, WP_TABLE_MESSAGES, key);
             error = error ? error : sent_delete(core, key);
-            deleted++;
+            deleted += !error && wp_photo_release(core, key) ? TIDY_PHOTO : 1;
         }
     }
     if (error && error != WP_E_NOT_FOUND) {
@@ -488,7 +496,7 @@ int wp_messages_tidy(struct wp_core *core)
         }
         if (row.state != WP__HOME_STATE__HOME_WAITING) {
             error = wp_store_delete(core->store, WP_TABLE_MESSAGES, row.key);
-            deleted++;
+            deleted += !error && wp_photo_release(core, row.key) ? TIDY_PHOTO : 1;
             large = large && store_large(core);
         }
         if (error) {
@@ -510,7 +518,7 @@ int wp_messages_tidy(struct wp_core *core)
     old_delete(core, WP_TABLE_SENT, before_ms);
     old_delete(
         core, WP_TABLE_EARLY, core->time_known && core->now_ms > EARLY_MS ? core->now_ms - EARLY_MS : 0);
-    return deleted == TIDY_COUNT;
+    return deleted >= TIDY_COUNT;
 }
 
 int wp_message_letter(struct wp_core *core, const struct wp_row *row, const Wp__HomeMessage *message,
@@ -531,5 +539,5 @@ int wp_message_letter(struct wp_core *core, const struct wp_row *row, const Wp__
     ret_letter->text = wp_binary(wp_slice(text, row->body.size));
     ret_letter->written_ms = message->time_ms;
     ret_letter->time_corrected = message->time_corrected;
-    return WP_OK;
+    return message->photo ? wp_photo_attach(core, ret_outgoing, ret_letter) : WP_OK;
 }

@@ -23,6 +23,7 @@
 #include "client/core/messages.h"
 #include "client/core/order.h"
 #include "client/core/outcome.h"
+#include "client/core/photos.h"
 #include "client/core/plain.h"
 #include "client/core/questions.h"
 #include "client/core/seal.h"
@@ -34,6 +35,7 @@
 #define ID_LIFE_MS (10u * 60 * 1000)  /* an id that was not used yet is made anew after it */
 #define SEALED_LIFE_MS (3600u * 1000) /* far less than recipients keep keys that they did not see yet */
 #define STALE_MAX 10u                 /* refusals in a row because of devices: then people are told */
+#define PHOTO_TURN_MS 10000u          /* An unanswered photo holds back other photos for this long. */
 #define LATER_MIN_MS 250u
 #define LATER_MAX_MS 30000u
 
@@ -69,6 +71,7 @@ static int entry_add(struct wp_core *core, int64_t key, const Wp__HomeOutgoing *
     struct wp_outgoing *entry = &core->outgoing[core->outgoing_count++];
     *entry = (struct wp_outgoing){
         .key = key, .to_team = outgoing->to_team, .alone = outgoing->alone, .lane = (uint8_t)outgoing->lane};
+    entry->photo = outgoing->photo;
     snprintf(entry->to, sizeof entry->to, "%s", outgoing->to);
     return WP_OK;
 }
@@ -195,10 +198,14 @@ static int entry_load(struct wp_core *core, const struct wp_outgoing *entry, str
 static int entry_remove(struct wp_core *core, struct wp_outgoing *entry)
 {
     int error = wp_core_fail(core, wp_store_delete(core->store, WP_TABLE_OUTBOX, entry->key));
+    int64_t photo = entry->photo;
     wp_buffer_free(&entry->sealed);
     size_t behind = core->outgoing_count - (size_t)(entry - core->outgoing) - 1;
     memmove(entry, entry + 1, behind * sizeof *entry);
     core->outgoing_count--;
+    if (!error && wp_photo_release(core, photo)) {
+        wp_store_forget(core->store);
+    }
     return error;
 }
 
@@ -239,6 +246,7 @@ static int copy_send(struct wp_core *core, const Wp__HomeOutgoing *outgoing, Wp_
     }
     Wp__HomeOutgoing copy = WP__HOME_OUTGOING__INIT;
     copy.to = wp_text_copy(core, core->identity.user);
+    copy.photo = outgoing->photo;
     letter->kind = WP__LETTER__KIND__COPY;
     if (outgoing->alone) { /* The letter names its conversation and first id already. */
         letter->resent_to = outgoing->to;
@@ -303,7 +311,11 @@ static int entry_seal(struct wp_core *core, struct wp_outgoing *entry, const Wp_
     entry->sealed_ms = core->now_ms;
     entry->sealed_with = core->session_count;
     snprintf(entry->until, sizeof entry->until, "%s", recipients->until);
-    return recipients->persons ? wp_letter_pack(core, outgoing, letter, recipients, &entry->sealed) : WP_OK;
+    if (!recipients->persons) {
+        return WP_OK;
+    }
+    int error = wp_photo_fill(core, outgoing, letter);
+    return error ? error : wp_letter_pack(core, outgoing, letter, recipients, &entry->sealed);
 }
 
 static int entry_publish(struct wp_core *core, struct wp_outgoing *entry, struct wp_row *row,
@@ -335,6 +347,7 @@ static int entry_publish(struct wp_core *core, struct wp_outgoing *entry, struct
         .user = (void *)(intptr_t)entry->key};
     error = error ? error : wp_effect_publish(core, &publish);
     entry->open = !error;
+    entry->published_ms = core->now_ms;
     return error;
 }
 
@@ -451,6 +464,9 @@ static void entry_try(struct wp_core *core, struct wp_outgoing *entry, bool *ret
         !error && entry->to_team ? !team_lists(recipients.team, core->identity.user) : letter->non_member;
     if (!error && !recipients.persons && letter->kind != WP__LETTER__KIND__TEXT) {
         *ret_removed = entry_remove(core, entry) == WP_OK; /* programs do not care */
+    } else if (!error && !recipients.persons && recipients.count > 0 && letter->photo && !outgoing->alone) {
+        static const char reason[] = "the recipient has no device that can receive photos";
+        *ret_removed = entry_refuse(core, entry, WP_E_NOT_TEXT, wp_slice(reason, sizeof reason - 1)) == WP_OK;
     } else if (!error && letter->kind == WP__LETTER__KIND__TEXT &&
                (error = wp_plain_check(core, outgoing, &recipients)) != WP_OK) {
         static const char nobody[] = "the team has no other members";
@@ -471,6 +487,22 @@ static uint64_t way_of(const struct wp_outgoing *entry)
     return hash;
 }
 
+/* Photos below STAT are uploaded one at a time, so that they cannot fill a slow link ahead of a STAT message.
+ */
+static bool photo_waits(const struct wp_core *core, const struct wp_outgoing *entry)
+{
+    if (!entry->photo || entry->lane == WP__LANE__STAT) {
+        return false;
+    }
+    for (size_t i = 0; i < core->outgoing_count; i++) {
+        const struct wp_outgoing *other = &core->outgoing[i];
+        if (other->photo && other->open && core->now_ms - other->published_ms < PHOTO_TURN_MS) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static void lane_pump(
     struct wp_core *core, unsigned lane, uint64_t ways[WAYS_MAX], unsigned *way_count, unsigned *open_count)
 {
@@ -489,7 +521,8 @@ static void lane_pump(
         }
         bool removed = false;
         unsigned places = lane == WP__LANE__STAT ? OPEN_MAX : OPEN_MAX - OPEN_STAT;
-        if (!entry->open && entry->later_ms <= core->now_ms && *open_count < places) {
+        if (!entry->open && entry->later_ms <= core->now_ms && *open_count < places &&
+            !photo_waits(core, entry)) {
             entry_try(core, entry, &removed);
             *open_count += !removed && core->outgoing[i].open;
         }

@@ -1,6 +1,7 @@
 /* Why: what programs of a person may ask about messages, one function each (docs/device.md). */
 #include "client/core/requests.h"
 
+#include <sodium.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -13,6 +14,7 @@
 #include "client/core/messages.h"
 #include "client/core/names.h"
 #include "client/core/outbox.h"
+#include "client/core/photos.h"
 #include "client/core/plain.h"
 
 #define COUNT_STANDARD 50
@@ -77,6 +79,34 @@ static int send_read(struct wp_core *core, struct wp_request *request, Wp__HomeO
                 : WP_OK;
 }
 
+/* Decodes and checks the member "photo", if there is one. */
+static int photo_read(
+    struct wp_core *core, struct wp_request *request, struct wp_slice *ret_jpeg, Wp__HomePhoto **ret_photo)
+{
+    const json_t *photo = json_object_get(request->in, "photo");
+    size_t length = json_string_length(photo), size = 0;
+    if (!photo || json_is_null(photo)) {
+        return WP_OK;
+    }
+    int error = length > (WP_PHOTO_SIZE_MAX + 2) / 3 * 4 ? WP_E_TOO_LARGE : WP_OK;
+    uint8_t *data = error ? NULL : wp_arena_alloc(&core->arena, length + 1);
+    if (!error && !data) {
+        return WP_E_NOMEM;
+    }
+    if (!error && (length == 0 || sodium_base642bin(data, length, json_string_value(photo), length, NULL,
+                                      &size, NULL, sodium_base64_VARIANT_ORIGINAL) != 0)) {
+        return refuse(request, WP_E_INVALID, "%s", "\"photo\" must be a JPEG image in base64");
+    }
+    *ret_jpeg = wp_slice(data, size);
+    error = error ? error : wp_photo_describe(core, *ret_jpeg, ret_photo);
+    if (error == WP_E_TOO_LARGE) {
+        return refuse(request, error, "the photo is too large: the limit is %u bytes and %u pixels per side",
+            WP_PHOTO_SIZE_MAX, WP_PHOTO_SIDE_MAX);
+    }
+    return error == WP_E_INVALID ? refuse(request, error, "%s", "the photo is damaged or is not a JPEG image")
+                                 : error;
+}
+
 static int do_send(struct wp_core *core, struct wp_request *request)
 {
     Wp__HomeOutgoing outgoing = WP__HOME_OUTGOING__INIT;
@@ -86,11 +116,13 @@ static int do_send(struct wp_core *core, struct wp_request *request)
     struct wp_slice body = wp_slice(json_string_value(text), json_string_length(text));
     uint8_t id[WP_UUID_SIZE];
     char chat[WP_NAME_SIZE_MAX + 2];
+    struct wp_slice jpeg = wp_slice(NULL, 0);
     int error = send_read(core, request, &outgoing);
+    error = error ? error : photo_read(core, request, &jpeg, &message.photo);
     if (error) {
         return error;
     }
-    if (body.size == 0 || body.size > WP_TEXT_SIZE_MAX) {
+    if ((body.size == 0 && !message.photo) || body.size > WP_TEXT_SIZE_MAX) {
         return refuse(request, body.size ? WP_E_TOO_LARGE : WP_E_INVALID, "the message text must be %s",
             "1 to 65536 bytes");
     }
@@ -113,11 +145,39 @@ static int do_send(struct wp_core *core, struct wp_request *request)
     message.sealing = WP__SEALING__DEVICE;
     letter.text = wp_binary(body);
     error = wp_message_add(core, &message, WP__HOME_STATE__HOME_WAITING, body, &outgoing.message);
+    if (!error && message.photo) {
+        error = wp_photo_save(core, outgoing.message, jpeg);
+        error = error ? error : wp_photo_attach(core, &outgoing, &letter);
+    }
     error = error ? error : wp_outbox_add(core, &outgoing, &letter);
     struct wp_row row = {.key = outgoing.message, .state = WP__HOME_STATE__HOME_WAITING, .body = body};
     return error                                                                                 ? error
            : json_object_set_new(request->out, "message", wp_message_json(core, &row, &message)) ? WP_E_NOMEM
                                                                                                  : WP_OK;
+}
+
+static int do_photo(struct wp_core *core, struct wp_request *request)
+{
+    struct wp_row row;
+    Wp__HomeMessage *message;
+    struct wp_slice jpeg;
+    json_int_t key = number_get(request, "key", 0, INT64_MAX);
+    int error = wp_message_get(core, key, &row, &message); /* A queued copy can outlive its message. */
+    error = error ? error : wp_photo_load(core, key, &jpeg);
+    if (error) {
+        return error == WP_E_NOT_FOUND
+                   ? refuse(request, error, "there is no photo %lld on this device", (long long)key)
+                   : error;
+    }
+    size_t capacity = sodium_base64_ENCODED_LEN(jpeg.size, sodium_base64_VARIANT_ORIGINAL);
+    char *data = wp_arena_alloc(&core->arena, capacity);
+    if (!data) {
+        return WP_E_NOMEM;
+    }
+    sodium_bin2base64(data, capacity, jpeg.data, jpeg.size, sodium_base64_VARIANT_ORIGINAL);
+    bool failed = json_object_set_new(request->out, "type", json_string(WP_PHOTO_TYPE)) != 0 ||
+                  json_object_set_new(request->out, "data", json_string(data)) != 0;
+    return failed ? WP_E_NOMEM : WP_OK;
 }
 
 static int id_get(struct wp_request *request, uint8_t ret_id[WP_UUID_SIZE])
@@ -531,7 +591,8 @@ int wp_request_do(struct wp_core *core, struct wp_request *request)
         int (*run)(struct wp_core *core, struct wp_request *request);
     } verbs[] = {{"send", do_send}, {"plain", do_plain}, {"chats", do_chats}, {"messages", do_messages},
         {"message", do_message}, {"read", do_read}, {"delete", do_delete}, {"search", do_search},
-        {"contacts", do_contacts}, {"verify", do_verify}, {"directory", wp_directory_request}};
+        {"contacts", do_contacts}, {"verify", do_verify}, {"photo", do_photo},
+        {"directory", wp_directory_request}};
     const char *name = json_string_value(json_object_get(request->in, "do"));
     for (unsigned i = 0; name && i < sizeof verbs / sizeof verbs[0]; i++) {
         if (strcmp(verbs[i].name, name) == 0) {

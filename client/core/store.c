@@ -26,6 +26,7 @@ enum statement {
     UPDATE_BODY,
     DELETE,
     DELETE_UNTIL,
+    DELETE_GROUP,
     GET,
     FIND,
     COUNT_ALL,
@@ -46,6 +47,7 @@ static const char *const statement_texts[STATEMENT_COUNT] = {
     [UPDATE_BODY] = "UPDATE % SET grp = ?2, state = ?3, time = ?4, head = ?6, body = ?7 WHERE key = ?1",
     [DELETE] = "DELETE FROM % WHERE key = ?1",
     [DELETE_UNTIL] = "DELETE FROM % WHERE key <= ?1",
+    [DELETE_GROUP] = "DELETE FROM % WHERE grp = ?1",
     [GET] = "SELECT " COLUMNS " FROM % WHERE key = ?1",
     [FIND] = "SELECT " COLUMNS " FROM % WHERE mark = ?1",
     [COUNT_ALL] = "SELECT count(*) FROM % WHERE state = ?1",
@@ -140,7 +142,8 @@ static int tables_make(struct wp_store *store)
 
 /* Entry N upgrades the schema from version N to N + 1; to change the schema, append an entry. Version 0 is an
  * empty file or a store of Wardpost 0.1.0, which has the tables of version 1 and ignores the version. */
-static int (*const migrations[])(struct wp_store *store) = {tables_make, tables_make /* Adds "names". */};
+static int (*const migrations[])(struct wp_store *store) = {
+    tables_make, tables_make /* Adds "names". */, tables_make /* Adds "photos". */};
 _Static_assert(sizeof migrations / sizeof migrations[0] == WP_STORE_VERSION, "one migration per version");
 
 /* Each migration commits together with its version number. The caller closes the store after an error. */
@@ -444,6 +447,11 @@ int wp_store_delete(struct wp_store *store, enum wp_table table, int64_t key)
 int wp_store_delete_until(struct wp_store *store, enum wp_table table, int64_t key)
 {
     return number_run(store, table, DELETE_UNTIL, key);
+}
+
+int wp_store_delete_group(struct wp_store *store, enum wp_table table, int64_t group)
+{
+    return number_run(store, table, DELETE_GROUP, group);
 }
 
 static struct wp_slice column_slice(sqlite3_stmt *statement, int column)

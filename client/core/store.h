@@ -15,7 +15,7 @@
 #include "base/buffer.h"
 #include "base/bytes.h"
 
-#define WP_STORE_VERSION 2 /* Of the schema; stored as PRAGMA user_version. */
+#define WP_STORE_VERSION 3 /* Of the schema; stored as PRAGMA user_version. */
 #define WP_STORE_KEY_SIZE 32u
 #define WP_MARK_SIZE 16u
 
@@ -31,7 +31,8 @@
     X(SESSIONS, 8, "sessions")                                                                               \
     X(PREKEYS, 9, "prekeys") /* key: id; state: 0 signed, 1 one-time */                                      \
     X(EARLY, 10, "early")    /* outcomes that came before their message; group: of its id */                 \
-    X(NAMES, 11, "names")    /* DirectoryEntry */
+    X(NAMES, 11, "names")    /* DirectoryEntry */                                                            \
+    X(PHOTOS, 12, "photos")  /* group: key of the message */
 
 enum wp_table {
 #define X(name, number, table) WP_TABLE_##name = number,
@@ -74,6 +75,7 @@ void wp_store_key_skip(struct wp_store *store, enum wp_table table, int64_t key)
 int wp_store_delete(struct wp_store *store, enum wp_table table, int64_t key);
 /* Deletes all rows up to `key`. */
 int wp_store_delete_until(struct wp_store *store, enum wp_table table, int64_t key);
+int wp_store_delete_group(struct wp_store *store, enum wp_table table, int64_t group);
 
 /* WP_OK, WP_E_NOT_FOUND, WP_E_CORRUPT, WP_E_IO, WP_E_NOMEM. */
 int wp_store_get(struct wp_store *store, enum wp_table table, int64_t key, struct wp_row *ret_row);

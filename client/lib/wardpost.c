@@ -79,6 +79,9 @@ static void message_fill(struct wardpost *line, const json_t *object, struct war
         .time_ms = json_integer_value(json_object_get(object, "time")),
         .mine = json_is_true(json_object_get(object, "mine")),
     };
+    if (json_object_get(object, "photo") && !message->text[0]) {
+        message->text = "[photo]";
+    }
     line->written_ms = written ? json_integer_value(written) : message->time_ms;
 }
 

@@ -285,6 +285,17 @@ static int ping_send(struct wp_connection *connection, uint64_t now_ms, uint32_t
     return wp_mqtt_encode(&packet, WP_MQTT_5, &connection->output);
 }
 
+/* A ping waits behind the large publishes that are still being uploaded. */
+static uint64_t upload_ms(const struct wp_connection *connection)
+{
+    uint64_t bytes = 0;
+    for (uint32_t slot = connection->head; slot != connection->next; slot++) {
+        const struct wp_bytes *packet = connection->open[slot % OPEN_SLOTS].packet;
+        bytes += packet && packet->size >= UPLOAD_SIZE_MIN ? packet->size : 0;
+    }
+    return bytes / UPLOAD_BYTES_PER_MS < UPLOAD_MS_MAX ? bytes / UPLOAD_BYTES_PER_MS : UPLOAD_MS_MAX;
+}
+
 /* A gateway answers a CONNECT within 5 s and a PINGREQ at once; one that does not is stopped or cut off. With
  * something unanswered it is worth knowing soon. */
 uint64_t wp_connection_due_ms(const struct wp_connection *connection)
@@ -296,7 +307,7 @@ uint64_t wp_connection_due_ms(const struct wp_connection *connection)
         return connection->opened_ms + WP_CONNECTION_CONNECT_MS + 1;
     }
     if (connection->ping_open) {
-        return connection->ping_ms + connection->ping_answer_ms + 1;
+        return connection->ping_ms + connection->ping_answer_ms + upload_ms(connection) + 1;
     }
     if (connection->keep_alive_s == 0) {
         return UINT64_MAX;

@@ -10,6 +10,9 @@
 #define ASK_SLOTS 32u
 #define METHOD_SIZE_MAX 32u
 #define TOPIC_SIZE_MAX 256u
+#define UPLOAD_SIZE_MIN 65536u  /* A smaller publish gets no extra time. */
+#define UPLOAD_BYTES_PER_MS 16u /* The slowest uplink that is allowed for: 128 kbit/s. */
+#define UPLOAD_MS_MAX 20000u
 
 /* Packet identifiers: 1 + slot for publishes, these for the rest. */
 enum { SUBSCRIBE_INBOX_ID = OPEN_SLOTS + 1, SUBSCRIBE_RECEIPTS_ID, ASK_ID_FIRST };

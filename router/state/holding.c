@@ -12,16 +12,27 @@
 
 #define SWEEP_DEAD_MIN 4096u /* dead entries in the expiry heap before it is swept */
 
+/* Only STAT may exceed a mailbox's bounds, by a quarter. One message may take at most a quarter of the bytes
+ * that remain, so STAT photos are refused while there is still room for STAT text. */
+static bool reserve_has_room(
+    const struct wp_machine_limits *limits, uint64_t messages, uint64_t bytes, uint64_t size)
+{
+    return messages < limits->mailbox_messages_max + (limits->mailbox_messages_max + 3) / 4 &&
+           bytes + 4 * size <= limits->mailbox_bytes_max + limits->mailbox_bytes_max / 4;
+}
+
 int wp_mailbox_room(struct wp_machine *machine, struct wp_mailbox *mailbox, uint32_t lane, uint64_t size)
 {
     wp_mailbox_touch(machine, mailbox);
     const struct wp_lane *rows = &mailbox->lanes[lane];
     uint64_t messages, bytes;
     wp_mailbox_backlog(mailbox, &messages, &bytes);
-    bool room = messages < machine->limits.mailbox_messages_max &&
-                bytes + size <= machine->limits.mailbox_bytes_max &&
-                rows->tail + 1 - wp_lane_head(rows) < UINT32_MAX;
-    return room ? WP_OK : WP_E_MAILBOX_FULL;
+    bool room =
+        messages < machine->limits.mailbox_messages_max && bytes + size <= machine->limits.mailbox_bytes_max;
+    if (lane == WP__LANE__STAT && machine->level >= 2 && WP_BUG != 74) { /* 74: STAT has no reserve */
+        room = room || reserve_has_room(&machine->limits, messages, bytes, size);
+    }
+    return room && rows->tail + 1 - wp_lane_head(rows) < UINT32_MAX ? WP_OK : WP_E_MAILBOX_FULL;
 }
 
 /* Rows kept: messages, or receipts. */

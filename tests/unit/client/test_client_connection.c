@@ -415,6 +415,20 @@ static void hint_of_a_new_network_asks_at_once(void **state)
     assert_int_equal(wp_connection_due_ms(peer->connection), UINT64_MAX);
 }
 
+static void ping_behind_a_photo_gets_time_for_the_upload(void **state)
+{
+    static const uint8_t body[80000], id[WP_UUID_SIZE];
+    struct peer *peer = *state;
+    struct wp_connection_publish photo = {.recipient = "bob", .id = id, .body = wp_slice(body, sizeof body)};
+    struct wp_mqtt_packet connack = {.type = WP_MQTT_CONNACK};
+    peer_take(peer);
+    peer_give(peer, &connack);
+    peer_event(peer, WP_CONNECTION_UP);
+    assert_int_equal(wp_connection_publish(peer->connection, &photo), WP_OK);
+    assert_int_equal(wp_connection_probe(peer->connection, 2000), WP_OK);
+    assert_in_range(wp_connection_due_ms(peer->connection) - 2000 - WP_CONNECTION_PROBE_MS, 5000, 5100);
+}
+
 static void hint_while_a_ping_is_open_leaves_less_time(void **state)
 {
     struct peer *peer = *state;
@@ -522,6 +536,7 @@ int main(void)
         T(questions_are_answered_by_number),
         T(questions_are_bounded),
         T(hint_of_a_new_network_asks_at_once),
+        T(ping_behind_a_photo_gets_time_for_the_upload),
         T(hint_while_a_ping_is_open_leaves_less_time),
         T(rubbish_and_foreign_packets_end_the_connection_once),
         T(packet_that_arrives_byte_by_byte_is_one_event),

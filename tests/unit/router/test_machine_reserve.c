@@ -1,0 +1,78 @@
+/* A full mailbox keeps room for STAT messages from feature level 2. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include <cmocka.h>
+
+#include "base/error.h"
+#include "tests/unit/router/machine_fixture.h"
+
+#define PHOTO_SIZE 327697u
+#define TEXT_SIZE 273u
+
+/* Sends until the mailbox is full, and returns how many messages it took. */
+static unsigned fill(struct fixture *f, struct sender *sender, Wp__Lane lane, size_t size)
+{
+    for (unsigned count = 0;; count++) {
+        struct message message = {.recipient = "bob", .lane = lane, .body_size = size};
+        int error = fixture_send(f, sender, &message)->error;
+        if (error) {
+            assert_int_equal(error, WP_E_MAILBOX_FULL);
+            return count;
+        }
+    }
+}
+
+static void upgrade(struct fixture *f)
+{
+    fixture_begin(f);
+    fixture_level(f, 2);
+    fixture_apply(f);
+    fixture_restart(f);
+}
+
+static void a_mailbox_full_of_photos_takes_stat_messages(void **state)
+{
+    (void)state;
+    struct fixture f;
+    struct sender ann = {.user = "ann", .device = "d1", .epoch = 1};
+    fixture_init(&f);
+    f.limits.mailbox_bytes_max = 8u << 20;
+    fixture_restart(&f);
+    fixture_user(&f, "bob", 1);
+    assert_int_equal(fill(&f, &ann, WP__LANE__ROUTINE, PHOTO_SIZE), 25);
+    fill(&f, &ann, WP__LANE__ROUTINE, TEXT_SIZE);
+    assert_int_equal(fill(&f, &ann, WP__LANE__STAT, TEXT_SIZE), 0);
+
+    upgrade(&f);
+    assert_int_equal(fill(&f, &ann, WP__LANE__URGENT, TEXT_SIZE), 0);
+    assert_int_equal(fill(&f, &ann, WP__LANE__STAT, PHOTO_SIZE), 3);
+    assert_in_range(fill(&f, &ann, WP__LANE__STAT, TEXT_SIZE), 1000, (2u << 20) / TEXT_SIZE);
+    fixture_fini(&f);
+}
+
+static void stat_messages_may_exceed_the_count_by_a_quarter(void **state)
+{
+    (void)state;
+    struct fixture f;
+    struct sender ann = {.user = "ann", .device = "d1", .epoch = 1};
+    fixture_init(&f);
+    f.limits.mailbox_messages_max = 10;
+    fixture_restart(&f);
+    fixture_user(&f, "bob", 1);
+    upgrade(&f);
+    assert_int_equal(fill(&f, &ann, WP__LANE__ROUTINE, TEXT_SIZE), 10);
+    assert_int_equal(fill(&f, &ann, WP__LANE__STAT, TEXT_SIZE), 3);
+    fixture_fini(&f);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_mailbox_full_of_photos_takes_stat_messages),
+        cmocka_unit_test(stat_messages_may_exceed_the_count_by_a_quarter),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
