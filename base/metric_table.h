@@ -140,7 +140,9 @@
     X(BACKPRESSURE, counter, "gateway", "wardpost_gateway_backpressure_total",                               \
         "device reads paused by flow control")                                                               \
     X(UNDELIVERABLE, counter, "gateway", "wardpost_gateway_undeliverable_total",                             \
-        "deliveries not sent to a connected device and left queued")
+        "deliveries not sent to a connected device and left queued")                                         \
+    X(PUBLISHES_DROPPED, counter, "gateway", "wardpost_gateway_publishes_dropped_total",                     \
+        "refused MQTT 3.1.1 publishes that were acknowledged when repeated")
 
 /* X(id, program, name, help) */
 #define WP_METRIC_HISTOGRAM_TABLE(X)                                                                         \

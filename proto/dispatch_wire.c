@@ -17,7 +17,7 @@
 
 int wp_submit_view(struct wp_slice payload, struct wp_submit_view *ret_view)
 {
-    enum { TICKET = 1, SHARD, USER, DEVICE, EPOCH, SEQUENCE, ENVELOPE, INTEGRATION, END };
+    enum { TICKET = 1, SHARD, USER, DEVICE, EPOCH, SEQUENCE, ENVELOPE, INTEGRATION, TEAM_STAMP, END };
     struct wp_wire_field fields[END] = {0}, field;
     int more;
     while ((more = wp_wire_next(&payload, &field)) == 1) {
@@ -39,6 +39,7 @@ int wp_submit_view(struct wp_slice payload, struct wp_submit_view *ret_view)
         .epoch = fields[EPOCH].value,
         .sequence = fields[SEQUENCE].value,
         .envelope = fields[ENVELOPE].bytes,
+        .team_stamp = fields[TEAM_STAMP].value,
         .integration = fields[INTEGRATION].value != 0,
     };
     return WP_OK;
@@ -158,7 +159,7 @@ static uint8_t *bytes_write(uint8_t *p, uint32_t number, struct wp_slice bytes)
 static size_t payload_size(const struct wp_submit_view *view)
 {
     return bytes_size(view->user) + bytes_size(view->device) + number_size(view->epoch) +
-           number_size(view->sequence) + bytes_size(view->envelope);
+           number_size(view->sequence) + bytes_size(view->envelope) + number_size(view->team_stamp);
 }
 
 size_t wp_submit_command_size(const struct wp_submit_view *view)
@@ -176,7 +177,8 @@ int wp_submit_append(const struct wp_submit_view *view, struct wp_buffer *entry)
     p = bytes_write(p, 2, view->device);
     p = wp_wire_put_u64(p, 3, view->epoch);
     p = wp_wire_put_u64(p, 4, view->sequence);
-    bytes_write(p, 5, view->envelope);
+    p = bytes_write(p, 5, view->envelope);
+    wp_wire_put_u64(p, 6, view->team_stamp);
     return WP_OK;
 }
 

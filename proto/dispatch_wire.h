@@ -22,6 +22,7 @@ struct wp_submit_view {
     uint64_t epoch;
     uint64_t sequence;
     struct wp_slice envelope;
+    uint64_t team_stamp;
     bool integration; /* not in the command: only who takes it asks */
 };
 

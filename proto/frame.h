@@ -22,6 +22,7 @@
 #define WP_FEATURE_LEVEL_MAX 2u
 #endif
 #define WP_PACKET_IDS_PER_LANE 16383u /* of deliveries: docs/protocol.md */
+#define WP_REFUSAL_MEMORY_MS 180000u  /* how long a refused publish is expected to be repeated */
 #define WP_KEY_TEXT_SIZE 41 /* Z85 text of a 32-byte key with its end mark */
 #define WP_FABRIC_HEAD_SIZE 28u
 #define WP_ENTRY_HEAD_SIZE 12u
@@ -104,7 +105,8 @@ enum wp_frame_type {
     X(USER_DEACTIVATE, 29, command_user_deactivate)                                                          \
     X(USER_REUSE, 30, command_user_reuse)                                                                    \
     X(PROFILES, 31, command_profiles)                                                                        \
-    X(GRANT_REPLACE, 32, command_grant_replace)
+    X(GRANT_REPLACE, 32, command_grant_replace)                                                              \
+    X(REFUSALS, 33, command_refusals)
 
 enum wp_command_type {
 #define X(name, number, message) WP_COMMAND_##name = number,

@@ -235,6 +235,7 @@ int wp_contact_listed(struct wp_core *core, const char *user, const Wp__Devices 
     }
     contact->person = devices->person || (old && old->person) ||
                       before > 0; /* nobody turns back, whatever the cluster says */
+    contact->undecided = devices->undecided;
     contact->listed_ms = core->now_ms;
     /* Removed devices stay in the contact, so an empty one has never had a device. */
     bool first = before == 0 || old->listed_ms == 0, untrusted = false, outdated = false;

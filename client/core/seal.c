@@ -143,7 +143,7 @@ int wp_recipients_get(
         devices += more;
         error = error ? error : got; /* go on: all that is missing is asked for at once */
         if (!got) {
-            out.persons = out.persons || contact->person;
+            out.persons = out.persons || contact->person || contact->undecided;
             out.contacts[out.count++] = contact;
         }
     }

@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "base/assert.h"
+#include "base/error.h"
 
 struct wp_overview *wp_overview_create(uint32_t shard_count)
 {
@@ -252,6 +253,25 @@ static void groups_judge(const struct wp_overview *overview, struct wp_judgement
     }
 }
 
+static void integrations_judge(const struct wp_overview *overview, struct wp_judgement *judgement)
+{
+    uint32_t named = 0;
+    for (uint32_t i = 0; i < WP_OVERVIEW_DROPPED_MAX; i++) {
+        for (uint32_t g = 1; g <= overview->shard_count && named < WP_ALARMS_DROPPED_MAX; g++) {
+            const struct wp_overview_dropped *dropped = &overview->groups[g].dropped[i];
+            if (dropped->count == 0) {
+                continue;
+            }
+            named++;
+            struct wp_alarm *alarm = alarm_add(judgement, WP_ALARM_REFUSED, dropped->user);
+            snprintf(alarm->text, sizeof(alarm->text),
+                "%llu message%s from the integration %s %s refused and dropped; the last was to %s (%s)",
+                (unsigned long long)dropped->count, dropped->count == 1 ? "" : "s", dropped->user,
+                dropped->count == 1 ? "was" : "were", dropped->recipient, wp_error_slug(dropped->error));
+        }
+    }
+}
+
 /* The most important alarms in one sentence: what is wrong with nodes, then what that means for shards. */
 static void summary_write(const struct wp_overview *overview, struct wp_judgement *judgement)
 {
@@ -283,6 +303,7 @@ void wp_overview_judge(const struct wp_overview *overview, struct wp_judgement *
     memset(ret_judgement, 0, sizeof(*ret_judgement));
     nodes_judge(overview, ret_judgement);
     groups_judge(overview, ret_judgement);
+    integrations_judge(overview, ret_judgement);
     const struct wp_overview_group *meta = &overview->groups[WP_META_GROUP];
     ret_judgement->safe =
         shards_text(overview, unsafe, 0, shards) == 0 && (!meta->known || wp_overview_safe(meta));

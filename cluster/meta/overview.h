@@ -39,6 +39,17 @@ struct wp_overview_member {
     uint64_t lag; /* entries behind the leader's log */
 };
 
+#define WP_OVERVIEW_DROPPED_MAX 4u /* integrations named for each shard */
+#define WP_ALARMS_DROPPED_MAX 16u  /* and for the cluster */
+
+/* An integration whose refused publishes were acknowledged and dropped. */
+struct wp_overview_dropped {
+    uint64_t count; /* 0: an unused row */
+    int error;      /* this and `recipient` are of the last one */
+    char user[WP_NAME_SIZE_MAX + 1];
+    char recipient[WP_NAME_SIZE_MAX + 1];
+};
+
 struct wp_overview_group {
     bool known;      /* somebody told of it */
     uint64_t leader; /* raft id; 0 = none that is known here */
@@ -48,6 +59,7 @@ struct wp_overview_group {
     /* As its leader last told; without one those that are wanted, with nothing known about them. */
     uint32_t member_count;
     struct wp_overview_member members[WP_REPLICA_MEMBERS_MAX];
+    struct wp_overview_dropped dropped[WP_OVERVIEW_DROPPED_MAX];
 };
 
 struct wp_overview {
@@ -89,7 +101,8 @@ bool wp_overview_lag(const struct wp_overview_group *group, uint64_t *ret_lag);
     X(WP_ALARM_CLOCK_OFF, "clock-off")                                                                       \
     X(WP_ALARM_DISK_FULL, "disk-full")                                                                       \
     X(WP_ALARM_MEMORY_FULL, "memory-full")                                                                   \
-    X(WP_ALARM_FORGOTTEN, "forgotten")
+    X(WP_ALARM_FORGOTTEN, "forgotten")                                                                       \
+    X(WP_ALARM_REFUSED, "publish-refused")
 
 enum wp_alarm_kind {
 #define X(name, word) name,
@@ -100,7 +113,7 @@ const char *wp_alarm_word(enum wp_alarm_kind kind);
 
 struct wp_alarm {
     enum wp_alarm_kind kind;
-    char subject[256]; /* node, or shards "1-3, 7" */
+    char subject[256]; /* node, user, or shards "1-3, 7" */
     char text[512];    /* a sentence */
 };
 
@@ -108,7 +121,7 @@ struct wp_judgement {
     bool safe;         /* every group is */
     char summary[512]; /* one sentence */
     uint32_t alarm_count;
-    struct wp_alarm alarms[5 * WP_ROSTER_NODES_MAX + 16];
+    struct wp_alarm alarms[5 * WP_ROSTER_NODES_MAX + 16 + WP_ALARMS_DROPPED_MAX];
 };
 
 void wp_overview_judge(const struct wp_overview *overview, struct wp_judgement *ret_judgement);

@@ -97,6 +97,19 @@ uint8_t wp_refusal_puback(int error)
     return error == WP_OK ? WP_MQTT_RC_SUCCESS : row_get(error)->puback;
 }
 
+bool wp_refusal_permanent(int error)
+{
+    static const int permanent[] = {WP_E_UNKNOWN_RECIPIENT, WP_E_NO_DEVICE, WP_E_WIPED, WP_E_DENIED,
+        WP_E_PLAIN_REFUSED, WP_E_INVALID, WP_E_MALFORMED, WP_E_TOO_LARGE, WP_E_BODY_TOO_LARGE,
+        WP_E_EXPIRY_TOO_LONG, WP_E_NOT_TEXT, WP_E_UNTRUSTED, WP_E_REASSIGNED};
+    for (unsigned i = 0; i < sizeof permanent / sizeof permanent[0]; i++) {
+        if (permanent[i] == error) {
+            return true;
+        }
+    }
+    return false;
+}
+
 uint8_t wp_refusal_connack(int error)
 {
     return row_get(error)->connack;

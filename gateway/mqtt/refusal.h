@@ -2,11 +2,16 @@
 #ifndef WP_GATEWAY_REFUSAL_H
 #define WP_GATEWAY_REFUSAL_H
 
+#include <stdbool.h>
 #include <stdint.h>
 
 /* Reason code of a PUBACK for `error` (MQTT 5 section 3.4.2.1; which is used when: docs/protocol.md). 0x00
  * for WP_OK. */
 uint8_t wp_refusal_puback(int error);
+
+/* Whether waiting cannot help a PUBLISH that was refused with `error`: someone has to change the message, the
+ * directory or a policy. Never true of a limit on load, or of an outage. */
+bool wp_refusal_permanent(int error);
 
 /* Reason code of a refusing CONNACK (MQTT 5 section 3.2.2.2). */
 uint8_t wp_refusal_connack(int error);

@@ -30,6 +30,7 @@ void wp_session_fini(struct wp_session *session)
 {
     free(session->publishes);
     free(session->request_codes);
+    free(session->repeats);
     wp_rules_free(&session->rules);
     free(session->certificate);
     wp_positions_fini(&session->positions);
@@ -162,10 +163,19 @@ size_t wp_session_input(struct wp_session *session, struct wp_session_turn *turn
     if (session->state == WP_SESSION_CLOSED || wp_session_blocked(session) || input.size == 0) {
         return 0;
     }
+    size_t consumed = input.size < session->skip_bytes ? input.size : session->skip_bytes;
+    if (consumed > 0) {
+        session->skip_bytes -= (uint32_t)consumed;
+        session->heard_ms = turn->now_ms;
+        return consumed;
+    }
     uint32_t size = 0;
     int found = wp_mqtt_frame(input, session->policy->packet_bytes_max, &size);
     if (found == 0) {
         return 0;
+    }
+    if (found == WP_E_TOO_LARGE && wp_session_on_unreadable(session, turn, input, size, &consumed)) {
+        return consumed;
     }
     if (found < 0) {
         input_refuse(session, turn, found,
@@ -176,6 +186,9 @@ size_t wp_session_input(struct wp_session *session, struct wp_session_turn *turn
     struct wp_mqtt_packet packet;
     uint8_t code = WP_MQTT_RC_MALFORMED;
     int error = wp_mqtt_decode(wp_slice(input.data, size), session->version, turn->arena, &packet, &code);
+    if (error && error != WP_E_NOMEM && wp_session_on_unreadable(session, turn, input, size, &consumed)) {
+        return consumed;
+    }
     if (error) {
         input_refuse(session, turn, error, error == WP_E_NOMEM ? WP_MQTT_RC_QUOTA_EXCEEDED : code);
         return size;
@@ -186,8 +199,11 @@ size_t wp_session_input(struct wp_session *session, struct wp_session_turn *turn
 
 bool wp_session_blocked(const struct wp_session *session)
 {
+    if (session->skip_bytes > 0) {
+        return session->refusing;
+    }
     if (session->state == WP_SESSION_ATTACHING || session->request_since_ms != 0 ||
-        session->stopped_for_rate) {
+        session->stopped_for_rate || wp_session_refusal_blocks(session)) {
         return true;
     }
     /* MQTT 5 clients that pass Receive Maximum are told so; 3.1.1 has no such limit, so they are slowed down.

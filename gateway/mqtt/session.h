@@ -21,6 +21,7 @@
 #include "base/buffer.h"
 #include "gateway/mqtt/certificate.h"
 #include "gateway/mqtt/positions.h"
+#include "gateway/mqtt/repeats.h"
 #include "gateway/mqtt/rules.h"
 #include "proto/address.h"
 #include "proto/mqtt/mqtt.h"
@@ -105,6 +106,10 @@ struct wp_session_publish {
     bool copied;  /* plain text to a team: a copy for each member, of which the team's shard knows nothing */
     int error;
     uint8_t id[16];
+    /* The rest only with session.repeats. */
+    struct wp_attempt attempt;
+    bool recorded; /* its refusal is known to the sender's shard, or cannot be */
+    char recipient[WP_NAME_SIZE_MAX + 1];
 };
 
 /* Why a session closed. Kept for the log. */
@@ -156,6 +161,12 @@ struct wp_session {
     uint8_t *request_codes;
     uint32_t request_count;
 
+    struct wp_repeats *repeats; /* of 3.1.1; NULL: every refusal ends the connection */
+    uint64_t client_id_hash;    /* 0: the Client Identifier is empty */
+    uint32_t skip_bytes;        /* still to come of an oversized PUBLISH */
+    bool refusing;              /* a first attempt was refused: nothing more is read */
+    bool recording;             /* wp_session_refusals_recorded is awaited */
+
     struct wp_rules *rules;             /* of an integration; NULL: none */
     struct wp_certificate *certificate; /* in place of a secret; NULL: none, or it has a password */
     struct wp_positions positions;
@@ -183,6 +194,15 @@ void wp_session_submitted(struct wp_session *session, struct wp_session_turn *tu
 
 /* Before wp_session_submitted: a successful PUBACK is to warn that all devices of a recipient are locked. */
 void wp_session_warn_locked(struct wp_session *session, uint64_t publish);
+
+/* MQTT 3.1.1: whether the oldest open PUBLISH waits for its refusal to be recorded at the sender's shard.
+ * Then fills `ret_refusals` from turn->arena and the session, valid until the next step. Ask after every
+ * step. */
+bool wp_session_refusals_due(
+    struct wp_session *session, struct wp_session_turn *turn, Wp__RefusedPublishes *ret_refusals);
+/* The outcome of that. A recorded repeat is acknowledged, and its refusal returned; anything else ends the
+ * session and returns WP_OK. */
+int wp_session_refusals_recorded(struct wp_session *session, struct wp_session_turn *turn, int error);
 
 /* The answer to a question: `payload`, or `error`. */
 void wp_session_answer(struct wp_session *session, struct wp_session_turn *turn, const char *method,

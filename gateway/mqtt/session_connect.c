@@ -8,6 +8,7 @@
 
 #include "base/error.h"
 #include "base/metric.h"
+#include "base/names.h"
 #include "gateway/mqtt/refusal.h"
 #include "gateway/mqtt/session_internal.h"
 #include "proto/crypto/certificate.h"
@@ -197,6 +198,8 @@ void wp_session_on_connect(struct wp_session *session, struct wp_session_turn *t
         }
         turn->random_used = true;
     }
+    session->client_id_hash =
+        packet->connect.client_id.size ? wp_names_hash(packet->connect.client_id) | 1 : 0;
     session->state = WP_SESSION_ATTACHING;
     effect->kind = WP_SESSION_ATTACH;
     session->person = !session->certificate && is_person(packet->connect.password, turn->arena);
@@ -247,6 +250,10 @@ void wp_session_attached(
         return;
     }
     int error = wp_rules_take(&session->rules, wp_slice(reply->rules.data, reply->rules.len), turn->now_ms);
+    if (!error && session->version == WP_MQTT_311 &&
+        wp_repeats_create(reply, session->device, session->client_id_hash, &session->repeats) == WP_E_NOMEM) {
+        error = WP_E_NOMEM;
+    }
     if (error) {
         wp_session_refuse_connect(
             session, turn, error, wp_refusal_connack(error), wp_refusal_connack_311(error), NULL);

@@ -36,6 +36,14 @@ void wp_session_refuse_connect(struct wp_session *session, struct wp_session_tur
     uint8_t code, uint8_t code_311, const char *detail);
 void wp_session_on_publish(struct wp_session *session, struct wp_session_turn *turn,
     const struct wp_mqtt_packet *packet, struct wp_session_effect *effect);
+/* A packet of `size` bytes at the front of `input`, maybe incomplete, is oversized or does not decode. If it
+ * is a 3.1.1 PUBLISH with a packet identifier, it is refused like any other and true is returned, with the
+ * bytes consumed; 0: more are needed. */
+bool wp_session_on_unreadable(struct wp_session *session, struct wp_session_turn *turn, struct wp_slice input,
+    uint32_t size, size_t *ret_consumed);
+/* Whether 3.1.1 input waits because the connection ends, or is likely to. What is submitted meanwhile would
+ * be sent again on the next one. */
+bool wp_session_refusal_blocks(const struct wp_session *session);
 /* A PUBLISH of a question. WP_OK with the effect (all but its number), or the refusal. */
 int wp_session_on_question(
     const struct wp_mqtt_packet *packet, struct wp_session_effect *effect, const char **ret_detail);

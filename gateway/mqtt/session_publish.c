@@ -2,7 +2,8 @@
  *
  *   1. publishes[] holds every PUBLISH without a PUBACK in the order of arrival, refused ones too; an answer
  * leaves only from its head (MQTT 5 section 4.6).
- *   2. The n-th PUBLISH of a session has number n; the head has publish_number - publish_count + 1. */
+ *   2. The n-th PUBLISH of a session has number n; the head has publish_number - publish_count + 1.
+ *   3. A refused 3.1.1 PUBLISH is acknowledged only if it is a repeat, and only after it was recorded. */
 #include "gateway/mqtt/session.h"
 
 #include <stdlib.h>
@@ -19,9 +20,10 @@
 
 #define PROPERTY_COUNT_MAX 16u
 #define PROPERTY_BYTES_MAX 4096u
+#define REFUSALS_MAX 64u /* recorded at once */
 #define NAME_IS(slice, text) wp_slice_equal((slice), wp_slice((text), sizeof(text) - 1))
 
-static struct wp_session_publish *publish_at(struct wp_session *session, uint32_t index)
+static struct wp_session_publish *publish_at(const struct wp_session *session, uint32_t index)
 {
     return &session->publishes[(session->publish_first + index) % session->publish_capacity];
 }
@@ -101,14 +103,21 @@ static void puback_send(
     }
 }
 
+static bool awaits_record(const struct wp_session *session, const struct wp_session_publish *publish)
+{
+    return session->repeats && publish->answered && !publish->recorded &&
+           wp_refusal_permanent(publish->error);
+}
+
 static void publishes_flush(struct wp_session *session, struct wp_session_turn *turn)
 {
     while (session->publish_count > 0 && session->state == WP_SESSION_LIVE) {
         struct wp_session_publish *publish = publish_at(session, 0);
-        if (!publish->answered) {
+        if (!publish->answered || awaits_record(session, publish)) {
             return;
         }
-        if (publish->error && session->version == WP_MQTT_311) {
+        if (publish->error && session->version == WP_MQTT_311 &&
+            !(publish->recorded && publish->attempt.repeat)) {
             /* 3.1.1 has no refusal: no acknowledgement, and the connection ends. */
             session->end.refused_publish = true;
             wp_session_finish(session, publish->error, wp_refusal_puback(publish->error),
@@ -131,7 +140,83 @@ static void publish_refuse(struct wp_session *session, struct wp_session_turn *t
     publish->answered = true;
     publish->error = error;
     publish->detail = detail;
+    if (session->repeats && !(publish->attempt.repeat && wp_refusal_permanent(error))) {
+        session->refusing = true;
+    }
     publishes_flush(session, turn);
+}
+
+bool wp_session_refusal_blocks(const struct wp_session *session)
+{
+    if (!session->repeats || session->publish_count == 0) {
+        return false;
+    }
+    const struct wp_session_publish *last = publish_at(session, session->publish_count - 1);
+    return session->refusing || (last->attempt.earlier_error && !last->attempt.repeat && !last->answered);
+}
+
+static void refusal_describe(struct wp_session_publish *publish, bool dropped, Wp__RefusedPublish *row)
+{
+    wp__refused_publish__init(row);
+    row->id = (ProtobufCBinaryData){
+        WP_UUID_SIZE, publish->attempt.earlier_error ? publish->attempt.id : publish->id};
+    row->fingerprint = publish->attempt.fingerprint;
+    row->packet_id = publish->packet_id;
+    row->attempts = publish->attempt.number;
+    row->error = publish->error;
+    row->dropped = dropped;
+    row->recipient = publish->recipient;
+}
+
+/* Before the connection is closed, every open PUBLISH is answered and all refusals are recorded. The next
+ * connection then gets past all of them, so the messages in between are repeated only once. */
+bool wp_session_refusals_due(
+    struct wp_session *session, struct wp_session_turn *turn, Wp__RefusedPublishes *ret_refusals)
+{
+    if (session->state != WP_SESSION_LIVE || session->recording || session->publish_count == 0 ||
+        !awaits_record(session, publish_at(session, 0))) {
+        return false;
+    }
+    bool dropped = publish_at(session, 0)->attempt.repeat;
+    uint32_t count = dropped ? 1 : session->publish_count;
+    if (dropped && session->publish_count == 1 && session->skip_bytes > 0) {
+        return false;
+    }
+    for (uint32_t i = 0; i < count; i++) {
+        if (!publish_at(session, i)->answered) {
+            return false;
+        }
+    }
+    Wp__RefusedPublish *rows = wp_arena_alloc(turn->arena, REFUSALS_MAX * sizeof *rows);
+    ret_refusals->publishes = wp_arena_alloc(turn->arena, REFUSALS_MAX * sizeof(Wp__RefusedPublish *));
+    ret_refusals->n_publishes = 0;
+    if (!rows || !ret_refusals->publishes) {
+        wp_session_fail(session, turn, WP_E_NOMEM, WP_MQTT_RC_SERVER_BUSY, NULL);
+        return false;
+    }
+    for (uint32_t i = 0; i < count && ret_refusals->n_publishes < REFUSALS_MAX; i++) {
+        if (awaits_record(session, publish_at(session, i))) {
+            refusal_describe(publish_at(session, i), dropped, rows);
+            ret_refusals->publishes[ret_refusals->n_publishes++] = rows++;
+        }
+    }
+    session->recording = true;
+    return true;
+}
+
+int wp_session_refusals_recorded(struct wp_session *session, struct wp_session_turn *turn, int error)
+{
+    if (session->state != WP_SESSION_LIVE || !session->recording) {
+        return WP_OK;
+    }
+    struct wp_session_publish *publish = publish_at(session, 0);
+    session->recording = false;
+    publish->recorded = true;
+    publish->attempt.repeat = publish->attempt.repeat && error == WP_OK;
+    int dropped = publish->attempt.repeat ? publish->error : WP_OK;
+    wp_metric_add(WP_M_PUBLISHES_DROPPED, dropped != WP_OK);
+    publishes_flush(session, turn);
+    return dropped;
 }
 
 /* What is refused with `error` was not looked up in a log that would know it. So that says nothing of an
@@ -198,7 +283,7 @@ static bool publish_breaks(
         wp_session_fail(session, turn, WP_E_INVALID, WP_MQTT_RC_QOS_UNSUPPORTED, "publish with QoS 1");
         return true;
     }
-    if (packet->publish.retain) {
+    if (packet->publish.retain && !session->repeats) {
         wp_session_fail(
             session, turn, WP_E_INVALID, WP_MQTT_RC_RETAIN_UNSUPPORTED, "nothing is retained here");
         return true;
@@ -399,12 +484,38 @@ static int envelope_make(struct wp_session *session, struct wp_session_turn *tur
     return WP_OK;
 }
 
-void wp_session_on_publish(struct wp_session *session, struct wp_session_turn *turn,
-    const struct wp_mqtt_packet *packet, struct wp_session_effect *effect)
+/* What is needed should a 3.1.1 PUBLISH be refused. */
+static void attempt_note(struct wp_session *session, struct wp_session_turn *turn,
+    const struct wp_mqtt_packet *packet, struct wp_session_publish *publish)
+{
+    struct wp_topic_to to = {.user = "-"};
+    (void)wp_topic_to_parse(packet->publish.topic, &to);
+    memcpy(publish->recipient, to.user, sizeof publish->recipient);
+    publish->attempt = wp_repeats_match(session->repeats, packet, session->publish_number + session->request);
+    wp_uuid7_make(turn->cluster_ms, turn->random, publish->id);
+    turn->random_used = true;
+}
+
+/* Whether the earlier attempt's refusal applies without another submit. A repeat must not reach the new
+ * holder of a name, nor once more those members of a team who received it although it was refused for others.
+ */
+static bool refusal_stands(const struct wp_session_publish *publish)
+{
+    int error = publish->attempt.earlier_error;
+    if (error == WP_E_REASSIGNED) {
+        return publish->attempt.repeat;
+    }
+    return publish->copied &&
+           (error == WP_E_NOT_TEXT || error == WP_E_BODY_TOO_LARGE || error == WP_E_UNTRUSTED);
+}
+
+/* Adds the PUBLISH to those without a PUBACK. NULL: it has been dealt with. */
+static struct wp_session_publish *publish_begin(
+    struct wp_session *session, struct wp_session_turn *turn, const struct wp_mqtt_packet *packet)
 {
     wp_metric_add(WP_M_PUBLISHES, 1);
     if (publish_breaks(session, turn, packet)) {
-        return;
+        return NULL;
     }
     if (publish_open(session, packet->publish.id)) {
         /* 3.1.1 lets a client repeat an unanswered PUBLISH on the same connection; its answer is on the way.
@@ -413,25 +524,65 @@ void wp_session_on_publish(struct wp_session *session, struct wp_session_turn *t
             wp_session_fail(
                 session, turn, WP_E_MALFORMED, WP_MQTT_RC_PROTOCOL_ERROR, "the packet identifier is in use");
         }
-        return;
+        return NULL;
     }
     bool within_rate = wp_session_rate_allows(session, turn->now_ms);
     struct wp_session_publish *publish = publish_push(session);
     if (!publish) {
         wp_session_fail(session, turn, WP_E_NOMEM, WP_MQTT_RC_SERVER_BUSY, NULL);
-        return;
+        return NULL;
     }
     publish->packet_id = packet->publish.id;
     publish->received_us = turn->now_us;
     publish->again = packet->publish.dup;
     if (!within_rate && session->version == WP_MQTT_5) {
         publish_refuse(session, turn, publish, refusal_outside_the_log(publish, WP_E_RATE), NULL);
-        return;
+        return NULL;
     }
     if (session->policy->publish_per_second_max) {
         session->tokens_x1000 -= session->tokens_x1000 >= 1000 ? 1000 : session->tokens_x1000;
         /* 3.1.1 cannot be refused without closing: it is not read until it may send again. */
         session->stopped_for_rate = session->version == WP_MQTT_311 && session->tokens_x1000 < 1000;
+    }
+    if (session->repeats) {
+        attempt_note(session, turn, packet, publish);
+    }
+    return publish;
+}
+
+bool wp_session_on_unreadable(struct wp_session *session, struct wp_session_turn *turn, struct wp_slice input,
+    uint32_t size, size_t *ret_consumed)
+{
+    struct wp_mqtt_packet packet;
+    int found = session->repeats ? wp_mqtt_publish_head(input, &packet) : WP_E_MALFORMED;
+    *ret_consumed = 0;
+    if (found <= 0) {
+        return found == 0;
+    }
+    *ret_consumed = input.size < size ? input.size : size;
+    session->skip_bytes = size - (uint32_t)*ret_consumed;
+    uint8_t stand_in[sizeof size]; /* for the payload, which is not kept */
+    wp_put_u32le(stand_in, size);
+    packet.publish.payload = wp_slice(stand_in, sizeof stand_in);
+    struct wp_session_publish *publish = publish_begin(session, turn, &packet);
+    if (publish && size > session->policy->packet_bytes_max) {
+        publish_refuse(session, turn, publish, WP_E_BODY_TOO_LARGE, "a packet over the announced maximum");
+    } else if (publish) {
+        publish_refuse(session, turn, publish, WP_E_INVALID, "a malformed packet");
+    }
+    return true;
+}
+
+void wp_session_on_publish(struct wp_session *session, struct wp_session_turn *turn,
+    const struct wp_mqtt_packet *packet, struct wp_session_effect *effect)
+{
+    struct wp_session_publish *publish = publish_begin(session, turn, packet);
+    if (!publish) {
+        return;
+    }
+    if (packet->publish.retain) {
+        publish_refuse(session, turn, publish, WP_E_INVALID, "nothing is retained here");
+        return;
     }
     Wp__Envelope *envelope = NULL;
     const char *detail = NULL;
@@ -452,6 +603,10 @@ void wp_session_on_publish(struct wp_session *session, struct wp_session_turn *t
     }
     memcpy(publish->id, envelope->header->message_id.data, WP_UUID_SIZE);
     publish->copied = envelope->header->to_team && envelope->header->sealing == WP__SEALING__PLAIN;
+    if (refusal_stands(publish)) {
+        publish_refuse(session, turn, publish, publish->attempt.earlier_error, NULL);
+        return;
+    }
     effect->kind = WP_SESSION_SUBMIT;
     effect->submit.publish = session->publish_number;
     effect->submit.envelope = envelope;

@@ -96,6 +96,8 @@ static void streams_close(struct wp_client *client)
     free(client->streams);
     client->streams = NULL;
     wp_copies_fini(&client->copies);
+    wp_copy_queue_fini(&client->copy_queue);
+    wp_team_kinds_fini(&client->team_kinds);
 }
 
 void wp_client_mark(struct wp_client *client)
@@ -268,6 +270,9 @@ void wp_client_turn_end(struct wp_client *client, struct wp_session_turn *turn)
     if (turn->denial.detail) {
         denial_log(client, &turn->denial);
     }
+    if (client->session.repeats) {
+        wp_client_refusals_record(client, turn);
+    }
     if (client->session.state == WP_SESSION_CLOSED) {
         client_end(client);
         wp_client_mark(client);
@@ -301,8 +306,8 @@ static int stream_get(struct wp_client *client, uint32_t shard, struct wp_stream
         if (!client->session.person) {
             wp_stream_integration_set(*stream);
         }
-        /* A refused MQTT 3.1.1 client repeats the PUBLISH, which blocks every message behind it. */
-        if (client->session.version == WP_MQTT_311) {
+        /* Below feature level 2, a refused MQTT 3.1.1 PUBLISH blocks every message behind it. */
+        if (client->session.version == WP_MQTT_311 && !client->session.repeats) {
             wp_stream_binary_allow(*stream);
         }
     }

@@ -15,6 +15,7 @@
 #include "base/log.h"
 #include "base/metric.h"
 #include "base/prefetch.h"
+#include "gateway/relay/team_lookup.h"
 #include "gateway/upstream/leader_time.h"
 #include "proto/address.h"
 
@@ -246,6 +247,7 @@ void wp_gateway_on_lease_reply(struct wp_gateway *gateway, struct wp_link *link,
 {
     uint64_t now_ms = wp_clock_boot_ms();
     bool came = false;
+    wp_team_lookups_expire(gateway, reply->converted_ms);
     wp_routing_time_told(gateway->routing, link, reply->time_ms, reply->stamp_ms, now_ms);
     for (size_t i = 0; gateway->leases && i < reply->n_shards; i++) {
         if (wp_routing_leads(gateway->routing, link, reply->shards[i])) {

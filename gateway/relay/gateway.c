@@ -100,6 +100,7 @@ void wp_gateway_pump(struct wp_gateway *gateway, uint32_t shard, uint64_t now_ms
         lowest = WP__LANE__URGENT;
     }
     while (wp_submits_next(gateway->submits, shard, lowest, gateway->lane_turn, now_ms, &submit, &lane)) {
+        submit.team_stamp = wp_gateway_team_stamp(gateway, shard);
         int error =
             wp_routing_send(gateway->routing, shard, (enum wp_link_lane)lane, WP_FRAME_SUBMIT, &submit.base);
         if (error == WP_E_FULL && lane < WP__LANE__STAT) {
@@ -133,6 +134,9 @@ void wp_gateway_answer(struct wp_gateway *gateway, const struct wp_submit_answer
 {
     struct wp_client *client = wp_gateway_client_find(gateway, answer->owner);
     struct wp_submit_answer whole = *answer;
+    if (client && answer->shard) {
+        wp_client_copies_submit(client, answer->shard);
+    }
     if (!client || !wp_copies_answered(&client->copies, &whole)) {
         return;
     }
@@ -254,6 +258,9 @@ static void on_frame(void *context, struct wp_link *link, enum wp_frame_type typ
         wp_metric_add(WP_M_STALE_FRAMES, shard != 0);
         if (type == WP_FRAME_SUBMIT_REPLY && shard == 0) { /* lists of devices are worth having */
             wp_sealing_told(gateway->sealing, wp_slice(NULL, 0), (const Wp__SubmitReply *)message);
+            if (gateway->submits) {
+                wp_submits_stale_reply(gateway->submits, (const Wp__SubmitReply *)message);
+            }
         }
         return;
     }
@@ -359,6 +366,7 @@ static void give_up_late(struct wp_gateway *gateway)
     for (uint32_t shard = 1; shard <= wp_routing_shard_count(gateway->routing); shard++) {
         bool up = wp_routing_shard_up(gateway->routing, shard);
         while (wp_submits_give_up(gateway->submits, shard, up, now_ms, &answer)) {
+            wp_gateway_copies_abandon(gateway, &answer, now_ms);
             wp_gateway_answer(gateway, &answer);
         }
     }
@@ -386,6 +394,10 @@ static void on_timer(uv_timer_t *timer)
         wp_client_acks_trim(client);
         wp_client_subscribe_try(client);
         wp_client_teams_release(client);
+        for (uint32_t shard = 1;
+            client->copy_queue.first && shard <= wp_routing_shard_count(gateway->routing); shard++) {
+            wp_client_copies_submit(client, shard); /* a held message has left room without an answer */
+        }
     }
     if (gateway->phase % 5 == 0 && gateway->submits) {
         wp_routing_tick(gateway->routing, wp_gateway_now_ms());

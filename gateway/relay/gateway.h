@@ -15,8 +15,10 @@
 #include "gateway/mqtt/session.h"
 #include "gateway/relay/holdback.h"
 #include "gateway/upstream/copies.h"
+#include "gateway/upstream/copy_queue.h"
 #include "gateway/upstream/routing.h"
 #include "gateway/upstream/submits.h"
+#include "gateway/upstream/team_kinds.h"
 
 #define WP_WRITE_AHEAD_MAX                                                                                   \
     (48u * 1024) /* bytes of the two lower lanes written ahead, before the kernel's 16 KiB */
@@ -48,7 +50,7 @@ struct wp_client {
     bool starved;          /* input was left although it may have been whole packets: resume when unblocked */
     bool dirty;            /* in the list of clients that the end of the turn looks at */
     bool ended;            /* the end was logged */
-    uint8_t ask_count;     /* questions without an answer */
+    uint16_t ask_count;    /* questions without an answer */
     uint32_t paused_shard; /* publishes into a shard that takes no more; 0 = none */
     uint64_t attach_at_ms;
     uint64_t asked_boot_ms;    /* stamp of the last Attach: each has one of its own */
@@ -58,6 +60,8 @@ struct wp_client {
     struct wp_buffer secret;    /* until attached */
     struct wp_stream **streams; /* [shard - 1]; NULL before the first PUBLISH */
     struct wp_copies copies;    /* PUBLISHes to teams whose members are being told */
+    struct wp_copy_queue copy_queue;
+    struct wp_team_kinds team_kinds;
     struct wp_holdback held;    /* deliveries for which the socket has no room, or the shard no lease */
     struct wp_buffer out;       /* bytes for the device; the edge takes them */
     size_t wire_bytes;          /* set by the edge: taken, not yet in the kernel */

@@ -61,6 +61,7 @@ struct wp_gateway {
     uint32_t orphan_count, orphan_capacity;
     uint64_t held_bytes;
     uint64_t cluster_ahead_ms; /* of the boot clock; 0: no leader told its time yet */
+    uint64_t converted_ms;     /* the latest of any LeaseReply */
     uint64_t lane_turn;
     struct wp_pace *pace;  /* of routine submits */
     uint64_t routine_turn; /* lane_turn in which some left last */
@@ -113,6 +114,14 @@ bool wp_gateway_team_may_go(void *context, uint64_t owner, uint64_t publish, uin
 /* Messages to teams that waited for others stand in their streams again; the next pump sends them. */
 void wp_client_teams_release(struct wp_client *client);
 
+/* Submits queued copies while the stream to `shard` takes them. */
+void wp_client_copies_submit(struct wp_client *client, uint32_t shard);
+/* A submit was given up. So are the copies queued behind it, which would otherwise each wait in turn. */
+void wp_gateway_copies_abandon(
+    struct wp_gateway *gateway, const struct wp_submit_answer *answer, uint64_t now_ms);
+/* Submit.team_stamp for what wp_submits_next gave last. */
+uint64_t wp_gateway_team_stamp(struct wp_gateway *gateway, uint32_t shard);
+
 /* attach.c */
 void wp_client_attach_start(struct wp_client *client, const struct wp_session_effect *effect);
 void wp_client_attach_again(struct wp_client *client, uint64_t at_ms);
@@ -133,6 +142,11 @@ void wp_gateway_on_subscribe_reply(struct wp_gateway *gateway, const Wp__Subscri
 /* question.c */
 void wp_client_ask(
     struct wp_client *client, struct wp_session_turn *turn, const struct wp_session_effect *effect);
+/* Queues a question of the gateway's own, whose answer is not for the device. Errors of wp_asks_add. */
+int wp_client_ask_own(struct wp_client *client, uint32_t shard, const char *method,
+    const ProtobufCMessage *question, uint32_t correlation);
+/* Has the sender's shard record the refusals that the session waits with. */
+void wp_client_refusals_record(struct wp_client *client, struct wp_session_turn *turn);
 /* Sends the questions that no router has. */
 void wp_gateway_asks_pump(struct wp_gateway *gateway);
 void wp_gateway_on_ask_reply(struct wp_gateway *gateway, const Wp__AskReply *reply);

@@ -26,6 +26,13 @@ void wp_penalty_add(struct wp_penalties *penalties, const char *user, const char
     row->last_ms = now_ms;
 }
 
+void wp_penalty_clear(struct wp_penalties *penalties, const char *user, const char *device)
+{
+    uint64_t key = device_key(user, device);
+    struct wp_penalty_row *row = &penalties->rows[key % WP_PENALTY_ROWS];
+    row->count = row->key == key ? 0 : row->count;
+}
+
 uint64_t wp_penalty_delay_ms(
     const struct wp_penalties *penalties, const char *user, const char *device, uint64_t now_ms)
 {

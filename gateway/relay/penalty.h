@@ -23,6 +23,9 @@ struct wp_penalties {
 /* The device was refused at `now_ms`. */
 void wp_penalty_add(struct wp_penalties *penalties, const char *user, const char *device, uint64_t now_ms);
 
+/* The device has got past what was refused. */
+void wp_penalty_clear(struct wp_penalties *penalties, const char *user, const char *device);
+
 /* How long its next connection has to wait: 0, 250, 500, 1,000, 2,000, 4,000 ms. */
 uint64_t wp_penalty_delay_ms(
     const struct wp_penalties *penalties, const char *user, const char *device, uint64_t now_ms);

@@ -4,10 +4,13 @@
 #include <string.h>
 
 #include "base/error.h"
+#include "base/log.h"
 #include "gateway/relay/search.h"
+#include "gateway/relay/team_lookup.h"
 #include "proto/address.h"
 
 #define ASKS_OF_CLIENT_MAX 32u
+#define METHOD_REFUSALS "refusals"
 
 /* Whom a question is about; NULL: it is malformed. */
 static const char *devices_subject(const ProtobufCMessage *question)
@@ -104,6 +107,50 @@ void wp_client_ask(
     wp_session_submitted(&client->session, turn, effect->ask.publish, error, 0);
 }
 
+int wp_client_ask_own(struct wp_client *client, uint32_t shard, const char *method,
+    const ProtobufCMessage *question, uint32_t correlation)
+{
+    uint8_t packed[WP_ASK_QUESTION_MAX];
+    if (protobuf_c_message_get_packed_size(question) > sizeof packed) {
+        return WP_E_TOO_LARGE;
+    }
+    const struct wp_question asked = {.owner = client->number,
+        .shard = shard,
+        .user = client->session.user,
+        .device = client->session.device,
+        .method = method,
+        .question = wp_slice(packed, protobuf_c_message_pack(question, packed)),
+        .correlation = wp_slice(&correlation, sizeof correlation)};
+    int error = wp_asks_add(client->gateway->asks, &asked, wp_gateway_now_ms());
+    client->ask_count += error == WP_OK;
+    return error;
+}
+
+void wp_client_refusals_record(struct wp_client *client, struct wp_session_turn *turn)
+{
+    struct wp_session *session = &client->session;
+    Wp__RefusedPublishes question = WP__REFUSED_PUBLISHES__INIT;
+    if (!wp_session_refusals_due(session, turn, &question)) {
+        return;
+    }
+    int error = wp_client_ask_own(client, client->shard, METHOD_REFUSALS, &question.base, 0);
+    if (error) {
+        wp_session_refusals_recorded(session, turn, error);
+    }
+    wp_gateway_asks_pump(client->gateway);
+}
+
+static void refusals_answered(struct wp_client *client, struct wp_session_turn *turn, int error)
+{
+    struct wp_session *session = &client->session;
+    int dropped = wp_session_refusals_recorded(session, turn, error);
+    if (dropped) {
+        wp_log(WP_LOG_WARN, "publish_dropped", "device=%s/%s protocol=3.1.1 reason=%s", session->user,
+            session->device, wp_error_slug(dropped));
+        wp_penalty_clear(&client->gateway->penalties, session->user, session->device);
+    }
+}
+
 static int ask_send(void *context, const Wp__Ask *ask)
 {
     struct wp_gateway *gateway = context;
@@ -128,8 +175,16 @@ static void answer_bring(struct wp_gateway *gateway, const struct wp_answer *ans
     struct wp_session_turn turn;
     client->ask_count--;
     wp_client_turn_begin(client, &turn);
-    wp_session_answer(
-        &client->session, &turn, answer->method, answer->correlation, answer->error, answer->payload);
+    if (strcmp(answer->method, METHOD_REFUSALS) == 0) {
+        refusals_answered(client, &turn, answer->error);
+    } else if (strcmp(answer->method, WP_METHOD_INTEGRATIONS) == 0) {
+        uint32_t correlation;
+        memcpy(&correlation, answer->correlation.data, sizeof correlation);
+        wp_team_lookup_answered(client, correlation, answer->error);
+    } else {
+        wp_session_answer(
+            &client->session, &turn, answer->method, answer->correlation, answer->error, answer->payload);
+    }
     wp_client_turn_end(client, &turn);
 }
 

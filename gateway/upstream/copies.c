@@ -76,6 +76,22 @@ bool wp_copies_may_go(struct wp_copies *copies, uint64_t publish, uint32_t line,
     return true;
 }
 
+bool wp_copies_before(const struct wp_copies *copies, uint64_t publish, uint32_t line, uint64_t now_ms)
+{
+    for (uint32_t i = 0; i < copies->count; i++) {
+        const struct wp_copies_open *open = &copies->open[i];
+        if (open->line == line && open->publish < publish && now_ms - open->since_ms < WP_COPIES_WAIT_MS) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool is_temporary(int error)
+{
+    return error && wp_error_class(error) == WP_CLASS_RETRY;
+}
+
 bool wp_copies_answered(struct wp_copies *copies, struct wp_submit_answer *answer)
 {
     struct wp_copies_open *open = open_find(copies, answer->publish);
@@ -84,12 +100,14 @@ bool wp_copies_answered(struct wp_copies *copies, struct wp_submit_answer *answe
     }
     open->accepted = open->accepted || answer->error == WP_OK;
     open->locked = open->locked || answer->locked;
-    open->error = open->error ? open->error : answer->error;
+    if (!open->error || (is_temporary(answer->error) && !is_temporary(open->error))) {
+        open->error = answer->error;
+    }
     open->accepted_ms = answer->accepted_ms > open->accepted_ms ? answer->accepted_ms : open->accepted_ms;
     if (--open->left > 0) {
         return false;
     }
-    bool wavers = open->error && open->accepted && wp_error_class(open->error) == WP_CLASS_RETRY;
+    bool wavers = open->accepted && is_temporary(open->error);
     answer->error = wavers ? WP_E_UNAVAILABLE : open->error;
     answer->accepted_ms = open->accepted_ms;
     answer->locked = open->locked;

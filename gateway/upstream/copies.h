@@ -29,8 +29,11 @@ int wp_copies_begin(
  * WP_COPIES_WAIT_MS; behind one that took longer nothing waits again. Nor while too many others are, which
  * STAT passes. When it may, it is open with one answer to come. */
 bool wp_copies_may_go(struct wp_copies *copies, uint64_t publish, uint32_t line, uint64_t now_ms);
+/* Whether it has to wait for an earlier one of its line. For a PUBLISH that is not going to be copied. */
+bool wp_copies_before(const struct wp_copies *copies, uint64_t publish, uint32_t line, uint64_t now_ms);
 /* An answer came. True: *answer is to be told to the device, now that of the whole PUBLISH. An error that
- * later may be none becomes WP_E_UNAVAILABLE when other members have it: then it is not called refused. */
+ * later may be none becomes WP_E_UNAVAILABLE when other members have it: then it is not called refused. Such
+ * an error also takes precedence over a permanent one. */
 bool wp_copies_answered(struct wp_copies *copies, struct wp_submit_answer *answer);
 
 #endif

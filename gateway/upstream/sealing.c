@@ -209,6 +209,7 @@ void wp_sealing_told(struct wp_sealing *sealing, struct wp_slice envelope, const
     if (reply->error == WP_E_NOT_SEALED && reply->devices.len > 0 &&
         wp_schema_decode(&wp__devices__descriptor, wp_slice(reply->devices.data, reply->devices.len),
             &sealing->arena, &message) == WP_OK) {
+        user = user || !wp_address_valid(reply->recipient) ? user : reply->recipient;
         user = user ? user : devices_user(sealing, (const Wp__Devices *)message);
     }
     if (!refused && user && person_find(sealing, user)) {

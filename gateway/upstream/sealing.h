@@ -11,7 +11,7 @@
 #include "gateway/upstream/submits.h"
 #include "proto/schema.h"
 
-#define WP_SEALING_PERSONS_MAX 4096u /* remembered; others are asked for again */
+#define WP_SEALING_PERSONS_MAX 16384u /* remembered; others are asked for again */
 
 struct wp_sealing;
 

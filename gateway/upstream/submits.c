@@ -150,6 +150,8 @@ void wp_entry_unlink(struct wp_submits *submits, struct entry *entry)
     } else {
         open_remove(submits, shard, entry);
     }
+    stream->count--;
+    stream->bytes -= entry->envelope_size;
     if (stream->unsent == entry) {
         stream->unsent = entry->next;
     }
@@ -209,6 +211,8 @@ void wp_entry_link(struct wp_submits *submits, struct entry *entry, uint64_t now
     entry->ticket = entry->sequence = 0;
     *(stream->last ? &stream->last->next : &stream->first) = entry;
     stream->last = entry;
+    stream->count++;
+    stream->bytes += entry->envelope_size;
     *(shard->youngest ? &shard->youngest->younger : &shard->oldest) = entry;
     shard->youngest = entry;
     if (!stream->unsent) {
@@ -284,6 +288,7 @@ int wp_stream_push(struct wp_submits *submits, struct wp_stream *stream, uint64_
     *entry = (struct entry){.stream = stream,
         .publish = publish,
         .slot = submits->slot_free,
+        .generation = submits->slots[submits->slot_free].generation,
         .lane = envelope->header->lane <= WP__LANE__STAT ? envelope->header->lane : WP__LANE__ROUTINE,
         .to_team = envelope->header->to_team,
         .line = wp_entry_line(stream, envelope->header),
@@ -301,6 +306,11 @@ int wp_stream_push(struct wp_submits *submits, struct wp_stream *stream, uint64_
 bool wp_stream_waits(const struct wp_stream *stream)
 {
     return stream->unsent || stream->held;
+}
+
+bool wp_stream_takes_copy(const struct wp_stream *stream)
+{
+    return !stream || (stream->count < WP_STREAM_COPIES_MAX && stream->bytes < WP_STREAM_COPIES_BYTES_MAX);
 }
 
 /* Each shard keeps its part, so that one that does not answer holds up no other. */
@@ -457,6 +467,23 @@ struct entry *wp_entry_find(const struct wp_submits *submits, uint64_t ticket)
     return entry && entry->ticket != 0 && entry->ticket == ticket ? entry : NULL;
 }
 
+/* A list that comes with a refusal says that the log did not make it. */
+static bool refused_before_log(const Wp__SubmitReply *reply)
+{
+    return reply->error == WP_E_DISK_RESERVE || reply->error == WP_E_PLAIN_REFUSED ||
+           reply->devices.len > 0 || reply->team.len > 0;
+}
+
+void wp_submits_stale_reply(struct wp_submits *submits, const Wp__SubmitReply *reply)
+{
+    uint32_t slot = (uint32_t)reply->ticket, generation = (uint32_t)(reply->ticket >> 32);
+    struct entry *entry = slot < submits->slot_count ? submits->slots[slot].entry : NULL;
+    if (entry && entry->ticket != reply->ticket && entry->attempts > 0 && refused_before_log(reply) &&
+        generation - entry->generation - 1 < submits->slots[slot].generation - entry->generation) {
+        entry->attempts--;
+    }
+}
+
 struct wp_slice wp_submits_envelope(const struct wp_submits *submits, uint64_t ticket)
 {
     const struct entry *entry = wp_entry_find(submits, ticket);
@@ -517,9 +544,7 @@ bool wp_submits_reply(struct wp_submits *submits, const Wp__SubmitReply *reply, 
         }
         break;
     default:
-        /* A list that comes with a refusal says that the log did not make it. */
-        if (error == WP_E_DISK_RESERVE || error == WP_E_PLAIN_REFUSED || reply->devices.len > 0 ||
-            reply->team.len > 0) {
+        if (refused_before_log(reply)) {
             error = wp_entry_refused(entry, error);
         }
         break;
@@ -527,7 +552,8 @@ bool wp_submits_reply(struct wp_submits *submits, const Wp__SubmitReply *reply, 
     struct shard *shard = wp_submits_shard(submits, stream->shard);
     shard->answered_ms = now_ms;
     shard->pause_ms = 0;
-    *ret_answer = (struct wp_submit_answer){stream->owner, entry->publish, error, reply->accepted_ms, reply->locked};
+    *ret_answer = (struct wp_submit_answer){
+        stream->owner, entry->publish, error, reply->accepted_ms, reply->locked, stream->shard};
     entry_remove(submits, entry);
     return true;
 }
@@ -559,8 +585,8 @@ bool wp_submits_give_up(struct wp_submits *submits, uint32_t shard_number, bool 
         }
         bool waits = (entry->ticket == 0 || !up) && now_ms - shard->answered_ms >= WP_SUBMIT_WAIT_MS;
         if (waits || age_ms >= WP_SUBMIT_ANSWER_MS) {
-            *ret_answer = (struct wp_submit_answer){
-                entry->stream->owner, entry->publish, waits ? WP_E_UNAVAILABLE : WP_E_TIMEOUT, 0, false};
+            *ret_answer = (struct wp_submit_answer){entry->stream->owner, entry->publish,
+                waits ? WP_E_UNAVAILABLE : WP_E_TIMEOUT, 0, false, shard_number};
             entry_remove(submits, entry);
             return true;
         }

@@ -34,6 +34,10 @@
  * accepted faster than devices take them, and hold up their shard. */
 #define WP_TEAMS_OPEN_MAX 16u
 
+/* A stream with this much unanswered takes no further copies of team messages. */
+#define WP_STREAM_COPIES_MAX 64u
+#define WP_STREAM_COPIES_BYTES_MAX (512u * 1024)
+
 #define WP_SUBMIT_SEALINGS_MAX 8u /* of one message, when its recipient's devices keep changing */
 
 struct wp_submits;
@@ -60,6 +64,7 @@ struct wp_submit_answer {
     int error;
     uint64_t accepted_ms;
     bool locked; /* all devices of a recipient are locked */
+    uint32_t shard; /* whose stream has one entry less; 0: none */
 };
 
 /* For shards 1..shard_count. WP_E_NOMEM. */
@@ -88,6 +93,9 @@ int wp_stream_push(struct wp_submits *submits, struct wp_stream *stream, uint64_
 /* Whether something that was pushed has not left yet. */
 bool wp_stream_waits(const struct wp_stream *stream);
 
+/* Whether it is below both bounds for copies. `stream` may be NULL. */
+bool wp_stream_takes_copy(const struct wp_stream *stream);
+
 /* Seals what was pushed last; when that fails it goes as it is. */
 void wp_stream_seal(struct wp_submits *submits, struct wp_stream *stream);
 
@@ -96,6 +104,10 @@ void wp_stream_release(struct wp_submits *submits, struct wp_stream *stream, uin
 /* The shard refused this message to a team before its log. True: it has to wait for an earlier one, and is
  * sent again afterwards. */
 bool wp_submits_hold(struct wp_submits *submits, uint64_t ticket);
+/* The same whether or not it has to wait: the next wp_stream_release may put it back. */
+void wp_submits_hold_always(struct wp_submits *submits, uint64_t ticket);
+/* Line of what wp_submits_next gave last, with its owner; 0: it is no plain message to a team. */
+uint32_t wp_submits_offered_line(const struct wp_submits *submits, uint32_t shard, uint64_t *ret_owner);
 /* PUBLISH of the last message before this one to the same team and lane that has no answer; 0: there is none.
  */
 uint64_t wp_submits_team_before(const struct wp_submits *submits, uint64_t ticket, uint32_t *ret_line);
@@ -113,6 +125,10 @@ void wp_submits_sent(struct wp_submits *submits, uint32_t shard);
  */
 bool wp_submits_reply(struct wp_submits *submits, const Wp__SubmitReply *reply, uint64_t now_ms,
     struct wp_submit_answer *ret_answer);
+
+/* The answer to a sending that was superseded. A refusal before the log shows that this sending was not
+ * accepted, so that the next refusal is final too. */
+void wp_submits_stale_reply(struct wp_submits *submits, const Wp__SubmitReply *reply);
 
 /* The envelope with this ticket as it was pushed; empty: as below. */
 struct wp_slice wp_submits_envelope(const struct wp_submits *submits, uint64_t ticket);

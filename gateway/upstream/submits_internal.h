@@ -18,7 +18,8 @@ struct entry {
     Wp__Lane lane;
     bool to_team;
     uint32_t line;     /* of a plain message to a team from an integration; 0: another one */
-    uint32_t attempts; /* times sent */
+    uint32_t attempts; /* times sent that may have reached the log */
+    uint32_t generation; /* of its slot when it was pushed */
     uint32_t sealings; /* times that the shard wanted it sealed, or sealed anew */
     uint8_t *sealed;
     struct wp_submit_list list; /* of `sealed` */
@@ -37,6 +38,8 @@ struct wp_stream {
     uint64_t next_sequence;
     uint64_t refused_sequence; /* lowest number that a refusal gave back; 0 = none */
     uint64_t turn;
+    uint64_t bytes; /* as pushed, of the entries from `first` to `last` */
+    uint32_t count; /* of those */
     uint32_t shard;
     uint32_t waiting[LANE_COUNT]; /* unsent entries by their lane */
     uint32_t teams_open;          /* entries to teams that were sent and have no answer */

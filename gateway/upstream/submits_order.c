@@ -70,11 +70,24 @@ bool wp_submits_hold(struct wp_submits *submits, uint64_t ticket)
     if (!entry || !submits->may_go || entry->line == 0 || may_go(submits, entry)) {
         return false;
     }
+    wp_submits_hold_always(submits, ticket);
+    return true;
+}
+
+void wp_submits_hold_always(struct wp_submits *submits, uint64_t ticket)
+{
+    struct entry *entry = wp_entry_find(submits, ticket);
     if (wp_entry_refused(entry, WP_E_NOT_SEALED) == WP_E_NOT_SEALED) {
         entry->attempts = 0; /* nothing of it can be in the log */
     }
     entry_hold(submits, entry);
-    return true;
+}
+
+uint32_t wp_submits_offered_line(const struct wp_submits *submits, uint32_t shard, uint64_t *ret_owner)
+{
+    const struct wp_stream *stream = wp_submits_shard(submits, shard)->offered;
+    *ret_owner = stream->owner;
+    return stream->unsent->line;
 }
 
 /* What was not looked at yet, since its shard could take nothing, goes behind `entry`. */

@@ -64,3 +64,30 @@ int wp_mqtt_frame(struct wp_slice input, uint32_t size_max, uint32_t *ret_size)
     }
     return input.size >= *ret_size;
 }
+
+int wp_mqtt_publish_head(struct wp_slice input, struct wp_mqtt_packet *ret_packet)
+{
+    uint32_t remaining;
+    int used = input.size ? wp_mqtt_varint_read(input.data + 1, input.size - 1, &remaining) : 0;
+    if (used <= 0) {
+        return used;
+    }
+    if (input.data[0] >> 4 != WP_MQTT_PUBLISH || (input.data[0] >> 1 & 3) != 1 || remaining < 4) {
+        return WP_E_MALFORMED;
+    }
+    const uint8_t *head = input.data + 1 + used;
+    size_t available = input.size - 1 - (size_t)used;
+    size_t topic_size = available < 2 ? 0 : (size_t)head[0] << 8 | head[1];
+    if (topic_size + 4 > remaining) {
+        return WP_E_MALFORMED;
+    }
+    if (topic_size + 4 > available) {
+        return 0;
+    }
+    *ret_packet = (struct wp_mqtt_packet){.type = WP_MQTT_PUBLISH,
+        .publish = {.qos = 1,
+            .dup = input.data[0] & 8,
+            .topic = wp_slice(head + 2, topic_size),
+            .id = (uint16_t)(head[topic_size + 2] << 8 | head[topic_size + 3])}};
+    return ret_packet->publish.id ? 1 : WP_E_MALFORMED;
+}

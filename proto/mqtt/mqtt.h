@@ -230,6 +230,10 @@ struct wp_mqtt_packet {
  * is known, with *ret_size set). Cost is O(1), so calling it again on each arriving byte is fine. */
 int wp_mqtt_frame(struct wp_slice input, uint32_t size_max, uint32_t *ret_size);
 
+/* Reads DUP, the unchecked topic and the packet identifier of a PUBLISH with QoS 1 whose rest may be missing.
+ * 1, 0 (more bytes are needed) or WP_E_MALFORMED, also for any other packet. */
+int wp_mqtt_publish_head(struct wp_slice input, struct wp_mqtt_packet *ret_packet);
+
 /* Decodes one whole packet (exactly the bytes that wp_mqtt_frame told). `version` matters for all but
  * CONNECT, which brings its own; pass 0 while no CONNECT was seen, then any other packet is a protocol error.
  * WP_OK; WP_E_MALFORMED or WP_E_INVALID (well-formed but a protocol error); WP_E_VERSION: CONNECT of another

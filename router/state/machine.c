@@ -10,6 +10,7 @@
 #include "base/error.h"
 #include "proto/frame.h"
 #include "router/state/machine_inner.h"
+#include "router/state/refusals.h"
 
 #define COMMAND_ARENA_MAX                                                                                    \
     (64u * 1024 * 1024) /* an entry of 2 MiB of one-byte positions decodes to 16 MiB                         \
@@ -31,6 +32,7 @@ int wp_machine_create(struct wp_store *store, uint32_t shard, const struct wp_ma
     wp_streams_init(&machine->streams);
     wp_rates_init(&machine->rates);
     wp_names_init(&machine->teams, wp_team_key);
+    wp_machine_refusals_init(machine);
     wp_intern_init(&machine->intern);
     wp_arena_init(&machine->arena, COMMAND_ARENA_MAX);
     int error = wp_seen_create(machine->limits.seen_ids_max, &machine->seen);
@@ -63,6 +65,7 @@ void wp_machine_destroy(struct wp_machine **machine)
             wp_team_destroy(taken->teams.slots[i].object);
         }
     }
+    wp_machine_refusals_fini(taken);
     wp_names_fini(&taken->teams);
     wp_names_fini(&taken->users);
     wp_outbox_fini(&taken->outbox);

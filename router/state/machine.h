@@ -37,7 +37,7 @@
 #define WP_TEAMS_MAX 10000u                           /* per shard */
 #define WP_TEAM_MEMBERS_MAX 5000u
 #define WP_TEAM_BYTES_MAX (256ull << 20) /* envelope of a message times members */
-/* Up to both an integration's message goes to each member by itself, encrypted (docs/device.md). */
+/* Beyond either, a plain message is fanned out if all members are integrations (docs/device.md). */
 #define WP_TEAM_COPIES_MAX 256u
 #define WP_TEAM_COPIES_BYTES_MAX (4ull << 20) /* envelope times members */
 /* Beyond so many rows, or bytes of envelopes times members, appended by one entry a message to a team is
@@ -54,7 +54,7 @@
 
 /* The first device of a user decides (docs/device.md). */
 enum wp_user_kind {
-    WP_USER_INTEGRATION, /* devices with secrets, or none ever */
+    WP_USER_INTEGRATION, /* devices with secrets; undecided until the first one */
     WP_USER_AWAITED, /* no device yet, but a grant: a person from now on, unless a device with a secret comes
                         first */
     WP_USER_PERSON,  /* for ever */
@@ -286,9 +286,16 @@ const struct wp_taken_key *wp_machine_keys_given(const struct wp_machine *machin
 bool wp_machine_is_person(const struct wp_machine *machine, const char *user);
 /* Whether a plain message, packed `envelope_size` bytes, may get into the log: WP_OK; to a person
  * WP_E_NOT_SEALED, or WP_E_NO_DEVICE when there is none to seal for. To a team WP_E_NOT_SEALED says that each
- * member is to get a copy of their own, WP_E_DENIED that the sender is no member. */
+ * member is to get a copy of their own, WP_E_DENIED that the sender is no member, WP_E_BODY_TOO_LARGE that
+ * the copies would be. WP_E_NOT_FOUND: there is no such user or team. */
 int wp_machine_plain_check(
     const struct wp_machine *machine, const Wp__Header *header, uint64_t envelope_size);
+/* A number that changes with the team's members, if a message of this size is worth a fan-out; else 0. */
+uint64_t wp_machine_team_stamp(const struct wp_machine *machine, const char *team, uint64_t envelope_size);
+/* Whether the user is known to be an integration, and so receives plain bodies. */
+bool wp_machine_is_integration(const struct wp_machine *machine, const char *user);
+/* When a former integration was last invited to enrol; 0: not since the machine was loaded. */
+uint64_t wp_machine_converted_ms(const struct wp_machine *machine);
 /* Appends the packed Devices (device.proto) of the user, with the one-time keys in `taken`. WP_OK,
  * WP_E_NOT_FOUND or WP_E_NOMEM. */
 int wp_machine_devices_pack(const struct wp_machine *machine, const char *user,

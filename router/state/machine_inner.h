@@ -182,6 +182,8 @@ struct wp_machine {
     uint64_t bytes;
     uint64_t devices;
     uint32_t persons;        /* users that are not WP_USER_INTEGRATION */
+    uint64_t converted_ms;   /* not replicated: wp_machine_converted_ms */
+    struct wp_names refusals; /* Wp__RecordRefusals by user */
     uint64_t shares_version; /* not replicated: grows when a share or a wipe changes */
 
     /* The entry being applied. */
@@ -326,6 +328,8 @@ struct wp_sealed {
  * WP_E_STALE_DEVICES or WP_E_NO_DEVICE. One message at a time. */
 int wp_mailbox_sealed_check(
     struct wp_machine *machine, const struct wp_mailbox *mailbox, struct wp_sealed *sealed);
+/* Whether the user has never had a device or a grant. Always false below feature level 2. */
+bool wp_mailbox_undecided(const struct wp_machine *machine, const struct wp_mailbox *mailbox);
 /* The envelope with the key parts for users of `shard` alone. Its size; written to `to` unless that is NULL.
  */
 size_t wp_envelope_for_shard(
@@ -386,6 +390,8 @@ struct wp_team *wp_machine_team(const struct wp_machine *machine, struct wp_slic
 bool wp_team_has(const struct wp_machine *machine, const struct wp_team *team, struct wp_slice user);
 /* Whether `user` may send to the team. */
 bool wp_team_admits(const struct wp_machine *machine, const struct wp_team *team, struct wp_slice user);
+/* Never 0. It differs between memberships, also after the team is removed and added again. */
+uint64_t wp_team_stamp(const struct wp_team *team);
 void wp_team_destroy(struct wp_team *team);
 /* The members behind the name `after` up to `until` ("": all): members [*ret_first, *ret_end). */
 void wp_team_part(const struct wp_machine *machine, const struct wp_team *team, const char *after,

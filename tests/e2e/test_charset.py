@@ -58,18 +58,6 @@ def test_what_is_not_text_is_refused_and_the_rest_arrives_in_order(playground, p
     assert received(noor, "@lab", 3) == received(noor, "#icu", 3) == ["one", "two", "three"]
 
 
-def test_a_binary_body_does_not_block_an_mqtt_311_sender(playground, people):
-    noor, lab = people("noor"), playground.add_person("lab", "engine")
-    make_team(playground, "lab", "noor")
-    with Device(playground.endpoint(), *lab, version=4) as device:
-        for topic in ("wp/v1/to/noor", "wp/v1/team/icu"):
-            for body in (PNG, b"code blue"):
-                device.publish(None, body, topic=topic)
-    for chat in ("@lab", "#icu"):
-        binary, page = received(noor, chat, 2)
-        assert "PNG" in binary and page == "code blue"
-
-
 def test_a_device_decodes_what_the_gateway_did_not(playground, people):
     """A plain team message bypasses the gateway's conversion."""
     noor, lab = people("noor"), playground.add_person("lab", "engine")

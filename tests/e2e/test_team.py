@@ -288,7 +288,7 @@ def test_a_team_of_5000(make_playground):
     playground = make_playground()
     names = [f"m{i:04}" for i in range(5000)]
     who = people(playground, names[:40] + ["ann"])
-    playground.provision({name: [] for name in names[40:]})
+    playground.provision({name: ["screen"] for name in names[40:]})
     make_team(playground, "all", names)
     assert "at most 5000" in playground.ctl("team", "member", "add", "all", "ann", check=65).stderr
     playground.ctl("team", "member", "remove", "all", names[-1])

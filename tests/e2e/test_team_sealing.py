@@ -125,44 +125,99 @@ def test_integrations_in_the_team_read_it_too(playground, people):
     assert ann.texts("#icu") == ["bed 4 calls"]
 
 
-def test_a_very_large_team_is_told_in_plain_text(playground, people):
-    """Up to 256 members each gets a copy of their own; beyond it everybody still gets the alarm, and sees that it was readable."""
-    pump = playground.add_person("pump")
-    ann = people("ann")
-    ann.online()
-    others = [f"m{number}" for number in range(255)]
-    playground.provision({name: [] for name in others})
-    make_team(playground, "pump", "ann", *others[:254])
+def test_nothing_is_stored_plain_for_a_user_without_a_device(playground, people):
+    pump, ann = playground.add_person("pump"), people("ann")
+    playground.add_user("noor")
+    make_team(playground, "pump", "ann", "noor")
     with Device(playground.endpoint(), *pump) as device:
-        assert alarm(device, "256 of us").code == 0
-        playground.ctl("team", "member", "add", "icu", others[254])
-        assert alarm(device, "257 of us").code == 0
-    wait_until(lambda: len(ann.texts("#icu")) == 2, 20, "ann has both", final=True)
-    assert [message["sealing"] for message in ann.chat("#icu")] == ["gateway", "plain"]
-    wait_until(lambda: playground.metric("router-1", "wardpost_router_queued_messages") == 254 + 255, 20, "and so has everybody")
+        # Sent at once, so that some are submitted again behind the one that has to be encrypted.
+        topics = ["to/ann", "to/noor", "to/misspelt", "team/misspelt"] * 3
+        for topic in topics:
+            device.submit(None, CANARY, topic=f"wp/v1/{topic}")
+        assert [device.wait(rawmqtt.PUBACK).user("wp-error") for _ in topics] == [
+            None, "no-device", "unknown-recipient", "unknown-recipient"] * 3
+        wait_until(lambda: ann.states("@pump") == ["new"] * 3, 20, "ann has them", final=True)
+        device.subscribe("wp/v1/receipts/#")
+        told = []
+        assert alarm_beside_receipts(device, CANARY, told).code == 0
+        while not (refused := [row for row in told if row["state"] == "refused"]):
+            told.append(json.loads(device.take().payload))
+        assert (refused[0]["person"], refused[0]["error"]) == ("noor", "no-device")
+    ann.send("noor", CANARY, plain=True)
+    wait_until(lambda: ann.states("@noor") == ["refused"], 20, "the refusal", final=True)
+    assert ann.chat("@noor")[0]["error"] == "no-device"
+    playground.down()
+    assert found_in(playground.dir, CANARY) == []
+    assert found_in(playground.dir / "router-1/data", "misspelt"), "the search reads what the router stored"
+
+
+def test_a_very_large_team_is_encrypted_too(playground):
+    pump = playground.add_person("pump")
+    phones = [enrol_on_the_wire(playground, user) for user in ("ann", "zed")]
+    others = [f"m{number}" for number in range(997)]
+    playground.provision({name: [] for name in others})
+    make_team(playground, "pump", "ann", "zed", *others)
+    texts = [f"{CANARY} {number}" for number in range(2)]
+    with Device(playground.endpoint(), *pump) as device:
+        device.subscribe("wp/v1/receipts/#")
+        told = []
+        assert [alarm_beside_receipts(device, text, told).code for text in texts] == [0, 0]
+        told += [json.loads(device.take().payload) for _ in range(2 * len(others) - len(told))]
+        assert sorted((row["person"], row["error"]) for row in told) == sorted(
+            (name, "no-device") for name in others * 2)
+        assert alarm(device, CANARY + "x" * 300_000).user("wp-error") == "body-too-large"
+    for phone in phones:
+        with phone.connect() as device:
+            assert [phone.open(device.take(), pump[0])[0].decode() for _ in texts] == texts
+    playground.down()
+    assert found_in(playground.dir, CANARY) == []
+
+
+def test_a_large_team_of_integrations_is_fanned_out_until_it_has_a_person(playground):
+    pump = playground.add_person("pump")
+    others = [f"m{number}" for number in range(300)]
+    secrets = playground.provision({name: ["screen"] for name in others})
+    make_team(playground, "pump", *others)
+
+    def submits_for(device, *texts):
+        before = playground.metric("router-1", "wardpost_router_submits_total")
+        for text in texts:
+            device.submit(None, text, topic="wp/v1/team/icu")
+        assert [device.wait(rawmqtt.PUBACK, 30).code for _ in texts] == [0] * len(texts)
+        return playground.metric("router-1", "wardpost_router_submits_total") - before
+
+    with Device(playground.endpoint(), *pump) as device:
+        assert submits_for(device, "1", "2", "3") < 20
+        assert submits_for(device, "4", "5") == 2
+        ann = enrol_on_the_wire(playground, "ann")
+        playground.ctl("team", "member", "add", "icu", "ann")
+        assert submits_for(device, "6") > 300
+        playground.ctl("team", "member", "remove", "icu", "ann")
+        assert submits_for(device, "7") < 20
+        with Device(playground.endpoint(), "m1/screen", secrets["m1/screen"]) as screen:
+            screen.subscribe()
+            assert sorted(screen.take().payload for _ in range(7)) == [b"%d" % n for n in range(1, 8)]
+        playground.ctl("device", "remove", "m0/screen")
+        playground.ctl("enrol", "m0")
+        wait_until(lambda: submits_for(device, "8") > 300, 10, "copies, once a member is to be a person")
+    with ann.connect() as device:
+        assert ann.open(device.take(), pump[0])[0] == b"6"
 
 
 def test_large_and_small_alarms_stay_in_order(playground):
-    """Small ones are copied for each member and large ones are not. Sent without waiting for answers, none passes another of
-    its kind, nor a large one the small ones before it (docs/limits.md)."""
     pump = playground.add_person("pump")
     phones = [enrol_on_the_wire(playground, f"m{number}") for number in range(9)]
     make_team(playground, "pump", *(f"m{number}" for number in range(9)))
-    texts = [f"alarm {number} " + "x" * (600_000 if number % 3 == 1 else 10) for number in range(12)]
+    texts = [f"{CANARY} {number} " + "x" * (600_000 if number % 3 == 1 else 10) for number in range(12)]
     with Device(playground.endpoint(), *pump) as device:
         for text in texts:
             device.submit(None, text, topic="wp/v1/team/icu", extra=[(0x26, ("wp-priority", "stat"))])
         assert [device.wait(rawmqtt.PUBACK, 30).code for _ in texts] == [0] * len(texts)
     for phone in phones[:3]:
         with phone.connect() as device:
-            came = [device.take(timeout=20) for _ in texts]
-            opened = [phone.open(m, pump[0])[0] if m.user("wp-sealing") else m.payload for m in came]
-            numbers = [int(body.split()[1]) for body in opened]
-            large = [number for number in numbers if number % 3 == 1]
-            small = [number for number in numbers if number % 3 != 1]
-            assert sorted(numbers) == list(range(12)) and large == sorted(large) and small == sorted(small)
-            assert all(numbers.index(before) < numbers.index(number) for number in large for before in range(number))
-            assert len({m.user("wp-sealing") for m in came}) == 2
+            assert [phone.open(device.take(timeout=20), pump[0])[0].decode() for _ in texts] == texts
+    playground.down()
+    assert found_in(playground.dir, CANARY) == []
 
 
 def enrol_on_the_wire(playground, user):

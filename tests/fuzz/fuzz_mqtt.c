@@ -65,6 +65,10 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     struct wp_slice rest = wp_slice(data + 1, size - 1);
     struct wp_arena arena;
     uint32_t packet_size;
+    struct wp_mqtt_packet head;
+    if (wp_mqtt_publish_head(rest, &head) == 1) {
+        WP_ASSERT(head.publish.id && head.publish.topic.data + head.publish.topic.size + 2 <= data + size);
+    }
     wp_arena_init(&arena, ARENA_LIMIT);
     while (wp_mqtt_frame(rest, PACKET_SIZE_MAX, &packet_size) == 1) {
         WP_ASSERT(packet_size >= 2 && packet_size <= rest.size);

@@ -33,6 +33,14 @@ struct user {
     Wp__CommandUserAdd add;
 };
 
+struct refusal {
+    uint32_t orders; /* made so far */
+    struct sim_order *order;
+    uint8_t id[16];
+    Wp__RefusedPublish publish, *list;
+    Wp__CommandRefusals command;
+};
+
 struct device {
     uint32_t index;
     uint32_t user;
@@ -61,6 +69,7 @@ struct device {
     uint64_t unlock_from_us;
     Wp__CommandDeviceLock lock;
     Wp__CommandDeviceLock unlock;
+    struct refusal refusal;
     uint8_t secret_hash[WP_SECRET_HASH_SIZE];
     uint64_t numbers[RECIPIENTS_MAX][LANES];
 };
@@ -352,6 +361,36 @@ static void publish(struct device *device)
     wire_write(device);
 }
 
+/* Records a dropped MQTT 3.1.1 publish as a gateway would, twice, as if its PUBACK had been lost. The history
+ * allows one receipt for it. */
+static void refusal_pursue(struct device *device)
+{
+    struct refusal *refusal = &device->refusal;
+    if (refusal->orders == 0 && people.active && sim_chance(2)) {
+        struct sim_message *message = sim_history_add();
+        message->sender = device->index;
+        message->state = SIM_REFUSED;
+        memcpy(refusal->id, message->id, sizeof refusal->id);
+        wp__refused_publish__init(&refusal->publish);
+        refusal->publish.id = (ProtobufCBinaryData){sizeof refusal->id, refusal->id};
+        refusal->publish.error = WP_E_DENIED;
+        refusal->publish.dropped = true;
+        refusal->publish.recipient = people.users[0].name;
+        refusal->list = &refusal->publish;
+        wp__command_refusals__init(&refusal->command);
+        refusal->command.user = device->add.user;
+        refusal->command.publishes = &refusal->list;
+        refusal->command.n_publishes = 1;
+    } else if (refusal->orders == 0 || !sim_order_pursue(refusal->order) || refusal->orders == 2) {
+        return;
+    }
+    refusal->orders++;
+    refusal->order = sim_order_create();
+    refusal->order->name = device->add.user;
+    refusal->order->command = WP_COMMAND_REFUSALS;
+    refusal->order->message = &refusal->command.base;
+}
+
 static void device_step(void *context, uint64_t argument)
 {
     struct device *device = context;
@@ -368,6 +407,7 @@ static void device_step(void *context, uint64_t argument)
         return;
     }
     lock_pursue(device);
+    refusal_pursue(device);
     if (!device->wire) {
         if (sim_now_us() >= device->online_from_us) {
             go_online(device);

@@ -123,7 +123,7 @@ static int ask_team(struct shard *shard, const struct asker *asker, const Protob
         return WP_E_UNKNOWN_RECIPIENT;
     }
     return wp_machine_may_send(shard->machine, ask->team, asker->user)
-               ? wp_team_pack(shard, ask->team, true, out)
+               ? wp_team_pack(shard, ask->team, true, 0, out)
                : WP_E_DENIED;
 }
 
@@ -191,6 +191,30 @@ static int ask_directory(struct shard *shard, const struct asker *asker, const P
     return wp_directory_asked(shard, asker, (const Wp__DirectoryAsk *)question, out);
 }
 
+static int refusals_answer(
+    struct shard *shard, const struct ask_wait *wait, const struct wp_result *result, struct wp_buffer *out)
+{
+    (void)shard, (void)wait, (void)result, (void)out;
+    return WP_OK;
+}
+
+static int ask_refusals(struct shard *shard, const struct asker *asker, const ProtobufCMessage *question,
+    struct ask_wait *wait, bool *waits, struct wp_buffer *out)
+{
+    (void)out;
+    const Wp__RefusedPublishes *ask = (const Wp__RefusedPublishes *)question;
+    if (!asker->own) {
+        return WP_E_DENIED;
+    }
+    Wp__CommandRefusals command = WP__COMMAND_REFUSALS__INIT;
+    memcpy(&command.user, &asker->user, sizeof(command.user)); /* only read */
+    command.publishes = ask->publishes;
+    command.n_publishes = ask->n_publishes;
+    wait->answer = refusals_answer;
+    *waits = true;
+    return wp_ask_propose(shard, WP_COMMAND_REFUSALS, &command.base, wait);
+}
+
 static const struct method {
     const char *name;
     const ProtobufCMessageDescriptor *question;
@@ -202,6 +226,8 @@ static const struct method {
     {"prekeys", &wp__prekeys_put__descriptor, ask_prekeys},
     {"share", &wp__share_ask__descriptor, ask_share},
     {"directory", &wp__directory_ask__descriptor, ask_directory},
+    {"integrations", &wp__team__descriptor, wp_integrations_asked},
+    {"refusals", &wp__refused_publishes__descriptor, ask_refusals},
 };
 
 /* --- frames ------------------------------------------------------------------------------------------------

@@ -38,12 +38,16 @@ int wp_ask_pack(const ProtobufCMessage *message, struct wp_buffer *out);
 /* reactor_plain.c */
 
 /* Whether the message may get into the log as it stands in `view` then: WP_OK, WP_E_PLAIN_REFUSED, or as
- * wp_machine_plain_check. One that was accepted before may, without its text. */
+ * wp_machine_plain_check. One that was accepted before, or is for nobody, may, without its text. */
 int wp_plain_check(const struct shard *shard, struct wp_submit_view *view, const Wp__Header *header);
 /* Answers the submit with the latter, and with the devices to seal it for, or the members of the team. */
-void wp_plain_refuse(struct shard *shard, struct peer *peer, uint64_t ticket, const Wp__Header *header,
-    int error, uint32_t credit);
+void wp_plain_refuse(struct shard *shard, struct peer *peer, const struct wp_submit_view *view,
+    const Wp__Header *header, int error, uint32_t credit);
 /* Appends the packed Team, with its members or without. WP_OK, WP_E_UNKNOWN_RECIPIENT or WP_E_UNAVAILABLE. */
-int wp_team_pack(const struct shard *shard, const char *name, bool members, struct wp_buffer *out);
+int wp_team_pack(
+    const struct shard *shard, const char *name, bool members, uint64_t stamp, struct wp_buffer *out);
+/* The gateways' method "integrations": WP_OK if every name in the Team is one, else WP_E_NOT_SEALED. */
+int wp_integrations_asked(struct shard *shard, const struct asker *asker, const ProtobufCMessage *question,
+    struct ask_wait *wait, bool *waits, struct wp_buffer *out);
 
 #endif

@@ -12,6 +12,7 @@
 #include "router/reactor/devices/devices.h"
 #include "router/reactor/reactor_state.h"
 #include "router/reactor/replicas/clock.h"
+#include "router/state/refusals.h"
 
 struct attach_wait {
     struct wp_map_node node; /* in attaches, by (peer, session) */
@@ -335,6 +336,25 @@ static int attach_enter(struct shard *shard, const struct attach_wait *wait, con
     return wp_dispatch_attached(shard->dispatch, &attach) ? WP_E_UNAVAILABLE : WP_OK;
 }
 
+/* What lets the gateway recognise a repeated publish. The key keeps the stored fingerprints from confirming a
+ * guessed text. */
+static void refusals_tell(const struct shard *shard, const char *user, uint8_t key[crypto_shorthash_KEYBYTES],
+    Wp__AttachReply *reply)
+{
+    static const uint8_t context[] = "wardpost/fingerprint/v1";
+    if (wp_machine_level(shard->machine) < 2 || !user || wp_machine_is_person(shard->machine, user)) {
+        return;
+    }
+    crypto_generichash(
+        key, crypto_shorthash_KEYBYTES, context, sizeof(context), shard->reactor->config.secret_key, 32);
+    reply->fingerprint_key = (ProtobufCBinaryData){crypto_shorthash_KEYBYTES, key};
+    const Wp__RecordRefusals *record = wp_machine_refusals(shard->machine, user);
+    if (record) {
+        reply->refused = record->publishes;
+        reply->n_refused = record->n_publishes;
+    }
+}
+
 static void attach_answer(struct shard *shard, const struct waiter *waiter, const struct wp_result *result)
 {
     struct attach_wait *wait = waiter->context;
@@ -347,8 +367,10 @@ static void attach_answer(struct shard *shard, const struct waiter *waiter, cons
     reply.inbox_subscribed = result->attach.inbox_subscribed;
     reply.receipts_subscribed = result->attach.receipts_subscribed;
     reply.stamp_ms = wait->stamp_ms;
-    struct wp_slice rules =
-        wp_machine_rules(shard->machine, wp_machine_mailbox_user(shard->machine, result->attach.mailbox));
+    const char *user = wp_machine_mailbox_user(shard->machine, result->attach.mailbox);
+    uint8_t key[crypto_shorthash_KEYBYTES];
+    refusals_tell(shard, user, key, &reply);
+    struct wp_slice rules = wp_machine_rules(shard->machine, user);
     reply.rules = (ProtobufCBinaryData){rules.size, (uint8_t *)(uintptr_t)rules.data};
     if (!result->error && result->attach.set_aside > 0) {
         wp_metric_add(WP_M_SET_ASIDE, result->attach.set_aside);

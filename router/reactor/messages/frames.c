@@ -128,6 +128,8 @@ static void frame_lease(struct wp_reactor *reactor, struct peer *peer, const Pro
          shard = wp_shard_next(reactor, shard)) {
         uint64_t accepted_ms = wp_group_lease_ms(shard->group);
         if (wp_shard_serves(shard) == WP_OK && accepted_ms > 0 && now_ms < accepted_ms + LEASE_ECHO_MS) {
+            uint64_t converted_ms = wp_machine_converted_ms(shard->machine);
+            reply.converted_ms = converted_ms > reply.converted_ms ? converted_ms : reply.converted_ms;
             shards[reply.n_shards++] = shard->number;
         }
     }

@@ -4,7 +4,7 @@
  * 1. Such an answer comes before the log and consumes no number of the stream.
  * 2. It is never held back: a submit whose answer finds no room in the link comes again.
  * 3. What was accepted before and comes again, plain this time, goes into the log without its text: apply
- *    knows it by its id, and counts its number. */
+ *    knows it by its id, and counts its number. So does a message for a name that does not exist. */
 #include "base/error.h"
 #include "proto/frame.h"
 #include "proto/wire.h"
@@ -46,6 +46,22 @@ static struct wp_slice header_only(struct wp_slice envelope)
     return wp_slice(NULL, 0);
 }
 
+/* The header alone, marked as sealed: should the recipient be added before it is applied, it is refused as
+ * stale rather than delivered empty. */
+static int text_withhold(struct wp_arena *arena, struct wp_submit_view *view, const Wp__Header *header)
+{
+    Wp__Header sealed = *header;
+    Wp__Envelope envelope = WP__ENVELOPE__INIT;
+    sealed.sealing = WP__SEALING__GATEWAY;
+    envelope.header = &sealed;
+    uint8_t *packed = wp_arena_alloc(arena, wp__envelope__get_packed_size(&envelope));
+    if (!packed) {
+        return WP_E_UNAVAILABLE;
+    }
+    view->envelope = wp_slice(packed, wp__envelope__pack(&envelope, packed));
+    return WP_OK;
+}
+
 int wp_plain_check(const struct shard *shard, struct wp_submit_view *view, const Wp__Header *header)
 {
     if (header->sealing != WP__SEALING__PLAIN) {
@@ -53,6 +69,14 @@ int wp_plain_check(const struct shard *shard, struct wp_submit_view *view, const
     }
     bool free = header->to_team && shard->reactor->plain_to_teams;
     int error = free ? WP_OK : wp_machine_plain_check(shard->machine, header, view->envelope.size);
+    if (error == WP_E_NOT_FOUND) {
+        return text_withhold(&shard->reactor->frame_arena, view, header);
+    }
+    if (error == WP_E_NOT_SEALED && view->team_stamp &&
+        view->team_stamp == wp_machine_team_stamp(shard->machine, header->recipient, view->envelope.size)) {
+        return WP_OK;
+    }
+    view->team_stamp = 0;
     error = error ? error : integrations_check(shard, view, header);
     if (error && wp_machine_accepted(shard->machine, view->user, view->device, header)) {
         view->envelope = header_only(view->envelope);
@@ -74,7 +98,8 @@ static void member_add(void *context, const char *user)
     }
 }
 
-int wp_team_pack(const struct shard *shard, const char *name, bool members, struct wp_buffer *out)
+int wp_team_pack(
+    const struct shard *shard, const char *name, bool members, uint64_t stamp, struct wp_buffer *out)
 {
     struct wp_team_view view;
     if (wp_machine_team_find(shard->machine, name, &view)) {
@@ -83,6 +108,7 @@ int wp_team_pack(const struct shard *shard, const char *name, bool members, stru
     Wp__Team team = WP__TEAM__INIT;
     struct members list = {&team, members ? view.members : 0};
     team.epoch = view.epoch;
+    team.stamp = stamp;
     team.members = wp_arena_alloc(&shard->reactor->frame_arena, (view.members + 1) * sizeof(*team.members));
     if (!team.members) {
         return WP_E_UNAVAILABLE;
@@ -100,18 +126,21 @@ static int devices_pack(const struct shard *shard, const char *user, struct wp_b
     return error == WP_E_NOT_FOUND ? wp_ask_pack(&nobody.base, out) : error;
 }
 
-void wp_plain_refuse(struct shard *shard, struct peer *peer, uint64_t ticket, const Wp__Header *header,
-    int error, uint32_t credit)
+void wp_plain_refuse(struct shard *shard, struct peer *peer, const struct wp_submit_view *view,
+    const Wp__Header *header, int error, uint32_t credit)
 {
     struct wp_reactor *reactor = shard->reactor;
     struct wp_buffer *out = &reactor->scratch;
     Wp__SubmitReply reply = WP__SUBMIT_REPLY__INIT;
     out->size = 0;
-    reply.ticket = ticket;
+    reply.ticket = view->ticket;
+    reply.recipient = header->recipient;
     reply.error = error;
     wp_metric_add(WP_M_REFUSED, error != WP_E_NOT_SEALED); /* of which the sender never hears */
-    int packed = header->to_team ? wp_team_pack(shard, header->recipient, error == WP_E_NOT_SEALED, out)
-                                 : devices_pack(shard, header->recipient, out);
+    uint64_t stamp = wp_machine_team_stamp(shard->machine, header->recipient, view->envelope.size);
+    int packed = header->to_team
+                     ? wp_team_pack(shard, header->recipient, error == WP_E_NOT_SEALED, stamp, out)
+                     : devices_pack(shard, header->recipient, out);
     if (packed == WP_OK) {
         *(header->to_team ? &reply.team : &reply.devices) = (ProtobufCBinaryData){out->size, out->data};
         if (wp_link_send(peer->link, WP_LINK_CONTROL, WP_FRAME_SUBMIT_REPLY, &reply.base) == WP_OK) {
@@ -122,4 +151,17 @@ void wp_plain_refuse(struct shard *shard, struct peer *peer, uint64_t ticket, co
     reply.team = reply.devices = (ProtobufCBinaryData){0};
     reply.error = WP_E_UNAVAILABLE;
     wp_peer_reply(reactor, peer->number, WP_FRAME_SUBMIT_REPLY, &reply.base, credit);
+}
+
+int wp_integrations_asked(struct shard *shard, const struct asker *asker, const ProtobufCMessage *question,
+    struct ask_wait *wait, bool *waits, struct wp_buffer *out)
+{
+    (void)asker, (void)wait, (void)waits, (void)out;
+    const Wp__Team *team = (const Wp__Team *)question;
+    for (size_t i = 0; i < team->n_members; i++) {
+        if (!wp_machine_is_integration(shard->machine, team->members[i])) {
+            return WP_E_NOT_SEALED;
+        }
+    }
+    return WP_OK;
 }

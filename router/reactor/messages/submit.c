@@ -87,11 +87,11 @@ static int submit_take(
         return error;
     }
     error = wp_plain_check(shard, view, header);
-    if (error == WP_E_PLAIN_REFUSED) {
+    if (error == WP_E_PLAIN_REFUSED || error == WP_E_UNAVAILABLE) {
         return error;
     }
     if (error) {
-        wp_plain_refuse(shard, peer, view->ticket, header, error, credit);
+        wp_plain_refuse(shard, peer, view, header, error, credit);
         return WP_OK;
     }
     size_t size = wp_submit_command_size(view);

@@ -187,6 +187,14 @@ void wp_reactor_overview(struct wp_reactor *reactor, struct wp_overview *overvie
     }
     for (uint32_t number = 1 + config->index; number <= config->shard_count;
          number += config->reactor_count) {
-        wp_reactor_overview_group(reactor, number, &overview->groups[number]);
+        struct wp_overview_group *group = &overview->groups[number];
+        const struct shard *shard = wp_reactor_shard(reactor, number);
+        const struct group_report *report = leader_report(reactor, number);
+        wp_reactor_overview_group(reactor, number, group);
+        if (shard) {
+            wp_report_dropped(shard, group->dropped);
+        } else if (report) {
+            memcpy(group->dropped, report->dropped, sizeof(group->dropped));
+        }
     }
 }

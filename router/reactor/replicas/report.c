@@ -13,6 +13,7 @@
 #include "router/reactor/reactor_state.h"
 #include "router/reactor/replicas/clock.h"
 #include "router/reactor/replicas/lead.h"
+#include "router/state/refusals.h"
 
 #define FORGOT_REPORTS 2u
 
@@ -24,8 +25,34 @@ struct state_parts {
     Wp__GroupState *groups;
     Wp__GroupState **rows;
     uint64_t (*members)[3 * WP_REPLICA_MEMBERS_MAX]; /* room for voters, learners, lags */
+    Wp__DroppedPublishes *(*dropped)[WP_OVERVIEW_DROPPED_MAX];
     size_t count;
 };
+
+static size_t dropped_list(const struct shard *shard, Wp__DroppedPublishes *users[WP_OVERVIEW_DROPPED_MAX])
+{
+    return shard->machine
+               ? wp_machine_dropped(shard->machine, wp_clock_wall_ms(), users, WP_OVERVIEW_DROPPED_MAX)
+               : 0;
+}
+
+static void dropped_copy(Wp__DroppedPublishes *const *users, size_t count,
+    struct wp_overview_dropped rows[WP_OVERVIEW_DROPPED_MAX])
+{
+    for (size_t i = 0; i < count && i < WP_OVERVIEW_DROPPED_MAX; i++) {
+        rows[i].count = users[i]->count;
+        rows[i].error = users[i]->error;
+        snprintf(rows[i].user, sizeof(rows[i].user), "%s", users[i]->user);
+        snprintf(rows[i].recipient, sizeof(rows[i].recipient), "%s", users[i]->recipient);
+    }
+}
+
+void wp_report_dropped(
+    const struct shard *shard, struct wp_overview_dropped ret_rows[WP_OVERVIEW_DROPPED_MAX])
+{
+    Wp__DroppedPublishes *users[WP_OVERVIEW_DROPPED_MAX];
+    dropped_copy(users, dropped_list(shard, users), ret_rows);
+}
 
 static void group_fill(const struct shard *shard, Wp__GroupState *out, uint64_t *members)
 {
@@ -70,12 +97,15 @@ static int parts_fill(struct wp_reactor *reactor, struct state_parts *parts)
     parts->groups = calloc(room, sizeof(*parts->groups));
     parts->rows = calloc(room, sizeof(*parts->rows));
     parts->members = calloc(room, sizeof(*parts->members));
-    if (!parts->groups || !parts->rows || !parts->members) {
+    parts->dropped = calloc(room, sizeof(*parts->dropped));
+    if (!parts->groups || !parts->rows || !parts->members || !parts->dropped) {
         return WP_E_NOMEM;
     }
     for (struct shard *shard = wp_group_next(reactor, NULL); shard; shard = wp_group_next(reactor, shard)) {
         size_t at = parts->count++;
         group_fill(shard, &parts->groups[at], parts->members[at]);
+        parts->groups[at].dropped = parts->dropped[at];
+        parts->groups[at].n_dropped = parts->groups[at].leading ? dropped_list(shard, parts->dropped[at]) : 0;
         parts->rows[at] = &parts->groups[at];
     }
     return WP_OK;
@@ -86,6 +116,7 @@ static void parts_free(struct state_parts *parts)
     free(parts->groups);
     free(parts->rows);
     free(parts->members);
+    free(parts->dropped);
 }
 
 /* Nodes whose meta group we could send to. */
@@ -263,6 +294,7 @@ static void group_take(struct wp_reactor *reactor, struct node_report *report, c
         .behind = WP_LAG_UNKNOWN,
         .forgot = state->leading ? state->forgot : 0,
     };
+    dropped_copy(state->dropped, state->n_dropped, group->dropped);
     struct shard *shard = wp_reactor_group_of(reactor, state->group);
     if (shard && wp_group_leading(shard->group) && report->node != reactor->config.self) {
         const struct wp_replica *replica = wp_group_replica(shard->group);

@@ -3,6 +3,7 @@
 #ifndef WP_ROUTER_REACTOR_REPORT_H
 #define WP_ROUTER_REACTOR_REPORT_H
 
+#include "cluster/meta/overview.h"
 #include "router/reactor/router.h"
 
 #define WP_REPORT_MS 1000u
@@ -22,6 +23,7 @@ struct group_report {
     uint64_t lags[WP_REPLICA_MEMBERS_MAX]; /* of a leader: entries that each member is behind it */
     uint64_t forgot;     /* of a leader: raft id of a member that holds less than it acknowledged; 0 = none */
     uint32_t less_count; /* reports in a row that told of less than this replica acknowledged to us */
+    struct wp_overview_dropped dropped[WP_OVERVIEW_DROPPED_MAX]; /* of a leader */
 };
 
 struct node_report {
@@ -56,6 +58,10 @@ bool wp_report_yields(const struct wp_reactor *reactor, uint32_t node);
 /* A replica that its node told of as long ago as `fresh_ms` at most; NULL when there is none. */
 const struct group_report *wp_report_of_group(
     const struct wp_reactor *reactor, uint32_t node, uint32_t group, uint64_t fresh_ms);
+
+/* The integrations with dropped publishes, according to this router's replica of the shard. */
+void wp_report_dropped(
+    const struct shard *shard, struct wp_overview_dropped ret_rows[WP_OVERVIEW_DROPPED_MAX]);
 
 #define WP_LAG_UNKNOWN UINT64_MAX
 /* Entries that a member of a shard led here is behind, by its last report; WP_LAG_UNKNOWN without one. */

@@ -200,6 +200,7 @@ static int grant_add(struct wp_machine *machine, const Wp__CommandGrantAdd *comm
     record.replaces = old ? old->number : 0;
     int error = grant_append(mailbox, &record);
     if (!error && mailbox->kind == WP_USER_INTEGRATION) {
+        machine->converted_ms = mailbox->next_device > 1 ? machine->time_ms : machine->converted_ms;
         mailbox->kind = WP_USER_AWAITED;
         mailbox->dirty_user = true;
         wp_machine_mailbox_dirty(machine, mailbox);

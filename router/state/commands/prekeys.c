@@ -279,9 +279,10 @@ int wp_machine_devices_pack(const struct wp_machine *machine, const char *user,
     if (!mailbox) {
         return WP_E_NOT_FOUND;
     }
-    uint8_t head[2 * WP_WIRE_FIELD_SIZE_MAX];
+    uint8_t head[3 * WP_WIRE_FIELD_SIZE_MAX];
     uint8_t *end = wp_wire_put_u64(head, 1, mailbox->kind != WP_USER_INTEGRATION || mailbox->deactivated_ms);
     end = mailbox->reused_ms ? wp_wire_put_u64(end, 3, mailbox->reused_ms) : end;
+    end = wp_wire_put_u64(end, 4, wp_mailbox_undecided(machine, mailbox));
     int error = wp_buffer_append(out, head, (size_t)(end - head));
     for (uint32_t i = 0; i < mailbox->device_count && !error; i++) {
         const struct wp_device *device = mailbox->devices[i];

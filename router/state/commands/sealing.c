@@ -2,7 +2,8 @@
  *
  * 1. To a person only sealed bodies, with a part for each enrolled device, as it is now, and for no other
  * device of that person.
- * 2. To an integration only plain ones: its devices have no keys. */
+ * 2. To an integration only plain ones: its devices have no keys.
+ * 3. Nothing to a user whose kind is undecided. */
 #include "router/state/machine_inner.h"
 
 #include "base/error.h"
@@ -55,10 +56,22 @@ static uint32_t device_of(const struct wp_mailbox *mailbox, const struct wp_key_
     return i;
 }
 
+bool wp_mailbox_undecided(const struct wp_machine *machine, const struct wp_mailbox *mailbox)
+{
+    uint32_t first_device = mailbox->reused_ms ? mailbox->reused_device : 1;
+    return machine->level >= 2 && mailbox->kind == WP_USER_INTEGRATION &&
+           mailbox->next_device == first_device;
+}
+
+static bool is_integration(const struct wp_machine *machine, const struct wp_mailbox *mailbox)
+{
+    return mailbox->kind == WP_USER_INTEGRATION && !wp_mailbox_undecided(machine, mailbox);
+}
+
 int wp_mailbox_sealed_check(
     struct wp_machine *machine, const struct wp_mailbox *mailbox, struct wp_sealed *sealed)
 {
-    if (mailbox->kind == WP_USER_INTEGRATION) {
+    if (is_integration(machine, mailbox)) {
         return sealed->sealing == WP__SEALING__PLAIN ? WP_OK : WP_E_STALE_DEVICES;
     }
     if (mailbox->device_count == 0 || wp_mailbox_wiped(machine, mailbox)) {
@@ -154,20 +167,44 @@ bool wp_machine_is_person(const struct wp_machine *machine, const char *user)
     return mailbox && mailbox->kind != WP_USER_INTEGRATION;
 }
 
+bool wp_machine_is_integration(const struct wp_machine *machine, const char *user)
+{
+    const struct wp_mailbox *mailbox = wp_machine_user(machine, wp_text_slice(user));
+    return mailbox && !mailbox->deactivated_ms && is_integration(machine, mailbox);
+}
+
+uint64_t wp_machine_converted_ms(const struct wp_machine *machine)
+{
+    return machine->converted_ms;
+}
+
+static bool is_large(const struct wp_team *team, uint64_t envelope_size)
+{
+    return team->member_count > WP_TEAM_COPIES_MAX ||
+           team->member_count * envelope_size > WP_TEAM_COPIES_BYTES_MAX;
+}
+
+uint64_t wp_machine_team_stamp(const struct wp_machine *machine, const char *name, uint64_t envelope_size)
+{
+    const struct wp_team *team = wp_machine_team(machine, wp_text_slice(name));
+    return team && machine->level >= 2 && is_large(team, envelope_size) ? wp_team_stamp(team) : 0;
+}
+
 static int plain_to_team_check(
     const struct wp_machine *machine, const Wp__Header *header, uint64_t envelope_size)
 {
     const struct wp_team *team =
         wp_machine_team(machine, wp_slice(header->recipient, strlen(header->recipient)));
     if (!team) {
-        return WP_OK; /* the log refuses it */
+        return WP_E_NOT_FOUND;
     }
     if (!wp_team_admits(machine, team, wp_slice(header->sender, strlen(header->sender)))) {
         return WP_E_DENIED;
     }
-    bool apart = team->member_count <= WP_TEAM_COPIES_MAX &&
-                 team->member_count * envelope_size <= WP_TEAM_COPIES_BYTES_MAX;
-    return apart ? WP_E_NOT_SEALED : WP_OK;
+    if (machine->level < 2 && is_large(team, envelope_size)) {
+        return WP_OK; /* a gateway of level 1 would hold all copies in memory at once */
+    }
+    return team->member_count * envelope_size <= WP_TEAM_BYTES_MAX ? WP_E_NOT_SEALED : WP_E_BODY_TOO_LARGE;
 }
 
 int wp_machine_plain_check(const struct wp_machine *machine, const Wp__Header *header, uint64_t envelope_size)
@@ -180,12 +217,12 @@ int wp_machine_plain_check(const struct wp_machine *machine, const Wp__Header *h
     if (mailbox && mailbox->deactivated_ms) {
         return header->team[0] ? WP_E_NOT_SEALED : WP_E_UNKNOWN_RECIPIENT; /* the text stays out of the log */
     }
-    if (mailbox && mailbox->kind == WP_USER_INTEGRATION) {
+    if (mailbox && is_integration(machine, mailbox)) {
         return WP_OK;
     }
     /* A copy that nobody can read is sealed all the same: the log tells the sender, and has no text. */
     if (header->team[0] || (mailbox && mailbox->device_count > 0 && !wp_mailbox_wiped(machine, mailbox))) {
         return WP_E_NOT_SEALED;
     }
-    return mailbox ? WP_E_NO_DEVICE : WP_OK;
+    return mailbox ? WP_E_NO_DEVICE : WP_E_NOT_FOUND;
 }

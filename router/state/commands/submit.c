@@ -21,6 +21,7 @@ struct submit {
     struct wp_slice device;
     uint64_t epoch;
     uint64_t sequence;
+    uint64_t team_stamp;
     struct wp_slice packed;
     Wp__Envelope envelope; /* without the body */
     uint64_t body_size;
@@ -56,8 +57,8 @@ static int command_read(struct wp_slice payload, struct submit *submit)
     int more;
     while ((more = wp_wire_next(&payload, &field)) == 1) {
         static const enum wp_wire_type types[] = {
-            WP_WIRE_BYTES, WP_WIRE_BYTES, WP_WIRE_VARINT, WP_WIRE_VARINT, WP_WIRE_BYTES};
-        if (field.number > 5) {
+            WP_WIRE_BYTES, WP_WIRE_BYTES, WP_WIRE_VARINT, WP_WIRE_VARINT, WP_WIRE_BYTES, WP_WIRE_VARINT};
+        if (field.number > 6) {
             continue;
         }
         if (field.type != types[field.number - 1]) {
@@ -75,6 +76,9 @@ static int command_read(struct wp_slice payload, struct submit *submit)
             break;
         case 4:
             submit->sequence = field.value;
+            break;
+        case 6:
+            submit->team_stamp = field.value;
             break;
         default:
             submit->packed = field.bytes;
@@ -323,6 +327,9 @@ static int check_team(const struct wp_machine *machine, const struct submit *sub
     uint64_t names_bytes = members * (WP_NAME_SIZE_MAX + 2);
     if (!wp_team_admits(machine, submit->team, submit->user)) {
         return WP_E_DENIED;
+    }
+    if (machine->level >= 2 && submit->team_stamp && submit->team_stamp != wp_team_stamp(submit->team)) {
+        return WP_E_NOT_SEALED; /* a person may have joined */
     }
     if (members * submit->packed.size > WP_TEAM_BYTES_MAX ||
         submit->packed.size + names_bytes > WP_ENTRY_SIZE_MAX - ITEM_AROUND_BYTES) {

@@ -58,6 +58,11 @@ bool wp_team_admits(const struct wp_machine *machine, const struct wp_team *team
     return team->open || wp_team_has(machine, team, user);
 }
 
+uint64_t wp_team_stamp(const struct wp_team *team)
+{
+    return ((wp_names_hash(wp_team_key(team)) + team->created_ms) * 1000003 + team->epoch) << 1 | 1;
+}
+
 /* How many names of members are not behind `name`. */
 static uint32_t member_upper_bound(
     const struct wp_machine *machine, const struct wp_team *team, struct wp_slice name)
@@ -361,8 +366,7 @@ static int member_take(struct wp_machine *machine, struct wp_team_message *messa
     uint64_t dated_ms = WP_BUG == 59 ? machine->time_ms : message->accepted_ms;
     int refusal = mailbox ? wp_mailbox_holder_check(mailbox, dated_ms) : WP_E_UNKNOWN_RECIPIENT;
     refusal = refusal ? refusal : wp_mailbox_sealed_check(machine, mailbox, &message->sealed);
-    /* An integration's message comes here plain when it was too large for copies, or by policy. It reaches
-     * persons all the same: an alarm that nobody hears is worse than one that the cluster could read. */
+    /* A plain message reaches persons by policy, and below feature level 2 also in a large team. */
     refusal = refusal == WP_E_NOT_SEALED ? WP_OK : refusal;
     refusal = mailbox && WP_BUG == 52 ? WP_OK : refusal; /* 52: members get what they cannot read */
     refusal = refusal ? refusal : wp_mailbox_sender_check(mailbox, message->sender);

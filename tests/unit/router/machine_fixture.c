@@ -446,6 +446,22 @@ void fixture_deactivate(struct fixture *f, const char *user)
     append(f, WP_COMMAND_USER_DEACTIVATE, &command.base);
 }
 
+void fixture_refusal(struct fixture *f, const char *user, uint8_t id, bool dropped)
+{
+    uint8_t bytes[16];
+    char nobody[] = "nobody";
+    Wp__RefusedPublish publish = WP__REFUSED_PUBLISH__INIT, *list = &publish;
+    Wp__CommandRefusals command = WP__COMMAND_REFUSALS__INIT;
+    publish.id = (ProtobufCBinaryData){sizeof bytes, memset(bytes, id, sizeof bytes)};
+    publish.error = WP_E_UNKNOWN_RECIPIENT;
+    publish.dropped = dropped;
+    publish.recipient = nobody;
+    command.user = wp_lend_text(user);
+    command.publishes = &list;
+    command.n_publishes = 1;
+    append(f, WP_COMMAND_REFUSALS, &command.base);
+}
+
 void fixture_reuse(struct fixture *f, const char *user)
 {
     Wp__CommandUserReuse command = WP__COMMAND_USER_REUSE__INIT;

@@ -208,7 +208,7 @@ static void test_fields_may_not_come_twice_or_be_unknown(void **state)
     (void)state;
     struct wp_submit_view view;
     const uint8_t twice[] = {0x08, 1, 0x08, 2};
-    const uint8_t unknown[] = {0x48, 1};
+    const uint8_t unknown[] = {0x78, 1};
     const uint8_t wrong_type[] = {0x0a, 1, 'x'};
     const uint8_t fixed[] = {0x09, 1, 2, 3, 4, 5, 6, 7, 8};
     const uint8_t shard_over[] = {0x10, 0xff, 0xff, 0xff, 0xff, 0x1f};

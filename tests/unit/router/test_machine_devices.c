@@ -477,7 +477,7 @@ static void test_copies_for_members_are_told_apart(void **state)
     assert_int_equal(plain(&f, "pump", "ward", false, 100), WP_OK);
     assert_int_equal(plain(&f, "bob", "ward", false, 100), WP_E_NOT_SEALED);
     assert_int_equal(plain(&f, "nobody", "ward", false, 100), WP_E_NOT_SEALED);
-    assert_int_equal(plain(&f, "nobody", "", false, 100), WP_OK);
+    assert_int_equal(plain(&f, "nobody", "", false, 100), WP_E_NOT_FOUND);
 
     struct sender sender = {.user = "ann", .device = "d1", .epoch = 1};
     struct message stale = {.recipient = "bob",
@@ -531,11 +531,17 @@ static void test_which_teams_get_copies(void **state)
     assert_int_equal(plain(&f, "ward", "", true, size_max), WP_E_NOT_SEALED);
     assert_int_equal(plain(&f, "ward", "", true, size_max + 1), WP_OK);
     assert_int_equal(plain(&f, "others", "", true, 100), WP_E_DENIED);
-    assert_int_equal(plain(&f, "none", "", true, 100), WP_OK);
+    assert_int_equal(plain(&f, "none", "", true, 100), WP_E_NOT_FOUND);
     fixture_begin(&f);
     fixture_members_add(&f, "ward", &members[WP_TEAM_COPIES_MAX], 1);
     assert_int_equal(error_of(&f), WP_OK);
     assert_int_equal(plain(&f, "ward", "", true, 100), WP_OK);
+    /* From feature level 2, size makes no difference. */
+    fixture_begin(&f);
+    fixture_level(&f, 2);
+    fixture_apply(&f);
+    assert_int_equal(plain(&f, "ward", "", true, 100), WP_E_NOT_SEALED);
+    assert_int_equal(plain(&f, "ward", "", true, WP_TEAM_BYTES_MAX / 100), WP_E_BODY_TOO_LARGE);
     fixture_fini(&f);
 }
 

@@ -76,6 +76,7 @@ static void fill(struct fixture *f)
     fixture_begin(f);
     fixture_audit(f, "root", "bob");
     fixture_name(f, "bob", "Bob Müller");
+    fixture_refusal(f, "bob", 1, false);
     fixture_apply(f);
 }
 
