@@ -28,12 +28,12 @@ after(() => ward.stop());
 test("a STAT to a colleague found by name takes four taps, and is delivered, read and answered", async () => {
   await ann.audit();
   await ann.button("New message").tap();
-  await ann.page.keyboard.type("okaf");
+  await ann.page.locator("input:focus").pressSequentially("okaf");
   await ann.sees("Registrar, Cardiology");
   await ann.audit();
   await ann.row("Ben Okafor").tap();
   await ann.button("STAT").tap();
-  await ann.page.keyboard.type("Bed 4: K 6.1");
+  await ann.page.locator("textarea:focus").pressSequentially("Bed 4: K 6.1");
   await ann.button("Send").tap();
   await ann.status("Bed 4", "Delivered");
   assert.equal(await ann.button("Routine").getAttribute("aria-pressed"), "true");
@@ -165,8 +165,9 @@ test("search finds an old message, earlier ones load, and delete removes them", 
   await ann.page.locator(".found", { hasText: "reading 55;" }).waitFor();
   await ann.page.getByRole("region", { name: "Messages" }).evaluate((list) => list.scrollTo(0, 0));
   await ann.shows(texts.slice(0, 85));
-  await ann.page.locator(".jump").click();
-  await ann.message("reading 89;").waitFor();
+  await publish("ann", "asystole", "stat");
+  await ann.tap("Unread STAT: monitor");
+  await ann.message("asystole").waitFor();
 
   await ann.tap("Details");
   await ann.tap("Delete conversation");

@@ -2,7 +2,7 @@ import type { VNode } from "preact";
 import { useLayoutEffect, useState } from "preact/hooks";
 
 import { isTeam, type Lane } from "../device/api";
-import { explain } from "../errors";
+import { explain, slugOf } from "../errors";
 import { pictureOf } from "../platform/picture";
 import { ask } from "../session";
 import { LANES } from "../text";
@@ -12,7 +12,8 @@ import { Icon, IconButton } from "../ui/Icon";
 import { type Draft, draftOf, EMPTY, useDraft } from "./drafts";
 import { Canvas } from "./Photo";
 
-const REPLIES = ["On my way", "Will call you", "Received", "Busy, 10 min"];
+const REPLIES = ["On my way", "Will call", "Received", "Busy"];
+const UNCERTAIN = "Wardpost had to restart. Send this again only if it is not shown above.";
 const TEXT_BYTES_MAX = 65_536;
 
 /** Keeps the focus, and so the phone's keyboard, in the text field. */
@@ -49,7 +50,6 @@ interface Props {
 
 export function Composer({ chat, fresh, answerable, onSent }: Props): VNode {
   const [draft, change] = useDraft(chat);
-  const [problem, setProblem] = useState("");
   const [answered, setAnswered] = useState(false);
   const field = useFocus<HTMLTextAreaElement>(fresh || hasKeyboard());
   const empty = !draft.text.trim() && !draft.picture;
@@ -61,27 +61,35 @@ export function Composer({ chat, fresh, answerable, onSent }: Props): VNode {
   }, [draft.text]);
 
   /** The field empties at once, so that a second tap sends nothing, and fills again if the message was not stored. */
-  function send({ text, lane, picture }: Draft): void {
-    if (!text.trim() && !picture) return;
-    if (new TextEncoder().encode(text).length > TEXT_BYTES_MAX)
-      return setProblem("This message is too long. Send it in parts.");
+  function send({ text, lane, picture, scaling }: Draft): void {
+    if (scaling || (!text.trim() && !picture)) return;
+    if (new TextEncoder().encode(text).length > TEXT_BYTES_MAX) {
+      return change({ problem: "This message is too long. Send it in parts." });
+    }
     change(EMPTY);
-    setProblem("");
-    ask("send", { [isTeam(chat) ? "team" : "to"]: chat.slice(1), text: text.trim(), lane, ...picture }).then(
+    ask("send", { [isTeam(chat) ? "team" : "to"]: chat.slice(1), text: text.trim(), lane, photo: picture }).then(
       onSent,
       (error: unknown) => {
         const since = draftOf(chat);
-        change({ text: [text, since.text].filter(Boolean).join("\n"), lane, picture: since.picture ?? picture });
-        setProblem(`Not sent. ${explain(error)}`);
+        const problem = slugOf(error) === "closed" ? UNCERTAIN : `Not sent. ${explain(error)}`;
+        change({
+          text: [text, since.text].filter(Boolean).join("\n"),
+          lane,
+          picture: since.picture ?? picture,
+          problem,
+        });
       },
     );
   }
 
   function attach(file: File): void {
-    setProblem("");
+    const finish = (result: Partial<Draft>): void => {
+      if (draftOf(chat).scaling === file) change({ ...result, scaling: undefined });
+    };
+    change({ scaling: file, problem: "" });
     pictureOf(file).then(
-      (picture) => change({ picture }),
-      (error: unknown) => setProblem(explain(error)),
+      (picture) => finish({ picture }),
+      (error: unknown) => finish({ problem: explain(error) }),
     );
   }
 
@@ -94,11 +102,15 @@ export function Composer({ chat, fresh, answerable, onSent }: Props): VNode {
   const { picture } = draft;
   return (
     <div class={`composer ${draft.lane}`}>
-      <Problem text={problem} />
+      <Problem text={draft.problem} />
       {answerable && empty && !answered && (
         <div class="replies" role="group" aria-label="Quick replies">
           {REPLIES.map((text) => (
-            <button key={text} type="button" onClick={() => (setAnswered(true), send({ text, lane: draft.lane }))}>
+            <button
+              key={text}
+              type="button"
+              onClick={() => (setAnswered(true), send({ ...EMPTY, text, lane: draft.lane }))}
+            >
               {text}
             </button>
           ))}
@@ -106,7 +118,7 @@ export function Composer({ chat, fresh, answerable, onSent }: Props): VNode {
       )}
       {picture && (
         <div class="attachment">
-          <Canvas key={picture} load={() => Promise.resolve(picture.photo)} side={320} label="Photo to send" />
+          <Canvas key={picture} load={() => Promise.resolve(picture)} side={320} label="Photo to send" />
           <IconButton name="close" label="Remove photo" onClick={() => change({ picture: undefined })} />
         </div>
       )}
@@ -145,7 +157,7 @@ export function Composer({ chat, fresh, answerable, onSent }: Props): VNode {
           type="button"
           class="icon-button send"
           aria-label="Send"
-          aria-disabled={empty}
+          aria-disabled={empty || draft.scaling !== undefined}
           onMouseDown={keepFocus}
           onClick={() => send(draftOf(chat))}
         >

@@ -22,12 +22,14 @@ export function Canvas({ load, side, label }: { load: () => Promise<string>; sid
       if (!entries.at(-1)?.isIntersecting) return void (canvas.width = canvas.height = 1);
       load()
         .then((data) => paint(canvas, data, side))
+        .then(() => canvas.toggleAttribute("data-drawn", true))
         .catch(() => setBroken(true));
     });
     observer.observe(canvas);
     return () => observer.disconnect();
   }, []);
-  if (broken) return <span class="broken">This photo cannot be shown. Ask for it again.</span>;
+  if (broken)
+    return <span class="broken">This photo cannot be shown. Reopen the conversation, or ask for it again.</span>;
   return (
     <canvas
       ref={element}

@@ -56,8 +56,7 @@ export function Timeline({ chat, history: { messages, more, problem }, at, showN
     if (!place.begun) show(at ?? stat?.key ?? unread[0]?.key);
     else if (first < place.first) list.current.scrollTop += list.current.scrollHeight - place.height;
     else if (grown && last?.mine) show();
-    // Following stops at the first unread message, so that none is pushed off the screen unseen.
-    else if (place.atEnd) show(unread.find(({ key }) => key >= place.firstUnread && isAhead(key))?.key);
+    else follow();
     measure();
     Object.assign(place, { begun: true, first, last: last?.key ?? 0 });
   }, [messages]);
@@ -67,9 +66,14 @@ export function Timeline({ chat, history: { messages, more, problem }, at, showN
     return (target?.offsetTop ?? 0) >= (list.current?.scrollTop ?? 0);
   }
 
+  /** Stays at the end, but stops at the first unread message, so that none is pushed off the screen unseen. */
+  function follow(): void {
+    if (place.atEnd) show(latest.current?.find((message) => isUnread(message) && isAhead(message.key))?.key);
+  }
+
   // The keyboard and the composer change the list's height.
   useEffect(() => {
-    const observer = new ResizeObserver(() => place.atEnd && show());
+    const observer = new ResizeObserver(follow);
     if (list.current) observer.observe(list.current);
     return () => observer.disconnect();
   }, []);
@@ -107,7 +111,7 @@ export function Timeline({ chat, history: { messages, more, problem }, at, showN
           })}
         </ol>
       </div>
-      {(showNewest ?? !atEnd) && (
+      {(showNewest ?? (!atEnd || (stat && !isAhead(stat.key)))) && (
         <button
           type="button"
           class={`jump${stat ? " stat" : ""}`}

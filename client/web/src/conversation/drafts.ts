@@ -1,18 +1,23 @@
 // What has been typed but not sent. It is kept in memory only, because only the device's store is encrypted.
 import { useState } from "preact/hooks";
 
-import type { Lane, Picture } from "../device/api";
+import type { Lane } from "../device/api";
 
 export interface Draft {
   text: string;
   lane: Lane;
-  picture?: Picture;
+  /** A JPEG in base64. */
+  picture?: string;
+  /** The picture that is being prepared. Until it is ready, its caption must not leave. */
+  scaling?: File;
+  problem: string;
 }
 
-export const EMPTY: Draft = { text: "", lane: "routine", picture: undefined };
+export const EMPTY: Draft = { text: "", lane: "routine", picture: undefined, problem: "" };
 const drafts = new Map<string, Draft>();
 
 export const draftOf = (chat: string): Draft => drafts.get(chat) ?? EMPTY;
+export const hasDrafts = (): boolean => [...drafts.values()].some(({ text, picture }) => text || picture);
 export const forgetDrafts = (): void => drafts.clear();
 
 export function useDraft(chat: string): [Draft, (change: Partial<Draft>) => void] {

@@ -7,6 +7,7 @@ import { ask, useEvents } from "../session";
 
 const PAGE = 50;
 const REQUEST_MAX = 1000;
+const LOADED_MAX = 3000;
 const AFTER_FOUND = 30;
 
 export interface History {
@@ -31,37 +32,36 @@ export function useHistory(chat: string, unread: number, newest: number, at?: nu
   const [problem, setProblem] = useState("");
   const [complete, setComplete] = useState(false);
   const [end] = useState(at !== undefined && at + AFTER_FOUND <= newest ? at + AFTER_FOUND : undefined);
-  const loading = useRef(false);
+  // Loads run one after the other. A change that arrives during one may be newer than its page.
+  const work = useRef({ queue: Promise.resolve(), loads: 0, changed: [] as Message[] }).current;
 
-  async function load(before: number | undefined, count: number, keep: boolean): Promise<void> {
-    loading.current = true;
-    try {
-      const page = (await ask("messages", { chat, before, count })).messages;
-      // A short page can also mean long texts, so only the device can say that nothing precedes it.
-      const earlier = page[0] ? (await ask("messages", { chat, before: page[0].key, count: 1 })).messages : [];
-      const last = page.at(-1)?.key ?? 0;
-      const changed = early.current
-        .splice(0)
-        .filter((message) => message.key >= (page[0]?.key ?? 0) && (!end || message.key <= last));
-      setMessages((known = []) => merge(keep ? known : [], merge(page, changed)));
-      setComplete(earlier.length === 0);
-      setProblem("");
-    } catch (error) {
-      setProblem(explain(error));
-    } finally {
-      loading.current = false;
-    }
+  function load(before: number | undefined, count: number, keep: boolean): void {
+    work.loads++;
+    work.queue = work.queue
+      .then(async () => {
+        work.changed = [];
+        const page = (await ask("messages", { chat, before, count })).messages;
+        // A short page can also mean long texts, so only the device can say that nothing precedes it.
+        const earlier = page[0] ? (await ask("messages", { chat, before: page[0].key, count: 1 })).messages : [];
+        const changed = work.changed
+          .splice(0)
+          .filter(({ key }) => key >= (page[0]?.key ?? 0) && key < (end ?? Infinity));
+        setMessages((known = []) => merge(keep ? known : [], merge(page, changed)));
+        setComplete(earlier.length === 0);
+        setProblem("");
+      })
+      .catch((error: unknown) => setProblem(explain(error)))
+      .finally(() => work.loads--);
   }
 
-  // Changes that arrive while a page loads may be newer than that page.
-  const early = useRef<Message[]>([]);
-  const reload = (): void =>
-    void load(end, Math.min(Math.max(PAGE + unread, messages?.length ?? 0), REQUEST_MAX), false);
+  const reload = (): void => load(end, Math.min(Math.max(PAGE + unread, messages?.length ?? 0), REQUEST_MAX), false);
   useEffect(reload, []);
   useEvents((event) => {
     if (event.event === "message") {
       const message = event.message as Message;
-      if (loading.current && message.chat === chat) early.current.push(message);
+      if (work.loads > 0 && message.chat === chat) work.changed.push(message);
+      // A conversation that stays open drops its oldest messages.
+      if (message.chat === chat && work.loads === 0 && (messages?.length ?? 0) > LOADED_MAX) reload();
       setMessages((known) => {
         // An authentic message can replace a forged one in another conversation.
         if (message.chat !== chat)
@@ -74,6 +74,6 @@ export function useHistory(chat: string, unread: number, newest: number, at?: nu
     }
   });
 
-  const more = (): void => void (loading.current || load(messages?.[0]?.key, PAGE, true));
+  const more = (): void => void (work.loads > 0 || load(messages?.[0]?.key, PAGE, true));
   return { messages, problem, more: complete || !messages ? undefined : more };
 }

@@ -44,8 +44,9 @@ export function useReading(
       const now = unread
         .map(({ key }) => key)
         .filter((key) => isShown(frame.querySelector(`[data-key="${key}"] .bubble`), box));
-      // Those on screen are neighbours, so one range names them all.
-      const seen = now.filter((key) => before.has(key));
+      // One range names them all, because they are neighbours. It stops at a photo that has not been drawn yet.
+      const blank = now.find((key) => frame.querySelector(`[data-key="${key}"] canvas:not([data-drawn])`)) ?? Infinity;
+      const seen = now.filter((key) => before.has(key) && key < blank);
       before = new Set(now);
       // After a failure they stay unread, and the next look tries again.
       if (seen.length > 0)

@@ -90,13 +90,6 @@ export interface Directory {
   partial: boolean;
 }
 
-/** A JPEG in base64. */
-export interface Picture {
-  photo: string;
-  width: number;
-  height: number;
-}
-
 type Nothing = Record<string, never>;
 
 /** Each request's members and its reply. */
@@ -109,7 +102,7 @@ export interface Requests {
   chats: [Nothing, { chats: Chat[] }];
   messages: [{ chat: string; before?: number; count: number }, { messages: Message[] }];
   message: [{ id: string }, { message: Message }];
-  send: [{ to?: string; team?: string; text: string; lane: Lane } & Partial<Picture>, { message: Message }];
+  send: [{ to?: string; team?: string; text: string; lane: Lane; photo?: string }, { message: Message }];
   plain: [{ id: string }, unknown];
   photo: [{ key: number }, { data: string }];
   read: [{ chat: string; from: number; until: number }, unknown];

@@ -118,7 +118,11 @@ class Supervisor implements Device {
     const attempt = this.start(false, delayMs);
     attempt.then(
       () => this.options.onEvent({ event: "restart" }),
-      () => this.ready === attempt && this.restartLater(),
+      () => {
+        if (this.ready !== attempt) return;
+        this.options.onEvent({ event: "stop" });
+        this.restartLater();
+      },
     );
   }
 

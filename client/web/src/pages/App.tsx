@@ -44,12 +44,12 @@ function Pages({ link, setLink }: { link: string; setLink: (link: string) => voi
   const update = useUpdate(state !== undefined && !link && !(open && state.pin));
   const clearLink = (): void => setLink("");
 
-  if (!state)
-    return error ? (
-      <Stopped title="Wardpost cannot start" text={explain(error)} verb="Try again" act={reload} />
-    ) : (
-      <Panel title="Wardpost" />
-    );
+  // After `closed`, a new worker is already starting.
+  if (error && slugOf(error) !== "closed") {
+    const text = `${explain(error)} Messages cannot reach you. If it is urgent, call.`;
+    return <Stopped title="Wardpost has stopped" text={text} verb="Try again" act={reload} />;
+  }
+  if (!state) return <Panel title="Wardpost" />;
   setClockOffset(state.clock_offset);
   if (!state.enrolled) return <Enrol state={state} link={link} setLink={setLink} onDone={() => setCovered(false)} />;
   const hidden = state.locked || (covered && state.pin);

@@ -3,6 +3,7 @@ import type { VNode } from "preact";
 import { useEffect, useState } from "preact/hooks";
 
 import { Conversation } from "../conversation/Conversation";
+import { hasDrafts } from "../conversation/drafts";
 import type { Peer, State } from "../device/api";
 import { ask, useLoaded } from "../session";
 import { peerName } from "../text";
@@ -51,7 +52,8 @@ export function Home({ state, update, onLock }: { state: State; update?: () => v
   const open: Open = ({ chat, name, title, department }, at) => go({ peer: { chat, name, title, department }, at });
   const search = (): void => go({ ...view, searching: true });
   const chat = chats?.find((other) => other.chat === view.peer?.chat);
-  const stat = chats?.find((other) => other.stat && other !== chat);
+  const following = view.at === undefined && !view.searching;
+  const stat = chats?.find((other) => other.stat && !(following && other === chat));
 
   return (
     <div class={`home${view.peer && !view.searching ? " in-conversation" : ""}`}>
@@ -64,7 +66,7 @@ export function Home({ state, update, onLock }: { state: State; update?: () => v
             </b>
           </button>
         )}
-        {update && (
+        {update && !view.peer && !hasDrafts() && (
           <button type="button" class="banner calm" onClick={update}>
             A new version is ready. Restart now
           </button>

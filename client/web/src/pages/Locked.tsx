@@ -7,6 +7,7 @@ import { slugOf } from "../errors";
 import { ask, refresh, useLoaded } from "../session";
 import { count, visible } from "../text";
 import { Problem, useAction } from "../ui/action";
+import { hasKeyboard } from "../ui/focus";
 import { Panel } from "../ui/Panel";
 import { StartAgain } from "./Enrol";
 import { Outage } from "./Outage";
@@ -33,6 +34,7 @@ function Unread({ state }: { state: State }): VNode {
 
 export function Unlock({ state, onUnlock }: { state: State; onUnlock: () => void }): VNode {
   const [pin, setPin] = useState("");
+  const [letters, setLetters] = useState(false);
   const action = useAction();
 
   function submit(event: Event): void {
@@ -58,12 +60,17 @@ export function Unlock({ state, onUnlock }: { state: State; onUnlock: () => void
       <p dir="auto">{visible(state.name || state.user)}</p>
       {state.locked ? <p class="hint">Messages arrive once you unlock.</p> : <Unread state={state} />}
       <form onSubmit={submit}>
-        <PinField label="PIN" first value={pin} onInput={setPin} />
+        <PinField key={letters} label="PIN" first letters={letters} value={pin} onInput={setPin} />
         <Problem text={action.problem} />
         <button class="button primary" aria-disabled={action.busy}>
           {action.busy ? "Unlocking…" : "Unlock"}
         </button>
       </form>
+      {!hasKeyboard() && !letters && (
+        <button type="button" class="button quiet" onClick={() => setLetters(true)}>
+          My PIN has letters
+        </button>
+      )}
       <StartAgain label="Forgot your PIN?" />
     </Panel>
   );

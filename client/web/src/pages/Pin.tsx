@@ -8,10 +8,11 @@ interface FieldProps {
   label: string;
   value: string;
   first?: boolean;
+  letters?: boolean;
   onInput: (value: string) => void;
 }
 
-export function PinField({ label, value, first = false, onInput }: FieldProps): VNode {
+export function PinField({ label, value, first = false, letters, onInput }: FieldProps): VNode {
   return (
     <label>
       {label}
@@ -19,7 +20,7 @@ export function PinField({ label, value, first = false, onInput }: FieldProps): 
         ref={useFocus<HTMLInputElement>(first)}
         class="pin"
         type="password"
-        inputmode="numeric"
+        inputmode={letters ? "text" : "numeric"}
         autocomplete="off"
         required
         value={value}

@@ -1,7 +1,7 @@
 import { useEffect } from "preact/hooks";
 
 export const IDLE_MINUTES = 5;
-const CHECK_MS = 5000;
+const CHECK_MS = 200; // After sleep, the screen must be covered before a message on it can count as read.
 
 /** Calls `onIdle` once nobody has touched the page for IDLE_MINUTES, including time during which the phone slept. */
 export function useIdle(enabled: boolean, onIdle: () => void): void {

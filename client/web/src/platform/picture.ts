@@ -1,5 +1,4 @@
 // Converts between picture files and the JPEGs that messages carry.
-import type { Picture } from "../device/api";
 
 const FILE_BYTES_MAX = 40_000_000;
 const PIXELS_MAX = 120_000_000;
@@ -19,7 +18,7 @@ function load(url: string): Promise<HTMLImageElement> {
 }
 
 /** Only pixels pass through the canvas, so the result has no location, time or camera details. */
-function scale(image: HTMLImageElement): Picture {
+function scale(image: HTMLImageElement): string {
   const canvas = document.createElement("canvas");
   for (const side of SIDES) {
     const factor = Math.min(1, side / Math.max(image.naturalWidth, image.naturalHeight));
@@ -36,13 +35,14 @@ function scale(image: HTMLImageElement): Picture {
     context.fillRect(0, 0, width, height);
     for (const quality of QUALITIES) {
       const photo = canvas.toDataURL("image/jpeg", quality).split(",")[1] ?? "";
-      if (photo && (photo.length / 4) * 3 <= PHOTO_BYTES_MAX) return { photo, width, height };
+      if (photo && (photo.length / 4) * 3 <= PHOTO_BYTES_MAX) return photo;
     }
   }
   throw new Error(BROKEN);
 }
 
-export async function pictureOf(file: File): Promise<Picture> {
+/** Returns a JPEG in base64. */
+export async function pictureOf(file: File): Promise<string> {
   if (file.size > FILE_BYTES_MAX) throw new Error("This picture is too large. The limit is 40 MB");
   const url = URL.createObjectURL(file);
   try {

@@ -1,0 +1,27 @@
+"""Photos through a real cluster with its default limits, and in the terminal."""
+from conftest import wait_until
+from persons import Person
+from photos import CANARY, JPEG, PHOTO
+
+
+def test_a_photo_reaches_devices_and_teams_and_can_be_saved(playground, people, tmp_path):
+    ann, bob, tablet = people("ann"), people("bob"), people("bob", "tablet")
+    playground.ctl("team", "add", "icu")
+    playground.ctl("team", "member", "add", "icu", "ann", "bob")
+    ann.send("bob", "left heel", photo=PHOTO, width=24, height=16)
+    ann.send("#icu", "", photo=PHOTO, lane="stat")
+    for device, chat in (bob, "@ann"), (bob, "#icu"), (tablet, "@ann"), (tablet, "#icu"):
+        wait_until(lambda: device.chat(chat), 30, "the photo", final=True)  # noqa: B023
+        [message] = device.chat(chat)
+        assert message["photo"] == {"type": "image/jpeg", "bytes": 300_000, "width": 24, "height": 16}
+        assert device.ask("photo", key=message["key"])["data"] == PHOTO
+    for path in [*tmp_path.rglob("*"), *playground.dir.rglob("*")]:
+        assert not path.is_file() or CANARY not in path.read_bytes(), path
+
+    terminal, key, saved = Person(bob.home), str(bob.chat("@ann")[0]["key"]), tmp_path / "heel.jpg"
+    assert f"[photo; to save it: wardpost photo {key} FILE] left heel" in terminal.wardpost("history", "ann").stdout
+    terminal.wardpost("photo", key, saved)
+    assert saved.read_bytes() == JPEG
+    assert saved.stat().st_mode & 0o077 == 0
+    assert "already exists" in terminal.wardpost("photo", key, saved, check=74).stderr
+    assert "no photo 99" in terminal.wardpost("photo", "99", tmp_path / "other.jpg", check=66).stderr
