@@ -25,7 +25,7 @@ static void name_make(char name[WP_NAME_SIZE_MAX + 1])
     gethostname(host, sizeof host - 1);
     for (const char *p = host; *p && *p != '.'; p++) {
         char small = (char)tolower((unsigned char)*p);
-        name[size++] = strchr("abcdefghijklmnopqrstuvwxyz0123456789-_", small) ? small : (char)'-';
+        name[size++] = (char)(strchr("abcdefghijklmnopqrstuvwxyz0123456789-_", small) ? small : '-');
     }
     name[size] = '\0';
 }

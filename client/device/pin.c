@@ -114,7 +114,8 @@ static void wrong_count(struct wp_service *service)
     service->attempting = false;
     service->try_ms = wp_service_boot_ms(service) + wait_s * 1000ull;
     if (service->wrong >= WP_WRONG_PINS_OFFLINE && service->core && !service->pins->change) {
-        wp_service_close(service); /* A lock screen over an open store allows no more guesses than a closed one. */
+        /* A lock screen over an open store allows no more guesses than a closed store. */
+        wp_service_close(service);
         wp_service_disconnect(service, "enter your PIN to reconnect");
     }
     if (service->wrong >= WP_WRONG_PINS_OFFLINE && !service->core) {
