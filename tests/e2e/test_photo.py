@@ -19,7 +19,8 @@ def test_a_photo_reaches_devices_and_teams_and_can_be_saved(playground, people, 
         assert not path.is_file() or CANARY not in path.read_bytes(), path
 
     terminal, key, saved = Person(bob.home), str(bob.chat("@ann")[0]["key"]), tmp_path / "heel.jpg"
-    assert f"[photo; to save it: wardpost photo {key} FILE] left heel" in terminal.wardpost("history", "ann").stdout
+    shown = terminal.wardpost("history", "ann").stdout
+    assert f"[photo; to save it: wardpost photo {key} FILE] left heel" in shown
     terminal.wardpost("photo", key, saved)
     assert saved.read_bytes() == JPEG
     assert saved.stat().st_mode & 0o077 == 0
