@@ -18,7 +18,8 @@
 
 #define WITHOUT_MAX 64u /* when there are more, nothing is named */
 
-/* Where the id of the last message to somebody stands; behind it the list of the team that it was for. */
+/* Where the id of the last message to somebody stands; behind it the list of the team that it was for, or
+ * for a person the id that it named, if any. */
 static void last_name(const Wp__HomeOutgoing *outgoing, char ret_name[WP_NAME_SIZE_MAX + 16])
 {
     snprintf(ret_name, WP_NAME_SIZE_MAX + 16, "last/%d/%s%s", (int)outgoing->lane,
@@ -74,6 +75,11 @@ int wp_order_name(
         return wp_core_fail(core, WP_E_NOMEM);
     }
     memcpy(id, last.data, last.size);
+    if (outgoing->alone && wp_slice_equal(wp_binary_slice(letter->id), wp_slice(id, WP_UUID_SIZE))) {
+        /* A resent message replaces its first copy, so it names what that copy named. */
+        letter->before = wp_binary(wp_slice(id + WP_UUID_SIZE, last.size - WP_UUID_SIZE));
+        return WP_OK;
+    }
     if (!team || without_set(core, team, wp_get_u64le(id + WP_UUID_SIZE), outgoing->lane, letter)) {
         letter->before = wp_binary(wp_slice(id, WP_UUID_SIZE));
     }
@@ -83,18 +89,25 @@ int wp_order_name(
 int wp_order_sent(struct wp_core *core, const Wp__HomeOutgoing *outgoing, const Wp__Letter *letter)
 {
     char name[WP_NAME_SIZE_MAX + 16];
-    uint8_t last[WP_UUID_SIZE + 8];
+    uint8_t last[2 * WP_UUID_SIZE];
+    size_t size = WP_UUID_SIZE;
     if (letter->kind != WP__LETTER__KIND__TEXT) {
         return WP_OK;
     }
     last_name(outgoing, name);
     memcpy(last, outgoing->id.data, WP_UUID_SIZE);
-    wp_put_u64le(last + WP_UUID_SIZE, outgoing->list);
     if (outgoing->to_team) {
+        wp_put_u64le(last + size, outgoing->list);
+        size += sizeof(uint64_t);
         wp_question_team(core, outgoing->to); /* who left a moment ago did not get it */
+    } else {
+        Wp__Letter named = *letter; /* The stored letter lacks `before`. */
+        if (wp_order_name(core, outgoing, NULL, &named) == WP_OK && named.before.len == WP_UUID_SIZE) {
+            memcpy(last + size, named.before.data, WP_UUID_SIZE);
+            size += WP_UUID_SIZE;
+        }
     }
-    return wp_core_fail(core, wp_store_value_save(core->store, name,
-                                  wp_slice(last, outgoing->to_team ? sizeof last : WP_UUID_SIZE)));
+    return wp_core_fail(core, wp_store_value_save(core->store, name, wp_slice(last, size)));
 }
 
 /* When this device was enrolled. */

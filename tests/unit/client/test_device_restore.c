@@ -71,6 +71,7 @@ static void what_it_cannot_open_afterwards_is_sent_again(void **state)
     struct rig_device *ann = &rig->devices[0];
     say(&rig->devices[1], "ann", "4");
     assert_string_equal(rig_chat(ann, "@bob"), "delivered 1|new 4");
+    assert_true(rig_missed(ann)); /* "2" */
     rig_destroy(rig);
 }
 
@@ -87,6 +88,7 @@ static void a_repeated_ratchet_position_loses_nothing(void **state)
     home_copy(ann, "backup", "store.db");
     say(ann, "bob", "3");
     assert_string_equal(rig_chat(bob, "@ann"), "new 1|new 2|new 3");
+    assert_false(rig_missed(bob));
     rig_destroy(rig);
 }
 
