@@ -140,9 +140,9 @@ static uint32_t voters_lost(const struct wp_plan_view *view, uint32_t group)
     return count;
 }
 
-/* For a moment the new replica is a voter beside the old one, and cannot vote itself before it heard of that:
- * a majority of one voter more must be there among those that vote now. So a group with one voter never
- * moves, and one of three with a voter down waits until it is back, or given up. */
+/* For a moment the new replica is a voter beside the old one, and the group should survive its failure:
+ * a majority of one voter more must be there among those that vote now. So no move is planned for a group
+ * with one voter, and one of three with a voter down waits until it is back, or given up. */
 static bool may_move(const struct wp_plan_view *view, uint32_t group)
 {
     const struct wp_membership *membership = &view->groups[group].membership;

@@ -199,8 +199,7 @@ static bool step_unvote(const struct wp_step_view *view, struct wp_step *step, u
                                    : step_remove(view, step, id);
 }
 
-/* Those who vote now must carry the promotion by themselves (cluster/raft/replica.h). While too many of them
- * are down it is refused, and the move waits until they return or are given up. */
+/* A voter that is down stays meanwhile: its successor helps to carry the promotion (raft/replica.c). */
 static bool rule_promote(const struct wp_step_view *view, struct wp_step *step)
 {
     for (uint32_t i = 0; i < view->membership->count; i++) {

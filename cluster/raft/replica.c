@@ -160,23 +160,28 @@ int wp_replica_propose(struct wp_replica *replica, uint64_t now_ms, struct wp_by
 
 /* Those who stay voters and are known to hold the present membership must be a majority of both memberships;
  * else a leader could be needed whose electors are still catching up. Who was promoted votes before he knows
- * of it (replica_receive.c), but only when his log names him at all. */
+ * of it (replica_receive.c), but only when his log names him at all. So a learner that holds the present
+ * membership counts towards the next one, which lets a group replace a voter that is down. Not beside a sole
+ * voter: a pair could never become one again. */
 static bool change_is_electable(const struct wp_replica *replica, const struct wp_membership *to)
 {
     uint32_t knowing = 0;
+    uint32_t promoted = 0;
     for (uint32_t i = 0; i < to->count; i++) {
         const struct wp_member *member = &to->members[i];
         const struct wp_member *now = wp_membership_find(&replica->membership, member->id);
-        if (member->role != WP_MEMBER_VOTER || !now || now->role != WP_MEMBER_VOTER) {
+        if (member->role != WP_MEMBER_VOTER || !now) {
             continue;
         }
         raft_index match = 0;
         bool self = member->id == replica->config.id;
-        knowing += self || (raft_match_index(&replica->raft, member->id, &match) == 0 &&
-                               match >= replica->committed_index);
+        bool knows = self || (raft_match_index(&replica->raft, member->id, &match) == 0 &&
+                                 match >= replica->committed_index);
+        knowing += knows && now->role == WP_MEMBER_VOTER;
+        promoted += knows && now->role != WP_MEMBER_VOTER;
     }
-    return knowing > wp_membership_voter_count(to) / 2 &&
-           knowing > wp_membership_voter_count(&replica->membership) / 2;
+    uint32_t voters = wp_membership_voter_count(&replica->membership);
+    return knowing + (voters > 1 ? promoted : 0) > wp_membership_voter_count(to) / 2 && knowing > voters / 2;
 }
 
 int wp_replica_propose_change(struct wp_replica *replica, uint64_t now_ms,
