@@ -153,7 +153,7 @@ test("a remote lock closes the app until it is lifted, and a wipe for good", asy
   await ann.unlock();
   await ann.sees("secret two");
 
-  await ward.ctl("policy", "set", "wipe_admins", "1");
+  await ward.ctl("policy", "set", "wipe_admins", "one");
   await ward.ctl("device", "wipe", device);
   await ann.sees("This device was wiped");
   await ward.gateways("kill");
