@@ -295,7 +295,9 @@ void wp_service_retry(struct wp_service *service)
 void wp_service_disconnect(struct wp_service *service, const char *why)
 {
     online_set(service, false, why);
-    service->again_ms = WP_NEVER;
+    if (service->dialer || !service->core) { /* Otherwise nothing would schedule the next attempt. */
+        service->again_ms = WP_NEVER;
+    }
     if (service->dialer && service->use == WP_DIAL_MESSAGES) {
         wp_dialer_stop(service->dialer); /* way_ended follows. */
     }

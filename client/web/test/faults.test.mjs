@@ -160,7 +160,12 @@ test("full storage gets a clear message and loses nothing", async () => {
     if (await refusal.isVisible()) break;
     expected.push(text);
   }
-  assert.equal(await ann.field.inputValue(), text);
+  // A failure disconnects the device. Further ones must not cancel its next attempt to connect.
+  for (const attempt of [1, 2, 3]) {
+    assert.equal(await ann.field.inputValue(), text, `before attempt ${attempt}`);
+    await ann.tap("Send");
+    await ann.sees("Not sent. Storage on this device is full");
+  }
   await session.send("Storage.overrideQuotaForOrigin", { origin });
   await ann.tap("Send");
   expected.push(text);

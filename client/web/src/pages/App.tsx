@@ -44,8 +44,8 @@ function Pages({ link, setLink }: { link: string; setLink: (link: string) => voi
   const update = useUpdate(state !== undefined && !link && !(open && state.pin));
   const clearLink = (): void => setLink("");
 
-  // After `closed`, a new worker is already starting.
-  if (error && slugOf(error) !== "closed") {
+  // After `closed`, a new worker is already starting. With full storage, any request can fail once.
+  if (error && !(state && ["closed", "no-space"].includes(slugOf(error)))) {
     const text = `${explain(error)} Messages cannot reach you. If it is urgent, call.`;
     return <Stopped title="Wardpost has stopped" text={text} verb="Try again" act={reload} />;
   }
