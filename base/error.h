@@ -82,7 +82,7 @@ enum wp_error_class {
     X(WP_E_NOT_TEXT, -50, WP_CLASS_CALLER, "not-text",                                                       \
         "a person can receive only text; the body is binary or its charset is not supported")                \
     X(WP_E_DEACTIVATED, -51, WP_CLASS_CALLER, "deactivated",                                                 \
-        "the user is deactivated; give the name to a new user with wardpostctl user add NAME --reuse")       \
+        "the user is deactivated; to give the name to somebody new, use enrol or user add with --reuse")     \
     X(WP_E_REASSIGNED, -52, WP_CLASS_CALLER, "reassigned",                                                   \
         "this name now belongs to someone else; send the message again only if it is meant for them")        \
     X(WP_E_PIN_REQUIRED, -53, WP_CLASS_CALLER, "pin-required", "your organisation requires a PIN")

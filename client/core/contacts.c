@@ -231,6 +231,7 @@ int wp_contact_listed(struct wp_core *core, const char *user, const Wp__Devices 
     contact->plain = old && old->plain;
     if (devices->reused_ms > contact->reused_ms) { /* consent was given for the earlier holder */
         contact->reused_ms = devices->reused_ms;
+        wp_name_refresh(core, contact->name);
         contact->plain = false;
     }
     contact->person = devices->person || (old && old->person) ||

@@ -57,12 +57,19 @@ const json_t *wp_name_peek(const struct wp_core *core, const char *user)
     return json_object_get(core->directory.names, user);
 }
 
+void wp_name_refresh(struct wp_core *core, const char *user)
+{
+    if (json_object_size(core->directory.wanted) < WANTED_MAX && wp_address_valid(user)) {
+        json_object_set_new(core->directory.wanted, user, json_true());
+    }
+}
+
 static const json_t *name_use(struct wp_core *core, const char *user)
 {
     const json_t *entry = wp_name_peek(core, user);
     bool fresh = number_of(entry, "key") && core->now_ms - (uint64_t)number_of(entry, "checked") < FRESH_MS;
-    if (!fresh && json_object_size(core->directory.wanted) < WANTED_MAX && wp_address_valid(user)) {
-        json_object_set_new(core->directory.wanted, user, json_true());
+    if (!fresh) {
+        wp_name_refresh(core, user);
     }
     return entry;
 }

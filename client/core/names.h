@@ -18,6 +18,9 @@ void wp_name_add_profile(struct wp_core *core, json_t *object, const char *user)
  * name wanted. */
 const json_t *wp_name_peek(const struct wp_core *core, const char *user);
 
+/* Has the name looked up again now. */
+void wp_name_refresh(struct wp_core *core, const char *user);
+
 /* Records what the cluster said about a user and returns whether a name that was shown has changed. Names
  * that have never been wanted, such as search results, are kept in memory only. */
 bool wp_name_learn(struct wp_core *core, const Wp__DirectoryEntry *entry);

@@ -340,6 +340,13 @@ static json_t *chat_json(struct wp_core *core, const Wp__HomeChat *chat, int64_t
         json_decref(out);
         return NULL;
     }
+    const char *name = json_string_value(json_object_get(out, "chat"));
+    Wp__HomeContact *contact;
+    if (name && name[0] == '@' && wp_contact_load(core, name + 1, &contact) == WP_OK) {
+        json_object_set_new(out, "changed", contact->changed ? json_true() : NULL);
+        json_object_set_new(
+            out, "reused", contact->reused_ms ? json_integer((json_int_t)contact->reused_ms) : NULL);
+    }
     return out;
 }
 

@@ -200,3 +200,19 @@ test("a desktop shows two panes and works by keyboard alone", async () => {
   await dee.tap("Settings");
   await dee.audit();
 });
+
+test("a reused username shows its new holder, and marks the earlier one's messages", async () => {
+  await ann.open("Ben Okafor");
+  await ward.ctl("user", "deactivate", "ben");
+  await ward.ctl("enrol", "ben", "--reuse");
+  await ward.staff(["ben", "Ben Newman", "Porter", "", ""]);
+  await ward.terminal("ben");
+  await ann.send("for the registrar");
+  await ann.status("for the registrar", "Not delivered");
+  await ann.page.getByRole("heading", { name: "Ben Newman" }).waitFor();
+  await ann.message("On my way").getByText("From somebody else").waitFor();
+  await ann.tap("Safety number changed. Tap for details");
+  await ann.sees("This number has changed");
+  await ann.tap("Close");
+  await ann.button("Safety number changed. Tap for details").waitFor({ state: "detached" });
+});

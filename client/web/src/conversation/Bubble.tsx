@@ -25,16 +25,21 @@ function useStuck(message: Message): boolean {
 interface Props {
   message: Message;
   found: boolean;
+  /** It was exchanged with an earlier holder of the username. */
+  inherited: boolean;
   /** The message above has the same sender. */
   follows: boolean;
   onDetails: (message: Message) => void;
 }
 
-export function Bubble({ message, found, follows, onDetails }: Props): VNode {
+export function Bubble({ message, found, inherited, follows, onDetails }: Props): VNode {
   const stuck = useStuck(message);
   const status = message.mine ? statusOf(message) : undefined;
   const named = isTeam(message.chat) && !message.mine && !follows;
   const classes = ["message", message.mine ? "mine" : "theirs", message.lane, found && "found", follows && "follows"];
+  const warnings = warningsOf(message);
+  if (stuck) warnings.push("Not sent yet. If it is urgent, call.");
+  if (inherited) warnings.push(`${message.mine ? "To" : "From"} somebody else, who had this username before.`);
   const progress = status && (
     <>
       <Icon name={status.icon} />
@@ -71,8 +76,8 @@ export function Bubble({ message, found, follows, onDetails }: Props): VNode {
           )}
         </p>
       </div>
-      {[...warningsOf(message), ...(stuck ? ["Not sent yet. If it is urgent, call."] : [])].map((warning) => (
-        <p key={warning} class={`note ${status?.tone ?? ""}`} role={message.mine ? "alert" : undefined}>
+      {warnings.map((warning) => (
+        <p key={warning} class={`note ${status?.tone ?? ""}`} role={message.mine && !inherited ? "alert" : undefined}>
           <Icon name="warning" />
           {warning}
         </p>

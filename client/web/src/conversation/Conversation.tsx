@@ -45,7 +45,13 @@ export function Conversation({ peer, chat, at, open, onBack }: Props): VNode {
         </div>
         <IconButton name="info" label="Details" onClick={() => setAbout(true)} />
       </header>
+      {chat?.changed && (
+        <button type="button" class="banner warning" onClick={() => setAbout(true)}>
+          Safety number changed. Tap for details
+        </button>
+      )}
       <Timeline
+        reused={chat?.reused}
         chat={peer.chat}
         history={history}
         at={at}

@@ -78,8 +78,14 @@ export function About({ peer, stored, onClose, onDeleted }: Props): VNode {
   const { value } = useLoaded(() => ask("contacts", {}), []);
   const contact = value?.contacts.find(({ user, safety }) => `@${user}` === peer.chat && safety);
   const remove = (): Promise<void> => ask("delete", { chat: peer.chat }).then(onDeleted);
+  function close(): void {
+    // The change has been seen, so its warning ends.
+    if (contact?.changed)
+      ask("verify", { user: contact.user, safety: contact.safety, verified: false }).then(refresh, refresh);
+    onClose();
+  }
   return (
-    <Dialog title={peerName(peer)} onClose={onClose}>
+    <Dialog title={peerName(peer)} onClose={close}>
       <p class="hint">
         <bdi>{role(peer)}</bdi>
         {role(peer) && " · "}

@@ -14,6 +14,8 @@ const NEAR_PX = 60;
 interface Props {
   chat: string;
   history: History;
+  /** When the username passed to another person. */
+  reused?: number;
   /** The key of a message that a search found. */
   at?: number;
   /** Present if the history ends before the newest message. */
@@ -21,7 +23,8 @@ interface Props {
   onDetails: (message: Message) => void;
 }
 
-export function Timeline({ chat, history: { messages, more, problem }, at, showNewest, onDetails }: Props): VNode {
+export function Timeline({ chat, history, reused = 0, at, showNewest, onDetails }: Props): VNode {
+  const { messages, more, problem } = history;
   const list = useRef<HTMLDivElement>(null);
   const latest = useRef(messages);
   latest.current = messages;
@@ -102,6 +105,7 @@ export function Timeline({ chat, history: { messages, more, problem }, at, showN
                 {message.key === place.firstUnread && previous && <li class="divider new">New</li>}
                 <Bubble
                   message={message}
+                  inherited={message.written < reused}
                   found={message.key === at}
                   follows={!newDay && previous.from === message.from}
                   onDetails={onDetails}

@@ -73,6 +73,8 @@ export interface Peer extends Profile {
 export interface Chat extends Peer {
   unread: number;
   stat: boolean;
+  changed?: boolean;
+  reused?: number;
   last: Message;
 }
 
