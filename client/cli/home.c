@@ -193,8 +193,8 @@ void wp_message_print(const struct wp_command *command, const json_t *message)
     wp_label_sender(message, sender);
     printf("%s  %s%s%s%s%s: %s", when, team ? chat : "", team ? " " : "", mine ? "you" : sender,
         mine && !team ? " to " : "", mine && !team ? chat + 1 : "",
-        strcmp(lane, "stat") == 0     ? "[STAT] "
-        : strcmp(lane, "urgent") == 0 ? "[urgent] "
+        strcmp(lane, "stat") == 0     ? "STAT "
+        : strcmp(lane, "urgent") == 0 ? "urgent "
                                       : "");
     char *text = wp_show_text(message, true);
     wp_lines_print(&text);

@@ -95,7 +95,7 @@ def test_a_message_that_waited_for_hours_is_marked_as_late(playground, people, t
     assert "(late) give it now" in run("wardpost", "chats", "--home", bob.home, check=0).stdout
     written = time.strftime("%Y-%m-%d %H:%M", time.localtime(written_ms // 1000))
     assert run("wardpost", "history", "ann", "--home", bob.home, check=0).stdout == (
-        f"{written}  ann: [STAT] give it now  [late: arrived 3 hours after it was written]\n")
+        f"{written}  ann: STAT give it now  [late: arrived 3 hours after it was written]\n")
 
     program = tmp_path / "written"
     program.with_suffix(".c").write_text(PRINT_WRITTEN)

@@ -32,7 +32,7 @@ def rows(done):
 def test_inbox_shows_what_is_new_once_and_in_order(home):
     lines = home.wardpost("inbox").stdout.splitlines()
     assert [re.sub(r"^[-\d]+ [\d:]+  ", "", line) for line in lines] == [
-        "bob: [STAT] bed 4: ␛[2Jheart rate", "    38", "#icu dora: late  [automated message]", "bob: look at the ECG"]
+        "bob: STAT bed 4: ␛[2Jheart rate", "    38", "#icu dora: late  [automated message]", "bob: look at the ECG"]
     assert home.wardpost("inbox").stderr == "no new messages\n"
     assert home.ask(do="state")["unread"] == 0
 

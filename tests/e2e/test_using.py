@@ -37,7 +37,7 @@ def test_write_read_and_see_how_far_it_came(enrol, unique):
     first, second = enrol(ann, "phone"), enrol(bob, "phone")
     second.wardpost("stop")
     assert first.wardpost("send", bob, "bed 4 needs you", "--lane", "stat").stdout.startswith("✓ sent ")
-    assert second.wardpost("inbox").stdout.endswith(f"{ann}: [STAT] bed 4 needs you\n")  # also when it just started
+    assert second.wardpost("inbox").stdout.endswith(f"{ann}: STAT bed 4 needs you\n")  # also when it just started
     wait_until(lambda: state_of(first, bob) == "read", what="the sender sees that it was read", final=True)
     assert second.wardpost("send", ann, "coming", "--wait").stdout.startswith("✓✓ delivered ")
     numbers = [person.wardpost("verify", other).stdout.splitlines()[1:] for person, other in ((first, bob), (second, ann))]
