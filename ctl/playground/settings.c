@@ -177,7 +177,10 @@ int ctl_settings_add_web(const struct wp_playground *playground, const struct wp
     if (!out) {
         return error ? error : WP_E_NOMEM;
     }
-    fprintf(out, "%s\nweb:\n", content);
+    /* "limits" stays the last section, because scripts append to it. */
+    const char *limits = strstr(content, "\nlimits:");
+    int head = (int)(limits ? (size_t)(limits - content) : strlen(content));
+    fprintf(out, "%.*s\nweb:\n", head, content);
     path_put(out, "  root", playground, "", "web");
     fprintf(out, "  http: '127.0.0.1:%u'\n", (unsigned)node->web_port);
     fprintf(out, "  gateways: 'ws://127.0.0.1:%u/mqtt", (unsigned)node->ports[WP_PLAYGROUND_WS]);
@@ -187,7 +190,7 @@ int ctl_settings_add_web(const struct wp_playground *playground, const struct wp
             fprintf(out, ", ws://127.0.0.1:%u/mqtt", (unsigned)other->ports[WP_PLAYGROUND_WS]);
         }
     }
-    fputs("'\n", out);
+    fprintf(out, "'\n%s", content + head);
     error = fclose(out) == 0 ? ctl_file_write(path, 0600, text, size, ret_text, text_size) : WP_E_NOMEM;
     free(text);
     return error;

@@ -30,7 +30,7 @@ def test_secrets_are_for_the_owner_only(made):
     assert len(secrets) == 2 + 3 + 2 + 3 + 1
     for path in secrets:
         assert stat.S_IMODE(path.stat().st_mode) == 0o600, path
-    for path in [folder, *[p for p in folder.rglob("*") if p.is_dir()]]:
+    for path in [folder, *[p for p in folder.rglob("*") if p.is_dir() and p != folder / "web"]]:  # a link to the public app
         assert stat.S_IMODE(path.stat().st_mode) == 0o700, path
     assert not list(folder.rglob("*.new"))
 
