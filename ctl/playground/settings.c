@@ -190,7 +190,7 @@ int ctl_settings_add_web(const struct wp_playground *playground, const struct wp
             fprintf(out, ", ws://127.0.0.1:%u/mqtt", (unsigned)other->ports[WP_PLAYGROUND_WS]);
         }
     }
-    fprintf(out, "'\n%s", content + head);
+    fprintf(out, "'%s\n", content + head);
     error = fclose(out) == 0 ? ctl_file_write(path, 0600, text, size, ret_text, text_size) : WP_E_NOMEM;
     free(text);
     return error;
