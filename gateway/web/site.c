@@ -117,7 +117,8 @@ char *wp_site_policy(const char *gateways)
         error = wp_buffer_append(&text, " ", 1);
         error = error ? error : wp_buffer_append(&text, origin.data, origin.size);
     }
-    char *policy = error ? NULL : strndup((const char *)text.data, text.size);
+    error = error ? error : wp_buffer_append(&text, "", 1);
+    char *policy = error ? NULL : strdup((const char *)text.data);
     wp_buffer_free(&text);
     return policy;
 }
