@@ -49,7 +49,7 @@ struct wp_roster_node {
 
 #define WP_POLICY_KEY_SIZE 33u
 #define WP_POLICY_VALUE_SIZE 129u
-#define WP_ROSTER_POLICIES_MAX 16u
+#define WP_ROSTER_POLICIES_MAX 32u
 struct wp_roster_policy {
     char key[WP_POLICY_KEY_SIZE];
     char value[WP_POLICY_VALUE_SIZE];

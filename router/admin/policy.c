@@ -109,9 +109,7 @@ static struct admin_answer policy_set(struct wp_admin *admin, const struct admin
     }
     const char *clash = wp_policy_clash(roster, policy, value);
     /* A router of level 1 would go on telling devices the default. */
-    bool too_new = (policy == WP_POLICY_PIN_REQUIRED || policy == WP_POLICY_OFFLINE_UNLOCK ||
-                       policy == WP_POLICY_LINK_VALID_MAX) &&
-                   wp_roster_level(roster) < 2;
+    bool too_new = wp_roster_level(roster) < wp_policy_level(policy);
     wp_roster_release(&roster);
     if (too_new) {
         return admin_failure(WP_E_FEATURE_LEVEL);

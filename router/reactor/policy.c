@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/error.h"
+#include "proto/address.h"
 
 #define NUMBER_SIZE_MAX 19u /* digits that surely fit into 64 bits */
 
@@ -20,10 +21,22 @@ static const struct {
 #define X(symbol, name, words, meaning) [WP_POLICY_##symbol] = {name, words, meaning, NULL, 0, 0},
     WP_POLICY_TABLE(X)
 #undef X
+#define X(symbol, name, number, min, max, meaning) [WP_POLICY_##symbol] = {name, NULL, meaning, number, min, max},
+    WP_POLICY_NUMBERS(X)
+#undef X
+    [WP_POLICY_DEFAULT_COVER] = {"default_cover", WP_POLICY_NO_COVER " USER #TEAM",
+        "who is told of an overdue STAT whose recipient has no cover", NULL, 0, 0},
 #define X(T, type, name, number, min, max, help) [WP_POLICY_##name] = {#name, NULL, help, number, min, max},
         WP_CONFIG_CLUSTER_LIMITS(X, )
 #undef X
 };
+
+uint32_t wp_policy_level(enum wp_policy policy)
+{
+    bool released = policy <= WP_POLICY_INTEGRATIONS_TO_TEAMS || policy == WP_POLICY_PIN_LENGTH_MIN ||
+                    policy > WP_POLICY_DEFAULT_COVER;
+    return released ? 1 : 2;
+}
 
 const char *wp_policy_name(enum wp_policy policy)
 {
@@ -87,6 +100,9 @@ static int value_check(enum wp_policy policy, const char *value)
 {
     uint32_t place;
     uint64_t number;
+    if (policy == WP_POLICY_DEFAULT_COVER) {
+        return wp_address_valid(value + (value[0] == '#')) ? WP_OK : WP_E_INVALID;
+    }
     return rows[policy].words ? place_find(policy, value, &place) : number_read(policy, value, &number);
 }
 
@@ -141,7 +157,7 @@ void wp_policy_put(struct wp_roster *roster, enum wp_policy policy, const char *
  * ------------------------------------------------------------------------------------------------------
  */
 
-static uint64_t number_get(const struct wp_roster *roster, enum wp_policy policy)
+uint64_t wp_policy_number(const struct wp_roster *roster, enum wp_policy policy)
 {
     char text[WP_POLICY_VALUE_SIZE];
     wp_policy_text(roster, policy, text);
@@ -150,13 +166,13 @@ static uint64_t number_get(const struct wp_roster *roster, enum wp_policy policy
 
 void wp_policy_limits(const struct wp_roster *roster, struct wp_machine_limits *ret_limits)
 {
-    ret_limits->mailbox_messages_max = number_get(roster, WP_POLICY_mailbox_messages_max);
-    ret_limits->mailbox_bytes_max = number_get(roster, WP_POLICY_mailbox_bytes_max);
-    ret_limits->body_bytes_max = number_get(roster, WP_POLICY_body_bytes_max);
-    ret_limits->ttl_default_ms = number_get(roster, WP_POLICY_ttl_default_s) * 1000;
-    ret_limits->ttl_max_ms = number_get(roster, WP_POLICY_ttl_max_s) * 1000;
-    ret_limits->seen_ids_max = number_get(roster, WP_POLICY_seen_ids_max);
-    ret_limits->stat_per_minute_max = number_get(roster, WP_POLICY_stat_per_minute_max);
+    ret_limits->mailbox_messages_max = wp_policy_number(roster, WP_POLICY_mailbox_messages_max);
+    ret_limits->mailbox_bytes_max = wp_policy_number(roster, WP_POLICY_mailbox_bytes_max);
+    ret_limits->body_bytes_max = wp_policy_number(roster, WP_POLICY_body_bytes_max);
+    ret_limits->ttl_default_ms = wp_policy_number(roster, WP_POLICY_ttl_default_s) * 1000;
+    ret_limits->ttl_max_ms = wp_policy_number(roster, WP_POLICY_ttl_max_s) * 1000;
+    ret_limits->seen_ids_max = wp_policy_number(roster, WP_POLICY_seen_ids_max);
+    ret_limits->stat_per_minute_max = wp_policy_number(roster, WP_POLICY_stat_per_minute_max);
 }
 
 const char *wp_policy_clash(const struct wp_roster *roster, enum wp_policy policy, const char *value)
@@ -170,8 +186,8 @@ const char *wp_policy_clash(const struct wp_roster *roster, enum wp_policy polic
             "mailbox_bytes_max must be at least body_bytes_max"},
     };
     for (size_t i = 0; i < sizeof(pairs) / sizeof(*pairs); i++) {
-        uint64_t less = number_get(roster, pairs[i].less);
-        uint64_t more = number_get(roster, pairs[i].more);
+        uint64_t less = wp_policy_number(roster, pairs[i].less);
+        uint64_t more = wp_policy_number(roster, pairs[i].more);
         less = policy == pairs[i].less ? strtoull(value, NULL, 10) : less;
         more = policy == pairs[i].more ? strtoull(value, NULL, 10) : more;
         if ((policy == pairs[i].less || policy == pairs[i].more) && less > more) {

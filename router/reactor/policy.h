@@ -30,13 +30,25 @@
     X(PIN_REQUIRED, "pin_required", "off on", "whether a device needs a PIN before it can read or send")     \
     X(OFFLINE_UNLOCK, "offline_unlock", "on off",                                                            \
         "whether the web app can be opened without a network, which delays a lock or wipe until its lease "  \
-        "ends")
+        "ends")                                                                                              \
+    X(TRACE_LANES, "trace_lanes", "urgent stat routine off",                                                 \
+        "lowest lane whose messages are traced for \"wardpostctl message\"")
+
+/* Numbers that are not configuration keys. X(symbol, name, default, minimum, maximum, meaning) */
+#define WP_POLICY_NUMBERS(X)                                                                                 \
+    X(TRACE_KEEP_DAYS, "trace_keep_days", "7", 1, 90, "days for which a message's trace is kept")            \
+    X(STAT_DEADLINE_S, "stat_deadline_s", "0", 0, 3600,                                                      \
+        "seconds after which an unacknowledged STAT is reported to its sender and the cover; 0: never")
 
 /* Then the limits, whose names, bounds and defaults are those of the configuration. */
 enum wp_policy {
 #define X(symbol, name, words, meaning) WP_POLICY_##symbol,
     WP_POLICY_TABLE(X)
 #undef X
+#define X(symbol, name, number, min, max, meaning) WP_POLICY_##symbol,
+    WP_POLICY_NUMBERS(X)
+#undef X
+    WP_POLICY_DEFAULT_COVER, /* A username, "#" and a team, or WP_POLICY_NO_COVER. */
 #define X(T, type, name, default_text, min, max, help) WP_POLICY_##name,
         WP_CONFIG_CLUSTER_LIMITS(X, )
 #undef X
@@ -60,6 +72,12 @@ enum wp_offline_unlock { WP_OFFLINE_UNLOCK_ON, WP_OFFLINE_UNLOCK_OFF };
 /* The first word of PIN_LENGTH_MIN. */
 #define WP_PIN_LENGTH_FIRST 4u
 
+#define WP_POLICY_NO_COVER "none"
+
+/* The lowest feature level at which it may be set. */
+uint32_t wp_policy_level(enum wp_policy policy);
+/* The value of a numeric policy. */
+uint64_t wp_policy_number(const struct wp_roster *roster, enum wp_policy policy);
 const char *wp_policy_name(enum wp_policy policy);
 const char *wp_policy_meaning(enum wp_policy policy);
 /* What it may be, for people: the words, or "MIN to MAX". */
