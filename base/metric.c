@@ -42,6 +42,12 @@ void wp_metric_observe_us(enum wp_metric_histogram histogram, uint64_t value_us)
     __atomic_add_fetch(&latencies[histogram].sum_us, value_us, __ATOMIC_RELAXED);
 }
 
+uint64_t wp_metric_bucket(enum wp_metric_histogram histogram, unsigned index, uint64_t *ret_bound_us)
+{
+    *ret_bound_us = index < EDGE_COUNT ? edges_us[index] : UINT64_MAX;
+    return __atomic_load_n(&latencies[histogram].counts[index], __ATOMIC_RELAXED);
+}
+
 static int row_applies(const struct metric_row *row, const char *program)
 {
     return strcmp(row->program, "all") == 0 || strcmp(row->program, program) == 0;

@@ -43,6 +43,9 @@ static inline uint64_t wp_metric_get(enum wp_metric metric)
 /* Records one latency. Any thread. */
 void wp_metric_observe_us(enum wp_metric_histogram histogram, uint64_t value_us);
 
+/* Returns the number of latencies in one bucket, and its upper bound, which is UINT64_MAX for the last bucket. */
+uint64_t wp_metric_bucket(enum wp_metric_histogram histogram, unsigned index, uint64_t *ret_bound_us);
+
 /* Appends the Prometheus text (version 0.0.4) of all metrics of `program` ("router" or "gateway", plus "all") to
  * `out`; WP_OK or WP_E_NOMEM. */
 int wp_metric_render(const char *program, struct wp_buffer *out);

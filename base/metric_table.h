@@ -28,6 +28,8 @@
     X(BRAKED, counter, "router", "wardpost_router_braked_microseconds_total",                                \
         "time spent throttling writes")                                                                      \
     X(DISK_FREE, gauge, "router", "wardpost_router_disk_free_bytes", "free space on the data disk")          \
+    X(DISK_RESERVE, gauge, "router", "wardpost_router_disk_reserve_bytes",                                   \
+        "free space below which the disk counts as full")                                                    \
     X(DISK_FULL, gauge, "router", "wardpost_router_disk_reserve_reached", "1 while the disk counts as full") \
     X(DISK_STALLED, gauge, "router", "wardpost_router_disk_stalled",                                         \
         "1 during a log write over 5 s, and for a minute after")                                             \
@@ -106,6 +108,9 @@
     X(ONE_TIME_LACKING, counter, "router", "wardpost_router_one_time_keys_lacking_total",                    \
         "sessions started without a one-time key")                                                           \
     X(CONNECTIONS, gauge, "gateway", "wardpost_gateway_connections", "open device connections")              \
+    X(CONNECTIONS_MAX, gauge, "gateway", "wardpost_gateway_connections_max", "limit of device connections")  \
+    X(PROXY_REFUSED, counter, "gateway", "wardpost_gateway_proxy_headers_refused_total",                     \
+        "load balancer connections closed for a missing or malformed PROXY header")                          \
     X(CONNECTIONS_TOTAL, counter, "gateway", "wardpost_gateway_connections_total",                           \
         "device connections accepted")                                                                       \
     X(CONNECTIONS_ABANDONED, counter, "gateway", "wardpost_gateway_connections_abandoned_total",             \
@@ -130,6 +135,7 @@
         "connections replaced by a newer one")                                                               \
     X(KEEP_ALIVE_TIMEOUTS, counter, "gateway", "wardpost_gateway_keep_alive_timeouts_total",                 \
         "connections closed by keep-alive timeout")                                                          \
+    X(GATEWAY_SHARDS, gauge, "gateway", "wardpost_gateway_shards", "shards of the cluster; 0 until known")   \
     X(LEASES, gauge, "gateway", "wardpost_gateway_leases_held", "shards with a valid delivery lease")        \
     X(DELIVERIES_HELD, counter, "gateway", "wardpost_gateway_deliveries_held_total",                         \
         "deliveries that waited for a lease")                                                                \

@@ -26,6 +26,8 @@ install(FILES examples/router.yaml examples/gateway.yaml README.md DESTINATION $
 install(DIRECTORY ${CMAKE_SOURCE_DIR}/docs/ DESTINATION ${WP_DOC_FOLDER} FILES_MATCHING PATTERN "*.md")
 install(FILES ${CMAKE_SOURCE_DIR}/README.md ${CMAKE_SOURCE_DIR}/CHANGELOG.md ${CMAKE_SOURCE_DIR}/SECURITY.md
   DESTINATION ${WP_DOC_FOLDER})
+install(FILES examples/haproxy.cfg DESTINATION ${WP_DOC_FOLDER}/examples)
+install(FILES prometheus/alert-rules.yml prometheus/prometheus.yml DESTINATION share/wardpost/prometheus)
 
 # Manual pages and completion are what the programs say with --help.
 set(WP_MANUALS ${CMAKE_CURRENT_BINARY_DIR}/manuals)

@@ -171,6 +171,8 @@ static void status_refresh(struct program *program)
     char *json = root ? json_dumps(root, JSON_COMPACT) : NULL;
     json_decref(root);
     wp_metric_set(WP_M_UP, ready);
+    wp_metric_set(WP_M_GATEWAY_SHARDS, wp_routing_shard_count(routing));
+    wp_metric_set(WP_M_CONNECTIONS_MAX, program->config->limits.connections_max);
     pthread_mutex_lock(&program->status.lock);
     char *old = program->status.json;
     json_decref(program->status.trust);
@@ -321,6 +323,7 @@ static int edge_make(struct program *program)
             [WP_EDGE_WSS] = config->listen.wss},
         .tls = tls_files(config),
         .allowed_origins = config->tls.allowed_origins,
+        .proxy_from = config->listen.proxy_from,
         .connections_max = config->limits.connections_max,
         .connections_per_address_max = config->limits.connections_per_address_max};
     return wp_edge_create(&edge, &program->edge);
@@ -332,6 +335,7 @@ static int management_start(struct program *program, char *ret_text, size_t text
         .address = program->config->management.address && program->config->management.address[0]
                        ? program->config->management.address
                        : NULL,
+        .allow_remote = program->config->management.allow_remote,
         .socket_path = program->config->management.socket && program->config->management.socket[0]
                            ? program->config->management.socket
                            : NULL,

@@ -395,6 +395,7 @@ static void on_metrics(void *context)
     wp_metric_set(WP_M_LEADERLESS, sum.leaderless);
     wp_metric_set(WP_M_BEHIND, sum.behind);
     wp_metric_set(WP_M_DISK_FREE, disk.free_bytes);
+    wp_metric_set(WP_M_DISK_RESERVE, disk.reserve_bytes);
     wp_metric_set(WP_M_DISK_FULL, disk.full);
     wp_metric_set(WP_M_DISK_STALLED, disk.stalled);
 }
@@ -450,6 +451,7 @@ static int management_start(struct program *program, char *ret_text, size_t text
     const struct wp_management_config management = {
         .program = "router",
         .address = address && address[0] ? address : NULL,
+        .allow_remote = program->config->management.allow_remote,
         .socket_path = socket_path && socket_path[0] ? socket_path : NULL,
         .groups = {program->config->management.admin_group, program->config->management.helpdesk_group,
             program->config->management.viewer_group},

@@ -13,7 +13,6 @@
 #include <stdlib.h>
 
 #include "base/error.h"
-#include "base/metric.h"
 #include "gateway/edge/edge_internal.h"
 #include "node/fabric/zloop.h"
 
@@ -41,8 +40,7 @@ static void turn_begin(uv_idle_t *idle)
         wp_admission_leave(connection);
         short events = ready(connection);
         if (events & ~POLLIN) {
-            wp_metric_add(WP_M_CONNECTIONS_ABANDONED, 1);
-            wp_connection_drop(connection);
+            wp_connection_abandon(connection);
             continue;
         }
         connection->admitted = events & POLLIN;

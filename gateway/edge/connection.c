@@ -1,4 +1,4 @@
-/* One connection: socket -> [TLS] -> [WebSocket] -> session, and back.
+/* One connection: socket -> [PROXY header] -> [TLS] -> [WebSocket] -> session, and back.
  *
  *   1. Bytes that were read go through TLS and WebSocket at once; only MQTT bytes wait (in `in`), and nothing
  * is read while the client is blocked, so what waits is at most one read.
@@ -9,6 +9,7 @@
 #include <netinet/tcp.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/ioctl.h>
 #include <sys/socket.h>
 
 #include "base/assert.h"
@@ -16,8 +17,11 @@
 #include "base/error.h"
 #include "base/log.h"
 #include "base/metric.h"
+#include "base/names.h"
 #include "base/prefetch.h"
 #include "gateway/edge/edge_internal.h"
+#include "gateway/edge/proxy.h"
+#include "node/config/networks.h"
 
 #define NOT_SENT_LOW_WATER 16384 /* bytes the kernel takes before they can leave */
 /* Who sends and does not read is not heard while so much waits behind what is being written. */
@@ -294,7 +298,7 @@ static void connection_input(struct wp_connection *connection, struct wp_slice b
 {
     struct wp_slice mqtt;
     int error = wire_unwrap(connection, bytes, &mqtt);
-    if (!connection->asked) {
+    if (!connection->asked && !connection->health_check) {
         handshake_note(connection);
     }
     if (mqtt.size > 0) {
@@ -419,15 +423,26 @@ void wp_edge_resume(void *context, struct wp_client *client)
     }
 }
 
+void wp_connection_abandon(struct wp_connection *connection)
+{
+    /* A device sends its ClientHello at once; a TCP health check sends nothing. */
+    uv_os_fd_t fd;
+    int unread = 0;
+    if (!connection->health_check && uv_fileno((uv_handle_t *)&connection->tcp, &fd) == 0) {
+        (void)ioctl(fd, FIONREAD, &unread);
+    }
+    wp_metric_add(WP_M_CONNECTIONS_ABANDONED, unread > 0);
+    wp_connection_drop(connection);
+}
+
 void wp_connection_tick(struct wp_connection *connection, uint64_t now)
 {
     bool over = connection->state == WP_CONNECTION_ENDING || connection->state == WP_CONNECTION_LINGERING;
-    if (over && now > connection->deadline_ms) {
+    if ((over || connection->proxy_missing > 0) && now > connection->deadline_ms) {
         wp_connection_drop(connection);
     }
     if (connection->line == &connection->edge->newcomers && now > connection->deadline_ms) {
-        wp_metric_add(WP_M_CONNECTIONS_ABANDONED, 1);
-        wp_connection_drop(connection);
+        wp_connection_abandon(connection);
     }
 }
 
@@ -451,7 +466,8 @@ static bool room_for(const struct wp_edge *edge, const struct wp_connection *con
     if (edge->open_count > edge->config.connections_max) {
         return false;
     }
-    if (edge->config.connections_per_address_max == 0) {
+    if (edge->config.connections_per_address_max == 0 || connection->proxy_missing > 0 ||
+        connection->health_check) {
         return true;
     }
     for (const struct wp_connection *other = edge->connections; other; other = other->next) {
@@ -493,6 +509,72 @@ static void connection_refuse(struct wp_connection *connection, int error)
     wp_connection_drop(connection);
 }
 
+/* Applies the limits once the client's address is known. */
+static void connection_begin(struct wp_connection *connection)
+{
+    if (!room_for(connection->edge, connection)) {
+        connection_refuse(connection, WP_E_FULL);
+        return;
+    }
+    if (!wp_edge_kind_tls(connection->kind)) { /* costs little */
+        wp_connection_admit(connection);
+        return;
+    }
+    connection->deadline_ms = now_ms() + WP_EDGE_PATIENCE_MS;
+    wp_admission_wait(connection);
+}
+
+static void proxy_refuse(struct wp_connection *connection)
+{
+    char address[INET6_ADDRSTRLEN] = "-";
+    uint64_t suppressed;
+    (void)uv_ip_name((const struct sockaddr *)&connection->peer, address, sizeof address);
+    wp_metric_add(WP_M_PROXY_REFUSED, 1);
+    if (wp_log_limit_allow(
+            &connection->edge->proxy_log, wp_names_hash(wp_text_slice(address)), now_ms(), &suppressed)) {
+        wp_log(WP_LOG_WARN, "proxy_header_refused", "listener=%s address=%s suppressed=%llu",
+            wp_edge_kind_name(connection->kind), address, (unsigned long long)suppressed);
+    }
+    wp_connection_drop(connection);
+}
+
+/* Reads nothing beyond the header, so that a TLS handshake still waits for its admission in the socket. */
+static void on_proxy_alloc(uv_handle_t *handle, size_t suggested, uv_buf_t *ret_buffer)
+{
+    struct wp_connection *connection = handle->data;
+    (void)suggested;
+    *ret_buffer = uv_buf_init((char *)connection->edge->read_buffer, connection->proxy_missing);
+}
+
+static void on_proxy_read(uv_stream_t *stream, ssize_t size, const uv_buf_t *buffer)
+{
+    struct wp_connection *connection = stream->data;
+    struct wp_proxy_header header;
+    if (size == 0) {
+        return;
+    }
+    if (size < 0 || wp_buffer_append(&connection->in, buffer->base, (size_t)size) != WP_OK) {
+        wp_connection_drop(connection);
+        return;
+    }
+    if (!wp_proxy_parse(wp_slice(connection->in.data, connection->in.size), &header)) {
+        proxy_refuse(connection);
+        return;
+    }
+    connection->proxy_missing = (uint16_t)header.missing;
+    if (header.missing > 0) {
+        return;
+    }
+    uv_read_stop(stream);
+    wp_buffer_free(&connection->in);
+    connection->health_check =
+        header.source.ss_family == AF_UNSPEC || address_equal(&header.source, &connection->peer);
+    if (!connection->health_check) {
+        connection->peer = header.source;
+    }
+    connection_begin(connection);
+}
+
 void wp_connection_accept(struct wp_listener *listener)
 {
     struct wp_edge *edge = listener->edge;
@@ -519,17 +601,21 @@ void wp_connection_accept(struct wp_listener *listener)
         return;
     }
     int peer_size = sizeof connection->peer;
-    (void)uv_tcp_getpeername(&connection->tcp, (struct sockaddr *)&connection->peer, &peer_size);
+    if (uv_tcp_getpeername(&connection->tcp, (struct sockaddr *)&connection->peer, &peer_size) != 0) {
+        wp_connection_drop(connection); /* It is already reset, which is how HAProxy ends a check. */
+        return;
+    }
+    if (!edge->config.proxy_from || !wp_networks_contain(edge->config.proxy_from, &connection->peer)) {
+        connection_begin(connection);
+        return;
+    }
+    connection->proxy_missing = WP_PROXY_SIZE_MIN;
+    connection->deadline_ms = now_ms() + WP_EDGE_PATIENCE_MS;
     if (!room_for(edge, connection)) {
         connection_refuse(connection, WP_E_FULL);
-        return;
+    } else if (uv_read_start((uv_stream_t *)&connection->tcp, on_proxy_alloc, on_proxy_read) != 0) {
+        connection_refuse(connection, WP_E_IO);
     }
-    if (!wp_edge_kind_tls(connection->kind)) { /* costs little */
-        wp_connection_admit(connection);
-        return;
-    }
-    connection->deadline_ms = now_ms() + WP_EDGE_PATIENCE_MS;
-    wp_admission_wait(connection);
 }
 
 void wp_connection_admit(struct wp_connection *connection)

@@ -8,6 +8,7 @@
 #include "gateway/edge/tls.h"
 #include "gateway/edge/websocket.h"
 #include "gateway/edge/writers.h"
+#include "gateway/relay/log_limit.h"
 
 #define WP_EDGE_READ_SIZE (64u * 1024)
 #define WP_EDGE_LINGER_MS 500u /* for the peer to read the last bytes after we closed our side */
@@ -58,6 +59,8 @@ struct wp_connection {
     bool heard;    /* it said something */
     bool asked;    /* what it proved in the handshake */
     bool failed;   /* out of memory: to be dropped */
+    bool health_check;      /* A load balancer opened it for itself. */
+    uint16_t proxy_missing; /* bytes to read next of a PROXY header, which gathers in `in`; 0 after it */
     struct sockaddr_storage peer;
 };
 
@@ -75,6 +78,7 @@ struct wp_edge {
     struct wp_line newcomers, begun;      /* nothing was heard of them; in the middle of a handshake */
     uint32_t steps_left;                  /* of handshakes, in this turn of the loop */
     struct wp_buffer plain, mqtt, frames; /* scratch between the layers */
+    struct wp_log_limit proxy_log;
     uint8_t read_buffer[WP_EDGE_READ_SIZE];
 };
 
@@ -88,6 +92,8 @@ void wp_connection_admit(struct wp_connection *connection);
 /* Ends what is over time. */
 void wp_connection_tick(struct wp_connection *connection, uint64_t now_ms);
 void wp_connection_drop(struct wp_connection *connection);
+/* Drops a connection that waited in line in vain, and counts it unless it is a health check. */
+void wp_connection_abandon(struct wp_connection *connection);
 
 /* WP_E_NOMEM. */
 int wp_admission_start(struct wp_edge *edge);

@@ -144,10 +144,12 @@ static int listener_open(struct wp_web *web, bool tls, char *ret_text, size_t te
     char bound[64] = "";
     wp_management_address_format(fd, bound, sizeof bound);
     unsigned flags = MHD_USE_INTERNAL_POLLING_THREAD | MHD_USE_POLL | MHD_USE_ITC | (tls ? MHD_USE_TLS : 0);
+    /* These listeners take no PROXY header, so all browsers share the load balancer's address. */
+    unsigned per_address_max = config->listen.proxy_from[0] ? 0 : config->limits.connections_per_address_max;
     struct MHD_Daemon *daemon = MHD_start_daemon(flags, 0, NULL, NULL, on_request, web,
         MHD_OPTION_LISTEN_SOCKET, fd, MHD_OPTION_CONNECTION_LIMIT, config->web.connections_max,
-        MHD_OPTION_PER_IP_CONNECTION_LIMIT, config->limits.connections_per_address_max,
-        MHD_OPTION_CONNECTION_TIMEOUT, IDLE_TIMEOUT_S, tls ? MHD_OPTION_HTTPS_PRIORITIES : MHD_OPTION_END,
+        MHD_OPTION_PER_IP_CONNECTION_LIMIT, per_address_max, MHD_OPTION_CONNECTION_TIMEOUT, IDLE_TIMEOUT_S,
+        tls ? MHD_OPTION_HTTPS_PRIORITIES : MHD_OPTION_END,
         strcmp(config->tls.version_min, "1.2") == 0 ? TLS_1_2_AND_1_3 : TLS_1_3,
         MHD_OPTION_HTTPS_CERT_CALLBACK2, wp_web_credentials_retrieve, MHD_OPTION_END);
     if (!daemon) {

@@ -40,7 +40,8 @@ struct wp_router_config {
         uint32_t allow_count;
     } fabric;
     struct {
-        char *address; /* loopback */
+        char *address;
+        bool allow_remote;
         char *socket;
         char *admin_group; /* node/operators.h; empty = nobody by group */
         char *helpdesk_group;
@@ -86,6 +87,7 @@ struct wp_gateway_config {
         char *mqtts;
         char *ws;
         char *wss;
+        char *proxy_from; /* a list as in node/config/networks.h */
     } listen;
     struct {
         char *certificate; /* PEM chain */
@@ -102,6 +104,7 @@ struct wp_gateway_config {
     } web;
     struct {
         char *address;
+        bool allow_remote;
         char *socket;
     } management;
     struct {

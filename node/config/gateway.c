@@ -2,6 +2,7 @@
 
 #include "base/error.h"
 #include "node/config/load.h"
+#include "node/config/networks.h"
 #include "node/config/table.h"
 #include "proto/origin.h"
 
@@ -99,6 +100,12 @@ static int listen_check(struct wp_config_guard *guard, const GATEWAY *config)
         }
         any = any || listeners[i].address[0] != '\0';
     }
+    struct wp_slice invalid = wp_networks_find_invalid(config->listen.proxy_from);
+    if (invalid.size > 0) {
+        return wp_config_guard_fail(guard, wp_config_guard_line(guard, "listen", "proxy_from"),
+            "\"proxy_from\" must list addresses or networks such as 10.0.0.5 or 10.0.1.0/28, not \"%.*s\"",
+            (int)invalid.size, (const char *)invalid.data);
+    }
     return any ? WP_OK
                : wp_config_guard_fail(
                      guard, 1, "no device could connect: set at least one of listen.mqtts, wss, mqtt, ws");
@@ -164,7 +171,9 @@ static int gateway_check(struct wp_config_guard *guard, const void *loaded)
     error = error ? error : listen_check(guard, config);
     error = error ? error : tls_check(guard, config);
     error = error ? error : web_check(guard, config);
-    return error ? error : wp_config_check_management(guard, config->management.address);
+    return error ? error
+                 : wp_config_check_management(
+                       guard, config->management.address, config->management.allow_remote);
 }
 
 const struct wp_config_kind wp_config_gateway_kind = {

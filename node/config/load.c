@@ -228,7 +228,7 @@ bool wp_config_host_loopback(const char *host)
            (inet_pton(AF_INET6, host, &v6) == 1 && IN6_IS_ADDR_LOOPBACK(&v6));
 }
 
-int wp_config_check_management(struct wp_config_guard *guard, const char *address)
+int wp_config_check_management(struct wp_config_guard *guard, const char *address, bool allow_remote)
 {
     char host[64];
     uint32_t port;
@@ -236,8 +236,17 @@ int wp_config_check_management(struct wp_config_guard *guard, const char *addres
                                   strcmp(host, "localhost") != 0 && wp_config_host_loopback(host))) {
         return WP_OK;
     }
-    return wp_config_guard_fail(guard, wp_config_guard_line(guard, "management", "address"),
+    unsigned line = wp_config_guard_line(guard, "management", "address");
+    if (allow_remote) {
+        struct in6_addr parsed;
+        bool numeric = wp_config_address_split(address, host, sizeof host, &port) &&
+                       inet_pton(address[0] == '[' ? AF_INET6 : AF_INET, host, &parsed) == 1;
+        return numeric ? WP_OK
+                       : wp_config_guard_fail(
+                             guard, line, "\"address\" must be IPV4:PORT or [IPV6]:PORT, not \"%s\"", address);
+    }
+    return wp_config_guard_fail(guard, line,
         "\"address\" must be 127.x.y.z:PORT or [::1]:PORT, not \"%s\": management is served on this machine "
-        "only",
+        "only, unless management.allow_remote is true",
         address);
 }

@@ -32,7 +32,7 @@ int wp_config_check_name(struct wp_config_guard *guard, unsigned line, const cha
 int wp_config_check_key(struct wp_config_guard *guard, unsigned line, const char *value);
 int wp_config_check_cluster(struct wp_config_guard *guard, unsigned line, const char *key, const char *value);
 int wp_config_check_log_level(struct wp_config_guard *guard, const char *value);
-int wp_config_check_management(struct wp_config_guard *guard, const char *address);
+int wp_config_check_management(struct wp_config_guard *guard, const char *address, bool allow_remote);
 /* Names, keys and endpoints of a list of routers, each name once. */
 int wp_config_check_routers(struct wp_config_guard *guard, const char *section,
     const struct wp_config_peer *routers, uint32_t count);

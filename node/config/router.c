@@ -159,7 +159,9 @@ static int router_check(struct wp_config_guard *guard, const void *loaded)
     error = error ? error : wp_config_check_log_level(guard, config->log_level);
     error = error ? error : cluster_check(guard, config);
     error = error ? error : fabric_check(guard, config);
-    error = error ? error : wp_config_check_management(guard, config->management.address);
+    error = error ? error
+                  : wp_config_check_management(
+                        guard, config->management.address, config->management.allow_remote);
     if (!error && config->limits.ttl_default_s > config->limits.ttl_max_s) {
         error = wp_config_guard_fail(guard, wp_config_guard_line(guard, "limits", "ttl_default_s"),
             "\"ttl_default_s\" is %llu, over \"ttl_max_s\" (%llu)",

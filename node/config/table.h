@@ -39,7 +39,9 @@
     X(T, TEXT, key_file, NULL, 1, 4000, "CURVE key pair of this router, mode 0600")
 
 #define WP_CONFIG_MANAGEMENT(X, T)                                                                           \
-    X(T, TEXT, address, "", 0, 64, "HOST:PORT of /livez, /readyz and /metrics; loopback only; empty = off")  \
+    X(T, TEXT, address, "", 0, 64, "HOST:PORT of /livez, /readyz and /metrics; empty = off")                 \
+    X(T, BOOL, allow_remote, "false", 0, 1,                                                                  \
+        "allow an address other than loopback; it is read-only, without TLS or authentication")              \
     X(T, TEXT, socket, "", 0, 107, "Unix socket for admin commands; empty = off")
 
 /* Of management, on routers. */
@@ -104,7 +106,9 @@
     X(T, TEXT, mqtt, "", 0, 64, "HOST:PORT of MQTT without TLS; loopback only; empty = off")                 \
     X(T, TEXT, mqtts, "", 0, 64, "HOST:PORT of MQTT over TLS; empty = off")                                  \
     X(T, TEXT, ws, "", 0, 64, "HOST:PORT of MQTT over WebSocket without TLS; loopback only; empty = off")    \
-    X(T, TEXT, wss, "", 0, 64, "HOST:PORT of MQTT over WebSocket and TLS; empty = off")
+    X(T, TEXT, wss, "", 0, 64, "HOST:PORT of MQTT over WebSocket and TLS; empty = off")                      \
+    X(T, TEXT, proxy_from, "", 0, 4000,                                                                      \
+        "addresses or networks of load balancers, separated by commas; they must send a PROXY header")
 
 #define WP_CONFIG_GATEWAY_TLS(X, T)                                                                          \
     X(T, TEXT, certificate, "", 0, 4000, "certificate chain (PEM) for mqtts, wss and https")                 \

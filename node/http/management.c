@@ -1,6 +1,6 @@
 /* HTTP for people and scrapers.
  *
- * 1. The TCP address is loopback and serves only reading (health, metrics); commands go through the
+ * 1. The TCP address serves only reading (health, metrics); commands go through the
  *    unix socket, whose authority is the kernel's word about the peer (node/operators.h).
  * 2. A body is kept only where a command may come (unix socket, /v1/), of who may do something, and only up
  *    to BODY_SIZE_MAX; more is read and thrown away so that the client gets its answer.
@@ -28,6 +28,7 @@
 #define BODY_SIZE_MAX (8u * 1024 * 1024)
 #define CONNECTIONS_MAX 64u
 #define USER_CONNECTIONS_MAX 8u
+#define ADDRESS_CONNECTIONS_MAX 16u /* One remote machine must not crowd out the health checks. */
 #define OTHERS_MAX (CONNECTIONS_MAX - 16u)
 #define IDLE_TIMEOUT_S 30u
 #define TYPE_JSON "application/json"
@@ -348,6 +349,8 @@ static struct MHD_Daemon *daemon_start(
         MHD_USE_THREAD_PER_CONNECTION | MHD_USE_INTERNAL_POLLING_THREAD | MHD_USE_POLL | MHD_USE_ITC, 0, NULL,
         NULL, run, management, MHD_OPTION_LISTEN_SOCKET, fd, MHD_OPTION_CONNECTION_LIMIT, CONNECTIONS_MAX,
         MHD_OPTION_CONNECTION_TIMEOUT, IDLE_TIMEOUT_S, MHD_OPTION_NOTIFY_COMPLETED, request_ended, NULL,
+        MHD_OPTION_PER_IP_CONNECTION_LIMIT,
+        run == tcp_run && management->config.allow_remote ? ADDRESS_CONNECTIONS_MAX : 0u,
         run == local_run ? MHD_OPTION_NOTIFY_CONNECTION : MHD_OPTION_END, local_notified, management,
         MHD_OPTION_END);
     if (!daemon) {
@@ -366,7 +369,8 @@ static int management_start(struct wp_management *management, char *ret_text, si
     }
     int fd = -1;
     if (config->address) {
-        int error = wp_http_listen("management", config->address, true, &fd, ret_text, text_size);
+        int error =
+            wp_http_listen("management", config->address, !config->allow_remote, &fd, ret_text, text_size);
         if (error) {
             return error;
         }

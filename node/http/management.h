@@ -1,4 +1,4 @@
-/* The management endpoint: HTTP on a loopback address (/livez, /readyz, /metrics) and, for the operator's
+/* The management endpoint: HTTP on a TCP address (/livez, /readyz, /metrics) and, for the operator's
  * commands, the same server on a unix socket. Requests run on the server's own threads. */
 #ifndef WP_NODE_MANAGEMENT_H
 #define WP_NODE_MANAGEMENT_H
@@ -29,6 +29,7 @@ const char *wp_management_argument(const struct wp_management_request *request, 
 struct wp_management_config {
     const char *program;              /* "router" or "gateway": which metrics to render */
     const char *address;              /* "127.0.0.1:7402"; NULL = none */
+    bool allow_remote;                /* The address may be other than loopback. */
     const char *socket_path;          /* NULL = none; an old socket file of a dead process is replaced */
     struct wp_operator_groups groups; /* who may use the socket besides root and our own user */
     void *context;

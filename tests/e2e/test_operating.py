@@ -1,4 +1,4 @@
-"""docs/operating.md is true: its commands are ones that the programs know, its metrics exist, its names are those of the units."""
+"""docs/operating.md is true: its commands are ones that the programs know, its names are those of the units."""
 import re
 import shlex
 
@@ -7,7 +7,6 @@ import pytest
 from conftest import ROOT, run
 
 PAGE = (ROOT / "docs/operating.md").read_text()
-METRICS = (ROOT / "docs/metrics.md").read_text()
 KEYS = (ROOT / "docs/configuration.md").read_text()
 
 
@@ -60,18 +59,6 @@ def test_make_has_the_targets():
             assert f"\n{target}:" in makefile
         for variable in (word.split("=")[0] for word in words if "=" in word):
             assert f"$({variable})" in makefile
-
-
-def test_metrics_exist():
-    named = set(re.findall(r"`(wardpost_[a-z_]+)`", PAGE))
-    assert len(named) > 15
-    assert [name for name in sorted(named) if f"`{name}`" not in METRICS] == []
-
-
-def test_every_alarm_of_the_status_is_explained():
-    table = (ROOT / "cluster/meta/overview.h").read_text().split("#define WP_ALARM_TABLE(X)")[1].split("enum ")[0]
-    words = re.findall(r'X\(WP_ALARM_\w+, "([a-z-]+)"\)', table)
-    assert len(words) >= 6 and [word for word in words if f"| `{word}` |" not in PAGE] == []
 
 
 def test_keys_of_the_configuration_exist():

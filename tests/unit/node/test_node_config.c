@@ -125,7 +125,7 @@ static void test_mistakes_of_a_router(void **state)
         {ROUTER "  log_level: info\n",
             "r.yaml:8: unknown key \"log_level\" in \"fabric\"; it belongs at the top of the file"},
         {ROUTER "management:\n  colour: red\n",
-            "r.yaml:9: unknown key \"colour\" in \"management\"; known keys: address, socket"},
+            "r.yaml:9: unknown key \"colour\" in \"management\"; known keys: address, allow_remote, socket"},
         {ROUTER "zzzzzzzzzzzz: 1\n", "r.yaml:8: unknown key \"zzzzzzzzzzzz\"; known keys: node, log_level, "
                                      "data, reactors, cluster, fabric, management, "
                                      "audit, storage, limits"},

@@ -1,0 +1,347 @@
+# promtool test rules alert-rules.test.yml
+# Each series is healthy for ten minutes, then faulty. Its alert must be silent at first, then fire.
+rule_files: [alert-rules.yml]
+evaluation_interval: 1m
+tests:
+  - name: WardpostDown
+    interval: 1m
+    input_series:
+      - {series: 'up{job="wardpost-router"}', values: 1x10 0x80}
+    alert_rule_test: [{eval_time: 11m, alertname: WardpostDown, exp_alerts: []}]
+    promql_expr_test:
+      - expr: count(ALERTS{alertname="WardpostDown", alertstate="firing"})
+        eval_time: 12m
+        exp_samples: [{labels: '{}', value: 1}]
+  - name: WardpostNotServing
+    interval: 1m
+    input_series:
+      - {series: 'wardpost_up', values: 1x10 0x80}
+    alert_rule_test: [{eval_time: 11m, alertname: WardpostNotServing, exp_alerts: []}]
+    promql_expr_test:
+      - expr: count(ALERTS{alertname="WardpostNotServing", alertstate="firing"})
+        eval_time: 12m
+        exp_samples: [{labels: '{}', value: 1}]
+  - name: WardpostNotMonitored
+    interval: 1m
+    input_series:
+      - {series: 'wardpost_up', values: 1x10 stale}
+    alert_rule_test: [{eval_time: 12m, alertname: WardpostNotMonitored, exp_alerts: []}]
+    promql_expr_test:
+      - expr: count(ALERTS{alertname="WardpostNotMonitored", alertstate="firing"})
+        eval_time: 13m
+        exp_samples: [{labels: '{}', value: 1}]
+  - name: WardpostNoLeader
+    interval: 1m
+    input_series:
+      - {series: 'wardpost_router_shards_without_leader', values: 0x10 2x80}
+    alert_rule_test: [{eval_time: 11m, alertname: WardpostNoLeader, exp_alerts: []}]
+    promql_expr_test:
+      - expr: count(ALERTS{alertname="WardpostNoLeader", alertstate="firing"})
+        eval_time: 12m
+        exp_samples: [{labels: '{}', value: 1}]
+  - name: WardpostDiskFull
+    interval: 1m
+    input_series:
+      - {series: 'wardpost_router_disk_reserve_reached', values: 0x10 1x80}
+    alert_rule_test: [{eval_time: 10m, alertname: WardpostDiskFull, exp_alerts: []}]
+    promql_expr_test:
+      - expr: count(ALERTS{alertname="WardpostDiskFull", alertstate="firing"})
+        eval_time: 11m
+        exp_samples: [{labels: '{}', value: 1}]
+  - name: WardpostMemoryFull
+    interval: 1m
+    input_series:
+      - {series: 'wardpost_router_memory_bound_reached', values: 0x10 1x80}
+    alert_rule_test: [{eval_time: 10m, alertname: WardpostMemoryFull, exp_alerts: []}]
+    promql_expr_test:
+      - expr: count(ALERTS{alertname="WardpostMemoryFull", alertstate="firing"})
+        eval_time: 11m
+        exp_samples: [{labels: '{}', value: 1}]
+  - name: WardpostClockOff
+    interval: 1m
+    input_series:
+      - {series: 'wardpost_router_clock_off', values: 0x10 1x80}
+    alert_rule_test: [{eval_time: 10m, alertname: WardpostClockOff, exp_alerts: []}]
+    promql_expr_test:
+      - expr: count(ALERTS{alertname="WardpostClockOff", alertstate="firing"})
+        eval_time: 11m
+        exp_samples: [{labels: '{}', value: 1}]
+  - name: WardpostDataDamaged
+    interval: 1m
+    input_series:
+      - {series: 'wardpost_router_data_set_aside{instance="0"}', values: 0x10 1x80}
+      - {series: 'wardpost_router_corrupt_records_total{instance="1"}', values: 0x10 1x80}
+    alert_rule_test: [{eval_time: 10m, alertname: WardpostDataDamaged, exp_alerts: []}]
+    promql_expr_test:
+      - expr: count(ALERTS{alertname="WardpostDataDamaged", alertstate="firing"})
+        eval_time: 11m
+        exp_samples: [{labels: '{}', value: 2}]
+  - name: WardpostDiskStalled
+    interval: 1m
+    input_series:
+      - {series: 'wardpost_router_disk_stalled', values: 0x10 1x80}
+    alert_rule_test: [{eval_time: 12m, alertname: WardpostDiskStalled, exp_alerts: []}]
+    promql_expr_test:
+      - expr: count(ALERTS{alertname="WardpostDiskStalled", alertstate="firing"})
+        eval_time: 13m
+        exp_samples: [{labels: '{}', value: 1}]
+  - name: WardpostLeasesMissing
+    interval: 1m
+    input_series:
+      - {series: 'wardpost_gateway_leases_held', values: 16x10 15x80}
+      - {series: 'wardpost_gateway_shards', values: 16x90}
+    alert_rule_test: [{eval_time: 11m, alertname: WardpostLeasesMissing, exp_alerts: []}]
+    promql_expr_test:
+      - expr: count(ALERTS{alertname="WardpostLeasesMissing", alertstate="firing"})
+        eval_time: 12m
+        exp_samples: [{labels: '{}', value: 1}]
+  - name: WardpostCommitSlow
+    interval: 1m
+    input_series:
+      - {series: 'wardpost_router_commit_seconds_bucket{le="2"}', values: 0+100x90}
+      - {series: 'wardpost_router_commit_seconds_bucket{le="5"}', values: 0+100x10 1110+110x80}
+      - {series: 'wardpost_router_commit_seconds_bucket{le="+Inf"}', values: 0+100x10 1110+110x80}
+    alert_rule_test: [{eval_time: 11m, alertname: WardpostCommitSlow, exp_alerts: []}]
+    promql_expr_test:
+      - expr: count(ALERTS{alertname="WardpostCommitSlow", alertstate="firing"})
+        eval_time: 12m
+        exp_samples: [{labels: '{}', value: 1}]
+  - name: WardpostDeduplicationShort
+    interval: 1m
+    input_series:
+      - {series: 'wardpost_router_seen_window_min_seconds', values: 3600x10 3599x80}
+    alert_rule_test: [{eval_time: 10m, alertname: WardpostDeduplicationShort, exp_alerts: []}]
+    promql_expr_test:
+      - expr: count(ALERTS{alertname="WardpostDeduplicationShort", alertstate="firing"})
+        eval_time: 11m
+        exp_samples: [{labels: '{}', value: 1}]
+  - name: WardpostReplicasBehind
+    interval: 1m
+    input_series:
+      - {series: 'wardpost_router_replicas_behind', values: 0x10 2x80}
+    alert_rule_test: [{eval_time: 15m, alertname: WardpostReplicasBehind, exp_alerts: []}]
+    promql_expr_test:
+      - expr: count(ALERTS{alertname="WardpostReplicasBehind", alertstate="firing"})
+        eval_time: 16m
+        exp_samples: [{labels: '{}', value: 1}]
+  - name: WardpostRouterRebuilding
+    interval: 1m
+    input_series:
+      - {series: 'wardpost_node_forgotten', values: 0x10 2x80}
+    alert_rule_test: [{eval_time: 10m, alertname: WardpostRouterRebuilding, exp_alerts: []}]
+    promql_expr_test:
+      - expr: count(ALERTS{alertname="WardpostRouterRebuilding", alertstate="firing"})
+        eval_time: 11m
+        exp_samples: [{labels: '{}', value: 1}]
+  - name: WardpostPublishRefused
+    interval: 1m
+    input_series:
+      - {series: 'wardpost_gateway_publishes_dropped_total', values: 3x10 4+1x80}
+    alert_rule_test: [{eval_time: 10m, alertname: WardpostPublishRefused, exp_alerts: []}]
+    promql_expr_test:
+      - expr: count(ALERTS{alertname="WardpostPublishRefused", alertstate="firing"})
+        eval_time: 11m
+        exp_samples: [{labels: '{}', value: 1}]
+  - name: WardpostPreferredLeaderIdle
+    interval: 1m
+    input_series:
+      - {series: 'wardpost_router_shards_led{preferred_leader="true"}', values: 16x10 0x80}
+      - {series: 'wardpost_router_shards_led', values: 0x90}
+    alert_rule_test: [{eval_time: 70m, alertname: WardpostPreferredLeaderIdle, exp_alerts: []}]
+    promql_expr_test:
+      - expr: count(ALERTS{alertname="WardpostPreferredLeaderIdle", alertstate="firing"})
+        eval_time: 71m
+        exp_samples: [{labels: '{}', value: 1}]
+  - name: WardpostOutboxGrowing
+    interval: 1m
+    input_series:
+      - {series: 'wardpost_router_outbox_bytes', values: 0x10 100+100x80}
+    alert_rule_test: [{eval_time: 15m, alertname: WardpostOutboxGrowing, exp_alerts: []}]
+    promql_expr_test:
+      - expr: count(ALERTS{alertname="WardpostOutboxGrowing", alertstate="firing"})
+        eval_time: 16m
+        exp_samples: [{labels: '{}', value: 1}]
+  - name: WardpostReceiptsDropped
+    interval: 1m
+    input_series:
+      - {series: 'wardpost_router_receipts_dropped_total', values: 3x10 4+1x80}
+    alert_rule_test: [{eval_time: 10m, alertname: WardpostReceiptsDropped, exp_alerts: []}]
+    promql_expr_test:
+      - expr: count(ALERTS{alertname="WardpostReceiptsDropped", alertstate="firing"})
+        eval_time: 11m
+        exp_samples: [{labels: '{}', value: 1}]
+  - name: WardpostAuditHeadsFailing
+    interval: 1m
+    input_series:
+      - {series: 'wardpost_router_audit_heads_failed_total', values: 3x10 4+1x80}
+    alert_rule_test: [{eval_time: 10m, alertname: WardpostAuditHeadsFailing, exp_alerts: []}]
+    promql_expr_test:
+      - expr: count(ALERTS{alertname="WardpostAuditHeadsFailing", alertstate="firing"})
+        eval_time: 11m
+        exp_samples: [{labels: '{}', value: 1}]
+  - name: WardpostBacklogGrowing
+    interval: 1m
+    input_series:
+      - {series: 'wardpost_router_queued_messages', values: 9x10 10+10x80}
+    alert_rule_test: [{eval_time: 70m, alertname: WardpostBacklogGrowing, exp_alerts: []}]
+    promql_expr_test:
+      - expr: count(ALERTS{alertname="WardpostBacklogGrowing", alertstate="firing"})
+        eval_time: 71m
+        exp_samples: [{labels: '{}', value: 1}]
+  - name: WardpostMessagesUncollected
+    interval: 1m
+    input_series:
+      - {series: 'wardpost_router_expired_total{instance="0"}', values: 3x10 4+1x80}
+      - {series: 'wardpost_router_idle_devices_total{instance="1"}', values: 3x10 4+1x80}
+    alert_rule_test: [{eval_time: 10m, alertname: WardpostMessagesUncollected, exp_alerts: []}]
+    promql_expr_test:
+      - expr: count(ALERTS{alertname="WardpostMessagesUncollected", alertstate="firing"})
+        eval_time: 11m
+        exp_samples: [{labels: '{}', value: 2}]
+  - name: WardpostUndeliverable
+    interval: 1m
+    input_series:
+      - {series: 'wardpost_router_set_aside_total{instance="0"}', values: 3x10 4+1x80}
+      - {series: 'wardpost_gateway_undeliverable_total{instance="1"}', values: 3x10 4+1x80}
+    alert_rule_test: [{eval_time: 10m, alertname: WardpostUndeliverable, exp_alerts: []}]
+    promql_expr_test:
+      - expr: count(ALERTS{alertname="WardpostUndeliverable", alertstate="firing"})
+        eval_time: 11m
+        exp_samples: [{labels: '{}', value: 2}]
+  - name: WardpostDiskLow
+    interval: 1m
+    input_series:
+      - {series: 'wardpost_router_disk_free_bytes', values: 300x10 299x80}
+      - {series: 'wardpost_router_disk_reserve_bytes', values: 100x90}
+    alert_rule_test: [{eval_time: 15m, alertname: WardpostDiskLow, exp_alerts: []}]
+    promql_expr_test:
+      - expr: count(ALERTS{alertname="WardpostDiskLow", alertstate="firing"})
+        eval_time: 16m
+        exp_samples: [{labels: '{}', value: 1}]
+  - name: WardpostDiskSlow
+    interval: 1m
+    input_series:
+      - {series: 'wardpost_router_log_sync_seconds_bucket{le="0.05"}', values: 0+100x90}
+      - {series: 'wardpost_router_log_sync_seconds_bucket{le="0.1"}', values: 0+100x10 1110+110x80}
+      - {series: 'wardpost_router_log_sync_seconds_bucket{le="+Inf"}', values: 0+100x10 1110+110x80}
+    alert_rule_test: [{eval_time: 15m, alertname: WardpostDiskSlow, exp_alerts: []}]
+    promql_expr_test:
+      - expr: count(ALERTS{alertname="WardpostDiskSlow", alertstate="firing"})
+        eval_time: 16m
+        exp_samples: [{labels: '{}', value: 1}]
+  - name: WardpostWritesThrottled
+    interval: 1m
+    input_series:
+      - {series: 'wardpost_router_braked_microseconds_total', values: 3x10 4+1x80}
+    alert_rule_test: [{eval_time: 10m, alertname: WardpostWritesThrottled, exp_alerts: []}]
+    promql_expr_test:
+      - expr: count(ALERTS{alertname="WardpostWritesThrottled", alertstate="firing"})
+        eval_time: 11m
+        exp_samples: [{labels: '{}', value: 1}]
+  - name: WardpostReactorSlow
+    interval: 1m
+    input_series:
+      - {series: 'wardpost_router_turn_seconds_bucket{le="0.1"}', values: 0+100x90}
+      - {series: 'wardpost_router_turn_seconds_bucket{le="0.2"}', values: 0+100x10 1110+110x80}
+      - {series: 'wardpost_router_turn_seconds_bucket{le="+Inf"}', values: 0+100x10 1110+110x80}
+    alert_rule_test: [{eval_time: 15m, alertname: WardpostReactorSlow, exp_alerts: []}]
+    promql_expr_test:
+      - expr: count(ALERTS{alertname="WardpostReactorSlow", alertstate="firing"})
+        eval_time: 16m
+        exp_samples: [{labels: '{}', value: 1}]
+  - name: WardpostAcknowledgementsSlow
+    interval: 1m
+    input_series:
+      - {series: 'wardpost_gateway_ack_seconds_bucket{le="1"}', values: 0+100x90}
+      - {series: 'wardpost_gateway_ack_seconds_bucket{le="2"}', values: 0+100x10 1110+110x80}
+      - {series: 'wardpost_gateway_ack_seconds_bucket{le="+Inf"}', values: 0+100x10 1110+110x80}
+    alert_rule_test: [{eval_time: 15m, alertname: WardpostAcknowledgementsSlow, exp_alerts: []}]
+    promql_expr_test:
+      - expr: count(ALERTS{alertname="WardpostAcknowledgementsSlow", alertstate="firing"})
+        eval_time: 16m
+        exp_samples: [{labels: '{}', value: 1}]
+  - name: WardpostBackpressure
+    interval: 1m
+    input_series:
+      - {series: 'wardpost_gateway_backpressure_total', values: 3x10 4+1x80}
+    alert_rule_test: [{eval_time: 25m, alertname: WardpostBackpressure, exp_alerts: []}]
+    promql_expr_test:
+      - expr: count(ALERTS{alertname="WardpostBackpressure", alertstate="firing"})
+        eval_time: 26m
+        exp_samples: [{labels: '{}', value: 1}]
+  - name: WardpostDevicesSentAway
+    interval: 1m
+    input_series:
+      - {series: 'wardpost_gateway_devices_sent_away_total', values: 3x10 4+1x80}
+    alert_rule_test: [{eval_time: 10m, alertname: WardpostDevicesSentAway, exp_alerts: []}]
+    promql_expr_test:
+      - expr: count(ALERTS{alertname="WardpostDevicesSentAway", alertstate="firing"})
+        eval_time: 11m
+        exp_samples: [{labels: '{}', value: 1}]
+  - name: WardpostFramesDropped
+    interval: 1m
+    input_series:
+      - {series: 'wardpost_router_peer_frames_dropped_total', values: 3x10 4+1x80}
+    alert_rule_test: [{eval_time: 25m, alertname: WardpostFramesDropped, exp_alerts: []}]
+    promql_expr_test:
+      - expr: count(ALERTS{alertname="WardpostFramesDropped", alertstate="firing"})
+        eval_time: 26m
+        exp_samples: [{labels: '{}', value: 1}]
+  - name: WardpostConnectionsHigh
+    interval: 1m
+    input_series:
+      - {series: 'wardpost_gateway_connections', values: 900x10 901x80}
+      - {series: 'wardpost_gateway_connections_max', values: 1000x90}
+    alert_rule_test: [{eval_time: 15m, alertname: WardpostConnectionsHigh, exp_alerts: []}]
+    promql_expr_test:
+      - expr: count(ALERTS{alertname="WardpostConnectionsHigh", alertstate="firing"})
+        eval_time: 16m
+        exp_samples: [{labels: '{}', value: 1}]
+  - name: WardpostHandshakesAbandoned
+    interval: 1m
+    input_series:
+      - {series: 'wardpost_gateway_connections_abandoned_total', values: 3x10 4+1x80}
+    alert_rule_test: [{eval_time: 25m, alertname: WardpostHandshakesAbandoned, exp_alerts: []}]
+    promql_expr_test:
+      - expr: count(ALERTS{alertname="WardpostHandshakesAbandoned", alertstate="firing"})
+        eval_time: 26m
+        exp_samples: [{labels: '{}', value: 1}]
+  - name: WardpostCertificateExpiring
+    interval: 1m
+    input_series:
+      - {series: 'wardpost_gateway_certificate_expires_timestamp_seconds', values: 0x9 1210230x80}
+    alert_rule_test: [{eval_time: 10m, alertname: WardpostCertificateExpiring, exp_alerts: []}]
+    promql_expr_test:
+      - expr: count(ALERTS{alertname="WardpostCertificateExpiring", alertstate="firing"})
+        eval_time: 11m
+        exp_samples: [{labels: '{}', value: 1}]
+  - name: WardpostPeerRefused
+    interval: 1m
+    input_series:
+      - {series: 'wardpost_fabric_refused_total{instance="0"}', values: 3x10 4+1x80}
+      - {series: 'wardpost_router_peer_frames_refused_total{instance="1"}', values: 3x10 4+1x80}
+    alert_rule_test: [{eval_time: 10m, alertname: WardpostPeerRefused, exp_alerts: []}]
+    promql_expr_test:
+      - expr: count(ALERTS{alertname="WardpostPeerRefused", alertstate="firing"})
+        eval_time: 11m
+        exp_samples: [{labels: '{}', value: 2}]
+  - name: WardpostProxyHeaderRefused
+    interval: 1m
+    input_series:
+      - {series: 'wardpost_gateway_proxy_headers_refused_total', values: 3x10 4+1x80}
+    alert_rule_test: [{eval_time: 10m, alertname: WardpostProxyHeaderRefused, exp_alerts: []}]
+    promql_expr_test:
+      - expr: count(ALERTS{alertname="WardpostProxyHeaderRefused", alertstate="firing"})
+        eval_time: 11m
+        exp_samples: [{labels: '{}', value: 1}]
+  - name: WardpostClientsRefused
+    interval: 1m
+    input_series:
+      - {series: 'wardpost_gateway_auth_failures_total{instance="0"}', values: 0+2x10 200+200x80}
+      - {series: 'wardpost_gateway_connections_refused_total{instance="1"}', values: 0+2x10 200+200x80}
+      - {series: 'wardpost_gateway_protocol_errors_total{instance="2"}', values: 0+2x10 200+200x80}
+    alert_rule_test: [{eval_time: 10m, alertname: WardpostClientsRefused, exp_alerts: []}]
+    promql_expr_test:
+      - expr: count(ALERTS{alertname="WardpostClientsRefused", alertstate="firing"})
+        eval_time: 11m
+        exp_samples: [{labels: '{}', value: 3}]

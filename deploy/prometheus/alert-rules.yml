@@ -1,0 +1,276 @@
+# Prometheus alert rules for Wardpost. The names of its scrape jobs must begin with "wardpost".
+#
+# Annotations: `alarm` is the matching alarm of `wardpostctl cluster status`; `manual` is a section of the manual.
+# In the source tree, tools/alerts.py generates the manual's tables and the console's advice from this file.
+groups:
+  - name: wardpost-page
+    rules:
+      - alert: WardpostDown
+        expr: up{job=~"wardpost.*"} == 0
+        for: 30s
+        labels: {severity: page}
+        annotations:
+          summary: A router or gateway is unreachable.
+          description: Check the machine and its journal. Restart it, or replace it.
+          manual: operating.md#lost-router
+          alarm: node-down
+      - alert: WardpostNotServing
+        expr: wardpost_up == 0
+        for: 30s
+        labels: {severity: page}
+        annotations:
+          summary: A process runs but does not serve.
+          description: Read its /readyz for the reason. A gateway reports this when it cannot reach a leader.
+      - alert: WardpostNotMonitored
+        expr: absent(wardpost_up)
+        for: 2m
+        labels: {severity: page}
+        annotations:
+          summary: Prometheus gets no metrics from Wardpost.
+          description: Check the scrape targets, the firewall and management.allow_remote.
+      - alert: WardpostNoLeader
+        expr: wardpost_router_shards_without_leader > 0
+        for: 10s
+        labels: {severity: page}
+        annotations:
+          summary: Some shards accept no messages.
+          description: Run wardpostctl cluster status on each router, and bring a majority of the routers back.
+          manual: operating.md#lost-majority
+          alarm: no-leader
+      - alert: WardpostDiskFull
+        expr: wardpost_router_disk_reserve_reached == 1
+        labels: {severity: page}
+        annotations:
+          summary: A router's disk is full.
+          description: Free space up to 1.5 times the reserve, but never in the data directory.
+          manual: operating.md#full-disk
+          alarm: disk-full
+      - alert: WardpostMemoryFull
+        expr: wardpost_router_memory_bound_reached == 1
+        labels: {severity: page}
+        annotations:
+          summary: Shards with a replica on this router refuse new messages.
+          description: >-
+            Find the backlog (wardpostctl user list), often a team whose devices are off, or add memory and
+            raise limits.queue_memory_bytes.
+          alarm: memory-full
+      - alert: WardpostClockOff
+        expr: wardpost_router_clock_off == 1
+        labels: {severity: page}
+        annotations:
+          summary: A router's clock is over 500 ms from the median, so it gives up leadership.
+          description: Fix time synchronization.
+          alarm: clock-off
+      - alert: WardpostDataDamaged
+        expr: >-
+          wardpost_router_data_set_aside == 1
+          or increase(wardpost_router_corrupt_records_total[5m]) > 0
+        labels: {severity: page}
+        annotations:
+          summary: A router found damaged data.
+          description: Find the cause while the other routers rebuild it.
+          manual: operating.md#damaged-disk
+      - alert: WardpostDiskStalled
+        expr: wardpost_router_disk_stalled == 1
+        for: 2m
+        labels: {severity: page}
+        annotations:
+          summary: Log writes take over 5 s.
+          description: Check the kernel log. If it persists, stop the machine.
+          manual: operating.md#lost-router
+      - alert: WardpostLeasesMissing
+        expr: wardpost_gateway_leases_held < wardpost_gateway_shards
+        for: 15s
+        labels: {severity: page}
+        annotations:
+          summary: A gateway cannot deliver for some shards.
+          description: Check the network. Stopping the gateway moves its devices.
+      - alert: WardpostCommitSlow
+        expr: histogram_quantile(0.99, rate(wardpost_router_commit_seconds_bucket[2m])) > 2
+        for: 1m
+        labels: {severity: page}
+        annotations:
+          summary: The p99 commit time is over 2 s.
+          description: Check disk sync time, then router links.
+      - alert: WardpostDeduplicationShort
+        expr: wardpost_router_seen_window_min_seconds < 3600
+        labels: {severity: page}
+        annotations:
+          summary: Duplicates are recognized for less than an hour.
+          description: Raise the policy seen_ids_max. At 10 minutes, messages are refused.
+  - name: wardpost-ticket
+    rules:
+      - alert: WardpostReplicasBehind
+        expr: wardpost_router_replicas_behind > 0
+        for: 5m
+        labels: {severity: ticket}
+        annotations:
+          summary: Replicas are down or out of sync.
+          description: >-
+            This is normal briefly after a restart. Otherwise find the down or slow router with wardpostctl
+            shard list.
+          alarm: replicas-behind
+      - alert: WardpostRouterRebuilding
+        expr: wardpost_node_forgotten > 0
+        labels: {severity: ticket}
+        annotations:
+          summary: A router lost its data and is being rebuilt.
+          description: Restart no other router until wardpostctl cluster await-safe succeeds.
+          manual: operating.md#damaged-disk
+          alarm: forgotten
+      - alert: WardpostPublishRefused
+        expr: increase(wardpost_gateway_publishes_dropped_total[5m]) > 0
+        labels: {severity: ticket}
+        annotations:
+          summary: Messages from an MQTT 3.1.1 integration were refused and dropped.
+          description: >-
+            Correct its recipients or rules. The cluster status names it until 24 hours after the last one.
+          alarm: publish-refused
+      - alert: WardpostPreferredLeaderIdle
+        expr: wardpost_router_shards_led{preferred_leader="true"} == 0
+        for: 1h
+        labels: {severity: ticket}
+        annotations:
+          summary: The lowest-numbered router leads no shard.
+          description: >-
+            Check its clock, disk and replication lag. The log event leadership_not_taken gives the reason.
+      - alert: WardpostOutboxGrowing
+        expr: delta(wardpost_router_outbox_bytes[5m]) > 0
+        for: 5m
+        labels: {severity: ticket}
+        annotations:
+          summary: Team messages and receipts pile up between shards.
+          description: Look for an unreachable shard.
+      - alert: WardpostReceiptsDropped
+        expr: increase(wardpost_router_receipts_dropped_total[5m]) > 0
+        labels: {severity: ticket}
+        annotations:
+          summary: A full outbox dropped receipts.
+          description: Look for an unreachable shard.
+      - alert: WardpostAuditHeadsFailing
+        expr: increase(wardpost_router_audit_heads_failed_total[5m]) > 0
+        labels: {severity: ticket}
+        annotations:
+          summary: Signed audit heads are not written.
+          description: Make syslog or the heads file writable.
+      - alert: WardpostBacklogGrowing
+        expr: delta(wardpost_router_queued_messages[5m]) > 0
+        for: 1h
+        labels: {severity: ticket}
+        annotations:
+          summary: The number of queued messages keeps rising.
+          description: Look for offline devices with wardpostctl user list.
+      - alert: WardpostMessagesUncollected
+        expr: >-
+          increase(wardpost_router_expired_total[5m]) > 0
+          or increase(wardpost_router_idle_devices_total[5m]) > 0
+        labels: {severity: ticket}
+        annotations:
+          summary: Messages expired, or devices have been idle for long.
+          description: Look for offline devices, or a short time to live.
+      - alert: WardpostUndeliverable
+        expr: >-
+          increase(wardpost_router_set_aside_total[5m]) > 0
+          or increase(wardpost_gateway_undeliverable_total[5m]) > 0
+        labels: {severity: ticket}
+        annotations:
+          summary: A device does not acknowledge, or cannot receive, a message.
+          description: Find the device in the log.
+      - alert: WardpostDiskLow
+        expr: wardpost_router_disk_free_bytes < 3 * wardpost_router_disk_reserve_bytes
+        for: 5m
+        labels: {severity: ticket}
+        annotations:
+          summary: Free space is below three times the reserve.
+          description: Look for a growing backlog, or enlarge the disk.
+      - alert: WardpostDiskSlow
+        expr: histogram_quantile(0.99, rate(wardpost_router_log_sync_seconds_bucket[2m])) > 0.05
+        for: 5m
+        labels: {severity: ticket}
+        annotations:
+          summary: The p99 log sync time is over 50 ms.
+          description: Check the disk and what else uses it.
+      - alert: WardpostWritesThrottled
+        expr: increase(wardpost_router_braked_microseconds_total[5m]) > 0
+        labels: {severity: ticket}
+        annotations:
+          summary: A router throttles writes.
+          description: Check the disk, or raise storage.background_bytes_per_s.
+      - alert: WardpostReactorSlow
+        expr: histogram_quantile(0.99, rate(wardpost_router_turn_seconds_bucket[2m])) > 0.1
+        for: 5m
+        labels: {severity: ticket}
+        annotations:
+          summary: The p99 reactor iteration is over 100 ms.
+          description: Check the routers for overload.
+      - alert: WardpostAcknowledgementsSlow
+        expr: histogram_quantile(0.99, rate(wardpost_gateway_ack_seconds_bucket[2m])) > 1
+        for: 5m
+        labels: {severity: ticket}
+        annotations:
+          summary: The p99 time to PUBACK is over 1 s.
+          description: Check the routers for overload.
+      - alert: WardpostBackpressure
+        expr: increase(wardpost_gateway_backpressure_total[5m]) > 0
+        for: 15m
+        labels: {severity: ticket}
+        annotations:
+          summary: A gateway keeps pausing devices.
+          description: Check the routers for overload.
+      - alert: WardpostDevicesSentAway
+        expr: increase(wardpost_gateway_devices_sent_away_total[5m]) > 0
+        labels: {severity: ticket}
+        annotations:
+          summary: A gateway closed connections for lack of a lease.
+          description: Check its links to the routers.
+      - alert: WardpostFramesDropped
+        expr: increase(wardpost_router_peer_frames_dropped_total[5m]) > 0
+        for: 15m
+        labels: {severity: ticket}
+        annotations:
+          summary: A router keeps dropping frames for another.
+          description: Look for a broken or saturated link.
+      - alert: WardpostConnectionsHigh
+        expr: wardpost_gateway_connections > 0.9 * wardpost_gateway_connections_max
+        for: 5m
+        labels: {severity: ticket}
+        annotations:
+          summary: A gateway is above 90% of its connection limit.
+          description: Add a gateway.
+      - alert: WardpostHandshakesAbandoned
+        expr: increase(wardpost_gateway_connections_abandoned_total[5m]) > 0
+        for: 15m
+        labels: {severity: ticket}
+        annotations:
+          summary: Devices keep giving up before their TLS handshake.
+          description: Add a gateway.
+      - alert: WardpostCertificateExpiring
+        expr: (wardpost_gateway_certificate_expires_timestamp_seconds > 0) - time() < 14 * 86400
+        labels: {severity: ticket}
+        annotations:
+          summary: A gateway's certificate expires within 14 days.
+          description: Renew it.
+          manual: operating.md#renew-a-gateway-certificate
+      - alert: WardpostPeerRefused
+        expr: >-
+          increase(wardpost_fabric_refused_total[5m]) > 0
+          or increase(wardpost_router_peer_frames_refused_total[5m]) > 0
+        labels: {severity: ticket}
+        annotations:
+          summary: An unauthorized peer was refused.
+          description: The log has its key and address.
+      - alert: WardpostProxyHeaderRefused
+        expr: increase(wardpost_gateway_proxy_headers_refused_total[5m]) > 0
+        labels: {severity: ticket}
+        annotations:
+          summary: A load balancer sent no valid PROXY header.
+          description: Turn the PROXY protocol on there, also for health checks of the device ports.
+      - alert: WardpostClientsRefused
+        expr: >-
+          increase(wardpost_gateway_auth_failures_total[5m]) > 100
+          or increase(wardpost_gateway_connections_refused_total[5m]) > 100
+          or increase(wardpost_gateway_protocol_errors_total[5m]) > 100
+        labels: {severity: ticket}
+        annotations:
+          summary: Over 100 connections failed in 5 minutes.
+          description: Look in the log for a stale secret, guessing or scanning.
