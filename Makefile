@@ -1,6 +1,6 @@
 # Developer commands. Each target calls a script in tools/ or tests/, or CMake.
 .DEFAULT_GOAL := help
-.PHONY: help setup build install demo demo-stop test test-web bench-web screenshots check soak chaos asan tsan peers goals compare fuzz coverage lint format fresh-machine clean
+.PHONY: help setup build install deb test-install test-packages demo demo-stop test test-web bench-web screenshots check soak chaos asan tsan peers goals compare fuzz coverage lint format fresh-machine clean
 
 EFFORT ?= full
 AREA ?=
@@ -25,6 +25,11 @@ build: ## install missing packages, then build the programs into build/release/b
 
 install: build ## install under PREFIX=/usr/local (DESTDIR=DIR for packaging); see deploy/README.md
 	@DESTDIR="$(DESTDIR)" cmake --install build/release --prefix "$(PREFIX)"
+
+deb: build ## build Debian packages for this machine's release into build/deb, and check them with lintian
+	@tools/setup deb
+	@tools/build-deb
+	@lintian --allow-root --fail-on error build/deb/*wardpost*.deb
 
 demo: build ## start a playground, send to someone who is offline, kill the router, see the message arrive (ROUTERS=3: kill a leader)
 	@ROUTERS=$(ROUTERS) tools/demo
@@ -103,6 +108,14 @@ format: ## reformat the C files that `make lint` checks, then run the linters
 fresh-machine: ## run `make demo` and `make test` on clean Debian 12 and 13 systems (needs root; slow)
 	@tools/setup develop
 	@tools/fresh-machine
+
+test-install: deb ## follow docs/install.md in network namespaces, with the packages, HAProxy and Prometheus (needs root)
+	@tools/setup develop
+	@tools/test-packages cluster
+
+test-packages: deb ## install, use, upgrade and purge the packages on clean Debian 12 and 13 systems (needs root; slow)
+	@tools/setup develop
+	@tools/test-packages fresh
 
 clean: demo-stop ## remove every build and the demo's playground
 	@rm -rf build playground

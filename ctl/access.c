@@ -37,7 +37,7 @@ int ctl_access_open(const struct ctl_arguments *arguments, struct ctl_access **r
     if (error) {
         bool absent = error == WP_E_NOT_FOUND && !arguments->socket;
         int status = ctl_fail(ctl_exit_of(error), "%s%s", access->text,
-            absent ? "; on a router's machine, use --socket /run/wardpost-router/admin.sock" : "");
+            absent ? "; for a real cluster, run this on a router or use --socket PATH" : "");
         ctl_access_close(&access);
         return status;
     }

@@ -109,6 +109,7 @@ enum option_set {
     FOR_LIMIT = 1 << 20, /* rules of an integration */
     FOR_HEADS = 1 << 21,
     FOR_CSR = 1 << 22,
+    FOR_INSTALL = 1 << 23,
     FOR_PROFILE = 1 << 26,
     FOR_IMPORT = 1 << 27,
     FOR_LINKS = 1 << 28, /* makes enrolment links */

@@ -7,8 +7,10 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "ctl/playground/ports.h"
+#include "ctl/setup/paths.h"
 #include "ctl/verbs.h"
 #include "proto/address.h"
 
@@ -72,7 +74,7 @@ static void verbs_help(const char *group)
             }
         }
     }
-    printf("\nCluster commands act on a playground, or with --socket PATH on that router's cluster.\n"
+    printf("\nCluster commands use --socket PATH, or else the playground, or else this machine's router.\n"
            "Run wardpostctl COMMAND --help for its options and an example.\n\nOptions for all commands\n");
     options_help(0);
     exits_help();
@@ -325,6 +327,17 @@ static int verb_unknown(char *const *words, int count)
         count > 1 ? " " : "", count > 1 ? words[1] : "", group ? words[0] : "", group ? " " : "");
 }
 
+/* A playground comes first, so that a command meant for one never reaches a real cluster. The configuration
+ * file identifies a router that is stopped. */
+static void socket_find(const struct ctl_verb *verb, const struct asked *asked, struct ctl_arguments *arguments)
+{
+    bool chosen = arguments->socket || asked->seen[row_of(OPTION_MEMBER(dir))] || access(arguments->dir, F_OK) == 0;
+    if ((verb->options & FOR_CLUSTER) && !chosen &&
+        (access(CTL_SOCKET_OF("router"), F_OK) == 0 || access(CTL_ETC_DIR "/router.yaml", F_OK) == 0)) {
+        arguments->socket = CTL_SOCKET_OF("router");
+    }
+}
+
 int main(int argc, char **argv)
 {
     struct ctl_arguments arguments = {.dir = "playground", .routers = 1, .timeout_s = 60, .signal = SIGKILL};
@@ -358,6 +371,7 @@ int main(int argc, char **argv)
     if (status) {
         return status;
     }
+    socket_find(verb, &asked, &arguments);
     names_lower(verb, words + used, count - used);
     for (unsigned i = 0; i < words_count(verb->names); i++) {
         arguments.words[i] = words[used + (int)i];

@@ -3,6 +3,7 @@
 
 #include <stddef.h>
 
+extern const struct ctl_verb ctl_init_verbs[], ctl_install_verbs[];
 extern const struct ctl_verb ctl_playground_verbs[], ctl_router_add_verbs[], ctl_directory_verbs[],
     ctl_integration_verbs[], ctl_lock_verbs[], ctl_wipe_verbs[], ctl_enrol_verbs[], ctl_team_verbs[],
     ctl_list_verbs[], ctl_status_verbs[], ctl_cluster_verbs[], ctl_nodes_verbs[], ctl_policy_verbs[],
@@ -12,6 +13,7 @@ extern const struct ctl_verb ctl_profile_verbs[], ctl_import_verbs[], ctl_trust_
 static const struct ctl_verb *const verb_tables[] = {ctl_playground_verbs, ctl_router_add_verbs,
     ctl_directory_verbs, ctl_profile_verbs, ctl_import_verbs, ctl_integration_verbs, ctl_lock_verbs,
     ctl_wipe_verbs, ctl_enrol_verbs, ctl_team_verbs, ctl_list_verbs, ctl_status_verbs, ctl_cluster_verbs,
+    ctl_init_verbs, ctl_install_verbs,
     ctl_nodes_verbs, ctl_policy_verbs, ctl_shards_verbs, ctl_ca_verbs, ctl_trust_verbs, ctl_audit_show_verbs,
     ctl_audit_verbs, ctl_keygen_verbs};
 
@@ -31,7 +33,7 @@ const struct ctl_option ctl_options[] = {
     {{"dir", required_argument, NULL, OPTION_MEMBER(dir)}, "DIR",
         "playground directory (default ./playground)", FOR_ALL},
     {{"socket", required_argument, NULL, OPTION_MEMBER(socket)}, "PATH",
-        "admin socket of a router, for a cluster that is not a playground", FOR_CLUSTER},
+        "admin socket of a router (default: this machine's, unless there is a playground)", FOR_CLUSTER},
     {{"output", required_argument, NULL, OPTION_OUTPUT}, "FORMAT",
         "output format: table (default) or json; short form -o", FOR_ALL},
     {{"json", no_argument, NULL, OPTION_MEMBER(json)}, NULL, "same as -o json", FOR_ALL},
@@ -56,7 +58,7 @@ const struct ctl_option ctl_options[] = {
     {{"allow-volatile", no_argument, NULL, OPTION_MEMBER(allow_volatile)}, NULL,
         "allow a directory on a memory file system (tmpfs)", FOR_UP},
     {{"no-start", no_argument, NULL, OPTION_MEMBER(no_start)}, NULL,
-        "create the playground without starting it", FOR_UP},
+        "write the files, but start nothing", FOR_UP | FOR_INSTALL},
     {{"node", required_argument, NULL, OPTION_MEMBER(node)}, "NAME",
         "node name, such as router-1 or gateway-1", FOR_NODE | FOR_WHICH},
     {{"signal", required_argument, NULL, OPTION_SIGNAL}, "SIGNAL", "signal name or number (default KILL)",
@@ -72,9 +74,9 @@ const struct ctl_option ctl_options[] = {
     {{"no-save", no_argument, NULL, OPTION_MEMBER(no_save)}, NULL,
         "do not save the secret in the playground directory", FOR_SECRET},
     {{"endpoint", required_argument, NULL, OPTION_MEMBER(endpoint)}, "ENDPOINT",
-        "address of the router's first reactor, tcp://ADDRESS:PORT", FOR_NODE_ADD},
+        "address of the router's first reactor, tcp://HOST:PORT", FOR_NODE_ADD},
     {{"key", required_argument, NULL, OPTION_MEMBER(key)}, "KEY",
-        "the node's public key, as printed by keygen curve", FOR_KEY},
+        "the node's public certificate file, or its public key as printed by keygen curve", FOR_KEY},
     {{"by", required_argument, NULL, OPTION_MEMBER(by)}, "NAME",
         "router that takes over the replicas (default: any)", FOR_REPLACE},
     {{"name", required_argument, NULL, OPTION_MEMBER(display_name)}, "TEXT", "display name, in any script",
@@ -87,7 +89,7 @@ const struct ctl_option ctl_options[] = {
         "a sheet, 1d)",
         FOR_LINKS},
     {{"dry-run", no_argument, NULL, OPTION_MEMBER(dry_run)}, NULL,
-        "show what would change, and change nothing", FOR_IMPORT},
+        "show what would change, and change nothing", FOR_IMPORT | FOR_INSTALL},
     {{"recipients", required_argument, NULL, OPTION_MEMBER(recipients)}, "LIST",
         "comma-separated users and #teams that the integration may send to", FOR_LIMIT},
     {{"senders", required_argument, NULL, OPTION_MEMBER(senders)}, "LIST",

@@ -9,7 +9,7 @@ install(TARGETS ${WP_PROGRAMS} RUNTIME DESTINATION bin)
 install(CODE "
   set(WP_BINDIR \"\${CMAKE_INSTALL_PREFIX}/bin\")
   set(WP_DOCDIR \"\${CMAKE_INSTALL_PREFIX}/${WP_DOC_FOLDER}\")
-  foreach(role router gateway agent)
+  foreach(role router gateway clock-wait agent)
     set(manager system)
     if(role STREQUAL agent)
       set(manager user)
@@ -22,7 +22,7 @@ install(CODE "
 install(FILES systemd/wardpost.sysusers.conf DESTINATION lib/sysusers.d RENAME wardpost.conf)
 install(FILES systemd/wardpost.tmpfiles.conf DESTINATION lib/tmpfiles.d RENAME wardpost.conf)
 install(DIRECTORY ${CMAKE_SOURCE_DIR}/build/web/ DESTINATION share/wardpost/web OPTIONAL)
-install(FILES examples/router.yaml examples/gateway.yaml README.md DESTINATION ${WP_DOC_FOLDER}/examples)
+install(FILES examples/inventory.yaml examples/router.yaml examples/gateway.yaml README.md DESTINATION ${WP_DOC_FOLDER}/examples)
 install(DIRECTORY ${CMAKE_SOURCE_DIR}/docs/ DESTINATION ${WP_DOC_FOLDER} FILES_MATCHING PATTERN "*.md")
 install(FILES ${CMAKE_SOURCE_DIR}/README.md ${CMAKE_SOURCE_DIR}/CHANGELOG.md ${CMAKE_SOURCE_DIR}/SECURITY.md
   DESTINATION ${WP_DOC_FOLDER})
@@ -34,7 +34,7 @@ set(WP_MANUALS ${CMAKE_CURRENT_BINARY_DIR}/manuals)
 add_custom_command(OUTPUT ${WP_MANUALS}/done
   COMMAND ${Python3_EXECUTABLE} ${CMAKE_SOURCE_DIR}/tools/manuals.py ${CMAKE_RUNTIME_OUTPUT_DIRECTORY} ${WP_MANUALS} ${PROJECT_VERSION}
   COMMAND ${CMAKE_COMMAND} -E touch ${WP_MANUALS}/done
-  DEPENDS ${CMAKE_SOURCE_DIR}/tools/manuals.py wardpost wardpostctl wardpost-router wardpost-gateway)
+  DEPENDS ${CMAKE_SOURCE_DIR}/tools/manuals.py ${WP_PROGRAMS})
 add_custom_target(manuals ALL DEPENDS ${WP_MANUALS}/done)
 install(DIRECTORY ${WP_MANUALS}/man1 ${WP_MANUALS}/man8 DESTINATION share/man)
 install(DIRECTORY ${WP_MANUALS}/completions DESTINATION share/bash-completion)

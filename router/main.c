@@ -311,8 +311,7 @@ static int reactors_create(struct program *program, char *ret_text, size_t text_
 {
     const struct wp_router_config *config = program->config;
     for (uint32_t i = 0; i < config->reactors; i++) {
-        snprintf(program->listen[i], sizeof(program->listen[i]), "tcp://%s:%u", config->fabric.host,
-            config->fabric.port + i);
+        wp_router_config_endpoint(config, i, program->listen[i], sizeof(program->listen[i]));
         const struct wp_reactor_config reactor = reactor_config(program, i);
         int error = wp_reactor_create(&reactor, &program->reactors[i], ret_text, text_size);
         if (error) {

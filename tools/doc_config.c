@@ -37,6 +37,12 @@ static const char gateway_example[] = "node: gateway-1\n"
                                       "management:\n"
                                       "  address: 127.0.0.1:7502\n";
 
+static const char inventory_example[] = "# For wardpostctl cluster init; see install.md.\n"
+                                        "public_name: ward.example\n"
+                                        "machines:\n"
+                                        "  - {name: router-1, role: router, address: 10.20.0.1}\n"
+                                        "  - {name: gateway-1, role: gateway, address: 10.20.0.1}\n";
+
 static void range_print(const struct wp_config_row *row)
 {
     switch (row->type) {
@@ -98,5 +104,6 @@ int main(void)
         "list` and `policy set`, which need no restart; a file that differs only logs `limits_ignored`.\n");
     kind_print(&wp_config_router_kind, router_example);
     kind_print(&wp_config_gateway_kind, gateway_example);
+    kind_print(&wp_config_inventory_kind, inventory_example);
     return 0;
 }

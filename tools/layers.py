@@ -50,7 +50,7 @@ ALLOWED = {
     "client/lib": {"client/agent"},
     "client/cli": CODECS | {"client/mqtt", "client/core", "client/agent"},
     "ctl/api": set(),
-    "ctl": {"proto/crypto", "proto/x509", "ctl/api"},
+    "ctl": {"proto/crypto", "proto/x509", "ctl/api", "node/config", "node/fabric"},
     "bench/check": set(),
     "bench/micro": NODE | STATE | {"proto/crypto"},
     "bench": {"proto/mqtt", "client/mqtt", "ctl/api", "bench/check"},

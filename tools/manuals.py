@@ -11,8 +11,9 @@ import re
 import subprocess
 import sys
 
-PAGES = {"wardpost": 1, "wardpostctl": 1, "wardpost-router": 8, "wardpost-gateway": 8}
-PURPOSES = {"wardpost": "send secure messages to people and teams", "wardpostctl": "set up, monitor and manage a Wardpost cluster"}
+PAGES = {"wardpost": 1, "wardpostctl": 1, "wardpost-router": 8, "wardpost-gateway": 8, "wardpost-bench": 1, "wardpost-check": 1}
+PURPOSES = {"wardpost": "send secure messages to people and teams", "wardpostctl": "set up, monitor and manage a Wardpost cluster",
+            "wardpost-bench": "measure a playground under load", "wardpost-check": "check a recorded history for delivery errors"}
 ENTRY = re.compile(r"^  (\S.*?) {2,}(\S.*)$")
 COMMON = {"--home", "--output", "--help", "--version", "--dir", "--json"}
 
@@ -30,7 +31,7 @@ def sections_of(lines):
         entry = ENTRY.match(line)
         if not line:
             continue
-        if not line.startswith(" ") and following.startswith("  "):
+        if not line.startswith((" ", "Usage: ")) and following.startswith("  "):
             sections.append((line.rstrip(":"), []))
         elif not line.startswith(" "):
             sections[-1][1].append(("text", line))
@@ -47,7 +48,7 @@ def verbs_of(program):
     for heading, items in sections_of(help_of(program)):
         for kind, left, *_ in items:
             words = re.match(r"[a-z][a-z-]*( [a-z][a-z-]*)*(?= |$)", left) if kind == "entry" else None
-            if words and not heading.startswith(("Options", "Exit")):
+            if words and not heading.startswith(("Options", "Exit", "Scenarios")):
                 found[words.group()] = sections_of(help_of(program, *words.group().split()))
     return found
 

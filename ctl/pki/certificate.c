@@ -14,9 +14,12 @@
 #include "base/error.h"
 #include "base/input.h"
 #include "ctl/file.h"
+#include "node/config/config.h"
+#include "proto/x509/chain.h"
 
 #define DAY_S (24L * 60 * 60)
 #define LIFE_DAYS 3650L
+#define SERVER_LIFE_DAYS 820L /* Apple devices reject server certificates that last over 825 days. */
 #define KEY_BITS_MIN 112 /* of security: RSA with 2048 bits */
 
 struct extension {
@@ -31,6 +34,8 @@ struct request {
     X509 *issuer;
     EVP_PKEY *issuer_key;
     const struct extension *extensions;
+    const char *hosts; /* subjectAltName; may be NULL */
+    long life_days;    /* 0 = LIFE_DAYS */
     bool foreign_key; /* its secret half is elsewhere */
 };
 
@@ -47,7 +52,6 @@ static const struct extension server_extensions[] = {
     {NID_ext_key_usage, "serverAuth"},
     {NID_subject_key_identifier, "hash"},
     {NID_authority_key_identifier, "keyid"},
-    {NID_subject_alt_name, "DNS:localhost,IP:127.0.0.1,IP:::1"},
     {NID_undef, NULL},
 };
 
@@ -88,17 +92,20 @@ static bool extensions_add(X509 *certificate, X509 *issuer, const struct extensi
 /* A signed certificate, or NULL with the reason in OpenSSL's error queue. */
 static X509 *certificate_sign(const struct request *request)
 {
+    const struct extension hosts[] = {{NID_subject_alt_name, request->hosts}, {NID_undef, NULL}};
+    long life_days = request->life_days ? request->life_days : LIFE_DAYS;
     X509 *certificate = X509_new();
     X509 *issuer = request->issuer ? request->issuer : certificate;
     X509_NAME *name = certificate ? X509_get_subject_name(certificate) : NULL;
     bool good = certificate && X509_set_version(certificate, X509_VERSION_3) == 1 &&
                 serial_set(certificate) && X509_gmtime_adj(X509_getm_notBefore(certificate), -DAY_S) &&
-                X509_gmtime_adj(X509_getm_notAfter(certificate), LIFE_DAYS * DAY_S) &&
+                X509_gmtime_adj(X509_getm_notAfter(certificate), life_days * DAY_S) &&
                 X509_NAME_add_entry_by_txt(
                     name, "CN", MBSTRING_UTF8, (const unsigned char *)request->name, -1, -1, 0) == 1 &&
                 X509_set_issuer_name(certificate, X509_get_subject_name(issuer)) == 1 &&
                 X509_set_pubkey(certificate, request->key) == 1 &&
                 extensions_add(certificate, issuer, request->extensions) &&
+                extensions_add(certificate, issuer, hosts) &&
                 X509_sign(certificate, request->issuer_key, EVP_sha256()) > 0;
     if (!good) {
         X509_free(certificate);
@@ -190,10 +197,10 @@ static void authority_load(const char *dir, const char *base, struct request *re
     request->issuer_key = key_load(path);
 }
 
-int ctl_certificate_make(
-    const char *dir, const char *folder, const char *name, char *ret_text, size_t text_size)
+static int server_make(
+    const char *dir, const char *folder, struct request request, char *ret_text, size_t text_size)
 {
-    struct request request = {.name = name, .extensions = server_extensions};
+    request.extensions = server_extensions;
     authority_load(dir, "ca", &request);
     request.key = EVP_EC_gen("P-256");
     X509 *certificate =
@@ -205,6 +212,57 @@ int ctl_certificate_make(
     EVP_PKEY_free(request.issuer_key);
     EVP_PKEY_free(request.key);
     return error;
+}
+
+int ctl_certificate_make(
+    const char *dir, const char *folder, const char *name, char *ret_text, size_t text_size)
+{
+    struct request request = {.name = name, .hosts = "DNS:localhost,IP:127.0.0.1,IP:::1"};
+    return server_make(dir, folder, request, ret_text, text_size);
+}
+
+int ctl_server_certificate_make(const char *dir, const char *host, char *ret_text, size_t text_size)
+{
+    char path[4096], hosts[256];
+    snprintf(path, sizeof path, "%s/ca.key", dir);
+    snprintf(hosts, sizeof hosts, "%s:%s", wp_config_host_family(host) ? "IP" : "DNS", host);
+    struct request request = {.name = "Wardpost gateway", .hosts = hosts, .life_days = SERVER_LIFE_DAYS};
+    int error = access(path, F_OK) == 0 ? WP_OK : authority_make(dir, "ca", "Wardpost CA", ret_text, text_size);
+    return error ? error : server_make(dir, dir, request, ret_text, text_size);
+}
+
+static bool server_usable(STACK_OF(X509) * chain, const char *chain_path, const char *key_path,
+    const char *host, char *ret_text, size_t text_size)
+{
+    struct wp_anchor anchor;
+    int result = wp_x509_anchor(wp_x509_last(chain), &anchor) ? wp_x509_verify(chain, &anchor, host)
+                                                              : X509_V_ERR_INVALID_CA;
+    if (result != X509_V_OK) {
+        snprintf(ret_text, text_size, "devices would reject \"%s\" for %s: %s", chain_path, host,
+            wp_x509_reason(result));
+        return false;
+    }
+    EVP_PKEY *key = key_load(key_path);
+    bool matches = key && X509_check_private_key(sk_X509_value(chain, 0), key) == 1;
+    if (!matches) {
+        snprintf(ret_text, text_size, "\"%s\" is unreadable or is not the private key of \"%s\"", key_path,
+            chain_path);
+    }
+    EVP_PKEY_free(key);
+    return matches;
+}
+
+int ctl_server_certificate_check(
+    const char *chain_path, const char *key_path, const char *host, char *ret_text, size_t text_size)
+{
+    uint8_t digest[32];
+    STACK_OF(X509) *chain = wp_x509_read(chain_path, ret_text, text_size);
+    bool good = chain && wp_x509_current(chain, chain_path, ret_text, text_size) &&
+                ctl_certificate_digest(chain_path, digest, ret_text, text_size) == WP_OK &&
+                !wp_x509_key_encrypted(key_path, ret_text, text_size) &&
+                server_usable(chain, chain_path, key_path, host, ret_text, text_size);
+    wp_x509_free(chain);
+    return good ? WP_OK : WP_E_INVALID;
 }
 
 int ctl_certificate_digest(const char *path, uint8_t ret_digest[32], char *ret_text, size_t text_size)

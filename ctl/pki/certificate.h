@@ -18,6 +18,15 @@ int ctl_ca_make(const char *dir, char *ret_text, size_t text_size);
 int ctl_certificate_make(
     const char *dir, const char *folder, const char *name, char *ret_text, size_t text_size);
 
+/* Writes DIR/tls.pem and DIR/tls.key for `host`, signed by DIR/ca.key, which is created if it is missing.
+ * Errors as above. */
+int ctl_server_certificate_make(const char *dir, const char *host, char *ret_text, size_t text_size);
+
+/* Checks that devices would accept the chain for `host`, and that the key belongs to it. WP_E_INVALID with a
+ * sentence. */
+int ctl_server_certificate_check(
+    const char *chain_path, const char *key_path, const char *host, char *ret_text, size_t text_size);
+
 /* SHA-256 of the DER form of the last certificate in a PEM file. WP_E_IO with a sentence. */
 int ctl_certificate_digest(const char *path, uint8_t ret_digest[32], char *ret_text, size_t text_size);
 

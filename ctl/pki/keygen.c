@@ -12,6 +12,7 @@
 #include "base/input.h"
 #include "ctl/command.h"
 #include "ctl/file.h"
+#include "ctl/pki/curve.h"
 
 #define TEXT_SIZE 1024
 
@@ -106,11 +107,24 @@ static int ctl_keygen_curve(const struct ctl_arguments *arguments)
     return CTL_OK;
 }
 
+static int ctl_keygen_certificate(const struct ctl_arguments *arguments)
+{
+    char text[TEXT_SIZE];
+    int error = ctl_zcert_make(arguments->name, text, sizeof text);
+    if (error) {
+        return ctl_fail(ctl_exit_of(error), "%s", text);
+    }
+    value_print(arguments, "file", arguments->name);
+    return CTL_OK;
+}
+
 const struct ctl_verb ctl_keygen_verbs[] = {
     {"keygen id", NULL, "generate a value for cluster.id", "wardpostctl keygen id", 0, ctl_keygen_id},
     {"keygen cluster", "FILE", "generate the key that all routers of a cluster share",
         "wardpostctl keygen cluster /etc/wardpost/cluster.key", 0, ctl_keygen_cluster},
     {"keygen curve", "FILE", "generate the key pair of a router or gateway and print the public key",
         "wardpostctl keygen curve /etc/wardpost/router.key", 0, ctl_keygen_curve},
+    {"keygen certificate", "FILE", "generate a node's key pair as the certificates FILE and FILE_secret",
+        "wardpostctl keygen certificate router-4.cert", 0, ctl_keygen_certificate},
     {0},
 };

@@ -2,10 +2,12 @@
  * group, which carries the change out on its own; --wait only watches. */
 #include <stdio.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "ctl/goal.h"
 #include "ctl/playground/ports.h"
 #include "ctl/playground/work.h"
+#include "node/fabric/certificate.h"
 #include "proto/address.h"
 
 /* --- words
@@ -17,6 +19,20 @@ static int name_check(const char *what, const char *name)
                ? CTL_OK
                : ctl_fail(CTL_USAGE,
                      "\"%s\" is not a valid %s name: use 1 to 64 characters from a-z 0-9 . _ -", name, what);
+}
+
+/* --key is a certificate file or the key itself. Returns NULL after printing why the file is unusable. */
+static const char *key_read(const char *given, char room[WP_KEY_TEXT_SIZE])
+{
+    char text[1024];
+    if (access(given, F_OK) != 0) {
+        return given;
+    }
+    if (wp_zcert_load_public(given, room, text, sizeof text) != WP_OK) {
+        ctl_fail(CTL_IO, "%s", text);
+        return NULL;
+    }
+    return room;
 }
 
 /* --- goals
@@ -66,13 +82,18 @@ static int ctl_node_add(const struct ctl_arguments *arguments)
     if (status) {
         return status;
     }
+    char room[WP_KEY_TEXT_SIZE];
+    const char *key = key_read(arguments->key, room);
+    if (!key) {
+        return CTL_IO;
+    }
     const struct ctl_goal goal = {ctl_goal_even, arguments->name, 0};
     snprintf(done, sizeof done,
         arguments->wait ? "%s added; shards are rebalanced" : "%s added; shards are being rebalanced",
         arguments->name);
     status = ctl_change(arguments, "/v1/nodes",
         json_pack("{s:s, s:s, s:s, s:i}", "node", arguments->name, "endpoint", arguments->endpoint, "key",
-            arguments->key, "reactors",
+            key, "reactors",
             (int)(arguments->reactors ? arguments->reactors : CTL_REACTORS_DEFAULT)),
         &goal, done);
     return status || arguments->socket ? status : ctl_work_mark(arguments, arguments->name, false);
@@ -170,9 +191,14 @@ static int ctl_gateway_add(const struct ctl_arguments *arguments)
     if (status) {
         return status;
     }
+    char room[WP_KEY_TEXT_SIZE];
+    const char *key = key_read(arguments->key, room);
+    if (!key) {
+        return CTL_IO;
+    }
     snprintf(done, sizeof done, "gateway %s added; it can connect to all routers", arguments->name);
     return ctl_change(arguments, "/v1/gateways",
-        json_pack("{s:s, s:s}", "gateway", arguments->name, "key", arguments->key), NULL, done);
+        json_pack("{s:s, s:s}", "gateway", arguments->name, "key", key), NULL, done);
 }
 
 static int ctl_gateway_revoke(const struct ctl_arguments *arguments)

@@ -5,19 +5,19 @@
 # This gateway's name. It must match its entry in fabric.allow on every router.
 node: gateway-1
 cluster_id: 5ca1ab1e0ddba11a
-fabric_key_file: /etc/wardpost/gateway.key        # wardpostctl keygen curve /etc/wardpost/gateway.key
+fabric_key_file: /etc/wardpost/gateway.key        # the secret file from wardpostctl keygen certificate
 
 # Routers to contact at startup.
 routers:
   - node: router-1
     endpoint: tcp://10.20.0.1:7401
-    key: '@ROUTER_1_KEY@'
+    certificate: /etc/wardpost/peers/router-1.cert
   - node: router-2
     endpoint: tcp://10.20.0.2:7401
-    key: '@ROUTER_2_KEY@'
+    certificate: /etc/wardpost/peers/router-2.cert
   - node: router-3
     endpoint: tcp://10.20.0.3:7401
-    key: '@ROUTER_3_KEY@'
+    certificate: /etc/wardpost/peers/router-3.cert
 
 # Devices connect over TLS. Listeners without TLS are allowed only on loopback.
 listen:

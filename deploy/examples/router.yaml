@@ -21,30 +21,30 @@ cluster:
   routers:
     - node: router-1
       endpoint: tcp://10.20.0.1:7401
-      key: '@ROUTER_1_KEY@'
+      certificate: /etc/wardpost/peers/router-1.cert
       reactors: 1
     - node: router-2
       endpoint: tcp://10.20.0.2:7401
-      key: '@ROUTER_2_KEY@'
+      certificate: /etc/wardpost/peers/router-2.cert
       reactors: 1
     - node: router-3
       endpoint: tcp://10.20.0.3:7401
-      key: '@ROUTER_3_KEY@'
+      certificate: /etc/wardpost/peers/router-3.cert
       reactors: 1
 
 fabric:
   # This machine's address on the private network of routers and gateways.
   host: 10.20.0.1
   port: 7401
-  key_file: /etc/wardpost/router.key      # wardpostctl keygen curve /etc/wardpost/router.key
+  key_file: /etc/wardpost/router.key      # the secret file from wardpostctl keygen certificate
   # Gateways that may connect. Routers in cluster.routers are allowed automatically.
   allow:
     - node: gateway-1
       role: gateway
-      key: '@GATEWAY_1_KEY@'
+      certificate: /etc/wardpost/peers/gateway-1.cert
     - node: gateway-2
       role: gateway
-      key: '@GATEWAY_2_KEY@'
+      certificate: /etc/wardpost/peers/gateway-2.cert
 
 management:
   # Serves /livez, /readyz and /metrics to a local monitoring agent.

@@ -12,7 +12,8 @@ struct wp_config_peer { /* one row of `allow` or `routers` */
     char *node;         /* "gateway-1" */
     char *role;         /* "gateway" or "router"; only in allow */
     char *endpoint;     /* "tcp://127.0.0.1:7401"; only in routers: its first reactor */
-    char *key;          /* public CURVE key, Z85 */
+    char *key;          /* public CURVE key, Z85; read from `certificate` if that is given */
+    char *certificate;  /* file; may be NULL */
     uint32_t reactors;  /* only in cluster.routers */
 };
 
@@ -119,9 +120,17 @@ struct wp_gateway_config {
     } limits;
 };
 
-/* Whether it is "tcp://ADDRESS:PORT" with a numeric IPv4 address. libzmq would look up a name at each reconnect,
- * on the thread that serves all links: an outage of the names would stop the links that are up. */
-bool wp_config_endpoint_valid(const char *endpoint);
+/* AF_INET or AF_INET6 for a numeric address, otherwise AF_UNSPEC. */
+int wp_config_host_family(const char *host);
+/* Whether it is a numeric address or has the form of a host name. */
+bool wp_config_host_valid(const char *host);
+/* Splits HOST:PORT or [HOST]:PORT and checks the port. */
+bool wp_config_address_split(const char *text, char *ret_host, size_t host_size, uint32_t *ret_port);
+/* The feature level that "tcp://HOST:PORT" needs: 1 for IPv4, 2 for a name or IPv6, 0 if it is invalid. */
+uint32_t wp_config_endpoint_level(const char *endpoint);
+/* The endpoint that a reactor of this router listens on. */
+void wp_router_config_endpoint(
+    const struct wp_router_config *config, uint32_t reactor, char *ret_endpoint, size_t endpoint_size);
 
 /* Loads and checks. WP_E_CONFIG (or WP_E_NOT_FOUND) with "FILE:LINE: what is wrong, nearest name, what to do"
  * in ret_text. On success free with wp_*_config_free. */

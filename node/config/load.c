@@ -13,7 +13,7 @@
 #include "base/error.h"
 #include "base/input.h"
 #include "base/log.h"
-#include "node/fabric/keys.h"
+#include "node/fabric/certificate.h"
 #include "proto/address.h"
 
 static const cyaml_config_t cyaml_settings = {
@@ -125,8 +125,21 @@ int wp_config_check_name(struct wp_config_guard *guard, unsigned line, const cha
                      "\"%s\" may hold a to z, 0 to 9, dot, dash and underscore, not \"%s\"", key, value);
 }
 
-int wp_config_check_key(struct wp_config_guard *guard, unsigned line, const char *value)
+int wp_config_check_key(struct wp_config_guard *guard, unsigned line, struct wp_config_peer *peer)
 {
+    if (!peer->key == !peer->certificate) {
+        return wp_config_guard_fail(
+            guard, line, "\"%s\" needs exactly one of \"certificate\" and \"key\"", peer->node);
+    }
+    if (peer->certificate) {
+        char key[WP_KEY_TEXT_SIZE], text[512];
+        if (wp_zcert_load_public(peer->certificate, key, text, sizeof text) != WP_OK) {
+            return wp_config_guard_fail(guard, line, "%s", text);
+        }
+        peer->key = strdup(key);
+        return peer->key ? WP_OK : WP_E_NOMEM;
+    }
+    const char *value = peer->key;
     uint8_t raw[32];
     /* zmq_z85_decode prints nothing and reads exactly the 40 characters that the guard made sure of. */
     return strlen(value) == WP_KEY_TEXT_SIZE - 1 && zmq_z85_decode(raw, value)
@@ -152,30 +165,54 @@ int wp_config_check_log_level(struct wp_config_guard *guard, const char *value)
                      "\"log_level\" must be debug, info, warn or error, not \"%s\"", value);
 }
 
-bool wp_config_endpoint_valid(const char *endpoint)
+int wp_config_host_family(const char *host)
 {
-    char host[64];
+    struct in6_addr address;
+    if (inet_pton(AF_INET, host, &address) == 1) {
+        return AF_INET;
+    }
+    return inet_pton(AF_INET6, host, &address) == 1 ? AF_INET6 : AF_UNSPEC;
+}
+
+bool wp_config_host_valid(const char *host)
+{
+    static const char allowed[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789.-_";
+    /* Digits and dots alone are a mistyped address. */
+    bool name = !host[strspn(host, allowed)] && host[strspn(host, "0123456789.")] && !strchr(".-", host[0]) &&
+                !strstr(host, "..");
+    return name || wp_config_host_family(host) != AF_UNSPEC;
+}
+
+uint32_t wp_config_endpoint_level(const char *endpoint)
+{
+    char host[128];
     uint32_t port;
-    struct in_addr address;
-    return strncmp(endpoint, "tcp://", 6) == 0 &&
-           wp_config_address_split(endpoint + 6, host, sizeof host, &port) && port != 0 &&
-           inet_pton(AF_INET, host, &address) == 1;
+    if (strncmp(endpoint, "tcp://", 6) != 0 ||
+        !wp_config_address_split(endpoint + 6, host, sizeof host, &port) || port == 0 ||
+        !wp_config_host_valid(host)) {
+        return 0;
+    }
+    int family = wp_config_host_family(host);
+    if (family == AF_UNSPEC && endpoint[6] == '[') {
+        return 0;
+    }
+    return family == AF_INET ? 1 : 2;
 }
 
 int wp_config_check_routers(
-    struct wp_config_guard *guard, const char *section, const struct wp_config_peer *routers, uint32_t count)
+    struct wp_config_guard *guard, const char *section, struct wp_config_peer *routers, uint32_t count)
 {
     for (uint32_t i = 0; i < count; i++) {
-        const struct wp_config_peer *router = &routers[i];
+        struct wp_config_peer *router = &routers[i];
         unsigned line = wp_config_guard_item_line(guard, section, "routers", i);
         int error = wp_config_check_name(guard, line, "node", router->node);
-        error = error ? error : wp_config_check_key(guard, line, router->key);
+        error = error ? error : wp_config_check_key(guard, line, router);
         if (error) {
             return error;
         }
-        if (!wp_config_endpoint_valid(router->endpoint)) {
+        if (wp_config_endpoint_level(router->endpoint) == 0) {
             return wp_config_guard_fail(guard, line,
-                "\"endpoint\" must be tcp://ADDRESS:PORT with an IPv4 address (no name), not \"%s\"",
+                "\"endpoint\" must be tcp://HOST:PORT or tcp://[IPV6]:PORT, not \"%s\"",
                 router->endpoint);
         }
         for (uint32_t j = 0; j < i; j++) {

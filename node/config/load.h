@@ -20,6 +20,7 @@ struct wp_config_kind {
 
 extern const struct wp_config_kind wp_config_router_kind;
 extern const struct wp_config_kind wp_config_gateway_kind;
+extern const struct wp_config_kind wp_config_inventory_kind;
 
 int wp_config_parse(const struct wp_config_kind *kind, const char *content, size_t size, const char *name,
     void **ret_config, char *ret_text, size_t text_size);
@@ -29,15 +30,14 @@ void wp_config_free(const struct wp_config_kind *kind, void **config);
 
 /* Checks shared by both kinds; the row names the place. */
 int wp_config_check_name(struct wp_config_guard *guard, unsigned line, const char *key, const char *value);
-int wp_config_check_key(struct wp_config_guard *guard, unsigned line, const char *value);
+/* Also sets the key from the certificate file, if the peer has one. */
+int wp_config_check_key(struct wp_config_guard *guard, unsigned line, struct wp_config_peer *peer);
 int wp_config_check_cluster(struct wp_config_guard *guard, unsigned line, const char *key, const char *value);
 int wp_config_check_log_level(struct wp_config_guard *guard, const char *value);
 int wp_config_check_management(struct wp_config_guard *guard, const char *address, bool allow_remote);
 /* Names, keys and endpoints of a list of routers, each name once. */
 int wp_config_check_routers(struct wp_config_guard *guard, const char *section,
-    const struct wp_config_peer *routers, uint32_t count);
-/* Splits HOST:PORT or [HOST]:PORT and checks the port. */
-bool wp_config_address_split(const char *text, char *ret_host, size_t host_size, uint32_t *ret_port);
+    struct wp_config_peer *routers, uint32_t count);
 /* Whether `host` is a numeric loopback address or "localhost". */
 bool wp_config_host_loopback(const char *host);
 

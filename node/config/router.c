@@ -1,5 +1,6 @@
 /* The configuration of wardpost-router. */
 #include <arpa/inet.h>
+#include <stdio.h>
 #include <string.h>
 
 #include "base/error.h"
@@ -71,10 +72,10 @@ _Static_assert(WP_CONFIG_COUNT(router_rows) <= WP_CONFIG_ROWS_MAX, "the guard ke
 static int allow_check(struct wp_config_guard *guard, const ROUTER *config)
 {
     for (uint32_t i = 0; i < config->fabric.allow_count; i++) {
-        const struct wp_config_peer *peer = &config->fabric.allow[i];
+        struct wp_config_peer *peer = &config->fabric.allow[i];
         unsigned line = wp_config_guard_item_line(guard, "fabric", "allow", i);
         int error = wp_config_check_name(guard, line, "node", peer->node);
-        error = error ? error : wp_config_check_key(guard, line, peer->key);
+        error = error ? error : wp_config_check_key(guard, line, peer);
         if (error) {
             return error;
         }
@@ -95,10 +96,9 @@ static int allow_check(struct wp_config_guard *guard, const ROUTER *config)
 
 static int fabric_check(struct wp_config_guard *guard, const ROUTER *config)
 {
-    struct in_addr address;
-    if (inet_pton(AF_INET, config->fabric.host, &address) != 1) {
+    if (wp_config_host_family(config->fabric.host) == AF_UNSPEC) {
         return wp_config_guard_fail(guard, wp_config_guard_line(guard, "fabric", "host"),
-            "\"host\" must be an IPv4 address of this machine, not \"%s\"", config->fabric.host);
+            "\"host\" must be an IPv4 or IPv6 address of this machine, not \"%s\"", config->fabric.host);
     }
     if (config->fabric.port + config->reactors - 1 > 65535) {
         return wp_config_guard_fail(guard, wp_config_guard_line(guard, "fabric", "port"),
@@ -190,6 +190,13 @@ int wp_router_config_parse(const char *text_in, size_t size, const char *name,
 {
     return wp_config_parse(
         &wp_config_router_kind, text_in, size, name, (void **)ret_config, ret_text, text_size);
+}
+
+void wp_router_config_endpoint(
+    const struct wp_router_config *config, uint32_t reactor, char *ret_endpoint, size_t endpoint_size)
+{
+    snprintf(ret_endpoint, endpoint_size, strchr(config->fabric.host, ':') ? "tcp://[%s]:%u" : "tcp://%s:%u",
+        config->fabric.host, config->fabric.port + reactor);
 }
 
 void wp_router_config_free(struct wp_router_config **config)

@@ -29,12 +29,13 @@
 /* Of cluster.routers: what the cluster begins with, in the same order on every router. */
 #define WP_CONFIG_CLUSTER_ROUTERS(X, T)                                                                      \
     X(T, TEXT, node, NULL, 1, 64, "name of the router")                                                      \
-    X(T, TEXT, endpoint, NULL, 1, 127, "tcp://IPV4:PORT of its first reactor")                               \
-    X(T, TEXT, key, NULL, 40, 40, "its public CURVE key (Z85)")                                              \
+    X(T, TEXT, endpoint, NULL, 1, 127, "tcp://HOST:PORT of its first reactor")                               \
+    X(T, TEXT, certificate, "", 1, 4000, "file with its public CURVE certificate")                           \
+    X(T, TEXT, key, "", 40, 40, "its public CURVE key in Z85, instead of certificate")                       \
     X(T, U32, reactors, "0", 0, 64, "its reactor count; 0 = same as this router")
 
 #define WP_CONFIG_ROUTER_FABRIC(X, T)                                                                        \
-    X(T, TEXT, host, "127.0.0.1", 1, 64, "IPv4 address to listen on for routers and gateways")               \
+    X(T, TEXT, host, "127.0.0.1", 1, 64, "IPv4 or IPv6 address to listen on for routers and gateways")       \
     X(T, U32, port, "7401", 1, 65535, "port of the first reactor")                                           \
     X(T, TEXT, key_file, NULL, 1, 4000, "CURVE key pair of this router, mode 0600")
 
@@ -92,7 +93,8 @@
 #define WP_CONFIG_ALLOW(X, T)                                                                                \
     X(T, TEXT, node, NULL, 1, 64, "name of the peer")                                                        \
     X(T, TEXT, role, NULL, 1, 16, "gateway or router")                                                       \
-    X(T, TEXT, key, NULL, 40, 40, "its public CURVE key (Z85)")
+    X(T, TEXT, certificate, "", 1, 4000, "file with its public CURVE certificate")                           \
+    X(T, TEXT, key, "", 40, 40, "its public CURVE key in Z85, instead of certificate")
 
 /* --- wardpost-gateway --- */
 
@@ -139,7 +141,8 @@
 
 #define WP_CONFIG_ROUTERS(X, T)                                                                              \
     X(T, TEXT, node, NULL, 1, 64, "name of the router")                                                      \
-    X(T, TEXT, endpoint, NULL, 1, 128, "tcp://IPV4:PORT of its first reactor")                               \
-    X(T, TEXT, key, NULL, 40, 40, "its public CURVE key (Z85)")
+    X(T, TEXT, endpoint, NULL, 1, 128, "tcp://HOST:PORT of its first reactor")                               \
+    X(T, TEXT, certificate, "", 1, 4000, "file with its public CURVE certificate")                           \
+    X(T, TEXT, key, "", 40, 40, "its public CURVE key in Z85, instead of certificate")
 
 #endif

@@ -4,8 +4,12 @@
  * 2. `up` is called only after the router's hello was checked; libzmq has checked its key before. */
 #include "node/fabric/link.h"
 
+#include <string.h>
+
 #include "base/clock.h"
 #include "base/error.h"
+
+#define ADDRESS_TIMEOUT_US 2000000u
 
 static void state_enter(struct wp_link *link, enum wp_link_state state)
 {
@@ -16,10 +20,15 @@ static void state_enter(struct wp_link *link, enum wp_link_state state)
 void wp_connector_open(struct wp_link *link)
 {
     struct wp_fabric *fabric = link->fabric;
+    if (!wp_resolver_get(link->endpoint, link->address_index, link->resolved)) {
+        link->retry_us = fabric->now_us + WP_LINK_RETRY_US / 10;
+        return;
+    }
+    link->address_index++;
     int error = wp_port_open(
         &link->port, fabric->zloop, fabric->config.zmq_context, fabric->config.keys, link->server_key);
     if (!error) {
-        error = wp_port_connect(&link->port, link->endpoint);
+        error = wp_port_connect(&link->port, link->resolved);
     }
     if (error) {
         wp_port_close(&link->port, 0);
@@ -28,6 +37,21 @@ void wp_connector_open(struct wp_link *link)
         return;
     }
     state_enter(link, WP_LINK_STATE_CONNECTING);
+}
+
+void wp_connector_tick(struct wp_link *link)
+{
+    char next[WP_RESOLVED_SIZE];
+    uint64_t now_us = link->fabric->now_us;
+    if (now_us - link->state_since_us < ADDRESS_TIMEOUT_US) {
+        return;
+    }
+    link->state_since_us = now_us;
+    if (wp_resolver_get(link->endpoint, link->address_index, next) && strcmp(next, link->resolved) != 0) {
+        wp_fabric_link_down(link, WP_E_TIMEOUT, now_us);
+    } else {
+        link->address_index++;
+    }
 }
 
 static void connection_begin(struct wp_link *link)
@@ -87,6 +111,7 @@ static int greeting_receive(
     if (error) {
         return error;
     }
+    link->address_index--; /* The address that worked is tried first next time. */
     wp_fabric_link_up(link, hello, hello->node);
     return WP_OK;
 }

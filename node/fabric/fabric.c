@@ -99,6 +99,9 @@ static void link_tick(struct wp_link *link, bool drained)
         wp_fabric_link_down(link, WP_E_TIMEOUT, fabric->now_us);
         return;
     }
+    if (link->state == WP_LINK_STATE_CONNECTING) {
+        wp_connector_tick(link);
+    }
     if (link->state != WP_LINK_STATE_UP) {
         return;
     }

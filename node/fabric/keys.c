@@ -17,6 +17,7 @@
 #include "base/error.h"
 #include "base/input.h"
 #include "base/io.h"
+#include "node/fabric/certificate.h"
 
 #define KEY_FILE_SIZE_MAX 512
 
@@ -62,6 +63,7 @@ int wp_keypair_load(const char *path, struct wp_keypair *ret_keys, char *ret_tex
     mode_t mode = file.mode;
     bool complete = !error && key_line_find(file.text, "public:", keys.public_text) == WP_OK &&
                     key_line_find(file.text, "secret:", keys.secret_text) == WP_OK;
+    complete = complete || (!error && wp_zcert_parse(&file, &keys) && keys.secret_text[0]);
     wp_input_free(&file);
     if (!S_ISREG(mode)) {
         return key_complain(ret_text, text_size, path, "cannot be read: it must be a regular file");
@@ -72,7 +74,8 @@ int wp_keypair_load(const char *path, struct wp_keypair *ret_keys, char *ret_tex
     }
     if (!complete) {
         return key_complain(ret_text, text_size, path,
-            "does not hold two lines \"public: KEY\" and \"secret: KEY\" with 40 characters of Z85 each");
+            "does not hold two lines \"public: KEY\" and \"secret: KEY\" with 40 characters of Z85 each, "
+            "and is not a secret CURVE certificate");
     }
     char derived[WP_KEY_TEXT_SIZE];
     if (zmq_curve_public(derived, keys.secret_text) != 0 || strcmp(derived, keys.public_text) != 0) {

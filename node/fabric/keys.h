@@ -12,7 +12,8 @@ struct wp_keypair {
 };
 
 /* Loads the key file written by wp_keypair_generate ("public: ...\nsecret: ...\n", mode 0600; a file that
- * others may read is refused). WP_E_NOT_FOUND, WP_E_CONFIG with a sentence in ret_text. */
+ * others may read is refused). WP_E_NOT_FOUND, WP_E_CONFIG with a sentence in ret_text. A secret CZMQ
+ * certificate is accepted as well. */
 int wp_keypair_load(const char *path, struct wp_keypair *ret_keys, char *ret_text, size_t text_size);
 
 /* Makes a pair and writes it to `path` with mode 0600, refusing to overwrite (WP_E_EXISTS). */

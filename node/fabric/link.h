@@ -10,6 +10,7 @@
 #include "base/arena.h"
 #include "node/fabric/fabric.h"
 #include "node/fabric/port.h"
+#include "node/fabric/resolver.h"
 #include "proto/address.h"
 
 #define WP_LINK_LANE_COUNT 4
@@ -73,6 +74,8 @@ struct wp_link {
     /* Connecting side. */
     struct wp_port port;
     char *endpoint;
+    char resolved[WP_RESOLVED_SIZE]; /* The numeric endpoint that the socket connects to. */
+    unsigned address_index;          /* Which of a name's addresses to try next. */
     char server_key[WP_KEY_TEXT_SIZE];
     uint64_t retry_us;
     uint64_t state_since_us;
@@ -192,6 +195,8 @@ void wp_connector_events(struct wp_link *link);
 bool wp_connector_receive(struct wp_link *link);
 /* Opens the socket of a WAITING link whose time has come. */
 void wp_connector_open(struct wp_link *link);
+/* Moves a CONNECTING link that gets no answer to another address of its host name, if there is one. */
+void wp_connector_tick(struct wp_link *link);
 
 /* Most that one socket hands up per turn, so that timers and other peers get theirs. */
 #define WP_TURN_MESSAGES_MAX 64u

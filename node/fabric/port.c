@@ -154,9 +154,15 @@ static int address_error(void)
     }
 }
 
+/* With ZMQ_IPV6 always on, libzmq would report IPv4 addresses in their mapped form. */
+static int family_set(struct wp_port *port, const char *endpoint)
+{
+    return option_set(port->socket, ZMQ_IPV6, strchr(endpoint, '[') != NULL);
+}
+
 int wp_port_bind(struct wp_port *port, const char *endpoint, char *ret_endpoint, size_t endpoint_size)
 {
-    if (zmq_bind(port->socket, endpoint) != 0) {
+    if (family_set(port, endpoint) != WP_OK || zmq_bind(port->socket, endpoint) != 0) {
         return address_error();
     }
     if (ret_endpoint && zmq_getsockopt(port->socket, ZMQ_LAST_ENDPOINT, ret_endpoint, &endpoint_size) != 0) {
@@ -167,7 +173,10 @@ int wp_port_bind(struct wp_port *port, const char *endpoint, char *ret_endpoint,
 
 int wp_port_connect(struct wp_port *port, const char *endpoint)
 {
-    return zmq_connect(port->socket, endpoint) == 0 ? WP_OK : address_error();
+    if (family_set(port, endpoint) != WP_OK || zmq_connect(port->socket, endpoint) != 0) {
+        return address_error();
+    }
+    return WP_OK;
 }
 
 /* Receives one monitor event (two parts: number and value, address). */

@@ -125,6 +125,9 @@ def test_a_released_gateway_is_refused_after_the_upgrade(released):
     cluster.stop_all()
     cluster.start_all(CURRENT)
     assert cluster.level() == RELEASED_LEVEL
+    for endpoint in ("tcp://localhost:9", "tcp://[::1]:9"):  # A released node could not use these.
+        refused = cluster.ctl("node", "add", "router-9", "--endpoint", endpoint, "--key", "x" * 40, check=65)
+        assert "feature level" in refused.stderr
     upgraded = cluster.ctl_json("cluster", "upgrade")
     assert (upgraded["before"], upgraded["feature_level"]) == (RELEASED_LEVEL, CURRENT_LEVEL)
 

@@ -89,14 +89,14 @@ class Machine:
 
 
 class Lab:
-    def __init__(self):
+    def __init__(self, user_namespace=True):
         missing = [tool for tool in TOOLS if shutil.which(tool) is None]
         if missing:
             raise Refused(f"{', '.join(missing)} not installed; tools/setup installs it")
         self.machines, self.processes, self.cuts, self.wires = {}, [], set(), {}
-        self.user_namespace = True
+        self.user_namespace = user_namespace
         try:
-            self.hub = Machine("hub", None, ["unshare", "-rn"])
+            self.hub = Machine("hub", None, ["unshare", "-rn" if user_namespace else "-n"])
         except Refused:
             if os.geteuid() != 0:
                 raise

@@ -1,5 +1,6 @@
 """What `make install` puts on a machine: units that systemd takes, a sandbox that stays tight, users, owners of keys, and example
 configurations that the programs themselves accept."""
+import ctypes
 import os
 import re
 import shutil
@@ -10,8 +11,9 @@ import pytest
 from conftest import BUILD, EFFORT, ROOT, need_program, run
 
 ROLES = ["router", "gateway"]
-# Of 10, as systemd-analyze counts; 1.7 and 1.4 when this was written. A router sees the users of the machine, to know who administers it.
-EXPOSURE_MAX = {"router": 1.8, "gateway": 1.5}
+# Of 10, as systemd-analyze counts; 1.7 and 1.6 when this was written. A router sees the users of the machine, to know who administers it.
+# A gateway needs a capability for port 443.
+EXPOSURE_MAX = {"router": 1.8, "gateway": 1.7}
 
 
 @pytest.fixture(scope="module")
@@ -187,6 +189,25 @@ def test_what_needs_a_person_is_not_started_again(installed, role):
     assert settings["Type"] == ["notify"] and int(settings["WatchdogSec"][0]) >= 10
 
 
+def test_the_units_allow_what_the_programs_need(installed):
+    """By systemd.exec(5) and systemd.special(7)."""
+    gateway, router, clock = (settings_of(unit_of(installed, name)) for name in ("gateway", "router", "clock-wait"))
+    assert gateway["AmbientCapabilities"] == gateway["CapabilityBoundingSet"] == ["CAP_NET_BIND_SERVICE"]
+    assert "PrivateUsers" not in gateway  # It would void the capability.
+    agent = settings_of(installed / "lib/systemd/user/wardpost-agent.service")
+    assert not {"MemoryDenyWriteExecute", "RestrictRealtime"} & set(agent)  # The alert program would inherit them.
+    assert all("wardpost-clock-wait.service" in router[key][0].split() for key in ("Wants", "After"))
+    assert complaints(unit_of(installed, "clock-wait")) == [] and clock["Type"] == ["oneshot"]
+    assert not {"ProtectClock", "SystemCallFilter"} & set(clock)  # They would block adjtimex.
+
+
+def test_the_clock_unit_waits_for_the_kernel(installed):
+    state = (ctypes.c_long * 64)()  # struct timex, whose fourth member is maxerror
+    synchronized = ctypes.CDLL(None).adjtimex(state) >= 0 and state[3] < 16_000_000
+    clock = settings_of(unit_of(installed, "clock-wait"))
+    run(*clock["ExecStart"][0].split(), "--timeout", "1", check=0 if synchronized else int(clock["SuccessExitStatus"][0]))
+
+
 def test_users_and_owners(installed, tmp_path):
     need_root()
     root = tmp_path / "root"
@@ -211,22 +232,21 @@ def test_users_and_owners(installed, tmp_path):
 
 @pytest.fixture
 def etc(installed, tmp_path):
-    """The examples with their keys in a folder of this test, as docs/operating.md tells to make them."""
+    """The examples with their keys in a folder of this test, as docs/install.md tells to make them."""
     folder = tmp_path / "etc"
     folder.mkdir()
-    public = {name: run("wardpostctl", "keygen", "curve", folder / f"{name}.key", check=0).stdout.strip()
-              for name in ("router-1", "router-2", "router-3", "gateway-1", "gateway-2")}
+    (folder / "peers").mkdir()
+    for name in ("router-1", "router-2", "router-3", "gateway-1", "gateway-2"):
+        run("wardpostctl", "keygen", "certificate", folder / f"peers/{name}.cert", check=0)
     run("wardpostctl", "keygen", "cluster", folder / "cluster.key", check=0)
-    (folder / "router-1.key").rename(folder / "router.key")
-    (folder / "gateway-1.key").rename(folder / "gateway.key")
+    for role in ROLES:
+        (folder / f"peers/{role}-1.cert_secret").rename(folder / f"{role}.key")
     run(need_program("openssl"), "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-days", "1", "-subj",
         "/CN=test", "-keyout", folder / "gateway-tls.key", "-out", folder / "gateway-tls.pem", check=0)
     for role in ROLES:
         text = (installed / f"share/doc/wardpost/examples/{role}.yaml").read_text()
         assert "/etc/wardpost/" in text
         text = text.replace("/etc/wardpost/", f"{folder}/")
-        for name, key in public.items():
-            text = text.replace("@" + name.replace("-", "_").upper() + "_KEY@", key)
         (folder / f"{role}.yaml").write_text(text)
     return folder
 
@@ -239,7 +259,7 @@ def test_the_example_is_a_good_configuration(etc, role):
 @pytest.mark.parametrize("role", ROLES)
 def test_the_example_as_it_lies_there_asks_for_keys(installed, role):
     example = installed / f"share/doc/wardpost/examples/{role}.yaml"
-    assert "key" in run(f"wardpost-{role}", "--check-config", "--config", example, check=78).stderr
+    assert "router-1.cert" in run(f"wardpost-{role}", "--check-config", "--config", example, check=78).stderr
 
 
 def test_example_and_unit_agree_on_the_folders(installed):

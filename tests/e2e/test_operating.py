@@ -6,7 +6,7 @@ import pytest
 
 from conftest import ROOT, run
 
-PAGE = (ROOT / "docs/operating.md").read_text()
+PAGE = (ROOT / "docs/install.md").read_text() + (ROOT / "docs/operating.md").read_text()
 KEYS = (ROOT / "docs/configuration.md").read_text()
 
 

@@ -7,7 +7,7 @@
 
 #include "base/assert.h"
 #include "base/error.h"
-#include "node/config/config.h"
+#include "node/config/load.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
@@ -64,5 +64,12 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         gateway_check(gateway);
         wp_gateway_config_free(&gateway);
     }
+    void *inventory = NULL;
+    error = wp_config_parse(
+        &wp_config_inventory_kind, (const char *)data, size, "fuzz", &inventory, text, sizeof text);
+    if (error) {
+        refusal_check(error, text);
+    }
+    wp_config_free(&wp_config_inventory_kind, &inventory);
     return 0;
 }

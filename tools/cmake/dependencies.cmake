@@ -12,6 +12,7 @@ function(wp_need target module)
 endfunction()
 
 wp_need(dep_zmq "libzmq>=4.3.4")
+wp_need(dep_czmq "libczmq>=4.2.1")
 wp_need(dep_sodium "libsodium>=1.0.18")
 wp_need(dep_protobuf_c "libprotobuf-c>=1.4")
 wp_need(dep_uv "libuv>=1.44")

@@ -19,7 +19,7 @@ static void node_alone(const struct wp_router_config *config, const char *key, s
 {
     node->number = 1;
     snprintf(node->name, sizeof(node->name), "%s", config->node);
-    snprintf(node->endpoint, sizeof(node->endpoint), "tcp://%s:%u", config->fabric.host, config->fabric.port);
+    wp_router_config_endpoint(config, 0, node->endpoint, sizeof(node->endpoint));
     snprintf(node->key, sizeof(node->key), "%s", key);
     node->reactors = config->reactors;
 }

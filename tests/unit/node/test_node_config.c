@@ -12,7 +12,7 @@
 
 #include "base/error.h"
 #include "node/config/config.h"
-#include "node/config/guard.h"
+#include "node/config/load.h"
 
 #define KEY "'Yne@$w-vo<fVvi]a<NY6T1ed:M$fCG*[IaLV{hID'"
 #define KEY_2 "'rq:rM>}U?@Lns47E1%kR.o@n%FcmmsL/@{H8]yf7'"
@@ -141,12 +141,13 @@ static void test_mistakes_of_a_router(void **state)
         {ROUTER "  port: 1\n  port: 2\n", "r.yaml:9: \"port\" stands twice; first in line 8"},
         {ROUTER "cluster:\n  shards: 8\n", "r.yaml:8: \"cluster\" stands twice"},
         {ROUTER "  host: example.org\n",
-            "r.yaml:8: \"host\" must be an IPv4 address of this machine, not \"example.org\""},
+            "r.yaml:8: \"host\" must be an IPv4 or IPv6 address of this machine, not \"example.org\""},
         {ROUTER "  port: 65535\nreactors: 2\n", "r.yaml:8: \"port\" 65535 leaves no room for 2 reactors"},
         {ROUTER "  allow: gateway-1\n", "r.yaml:8: \"allow\" must be a list"},
         {ROUTER "  allow:\n    - gateway-1\n", "r.yaml:9: an item of \"allow\" must be keys with values"},
         {ROUTER "  allow:\n    - node: gateway-1\n      role: gateway\n",
-            "r.yaml:9: key \"key\" is missing in this item of \"allow\": its public CURVE key"},
+            "r.yaml:9: \"gateway-1\" needs exactly one of \"certificate\" and \"key\""},
+        {ROUTER "  allow:\n    - node: gateway-1\n", "r.yaml:9: key \"role\" is missing in this item of \"allow\""},
         {ROUTER "  allow:\n    - node: gateway-1\n      rolle: gateway\n",
             "r.yaml:10: unknown key \"rolle\" in \"allow\"; did you mean \"role\"?"},
         {ROUTER "  allow:\n    - {node: a, node: b}\n",
@@ -220,9 +221,9 @@ static void test_mistakes_of_a_gateway(void **state)
         {GATEWAY_HEAD, "g.yaml:1: key \"routers\" is missing: routers of the cluster"},
         {GATEWAY_HEAD "routers: []\n", "g.yaml:4: \"routers\" is empty: name at least one"},
         {GATEWAY_HEAD "routers:\n  - {node: r, endpoint: 'udp://a:1', key: " KEY "}\n",
-            "g.yaml:5: \"endpoint\" must be tcp://ADDRESS:PORT with an IPv4 address (no name), not "
+            "g.yaml:5: \"endpoint\" must be tcp://HOST:PORT or tcp://[IPV6]:PORT, not "
             "\"udp://a:1\""},
-        {GATEWAY_HEAD "routers:\n  - {node: r, endpoint: 'tcp://router-1:7401', key: " KEY "}\n",
+        {GATEWAY_HEAD "routers:\n  - {node: r, endpoint: 'tcp://[router-1]:7401', key: " KEY "}\n",
             "g.yaml:5: \"endpoint\" must be"},
         {GATEWAY_HEAD "routers:\n  - {node: r, endpoint: 'tcp://10.0.0.1:0', key: " KEY "}\n",
             "g.yaml:5: \"endpoint\" must be"},
@@ -325,20 +326,19 @@ static void test_documented_examples_load(void **state)
     unsigned count = 0;
     for (char *at = strstr(page, "```yaml\n"); at; at = strstr(at, "```yaml\n")) {
         char *begin = at + 8, *end = strstr(begin, "```"), text[512] = "";
-        struct wp_router_config *router = NULL;
-        struct wp_gateway_config *gateway = NULL;
+        const struct wp_config_kind *kinds[] = {
+            &wp_config_router_kind, &wp_config_gateway_kind, &wp_config_inventory_kind};
+        void *config = NULL;
         assert_non_null(end);
-        int error = count == 0 ? wp_router_config_parse(
-                                     begin, (size_t)(end - begin), "example", &router, text, sizeof text)
-                               : wp_gateway_config_parse(
-                                     begin, (size_t)(end - begin), "example", &gateway, text, sizeof text);
-        assert_int_equal(error, WP_OK);
-        wp_router_config_free(&router);
-        wp_gateway_config_free(&gateway);
+        assert_true(count < 3);
+        const struct wp_config_kind *kind = kinds[count % 3];
+        assert_int_equal(
+            wp_config_parse(kind, begin, (size_t)(end - begin), "example", &config, text, sizeof text), WP_OK);
+        wp_config_free(kind, &config);
         at = end + 3;
         count++;
     }
-    assert_int_equal(count, 2);
+    assert_int_equal(count, 3);
 }
 
 int main(void)

@@ -143,7 +143,7 @@ static void test_bad_requests_say_what_is_wrong(void **state)
             "{\"node\":\"router-2\",\"endpoint\":\"tcp://10.0.0.2:1\",\"key\":\"k\",\"reactors\":0}"},
         {400, "POST", "/v1/nodes",
             "{\"node\":\"router-2\",\"endpoint\":\"tcp://10.0.0.2:1\",\"key\":\"k\",\"reactors\":1000}"},
-        {400, "POST", "/v1/nodes", "{\"node\":\"router-2\",\"endpoint\":\"tcp://router-2:1\",\"key\":\"k\"}"},
+        {400, "POST", "/v1/nodes", "{\"node\":\"router-2\",\"endpoint\":\"tcp://router 2:1\",\"key\":\"k\"}"},
         {400, "POST", "/v1/gateways", "{\"gateway\":\"gateway-2\"}"},
         {400, "POST", "/v1/gateways", "{\"key\":\"k\"}"},
         {404, "DELETE", "/v1/gateways", NULL},

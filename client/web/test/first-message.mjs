@@ -1,0 +1,35 @@
+// Two phones enrol with an installed cluster and write to each other, for tests/e2e/installation_guide.py.
+// Usage: node first-message.mjs FOLDER ADDRESS CERTIFICATE ALICE_LINK BOB_LINK
+import { createHash, X509Certificate } from "node:crypto";
+import { readFileSync } from "node:fs";
+
+import { Phone, PHONE, PIN } from "./phone.mjs";
+
+const [folder, address, certificate, ...links] = process.argv.slice(2);
+const key = new X509Certificate(readFileSync(certificate)).publicKey.export({ type: "spki", format: "der" });
+const args = [
+  "--no-proxy-server",
+  `--host-resolver-rules=MAP ${new URL(links[0]).hostname} ${address}, MAP * ~NOTFOUND`,
+  `--ignore-certificate-errors-spki-list=${createHash("sha256").update(key).digest("base64")}`,
+];
+const ward = { folder, closers: [] };
+
+async function enrolled(link) {
+  const phone = new Phone(ward, { ...PHONE, args });
+  await phone.launch(link);
+  await phone.choosePin(PIN);
+  await phone.button("New message").waitFor();
+  return phone;
+}
+
+try {
+  const alice = await enrolled(links[0]);
+  const bob = await enrolled(links[1]);
+  await alice.find("bob");
+  await alice.send("Bed 4 needs you");
+  await bob.open("alice");
+  await bob.send("Coming now");
+  for (const phone of [alice, bob]) await phone.shows(["Bed 4 needs you", "Coming now"]);
+} finally {
+  for (const close of ward.closers) await close();
+}

@@ -1,0 +1,345 @@
+/* The verbs that bring a machine into service: `cluster install`, `cluster admit` and `clock wait`.
+ *
+ * 1. /etc/wardpost changes only after every check has passed. The server itself checks a temporary copy.
+ * 2. Permanent keys and local edits are never overwritten. Any other replaced file is kept as NAME.old.
+ * 3. A running server is never restarted, because routers must restart one at a time. */
+#include <errno.h>
+#include <fcntl.h>
+#include <pwd.h>
+#include <spawn.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "base/input.h"
+#include "ctl/file.h"
+#include "ctl/goal.h"
+#include "ctl/setup/paths.h"
+#include "ctl/setup/preflight.h"
+#include "ctl/setup/templates.h"
+
+struct install {
+    struct ctl_bundle bundle;
+    json_t *report;
+    uid_t uid;
+    gid_t gid;
+    bool config_kept; /* The installed configuration has local edits, and the bundle's is unchanged. */
+    char service[32]; /* Also the name of the program and of its user. */
+    char config[32];
+};
+
+/* Runs a program without its standard output, and returns whether it succeeded. */
+static bool program_run(const char *program, const char *first, const char *second, const char *third)
+{
+    const char *words[] = {program, first, second, third, NULL};
+    char *argv[sizeof words / sizeof words[0]];
+    memcpy(argv, words, sizeof argv);
+    posix_spawn_file_actions_t actions;
+    pid_t pid;
+    int status;
+    fflush(stdout);
+    posix_spawn_file_actions_init(&actions);
+    posix_spawn_file_actions_addopen(&actions, STDOUT_FILENO, "/dev/null", O_WRONLY, 0);
+    int error = posix_spawnp(&pid, program, &actions, NULL, argv, environ);
+    posix_spawn_file_actions_destroy(&actions);
+    return !error && waitpid(pid, &status, 0) == pid && status == 0;
+}
+
+/* Ignores differences in encoding and line ends. */
+static bool file_equals(const char *path, const char *content)
+{
+    struct wp_input file = {0}, wanted = {0};
+    bool equal = wp_input_read(path, WP_INPUT_SIZE_MAX, &file) == WP_OK &&
+                 wp_input_decode(content, strlen(content), &wanted) == WP_OK &&
+                 strcmp(file.text, wanted.text) == 0;
+    wp_input_free(&file);
+    wp_input_free(&wanted);
+    return equal;
+}
+
+/* Replaces every `from` in a JSON string. */
+static void string_replace(json_t *string, const char *from, const char *to)
+{
+    for (size_t offset = 0;;) {
+        const char *text = json_string_value(string), *at = text ? strstr(text + offset, from) : NULL;
+        if (!at) {
+            return;
+        }
+        json_t *changed = json_sprintf("%.*s%s%s", (int)(at - text), text, to, at + strlen(from));
+        offset = (size_t)(at - text) + strlen(to);
+        int failed = json_string_set(string, json_string_value(changed));
+        json_decref(changed);
+        if (failed) {
+            return;
+        }
+    }
+}
+
+/* A bundle names the packaged web app, but `make install` may have used another prefix. */
+static void web_root_adapt(struct install *install)
+{
+    char beside[PATH_MAX], resolved[PATH_MAX];
+    wp_playground_program("../share/wardpost/web", beside, sizeof beside);
+    if (beside[0] == '/' && realpath(beside, resolved)) {
+        string_replace(json_object_get(install->bundle.files, install->config), CTL_WEB_DIR, resolved);
+    }
+}
+
+/* The unedited configuration from the last installed bundle. */
+static struct ctl_path pristine_path(const struct install *install)
+{
+    return ctl_path(CTL_ETC_DIR "/%s.dist", install->config);
+}
+
+static void edits_check(struct install *install, const char *path, const char *content)
+{
+    struct wp_input current = {0};
+    struct ctl_path pristine = pristine_path(install);
+    install->config_kept = file_equals(pristine.text, content);
+    if (install->config_kept) {
+        ctl_report_add(
+            install->report, "files", CTL_CHECK_WARNING, "%s has local edits, which are kept", path);
+    } else if (wp_input_read(path, WP_INPUT_SIZE_MAX, &current) != WP_OK ||
+               !file_equals(pristine.text, current.text)) {
+        ctl_report_add(install->report, "files", CTL_CHECK_FAILED,
+            "%s has local edits; move it away, install, then repeat the edits", path);
+    }
+    wp_input_free(&current);
+}
+
+static void conflicts_check(struct install *install)
+{
+    const char *name;
+    json_t *content;
+    json_object_foreach(install->bundle.files, name, content)
+    {
+        struct ctl_path path = ctl_path(CTL_ETC_DIR "/%s", name);
+        enum ctl_file_kind kind = ctl_bundle_file_kind(&install->bundle, name);
+        if (access(path.text, F_OK) != 0 || file_equals(path.text, json_string_value(content))) {
+            continue;
+        }
+        if (kind == CTL_FILE_PERMANENT_KEY) {
+            ctl_report_add(install->report, "files", CTL_CHECK_FAILED,
+                "%s belongs to another node or cluster; keys are never overwritten", path.text);
+        } else if (kind == CTL_FILE_CONFIG) {
+            edits_check(install, path.text, json_string_value(content));
+        }
+    }
+}
+
+static int file_put(const struct install *install, const char *path, const json_t *content, bool secret)
+{
+    char text[1024];
+    if (ctl_file_write(path, secret ? 0600 : 0644, json_string_value(content), json_string_length(content),
+            text, sizeof text) != WP_OK) {
+        return ctl_fail(CTL_IO, "%s", text);
+    }
+    if (secret && chown(path, install->uid, install->gid) != 0) {
+        return ctl_fail(CTL_IO, "cannot give \"%s\" to %s: %s", path, install->service, strerror(errno));
+    }
+    return CTL_OK;
+}
+
+static int backup_make(const char *path)
+{
+    struct ctl_path old = ctl_path("%s.old", path);
+    if (access(path, F_OK) != 0) {
+        return CTL_OK;
+    }
+    unlink(old.text);
+    return link(path, old.text) == 0
+               ? CTL_OK
+               : ctl_fail(CTL_IO, "cannot create \"%s\": %s", old.text, strerror(errno));
+}
+
+static int files_write(const struct install *install, json_t *files, const char *dir)
+{
+    if ((mkdir(dir, 0755) != 0 && errno != EEXIST) ||
+        (mkdir(ctl_path("%s/peers", dir).text, 0755) != 0 && errno != EEXIST)) {
+        return ctl_fail(CTL_IO, "cannot create \"%s/peers\": %s", dir, strerror(errno));
+    }
+    const char *name;
+    json_t *content;
+    json_object_foreach(files, name, content)
+    {
+        struct ctl_path path = ctl_path("%s/%s", dir, name);
+        enum ctl_file_kind kind = ctl_bundle_file_kind(&install->bundle, name);
+        int status = file_equals(path.text, json_string_value(content)) ? CTL_OK : backup_make(path.text);
+        status = status ? status
+                        : file_put(install, path.text, content,
+                              kind == CTL_FILE_PERMANENT_KEY || kind == CTL_FILE_RENEWABLE_KEY);
+        if (status) {
+            return status;
+        }
+    }
+    return CTL_OK;
+}
+
+static int configuration_check(struct install *install, const char *program)
+{
+    char dir[] = "/run/wardpost-install-XXXXXX";
+    if (!mkdtemp(dir)) {
+        return ctl_fail(CTL_IO, "cannot create a directory in /run: %s", strerror(errno));
+    }
+    struct ctl_path config = ctl_path("%s/%s", dir, install->config);
+    json_t *files = json_deep_copy(install->bundle.files);
+    string_replace(json_object_get(files, install->config), CTL_ETC_DIR, dir);
+    int status = files_write(install, files, dir);
+    if (!status && program_run(program, "--check-config", "--config", config.text)) {
+        ctl_report_add(install->report, "configuration", CTL_CHECK_OK, "accepted by %s", install->service);
+        ctl_preflight_network(install->report, &install->bundle, config.text);
+    } else if (!status) {
+        ctl_report_add(install->report, "configuration", CTL_CHECK_FAILED,
+            "rejected by %s; see its message above", install->service);
+    }
+    json_decref(files);
+    ctl_folder_remove(dir);
+    return status;
+}
+
+static int checks_run(struct install *install)
+{
+    char program[PATH_MAX];
+    ctl_preflight_machine(install->report, &install->bundle);
+    conflicts_check(install);
+    wp_playground_program(install->service, program, sizeof program);
+    const struct passwd *user = getpwnam(install->service);
+    if (program[0] != '/') {
+        ctl_report_add(install->report, "package", CTL_CHECK_FAILED, "%s is not installed", install->service);
+    } else if (!user) {
+        ctl_report_add(install->report, "package", CTL_CHECK_FAILED,
+            "the user %s does not exist; run systemd-sysusers wardpost.conf", install->service);
+    } else {
+        install->uid = user->pw_uid;
+        install->gid = user->pw_gid;
+        return configuration_check(install, program);
+    }
+    return CTL_OK;
+}
+
+static int commit(struct install *install)
+{
+    json_t *files = install->bundle.files;
+    if (install->config_kept) {
+        json_object_del(files, install->config);
+        return files_write(install, files, CTL_ETC_DIR);
+    }
+    int status = files_write(install, files, CTL_ETC_DIR);
+    return status ? status
+                  : file_put(
+                        install, pristine_path(install).text, json_object_get(files, install->config), false);
+}
+
+static int service_start(
+    const struct install *install, const struct ctl_arguments *arguments, bool *ret_started)
+{
+    const char *service = install->service, *state = "is started and enabled";
+    if (ctl_server_running(install->bundle.role)) {
+        state = "is already running; restart it to apply any changes";
+    } else if (arguments->no_start) {
+        state = "was not started";
+    } else if (access("/run/systemd/system", F_OK) != 0) {
+        state = "was not started, because systemd is not running";
+    } else if (program_run("systemctl", "enable", "--now", service)) {
+        *ret_started = true;
+    } else {
+        return ctl_fail(CTL_UNAVAILABLE,
+            "the bundle is installed, but %s did not start; see journalctl -u %s", service, service);
+    }
+    if (!arguments->json) {
+        printf("\nInstalled %s in " CTL_ETC_DIR ". Delete this copy of the bundle.\n%s %s.\n",
+            install->bundle.name, service, state);
+    }
+    return CTL_OK;
+}
+
+static int cluster_install(const struct ctl_arguments *arguments)
+{
+    static const struct ctl_column columns[] = {
+        {"check", "CHECK"}, {"result", "RESULT"}, {"detail", "DETAIL"}, {NULL, NULL}};
+    struct install install = {0};
+    int status = geteuid() == 0 ? ctl_bundle_load(arguments->name, &install.bundle)
+                                : ctl_fail(CTL_REFUSED, "cluster install must be run as root");
+    if (status) {
+        return status;
+    }
+    umask(022); /* The service's user must be able to enter the new directories. */
+    snprintf(install.service, sizeof install.service, "wardpost-%s", install.bundle.role);
+    snprintf(install.config, sizeof install.config, "%s.yaml", install.bundle.role);
+    install.report = json_array();
+    web_root_adapt(&install);
+    status = checks_run(&install);
+    if (!arguments->json) {
+        ctl_print_table(install.report, columns);
+        fflush(stdout);
+    }
+    if (!status && ctl_report_failed(install.report)) {
+        status = ctl_fail(CTL_REFUSED, "nothing was installed; fix the failed checks and try again");
+    }
+    bool installed = false, started = false;
+    if (!status && !arguments->dry_run) {
+        status = commit(&install);
+        installed = !status;
+        status = status ? status : service_start(&install, arguments, &started);
+    }
+    if (arguments->json) {
+        ctl_print_json_new(json_pack("{s:s, s:O, s:b, s:b}", "name", install.bundle.name, "checks",
+            install.report, "installed", installed, "started", started));
+    }
+    json_decref(install.report);
+    json_decref(install.bundle.root);
+    return status;
+}
+
+static int cluster_admit(const struct ctl_arguments *arguments)
+{
+    char done[128];
+    struct ctl_bundle bundle;
+    int status = ctl_bundle_load(arguments->name, &bundle);
+    if (status) {
+        return status;
+    }
+    snprintf(done, sizeof done, "%s added to the cluster", bundle.name);
+    if (bundle.router) {
+        json_t *endpoint = json_sprintf("tcp://%s:%u", ctl_url_host(bundle.address).text, CTL_FABRIC_PORT);
+        json_t *body = json_pack("{s:s, s:o, s:s, s:i}", "node", bundle.name, "endpoint", endpoint, "key",
+            bundle.public_key, "reactors", bundle.reactors);
+        status =
+            ctl_change(arguments, "/v1/nodes", body, &(struct ctl_goal){ctl_goal_even, bundle.name, 0}, done);
+    } else {
+        status = ctl_change(arguments, "/v1/gateways",
+            json_pack("{s:s, s:s}", "gateway", bundle.name, "key", bundle.public_key), NULL, done);
+    }
+    json_decref(bundle.root);
+    return status;
+}
+
+static int clock_wait(const struct ctl_arguments *arguments)
+{
+    for (unsigned waited_s = 0; !ctl_clock_synchronized(); waited_s++) {
+        if (waited_s == arguments->timeout_s) {
+            return ctl_fail(CTL_TEMPORARY,
+                "the clock is not synchronized after %u s; check chrony or systemd-timesyncd", waited_s);
+        }
+        sleep(1);
+    }
+    if (arguments->json) {
+        ctl_print_json_new(json_pack("{s:b}", "synchronized", true));
+    } else {
+        printf("the clock is synchronized\n");
+    }
+    return CTL_OK;
+}
+
+const struct ctl_verb ctl_install_verbs[] = {
+    {"cluster install", "BUNDLE", "check this machine, install its bundle and start its server",
+        "wardpostctl cluster install router-1.bundle", FOR_INSTALL, cluster_install},
+    {"cluster admit", "BUNDLE", "add the router or gateway of a bundle to a running cluster",
+        "wardpostctl cluster admit wardpost-cluster/router-4.bundle --wait", FOR_CLUSTER | FOR_WAIT,
+        cluster_admit},
+    {"clock wait", NULL, "wait until this machine's clock is synchronized",
+        "wardpostctl clock wait --timeout 180", FOR_PATIENCE, clock_wait},
+    {0},
+};

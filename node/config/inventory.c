@@ -1,0 +1,211 @@
+/* The inventory's keys and checks. Every value that passes, except the paths, can be written between single
+ * quotes in YAML, and a machine's name is also safe as a file name. */
+#include "node/config/inventory.h"
+
+#include <ctype.h>
+#include <netdb.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "base/error.h"
+#include "node/config/load.h"
+#include "proto/origin.h"
+
+#define GATEWAYS_MAX 64u /* The roster holds no more. */
+
+/* The columns are those of table.h. */
+#define ROOT_KEYS(X, T)                                                                                      \
+    X(T, TEXT, public_name, NULL, 1, 110, "host name that devices connect to; permanent")                    \
+    X(T, U32, shards, "16", 1, 4096, "number of shards, a power of two; permanent")                          \
+    X(T, TEXT, admin_group, "wardpost-admins", 1, 32, "local group with full access on the routers")         \
+    X(T, TEXT, load_balancers, "", 0, 1000,                                                                  \
+        "addresses, separated by commas, that send the PROXY protocol to the gateways")                      \
+    X(T, BOOL, monitoring, "false", 0, 1, "serve health and metrics to other machines")
+
+#define TLS_KEYS(X, T)                                                                                       \
+    X(T, TEXT, certificate, "", 0, 2000,                                                                     \
+        "chain (PEM) for public_name, relative to the inventory; empty = create a private CA")               \
+    X(T, TEXT, key, "", 0, 2000, "its private key (PEM)")
+
+#define MACHINE_KEYS(X, T)                                                                                   \
+    X(T, TEXT, name, NULL, 1, 64, "unique name")                                                             \
+    X(T, TEXT, role, NULL, 1, 64, "router or gateway")                                                       \
+    X(T, TEXT, address, NULL, 1, 110, "host name, IPv4 or IPv6 address")                                     \
+    X(T, U32, reactors, "1", 1, 64, "a router's reactor threads; default 1")
+
+static const cyaml_schema_field_t machine_fields[] = {
+    MACHINE_KEYS(WP_CONFIG_FIELD, struct wp_inventory_machine) CYAML_FIELD_END};
+static const cyaml_schema_value_t machine_schema = {
+    CYAML_VALUE_MAPPING(CYAML_FLAG_DEFAULT, struct wp_inventory_machine, machine_fields)};
+static const cyaml_schema_field_t tls_fields[] = {
+    TLS_KEYS(WP_CONFIG_FIELD, __typeof__(((struct wp_inventory *)0)->tls)) CYAML_FIELD_END};
+static const cyaml_schema_field_t root_fields[] = {
+    CYAML_FIELD_SEQUENCE("machines", CYAML_FLAG_POINTER, struct wp_inventory, machines, &machine_schema, 0,
+        WP_CONFIG_ITEMS_MAX),
+    CYAML_FIELD_MAPPING("tls", CYAML_FLAG_OPTIONAL, struct wp_inventory, tls, tls_fields),
+    ROOT_KEYS(WP_CONFIG_FIELD, struct wp_inventory) CYAML_FIELD_END};
+static const cyaml_schema_value_t schema = {
+    CYAML_VALUE_MAPPING(CYAML_FLAG_POINTER, struct wp_inventory, root_fields)};
+
+#define ROW(T, type, name, default_text, min, max, help)                                                     \
+    {"", #name, WP_CONFIG_##type, default_text, min, max, help, offsetof(T, name), NULL, 0},
+#define TLS_ROW(T, type, name, default_text, min, max, help)                                                 \
+    {"tls", #name, WP_CONFIG_##type, default_text, min, max, help, offsetof(T, tls.name), NULL, 0},
+static const struct wp_config_row machine_rows[] = {MACHINE_KEYS(ROW, struct wp_inventory_machine)};
+static const struct wp_config_row rows[] = {
+    {"", "machines", WP_CONFIG_LIST, NULL, 1, WP_CONFIG_ITEMS_MAX, "routers and gateways", 0, machine_rows,
+        WP_CONFIG_COUNT(machine_rows)},
+    ROOT_KEYS(ROW, struct wp_inventory) TLS_KEYS(TLS_ROW, struct wp_inventory)};
+
+static int host_check(struct wp_config_guard *guard, unsigned line, const char *key, const char *host)
+{
+    if (wp_config_host_valid(host) && strcmp(host, "0.0.0.0") != 0 && strcmp(host, "::") != 0) {
+        return WP_OK;
+    }
+    return wp_config_guard_fail(guard, line,
+        "\"%s\" must be a host name or an IP address, without port or brackets, not \"%s\"", key, host);
+}
+
+/* Also fills in the members that the file does not give. */
+static int machine_check(struct wp_config_guard *guard, const struct wp_inventory *inventory, uint32_t index)
+{
+    struct wp_inventory_machine *machine = &inventory->machines[index];
+    unsigned line = machine->line = wp_config_guard_item_line(guard, "", "machines", index);
+    machine->router = strcmp(machine->role, "router") == 0;
+    machine->reactors = machine->reactors ? machine->reactors : 1;
+    int error = wp_config_check_name(guard, line, "name", machine->name);
+    error = error ? error : host_check(guard, line, "address", machine->address);
+    if (error) {
+        return error;
+    }
+    if (!machine->router && strcmp(machine->role, "gateway") != 0) {
+        return wp_config_guard_fail(guard, line,
+            "\"role\" must be router or gateway, not \"%s\"; list a machine twice to give it both",
+            machine->role);
+    }
+    if (machine->reactors > (machine->router ? inventory->shards : 1)) {
+        return wp_config_guard_fail(
+            guard, line, "\"reactors\" is for routers, and must not exceed \"shards\"");
+    }
+    for (const struct wp_inventory_machine *other = inventory->machines; other < machine; other++) {
+        if (strcmp(other->name, machine->name) == 0) {
+            return wp_config_guard_fail(
+                guard, line, "the name \"%s\" is already used in line %u", machine->name, other->line);
+        }
+        if (other->router == machine->router && strcasecmp(other->address, machine->address) == 0) {
+            return wp_config_guard_fail(guard, line,
+                "the address \"%s\" is already used by the %s in line %u", machine->address, other->role,
+                other->line);
+        }
+    }
+    return WP_OK;
+}
+
+static int machines_check(struct wp_config_guard *guard, const struct wp_inventory *inventory)
+{
+    uint32_t routers = 0;
+    for (uint32_t i = 0; i < inventory->machines_count; i++) {
+        int error = machine_check(guard, inventory, i);
+        if (error) {
+            return error;
+        }
+        routers += inventory->machines[i].router;
+    }
+    uint32_t gateways = inventory->machines_count - routers;
+    unsigned line = wp_config_guard_line(guard, "", "machines");
+    if (routers == 2) {
+        return wp_config_guard_fail(
+            guard, line, "two routers cannot tolerate the loss of either; list three, or one for a trial");
+    }
+    if (routers == 0 || routers > WP_CONFIG_ROUTERS_MAX || gateways == 0 || gateways > GATEWAYS_MAX) {
+        return wp_config_guard_fail(guard, line,
+            "a cluster needs 1 to %u routers and 1 to %u gateways, not %u and %u", WP_CONFIG_ROUTERS_MAX,
+            GATEWAYS_MAX, routers, gateways);
+    }
+    return WP_OK;
+}
+
+static int balancers_check(struct wp_config_guard *guard, const char *list)
+{
+    for (struct wp_slice item; (item = wp_origin_list_next(&list)).size > 0;) {
+        char address[64];
+        snprintf(address, sizeof address, "%.*s", (int)item.size, (const char *)item.data);
+        if (wp_config_host_family(address) == AF_UNSPEC) {
+            return wp_config_guard_fail(guard, wp_config_guard_line(guard, "", "load_balancers"),
+                "\"load_balancers\" must list IP addresses, not \"%s\"", address);
+        }
+    }
+    return WP_OK;
+}
+
+static int inventory_check(struct wp_config_guard *guard, const void *loaded)
+{
+    const struct wp_inventory *inventory = loaded;
+    if ((inventory->shards & (inventory->shards - 1)) != 0) {
+        return wp_config_guard_fail(guard, wp_config_guard_line(guard, "", "shards"),
+            "\"shards\" must be a power of two, not %u", inventory->shards);
+    }
+    if (!inventory->tls.certificate[0] != !inventory->tls.key[0]) {
+        return wp_config_guard_fail(guard,
+            wp_config_guard_line(guard, "tls", inventory->tls.key[0] ? "key" : "certificate"),
+            "\"tls\" needs both \"certificate\" and \"key\"");
+    }
+    if (strchr(inventory->admin_group, '\'')) {
+        return wp_config_guard_fail(guard, wp_config_guard_line(guard, "", "admin_group"),
+            "\"admin_group\" must not contain a quote");
+    }
+    for (char *letter = inventory->public_name; *letter; letter++) {
+        *letter = (char)tolower((unsigned char)*letter); /* As in a browser's origin. */
+    }
+    int error = host_check(
+        guard, wp_config_guard_line(guard, "", "public_name"), "public_name", inventory->public_name);
+    error = error ? error : balancers_check(guard, inventory->load_balancers);
+    return error ? error : machines_check(guard, inventory);
+}
+
+const struct wp_config_kind wp_config_inventory_kind = {
+    "Inventory", rows, WP_CONFIG_COUNT(rows), &schema, inventory_check};
+
+int wp_inventory_load(const char *path, struct wp_inventory **ret_inventory, char *ret_text, size_t text_size)
+{
+    return wp_config_load(&wp_config_inventory_kind, path, (void **)ret_inventory, ret_text, text_size);
+}
+
+/* Returns the reason for a failure, or NULL. */
+static const char *host_resolve(const char *host, bool *ret_ipv6)
+{
+    struct addrinfo *list;
+    int error = getaddrinfo(host, NULL, &(struct addrinfo){.ai_socktype = SOCK_STREAM}, &list);
+    if (error) {
+        return gai_strerror(error);
+    }
+    *ret_ipv6 = false;
+    for (const struct addrinfo *at = list; at; at = at->ai_next) {
+        *ret_ipv6 = *ret_ipv6 || at->ai_family == AF_INET6;
+    }
+    freeaddrinfo(list);
+    return NULL;
+}
+
+int wp_inventory_resolve(struct wp_inventory *inventory, const char *path, char *ret_text, size_t text_size)
+{
+    const char *reason = host_resolve(inventory->public_name, &inventory->public_ipv6);
+    if (reason) {
+        snprintf(ret_text, text_size, "%s: the public name \"%s\" does not resolve: %s", path,
+            inventory->public_name, reason);
+    }
+    for (uint32_t i = 0; i < inventory->machines_count && !reason; i++) {
+        struct wp_inventory_machine *machine = &inventory->machines[i];
+        reason = host_resolve(machine->address, &machine->ipv6);
+        if (reason) {
+            snprintf(ret_text, text_size, "%s:%u: \"%s\" does not resolve: %s", path, machine->line,
+                machine->address, reason);
+        }
+    }
+    return reason ? WP_E_CONFIG : WP_OK;
+}
+
+void wp_inventory_free(struct wp_inventory **inventory)
+{
+    wp_config_free(&wp_config_inventory_kind, (void **)inventory);
+}

@@ -1,0 +1,38 @@
+/* The inventory, from which `wardpostctl cluster init` generates the configuration of every machine. */
+#ifndef WP_NODE_CONFIG_INVENTORY_H
+#define WP_NODE_CONFIG_INVENTORY_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+struct wp_inventory_machine {
+    char *name, *role, *address;
+    uint32_t reactors;
+    unsigned line; /* Where it is in the file. */
+    bool router;   /* Otherwise it is a gateway. */
+    bool ipv6;     /* Set by wp_inventory_resolve: it has an IPv6 address. */
+};
+
+struct wp_inventory {
+    char *public_name;
+    struct wp_inventory_machine *machines;
+    uint32_t machines_count;
+    uint32_t shards;
+    char *admin_group;
+    char *load_balancers;
+    bool monitoring;
+    bool public_ipv6; /* Set by wp_inventory_resolve. */
+    struct {
+        char *certificate, *key;
+    } tls;
+};
+
+/* Loads and checks a file. WP_E_NOT_FOUND or WP_E_CONFIG, with a sentence that names the file and line. */
+int wp_inventory_load(
+    const char *path, struct wp_inventory **ret_inventory, char *ret_text, size_t text_size);
+/* Checks that every name resolves, which blocks. WP_E_CONFIG with such a sentence. */
+int wp_inventory_resolve(struct wp_inventory *inventory, const char *path, char *ret_text, size_t text_size);
+void wp_inventory_free(struct wp_inventory **inventory);
+
+#endif

@@ -1,0 +1,285 @@
+"""`cluster init`, `cluster install` and `cluster admit`, with host names, IPv6 and certificate files."""
+import json
+import shutil
+
+import pytest
+
+from conftest import BIN, ROOT, need_program, run, wait_until
+from hosts import make_site
+from pki import Pki
+
+REFUSED = 65
+INVENTORY = """public_name: localhost
+machines:
+  - {name: router-1, role: router, address: 10.20.0.1}
+  - {name: router-2, role: router, address: 10.20.0.2}
+  - {name: router-3, role: router, address: 10.20.0.3}
+  - {name: gateway-1, role: gateway, address: 10.20.0.1}
+"""
+MORE = """  - {name: router-4, role: router, address: 10.20.0.4}
+  - {name: gateway-2, role: gateway, address: 10.20.0.4}
+"""
+
+
+def init(folder, text=INVENTORY, check=0):
+    (folder / "inventory.yaml").write_text(text)
+    return run("wardpostctl", "cluster", "init", folder / "inventory.yaml", check=check)
+
+
+def contents(folder, pattern="**/*"):
+    return {path: path.read_bytes() for path in folder.glob(pattern) if path.is_file()}
+
+
+def files_of(folder, name):
+    return json.loads((folder / f"wardpost-cluster/{name}.bundle").read_text())["files"]
+
+
+@pytest.mark.parametrize("old, new, told", [
+    ("router-2", "router-1", ':4: the name "router-1" is already used in line 3'),
+    ("10.20.0.2", "10.20.0.1", ':4: the address "10.20.0.1" is already used'),
+    ("router-3, role: router", "router-3, role: gateway", "two routers cannot"),
+    ("address: 10.20.0.2", "adress: 10.20.0.2", ':4: unknown key "adress"'),
+    ("role: gateway", "role: both", "must be router or gateway"),
+    ("  - {name: gateway", "#", "1 to 64 gateways"),
+    ("10.20.0.2", "10.20.0.256", "must be a host name or an IP address"),
+    ("10.20.0.2", "'10.20.0.2:7401'", "without port"),
+    ("router-2", "../router-2", '"name" may hold'),
+    ("machines:", "shards: 3\nmachines:", "power of two"),
+    ("machines:", "load_balancers: front\nmachines:", "must list IP addresses"),
+    ("machines:", "tls: {key: a.key}\nmachines:", "needs both"),
+    ("machines:", "tls: {certificate: a.pem, key: a.key}\nmachines:", "a.pem"),
+])
+def test_a_wrong_inventory_gets_one_error_and_writes_nothing(tmp_path, old, new, told):
+    done = init(tmp_path, INVENTORY.replace(old, new), check=REFUSED)
+    assert told in done.stderr and done.stderr.count("\n") == 1 and done.stdout == ""
+    assert [path.name for path in tmp_path.iterdir()] == ["inventory.yaml"]
+
+
+def test_the_tls_certificate_must_fit(tmp_path):
+    pki = Pki(tmp_path)
+    pki.issue("root")
+    pki.issue("good", "root")
+    pki.issue("other", "root", "subjectAltName=DNS:other.example")
+    pki.issue("old", "root", days=-1)
+
+    def using(key, *chain):
+        return INVENTORY + f"tls: {{certificate: {pki.chain(*chain).name}, key: {key}.key}}\n"
+
+    for text, told in ((using("other", "other", "root"), "would reject"),
+                       (using("old", "old", "root"), "expired"),
+                       (using("other", "good", "root"), "not the private key"),
+                       (using("good", "good"), "append it")):
+        assert told in init(tmp_path, text, check=REFUSED).stderr
+        assert not list(tmp_path.glob("wardpost-*"))
+    assert init(tmp_path, using("good", "good", "root")).stderr == ""
+    assert files_of(tmp_path, "gateway-1")["gateway-tls.key"] == (tmp_path / "good.key").read_text()
+
+
+def test_a_bundle_has_only_its_own_secrets(tmp_path):
+    init(tmp_path)
+    keys = tmp_path / "wardpost-cluster/keys"
+    secrets = {path.name: path.read_text() for path in [*keys.glob("*.key"), *keys.glob("*_secret")]}
+    for name, shared in (("router-2", "cluster.key"), ("gateway-1", "tls.key")):
+        held = {secret for secret, text in secrets.items() if text in files_of(tmp_path, name).values()}
+        assert held == {shared, f"{name}.cert_secret"}
+    for path in [*keys.parent.glob("*.bundle"), *(keys / name for name in secrets)]:
+        assert path.stat().st_mode & 0o777 == 0o600
+
+
+def test_running_again_never_replaces_a_key(tmp_path):
+    init(tmp_path)
+    (tmp_path / "wardpost-ca/root.key").unlink()
+    before = contents(tmp_path / "wardpost-ca") | contents(tmp_path / "wardpost-cluster/keys")
+    router = files_of(tmp_path, "router-1")
+    init(tmp_path, "\ufeff" + INVENTORY.replace("\n", "\r\n"))
+    assert files_of(tmp_path, "router-1") == router
+    init(tmp_path, INVENTORY + MORE)
+    assert before.items() <= contents(tmp_path).items() and not (tmp_path / "wardpost-ca/root.key").exists()
+
+    before = contents(tmp_path, "*/**/*")
+    for text in (INVENTORY + "shards: 8\n", INVENTORY.replace("10.20.0.2", "10.20.0.9"),
+                 INVENTORY.replace("localhost", "127.0.0.1")):
+        assert "cannot change" in init(tmp_path, text, check=REFUSED).stderr
+    assert contents(tmp_path, "*/**/*") == before
+    for lost, status in (("keys/cluster.key", 74), ("cluster.json", REFUSED)):
+        (tmp_path / "wardpost-cluster" / lost).unlink()
+        assert "restore it" in init(tmp_path, check=status).stderr
+        assert not (tmp_path / "wardpost-cluster" / lost).exists()
+
+
+def test_haproxy_and_prometheus_accept_their_files(tmp_path):
+    init(tmp_path, INVENTORY + MORE.replace("10.20.0.4", "'fd20::4'")
+         + "monitoring: true\nload_balancers: 10.20.0.20, fd20::20\n")
+    folder = tmp_path / "wardpost-cluster"
+    run(need_program("/usr/sbin/haproxy"), "-c", "-f", folder / "haproxy.cfg", check=0)
+    run(need_program("promtool"), "check", "config", "--syntax-only", folder / "prometheus.yml", check=0)
+
+
+def test_certificate_files_in_a_configuration(tmp_path):
+    for name in ("own", "peer"):
+        run("wardpostctl", "keygen", "certificate", tmp_path / name, check=0)
+    before = contents(tmp_path)
+    run("wardpostctl", "keygen", "certificate", tmp_path / "own", check=REFUSED)
+    assert contents(tmp_path) == before
+    (tmp_path / "gateway.yaml").write_text(
+        "node: g\ncluster_id: 00c0ffee00c0ffee\nfabric_key_file: own_secret\nlisten: {mqtt: '127.0.0.1:1'}\n"
+        "routers: [{node: r, endpoint: 'tcp://[::1]:7401', certificate: peer}]\n")
+    good = (tmp_path / "peer").read_text()
+    for text, told in ((good, ""), ("\ufeff" + good.replace("\n", "\r\n"), ""),
+                       ((tmp_path / "peer_secret").read_text(), "contains a secret key"),
+                       (good[:-10], "not a CURVE"), (good + "x" * 2000, "not a CURVE"), ("", "not a CURVE")):
+        (tmp_path / "peer").write_text(text)
+        assert told in run("wardpost-gateway", "--check-config", "--config", "gateway.yaml", cwd=tmp_path,
+                           check=78 if told else 0).stderr
+
+
+@pytest.fixture
+def site(tmp_path):
+    """Its machines have the build under test in /usr/local."""
+    (tmp_path / "index.html").write_text("<!doctype html>")
+    tmp_path.chmod(0o755)
+    with make_site("/", [BIN, "/usr/local/bin", tmp_path, "/usr/local/share/wardpost/web"]) as made:
+        yield made
+
+
+def server(site, number):
+    host = site.host(f"server-{number}", f"10.20.0.{number}")
+    shutil.copy(ROOT / "deploy/systemd/wardpost.sysusers.conf", host.home / "users.conf")
+    host.run("systemd-sysusers /root/users.conf")
+    return host
+
+
+def distribute(site, text):
+    admin = site.hosts["admin"]
+    (admin.home / "inventory.yaml").write_text(text)
+    admin.run("wardpostctl cluster init inventory.yaml")
+    for host in site.hosts.values():
+        for bundle in admin.home.glob("wardpost-cluster/*.bundle"):
+            shutil.copy(bundle, host.home)
+
+
+def failures(host, name):
+    """{check: detail} of an installation that must fail and change nothing."""
+    before = contents(host.root / "etc/wardpost")
+    answer = json.loads(host.run(f"wardpostctl cluster install {name}.bundle --json", check=REFUSED).stdout)
+    assert contents(host.root / "etc/wardpost") == before and not answer["installed"]
+    return {row["check"]: row["detail"] for row in answer["checks"] if row["result"] == "failed"}
+
+
+def test_a_name_must_resolve(site):
+    admin = site.hosts["admin"]
+    for old in ("10.20.0.2", "localhost"):
+        (admin.home / "inventory.yaml").write_text(INVENTORY.replace(old, "typo.example"))
+        told = admin.run("wardpostctl cluster init inventory.yaml", check=REFUSED).stderr
+        assert '"typo.example" does not resolve' in told and told.count("\n") == 1
+        assert [path.name for path in admin.home.iterdir()] == ["inventory.yaml"]
+
+
+def test_install_says_what_is_wrong(site):
+    host = server(site, 1)
+    distribute(site, INVENTORY)
+    assert "not an address of this machine" in failures(host, "router-2")["address"]
+    assert "does not exist" in failures(site.hosts["admin"], "router-1")["package"]
+    with site.lab.machines[host.name].listen(443):
+        assert "443" in failures(host, "gateway-1")["port"]
+
+    bundle = json.loads((host.home / "router-1.bundle").read_text())
+    changed = host.home / "changed.bundle"
+    changed.write_text(json.dumps(bundle | {"created_ms": bundle["created_ms"] + 3_600_000}))
+    assert "behind" in failures(host, "changed")["clock"]
+    changed.write_text(json.dumps(bundle | {"files": bundle["files"] | {"router.key": "damaged"}}))
+    assert list(failures(host, "changed")) == ["configuration"]
+    for text in (json.dumps(bundle)[:-100], json.dumps(bundle | {"files": {}}),
+                 json.dumps(bundle | {"files": bundle["files"] | {"peers/../../stray.cert": ""}})):
+        changed.write_text(text)
+        assert "damaged" in host.run("wardpostctl cluster install changed.bundle", check=REFUSED).stderr
+
+    host.run("wardpostctl cluster install router-1.bundle --dry-run")
+    host.run("mount -t tmpfs memory /var/lib/wardpost-router")
+    assert "in memory" in failures(host, "router-1")["disk"]
+    assert not (host.root / "etc/wardpost").exists() and not list(host.root.glob("run/wardpost-*"))
+
+
+def test_installing_again_keeps_keys_and_edits(site):
+    host = server(site, 1)
+    config = host.root / "etc/wardpost/router.yaml"
+    for text in (INVENTORY, INVENTORY + "admin_group: ops\n"):
+        distribute(site, text)
+        host.run("wardpostctl cluster install router-1.bundle")
+    edited = config.read_text() + "log_level: debug\n"
+    assert "'ops'" in edited
+    config.write_text(edited)
+    host.run("wardpostctl cluster install router-1.bundle")
+    assert config.read_text() == edited
+    distribute(site, INVENTORY)
+    assert "local edits" in failures(host, "router-1")["files"]
+
+    config.unlink()
+    site.hosts["admin"].run("rm -r wardpost-cluster wardpost-ca")
+    distribute(site, INVENTORY)
+    assert "never overwritten" in failures(host, "router-1")["files"]
+
+
+def start(host, name):
+    host.run(f"umask 077; wardpostctl cluster install {name}.bundle")
+    unit = (ROOT / f"deploy/systemd/wardpost-{name.split('-')[0]}.service.in").read_text()
+    return host.start_unit(name, unit.replace("@WP_BINDIR@", "/usr/local/bin"))
+
+
+def await_state(host, kind, name, member, value=True):
+    """Waits for a member of a row of `node list` or `gateway list`."""
+    def reached():
+        answer = json.loads(host.run(f"wardpostctl {kind} list --json", check=None).stdout or "{}")
+        return any(row["node"] == name and row[member] == value for row in answer.get(f"{kind}s", []))
+    wait_until(reached, 60, f"{name}: {member} is {value}")
+
+
+def gateway_ready(site, host):
+    with site.lab.machines[host.name].connect("127.0.0.1", 7491) as connection:
+        connection.sendall(b"GET /readyz HTTP/1.0\r\nHost: 127.0.0.1\r\n\r\n")
+        return b" 200 " in connection.recv(64)
+
+
+@pytest.mark.timeout(600)
+def test_a_cluster_with_names_and_ipv6_forms_and_grows(site):
+    one, two, three, four = hosts = [server(site, number) for number in (1, 2, 3, 4)]
+    for number, host in enumerate(hosts, 1):
+        host.run(f"ip address add fd20::{number}/64 dev eth0 nodad; echo multi on >/etc/host.conf")
+    site.resolve("two.example", "10.20.0.2")
+    site.resolve("four.example", "10.20.0.100", "fd20::4")  # Nothing listens at the first address.
+    site.hosts["admin"].run("echo multi on >/etc/host.conf")
+    inventory = "shards: 4\n" + INVENTORY.replace("10.20.0.2", "two.example")
+    inventory = inventory.replace("10.20.0.3", "'fd20::3'")
+    distribute(site, inventory)
+    for host, name in ((one, "router-1"), (two, "router-2"), (three, "router-3"), (one, "gateway-1")):
+        start(host, name)
+    await_state(one, "gateway", "gateway-1", "up")
+    one.run("wardpostctl cluster await-safe --timeout 120")
+    assert "already running" in one.run("wardpostctl cluster install router-1.bundle").stdout
+    one.run("wardpostctl cluster status --dir elsewhere", check=66)
+
+    # A router moves to another address. Nothing is restarted.
+    two.run("ip address delete 10.20.0.2/24 dev eth0")
+    await_state(one, "node", "router-2", "reachable", False)
+    two.run("ip address add 10.20.0.22/24 dev eth0")
+    site.resolve("two.example", "10.20.0.22")
+    await_state(one, "node", "router-2", "reachable")
+    one.run("wardpostctl cluster await-safe --timeout 120")
+
+    distribute(site, inventory + MORE.replace("10.20.0.4", "four.example"))
+    for name in ("router-4", "gateway-2"):
+        start(four, name)
+        one.run(f"wardpostctl cluster admit {name}.bundle --wait --timeout 150")
+    await_state(four, "gateway", "gateway-2", "up")
+    wait_until(lambda: gateway_ready(site, four), 60, "a ready gateway")
+
+    # The new router and the new gateway serve people, under the generated CAs.
+    shutil.copytree(site.hosts["admin"].home / "wardpost-ca", four.home / "wardpost-ca")
+    for user in ("alice", "bob"):
+        link = json.loads(four.run(f"wardpostctl enrol {user} --json").stdout)["link"]
+        four.run(f"wardpost --home {user} enrol {link}")
+    four.run("wardpost --home alice send bob 'bed 4'")
+    wait_until(lambda: "bed 4" in four.run("wardpost --home bob chats").stdout, 60, "the message", final=True)
+
+    one.run("wardpostctl keygen certificate g.cert; wardpostctl gateway add by-hand --key g.cert")
+    await_state(one, "gateway", "by-hand", "key", (one.home / "g.cert").read_text().split('"')[-2])

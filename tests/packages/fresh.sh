@@ -1,0 +1,53 @@
+# Runs inside a new Debian system that has the packages in /tmp and no source tree. tools/test-packages starts it.
+# shellcheck shell=bash
+set -o pipefail
+apt-get -q update
+apt-get -q install -y --no-install-recommends /tmp/*.deb
+id wardpost-router wardpost-gateway
+ls /usr/share/man/man{1/wardpost{,ctl}.1,8/wardpost-{router,gateway}.8}.gz /usr/share/bash-completion/completions/wardpost{,ctl} \
+    /lib/systemd/system/wardpost-{router,gateway,clock-wait}.service /usr/lib/systemd/user/wardpost-agent.service \
+    /usr/share/wardpost/web/index.html /usr/include/wardpost.h /usr/lib/libwardpost.so
+[ -z "$(find /etc/systemd -name 'wardpost*')" ] # Nothing is enabled before it is configured.
+
+receives() {
+    for _ in {1..120}; do
+        [[ $(wardpost --home bob chats) != *"$1"* ]] || return 0
+        sleep 1
+    done
+    return 1
+}
+
+# The playground is in the router's state directory, so that it shows whether data survives.
+mkdir -p /var/lib/wardpost-router
+cd /var/lib/wardpost-router || exit
+wardpostctl playground up
+for user in alice bob; do
+    wardpost --home $user enrol "$(wardpostctl enrol $user | sed -n 's/^ *wardpost enrol //p')"
+done
+wardpost --home alice send bob "first message"
+receives "first message"
+wardpost --home bob stop
+wardpost --home alice send bob "queued message"
+wardpost --home alice stop
+wardpostctl playground down
+wardpostctl keygen cluster /etc/wardpost/cluster.key
+find /etc/wardpost /var/lib/wardpost-router -type f -exec sha256sum {} + >/tmp/sums
+
+# The upgrade is the same content under a higher version.
+mkdir /tmp/next
+version=$(dpkg-query -W -f '${Version}' wardpost-tools)
+for package in /tmp/*wardpost*.deb; do
+    dpkg-deb --raw-extract "$package" "$package.d"
+    sed -i "s/$version/$version.1/" "$package.d/DEBIAN/control"
+    dpkg-deb -Znone --build "$package.d" /tmp/next
+done
+apt-get -q install -y --no-install-recommends /tmp/next/*.deb
+[ "$(dpkg-query -W -f '${Version}' wardpost-router)" = "$version.1" ]
+sha256sum --quiet --check /tmp/sums
+apt-get -q purge -y '?name(wardpost)'
+[ ! -e /usr/bin/wardpost-router ]
+sha256sum --quiet --check /tmp/sums
+
+apt-get -q install -y --no-install-recommends /tmp/next/*.deb
+wardpostctl playground up
+receives "queued message"
