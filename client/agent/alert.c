@@ -97,12 +97,13 @@ static const char *text_of(const json_t *message, const char *member)
 
 void wp_alert_event(struct wp_alert *alert, const json_t *event)
 {
-    const json_t *message = json_object_get(event, "message");
+    bool reminder = strcmp(text_of(event, "event"), "remind") == 0;
+    const json_t *message = json_object_get(event, reminder ? "stat" : "message");
     bool fresh =
         strcmp(text_of(message, "state"), "new") == 0 || json_is_true(json_object_get(message, "new"));
     int64_t key = json_integer_value(json_object_get(message, "key"));
     bool known = key <= alert->key && !json_is_true(json_object_get(message, "replaced"));
-    if (!alert->program[0] || !fresh || known || strcmp(text_of(message, "lane"), "stat") != 0) {
+    if (!alert->program[0] || (!reminder && (!fresh || known)) || strcmp(text_of(message, "lane"), "stat") != 0) {
         return;
     }
     alert->key = key > alert->key ? key : alert->key;

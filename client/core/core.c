@@ -19,6 +19,7 @@
 #include "client/core/outcome.h"
 #include "client/core/prekeys.h"
 #include "client/core/questions.h"
+#include "client/core/stat.h"
 
 #define ARENA_SIZE (12u << 20)
 #define TIDY_MS (10u * 60 * 1000)
@@ -33,6 +34,7 @@ struct wp_effect {
     struct wp_connection_publish publish; /* its body, recipient and id are in `bytes` */
     char recipient[WP_NAME_SIZE_MAX + 1]; /* ASK: method */
     uint8_t id[WP_UUID_SIZE];
+    uint8_t resends[WP_UUID_SIZE];
     uint8_t *bytes;
     size_t size;
 };
@@ -92,6 +94,9 @@ int wp_effect_publish(struct wp_core *core, const struct wp_connection_publish *
     if (effect) {
         effect->publish = *publish;
         memcpy(effect->id, publish->id, WP_UUID_SIZE);
+        if (publish->resends) {
+            memcpy(effect->resends, publish->resends, WP_UUID_SIZE);
+        }
         memcpy(effect->recipient, publish->recipient, strlen(publish->recipient) + 1);
     }
     return effect ? WP_OK : WP_E_NOMEM;
@@ -131,6 +136,7 @@ static void effect_do(struct wp_core *core, struct wp_effect *effect)
         effect->publish.body = wp_slice(effect->bytes, effect->size);
         effect->publish.recipient = effect->recipient;
         effect->publish.id = effect->id;
+        effect->publish.resends = effect->publish.resends ? effect->resends : NULL;
         error = port->publish(port->context, &effect->publish);
         if (error) {
             publish_refused(core, effect, error);
@@ -171,6 +177,7 @@ static void effect_drop(struct wp_core *core, struct wp_effect *effect, int erro
 int wp_core_turn(struct wp_core *core)
 {
     wp_outcomes_take(core);
+    wp_stat_turn(core);
     wp_questions_tick(core);
     wp_outbox_pump(core);
     wp_directory_turn(core);
@@ -294,7 +301,11 @@ void wp_core_event(struct wp_core *core, const struct wp_connection_event *event
         wp_inbox_take(core, &event->message);
         break;
     case WP_CONNECTION_RECEIPT:
-        wp_receipt_take(core, &event->receipt);
+        if (event->receipt.notice) {
+            wp_stat_notice(core, &event->receipt);
+        } else {
+            wp_receipt_take(core, &event->receipt);
+        }
         break;
     case WP_CONNECTION_ANSWER:
         if (!wp_directory_answer(core, event)) {
@@ -328,6 +339,7 @@ void wp_core_tick(struct wp_core *core, uint64_t now_ms)
 {
     core->now_ms = now_ms;
     wp_arena_reset(&core->arena);
+    wp_stat_tick(core);
     if (now_ms >= core->tidy_due_ms) {
         int more = wp_messages_tidy(core);
         core->tidy_due_ms = more > 0 ? now_ms : now_ms + TIDY_MS;

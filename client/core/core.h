@@ -113,6 +113,7 @@ struct wp_directory_rpc {
     uint64_t number; /* 0: free. */
     uint64_t asked_ms;
     bool answered;
+    int error;
     struct wp_buffer payload; /* The question; a search replaces it by the answer. */
 };
 
@@ -149,6 +150,7 @@ struct wp_core {
     struct wp_question questions[WP_QUESTIONS_MAX];
     uint64_t question_number;
     uint64_t answer_count;
+    bool acknowledgements_asked; /* No stored acknowledgement needs a new RPC now. */
     uint64_t session_count;  /* that began since the store was opened */
     uint64_t prekeys_due_ms; /* the cluster is asked how many it has */
     uint64_t own_due_ms;     /* and who the other devices of this person are */

@@ -28,16 +28,16 @@ static void rpc_clear(struct wp_directory_rpc *rpc)
     *rpc = (struct wp_directory_rpc){0};
 }
 
-static void rpc_send(struct wp_core *core, struct wp_directory_rpc *rpc, const Wp__DirectoryAsk *ask)
+static void rpc_send(
+    struct wp_core *core, struct wp_directory_rpc *rpc, const char *method, const ProtobufCMessage *ask)
 {
     rpc_clear(rpc);
-    if (wp_core_fail(core, wp_pack(&ask->base, &rpc->payload)) == WP_OK) {
+    if (wp_core_fail(core, wp_pack(ask, &rpc->payload)) == WP_OK) {
         rpc->number = ++core->question_number;
         rpc->asked_ms = core->now_ms;
-        const struct wp_question question = {.number = rpc->number,
-            .method = "directory",
-            .payload = rpc->payload.data,
-            .payload_size = rpc->payload.size};
+        struct wp_question question = {
+            .number = rpc->number, .payload = rpc->payload.data, .payload_size = rpc->payload.size};
+        (void)snprintf(question.method, sizeof question.method, "%s", method);
         wp_effect_ask(core, &question);
     }
 }
@@ -50,6 +50,23 @@ static struct wp_directory_rpc *search_find(struct wp_core *core, uint64_t numbe
         }
     }
     return NULL;
+}
+
+int wp_directory_call(struct wp_core *core, struct wp_request *request, const char *method,
+    const ProtobufCMessage *ask, struct wp_slice *ret_payload)
+{
+    if (!request->waits && core->up) {
+        struct wp_directory_rpc *next =
+            &core->directory.searches[core->directory.search_count++ % WP_SEARCHES_MAX];
+        rpc_send(core, next, method, ask);
+        request->waits = next->number;
+    }
+    const struct wp_directory_rpc *rpc = search_find(core, request->waits);
+    if (!rpc || !rpc->answered) {
+        return rpc && is_open(core, rpc) ? WP_E_BUSY : WP_E_UNAVAILABLE;
+    }
+    *ret_payload = wp_slice(rpc->payload.data, rpc->payload.size);
+    return rpc->error;
 }
 
 /* Merges a packed Directory into `result`, which validates its text, and updates the cache. Returns whether
@@ -125,7 +142,8 @@ bool wp_directory_answer(struct wp_core *core, const struct wp_connection_event 
     struct wp_slice payload = event->answer.payload;
     rpc->answered = true;
     rpc->payload.size = 0;
-    if (event->error || (payload.size > 0 && wp_buffer_append(&rpc->payload, payload.data, payload.size))) {
+    rpc->error = event->error == WP_E_BUSY ? WP_E_UNAVAILABLE : event->error;
+    if (payload.size > 0 && wp_buffer_append(&rpc->payload, payload.data, payload.size)) {
         rpc_clear(rpc);
     }
     return true;
@@ -146,7 +164,7 @@ void wp_directory_turn(struct wp_core *core)
         at = json_object_iter_next(directory->wanted, at)) {
         users[ask.n_users++] = wp_lend_text(json_object_iter_key(at));
     }
-    rpc_send(core, &directory->look_up, &ask);
+    rpc_send(core, &directory->look_up, "directory", &ask.base);
     directory->pause_ms = RETRY_MS;
 }
 
@@ -246,9 +264,10 @@ static int known_search(struct wp_core *core, enum wp_table table, const struct 
 
 static json_t *person_json(const Wp__DirectoryEntry *entry)
 {
-    return json_pack("{s:s, s:s*, s:s*, s:s*, s:b}", "user", entry->id, "name",
+    return json_pack("{s:s, s:s*, s:s*, s:s*, s:b, s:o*}", "user", entry->id, "name",
         entry->name[0] ? entry->name : NULL, "title", entry->title[0] ? entry->title : NULL, "department",
-        entry->department[0] ? entry->department : NULL, "reachable", entry->reachable);
+        entry->department[0] ? entry->department : NULL, "reachable", entry->reachable, "off_duty",
+        entry->off_duty ? json_true() : NULL);
 }
 
 static int reply_fill(json_t *out, struct wp_search_result *result, bool partial)
@@ -268,16 +287,16 @@ static int reply_fill(json_t *out, struct wp_search_result *result, bool partial
     return json_object_update_new(out, reply) ? WP_E_NOMEM : WP_OK;
 }
 
-/* `rpc` is NULL if the cluster did not answer. */
+/* `payload` is NULL if the cluster did not answer. */
 static int search_finish(
-    struct wp_core *core, const Wp__DirectoryAsk *ask, const struct wp_directory_rpc *rpc, json_t *out)
+    struct wp_core *core, const Wp__DirectoryAsk *ask, const struct wp_slice *payload, json_t *out)
 {
     struct wp_search_result *result = malloc(sizeof *result);
     if (!result) {
         return WP_E_NOMEM;
     }
     wp_search_result_init(result, ask->count);
-    bool complete = rpc && answer_merge(core, wp_slice(rpc->payload.data, rpc->payload.size), result);
+    bool complete = payload && answer_merge(core, *payload, result);
     struct wp_search_query query;
     wp_search_query_parse(ask->text, &query);
     query.teams = query.teams && !complete;
@@ -304,19 +323,7 @@ int wp_directory_request(struct wp_core *core, struct wp_request *request)
     ask.text = wp_lend_text(text ? json_string_value(text) : "");
     count = count < 1 ? COUNT_DEFAULT : count;
     ask.count = count > WP_SEARCH_HITS_MAX ? WP_SEARCH_HITS_MAX : (uint32_t)count;
-    if (!request->waits && core->up) {
-        struct wp_directory_rpc *next =
-            &core->directory.searches[core->directory.search_count++ % WP_SEARCHES_MAX];
-        rpc_send(core, next, &ask);
-        request->waits = next->number;
-    }
-    struct wp_directory_rpc *rpc = search_find(core, request->waits);
-    if (rpc && is_open(core, rpc)) {
-        return WP_E_BUSY;
-    }
-    int error = search_finish(core, &ask, rpc && rpc->answered ? rpc : NULL, request->out);
-    if (rpc) {
-        rpc_clear(rpc);
-    }
-    return error;
+    struct wp_slice payload;
+    int error = wp_directory_call(core, request, "directory", &ask.base, &payload);
+    return error == WP_E_BUSY ? error : search_finish(core, &ask, error ? NULL : &payload, request->out);
 }

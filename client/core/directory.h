@@ -8,6 +8,10 @@
 /* The request (docs/device.md). Returns WP_E_BUSY, with request->waits set, until the cluster has answered.
  */
 int wp_directory_request(struct wp_core *core, struct wp_request *request);
+/* Sends one RPC on behalf of a request. Returns WP_E_BUSY while it waits, WP_E_UNAVAILABLE without an answer,
+ * or the cluster's result. The payload is borrowed until the next request or event. */
+int wp_directory_call(struct wp_core *core, struct wp_request *request, const char *method,
+    const ProtobufCMessage *ask, struct wp_slice *ret_payload);
 /* Takes the answer to an RPC. Returns false if it belongs to another module. */
 bool wp_directory_answer(struct wp_core *core, const struct wp_connection_event *event);
 /* At the end of each turn: asks for the names that are wanted. */

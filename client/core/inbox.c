@@ -23,6 +23,7 @@
 #include "client/core/outcome.h"
 #include "client/core/photos.h"
 #include "client/core/sessions.h"
+#include "client/core/stat.h"
 
 #define MENDED_MS 60000u /* a device gets a new session at most so often */
 
@@ -187,6 +188,7 @@ static int message_store(struct wp_core *core, Wp__HomeMessage *message, Wp__Hom
     if (error) {
         return error;
     }
+    *ret_key = row.key;
     if (!old->lost && row.state != WP__HOME_STATE__HOME_UNREADABLE && row.state != WP__HOME_STATE__HOME_UNREADABLE_SEEN) {
         if (old->mine || old->sealing == WP__SEALING__DEVICE || message->sealing != WP__SEALING__DEVICE) {
             return WP_E_EXISTS;
@@ -196,10 +198,10 @@ static int message_store(struct wp_core *core, Wp__HomeMessage *message, Wp__Hom
         if (!message->replaced) {
             state = (Wp__HomeState)row.state;
             message->received_ms = old->received_ms;
+            message->stat = old->stat ? old->stat : message->stat;
         }
     }
     row.state = state;
-    *ret_key = row.key;
     return wp_message_replace(core, &row, old->chat, message, text);
 }
 
@@ -226,7 +228,7 @@ static void text_take(struct wp_core *core, const struct incoming *in, const Wp_
     bool team = in->team[0] || (again && letter->to_team && wp_address_valid(letter->to));
     const char *name = in->team[0] ? in->team : team ? letter->to : in->sender;
     Wp__HomeMessage message = message_of(core, in, name, team);
-    int64_t key;
+    int64_t key = 0;
     if (again) {
         message.id = letter->id;
         /* the next one may name it so */
@@ -246,8 +248,12 @@ static void text_take(struct wp_core *core, const struct incoming *in, const Wp_
     /* What is not text is stored as it is. */
     (void)wp_charset_decode(
         &text, in->sealing == WP__SEALING__PLAIN ? in->message->content_type : type, &core->arena);
+    wp_stat_prepare(core, &message, in->message);
     if (message_store(core, &message, WP__HOME_STATE__HOME_NEW, text, &key) == WP_OK && message.photo) {
         wp_photo_save(core, key, wp_binary_slice(letter->photo->jpeg));
+    }
+    if (message.stat) {
+        wp_stat_received(core, key, in->id);
     }
 }
 

@@ -14,6 +14,7 @@
 #include "client/core/names.h"
 #include "client/core/order.h"
 #include "client/core/photos.h"
+#include "client/core/stat.h"
 
 #define DAY_MS (24ull * 3600 * 1000)
 #define LATE_ROUTINE_MS (5ull * 60 * 1000)
@@ -286,6 +287,9 @@ json_t *wp_people_json(struct wp_core *core, const Wp__HomeMessage *message, boo
             if (person->error) {
                 json_object_set_new(entry, "error", json_string(wp_error_slug(person->error)));
             }
+            if (person->notified) {
+                json_object_set_new(entry, "notified", json_true());
+            }
             wp_name_add(core, entry, "name", person->person);
             warning_add(entry, person->locked, person->state);
             json_array_append_new(people, entry);
@@ -342,6 +346,7 @@ json_t *wp_message_json(struct wp_core *core, const struct wp_row *row, const Wp
         return NULL;
     }
     times_add(message, out);
+    wp_stat_json_add(core, message, out);
     if (message->photo) {
         json_object_set_new(out, "photo",
             json_pack("{s:s, s:I, s:I, s:I}", "type", WP_PHOTO_TYPE, "bytes",
@@ -516,6 +521,7 @@ int wp_messages_tidy(struct wp_core *core)
         wp_core_fail(core, wp_store_delete_until(core->store, WP_TABLE_SEEN, seen));
     }
     old_delete(core, WP_TABLE_SENT, before_ms);
+    old_delete(core, WP_TABLE_STATS, before_ms);
     old_delete(
         core, WP_TABLE_EARLY, core->time_known && core->now_ms > EARLY_MS ? core->now_ms - EARLY_MS : 0);
     return deleted >= TIDY_COUNT;

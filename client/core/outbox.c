@@ -290,6 +290,10 @@ static int id_note(struct wp_core *core, const Wp__HomeOutgoing *outgoing)
         wp_message_get(core, outgoing->message, &row, &message) == WP_E_NOT_FOUND) { /* deleted meanwhile */
         return core->failed;
     }
+    if (!core->failed && !outgoing->alone) {
+        message->wire_id = outgoing->id;
+        wp_row_save(core, WP_TABLE_MESSAGES, &row, &message->base, wp_slice(NULL, 0));
+    }
     return wp_message_alias_add(core, outgoing->message, id, outgoing->alone ? outgoing->to : "");
 }
 
@@ -341,6 +345,7 @@ static int entry_publish(struct wp_core *core, struct wp_outgoing *entry, struct
         .lane = outgoing->lane,
         .ttl_s = outgoing->ttl_s ? outgoing->ttl_s - (uint32_t)(age_ms / 1000) : 0,
         .id = entry->id,
+        .resends = outgoing->resends.len == WP_UUID_SIZE ? outgoing->resends.data : NULL,
         .body = recipients->persons ? wp_slice(entry->sealed.data, entry->sealed.size)
                                     : wp_binary_slice(letter->text),
         .content_type = recipients->persons ? WP_SEALED_CONTENT_TYPE : NULL,

@@ -12,6 +12,7 @@
 #include "client/core/contacts.h"
 #include "client/core/messages.h"
 #include "client/core/outbox.h"
+#include "client/core/stat.h"
 
 #define RETURNED_MAX 3u /* resends to one person that may come back and be sent once more */
 
@@ -152,6 +153,7 @@ void wp_outcomes_apply(struct wp_core *core, struct wp_slice id, int64_t key)
     if (changed) {
         outcomes_save(core, &row, message);
     }
+    wp_stat_catch_up(core, key, id);
 }
 
 bool wp_message_had(const Wp__HomeMessage *message, const char *person)
@@ -181,6 +183,9 @@ int wp_message_again(
     }
     outgoing.to = wp_text_copy(core, person);
     outgoing.alone = true;
+    if (message->lane == WP__LANE__STAT) {
+        outgoing.resends = message->wire_id.len > 0 ? message->wire_id : message->id;
+    }
     letter.id = message->id;
     letter.to_team = message->chat[0] == '#';
     letter.to = message->chat + 1;

@@ -12,6 +12,7 @@
 #include "client/core/messages.h"
 #include "client/core/outbox.h"
 #include "client/core/prekeys.h"
+#include "client/core/stat.h"
 
 #define AGAIN_MS 5000u
 
@@ -161,6 +162,13 @@ void wp_questions_answer(struct wp_core *core, const struct wp_connection_event 
     if (!question || event->answer.number == 0) {
         return; /* it was asked twice */
     }
+    if (strcmp(question->method, "acknowledge") == 0) {
+        if (wp_stat_answer(core, question->name, event->error)) {
+            core->answer_count++;
+            question_free(question);
+        }
+        return;
+    }
     if (event->error && wp_error_class(event->error) == WP_CLASS_RETRY) {
         question->asked_ms = core->now_ms;
         return;
@@ -233,6 +241,7 @@ void wp_questions_free(struct wp_core *core)
     for (unsigned i = 0; i < WP_QUESTIONS_MAX; i++) {
         question_free(&core->questions[i]);
     }
+    core->acknowledgements_asked = false;
     core->prekeys_due_ms = 0;
     core->own_due_ms = 0;
 }

@@ -10,12 +10,14 @@
 #include "base/error.h"
 #include "client/core/contacts.h"
 #include "client/core/directory.h"
+#include "client/core/duty.h"
 #include "client/core/fold.h"
 #include "client/core/messages.h"
 #include "client/core/names.h"
 #include "client/core/outbox.h"
 #include "client/core/photos.h"
 #include "client/core/plain.h"
+#include "client/core/stat.h"
 
 #define COUNT_STANDARD 50
 #define COUNT_MAX 1000
@@ -386,6 +388,7 @@ static int do_chats(struct wp_core *core, struct wp_request *request)
     }
     free(chats);
     json_object_set_new(request->out, "chats", list);
+    wp_stat_lists_add(core, request->out);
     return error == WP_E_NOT_FOUND ? WP_OK : error;
 }
 
@@ -599,6 +602,8 @@ int wp_request_do(struct wp_core *core, struct wp_request *request)
     } verbs[] = {{"send", do_send}, {"plain", do_plain}, {"chats", do_chats}, {"messages", do_messages},
         {"message", do_message}, {"read", do_read}, {"delete", do_delete}, {"search", do_search},
         {"contacts", do_contacts}, {"verify", do_verify}, {"photo", do_photo},
+        {"acknowledge", wp_stat_acknowledge_request}, {"dismiss", wp_stat_dismiss_request},
+        {"duty", wp_duty_request}, {"profile", wp_profile_request},
         {"directory", wp_directory_request}};
     const char *name = json_string_value(json_object_get(request->in, "do"));
     for (unsigned i = 0; name && i < sizeof verbs / sizeof verbs[0]; i++) {

@@ -143,7 +143,8 @@ static int tables_make(struct wp_store *store)
 /* Entry N upgrades the schema from version N to N + 1; to change the schema, append an entry. Version 0 is an
  * empty file or a store of Wardpost 0.1.0, which has the tables of version 1 and ignores the version. */
 static int (*const migrations[])(struct wp_store *store) = {
-    tables_make, tables_make /* Adds "names". */, tables_make /* Adds "photos". */};
+    tables_make, tables_make /* Adds "names". */, tables_make /* Adds "photos". */,
+    tables_make /* Adds "stats". */};
 _Static_assert(sizeof migrations / sizeof migrations[0] == WP_STORE_VERSION, "one migration per version");
 
 /* Each migration commits together with its version number. The caller closes the store after an error. */

@@ -15,7 +15,7 @@
 #include "base/buffer.h"
 #include "base/bytes.h"
 
-#define WP_STORE_VERSION 3 /* Of the schema; stored as PRAGMA user_version. */
+#define WP_STORE_VERSION 4 /* Of the schema; stored as PRAGMA user_version. */
 #define WP_STORE_KEY_SIZE 32u
 #define WP_MARK_SIZE 16u
 
@@ -32,7 +32,8 @@
     X(PREKEYS, 9, "prekeys") /* key: id; state: 0 signed, 1 one-time */                                      \
     X(EARLY, 10, "early")    /* outcomes that came before their message; group: of its id */                 \
     X(NAMES, 11, "names")    /* DirectoryEntry */                                                            \
-    X(PHOTOS, 12, "photos")  /* group: key of the message */
+    X(PHOTOS, 12, "photos")  /* group: key of the message */ \
+    X(STATS, 13, "stats")    /* HomeReference; see stat.c */
 
 enum wp_table {
 #define X(name, number, table) WP_TABLE_##name = number,

@@ -289,7 +289,8 @@ static int request_run(struct wp_service *service, uint64_t program, struct wp_r
     }
     int error = core_request(service, request);
     const char *lane = wp_request_text(request, "lane");
-    if (!error && service->dialer && name && lane && strcmp(name, "send") == 0 && strcmp(lane, "stat") == 0) {
+    bool stat = name && lane && strcmp(name, "send") == 0 && strcmp(lane, "stat") == 0;
+    if (!error && service->dialer && (stat || (name && strcmp(name, "acknowledge") == 0))) {
         wp_dialer_urge(service->dialer);
     }
     return error == WP_E_BUSY ? request_park(service, program, request) : error;

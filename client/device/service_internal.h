@@ -66,6 +66,7 @@ struct wp_service {
     uint64_t ended_ms; /* When the last connection or attempt ended. */
 
     struct wp_trust trust; /* Loaded with each dialer. */
+    uint64_t subscribe_ms; /* When to subscribe to notices again; 0: not needed. */
     uint64_t list_ask_ms;  /* When to ask for the gateway list again. */
 
     struct wp_lease lease;

@@ -17,6 +17,7 @@
 #define AGAIN_MAX_MS 60000u
 #define REFUSED_MIN_MS 30000u /* locked, wiped or removed */
 #define REFUSED_MAX_MS 240000u
+#define SUBSCRIBE_AGAIN_MS 60000u /* Notices are refused until the feature level is raised. */
 #define LIST_EVERY_MS 270000u /* With the idle tick, this is within 5 minutes. */
 #define CONFIRM_MS 100u /* until the administrator is told that the store is closed */
 
@@ -139,6 +140,9 @@ static void way_up(struct wp_service *service, const struct wp_connection_event 
     service->list_ask_ms = 0;
     wp_lease_heard(&service->lease, wp_service_boot_ms(service));
     wp_core_event(service->core, event, wp_service_now_ms(service));
+    /* Notices come first, or a waiting STAT would count as acknowledged by its delivery. */
+    service->subscribe_ms = 0;
+    wp_connection_subscribe_notices(connection);
     wp_connection_subscribe(connection);
     wp_connection_subscribe_receipts(connection);
 }
@@ -194,6 +198,8 @@ static void way_event(void *context, const struct wp_connection_event *event)
     } else if (event->kind == WP_CONNECTION_ANSWER &&
                wp_slice_equal(event->answer.method, wp_slice("gateways", strlen("gateways")))) {
         list_take(service, event);
+    } else if (event->kind == WP_CONNECTION_SUBSCRIBED && error) {
+        service->subscribe_ms = wp_service_boot_ms(service) + SUBSCRIBE_AGAIN_MS;
     } else if (service->core) {
         wp_core_event(service->core, event, wp_service_now_ms(service));
     }
@@ -305,6 +311,11 @@ void wp_service_disconnect(struct wp_service *service, const char *why)
 
 void wp_way_turn(struct wp_service *service)
 {
+    if (service->subscribe_ms && core_connection(service) &&
+        wp_service_boot_ms(service) >= service->subscribe_ms) {
+        service->subscribe_ms = 0;
+        wp_connection_subscribe_notices(core_connection(service));
+    }
     if (service->dialer) {
         wp_dialer_tick(service->dialer);
     }

@@ -372,6 +372,11 @@ int wp_connection_subscribe_receipts(struct wp_connection *connection)
     return filter_subscribe(connection, "wp/v1/receipts/#", SUBSCRIBE_RECEIPTS_ID);
 }
 
+int wp_connection_subscribe_notices(struct wp_connection *connection)
+{
+    return filter_subscribe(connection, "wp/v1/notices/#", SUBSCRIBE_NOTICES_ID);
+}
+
 int wp_connection_acknowledge(struct wp_connection *connection, uint16_t packet_id)
 {
     return connection->up ? wp_mqtt_encode_puback(packet_id, &connection->output) : WP_E_UNAVAILABLE;

@@ -45,6 +45,16 @@ enum wp_connection_event_kind {
     WP_CONNECTION_ANSWER,     /* to wp_connection_ask: answer, or error */
 };
 
+/* The overdue STAT that a cover's notice is about. */
+struct wp_connection_cover {
+    bool present;
+    bool to_team;
+    uint8_t id[WP_UUID_SIZE];
+    struct wp_slice sender;
+    struct wp_slice to;
+    uint64_t time_ms;
+};
+
 struct wp_connection_message {
     uint16_t packet_id;
     bool dup;
@@ -59,6 +69,7 @@ struct wp_connection_message {
     Wp__Sealing sealing; /* not PLAIN: the body is a packed Sealed (docs/device.md) */
     struct wp_slice content_type;
     struct wp_slice body;
+    struct wp_connection_cover cover;
 };
 
 struct wp_connection_answer {
@@ -75,6 +86,9 @@ struct wp_connection_receipt {
     struct wp_slice person; /* or device */
     struct wp_slice error;  /* slug of a refusal; empty */
     uint64_t time_ms;
+    bool notice;        /* `state` is then "notified", "acknowledged", "overdue" or "covered". */
+    bool team;          /* `person` names a team. */
+    struct wp_slice by; /* Of an acknowledgement: "recipient", "cover" or "delivery". */
 };
 
 /* Slices are borrowed until the next call of wp_connection_event or wp_connection_receive. */
@@ -131,6 +145,8 @@ int wp_connection_probe(struct wp_connection *connection, uint64_t now_ms);
 int wp_connection_subscribe(struct wp_connection *connection);
 /* The same for receipts. */
 int wp_connection_subscribe_receipts(struct wp_connection *connection);
+/* The same for notices, which arrive as RECEIPT events. A cluster below feature level 2 refuses. */
+int wp_connection_subscribe_notices(struct wp_connection *connection);
 
 struct wp_connection_publish {
     const char *recipient; /* user, or team */
@@ -142,6 +158,7 @@ struct wp_connection_publish {
     const char *content_type; /* NULL: none. With WP_SEALED_CONTENT_TYPE (secure/letter.h) the body is a
                                  packed Sealed */
     void *user;               /* given back in PUBLISHED */
+    const uint8_t *resends;   /* Id of the accepted message that this one replaces, or NULL. */
 };
 
 /* WP_OK; WP_E_FULL: as many are open as the gateway takes; WP_E_UNAVAILABLE: not up; WP_E_BODY_TOO_LARGE:

@@ -75,6 +75,16 @@ static bool topic_split(
     return true;
 }
 
+static void cover_read(const struct wp_mqtt_properties *properties, struct wp_connection_cover *cover)
+{
+    struct wp_slice to = user_property_find(properties, "wp-notice-to");
+    cover->present = wp_uuid_parse(user_property_find(properties, "wp-notice-id"), cover->id) == WP_OK;
+    cover->sender = user_property_find(properties, "wp-notice-sender");
+    cover->to_team = to.size > 0 && to.data[0] == '#';
+    cover->to = cover->to_team ? wp_slice(to.data + 1, to.size - 1) : to;
+    cover->time_ms = number_parse(user_property_find(properties, "wp-notice-time"));
+}
+
 /* wp/v1/inbox/{lane}/{sender} */
 static bool message_read(const struct wp_mqtt_packet *packet, struct wp_connection_event *event)
 {
@@ -98,14 +108,22 @@ static bool message_read(const struct wp_mqtt_packet *packet, struct wp_connecti
     message->accepted_ms = number_parse(user_property_find(properties, "wp-accepted"));
     message->content_type = properties->content_type;
     message->body = packet->publish.payload;
+    if (wp_slice_equal(message->sender, wp_slice("wardpost", 8)) &&
+        wp_slice_equal(user_property_find(properties, "wp-notice"), wp_slice("cover", 5))) {
+        cover_read(properties, &message->cover);
+    }
     return true;
 }
 
-/* wp/v1/receipts/{state}/{person} */
+/* wp/v1/receipts/{state}/{person} or wp/v1/notices/{state}/{name} */
 static bool receipt_read(const struct wp_mqtt_packet *packet, struct wp_connection_event *event)
 {
     struct wp_connection_receipt *receipt = &event->receipt;
-    if (!topic_split(packet->publish.topic, "wp/v1/receipts/", &receipt->state, &receipt->person)) {
+    if (topic_split(packet->publish.topic, "wp/v1/notices/", &receipt->state, &receipt->person)) {
+        receipt->notice = true;
+        receipt->team = user_property_find(&packet->properties, "wp-team").size > 0;
+        receipt->by = user_property_find(&packet->properties, "wp-by");
+    } else if (!topic_split(packet->publish.topic, "wp/v1/receipts/", &receipt->state, &receipt->person)) {
         return false;
     }
     event->kind = WP_CONNECTION_RECEIPT;

@@ -15,7 +15,7 @@
 #define UPLOAD_MS_MAX 20000u
 
 /* Packet identifiers: 1 + slot for publishes, these for the rest. */
-enum { SUBSCRIBE_INBOX_ID = OPEN_SLOTS + 1, SUBSCRIBE_RECEIPTS_ID, ASK_ID_FIRST };
+enum { SUBSCRIBE_INBOX_ID = OPEN_SLOTS + 1, SUBSCRIBE_RECEIPTS_ID, SUBSCRIBE_NOTICES_ID, ASK_ID_FIRST };
 
 struct open_publish {
     struct wp_bytes *packet; /* encoded without DUP; NULL = answered */

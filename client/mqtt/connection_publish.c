@@ -93,7 +93,7 @@ int wp_connection_publish(struct wp_connection *connection, const struct wp_conn
     char *topic_end =
         stpcpy(stpcpy(topic, publish->to_team ? "wp/v1/team/" : "wp/v1/to/"), publish->recipient);
     wp_uuid_format(publish->id, id_text);
-    struct wp_mqtt_user_property user[2] = {{wp_slice("wp-id", 5), wp_slice(id_text, WP_UUID_TEXT_SIZE - 1)},
+    struct wp_mqtt_user_property user[3] = {{wp_slice("wp-id", 5), wp_slice(id_text, WP_UUID_TEXT_SIZE - 1)},
         {wp_slice("wp-priority", 11), wp_slice(lanes[publish->lane], strlen(lanes[publish->lane]))}};
     struct wp_mqtt_packet packet = {.type = WP_MQTT_PUBLISH};
     packet.publish.qos = 1;
@@ -103,6 +103,12 @@ int wp_connection_publish(struct wp_connection *connection, const struct wp_conn
     packet.properties.present = 1u << WP_MQTT_P_USER_PROPERTY;
     packet.properties.user = user;
     packet.properties.user_count = publish->lane == WP__LANE__ROUTINE ? 1 : 2;
+    char resends_text[WP_UUID_TEXT_SIZE];
+    if (publish->resends) {
+        wp_uuid_format(publish->resends, resends_text);
+        user[packet.properties.user_count++] = (struct wp_mqtt_user_property){
+            wp_slice("wp-resends", 10), wp_slice(resends_text, WP_UUID_TEXT_SIZE - 1)};
+    }
     if (publish->ttl_s > 0) {
         packet.properties.present |= 1u << WP_MQTT_P_MESSAGE_EXPIRY;
         packet.properties.message_expiry = publish->ttl_s;

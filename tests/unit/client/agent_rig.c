@@ -121,6 +121,13 @@ static void box_send(struct rig_device *device, size_t place)
     event_queue(device, event_make(&from->event, from->bytes, size));
 }
 
+void rig_deliver(struct rig_device *device, struct wp_connection_event *event)
+{
+    box_add(device, event, event->message.body.data, event->message.body.size);
+    box_send(device, device->box_size - 1);
+    rig_run(device->rig);
+}
+
 static struct rig_device *device_find(struct rig *rig, const char *user, const char *name)
 {
     for (unsigned i = 0; i < rig->count; i++) {
@@ -326,6 +333,9 @@ static int port_publish(void *context, const struct wp_connection_publish *publi
         return device->up ? WP_OK : WP_E_UNAVAILABLE;
     }
     device->publishes++;
+    if (publish->resends) {
+        memcpy(device->rig->resends, publish->resends, WP_UUID_SIZE);
+    }
     int error = submit(device, publish);
     struct wp_connection_event event = {
         .kind = WP_CONNECTION_PUBLISHED, .code = error ? 0x83 : 0, .error = error, .user = publish->user};
@@ -410,6 +420,13 @@ static int port_ask(void *context, const char *method, uint64_t number, struct w
         if (rig->directory) {
             wp_pack(&rig->directory->base, &packed);
         }
+    } else if (strcmp(method, "acknowledge") == 0) {
+        Wp__AcknowledgeAsk *ask;
+        wp_schema_decode(&wp__acknowledge_ask__descriptor, question, &rig->arena, (ProtobufCMessage **)&ask);
+        event.error = rig->acknowledge_error;
+        rig->acknowledged_count += !event.error;
+        memcpy(rig->acknowledged_id, ask->id.data, WP_UUID_SIZE);
+        snprintf(rig->acknowledged_sender, sizeof rig->acknowledged_sender, "%s", ask->sender);
     } else if (strcmp(method, "team") == 0) {
         Wp__Team team = WP__TEAM__INIT;
         char *members[RIG_DEVICES_MAX + RIG_NOBODIES_MAX];

@@ -71,6 +71,11 @@ struct rig {
     bool nobodies_silent; /* their shard has no leader: questions about them are not answered */
     const char *folders;  /* where homes of new devices are */
     const Wp__Directory *directory; /* The answer to every search; NULL: the cluster is too old. */
+    int acknowledge_error;          /* The answer to the RPC `acknowledge`. */
+    unsigned acknowledged_count;    /* How many succeeded; the last one follows. */
+    uint8_t acknowledged_id[WP_UUID_SIZE];
+    char acknowledged_sender[WP_NAME_SIZE_MAX + 1];
+    uint8_t resends[WP_UUID_SIZE]; /* The last `wp-resends`. */
 };
 
 struct rig *rig_create(void);
@@ -92,6 +97,9 @@ void rig_kill(struct rig_device *device);
 /* The cluster tells all devices of a sender what became of a message. */
 void rig_receipt(struct rig *rig, const char *sender, const uint8_t *id, const char *state,
     const char *person, const char *error);
+
+/* Delivers a message or notice from the cluster itself, and runs. Its slices must outlive the rig. */
+void rig_deliver(struct rig_device *device, struct wp_connection_event *event);
 
 /* Requests; the answer lives until the next one of any device. */
 json_t *rig_ask(struct rig_device *device, json_t *request, int *ret_error);

@@ -1,0 +1,75 @@
+/* The cluster stores who is off duty; a device only caches it with the display names. */
+#include "client/core/duty.h"
+
+#include <stdio.h>
+
+#include "base/error.h"
+#include "client/core/directory.h"
+#include "client/core/names.h"
+
+static int refuse(struct wp_request *request, int error, const char *text)
+{
+    (void)snprintf(request->text, sizeof request->text, "%s", text);
+    return error;
+}
+
+static const char *refusal_text(int error)
+{
+    switch (error) {
+    case WP_E_UNAVAILABLE:
+        return "the service did not answer; check your duty status when this device is connected";
+    case WP_E_UNKNOWN_RECIPIENT:
+        return "this cover does not exist";
+    case WP_E_INVALID:
+        return "the cover must be another person or a team";
+    default:
+        return "";
+    }
+}
+
+int wp_duty_request(struct wp_core *core, struct wp_request *request)
+{
+    const json_t *off = json_object_get(request->in, "off_duty");
+    const json_t *named = json_object_get(request->in, "cover");
+    const char *cover = named ? json_string_value(named) : "";
+    if ((off && !json_is_boolean(off)) || (named && !off)) {
+        return refuse(request, WP_E_INVALID, "\"off_duty\" must be true or false");
+    }
+    if (!cover || (cover[0] && !wp_address_valid(cover + (cover[0] == '#')))) {
+        return refuse(request, WP_E_INVALID, "the cover must be a username, or # and a team");
+    }
+    Wp__Duty wanted = WP__DUTY__INIT;
+    Wp__DutyAsk ask = WP__DUTY_ASK__INIT;
+    wanted.off_duty = json_is_true(off);
+    wanted.cover = wp_lend_text(cover);
+    ask.set = off ? &wanted : NULL;
+    struct wp_slice payload;
+    Wp__Duty *duty = NULL;
+    int error = wp_directory_call(core, request, "duty", &ask.base, &payload);
+    if (error == WP_E_BUSY) {
+        return error;
+    }
+    wp_name_refresh(core, core->identity.user);
+    error = error
+                ? error
+                : wp_schema_decode(&wp__duty__descriptor, payload, &core->arena, (ProtobufCMessage **)&duty);
+    if (error) {
+        return refuse(request, error, refusal_text(error));
+    }
+    json_object_set_new(request->out, "off_duty", json_boolean(duty->off_duty));
+    if (wp_address_valid(duty->cover + (duty->cover[0] == '#'))) {
+        json_object_set_new(request->out, "cover", json_string(duty->cover));
+    }
+    return WP_OK;
+}
+
+int wp_profile_request(struct wp_core *core, struct wp_request *request)
+{
+    const char *user = json_string_value(json_object_get(request->in, "user"));
+    if (!user || !wp_address_valid(user)) {
+        return refuse(request, WP_E_INVALID, "\"user\" must be a username");
+    }
+    wp_name_refresh(core, user);
+    wp_name_add_profile(core, request->out, user);
+    return WP_OK;
+}

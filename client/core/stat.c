@@ -1,0 +1,553 @@
+/* What is known about a STAT is stored in its message (HomeStat). The table STATS holds references to
+ * messages: three lists, and one group for each id that a notice may name. A reference can outlive its
+ * message. */
+#include "client/core/stat.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/error.h"
+#include "client/core/messages.h"
+#include "client/core/names.h"
+#include "client/core/questions.h"
+
+#define IDS_MAX 8U
+#define COVERS_MAX 3U
+#define RPCS_MAX 8U
+#define LISTED_MAX 10U
+
+/* Stored as groups. In UNACKNOWLEDGED, a row's state counts reminders and its time is the last alert's. */
+enum list { UNACKNOWLEDGED = 1, OVERDUE = 2, UNSENT = 3 };
+
+static const char *const roles[] = {[WP__HOME_NOTICE__KIND__BY_DELIVERY] = "delivery",
+    [WP__HOME_NOTICE__KIND__BY_COVER] = "cover",
+    [WP__HOME_NOTICE__KIND__BY_RECIPIENT] = "recipient"};
+
+static bool is_word(struct wp_slice text, const char *word)
+{
+    return wp_slice_equal(text, wp_slice(word, strlen(word)));
+}
+
+/* Copies a username, or "#" and a team, into the arena. Returns NULL if the name is invalid. */
+static char *address_copy(struct wp_core *core, struct wp_slice name, bool team)
+{
+    char text[WP_NAME_SIZE_MAX + 2];
+    if (!wp_address_valid_n((const char *)name.data, name.size)) {
+        return NULL;
+    }
+    (void)snprintf(text, sizeof text, "%s%.*s", team ? "#" : "", (int)name.size, (const char *)name.data);
+    return wp_text_copy(core, text);
+}
+
+/* Copies `size` bytes into the arena, with room for `more`. */
+static void *arena_copy(struct wp_core *core, const void *data, size_t size, size_t more)
+{
+    void *copy = wp_arena_alloc(&core->arena, size + more);
+    if (!copy) {
+        wp_core_fail(core, WP_E_NOMEM);
+    } else if (size > 0) {
+        memcpy(copy, data, size);
+    }
+    return copy;
+}
+
+static Wp__HomeStat *stat_ensure(struct wp_core *core, Wp__HomeMessage *message)
+{
+    static const Wp__HomeStat empty = WP__HOME_STAT__INIT;
+    if (!message->stat) {
+        message->stat = arena_copy(core, &empty, sizeof empty, 0);
+    }
+    return message->stat;
+}
+
+static bool has_answer(const Wp__HomeStat *stat, Wp__HomeNotice__Kind least)
+{
+    return stat->answer && stat->answer->kind >= least;
+}
+
+static Wp__HomeNotice__Kind own_role(const Wp__HomeStat *stat)
+{
+    return stat->cover_sender[0] ? WP__HOME_NOTICE__KIND__BY_COVER : WP__HOME_NOTICE__KIND__BY_RECIPIENT;
+}
+
+static bool can_acknowledge(const Wp__HomeMessage *message)
+{
+    return !message->mine && message->stat && !has_answer(message->stat, own_role(message->stat));
+}
+
+static int64_t id_group(const struct wp_core *core, struct wp_slice id)
+{
+    uint8_t mark[WP_MARK_SIZE];
+    wp_store_mark(core->store, WP_TABLE_STATS, id, wp_slice(NULL, 0), mark);
+    return (int64_t)wp_get_u64le(mark);
+}
+
+/* The head of the next row; NULL at the end or after a failure. */
+static void *head_next(struct wp_core *core, struct wp_scan *scan, struct wp_row *row)
+{
+    ProtobufCMessage *head = NULL;
+    int error = core->failed ? core->failed : wp_store_next(core->store, scan, row);
+    if (error) {
+        wp_core_fail(core, error == WP_E_NOT_FOUND ? WP_OK : error);
+        return NULL;
+    }
+    error = wp_row_head(core, row,
+        scan->table == WP_TABLE_STATS ? &wp__home_reference__descriptor : &wp__home_notice__descriptor,
+        &head);
+    return error ? NULL : head;
+}
+
+/* Adds message `key` to a group or removes it. Idempotent. */
+static void group_set(struct wp_core *core, int64_t group, int64_t key, bool member)
+{
+    uint8_t name[16];
+    struct wp_row row = {.group = group, .time_ms = core->now_ms, .has_mark = true};
+    struct wp_row old;
+    wp_put_u64le(name, (uint64_t)group);
+    wp_put_u64le(name + 8, (uint64_t)key);
+    wp_store_mark(core->store, WP_TABLE_STATS, wp_slice(NULL, 0), wp_slice(name, sizeof name), row.mark);
+    int error = wp_store_find(core->store, WP_TABLE_STATS, row.mark, &old);
+    if (error == WP_E_NOT_FOUND) {
+        Wp__HomeReference reference = WP__HOME_REFERENCE__INIT;
+        reference.message = key;
+        error = member ? wp_row_save(core, WP_TABLE_STATS, &row, &reference.base, wp_slice(NULL, 0)) : WP_OK;
+    } else if (!error && !member) {
+        error = wp_store_delete(core->store, WP_TABLE_STATS, old.key);
+    }
+    wp_core_fail(core, error);
+}
+
+static void lists_update(struct wp_core *core, int64_t key, const Wp__HomeMessage *message)
+{
+    const Wp__HomeStat *stat = message->stat;
+    if (message->mine) {
+        group_set(core, OVERDUE, key, stat->overdue && !stat->answer && !stat->dismissed);
+    } else {
+        group_set(core, UNACKNOWLEDGED, key, !has_answer(stat, WP__HOME_NOTICE__KIND__BY_COVER));
+    }
+}
+
+static int change_save(struct wp_core *core, struct wp_row *row, const Wp__HomeMessage *message)
+{
+    lists_update(core, row->key, message);
+    return wp_message_change(core, row, message, wp_slice(NULL, 0));
+}
+
+static bool cover_add(struct wp_core *core, Wp__HomeStat *stat, char *name)
+{
+    for (size_t i = 0; i < stat->n_covers; i++) {
+        if (strcmp(stat->covers[i], name) == 0) {
+            return false;
+        }
+    }
+    char **covers =
+        (char **)arena_copy(core, (void *)stat->covers, stat->n_covers * sizeof name, sizeof name);
+    if (!covers || stat->n_covers >= COVERS_MAX) {
+        return false;
+    }
+    covers[stat->n_covers++] = name;
+    stat->covers = covers;
+    stat->overdue = true;
+    return true;
+}
+
+static bool flag_raise(protobuf_c_boolean *flag)
+{
+    bool changed = !*flag;
+    *flag = true;
+    return changed;
+}
+
+static bool notified_set(Wp__HomeMessage *message, const char *person)
+{
+    bool changed = flag_raise(&message->stat->notified);
+    for (size_t i = 0; i < message->n_people; i++) {
+        if (strcmp(message->people[i]->person, person) == 0) {
+            changed = flag_raise(&message->people[i]->notified) || changed;
+        }
+    }
+    return changed;
+}
+
+/* Returns whether the message changed. */
+static bool notice_merge(struct wp_core *core, Wp__HomeMessage *message, Wp__HomeNotice *notice)
+{
+    Wp__HomeStat *stat = message->stat;
+    switch (notice->kind) {
+    case WP__HOME_NOTICE__KIND__NOTIFIED:
+        return message->mine && notified_set(message, notice->name);
+    case WP__HOME_NOTICE__KIND__OVERDUE:
+        return message->mine && flag_raise(&stat->overdue);
+    case WP__HOME_NOTICE__KIND__COVERED:
+        return message->mine && cover_add(core, stat, notice->name);
+    default:
+        break;
+    }
+    /* Among equals, the cluster decides who was first. */
+    bool settles = stat->answer && stat->answer->kind == notice->kind && stat->answer->provisional &&
+                   !notice->provisional;
+    if (has_answer(stat, notice->kind) && !settles) {
+        return false;
+    }
+    stat->answer = notice;
+    return true;
+}
+
+static void notice_apply(struct wp_core *core, int64_t key, Wp__HomeNotice *notice)
+{
+    struct wp_row row;
+    Wp__HomeMessage *message;
+    if (wp_message_get(core, key, &row, &message) == WP_OK && (message->mine || message->stat) &&
+        stat_ensure(core, message) && notice_merge(core, message, notice)) {
+        change_save(core, &row, message);
+    }
+}
+
+static void notice_take(struct wp_core *core, struct wp_slice id, Wp__HomeNotice *notice)
+{
+    struct wp_scan scan = {.table = WP_TABLE_STATS, .by_group = true, .group = id_group(core, id)};
+    struct wp_row row;
+    Wp__HomeMessage *own;
+    char person[WP_NAME_SIZE_MAX + 1];
+    if (wp_message_find(core, core->identity.user, id, &row, &own, person) == WP_OK) {
+        notice_apply(core, row.key, notice);
+    }
+    for (const Wp__HomeReference *reference; (reference = head_next(core, &scan, &row));) {
+        notice_apply(core, reference->message, notice);
+    }
+    /* The message, or a cover's notice about it, may still be on its way. */
+    row = (struct wp_row){.group = scan.group, .time_ms = core->now_ms};
+    wp_row_save(core, WP_TABLE_EARLY, &row, &notice->base, wp_slice(NULL, 0));
+}
+
+void wp_stat_catch_up(struct wp_core *core, int64_t key, struct wp_slice id)
+{
+    struct wp_scan scan = {.table = WP_TABLE_EARLY, .by_group = true, .group = id_group(core, id)};
+    struct wp_row row;
+    for (Wp__HomeNotice *notice; (notice = head_next(core, &scan, &row));) {
+        notice_apply(core, key, notice);
+    }
+}
+
+void wp_stat_notice(struct wp_core *core, const struct wp_connection_receipt *receipt)
+{
+    static const char *const states[] = {[WP__HOME_NOTICE__KIND__NOTIFIED] = "notified",
+        [WP__HOME_NOTICE__KIND__OVERDUE] = "overdue",
+        [WP__HOME_NOTICE__KIND__COVERED] = "covered"};
+    Wp__HomeNotice notice = WP__HOME_NOTICE__INIT;
+    notice.name = address_copy(core, receipt->person, receipt->team);
+    notice.time_ms = receipt->time_ms;
+    wp_effect_acknowledge(core, receipt->packet_id);
+    for (size_t kind = 0; receipt->has_id && notice.name && kind < sizeof roles / sizeof roles[0]; kind++) {
+        if (kind < sizeof states / sizeof states[0]
+                ? is_word(receipt->state, states[kind])
+                : is_word(receipt->state, "acknowledged") && is_word(receipt->by, roles[kind])) {
+            notice.kind = (Wp__HomeNotice__Kind)kind;
+            notice_take(core, wp_slice(receipt->id, WP_UUID_SIZE), &notice);
+        }
+    }
+}
+
+static Wp__HomeNotice provisional_answer(Wp__HomeNotice__Kind role, const char *person, uint64_t time_ms)
+{
+    Wp__HomeNotice notice = WP__HOME_NOTICE__INIT;
+    notice.kind = role;
+    notice.name = wp_lend_text(person);
+    notice.time_ms = time_ms;
+    notice.provisional = true;
+    return notice;
+}
+
+void wp_stat_acknowledged(struct wp_core *core, struct wp_slice id, const char *person, uint64_t time_ms)
+{
+    Wp__HomeNotice notice = provisional_answer(WP__HOME_NOTICE__KIND__BY_RECIPIENT, person, time_ms);
+    notice_take(core, id, &notice);
+}
+
+void wp_stat_prepare(
+    struct wp_core *core, Wp__HomeMessage *message, const struct wp_connection_message *delivery)
+{
+    const struct wp_connection_cover *cover = &delivery->cover;
+    if (message->lane != WP__LANE__STAT || strcmp(message->from, core->identity.user) == 0 ||
+        !stat_ensure(core, message) || !cover->present || message->sealing != WP__SEALING__PLAIN) {
+        return;
+    }
+    char *sender = address_copy(core, cover->sender, false);
+    char *to = address_copy(core, cover->to, cover->to_team);
+    if (sender && to) {
+        message->stat->cover_id = wp_lend_bytes(cover->id, WP_UUID_SIZE);
+        message->stat->cover_sender = sender;
+        message->stat->cover_to = to;
+        message->stat->cover_time_ms = cover->time_ms;
+    }
+}
+
+/* Queues the RPCs for the message's ids from `first` on. They are sent even if the message is deleted. */
+static void rpcs_queue(struct wp_core *core, int64_t key, const Wp__HomeMessage *message, size_t first)
+{
+    Wp__HomeStat *stat = message->stat;
+    for (size_t i = first; i < stat->n_ids; i++) {
+        struct wp_row row = {.group = UNSENT, .time_ms = core->now_ms};
+        Wp__HomeReference reference = WP__HOME_REFERENCE__INIT;
+        reference.message = key;
+        reference.id = stat->ids[i];
+        reference.sender = stat->cover_sender[0] ? stat->cover_sender : message->from;
+        wp_row_save(core, WP_TABLE_STATS, &row, &reference.base, wp_slice(NULL, 0));
+    }
+    core->acknowledgements_asked = false;
+}
+
+static void id_add(struct wp_core *core, Wp__HomeStat *stat, ProtobufCBinaryData id)
+{
+    for (size_t i = 0; i < stat->n_ids; i++) {
+        if (wp_slice_equal(wp_binary_slice(stat->ids[i]), wp_binary_slice(id))) {
+            return;
+        }
+    }
+    ProtobufCBinaryData *ids = arena_copy(core, stat->ids, stat->n_ids * sizeof id, sizeof id);
+    if (ids && stat->n_ids < IDS_MAX) {
+        ids[stat->n_ids++] = id;
+        stat->ids = ids;
+    }
+}
+
+void wp_stat_received(struct wp_core *core, int64_t key, struct wp_slice wire_id)
+{
+    struct wp_row row;
+    Wp__HomeMessage *message;
+    if (wp_message_get(core, key, &row, &message) != WP_OK || message->mine || !message->stat) {
+        return;
+    }
+    Wp__HomeStat *stat = message->stat;
+    size_t known = stat->n_ids;
+    if (stat->cover_sender[0]) {
+        id_add(core, stat, stat->cover_id);
+    } else if (wire_id.size > 0) {
+        /* A resend by release 0.1.0 has a deadline under each of its ids. */
+        id_add(core, stat, message->id);
+        id_add(core, stat, wp_binary(wire_id));
+    }
+    if (stat->acknowledged_here) {
+        rpcs_queue(core, key, message, known);
+    }
+    wp_row_save(core, WP_TABLE_MESSAGES, &row, &message->base, wp_slice(NULL, 0));
+    lists_update(core, key, message);
+    group_set(core, id_group(core, wp_binary_slice(message->id)), key, true);
+    for (size_t i = known; i < stat->n_ids; i++) {
+        group_set(core, id_group(core, wp_binary_slice(stat->ids[i])), key, true);
+        wp_stat_catch_up(core, key, wp_binary_slice(stat->ids[i]));
+    }
+}
+
+static int own_acknowledge(struct wp_core *core, struct wp_row *row, Wp__HomeMessage *message)
+{
+    Wp__HomeNotice answer = provisional_answer(own_role(message->stat), core->identity.user, core->now_ms);
+    message->stat->answer = arena_copy(core, &answer, sizeof answer, 0);
+    message->stat->acknowledged_here = true;
+    rpcs_queue(core, row->key, message, 0);
+    return change_save(core, row, message);
+}
+
+/* The message that a request names by `key`, or an incoming STAT by `id`. */
+static int requested_get(
+    struct wp_core *core, const struct wp_request *request, struct wp_row *row, Wp__HomeMessage **ret_message)
+{
+    const json_t *text = json_object_get(request->in, "id");
+    uint8_t id[WP_UUID_SIZE];
+    if (!text) {
+        return wp_message_get(
+            core, json_integer_value(json_object_get(request->in, "key")), row, ret_message);
+    }
+    if (wp_uuid_parse(wp_slice(json_string_value(text), json_string_length(text)), id) != WP_OK) {
+        return WP_E_INVALID;
+    }
+    struct wp_scan scan = {
+        .table = WP_TABLE_STATS, .by_group = true, .group = id_group(core, wp_slice(id, sizeof id))};
+    int error = WP_E_NOT_FOUND;
+    for (const Wp__HomeReference *reference; error && (reference = head_next(core, &scan, row));) {
+        error = wp_message_get(core, reference->message, row, ret_message);
+    }
+    return error;
+}
+
+int wp_stat_acknowledge_request(struct wp_core *core, struct wp_request *request)
+{
+    struct wp_row row;
+    Wp__HomeMessage *message = NULL;
+    int error = requested_get(core, request, &row, &message);
+    if (error || message->mine || !message->stat) {
+        (void)snprintf(request->text, sizeof request->text, "%s",
+            error == WP_E_INVALID ? "invalid message ID: expected a UUID"
+                                  : "this device has not received such a STAT message");
+        return error ? error : WP_E_NOT_FOUND;
+    }
+    error = can_acknowledge(message) ? own_acknowledge(core, &row, message) : WP_OK;
+    if (!error) {
+        json_object_set_new(request->out, "message", wp_message_json(core, &row, message));
+    }
+    return error;
+}
+
+int wp_stat_dismiss_request(struct wp_core *core, struct wp_request *request)
+{
+    struct wp_row row;
+    Wp__HomeMessage *message = NULL;
+    int error = requested_get(core, request, &row, &message);
+    if (error || !message->stat || !message->stat->overdue) {
+        (void)snprintf(request->text, sizeof request->text, "there is no such overdue message");
+        return error ? error : WP_E_NOT_FOUND;
+    }
+    message->stat->dismissed = true;
+    return change_save(core, &row, message);
+}
+
+void wp_stat_turn(struct wp_core *core)
+{
+    if (!core->up || core->acknowledgements_asked) {
+        return;
+    }
+    struct wp_scan scan = {.table = WP_TABLE_STATS, .by_group = true, .group = UNSENT};
+    struct wp_row row;
+    const Wp__HomeReference *reference;
+    int error = WP_OK;
+    wp_arena_reset(&core->arena);
+    for (unsigned i = 0; i < RPCS_MAX && !error && (reference = head_next(core, &scan, &row)); i++) {
+        char name[24];
+        Wp__AcknowledgeAsk ask = WP__ACKNOWLEDGE_ASK__INIT;
+        ask.id = reference->id;
+        ask.sender = reference->sender;
+        (void)snprintf(name, sizeof name, "%lld", (long long)row.key);
+        error = wp_question_ask(core, "acknowledge", name, NULL, &ask.base);
+    }
+    core->acknowledgements_asked = !error;
+}
+
+bool wp_stat_answer(struct wp_core *core, const char *name, int error)
+{
+    if (error && error != WP_E_NOT_FOUND && error != WP_E_FEATURE_LEVEL && error != WP_E_DENIED &&
+        error != WP_E_INVALID) {
+        return false;
+    }
+    int64_t key = strtoll(name, NULL, 10);
+    struct wp_scan scan = {.table = WP_TABLE_STATS, .from = key - 1};
+    struct wp_row row;
+    Wp__HomeMessage *message;
+    const Wp__HomeReference *reference = head_next(core, &scan, &row);
+    core->acknowledgements_asked = false;
+    if (reference && row.key == key &&
+        wp_core_fail(core, wp_store_delete(core->store, WP_TABLE_STATS, key)) == WP_OK &&
+        wp_message_get(core, reference->message, &row, &message) == WP_OK && message->stat) {
+        message->stat->accepted = message->stat->accepted || !error;
+        message->stat->refusals += error != WP_OK;
+        change_save(core, &row, message);
+    }
+    return true;
+}
+
+/* The next message of a list as JSON, or NULL. Drops stale references. Resets the arena. */
+static json_t *listed_next(struct wp_core *core, struct wp_scan *scan, struct wp_row *entry)
+{
+    for (;;) {
+        struct wp_row row;
+        Wp__HomeMessage *message;
+        wp_arena_reset(&core->arena);
+        const Wp__HomeReference *reference = head_next(core, scan, entry);
+        if (!reference) {
+            return NULL;
+        }
+        if (wp_message_get(core, reference->message, &row, &message) == WP_OK && message->stat) {
+            return wp_message_json(core, &row, message);
+        }
+        wp_core_fail(core, wp_store_delete(core->store, WP_TABLE_STATS, entry->key));
+    }
+}
+
+static void list_add(struct wp_core *core, enum list list, const char *member, json_t *out)
+{
+    struct wp_scan scan = {.table = WP_TABLE_STATS, .down = true, .by_group = true, .group = list};
+    struct wp_row entry;
+    json_t *messages = json_array();
+    json_t *message;
+    for (unsigned i = 0; i < LISTED_MAX && (message = listed_next(core, &scan, &entry)); i++) {
+        json_array_append_new(messages, message);
+    }
+    if (json_array_size(messages) > 0) {
+        json_object_set(out, member, messages);
+    }
+    json_decref(messages);
+}
+
+void wp_stat_lists_add(struct wp_core *core, json_t *out)
+{
+    list_add(core, UNACKNOWLEDGED, "unacknowledged", out);
+    list_add(core, OVERDUE, "overdue", out);
+}
+
+/* Only the newest STAT reminds, so that many of them ring no more often than one. */
+void wp_stat_tick(struct wp_core *core)
+{
+    struct wp_scan scan = {.table = WP_TABLE_STATS, .down = true, .by_group = true, .group = UNACKNOWLEDGED};
+    struct wp_row entry;
+    json_t *message = listed_next(core, &scan, &entry);
+    if (message && entry.state < WP_REMINDERS_MAX &&
+        wp_time_distance_ms(entry.time_ms, core->now_ms) >= WP_REMIND_MS) {
+        Wp__HomeReference reference = WP__HOME_REFERENCE__INIT;
+        reference.message = json_integer_value(json_object_get(message, "key"));
+        entry.state++;
+        entry.time_ms = core->now_ms;
+        wp_row_save(core, WP_TABLE_STATS, &entry, &reference.base, wp_slice(NULL, 0));
+        json_object_del(message, "text");
+        wp_effect_tell(core, 0, json_pack("{s:s, s:O}", "event", "remind", "stat", message));
+    }
+    json_decref(message);
+}
+
+static json_t *answer_json(struct wp_core *core, const Wp__HomeStat *stat)
+{
+    const Wp__HomeNotice *answer = stat->answer;
+    json_t *out = json_pack("{s:s, s:s, s:I}", "person", answer->name, "by", roles[answer->kind], "time",
+        (json_int_t)answer->time_ms);
+    wp_name_add(core, out, "name", answer->name);
+    if (stat->acknowledged_here && answer->provisional && !stat->accepted) {
+        bool refused = stat->n_ids > 0 && stat->refusals >= stat->n_ids;
+        json_object_set_new(out, "unsent", json_string(refused ? "refused" : "queued"));
+    }
+    return out;
+}
+
+static json_t *peer_json(struct wp_core *core, const char *address)
+{
+    json_t *out = json_pack("{s:s+}", "chat", address[0] == '#' ? "" : "@", address);
+    wp_name_add(core, out, "name", address);
+    return out;
+}
+
+void wp_stat_json_add(struct wp_core *core, const Wp__HomeMessage *message, json_t *out)
+{
+    const Wp__HomeStat *stat = message->stat;
+    if (!stat) {
+        return;
+    }
+    if (can_acknowledge(message)) {
+        json_object_set_new(out, "acknowledgeable", json_true());
+    }
+    if (stat->notified) {
+        json_object_set_new(out, "notified", json_true());
+    }
+    if (stat->answer) {
+        json_object_set_new(out, "acknowledged", answer_json(core, stat));
+    } else if (stat->overdue) {
+        json_t *told = json_array();
+        for (size_t i = 0; i < stat->n_covers; i++) {
+            json_array_append_new(told, peer_json(core, stat->covers[i]));
+        }
+        json_object_set_new(
+            out, "overdue", json_pack("{s:o, s:b}", "told", told, "dismissed", stat->dismissed));
+    }
+    if (stat->cover_sender[0]) {
+        json_object_set_new(out, "cover",
+            json_pack("{s:o, s:o, s:I}", "sender", peer_json(core, stat->cover_sender), "to",
+                peer_json(core, stat->cover_to), "time", (json_int_t)stat->cover_time_ms));
+    }
+}

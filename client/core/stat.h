@@ -1,0 +1,41 @@
+/* Acknowledgements of STAT messages, reminders, and the cluster's notices (docs/device.md).
+ *
+ * An acknowledgement is stored before it is sent, and its RPC is repeated until the cluster gives a final
+ * answer. Reading a message does not acknowledge it. Notices may be repeated and may come in any order, also
+ * before their message. */
+#ifndef WP_CORE_STAT_H
+#define WP_CORE_STAT_H
+
+#include "client/core/requests.h"
+
+#define WP_REMIND_MS 28000U /* Two ticks of an idle device. */
+#define WP_REMINDERS_MAX 10
+
+/* Makes an incoming STAT acknowledgeable, before it is stored. Other messages are left unchanged. */
+void wp_stat_prepare(
+    struct wp_core *core, Wp__HomeMessage *message, const struct wp_connection_message *delivery);
+/* A copy of the stored message `key` has arrived under `wire_id`. That is empty if the copy did not pass
+ * through the cluster; an acknowledgement is then not sent there until one has. */
+void wp_stat_received(struct wp_core *core, int64_t key, struct wp_slice wire_id);
+/* Applies the notices about `id` that came before message `key`. */
+void wp_stat_catch_up(struct wp_core *core, int64_t key, struct wp_slice id);
+void wp_stat_notice(struct wp_core *core, const struct wp_connection_receipt *receipt);
+/* Has the effect of a notice that `person` acknowledged `id`. The caller checks that it is a recipient. */
+void wp_stat_acknowledged(struct wp_core *core, struct wp_slice id, const char *person, uint64_t time_ms);
+
+/* The requests `acknowledge` and `dismiss`. */
+int wp_stat_acknowledge_request(struct wp_core *core, struct wp_request *request);
+int wp_stat_dismiss_request(struct wp_core *core, struct wp_request *request);
+/* Adds the lists `unacknowledged` and `overdue` to a reply, unless they are empty. Resets the arena. */
+void wp_stat_lists_add(struct wp_core *core, json_t *out);
+/* Adds the members about acknowledgement to a message's JSON. Does not use the store. */
+void wp_stat_json_add(struct wp_core *core, const Wp__HomeMessage *message, json_t *out);
+
+/* Sends the event `remind` when it is due. */
+void wp_stat_tick(struct wp_core *core);
+/* Opens RPCs for stored acknowledgements. */
+void wp_stat_turn(struct wp_core *core);
+/* Takes the answer to the RPC `name`. Returns false if it must be repeated. */
+bool wp_stat_answer(struct wp_core *core, const char *name, int error);
+
+#endif

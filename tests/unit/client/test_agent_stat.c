@@ -1,0 +1,262 @@
+/* Acknowledgements, reminders and notices in the device core (client/core/stat.c). */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <string.h>
+
+#include <cmocka.h>
+
+#include "base/error.h"
+#include "client/core/stat.h"
+#include "tests/unit/client/agent_rig.h"
+
+/* Ann has sent Bob a STAT. He is offline and does not have it yet. */
+static struct rig *rig;
+static struct rig_device *ann;
+static struct rig_device *bob;
+static uint8_t id[WP_UUID_SIZE];
+
+static struct wp_slice slice_of(const char *text)
+{
+    return wp_slice(text, strlen(text));
+}
+
+static const char *text_of(const json_t *object, const char *member)
+{
+    const char *text = json_string_value(json_object_get(object, member));
+    return text ? text : "";
+}
+
+static json_t *listed(struct rig_device *device, const char *list)
+{
+    return json_object_get(rig_ask(device, json_pack("{s:s}", "do", "chats"), NULL), list);
+}
+
+static json_t *last(struct rig_device *device)
+{
+    return json_object_get(json_array_get(listed(device, "chats"), 0), "last");
+}
+
+static const char *answer(struct rig_device *device, const char *member)
+{
+    return text_of(json_object_get(last(device), "acknowledged"), member);
+}
+
+/* Makes a request about the device's last message. */
+static int act(struct rig_device *device, const char *verb)
+{
+    int error;
+    rig_ask(device, json_pack("{s:s, s:O}", "do", verb, "key", json_object_get(last(device), "key")), &error);
+    rig_run(rig);
+    return error;
+}
+
+static void notify(struct rig_device *device, const char *state, const char *name, const char *by)
+{
+    struct wp_connection_event event = {.kind = WP_CONNECTION_RECEIPT};
+    event.receipt = (struct wp_connection_receipt){.has_id = true,
+        .notice = true,
+        .state = slice_of(state),
+        .team = name[0] == '#',
+        .person = slice_of(name + (name[0] == '#')),
+        .by = slice_of(by)};
+    memcpy(event.receipt.id, id, sizeof id);
+    rig_deliver(device, &event);
+}
+
+static void reconnect(struct rig_device *device)
+{
+    rig_up(device);
+    rig_run(rig);
+}
+
+static unsigned reminders_within(struct rig_device *device, unsigned seconds)
+{
+    unsigned count = 0;
+    json_array_clear(device->events);
+    for (unsigned i = 0; i < seconds; i += 5) {
+        rig->now_ms += 5000;
+        wp_core_tick(device->core, rig->now_ms);
+        assert_int_equal(wp_core_turn(device->core), WP_OK);
+        rig_run(rig);
+    }
+    for (size_t i = 0; i < json_array_size(device->events); i++) {
+        const json_t *stat = json_object_get(json_array_get(device->events, i), "stat");
+        assert_null(json_object_get(stat, "text"));
+        count += stat != NULL;
+    }
+    return count;
+}
+
+static int setup(void **state)
+{
+    (void)state;
+    rig = rig_create();
+    ann = rig_add(rig, "ann", "phone");
+    bob = rig_add(rig, "bob", "phone");
+    rig_run(rig);
+    rig_down(bob);
+    rig_ask(ann,
+        json_pack("{s:s, s:s, s:s, s:s}", "do", "send", "to", "bob", "text", "bed 4", "lane", "stat"), NULL);
+    rig_run(rig);
+    return wp_uuid_parse(slice_of(text_of(last(ann), "id")), id);
+}
+
+static int teardown(void **state)
+{
+    (void)state;
+    rig_destroy(rig);
+    return 0;
+}
+
+static void an_acknowledgement_survives_outage_restart_and_deletion(void **state)
+{
+    (void)state;
+    reconnect(bob);
+    rig_down(bob);
+    assert_int_equal(act(bob, "acknowledge"), WP_OK);
+    assert_int_equal(act(bob, "acknowledge"), WP_OK);
+    assert_string_equal(answer(bob, "unsent"), "queued");
+    rig_ask(bob, json_pack("{s:s, s:s}", "do", "delete", "chat", "@ann"), NULL);
+    rig->acknowledge_error = WP_E_UNAVAILABLE;
+    rig_kill(bob);
+    reconnect(bob);
+    assert_int_equal(rig->acknowledged_count, 0);
+    rig->acknowledge_error = WP_OK;
+    assert_int_equal(reminders_within(bob, 60), 0);
+    assert_int_equal(rig->acknowledged_count, 1);
+    assert_memory_equal(rig->acknowledged_id, id, sizeof id);
+    assert_string_equal(rig->acknowledged_sender, "ann");
+}
+
+static void a_refused_acknowledgement_is_shown(void **state)
+{
+    (void)state;
+    reconnect(bob);
+    rig->acknowledge_error = WP_E_FEATURE_LEVEL;
+    assert_int_equal(act(bob, "acknowledge"), WP_OK);
+    assert_string_equal(answer(bob, "unsent"), "refused");
+    assert_int_equal(act(ann, "acknowledge"), WP_E_NOT_FOUND);
+    assert_int_equal(act(ann, "dismiss"), WP_E_NOT_FOUND);
+}
+
+static void reminders_ignore_reading_and_are_bounded_across_restarts(void **state)
+{
+    (void)state;
+    reconnect(bob);
+    rig_ask(bob, json_pack("{s:s, s:s}", "do", "read", "chat", "@ann"), NULL);
+    assert_int_equal(reminders_within(bob, 25), 0);
+    assert_int_equal(reminders_within(bob, 40), 2);
+    rig_kill(bob);
+    assert_int_equal(reminders_within(bob, 900), WP_REMINDERS_MAX - 2);
+    assert_int_equal(json_array_size(listed(bob, "unacknowledged")), 1);
+    assert_int_equal(rig->acknowledged_count, 0);
+}
+
+static void the_recipient_can_acknowledge_after_a_cover(void **state)
+{
+    (void)state;
+    reconnect(bob);
+    notify(bob, "acknowledged", "cem", "cover");
+    assert_string_equal(answer(bob, "person"), "cem");
+    assert_int_equal(reminders_within(bob, 60), 0);
+    assert_int_equal(act(bob, "acknowledge"), WP_OK);
+    notify(bob, "acknowledged", "cem", "cover");
+    assert_string_equal(answer(bob, "person"), "bob");
+    assert_string_equal(answer(bob, "unsent"), "");
+    /* Another recipient was first. */
+    notify(bob, "acknowledged", "dee", "recipient");
+    assert_string_equal(answer(bob, "person"), "dee");
+}
+
+static void the_sender_sees_each_notice(void **state)
+{
+    (void)state;
+    notify(ann, "notified", "bob", "");
+    assert_true(json_is_true(json_object_get(last(ann), "notified")));
+    assert_string_equal(text_of(last(ann), "state"), "sent");
+    notify(ann, "overdue", "bob", "");
+    notify(ann, "covered", "#icu", "");
+    notify(ann, "covered", "#icu", "");
+    notify(ann, "covered", "\033[2J", "");
+    notify(ann, "acknowledged", "bob", "a later version's role");
+    rig_kill(ann);
+    const json_t *told =
+        json_object_get(json_object_get(json_array_get(listed(ann, "overdue"), 0), "overdue"), "told");
+    assert_int_equal(json_array_size(told), 1);
+    assert_string_equal(text_of(json_array_get(told, 0), "chat"), "#icu");
+    assert_int_equal(act(ann, "dismiss"), WP_OK);
+    assert_null(listed(ann, "overdue"));
+    assert_non_null(json_object_get(last(ann), "overdue"));
+    notify(ann, "acknowledged", "bob", "recipient");
+    notify(ann, "overdue", "bob", "");
+    assert_null(json_object_get(last(ann), "overdue"));
+    assert_string_equal(answer(ann, "by"), "recipient");
+}
+
+static void cover_tell(struct rig_device *device)
+{
+    struct wp_connection_event event = {.kind = WP_CONNECTION_MESSAGE};
+    event.message = (struct wp_connection_message){.has_id = true,
+        .id = {1},
+        .lane = WP__LANE__STAT,
+        .sender = slice_of("wardpost"),
+        .sender_device = slice_of("cluster"),
+        .body = slice_of("Call ann."),
+        .cover = {.present = true, .sender = slice_of("ann"), .to = slice_of("bob")}};
+    memcpy(event.message.cover.id, id, sizeof id);
+    rig_deliver(device, &event);
+}
+
+static void a_cover_acknowledges_the_original(void **state)
+{
+    (void)state;
+    struct rig_device *cem = rig_add(rig, "cem", "phone");
+    cover_tell(cem);
+    assert_int_equal(act(cem, "acknowledge"), WP_OK);
+    assert_string_equal(answer(cem, "by"), "cover");
+    assert_memory_equal(rig->acknowledged_id, id, sizeof id);
+    assert_string_equal(rig->acknowledged_sender, "ann");
+}
+
+static void a_notice_may_come_before_its_message(void **state)
+{
+    (void)state;
+    struct rig_device *cem = rig_add(rig, "cem", "phone");
+    notify(cem, "acknowledged", "bob", "recipient");
+    cover_tell(cem);
+    assert_string_equal(answer(cem, "person"), "bob");
+    assert_null(listed(cem, "unacknowledged"));
+}
+
+static void a_resend_names_the_first_id_and_both_are_acknowledged(void **state)
+{
+    (void)state;
+    rig_remove(bob);
+    bob = rig_add(rig, "bob", "tablet");
+    rig_receipt(rig, "ann", id, "refused", "bob", "stale-devices");
+    rig_run(rig);
+    assert_memory_equal(rig->resends, id, sizeof id);
+    assert_int_equal(act(bob, "acknowledge"), WP_OK);
+    assert_int_equal(rig->acknowledged_count, 2);
+    assert_memory_not_equal(rig->acknowledged_id, id, sizeof id);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test_setup_teardown(
+            an_acknowledgement_survives_outage_restart_and_deletion, setup, teardown),
+        cmocka_unit_test_setup_teardown(a_refused_acknowledgement_is_shown, setup, teardown),
+        cmocka_unit_test_setup_teardown(
+            reminders_ignore_reading_and_are_bounded_across_restarts, setup, teardown),
+        cmocka_unit_test_setup_teardown(the_recipient_can_acknowledge_after_a_cover, setup, teardown),
+        cmocka_unit_test_setup_teardown(the_sender_sees_each_notice, setup, teardown),
+        cmocka_unit_test_setup_teardown(a_cover_acknowledges_the_original, setup, teardown),
+        cmocka_unit_test_setup_teardown(a_notice_may_come_before_its_message, setup, teardown),
+        cmocka_unit_test_setup_teardown(
+            a_resend_names_the_first_id_and_both_are_acknowledged, setup, teardown),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
