@@ -67,7 +67,7 @@ void wp_chat_destroy(struct wp_chat **chat)
         return;
     }
     json_t *parts[] = {taken->state, taken->chats, taken->contacts, taken->messages, taken->drafts,
-        taken->requests, taken->found, taken->matches};
+        taken->requests, taken->found, taken->matches, taken->unacknowledged, taken->overdue, taken->profile};
     for (size_t i = 0; i < sizeof parts / sizeof parts[0]; i++) {
         json_decref(parts[i]);
     }
@@ -126,6 +126,31 @@ static void view_begin(struct wp_chat *chat)
     page_ask(chat);
 }
 
+void wp_chat_profile_ask(struct wp_chat *chat)
+{
+    /* An agent of release 0.1.0, whose state lacks this member, does not know the request. */
+    if (chat->name[0] == '@' && wp_json_true(chat->state, "enrolled")) {
+        wp_chat_ask(chat, json_pack("{s:s, s:s}", "do", "profile", "user", chat->name + 1));
+    }
+}
+
+const json_t *wp_chat_acknowledgeable(const struct wp_chat *chat)
+{
+    const json_t *found = json_array_get(chat->unacknowledged, 0);
+    /* One that only a cover has acknowledged is offered in its conversation. */
+    for (size_t i = json_array_size(chat->messages); i > 0 && !found && chat->mode == WP_CHAT_TALK; i--) {
+        const json_t *message = json_array_get(chat->messages, i - 1);
+        found = wp_json_true(message, "acknowledgeable") ? message : NULL;
+    }
+    return found;
+}
+
+static void value_keep(json_t **kept, const json_t *value)
+{
+    json_decref(*kept);
+    *kept = json_deep_copy(value);
+}
+
 void wp_chat_open(struct wp_chat *chat, const char *name)
 {
     if (strcmp(chat->name, name) != 0) {
@@ -133,7 +158,9 @@ void wp_chat_open(struct wp_chat *chat, const char *name)
         json_array_clear(chat->messages);
         chat->older_done = false;
         wp_edit_free(&chat->edit); /* older lines were for somebody else */
+        value_keep(&chat->profile, NULL);
     }
+    wp_chat_profile_ask(chat);
     chat->mode = WP_CHAT_TALK;
     chat->sought_key = 0;
     draft_show(chat);
@@ -259,6 +286,7 @@ static void state_take(struct wp_chat *chat, const json_t *state)
 {
     json_decref(chat->state);
     chat->state = json_deep_copy(state);
+    wp_chat_profile_ask(chat);
     if (wp_json_true(state, "locked")) {
         const char *refused = wp_json_text(state, "refused");
         chat->over = true;
@@ -291,6 +319,8 @@ static void chats_take(struct wp_chat *chat, const json_t *answer)
     const json_t *row;
     size_t i, place = chat->chosen;
     list_take(&chat->chats, answer, "chats");
+    value_keep(&chat->unacknowledged, json_object_get(answer, "unacknowledged"));
+    value_keep(&chat->overdue, json_object_get(answer, "overdue"));
     json_array_foreach(chat->chats, i, row)
     {
         place = strcmp(wp_json_text(row, "chat"), chosen) == 0 ? i : place;
@@ -317,6 +347,7 @@ void wp_chat_event(struct wp_chat *chat, const json_t *event)
         return;
     }
     if (strcmp(wp_json_text(event, "event"), "names") == 0) {
+        wp_chat_profile_ask(chat);
         wp_chat_ask(chat, json_pack("{s:s}", "do", "chats"));
         return;
     }
@@ -439,6 +470,8 @@ void wp_chat_answer(
     } else if (strcmp(verb, "send") == 0 || strcmp(verb, "plain") == 0) {
         message_take(chat, json_object_get(answer, "message"));
         wp_chat_ask(chat, json_pack("{s:s}", "do", "chats"));
+    } else if (strcmp(verb, "profile") == 0 && strcmp(wp_json_text(request, "user"), chat->name + 1) == 0) {
+        value_keep(&chat->profile, answer);
     } else if (strcmp(verb, "directory") == 0) {
         wp_chat_new_found(chat, request, answer);
     } else if (strcmp(verb, "search") == 0) {

@@ -9,6 +9,7 @@
 #include "client/cli/chat_state.h"
 #include "client/cli/people.h"
 #include "client/cli/show.h"
+#include "client/cli/show_stat.h"
 #include "client/cli/text.h"
 
 #define BESIDE_COLUMNS 100u /* from here on the list stays beside the conversation */
@@ -81,6 +82,30 @@ static const json_t *profile_of(const struct wp_chat *chat)
     return NULL;
 }
 
+/* The STAT messages without an answer, and the recipient's duty status. Returns the next free row. */
+static int banners_draw(const struct wp_chat *chat, struct wp_canvas *canvas, int row)
+{
+    const json_t *waiting = wp_chat_acknowledgeable(chat);
+    int rows_max = canvas->rows >= 16 ? 3 : 1;
+    char text[WP_STAT_TEXT_SIZE], line[WP_STAT_TEXT_SIZE + 32];
+    if (waiting) {
+        char *excerpt = wp_show_text(waiting, false);
+        unsigned column = wp_canvas_say(canvas, row, 1, canvas->columns, WP_LOOK_STAT, " STAT  Ctrl-G acknowledge ");
+        snprintf(line, sizeof line, " %s: %s", wp_json_text(waiting, "from"), wp_show_caution(waiting));
+        column = wp_canvas_say(canvas, row, column, canvas->columns, WP_LOOK_STRONG, line);
+        wp_canvas_say(canvas, row++, column, canvas->columns, WP_LOOK_STRONG, excerpt ? excerpt : "");
+        free(excerpt);
+    }
+    if (chat->overdue) {
+        wp_show_acknowledgement(json_array_get(chat->overdue, 0), text);
+        snprintf(line, sizeof line, "%s  Ctrl-X dismiss", text);
+        unsigned column = wp_canvas_say(canvas, row, 1, canvas->columns, WP_LOOK_STAT, " STAT ") + 1;
+        row += wrap(canvas, row, rows_max, column, canvas->columns, WP_LOOK_FAILED, line);
+    }
+    wp_show_duty(name_shown(chat->name), chat->mode == WP_CHAT_TALK ? chat->profile : NULL, text);
+    return row + wrap(canvas, row, rows_max, 1, canvas->columns, WP_LOOK_WARNING, text);
+}
+
 /* The first row, and below it what a person must know: STAT elsewhere, no connection. Returns the rows taken.
  */
 static int head_draw(const struct wp_chat *chat, struct wp_canvas *canvas, uint64_t now_ms)
@@ -117,12 +142,13 @@ static int head_draw(const struct wp_chat *chat, struct wp_canvas *canvas, uint6
     int row = 1, rows_end = canvas->rows >= 12  ? 4
                             : canvas->rows >= 7 ? 2
                                                 : 1; /* a small screen is for messages */
-    if (stat && row < rows_end) {
+    if (stat && row < rows_end && strcmp(stat, wp_json_text(wp_chat_acknowledgeable(chat), "chat")) != 0) {
         unsigned column = wp_canvas_say(canvas, row, 1, canvas->columns, WP_LOOK_STAT, " STAT ") + 1;
         snprintf(left, sizeof left, "unread from %s (press Esc)", name_shown(stat));
         wp_canvas_say(canvas, row++, column, canvas->columns, WP_LOOK_STRONG, left);
     }
-    return row + wrap(canvas, row, rows_end - row, 1, canvas->columns, WP_LOOK_WARNING, offline);
+    row += wrap(canvas, row, rows_end - row, 1, canvas->columns, WP_LOOK_WARNING, offline);
+    return banners_draw(chat, canvas, row);
 }
 
 /* -- the list */

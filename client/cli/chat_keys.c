@@ -74,6 +74,9 @@ static void talk_key(struct wp_chat *chat, uint32_t key)
         }
         break;
     default:
+        if (chat->edit.size == 0) {
+            wp_chat_profile_ask(chat);
+        }
         if (!wp_edit_key(&chat->edit, key) && chat->edit.size >= WP_EDIT_SIZE_MAX - 4) {
             snprintf(chat->notice, sizeof chat->notice,
                 "message limit reached (%u bytes); send it and continue in a new one", WP_EDIT_SIZE_MAX);
@@ -149,6 +152,23 @@ static void list_key(struct wp_chat *chat, uint32_t key)
     }
 }
 
+/* Also shows the message, because the banner has room only for its beginning. */
+static void acknowledge(struct wp_chat *chat)
+{
+    const json_t *message = wp_chat_acknowledgeable(chat);
+    json_int_t key = wp_json_number(message, "key");
+    if (!message) {
+        snprintf(chat->notice, sizeof chat->notice, "no STAT message to acknowledge");
+        return;
+    }
+    wp_chat_ask(chat, json_pack("{s:s, s:I}", "do", "acknowledge", "key", key));
+    if (chat->mode == WP_CHAT_TALK) {
+        wp_chat_draft_keep(chat);
+    }
+    wp_chat_open(chat, wp_json_text(message, "chat"));
+    chat->sought_key = key;
+}
+
 void wp_chat_key(struct wp_chat *chat, uint32_t key)
 {
     static void (*const modes[])(struct wp_chat *, uint32_t) = {[WP_CHAT_LIST] = list_key,
@@ -168,6 +188,11 @@ void wp_chat_key(struct wp_chat *chat, uint32_t key)
             wp_chat_top(chat);
         }
         chat->doomed[0] = '\0';
+    } else if (key == WP_KEY_ACKNOWLEDGE) {
+        acknowledge(chat);
+    } else if (key == WP_KEY_DISMISS && chat->overdue) {
+        json_int_t overdue = wp_json_number(json_array_get(chat->overdue, 0), "key");
+        wp_chat_ask(chat, json_pack("{s:s, s:I}", "do", "dismiss", "key", overdue));
     } else {
         modes[chat->mode](chat, key);
     }

@@ -7,6 +7,7 @@
 #include <time.h>
 
 #include "client/cli/show.h"
+#include "client/cli/show_stat.h"
 #include "client/cli/text.h"
 
 #define TIME_COLUMNS 6u /* "14:02 " */
@@ -167,6 +168,12 @@ static void status(struct pen *pen, const json_t *message, unsigned column)
     if (failure[0]) {
         pen->row++;
         paragraph(pen, WP_LOOK_FAILED, failure, 0);
+    }
+    char answer[WP_STAT_TEXT_SIZE];
+    wp_show_acknowledgement(message, answer);
+    if (answer[0]) {
+        pen->row++;
+        paragraph(pen, json_object_get(message, "overdue") ? WP_LOOK_FAILED : WP_LOOK_STRONG, answer, 0);
     }
     char locked[200];
     wp_show_warning(message, locked, sizeof locked);

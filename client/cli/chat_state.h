@@ -20,6 +20,9 @@ struct wp_chat {
     json_t *state;
     json_t *chats;
     json_t *contacts;
+    json_t *unacknowledged; /* Incoming STAT messages, newest first; or NULL. */
+    json_t *overdue;        /* Outgoing ones likewise. */
+    json_t *profile;        /* Of the person whose conversation is open; or NULL. */
     json_t *messages; /* of the open conversation, oldest first */
     json_t *drafts;   /* as wp_chat_drafts says */
     json_t *requests; /* for the agent, in order */
@@ -61,6 +64,12 @@ void wp_chat_draft_keep(struct wp_chat *chat);
 
 /* How many new messages stand before the oldest one that is here; `ret_stat`: one of them is STAT. */
 json_int_t wp_chat_older_new(const struct wp_chat *chat, bool *ret_stat);
+
+/* Checks whether the person whose conversation is open is off duty. */
+void wp_chat_profile_ask(struct wp_chat *chat);
+
+/* The STAT message that Ctrl-G acknowledges, or NULL. */
+const json_t *wp_chat_acknowledgeable(const struct wp_chat *chat);
 
 /* Chooses the first row of the list, whatever that is by then. */
 void wp_chat_top(struct wp_chat *chat);

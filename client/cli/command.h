@@ -58,6 +58,8 @@ int wp_person_chats(const struct wp_command *command);
 int wp_person_history(const struct wp_command *command);
 int wp_person_search(const struct wp_command *command);
 int wp_person_photo(const struct wp_command *command);
+int wp_person_ack(const struct wp_command *command);
+int wp_person_duty(const struct wp_command *command);
 int wp_person_delete(const struct wp_command *command);
 int wp_person_status(const struct wp_command *command);
 int wp_person_find(const struct wp_command *command);
@@ -73,6 +75,7 @@ int wp_person_agent(const struct wp_command *command);
 int wp_command_send(const struct wp_command *command);
 int wp_command_inbox(const struct wp_command *command);
 int wp_command_listen(const struct wp_command *command);
+int wp_command_notices(const struct wp_command *command);
 int wp_command_receipts(const struct wp_command *command);
 
 /* One line about how a message ended; flushed. WP_OK or WP_E_IO. */

@@ -28,6 +28,7 @@ struct receive_run {
     uv_signal_t signals[2];
     bool until_empty;
     bool receipts; /* not messages */
+    bool notices;  /* With `receipts`: the two share a queue, so both are shown. */
     bool subscribed;
     bool over;
     uint32_t shown;
@@ -165,7 +166,11 @@ int wp_receipt_print(const struct wp_command *command, const struct wp_connectio
     if (command->json) {
         strftime(when, sizeof when, "%Y-%m-%dT%H:%M:%S%z", &local);
         json_t *row = json_pack("{s:s,s:s%,s:s%,s:s}", "id", id, "state", receipt->state.data,
-            receipt->state.size, "person", receipt->person.data, receipt->person.size, "time", when);
+            receipt->state.size, receipt->team ? "team" : "person", receipt->person.data,
+            receipt->person.size, "time", when);
+        if (row && receipt->by.size > 0) {
+            json_object_set_new(row, "by", json_stringn((const char *)receipt->by.data, receipt->by.size));
+        }
         if (row && receipt->error.size > 0) {
             json_object_set_new(
                 row, "error", json_stringn((const char *)receipt->error.data, receipt->error.size));
@@ -174,10 +179,11 @@ int wp_receipt_print(const struct wp_command *command, const struct wp_connectio
         json_decref(row);
     } else {
         strftime(when, sizeof when, "%Y-%m-%d %H:%M:%S", &local);
-        printf("%s  %-9.*s  %.*s  %s%s%.*s\n", when, (int)receipt->state.size,
-            (const char *)receipt->state.data, (int)receipt->person.size, (const char *)receipt->person.data,
-            id, receipt->error.size > 0 ? "  " : "", (int)receipt->error.size,
-            receipt->error.size > 0 ? (const char *)receipt->error.data : "");
+        struct wp_slice detail = receipt->notice ? receipt->by : receipt->error;
+        printf("%s  %-9.*s  %s%.*s  %s%s%.*s\n", when, (int)receipt->state.size,
+            (const char *)receipt->state.data, receipt->team ? "#" : "", (int)receipt->person.size,
+            (const char *)receipt->person.data, id, detail.size > 0 ? "  " : "", (int)detail.size,
+            detail.size > 0 ? (const char *)detail.data : "");
     }
     return fflush(stdout) == 0 ? WP_OK : WP_E_IO;
 }
@@ -197,7 +203,7 @@ static void quiet_due(uv_timer_t *timer)
 {
     struct receive_run *run = timer->data;
     if (run->shown == 0 && !run->command->json) {
-        fprintf(stderr, run->receipts ? "no receipts\n" : "no messages\n");
+        fprintf(stderr, run->notices ? "no notices\n" : run->receipts ? "no receipts\n" : "no messages\n");
     }
     run_end(run, WP_EXIT_OK);
 }
@@ -218,7 +224,9 @@ static void device_event(void *context, const struct wp_connection_event *event)
     }
     switch (event->kind) {
     case WP_CONNECTION_UP:
-        if (run->receipts) {
+        if (run->notices) {
+            wp_connection_subscribe_notices(wp_device_connection(run->device));
+        } else if (run->receipts) {
             wp_connection_subscribe_receipts(wp_device_connection(run->device));
         } else {
             wp_connection_subscribe(wp_device_connection(run->device));
@@ -238,7 +246,8 @@ static void device_event(void *context, const struct wp_connection_event *event)
     case WP_CONNECTION_SUBSCRIBED:
         if (event->code >= 0x80) {
             fprintf(stderr, "wardpost: cannot subscribe to %s: %s\n",
-                run->receipts ? "receipts" : "the inbox", wp_mqtt_reason_text(event->code));
+                run->notices ? "notices" : run->receipts ? "receipts" : "the inbox",
+                wp_mqtt_reason_text(event->code));
             run_end(run, WP_EXIT_REFUSED);
             return;
         }
@@ -322,10 +331,11 @@ static int seen_open(struct receive_run *run)
     return error;
 }
 
-static int receive(const struct wp_command *command, bool until_empty, bool receipts)
+static int receive(const struct wp_command *command, bool until_empty, bool receipts, bool notices)
 {
     struct receive_run run = {
         .command = command, .until_empty = until_empty, .receipts = receipts, .exit_code = WP_EXIT_SOFTWARE};
+    run.notices = notices;
     int error = receipts ? WP_OK : seen_open(&run);
     if (error) {
         return error == WP_E_BUSY ? WP_EXIT_TEMPORARY : WP_EXIT_IO;
@@ -359,15 +369,20 @@ static int receive(const struct wp_command *command, bool until_empty, bool rece
 
 int wp_command_inbox(const struct wp_command *command)
 {
-    return receive(command, true, false);
+    return receive(command, true, false, false);
 }
 
 int wp_command_listen(const struct wp_command *command)
 {
-    return receive(command, false, false);
+    return receive(command, false, false, false);
 }
 
 int wp_command_receipts(const struct wp_command *command)
 {
-    return receive(command, true, true);
+    return receive(command, true, true, false);
+}
+
+int wp_command_notices(const struct wp_command *command)
+{
+    return receive(command, true, true, true);
 }

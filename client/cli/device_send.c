@@ -123,7 +123,7 @@ static void receipt_take(struct send_run *run, const struct wp_connection_receip
     }
     wp_connection_acknowledge(wp_device_connection(run->device), receipt->packet_id);
     uint32_t wanted = run->command->count ? run->command->count : run->command->team ? UINT32_MAX : 1;
-    run->receipts += ours;
+    run->receipts += ours && !receipt->notice;
     if (run->receipts >= wanted) {
         wp_device_flush(run->device);
         run_end(run, WP_EXIT_OK);

@@ -31,6 +31,8 @@ enum wp_key {
     WP_KEY_CUT_LEFT,  /* all before the cursor */
     WP_KEY_CUT_RIGHT, /* all behind it */
     WP_KEY_AGREE,
+    WP_KEY_ACKNOWLEDGE,
+    WP_KEY_DISMISS,
     WP_KEY_QUIT,
 };
 

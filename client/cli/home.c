@@ -11,6 +11,7 @@
 #include "base/error.h"
 #include "client/cli/people.h"
 #include "client/cli/show.h"
+#include "client/cli/show_stat.h"
 #include "client/cli/text.h"
 
 #define PIN_TRIES 3
@@ -203,7 +204,9 @@ void wp_message_print(const struct wp_command *command, const json_t *message)
     wp_show_warning(message, locked, sizeof locked);
     wp_show_late(message, late, sizeof late);
     wp_show_claimed(message, claimed, sizeof claimed);
-    const char *marks[] = {late, claimed, status, sealing, failure, locked,
+    char answer[WP_STAT_TEXT_SIZE];
+    wp_show_acknowledgement(message, answer);
+    const char *marks[] = {late, claimed, status, answer, sealing, failure, locked,
         wp_json_true(message, "unauthenticated") ? "may be forged: call before you act on it" : "",
         wp_json_true(message, "replaced") ? "replaces a forged message: tell your administrator" : "",
         wp_json_true(message, "non_member") ? "not in this team: reply directly" : "",

@@ -52,8 +52,9 @@ json_t *wp_directory_rows(const json_t *answer)
         char label[WP_LABEL_SIZE];
         const char *user = wp_json_text(entry, "user");
         wp_label_user(user, entry, label);
-        json_array_append_new(rows, json_pack("{s:s+, s:s+}", "chat", "@", user, "label", label,
-                                        wp_json_true(entry, "reachable") ? "" : "  [no device]"));
+        json_array_append_new(rows, json_pack("{s:s+, s:s++}", "chat", "@", user, "label", label,
+                                        wp_json_true(entry, "reachable") ? "" : "  [no device]",
+                                        wp_json_true(entry, "off_duty") ? "  [off duty]" : ""));
     }
     json_array_foreach(json_object_get(answer, "teams"), i, entry)
     {
@@ -84,8 +85,7 @@ static void found_print(const json_t *answer)
     json_decref(rows);
 }
 
-/* An agent that this command has just started needs a moment to connect. */
-static void connection_await(struct wp_talk *talk)
+void wp_directory_await(struct wp_talk *talk)
 {
     for (bool waiting = wp_talk_started(talk); waiting;) {
         json_t *state = NULL;
@@ -112,7 +112,7 @@ int wp_person_find(const struct wp_command *command)
     if (exit_code) {
         return exit_code;
     }
-    connection_await(talk);
+    wp_directory_await(talk);
     json_t *answer = NULL;
     exit_code = wp_home_ask(talk,
         json_pack("{s:s, s:s, s:I}", "do", "directory", "text", text, "count", (json_int_t)command->count),

@@ -5,6 +5,8 @@
 
 #include <jansson.h>
 
+#include "client/agent/talk.h"
+
 #define WP_LABEL_SIZE 1024U
 
 /* Writes clean text: "bob (Bob Müller, Nurse, ICU)", with as much as `profile` has. `user` may begin with
@@ -15,5 +17,8 @@ void wp_label_sender(const json_t *message, char ret_label[WP_LABEL_SIZE]);
 
 /* Returns the people and teams of a `directory` reply as a new array of {"chat", "label"}. */
 json_t *wp_directory_rows(const json_t *answer);
+
+/* Gives an agent that this command has just started a moment to connect. */
+void wp_directory_await(struct wp_talk *talk);
 
 #endif

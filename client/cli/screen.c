@@ -140,6 +140,7 @@ static uint32_t control_key(wint_t key)
         [4] = WP_KEY_DELETE,
         [5] = WP_KEY_END,
         [6] = WP_KEY_RIGHT,
+        [7] = WP_KEY_ACKNOWLEDGE,
         [8] = WP_KEY_BACKSPACE,
         [9] = WP_KEY_TAB,
         [10] = WP_KEY_LINE,
@@ -149,6 +150,7 @@ static uint32_t control_key(wint_t key)
         [16] = WP_KEY_UP,
         [21] = WP_KEY_CUT_LEFT,
         [23] = WP_KEY_CUT_WORD,
+        [24] = WP_KEY_DISMISS,
         [25] = WP_KEY_AGREE};
     if (key == 12) { /* Ctrl-L */
         clearok(stdscr, TRUE);

@@ -72,6 +72,10 @@ void wp_show_status(const json_t *message, char *ret_text, size_t text_size)
             read ? reach.read : reach.delivered, reach.all);
         return;
     }
+    if (strcmp(state, "sent") == 0 && wp_json_true(message, "notified")) {
+        snprintf(ret_text, text_size, "✓ sent, phone notified");
+        return;
+    }
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         if (strcmp(state, rows[i][0]) == 0) {
             snprintf(ret_text, text_size, "%s", rows[i][1]);
@@ -177,6 +181,9 @@ void wp_show_warning(const json_t *message, char *ret_text, size_t text_size)
 const char *wp_show_sealing(const json_t *message)
 {
     const char *sealing = wp_json_text(message, "sealing");
+    if (json_object_get(message, "cover")) {
+        return "notice from the Wardpost service";
+    }
     if (wp_json_text(message, "notice")[0]) {
         return "lost message";
     }

@@ -11,6 +11,7 @@
 #include "client/cli/home.h"
 #include "client/cli/screen.h"
 #include "client/cli/show.h"
+#include "client/cli/show_stat.h"
 
 #define CLOCK_MS 30000 /* "yesterday" and "since" are drawn anew at least as often */
 #define EVENTS_MAX 200 /* before the screen shows them */
@@ -25,8 +26,7 @@ static void stop(int number)
 
 static void ring(const json_t *event)
 {
-    const json_t *message = json_object_get(event, "message");
-    if (strcmp(wp_json_text(message, "lane"), "stat") == 0 && wp_show_new(message)) {
+    if (wp_show_rings(event)) {
         wp_screen_bell();
     }
 }
@@ -154,6 +154,10 @@ static int sends_serve(struct wp_talk *talk, struct wp_chat *chat)
     int late = WP_OK;
     for (json_t *request; (request = wp_chat_request(chat)); json_decref(request)) {
         char text[1024] = "the background agent stopped";
+        if (talk && strcmp(wp_json_text(request, "do"), "acknowledge") == 0 &&
+            wp_talk_ask(talk, json_deep_copy(request), NULL, text, sizeof text) != WP_OK) {
+            fprintf(stderr, "wardpost: the STAT message was not acknowledged: %s\n", text);
+        }
         if (strcmp(wp_json_text(request, "do"), "send") != 0) {
             continue;
         }

@@ -51,6 +51,7 @@ static void people_print(const json_t *message, uint64_t now_ms)
             wp_show_when((uint64_t)wp_json_number(person, "time"), now_ms, when, sizeof when);
         }
         const char *state = wp_json_text(person, "state");
+        state = strcmp(state, "sent") == 0 && wp_json_true(person, "notified") ? "notified" : state;
         printf("    %-16s %-10s %s\n", wp_json_text(person, "person"),
             strcmp(state, "waiting") == 0 ? "queued" : state, when);
     }

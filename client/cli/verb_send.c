@@ -7,6 +7,7 @@
 #include "base/error.h"
 #include "client/cli/home.h"
 #include "client/cli/show.h"
+#include "client/cli/show_stat.h"
 
 #define LEAVE_MS 3000u /* a device that is online needs less to send */
 #define ARRIVE_MS 600u /* and mostly knows by then that the message arrived, or was refused */
@@ -192,6 +193,18 @@ static json_t *kept_send(const struct wp_command *command, struct wp_talk *talk,
     return follow(command, talk, message);
 }
 
+/* The agent answers from its cache and then refreshes it. One of release 0.1.0 refuses. */
+static void duty_read(struct wp_talk *talk, const char *chat, char ret_text[WP_STAT_TEXT_SIZE])
+{
+    json_t *profile = NULL;
+    if (chat[0] == '@') {
+        wp_talk_ask(talk, json_pack("{s:s, s:s}", "do", "profile", "user", chat + 1), &profile, ret_text,
+            WP_STAT_TEXT_SIZE);
+    }
+    wp_show_duty(chat + 1, profile, ret_text);
+    json_decref(profile);
+}
+
 int wp_person_send(const struct wp_command *command)
 {
     char chat[WP_NAME_SIZE_MAX + 2];
@@ -220,8 +233,14 @@ int wp_person_send(const struct wp_command *command)
     exit_code = wp_home_ask(talk, json_pack("{s:s}", "do", "watch"), NULL);
     exit_code = exit_code ? (json_decref(request), exit_code) : wp_home_ask(talk, request, &answer);
     if (!exit_code) {
+        char duty[WP_STAT_TEXT_SIZE];
+        duty_read(talk, chat, duty);
         json_t *message = follow(command, talk, json_incref(json_object_get(answer, "message")));
         message = kept_send(command, talk, message);
+        duty_read(talk, chat, duty); /* It was refreshed while the message was followed. */
+        if (duty[0]) {
+            fprintf(stderr, "! %s\n", duty);
+        }
         exit_code = outcome_print(command, talk, chat, message);
         json_decref(message);
     }

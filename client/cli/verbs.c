@@ -25,6 +25,9 @@ const struct wp_verb wp_verbs[] = {
         wp_person_inbox, wp_command_inbox},
     {WP_GROUP_MESSAGES, "listen", "", 0, 0, "show messages as they arrive, until Ctrl-C or --count",
         "wardpost listen -o json", WP_FOR_COUNT, wp_person_listen, wp_command_listen},
+    {WP_GROUP_MESSAGES, "ack", "[ID]", 0, 1,
+        "acknowledge a STAT message\nWithout ID, lists the newest ten that are unacknowledged.",
+        "wardpost ack", 0, wp_person_ack, NULL},
     {WP_GROUP_MESSAGES, "chats", "", 0, 0, "list your conversations, newest first", "wardpost chats", 0,
         wp_person_chats, NULL},
     {WP_GROUP_MESSAGES, "history", "USER", 0, 1, "show the latest messages in a conversation",
@@ -44,6 +47,10 @@ const struct wp_verb wp_verbs[] = {
         "show new delivery receipts (requires --as)\nEach receipt is shown once. Receipts are kept only "
         "after the first use.",
         "wardpost --as alice/phone receipts", WP_FOR_TIME, NULL, wp_command_receipts},
+    {WP_GROUP_MESSAGES, "notices", "", 0, 0,
+        "show new STAT notices (requires --as)\nEach notice is shown once. Notices are kept only after the "
+        "first use.",
+        "wardpost --as alice/phone notices", WP_FOR_TIME, NULL, wp_command_notices},
     {WP_GROUP_PEOPLE, "find", "[WORDS]", 0, -1,
         "search the staff directory and your teams\nWORDS begin a name, title, department or username.",
         "wardpost find anna cardio", WP_FOR_COUNT, wp_person_find, NULL},
@@ -53,6 +60,9 @@ const struct wp_verb wp_verbs[] = {
         "compare safety numbers with a contact\nMatching numbers confirm that no one else can read your "
         "conversation.",
         "wardpost verify bob", WP_FOR_VERIFY, wp_person_verify, NULL},
+    {WP_GROUP_PEOPLE, "duty", "[on|off] [WHO]", 0, 2,
+        "show or change whether you are on duty\nWHO is the user or '#TEAM' that covers for you.",
+        "wardpost duty off carol", 0, wp_person_duty, NULL},
     {WP_GROUP_DEVICE, "pin", "", 0, 0, "set or change the PIN that protects your messages", "wardpost pin", 0,
         wp_person_pin, NULL},
     {WP_GROUP_DEVICE, "lock", "", 0, 0, "lock your messages until you enter your PIN", "wardpost lock", 0,

@@ -4,9 +4,11 @@
 
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include "base/error.h"
 #include "client/agent/talk.h"
+#include "proto/address.h"
 
 #define EXPORT __attribute__((visibility("default")))
 
@@ -14,6 +16,8 @@ struct wardpost {
     struct wp_talk *talk;
     json_t *lent; /* what the caller's strings live in */
     int64_t written_ms;
+    char acknowledged_by[WP_NAME_SIZE_MAX + 1];
+    bool overdue;
     char sentence[512];
 };
 
@@ -83,6 +87,20 @@ static void message_fill(struct wardpost *line, const json_t *object, struct war
         message->text = "[photo]";
     }
     line->written_ms = written ? json_integer_value(written) : message->time_ms;
+    const json_t *answer = json_object_get(object, "acknowledged");
+    snprintf(line->acknowledged_by, sizeof line->acknowledged_by, "%s",
+        strcmp(text_of(answer, "by"), "delivery") == 0 ? "" : text_of(answer, "person"));
+    line->overdue = json_object_get(object, "overdue") != NULL;
+}
+
+EXPORT const char *wardpost_acknowledged_by(const struct wardpost *line)
+{
+    return line->acknowledged_by;
+}
+
+EXPORT bool wardpost_overdue(const struct wardpost *line)
+{
+    return line->overdue;
 }
 
 EXPORT int64_t wardpost_written_ms(const struct wardpost *line)
@@ -151,6 +169,11 @@ EXPORT int wardpost_history(struct wardpost *line, const char *chat, int64_t bef
 EXPORT int wardpost_read(struct wardpost *line, const char *chat)
 {
     return ask(line, json_pack("{s:s, s:s}", "do", "read", "chat", chat));
+}
+
+EXPORT int wardpost_acknowledge(struct wardpost *line, int64_t key)
+{
+    return ask(line, json_pack("{s:s, s:I}", "do", "acknowledge", "key", (json_int_t)key));
 }
 
 EXPORT int wardpost_watch(struct wardpost *line)

@@ -79,6 +79,14 @@ int wardpost_history(struct wardpost *line, const char *chat, int64_t before, un
 /* Marks everything of a chat as read; the senders are told. */
 int wardpost_read(struct wardpost *line, const char *chat);
 
+/* Acknowledges the incoming STAT message with this key. When this returns 0, the acknowledgement is stored and
+ * is sent as soon as possible. Repeating it has no effect. */
+int wardpost_acknowledge(struct wardpost *line, int64_t key);
+/* For the message that this line gave out last: the person who acknowledged it, or ""; and whether it is
+ * unacknowledged after its deadline. */
+const char *wardpost_acknowledged_by(const struct wardpost *line);
+bool wardpost_overdue(const struct wardpost *line);
+
 /* From now on wardpost_next gives each message that comes, and each whose state changes. */
 int wardpost_watch(struct wardpost *line);
 /* 0; "timeout" when there is none within `timeout_ms`; "closed" when the agent ended: open a new line. For a

@@ -112,6 +112,9 @@ class FakeAgent:
         message = self.do_message(request)["message"]
         return self.leave(self.put({"key": message["key"], "state": "waiting", "error": "", "sealing": "plain"}))
 
+    def do_profile(self, request):
+        return {}
+
     def do_chats(self, _):
         chats = {}
         for message in self.messages:

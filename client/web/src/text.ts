@@ -21,9 +21,13 @@ export const count = (number: number, noun: string): string => `${number} ${noun
 export const sentence = (text: string): string =>
   text.replace(/^./, (first) => first.toUpperCase()).replace(/\.?$/, ".");
 
+/** A cover's notice is reworded with display names and the local time. */
+export const textOf = ({ cover, text }: Message): string =>
+  cover ? `${peerName(cover.to)} has not acknowledged a STAT from ${peerName(cover.sender)} (${moment(cover.time)}). You are the cover: contact the sender now.` : text;
+
 export function preview(message: Message): string {
   if (message.state === "unreadable") return "This message could not be decrypted";
-  const text = visible(message.text.slice(0, 200));
+  const text = visible(textOf(message).slice(0, 200));
   return message.photo ? `Photo${text && ": "}${text}` : text;
 }
 

@@ -118,6 +118,15 @@ try {
   await shoot("lock");
   await maya.unlock();
 
+  await maya.tap("Acknowledge");
+  await maya.sees("Acknowledged by");
+  await shoot("acknowledged");
+  await maya.toList();
+  await maya.tap("Settings");
+  await maya.tap("Go off duty");
+  await shoot("cover");
+  await maya.tap("Close");
+
   await ward.gateways("kill");
   await maya.open("Priya");
   await maya.send("Bed 2 is deteriorating", "STAT");

@@ -3,9 +3,10 @@ import { useEffect, useState } from "preact/hooks";
 
 import { isTeam, type Message } from "../device/api";
 import { ask } from "../session";
-import { clock, LANES, senderName, visible } from "../text";
+import { clock, LANES, senderName, textOf, visible } from "../text";
 import { Confirm } from "../ui/Confirm";
 import { Icon } from "../ui/Icon";
+import { Acknowledgement } from "./Acknowledgement";
 import { Photo } from "./Photo";
 import { labelsOf, statusOf, warningsOf } from "./status";
 
@@ -54,9 +55,10 @@ export function Bubble({ message, found, inherited, follows, onDetails }: Props)
         {message.photo && <Photo message={message} size={message.photo} />}
         {message.text && (
           <p class="text" dir="auto">
-            {visible(message.text)}
+            {visible(textOf(message))}
           </p>
         )}
+        <Acknowledgement message={message} />
         <p class="meta">
           {labelsOf(message).map((label) => (
             <span key={label}>{label} ·</span>
@@ -77,7 +79,7 @@ export function Bubble({ message, found, inherited, follows, onDetails }: Props)
         </p>
       </div>
       {warnings.map((warning) => (
-        <p key={warning} class={`note ${status?.tone ?? ""}`} role={message.mine && !inherited ? "alert" : undefined}>
+        <p key={warning} class={`note ${message.overdue ? "failed" : status?.tone ?? ""}`} role={message.mine && !inherited ? "alert" : undefined}>
           <Icon name="warning" />
           {warning}
         </p>

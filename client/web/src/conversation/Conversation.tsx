@@ -2,6 +2,7 @@ import type { VNode } from "preact";
 import { useState } from "preact/hooks";
 
 import { type Chat, isTeam, type Message, type Peer } from "../device/api";
+import { PeerOffDuty } from "../pages/Duty";
 import type { Open } from "../pages/Home";
 import { peerName, role } from "../text";
 import { Avatar } from "../ui/Avatar";
@@ -28,6 +29,7 @@ export function Conversation({ peer, chat, at, open, onBack }: Props): VNode {
   const title = useFocus<HTMLHeadingElement>(chat !== undefined && !hasKeyboard());
   const last = history.messages?.at(-1);
   const behind = at !== undefined && last !== undefined && last.key < (chat?.last.key ?? 0);
+  const caller = last?.cover?.sender; // The service that sent a cover's notice takes no replies.
   const showNewest = (): void => open(peer);
 
   return (
@@ -58,12 +60,13 @@ export function Conversation({ peer, chat, at, open, onBack }: Props): VNode {
         showNewest={behind ? showNewest : undefined}
         onDetails={setReceipts}
       />
-      <Composer
+      {!isTeam(peer.chat) && <PeerOffDuty peer={peer} open={open} />}
+      {caller ? <button type="button" class="banner calm" onClick={() => open(caller)}><b>Write to <bdi>{peerName(caller)}</bdi></b></button> : <Composer
         chat={peer.chat}
         fresh={!chat}
         answerable={!behind && last?.mine === false && last.sealing === "device"}
         onSent={() => at && showNewest()}
-      />
+      />}
       {about && <About peer={peer} stored={chat !== undefined} onClose={() => setAbout(false)} onDeleted={onBack} />}
       {receipts && <Receipts id={receipts.id} onClose={() => setReceipts(undefined)} />}
     </section>

@@ -9,7 +9,7 @@ import { Problem, useAction } from "../ui/action";
 import { Confirm } from "../ui/Confirm";
 import { Dialog } from "../ui/Dialog";
 import { Icon } from "../ui/Icon";
-import { memberName, PROGRESS } from "./status";
+import { memberName, progressOf } from "./status";
 
 const ORDER = ["refused", "expired", "waiting", "sent", "delivered", "read"];
 
@@ -25,7 +25,7 @@ export function Receipts({ id, onClose }: { id: string; onClose: () => void }): 
       {value && members.length === 0 && <p>It has not been sent to anybody yet.</p>}
       <ul class="members">
         {members.map((member) => {
-          const { icon, text, tone } = PROGRESS[member.state];
+          const { icon, text, tone } = progressOf(member);
           return (
             <li key={member.person}>
               <bdi>{memberName(member)}</bdi>

@@ -1,7 +1,7 @@
 // The words for a message's progress and for what is unusual about it. docs/using.md explains each.
 import { isTeam, type Member, type Message, type Progress } from "../device/api";
 import { reason } from "../errors";
-import { moment, visible } from "../text";
+import { moment, peerName, visible } from "../text";
 import type { IconName } from "../ui/Icon";
 
 export interface Status {
@@ -10,7 +10,7 @@ export interface Status {
   tone: "" | "read" | "failed";
 }
 
-export const PROGRESS: Record<Progress, Status> = {
+const PROGRESS: Record<Progress, Status> = {
   waiting: { text: "Queued", icon: "waiting", tone: "" },
   sent: { text: "Sent", icon: "sent", tone: "" },
   delivered: { text: "Delivered", icon: "delivered", tone: "" },
@@ -18,6 +18,14 @@ export const PROGRESS: Record<Progress, Status> = {
   expired: { text: "Expired", icon: "warning", tone: "failed" },
   refused: { text: "Not delivered", icon: "warning", tone: "failed" },
 };
+
+const NOTIFIED: Status = { text: "Phone notified", icon: "sent", tone: "" };
+
+export const progressOf = ({ state, notified }: Member | Message): Status =>
+  state === "sent" && notified ? NOTIFIED : PROGRESS[state as Progress];
+
+export const coversTold = ({ overdue }: Message): string =>
+  overdue?.told.length ? `Cover told: ${overdue.told.map(peerName).join(", ")}.` : "No cover was told.";
 
 export const memberName = (member: Member): string => visible(member.name || member.person);
 
@@ -35,7 +43,7 @@ function reachOf({ reach, people = [] }: Message): NonNullable<Message["reach"]>
 
 /** For an outgoing message. */
 export function statusOf(message: Message): Status {
-  const own = PROGRESS[message.state as Progress];
+  const own = progressOf(message);
   const { all, read, delivered, failed } = reachOf(message);
   if (all === 0 || message.state === "waiting") return own;
   if (failed === all) return PROGRESS.refused;
@@ -47,6 +55,7 @@ function outgoingNotes(message: Message): (string | false)[] {
   const { all, failed } = reachOf(message);
   const locked = message.people?.filter((member) => member.warning) ?? [];
   return [
+    message.overdue !== undefined && `Not acknowledged. Call now. ${coversTold(message)}`,
     message.state === "refused" &&
       (all === 0 || failed === 0) &&
       reason(message.error ?? "", message.reason || "It was refused"),
@@ -63,6 +72,7 @@ function outgoingNotes(message: Message): (string | false)[] {
 function incomingNotes(message: Message): (string | false | undefined)[] {
   return [
     message.state === "unreadable" && "This message could not be decrypted. If it is not resent, ask the sender.",
+    message.acknowledged?.unsent === "refused" && "Your acknowledgement could not be passed on. Reply or call.",
     message.notice !== undefined && "Lost message",
     message.unauthenticated && "Sender not verified. Call before you act on it.",
     message.replaced && "Replaces a forged message. Tell your administrator.",
@@ -82,6 +92,8 @@ export const warningsOf = (message: Message): string[] =>
 export const labelsOf = (message: Message): string[] =>
   [
     message.sealing === "gateway" && !message.mine && "Automated message",
-    message.sealing === "plain" && !message.notice && "Not encrypted",
+    message.sealing === "plain" && !message.notice && !message.cover && "Not encrypted",
+    message.cover && "Notice from the Wardpost service",
+    message.mine && message.acknowledged?.by === "delivery" && "Their device cannot acknowledge",
     message.non_member && "Not in this team",
   ].filter((label) => typeof label === "string");

@@ -3,10 +3,9 @@
 export type Lane = "routine" | "urgent" | "stat";
 export type Progress = "waiting" | "sent" | "delivered" | "read" | "expired" | "refused";
 
-export interface State {
+export interface State extends Profile {
   enrolled: boolean;
   user: string;
-  name?: string;
   device: string;
   online: boolean;
   why: string;
@@ -24,6 +23,9 @@ export interface Profile {
   name?: string;
   title?: string;
   department?: string;
+  off_duty?: boolean;
+  cover?: string;
+  cover_name?: string;
 }
 
 export interface Member {
@@ -33,6 +35,7 @@ export interface Member {
   time: number;
   error?: string;
   warning?: string;
+  notified?: boolean;
 }
 
 export interface Message {
@@ -63,6 +66,11 @@ export interface Message {
   replaced?: boolean;
   late?: boolean;
   non_member?: boolean;
+  notified?: boolean;
+  acknowledgeable?: boolean;
+  acknowledged?: { person: string; name?: string; by: "recipient" | "cover" | "delivery"; time: number; unsent?: "queued" | "refused" };
+  overdue?: { told: Peer[]; dismissed: boolean };
+  cover?: { sender: Peer; to: Peer; time: number };
 }
 
 /** `chat` is `@user` or `#team`. */
@@ -101,7 +109,11 @@ export interface Requests {
   enrol: [{ link: string; pin?: string }, unknown];
   unlock: [{ pin: string; check: true }, unknown];
   pin: [{ old?: string; new: string }, unknown];
-  chats: [Nothing, { chats: Chat[] }];
+  chats: [Nothing, { chats: Chat[]; unacknowledged?: Message[]; overdue?: Message[] }];
+  acknowledge: [{ key: number }, unknown];
+  dismiss: [{ key: number }, unknown];
+  duty: [{ off_duty: boolean; cover?: string }, unknown];
+  profile: [{ user: string }, Profile];
   messages: [{ chat: string; before?: number; count: number }, { messages: Message[] }];
   message: [{ id: string }, { message: Message }];
   send: [{ to?: string; team?: string; text: string; lane: Lane; photo?: string }, { message: Message }];

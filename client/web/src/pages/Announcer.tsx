@@ -13,6 +13,8 @@ export function Announcer({ state, discreet }: { state: State; discreet: boolean
 
   useEvents((event) => {
     const message = event.event === "message" ? (event.message as Message) : undefined;
+    if (event.event === "remind" || message?.overdue?.dismissed === false) ring("stat");
+    if (message?.acknowledged) return; // It was announced when it arrived.
     if (!message || !isUnread(message) || message.key === announced.current) return;
     announced.current = message.key;
     ring(message.lane);

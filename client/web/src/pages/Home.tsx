@@ -4,14 +4,16 @@ import { useEffect, useState } from "preact/hooks";
 
 import { Conversation } from "../conversation/Conversation";
 import { hasDrafts } from "../conversation/drafts";
-import type { Peer, State } from "../device/api";
+import type { Message, Peer, State } from "../device/api";
 import { ask, useLoaded } from "../session";
 import { peerName } from "../text";
 import { Icon, IconButton } from "../ui/Icon";
 import { ChatList } from "./ChatList";
+import { OwnOffDuty } from "./Duty";
 import { Outage } from "./Outage";
 import { Search } from "./Search";
 import { Settings } from "./Settings";
+import { Overdue, Unacknowledged } from "./StatBanners";
 
 /** `at` is the key of a message to show. */
 export type Open = (peer: Peer, at?: number) => void;
@@ -46,19 +48,30 @@ function useView(): [View, (view: View) => void, () => void] {
 }
 
 export function Home({ state, update, onLock }: { state: State; update?: () => void; onLock: () => void }): VNode {
-  const chats = useLoaded(() => ask("chats", {}), []).value?.chats;
+  const { chats, unacknowledged = [], overdue = [] } = useLoaded(() => ask("chats", {}), []).value ?? {};
   const [view, go, back] = useView();
   const [settings, setSettings] = useState(false);
   const open: Open = ({ chat, name, title, department }, at) => go({ peer: { chat, name, title, department }, at });
   const search = (): void => go({ ...view, searching: true });
   const chat = chats?.find((other) => other.chat === view.peer?.chat);
   const following = view.at === undefined && !view.searching;
-  const stat = chats?.find((other) => other.stat && !(following && other === chat));
+  // The last message of the open conversation has its own button.
+  const waiting = unacknowledged.filter(({ key }) => !(following && key === chat?.last.key));
+  function banner(Banner: typeof Overdue, [message, next]: Message[]): VNode | undefined {
+    const peer = chats?.find((other) => other.chat === message?.chat);
+    if (!message || !peer) return undefined;
+    const show = (): void => open(peer, message.key === peer.last.key ? undefined : message.key);
+    return <Banner key={message.key} message={message} peer={peer} more={next !== undefined} show={show} />;
+  }
+  const stat = chats?.find((other) => other.stat && other.chat !== waiting[0]?.chat && !(following && other === chat));
 
   return (
     <div class={`home${view.peer && !view.searching ? " in-conversation" : ""}`}>
       <aside aria-label="Alerts">
         <Outage state={state} />
+{banner(Overdue, overdue)}
+{banner(Unacknowledged, waiting)}
+{state.off_duty && !view.peer && <OwnOffDuty profile={state} />}
         {stat && (view.peer ?? view.searching) && (
           <button type="button" class="banner stat" onClick={() => open(stat)}>
             <b>

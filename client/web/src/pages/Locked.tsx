@@ -22,6 +22,8 @@ function Unread({ state }: { state: State }): VNode {
   return (
     <>
       <Outage state={state} />
+{value?.overdue && <p class="banner stat" role="alert">Your STAT was not acknowledged. Call the recipient.</p>}
+{value?.unacknowledged && !stat && <p class="banner stat">A STAT needs your acknowledgement</p>}
       {state.unread > 0 && (
         <p class={`banner ${stat ? "stat" : "calm"}`}>
           {count(state.unread, "unread message")}

@@ -86,6 +86,7 @@ export function Search({
                   {person.user}
                 </span>
                 {!person.reachable && <span class="tag">No device</span>}
+{person.off_duty && <span class="tag">Off duty</span>}
               </Row>
             );
           })}

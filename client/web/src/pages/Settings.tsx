@@ -6,11 +6,12 @@ import { IDLE_MINUTES } from "../platform/idle";
 import { ask, refresh, useLoaded } from "../session";
 import { visible } from "../text";
 import { Dialog } from "../ui/Dialog";
+import { GoOffDuty } from "./Duty";
 import { StartAgain } from "./Enrol";
 import { ChoosePin } from "./Pin";
 
 export function Settings({ state, onClose }: { state: State; onClose: () => void }): VNode {
-  const [step, setStep] = useState<"" | "choosing" | "saved">("");
+  const [step, setStep] = useState<"" | "choosing" | "saved" | "duty">("");
   const { value: persistent } = useLoaded(
     () => navigator.storage.persist(),
     [],
@@ -23,6 +24,7 @@ export function Settings({ state, onClose }: { state: State; onClose: () => void
     refresh();
   }
 
+  if (step === "duty") return <GoOffDuty user={state.user} onClose={onClose} />;
   return (
     <Dialog title="Settings" onClose={onClose}>
       <dl class="facts">
@@ -50,6 +52,7 @@ export function Settings({ state, onClose }: { state: State; onClose: () => void
         <ChoosePin least={state.pin_length_min} verb="Save PIN" change={state.pin} save={save} />
       ) : (
         <>
+<button type="button" class="button" onClick={() => setStep("duty")}>{state.off_duty ? "Change cover" : "Go off duty"}</button>
           <button type="button" class="button" onClick={() => setStep("choosing")}>
             {state.pin ? "Change PIN" : "Set a PIN"}
           </button>

@@ -1,0 +1,119 @@
+/* `wardpost ack` and `wardpost duty`. */
+#include <string.h>
+
+#include "base/clock.h"
+#include "client/cli/home.h"
+#include "client/cli/people.h"
+#include "client/cli/show.h"
+#include "client/cli/show_stat.h"
+
+#define CONFIRM_US 3000000U
+
+static int unacknowledged_list(const struct wp_command *command, struct wp_talk *talk)
+{
+    json_t *answer = NULL;
+    int exit_code = wp_home_ask(talk, json_pack("{s:s}", "do", "chats"), &answer);
+    const json_t *list = json_object_get(answer, "unacknowledged");
+    for (size_t i = json_array_size(list); i-- > 0;) {
+        wp_message_print(command, json_array_get(list, i));
+        if (!command->json) {
+            printf(
+                "    to acknowledge it, run: wardpost ack %s\n", wp_json_text(json_array_get(list, i), "id"));
+        }
+    }
+    if (!exit_code && !list && !command->json) {
+        (void)fputs("no unacknowledged STAT messages\n", stderr);
+    }
+    json_decref(answer);
+    return exit_code;
+}
+
+static bool unsent_is(const json_t *line, const char *word)
+{
+    const json_t *answer = json_object_get(json_object_get(line, "message"), "acknowledged");
+    return strcmp(wp_json_text(answer, "unsent"), word) == 0;
+}
+
+static json_int_t key_of(const json_t *line)
+{
+    return wp_json_number(json_object_get(line, "message"), "key");
+}
+
+/* Waits briefly for the cluster. The acknowledgement is stored either way. */
+static int acknowledge(const struct wp_command *command, struct wp_talk *talk)
+{
+    json_t *line = NULL;
+    json_t *event;
+    int exit_code = wp_home_ask(talk, json_pack("{s:s}", "do", "watch"), NULL);
+    if (!exit_code) {
+        exit_code = wp_home_ask(
+            talk, json_pack("{s:s, s:s}", "do", "acknowledge", "id", command->arguments[0]), &line);
+    }
+    uint64_t end_us = wp_clock_mono_us() + CONFIRM_US;
+    while (unsent_is(line, "queued") && wp_clock_mono_us() < end_us &&
+           !wp_talk_next(talk, CONFIRM_US / 1000, &event)) {
+        if (key_of(event) == key_of(line)) {
+            json_object_update(line, event);
+        }
+        json_decref(event);
+    }
+    if (!exit_code) {
+        wp_message_print(command, json_object_get(line, "message"));
+        exit_code = unsent_is(line, "refused") ? WP_EXIT_REFUSED : WP_EXIT_OK;
+    }
+    json_decref(line);
+    return exit_code;
+}
+
+int wp_person_ack(const struct wp_command *command)
+{
+    struct wp_talk *talk;
+    int exit_code = wp_home_open(command, true, &talk);
+    if (!exit_code) {
+        exit_code =
+            command->argument_count > 0 ? acknowledge(command, talk) : unacknowledged_list(command, talk);
+        wp_talk_close(&talk);
+    }
+    return exit_code;
+}
+
+static void duty_print(const struct wp_command *command, json_t *duty)
+{
+    char text[WP_STAT_TEXT_SIZE];
+    if (command->json) {
+        json_object_del(duty, "n");
+        wp_json_line(duty);
+        return;
+    }
+    wp_show_duty("your status", duty, text);
+    puts(text[0] ? text : "your status is on duty");
+}
+
+int wp_person_duty(const struct wp_command *command)
+{
+    int count = command->argument_count;
+    bool off = count > 0 && strcmp(command->arguments[0], "off") == 0;
+    if (count > 0 && !off && (count > 1 || strcmp(command->arguments[0], "on") != 0)) {
+        (void)fputs("wardpost: expected \"on\", \"off\", \"off USER\" or \"off '#TEAM'\"\n", stderr);
+        return WP_EXIT_USAGE;
+    }
+    struct wp_talk *talk;
+    int exit_code = wp_home_open(command, true, &talk);
+    if (exit_code) {
+        return exit_code;
+    }
+    const char *cover = count > 1 ? command->arguments[1] : "";
+    json_t *answer = NULL;
+    wp_directory_await(talk);
+    exit_code = wp_home_ask(talk,
+        count > 0
+            ? json_pack("{s:s, s:b, s:s}", "do", "duty", "off_duty", off, "cover", cover + (cover[0] == '@'))
+            : json_pack("{s:s}", "do", "duty"),
+        &answer);
+    if (!exit_code) {
+        duty_print(command, answer);
+    }
+    json_decref(answer);
+    wp_talk_close(&talk);
+    return exit_code;
+}
