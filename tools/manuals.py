@@ -14,6 +14,7 @@ import sys
 PAGES = {"wardpost": 1, "wardpostctl": 1, "wardpost-router": 8, "wardpost-gateway": 8, "wardpost-bench": 1, "wardpost-check": 1}
 PURPOSES = {"wardpost": "send secure messages to people and teams", "wardpostctl": "set up, monitor and manage a Wardpost cluster",
             "wardpost-bench": "measure a playground under load", "wardpost-check": "check a recorded history for delivery errors"}
+WITH_VERBS = ("wardpost", "wardpostctl")
 ENTRY = re.compile(r"^  (\S.*?) {2,}(\S.*)$")
 COMMON = {"--home", "--output", "--help", "--version", "--dir", "--json"}
 
@@ -48,7 +49,7 @@ def verbs_of(program):
     for heading, items in sections_of(help_of(program)):
         for kind, left, *_ in items:
             words = re.match(r"[a-z][a-z-]*( [a-z][a-z-]*)*(?= |$)", left) if kind == "entry" else None
-            if words and not heading.startswith(("Options", "Exit", "Scenarios")):
+            if words and not heading.startswith(("Options", "Exit")):
                 found[words.group()] = sections_of(help_of(program, *words.group().split()))
     return found
 
@@ -87,7 +88,7 @@ def verb_write(verb, sections, out):
 def page_write(program, section, version):
     sections = sections_of(help_of(program))
     texts = [item[1] for item in sections[0][1]]
-    verbs = verbs_of(program)
+    verbs = verbs_of(program) if program.name in WITH_VERBS else {}
     usage = next(text for text in texts if text.startswith("Usage: "))
     named = next((text for text in texts if text.startswith(program.name + ": ")), None)
     purpose = named.split(": ", 1)[1] if named else PURPOSES[program.name]
@@ -166,7 +167,7 @@ def main():
         page.parent.mkdir(parents=True, exist_ok=True)
         page.write_text(page_write(folder / name, section, version), encoding="utf-8")
     (out / "completions").mkdir(exist_ok=True)
-    for name in ("wardpost", "wardpostctl"):
+    for name in WITH_VERBS:
         (out / "completions" / name).write_text(completion_write(folder / name), encoding="utf-8")
 
 

@@ -220,6 +220,18 @@ def test_installing_again_keeps_keys_and_edits(site):
     assert "never overwritten" in failures(host, "router-1")["files"]
 
 
+def test_install_starts_the_service_where_systemd_runs(site):
+    """A script records the calls of systemctl."""
+    host = server(site, 1)
+    distribute(site, INVENTORY)
+    (host.home / "systemctl").write_text('#!/bin/sh\necho "$@" >>calls\n[ ! -e broken ]\n')
+    host.run("chmod +x systemctl; mkdir -p /run/systemd/system")
+    install = "PATH=/root:$PATH wardpostctl cluster install gateway-1.bundle"
+    host.run(f"{install} --no-start; {install}")
+    assert (host.home / "calls").read_text() == "enable --now wardpost-gateway\n"
+    assert "journalctl -u wardpost-gateway" in host.run(f"touch broken; {install}", check=69).stderr
+
+
 def start(host, name):
     host.run(f"umask 077; wardpostctl cluster install {name}.bundle")
     unit = (ROOT / f"deploy/systemd/wardpost-{name.split('-')[0]}.service.in").read_text()
