@@ -52,6 +52,7 @@ bench-web: build ## the web app's download size, and its opening time with 100 a
 screenshots: build ## every screen of the web app into build/screenshots, and the README's into docs/images
 	@tools/setup test
 	@node client/web/test/screenshots.mjs
+	@WP_SCREENSHOTS="$(CURDIR)/build/screenshots" tools/test-web console
 
 check: ## unit tests, layers and the simulator in the release build (AREA=router: build and run one folder of tests/unit, or sim)
 	@tools/setup test

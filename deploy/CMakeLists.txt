@@ -26,6 +26,7 @@ install(FILES examples/inventory.yaml examples/router.yaml examples/gateway.yaml
 install(DIRECTORY ${CMAKE_SOURCE_DIR}/docs/ DESTINATION ${WP_DOC_FOLDER} FILES_MATCHING PATTERN "*.md")
 install(FILES ${CMAKE_SOURCE_DIR}/README.md ${CMAKE_SOURCE_DIR}/CHANGELOG.md ${CMAKE_SOURCE_DIR}/SECURITY.md
   DESTINATION ${WP_DOC_FOLDER})
+install(DIRECTORY ${CMAKE_SOURCE_DIR}/build/console/ DESTINATION share/wardpost/console OPTIONAL)
 install(FILES examples/haproxy.cfg DESTINATION ${WP_DOC_FOLDER}/examples)
 install(FILES prometheus/alert-rules.yml prometheus/prometheus.yml DESTINATION share/wardpost/prometheus)
 

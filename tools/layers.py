@@ -62,7 +62,7 @@ LIBRARY_OWNERS = {
     "raft.h": {"cluster/raft"},
     "zmq.h": {"node", "ctl", "bench/micro"},
     "czmq.h": {"node", "ctl"},
-    "microhttpd.h": {"node/http", "gateway/web"},
+    "microhttpd.h": {"node/http", "gateway/web", "ctl/console"},
     "gnutls/": {"gateway/web"},
     "cyaml/": {"node/config"},
     "yaml.h": {"node/config"},

@@ -87,6 +87,8 @@ static const struct wording {
     {"DELETE /v1/users", "devices", 3, "device remove"},
     {"POST /v1/users", "devices", 4, "device "},
     {"POST /v1/users", "grants", 2, "enrol"},
+    {"POST /v1/users", "profile", 2, "user set"},
+    {"POST /v1/profiles", NULL, 0, "user import"},
     {"POST /v1/users", "rules", 2, "user limit"},
     {"POST /v1/users", "deactivate", 2, "user deactivate"},
     {"POST /v1/users", "reuse", 2, "user reuse"},
@@ -179,15 +181,15 @@ static int ctl_audit_show(const struct ctl_arguments *arguments)
         return status;
     }
     json_t *lines = lines_of(json_object_get(all, "records"));
+    size_t i;
+    json_t *row;
+    json_array_foreach(lines, i, row)
+    {
+        words_put(row);
+    }
     if (arguments->json) {
         ctl_print_json(lines);
     } else {
-        size_t i;
-        json_t *row;
-        json_array_foreach(lines, i, row)
-        {
-            words_put(row);
-        }
         ctl_print_table(lines, columns);
     }
     json_decref(lines);

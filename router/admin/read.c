@@ -211,6 +211,7 @@ struct device_row {
     uint64_t set_aside;
     bool enrolled;
     uint64_t locked_ms;
+    bool wiped;
     bool in_effect; /* of the lock */
     uint64_t confirmed_ms;
     uint32_t one_time_left;
@@ -282,6 +283,7 @@ static void devices_run(struct admin_task *task, struct wp_reactor *reactor, uin
         }
         row->attached =
             wp_dispatch_device_attached(wp_reactor_dispatch(reactor, data->shard), view.mailbox, view.device);
+        row->wiped = view.barred == WP_E_WIPED;
         row->in_effect = row->locked_ms && wp_reactor_lock_in_effect(reactor, data->shard, view.mailbox,
                                                view.device, row->locked_ms);
     }
@@ -309,6 +311,7 @@ static struct admin_answer devices_pack(struct wp_admin *admin, const struct dev
                 (json_int_t)row->epoch, "subscribed", row->subscribed, "receipts", row->receipts, "attached",
                 data->leading ? json_boolean(row->attached) : json_null(), "pending",
                 admin_lanes_pack(row->pending), "set_aside", (json_int_t)row->set_aside));
+        json_object_set_new(json_array_get(devices, i), "wiped", json_boolean(row->wiped));
     }
     return admin_ok(200,
         json_pack("{s:s, s:s, s:s, s:o, s:s, s:i, s:s, s:o}", "user", data->user, "state",

@@ -97,6 +97,7 @@ def test_make_install_in_a_fresh_source_tree(installed, tmp_path):
         assert files_below(tmp_path / prefix) == files_below(installed)
         assert (tmp_path / prefix / "lib/libwardpost.so").is_file()
         assert (tmp_path / prefix / "share/wardpost/web/index.html").is_file()
+        assert (tmp_path / prefix / "share/wardpost/console/index.html").is_file()
         run(tmp_path / prefix / "bin/wardpostctl", "--version", check=0)
     shutil.rmtree(tmp_path)  # Several hundred megabytes, which pytest would keep.
 

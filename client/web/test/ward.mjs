@@ -8,7 +8,7 @@ import { promisify } from "node:util";
 
 export const ROOT = fileURLToPath(new URL("../../..", import.meta.url));
 export const WAIT_MS = Number(process.env.WP_WEB_WAIT_MS ?? 45_000);
-const BIN = resolve(ROOT, process.env.WP_BUILD ?? "build/release", "bin");
+export const BIN = resolve(ROOT, process.env.WP_BUILD ?? "build/release", "bin");
 
 export async function run(program, words, { input, env } = {}) {
   const running = promisify(execFile)(program, words, {

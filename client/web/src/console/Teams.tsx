@@ -1,0 +1,118 @@
+// The teams page: members, who may send, and the cover.
+import type { VNode } from "preact";
+import { useState } from "preact/hooks";
+
+import { Problem, useAction } from "../ui/action";
+import { Confirm } from "../ui/Confirm";
+import { Dialog } from "../ui/Dialog";
+import { run, useVerb } from "./api";
+import { Button, Filter, fold, Form, Loaded, Opener, Table } from "./parts";
+
+const SENDERS = { members: "Members", anyone: "Anyone" };
+
+interface Team {
+  team: string;
+  members: number;
+  senders: keyof typeof SENDERS;
+}
+
+function Members({ team }: { team: string }): VNode {
+  const list = useVerb<{ members: string[] }>("team member list", [team]);
+  const [search, setSearch] = useState("");
+  const action = useAction();
+  const remove = (user: string): void => action.run(() => run("team member remove", [team, user]).then(list.reload));
+  return (
+    <>
+      <h3>Members</h3>
+      <Form
+        fields={{ users: "Usernames, separated by spaces" }}
+        button="Add members"
+        submit={({ users }) => run("team member add", [team, ...(users.match(/[^\s,]+/g) ?? [""])]).finally(list.reload)}
+      />
+      <Filter label="Search members" value={search} set={setSearch} />
+      <Problem text={action.problem} />
+      <Loaded query={list}>
+        {({ members }) => (
+          <Table
+            key={search}
+            label="Members"
+            rows={members.filter((user) => user.includes(fold(search.trim())))}
+            id={(user) => user}
+            empty="No members found."
+            columns={{ Username: (user) => user, Actions: (user) => <Button label="Remove" onClick={() => remove(user)} /> }}
+          />
+        )}
+      </Loaded>
+    </>
+  );
+}
+
+function Details({ row, reload, onClose }: { row: Team; reload: () => void; onClose: () => void }): VNode {
+  const { team } = row;
+  const action = useAction();
+  const allow = (senders: string): void => action.run(() => run("team senders", [team, senders]).then(reload));
+  const remove = (): Promise<void> => run("team remove", [team]).then(onClose);
+  return (
+    <Dialog wide title={`#${team}`} onClose={onClose}>
+      <div class="tools">
+        <Filter label="Who may send" choices={SENDERS} value={row.senders} set={allow} />
+        <Confirm label="Remove team" title={`Remove #${team}?`} verb="Remove permanently" act={remove}>
+          <p>Messages already sent to it are still delivered.</p>
+        </Confirm>
+      </div>
+      <Problem text={action.problem} />
+      <Members team={team} />
+    </Dialog>
+  );
+}
+
+export function Teams(): VNode {
+  const list = useVerb<{ teams: Team[] }>("team list", [], { everyMs: 3000 });
+  const [search, setSearch] = useState("");
+  const [adding, setAdding] = useState(false);
+  const [open, setOpen] = useState<Team>();
+  const bare = (name: string): string => name.trim().replace(/^#/, "").toLowerCase();
+
+  async function add({ team }: { team: string }): Promise<void> {
+    await run("team add", [bare(team)]);
+    setAdding(false);
+    setOpen({ team: bare(team), members: 0, senders: "members" });
+  }
+  function close(): void {
+    setOpen(undefined);
+    list.reload();
+  }
+  return (
+    <>
+      <div class="heading">
+        <h1>Teams</h1>
+        <Button label="Add a team" onClick={() => setAdding(true)} />
+      </div>
+      <Filter label="Search teams" value={search} set={setSearch} />
+      <Loaded query={list}>
+        {({ teams }) => (
+          <Table
+            key={search}
+            label="Teams"
+            rows={teams.filter(({ team }) => team.includes(bare(search)))}
+            id={(row) => row.team}
+            empty="No teams found."
+            columns={{
+              Team: (row) => <Opener label={`#${row.team}`} onClick={() => setOpen(row)} />,
+              Members: (row) => row.members,
+              "Who may send": (row) => SENDERS[row.senders],
+            }}
+          />
+        )}
+      </Loaded>
+      {adding && (
+        <Dialog title="Add a team" onClose={() => setAdding(false)}>
+          <Form fields={{ team: "Team name" }} button="Add" submit={add} />
+        </Dialog>
+      )}
+      {open && (
+        <Details row={list.data?.teams.find(({ team }) => team === open.team) ?? open} reload={list.reload} onClose={close} />
+      )}
+    </>
+  );
+}

@@ -1,0 +1,84 @@
+// Requests to `wardpostctl console`, which runs the verbs of the command line and returns their JSON.
+import { useEffect, useState } from "preact/hooks";
+
+import { explain } from "../errors";
+
+const RETRY_MS = 10_000;
+
+export type Options = Record<string, string>;
+
+export interface Result<T> {
+  /** A verb that fails may still have output, such as an incomplete list. */
+  output: [T?];
+  status: number;
+  message: string;
+}
+
+export async function post(path: string, body: string, secret = sessionStorage.getItem("session")): Promise<string> {
+  const headers = { Authorization: `Bearer ${secret}` };
+  const response = await fetch(`/api/${path}`, { method: "POST", headers, body }).catch(() => {
+    throw new Error("the console is not responding; check that wardpostctl console is still running");
+  });
+  if (!response.ok) throw new Error(await response.text());
+  return response.text();
+}
+
+/** Exchanges the link's token for a session key, which only this tab keeps. */
+export async function signIn(): Promise<void> {
+  const token = /^#token=(\w*)/.exec(location.hash)?.[1];
+  if (token !== undefined) {
+    history.replaceState(null, "", "/");
+    sessionStorage.setItem("session", await post("session", "", token));
+  }
+  if (!sessionStorage.getItem("session")) throw new Error("run wardpostctl console and open the link that it prints");
+}
+
+export async function attempt<T>(verb: string, words: string[], named: Options = {}): Promise<Result<T>> {
+  const options = Object.entries(named).map(([name, value]) => `--${name}=${value}`);
+  const result = JSON.parse(await post("run", JSON.stringify({ verb, words, options }))) as Result<T>;
+  return { ...result, message: result.message.replace(/^wardpostctl: /gm, "").trim() };
+}
+
+/** Like `attempt`, but throws if the verb fails. */
+export async function run<T>(verb: string, words: string[], options?: Options): Promise<Result<T>> {
+  const result = await attempt<T>(verb, words, options);
+  if (result.status) throw new Error(result.message);
+  return result;
+}
+
+export interface Query<T> {
+  /** Absent while loading and after a failure, so that old data never passes for current. */
+  data?: T;
+  problem: string;
+  reload: () => void;
+}
+
+interface Settings {
+  options?: Options;
+  everyMs?: number;
+}
+
+export function useVerb<T>(verb: string, words: string[] = [], { options, everyMs }: Settings = {}): Query<T> {
+  const key = JSON.stringify([verb, words, options]);
+  const [state, setState] = useState<{ key: string; data?: T; problem: string }>();
+  const [round, setRound] = useState(0);
+  const reload = (): void => setRound((round) => round + 1);
+  useEffect(() => {
+    let current = true;
+    let timer: number | undefined;
+    function settle(data: T | undefined, problem: string): void {
+      if (!current) return;
+      setState({ key, data, problem });
+      if (everyMs || !data) timer = setTimeout(reload, everyMs ?? RETRY_MS);
+    }
+    attempt<T>(verb, words, options).then(
+      ({ output, message }) => settle(output[0], message && explain(message)),
+      (error: unknown) => settle(undefined, explain(error)),
+    );
+    return () => {
+      current = false;
+      clearTimeout(timer);
+    };
+  }, [key, round]);
+  return state?.key === key ? { ...state, reload } : { problem: "", reload };
+}

@@ -1,0 +1,71 @@
+// The console's frame. It follows the cluster's health and traffic whichever page is open.
+import { render, type VNode } from "preact";
+import { useEffect, useState } from "preact/hooks";
+
+import { explain } from "../errors";
+import { count } from "../text";
+import { Problem } from "../ui/action";
+import { signIn } from "./api";
+import { Audit } from "./Audit";
+import { Cluster, useOverview, type View } from "./Cluster";
+import { Tag } from "./parts";
+import { People } from "./People";
+import { Teams } from "./Teams";
+import { useTraffic } from "./traffic";
+
+function Verdict({ view }: { view?: View }): VNode {
+  if (!view) return <Tag health="stat" text="No connection" />;
+  if (view.alarms.length) return <Tag health="stat" text={count(view.alarms.length, "alarm")} />;
+  return view.safe ? <Tag health="good" text="Healthy" /> : <Tag health="urgent" text="Not in sync" />;
+}
+
+function Console(): VNode {
+  const [hash, setHash] = useState(location.hash);
+  const view = useOverview();
+  const traffic = useTraffic();
+  const pages: Record<string, VNode> = {
+    Cluster: <Cluster view={view} traffic={traffic} />,
+    People: <People />,
+    Teams: <Teams />,
+    Audit: <Audit />,
+  };
+  const link = (name: string): string => `#${name.toLowerCase()}`;
+  const open = Object.keys(pages).find((name) => link(name) === hash) ?? "Cluster";
+  useEffect(() => {
+    const follow = (): void => setHash(location.hash);
+    addEventListener("hashchange", follow);
+    follow();
+  }, []);
+  useEffect(() => void (document.title = `${open} · Wardpost console`), [open]);
+  return (
+    <>
+      <header>
+        <img src="icon.svg" alt="" width="28" height="28" />
+        <b>Wardpost console</b>
+        <nav>
+          {Object.keys(pages).map((name) => (
+            <a href={link(name)} aria-current={name === open ? "page" : undefined}>
+              {name}
+            </a>
+          ))}
+        </nav>
+        <span role="status">{(view.data ?? view.problem) && <Verdict view={view.data} />}</span>
+      </header>
+      <main>{pages[open]}</main>
+    </>
+  );
+}
+
+// A link pasted into an open tab changes only the fragment.
+addEventListener("hashchange", () => location.hash.startsWith("#token=") && location.reload());
+signIn().then(
+  () => render(<Console />, document.body),
+  (error: unknown) =>
+    render(
+      <main>
+        <h1>Wardpost console</h1>
+        <Problem text={explain(error)} />
+      </main>,
+      document.body,
+    ),
+);

@@ -1,0 +1,234 @@
+// `wardpostctl console`, through the admin socket of one router. WP_SCREENSHOTS names a folder for every screen.
+import assert from "node:assert/strict";
+import { spawn } from "node:child_process";
+import { writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { createInterface } from "node:readline";
+import { after, before, test } from "node:test";
+
+import jsQR from "jsqr";
+
+import { Phone } from "./phone.mjs";
+import { BIN, eventually, run, Ward } from "./ward.mjs";
+
+const MARKUP = "<img src=x onerror=alert(1)>";
+const SCREEN = { viewport: { width: 1280, height: 860 } };
+const ward = new Ward();
+let admin, page, link, server, lab;
+
+async function serve(...options) {
+  server = spawn(join(BIN, "wardpostctl"), ["console", ...options], { stdio: ["ignore", "pipe", "inherit"] });
+  for await (const line of createInterface(server.stdout)) if (line.includes("http://")) return line.trim();
+  throw new Error("the console printed no link");
+}
+
+async function inspect(name) {
+  const folder = process.env.WP_SCREENSHOTS;
+  if (folder) await page.screenshot({ path: join(folder, `console-${name}.png`) });
+  await admin.audit();
+  assert.equal(await page.locator("main img").count(), 0);
+}
+
+async function visit(name) {
+  await page.goto(new URL(`#${name.toLowerCase()}`, link).href);
+  await page.getByRole("heading", { name, level: 1 }).waitFor();
+}
+
+const fill = (label, text) => page.getByLabel(label).last().fill(text);
+const close = () => admin.button("Close").last().click();
+
+/** Waits until the last table on the page has exactly these cells in one column. */
+function shows(column, cells) {
+  const found = page.locator("table").last().locator(`td:nth-child(${column})`);
+  return eventually(async () => assert.deepEqual(await found.allTextContents(), cells));
+}
+
+before(async () => {
+  await ward.start("--routers", "3", "--gateways", "2", "--shards", "8");
+  await ward.staff(
+    ["ann", "Ann Müller", "Charge nurse", "Intensive care", "icu"],
+    ["bob", "Dr Bob Okafor", "Registrar", "Cardiology", "icu"],
+    ["eve", MARKUP, "ممرضة", "Pharmacy", ""],
+  );
+  const chain = join(ward.cluster, "ca.pem");
+  await ward.ctl("ca", "gateways", ward.info.gateways[0].mqtts, "--certificate", chain, "--web", ward.url);
+  lab = await ward.integration("lab");
+  await ward.integration("pager");
+  link = await serve("--socket", ward.info.routers[2].socket, "--ca", join(ward.cluster, "authority"));
+  admin = new Phone(ward, SCREEN);
+  await admin.launch(link);
+  page = admin.page;
+});
+after(() => {
+  server?.kill();
+  return ward.stop();
+});
+
+test("the console's link opens one tab, which survives a reload", async () => {
+  await admin.sees("Healthy");
+  assert.ok(!page.url().includes("token"));
+  await page.reload();
+  await admin.sees("Healthy");
+  const second = await admin.context.newPage();
+  await second.goto(link);
+  await second.getByText("has already been used").waitFor();
+  await second.close();
+});
+
+test("the console shows the machines and plots the traffic of all leaders", async () => {
+  await eventually(async () => assert.equal(await page.getByRole("img", { name: /Shard \d: leader/ }).count(), 8));
+  await admin.sees("gateway-2");
+  // Leadership gathers on router-1 after the start, so the counters come from another router than ours.
+  await page.locator(".machine", { hasText: "router-1" }).getByText("leads 8 shards").waitFor();
+  await admin.sees(/^0 queued/);
+  await lab("pager", Array(40).fill("potassium 4.1"));
+  await admin.sees(/^40 queued/);
+  await eventually(async () => {
+    await lab("pager", "sodium 140");
+    assert.equal(await page.getByRole("img", { name: /^Peak.*: .*[1-9]/ }).count(), 3);
+  });
+  await inspect("cluster");
+});
+
+test("the console finds people and shows names and reasons as text", async () => {
+  await visit("People");
+  await admin.sees(MARKUP);
+  await inspect("people");
+  await fill("Search", "NURSE muller");
+  await shows(1, ["ann"]);
+  await admin.tap("Add a person");
+  await fill("Username", MARKUP);
+  await admin.tap("Add");
+  await admin.sees(`"${MARKUP}" is not a valid username`);
+  await inspect("refusal");
+  await fill("Username", "Cy");
+  await admin.tap("Add");
+  await fill(/^Name/, "Cy Young");
+  await admin.tap("Save profile");
+  await admin.sees("Saved");
+  await close();
+  await fill("Search", "young");
+  await shows(1, ["cy"]);
+});
+
+test("the console enrols a device by QR code, then locks, unlocks and wipes it", async () => {
+  await admin.tap("cy");
+  await admin.tap("Enrol a device");
+  const picture = await page.getByRole("img", { name: "QR code" }).screenshot();
+  const [pixels, width, height] = await page.evaluate(async (bytes) => {
+    const image = await createImageBitmap(new Blob([new Uint8Array(bytes)]));
+    const canvas = new OffscreenCanvas(image.width, image.height).getContext("2d");
+    canvas.drawImage(image, 0, 0);
+    return [canvas.getImageData(0, 0, image.width, image.height).data, image.width, image.height];
+  }, [...picture]);
+  await inspect("enrol");
+  const wardpost = (...words) => run(join(BIN, "wardpost"), ["--home", join(ward.folder, "cy"), ...words]);
+  await wardpost("enrol", jsQR(pixels, width, height).data, "--device", "phone");
+  ward.closers.push(() => wardpost("stop").catch(() => undefined));
+  await close();
+  await shows(2, ["Connected"]);
+
+  const locks = async () => (await ward.ctl("device", "list", "cy")).devices.map(({ locked }) => locked);
+  await admin.tap("Lock");
+  await admin.sees("Locked,");
+  assert.deepEqual(await locks(), [true]);
+  await admin.tap("Unlock");
+  await admin.button("Lock").waitFor();
+  assert.deepEqual(await locks(), [false]);
+  await admin.tap("Wipe");
+  await admin.tap("Wipe permanently");
+  await admin.sees("is not wiped yet: a second administrator");
+  await inspect("person");
+  await ward.ctl("policy", "set", "wipe_admins", "one");
+  // The policy takes a moment to reach the device's shard.
+  await eventually(async () => {
+    await admin.tap("Wipe");
+    await admin.tap("Wipe permanently");
+    await admin.button("Wipe permanently").waitFor({ state: "detached" });
+    assert.match(await page.locator("dialog").innerText(), /cy\/phone( is wiped|: key erased)/);
+  });
+  await shows(2, ["Wiped"]);
+  await close();
+});
+
+test("the console manages teams", async () => {
+  await visit("Teams");
+  await admin.tap("Add a team");
+  await fill("Team name", "#Code");
+  await admin.tap("Add");
+  await fill("Usernames", "ann, bob nobody");
+  await admin.tap("Add members");
+  await admin.sees('"nobody" is not a user');
+  await page.getByRole("row", { name: "nobody" }).getByRole("button").click();
+  await shows(1, ["ann", "bob"]);
+  await page.getByLabel("Who may send").selectOption("anyone");
+  await page.locator("td", { hasText: "Anyone" }).waitFor();
+  await inspect("team");
+  await admin.tap("Remove team");
+  await admin.tap("Remove permanently");
+  await shows(1, ["#icu"]);
+  await inspect("teams");
+});
+
+test("the console filters the audit log", async () => {
+  await visit("Audit");
+  await page.getByRole("cell", { name: "team remove" }).waitFor();
+  await inspect("audit");
+  await page.getByLabel("Action").selectOption("team add");
+  await shows(4, ["code", "icu"]);
+  await fill("Object", "IC");
+  await shows(4, ["icu"]);
+  for (const [label, value] of Object.entries({ Actor: "no-such", "Last day": "2001-01-01", "First day": "2999-01-01" })) {
+    await fill(label, value);
+    await admin.sees("No records found");
+    await fill(label, "");
+    await shows(4, ["icu"]);
+  }
+});
+
+test("the console searches and pages 50,000 people", async () => {
+  const rows = Array.from({ length: 50_000 }, (_, i) => `u${10_000 + i},Person ${10_000 + i},Nurse,Ward ${i % 40}`);
+  writeFileSync(join(ward.folder, "many.csv"), `user,name,title,department\n${rows.join("\n")}`);
+  await eventually(() => ward.ctl("user", "import", join(ward.folder, "many.csv")));
+  const listed = async () => (await ward.ctl("user", "list", "--socket", ward.info.routers[2].socket)).users.length;
+  await eventually(async () => assert.equal(await listed(), 50_006));
+  await visit("People");
+  await admin.sees("1–50 of 50,006");
+  await admin.tap("Next");
+  await admin.sees("51–100 of");
+  assert.equal(await page.locator("tbody tr").count(), 50);
+  await inspect("many");
+  await fill("Search", "person 59999");
+  await shows(1, ["u59999"]);
+});
+
+test("the console says what to do when a router is down, and keeps working", async () => {
+  await ward.ctl("playground", "kill", "--node", "router-1");
+  await ward.ctl("playground", "kill", "--node", "gateway-2");
+  await visit("Cluster");
+  await page.locator(".machine", { hasText: "router-1" }).getByText("Down").waitFor();
+  await admin.sees("gateway-2 is not connected");
+  await admin.sees("Check the machine and its journal");
+  await admin.sees(/^\d+ queued/);
+  await eventually(async () => assert.equal(await page.getByRole("img", { name: /Shard \d: leader/ }).count(), 8));
+  await inspect("down-cluster");
+  await page.setViewportSize({ width: 400, height: 860 });
+  await inspect("down-narrow");
+  await page.setViewportSize(SCREEN.viewport);
+  for (const name of ["People", "Teams", "Audit"]) {
+    await visit(name);
+    await page.getByRole("table").waitFor();
+    await inspect(`down-${name.toLowerCase()}`);
+  }
+});
+
+test("the console shows no stale health when its router or its server is gone", async () => {
+  await visit("Cluster");
+  await ward.ctl("playground", "kill", "--node", "router-3");
+  await admin.sees("Cannot connect to a router");
+  await admin.sees("No connection");
+  assert.equal(await page.locator(".machine").count(), 0);
+  await inspect("disconnected");
+  server.kill();
+  await admin.sees("The console is not responding");
+});

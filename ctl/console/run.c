@@ -1,0 +1,148 @@
+/* The console's verbs. None of them, and none of their options, takes a file name, and the page's words
+ * follow
+ * "--". A request therefore cannot reach the caller's files or another cluster. */
+#include "ctl/console/run.h"
+
+#include <spawn.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/mman.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "base/bytes.h"
+#include "base/error.h"
+
+#define REQUEST_WORDS_MAX 1000u
+#define OWN_WORDS_MAX 16u
+#define MESSAGE_SIZE 4096u
+
+static const char *const verbs[] = {"audit show", "cluster status", "cluster traffic", "device list",
+    "device lock", "device unlock", "device wipe", "enrol", "gateway list", "message list", "message trace",
+    "team add", "team cover", "team list", "team member add", "team member list", "team member remove",
+    "team remove", "team senders", "user add", "user cover", "user list", "user set", NULL};
+static const char *const options[] = {"--department", "--name", "--sender", "--since", "--state", "--team",
+    "--timeout", "--title", "--user", NULL};
+
+struct command_line {
+    char verb[32];
+    size_t count;
+    const char *words[OWN_WORDS_MAX + REQUEST_WORDS_MAX];
+};
+
+static bool listed(const char *const *list, const char *text, size_t size)
+{
+    while (*list && !wp_slice_equal(wp_text_slice(*list), wp_slice(text, size))) {
+        list++;
+    }
+    return *list != NULL;
+}
+
+/* The value must be attached, or the option would consume the "--" that follows it. */
+static bool option_allowed(const char *text)
+{
+    const char *equals = strchr(text, '=');
+    return equals && listed(options, text, (size_t)(equals - text));
+}
+
+static void word_add(struct command_line *line, const char *word)
+{
+    line->words[line->count++] = word;
+}
+
+static bool words_add(struct command_line *line, const json_t *words, bool are_options)
+{
+    for (size_t i = 0; i < json_array_size(words); i++) {
+        const char *word = json_string_value(json_array_get(words, i));
+        if (!word || (are_options && !option_allowed(word))) {
+            return false;
+        }
+        word_add(line, word);
+    }
+    return json_is_array(words);
+}
+
+static bool line_build(const struct ctl_arguments *console, json_t *request, struct command_line *line)
+{
+    const char *verb;
+    json_t *words, *chosen;
+    if (json_unpack(request, "{s:s, s:o, s:o}", "verb", &verb, "words", &words, "options", &chosen) != 0 ||
+        !listed(verbs, verb, strlen(verb)) ||
+        json_array_size(words) + json_array_size(chosen) > REQUEST_WORDS_MAX) {
+        return false;
+    }
+    word_add(line, "wardpostctl");
+    word_add(line, "--json");
+    word_add(line, console->socket ? "--socket" : "--dir");
+    word_add(line, console->socket ? console->socket : console->dir);
+    if (console->ca && strcmp(verb, "enrol") == 0) {
+        word_add(line, "--ca");
+        word_add(line, console->ca);
+    }
+    if (!words_add(line, chosen, true)) {
+        return false;
+    }
+    word_add(line, "--");
+    snprintf(line->verb, sizeof line->verb, "%s", verb);
+    for (char *rest = line->verb; rest;) {
+        word_add(line, strsep(&rest, " "));
+    }
+    return words_add(line, words, false);
+}
+
+/* Returns the exit status, or -1. */
+static int child_run(struct command_line *line, int out, int errors)
+{
+    posix_spawn_file_actions_t actions;
+    pid_t child;
+    int status;
+    if (posix_spawn_file_actions_init(&actions) != 0) {
+        return -1;
+    }
+    bool ended = posix_spawn_file_actions_adddup2(&actions, out, STDOUT_FILENO) == 0 &&
+                 posix_spawn_file_actions_adddup2(&actions, errors, STDERR_FILENO) == 0 &&
+                 posix_spawn(&child, "/proc/self/exe", &actions, NULL, (void *)line->words, environ) == 0 &&
+                 waitpid(child, &status, 0) == child;
+    posix_spawn_file_actions_destroy(&actions);
+    return ended && WIFEXITED(status) ? WEXITSTATUS(status) : -1;
+}
+
+static bool result_write(struct command_line *line, int out, int errors)
+{
+    char text[MESSAGE_SIZE];
+    int status = dprintf(out, "{\"output\":[") > 0 ? child_run(line, out, errors) : -1;
+    ssize_t size = status < 0 ? -1 : pread(errors, text, sizeof text, 0);
+    json_t *message = NULL;
+    for (; !message && size >= 0; size--) { /* The text may be cut within a UTF-8 sequence. */
+        message = json_stringn(text, (size_t)size);
+    }
+    char *quoted = json_dumps(message, JSON_ENCODE_ANY);
+    bool written = quoted && dprintf(out, "],\"status\":%d,\"message\":%s}", status, quoted) > 0;
+    free(quoted);
+    json_decref(message);
+    return written;
+}
+
+int ctl_console_run(const struct ctl_arguments *console, json_t *request, int *ret_fd)
+{
+    struct command_line line = {0};
+    if (!line_build(console, request, &line)) {
+        return WP_E_INVALID;
+    }
+    int out = memfd_create("output", MFD_CLOEXEC);
+    if (out < 0) {
+        return WP_E_IO;
+    }
+    int errors = memfd_create("errors", MFD_CLOEXEC);
+    bool written = errors >= 0 && result_write(&line, out, errors);
+    if (errors >= 0) {
+        close(errors);
+    }
+    if (!written) {
+        close(out);
+        return WP_E_IO;
+    }
+    *ret_fd = out;
+    return WP_OK;
+}

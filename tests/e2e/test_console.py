@@ -1,0 +1,126 @@
+"""Whom the server of `wardpostctl console` serves. client/web/test/console.test.mjs tests its pages."""
+import contextlib
+import http.client
+import json
+import os
+import pathlib
+import re
+import shutil
+import subprocess
+import tempfile
+
+import pytest
+
+from conftest import BIN, SLOW, run, wait_until
+
+
+class Console:
+    def __init__(self, address, token):
+        self.address, self.token, self.session = address, token, None
+
+    def request(self, path, secret=None, body="", method="POST", **headers):
+        if secret:
+            headers["Authorization"] = f"Bearer {secret}"
+        with contextlib.closing(http.client.HTTPConnection(self.address, timeout=60 * SLOW)) as connection:
+            connection.request(method, path, body, headers)
+            response = connection.getresponse()
+            return response.status, response.read().decode()
+
+    def sign_in(self):
+        status, self.session = self.request("/api/session", self.token)
+        assert status == 200
+        return self
+
+    def run(self, verb, *words, options=()):
+        """Returns the verb's result, or the HTTP status of a refusal."""
+        body = json.dumps({"verb": verb, "words": words, "options": options})
+        status, text = self.request("/api/run", self.session, body)
+        return json.loads(text) if status == 200 else status
+
+
+@pytest.fixture
+def prefix():
+    """An installation that every user can read, with a stand-in for the page."""
+    with tempfile.TemporaryDirectory(dir="/var/tmp") as name:
+        folder = pathlib.Path(name)
+        (folder / "share/wardpost/console").mkdir(parents=True)
+        (folder / "share/wardpost/console/index.html").write_text("page")
+        (folder / "bin").mkdir()
+        shutil.copy(BIN / "wardpostctl", folder / "bin")
+        run("chmod", "-R", "a+rX", folder, check=0)
+        yield folder
+
+
+@contextlib.contextmanager
+def served(prefix, *words, **options):
+    command = [prefix / "bin/wardpostctl", "console", *words]
+    with subprocess.Popen(command, stdout=subprocess.PIPE, text=True, **options) as process:
+        try:
+            link = next(line for line in process.stdout if "http://" in line)
+            yield Console(*re.search(r"//(127\.0\.0\.1:\d+)/#token=(\w{48})$", link).groups())
+        finally:
+            process.terminate()
+    assert process.returncode == 0
+
+
+@pytest.fixture
+def console(shared, prefix):
+    with served(prefix, "--dir", shared.dir) as server:
+        yield server
+
+
+def test_the_token_is_required_and_works_once(console):
+    for secret in None, "0" * 48, console.token[:-1]:
+        for path in "/api/session", "/api/run", "/api/qr":
+            assert console.request(path, secret)[0] == 401
+    assert console.request("/api/run", console.token)[0] == 401
+    assert console.sign_in().run("cluster status")["output"][0]["nodes"][0]["node"] == "router-1"
+    assert console.request("/api/session", console.token)[0] == 401
+    assert console.request("/", method="GET") == (200, "page")
+    for path in "/api/run", "/../console/index.html":
+        assert console.request(path, method="GET")[0] == 404
+
+
+def test_other_origins_are_refused_even_with_a_secret(console):
+    foreign = [{"Origin": "https://site.example"}, {"Origin": "null"}, {"Origin": "http://127.0.0.1:1"},
+               {"Host": console.address.replace("127.0.0.1", "site.example")}]
+    for headers in foreign:
+        assert console.request("/api/session", console.token, **headers)[0] == 403
+    console.sign_in()
+    for headers in foreign:
+        for method in "GET", "POST", "OPTIONS":
+            assert console.request("/api/run", console.session, method=method, **headers)[0] == 403
+
+
+def test_a_request_cannot_name_a_file_or_another_cluster(console, tmp_path):
+    console.sign_in()
+    assert console.run("audit export", str(tmp_path / "export")) == 400
+    assert console.run("user", "list") == 400
+    for option in f"--dir={tmp_path}", f"--d={tmp_path}", "--name", 1:
+        assert console.run("user list", options=[option]) == 400
+    assert console.run("user list", f"--dir={tmp_path}")["status"] == 64
+    assert console.run("team member add", *["a"] * 1001) == 400
+    assert console.run("user add", "é" * 5000)["status"] == 64
+    for body in "", "{", "[]", '{"verb": "user list", "words": 1, "options": []}':
+        assert console.request("/api/run", console.session, body)[0] == 400
+    assert console.request("/api/qr", console.session, "x" * 5000)[0] == 400
+    with pytest.raises(ConnectionError):
+        console.request("/api/run", console.session, " " * 100_000)
+    assert console.run("user list")["status"] == 0 and list(tmp_path.iterdir()) == []
+
+
+def test_a_wrong_socket_is_reported_at_the_start(tmp_path):
+    assert "cannot connect" in run("wardpostctl", "console", "--socket", tmp_path / "none", check=69).stderr
+
+
+@pytest.mark.skipif(os.geteuid() != 0, reason="only root can run the console as another user")
+def test_the_console_has_the_callers_role(prefix, make_playground):
+    playground = make_playground(settings={"router-1": {"management.viewer_group": "nogroup"}})
+    path = prefix / "admin.sock"
+    playground.configure("router-1", {"management.socket": path})
+    playground.restart("router-1")
+    wait_until(path.exists)
+    with served(prefix, "--socket", path, user="nobody", group="nogroup", extra_groups=[]) as console:
+        refusal = console.sign_in().run("user add", "ann")
+        assert refusal["status"] == 65 and "helpdesk" in refusal["message"]
+        assert console.run("user list")["output"] == [{"users": []}]
