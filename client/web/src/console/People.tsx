@@ -1,14 +1,14 @@
-// The people page. The directory is loaded once and searched in the browser.
+// The people page. The directory is searched in the browser, and refreshed in the background on each visit.
 import type { VNode } from "preact";
-import { useMemo, useState } from "preact/hooks";
+import { useEffect, useMemo, useState } from "preact/hooks";
 
 import { visible } from "../text";
 import { Dialog } from "../ui/Dialog";
-import { run, useVerb } from "./api";
+import { type Query, run } from "./api";
 import { Devices, type Lanes, Queued } from "./Devices";
 import { Button, Filter, fold, Form, Loaded, Opener, Table, Tag } from "./parts";
 
-interface User {
+export interface User {
   user: string;
   name: string | null;
   title: string | null;
@@ -39,8 +39,8 @@ function Person({ person, changed, onClose }: { person: Subject; changed: () => 
   );
 }
 
-export function People(): VNode {
-  const list = useVerb<{ users: User[] }>("user list");
+export function People({ list }: { list: Query<{ users: User[] }> }): VNode {
+  useEffect(() => void (list.data && list.reload()), []);
   const [search, setSearch] = useState("");
   const [open, setOpen] = useState<Subject | "new">();
   const users = list.data?.users ?? [];

@@ -5,11 +5,11 @@ import { useEffect, useState } from "preact/hooks";
 import { explain } from "../errors";
 import { count } from "../text";
 import { Problem } from "../ui/action";
-import { signIn } from "./api";
+import { signIn, useVerb } from "./api";
 import { Audit } from "./Audit";
 import { Cluster, useOverview, type View } from "./Cluster";
 import { Tag } from "./parts";
-import { People } from "./People";
+import { People, type User } from "./People";
 import { Teams } from "./Teams";
 import { useTraffic } from "./traffic";
 
@@ -23,9 +23,10 @@ function Console(): VNode {
   const [hash, setHash] = useState(location.hash);
   const view = useOverview();
   const traffic = useTraffic();
+  const users = useVerb<{ users: User[] }>("user list"); // A large directory takes seconds, so it outlives its page.
   const pages: Record<string, VNode> = {
     Cluster: <Cluster view={view} traffic={traffic} />,
-    People: <People />,
+    People: <People list={users} />,
     Teams: <Teams />,
     Audit: <Audit />,
   };
