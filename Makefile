@@ -1,6 +1,6 @@
 # Developer commands. Each target calls a script in tools/ or tests/, or CMake.
 .DEFAULT_GOAL := help
-.PHONY: help setup build install deb test-install test-packages demo demo-stop test test-web bench-web screenshots check soak chaos asan tsan peers goals compare fuzz coverage lint format fresh-machine clean
+.PHONY: help setup build install deb test-install test-packages demo demo-stop test test-web bench-web bench-direct screenshots check soak chaos asan tsan peers goals compare fuzz coverage lint format fresh-machine clean
 
 EFFORT ?= full
 AREA ?=
@@ -48,6 +48,10 @@ test-web: build ## the web app in Chromium against real playgrounds (ONLY=NAME: 
 bench-web: build ## the web app's download size, and its opening time with 100 and 10,000 messages
 	@tools/setup test
 	@node client/web/test/benchmark.mjs
+
+bench-direct: build ## the time to the other screen on the direct and the routed path
+	@tools/setup test
+	@node client/web/test/benchmark-direct.mjs
 
 screenshots: build ## every screen of the web app into build/screenshots, and the README's into docs/images
 	@tools/setup test

@@ -105,6 +105,12 @@
         "messages refused: encrypted for an outdated device list")                                           \
     X(PLAIN_INTEGRATIONS, counter, "router", "wardpost_router_plain_integrations_total",                     \
         "unencrypted messages between integrations")                                                         \
+    X(DIRECT_CHANNELS, counter, "router", "wardpost_router_direct_channels_total",                           \
+        "direct channels opened, as reported by devices")                                                    \
+    X(DIRECT_WON, counter, "router", "wardpost_router_direct_copies_won_total",                              \
+        "direct copies that arrived before the routed one, as reported by devices")                          \
+    X(DIRECT_LOST, counter, "router", "wardpost_router_direct_copies_lost_total",                            \
+        "direct copies of messages that had already arrived, as reported by devices")                        \
     X(ONE_TIME_LACKING, counter, "router", "wardpost_router_one_time_keys_lacking_total",                    \
         "sessions started without a one-time key")                                                           \
     X(CONNECTIONS, gauge, "gateway", "wardpost_gateway_connections", "open device connections")              \

@@ -2,6 +2,7 @@
  *
  * Invariants:
  *   1. Effects happen in the order in which they were made, after the commit of their turn or not at all.
+ *      Only wp_effect_tell_early departs from that order.
  *   2. A turn that failed leaves memory as the store has it: the outbox is read again. */
 #include "client/core/core.h"
 
@@ -11,6 +12,8 @@
 
 #include "base/error.h"
 #include "base/log.h"
+#include "client/core/channel.h"
+#include "client/core/direct.h"
 #include "client/core/directory.h"
 #include "client/core/inbox.h"
 #include "client/core/messages.h"
@@ -25,7 +28,7 @@
 #define TIDY_MS (10u * 60 * 1000)
 #define EFFECTS_KEPT 1024u
 
-enum effect_kind { TELL, ACKNOWLEDGE, PUBLISH, ASK };
+enum effect_kind { TELL_EARLY, TELL, ACKNOWLEDGE, PUBLISH, ASK };
 
 struct wp_effect {
     enum effect_kind kind;
@@ -79,6 +82,20 @@ int wp_effect_tell(struct wp_core *core, uint64_t program, json_t *line)
     return WP_OK;
 }
 
+int wp_effect_tell_early(struct wp_core *core, json_t *line)
+{
+    int error = wp_effect_tell(core, 0, line);
+    if (error) {
+        return error;
+    }
+    size_t place = core->effect_count - 1;
+    for (; place > 0 && core->effects[place - 1].kind != TELL_EARLY; place--) {
+        core->effects[place] = core->effects[place - 1];
+    }
+    core->effects[place] = (struct wp_effect){.kind = TELL_EARLY, .line = line};
+    return WP_OK;
+}
+
 int wp_effect_acknowledge(struct wp_core *core, uint16_t packet_id)
 {
     struct wp_effect *effect = effect_add(core, ACKNOWLEDGE, wp_slice(NULL, 0));
@@ -126,6 +143,7 @@ static void effect_do(struct wp_core *core, struct wp_effect *effect)
     const struct wp_port *port = &core->port;
     int error = WP_OK;
     switch (effect->kind) {
+    case TELL_EARLY:
     case TELL:
         port->tell(port->context, effect->number, effect->line);
         break;
@@ -180,6 +198,7 @@ int wp_core_turn(struct wp_core *core)
     wp_stat_turn(core);
     wp_questions_tick(core);
     wp_outbox_pump(core);
+    wp_direct_turn(core);
     wp_directory_turn(core);
     int error = core->failed ? core->failed : wp_store_commit(core->store);
     /* What a refused publish changes is committed with the next turn. */
@@ -192,6 +211,7 @@ int wp_core_turn(struct wp_core *core)
         wp_store_rollback(core->store);
         core->failed = 0;
         memset(core->mended, 0, sizeof core->mended); /* Requests for new sessions were rolled back too. */
+        core->channel.ends_ms = 0; /* Otherwise its writes could fail every turn. */
         wp_outbox_free(core);
         wp_questions_free(core);
         wp_directory_down(core);
@@ -270,6 +290,7 @@ void wp_core_close(struct wp_core **core)
         effect_free(&taken->effects[i]);
     }
     free(taken->effects);
+    wp_direct_close(taken);
     wp_outbox_free(taken);
     wp_questions_free(taken);
     wp_directory_down(taken);
@@ -308,7 +329,7 @@ void wp_core_event(struct wp_core *core, const struct wp_connection_event *event
         }
         break;
     case WP_CONNECTION_ANSWER:
-        if (!wp_directory_answer(core, event)) {
+        if (!wp_channel_answer(core, event) && !wp_directory_answer(core, event)) {
             wp_questions_answer(core, event);
         }
         break;
@@ -328,7 +349,7 @@ void wp_core_down(struct wp_core *core, bool anew)
 /* Something may have to be tried again, or to go on. */
 bool wp_core_busy(const struct wp_core *core)
 {
-    bool busy = core->now_ms >= core->tidy_due_ms;
+    bool busy = core->channel.open || core->now_ms >= core->tidy_due_ms;
     for (unsigned i = 0; i < WP_QUESTIONS_MAX && !busy && core->up; i++) {
         busy = core->questions[i].number != 0;
     }

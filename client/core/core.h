@@ -20,6 +20,7 @@
 #include "client/core/cluster_time.h"
 #include "client/core/store.h"
 #include "client/mqtt/connection.h"
+#include "proto/crypto/direct_frame.h"
 #include "proto/crypto/letter.h"
 #include "proto/crypto/link.h"
 #include "proto/home.pb-c.h"
@@ -73,6 +74,8 @@ struct wp_outgoing {
     int64_t photo; /* HomeOutgoing.photo */
     bool open;  /* published, not answered */
     bool asked; /* its recipient's devices were asked for since the last refusal */
+    bool shown; /* HomeOutgoing.message is set */
+    bool direct; /* it was sent on the present direct channel */
     uint8_t tries;
     uint8_t stale;     /* refusals in a row because of devices */
     uint64_t later_ms; /* not before */
@@ -80,6 +83,7 @@ struct wp_outgoing {
     char until[WP_NAME_SIZE_MAX + 1];       /* members of the team up to here get what is open; "": all */
     char asked_until[WP_NAME_SIZE_MAX + 1]; /* and up to here their devices are known, or were asked for */
     struct wp_buffer sealed; /* what was published last, for the next try; empty: it is to be sealed */
+    uint8_t sealed_before[WP_UUID_SIZE]; /* Letter.before in it; zero: none */
     uint64_t sealed_ms;
     uint64_t published_ms;
     uint64_t sealed_with; /* core->session_count then */
@@ -106,6 +110,25 @@ struct wp_outcome {
     uint64_t time_ms;
     bool taken;
 };
+
+/* The state of channel.c. */
+struct wp_channel {
+    bool open;
+    struct wp_channel_peer {
+        char user[WP_NAME_SIZE_MAX + 1], device[WP_NAME_SIZE_MAX + 1];
+        uint8_t sign_key[WP_KEY_SIZE];
+        struct wp_direct_keys keys;
+    } peer;
+    uint64_t question; /* The open RPC for a pass; 0: none. */
+    uint64_t asked_ms;
+    uint64_t pass_ms; /* When the last pass was asked for; 0: there was none yet. */
+    uint64_t ends_ms; /* 0: in the next turn. */
+    struct wp_channel_counts {
+        uint32_t channels, won, lost;
+    } counts; /* Not reported yet. */
+};
+
+#define WP_DIRECT_QUEUES 4u /* Of received frames: one for each lane, and one for replies. */
 
 #define WP_SEARCHES_MAX 8u
 
@@ -157,6 +180,9 @@ struct wp_core {
     uint64_t tidy_due_ms;
     bool time_known;         /* the cluster was reached: this machine's clock is not far off */
     unsigned one_time_used;  /* since then */
+    struct wp_channel channel;
+    struct wp_buffer direct_held[WP_DIRECT_QUEUES];
+    struct wp_buffer direct_acknowledged; /* Ids of STAT messages, until the channel is usable. */
     struct wp_device_policy policy;
     struct {
         char peer[2 * WP_NAME_SIZE_MAX + 2];
@@ -202,6 +228,8 @@ int wp_effect_tell(struct wp_core *core, uint64_t program, json_t *line);
 int wp_effect_acknowledge(struct wp_core *core, uint16_t packet_id);
 int wp_effect_publish(struct wp_core *core, const struct wp_connection_publish *publish);
 int wp_effect_ask(struct wp_core *core, const struct wp_question *question);
+/* An event that precedes the other effects of its turn, so that it does not wait while a program draws. */
+int wp_effect_tell_early(struct wp_core *core, json_t *line);
 
 /* Packs at the end of `out`. WP_OK or WP_E_NOMEM. */
 int wp_pack(const ProtobufCMessage *message, struct wp_buffer *out);

@@ -17,6 +17,7 @@
 #include "base/error.h"
 #include "base/log.h"
 #include "client/core/contacts.h"
+#include "client/core/direct.h"
 #include "client/core/messages.h"
 #include "client/core/order.h"
 #include "client/core/outbox.h"
@@ -34,6 +35,7 @@ struct incoming {
     char team[WP_NAME_SIZE_MAX + 1]; /* empty: to this person alone */
     struct wp_slice id;
     Wp__Sealing sealing;
+    bool direct; /* It came on the direct path. */
 };
 
 static bool name_take(struct wp_slice from, char to[WP_NAME_SIZE_MAX + 1])
@@ -150,6 +152,7 @@ static Wp__HomeMessage message_of(
     message.received_ms = core->now_ms;
     message.lane = in->message->lane;
     message.sealing = in->sealing;
+    message.direct = message.unrecorded = in->direct;
     return message;
 }
 
@@ -214,6 +217,9 @@ static void gap_note(struct wp_core *core, const Wp__Letter *letter, Wp__HomeMes
         message->before = wp_binary(wp_slice(NULL, 0));
         return;
     }
+    if (message->unrecorded) {
+        return; /* The predecessor may still be queued in the cluster. */
+    }
     wp_log(WP_LOG_WARN, "message_missing", "from=%s/%s", message->from, message->from_device);
     if (wp_order_arrival(core, message->from, wp_binary_slice(letter->before)) ==
         WP_ARRIVAL_UNAUTHENTICATED) {
@@ -233,6 +239,9 @@ static void text_take(struct wp_core *core, const struct incoming *in, const Wp_
         message.id = letter->id;
         /* the next one may name it so */
         wp_order_arrived(core, in->sender, wp_binary_slice(letter->id), in->sealing);
+        if (!in->direct) {
+            wp_direct_recorded(core, in->sender, wp_binary_slice(letter->id), in->message->accepted_ms);
+        }
     }
     message.changed = in->sealing == WP__SEALING__DEVICE && contact_changed(core, in->sender);
     /* A gateway always has the cluster's time; a device of 0.1.0 may have used its own clock. */
@@ -253,7 +262,7 @@ static void text_take(struct wp_core *core, const struct incoming *in, const Wp_
         wp_photo_save(core, key, wp_binary_slice(letter->photo->jpeg));
     }
     if (message.stat) {
-        wp_stat_received(core, key, in->id);
+        wp_stat_received(core, key, in->direct ? wp_slice(NULL, 0) : in->id);
     }
 }
 
@@ -374,6 +383,7 @@ void wp_inbox_take(struct wp_core *core, const struct wp_connection_message *mes
     }
     enum wp_arrival earlier = wp_order_arrival(core, in.sender, in.id);
     if (core->failed || earlier == WP_ARRIVAL_AUTHENTICATED) {
+        wp_direct_recorded(core, in.sender, in.id, message->accepted_ms);
         return;
     }
     Wp__Letter plain = WP__LETTER__INIT, *letter = &plain;
@@ -391,4 +401,20 @@ void wp_inbox_take(struct wp_core *core, const struct wp_connection_message *mes
     } else if (error == WP_E_NOT_FOUND && message->sealing == WP__SEALING__GATEWAY) {
         lost_take(core, &in);
     }
+}
+
+bool wp_inbox_take_direct(struct wp_core *core, const Wp__DirectFrame *frame)
+{
+    const struct wp_connection_message message = {.lane = (Wp__Lane)frame->lane, .body = wp_binary_slice(frame->body)};
+    struct incoming in = {.message = &message, .id = wp_binary_slice(frame->id), .direct = true};
+    Wp__Letter *letter;
+    memcpy(in.sender, core->channel.peer.user, sizeof in.sender);
+    memcpy(in.device, core->channel.peer.device, sizeof in.device);
+    if (letter_open(core, &in, &letter) != WP_OK || in.sealing != WP__SEALING__DEVICE ||
+        letter->kind != WP__LETTER__KIND__TEXT || letter->to_team) {
+        return false;
+    }
+    wp_order_arrived(core, in.sender, in.id, in.sealing);
+    text_take(core, &in, letter);
+    return true;
 }

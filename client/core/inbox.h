@@ -6,5 +6,8 @@
 #include "client/core/core.h"
 
 void wp_inbox_take(struct wp_core *core, const struct wp_connection_message *message);
+/* Takes a message from the peer of the direct channel. Returns false, and records no id, unless it is a
+ * one-to-one text that a session with that device opens. */
+bool wp_inbox_take_direct(struct wp_core *core, const Wp__DirectFrame *frame);
 
 #endif

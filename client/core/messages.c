@@ -377,7 +377,10 @@ json_t *wp_message_json(struct wp_core *core, const struct wp_row *row, const Wp
     if (message->replaced) {
         json_object_set_new(out, "replaced", json_true());
     }
-    if (wp_order_misses(core, message)) {
+    if (message->direct) {
+        json_object_set_new(out, "direct", json_true());
+    }
+    if (!message->unrecorded && wp_order_misses(core, message)) { /* A direct copy may overtake. */
         json_object_set_new(out, "missing", json_true());
     }
     if (message->mine && message->chat[0] == '#') {

@@ -18,6 +18,7 @@
 
 #include "base/error.h"
 #include "base/log.h"
+#include "client/core/channel.h"
 #include "client/core/contacts.h"
 #include "client/core/holder.h"
 #include "client/core/messages.h"
@@ -36,6 +37,8 @@
 #define SEALED_LIFE_MS (3600u * 1000) /* far less than recipients keep keys that they did not see yet */
 #define STALE_MAX 10u                 /* refusals in a row because of devices: then people are told */
 #define PHOTO_TURN_MS 10000u          /* An unanswered photo holds back other photos for this long. */
+#define DIRECT_MAX 256u /* Sealed ahead in one lane. Three lanes stay below WP_RATCHET_SKIPPED_MAX. */
+#define DIRECT_BYTES_MAX (4u << 20)
 #define LATER_MIN_MS 250u
 #define LATER_MAX_MS 30000u
 
@@ -72,6 +75,7 @@ static int entry_add(struct wp_core *core, int64_t key, const Wp__HomeOutgoing *
     *entry = (struct wp_outgoing){
         .key = key, .to_team = outgoing->to_team, .alone = outgoing->alone, .lane = (uint8_t)outgoing->lane};
     entry->photo = outgoing->photo;
+    entry->shown = outgoing->message != 0;
     snprintf(entry->to, sizeof entry->to, "%s", outgoing->to);
     return WP_OK;
 }
@@ -307,11 +311,18 @@ static uint64_t age_of(const struct wp_core *core, const Wp__HomeOutgoing *outgo
 static int entry_seal(struct wp_core *core, struct wp_outgoing *entry, const Wp__HomeOutgoing *outgoing,
     const Wp__Letter *letter, const struct wp_recipients *recipients)
 {
+    uint8_t before[WP_UUID_SIZE] = {0};
+    if (letter->before.len == WP_UUID_SIZE) {
+        memcpy(before, letter->before.data, WP_UUID_SIZE);
+    }
+    /* Sealed ahead for the direct path, it may name a predecessor that the cluster then refused. */
     if (entry->sealed.size > 0 && entry->sealed_with == core->session_count &&
+        (entry->to_team || memcmp(before, entry->sealed_before, WP_UUID_SIZE) == 0) &&
         core->now_ms - entry->sealed_ms < SEALED_LIFE_MS) {
         return WP_OK;
     }
     entry->sealed.size = 0;
+    memcpy(entry->sealed_before, before, WP_UUID_SIZE);
     entry->sealed_ms = core->now_ms;
     entry->sealed_with = core->session_count;
     snprintf(entry->until, sizeof entry->until, "%s", recipients->until);
@@ -322,15 +333,13 @@ static int entry_seal(struct wp_core *core, struct wp_outgoing *entry, const Wp_
     return error ? error : wp_letter_pack(core, outgoing, letter, recipients, &entry->sealed);
 }
 
-static int entry_publish(struct wp_core *core, struct wp_outgoing *entry, struct wp_row *row,
+/* Fixes the id and seals the letter, before it leaves on either path. */
+static int entry_prepare(struct wp_core *core, struct wp_outgoing *entry, struct wp_row *row,
     Wp__HomeOutgoing *outgoing, const Wp__Letter *letter, const struct wp_recipients *recipients)
 {
-    uint64_t age_ms = age_of(core, outgoing);
-    uint8_t id[WP_UUID_SIZE];
     if (!outgoing->submitted &&
         wp_time_distance_ms(wp_uuid7_time_ms(outgoing->id.data), core->now_ms) > ID_LIFE_MS) {
-        wp_id_make(core, id);
-        outgoing->id = wp_binary(wp_slice(id, sizeof id));
+        wp_id_make(core, outgoing->id.data);
     }
     memcpy(entry->id, outgoing->id.data, WP_UUID_SIZE);
     int error = id_note(core, outgoing);
@@ -339,7 +348,14 @@ static int entry_publish(struct wp_core *core, struct wp_outgoing *entry, struct
         outgoing->list = recipients->team ? recipients->team->list : 0;
         error = wp_row_save(core, WP_TABLE_OUTBOX, row, &outgoing->base, wp_slice(NULL, 0));
     }
-    error = error ? error : entry_seal(core, entry, outgoing, letter, recipients);
+    return error ? error : entry_seal(core, entry, outgoing, letter, recipients);
+}
+
+static int entry_publish(struct wp_core *core, struct wp_outgoing *entry, struct wp_row *row,
+    Wp__HomeOutgoing *outgoing, const Wp__Letter *letter, const struct wp_recipients *recipients)
+{
+    uint64_t age_ms = age_of(core, outgoing);
+    int error = entry_prepare(core, entry, row, outgoing, letter, recipients);
     struct wp_connection_publish publish = {.recipient = entry->to,
         .to_team = entry->to_team,
         .lane = outgoing->lane,
@@ -551,6 +567,75 @@ void wp_outbox_pump(struct wp_core *core)
     }
 }
 
+/* Seals a message before its turn on the routed path. `previous` is the one queued before it, or NULL.
+ * Returns false if it has to wait. */
+static bool entry_seal_ahead(struct wp_core *core, struct wp_outgoing *entry, const struct wp_outgoing *previous)
+{
+    struct wp_row row;
+    Wp__HomeOutgoing *outgoing;
+    Wp__Letter *letter;
+    Wp__HomeContact *contact;
+    struct wp_recipients recipients;
+    if (entry_load(core, entry, &row, &outgoing, &letter) != WP_OK ||
+        (outgoing->ttl_s && age_of(core, outgoing) >= outgoing->ttl_s * 1000ull) ||
+        wp_contact_load(core, entry->to, &contact) != WP_OK) {
+        return false;
+    }
+    bool current = wp_recipients_get(core, entry, "", &recipients) == WP_OK;
+    if ((!current && core->up) || wp_holder_check(core, contact, outgoing, letter) != WP_OK) {
+        return false;
+    }
+    recipients = (struct wp_recipients){.persons = true, .count = 1, .contacts = &contact, .until = wp_text_copy(core, "")};
+    if (previous) {
+        letter->before = wp_lend_bytes(previous->id, WP_UUID_SIZE);
+    } else {
+        wp_order_name(core, outgoing, NULL, letter);
+    }
+    int error = entry_prepare(core, entry, &row, outgoing, letter, &recipients);
+    if (!current) {
+        entry->sealed_ms = 0; /* The routed copy is sealed again, once the device list is known. */
+    }
+    return !error;
+}
+
+static void lane_pump_direct(struct wp_core *core, unsigned lane)
+{
+    const struct wp_outgoing *previous = NULL;
+    size_t count = 0, bytes = 0;
+    for (size_t i = 0; i < core->outgoing_count && count < DIRECT_MAX && bytes < DIRECT_BYTES_MAX; i++) {
+        struct wp_outgoing *entry = &core->outgoing[i];
+        if (entry->lane != lane || !entry->shown || entry->to_team || entry->alone ||
+            strcmp(entry->to, core->channel.peer.user) != 0) {
+            continue;
+        }
+        if (!entry->direct) {
+            wp_arena_reset(&core->arena);
+            if (entry->sealed.size == 0 && !entry_seal_ahead(core, entry, previous)) {
+                return;
+            }
+            Wp__DirectFrame frame = WP__DIRECT_FRAME__INIT;
+            frame.kind = WP__DIRECT_FRAME__KIND__MESSAGE;
+            frame.id = wp_lend_bytes(entry->id, WP_UUID_SIZE);
+            frame.lane = lane;
+            frame.before = wp_lend_bytes(
+                entry->sealed_before, sodium_is_zero(entry->sealed_before, WP_UUID_SIZE) ? 0 : WP_UUID_SIZE);
+            frame.body = wp_lend_bytes(entry->sealed.data, entry->sealed.size);
+            wp_channel_send(core, &frame);
+            entry->direct = true;
+        }
+        previous = entry;
+        count++;
+        bytes += entry->sealed.size;
+    }
+}
+
+void wp_outbox_pump_direct(struct wp_core *core)
+{
+    for (unsigned lane = WP__LANE__STAT + 1; lane-- > 0 && !core->failed;) {
+        lane_pump_direct(core, lane);
+    }
+}
+
 /* Its recipient's devices are asked for again before it is sealed again. */
 static int contacts_expire(struct wp_core *core, const struct wp_outgoing *entry)
 {
@@ -611,6 +696,11 @@ static void entry_refused(
     }
     if (refusal == ASK_AGAIN) {
         contacts_expire(core, entry);
+        for (size_t i = 0; i < core->outgoing_count; i++) { /* Those sealed ahead are outdated too. */
+            if (way_of(&core->outgoing[i]) == way_of(entry)) {
+                core->outgoing[i].sealed_ms = 0;
+            }
+        }
     }
     struct wp_row row;
     Wp__HomeOutgoing *outgoing;

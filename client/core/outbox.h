@@ -11,6 +11,8 @@ void wp_outbox_free(struct wp_core *core);
 int wp_outbox_add(struct wp_core *core, Wp__HomeOutgoing *outgoing, const Wp__Letter *letter);
 /* Publishes every entry that is ready. */
 void wp_outbox_pump(struct wp_core *core);
+/* Sends queued messages for the peer on the direct channel, which must be usable. They stay queued. */
+void wp_outbox_pump_direct(struct wp_core *core);
 void wp_outbox_published(struct wp_core *core, const struct wp_connection_event *event);
 void wp_outbox_down(struct wp_core *core, bool anew);
 /* Fails the entries for `name`, which the cluster refused to look up. */

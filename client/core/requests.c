@@ -9,6 +9,7 @@
 
 #include "base/error.h"
 #include "client/core/contacts.h"
+#include "client/core/direct.h"
 #include "client/core/directory.h"
 #include "client/core/duty.h"
 #include "client/core/fold.h"
@@ -408,6 +409,12 @@ static int marks_send(
     return error == WP_E_FULL ? WP_OK : error; /* the mark is lost, not the message */
 }
 
+int wp_read_marks_send(struct wp_core *core, const char *from, ProtobufCBinaryData *ids, size_t count)
+{
+    int error = marks_send(core, from, from, ids, count);
+    return error ? error : marks_send(core, core->identity.user, from, ids, count);
+}
+
 /* The person saw that a message could not be opened; its sender knows of that already. */
 static int unreadable_read(struct wp_core *core, struct wp_scan scan, int64_t until)
 {
@@ -466,8 +473,8 @@ static int do_read(struct wp_core *core, struct wp_request *request)
             continue;
         }
         from = message->from;
-        /* The real message with its id may be unread. */
-        if (!message->lost && !wp_message_unauthenticated(core, message)) {
+        /* The real message with its id may be unread. A mark must not overtake the routed copy. */
+        if (!message->lost && !message->unrecorded && !wp_message_unauthenticated(core, message)) {
             ids[count++] = message->id;
         }
         row.state = WP__HOME_STATE__HOME_SEEN;
@@ -480,10 +487,7 @@ static int do_read(struct wp_core *core, struct wp_request *request)
         return error;
     }
     more = more || error == WP_OK;
-    error = count > 0 ? marks_send(core, from, from, ids, count) : WP_OK;
-    if (!error && count > 0) {
-        error = marks_send(core, core->identity.user, from, ids, count);
-    }
+    error = count > 0 ? wp_read_marks_send(core, from, ids, count) : WP_OK;
     return error ? error : more ? WP_E_BUSY : WP_OK;
 }
 
@@ -601,7 +605,7 @@ int wp_request_do(struct wp_core *core, struct wp_request *request)
         int (*run)(struct wp_core *core, struct wp_request *request);
     } verbs[] = {{"send", do_send}, {"plain", do_plain}, {"chats", do_chats}, {"messages", do_messages},
         {"message", do_message}, {"read", do_read}, {"delete", do_delete}, {"search", do_search},
-        {"contacts", do_contacts}, {"verify", do_verify}, {"photo", do_photo},
+        {"contacts", do_contacts}, {"verify", do_verify}, {"photo", do_photo}, {"direct", wp_direct_request},
         {"acknowledge", wp_stat_acknowledge_request}, {"dismiss", wp_stat_dismiss_request},
         {"duty", wp_duty_request}, {"profile", wp_profile_request},
         {"directory", wp_directory_request}};

@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "base/error.h"
+#include "client/core/direct.h"
 #include "client/core/messages.h"
 #include "client/core/names.h"
 #include "client/core/questions.h"
@@ -346,6 +347,7 @@ static int own_acknowledge(struct wp_core *core, struct wp_row *row, Wp__HomeMes
     message->stat->answer = arena_copy(core, &answer, sizeof answer, 0);
     message->stat->acknowledged_here = true;
     rpcs_queue(core, row->key, message, 0);
+    wp_direct_acknowledge(core, message);
     return change_save(core, row, message);
 }
 

@@ -84,6 +84,7 @@ static void router_put(
     fprintf(out, "  shards: %u\n", playground->shards);
     path_put(out, "  key_file", playground, "", "cluster.key");
     fprintf(out, "  plain_integrations: true\n"); /* the first things that people try */
+    fprintf(out, "  direct_path: true\n");
     if (node->joined) {
         fprintf(out, "  join: true\n");
     }

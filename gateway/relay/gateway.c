@@ -14,6 +14,7 @@
 #include "base/error.h"
 #include "base/log.h"
 #include "base/metric.h"
+#include "gateway/relay/direct.h"
 #include "gateway/relay/gateway_internal.h"
 #include "gateway/relay/search.h"
 #include "node/fabric/zloop.h"
@@ -210,6 +211,8 @@ static uint32_t frame_shard(
         return wp_gateway_session_shard(gateway, ((const Wp__Deliver *)message)->session);
     case WP_FRAME_ASK_REPLY:
         return wp_asks_shard_of(gateway->asks, ((const Wp__AskReply *)message)->ticket);
+    case WP_FRAME_SIGNAL:
+        return wp_gateway_session_shard(gateway, ((const Wp__Signal *)message)->session);
     case WP_FRAME_KICK:
         return wp_gateway_session_shard(gateway, ((const Wp__Kick *)message)->session);
     default:
@@ -226,6 +229,7 @@ static void on_frame(void *context, struct wp_link *link, enum wp_frame_type typ
         [WP_FRAME_SUBSCRIBE_REPLY] = &wp__subscribe_reply__descriptor,
         [WP_FRAME_SUBMIT_REPLY] = &wp__submit_reply__descriptor,
         [WP_FRAME_DELIVER] = &wp__deliver__descriptor,
+        [WP_FRAME_SIGNAL] = &wp__signal__descriptor,
         [WP_FRAME_KICK] = &wp__kick__descriptor,
         [WP_FRAME_LEASE_REPLY] = &wp__lease_reply__descriptor,
         [WP_FRAME_DELIVER_MANY] = &wp__deliver_many__descriptor,
@@ -279,6 +283,9 @@ static void on_frame(void *context, struct wp_link *link, enum wp_frame_type typ
         return;
     case WP_FRAME_DELIVER:
         wp_gateway_on_deliver(gateway, (const Wp__Deliver *)message, payload);
+        return;
+    case WP_FRAME_SIGNAL:
+        wp_gateway_on_signal(gateway, (const Wp__Signal *)message);
         return;
     default:
         on_kick(gateway, (const Wp__Kick *)message);

@@ -50,6 +50,7 @@ struct wp_client {
     bool starved;          /* input was left although it may have been whole packets: resume when unblocked */
     bool dirty;            /* in the list of clients that the end of the turn looks at */
     bool ended;            /* the end was logged */
+    bool takes_signals;    /* it has used the RPC "direct" */
     uint16_t ask_count;    /* questions without an answer */
     uint32_t paused_shard; /* publishes into a shard that takes no more; 0 = none */
     uint64_t attach_at_ms;

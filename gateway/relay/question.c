@@ -8,6 +8,7 @@
 #include "gateway/relay/search.h"
 #include "gateway/relay/team_lookup.h"
 #include "proto/address.h"
+#include "proto/direct.pb-c.h"
 
 #define ASKS_OF_CLIENT_MAX 32u
 #define METHOD_REFUSALS "refusals"
@@ -16,6 +17,11 @@
 static const char *devices_subject(const ProtobufCMessage *question)
 {
     return ((const Wp__DevicesAsk *)question)->user;
+}
+
+static const char *direct_subject(const ProtobufCMessage *question)
+{
+    return ((const Wp__DirectAsk *)question)->user;
 }
 
 static const char *team_subject(const ProtobufCMessage *question)
@@ -30,6 +36,7 @@ static const struct method {
     const char *(*subject)(const ProtobufCMessage *question);
 } methods[] = {
     {"devices", &wp__devices_ask__descriptor, devices_subject},
+    {"direct", &wp__direct_ask__descriptor, direct_subject},
     {"team", &wp__team_ask__descriptor, team_subject},
     {"prekeys", &wp__prekeys_put__descriptor, NULL},
     {"share", &wp__share_ask__descriptor, NULL},
@@ -85,6 +92,7 @@ static int question_take(
     if (!wp_address_valid(subject)) {
         return WP_E_INVALID;
     }
+    client->takes_signals |= method->subject == direct_subject;
     const struct wp_question asked = {.owner = client->number,
         .shard = wp_routing_shard_of(gateway->routing, subject),
         .user = client->session.user,

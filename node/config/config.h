@@ -27,6 +27,7 @@ struct wp_router_config {
                             derive from it */
         uint32_t replication; /* 1, 3, 5; 0 = by the number of routers */
         bool join;
+        bool direct_path;
         bool plain_integrations;
         struct wp_config_peer *routers; /* what the cluster begins with; none: this router alone */
         uint32_t router_count;

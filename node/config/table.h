@@ -23,6 +23,7 @@
     X(T, U32, replication, "0", 0, 5,                                                                        \
         "replicas per shard: 1, 3 or 5; 0 = 3 with three or more initial routers, otherwise 1")              \
     X(T, BOOL, join, "false", 0, 1, "not an initial member; wait to be added")                               \
+    X(T, BOOL, direct_path, "false", 0, 1, "initial policy: let web apps exchange messages directly")        \
     X(T, BOOL, plain_integrations, "false", 0, 1,                                                            \
         "initial policy: allow unencrypted messages between integrations")
 

@@ -28,6 +28,8 @@
     X(PIN_LENGTH_MIN, "pin_length_min", "4 5 6 7 8 9 10 11 12",                                              \
         "minimum length of a new or changed device PIN")                                                     \
     X(PIN_REQUIRED, "pin_required", "off on", "whether a device needs a PIN before it can read or send")     \
+    X(DIRECT_PATH, "direct_path", "off on",                                                                  \
+        "whether two web apps also exchange messages directly, which shows each the other's IP address")     \
     X(OFFLINE_UNLOCK, "offline_unlock", "on off",                                                            \
         "whether the web app can be opened without a network, which delays a lock or wipe until its lease "  \
         "ends")                                                                                              \
@@ -36,6 +38,8 @@
 
 /* Numbers that are not configuration keys. X(symbol, name, default, minimum, maximum, meaning) */
 #define WP_POLICY_NUMBERS(X)                                                                                 \
+    X(DIRECT_GRACE_S, "direct_grace_s", "900", 10, 28800,                                                    \
+        "seconds for which a direct channel outlasts the cluster, and so may not notice a lock")             \
     X(TRACE_KEEP_DAYS, "trace_keep_days", "7", 1, 90, "days for which a message's trace is kept")            \
     X(STAT_DEADLINE_S, "stat_deadline_s", "0", 0, 3600,                                                      \
         "seconds after which an unacknowledged STAT is reported to its sender and the cover; 0: never")
@@ -68,6 +72,9 @@ enum wp_integrations_to_teams { WP_INTEGRATIONS_TO_TEAMS_SEALED, WP_INTEGRATIONS
 /* Likewise of PIN_REQUIRED and OFFLINE_UNLOCK. */
 enum wp_pin_required { WP_PIN_REQUIRED_OFF, WP_PIN_REQUIRED_ON };
 enum wp_offline_unlock { WP_OFFLINE_UNLOCK_ON, WP_OFFLINE_UNLOCK_OFF };
+
+/* Likewise of DIRECT_PATH. */
+enum wp_direct_path { WP_DIRECT_PATH_OFF, WP_DIRECT_PATH_ON };
 
 /* The first word of PIN_LENGTH_MIN. */
 #define WP_PIN_LENGTH_FIRST 4u

@@ -90,6 +90,7 @@ def test_a_data_directory_opens_whole(released, signal, tmp_path):
     cluster.start_all(CURRENT)
 
     after = directory(cluster)
+    assert after["policies"]["direct_path"] == "off"
     after["policies"] = {name: after["policies"].get(name) for name in before["policies"]}
     assert after == before
     with Device(cluster.endpoint(), *lost) as device:

@@ -145,6 +145,8 @@ def test_a_released_gateway_is_refused_after_the_upgrade(released):
 
 def test_a_cluster_founded_by_both_versions_starts_at_the_released_level(make_cluster, request):
     cluster = make_cluster(CURRENT, "--routers", "3", start=False)
+    settings = cluster.dir / ROUTERS[2] / "router.yaml"
+    settings.write_text(settings.read_text().replace("  direct_path: true\n", ""))  # A later key.
     for router, version in zip(ROUTERS, [CURRENT, CURRENT, RELEASED]):
         command = [version.program("wardpost-router"), "--config", cluster.dir / router / "router.yaml"]
         process = subprocess.Popen(command, stdin=subprocess.DEVNULL, stderr=subprocess.DEVNULL)

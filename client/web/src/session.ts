@@ -15,7 +15,14 @@ function publish(event: DeviceEvent): void {
 }
 
 export async function start(options: Omit<DeviceOptions, "onEvent">): Promise<void> {
-  device = await openDevice({ ...options, onEvent: publish });
+  device = await openDevice({
+    ...options,
+    onEvent: publish,
+    onTakenOver() {
+      options.onTakenOver();
+      publish({ event: "stop" });
+    },
+  });
 }
 
 export function ask<Name extends keyof Requests>(name: Name, members: Requests[Name][0]): Promise<Requests[Name][1]> {
@@ -33,14 +40,17 @@ export async function eraseDevice(): Promise<void> {
   refresh();
 }
 
+/** Returns a function that stops listening. */
+export function listen(listener: (event: DeviceEvent) => void): () => void {
+  listeners.add(listener);
+  return () => void listeners.delete(listener);
+}
+
+/** Leaves out the traffic of the direct path, which changes nothing on screen. */
 export function useEvents(listener: (event: DeviceEvent) => void): void {
   const latest = useRef(listener);
   latest.current = listener;
-  useEffect(() => {
-    const relay = (event: DeviceEvent): void => latest.current(event);
-    listeners.add(relay);
-    return () => void listeners.delete(relay);
-  }, []);
+  useEffect(() => listen((event) => event.event !== "direct" && latest.current(event)), []);
 }
 
 export interface Loaded<Value> {

@@ -61,11 +61,21 @@ export class Ward {
   cluster = join(this.folder, "cluster");
   app = join(this.folder, "app");
   closers = [];
+  /** The command prefix that enters the cluster's network namespace, if it has one. */
+  inside = [];
+  env = {};
+
+  program(name, words) {
+    const [first, ...rest] = [...this.inside, join(BIN, name), ...words];
+    return run(first, rest, { env: { WARDPOST_WEB: this.app, ...this.env } });
+  }
 
   async start(...options) {
     cpSync(join(ROOT, "build/web"), this.app, { recursive: true });
     this.info = await this.ctl("playground", "up", ...options);
     this.url = this.info.gateways[0].web;
+    // WebRTC would use this machine's real network.
+    if (this.inside.length === 0) await eventually(() => this.ctl("policy", "set", "direct_path", "off"));
   }
 
   async stop() {
@@ -75,9 +85,7 @@ export class Ward {
   }
 
   async ctl(...words) {
-    const output = await run(join(BIN, "wardpostctl"), ["--dir", this.cluster, "--json", ...words], {
-      env: { WARDPOST_WEB: this.app },
-    });
+    const output = await this.program("wardpostctl", ["--dir", this.cluster, "--json", ...words]);
     return output && JSON.parse(output);
   }
 
@@ -108,7 +116,7 @@ export class Ward {
   async terminal(user) {
     const home = join(this.folder, "homes", user);
     mkdirSync(join(home, ".."), { recursive: true });
-    const wardpost = (...words) => run(join(BIN, "wardpost"), ["--home", home, ...words]);
+    const wardpost = (...words) => this.program("wardpost", ["--home", home, ...words]);
     await wardpost("enrol", (await this.ctl("enrol", user)).link);
     this.closers.push(() => wardpost("stop"));
     const history = async (peer) => lines(await wardpost("history", peer, "--count", "1000", "-o", "json"));

@@ -14,6 +14,7 @@
 #include "base/error.h"
 #include "proto/frame.h"
 #include "router/reactor/devices/vault_sync.h"
+#include "router/reactor/messages/direct.h"
 #include "router/reactor/messages/directory.h"
 #include "router/reactor/policy.h"
 #include "router/reactor/reactor_state.h"
@@ -222,6 +223,7 @@ static const struct method {
         struct ask_wait *wait, bool *waits, struct wp_buffer *out);
 } methods[] = {
     {"devices", &wp__devices_ask__descriptor, ask_devices},
+    {"direct", &wp__direct_ask__descriptor, wp_direct_asked},
     {"team", &wp__team_ask__descriptor, ask_team},
     {"prekeys", &wp__prekeys_put__descriptor, ask_prekeys},
     {"share", &wp__share_ask__descriptor, ask_share},

@@ -74,6 +74,9 @@ static void policies_fill(const struct wp_router_config *config, struct wp_roste
 #undef X
     wp_policy_put(
         roster, WP_POLICY_PLAIN_INTEGRATIONS, config->cluster.plain_integrations ? "allow" : "refuse");
+    if (config->cluster.direct_path) {
+        wp_policy_put(roster, WP_POLICY_DIRECT_PATH, "on");
+    }
 }
 
 static int self_check(const struct wp_router_config *config, const char *own_key,

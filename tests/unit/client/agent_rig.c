@@ -415,6 +415,13 @@ static int port_ask(void *context, const char *method, uint64_t number, struct w
         answer.reused_ms = rig->reused && strcmp(ask->user, rig->reused) == 0 ? rig->reused_ms : 0;
         event.error = answer.n_devices || integration ? WP_OK : WP_E_UNKNOWN_RECIPIENT;
         wp_pack(&answer.base, &packed);
+    } else if (strcmp(method, "direct") == 0) {
+        Wp__DirectAsk *ask;
+        Wp__DirectPass pass = WP__DIRECT_PASS__INIT;
+        wp_schema_decode(&wp__direct_ask__descriptor, question, &rig->arena, (ProtobufCMessage **)&ask);
+        event.error = device_find(rig, ask->user, ask->device) ? WP_OK : WP_E_DENIED;
+        pass.grace_s = 900;
+        wp_pack(&pass.base, &packed);
     } else if (strcmp(method, "directory") == 0) {
         event.error = rig->directory ? WP_OK : WP_E_NOT_FOUND;
         if (rig->directory) {

@@ -14,7 +14,7 @@ const STUCK_MS = 10_000;
 
 /** Whether an urgent or STAT message has been queued for so long that its writer should use another way. */
 function useStuck(message: Message): boolean {
-  const queued = message.state === "waiting" && message.lane !== "routine";
+  const queued = message.state === "waiting" && message.lane !== "routine" && !message.direct;
   const [stuck, setStuck] = useState(false);
   useEffect(() => {
     const timer = queued ? setTimeout(() => setStuck(true), STUCK_MS) : undefined;

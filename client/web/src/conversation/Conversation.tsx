@@ -2,6 +2,7 @@ import type { VNode } from "preact";
 import { useState } from "preact/hooks";
 
 import { type Chat, isTeam, type Message, type Peer } from "../device/api";
+import { useDirect, useDirectChat } from "../direct/direct";
 import { PeerOffDuty } from "../pages/Duty";
 import type { Open } from "../pages/Home";
 import { peerName, role } from "../text";
@@ -31,9 +32,11 @@ export function Conversation({ peer, chat, at, open, onBack }: Props): VNode {
   const behind = at !== undefined && last !== undefined && last.key < (chat?.last.key ?? 0);
   const caller = last?.cover?.sender; // The service that sent a cover's notice takes no replies.
   const showNewest = (): void => open(peer);
+  useDirect(peer.chat);
+  const direct = useDirectChat() === peer.chat;
 
   return (
-    <section class="conversation" aria-label="Conversation">
+    <section class="conversation" aria-label="Conversation" data-direct={direct}>
       <header class="bar">
         <IconButton name="back" label="Back" onClick={onBack} />
         <Avatar peer={peer} />

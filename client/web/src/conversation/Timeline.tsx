@@ -1,5 +1,5 @@
-import { Fragment, type VNode } from "preact";
-import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
+import { type ComponentProps, Fragment, type VNode } from "preact";
+import { useEffect, useLayoutEffect, useMemo, useRef, useState } from "preact/hooks";
 
 import { isUnread, type Message } from "../device/api";
 import { count, day } from "../text";
@@ -21,6 +21,11 @@ interface Props {
   /** Present if the history ends before the newest message. */
   showNewest?: () => void;
   onDetails: (message: Message) => void;
+}
+
+/** Draws a message again only when it or the name of its day has changed. */
+function CachedBubble(props: ComponentProps<typeof Bubble>): VNode {
+  return useMemo(() => <Bubble {...props} />, [...Object.values<unknown>({ ...props }), day(props.message.written)]);
 }
 
 export function Timeline({ chat, history, reused = 0, at, showNewest, onDetails }: Props): VNode {
@@ -103,7 +108,7 @@ export function Timeline({ chat, history, reused = 0, at, showNewest, onDetails 
               <Fragment key={message.key}>
                 {newDay && <li class="divider">{day(message.written)}</li>}
                 {message.key === place.firstUnread && previous && <li class="divider new">New</li>}
-                <Bubble
+                <CachedBubble
                   message={message}
                   inherited={message.written < reused}
                   found={message.key === at}

@@ -44,6 +44,8 @@ function reachOf({ reach, people = [] }: Message): NonNullable<Message["reach"]>
 /** For an outgoing message. */
 export function statusOf(message: Message): Status {
   const own = progressOf(message);
+  if (message.direct && message.state === "waiting") return { ...own, text: "On their phone" };
+  if (message.direct && message.state === "sent") return { ...own, text: "Sent, on their phone" };
   const { all, read, delivered, failed } = reachOf(message);
   if (all === 0 || message.state === "waiting") return own;
   if (failed === all) return PROGRESS.refused;
@@ -59,6 +61,7 @@ function outgoingNotes(message: Message): (string | false)[] {
     message.state === "refused" &&
       (all === 0 || failed === 0) &&
       reason(message.error ?? "", message.reason || "It was refused"),
+    message.state === "refused" && message.direct === true && "It reached their phone directly, but was not recorded.",
     message.state === "expired" && "It was not collected in time, and will not arrive.",
     failed > 0 && `It did not reach ${failed} of ${all}.`,
     message.warning !== undefined &&

@@ -61,6 +61,7 @@ export interface Message {
   reach?: { all: number; delivered: number; read: number; failed: number };
   new?: boolean;
   changed?: boolean;
+  direct?: boolean;
   missing?: boolean;
   unauthenticated?: boolean;
   replaced?: boolean;
@@ -122,6 +123,7 @@ export interface Requests {
   read: [{ chat: string; from: number; until: number }, unknown];
   delete: [{ chat: string }, { waiting: number }];
   search: [{ text: string; count: number }, { messages: Message[] }];
+  direct: [{ user?: string; device?: string; signal?: string; open?: boolean; frame?: string }, { devices?: number }];
   directory: [{ text: string; count: number }, Directory];
   contacts: [Nothing, { contacts: Contact[] }];
   verify: [{ user: string; verified: boolean; safety: string }, unknown];

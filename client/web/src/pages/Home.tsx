@@ -68,7 +68,7 @@ export function Home({ state, update, onLock }: { state: State; update?: () => v
   return (
     <div class={`home${view.peer && !view.searching ? " in-conversation" : ""}`}>
       <aside aria-label="Alerts">
-        <Outage state={state} />
+        <Outage state={state} chats={chats} />
 {banner(Overdue, overdue)}
 {banner(Unacknowledged, waiting)}
 {state.off_duty && !view.peer && <OwnOffDuty profile={state} />}

@@ -1,14 +1,17 @@
 import type { VNode } from "preact";
 import { useEffect, useState } from "preact/hooks";
 
-import type { State } from "../device/api";
-import { count, sentence } from "../text";
+import type { Chat, State } from "../device/api";
+import { useDirectChat } from "../direct/direct";
+import { count, peerName, sentence } from "../text";
 import { Icon } from "../ui/Icon";
 
 const QUIET_MS = 30_000;
+const QUIET_DIRECT_MS = 3000; // The conversation goes on, so nothing else shows that the server is gone.
 
 /** Silent through a lift ride or a gateway's restart, and plain about anything longer. */
-export function Outage({ state }: { state: State }): VNode | null {
+export function Outage({ state, chats }: { state: State; chats?: Chat[] }): VNode | null {
+  const direct = useDirectChat();
   const [long, setLong] = useState(false);
   useEffect(() => {
     if (state.online) return setLong(false);
@@ -16,7 +19,7 @@ export function Outage({ state }: { state: State }): VNode | null {
     let timer = 0;
     const wait = (): void => {
       clearTimeout(timer);
-      if (!document.hidden) timer = setTimeout(() => setLong(true), QUIET_MS);
+      if (!document.hidden) timer = setTimeout(() => setLong(true), direct ? QUIET_DIRECT_MS : QUIET_MS);
     };
     wait();
     document.addEventListener("visibilitychange", wait);
@@ -24,9 +27,19 @@ export function Outage({ state }: { state: State }): VNode | null {
       clearTimeout(timer);
       document.removeEventListener("visibilitychange", wait);
     };
-  }, [state.online]);
+  }, [state.online, direct]);
 
   if (state.online || !long) return null;
+  if (direct) {
+    return (
+      <div class="banner warning" role="alert">
+        <Icon name="warning" />
+        <div>
+          <b>Direct connection only.</b> You can still message <bdi>{peerName(chats?.find(({ chat }) => chat === direct) ?? { chat: direct })}</bdi> for a limited time. Nobody else can reach you. If it is urgent, call.
+        </div>
+      </div>
+    );
+  }
   return (
     <div class="banner warning" role="alert">
       <Icon name="warning" />
