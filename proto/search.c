@@ -229,6 +229,10 @@ static void hit_set(struct wp_search_hit *hit, const Wp__DirectoryEntry *entry)
     hit->entry.reachable = entry->reachable;
     hit->entry.members = entry->members;
     hit->entry.deactivated = entry->deactivated;
+    hit->entry.off_duty = entry->off_duty;
+    if (wp_address_valid(entry->cover + (entry->cover[0] == '#'))) {
+        hit->entry.cover = text_copy(hit->cover, entry->cover);
+    }
     memcpy(hit->order, entry->order.data, sizeof hit->order);
     hit->entry.order = wp_lend_bytes(hit->order, sizeof hit->order);
 }

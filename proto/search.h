@@ -40,6 +40,7 @@ struct wp_search_hit {
     Wp__DirectoryEntry entry; /* It points into the members below. */
     uint8_t order[WP_SEARCH_ORDER_SIZE];
     char id[WP_NAME_SIZE_MAX + 1];
+    char cover[WP_NAME_SIZE_MAX + 2];
     char fields[WP_PROFILE_FIELDS][WP_PROFILE_TEXT_MAX + 1];
 };
 

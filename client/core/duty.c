@@ -20,6 +20,8 @@ static const char *refusal_text(int error)
         return "the service did not answer; check your duty status when this device is connected";
     case WP_E_UNKNOWN_RECIPIENT:
         return "this cover does not exist";
+    case WP_E_NOT_FOUND:
+        return "this cover does not exist, or the service is too old to keep a duty status";
     case WP_E_INVALID:
         return "the cover must be another person or a team";
     default:

@@ -95,11 +95,8 @@ void wp_name_add_profile(struct wp_core *core, json_t *object, const char *user)
     if (json_is_true(json_object_get(entry, "off_duty"))) {
         json_t *cover = json_object_get(entry, "cover");
         json_object_set_new(object, "off_duty", json_true());
-        const char *name = json_string_value(cover);
-        if (wp_address_valid(name + (name[0] == '#'))) {
-            text_add(object, "cover", cover);
-            wp_name_add(core, object, "cover_name", name);
-        }
+        text_add(object, "cover", cover);
+        wp_name_add(core, object, "cover_name", json_string_value(cover));
     }
 }
 

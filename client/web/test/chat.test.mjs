@@ -42,6 +42,8 @@ test("a STAT to a colleague found by name takes four taps, and is delivered, rea
   await ben.open("Ann Öberg");
   await ann.status("Bed 4", "Read");
   await ben.audit();
+  await ben.tap("Acknowledge");
+  await ben.button("Acknowledge").waitFor({ state: "detached" });
   await ben.tap("On my way");
   await ann.shows(["Bed 4: K 6.1", "On my way"]);
   await ann.audit();

@@ -125,7 +125,7 @@ try {
   await maya.tap("Settings");
   await maya.tap("Go off duty");
   await shoot("cover");
-  await maya.tap("Close");
+  await maya.page.keyboard.press("Escape");
 
   await ward.gateways("kill");
   await maya.open("Priya");

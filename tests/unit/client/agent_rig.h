@@ -98,7 +98,7 @@ void rig_kill(struct rig_device *device);
 void rig_receipt(struct rig *rig, const char *sender, const uint8_t *id, const char *state,
     const char *person, const char *error);
 
-/* Delivers a message or notice from the cluster itself, and runs. Its slices must outlive the rig. */
+/* Delivers a message or notice from the cluster itself, and runs. The device must be up. */
 void rig_deliver(struct rig_device *device, struct wp_connection_event *event);
 
 /* Requests; the answer lives until the next one of any device. */

@@ -9,6 +9,8 @@
 
 #include "base/error.h"
 #include "client/core/stat.h"
+#include "client/mqtt/connection_internal.h"
+#include "proto/search.h"
 #include "tests/unit/client/agent_rig.h"
 
 /* Ann has sent Bob a STAT. He is offline and does not have it yet. */
@@ -16,6 +18,7 @@ static struct rig *rig;
 static struct rig_device *ann;
 static struct rig_device *bob;
 static uint8_t id[WP_UUID_SIZE];
+static char id_text[WP_UUID_TEXT_SIZE];
 
 static struct wp_slice slice_of(const char *text)
 {
@@ -52,17 +55,30 @@ static int act(struct rig_device *device, const char *verb)
     return error;
 }
 
+/* Delivers a PUBLISH of the gateway. `pairs` has names and values of user properties, then NULL. */
+static void publish(struct rig_device *device, const char *topic, const char *const *pairs)
+{
+    struct wp_mqtt_user_property user[8];
+    struct wp_mqtt_packet packet = {.type = WP_MQTT_PUBLISH, .properties.user = user};
+    struct wp_connection_event event = {0};
+    packet.publish.qos = 1;
+    packet.publish.topic = slice_of(topic);
+    packet.publish.payload = slice_of("body");
+    for (; *pairs; pairs += 2) {
+        user[packet.properties.user_count++] =
+            (struct wp_mqtt_user_property){slice_of(pairs[0]), slice_of(pairs[1])};
+    }
+    assert_true(wp_incoming_publish(&packet, &event));
+    rig_deliver(device, &event);
+}
+
 static void notify(struct rig_device *device, const char *state, const char *name, const char *by)
 {
-    struct wp_connection_event event = {.kind = WP_CONNECTION_RECEIPT};
-    event.receipt = (struct wp_connection_receipt){.has_id = true,
-        .notice = true,
-        .state = slice_of(state),
-        .team = name[0] == '#',
-        .person = slice_of(name + (name[0] == '#')),
-        .by = slice_of(by)};
-    memcpy(event.receipt.id, id, sizeof id);
-    rig_deliver(device, &event);
+    static char topic[128];
+    bool team = name[0] == '#';
+    (void)snprintf(topic, sizeof topic, "wp/v1/notices/%s/%s", state, name + team);
+    publish(device, topic,
+        (const char *[]){"wp-id", id_text, team ? "wp-team" : "wp-person", name + team, "wp-by", by, NULL});
 }
 
 static void reconnect(struct rig_device *device)
@@ -100,7 +116,8 @@ static int setup(void **state)
     rig_ask(ann,
         json_pack("{s:s, s:s, s:s, s:s}", "do", "send", "to", "bob", "text", "bed 4", "lane", "stat"), NULL);
     rig_run(rig);
-    return wp_uuid_parse(slice_of(text_of(last(ann), "id")), id);
+    (void)snprintf(id_text, sizeof id_text, "%s", text_of(last(ann), "id"));
+    return wp_uuid_parse(slice_of(id_text), id);
 }
 
 static int teardown(void **state)
@@ -197,16 +214,11 @@ static void the_sender_sees_each_notice(void **state)
 
 static void cover_tell(struct rig_device *device)
 {
-    struct wp_connection_event event = {.kind = WP_CONNECTION_MESSAGE};
-    event.message = (struct wp_connection_message){.has_id = true,
-        .id = {1},
-        .lane = WP__LANE__STAT,
-        .sender = slice_of("wardpost"),
-        .sender_device = slice_of("cluster"),
-        .body = slice_of("Call ann."),
-        .cover = {.present = true, .sender = slice_of("ann"), .to = slice_of("bob")}};
-    memcpy(event.message.cover.id, id, sizeof id);
-    rig_deliver(device, &event);
+    publish(device, "wp/v1/inbox/stat/wardpost",
+        (const char *[]){"wp-id", "01900000-0000-7000-8000-000000000000", "wp-from", "cluster", "wp-notice",
+            "cover", "wp-notice-id", id_text, "wp-notice-sender", "ann", "wp-notice-to", "#icu", NULL});
+    assert_string_equal(
+        text_of(json_object_get(json_object_get(last(device), "cover"), "to"), "chat"), "#icu");
 }
 
 static void a_cover_acknowledges_the_original(void **state)
@@ -243,6 +255,33 @@ static void a_resend_names_the_first_id_and_both_are_acknowledged(void **state)
     assert_memory_not_equal(rig->acknowledged_id, id, sizeof id);
 }
 
+static void a_profile_is_refreshed_each_time(void **state)
+{
+    (void)state;
+    static const char *const covers[][2] = {{"cem", "cem"}, {"#icu", "#icu"}, {"\033[2J", ""}};
+    uint8_t order[WP_SEARCH_ORDER_SIZE] = {0};
+    Wp__DirectoryEntry entry = WP__DIRECTORY_ENTRY__INIT;
+    Wp__Directory directory = WP__DIRECTORY__INIT;
+    entry.id = wp_lend_text("bob");
+    entry.order = wp_lend_bytes(order, sizeof order);
+    entry.off_duty = true;
+    directory.people = (Wp__DirectoryEntry *[]){&entry};
+    directory.n_people = 1;
+    rig->directory = &directory;
+    rig_down(ann);
+    reconnect(ann);
+    for (size_t i = 0; i < sizeof covers / sizeof covers[0]; i++) {
+        entry.cover = wp_lend_text(covers[i][0]);
+        rig_ask(ann, json_pack("{s:s, s:s}", "do", "profile", "user", "bob"), NULL);
+        rig_run(rig);
+        const json_t *chat = json_array_get(listed(ann, "chats"), 0);
+        assert_true(json_is_true(json_object_get(chat, "off_duty")));
+        assert_string_equal(text_of(chat, "cover"), covers[i][1]);
+        rig_run(rig);
+    }
+    rig->directory = NULL;
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -253,6 +292,7 @@ int main(void)
             reminders_ignore_reading_and_are_bounded_across_restarts, setup, teardown),
         cmocka_unit_test_setup_teardown(the_recipient_can_acknowledge_after_a_cover, setup, teardown),
         cmocka_unit_test_setup_teardown(the_sender_sees_each_notice, setup, teardown),
+        cmocka_unit_test_setup_teardown(a_profile_is_refreshed_each_time, setup, teardown),
         cmocka_unit_test_setup_teardown(a_cover_acknowledges_the_original, setup, teardown),
         cmocka_unit_test_setup_teardown(a_notice_may_come_before_its_message, setup, teardown),
         cmocka_unit_test_setup_teardown(

@@ -1104,6 +1104,33 @@ static int teardown(void **state)
     return 0;
 }
 
+static void unanswered_stat_messages_have_banners_and_keys(void **state)
+{
+    (void)state;
+    has(message(1, "alice", "bed 2", 9, "{\"notified\": true}"));
+    has(message(2, "alice", "bed 3", 8, "{\"acknowledged\": {\"person\": \"cem\", \"by\": \"cover\"}}"));
+    begin("@bob");
+    chats_are_now("{\"unacknowledged\": [{\"key\": 7, \"chat\": \"#icu\", \"from\": \"dora\", \"text\": \"bay 1\"}],"
+                  "\"overdue\": [{\"key\": 5, \"chat\": \"@eve\", \"overdue\": {\"told\": [{\"chat\": \"#icu\"}]}}]}");
+    json_t *request = story("{\"do\": \"profile\", \"user\": \"bob\"}");
+    json_t *profile = story("{\"off_duty\": true, \"cover\": \"cem\"}");
+    wp_chat_answer(chat, request, WP_OK, "", profile);
+    json_decref(request);
+    json_decref(profile);
+    assert_true(shows(24, 80,
+        "\n  STAT  Ctrl-G acknowledge  dora: bay 1\n"
+        "  STAT  Not acknowledged: call eve now. Cover told: #icu.  Ctrl-X dismiss\n"
+        " bob is off duty, covered by cem\n"));
+    assert_true(shows(24, 80, "bed 2  ✓ sent, phone notified\n"));
+    assert_true(shows(24, 80, "✓ acknowledged by cem (cover)\n"));
+    wp_chat_key(chat, WP_KEY_DISMISS);
+    wp_chat_key(chat, WP_KEY_ACKNOWLEDGE);
+    serve();
+    assert_true(was_asked("{\"do\":\"dismiss\",\"key\":5}"));
+    assert_true(was_asked("{\"do\":\"acknowledge\",\"key\":7}"));
+    assert_false(shows(24, 80, "off duty"));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -1137,6 +1164,7 @@ int main(void)
         TEST(a_conversation_behind_the_list_stays_small),
         TEST(a_new_agent_and_old_receipts_leave_no_gap),
         TEST(a_stat_message_elsewhere_is_told_until_it_is_read),
+        TEST(unanswered_stat_messages_have_banners_and_keys),
         TEST(an_unread_stat_message_stands_out_in_the_list),
         TEST(enter_opens_what_was_chosen_before_another_one_moved_up),
         TEST(the_newest_conversations_stay_on_the_screen),

@@ -24,7 +24,6 @@ export function Settings({ state, onClose }: { state: State; onClose: () => void
     refresh();
   }
 
-  if (step === "duty") return <GoOffDuty user={state.user} onClose={onClose} />;
   return (
     <Dialog title="Settings" onClose={onClose}>
       <dl class="facts">
@@ -59,6 +58,7 @@ export function Settings({ state, onClose }: { state: State; onClose: () => void
           <StartAgain label="Erase this device" />
         </>
       )}
+      {step === "duty" && <GoOffDuty user={state.user} onClose={onClose} />}
     </Dialog>
   );
 }
