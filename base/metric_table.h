@@ -149,6 +149,18 @@
         "connections closed for lack of a lease")                                                            \
     X(STALE_FRAMES, counter, "gateway", "wardpost_gateway_stale_frames_total",                               \
         "frames ignored from former leaders")                                                                \
+    X(PUSH_TAKEN, counter, "gateway", "wardpost_gateway_push_taken_total",                                   \
+        "wake-ups that a push service accepted")                                                             \
+    X(PUSH_GONE, counter, "gateway", "wardpost_gateway_push_gone_total",                                     \
+        "wake-ups for a cancelled subscription")                                                             \
+    X(PUSH_REFUSED, counter, "gateway", "wardpost_gateway_push_refused_total",                               \
+        "wake-ups refused permanently")                                                                      \
+    X(PUSH_FAILED, counter, "gateway", "wardpost_gateway_push_failed_total",                                 \
+        "wake-up attempts with no response, or status 408, 429 or 5xx")                                      \
+    X(PUSH_DEFERRED, counter, "gateway", "wardpost_gateway_push_deferred_total",                             \
+        "wake-ups postponed because too many requests were open")                                            \
+    X(PUSH_OPEN, gauge, "gateway", "wardpost_gateway_push_open",                                             \
+        "open requests to push services")                                                                    \
     X(BACKPRESSURE, counter, "gateway", "wardpost_gateway_backpressure_total",                               \
         "device reads paused by flow control")                                                               \
     X(UNDELIVERABLE, counter, "gateway", "wardpost_gateway_undeliverable_total",                             \

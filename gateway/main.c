@@ -16,6 +16,7 @@
 #include "gateway/edge/edge.h"
 #include "gateway/edge/renewal.h"
 #include "gateway/edge/tls.h"
+#include "gateway/push/sender.h"
 #include "gateway/relay/gateway.h"
 #include "gateway/web/server.h"
 #include "node/config/config.h"
@@ -48,6 +49,7 @@ struct program {
     struct wp_gateway *gateway;
     struct wp_edge *edge;
     struct wp_web *web;
+    struct wp_push_sender *push;
     struct wp_signals *signals;
     struct wp_management *management;
     struct wp_watchdog *watchdog;
@@ -134,6 +136,7 @@ static int config_check(void *context, const char *path, char *ret_text, size_t 
     sodium_memzero(&keys, sizeof keys);
     error = error ? error : certificate_precheck(config, ret_text, text_size);
     error = error ? error : wp_web_check(config, ret_text, text_size);
+    error = error ? error : wp_push_sender_create(config, NULL, NULL, ret_text, text_size);
     wp_gateway_config_free(&config);
     return error;
 }
@@ -305,6 +308,7 @@ static int gateway_start(struct program *program)
                         .keys = &program->keys},
             .routers = config->routers,
             .router_count = config->router_count},
+        .push = wp_push_sender_port(program->push),
         .context = program->edge,
         .output = wp_edge_output,
         .output_many = wp_edge_output_many,
@@ -351,6 +355,8 @@ static int program_start(struct program *program, char *ret_text, size_t text_si
 {
     const struct wp_signals_callbacks signals = {.context = program, .stop = on_stop, .reload = on_reload};
     int error = wp_keypair_load(program->config->fabric_key_file, &program->keys, ret_text, text_size);
+    error = error ? error
+                  : wp_push_sender_create(program->config, &program->loop, &program->push, ret_text, text_size);
     error = error ? error : wp_fabric_context_create(&program->zmq_context);
     error = error ? error : edge_make(program);
     error = error ? error : gateway_start(program);
@@ -385,6 +391,7 @@ static void program_release(struct program *program)
         wp_edge_drop(program->edge);
     }
     wp_gateway_destroy(&program->gateway);
+    wp_push_sender_destroy(&program->push);
     uv_close((uv_handle_t *)&program->status_timer, NULL);
     uv_close((uv_handle_t *)&program->stop_timer, NULL);
     while (uv_run(&program->loop, UV_RUN_DEFAULT)) {

@@ -109,7 +109,9 @@ enum wp_frame_type {
     X(USER_REUSE, 30, command_user_reuse)                                                                    \
     X(PROFILES, 31, command_profiles)                                                                        \
     X(GRANT_REPLACE, 32, command_grant_replace)                                                              \
-    X(REFUSALS, 33, command_refusals)
+    X(REFUSALS, 33, command_refusals)                                                                        \
+    X(PUSH_SET, 34, command_push_set)                                                                        \
+    X(PUSH_RESULT, 35, command_push_result)
 
 enum wp_command_type {
 #define X(name, number, message) WP_COMMAND_##name = number,

@@ -22,6 +22,6 @@ elseif(WP_COVERAGE)
 endif()
 wp_test(test_sim COMMAND wardpost-sim --seed 1 --count ${sim_seeds} TIMEOUT 600) # seconds; minutes on a busy machine
 # Test the tester: what the simulator finds within a few seeds it must go on finding. It stops at the first.
-foreach(bug 10 11 13 16 17 22 30 33 36 37 40 42 43 45 46 56 57 58 71)
+foreach(bug 10 11 13 16 17 22 30 33 36 37 40 42 43 45 46 56 57 58 71 85)
   wp_bug_test(test_sim_bug_${bug} ${bug} COMMAND wardpost-sim --seed 1 --count 40)
 endforeach()

@@ -17,6 +17,7 @@
 #include "client/core/names.h"
 #include "client/core/outbox.h"
 #include "client/core/photos.h"
+#include "client/core/push.h"
 #include "client/core/plain.h"
 #include "client/core/stat.h"
 
@@ -603,7 +604,8 @@ int wp_request_do(struct wp_core *core, struct wp_request *request)
     static const struct {
         const char *name;
         int (*run)(struct wp_core *core, struct wp_request *request);
-    } verbs[] = {{"send", do_send}, {"plain", do_plain}, {"chats", do_chats}, {"messages", do_messages},
+    } verbs[] = {{"send", do_send}, {"push", wp_push_request},
+        {"plain", do_plain}, {"chats", do_chats}, {"messages", do_messages},
         {"message", do_message}, {"read", do_read}, {"delete", do_delete}, {"search", do_search},
         {"contacts", do_contacts}, {"verify", do_verify}, {"photo", do_photo}, {"direct", wp_direct_request},
         {"acknowledge", wp_stat_acknowledge_request}, {"dismiss", wp_stat_dismiss_request},

@@ -214,6 +214,7 @@ int wp_letter_pack(struct wp_core *core, const Wp__HomeOutgoing *outgoing, const
     sealed.parts = parts;
     sealed.after = outgoing->after;
     sealed.until = recipients->until;
+    sealed.quiet = letter->kind != WP__LETTER__KIND__TEXT;
     int error = wp_core_fail(core, wp_letter_seal(&bound, letter, key, &body));
     for (size_t i = 0; i < recipients->count && !error; i++) {
         const Wp__HomeContact *contact = recipients->contacts[i];

@@ -3,6 +3,7 @@
 #include "ctl/pki/keygen.h"
 
 #include <errno.h>
+#include <openssl/pem.h>
 #include <sodium.h>
 #include <stdio.h>
 #include <string.h>
@@ -118,6 +119,26 @@ static int ctl_keygen_certificate(const struct ctl_arguments *arguments)
     return CTL_OK;
 }
 
+static int ctl_keygen_push(const struct ctl_arguments *arguments)
+{
+    char text[TEXT_SIZE] = "cannot generate a P-256 key";
+    EVP_PKEY *key = EVP_PKEY_Q_keygen(NULL, NULL, "EC", "P-256");
+    BIO *pem = BIO_new(BIO_s_secmem());
+    int error = WP_E_IO;
+    if (key && pem && PEM_write_bio_PrivateKey(pem, key, NULL, NULL, 0, NULL, NULL)) {
+        char *data = NULL;
+        long size = BIO_get_mem_data(pem, &data);
+        error = ctl_file_create(arguments->name, 0600, data, (size_t)size, text, sizeof text);
+    }
+    BIO_free(pem);
+    EVP_PKEY_free(key);
+    if (error) {
+        return ctl_fail(ctl_exit_of(error), "%s", text);
+    }
+    value_print(arguments, "file", arguments->name);
+    return CTL_OK;
+}
+
 const struct ctl_verb ctl_keygen_verbs[] = {
     {"keygen id", NULL, "generate a value for cluster.id", "wardpostctl keygen id", 0, ctl_keygen_id},
     {"keygen cluster", "FILE", "generate the key that all routers of a cluster share",
@@ -126,5 +147,7 @@ const struct ctl_verb ctl_keygen_verbs[] = {
         "wardpostctl keygen curve /etc/wardpost/router.key", 0, ctl_keygen_curve},
     {"keygen certificate", "FILE", "generate a node's key pair as the certificates FILE and FILE_secret",
         "wardpostctl keygen certificate router-4.cert", 0, ctl_keygen_certificate},
+    {"keygen push", "FILE", "generate the Web Push (VAPID) key that all gateways share",
+        "wardpostctl keygen push /etc/wardpost/push.key", 0, ctl_keygen_push},
     {0},
 };

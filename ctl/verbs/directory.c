@@ -216,6 +216,11 @@ static void rows_complete(json_t *answer)
     {
         json_object_set(row, "kind", kind);
         json_object_set_new(row, "lock", json_string(lock_text(answer, row)));
+        const char *push = json_string_value(json_object_get(row, "push"));
+        int http_status = (int)json_integer_value(json_object_get(row, "push_http_status"));
+        if (push && http_status) {
+            json_object_set_new(row, "push", json_sprintf("%s (HTTP %d)", push, http_status));
+        }
     }
 }
 
@@ -224,7 +229,7 @@ static int ctl_device_list(const struct ctl_arguments *arguments)
     static const struct ctl_column columns[] = {{"device", "DEVICE"}, {"kind", "TYPE"}, {"lock", "LOCKED"},
         {"confirmed_ms", "CONFIRMED"}, {"attached", "CONNECTED"}, {"subscribed", "SUBSCRIBED"},
         {"receipts", "RECEIPTS"}, {"pending", "QUEUED (STAT/URGENT/ROUTINE)"}, {"set_aside", "SET ASIDE"},
-        {"created_ms", "CREATED"}, {NULL, NULL}};
+        {"created_ms", "CREATED"}, {"push", "PUSH"}, {NULL, NULL}};
     char path[128];
     struct ctl_access *access;
     json_t *answer = NULL;

@@ -27,6 +27,7 @@ int wp_sealed_take(struct wp_slice payload, uint32_t body_bytes_max, struct wp_a
     envelope->header->sealing = WP__SEALING__DEVICE;
     envelope->header->after = sealed->after;
     envelope->header->until = sealed->until;
+    envelope->header->quiet = sealed->quiet;
     if (sealed->sender) {
         uint8_t *chain = wp_arena_alloc(arena, wp__chain__get_packed_size(sealed->sender));
         if (!chain) {

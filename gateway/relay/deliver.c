@@ -269,6 +269,7 @@ void wp_gateway_lease_turn(struct wp_gateway *gateway)
     }
     Wp__Lease lease = WP__LEASE__INIT;
     lease.stamp_ms = now_ms;
+    lease.push = gateway->config.push.send != NULL;
     wp_routing_broadcast(gateway->routing, WP_FRAME_LEASE, &lease.base);
     wp_metric_set(WP_M_LEASES, wp_leases_count(gateway->leases, now_ms));
 }

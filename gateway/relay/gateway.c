@@ -231,6 +231,7 @@ static void on_frame(void *context, struct wp_link *link, enum wp_frame_type typ
         [WP_FRAME_DELIVER] = &wp__deliver__descriptor,
         [WP_FRAME_SIGNAL] = &wp__signal__descriptor,
         [WP_FRAME_KICK] = &wp__kick__descriptor,
+        [WP_FRAME_PUSH] = &wp__push__descriptor,
         [WP_FRAME_LEASE_REPLY] = &wp__lease_reply__descriptor,
         [WP_FRAME_DELIVER_MANY] = &wp__deliver_many__descriptor,
         [WP_FRAME_ASK_REPLY] = &wp__ask_reply__descriptor,
@@ -249,6 +250,10 @@ static void on_frame(void *context, struct wp_link *link, enum wp_frame_type typ
     }
     if (type == WP_FRAME_LEASE_REPLY) {
         wp_gateway_on_lease_reply(gateway, link, (const Wp__LeaseReply *)message);
+        return;
+    }
+    if (type == WP_FRAME_PUSH) {
+        wp_gateway_on_push(gateway, (const Wp__Push *)message);
         return;
     }
     if (type == WP_FRAME_DELIVER_MANY) {

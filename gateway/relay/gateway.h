@@ -14,6 +14,7 @@
 #include "base/buffer.h"
 #include "gateway/mqtt/session.h"
 #include "gateway/relay/holdback.h"
+#include "gateway/relay/push.h"
 #include "gateway/upstream/copies.h"
 #include "gateway/upstream/copy_queue.h"
 #include "gateway/upstream/routing.h"
@@ -77,6 +78,7 @@ struct wp_client {
 struct wp_gateway_setup {
     struct wp_session_policy policy;
     struct wp_routing_config routing;
+    struct wp_push_port push;
     void *context;
     /* client->out has bytes, or the session is closed: write, then close. Called at the end of each turn. */
     void (*output)(void *context, struct wp_client *client);

@@ -38,6 +38,7 @@ static const struct method {
     {"devices", &wp__devices_ask__descriptor, devices_subject},
     {"direct", &wp__direct_ask__descriptor, direct_subject},
     {"team", &wp__team_ask__descriptor, team_subject},
+    {WP_PUSH_METHOD, &wp__push_ask__descriptor, NULL},
     {"prekeys", &wp__prekeys_put__descriptor, NULL},
     {"share", &wp__share_ask__descriptor, NULL},
 };
@@ -87,6 +88,12 @@ static int question_take(
     }
     if (wp_schema_decode(method->question, effect->ask.question, turn->arena, &question) != WP_OK) {
         return WP_E_INVALID;
+    }
+    int refusal = method->question == &wp__push_ask__descriptor
+                      ? wp_gateway_push_check(gateway, (const Wp__PushAsk *)question)
+                      : WP_OK;
+    if (refusal) {
+        return refusal;
     }
     const char *subject = method->subject ? method->subject(question) : client->session.user;
     if (!wp_address_valid(subject)) {
@@ -185,6 +192,10 @@ static void answer_bring(struct wp_gateway *gateway, const struct wp_answer *ans
     wp_client_turn_begin(client, &turn);
     if (strcmp(answer->method, METHOD_REFUSALS) == 0) {
         refusals_answered(client, &turn, answer->error);
+    } else if (strcmp(answer->method, WP_PUSH_METHOD) == 0 && !answer->error) {
+        struct wp_slice status = answer->payload;
+        int error = wp_gateway_push_status(gateway, turn.arena, &status);
+        wp_session_answer(&client->session, &turn, answer->method, answer->correlation, error, status);
     } else if (strcmp(answer->method, WP_METHOD_INTEGRATIONS) == 0) {
         uint32_t correlation;
         memcpy(&correlation, answer->correlation.data, sizeof correlation);

@@ -105,6 +105,13 @@ struct wp_gateway_config {
         uint32_t connections_max;
     } web;
     struct {
+        char *key_file; /* empty = off */
+        char *contact;
+        char *hosts; /* a list as in proto/push_endpoint.h */
+        char *proxy;
+        char *ca_file;
+    } push;
+    struct {
         char *address;
         bool allow_remote;
         char *socket;

@@ -5,6 +5,7 @@
 #include "node/config/networks.h"
 #include "node/config/table.h"
 #include "proto/origin.h"
+#include "proto/push_endpoint.h"
 
 #define GATEWAY struct wp_gateway_config
 #define SECTION(name) __typeof__(((GATEWAY *)0)->name)
@@ -19,6 +20,8 @@ static const cyaml_schema_field_t tls_fields[] = {
     WP_CONFIG_GATEWAY_TLS(WP_CONFIG_FIELD, SECTION(tls)) CYAML_FIELD_END};
 static const cyaml_schema_field_t web_fields[] = {
     WP_CONFIG_GATEWAY_WEB(WP_CONFIG_FIELD, SECTION(web)) CYAML_FIELD_END};
+static const cyaml_schema_field_t push_fields[] = {
+    WP_CONFIG_GATEWAY_PUSH(WP_CONFIG_FIELD, SECTION(push)) CYAML_FIELD_END};
 static const cyaml_schema_field_t management_fields[] = {
     WP_CONFIG_MANAGEMENT(WP_CONFIG_FIELD, SECTION(management)) CYAML_FIELD_END};
 static const cyaml_schema_field_t limits_fields[] = {
@@ -30,6 +33,7 @@ static const cyaml_schema_field_t root_fields[] = {
     CYAML_FIELD_MAPPING("listen", CYAML_FLAG_OPTIONAL, GATEWAY, listen, listen_fields),
     CYAML_FIELD_MAPPING("tls", CYAML_FLAG_OPTIONAL, GATEWAY, tls, tls_fields),
     CYAML_FIELD_MAPPING("web", CYAML_FLAG_OPTIONAL, GATEWAY, web, web_fields),
+    CYAML_FIELD_MAPPING("push", CYAML_FLAG_OPTIONAL, GATEWAY, push, push_fields),
     CYAML_FIELD_MAPPING("management", CYAML_FLAG_OPTIONAL, GATEWAY, management, management_fields),
     CYAML_FIELD_MAPPING("limits", CYAML_FLAG_OPTIONAL, GATEWAY, limits, limits_fields), CYAML_FIELD_END};
 static const cyaml_schema_value_t gateway_schema = {
@@ -48,7 +52,8 @@ static const struct wp_config_row gateway_rows[] = {
     WP_CONFIG_GATEWAY_ROOT(ROOT_ROW, GATEWAY){"", "routers", WP_CONFIG_LIST, NULL, 1, WP_CONFIG_ITEMS_MAX,
         "routers of the cluster", 0, routers_rows, WP_CONFIG_COUNT(routers_rows)},
     WP_CONFIG_GATEWAY_LISTEN(ROW, listen) WP_CONFIG_GATEWAY_TLS(ROW, tls) WP_CONFIG_GATEWAY_WEB(ROW, web)
-        WP_CONFIG_MANAGEMENT(ROW, management) WP_CONFIG_GATEWAY_LIMITS(ROW, limits)};
+        WP_CONFIG_GATEWAY_PUSH(ROW, push)
+            WP_CONFIG_MANAGEMENT(ROW, management) WP_CONFIG_GATEWAY_LIMITS(ROW, limits)};
 _Static_assert(WP_CONFIG_COUNT(gateway_rows) <= WP_CONFIG_ROWS_MAX, "the guard keeps a line per row");
 
 static int routers_check(struct wp_config_guard *guard, const GATEWAY *config)
@@ -159,6 +164,32 @@ static int web_check(struct wp_config_guard *guard, const GATEWAY *config)
     return WP_OK;
 }
 
+static bool has_scheme(const char *url, const char *scheme)
+{
+    return strncmp(url, scheme, strlen(scheme)) == 0 && url[strlen(scheme)] && !strpbrk(url, " \t\n<>");
+}
+
+static int push_check(struct wp_config_guard *guard, const GATEWAY *config)
+{
+    const char *contact = config->push.contact, *proxy = config->push.proxy;
+    if (config->push.key_file[0] && !has_scheme(contact, "mailto:") && !has_scheme(contact, "https://")) {
+        return wp_config_guard_fail(guard,
+            wp_config_guard_line(guard, "push", contact[0] ? "contact" : "key_file"),
+            "push.contact must be an address such as mailto:it@hospital.example");
+    }
+    if (proxy[0] && !has_scheme(proxy, "http://") && !has_scheme(proxy, "https://")) {
+        return wp_config_guard_fail(guard, wp_config_guard_line(guard, "push", "proxy"),
+            "\"proxy\" must be a URL such as http://proxy.hospital.example:3128");
+    }
+    struct wp_slice invalid = wp_push_hosts_find_invalid(config->push.hosts);
+    if (invalid.size > 0) {
+        return wp_config_guard_fail(guard, wp_config_guard_line(guard, "push", "hosts"),
+            "\"hosts\" must list HOST, HOST:PORT or *.DOMAIN, not \"%.*s\"", (int)invalid.size,
+            (const char *)invalid.data);
+    }
+    return WP_OK;
+}
+
 static int gateway_check(struct wp_config_guard *guard, const void *loaded)
 {
     const GATEWAY *config = loaded;
@@ -169,6 +200,7 @@ static int gateway_check(struct wp_config_guard *guard, const void *loaded)
                         "cluster_id", config->cluster_id);
     error = error ? error : routers_check(guard, config);
     error = error ? error : listen_check(guard, config);
+    error = error ? error : push_check(guard, config);
     error = error ? error : tls_check(guard, config);
     error = error ? error : web_check(guard, config);
     return error ? error

@@ -129,6 +129,14 @@
         "WebSocket URLs that the app connects to, separated by commas; empty = /mqtt of its own origin")     \
     X(T, U32, connections_max, "1024", 1, 16384, "open connections per web listener")
 
+#define WP_CONFIG_GATEWAY_PUSH(X, T)                                                                         \
+    X(T, TEXT, key_file, "", 0, 4000, "VAPID key that all gateways share, mode 0600; empty = no Web Push")   \
+    X(T, TEXT, contact, "", 0, 200, "mailto: or https: address at which push services can reach you")        \
+    X(T, TEXT, hosts, "", 0, 4000,                                                                           \
+        "push services besides the browser vendors': HOST, HOST:PORT or *.DOMAIN, separated by commas")      \
+    X(T, TEXT, proxy, "", 0, 1000, "HTTP proxy, http://[USER:PASSWORD@]HOST:PORT; empty = none")             \
+    X(T, TEXT, ca_file, "", 0, 4000, "CA certificates (PEM) of a private push service or inspecting proxy")
+
 #define WP_CONFIG_GATEWAY_LIMITS(X, T)                                                                       \
     X(T, U32, connections_max, "20000", 1, 1000000, "open device connections")                               \
     X(T, U32, connections_per_address_max, "0", 0, 1000000, "open connections per address; 0 = no limit")    \

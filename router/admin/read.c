@@ -6,9 +6,11 @@
 
 #include "base/error.h"
 #include "cluster/raft/group.h"
+#include "proto/push.h"
 #include "router/admin/admin_state.h"
 #include "router/delivery/dispatch.h"
 #include "router/state/directory.h"
+#include "router/state/push.h"
 
 #define USERS_LIMIT_DEFAULT 1000u
 #define USERS_LIMIT_MAX 10000u
@@ -215,6 +217,8 @@ struct device_row {
     bool in_effect; /* of the lock */
     uint64_t confirmed_ms;
     uint32_t one_time_left;
+    Wp__PushState push;
+    uint32_t push_status;
 };
 
 struct devices_data {
@@ -281,6 +285,9 @@ static void devices_run(struct admin_task *task, struct wp_reactor *reactor, uin
         if (wp_machine_device_find(machine, data->user, row->device, &view)) {
             continue;
         }
+        const struct wp_device_push *push = wp_machine_push(machine, view.mailbox, view.device);
+        row->push = push->state;
+        row->push_status = push->http_status;
         row->attached =
             wp_dispatch_device_attached(wp_reactor_dispatch(reactor, data->shard), view.mailbox, view.device);
         row->wiped = view.barred == WP_E_WIPED;
@@ -312,6 +319,9 @@ static struct admin_answer devices_pack(struct wp_admin *admin, const struct dev
                 data->leading ? json_boolean(row->attached) : json_null(), "pending",
                 admin_lanes_pack(row->pending), "set_aside", (json_int_t)row->set_aside));
         json_object_set_new(json_array_get(devices, i), "wiped", json_boolean(row->wiped));
+        json_object_update_new(json_array_get(devices, i),
+            json_pack("{s:s, s:o?}", "push", wp_push_state_name(row->push), "push_http_status",
+                row->push_status ? json_integer(row->push_status) : NULL));
     }
     return admin_ok(200,
         json_pack("{s:s, s:s, s:s, s:o, s:s, s:i, s:s, s:o}", "user", data->user, "state",

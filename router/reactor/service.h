@@ -22,6 +22,7 @@ struct wp_reactor;
     X(deadlines) \
     X(locks) \
     X(vault) \
+    X(push) \
     X(meta) \
     X(form) \
     X(replicas) \

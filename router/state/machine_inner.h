@@ -59,6 +59,7 @@ struct wp_enrolled {
     uint32_t one_time_count;
     struct wp_one_time *one_time; /* ascending by id */
     struct wp_share share;
+    struct wp_device_push *push; /* NULL: it has never reported a subscription (push.h) */
 };
 
 /* Permission to enrol one device. Used ones are remembered for a while, so that nobody wonders. */

@@ -11,7 +11,7 @@
 /* In loading order: a kind comes after the kinds that it refers to. */
 // clang-format off
 #define WP_RECORD_TABLE(X) \
-    X(level) X(limits) X(user) X(device) X(enrolled) X(one_time) X(grant) X(mailbox) X(index) X(cursor) \
+    X(level) X(limits) X(user) X(device) X(enrolled) X(push) X(one_time) X(grant) X(mailbox) X(index) X(cursor) \
     X(stream) X(seen) X(rate) X(team) X(member) X(outbox) X(item) X(taken) X(audit_head) \
     X(profile) X(refusal) X(machine)
 // clang-format on

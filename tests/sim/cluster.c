@@ -17,6 +17,7 @@
 #include "tests/sim/disk.h"
 #include "tests/sim/net.h"
 #include "tests/sim/operator.h"
+#include "tests/sim/push.h"
 #include "tests/sim/uv.h"
 #include "tests/sim/zap.h"
 
@@ -291,6 +292,7 @@ static void gateway_run(void *context, uint64_t argument)
                         .keys = &gateway->keys},
             .routers = rows,
             .router_count = row_count},
+        .push.send = sim_push_send,
         .context = gateway,
         .output = sim_edge_output,
         .resume = sim_edge_resume};

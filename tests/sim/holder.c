@@ -14,6 +14,7 @@
 #include "tests/sim/cluster.h"
 #include "tests/sim/orders.h"
 #include "tests/sim/ports.h"
+#include "tests/sim/push.h"
 
 #define PHONES_MAX 64u /* In a whole run; a bit for each. */
 #define PHONES_AT_ONCE 3u
@@ -34,13 +35,14 @@ struct phone {
     Wp__CommandPrekeysPut prekeys;
     Wp__CommandDeviceLock lock, unlock;
     Wp__CommandDeviceRemove remove;
+    Wp__CommandPushSet push;
 };
 
 /* The mailbox after the newest entry; the sets have a bit for each phone. */
 struct view {
     uint64_t index;
     bool exists, deactivated, person, upgraded;
-    uint64_t phones, locked, with_prekey;
+    uint64_t phones, locked, with_prekey, with_push;
 };
 
 static char user_name[] = SIM_HOLDER_NAME;
@@ -101,6 +103,7 @@ static struct phone *phone_create(void)
         .enrol = WP__COMMAND_DEVICE_ENROL__INIT,
         .prekeys = WP__COMMAND_PREKEYS_PUT__INIT,
         .lock = WP__COMMAND_DEVICE_LOCK__INIT,
+        .push = WP__COMMAND_PUSH_SET__INIT,
         .remove = WP__COMMAND_DEVICE_REMOVE__INIT};
     snprintf(phone->name, sizeof phone->name, "phone-%u", holder.phone_count);
     snprintf(phone->address, sizeof phone->address, "%s/phone-%u", user_name, holder.phone_count++);
@@ -135,6 +138,20 @@ static void grant(struct phone *replaces)
     } else {
         order(WP_COMMAND_GRANT_ADD, &phone->grant.base, phone);
     }
+}
+
+static void phone_subscribe(struct phone *phone)
+{
+    static char url[] = "https://push.example/";
+    static uint8_t key[WP_PUSH_KEY_SIZE];
+    static Wp__PushSubscription subscription = WP__PUSH_SUBSCRIPTION__INIT;
+    static Wp__PushChoice choice = WP__PUSH_CHOICE__INIT;
+    subscription.endpoint = subscription.app = url;
+    subscription.key = (ProtobufCBinaryData){sizeof key, key};
+    subscription.auth = (ProtobufCBinaryData){WP_PUSH_AUTH_SIZE, key};
+    choice.subscription = &subscription;
+    phone->push.choice = &choice;
+    order(WP_COMMAND_PUSH_SET, &phone->push.base, phone);
 }
 
 static void phone_change(const struct view *view)
@@ -174,6 +191,8 @@ static void command_choose(const struct view *view)
         holder.granted = NULL;
     } else if (!view->phones) {
         grant(NULL);
+    } else if (view->upgraded && (view->phones & ~view->with_push)) {
+        phone_subscribe(&holder.phones[__builtin_ctzll(view->phones & ~view->with_push)]);
     } else if (view->upgraded && sim_chance(150)) {
         order(WP_COMMAND_USER_DEACTIVATE, &holder.deactivate.base, NULL);
     } else {
@@ -201,7 +220,8 @@ static void step(void *context, uint64_t argument)
         WP_ASSERT(holder.order->error != WP_E_INVALID);
         sim_trace("holder: %s", wp_error_slug(holder.order->error));
         holder.order = NULL;
-        holder.next_us = sim_now_us() + (holder.view.phones ? sim_random(PAUSE_US_MAX) : 0);
+        bool subscribes = holder.view.upgraded && (holder.view.phones & ~holder.view.with_push);
+        holder.next_us = sim_now_us() + (holder.view.phones && !subscribes ? sim_random(PAUSE_US_MAX) : 0);
     }
     bool may_leave = sim_cluster.plain_to_teams && holder.view.upgraded && holder.view.phones;
     if (!holder.order && may_leave && transfer_stalled()) {
@@ -302,6 +322,7 @@ void sim_holder_look(const struct wp_machine *machine, uint64_t index)
     if (!mailbox) {
         return;
     }
+    sim_push_look(mailbox, index);
     struct view view = {.index = index,
         .exists = true,
         .deactivated = mailbox->deactivated_ms != 0,
@@ -311,7 +332,9 @@ void sim_holder_look(const struct wp_machine *machine, uint64_t index)
     for (uint32_t i = 0; i < mailbox->device_count; i++) {
         const struct wp_device *device = mailbox->devices[i];
         struct phone *phone = phone_of(device);
-        phone->prekeys.number = device->number;
+        phone->prekeys.number = phone->push.device = device->number;
+        phone->push.mailbox = mailbox->number;
+        view.with_push |= device->enrolled->push ? bit_of(phone) : 0;
         view.phones |= bit_of(phone);
         view.locked |= device->locked_ms ? bit_of(phone) : 0;
         view.with_prekey |= device->enrolled->prekey ? bit_of(phone) : 0;

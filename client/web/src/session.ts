@@ -4,6 +4,7 @@ import { useEffect, useRef, useState } from "preact/hooks";
 import type { Requests } from "./device/api";
 import { type Device, DeviceError, type DeviceEvent, type DeviceOptions } from "./device/device";
 import { openDevice } from "./device/open";
+import { unsubscribe } from "./platform/notify";
 
 const REFRESH_GAP_MS = 100;
 
@@ -37,6 +38,7 @@ export function refresh(): void {
 
 export async function eraseDevice(): Promise<void> {
   await device?.erase();
+  unsubscribe().catch(() => undefined);
   refresh();
 }
 

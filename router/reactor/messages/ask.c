@@ -13,6 +13,7 @@
 
 #include "base/error.h"
 #include "proto/frame.h"
+#include "router/reactor/devices/push.h"
 #include "router/reactor/devices/vault_sync.h"
 #include "router/reactor/messages/direct.h"
 #include "router/reactor/messages/directory.h"
@@ -226,6 +227,7 @@ static const struct method {
     {"direct", &wp__direct_ask__descriptor, wp_direct_asked},
     {"team", &wp__team_ask__descriptor, ask_team},
     {"prekeys", &wp__prekeys_put__descriptor, ask_prekeys},
+    {"push", &wp__push_ask__descriptor, wp_push_asked},
     {"share", &wp__share_ask__descriptor, ask_share},
     {"directory", &wp__directory_ask__descriptor, ask_directory},
     {"integrations", &wp__team__descriptor, wp_integrations_asked},

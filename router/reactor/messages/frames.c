@@ -6,6 +6,7 @@
 #include "base/log.h"
 #include "proto/frame.h"
 #include "router/reactor/devices/devices.h"
+#include "router/reactor/devices/push.h"
 #include "router/reactor/messages/ask.h"
 #include "router/reactor/reactor_state.h"
 #include "router/reactor/replicas/clock.h"
@@ -133,6 +134,9 @@ static void frame_lease(struct wp_reactor *reactor, struct peer *peer, const Pro
             shards[reply.n_shards++] = shard->number;
         }
     }
+    if (((const Wp__Lease *)message)->push) {
+        wp_push_offered(reactor, peer);
+    }
     wp_peer_reply(reactor, peer->number, WP_FRAME_LEASE_REPLY, &reply.base, 0);
 }
 
@@ -146,6 +150,7 @@ static const struct frame_row frame_rows[] = {
     [WP_FRAME_DETACH] = {&wp__detach__descriptor, frame_detach},
     [WP_FRAME_SUBSCRIBE] = {&wp__subscribe__descriptor, frame_subscribe},
     [WP_FRAME_ACK] = {&wp__ack__descriptor, frame_ack},
+    [WP_FRAME_PUSH_REPLY] = {&wp__push_reply__descriptor, wp_frame_push_reply},
     [WP_FRAME_ASK] = {&wp__ask__descriptor, wp_frame_ask},
     [WP_FRAME_LEASE] = {&wp__lease__descriptor, frame_lease},
 };

@@ -27,6 +27,7 @@ void wp_enrolled_destroy(struct wp_enrolled **enrolled)
         wp_bytes_release(&taken->chain);
         wp_bytes_release(&taken->prekey);
         free(taken->one_time);
+        free(taken->push);
         free(taken);
     }
 }
@@ -109,6 +110,10 @@ void wp_enrolled_delete(
     struct wp_key key, end;
     wp_key_pair(&key, machine->shard, WP_KEY_ENROLLED, mailbox->number, device->number);
     wp_state_delete(machine->batch, wp_key_slice(&key));
+    if (device->enrolled->push) {
+        wp_key_pair(&key, machine->shard, WP_KEY_PUSH, mailbox->number, device->number);
+        wp_state_delete(machine->batch, wp_key_slice(&key));
+    }
     one_time_key(&key, machine, mailbox, device->number, 0);
     one_time_key(&end, machine, mailbox, device->number + 1ull, 0);
     wp_state_delete_range(machine->batch, wp_key_slice(&key), wp_key_slice(&end));

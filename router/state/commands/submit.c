@@ -439,6 +439,7 @@ static int message_append(struct wp_machine *machine, const struct submit *submi
         .expires_ms = submit->expires_ms,
         .sender = wp_intern_get(&machine->intern, submit->user),
         .size = (uint32_t)submit->packed.size,
+        .quiet = submit->envelope.header->quiet && lane != WP__LANE__STAT && machine->level >= 2,
     };
     memcpy(row.id, submit->id, WP_UUID_SIZE);
     int error = row.sender ? wp_mailbox_queue(machine, mailbox, lane, &row, machine->time_ms, submit->packed,

@@ -38,7 +38,8 @@ enum wp_key_tag {
     WP_KEY_LEVEL = 24,      /* -                            CommandLevel (command.proto) */
     WP_KEY_PROFILE = 25,    /* mailbox:u64                  RecordProfile */
     WP_KEY_REFUSALS = 26,   /* user                         RecordRefusals (command.proto) */
-    WP_KEY_END = 27,        /* above every tag in use */
+    WP_KEY_PUSH = 27,       /* mailbox:u64 device:u64       RecordPush (push.proto) */
+    WP_KEY_END = 28,        /* above every tag in use */
 };
 
 #define WP_KEY_SIZE_MAX (5u + 2u * WP_NAME_SIZE_MAX + 1u)

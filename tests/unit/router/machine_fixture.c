@@ -446,6 +446,27 @@ void fixture_deactivate(struct fixture *f, const char *user)
     append(f, WP_COMMAND_USER_DEACTIVATE, &command.base);
 }
 
+void fixture_push_set(struct fixture *f, uint64_t mailbox, uint32_t device, const char *endpoint)
+{
+    uint8_t key[65] = {0};
+    Wp__PushSubscription subscription = WP__PUSH_SUBSCRIPTION__INIT;
+    Wp__PushChoice choice = WP__PUSH_CHOICE__INIT;
+    Wp__CommandPushSet command = WP__COMMAND_PUSH_SET__INIT;
+    subscription.endpoint = subscription.app = wp_lend_text(endpoint);
+    subscription.key = (ProtobufCBinaryData){sizeof key, key};
+    subscription.auth = (ProtobufCBinaryData){16, key};
+    choice.subscription = &subscription;
+    command.mailbox = mailbox;
+    command.device = device;
+    command.choice = &choice;
+    append(f, WP_COMMAND_PUSH_SET, &command.base);
+}
+
+void fixture_push_result(struct fixture *f, const Wp__CommandPushResult *command)
+{
+    append(f, WP_COMMAND_PUSH_RESULT, &command->base);
+}
+
 void fixture_refusal(struct fixture *f, const char *user, uint8_t id, bool dropped)
 {
     uint8_t bytes[16];

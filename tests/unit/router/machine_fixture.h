@@ -117,6 +117,8 @@ void fixture_level(struct fixture *f, uint32_t level);
 void fixture_deactivate(struct fixture *f, const char *user);
 /* REFUSALS: one publish to "nobody", whose id consists of this byte. */
 void fixture_refusal(struct fixture *f, const char *user, uint8_t id, bool dropped);
+void fixture_push_set(struct fixture *f, uint64_t mailbox, uint32_t device, const char *endpoint);
+void fixture_push_result(struct fixture *f, const Wp__CommandPushResult *command);
 void fixture_reuse(struct fixture *f, const char *user);
 /* Sets the display name, and adds the user if needed. */
 void fixture_name(struct fixture *f, const char *user, const char *name);

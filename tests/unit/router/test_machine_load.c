@@ -68,6 +68,7 @@ static void fill(struct fixture *f)
     assert_int_equal(fixture_enrol_now(f, "pat", "phone", 1)->error, WP_OK);
     fixture_begin(f);
     fixture_prekeys_put(f, "pat", "phone", 1, "\n\001p", 1, 2);
+    fixture_push_set(f, 4, 1, "https://push.example/");
     fixture_grant_add(f, "pat", 2, MINUTE_MS);
     fixture_apply(f);
     struct message sealed = {

@@ -87,6 +87,12 @@ export interface Chat extends Peer {
   last: Message;
 }
 
+export interface PushStatus {
+  state: "unconfigured" | "off" | "denied" | "on" | "gone" | "refused" | "unreachable";
+  testing?: boolean;
+  server_key?: string;
+}
+
 export interface Contact extends Profile {
   user: string;
   safety: string;
@@ -115,6 +121,7 @@ export interface Requests {
   dismiss: [{ key: number }, unknown];
   duty: [{ off_duty: boolean; cover?: string }, unknown];
   profile: [{ user: string }, Profile];
+  push: [{ subscription?: unknown; app?: string; denied?: boolean; test?: true }, PushStatus];
   messages: [{ chat: string; before?: number; count: number }, { messages: Message[] }];
   message: [{ id: string }, { message: Message }];
   send: [{ to?: string; team?: string; text: string; lane: Lane; photo?: string }, { message: Message }];

@@ -5,11 +5,13 @@ import { useEffect, useState } from "preact/hooks";
 import { Conversation } from "../conversation/Conversation";
 import { hasDrafts } from "../conversation/drafts";
 import type { Message, Peer, State } from "../device/api";
+import { usePush } from "../platform/push";
 import { ask, useLoaded } from "../session";
 import { peerName } from "../text";
 import { Icon, IconButton } from "../ui/Icon";
 import { ChatList } from "./ChatList";
 import { OwnOffDuty } from "./Duty";
+import { WakeWarning } from "./Notifications";
 import { Outage } from "./Outage";
 import { Search } from "./Search";
 import { Settings } from "./Settings";
@@ -50,6 +52,7 @@ function useView(): [View, (view: View) => void, () => void] {
 export function Home({ state, update, onLock }: { state: State; update?: () => void; onLock: () => void }): VNode {
   const { chats, unacknowledged = [], overdue = [] } = useLoaded(() => ask("chats", {}), []).value ?? {};
   const [view, go, back] = useView();
+  const push = usePush(state.online);
   const [settings, setSettings] = useState(false);
   const open: Open = ({ chat, name, title, department }, at) => go({ peer: { chat, name, title, department }, at });
   const search = (): void => go({ ...view, searching: true });
@@ -84,6 +87,7 @@ export function Home({ state, update, onLock }: { state: State; update?: () => v
             A new version is ready. Restart now
           </button>
         )}
+        <WakeWarning push={push} onOpen={() => setSettings(true)} />
       </aside>
       <main>
         <section class="list-pane" aria-label="Conversations">
@@ -118,7 +122,7 @@ export function Home({ state, update, onLock }: { state: State; update?: () => v
           <p class="conversation empty">Choose a conversation, or start a new one.</p>
         )}
       </main>
-      {settings && <Settings state={state} onClose={() => setSettings(false)} />}
+      {settings && <Settings state={state} push={push} onClose={() => setSettings(false)} />}
     </div>
   );
 }

@@ -3,14 +3,16 @@ import { useState } from "preact/hooks";
 
 import type { State } from "../device/api";
 import { IDLE_MINUTES } from "../platform/idle";
+import type { Push } from "../platform/push";
 import { ask, refresh, useLoaded } from "../session";
 import { visible } from "../text";
 import { Dialog } from "../ui/Dialog";
 import { GoOffDuty } from "./Duty";
 import { StartAgain } from "./Enrol";
+import { Notifications } from "./Notifications";
 import { ChoosePin } from "./Pin";
 
-export function Settings({ state, onClose }: { state: State; onClose: () => void }): VNode {
+export function Settings({ state, push, onClose }: { state: State; push: Push; onClose: () => void }): VNode {
   const [step, setStep] = useState<"" | "choosing" | "saved" | "duty">("");
   const { value: persistent } = useLoaded(
     () => navigator.storage.persist(),
@@ -40,6 +42,7 @@ export function Settings({ state, onClose }: { state: State; onClose: () => void
         <dt>Lock</dt>
         <dd>{state.pin ? `After ${IDLE_MINUTES} minutes without use` : "Off: no PIN is set"}</dd>
       </dl>
+      <Notifications push={push} />
       {persistent === false && (
         <p class="hint">
           The browser may delete your messages when storage runs low. To prevent that, install Wardpost from the

@@ -1,7 +1,8 @@
 // Keeps one complete version of the app, so that it opens without a network. It never sees keys or messages.
 //
 // A new version is cached in full and then waits. The page activates it when a reload interrupts nobody.
-export {};
+import "./notifications";
+
 declare const self: ServiceWorkerGlobalScope;
 
 const CACHE_PREFIX = "wardpost-";

@@ -1,0 +1,134 @@
+// Notifications. Chromium subscribes only through its vendor's service, so PushManager is replaced, and what the mock
+// service has decrypted is injected through the DevTools protocol.
+import assert from "node:assert/strict";
+import { spawn } from "node:child_process";
+import { appendFileSync } from "node:fs";
+import { join } from "node:path";
+import { createInterface } from "node:readline";
+import { after, before, test } from "node:test";
+
+import { Phone } from "./phone.mjs";
+import { BIN, eventually, ROOT, run, Ward } from "./ward.mjs";
+
+const WARNING = "This device will not ring";
+const ward = new Ward();
+const mock = spawn(join(ROOT, "client/web/test/push-service/run"), [ward.folder], { stdio: ["pipe", "pipe", "inherit"] });
+const lines = createInterface({ input: mock.stdout })[Symbol.asyncIterator]();
+let ann, lab, devtools, worker, subscription;
+
+async function service(...command) {
+  if (command.length > 0) mock.stdin.write(`${JSON.stringify(command)}\n`);
+  return JSON.parse((await lines.next()).value);
+}
+
+function replacePushManager() {
+  if (!window.PushManager) return;
+  PushManager.prototype.getSubscription = async () => {
+    const kept = JSON.parse(localStorage.getItem("push"));
+    const options = { applicationServerKey: Uint8Array.from(kept?.key ?? []).buffer };
+    return kept && { options, toJSON: () => kept.json, unsubscribe: async () => localStorage.removeItem("push") };
+  };
+  PushManager.prototype.subscribe = async function ({ applicationServerKey: [...key] }) {
+    localStorage.setItem("push", JSON.stringify({ key, json: await window.mockSubscribe(key) }));
+    return this.getSubscription();
+  };
+}
+
+const origin = () => new URL(ward.url).origin;
+const permit = (setting) =>
+  devtools.send("Browser.setPermission", { origin: origin(), permission: { name: "notifications" }, setting });
+const listed = (state) =>
+  eventually(async () => assert.equal((await ward.ctl("device", "list", "ann")).devices[0].push, state));
+const inject = (data) =>
+  devtools.send("ServiceWorker.deliverPushMessage", { origin: origin(), registrationId: worker.registrationId, data });
+const wakeUp = (kind) =>
+  eventually(async () => (await service("requests", subscription.clientHash)).find(({ text }) => text.includes(`"${kind}"`)).text);
+
+// Polling getNotifications() can delete a notification that is about to appear, so the browser's own log is used.
+const titles = [];
+const displayed = (title) => eventually(() => assert.ok(titles.includes(title), `${title} is not in ${titles}`));
+
+before(async () => {
+  const { host } = await service();
+  await ward.start();
+  const key_file = join(ward.folder, "push.key");
+  await run(join(BIN, "wardpostctl"), ["keygen", "push", key_file]);
+  const push = { key_file, contact: "mailto:it@ward.example", hosts: host, ca_file: join(ward.folder, "push-ca.pem") };
+  appendFileSync(join(ward.cluster, "gateway-1/gateway.yaml"), `push: ${JSON.stringify(push)}\n`);
+  await ward.gateways("kill");
+  await ward.gateways("start");
+  lab = await ward.integration("lab");
+  ann = await Phone.enrolled(ward, "ann", { pin: "" });
+  await ann.installed();
+  await ann.context.exposeFunction(
+    "mockSubscribe",
+    async (key) => (subscription = await service("subscribe", Buffer.from(key).toString("base64url"))),
+  );
+  await ann.context.addInitScript(replacePushManager);
+  devtools = await ann.context.newCDPSession(ann.page);
+  devtools.on("ServiceWorker.workerVersionUpdated", ({ versions }) => (worker = versions.at(-1) ?? worker));
+  devtools.on("BackgroundService.backgroundServiceEventReceived", ({ backgroundServiceEvent: event }) => {
+    if (event.eventName === "Notification displayed") titles.push(...event.eventMetadata.map(({ value }) => value));
+  });
+  await devtools.send("ServiceWorker.enable");
+  await devtools.send("BackgroundService.startObserving", { service: "notifications" });
+  await devtools.send("BackgroundService.setRecording", { service: "notifications", shouldRecord: true });
+});
+after(() => {
+  mock.stdin.end();
+  return ward.stop();
+});
+
+test("a phone that cannot be woken tells its owner and the operator", async () => {
+  await permit("denied");
+  await ann.page.reload();
+  await ann.sees(WARNING);
+  await ann.audit();
+  await ann.page.getByText(WARNING).click();
+  await ann.sees("Notifications are blocked");
+  await listed("denied");
+});
+
+test("notifications are turned on and tested in the settings", async () => {
+  await permit("prompt");
+  await ann.page.reload();
+  await ann.page.getByText(WARNING).click();
+  await ann.sees("Notifications are off");
+  await permit("granted");
+  await ann.tap("Turn on notifications");
+  await ann.tap("Test my notifications");
+  await inject(await wakeUp("test"));
+  await ann.sees("The test arrived");
+  await displayed("Test notification");
+  assert.equal(await ann.page.getByText(WARNING).count(), 0);
+  await ann.audit();
+});
+
+test("a hidden page that still receives shows the notification itself", async () => {
+  await ann.page.evaluate(() => Object.defineProperty(document, "hidden", { value: true }));
+  await lab("ann", "sodium 128", "urgent");
+  await displayed("Urgent message");
+});
+
+test("a wake-up starts the stopped service worker, which displays it", async () => {
+  await ann.page.goto("about:blank");
+  await eventually(async () => {
+    await devtools.send("ServiceWorker.stopAllWorkers");
+    assert.equal(worker.runningStatus, "stopped");
+  });
+  await lab("ann", "potassium 6.9", "stat");
+  await inject(await wakeUp("stat"));
+  await displayed("STAT message");
+  await inject("not JSON");
+  await displayed("New message");
+});
+
+test("the app replaces a subscription that is gone, and has every message", async () => {
+  await service("answer", subscription.clientHash, { status: 410 });
+  await lab("ann", "repeat sample", "urgent");
+  await listed("gone");
+  await ann.page.goto(ward.url);
+  await listed("on");
+  await ann.open("lab");
+  await eventually(async () => assert.deepEqual((await ann.texts()).sort(), ["potassium 6.9", "repeat sample", "sodium 128"]));
+});

@@ -1,0 +1,148 @@
+#include "gateway/push/request.h"
+
+#include <jansson.h>
+#include <netinet/in.h>
+
+#include "base/clock.h"
+#include "gateway/push/encrypt.h"
+
+#define RESPONSE_SIZE_MAX 16384U
+
+static const struct wording {
+    const char *kind, *title, *body;
+} wordings[] = {
+    [WP__PUSH_KIND__PUSH_ROUTINE] = {"routine", "New message", "Open Wardpost to read it."},
+    [WP__PUSH_KIND__PUSH_URGENT] = {"urgent", "Urgent message", "Open Wardpost to read it."},
+    [WP__PUSH_KIND__PUSH_TEST] = {"test", "Test notification", "Wardpost can wake this device."},
+    [WP__PUSH_KIND__PUSH_OVERDUE] = {"overdue", "STAT not acknowledged", "Nobody has answered. Call now."},
+    [WP__PUSH_KIND__PUSH_STAT] = {"stat", "STAT message", "Open Wardpost to acknowledge it."},
+};
+
+/* The text is a Declarative Web Push message, which Safari can display without the service worker. */
+static bool body_make(const Wp__Push *push, uint8_t ret_body[WP_PUSH_BODY_SIZE])
+{
+    const struct wording *wording = &wordings[push->kind];
+    char text[WP_PUSH_TEXT_SIZE];
+    json_t *message = json_pack("{s:i, s:{s:s, s:s, s:s, s:b, s:s}}", "web_push", 8030, "notification",
+        "title", wording->title, "body", wording->body, "navigate", push->subscription->app, "silent", false,
+        "data", wording->kind);
+    size_t size = json_dumpb(message, text, sizeof text, JSON_COMPACT);
+    json_decref(message);
+    return size > 0 && size < sizeof text &&
+           wp_push_encrypt(push->subscription, wp_slice(text, size), ret_body);
+}
+
+static bool header_add(struct wp_push_request *request, const char *line)
+{
+    struct curl_slist *longer = line ? curl_slist_append(request->headers, line) : NULL;
+    request->headers = longer ? longer : request->headers;
+    return longer != NULL;
+}
+
+static bool headers_make(struct wp_push_request *request, struct wp_vapid *vapid)
+{
+    Wp__PushKind kind = request->push->kind;
+    bool collapses = kind == WP__PUSH_KIND__PUSH_ROUTINE && !request->endpoint.apple;
+    return header_add(request, wp_vapid_header(vapid, request->endpoint.origin, wp_clock_wall_ms() / 1000)) &&
+           header_add(request, "Content-Type: application/octet-stream") &&
+           header_add(request, "Content-Encoding: aes128gcm") && header_add(request, "Urgency: high") &&
+           header_add(request, kind == WP__PUSH_KIND__PUSH_TEST ? "TTL: 60" : "TTL: 86400") &&
+           (!collapses || header_add(request, "Topic: messages"));
+}
+
+/* The address is checked here, after resolution, so that DNS cannot point a vendor's name into the hospital.
+ */
+static curl_socket_t public_socket_open(void *context, curlsocktype purpose, struct curl_sockaddr *address)
+{
+    (void)purpose;
+    struct wp_push_request *request = context;
+    const uint8_t *bytes = (const uint8_t *)address + offsetof(struct curl_sockaddr, addr);
+    struct wp_slice ip = {0};
+    if (address->family == AF_INET) {
+        ip = wp_slice(bytes + offsetof(struct sockaddr_in, sin_addr), sizeof(struct in_addr));
+    } else if (address->family == AF_INET6) {
+        ip = wp_slice(bytes + offsetof(struct sockaddr_in6, sin6_addr), sizeof(struct in6_addr));
+    }
+    request->address_refused = !wp_push_address_public(ip);
+    return request->address_refused
+               ? CURL_SOCKET_BAD
+               : socket(address->family, address->socktype | SOCK_CLOEXEC, address->protocol);
+}
+
+static size_t response_discard(const char *data, size_t size, size_t count, void *context)
+{
+    (void)data;
+    struct wp_push_request *request = context;
+    request->received += size * count;
+    return request->received <= RESPONSE_SIZE_MAX ? size * count : 0;
+}
+
+bool wp_push_request_begin(
+    struct wp_push_request *request, const char *proxy, struct curl_blob authorities, struct wp_vapid *vapid)
+{
+    uint8_t body[WP_PUSH_BODY_SIZE];
+    CURL *handle = request->handle = curl_easy_init();
+    if (!handle || !body_make(request->push, body) || !headers_make(request, vapid)) {
+        return false;
+    }
+    if (!proxy[0] && !request->endpoint.listed) {
+        curl_easy_setopt(handle, CURLOPT_OPENSOCKETFUNCTION, public_socket_open);
+        curl_easy_setopt(handle, CURLOPT_OPENSOCKETDATA, request);
+    }
+    curl_easy_setopt(handle, CURLOPT_HTTPHEADER, request->headers);
+    curl_easy_setopt(handle, CURLOPT_POSTFIELDSIZE, (long)sizeof body);
+    curl_easy_setopt(handle, CURLOPT_WRITEFUNCTION, response_discard);
+    curl_easy_setopt(handle, CURLOPT_WRITEDATA, request);
+    curl_easy_setopt(handle, CURLOPT_HEADERDATA, request);
+    curl_easy_setopt(handle, CURLOPT_TIMEOUT_MS, (long)WP_PUSH_TIMEOUT_MS);
+    curl_easy_setopt(handle, CURLOPT_NOSIGNAL, 1L);
+    curl_easy_setopt(handle, CURLOPT_QUICK_EXIT, 1L); /* A timeout does not wait for the resolver. */
+    curl_easy_setopt(handle, CURLOPT_PIPEWAIT, 1L);
+    /* Setting both proxy options, even to "", overrides the environment. Redirects are off by default. */
+    return !curl_easy_setopt(handle, CURLOPT_PROXY, proxy) &&
+           !curl_easy_setopt(handle, CURLOPT_NOPROXY, "") &&
+           !curl_easy_setopt(handle, CURLOPT_PROTOCOLS_STR, "https") &&
+           !curl_easy_setopt(handle, CURLOPT_URL, request->push->subscription->endpoint) &&
+           !curl_easy_setopt(handle, CURLOPT_COPYPOSTFIELDS, (const char *)body) &&
+           !(authorities.len > 0 && curl_easy_setopt(handle, CURLOPT_CAINFO_BLOB, &authorities));
+}
+
+static Wp__PushState outcome_of(long status)
+{
+    if (status < 200 || status == 408 || status == 429 || status >= 500) {
+        return WP__PUSH_STATE__PUSH_UNREACHABLE;
+    }
+    if (status == 404 || status == 410) {
+        return WP__PUSH_STATE__PUSH_GONE;
+    }
+    return status < 300 ? WP__PUSH_STATE__PUSH_ON : WP__PUSH_STATE__PUSH_REFUSED;
+}
+
+const char *wp_push_request_end(struct wp_push_request *request, CURLcode code, Wp__PushReply *reply)
+{
+    long status = 0;
+    long proxy_status = 0;
+    curl_off_t retry_after_s = 0;
+    if (request->handle) {
+        curl_easy_getinfo(request->handle, CURLINFO_RESPONSE_CODE, &status);
+        curl_easy_getinfo(request->handle, CURLINFO_HTTP_CONNECTCODE, &proxy_status);
+        curl_easy_getinfo(request->handle, CURLINFO_RETRY_AFTER, &retry_after_s);
+    }
+    curl_easy_cleanup(request->handle);
+    curl_slist_free_all(request->headers);
+    request->handle = NULL;
+    request->headers = NULL;
+    reply->outcome = outcome_of(status);
+    reply->http_status = (uint32_t)status;
+    if (retry_after_s > 0) {
+        reply->retry_after_s = retry_after_s < UINT32_MAX ? (uint32_t)retry_after_s : UINT32_MAX;
+    }
+    if (status > 0) {
+        return "HTTP status";
+    }
+    if (proxy_status >= 300) {
+        return "the proxy refused the connection";
+    }
+    return request->address_refused ? "the host has a private address and is not in push.hosts"
+                                    : curl_easy_strerror(code);
+}

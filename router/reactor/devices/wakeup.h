@@ -1,0 +1,34 @@
+/* When one device gets its next wake-up (docs/push.md, "When a phone is woken"). Pure; times are monotonic
+ * and above zero. A zeroed struct is a device that has never been woken. */
+#ifndef WP_ROUTER_REACTOR_WAKEUP_H
+#define WP_ROUTER_REACTOR_WAKEUP_H
+
+#include "router/state/push.h"
+
+#define WP_WAKEUP_REPEAT_MS 30000U
+
+struct wp_wakeup {
+    /* Set by the caller. */
+    bool test;                /* Until the test has an outcome. */
+    uint64_t repeat_until_ms; /* Until then a STAT counts as unacknowledged. */
+    /* The last attempt. */
+    Wp__PushKind kind;
+    uint64_t covers[WP_SEQUENCE_COUNT];
+    uint64_t open_until_ms; /* 0: it was answered. */
+    /* Private. */
+    uint64_t first[WP_SEQUENCE_COUNT], first_ms[WP_SEQUENCE_COUNT];
+    uint64_t routine_at_ms, repeat_at_ms, test_at_ms, retry_at_ms, failed_ms;
+    uint32_t failures;
+};
+
+/* Whether a wake-up is due, and which. */
+bool wp_wakeup_due(struct wp_wakeup *wakeup, const struct wp_push_backlog *backlog, bool connected,
+    uint64_t now_ms, Wp__PushKind *ret_kind);
+void wp_wakeup_sent(
+    struct wp_wakeup *wakeup, const struct wp_push_backlog *backlog, Wp__PushKind kind, uint64_t now_ms);
+/* Takes the reply to the last attempt. Returns whether its outcome should be recorded. */
+bool wp_wakeup_answered(struct wp_wakeup *wakeup, const Wp__PushReply *reply, uint64_t now_ms);
+/* After wp_wakeup_due: whether nothing waits and no timer runs, so that the struct can be dropped. */
+bool wp_wakeup_idle(const struct wp_wakeup *wakeup, uint64_t now_ms);
+
+#endif

@@ -1,0 +1,257 @@
+/* The commands PUSH_SET and PUSH_RESULT, and their record.
+ *
+ * `woken` never decreases, so a row is covered at most once for each device. */
+#include "router/state/push.h"
+
+#include <stdlib.h>
+
+#include "base/error.h"
+#include "proto/push.h"
+#include "router/state/machine_inner.h"
+
+#define PACKED_SIZE_MAX (WP_PUSH_ENDPOINT_MAX + WP_PUSH_APP_MAX + WP_PUSH_KEY_SIZE + WP_PUSH_AUTH_SIZE + 16U)
+
+static struct wp_device *enrolled_find(const struct wp_machine *machine, uint64_t mailbox, uint64_t number)
+{
+    const struct wp_mailbox *box = wp_machine_mailbox(machine, mailbox);
+    struct wp_device *device = box ? wp_mailbox_device(box, number) : NULL;
+    return device && device->enrolled ? device : NULL;
+}
+
+const struct wp_device_push *wp_machine_push(
+    const struct wp_machine *machine, uint64_t mailbox, uint32_t device)
+{
+    static const struct wp_device_push none;
+    const struct wp_device *found = enrolled_find(machine, mailbox, device);
+    return found && found->enrolled->push ? found->enrolled->push : &none;
+}
+
+static bool is_wakeable(const struct wp_device *device)
+{
+    return device && device->enrolled && device->enrolled->push &&
+           device->enrolled->push->subscription_size > 0 && !wp_device_barred(device);
+}
+
+uint32_t wp_machine_wakeable(
+    const struct wp_machine *machine, uint64_t mailbox, uint32_t ret_devices[WP_DEVICES_MAX])
+{
+    const struct wp_mailbox *box = wp_machine_mailbox(machine, mailbox);
+    uint32_t count = 0;
+    for (uint32_t i = 0; box && i < box->device_count && count < WP_DEVICES_MAX; i++) {
+        if (is_wakeable(box->devices[i])) {
+            ret_devices[count++] = box->devices[i]->number;
+        }
+    }
+    return count;
+}
+
+/* The first row after position `after` that the device is owed and that its owner should hear of. */
+static struct wp_row *ringing_next(const struct wp_machine *machine, const struct wp_mailbox *mailbox,
+    const struct wp_device *device, uint32_t lane, uint64_t after, uint64_t now_ms)
+{
+    const struct wp_lane *rows = &mailbox->lanes[lane];
+    struct wp_pending first;
+    if (!wp_machine_next_pending(
+            machine, mailbox->number, device->number, (Wp__Lane)lane, after, now_ms, &first)) {
+        return NULL;
+    }
+    for (uint32_t i = wp_lane_lower_bound(rows, first.sequence); i < rows->count; i++) {
+        struct wp_row *row = wp_lane_row(rows, i);
+        bool rings = row->receipt_state == WP__RECEIPT_STATE__OVERDUE ||
+                     row->receipt_state == WP__RECEIPT_STATE__OVERDUE_TEAM;
+        if (lane != WP__LANE__RECEIPT) {
+            rings =
+                !row->quiet && !(row->sender && wp_slice_equal(wp_intern_name(&machine->intern, row->sender),
+                                                    wp_mailbox_key(mailbox)));
+        }
+        if (rings && row->expires_ms > now_ms &&
+            wp_cursor_owing(&device->cursors[lane], row->sequence) == WP_OWED) {
+            return row;
+        }
+    }
+    return NULL;
+}
+
+bool wp_machine_push_backlog(const struct wp_machine *machine, uint64_t mailbox, uint32_t device,
+    uint64_t now_ms, struct wp_push_backlog *ret_backlog)
+{
+    const struct wp_device *found = enrolled_find(machine, mailbox, device);
+    if (!is_wakeable(found)) {
+        return false;
+    }
+    const struct wp_mailbox *box = wp_machine_mailbox(machine, mailbox);
+    const uint64_t *woken = found->enrolled->push->woken;
+    for (uint32_t lane = 0; lane < WP_SEQUENCE_COUNT; lane++) {
+        const struct wp_row *row = ringing_next(machine, box, found, lane, woken[lane], now_ms);
+        ret_backlog->first[lane] = row ? row->sequence : 0;
+        ret_backlog->tail[lane] = box->lanes[lane].tail;
+    }
+    const struct wp_row *oldest = ringing_next(machine, box, found, WP__LANE__ROUTINE, 0, now_ms);
+    ret_backlog->ignored = oldest && oldest->sequence <= woken[WP__LANE__ROUTINE];
+    return true;
+}
+
+const struct wp_appended *wp_machine_appended(const struct wp_machine *machine, size_t *ret_count)
+{
+    *ret_count = machine->appended.size / sizeof(struct wp_appended);
+    return (const void *)machine->appended.data;
+}
+
+/* Replaces the device's state by `head` and `subscription`. Returns NULL if out of memory. */
+static struct wp_device_push *push_replace(
+    struct wp_device *device, const struct wp_device_push *head, struct wp_slice subscription)
+{
+    struct wp_device_push *push = malloc(sizeof *push + subscription.size);
+    if (push) {
+        *push = *head;
+        push->subscription_size = subscription.size;
+        if (subscription.size > 0) {
+            memcpy(push->subscription, subscription.data, subscription.size);
+        }
+        free(device->enrolled->push);
+        device->enrolled->push = push;
+    }
+    return push;
+}
+
+static int push_put(struct wp_machine *machine, uint64_t mailbox, const struct wp_device *device)
+{
+    struct wp_device_push *push = device->enrolled->push;
+    Wp__RecordPush record = WP__RECORD_PUSH__INIT;
+    record.state = push->state;
+    record.http_status = push->http_status;
+    record.subscription = (ProtobufCBinaryData){push->subscription_size, push->subscription};
+    record.subscription_id = push->subscription_id;
+    record.woken = push->woken;
+    record.n_woken = WP_SEQUENCE_COUNT;
+    struct wp_key key;
+    wp_key_pair(&key, machine->shard, WP_KEY_PUSH, mailbox, device->number);
+    return wp_machine_put_packed(machine, &key, &record.base);
+}
+
+static Wp__PushState choice_state(const Wp__PushChoice *choice)
+{
+    if (choice->subscription) {
+        return WP__PUSH_STATE__PUSH_ON;
+    }
+    return choice->denied ? WP__PUSH_STATE__PUSH_DENIED : WP__PUSH_STATE__PUSH_OFF;
+}
+
+/* Apps report their subscription at every start, which must not revive one that is gone. */
+bool wp_push_changes(const struct wp_device_push *push, const Wp__PushChoice *choice)
+{
+    uint8_t packed[PACKED_SIZE_MAX];
+    if (!choice->subscription) {
+        return push->state != choice_state(choice);
+    }
+    return push->subscription_id !=
+           XXH3_64bits(packed, wp__push_subscription__pack(choice->subscription, packed));
+}
+
+static int apply_push_set(struct wp_machine *machine, const void *message, struct wp_result *result)
+{
+    const Wp__CommandPushSet *command = message;
+    const Wp__PushChoice *choice = command->choice;
+    struct wp_device *device = enrolled_find(machine, command->mailbox, command->device);
+    if (!device || !choice || (choice->subscription && !wp_push_subscription_valid(choice->subscription))) {
+        result->error = device ? WP_E_INVALID : WP_E_NOT_FOUND;
+        return WP_OK;
+    }
+    result->admin.mailbox = command->mailbox;
+    result->admin.device = command->device;
+    struct wp_device_push head = *wp_machine_push(machine, command->mailbox, command->device);
+    if (!wp_push_changes(&head, choice)) {
+        return WP_OK;
+    }
+    uint8_t packed[PACKED_SIZE_MAX] = {0};
+    size_t size = choice->subscription ? wp__push_subscription__pack(choice->subscription, packed) : 0;
+    head.state = choice_state(choice);
+    head.http_status = 0;
+    head.subscription_id = size > 0 ? XXH3_64bits(packed, size) : 0;
+    return push_replace(device, &head, wp_slice(packed, size)) ? push_put(machine, command->mailbox, device)
+                                                               : WP_E_NOMEM;
+}
+
+const struct wp_command_kind wp_command_push_set = {&wp__command_push_set__descriptor, apply_push_set, 2, 0};
+
+static int lane_cover(
+    struct wp_machine *machine, const Wp__CommandPushResult *command, struct wp_device *device, uint32_t lane)
+{
+    struct wp_mailbox *mailbox = wp_machine_mailbox(machine, command->mailbox);
+    uint64_t *woken = &device->enrolled->push->woken[lane];
+    uint64_t until = command->covers[lane];
+    if (until <= *woken || until > mailbox->lanes[lane].tail) {
+        return WP_OK;
+    }
+    *woken = until;
+    return WP_OK;
+}
+
+static int apply_push_result(struct wp_machine *machine, const void *message, struct wp_result *result)
+{
+    const Wp__CommandPushResult *command = message;
+    struct wp_device *device = enrolled_find(machine, command->mailbox, command->device);
+    struct wp_device_push *push = device ? device->enrolled->push : NULL;
+    if (command->n_covers != WP_SEQUENCE_COUNT || command->outcome < WP__PUSH_STATE__PUSH_ON ||
+        command->outcome > WP__PUSH_STATE__PUSH_UNREACHABLE) {
+        result->error = WP_E_INVALID;
+        return WP_OK;
+    }
+    if (!push || push->subscription_size == 0 || push->subscription_id != command->subscription_id) {
+        result->error = WP_E_NOT_FOUND;
+        return WP_OK;
+    }
+    int error = WP_OK;
+    push->state = command->outcome;
+    push->http_status = push->state == WP__PUSH_STATE__PUSH_ON ? 0 : command->http_status;
+    if (push->state == WP__PUSH_STATE__PUSH_GONE) {
+        push->subscription_size = 0;
+    } else if (push->state != WP__PUSH_STATE__PUSH_UNREACHABLE) {
+        for (uint32_t lane = 0; lane < WP_SEQUENCE_COUNT && !error; lane++) {
+            error = lane_cover(machine, command, device, lane);
+        }
+    }
+    /* 85: the outcome of a wake-up is not persisted */
+    return error || WP_BUG == 85 ? error : push_put(machine, command->mailbox, device);
+}
+
+const struct wp_command_kind wp_command_push_result = {
+    &wp__command_push_result__descriptor, apply_push_result, 2, WP_CMD_WHEN_FULL};
+
+static int load_push(struct wp_machine *machine, struct wp_slice key, const void *value)
+{
+    const Wp__RecordPush *record = value;
+    uint64_t mailbox = 0;
+    uint64_t number = 0;
+    struct wp_device *device =
+        wp_key_parse_pair(key, &mailbox, &number) ? NULL : enrolled_find(machine, mailbox, number);
+    if (!device || record->n_woken != WP_SEQUENCE_COUNT) {
+        return WP_E_CORRUPT;
+    }
+    struct wp_device_push head = {.state = record->state,
+        .http_status = record->http_status,
+        .subscription_id = record->subscription_id};
+    memcpy(head.woken, record->woken, sizeof head.woken);
+    return push_replace(device, &head, wp_slice(record->subscription.data, record->subscription.len))
+               ? WP_OK
+               : WP_E_NOMEM;
+}
+
+static void hash_push(const struct wp_machine *machine, XXH3_state_t *state)
+{
+    for (uint32_t i = 0; i < machine->mailbox_count; i++) {
+        for (uint32_t k = 0; k < machine->mailboxes[i]->device_count; k++) {
+            const struct wp_enrolled *enrolled = machine->mailboxes[i]->devices[k]->enrolled;
+            const struct wp_device_push *push = enrolled ? enrolled->push : NULL;
+            if (push) {
+                const uint64_t row[] = {i, k, push->state, push->http_status, push->subscription_id};
+                wp_hash_bytes(state, wp_slice(row, sizeof row));
+                wp_hash_bytes(state, wp_slice(push->woken, sizeof push->woken));
+                wp_hash_bytes(state, wp_slice(push->subscription, push->subscription_size));
+            }
+        }
+    }
+}
+
+const struct wp_record_kind wp_push_records = {
+    WP_KEY_PUSH, 2, &wp__record_push__descriptor, load_push, .hash = hash_push};

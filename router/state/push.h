@@ -1,0 +1,39 @@
+/* The push subscriptions of a shard's devices, and which queued rows still need a wake-up (docs/push.md). */
+#ifndef WP_ROUTER_STATE_PUSH_H
+#define WP_ROUTER_STATE_PUSH_H
+
+#include "router/state/machine.h"
+
+/* RecordPush in memory; one allocation. */
+struct wp_device_push {
+    Wp__PushState state;
+    uint32_t http_status;
+    uint64_t subscription_id;
+    uint64_t woken[WP_SEQUENCE_COUNT];
+    size_t subscription_size;
+    uint8_t subscription[];
+};
+
+/* Borrowed until the next apply. A device that is unknown or has never subscribed is PUSH_OFF. */
+const struct wp_device_push *wp_machine_push(
+    const struct wp_machine *machine, uint64_t mailbox, uint32_t device);
+/* Whether PUSH_SET with this valid choice would change anything. */
+bool wp_push_changes(const struct wp_device_push *push, const Wp__PushChoice *choice);
+
+/* Writes the numbers of the mailbox's devices that can be woken, and returns their count. */
+uint32_t wp_machine_wakeable(
+    const struct wp_machine *machine, uint64_t mailbox, uint32_t ret_devices[WP_DEVICES_MAX]);
+
+struct wp_push_backlog {
+    uint64_t first[WP_SEQUENCE_COUNT]; /* The first row that needs a wake-up; 0: none. */
+    uint64_t tail[WP_SEQUENCE_COUNT];
+    bool ignored; /* It has not fetched a routine message that it was woken for. */
+};
+/* Returns false if the device cannot be woken: it has no subscription, or is locked, wiped or removed. */
+bool wp_machine_push_backlog(const struct wp_machine *machine, uint64_t mailbox, uint32_t device,
+    uint64_t now_ms, struct wp_push_backlog *ret_backlog);
+
+/* The rows that the last entry appended, until the next apply. */
+const struct wp_appended *wp_machine_appended(const struct wp_machine *machine, size_t *ret_count);
+
+#endif

@@ -1,0 +1,253 @@
+"""Web Push through a real cluster, to a service on loopback whose requests web-push-testing verifies."""
+import base64
+import json
+import signal
+import subprocess
+import time
+
+import pytest
+
+from conftest import ROOT, run, wait_until
+from enrolled import enrol
+
+APP = "https://ward.example/"
+
+
+class Ward:
+    """A cluster with push, the mock service, and the sender ann."""
+
+    def __init__(self, folder, make_playground):
+        self.folder, self.make_playground, self.phones = folder, make_playground, []
+        self.process = subprocess.Popen([ROOT / "client/web/test/push-service/run", folder], text=True,
+                                        stdin=subprocess.PIPE, stdout=subprocess.PIPE)
+        self.addresses = json.loads(self.process.stdout.readline())
+
+    def start(self, *words, **more):
+        run("wardpostctl", "keygen", "push", self.folder / "push.key", check=0)
+        push = {"key_file": self.folder / "push.key", "contact": "mailto:it@ward.example",
+                "hosts": self.addresses["host"], "ca_file": self.folder / "push-ca.pem", **more}
+        settings = {f"push.{key}": f'"{value}"' for key, value in push.items()}
+        self.cluster = self.make_playground("--gateways", "1", *words, settings={"gateway-1": settings})
+        self.ann = Phone(self, "ann")
+
+    def service(self, *command):
+        print(json.dumps(command), file=self.process.stdin, flush=True)
+        return json.loads(self.process.stdout.readline())
+
+    def send(self, user, lane, text="potassium 6.9"):
+        """Returns once the cluster has accepted it."""
+        sent = self.ann.agent.send(user, text, lane=lane)["id"]
+        wait_until(lambda: self.message(sent)["state"] != "waiting", 30, "acceptance")
+        return sent
+
+    def message(self, sent):
+        return self.ann.agent.ask("message", id=sent)["message"]
+
+    def metric(self, name):
+        return self.cluster.metric("gateway-1", f"wardpost_gateway_push_{name}")
+
+    def sleeper(self, user, **answer):
+        phone = Phone(self, user)
+        phone.sleep()
+        if answer:
+            phone.answer(**answer)
+        return phone
+
+
+class Phone:
+    """An enrolled device with a subscription."""
+
+    def __init__(self, ward, user, device="phone"):
+        self.ward, self.user, self.device = ward, user, device
+        self.agent = enrol(ward.cluster, ward.folder / f"{user}-{device}", user, device)
+        ward.phones.append(self)
+        self.agent.online()
+        self.subscribe()
+
+    def push(self, **members):
+        """The request gives up after 3 s, which a busy machine can exceed."""
+        def attempt():
+            try:
+                return self.agent.ask("push", app=APP, **members)
+            except AssertionError as error:
+                if "unavailable" not in str(error):
+                    raise
+        return wait_until(attempt, 30, "an answer")
+
+    def subscribe(self):
+        self.subscription = self.ward.service("subscribe", self.push()["server_key"])
+        assert self.push(subscription=self.subscription)["state"] == "on"
+
+    def listed(self):
+        devices = self.ward.cluster.ctl_json("device", "list", self.user)["devices"]
+        return next(row for row in devices if row["device"] == self.device)
+
+    def becomes(self, state):
+        wait_until(lambda: self.listed()["push"] == state, 60, state)
+
+    def sleep(self):
+        wait_until(lambda: not any(self.listed()["pending"].values()), 30, "an empty mailbox")
+        self.agent.stop()
+        wait_until(lambda: not self.listed()["attached"], 30, "disconnection")
+
+    def opens_with(self, *texts):
+        self.agent.start()
+        wait_until(lambda: sorted(self.agent.texts("@ann")) == sorted(texts), 30, "the messages", final=True)
+
+    def answer(self, **answer):
+        self.ward.service("answer", self.subscription["clientHash"], answer)
+
+    def requests(self, count=0):
+        def get():
+            return self.ward.service("requests", self.subscription["clientHash"])
+        wait_until(lambda: len(get()) >= count, 60, f"{count} wake-ups")
+        return get()
+
+    def kinds(self, count=0):
+        return [json.loads(request["text"])["notification"]["data"] for request in self.requests(count)]
+
+
+@pytest.fixture
+def ward(tmp_path, make_playground):
+    made = Ward(tmp_path, make_playground)
+    yield made
+    made.process.communicate(timeout=30)
+    for phone in made.phones:
+        phone.agent.stop()
+
+
+def test_a_wake_up_decrypts_and_carries_only_the_lane(ward):
+    ward.start()
+    bob = ward.sleeper("bob")
+    first = ward.send("bob", "routine", "0")
+    bob.requests(1)
+    assert ward.message(first)["state"] == "sent"
+    # The second routine message is coalesced; urgent and STAT never are.
+    ward.send("bob", "routine", "1")
+    for count, lane in enumerate(["urgent", "urgent", "stat"], 2):
+        ward.send("bob", lane, str(count))
+        bob.requests(count)
+    assert bob.kinds() == ["routine", "urgent", "urgent", "stat"]
+
+    routine, *_, stat = bob.requests()
+    assert json.loads(stat["text"]) == {"web_push": 8030, "notification": {
+        "title": "STAT message", "body": "Open Wardpost to acknowledge it.", "navigate": APP, "silent": False,
+        "data": "stat"}}
+    assert routine["size"] == stat["size"]
+    assert "topic" in routine["headers"] and "topic" not in stat["headers"]
+    assert stat["headers"]["urgency"] == "high"
+    assert routine["headers"]["authorization"] == stat["headers"]["authorization"]
+    claims = json.loads(base64.urlsafe_b64decode(stat["headers"]["authorization"].split(".")[1] + "=="))
+    assert 3600 < claims.pop("exp") - time.time() < 86400
+    assert claims == {"aud": "https://" + ward.addresses["host"], "sub": "mailto:it@ward.example"}
+    bob.opens_with(*"01234")
+
+
+def test_a_silent_phone_is_woken_but_not_for_invisible_letters_or_while_locked(ward):
+    ward.start()
+    bob, desk, cy = Phone(ward, "bob"), Phone(ward, "bob", "desk"), Phone(ward, "cy")
+    bob.sleep()
+    desk.agent.send("ann", "copied to the phone")
+    wait_until(lambda: ward.ann.agent.chat("@bob"), 30, "delivery")
+    ward.ann.agent.ask("read", chat="@bob")
+    wait_until(lambda: bob.listed()["pending"]["routine"] >= 2, 30, "the copy and the read receipt")
+    ward.cluster.ctl("device", "lock", "bob/phone")
+    ward.send("bob", "urgent")
+
+    cy.agent.process.send_signal(signal.SIGSTOP)
+    try:
+        ward.send("cy", "urgent")
+        assert cy.kinds(1) == ["urgent"] and cy.listed()["attached"]
+    finally:
+        cy.agent.process.send_signal(signal.SIGCONT)
+    assert bob.kinds() == []
+
+
+def test_a_failing_service_loses_no_message(ward):
+    ward.start()
+    final = {400: "refused", 413: "refused", 307: "refused", 404: "gone", 410: "gone"}
+    phones = {status: ward.sleeper(f"u{status}", status=status) for status in [*final, 429, 500, 0]}
+    phones[307].answer(status=307, headers={"Location": ward.ann.subscription["endpoint"]})
+    phones[429].answer(status=429, headers={"Retry-After": "4"})
+    phones[500].answer(status=500, size=10_000_000)
+    sent = {status: ward.send(phone.user, "urgent", "hello") for status, phone in phones.items()}
+
+    times = [request["time"] for request in phones[500].requests(3)]
+    assert times[1] - times[0] > 900 and times[2] - times[1] > 1900
+    first, second, *_ = phones[429].requests(2)
+    assert second["time"] - first["time"] > 3900
+    phones[500].becomes("unreachable")
+    phones[0].requests(2)  # The unanswered request has timed out.
+    for status, state in final.items():
+        phones[status].becomes(state)
+        assert len(phones[status].requests()) == 1
+        assert f"{state} (HTTP {status})" in ward.cluster.ctl("device", "list", f"u{status}").stdout
+    assert all(ward.message(each)["state"] == "sent" for each in sent.values())
+    assert (ward.metric("gone_total"), ward.metric("refused_total"), ward.metric("taken_total")) == (2, 3, 0)
+    log = ward.cluster.log("gateway-1")
+    assert "push_failed" in log
+    assert not any(phone.subscription["clientHash"] in log for phone in phones.values())
+
+    phones[429].answer(status=200)
+    wait_until(lambda: ward.metric("taken_total"), 60, "recovery")
+    for phone in phones.values():
+        phone.opens_with("hello")
+    assert phones[410].push(subscription=phones[410].subscription)["state"] == "gone"
+    phones[410].subscribe()
+
+
+def test_a_wake_up_outlasts_a_service_that_is_down_and_a_router_crash(ward):
+    ward.start(proxy=f"http://ward:secret@{ward.addresses['proxy']}")
+    bob = ward.sleeper("bob")
+    ward.service("down", True)
+    for number in range(20):
+        ward.send("bob", "urgent", str(number))
+    wait_until(lambda: ward.metric("failed_total"), 30, "a failure")
+    assert ward.metric("open") <= 1
+    ward.cluster.restart("router-1")
+    ward.service("down", False)
+    assert bob.kinds(1)[0] == "urgent"
+    assert ward.service("tunnels")[-1] == {
+        "to": ward.addresses["host"], "authorization": "Basic d2FyZDpzZWNyZXQ="}
+    bob.opens_with(*map(str, range(20)))
+
+
+def test_a_bad_subscription_is_refused_and_the_old_one_stays(ward):
+    ward.start()
+    ann, good = ward.ann, ward.ann.subscription
+    for endpoint in f"https://{ward.addresses['proxy']}/x", f"http://{ward.addresses['host']}/x":
+        ann.push(error="denied", subscription={**good, "endpoint": endpoint})
+    off_curve = {**good["keys"], "p256dh": base64.urlsafe_b64encode(b"\4" * 65).decode()}
+    too_long = good["endpoint"] + "x" * 2048
+    for change in {"keys": off_curve}, {"keys": {}}, {"endpoint": too_long}, {"endpoint": 7}:
+        ann.push(error="invalid", subscription={**good, **change})
+    assert ann.push(test=True)["testing"]
+    assert ann.kinds(1) == ["test"]
+    assert ann.push(subscription=None, denied=True)["state"] == ann.listed()["push"] == "denied"
+
+
+def test_push_is_off_until_it_is_configured_correctly(playground, people, tmp_path):
+    ann = people("ann")
+    ann.online()
+    assert ann.ask("push")["state"] == "unconfigured"
+
+    def check(**values):
+        playground.configure("gateway-1", {f"push.{name}": f'"{value}"' for name, value in values.items()})
+        path = playground.dir / "gateway-1/gateway.yaml"
+        done = run("wardpost-gateway", "--config", path, "--check-config")
+        return done.stderr if done.returncode else ""
+
+    key = tmp_path / "push.key"
+    assert "push.contact must be" in check(key_file=key)
+    assert "No such file" in check(contact="mailto:it@ward.example")
+    run("wardpostctl", "keygen", "push", key, check=0)
+    assert run("wardpostctl", "keygen", "push", key).returncode != 0
+    key.write_text(key.read_text(), encoding="utf-8-sig", newline="\r\n")
+    assert check() == ""
+    assert "must list HOST" in check(hosts="https://push.example")
+    assert "must be a URL" in check(hosts="", proxy="proxy.example")
+    assert "no PEM certificate" in check(proxy="", ca_file=key)
+    key.chmod(0o644)
+    assert "chmod 600" in check(ca_file="")
+    key.write_text("hello")
+    assert "keygen push" in check()

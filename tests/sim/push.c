@@ -1,0 +1,42 @@
+#include "tests/sim/push.h"
+
+#include "router/state/machine_inner.h"
+#include "router/state/push.h"
+#include "tests/sim/world.h"
+
+#define ENTRIES_KEPT 4096U
+
+void sim_push_send(void *context, struct wp_gateway *gateway, const Wp__Push *push)
+{
+    static const Wp__PushState failures[] = {WP__PUSH_STATE__PUSH_OFF, WP__PUSH_STATE__PUSH_GONE,
+        WP__PUSH_STATE__PUSH_REFUSED, WP__PUSH_STATE__PUSH_UNREACHABLE};
+    (void)context;
+    Wp__PushReply reply = WP__PUSH_REPLY__INIT;
+    reply.ticket = push->ticket;
+    reply.outcome = sim_chance(700) ? WP__PUSH_STATE__PUSH_ON : failures[sim_random(4)];
+    sim_trace("push %s: %s", push->subscription->endpoint, wp_push_state_name(reply.outcome));
+    if (sim_chance(950)) {
+        wp_gateway_push_done(gateway, &reply);
+    }
+}
+
+void sim_push_look(const struct wp_mailbox *mailbox, uint64_t index)
+{
+    static struct {
+        uint64_t index, hash;
+    } seen[ENTRIES_KEPT];
+    uint64_t hash = 0;
+    for (uint32_t i = 0; i < mailbox->device_count; i++) {
+        const struct wp_device_push *push = mailbox->devices[i]->enrolled->push;
+        if (push) {
+            hash = XXH3_64bits_withSeed(
+                push->woken, sizeof push->woken, hash + push->subscription_size + push->state);
+        }
+    }
+    size_t slot = index % ENTRIES_KEPT;
+    if (seen[slot].index == index && seen[slot].hash != hash) {
+        sim_breach("I7", "replicas disagree about wake-ups at entry %llu", (unsigned long long)index);
+    }
+    seen[slot].index = index;
+    seen[slot].hash = hash;
+}

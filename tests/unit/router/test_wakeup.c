@@ -1,0 +1,108 @@
+/* The schedule of one device's wake-ups. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include <cmocka.h>
+
+#include "router/reactor/devices/wakeup.h"
+
+#define NEVER_MS 4000000U
+
+struct phone {
+    struct wp_wakeup wakeup;
+    struct wp_push_backlog backlog;
+    bool connected;
+    uint64_t now_ms;
+};
+
+static void queue(struct phone *phone, Wp__Lane lane)
+{
+    phone->backlog.first[lane] = ++phone->backlog.tail[lane];
+}
+
+/* Sends the next wake-up, and returns how long it took to become due. */
+static uint64_t next_ms(struct phone *phone)
+{
+    uint64_t waited_ms = 0;
+    for (; waited_ms < NEVER_MS; waited_ms += 100, phone->now_ms += 100) {
+        Wp__PushKind kind;
+        if (wp_wakeup_due(&phone->wakeup, &phone->backlog, phone->connected, phone->now_ms, &kind)) {
+            wp_wakeup_sent(&phone->wakeup, &phone->backlog, kind, phone->now_ms);
+            break;
+        }
+    }
+    return waited_ms;
+}
+
+static void answer(struct phone *phone, Wp__PushState outcome, uint32_t retry_after_s)
+{
+    const Wp__PushReply reply = {.outcome = outcome, .retry_after_s = retry_after_s};
+    wp_wakeup_answered(&phone->wakeup, &reply, phone->now_ms);
+    for (uint32_t lane = 0; lane < WP_SEQUENCE_COUNT; lane++) {
+        if (outcome == WP__PUSH_STATE__PUSH_ON && phone->wakeup.covers[lane] >= phone->backlog.first[lane]) {
+            phone->backlog.first[lane] = 0;
+        }
+    }
+}
+
+static void test_routine_is_coalesced_until_the_phone_has_fetched_it(void **state)
+{
+    (void)state;
+    struct phone phone = {.now_ms = 1};
+    for (int i = 0; i < 3; i++) {
+        phone.backlog.ignored = i == 1;
+        queue(&phone, WP__LANE__ROUTINE);
+        assert_int_equal(next_ms(&phone), i == 1 ? 60000 : 0);
+        answer(&phone, WP__PUSH_STATE__PUSH_ON, 0);
+    }
+}
+
+static void test_a_stat_repeats_for_a_bounded_time_and_does_not_hide_an_overdue_notice(void **state)
+{
+    (void)state;
+    static const uint64_t waits_ms[] = {2000, 0, 30000, 30000, NEVER_MS};
+    struct phone phone = {.now_ms = 1, .connected = true};
+    queue(&phone, WP__LANE__STAT);
+    queue(&phone, WP__LANE__ROUTINE);
+    queue(&phone, WP__LANE__RECEIPT);
+    for (int i = 0; i < 4; i++) {
+        assert_int_equal(next_ms(&phone), waits_ms[i]);
+        assert_int_equal(phone.wakeup.kind, i == 1 ? WP__PUSH_KIND__PUSH_OVERDUE : WP__PUSH_KIND__PUSH_STAT);
+        answer(&phone, WP__PUSH_STATE__PUSH_ON, 0);
+        phone.wakeup.repeat_until_ms = 70000;
+    }
+    assert_int_equal(next_ms(&phone), waits_ms[4]);
+    assert_true(wp_wakeup_idle(&phone.wakeup, phone.now_ms));
+}
+
+static void test_failures_back_off_and_a_stat_overtakes(void **state)
+{
+    (void)state;
+    static const uint64_t waits_s[] = {0, 1, 2, 4, 8, 16, 32, 64, 128, 256, 300, 300};
+    struct phone phone = {.now_ms = 1};
+    queue(&phone, WP__LANE__ROUTINE);
+    for (size_t i = 0; i < sizeof waits_s / sizeof waits_s[0]; i++) {
+        assert_int_equal(next_ms(&phone), waits_s[i] * 1000);
+        answer(&phone, WP__PUSH_STATE__PUSH_UNREACHABLE, 0);
+    }
+    queue(&phone, WP__LANE__STAT);
+    assert_int_equal(next_ms(&phone), 0);
+    answer(&phone, WP__PUSH_STATE__PUSH_UNREACHABLE, 0);
+    assert_int_equal(next_ms(&phone), 15000);
+    answer(&phone, WP__PUSH_STATE__PUSH_UNREACHABLE, UINT32_MAX);
+    assert_int_equal(next_ms(&phone), 3600000);
+    assert_int_equal(next_ms(&phone), 12000); /* The gateway did not reply. */
+    answer(&phone, WP__PUSH_STATE__PUSH_OFF, 0);
+    assert_int_equal(next_ms(&phone), 500);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_routine_is_coalesced_until_the_phone_has_fetched_it),
+        cmocka_unit_test(test_a_stat_repeats_for_a_bounded_time_and_does_not_hide_an_overdue_notice),
+        cmocka_unit_test(test_failures_back_off_and_a_stat_overtakes)};
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
