@@ -36,6 +36,12 @@ async function flowing() {
   });
 }
 
+async function clear(phone, peer) {
+  for (const button of ["Details", "Delete conversation", "Delete"]) await phone.tap(button);
+  await phone.button("New message").waitFor();
+  await phone.find(peer);
+}
+
 async function killCluster() {
   await ward.gateways("kill");
   await ward.ctl("playground", "kill", "--node", "router-1");
@@ -184,9 +190,14 @@ test("1,000 messages are shown once and in order while either path fails at rand
     await pair.lab("heal");
     await pair.lab("good_wire", "cluster");
     await Promise.all([delay(ann, 0), delay(bob, 0)]);
-    if (round % 2 === 1) for (const [user, texts] of Object.entries(sent)) await pair[user].status(texts.at(-1), /Delivered|Read/);
+    if (round % 2 === 0) continue;
+    for (const [user, texts] of Object.entries(sent)) {
+      await pair[user].status(texts.at(-1), /Delivered|Read/);
+      for (const phone of [ann, bob]) await showsOnce(phone, `${user} `, texts.slice(-50));
+    }
+    // A short conversation draws faster. A late duplicate would show in the next comparison.
+    await Promise.all([clear(ann, "bob"), clear(bob, "ann")]);
   }
-  for (const phone of [ann, bob]) for (const [user, texts] of Object.entries(sent)) await showsOnce(phone, `${user} `, texts);
   await noWarnings();
   await eventually(async () => assert.ok((await counts()).every((count, index) => count > earlier[index]), "each path won"));
 });
