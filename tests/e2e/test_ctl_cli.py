@@ -14,7 +14,7 @@ VERBS = ["playground up", "playground down", "playground status", "playground ki
          "cluster await-safe", "cluster init", "cluster install", "cluster admit", "cluster upgrade", "cluster traffic", "clock wait", "node add", "node list", "node drain", "node revive", "node remove", "node replace",
          "gateway add", "gateway list", "gateway revoke", "policy list", "policy set", "shard list", "shard transfer", "shard move",
          "ca init", "ca gateways", "ca rotate", "ca show", "ca publish", "audit show", "audit export", "audit verify", "audit compare", "keygen id",
-         "keygen cluster", "keygen curve", "keygen push", "keygen certificate", "console"]
+         "keygen cluster", "keygen curve", "keygen certificate", "keygen push", "console"]
 USAGE, REFUSED, NOT_FOUND, UNAVAILABLE, IO = 64, 65, 66, 69, 74
 
 
