@@ -15,6 +15,14 @@
     X(DELIVERED, counter, "router", "wardpost_router_delivered_total",                                       \
         "deliveries acknowledged by a device")                                                               \
     X(EXPIRED, counter, "router", "wardpost_router_expired_total", "messages that expired undelivered")      \
+    X(STAT_DEADLINES, counter, "router", "wardpost_router_stat_deadlines_missed_total",                      \
+        "STAT messages that passed their deadline unacknowledged")                                           \
+    X(STAT_OVERDUE, gauge, "router", "wardpost_router_stat_overdue",                                         \
+        "overdue STAT messages of the last 12 hours, in the shards that this router leads")                  \
+    X(STAT_OLDEST, gauge, "router", "wardpost_router_stat_unacknowledged_oldest_seconds",                    \
+        "age of the oldest unacknowledged STAT of the last 12 hours, in those shards")                       \
+    X(STAT_FORGOTTEN, counter, "router", "wardpost_router_stat_forgotten_total",                             \
+        "unacknowledged STAT messages that are no longer tracked because the trace was full")                \
     X(SET_ASIDE, counter, "router", "wardpost_router_set_aside_total",                                       \
         "messages skipped for a device after 5 attempts")                                                    \
     X(QUEUED, gauge, "router", "wardpost_router_queued_messages", "queued messages")                         \

@@ -11,6 +11,13 @@
 int wp_address_valid(const char *name);
 int wp_address_valid_n(const char *name, size_t size);
 
+/* An address is a username, or "#" and a team. */
+#define WP_ADDRESS_SIZE (WP_NAME_SIZE_MAX + 2u)
+static inline const char *wp_address_name(const char *address)
+{
+    return address + (address[0] == '#');
+}
+
 /* Makes small letters of A-Z in what a person typed: names have no others. */
 void wp_address_lower(char *text);
 

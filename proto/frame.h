@@ -111,7 +111,11 @@ enum wp_frame_type {
     X(GRANT_REPLACE, 32, command_grant_replace)                                                              \
     X(REFUSALS, 33, command_refusals)                                                                        \
     X(PUSH_SET, 34, command_push_set)                                                                        \
-    X(PUSH_RESULT, 35, command_push_result)
+    X(PUSH_RESULT, 35, command_push_result)                                                                  \
+    X(ACKNOWLEDGE, 36, command_acknowledge)                                                                  \
+    X(STAT_DUE, 37, command_stat_due)                                                                        \
+    X(COVER, 38, command_cover)                                                                              \
+    X(DUTY, 39, command_duty)
 
 enum wp_command_type {
 #define X(name, number, message) WP_COMMAND_##name = number,

@@ -21,6 +21,7 @@
 #include "proto/meta.pb-c.h"
 #include "proto/push.pb-c.h"
 #include "proto/record.pb-c.h"
+#include "proto/trace.pb-c.h"
 
 /* WP_OK, WP_E_TOO_LARGE (over WP_FRAME_SIZE_MAX), WP_E_MALFORMED (also field number 0, or an arena limit that the
  * message would pass). Unknown fields are kept and packed again. What decodes also decodes after it was packed; a
@@ -50,5 +51,11 @@ static inline char *wp_lend_text(const char *text)
 /* Limits of Envelope v1: version 1, 16-byte id, valid names, known lane and sealing, <= 16 properties of <= 4 KiB
  * together, <= WP_KEY_PARTS_MAX key parts of <= 512 bytes, for "user/device" each. WP_OK, WP_E_VERSION or WP_E_MALFORMED. The body bound is the router's policy. */
 int wp_envelope_check(const Wp__Envelope *envelope);
+
+/* Whether a Wp__ReceiptState belongs to the subscription for notices. */
+static inline int wp_receipt_is_notice(uint32_t state)
+{
+    return state >= WP__RECEIPT_STATE__NOTIFIED;
+}
 
 #endif

@@ -378,6 +378,10 @@ static void on_metrics(void *context)
         sum.leads += gauges.leads;
         sum.leaderless += gauges.leaderless;
         sum.behind += gauges.behind;
+        sum.stat_overdue += gauges.stat_overdue;
+        if (gauges.stat_oldest_ms > sum.stat_oldest_ms) {
+            sum.stat_oldest_ms = gauges.stat_oldest_ms;
+        }
         if (gauges.seen_window_min_s < sum.seen_window_min_s) {
             sum.seen_window_min_s = gauges.seen_window_min_s;
         }
@@ -393,6 +397,8 @@ static void on_metrics(void *context)
     wp_metric_set(WP_M_LEADS, sum.leads);
     wp_metric_set(WP_M_LEADERLESS, sum.leaderless);
     wp_metric_set(WP_M_BEHIND, sum.behind);
+    wp_metric_set(WP_M_STAT_OVERDUE, sum.stat_overdue);
+    wp_metric_set(WP_M_STAT_OLDEST, sum.stat_oldest_ms / 1000);
     wp_metric_set(WP_M_DISK_FREE, disk.free_bytes);
     wp_metric_set(WP_M_DISK_RESERVE, disk.reserve_bytes);
     wp_metric_set(WP_M_DISK_FULL, disk.full);

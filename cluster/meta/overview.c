@@ -253,6 +253,20 @@ static void groups_judge(const struct wp_overview *overview, struct wp_judgement
     }
 }
 
+static void overdue_judge(const struct wp_overview *overview, struct wp_judgement *judgement)
+{
+    uint32_t count = 0;
+    for (uint32_t shard = 1; shard <= overview->shard_count; shard++) {
+        count += overview->groups[shard].overdue;
+    }
+    if (count > 0) {
+        struct wp_alarm *alarm = alarm_add(judgement, WP_ALARM_OVERDUE, "messages");
+        snprintf(alarm->text, sizeof(alarm->text),
+            "%u STAT message%s overdue; see wardpostctl message list --state overdue", count,
+            count == 1 ? " is" : "s are");
+    }
+}
+
 static void integrations_judge(const struct wp_overview *overview, struct wp_judgement *judgement)
 {
     uint32_t named = 0;
@@ -303,6 +317,7 @@ void wp_overview_judge(const struct wp_overview *overview, struct wp_judgement *
     memset(ret_judgement, 0, sizeof(*ret_judgement));
     nodes_judge(overview, ret_judgement);
     groups_judge(overview, ret_judgement);
+    overdue_judge(overview, ret_judgement);
     integrations_judge(overview, ret_judgement);
     const struct wp_overview_group *meta = &overview->groups[WP_META_GROUP];
     ret_judgement->safe =

@@ -60,6 +60,7 @@ struct wp_overview_group {
     uint32_t member_count;
     struct wp_overview_member members[WP_REPLICA_MEMBERS_MAX];
     struct wp_overview_dropped dropped[WP_OVERVIEW_DROPPED_MAX];
+    uint32_t overdue; /* STAT messages */
 };
 
 struct wp_overview {
@@ -102,6 +103,7 @@ bool wp_overview_lag(const struct wp_overview_group *group, uint64_t *ret_lag);
     X(WP_ALARM_DISK_FULL, "disk-full")                                                                       \
     X(WP_ALARM_MEMORY_FULL, "memory-full")                                                                   \
     X(WP_ALARM_FORGOTTEN, "forgotten")                                                                       \
+    X(WP_ALARM_OVERDUE, "stat-overdue")                                                                      \
     X(WP_ALARM_REFUSED, "publish-refused")
 
 enum wp_alarm_kind {
@@ -121,7 +123,7 @@ struct wp_judgement {
     bool safe;         /* every group is */
     char summary[512]; /* one sentence */
     uint32_t alarm_count;
-    struct wp_alarm alarms[5 * WP_ROSTER_NODES_MAX + 16 + WP_ALARMS_DROPPED_MAX];
+    struct wp_alarm alarms[5 * WP_ROSTER_NODES_MAX + 17 + WP_ALARMS_DROPPED_MAX];
 };
 
 void wp_overview_judge(const struct wp_overview *overview, struct wp_judgement *ret_judgement);

@@ -141,6 +141,8 @@ struct wp_session {
     bool person; /* the device has keys and seals what it sends to a team */
     bool inbox_subscribed;
     bool receipts_subscribed;
+    bool notices_subscribed;
+    bool notices_offered;
     bool assigned_client_id;
     bool stopped_for_rate;
     char client_id[33]; /* the assigned one */
@@ -157,6 +159,7 @@ struct wp_session {
     bool request_unsubscribes;
     bool request_inbox; /* the subscriptions once it is answered */
     bool request_receipts;
+    bool request_notices;
     uint16_t request_packet_id;
     uint8_t *request_codes;
     uint32_t request_count;

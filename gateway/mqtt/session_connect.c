@@ -262,6 +262,8 @@ void wp_session_attached(
     session->epoch = reply->epoch;
     session->inbox_subscribed = reply->inbox_subscribed;
     session->receipts_subscribed = reply->receipts_subscribed;
+    session->notices_subscribed = reply->notices_subscribed;
+    session->notices_offered = reply->notices_offered;
     session->state = WP_SESSION_LIVE;
     session->heard_ms = turn->now_ms;
     struct wp_session_words words;

@@ -163,13 +163,14 @@ int wp_session_deliver_shared(struct wp_session *session, struct wp_session_turn
     return error;
 }
 
-/* The words of a receipt; `error` is empty where there is none. All are names, slugs and numbers: nothing to
+/* The words of a receipt; `detail` is empty where there is none. All are names, slugs and numbers: nothing to
  * escape. */
 struct receipt_text {
     char id[WP_UUID_TEXT_SIZE];
     char time[24];
     const char *state;
-    const char *error;
+    const char *name_key, *detail_key; /* property names; without "wp-", the JSON members */
+    const char *detail;
     char json[RECEIPT_JSON_SIZE_MAX];
 };
 
@@ -182,11 +183,22 @@ static void receipt_write(const Wp__Receipt *receipt, struct receipt_text *text)
     }
     snprintf(text->time, sizeof text->time, "%" PRIu64, receipt->time_ms);
     text->state = wp_receipt_state_name(receipt->state);
-    text->error = receipt->error ? wp_error_slug(receipt->error) : "";
-    snprintf(text->json, sizeof text->json, "{%s%s%s\"%s\":\"%s\",\"state\":\"%s\"%s%s%s,\"time\":%s}",
-        text->id[0] ? "\"id\":\"" : "", text->id, text->id[0] ? "\"," : "", idle ? "device" : "person",
-        receipt->person, text->state, text->error[0] ? ",\"error\":\"" : "", text->error,
-        text->error[0] ? "\"" : "", text->time);
+    bool team =
+        receipt->state == WP__RECEIPT_STATE__OVERDUE_TEAM || receipt->state == WP__RECEIPT_STATE__COVERED_TEAM;
+    text->name_key = idle ? "wp-device" : team ? "wp-team" : "wp-person";
+    text->detail_key = receipt->error ? "wp-error" : "wp-by";
+    text->detail = receipt->error                                               ? wp_error_slug(receipt->error)
+                   : receipt->state == WP__RECEIPT_STATE__ACKNOWLEDGED          ? "recipient"
+                   : receipt->state == WP__RECEIPT_STATE__ACKNOWLEDGED_COVER    ? "cover"
+                   : receipt->state == WP__RECEIPT_STATE__ACKNOWLEDGED_DELIVERY ? "delivery"
+                                                                                : "";
+    char detail[64] = "";
+    if (text->detail[0]) {
+        snprintf(detail, sizeof detail, ",\"%s\":\"%s\"", text->detail_key + 3, text->detail);
+    }
+    snprintf(text->json, sizeof text->json, "{%s%s%s\"%s\":\"%s\",\"state\":\"%s\"%s,\"time\":%s}",
+        text->id[0] ? "\"id\":\"" : "", text->id, text->id[0] ? "\"," : "", text->name_key + 3,
+        receipt->person, text->state, detail, text->time);
 }
 
 int wp_session_deliver_receipt(struct wp_session *session, struct wp_session_turn *turn,
@@ -207,15 +219,14 @@ int wp_session_deliver_receipt(struct wp_session *session, struct wp_session_tur
     struct wp_mqtt_user_property properties[5];
     if (session->version == WP_MQTT_5) {
         uint32_t count = 0;
-        bool idle = receipt->state == WP__RECEIPT_STATE__IDLE;
         if (text.id[0]) {
             properties[count++] = own_property("wp-id", text.id);
         }
-        properties[count++] = own_property(idle ? "wp-device" : "wp-person", receipt->person);
+        properties[count++] = own_property(text.name_key, receipt->person);
         properties[count++] = own_property("wp-state", text.state);
         properties[count++] = own_property("wp-time", text.time);
-        if (text.error[0]) {
-            properties[count++] = own_property("wp-error", text.error);
+        if (text.detail[0]) {
+            properties[count++] = own_property(text.detail_key, text.detail);
         }
         packet.properties.user = properties;
         packet.properties.user_count = count;

@@ -366,6 +366,10 @@ static int properties_take(struct wp_arena *arena, const struct wp_mqtt_properti
     size_t bytes = properties->content_type.size;
     for (uint32_t i = 0; i < properties->user_count; i++) {
         const struct wp_mqtt_user_property *property = &properties->user[i];
+        if (NAME_IS(property->name, "wp-resends") && !header->resends.data) {
+            uint8_t *id = wp_arena_alloc(arena, WP_UUID_SIZE);
+            header->resends = wp_lend_bytes(id, id && wp_uuid_parse(property->value, id) == WP_OK ? WP_UUID_SIZE : 0);
+        }
         if (property->name.size >= 3 && memcmp(property->name.data, "wp-", 3) == 0) {
             int error = property_take_own(property, wish, ret_detail);
             if (error) {

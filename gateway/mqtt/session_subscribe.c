@@ -1,5 +1,5 @@
-/* SUBSCRIBE and UNSUBSCRIBE: inbox and receipts are the only subscriptions, and they belong to the replicated
- * device record. */
+/* SUBSCRIBE and UNSUBSCRIBE: inbox, receipts and notices are the only subscriptions, and they belong to the
+ * replicated device record. */
 #include "gateway/mqtt/session.h"
 
 #include <stdlib.h>
@@ -13,7 +13,12 @@ static uint8_t filter_code(
     const struct wp_session *session, const struct wp_mqtt_subscription *item, const char **ret_detail)
 {
     bool v5 = session->version == WP_MQTT_5;
-    if (wp_topic_is_inbox(item->filter) || wp_topic_is_receipts(item->filter)) {
+    bool notices = wp_topic_is_notices(item->filter);
+    if (notices && !session->notices_offered) {
+        *ret_detail = "notices need feature level 2";
+        return v5 ? WP_MQTT_RC_FILTER_INVALID : WP_MQTT_RC_UNSPECIFIED;
+    }
+    if (notices || wp_topic_is_inbox(item->filter) || wp_topic_is_receipts(item->filter)) {
         if (item->qos > 0) {
             return WP_MQTT_RC_GRANTED_QOS1;
         }
@@ -24,7 +29,7 @@ static uint8_t filter_code(
         *ret_detail = "shared subscriptions are not offered";
         return WP_MQTT_RC_SHARED_UNSUPPORTED;
     }
-    *ret_detail = "the only subscriptions are wp/v1/inbox/# and wp/v1/receipts/#";
+    *ret_detail = "the only subscriptions are wp/v1/inbox/#, wp/v1/receipts/# and wp/v1/notices/#";
     return v5 ? WP_MQTT_RC_FILTER_INVALID : WP_MQTT_RC_UNSPECIFIED;
 }
 
@@ -49,6 +54,7 @@ static void answer_send(struct wp_session *session, struct wp_session_turn *turn
 struct subscriptions {
     bool inbox;
     bool receipts;
+    bool notices;
 };
 
 /* Keeps the codes until the router answered. */
@@ -59,6 +65,7 @@ static void request_start(struct wp_session *session, struct wp_session_turn *tu
     session->request_since_ms = turn->now_ms ? turn->now_ms : 1;
     session->request_inbox = wanted->inbox;
     session->request_receipts = wanted->receipts;
+    session->request_notices = wanted->notices;
     session->request_packet_id = id;
     session->request_codes = codes;
     session->request_count = count;
@@ -80,7 +87,8 @@ void wp_session_on_subscribe(struct wp_session *session, struct wp_session_turn 
         wp_session_fail(session, turn, WP_E_NOMEM, WP_MQTT_RC_SERVER_BUSY, NULL);
         return;
     }
-    struct subscriptions wanted = {session->inbox_subscribed, session->receipts_subscribed};
+    struct subscriptions wanted = {
+        session->inbox_subscribed, session->receipts_subscribed, session->notices_subscribed};
     bool granted = false;
     const char *detail = NULL;
     for (uint32_t i = 0; i < count; i++) {
@@ -90,6 +98,7 @@ void wp_session_on_subscribe(struct wp_session *session, struct wp_session_turn 
             granted = true;
             wanted.inbox = wanted.inbox || wp_topic_is_inbox(item->filter);
             wanted.receipts = wanted.receipts || wp_topic_is_receipts(item->filter);
+            wanted.notices = wanted.notices || wp_topic_is_notices(item->filter);
         } else {
             turn->denial = (struct wp_session_denial){detail, WP_E_INVALID};
         }
@@ -112,13 +121,15 @@ void wp_session_on_unsubscribe(struct wp_session *session, struct wp_session_tur
         wp_session_fail(session, turn, WP_E_NOMEM, WP_MQTT_RC_SERVER_BUSY, NULL);
         return;
     }
-    struct subscriptions wanted = {session->inbox_subscribed, session->receipts_subscribed};
+    struct subscriptions wanted = {
+        session->inbox_subscribed, session->receipts_subscribed, session->notices_subscribed};
     bool ended = false;
     for (uint32_t i = 0; i < count; i++) {
         /* Named twice in one packet, the second one finds nothing any more. */
         struct wp_slice filter = packet->unsubscribe.filters[i];
         bool *subscription = wp_topic_is_inbox(filter)      ? &wanted.inbox
                              : wp_topic_is_receipts(filter) ? &wanted.receipts
+                             : wp_topic_is_notices(filter)  ? &wanted.notices
                                                             : NULL;
         bool ends = subscription && *subscription;
         codes[i] = ends ? WP_MQTT_RC_SUCCESS : WP_MQTT_RC_NO_SUBSCRIPTION;
@@ -154,6 +165,7 @@ void wp_session_subscribed(
     if (!error) {
         session->inbox_subscribed = session->request_inbox;
         session->receipts_subscribed = session->request_receipts;
+        session->notices_subscribed = session->request_notices;
     } else if (!ends) {
         turn->denial = (struct wp_session_denial){.detail = wp_error_text(error), .error = error};
     }

@@ -5,6 +5,7 @@
 
 #include "base/assert.h"
 #include "base/error.h"
+#include "proto/schema.h"
 
 #define TOPIC_TO "wp/v1/to/"
 #define TOPIC_TEAM "wp/v1/team/"
@@ -108,6 +109,11 @@ bool wp_topic_is_receipts(struct wp_slice filter)
     return wp_slice_equal(filter, wp_slice(TOPIC_RECEIPTS, sizeof TOPIC_RECEIPTS - 1));
 }
 
+bool wp_topic_is_notices(struct wp_slice filter)
+{
+    return wp_slice_equal(filter, wp_text_slice("wp/v1/notices/#"));
+}
+
 int wp_lane_parse(struct wp_slice name, Wp__Lane *ret_lane)
 {
     for (unsigned lane = WP__LANE__ROUTINE; lane <= WP__LANE__STAT; lane++) {
@@ -140,6 +146,14 @@ const char *wp_receipt_state_name(Wp__ReceiptState state)
         [WP__RECEIPT_STATE__REFUSED] = "refused",
         [WP__RECEIPT_STATE__IDLE] = "idle",
         [WP__RECEIPT_STATE__QUEUED] = "queued",
+        [WP__RECEIPT_STATE__NOTIFIED] = "notified",
+        [WP__RECEIPT_STATE__ACKNOWLEDGED] = "acknowledged",
+        [WP__RECEIPT_STATE__ACKNOWLEDGED_COVER] = "acknowledged",
+        [WP__RECEIPT_STATE__ACKNOWLEDGED_DELIVERY] = "acknowledged",
+        [WP__RECEIPT_STATE__OVERDUE] = "overdue",
+        [WP__RECEIPT_STATE__OVERDUE_TEAM] = "overdue",
+        [WP__RECEIPT_STATE__COVERED] = "covered",
+        [WP__RECEIPT_STATE__COVERED_TEAM] = "covered",
     };
     const char *name = (size_t)state < sizeof names / sizeof names[0] ? names[state] : NULL;
     return name ? name : "unknown";
@@ -147,7 +161,8 @@ const char *wp_receipt_state_name(Wp__ReceiptState state)
 
 size_t wp_topic_receipt_format(Wp__ReceiptState state, const char *person, char out[WP_TOPIC_SIZE_MAX])
 {
-    int size = snprintf(out, WP_TOPIC_SIZE_MAX, "wp/v1/receipts/%s/%s", wp_receipt_state_name(state), person);
+    int size = snprintf(out, WP_TOPIC_SIZE_MAX, "wp/v1/%s/%s/%s",
+        wp_receipt_is_notice(state) ? "notices" : "receipts", wp_receipt_state_name(state), person);
     WP_ASSERT(size > 0 && (size_t)size < WP_TOPIC_SIZE_MAX);
     return (size_t)size;
 }

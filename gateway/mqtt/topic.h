@@ -32,6 +32,7 @@ struct wp_slice wp_topic_question_method(struct wp_slice topic);
 /* Whether `filter` is the inbox, `wp/v1/inbox/#`, or the receipts, `wp/v1/receipts/#`. */
 bool wp_topic_is_inbox(struct wp_slice filter);
 bool wp_topic_is_receipts(struct wp_slice filter);
+bool wp_topic_is_notices(struct wp_slice filter); /* `wp/v1/notices/#` */
 
 /* Lane by name ("stat", "urgent", "routine"). WP_OK or WP_E_INVALID. */
 int wp_lane_parse(struct wp_slice name, Wp__Lane *ret_lane);

@@ -241,6 +241,7 @@ void wp_client_subscribe_try(struct wp_client *client)
     subscribe.request = session->request;
     subscribe.inbox = session->request_inbox;
     subscribe.receipts = session->request_receipts;
+    subscribe.notices = session->request_notices;
     int error = wp_routing_send(
         client->gateway->routing, client->shard, WP_LINK_CONTROL, WP_FRAME_SUBSCRIBE, &subscribe.base);
     client->subscribe_waits = error != WP_OK;

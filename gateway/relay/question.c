@@ -39,6 +39,8 @@ static const struct method {
     {"direct", &wp__direct_ask__descriptor, direct_subject},
     {"team", &wp__team_ask__descriptor, team_subject},
     {WP_PUSH_METHOD, &wp__push_ask__descriptor, NULL},
+    {"acknowledge", &wp__acknowledge_ask__descriptor, NULL},
+    {"duty", &wp__duty_ask__descriptor, NULL},
     {"prekeys", &wp__prekeys_put__descriptor, NULL},
     {"share", &wp__share_ask__descriptor, NULL},
 };

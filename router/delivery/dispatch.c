@@ -475,6 +475,20 @@ void wp_dispatch_kick_all(struct wp_dispatch *dispatch, int error)
     wp_dispatch_cursors_drop(dispatch);
 }
 
+void wp_dispatch_rescan(
+    struct wp_dispatch *dispatch, uint64_t mailbox, uint32_t number, bool had_receipts, bool had_notices)
+{
+    struct device *device = device_find(dispatch, mailbox, number);
+    struct attachment *at = device ? device->attachment : NULL;
+    if (at) {
+        uint64_t after = at->lanes[WP__LANE__RECEIPT].after;
+        at->receipts_sent = had_receipts && after > at->receipts_sent ? after : at->receipts_sent;
+        at->notices_sent = had_notices && after > at->notices_sent ? after : at->notices_sent;
+        at->lanes[WP__LANE__RECEIPT].after = 0;
+        at->lanes[WP__LANE__RECEIPT].waiting = true;
+    }
+}
+
 void wp_dispatch_subscribed(
     struct wp_dispatch *dispatch, uint64_t mailbox, uint32_t number, bool inbox, bool receipts)
 {

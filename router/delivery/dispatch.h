@@ -90,6 +90,9 @@ void wp_dispatch_renew(struct wp_dispatch *dispatch, uint64_t mailbox);
 void wp_dispatch_kick_all(struct wp_dispatch *dispatch, int error);
 void wp_dispatch_subscribed(
     struct wp_dispatch *dispatch, uint64_t mailbox, uint32_t device, bool inbox, bool receipts);
+/* Receipts and notices share a lane. Before a subscription changes, this goes back for the skipped kind. */
+void wp_dispatch_rescan(
+    struct wp_dispatch *dispatch, uint64_t mailbox, uint32_t device, bool had_receipts, bool had_notices);
 
 /* The link is gone with all its sessions; nothing is sent to them. */
 void wp_dispatch_link_down(struct wp_dispatch *dispatch, uint32_t link);

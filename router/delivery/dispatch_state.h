@@ -56,6 +56,7 @@ struct attachment {
     uint64_t session;
     uint64_t epoch;
     uint64_t stamp_ms;
+    uint64_t receipts_sent, notices_sent; /* the position that each had reached at the last rescan */
     uint32_t window;
     bool subscribed;  /* to the inbox */
     bool receipts;    /* to the receipts */

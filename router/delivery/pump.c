@@ -139,7 +139,9 @@ static bool lane_next(
             at->lanes[lane].waiting = false;
             return false;
         }
-        if (!wp_positions_have(&at->lanes[lane].skip, ret_pending->sequence)) {
+        bool sent = lane == WP__LANE__RECEIPT &&
+                    ret_pending->sequence <= (ret_pending->notice ? at->notices_sent : at->receipts_sent);
+        if (!sent && !wp_positions_have(&at->lanes[lane].skip, ret_pending->sequence)) {
             return true;
         }
         at->lanes[lane].after = ret_pending->sequence;

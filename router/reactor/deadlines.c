@@ -3,6 +3,7 @@
  * one stopped, and apply decides again, so a repeated command does nothing. */
 #include "base/error.h"
 #include "router/reactor/shard.h"
+#include "router/state/escalation.h"
 
 #define EXPIRE_LIMIT 1000u
 
@@ -35,6 +36,10 @@ static int limits_propose(struct shard *shard, const struct waiter *waiter)
     command.ttl_max_ms = limits->ttl_max_ms;
     command.seen_ids_max = limits->seen_ids_max;
     command.stat_per_minute_max = limits->stat_per_minute_max;
+    command.stat_deadline_s = limits->stat_deadline_s;
+    command.trace_lanes = limits->trace_lanes;
+    command.trace_keep_days = limits->trace_keep_days;
+    command.default_cover = wp_lend_text(limits->default_cover);
     return wp_shard_command(shard, WP_COMMAND_LIMITS, &command.base, waiter);
 }
 
@@ -53,9 +58,17 @@ static int expire_propose(struct shard *shard, const struct waiter *waiter)
     return due ? wp_shard_command(shard, WP_COMMAND_EXPIRE, &command.base, waiter) : WP_E_NOT_FOUND;
 }
 
+static int stat_propose(struct shard *shard, const struct waiter *waiter)
+{
+    Wp__CommandStatDue command = WP__COMMAND_STAT_DUE__INIT;
+    bool due = wp_machine_stat_due(shard->machine, shard->reactor->leader_ms);
+    return due ? wp_shard_command(shard, WP_COMMAND_STAT_DUE, &command.base, waiter) : WP_E_NOT_FOUND;
+}
+
 static const struct deadline deadlines[] = {
     {level_propose, .at_election = true}, {limits_propose, .at_election = true},
     {idle_propose, .interval_ms = 3600u * 1000},
+    {stat_propose, .settle_ms = 600, .interval_ms = 100}, /* Acknowledgements that were held up go first. */
     {expire_propose,
         .settle_ms = 3000}, /* Devices first repeat what they acknowledged to the previous leader. */
 };
@@ -73,6 +86,8 @@ static void deadline_answer(struct shard *shard, const struct waiter *waiter, co
     ((struct deadline_state *)waiter->context)->in_flight = false;
     if (result->command == WP_COMMAND_EXPIRE) {
         wp_metric_add(WP_M_EXPIRED, result->expire.expired);
+    } else if (result->command == WP_COMMAND_STAT_DUE) {
+        wp_metric_add(WP_M_STAT_DEADLINES, result->overdue);
     }
 }
 

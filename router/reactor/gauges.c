@@ -4,6 +4,7 @@
 #include "router/reactor/reactor_state.h"
 #include "router/state/tables/expiry.h"
 #include "router/state/tables/mailbox.h"
+#include "router/state/stat.h"
 
 /* Of what waits: its row and its entry in the expiry heap, in arrays that grow by half. */
 #define ROW_BYTES (3 * (sizeof(struct wp_row) + sizeof(struct wp_expiry_entry)) / 2)
@@ -50,6 +51,9 @@ void wp_reactor_gauges_refresh(struct wp_reactor *reactor)
         if (wp_group_leading(shard->group)) {
             struct wp_overview_group group;
             wp_reactor_overview_group(reactor, shard->number, &group);
+            struct wp_stat_totals stat = wp_machine_stat_totals(shard->machine, reactor->leader_ms);
+            sum.stat_overdue += stat.overdue;
+            sum.stat_oldest_ms = stat.oldest_ms > sum.stat_oldest_ms ? stat.oldest_ms : sum.stat_oldest_ms;
             sum.leads++;
             sum.behind += group.wanted_count - wp_overview_in_step(&group);
         }

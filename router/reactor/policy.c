@@ -101,7 +101,7 @@ static int value_check(enum wp_policy policy, const char *value)
     uint32_t place;
     uint64_t number;
     if (policy == WP_POLICY_DEFAULT_COVER) {
-        return wp_address_valid(value + (value[0] == '#')) ? WP_OK : WP_E_INVALID;
+        return wp_address_valid(wp_address_name(value)) ? WP_OK : WP_E_INVALID;
     }
     return rows[policy].words ? place_find(policy, value, &place) : number_read(policy, value, &number);
 }
@@ -173,6 +173,14 @@ void wp_policy_limits(const struct wp_roster *roster, struct wp_machine_limits *
     ret_limits->ttl_max_ms = wp_policy_number(roster, WP_POLICY_ttl_max_s) * 1000;
     ret_limits->seen_ids_max = wp_policy_number(roster, WP_POLICY_seen_ids_max);
     ret_limits->stat_per_minute_max = wp_policy_number(roster, WP_POLICY_stat_per_minute_max);
+    bool upgraded = roster && wp_roster_level(roster) >= 2;
+    char cover[WP_POLICY_VALUE_SIZE];
+    roster = upgraded ? roster : NULL;
+    wp_policy_text(roster, WP_POLICY_DEFAULT_COVER, cover);
+    ret_limits->stat_deadline_s = (uint32_t)wp_policy_number(roster, WP_POLICY_STAT_DEADLINE_S);
+    ret_limits->trace_lanes = wp_policy_get(roster, WP_POLICY_TRACE_LANES);
+    ret_limits->trace_keep_days = upgraded ? (uint32_t)wp_policy_number(roster, WP_POLICY_TRACE_KEEP_DAYS) : 0;
+    snprintf(ret_limits->default_cover, WP_ADDRESS_SIZE, "%.65s", strcmp(cover, WP_POLICY_NO_COVER) ? cover : "");
 }
 
 const char *wp_policy_clash(const struct wp_roster *roster, enum wp_policy policy, const char *value)

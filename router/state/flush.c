@@ -221,6 +221,8 @@ static int put_device(struct wp_machine *machine, const struct wp_mailbox *mailb
     record.inbox_subscribed = device->inbox_subscribed;
     record.active_ms = device->active_ms;
     record.receipts_subscribed = device->receipts_subscribed;
+    record.notices_subscribed = device->notices_subscribed;
+    record.acknowledges = device->acknowledges;
     record.warned = device->warned;
     record.locked_ms = WP_BUG == 53 ? 0 : device->locked_ms; /* 53: a lock is not persisted */
     record.confirmed_ms = device->confirmed_ms;

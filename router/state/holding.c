@@ -208,7 +208,7 @@ bool wp_mailbox_drop_if_free(
     for (uint32_t i = 0; i < mailbox->device_count && WP_BUG != 33;
          i++) { /* 33: goes with the first device */
         const struct wp_device *device = mailbox->devices[i];
-        bool wants = lane != WP__LANE__RECEIPT || device->receipts_subscribed;
+        bool wants = lane != WP__LANE__RECEIPT || wp_device_wants(device, row->receipt_state);
         if (wants && !device->inactive && wp_cursor_owing(&device->cursors[lane], row->sequence) == WP_OWED) {
             return false;
         }

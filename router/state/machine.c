@@ -11,6 +11,7 @@
 #include "proto/frame.h"
 #include "router/state/machine_inner.h"
 #include "router/state/refusals.h"
+#include "router/state/cover.h"
 
 #define COMMAND_ARENA_MAX                                                                                    \
     (64u * 1024 * 1024) /* an entry of 2 MiB of one-byte positions decodes to 16 MiB                         \
@@ -33,6 +34,9 @@ int wp_machine_create(struct wp_store *store, uint32_t shard, const struct wp_ma
     wp_rates_init(&machine->rates);
     wp_names_init(&machine->teams, wp_team_key);
     wp_machine_refusals_init(machine);
+    wp_machine_covers_init(machine);
+    wp_traces_init(&machine->traces);
+    wp_arena_init(&machine->entry_arena, COMMAND_ARENA_MAX);
     wp_intern_init(&machine->intern);
     wp_arena_init(&machine->arena, COMMAND_ARENA_MAX);
     int error = wp_seen_create(machine->limits.seen_ids_max, &machine->seen);
@@ -66,6 +70,9 @@ void wp_machine_destroy(struct wp_machine **machine)
         }
     }
     wp_machine_refusals_fini(taken);
+    wp_machine_covers_fini(taken);
+    wp_traces_fini(&taken->traces);
+    wp_arena_fini(&taken->entry_arena);
     wp_names_fini(&taken->teams);
     wp_names_fini(&taken->users);
     wp_outbox_fini(&taken->outbox);
@@ -207,6 +214,7 @@ static void lent_take_back(struct wp_machine *machine)
     machine->idle.size = 0;
     machine->events.size = 0;
     machine->taken.size = 0;
+    wp_arena_reset(&machine->entry_arena);
 }
 
 /* Lends what gathered: a copy of many rows need not fit into an arena. */
@@ -239,6 +247,9 @@ int wp_machine_apply(struct wp_machine *machine, uint64_t index, uint64_t term, 
     if (entry.size > 0) {
         error = entry_run(machine, entry, arena, &applied);
         error = error ? error : wp_machine_ended_close(machine);
+        if (!error) {
+            wp_traces_trim(machine);
+        }
         error = error ? error : wp_machine_flush(machine);
         lend(machine, &applied);
     }

@@ -16,6 +16,7 @@
 
 #include "base/arena.h"
 #include "base/bytes.h"
+#include "proto/address.h"
 #include "proto/schema.h"
 #include "proto/uuid.h"
 #include "storage/store.h"
@@ -76,6 +77,11 @@ struct wp_machine_limits {
     uint64_t outbox_bytes_max;    /* team messages are refused beyond; 0 = WP_OUTBOX_BYTES_MAX */
     uint8_t hash_key[16];         /* of wp_shard_of */
     uint32_t shard_count;         /* 0 = this shard is the only one */
+    /* These are state too, from feature level 2. */
+    uint32_t stat_deadline_s;            /* 0: none */
+    uint32_t trace_lanes;                /* enum wp_trace_lanes */
+    uint32_t trace_keep_days;            /* 0: the default */
+    char default_cover[WP_ADDRESS_SIZE]; /* empty: none */
 };
 
 /* Loads the shard's state into memory (reads index rows, no bodies). WP_E_CORRUPT, WP_E_IO, WP_E_NOMEM. */
@@ -111,17 +117,20 @@ struct wp_result {
             bool session_present;
             bool inbox_subscribed;
             bool receipts_subscribed;
+            bool notices_subscribed;
             uint32_t set_aside; /* messages not offered in this attachment (WP_SET_ASIDE_ATTEMPTS) */
         } attach;
         struct { /* SUBSCRIBE, DEVICE_ADD, DEVICE_REMOVE, DEVICE_LOCK, SHARE_ASK, DEVICE_WIPE, USER_ADD,
                     GRANT_ADD */
             uint64_t mailbox;
             uint32_t device;
+            bool had_receipts, had_notices; /* before a SUBSCRIBE */
         } admin;
         struct { /* EXPIRE */
             uint32_t expired;
             bool more; /* the limit was reached and others are due */
         } expire;
+        uint32_t overdue; /* STAT_DUE: deadlines that fired */
         struct { /* TEAM_*: state after it */
             uint64_t epoch;
             uint32_t members;
@@ -225,6 +234,7 @@ struct wp_device_view {
     uint64_t epoch;
     bool inbox_subscribed;
     bool receipts_subscribed;
+    bool notices_subscribed;
     bool is_new;             /* never attached, as far as its epoch tells: there is nothing to resume */
     int barred;              /* WP_E_LOCKED or WP_E_WIPED; WP_OK: it may connect */
     uint64_t barred_ms;      /* since when */
@@ -316,6 +326,7 @@ struct wp_pending {
     uint64_t expires_ms;
     uint32_t size;
     bool sent_before; /* goes out with DUP */
+    bool notice;      /* in the lane of the receipts */
     uint64_t body;    /* number of the shared body; 0: a record of its own, or a receipt */
 };
 bool wp_machine_next_pending(const struct wp_machine *machine, uint64_t mailbox, uint32_t device,
@@ -359,6 +370,7 @@ enum wp_drop {
     WP_DROP_COPY_REFUSED,      /* a member's copy of a team message: no such user, or no room */
     WP_DROP_COPY_EXPIRED,      /* a member's copy that came after its expiry */
     WP_DROP_MESSAGE_TRIMMED,   /* a message that one device has, for those that lag behind */
+    WP_DROP_STAT_FORGOTTEN,    /* the trace of an unacknowledged STAT: the shard had too many */
     WP_DROP_COUNT
 };
 
@@ -384,6 +396,8 @@ struct wp_user_view {
     struct wp_bytes *profile; /* For wp_profile_unpack (directory.h); NULL: none. Retain it to keep it. */
     uint32_t devices;
     uint64_t deactivated_ms; /* 0: active */
+    const char *cover;       /* in effect; empty: none */
+    bool off_duty;
 };
 void wp_machine_users_each(const struct wp_machine *machine,
     void (*each)(void *context, const struct wp_user_view *view), void *context);

@@ -17,6 +17,7 @@
 #include "router/state/tables/outbox.h"
 #include "router/state/tables/seen.h"
 #include "router/state/tables/stream.h"
+#include "router/state/trace.h"
 
 #define WP_INDEX_SIZE_MAX                                                                                    \
     (7u * 11u + 18u + 2u + WP_NAME_SIZE_MAX) /* RecordIndex: seven numbers, id, sender                       \
@@ -77,6 +78,8 @@ struct wp_device {
     uint8_t dirty; /* WP_DEVICE_DIRTY_* */
     bool inbox_subscribed;
     bool receipts_subscribed;
+    bool notices_subscribed;
+    bool acknowledges; /* its user can acknowledge a STAT on it */
     bool warned;   /* its owner was told that it is idle */
     bool inactive; /* holds no records; kept current by wp_mailbox_touch */
     uint64_t created_ms;
@@ -91,6 +94,12 @@ struct wp_device {
     struct wp_cursor cursors[WP_SEQUENCE_COUNT];
     char name[]; /* NUL-terminated */
 };
+
+/* Whether the device is subscribed to a row with this state in the lane of the receipts. */
+static inline bool wp_device_wants(const struct wp_device *device, uint32_t state)
+{
+    return wp_receipt_is_notice(state) ? device->notices_subscribed : device->receipts_subscribed;
+}
 
 struct wp_mailbox {
     struct wp_mailbox *dirty_next;
@@ -177,6 +186,8 @@ struct wp_machine {
     uint64_t body_last; /* highest number given out */
     struct wp_outbox outbox;
     struct wp_audit_view audit;
+    struct wp_traces traces;
+    struct wp_names covers; /* struct wp_covers by address */
     uint64_t receipts;             /* rows kept */
     uint64_t drops[WP_DROP_COUNT]; /* not replicated: for the operator */
     uint64_t messages;
@@ -206,6 +217,7 @@ struct wp_machine {
     struct wp_buffer item;                        /* an outbox item being packed */
     struct wp_buffer scratch;                     /* a value on its way into the batch */
     struct wp_arena arena;                        /* of one command */
+    struct wp_arena entry_arena;                  /* envelopes that the entry made */
     struct wp_key_for keys_for[WP_KEY_PARTS_MAX]; /* of the message being looked at */
 };
 
@@ -373,6 +385,7 @@ int wp_grant_load(struct wp_mailbox *mailbox, const Wp__RecordGrant *record);
 
 /* A message for members of a team, at the shard that keeps it for them. */
 struct wp_team_message {
+    const Wp__Header *header;
     struct wp_sealed sealed;
     struct wp_slice envelope; /* borrowed from the entry */
     struct wp_slice sender;   /* likewise */
@@ -412,6 +425,10 @@ int wp_machine_team_close(struct wp_machine *machine, struct wp_team_message *me
 
 /* Shard of a user or team. */
 uint32_t wp_machine_shard_of(const struct wp_machine *machine, struct wp_slice name);
+static inline uint32_t wp_machine_home_of(const struct wp_machine *machine, const char *address)
+{
+    return wp_machine_shard_of(machine, wp_text_slice(wp_address_name(address)));
+}
 uint64_t wp_machine_outbox_bytes_max(const struct wp_machine *machine);
 /* Adds an item. WP_OK or WP_E_NOMEM. */
 int wp_machine_outbox_add(

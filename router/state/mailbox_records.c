@@ -59,6 +59,8 @@ static int load_device(struct wp_machine *machine, struct wp_slice key, const vo
     device->epoch = record->epoch;
     device->inbox_subscribed = record->inbox_subscribed;
     device->receipts_subscribed = record->receipts_subscribed;
+    device->notices_subscribed = record->notices_subscribed;
+    device->acknowledges = record->acknowledges;
     device->warned = record->warned;
     device->locked_ms = record->locked_ms;
     device->confirmed_ms = record->confirmed_ms;
@@ -356,7 +358,7 @@ static void hash_device(XXH3_state_t *state, const struct wp_device *device)
     wp_hash_u64(state, device->active_ms);
     wp_hash_u64(state, device->epoch);
     wp_hash_u64(state, device->inbox_subscribed);
-    wp_hash_u64(state, device->receipts_subscribed);
+    wp_hash_u64(state, device->receipts_subscribed | device->notices_subscribed << 1 | device->acknowledges << 2);
     wp_hash_u64(state, device->warned);
     wp_hash_u64(state, device->locked_ms);
     wp_hash_u64(state, device->confirmed_ms);

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 
 #include "base/error.h"
+#include "router/state/cover.h"
 
 void wp_machine_secret_hash(
     const uint8_t key[32], struct wp_slice secret, uint8_t ret_hash[WP_SECRET_HASH_SIZE])
@@ -29,6 +30,7 @@ static struct wp_device_view view_of(const struct wp_mailbox *mailbox, const str
         .epoch = device->epoch,
         .inbox_subscribed = device->inbox_subscribed,
         .receipts_subscribed = device->receipts_subscribed,
+        .notices_subscribed = device->notices_subscribed,
         /* By chance also true of another one, once: it connects again, under an epoch above. */
         .is_new = device->epoch == mailbox->epoch_floor,
         .barred = wp_device_barred(device),
@@ -92,10 +94,13 @@ const char *wp_machine_mailbox_user(const struct wp_machine *machine, uint64_t m
     return found ? found->user : NULL;
 }
 
-static bool row_pending(
-    const struct wp_cursor *cursor, const struct wp_row *row, uint64_t now_ms, struct wp_pending *ret_pending)
+static bool row_pending(const struct wp_device *device, Wp__Lane lane, const struct wp_row *row,
+    uint64_t now_ms, struct wp_pending *ret_pending)
 {
-    if (row->expires_ms <= now_ms) {
+    const struct wp_cursor *cursor = &device->cursors[lane];
+    /* Dispatch serves the lane with either subscription, so the other one's rows are skipped here. */
+    bool filtered = lane == WP__LANE__RECEIPT && device->receipts_subscribed != device->notices_subscribed;
+    if (row->expires_ms <= now_ms || (filtered && !wp_device_wants(device, row->receipt_state))) {
         return false;
     }
     *ret_pending = (struct wp_pending){
@@ -104,6 +109,7 @@ static bool row_pending(
         .body = row->body,
         .size = row->size,
         .sent_before = row->sequence <= cursor->sent,
+        .notice = wp_receipt_is_notice(row->receipt_state),
     };
     return true;
 }
@@ -121,13 +127,13 @@ bool wp_machine_next_pending(const struct wp_machine *machine, uint64_t mailbox,
     for (uint32_t i = wp_cursor_lower_bound(cursor, after + 1); i < cursor->owed_count; i++) {
         const struct wp_owed *owed = &cursor->owed[i];
         const struct wp_row *row = wp_lane_row(rows, wp_lane_find(rows, owed->sequence));
-        if (!owed->set_aside && row_pending(cursor, row, now_ms, ret_pending)) {
+        if (!owed->set_aside && row_pending(found, lane, row, now_ms, ret_pending)) {
             return true;
         }
     }
     uint64_t above = after > cursor->passed ? after : cursor->passed;
     for (uint32_t i = wp_lane_lower_bound(rows, above + 1); i < rows->count; i++) {
-        if (row_pending(cursor, wp_lane_row(rows, i), now_ms, ret_pending)) {
+        if (row_pending(found, lane, wp_lane_row(rows, i), now_ms, ret_pending)) {
             return true;
         }
     }
@@ -178,6 +184,8 @@ void wp_machine_users_each(const struct wp_machine *machine,
             .profile = mailbox->profile,
             .devices = mailbox->device_count,
             .deactivated_ms = mailbox->deactivated_ms,
+            .cover = wp_cover_in_effect(wp_machine_covers(machine, mailbox->user))->address,
+            .off_duty = wp_machine_duty(machine, mailbox->user).off_duty,
         };
         for (uint32_t lane = 0; lane < WP_LANE_COUNT; lane++) {
             view.queued[lane] = mailbox->lanes[lane].count;

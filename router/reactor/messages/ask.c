@@ -19,6 +19,7 @@
 #include "router/reactor/messages/directory.h"
 #include "router/reactor/policy.h"
 #include "router/reactor/reactor_state.h"
+#include "router/state/cover.h"
 
 #define ASKS_MAX 4096u /* of one reactor, waiting for the log */
 
@@ -193,7 +194,7 @@ static int ask_directory(struct shard *shard, const struct asker *asker, const P
     return wp_directory_asked(shard, asker, (const Wp__DirectoryAsk *)question, out);
 }
 
-static int refusals_answer(
+static int empty_answer(
     struct shard *shard, const struct ask_wait *wait, const struct wp_result *result, struct wp_buffer *out)
 {
     (void)shard, (void)wait, (void)result, (void)out;
@@ -212,9 +213,49 @@ static int ask_refusals(struct shard *shard, const struct asker *asker, const Pr
     memcpy(&command.user, &asker->user, sizeof(command.user)); /* only read */
     command.publishes = ask->publishes;
     command.n_publishes = ask->n_publishes;
-    wait->answer = refusals_answer;
+    wait->answer = empty_answer;
     *waits = true;
     return wp_ask_propose(shard, WP_COMMAND_REFUSALS, &command.base, wait);
+}
+
+static int ask_acknowledge(struct shard *shard, const struct asker *asker, const ProtobufCMessage *question,
+    struct ask_wait *wait, bool *waits, struct wp_buffer *out)
+{
+    (void)out;
+    Wp__AcknowledgeAsk ask = *(const Wp__AcknowledgeAsk *)question;
+    if (!asker->own || !asker->view.sign_key) {
+        return WP_E_DENIED;
+    }
+    Wp__CommandAcknowledge command = WP__COMMAND_ACKNOWLEDGE__INIT;
+    command.user = wp_lend_text(asker->user);
+    command.device = wp_lend_text(asker->device);
+    command.message = &ask;
+    wait->answer = empty_answer;
+    *waits = true;
+    return wp_ask_propose(shard, WP_COMMAND_ACKNOWLEDGE, &command.base, wait);
+}
+
+static int duty_answer(
+    struct shard *shard, const struct ask_wait *wait, const struct wp_result *result, struct wp_buffer *out)
+{
+    (void)result;
+    Wp__Duty duty = wp_machine_duty(shard->machine, wait->user);
+    return wp_ask_pack(&duty.base, out);
+}
+
+static int ask_duty(struct shard *shard, const struct asker *asker, const ProtobufCMessage *question,
+    struct ask_wait *wait, bool *waits, struct wp_buffer *out)
+{
+    if (!asker->own || !asker->view.sign_key) {
+        return WP_E_DENIED;
+    }
+    Wp__CommandDuty command = WP__COMMAND_DUTY__INIT;
+    command.user = strcpy(wait->user, asker->user); /* a valid name */
+    command.duty = ((const Wp__DutyAsk *)question)->set;
+    wait->answer = duty_answer;
+    *waits = command.duty != NULL;
+    return *waits ? wp_ask_propose(shard, WP_COMMAND_DUTY, &command.base, wait)
+                  : duty_answer(shard, wait, NULL, out);
 }
 
 static const struct method {
@@ -226,6 +267,8 @@ static const struct method {
     {"devices", &wp__devices_ask__descriptor, ask_devices},
     {"direct", &wp__direct_ask__descriptor, wp_direct_asked},
     {"team", &wp__team_ask__descriptor, ask_team},
+    {"acknowledge", &wp__acknowledge_ask__descriptor, ask_acknowledge},
+    {"duty", &wp__duty_ask__descriptor, ask_duty},
     {"prekeys", &wp__prekeys_put__descriptor, ask_prekeys},
     {"push", &wp__push_ask__descriptor, wp_push_asked},
     {"share", &wp__share_ask__descriptor, ask_share},

@@ -287,7 +287,7 @@ static int attach_resume(struct shard *shard, struct peer *peer, const Wp__Attac
         .stamp_ms = attach->stamp_ms,
         .window = attach->window,
         .subscribed = view.inbox_subscribed,
-        .receipts = view.receipts_subscribed,
+        .receipts = view.receipts_subscribed || view.notices_subscribed,
         .resume = attach->resume,
     };
     error = wp_dispatch_attached(shard->dispatch, &attached);
@@ -297,9 +297,11 @@ static int attach_resume(struct shard *shard, struct peer *peer, const Wp__Attac
     Wp__AttachReply reply = WP__ATTACH_REPLY__INIT;
     reply.session = attach->session;
     reply.epoch = view.epoch;
-    reply.session_present = view.inbox_subscribed || view.receipts_subscribed;
+    reply.session_present = view.inbox_subscribed || view.receipts_subscribed || view.notices_subscribed;
     reply.inbox_subscribed = view.inbox_subscribed;
     reply.receipts_subscribed = view.receipts_subscribed;
+    reply.notices_subscribed = view.notices_subscribed;
+    reply.notices_offered = wp_machine_level(shard->machine) >= 2;
     reply.time_ms = shard->reactor->leader_ms;
     reply.stamp_ms = attach->stamp_ms;
     struct wp_slice rules = wp_machine_rules(shard->machine, attach->user);
@@ -331,7 +333,7 @@ static int attach_enter(struct shard *shard, const struct attach_wait *wait, con
         .stamp_ms = wait->stamp_ms,
         .window = wait->window,
         .subscribed = result->attach.inbox_subscribed,
-        .receipts = result->attach.receipts_subscribed,
+        .receipts = result->attach.receipts_subscribed || result->attach.notices_subscribed,
     };
     return wp_dispatch_attached(shard->dispatch, &attach) ? WP_E_UNAVAILABLE : WP_OK;
 }
@@ -366,6 +368,8 @@ static void attach_answer(struct shard *shard, const struct waiter *waiter, cons
     reply.session_present = result->attach.session_present;
     reply.inbox_subscribed = result->attach.inbox_subscribed;
     reply.receipts_subscribed = result->attach.receipts_subscribed;
+    reply.notices_subscribed = result->attach.notices_subscribed;
+    reply.notices_offered = wp_machine_level(shard->machine) >= 2;
     reply.stamp_ms = wait->stamp_ms;
     const char *user = wp_machine_mailbox_user(shard->machine, result->attach.mailbox);
     uint8_t key[crypto_shorthash_KEYBYTES];

@@ -36,6 +36,8 @@ static void frame_detach(struct wp_reactor *reactor, struct peer *peer, const Pr
 static void subscribe_answer(struct shard *shard, const struct waiter *waiter, const struct wp_result *result)
 {
     if (!result->error) {
+        wp_dispatch_rescan(shard->dispatch, result->admin.mailbox, result->admin.device,
+            result->admin.had_receipts, result->admin.had_notices);
         wp_dispatch_subscribed(
             shard->dispatch, result->admin.mailbox, result->admin.device, waiter->inbox, waiter->receipts);
     }
@@ -73,9 +75,10 @@ static int subscribe_take(struct wp_reactor *reactor, struct peer *peer, const W
     command.epoch = subscribe->epoch;
     command.inbox = subscribe->inbox;
     command.receipts = subscribe->receipts;
+    command.notices = subscribe->notices;
     struct waiter waiter = {.answer = subscribe_answer, .peer = peer->number, .number = subscribe->session};
     waiter.inbox = subscribe->inbox;
-    waiter.receipts = subscribe->receipts;
+    waiter.receipts = subscribe->receipts || subscribe->notices;
     waiter.request = subscribe->request;
     return wp_shard_command(shard, WP_COMMAND_SUBSCRIBE, &command.base, &waiter) ? WP_E_UNAVAILABLE : WP_OK;
 }

@@ -11,6 +11,7 @@
 #include "router/reactor/replicas/meta.h"
 #include "router/reactor/replicas/report.h"
 #include "router/reactor/replicas/watch.h"
+#include "router/state/stat.h"
 
 /* --- nodes
  * -------------------------------------------------------------------------------------------------- */
@@ -193,8 +194,10 @@ void wp_reactor_overview(struct wp_reactor *reactor, struct wp_overview *overvie
         wp_reactor_overview_group(reactor, number, group);
         if (shard) {
             wp_report_dropped(shard, group->dropped);
+            group->overdue = shard->machine ? wp_machine_stat_totals(shard->machine, reactor->leader_ms).overdue : 0;
         } else if (report) {
             memcpy(group->dropped, report->dropped, sizeof(group->dropped));
+            group->overdue = report->overdue;
         }
     }
 }

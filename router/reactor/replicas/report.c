@@ -14,6 +14,7 @@
 #include "router/reactor/replicas/clock.h"
 #include "router/reactor/replicas/lead.h"
 #include "router/state/refusals.h"
+#include "router/state/stat.h"
 
 #define FORGOT_REPORTS 2u
 
@@ -106,6 +107,9 @@ static int parts_fill(struct wp_reactor *reactor, struct state_parts *parts)
         group_fill(shard, &parts->groups[at], parts->members[at]);
         parts->groups[at].dropped = parts->dropped[at];
         parts->groups[at].n_dropped = parts->groups[at].leading ? dropped_list(shard, parts->dropped[at]) : 0;
+        if (parts->groups[at].leading && shard->machine) {
+            parts->groups[at].overdue = wp_machine_stat_totals(shard->machine, wp_clock_wall_ms()).overdue;
+        }
         parts->rows[at] = &parts->groups[at];
     }
     return WP_OK;
@@ -295,6 +299,7 @@ static void group_take(struct wp_reactor *reactor, struct node_report *report, c
         .forgot = state->leading ? state->forgot : 0,
     };
     dropped_copy(state->dropped, state->n_dropped, group->dropped);
+    group->overdue = state->overdue;
     struct shard *shard = wp_reactor_group_of(reactor, state->group);
     if (shard && wp_group_leading(shard->group) && report->node != reactor->config.self) {
         const struct wp_replica *replica = wp_group_replica(shard->group);

@@ -6,6 +6,7 @@
 #include "router/state/machine_inner.h"
 
 #include "base/error.h"
+#include "router/state/cover.h"
 
 int wp_mailbox_holder_check(const struct wp_mailbox *mailbox, uint64_t time_ms)
 {
@@ -99,6 +100,7 @@ static int apply_user_reuse(struct wp_machine *machine, const void *message, str
     mailbox->created_ms = mailbox->reused_ms = machine->time_ms;
     mailbox->reused_device = mailbox->next_device;
     wp_mailbox_profile_drop(machine, mailbox);
+    wp_machine_covers_drop(machine, mailbox->user);
     user_changed(machine, mailbox, result);
     return wp_mailbox_rules_set(mailbox, wp_slice(NULL, 0));
 }

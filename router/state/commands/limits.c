@@ -20,6 +20,10 @@ static void limits_take(struct wp_machine *machine, const Wp__CommandLimits *com
     limits->ttl_max_ms = command->ttl_max_ms;
     limits->seen_ids_max = command->seen_ids_max;
     limits->stat_per_minute_max = command->stat_per_minute_max;
+    limits->stat_deadline_s = command->stat_deadline_s;
+    limits->trace_lanes = command->trace_lanes;
+    limits->trace_keep_days = command->trace_keep_days;
+    strcpy(limits->default_cover, command->default_cover); /* a valid address */
 }
 
 static bool limits_valid(const Wp__CommandLimits *command)
@@ -30,6 +34,9 @@ static bool limits_valid(const Wp__CommandLimits *command)
         if (values[i] > LIMIT_MAX) {
             return false;
         }
+    }
+    if (command->default_cover[0] && !wp_address_valid(wp_address_name(command->default_cover))) {
+        return false;
     }
     return command->seen_ids_max >= 1 && command->seen_ids_max <= WP_SEEN_IDS_MAX;
 }
@@ -79,6 +86,12 @@ static void hash_limits(const struct wp_machine *machine, XXH3_state_t *state)
     wp_hash_u64(state, limits->ttl_max_ms);
     wp_hash_u64(state, limits->seen_ids_max);
     wp_hash_u64(state, limits->stat_per_minute_max);
+    if (machine->level >= 2) {
+        wp_hash_u64(state, limits->stat_deadline_s);
+        wp_hash_u64(state, limits->trace_lanes);
+        wp_hash_u64(state, limits->trace_keep_days);
+        wp_hash_bytes(state, wp_text_slice(limits->default_cover));
+    }
 }
 
 const struct wp_record_kind wp_limits_records = {
@@ -95,5 +108,9 @@ bool wp_machine_limits_due(
            own->mailbox_bytes_max != limits->mailbox_bytes_max ||
            own->body_bytes_max != limits->body_bytes_max || own->ttl_default_ms != limits->ttl_default_ms ||
            own->ttl_max_ms != limits->ttl_max_ms || own->seen_ids_max != limits->seen_ids_max ||
-           own->stat_per_minute_max != limits->stat_per_minute_max;
+           own->stat_per_minute_max != limits->stat_per_minute_max ||
+           own->stat_deadline_s != limits->stat_deadline_s ||
+           own->trace_lanes != limits->trace_lanes ||
+           own->trace_keep_days != limits->trace_keep_days ||
+           strcmp(own->default_cover, limits->default_cover) != 0;
 }

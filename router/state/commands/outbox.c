@@ -10,6 +10,7 @@
 #include "base/error.h"
 #include "proto/address.h"
 #include "proto/wire.h"
+#include "router/state/escalation.h"
 
 uint32_t wp_machine_shard_of(const struct wp_machine *machine, struct wp_slice name)
 {
@@ -115,6 +116,7 @@ static bool envelope_who(struct wp_machine *machine, struct wp_team_message *mes
             header->message_id.len != WP_UUID_SIZE || header->lane >= WP_LANE_COUNT) {
             return false;
         }
+        message->header = header;
         message->id = header->message_id.data;
         message->lane = header->lane;
         message->sealed.sealing = header->sealing;
@@ -206,6 +208,7 @@ static int item_apply(struct wp_machine *machine, struct wp_slice item)
         }
         int error = field.number == 1   ? team_item_apply(machine, field.bytes)
                     : field.number == 2 ? receipts_item_apply(machine, field.bytes)
+                    : field.number == 3 ? wp_machine_signal_apply(machine, field.bytes)
                                         : WP_OK;
         if (error) {
             return error;
@@ -250,6 +253,12 @@ static int apply_transfer_in(struct wp_machine *machine, const void *message, st
     for (rest = payload; wp_wire_next(&rest, &field) == 1;) {
         if (field.number != 3 || field.type != WP_WIRE_BYTES) {
             continue;
+        }
+        /* The source was upgraded first. It repeats the item, and this shard follows within moments. */
+        struct wp_slice item = field.bytes;
+        struct wp_wire_field kind;
+        if (machine->level < 2 && wp_wire_next(&item, &kind) == 1 && kind.number == 3) {
+            break;
         }
         wp_arena_reset(&machine->arena);
         int error = item_take(machine, peer, sequence++, field.bytes, result);

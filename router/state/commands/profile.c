@@ -4,6 +4,7 @@
 #include "base/error.h"
 #include "router/state/directory.h"
 #include "router/state/machine_inner.h"
+#include "router/state/cover.h"
 
 /* A cursor below this is a slot of the team table; from here on it counts mailboxes. */
 #define CURSOR_USERS (UINT64_C(1) << 32)
@@ -161,7 +162,7 @@ static void hash_profiles(const struct wp_machine *machine, XXH3_state_t *state)
 const struct wp_record_kind wp_profile_records = {
     WP_KEY_PROFILE, 2, &wp__record_profile__descriptor, load_profile, .hash = hash_profiles};
 
-static void user_offer(
+static void user_offer(const struct wp_machine *machine,
     const struct wp_mailbox *mailbox, const struct wp_search_query *query, struct wp_search_result *result)
 {
     const char *fields[WP_PROFILE_FIELDS];
@@ -178,6 +179,9 @@ static void user_offer(
     entry.department = wp_lend_text(fields[WP_PROFILE_DEPARTMENT]);
     entry.reachable = mailbox->device_count > 0;
     entry.deactivated = mailbox->deactivated_ms != 0;
+    Wp__Duty duty = wp_machine_duty(machine, mailbox->user);
+    entry.off_duty = duty.off_duty;
+    entry.cover = duty.cover;
     entry.order = wp_lend_bytes(order, sizeof order);
     wp_search_offer(&result->people, &entry);
 }
@@ -222,7 +226,7 @@ uint32_t wp_machine_search(const struct wp_machine *machine, const char *asker, 
     for (; at < users_end && examined < budget; at++, examined++) {
         const struct wp_mailbox *mailbox = machine->mailboxes[at - CURSOR_USERS];
         if (is_listed(mailbox, sender)) {
-            user_offer(mailbox, &query, result);
+            user_offer(machine, mailbox, &query, result);
         }
     }
     *cursor = at < users_end ? at : 0;
@@ -234,6 +238,6 @@ void wp_machine_look_up(const struct wp_machine *machine, const char *user, stru
     static const struct wp_search_query everybody = {.empty = true};
     const struct wp_mailbox *mailbox = wp_machine_user(machine, wp_text_slice(user));
     if (mailbox) {
-        user_offer(mailbox, &everybody, result);
+        user_offer(machine, mailbox, &everybody, result);
     }
 }

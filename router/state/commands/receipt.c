@@ -11,6 +11,7 @@
 
 #include "base/error.h"
 #include "proto/wire.h"
+#include "router/state/stat.h"
 
 #define ITEM_RECEIPTS_MAX 1024u /* a larger entry makes several items, so that each fits into a frame */
 #define RECEIPT_SIZE_MAX (10u + 2u * (2u + WP_NAME_SIZE_MAX) + 18u + 3u * WP_WIRE_FIELD_SIZE_MAX)
@@ -46,6 +47,10 @@ int wp_machine_ended(struct wp_machine *machine, struct wp_slice sender, const u
     if (id) {
         memcpy(ended.id, id, WP_UUID_SIZE);
     }
+    if ((state == WP__RECEIPT_STATE__REFUSED || state == WP__RECEIPT_STATE__EXPIRED) &&
+        wp_stat_undelivered(machine, sender, ended.id, person, error)) {
+        return WP_E_NOMEM;
+    }
     return wp_buffer_append(&machine->ended, &ended, sizeof ended);
 }
 
@@ -59,10 +64,10 @@ int wp_machine_row_ended(struct wp_machine *machine, const struct wp_mailbox *ma
         wp_slice(mailbox->user, mailbox->user_size), state, WP_OK);
 }
 
-static bool receipts_wanted(const struct wp_mailbox *mailbox)
+static bool receipts_wanted(const struct wp_mailbox *mailbox, uint32_t state)
 {
     for (uint32_t i = 0; i < mailbox->device_count; i++) {
-        if (mailbox->devices[i]->receipts_subscribed) {
+        if (wp_device_wants(mailbox->devices[i], state)) {
             return true;
         }
     }
@@ -72,7 +77,7 @@ static bool receipts_wanted(const struct wp_mailbox *mailbox)
 int wp_machine_receipt_append(struct wp_machine *machine, const struct wp_ended *ended)
 {
     struct wp_mailbox *mailbox = wp_machine_user(machine, ended->sender);
-    if (!mailbox || !receipts_wanted(mailbox)) {
+    if (!mailbox || !receipts_wanted(mailbox, ended->state)) {
         return WP_OK;
     }
     if (ended->state != WP__RECEIPT_STATE__IDLE &&

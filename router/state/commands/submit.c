@@ -11,6 +11,7 @@
 #include "router/state/reroute.h"
 #include "proto/frame.h"
 #include "proto/wire.h"
+#include "router/state/stat.h"
 
 #define HEADER_SIZE_MAX (16u * 1024) /* names, 4 KiB of properties and what their framing takes */
 #define KEY_PART_SIZE_MAX 1024u      /* with its device name */
@@ -459,6 +460,7 @@ static int message_append(struct wp_machine *machine, const struct submit *submi
 static int team_accept(struct wp_machine *machine, const struct submit *submit)
 {
     struct wp_team_message message = {
+        .header = submit->envelope.header,
         .sealed = sealed_of(submit),
         .envelope = submit->packed,
         .sender = submit->user,
@@ -497,6 +499,9 @@ static int submit_accept(struct wp_machine *machine, const struct submit *submit
 {
     int error = seen_add(machine, submit);
     error = error ? error : rate_take(machine, submit);
+    const Wp__Header *header = submit->envelope.header;
+    struct wp_slice person = wp_text_slice(submit->team ? "" : header->recipient);
+    error = error ? error : wp_stat_accepted(machine, header, machine->time_ms, person);
     if (error) {
         return error;
     }
@@ -581,6 +586,9 @@ static int apply_submit(struct wp_machine *machine, const void *message, struct 
         return error;
     }
     result->error = submit_check_all(machine, &submit, result);
+    if (result->error && !submit.envelope_error) {
+        return wp_stat_rejected(machine, submit.envelope.header, result->error);
+    }
     if (result->error || result->submit.duplicate) {
         return WP_OK;
     }

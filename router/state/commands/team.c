@@ -12,6 +12,8 @@
 #include "proto/address.h"
 #include "proto/frame.h"
 #include "proto/wire.h"
+#include "router/state/cover.h"
+#include "router/state/stat.h"
 
 struct wp_slice wp_team_key(const void *team)
 {
@@ -195,6 +197,9 @@ static int apply_team_remove(struct wp_machine *machine, const void *message, st
     struct wp_key key;
     wp_key_name(&key, machine->shard, WP_KEY_TEAM, wp_team_key(team));
     wp_state_delete(machine->batch, wp_key_slice(&key));
+    char address[WP_ADDRESS_SIZE] = "#";
+    memcpy(address + 1, team->name, team->name_size);
+    wp_machine_covers_drop(machine, address);
     wp_names_remove(&machine->teams, team, wp_names_hash(wp_team_key(team)));
     wp_team_destroy(team);
     return WP_OK;
@@ -357,6 +362,9 @@ static int copy_append(
 static int member_take(struct wp_machine *machine, struct wp_team_message *message, struct wp_slice user)
 {
     struct wp_mailbox *mailbox = wp_machine_user(machine, user);
+    if (wp_stat_accepted(machine, message->header, message->accepted_ms, user)) {
+        return WP_E_NOMEM;
+    }
     if (mailbox && message->expires_ms <= machine->time_ms) {
         machine->drops[WP_DROP_COPY_EXPIRED]++;
         return wp_machine_ended(

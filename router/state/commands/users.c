@@ -347,10 +347,12 @@ static int lane_attach(struct wp_machine *machine, struct wp_mailbox *mailbox, s
 }
 
 /* A device that does not want receipts holds none. */
-static void subscribe_receipts(
-    struct wp_machine *machine, struct wp_mailbox *mailbox, struct wp_device *device, bool receipts)
+static void subscribe_receipts(struct wp_machine *machine, struct wp_mailbox *mailbox,
+    struct wp_device *device, bool receipts, bool notices)
 {
-    bool ended = device->receipts_subscribed && !receipts;
+    bool ended = (device->receipts_subscribed && !receipts) || (device->notices_subscribed && !notices);
+    device->notices_subscribed = notices;
+    device->acknowledges = device->acknowledges || (notices && device->enrolled);
     device->receipts_subscribed = receipts;
     if (ended) {
         wp_mailbox_sweep(machine, mailbox);
@@ -411,8 +413,10 @@ int wp_device_attach(struct wp_machine *machine, struct wp_mailbox *mailbox, str
     wp_mailbox_device_active(machine, mailbox, device);
     device->epoch++;
     device->inbox_subscribed = device->inbox_subscribed && !command->clean_start;
-    subscribe_receipts(machine, mailbox, device, device->receipts_subscribed && !command->clean_start);
-    result->attach.session_present = device->inbox_subscribed || device->receipts_subscribed;
+    subscribe_receipts(machine, mailbox, device, device->receipts_subscribed && !command->clean_start,
+        device->notices_subscribed && !command->clean_start);
+    result->attach.session_present =
+        device->inbox_subscribed || device->receipts_subscribed || device->notices_subscribed;
     wp_machine_device_dirty(machine, mailbox, device, WP_DEVICE_DIRTY_RECORD);
     bool went_well = true;
     for (uint32_t lane = 0; lane < WP_SEQUENCE_COUNT; lane++) {
@@ -426,6 +430,7 @@ int wp_device_attach(struct wp_machine *machine, struct wp_mailbox *mailbox, str
     result->attach.epoch = device->epoch;
     result->attach.inbox_subscribed = device->inbox_subscribed;
     result->attach.receipts_subscribed = device->receipts_subscribed;
+    result->attach.notices_subscribed = device->notices_subscribed;
     return error;
 }
 
@@ -446,7 +451,9 @@ static int apply_subscribe(struct wp_machine *machine, const void *message, stru
     }
     wp_mailbox_touch(machine, mailbox);
     device->inbox_subscribed = command->inbox;
-    subscribe_receipts(machine, mailbox, device, command->receipts);
+    result->admin.had_receipts = device->receipts_subscribed;
+    result->admin.had_notices = device->notices_subscribed;
+    subscribe_receipts(machine, mailbox, device, command->receipts, command->notices && machine->level >= 2);
     wp_machine_device_dirty(machine, mailbox, device, WP_DEVICE_DIRTY_RECORD);
     return WP_OK;
 }

@@ -39,7 +39,9 @@ enum wp_key_tag {
     WP_KEY_PROFILE = 25,    /* mailbox:u64                  RecordProfile */
     WP_KEY_REFUSALS = 26,   /* user                         RecordRefusals (command.proto) */
     WP_KEY_PUSH = 27,       /* mailbox:u64 device:u64       RecordPush (push.proto) */
-    WP_KEY_END = 28,        /* above every tag in use */
+    WP_KEY_TRACE = 28,      /* number:u64 index:u64         TraceHead, then each Step (trace.proto) */
+    WP_KEY_COVER = 29,      /* "user" or "team" 0x00 name   RecordCover (trace.proto) */
+    WP_KEY_END = 30,        /* above every tag in use */
 };
 
 #define WP_KEY_SIZE_MAX (5u + 2u * WP_NAME_SIZE_MAX + 1u)

@@ -1,0 +1,184 @@
+/* The commands COVER and DUTY, and their record. A cover may live on another shard, so only its form is
+ * checked here; one that does not exist is skipped when a deadline passes. */
+#include "router/state/cover.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "base/error.h"
+#include "router/state/machine_inner.h"
+
+static struct wp_slice covers_key(const void *covers)
+{
+    return wp_text_slice(((const struct wp_covers *)covers)->address);
+}
+
+static struct wp_covers *covers_find(const struct wp_machine *machine, const char *address)
+{
+    return wp_names_find(&machine->covers, wp_text_slice(address), wp_names_hash(wp_text_slice(address)));
+}
+
+void wp_machine_covers_init(struct wp_machine *machine)
+{
+    wp_names_init(&machine->covers, covers_key);
+}
+
+void wp_machine_covers_fini(struct wp_machine *machine)
+{
+    for (uint32_t i = 0; i < machine->covers.capacity; i++) {
+        free(machine->covers.slots[i].object);
+    }
+    wp_names_fini(&machine->covers);
+}
+
+const struct wp_covers *wp_machine_covers(const struct wp_machine *machine, const char *address)
+{
+    static const struct wp_covers none;
+    const struct wp_covers *covers = covers_find(machine, address);
+    return covers ? covers : &none;
+}
+
+Wp__Duty wp_machine_duty(const struct wp_machine *machine, const char *user)
+{
+    const struct wp_covers *covers = wp_machine_covers(machine, user);
+    Wp__Duty duty = WP__DUTY__INIT;
+    duty.off_duty = covers->chosen.named_ms != 0;
+    duty.cover = wp_lend_text(duty.off_duty ? wp_cover_in_effect(covers)->address : "");
+    return duty;
+}
+
+static void key_make(const struct wp_machine *machine, const char *address, struct wp_key *ret_key)
+{
+    wp_key_names(ret_key, machine->shard, WP_KEY_COVER, wp_text_slice(address[0] == '#' ? "team" : "user"),
+        wp_text_slice(wp_address_name(address)));
+}
+
+void wp_machine_covers_drop(struct wp_machine *machine, const char *address)
+{
+    struct wp_covers *covers = covers_find(machine, address);
+    if (covers) {
+        struct wp_key key;
+        key_make(machine, address, &key);
+        wp_state_delete(machine->batch, wp_key_slice(&key));
+        wp_names_remove(&machine->covers, covers, wp_names_hash(covers_key(covers)));
+        free(covers);
+    }
+}
+
+/* Returns NULL when out of memory. */
+static struct wp_covers *covers_get(struct wp_machine *machine, const char *address)
+{
+    struct wp_covers *covers = covers_find(machine, address);
+    if (covers || !(covers = calloc(1, sizeof *covers))) {
+        return covers;
+    }
+    snprintf(covers->address, sizeof covers->address, "%s", address);
+    if (wp_names_insert(&machine->covers, covers, wp_names_hash(covers_key(covers)))) {
+        free(covers);
+        return NULL;
+    }
+    return covers;
+}
+
+static bool cover_valid(const char *address, const char *cover)
+{
+    return wp_address_valid(wp_address_name(address)) && strcmp(address, cover) != 0 &&
+           (!cover[0] || wp_address_valid(wp_address_name(cover)));
+}
+
+static void cover_set(struct wp_cover *cover, const char *address, uint64_t named_ms)
+{
+    memset(cover, 0, sizeof *cover); /* It is hashed whole. */
+    cover->named_ms = named_ms;
+    snprintf(cover->address, sizeof cover->address, "%s", address);
+}
+
+static int change_check(const struct wp_machine *machine, const char *address, const char *cover)
+{
+    bool exists = address[0] == '#' ? wp_machine_team(machine, wp_text_slice(address + 1)) != NULL
+                                    : wp_machine_user_active(machine, address);
+    return !cover_valid(address, cover) ? WP_E_INVALID : exists ? WP_OK : WP_E_NOT_FOUND;
+}
+
+static int covers_put(struct wp_machine *machine, struct wp_covers *covers)
+{
+    Wp__RecordCover record = WP__RECORD_COVER__INIT;
+    record.address = covers->address;
+    record.standing = covers->standing.address;
+    record.standing_ms = covers->standing.named_ms;
+    record.chosen = covers->chosen.address;
+    record.off_duty_ms = covers->chosen.named_ms;
+    struct wp_key key;
+    key_make(machine, covers->address, &key);
+    return wp_machine_put_packed(machine, &key, &record.base);
+}
+
+static int apply_cover(struct wp_machine *machine, const void *message, struct wp_result *result)
+{
+    const Wp__CommandCover *command = message;
+    result->error = change_check(machine, command->address, command->cover);
+    if (result->error) {
+        return WP_OK;
+    }
+    struct wp_covers *covers = covers_get(machine, command->address);
+    if (!covers) {
+        return WP_E_NOMEM;
+    }
+    cover_set(&covers->standing, command->cover, machine->time_ms);
+    return covers_put(machine, covers);
+}
+
+const struct wp_command_kind wp_command_cover = {
+    &wp__command_cover__descriptor, apply_cover, 2, WP_CMD_OPERATOR | WP_CMD_WHEN_FULL};
+
+static int apply_duty(struct wp_machine *machine, const void *message, struct wp_result *result)
+{
+    const Wp__CommandDuty *command = message;
+    bool off_duty = command->duty && command->duty->off_duty;
+    const char *cover = off_duty ? command->duty->cover : "";
+    result->error = change_check(machine, command->user, cover);
+    if (result->error) {
+        return WP_OK;
+    }
+    struct wp_covers *covers = covers_get(machine, command->user);
+    if (!covers) {
+        return WP_E_NOMEM;
+    }
+    cover_set(&covers->chosen, cover, off_duty ? machine->time_ms : 0);
+    return covers_put(machine, covers);
+}
+
+const struct wp_command_kind wp_command_duty = {
+    &wp__command_duty__descriptor, apply_duty, 2, WP_CMD_WHEN_FULL};
+
+static int load_cover(struct wp_machine *machine, struct wp_slice key, const void *value)
+{
+    const Wp__RecordCover *record = value;
+    (void)key;
+    if (!cover_valid(record->address, record->standing) || !cover_valid(record->address, record->chosen)) {
+        return WP_E_CORRUPT;
+    }
+    struct wp_covers *covers = covers_get(machine, record->address);
+    if (!covers) {
+        return WP_E_NOMEM;
+    }
+    cover_set(&covers->standing, record->standing, record->standing_ms);
+    cover_set(&covers->chosen, record->chosen, record->off_duty_ms);
+    return WP_OK;
+}
+
+/* A sum, because the order of the table is not replicated. */
+static void hash_covers(const struct wp_machine *machine, XXH3_state_t *state)
+{
+    uint64_t sum = 0;
+    for (uint32_t i = 0; i < machine->covers.capacity; i++) {
+        const struct wp_covers *covers = machine->covers.slots[i].object;
+        sum += covers ? XXH3_64bits(covers, sizeof *covers) : 0;
+    }
+    if (machine->covers.count > 0) {
+        wp_hash_u64(state, sum);
+    }
+}
+
+const struct wp_record_kind wp_cover_records = {
+    WP_KEY_COVER, 2, &wp__record_cover__descriptor, load_cover, .hash = hash_covers};

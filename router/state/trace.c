@@ -1,0 +1,397 @@
+/* The table of traces and its records. Record 0 of a trace is its head; the steps follow. */
+#include "router/state/trace.h"
+
+#include <stdlib.h>
+
+#include "base/error.h"
+#include "proto/wire.h"
+#include "router/state/machine_inner.h"
+
+#define CLUSTER_RECORDS_MAX 1000000U
+#define SHARD_RECORDS_MIN 20000U
+#define AGED_PER_ENTRY_MAX 256U
+#define DAY_MS UINT64_C(86400000)
+#define KEEP_DAYS_DEFAULT 7U
+/* A team's copies and parts are submitted one by one, so a device that can acknowledge may be yet to come. */
+#define TEAM_SETTLE_MS 5000U
+
+static struct wp_slice trace_key(const void *trace)
+{
+    return wp_slice(((const struct wp_trace *)trace)->id, WP_UUID_SIZE);
+}
+
+void wp_traces_init(struct wp_traces *traces)
+{
+    wp_names_init(&traces->by_id, trace_key);
+    TAILQ_INIT(&traces->all);
+    TAILQ_INIT(&traces->open);
+}
+
+void wp_traces_fini(struct wp_traces *traces)
+{
+    for (struct wp_trace *trace = TAILQ_FIRST(&traces->all), *next; trace; trace = next) {
+        next = TAILQ_NEXT(trace, all);
+        free(trace->steps);
+        free(trace);
+    }
+    wp_names_fini(&traces->by_id);
+}
+
+const struct wp_traces *wp_machine_traces(const struct wp_machine *machine)
+{
+    return &machine->traces;
+}
+
+bool wp_trace_lane_shown(const struct wp_machine *machine, uint32_t lane)
+{
+    static const uint32_t lowest[] = {[WP_TRACE_URGENT] = WP__LANE__URGENT,
+        [WP_TRACE_STAT] = WP__LANE__STAT,
+        [WP_TRACE_ROUTINE] = WP__LANE__ROUTINE};
+    return machine->limits.trace_lanes < WP_TRACE_OFF && lane >= lowest[machine->limits.trace_lanes];
+}
+
+struct wp_trace *wp_trace_newest(const struct wp_machine *machine, const uint8_t id[WP_UUID_SIZE])
+{
+    struct wp_slice key = wp_slice(id, WP_UUID_SIZE);
+    return wp_names_find(&machine->traces.by_id, key, wp_names_hash(key));
+}
+
+struct wp_trace *wp_trace_find(const struct wp_machine *machine, const Wp__TraceHead *head)
+{
+    struct wp_trace *trace = wp_trace_newest(machine, head->id.data);
+    while (trace && (trace->lane != head->lane || strcmp(trace->sender, head->sender) != 0 ||
+                        strcmp(trace->address, head->address) != 0)) {
+        trace = trace->namesake;
+    }
+    return trace;
+}
+
+bool wp_trace_head_valid(const Wp__TraceHead *head)
+{
+    return head && head->id.len == WP_UUID_SIZE && wp_address_valid(head->sender) &&
+           wp_address_valid(wp_address_name(head->address)) && (uint32_t)head->lane < WP_LANE_COUNT;
+}
+
+const struct wp_step *wp_trace_step(const struct wp_trace *trace, Wp__Step__Kind kind, const char *name)
+{
+    for (uint32_t i = wp_trace_has(trace, kind) ? trace->step_count : 0; i-- > 0;) {
+        if (trace->steps[i].kind == kind && (!name || strcmp(trace->steps[i].name, name) == 0)) {
+            return &trace->steps[i];
+        }
+    }
+    return NULL;
+}
+
+static bool is_open(const struct wp_trace *trace)
+{
+    return trace->started_ms && trace->rank == WP_BY_NOBODY;
+}
+
+bool wp_trace_delivery_counts(const struct wp_trace *trace)
+{
+    return is_open(trace) && !wp_trace_has(trace, WP_STEP(CAPABLE)) && trace->shards_missing <= 0 &&
+           (wp_trace_has(trace, WP_STEP(DELIVERED)) || wp_trace_has(trace, WP_STEP(REACHED)));
+}
+
+uint64_t wp_trace_due_ms(const struct wp_trace *trace)
+{
+    uint64_t escalate_ms = is_open(trace) && trace->escalate_ms ? trace->escalate_ms : UINT64_MAX;
+    uint64_t settle_ms = wp_trace_delivery_counts(trace) ? trace->started_ms + TEAM_SETTLE_MS : UINT64_MAX;
+    return escalate_ms < settle_ms ? escalate_ms : settle_ms;
+}
+
+/* Returns NULL when out of memory. */
+static const char *interned(struct wp_machine *machine, const char *name)
+{
+    if (!name || !name[0]) {
+        return "";
+    }
+    uint32_t number = wp_intern_get(&machine->intern, wp_text_slice(name));
+    return number ? (const char *)wp_intern_name(&machine->intern, number).data : NULL;
+}
+
+static struct wp_trace *head_take(struct wp_machine *machine, const Wp__TraceHead *head, uint64_t number)
+{
+    struct wp_traces *traces = &machine->traces;
+    const char *sender = interned(machine, head->sender);
+    struct wp_trace *trace = sender ? calloc(1, sizeof *trace + strlen(head->address) + 1) : NULL;
+    if (!trace) {
+        return NULL;
+    }
+    trace->number = number;
+    trace->sender = sender;
+    trace->time_ms = head->time_ms;
+    trace->lane = (uint8_t)head->lane;
+    trace->home = wp_machine_home_of(machine, head->address) == machine->shard;
+    trace->is_resend = head->resends.len == WP_UUID_SIZE;
+    memcpy(trace->id, head->id.data, WP_UUID_SIZE);
+    memcpy(trace->address, head->address, strlen(head->address) + 1);
+    if (trace->is_resend) {
+        memcpy(trace->resends, head->resends.data, WP_UUID_SIZE);
+    }
+    TAILQ_INSERT_TAIL(&traces->all, trace, all);
+    traces->records++;
+    traces->in_lane[trace->lane]++;
+    uint64_t hash = wp_names_hash(trace_key(trace));
+    trace->namesake = wp_trace_newest(machine, trace->id);
+    if (trace->namesake) {
+        wp_names_remove(&traces->by_id, trace->namesake, hash);
+    }
+    return wp_names_insert(&traces->by_id, trace, hash) ? NULL : trace;
+}
+
+struct wp_trace *wp_trace_create(struct wp_machine *machine, const Wp__TraceHead *head)
+{
+    const struct wp_trace *last = TAILQ_LAST(&machine->traces.all, wp_trace_list);
+    uint64_t number = last ? last->number + 1 : 1;
+    struct wp_key key;
+    wp_key_pair(&key, machine->shard, WP_KEY_TRACE, number, 0);
+    return wp_machine_put_packed(machine, &key, &head->base) ? NULL : head_take(machine, head, number);
+}
+
+static void step_derive(struct wp_trace *trace, const struct wp_step *step)
+{
+    trace->kinds |= 1U << step->kind;
+    switch (step->kind) {
+    case WP_STEP(STARTED):
+        trace->started_ms = step->time_ms;
+        trace->deadline_ms = (uint32_t)step->value * (WP_BUG == 81 ? 500 : 1000); /* 81: it fires early */
+        trace->escalate_ms = step->value ? step->time_ms + trace->deadline_ms : 0;
+        break;
+    case WP_STEP(COVER):
+        trace->covers++;
+        trace->escalate_ms = trace->covers < WP_COVER_STEPS_MAX ? step->time_ms + trace->deadline_ms : 0;
+        break;
+    case WP_STEP(NEXT_NOW):
+        trace->escalate_ms = trace->escalate_ms ? trace->started_ms : 0;
+        break;
+    case WP_STEP(ENDED):
+        trace->escalate_ms = 0;
+        break;
+    case WP_STEP(EXPECTED):
+        trace->shards_missing += step->value;
+        break;
+    case WP_STEP(JOINED):
+        trace->shards_missing--;
+        break;
+    case WP_STEP(ACKNOWLEDGED):
+        trace->rank = (uint8_t)step->value;
+        break;
+    default:
+        break;
+    }
+}
+
+/* The list is ordered by number, so that it is the same after a restart. */
+static void open_insert(struct wp_traces *traces, struct wp_trace *trace)
+{
+    struct wp_trace *before = TAILQ_LAST(&traces->open, wp_trace_list);
+    while (before && before->number > trace->number) {
+        before = TAILQ_PREV(before, wp_trace_list, open);
+    }
+    if (before) {
+        TAILQ_INSERT_AFTER(&traces->open, before, trace, open);
+    } else {
+        TAILQ_INSERT_HEAD(&traces->open, trace, open);
+    }
+}
+
+static int step_take(struct wp_machine *machine, struct wp_trace *trace, struct wp_step step)
+{
+    struct wp_traces *traces = &machine->traces;
+    step.name = interned(machine, step.name);
+    step.device = interned(machine, step.device);
+    if (!step.name || !step.device ||
+        WP_ARRAY_RESERVE(trace->steps, trace->step_count, trace->step_capacity, 3)) {
+        return WP_E_NOMEM;
+    }
+    bool was_open = is_open(trace);
+    trace->steps[trace->step_count++] = step;
+    traces->records++;
+    step_derive(trace, &step);
+    if (is_open(trace) && !was_open) {
+        open_insert(traces, trace);
+    } else if (was_open && !is_open(trace)) {
+        TAILQ_REMOVE(&traces->open, trace, open);
+    }
+    uint64_t due_ms = wp_trace_due_ms(trace);
+    traces->due_ms = due_ms < traces->due_ms ? due_ms : traces->due_ms;
+    return WP_OK;
+}
+
+static Wp__Step step_pack(const struct wp_step *step)
+{
+    Wp__Step packed = WP__STEP__INIT;
+    packed.kind = step->kind;
+    packed.time_ms = step->time_ms;
+    packed.name = wp_lend_text(step->name);
+    packed.device = wp_lend_text(step->device);
+    packed.value = step->value;
+    return packed;
+}
+
+bool wp_step_read(const Wp__Step *packed, struct wp_step *ret_step)
+{
+    if (!packed || (uint32_t)packed->kind > WP_STEP(ENDED) ||
+        (packed->name[0] && !wp_address_valid(wp_address_name(packed->name))) ||
+        (packed->device[0] && !wp_address_valid(packed->device)) ||
+        (packed->kind == WP_STEP(ACKNOWLEDGED) &&
+            (packed->value < WP_BY_DELIVERY || packed->value > WP_BY_RECIPIENT))) {
+        return false;
+    }
+    *ret_step = (struct wp_step){packed->time_ms, packed->name, packed->device, packed->value, packed->kind};
+    return true;
+}
+
+int wp_trace_add(struct wp_machine *machine, struct wp_trace *trace, struct wp_step step)
+{
+    step.time_ms = step.time_ms ? step.time_ms : machine->time_ms;
+    Wp__Step packed = step_pack(&step);
+    struct wp_key key;
+    wp_key_pair(&key, machine->shard, WP_KEY_TRACE, trace->number, trace->step_count + 1);
+    int error = wp_machine_put_packed(machine, &key, &packed.base);
+    return error ? error : step_take(machine, trace, step);
+}
+
+int wp_trace_signal(struct wp_machine *machine, uint32_t shard, const struct wp_trace *trace,
+    struct wp_step step, char **members, size_t member_count)
+{
+    if (machine->outbox.bytes > WP_OUTBOX_KEPT_FACTOR * wp_machine_outbox_bytes_max(machine)) {
+        machine->drops[WP_DROP_RECEIPT_OUTBOX]++;
+        return WP_OK;
+    }
+    Wp__Step packed = step_pack(&step);
+    Wp__TraceHead head = WP__TRACE_HEAD__INIT;
+    head.id = wp_lend_bytes(trace->id, WP_UUID_SIZE);
+    head.sender = wp_lend_text(trace->sender);
+    head.address = wp_lend_text(trace->address);
+    head.lane = (Wp__Lane)trace->lane;
+    head.time_ms = trace->time_ms;
+    Wp__TraceSignal signal = WP__TRACE_SIGNAL__INIT;
+    signal.head = &head;
+    signal.step = &packed;
+    signal.members = members;
+    signal.n_members = member_count;
+    size_t size = wp__trace_signal__get_packed_size(&signal);
+    machine->item.size = 0;
+    uint8_t *item = wp_buffer_reserve(&machine->item, WP_WIRE_FIELD_SIZE_MAX + size);
+    if (!item) {
+        return WP_E_NOMEM;
+    }
+    uint8_t *end = wp_wire_put_bytes_head(item, 3, size);
+    end += wp__trace_signal__pack(&signal, end);
+    return wp_machine_outbox_add(machine, shard, wp_slice(item, (size_t)(end - item)), 0);
+}
+
+static void trace_remove(struct wp_machine *machine, struct wp_trace *trace)
+{
+    struct wp_traces *traces = &machine->traces;
+    struct wp_trace *newer = wp_trace_newest(machine, trace->id);
+    if (newer == trace) {
+        uint64_t hash = wp_names_hash(trace_key(trace));
+        wp_names_remove(&traces->by_id, trace, hash);
+        if (trace->namesake) { /* It takes the slot that was just freed, which cannot fail. */
+            (void)wp_names_insert(&traces->by_id, trace->namesake, hash);
+        }
+    } else {
+        while (newer->namesake != trace) {
+            newer = newer->namesake;
+        }
+        newer->namesake = trace->namesake;
+    }
+    if (is_open(trace)) {
+        TAILQ_REMOVE(&traces->open, trace, open);
+    }
+    TAILQ_REMOVE(&traces->all, trace, all);
+    traces->records -= trace->step_count + 1;
+    traces->in_lane[trace->lane]--;
+    struct wp_key key;
+    wp_key_pair(&key, machine->shard, WP_KEY_TRACE, trace->number, 0);
+    wp_state_delete_run(machine->batch, wp_key_slice(&key), trace->step_count + 1);
+    free(trace->steps);
+    free(trace);
+}
+
+/* What removing a trace would cost, lowest first. */
+enum loss { LOSS_HISTORY, LOSS_ACKNOWLEDGEMENT, LOSS_DEADLINE };
+
+static enum loss loss_of(const struct wp_machine *machine, const struct wp_trace *trace)
+{
+    if (is_open(trace) && trace->escalate_ms) {
+        return LOSS_DEADLINE;
+    }
+    bool unanswered = trace->lane == WP__LANE__STAT && trace->rank == WP_BY_NOBODY &&
+                      trace->kinds != 1U << WP_STEP(REJECTED) && machine->time_ms < trace->time_ms + DAY_MS;
+    return unanswered ? LOSS_ACKNOWLEDGEMENT : LOSS_HISTORY;
+}
+
+static uint64_t keep_ms(const struct wp_machine *machine)
+{
+    uint32_t days = machine->limits.trace_keep_days ? machine->limits.trace_keep_days : KEEP_DAYS_DEFAULT;
+    return (machine->limits.trace_lanes == WP_TRACE_OFF ? 1 : days) * DAY_MS;
+}
+
+uint64_t wp_traces_expiry_ms(const struct wp_machine *machine)
+{
+    const struct wp_trace *oldest = TAILQ_FIRST(&machine->traces.all);
+    bool removable = oldest && loss_of(machine, oldest) != LOSS_DEADLINE;
+    return removable ? oldest->time_ms + keep_ms(machine) : UINT64_MAX;
+}
+
+void wp_traces_trim(struct wp_machine *machine)
+{
+    struct wp_traces *traces = &machine->traces;
+    for (uint32_t i = 0; i < AGED_PER_ENTRY_MAX && wp_traces_expiry_ms(machine) <= machine->time_ms; i++) {
+        trace_remove(machine, TAILQ_FIRST(&traces->all));
+    }
+    uint32_t bound = CLUSTER_RECORDS_MAX / (machine->limits.shard_count ? machine->limits.shard_count : 1);
+    bound = bound > SHARD_RECORDS_MIN ? bound : SHARD_RECORDS_MIN;
+    if (traces->records <= bound) {
+        return;
+    }
+    bound -= bound / 100; /* Freeing some spare room spreads the cost of the scan over many entries. */
+    for (enum loss loss = LOSS_HISTORY; loss <= LOSS_DEADLINE; loss++) {
+        for (struct wp_trace *trace = TAILQ_FIRST(&traces->all), *next; trace && traces->records > bound;
+            trace = next) {
+            next = TAILQ_NEXT(trace, all);
+            if (loss_of(machine, trace) == loss) {
+                machine->drops[WP_DROP_STAT_FORGOTTEN] += loss != LOSS_HISTORY;
+                trace_remove(machine, trace);
+            }
+        }
+    }
+}
+
+static int load_trace(struct wp_machine *machine, struct wp_slice key, const void *value)
+{
+    uint64_t number, index;
+    ProtobufCMessage *record;
+    if (wp_key_parse_pair(key, &number, &index) ||
+        wp_schema_decode(index ? &wp__step__descriptor : &wp__trace_head__descriptor,
+            *(const struct wp_slice *)value, &machine->arena, &record)) {
+        return WP_E_CORRUPT;
+    }
+    if (index == 0) {
+        const Wp__TraceHead *head = (const Wp__TraceHead *)record;
+        return !wp_trace_head_valid(head)         ? WP_E_CORRUPT
+               : head_take(machine, head, number) ? WP_OK
+                                                  : WP_E_NOMEM;
+    }
+    struct wp_trace *trace = TAILQ_LAST(&machine->traces.all, wp_trace_list);
+    struct wp_step step;
+    bool valid = trace && trace->number == number && index == trace->step_count + 1 &&
+                 wp_step_read((const Wp__Step *)record, &step);
+    return valid ? step_take(machine, trace, step) : WP_E_CORRUPT;
+}
+
+static void hash_traces(const struct wp_machine *machine, XXH3_state_t *state)
+{
+    for (const struct wp_trace *trace = TAILQ_FIRST(&machine->traces.all); trace;
+        trace = TAILQ_NEXT(trace, all)) {
+        const uint64_t row[] = {
+            trace->number, trace->step_count, trace->kinds, trace->rank, wp_trace_due_ms(trace)};
+        wp_hash_bytes(state, wp_slice(row, sizeof row));
+    }
+}
+
+const struct wp_record_kind wp_trace_records = {WP_KEY_TRACE, 2, NULL, load_trace, .hash = hash_traces};
