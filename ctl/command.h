@@ -72,6 +72,7 @@ struct ctl_arguments {
     const char *title;
     const char *department;
     const char *valid; /* a duration */
+    const char *user, *team, *sender, *state, *since, *until, *limit; /* filters for messages */
     bool dry_run;
     bool qr;
     bool tls;
@@ -115,7 +116,8 @@ enum option_set {
     FOR_LINKS = 1 << 28, /* makes enrolment links */
     FOR_SUCCESSOR = 1 << 30, /* may replace a device */
     FOR_REUSE = 1 << 29, /* may give a deactivated name to a new user */
-    FOR_CA_PUBLISH = 1 << 30,
+    FOR_CA_PUBLISH = 1 << 25,
+    FOR_MESSAGES = 1 << 24,
 };
 
 /* Each file with verbs exports an array of these, ended by {0} and listed in verbs.c. */

@@ -28,11 +28,11 @@ struct kind {
 
 static const struct kind users = {"/v1/users", "users", "user",
     {{"user", "USER"}, {"devices", "DEVICES"}, {"queued", "QUEUED (STAT/URGENT/ROUTINE)"}, {"bytes", "BYTES"},
-        {"shard", "SHARD"}, {"created_ms", "CREATED"}, {"state", "STATE"}, {"name", "NAME"},
+        {"shard", "SHARD"}, {"created_ms", "CREATED"}, {"state", "STATE"}, {"cover", "COVER"}, {"name", "NAME"},
         {"title", "TITLE"}, {"department", "DEPARTMENT"}, {NULL, NULL}}};
 static const struct kind teams = {"/v1/teams", "teams", "team",
     {{"team", "TEAM"}, {"members", "MEMBERS"}, {"epoch", "EPOCH"}, {"shard", "SHARD"},
-        {"created_ms", "CREATED"}, {"senders", "SENDERS"}, {NULL, NULL}}};
+        {"created_ms", "CREATED"}, {"senders", "SENDERS"}, {"cover", "COVER"}, {NULL, NULL}}};
 
 struct listing {
     const struct kind *kind;

@@ -10,10 +10,12 @@ extern const struct ctl_verb ctl_playground_verbs[], ctl_router_add_verbs[], ctl
     ctl_shards_verbs[], ctl_ca_verbs[], ctl_audit_show_verbs[], ctl_audit_verbs[], ctl_keygen_verbs[];
 extern const struct ctl_verb ctl_profile_verbs[], ctl_import_verbs[], ctl_trust_verbs[];
 extern const struct ctl_verb ctl_traffic_verbs[], ctl_console_verbs[];
+extern const struct ctl_verb ctl_cover_verbs[], ctl_message_verbs[];
 
 static const struct ctl_verb *const verb_tables[] = {ctl_playground_verbs, ctl_router_add_verbs,
     ctl_directory_verbs, ctl_profile_verbs, ctl_import_verbs, ctl_integration_verbs, ctl_lock_verbs,
-    ctl_wipe_verbs, ctl_enrol_verbs, ctl_team_verbs, ctl_list_verbs, ctl_status_verbs, ctl_cluster_verbs,
+    ctl_wipe_verbs, ctl_enrol_verbs, ctl_team_verbs, ctl_list_verbs, ctl_cover_verbs, ctl_message_verbs,
+    ctl_status_verbs, ctl_cluster_verbs,
     ctl_init_verbs, ctl_install_verbs,
     ctl_nodes_verbs, ctl_policy_verbs, ctl_shards_verbs, ctl_ca_verbs, ctl_trust_verbs, ctl_audit_show_verbs,
     ctl_audit_verbs, ctl_keygen_verbs, ctl_traffic_verbs, ctl_console_verbs};
@@ -89,6 +91,21 @@ const struct ctl_option ctl_options[] = {
         "on "
         "a sheet, 1d)",
         FOR_LINKS},
+    {{"user", required_argument, NULL, OPTION_MEMBER(user)}, "USER",
+        "messages to this user, also through a team", FOR_MESSAGES},
+    {{"team", required_argument, NULL, OPTION_MEMBER(team)}, "TEAM",
+        "messages to this team", FOR_MESSAGES},
+    {{"sender", required_argument, NULL, OPTION_MEMBER(sender)}, "USER",
+        "messages from this user", FOR_MESSAGES},
+    {{"state", required_argument, NULL, OPTION_MEMBER(state)}, "STATE",
+        "accepted, pushed, delivered, acknowledged, overdue, expired, refused, or "
+        "unacknowledged (STAT only)", FOR_MESSAGES},
+    {{"since", required_argument, NULL, OPTION_MEMBER(since)}, "TIME",
+        "a duration before now, such as 2h, or a time in UTC, such as 2026-03-01T14:30", FOR_MESSAGES},
+    {{"until", required_argument, NULL, OPTION_MEMBER(until)}, "TIME",
+        "the latest time, in the same forms", FOR_MESSAGES},
+    {{"limit", required_argument, NULL, OPTION_MEMBER(limit)}, "N",
+        "number of messages (1 to 1000, default 100)", FOR_MESSAGES},
     {{"dry-run", no_argument, NULL, OPTION_MEMBER(dry_run)}, NULL,
         "show what would change, and change nothing", FOR_IMPORT | FOR_INSTALL},
     {{"recipients", required_argument, NULL, OPTION_MEMBER(recipients)}, "LIST",

@@ -30,7 +30,7 @@ enum option_id {
  * argument. */
 #define OPTION_MEMBER(member) (OPTION_MEMBER_BASE + (int)offsetof(struct ctl_arguments, member))
 
-#define CTL_OPTIONS_MAX 64u
+#define CTL_OPTIONS_MAX 96u
 
 struct ctl_option {
     struct option option;

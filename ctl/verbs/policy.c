@@ -1,8 +1,10 @@
 /* Why this file exists: the verbs about choices that hold for all routers. */
 #include <stdio.h>
+#include <string.h>
 
 #include "ctl/goal.h"
 #include "proto/address.h"
+#include "ctl/verbs/cover.h"
 
 static int ctl_policy_list(const struct ctl_arguments *arguments)
 {
@@ -23,10 +25,17 @@ static int ctl_policy_list(const struct ctl_arguments *arguments)
 
 static int ctl_policy_set(const struct ctl_arguments *arguments)
 {
-    char path[160], done[256];
+    char path[160], done[256], cover[WP_ADDRESS_SIZE];
     const char *value = arguments->words[1];
     if (!wp_address_valid(arguments->name)) {
         return ctl_fail(CTL_NOT_FOUND, "unknown policy \"%s\"; see wardpostctl policy list", arguments->name);
+    }
+    if (strcmp(arguments->name, "default_cover") == 0) {
+        int status = ctl_cover_resolve(arguments, value, cover);
+        if (status) {
+            return status;
+        }
+        value = cover;
     }
     snprintf(path, sizeof path, "/v1/policies/%s", arguments->name);
     snprintf(done, sizeof done, "%s set to %s on all routers", arguments->name, value);

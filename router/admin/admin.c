@@ -15,12 +15,12 @@
 extern const struct admin_route admin_audit_routes[], admin_cluster_routes[], admin_device_routes[],
     admin_digest_routes[], admin_node_routes[], admin_policy_routes[], admin_profile_routes[],
     admin_read_routes[], admin_status_routes[], admin_team_routes[], admin_wipe_routes[],
-    admin_write_routes[], admin_gateway_list_routes[], admin_traffic_routes[];
+    admin_write_routes[], admin_gateway_list_routes[], admin_cover_routes[], admin_message_routes[], admin_traffic_routes[];
 
 static const struct admin_route *const route_tables[] = {admin_audit_routes, admin_cluster_routes,
     admin_device_routes, admin_digest_routes, admin_node_routes, admin_policy_routes, admin_profile_routes,
     admin_read_routes, admin_status_routes, admin_team_routes, admin_wipe_routes, admin_write_routes,
-    admin_gateway_list_routes, admin_traffic_routes};
+    admin_cover_routes, admin_message_routes, admin_gateway_list_routes, admin_traffic_routes};
 
 int wp_admin_create(const struct wp_admin_config *config, struct wp_admin **ret_admin)
 {
@@ -140,6 +140,7 @@ int wp_admin_look(struct wp_admin *admin, const char *path, struct wp_buffer *ou
         .method = "GET", .path = path, .actor = "", .role = WP_OPERATOR_VIEWER};
     struct admin_request request;
     request_init(&request, &http, NULL);
+    request.forwarded = true;
     struct admin_answer answer = route(admin, &request);
     if (answer.status == 421) {
         json_decref(answer.body);

@@ -24,7 +24,7 @@ static inline uint64_t admin_every_reactor(const struct wp_admin *admin)
     return admin->config.reactor_count >= 64 ? UINT64_MAX : (UINT64_C(1) << admin->config.reactor_count) - 1;
 }
 
-enum { ADMIN_PARTS_MAX = 6, ADMIN_PATH_SIZE = 512, ADMIN_AUDITED_MAX = 4 };
+enum { ADMIN_PARTS_MAX = 6, ADMIN_PATH_SIZE = 512, ADMIN_AUDITED_MAX = 7 };
 
 /* A request as its handler gets it. Names of users, teams and devices in the path are valid. */
 struct admin_request {
@@ -35,6 +35,7 @@ struct admin_request {
     const char *device; /* As in /v1/users/NAME/devices/DEVICE, or NULL. */
     uint32_t shard;     /* The shard in the path, or else admin_shard_asked. */
     bool any;           /* With ?replica=any, a follower may answer. */
+    bool forwarded;     /* Another router asks. */
     size_t part_count;
     const char *parts[ADMIN_PARTS_MAX]; /* The segments of the path, from "v1" on. */
     char path[ADMIN_PATH_SIZE];         /* Storage for `parts`. */

@@ -40,6 +40,8 @@ struct user_row {
     struct wp_bytes *profile; /* One reference, or NULL. */
     uint64_t created_ms;
     bool deactivated;
+    bool off_duty;
+    char cover[WP_ADDRESS_SIZE];
 };
 
 /* One reactor's part; nobody else writes it. */
@@ -95,6 +97,8 @@ static void user_each(void *context, const struct wp_user_view *view)
     *row = (struct user_row){.shard = walk->shard, .devices = view->devices, .bytes = view->queued_bytes};
     row->created_ms = view->created_ms;
     row->deactivated = view->deactivated_ms != 0;
+    row->off_duty = view->off_duty;
+    snprintf(row->cover, sizeof(row->cover), "%s", view->cover);
     row->profile = view->profile ? wp_bytes_retain(view->profile) : NULL;
     memcpy(row->queued, view->queued, sizeof(row->queued));
     strncpy(row->user, view->user, WP_NAME_SIZE_MAX);
@@ -149,6 +153,8 @@ static struct admin_answer users_pack(const struct wp_admin *admin, const struct
                 "devices", (int)all[i].devices, "queued", admin_lanes_pack(all[i].queued), "bytes",
                 (json_int_t)all[i].bytes, "created_ms", (json_int_t)all[i].created_ms, "state",
                 all[i].deactivated ? "deactivated" : "active"));
+        json_object_update_new(json_array_get(users, i),
+            json_pack("{s:s?, s:b}", "cover", all[i].cover[0] ? all[i].cover : NULL, "off_duty", all[i].off_duty));
         const char *fields[WP_PROFILE_FIELDS];
         wp_profile_unpack(all[i].profile, fields);
         for (int k = 0; k < WP_PROFILE_FIELDS; k++) {

@@ -6,6 +6,7 @@
 #include "cluster/raft/group.h"
 #include "proto/frame.h"
 #include "router/admin/admin_state.h"
+#include "router/state/cover.h"
 
 /* --- changes -----------------------------------------------------------------------------------------------
  */
@@ -128,6 +129,7 @@ struct teams_data {
 };
 
 struct teams_walk {
+    const struct wp_machine *machine;
     json_t *rows;
     uint32_t shard;
 };
@@ -145,10 +147,14 @@ static void teams_free(struct admin_task *task)
 static void team_each(void *context, const struct wp_team_view *view)
 {
     struct teams_walk *walk = context;
+    char address[WP_ADDRESS_SIZE];
+    snprintf(address, sizeof(address), "#%s", view->team);
+    const char *cover = wp_machine_covers(walk->machine, address)->standing.address;
     json_array_append_new(walk->rows,
-        json_pack("{s:s, s:i, s:I, s:i, s:I, s:s}", "team", view->team, "members", (int)view->members,
+        json_pack("{s:s, s:i, s:I, s:i, s:I, s:s, s:s?}", "team", view->team, "members", (int)view->members,
             "epoch", (json_int_t)view->epoch, "shard", (int)walk->shard, "created_ms",
-            (json_int_t)view->created_ms, "senders", view->open ? "anyone" : "members"));
+            (json_int_t)view->created_ms, "senders", view->open ? "anyone" : "members", "cover",
+            cover[0] ? cover : NULL));
 }
 
 static void teams_run(struct admin_task *task, struct wp_reactor *reactor, uint32_t reactor_index)
@@ -161,6 +167,7 @@ static void teams_run(struct admin_task *task, struct wp_reactor *reactor, uint3
             continue;
         }
         walk.shard = s;
+        walk.machine = wp_reactor_machine(reactor, s);
         json_array_append_new(shards, json_integer((json_int_t)s));
         wp_machine_teams_each(wp_reactor_machine(reactor, s), team_each, &walk);
     }

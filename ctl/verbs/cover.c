@@ -1,0 +1,93 @@
+/* The verbs `user cover` and `team cover`. A shard cannot check a cover on another one, so that is done here.
+ */
+#include "ctl/verbs/cover.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "base/error.h"
+#include "ctl/access.h"
+#include "ctl/goal.h"
+
+static int look_up(struct ctl_access *access, const char *name, bool team)
+{
+    char path[128];
+    json_t *answer = NULL;
+    snprintf(path, sizeof path, team ? "/v1/teams/%.64s/members" : "/v1/users/%.64s/devices", name);
+    int error = wp_operator_call(access->op, "GET", path, NULL, &answer, access->text, sizeof access->text);
+    const char *parts = team ? "members" : "devices";
+    if (!error && !team && ctl_text_is(answer, "state", "deactivated")) {
+        error = WP_E_NOT_FOUND;
+    } else if (!error && json_array_size(json_object_get(answer, parts)) == 0) {
+        fprintf(
+            stderr, "wardpostctl: warning: \"%s\" has no %s, and is skipped until it has one\n", name, parts);
+    }
+    json_decref(answer);
+    return error;
+}
+
+int ctl_cover_resolve(
+    const struct ctl_arguments *arguments, const char *typed, char ret_address[WP_ADDRESS_SIZE])
+{
+    const char *name = wp_address_name(typed);
+    struct ctl_access *access;
+    if (!wp_address_valid(name)) {
+        return ctl_fail(CTL_USAGE, "\"%s\" is not a valid cover: give a username, a team or none", typed);
+    }
+    int status = ctl_access_open(arguments, &access);
+    if (status) {
+        return status;
+    }
+    int error = strcmp(typed, "none") == 0 ? WP_OK
+                : name == typed            ? look_up(access, name, false)
+                                           : WP_E_NOT_FOUND;
+    bool team = error == WP_E_NOT_FOUND;
+    error = team ? look_up(access, name, true) : error;
+    if (error == WP_E_NOT_FOUND) {
+        status = ctl_fail(CTL_NOT_FOUND, "\"%s\" is neither an active user nor a team", typed);
+    } else if (error) {
+        status = ctl_fail(ctl_exit_of(error), "%s", access->text);
+    }
+    snprintf(ret_address, WP_ADDRESS_SIZE, "%s%.64s", team ? "#" : "", name);
+    ctl_access_close(&access);
+    return status;
+}
+
+static int cover_set(const struct ctl_arguments *arguments, const char *kind, const char *name)
+{
+    char path[128], cover[WP_ADDRESS_SIZE];
+    json_t *answer = NULL;
+    if (!wp_address_valid(name)) {
+        return ctl_fail(CTL_USAGE, "\"%s\" is not a valid %s name: use 1 to 64 characters from a-z 0-9 . _ -",
+            name, kind);
+    }
+    snprintf(path, sizeof path, "/v1/%ss/%.64s/cover", kind, name);
+    int status = ctl_cover_resolve(arguments, arguments->words[1], cover);
+    status =
+        status ? status : ctl_call_once(arguments, "POST", path, json_pack("{s:s}", "cover", cover), &answer);
+    if (!status && arguments->json) {
+        ctl_print_json(answer);
+    } else if (!status) {
+        printf("cover of %s %s: %s\n", kind, name, cover);
+    }
+    json_decref(answer);
+    return status;
+}
+
+static int user_cover(const struct ctl_arguments *arguments)
+{
+    return cover_set(arguments, "user", arguments->name);
+}
+
+static int team_cover(const struct ctl_arguments *arguments)
+{
+    return cover_set(arguments, "team", wp_address_name(arguments->name));
+}
+
+const struct ctl_verb ctl_cover_verbs[] = {
+    {"user cover", "USER TARGET", "name the user or team that is told of an overdue STAT, or none",
+        "wardpostctl user cover alice bob", FOR_CLUSTER, user_cover},
+    {"team cover", "TEAM TARGET", "name who is told of a team's overdue STAT, or none",
+        "wardpostctl team cover icu switchboard", FOR_CLUSTER, team_cover},
+    {0},
+};

@@ -1,0 +1,163 @@
+/* Turns traces into the rows that operators see. A message is listed by its home, or in a search for a user
+ * by that user's shard. Each step is shown by the one shard on which it happened. */
+#include "router/admin/trace_query.h"
+
+#include <stdio.h>
+
+#include "base/error.h"
+#include "router/state/trace.h"
+
+#define LIMIT_DEFAULT 100
+#define LIMIT_MAX 1000
+#define STEPS_MAX 5000U /* So many fit into a frame between routers. */
+
+/* A message is in the first of these states for which it has a step. */
+static const struct {
+    const char *name;
+    Wp__Step__Kind kind;
+    bool personal; /* It describes one recipient, and so not a whole team. */
+} states[] = {{"acknowledged", WP_STEP(ACKNOWLEDGED), false}, {"overdue", WP_STEP(OVERDUE), false},
+    {"delivered", WP_STEP(DELIVERED), false}, {"delivered", WP_STEP(REACHED), false},
+    {"expired", WP_STEP(EXPIRED), true}, {"refused", WP_STEP(REFUSED), true},
+    {"pushed", WP_STEP(PUSHED), true}, {"accepted", WP_STEP(ACCEPTED), false}};
+
+#define STATE_COUNT (sizeof states / sizeof states[0])
+
+static bool name_read(const char *text, char ret_name[WP_ADDRESS_SIZE])
+{
+    snprintf(ret_name, WP_ADDRESS_SIZE, "%s", text ? text : "");
+    return wp_address_valid(ret_name);
+}
+
+const char *admin_trace_query_read(const json_t *body, struct admin_trace_query *ret_query)
+{
+    const char *id = NULL, *user = NULL, *team = NULL, *sender = NULL, *state = NULL;
+    json_int_t since = 0, until = 0, limit = LIMIT_DEFAULT;
+    json_t *copy = body ? json_deep_copy(body) : json_object();
+    bool known = json_unpack(copy, "{s?s, s?s, s?s, s?s, s?s, s?I, s?I, s?I !}", "id", &id, "user", &user,
+                     "team", &team, "sender", &sender, "state", &state, "since_ms", &since, "until_ms",
+                     &until, "limit", &limit) == 0;
+    struct admin_trace_query query = {.since_ms = (uint64_t)since,
+        .until_ms = (uint64_t)until,
+        .limit = (uint32_t)limit,
+        .has_id = id != NULL};
+    bool state_known = !state || (name_read(state, query.state) && strcmp(state, "unacknowledged") == 0);
+    for (size_t i = 0; i < STATE_COUNT; i++) {
+        state_known = state_known || strcmp(query.state, states[i].name) == 0;
+    }
+    const char *problem = NULL;
+    if (!known || since < 0 || until < 0) {
+        problem = "the body may have the texts id, user, team, sender and state, and the numbers since_ms, "
+                  "until_ms and limit";
+    } else if (id && wp_uuid_parse(wp_text_slice(id), query.id)) {
+        problem = "invalid message ID: expected a UUID, as shown by wardpostctl message list";
+    } else if ((user && !name_read(user, query.user)) || (team && !name_read(team, query.team)) ||
+               (sender && !name_read(sender, query.sender))) {
+        problem = "invalid user or team name: use 1 to 64 characters from a-z 0-9 . _ -";
+    } else if (!state_known) {
+        problem = "invalid state: use accepted, pushed, delivered, acknowledged, overdue, expired, refused "
+                  "or unacknowledged";
+    } else if (limit < 1 || limit > LIMIT_MAX) {
+        problem = "the limit must be from 1 to 1000";
+    }
+    json_decref(copy);
+    *ret_query = query;
+    return problem;
+}
+
+/* For one recipient, or with NULL for the whole message. */
+static const char *state_of(const struct wp_trace *trace, const char *user)
+{
+    for (size_t i = 0; i < STATE_COUNT; i++) {
+        bool shared = states[i].kind == WP_STEP(ACKNOWLEDGED) || states[i].kind == WP_STEP(OVERDUE);
+        if ((user || trace->address[0] != '#' || !states[i].personal) &&
+            wp_trace_step(trace, states[i].kind, shared ? NULL : user)) {
+            return states[i].name;
+        }
+    }
+    return trace->kinds == 1U << WP_STEP(REJECTED) ? "refused" : "accepted";
+}
+
+static bool matches(const struct wp_trace *trace, const struct admin_trace_query *query)
+{
+    return trace->time_ms >= query->since_ms && (!query->until_ms || trace->time_ms <= query->until_ms) &&
+           (!query->sender[0] || strcmp(trace->sender, query->sender) == 0) &&
+           (!query->team[0] || (trace->address[0] == '#' && strcmp(trace->address + 1, query->team) == 0));
+}
+
+static bool is_listed(const struct wp_trace *trace, const char *user, const char *state)
+{
+    if (user ? strcmp(trace->address, user) != 0 && !wp_trace_step(trace, WP_STEP(ACCEPTED), user)
+             : !trace->home) {
+        return false;
+    }
+    if (strcmp(state, "unacknowledged") == 0) {
+        return trace->lane == WP__LANE__STAT && !trace->rank && (trace->started_ms || !trace->home);
+    }
+    return !state[0] || strcmp(state, state_of(trace, user)) == 0;
+}
+
+static json_t *message_pack(const struct wp_trace *trace, const char *user)
+{
+    static const char *const lanes[] = {"routine", "urgent", "stat"};
+    char id[WP_UUID_TEXT_SIZE], resends[WP_UUID_TEXT_SIZE];
+    wp_uuid_format(trace->id, id);
+    wp_uuid_format(trace->resends, resends);
+    uint64_t deadline_ms = trace->started_ms + trace->deadline_ms;
+    return json_pack("{s:s, s:I, s:s, s:s, s:s, s:s, s:o*, s:s*}", "id", id, "time_ms",
+        (json_int_t)trace->time_ms, "sender", trace->sender, "to", trace->address, "lane", lanes[trace->lane],
+        "state", state_of(trace, user), "deadline_ms",
+        trace->deadline_ms ? json_integer((json_int_t)deadline_ms) : NULL, "resends",
+        trace->is_resend ? resends : NULL);
+}
+
+/* Returns NULL for a step that this shard does not show. */
+static json_t *step_pack(const struct wp_trace *trace, const struct wp_step *step)
+{
+    static const char *const names[WP_STEP(ENDED) + 1] = {[WP_STEP(REJECTED)] = "refused",
+        [WP_STEP(ACCEPTED)] = "accepted",
+        [WP_STEP(REFUSED)] = "refused",
+        [WP_STEP(EXPIRED)] = "expired",
+        [WP_STEP(PUSHED)] = "pushed",
+        [WP_STEP(DELIVERED)] = "delivered",
+        [WP_STEP(ACKNOWLEDGED)] = "acknowledged",
+        [WP_STEP(OVERDUE)] = "overdue",
+        [WP_STEP(COVER)] = "passed-to-cover",
+        [WP_STEP(COVER_TOLD)] = "cover-queued",
+        [WP_STEP(COVER_DELIVERED)] = "cover-delivered",
+        [WP_STEP(COVER_REFUSED)] = "cover-refused"};
+    static const char *const ranks[] = {
+        [WP_BY_DELIVERY] = "delivery", [WP_BY_COVER] = "cover", [WP_BY_RECIPIENT] = "recipient"};
+    bool answer = step->kind == WP_STEP(ACKNOWLEDGED);
+    if (!names[step->kind] || (!trace->home && (answer || step->kind == WP_STEP(OVERDUE)))) {
+        return NULL;
+    }
+    return json_pack("{s:I, s:s, s:s, s:s*, s:s*, s:s*}", "time_ms", (json_int_t)step->time_ms, "step",
+        names[step->kind], "name", step->name[0] ? step->name : trace->address, "device",
+        step->device[0] ? step->device : NULL, "by", answer ? ranks[step->value] : NULL, "error",
+        step->value < 0 ? wp_error_slug(step->value) : NULL);
+}
+
+json_t *admin_trace_query_run(const struct wp_machine *machine, const struct admin_trace_query *query)
+{
+    json_t *messages = json_array(), *steps = json_array();
+    const char *user = query->user[0] ? query->user : NULL;
+    const struct wp_trace *trace = query->has_id
+                                       ? wp_trace_newest(machine, query->id)
+                                       : TAILQ_LAST(&wp_machine_traces(machine)->all, wp_trace_list);
+    bool more = false;
+    for (; trace && !more; trace = query->has_id ? trace->namesake : TAILQ_PREV(trace, wp_trace_list, all)) {
+        if (!wp_trace_lane_shown(machine, trace->lane) || !matches(trace, query)) {
+            continue;
+        }
+        if (is_listed(trace, user, query->state)) {
+            json_array_append_new(messages, message_pack(trace, user));
+            more = json_array_size(messages) > query->limit;
+        }
+        for (uint32_t i = 0; query->has_id && i < trace->step_count && !more; i++) {
+            json_array_append_new(steps, step_pack(trace, &trace->steps[i]));
+            more = json_array_size(steps) > STEPS_MAX;
+        }
+    }
+    return json_pack("{s:o, s:o, s:b}", "messages", messages, "steps", steps, "more", more);
+}

@@ -1,0 +1,185 @@
+"""Deadlines, covers, notices and the trace, as integrations and operators see them."""
+import json
+
+import pytest
+
+import rawmqtt
+from conftest import SLOW, wait_until
+from rawmqtt import Device
+
+NOTICES, RECEIPTS = "wp/v1/notices/#", "wp/v1/receipts/#"
+
+
+@pytest.fixture
+def lab(playground):
+    playground.ctl("policy", "set", "stat_deadline_s", "1")
+    with Device(playground.endpoint(), *playground.add_person("lab")) as device:
+        assert device.subscribe(NOTICES).codes == b"\x01"
+        yield device
+
+
+def page(device, to, lane="stat"):
+    topic = f"wp/v1/team/{to[1:]}/{lane}" if to[0] == "#" else f"wp/v1/to/{to}/{lane}"
+    answer = device.publish(to, "potassium 6.8", topic=topic)
+    assert answer.code == 0
+    return answer.user("wp-id")
+
+
+def hear(device, count=1):
+    """The next notices, each as its topic and how it was acknowledged."""
+    packets = [device.take(timeout=30 * SLOW) for _ in range(count)]
+    return [f"{packet.topic.removeprefix('wp/v1/')} {json.loads(packet.payload).get('by', '')}".strip()
+            for packet in packets]
+
+
+def steps(playground, message):
+    done = playground.ctl("message", "trace", message, "--json", check=None)
+    rows = json.loads(done.stdout)["steps"] if done.returncode == 0 else []
+    return [" ".join(row[key] for key in ("step", "name", "device", "error") if key in row) for row in rows]
+
+
+def listed(playground, *filters):
+    return [row["id"] for row in playground.ctl_json("message", "list", *filters)]
+
+
+def alarms(playground):
+    return [alarm["alarm"] for alarm in playground.admin("GET", "/v1/cluster")["alarms"]]
+
+
+def received(agent, chat, count=1):
+    wait_until(lambda: len(agent.chat(chat)) == count, 30, "the message", final=True)
+    return agent.chat(chat)[-1]
+
+
+def test_an_unanswered_page_goes_to_the_cover_and_a_late_answer_to_all(playground, people, lab):
+    ann = people("ann")
+    with Device(playground.endpoint(), *playground.add_person("desk")) as desk:
+        desk.subscribe()
+        desk.subscribe(NOTICES)
+        playground.ctl("user", "cover", "ann", "desk")
+        page(lab, "ann", "routine")
+        received(ann, "@lab")
+        message = page(lab, "ann")
+        assert sorted(hear(lab, 2)) == ["notices/covered/desk", "notices/overdue/ann"]
+        notice = desk.take()
+        assert notice.topic == "wp/v1/inbox/stat/wardpost" and b"potassium" not in notice.payload
+        marks = [notice.user("wp-notice" + name) for name in ("", "-id", "-sender", "-to")]
+        assert marks == ["cover", message, "lab", "ann"]
+        assert alarms(playground) == ["stat-overdue"]
+        assert listed(playground, "--state", "overdue") == [message]
+        for name in ("overdue", "unacknowledged_oldest_seconds", "deadlines_missed_total"):
+            wait_until(lambda: playground.metric("router-1", f"wardpost_router_stat_{name}") >= 1)
+
+        ann.ask("acknowledge", key=received(ann, "@lab", 2)["key"])
+        assert hear(lab) == hear(desk) == ["notices/acknowledged/ann recipient"]
+    assert alarms(playground) == []
+    expected = ["accepted ann", "delivered ann phone", "overdue ann", "passed-to-cover desk",
+                "cover-queued desk", "cover-delivered desk phone", "acknowledged ann phone"]
+    wait_until(lambda: sorted(steps(playground, message)) == sorted(expected), final=True)
+    assert message in playground.ctl("audit", "show").stdout
+
+
+@pytest.mark.parametrize("covers, told", [
+    ({"a": "b", "b": "c", "c": "d", "d": "e"}, ["b", "c", "d"]),
+    ({"a": "b", "b": "a"}, ["b", "ward"]),
+    ({"a": "left", "left": "c"}, ["c", "ward"]),
+])
+def test_covers_chain_for_three_steps_without_a_loop(playground, lab, covers, told):
+    for user in [*"abcde", "left"]:
+        playground.add_person(user)
+    playground.ctl("team", "add", "ward")
+    playground.ctl("team", "member", "add", "ward", *"abcde")
+    playground.ctl("policy", "set", "default_cover", "ward")
+    for user, cover in covers.items():
+        playground.ctl("user", "cover", user, cover)
+    playground.ctl("user", "deactivate", "left")
+    playground.ctl("policy", "set", "stat_deadline_s", "3")  # Each cover's shard has this long to reply.
+    message = page(lab, "a")
+    assert sorted(hear(lab, 1 + len(told))) == [f"notices/covered/{name}" for name in told] + ["notices/overdue/a"]
+    assert lab.silent(4)
+    queued = sorted(step[-1] for step in steps(playground, message) if step.startswith("cover-queued"))
+    assert queued == (list("bcde") if "ward" in told else told)
+
+
+def test_delivery_counts_for_a_team_only_if_nobody_can_acknowledge(playground, people, lab):
+    playground.ctl("policy", "set", "stat_deadline_s", "7")
+    ann, ben = people("ann"), people("ben")
+    with Device(playground.endpoint(), *playground.add_person("pager")) as pager:
+        pager.subscribe()
+        for team, members in ("old", ["pager"]), ("mixed", ["pager", "ann", "ben"]):
+            playground.ctl("team", "add", team)
+            playground.ctl("team", "member", "add", team, "lab", *members)
+            message = page(lab, "#" + team)
+            pager.take()
+    assert sorted(hear(lab, 2)) == ["notices/acknowledged/pager delivery", "notices/overdue/mixed"]
+    ben.ask("acknowledge", key=received(ben, "#mixed")["key"])
+    assert hear(lab) == ["notices/acknowledged/ben recipient"]
+    ann.ask("acknowledge", key=received(ann, "#mixed")["key"])
+    assert lab.silent(1)
+    assert listed(playground, "--team", "mixed") == listed(playground, "--user", "ann") == [message]
+
+
+def test_receipts_and_notices_are_separate_subscriptions(playground):
+    """Also a backlog of both reaches a client that subscribes to one after the other."""
+    login = playground.add_person("lab")
+    with Device(playground.endpoint(), *login) as lab:
+        lab.subscribe(NOTICES)
+        lab.subscribe(RECEIPTS)
+        pager_login = playground.add_person("pager")
+        page(lab, "pager"), page(lab, "pager")
+    with Device(playground.endpoint(), *pager_login) as pager:
+        pager.subscribe()
+        pager.take(), pager.take()
+        wait_until(lambda: playground.metric("router-1", "wardpost_router_receipts") == 4)
+    with Device(playground.endpoint(), *login, clean=True) as lab:
+        lab.subscribe(RECEIPTS)
+        assert hear(lab, 2) == ["receipts/delivered/pager"] * 2
+        lab.subscribe(NOTICES)
+        assert hear(lab, 2) == ["notices/acknowledged/pager delivery"] * 2
+        assert lab.silent(1)
+
+
+def test_deadline_and_trace_survive_the_loss_of_each_router(make_playground):
+    playground = make_playground("--routers", "3")
+    playground.ctl("policy", "set", "stat_deadline_s", "2")
+    playground.add_person("away")
+    with Device(playground.endpoint(), *playground.add_person("lab")) as lab:
+        message = page(lab, "away")
+    for router in "router-1", "router-2", "router-3":
+        playground.kill(router)
+        wait_until(lambda: steps(playground, message) == ["accepted away", "overdue away"], 60, final=True)
+        playground.start(router)
+
+
+def test_the_trace_says_why_and_follows_its_policy(playground, lab):
+    playground.add_person("away")
+    refused = rawmqtt.new_id()
+    assert lab.publish("nobody/urgent", "x", extra=[(0x26, ("wp-id", refused))]).code == 0x90
+    assert steps(playground, refused.upper()) == ["refused nobody unknown-recipient"]
+    expired = page(lab, "away", "urgent/1")
+    wait_until(lambda: steps(playground, expired) == ["accepted away", "expired away"], 30)
+    playground.ctl("message", "trace", page(lab, "away", "routine"), check=66)
+    assert listed(playground, "--sender", "lab", "--since", "1h") == [refused, expired]
+    assert listed(playground, "--limit", "1") == listed(playground, "--state", "expired") == [expired]
+    assert listed(playground, "--until", "2020-01-01 10:00") == listed(playground, "--sender", "away") == []
+    playground.admin("GET", "/v1/shards/1/messages/{}", check=404)
+    playground.ctl("policy", "set", "trace_lanes", "stat")
+    wait_until(lambda: listed(playground) == [])
+
+
+@pytest.mark.parametrize("words, text", [
+    ("message trace 12", "invalid message ID"),
+    ("message list --state lost", "invalid state"),
+    ("message list --since 2026-02-30", "a time in UTC"),
+    ("message list --limit many", "from 1 to 1000"),
+    ("message list --user a/b", "invalid user or team"),
+    ("user cover {0} {0}", "its own cover"),
+    ("user cover {0} nobody-at-all", "neither an active user nor a team"),
+    ("team cover no-such-team {0}", "not found"),
+    ("policy set default_cover nobody-at-all", "neither an active user nor a team"),
+])
+def test_bad_input_gets_a_clear_error(shared, unique, words, text):
+    user = unique("ann")
+    shared.add_person(user)
+    done = shared.ctl(*words.format(user).split(), check=None)
+    assert done.returncode in (64, 65, 66) and text in done.stderr
