@@ -65,6 +65,22 @@ int ctl_curve_key_read(const char *path, char ret_public[CTL_KEY_TEXT_SIZE], cha
     return good ? WP_OK : WP_E_IO;
 }
 
+int ctl_push_key_make(const char *path, char *ret_text, size_t text_size)
+{
+    snprintf(ret_text, text_size, "cannot generate a P-256 key");
+    EVP_PKEY *key = EVP_PKEY_Q_keygen(NULL, NULL, "EC", "P-256");
+    BIO *pem = BIO_new(BIO_s_secmem());
+    int error = WP_E_IO;
+    if (key && pem && PEM_write_bio_PrivateKey(pem, key, NULL, NULL, 0, NULL, NULL)) {
+        char *data = NULL;
+        long size = BIO_get_mem_data(pem, &data);
+        error = ctl_file_create(path, 0600, data, (size_t)size, ret_text, text_size);
+    }
+    BIO_free(pem);
+    EVP_PKEY_free(key);
+    return error;
+}
+
 /* -- verbs
  * ------------------------------------------------------------------------------------------------------- */
 
@@ -121,17 +137,8 @@ static int ctl_keygen_certificate(const struct ctl_arguments *arguments)
 
 static int ctl_keygen_push(const struct ctl_arguments *arguments)
 {
-    char text[TEXT_SIZE] = "cannot generate a P-256 key";
-    EVP_PKEY *key = EVP_PKEY_Q_keygen(NULL, NULL, "EC", "P-256");
-    BIO *pem = BIO_new(BIO_s_secmem());
-    int error = WP_E_IO;
-    if (key && pem && PEM_write_bio_PrivateKey(pem, key, NULL, NULL, 0, NULL, NULL)) {
-        char *data = NULL;
-        long size = BIO_get_mem_data(pem, &data);
-        error = ctl_file_create(arguments->name, 0600, data, (size_t)size, text, sizeof text);
-    }
-    BIO_free(pem);
-    EVP_PKEY_free(key);
+    char text[TEXT_SIZE];
+    int error = ctl_push_key_make(arguments->name, text, sizeof text);
     if (error) {
         return ctl_fail(ctl_exit_of(error), "%s", text);
     }

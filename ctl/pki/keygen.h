@@ -26,4 +26,7 @@ int ctl_curve_key_make(
 int ctl_curve_key_read(
     const char *path, char ret_public[CTL_KEY_TEXT_SIZE], char *ret_text, size_t text_size);
 
+/* The Web Push (VAPID) key, mode 0600. WP_E_EXISTS, WP_E_IO with a sentence. */
+int ctl_push_key_make(const char *path, char *ret_text, size_t text_size);
+
 #endif

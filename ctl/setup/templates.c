@@ -150,6 +150,10 @@ static void gateway_write(FILE *out, const struct wp_inventory *inventory,
         "  https: '%s:%u'\n"
         "  gateways: 'wss://%s:%u/mqtt'\n",
         any, HTTPS_PORT, ctl_url_host(inventory->public_name).text, WSS_PORT);
+    if (inventory->push_contact[0]) {
+        fprintf(out, "push:\n  key_file: " CTL_ETC_DIR "/push.key\n  contact: '%s'\n  proxy: '%s'\n",
+            inventory->push_contact, inventory->push_proxy);
+    }
 }
 
 char *ctl_template_machine(const struct wp_inventory *inventory, const struct ctl_bootstrap *bootstrap,

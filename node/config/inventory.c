@@ -20,6 +20,8 @@
     X(T, TEXT, admin_group, "wardpost-admins", 1, 32, "local group with full access on the routers")         \
     X(T, TEXT, load_balancers, "", 0, 1000,                                                                  \
         "addresses, separated by commas, that send the PROXY protocol to the gateways")                      \
+    X(T, TEXT, push_contact, "", 0, 200, "the gateways' push.contact; empty = no push notifications")        \
+    X(T, TEXT, push_proxy, "", 0, 1000, "the gateways' push.proxy")                                          \
     X(T, BOOL, monitoring, "false", 0, 1, "serve health and metrics to other machines")
 
 #define TLS_KEYS(X, T)                                                                                       \
@@ -138,6 +140,18 @@ static int balancers_check(struct wp_config_guard *guard, const char *list)
     return WP_OK;
 }
 
+/* The URL may be empty, or use `scheme` or https. */
+static int url_check(struct wp_config_guard *guard, const char *key, const char *url, const char *scheme)
+{
+    bool known =
+        strncmp(url, scheme, strlen(scheme)) == 0 || strncmp(url, "https://", strlen("https://")) == 0;
+    if (!url[0] || (known && !strchr(url, '\''))) {
+        return WP_OK;
+    }
+    return wp_config_guard_fail(guard, wp_config_guard_line(guard, "", key),
+        "\"%s\" must start with %s or https://, with any quote written as %%27", key, scheme);
+}
+
 static int inventory_check(struct wp_config_guard *guard, const void *loaded)
 {
     const struct wp_inventory *inventory = loaded;
@@ -160,6 +174,8 @@ static int inventory_check(struct wp_config_guard *guard, const void *loaded)
     int error = host_check(
         guard, wp_config_guard_line(guard, "", "public_name"), "public_name", inventory->public_name);
     error = error ? error : balancers_check(guard, inventory->load_balancers);
+    error = error ? error : url_check(guard, "push_contact", inventory->push_contact, "mailto:");
+    error = error ? error : url_check(guard, "push_proxy", inventory->push_proxy, "http://");
     return error ? error : machines_check(guard, inventory);
 }
 

@@ -21,6 +21,7 @@ struct wp_inventory {
     uint32_t shards;
     char *admin_group;
     char *load_balancers;
+    char *push_contact, *push_proxy;
     bool monitoring;
     bool public_ipv6; /* Set by wp_inventory_resolve. */
     struct {
