@@ -114,18 +114,28 @@ static int change_refuse(const struct init *init, const char *what, const char *
         init->file, what, name, init->out.text, init->ca.text);
 }
 
+/* Whether an earlier run left a CA or a bundle. Both contain the cluster's ID. */
+static bool cluster_exists(const struct init *init)
+{
+    bool exists =
+        !missing(ctl_path("%s/issuer.key", init->ca.text).text) || ctl_authority_root_here(init->ca.text);
+    for (uint32_t i = 0; i < init->inventory->machines_count && !exists; i++) {
+        exists = !missing(ctl_path("%s/%s.bundle", init->out.text, init->inventory->machines[i].name).text);
+    }
+    return exists;
+}
+
 /* Reads cluster.json or prepares a new one, and checks that the inventory agrees with it. */
 static int record_open(struct init *init)
 {
     const struct wp_inventory *inventory = init->inventory;
     struct ctl_path path = ctl_path("%s/cluster.json", init->out.text);
     init->first = missing(path.text);
-    if (init->first &&
-        (!missing(ctl_path("%s/issuer.key", init->ca.text).text) || ctl_authority_root_here(init->ca.text))) {
+    if (init->first && cluster_exists(init)) {
         return ctl_fail(CTL_REFUSED,
-            "%s belongs to an existing cluster, but %s is missing; restore it, or use another directory for "
-            "a new cluster",
-            init->ca.text, path.text);
+            "this directory has the CA or bundles of an existing cluster, but %s is missing; restore it, or "
+            "use another directory for a new cluster",
+            path.text);
     }
     init->record = init->first ? record_make(inventory) : wp_input_json(path.text, WP_INPUT_SIZE_MAX, NULL);
     const char *public_name;
@@ -159,6 +169,13 @@ static int tls_check(struct init *init)
     if (!inventory->tls.certificate[0]) {
         init->tls_chain = key_path(init, "tls", ".pem");
         init->tls_key = key_path(init, "tls", ".key");
+        struct ctl_path ca_key = key_path(init, "ca", ".key");
+        bool issued = !missing(key_path(init, "ca", ".pem").text) || !missing(init->tls_chain.text);
+        if (issued && missing(init->tls_key.text) && missing(ca_key.text)) {
+            return ctl_fail(CTL_IO,
+                "cannot renew the certificate without \"%s\"; restore it, because devices trust only that CA",
+                ca_key.text);
+        }
         return CTL_OK;
     }
     init->tls_chain = beside_inventory(init, inventory->tls.certificate);

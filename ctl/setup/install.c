@@ -125,6 +125,9 @@ static void conflicts_check(struct install *install)
                 "%s belongs to another node or cluster; keys are never overwritten", path.text);
         } else if (kind == CTL_FILE_CONFIG) {
             edits_check(install, path.text, json_string_value(content));
+        } else if (kind == CTL_FILE_RENEWABLE_KEY) { /* The installed one may be the newer. */
+            ctl_report_add(install->report, "files", CTL_CHECK_WARNING,
+                "the bundle replaces %s, which is kept as %s.old", path.text, name);
         }
     }
 }

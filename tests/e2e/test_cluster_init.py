@@ -107,6 +107,29 @@ def test_running_again_never_replaces_a_key(tmp_path):
         assert not (tmp_path / "wardpost-cluster" / lost).exists()
 
 
+def test_renewal_never_replaces_the_private_tls_ca(tmp_path):
+    init(tmp_path)
+    keys = tmp_path / "wardpost-cluster/keys"
+    (keys / "ca.key").rename(tmp_path / "offline.key")
+    init(tmp_path)
+    (keys / "tls.key").unlink()
+    before = contents(tmp_path)
+    assert "ca.key" in init(tmp_path, check=74).stderr and contents(tmp_path) == before
+
+    (tmp_path / "offline.key").rename(keys / "ca.key")
+    assert init(tmp_path).stderr == ""
+    chain = files_of(tmp_path, "gateway-1")["gateway-tls.pem"].encode()
+    assert chain != before[keys / "tls.pem"] and chain.endswith(before[keys / "ca.pem"])
+
+
+def test_existing_bundles_never_get_a_new_cluster_id(tmp_path):
+    init(tmp_path)
+    (tmp_path / "wardpost-ca").rename(tmp_path / "elsewhere")
+    (tmp_path / "wardpost-cluster/cluster.json").unlink()
+    before = contents(tmp_path)
+    assert "restore it" in init(tmp_path, check=REFUSED).stderr and contents(tmp_path) == before
+
+
 def test_haproxy_and_prometheus_accept_their_files(tmp_path):
     init(tmp_path, INVENTORY + MORE.replace("10.20.0.4", "'fd20::4'")
          + "monitoring: true\nload_balancers: 10.20.0.20, fd20::20\n")
@@ -218,6 +241,17 @@ def test_installing_again_keeps_keys_and_edits(site):
     site.hosts["admin"].run("rm -r wardpost-cluster wardpost-ca")
     distribute(site, INVENTORY)
     assert "never overwritten" in failures(host, "router-1")["files"]
+
+
+def test_install_warns_before_it_replaces_a_certificate(site):
+    host = server(site, 1)
+    distribute(site, INVENTORY)
+    install = "wardpostctl cluster install gateway-1.bundle"
+    assert "gateway-tls" not in host.run(f"{install}; {install}").stdout
+    (host.root / "etc/wardpost/gateway-tls.pem").write_text("renewed here")
+    for options in ("--dry-run", ""):
+        assert "gateway-tls.pem.old" in host.run(f"{install} {options}").stdout
+    assert (host.root / "etc/wardpost/gateway-tls.pem.old").read_text() == "renewed here"
 
 
 def test_install_starts_the_service_where_systemd_runs(site):
