@@ -2,10 +2,12 @@
 #include "client/core/duty.h"
 
 #include <stdio.h>
+#include <string.h>
 
 #include "base/error.h"
 #include "client/core/directory.h"
 #include "client/core/names.h"
+#include "proto/search.h"
 
 static int refuse(struct wp_request *request, int error, const char *text)
 {
@@ -19,14 +21,46 @@ static const char *refusal_text(int error)
     case WP_E_UNAVAILABLE:
         return "the service did not answer; check your duty status when this device is connected";
     case WP_E_UNKNOWN_RECIPIENT:
-        return "this cover does not exist";
+        return "this cover does not exist, or you cannot write to it";
     case WP_E_NOT_FOUND:
-        return "this cover does not exist, or the service is too old to keep a duty status";
+        return "the service is too old to keep a duty status";
     case WP_E_INVALID:
         return "the cover must be another person or a team";
     default:
         return "";
     }
+}
+
+/* The user's shard cannot tell whether the cover exists, so the directory is asked first. */
+static int cover_check(struct wp_core *core, struct wp_request *request, char *cover)
+{
+    if (request->checked || !cover[0]) {
+        return WP_OK;
+    }
+    bool team = cover[0] == '#';
+    Wp__DirectoryAsk ask = WP__DIRECTORY_ASK__INIT;
+    ask.text = cover;
+    ask.users = &cover;
+    ask.n_users = team ? 0 : 1;
+    ask.count = WP_SEARCH_HITS_MAX;
+    struct wp_slice payload;
+    Wp__Directory *found = NULL;
+    int error = wp_directory_call(core, request, "directory", &ask.base, &payload);
+    error = error ? error
+                  : wp_schema_decode(
+                        &wp__directory__descriptor, payload, &core->arena, (ProtobufCMessage **)&found);
+    if (error) {
+        return error;
+    }
+    for (size_t i = 0; i < (team ? found->n_teams : found->n_people); i++) {
+        const Wp__DirectoryEntry *entry = team ? found->teams[i] : found->people[i];
+        if (strcmp(entry->id, cover + team) == 0 && !entry->deactivated) {
+            request->checked = true;
+            request->waits = 0;
+            return WP_OK;
+        }
+    }
+    return found->partial ? WP_E_UNAVAILABLE : WP_E_UNKNOWN_RECIPIENT;
 }
 
 int wp_duty_request(struct wp_core *core, struct wp_request *request)
@@ -45,9 +79,10 @@ int wp_duty_request(struct wp_core *core, struct wp_request *request)
     wanted.off_duty = json_is_true(off);
     wanted.cover = wp_lend_text(cover);
     ask.set = off ? &wanted : NULL;
-    struct wp_slice payload;
+    struct wp_slice payload = {0};
     Wp__Duty *duty = NULL;
-    int error = wp_directory_call(core, request, "duty", &ask.base, &payload);
+    int error = cover_check(core, request, wanted.cover);
+    error = error ? error : wp_directory_call(core, request, "duty", &ask.base, &payload);
     if (error == WP_E_BUSY) {
         return error;
     }

@@ -9,6 +9,7 @@ struct wp_request {
     json_t *out;         /* Receives the members of the reply. */
     struct wp_scan scan; /* Where a search resumes; initially zero. */
     uint64_t waits;      /* If not 0, the RPC it waits for: only an event or a tick can finish it. */
+    bool checked;        /* The first of its two RPCs has succeeded. */
     char text[256];      /* The error message; if empty, the error's standard text applies. */
 };
 /* WP_OK; WP_E_BUSY: unfinished, call again after other work; WP_E_VERSION: unknown request; or an error. */

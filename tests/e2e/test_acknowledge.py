@@ -1,0 +1,142 @@
+"""Acknowledgements, reminders, covers and duty status, as people and scripts see them in a terminal."""
+
+import json
+import os
+from collections.abc import Callable
+from contextlib import closing
+from pathlib import Path
+
+from conftest import BIN, BUILD, ROOT, Playground, run, wait_until
+from enrolled import Agent
+from persons import Person, Terminal
+
+People = Callable[..., Agent]
+
+ACKNOWLEDGE_LAST = """
+#include <stdio.h>
+#include "client/lib/wardpost.h"
+
+static void each(void *line, const struct wardpost_message *message)
+{
+    printf("[%s] ", wardpost_acknowledged_by(line));
+    printf("%d ", wardpost_acknowledge(line, message->key));
+}
+
+int main(int argc, char **argv)
+{
+    struct wardpost *line;
+    char why[256];
+    return wardpost_open(argv[argc - 1], &line, why, sizeof why) ||
+           wardpost_history(line, "#ward", 0, 1, each, line) ||
+           wardpost_history(line, "#ward", 0, 1, each, line);
+}
+"""
+
+
+def introduce(first: Agent, *others: Agent) -> None:
+    """A delivery proves that a device has subscribed, and so that the cluster expects it to acknowledge."""
+    for other in others:
+        first.send(other.ask("state")["user"], "hello")
+    wait_until(lambda: all(other.ask("state")["unread"] for other in others), 30, "the greetings")
+
+
+def chat_window(agent: Agent, peer: str = "") -> Terminal:
+    return Terminal(agent.home, Person(agent.home).environment, 80, 24, f"{BIN}/wardpost chat {peer}")
+
+
+def await_answer(agent: Agent, chat: str, person: str) -> None:
+    wait_until(
+        lambda: any(message.get("acknowledged", {}).get("person") == person for message in agent.chat(chat)),
+        60,
+        f"{person}'s acknowledgement in {agent.home.name}",
+    )
+
+
+def test_an_open_chat_does_not_answer_a_stat(playground: Playground, people: People, tmp_path: Path) -> None:
+    """It rings again, the sender is told to call, and cover and recipient acknowledge with one key."""
+    playground.ctl("policy", "set", "stat_deadline_s", "10")
+    ann, ben, cem = people("ann"), people("ben"), people("cem")
+    rung, program = tmp_path / "rung", tmp_path / "ring"
+    rung.touch()
+    program.write_text(f'#!/bin/sh\necho "$1 $2" >> {rung}\n')
+    program.chmod(0o755)
+    (ben.home / "settings").write_text(json.dumps({"alert": str(program)}))
+    ben.restart()
+    introduce(ann, ben, cem)
+    with (
+        closing(chat_window(ann, "ben")) as sender,
+        closing(chat_window(ben, "ann")) as recipient,
+        closing(chat_window(cem)) as cover,
+    ):
+        sender.shows("hello")
+        assert "off duty, covered by cem" in Person(ben.home).wardpost("duty", "off", "cem").stdout
+        sender.keys("Tab", "Tab", "bed 4")
+        sender.shows("ben is off duty, covered by cem")
+        sender.keys("Enter")
+        recipient.shows("Ctrl-G acknowledge  ann: bed 4")
+        sender.shows("bed 4  ✓✓ read")
+        sender.keys("Escape")
+        wait_until(lambda: rung.read_text().count("ann stat\n") >= 2, 90, "a reminder")
+        sender.shows("Not acknowledged: call ben now. Cover told: cem.  Ctrl-X dismiss")
+        sender.keys("C-x")
+        wait_until(lambda: "Ctrl-X" not in sender.screen(), 20, "the banner closes")
+
+        cover.shows("Ctrl-G acknowledge  wardpost:")
+        cover.keys("C-g")
+        assert "bed 4" not in cover.shows("notice from the Wardpost service")
+        recipient.shows("acknowledged by cem (cover)")
+        recipient.keys("C-g")
+        sender.keys("Enter")
+        for window in (sender, recipient, cover):
+            window.shows("acknowledged by ben")
+
+
+def test_an_integration_hears_of_an_offline_acknowledgement(playground: Playground, people: People) -> None:
+    ann, ben = people("ann"), people("ben")
+    introduce(ann, ben)
+    wardpost = Person(ben.home).wardpost
+    playground.add_person("lab")
+    assert "no notices" in playground.wardpost("lab/phone", "notices").stderr
+    playground.wardpost("lab/phone", "send", "ben", "troponin 412", "--lane", "stat")
+    stat = json.loads(wait_until(lambda: wardpost("ack", "-o", "json").stdout, 30, "the STAT"))
+    assert "expected a UUID" in wardpost("ack", "4", check=64).stderr
+    wardpost("ack", ben.chat("@ann")[0]["id"], check=66)
+    wardpost("duty", "away", check=64)
+    wardpost("duty", "off", "ann")
+    wait_until(lambda: "ben is off duty" in Person(ann.home).wardpost("send", "ben", "hi").stderr, 30, "it")
+    wardpost("duty", "on")
+    assert "does not exist" in wardpost("duty", "off", "nobody", check=None).stderr
+    assert wardpost("duty").stdout == "your status is on duty\n"
+
+    playground.kill("gateway-1")
+    assert "[acknowledgement queued]" in wardpost("ack", stat["id"]).stdout
+    wardpost("duty", "off", check=69)
+    ben.kill()
+    playground.start("gateway-1")
+    ben.start()
+    told = wait_until(
+        lambda: playground.wardpost("lab/phone", "notices", "-o", "json").stdout, 60, "a notice")
+    expected = {"id": stat["id"], "state": "acknowledged", "person": "ben", "by": "recipient"}
+    assert json.loads(told.splitlines()[0]).items() >= expected.items()
+    assert "[✓ acknowledged by ben]" in wardpost("ack", stat["id"]).stdout
+
+
+def test_a_team_sees_who_acknowledged(playground: Playground, people: People, tmp_path: Path) -> None:
+    ann, desk, ben, cem = people("ann"), people("ann", "desk"), people("ben"), people("cem")
+    playground.ctl("team", "add", "ward")
+    playground.ctl("team", "member", "add", "ward", "ann", "ben", "cem")
+    introduce(ann, ben, cem)
+    wait_until(lambda: desk.chat("@ben"), 30, "the sender's second device is connected")
+    ben.ask("duty", off_duty=True, cover="#war", error="unknown-recipient")
+    assert ben.ask("duty", off_duty=True, cover="#ward")["cover"] == "#ward"
+    ann.send("#ward", "bed 4", lane="stat")
+    wait_until(lambda: ben.chat("#ward"), 30, "the STAT")
+
+    program = tmp_path / "acknowledge"
+    program.with_suffix(".c").write_text(ACKNOWLEDGE_LAST)
+    run("cc", "-I", ROOT, "-o", program, program.with_suffix(".c"), BUILD / "lib/libwardpost.so", check=0)
+    done = run(program, ben.home, check=0, env={**os.environ, "LD_LIBRARY_PATH": str(BUILD / "lib")})
+    assert done.stdout == "[] 0 [ben] 0 "
+    for agent in (ann, desk, cem):
+        await_answer(agent, "#ward", "ben")
+    assert "unacknowledged" not in cem.ask("chats")
