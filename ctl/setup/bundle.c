@@ -33,6 +33,9 @@ enum ctl_file_kind ctl_bundle_file_kind(const struct ctl_bundle *bundle, const c
             return role_files[i].kind;
         }
     }
+    if (!bundle->router && strcmp(name, "push.key") == 0) { /* It is optional. */
+        return CTL_FILE_PERMANENT_KEY;
+    }
     return fnmatch("peers/*.cert", name, FNM_PATHNAME) == 0 ? CTL_FILE_PUBLIC : CTL_FILE_UNKNOWN;
 }
 

@@ -199,6 +199,10 @@ static int keys_provide(struct init *init)
             error = ctl_zcert_make(path.text, init->text, sizeof init->text);
         }
     }
+    path = key_path(init, "push", ".key");
+    if (!error && inventory->push_contact[0] && missing(path.text)) {
+        error = ctl_push_key_make(path.text, init->text, sizeof init->text);
+    }
     if (!error && !inventory->tls.certificate[0] && missing(init->tls_key.text)) {
         error = ctl_server_certificate_make(
             init->keys.text, inventory->public_name, init->text, sizeof init->text);
@@ -262,6 +266,9 @@ static int keys_add(const struct init *init, const struct wp_inventory_machine *
     } else {
         status = status ? status : file_add(files, "gateway-tls.key", init->tls_key.text);
         status = status ? status : file_add(files, "gateway-tls.pem", init->tls_chain.text);
+        if (!status && init->inventory->push_contact[0]) {
+            status = file_add(files, "push.key", key_path(init, "push", ".key").text);
+        }
     }
     for (unsigned i = 0; i < init->bootstrap.router_count && !status; i++) {
         status = peer_add(init, files, init->bootstrap.routers[i].name);

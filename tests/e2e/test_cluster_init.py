@@ -254,6 +254,17 @@ def test_install_warns_before_it_replaces_a_certificate(site):
     assert (host.root / "etc/wardpost/gateway-tls.pem.old").read_text() == "renewed here"
 
 
+def test_gateways_get_one_lasting_push_key(site):
+    host, folder = server(site, 1), site.hosts["admin"].home
+    push = "push_contact: mailto:it@ward.example\n"
+    for text in (INVENTORY, INVENTORY + push, INVENTORY + MORE + push):
+        distribute(site, text)
+        host.run("wardpostctl cluster install gateway-1.bundle")
+    key = host.root / "etc/wardpost/push.key"
+    assert key.read_text() == files_of(folder, "gateway-2")["push.key"]
+    assert key.stat().st_mode & 0o777 == 0o600 and "push.key" not in files_of(folder, "router-1")
+
+
 def test_install_starts_the_service_where_systemd_runs(site):
     """A script records the calls of systemctl."""
     host = server(site, 1)
