@@ -1,6 +1,6 @@
 /* The commands PUSH_SET and PUSH_RESULT, and their record.
  *
- * `woken` never decreases, so a row is covered at most once for each device. */
+ * `woken` never decreases, so a row is reported as notified at most once for each device. */
 #include "router/state/push.h"
 
 #include <stdlib.h>
@@ -8,6 +8,7 @@
 #include "base/error.h"
 #include "proto/push.h"
 #include "router/state/machine_inner.h"
+#include "router/state/stat.h"
 
 #define PACKED_SIZE_MAX (WP_PUSH_ENDPOINT_MAX + WP_PUSH_APP_MAX + WP_PUSH_KEY_SIZE + WP_PUSH_AUTH_SIZE + 16U)
 
@@ -183,8 +184,17 @@ static int lane_cover(
     if (until <= *woken || until > mailbox->lanes[lane].tail) {
         return WP_OK;
     }
+    int error = WP_OK;
+    while (!error && command->outcome == WP__PUSH_STATE__PUSH_ON && lane != WP__LANE__RECEIPT) {
+        struct wp_row *row = ringing_next(machine, mailbox, device, lane, *woken, machine->time_ms);
+        if (!row || row->sequence > until) {
+            break;
+        }
+        *woken = row->sequence;
+        error = wp_machine_notified(machine, mailbox, device, row);
+    }
     *woken = until;
-    return WP_OK;
+    return error;
 }
 
 static int apply_push_result(struct wp_machine *machine, const void *message, struct wp_result *result)

@@ -43,6 +43,9 @@ class Ward:
     def message(self, sent):
         return self.ann.agent.ask("message", id=sent)["message"]
 
+    def notified(self, sent):
+        return "notified" in json.dumps(self.message(sent))
+
     def metric(self, name):
         return self.cluster.metric("gateway-1", f"wardpost_gateway_push_{name}")
 
@@ -120,7 +123,7 @@ def test_a_wake_up_decrypts_and_carries_only_the_lane(ward):
     ward.start()
     bob = ward.sleeper("bob")
     first = ward.send("bob", "routine", "0")
-    bob.requests(1)
+    wait_until(lambda: ward.notified(first), 30, "the notice")
     assert ward.message(first)["state"] == "sent"
     # The second routine message is coalesced; urgent and STAT never are.
     ward.send("bob", "routine", "1")
@@ -163,6 +166,22 @@ def test_a_silent_phone_is_woken_but_not_for_invisible_letters_or_while_locked(w
     assert bob.kinds() == []
 
 
+def test_a_stat_rings_until_it_is_acknowledged_and_its_sender_is_woken_when_it_is_overdue(ward):
+    ward.start()
+    ward.cluster.ctl("policy", "set", "stat_deadline_s", "20")
+    bob, cy = Phone(ward, "bob"), Phone(ward, "cy")
+    answered = ward.send("cy", "stat")
+    wait_until(lambda: cy.agent.chat("@ann"), 30, "delivery")
+    cy.agent.ask("acknowledge", id=answered)
+    ward.send("bob", "stat")
+    ward.ann.agent.stop()
+    assert ward.ann.kinds(1)[0] == "overdue"
+    assert bob.agent.chat("@ann")
+    before = cy.kinds()
+    assert bob.kinds(len(bob.kinds()) + 1)[-1] == "stat"
+    assert cy.kinds() == before
+
+
 def test_a_failing_service_loses_no_message(ward):
     ward.start()
     final = {400: "refused", 413: "refused", 307: "refused", 404: "gone", 410: "gone"}
@@ -182,14 +201,14 @@ def test_a_failing_service_loses_no_message(ward):
         phones[status].becomes(state)
         assert len(phones[status].requests()) == 1
         assert f"{state} (HTTP {status})" in ward.cluster.ctl("device", "list", f"u{status}").stdout
-    assert all(ward.message(each)["state"] == "sent" for each in sent.values())
+    assert not any(map(ward.notified, sent.values()))
     assert (ward.metric("gone_total"), ward.metric("refused_total"), ward.metric("taken_total")) == (2, 3, 0)
     log = ward.cluster.log("gateway-1")
     assert "push_failed" in log
     assert not any(phone.subscription["clientHash"] in log for phone in phones.values())
 
     phones[429].answer(status=200)
-    wait_until(lambda: ward.metric("taken_total"), 60, "recovery")
+    wait_until(lambda: ward.notified(sent[429]), 60, "recovery")
     for phone in phones.values():
         phone.opens_with("hello")
     assert phones[410].push(subscription=phones[410].subscription)["state"] == "gone"

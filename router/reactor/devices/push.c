@@ -12,6 +12,7 @@
 #include "router/reactor/devices/wakeup.h"
 #include "router/reactor/replicas/clock.h"
 #include "router/state/command.h"
+#include "router/state/stat.h"
 
 #define GATEWAYS_MAX 16U
 #define OFFER_MS 3000U /* A gateway renews it every second. */
@@ -20,6 +21,7 @@
 #define SWEEP_PER_TICK 256U
 #define SENDS_PER_TICK 32U /* Of each kind, so that the link keeps room for replies to devices. */
 #define REPEATS_LOOK_MS 1000U
+#define REPEATS_FOR_MS 300000U
 #define REATTACH_MS 2000U /* A new leader does not know yet who is connected. */
 
 struct gateways {
@@ -49,7 +51,7 @@ struct watches {
     struct wp_map map;
     struct watch *first;
     uint64_t swept; /* Mailboxes, in the current sweep. */
-    uint64_t sweep_at_ms;
+    uint64_t sweep_at_ms, repeats_at_ms;
 };
 
 void wp_push_offered(struct wp_reactor *reactor, const struct peer *peer)
@@ -184,6 +186,14 @@ static bool watch_look(struct shard *shard, struct watch *watch, uint64_t leader
     return !wp_wakeup_idle(&watch->wakeup, now_ms);
 }
 
+static void unacknowledged_each(void *context, uint64_t mailbox, uint64_t queued_ms)
+{
+    struct shard *shard = context;
+    if (shard->reactor->leader_ms >= queued_ms + WP_WAKEUP_REPEAT_MS) {
+        mailbox_watch(shard, mailbox, true);
+    }
+}
+
 static void push_tick(struct shard *shard)
 {
     struct watches *watches = shard->services[WP_SERVICE_push];
@@ -199,6 +209,11 @@ static void push_tick(struct shard *shard)
             watches->swept = 0;
             watches->sweep_at_ms = now_ms + SWEEP_MS;
         }
+    }
+    if (now_ms >= watches->repeats_at_ms) {
+        watches->repeats_at_ms = now_ms + REPEATS_LOOK_MS;
+        wp_machine_unacknowledged_each(
+            shard->machine, leader_ms - REPEATS_FOR_MS, unacknowledged_each, shard);
     }
     uint32_t sends[WP__PUSH_KIND__PUSH_STAT + 1] = {0};
     for (struct watch **link = &watches->first; *link;) {
