@@ -22,12 +22,13 @@ class Ward:
                                         stdin=subprocess.PIPE, stdout=subprocess.PIPE)
         self.addresses = json.loads(self.process.stdout.readline())
 
-    def start(self, *words, **more):
+    def start(self, gateways=1, **more):
         run("wardpostctl", "keygen", "push", self.folder / "push.key", check=0)
         push = {"key_file": self.folder / "push.key", "contact": "mailto:it@ward.example",
                 "hosts": self.addresses["host"], "ca_file": self.folder / "push-ca.pem", **more}
         settings = {f"push.{key}": f'"{value}"' for key, value in push.items()}
-        self.cluster = self.make_playground("--gateways", "1", *words, settings={"gateway-1": settings})
+        self.cluster = self.make_playground("--gateways", str(gateways), settings={
+            f"gateway-{number + 1}": settings for number in range(gateways)})
         self.ann = Phone(self, "ann")
 
     def service(self, *command):
@@ -229,6 +230,27 @@ def test_a_wake_up_outlasts_a_service_that_is_down_and_a_router_crash(ward):
     assert ward.service("tunnels")[-1] == {
         "to": ward.addresses["host"], "authorization": "Basic d2FyZDpzZWNyZXQ="}
     bob.opens_with(*map(str, range(20)))
+
+
+def test_a_gateway_with_the_wrong_key_does_not_stop_wake_ups(ward):
+    ward.start(gateways=2)
+    bob = ward.sleeper("bob")
+    run("wardpostctl", "keygen", "push", ward.folder / "wrong.key", check=0)
+    ward.cluster.configure("gateway-2", {"push.key_file": ward.folder / "wrong.key"})
+    ward.cluster.restart("gateway-2")
+
+    def refusals():
+        return ward.cluster.metric("gateway-2", "wardpost_gateway_push_refused_total")
+
+    # Whichever gateway starts, the retries reach the second one, and its refusal is not final.
+    bob.answer(status=500)
+    sent = ward.send("bob", "urgent")
+    wait_until(refusals, 60, "a refusal")
+    bob.answer(status=201)
+    wait_until(lambda: ward.notified(sent), 60, "the notice")
+    before, sent = refusals(), ward.send("bob", "urgent")
+    wait_until(lambda: ward.notified(sent), 60, "the second notice")
+    assert refusals() == before
 
 
 def test_a_bad_subscription_is_refused_and_the_old_one_stays(ward):

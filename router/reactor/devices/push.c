@@ -29,7 +29,8 @@ struct gateways {
         uint32_t peer;
         uint64_t until_ms;
     } offers[GATEWAYS_MAX];
-    uint64_t until_ms; /* Of the newest offer. */
+    uint64_t until_ms;  /* Of the newest offer. */
+    uint32_t preferred; /* The offer that succeeded last. */
     uint64_t ticket;
 };
 
@@ -42,7 +43,9 @@ struct watch {
     uint32_t peer;
     uint64_t ticket;
     uint64_t subscription_id;
-    bool recording; /* PUSH_RESULT is on its way through the log. */
+    bool unsuccessful; /* The last attempt, so far. */
+    bool refused;      /* By one gateway; another gets one try. */
+    bool recording;    /* PUSH_RESULT is on its way through the log. */
     uint64_t look_at_ms;
     struct wp_wakeup wakeup;
 };
@@ -68,14 +71,15 @@ void wp_push_offered(struct wp_reactor *reactor, const struct peer *peer)
     gateways->offers[slot].until_ms = gateways->until_ms = reactor->mono_ms + OFFER_MS;
 }
 
-/* Each attempt for a device uses another gateway, in case one has no route to the push service. */
-static const struct peer *gateway_next(struct wp_reactor *reactor, struct watch *watch)
+/* Finds the first gateway from *offer on, and moves *offer to it. */
+static const struct peer *gateway_from(struct wp_reactor *reactor, uint32_t *offer)
 {
     const struct gateways *gateways = reactor->services[WP_SERVICE_push];
     for (uint32_t i = 0; i < GATEWAYS_MAX; i++) {
-        watch->offer = (watch->offer + 1) % GATEWAYS_MAX;
-        const struct peer *peer = wp_peer_find(reactor, gateways->offers[watch->offer].peer);
-        if (peer && reactor->mono_ms < gateways->offers[watch->offer].until_ms) {
+        uint32_t slot = (*offer + i) % GATEWAYS_MAX;
+        const struct peer *peer = wp_peer_find(reactor, gateways->offers[slot].peer);
+        if (peer && reactor->mono_ms < gateways->offers[slot].until_ms) {
+            *offer = slot;
             return peer;
         }
     }
@@ -143,7 +147,10 @@ static bool watch_send(struct shard *shard, struct watch *watch, Wp__PushKind ki
 {
     struct gateways *gateways = shard->reactor->services[WP_SERVICE_push];
     const struct wp_device_push *push = wp_machine_push(shard->machine, watch->mailbox, watch->device);
-    const struct peer *peer = gateway_next(shard->reactor, watch);
+    /* A retry uses the next gateway, in case one has a wrong key or no route to the push service. */
+    watch->offer = watch->unsuccessful ? watch->offer + 1 : gateways->preferred;
+    watch->unsuccessful = true;
+    const struct peer *peer = gateway_from(shard->reactor, &watch->offer);
     Wp__PushTicket ticket = WP__PUSH_TICKET__INIT;
     ticket.shard = shard->number;
     ticket.mailbox = watch->mailbox;
@@ -247,6 +254,20 @@ static void result_recorded(struct shard *shard, const struct waiter *waiter, co
     }
 }
 
+/* Returns false for the first refusal of anything but routine, if another gateway can try. */
+static bool outcome_stands(struct wp_reactor *reactor, struct watch *watch, Wp__PushState outcome)
+{
+    struct gateways *gateways = reactor->services[WP_SERVICE_push];
+    uint32_t other = watch->offer + 1;
+    watch->unsuccessful = outcome != WP__PUSH_STATE__PUSH_ON;
+    gateways->preferred = watch->unsuccessful ? gateways->preferred : watch->offer;
+    watch->refused = outcome == WP__PUSH_STATE__PUSH_REFUSED && !watch->refused &&
+                     watch->wakeup.kind != WP__PUSH_KIND__PUSH_ROUTINE && gateway_from(reactor, &other) &&
+                     other != watch->offer;
+    watch->wakeup.open_until_ms = 0;
+    return !watch->refused;
+}
+
 void wp_frame_push_reply(struct wp_reactor *reactor, struct peer *peer, const ProtobufCMessage *message)
 {
     const Wp__PushReply *reply = (const Wp__PushReply *)message;
@@ -255,7 +276,8 @@ void wp_frame_push_reply(struct wp_reactor *reactor, struct peer *peer, const Pr
     struct watch *watch =
         shard && !wp_shard_serves(shard) ? watch_find(shard, ticket->mailbox, ticket->device) : NULL;
     if (!watch || !watch->wakeup.open_until_ms || watch->ticket != ticket->number ||
-        watch->peer != peer->number || !wp_wakeup_answered(&watch->wakeup, reply, reactor->mono_ms)) {
+        watch->peer != peer->number || !outcome_stands(reactor, watch, reply->outcome) ||
+        !wp_wakeup_answered(&watch->wakeup, reply, reactor->mono_ms)) {
         return;
     }
     Wp__CommandPushResult command = WP__COMMAND_PUSH_RESULT__INIT;
