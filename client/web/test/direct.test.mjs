@@ -132,6 +132,7 @@ test("the conversation outlives the cluster, and is then recorded once", needs, 
       const copies = history.map(({ text }) => text);
       for (const prefix of ["outage ann", "outage bob"]) assert.deepEqual(having(copies, prefix), having(texts, prefix));
       for (const text of ["a photo", "bed 4 now"]) assert.deepEqual(having(copies, text), [text]);
+      assert.equal(history.find(({ text }) => text === "bed 4 now").acknowledged?.by, "recipient");
       assert.ok(!history.some(({ missing, state }) => missing || state === "unreadable"));
     });
   }
