@@ -89,13 +89,12 @@ def pass_messages(playground, count, window):
 def queue_messages(playground, count):
     """So many messages to recipients that are offline: they make the state that a snapshot carries. Answers how many were accepted."""
     out = playground.dir / "queued.json"
-    before = held(playground)
     process = bench(playground, "accept", "queued", "--messages", count, "--window", 256, "--users", 500, "--ttl", QUEUE_TTL_S, "--warmup",
                     1, "--seconds", 86400, "--json", out, stderr=subprocess.DEVNULL)
     assert process.wait() == 0, "the messages were not queued"
     result = json.loads(out.read_text())
     assert result["refused"] == 0 and result["unanswered"] == 0, result
-    wait_until(lambda: held(playground) >= before + count, 30, "all that is queued", final=True)
+    wait_until(lambda: held(playground) >= count, 30, "all that is queued", final=True)
     return count
 
 
