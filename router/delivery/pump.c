@@ -475,7 +475,7 @@ uint32_t wp_dispatch_message(struct wp_dispatch *dispatch, uint64_t mailbox, Wp_
     uint32_t count = 0;
     bool keep = false;
     struct wp_pending pending = {
-        sequence, body->expires_ms, (uint32_t)body->envelope.size, false, body->shared};
+        sequence, body->expires_ms, (uint32_t)body->envelope.size, false, .body = body->shared};
     struct wp_map_node *node = wp_map_find(&dispatch->mailboxes, wp_map_hash(mailbox, 0, 3));
     for (; node; node = wp_map_find_next(node)) {
         struct attachment *at = WP_MAP_OBJECT(node, struct attachment, mailbox_node);

@@ -70,7 +70,8 @@ static struct wp_slice notice_pack(
 static int person_tell(struct wp_machine *machine, struct wp_trace *trace, const char *person,
     uint64_t named_ms, struct wp_row row, struct wp_slice notice)
 {
-    if (strcmp(person, trace->address) == 0 || wp_trace_step(trace, WP_STEP(COVER_TOLD), person)) {
+    if (strcmp(person, trace->address) == 0 || strcmp(person, trace->sender) == 0 ||
+        wp_trace_step(trace, WP_STEP(COVER_TOLD), person)) {
         return WP_OK;
     }
     struct wp_mailbox *mailbox = wp_machine_user(machine, wp_text_slice(person));
@@ -153,7 +154,9 @@ static int cover_tell(struct wp_machine *machine, struct wp_trace *trace, struct
         const struct wp_team *team = wp_machine_team(machine, wp_text_slice(cover.name + 1));
         const struct wp_step refused = {
             .kind = WP_STEP(COVER_REFUSED), .name = cover.name, .value = WP_E_UNKNOWN_RECIPIENT};
-        told = team && team->member_count > 0;
+        told =
+            team && team->member_count > (uint32_t)wp_team_has(machine, team, wp_text_slice(trace->sender)) +
+                                             wp_team_has(machine, team, wp_text_slice(trace->address));
         error = told ? team_tell(machine, trace, cover.name, team) : wp_trace_add(machine, trace, refused);
     } else {
         char *person = wp_lend_text(cover.name);

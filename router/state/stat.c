@@ -36,8 +36,7 @@ static bool is_concerned(const struct wp_trace *trace, const struct wp_step *ste
 {
     bool recipients_hear = trace->rank != WP_BY_DELIVERY;
     if (step->kind == WP_STEP(COVER_TOLD)) {
-        return step->name != trace->sender &&
-               !(recipients_hear && wp_trace_step(trace, WP_STEP(ACCEPTED), step->name));
+        return !(recipients_hear && wp_trace_step(trace, WP_STEP(ACCEPTED), step->name));
     }
     return step->kind == WP_STEP(ACCEPTED) && recipients_hear;
 }
@@ -373,6 +372,9 @@ static int apply_acknowledge(struct wp_machine *machine, const void *message, st
         struct wp_trace *original = original_of(machine, trace);
         result->error = WP_OK;
         error = step.value > original->rank ? wp_stat_report(machine, original, step) : WP_OK;
+        if (!error && original != trace && !trace->rank) {
+            error = wp_trace_add(machine, trace, step);
+        }
     }
     return error;
 }

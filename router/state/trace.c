@@ -256,7 +256,8 @@ int wp_trace_add(struct wp_machine *machine, struct wp_trace *trace, struct wp_s
 int wp_trace_signal(struct wp_machine *machine, uint32_t shard, const struct wp_trace *trace,
     struct wp_step step, char **members, size_t member_count)
 {
-    if (machine->outbox.bytes > WP_OUTBOX_KEPT_FACTOR * wp_machine_outbox_bytes_max(machine)) {
+    /* Receipts stop at the factor itself, so they cannot crowd out an acknowledgement or a cover. */
+    if (machine->outbox.bytes > (WP_OUTBOX_KEPT_FACTOR + 1) * wp_machine_outbox_bytes_max(machine)) {
         machine->drops[WP_DROP_RECEIPT_OUTBOX]++;
         return WP_OK;
     }
@@ -313,15 +314,18 @@ static void trace_remove(struct wp_machine *machine, struct wp_trace *trace)
 }
 
 /* What removing a trace would cost, lowest first. */
-enum loss { LOSS_HISTORY, LOSS_ACKNOWLEDGEMENT, LOSS_DEADLINE };
+enum loss { LOSS_REFUSAL, LOSS_HISTORY, LOSS_ACKNOWLEDGEMENT, LOSS_DEADLINE };
 
 static enum loss loss_of(const struct wp_machine *machine, const struct wp_trace *trace)
 {
     if (is_open(trace) && trace->escalate_ms) {
         return LOSS_DEADLINE;
     }
-    bool unanswered = trace->lane == WP__LANE__STAT && trace->rank == WP_BY_NOBODY &&
-                      trace->kinds != 1U << WP_STEP(REJECTED) && machine->time_ms < trace->time_ms + DAY_MS;
+    if (trace->kinds == 1U << WP_STEP(REJECTED)) {
+        return LOSS_REFUSAL;
+    }
+    bool unanswered = trace->lane == WP__LANE__STAT && trace->rank == WP_BY_NOBODY && !trace->is_resend &&
+                      machine->time_ms < trace->time_ms + DAY_MS;
     return unanswered ? LOSS_ACKNOWLEDGEMENT : LOSS_HISTORY;
 }
 
@@ -350,12 +354,12 @@ void wp_traces_trim(struct wp_machine *machine)
         return;
     }
     bound -= bound / 100; /* Freeing some spare room spreads the cost of the scan over many entries. */
-    for (enum loss loss = LOSS_HISTORY; loss <= LOSS_DEADLINE; loss++) {
+    for (enum loss loss = LOSS_REFUSAL; loss <= LOSS_DEADLINE; loss++) {
         for (struct wp_trace *trace = TAILQ_FIRST(&traces->all), *next; trace && traces->records > bound;
             trace = next) {
             next = TAILQ_NEXT(trace, all);
             if (loss_of(machine, trace) == loss) {
-                machine->drops[WP_DROP_STAT_FORGOTTEN] += loss != LOSS_HISTORY;
+                machine->drops[WP_DROP_STAT_FORGOTTEN] += loss > LOSS_HISTORY;
                 trace_remove(machine, trace);
             }
         }

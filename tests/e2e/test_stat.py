@@ -83,6 +83,7 @@ def test_an_unanswered_page_goes_to_the_cover_and_a_late_answer_to_all(playgroun
     ({"a": "b", "b": "c", "c": "d", "d": "e"}, ["b", "c", "d"]),
     ({"a": "b", "b": "a"}, ["b", "ward"]),
     ({"a": "left", "left": "c"}, ["c", "ward"]),
+    ({"a": "lab"}, ["ward"]),
 ])
 def test_covers_chain_for_three_steps_without_a_loop(playground, lab, covers, told):
     for user in [*"abcde", "left"]:
@@ -95,7 +96,8 @@ def test_covers_chain_for_three_steps_without_a_loop(playground, lab, covers, to
     playground.ctl("user", "deactivate", "left")
     playground.ctl("policy", "set", "stat_deadline_s", "3")  # Each cover's shard has this long to reply.
     message = page(lab, "a")
-    assert sorted(hear(lab, 1 + len(told))) == [f"notices/covered/{name}" for name in told] + ["notices/overdue/a"]
+    expected = [f"notices/covered/{name}" for name in told] + ["notices/overdue/a"]
+    assert sorted(hear(lab, len(expected))) == expected
     assert lab.silent(4)
     queued = sorted(step[-1] for step in steps(playground, message) if step.startswith("cover-queued"))
     assert queued == (list("bcde") if "ward" in told else told)

@@ -2,9 +2,9 @@
  * strings: the three fields, then their folded forms. The folded forms are derived, so they are neither
  * stored nor hashed. */
 #include "base/error.h"
+#include "router/state/cover.h"
 #include "router/state/directory.h"
 #include "router/state/machine_inner.h"
-#include "router/state/cover.h"
 
 /* A cursor below this is a slot of the team table; from here on it counts mailboxes. */
 #define CURSOR_USERS (UINT64_C(1) << 32)
@@ -162,8 +162,8 @@ static void hash_profiles(const struct wp_machine *machine, XXH3_state_t *state)
 const struct wp_record_kind wp_profile_records = {
     WP_KEY_PROFILE, 2, &wp__record_profile__descriptor, load_profile, .hash = hash_profiles};
 
-static void user_offer(const struct wp_machine *machine,
-    const struct wp_mailbox *mailbox, const struct wp_search_query *query, struct wp_search_result *result)
+static void user_offer(const struct wp_machine *machine, const struct wp_mailbox *mailbox,
+    const struct wp_search_query *query, struct wp_search_result *result)
 {
     const char *fields[WP_PROFILE_FIELDS];
     const char *folded[WP_PROFILE_FIELDS];

@@ -18,7 +18,7 @@ static bool next_pending(const void *context, uint64_t mailbox, uint32_t device,
         if (message->lane == lane && message->sequence > after && !message->gone &&
             message->expires_ms > now_ms && !(message->acknowledged & (1u << device))) {
             *ret_pending = (struct wp_pending){message->sequence, message->expires_ms, message->size,
-                message->sequence <= box->sent[device][lane], message->body};
+                message->sequence <= box->sent[device][lane], .body = message->body};
             return true;
         }
     }

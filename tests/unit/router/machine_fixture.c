@@ -532,6 +532,7 @@ void fixture_envelope(const struct fixture *f, const struct sender *sender, cons
     header.sender = text(sender->user);
     header.sender_device = text(sender->device);
     header.recipient = text(message->recipient);
+    header.resends = wp_lend_bytes(message->resends, message->resends ? 16 : 0);
     header.lane = message->lane;
     header.ttl_ms = message->ttl_ms;
     header.to_team = message->to_team;

@@ -1,0 +1,170 @@
+/* Acknowledgements, resends and the bounds of the trace, on one shard. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <stdio.h>
+
+#include <cmocka.h>
+
+#include "base/error.h"
+#include "proto/frame.h"
+#include "router/state/cover.h"
+#include "router/state/escalation.h"
+#include "router/state/stat.h"
+#include "router/state/tables/keys.h"
+#include "tests/unit/router/machine_fixture.h"
+
+static struct fixture f;
+static struct sender ann;
+static struct message page;
+
+static const struct wp_result *apply(uint8_t type, const ProtobufCMessage *command)
+{
+    fixture_begin(&f);
+    assert_int_equal(wp_schema_append(&f.entry, type, command), WP_OK);
+    return fixture_apply(&f);
+}
+
+/* Ann has paged Bob, whose cover is Cem. */
+static int set_up(void **state)
+{
+    (void)state;
+    fixture_init(&f);
+    f.limits.stat_deadline_s = 120;
+    fixture_restart(&f);
+    fixture_begin(&f);
+    fixture_level(&f, 2);
+    fixture_apply(&f);
+    fixture_user(&f, "bob", 1);
+    fixture_user(&f, "cem", 1);
+    Wp__CommandCover cover = WP__COMMAND_COVER__INIT;
+    cover.address = wp_lend_text("bob");
+    cover.cover = wp_lend_text("cem");
+    assert_int_equal(apply(WP_COMMAND_COVER, &cover.base)->error, WP_OK);
+    ann = (struct sender){.user = "ann", .device = "d1", .epoch = 1};
+    page = (struct message){.recipient = "bob", .lane = WP__LANE__STAT};
+    return fixture_send(&f, &ann, &page)->error;
+}
+
+static int tear_down(void **state)
+{
+    (void)state;
+    uint64_t hash = fixture_hash(&f);
+    fixture_restart(&f);
+    assert_int_equal(fixture_hash(&f), hash);
+    fixture_fini(&f);
+    return 0;
+}
+
+static uint32_t fired_after(uint64_t wait_ms)
+{
+    Wp__CommandStatDue command = WP__COMMAND_STAT_DUE__INIT;
+    f.time_ms += wait_ms;
+    return apply(WP_COMMAND_STAT_DUE, &command.base)->overdue;
+}
+
+static int acknowledge(const char *user, const uint8_t *id)
+{
+    Wp__AcknowledgeAsk ask = WP__ACKNOWLEDGE_ASK__INIT;
+    Wp__CommandAcknowledge command = WP__COMMAND_ACKNOWLEDGE__INIT;
+    ask.id = wp_lend_bytes(id, WP_UUID_SIZE);
+    ask.sender = wp_lend_text("ann");
+    command.user = wp_lend_text(user);
+    command.device = wp_lend_text("d1");
+    command.message = &ask;
+    return apply(WP_COMMAND_ACKNOWLEDGE, &command.base)->error;
+}
+
+static void a_deadline_fires_once_and_on_time_across_restarts(void **state)
+{
+    (void)state;
+    assert_int_equal(fired_after(119999), 0);
+    fixture_restart(&f);
+    assert_false(wp_machine_stat_due(f.machine, f.time_ms));
+    assert_true(wp_machine_stat_due(f.machine, f.time_ms + 1));
+    assert_int_equal(fired_after(1), 1);
+    fixture_restart(&f);
+    assert_int_equal(fired_after(HOUR_MS), 0);
+    assert_int_equal(fixture_messages(&f), 2);
+}
+
+static void only_those_who_were_told_can_acknowledge(void **state)
+{
+    (void)state;
+    assert_int_equal(acknowledge("cem", page.id), WP_E_NOT_FOUND);
+    assert_int_equal(fired_after(120000), 1);
+    assert_int_equal(acknowledge("cem", page.id), WP_OK);
+    assert_int_equal(wp_trace_newest(f.machine, page.id)->rank, WP_BY_COVER);
+    assert_int_equal(acknowledge("bob", page.id), WP_OK);
+    assert_int_equal(acknowledge("cem", page.id), WP_OK);
+    assert_int_equal(wp_trace_newest(f.machine, page.id)->rank, WP_BY_RECIPIENT);
+}
+
+static void a_resend_shares_the_deadline_of_its_first_copy(void **state)
+{
+    (void)state;
+    struct message again = {.recipient = "bob", .lane = WP__LANE__STAT, .resends = page.id};
+    assert_int_equal(fixture_send(&f, &ann, &again)->error, WP_OK);
+    assert_int_equal(acknowledge("bob", again.id), WP_OK);
+    assert_int_equal(fired_after(HOUR_MS), 0);
+}
+
+static void the_next_holder_of_a_name_inherits_no_cover(void **state)
+{
+    (void)state;
+    f.time_ms++;
+    fixture_begin(&f);
+    fixture_deactivate(&f, "cem");
+    fixture_reuse(&f, "cem");
+    fixture_device_add(&f, "cem", "d1");
+    fixture_apply(&f);
+    assert_int_equal(fired_after(HOUR_MS), 1);
+    assert_int_equal(fixture_messages(&f), 1);
+    fixture_begin(&f);
+    fixture_deactivate(&f, "bob");
+    fixture_reuse(&f, "bob");
+    fixture_apply(&f);
+    assert_string_equal(wp_machine_covers(f.machine, "bob")->standing.address, "");
+    assert_int_equal(acknowledge("bob", page.id), WP_E_NOT_FOUND);
+}
+
+static void traces_are_bounded_in_size_and_age_and_deadlines_stay(void **state)
+{
+    (void)state;
+    char name[16];
+    fixture_ring(&f, 64); /* Each shard then keeps 20,000 records. */
+    for (unsigned i = 0; i == 0 || fixture_shard_of(&f, name) != FIXTURE_SHARD; i++) {
+        snprintf(name, sizeof name, "user-%u", i);
+    }
+    assert_int_equal(fired_after(HOUR_MS) + fired_after(HOUR_MS), 1);
+    fixture_user(&f, name, 1);
+    page = (struct message){.recipient = name, .lane = WP__LANE__STAT};
+    assert_int_equal(fixture_send(&f, &ann, &page)->error, WP_OK);
+    for (int entry = 0; entry < 11; entry++) {
+        fixture_begin(&f);
+        for (int i = 0; i < 1000; i++) {
+            fixture_submit(&f, &ann, &(struct message){.recipient = "nobody", .lane = WP__LANE__URGENT});
+        }
+        fixture_apply(&f);
+    }
+    assert_in_range(fixture_rows(&f, WP_KEY_TRACE), 19000, 20000);
+    assert_int_equal(fired_after(UINT64_C(8) * DAY_MS), 1);
+    for (int entry = 0; entry < 100 && wp_machine_stat_due(f.machine, f.time_ms); entry++) {
+        fired_after(0);
+    }
+    assert_int_equal(fixture_rows(&f, WP_KEY_TRACE), 0);
+}
+
+int main(void)
+{
+#define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
+    const struct CMUnitTest tests[] = {
+        TEST(a_deadline_fires_once_and_on_time_across_restarts),
+        TEST(only_those_who_were_told_can_acknowledge),
+        TEST(a_resend_shares_the_deadline_of_its_first_copy),
+        TEST(the_next_holder_of_a_name_inherits_no_cover),
+        TEST(traces_are_bounded_in_size_and_age_and_deadlines_stay),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
