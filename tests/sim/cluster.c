@@ -20,6 +20,7 @@
 #include "tests/sim/push.h"
 #include "tests/sim/uv.h"
 #include "tests/sim/zap.h"
+#include "tests/sim/stat.h"
 
 #define CLUSTER_ID UINT64_C(0x5157415244504f53)
 
@@ -96,6 +97,8 @@ static struct wp_roster *roster_form(struct sim_router *router, uint32_t *ret_se
         roster->feature_level = 1; /* Once the cluster is founded, later starts propose the highest level. */
     }
     wp_policy_put(roster, WP_POLICY_INTEGRATIONS_TO_TEAMS, sim_cluster.plain_to_teams ? "plain" : "sealed");
+    wp_policy_put(roster, WP_POLICY_STAT_DEADLINE_S, SIM_STAT_DEADLINE_S);
+    wp_policy_put(roster, WP_POLICY_DEFAULT_COVER, "nobody"); /* Its shard is asked, and refuses. */
     return roster;
 }
 

@@ -15,6 +15,7 @@
 #include "tests/sim/replicas.h"
 #include "tests/sim/teams.h"
 #include "tests/sim/uv.h"
+#include "tests/sim/stat.h"
 
 #define FORM_US_MAX 60000000u /* until everybody is there */
 #define HEAL_US_MAX 90000000u /* until everything is delivered */
@@ -44,7 +45,7 @@ static bool all_there(void)
     const struct sim_message *missing;
     return sim_people_quiet() && sim_teams_quiet() && sim_operator_done() && sim_history_complete(&missing) &&
            !sim_cluster_lacks() && !sim_holder_unfinished() && !sim_replicas_unfinished() &&
-           sim_profiles_done();
+           !sim_stat_unfinished() && sim_profiles_done();
 }
 
 static bool ready(void)
@@ -71,6 +72,8 @@ static void unfinished(void)
         sim_breach("I8", "a change of the cluster does not end%s%s", lacks ? ": " : "", lacks ? lacks : "");
     } else if (sim_holder_unfinished()) {
         sim_breach("I12", "%s", sim_holder_unfinished());
+    } else if (sim_stat_unfinished()) {
+        sim_breach("I13", "%s", sim_stat_unfinished());
     } else if (!sim_profiles_done()) {
         sim_breach("I8", "a change of a name does not end");
     } else {
@@ -103,6 +106,11 @@ static void phases(const struct sim_options *options, uint32_t users)
         return;
     }
     sim_run_until(sim_now_us() + 1000000);
+    /* A router that was added last may have been given an empty replica only now. */
+    if (!run_until_true(all_there, HEAL_US_MAX)) {
+        unfinished();
+        return;
+    }
     sim_replicas_compare();
 }
 
@@ -114,6 +122,7 @@ void sim_run(const struct sim_options *options, struct sim_result *result)
     uint32_t users = 4 + (uint32_t)sim_random(5);
     sim_cluster.before_upgrade = sim_chance(500);
     sim_people_create(users);
+    sim_stat_begin();
     if (options->seed % 3 == 0) {
         sim_holder_create();
     }
