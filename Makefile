@@ -1,6 +1,6 @@
 # Developer commands. Each target calls a script in tools/ or tests/, or CMake.
 .DEFAULT_GOAL := help
-.PHONY: help setup build install deb test-install test-packages demo demo-stop test test-web bench-web bench-direct screenshots check soak chaos asan tsan peers goals compare fuzz coverage lint format fresh-machine clean
+.PHONY: help setup build install deb test-install test-packages demo demo-stop test test-web bench-web bench-deadlines bench-direct screenshots check soak chaos asan tsan peers goals compare fuzz coverage lint format fresh-machine clean
 
 EFFORT ?= full
 AREA ?=
@@ -52,6 +52,10 @@ bench-web: build ## the web app's download size, and its opening time with 100 a
 bench-direct: build ## the time to the other screen on the direct and the routed path
 	@tools/setup test
 	@node client/web/test/benchmark-direct.mjs
+
+bench-deadlines: build ## how late 1,000 STAT deadlines fire under load, and the routine rate beside them (AGAINST=DIR: alternate with the programs in DIR)
+	@tools/setup test
+	@WP_BUILD=build/release /usr/bin/python3 tests/perf/deadlines.py $(if $(AGAINST),--against "$(AGAINST)")
 
 screenshots: build ## every screen of the web app into build/screenshots, and the README's into docs/images
 	@tools/setup test
