@@ -136,13 +136,7 @@ void wp_chat_profile_ask(struct wp_chat *chat)
 
 const json_t *wp_chat_acknowledgeable(const struct wp_chat *chat)
 {
-    const json_t *found = json_array_get(chat->unacknowledged, 0);
-    /* One that only a cover has acknowledged is offered in its conversation. */
-    for (size_t i = json_array_size(chat->messages); i > 0 && !found && chat->mode == WP_CHAT_TALK; i--) {
-        const json_t *message = json_array_get(chat->messages, i - 1);
-        found = wp_json_true(message, "acknowledgeable") ? message : NULL;
-    }
-    return found;
+    return json_array_get(chat->unacknowledged, 0);
 }
 
 static void value_keep(json_t **kept, const json_t *value)

@@ -53,12 +53,16 @@ void wp_show_duty(const char *user, const json_t *profile, char ret_text[WP_STAT
     }
 }
 
-bool wp_show_rings(const json_t *event)
+bool wp_show_rings(const json_t *event, json_int_t *overdue_key)
 {
     const json_t *message = json_object_get(event, "message");
     const json_t *overdue = json_object_get(message, "overdue");
+    if (overdue && wp_json_number(message, "key") != *overdue_key) {
+        *overdue_key = wp_json_number(message, "key");
+        return !wp_json_true(overdue, "dismissed");
+    }
     return strcmp(wp_json_text(event, "event"), "remind") == 0 ||
-           (overdue && !wp_json_true(overdue, "dismissed")) ||
+
            (strcmp(wp_json_text(message, "lane"), "stat") == 0 && wp_show_new(message) &&
                !is_by_person(json_object_get(message, "acknowledged")));
 }

@@ -12,7 +12,7 @@
 void wp_show_acknowledgement(const json_t *message, char ret_text[WP_STAT_TEXT_SIZE]);
 /* "bob is off duty, covered by carol". `profile` has the members `off_duty` and `cover`. */
 void wp_show_duty(const char *user, const json_t *profile, char ret_text[WP_STAT_TEXT_SIZE]);
-/* Whether an event of the agent should ring the bell. */
-bool wp_show_rings(const json_t *event);
+/* Whether an event of the agent should ring the bell. `overdue_key` remembers the last overdue message. */
+bool wp_show_rings(const json_t *event, json_int_t *overdue_key);
 
 #endif

@@ -26,7 +26,8 @@ static void stop(int number)
 
 static void ring(const json_t *event)
 {
-    if (wp_show_rings(event)) {
+    static json_int_t overdue_key;
+    if (wp_show_rings(event, &overdue_key)) {
         wp_screen_bell();
     }
 }

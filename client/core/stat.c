@@ -125,7 +125,9 @@ static void lists_update(struct wp_core *core, int64_t key, const Wp__HomeMessag
     if (message->mine) {
         group_set(core, OVERDUE, key, stat->overdue && !stat->answer && !stat->dismissed);
     } else {
-        group_set(core, UNACKNOWLEDGED, key, !has_answer(stat, WP__HOME_NOTICE__KIND__BY_COVER));
+        /* A cover has not seen the text, so only a recipient silences the STAT itself. */
+        group_set(
+            core, UNACKNOWLEDGED, key, stat->cover_sender[0] ? !stat->answer : can_acknowledge(message));
     }
 }
 

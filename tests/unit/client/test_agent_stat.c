@@ -177,7 +177,7 @@ static void the_recipient_can_acknowledge_after_a_cover(void **state)
     reconnect(bob);
     notify(bob, "acknowledged", "cem", "cover");
     assert_string_equal(answer(bob, "person"), "cem");
-    assert_int_equal(reminders_within(bob, 60), 0);
+    assert_int_equal(reminders_within(bob, 60), 2);
     assert_int_equal(act(bob, "acknowledge"), WP_OK);
     notify(bob, "acknowledged", "cem", "cover");
     assert_string_equal(answer(bob, "person"), "bob");
@@ -236,7 +236,7 @@ static void a_notice_may_come_before_its_message(void **state)
 {
     (void)state;
     struct rig_device *cem = rig_add(rig, "cem", "phone");
-    notify(cem, "acknowledged", "bob", "recipient");
+    notify(cem, "acknowledged", "bob", "delivery");
     cover_tell(cem);
     assert_string_equal(answer(cem, "person"), "bob");
     assert_null(listed(cem, "unacknowledged"));

@@ -12,9 +12,15 @@ export function Announcer({ state, discreet }: { state: State; discreet: boolean
   const [latest, setLatest] = useState<Message>();
   const announced = useRef(0);
 
+  const overdue = useRef(new Set<number>()).current;
+
   useEvents((event) => {
     const message = event.event === "message" ? (event.message as Message) : undefined;
-    if (event.event === "remind" || message?.overdue?.dismissed === false) ring("stat");
+    if (event.event === "remind") ring("stat");
+    if (message?.overdue?.dismissed === false && !overdue.has(message.key)) {
+      overdue.add(message.key);
+      ring("stat");
+    }
     if (message?.overdue?.dismissed === false) void notifyIfHidden("overdue");
     if (message?.acknowledged) return; // It was announced when it arrived.
     if (!message || !isUnread(message) || message.key === announced.current) return;
