@@ -132,14 +132,17 @@ static void conflicts_check(struct install *install)
     }
 }
 
-static int file_put(const struct install *install, const char *path, const json_t *content, bool secret)
+static int file_put(
+    const struct install *install, const char *path, const json_t *content, enum ctl_file_kind kind)
 {
+    bool secret = kind == CTL_FILE_PERMANENT_KEY || kind == CTL_FILE_RENEWABLE_KEY;
+    mode_t mode = kind == CTL_FILE_CONFIG ? 0640 : 0644; /* A configuration may contain a proxy's password. */
     char text[1024];
-    if (ctl_file_write(path, secret ? 0600 : 0644, json_string_value(content), json_string_length(content),
+    if (ctl_file_write(path, secret ? 0600 : mode, json_string_value(content), json_string_length(content),
             text, sizeof text) != WP_OK) {
         return ctl_fail(CTL_IO, "%s", text);
     }
-    if (secret && chown(path, install->uid, install->gid) != 0) {
+    if (kind != CTL_FILE_PUBLIC && chown(path, secret ? install->uid : 0, install->gid) != 0) {
         return ctl_fail(CTL_IO, "cannot give \"%s\" to %s: %s", path, install->service, strerror(errno));
     }
     return CTL_OK;
@@ -170,9 +173,7 @@ static int files_write(const struct install *install, json_t *files, const char 
         struct ctl_path path = ctl_path("%s/%s", dir, name);
         enum ctl_file_kind kind = ctl_bundle_file_kind(&install->bundle, name);
         int status = file_equals(path.text, json_string_value(content)) ? CTL_OK : backup_make(path.text);
-        status = status ? status
-                        : file_put(install, path.text, content,
-                              kind == CTL_FILE_PERMANENT_KEY || kind == CTL_FILE_RENEWABLE_KEY);
+        status = status ? status : file_put(install, path.text, content, kind);
         if (status) {
             return status;
         }
@@ -231,8 +232,8 @@ static int commit(struct install *install)
     }
     int status = files_write(install, files, CTL_ETC_DIR);
     return status ? status
-                  : file_put(
-                        install, pristine_path(install).text, json_object_get(files, install->config), false);
+                  : file_put(install, pristine_path(install).text, json_object_get(files, install->config),
+                        CTL_FILE_CONFIG);
 }
 
 static int service_start(

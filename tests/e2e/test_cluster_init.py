@@ -46,6 +46,7 @@ def files_of(folder, name):
     ("router-2", "../router-2", '"name" may hold'),
     ("machines:", "shards: 3\nmachines:", "power of two"),
     ("machines:", "load_balancers: front\nmachines:", "must list IP addresses"),
+    ("machines:", "push_contact: it@ward.example\nmachines:", "must start with mailto:"),
     ("machines:", "tls: {key: a.key}\nmachines:", "needs both"),
     ("machines:", "tls: {certificate: a.pem, key: a.key}\nmachines:", "a.pem"),
 ])
@@ -307,11 +308,13 @@ def test_a_cluster_with_names_and_ipv6_forms_and_grows(site):
     site.hosts["admin"].run("echo multi on >/etc/host.conf")
     inventory = "shards: 4\n" + INVENTORY.replace("10.20.0.2", "two.example")
     inventory = inventory.replace("10.20.0.3", "'fd20::3'")
+    inventory = "push_contact: mailto:it@ward.example\n" + inventory
     distribute(site, inventory)
     for host, name in ((one, "router-1"), (two, "router-2"), (three, "router-3"), (one, "gateway-1")):
         start(host, name)
     await_state(one, "gateway", "gateway-1", "up")
     one.run("wardpostctl cluster await-safe --timeout 120")
+    assert (one.root / "etc/wardpost/gateway.yaml").stat().st_mode & 0o777 == 0o640
     assert "already running" in one.run("wardpostctl cluster install router-1.bundle").stdout
     one.run("wardpostctl cluster status --dir elsewhere", check=66)
 
