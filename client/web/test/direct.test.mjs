@@ -42,11 +42,6 @@ async function clear(phone, peer) {
   await phone.find(peer);
 }
 
-async function killCluster() {
-  await ward.gateways("kill");
-  await ward.ctl("playground", "kill", "--node", "router-1");
-}
-
 /** Moves the clock of both devices forward, and that of the cluster at its next start. */
 async function skew(minutes) {
   ward.env.WARDPOST_CLOCK_SKEW_MS = Number(ward.env.WARDPOST_CLOCK_SKEW_MS ?? 0) + minutes * 60_000;
@@ -98,10 +93,31 @@ test("bad direct frames are dropped and never suppress the routed copy", needs, 
   await noWarnings();
 });
 
+test("frames do not pile up without limit while the device core is busy", needs, async () => {
+  await flowing();
+  await bob.page.evaluate(() => {
+    const { postMessage } = Worker.prototype;
+    const stalled = (window.stalled = []);
+    Worker.prototype.postMessage = function (message) {
+      const post = () => postMessage.call(this, message);
+      return message.json?.includes('"frame":"?') ? stalled.push(post) : post();
+    };
+  });
+  const queued = await bob.page.evaluate(() => {
+    const data = `.${"?".repeat(600_000)}`;
+    for (let count = 0; count < 100; count++) window.probe.channel.dispatchEvent(new MessageEvent("message", { data }));
+    return new Promise((resolve) => setTimeout(() => resolve(window.stalled.length)));
+  });
+  await bob.page.evaluate(() => window.stalled.splice(0).forEach((post) => post()));
+  assert.ok(queued >= 30 && queued <= 60, `${queued} frames were queued`);
+  await flowing();
+});
+
 test("the conversation outlives the cluster, and is then recorded once", needs, async () => {
   const desks = { bob: await ward.terminal("ann"), ann: await ward.terminal("bob") }; // By their peer.
   await flowing();
-  await killCluster();
+  await ward.gateways("kill");
+  await ward.ctl("playground", "kill", "--node", "router-1");
   const texts = [];
   for (const round of [1, 2, 3]) {
     for (const user of ["ann", "bob"]) {
@@ -139,9 +155,13 @@ test("the conversation outlives the cluster, and is then recorded once", needs, 
   await noWarnings();
 });
 
-test("without the cluster, the channel ends after the grace period", needs, async () => {
+test("without routers, the channel works until the grace period ends", needs, async () => {
   await flowing();
-  await killCluster();
+  await ward.ctl("playground", "kill", "--node", "router-1");
+  for (const phone of [ann, bob]) await phone.sees("Direct connection only.");
+  await ann.send("gateways alone");
+  await ann.status("gateways alone", "On their phone");
+  await ward.gateways("kill");
   await skew(15);
   await pair.linked(false);
   await ann.send("after the grace");

@@ -25,6 +25,7 @@ function instrument() {
     const due = probe.delayMs && new Promise((resolve) => setTimeout(resolve, probe.delayMs));
     const pieces = probe.change(piece);
     probe.sent++;
+    probe.channel = this;
     queue = queue.then(() => due).then(() => this.readyState === "open" && pieces.forEach((one) => send.call(this, one)));
   };
   new MutationObserver((changes) => {

@@ -8,6 +8,8 @@ import { Link } from "./link";
 const HELLO_MS_MIN = 2000;
 const HELLO_MS_MAX = 60_000;
 const LINGER_MS = 60_000;
+const BACKLOG_MAX = 32_000_000; // Characters. Three full lanes and their replies fit.
+const FRAME_COST = 4000; // Added to a frame's length, which also bounds the number of small ones.
 
 /** A hello asks for an offer. It has no address, so only a peer with the conversation open learns one. */
 type Signal = { type: "hello" } | { type: "offer" | "answer"; attempt: string; sdp: string };
@@ -21,6 +23,8 @@ let link: Link | undefined;
 let offering: Link | undefined;
 let helloMs = HELLO_MS_MIN;
 let timer: number | undefined;
+/** The cost of the frames that wait for the worker. */
+let backlog = 0;
 const watchers = new Set<() => void>();
 
 const ignore = (): undefined => undefined;
@@ -48,6 +52,15 @@ function restart(): void {
   schedule(wanted ? 0 : LINGER_MS);
 }
 
+/** A data channel cannot slow its sender, so frames are dropped while the worker is far behind. */
+async function onFrame(frame: string): Promise<void> {
+  const cost = frame.length + FRAME_COST;
+  if (backlog >= BACKLOG_MAX) return;
+  backlog += cost;
+  await ask("direct", { frame }).catch(ignore);
+  backlog -= cost;
+}
+
 function connect({ user, device }: Signalled, attempt: string): Link {
   link?.close();
   const made: Link = new Link(user, device, attempt, {
@@ -55,7 +68,7 @@ function connect({ user, device }: Signalled, attempt: string): Link {
       helloMs = HELLO_MS_MIN;
       ask("direct", { user, device, open: true }).then(changed, () => made.close());
     },
-    frame: (frame) => void ask("direct", { frame }).catch(ignore),
+    frame: (frame) => void onFrame(frame),
     change: changed,
     end() {
       link = offering = undefined;
