@@ -22,7 +22,7 @@ static const char *const verbs[] = {"audit show", "cluster status", "cluster tra
     "device lock", "device unlock", "device wipe", "enrol", "gateway list", "message list", "message trace",
     "team add", "team cover", "team list", "team member add", "team member list", "team member remove",
     "team remove", "team senders", "user add", "user cover", "user list", "user set", NULL};
-static const char *const options[] = {"--department", "--name", "--sender", "--since", "--state", "--team",
+static const char *const options[] = {"--department", "--name", "--sender", "--limit", "--state", "--team",
     "--timeout", "--title", "--user", NULL};
 
 struct command_line {

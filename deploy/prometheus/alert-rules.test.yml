@@ -39,6 +39,15 @@ tests:
       - expr: count(ALERTS{alertname="WardpostNoLeader", alertstate="firing"})
         eval_time: 12m
         exp_samples: [{labels: '{}', value: 1}]
+  - name: WardpostStatOverdue
+    interval: 1m
+    input_series:
+      - {series: 'wardpost_router_stat_overdue', values: 0x10 2x80}
+    alert_rule_test: [{eval_time: 10m, alertname: WardpostStatOverdue, exp_alerts: []}]
+    promql_expr_test:
+      - expr: count(ALERTS{alertname="WardpostStatOverdue", alertstate="firing"})
+        eval_time: 11m
+        exp_samples: [{labels: '{}', value: 1}]
   - name: WardpostDiskFull
     interval: 1m
     input_series:
@@ -168,6 +177,15 @@ tests:
     alert_rule_test: [{eval_time: 10m, alertname: WardpostReceiptsDropped, exp_alerts: []}]
     promql_expr_test:
       - expr: count(ALERTS{alertname="WardpostReceiptsDropped", alertstate="firing"})
+        eval_time: 11m
+        exp_samples: [{labels: '{}', value: 1}]
+  - name: WardpostStatUntracked
+    interval: 1m
+    input_series:
+      - {series: 'wardpost_router_stat_forgotten_total', values: 3x10 4+1x80}
+    alert_rule_test: [{eval_time: 10m, alertname: WardpostStatUntracked, exp_alerts: []}]
+    promql_expr_test:
+      - expr: count(ALERTS{alertname="WardpostStatUntracked", alertstate="firing"})
         eval_time: 11m
         exp_samples: [{labels: '{}', value: 1}]
   - name: WardpostAuditHeadsFailing

@@ -37,6 +37,13 @@ groups:
           description: Run wardpostctl cluster status on each router, and bring a majority of the routers back.
           manual: operating.md#lost-majority
           alarm: no-leader
+      - alert: WardpostStatOverdue
+        expr: wardpost_router_stat_overdue > 0
+        labels: {severity: page}
+        annotations:
+          summary: A STAT message is unacknowledged after its deadline.
+          description: Find it in the console or with wardpostctl message list, and call the recipient.
+          alarm: stat-overdue
       - alert: WardpostDiskFull
         expr: wardpost_router_disk_reserve_reached == 1
         labels: {severity: page}
@@ -147,6 +154,12 @@ groups:
         annotations:
           summary: A full outbox dropped receipts.
           description: Look for an unreachable shard.
+      - alert: WardpostStatUntracked
+        expr: increase(wardpost_router_stat_forgotten_total[5m]) > 0
+        labels: {severity: ticket}
+        annotations:
+          summary: A full trace dropped unacknowledged STAT messages.
+          description: Find their sender with wardpostctl message list.
       - alert: WardpostAuditHeadsFailing
         expr: increase(wardpost_router_audit_heads_failed_total[5m]) > 0
         labels: {severity: ticket}

@@ -9,7 +9,7 @@ import { after, before, test } from "node:test";
 import jsQR from "jsqr";
 
 import { Phone } from "./phone.mjs";
-import { BIN, eventually, run, Ward } from "./ward.mjs";
+import { BIN, eventually, run, WAIT_MS, Ward } from "./ward.mjs";
 
 const MARKUP = "<img src=x onerror=alert(1)>";
 const SCREEN = { viewport: { width: 1280, height: 860 } };
@@ -170,6 +170,46 @@ test("the console manages teams", async () => {
   await inspect("teams");
 });
 
+test("the console sets and clears covers", async () => {
+  for (const [name, subject, column, cover] of [
+    ["People", "bob", 5, "#icu"],
+    ["Teams", "#icu", 4, "ann"],
+  ]) {
+    await visit(name);
+    await fill("Search", subject);
+    for (const value of [cover, ""]) {
+      await admin.tap(subject);
+      await fill("Cover for", value);
+      await admin.tap("Save cover");
+      await admin.sees("Saved");
+      await close();
+      await shows(column, [value]);
+    }
+  }
+});
+
+test("the console lists an unanswered STAT and traces it", async () => {
+  const bob = await ward.terminal("bob");
+  await bob.wardpost("stop");
+  ward.closers.pop();
+  await lab("bob", "potassium 7.1", "stat");
+  await visit("Messages");
+  await shows(3, ["bob"]);
+  await inspect("messages");
+  await page.getByRole("table").getByRole("button").click();
+  await page.getByRole("dialog").getByRole("cell", { name: "accepted" }).first().waitFor();
+  await inspect("trace");
+  await close();
+  await fill("To (", "#icu");
+  await admin.tap("Search");
+  await admin.sees("No messages found");
+  await fill("Message ID", MARKUP);
+  await admin.tap("Trace");
+  await admin.sees("Invalid message ID");
+  await admin.sees(`Trace of ${MARKUP}`);
+  await close();
+});
+
 test("the console filters the audit log", async () => {
   await visit("Audit");
   await page.getByRole("cell", { name: "team remove" }).waitFor();
@@ -187,6 +227,7 @@ test("the console filters the audit log", async () => {
 });
 
 test("the console searches and pages 50,000 people", async () => {
+  page.setDefaultTimeout(3 * WAIT_MS); // From here on, the lists are large.
   const rows = Array.from({ length: 50_000 }, (_, i) => `u${10_000 + i},Person ${10_000 + i},Nurse,Ward ${i % 40}`);
   writeFileSync(join(ward.folder, "many.csv"), `user,name,title,department\n${rows.join("\n")}`);
   await eventually(() => ward.ctl("user", "import", join(ward.folder, "many.csv")));
@@ -215,7 +256,7 @@ test("the console says what to do when a router is down, and keeps working", asy
   await page.setViewportSize({ width: 400, height: 860 });
   await inspect("down-narrow");
   await page.setViewportSize(SCREEN.viewport);
-  for (const name of ["People", "Teams", "Audit"]) {
+  for (const name of ["People", "Teams", "Messages", "Audit"]) {
     await visit(name);
     await page.getByRole("table").waitFor();
     await inspect(`down-${name.toLowerCase()}`);

@@ -6,10 +6,9 @@ import { visible } from "../text";
 import { Problem, useAction } from "../ui/action";
 import { Confirm } from "../ui/Confirm";
 import { Dialog } from "../ui/Dialog";
-import { attempt, post, run, useVerb } from "./api";
+import { attempt, EXIT_TEMPORARY, post, run, useVerb } from "./api";
 import { Button, Loaded, Table, Tag, when } from "./parts";
 
-const EXIT_TEMPORARY = 75;
 const QUIET_ZONE = 4;
 
 export type Lanes = Record<"stat" | "urgent" | "routine", number>;

@@ -5,6 +5,7 @@ import { useEffect, useMemo, useState } from "preact/hooks";
 import { visible } from "../text";
 import { Dialog } from "../ui/Dialog";
 import { type Query, run } from "./api";
+import { Cover } from "./Cover";
 import { Devices, type Lanes, Queued } from "./Devices";
 import { Button, Filter, fold, Form, Loaded, Opener, Table, Tag } from "./parts";
 
@@ -14,6 +15,8 @@ export interface User {
   title: string | null;
   department: string | null;
   state: "active" | "deactivated";
+  cover?: string | null;
+  off_duty?: boolean;
   devices: number;
   queued: Lanes;
 }
@@ -35,6 +38,7 @@ function Person({ person, changed, onClose }: { person: Subject; changed: () => 
         button="Save profile"
         submit={(values) => run("user set", [user], values).finally(changed)}
       />
+      <Cover kind="user" name={user} cover={person.cover} changed={changed} />
     </Dialog>
   );
 }
@@ -83,6 +87,7 @@ export function People({ list }: { list: Query<{ users: User[] }> }): VNode {
               Name: (row) => row.name,
               Title: (row) => row.title,
               Department: (row) => row.department,
+              Cover: (row) => [row.cover, row.off_duty && "(off duty)"].filter(Boolean).join(" "),
               Devices: (row) => (row.state === "deactivated" ? <Tag health="plain" text="Deactivated" /> : row.devices),
               Queued: (row) => <Queued {...row.queued} />,
             }}

@@ -6,6 +6,7 @@ import { Problem, useAction } from "../ui/action";
 import { Confirm } from "../ui/Confirm";
 import { Dialog } from "../ui/Dialog";
 import { run, useVerb } from "./api";
+import { Cover } from "./Cover";
 import { Button, Filter, fold, Form, Loaded, Opener, Table } from "./parts";
 
 const SENDERS = { members: "Members", anyone: "Anyone" };
@@ -13,6 +14,7 @@ const SENDERS = { members: "Members", anyone: "Anyone" };
 interface Team {
   team: string;
   members: number;
+  cover?: string | null;
   senders: keyof typeof SENDERS;
 }
 
@@ -61,6 +63,7 @@ function Details({ row, reload, onClose }: { row: Team; reload: () => void; onCl
         </Confirm>
       </div>
       <Problem text={action.problem} />
+      <Cover kind="team" name={team} cover={row.cover} changed={reload} />
       <Members team={team} />
     </Dialog>
   );
@@ -101,6 +104,7 @@ export function Teams(): VNode {
               Team: (row) => <Opener label={`#${row.team}`} onClick={() => setOpen(row)} />,
               Members: (row) => row.members,
               "Who may send": (row) => SENDERS[row.senders],
+              Cover: (row) => row.cover,
             }}
           />
         )}

@@ -4,6 +4,8 @@ import { useEffect, useState } from "preact/hooks";
 import { explain } from "../errors";
 
 const RETRY_MS = 10_000;
+const EXIT_UNAVAILABLE = 69;
+export const EXIT_TEMPORARY = 75;
 
 export type Options = Record<string, string>;
 
@@ -66,14 +68,15 @@ export function useVerb<T>(verb: string, words: string[] = [], { options, everyM
   useEffect(() => {
     let current = true;
     let timer: number | undefined;
-    function settle(data: T | undefined, problem: string): void {
+    function settle(data: T | undefined, problem: string, status: number): void {
       if (!current) return;
       setState({ key, data, problem });
-      if (everyMs || !data) timer = setTimeout(reload, everyMs ?? RETRY_MS);
+      const passing = status === EXIT_TEMPORARY || (status === EXIT_UNAVAILABLE && !data);
+      if (everyMs || passing) timer = setTimeout(reload, everyMs ?? RETRY_MS);
     }
     attempt<T>(verb, words, options).then(
-      ({ output, message }) => settle(output[0], message && explain(message)),
-      (error: unknown) => settle(undefined, explain(error)),
+      ({ output, message, status }) => settle(output[0], message && explain(message), status),
+      (error: unknown) => settle(undefined, explain(error), EXIT_UNAVAILABLE),
     );
     return () => {
       current = false;

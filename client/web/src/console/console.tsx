@@ -8,6 +8,7 @@ import { Problem } from "../ui/action";
 import { signIn, useVerb } from "./api";
 import { Audit } from "./Audit";
 import { Cluster, useOverview, type View } from "./Cluster";
+import { Messages } from "./Messages";
 import { Tag } from "./parts";
 import { People, type User } from "./People";
 import { Teams } from "./Teams";
@@ -28,6 +29,7 @@ function Console(): VNode {
     Cluster: <Cluster view={view} traffic={traffic} />,
     People: <People list={users} />,
     Teams: <Teams />,
+    Messages: <Messages alarm={view.data?.alarms.find(({ alarm }) => alarm === "stat-overdue")?.text} />,
     Audit: <Audit />,
   };
   const link = (name: string): string => `#${name.toLowerCase()}`;

@@ -73,7 +73,7 @@ interface FormProps<Name extends string> {
   fields: Record<Name, string>;
   initial?: Partial<Record<NoInfer<Name>, string | null>>;
   button: string;
-  /** A verb's result is confirmed with its warning, or with "Saved". */
+  /** A verb's result is confirmed with "Saved" and its warning, if any. */
   submit: (values: Record<Name, string>) => Promise<Result<unknown> | void> | void;
 }
 
@@ -115,7 +115,7 @@ export function Form<Name extends string>({ fields, initial, button, submit }: F
       <Problem text={action.problem} />
       {result && (
         <p role="status" class={result.message ? "banner warning" : "hint"}>
-          {explain(result.message || "saved")}
+          Saved. {result.message && explain(result.message)}
         </p>
       )}
     </form>

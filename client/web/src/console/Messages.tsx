@@ -1,0 +1,108 @@
+// The messages page: unanswered STATs, and the trace of a message. Neither contains a message's text.
+import type { VNode } from "preact";
+import { useEffect, useMemo, useState } from "preact/hooks";
+
+import type { Lane } from "../device/api";
+import { LANES, visible } from "../text";
+import { Dialog } from "../ui/Dialog";
+import { type Options, useVerb } from "./api";
+import { Button, Filter, Form, Loaded, Opener, Table, Tag, when } from "./parts";
+
+interface Message {
+  id: string;
+  time_ms: number;
+  lane: Lane;
+  sender: string;
+  to: string;
+  state: string;
+}
+
+interface Step {
+  time_ms: number;
+  step: string;
+  name: string;
+  device?: string;
+  by?: string;
+  error?: string;
+}
+
+function Trace({ id, onClose }: { id: string; onClose: () => void }): VNode {
+  const trace = useVerb<{ steps: Step[] }>("message trace", [id]);
+  return (
+    <Dialog wide title={`Trace of ${visible(id)}`} onClose={onClose}>
+      <Loaded query={trace}>
+        {({ steps }) => (
+          <Table
+            label="Steps"
+            rows={steps}
+            id={(row) => String(steps.indexOf(row))}
+            empty="No steps are recorded."
+            columns={{
+              Time: (row) => when(row.time_ms),
+              Step: (row) => row.step,
+              Who: (row) => row.name,
+              Device: (row) => row.device,
+              Detail: (row) => row.error ?? (row.by && `by ${row.by}`),
+            }}
+          />
+        )}
+      </Loaded>
+    </Dialog>
+  );
+}
+
+const STATES = { unacknowledged: "Unanswered STATs", overdue: "Overdue STATs", "": "All traced messages" };
+
+function State({ state }: Message): VNode {
+  if (state === "acknowledged") return <Tag health="good" text={state} />;
+  return <Tag health={["overdue", "expired", "refused"].includes(state) ? "stat" : "plain"} text={state} />;
+}
+
+/** Every search is audited, so the list is not polled. It is read again when the text of the overdue alarm changes. */
+export function Messages({ alarm }: { alarm?: string }): VNode {
+  const [state, setState] = useState("unacknowledged");
+  const [people, setPeople] = useState<Options>({});
+  const [open, setOpen] = useState("");
+  const options = Object.fromEntries(Object.entries({ ...people, state, limit: "1000" }).filter(([, value]) => value));
+  const list = useVerb<Message[]>("message list", [], { options });
+  const readAt = useMemo(Date.now, [list.data]);
+  useEffect(() => void (list.data && list.reload()), [alarm]);
+
+  function search({ sender, to }: Record<"sender" | "to", string>): void {
+    setPeople({ sender: sender.toLowerCase(), [to.startsWith("#") ? "team" : "user"]: to.toLowerCase() });
+    list.reload();
+  }
+  return (
+    <>
+      <div class="heading">
+        <h1>Messages</h1>
+        {list.data && <p class="hint">As of {when(readAt)}</p>}
+        <Button label="Refresh" onClick={list.reload} />
+      </div>
+      <div class="tools">
+        <Filter label="Show" choices={STATES} value={state} set={setState} />
+        <Form fields={{ sender: "From (username)", to: "To (username or #team)" }} button="Search" submit={search} />
+        <Form fields={{ id: "Message ID" }} button="Trace" submit={({ id }) => setOpen(id)} />
+      </div>
+      <Loaded query={list}>
+        {(messages) => (
+          <Table
+            label="Messages"
+            rows={[...messages].reverse()}
+            id={(row) => `${row.sender} ${row.id} ${row.to}`}
+            empty="No messages found."
+            columns={{
+              Sent: (row) => when(row.time_ms),
+              From: (row) => row.sender,
+              To: (row) => row.to,
+              Priority: (row) => LANES[row.lane],
+              State,
+              Trace: (row) => <Opener label={row.id} onClick={() => setOpen(row.id)} />,
+            }}
+          />
+        )}
+      </Loaded>
+      {open && <Trace id={open} onClose={() => setOpen("")} />}
+    </>
+  );
+}
