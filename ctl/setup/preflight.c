@@ -83,7 +83,8 @@ static void address_check(json_t *report, const struct ctl_bundle *bundle)
 static void disk_check(json_t *report)
 {
     struct statfs disk;
-    if (statfs(CTL_DATA_DIR, &disk) != 0 && statfs("/var/lib", &disk) != 0) {
+    bool exists = statfs(CTL_DATA_DIR, &disk) == 0;
+    if (!exists && statfs("/var/lib", &disk) != 0) {
         ctl_report_add(
             report, "disk", CTL_CHECK_FAILED, "cannot examine " CTL_DATA_DIR ": %s", strerror(errno));
         return;
@@ -97,7 +98,8 @@ static void disk_check(json_t *report)
     } else if (disk.f_type != EXT4_SUPER_MAGIC && disk.f_type != XFS_SUPER_MAGIC) {
         ctl_report_add(report, "disk", CTL_CHECK_WARNING, CTL_DATA_DIR " is not on ext4 or XFS");
     } else {
-        ctl_report_add(report, "disk", CTL_CHECK_OK, CTL_DATA_DIR " has %.0f GiB free", free_gib);
+        ctl_report_add(report, "disk", CTL_CHECK_OK, CTL_DATA_DIR "%s has %.0f GiB free",
+            exists ? "" : " is not mounted; it will share /var/lib, which", free_gib);
     }
 }
 

@@ -8,6 +8,7 @@
 #include "base/error.h"
 #include "ctl/access.h"
 #include "ctl/goal.h"
+#include "ctl/list.h"
 
 static int look_up(struct ctl_access *access, const char *name, bool team)
 {
@@ -51,6 +52,34 @@ int ctl_cover_resolve(
     snprintf(ret_address, WP_ADDRESS_SIZE, "%s%.64s", team ? "#" : "", name);
     ctl_access_close(&access);
     return status;
+}
+
+void ctl_covers_warn(struct ctl_access *access, const char *leaver)
+{
+    static const char *const kinds[] = {[CTL_LIST_USERS] = "user", [CTL_LIST_TEAMS] = "team"};
+    for (enum ctl_list which = CTL_LIST_USERS; which <= CTL_LIST_TEAMS; which++) {
+        json_t *rows = NULL, *row;
+        const char *name;
+        (void)ctl_list_by_name(access, which, &rows);
+        json_object_foreach(rows, name, row)
+        {
+            if (ctl_text_is(row, "cover", leaver)) {
+                fprintf(stderr, "wardpostctl: warning: %s %s needs a new cover: it is still %s\n",
+                    kinds[which], name, leaver);
+            }
+        }
+        json_decref(rows);
+    }
+    json_t *answer = NULL, *policy;
+    size_t i;
+    (void)ctl_call(access, "GET", "/v1/policies", NULL, &answer);
+    json_array_foreach(json_object_get(answer, "policies"), i, policy)
+    {
+        if (ctl_text_is(policy, "policy", "default_cover") && ctl_text_is(policy, "value", leaver)) {
+            fprintf(stderr, "wardpostctl: warning: the policy default_cover is still %s\n", leaver);
+        }
+    }
+    json_decref(answer);
 }
 
 static int cover_set(const struct ctl_arguments *arguments, const char *kind, const char *name)

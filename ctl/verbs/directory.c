@@ -16,6 +16,7 @@
 #include "ctl/list.h"
 #include "ctl/verbs/profile.h"
 #include "proto/address.h"
+#include "ctl/verbs/cover.h"
 
 /* "." and ".." are names on the wire, but no names of files. */
 static bool name_good(const char *name)
@@ -421,6 +422,9 @@ static int ctl_user_deactivate(const struct ctl_arguments *arguments)
             "name is not reserved; repeat this command after wardpostctl cluster upgrade\n");
     }
     status = status ? status : teams_leave(arguments, access, teams);
+    if (!status && marked) {
+        ctl_covers_warn(access, arguments->name);
+    }
     if (arguments->json) {
         ctl_print_json_new(
             json_pack("{s:s, s:O, s:O}", "user", arguments->name, "devices", devices, "teams", teams));

@@ -153,6 +153,8 @@ static void enrolment_print(const struct ctl_arguments *arguments, const struct 
     if (enrolment->replaces[0]) {
         printf("Using it removes %s/%s. If that device is lost, lock it now: wardpostctl device lock %s/%s\n",
             user, enrolment->replaces, user, enrolment->replaces);
+        printf("Messages that it has already received do not move. To find unanswered STATs:\n"
+               "wardpostctl message list --user %s --state unacknowledged\n", user);
     }
     if (arguments->qr && ctl_qr_print(web ? web : enrolment->text, why, sizeof why) != WP_OK) {
         fflush(stdout);

@@ -9,7 +9,7 @@
 #include "ctl/access.h"
 
 static const struct ctl_column message_columns[] = {{"time_ms", "TIME"}, {"id", "ID"}, {"sender", "FROM"},
-    {"to", "TO"}, {"lane", "LANE"}, {"state", "STATE"}, {NULL, NULL}};
+    {"to", "TO"}, {"lane", "LANE"}, {"state", "STATE"}, {"resends", "RESEND OF"}, {NULL, NULL}};
 
 /* A duration before now, or a time in UTC as the tables print it. Returns 0 for anything else. */
 static json_int_t time_parse_ms(const char *text)

@@ -103,6 +103,15 @@ def test_covers_chain_for_three_steps_without_a_loop(playground, lab, covers, to
     assert queued == (list("bcde") if "ward" in told else told)
 
 
+def test_deactivating_a_cover_names_whom_it_leaves_uncovered(playground):
+    playground.add_person("ann"), playground.add_person("ben")
+    playground.ctl("team", "add", "icu")
+    for words in "user cover ann", "team cover icu", "policy set default_cover":
+        playground.ctl(*words.split(), "ben")
+    warnings = playground.ctl("user", "deactivate", "ben").stderr
+    assert all(text in warnings for text in ("user ann needs", "team icu needs", "default_cover is still"))
+
+
 def test_delivery_counts_for_a_team_only_if_nobody_can_acknowledge(playground, people, lab):
     playground.ctl("policy", "set", "stat_deadline_s", "7")
     ann, ben = people("ann"), people("ben")
