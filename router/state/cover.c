@@ -154,8 +154,12 @@ const struct wp_command_kind wp_command_duty = {
 static int load_cover(struct wp_machine *machine, struct wp_slice key, const void *value)
 {
     const Wp__RecordCover *record = value;
-    (void)key;
     if (!cover_valid(record->address, record->standing) || !cover_valid(record->address, record->chosen)) {
+        return WP_E_CORRUPT;
+    }
+    struct wp_key expected;
+    key_make(machine, record->address, &expected);
+    if (!wp_slice_equal(key, wp_key_slice(&expected))) {
         return WP_E_CORRUPT;
     }
     struct wp_covers *covers = covers_get(machine, record->address);

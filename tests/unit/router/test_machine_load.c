@@ -12,6 +12,7 @@
 #include "base/error.h"
 #include "base/prng.h"
 #include "proto/frame.h"
+#include "proto/frame.h"
 #include "router/state/tables/keys.h"
 #include "storage/sim/sim.h"
 #include "tests/support/storage_rocks.h"
@@ -78,6 +79,10 @@ static void fill(struct fixture *f)
     fixture_audit(f, "root", "bob");
     fixture_name(f, "bob", "Bob Müller");
     fixture_refusal(f, "bob", 1, false);
+    Wp__CommandCover cover = WP__COMMAND_COVER__INIT;
+    cover.address = wp_lend_text("bob");
+    cover.cover = wp_lend_text("#icu");
+    assert_int_equal(wp_schema_append(&f->entry, WP_COMMAND_COVER, &cover.base), WP_OK);
     fixture_apply(f);
 }
 
