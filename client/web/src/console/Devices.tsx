@@ -115,7 +115,7 @@ export function Devices({ user, onCount }: { user: string; onCount: (count: numb
             columns={{
               Device: (row) => row.device,
               State: state,
-              "Last seen": (row) => when(row.seen_ms),
+              "Last seen": (row) => (row.attached ? "Now" : when(row.seen_ms)),
               Queued: (row) => <Queued {...row.pending} />,
               Actions: actions,
             }}
