@@ -8,9 +8,9 @@ from conftest import run
 
 VERBS = ["playground up", "playground down", "playground status", "playground kill", "playground start",
          "playground router-add", "user add", "user limit", "user deactivate", "user set", "user import", "user invite",
-         "user list", "device add", "device list", "device remove", "device revoke", "device certificate",
+         "user list", "user cover", "device add", "device list", "device remove", "device revoke", "device certificate",
          "device lock", "device unlock", "device wipe", "enrol", "team add", "team remove", "team senders", "team member add",
-         "team member list", "team member remove", "team list", "status", "cluster status",
+         "team member list", "team member remove", "team list", "team cover", "message list", "message trace", "status", "cluster status",
          "cluster await-safe", "cluster init", "cluster install", "cluster admit", "cluster upgrade", "cluster traffic", "clock wait", "node add", "node list", "node drain", "node revive", "node remove", "node replace",
          "gateway add", "gateway list", "gateway revoke", "policy list", "policy set", "shard list", "shard transfer", "shard move",
          "ca init", "ca gateways", "ca rotate", "ca show", "ca publish", "audit show", "audit export", "audit verify", "audit compare", "keygen id",
