@@ -127,17 +127,17 @@ def test_names_at_their_limits(shared):
     assert [row["device"] for row in shared.ctl_json("device", "list", name)["devices"]] == ["9" * 64]
 
 
-def test_status_tells_about_shards_disk_and_gateways(shared):
-    answer = shared.ctl_json("status")
+def test_status_tells_about_shards_disk_and_gateways(playground):
+    answer = playground.ctl_json("status")
     assert answer["alarms"] == [] and answer["cluster"] == "all 8 shards have 1 of 1 replica in sync"
     answer = answer["routers"][0]
     assert answer["node"] == "router-1" and answer["ready"] is True
     assert [row["shard"] for row in answer["shards"]] == list(range(1, 9))
     assert all(row["role"] == "leader" for row in answer["shards"])
     assert [(row["node"], row["up"], row["revoked"]) for row in answer["gateways"]] == [("gateway-1", True, False)]
-    reserve = re.search(r"disk_reserve_bytes: (\d+)", (shared.dir / "router-1/router.yaml").read_text())
+    reserve = re.search(r"disk_reserve_bytes: (\d+)", (playground.dir / "router-1/router.yaml").read_text())
     assert answer["disk"]["reserve_bytes"] == int(reserve.group(1)) and answer["disk"]["full"] is False
-    text = shared.ctl("status").stdout
+    text = playground.ctl("status").stdout
     assert "router-1" in text and "leader" in text
 
 
