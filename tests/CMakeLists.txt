@@ -22,4 +22,6 @@ include(rolling.cmake)
 if(WP_TSAN)
   target_sources(wp_node PRIVATE ${CMAKE_CURRENT_SOURCE_DIR}/support/tsan.c)
   target_link_options(wp_node INTERFACE -Wl,--wrap=zmq_msg_init_data,--wrap=pthread_clockjoin_np)
+  # The linker also wraps CZMQ's reference, in programs that would not otherwise pull in the wrapper.
+  target_link_options(wp_node INTERFACE -Wl,--undefined=__wrap_zmq_msg_init_data)
 endif()
