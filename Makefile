@@ -37,7 +37,7 @@ demo: build ## start a playground, send to someone who is offline, kill the rout
 demo-stop: ## stop the demo cluster
 	@tools/demo stop
 
-test: ## every suite, about 25 minutes on two cores once built (EFFORT=ci: also lint, fresh fuzzing and more under sanitizers; never skips)
+test: ## every suite, about 35 minutes on two cores once built (EFFORT=ci: also lint, fresh fuzzing and more under sanitizers; never skips)
 	@tools/setup $(if $(filter ci soak,$(EFFORT)),develop,test)
 	@tools/test $(EFFORT)
 
