@@ -65,6 +65,8 @@
         "local shards with no known leader")                                                                 \
     X(BEHIND, gauge, "router", "wardpost_router_replicas_behind",                                            \
         "followers unreachable or over 1,000 entries behind")                                                \
+    X(UNDER_REPLICATED, gauge, "router", "wardpost_router_shards_under_replicated",                          \
+        "shards placed on fewer routers than the replication factor")                                        \
     X(SET_ASIDE_DIRECTORY, gauge, "router", "wardpost_router_data_set_aside",                                \
         "1 if damaged data was moved aside at startup")                                                      \
     X(SNAPSHOT_OFFERS, counter, "router", "wardpost_router_snapshot_offers_total",                           \

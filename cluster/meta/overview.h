@@ -21,6 +21,7 @@ struct wp_overview_node {
     bool memory_full;
     bool clock_off;
     bool forgotten;     /* what it has on disk is not what it once confirmed; it is being rebuilt */
+    bool empty;         /* It runs without the data that its replicas need, and no rebuild has begun. */
     bool has_offset;    /* else the next is unknown */
     int64_t offset_ms;  /* of its clock from the median of all; positive: ahead */
     uint32_t level_max; /* highest feature level of its build; 0 = unknown */
@@ -61,10 +62,14 @@ struct wp_overview_group {
     struct wp_overview_member members[WP_REPLICA_MEMBERS_MAX];
     struct wp_overview_dropped dropped[WP_OVERVIEW_DROPPED_MAX];
     uint32_t overdue; /* STAT messages */
+    uint32_t held;    /* devices */
+    bool no_users;
 };
 
 struct wp_overview {
     uint64_t roster_version;
+    uint64_t epoch;
+    bool forming; /* Neither this router nor any that it hears has the data of a cluster. */
     uint32_t feature_level;
     uint32_t replication;
     uint32_t shard_count;
@@ -80,6 +85,8 @@ struct wp_overview *wp_overview_create(uint32_t shard_count);
 const struct wp_overview_node *wp_overview_node(const struct wp_overview *overview, uint32_t number);
 /* Name of the node of a raft id; "?" when there is no such node. */
 const char *wp_overview_name(const struct wp_overview *overview, uint64_t replica);
+/* The stable word for what a node is doing: up, down, emptied, forming, rebuilding or removed. */
+const char *wp_overview_condition(const struct wp_overview *overview, const struct wp_overview_node *node);
 /* Fills `replicas` and `leads` of the nodes. */
 void wp_overview_count(struct wp_overview *overview);
 
@@ -97,6 +104,10 @@ bool wp_overview_lag(const struct wp_overview_group *group, uint64_t *ret_lag);
 /* Stable words of JSON, with their names as enum. */
 #define WP_ALARM_TABLE(X)                                                                                    \
     X(WP_ALARM_NODE_DOWN, "node-down")                                                                       \
+    X(WP_ALARM_EMPTIED, "node-emptied")                                                                      \
+    X(WP_ALARM_FORMING, "forming")                                                                           \
+    X(WP_ALARM_UNDER_REPLICATED, "under-replicated")                                                         \
+    X(WP_ALARM_HELD, "devices-held")                                                                         \
     X(WP_ALARM_NO_LEADER, "no-leader")                                                                       \
     X(WP_ALARM_BEHIND, "replicas-behind")                                                                    \
     X(WP_ALARM_CLOCK_OFF, "clock-off")                                                                       \
@@ -120,10 +131,10 @@ struct wp_alarm {
 };
 
 struct wp_judgement {
-    bool safe;         /* every group is */
+    bool safe;         /* every group is, on at least `replication` routers */
     char summary[512]; /* one sentence */
     uint32_t alarm_count;
-    struct wp_alarm alarms[5 * WP_ROSTER_NODES_MAX + 17 + WP_ALARMS_DROPPED_MAX];
+    struct wp_alarm alarms[5 * WP_ROSTER_NODES_MAX + 24 + WP_ALARMS_DROPPED_MAX];
 };
 
 void wp_overview_judge(const struct wp_overview *overview, struct wp_judgement *ret_judgement);

@@ -25,6 +25,8 @@ struct group_report {
     uint32_t less_count; /* reports in a row that told of less than this replica acknowledged to us */
     struct wp_overview_dropped dropped[WP_OVERVIEW_DROPPED_MAX]; /* of a leader */
     uint32_t overdue;                                            /* likewise */
+    uint32_t held;                                               /* likewise */
+    bool no_users;                                               /* likewise */
 };
 
 struct node_report {

@@ -177,6 +177,11 @@ void wp_watch_count(struct wp_reactor *reactor)
         count += roster->nodes[i].state != WP_NODE_REMOVED && wp_watch_rebuilding(reactor, &roster->nodes[i]);
     }
     wp_metric_set(WP_M_NODE_FORGOTTEN, count);
+    uint64_t under_replicated = 0;
+    for (uint32_t shard = 1; shard <= roster->shard_count; shard++) {
+        under_replicated += roster->wanted[shard].count < roster->replication;
+    }
+    wp_metric_set(WP_M_UNDER_REPLICATED, under_replicated);
 }
 
 bool wp_watch_known(const struct wp_reactor *reactor, const struct wp_roster_node *node)
