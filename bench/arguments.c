@@ -92,6 +92,8 @@ static const struct option_row option_rows[] = {
     NUMBER(
         "rate", 'r', "R", "open loop: messages a second; max = the most that is sustained", rate, 1, 1000000),
     NUMBER("window", 'W', "N", "closed loop: messages in flight (accept, online: 512)", window, 1, 65536),
+    {{"until-delivered", no_argument, NULL, 'U' + 128}, NULL,
+        "a message occupies the window until its last recipient has it", 0, 0, 0},
     NUMBER("senders", 'n', "N", "sending devices (default 16; fanout: 1, mixed: 200)", senders, 1, 1000),
     NUMBER("ttl", 't', "SECONDS", "time to live of the messages (default 600; --check: longer than the run)",
         ttl, 1, 2592000),
@@ -114,7 +116,7 @@ static const struct option_row option_rows[] = {
     {{"null", no_argument, NULL, 'N'}, NULL,
         "a server that does nothing instead of a playground: what the generator itself can drive", 0, 0, 0},
     {{"dialect", required_argument, NULL, 'D'}, "NAME",
-        "of --target: generic (the default and only one), topics that any broker takes", 0, 0, 0},
+        "of --target: generic (MQTT, the default), nats, or jetstream (needs a stream BENCH on bench.*)", 0, 0, 0},
     {{"mqtt", required_argument, NULL, 'M'}, "VERSION", "of --target: 3.1.1 (default) or 5", 0, 0, 0},
     {{"login", required_argument, NULL, 'L'}, "FILE",
         "with --target: what each device shows, NAME:PASSWORD in the file's first line", 0, 0, 0},
@@ -231,6 +233,8 @@ static int options_take(int argc, char **argv, struct wp_bench_arguments *argume
             if (wp_bench_target_take(arguments, letter, optarg) != WP_OK) {
                 return WP_E_INVALID;
             }
+        } else if (letter == 'U' + 128) {
+            arguments->until_delivered = true;
         } else if (letter == 'G') {
             arguments->hgrm = optarg;
         } else if (letter == 'r' && strcmp(optarg, "max") == 0) {
@@ -284,9 +288,9 @@ static const char *misfit_of(const struct wp_bench_arguments *arguments)
         return arguments->check         ? "--check, --history or --fault with --target"
                : arguments->beside      ? "--beside with --target"
                : kind == WP_BENCH_MIXED ? "--target: a plain broker knows no lanes"
-                                        : NULL;
+                                        : wp_bench_dialect_misfit(arguments);
     }
-    return arguments->dialect_named                       ? "--dialect without --target"
+    return arguments->dialect                             ? "--dialect without --target"
            : arguments->login.name[0]                     ? "--login without --target"
            : kind != WP_BENCH_LOAD && arguments->check    ? "--check, --history or --fault"
            : kind != WP_BENCH_LOAD && arguments->beside   ? "--beside"
@@ -335,6 +339,10 @@ int wp_bench_arguments_parse(int argc, char **argv, struct wp_bench_arguments *a
         return WP_E_INVALID;
     }
     defaults_fill(arguments);
+    if (arguments->until_delivered && (!arguments->window || !arguments->scenario->online)) {
+        fprintf(stderr, "wardpost-bench: --until-delivered needs --window and connected recipients\n");
+        return WP_E_INVALID;
+    }
     if (arguments->scenario->kind == WP_BENCH_CONNECT && arguments->seconds < CONNECT_SECONDS_MIN) {
         fprintf(stderr, "wardpost-bench: connect needs --seconds %u or more\n", CONNECT_SECONDS_MIN);
         return WP_E_INVALID;

@@ -59,7 +59,8 @@ struct wp_bench_arguments {
     uint32_t watched_count;
     struct wp_bench_login login;
     bool null_server; /* instead of a playground */
-    bool dialect_named;
+    const struct wp_dialect *dialect; /* NULL unless --dialect is given. */
+    bool until_delivered;
     bool mqtt5;
     bool rate_max; /* the highest rate that is sustained */
     bool tls;
@@ -73,6 +74,9 @@ int wp_bench_arguments_parse(int argc, char **argv, struct wp_bench_arguments *r
 
 /* Takes one of --target, --mqtt, --login, --watch. As wp_bench_arguments_parse. */
 int wp_bench_target_take(struct wp_bench_arguments *arguments, int letter, const char *text);
+
+/* Returns the option that the dialect does not support, or NULL. */
+const char *wp_bench_dialect_misfit(const struct wp_bench_arguments *arguments);
 
 void wp_bench_help_print(void);
 

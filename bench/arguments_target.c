@@ -5,6 +5,7 @@
 #include "base/error.h"
 #include "base/input.h"
 #include "bench/arguments.h"
+#include "bench/dialect.h"
 
 static int watched_take(struct wp_bench_arguments *arguments, const char *text)
 {
@@ -40,15 +41,36 @@ static int login_take(struct wp_bench_arguments *arguments, const char *path)
     return WP_OK;
 }
 
+static int dialect_take(struct wp_bench_arguments *arguments, const char *text)
+{
+    static const struct {
+        const char *name;
+        const struct wp_dialect *dialect;
+    } rows[] = {
+        {"generic", &wp_dialect_mqtt}, {"nats", &wp_dialect_nats}, {"jetstream", &wp_dialect_jetstream}};
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        if (strcmp(text, rows[i].name) == 0) {
+            arguments->dialect = rows[i].dialect;
+            return WP_OK;
+        }
+    }
+    fprintf(stderr, "wardpost-bench: --dialect is generic, nats or jetstream\n");
+    return WP_E_INVALID;
+}
+
+const char *wp_bench_dialect_misfit(const struct wp_bench_arguments *arguments)
+{
+    if (arguments->dialect == &wp_dialect_nats && !arguments->scenario->online) {
+        return "--dialect nats: core NATS stores nothing for offline recipients";
+    }
+    bool nats = arguments->dialect == &wp_dialect_nats || arguments->dialect == &wp_dialect_jetstream;
+    return nats && (arguments->tls || arguments->mqtt5) ? "--tls or --mqtt with a NATS dialect" : NULL;
+}
+
 int wp_bench_target_take(struct wp_bench_arguments *arguments, int letter, const char *text)
 {
     if (letter == 'D') {
-        arguments->dialect_named = strcmp(text, "generic") == 0;
-        if (!arguments->dialect_named) {
-            fprintf(
-                stderr, "wardpost-bench: --dialect is generic; Wardpost's own is spoken with --playground\n");
-        }
-        return arguments->dialect_named ? WP_OK : WP_E_INVALID;
+        return dialect_take(arguments, text);
     }
     if (letter == 'M') {
         arguments->mqtt5 = strcmp(text, "5") == 0;

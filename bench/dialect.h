@@ -32,5 +32,9 @@ extern const struct wp_dialect wp_dialect_wardpost;
 /* QoS 1 to topics "bench/USER". What is unanswered when a connection is lost is not sent again: for healthy
  * brokers. */
 extern const struct wp_dialect wp_dialect_mqtt;
+/* Core NATS, on the subjects "bench.USER". The PONG that follows a publish counts as its acknowledgement. */
+extern const struct wp_dialect wp_dialect_nats;
+/* JetStream, with a durable push consumer for each receiver. The stream BENCH on "bench.*" must exist. */
+extern const struct wp_dialect wp_dialect_jetstream;
 
 #endif

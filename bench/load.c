@@ -129,6 +129,13 @@ static bool publish_one(struct load *load, uint64_t due_us)
     return false;
 }
 
+static bool window_open(const struct load *load)
+{
+    uint32_t window = load->config->window;
+    return load->in_flight < window && (!load->config->until_delivered ||
+                                           load->in_flight + load->accepted_all < load->delivered_all + window);
+}
+
 void wp_load_publish_due(struct load *load)
 {
     uint64_t now_us = wp_clock_mono_us();
@@ -145,7 +152,7 @@ void wp_load_publish_due(struct load *load)
         return;
     }
     if (config->rate_per_s == 0) {
-        while (load->in_flight < config->window &&
+        while (window_open(load) &&
                (config->messages == 0 || load->published < config->messages) && publish_one(load, now_us)) {
         }
         return;
@@ -285,6 +292,9 @@ static uint32_t acknowledgements_due(struct load *load, uint64_t now_us)
         return 0;
     }
     wp_clients_decode(load);
+    if (load->config->until_delivered) {
+        wp_load_publish_due(load);
+    }
     uv_idle_start(&load->more, more_run);
     return copies + ACKNOWLEDGED_AT_ONCE;
 }

@@ -43,6 +43,7 @@ struct wp_load_config {
     Wp__Lane lane;
     double rate_per_s; /* 0 = closed loop */
     uint32_t window;
+    bool until_delivered; /* A message occupies the window until it is delivered, not only accepted. */
     double warmup_s;
     double seconds;
     uint64_t messages; /* the measured time ends when so many were published; 0 = only by time */

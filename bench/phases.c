@@ -235,7 +235,10 @@ static int sessions_make(struct wp_bench *bench, char *text, size_t text_size)
 
 int wp_bench_measure(struct wp_bench *bench, char *text, size_t text_size)
 {
-    if (bench->arguments.target_count > 0 && !bench->config.receivers_online) {
+    /* A JetStream stream stores messages without consumers, and is fastest that way. */
+    bool stream_only =
+        bench->config.dialect == &wp_dialect_jetstream && bench->arguments.scenario->kind == WP_BENCH_LOAD;
+    if (bench->arguments.target_count > 0 && !bench->config.receivers_online && !stream_only) {
         int made = sessions_make(bench, text, text_size);
         if (made) {
             return made;

@@ -181,7 +181,7 @@ int wp_bench_prepare(struct wp_bench *bench, char *text, size_t text_size)
                 : arguments->null_server ? null_server_prepare(bench, text, text_size)
                                          : playground_prepare(bench, text, text_size);
     bench->config = (struct wp_load_config){.gateways = &bench->gateways,
-        .dialect = plain ? &wp_dialect_mqtt : &wp_dialect_wardpost,
+        .dialect = arguments->dialect ? arguments->dialect : plain ? &wp_dialect_mqtt : &wp_dialect_wardpost,
         .mqtt5 = arguments->mqtt5,
         .login = arguments->login.name[0] ? arguments->login.name : NULL,
         .password = arguments->login.password,
@@ -196,6 +196,7 @@ int wp_bench_prepare(struct wp_bench *bench, char *text, size_t text_size)
         .lane = scenario->lane,
         .rate_per_s = arguments->rate,
         .window = arguments->window,
+        .until_delivered = arguments->until_delivered,
         .warmup_s = arguments->warmup,
         .seconds = arguments->seconds,
         .messages = arguments->messages,

@@ -12,10 +12,9 @@ import signal
 import statistics
 import subprocess
 import sys
-import time
 
 import brokers
-from conftest import BIN, folder_for_playgrounds
+from conftest import BIN
 
 TRIES = 3
 OUT = pathlib.Path("build/compare")
@@ -27,42 +26,29 @@ LOADS = [
     Load("online at 500", ["online", "--rate", 500], {"online p50 ms": lambda run: run["end_to_end_us"]["p50"] / 1000,
                                                       "online p99 ms": lambda run: run["end_to_end_us"]["p99"] / 1000}),
     Load("team", ["fanout", "--rate", 1], {"team p50 ms": lambda run: run["end_to_end_us"]["p50"] / 1000}),
+    Load("team saturated", ["fanout", "--window", 16, "--until-delivered"],
+         {"team copies/s": lambda run: run["delivered_per_s"] * run["users"]}),
     Load("drain", ["drain", "--messages", 10000], {"drained/s": lambda run: run["delivered_per_s"]}),
 ]
 FIGURES = [figure for load in LOADS for figure in load.figures]
-# Messages a second with the broker's own client library, where that is more than with MQTT: RabbitMQ with quorum queues on three nodes,
-# JetStream with three replicas. Measured once with 512 bytes and 1,000 queues on two cores.
-NATIVE = {"RabbitMQ": {"accepted/s": 2600, "online/s": 950}, "NATS JetStream, 3 nodes": {"accepted/s": 15400, "online/s": 1850}}
-
-
-def bench(words, path):
-    """The result, kept in `path`; None when the broker could not do it. A cluster that has just formed may send the first devices away."""
-    for _ in range(TRIES):
-        try:
-            subprocess.run([BIN / "wardpost-bench", *map(str, words), "--json", path], capture_output=True, text=True, check=True, timeout=600)
-            return json.loads(path.read_text())
-        except subprocess.TimeoutExpired:
-            print(f"    {words[0]}: no end after 10 minutes", flush=True)
-        except subprocess.CalledProcessError as error:
-            print(f"    {words[0]}: {error.stderr.strip().splitlines()[-1]}", flush=True)
-        time.sleep(3)
-    return None
 
 
 def measure(broker, load, seconds, path):
-    """On a broker of its own: what another load left, sessions and a backlog, costs some brokers much more than others."""
-    folder = folder_for_playgrounds() / "compare"
-    shutil.rmtree(folder, ignore_errors=True)
-    folder.mkdir(parents=True)
-    try:
-        broker.start(folder)
-        return bench([*load.words, "--users", 1000, "--seconds", seconds, *broker.words()], path)
-    except RuntimeError as error:
-        print(f"    {error}", flush=True)
-        return None
-    finally:
-        broker.stop()
-        shutil.rmtree(folder, ignore_errors=True)
+    """Returns the result and keeps it in `path`, or returns None. Each attempt gets a new broker, because the sessions and the
+    backlog of an earlier load cost some brokers much more than others."""
+    for _ in range(TRIES):
+        try:
+            with brokers.running(broker):
+                result = brokers.bench(broker, *load.words, "--users", 1000, "--seconds", seconds)
+            path.write_text(json.dumps(result))
+            return result
+        except RuntimeError as error:
+            print(f"    {error}", flush=True)
+    return None
+
+
+def fits(broker, load):
+    return broker.stores or load.words[0] not in ("accept", "drain")
 
 
 def text_of(values):
@@ -94,23 +80,12 @@ def tell(all_brokers, figures):
                              for broker in all_brokers)])
     print("\nan acknowledgement means: the message is")
     for broker in all_brokers:
-        print(f"  {broker.name}: {broker.means}")
+        print(f"  {broker.name} (version {broker.version()}): {broker.means}")
     for ours in (broker.name for broker in all_brokers if "Wardpost" in broker.name):
         print(f"\n{ours}, times the figure of (of latencies: less is better)")
         table([["", *FIGURES], *([broker.name, *(text_of(times(by_round(figures, ours, figure), by_round(figures, broker.name, figure)))
                                                  for figure in FIGURES)]
                                  for broker in all_brokers if "Wardpost" not in broker.name)])
-        native_tell(ours, all_brokers, figures)
-
-
-def native_tell(ours, all_brokers, figures):
-    """The same against a broker's own client library, where that does more than its MQTT did here."""
-    for broker in all_brokers:
-        for figure, known in next((row for name, row in NATIVE.items() if broker.name.startswith(name)), {}).items():
-            mine, theirs = by_round(figures, ours, figure), by_round(figures, broker.name, figure)
-            if mine and known > statistics.median(theirs.values() or [0]):
-                print(f"  {figure}: {text_of([value / known for value in mine.values()])} times the {known:,} of {broker.name} with "
-                      "its own client library")
 
 
 def page_write(all_brokers, figures):
@@ -140,9 +115,12 @@ def main():
     wanted = [broker for broker in brokers.every() if arguments.only.lower() in broker.name.lower() or "Wardpost, 3" in broker.name]
     shutil.rmtree(OUT, ignore_errors=True)
     (OUT / "runs").mkdir(parents=True)
-    figures = {broker.name: {} for broker in wanted}
     loads = [load for load in LOADS if arguments.scenario in (None, load.words[0])]
+    wanted = [broker for broker in wanted if any(fits(broker, load) for load in loads)]
+    figures = {broker.name: {} for broker in wanted}
     for number, load, broker in itertools.product(range(1, arguments.runs + 1), loads, wanted):
+        if not fits(broker, load):
+            continue
         print(f"round {number} of {arguments.runs}, {load.name}: {broker.name}", flush=True)
         path = OUT / "runs" / f"{broker.name}, {load.name}, {number}.json"
         result = measure(broker, load, arguments.seconds, path)
