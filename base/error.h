@@ -85,7 +85,11 @@ enum wp_error_class {
         "the user is deactivated; to give the name to somebody new, use enrol or user add with --reuse")     \
     X(WP_E_REASSIGNED, -52, WP_CLASS_CALLER, "reassigned",                                                   \
         "this name now belongs to someone else; send the message again only if it is meant for them")        \
-    X(WP_E_PIN_REQUIRED, -53, WP_CLASS_CALLER, "pin-required", "your organisation requires a PIN")
+    X(WP_E_PIN_REQUIRED, -53, WP_CLASS_CALLER, "pin-required", "your organisation requires a PIN") \
+    X(WP_E_UNKNOWN_DEVICE, -54, WP_CLASS_CALLER, "unknown-device",                                           \
+        "the server does not know this device; if this lasts, ask your administrator for a new enrolment link") \
+    X(WP_E_SHARE_LOST, -55, WP_CLASS_CALLER, "share-lost",                                                   \
+        "the server was restored without the key for this PIN; ask your administrator for a link to enrol again")
 
 enum wp_error {
     WP_OK = 0,

@@ -166,7 +166,7 @@ struct wp_core {
     int failed; /* the transaction is to be given up */
     struct wp_effect *effects;
     uint32_t effect_count, effect_capacity;
-    struct wp_outgoing *outgoing; /* in the order of their keys */
+    struct wp_outgoing *outgoing; /* replays, last added first; then the rest in the order of their keys */
     uint32_t outgoing_count, outgoing_capacity;
     struct wp_outcome *outcomes; /* of this turn */
     uint32_t outcome_count, outcome_capacity;
@@ -190,6 +190,7 @@ struct wp_core {
     } mended[16]; /* who got a new session lately */
     unsigned mended_next;
     struct wp_directory directory;
+    uint64_t epoch, epoch_max; /* Of the cluster: at the last connection, and the highest ever seen. */
 };
 
 struct wp_core_config {

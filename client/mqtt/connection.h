@@ -98,6 +98,8 @@ struct wp_connection_event {
     int error;    /* what `slug` says: WP_OK or WP_E_*, WP_E_DENIED for a refusal without a word that is known
                    * here,    WP_E_CLOSED for a DOWN that we made ourselves */
     uint64_t time_ms; /* UP, REFUSED: the cluster's time, since 1970; 0 = not told */
+    uint64_t epoch;         /* UP, REFUSED: 0 until the cluster's first restore or recovery */
+    uint32_t ttl_default_s; /* UP, with an epoch: the cluster's default time to live */
     bool session_present;
     bool locked;              /* PUBLISHED: accepted, but all devices of a recipient are locked */
     struct wp_slice text;     /* Reason String */

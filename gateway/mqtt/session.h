@@ -128,6 +128,7 @@ struct wp_session {
     char device[WP_NAME_SIZE_MAX + 1];
     uint64_t epoch;
     uint64_t cluster_ms; /* leader time of the answer to CONNECT; 0 = none yet */
+    uint64_t cluster_epoch; /* of that answer */
     uint64_t opened_ms;
     uint64_t heard_ms;         /* last packet */
     uint64_t partial_ms;       /* since when the start of an unfinished packet is there; 0 = none */

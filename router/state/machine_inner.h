@@ -109,6 +109,7 @@ struct wp_mailbox {
     uint8_t user_size;
     uint8_t kind;           /* enum wp_user_kind */
     struct wp_bytes *rules; /* packed Rules of an integration; NULL: none */
+    struct wp_bytes *tombstones; /* see tombstones.h; NULL: none */
     struct wp_bytes *profile; /* Name, title and department (commands/profile.c); NULL: none. */
     uint8_t grant_count;
     uint32_t number;
