@@ -17,6 +17,8 @@
     X(EXPIRED, counter, "router", "wardpost_router_expired_total", "messages that expired undelivered")      \
     X(STAT_DEADLINES, counter, "router", "wardpost_router_stat_deadlines_missed_total",                      \
         "STAT messages that passed their deadline unacknowledged")                                           \
+    X(BACKUP_TIME, gauge, "router", "wardpost_router_backup_last_success_timestamp_seconds",                 \
+        "Unix time at which the cluster's last complete backup began; 0 if there has been none")             \
     X(STAT_OVERDUE, gauge, "router", "wardpost_router_stat_overdue",                                         \
         "overdue STAT messages of the last 12 hours, in the shards that this router leads")                  \
     X(STAT_OLDEST, gauge, "router", "wardpost_router_stat_unacknowledged_oldest_seconds",                    \

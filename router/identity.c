@@ -74,6 +74,7 @@ int wp_identity_load(const char *id_text, uint32_t shard_count, const char *key_
     crypto_kdf_derive_from_key(identity.key_check, sizeof(identity.key_check), 3, "wpverify", key);
     crypto_kdf_derive_from_key(identity.vault_key, sizeof(identity.vault_key), 4, "wpvault_", key);
     crypto_kdf_derive_from_key(identity.audit_seed, sizeof(identity.audit_seed), 5, "wpaudit_", key);
+    crypto_kdf_derive_from_key(identity.backup_key, sizeof(identity.backup_key), 6, "wpbackup", key);
     sodium_memzero(key, sizeof(key));
     *ret_identity = identity;
     return WP_OK;

@@ -16,6 +16,7 @@ struct wp_identity {
     uint8_t
         vault_key[32]; /* id 4, context "wpvault_": what the shares of persons' devices are sealed under */
     uint8_t audit_seed[32]; /* id 5, context "wpaudit_": of the key that signs heads of audit chains */
+    uint8_t backup_key[32]; /* id 6, context "wpbackup": authenticates backups */
     uint8_t key_check[16];  /* id 3, context "wpverify": recognises the key without telling it */
 };
 

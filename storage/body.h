@@ -37,6 +37,7 @@ struct wp_store_body {
     struct wp_state_iter *(*iter_create)(struct wp_store *store, struct wp_slice from, struct wp_slice to);
     bool (*iter_valid)(struct wp_state_iter *iter);
     void (*iter_next)(struct wp_state_iter *iter);
+    void (*iter_seek)(struct wp_state_iter *iter, struct wp_slice key);
     struct wp_slice (*iter_key)(struct wp_state_iter *iter);
     struct wp_slice (*iter_value)(struct wp_state_iter *iter);
     int (*iter_error)(struct wp_state_iter *iter);

@@ -84,6 +84,11 @@ void wp_state_iter_next(struct wp_state_iter *iter)
     iter->store->body->iter_next(iter);
 }
 
+void wp_state_iter_seek(struct wp_state_iter *iter, struct wp_slice key)
+{
+    iter->store->body->iter_seek(iter, key);
+}
+
 struct wp_slice wp_state_iter_key(struct wp_state_iter *iter)
 {
     return iter->store->body->iter_key(iter);

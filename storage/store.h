@@ -120,6 +120,8 @@ struct wp_state_iter *wp_state_iter_create_lagging(
     struct wp_store *store, struct wp_slice from, struct wp_slice to);
 bool wp_state_iter_valid(struct wp_state_iter *iter);
 void wp_state_iter_next(struct wp_state_iter *iter);
+/* Skips to the first key at or after `key`, which is above the current one, without reading the rows between. */
+void wp_state_iter_seek(struct wp_state_iter *iter, struct wp_slice key);
 struct wp_slice wp_state_iter_key(struct wp_state_iter *iter);
 struct wp_slice wp_state_iter_value(struct wp_state_iter *iter); /* unsealed; verified */
 int wp_state_iter_error(struct wp_state_iter *iter);

@@ -20,6 +20,8 @@ struct wp_admin_config {
     struct wp_store *store;
     uint8_t hash_key[16];
     uint8_t secret_key[32];
+    uint8_t backup_key[32];
+    uint8_t key_check[16];
     uint8_t audit_key[32]; /* public: whoever holds a signed head checks it with this */
     uint32_t shard_count;
     struct wp_reactor *const *reactors; /* by index; running */
@@ -32,6 +34,8 @@ struct wp_admin_config {
 int wp_admin_create(const struct wp_admin_config *config, struct wp_admin **ret_admin);
 /* After the management server and the reactors ended. */
 void wp_admin_destroy(struct wp_admin **admin);
+/* Call it every few seconds, from any thread: releases what abandoned backups hold. */
+void wp_admin_tick(struct wp_admin *admin);
 
 /* Signs the heads of the audit chains that this router leads and writes them as `config` says, on a thread
  * for each place. WP_E_NOMEM. */

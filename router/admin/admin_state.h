@@ -11,6 +11,7 @@
 
 struct wp_admin {
     struct wp_admin_config config;
+    struct wp_exports *exports;
     uint64_t started_ms; /* CLOCK_BOOTTIME */
 };
 

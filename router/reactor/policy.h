@@ -58,7 +58,7 @@ enum wp_policy {
 #undef X
             WP_POLICY_COUNT
 };
-_Static_assert(WP_POLICY_COUNT <= WP_ROSTER_POLICIES_MAX, "the roster holds them all");
+_Static_assert(WP_POLICY_COUNT < WP_ROSTER_POLICIES_MAX, "the roster holds them all, and the backup time");
 
 /* Places of the words of LATE_DEVICE. */
 enum wp_late_device { WP_LATE_DEVICE_NOW, WP_LATE_DEVICE_OLDEST };
@@ -80,6 +80,9 @@ enum wp_direct_path { WP_DIRECT_PATH_OFF, WP_DIRECT_PATH_ON };
 #define WP_PIN_LENGTH_FIRST 4u
 
 #define WP_POLICY_NO_COVER "none"
+
+/* The roster keeps the Unix time of the last complete backup beside the policies. It cannot be set as one. */
+#define WP_POLICY_KEY_BACKUP_TIME "last_backup_s"
 
 /* The lowest feature level at which it may be set. */
 uint32_t wp_policy_level(enum wp_policy policy);

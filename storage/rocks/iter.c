@@ -127,6 +127,16 @@ void rocks_iter_next(struct wp_state_iter *base)
     iter_settle(iter);
 }
 
+void rocks_iter_seek(struct wp_state_iter *base, struct wp_slice key)
+{
+    struct rocks_iter *iter = (struct rocks_iter *)base;
+    WP_ASSERT(iter->valid);
+    char target[1 + WP_STATE_KEY_SIZE_MAX];
+    size_t size = bound_fill(target, key);
+    rocksdb_iter_seek(iter->iterator, target, size);
+    iter_settle(iter);
+}
+
 struct wp_slice rocks_iter_key(struct wp_state_iter *base)
 {
     struct rocks_iter *iter = (struct rocks_iter *)base;

@@ -50,6 +50,7 @@ static const struct wp_store_body rocks_body = {
     .iter_create = rocks_iter_create,
     .iter_valid = rocks_iter_valid,
     .iter_next = rocks_iter_next,
+    .iter_seek = rocks_iter_seek,
     .iter_key = rocks_iter_key,
     .iter_value = rocks_iter_value,
     .iter_error = rocks_iter_error,

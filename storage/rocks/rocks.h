@@ -265,6 +265,7 @@ struct wp_state_iter *rocks_view_create(struct wp_store *store, struct wp_slice 
 struct wp_state_iter *rocks_iter_create(struct wp_store *store, struct wp_slice from, struct wp_slice to);
 bool rocks_iter_valid(struct wp_state_iter *iter);
 void rocks_iter_next(struct wp_state_iter *iter);
+void rocks_iter_seek(struct wp_state_iter *iter, struct wp_slice key);
 struct wp_slice rocks_iter_key(struct wp_state_iter *iter);
 struct wp_slice rocks_iter_value(struct wp_state_iter *iter);
 int rocks_iter_error(struct wp_state_iter *iter);

@@ -100,6 +100,7 @@ static const struct wp_store_body sim_body = {
     .iter_create = sim_iter_create,
     .iter_valid = sim_iter_valid,
     .iter_next = sim_iter_next,
+    .iter_seek = sim_iter_seek,
     .iter_key = sim_iter_key,
     .iter_value = sim_iter_value,
     .iter_error = sim_iter_error,

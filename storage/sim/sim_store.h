@@ -107,6 +107,7 @@ int sim_state_flush(struct wp_store *store);
 struct wp_state_iter *sim_iter_create(struct wp_store *store, struct wp_slice from, struct wp_slice to);
 bool sim_iter_valid(struct wp_state_iter *iter);
 void sim_iter_next(struct wp_state_iter *iter);
+void sim_iter_seek(struct wp_state_iter *iter, struct wp_slice key);
 struct wp_slice sim_iter_key(struct wp_state_iter *iter);
 struct wp_slice sim_iter_value(struct wp_state_iter *iter);
 int sim_iter_error(struct wp_state_iter *iter);

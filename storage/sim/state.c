@@ -283,6 +283,16 @@ void sim_iter_next(struct wp_state_iter *base)
     iter_settle(iter);
 }
 
+void sim_iter_seek(struct wp_state_iter *base, struct wp_slice key)
+{
+    struct sim_iter *iter = (struct sim_iter *)base;
+    WP_ASSERT(iter->node != NULL);
+    struct wp_bytes *target = sim_tagged(WP_STATE_USER, key);
+    iter->node = sim_map_first_from(iter->version, bytes_slice(target));
+    wp_bytes_release(&target);
+    iter_settle(iter);
+}
+
 struct wp_slice sim_iter_key(struct wp_state_iter *base)
 {
     const struct sim_iter *iter = (const struct sim_iter *)base;
