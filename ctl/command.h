@@ -80,6 +80,9 @@ struct ctl_arguments {
     bool reuse;
     bool replace;
     const char *device; /* that is replaced */
+    const char *lost, *survivors, *journal; /* lists with commas */
+    const char *backup, *config;
+    bool apply;
 };
 
 /* Where the authority of a hospital is made when nothing else is said. */
@@ -118,6 +121,8 @@ enum option_set {
     FOR_REUSE = 1 << 29, /* may give a deactivated name to a new user */
     FOR_CA_PUBLISH = 1 << 25,
     FOR_MESSAGES = 1 << 24,
+    FOR_EPOCH = 1ull << 50, /* restores or recovers */
+    FOR_RECOVER = 1ull << 51,
 };
 
 /* Each file with verbs exports an array of these, ended by {0} and listed in verbs.c. */
@@ -126,7 +131,7 @@ struct ctl_verb {
     const char *names; /* the words that it takes, "SHARD NODE", "TEAM USER..."; NULL = none */
     const char *help;
     const char *example;
-    unsigned options;
+    uint64_t options;
     int (*run)(const struct ctl_arguments *arguments); /* Prints its own output and returns an exit status. */
 };
 

@@ -17,7 +17,7 @@
 /* -- help
  * -------------------------------------------------------------------------------------------------------- */
 
-static void options_help(unsigned set)
+static void options_help(uint64_t set)
 {
     for (size_t i = 0; ctl_options[i].option.name; i++) {
         const struct ctl_option *row = &ctl_options[i];

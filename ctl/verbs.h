@@ -36,7 +36,7 @@ struct ctl_option {
     struct option option;
     const char *argument; /* NULL = a mere switch */
     const char *help;
-    unsigned verbs;
+    uint64_t verbs;
 };
 
 /* The last one has option.name NULL. */

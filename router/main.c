@@ -3,6 +3,7 @@
  * The order of the start is the order of trust: configuration, keys, storage (checked), identity of the data
  * directory, shards (loaded and checked), and only then sockets. The order of the stop is its reverse. */
 #include <limits.h>
+#include <linux/close_range.h>
 #include <malloc.h>
 #include <sodium.h>
 #include <stdio.h>
@@ -28,6 +29,7 @@
 #include "router/memory.h"
 #include "router/reactor/devices/vault.h"
 #include "router/reactor/replicas/allow.h"
+#include "router/reactor/replicas/epoch.h"
 #include "router/reactor/replicas/roster_form.h"
 
 /* Beside those of node/program.h; the values of sysexits.h. */
@@ -49,6 +51,9 @@ struct program {
     struct wp_roster *roster; /* the first one */
     uint32_t self;
     uint64_t start_id;
+    struct wp_fabric_epoch epoch;
+    bool superseded; /* atomic */
+    char **argv;
     struct wp_store *store;
     struct wp_vault *vault; /* NULL = could not be opened */
     void *zmq_context;
@@ -104,6 +109,30 @@ static void on_reactor_fatal(void *context, int error, const char *text)
 {
     (void)context;
     give_up(exit_code_of(error), "router_failed", text);
+}
+
+static void on_superseded(void *context, const struct wp_fabric_epoch *newer)
+{
+    struct program *program = context;
+    if (__atomic_exchange_n(&program->superseded, true, __ATOMIC_RELAXED)) {
+        return;
+    }
+    if (wp_epoch_save(program->store, WP_FACT_SUPERSEDED, newer)) {
+        give_up(WP_EXIT_IO, "storage_failed", "cannot record that the cluster has a newer epoch");
+    }
+    uv_async_send(&program->keep);
+}
+
+/* The next start decides what becomes of the data directory. For the store, this is a crash. */
+static void start_again(uv_async_t *keep)
+{
+    const struct program *program = keep->data;
+    if (program->stopping) {
+        return;
+    }
+    (void)close_range(3, ~0u, CLOSE_RANGE_CLOEXEC);
+    execvp(program->argv[0], program->argv);
+    give_up(EXIT_BUSY, "router_failed", "the cluster has a newer epoch; start this router again");
 }
 
 static int on_look(void *context, const char *path, struct wp_buffer *out)
@@ -205,6 +234,9 @@ static int storage_start(struct program *program, char *ret_text, size_t text_si
     const struct wp_store_config store = store_config(program);
     bool replicated = program->roster->replication > 1 && !program->accept_loss_all;
     int error = wp_data_directory_open(&store, replicated, &program->store, ret_text, text_size);
+    error = error ? error
+                  : wp_data_directory_epoch(&store, program->config->cluster.shards, &program->store,
+                        &program->epoch, ret_text, text_size);
     if (error) {
         return error;
     }
@@ -285,6 +317,7 @@ static struct wp_reactor_config reactor_config(struct program *program, uint32_t
         .cluster_id = program->identity.cluster_id,
         .incarnation = wp_store_boot(program->store),
         .start_id = program->start_id,
+        .epoch = program->epoch,
         .directory_id = wp_store_directory_id(program->store),
         .store = program->store,
         .vault = program->vault,
@@ -300,6 +333,7 @@ static struct wp_reactor_config reactor_config(struct program *program, uint32_t
         .accept_loss = program->accept_loss,
         .context = program,
         .look = on_look,
+        .superseded = on_superseded,
         .fatal = on_reactor_fatal,
     };
     memcpy(reactor.hash_key, program->identity.hash_key, sizeof(reactor.hash_key));
@@ -557,6 +591,8 @@ static int program_run(struct program *program)
     char text[512];
     int code = WP_EXIT_OK;
     uv_loop_init(&program->loop);
+    uv_async_init(&program->loop, &program->keep, start_again);
+    program->keep.data = program;
     int error = wp_signals_create(&program->loop, &signals, &program->signals);
     snprintf(text, sizeof(text), "out of memory");
     error = error ? error : program_start(program, text, sizeof(text));
@@ -567,9 +603,7 @@ static int program_run(struct program *program)
             WP_VERSION, program->config->cluster.id, program->config->cluster.shards, program->reactor_count,
             (unsigned long long)wp_store_boot(program->store), wp_management_address(program->management));
         (void)wp_notify("READY=1");
-        uv_async_init(&program->loop, &program->keep, NULL);
         uv_run(&program->loop, UV_RUN_DEFAULT);
-        uv_close((uv_handle_t *)&program->keep, NULL);
     } else {
         char quoted[sizeof(text) + 64];
         /* An address, not the data directory, when the store is open already. */
@@ -580,6 +614,7 @@ static int program_run(struct program *program)
     }
     wp_watchdog_destroy(&program->watchdog);
     program_end(program);
+    uv_close((uv_handle_t *)&program->keep, NULL);
     wp_signals_destroy(&program->signals);
     uv_run(&program->loop, UV_RUN_DEFAULT);
     uv_loop_close(&program->loop);
@@ -651,5 +686,6 @@ int main(int argc, char **argv)
     snprintf(node, sizeof(node), "%s", program.config->node);
     wp_log_init(node, level);
     wp_descriptors_raise();
+    program.argv = argv;
     return program_run(&program);
 }

@@ -40,7 +40,7 @@ static int lock_take(const char *path, int *ret_fd)
 }
 
 /* rename(2) would replace an empty directory, so a taken name is looked for first. */
-static int rename_aside(const char *path, char *ret_path, size_t path_size)
+static int rename_aside(const char *path, const char *why, char *ret_path, size_t path_size)
 {
     time_t now = time(NULL); /* a name for people; nothing is decided by it */
     struct tm parts;
@@ -52,7 +52,7 @@ static int rename_aside(const char *path, char *ret_path, size_t path_size)
         if (number > 1) {
             snprintf(suffix, sizeof suffix, "-%u", number);
         }
-        if (snprintf(ret_path, path_size, "%s.damaged-%s%s", path, stamp, suffix) >= (int)path_size) {
+        if (snprintf(ret_path, path_size, "%s.%s-%s%s", path, why, stamp, suffix) >= (int)path_size) {
             errno = ENAMETOOLONG;
             return -1;
         }
@@ -81,7 +81,8 @@ static int parent_sync(char *path)
     return error;
 }
 
-int wp_store_set_aside(const char *path, char *ret_path, size_t path_size, char *ret_text, size_t text_size)
+int wp_store_set_aside(
+    const char *path, const char *why, char *ret_path, size_t path_size, char *ret_text, size_t text_size)
 {
     char plain[PATH_MAX];
     size_t size = strlen(path);
@@ -98,7 +99,7 @@ int wp_store_set_aside(const char *path, char *ret_path, size_t path_size, char 
     }
     int lock_fd;
     int error = lock_take(plain, &lock_fd);
-    if (error == WP_OK && rename_aside(plain, ret_path, path_size) != 0) {
+    if (error == WP_OK && rename_aside(plain, why, ret_path, path_size) != 0) {
         error = errno == EBUSY || errno == EXDEV ? WP_E_BUSY : wp_file_error(errno);
         refuse(error, ret_text, text_size, plain,
             error == WP_E_BUSY ? "it is a mount point; move its content away by hand" : strerror(errno));

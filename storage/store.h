@@ -77,10 +77,11 @@ uint64_t wp_store_directory_id(struct wp_store *store);
  * earlier starts). Needs no open store. */
 bool wp_store_damaged(const char *path);
 
-/* Moves a directory that no process holds out of the way, durably: to PATH.damaged-YYYYMMDD-HHMMSS (UTC, "-2"
+/* Moves a directory that no process holds out of the way, durably: to PATH.WHY-YYYYMMDD-HHMMSS (UTC, "-2"
  * and so on behind it when that is taken), which is written to `ret_path`. WP_E_BUSY: a process holds it, or
  * it is a mount point. WP_E_NOT_FOUND, WP_E_DENIED, WP_E_IO. Each with a sentence in `ret_text`. */
-int wp_store_set_aside(const char *path, char *ret_path, size_t path_size, char *ret_text, size_t text_size);
+int wp_store_set_aside(
+    const char *path, const char *why, char *ret_path, size_t path_size, char *ret_text, size_t text_size);
 
 /* --- state ------------------------------------------------------------------------------------------------
  */

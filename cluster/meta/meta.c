@@ -177,3 +177,17 @@ int wp_meta_apply(struct wp_meta *meta, uint64_t index, uint64_t term, struct wp
     *ret_applied = applied;
     return WP_OK;
 }
+
+int wp_meta_replace(struct wp_meta *meta, const struct wp_roster *roster)
+{
+    uint64_t index, term;
+    wp_state_applied(meta->store, WP_META_GROUP, &index, &term);
+    int error = wp_meta_put(meta, meta->roster, roster);
+    error = error ? error : wp_state_commit(meta->store, meta->batch, WP_META_GROUP, index + 1, term);
+    if (!error) {
+        wp_roster_release(&meta->roster);
+        meta->roster = wp_roster_retain(roster);
+        meta->applied_index = index + 1;
+    }
+    return error;
+}

@@ -77,6 +77,9 @@ struct wp_meta_applied {
 int wp_meta_apply(struct wp_meta *meta, uint64_t index, uint64_t term, struct wp_slice entry,
     struct wp_arena *arena, struct wp_meta_applied *ret_applied);
 
+/* Stores `roster` as the next entry, which no log holds. For a new epoch only. */
+int wp_meta_replace(struct wp_meta *meta, const struct wp_roster *roster);
+
 /* The present roster; NULL while nothing was applied. Borrowed until the next apply: retain to keep. */
 const struct wp_roster *wp_meta_roster(const struct wp_meta *meta);
 

@@ -245,6 +245,21 @@ static bool plan_leavers(const struct wp_plan_view *view, struct wp_plan *plan)
     return false;
 }
 
+/* A recovery leaves groups with too few replicas. */
+static bool plan_growth(const struct wp_plan_view *view, struct wp_plan *plan)
+{
+    for (uint32_t shard = 1; shard <= view->roster->shard_count; shard++) {
+        bool grows = view->roster->wanted[shard].count < view->roster->replication &&
+                     !wp_plan_moving(view, shard) && wp_plan_majority(view, shard, 0);
+        uint32_t to = grows ? taker_of(view, shard, 0) : 0;
+        if (to) {
+            wp_plan_move(view->roster, shard, 0, to, plan);
+            return true;
+        }
+    }
+    return false;
+}
+
 /* A group without a leader may still have members on the node, so every group must be known. */
 static bool plan_removal(const struct wp_plan_view *view, struct wp_plan *plan)
 {
@@ -317,7 +332,7 @@ void wp_plan_next(const struct wp_plan_view *view, struct wp_plan *ret_plan)
     if (plan_removal(view, ret_plan) || moving >= WP_PLAN_MOVING_MAX) {
         return;
     }
-    if (!plan_leavers(view, ret_plan)) {
+    if (!plan_growth(view, ret_plan) && !plan_leavers(view, ret_plan)) {
         plan_balance(view, ret_plan);
     }
 }

@@ -2,6 +2,7 @@
  * groups (docs/cluster.md, "Moving replicas"). Pure: the meta leader asks it about once a second and proposes
  * what it says as one WANTED_SET; nothing is remembered between two questions.
  *
+ *   0. A group with fewer replicas than `replication` gets another.
  *   1. Replicas on nodes that are draining go elsewhere; a node that is replaced is removed when nothing is
  * left on it.
  *   2. Counts of replicas per active node differ by at most one, with the fewest moves.

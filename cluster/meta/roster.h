@@ -44,6 +44,7 @@ struct wp_roster_node {
     uint32_t forgotten;    /* how often its directory was found to have forgotten */
     uint64_t meta_replica; /* raft id of its replica of the meta group */
     bool replacing;        /* draining because it is dead: removed once nothing is left on it */
+    bool lost;             /* removed by a restore or recovery; it may return with data of an old epoch */
     uint32_t replaced_by;  /* number of the node that its replicas go to first; 0 = anywhere */
 };
 

@@ -77,6 +77,7 @@ static void node_fill(const struct wp_roster_node *from, Wp__MetaNode *node)
     node->forgotten = from->forgotten;
     node->meta_replica = from->meta_replica;
     node->replacing = from->replacing;
+    node->lost = from->lost;
     node->replaced_by = from->replaced_by;
 }
 
@@ -270,6 +271,7 @@ static int node_load(struct wp_roster *roster, const ProtobufCMessage *message, 
     node->forgotten = record->forgotten;
     node->meta_replica = record->meta_replica;
     node->replacing = record->replacing;
+    node->lost = record->lost;
     node->replaced_by = record->replaced_by;
     bool fits = text_take(node->name, sizeof(node->name), record->name) &&
                 text_take(node->endpoint, sizeof(node->endpoint), record->endpoint) &&

@@ -120,5 +120,8 @@ const struct wp_replica *wp_group_replica(const struct wp_group *group);
 /* Where the group keeps its committed membership in `state`: u32be shard | 0x00 | 'm'. No other writer. */
 #define WP_GROUP_KEY_SIZE 6
 void wp_group_membership_key(uint32_t shard, uint8_t ret_key[WP_GROUP_KEY_SIZE]);
+/* Read and overwrite that record while the group is closed. Forcing bypasses Raft: it is for a new epoch. */
+int wp_group_membership_stored(struct wp_store *store, uint32_t shard, struct wp_membership *ret_membership);
+int wp_group_membership_force(struct wp_store *store, uint32_t shard, const struct wp_membership *membership);
 
 #endif

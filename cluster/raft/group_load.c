@@ -55,6 +55,29 @@ static int membership_get(struct wp_store *store, uint32_t shard, struct wp_repl
     return error;
 }
 
+int wp_group_membership_stored(struct wp_store *store, uint32_t shard, struct wp_membership *ret_membership)
+{
+    struct wp_replica_start start = {0};
+    int error = membership_get(store, shard, &start);
+    *ret_membership = start.membership;
+    return error;
+}
+
+int wp_group_membership_force(struct wp_store *store, uint32_t shard, const struct wp_membership *membership)
+{
+    uint64_t index, term;
+    wp_state_applied(store, shard, &index, &term);
+    struct wp_bytes *encoded = wp_membership_encode(membership);
+    struct wp_state_batch *batch = wp_state_batch_create(store);
+    int error = encoded && batch
+                    ? wp_group_membership_put(batch, shard, index + 1, wp_slice(encoded->data, encoded->size))
+                    : WP_E_NOMEM;
+    error = error ? error : wp_state_commit(store, batch, shard, index + 1, term);
+    wp_state_batch_destroy(&batch);
+    wp_bytes_release(&encoded);
+    return error;
+}
+
 static int found_add(void *context, const struct wp_log_entry *entry)
 {
     struct wp_group_found *found = context;

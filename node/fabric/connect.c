@@ -112,6 +112,11 @@ static int greeting_receive(
         return error;
     }
     link->address_index--; /* The address that worked is tried first next time. */
+    if (!wp_hello_epoch_take(link->fabric, hello, link->probe) || link->probe) {
+        wp_fabric_link_down(
+            link, WP_E_DENIED, link->fabric->now_us + (link->probe ? WP_LINK_SILENCE_US : WP_LINK_RETRY_US));
+        return WP_OK;
+    }
     wp_fabric_link_up(link, hello, hello->node);
     return WP_OK;
 }
@@ -126,6 +131,8 @@ static void batch_receive(struct wp_link *link, struct wp_slice batch)
         if (error) {
             wp_fabric_refuse(link->fabric, "fabric_hello_refused", link->endpoint, error, "router's hello");
             wp_fabric_link_down(link, error, link->fabric->now_us + 10 * (uint64_t)WP_LINK_RETRY_US);
+        }
+        if (link->state != WP_LINK_STATE_UP) {
             return;
         }
     } else if (!error) {

@@ -44,6 +44,23 @@ enum wp_link_lane {
     WP_LINK_CONTROL
 };
 
+#define WP_EPOCH_MERGED_MAX 9u
+
+/* A restore or recovery begins a new epoch. Routers link only within theirs; a gateway follows the highest. */
+struct wp_fabric_epoch {
+    uint64_t number;
+    uint64_t merged[WP_EPOCH_MERGED_MAX]; /* Data directories from which it was built; the rest are 0. */
+};
+
+/* What an authenticated router said in its Hello. */
+struct wp_greeting {
+    const char *node;
+    struct wp_fabric_epoch epoch;
+    uint64_t directory_id;
+    bool populated; /* Only if `probed`. */
+    bool probed;    /* It answers our probe. */
+};
+
 struct wp_fabric_config {
     uv_loop_t *loop;
     void *zmq_context;  /* wp_fabric_context_create; one per process */
@@ -56,6 +73,10 @@ struct wp_fabric_config {
     uint64_t start_id;     /* random, of this start of the process: told in its Hello */
     const struct wp_keypair *keys;
     uint64_t window_bytes; /* credit that this side grants each peer (8 MiB when 0) */
+    struct wp_fabric_epoch epoch;
+    /* Optional, with the context of the callbacks. `greeted` is also called when no link results. */
+    void (*greeted)(void *context, const struct wp_greeting *greeting);
+    bool (*populated)(void *context);
 };
 
 /* Callbacks may send and disconnect; they must not destroy the fabric. */
@@ -94,6 +115,8 @@ int wp_fabric_listen(
  * comes later. */
 int wp_fabric_connect(
     struct wp_fabric *fabric, const char *endpoint, const char *server_key, struct wp_link **ret_link);
+/* Call it right after wp_fabric_connect. The link then only exchanges Hellos, every 5 s, and never comes up. */
+void wp_link_probe(struct wp_link *link);
 void wp_fabric_disconnect(struct wp_fabric *fabric, struct wp_link **link);
 
 /* Packs `message` into the link's queue. WP_OK, WP_E_FULL (no credit / over the byte cap), WP_E_CLOSED (not
@@ -110,6 +133,7 @@ Wp__Role wp_link_role(const struct wp_link *link);
 uint64_t wp_link_incarnation(const struct wp_link *link);
 uint64_t wp_link_directory_id(const struct wp_link *link); /* of a router's Hello, 0 = none told */
 uint64_t wp_link_start_id(const struct wp_link *link);
+uint64_t wp_link_epoch(const struct wp_link *link); /* of a link that is up */
 uint32_t wp_link_level_max(const struct wp_link *link);   /* highest feature level of the peer's build */
 const char *wp_link_endpoint(const struct wp_link *link); /* connected side: where to */
 void wp_link_set_user(struct wp_link *link, void *user);

@@ -7,7 +7,7 @@
 
 #define PROTOCOL 1
 
-int wp_hello_append(struct wp_fabric *fabric, uint64_t nonce, struct wp_buffer *out)
+int wp_hello_append(struct wp_fabric *fabric, enum wp_hello_kind kind, uint64_t nonce, struct wp_buffer *out)
 {
     Wp__Hello hello = WP__HELLO__INIT;
     char node[WP_NAME_SIZE_MAX + 1] = "", software[] = "wardpost " WP_VERSION;
@@ -24,6 +24,12 @@ int wp_hello_append(struct wp_fabric *fabric, uint64_t nonce, struct wp_buffer *
     hello.start_id = fabric->config.start_id;
     hello.level_min = fabric->level;
     hello.level_max = WP_FEATURE_LEVEL_MAX;
+    hello.epoch = fabric->config.epoch.number;
+    hello.merged = fabric->config.epoch.merged;
+    hello.n_merged = hello.merged[0] ? WP_EPOCH_MERGED_MAX : 0;
+    hello.probe = kind == WP_HELLO_PROBE;
+    hello.populated = kind == WP_HELLO_PROBE_ANSWER && fabric->config.populated &&
+                      fabric->config.populated(fabric->callbacks.context);
     return wp_schema_append(out, WP_FRAME_HELLO, &hello.base);
 }
 
@@ -52,4 +58,34 @@ int wp_hello_check(
     }
     *ret_hello = hello;
     return WP_OK;
+}
+
+bool wp_hello_epoch_take(struct wp_fabric *fabric, const Wp__Hello *hello, bool probed)
+{
+    struct wp_fabric_config *config = &fabric->config;
+    if (hello->role != WP__ROLE__ROLE_ROUTER) {
+        return true; /* A gateway is not trusted to retire a router. */
+    }
+    if (config->greeted) {
+        /* Release 0.1.0 does not say whether it has users. */
+        struct wp_greeting greeting = {hello->node, {.number = hello->epoch}, hello->directory_id,
+            hello->populated || hello->level_max < 2, probed};
+        for (size_t i = 0; i < hello->n_merged && i < WP_EPOCH_MERGED_MAX; i++) {
+            greeting.epoch.merged[i] = hello->merged[i];
+        }
+        config->greeted(fabric->callbacks.context, &greeting);
+    }
+    if (config->role == WP__ROLE__ROLE_GATEWAY && hello->epoch > config->epoch.number) {
+        for (struct wp_link *link = fabric->links; link; link = link->next) {
+            if (link->state == WP_LINK_STATE_UP) {
+                wp_fabric_link_down(link, WP_E_CLOSED, fabric->now_us + WP_LINK_RETRY_US);
+            }
+        }
+        config->epoch.number = hello->epoch;
+    }
+    if (hello->epoch < config->epoch.number && !hello->probe) {
+        wp_fabric_refuse(fabric, "old_epoch_refused", hello->node, WP_E_DENIED,
+            "its data directory predates the last restore or recovery");
+    }
+    return hello->epoch == config->epoch.number;
 }

@@ -138,6 +138,16 @@ uint64_t wp_link_start_id(const struct wp_link *link)
     return link->start_id;
 }
 
+uint64_t wp_link_epoch(const struct wp_link *link)
+{
+    return link->fabric->config.epoch.number;
+}
+
+void wp_link_probe(struct wp_link *link)
+{
+    link->probe = true;
+}
+
 uint32_t wp_link_level_max(const struct wp_link *link)
 {
     return link->level_max;

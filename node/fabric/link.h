@@ -79,6 +79,7 @@ struct wp_link {
     char server_key[WP_KEY_TEXT_SIZE];
     uint64_t retry_us;
     uint64_t state_since_us;
+    bool probe;
 
     /* Sending. */
     struct wp_lane lanes[WP_LINK_LANE_COUNT];
@@ -140,8 +141,11 @@ void wp_link_input_reset(struct wp_link *link);
 
 /* --- greeting: hello.c --- */
 
+enum wp_hello_kind { WP_HELLO_LINK, WP_HELLO_PROBE, WP_HELLO_PROBE_ANSWER };
 /* Appends our hello as a record. WP_OK or WP_E_NOMEM. */
-int wp_hello_append(struct wp_fabric *fabric, uint64_t nonce, struct wp_buffer *out);
+int wp_hello_append(struct wp_fabric *fabric, enum wp_hello_kind kind, uint64_t nonce, struct wp_buffer *out);
+/* Acts on the epoch in a checked hello. False, and logged, if it rules out a link. */
+bool wp_hello_epoch_take(struct wp_fabric *fabric, const Wp__Hello *hello, bool probed);
 /* Decodes and checks a peer's hello: WP_E_VERSION, WP_E_DENIED (cluster or role), WP_E_AUTH (name),
  * WP_E_MALFORMED. `node` NULL: any valid name. The message lives in the fabric's arena. */
 int wp_hello_check(struct wp_fabric *fabric, struct wp_slice payload, Wp__Role role, const char *node,

@@ -147,7 +147,8 @@ static unsigned batch_fill(struct wp_link *link, struct wp_buffer *batch)
     struct wp_fabric_head head = {fabric->config.cluster_id, fabric->config.incarnation, link->incarnation};
     int error = wp_fabric_head_encode(&head, batch);
     if (link->hello_due) {
-        error = error ? error : wp_hello_append(fabric, link->own_nonce, batch);
+        error = error ? error : wp_hello_append(
+            fabric, link->probe ? WP_HELLO_PROBE : WP_HELLO_LINK, link->own_nonce, batch);
         link->hello_due = false;
     }
     if (link->credit_owed > 0) {

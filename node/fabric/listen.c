@@ -49,12 +49,12 @@ void wp_listener_events(struct wp_fabric *fabric, struct wp_listener *listener)
 
 /* Answers a peer that has no link: our hello, sent at once and on its own. */
 static void hello_answer(struct wp_fabric *fabric, struct wp_listener *listener,
-    const struct wp_port_message *message, uint64_t destination)
+    const struct wp_port_message *message, enum wp_hello_kind kind, uint64_t destination)
 {
     struct wp_fabric_head head = {fabric->config.cluster_id, fabric->config.incarnation, destination};
     struct wp_buffer batch = WP_BUFFER_INIT;
     int error = wp_fabric_head_encode(&head, &batch);
-    error = error ? error : wp_hello_append(fabric, wp_fabric_nonce(), &batch);
+    error = error ? error : wp_hello_append(fabric, kind, wp_fabric_nonce(), &batch);
     error =
         error ? error : wp_port_send_start(&listener->port, message->routing_id, message->routing_id_size);
     if (!error) {
@@ -103,7 +103,7 @@ static struct wp_link *link_make(
     return link;
 }
 
-/* The first batch of a peer. On success its link is up and *ret_link set. */
+/* The first batch of a peer. If it gets a link, that is up and *ret_link is set. */
 static int stranger_receive(struct wp_fabric *fabric, struct wp_listener *listener,
     const struct wp_port_message *message, Wp__Role role, const char *node, const struct wp_fabric_head *head,
     struct wp_record_reader *reader, struct wp_link **ret_link)
@@ -112,7 +112,7 @@ static int stranger_receive(struct wp_fabric *fabric, struct wp_listener *listen
     struct wp_slice payload;
     Wp__Hello *hello;
     if (wp_record_next(reader, &type, &payload) != 1 || type != WP_FRAME_HELLO) {
-        hello_answer(fabric, listener, message, head->source);
+        hello_answer(fabric, listener, message, WP_HELLO_LINK, head->source);
         return WP_E_CLOSED;
     }
     int error = head->cluster_id != fabric->config.cluster_id
@@ -121,13 +121,18 @@ static int stranger_receive(struct wp_fabric *fabric, struct wp_listener *listen
     if (!error && head->source != hello->incarnation) {
         error = WP_E_MALFORMED;
     }
+    bool probe = !error && hello->probe && role == WP__ROLE__ROLE_ROUTER;
+    if (!error && (!wp_hello_epoch_take(fabric, hello, false) || probe)) {
+        hello_answer(fabric, listener, message, probe ? WP_HELLO_PROBE_ANSWER : WP_HELLO_LINK, head->source);
+        return WP_OK;
+    }
     if (!error) {
         error = lives_compare(fabric, node, head->source);
     }
     if (error) {
         wp_fabric_refuse(fabric, "fabric_hello_refused", message->user_id, error, "peer's hello");
         if (error == WP_E_DENIED || error == WP_E_VERSION) {
-            hello_answer(fabric, listener, message, head->source); /* so that it sees why, too */
+            hello_answer(fabric, listener, message, WP_HELLO_LINK, head->source); /* so that it sees why, too */
         }
         return error;
     }
@@ -199,6 +204,9 @@ static void message_receive(
     }
     if (error) {
         wp_fabric_refuse(fabric, "fabric_batch_refused", message->user_id, error, "batch from peer");
+        return;
+    }
+    if (!link) {
         return;
     }
     link->heard_us = fabric->now_us;

@@ -8,6 +8,7 @@
 #include "router/reactor/policy.h"
 #include "router/reactor/reactor_state.h"
 #include "router/reactor/replicas/report.h"
+#include "router/reactor/replicas/epoch.h"
 
 #define FRAME_ARENA_BYTES (8u * 1024 * 1024)
 #define APPLY_ARENA_BYTES (64u * 1024 * 1024)
@@ -122,6 +123,9 @@ static int fabric_init(struct wp_reactor *reactor, char *ret_text, size_t text_s
         .directory_id = config->directory_id,
         .start_id = config->start_id,
         .keys = config->keys,
+        .epoch = config->epoch,
+        .greeted = wp_epoch_greeted,
+        .populated = wp_epoch_populated,
     };
     const struct wp_fabric_callbacks callbacks = {reactor, wp_reactor_link_up, wp_reactor_link_down,
         wp_reactor_link_frame, on_turn, wp_reactor_link_writable};

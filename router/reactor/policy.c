@@ -183,6 +183,16 @@ void wp_policy_limits(const struct wp_roster *roster, struct wp_machine_limits *
     snprintf(ret_limits->default_cover, WP_ADDRESS_SIZE, "%.65s", strcmp(cover, WP_POLICY_NO_COVER) ? cover : "");
 }
 
+#define INACTIVE_MS (UINT64_C(7) * 24 * 3600 * 1000)
+
+struct wp_machine_limits wp_policy_first_limits(uint32_t shard_count, const uint8_t hash_key[16])
+{
+    struct wp_machine_limits limits = {.inactive_ms = INACTIVE_MS, .shard_count = shard_count};
+    wp_policy_limits(NULL, &limits);
+    memcpy(limits.hash_key, hash_key, sizeof(limits.hash_key));
+    return limits;
+}
+
 const char *wp_policy_clash(const struct wp_roster *roster, enum wp_policy policy, const char *value)
 {
     static const struct {

@@ -106,6 +106,8 @@ void wp_policy_put(struct wp_roster *roster, enum wp_policy policy, const char *
 
 /* The limits that hold (NULL: the defaults), into those members of ret_limits that LIMITS changes. */
 void wp_policy_limits(const struct wp_roster *roster, struct wp_machine_limits *ret_limits);
+/* What a machine is created with, on every router alike. */
+struct wp_machine_limits wp_policy_first_limits(uint32_t shard_count, const uint8_t hash_key[16]);
 /* NULL, or a sentence about the two limits that contradict each other once `policy` is `value`. */
 const char *wp_policy_clash(const struct wp_roster *roster, enum wp_policy policy, const char *value);
 

@@ -37,6 +37,7 @@ struct wp_reactor_config {
     uint64_t incarnation;
     uint64_t directory_id;
     uint64_t start_id;
+    struct wp_fabric_epoch epoch; /* of the data directory */
     uint8_t hash_key[16];   /* of wp_shard_of */
     uint8_t secret_key[32]; /* of the device-secret hash */
     struct wp_store *store;
@@ -54,6 +55,8 @@ struct wp_reactor_config {
     /* What this router answers to a request that only reads, for another router: JSON appended to `out`. On a
      * worker thread; may block for seconds. WP_E_NOT_LEADER: another one must be asked. NULL = nothing. */
     int (*look)(void *context, const char *path, struct wp_buffer *out);
+    /* Another router has a newer epoch (replicas/epoch.h). Any reactor's thread, repeatedly; may be NULL. */
+    void (*superseded)(void *context, const struct wp_fabric_epoch *newer);
     void (*fatal)(void *context, int error, const char *text); /* any reactor's thread; should not return */
 };
 

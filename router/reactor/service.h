@@ -25,6 +25,7 @@ struct wp_reactor;
     X(push) \
     X(meta) \
     X(form) \
+    X(epoch) \
     X(replicas) \
     X(forwarding) \
     X(snapshots) \

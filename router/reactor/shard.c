@@ -27,7 +27,6 @@
  * them at most; a sole replica keeps nothing. */
 #define LOG_KEEP_ENTRIES 100000u
 #define OPEN_KEEP_BYTES (2u * ENTRY_TARGET_BYTES)
-#define INACTIVE_MS (UINT64_C(7) * 24 * 3600 * 1000)
 /* With so many entries in flight the next one waits until it has this size or one of them is applied: every
  * replica pays for an entry whatever is in it. A shard that is not busy never has as many. */
 #define GATHER_IN_FLIGHT 2u
@@ -114,11 +113,7 @@ static void shard_wake(void *context, uint32_t number, uint64_t tag)
  * roster's. */
 struct wp_machine_limits wp_shard_limits(const struct wp_reactor *reactor)
 {
-    struct wp_machine_limits limits = {.inactive_ms = INACTIVE_MS};
-    wp_policy_limits(NULL, &limits);
-    limits.shard_count = reactor->config.shard_count;
-    memcpy(limits.hash_key, reactor->config.hash_key, sizeof(limits.hash_key));
-    return limits;
+    return wp_policy_first_limits(reactor->config.shard_count, reactor->config.hash_key);
 }
 
 /* What a shard has and the meta group has not. */

@@ -230,6 +230,30 @@ static void lend(const struct wp_machine *machine, struct wp_applied *applied)
     applied->event_count = (uint32_t)(machine->events.size / sizeof *applied->events);
 }
 
+static int entry_close(struct wp_machine *machine)
+{
+    int error = wp_machine_ended_close(machine);
+    if (!error) {
+        wp_traces_trim(machine);
+    }
+    return error ? error : wp_machine_flush(machine);
+}
+
+int wp_machine_edit(struct wp_machine *machine, uint64_t time_ms,
+    int (*edit)(struct wp_machine *machine, void *context), void *context)
+{
+    uint64_t index, term;
+    wp_state_applied(machine->store, machine->shard, &index, &term);
+    machine->applied_index = machine->entry_index = ++index;
+    lent_take_back(machine);
+    wp_arena_reset(&machine->arena);
+    int error = machine->failed ? machine->failed : time_advance(machine, time_ms);
+    error = error ? error : edit(machine, context);
+    error = error ? error : entry_close(machine);
+    machine->failed = error ? error : wp_state_commit(machine->store, machine->batch, machine->shard, index, term);
+    return machine->failed;
+}
+
 int wp_machine_apply(struct wp_machine *machine, uint64_t index, uint64_t term, struct wp_slice entry,
     struct wp_arena *arena, struct wp_applied *ret_applied)
 {
@@ -246,11 +270,7 @@ int wp_machine_apply(struct wp_machine *machine, uint64_t index, uint64_t term, 
     int error = WP_OK;
     if (entry.size > 0) {
         error = entry_run(machine, entry, arena, &applied);
-        error = error ? error : wp_machine_ended_close(machine);
-        if (!error) {
-            wp_traces_trim(machine);
-        }
-        error = error ? error : wp_machine_flush(machine);
+        error = error ? error : entry_close(machine);
         lend(machine, &applied);
     }
     error = error ? error : wp_state_commit(machine->store, machine->batch, machine->shard, index, term);

@@ -9,6 +9,7 @@
 
 #include "base/names.h"
 #include "router/state/command.h"
+#include "router/state/epoch.h"
 #include "router/state/records.h"
 #include "router/state/tables/bodies.h"
 #include "router/state/tables/expiry.h"
@@ -170,6 +171,7 @@ struct wp_machine {
     uint64_t limits_version;
     uint32_t level;                       /* the feature level that the log has reached */
     struct lane_expected *lanes_expected; /* while loading: (mailbox - 1) * WP_SEQUENCE_COUNT + lane */
+    struct wp_machine_epoch epoch;
     uint64_t applied_index;
     uint64_t time_ms;
 

@@ -40,7 +40,7 @@ void wp_form_bar(struct shard *shard)
     char name[24];
     fact_name(shard->number, name);
     wp_roster_membership(reactor->roster, shard->number, &founders);
-    shard->barred = founders.count > 1 && !roster_names(shard) &&
+    shard->barred = (founders.count > 1 || reactor->config.epoch.number > 0) && !roster_names(shard) &&
                     wp_store_fact_get(reactor->config.store, name, &value) != WP_OK;
     wp_buffer_free(&value);
     wp_group_bar(shard->group, shard->barred);
@@ -99,7 +99,7 @@ static void wp_form_tick(struct wp_reactor *reactor)
         uint32_t holds = shard->barred ? member_holding(shard) : 0;
         if (shard->barred && roster_names(shard)) {
             accept_as_founder(shard, "the-roster-names-it");
-        } else if (shard->barred && holds == 0) {
+        } else if (shard->barred && holds == 0 && reactor->config.epoch.number == 0) {
             accept_as_founder(shard, "nobody-holds-anything");
         } else {
             waits_for = holds ? holds : waits_for;

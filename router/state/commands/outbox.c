@@ -97,6 +97,24 @@ static int apply_outbox_advance(struct wp_machine *machine, const void *message,
 const struct wp_command_kind wp_command_outbox_advance = {
     &wp__command_outbox_advance__descriptor, apply_outbox_advance, 1, 0};
 
+uint64_t wp_machine_outbox_agree(struct wp_machine *machine, const struct wp_machine *other)
+{
+    struct wp_outbox_peer *ours = wp_outbox_peer(&machine->outbox, other->shard);
+    const struct wp_outbox_peer *theirs = wp_outbox_peer(&other->outbox, machine->shard);
+    if (WP_BUG == 86) { /* 86: a new epoch skips the agreement */
+        return 0;
+    }
+    if (theirs->taken > ours->watermark) { /* Otherwise it would skip new items as repeats. */
+        peer_advance(machine, ours, other->shard, theirs->taken);
+    }
+    uint64_t gap = theirs->watermark > ours->taken ? theirs->watermark - ours->taken : 0;
+    if (gap > 0) { /* Otherwise this shard would wait for ever. */
+        ours->taken += gap;
+        peer_dirty(machine, &ours->taken_dirty);
+    }
+    return gap;
+}
+
 /* --- receiving side: read in place, since what is appended borrows from the entry
  * -----------------------------
  */

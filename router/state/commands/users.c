@@ -155,6 +155,12 @@ const struct wp_command_kind wp_command_user_add = {
 struct wp_device *wp_mailbox_device_new(
     struct wp_machine *machine, struct wp_mailbox *mailbox, const char *name)
 {
+    /* Vaults may hold shares under the numbers that lost entries gave out. */
+    if (mailbox->next_device < machine->epoch.number) {
+        uint32_t skipped = (uint32_t)machine->epoch.number - mailbox->next_device;
+        mailbox->next_device += skipped;
+        mailbox->reused_device += mailbox->reused_ms ? skipped : 0;
+    }
     struct wp_device *device = wp_machine_device_add(machine, mailbox, name, mailbox->next_device);
     if (!device) {
         return NULL;

@@ -17,6 +17,7 @@
 #include "storage/sim/sim.h"
 #include "tests/support/storage_rocks.h"
 #include "tests/unit/router/machine_fixture.h"
+#include "router/state/epoch.h"
 
 /* A team whose members live elsewhere, so that a message to it and the receipts of ann's stay in the outbox.
  */
@@ -38,6 +39,11 @@ static void fill_outbox(struct fixture *f, struct sender *ann)
 
 #define NOISE 500u /* messages that come and go */
 
+static int epoch_begin(struct wp_machine *machine, void *context)
+{
+    return wp_machine_epoch_begin(machine, context, "root");
+}
+
 /* Something of everything. */
 static void fill(struct fixture *f)
 {
@@ -47,6 +53,8 @@ static void fill(struct fixture *f)
     fixture_limits(f, 1, &f->limits);
     fixture_level(f, WP_FEATURE_LEVEL_MAX);
     fixture_apply(f);
+    assert_int_equal(wp_machine_edit(f->machine, 0, epoch_begin, &(struct wp_machine_epoch){.number = 1}), WP_OK);
+    f->index++;
     uint64_t bob = fixture_user(f, "bob", 2);
     uint64_t eve = fixture_user(f, "eve", 1);
     struct sender ann = {.user = "ann", .device = "d1", .epoch = 1};
@@ -140,14 +148,14 @@ static void test_flipped_bit_is_noticed_at_a_start(void **state)
     wp_machine_destroy(&f.machine);
     assert_int_equal(wp_state_flush(f.store), WP_OK);
     keys_of(&f, &keys);
-    uint32_t tags = 0;
+    uint64_t tags = 0;
     for (uint32_t i = 0; i < keys.count; i++) {
         uint8_t tag = keys.list[i].data[4];
         bool many = tag == WP_KEY_SEEN || tag == WP_KEY_ITEM;
         if (!is_read(tag) || (many && i % 50)) {
             continue; /* of the many a few */
         }
-        tags |= 1u << tag;
+        tags |= 1ull << tag;
         struct wp_store *image = wp_sim_crash(f.store, 1);
         assert_int_equal(wp_sim_flip_state(image, wp_key_slice(&keys.list[i]), i), WP_OK);
         int error = wp_machine_create(image, FIXTURE_SHARD, &f.limits, &f.machine);
