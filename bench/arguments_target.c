@@ -90,6 +90,10 @@ int wp_bench_target_take(struct wp_bench_arguments *arguments, int letter, const
         fprintf(stderr, "wardpost-bench: at most %u times --target\n", WP_BENCH_TARGETS_MAX);
         return WP_E_INVALID;
     }
+    if (strchr(text, '@')) {
+        fprintf(stderr, "wardpost-bench: --target takes no password; use --login FILE\n");
+        return WP_E_INVALID;
+    }
     static const char scheme[] = "mqtt://";
     bool named = strncmp(text, scheme, sizeof scheme - 1) == 0;
     arguments->targets[arguments->target_count++] = named ? text + sizeof scheme - 1 : text;

@@ -11,6 +11,7 @@
 #include "bench/figures.h"
 #include "bench/hgrm.h"
 #include "bench/page.h"
+#include "bench/setup.h"
 
 enum { EXIT_BREACH = 1, EXIT_USAGE = 64, EXIT_UNAVAILABLE = 69, EXIT_SOFTWARE = 70, EXIT_IO = 74 };
 
@@ -27,6 +28,7 @@ static void report_fill(struct wp_bench *bench)
 {
     struct wp_report *report = &bench->report;
     report->scenario = bench->arguments.scenario->name;
+    wp_setup_target_add(report->setup, bench);
     report->config = &bench->config;
     report->result = &bench->result;
     report->floor = bench->floor.file_system[0] ? &bench->floor : NULL;
@@ -110,6 +112,7 @@ int main(int argc, char **argv)
     }
     int exit_code = EXIT_USAGE;
     char text[512] = "";
+    bench->report.setup = wp_setup_create(argc, argv);
     if (wp_bench_arguments_parse(argc, argv, &bench->arguments) == WP_OK) {
         if (bench->arguments.help) {
             wp_bench_help_print();
@@ -124,6 +127,7 @@ int main(int argc, char **argv)
             }
         }
     }
+    json_decref(bench->report.setup);
     wp_witness_destroy(&bench->witness);
     wp_null_server_stop(&bench->null_server);
     free(bench->senders);

@@ -25,8 +25,8 @@ extern const char wp_page_template[];
 static void help_print(void)
 {
     printf("Usage: wardpost-bench report RESULT.json... -o PAGE.html\n\n"
-           "Puts results of --json side by side on one page: figures, latency curves, and how each run went "
-           "on.\n"
+           "Puts results of --json side by side on one page: figures, latency curves, faults,\n"
+           "the checker's verdict, and the set-up and command of each run.\n"
            "Runs are named as their files.\n\n"
            "  -o, --output FILE   where the page goes (- = standard output)\n"
            "  -h, --help          show this\n\n"

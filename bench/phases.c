@@ -16,12 +16,45 @@
 #define TRY_FIRST 1000u
 #define TRY_CLOSE 8u /* per cent between what was sustained and what was not */
 
+/* Switches to the new process of a playground's server that was restarted. */
+static void restart_follow(struct wp_bench *bench, struct wp_report_process *process)
+{
+    static struct wp_playground current; /* It is too large for the stack. */
+    char ignored[256];
+    struct wp_playground_node *known = wp_playground_find(&bench->playground, process->name);
+    if (!known || wp_playground_process_alive(&known->process) ||
+        wp_playground_load(bench->playground.dir, &current, ignored, sizeof ignored) != WP_OK) {
+        return;
+    }
+    const struct wp_playground_node *node = wp_playground_find(&current, process->name);
+    if (node && wp_playground_process_alive(&node->process)) {
+        known->process = node->process;
+        process->pid = (int)node->process.pid;
+        process->earlier_cpu_us = process->end.cpu_us;
+        process->restarts++;
+    }
+}
+
+/* Updates `end`. A process that died keeps the CPU time of its last sample, and uses no memory. */
+static void usage_sample(struct wp_bench *bench, struct wp_report_process *process)
+{
+    restart_follow(bench, process);
+    if (wp_usage_read(process->pid, &process->end) == WP_OK) {
+        process->end.cpu_us += process->earlier_cpu_us;
+    } else {
+        process->end.rss_bytes = 0;
+    }
+}
+
 static void usage_mark(void *context, bool start)
 {
     struct wp_bench *bench = context;
     for (uint32_t i = 0; i < bench->report.process_count; i++) {
         struct wp_report_process *process = &bench->report.processes[i];
-        wp_usage_read(process->pid, start ? &process->start : &process->end);
+        usage_sample(bench, process);
+        if (start) {
+            process->start = process->end;
+        }
     }
     if (bench->beside) {
         wp_beside_mark(bench->beside, start);
@@ -37,12 +70,10 @@ static void usage_mark(void *context, bool start)
 /* Memory of all nodes together: what else runs stands behind them. */
 static void memory_sample(void *context, struct wp_bench_point *point)
 {
-    const struct wp_bench *bench = context;
+    struct wp_bench *bench = context;
     for (uint32_t i = 0; i < bench->server_count; i++) {
-        struct wp_usage usage;
-        if (wp_usage_read(bench->report.processes[i].pid, &usage) == WP_OK) {
-            point->rss_bytes += usage.rss_bytes;
-        }
+        usage_sample(bench, &bench->report.processes[i]);
+        point->rss_bytes += bench->report.processes[i].end.rss_bytes;
     }
 }
 

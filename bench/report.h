@@ -16,6 +16,8 @@ struct wp_report_process {
     char name[65];
     int pid;
     struct wp_usage before, start, end; /* before anything connected; of the measured time */
+    uint64_t earlier_cpu_us;            /* What the server's earlier processes used. */
+    uint32_t restarts;
 };
 
 /* What the two loads of `mixed` reach when the other one is not there. */
@@ -32,6 +34,7 @@ struct wp_report_fault {
 
 struct wp_report {
     const char *scenario;
+    json_t *setup; /* See setup.h. */
     const struct wp_load_config *config;
     const struct wp_load_result *result;
     const struct wp_check_result *check; /* NULL = not judged */

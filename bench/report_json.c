@@ -40,6 +40,7 @@ static json_t *processes_json(const struct wp_report *report)
             json_pack("{s:s,s:i,s:f,s:f,s:I}", "name", process->name, "pid", process->pid,
                 "cpu_us_per_message", wp_figure_cpu_us_per_message(report, process), "cpu_percent",
                 wp_figure_cpu_percent(report, process), "rss_bytes", (json_int_t)process->end.rss_bytes));
+        json_object_set_new(json_array_get(array, i), "restarts", json_integer(process->restarts));
     }
     return array;
 }
@@ -128,6 +129,7 @@ int wp_report_json(const struct wp_report *report, FILE *out)
     if (!root) {
         return WP_E_NOMEM;
     }
+    json_object_set(root, "setup", report->setup);
     json_object_set_new(root, "laps", laps_json(&result->laps));
     json_object_set_new(root, "cores", json_integer(sysconf(_SC_NPROCESSORS_ONLN)));
     json_object_set_new(root, "curve", curve_json(wp_figure_latency(report)));
