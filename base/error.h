@@ -89,7 +89,9 @@ enum wp_error_class {
     X(WP_E_UNKNOWN_DEVICE, -54, WP_CLASS_CALLER, "unknown-device",                                           \
         "the server does not know this device; if this lasts, ask your administrator for a new enrolment link") \
     X(WP_E_SHARE_LOST, -55, WP_CLASS_CALLER, "share-lost",                                                   \
-        "the server was restored without the key for this PIN; ask your administrator for a link to enrol again")
+        "the server was restored without the key for this PIN; ask your administrator for a link to enrol again")\
+    X(WP_E_HELD, -56, WP_CLASS_RETRY, "held",                                                                \
+        "this device is on hold after a restore; ask your administrator to release it")
 
 enum wp_error {
     WP_OK = 0,

@@ -78,6 +78,7 @@ struct ctl_arguments {
     bool tls;
     bool yes;
     bool reuse;
+    bool all;
     bool replace;
     const char *device; /* that is replaced */
     const char *lost, *survivors, *journal; /* lists with commas */
@@ -113,6 +114,7 @@ enum option_set {
     FOR_LIMIT = 1 << 20, /* rules of an integration */
     FOR_HEADS = 1 << 21,
     FOR_CSR = 1 << 22,
+    FOR_RELEASE = 1ull << 56, /* takes --all in place of its word */
     FOR_INSTALL = 1 << 23,
     FOR_PROFILE = 1 << 26,
     FOR_IMPORT = 1 << 27,

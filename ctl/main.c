@@ -292,10 +292,10 @@ static int verb_check(const struct ctl_verb *verb, const struct asked *asked, in
             return ctl_fail(CTL_USAGE, "%s does not accept --%s", verb->words, ctl_options[i].option.name);
         }
     }
-    int wanted = (int)words_count(verb->names);
+    int wanted = arguments->all ? 0 : (int)words_count(verb->names);
     if (words_open(verb->names) ? words_left < wanted : words_left != wanted) {
-        return ctl_fail(CTL_USAGE, "usage: wardpostctl %s%s%s [OPTION]...", verb->words,
-            verb->names ? " " : "", verb->names ? verb->names : "");
+        return ctl_fail(CTL_USAGE, "usage: wardpostctl %s%s%s%s [OPTION]...", verb->words,
+            verb->names ? " " : "", verb->names ? verb->names : "", verb->options & FOR_RELEASE ? "|--all" : "");
     }
     if ((verb->options & FOR_NODE) && !arguments->node) {
         return ctl_fail(CTL_USAGE, "%s requires --node, for example --node router-1", verb->words);

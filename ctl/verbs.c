@@ -5,7 +5,7 @@
 
 extern const struct ctl_verb ctl_init_verbs[], ctl_install_verbs[];
 extern const struct ctl_verb ctl_playground_verbs[], ctl_router_add_verbs[], ctl_directory_verbs[],
-    ctl_integration_verbs[], ctl_lock_verbs[], ctl_wipe_verbs[], ctl_enrol_verbs[], ctl_team_verbs[],
+    ctl_integration_verbs[], ctl_lock_verbs[], ctl_wipe_verbs[], ctl_release_verbs[], ctl_enrol_verbs[], ctl_team_verbs[],
     ctl_list_verbs[], ctl_status_verbs[], ctl_cluster_verbs[], ctl_nodes_verbs[], ctl_policy_verbs[],
     ctl_shards_verbs[], ctl_ca_verbs[], ctl_audit_show_verbs[], ctl_audit_verbs[], ctl_keygen_verbs[];
 extern const struct ctl_verb ctl_profile_verbs[], ctl_import_verbs[], ctl_trust_verbs[];
@@ -14,6 +14,7 @@ extern const struct ctl_verb ctl_cover_verbs[], ctl_message_verbs[];
 
 static const struct ctl_verb *const verb_tables[] = {ctl_playground_verbs, ctl_router_add_verbs,
     ctl_directory_verbs, ctl_profile_verbs, ctl_import_verbs, ctl_integration_verbs, ctl_lock_verbs,
+    ctl_release_verbs,
     ctl_wipe_verbs, ctl_enrol_verbs, ctl_team_verbs, ctl_list_verbs, ctl_cover_verbs, ctl_message_verbs,
     ctl_status_verbs, ctl_cluster_verbs,
     ctl_init_verbs, ctl_install_verbs,
@@ -147,6 +148,8 @@ const struct ctl_option ctl_options[] = {
         "make a playground's link use TLS; other links always do", FOR_ENROL},
     {{"yes", no_argument, NULL, OPTION_MEMBER(yes)}, NULL,
         "do not require a second administrator (playground only; sets policy wipe_admins to one)", FOR_WIPE},
+    {{"all", no_argument, NULL, OPTION_MEMBER(all)}, NULL, "release every held device; give no USER/DEVICE",
+        FOR_RELEASE},
     {{"reuse", no_argument, NULL, OPTION_MEMBER(reuse)}, NULL,
         "give the name of a deactivated user to a new one, who inherits nothing", FOR_REUSE},
     {{"replace", no_argument, NULL, OPTION_MEMBER(replace)}, NULL,

@@ -115,7 +115,8 @@ enum wp_frame_type {
     X(ACKNOWLEDGE, 36, command_acknowledge)                                                                  \
     X(STAT_DUE, 37, command_stat_due)                                                                        \
     X(COVER, 38, command_cover)                                                                              \
-    X(DUTY, 39, command_duty)
+    X(DUTY, 39, command_duty)                                                                                \
+    X(DEVICE_RELEASE, 40, command_device_release)
 
 enum wp_command_type {
 #define X(name, number, message) WP_COMMAND_##name = number,

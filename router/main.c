@@ -135,6 +135,11 @@ static void start_again(uv_async_t *keep)
     give_up(EXIT_BUSY, "router_failed", "the cluster has a newer epoch; start this router again");
 }
 
+static void on_journalled(void *context)
+{
+    wp_admin_journalled(((struct program *)context)->admin);
+}
+
 static int on_look(void *context, const char *path, struct wp_buffer *out)
 {
     return wp_admin_look(((struct program *)context)->admin, path, out);
@@ -333,6 +338,7 @@ static struct wp_reactor_config reactor_config(struct program *program, uint32_t
         .accept_loss = program->accept_loss,
         .context = program,
         .look = on_look,
+        .journalled = on_journalled,
         .superseded = on_superseded,
         .fatal = on_reactor_fatal,
     };

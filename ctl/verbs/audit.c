@@ -7,7 +7,7 @@
 #include "base/error.h"
 #include "base/input_json.h"
 #include "ctl/access.h"
-#include "ctl/verbs/audit.h"
+#include "ctl/verbs/audit_restores.h"
 #include "proto/audit.h"
 #include "proto/schema.h"
 
@@ -204,8 +204,8 @@ static json_int_t sequence_of(const json_t *row)
     return json_integer_value(json_object_get(row, "sequence"));
 }
 
-/* Everything that was exported is still there, unless it is older than what is kept. */
-static int witness_check(const json_t *all, const char *path)
+/* Everything that was exported is still there, unless it is older than what is kept or a restore lost it. */
+static int witness_check(const json_t *all, const char *path, json_t *restores, bool *ret_lost)
 {
     json_error_t problem;
     json_t *witness = wp_input_json(path, SIZE_MAX, &problem);
@@ -216,7 +216,7 @@ static int witness_check(const json_t *all, const char *path)
     }
     int status = CTL_OK;
     size_t i;
-    const json_t *row;
+    const json_t *row, *restore = NULL;
     json_array_foreach(json_object_get(witness, "records"), i, row)
     {
         json_int_t shard = json_integer_value(json_object_get(row, "shard"));
@@ -225,7 +225,13 @@ static int witness_check(const json_t *all, const char *path)
         bool found = now && sequence_of(now) == sequence;
         bool gone = !found && sequence >= sequence_of(ctl_audit_record_from(all, shard, 0));
         bool differs = found && !json_equal(json_object_get(now, "record"), json_object_get(row, "record"));
-        if (!status && (gone || differs)) {
+        restore = ctl_audit_is_restore(row) ? row : restore;
+        json_int_t since_ms = json_integer_value(json_object_get(restore, "shard")) == shard
+                                  ? json_integer_value(json_object_get(restore, "time_ms"))
+                                  : 0;
+        if ((gone || differs) && ctl_restores_explain(restores, shard, sequence, since_ms)) {
+            *ret_lost = true;
+        } else if (!status && (gone || differs)) {
             status = ctl_fail(CTL_REFUSED, "audit chain of shard %lld: record %lld of \"%s\" %s",
                 (long long)shard, (long long)sequence, path,
                 gone ? "is missing from the cluster" : "differs from the cluster's record");
@@ -233,6 +239,20 @@ static int witness_check(const json_t *all, const char *path)
     }
     json_decref(witness);
     return status;
+}
+
+static void report_print(const struct ctl_arguments *arguments, const json_t *report, bool lost)
+{
+    if (arguments->json) {
+        ctl_print_json(report);
+        return;
+    }
+    printf("verified %lld records in %lld chains%s%s\n", json_integer_value(json_object_get(report, "records")),
+        json_integer_value(json_object_get(report, "chains")),
+        arguments->name ? "; all exported records are present" : "", lost ? " except those listed below" : "");
+    ctl_audit_heads_print(json_object_get(report, "heads"));
+    ctl_restores_print(
+        json_object_get(report, "restores"), arguments->name ? "exported" : arguments->heads ? "signed" : NULL);
 }
 
 /* With the name of an exported file: also that what it holds is still there. With --heads: that the chains
@@ -251,13 +271,21 @@ static int ctl_audit_verify(const struct ctl_arguments *arguments)
         }
         return status;
     }
-    status = witness ? witness_check(all, witness) : CTL_OK;
+    bool lost = false;
+    json_t *restores = json_array();
+    json_t *report = json_pack("{s:I, s:I, s:o}", "records",
+        (json_int_t)json_array_size(json_object_get(all, "records")), "chains",
+        (json_int_t)json_array_size(json_object_get(all, "heads")), "restores", restores);
+    status = ctl_restores_find(all, restores);
+    status = !status && witness ? witness_check(all, witness, restores, &lost) : status;
     if (!status) {
-        printf("verified %zu records in %zu chains%s\n", json_array_size(json_object_get(all, "records")),
-            json_array_size(json_object_get(all, "heads")),
-            witness ? "; all exported records are present" : "");
-        status = heads ? ctl_audit_heads_check(all, arguments->heads, heads, heads_end) : CTL_OK;
+        status = heads ? ctl_audit_heads_check(all, arguments->heads, heads, heads_end, report) : CTL_OK;
+        json_object_set_new(report, "ok", json_boolean(!status));
+        report_print(arguments, report, lost);
+    } else if (heads) {
+        fclose(heads);
     }
+    json_decref(report);
     json_decref(all);
     return status;
 }

@@ -18,8 +18,10 @@ const json_t *ctl_audit_record_from(const json_t *all, json_int_t shard, json_in
 /* Opens a file of signed heads, before the chains are read: what routers append meanwhile does not count. An
  * exit status. */
 int ctl_audit_heads_open(const char *path, FILE **ret_file, off_t *ret_end);
-/* Every head in it (secure/witness.h), up to `end`, is still that of its chain. An exit status; prints what
- * was found. Closes the file. */
-int ctl_audit_heads_check(const json_t *all, const char *path, FILE *file, off_t end);
+/* Every head in it (secure/witness.h), up to `end`, is still that of its chain. An exit status. Unless a
+ * head differs, `report` gets the counts as "heads", and its "restores" what they lost. Closes the file. */
+int ctl_audit_heads_check(const json_t *all, const char *path, FILE *file, off_t end, json_t *report);
+/* Prints those counts; NULL: nothing. */
+void ctl_audit_heads_print(const json_t *counts);
 
 #endif

@@ -9,7 +9,7 @@
 
 #include "base/error.h"
 #include "ctl/command.h"
-#include "ctl/verbs/audit.h"
+#include "ctl/verbs/audit_restores.h"
 #include "proto/crypto/witness.h"
 
 #define LINE_SIZE 65536 /* of whatever else a log holds; longer lines come in pieces */
@@ -22,7 +22,8 @@ struct check {
     const char *path;
     char cluster[32]; /* " cluster=ID " */
     uint8_t key[WP_KEY_SIZE];
-    uint64_t heads, older, cut;
+    json_t *restores;
+    uint64_t heads, older, cut, lost;
     struct odd {
         uint64_t count;
         unsigned long first; /* line */
@@ -93,13 +94,19 @@ static int head_check(struct check *check, const struct wp_witness *head)
     }
     uint64_t last = (uint64_t)json_integer_value(
         json_object_get(json_array_get(json_object_get(check->all, "heads"), head->shard - 1), "last"));
+    bool found = hash_find(check->all, head->shard, head->last, hash) == WP_OK;
+    if ((!found || memcmp(hash, head->hash, sizeof hash) != 0) &&
+        ctl_restores_explain(check->restores, head->shard, (json_int_t)head->last, (json_int_t)head->since_ms)) {
+        check->lost++;
+        return CTL_OK;
+    }
     if (head->last > last) {
         return ctl_fail(CTL_REFUSED,
             "audit chain of shard %u: record %" PRIu64
             ", signed by %s at %s, is missing: the chain ends at %" PRIu64 " and was truncated",
             head->shard, head->last, head->router, head->time, last);
     }
-    if (hash_find(check->all, head->shard, head->last, hash)) {
+    if (!found) {
         int status = older_check(check, head);
         if (status) {
             return status;
@@ -152,21 +159,33 @@ static int odd_tell(const struct check *check)
     return status;
 }
 
-static void summary_print(const struct check *check)
+static json_t *summary_pack(const struct check *check)
 {
     uint64_t newer = 0;
     for (size_t i = 0; i < check->shards; i++) {
         const json_t *head = json_array_get(json_object_get(check->all, "heads"), i);
         newer += (uint64_t)json_integer_value(json_object_get(head, "last")) - check->newest[i];
     }
-    printf("%" PRIu64 " signed heads match the chains; %" PRIu64
-           " records are newer than the last signed head of their chain\n",
-        check->heads, newer);
-    if (check->older) {
-        printf("%" PRIu64 " heads refer to records older than the oldest retained record\n", check->older);
+    return json_pack("{s:I, s:I, s:I, s:I, s:I}", "matching", (json_int_t)check->heads, "unsigned_records",
+        (json_int_t)newer, "older", (json_int_t)check->older, "truncated", (json_int_t)check->cut, "lost",
+        (json_int_t)check->lost);
+}
+
+void ctl_audit_heads_print(const json_t *counts)
+{
+    long long older = json_integer_value(json_object_get(counts, "older"));
+    long long cut = json_integer_value(json_object_get(counts, "truncated"));
+    if (counts) {
+        printf("%lld signed heads match the chains; %lld records are newer than the last signed head of their "
+               "chain\n",
+            json_integer_value(json_object_get(counts, "matching")),
+            json_integer_value(json_object_get(counts, "unsigned_records")));
     }
-    if (check->cut) {
-        printf("%" PRIu64 " truncated heads were ignored\n", check->cut);
+    if (older) {
+        printf("%lld heads refer to records older than the oldest retained record\n", older);
+    }
+    if (cut) {
+        printf("%lld truncated heads were ignored\n", cut);
     }
 }
 
@@ -189,7 +208,7 @@ static int lines_check(struct check *check, FILE *file, off_t end)
     if (!status && (ferror(file) || !line)) {
         status = ctl_fail(CTL_IO, "cannot read all of \"%s\"", check->path);
     }
-    if (!status && check->heads == 0 && check->foreign.count + check->false_ones.count == 0) {
+    if (!status && check->heads + check->lost == 0 && check->foreign.count + check->false_ones.count == 0) {
         status = ctl_fail(CTL_REFUSED,
             "\"%s\" contains no signed head of this cluster; routers write heads to audit.heads_file and to "
             "syslog",
@@ -213,9 +232,9 @@ int ctl_audit_heads_open(const char *path, FILE **ret_file, off_t *ret_end)
     return CTL_OK;
 }
 
-int ctl_audit_heads_check(const json_t *all, const char *path, FILE *file, off_t end)
+int ctl_audit_heads_check(const json_t *all, const char *path, FILE *file, off_t end, json_t *report)
 {
-    struct check check = {.all = all, .path = path};
+    struct check check = {.all = all, .path = path, .restores = json_object_get(report, "restores")};
     const char *key = json_string_value(json_object_get(all, "key"));
     size_t size = 0;
     if (!key ||
@@ -230,8 +249,8 @@ int ctl_audit_heads_check(const json_t *all, const char *path, FILE *file, off_t
     check.shards = json_array_size(json_object_get(all, "heads"));
     check.newest = calloc(check.shards + 1, sizeof *check.newest);
     int status = check.newest ? lines_check(&check, file, end) : ctl_fail(CTL_IO, "out of memory");
-    if (!status && check.heads) {
-        summary_print(&check);
+    if (!status && check.heads + check.lost > 0) {
+        json_object_set_new(report, "heads", summary_pack(&check));
     }
     status = status ? status : odd_tell(&check);
     fclose(file);

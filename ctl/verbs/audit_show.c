@@ -88,6 +88,7 @@ static const struct wording {
     {"POST /v1/users", "devices", 4, "device "},
     {"POST /v1/users", "grants", 2, "enrol"},
     {"POST /v1/users", "profile", 2, "user set"},
+    {"POST /v1/devices", NULL, 1, "all devices"},
     {"POST /v1/profiles", NULL, 0, "user import"},
     {"POST /v1/users", "rules", 2, "user limit"},
     {"POST /v1/users", "deactivate", 2, "user deactivate"},

@@ -201,7 +201,7 @@ static int devices_get(struct ctl_access *access, const char *path, json_t **ret
 static const char *lock_text(const json_t *answer, const json_t *row)
 {
     if (!json_is_true(json_object_get(row, "locked"))) {
-        return "no";
+        return json_is_true(json_object_get(row, "held")) ? "held" : "no";
     }
     return !ctl_text_is(answer, "role", "leader")            ? "yes"
            : json_is_true(json_object_get(row, "in_effect")) ? "in effect"

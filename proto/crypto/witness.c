@@ -35,6 +35,9 @@ void wp_witness_write(struct wp_witness *witness, uint64_t now_ms, const struct 
     int size = snprintf(ret_line, WP_WITNESS_LINE_SIZE,
         MARK "time=%s cluster=%016" PRIx64 " router=%s shard=%" PRIu32 " last=%" PRIu64 " hash=%s",
         witness->time, witness->cluster_id, witness->router, witness->shard, witness->last, hash);
+    if (witness->since_ms) { /* readers of release 0.1.0 verify it and ignore it */
+        size += snprintf(ret_line + size, WP_WITNESS_LINE_SIZE - (size_t)size, " since_ms=%" PRIu64, witness->since_ms);
+    }
     size_t room = strlen(BEFORE_SIGNATURE) + sizeof text;
     WP_ASSERT(size > 0 && (size_t)size + room <= WP_WITNESS_LINE_SIZE);
     crypto_sign_detached(signature, NULL, (const uint8_t *)ret_line, (size_t)size, key->secret_key);
@@ -70,8 +73,9 @@ int wp_witness_read(const char *line, const uint8_t key[WP_KEY_SIZE], struct wp_
         return WP_E_AUTH;
     }
     if (sscanf(text,
-            MARK "time=%20s cluster=%16" SCNx64 " router=%64s shard=%" SCNu32 " last=%" SCNu64 " hash=%64s",
-            found.time, &found.cluster_id, found.router, &found.shard, &found.last, hash) != 6 ||
+            MARK "time=%20s cluster=%16" SCNx64 " router=%64s shard=%" SCNu32 " last=%" SCNu64 " hash=%64s"
+                 " since_ms=%" SCNu64,
+            found.time, &found.cluster_id, found.router, &found.shard, &found.last, hash, &found.since_ms) < 6 ||
         sodium_hex2bin(found.hash, sizeof found.hash, hash, strlen(hash), NULL, &size, NULL) ||
         size != sizeof found.hash) {
         return WP_E_MALFORMED;

@@ -4,7 +4,8 @@
  *     wardpost-audit-head time=2026-01-02T03:04:05Z cluster=00c0ffee00c0ffee router=router-1 shard=3 last=17
  *         hash=HEX signature=BASE64
  *
- * (in one line). Ed25519 over everything from the first word to the last digit of the hash. Pure. */
+ * (in one line). From feature level 2, since_ms=N follows the hash.
+ * Ed25519 over everything before " signature=". Pure. */
 #ifndef WP_SECURE_WITNESS_H
 #define WP_SECURE_WITNESS_H
 
@@ -21,6 +22,7 @@ struct wp_witness {
     uint32_t shard;
     uint64_t last; /* newest record then */
     uint8_t hash[WP_AUDIT_HASH_SIZE];
+    uint64_t since_ms; /* when the shard reached level 2 or began its epoch: it tells histories apart */
 };
 
 /* The key with which every router of a cluster signs. `seed` derives from the cluster key. */

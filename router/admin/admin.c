@@ -12,12 +12,12 @@
 #include "base/log.h"
 #include "router/admin/admin_state.h"
 
-extern const struct admin_route admin_audit_routes[], admin_cluster_routes[], admin_device_routes[],
+extern const struct admin_route admin_audit_routes[], admin_cluster_routes[], admin_journal_routes[], admin_device_routes[],
     admin_digest_routes[], admin_node_routes[], admin_policy_routes[], admin_profile_routes[],
     admin_read_routes[], admin_status_routes[], admin_team_routes[], admin_wipe_routes[],
     admin_write_routes[], admin_gateway_list_routes[], admin_cover_routes[], admin_message_routes[], admin_traffic_routes[];
 
-static const struct admin_route *const route_tables[] = {admin_audit_routes, admin_cluster_routes,
+static const struct admin_route *const route_tables[] = {admin_audit_routes, admin_journal_routes, admin_cluster_routes,
     admin_device_routes, admin_digest_routes, admin_node_routes, admin_policy_routes, admin_profile_routes,
     admin_read_routes, admin_status_routes, admin_team_routes, admin_wipe_routes, admin_write_routes,
     admin_cover_routes, admin_message_routes, admin_gateway_list_routes, admin_traffic_routes};
@@ -29,6 +29,7 @@ int wp_admin_create(const struct wp_admin_config *config, struct wp_admin **ret_
         return WP_E_NOMEM;
     }
     admin->config = *config;
+    pthread_mutex_init(&admin->heads_guard, NULL);
     admin->started_ms = wp_clock_boot_ms();
     *ret_admin = admin;
     return WP_OK;
@@ -163,6 +164,9 @@ static struct admin_answer answer_change(struct wp_admin *admin, struct admin_re
     }
     if (admin_change_begin(admin, request, &answer) == WP_OK) {
         answer = route(admin, request);
+        if (answer.status < 300) {
+            admin_journal_wait(admin, request);
+        }
         if (answer.status == 503) {
             admin_majority_explain(
                 admin, admin_shard_asked(admin, request), "check whether the change was made", &answer);

@@ -45,6 +45,9 @@ int wp_admin_heads_start(
  * *keeper may be NULL. */
 void wp_admin_heads_stop(struct wp_admin_heads **keeper);
 
+/* For wp_reactor_config.journalled. */
+void wp_admin_journalled(struct wp_admin *admin);
+
 /* For wp_management_config.handle; `context` is the admin. Answers an HTTP status, appends a JSON object. */
 int wp_admin_handle(void *context, const struct wp_management_request *request, struct wp_buffer *out);
 

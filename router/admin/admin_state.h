@@ -13,6 +13,8 @@ struct wp_admin {
     struct wp_admin_config config;
     struct wp_exports *exports;
     uint64_t started_ms; /* CLOCK_BOOTTIME */
+    pthread_mutex_t heads_guard; /* of `heads`; never held while waiting */
+    struct wp_admin_heads *heads; /* NULL: nothing is being written */
 };
 
 static inline uint32_t admin_reactor_of(const struct wp_admin *admin, uint32_t shard)
@@ -76,6 +78,12 @@ void admin_record_outcome(
     struct wp_admin *admin, const struct admin_request *request, const struct admin_answer *answer);
 /* The shard of the user or team that a request is about; WP_META_GROUP: it is about none. */
 uint32_t admin_shard_asked(const struct wp_admin *admin, const struct admin_request *request);
+
+/* heads_thread.c: waits until this router has written what its replicas have journalled so far. False if no
+ * destination took it in time. */
+bool admin_journal_flush(struct wp_admin *admin);
+/* journal.c: the same at the shard's leader, after a request that may have added an entry. */
+void admin_journal_wait(struct wp_admin *admin, const struct admin_request *request);
 
 /* look.c: the answer of the leader of `shard`, which is another router, to a request that only reads.
  * Errors of wp_reactor_look and of admin_task_perform. */

@@ -21,6 +21,10 @@ static struct admin_answer lock_set(struct wp_admin *admin, const struct admin_r
     command.device = wp_lend_text(device);
     command.locked = locked;
     int error = admin_propose(admin, request->shard, WP_COMMAND_DEVICE_LOCK, &command.base);
+    if (error == WP_E_HELD) {
+        return admin_refusal(
+            WP_E_DENIED, "%s/%s is held, not locked; see wardpostctl device release", user, device);
+    }
     if (error == WP_E_NOT_FOUND) {
         return admin_refusal(
             error, "user \"%s\" has no device \"%s\"; see wardpostctl device list %s", user, device, user);

@@ -78,7 +78,7 @@ static int syslog_write(const struct place *place, const char *lines, size_t siz
                       ? errno
                       : 0;
     for (const char *line = lines, *end; !problem && line < lines + size; line = end + 1) {
-        char message[WP_WITNESS_LINE_SIZE + 64];
+        char message[WP_JOURNAL_LINE_SIZE + 64];
         end = memchr(line, '\n', (size_t)(lines + size - line));
         int length = snprintf(message, sizeof message, "<%d>wardpost-audit[%d]: %.*s", SYSLOG_PRIORITY,
             (int)getpid(), (int)(end - line), line);
@@ -106,6 +106,7 @@ static int line_append(
     struct wp_witness head = {.cluster_id = heads->config.cluster_id, .shard = shard, .last = view->last};
     snprintf(head.router, sizeof head.router, "%s", heads->config.router);
     memcpy(head.hash, view->hash, sizeof head.hash);
+    head.since_ms = view->since_ms;
     wp_witness_write(&head, wall_ms, &heads->key, line);
     strcat(line, "\n");
     return wp_buffer_append(&heads->lines, line, strlen(line));
@@ -194,4 +195,25 @@ void wp_heads_write(
             place_serve(heads, &heads->places[i], views, mono_ms, wall_ms, all);
         }
     }
+}
+
+bool wp_heads_journal_write(struct wp_heads *heads, const struct wp_journal_line *lines, uint32_t count)
+{
+    int error = WP_OK;
+    bool written = true;
+    heads->lines.size = 0;
+    for (uint32_t i = 0; i < count && !error; i++) {
+        struct wp_journal_line line = lines[i];
+        line.cluster_id = heads->config.cluster_id;
+        snprintf(line.router, sizeof line.router, "%s", heads->config.router);
+        error = wp_journal_line_write(&line, &heads->key, &heads->lines);
+    }
+    for (struct place *place = heads->places; place < heads->places + 2 && count > 0; place++) {
+        if (place->path) {
+            int problem = error ? ENOMEM : place->write(place, (const char *)heads->lines.data, heads->lines.size);
+            place_judge(place, problem, 0);
+            written = written && !problem;
+        }
+    }
+    return written;
 }

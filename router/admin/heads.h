@@ -7,7 +7,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "router/state/machine.h"
+#include "router/journal/line.h"
 
 #define WP_HEADS_RECORDS_MAX 1000u /* so many new records are signed at once, whatever the time */
 
@@ -32,5 +32,8 @@ void wp_heads_destroy(struct wp_heads **heads);
  * that fails is logged once, counted, and tried again at the next call. */
 void wp_heads_write(
     struct wp_heads *heads, const struct wp_audit_view *views, uint64_t mono_ms, uint64_t wall_ms, bool all);
+
+/* Signs and writes lines of the lock journal. False: a place failed, which is logged and counted likewise. */
+bool wp_heads_journal_write(struct wp_heads *heads, const struct wp_journal_line *lines, uint32_t count);
 
 #endif

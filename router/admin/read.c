@@ -220,6 +220,7 @@ struct device_row {
     bool enrolled;
     uint64_t locked_ms;
     bool wiped;
+    bool held;
     bool in_effect; /* of the lock */
     uint64_t confirmed_ms;
     uint32_t one_time_left;
@@ -297,6 +298,7 @@ static void devices_run(struct admin_task *task, struct wp_reactor *reactor, uin
         row->attached =
             wp_dispatch_device_attached(wp_reactor_dispatch(reactor, data->shard), view.mailbox, view.device);
         row->wiped = view.barred == WP_E_WIPED;
+        row->held = view.barred == WP_E_HELD;
         row->in_effect = row->locked_ms && wp_reactor_lock_in_effect(reactor, data->shard, view.mailbox,
                                                view.device, row->locked_ms);
     }
@@ -325,6 +327,7 @@ static struct admin_answer devices_pack(struct wp_admin *admin, const struct dev
                 data->leading ? json_boolean(row->attached) : json_null(), "pending",
                 admin_lanes_pack(row->pending), "set_aside", (json_int_t)row->set_aside));
         json_object_set_new(json_array_get(devices, i), "wiped", json_boolean(row->wiped));
+        json_object_set_new(json_array_get(devices, i), "held", json_boolean(row->held));
         json_object_update_new(json_array_get(devices, i),
             json_pack("{s:s, s:o?}", "push", wp_push_state_name(row->push), "push_http_status",
                 row->push_status ? json_integer(row->push_status) : NULL));

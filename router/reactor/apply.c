@@ -7,6 +7,7 @@
 #include "base/error.h"
 #include "base/log.h"
 #include "router/reactor/reactor_state.h"
+#include "router/state/journal.h"
 
 static void idle_log(struct shard *shard, const struct wp_applied *applied)
 {
@@ -64,12 +65,16 @@ int wp_shard_apply(void *context, uint64_t index, uint64_t term, struct wp_slice
     }
     reactor->leader_ms = time_ms > reactor->leader_ms ? time_ms : reactor->leader_ms;
     wp_arena_reset(&reactor->core->apply_arena);
+    const struct wp_journal_head *journal = wp_machine_journal(shard->machine), before = *journal;
     error = wp_machine_apply(shard->machine, index, term, entry, &reactor->core->apply_arena, &applied);
     if (error == WP_E_VERSION) { /* Callers would take this error for a peer's fault. */
         wp_reactor_fail(reactor, error, "the log needs a newer version of Wardpost");
     }
     if (error) {
         return error;
+    }
+    if ((journal->last != before.last || journal->began_ms != before.began_ms) && reactor->config.journalled) {
+        reactor->config.journalled(reactor->config.context);
     }
     struct waiters waiters = ours ? wp_shard_committed(shard) : (struct waiters){0};
     wp_dispatch_tick(shard->dispatch, reactor->mono_ms, reactor->leader_ms);

@@ -57,6 +57,7 @@ struct wp_reactor_config {
     int (*look)(void *context, const char *path, struct wp_buffer *out);
     /* Another router has a newer epoch (replicas/epoch.h). Any reactor's thread, repeatedly; may be NULL. */
     void (*superseded)(void *context, const struct wp_fabric_epoch *newer);
+    void (*journalled)(void *context); /* a lock journal changed; must not block. NULL = nobody is told */
     void (*fatal)(void *context, int error, const char *text); /* any reactor's thread; should not return */
 };
 

@@ -225,6 +225,7 @@ static int put_device(struct wp_machine *machine, const struct wp_mailbox *mailb
     record.acknowledges = device->acknowledges;
     record.warned = device->warned;
     record.locked_ms = WP_BUG == 53 ? 0 : device->locked_ms; /* 53: a lock is not persisted */
+    record.held = device->held;
     record.confirmed_ms = device->confirmed_ms;
     record.token_ms = device->token_ms;
     record.connection = device->connection;

@@ -236,7 +236,7 @@ struct wp_device_view {
     bool receipts_subscribed;
     bool notices_subscribed;
     bool is_new;             /* never attached, as far as its epoch tells: there is nothing to resume */
-    int barred;              /* WP_E_LOCKED or WP_E_WIPED; WP_OK: it may connect */
+    int barred;              /* WP_E_LOCKED, WP_E_WIPED or WP_E_HELD; WP_OK: it may connect */
     uint64_t barred_ms;      /* since when */
     bool confirmed;          /* it knows */
     const uint8_t *sign_key; /* of an enrolled device, borrowed until the next apply; NULL: it has a secret */
@@ -376,6 +376,7 @@ enum wp_drop {
 
 struct wp_machine_totals {
     uint64_t users, devices, messages, bytes;
+    uint64_t held;     /* devices */
     uint64_t receipts; /* rows kept */
     uint64_t bodies;   /* shared */
     uint64_t teams;
@@ -471,6 +472,7 @@ struct wp_audit_view {
     uint64_t first; /* oldest record kept */
     uint64_t last;  /* newest; 0 = none */
     uint8_t hash[32];
+    uint64_t since_ms; /* as in struct wp_witness; set by wp_machine_audit_head */
 };
 void wp_machine_audit_head(const struct wp_machine *machine, struct wp_audit_view *ret_view);
 

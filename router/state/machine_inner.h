@@ -10,6 +10,7 @@
 #include "base/names.h"
 #include "router/state/command.h"
 #include "router/state/epoch.h"
+#include "router/state/journal.h"
 #include "router/state/records.h"
 #include "router/state/tables/bodies.h"
 #include "router/state/tables/expiry.h"
@@ -81,6 +82,7 @@ struct wp_device {
     bool receipts_subscribed;
     bool notices_subscribed;
     bool acknowledges; /* its user can acknowledge a STAT on it */
+    bool held;     /* refused until it is released (commands/hold.c) */
     bool warned;   /* its owner was told that it is idle */
     bool inactive; /* holds no records; kept current by wp_mailbox_touch */
     uint64_t created_ms;
@@ -189,6 +191,8 @@ struct wp_machine {
     uint64_t body_last; /* highest number given out */
     struct wp_outbox outbox;
     struct wp_audit_view audit;
+    struct wp_journal_head journal;
+    uint64_t held; /* devices */
     struct wp_traces traces;
     struct wp_names covers; /* struct wp_covers by address */
     uint64_t receipts;             /* rows kept */
@@ -462,7 +466,7 @@ int wp_mailbox_device_remove(struct wp_machine *machine, struct wp_mailbox *mail
 int wp_mailbox_orphans_take(struct wp_machine *machine, struct wp_mailbox *mailbox, bool was_unreachable);
 /* Where a sequence of a new device begins: with everything kept, or with what comes from now on. */
 void wp_device_begin(struct wp_mailbox *mailbox, struct wp_device *device, uint32_t lane, bool all);
-/* Why the device may not connect: WP_OK, WP_E_LOCKED or WP_E_WIPED. */
+/* Why the device may not connect: WP_OK, WP_E_LOCKED, WP_E_WIPED or WP_E_HELD. */
 int wp_device_barred(const struct wp_device *device);
 /* ATTACH of a device that was found. An error stops the machine. */
 int wp_device_attach(struct wp_machine *machine, struct wp_mailbox *mailbox, struct wp_device *device,

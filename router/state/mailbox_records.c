@@ -63,6 +63,7 @@ static int load_device(struct wp_machine *machine, struct wp_slice key, const vo
     device->acknowledges = record->acknowledges;
     device->warned = record->warned;
     device->locked_ms = record->locked_ms;
+    wp_device_held_set(machine, device, record->held);
     device->confirmed_ms = record->confirmed_ms;
     device->token_ms = record->token_ms;
     device->connection = record->connection;

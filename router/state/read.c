@@ -157,6 +157,7 @@ void wp_machine_totals(const struct wp_machine *machine, struct wp_machine_total
     *ret_totals = (struct wp_machine_totals){
         .users = machine->mailbox_count,
         .devices = machine->devices,
+        .held = machine->held,
         .messages = machine->messages,
         .bytes = machine->bytes,
         .receipts = machine->receipts,

@@ -17,7 +17,7 @@ enum reader { READER_NONE, READER_LOCKED, READER_USABLE };
 static enum reader reader_of(const struct wp_device *device)
 {
     int barred = wp_device_barred(device);
-    return !barred ? READER_USABLE : barred == WP_E_LOCKED ? READER_LOCKED : READER_NONE;
+    return !barred ? READER_USABLE : barred == WP_E_WIPED ? READER_NONE : READER_LOCKED;
 }
 
 /* Of the devices that are owed `row`, or of all if it is NULL. */

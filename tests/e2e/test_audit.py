@@ -192,7 +192,7 @@ def test_signed_heads_show_what_was_changed_since(make_playground, tmp_path):
     assert "signed heads match the chains" in cluster.ctl(*words, str(written)).stdout
 
     # As a log server keeps them, with lines of others between; of another cluster; cut off.
-    lines = [line for line in written.read_text().splitlines() if line]
+    lines = [line for line in written.read_text().splitlines() if line.startswith("wardpost-audit-head ")]
     witness = tmp_path / "syslog"
     logged = [f"Dec 20 10:00:00 host wardpost-audit[12]: {line}" for line in lines]
     witness.write_text("\n".join(["kernel: hello", *logged, lines[0][:200]]))

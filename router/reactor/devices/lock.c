@@ -74,7 +74,7 @@ void wp_lock_heard(
 {
     static const struct waiter nobody = {.patient = true};
     Wp__CommandDeviceConfirm command = WP__COMMAND_DEVICE_CONFIRM__INIT;
-    if (!heard || heard != view->barred || view->confirmed) {
+    if (!heard || heard == WP_E_HELD || heard != view->barred || view->confirmed) {
         return;
     }
     command.user = attach->user;

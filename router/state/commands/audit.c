@@ -79,6 +79,7 @@ const struct wp_command_kind wp_command_audit = {
 void wp_machine_audit_head(const struct wp_machine *machine, struct wp_audit_view *ret_view)
 {
     *ret_view = machine->audit;
+    ret_view->since_ms = machine->journal.began_ms;
 }
 
 static int load_audit_head(struct wp_machine *machine, struct wp_slice key, const void *value)

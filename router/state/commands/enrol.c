@@ -416,7 +416,18 @@ static int apply_device_lock(struct wp_machine *machine, const void *message, st
         result->error = WP_E_WIPED;
         return WP_OK;
     }
+    if (!command->locked && device->held) {
+        result->error = WP_E_HELD;
+        return WP_OK;
+    }
     bool unreachable = wp_mailbox_unreachable(mailbox);
+    if (command->locked || device->locked_ms) {
+        wp_device_held_set(machine, device, false);
+        if (wp_machine_journal_device(
+                machine, command->locked ? WP_JOURNAL_LOCK : WP_JOURNAL_UNLOCK, mailbox, device)) {
+            return WP_E_NOMEM;
+        }
+    }
     if (!command->locked || !device->locked_ms) {
         device->locked_ms = command->locked ? machine->time_ms : 0;
         device->confirmed_ms = 0;

@@ -21,6 +21,7 @@ static int apply_level(struct wp_machine *machine, const void *message, struct w
         return WP_OK;
     }
     int error = level_take(machine, command);
+    error = error || machine->journal.began_ms ? error : wp_machine_journal_begin(machine, 0, 0);
     if (error || WP_BUG == 56) { /* 56: the level is not persisted */
         return error;
     }

@@ -31,6 +31,11 @@ static struct wp_device *device_named(struct wp_machine *machine, const char *us
 static int device_lock(struct wp_machine *machine, struct wp_mailbox *mailbox, struct wp_device *device)
 {
     bool unreachable = wp_mailbox_unreachable(mailbox);
+    bool wiped = device->enrolled->share.wiped_ms != 0;
+    if (wp_machine_journal_device(machine, wiped ? WP_JOURNAL_WIPE : WP_JOURNAL_LOCK, mailbox, device)) {
+        return WP_E_NOMEM;
+    }
+    wp_device_held_set(machine, device, false);
     device->locked_ms = device->locked_ms ? device->locked_ms : machine->time_ms;
     device->confirmed_ms = 0; /* it has to hear of this too */
     wp_machine_device_dirty(machine, mailbox, device, WP_DEVICE_DIRTY_RECORD);
@@ -90,8 +95,8 @@ static int apply_share_ask(struct wp_machine *machine, const void *message, stru
         result->error = WP_E_NOT_FOUND;
     } else if (command->proof.len != sizeof device->enrolled->share.proof) {
         result->error = WP_E_INVALID;
-    } else if (device->enrolled->share.wiped_ms || device->locked_ms) {
-        result->error = device->enrolled->share.wiped_ms ? WP_E_WIPED : WP_E_LOCKED;
+    } else {
+        result->error = wp_device_barred(device);
     }
     if (result->error) {
         return WP_OK;

@@ -191,6 +191,9 @@ static int apply_team_remove(struct wp_machine *machine, const void *message, st
         result->error = WP_E_NOT_FOUND;
         return WP_OK;
     }
+    if (wp_machine_journal_name(machine, WP_JOURNAL_TEAM_REMOVE, team->name, "", team->created_ms)) {
+        return WP_E_NOMEM;
+    }
     for (uint32_t i = 0; i < team->member_count; i++) {
         delete_member(machine, team, member_name(machine, team, i));
     }
@@ -313,6 +316,10 @@ static int apply_team_member_remove(struct wp_machine *machine, const void *mess
         struct wp_slice user = wp_text_slice(command->users[i]);
         if (!wp_team_has(machine, team, user)) {
             continue;
+        }
+        if (wp_machine_journal_name(
+                machine, WP_JOURNAL_MEMBER_REMOVE, team->name, command->users[i], team->created_ms)) {
+            return WP_E_NOMEM;
         }
         if (WP_BUG == 44) { /* 44: who was a member in an earlier epoch gets it */
             changed++;

@@ -291,6 +291,10 @@ static void device_delete_rows(
 int wp_mailbox_device_remove(struct wp_machine *machine, struct wp_mailbox *mailbox, struct wp_device *device)
 {
     uint32_t number = device->number;
+    if (wp_machine_journal_device(machine, WP_JOURNAL_REMOVE, mailbox, device)) {
+        return WP_E_NOMEM;
+    }
+    wp_device_held_set(machine, device, false);
     /* 36: epochs begin anew with a new device */
     if (device->epoch > 0 && device->epoch >= mailbox->epoch_floor && WP_BUG != 36) {
         mailbox->epoch_floor = device->epoch + 1;
@@ -384,7 +388,7 @@ const struct wp_command_kind wp_command_attach = {
 int wp_device_barred(const struct wp_device *device)
 {
     if (!device->locked_ms) {
-        return WP_OK;
+        return device->held ? WP_E_HELD : WP_OK;
     }
     return device->enrolled && device->enrolled->share.wiped_ms ? WP_E_WIPED : WP_E_LOCKED;
 }

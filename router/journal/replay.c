@@ -1,0 +1,205 @@
+/* Repeats journal entries on a shard, through the commands that made them.
+ *
+ * 1. An entry applies only to the device, user or team that it was made for, not to a namesake.
+ * 2. What cannot be reversed is repeated whatever its age. The rest is repeated only if the state lacks it.
+ * 3. An incomplete journal unlocks nothing, because a later lock may be missing. */
+#include <stdio.h>
+
+#include "router/journal/coverage.h"
+#include "router/reactor/devices/vault.h"
+#include "router/state/machine_inner.h"
+
+/* Like the functions below, it returns WP_E_NOT_FOUND if there is nothing to change. */
+static int command_run(struct wp_machine *machine, const struct wp_command_kind *kind, const void *command)
+{
+    struct wp_result result = {0};
+    int error = kind->apply(machine, command, &result);
+    return !error && result.error ? WP_E_NOT_FOUND : error;
+}
+
+static int device_redo(struct wp_machine *machine, struct wp_journal_entry *entry)
+{
+    const struct wp_mailbox *mailbox = wp_machine_user(machine, wp_text_slice(entry->name));
+    const struct wp_device *device = mailbox ? wp_mailbox_device_named(mailbox, entry->part) : NULL;
+    if (!device || device->number != entry->number || device->created_ms != entry->created_ms) {
+        return WP_E_NOT_FOUND;
+    }
+    if (entry->action == WP_JOURNAL_REMOVE) {
+        const Wp__CommandDeviceRemove command = {.user = entry->name, .device = entry->part};
+        return command_run(machine, &wp_command_device_remove, &command);
+    }
+    if (wp_device_barred(device) == WP_E_WIPED) {
+        return WP_E_NOT_FOUND;
+    }
+    if (entry->action == WP_JOURNAL_WIPE) {
+        const Wp__CommandDeviceWipe command = {
+            .user = entry->name, .device = entry->part, .by = wp_lend_text("journal"), .alone = true};
+        return command_run(machine, &wp_command_device_wipe, &command);
+    }
+    const Wp__CommandDeviceLock command = {
+        .user = entry->name, .device = entry->part, .locked = entry->action == WP_JOURNAL_LOCK};
+    return command.locked == (device->locked_ms != 0)
+               ? WP_E_NOT_FOUND
+               : command_run(machine, &wp_command_device_lock, &command);
+}
+
+static int user_redo(struct wp_machine *machine, struct wp_journal_entry *entry)
+{
+    const struct wp_mailbox *mailbox = wp_machine_user(machine, wp_text_slice(entry->name));
+    if (!mailbox || mailbox->created_ms != entry->created_ms || mailbox->deactivated_ms) {
+        return WP_E_NOT_FOUND;
+    }
+    const Wp__CommandUserDeactivate command = {.user = entry->name};
+    return command_run(machine, &wp_command_user_deactivate, &command);
+}
+
+static int team_redo(struct wp_machine *machine, struct wp_journal_entry *entry)
+{
+    const struct wp_team *team = wp_machine_team(machine, wp_text_slice(entry->name));
+    if (!team || team->created_ms != entry->created_ms) {
+        return WP_E_NOT_FOUND;
+    }
+    if (entry->action == WP_JOURNAL_TEAM_REMOVE) {
+        const Wp__CommandTeamRemove command = {.team = entry->name};
+        return command_run(machine, &wp_command_team_remove, &command);
+    }
+    char *member = entry->part;
+    const Wp__CommandTeamMemberRemove command = {.team = entry->name, .n_users = 1, .users = &member};
+    return command_run(machine, &wp_command_team_member_remove, &command);
+}
+
+static const struct {
+    int (*redo)(struct wp_machine *machine, struct wp_journal_entry *entry);
+    bool irreversible;
+} actions[WP_JOURNAL_ACTION_COUNT] = {
+    [WP_JOURNAL_LOCK] = {device_redo, false},
+    [WP_JOURNAL_UNLOCK] = {device_redo, false},
+    [WP_JOURNAL_WIPE] = {device_redo, true},
+    [WP_JOURNAL_REMOVE] = {device_redo, true},
+    [WP_JOURNAL_DEACTIVATE] = {user_redo, true},
+    [WP_JOURNAL_MEMBER_REMOVE] = {team_redo, false},
+    [WP_JOURNAL_TEAM_REMOVE] = {team_redo, true},
+};
+
+/* Audits and counts the entry if it changes something. */
+static int entry_redo(
+    struct wp_machine *machine, struct wp_journal_entry entry, const char *actor, uint64_t *count)
+{
+    char object[2 * WP_NAME_SIZE_MAX + 2];
+    wp_arena_reset(&machine->arena);
+    int error = actions[entry.action].redo(machine, &entry);
+    if (error) {
+        return error == WP_E_NOT_FOUND ? WP_OK : error;
+    }
+    ++*count;
+    snprintf(object, sizeof object, "%s%s%s", entry.name, entry.part[0] ? "/" : "", entry.part);
+    return wp_machine_audit(machine, actor, wp_journal_action_name(entry.action), object, WP_OK);
+}
+
+/* A recovery also applies log entries that were never committed, whose numbers the lost majority may have
+ * given to other changes. Lowers `state->last` to the last entry that both agree on. */
+static int divergence_find(const struct wp_machine *machine, const struct wp_journal_line *lines,
+    uint32_t count, struct wp_journal_head *state)
+{
+    for (uint32_t i = 0; i < count; i++) {
+        const struct wp_journal_entry *theirs = &lines[i].entry;
+        struct wp_journal_entry ours;
+        if (lines[i].head.began_ms != state->began_ms || !theirs->sequence ||
+            theirs->sequence > state->last) {
+            continue;
+        }
+        int error = wp_journal_entry_read(machine->store, machine->shard, theirs->sequence, &ours);
+        if (error && error != WP_E_NOT_FOUND) {
+            return error;
+        }
+        if (!error && (ours.time_ms != theirs->time_ms || ours.action != theirs->action ||
+                          strcmp(ours.name, theirs->name) != 0 || strcmp(ours.part, theirs->part) != 0)) {
+            state->last = theirs->sequence - 1;
+        }
+    }
+    return WP_OK;
+}
+
+static bool line_due(const struct wp_journal_line *line, const struct wp_journal_head *state, bool complete)
+{
+    if (!line->entry.sequence || (line->entry.action == WP_JOURNAL_UNLOCK && !complete)) {
+        return false;
+    }
+    bool known = line->head.began_ms == state->began_ms && line->entry.sequence <= state->last;
+    return actions[line->entry.action].irreversible || (wp_journal_line_continues(line, state) && !known);
+}
+
+static int vault_redo(struct wp_machine *machine, const struct wp_vault *vault, uint64_t *count)
+{
+    struct wp_vault_row row;
+    uint32_t cursor = 0;
+    int error = WP_OK;
+    while (vault && !error && wp_vault_rows(vault, machine->shard, &cursor, &row, 1) == 1) {
+        const struct wp_mailbox *mailbox = wp_machine_mailbox(machine, row.owner.mailbox);
+        const struct wp_device *device = mailbox ? wp_mailbox_device(mailbox, row.owner.device) : NULL;
+        if (device && row.state == WP_SHARE_ERASED &&
+            wp_machine_share_possible(machine, row.owner.mailbox, row.owner.device, row.id)) {
+            struct wp_journal_entry entry = {
+                .action = WP_JOURNAL_WIPE, .number = device->number, .created_ms = device->created_ms};
+            snprintf(entry.name, sizeof entry.name, "%s", mailbox->user);
+            snprintf(entry.part, sizeof entry.part, "%s", device->name);
+            error = entry_redo(machine, entry, "(vault)", count);
+        }
+    }
+    return error;
+}
+
+static const struct wp_journal_line *shard_lines(
+    const struct wp_journal *journal, uint32_t shard, uint32_t *ret_count)
+{
+    const struct wp_journal_line *first = NULL;
+    *ret_count = 0;
+    for (uint32_t i = 0; journal && i < journal->count; i++) {
+        if (journal->lines[i].shard == shard && (*ret_count)++ == 0) {
+            first = &journal->lines[i];
+        }
+    }
+    return first;
+}
+
+static void report_add(struct wp_journal_report *report, const struct wp_journal *journal,
+    const struct wp_machine *machine, const struct wp_journal_coverage *coverage)
+{
+    report->held += machine->held;
+    report->forged = journal ? journal->forged : 0;
+    if (!coverage->problem[0]) {
+        bool earlier = !report->current_ms || coverage->current_ms < report->current_ms;
+        report->current_ms = earlier ? coverage->current_ms : report->current_ms;
+    } else if (report->incomplete++ == 0 && journal) {
+        snprintf(report->reason, sizeof report->reason, "shard %u: %s", machine->shard, coverage->problem);
+    } else if (!journal) {
+        snprintf(report->reason, sizeof report->reason, "no journal was given");
+    }
+}
+
+int wp_journal_replay(const struct wp_journal *journal, const struct wp_vault *vault,
+    struct wp_machine *machine, struct wp_journal_report *report)
+{
+    uint32_t count;
+    const struct wp_journal_line *lines = shard_lines(journal, machine->shard, &count);
+    struct wp_journal_head state = machine->journal;
+    if (state.epoch == machine->epoch.number) {
+        state = (struct wp_journal_head){0}; /* The shard reached level 2 only with this epoch. */
+    }
+    int error = divergence_find(machine, lines, count, &state);
+    const struct wp_journal_coverage coverage =
+        wp_journal_coverage(lines, count, &state, machine->epoch.state_ms);
+    bool complete = !coverage.problem[0];
+    /* The hold comes first, so that no message moves from a locked device to one that is in doubt. */
+    error = error || complete ? error : wp_machine_devices_hold(machine);
+    machine->journal.began_ms = 0; /* The commands must not add these entries a second time. */
+    for (uint32_t i = 0; i < count && !error; i++) {
+        if (line_due(&lines[i], &state, complete)) {
+            error = entry_redo(machine, lines[i].entry, "(journal)", &report->replayed);
+        }
+    }
+    error = error ? error : wp_machine_journal_begin(machine, coverage.epoch, coverage.last);
+    error = error ? error : vault_redo(machine, vault, &report->wiped);
+    report_add(report, journal, machine, &coverage);
+    return error;
+}
