@@ -62,10 +62,17 @@ static const struct wp_bench_scenario scenarios[] = {
         .senders = 16,
         .seconds = 1800,
         .what = "half an hour of online: does memory stay where it is"},
+    {.name = "hospital",
+        .online = true,
+        .hospital = true,
+        .drop_every_s = 300,
+        .seconds = 60,
+        .what = "people with two devices each, over TLS: teams, lanes, receipts, photos, reconnecting phones"},
 };
 #define SCENARIO_COUNT (sizeof scenarios / sizeof scenarios[0])
 
 #define TTL_USUAL_S 600u
+#define HOSPITAL_PER_HOUR 60u
 #define DRAIN_MESSAGES 100000u
 #define CONNECT_SECONDS_MIN 4u /* the storm comes in the second half, at a full second */
 
@@ -101,6 +108,14 @@ static const struct option_row option_rows[] = {
     NUMBER(
         "messages", 'm', "N", "end when so many were published (warm-up included)", messages, 1, 1000000000),
     NUMBER("beside", 'B', "R", "also R messages a second to 500 others, who are offline", beside, 1, 1000000),
+    {{"persons", required_argument, NULL, 'p' + 128}, "WHO",
+        "enrol persons: recipients (the gateway encrypts) or all (the senders encrypt)", 0, 0, 0},
+    {{"defer-acks", no_argument, NULL, 'd' + 128}, NULL,
+        "fanout: members postpone decoding and acknowledging until no more copies arrive", 0, 0, 0},
+    NUMBER("per-hour", 'h' + 128, "N", "hospital: messages that each person writes in an hour (default 60)",
+        per_hour, 1, 36000),
+    NUMBER("reconnect", 'r' + 128, "S", "mean time between a phone's reconnections (hospital: 300, flaky: 10)",
+        reconnect, 1, 86400),
     {{"prefix", required_argument, NULL, 'P'}, "NAME",
         "how the names of its users begin: two at once need two (default bench)", 0, 0, 0},
     {{"check", no_argument, NULL, 'c'}, NULL,
@@ -239,6 +254,14 @@ static int options_take(int argc, char **argv, struct wp_bench_arguments *argume
             arguments->hgrm = optarg;
         } else if (letter == 'r' && strcmp(optarg, "max") == 0) {
             arguments->rate_max = true;
+        } else if (letter == 'd' + 128) {
+            arguments->defer_acks = true;
+        } else if (letter == 'p' + 128) {
+            if (strcmp(optarg, "all") != 0 && strcmp(optarg, "recipients") != 0) {
+                fprintf(stderr, "wardpost-bench: --persons must be recipients or all\n");
+                return WP_E_INVALID;
+            }
+            arguments->persons = strcmp(optarg, "all") == 0 ? WP_PERSONS_ALL : WP_PERSONS_RECIPIENTS;
         } else if (letter == 'P') {
             if (prefix_take(arguments, optarg)) {
                 return WP_E_INVALID;
@@ -261,8 +284,8 @@ static int scenario_take(int argc, char **argv, struct wp_bench_arguments *argum
     }
     if (!arguments->scenario || optind + 1 < argc) {
         fprintf(stderr,
-            "wardpost-bench: %s; scenarios are accept, online, fanout, mixed, drain, connect, flaky, soak; "
-            "see "
+            "wardpost-bench: %s; scenarios are accept, online, fanout, mixed, drain, connect, flaky, soak, "
+            "hospital; see "
             "wardpost-bench --help\n",
             !name                  ? "a scenario is missing"
             : !arguments->scenario ? "unknown scenario"
@@ -300,6 +323,24 @@ static const char *misfit_of(const struct wp_bench_arguments *arguments)
                                                                                 : NULL;
 }
 
+/* The same for the options that describe the people. */
+static const char *people_misfit_of(const struct wp_bench_arguments *arguments)
+{
+    const struct wp_bench_scenario *scenario = arguments->scenario;
+    bool paced = arguments->rate || arguments->rate_max || arguments->window;
+    bool foreign = arguments->null_server || arguments->target_count > 0;
+    return arguments->defer_acks && !scenario->team          ? "--defer-acks"
+           : arguments->reconnect && !scenario->drop_every_s ? "--reconnect"
+           : arguments->persons && foreign                   ? "--persons with --target or --null"
+           : !scenario->hospital                             ? (arguments->per_hour ? "--per-hour" : NULL)
+           : foreign                                         ? "--target or --null"
+           : arguments->senders                              ? "--senders: everybody sends"
+           : arguments->persons == WP_PERSONS_RECIPIENTS     ? "--persons recipients: everybody sends"
+           : arguments->users < 2                            ? "--users below 2"
+           : arguments->per_hour && paced                    ? "--per-hour together with --rate or --window"
+                                                             : NULL;
+}
+
 static void defaults_fill(struct wp_bench_arguments *arguments)
 {
     const struct wp_bench_scenario *scenario = arguments->scenario;
@@ -308,6 +349,14 @@ static void defaults_fill(struct wp_bench_arguments *arguments)
     if (arguments->rate == 0 && arguments->window == 0) {
         arguments->rate = scenario->rate;
         arguments->window = scenario->window;
+    }
+    arguments->reconnect = arguments->reconnect ? arguments->reconnect : scenario->drop_every_s;
+    if (scenario->hospital) {
+        arguments->tls = true;
+        arguments->persons = WP_PERSONS_ALL;
+        if (!arguments->per_hour && !arguments->rate && !arguments->window) {
+            arguments->per_hour = HOSPITAL_PER_HOUR;
+        }
     }
     if (scenario->kind == WP_BENCH_DRAIN && arguments->messages == 0) {
         arguments->messages = DRAIN_MESSAGES;
@@ -334,6 +383,7 @@ int wp_bench_arguments_parse(int argc, char **argv, struct wp_bench_arguments *a
         return WP_E_INVALID;
     }
     const char *misfit = misfit_of(arguments);
+    misfit = misfit ? misfit : people_misfit_of(arguments);
     if (misfit) {
         fprintf(stderr, "wardpost-bench: %s has no %s\n", arguments->scenario->name, misfit);
         return WP_E_INVALID;

@@ -6,6 +6,7 @@
 #include <stdint.h>
 
 #include "bench/faults.h"
+#include "bench/load.h"
 #include "proto/envelope.pb-c.h"
 
 #define WP_BENCH_PREFIX_SIZE_MAX 32u
@@ -24,6 +25,7 @@ struct wp_bench_scenario {
     enum wp_bench_kind kind;
     bool online; /* receivers are connected */
     bool team;
+    bool hospital;
     Wp__Lane lane;
     uint32_t drop_every_s; /* of each receiver's connection; 0 = never */
     uint32_t rate, window; /* when neither is given; 0 and 0: nothing is sent */
@@ -51,6 +53,9 @@ struct wp_bench_arguments {
     const char *history; /* NULL: none */
     const char *hgrm;    /* NULL: none */
     uint32_t users, size, seconds, warmup, rate, window, senders, ttl, seed, messages, beside;
+    uint32_t per_hour, reconnect;
+    enum wp_persons persons;
+    bool defer_acks;
     struct wp_fault faults[WP_FAULTS_MAX];
     uint32_t fault_count;
     const char *targets[WP_BENCH_TARGETS_MAX]; /* HOST:PORT of a broker that is no playground */

@@ -54,6 +54,23 @@ static void client_ready(struct client *client)
     }
 }
 
+/* A person who sends also takes receipts. Persons speak only Wardpost's dialect. */
+static void client_subscribe(struct client *client)
+{
+    client->subscribing = 0;
+    if (client->identity->enrolled && (!client->receiver || client->load->config->hospital)) {
+        wp_connection_subscribe_receipts(client->device);
+        client->subscribing++;
+    }
+    if (client->receiver) {
+        dialect_of(client)->subscribe(client->device);
+        client->subscribing++;
+    }
+    if (client->subscribing == 0) {
+        client_ready(client);
+    }
+}
+
 static void client_events(struct client *client, uint64_t kept_us)
 {
     struct load *load = client->load;
@@ -65,26 +82,26 @@ static void client_events(struct client *client, uint64_t kept_us)
             if (load->config->witness) {
                 wp_witness_connected(load->config->witness, (uint32_t)(client - load->clients));
             }
-            if (client->receiver) {
-                dialect_of(client)->subscribe(client->device);
-                wp_client_mark_dirty(client);
-            } else {
-                client_ready(client);
-            }
+            client->full = false;
+            client_subscribe(client);
             break;
         case WP_CONNECTION_SUBSCRIBED:
             if (event.code >= 0x80) {
                 wp_load_fail(load, WP_E_UNAVAILABLE, "a subscription was refused");
             }
-            client_ready(client);
+            if (--client->subscribing == 0) {
+                client_ready(client);
+            }
             break;
         case WP_CONNECTION_PUBLISHED:
+            client->full = false;
             wp_tally_answer(client, &event);
             break;
         case WP_CONNECTION_MESSAGE:
             wp_tally_delivery(client, &event.message, kept_us ? kept_us : wp_clock_mono_us());
             break;
-        case WP_CONNECTION_RECEIPT: /* of somebody who subscribed with this device by hand */
+        case WP_CONNECTION_RECEIPT:
+            load->result->receipts += load->measuring;
             dialect_of(client)->acknowledge(client->device, event.receipt.packet_id);
             wp_client_mark_dirty(client);
             break;
@@ -93,7 +110,8 @@ static void client_events(struct client *client, uint64_t kept_us)
         case WP_CONNECTION_REFUSED:
         case WP_CONNECTION_DOWN:
             if (load->start_us > 0 && event.code != WP_MQTT_RC_TAKEN_OVER &&
-                (event.kind == WP_CONNECTION_DOWN || wp_device_refusal_passes(event.code))) {
+                (event.kind == WP_CONNECTION_DOWN || event.error == WP_E_CLOCK ||
+                    wp_device_refusal_passes(event.code))) {
                 wp_stream_close(client->stream);
                 break;
             }
@@ -107,9 +125,26 @@ static void client_events(struct client *client, uint64_t kept_us)
     wp_client_mark_dirty(client); /* an answer may have made room for what is to be sent again */
 }
 
+/* A token works once. */
+static int token_renew(struct client *client)
+{
+    const struct wp_bench_keys *keys = &client->identity->keys;
+    const struct wp_bench_name name = wp_bench_name_of(client->identity);
+    struct wp_buffer token = WP_BUFFER_INIT;
+    int error = wp_token_write(
+        &keys->device.sign, keys->cluster_id, name.user, name.device, wp_clock_wall_ms(), WP_OK, &token);
+    error = error ? error : wp_connection_set_secret(client->device, (const char *)token.data);
+    wp_buffer_free(&token);
+    return error;
+}
+
 static void stream_ready(void *context)
 {
     struct client *client = context;
+    if (client->identity->enrolled && token_renew(client) != WP_OK) {
+        wp_load_fail(client->load, WP_E_NOMEM, "out of memory");
+        return;
+    }
     if (dialect_of(client)->open(client->device, wp_clock_mono_us() / 1000) == WP_OK) {
         wp_client_mark_dirty(client);
     }
@@ -160,7 +195,7 @@ static void stream_data(void *context, struct wp_slice bytes)
 {
     struct client *client = context;
     struct load *load = client->load;
-    if (load->config->team && client->receiver) {
+    if (load->config->defer_acks && client->receiver) {
         load->copies_came += client->ready;
         if (client->ready && !load->config->witness) { /* a witness takes its own times */
             arrival_keep(client, bytes);
@@ -169,6 +204,9 @@ static void stream_data(void *context, struct wp_slice bytes)
         wp_clients_decode(load); /* copies count in the order in which they were read */
     }
     client_receive(client, bytes, 0);
+    if (load->config->team && !load->config->defer_acks) {
+        wp_clients_flush(load, true, UINT32_MAX); /* before the next member reads */
+    }
     if (load->config->rate_per_s == 0) {
         wp_load_publish_due(load);
     }
@@ -309,7 +347,8 @@ void wp_clients_tick(struct load *load, uint64_t now_us)
     uint32_t drop_every_s = load->ending ? 0 : load->config->drop_every_s;
     for (uint32_t i = 0; i < load->connecting_next; i++) {
         struct client *client = &load->clients[i];
-        if (drop_every_s > 0 && client->receiver && client->ready &&
+        bool mobile = load->config->hospital ? wp_traffic_is_phone(i) : client->receiver;
+        if (drop_every_s > 0 && mobile && client->ready &&
             wp_prng_below(&load->prng, drop_every_s) == 0) {
             wp_stream_close(client->stream);
             continue;

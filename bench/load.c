@@ -16,6 +16,7 @@
 
 #include "base/clock.h"
 #include "base/error.h"
+#include "bench/stamp.h"
 #include "bench/witness.h"
 #include "proto/address.h"
 
@@ -86,46 +87,112 @@ struct flight wp_load_flight_end(struct load *load, void *user)
     return ended;
 }
 
+static int flight_publish(struct client *client, void *user)
+{
+    struct load *load = client->load;
+    const struct wp_load_config *config = load->config;
+    const struct flight *flight = &load->flights[(uintptr_t)user];
+    char recipient[WP_NAME_SIZE_MAX + 1];
+    wp_traffic_recipient(config, &flight->what, recipient);
+    struct wp_connection_publish publish = {.recipient = recipient,
+        .to_team = flight->what.kind == WP_TRAFFIC_TEAM,
+        .lane = flight->what.lane,
+        .ttl_s = config->ttl_s,
+        .id = flight->what.id,
+        .body = load->letters ? wp_letters_text(load->letters) : wp_slice(load->body, config->body_bytes),
+        .user = user};
+    int error = WP_OK;
+    if (client->identity->enrolled) {
+        uint64_t start_us = wp_clock_mono_us();
+        publish.content_type = WP_SEALED_CONTENT_TYPE;
+        error = wp_letters_seal(load->letters, client->identity, &flight->what, flight->done, &publish.body);
+        load->result->sealing_us += load->measuring ? wp_clock_mono_us() - start_us : 0;
+    }
+    error = error ? error : config->dialect->publish(client->device, &publish);
+    if (error == WP_E_NOMEM || (error == WP_E_BODY_TOO_LARGE && load->letters)) {
+        wp_load_fail(load, error, wp_error_text(error));
+    }
+    client->full = error == WP_E_FULL && client->identity->enrolled; /* so that it does not encrypt in vain */
+    if (!error && config->witness && flight->done == 0) {
+        wp_witness_submitted(config->witness, (uint32_t)(client - load->clients), flight->message,
+            flight->what.address, &publish);
+    }
+    wp_client_mark_dirty(client);
+    return error;
+}
+
+int wp_load_flight_continue(struct client *client, void *user)
+{
+    struct flight *flight = &client->load->flights[(uintptr_t)user];
+    if (!client->identity->enrolled || flight->what.to.count - flight->done <= WP_KEY_PARTS_MAX) {
+        return WP_E_NOT_FOUND;
+    }
+    flight->done += WP_KEY_PARTS_MAX;
+    return flight_publish(client, user);
+}
+
+/* Draws the id, and writes number and time where the receiver can read them. */
+static void flight_stamp(struct load *load, struct flight *flight)
+{
+    if (load->letters) {
+        const struct wp_stamp stamp = {
+            flight->message, flight->due_us + load->epoch_us, wp_traffic_is_quiet(flight->what.kind)};
+        wp_stamp_write(&stamp, load->config->seed, flight->what.id);
+        return;
+    }
+    uint8_t random[10];
+    wp_put_u64le(random, wp_prng_next(&load->prng));
+    wp_put_u32le(random + 6, (uint32_t)wp_prng_next(&load->prng));
+    wp_uuid7_make(wp_clock_wall_ms(), random, flight->what.id);
+    wp_put_u32le(load->body, STAMP_MAGIC);
+    wp_put_u64le(load->body + 4, flight->message);
+    wp_put_u64le(load->body + 12, flight->due_us);
+    wp_put_u32le(load->body + 20, (uint32_t)load->config->seed);
+}
+
+static bool message_publish(struct client *client, struct wp_traffic_message message, uint64_t due_us)
+{
+    struct load *load = client->load;
+    void *user;
+    if (client->full || load->error || !flight_begin(load, due_us, &user)) {
+        return false;
+    }
+    struct flight *flight = &load->flights[(uintptr_t)user];
+    flight->what = message;
+    flight_stamp(load, flight);
+    if (flight_publish(client, user) != WP_OK) {
+        wp_load_flight_end(load, user);
+        return false;
+    }
+    load->published++;
+    load->in_flight++;
+    return true;
+}
+
+void wp_load_follow_up(struct client *client, struct wp_traffic_message message, const uint8_t *about)
+{
+    if (!client->load->ending) {
+        memcpy(message.about, about, sizeof message.about);
+        message_publish(client, message, wp_clock_mono_us());
+    }
+}
+
 static bool publish_one(struct load *load, uint64_t due_us)
 {
     const struct wp_load_config *config = load->config;
-    uint8_t random[10], id[WP_UUID_SIZE];
-    char recipient[WP_NAME_SIZE_MAX + 1], device[WP_NAME_SIZE_MAX + 1];
-    uint32_t receiver = (uint32_t)wp_prng_below(&load->prng, config->receiver_count);
-    const char *to = config->receivers[receiver].username;
-    wp_put_u64le(random, wp_prng_next(&load->prng));
-    wp_put_u32le(random + 6, (uint32_t)wp_prng_next(&load->prng));
-    wp_uuid7_make(wp_clock_wall_ms(), random, id);
-    wp_put_u32le(load->body, STAMP_MAGIC);
-    wp_put_u64le(load->body + 4, load->published);
-    wp_put_u64le(load->body + 12, due_us);
-    wp_put_u32le(load->body + 20, (uint32_t)config->seed);
-    wp_address_split(to, strlen(to), recipient, device);
-    struct wp_connection_publish publish = {.recipient = config->team ? config->team : recipient,
-        .to_team = config->team != NULL,
-        .lane = config->lane,
-        .ttl_s = config->ttl_s,
-        .id = id,
-        .body = wp_slice(load->body, config->body_bytes)};
-    if (!flight_begin(load, due_us, &publish.user)) {
-        return false;
+    uint32_t senders = config->hospital ? config->receiver_count : config->sender_count;
+    if (config->hospital) {
+        load->next_sender = (uint32_t)wp_prng_below(&load->prng, senders);
     }
-    for (uint32_t tried = 0; tried < config->sender_count; tried++) {
-        struct client *client = &load->clients[load->next_sender];
-        load->next_sender = (load->next_sender + 1) % config->sender_count;
-        if (!client->ready || load->config->dialect->publish(client->device, &publish) != WP_OK) {
-            continue;
+    for (uint32_t tried = 0; tried < senders; tried++) {
+        uint32_t sender = load->next_sender;
+        struct client *client = &load->clients[sender];
+        load->next_sender = (sender + 1) % senders;
+        if (client->ready && message_publish(client, wp_traffic_draw(config, &load->prng, sender), due_us)) {
+            load->written++;
+            return true;
         }
-        if (config->witness) {
-            wp_witness_submitted(
-                config->witness, (uint32_t)(client - load->clients), load->published, receiver, &publish);
-        }
-        load->published++;
-        load->in_flight++;
-        wp_client_mark_dirty(client);
-        return true;
     }
-    wp_load_flight_end(load, publish.user);
     return false;
 }
 
@@ -143,7 +210,7 @@ void wp_load_publish_due(struct load *load)
     if (load->start_us == 0 || load->ending || config->queued > 0) {
         return;
     }
-    if (config->messages > 0 && load->published >= config->messages && now_us < load->stop_us) {
+    if (config->messages > 0 && load->written >= config->messages && now_us < load->stop_us) {
         load->stop_us = now_us;
     }
     if (now_us >= load->stop_us) {
@@ -153,14 +220,14 @@ void wp_load_publish_due(struct load *load)
     }
     if (config->rate_per_s == 0) {
         while (window_open(load) &&
-               (config->messages == 0 || load->published < config->messages) && publish_one(load, now_us)) {
+               (config->messages == 0 || load->written < config->messages) && publish_one(load, now_us)) {
         }
         return;
     }
     for (;;) {
-        uint64_t due_us = load->start_us + (uint64_t)((double)load->published * 1e6 / config->rate_per_s);
+        uint64_t due_us = load->start_us + (uint64_t)((double)load->written * 1e6 / config->rate_per_s);
         if (due_us > now_us) {
-            pace_arm(load, due_us);
+            pace_arm(load, due_us < load->stop_us ? due_us : load->stop_us);
             return;
         }
         if (!publish_one(load, due_us)) {
@@ -276,7 +343,7 @@ static uint32_t acknowledgements_due(struct load *load, uint64_t now_us)
 {
     uint32_t copies = load->copies_came;
     load->copies_came = 0;
-    if (!load->config->team) {
+    if (!load->config->defer_acks) {
         return UINT32_MAX;
     }
     if (!load->dirty[true] && load->arrivals.size == 0) {
@@ -430,6 +497,7 @@ static void load_close(struct load *load)
     uv_loop_close(&load->loop);
     close(load->pace_fd);
     wp_clients_destroy(load);
+    wp_letters_finish(&load->letters);
     free(load->body);
     free(load->flights);
     free(load->copies);
@@ -461,6 +529,7 @@ int wp_load_run(
     load->config = config;
     load->result = ret_result;
     wp_prng_init(&load->prng, config->seed);
+    load->epoch_us = wp_clock_wall_ms() * 1000 - wp_clock_mono_us();
     uv_loop_init(&load->loop);
     load->pace_fd = timerfd_create(CLOCK_MONOTONIC, TFD_NONBLOCK | TFD_CLOEXEC);
     uv_poll_init(&load->loop, &load->pace, load->pace_fd);
@@ -475,6 +544,9 @@ int wp_load_run(
     uv_timer_start(&load->progress, progress_due, PROGRESS_MS, PROGRESS_MS);
     signals_watch(load);
     int error = wp_clients_create(load);
+    if (!error && config->persons != WP_PERSONS_NONE) {
+        error = wp_letters_create(config, &ret_result->letters, &load->letters);
+    }
     if (!error && config->gateways->tls) {
         error = wp_tls_client_create(config->gateways->ca_path[0] ? config->gateways->ca_path : NULL,
             &load->tls, load->text, sizeof load->text);

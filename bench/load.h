@@ -14,6 +14,7 @@
 #include "base/histogram.h"
 #include "bench/dialect.h"
 #include "bench/laps.h"
+#include "bench/letters.h"
 #include "bench/series.h"
 #include "client/mqtt/profile.h"
 #include "proto/envelope.pb-c.h"
@@ -22,10 +23,8 @@
 
 struct wp_witness;
 
-struct wp_bench_identity {
-    char username[160];
-    char secret[64];
-};
+/* Which users are enrolled persons; the others are integrations. */
+enum wp_persons { WP_PERSONS_NONE, WP_PERSONS_RECIPIENTS, WP_PERSONS_ALL };
 
 struct wp_load_config {
     const struct wp_profile *gateways; /* gateways, tls and ca; user fields unused */
@@ -37,6 +36,9 @@ struct wp_load_config {
     const struct wp_bench_identity *receivers; /* recipients are their users */
     uint32_t receiver_count;
     bool receivers_online;
+    enum wp_persons persons;
+    const char *hospital; /* NULL, or how the names of a hospital's teams begin (traffic.h) */
+    bool defer_acks;      /* members of `team` decode and acknowledge only when no more copies arrive */
     const char *team;    /* every message goes to it and is delivered when each receiver has it; NULL */
     uint32_t body_bytes; /* at least WP_LOAD_STAMP_SIZE */
     uint32_t ttl_s;
@@ -64,6 +66,11 @@ struct wp_load_config {
     void *context;
 };
 
+static inline uint32_t wp_load_users(const struct wp_load_config *config)
+{
+    return config->receiver_count / (config->hospital ? WP_HOSPITAL_DEVICES : 1);
+}
+
 #define WP_LOAD_STAMP_SIZE 24u
 
 struct wp_load_error {
@@ -84,6 +91,11 @@ struct wp_load_result {
     uint64_t accepted_all; /* before and after the measured time, too */
     uint64_t connected_us; /* until all were connected */
     uint64_t storm_us;     /* until everybody was back; 0: there was none, or somebody was not */
+    uint64_t receipts;     /* that devices got from the cluster in the measured time */
+    uint64_t sealing_us;   /* that the generator spent encrypting in the measured time */
+    uint64_t kinds[WP_TRAFFIC_KINDS];   /* accepted; `accepted` and `delivered` leave out the quiet kinds */
+    uint64_t lanes[WP__LANE__STAT + 1]; /* of `accepted` */
+    struct wp_letters_counts letters;
     struct wp_histogram ack_us;
     struct wp_histogram end_to_end_us; /* to a team: until its last member has it */
     struct wp_load_error errors[WP_BENCH_ERRORS_MAX];

@@ -15,6 +15,8 @@
 struct flight {
     uint64_t message;
     uint64_t due_us;
+    struct wp_traffic_message what;
+    uint32_t done; /* devices that its earlier parts were for */
     uint32_t next; /* the next free place, when this one is free */
 };
 
@@ -25,6 +27,8 @@ struct client {
     struct wp_stream *stream;
     bool receiver;
     bool ready;          /* up, and subscribed when a receiver */
+    bool full;           /* its last publish found no room, and no answer has come since */
+    uint8_t subscribing; /* subscriptions without an answer */
     uint32_t gateway;    /* of the present or the next stream */
     uint64_t retry_us;   /* without a stream: when to connect again */
     uint64_t connect_us; /* the present stream was begun */
@@ -60,7 +64,9 @@ struct load {
     uint64_t connect_start_us;
     uint64_t start_us;            /* schedule start, 0 before everybody is ready */
     uint64_t measure_us, stop_us; /* measured time is [measure_us, stop_us) */
+    uint64_t epoch_us;            /* wall clock minus monotonic clock */
     uint64_t published;
+    uint64_t written; /* of them, those of the schedule */
     uint64_t accepted_all;
     uint64_t delivered_all;
     uint32_t in_flight;
@@ -73,6 +79,7 @@ struct load {
     uint32_t *copies; /* to a team: receivers that have the message of this number */
     size_t copies_capacity;
     uint8_t *body;
+    struct wp_letters *letters; /* NULL without persons */
     uint64_t tick_accepted, tick_delivered;
     struct wp_histogram tick_latency; /* of what is measured: end to end, or the acknowledgement */
     uint64_t storm_us;                /* when it began; 0 = not yet */
@@ -91,6 +98,10 @@ void wp_load_fail(struct load *load, int error, const char *text);
 /* Everybody is connected: the schedule begins. */
 void wp_load_begin(struct load *load);
 void wp_load_publish_due(struct load *load);
+/* Publishes a copy or read receipt outside the schedule, unless the device has no room or the load is ending. */
+void wp_load_follow_up(struct client *client, struct wp_traffic_message message, const uint8_t *about);
+/* Publishes the next part of a message to a large team. WP_E_NOT_FOUND: there is none. */
+int wp_load_flight_continue(struct client *client, void *user);
 /* Takes back the place of an answered message. */
 struct flight wp_load_flight_end(struct load *load, void *user);
 

@@ -17,7 +17,7 @@ enum { EXIT_BREACH = 1, EXIT_USAGE = 64, EXIT_UNAVAILABLE = 69, EXIT_SOFTWARE = 
 
 static int verdict_of(const struct wp_bench *bench)
 {
-    if (bench->witness && wp_check_broken(&bench->check)) {
+    if (bench->result.letters.unreadable > 0 || (bench->witness && wp_check_broken(&bench->check))) {
         return EXIT_BREACH;
     }
     bool judged = !bench->witness || bench->check.complete;

@@ -156,7 +156,7 @@ static bool is_sustained(const struct wp_bench *bench, uint32_t rate)
 static int highest_rate_find(struct wp_bench *bench, char *text, size_t text_size)
 {
     const struct wp_load_config given = bench->config;
-    uint32_t sustained = 0, too_much = 0, rate = given.team ? 1 : TRY_FIRST;
+    uint32_t sustained = 0, too_much = 0, rate = given.team || given.hospital ? 1 : TRY_FIRST;
     int error = WP_OK;
     bench->config.seconds = TRY_SECONDS;
     bench->config.warmup_s = 1;

@@ -1,6 +1,7 @@
 #include "bench/population.h"
 
 #include <jansson.h>
+#include <sodium.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -25,6 +26,16 @@ static int secrets_path(const struct wp_playground *playground, const char *pref
     mkdir(dir, 0700); /* it may be there; opening the file below tells when it is not */
     int length = snprintf(path, size, "%s/%s.json", dir, prefix);
     return length > 0 && (size_t)length < size ? WP_OK : WP_E_TOO_LARGE;
+}
+
+static json_t *secrets_load(const char *path)
+{
+    json_t *secrets = wp_input_json(path, SIZE_MAX, NULL);
+    if (!json_is_object(secrets)) {
+        json_decref(secrets);
+        secrets = json_object();
+    }
+    return secrets;
 }
 
 static int secrets_save(const char *path, const json_t *secrets, char *ret_text, size_t text_size)
@@ -93,6 +104,7 @@ static int failed_take(struct wp_operator *op, const json_t *row, json_t *again,
     }
     *ret_pause = *ret_pause || leaderless;
     if (!slash) {
+        json_array_append_new(again, json_pack("{s:s}", "user", username));
         return WP_OK;
     }
     char user[160];
@@ -169,11 +181,7 @@ int wp_population_prepare(const struct wp_playground *playground, const char *pr
     if (error) {
         return error;
     }
-    json_t *secrets = wp_input_json(path, SIZE_MAX, NULL);
-    if (!json_is_object(secrets)) {
-        json_decref(secrets);
-        secrets = json_object();
-    }
+    json_t *secrets = secrets_load(path);
     error = missing_make(playground, prefix, count, secrets, &made, ret_text, text_size);
     if (made > 0) {
         /* Also after an error: what was made must be known to the next run. */
@@ -197,11 +205,89 @@ int wp_population_prepare(const struct wp_playground *playground, const char *pr
     return error;
 }
 
+/* Creates the users of the devices that are not enrolled. Repeating it is harmless. */
+static int users_make(const struct wp_playground *playground, const struct wp_bench_identity *identities,
+    uint32_t count, char *ret_text, size_t text_size)
+{
+    struct wp_operator *op = NULL;
+    json_t *users = json_array();
+    int error = wp_operator_create(playground, &op);
+    for (uint32_t i = 0; i < count && !error; i++) {
+        if (!identities[i].enrolled) {
+            const struct wp_bench_name name = wp_bench_name_of(&identities[i]);
+            json_array_append_new(users, json_pack("{s:s}", "user", name.user));
+        }
+        if (json_array_size(users) == PROVISION_AT_ONCE || i + 1 == count) {
+            error = provision(op, users, NULL, ret_text, text_size);
+            json_array_clear(users);
+        }
+    }
+    json_decref(users);
+    wp_operator_destroy(&op);
+    return error;
+}
+
+static int keys_save(const char *path, json_t *secrets, const struct wp_bench_identity *identities,
+    uint32_t count, char *ret_text, size_t text_size)
+{
+    for (uint32_t i = 0; i < count; i++) {
+        char hex[2 * sizeof identities->keys + 1];
+        if (identities[i].enrolled) {
+            sodium_bin2hex(hex, sizeof hex, (const uint8_t *)&identities[i].keys, sizeof identities->keys);
+            json_object_set_new(secrets, identities[i].username, json_string(hex));
+        }
+    }
+    return secrets_save(path, secrets, ret_text, text_size);
+}
+
+static bool keys_load(const json_t *secrets, struct wp_bench_identity *identity)
+{
+    const char *hex = json_string_value(json_object_get(secrets, identity->username));
+    size_t size = sizeof identity->keys;
+    return hex && strlen(hex) == 2 * size &&
+           sodium_hex2bin((uint8_t *)&identity->keys, size, hex, 2 * size, NULL, NULL, NULL) == 0;
+}
+
+int wp_population_enrol(const struct wp_enrolment_site *site, const char *prefix, uint32_t count,
+    uint32_t devices, struct wp_bench_identity **ret_identities, char *ret_text, size_t text_size)
+{
+    char path[WP_PLAYGROUND_PATH_SIZE + 96];
+    uint32_t total = count * devices, missing = 0;
+    int error = secrets_path(site->playground, prefix, path, sizeof path);
+    struct wp_bench_identity *identities = error ? NULL : calloc(total, sizeof *identities);
+    if (!identities) {
+        return error ? error : WP_E_NOMEM;
+    }
+    json_t *secrets = secrets_load(path);
+    for (uint32_t i = 0; i < total; i++) {
+        snprintf(identities[i].username, sizeof identities[i].username, "%s-%05u/%s", prefix, i / devices,
+            i % devices == 0 ? "phone" : "desk");
+        identities[i].enrolled = keys_load(secrets, &identities[i]);
+        missing += !identities[i].enrolled;
+    }
+    if (missing > 0) {
+        error = users_make(site->playground, identities, total, ret_text, text_size);
+        error = error ? error : wp_enrolment_run(site, identities, total, ret_text, text_size);
+        int saved = keys_save(path, secrets, identities, total, ret_text, text_size);
+        error = error ? error : saved;
+    }
+    json_decref(secrets);
+    if (error) {
+        free(identities);
+        return error;
+    }
+    *ret_identities = identities;
+    return WP_OK;
+}
+
 static int member_names(const struct wp_bench_identity *identities, uint32_t count, json_t *names)
 {
     for (uint32_t i = 0; i < count; i++) {
         char user[WP_NAME_SIZE_MAX + 1], device[WP_NAME_SIZE_MAX + 1];
         const char *username = identities[i].username;
+        if (i > 0 && strncmp(username, identities[i - 1].username, strcspn(username, "/") + 1) == 0) {
+            continue; /* another device of the same user */
+        }
         if (wp_address_split(username, strlen(username), user, device) ||
             json_array_append_new(names, json_string(user))) {
             return WP_E_NOMEM;

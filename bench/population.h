@@ -6,6 +6,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "bench/enrolment.h"
 #include "bench/load.h"
 #include "ctl/api/playground.h"
 
@@ -13,6 +14,10 @@
  * sentence. */
 int wp_population_prepare(const struct wp_playground *playground, const char *prefix, uint32_t count,
     struct wp_bench_identity **ret_identities, char *ret_text, size_t text_size);
+
+/* The same for `count` enrolled persons with one or two devices each, which are adjacent in the array. */
+int wp_population_enrol(const struct wp_enrolment_site *site, const char *prefix, uint32_t count,
+    uint32_t devices, struct wp_bench_identity **ret_identities, char *ret_text, size_t text_size);
 
 /* Makes `team` anew with the users of both lists as its members. */
 int wp_population_team(const struct wp_playground *playground, const char *team,

@@ -7,6 +7,7 @@
 
 #include "base/error.h"
 #include "bench/bench.h"
+#include "bench/costs.h"
 #include "bench/population.h"
 
 #define BESIDE_RECEIVERS 500u
@@ -47,23 +48,36 @@ static int gateways_find(struct wp_bench *bench, char *text, size_t text_size)
     return WP_OK;
 }
 
+/* Users with so many enrolled devices each, or integrations if that is 0. A user cannot change its kind, so
+ * persons have names of their own. */
+static int group_make(struct wp_bench *bench, const char *group, uint32_t count, uint32_t devices,
+    struct wp_bench_identity **ret_identities, char *text, size_t text_size)
+{
+    char prefix[WP_BENCH_PREFIX_SIZE_MAX + 16], authority[WP_PLAYGROUND_PATH_SIZE + 16];
+    snprintf(prefix, sizeof prefix, "%s-%s%s", bench->arguments.prefix, group, devices ? "p" : "");
+    if (devices == 0) {
+        return wp_population_prepare(&bench->playground, prefix, count, ret_identities, text, text_size);
+    }
+    snprintf(authority, sizeof authority, "%s/authority", bench->playground.dir);
+    const struct wp_enrolment_site site = {&bench->playground, authority, &bench->gateways};
+    return wp_population_enrol(&site, prefix, count, devices, ret_identities, text, text_size);
+}
+
 /* Other traffic: from senders to recipients that the measurement has nothing to do with. */
 int wp_bench_beside_start(
     struct wp_bench *bench, double rate_per_s, uint32_t window, char *text, size_t text_size)
 {
     const struct wp_bench_arguments *arguments = &bench->arguments;
     struct wp_bench_identity *senders = NULL, *receivers = NULL;
-    char names[2][WP_BENCH_PREFIX_SIZE_MAX + 16];
-    snprintf(names[0], sizeof names[0], "%s-beside-r", arguments->prefix);
-    snprintf(names[1], sizeof names[1], "%s-beside-s", arguments->prefix);
-    int error =
-        wp_population_prepare(&bench->playground, names[0], BESIDE_RECEIVERS, &receivers, text, text_size);
+    int error = group_make(
+        bench, "beside-r", BESIDE_RECEIVERS, arguments->persons != WP_PERSONS_NONE, &receivers, text, text_size);
     error = error ? error
-                  : wp_population_prepare(
-                        &bench->playground, names[1], BESIDE_SENDERS, &senders, text, text_size);
+                  : group_make(bench, "beside-s", BESIDE_SENDERS, arguments->persons == WP_PERSONS_ALL, &senders,
+                        text, text_size);
     if (!error) {
         const struct wp_load_config config = {.gateways = &bench->gateways,
             .dialect = &wp_dialect_wardpost,
+            .persons = arguments->persons,
             .senders = senders,
             .sender_count = BESIDE_SENDERS,
             .receivers = receivers,
@@ -85,17 +99,32 @@ int wp_bench_beside_start(
     return error;
 }
 
+static int hospital_make(struct wp_bench *bench, char *text, size_t text_size)
+{
+    uint32_t people = bench->arguments.users, devices = people * WP_HOSPITAL_DEVICES;
+    wp_costs_idle_measure(&bench->report, bench->arguments.warmup);
+    int error = group_make(bench, "h", people, WP_HOSPITAL_DEVICES, &bench->receivers, text, text_size);
+    for (uint32_t first = 0; first < devices && !error; first += WP_HOSPITAL_TEAM_DEVICES) {
+        const struct wp_bench_identity *const members[] = {bench->receivers + first, NULL};
+        const uint32_t counts[] = {wp_traffic_team(devices, first).count, 0};
+        char team[WP_NAME_SIZE_MAX + 1];
+        wp_traffic_team_name(bench->team, first, team);
+        error = wp_population_team(&bench->playground, team, members, counts, text, text_size);
+    }
+    return error;
+}
+
 static int people_make(struct wp_bench *bench, char *text, size_t text_size)
 {
     const struct wp_bench_arguments *arguments = &bench->arguments;
-    char names[2][WP_BENCH_PREFIX_SIZE_MAX + 8]; /* recipients, senders */
-    snprintf(names[0], sizeof names[0], "%s-r", arguments->prefix);
-    snprintf(names[1], sizeof names[1], "%s-s", arguments->prefix);
-    int error = wp_population_prepare(
-        &bench->playground, names[0], arguments->users, &bench->receivers, text, text_size);
+    if (arguments->scenario->hospital) {
+        return hospital_make(bench, text, text_size);
+    }
+    int error = group_make(
+        bench, "r", arguments->users, arguments->persons != WP_PERSONS_NONE, &bench->receivers, text, text_size);
     error = error ? error
-                  : wp_population_prepare(
-                        &bench->playground, names[1], arguments->senders, &bench->senders, text, text_size);
+                  : group_make(bench, "s", arguments->senders, arguments->persons == WP_PERSONS_ALL,
+                        &bench->senders, text, text_size);
     if (!error && arguments->scenario->team) {
         const struct wp_bench_identity *const members[] = {bench->senders, bench->receivers};
         const uint32_t counts[] = {arguments->senders, arguments->users};
@@ -188,19 +217,22 @@ int wp_bench_prepare(struct wp_bench *bench, char *text, size_t text_size)
         .senders = bench->senders,
         .sender_count = arguments->senders,
         .receivers = bench->receivers,
-        .receiver_count = arguments->users,
+        .receiver_count = arguments->users * (scenario->hospital ? WP_HOSPITAL_DEVICES : 1),
+        .persons = arguments->persons,
+        .hospital = scenario->hospital ? bench->team : NULL,
+        .defer_acks = arguments->defer_acks,
         .receivers_online = scenario->online,
         .team = scenario->team ? bench->team : NULL,
         .body_bytes = arguments->size,
         .ttl_s = arguments->ttl,
         .lane = scenario->lane,
-        .rate_per_s = arguments->rate,
+        .rate_per_s = arguments->per_hour ? arguments->per_hour / 3600.0 * arguments->users : arguments->rate,
         .window = arguments->window,
         .until_delivered = arguments->until_delivered,
         .warmup_s = arguments->warmup,
         .seconds = arguments->seconds,
         .messages = arguments->messages,
-        .drop_every_s = scenario->drop_every_s,
+        .drop_every_s = arguments->reconnect,
         .storm = scenario->kind == WP_BENCH_CONNECT,
         .seed = arguments->seed ? arguments->seed : randombytes_random(),
         .context = bench};

@@ -1,5 +1,6 @@
 #include "bench/report.h"
 
+#include "bench/costs.h"
 #include "bench/figures.h"
 
 static void latency_row(FILE *out, const char *name, const struct wp_histogram *histogram)
@@ -39,10 +40,10 @@ static void faults_table(const struct wp_report *report, FILE *out)
 static void head_print(const struct wp_report *report, FILE *out)
 {
     const struct wp_load_config *config = report->config;
-    fprintf(out, "scenario %s: %u recipients, %u bytes, %.0f s", report->scenario, config->receiver_count,
+    fprintf(out, "scenario %s: %u recipients, %u bytes, %.0f s", report->scenario, wp_load_users(config),
         config->body_bytes, report->result->seconds);
     if (config->rate_per_s > 0) {
-        fprintf(out, ", %.0f/s open loop\n", config->rate_per_s);
+        fprintf(out, ", %.*f/s open loop\n", config->hospital ? 2 : 0, config->rate_per_s);
     } else if (config->window > 0 && config->queued == 0) {
         fprintf(out, ", %u in flight\n", config->window);
     } else {
@@ -124,6 +125,7 @@ void wp_report_table(const struct wp_report *report, FILE *out)
             wp_figure_cpu_us_per_message(report, process), wp_figure_cpu_percent(report, process),
             (double)process->end.rss_bytes / 1048576.0);
     }
+    wp_costs_print(report, out);
     for (uint32_t i = 0; result->laps.count > 1 && i < result->laps.count; i++) {
         const struct wp_bench_lap *lap = &result->laps.rows[i];
         const struct wp_histogram *latency =

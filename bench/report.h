@@ -45,6 +45,10 @@ struct wp_report {
     const struct wp_disk_floor *floor;     /* NULL = not measured */
     const struct wp_beside_result *beside; /* NULL = nothing else went on */
     const struct wp_report_alone *alone;   /* NULL = not measured */
+    struct {
+        double cores;
+        uint64_t rss_bytes;
+    } idle; /* hospital: what all servers used before its people were enrolled */
     struct wp_report_process processes[WP_REPORT_PROCESSES_MAX];
     uint32_t process_count;
 };

@@ -3,6 +3,7 @@
 #include <unistd.h>
 
 #include "base/error.h"
+#include "bench/costs.h"
 #include "bench/figures.h"
 
 static json_t *faults_json(const struct wp_report *report)
@@ -116,7 +117,7 @@ int wp_report_json(const struct wp_report *report, FILE *out)
     }
     json_t *root =
         json_pack("{s:s,s:s,s:i,s:i,s:i,s:f,s:f,s:i,s:f,s:f,s:o,s:o,s:o,s:I,s:I,s:I,s:I,s:I,s:I,s:o}",
-            "scenario", report->scenario, "version", WP_VERSION, "users", (int)config->receiver_count,
+            "scenario", report->scenario, "version", WP_VERSION, "users", (int)wp_load_users(config),
             "senders", (int)config->sender_count, "size", (int)config->body_bytes, "seconds", result->seconds,
             "rate", config->rate_per_s, "window", (int)config->window, "accepted_per_s",
             wp_figure_per_s(result->accepted, result->seconds), "delivered_per_s",
@@ -135,6 +136,7 @@ int wp_report_json(const struct wp_report *report, FILE *out)
     json_object_set_new(root, "curve", curve_json(wp_figure_latency(report)));
     json_object_set_new(root, "series", series_json(&result->series));
     special_add(report, root);
+    wp_costs_json_add(report, root);
     if (report->beside) {
         json_object_set_new(root, "beside",
             json_pack("{s:f,s:f,s:f,s:I,s:o}", "seconds", report->beside->seconds, "offered_per_s",

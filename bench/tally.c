@@ -6,6 +6,7 @@
 #include "base/clock.h"
 #include "base/error.h"
 #include "bench/load_inner.h"
+#include "bench/stamp.h"
 #include "bench/witness.h"
 
 static void error_count(struct wp_load_result *result, struct wp_slice slug)
@@ -52,7 +53,7 @@ static bool delivered_first(struct load *load, uint64_t number)
 }
 
 /* True when this was the last receiver of a message to the team. */
-static bool copy_was_last(struct load *load, uint64_t number)
+static bool copy_was_last(struct load *load, uint64_t number, uint32_t count)
 {
     if (number >= load->copies_capacity) {
         size_t capacity = load->copies_capacity ? load->copies_capacity * 2 : 1024;
@@ -66,13 +67,24 @@ static bool copy_was_last(struct load *load, uint64_t number)
         load->copies = copies;
         load->copies_capacity = capacity;
     }
-    return ++load->copies[number] == load->config->receiver_count;
+    return ++load->copies[number] == count;
 }
 
 void wp_tally_answer(struct client *client, const struct wp_connection_event *event)
 {
     struct load *load = client->load;
+    int next_part = event->code == 0 ? wp_load_flight_continue(client, event->user) : WP_E_NOT_FOUND;
+    if (next_part == WP_OK) {
+        return;
+    }
     struct flight flight = wp_load_flight_end(load, event->user);
+    struct wp_connection_event partial;
+    if (flight.done > 0 && (event->code != 0 || next_part != WP_E_NOT_FOUND)) {
+        /* Only some members get it, so it is neither accepted nor refused for good. */
+        const char *slug = wp_error_slug(WP_E_UNAVAILABLE);
+        partial = (struct wp_connection_event){.code = 0x83, .slug = wp_slice(slug, strlen(slug))};
+        event = &partial;
+    }
     if (load->config->witness) {
         wp_witness_answered(load->config->witness, (uint32_t)(client - load->clients), flight.message, event);
     }
@@ -88,6 +100,17 @@ void wp_tally_answer(struct client *client, const struct wp_connection_event *ev
         return;
     }
     load->accepted_all++;
+    load->result->kinds[flight.what.kind] += load->measuring;
+    if (wp_traffic_is_quiet(flight.what.kind)) {
+        return;
+    }
+    if (load->config->hospital) {
+        uint32_t author = (uint32_t)(client - load->clients) / WP_HOSPITAL_DEVICES;
+        struct wp_traffic_message copy = wp_traffic_to_person(WP_TRAFFIC_COPY, author);
+        copy.photo = flight.what.photo;
+        wp_load_follow_up(client, copy, flight.what.id);
+    }
+    load->result->lanes[flight.what.lane] += load->measuring;
     load->tick_accepted++;
     uint64_t latency_us = now_us - flight.due_us;
     if (!load->config->receivers_online) {
@@ -101,18 +124,71 @@ void wp_tally_answer(struct client *client, const struct wp_connection_event *ev
     }
 }
 
+/* False: it is left from an earlier run. */
+static bool plain_identify(const struct load *load, struct wp_slice body, struct wp_stamp *ret_stamp)
+{
+    if (body.size < WP_LOAD_STAMP_SIZE || wp_get_u32le(body.data) != STAMP_MAGIC) {
+        *ret_stamp = (struct wp_stamp){.number = WP_HISTORY_NO_MESSAGE};
+        return true;
+    }
+    *ret_stamp = (struct wp_stamp){.number = wp_get_u64le(body.data + 4), .due_us = wp_get_u64le(body.data + 12)};
+    return wp_get_u32le(body.data + 20) == (uint32_t)load->config->seed;
+}
+
+/* What a device sends to its own user comes back to it, without a key part. */
+static bool is_echo(const struct client *client, const struct wp_connection_message *message)
+{
+    const struct wp_bench_name own = wp_bench_name_of(client->identity);
+    return message->team.size == 0 && wp_slice_equal(message->sender, wp_slice(own.user, strlen(own.user))) &&
+           wp_slice_equal(message->sender_device, wp_slice(own.device, strlen(own.device)));
+}
+
+/* False: it is left from an earlier run, or an echo. A witness counts only what decrypts. */
+static bool sealed_identify(
+    struct client *client, const struct wp_connection_message *message, struct wp_stamp *ret_stamp)
+{
+    struct load *load = client->load;
+    if (!wp_stamp_read(message->id, load->config->seed, ret_stamp) ||
+        (load->config->hospital && is_echo(client, message))) {
+        return false;
+    }
+    ret_stamp->due_us -= load->epoch_us;
+    if (!load->config->witness) {
+        if (wp_letters_sample(load->letters, client->identity, message) != WP_OK) {
+            wp_load_fail(load, WP_E_NOMEM, "out of memory");
+        }
+    } else if (!wp_letters_open(load->letters, client->identity, message)) {
+        ret_stamp->number = WP_HISTORY_NO_MESSAGE;
+    }
+    return true;
+}
+
+/* A phone tells the author and its owner's other device that a message was read. Returns how many devices the
+ * message is for. */
+static uint32_t hospital_receive(struct client *client, const struct wp_connection_message *message, bool quiet)
+{
+    const struct wp_load_config *config = client->load->config;
+    uint32_t receiver = (uint32_t)(client - client->load->clients);
+    uint32_t owner = receiver / WP_HOSPITAL_DEVICES, author = UINT32_MAX;
+    if (wp_traffic_person_find(config, message->sender, &author) && !quiet && wp_traffic_is_phone(receiver)) {
+        wp_load_follow_up(client, wp_traffic_to_person(WP_TRAFFIC_READ, author), message->id);
+        wp_load_follow_up(client, wp_traffic_to_person(WP_TRAFFIC_READ, owner), message->id);
+    }
+    return message->team.size > 0 ? wp_traffic_team(config->receiver_count, receiver).count - WP_HOSPITAL_DEVICES
+                                  : WP_HOSPITAL_DEVICES - (author == owner);
+}
+
 void wp_tally_delivery(struct client *client, const struct wp_connection_message *message, uint64_t came_us)
 {
     struct load *load = client->load;
     load->config->dialect->acknowledge(client->device, message->packet_id);
     wp_client_mark_dirty(client);
     load->delivery_us = came_us;
-    struct wp_slice body = message->body;
-    bool stamped = body.size >= WP_LOAD_STAMP_SIZE && wp_get_u32le(body.data) == STAMP_MAGIC;
-    if (stamped && wp_get_u32le(body.data + 20) != (uint32_t)load->config->seed) {
-        return; /* left from an earlier run */
+    struct wp_stamp stamp;
+    if (load->letters ? !sealed_identify(client, message, &stamp) : !plain_identify(load, message->body, &stamp)) {
+        return;
     }
-    uint64_t number = stamped ? wp_get_u64le(body.data + 4) : WP_HISTORY_NO_MESSAGE;
+    uint64_t number = stamp.number;
     if (load->config->witness) {
         wp_witness_delivered(load->config->witness, (uint32_t)(client - load->clients), number, message);
     }
@@ -120,19 +196,24 @@ void wp_tally_delivery(struct client *client, const struct wp_connection_message
         return; /* none of ours */
     }
     uint64_t receiver = (uint64_t)(client - load->clients) - load->config->sender_count;
-    const uint64_t receivers = load->config->receiver_count;
-    if (!delivered_first(load, load->config->team ? number * receivers + receiver : number)) {
+    uint32_t slots = load->config->hospital ? WP_HOSPITAL_TEAM_DEVICES
+                     : load->config->team   ? load->config->receiver_count
+                                            : 1;
+    if (!delivered_first(load, number * slots + receiver % slots)) {
         load->result->repeated++;
         return;
     }
-    if (load->config->team && !copy_was_last(load, number)) {
+    uint32_t copies = load->config->hospital ? hospital_receive(client, message, stamp.quiet) : slots;
+    if (copies > 1 && !copy_was_last(load, number, copies)) {
         return;
     }
     load->delivered_all++;
+    if (stamp.quiet) {
+        return;
+    }
     load->tick_delivered++;
     struct wp_bench_lap *lap = load->measuring ? wp_bench_laps_now(&load->result->laps) : NULL;
-    uint64_t latency_us =
-        load->delivery_us - (load->config->queued ? load->start_us : wp_get_u64le(body.data + 12));
+    uint64_t latency_us = load->delivery_us - (load->config->queued ? load->start_us : stamp.due_us);
     wp_histogram_record(&load->tick_latency, latency_us);
     if (lap) {
         lap->delivered++;

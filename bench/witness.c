@@ -28,6 +28,14 @@ static void note(struct wp_witness *witness, struct wp_history_record record)
     }
 }
 
+static void member_note(void *context, uint32_t address, uint32_t receiver)
+{
+    struct wp_witness *witness = context;
+    note(witness, (struct wp_history_record){.kind = WP_HISTORY_MEMBER,
+                      .client = witness->config->sender_count + receiver,
+                      .address = address});
+}
+
 int wp_witness_create(const struct wp_load_config *config, const char *history,
     struct wp_witness **ret_witness, char *ret_text, size_t text_size)
 {
@@ -45,11 +53,7 @@ int wp_witness_create(const struct wp_load_config *config, const char *history,
         wp_witness_destroy(&witness);
         return error;
     }
-    for (uint32_t i = 0; i < config->receiver_count; i++) {
-        note(witness, (struct wp_history_record){.kind = WP_HISTORY_MEMBER,
-                          .client = config->sender_count + i,
-                          .address = config->team ? 0 : i});
-    }
+    wp_traffic_members(config, member_note, witness);
     *ret_witness = witness;
     return WP_OK;
 }
@@ -70,13 +74,13 @@ void wp_witness_connected(struct wp_witness *witness, uint32_t client)
     note(witness, (struct wp_history_record){.kind = WP_HISTORY_CONNECTED, .client = client});
 }
 
-void wp_witness_submitted(struct wp_witness *witness, uint32_t client, uint64_t message, uint32_t receiver,
+void wp_witness_submitted(struct wp_witness *witness, uint32_t client, uint64_t message, uint32_t address,
     const struct wp_connection_publish *publish)
 {
     struct wp_history_record record = {.kind = WP_HISTORY_SUBMIT,
         .client = client,
         .message = message,
-        .address = publish->to_team ? 0 : receiver,
+        .address = address,
         .lane = (uint8_t)publish->lane,
         .value = publish->ttl_s};
     memcpy(record.id, publish->id, sizeof record.id);

@@ -18,8 +18,8 @@ int wp_witness_create(const struct wp_load_config *config, const char *history,
 void wp_witness_destroy(struct wp_witness **witness);
 
 void wp_witness_connected(struct wp_witness *witness, uint32_t client);
-/* Before the bytes of it leave. `receiver` counts from 0; without meaning to a team. */
-void wp_witness_submitted(struct wp_witness *witness, uint32_t client, uint64_t message, uint32_t receiver,
+/* Before the bytes of it leave. `address` is one of wp_traffic_members. */
+void wp_witness_submitted(struct wp_witness *witness, uint32_t client, uint64_t message, uint32_t address,
     const struct wp_connection_publish *publish);
 void wp_witness_answered(
     struct wp_witness *witness, uint32_t client, uint64_t message, const struct wp_connection_event *answer);

@@ -55,7 +55,7 @@ ALLOWED = {
     "ctl": {"proto/crypto", "proto/x509", "ctl/api", "node/config", "node/fabric"},
     "bench/check": set(),
     "bench/micro": NODE | STATE | {"proto/crypto"},
-    "bench": {"proto/mqtt", "client/mqtt", "ctl/api", "bench/check"},
+    "bench": CODECS | {"client/mqtt", "client/core", "ctl", "ctl/api", "bench/check"},
     "tools": NODE,
 }
 # Libraries that only the named folders may include; the rest reaches them through a facade.
