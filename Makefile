@@ -1,6 +1,6 @@
 # Developer commands. Each target calls a script in tools/ or tests/, or CMake.
 .DEFAULT_GOAL := help
-.PHONY: help setup build install deb test-install test-packages demo demo-stop test test-web bench-web bench-deadlines bench-direct screenshots check soak chaos asan tsan peers goals compare fuzz coverage lint format fresh-machine clean
+.PHONY: help setup build install deb test-install test-packages demo demo-stop test test-web bench-web bench-deadlines bench-backup bench-direct screenshots check soak chaos asan tsan peers goals compare fuzz coverage lint format fresh-machine clean
 
 EFFORT ?= full
 AREA ?=
@@ -56,6 +56,10 @@ bench-direct: build ## the time to the other screen on the direct and the routed
 bench-deadlines: build ## how late 1,000 STAT deadlines fire under load, and the routine rate beside them (AGAINST=DIR: alternate with the programs in DIR)
 	@tools/setup test
 	@WP_BUILD=build/release /usr/bin/python3 tests/perf/deadlines.py $(if $(AGAINST),--against "$(AGAINST)")
+
+bench-backup: build ## time and memory of a backup for 5,000 and 50,000 users, and its effect on latency
+	@tools/setup test
+	@WP_BUILD=build/release /usr/bin/python3 tests/perf/backup.py
 
 screenshots: build ## every screen of the web app into build/screenshots, and the README's into docs/images
 	@tools/setup test

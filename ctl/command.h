@@ -66,6 +66,8 @@ struct ctl_arguments {
     const char *next;  /* chain of a CA that the gateways will use */
     const char *web;   /* URL of the web app */
     const char *heads; /* file with signed heads */
+    const char *encrypt_to, *secret_key; /* key files of a backup */
+    unsigned keep;                       /* backups in a directory; 0 = all */
     const char *csr;   /* certificate signing request */
     const char *renew; /* older certificate */
     const char *display_name; /* This and the next two may be empty, which clears the field. */
@@ -123,6 +125,8 @@ enum option_set {
     FOR_REUSE = 1 << 29, /* may give a deactivated name to a new user */
     FOR_CA_PUBLISH = 1 << 25,
     FOR_MESSAGES = 1 << 24,
+    FOR_SECRET_KEY = 1ull << 40, /* reads a backup */
+    FOR_BACKUP = 1ull << 41,
     FOR_EPOCH = 1ull << 50, /* restores or recovers */
     FOR_RECOVER = 1ull << 51,
 };

@@ -242,6 +242,8 @@ static int option_take(int id, const char *value, struct ctl_arguments *argument
         return environment_parse(value, arguments);
     case OPTION_PER_MINUTE:
         return number_parse("per-minute", value, 1, 1000000, &arguments->per_minute);
+    case OPTION_KEEP:
+        return number_parse("keep", value, 1, 100000, &arguments->keep);
     case OPTION_TIMEOUT:
         return number_parse("timeout", value, 1, 3600, &arguments->timeout_s);
     default:

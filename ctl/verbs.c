@@ -9,6 +9,7 @@ extern const struct ctl_verb ctl_playground_verbs[], ctl_router_add_verbs[], ctl
     ctl_list_verbs[], ctl_status_verbs[], ctl_cluster_verbs[], ctl_nodes_verbs[], ctl_policy_verbs[],
     ctl_shards_verbs[], ctl_ca_verbs[], ctl_audit_show_verbs[], ctl_audit_verbs[], ctl_keygen_verbs[];
 extern const struct ctl_verb ctl_profile_verbs[], ctl_import_verbs[], ctl_trust_verbs[];
+extern const struct ctl_verb ctl_backup_create_verbs[], ctl_backup_verify_verbs[];
 extern const struct ctl_verb ctl_traffic_verbs[], ctl_console_verbs[];
 extern const struct ctl_verb ctl_cover_verbs[], ctl_message_verbs[];
 
@@ -18,6 +19,7 @@ static const struct ctl_verb *const verb_tables[] = {ctl_playground_verbs, ctl_r
     ctl_wipe_verbs, ctl_enrol_verbs, ctl_team_verbs, ctl_list_verbs, ctl_cover_verbs, ctl_message_verbs,
     ctl_status_verbs, ctl_cluster_verbs,
     ctl_init_verbs, ctl_install_verbs,
+    ctl_backup_create_verbs, ctl_backup_verify_verbs,
     ctl_nodes_verbs, ctl_policy_verbs, ctl_shards_verbs, ctl_ca_verbs, ctl_trust_verbs, ctl_audit_show_verbs,
     ctl_audit_verbs, ctl_keygen_verbs, ctl_traffic_verbs, ctl_console_verbs};
 
@@ -138,6 +140,12 @@ const struct ctl_option ctl_options[] = {
     {{"heads", required_argument, NULL, OPTION_MEMBER(heads)}, "FILE",
         "also check the chains against the signed heads in this file or log, kept outside the cluster",
         FOR_HEADS},
+    {{"encrypt-to", required_argument, NULL, OPTION_MEMBER(encrypt_to)}, "FILE",
+        "encrypt the backup to this public key (see keygen backup)", FOR_BACKUP},
+    {{"keep", required_argument, NULL, OPTION_KEEP}, "N",
+        "in a directory, keep only this cluster's newest N backups (default: all)", FOR_BACKUP},
+    {{"secret-key", required_argument, NULL, OPTION_MEMBER(secret_key)}, "FILE",
+        "secret key of an encrypted backup", FOR_SECRET_KEY},
     {{"csr", required_argument, NULL, OPTION_MEMBER(csr)}, "FILE",
         "certificate signing request, so that the private key stays on the device (default: generate a key)",
         FOR_CSR},

@@ -23,6 +23,7 @@ enum option_id {
     OPTION_ENV,
     OPTION_TIMEOUT,
     OPTION_PER_MINUTE,
+    OPTION_KEEP,
     OPTION_MEMBER_BASE,
 };
 

@@ -39,6 +39,7 @@
 
 #define REACTORS_MAX 64u
 #define LOG_DRAIN_MS 5000u
+#define ADMIN_TICK_MS 5000u
 #define MEMORY_KEEP_BYTES (32 * 1024 * 1024)
 
 struct program {
@@ -68,6 +69,7 @@ struct program {
     struct wp_management *management;
     uv_loop_t loop;
     uv_async_t keep; /* the loop alive, which the signal handles do not */
+    uv_timer_t tick;
     uv_work_t first_work;
     struct wp_signals *signals;
     struct wp_watchdog *watchdog;
@@ -403,6 +405,11 @@ static int on_request(void *context, const struct wp_management_request *request
     return wp_admin_handle(((struct program *)context)->admin, request, out);
 }
 
+static void on_tick(uv_timer_t *timer)
+{
+    wp_admin_tick(timer->data);
+}
+
 static void on_metrics(void *context)
 {
     const struct program *program = context;
@@ -477,6 +484,8 @@ static int admin_create(struct program *program)
     };
     memcpy(admin.hash_key, program->identity.hash_key, sizeof(admin.hash_key));
     memcpy(admin.secret_key, program->identity.secret_key, sizeof(admin.secret_key));
+    memcpy(admin.backup_key, program->identity.backup_key, sizeof(admin.backup_key));
+    memcpy(admin.key_check, program->identity.key_check, sizeof(admin.key_check));
     struct wp_sign_key audit_key;
     wp_witness_key_derive(program->identity.audit_seed, &audit_key);
     memcpy(admin.audit_key, audit_key.public_key, sizeof(admin.audit_key));
@@ -609,7 +618,11 @@ static int program_run(struct program *program)
             WP_VERSION, program->config->cluster.id, program->config->cluster.shards, program->reactor_count,
             (unsigned long long)wp_store_boot(program->store), wp_management_address(program->management));
         (void)wp_notify("READY=1");
+        uv_timer_init(&program->loop, &program->tick);
+        program->tick.data = program->admin;
+        uv_timer_start(&program->tick, on_tick, ADMIN_TICK_MS, ADMIN_TICK_MS);
         uv_run(&program->loop, UV_RUN_DEFAULT);
+        uv_close((uv_handle_t *)&program->tick, NULL);
     } else {
         char quoted[sizeof(text) + 64];
         /* An address, not the data directory, when the store is open already. */

@@ -1,4 +1,4 @@
-wp_unit_tests(wp_support_secure wp_mqtt)
+wp_unit_tests(wp_support_secure wp_mqtt wp_backup)
 
 wp_wrap(test_secure_schedules crypto_aead_xchacha20poly1305_ietf_encrypt crypto_box_keypair crypto_scalarmult
   crypto_scalarmult_base crypto_sign_verify_detached)
@@ -9,6 +9,7 @@ endforeach()
 
 # Seeds come from fuzz/make_corpus*.py; the other files of a corpus were found by fuzzing.
 wp_fuzz(mqtt SOURCES unit/proto/test_mqtt_support.c LINK wp_mqtt)
+wp_fuzz(backup LINK wp_backup dep_sodium)
 wp_fuzz(frame LINK wp_proto)
 wp_fuzz(direct_frame LINK wp_secure dep_sodium)
 wp_fuzz(push_endpoint LINK wp_proto dep_curl)

@@ -7,6 +7,7 @@
 #include <sodium.h>
 #include <stdio.h>
 #include <string.h>
+#include <unistd.h>
 #include <zmq.h>
 
 #include "base/error.h"
@@ -14,6 +15,7 @@
 #include "ctl/command.h"
 #include "ctl/file.h"
 #include "ctl/pki/curve.h"
+#include "proto/backup/key.h"
 
 #define TEXT_SIZE 1024
 
@@ -146,6 +148,39 @@ static int ctl_keygen_push(const struct ctl_arguments *arguments)
     return CTL_OK;
 }
 
+static int backup_key_write(enum wp_backup_key_kind kind, const char *path, const uint8_t *key)
+{
+    char line[WP_BACKUP_KEY_TEXT_SIZE], text[TEXT_SIZE];
+    wp_backup_key_format(kind, key, line);
+    mode_t mode = kind == WP_BACKUP_KEY_SECRET ? 0600 : 0644;
+    int error = ctl_file_create(path, mode, line, strlen(line), text, sizeof text);
+    sodium_memzero(line, sizeof line);
+    return error ? ctl_fail(ctl_exit_of(error), "%s", text) : CTL_OK;
+}
+
+static int ctl_keygen_backup(const struct ctl_arguments *arguments)
+{
+    uint8_t public_key[WP_BACKUP_KEY_SIZE], secret_key[WP_BACKUP_KEY_SIZE];
+    char public_path[4096];
+    snprintf(public_path, sizeof public_path, "%s.pub", arguments->name);
+    crypto_box_keypair(public_key, secret_key);
+    int status = backup_key_write(WP_BACKUP_KEY_SECRET, arguments->name, secret_key);
+    sodium_memzero(secret_key, sizeof secret_key);
+    if (status) {
+        return status;
+    }
+    status = backup_key_write(WP_BACKUP_KEY_PUBLIC, public_path, public_key);
+    if (status) {
+        unlink(arguments->name);
+    } else if (arguments->json) {
+        ctl_print_json_new(json_pack("{s:s, s:s}", "file", arguments->name, "public_file", public_path));
+    } else {
+        printf("Secret key: %s (keep it offline; a restore needs it)\n", arguments->name);
+        printf("Public key: %s (for backup create --encrypt-to)\n", public_path);
+    }
+    return status;
+}
+
 const struct ctl_verb ctl_keygen_verbs[] = {
     {"keygen id", NULL, "generate a value for cluster.id", "wardpostctl keygen id", 0, ctl_keygen_id},
     {"keygen cluster", "FILE", "generate the key that all routers of a cluster share",
@@ -156,5 +191,7 @@ const struct ctl_verb ctl_keygen_verbs[] = {
         "wardpostctl keygen certificate router-4.cert", 0, ctl_keygen_certificate},
     {"keygen push", "FILE", "generate the Web Push (VAPID) key that all gateways share",
         "wardpostctl keygen push /etc/wardpost/push.key", 0, ctl_keygen_push},
+    {"keygen backup", "FILE", "generate the key pair for encrypted backups as FILE and FILE.pub",
+        "wardpostctl keygen backup backup.key", 0, ctl_keygen_backup},
     {0},
 };

@@ -100,6 +100,8 @@ static const struct wording {
     {"POST /v1/teams", NULL, 0, "team add"},
     {"DELETE /v1/teams", NULL, 1, "team remove"},
     {"POST /v1/teams", "members", 2, "team member "},
+    {"POST /v1/backups", NULL, 0, "backup create"},
+    {"POST /v1/backups", NULL, 1, "backup"},
     {"POST /v1/policies", NULL, 1, "policy set"},
     {"POST /v1/nodes", NULL, 0, "node add"},
     {"POST /v1/nodes", "drain", 2, "node drain"},

@@ -333,6 +333,27 @@ tests:
       - expr: count(ALERTS{alertname="WardpostCertificateExpiring", alertstate="firing"})
         eval_time: 11m
         exp_samples: [{labels: '{}', value: 1}]
+  # Time starts at 0, so the newest backup is 26 hours old at 10m. The second router lags by a day.
+  - name: WardpostBackupOverdue
+    interval: 5m
+    input_series:
+      - {series: 'wardpost_router_backup_last_success_timestamp_seconds{instance="0"}', values: '-93000+0x15'}
+      - {series: 'wardpost_router_backup_last_success_timestamp_seconds{instance="1"}', values: '-179400+0x15'}
+    alert_rule_test: [{eval_time: 70m, alertname: WardpostBackupOverdue, exp_alerts: []}]
+    promql_expr_test:
+      - expr: count(ALERTS{alertname="WardpostBackupOverdue", alertstate="firing"})
+        eval_time: 71m
+        exp_samples: [{labels: '{}', value: 1}]
+  - name: WardpostBackupOverdue, never backed up
+    interval: 5m
+    input_series:
+      - {series: 'wardpost_router_backup_last_success_timestamp_seconds{instance="0"}', values: 0x14}
+      - {series: 'wardpost_router_backup_last_success_timestamp_seconds{instance="1"}', values: 0x14}
+    alert_rule_test: [{eval_time: 59m, alertname: WardpostBackupOverdue, exp_alerts: []}]
+    promql_expr_test:
+      - expr: count(ALERTS{alertname="WardpostBackupOverdue", alertstate="firing"})
+        eval_time: 61m
+        exp_samples: [{labels: '{}', value: 1}]
   - name: WardpostPeerRefused
     interval: 1m
     input_series:

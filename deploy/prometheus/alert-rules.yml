@@ -264,6 +264,16 @@ groups:
           summary: A gateway's certificate expires within 14 days.
           description: Renew it.
           manual: operating.md#renew-a-gateway-certificate
+      - alert: WardpostBackupOverdue
+        expr: >-
+          time() - max by (job) (wardpost_router_backup_last_success_timestamp_seconds) > 26 * 3600
+          or max by (job) (wardpost_router_backup_last_success_timestamp_seconds) == 0
+        for: 1h
+        labels: {severity: ticket}
+        annotations:
+          summary: No backup has succeeded in the last 26 hours.
+          description: Enable wardpost-backup.timer, or read its service's log.
+          manual: backup.md#schedule-it
       - alert: WardpostPeerRefused
         expr: >-
           increase(wardpost_fabric_refused_total[5m]) > 0

@@ -11,13 +11,16 @@
 #include "base/error.h"
 #include "base/log.h"
 #include "router/admin/admin_state.h"
+#include "router/admin/export.h"
 
-extern const struct admin_route admin_audit_routes[], admin_cluster_routes[], admin_journal_routes[], admin_device_routes[],
+extern const struct admin_route admin_audit_routes[], admin_cluster_routes[], admin_journal_routes[],
+    admin_backup_routes[], admin_device_routes[],
     admin_digest_routes[], admin_node_routes[], admin_policy_routes[], admin_profile_routes[],
     admin_read_routes[], admin_status_routes[], admin_team_routes[], admin_wipe_routes[],
     admin_write_routes[], admin_gateway_list_routes[], admin_cover_routes[], admin_message_routes[], admin_traffic_routes[];
 
 static const struct admin_route *const route_tables[] = {admin_audit_routes, admin_journal_routes, admin_cluster_routes,
+    admin_backup_routes,
     admin_device_routes, admin_digest_routes, admin_node_routes, admin_policy_routes, admin_profile_routes,
     admin_read_routes, admin_status_routes, admin_team_routes, admin_wipe_routes, admin_write_routes,
     admin_cover_routes, admin_message_routes, admin_gateway_list_routes, admin_traffic_routes};
@@ -25,11 +28,14 @@ static const struct admin_route *const route_tables[] = {admin_audit_routes, adm
 int wp_admin_create(const struct wp_admin_config *config, struct wp_admin **ret_admin)
 {
     struct wp_admin *admin = calloc(1, sizeof(*admin));
-    if (!admin) {
+    struct wp_exports *exports = admin ? wp_exports_create(config->store) : NULL;
+    if (!exports) {
+        free(admin);
         return WP_E_NOMEM;
     }
     admin->config = *config;
     pthread_mutex_init(&admin->heads_guard, NULL);
+    admin->exports = exports;
     admin->started_ms = wp_clock_boot_ms();
     *ret_admin = admin;
     return WP_OK;
@@ -37,8 +43,16 @@ int wp_admin_create(const struct wp_admin_config *config, struct wp_admin **ret_
 
 void wp_admin_destroy(struct wp_admin **admin)
 {
+    if (*admin) {
+        wp_exports_destroy(&(*admin)->exports);
+    }
     free(*admin);
     *admin = NULL;
+}
+
+void wp_admin_tick(struct wp_admin *admin)
+{
+    wp_exports_expire(admin->exports, wp_clock_boot_ms());
 }
 
 /* Splits the path into `parts`, which stays empty for a path that is too long or has an empty segment. */
@@ -97,7 +111,8 @@ static struct admin_answer route(struct wp_admin *admin, struct admin_request *r
     if (!request->route) {
         return no_route(request->http);
     }
-    if (request->http->role < request->route->role) {
+    /* The router that forwards a request has checked the role. */
+    if (!request->forwarded && request->http->role < request->route->role) {
         return admin_role_refusal(request->http, request->route->role);
     }
     request->device = user && !strcmp(request->parts[3], "devices") ? request->parts[4] : NULL;

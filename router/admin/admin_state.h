@@ -19,7 +19,7 @@ struct wp_admin {
 
 static inline uint32_t admin_reactor_of(const struct wp_admin *admin, uint32_t shard)
 {
-    return (shard - 1) % admin->config.reactor_count;
+    return shard == WP_META_GROUP ? 0 : (shard - 1) % admin->config.reactor_count;
 }
 
 static inline uint64_t admin_every_reactor(const struct wp_admin *admin)

@@ -1,8 +1,10 @@
 /* Builds admin responses and maps errors to HTTP statuses. */
 #include "router/admin/answer.h"
 
+#include <sodium.h>
 #include <stdarg.h>
 #include <stdio.h>
+#include <stdlib.h>
 
 #include "base/error.h"
 
@@ -10,6 +12,17 @@ struct admin_answer admin_ok(int status, json_t *body)
 {
     return body ? (struct admin_answer){.status = status, .body = body}
                 : admin_refusal(WP_E_NOMEM, "out of memory");
+}
+
+json_t *admin_base64_pack(struct wp_slice bytes)
+{
+    size_t size = sodium_base64_ENCODED_LEN(bytes.size, sodium_base64_VARIANT_ORIGINAL);
+    char *text = malloc(size);
+    json_t *value = text ? json_string(sodium_bin2base64(
+                               text, size, bytes.data, bytes.size, sodium_base64_VARIANT_ORIGINAL))
+                         : NULL;
+    free(text);
+    return value;
 }
 
 static int status_of(int error)

@@ -14,6 +14,8 @@ struct admin_answer {
 
 /* Takes `body`; NULL yields an out-of-memory refusal. */
 struct admin_answer admin_ok(int status, json_t *body);
+/* A JSON string; NULL when out of memory. */
+json_t *admin_base64_pack(struct wp_slice bytes);
 /* {"error": SLUG, "message": TEXT}, with the HTTP status of `error`. */
 struct admin_answer admin_refusal(int error, const char *format, ...) __attribute__((format(printf, 2, 3)));
 /* The refusal for an error that the handler has no message of its own for. */

@@ -9,17 +9,6 @@
 
 #define RECORDS_LIMIT 1000u /* the longest fit into a frame between routers */
 
-static json_t *base64_pack(struct wp_slice bytes)
-{
-    size_t size = sodium_base64_ENCODED_LEN(bytes.size, sodium_base64_VARIANT_ORIGINAL);
-    char *text = malloc(size);
-    json_t *value = text ? json_string(sodium_bin2base64(
-                               text, size, bytes.data, bytes.size, sodium_base64_VARIANT_ORIGINAL))
-                         : NULL;
-    free(text);
-    return value;
-}
-
 /* The head of the chain, from the shard's leader: a follower may be behind. */
 static int head_read(struct wp_reactor *reactor, uint32_t shard, void *ret_view)
 {
@@ -47,7 +36,7 @@ static int records_pack(const struct wp_admin *admin, uint32_t shard, uint64_t a
         uint64_t sequence;
         error = wp_key_parse_mailbox(wp_state_iter_key(iter), &sequence);
         json_t *row = json_pack(
-            "{s:I, s:o}", "sequence", (json_int_t)sequence, "record", base64_pack(wp_state_iter_value(iter)));
+            "{s:I, s:o}", "sequence", (json_int_t)sequence, "record", admin_base64_pack(wp_state_iter_value(iter)));
         error = error ? error : json_array_append_new(records, row) ? WP_E_NOMEM : WP_OK;
     }
     error = error ? error : wp_state_iter_error(iter);
@@ -75,8 +64,8 @@ static struct admin_answer chain_read(struct wp_admin *admin, const struct admin
     }
     return admin_ok(200,
         json_pack("{s:i, s:I, s:I, s:o, s:o, s:s, s:o}", "shard", (int)shard, "first", (json_int_t)head.first,
-            "last", (json_int_t)head.last, "hash", base64_pack(wp_slice(head.hash, sizeof head.hash)), "key",
-            base64_pack(wp_slice(admin->config.audit_key, sizeof admin->config.audit_key)), "cluster",
+            "last", (json_int_t)head.last, "hash", admin_base64_pack(wp_slice(head.hash, sizeof head.hash)), "key",
+            admin_base64_pack(wp_slice(admin->config.audit_key, sizeof admin->config.audit_key)), "cluster",
             admin->config.cluster_id, "records", records));
 }
 

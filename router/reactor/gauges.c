@@ -1,6 +1,9 @@
 /* Numbers of a reactor for metrics, gathered once a second and read by any thread. */
+#include <stdlib.h>
+
 #include "base/log.h"
 #include "cluster/meta/overview.h"
+#include "router/reactor/policy.h"
 #include "router/reactor/reactor_state.h"
 #include "router/state/tables/expiry.h"
 #include "router/state/tables/mailbox.h"
@@ -63,6 +66,10 @@ void wp_reactor_gauges_refresh(struct wp_reactor *reactor)
     pthread_mutex_unlock(&reactor->core->guard);
     reactor->core->gauges_ms = reactor->mono_ms;
     memory_check(reactor);
+    if (reactor->config.index == 0) {
+        const char *backup_s = wp_roster_policy(reactor->roster, WP_POLICY_KEY_BACKUP_TIME);
+        wp_metric_set(WP_M_BACKUP_TIME, backup_s ? strtoull(backup_s, NULL, 10) : 0);
+    }
 }
 
 void wp_reactor_gauges(const struct wp_reactor *reactor, struct wp_reactor_gauges *ret_gauges)

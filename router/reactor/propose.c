@@ -113,6 +113,14 @@ static uint32_t leader_guess(struct wp_reactor *reactor, const struct forward *f
         return wp_raft_id_node(wp_group_leader(shard->group));
     }
     const struct wp_roster_wanted *wanted = &reactor->roster->wanted[forward->shard];
+    for (uint32_t i = 0; i < wanted->count && forward->retry_ms == 0; i++) { /* first, who reported to lead */
+        uint32_t node = wp_raft_id_node(wanted->ids[i]);
+        const struct group_report *report =
+            wp_report_of_group(reactor, node, forward->shard, WP_REPORT_FRESH_MS);
+        if (report && report->leading) {
+            return node;
+        }
+    }
     uint64_t turn = forward->deadline_ms - reactor->mono_ms;
     return wanted->count ? wp_raft_id_node(wanted->ids[turn / FORWARD_RETRY_MS % wanted->count]) : 0;
 }

@@ -98,6 +98,7 @@ def test_a_rolling_upgrade_under_load_loses_nothing(make_cluster, request, tmp_p
     switch("gateway-2", RELEASED)
 
     assert_upgrade_is_refused(cluster, naming="gateway-2")
+    assert "cluster upgrade" in cluster.ctl("backup", "create", tmp_path / "backup", check=REFUSED).stderr
     switch("gateway-2", CURRENT)
     # The routers notice a moment later that the released gateway has left.
     wait_until(lambda: cluster.ctl("cluster", "upgrade", check=None).returncode == 0, 30, "cluster upgrade")

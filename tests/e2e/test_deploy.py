@@ -159,6 +159,11 @@ def test_systemd_takes_the_unit(installed, role, tmp_path):
     assert complaints(broken) != []
 
 
+def test_systemd_takes_the_backup_units(installed):
+    service = unit_of(installed, "backup")
+    assert complaints(service) == complaints(service.with_suffix(".timer")) == []
+
+
 def test_systemd_takes_the_unit_of_a_person(installed, tmp_path):
     unit = installed / "lib/systemd/user/wardpost-agent.service"
     environment = {**os.environ, "HOME": str(tmp_path), "XDG_RUNTIME_DIR": str(tmp_path)}
