@@ -334,7 +334,7 @@ static int verb_unknown(char *const *words, int count)
 static void socket_find(const struct ctl_verb *verb, const struct asked *asked, struct ctl_arguments *arguments)
 {
     bool chosen = arguments->socket || asked->seen[row_of(OPTION_MEMBER(dir))] || access(arguments->dir, F_OK) == 0;
-    if ((verb->options & FOR_CLUSTER) && !chosen &&
+    if ((verb->options & (FOR_CLUSTER | FOR_EPOCH)) && !chosen &&
         (access(CTL_SOCKET_OF("router"), F_OK) == 0 || access(CTL_ETC_DIR "/router.yaml", F_OK) == 0)) {
         arguments->socket = CTL_SOCKET_OF("router");
     }

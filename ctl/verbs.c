@@ -3,7 +3,7 @@
 
 #include <stddef.h>
 
-extern const struct ctl_verb ctl_init_verbs[], ctl_install_verbs[];
+extern const struct ctl_verb ctl_init_verbs[], ctl_install_verbs[], ctl_recover_verbs[], ctl_restore_verbs[];
 extern const struct ctl_verb ctl_playground_verbs[], ctl_router_add_verbs[], ctl_directory_verbs[],
     ctl_integration_verbs[], ctl_lock_verbs[], ctl_wipe_verbs[], ctl_release_verbs[], ctl_enrol_verbs[], ctl_team_verbs[],
     ctl_list_verbs[], ctl_status_verbs[], ctl_cluster_verbs[], ctl_nodes_verbs[], ctl_policy_verbs[],
@@ -18,8 +18,8 @@ static const struct ctl_verb *const verb_tables[] = {ctl_playground_verbs, ctl_r
     ctl_release_verbs,
     ctl_wipe_verbs, ctl_enrol_verbs, ctl_team_verbs, ctl_list_verbs, ctl_cover_verbs, ctl_message_verbs,
     ctl_status_verbs, ctl_cluster_verbs,
-    ctl_init_verbs, ctl_install_verbs,
-    ctl_backup_create_verbs, ctl_backup_verify_verbs,
+    ctl_recover_verbs, ctl_init_verbs, ctl_install_verbs,
+    ctl_backup_create_verbs, ctl_backup_verify_verbs, ctl_restore_verbs,
     ctl_nodes_verbs, ctl_policy_verbs, ctl_shards_verbs, ctl_ca_verbs, ctl_trust_verbs, ctl_audit_show_verbs,
     ctl_audit_verbs, ctl_keygen_verbs, ctl_traffic_verbs, ctl_console_verbs};
 
@@ -155,7 +155,22 @@ const struct ctl_option ctl_options[] = {
     {{"tls", no_argument, NULL, OPTION_MEMBER(tls)}, NULL,
         "make a playground's link use TLS; other links always do", FOR_ENROL},
     {{"yes", no_argument, NULL, OPTION_MEMBER(yes)}, NULL,
-        "do not require a second administrator (playground only; sets policy wipe_admins to one)", FOR_WIPE},
+        "do not ask for confirmation; for a wipe, do not require a second administrator (playground only; sets "
+        "policy wipe_admins to one)",
+        FOR_WIPE | FOR_EPOCH},
+    {{"lost", required_argument, NULL, OPTION_MEMBER(lost)}, "NAMES",
+        "comma-separated routers whose data is gone; those that do not answer are removed", FOR_EPOCH},
+    {{"apply", no_argument, NULL, OPTION_MEMBER(apply)}, NULL, "carry out the plan", FOR_RECOVER},
+    {{"journal", required_argument, NULL, OPTION_MEMBER(journal)}, "FILES",
+        "comma-separated logs with the lock journal (default: audit.heads_file); without it, devices are held",
+        FOR_EPOCH},
+    {{"survivors", required_argument, NULL, OPTION_MEMBER(survivors)}, "DIRS",
+        "comma-separated copies of the other survivors' data directories", FOR_RECOVER},
+    {{"backup", required_argument, NULL, OPTION_MEMBER(backup)}, "FILE",
+        "backup for the shards that no survivor has", FOR_RECOVER},
+    {{"config", required_argument, NULL, OPTION_MEMBER(config)}, "FILE",
+        "configuration of a router that you stop and start yourself (default: this machine's service)",
+        FOR_EPOCH},
     {{"all", no_argument, NULL, OPTION_MEMBER(all)}, NULL, "release every held device; give no USER/DEVICE",
         FOR_RELEASE},
     {{"reuse", no_argument, NULL, OPTION_MEMBER(reuse)}, NULL,

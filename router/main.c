@@ -31,6 +31,7 @@
 #include "router/reactor/replicas/allow.h"
 #include "router/reactor/replicas/epoch.h"
 #include "router/reactor/replicas/roster_form.h"
+#include "router/recovery/offline.h"
 
 /* Beside those of node/program.h; the values of sysexits.h. */
 #define EXIT_DATA 65   /* stored data is damaged or forgotten */
@@ -55,6 +56,8 @@ struct program {
     struct wp_fabric_epoch epoch;
     bool superseded; /* atomic */
     char **argv;
+    bool offline;
+    struct wp_offline_request rebuild;
     struct wp_store *store;
     struct wp_vault *vault; /* NULL = could not be opened */
     void *zmq_context;
@@ -661,6 +664,22 @@ static int accept_loss_take(void *context, const char *value)
     return WP_OK;
 }
 
+static int rebuild_take(void *context, const char *value)
+{
+    struct program *program = context;
+    program->offline = true;
+    return wp_offline_request_set(&program->rebuild, value);
+}
+
+static int rebuild_run(struct program *program)
+{
+    const struct wp_offline_router router = {program->config->node, program->config->audit.heads_file,
+        store_config(program), &program->identity, &program->keys, program->roster};
+    int code = wp_offline_run(&router, &program->rebuild);
+    program_end(program);
+    return code;
+}
+
 int main(int argc, char **argv)
 {
     static struct program program;
@@ -669,13 +688,15 @@ int main(int argc, char **argv)
             "start even if the log of SHARD (a number, or all) is truncated; the missing entries are lost "
             "(repeatable)",
             accept_loss_take},
+        {"--rebuild", "KEY=VALUE", "for wardpostctl backup restore and cluster recover; not a stable interface",
+            rebuild_take},
     };
     const struct wp_program description = {
         .name = "wardpost-router",
         .purpose = "store and replicate messages, and deliver them through gateways",
         .example = "wardpost-router --config /etc/wardpost/router.yaml",
         .options = options,
-        .option_count = 1,
+        .option_count = sizeof(options) / sizeof(*options),
         .context = &program,
         .check = config_check,
     };
@@ -703,8 +724,8 @@ int main(int argc, char **argv)
     randombytes_buf(&program.start_id, sizeof(program.start_id));
     static char node[WP_NAME_SIZE_MAX + 1]; /* outlives the configuration */
     snprintf(node, sizeof(node), "%s", program.config->node);
-    wp_log_init(node, level);
+    wp_log_init(node, program.offline ? WP_LOG_ERROR : level);
     wp_descriptors_raise();
     program.argv = argv;
-    return program_run(&program);
+    return program.offline ? rebuild_run(&program) : program_run(&program);
 }

@@ -6,16 +6,15 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <pwd.h>
-#include <spawn.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include "base/input.h"
 #include "ctl/file.h"
 #include "ctl/goal.h"
+#include "ctl/program.h"
 #include "ctl/setup/paths.h"
 #include "ctl/setup/preflight.h"
 #include "ctl/setup/templates.h"
@@ -29,23 +28,6 @@ struct install {
     char service[32]; /* Also the name of the program and of its user. */
     char config[32];
 };
-
-/* Runs a program without its standard output, and returns whether it succeeded. */
-static bool program_run(const char *program, const char *first, const char *second, const char *third)
-{
-    const char *words[] = {program, first, second, third, NULL};
-    char *argv[sizeof words / sizeof words[0]];
-    memcpy(argv, words, sizeof argv);
-    posix_spawn_file_actions_t actions;
-    pid_t pid;
-    int status;
-    fflush(stdout);
-    posix_spawn_file_actions_init(&actions);
-    posix_spawn_file_actions_addopen(&actions, STDOUT_FILENO, "/dev/null", O_WRONLY, 0);
-    int error = posix_spawnp(&pid, program, &actions, NULL, argv, environ);
-    posix_spawn_file_actions_destroy(&actions);
-    return !error && waitpid(pid, &status, 0) == pid && status == 0;
-}
 
 /* Ignores differences in encoding and line ends. */
 static bool file_equals(const char *path, const char *content)
@@ -191,7 +173,8 @@ static int configuration_check(struct install *install, const char *program)
     json_t *files = json_deep_copy(install->bundle.files);
     string_replace(json_object_get(files, install->config), CTL_ETC_DIR, dir);
     int status = files_write(install, files, dir);
-    if (!status && program_run(program, "--check-config", "--config", config.text)) {
+    if (!status && ctl_program_run((const char *[]){program, "--check-config", "--config", config.text, NULL},
+                       NULL) == 0) {
         ctl_report_add(install->report, "configuration", CTL_CHECK_OK, "accepted by %s", install->service);
         ctl_preflight_network(install->report, &install->bundle, config.text);
     } else if (!status) {
@@ -246,7 +229,7 @@ static int service_start(
         state = "was not started";
     } else if (access("/run/systemd/system", F_OK) != 0) {
         state = "was not started, because systemd is not running";
-    } else if (program_run("systemctl", "enable", "--now", service)) {
+    } else if (ctl_program_run((const char *[]){"systemctl", "enable", "--now", service, NULL}, NULL) == 0) {
         *ret_started = true;
     } else {
         return ctl_fail(CTL_UNAVAILABLE,

@@ -14,6 +14,8 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/mman.h>
+#include <sys/sendfile.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -257,8 +259,24 @@ static void open_explain(const char *path, int error, char *ret_text, size_t tex
     }
 }
 
-int wp_vault_open(const char *path, const uint8_t key[32], struct wp_vault **ret_vault, uint32_t *ret_damaged,
-    char *ret_text, size_t text_size)
+/* A descriptor of a copy in memory, or -1. */
+static int memory_copy(const char *path)
+{
+    int from = open(path, O_RDONLY | O_CLOEXEC);
+    if (from < 0) {
+        return -1;
+    }
+    int to = memfd_create("vault", MFD_CLOEXEC);
+    if (to >= 0 && sendfile(to, from, NULL, INT32_MAX) < 0) {
+        close(to);
+        to = -1;
+    }
+    close(from);
+    return to;
+}
+
+static int vault_open(const char *path, bool copy, const uint8_t key[32], struct wp_vault **ret_vault,
+    uint32_t *ret_damaged, char *ret_text, size_t text_size)
 {
     struct wp_vault *vault = calloc(1, sizeof *vault);
     struct stat file;
@@ -272,7 +290,7 @@ int wp_vault_open(const char *path, const uint8_t key[32], struct wp_vault **ret
     memcpy(vault->key, key, sizeof vault->key);
     crypto_generichash(
         vault->key_name, KEY_NAME_SIZE, (const uint8_t *)"wpvault", 7, vault->key, sizeof vault->key);
-    vault->fd = open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
+    vault->fd = copy ? memory_copy(path) : open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
     int error = vault->fd < 0 || fstat(vault->fd, &file) ? wp_file_failure() : WP_OK;
     if (!error) {
         uint32_t count = (uint32_t)((uint64_t)file.st_size / SLOT_SIZE);
@@ -287,6 +305,19 @@ int wp_vault_open(const char *path, const uint8_t key[32], struct wp_vault **ret
     }
     *ret_vault = vault;
     return WP_OK;
+}
+
+int wp_vault_open(const char *path, const uint8_t key[32], struct wp_vault **ret_vault, uint32_t *ret_damaged,
+    char *ret_text, size_t text_size)
+{
+    return vault_open(path, false, key, ret_vault, ret_damaged, ret_text, text_size);
+}
+
+int wp_vault_open_copy(
+    const char *path, const uint8_t key[32], struct wp_vault **ret_vault, char *ret_text, size_t text_size)
+{
+    uint32_t damaged;
+    return vault_open(path, true, key, ret_vault, &damaged, ret_text, text_size);
 }
 
 void wp_vault_close(struct wp_vault **vault)

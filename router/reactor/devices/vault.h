@@ -36,6 +36,9 @@ void wp_share_id(const uint8_t share[WP_SHARE_SIZE], uint8_t ret_id[WP_SHARE_ID_
  * WP_E_IO, WP_E_NO_SPACE, WP_E_DENIED, WP_E_NOMEM with a sentence. */
 int wp_vault_open(const char *path, const uint8_t key[32], struct wp_vault **ret_vault, uint32_t *ret_damaged,
     char *ret_text, size_t text_size);
+/* The same on a copy in memory. The file is only read, and a router may be using it. */
+int wp_vault_open_copy(
+    const char *path, const uint8_t key[32], struct wp_vault **ret_vault, char *ret_text, size_t text_size);
 void wp_vault_close(struct wp_vault **vault);
 
 /* Keeps a share; it is on the disk when this returns. WP_OK also when it was kept before. WP_E_WIPED: it was

@@ -1,0 +1,162 @@
+#include "ctl/recovery/plan.h"
+
+#include <time.h>
+
+#include "ctl/goal.h"
+
+#define NAMES_SHOWN 10u
+
+static long long number(const json_t *object, const char *key)
+{
+    return json_integer_value(json_object_get(object, key));
+}
+
+static const char *text(const json_t *object, const char *key)
+{
+    const char *value = json_string_value(json_object_get(object, key));
+    return value ? value : "";
+}
+
+struct stamp {
+    char text[32];
+};
+
+static struct stamp stamp(const json_t *object, const char *key)
+{
+    struct stamp result = {"?"};
+    struct tm parts;
+    if (gmtime_r(&(time_t){number(object, key) / 1000}, &parts)) {
+        (void)strftime(result.text, sizeof result.text, "%Y-%m-%d %H:%M:%SZ", &parts);
+    }
+    return result;
+}
+
+static long long shards_sum(const json_t *plan, const char *key)
+{
+    const json_t *shards = json_object_get(plan, "shards");
+    long long sum = 0;
+    for (size_t i = 0; i < json_array_size(shards); i++) {
+        sum += number(json_array_get(shards, i), key);
+    }
+    return sum;
+}
+
+unsigned ctl_plan_routers(const json_t *plan, const char *outcome, const char *found)
+{
+    const json_t *rows = json_object_get(plan, "routers");
+    unsigned count = 0;
+    for (size_t i = 0; i < json_array_size(rows); i++) {
+        const json_t *row = json_array_get(rows, i);
+        count += ctl_text_is(row, "outcome", outcome) && (!found || ctl_text_is(row, "found", found));
+    }
+    return count;
+}
+
+static void names_print(const char *sentence, const json_t *names)
+{
+    size_t count = json_array_size(names);
+    if (count == 0) {
+        return;
+    }
+    printf("  - %s:\n    ", sentence);
+    for (size_t i = 0; i < count && i < NAMES_SHOWN; i++) {
+        printf("%s%s", i ? ", " : "", json_string_value(json_array_get(names, i)));
+    }
+    if (count > NAMES_SHOWN) {
+        printf(" and %zu more (see -o json)", count - NAMES_SHOWN);
+    }
+    putchar('\n');
+}
+
+static void losses_print(const json_t *plan, bool restore)
+{
+    puts("\nWhat may be lost");
+    if (!restore) {
+        puts(
+            "  - Messages and changes that only the lost routers had: those after each shard's last change.");
+    }
+    if (number(plan, "backup_ms")) {
+        printf("  - %s waiting messages, and changes since %s.\n",
+            restore ? "All" : "On shards from the backup, all", stamp(plan, "backup_ms").text);
+    }
+    if (shards_sum(plan, "transfers_lost") > 0) {
+        printf("  - Transfers between shards, each a team message or a batch of receipts: %lld.\n",
+            shards_sum(plan, "transfers_lost"));
+    }
+}
+
+static void journal_print(const json_t *journal)
+{
+    printf("\nLocks, wipes and removals\n  - Later ones that are repeated: %lld.\n",
+        number(journal, "replayed"));
+    if (text(journal, "problem")[0]) {
+        printf("  - The lock journal cannot confirm that these are all: %s.\n"
+               "    Name the collected logs of all routers in --journal.\n",
+            text(journal, "problem"));
+    } else {
+        printf("  - The lock journal is complete up to %s. Repeat any that came later.\n",
+            stamp(journal, "current_ms").text);
+    }
+    if (number(journal, "forged") > 0) {
+        printf("  - Journal lines that are ignored because of an invalid signature: %lld.\n",
+            number(journal, "forged"));
+    }
+    if (number(journal, "held") > 0) {
+        printf("  - Devices that are held, and receive nothing until you release them: %lld.\n",
+            number(journal, "held"));
+    }
+}
+
+void ctl_plan_print(const json_t *plan, bool restore)
+{
+    static const struct ctl_column routers[] = {
+        {"node", "ROUTER"}, {"found", "FOUND"}, {"outcome", "PLAN"}, {NULL, NULL}};
+    static const struct ctl_column shards[] = {{"shard", "SHARD"}, {"source", "FROM"},
+        {"last_change_ms", "LAST CHANGE"}, {"users", "USERS"}, {"devices", "DEVICES"}, {"teams", "TEAMS"},
+        {"messages", "WAITING MESSAGES"}, {NULL, NULL}};
+    const json_t *affected = json_object_get(plan, "affected");
+    ctl_print_table(json_object_get(plan, "routers"), routers);
+    puts("\nWhat survives");
+    ctl_print_table(json_object_get(plan, "shards"), shards);
+    losses_print(plan, restore);
+    puts("\nWho is affected\n"
+         "  - Senders of lost messages. Enrolled devices resend them; integrations must do so themselves.\n"
+         "  - People whose enrolment is lost. They are told to enrol again.");
+    names_print(
+        "Users who may have missed a team message or a receipt", json_object_get(affected, "transfers_lost"));
+    names_print("People who need a new enrolment link", json_object_get(affected, "links_void"));
+    names_print("Devices with a PIN that must enrol again, unless another router still has its vault",
+        json_object_get(affected, "without_share"));
+    if (json_is_true(json_object_get(plan, "raises_level"))) {
+        puts("  - Routers and gateways of release 0.1.0. They are refused, because the feature level becomes "
+             "2.");
+    }
+    journal_print(json_object_get(plan, "journal"));
+    names_print(
+        "Gateways that are admitted; revoke any that should not be", json_object_get(plan, "gateways"));
+    putchar('\n');
+}
+
+void ctl_plan_result_print(const json_t *report, bool restore, const struct ctl_host *host)
+{
+    unsigned rejoining = ctl_plan_routers(report, "rejoins", NULL);
+    long long missing = number(report, "replication") - 1 - rejoining;
+    printf("%s on %s (epoch %lld).\nIts previous data directory is kept as %s.\n\nNext\n",
+        restore ? "Restored" : "Recovered", text(report, "node"), number(report, "epoch"),
+        text(report, "kept"));
+    if (!host->work && !host->systemd) {
+        printf("  - Start %s.\n", text(report, "node"));
+    }
+    if (!host->work && rejoining > ctl_plan_routers(report, "rejoins", "empty")) {
+        puts("  - Start the routers that rejoin.");
+    }
+    if (number(json_object_get(report, "journal"), "held") > 0) {
+        puts("  - Lock the devices that are missing, then run: wardpostctl device release --all");
+    }
+    if (missing > 0) {
+        printf("  - Add %lld more router%s: wardpostctl %s\n", missing, missing == 1 ? "" : "s",
+            host->work ? "playground router-add" : "cluster admit BUNDLE");
+    }
+    puts("  - Wait until every shard has all its copies: wardpostctl cluster await-safe\n"
+         "  - Take a new backup: wardpostctl backup create FILE");
+}
