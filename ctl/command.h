@@ -85,7 +85,7 @@ struct ctl_arguments {
     const char *device; /* that is replaced */
     const char *lost, *survivors, *journal; /* lists with commas */
     const char *backup, *config;
-    bool apply;
+    bool apply, for_restore;
 };
 
 /* Where the authority of a hospital is made when nothing else is said. */
@@ -129,6 +129,7 @@ enum option_set {
     FOR_BACKUP = 1ull << 41,
     FOR_EPOCH = 1ull << 50, /* restores or recovers */
     FOR_RECOVER = 1ull << 51,
+    FOR_INIT = 1ull << 52,
 };
 
 /* Each file with verbs exports an array of these, ended by {0} and listed in verbs.c. */

@@ -160,6 +160,8 @@ const struct ctl_option ctl_options[] = {
         FOR_WIPE | FOR_EPOCH},
     {{"lost", required_argument, NULL, OPTION_MEMBER(lost)}, "NAMES",
         "comma-separated routers whose data is gone; those that do not answer are removed", FOR_EPOCH},
+    {{"for-restore", no_argument, NULL, OPTION_MEMBER(for_restore)}, NULL,
+        "let the inventory's routers form a new, empty cluster with the lost one's ID and keys", FOR_INIT},
     {{"apply", no_argument, NULL, OPTION_MEMBER(apply)}, NULL, "carry out the plan", FOR_RECOVER},
     {{"journal", required_argument, NULL, OPTION_MEMBER(journal)}, "FILES",
         "comma-separated logs with the lock journal (default: audit.heads_file); without it, devices are held",

@@ -40,6 +40,7 @@ struct init {
     json_t *record; /* The content of cluster.json, which `bootstrap` points into. */
     struct ctl_bootstrap bootstrap;
     bool first;
+    bool for_restore; /* The inventory's routers become the initial ones. */
     struct ctl_path out, keys, ca, tls_chain, tls_key;
     char text[1024];
 };
@@ -131,6 +132,10 @@ static int record_open(struct init *init)
     const struct wp_inventory *inventory = init->inventory;
     struct ctl_path path = ctl_path("%s/cluster.json", init->out.text);
     init->first = missing(path.text);
+    if (init->first && init->for_restore) {
+        return ctl_fail(
+            CTL_REFUSED, "--for-restore needs the lost cluster's keys, but %s is missing", path.text);
+    }
     if (init->first && cluster_exists(init)) {
         return ctl_fail(CTL_REFUSED,
             "this directory has the CA or bundles of an existing cluster, but %s is missing; restore it, or "
@@ -138,6 +143,11 @@ static int record_open(struct init *init)
             path.text);
     }
     init->record = init->first ? record_make(inventory) : wp_input_json(path.text, WP_INPUT_SIZE_MAX, NULL);
+    if (init->for_restore) {
+        json_t *renewed = record_make(inventory);
+        json_object_set(init->record, "routers", json_object_get(renewed, "routers"));
+        json_decref(renewed);
+    }
     const char *public_name;
     int shards;
     json_t *routers;
@@ -195,7 +205,8 @@ static int keys_provide(struct init *init)
     for (uint32_t i = 0; i < inventory->machines_count && !error; i++) {
         const char *name = inventory->machines[i].name;
         path = key_path(init, name, ".cert");
-        if (missing(path.text) && (init->first || !ctl_bootstrap_find(&init->bootstrap, name))) {
+        if (missing(path.text) &&
+            (init->first || init->for_restore || !ctl_bootstrap_find(&init->bootstrap, name))) {
             error = ctl_zcert_make(path.text, init->text, sizeof init->text);
         }
     }
@@ -312,8 +323,8 @@ static int everything_write(struct init *init, json_t *rows)
 {
     const struct wp_inventory *inventory = init->inventory;
     int status = keys_provide(init);
-    if (!status && init->first) {
-        status = authority_create(init);
+    if (!status && (init->first || init->for_restore)) {
+        status = init->first ? authority_create(init) : CTL_OK;
         status =
             status ? status : output_write(init, "cluster.json", json_dumps(init->record, JSON_INDENT(2)));
     } else if (!status) {
@@ -344,6 +355,8 @@ static void summary_print(const struct init *init, const json_t *rows)
     if (init->first) {
         printf("Back up %s and %s, and move %s/root.key offline.\n", init->out.text, init->ca.text,
             init->ca.text);
+    } else if (init->for_restore) {
+        printf("Then run wardpostctl backup restore FILE on one router.\n");
     } else {
         printf("To add a new machine to the running cluster, then run wardpostctl cluster admit BUNDLE.\n");
     }
@@ -358,7 +371,7 @@ static void summary_print(const struct init *init, const json_t *rows)
 
 static int cluster_init(const struct ctl_arguments *arguments)
 {
-    struct init init = {.file = arguments->name};
+    struct init init = {.file = arguments->name, .for_restore = arguments->for_restore};
     init.out = beside_inventory(&init, "wardpost-cluster");
     init.keys = ctl_path("%s/keys", init.out.text);
     init.ca = beside_inventory(&init, CTL_CA_DIR);
@@ -391,6 +404,6 @@ static int cluster_init(const struct ctl_arguments *arguments)
 const struct ctl_verb ctl_init_verbs[] = {
     {"cluster init", "INVENTORY",
         "create a bundle of keys and configuration for each machine, and the enrolment CA",
-        "wardpostctl cluster init inventory.yaml", 0, cluster_init},
+        "wardpostctl cluster init inventory.yaml", FOR_INIT, cluster_init},
     {0},
 };

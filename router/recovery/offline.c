@@ -205,6 +205,10 @@ static int commit(struct wp_rebuild_job *job, json_t *report, const char *vault_
         snprintf(kept, sizeof kept, "%s.before-%s", workspace->data, stamp);
         seconds++;
     } while (access(kept, F_OK) == 0);
+    /* A later restore may know nothing of this epoch, and relies on the clock to be above it. */
+    while (wp_clock_wall_ms() / 1000 == job->rebuild->epoch.number) {
+        wp_clock_sleep_ms(20);
+    }
     store_close(job);
     json_object_set_new(report, "kept", json_string(kept));
     json_object_set_new(report, "request", request_json(job->request));

@@ -11,8 +11,8 @@ VERBS = ["playground up", "playground down", "playground status", "playground ki
          "user list", "user cover", "device add", "device list", "device remove", "device revoke", "device certificate",
          "device lock", "device unlock", "device wipe", "enrol", "team add", "team remove", "team senders", "team member add",
          "team member list", "team member remove", "team list", "team cover", "message list", "message trace", "status", "cluster status",
-         "cluster await-safe", "cluster init", "cluster install", "cluster admit", "cluster upgrade", "cluster traffic", "clock wait",
-         "backup create", "backup verify", "node add", "node list", "node drain", "node revive", "node remove", "node replace",
+         "cluster await-safe", "cluster recover", "cluster init", "cluster install", "cluster admit", "cluster upgrade", "cluster traffic", "clock wait",
+         "backup create", "backup verify", "backup restore", "node add", "node list", "node drain", "node revive", "node remove", "node replace",
          "gateway add", "gateway list", "gateway revoke", "policy list", "policy set", "shard list", "shard transfer", "shard move",
          "ca init", "ca gateways", "ca rotate", "ca show", "ca publish", "audit show", "audit export", "audit verify", "audit compare", "keygen id",
          "keygen cluster", "keygen curve", "keygen certificate", "keygen push", "keygen backup", "console"]
