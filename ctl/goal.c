@@ -40,7 +40,7 @@ bool ctl_text_is(const json_t *object, const char *key, const char *text)
 
 bool ctl_goal_even(const struct ctl_goal *goal, const json_t *view, char *ret_line, size_t line_size)
 {
-    json_int_t least = INT64_MAX, most = 0;
+    json_int_t least = INT64_MAX, most = 0, active = 0;
     bool listed = false;
     size_t i;
     const json_t *node;
@@ -48,6 +48,7 @@ bool ctl_goal_even(const struct ctl_goal *goal, const json_t *view, char *ret_li
     {
         json_int_t replicas = json_integer_value(json_object_get(node, "replicas"));
         if (ctl_text_is(node, "state", "active")) {
+            active++;
             listed = listed || ctl_text_is(node, "node", goal->node);
             least = replicas < least ? replicas : least;
             most = replicas > most ? replicas : most;
@@ -56,8 +57,12 @@ bool ctl_goal_even(const struct ctl_goal *goal, const json_t *view, char *ret_li
     snprintf(ret_line, line_size, "%s: routers have %lld to %lld replicas each, %u shard%s moving",
         goal->node, (long long)least, (long long)most, ctl_moving_count(view),
         ctl_moving_count(view) == 1 ? " is" : "s are");
+    /* After a recovery, the cluster cannot be safe until it has enough routers again. */
+    const json_t *shards = json_object_get(view, "shards");
+    bool too_few = active < json_integer_value(json_object_get(view, "replication"));
     return listed && most - least <= 1 && ctl_moving_count(view) == 0 &&
-           json_is_true(json_object_get(view, "safe"));
+           (too_few ? least == most && ctl_fine_count(shards) == json_array_size(shards)
+                    : json_is_true(json_object_get(view, "safe")));
 }
 
 /* The answer as JSON, or `done` as a sentence. */

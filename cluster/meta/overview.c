@@ -35,6 +35,20 @@ const char *wp_overview_name(const struct wp_overview *overview, uint64_t replic
     return node ? node->name : "?";
 }
 
+const char *wp_overview_condition(const struct wp_overview *overview, const struct wp_overview_node *node)
+{
+    if (node->state == WP_NODE_REMOVED) {
+        return "removed";
+    }
+    if (node->empty) {
+        return overview->forming ? "forming" : "emptied";
+    }
+    if (!node->reachable) {
+        return "down";
+    }
+    return node->forgotten ? "rebuilding" : "up";
+}
+
 void wp_overview_count(struct wp_overview *overview)
 {
     for (uint32_t i = 0; i < overview->node_count; i++) {
@@ -194,11 +208,17 @@ static void nodes_judge(const struct wp_overview *overview, struct wp_judgement 
         if (node->state == WP_NODE_REMOVED) {
             continue;
         }
-        if (!node->reachable) {
+        if (node->empty) {
+            struct wp_alarm *alarm =
+                alarm_add(judgement, overview->forming ? WP_ALARM_FORMING : WP_ALARM_EMPTIED, node->name);
+            snprintf(alarm->text, sizeof(alarm->text), "%s %s", node->name,
+                overview->forming ? "has no data and is waiting for a new cluster to form"
+                                  : "is running but has lost its data");
+        } else if (!node->reachable) {
             struct wp_alarm *alarm = alarm_add(judgement, WP_ALARM_NODE_DOWN, node->name);
             snprintf(alarm->text, sizeof(alarm->text), "%s is down or unreachable", node->name);
         }
-        if (node->forgotten) {
+        if (node->forgotten && !node->empty) {
             struct wp_alarm *alarm = alarm_add(judgement, WP_ALARM_FORGOTTEN, node->name);
             snprintf(alarm->text, sizeof(alarm->text),
                 "%s lost data on its disk and is being rebuilt from the other routers", node->name);
@@ -250,6 +270,48 @@ static void groups_judge(const struct wp_overview *overview, struct wp_judgement
         struct wp_alarm *alarm = alarm_add(judgement, WP_ALARM_BEHIND, "meta");
         snprintf(alarm->text, sizeof(alarm->text), "the meta group has %u of %u replicas in sync",
             voters_in_step(meta), meta->wanted_count);
+    }
+}
+
+static bool placed_on(const struct wp_overview_group *group, uint32_t routers)
+{
+    return group->known && group->wanted_count == routers;
+}
+
+/* Returns whether every group is placed on enough routers, which it is not after a recovery. */
+static bool copies_judge(const struct wp_overview *overview, struct wp_judgement *judgement)
+{
+    char shards[192];
+    bool enough = true;
+    for (uint32_t copies = 1; copies < overview->replication; copies++) {
+        uint32_t count = shards_text(overview, placed_on, copies, shards);
+        if (count) {
+            struct wp_alarm *alarm = alarm_add(judgement, WP_ALARM_UNDER_REPLICATED, shards);
+            snprintf(alarm->text, sizeof(alarm->text), "shard%s %s ha%s only %u of %u copies", are(count),
+                shards, count == 1 ? "s" : "ve", copies, overview->replication);
+            enough = false;
+        }
+    }
+    const struct wp_overview_group *meta = &overview->groups[WP_META_GROUP];
+    if (enough && meta->known && meta->wanted_count < overview->replication) {
+        struct wp_alarm *alarm = alarm_add(judgement, WP_ALARM_UNDER_REPLICATED, "meta");
+        snprintf(alarm->text, sizeof(alarm->text), "the meta group has only %u of %u copies",
+            meta->wanted_count, overview->replication);
+        enough = false;
+    }
+    return enough;
+}
+
+static void held_judge(const struct wp_overview *overview, struct wp_judgement *judgement)
+{
+    uint32_t count = 0;
+    for (uint32_t shard = 1; shard <= overview->shard_count; shard++) {
+        count += overview->groups[shard].held;
+    }
+    if (count > 0) {
+        struct wp_alarm *alarm = alarm_add(judgement, WP_ALARM_HELD, "devices");
+        snprintf(alarm->text, sizeof(alarm->text), "%u device%s held and cannot connect until released", count,
+            count == 1 ? " is" : "s are");
     }
 }
 
@@ -317,10 +379,12 @@ void wp_overview_judge(const struct wp_overview *overview, struct wp_judgement *
     memset(ret_judgement, 0, sizeof(*ret_judgement));
     nodes_judge(overview, ret_judgement);
     groups_judge(overview, ret_judgement);
+    bool enough = copies_judge(overview, ret_judgement);
+    held_judge(overview, ret_judgement);
     overdue_judge(overview, ret_judgement);
     integrations_judge(overview, ret_judgement);
     const struct wp_overview_group *meta = &overview->groups[WP_META_GROUP];
     ret_judgement->safe =
-        shards_text(overview, unsafe, 0, shards) == 0 && (!meta->known || wp_overview_safe(meta));
+        enough && shards_text(overview, unsafe, 0, shards) == 0 && (!meta->known || wp_overview_safe(meta));
     summary_write(overview, ret_judgement);
 }

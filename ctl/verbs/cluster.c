@@ -1,6 +1,7 @@
 /* Why this file exists: the verbs that look at the cluster as a whole, and wait for it. */
 #include "ctl/verbs/cluster.h"
 
+#include <errno.h>
 #include <stdio.h>
 #include <string.h>
 #include <time.h>
@@ -8,6 +9,8 @@
 
 #include "base/clock.h"
 #include "base/error.h"
+#include "ctl/goal.h"
+#include "ctl/next_steps.h"
 
 #define POLL_MS 250L
 /* More shards than this are not shown one by one when nothing is wrong with them. */
@@ -111,6 +114,12 @@ static json_t *node_row(const json_t *node)
         text_set(row, "disk", "-");
         text_set(row, "reachable", "NO");
     }
+    if (ctl_text_is(node, "condition", "emptied")) {
+        text_set(row, "reachable", "yes"); /* It runs, although the others ignore what it says. */
+        text_set(row, "disk", "EMPTIED");
+    } else if (ctl_text_is(node, "condition", "forming")) {
+        text_set(row, "disk", "NEW");
+    }
     return row;
 }
 
@@ -118,6 +127,9 @@ static json_t *node_row(const json_t *node)
 static const char *mark_of(const json_t *member)
 {
     const char *role = json_string_value(json_object_get(member, "role"));
+    if (json_is_true(json_object_get(member, "empty"))) {
+        return "?";
+    }
     if (!json_is_true(json_object_get(member, "reachable"))) {
         return "!";
     }
@@ -145,7 +157,8 @@ static void members_text(const json_t *shard, char *text, size_t size)
 /* The marks that occur. */
 static void marks_print(const json_t *rows)
 {
-    static const char *const marks[][2] = {{"!", "! down"}, {"+", "+ joining"}, {"-", "- leaving"}};
+    static const char *const marks[][2] = {
+        {"!", "! down"}, {"?", "? no data"}, {"+", "+ joining"}, {"-", "- leaving"}};
     const char *gap = "";
     for (size_t m = 0; m < sizeof marks / sizeof marks[0]; m++) {
         bool occurs = false;
@@ -232,19 +245,32 @@ static void nodes_print(const json_t *nodes)
 
 static int ctl_cluster_status(const struct ctl_arguments *arguments)
 {
+    const char *playground = arguments->socket ? NULL : arguments->dir;
     json_t *view;
     int status = ctl_view_once(arguments, &view);
+    bool denied = arguments->socket && access(arguments->socket, W_OK) != 0 && errno == EACCES;
+    if ((status == CTL_UNAVAILABLE || status == CTL_TEMPORARY) && !denied) {
+        json_t *steps = ctl_next_steps(NULL, playground);
+        ctl_next_steps_print(stderr, steps);
+        json_decref(steps);
+    }
     if (status) {
         return status;
     }
+    json_object_set_new(view, "next", ctl_next_steps(view, playground));
     if (arguments->json) {
         ctl_print_json(view);
     } else {
         ctl_summary_print(
             json_string_value(json_object_get(view, "summary")), json_object_get(view, "alarms"));
+        json_int_t epoch = json_integer_value(json_object_get(view, "epoch"));
+        if (epoch) {
+            printf("Epoch %lld (the cluster was restored or recovered)\n\n", (long long)epoch);
+        }
         nodes_print(json_object_get(view, "nodes"));
         printf("\n");
         ctl_shards_print(json_object_get(view, "shards"), true);
+        ctl_next_steps_print(stdout, json_object_get(view, "next"));
     }
     json_decref(view);
     return CTL_OK;
@@ -260,7 +286,7 @@ void ctl_progress(const char *text)
     }
 }
 
-static size_t fine_count(const json_t *shards)
+size_t ctl_fine_count(const json_t *shards)
 {
     size_t count = 0, i;
     const json_t *shard;
@@ -288,7 +314,7 @@ static int safe_wait(struct ctl_access *access, unsigned timeout_s, json_t **ret
         }
         char line[600];
         const json_t *shards = json_object_get(view, "shards");
-        snprintf(line, sizeof line, "%zu of %zu shards are in sync: %s", fine_count(shards),
+        snprintf(line, sizeof line, "%zu of %zu shards are in sync: %s", ctl_fine_count(shards),
             json_array_size(shards), json_string_value(json_object_get(view, "summary")));
         ctl_progress(line);
         json_decref(view);
@@ -325,7 +351,7 @@ static int ctl_cluster_await_safe(const struct ctl_arguments *arguments)
 }
 
 const struct ctl_verb ctl_cluster_verbs[] = {
-    {"cluster status", NULL, "show routers, shards, leaders and alarms", "wardpostctl cluster status",
+    {"cluster status", NULL, "show routers, shards, alarms and what to do next", "wardpostctl cluster status",
         FOR_CLUSTER, ctl_cluster_status},
     {"cluster await-safe", NULL,
         "wait until all replicas of every shard are in sync (exit status 75 on timeout)",

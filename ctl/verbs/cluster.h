@@ -16,6 +16,8 @@ void ctl_summary_print(const char *summary, const json_t *alarms);
 
 /* Shards of a view as a table; with `shorten` only those that are not well, when there are many. */
 void ctl_shards_print(const json_t *shards, bool shorten);
+/* How many shards have a leader and exactly their wanted replicas, all in sync. */
+size_t ctl_fine_count(const json_t *shards);
 /* One line on a terminal's stderr that the next one writes over; "" clears it. Nothing elsewhere. */
 void ctl_progress(const char *text);
 

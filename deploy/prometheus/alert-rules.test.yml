@@ -39,6 +39,15 @@ tests:
       - expr: count(ALERTS{alertname="WardpostNoLeader", alertstate="firing"})
         eval_time: 12m
         exp_samples: [{labels: '{}', value: 1}]
+  - name: WardpostUnderReplicated
+    interval: 1m
+    input_series:
+      - {series: 'wardpost_router_shards_under_replicated', values: 0x10 2x80}
+    alert_rule_test: [{eval_time: 15m, alertname: WardpostUnderReplicated, exp_alerts: []}]
+    promql_expr_test:
+      - expr: count(ALERTS{alertname="WardpostUnderReplicated", alertstate="firing"})
+        eval_time: 16m
+        exp_samples: [{labels: '{}', value: 1}]
   - name: WardpostStatOverdue
     interval: 1m
     input_series:

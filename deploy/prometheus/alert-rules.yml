@@ -34,9 +34,18 @@ groups:
         labels: {severity: page}
         annotations:
           summary: Some shards accept no messages.
-          description: Run wardpostctl cluster status on each router, and bring a majority of the routers back.
+          description: Run wardpostctl cluster status on a router that is up. It names the next command.
           manual: operating.md#lost-majority
           alarm: no-leader
+      - alert: WardpostUnderReplicated
+        expr: wardpost_router_shards_under_replicated > 0
+        for: 5m
+        labels: {severity: page}
+        annotations:
+          summary: Shards have too few copies after a restore or recovery.
+          description: One more failure can stop service or lose data. Add routers until wardpostctl cluster await-safe succeeds.
+          manual: operating.md#add-and-remove-machines
+          alarm: under-replicated
       - alert: WardpostStatOverdue
         expr: wardpost_router_stat_overdue > 0
         labels: {severity: page}

@@ -118,11 +118,12 @@ static json_t *nodes_pack(const struct wp_overview *overview)
     for (uint32_t i = 0; i < overview->node_count; i++) {
         const struct wp_overview_node *node = &overview->nodes[i];
         json_array_append_new(nodes,
-            json_pack("{s:s, s:i, s:s, s:s, s:b, s:b, s:b, s:o, s:b, s:i, s:i}", "node", node->name, "number",
+            json_pack("{s:s, s:i, s:s, s:s, s:b, s:b, s:b, s:o, s:b, s:i, s:i, s:s}", "node", node->name, "number",
                 (int)node->number, "state", state_word(node->state), "endpoint", node->endpoint, "reachable",
                 node->reachable, "forgotten", node->forgotten, "clock_off", node->clock_off, "offset_ms",
                 node->has_offset ? json_integer((json_int_t)node->offset_ms) : json_null(), "disk_full",
-                node->disk_full, "replicas", (int)node->replicas, "leads", (int)node->leads));
+                node->disk_full, "replicas", (int)node->replicas, "leads", (int)node->leads, "condition",
+                wp_overview_condition(overview, node)));
     }
     return nodes;
 }
@@ -137,10 +138,11 @@ static json_t *members_pack(const struct wp_overview *overview, const struct wp_
     json_t *members = json_array();
     for (uint32_t i = 0; i < group->member_count; i++) {
         const struct wp_overview_member *member = &group->members[i];
+        const struct wp_overview_node *node = wp_overview_node(overview, wp_raft_id_node(member->replica));
         json_array_append_new(members,
-            json_pack("{s:s, s:s, s:b, s:b, s:o}", "node", wp_overview_name(overview, member->replica),
+            json_pack("{s:s, s:s, s:b, s:b, s:b, s:o}", "node", wp_overview_name(overview, member->replica),
                 "role", member->voter ? "voter" : "learner", "wanted", member->wanted, "reachable",
-                member->reachable, "lag",
+                member->reachable, "empty", node && node->empty && !member->has_lag, "lag",
                 member->has_lag ? json_integer((json_int_t)member->lag) : json_null()));
     }
     return members;
@@ -199,6 +201,12 @@ static struct admin_answer cluster_get(struct wp_admin *admin, const struct admi
                           "replication", (int)overview->replication, "safe", judgement->safe, "summary",
                           judgement->summary, "alarms", admin_alarms_pack(judgement), "nodes",
                           nodes_pack(overview), "shards", groups_pack(overview)));
+    bool no_users = true;
+    for (uint32_t shard = 1; shard <= overview->shard_count; shard++) {
+        no_users = no_users && overview->groups[shard].no_users;
+    }
+    json_object_set_new(answer.body, "no_users", json_boolean(no_users));
+    json_object_set_new(answer.body, "epoch", json_integer((json_int_t)overview->epoch));
     free(judgement);
     free(overview);
     return answer;

@@ -250,6 +250,7 @@ test("the console says what to do when a router is down, and keeps working", asy
   await page.locator(".machine", { hasText: "router-1" }).getByText("Down").waitFor();
   await admin.sees("gateway-2 is not connected");
   await admin.sees("Check the machine and its journal");
+  await admin.sees("systemctl start wardpost-router");
   await admin.sees(/^\d+ queued/);
   await eventually(async () => assert.equal(await page.getByRole("img", { name: /Shard \d: leader/ }).count(), 8));
   await inspect("down-cluster");

@@ -5,6 +5,7 @@
 
 #include "base/error.h"
 #include "base/log.h"
+#include "router/reactor/replicas/meta.h"
 #include "router/reactor/replicas/report.h"
 
 #define FOUNDING_INDEX 1u
@@ -71,6 +72,45 @@ static uint32_t member_holding(const struct shard *shard)
         }
     }
     return 0;
+}
+
+/* The last index of a node's replica; 0 if it has none or did not report. */
+static uint64_t last_index_of(struct wp_reactor *reactor, uint32_t node, uint32_t group)
+{
+    const struct shard *own = node == reactor->config.self ? wp_reactor_group_of(reactor, group) : NULL;
+    const struct group_report *report = wp_report_of_group(reactor, node, group, WP_REPORT_FRESH_MS);
+    return own ? wp_replica_last_index(wp_group_replica(own->group)) : report ? report->last_index : 0;
+}
+
+bool wp_form_pending(struct wp_reactor *reactor)
+{
+    bool pending = reactor->roster->version == 0;
+    for (uint32_t i = 0; pending && i < reactor->roster->node_count; i++) {
+        pending = last_index_of(reactor, reactor->roster->nodes[i].number, WP_META_GROUP) <= FOUNDING_INDEX;
+    }
+    return pending;
+}
+
+bool wp_form_empty(struct wp_reactor *reactor, const struct wp_roster_node *node)
+{
+    const struct wp_roster *roster = reactor->roster;
+    bool self = node->number == reactor->config.self;
+    if (self && roster->version == 0) {
+        return last_index_of(reactor, node->number, WP_META_GROUP) <= FOUNDING_INDEX;
+    }
+    /* Where a group has a leader, an empty replica is only behind. */
+    for (uint32_t group = 0; group <= roster->shard_count; group++) {
+        bool told = node->forgotten > 0 ? self || wp_report_of(reactor, node->number)
+                                        : group == WP_META_GROUP &&
+                                              wp_report_of_group(reactor, node->number, group, WP_REPORT_FRESH_MS);
+        struct wp_plan_group led;
+        wp_meta_group_known(reactor, group, &led);
+        if (told && !led.known && wp_roster_replica(roster, group, node->number) &&
+            last_index_of(reactor, node->number, group) <= FOUNDING_INDEX) {
+            return true;
+        }
+    }
+    return false;
 }
 
 static void waiting_tell(struct wp_reactor *reactor, uint32_t waits_for)

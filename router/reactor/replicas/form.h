@@ -16,6 +16,10 @@
  * starts too. For a replica that the leader of its group called, under an id given for it. May wait for the
  * disk; any thread. Errors of wp_store_fact_set. */
 int wp_form_accept(struct wp_store *store, uint32_t group);
+/* Whether neither this router nor any that it hears has the data of a cluster. Reactor 0 only. */
+bool wp_form_pending(struct wp_reactor *reactor);
+/* Whether the node is known to run without the data that its replicas need. Reactor 0 only. */
+bool wp_form_empty(struct wp_reactor *reactor, const struct wp_roster_node *node);
 /* A replica was opened at the start of the process. */
 void wp_form_bar(struct shard *shard);
 

@@ -8,6 +8,7 @@
 #include "proto/frame.h"
 #include "router/reactor/reactor_state.h"
 #include "router/reactor/replicas/clock.h"
+#include "router/reactor/replicas/form.h"
 #include "router/reactor/replicas/meta.h"
 #include "router/reactor/replicas/report.h"
 #include "router/reactor/replicas/watch.h"
@@ -28,12 +29,31 @@ static uint32_t level_of(const struct wp_reactor *reactor, uint32_t node)
     return 0;
 }
 
+/* Whether the node runs on another directory than the roster knows. Its reports are then refused. */
+static bool directory_lost(const struct wp_reactor *reactor, uint32_t node)
+{
+    const struct wp_reactor_config *config = &reactor->config;
+    if (node == config->self) {
+        return wp_meta_node_check(reactor->roster, node, config->directory_id, config->incarnation,
+                   config->start_id) == WP_META_SEEN_FORGOTTEN;
+    }
+    for (uint32_t i = 0; i < reactor->core->router_count; i++) {
+        const struct router_link *router = reactor->core->routers[i];
+        if (router->node == node && router->up) {
+            return wp_meta_node_check(reactor->roster, node, wp_link_directory_id(router->link),
+                       wp_link_incarnation(router->link), wp_link_start_id(router->link)) == WP_META_SEEN_FORGOTTEN;
+        }
+    }
+    return false;
+}
+
 static void node_fill(
     struct wp_reactor *reactor, const struct wp_roster_node *from, struct wp_overview_node *node)
 {
     int64_t median_ms = wp_clock_median_ms(reactor);
     *node = (struct wp_overview_node){.number = from->number, .state = from->state};
     node->forgotten = wp_watch_rebuilding(reactor, from);
+    node->empty = directory_lost(reactor, from->number) || wp_form_empty(reactor, from);
     snprintf(node->name, sizeof(node->name), "%s", from->name);
     snprintf(node->endpoint, sizeof(node->endpoint), "%s", from->endpoint);
     if (from->number == reactor->config.self) {
@@ -63,6 +83,8 @@ static void nodes_fill(struct wp_reactor *reactor, struct wp_overview *overview)
 {
     const struct wp_roster *roster = reactor->roster;
     overview->roster_version = roster->version;
+    overview->epoch = reactor->config.epoch.number;
+    overview->forming = wp_form_pending(reactor);
     overview->feature_level = wp_roster_level(roster);
     overview->replication = roster->replication;
     overview->node_count = roster->node_count;
@@ -96,8 +118,9 @@ static void member_put(const struct wp_reactor *reactor, uint32_t number, struct
     uint32_t node = wp_raft_id_node(from->id);
     const struct wp_roster_node *of = wp_roster_node(reactor->roster, node);
     bool here = node == reactor->config.self;
-    /* A start that is not in the roster yet could be rolled back unnoticed: nobody relies on it so far. */
-    bool there = of && wp_watch_known(reactor, of) && wp_report_of(reactor, node);
+    /* A start that is not in the roster yet could be rolled back unnoticed: nobody relies on it so far.
+     * Without a leader nothing is in sync anyway, and the roster may be unable to learn of starts. */
+    bool there = of && (!group->leader || wp_watch_known(reactor, of)) && wp_report_of(reactor, node);
     group->members[group->member_count++] = (struct wp_overview_member){
         .replica = from->id,
         .voter = from->role == WP_MEMBER_VOTER,
@@ -198,6 +221,16 @@ void wp_reactor_overview(struct wp_reactor *reactor, struct wp_overview *overvie
         } else if (report) {
             memcpy(group->dropped, report->dropped, sizeof(group->dropped));
             group->overdue = report->overdue;
+        }
+        /* Only a leader knows these: a replica that is being rebuilt has no users either. */
+        if (shard && shard->machine && wp_group_leading(shard->group)) {
+            struct wp_machine_totals totals;
+            wp_machine_totals(shard->machine, &totals);
+            group->no_users = totals.users == 0;
+            group->held = (uint32_t)totals.held;
+        } else if (report) {
+            group->no_users = report->no_users;
+            group->held = report->held;
         }
     }
 }

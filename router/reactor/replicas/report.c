@@ -109,6 +109,10 @@ static int parts_fill(struct wp_reactor *reactor, struct state_parts *parts)
         parts->groups[at].n_dropped = parts->groups[at].leading ? dropped_list(shard, parts->dropped[at]) : 0;
         if (parts->groups[at].leading && shard->machine) {
             parts->groups[at].overdue = wp_machine_stat_totals(shard->machine, wp_clock_wall_ms()).overdue;
+            struct wp_machine_totals totals;
+            wp_machine_totals(shard->machine, &totals);
+            parts->groups[at].no_users = totals.users == 0;
+            parts->groups[at].held = (uint32_t)totals.held;
         }
         parts->rows[at] = &parts->groups[at];
     }
@@ -300,6 +304,8 @@ static void group_take(struct wp_reactor *reactor, struct node_report *report, c
     };
     dropped_copy(state->dropped, state->n_dropped, group->dropped);
     group->overdue = state->overdue;
+    group->no_users = state->no_users;
+    group->held = state->held;
     struct shard *shard = wp_reactor_group_of(reactor, state->group);
     if (shard && wp_group_leading(shard->group) && report->node != reactor->config.self) {
         const struct wp_replica *replica = wp_group_replica(shard->group);

@@ -194,6 +194,23 @@ static void test_alarms_of_nodes(void **state)
     free(overview);
 }
 
+static void test_too_few_copies_are_not_safe(void **state)
+{
+    (void)state;
+    struct wp_overview *overview = healthy(2);
+    overview->groups[WP_META_GROUP] = overview->groups[1];
+    overview->groups[WP_META_GROUP].wanted_count = overview->groups[WP_META_GROUP].member_count = 1;
+    assert_summary(overview, false, "the meta group has only 1 of 3 copies");
+    for (uint32_t shard = 1; shard <= 2; shard++) {
+        overview->groups[shard].wanted_count = overview->groups[shard].member_count = shard;
+        overview->groups[shard].held = shard;
+    }
+    assert_summary(overview, false,
+        "shard 1 has only 1 of 3 copies; shard 2 has only 2 of 3 copies; "
+        "3 devices are held and cannot connect until released");
+    free(overview);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -206,6 +223,7 @@ int main(void)
         cmocka_unit_test(test_the_meta_group_counts_too),
         cmocka_unit_test(test_learners_of_the_meta_group_stay),
         cmocka_unit_test(test_alarms_of_nodes),
+        cmocka_unit_test(test_too_few_copies_are_not_safe),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

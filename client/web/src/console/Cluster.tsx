@@ -20,6 +20,7 @@ interface Router {
   state: "active" | "draining" | "removed";
   reachable: boolean;
   forgotten: boolean;
+  condition?: "up" | "down" | "emptied" | "forming" | "rebuilding" | "removed";
   clock_off: boolean;
   disk_full: boolean;
   leads: number;
@@ -35,11 +36,15 @@ export interface View {
   safe: boolean;
   summary: string;
   alarms: { alarm: string; subject: string; text: string }[];
+  next: { text: string; command: string }[];
+  epoch?: number;
   nodes: Router[];
   shards: Shard[];
 }
 
 function condition(router: Router, { alarms }: View): [Health, string] {
+  if (router.condition === "emptied") return ["stat", "Emptied"];
+  if (router.condition === "forming") return ["urgent", "Waiting to form"];
   if (!router.reachable) return ["stat", "Down"];
   if (router.disk_full) return ["stat", "Disk full"];
   if (alarms.some(({ alarm, subject }) => alarm === "memory-full" && subject === router.node)) {
@@ -139,8 +144,22 @@ function Picture({ view }: { view: Overview }): VNode {
           </span>
         ))}
         <span>M: meta group</span>
+        {!!view.epoch && <span>Epoch {view.epoch} (restored or recovered)</span>}
       </p>
     </div>
+  );
+}
+
+function NextSteps({ steps }: { steps: View["next"] }): VNode {
+  return (
+    <section class="card next" aria-label="What to do next">
+      <h2>What to do next</h2>
+      {steps.map(({ text, command }) => (
+        <p>
+          {visible(text)} <code>{visible(command)}</code>
+        </p>
+      ))}
+    </section>
   );
 }
 
@@ -157,10 +176,11 @@ export function Cluster({ view, traffic }: { view: Query<Overview>; traffic: Tra
                 <Icon name="warning" />
                 <div>
                   {view.alarms.map(({ alarm, text }) => alarm === kind && <h2>{visible(text)}</h2>)}
-                  <p>{ADVICE[kind]}</p>
+                  {kind in ADVICE && <p>{ADVICE[kind]}</p>}
                 </div>
               </div>
             ))}
+            {view.alarms.length > 0 && view.next.length > 0 && <NextSteps steps={view.next} />}
             <Picture view={view} />
             <Problem text={traffic.problem} />
           </>

@@ -1,0 +1,279 @@
+/* Derives the next steps from one router's view of the cluster.
+ *
+ * A router that looks down may only be cut off. While starting routers can bring a majority back, recovery
+ * and restore, which lose data, are therefore named second and only under a condition. */
+#include "ctl/next_steps.h"
+
+#include <string.h>
+
+#include "ctl/goal.h"
+
+#define COLUMNS 80U
+#define LIST_SIZE 1024U
+#define SHELL_SAFE "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789/._-"
+
+enum condition { UP = 1, DOWN = 2, EMPTIED = 4, FORMING = 8, REBUILDING = 16, ANY = 31 };
+
+/* The prospects of a group, from best to worst. */
+enum outlook { HAS_MAJORITY, NEEDS_START, NEEDS_RECOVERY, NO_COPY_RUNS, NEEDS_RESTORE };
+
+struct advice {
+    const json_t *view;
+    const char *playground;
+    json_t *steps;
+    json_t *last; /* The step that was added last. */
+    char list[LIST_SIZE];
+};
+
+/* Returns 0 for a removed router. Release 0.1.0 reports only whether a router is reachable. */
+static unsigned condition_of(const json_t *node)
+{
+    static const char *const words[] = {"up", "down", "emptied", "forming", "rebuilding"};
+    if (!node || ctl_text_is(node, "state", "removed")) {
+        return 0;
+    }
+    for (unsigned i = 0; i < sizeof words / sizeof *words; i++) {
+        if (ctl_text_is(node, "condition", words[i])) {
+            return 1U << i;
+        }
+    }
+    return json_is_true(json_object_get(node, "reachable")) ? UP : DOWN;
+}
+
+static unsigned condition_named(const json_t *view, const json_t *name)
+{
+    return condition_of(ctl_row_of(json_object_get(view, "nodes"), "node", name));
+}
+
+/* Returns a new array with the names of the routers that are in one of the conditions. */
+static json_t *routers_in(const json_t *view, unsigned conditions)
+{
+    const json_t *nodes = json_object_get(view, "nodes");
+    json_t *names = json_array();
+    for (size_t i = 0; i < json_array_size(nodes); i++) {
+        if (condition_of(json_array_get(nodes, i)) & conditions) {
+            json_array_append(names, json_object_get(json_array_get(nodes, i), "node"));
+        }
+    }
+    return names;
+}
+
+static size_t count_in(const json_t *view, unsigned conditions)
+{
+    json_t *names = routers_in(view, conditions);
+    size_t count = json_array_size(names);
+    json_decref(names);
+    return count;
+}
+
+/* The result is valid until the next call. */
+static const char *list_of(struct advice *advice, unsigned conditions, const char *separator)
+{
+    json_t *names = routers_in(advice->view, conditions);
+    advice->list[0] = '\0';
+    for (size_t i = 0, used = 0; i < json_array_size(names) && used < LIST_SIZE; i++) {
+        used += (size_t)snprintf(advice->list + used, LIST_SIZE - used, "%s%s", i ? separator : "",
+            json_string_value(json_array_get(names, i)));
+    }
+    json_decref(names);
+    return advice->list;
+}
+
+static bool has_alarm(const json_t *view, const char *word)
+{
+    json_t *value = json_string(word);
+    bool found = ctl_row_of(json_object_get(view, "alarms"), "alarm", value) != NULL;
+    json_decref(value);
+    return found;
+}
+
+static enum outlook outlook_of(const json_t *view, const json_t *group)
+{
+    const json_t *wanted = json_object_get(group, "wanted");
+    size_t half = json_array_size(wanted) / 2;
+    size_t up = 0;
+    size_t down = 0;
+    for (size_t i = 0; i < json_array_size(wanted); i++) {
+        unsigned condition = condition_named(view, json_array_get(wanted, i));
+        up += (condition & (UP | REBUILDING)) != 0;
+        down += condition == DOWN;
+    }
+    if (json_is_string(json_object_get(group, "leader")) || up > half) {
+        return HAS_MAJORITY;
+    }
+    if (up == 0) {
+        return down > 0 ? NO_COPY_RUNS : NEEDS_RESTORE;
+    }
+    return up + down > half ? NEEDS_START : NEEDS_RECOVERY;
+}
+
+static enum outlook outlook_worst(const json_t *view)
+{
+    const json_t *groups = json_object_get(view, "shards");
+    enum outlook worst = HAS_MAJORITY;
+    for (size_t i = 0; i < json_array_size(groups); i++) {
+        enum outlook outlook = outlook_of(view, json_array_get(groups, i));
+        worst = outlook > worst ? outlook : worst;
+    }
+    return worst;
+}
+
+/* Takes `text`. The step is about the routers that are in one of the conditions. */
+static void step_add(struct advice *advice, const char *action, unsigned conditions, json_t *text)
+{
+    json_t *step = json_pack("{s:s, s:o, s:o}", "action", action, "routers",
+        routers_in(advice->view, conditions), "text", text);
+    advice->last = json_array_append_new(advice->steps, step) ? NULL : step;
+}
+
+/* Adds a wardpostctl command to the last step, with the playground's directory quoted for a shell. */
+static void command_add(struct advice *advice, const char *words, const char *argument)
+{
+    const char *dir = advice->playground;
+    char option[LIST_SIZE] = "";
+    if (dir && strcmp(dir, "playground") != 0) {
+        const char *quote = dir[strspn(dir, SHELL_SAFE)] ? "'" : "";
+        size_t used = (size_t)snprintf(option, sizeof option, " --dir %s", quote);
+        for (; *dir && used + 6 < sizeof option; dir++) {
+            used += (size_t)snprintf(option + used, 5, "%c%s", *dir, *dir == '\'' ? "\\''" : "");
+        }
+        snprintf(option + used, 2, "%s", quote);
+    }
+    json_object_set_new(advice->last, "command", json_sprintf("wardpostctl %s%s%s", words, argument, option));
+}
+
+static void start_advise(struct advice *advice, const char *why)
+{
+    if (advice->view && count_in(advice->view, DOWN) == 0) {
+        return;
+    }
+    const char *whom = advice->view ? list_of(advice, DOWN, ", ") : "the routers";
+    const char *how = advice->playground ? "" : ", or repair the network. On a stopped router";
+    step_add(advice, "start", DOWN, json_sprintf("%sStart %s%s:", why, whom, advice->view ? how : ""));
+    if (advice->playground) {
+        command_add(advice, "playground up", "");
+    } else {
+        json_object_set_new(advice->last, "command", json_string("systemctl start wardpost-router"));
+    }
+}
+
+static void restore_advise(struct advice *advice, const char *text)
+{
+    step_add(advice, "restore", 0, json_string(text));
+    command_add(advice, "backup restore FILE", "");
+}
+
+static void wait_advise(struct advice *advice, unsigned conditions, json_t *text)
+{
+    step_add(advice, "wait", conditions, text);
+    command_add(advice, "cluster await-safe", "");
+}
+
+static void recover_advise(struct advice *advice)
+{
+    const json_t *asked = json_object_get(advice->view, "asked");
+    json_t *survivors = routers_in(advice->view, UP);
+    const json_t *survivor = condition_named(advice->view, asked) == UP ? asked : json_array_get(survivors, 0);
+    if (survivor) {
+        bool unsure = count_in(advice->view, DOWN) > 0;
+        step_add(advice, "recover", DOWN | EMPTIED,
+            json_sprintf("%s data of %s is %s recover from %s. %s%s prints a plan and changes nothing:",
+                unsure ? "Only if the" : "The", list_of(advice, DOWN | EMPTIED, ", "),
+                unsure ? "permanently lost," : "gone, and with it the majority, so", json_string_value(survivor),
+                count_in(advice->view, EMPTIED) ? "Emptied routers may keep running and rejoin by themselves. " : "",
+                advice->playground ? "This" : "Run this as root on that survivor; it"));
+        command_add(advice, "cluster recover --lost ", list_of(advice, DOWN | EMPTIED, ","));
+        json_object_set_new(advice->last, "survivor",
+            json_deep_copy(survivor));
+    }
+    json_decref(survivors);
+}
+
+static void add_advise(struct advice *advice, json_t *text)
+{
+    step_add(advice, "add", 0, text);
+    command_add(advice, advice->playground ? "playground router-add" : "cluster admit BUNDLE", " --wait");
+}
+
+static void serving_advise(struct advice *advice)
+{
+    const json_t *view = advice->view;
+    json_int_t replication = json_integer_value(json_object_get(view, "replication"));
+    json_int_t missing = replication - (json_int_t)count_in(view, ANY);
+    start_advise(advice, "");
+    if (missing > 0) {
+        add_advise(advice, json_sprintf("Add %lld router%s to get back to %lld copies%s:", missing,
+                               missing == 1 ? "" : "s", replication,
+                               advice->playground ? "" : ", with wardpostctl node add or from a bundle"));
+    } else if (count_in(view, EMPTIED | REBUILDING) > 0) {
+        wait_advise(advice, EMPTIED | REBUILDING,
+            json_sprintf("The other routers rebuild %s. Restart none of them until this succeeds:",
+                list_of(advice, EMPTIED | REBUILDING, ", ")));
+    } else if (has_alarm(view, "under-replicated") && count_in(view, DOWN) == 0) {
+        wait_advise(advice, 0, json_string("The shards are being copied to the other routers. Wait for that:"));
+    }
+    if (has_alarm(view, "devices-held")) {
+        step_add(advice, "release", 0,
+            json_string("Repeat the locks, wipes and removals that the cluster may have lost. Then release the "
+                        "held devices:"));
+        command_add(advice, "device release --all", "");
+    }
+    if (json_is_true(json_object_get(view, "no_users"))) {
+        restore_advise(advice, "This cluster has no users yet. If it replaces one that was lost:");
+    }
+}
+
+json_t *ctl_next_steps(const json_t *view, const char *playground)
+{
+    struct advice advice = {.view = view, .playground = playground, .steps = json_array()};
+    enum outlook outlook = outlook_worst(view);
+    if (!view) {
+        start_advise(&advice, playground ? "" : "Ask another router too: the cluster may still be serving. ");
+        restore_advise(&advice, "Only if every router has lost its data, start them empty and restore a backup:");
+    } else if (!condition_named(view, json_object_get(view, "asked"))) {
+        add_advise(&advice, json_string("This router is not a member of the cluster. Add it on one that is:"));
+    } else if (count_in(view, FORMING) > 0) {
+        start_advise(&advice, "A new cluster forms only when all of its routers run, and one that is down may "
+                              "still have data. ");
+        restore_advise(&advice, "Only if there was a cluster and every router has lost its data:");
+    } else if (outlook == HAS_MAJORITY) {
+        serving_advise(&advice);
+    } else if (outlook == NO_COPY_RUNS) {
+        start_advise(&advice, "No running router has the data of some shards. ");
+        restore_advise(&advice, "Only if that data is permanently lost, start all routers empty and restore a backup:");
+    } else if (outlook == NEEDS_RESTORE) {
+        restore_advise(&advice, "No router has the data of some shards. Keep a copy of the remaining data "
+                                "directories, start all routers empty and restore a backup:");
+    } else {
+        start_advise(&advice, outlook == NEEDS_START ? "Service resumes when a majority of the routers is back. "
+                                                     : "Recovery needs every router that still has data. ");
+        recover_advise(&advice);
+    }
+    return advice.steps;
+}
+
+static void wrapped_print(FILE *out, const char *text)
+{
+    for (size_t column = 0; *text; text += strspn(text, " ")) {
+        size_t size = strcspn(text, " ");
+        if (column > 0) {
+            bool fits = column + 1 + size <= COLUMNS;
+            fputc(fits ? ' ' : '\n', out);
+            column = fits ? column + 1 : 0;
+        }
+        fprintf(out, "%.*s", (int)size, text);
+        column += size;
+        text += size;
+    }
+}
+
+void ctl_next_steps_print(FILE *out, const json_t *steps)
+{
+    for (size_t i = 0; i < json_array_size(steps); i++) {
+        const json_t *step = json_array_get(steps, i);
+        fputc('\n', out);
+        wrapped_print(out, json_string_value(json_object_get(step, "text")));
+        const char *command = json_string_value(json_object_get(step, "command"));
+        fprintf(out, "\n    %s\n", command ? command : "");
+    }
+}

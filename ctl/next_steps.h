@@ -1,0 +1,18 @@
+/* What an operator should do next about a cluster: the end of `cluster status`. Single-threaded. */
+#ifndef WP_CTL_NEXT_STEPS_H
+#define WP_CTL_NEXT_STEPS_H
+
+#include <jansson.h>
+#include <stdio.h>
+
+/* Returns a new array of {action, routers, text, command}, the least drastic first. It is empty if nothing
+ * is to be done. The actions are stable: start, wait, recover, restore, add and release. A recovery also has
+ * `survivor`.
+ *
+ * `view` is an answer to GET /v1/cluster, or NULL if no router answers. `playground` is the directory that
+ * the commands are for, or NULL for an installed cluster. */
+json_t *ctl_next_steps(const json_t *view, const char *playground);
+/* Wraps the sentences at 80 columns, and prints each command on one line so that it can be copied. */
+void ctl_next_steps_print(FILE *out, const json_t *steps);
+
+#endif

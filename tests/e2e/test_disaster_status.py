@@ -1,0 +1,117 @@
+"""What `cluster status` says while routers are down or have lost their data, wherever it is asked."""
+import json
+import shlex
+import shutil
+import subprocess
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager
+from typing import Any
+
+from conftest import BIN, Playground, run, wait_until
+
+UNAVAILABLE, TEMPORARY = 69, 75
+ROUTERS = ["router-1", "router-2", "router-3"]
+
+
+def status(cluster: Playground, router: str | None, *words: str) -> Any:
+    """Asks one router through its socket, or the whole playground."""
+    where = ("--socket", cluster.node(router)["socket"]) if router else ("--dir", cluster.dir)
+    return run("wardpostctl", *where, "cluster", "status", *words)
+
+
+def expect(cluster: Playground, router: str | None, conditions: str, actions: str) -> Any:
+    """Waits for these conditions of the routers and these next steps, and returns the view."""
+
+    def reached() -> Any:
+        view = json.loads(status(cluster, router, "--json").stdout or '{"nodes": [], "next": []}')
+        seen = [node["condition"] for node in view["nodes"] if node["state"] != "removed"]
+        return seen == conditions.split() and [step["action"] for step in view["next"]] == actions.split() and view
+
+    try:
+        return wait_until(reached, 30, f"{conditions}: {actions}")
+    finally:
+        print(f"$ on {router}\n{status(cluster, router).stdout}")
+
+
+def alarms(view: Any, kind: str) -> list[str]:
+    return [alarm["subject"] for alarm in view["alarms"] if alarm["alarm"] == kind]
+
+
+@contextmanager
+def emptied(cluster: Playground, router: str) -> Iterator[None]:
+    """Runs a stopped router on an empty disk. The playground would stop one that does not become ready."""
+    folder = cluster.dir / router
+    shutil.rmtree(folder / "data")
+    with (folder / "log").open("a") as log:
+        process = subprocess.Popen([BIN / "wardpost-router", "--config", folder / "router.yaml"], stderr=log)
+    try:
+        yield
+    finally:
+        process.kill()
+        process.wait()
+
+
+def test_status_follows_a_growing_disaster(make_playground: Callable[..., Playground]) -> None:
+    cluster = make_playground("--routers", "3")
+    cluster.add_user("alice")
+    cluster.ctl("cluster", "await-safe")
+    assert expect(cluster, None, "up up up", "")["epoch"] == 0
+    assert "Epoch" not in status(cluster, None).stdout
+
+    cluster.kill("router-2")
+    (start,) = expect(cluster, None, "up down up", "start")["next"]
+    run(*shlex.split(start["command"]), check=0)
+    cluster.ctl("cluster", "await-safe")
+
+    cluster.kill("router-1")
+    cluster.kill("router-2")
+    start, recover = expect(cluster, "router-3", "down down up", "start recover")["next"]
+    assert start["routers"] == ROUTERS[:2] and start["command"] == "systemctl start wardpost-router"
+    assert recover["text"].startswith("Only if")
+    wait_until(lambda: not any(row["leader"] for row in cluster.ctl_json("shard", "list")["shards"]), 30, "no leaders")
+
+    with emptied(cluster, "router-1"):
+        for asked in "router-3", "router-1":
+            view = expect(cluster, asked, "emptied down up", "start recover")
+            assert alarms(view, "node-emptied") == ["router-1"] and alarms(view, "node-down") == ["router-2"]
+
+        with emptied(cluster, "router-2"):
+            for where in [*ROUTERS, None]:
+                (recover,) = expect(cluster, where, "emptied emptied up", "recover")["next"]
+                assert recover["survivor"] == "router-3"
+                assert recover["command"].startswith("wardpostctl cluster recover --lost router-1,router-2")
+            wait_until(lambda: "down" not in status(cluster, "router-1").stdout, 30, "all reactors to connect")
+            text = status(cluster, "router-3").stdout
+            assert text.count("EMPTIED") == 2 and "down" not in text and max(map(len, text.splitlines())) <= 80
+
+            cluster.kill("router-3")
+            assert alarms(expect(cluster, "router-1", "forming forming down", "start restore"), "forming") == ROUTERS[:2]
+
+            with emptied(cluster, "router-3"):
+                (restore,) = expect(cluster, "router-1", "up up up", "restore")["next"]
+                assert restore["command"] == "wardpostctl backup restore FILE"
+                wait_until(lambda: cluster.ctl_json("cluster", "status")["alarms"] == [], 30, "a healthy new cluster")
+
+    for where, command in (None, "playground up"), ("router-1", "systemctl start"):
+        done = status(cluster, where)
+        print(done.stderr)
+        assert done.returncode == UNAVAILABLE and done.stdout == ""
+        assert f"{command} " in done.stderr and "backup restore FILE" in done.stderr
+
+
+def test_one_emptied_router_only_needs_time(make_playground: Callable[..., Playground]) -> None:
+    cluster = make_playground("--routers", "3")
+    cluster.add_user("alice")
+    cluster.ctl("cluster", "await-safe")
+    cluster.kill("router-3")
+    expect(cluster, "router-1", "up up down", "start")
+    advised: set[str] = set()
+
+    def rebuilt() -> Any:
+        view = json.loads(status(cluster, "router-1", "--json").stdout)
+        advised.update(step["action"] for step in view["next"])
+        return view["safe"] and not view["next"]
+
+    with emptied(cluster, "router-3"):
+        wait_until(rebuilt, 60, "the rebuild")
+    assert advised - {"start"} == {"wait"}

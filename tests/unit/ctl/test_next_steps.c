@@ -1,0 +1,75 @@
+/* The next steps of `cluster status` for five routers, of which a, b and c hold a shard without a leader. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include <cmocka.h>
+
+#include "ctl/next_steps.h"
+
+#define START "systemctl start wardpost-router;"
+
+static json_t *view_of(const char *a, const char *b, const char *c)
+{
+    return json_pack("{s:s, s:i, s:[{ssss}{ssss}{ssss}{ssss}{ssss}], s:[{s:[sss]}]}", "asked", "c", "replication", 3,
+        "nodes", "node", "a", "condition", a, "node", "b", "condition", b, "node", "c", "condition", c, "node", "d",
+        "condition", "up", "node", "e", "condition", "up", "shards", "wanted", "a", "b", "c");
+}
+
+/* Takes the view. */
+static void assert_commands(json_t *view, const char *playground, const char *expected)
+{
+    char all[512] = "";
+    json_t *steps = ctl_next_steps(view, playground);
+    for (size_t i = 0, used = 0; i < json_array_size(steps); i++) {
+        const char *command = json_string_value(json_object_get(json_array_get(steps, i), "command"));
+        used += (size_t)snprintf(all + used, sizeof all - used, "%s;", command);
+    }
+    assert_string_equal(all, expected);
+    json_decref(steps);
+    json_decref(view);
+}
+
+static void test_the_majority_of_each_shard_decides(void **state)
+{
+    (void)state;
+    assert_commands(view_of("up", "up", "up"), NULL, "");
+    assert_commands(view_of("down", "up", "up"), NULL, START);
+    assert_commands(view_of("emptied", "up", "up"), NULL, "wardpostctl cluster await-safe;");
+    assert_commands(view_of("emptied", "down", "up"), NULL, START "wardpostctl cluster recover --lost a,b;");
+    assert_commands(view_of("emptied", "emptied", "up"), NULL, "wardpostctl cluster recover --lost a,b;");
+    assert_commands(view_of("emptied", "emptied", "emptied"), NULL, "wardpostctl backup restore FILE;");
+}
+
+static void test_the_last_copy_is_not_named_as_lost(void **state)
+{
+    (void)state;
+    assert_commands(view_of("down", "emptied", "emptied"), NULL, START "wardpostctl backup restore FILE;");
+}
+
+static void test_a_stranger_is_to_be_admitted(void **state)
+{
+    (void)state;
+    json_t *view = view_of("down", "down", "down");
+    json_object_set_new(view, "asked", json_string("f"));
+    assert_commands(view, NULL, "wardpostctl cluster admit BUNDLE --wait;");
+}
+
+static void test_the_directory_is_quoted(void **state)
+{
+    (void)state;
+    assert_commands(view_of("down", "up", "up"), "playground", "wardpostctl playground up;");
+    assert_commands(view_of("down", "up", "up"), "kim's ward", "wardpostctl playground up --dir 'kim'\\''s ward';");
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_the_majority_of_each_shard_decides),
+        cmocka_unit_test(test_the_last_copy_is_not_named_as_lost),
+        cmocka_unit_test(test_a_stranger_is_to_be_admitted),
+        cmocka_unit_test(test_the_directory_is_quoted),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
