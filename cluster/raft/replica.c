@@ -161,8 +161,8 @@ int wp_replica_propose(struct wp_replica *replica, uint64_t now_ms, struct wp_by
 /* Those who stay voters and are known to hold the present membership must be a majority of both memberships;
  * else a leader could be needed whose electors are still catching up. Who was promoted votes before he knows
  * of it (replica_receive.c), but only when his log names him at all. So a learner that holds the present
- * membership counts towards the next one, which lets a group replace a voter that is down. Not beside a sole
- * voter: a pair could never become one again. */
+ * membership counts towards the next one, which lets a group replace a voter that is down, and a sole
+ * voter take a second one. A pair can never become one again. */
 static bool change_is_electable(const struct wp_replica *replica, const struct wp_membership *to)
 {
     uint32_t knowing = 0;
@@ -181,7 +181,7 @@ static bool change_is_electable(const struct wp_replica *replica, const struct w
         promoted += knows && now->role != WP_MEMBER_VOTER;
     }
     uint32_t voters = wp_membership_voter_count(&replica->membership);
-    return knowing + (voters > 1 ? promoted : 0) > wp_membership_voter_count(to) / 2 && knowing > voters / 2;
+    return knowing + promoted > wp_membership_voter_count(to) / 2 && knowing > voters / 2;
 }
 
 int wp_replica_propose_change(struct wp_replica *replica, uint64_t now_ms,

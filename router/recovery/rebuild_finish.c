@@ -64,6 +64,9 @@ static int roster_renew(struct wp_rebuild *rebuild, const struct wp_rebuild_orde
     roster->version = counter_advance(rebuild, roster->version);
     roster->feature_level = MAX(roster->feature_level, EPOCH_LEVEL);
     wp_roster_place_meta(roster);
+    if (roster->wanted[WP_META_GROUP].count == 1) { /* A sole voter cannot move to another router. */
+        roster->wanted[WP_META_GROUP].ids[0] = wp_roster_node(roster, order->self)->meta_replica;
+    }
     shards_place(roster, order->self);
     error = error ? error : wp_meta_replace(rebuild->meta, roster);
     wp_roster_release(&roster);

@@ -69,6 +69,20 @@ int64_t wp_clock_median_ms(const struct wp_reactor *reactor)
     return median_of(reactor, &count);
 }
 
+/* After a recovery, this router may be the only voter of a shard or one of two. It must then serve without
+ * hearing a majority of `replication` routers. */
+static bool votes_among_few(struct wp_reactor *reactor)
+{
+    for (struct shard *shard = wp_shard_next(reactor, NULL); shard; shard = wp_shard_next(reactor, shard)) {
+        const struct wp_membership *members = wp_replica_membership(wp_group_replica(shard->group));
+        const struct wp_member *self = wp_membership_find(members, shard->replica);
+        if (self && self->role == WP_MEMBER_VOTER && wp_membership_voter_count(members) < 3) {
+            return true;
+        }
+    }
+    return false;
+}
+
 bool wp_clock_known(struct wp_reactor *reactor)
 {
     const struct wp_roster *roster = reactor->roster;
@@ -91,7 +105,7 @@ bool wp_clock_known(struct wp_reactor *reactor)
         clock_of(reactor)->heard_ms = reactor->mono_ms;
     }
     clock_of(reactor)->known =
-        known >= nodes ||
+        known >= nodes || (reactor->config.epoch.number > 0 && votes_among_few(reactor)) ||
         (clock_of(reactor)->heard_ms > 0 && reactor->mono_ms >= clock_of(reactor)->heard_ms + CLOCK_WAIT_MS);
     return clock_of(reactor)->known;
 }
