@@ -199,13 +199,9 @@ static bool step_unvote(const struct wp_step_view *view, struct wp_step *step, u
                                    : step_remove(view, step, id);
 }
 
-/* A voter that is down stays meanwhile: its successor helps to carry the promotion (raft/replica.c). A sole
- * voter takes a second one only to grow, because a pair can never become one again. */
+/* A voter that is down stays meanwhile: its successor helps to carry the promotion (raft/replica.c). */
 static bool rule_promote(const struct wp_step_view *view, struct wp_step *step)
 {
-    if (view->voter_count == 1 && wp_membership_voter_count(view->membership) == 1) {
-        return false;
-    }
     for (uint32_t i = 0; i < view->membership->count; i++) {
         const struct wp_member *member = &view->membership->members[i];
         if (member->role == WP_MEMBER_LEARNER && wants_voter(view, member->id) &&

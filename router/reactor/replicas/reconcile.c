@@ -156,7 +156,10 @@ static void shard_reconcile(struct shard *shard)
     }
     view_fill(shard, &membership, committed_index, &parts, &view);
     wp_reconcile(&view, &step);
-    if (step.kind != WP_STEP_NOTHING) {
+    /* A sole voter takes a second one only to grow, because a pair can never become one again. */
+    bool moves_sole_voter = view.voter_count == 1 && wp_membership_voter_count(&membership) == 1 &&
+                            wp_membership_voter_count(&step.next) == 2;
+    if (step.kind != WP_STEP_NOTHING && !moves_sole_voter) {
         step_take(shard, &step);
     }
 }
