@@ -12,6 +12,7 @@
 #include "router/reactor/policy.h"
 #include "router/reactor/reactor_state.h"
 #include "router/reactor/replicas/allow.h"
+#include "router/reactor/replicas/epoch.h"
 #include "router/reactor/replicas/roster_form.h"
 #include "storage/sim/sim.h"
 #include "tests/sim/disk.h"
@@ -29,6 +30,11 @@ struct sim_cluster sim_cluster;
 struct sim_router *sim_router_of(const struct sim_process *process)
 {
     return process && process->index < sim_cluster.router_count ? &sim_cluster.routers[process->index] : NULL;
+}
+
+bool sim_router_outdated(const struct sim_router *router)
+{
+    return router && router->epoch.number < sim_cluster.epoch;
 }
 
 struct sim_gateway *sim_gateway_of(const struct sim_process *process)
@@ -114,6 +120,38 @@ static void on_fatal(void *context, int error, const char *text)
     sim_process_kill(&router->process, false);
 }
 
+static void on_superseded(void *context, const struct wp_fabric_epoch *newer)
+{
+    struct sim_router *router = context;
+    (void)wp_epoch_save(router->store, WP_FACT_SUPERSEDED, newer);
+    sim_process_kill(&router->process, false);
+}
+
+/* The steps of wp_data_directory_epoch, on a simulated disk. */
+static int epoch_load(struct sim_router *router)
+{
+    struct wp_fabric_epoch newer;
+    int error = wp_epoch_load(router->store, WP_FACT_EPOCH, &router->epoch);
+    error = error ? error : wp_epoch_load(router->store, WP_FACT_SUPERSEDED, &newer);
+    if (error || newer.number <= router->epoch.number) {
+        return error;
+    }
+    enum wp_epoch_fate fate = wp_epoch_fate(router->store, SIM_SHARDS, &newer);
+    if (fate == WP_EPOCH_REFUSED) {
+        if (!router->retired) {
+            sim_breach("I17", "%s is refused, and was not lost", router->process.name);
+        }
+        router->refused = true;
+        return WP_E_DENIED;
+    }
+    if (fate == WP_EPOCH_EMPTY) {
+        wp_store_close(&router->store);
+        sim_disk_open(router);
+    }
+    router->epoch = newer;
+    return wp_epoch_save(router->store, WP_FACT_EPOCH, &newer);
+}
+
 /* The roster that this disk has, if any, rules over the list. WP_E_DENIED: this router was removed. */
 static int roster_load(struct sim_router *router)
 {
@@ -157,6 +195,8 @@ static int reactors_create(struct sim_router *router)
             .log_keep_bytes = 16384,
             .reactors = router->reactors,
             .context = router,
+            .epoch = router->epoch,
+            .superseded = on_superseded,
             .fatal = on_fatal};
         memcpy(config.hash_key, sim_cluster.hash_key, sizeof config.hash_key);
         memcpy(config.secret_key, sim_cluster.secret_key, sizeof config.secret_key);
@@ -191,11 +231,12 @@ static void on_store_failure(void *context, int error, const char *text)
 
 static int router_build(struct sim_router *router)
 {
+    int error = epoch_load(router);
     wp_store_on_failure(router->store, on_store_failure, router);
     router->roster = roster_form(router, &router->self);
     router->zap = sim_zap_create(router->keys.public_text);
     router->built = true;
-    int error = roster_load(router);
+    error = error ? error : roster_load(router);
     if (error) {
         return error;
     }

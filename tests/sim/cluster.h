@@ -28,6 +28,8 @@ struct sim_router {
     char listen[SIM_REACTORS][64];
     bool built;   /* there is something to take apart */
     bool retired; /* the operator does not start it again */
+    bool refused; /* It did not start, because the cluster was recovered without it. */
+    struct wp_fabric_epoch epoch;
     bool sync_scheduled;
     bool disk_fails;                /* a failure of the disk was injected: a fatal end is expected */
     bool disk_flipped;              /* a stored bit was turned, and nobody has noticed yet */
@@ -54,6 +56,8 @@ struct sim_cluster {
     uint64_t mailbox_messages_max;
     bool plain_to_teams; /* policy integrations_to_teams */
     bool before_upgrade; /* founded at feature level 1, and nobody has asked for the upgrade yet */
+    bool disaster;       /* This run loses a majority. */
+    uint64_t epoch;      /* 0 until the recovery. */
     uint64_t delivery_timeout_ms;
     uint8_t hash_key[16], secret_key[32];
 };
@@ -74,6 +78,8 @@ void sim_gateway_start(struct sim_gateway *gateway);
 /* Ends a process at once. `silent`: without closing its connections, as when the power fails. */
 void sim_process_kill(struct sim_process *process, bool silent);
 
+/* Whether the router last started in an earlier epoch than the cluster's. False for NULL. */
+bool sim_router_outdated(const struct sim_router *router);
 struct sim_router *sim_router_of(const struct sim_process *process); /* NULL: it is none */
 struct sim_gateway *sim_gateway_of(const struct sim_process *process);
 

@@ -300,7 +300,7 @@ static void clock_jump(void)
     struct sim_router *router = any_router();
     bool known = router->process.alive && router->built && sim_cluster.router_count >= 3;
     for (uint32_t i = 0; i < SIM_REACTORS; i++) {
-        known = known && router->reactors[i] && router->reactors[i]->roster->replication >= 3 &&
+        known = known && router->reactors[i] && router->reactors[i]->roster->wanted[WP_META_GROUP].count >= 3 &&
                 wp_clock_known(router->reactors[i]);
     }
     for (uint32_t i = 0; i < sim_cluster.router_count; i++) {

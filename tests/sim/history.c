@@ -48,6 +48,11 @@ struct sim_message *sim_history_add(void)
     return message;
 }
 
+struct sim_message *sim_history_at(uint32_t place)
+{
+    return place < message_count ? &messages[place] : NULL;
+}
+
 struct sim_message *sim_history_find(const uint8_t id[WP_UUID_SIZE])
 {
     uint32_t place = buckets[bucket_of(id)];
@@ -82,6 +87,9 @@ static bool may_be_late(const struct sim_message *message, uint32_t device, uint
     uint64_t sent_ms = sim_wall_ms() - (sim_now_us() - message->published_us) / 1000;
     bool roomy = sim_cluster.mailbox_messages_max >= SIM_MAILBOX_ROOMY;
     bool newcomer = !sim_cluster.plain_to_teams && (message->newcomers >> device & 1);
+    if (message->before_recovery && (message->again || message->state == SIM_UNKNOWN)) {
+        return true; /* The recovery may have kept an attempt that the old epoch never committed. */
+    }
     return message->again &&
            (message->wavering || newcomer || !roomy || accepted_ms >= sent_ms + GIVEN_UP_MS_MIN ||
                sim_disks_full_us() >= message->published_us);
@@ -133,7 +141,8 @@ static void receipt_once(struct sim_message *message, const struct wp_connection
         sim_breach("I3", "a receipt of message %u is about \"%s\"", message->place, person);
         return;
     }
-    if (message->receipts[user] && message->receipts[user] != receipt->packet_id) {
+    /* A recovery may lose an acknowledgement and keep its receipt, which is then made again. */
+    if (!message->before_recovery && message->receipts[user] && message->receipts[user] != receipt->packet_id) {
         sim_breach("I3", "message %u has two receipts of %s", message->place, person);
     }
     message->receipts[user] = receipt->packet_id;
@@ -174,6 +183,11 @@ const struct sim_message *sim_history_unended(uint32_t user)
         }
     }
     return NULL;
+}
+
+bool sim_history_removed(uint32_t device)
+{
+    return removed_devices >> device & 1;
 }
 
 void sim_history_device_removed(uint32_t device)

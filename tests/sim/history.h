@@ -31,12 +31,15 @@ struct sim_message {
     uint32_t place;                   /* in the order of sending */
     uint16_t receipts[SIM_USERS_MAX]; /* packet identifier of each person's receipt; 0: none came */
     uint64_t accepted_ms;             /* as a device saw it; 0: none did */
+    bool before_recovery;             /* It was first sent in an earlier epoch. */
     bool to_holder;                   /* the person of holder.h is a recipient */
     bool rerouted;                    /* that person's shard was at feature level 2 before it was sent */
     uint64_t sealed_for;              /* that person's phones, if its sender encrypted it */
 };
 
 struct sim_message *sim_history_add(void);
+/* By its place; NULL after the last. */
+struct sim_message *sim_history_at(uint32_t place);
 /* NULL: nobody sent it. */
 struct sim_message *sim_history_find(const uint8_t id[WP_UUID_SIZE]);
 /* `devices` begin to join a team, or to leave it: messages that are not answered yet may be accepted before
@@ -51,6 +54,7 @@ void sim_history_show(uint32_t device, const uint8_t id[WP_UUID_SIZE], uint64_t 
 void sim_history_receipt(const struct wp_connection_receipt *receipt);
 /* The device is gone from the cluster: it need not get anything that was sent so far. */
 void sim_history_device_removed(uint32_t device);
+bool sim_history_removed(uint32_t device);
 /* Devices that must still get it: they never showed it, or their person acknowledged it with none and it has
  * to come again. */
 uint64_t sim_history_missing(const struct sim_message *message);

@@ -45,7 +45,7 @@ static struct shard *meta_leader(void)
     struct shard *leader = NULL;
     for (uint32_t i = 0; i < sim_cluster.router_count; i++) {
         struct sim_router *router = &sim_cluster.routers[i];
-        bool there = router->process.alive && router->built && router->reactors[0];
+        bool there = router->process.alive && router->built && router->reactors[0] && !sim_router_outdated(router);
         struct shard *shard = there ? wp_reactor_group_of(router->reactors[0], WP_META_GROUP) : NULL;
         if (shard && wp_group_leading(shard->group) &&
             (!leader || wp_group_term(shard->group) > wp_group_term(leader->group))) {
@@ -60,7 +60,7 @@ const struct wp_roster *sim_roster_newest(void)
     const struct wp_roster *newest = NULL;
     for (uint32_t i = 0; i < sim_cluster.router_count; i++) {
         const struct sim_router *router = &sim_cluster.routers[i];
-        bool there = router->process.alive && router->built && router->reactors[0];
+        bool there = router->process.alive && router->built && router->reactors[0] && !sim_router_outdated(router);
         const struct wp_roster *roster = there ? wp_reactor_roster(router->reactors[0]) : NULL;
         newest = roster && (!newest || roster->version > newest->version) ? roster : newest;
     }
@@ -112,7 +112,7 @@ const char *sim_cluster_lacks(void)
     }
     wp_reactor_plan_view(meta->reactor, groups, &view);
     for (uint32_t group = 0; group <= SIM_SHARDS; group++) {
-        if (!wp_plan_settled(&view, group)) {
+        if (!wp_plan_settled(&view, group) || view.roster->wanted[group].count < view.roster->replication) {
             return group_text(&view, group);
         }
     }
@@ -399,9 +399,8 @@ static void operator_step(void *context, uint64_t argument)
     sim_after(STEP_US, NULL, operator_step, NULL, 0);
 }
 
-void sim_operator_plan(void)
+static void plan_begin(const struct script *script)
 {
-    const struct script *script = &scripts[sim_random(sizeof scripts / sizeof *scripts)];
     struct plan *plan = operator.plans[0].script ? &operator.plans[1] : & operator.plans[0];
     if (plan->script || sim_cluster.founder_count < ACTIVE_MIN) { /* one copy stays where it is */
         return;
@@ -417,6 +416,16 @@ void sim_operator_plan(void)
         operator.stepping = true;
         sim_after(1, NULL, operator_step, NULL, 0);
     }
+}
+
+void sim_operator_plan(void)
+{
+    plan_begin(&scripts[sim_random(sizeof scripts / sizeof *scripts)]);
+}
+
+void sim_operator_add(void)
+{
+    plan_begin(&scripts[0]);
 }
 
 static void upgrade_step(void *context, uint64_t argument)

@@ -10,6 +10,8 @@
 
 /* Begins one more plan, if there is something to do. */
 void sim_operator_plan(void);
+/* Begins a plan that adds a router. Fewer than two plans must be under way. */
+void sim_operator_add(void);
 /* Raises the cluster's feature level after this time. */
 void sim_operator_upgrade(uint64_t after_us);
 /* Every plan came to its end. */

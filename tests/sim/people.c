@@ -508,6 +508,15 @@ uint64_t sim_people_devices(uint32_t users)
     return devices;
 }
 
+void sim_people_away(uint64_t for_us)
+{
+    for (uint32_t i = 0; i < people.device_count; i++) {
+        if (people.devices[i].wire && sim_chance(400)) {
+            go_offline(&people.devices[i], for_us + sim_random(for_us));
+        }
+    }
+}
+
 void sim_people_change(void)
 {
     struct device *device = &people.devices[sim_random(people.device_count)];

@@ -14,6 +14,8 @@ uint64_t sim_people_devices(uint32_t users);
 bool sim_people_ready(void);
 /* Whether devices send, and go away on their own. */
 void sim_people_active(bool active);
+/* About half of the devices go offline for at least this long, so that messages wait for them. */
+void sim_people_away(uint64_t for_us);
 /* An operator removes a device and adds it again, or locks it for a while. */
 void sim_people_change(void);
 /* Nothing of what devices sent is unanswered. */

@@ -20,6 +20,7 @@
 #include "tests/sim/operator.h"
 #include "tests/sim/ports.h"
 #include "tests/sim/profiles.h"
+#include "tests/sim/salvage.h"
 #include "tests/sim/world.h"
 
 #define APPLIED_MAX 65536u
@@ -58,6 +59,10 @@ static void entry_explain(uint32_t group, uint64_t index, uint64_t term, struct 
 static void applied_note(uint32_t group, uint64_t index, uint64_t term, struct wp_slice entry)
 {
     WP_ASSERT(index < APPLIED_MAX);
+    if (sim_router_outdated(sim_router_of(sim_current()))) {
+        return;
+    }
+    sim_salvage_applied(group, index);
     uint64_t hash = XXH3_64bits_withSeed(entry.data, entry.size, term) | 1;
     uint64_t *known = &applied[group][index];
     if (*known && *known != hash) {
@@ -150,6 +155,14 @@ static struct {
     uint64_t granted_us;
 } groups[SIM_SHARDS + 1];
 
+void sim_replicas_forget(void)
+{
+    memset(applied, 0, sizeof applied);
+    for (uint32_t group = 0; group <= SIM_SHARDS; group++) {
+        memset(groups[group].leaders, 0, sizeof groups[group].leaders);
+    }
+}
+
 static uint32_t process_of(const struct shard *shard)
 {
     for (uint32_t i = 0; i < sim_cluster.router_count; i++) {
@@ -163,10 +176,10 @@ static uint32_t process_of(const struct shard *shard)
 static void leader_look(const struct shard *shard)
 {
     uint64_t term = wp_group_term(shard->group);
-    if (!wp_group_leading(shard->group) || term >= TERMS_MAX) {
+    if (!wp_group_leading(shard->group)) {
         return;
     }
-    uint64_t *leader = &groups[shard->number].leaders[term];
+    uint64_t *leader = &groups[shard->number].leaders[term % TERMS_MAX];
     if (*leader && *leader != shard->replica) {
         sim_breach("I7", "two leaders of group %u in term %llu", shard->number, (unsigned long long)term);
     }
@@ -183,7 +196,7 @@ static void leader_look(const struct shard *shard)
 static const struct shard *shard_of_group(const struct wp_group *group)
 {
     struct sim_router *router = sim_router_of(sim_current());
-    for (uint32_t i = 0; router && i < SIM_REACTORS; i++) {
+    for (uint32_t i = 0; router && !sim_router_outdated(router) && i < SIM_REACTORS; i++) {
         for (struct shard *shard = wp_shard_next(router->reactors[i], NULL); shard;
              shard = wp_shard_next(router->reactors[i], shard)) {
             if (shard->group == group) {
@@ -252,7 +265,7 @@ static struct wp_reactor *reactor_next(uint32_t *at)
     while (*at < sim_cluster.router_count * SIM_REACTORS) {
         const struct sim_router *router = &sim_cluster.routers[*at / SIM_REACTORS];
         struct wp_reactor *reactor = router->reactors[(*at)++ % SIM_REACTORS];
-        if (router->process.alive && router->built && reactor) {
+        if (router->process.alive && router->built && reactor && !sim_router_outdated(router)) {
             return reactor;
         }
     }

@@ -6,6 +6,8 @@
 
 #include <stdint.h>
 
+/* A new epoch writes other entries at the indexes that were lost. */
+void sim_replicas_forget(void);
 /* Every 20 ms. */
 void sim_replicas_look(void);
 /* Attach epoch of a device after entry *ret_index of its shard, the last one that a living replica has

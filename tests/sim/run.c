@@ -4,6 +4,7 @@
 #include <stdio.h>
 
 #include "tests/sim/cluster.h"
+#include "tests/sim/disaster.h"
 #include "tests/sim/edge.h"
 #include "tests/sim/history.h"
 #include "tests/sim/holder.h"
@@ -13,6 +14,7 @@
 #include "tests/sim/people.h"
 #include "tests/sim/profiles.h"
 #include "tests/sim/replicas.h"
+#include "tests/sim/salvage.h"
 #include "tests/sim/teams.h"
 #include "tests/sim/uv.h"
 #include "tests/sim/stat.h"
@@ -45,7 +47,7 @@ static bool all_there(void)
     const struct sim_message *missing;
     return sim_people_quiet() && sim_teams_quiet() && sim_operator_done() && sim_history_complete(&missing) &&
            !sim_cluster_lacks() && !sim_holder_unfinished() && !sim_replicas_unfinished() &&
-           !sim_stat_unfinished() && sim_profiles_done();
+           !sim_stat_unfinished() && sim_profiles_done() && !sim_salvage_unfinished();
 }
 
 static bool ready(void)
@@ -72,6 +74,8 @@ static void unfinished(void)
         sim_breach("I8", "a change of the cluster does not end%s%s", lacks ? ": " : "", lacks ? lacks : "");
     } else if (sim_holder_unfinished()) {
         sim_breach("I12", "%s", sim_holder_unfinished());
+    } else if (sim_salvage_unfinished()) {
+        sim_breach("I16", "%s", sim_salvage_unfinished());
     } else if (sim_stat_unfinished()) {
         sim_breach("I13", "%s", sim_stat_unfinished());
     } else if (!sim_profiles_done()) {
@@ -89,6 +93,9 @@ static void phases(const struct sim_options *options, uint32_t users)
     }
     sim_trace("everybody is there");
     sim_people_active(true);
+    if (sim_cluster.disaster && !sim_disaster_run()) {
+        return;
+    }
     sim_profiles_begin(users);
     sim_faults_begin(options->kinds, options->without);
     if (sim_cluster.before_upgrade) {
@@ -105,6 +112,12 @@ static void phases(const struct sim_options *options, uint32_t users)
         unfinished();
         return;
     }
+    if (sim_cluster.disaster) {
+        sim_salvage_check();
+        sim_people_active(true);
+        sim_disaster_return();
+        sim_people_active(false);
+    }
     sim_run_until(sim_now_us() + 1000000);
     /* A router that was added last may have been given an empty replica only now. */
     if (!run_until_true(all_there, HEAL_US_MAX)) {
@@ -118,15 +131,21 @@ void sim_run(const struct sim_options *options, struct sim_result *result)
 {
     sim_world_init(options->seed);
     uint32_t routers = sim_chance(250) ? 5 : sim_chance(150) ? 1 + (uint32_t)sim_random(2) : 3;
-    sim_cluster_create(routers, 1 + (uint32_t)sim_random(2));
+    bool disaster = options->kinds & SIM_FAULT_DISASTER;
+    sim_cluster_create(disaster && routers < 3 ? 3 : routers, 1 + (uint32_t)sim_random(2));
+    if (disaster) { /* Only plain messages to teams use the outbox, and full mailboxes would excuse losses. */
+        sim_cluster.disaster = true;
+        sim_cluster.plain_to_teams = sim_chance(800);
+        sim_cluster.mailbox_messages_max = SIM_MAILBOX_ROOMY;
+    }
     uint32_t users = 4 + (uint32_t)sim_random(5);
     sim_cluster.before_upgrade = sim_chance(500);
     sim_people_create(users);
     sim_stat_begin();
-    if (options->seed % 3 == 0) {
+    if (options->seed % 3 == 0 && !disaster) {
         sim_holder_create();
     }
-    sim_teams_create((uint32_t)sim_random(3), users);
+    sim_teams_create(disaster ? SIM_TEAMS_MAX : (uint32_t)sim_random(3), users);
     for (uint32_t i = 0; i < sim_cluster.router_count; i++) {
         sim_router_start(&sim_cluster.routers[i]);
     }

@@ -6,7 +6,9 @@
 
 #include "base/error.h"
 #include "router/state/machine_inner.h"
+#include "tests/sim/history.h"
 #include "tests/sim/orders.h"
+#include "tests/sim/salvage.h"
 #include "tests/sim/world.h"
 
 #define PAGES_MAX 2048U
@@ -73,7 +75,13 @@ accepted_fn __real_wp_stat_accepted, __wrap_wp_stat_accepted;
 int __wrap_wp_stat_accepted(
     struct wp_machine *machine, const Wp__Header *header, uint64_t accepted_ms, struct wp_slice person)
 {
-    bool watched = sim_effective() && header->lane == WP__LANE__STAT && machine->level >= 2 &&
+    if (sim_current() && sim_effective() && !sim_router_outdated(sim_router_of(sim_current()))) {
+        sim_salvage_accepted(machine, header->message_id.data, person);
+    }
+    /* A recovery may lose any step of an earlier STAT. */
+    const struct sim_message *message = sim_history_find(header->message_id.data);
+    bool at_risk = sim_cluster.disaster && (sim_cluster.epoch == 0 || (message && message->before_recovery));
+    bool watched = !at_risk && sim_effective() && header->lane == WP__LANE__STAT && machine->level >= 2 &&
                    strcmp(header->sender, header->recipient) != 0;
     struct page *page = watched ? page_find(header->message_id.data) : NULL;
     if (watched && !page && page_count < PAGES_MAX) {

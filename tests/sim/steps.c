@@ -18,6 +18,7 @@
 #include "router/reactor/reactor_state.h"
 #include "storage/sim/sim.h"
 #include "tests/sim/cluster.h"
+#include "tests/sim/disaster.h"
 #include "tests/sim/faults.h"
 #include "tests/support/bug.h"
 
@@ -69,11 +70,8 @@ static void vote_look(const struct sim_router *router, uint32_t group, uint64_t 
         sim_breach("I7", "%s gives its vote of term %llu in group %u before its disk knows of it",
             router->process.name, (unsigned long long)term, group);
     }
-    if (term >= TERMS_MAX) {
-        return;
-    }
-    uint64_t *known_voter = &votes[group][term][router->process.index].voter;
-    uint64_t *known = &votes[group][term][router->process.index].candidate;
+    uint64_t *known_voter = &votes[group][term % TERMS_MAX][router->process.index].voter;
+    uint64_t *known = &votes[group][term % TERMS_MAX][router->process.index].candidate;
     if (*known_voter == voter && *known != candidate) {
         sim_breach("I7", "%s votes twice in term %llu of group %u", router->process.name,
             (unsigned long long)term, group);
@@ -132,6 +130,9 @@ void __wrap_wp_shard_send(void *context, uint64_t to, struct wp_bytes *message)
             uint64_t candidate = rpc.type == WP_RPC_VOTE ? shard->replica : to;
             vote_look(router, shard->number, rpc.term, shard->replica, candidate, &disk);
         }
+    }
+    if (sim_disaster_drops(shard->number, shard->replica, to)) {
+        return;
     }
     __real_wp_shard_send(context, to, message);
     repeat(shard, to, message);

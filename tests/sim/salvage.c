@@ -1,0 +1,166 @@
+/* See salvage.h. */
+#include "tests/sim/salvage.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+#include <sys/param.h>
+
+#include "router/state/machine_inner.h"
+#include "tests/sim/history.h"
+#include "tests/sim/people.h"
+
+#define MESSAGES_MAX 16384U /* Before the recovery. */
+#define TEAM_ITEM_TAG 0x0a  /* The first byte of an OutboxItem that holds a team's message. */
+
+struct position {
+    uint32_t shard; /* 0: it never happened. */
+    uint64_t index;
+};
+
+/* Where the old epoch committed a message. */
+struct route {
+    struct position team, copies[SIM_USERS_MAX];
+    uint64_t sequences[SIM_SHARDS + 1]; /* In the outbox of the team's shard, by destination. */
+};
+
+static struct {
+    uint64_t applied[SIM_ROUTERS_MAX][SIM_SHARDS + 1];
+    uint64_t kept[SIM_SHARDS + 1];
+    uint64_t gaps[SIM_SHARDS + 1], reported[SIM_SHARDS + 1];
+    struct route routes[MESSAGES_MAX];
+    struct route *sending; /* The team message that is being applied. */
+} salvage;
+
+void sim_salvage_applied(uint32_t shard, uint64_t index)
+{
+    if (sim_current()) {
+        salvage.applied[sim_current()->index][shard] = index;
+    }
+}
+
+static bool is_kept(struct position position)
+{
+    return position.shard && position.index <= salvage.kept[position.shard];
+}
+
+void sim_salvage_accepted(const struct wp_machine *machine, const uint8_t *id, struct wp_slice person)
+{
+    const struct sim_message *message = sim_history_find(id);
+    if (!sim_cluster.disaster || !message || message->place >= MESSAGES_MAX) {
+        return;
+    }
+    struct route *route = &salvage.routes[message->place];
+    struct position *position = &route->team;
+    if (person.size > 0) {
+        const char *name = sim_text("%.*s", (int)person.size, (const char *)person.data);
+        position = &route->copies[strtoul(name + strlen("user-"), NULL, 10)];
+    } else {
+        salvage.sending = route;
+    }
+    if (sim_cluster.epoch == 0) {
+        *position = (struct position){machine->shard, machine->entry_index};
+    } else if (is_kept(*position) && (!route->team.shard || is_kept(route->team))) {
+        sim_breach(
+            "I15", "message %u survived, and shard %u queues it again", message->place, machine->shard);
+    }
+}
+
+typedef int add_fn(struct wp_machine *, uint32_t, struct wp_slice, uint32_t);
+add_fn __real_wp_machine_outbox_add, __wrap_wp_machine_outbox_add;
+int __wrap_wp_machine_outbox_add(
+    struct wp_machine *machine, uint32_t destination, struct wp_slice packed, uint32_t receipts)
+{
+    if (salvage.sending && sim_current() && sim_cluster.epoch == 0 && packed.data[0] == TEAM_ITEM_TAG) {
+        salvage.sending->sequences[destination] = wp_outbox_peer(&machine->outbox, destination)->last + 1;
+    }
+    return __real_wp_machine_outbox_add(machine, destination, packed, receipts);
+}
+
+void sim_salvage_survivor(const struct sim_router *router)
+{
+    for (uint32_t shard = 1; shard <= SIM_SHARDS; shard++) {
+        salvage.kept[shard] = MAX(salvage.kept[shard], salvage.applied[router->process.index][shard]);
+    }
+}
+
+/* The source has deleted its items up to this one. */
+static uint64_t watermark_of(const struct wp_rebuild *rebuild, uint32_t source, uint32_t destination)
+{
+    return wp_outbox_peer(&rebuild->groups[source].machine->outbox, destination)->watermark;
+}
+
+static bool is_owed(const struct wp_rebuild *rebuild, const struct route *route, uint32_t user)
+{
+    if (is_kept(route->copies[user])) {
+        return true;
+    }
+    if (!is_kept(route->team)) { /* If nobody committed it, only the new epoch can accept it. */
+        return !route->team.shard && !route->copies[user].shard;
+    }
+    uint32_t destination = wp_shard_of(sim_cluster.hash_key, SIM_SHARDS, sim_text("user-%u", user));
+    uint64_t sequence = route->sequences[destination];
+    return sequence <= wp_machine_taken(rebuild->groups[destination].machine, route->team.shard) ||
+           sequence > watermark_of(rebuild, route->team.shard, destination);
+}
+
+void sim_salvage_loaded(const struct wp_rebuild *rebuild)
+{
+    for (uint32_t shard = 1; shard <= SIM_SHARDS; shard++) {
+        for (uint32_t source = 1; source <= SIM_SHARDS; source++) {
+            uint64_t taken = wp_machine_taken(rebuild->groups[shard].machine, source);
+            salvage.gaps[shard] += MAX(watermark_of(rebuild, source, shard), taken) - taken;
+        }
+        uint64_t committed = 0;
+        for (uint32_t i = 0; i < SIM_ROUTERS_MAX; i++) {
+            committed = MAX(committed, salvage.applied[i][shard]);
+        }
+        sim_trace("shard %u survives %" PRIu64 " entries behind, with a gap of %" PRIu64, shard,
+            committed - salvage.kept[shard], salvage.gaps[shard]);
+    }
+    uint32_t waiting = 0;
+    for (uint32_t place = 0; place < MESSAGES_MAX && sim_history_at(place); place++) {
+        struct sim_message *message = sim_history_at(place);
+        message->before_recovery = true;
+        for (uint32_t user = 0; user < SIM_USERS_MAX; user++) {
+            if (!is_owed(rebuild, &salvage.routes[place], user)) {
+                message->recipients &= ~sim_people_devices(1U << user);
+            }
+        }
+        waiting += message->state == SIM_ACCEPTED && sim_history_missing(message);
+    }
+    sim_trace("the recovery owes %u accepted messages", waiting);
+}
+
+void sim_salvage_finished(const struct wp_rebuild *rebuild)
+{
+    for (uint32_t shard = 1; shard <= SIM_SHARDS; shard++) {
+        salvage.reported[shard] = rebuild->groups[shard].skipped;
+    }
+}
+
+const char *sim_salvage_unfinished(void)
+{
+    for (uint32_t place = 0; sim_cluster.epoch && sim_history_at(place); place++) {
+        const struct sim_message *message = sim_history_at(place);
+        if (message->before_recovery || message->state != SIM_ACCEPTED ||
+            sim_history_removed(message->sender)) {
+            continue;
+        }
+        for (uint32_t user = 0; user < SIM_USERS_MAX; user++) {
+            if (!message->receipts[user] && (message->recipients & sim_people_devices(1U << user))) {
+                return sim_text("message %u gets no receipt of user-%u", place, user);
+            }
+        }
+    }
+    return NULL;
+}
+
+void sim_salvage_check(void)
+{
+    for (uint32_t shard = 1; shard <= SIM_SHARDS; shard++) {
+        if (salvage.reported[shard] != salvage.gaps[shard]) {
+            sim_breach("I15", "shard %u lost %" PRIu64 " outbox items, and the recovery reports %" PRIu64,
+                shard, salvage.gaps[shard], salvage.reported[shard]);
+        }
+    }
+}
