@@ -121,8 +121,8 @@ static enum outlook outlook_worst(const json_t *view)
 /* Takes `text`. The step is about the routers that are in one of the conditions. */
 static void step_add(struct advice *advice, const char *action, unsigned conditions, json_t *text)
 {
-    json_t *step = json_pack("{s:s, s:o, s:o}", "action", action, "routers",
-        routers_in(advice->view, conditions), "text", text);
+    json_t *step = json_pack(
+        "{s:s, s:o, s:o}", "action", action, "routers", routers_in(advice->view, conditions), "text", text);
     advice->last = json_array_append_new(advice->steps, step) ? NULL : step;
 }
 
@@ -173,18 +173,21 @@ static void recover_advise(struct advice *advice)
 {
     const json_t *asked = json_object_get(advice->view, "asked");
     json_t *survivors = routers_in(advice->view, UP);
-    const json_t *survivor = condition_named(advice->view, asked) == UP ? asked : json_array_get(survivors, 0);
+    const json_t *survivor =
+        condition_named(advice->view, asked) == UP ? asked : json_array_get(survivors, 0);
     if (survivor) {
         bool unsure = count_in(advice->view, DOWN) > 0;
         step_add(advice, "recover", DOWN | EMPTIED,
             json_sprintf("%s data of %s is %s recover from %s. %s%s prints a plan and changes nothing:",
                 unsure ? "Only if the" : "The", list_of(advice, DOWN | EMPTIED, ", "),
-                unsure ? "permanently lost," : "gone, and with it the majority, so", json_string_value(survivor),
-                count_in(advice->view, EMPTIED) ? "Emptied routers may keep running and rejoin by themselves. " : "",
+                unsure ? "permanently lost," : "gone, and with it the majority, so",
+                json_string_value(survivor),
+                count_in(advice->view, EMPTIED)
+                    ? "Emptied routers may keep running and rejoin by themselves. "
+                    : "",
                 advice->playground ? "This" : "Run this as root on that survivor; it"));
         command_add(advice, "cluster recover --lost ", list_of(advice, DOWN | EMPTIED, ","));
-        json_object_set_new(advice->last, "survivor",
-            json_deep_copy(survivor));
+        json_object_set_new(advice->last, "survivor", json_deep_copy(survivor));
     }
     json_decref(survivors);
 }
@@ -202,20 +205,22 @@ static void serving_advise(struct advice *advice)
     json_int_t missing = replication - (json_int_t)count_in(view, ANY);
     start_advise(advice, "");
     if (missing > 0) {
-        add_advise(advice, json_sprintf("Add %lld router%s to get back to %lld copies%s:", missing,
-                               missing == 1 ? "" : "s", replication,
-                               advice->playground ? "" : ", with wardpostctl node add or from a bundle"));
+        add_advise(advice,
+            json_sprintf("Add %lld router%s to get back to %lld copies%s:", missing, missing == 1 ? "" : "s",
+                replication, advice->playground ? "" : ", with wardpostctl node add or from a bundle"));
     } else if (count_in(view, EMPTIED | REBUILDING) > 0) {
         wait_advise(advice, EMPTIED | REBUILDING,
             json_sprintf("The other routers rebuild %s. Restart none of them until this succeeds:",
                 list_of(advice, EMPTIED | REBUILDING, ", ")));
     } else if (has_alarm(view, "under-replicated") && count_in(view, DOWN) == 0) {
-        wait_advise(advice, 0, json_string("The shards are being copied to the other routers. Wait for that:"));
+        wait_advise(
+            advice, 0, json_string("The shards are being copied to the other routers. Wait for that:"));
     }
     if (has_alarm(view, "devices-held")) {
         step_add(advice, "release", 0,
-            json_string("Repeat the locks, wipes and removals that the cluster may have lost. Then release the "
-                        "held devices:"));
+            json_string(
+                "Repeat the locks, wipes and removals that the cluster may have lost. Then release the "
+                "held devices:"));
         command_add(advice, "device release --all", "");
     }
     if (json_is_true(json_object_get(view, "no_users"))) {
@@ -229,24 +234,29 @@ json_t *ctl_next_steps(const json_t *view, const char *playground)
     enum outlook outlook = outlook_worst(view);
     if (!view) {
         start_advise(&advice, playground ? "" : "Ask another router too: the cluster may still be serving. ");
-        restore_advise(&advice, "Only if every router has lost its data, start them empty and restore a backup:");
+        restore_advise(
+            &advice, "Only if every router has lost its data, start them empty and restore a backup:");
     } else if (!condition_named(view, json_object_get(view, "asked"))) {
-        add_advise(&advice, json_string("This router is not a member of the cluster. Add it on one that is:"));
+        add_advise(
+            &advice, json_string("This router is not a member of the cluster. Add it on one that is:"));
     } else if (count_in(view, FORMING) > 0) {
-        start_advise(&advice, "A new cluster forms only when all of its routers run, and one that is down may "
-                              "still have data. ");
+        start_advise(&advice,
+            "A new cluster forms only when all of its routers run, and one that is down may "
+            "still have data. ");
         restore_advise(&advice, "Only if there was a cluster and every router has lost its data:");
     } else if (outlook == HAS_MAJORITY) {
         serving_advise(&advice);
     } else if (outlook == NO_COPY_RUNS) {
         start_advise(&advice, "No running router has the data of some shards. ");
-        restore_advise(&advice, "Only if that data is permanently lost, start all routers empty and restore a backup:");
+        restore_advise(
+            &advice, "Only if that data is permanently lost, start all routers empty and restore a backup:");
     } else if (outlook == NEEDS_RESTORE) {
         restore_advise(&advice, "No router has the data of some shards. Keep a copy of the remaining data "
                                 "directories, start all routers empty and restore a backup:");
     } else {
-        start_advise(&advice, outlook == NEEDS_START ? "Service resumes when a majority of the routers is back. "
-                                                     : "Recovery needs every router that still has data. ");
+        start_advise(&advice, outlook == NEEDS_START
+                                  ? "Service resumes when a majority of the routers is back. "
+                                  : "Recovery needs every router that still has data. ");
         recover_advise(&advice);
     }
     return advice.steps;

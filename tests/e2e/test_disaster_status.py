@@ -25,7 +25,8 @@ def expect(cluster: Playground, router: str | None, conditions: str, actions: st
     def reached() -> Any:
         view = json.loads(status(cluster, router, "--json").stdout or '{"nodes": [], "next": []}')
         seen = [node["condition"] for node in view["nodes"] if node["state"] != "removed"]
-        return seen == conditions.split() and [step["action"] for step in view["next"]] == actions.split() and view
+        steps = [step["action"] for step in view["next"]]
+        return seen == conditions.split() and steps == actions.split() and view
 
     try:
         return wait_until(reached, 30, f"{conditions}: {actions}")
@@ -68,7 +69,7 @@ def test_status_follows_a_growing_disaster(make_playground: Callable[..., Playgr
     start, recover = expect(cluster, "router-3", "down down up", "start recover")["next"]
     assert start["routers"] == ROUTERS[:2] and start["command"] == "systemctl start wardpost-router"
     assert recover["text"].startswith("Only if")
-    wait_until(lambda: not any(row["leader"] for row in cluster.ctl_json("shard", "list")["shards"]), 30, "no leaders")
+    wait_until(lambda: alarms(cluster.ctl_json("cluster", "status"), "no-leader") == ["1-8", "meta"], 30)
 
     with emptied(cluster, "router-1"):
         for asked in "router-3", "router-1":
@@ -80,17 +81,19 @@ def test_status_follows_a_growing_disaster(make_playground: Callable[..., Playgr
                 (recover,) = expect(cluster, where, "emptied emptied up", "recover")["next"]
                 assert recover["survivor"] == "router-3"
                 assert recover["command"].startswith("wardpostctl cluster recover --lost router-1,router-2")
-            wait_until(lambda: "down" not in status(cluster, "router-1").stdout, 30, "all reactors to connect")
+            wait_until(lambda: "down" not in status(cluster, "router-1").stdout, 30, "all links")
             text = status(cluster, "router-3").stdout
-            assert text.count("EMPTIED") == 2 and "down" not in text and max(map(len, text.splitlines())) <= 80
+            assert text.count("EMPTIED") == 2 and "down" not in text
+            assert max(map(len, text.splitlines())) <= 80
 
             cluster.kill("router-3")
-            assert alarms(expect(cluster, "router-1", "forming forming down", "start restore"), "forming") == ROUTERS[:2]
+            view = expect(cluster, "router-1", "forming forming down", "start restore")
+            assert alarms(view, "forming") == ROUTERS[:2]
 
             with emptied(cluster, "router-3"):
                 (restore,) = expect(cluster, "router-1", "up up up", "restore")["next"]
                 assert restore["command"] == "wardpostctl backup restore FILE"
-                wait_until(lambda: cluster.ctl_json("cluster", "status")["alarms"] == [], 30, "a healthy new cluster")
+                wait_until(lambda: cluster.ctl_json("cluster", "status")["alarms"] == [], 30, "no alarms")
 
     for where, command in (None, "playground up"), ("router-1", "systemctl start"):
         done = status(cluster, where)

@@ -12,9 +12,10 @@
 
 static json_t *view_of(const char *a, const char *b, const char *c)
 {
-    return json_pack("{s:s, s:i, s:[{ssss}{ssss}{ssss}{ssss}{ssss}], s:[{s:[sss]}]}", "asked", "c", "replication", 3,
-        "nodes", "node", "a", "condition", a, "node", "b", "condition", b, "node", "c", "condition", c, "node", "d",
-        "condition", "up", "node", "e", "condition", "up", "shards", "wanted", "a", "b", "c");
+    return json_pack("{s:s, s:i, s:[{ssss}{ssss}{ssss}{ssss}{ssss}], s:[{s:[sss]}]}", "asked", "c",
+        "replication", 3, "nodes", "node", "a", "condition", a, "node", "b", "condition", b, "node", "c",
+        "condition", c, "node", "d", "condition", "up", "node", "e", "condition", "up", "shards", "wanted",
+        "a", "b", "c");
 }
 
 /* Takes the view. */
@@ -60,7 +61,8 @@ static void test_the_directory_is_quoted(void **state)
 {
     (void)state;
     assert_commands(view_of("down", "up", "up"), "playground", "wardpostctl playground up;");
-    assert_commands(view_of("down", "up", "up"), "kim's ward", "wardpostctl playground up --dir 'kim'\\''s ward';");
+    assert_commands(
+        view_of("down", "up", "up"), "kim's ward", "wardpostctl playground up --dir 'kim'\\''s ward';");
 }
 
 int main(void)
