@@ -15,7 +15,7 @@
 enum condition { UP = 1, DOWN = 2, EMPTIED = 4, FORMING = 8, REBUILDING = 16, ANY = 31 };
 
 /* The prospects of a group, from best to worst. */
-enum outlook { HAS_MAJORITY, NEEDS_START, NEEDS_RECOVERY, NO_COPY_RUNS, NEEDS_RESTORE };
+enum outlook { HAS_MAJORITY, NEEDS_START, NEEDS_RECOVERY, NEEDS_BACKUP };
 
 struct advice {
     const json_t *view;
@@ -102,7 +102,7 @@ static enum outlook outlook_of(const json_t *view, const json_t *group)
         return HAS_MAJORITY;
     }
     if (up == 0) {
-        return down > 0 ? NO_COPY_RUNS : NEEDS_RESTORE;
+        return NEEDS_BACKUP;
     }
     return up + down > half ? NEEDS_START : NEEDS_RECOVERY;
 }
@@ -169,7 +169,7 @@ static void wait_advise(struct advice *advice, unsigned conditions, json_t *text
     command_add(advice, "cluster await-safe", "");
 }
 
-static void recover_advise(struct advice *advice)
+static void recover_advise(struct advice *advice, bool backup)
 {
     const json_t *asked = json_object_get(advice->view, "asked");
     json_t *survivors = routers_in(advice->view, UP);
@@ -178,16 +178,21 @@ static void recover_advise(struct advice *advice)
     if (survivor) {
         bool unsure = count_in(advice->view, DOWN) > 0;
         step_add(advice, "recover", DOWN | EMPTIED,
-            json_sprintf("%s data of %s is %s recover from %s. %s%s prints a plan and changes nothing:",
+            json_sprintf("%s data of %s is %s recover from %s%s. %s%s prints a plan and changes nothing:",
                 unsure ? "Only if the" : "The", list_of(advice, DOWN | EMPTIED, ", "),
                 unsure ? "permanently lost," : "gone, and with it the majority, so",
                 json_string_value(survivor),
+                backup ? ", with a backup for the shards that no survivor has" : "",
                 count_in(advice->view, EMPTIED)
                     ? "Emptied routers may keep running and rejoin by themselves. "
                     : "",
                 advice->playground ? "This" : "Run this as root on that survivor; it"));
-        command_add(advice, "cluster recover --lost ", list_of(advice, DOWN | EMPTIED, ","));
+        command_add(advice, backup ? "cluster recover --backup FILE --lost " : "cluster recover --lost ",
+            list_of(advice, DOWN | EMPTIED, ","));
         json_object_set_new(advice->last, "survivor", json_deep_copy(survivor));
+    } else {
+        restore_advise(
+            advice, "Only if every router has lost its data, start them empty and restore a backup:");
     }
     json_decref(survivors);
 }
@@ -246,18 +251,11 @@ json_t *ctl_next_steps(const json_t *view, const char *playground)
         restore_advise(&advice, "Only if there was a cluster and every router has lost its data:");
     } else if (outlook == HAS_MAJORITY) {
         serving_advise(&advice);
-    } else if (outlook == NO_COPY_RUNS) {
-        start_advise(&advice, "No running router has the data of some shards. ");
-        restore_advise(
-            &advice, "Only if that data is permanently lost, start all routers empty and restore a backup:");
-    } else if (outlook == NEEDS_RESTORE) {
-        restore_advise(&advice, "No router has the data of some shards. Keep a copy of the remaining data "
-                                "directories, start all routers empty and restore a backup:");
     } else {
         start_advise(&advice, outlook == NEEDS_START
                                   ? "Service resumes when a majority of the routers is back. "
-                                  : "Recovery needs every router that still has data. ");
-        recover_advise(&advice);
+                                  : "Every router that still has data is needed. ");
+        recover_advise(&advice, outlook == NEEDS_BACKUP);
     }
     return advice.steps;
 }

@@ -40,13 +40,15 @@ static void test_the_majority_of_each_shard_decides(void **state)
     assert_commands(view_of("emptied", "up", "up"), NULL, "wardpostctl cluster await-safe;");
     assert_commands(view_of("emptied", "down", "up"), NULL, START "wardpostctl cluster recover --lost a,b;");
     assert_commands(view_of("emptied", "emptied", "up"), NULL, "wardpostctl cluster recover --lost a,b;");
-    assert_commands(view_of("emptied", "emptied", "emptied"), NULL, "wardpostctl backup restore FILE;");
+    assert_commands(view_of("emptied", "emptied", "emptied"), NULL,
+        "wardpostctl cluster recover --backup FILE --lost a,b,c;");
 }
 
-static void test_the_last_copy_is_not_named_as_lost(void **state)
+static void test_the_last_copy_is_started_first(void **state)
 {
     (void)state;
-    assert_commands(view_of("down", "emptied", "emptied"), NULL, START "wardpostctl backup restore FILE;");
+    assert_commands(view_of("down", "emptied", "emptied"), NULL,
+        START "wardpostctl cluster recover --backup FILE --lost a,b,c;");
 }
 
 static void test_a_stranger_is_to_be_admitted(void **state)
@@ -69,7 +71,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_the_majority_of_each_shard_decides),
-        cmocka_unit_test(test_the_last_copy_is_not_named_as_lost),
+        cmocka_unit_test(test_the_last_copy_is_started_first),
         cmocka_unit_test(test_a_stranger_is_to_be_admitted),
         cmocka_unit_test(test_the_directory_is_quoted),
     };
