@@ -16,7 +16,9 @@
 #include "ctl/api/operator.h"
 #include "ctl/pki/authority.h"
 
-#define WORKERS 7u /* An admin socket takes eight connections from one operator. */
+/* An admin socket takes 64 connections from the router's own user, as in a playground, and 8 from another. */
+#define WORKERS 28u
+#define OPERATOR_WORKERS 7u
 #define ATTEMPTS_MAX 6u
 #define PAUSE_MS 500u
 #define PATIENCE_MS 15000u
@@ -309,7 +311,9 @@ int wp_enrolment_run(const struct wp_enrolment_site *site, struct wp_bench_ident
     if (error) {
         return error;
     }
-    while (started < WORKERS && !(error = worker_start(&workers[started], &job, ret_text, text_size))) {
+    unsigned wanted = site->playground ? WORKERS : OPERATOR_WORKERS;
+    while (started < wanted && started < count &&
+           !(error = worker_start(&workers[started], &job, ret_text, text_size))) {
         started++;
     }
     for (struct worker *worker = workers; worker < workers + started; worker++) {

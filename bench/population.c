@@ -311,8 +311,11 @@ int wp_population_team(const struct wp_playground *playground, const char *team,
     if (!error) {
         json_t *body = json_pack("{s:s}", "team", team);
         snprintf(path, sizeof path, "/v1/teams/%s", team);
-        (void)wp_operator_call(op, "DELETE", path, NULL, NULL, ret_text, text_size); /* of an earlier run */
         error = wp_operator_call(op, "POST", "/v1/teams", body, NULL, ret_text, text_size);
+        if (error == WP_E_EXISTS) { /* of an earlier run */
+            (void)wp_operator_call(op, "DELETE", path, NULL, NULL, ret_text, text_size);
+            error = wp_operator_call(op, "POST", "/v1/teams", body, NULL, ret_text, text_size);
+        }
         json_decref(body);
     }
     if (!error) {

@@ -21,25 +21,33 @@ static void process_add(struct wp_bench *bench, const char *name, int pid)
     process->pid = pid;
 }
 
+static void listeners_choose(struct wp_bench *bench, bool tls)
+{
+    bench->gateways.tls = tls;
+    bench->gateways.gateway_count = 0;
+    for (unsigned i = 0; i < bench->playground.node_count; i++) {
+        const struct wp_playground_node *node = &bench->playground.nodes[i];
+        char endpoint[32];
+        if (node->kind == WP_PLAYGROUND_GATEWAY) {
+            wp_playground_endpoint(node, tls ? WP_PLAYGROUND_MQTTS : WP_PLAYGROUND_MQTT, endpoint);
+            wp_profile_gateway_add(&bench->gateways, endpoint);
+        }
+    }
+}
+
 static int gateways_find(struct wp_bench *bench, char *text, size_t text_size)
 {
     struct wp_playground *playground = &bench->playground;
     for (unsigned i = 0; i < playground->node_count; i++) {
         const struct wp_playground_node *node = &playground->nodes[i];
         struct wp_report_process *process = &bench->report.processes[bench->report.process_count++];
-        char endpoint[32];
         _Static_assert(sizeof process->name == sizeof node->id, "both hold the longest name");
         memcpy(process->name, node->id, sizeof process->name);
         process->pid = (int)node->process.pid;
-        if (node->kind == WP_PLAYGROUND_GATEWAY) {
-            wp_playground_endpoint(
-                node, bench->arguments.tls ? WP_PLAYGROUND_MQTTS : WP_PLAYGROUND_MQTT, endpoint);
-            wp_profile_gateway_add(&bench->gateways, endpoint);
-        }
     }
     bench->server_count = bench->report.process_count;
     process_add(bench, "generator", (int)getpid());
-    bench->gateways.tls = bench->arguments.tls;
+    listeners_choose(bench, false); /* enrolment is not measured, and is faster without TLS */
     snprintf(bench->gateways.ca_path, sizeof bench->gateways.ca_path, "%s/ca.pem", playground->dir);
     if (bench->gateways.gateway_count == 0) {
         snprintf(text, text_size, "the playground has no gateway");
@@ -138,6 +146,7 @@ static int playground_prepare(struct wp_bench *bench, char *text, size_t text_si
     int error = wp_playground_load(bench->arguments.dir, &bench->playground, text, text_size);
     error = error ? error : gateways_find(bench, text, text_size);
     error = error ? error : people_make(bench, text, text_size);
+    listeners_choose(bench, bench->arguments.tls);
     error = error ? error : wp_disk_floor_measure(bench->playground.dir, &bench->floor);
     if (!error) {
         fprintf(stderr, "disk: 4 KiB fdatasync p50 %.3f ms, p99 %.3f ms on %s\n",

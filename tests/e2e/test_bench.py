@@ -53,7 +53,7 @@ def test_stat_messages_are_measured_alone_and_beside_routine_ones(shared):
 
 
 def test_flaky_devices_get_everything_once(shared):
-    check = bench(shared, "flaky", "--users", 20, "--seconds", 4, "--rate", 100, "--check", "--prefix", "flaky")
+    check = bench(shared, "flaky", "--users", 20, "--seconds", 4, "--rate", 100, "--reconnect", 3, "--check", "--prefix", "flaky")
     assert check["check"]["clean"] and check["reconnects"] > 0
 
 
