@@ -171,6 +171,7 @@ static void status_refresh(struct program *program)
         (json_int_t)wp_gateway_sessions(program->gateway), "listen", listeners, "routers", links, "shards",
         shards);
     json_t *trust = wp_renewal_json(trust_get(program), program->config->node);
+    json_object_set_new(root, "epoch", json_integer((json_int_t)wp_routing_epoch(routing)));
     char *json = root ? json_dumps(root, JSON_COMPACT) : NULL;
     json_decref(root);
     wp_metric_set(WP_M_UP, ready);

@@ -17,6 +17,19 @@
 #define CONNACK_311_UNAVAILABLE 3
 #define CONNACK_311_CREDENTIALS 4
 
+/* Adds a property after those of wp_session_words_set, unless `number` is 0. */
+static void number_add(
+    struct wp_mqtt_packet *packet, struct wp_session_words *words, const char *name, uint64_t number)
+{
+    if (number) {
+        uint32_t i = packet->properties.user_count++;
+        int size = snprintf(words->numbers[i], sizeof words->numbers[i], "%" PRIu64, number);
+        words->user[i] = (struct wp_mqtt_user_property){
+            wp_slice(name, strlen(name)), wp_slice(words->numbers[i], (size_t)size)};
+        packet->properties.present |= 1u << WP_MQTT_P_USER_PROPERTY;
+    }
+}
+
 void wp_session_words_set(
     struct wp_mqtt_packet *packet, struct wp_session_words *words, int error, uint64_t time_ms)
 {
@@ -26,14 +39,10 @@ void wp_session_words_set(
         words->user[count++] =
             (struct wp_mqtt_user_property){wp_slice("wp-error", 8), wp_slice(slug, strlen(slug))};
     }
-    if (time_ms) {
-        int size = snprintf(words->time, sizeof words->time, "%" PRIu64, time_ms);
-        words->user[count++] =
-            (struct wp_mqtt_user_property){wp_slice("wp-time", 7), wp_slice(words->time, (size_t)size)};
-    }
     packet->properties.user = words->user;
     packet->properties.user_count = count;
     packet->properties.present |= count ? 1u << WP_MQTT_P_USER_PROPERTY : 0;
+    number_add(packet, words, "wp-time", time_ms);
 }
 
 void wp_session_refuse_connect(struct wp_session *session, struct wp_session_turn *turn, int error,
@@ -46,6 +55,7 @@ void wp_session_refuse_connect(struct wp_session *session, struct wp_session_tur
     packet.properties.present = 1u << WP_MQTT_P_REASON_STRING;
     struct wp_session_words words;
     wp_session_words_set(&packet, &words, error, session->cluster_ms);
+    number_add(&packet, &words, "wp-epoch", session->cluster_epoch);
     if (wp_mqtt_encoded_size(&packet, session->version) > session->packet_bytes_max) {
         packet.properties = (struct wp_mqtt_properties){0};
     }
@@ -238,8 +248,9 @@ void wp_session_attached(
         return;
     }
     session->cluster_ms = reply->time_ms;
+    session->cluster_epoch = reply->cluster_epoch;
     if (reply->error != WP_OK) {
-        if (reply->error == WP_E_AUTH || reply->error == WP_E_REMOVED) {
+        if (reply->error == WP_E_AUTH || reply->error == WP_E_REMOVED || reply->error == WP_E_UNKNOWN_DEVICE) {
             wp_metric_add(WP_M_AUTH_FAILURES, 1);
         }
         const char *detail = session->certificate && reply->error == WP_E_AUTH
@@ -273,6 +284,8 @@ void wp_session_attached(
     if (session->version == WP_MQTT_5) {
         connack_properties(session, &packet.properties);
         wp_session_words_set(&packet, &words, WP_OK, reply->time_ms);
+        number_add(&packet, &words, "wp-epoch", reply->cluster_epoch);
+        number_add(&packet, &words, "wp-ttl-default", reply->cluster_epoch ? reply->ttl_default_s : 0);
         if (wp_mqtt_encoded_size(&packet, WP_MQTT_5) > session->packet_bytes_max) {
             packet.properties.present &= ~(1u << WP_MQTT_P_USER_PROPERTY);
             packet.properties.user_count = 0;

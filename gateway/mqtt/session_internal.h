@@ -4,7 +4,7 @@
 
 #include "gateway/mqtt/session.h"
 
-#define WP_SESSION_WORDS_MAX 2u
+#define WP_SESSION_WORDS_MAX 3u
 #define WP_SESSION_REQUEST_TIMEOUT_MS 5000u
 #define WP_SESSION_PACKET_TIMEOUT_MS                                                                         \
     60000u /* from the first byte of a packet to its last: 1 MiB at 17 kB/s */
@@ -13,7 +13,7 @@
  * (unless 0). */
 struct wp_session_words {
     struct wp_mqtt_user_property user[WP_SESSION_WORDS_MAX];
-    char time[24];
+    char numbers[WP_SESSION_WORDS_MAX][24];
 };
 void wp_session_words_set(
     struct wp_mqtt_packet *packet, struct wp_session_words *words, int error, uint64_t time_ms);

@@ -63,6 +63,36 @@ static int on_sharded(void *context, uint32_t shard_count)
     return WP_OK;
 }
 
+static void sessions_close(struct wp_gateway *gateway, const char *why)
+{
+    for (uint32_t i = 0; i < gateway->slot_count; i++) {
+        struct wp_client *client = gateway->slots[i].client;
+        if (client) {
+            struct wp_session_turn turn;
+            client->paused_shard = 0;
+            wp_client_turn_begin(client, &turn);
+            wp_session_close(&client->session, &turn, WP_E_CLOSED, why);
+            wp_client_turn_end(client, &turn);
+        }
+    }
+}
+
+/* Streams, held deliveries and questions end with their sessions. Devices learn the new epoch when they
+ * connect again. */
+static void on_epoch_ended(void *context)
+{
+    struct wp_gateway *gateway = context;
+    sessions_close(gateway, "the cluster was restored; connect again");
+    wp_searches_free(gateway);
+    wp_sealing_clear(gateway->sealing);
+    wp_submits_destroy(&gateway->submits);
+    wp_leases_destroy(&gateway->leases);
+    free(gateway->choked);
+    gateway->choked = NULL;
+    gateway->converted_ms = 0;
+    gateway->cluster_ahead_ms = 0;
+}
+
 /* First the sessions of the shard, then the submits that wait for it. */
 static void on_shard_up(void *context, uint32_t shard)
 {
@@ -482,6 +512,7 @@ int wp_gateway_create(const struct wp_gateway_setup *config, struct wp_gateway *
     wp_arena_init(&gateway->frame_arena, ARENA_BYTES_MAX);
     const struct wp_routing_callbacks callbacks = {.context = gateway,
         .sharded = on_sharded,
+        .epoch_ended = on_epoch_ended,
         .shard_up = on_shard_up,
         .shard_down = on_shard_down,
         .frame = on_frame,
@@ -515,8 +546,8 @@ void wp_gateway_destroy(struct wp_gateway **gateway)
     wp_pace_destroy(&taken->pace);
     wp_routing_destroy(&taken->routing);
     wp_submits_destroy(&taken->submits);
-    wp_asks_destroy(&taken->asks);
     wp_searches_free(taken);
+    wp_asks_destroy(&taken->asks);
     wp_sealing_destroy(&taken->sealing);
     wp_leases_destroy(&taken->leases);
     wp_arena_fini(&taken->arena);
@@ -536,15 +567,7 @@ struct wp_routing *wp_gateway_routing(struct wp_gateway *gateway)
 
 void wp_gateway_stop(struct wp_gateway *gateway)
 {
-    for (uint32_t i = 0; i < gateway->slot_count; i++) {
-        struct wp_client *client = gateway->slots[i].client;
-        if (client) {
-            struct wp_session_turn turn;
-            wp_client_turn_begin(client, &turn);
-            wp_session_close(&client->session, &turn, WP_E_CLOSED, "the gateway stops");
-            wp_client_turn_end(client, &turn);
-        }
-    }
+    sessions_close(gateway, "the gateway stops");
     wp_gateway_turn(gateway);
     wp_routing_flush(gateway->routing);
 }

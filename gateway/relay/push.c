@@ -8,12 +8,16 @@ void wp_gateway_on_push(struct wp_gateway *gateway, const Wp__Push *push)
     const struct wp_push_port *port = &gateway->config.push;
     if (port->send && push->ticket && push->ticket->shard >= 1 &&
         push->ticket->shard <= wp_routing_shard_count(gateway->routing)) {
+        push->ticket->cluster_epoch = wp_routing_epoch(gateway->routing);
         port->send(port->context, gateway, push);
     }
 }
 
 void wp_gateway_push_done(struct wp_gateway *gateway, const Wp__PushReply *reply)
 {
+    if (reply->ticket->cluster_epoch != wp_routing_epoch(gateway->routing)) {
+        return; /* Its numbers may now name another device. */
+    }
     /* A leader that gets no reply tries again. */
     (void)wp_routing_send(
         gateway->routing, reply->ticket->shard, WP_LINK_CONTROL, WP_FRAME_PUSH_REPLY, &reply->base);

@@ -206,6 +206,7 @@ void wp_searches_free(struct wp_gateway *gateway)
     while (gateway->searches) {
         struct wp_search *search = gateway->searches;
         gateway->searches = search->next;
+        wp_asks_forget(gateway->asks, search->number);
         search_free(search);
     }
 }

@@ -3,7 +3,7 @@
  *   1. A shard's `up` is told exactly when its place has a link; every up is followed by a down before the
  * next up, also when only the term changes.
  *   2. Frames to a shard go where the owner was told that it is.
- *   3. Shard count and hash key never change once known: another cluster is not followed. */
+ *   3. Shard count and hash key never change within an epoch: another cluster is not followed. */
 #include "gateway/upstream/routing.h"
 
 #include <stdio.h>
@@ -29,6 +29,7 @@ struct wp_routing {
     uint32_t shard_count;
     uint32_t up_count; /* shards told up */
     uint8_t hash_key[16];
+    uint64_t epoch;
     struct wp_arena arena;
 };
 
@@ -158,12 +159,38 @@ static void map_take(struct wp_routing *routing, struct wp_link *link, struct wp
     }
 }
 
+/* The fabric has taken down all links of the old epoch, which also reset the version of the router list. */
+static void epoch_begin(struct wp_routing *routing, uint64_t epoch)
+{
+    wp_log(WP_LOG_INFO, "cluster_epoch", "epoch=%llu", (unsigned long long)epoch);
+    if (routing->places) {
+        routing->callbacks.epoch_ended(routing->callbacks.context);
+    }
+    wp_places_destroy(&routing->places);
+    free(routing->told);
+    routing->told = NULL;
+    routing->shard_count = routing->up_count = 0;
+    routing->epoch = epoch;
+    memset(&routing->published, 0, sizeof routing->published);
+    for (uint32_t i = 0; i < WP_ROUTER_LINKS_MAX; i++) {
+        wp_routers_at(routing->routers, i)->time = (struct wp_leader_time){0};
+    }
+}
+
+uint64_t wp_routing_epoch(const struct wp_routing *routing)
+{
+    return routing->epoch;
+}
+
 static void on_up(void *context, struct wp_link *link)
 {
     struct wp_routing *routing = context;
     uint32_t number = wp_routers_number(routing->routers, link);
     if (number == WP_ROUTER_NONE) {
         return;
+    }
+    if (wp_link_epoch(link) > routing->epoch) {
+        epoch_begin(routing, wp_link_epoch(link));
     }
     struct wp_router_link *router = wp_routers_at(routing->routers, number);
     router->up = true;

@@ -24,9 +24,11 @@ struct wp_routing_config {
 
 struct wp_routing_callbacks {
     void *context;
-    /* The first map came: shards are numbered 1..shard_count for good. WP_OK or an error that makes the map
-     * useless. */
+    /* The first map of an epoch came: shards are numbered 1..shard_count. WP_OK or an error that makes the
+     * map useless. */
     int (*sharded)(void *context, uint32_t shard_count);
+    /* The cluster was restored or recovered. Every shard is down, and the map is dropped after this call. */
+    void (*epoch_ended)(void *context);
     /* Frames to the shard flow from now on / no more; all soft state on the other side is new / gone. A
      * leader that changes is a down and an up, also when every link lives. */
     void (*shard_up)(void *context, uint32_t shard);
@@ -56,6 +58,8 @@ const struct wp_published_list *wp_routing_published(const struct wp_routing *ro
 /* Shard of `user`; 0 while no map is known. */
 uint32_t wp_routing_shard_of(const struct wp_routing *routing, const char *user);
 uint32_t wp_routing_shard_count(const struct wp_routing *routing);
+/* The highest cluster epoch that a router has named. */
+uint64_t wp_routing_epoch(const struct wp_routing *routing);
 bool wp_routing_shard_up(const struct wp_routing *routing, uint32_t shard);
 
 /* Whether frames of `shard` that came on `link` are those of its leader: an old leader may still be talking.

@@ -63,6 +63,15 @@ int wp_sealing_create(struct wp_sealing **ret_sealing)
     return WP_OK;
 }
 
+void wp_sealing_clear(struct wp_sealing *sealing)
+{
+    for (uint32_t i = 0; i < WP_SEALING_PERSONS_MAX; i++) {
+        person_free(sealing->persons[i / WAYS][i % WAYS]);
+    }
+    memset(sealing->persons, 0, sizeof sealing->persons);
+    sealing->count = 0;
+}
+
 void wp_sealing_destroy(struct wp_sealing **sealing)
 {
     struct wp_sealing *taken = *sealing;
@@ -70,9 +79,7 @@ void wp_sealing_destroy(struct wp_sealing **sealing)
     if (!taken) {
         return;
     }
-    for (uint32_t i = 0; i < WP_SEALING_PERSONS_MAX; i++) {
-        person_free(taken->persons[i / WAYS][i % WAYS]);
-    }
+    wp_sealing_clear(taken);
     wp_arena_fini(&taken->arena);
     free(taken);
 }

@@ -18,6 +18,8 @@ struct wp_sealing;
 /* WP_E_NOMEM. */
 int wp_sealing_create(struct wp_sealing **ret_sealing);
 void wp_sealing_destroy(struct wp_sealing **sealing);
+/* Forgets all devices and wipes the keys that were agreed with them. */
+void wp_sealing_clear(struct wp_sealing *sealing);
 
 /* The shard refused a submit with this packed envelope: WP_E_NOT_SEALED brings the devices of the recipient,
  * WP_E_STALE_DEVICES says that those known are wrong. Empty: the submit is to be sent again already, and the

@@ -126,6 +126,7 @@ static void attach_take(struct rig_router *router, const Wp__Attach *attach)
     Wp__AttachReply reply = WP__ATTACH_REPLY__INIT;
     reply.session = attach->session;
     reply.error = router->attach_answer;
+    reply.cluster_epoch = router->cluster_epoch;
     reply.time_ms = router->leader_ms;
     reply.stamp_ms = attach->stamp_ms;
     router->attach_count++;
@@ -475,6 +476,7 @@ static void router_start(struct rig_router *router)
         .role = WP__ROLE__ROLE_ROUTER,
         .cluster_id = CLUSTER,
         .incarnation = ++incarnation,
+        .epoch.number = router->cluster_epoch,
         .keys = &router->keys};
     const struct wp_fabric_callbacks callbacks = {router, on_up, on_down, on_frame, on_nothing, on_writable};
     assert_int_equal(wp_fabric_create(&config, &callbacks, &router->fabric), WP_OK);

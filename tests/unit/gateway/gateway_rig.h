@@ -57,6 +57,7 @@ struct rig_router {
     uint8_t hash_key[16];
     struct rig_attached attached[RIG_ATTACHED_MAX];
     uint64_t next_epoch;
+    uint64_t cluster_epoch; /* from its next start */
     uint64_t next_position;
     struct rig_submit submits[RIG_LOG_MAX];
     uint32_t submit_count;

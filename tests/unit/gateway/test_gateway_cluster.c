@@ -106,6 +106,40 @@ static void test_leader_changes_while_the_old_one_lives(void **state)
     rig_destroy(&rig);
 }
 
+/* The old leader lives on with a higher term. Nothing that was open with it is carried over. */
+static void test_a_higher_epoch_ends_sessions_and_the_map(void **state)
+{
+    (void)state;
+    struct rig *rig = two_create();
+    rig_lead(&rig->router, 9);
+    struct rig_client *anna = rig_client_attach(rig, WP_MQTT_5, "anna/phone");
+    rig->router.silent = true;
+    publishes(anna, 1, 3);
+    RIG_UNTIL(rig, rig->router.submit_count >= 3);
+    rig_other_stop(rig);
+    rig->other.cluster_epoch = 77;
+    rig_other_start(rig);
+    RIG_UNTIL(rig, wp_routing_epoch(wp_gateway_routing(rig->gateway)) == 77);
+    RIG_UNTIL(rig, (rig_client_read(anna), anna->closed));
+    assert_int_equal(wp_gateway_leases(rig->gateway), 0);
+    rig_client_close(&anna);
+
+    rig_lead(&rig->other, 1);
+    anna = rig_client_open(rig, WP_EDGE_MQTT, WP_MQTT_5);
+    struct wp_mqtt_packet packet = rig_connect_packet(WP_MQTT_5, "anna/phone", "secret");
+    rig_client_send(anna, &packet);
+    packet = rig_client_expect(anna, WP_MQTT_CONNACK);
+    assert_int_equal(packet.connack.code, 0);
+    assert_true(wp_slice_equal(packet.properties.user[0].name, wp_slice("wp-epoch", 8)));
+    assert_true(wp_slice_equal(packet.properties.user[0].value, wp_slice("77", 2)));
+    publishes(anna, 1, 1);
+    assert_int_equal(rig_client_expect(anna, WP_MQTT_PUBACK).ack.code, 0);
+    assert_int_equal(rig->other.submit_count, 1);
+    assert_int_equal(rig->other.resume_count, 0);
+    rig_client_close(&anna);
+    rig_destroy(&rig);
+}
+
 /* Its claim is older, so it takes nothing away; and when the new one dies it still does not lead. */
 static void test_old_leader_takes_nothing_back(void **state)
 {
@@ -595,6 +629,7 @@ int main(void)
     wp_log_init("test", WP_LOG_ERROR);
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_leader_changes_while_the_old_one_lives),
+        cmocka_unit_test(test_a_higher_epoch_ends_sessions_and_the_map),
         cmocka_unit_test(test_old_leader_takes_nothing_back),
         cmocka_unit_test(test_refused_attach_goes_on_at_the_notice),
         cmocka_unit_test(test_device_reconnects_during_a_fail_over),
