@@ -200,6 +200,9 @@ static int put_user(struct wp_machine *machine, struct wp_mailbox *mailbox)
     record.reused_ms = mailbox->reused_ms;
     record.reused_device = mailbox->reused_device;
     record.kind = mailbox->kind;
+    if (mailbox->tombstones) {
+        record.removed_keys = (ProtobufCBinaryData){mailbox->tombstones->size, mailbox->tombstones->data};
+    }
     if (mailbox->rules) {
         record.rules = (ProtobufCBinaryData){mailbox->rules->size, mailbox->rules->data};
     }

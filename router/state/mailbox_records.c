@@ -5,6 +5,7 @@
 #include <stdlib.h>
 
 #include "base/error.h"
+#include "router/state/tombstones.h"
 
 /* What RecordMailbox says of a lane, kept until the rows are there. */
 struct lane_expected {
@@ -33,7 +34,8 @@ static int load_user(struct wp_machine *machine, struct wp_slice key, const void
     mailbox->reused_device = record->reused_device;
     mailbox->kind = (uint8_t)record->kind;
     machine->persons += mailbox->kind != WP_USER_INTEGRATION;
-    return wp_mailbox_rules_set(mailbox, wp_slice(record->rules.data, record->rules.len));
+    int error = wp_tombstones_load(mailbox, wp_slice(record->removed_keys.data, record->removed_keys.len));
+    return error ? error : wp_mailbox_rules_set(mailbox, wp_slice(record->rules.data, record->rules.len));
 }
 
 static int load_device(struct wp_machine *machine, struct wp_slice key, const void *value)
@@ -402,6 +404,9 @@ static void hash_mailbox(
     wp_hash_u64(state, mailbox->kind);
     wp_hash_bytes(
         state, mailbox->rules ? wp_slice(mailbox->rules->data, mailbox->rules->size) : wp_slice(NULL, 0));
+    if (mailbox->tombstones) {
+        wp_hash_bytes(state, wp_slice(mailbox->tombstones->data, mailbox->tombstones->size));
+    }
     wp_hash_u64(state, grants_sum(mailbox));
     wp_hash_u64(state, mailbox->bytes);
     for (uint32_t lane = 0; lane < WP_SEQUENCE_COUNT; lane++) {

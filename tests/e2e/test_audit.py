@@ -118,7 +118,9 @@ def test_a_lock_does_not_wait_for_a_slow_disk(playground):
     assert [row[2:] for row in shown(playground)[2:]] == [("alice/devices/phone/lock", "ok")]
 
 
-def test_stolen_links_and_tokens_are_recorded_and_cannot_fill_the_chain(playground):
+def test_stolen_links_and_tokens_are_recorded_and_cannot_fill_the_chain(make_playground):
+    playground = make_playground("--shards", "1", "--reactors", "1")  # a shard without users says unknown-device
+
     def tries(device, password, error, times=1):
         for _ in range(times):
             with device.connect(password) as connection:

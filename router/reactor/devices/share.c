@@ -5,13 +5,15 @@
  * 2. The proof is judged by the apply, which counts the wrong ones before anybody is answered.
  * 3. One question of a device at a time: two would make two shares. When there are two all the same, since
  * the first was proposed and not committed yet, both bring the one that the vault has.
- * 4. A device only ever gets the share that state names. */
+ * 4. A device only ever gets the share that state names.
+ * 5. After a restore or recovery, the vault may hold a share whose proof was lost. No first proof gets it. */
 #include <sodium.h>
 #include <stdlib.h>
 
 #include "base/error.h"
 #include "proto/frame.h"
 #include "router/reactor/devices/vault_sync.h"
+#include "router/state/epoch.h"
 
 #define ASK_LIFE_MS 5000u
 
@@ -181,6 +183,24 @@ static bool asked_already(const struct wp_reactor *reactor, const struct wp_shar
     return false;
 }
 
+/* Whether a restore or recovery has lost the share or the proof of its PIN. */
+static bool share_lost(const struct shard *shard, const struct wp_share_view *view,
+    const Wp__ShareAsk *question)
+{
+    const struct wp_machine_epoch epoch = wp_machine_epoch(shard->machine);
+    struct wp_device_detail device;
+    if (epoch.number == 0) {
+        return false;
+    }
+    if (view->id) {
+        return (question->proved_ms > epoch.state_ms && question->proved_ms < epoch.began_ms) ||
+               wp_vault_lost(shard, view->id);
+    }
+    /* A device asks without a new proof to unlock, or to finish its enrolment. */
+    return question->new_proof.len == 0 && wp_vault_device(shard, view->mailbox, view->device, &device) &&
+           device.created_ms < epoch.began_ms;
+}
+
 int wp_share_asked(
     struct shard *shard, const struct asker *asker, const Wp__ShareAsk *question, const struct ask_wait *wait)
 {
@@ -199,6 +219,9 @@ int wp_share_asked(
     if (!reactor->config.vault || asked_already(reactor, &job.owner)) {
         return WP_E_UNAVAILABLE;
     }
+    if (share_lost(shard, &view, question)) {
+        return WP_E_SHARE_LOST;
+    }
     struct share_ask *ask = calloc(1, sizeof *ask);
     if (!ask) {
         return WP_E_UNAVAILABLE;
@@ -214,7 +237,8 @@ int wp_share_asked(
     proof_hash(shard, asker, &question->new_proof, ask->new_proof);
     if (!ask->fresh) {
         memcpy(job.id, view.id, sizeof job.id);
-    } else if (!wp_vault_holds(reactor->config.vault, &job.owner, job.id)) {
+    } else if (wp_machine_epoch(shard->machine).number > 0 ||
+               !wp_vault_holds(reactor->config.vault, &job.owner, job.id)) {
         job.act = VAULT_KEEP;
         randombytes_buf(job.share, sizeof job.share);
         wp_share_id(job.share, job.id);

@@ -15,7 +15,9 @@
 #include "base/error.h"
 #include "base/log.h"
 #include "proto/frame.h"
+#include "router/reactor/replicas/report.h"
 #include "router/reactor/router.h"
+#include "router/state/epoch.h"
 
 #define COMPARE_ALL_MS 30000u
 #define FETCH_MAX 128u /* of one shard in one second */
@@ -23,6 +25,7 @@
 /* Most jobs beside which another share is fetched: the same threads read messages. */
 #define JOBS_MAX_FETCHING 256u
 #define ROWS_AT_ONCE 64u
+#define LOST_ROUNDS 5u /* Allowed for answers, after each lacking share was asked for. */
 
 /* What a replica said of a device's share: that a wipe left nothing of it; or, when it was asked by a router
  * that the shard left, that it keeps it. */
@@ -40,6 +43,8 @@ struct vault_sync {
     uint64_t shares_ms; /* 0 = not yet */
     uint32_t shares_lacking;
     uint32_t shares_from; /* the first of them to be asked for next */
+    uint32_t futile;      /* Comparisons in a row in which every router was there and no share came. */
+    uint32_t hand_cursor; /* Where the hand-over of a shard that left goes on. */
 };
 
 static struct vault_sync *sync_of(const struct shard *shard)
@@ -150,6 +155,8 @@ static void reply_job(struct vault_job *job)
     reply.device = job->owner.device;
     reply.id = (ProtobufCBinaryData){sizeof job->id, job->id};
     reply.error = job->error;
+    reply.wiped = job->reactor->config.epoch.number > 0 && job->error == WP_E_NOT_FOUND &&
+                  wp_vault_state(job->reactor->config.vault, job->id) == WP_SHARE_ERASED;
     reply.share =
         (ProtobufCBinaryData){job->act == VAULT_READ && !job->error ? sizeof job->share : 0, job->share};
     reply_send(job->reactor, job->peer, &reply);
@@ -273,11 +280,52 @@ static void share_taken(struct wp_reactor *reactor, const Wp__VaultReply *reply)
         told.node = wp_raft_id_node(wanted->ids[i]);
         kept += told_by(shard, &told);
     }
-    if (reply->error == WP_E_WIPED || kept > wanted->count / 2) {
+    /* After a restore or recovery a shard has too few replicas, and an active router may get it back. */
+    const struct wp_roster_node *self = wp_roster_node(reactor->roster, reactor->config.self);
+    uint32_t replicas = self && self->state == WP_NODE_ACTIVE ? reactor->roster->replication : wanted->count;
+    if (reply->error == WP_E_WIPED || kept > replicas / 2) {
         struct vault_job job = {.reactor = reactor, .act = VAULT_DROP};
         memcpy(job.id, reply->id.data, sizeof job.id);
         (void)wp_vault_begin(&job);
     }
+}
+
+static void device_match(void *context, const struct wp_device_detail *detail)
+{
+    struct wp_device_detail *wanted = context;
+    if (detail->number == wanted->number) {
+        *wanted = *detail;
+    }
+}
+
+bool wp_vault_device(
+    const struct shard *shard, uint64_t mailbox, uint32_t device, struct wp_device_detail *ret_detail)
+{
+    const char *user = wp_machine_mailbox_user(shard->machine, mailbox);
+    *ret_detail = (struct wp_device_detail){.number = device};
+    return user && wp_machine_devices_each(shard->machine, user, device_match, ret_detail) == WP_OK &&
+           ret_detail->device;
+}
+
+/* A vault has erased this share, which only a committed wipe does. If the wipe was lost with an earlier epoch,
+ * the leader repeats it. Otherwise new replicas would wait for the share permanently. */
+static void wipe_repeat(struct shard *shard, uint64_t mailbox, uint32_t device, const uint8_t *id)
+{
+    static const struct waiter nobody = {.patient = true};
+    struct wp_share_view view;
+    struct wp_device_detail detail;
+    if (wp_shard_serves(shard) || wp_machine_epoch(shard->machine).number == 0 ||
+        wp_machine_share_find(shard->machine, mailbox, device, &view) || view.wiped_ms || !view.id ||
+        memcmp(view.id, id, WP_SHARE_ID_SIZE) != 0 || !wp_vault_device(shard, mailbox, device, &detail)) {
+        return;
+    }
+    Wp__CommandDeviceWipe command = WP__COMMAND_DEVICE_WIPE__INIT;
+    command.user = wp_lend_text(wp_machine_mailbox_user(shard->machine, mailbox));
+    command.device = wp_lend_text(detail.device);
+    command.by = wp_lend_text("vault");
+    command.alone = true;
+    wp_log(WP_LOG_WARN, "wipe_repeated", "device=%s/%s", command.user, command.device);
+    (void)wp_shard_command(shard, WP_COMMAND_DEVICE_WIPE, &command.base, &nobody); /* or at the next comparison */
 }
 
 void wp_vault_replied(struct wp_reactor *reactor, const ProtobufCMessage *message)
@@ -293,6 +341,8 @@ void wp_vault_replied(struct wp_reactor *reactor, const ProtobufCMessage *messag
         share_came(shard, reply);
     } else if (reply->id.len == WP_SHARE_ID_SIZE && !reply->error) {
         wp_share_kept(reactor, reply->id.data, reply->node);
+    } else if (reply->id.len == WP_SHARE_ID_SIZE && reply->wiped) {
+        wipe_repeat(shard, reply->mailbox, reply->device, reply->id.data);
     } else if (reply->wiped) {
         told_add(
             shard, &(struct told){.mailbox = reply->mailbox, .device = reply->device, .node = reply->node});
@@ -321,6 +371,10 @@ static void row_compare(struct compare *compare, const struct wp_vault_row *row)
             return;
         }
         job.act = VAULT_ERASE;
+    } else if (there && row->state == WP_SHARE_ERASED && view.id && !memcmp(view.id, row->id, sizeof row->id)) {
+        compare->open = true;
+        wipe_repeat(compare->shard, row->owner.mailbox, row->owner.device, row->id);
+        return;
     } else if (wp_machine_share_possible(shard->machine, row->owner.mailbox, row->owner.device, row->id)) {
         return;
     }
@@ -349,6 +403,35 @@ static void view_compare(void *context, const struct wp_share_view *view)
     }
 }
 
+/* Whether each other router is running, and is either asked for the shard's shares or hands them over. */
+static bool all_present(const struct shard *shard)
+{
+    const struct wp_reactor *reactor = shard->reactor;
+    const struct wp_membership *members = wp_replica_membership(wp_group_replica(shard->group));
+    for (uint32_t i = 0; i < reactor->roster->node_count; i++) {
+        const struct wp_roster_node *node = &reactor->roster->nodes[i];
+        if (node->number == reactor->config.self || node->state == WP_NODE_REMOVED) {
+            continue;
+        }
+        const struct group_report *report =
+            wp_report_of_group(reactor, node->number, shard->number, WP_REPORT_FRESH_MS);
+        bool member = report && wp_membership_find(members, report->replica);
+        if (!wp_report_of(reactor, node->number) ||
+            (!member && wp_roster_replica(reactor->roster, shard->number, node->number))) {
+            return false;
+        }
+    }
+    return true;
+}
+
+bool wp_vault_lost(const struct shard *shard, const uint8_t id[WP_SHARE_ID_SIZE])
+{
+    const struct vault_sync *sync = sync_of(shard);
+    return sync->futile > LOST_ROUNDS + sync->shares_lacking / FETCH_MAX &&
+           sync->shares_version == wp_machine_shares_version(shard->machine) &&
+           wp_vault_state(shard->reactor->config.vault, id) == WP_SHARE_FREE;
+}
+
 static void shard_compare(struct shard *shard)
 {
     struct compare compare = {.shard = shard};
@@ -367,6 +450,8 @@ static void shard_compare(struct shard *shard)
     if (sync_of(shard)->shares_from >= compare.lacking) {
         sync_of(shard)->shares_from = 0;
     }
+    bool futile = compare.lacking > 0 && compare.lacking == sync_of(shard)->shares_lacking && all_present(shard);
+    sync_of(shard)->futile = futile ? sync_of(shard)->futile + 1 : 0;
     sync_of(shard)->shares_open = compare.open;
     sync_of(shard)->shares_lacking = compare.lacking;
     sync_of(shard)->shares_version = wp_machine_shares_version(shard->machine);
@@ -392,8 +477,12 @@ static void share_hand(struct vault_job *job)
 static void shard_clear(struct shard *shard)
 {
     struct wp_vault_row rows[HAND_MAX];
-    uint32_t cursor = 0;
-    uint32_t count = wp_vault_rows(shard->reactor->config.vault, shard->number, &cursor, rows, HAND_MAX);
+    uint32_t *cursor = &sync_of(shard)->hand_cursor;
+    uint32_t count = wp_vault_rows(shard->reactor->config.vault, shard->number, cursor, rows, HAND_MAX);
+    if (count == 0) {
+        *cursor = 0;
+        count = wp_vault_rows(shard->reactor->config.vault, shard->number, cursor, rows, HAND_MAX);
+    }
     for (uint32_t i = 0; i < count; i++) {
         struct vault_job job = {.reactor = shard->reactor, .act = VAULT_DROP, .owner = rows[i].owner};
         memcpy(job.id, rows[i].id, sizeof job.id);
@@ -442,6 +531,7 @@ static void vault_close(struct shard *shard)
 {
     wp_buffer_free(&sync_of(shard)->told);
     sync_of(shard)->shares_ms = 0;
+    sync_of(shard)->futile = 0;
 }
 
 const struct wp_reactor_service wp_vault_service = {

@@ -44,6 +44,13 @@ void wp_vault_replied(struct wp_reactor *reactor, const ProtobufCMessage *messag
 /* Compares what there must be with what there is; before each report. */
 void wp_vaults_compare(struct wp_reactor *reactor);
 
+/* Whether a share that state names is on none of the routers. False while one that could have it is silent.
+ * Nothing is recorded, so a vault that turns up later still counts. */
+bool wp_vault_lost(const struct shard *shard, const uint8_t id[WP_SHARE_ID_SIZE]);
+/* Finds the owner of a share. Its name is borrowed until the next apply. */
+bool wp_vault_device(
+    const struct shard *shard, uint64_t mailbox, uint32_t device, struct wp_device_detail *ret_detail);
+
 #define WP_SHARES_NO_WORD 0u /* no vault, or a router that does not tell */
 #define WP_SHARES_ALL 1u
 #define WP_SHARES_UNKNOWN UINT32_MAX /* not compared yet */

@@ -10,9 +10,11 @@
 #include "proto/crypto/certificate.h"
 #include "proto/frame.h"
 #include "router/reactor/devices/devices.h"
+#include "router/reactor/policy.h"
 #include "router/reactor/reactor_state.h"
 #include "router/reactor/replicas/clock.h"
 #include "router/state/refusals.h"
+#include "router/state/tombstones.h"
 
 struct attach_wait {
     struct wp_map_node node; /* in attaches, by (peer, session) */
@@ -40,7 +42,8 @@ static void refusal_count(int error)
         enum wp_metric metric;
     } rows[] = {{WP_E_AUTH, WP_M_ATTACH_CREDENTIALS}, {WP_E_CLOCK, WP_M_ATTACH_CLOCK},
         {WP_E_LOCKED, WP_M_ATTACH_LOCKED}, {WP_E_LINK_USED, WP_M_ATTACH_LINK},
-        {WP_E_LINK_EXPIRED, WP_M_ATTACH_LINK}, {WP_E_REMOVED, WP_M_ATTACH_CREDENTIALS}};
+        {WP_E_LINK_EXPIRED, WP_M_ATTACH_LINK}, {WP_E_REMOVED, WP_M_ATTACH_CREDENTIALS},
+        {WP_E_UNKNOWN_DEVICE, WP_M_ATTACH_CREDENTIALS}};
     for (size_t i = 0; i < sizeof(rows) / sizeof(*rows); i++) {
         if (rows[i].error == error) {
             wp_metric_add(rows[i].metric, 1);
@@ -56,6 +59,7 @@ static void wp_attach_refuse(
     reply.session = session;
     reply.error = error;
     reply.retry_after_ms = retry_ms;
+    reply.cluster_epoch = reactor->config.epoch.number;
     reply.time_ms = wp_reactor_time(reactor);
     refusal_count(error);
     wp_peer_reply(reactor, peer, WP_FRAME_ATTACH_REPLY, &reply.base, 0);
@@ -215,7 +219,9 @@ static int enrol_prove(
                       : wp_machine_grant_find(shard->machine, attach->user, attach->device,
                             enrol->grant_key.data, reactor->leader_ms, &issuer, &grant);
         /* Said to anybody with keys that nobody knows, so it tells nothing about the device of that name. */
-        error = error == WP_E_AUTH ? WP_E_REMOVED : error;
+        if (error == WP_E_AUTH) {
+            error = wp_machine_absence(shard->machine, attach->user, certificate->sign_key.data);
+        }
         error = error ? error : issuer_check(reactor, issuer, &enrol->root_key);
         error = error ? error : grant_time_check(reactor, grant, certificate->created_ms);
     }
@@ -371,6 +377,8 @@ static void attach_answer(struct shard *shard, const struct waiter *waiter, cons
     reply.notices_subscribed = result->attach.notices_subscribed;
     reply.notices_offered = wp_machine_level(shard->machine) >= 2;
     reply.stamp_ms = wait->stamp_ms;
+    reply.cluster_epoch = shard->reactor->config.epoch.number;
+    reply.ttl_default_s = (uint32_t)wp_policy_number(shard->reactor->roster, WP_POLICY_ttl_default_s);
     const char *user = wp_machine_mailbox_user(shard->machine, result->attach.mailbox);
     uint8_t key[crypto_shorthash_KEYBYTES];
     refusals_tell(shard, user, key, &reply);
@@ -436,7 +444,7 @@ static void refusal_audit(struct shard *shard, const struct peer *peer, const Wp
         int error;
         bool proved;
     } rows[] = {{WP_E_AUTH, false}, {WP_E_REMOVED, false}, {WP_E_LINK_USED, true}, {WP_E_LINK_EXPIRED, true},
-        {WP_E_EXISTS, true}, {WP_E_UNTRUSTED, true}, {WP_E_FULL, true}};
+        {WP_E_EXISTS, true}, {WP_E_UNTRUSTED, true}, {WP_E_FULL, true}, {WP_E_UNKNOWN_DEVICE, false}};
     const char *action = proof->enrol.attach ? "enrol" : "connect";
     if (proof->replayed) {
         wp_refusal_note(shard, peer, attach, action, "token-used", true);

@@ -11,6 +11,7 @@
 
 #include "base/error.h"
 #include "router/state/reroute.h"
+#include "router/state/tombstones.h"
 #include "proto/address.h"
 
 struct wp_slice wp_mailbox_key(const void *mailbox)
@@ -93,6 +94,7 @@ void wp_mailbox_destroy(struct wp_mailbox *mailbox)
     free(mailbox->devices);
     wp_bytes_release(&mailbox->profile);
     wp_bytes_release(&mailbox->rules);
+    wp_bytes_release(&mailbox->tombstones);
     wp_grants_destroy(mailbox);
     for (uint32_t lane = 0; lane < WP_SEQUENCE_COUNT; lane++) {
         wp_lane_fini(&mailbox->lanes[lane]);
@@ -295,6 +297,9 @@ int wp_mailbox_device_remove(struct wp_machine *machine, struct wp_mailbox *mail
         return WP_E_NOMEM;
     }
     wp_device_held_set(machine, device, false);
+    if (machine->level >= 2 && device->enrolled && wp_tombstone_add(mailbox, device->enrolled->sign_key)) {
+        return WP_E_NOMEM;
+    }
     /* 36: epochs begin anew with a new device */
     if (device->epoch > 0 && device->epoch >= mailbox->epoch_floor && WP_BUG != 36) {
         mailbox->epoch_floor = device->epoch + 1;
