@@ -18,7 +18,7 @@ static void state_print(const json_t *state)
     printf("%s/%s is %s\n", wp_json_text(state, "user"), wp_json_text(state, "device"),
         text[0] ? text : "online");
     wp_warnings_print(stdout, "", state);
-    if (wp_json_text(state, "refused")[0]) {
+    if (wp_json_text(state, "refused")[0] || strcmp(wp_json_text(state, "obstacle"), "share-lost") == 0) {
         return; /* the cluster closed it, and the line above says why */
     }
     if (wp_json_true(state, "locked")) {

@@ -15,6 +15,7 @@
 #include "client/core/channel.h"
 #include "client/core/direct.h"
 #include "client/core/directory.h"
+#include "client/core/epoch.h"
 #include "client/core/inbox.h"
 #include "client/core/messages.h"
 #include "client/core/names.h"
@@ -232,6 +233,7 @@ int wp_core_turn(struct wp_core *core)
     }
     if (error) {
         int loaded = wp_outbox_load(core);
+        loaded = loaded ? loaded : wp_device_epoch_load(core);
         loaded = loaded ? loaded : wp_name_cache_load(core);
         return loaded ? loaded : error;
     }
@@ -269,6 +271,7 @@ int wp_core_open(const struct wp_core_config *config, struct wp_core **ret_core)
     error = error ? error : keys_read(core);
     error = error ? error : wp_message_keys_load(core);
     error = error ? error : wp_device_policy_load(core);
+    error = error ? error : wp_device_epoch_load(core);
     error = error ? error : wp_outbox_load(core);
     error = error ? error : wp_name_cache_load(core);
     if (error) {
@@ -313,6 +316,7 @@ void wp_core_event(struct wp_core *core, const struct wp_connection_event *event
         core->time_known = true;
         core->prekeys_due_ms = 0;
         core->own_due_ms = 0;
+        wp_device_epoch_take(core, event);
         wp_outbox_down(core, false); /* times may have changed: what waits may try now */
         break;
     case WP_CONNECTION_PUBLISHED:

@@ -70,6 +70,7 @@ struct wp_outgoing {
     char to[WP_NAME_SIZE_MAX + 1];
     bool to_team;
     bool alone; /* to one person of a team, or once more */
+    bool replay; /* HomeOutgoing.replay */
     uint8_t lane;
     int64_t photo; /* HomeOutgoing.photo */
     bool open;  /* published, not answered */

@@ -227,6 +227,16 @@ static void gap_note(struct wp_core *core, const Wp__Letter *letter, Wp__HomeMes
     }
 }
 
+/* Whether a resent message has been shown here and then deleted. */
+static bool was_deleted(struct wp_core *core, const struct incoming *in, struct wp_slice id)
+{
+    struct wp_row row;
+    Wp__HomeMessage *message;
+    char person[WP_NAME_SIZE_MAX + 1];
+    return !wp_slice_equal(id, in->id) && wp_order_arrival(core, in->sender, id) == WP_ARRIVAL_AUTHENTICATED &&
+           wp_message_find(core, in->sender, id, &row, &message, person) == WP_E_NOT_FOUND;
+}
+
 static void text_take(struct wp_core *core, const struct incoming *in, const Wp__Letter *letter)
 {
     /* Sent again alone, it belongs where it was sent first, under its first id. */
@@ -235,6 +245,9 @@ static void text_take(struct wp_core *core, const struct incoming *in, const Wp_
     const char *name = in->team[0] ? in->team : team ? letter->to : in->sender;
     Wp__HomeMessage message = message_of(core, in, name, team);
     int64_t key = 0;
+    if (again && was_deleted(core, in, wp_binary_slice(letter->id))) {
+        return;
+    }
     if (again) {
         message.id = letter->id;
         /* the next one may name it so */

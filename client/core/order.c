@@ -7,7 +7,8 @@
  * miss nothing. So is who gets something alone that still waits here; that stands in the order of what goes
  * to this person.
  *   3. What was sent before this device was enrolled is not missed: it was not for this device. Neither is
- * what is older than all that the device remembers. */
+ * what is older than all that the device remembers.
+ *   4. A replay (epoch.c) fills the place of its original, so it names nothing and is not named. */
 #include "client/core/order.h"
 
 #include <stdio.h>
@@ -62,7 +63,7 @@ int wp_order_name(
 {
     char name[WP_NAME_SIZE_MAX + 16];
     struct wp_slice last;
-    if (letter->kind != WP__LETTER__KIND__TEXT) {
+    if (letter->kind != WP__LETTER__KIND__TEXT || outgoing->replay) {
         return WP_OK;
     }
     last_name(outgoing, name);
@@ -91,7 +92,7 @@ int wp_order_sent(struct wp_core *core, const Wp__HomeOutgoing *outgoing, const 
     char name[WP_NAME_SIZE_MAX + 16];
     uint8_t last[2 * WP_UUID_SIZE];
     size_t size = WP_UUID_SIZE;
-    if (letter->kind != WP__LETTER__KIND__TEXT) {
+    if (letter->kind != WP__LETTER__KIND__TEXT || outgoing->replay) {
         return WP_OK;
     }
     last_name(outgoing, name);

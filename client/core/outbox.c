@@ -75,9 +75,18 @@ static int entry_add(struct wp_core *core, int64_t key, const Wp__HomeOutgoing *
     *entry = (struct wp_outgoing){
         .key = key, .to_team = outgoing->to_team, .alone = outgoing->alone, .lane = (uint8_t)outgoing->lane};
     entry->photo = outgoing->photo;
+    entry->replay = outgoing->replay;
     entry->shown = outgoing->message != 0;
     snprintf(entry->to, sizeof entry->to, "%s", outgoing->to);
     return WP_OK;
+}
+
+/* Replays are added newest first, and were written before everything else that is queued. */
+static int entry_compare(const void *first, const void *second)
+{
+    const struct wp_outgoing *a = first, *b = second;
+    int64_t a_place = a->replay ? -a->key : a->key, b_place = b->replay ? -b->key : b->key;
+    return (a_place > b_place) - (a_place < b_place);
 }
 
 int wp_outbox_load(struct wp_core *core)
@@ -93,6 +102,9 @@ int wp_outbox_load(struct wp_core *core)
         if (error) {
             return error;
         }
+    }
+    if (core->outgoing_count > 1) {
+        qsort(core->outgoing, core->outgoing_count, sizeof *core->outgoing, entry_compare);
     }
     return error == WP_E_NOT_FOUND ? WP_OK : error;
 }
@@ -283,7 +295,7 @@ static int entry_refuse(struct wp_core *core, struct wp_outgoing *entry, int err
 }
 
 /* Receipts name the id that it goes under; a message has another one when that is a later sending. */
-static int id_note(struct wp_core *core, const Wp__HomeOutgoing *outgoing)
+static int id_note(struct wp_core *core, const Wp__HomeOutgoing *outgoing, const Wp__Letter *letter)
 {
     struct wp_row row;
     Wp__HomeMessage *message;
@@ -296,6 +308,7 @@ static int id_note(struct wp_core *core, const Wp__HomeOutgoing *outgoing)
     }
     if (!core->failed && !outgoing->alone) {
         message->wire_id = outgoing->id;
+        message->letter_id = letter->id;
         wp_row_save(core, WP_TABLE_MESSAGES, &row, &message->base, wp_slice(NULL, 0));
     }
     return wp_message_alias_add(core, outgoing->message, id, outgoing->alone ? outgoing->to : "");
@@ -342,7 +355,7 @@ static int entry_prepare(struct wp_core *core, struct wp_outgoing *entry, struct
         wp_id_make(core, outgoing->id.data);
     }
     memcpy(entry->id, outgoing->id.data, WP_UUID_SIZE);
-    int error = id_note(core, outgoing);
+    int error = id_note(core, outgoing, letter);
     if (!error && !outgoing->submitted) {
         outgoing->submitted = true;
         outgoing->list = recipients->team ? recipients->team->list : 0;

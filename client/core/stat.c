@@ -301,6 +301,13 @@ static void rpcs_queue(struct wp_core *core, int64_t key, const Wp__HomeMessage 
     core->acknowledgements_asked = false;
 }
 
+void wp_stat_acknowledge_again(struct wp_core *core, int64_t key, const Wp__HomeMessage *message)
+{
+    if (message->stat && message->stat->acknowledged_here && message->stat->accepted) {
+        rpcs_queue(core, key, message, 0);
+    }
+}
+
 static void id_add(struct wp_core *core, Wp__HomeStat *stat, ProtobufCBinaryData id)
 {
     for (size_t i = 0; i < stat->n_ids; i++) {

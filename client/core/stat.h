@@ -22,6 +22,8 @@ void wp_stat_catch_up(struct wp_core *core, int64_t key, struct wp_slice id);
 void wp_stat_notice(struct wp_core *core, const struct wp_connection_receipt *receipt);
 /* Has the effect of a notice that `person` acknowledged `id`. The caller checks that it is a recipient. */
 void wp_stat_acknowledged(struct wp_core *core, struct wp_slice id, const char *person, uint64_t time_ms);
+/* Repeats the acknowledgement of message `key`, if it was made here and the cluster had accepted it. */
+void wp_stat_acknowledge_again(struct wp_core *core, int64_t key, const Wp__HomeMessage *message);
 
 /* The requests `acknowledge` and `dismiss`. */
 int wp_stat_acknowledge_request(struct wp_core *core, struct wp_request *request);

@@ -268,9 +268,10 @@ static int refusal_explain(const struct wp_identity *identity, struct wp_request
     case WP_E_EXISTS:
         return wp_request_refuse(request, error, "%s already has a device named \"%s\"; choose another name",
             identity->user, identity->device);
+    case WP_E_UNKNOWN_DEVICE:
     case WP_E_REMOVED: /* The cluster knows neither the link nor the device. */
-        return wp_request_refuse(
-            request, error, "this enrolment link is not recognized; ask your administrator for a new one");
+        return wp_request_refuse(request, WP_E_REMOVED,
+            "this enrolment link is not recognized; ask your administrator for a new one");
     case WP_E_UNTRUSTED: /* The link has not been used up. */
         return wp_request_refuse(request, error,
             "this link is from a different authority than the one that certifies %s; ask your administrator "

@@ -49,6 +49,7 @@ static int identity_take(const Wp__HomeIdentity *from, struct wp_identity *to)
     to->unlock.pin = good && lock->salt.len > 0;
     to->unlock.proved = good && lock->proved;
     to->unlock.tidy = good && lock->tidy;
+    to->unlock.proved_ms = good ? lock->proved_ms : 0;
     to->share_known = good && lock->share.len > 0;
     good = good && (to->share_known || to->unlock.proved);
     good = good && (to->unlock.pin ? bytes_take(lock->salt, to->unlock.salt, sizeof to->unlock.salt)
@@ -96,6 +97,7 @@ int wp_identity_write(const struct wp_files *files, const struct wp_identity *id
     lock.share = wp_lend_bytes(identity->share, unlock->pin && unlock->proved ? 0 : sizeof identity->share);
     lock.proved = unlock->proved;
     lock.tidy = unlock->tidy;
+    lock.proved_ms = unlock->proved_ms;
     lock.sealed = wp_lend_bytes(unlock->sealed, sizeof unlock->sealed);
     out.version = IDENTITY_VERSION;
     out.cluster_id = link->cluster_id;

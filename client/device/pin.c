@@ -75,6 +75,7 @@ static void change_save(struct wp_service *service, int error, const char *why, 
     struct wp_pin_work *work = service->pins;
     struct wp_identity *identity = service->identity;
     if (!error) {
+        work->unlock.proved_ms = work->unlock.proved ? service->fetched_ms : 0;
         error = wp_identity_reseal(
             &service->host.files, identity, &work->unlock, work->new_hash, share, work->key);
         why = NULL;
@@ -158,6 +159,10 @@ static void key_unseal(struct wp_service *service)
 
 static void share_fetched(struct wp_service *service, int error, const char *why, const uint8_t *share)
 {
+    if (service->obstacle || wp_refusal_hinders(error)) {
+        service->obstacle = wp_refusal_hinders(error) ? error : WP_OK;
+        snprintf(service->why, sizeof service->why, "%s", service->obstacle ? why : "");
+    }
     if (error == WP_E_PIN) {
         wrong_count(service);
     } else if (error) {

@@ -147,6 +147,12 @@ static json_t *state_json(const struct wp_service *service)
         "clock_offset", (json_int_t)(now_ms - clocks.wall_ms), "enrolled", identity->enrolled,
         "pin_length_min", (json_int_t)wp_service_pin_length_min(service), "pin_required",
         service->policy.pin_required);
+    if (service->obstacle) {
+        json_object_set_new(out, "obstacle", json_string(wp_error_slug(service->obstacle)));
+    }
+    if (core && core->epoch) {
+        json_object_set_new(out, "epoch", json_integer((json_int_t)core->epoch));
+    }
     if (core) {
         wp_name_add_profile(core, out, identity->user);
     }
@@ -158,7 +164,7 @@ static unsigned state_summary(const struct wp_service *service)
 {
     const bool flags[] = {service->online, service->identity->enrolled,
         service->identity->enrolled && !service->core, wp_service_pin_missing(service)};
-    unsigned summary = (unsigned)-service->refused;
+    unsigned summary = (unsigned)-(service->refused ? service->refused : service->obstacle);
     for (size_t i = 0; i < sizeof flags / sizeof flags[0]; i++) {
         summary = summary * 2 + flags[i];
     }

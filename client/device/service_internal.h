@@ -31,7 +31,7 @@ typedef void wp_share_done(struct wp_service *service, int error, const char *wh
 
 struct wp_share_fetch {
     wp_share_done *done;  /* NULL: none is running. */
-    uint8_t question[80]; /* A packed ShareAsk. */
+    uint8_t question[96]; /* A packed ShareAsk. */
     size_t question_size;
     bool dialed;
     uint64_t ask_ms, end_ms;
@@ -60,6 +60,7 @@ struct wp_service {
     const char *cause; /* Shown in place of the gateway's reason for ending this connection, or NULL. */
     int refused;       /* WP_E_LOCKED, WP_E_WIPED or WP_E_REMOVED: the keys were wiped from memory. */
     int heard;         /* The refusal that the device last confirmed to the cluster. */
+    int obstacle;      /* See wp_refusal_hinders; it lasts until the cluster accepts or bars the device. */
     bool doubts;       /* The next connection asks whether the cluster still has this device. */
     unsigned backoff_ms;
     uint64_t again_ms; /* When to connect again, or WP_NEVER. */
@@ -72,6 +73,7 @@ struct wp_service {
     struct wp_lease lease;
     struct wp_kept_share kept;
     struct wp_share_fetch fetch;
+    uint64_t fetched_ms;            /* The cluster's time when the last fetch first connected. */
     struct wp_enrolment *enrolment; /* NULL: none is running. */
     struct wp_pin_work *pins;       /* A queue, of which the first is running. */
     unsigned wrong;                 /* Consecutive wrong PINs. */
@@ -88,6 +90,12 @@ static inline uint64_t wp_service_boot_ms(const struct wp_service *service)
 static inline uint64_t wp_service_now_ms(const struct wp_service *service)
 {
     return wp_timekeeper_now_ms(&service->timekeeper);
+}
+
+/* Whether the error is one that follows a restore. It needs the user's attention, but closes nothing. */
+static inline bool wp_refusal_hinders(int error)
+{
+    return error == WP_E_UNKNOWN_DEVICE || error == WP_E_HELD || error == WP_E_SHARE_LOST;
 }
 
 static inline uint64_t wp_sooner_ms(uint64_t a_ms, uint64_t b_ms)

@@ -33,7 +33,8 @@ static void share_ask(struct wp_service *service)
 static void answer_take(struct wp_service *service, const struct wp_connection_event *event)
 {
     if (event->error) { /* After a temporary error the question is repeated. */
-        if (event->error == WP_E_PIN || event->error == WP_E_LOCKED || event->error == WP_E_WIPED) {
+        if (event->error == WP_E_PIN || event->error == WP_E_LOCKED || event->error == WP_E_WIPED ||
+            event->error == WP_E_SHARE_LOST) {
             fetch_end(service, event->error, wp_error_text(event->error), NULL);
         }
         return;
@@ -55,6 +56,7 @@ static void fetch_event(void *context, const struct wp_connection_event *event)
 {
     struct wp_service *service = context;
     if (event->kind == WP_CONNECTION_UP) {
+        service->fetched_ms = service->fetched_ms ? service->fetched_ms : event->time_ms;
         share_ask(service);
     } else if (event->kind == WP_CONNECTION_ANSWER) {
         answer_take(service, event);
@@ -83,6 +85,8 @@ void wp_share_fetch(struct wp_service *service, const uint8_t proof[WP_PROOF_SIZ
     Wp__ShareAsk ask = WP__SHARE_ASK__INIT;
     ask.proof = wp_lend_bytes(proof, WP_PROOF_SIZE);
     ask.new_proof = new_proof ? wp_lend_bytes(new_proof, WP_PROOF_SIZE) : wp_lend_bytes("", 0);
+    ask.proved_ms = service->identity->unlock.proved_ms;
+    service->fetched_ms = 0;
     service->fetch = (struct wp_share_fetch){
         .done = done, .ask_ms = WP_NEVER, .end_ms = wp_service_boot_ms(service) + WAIT_MS};
     service->fetch.question_size = wp__share_ask__pack(&ask, service->fetch.question);

@@ -23,6 +23,7 @@ struct wp_unlock {
     bool pin;    /* one is needed */
     bool proved; /* the cluster knows its proof, and has the share */
     bool tidy;   /* the PIN is known to have nothing that wp_input_tidy removes */
+    uint64_t proved_ms; /* ShareAsk.proved_ms */
     uint8_t salt[WP_PIN_SALT_SIZE];
     uint8_t local[32]; /* in the place of a PIN */
     uint8_t sealed[24 + WP_STORE_KEY_SIZE + 16];

@@ -15,6 +15,7 @@
 
 #define AGAIN_MIN_MS 1000u
 #define AGAIN_MAX_MS 60000u
+#define UNKNOWN_MAX_MS 10000u /* A restore may be under way. */
 #define REFUSED_MIN_MS 30000u /* locked, wiped or removed */
 #define REFUSED_MAX_MS 240000u
 #define SUBSCRIBE_AGAIN_MS 60000u /* Notices are refused until the feature level is raised. */
@@ -125,6 +126,7 @@ static void way_up(struct wp_service *service, const struct wp_connection_event 
         wp_refusal_write(&service->host.files, WP_OK);
     }
     service->refused = 0;
+    service->obstacle = WP_OK;
     service->doubts = false;
     service->backoff_ms = 0;
     int error = WP_OK;
@@ -134,6 +136,12 @@ static void way_up(struct wp_service *service, const struct wp_connection_event 
     }
     if (!service->core) {
         wp_service_disconnect(service, error ? wp_store_error_text(error) : "enter your PIN to reconnect");
+        return;
+    }
+    if (event->epoch != service->core->epoch && wp_connection_open_publishes(connection) > 0) {
+        /* This connection is about to repeat them, ahead of earlier messages that the cluster has lost. */
+        wp_connection_lost(connection);
+        wp_service_disconnect(service, "the server was restored; connecting again");
         return;
     }
     online_set(service, true, "");
@@ -154,6 +162,7 @@ void wp_service_bar(struct wp_service *service, int error)
         wp_refusal_write(&service->host.files, error); /* nothing else keeps the next start from opening */
     }
     service->refused = error;
+    service->obstacle = WP_OK;
     wp_share_forget(service);
     wp_service_close(service);
 }
@@ -177,6 +186,24 @@ static const char *cause_of(const struct wp_connection_event *event)
     }
 }
 
+static void way_refused(struct wp_service *service, const struct wp_connection_event *event)
+{
+    int error = event->error;
+    if (error == WP_E_REMOVED && service->core && event->epoch < service->core->epoch) {
+        error = WP_E_UNKNOWN_DEVICE; /* That cluster may predate this device. */
+    }
+    if (wp_refusal_hinders(error)) {
+        service->obstacle = error;
+        service->cause = wp_error_text(error);
+    }
+    snprintf(service->why, sizeof service->why, "%s",
+        error == WP_E_DENIED && event->text.size == 0 ? "the server rejected this device" : wp_error_text(error));
+    if (wp_refusal_bars(error)) {
+        wp_service_bar(service, error);
+    }
+    service->doubts = error == WP_E_AUTH || error == WP_E_REMOVED || service->obstacle == WP_E_UNKNOWN_DEVICE;
+}
+
 static void way_event(void *context, const struct wp_connection_event *event)
 {
     struct wp_service *service = context;
@@ -188,13 +215,7 @@ static void way_event(void *context, const struct wp_connection_event *event)
         service->doubts = true;
         wp_service_bar(service, WP_E_REMOVED);
     } else if (event->kind == WP_CONNECTION_REFUSED) {
-        snprintf(service->why, sizeof service->why, "%s",
-            error == WP_E_DENIED && event->text.size == 0 ? "the server rejected this device"
-                                                          : wp_error_text(error));
-        service->doubts = error == WP_E_AUTH || error == WP_E_REMOVED;
-        if (wp_refusal_bars(error)) {
-            wp_service_bar(service, error);
-        }
+        way_refused(service, event);
     } else if (event->kind == WP_CONNECTION_ANSWER &&
                wp_slice_equal(event->answer.method, wp_slice("gateways", strlen("gateways")))) {
         list_take(service, event);
@@ -220,7 +241,7 @@ static void way_ended(struct wp_service *service)
 {
     char why[sizeof service->why];
     unsigned least = service->refused ? REFUSED_MIN_MS : AGAIN_MIN_MS;
-    unsigned most = service->refused ? REFUSED_MAX_MS : AGAIN_MAX_MS;
+    unsigned most = service->refused ? REFUSED_MAX_MS : service->obstacle ? UNKNOWN_MAX_MS : AGAIN_MAX_MS;
     snprintf(why, sizeof why, "%s", service->why);
     online_set(service, false, why);
     service->ended_ms = wp_service_boot_ms(service);

@@ -51,6 +51,10 @@ void wp_incoming_outcome(const struct wp_mqtt_packet *packet, uint8_t code, stru
     event->text = packet->properties.reason_string;
     event->slug = user_property_find(&packet->properties, "wp-error");
     event->time_ms = number_parse(user_property_find(&packet->properties, "wp-time"));
+    if (packet->type == WP_MQTT_CONNACK) {
+        event->epoch = number_parse(user_property_find(&packet->properties, "wp-epoch"));
+        event->ttl_default_s = (uint32_t)number_parse(user_property_find(&packet->properties, "wp-ttl-default"));
+    }
     event->locked = wp_slice_equal(user_property_find(&packet->properties, "wp-warning"), wp_slice("locked", 6));
     event->error = code >= REFUSED_FROM ? slug_error(event->slug) : WP_OK;
 }

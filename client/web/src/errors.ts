@@ -14,6 +14,11 @@ const SENTENCES: Record<string, string> = {
   "no-device": "This person has not set up Wardpost.",
   "mailbox-full": "Their mailbox is full.",
   denied: "You are not allowed to do this.",
+  "unknown-device":
+    "The hospital's servers do not know this device. A restore may be under way. If this lasts, ask your administrator for a new link.",
+  held: "This device is on hold because the hospital's servers were restored. Ask your administrator to release it.",
+  "share-lost":
+    "The hospital's servers were restored without the key for your PIN. Ask your administrator for a replacement link, then set up again.",
   "not-encrypted": "This recipient cannot read encrypted messages. If it is a person, tell your administrator.",
 };
 

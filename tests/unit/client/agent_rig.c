@@ -512,7 +512,7 @@ static void core_open(struct rig_device *device)
 
 void rig_up(struct rig_device *device)
 {
-    struct wp_connection_event event = {.kind = WP_CONNECTION_UP};
+    struct wp_connection_event event = {.kind = WP_CONNECTION_UP, .epoch = device->rig->epoch};
     device->up = true;
     event_queue(device, event_make(&event, NULL, 0));
     for (size_t i = 0; i < device->box_size; i++) {

@@ -48,6 +48,7 @@ struct rig_device {
 
 struct rig {
     uint64_t now_ms;
+    uint64_t epoch; /* Told to devices that connect. */
     struct wp_sign_key root, issuer;
     struct wp_buffer issuer_packed;
     struct wp_arena arena;

@@ -273,10 +273,28 @@ static void a_required_pin_is_set_after_enrolment(void **state)
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, fake_setup, fake_teardown)
 
+static void an_unknown_or_held_device_keeps_its_store_and_keeps_trying(void **state)
+{
+    static const int refusals[] = {WP_E_UNKNOWN_DEVICE, WP_E_HELD};
+    struct fake *fake = *state;
+    assert_string_equal(enrol(fake, PIN), "");
+    for (size_t i = 0; i < sizeof refusals / sizeof refusals[0]; i++) {
+        fake_refuse(fake, refusals[i]);
+        fake_wait(fake, 120000);
+        assert_string_equal(json_string_value(fake_state(fake, "obstacle")), wp_error_slug(refusals[i]));
+        assert_string_equal(ask(fake, "chats"), "");
+        fake->cluster.refusal = WP_OK;
+        fake_wait(fake, 11000);
+        assert_true(is(fake, "online"));
+        assert_null(json_object_get(fake->reply, "obstacle"));
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         TEST(a_link_is_used_only_by_a_valid_enrolment),
+        TEST(an_unknown_or_held_device_keeps_its_store_and_keeps_trying),
         TEST(an_enrolment_killed_at_any_step_can_be_repeated),
         TEST(the_pin_opens_offline_until_the_lease_ends),
         TEST(the_lease_ends_while_the_app_is_closed),

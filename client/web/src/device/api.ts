@@ -16,6 +16,8 @@ export interface State extends Profile {
   pin_required: boolean;
   pin_length_min: number;
   refused: string;
+  obstacle?: "unknown-device" | "held" | "share-lost";
+  epoch?: number;
   clock_offset: number;
 }
 

@@ -4,6 +4,7 @@ import { useEffect, useState } from "preact/hooks";
 
 import { explain, slugOf } from "../errors";
 import { useIdle } from "../platform/idle";
+import { usePushRenewal } from "../platform/push";
 import { useUpdate } from "../platform/update";
 import { ask, start, useLoaded } from "../session";
 import { setClockOffset } from "../text";
@@ -41,6 +42,7 @@ function Pages({ link, setLink }: { link: string; setLink: (link: string) => voi
   const [covered, setCovered] = useState(false);
   const open = state?.enrolled === true && !state.locked;
   useIdle(open && state.pin && !covered, () => setCovered(true));
+  usePushRenewal(state?.online ? state.epoch : undefined);
   const update = useUpdate(state !== undefined && !link && !(open && state.pin));
   const clearLink = (): void => setLink("");
 

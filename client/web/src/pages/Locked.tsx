@@ -73,7 +73,7 @@ export function Unlock({ state, onUnlock }: { state: State; onUnlock: () => void
           My PIN has letters
         </button>
       )}
-      <StartAgain label="Forgot your PIN?" />
+      <StartAgain label={state.obstacle === "share-lost" || state.obstacle === "unknown-device" ? "Set up again" : "Forgot your PIN?"} />
     </Panel>
   );
 }

@@ -3,7 +3,8 @@ import { useEffect, useState } from "preact/hooks";
 
 import type { Chat, State } from "../device/api";
 import { useDirectChat } from "../direct/direct";
-import { count, peerName, sentence } from "../text";
+import { reason } from "../errors";
+import { count, peerName } from "../text";
 import { Icon } from "../ui/Icon";
 
 const QUIET_MS = 30_000;
@@ -29,7 +30,7 @@ export function Outage({ state, chats }: { state: State; chats?: Chat[] }): VNod
     };
   }, [state.online, direct]);
 
-  if (state.online || !long) return null;
+  if (state.online || !(long || state.obstacle)) return null;
   if (direct) {
     return (
       <div class="banner warning" role="alert">
@@ -46,7 +47,7 @@ export function Outage({ state, chats }: { state: State; chats?: Chat[] }): VNod
       <div>
         <b>Not connected. If it is urgent, call.</b> New messages cannot reach you.
         {state.waiting > 0 && ` ${count(state.waiting, "message")} will be sent when the connection returns.`}
-        {state.why && <small>{sentence(state.why)}</small>}
+        {state.why && <small>{reason(state.obstacle ?? "", state.why)}</small>}
       </div>
     </div>
   );

@@ -71,6 +71,13 @@ export interface Push {
 
 let queue: Promise<unknown> = Promise.resolve();
 
+/** A restored cluster may lack the subscription. This also runs behind the lock screen and in the background. */
+export function usePushRenewal(epoch: number | undefined): void {
+  useEffect(() => {
+    if (epoch) queue = queue.then(synchronise).catch(() => undefined);
+  }, [epoch]);
+}
+
 /** iOS does not announce a changed subscription, so it is checked whenever the app connects or comes to the front. */
 export function usePush(online: boolean): Push {
   const [state, setState] = useState<PushState>();

@@ -1,0 +1,161 @@
+/* The epoch is stored in the transaction that queues the replays, so a crash loses neither.
+ *
+ * A replay goes to one recipient under a new id. Under the old one, a team's shard that survived would
+ * discard it although a member's shard lost the copy, and a lost receipt would never be made again. */
+#include "client/core/epoch.h"
+
+#include <string.h>
+
+#include "base/error.h"
+#include "base/log.h"
+#include "client/core/messages.h"
+#include "client/core/names.h"
+#include "client/core/outbox.h"
+#include "client/core/outcome.h"
+#include "client/core/questions.h"
+#include "client/core/stat.h"
+
+#define DAY_S (24U * 3600)
+#define TTL_DEFAULT_S (7 * DAY_S)      /* If the gateway does not name the policy. */
+#define QUEUED_MAX (WP_OUTBOX_MAX / 2) /* Replays leave room for new messages. */
+
+static const char value_name[] = "epoch";
+
+int wp_device_epoch_load(struct wp_core *core)
+{
+    struct wp_slice value;
+    int error = wp_store_value_read(core->store, value_name, &value);
+    bool stored = !error && value.size == 16;
+    core->epoch = stored ? wp_get_u64le(value.data) : 0;
+    core->epoch_max = stored ? wp_get_u64le(value.data + 8) : 0;
+    return error == WP_E_NOT_FOUND ? WP_OK : error;
+}
+
+/* The head of the next row, or NULL at the end or after a failure. Resets the arena. */
+static void *head_next(
+    struct wp_core *core, struct wp_scan *scan, const ProtobufCMessageDescriptor *type, struct wp_row *row)
+{
+    ProtobufCMessage *head = NULL;
+    wp_arena_reset(&core->arena);
+    int error = core->failed ? core->failed : wp_store_next(core->store, scan, row);
+    wp_core_fail(core, error == WP_E_NOT_FOUND ? WP_OK : error);
+    return error || wp_row_head(core, row, type, &head) ? NULL : head;
+}
+
+static void contacts_expire(struct wp_core *core)
+{
+    struct wp_scan scan = {.table = WP_TABLE_CONTACTS};
+    struct wp_row row;
+    for (Wp__HomeContact *contact; (contact = head_next(core, &scan, &wp__home_contact__descriptor, &row));) {
+        contact->stale = true;
+        wp_row_save(core, WP_TABLE_CONTACTS, &row, &contact->base, wp_slice(NULL, 0));
+    }
+}
+
+static uint64_t age_s(const struct wp_core *core, const Wp__HomeMessage *message)
+{
+    return core->now_ms > message->time_ms ? (core->now_ms - message->time_ms) / 1000 : 0;
+}
+
+/* Fills in all but the recipient. A time to live of 0 means that the message has expired. */
+static int replay_prepare(struct wp_core *core, const struct wp_row *row, const Wp__HomeMessage *message,
+    uint32_t ttl_default_s, Wp__HomeOutgoing *outgoing, Wp__Letter *letter)
+{
+    int error = wp_message_letter(core, row, message, outgoing, letter);
+    if (error) {
+        return error;
+    }
+    ProtobufCBinaryData wire_id = message->wire_id.len > 0 ? message->wire_id : message->id;
+    uint32_t ttl_s = message->ttl_s ? message->ttl_s : ttl_default_s;
+    letter->id = message->letter_id.len > 0 ? message->letter_id : wire_id;
+    letter->to_team = message->chat[0] == '#';
+    letter->to = message->chat + 1;
+    outgoing->alone = outgoing->replay = true;
+    outgoing->ttl_s = age_s(core, message) < ttl_s ? ttl_s - (uint32_t)age_s(core, message) : 0;
+    if (message->stat && message->stat->answer) {
+        outgoing->lane = WP__LANE__ROUTINE; /* It has been acknowledged, so it must not ring. */
+    }
+    if (message->sealing == WP__SEALING__PLAIN && !letter->to_team) {
+        outgoing->id = wire_id; /* An integration has nothing else to recognise a duplicate by. */
+        outgoing->submitted = true;
+    } else if (outgoing->lane == WP__LANE__STAT) {
+        outgoing->resends = wire_id;
+    }
+    return WP_OK;
+}
+
+static int replay_queue(
+    struct wp_core *core, Wp__HomeOutgoing outgoing, const Wp__Letter *letter, char *person)
+{
+    if (outgoing.ttl_s == 0) {
+        return WP_E_EXPIRED;
+    }
+    outgoing.to = person;
+    return core->outgoing_count < QUEUED_MAX ? wp_outbox_add(core, &outgoing, letter) : WP_E_FULL;
+}
+
+/* What cannot be replayed ends here, because its receipt may never come. */
+static void message_replay(
+    struct wp_core *core, const struct wp_row *row, const Wp__HomeMessage *message, uint32_t ttl_default_s)
+{
+    Wp__HomeOutgoing outgoing;
+    Wp__Letter letter;
+    if (replay_prepare(core, row, message, ttl_default_s, &outgoing, &letter)) {
+        return;
+    }
+    size_t count = letter.to_team ? message->n_people : 1;
+    for (size_t i = 0; i < count && !core->failed; i++) {
+        if (letter.to_team && message->people[i]->state != WP__HOME_STATE__HOME_SENT) {
+            continue;
+        }
+        char *person = letter.to_team ? message->people[i]->person : letter.to;
+        int error = replay_queue(core, outgoing, &letter, person);
+        if (error) {
+            wp_outcome_add(core, wp_binary_slice(message->id), person,
+                error == WP_E_EXPIRED ? WP__HOME_STATE__HOME_EXPIRED : WP__HOME_STATE__HOME_REFUSED,
+                error == WP_E_EXPIRED ? WP_OK : error, core->now_ms);
+        }
+    }
+}
+
+/* Goes back through the last day, and further until it has seen every message without a final receipt. */
+static void history_replay(struct wp_core *core, uint32_t ttl_default_s)
+{
+    struct wp_scan scan = {.table = WP_TABLE_MESSAGES, .down = true};
+    struct wp_row row;
+    int64_t open = wp_store_count(core->store, WP_TABLE_MESSAGES, WP__HOME_STATE__HOME_SENT, NULL);
+    for (const Wp__HomeMessage *message;
+        (message = head_next(core, &scan, &wp__home_message__descriptor, &row));) {
+        if (row.state == WP__HOME_STATE__HOME_SENT) {
+            open--;
+            if (strcmp(message->from_device, core->identity.device) == 0) {
+                message_replay(core, &row, message, ttl_default_s);
+            }
+        } else if (age_s(core, message) < (uint64_t)DAY_S) {
+            wp_stat_acknowledge_again(core, row.key, message);
+        } else if (open <= 0) {
+            return;
+        }
+    }
+}
+
+void wp_device_epoch_take(struct wp_core *core, const struct wp_connection_event *up)
+{
+    uint8_t value[16];
+    if (up->epoch == core->epoch) {
+        return;
+    }
+    wp_log(WP_LOG_INFO, "cluster_epoch", "epoch=%llu before=%llu", (unsigned long long)up->epoch,
+        (unsigned long long)core->epoch);
+    core->epoch = up->epoch;
+    core->epoch_max = up->epoch > core->epoch_max ? up->epoch : core->epoch_max;
+    wp_put_u64le(value, core->epoch);
+    wp_put_u64le(value + 8, core->epoch_max);
+    wp_core_fail(core, wp_store_value_save(core->store, value_name, wp_slice(value, sizeof value)));
+    wp_questions_free(core); /* An unanswered upload may hold one-time keys that were already given out. */
+    contacts_expire(core);
+    history_replay(core, up->ttl_default_s ? up->ttl_default_s : TTL_DEFAULT_S);
+    wp_outbox_free(core);
+    wp_core_fail(core, wp_outbox_load(core));
+    wp_core_fail(core, wp_name_cache_load(core));
+}

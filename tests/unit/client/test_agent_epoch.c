@@ -1,0 +1,224 @@
+/* The device core across a restore or recovery (client/core/epoch.c). */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <string.h>
+
+#include <cmocka.h>
+
+#include "client/core/stat.h"
+#include "tests/unit/client/agent_rig.h"
+
+static struct rig *rig;
+static struct rig_device *ann;
+static struct rig_device *bob;
+
+/* Ann and Bob have a session, and Bob is offline. */
+static int setup(void **state)
+{
+    (void)state;
+    rig = rig_create();
+    ann = rig_add(rig, "ann", "phone");
+    bob = rig_add(rig, "bob", "phone");
+    rig_send(ann, "bob", "old");
+    rig_run(rig);
+    rig_down(bob);
+    return 0;
+}
+
+static int teardown(void **state)
+{
+    (void)state;
+    rig_destroy(rig);
+    return 0;
+}
+
+/* Drops queues, receipts and one-time keys. */
+static void lose(struct rig_device *device)
+{
+    for (size_t i = 0; i < device->box_size; i++) {
+        device->box[i].done = true;
+    }
+    device->one_time_next = device->one_time_count;
+}
+
+static void settle(void)
+{
+    for (unsigned i = 0; i < 4; i++) {
+        rig_run(rig);
+    }
+}
+
+static void reconnect(uint64_t epoch)
+{
+    rig->epoch = epoch;
+    for (unsigned i = 0; i < rig->count; i++) {
+        rig_down(&rig->devices[i]);
+        if (!rig->devices[i].gone) {
+            rig_up(&rig->devices[i]);
+        }
+    }
+    settle();
+}
+
+static void stat_send(const char *kind, const char *to, const char *text, int ttl_s)
+{
+    rig_ask(ann,
+        json_pack(
+            "{s:s, s:s, s:s, s:s, s:i}", "do", "send", kind, to, "text", text, "lane", "stat", "ttl", ttl_s),
+        NULL);
+    settle();
+}
+
+static json_t *ringing(void)
+{
+    return json_object_get(rig_ask(bob, json_pack("{s:s}", "do", "chats"), NULL), "unacknowledged");
+}
+
+static void acknowledge(void)
+{
+    json_t *key = json_object_get(json_array_get(ringing(), 0), "key");
+    rig_ask(bob, json_pack("{s:s, s:O}", "do", "acknowledge", "key", key), NULL);
+    settle();
+}
+
+static void lost_messages_come_before_queued_ones_wherever_the_sender_is_killed(void **state)
+{
+    for (int said = -1; said < 10; said++) {
+        setup(state);
+        rig_send(ann, "bob", "one");
+        rig_send(ann, "bob", "two");
+        settle();
+        rig_down(ann);
+        rig_send(ann, "bob", "three");
+        settle();
+        lose(bob);
+        ann->say_left = said;
+        reconnect(5);
+        ann->say_left = -1;
+        assert_string_equal(rig_chat(bob, "@ann"), "new old|new one|new two|new three");
+        assert_string_equal(
+            rig_chat(ann, "@bob"), "delivered old|delivered one|delivered two|delivered three");
+        assert_false(rig_missed(bob));
+        assert_true(bob->one_time_count > bob->one_time_next);
+        teardown(state);
+    }
+}
+
+static void a_message_that_survived_is_shown_once_although_it_changed_its_id(void **state)
+{
+    (void)state;
+    rig_down(ann);
+    rig_send(ann, "bob", "one");
+    settle();
+    rig->now_ms += 3600000;
+    rig_up(ann);
+    settle();
+    unsigned before = ann->publishes;
+    rig->epoch = 5;
+    for (unsigned i = 0; i < 2; i++) {
+        rig_kill(ann);
+        settle();
+    }
+    assert_int_equal(ann->publishes, before + 1);
+    reconnect(5);
+    assert_string_equal(rig_chat(bob, "@ann"), "new old|new one");
+}
+
+static void a_deleted_message_stays_deleted_when_its_receipt_was_lost(void **state)
+{
+    (void)state;
+    rig_send(ann, "bob", "one");
+    settle();
+    rig_down(ann);
+    rig_up(bob);
+    settle();
+    rig_ask(bob, json_pack("{s:s, s:s}", "do", "delete", "chat", "@ann"), NULL);
+    lose(ann);
+    reconnect(5);
+    assert_string_equal(rig_chat(bob, "@ann"), "");
+    assert_string_equal(rig_chat(ann, "@bob"), "delivered old|delivered one");
+}
+
+static void expired_messages_end_without_being_sent(void **state)
+{
+    (void)state;
+    rig_send(ann, "bob", "last week");
+    settle();
+    rig->now_ms += 8ULL * 24 * 3600 * 1000;
+    stat_send("to", "bob", "over", 60);
+    stat_send("to", "bob", "due", 600);
+    lose(bob);
+    rig->now_ms += 61000;
+    reconnect(5);
+    assert_string_equal(rig_chat(ann, "@bob"), "delivered old|expired last week|expired over|delivered due");
+    assert_string_equal(rig_chat(bob, "@ann"), "new old|new due");
+    assert_int_equal(json_array_size(ringing()), 1);
+}
+
+static void an_acknowledged_stat_is_acknowledged_again_and_stays_silent(void **state)
+{
+    (void)state;
+    stat_send("to", "bob", "bed 4", 600);
+    rig_down(ann);
+    rig_up(bob);
+    settle();
+    acknowledge();
+    lose(ann);
+    reconnect(5);
+    assert_null(ringing());
+    assert_int_equal(rig->acknowledged_count, 3); /* Twice for the original, and once for the replay. */
+}
+
+static void a_team_stat_that_another_member_took_reaches_only_those_who_lack_it(void **state)
+{
+    (void)state;
+    struct rig_device *cat = rig_add(rig, "cat", "phone");
+    stat_send("team", RIG_TEAM, "bed 4", 600);
+    size_t had = cat->box_size;
+    wp_stat_acknowledged(
+        ann->core, wp_slice(cat->box[had - 1].event->event.message.id, WP_UUID_SIZE), "cat", rig->now_ms);
+    struct rig_device *newcomer = rig_add(rig, "dan", "phone");
+    lose(bob);
+    reconnect(5);
+    assert_string_equal(rig_chat(bob, "#" RIG_TEAM), "new bed 4");
+    assert_null(ringing());
+    assert_int_equal(cat->box_size, had);
+    assert_int_equal(newcomer->box_size, 0);
+    assert_string_equal(rig_chat(ann, "#" RIG_TEAM), "delivered bed 4");
+}
+
+static void an_older_epoch_costs_neither_a_message_nor_a_newer_device(void **state)
+{
+    (void)state;
+    reconnect(5);
+    struct rig_device *tablet = rig_add(rig, "bob", "tablet");
+    rig_send(ann, "bob", "one");
+    settle();
+    tablet->gone = true;
+    reconnect(0);
+    rig_down(bob);
+    rig_send(ann, "bob", "two");
+    settle();
+    lose(bob);
+    tablet->gone = false;
+    reconnect(5);
+    assert_string_equal(rig_chat(tablet, "@ann"), "new one|new two");
+}
+
+#define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(lost_messages_come_before_queued_ones_wherever_the_sender_is_killed),
+        TEST(a_message_that_survived_is_shown_once_although_it_changed_its_id),
+        TEST(a_deleted_message_stays_deleted_when_its_receipt_was_lost),
+        TEST(expired_messages_end_without_being_sent),
+        TEST(an_acknowledged_stat_is_acknowledged_again_and_stays_silent),
+        TEST(a_team_stat_that_another_member_took_reaches_only_those_who_lack_it),
+        TEST(an_older_epoch_costs_neither_a_message_nor_a_newer_device),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
