@@ -97,7 +97,7 @@ goals: build ## measure throughput and latency against the goals, RUNS=5 runs of
 	@tools/setup test
 	@WP_BUILD=build/release /usr/bin/python3 tests/perf/goals.py --runs $(if $(filter command line,$(origin RUNS)),$(RUNS),5) $(if $(AGAINST),--against "$(AGAINST)") $(if $(TRIES),--tries $(TRIES))
 
-compare: ## throughput and latency of Wardpost, NATS, RabbitMQ and mosquitto side by side, RUNS=3 rounds of 11 minutes (needs root)
+compare: ## throughput and latency of Wardpost, NATS, RabbitMQ and mosquitto side by side, RUNS=3 rounds of about 20 minutes (needs root)
 	@tools/setup peers
 	@tools/build release $(PROGRAMS)
 	@WP_BUILD=build/release /usr/bin/python3 tests/compare/compare.py --runs $(if $(filter command line,$(origin RUNS)),$(RUNS),3)

@@ -92,6 +92,10 @@ struct option_row {
 static const struct option_row option_rows[] = {
     {{"playground", required_argument, NULL, 'p'}, "DIR", "playground to load (default ./playground)", 0, 0,
         0},
+    {{"cluster", required_argument, NULL, 'C'}, "SOCKET",
+        "load a deployed cluster over TLS, with users of its own; SOCKET is a router's admin socket", 0, 0, 0},
+    {{"ca", required_argument, NULL, 'C' + 128}, "DIR",
+        "with --cluster: the enrolment CA, which names the gateways (default ./wardpost-ca)", 0, 0, 0},
     NUMBER("users", 'u', "N", "recipients (default 1000; fanout: at most 4999)", users, 1, 99999),
     NUMBER("size", 'b', "BYTES", "body size (default 512, at least 24)", size, WP_LOAD_STAMP_SIZE, 1048576),
     NUMBER("seconds", 's', "S", "measured time (default 10; see above)", seconds, 1, 86400),
@@ -149,6 +153,8 @@ static const struct option_row option_rows[] = {
 void wp_bench_help_print(void)
 {
     printf("Usage: wardpost-bench SCENARIO --playground DIR [OPTIONS]\n"
+           "       wardpost-bench SCENARIO --cluster SOCKET [OPTIONS]\n"
+           "       wardpost-bench clean RUN_DIR --cluster SOCKET [--ca DIR]\n"
            "       wardpost-bench report RESULT.json... -o PAGE.html\n\nScenarios:\n");
     for (unsigned i = 0; i < SCENARIO_COUNT; i++) {
         printf("  %-8s %s\n", scenarios[i].name, scenarios[i].what);
@@ -169,13 +175,15 @@ void wp_bench_help_print(void)
         "\nExample:\n  wardpost-bench online --playground ./playground --users 100 --rate 500 --seconds 10\n"
         "  wardpost-bench online --playground ./playground --rate 500 --seconds 60 --fault kill-leader@10s "
         "--fault kill-all@40s\n"
+        "  wardpost-bench hospital --cluster admin.sock --users 500 --check\n"
         "  wardpost-bench online --target 127.0.0.1:1883 --rate 500\n"
         "  wardpost-bench online --null\n"
         "  wardpost-bench accept --json after.json && wardpost-bench report before.json after.json -o "
         "page.html\n"
-        "\nExit codes: 0 done, 1 the cluster broke a promise (--check), 64 usage, 69 the playground does not "
+        "\nExit codes: 0 done, 1 the cluster broke a promise (--check), 64 usage, 69 the cluster does not "
         "serve, "
-        "a fault\ncould not be repaired, or the end was not awaited, 70 out of memory, 74 cannot write.\n");
+        "a fault\ncould not be repaired, or the end was not awaited, 70 out of memory, 74 cannot write,\n"
+        "75 the clean-up is incomplete (--cluster): finish it with clean.\n");
 }
 
 static int number_take(struct wp_bench_arguments *arguments, const struct option_row *row, const char *text)
@@ -242,6 +250,10 @@ static int options_take(int argc, char **argv, struct wp_bench_arguments *argume
             }
         } else if (letter == 'p') {
             arguments->dir = optarg;
+        } else if (letter == 'C') {
+            arguments->cluster = optarg;
+        } else if (letter == 'C' + 128) {
+            arguments->ca = optarg;
         } else if (letter == 'j') {
             arguments->json = optarg;
         } else if (letter == 'A' || letter == 'D' || letter == 'M' || letter == 'L' || letter == 'w' + 128) {
@@ -277,6 +289,14 @@ static int options_take(int argc, char **argv, struct wp_bench_arguments *argume
 static int scenario_take(int argc, char **argv, struct wp_bench_arguments *arguments)
 {
     const char *name = optind < argc ? argv[optind] : NULL;
+    if (name && strcmp(name, "clean") == 0) {
+        if (optind + 2 != argc) {
+            fprintf(stderr, "wardpost-bench: clean needs the directory of one run\n");
+            return WP_E_INVALID;
+        }
+        arguments->clean = argv[optind + 1];
+        return WP_OK;
+    }
     for (unsigned i = 0; name && i < SCENARIO_COUNT; i++) {
         if (strcmp(scenarios[i].name, name) == 0) {
             arguments->scenario = &scenarios[i];
@@ -344,6 +364,7 @@ static const char *people_misfit_of(const struct wp_bench_arguments *arguments)
 static void defaults_fill(struct wp_bench_arguments *arguments)
 {
     const struct wp_bench_scenario *scenario = arguments->scenario;
+    arguments->dir = arguments->dir ? arguments->dir : "playground";
     arguments->senders = arguments->senders ? arguments->senders : scenario->senders;
     arguments->seconds = arguments->seconds ? arguments->seconds : scenario->seconds;
     if (arguments->rate == 0 && arguments->window == 0) {
@@ -368,14 +389,14 @@ static void defaults_fill(struct wp_bench_arguments *arguments)
 
 int wp_bench_arguments_parse(int argc, char **argv, struct wp_bench_arguments *arguments)
 {
-    *arguments = (struct wp_bench_arguments){
-        .dir = "playground", .prefix = "bench", .users = 1000, .size = 512, .warmup = 2};
+    *arguments = (struct wp_bench_arguments){.prefix = "bench", .users = 1000, .size = 512, .warmup = 2};
     int error = options_take(argc, argv, arguments);
     if (error || arguments->help) {
         return error;
     }
     error = scenario_take(argc, argv, arguments);
-    if (error) {
+    error = error ? error : wp_bench_cluster_take(arguments);
+    if (error || arguments->clean) {
         return error;
     }
     if ((arguments->rate > 0 || arguments->rate_max) && arguments->window > 0) {

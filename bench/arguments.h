@@ -48,6 +48,9 @@ struct wp_bench_login {
 struct wp_bench_arguments {
     const struct wp_bench_scenario *scenario;
     const char *dir;
+    const char *cluster; /* The admin socket of a deployed cluster, or NULL. */
+    const char *ca;      /* The directory of its CA, or NULL for the default. */
+    const char *clean;   /* The run to clean up, or NULL. There is no scenario then. */
     const char *json;
     const char *prefix;
     const char *history; /* NULL: none */
@@ -79,6 +82,9 @@ int wp_bench_arguments_parse(int argc, char **argv, struct wp_bench_arguments *r
 
 /* Takes one of --target, --mqtt, --login, --watch. As wp_bench_arguments_parse. */
 int wp_bench_target_take(struct wp_bench_arguments *arguments, int letter, const char *text);
+
+/* Checks the options that go with --cluster, and fills in its defaults. As wp_bench_arguments_parse. */
+int wp_bench_cluster_take(struct wp_bench_arguments *arguments);
 
 /* Returns the option that the dialect does not support, or NULL. */
 const char *wp_bench_dialect_misfit(const struct wp_bench_arguments *arguments);

@@ -1,10 +1,11 @@
-/* The options that belong to --target. */
+/* The options that belong to --target and --cluster. */
 #include <stdio.h>
 #include <string.h>
 
 #include "base/error.h"
 #include "base/input.h"
 #include "bench/arguments.h"
+#include "bench/cluster/manifest.h"
 #include "bench/dialect.h"
 
 static int watched_take(struct wp_bench_arguments *arguments, const char *text)
@@ -65,6 +66,28 @@ const char *wp_bench_dialect_misfit(const struct wp_bench_arguments *arguments)
     }
     bool nats = arguments->dialect == &wp_dialect_nats || arguments->dialect == &wp_dialect_jetstream;
     return nats && (arguments->tls || arguments->mqtt5) ? "--tls or --mqtt with a NATS dialect" : NULL;
+}
+
+int wp_bench_cluster_take(struct wp_bench_arguments *arguments)
+{
+    const char *problem = NULL;
+    if (!arguments->cluster) {
+        problem = arguments->ca || arguments->clean ? "--ca and clean need --cluster SOCKET" : NULL;
+    } else if (arguments->fault_count > 0) {
+        problem = "--fault works only in a playground, not with --cluster";
+    } else if (arguments->dir || arguments->null_server || arguments->target_count || arguments->watched_count) {
+        problem = "--cluster cannot be combined with --playground, --null, --target or --watch";
+    } else if (strlen(arguments->prefix) > WP_MANIFEST_PREFIX_SIZE_MAX) {
+        problem = "with --cluster, --prefix has at most 19 characters";
+    } else if (arguments->scenario && arguments->persons == WP_PERSONS_NONE) {
+        /* Production policies refuse plain messages, and an integration's messages to a large team. */
+        bool teams = arguments->scenario->team || arguments->scenario->hospital;
+        arguments->persons = teams ? WP_PERSONS_ALL : WP_PERSONS_RECIPIENTS;
+    }
+    if (problem) {
+        fprintf(stderr, "wardpost-bench: %s\n", problem);
+    }
+    return problem ? WP_E_INVALID : WP_OK;
 }
 
 int wp_bench_target_take(struct wp_bench_arguments *arguments, int letter, const char *text)

@@ -5,6 +5,7 @@
 
 #include "bench/arguments.h"
 #include "bench/beside.h"
+#include "bench/cluster/deployment.h"
 #include "bench/load.h"
 #include "bench/null_server.h"
 #include "bench/report.h"
@@ -14,6 +15,9 @@
 struct wp_bench {
     struct wp_bench_arguments arguments;
     struct wp_playground playground;
+    struct wp_deployment *deployment; /* NULL without --cluster. */
+    struct wp_bench_site site;
+    char authority_dir[WP_PLAYGROUND_PATH_SIZE + 16], keys_dir[WP_PLAYGROUND_PATH_SIZE + 16];
     struct wp_profile gateways;
     struct wp_bench_identity *senders, *receivers;
     uint32_t server_count;                   /* of report.processes: they come first */

@@ -12,7 +12,7 @@
 #include "base/clock.h"
 #include "client/core/prekeys.h"
 #include "client/mqtt/connection.h"
-#include "client/mqtt/stream.h"
+#include "client/mqtt/uplink.h"
 #include "ctl/api/operator.h"
 #include "ctl/pki/authority.h"
 
@@ -25,7 +25,8 @@
 #define ARENA_BYTES 16384u
 
 struct job {
-    const struct wp_enrolment_site *site;
+    const struct wp_bench_site *site;
+    const struct wp_enrolment_requests *requests;
     struct ctl_authority authority;
     struct wp_bench_identity *identities;
     uint32_t count;
@@ -47,6 +48,7 @@ struct worker {
     struct wp_stream *stream;
     int error;
     bool finished;
+    uint32_t step;
     struct wp_bench_name name;
     char text[256];
 };
@@ -155,6 +157,17 @@ static int prekeys_upload(struct worker *worker)
         worker->connection, "prekeys", 1, wp_slice(packed, wp__prekeys_put__pack(&put, packed)));
 }
 
+static int request_next(struct worker *worker)
+{
+    const struct wp_enrolment_requests *requests = worker->job->requests;
+    int error = requests
+                    ? requests->ask(requests->context, worker->name.user, worker->step++, worker->connection)
+                    : WP_E_NOT_FOUND;
+    uv_timer_again(&worker->deadline);
+    worker->finished = error == WP_E_NOT_FOUND;
+    return worker->finished ? WP_OK : error;
+}
+
 static void stream_ready(void *context)
 {
     struct worker *worker = context;
@@ -172,7 +185,9 @@ static void stream_data(void *context, struct wp_slice bytes)
     int error = wp_connection_receive(worker->connection, bytes, wp_clock_mono_us() / 1000);
     while (!error && !worker->finished && wp_connection_event(worker->connection, &event)) {
         error = event.kind == WP_CONNECTION_UP ? prekeys_upload(worker) : event.error;
-        worker->finished = event.kind == WP_CONNECTION_ANSWER;
+        if (!error && event.kind == WP_CONNECTION_ANSWER) {
+            error = request_next(worker);
+        }
     }
     worker->finished |= error != WP_OK;
     if (worker->finished) {
@@ -216,6 +231,7 @@ static int attempt_run(struct worker *worker, uint32_t turn)
         return error;
     }
     worker->finished = false;
+    worker->step = 0;
     worker->text[0] = '\0';
     uv_update_time(&worker->loop);
     error = connection_create(worker, &grant);
@@ -223,7 +239,7 @@ static int attempt_run(struct worker *worker, uint32_t turn)
         error = wp_stream_connect(&worker->loop, &way, PATIENCE_MS, worker->tls, &callbacks, &worker->stream);
     }
     if (!error) {
-        uv_timer_start(&worker->deadline, deadline_passed, PATIENCE_MS, 0);
+        uv_timer_start(&worker->deadline, deadline_passed, PATIENCE_MS, PATIENCE_MS);
         uv_run(&worker->loop, UV_RUN_DEFAULT);
         error = worker->error;
     }
@@ -286,10 +302,9 @@ static int worker_start(struct worker *worker, struct job *job, char *ret_text, 
     uv_timer_init(&worker->loop, &worker->deadline);
     worker->deadline.data = worker;
     wp_arena_init(&worker->arena, ARENA_BYTES);
-    int error = wp_operator_create(job->site->playground, &worker->op);
+    int error = wp_bench_site_operator(job->site, &worker->op);
     if (!error && gateways->tls) {
-        error = wp_tls_client_create(
-            gateways->ca_path[0] ? gateways->ca_path : NULL, &worker->tls, ret_text, text_size);
+        error = wp_uplink_tls_create(gateways, &worker->tls, ret_text, text_size);
     }
     if (!error && pthread_create(&worker->thread, NULL, worker_run, worker) != 0) {
         error = WP_E_NOMEM;
@@ -301,10 +316,10 @@ static int worker_start(struct worker *worker, struct job *job, char *ret_text, 
     return error;
 }
 
-int wp_enrolment_run(const struct wp_enrolment_site *site, struct wp_bench_identity *identities,
-    uint32_t count, char *ret_text, size_t text_size)
+int wp_enrolment_run(const struct wp_bench_site *site, struct wp_bench_identity *identities, uint32_t count,
+    const struct wp_enrolment_requests *requests, char *ret_text, size_t text_size)
 {
-    struct job job = {.site = site, .identities = identities, .count = count};
+    struct job job = {.site = site, .requests = requests, .identities = identities, .count = count};
     struct worker workers[WORKERS];
     unsigned started = 0;
     int error = ctl_authority_load(site->authority_dir, &job.authority, ret_text, text_size);

@@ -4,18 +4,20 @@
 #define WP_BENCH_ENROLMENT_H
 
 #include "bench/identity.h"
-#include "client/mqtt/profile.h"
-#include "ctl/api/playground.h"
+#include "bench/site.h"
+#include "client/mqtt/connection.h"
 
-struct wp_enrolment_site {
-    const struct wp_playground *playground; /* Its routers take the admin calls. */
-    const char *authority_dir;              /* It holds issuer.key. */
-    const struct wp_profile *gateways;
+/* What a device requests on its first connection, one request after the other. `ask` runs on several threads,
+ * and returns WP_E_NOT_FOUND when `step` is past the last request. */
+struct wp_enrolment_requests {
+    int (*ask)(const void *context, const char *user, uint32_t step, struct wp_connection *connection);
+    const void *context;
 };
 
 /* Enrols each identity that is not yet `enrolled`, replacing any device of the same name. The users must
- * exist. Blocks. Returns WP_OK or an error with a sentence; some may be enrolled even then. */
-int wp_enrolment_run(const struct wp_enrolment_site *site, struct wp_bench_identity *identities,
-    uint32_t count, char *ret_text, size_t text_size);
+ * exist. `requests` may be NULL. Blocks. Returns WP_OK or an error with a sentence; some may be enrolled even
+ * then. */
+int wp_enrolment_run(const struct wp_bench_site *site, struct wp_bench_identity *identities, uint32_t count,
+    const struct wp_enrolment_requests *requests, char *ret_text, size_t text_size);
 
 #endif

@@ -18,6 +18,7 @@
 #include "base/error.h"
 #include "bench/stamp.h"
 #include "bench/witness.h"
+#include "client/mqtt/uplink.h"
 #include "proto/address.h"
 
 #define CONNECT_TIMEOUT_US 30000000u
@@ -548,8 +549,7 @@ int wp_load_run(
         error = wp_letters_create(config, &ret_result->letters, &load->letters);
     }
     if (!error && config->gateways->tls) {
-        error = wp_tls_client_create(config->gateways->ca_path[0] ? config->gateways->ca_path : NULL,
-            &load->tls, load->text, sizeof load->text);
+        error = wp_uplink_tls_create(config->gateways, &load->tls, load->text, sizeof load->text);
     }
     if (error) {
         wp_load_fail(load, error, load->text[0] ? load->text : wp_error_text(error));

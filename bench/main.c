@@ -1,4 +1,4 @@
-/* `wardpost-bench`: load and latency against a playground, as devices see them. */
+/* `wardpost-bench`: load and latency against a playground or a deployed cluster, as devices see them. */
 #include <sodium.h>
 #include <signal.h>
 #include <stdio.h>
@@ -8,6 +8,7 @@
 
 #include "base/error.h"
 #include "bench/bench.h"
+#include "bench/cluster/supervisor.h"
 #include "bench/figures.h"
 #include "bench/hgrm.h"
 #include "bench/page.h"
@@ -88,6 +89,17 @@ static int exit_of(int error)
                                                         : EXIT_UNAVAILABLE;
 }
 
+static int bench_run(struct wp_bench *bench)
+{
+    char text[512] = "";
+    int error = wp_bench_prepare(bench, text, sizeof text);
+    error = error ? error : wp_bench_measure(bench, text, sizeof text);
+    if (error) {
+        fprintf(stderr, "wardpost-bench: %s\n", text[0] ? text : wp_error_text(error));
+    }
+    return error ? exit_of(error) : bench_report(bench);
+}
+
 /* Thousands of devices need as many files. */
 static void files_allow(void)
 {
@@ -111,7 +123,6 @@ int main(int argc, char **argv)
         return EXIT_SOFTWARE;
     }
     int exit_code = EXIT_USAGE;
-    char text[512] = "";
     bench->report.setup = wp_setup_create(argc, argv);
     if (wp_bench_arguments_parse(argc, argv, &bench->arguments) == WP_OK) {
         if (bench->arguments.help) {
@@ -119,12 +130,7 @@ int main(int argc, char **argv)
             exit_code = 0;
         } else {
             files_allow();
-            int error = wp_bench_prepare(bench, text, sizeof text);
-            error = error ? error : wp_bench_measure(bench, text, sizeof text);
-            exit_code = error ? exit_of(error) : bench_report(bench);
-            if (error) {
-                fprintf(stderr, "wardpost-bench: %s\n", text[0] ? text : wp_error_text(error));
-            }
+            exit_code = bench->arguments.cluster ? wp_supervisor_run(bench, bench_run) : bench_run(bench);
         }
     }
     json_decref(bench->report.setup);

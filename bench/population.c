@@ -9,6 +9,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "base/clock.h"
 #include "base/error.h"
 #include "base/input_json.h"
 #include "ctl/api/operator.h"
@@ -18,11 +19,15 @@
 #define TRIES_MAX 20u
 #define PAUSE_MS 250u /* a shard finds a leader within a second or two */
 
-/* A file for each prefix: generators that run at once do not write over each other's. */
-static int secrets_path(const struct wp_playground *playground, const char *prefix, char *path, size_t size)
+static bool is_transient(int error)
 {
-    char dir[WP_PLAYGROUND_PATH_SIZE + 16];
-    snprintf(dir, sizeof dir, "%s/bench", playground->dir);
+    return error == WP_E_UNAVAILABLE || error == WP_E_NOT_LEADER;
+}
+
+/* A file for each prefix: generators that run at once do not write over each other's. */
+static int secrets_path(const struct wp_bench_site *site, const char *prefix, char *path, size_t size)
+{
+    const char *dir = site->keys_dir;
     mkdir(dir, 0700); /* it may be there; opening the file below tells when it is not */
     int length = snprintf(path, size, "%s/%s.json", dir, prefix);
     return length > 0 && (size_t)length < size ? WP_OK : WP_E_TOO_LARGE;
@@ -122,6 +127,10 @@ static int provision(struct wp_operator *op, json_t *users, json_t *secrets, cha
         size_t i;
         bool pause = false;
         error = provision_once(op, wanted, secrets, &errors, ret_text, text_size);
+        if (is_transient(error) && tries < TRIES_MAX) {
+            error = json_array_extend(again, wanted) ? WP_E_NOMEM : WP_OK;
+            pause = true;
+        }
         json_array_foreach(errors, i, row)
         {
             error = error ? error : failed_take(op, row, again, &pause, ret_text, text_size);
@@ -142,11 +151,11 @@ static int provision(struct wp_operator *op, json_t *users, json_t *secrets, cha
     return error;
 }
 
-static int missing_make(const struct wp_playground *playground, const char *prefix, uint32_t count,
+static int missing_make(const struct wp_bench_site *site, const char *prefix, uint32_t count,
     json_t *secrets, uint32_t *ret_made, char *ret_text, size_t text_size)
 {
     struct wp_operator *op = NULL;
-    int error = wp_operator_create(playground, &op);
+    int error = wp_bench_site_operator(site, &op);
     json_t *users = json_array();
     *ret_made = 0;
     for (uint32_t i = 0; i < count && !error; i++) {
@@ -172,17 +181,17 @@ static int missing_make(const struct wp_playground *playground, const char *pref
     return error;
 }
 
-int wp_population_prepare(const struct wp_playground *playground, const char *prefix, uint32_t count,
+int wp_population_prepare(const struct wp_bench_site *site, const char *prefix, uint32_t count,
     struct wp_bench_identity **ret_identities, char *ret_text, size_t text_size)
 {
     char path[WP_PLAYGROUND_PATH_SIZE + 96];
     uint32_t made = 0;
-    int error = secrets_path(playground, prefix, path, sizeof path);
+    int error = secrets_path(site, prefix, path, sizeof path);
     if (error) {
         return error;
     }
     json_t *secrets = secrets_load(path);
-    error = missing_make(playground, prefix, count, secrets, &made, ret_text, text_size);
+    error = missing_make(site, prefix, count, secrets, &made, ret_text, text_size);
     if (made > 0) {
         /* Also after an error: what was made must be known to the next run. */
         int saved = secrets_save(path, secrets, ret_text, text_size);
@@ -206,12 +215,12 @@ int wp_population_prepare(const struct wp_playground *playground, const char *pr
 }
 
 /* Creates the users of the devices that are not enrolled. Repeating it is harmless. */
-static int users_make(const struct wp_playground *playground, const struct wp_bench_identity *identities,
+static int users_make(const struct wp_bench_site *site, const struct wp_bench_identity *identities,
     uint32_t count, char *ret_text, size_t text_size)
 {
     struct wp_operator *op = NULL;
     json_t *users = json_array();
-    int error = wp_operator_create(playground, &op);
+    int error = wp_bench_site_operator(site, &op);
     for (uint32_t i = 0; i < count && !error; i++) {
         if (!identities[i].enrolled) {
             const struct wp_bench_name name = wp_bench_name_of(&identities[i]);
@@ -248,12 +257,12 @@ static bool keys_load(const json_t *secrets, struct wp_bench_identity *identity)
            sodium_hex2bin((uint8_t *)&identity->keys, size, hex, 2 * size, NULL, NULL, NULL) == 0;
 }
 
-int wp_population_enrol(const struct wp_enrolment_site *site, const char *prefix, uint32_t count,
+int wp_population_enrol(const struct wp_bench_site *site, const char *prefix, uint32_t count,
     uint32_t devices, struct wp_bench_identity **ret_identities, char *ret_text, size_t text_size)
 {
     char path[WP_PLAYGROUND_PATH_SIZE + 96];
     uint32_t total = count * devices, missing = 0;
-    int error = secrets_path(site->playground, prefix, path, sizeof path);
+    int error = secrets_path(site, prefix, path, sizeof path);
     struct wp_bench_identity *identities = error ? NULL : calloc(total, sizeof *identities);
     if (!identities) {
         return error ? error : WP_E_NOMEM;
@@ -266,8 +275,8 @@ int wp_population_enrol(const struct wp_enrolment_site *site, const char *prefix
         missing += !identities[i].enrolled;
     }
     if (missing > 0) {
-        error = users_make(site->playground, identities, total, ret_text, text_size);
-        error = error ? error : wp_enrolment_run(site, identities, total, ret_text, text_size);
+        error = users_make(site, identities, total, ret_text, text_size);
+        error = error ? error : wp_enrolment_run(site, identities, total, NULL, ret_text, text_size);
         int saved = keys_save(path, secrets, identities, total, ret_text, text_size);
         error = error ? error : saved;
     }
@@ -296,7 +305,7 @@ static int member_names(const struct wp_bench_identity *identities, uint32_t cou
     return WP_OK;
 }
 
-int wp_population_team(const struct wp_playground *playground, const char *team,
+static int team_make_once(const struct wp_bench_site *site, const char *team,
     const struct wp_bench_identity *const members[2], const uint32_t counts[2], char *ret_text,
     size_t text_size)
 {
@@ -304,7 +313,7 @@ int wp_population_team(const struct wp_playground *playground, const char *team,
     char path[128];
     json_t *names = json_array();
     snprintf(ret_text, text_size, "out of memory");
-    int error = wp_operator_create(playground, &op);
+    int error = wp_bench_site_operator(site, &op);
     for (int i = 0; i < 2 && !error; i++) {
         error = member_names(members[i], counts[i], names);
     }
@@ -327,4 +336,17 @@ int wp_population_team(const struct wp_playground *playground, const char *team,
     json_decref(names);
     wp_operator_destroy(&op);
     return error;
+}
+
+int wp_population_team(const struct wp_bench_site *site, const char *team,
+    const struct wp_bench_identity *const members[2], const uint32_t counts[2], char *ret_text,
+    size_t text_size)
+{
+    for (unsigned tries = 0;; tries++) {
+        int error = team_make_once(site, team, members, counts, ret_text, text_size);
+        if (tries == TRIES_MAX || !(is_transient(error) || error == WP_E_EXISTS)) {
+            return error;
+        }
+        wp_clock_sleep_ms(PAUSE_MS);
+    }
 }

@@ -7,6 +7,7 @@
 
 #include "base/error.h"
 #include "bench/bench.h"
+#include "bench/cluster/overdue.h"
 #include "bench/costs.h"
 #include "bench/population.h"
 
@@ -61,14 +62,26 @@ static int gateways_find(struct wp_bench *bench, char *text, size_t text_size)
 static int group_make(struct wp_bench *bench, const char *group, uint32_t count, uint32_t devices,
     struct wp_bench_identity **ret_identities, char *text, size_t text_size)
 {
-    char prefix[WP_BENCH_PREFIX_SIZE_MAX + 16], authority[WP_PLAYGROUND_PATH_SIZE + 16];
+    char prefix[WP_BENCH_PREFIX_SIZE_MAX + 16];
     snprintf(prefix, sizeof prefix, "%s-%s%s", bench->arguments.prefix, group, devices ? "p" : "");
-    if (devices == 0) {
-        return wp_population_prepare(&bench->playground, prefix, count, ret_identities, text, text_size);
+    int error = bench->deployment
+                    ? wp_manifest_group_add(&bench->deployment->manifest, prefix, count, text, text_size)
+                    : WP_OK;
+    if (error) {
+        return error;
     }
-    snprintf(authority, sizeof authority, "%s/authority", bench->playground.dir);
-    const struct wp_enrolment_site site = {&bench->playground, authority, &bench->gateways};
-    return wp_population_enrol(&site, prefix, count, devices, ret_identities, text, text_size);
+    if (devices == 0) {
+        return wp_population_prepare(&bench->site, prefix, count, ret_identities, text, text_size);
+    }
+    return wp_population_enrol(&bench->site, prefix, count, devices, ret_identities, text, text_size);
+}
+
+static int team_make(struct wp_bench *bench, const char *team, const struct wp_bench_identity *const members[2],
+    const uint32_t counts[2], char *text, size_t text_size)
+{
+    int error =
+        bench->deployment ? wp_manifest_team_add(&bench->deployment->manifest, team, text, text_size) : WP_OK;
+    return error ? error : wp_population_team(&bench->site, team, members, counts, text, text_size);
 }
 
 /* Other traffic: from senders to recipients that the measurement has nothing to do with. */
@@ -117,7 +130,7 @@ static int hospital_make(struct wp_bench *bench, char *text, size_t text_size)
         const uint32_t counts[] = {wp_traffic_team(devices, first).count, 0};
         char team[WP_NAME_SIZE_MAX + 1];
         wp_traffic_team_name(bench->team, first, team);
-        error = wp_population_team(&bench->playground, team, members, counts, text, text_size);
+        error = team_make(bench, team, members, counts, text, text_size);
     }
     return error;
 }
@@ -136,7 +149,7 @@ static int people_make(struct wp_bench *bench, char *text, size_t text_size)
     if (!error && arguments->scenario->team) {
         const struct wp_bench_identity *const members[] = {bench->senders, bench->receivers};
         const uint32_t counts[] = {arguments->senders, arguments->users};
-        error = wp_population_team(&bench->playground, bench->team, members, counts, text, text_size);
+        error = team_make(bench, bench->team, members, counts, text, text_size);
     }
     return error;
 }
@@ -144,6 +157,12 @@ static int people_make(struct wp_bench *bench, char *text, size_t text_size)
 static int playground_prepare(struct wp_bench *bench, char *text, size_t text_size)
 {
     int error = wp_playground_load(bench->arguments.dir, &bench->playground, text, text_size);
+    snprintf(bench->authority_dir, sizeof bench->authority_dir, "%s/authority", bench->playground.dir);
+    snprintf(bench->keys_dir, sizeof bench->keys_dir, "%s/bench", bench->playground.dir);
+    bench->site = (struct wp_bench_site){.playground = &bench->playground,
+        .authority_dir = bench->authority_dir,
+        .keys_dir = bench->keys_dir,
+        .gateways = &bench->gateways};
     error = error ? error : gateways_find(bench, text, text_size);
     error = error ? error : people_make(bench, text, text_size);
     listeners_choose(bench, bench->arguments.tls);
@@ -152,6 +171,23 @@ static int playground_prepare(struct wp_bench *bench, char *text, size_t text_si
         fprintf(stderr, "disk: 4 KiB fdatasync p50 %.3f ms, p99 %.3f ms on %s\n",
             (double)bench->floor.p50_us / 1000.0, (double)bench->floor.p99_us / 1000.0,
             bench->floor.file_system);
+    }
+    return error;
+}
+
+/* Users cannot be deleted, so one person shows that enrolment works before all the others are created. */
+static int deployment_prepare(struct wp_bench *bench, char *text, size_t text_size)
+{
+    struct wp_deployment *deployment = bench->deployment;
+    struct wp_bench_identity *probe = NULL;
+    bench->site = deployment->site;
+    bench->gateways = deployment->gateways;
+    process_add(bench, "generator", (int)getpid());
+    int error = group_make(bench, "probe-", 1, 1, &probe, text, text_size);
+    free(probe);
+    error = error ? error : people_make(bench, text, text_size);
+    if (!error && deployment->manifest.stat && (error = wp_overdue_covers_set(deployment))) {
+        snprintf(text, text_size, "%s", deployment->text);
     }
     return error;
 }
@@ -216,6 +252,7 @@ int wp_bench_prepare(struct wp_bench *bench, char *text, size_t text_size)
     bool plain = arguments->target_count > 0;
     snprintf(bench->team, sizeof bench->team, "%s-team", arguments->prefix);
     int error = plain                    ? target_prepare(bench, text, text_size)
+                : bench->deployment      ? deployment_prepare(bench, text, text_size)
                 : arguments->null_server ? null_server_prepare(bench, text, text_size)
                                          : playground_prepare(bench, text, text_size);
     bench->config = (struct wp_load_config){.gateways = &bench->gateways,

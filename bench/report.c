@@ -64,6 +64,8 @@ static void special_rows(const struct wp_report *report, FILE *out)
         fprintf(out, "all connected after %.1f s", (double)result->connected_us / 1e6);
         if (each > 0) {
             fprintf(out, "; %.1f KiB of the servers' memory for each\n", each / 1024.0);
+        } else if (report->process_count == 1) { /* Only the generator is watched. */
+            fputc('\n', out);
         } else {
             fprintf(out, "; the servers had the memory already\n");
         }

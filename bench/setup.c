@@ -41,6 +41,11 @@ json_t *wp_setup_create(int argc, char *const *argv)
 static json_t *target_describe(const struct wp_bench *bench)
 {
     const struct wp_playground *playground = &bench->playground;
+    const struct wp_deployment *deployment = bench->deployment;
+    if (deployment) {
+        return json_pack("{s:s,s:s,s:s,s:i,s:i}", "target", "cluster", "cluster_id", deployment->cluster_id,
+            "run", deployment->manifest.run, "routers", deployment->routers, "shards", deployment->shards);
+    }
     if (playground->node_count == 0) {
         return json_pack("{s:s}", "target", bench->null_server ? "null server" : "broker");
     }

@@ -13,7 +13,7 @@ import sys
 
 PAGES = {"wardpost": 1, "wardpostctl": 1, "wardpost-router": 8, "wardpost-gateway": 8, "wardpost-bench": 1, "wardpost-check": 1}
 PURPOSES = {"wardpost": "send secure messages to people and teams", "wardpostctl": "set up, monitor and manage a Wardpost cluster",
-            "wardpost-bench": "measure a playground under load", "wardpost-check": "check a recorded history for delivery errors"}
+            "wardpost-bench": "measure a cluster under load", "wardpost-check": "check a recorded history for delivery errors"}
 WITH_VERBS = ("wardpost", "wardpostctl")
 ENTRY = re.compile(r"^  (\S.*?) {2,}(\S.*)$")
 COMMON = {"--home", "--output", "--help", "--version", "--dir", "--json"}

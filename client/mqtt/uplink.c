@@ -5,7 +5,7 @@
 
 #define LOOKUP_MS 9000u /* For a name that was never found, if there is another gateway. */
 
-static int tls_create(
+int wp_uplink_tls_create(
     const struct wp_profile *profile, struct wp_tls_client **ret_tls, char *ret_text, size_t text_size)
 {
     return profile->tls_pinned ? wp_tls_client_create_pinned(
@@ -17,7 +17,7 @@ static int tls_create(
 int wp_uplink_prepare(
     struct wp_uplink *uplink, const struct wp_profile *profile, char *ret_text, size_t text_size)
 {
-    int error = profile->tls ? tls_create(profile, &uplink->tls, ret_text, text_size) : WP_OK;
+    int error = profile->tls ? wp_uplink_tls_create(profile, &uplink->tls, ret_text, text_size) : WP_OK;
     if (error) {
         return error;
     }

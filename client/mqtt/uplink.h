@@ -31,4 +31,8 @@ void wp_uplink_fini(struct wp_uplink *uplink);
 
 struct wp_transport wp_uplink_transport(struct wp_uplink *uplink);
 
+/* TLS settings that trust the profile's pin, its CA file or the system's roots. Errors as in stream.h. */
+int wp_uplink_tls_create(
+    const struct wp_profile *profile, struct wp_tls_client **ret_tls, char *ret_text, size_t text_size);
+
 #endif

@@ -43,11 +43,12 @@ def listens(port):
 
 
 class Wardpost:
+    """With `persons`, recipients are enrolled and bodies are encrypted, as production policies require."""
     stores = True
 
-    def __init__(self, routers):
-        self.routers, self.playground = routers, None
-        self.name = f"Wardpost, {routers} router{'s' if routers > 1 else ''}"
+    def __init__(self, routers, persons=False):
+        self.routers, self.persons, self.playground = routers, persons, None
+        self.name = f"Wardpost, {routers} router{'s' if routers > 1 else ''}, {'persons' if persons else 'plain'}"
         self.means = "on the disk of a majority of the routers" if routers > 1 else "on disk"
 
     def version(self):
@@ -184,7 +185,7 @@ class RabbitMq(Broker):
 
 
 def every():
-    return [Wardpost(3), Wardpost(1), JetStream(3), JetStream(1), CoreNats(3), CoreNats(1), RabbitMq(), Mosquitto()]
+    return [Wardpost(3, persons=True), Wardpost(3), Wardpost(1), JetStream(3), JetStream(1), CoreNats(3), CoreNats(1), RabbitMq(), Mosquitto()]
 
 
 @contextlib.contextmanager
@@ -203,6 +204,8 @@ def running(broker):
 def bench(broker, *words):
     """Runs wardpost-bench against a running broker and returns its JSON. Raises RuntimeError if it fails."""
     command = [BIN / "wardpost-bench", *words, *broker.words(), "--json", "-"]
+    if getattr(broker, "persons", False):  # A gateway encrypts for at most 256 members, so a person writes to the team.
+        command += ["--persons", "all" if words[0] == "fanout" else "recipients"]
     try:
         done = subprocess.run(list(map(str, command)), capture_output=True, text=True, check=False, timeout=600)
     except subprocess.TimeoutExpired as error:

@@ -340,6 +340,9 @@ def test_a_cluster_with_names_and_ipv6_forms_and_grows(site):
         four.run(f"wardpost --home {user} enrol {link}")
     four.run("wardpost --home alice send bob 'bed 4'")
     wait_until(lambda: "bed 4" in four.run("wardpost --home bob chats").stdout, 60, "the message", final=True)
+    load = four.run("wardpost-bench online --cluster /run/wardpost-router/admin.sock --users 4 --senders 2 "
+                    "--rate 20 --warmup 1 --seconds 1 --check --json -")
+    assert json.loads(load.stdout)["check"]["delivered"] > 0 and "users deactivated: 7," in load.stderr
 
     one.run("wardpostctl keygen certificate g.cert; wardpostctl gateway add by-hand --key g.cert")
     await_state(one, "gateway", "by-hand", "key", (one.home / "g.cert").read_text().split('"')[-2])
