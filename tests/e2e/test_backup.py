@@ -124,7 +124,8 @@ def test_any_router_takes_it_and_all_report_its_time(make_playground, tmp_path):
     assert min(cluster.admin("GET", "/v1/shards/1/digest", node=name)["rows"] for name in routers) == 0
     assert cluster.metric("router-1", METRIC) == 0
     for name in routers:
-        created = cluster.ctl_json("backup", "create", tmp_path / "b", "--socket", cluster.node(name)["socket"])
+        socket = cluster.node(name)["socket"]
+        created = cluster.ctl_json("backup", "create", tmp_path / "b", "--socket", socket)
         assert tags_in(tmp_path / "b", cluster)[USER] == len(CROWD)
     assert abs(created["time_ms"] / 1000 - time.time()) < 600
     cluster.down()
@@ -187,8 +188,8 @@ def test_encryption(crowded, tmp_path):
     assert "contents were not checked" in verify(path).stdout
     assert "wrong key" in verify(path, "--secret-key", other, check=REFUSED).stderr
     assert "is a public key" in verify(path, "--secret-key", public, check=REFUSED).stderr
-    mistyped = "wardpost-backup-public-key " + "12" * 36
-    for text, message in (key.read_text(), "is a secret key"), (mistyped, "mistyped"), ("", "not a backup key"):
+    typo = "wardpost-backup-public-key " + "12" * 36
+    for text, message in (key.read_text(), "is a secret key"), (typo, "mistyped"), ("", "not a backup key"):
         other.write_text(text)
         assert message in crowded.ctl("backup", "create", path, "--encrypt-to", other, check=REFUSED).stderr
 
@@ -198,7 +199,8 @@ def test_bad_files_and_destinations(shared, tmp_path):
     shared.ctl("backup", "create", path)
     good = path.read_bytes()
     for message, data in {"is truncated": good[:-1], "is damaged": good[:300] + b"damage" + good[306:],
-                          "newer version": good[:8] + b"\x02" + good[9:], "not a Wardpost backup": b"key"}.items():
+                          "newer version": good[:8] + b"\x02" + good[9:],
+                          "not a Wardpost backup": b"key"}.items():
         path.write_bytes(data)
         assert message in verify(path, check=REFUSED).stderr
     os.mkfifo(tmp_path / "pipe")

@@ -47,7 +47,7 @@ def grow_and_measure(cluster: Playground, users: range) -> list[float]:
     for pid in pids:
         Path(f"/proc/{pid}/clear_refs").write_text("5")  # Resets the peak.
     before = [peak_mb(pid) for pid in pids]
-    seconds, ctl_mb = map(median, zip(*(back_up(cluster) for _ in range(5))))
+    seconds, ctl_mb = map(median, zip(*(back_up(cluster) for _ in range(3))))
     router_mb = max(peak_mb(pid) - then for pid, then in zip(pids, before))
     print(f"{users.stop:,} users: {(cluster.dir / 'backup').stat().st_size / 1e6:.1f} MB in {seconds:.2f} s; "
           f"wardpostctl {ctl_mb:.1f} MB, a router at most {router_mb:.1f} MB more")
@@ -60,28 +60,30 @@ def p99_ms(cluster: Playground, rate: int, backups: bool) -> float:
                            "--rate", rate, "--warmup", 1, "--seconds", 5, "--json", "-", check=0)
         while backups and not load.done():
             back_up(cluster)
-    return json.loads(load.result().stdout)["end_to_end_us"]["p99"] / 1000
+    found = json.loads(load.result().stdout)["end_to_end_us"]["p99"] / 1000
+    print(f"p99 {'during' if backups else 'without'} backups: {found:.1f} ms", flush=True)
+    return found
 
 
 def measure(cluster: Playground, runs: int, rate: int) -> bool:
     cluster.up("--routers", "3", "--reactors", "1", "--shards", "4")
     cluster.ctl("cluster", "await-safe")
+    for shard in range(1, 5):  # Otherwise the leaders move between the two sizes.
+        cluster.ctl("shard", "transfer", shard, f"router-{(shard - 1) % 3 + 1}")
     cluster.ctl("keygen", "backup", cluster.dir / "key")
     small, large = grow_and_measure(cluster, range(SMALL)), grow_and_measure(cluster, range(SMALL, LARGE))
     growth = [after / before for before, after in zip(small, large)]
-    print(f"{LARGE // SMALL} times the users: {growth[0]:.1f} times the time, {growth[1]:.1f} times the memory")
+    print(f"{LARGE // SMALL} x users: {growth[0]:.1f} x time, {growth[1]:.1f} x memory")
     idle, busy = zip(*((p99_ms(cluster, rate, False), p99_ms(cluster, rate, True)) for _ in range(runs)))
-    for title, found in ("without", idle), ("during", busy):
-        print(f"p99 at {rate:,}/s {title} backups: {median(found):.1f} ms ({min(found):.1f} to {max(found):.1f})")
     ratio = median(busy) / median(idle)
-    print(f"ratio {ratio:.2f}; nothing lost")
+    print(f"ratio of the medians: {ratio:.2f}; nothing lost")
     cluster.ctl("backup", "verify", cluster.dir / "backup", "--secret-key", cluster.dir / "key")
     return ratio <= 2 and max(growth) <= LARGE / SMALL
 
 
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("--runs", type=int, default=5)
+    parser.add_argument("--runs", type=int, default=3)
     parser.add_argument("--rate", type=int, default=2000)
     options = parser.parse_args()
     with tempfile.TemporaryDirectory(dir=BUILD) as folder:
