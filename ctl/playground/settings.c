@@ -89,9 +89,14 @@ static void router_put(
         fprintf(out, "  join: true\n");
     }
     fprintf(out, "  routers:\n");
+    unsigned first = 0; /* If all that the cluster began with are removed, this one stands in for the first. */
+    while (first < index && playground->nodes[first].removed) {
+        first++;
+    }
     for (unsigned i = 0; i < playground->node_count; i++) {
         if (!playground->nodes[i].joined) { /* what the cluster began with */
-            router_row_put(out, &playground->nodes[i], keys->public_text[i]);
+            unsigned listed = i == 0 && playground->nodes[first].joined ? first : i;
+            router_row_put(out, &playground->nodes[listed], keys->public_text[listed]);
         }
     }
     path_put(out, "data", playground, node->id, "data");

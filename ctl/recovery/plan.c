@@ -91,7 +91,8 @@ static void journal_print(const json_t *journal)
         number(journal, "replayed"));
     if (text(journal, "problem")[0]) {
         printf("  - The lock journal cannot confirm that these are all: %s.\n"
-               "    Name the collected logs of all routers in --journal.\n",
+               "    Name the collected logs of all routers in --journal.\n"
+               "    Otherwise, repeat the locks and removals of integrations at once: they are never held.\n",
             text(journal, "problem"));
     } else {
         printf("  - The lock journal is complete up to %s. Repeat any that came later.\n",
@@ -134,7 +135,8 @@ void ctl_plan_print(const json_t *plan, bool restore)
     journal_print(json_object_get(plan, "journal"));
     names_print(
         "Gateways that are admitted; revoke any that should not be", json_object_get(plan, "gateways"));
-    putchar('\n');
+    printf("\nThis machine's clock shows %s. It must be right, because it decides which messages expire.\n\n",
+        stamp(plan, "time_ms").text);
 }
 
 void ctl_plan_result_print(const json_t *report, bool restore, const struct ctl_host *host)

@@ -4,8 +4,11 @@
 #include <string.h>
 #include <sysexits.h>
 
+#include "base/clock.h"
 #include "ctl/program.h"
 #include "ctl/recovery/plan.h"
+
+#define JOURNAL_FRESH_MS (UINT64_C(30) * 60 * 1000) /* Two checkpoint intervals. */
 
 static int report_take(int status, const struct wp_buffer *output, json_t **ret_report)
 {
@@ -22,11 +25,14 @@ static int report_take(int status, const struct wp_buffer *output, json_t **ret_
                                      "wardpost-router is missing or did not finish; it is safe to try again");
 }
 
-static int rebuild_run(const struct ctl_host *host, bool restore, bool apply, json_t **ret_report)
+/* Applies `plan`, or with NULL makes one. */
+static int rebuild_run(const struct ctl_host *host, bool restore, const json_t *plan, json_t **ret_report)
 {
+    char answering[16];
+    snprintf(answering, sizeof answering, "%u", ctl_plan_routers(plan, "rejoins", "empty"));
     const struct ctl_arguments *arguments = host->arguments;
     const char *const settings[][2] = {{"verb", restore ? "restore" : "recover"},
-        {"apply", apply ? "yes" : NULL}, {"lost", arguments->lost},
+        {"apply", plan ? "yes" : NULL}, {"answering", answering}, {"lost", arguments->lost},
         {"survivors", arguments->survivors ? arguments->survivors : host->others},
         {"backup", restore ? arguments->name : arguments->backup}, {"secret-key", arguments->secret_key},
         {"journal", arguments->journal}};
@@ -77,9 +83,17 @@ static int plan_confirm(const struct ctl_host *host, bool restore, const json_t 
     /* A playground's directories were read, except those named as lost. */
     bool unknown = ctl_plan_routers(plan, "removed", NULL) > 0 ||
                    (!host->work && ctl_plan_routers(plan, "rejoins", "no answer") > 0);
-    return unknown ? confirm("Not all routers answer. Any data that they have is given up permanently.",
-                         "restore")
-                   : CTL_OK;
+    json_int_t journal_ms =
+        json_integer_value(json_object_get(json_object_get(plan, "journal"), "current_ms"));
+    bool stale = journal_ms > 0 && (uint64_t)journal_ms + JOURNAL_FRESH_MS < wp_clock_wall_ms();
+    char warning[300];
+    snprintf(warning, sizeof warning, "%s%s%s",
+        unknown ? "Not all routers answer. Any data that they have is given up permanently." : "",
+        unknown && stale ? "\n" : "",
+        stale ? "The lock journal ends over 30 minutes ago. If the cluster ran after that, later locks would "
+                "be undone."
+              : "");
+    return warning[0] ? confirm(warning, "restore") : CTL_OK;
 }
 
 /* Replaces *report with the result. */
@@ -91,9 +105,10 @@ static int plan_apply(struct ctl_host *host, bool restore, json_t **report)
             return status;
         }
         status = ctl_host_stop(host, *report);
-        json_decref(*report);
+        json_t *plan = *report;
         *report = NULL;
-        status = status ? status : rebuild_run(host, restore, true, report);
+        status = status ? status : rebuild_run(host, restore, plan, report);
+        json_decref(plan);
         if (status) {
             /* After a crash it is not known which directory is in place; the next run finds out. */
             (void)(status == CTL_UNAVAILABLE || ctl_host_start(host, NULL));
@@ -108,7 +123,7 @@ static int epoch_begin(const struct ctl_arguments *arguments, bool restore, bool
     struct ctl_host host;
     json_t *report = NULL;
     int status = ctl_host_open(&host, arguments, restore);
-    status = status ? status : rebuild_run(&host, restore, false, &report);
+    status = status ? status : rebuild_run(&host, restore, NULL, &report);
     if (!status && !arguments->json) {
         ctl_plan_print(report, restore);
     }

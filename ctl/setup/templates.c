@@ -92,9 +92,34 @@ static void peer_write(FILE *out, const char *name, const char *address)
     }
 }
 
-static void router_write(FILE *out, const struct wp_inventory *inventory,
-    const struct ctl_bootstrap *bootstrap, const struct wp_inventory_machine *machine)
+/* The routers for cluster.routers: the initial ones, or once none of them is left, the first of the others.
+ * There are never more than initially, because a joining router corrects only node numbers above those of its
+ * list. */
+static struct ctl_bootstrap contacts_of(const struct wp_inventory *inventory,
+    const struct ctl_bootstrap *initial, const struct wp_inventory_machine *machine)
 {
+    struct ctl_bootstrap others = {.cluster_id = initial->cluster_id};
+    for (uint32_t i = 0; i < inventory->machines_count; i++) {
+        const struct wp_inventory_machine *peer = &inventory->machines[i];
+        if (ctl_bootstrap_find(initial, peer->name)) {
+            return *initial;
+        }
+        if (peer->router && peer != machine && others.router_count < initial->router_count) {
+            others.routers[others.router_count++] = (struct ctl_initial_router){
+                .name = peer->name, .address = peer->address, .reactors = (int)peer->reactors};
+        }
+    }
+    /* The list's length also sets the default replication, so it is filled up. */
+    for (; others.router_count < initial->router_count; others.router_count++) {
+        others.routers[others.router_count] = initial->routers[others.router_count];
+    }
+    return others;
+}
+
+static void router_write(FILE *out, const struct wp_inventory *inventory, const struct ctl_bootstrap *initial,
+    const struct wp_inventory_machine *machine)
+{
+    const struct ctl_bootstrap contacts = contacts_of(inventory, initial, machine), *bootstrap = &contacts;
     fprintf(out,
         "data: " CTL_DATA_DIR "/data\n"
         "reactors: %u\n"

@@ -12,7 +12,7 @@ groups:
         annotations:
           summary: A router or gateway is unreachable.
           description: Check the machine and its journal. Restart it, or replace it.
-          manual: operating.md#lost-router
+          manual: runbooks/lost-router.md
           alarm: node-down
       - alert: WardpostNotServing
         expr: wardpost_up == 0
@@ -35,7 +35,7 @@ groups:
         annotations:
           summary: Some shards accept no messages.
           description: Run wardpostctl cluster status on a router that is up. It names the next command.
-          manual: operating.md#lost-majority
+          manual: runbooks/lost-majority.md
           alarm: no-leader
       - alert: WardpostUnderReplicated
         expr: wardpost_router_shards_under_replicated > 0
@@ -93,7 +93,7 @@ groups:
         annotations:
           summary: Log writes take over 5 s.
           description: Check the kernel log. If it persists, stop the machine.
-          manual: operating.md#lost-router
+          manual: runbooks/lost-router.md
       - alert: WardpostLeasesMissing
         expr: wardpost_gateway_leases_held < wardpost_gateway_shards
         for: 15s

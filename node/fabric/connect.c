@@ -74,6 +74,7 @@ void wp_connector_events(struct wp_link *link)
         if (event == WP_PORT_CONNECTED) {
             connection_begin(link);
         } else if (event == WP_PORT_DENIED) {
+            link->rejected = true;
             wp_fabric_refuse(link->fabric, "fabric_handshake_failed", link->endpoint, WP_E_DENIED,
                 "the handshake did not finish: the router went away, does not know our key, or has another "
                 "key than configured");
@@ -129,6 +130,7 @@ static void batch_receive(struct wp_link *link, struct wp_slice batch)
     if (!error && link->state == WP_LINK_STATE_GREETING) {
         error = greeting_receive(link, &head, &reader);
         if (error) {
+            link->rejected = true;
             wp_fabric_refuse(link->fabric, "fabric_hello_refused", link->endpoint, error, "router's hello");
             wp_fabric_link_down(link, error, link->fabric->now_us + 10 * (uint64_t)WP_LINK_RETRY_US);
         }

@@ -117,6 +117,8 @@ int wp_fabric_connect(
     struct wp_fabric *fabric, const char *endpoint, const char *server_key, struct wp_link **ret_link);
 /* Call it right after wp_fabric_connect. The link then only exchanges Hellos, every 5 s, and never comes up. */
 void wp_link_probe(struct wp_link *link);
+/* Whether the other end has ever accepted the connection and then failed the handshake or the Hello. */
+bool wp_link_rejected(const struct wp_link *link);
 void wp_fabric_disconnect(struct wp_fabric *fabric, struct wp_link **link);
 
 /* Packs `message` into the link's queue. WP_OK, WP_E_FULL (no credit / over the byte cap), WP_E_CLOSED (not

@@ -143,6 +143,11 @@ uint64_t wp_link_epoch(const struct wp_link *link)
     return link->fabric->config.epoch.number;
 }
 
+bool wp_link_rejected(const struct wp_link *link)
+{
+    return link->rejected;
+}
+
 void wp_link_probe(struct wp_link *link)
 {
     link->probe = true;

@@ -80,6 +80,7 @@ struct wp_link {
     uint64_t retry_us;
     uint64_t state_since_us;
     bool probe;
+    bool rejected;
 
     /* Sending. */
     struct wp_lane lanes[WP_LINK_LANE_COUNT];

@@ -25,7 +25,8 @@ int wp_offline_request_set(struct wp_offline_request *request, const char *setti
         const char *prefix, **value;
     } keys[] = {{"verb=", &request->verb}, {"apply=", &request->apply}, {"lost=", &request->lost},
         {"survivors=", &request->survivors}, {"backup=", &request->backup},
-        {"secret-key=", &request->secret_key}, {"journal=", &request->journal}};
+        {"secret-key=", &request->secret_key}, {"answering=", &request->answering},
+        {"journal=", &request->journal}};
     for (size_t i = 0; i < sizeof keys / sizeof *keys; i++) {
         if (strncmp(setting, keys[i].prefix, strlen(keys[i].prefix)) == 0) {
             *keys[i].value = setting + strlen(keys[i].prefix);
@@ -55,8 +56,9 @@ static json_t *request_json(const struct wp_offline_request *request)
     if (request->backup) {
         (void)stat(request->backup, &backup);
     }
-    return json_sprintf("%s %s %jd %jd.%ld", request->verb, request->lost ? request->lost : "-",
-        (intmax_t)backup.st_size, (intmax_t)backup.st_mtim.tv_sec, backup.st_mtim.tv_nsec);
+    return json_sprintf("%s %s %s %jd %jd.%ld", request->verb, request->journal ? request->journal : "-",
+        request->lost ? request->lost : "-", (intmax_t)backup.st_size, (intmax_t)backup.st_mtim.tv_sec,
+        backup.st_mtim.tv_nsec);
 }
 
 /* The report of the same request, if that was interrupted after the exchange and before the router started.
@@ -74,6 +76,8 @@ static json_t *report_resume(const struct wp_rebuild_job *job)
     json_decref(request);
     if (!same) {
         json_decref(report);
+    } else if (json_is_string(json_object_get(report, "kept"))) {
+        wp_workspace_commit_finish(json_string_value(json_object_get(report, "kept")));
     }
     return same ? report : NULL;
 }
@@ -132,8 +136,8 @@ static int store_create(struct wp_rebuild_job *job)
 static int restore_gather(struct wp_rebuild_job *job)
 {
     int error = wp_job_backup_read(job);
-    error = error ? error : wp_job_routers_decide(job, job->router->roster);
     error = error ? error : wp_job_store_failure(job, wp_rebuild_load(job->rebuild));
+    error = error ? error : wp_job_routers_decide(job, job->router->roster);
     if (!error) {
         wp_job_settings_restore(job);
     }
@@ -199,7 +203,7 @@ static int commit(struct wp_rebuild_job *job, json_t *report, const char *vault_
 {
     const struct wp_workspace *workspace = &job->workspace;
     char kept[WP_WORKSPACE_PATH_SIZE], stamp[20];
-    time_t seconds = time(NULL);
+    time_t seconds = (time_t)job->rebuild->epoch.number;
     do {
         (void)strftime(stamp, sizeof stamp, "%Y%m%d-%H%M%S", gmtime_r(&seconds, &(struct tm){0}));
         snprintf(kept, sizeof kept, "%s.before-%s", workspace->data, stamp);

@@ -14,7 +14,8 @@ struct wp_offline_request {
     const char *lost;      /* Names of routers. */
     const char *survivors; /* Data directories of other routers. A restore only checks that they are empty. */
     const char *backup, *secret_key;
-    const char *journal; /* Files. */
+    const char *answering; /* How many empty routers answered for the plan. */
+    const char *journal;   /* Files. */
 };
 
 /* What the configuration file says. */

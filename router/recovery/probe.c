@@ -22,23 +22,24 @@ static void on_greeted(void *context, const struct wp_greeting *greeting)
         struct wp_probe_answer *answer = &probe->answers[node - probe->roster->nodes];
         probe->answered += !answer->answered;
         *answer = (struct wp_probe_answer){
-            true, greeting->populated, greeting->epoch.number, greeting->directory_id};
+            true, greeting->populated, greeting->epoch.number, greeting->directory_id, false};
     }
 }
 
-int wp_probe_routers(const struct wp_roster *roster, uint32_t self, uint64_t cluster_id,
-    const struct wp_keypair *keys, struct wp_probe_answer ret_answers[WP_ROSTER_NODES_MAX])
+int wp_probe_routers(const struct wp_roster *roster, const struct wp_offline_router *self,
+    struct wp_probe_answer ret_answers[WP_ROSTER_NODES_MAX])
 {
     uv_loop_t loop;
     struct wp_fabric *fabric = NULL;
+    struct wp_link *links[WP_ROSTER_NODES_MAX] = {NULL};
     struct probe probe = {.roster = roster, .answers = ret_answers};
     /* The lowest incarnation, so that a router of release 0.1.0 does not take this for a restart. */
     struct wp_fabric_config config = {.loop = &loop,
-        .node = wp_roster_node(roster, self)->name,
+        .node = self->name,
         .role = WP__ROLE__ROLE_ROUTER,
-        .cluster_id = cluster_id,
+        .cluster_id = self->identity->cluster_id,
         .incarnation = 1,
-        .keys = keys,
+        .keys = self->keys,
         .greeted = on_greeted};
     memset(ret_answers, 0, WP_ROSTER_NODES_MAX * sizeof *ret_answers);
     if (uv_loop_init(&loop) != 0) {
@@ -49,19 +50,21 @@ int wp_probe_routers(const struct wp_roster *roster, uint32_t self, uint64_t clu
         error ? error : wp_fabric_create(&config, &(struct wp_fabric_callbacks){.context = &probe}, &fabric);
     for (uint32_t i = 0; i < roster->node_count && !error; i++) {
         const struct wp_roster_node *node = &roster->nodes[i];
-        struct wp_link *link;
-        if (node->number == self || node->state == WP_NODE_REMOVED) {
+        if (strcmp(node->key, self->keys->public_text) == 0 || node->state == WP_NODE_REMOVED) {
             continue;
         }
-        error = wp_fabric_connect(fabric, node->endpoint, node->key, &link);
+        error = wp_fabric_connect(fabric, node->endpoint, node->key, &links[i]);
         if (!error) {
-            wp_link_probe(link);
+            wp_link_probe(links[i]);
             probe.asked++;
         }
     }
     uint64_t end_us = wp_clock_mono_us() + PATIENCE_US;
     while (!error && probe.answered < probe.asked && wp_clock_mono_us() < end_us) {
         uv_run(&loop, UV_RUN_ONCE);
+    }
+    for (uint32_t i = 0; i < roster->node_count; i++) {
+        ret_answers[i].rejected = links[i] && !ret_answers[i].answered && wp_link_rejected(links[i]);
     }
     wp_fabric_destroy(&fabric);
     uv_run(&loop, UV_RUN_DEFAULT);

@@ -95,8 +95,9 @@ json_t *wp_job_report(const struct wp_rebuild_job *job)
         wp_machine_users_each(people.group->machine, user_add, &people);
         json_array_append_new(shards, shard_json(job, shard));
     }
-    return json_pack("{s:s, s:b, s:I, s:o?, s:i, s:b, s:o, s:o, s:o, s:o, s:{s:o, s:o, s:o}}", "node",
-        job->router->name, "applied", job->request->apply != NULL, "epoch",
+    return json_pack("{s:s, s:b, s:I, s:I, s:o?, s:i, s:b, s:o, s:o, s:o, s:o, s:{s:o, s:o, s:o}}", "node",
+        job->router->name, "applied", job->request->apply != NULL, "time_ms",
+        (json_int_t)wp_machine_epoch(job->rebuild->groups[1].machine).began_ms, "epoch",
         (json_int_t)job->rebuild->epoch.number, "backup_ms",
         job->backup_ms ? json_integer((json_int_t)job->backup_ms) : NULL, "replication",
         (int)job->roster->replication, "raises_level",

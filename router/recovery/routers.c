@@ -62,23 +62,67 @@ static bool majorities_survive(const struct wp_rebuild_job *job)
     return true;
 }
 
+static int living_refuse(struct wp_rebuild_job *job, const struct wp_roster_node *node)
+{
+    return WP_JOB_FAIL(job, WP_E_EXISTS,
+        "%s is running and has users; a backup is restored only into an empty cluster. See "
+        "wardpostctl "
+        "cluster status",
+        node->name);
+}
+
+/* The configuration lists only the initial routers. The backup knows which were removed or added later. */
+static int former_routers_check(struct wp_rebuild_job *job)
+{
+    const struct wp_roster *saved = wp_meta_roster(job->rebuild->meta);
+    struct wp_probe_answer answers[WP_ROSTER_NODES_MAX];
+    struct wp_roster others = {0};
+    for (uint32_t i = 0; i < job->roster->node_count; i++) {
+        struct wp_roster_node *node = &job->roster->nodes[i];
+        const struct wp_roster_node *before = wp_roster_node_keyed(saved, node->key);
+        node->lost = node->lost || (before && before->state == WP_NODE_REMOVED && node->number != job->self);
+    }
+    for (uint32_t i = 0; i < saved->node_count; i++) {
+        const struct wp_roster_node *listed = wp_roster_node_keyed(job->roster, saved->nodes[i].key);
+        if (!listed || strcmp(listed->endpoint, saved->nodes[i].endpoint) != 0) {
+            others.nodes[others.node_count++] = saved->nodes[i];
+        }
+    }
+    int error = wp_probe_routers(&others, job->router, answers);
+    for (uint32_t i = 0; i < others.node_count && !error; i++) {
+        job->epoch_seen = MAX(job->epoch_seen, answers[i].epoch);
+        error = answers[i].populated ? living_refuse(job, &others.nodes[i]) : WP_OK;
+    }
+    return error;
+}
+
 static int answers_check(struct wp_rebuild_job *job)
 {
+    unsigned long answered = 0;
     for (uint32_t i = 0; i < job->roster->node_count; i++) {
         struct wp_roster_node *node = &job->roster->nodes[i];
         job->epoch_seen = MAX(job->epoch_seen, job->answers[i].epoch);
-        if (job->restore && runs_with_data(job, node)) {
+        answered += job->answers[i].answered;
+        if (job->answers[i].rejected) {
             return WP_JOB_FAIL(job, WP_E_EXISTS,
-                "%s is running and has users; a backup is restored only into an empty cluster. See "
-                "wardpostctl "
-                "cluster status",
+                "a router runs at the address of %s and does not accept this one, so the cluster may have "
+                "continued "
+                "without it; check wardpostctl cluster status there, and stop that router if it has no data",
                 node->name);
+        }
+        if (job->restore && runs_with_data(job, node)) {
+            return living_refuse(job, node);
         }
         if (node->lost && runs_with_data(job, node)) {
             return WP_JOB_FAIL(job, WP_E_EXISTS, "%s is not lost: it answers, and has its data", node->name);
         }
         /* An emptied router has only lost its disk, and can rejoin at once. */
         node->lost = node->lost && !job->answers[i].answered;
+    }
+    /* Two routers that rebuild at once have both stopped, and would each begin a cluster of their own. */
+    if (job->request->answering && answered < strtoul(job->request->answering, NULL, 10)) {
+        return WP_JOB_FAIL(
+            job, WP_E_EXISTS, "a router has stopped answering since the plan; run this on one router only");
     }
     return WP_OK;
 }
@@ -125,9 +169,8 @@ int wp_job_routers_decide(struct wp_rebuild_job *job, const struct wp_roster *ba
     job->source_nodes[0] = job->self;
     job->roster = wp_roster_copy(base);
     int error = job->roster ? lost_mark(job) : WP_E_NOMEM;
-    error = error ? error
-                  : wp_probe_routers(
-                        job->roster, job->self, router->identity->cluster_id, router->keys, job->answers);
+    error = error || !job->restore ? error : former_routers_check(job);
+    error = error ? error : wp_probe_routers(job->roster, router, job->answers);
     error = error ? error : answers_check(job);
     return error || job->restore ? error : survivors_check(job);
 }

@@ -62,8 +62,9 @@ static int source_epoch_check(struct wp_rebuild_job *job, const char *path, stru
     job->epoch_seen = MAX(job->epoch_seen, MAX(own.number, newer.number));
     if (!job->restore && newer.number > own.number) {
         return WP_JOB_FAIL(job, WP_E_EXISTS,
-            "\"%s\" is outdated: the cluster was restored or recovered without it (epoch %" PRIu64 ")", path,
-            newer.number);
+            "\"%s\" is outdated: the cluster was restored or recovered without it (epoch %" PRIu64
+            "). If that epoch has lost all its data too, delete facts/superseded in this directory",
+            path, newer.number);
     }
     return WP_OK;
 }

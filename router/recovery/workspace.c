@@ -202,20 +202,30 @@ static int entry_chown(const FTSENT *entry, void *context)
     return entry->fts_info == FTS_D ? 0 : lchown(entry->fts_path, owner->st_uid, owner->st_gid);
 }
 
+void wp_workspace_commit_finish(const char *kept)
+{
+    char swap[WP_WORKSPACE_PATH_SIZE + 8];
+    snprintf(swap, sizeof swap, "%s.swap", kept);
+    (void)rename(swap, kept);
+}
+
 int wp_workspace_commit(const struct wp_workspace *workspace, const char *kept)
 {
+    char swap[WP_WORKSPACE_PATH_SIZE + 8];
+    snprintf(swap, sizeof swap, "%s.swap", kept);
     struct stat owner = {.st_uid = workspace->owner, .st_gid = workspace->group};
     /* The exchange happens outside the workspace, because the next run would delete the old data there. */
     if (chmod(workspace->built, 0700) != 0 || tree_walk(workspace->built, entry_chown, &owner) != 0 ||
-        rename(workspace->built, kept) != 0) {
+        rename(workspace->built, swap) != 0) {
         return wp_file_error(errno);
     }
     if (fsync(workspace->parent_fd) != 0 ||
-        renameat2(AT_FDCWD, kept, AT_FDCWD, workspace->data, RENAME_EXCHANGE) != 0) {
+        renameat2(AT_FDCWD, swap, AT_FDCWD, workspace->data, RENAME_EXCHANGE) != 0) {
         int reason = errno;
-        (void)rename(kept, workspace->built);
+        (void)rename(swap, workspace->built);
         errno = reason;
         return wp_file_error(reason);
     }
+    wp_workspace_commit_finish(kept);
     return fsync(workspace->parent_fd) == 0 ? WP_OK : wp_file_error(errno);
 }

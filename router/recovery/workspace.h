@@ -36,5 +36,7 @@ int wp_workspace_copy(const struct wp_workspace *workspace, const char *from, un
 
 /* Makes `built` the data directory. The old one becomes `kept`, which must be beside it. */
 int wp_workspace_commit(const struct wp_workspace *workspace, const char *kept);
+/* The last step of a commit, for one that was interrupted after the exchange. */
+void wp_workspace_commit_finish(const char *kept);
 
 #endif

@@ -42,9 +42,9 @@ _numbers = itertools.count(1)
 UNDER_ASAN = {"full": {"test_bad_input", "test_crash", "test_delivery", "test_interop", "test_rolling"}}
 UNDER_ASAN["ci"] = UNDER_ASAN["full"] | {
     "test_agent", "test_audit", "test_backup", "test_certificate", "test_cluster", "test_ctl_directory", "test_ctl_enrol", "test_device_protocol",
-    "test_management", "test_push", "test_rules", "test_stat", "test_team_sealing", "test_a_router_with_a_bad_disk_is_rebuilt_under_load[emptied]"}
+    "test_management", "test_push", "test_restore", "test_rules", "test_stat", "test_team_sealing", "test_a_router_with_a_bad_disk_is_rebuilt_under_load[emptied]"}
 # Modules with long tests, the longest first. They begin before the others, so that at the end no worker has long to do while the rest wait.
-LONG = ["test_chaos", "test_partitions", "test_snapshot", "test_rebuild", "test_plans", "test_crash", "test_failover", "test_catchup",
+LONG = ["test_chaos", "test_runbooks", "test_recover", "test_partitions", "test_snapshot", "test_rebuild", "test_plans", "test_crash", "test_failover", "test_catchup",
         "test_membership", "test_rolling", "test_bench_check", "test_cluster", "test_team", "test_powercut", "test_gateways",
         "test_gateway_cut", "test_conversation", "test_agent", "test_ctl_nodes", "test_ctl_cluster"]
 

@@ -46,8 +46,9 @@ class Ward:
         self.teams = [f"t{number}" for number in range(6)]
         for team in self.teams:
             make_team(playground, team, list(self.who))
-        with connect(playground, self.who["u0"]) as sender:
-            sender.subscribe(RECEIPTS)
+        for name, person in self.who.items():
+            with connect(playground, person) as device:
+                device.subscribe(RECEIPTS if name == "u0" else "wp/v1/inbox/#")
 
     def send(self, text):
         with connect(self.playground, self.who["u0"]) as sender:
@@ -64,7 +65,6 @@ class Ward:
         with contextlib.ExitStack() as stack:
             devices = [stack.enter_context(connect(self.playground, self.who[name])) for name in members]
             for device in devices:
-                device.subscribe()
                 assert sorted(device.take(timeout=30).payload for _ in wanted) == wanted
             with connect(self.playground, self.who["u0"]) as sender:
                 got = receipts(sender, len(wanted) * len(members))
@@ -78,7 +78,8 @@ def killed_at(playground, call, number, *settings):
     """Runs router-1's part of the work, with SIGKILL at a system call. False if it never got there."""
     words = [word for setting in (*settings, "apply=yes") for word in ("--rebuild", setting)]
     done = subprocess.run(
-        [need_program("strace"), "-o", "/dev/null", f"--trace={call}", f"--inject={call}:signal=KILL:when={number}",
+        [need_program("strace"), "-o", "/dev/null", f"--trace={call}",
+         f"--inject={call}:signal=KILL:when={number}",
          BIN / "wardpost-router", "--config", playground.dir / "router-1/router.yaml", *words],
         capture_output=True, timeout=60 * SLOW, env={"ASAN_OPTIONS": "detect_leaks=0"})
     assert done.returncode in (0, -9), done

@@ -1,5 +1,6 @@
 """`cluster recover` on playgrounds."""
 import json
+import os
 import subprocess
 
 from catchup import check_digests
@@ -8,6 +9,10 @@ from disasters import NOT_FOUND, REFUSED, SMALL_CLUSTER, Ward, empty, files, kil
 
 RECOVER = ("cluster", "recover", "--lost", "router-2,router-3")
 COPIES = 23 * 6
+
+
+def router_command(playground, number):
+    return [BIN / "wardpost-router", "--config", playground.dir / f"router-{number}/router.yaml"]
 
 
 def loaded(make_playground, routers=3, *size):
@@ -20,7 +25,7 @@ def loaded(make_playground, routers=3, *size):
     return playground, ward
 
 
-def test_one_survivor_serves_refuses_the_lost_and_grows_back(make_playground):
+def test_one_survivor_serves_refuses_the_lost_and_grows_back(make_playground, tmp_path):
     playground, ward = loaded(make_playground)
     playground.ctl("enrol", "nina")
     assert "router-2 is not lost" in playground.ctl(*RECOVER, check=REFUSED).stderr
@@ -44,8 +49,12 @@ def test_one_survivor_serves_refuses_the_lost_and_grows_back(make_playground):
     assert "cluster.recover" in playground.ctl("audit", "show").stdout
     playground.ctl("cluster", "await-safe", "--timeout", "1", check=75)
 
+    reverse = run("wardpostctl", *RECOVER[:3], "router-1,router-3", "--config",
+                  playground.dir / "router-2/router.yaml", check=REFUSED)
+    assert ("does not accept this one" if os.geteuid() == 0 else "as root") in reverse.stderr
+
     # Together they are the old majority.
-    words = [[BIN / "wardpost-router", "--config", playground.dir / f"router-{n}/router.yaml"] for n in (2, 3)]
+    words = [router_command(playground, number) for number in (2, 3)]
     returned = [subprocess.Popen(line, stderr=subprocess.DEVNULL) for line in words]
     try:
         assert [process.wait(60) for process in returned] == [78, 78]
@@ -60,15 +69,25 @@ def test_one_survivor_serves_refuses_the_lost_and_grows_back(make_playground):
     playground.ctl("cluster", "await-safe", "--timeout", "120", timeout_s=150)
     playground.up()
     assert {len(copies) for copies in check_digests(playground).values()} == {3}
-    playground.kill("router-1")
+    playground.ctl("backup", "create", tmp_path / "backup")
+    empty(playground, "router-1")
     ward.expect("growing")
+
+    # Only the backup knows that routers 2 and 3 were replaced by 4 and 5.
+    restore = ("backup", "restore", tmp_path / "backup", "--dry-run")
+    if os.geteuid() == 0:
+        living = run("wardpostctl", *restore, *router_command(playground, 1)[1:], check=REFUSED)
+        assert "router-4 is running and has users" in living.stderr
+    empty(playground, "router-4", "router-5")
+    plan = playground.ctl_json(*restore)
+    assert [row["outcome"] for row in plan["routers"]] == ["serves", "removed", "removed"]
 
 
 def test_emptied_routers_rejoin_after_an_interrupted_recovery(make_playground):
     playground, ward = loaded(make_playground)
     empty(playground, "router-2", "router-3")
     playground.kill("router-1")
-    words = [[BIN / "wardpost-router", "--config", playground.dir / f"router-{n}/router.yaml"] for n in (2, 3)]
+    words = [router_command(playground, number) for number in (2, 3)]
     emptied = [subprocess.Popen(line, stderr=subprocess.DEVNULL) for line in words]
     try:
         wait_until(lambda: [row["outcome"] for row in playground.ctl_json(*RECOVER)["routers"]]

@@ -3,6 +3,7 @@ import itertools
 import shutil
 
 from catchup import check_digests
+from conftest import run
 from disasters import IO, REFUSED, SMALL_CLUSTER, Ward, connect, empty, files, killed_at
 from test_disk import MIB, disk  # noqa: F401
 
@@ -22,10 +23,15 @@ def test_a_running_empty_cluster_gets_the_directory_and_no_messages(make_playgro
     assert "empty cluster" in playground.ctl("backup", "restore", backup, "--yes", check=REFUSED).stderr
     assert pids == [playground.pid(router) for router in ROUTERS]
     empty(playground, "router-1")
-    living = playground.ctl("backup", "restore", backup, "--yes", "--lost", "router-2,router-3", check=REFUSED)
+    living = playground.ctl("backup", "restore", backup, "--yes", "--lost", "router-2,router-3",
+                            check=REFUSED)
     assert "router-2 is running and has users" in living.stderr
 
     empty(playground, *ROUTERS[1:])
+    second = run("wardpost-router", "--config", playground.dir / "router-2/router.yaml",
+                 *(word for setting in ("verb=restore", f"backup={backup}", "apply=yes", "answering=2")
+                   for word in ("--rebuild", setting)), check=REFUSED)
+    assert "one router only" in second.stdout
     playground.up().ctl("cluster", "await-safe")
     assert "Restored on router-1" in playground.ctl("backup", "restore", backup).stdout
     playground.ctl("cluster", "await-safe")

@@ -77,7 +77,7 @@ class Hospital:
         """Runs a part of a runbook, with its example names replaced. Returns all output."""
         text = (ROOT / f"docs/runbooks/{page}.md").read_text()
         text = text[text.index(start):text.index(end) if end else None]
-        text = re.sub(r"router-(\d)", lambda found: f"router-{(names or {}).get(int(found[1]), found[1])}", text)
+        text = re.sub(r"router-(\d)", lambda was: f"router-{(names or {}).get(int(was[1]), was[1])}", text)
         output = ""
         for line in re.findall(r"^    (.+)$", text, re.MULTILINE):
             if line.startswith("# On each "):
