@@ -6,7 +6,7 @@ import time
 import pytest
 
 from catchup import check_digests
-from conftest import wait_until
+from conftest import run, wait_until
 from history import History
 from test_crash import people, start_senders
 from traffic import Receiver, compare
@@ -98,7 +98,8 @@ def test_a_rolling_upgrade_under_load_loses_nothing(make_cluster, request, tmp_p
     switch("gateway-2", RELEASED)
 
     assert_upgrade_is_refused(cluster, naming="gateway-2")
-    assert "cluster upgrade" in cluster.ctl("backup", "create", tmp_path / "backup", check=REFUSED).stderr
+    backup = run("wardpostctl", "--dir", cluster.dir, "backup", "create", tmp_path / "backup", check=REFUSED)
+    assert "cluster upgrade" in backup.stderr
     switch("gateway-2", CURRENT)
     # The routers notice a moment later that the released gateway has left.
     wait_until(lambda: cluster.ctl("cluster", "upgrade", check=None).returncode == 0, 30, "cluster upgrade")
