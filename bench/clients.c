@@ -344,9 +344,12 @@ void wp_clients_drop(struct load *load)
 
 void wp_clients_tick(struct load *load, uint64_t now_us)
 {
-    uint32_t drop_every_s = load->ending ? 0 : load->config->drop_every_s;
+    uint32_t drop_every_s = load->ending || load->start_us == 0 ? 0 : load->config->drop_every_s;
     for (uint32_t i = 0; i < load->connecting_next; i++) {
         struct client *client = &load->clients[i];
+        if (load->start_us == 0 && !client->ready) {
+            continue; /* first connections share one time limit */
+        }
         bool mobile = load->config->hospital ? wp_traffic_is_phone(i) : client->receiver;
         if (drop_every_s > 0 && mobile && client->ready &&
             wp_prng_below(&load->prng, drop_every_s) == 0) {

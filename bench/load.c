@@ -23,6 +23,7 @@
 
 #define CONNECT_TIMEOUT_US 30000000u
 #define CONNECT_EACH_US 5000u /* and so much more for each device */
+#define CONNECT_TLS_US 40000u /* instead, with TLS */
 #define GRACE_US 10000000u    /* wait for answers after the last publish */
 #define STORM_US 60000000u    /* and for everybody to be back */
 #define ANSWERS_US 40000000u  /* with a witness: a gateway may take 30 s for the last word */
@@ -451,10 +452,11 @@ static void progress_due(uv_timer_t *timer)
     uint64_t now_us = wp_clock_mono_us();
     if (load->start_us == 0) {
         fprintf(stderr, "\rconnecting %u of %u ", load->ready_count, load->connect_count);
-        if (now_us - load->connect_start_us >
-            CONNECT_TIMEOUT_US + (uint64_t)load->connect_count * CONNECT_EACH_US) {
+        uint64_t each_us = load->tls ? CONNECT_TLS_US : CONNECT_EACH_US;
+        if (now_us - load->connect_start_us > CONNECT_TIMEOUT_US + load->connect_count * each_us) {
             wp_load_fail(load, WP_E_UNAVAILABLE, "the devices do not come up in time");
         }
+        wp_clients_tick(load, now_us); /* the first may have to wait longer than their keep-alive */
         return;
     }
     fprintf(stderr, "\r%5.0f s  accepted %7llu/s  delivered %7llu/s  p99 %8.2f ms  in flight %-6u",

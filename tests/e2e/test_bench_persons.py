@@ -64,7 +64,7 @@ def test_a_hospital_delivers_its_whole_mix(shared: Playground) -> None:
     result = bench(shared, words)
     assert_all_decrypted(result)
     hospital = result["hospital"]
-    assert (result["users"], hospital["devices"]) == (31, 62)
+    assert (result["users"], hospital["devices"]) == (31, 62) and result["setup"]["tls"]
     assert result["rate"] == pytest.approx(31 * 12000 / 3600)
     assert all(hospital["accepted"].values()) and all(hospital["lanes"].values())
     assert result["persons"]["receipts"] > 0 and result["reconnects"] > 0 and result["undelivered"] == 0
