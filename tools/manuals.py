@@ -94,7 +94,9 @@ def page_write(program, section, version):
     purpose = named.split(": ", 1)[1] if named else PURPOSES[program.name]
     out = [f".TH {program.name.upper()} {section} \"\" \"Wardpost {version}\"", ".SH NAME", f"{program.name} \\- {roff(purpose)}",
            ".SH SYNOPSIS", ".B " + roff(usage.removeprefix("Usage: "))]
-    described = [text for text in texts if text not in (usage, named)]
+    forms = [item[1] for item in sections[0][1] if item[0] == "example" and item[1].startswith(program.name + " ")]
+    out += [line for form in forms for line in (".br", ".B " + roff(form))]
+    described = [text for text in texts if text not in (usage, named, *forms)]
     if described:
         out += [".SH DESCRIPTION", *map(roff, described)]
     if verbs:
