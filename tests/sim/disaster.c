@@ -3,6 +3,7 @@
 
 #include "base/assert.h"
 #include "base/error.h"
+#include "router/reactor/replicas/epoch.h"
 #include "router/reactor/router.h"
 #include "storage/sim/sim.h"
 #include "tests/sim/disk.h"
@@ -22,7 +23,8 @@ enum fate { LOST, EMPTIED, SURVIVES };
 
 static struct {
     enum fate fates[SIM_ROUTERS_MAX];
-    uint32_t first;                                            /* The survivor on which recovery runs. */
+    bool had_users[SIM_ROUTERS_MAX]; /* A lost router without any may start again empty. */
+    uint32_t first;                  /* The survivor on which recovery runs. */
     uint64_t cut_from_us[SIM_ROUTERS_MAX + 1][SIM_SHARDS + 1]; /* By number and group; 0: never. */
 } disaster;
 
@@ -114,6 +116,8 @@ static bool recover(void)
         if (disaster.fates[i] == SURVIVES) {
             sources[count++] = sim_cluster.routers[i].image;
             sim_salvage_survivor(&sim_cluster.routers[i]);
+        } else if (disaster.fates[i] == LOST) {
+            disaster.had_users[i] = wp_store_populated(sim_cluster.routers[i].image, SIM_SHARDS);
         }
     }
     struct wp_store *store = wp_sim_create();
@@ -146,7 +150,8 @@ static void links_look(void *context, uint64_t argument)
     for (uint32_t i = 0; i < sim_cluster.founder_count; i++) {
         const struct sim_router *lost = &sim_cluster.routers[i];
         bool runs = disaster.fates[i] == LOST && lost->process.alive && lost->reactors[0];
-        if (runs && (!sim_router_outdated(lost) || wp_router_up(lost->reactors[0], disaster.first + 1, 0)) &&
+        bool adopted = disaster.had_users[i] && !sim_router_outdated(lost);
+        if (runs && (adopted || wp_router_up(lost->reactors[0], disaster.first + 1, 0)) &&
             !sim_router_outdated(&sim_cluster.routers[disaster.first])) {
             sim_breach("I17", "%s was lost, and is let into the new epoch", lost->process.name);
         }
@@ -200,7 +205,8 @@ static const struct sim_router *not_refused(void)
     for (uint32_t i = 0; i < sim_cluster.founder_count; i++) {
         const struct sim_router *router = &sim_cluster.routers[i];
         known_key = known_key || !router->retired;
-        if (disaster.fates[i] == LOST && !router->refused && wp_roster_node(roster, i + 1)) {
+        if (disaster.fates[i] == LOST && !router->refused && sim_router_outdated(router) &&
+            wp_roster_node(roster, i + 1)) {
             found = router;
         }
     }
