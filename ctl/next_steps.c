@@ -169,6 +169,18 @@ static void wait_advise(struct advice *advice, unsigned conditions, json_t *text
     command_add(advice, "cluster await-safe", "");
 }
 
+/* While the meta group has a leader, emptied routers get other shards back, and no longer count as lost. */
+static const char *emptied_note(const json_t *view)
+{
+    const json_t *meta = json_array_get(json_object_get(view, "shards"), 0);
+    if (count_in(view, EMPTIED) == 0) {
+        return "";
+    }
+    return json_is_string(json_object_get(meta, "leader"))
+               ? "Stop the emptied routers first. "
+               : "Emptied routers may keep running and rejoin by themselves. ";
+}
+
 static void recover_advise(struct advice *advice, bool backup)
 {
     const json_t *asked = json_object_get(advice->view, "asked");
@@ -178,13 +190,14 @@ static void recover_advise(struct advice *advice, bool backup)
     if (survivor) {
         bool unsure = count_in(advice->view, DOWN) > 0;
         step_add(advice, "recover", DOWN | EMPTIED,
-            json_sprintf("%s data of %s is %s recover from %s%s. %s%s prints a plan and changes nothing:",
+            json_sprintf("%s data of %s is %s recover from %s%s. %s%s%s prints a plan and changes nothing:",
                 unsure ? "Only if the" : "The", list_of(advice, DOWN | EMPTIED, ", "),
                 unsure ? "permanently lost," : "gone, and with it the majority, so",
                 json_string_value(survivor),
                 backup ? ", with a backup for the shards that no survivor has" : "",
-                count_in(advice->view, EMPTIED)
-                    ? "Emptied routers may keep running and rejoin by themselves. "
+                emptied_note(advice->view),
+                json_array_size(survivors) > 1 && !advice->playground
+                    ? "Pass the other survivors' data with --survivors. "
                     : "",
                 advice->playground ? "This" : "Run this as root on that survivor; it"));
         command_add(advice, backup ? "cluster recover --backup FILE --lost " : "cluster recover --lost ",

@@ -5,9 +5,11 @@ import shutil
 import subprocess
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
+from pathlib import Path
 from typing import Any
 
 from conftest import BIN, Playground, run, wait_until
+from enrolled import enrol
 
 UNAVAILABLE, TEMPORARY = 69, 75
 ROUTERS = ["router-1", "router-2", "router-3"]
@@ -118,3 +120,49 @@ def test_one_emptied_router_only_needs_time(make_playground: Callable[..., Playg
     with emptied(cluster, "router-3"):
         wait_until(rebuilt, 60, "the rebuild")
     assert advised - {"start"} == {"wait"}
+
+
+def test_advice_leads_to_three_copies(make_playground: Callable[..., Playground], tmp_path: Path) -> None:
+    cluster = make_playground("--routers", "3", "--shards", "2")
+    enrol(cluster, tmp_path / "alice", "alice", "phone").stop()
+    cluster.ctl("cluster", "await-safe")
+    cluster.kill("router-1")
+    cluster.kill("router-2")
+    _, recover = expect(cluster, None, "down down up", "start recover")["next"]
+    journal = tmp_path / "journal"  # An empty one, so that devices are held.
+    journal.touch()
+    run(*shlex.split(recover["command"]), "--apply", "--yes", "--journal", journal, check=0)
+
+    view = expect(cluster, None, "up", "add release")
+    assert alarms(view, "under-replicated") == ["1-2"] and alarms(view, "devices-held") == ["devices"]
+    assert f"Epoch {view['epoch']} " in status(cluster, None).stdout
+    assert "1 of 3 copies" in cluster.ctl("cluster", "await-safe", "--timeout", "1", check=TEMPORARY).stderr
+    wait_until(lambda: cluster.metric("router-3", "wardpost_router_shards_under_replicated") == 2, 30)
+    run(*shlex.split(view["next"][1]["command"]), check=0)
+    assert "cluster admit" in expect(cluster, "router-3", "up", "add")["next"][0]["command"]
+
+    for conditions in "up", "up up":
+        view = expect(cluster, None, conditions, "add")
+        assert not view["safe"]
+        run(*shlex.split(view["next"][0]["command"]), "--timeout", "120", check=0, timeout_s=150)
+    cluster.ctl("cluster", "await-safe")
+    expect(cluster, None, "up up up", "")
+    wait_until(lambda: cluster.metric("router-3", "wardpost_router_shards_under_replicated") == 0, 30)
+
+
+def test_two_of_five_take_the_majority_of_one_shard(make_playground: Callable[..., Playground]) -> None:
+    cluster = make_playground("--routers", "5", "--shards", "2")
+    cluster.add_user("alice")
+    cluster.ctl("cluster", "await-safe")
+    cluster.kill("router-2")
+    cluster.kill("router-3")
+
+    def accepted() -> bool:
+        """The meta group keeps its majority and accepts the new disks, but cannot rebuild shard 1."""
+        view = json.loads(status(cluster, "router-4", "--json").stdout)
+        return all(node["reachable"] for node in view["nodes"]) and view["shards"][0]["in_step"] == 5
+
+    with emptied(cluster, "router-2"), emptied(cluster, "router-3"):
+        wait_until(accepted, 60, "the meta group to accept both")
+        for asked in "router-1", "router-2", "router-4":
+            expect(cluster, asked, "up emptied emptied up up", "recover")
