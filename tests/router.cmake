@@ -32,6 +32,7 @@ foreach(bug 57 63 64)
   wp_bug_test(test_machine_bug_${bug} ${bug} COMMAND test_machine_lost)
 endforeach()
 
+wp_fuzz(journal LINK wp_router dep_sodium)
 wp_fuzz(machine SOURCES unit/router/machine_*.c LINK wp_machine_tiny wp_machine wp_storage dep_cmocka)
 target_compile_definitions(fuzz_machine PRIVATE MODEL_MESSAGES=20000u)
 

@@ -9,7 +9,7 @@ from conftest import run
 VERBS = ["playground up", "playground down", "playground status", "playground kill", "playground start",
          "playground router-add", "user add", "user limit", "user deactivate", "user set", "user import", "user invite",
          "user list", "user cover", "device add", "device list", "device remove", "device revoke", "device certificate",
-         "device lock", "device unlock", "device wipe", "enrol", "team add", "team remove", "team senders", "team member add",
+         "device lock", "device unlock", "device release", "device wipe", "enrol", "team add", "team remove", "team senders", "team member add",
          "team member list", "team member remove", "team list", "team cover", "message list", "message trace", "status", "cluster status",
          "cluster await-safe", "cluster recover", "cluster init", "cluster install", "cluster admit", "cluster upgrade", "cluster traffic", "clock wait",
          "backup create", "backup verify", "backup restore", "node add", "node list", "node drain", "node revive", "node remove", "node replace",
