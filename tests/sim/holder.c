@@ -41,6 +41,7 @@ struct phone {
 /* The mailbox after the newest entry; the sets have a bit for each phone. */
 struct view {
     uint64_t index;
+    struct wp_journal_head journal;
     bool exists, deactivated, person, upgraded;
     uint64_t phones, locked, with_prekey, with_push;
 };
@@ -61,7 +62,10 @@ static struct {
     Wp__CommandUserAdd add;
     Wp__CommandUserDeactivate deactivate;
     Wp__CommandUserReuse reuse;
+    Wp__CommandDeviceRelease release;
+    bool released; /* Once in a run, a release meets a locked phone, which must stay locked. */
 } holder = {.add = WP__COMMAND_USER_ADD__INIT,
+    .release = WP__COMMAND_DEVICE_RELEASE__INIT,
     .deactivate = WP__COMMAND_USER_DEACTIVATE__INIT,
     .reuse = WP__COMMAND_USER_REUSE__INIT};
 
@@ -193,6 +197,10 @@ static void command_choose(const struct view *view)
         grant(NULL);
     } else if (view->upgraded && (view->phones & ~view->with_push)) {
         phone_subscribe(&holder.phones[__builtin_ctzll(view->phones & ~view->with_push)]);
+    } else if (view->upgraded && view->locked && !holder.released) {
+        holder.released = true;
+        holder.release.all = true;
+        order(WP_COMMAND_DEVICE_RELEASE, &holder.release.base, NULL);
     } else if (view->upgraded && sim_chance(150)) {
         order(WP_COMMAND_USER_DEACTIVATE, &holder.deactivate.base, NULL);
     } else {
@@ -310,6 +318,16 @@ static void row_look(
     }
 }
 
+/* Each phone that was locked, unlocked or removed has an entry in the lock journal. */
+static void journal_look(const struct view *before, const struct view *after)
+{
+    uint64_t changed = before->phones & (~after->phones | (before->locked ^ after->locked));
+    if (before->upgraded && before->journal.began_ms == after->journal.began_ms &&
+        after->journal.last < before->journal.last + (uint64_t)__builtin_popcountll(changed)) {
+        sim_breach("I11", "a lock, unlock or removal is not in the journal");
+    }
+}
+
 void sim_holder_look(const struct wp_machine *machine, uint64_t index)
 {
     if (holder.present && index > holder.indexes[machine->shard]) {
@@ -324,6 +342,7 @@ void sim_holder_look(const struct wp_machine *machine, uint64_t index)
     }
     sim_push_look(mailbox, index);
     struct view view = {.index = index,
+        .journal = machine->journal,
         .exists = true,
         .deactivated = mailbox->deactivated_ms != 0,
         .person = mailbox->kind == WP_USER_PERSON,
@@ -349,6 +368,7 @@ void sim_holder_look(const struct wp_machine *machine, uint64_t index)
         }
     }
     if (index > holder.view.index) {
+        journal_look(&holder.view, &view);
         holder.view = view;
     }
 }

@@ -78,7 +78,8 @@ static int apply_user_deactivate(struct wp_machine *machine, const void *message
     user_changed(machine, mailbox, result);
     wp_grants_drop(machine, mailbox);
     /* The messages go first: removing a device would ask their senders to send them again. */
-    int error = wp_machine_journal_name(machine, WP_JOURNAL_DEACTIVATE, mailbox->user, "", mailbox->created_ms);
+    int error =
+        wp_machine_journal_name(machine, WP_JOURNAL_DEACTIVATE, mailbox->user, "", mailbox->created_ms);
     for (uint32_t lane = 0; lane < WP_SEQUENCE_COUNT && !error; lane++) {
         error = lane_empty(machine, mailbox, lane);
     }

@@ -1,5 +1,5 @@
-/* The lock journal from commands to lines and back. `live` is the cluster that is lost; `restored` repeats its
- * log up to the backup, begins an epoch and replays the lines. */
+/* The lock journal from commands to lines and back. `live` is the cluster that is lost; `restored` repeats
+ * its log up to the backup, begins an epoch and replays the lines. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -16,7 +16,7 @@
 #include "tests/unit/router/machine_fixture.h"
 
 #define CLUSTER 7u
-#define TRY(f, command, ...) \
+#define TRY(f, command, ...)                                                                                 \
     ((f)->time_ms = ++now_ms, fixture_begin(f), fixture_##command(f, __VA_ARGS__), fixture_apply(f)->error)
 #define DO(f, command, ...) assert_int_equal(TRY(f, command, __VA_ARGS__), WP_OK)
 
@@ -42,9 +42,11 @@ static void line_add(struct wp_journal_line line, const char *router)
     assert_int_equal(wp_journal_line_write(&line, &key, &text), WP_OK);
 }
 
-static uint32_t due(struct wp_journal_feed *feed, const struct fixture *f, const struct wp_journal_line **ret_lines)
+static uint32_t due(
+    struct wp_journal_feed *feed, const struct fixture *f, const struct wp_journal_line **ret_lines)
 {
-    struct wp_journal_view views[FIXTURE_SHARD] = {[FIXTURE_SHARD - 1] = {*wp_machine_journal(f->machine), 3}};
+    struct wp_journal_view views[FIXTURE_SHARD] = {
+        [FIXTURE_SHARD - 1] = {*wp_machine_journal(f->machine), 3}};
     return wp_journal_feed_next(feed, f->store, views, now_ms, ret_lines);
 }
 
@@ -114,7 +116,8 @@ static void edit(int (*change)(struct wp_machine *machine, void *context), void 
 static void epoch_begin(void)
 {
     now_ms += MINUTE_MS;
-    edit(epoch_edit, &(struct wp_machine_epoch){.number = now_ms / 1000, .began_ms = now_ms, .state_ms = restored.machine->time_ms});
+    edit(epoch_edit, &(struct wp_machine_epoch){
+                         .number = now_ms / 1000, .began_ms = now_ms, .state_ms = restored.machine->time_ms});
 }
 
 static void restore(void)
@@ -332,8 +335,12 @@ static void test_a_held_device_gets_nothing_until_it_is_released(void **state)
 static void test_the_reader_finds_lines_among_anything(void **state)
 {
     (void)state;
-    struct wp_journal_line line = {.shard = UINT32_MAX, .head = {.epoch = UINT64_MAX, .began_ms = UINT64_MAX},
-        .entry = {.time_ms = UINT64_MAX, .action = WP_JOURNAL_MEMBER_REMOVE, .number = UINT32_MAX, .created_ms = UINT64_MAX}};
+    struct wp_journal_line line = {.shard = UINT32_MAX,
+        .head = {.epoch = UINT64_MAX, .began_ms = UINT64_MAX},
+        .entry = {.time_ms = UINT64_MAX,
+            .action = WP_JOURNAL_MEMBER_REMOVE,
+            .number = UINT32_MAX,
+            .created_ms = UINT64_MAX}};
     memset(line.entry.name, 'n', WP_NAME_SIZE_MAX);
     memset(line.entry.part, 'p', WP_NAME_SIZE_MAX);
     text_add("\xef\xbb\xbf");
@@ -357,7 +364,8 @@ static void test_the_reader_finds_lines_among_anything(void **state)
     wp_journal_destroy(&journal);
 
     char problem[100];
-    assert_int_equal(wp_journal_load("/dev/null,/none", CLUSTER, seed, &journal, problem, sizeof problem), WP_E_NOT_FOUND);
+    assert_int_equal(
+        wp_journal_load("/dev/null,/none", CLUSTER, seed, &journal, problem, sizeof problem), WP_E_NOT_FOUND);
     assert_non_null(strstr(problem, "\"/none\""));
     assert_int_equal(wp_journal_load("/", CLUSTER, seed, &journal, problem, sizeof problem), WP_E_IO);
 }
