@@ -1,6 +1,7 @@
 """A restore or recovery undoes no lock, wipe or removal, and the audit commands report it as what it is."""
 
 import base64
+import contextlib
 import functools
 import hashlib
 import re
@@ -66,10 +67,13 @@ def test_a_restore_repeats_what_happened_after_the_backup(playground: Playground
     cluster.admin("POST", "/v1/users/found/devices/phone/lock", {})
     cluster.ctl("backup", "create", backup)
 
-    for _ in range(10):
-        with phones["guessed"].connect() as connection:
+    def guess() -> bool:
+        """The lock ends the connection, possibly before the answer."""
+        with contextlib.suppress(OSError, rawmqtt.Closed), phones["guessed"].connect() as connection:
             ask(connection, "share", pack((1, os.urandom(32))))
-    wait_until(lambda: "object=guessed/phone" in journal.read_text(), what="the lock after wrong PINs")
+        return "object=guessed/phone" in journal.read_text()
+
+    wait_until(guess, 60, "the lock after wrong PINs")
     phone(cluster, "replaced", "--replace")
     cluster.ctl("device", "unlock", "found/phone")
     cluster.ctl("device", "wipe", "wiped/phone", "--yes")
@@ -154,8 +158,13 @@ def test_a_survivor_learns_of_the_lock_that_it_missed(make_playground: Make, tmp
     wait_until(survivor_has_both, 30, "the survivor's copy")
     cluster.kill("router-1", "TERM")
     others = [cluster.pid("router-2"), cluster.pid("router-3")]
-    wait_until(lambda: cluster.ctl("device", "unlock", "ann/phone", check=None).returncode == 0, 30, "leader")
-    cluster.admin("POST", "/v1/users/ann/devices/phone/lock", {}, node="router-2")
+
+    def lock() -> object:
+        with contextlib.suppress(AssertionError):  # It is refused during an election.
+            return cluster.admin("POST", "/v1/users/ann/devices/phone/lock", {}, node="router-2")
+        return None
+
+    wait_until(lock, 30, "the lock")
     for pid in others:
         os.kill(pid, signal.SIGKILL)
 
