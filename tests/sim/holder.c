@@ -41,7 +41,7 @@ struct phone {
 /* The mailbox after the newest entry; the sets have a bit for each phone. */
 struct view {
     uint64_t index;
-    struct wp_journal_head journal;
+    uint64_t epoch, journalled;
     bool exists, deactivated, person, upgraded;
     uint64_t phones, locked, with_prekey, with_push;
 };
@@ -322,8 +322,8 @@ static void row_look(
 static void journal_look(const struct view *before, const struct view *after)
 {
     uint64_t changed = before->phones & (~after->phones | (before->locked ^ after->locked));
-    if (before->upgraded && before->journal.began_ms == after->journal.began_ms &&
-        after->journal.last < before->journal.last + (uint64_t)__builtin_popcountll(changed)) {
+    if (before->upgraded && before->epoch == after->epoch &&
+        after->journalled < before->journalled + (uint64_t)__builtin_popcountll(changed)) {
         sim_breach("I11", "a lock, unlock or removal is not in the journal");
     }
 }
@@ -342,7 +342,8 @@ void sim_holder_look(const struct wp_machine *machine, uint64_t index)
     }
     sim_push_look(mailbox, index);
     struct view view = {.index = index,
-        .journal = machine->journal,
+        .epoch = machine->epoch.number,
+        .journalled = machine->journal.last,
         .exists = true,
         .deactivated = mailbox->deactivated_ms != 0,
         .person = mailbox->kind == WP_USER_PERSON,
