@@ -260,11 +260,29 @@ static size_t utf8_write(uint32_t character, uint8_t *out)
     return size;
 }
 
+/* Counts the leading bytes from 0x20 to 0x7f, which are most of a typical message, eight at a time. */
+static size_t ascii_span(const uint8_t *p, size_t left)
+{
+    const uint64_t each = 0x0101010101010101;
+    size_t size = 0;
+    for (uint64_t word; left - size >= sizeof word; size += sizeof word) {
+        memcpy(&word, p + size, sizeof word);
+        if ((word | (word - 0x20 * each)) & 0x80 * each) {
+            break;
+        }
+    }
+    while (size < left && p[size] >= 0x20 && p[size] < 0x80) {
+        size++;
+    }
+    return size;
+}
+
 static bool utf8_valid(struct wp_slice text)
 {
     uint32_t character;
     for (size_t at = 0, size; at < text.size; at += size) {
-        size = utf8_read(text.data + at, text.size - at, &character);
+        size = ascii_span(text.data + at, text.size - at);
+        size = size > 0 ? size : utf8_read(text.data + at, text.size - at, &character);
         if (size == 0) {
             return false;
         }
@@ -313,7 +331,7 @@ static size_t character_read(
     return size > 0 ? size : 1;
 }
 
-/* Consumes one character of a body that is not empty. A run of NULs is one U+FFFD, or 0 at the end. */
+/* Consumes one character, or returns 0 at the end. A run of NULs is one U+FFFD, or nothing at the end. */
 static uint32_t character_take(const struct charset *charset, struct wp_slice *rest)
 {
     for (bool padding = false; rest->size > 0; padding = true) {
@@ -335,6 +353,10 @@ static bool text_measure(const struct charset *charset, struct wp_slice body, si
 {
     size_t size = 0, characters = 0, unreadable = 0;
     for (struct wp_slice rest = body; rest.size > 0;) {
+        size_t span = charset->form == FORM_UTF8 ? ascii_span(rest.data, rest.size) : 0;
+        characters += span;
+        size += span;
+        rest = wp_slice(rest.data + span, rest.size - span);
         uint8_t bytes[4];
         uint32_t character = character_take(charset, &rest);
         if (character == 0) {

@@ -3,6 +3,7 @@
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdint.h>
+#include <stdio.h>
 
 #include <cmocka.h>
 
@@ -100,6 +101,28 @@ static void test_binary_is_not_text(void **state)
     rows_check(rows, sizeof rows / sizeof rows[0]);
 }
 
+/* ASCII is scanned a word at a time, so each case is tried at every offset within and between words. */
+static void test_a_byte_among_ascii_is_found_at_any_offset(void **state)
+{
+    (void)state;
+    static const char ascii[] = "Bed 4 needs a doctor now ~";
+    const int size = sizeof ascii - 1;
+    for (int at = 0; at < size - 1; at++) {
+        char body[sizeof ascii], text[sizeof ascii + 8];
+        struct row row = {"", wp_slice(body, size), text};
+        memcpy(body, ascii, sizeof ascii);
+        body[at] = '\xb5';
+        snprintf(text, sizeof text, "%.*sµ%s", at, ascii, ascii + at + 1);
+        rows_check(&row, 1);
+        body[at] = '\0';
+        snprintf(text, sizeof text, "%.*s\ufffd%s", at, ascii, ascii + at + 1);
+        rows_check(&row, 1);
+        memset(body + at, 0x1f, (size_t)(size - at));
+        row.text = 2 * at >= size ? body : NULL;
+        rows_check(&row, 1);
+    }
+}
+
 static void test_only_a_conversion_needs_memory(void **state)
 {
     (void)state;
@@ -118,6 +141,7 @@ int main(void)
         cmocka_unit_test(test_undeclared_text_is_utf8_or_windows_1252),
         cmocka_unit_test(test_a_declared_charset_is_honoured),
         cmocka_unit_test(test_binary_is_not_text),
+        cmocka_unit_test(test_a_byte_among_ascii_is_found_at_any_offset),
         cmocka_unit_test(test_only_a_conversion_needs_memory),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
