@@ -336,7 +336,7 @@ static const char *misfit_of(const struct wp_bench_arguments *arguments)
     return arguments->dialect                             ? "--dialect without --target"
            : arguments->login.name[0]                     ? "--login without --target"
            : kind != WP_BENCH_LOAD && arguments->check    ? "--check, --history or --fault"
-           : kind != WP_BENCH_LOAD && arguments->beside   ? "--beside"
+           : kind != WP_BENCH_LOAD && kind != WP_BENCH_MIXED && arguments->beside ? "--beside"
            : kind != WP_BENCH_LOAD && arguments->rate_max ? "--rate max"
            : arguments->rate_max && arguments->check      ? "--check together with --rate max"
            : kind == WP_BENCH_CONNECT && (arguments->rate || arguments->window) ? "--rate or --window"

@@ -41,7 +41,7 @@ static void report_fill(struct wp_bench *bench)
     report->fault_rows = bench->fault_rows;
     report->fault_count = bench->arguments.fault_count;
     bool mixed = bench->arguments.scenario->kind == WP_BENCH_MIXED;
-    report->alone = mixed ? &bench->alone : NULL;
+    report->alone = mixed && !bench->arguments.beside ? &bench->alone : NULL;
     report->beside = mixed || bench->arguments.beside ? &bench->beside_result : NULL;
 }
 

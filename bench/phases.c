@@ -285,7 +285,7 @@ int wp_bench_measure(struct wp_bench *bench, char *text, size_t text_size)
     case WP_BENCH_CONNECT:
         return connect_measure(bench, text, text_size);
     case WP_BENCH_MIXED:
-        return mixed_measure(bench, text, text_size);
+        return (bench->arguments.beside ? one_measure : mixed_measure)(bench, text, text_size);
     case WP_BENCH_LOAD:
         break;
     }

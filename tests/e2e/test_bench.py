@@ -52,6 +52,12 @@ def test_stat_messages_are_measured_alone_and_beside_routine_ones(shared):
     assert answer["alone"]["routine_per_s"] > 100 and answer["beside"]["accepted_per_s"] > 100
 
 
+def test_stat_messages_are_measured_beside_a_given_routine_rate(shared):
+    answer = bench(shared, "mixed", "--users", 20, "--seconds", 2, "--warmup", 1, "--beside", 100, "--prefix", "mixed")
+    assert answer["end_to_end_us"]["count"] > 0 and "alone" not in answer
+    assert answer["beside"]["offered_per_s"] == 100 and answer["beside"]["accepted_per_s"] > 0
+
+
 def test_flaky_devices_get_everything_once(shared):
     check = bench(shared, "flaky", "--users", 20, "--seconds", 4, "--rate", 100, "--reconnect", 3, "--check", "--prefix", "flaky")
     assert check["check"]["clean"] and check["reconnects"] > 0
