@@ -93,9 +93,11 @@ peers: ## compare RabbitMQ, NATS and Wardpost under the same load and crashes, a
 	@tools/build release $(PROGRAMS)
 	@WP_BUILD=build/release /usr/bin/python3 tests/chaos/peers/peers.py --runs $(RUNS)
 
-goals: build ## measure throughput and latency against the goals, RUNS=5 runs of 3 minutes (AGAINST=DIR: alternate with the programs in DIR; TRIES=N: attempts per run on a busy host)
+goals: ## measure the performance goals as ratios, RUNS=5 rounds of 6 minutes (ONLY=NAME: one measurement; AGAINST=DIR: a baseline other than 0.1.0)
 	@tools/setup test
-	@WP_BUILD=build/release /usr/bin/python3 tests/perf/goals.py --runs $(if $(filter command line,$(origin RUNS)),$(RUNS),5) $(if $(AGAINST),--against "$(AGAINST)") $(if $(TRIES),--tries $(TRIES))
+	@tools/build release $(PROGRAMS)
+	@$(if $(AGAINST),true,tools/build-released --optimized)
+	@WP_BUILD=build/release /usr/bin/python3 tests/perf/goals.py --runs $(if $(filter command line,$(origin RUNS)),$(RUNS),5) $(if $(AGAINST),--against "$(AGAINST)") $(ONLY)
 
 compare: ## throughput and latency of Wardpost, NATS, RabbitMQ and mosquitto side by side, RUNS=3 rounds of about 20 minutes (needs root)
 	@tools/setup peers

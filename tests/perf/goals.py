@@ -1,135 +1,141 @@
-"""The goals for throughput and latency, each as the median of runs on new playgrounds: README.md. `make goals` runs it.
+"""Measures the goals of docs/performance.md as ratios from alternating runs. `make goals` runs it.
 
-    WP_BUILD=build/release /usr/bin/python3 tests/perf/goals.py [--runs N] [--tries N] [--against FOLDER] [LOAD ...]
+Each round of a measurement is saved when it ends. The table and the plot cover all saved rounds.
 """
 import argparse
-import collections
+import json
 import pathlib
+import shutil
 import signal
 import statistics
 import sys
+from collections.abc import Callable
+from typing import NamedTuple
 
-from slopes import BIN, Cluster, folder_for_playgrounds
-
-from conftest import wait_until
-
-MEMBERS = 1000
-STOLEN_MUCH = 0.02
-Load = collections.namedtuple("Load", "routers words figures")
-Figure = collections.namedtuple("Figure", "title take least most", defaults=(None, None))
+import goal_plot
+import goal_runs
+from goal_runs import MEASUREMENTS, MEMBERS, Round
 
 
-def accepted(run):
-    return run["accepted_per_s"]
+class Goal(NamedTuple):
+    title: str
+    measurement: str
+    pair: Callable[[Round], tuple[float, float]]  # The figure, and the reference that it is divided by.
+    least: float | None = None
+    most: float | None = None
 
 
-def delivered(run):
-    return run["delivered_per_s"]
+def compared(ours: str, reference: str, path: str, factor: float = 1) -> Callable:
+    """Takes the same JSON member from two runs of a round."""
+    def member(value: dict) -> float:
+        for name in path.split("."):
+            value = value[name]
+        return factor * value
+    return lambda runs: (member(runs[ours]), member(runs[reference]))
 
 
-def latency(title, quantile, most):
-    return Figure(f"{title}: {quantile} ms", lambda run: run["end_to_end_us"][quantile] / 1000, most=most)
+def rates(runs: Round) -> list[float]:
+    return [point["accepted_per_s"] for point in runs["persons"]["series"]]
 
 
-def routine_kept(run):
-    return 100 * run["beside"]["accepted_per_s"] / run["alone"]["routine_per_s"]
+def second_minute(runs: Round) -> tuple[float, float]:
+    series = rates(runs)
+    return statistics.mean(series[len(series) // 2:]), statistics.mean(series[:round(len(series) / 12) or 1])
 
 
-LOADS = {
-    "accept": Load(3, "accept --seconds 6", [Figure("accepted/s", accepted, 40000)]),
-    "accept-1": Load(1, "accept --seconds 6", [Figure("accepted/s, one router", accepted, 90000)]),
-    "online": Load(3, "online --seconds 6", [Figure("online, delivered/s", delivered, 20000)]),
-    "tls": Load(3, "online --seconds 6 --tls", [Figure("online over TLS, delivered/s", delivered)]),
-    "500": Load(3, "online --seconds 6 --rate 500", [latency("online at 500/s", "p50", 1.2), latency("online at 500/s", "p99", 5)]),
-    "5000": Load(3, "online --seconds 6 --rate 5000", [latency("online at 5,000/s", "p50", 2), latency("online at 5,000/s", "p99", 10)]),
-    "mixed": Load(3, "mixed --seconds 8", [latency("STAT beside saturation", "p50", None), latency("STAT beside saturation", "p99", 15),
-                                           Figure("what routine keeps beside STAT, %", routine_kept, 50)]),
-    "drain": Load(3, "drain", [Figure("100,000 queued, drained/s", delivered, 80000)]),
-    "team": Load(3, f"fanout --users {MEMBERS} --seconds 8 --rate 4", [latency("last of a team of 1,000", "p50", 10),
-                                                                       latency("last of a team of 1,000", "p99", 25)]),
-    "team-tls": Load(3, f"fanout --users {MEMBERS} --seconds 8 --rate 4 --tls", [latency("last of that team over TLS", "p50", None),
-                                                                                 latency("last of that team over TLS", "p99", None)]),
-    "busy-team": Load(3, f"fanout --users {MEMBERS} --seconds 20 --window 16",
-                      [Figure("deliveries/s to that team, 20 s", lambda run: MEMBERS * delivered(run), 200000)]),
-}
+def last_member(runs: Round) -> tuple[float, float]:
+    ours, nats = compared("paced", "nats-paced", "end_to_end_us.p50", 1e-3)(runs)
+    return ours, nats + runs["commit"]["ack_us"]["p50"] / 1000
 
 
-def settled(cluster):
-    """Leaders are where they go by themselves ten seconds after a start, which would be in the middle of a run."""
-    shards = cluster.ctl_json("cluster", "status", check=None)["shards"]
-    elsewhere = [shard["shard"] for shard in shards if shard["shard"] > 0 and shard["leader"] != "router-1"]
-    for shard in elsewhere:
-        cluster.ctl("shard", "transfer", shard, "router-1", check=None)
-    return not elsewhere
+GOALS = [
+    Goal("Accepted/s to persons, against JetStream", "accept",
+         compared("persons", "jetstream", "accepted_per_s"), least=2.5),
+    Goal("Accepted/s in plain text, against the baseline", "accept",
+         compared("plain", "baseline", "accepted_per_s"), least=0.95),
+    Goal("Accepted/s in minute two, against the first 10 s", "sustained", second_minute, least=0.8),
+    Goal("Team deliveries/s, against core NATS", "team",
+         compared("saturated", "nats-saturated", "delivered_per_s", MEMBERS), least=0.6),
+    Goal("Last member p50 ms, against core NATS + commit", "team", last_member, most=1),
+    *(Goal(f"STAT p99 ms at {load}% load, against unloaded", "stat",
+           compared(load, "0", "end_to_end_us.p99", 1e-3)) for load in ("25", "50", "100")),
+    Goal("CPU ms per message, 5,000 people against 500", "hospital",
+         compared("5000", "500", "server_cpu_us_per_message", 1e-3), most=1.2),
+    Goal("KiB per person, 5,000 people against 500", "hospital",
+         compared("5000", "500", "bytes_per_person", 1 / 1024), most=1.2),
+]
 
 
-def ticks():
-    """Of all processors: those in which a virtual machine's host ran something else, and all (proc(5), /proc/stat)."""
-    counts = list(map(int, pathlib.Path("/proc/stat").read_text().split()[1:9]))
-    return counts[-1], sum(counts)
+def median_text(values: tuple[float, ...]) -> str:
+    median = statistics.median(values)
+    return f"{median:,.{0 if median >= 100 else 1}f}"
 
 
-def measure(load, programs, folder):
-    """The servers are those in `programs`; the generator is always that of this build."""
-    cluster = Cluster(folder, "--routers", load.routers, *(["--reactors", 1] if load.routers > 1 else []))
-    cluster.control = programs / "wardpostctl"
-    with cluster:
-        wait_until(lambda: settled(cluster), 60, "leaders that stay")
-        return cluster.bench(*load.words.split())
+def report(folder: pathlib.Path) -> None:
+    saved = {name: [json.loads(path.read_text()) for path in sorted(folder.glob(f"{name}-*.json"))]
+             for name in MEASUREMENTS}
+    rows = []
+    print("| Measurement | Figure | Reference | Ratio | Goal | Result |\n|---|---|---|---|---|---|")
+    for goal in (goal for goal in GOALS if saved[goal.measurement]):
+        pairs = [goal.pair(runs) for runs in saved[goal.measurement]]
+        ratios = [ours / reference for ours, reference in pairs]
+        ratio = statistics.median(ratios)
+        missed = not (goal.least or ratio) <= ratio <= (goal.most or ratio)
+        bound = f"≥ {goal.least}" if goal.least else f"≤ {goal.most}" if goal.most else ""
+        cells = [goal.title, *map(median_text, zip(*pairs)),
+                 f"{ratio:.2f} ({min(ratios):.2f}–{max(ratios):.2f})", bound,
+                 "**missed**" if missed else "met" if bound else "reported"]
+        print(f"| {' | '.join(cells)} |")
+        rows.append(goal_plot.Row(goal.title, ratios, goal.least, goal.most, missed))
+    print()
+    for name, rounds in saved.items():
+        if rounds:
+            print(f"{name}: {len(rounds)} rounds, CPU steal up to {max(one['steal'] for one in rounds):.1%}")
+    (folder / "goals.svg").write_text(goal_plot.draw(rows), encoding="utf-8")
+    print(f"plot: {folder / 'goals.svg'}")
 
 
-def round_quiet(load, builds, tries):
-    """One run of each build, again while the host takes much: (what it took of the quietest try, its runs, tries)."""
-    done = []
-    while len(done) < tries and not any(share <= STOLEN_MUCH for share, _ in done):
-        before = ticks()
-        runs = [measure(load, programs, folder_for_playgrounds()) for programs in builds]
-        stolen, passed = (now - then for now, then in zip(ticks(), before))
-        done.append((stolen / passed, runs))
-    return (*min(done, key=lambda one: one[0]), len(done))
-
-
-def spread(values):
-    middle = statistics.median(values)
-    digits = 0 if middle >= 50 else 1 if middle >= 3 else 2
-    return f"{middle:,.{digits}f} ({min(values):,.{digits}f}-{max(values):,.{digits}f})"
-
-
-def verdict(figure, values):
-    goal, middle = figure.least or figure.most, statistics.median(values)
-    if not goal:
-        return ""
-    return f"{goal:,}" if (middle >= goal if figure.least else middle <= goal) else f"{goal:,} **missed**"
-
-
-def main():
-    signal.signal(signal.SIGTERM, lambda *_: sys.exit(143))  # what was started is stopped then, too
-    parser = argparse.ArgumentParser(description=__doc__.partition("\n")[0])
-    parser.add_argument("loads", nargs="*", metavar="LOAD", help=f"of {', '.join(LOADS)} (default: all, 3 minutes a run)")
-    parser.add_argument("--runs", type=int, default=5, help="of each load (default 5)")
-    parser.add_argument("--tries", type=int, default=1,
-                        help="of a run while a virtual machine's host takes over 2 %% of the time; the quietest counts, whatever it measured (default 1)")
-    parser.add_argument("--against", type=pathlib.Path, metavar="FOLDER", help="the programs of another build, measured in turn with these")
+def arguments_parse() -> argparse.Namespace:
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("names", nargs="*", metavar="MEASUREMENT",
+                        help=f"any of {', '.join(MEASUREMENTS)} (default: all)")
+    parser.add_argument("--runs", type=int, default=5, help="rounds of each measurement (default 5)")
+    parser.add_argument("--against", type=pathlib.Path, default="build/released-optimized/bin", metavar="DIR",
+                        help="the baseline's programs (default: %(default)s)")
+    parser.add_argument("--out", type=pathlib.Path, default="build/goals", metavar="DIR",
+                        help="where results are saved (default: %(default)s)")
+    parser.add_argument("--resume", action="store_true", help="run only the rounds that are not saved yet")
+    parser.add_argument("--smoke", action="store_true", help="check the set-up with runs of two seconds")
     arguments = parser.parse_args()
-    builds = [BIN, *([arguments.against.resolve()] if arguments.against else [])]
-    if min(arguments.runs, arguments.tries) < 1 or set(arguments.loads) - set(LOADS):
-        parser.error(f"give one run and one try or more, and loads of {', '.join(LOADS)}")
-    if not (builds[-1] / "wardpostctl").exists():
-        parser.error(f'no wardpostctl in "{builds[-1]}": name the folder bin of a build')
-    print(f"| median (lowest-highest) | goal | this build |{' the other |' * (len(builds) - 1)}\n|{'---|' * (len(builds) + 2)}")
-    for name in arguments.loads or LOADS:
-        rounds = []
+    arguments.names = arguments.names or list(MEASUREMENTS)
+    if arguments.runs < 1 or set(arguments.names) - set(MEASUREMENTS):
+        parser.error(f"expected at least one run, and measurements among {', '.join(MEASUREMENTS)}")
+    if "accept" in arguments.names and not (arguments.against / "wardpostctl").exists():
+        parser.error(f'no wardpostctl in "{arguments.against}": run tools/build-released --optimized, '
+                     "or give the bin folder of another build with --against")
+    return arguments
+
+
+def main() -> None:
+    signal.signal(signal.SIGTERM, lambda *_: sys.exit(143))  # Unwinding stops the servers.
+    arguments = arguments_parse()
+    arguments.out.mkdir(parents=True, exist_ok=True)
+    settings = goal_runs.Settings(arguments.against.resolve(), arguments.smoke)
+    if not arguments.resume:
+        shutil.rmtree(goal_runs.HOSPITALS, ignore_errors=True)
+    for name in arguments.names:
+        if not arguments.resume:
+            for path in arguments.out.glob(f"{name}-*.json"):
+                path.unlink()
         for number in range(1, arguments.runs + 1):
-            print(f"{name}: run {number} of {arguments.runs}", end="\r", file=sys.stderr, flush=True)
-            rounds.append(round_quiet(LOADS[name], builds, arguments.tries))
-        shares, rounds, tries = zip(*rounds)
-        if sum(tries) > arguments.runs:
-            print(f"{name}: {sum(tries) - arguments.runs} runs were made again, since the host was busy", file=sys.stderr)
-        if statistics.mean(shares) > STOLEN_MUCH:
-            print(f"{name}: the host took {100 * statistics.mean(shares):.0f} % of the processors' time; these figures say little", file=sys.stderr)
-        for figure in LOADS[name].figures:
-            values = [[figure.take(run) for run in runs] for runs in zip(*rounds)]
-            print(f"| {figure.title} | {verdict(figure, values[0])} | {' | '.join(map(spread, values))} |", flush=True)
+            path = arguments.out / f"{name}-{number}.json"
+            if not path.exists():
+                print(f"{name}: round {number} of {arguments.runs}", file=sys.stderr, flush=True)
+                try:
+                    path.write_text(json.dumps(goal_runs.measure(name, number, settings)))
+                except RuntimeError as error:
+                    sys.exit(f"{name}: {error}; continue with --resume")
+    report(arguments.out)
 
 
 if __name__ == "__main__":
