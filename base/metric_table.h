@@ -69,6 +69,12 @@
         "followers unreachable or over 1,000 entries behind")                                                \
     X(UNDER_REPLICATED, gauge, "router", "wardpost_router_shards_under_replicated",                          \
         "shards placed on fewer routers than the replication factor")                                        \
+    X(NODE_EMPTIED, gauge, "router", "wardpost_node_emptied",                                                \
+        "routers that run without their data and are not being rebuilt")                                     \
+    X(FORMING, gauge, "router", "wardpost_router_forming",                                                   \
+        "1 while this router has no data and hears no router that has")                                      \
+    X(DEVICES_HELD, gauge, "router", "wardpost_router_devices_held",                                         \
+        "devices held since a restore or recovery, in shards led here")                                      \
     X(SET_ASIDE_DIRECTORY, gauge, "router", "wardpost_router_data_set_aside",                                \
         "1 if damaged data was moved aside at startup")                                                      \
     X(SNAPSHOT_OFFERS, counter, "router", "wardpost_router_snapshot_offers_total",                           \

@@ -48,6 +48,33 @@ tests:
       - expr: count(ALERTS{alertname="WardpostUnderReplicated", alertstate="firing"})
         eval_time: 16m
         exp_samples: [{labels: '{}', value: 1}]
+  - name: WardpostRouterEmptied
+    interval: 1m
+    input_series:
+      - {series: 'wardpost_node_emptied', values: 0x10 2x80}
+    alert_rule_test: [{eval_time: 15m, alertname: WardpostRouterEmptied, exp_alerts: []}]
+    promql_expr_test:
+      - expr: count(ALERTS{alertname="WardpostRouterEmptied", alertstate="firing"})
+        eval_time: 16m
+        exp_samples: [{labels: '{}', value: 1}]
+  - name: WardpostForming
+    interval: 1m
+    input_series:
+      - {series: 'wardpost_router_forming', values: 0x10 2x80}
+    alert_rule_test: [{eval_time: 15m, alertname: WardpostForming, exp_alerts: []}]
+    promql_expr_test:
+      - expr: count(ALERTS{alertname="WardpostForming", alertstate="firing"})
+        eval_time: 16m
+        exp_samples: [{labels: '{}', value: 1}]
+  - name: WardpostDevicesHeld
+    interval: 1m
+    input_series:
+      - {series: 'wardpost_router_devices_held', values: 0x10 2x80}
+    alert_rule_test: [{eval_time: 15m, alertname: WardpostDevicesHeld, exp_alerts: []}]
+    promql_expr_test:
+      - expr: count(ALERTS{alertname="WardpostDevicesHeld", alertstate="firing"})
+        eval_time: 16m
+        exp_samples: [{labels: '{}', value: 1}]
   - name: WardpostStatOverdue
     interval: 1m
     input_series:

@@ -46,6 +46,33 @@ groups:
           description: One more failure can stop service or lose data. Add routers until wardpostctl cluster await-safe succeeds.
           manual: operating.md#add-and-remove-machines
           alarm: under-replicated
+      - alert: WardpostRouterEmptied
+        expr: wardpost_node_emptied > 0
+        for: 5m
+        labels: {severity: page}
+        annotations:
+          summary: A router lost its data and no rebuild has begun.
+          description: A rebuild starts by itself if a majority of the routers has its data. Otherwise follow wardpostctl cluster status.
+          manual: monitoring.md#cluster-status
+          alarm: node-emptied
+      - alert: WardpostForming
+        expr: wardpost_router_forming > 0
+        for: 5m
+        labels: {severity: page}
+        annotations:
+          summary: A router has no data and is waiting for a new cluster to form.
+          description: Start all routers of the cluster, and check that they reach each other.
+          manual: monitoring.md#cluster-status
+          alarm: forming
+      - alert: WardpostDevicesHeld
+        expr: wardpost_router_devices_held > 0
+        for: 5m
+        labels: {severity: page}
+        annotations:
+          summary: Devices cannot connect after a restore or recovery.
+          description: Repeat the locks and wipes that may have been lost, then run wardpostctl device release.
+          manual: monitoring.md#cluster-status
+          alarm: devices-held
       - alert: WardpostStatOverdue
         expr: wardpost_router_stat_overdue > 0
         labels: {severity: page}

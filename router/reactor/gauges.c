@@ -57,6 +57,7 @@ void wp_reactor_gauges_refresh(struct wp_reactor *reactor)
             struct wp_stat_totals stat = wp_machine_stat_totals(shard->machine, reactor->leader_ms);
             sum.stat_overdue += stat.overdue;
             sum.stat_oldest_ms = stat.oldest_ms > sum.stat_oldest_ms ? stat.oldest_ms : sum.stat_oldest_ms;
+            sum.held += totals.held;
             sum.leads++;
             sum.behind += group.wanted_count - wp_overview_in_step(&group);
         }

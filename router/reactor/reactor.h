@@ -93,6 +93,7 @@ struct wp_reactor_gauges {
     uint64_t attached;
     uint64_t seen_window_min_s;
     uint64_t stat_overdue, stat_oldest_ms; /* of shards led here */
+    uint64_t held;                         /* devices, likewise */
     uint64_t leads;      /* shards led here */
     uint64_t leaderless; /* shards with a replica here and no leader that is known */
     uint64_t behind;     /* wanted replicas of shards led here that are not in step */

@@ -36,6 +36,16 @@ def expect(cluster: Playground, router: str | None, conditions: str, actions: st
         print(f"$ on {router}\n{status(cluster, router).stdout}")
 
 
+def settle(cluster: Playground) -> None:
+    """Waits until every router knows the others' data directories, and that there are users."""
+
+    def settled() -> bool:
+        views = [cluster.admin("GET", "/v1/cluster", node=node["id"]) for node in cluster.info["routers"]]
+        return all(view["safe"] and not view["no_users"] for view in views)
+
+    wait_until(settled, 60, "a settled cluster")
+
+
 def alarms(view: Any, kind: str) -> list[str]:
     return [alarm["subject"] for alarm in view["alarms"] if alarm["alarm"] == kind]
 
@@ -57,14 +67,14 @@ def emptied(cluster: Playground, router: str) -> Iterator[None]:
 def test_status_follows_a_growing_disaster(make_playground: Callable[..., Playground]) -> None:
     cluster = make_playground("--routers", "3")
     cluster.add_user("alice")
-    cluster.ctl("cluster", "await-safe")
+    settle(cluster)
     assert expect(cluster, None, "up up up", "")["epoch"] == 0
     assert "Epoch" not in status(cluster, None).stdout
 
     cluster.kill("router-2")
     (start,) = expect(cluster, None, "up down up", "start")["next"]
     run(*shlex.split(start["command"]), check=0)
-    cluster.ctl("cluster", "await-safe")
+    settle(cluster)
 
     cluster.kill("router-1")
     cluster.kill("router-2")
@@ -84,6 +94,7 @@ def test_status_follows_a_growing_disaster(make_playground: Callable[..., Playgr
                 assert recover["survivor"] == "router-3"
                 assert recover["command"].startswith("wardpostctl cluster recover --lost router-1,router-2")
             wait_until(lambda: "down" not in status(cluster, "router-1").stdout, 30, "all links")
+            wait_until(lambda: cluster.metric("router-3", "wardpost_node_emptied") == 2, 30)
             text = status(cluster, "router-3").stdout
             assert text.count("EMPTIED") == 2 and "down" not in text
             assert max(map(len, text.splitlines())) <= 80
@@ -91,6 +102,7 @@ def test_status_follows_a_growing_disaster(make_playground: Callable[..., Playgr
             cluster.kill("router-3")
             view = expect(cluster, "router-1", "forming forming down", "start restore")
             assert alarms(view, "forming") == ROUTERS[:2]
+            wait_until(lambda: cluster.metric("router-1", "wardpost_router_forming") == 1, 30)
 
             with emptied(cluster, "router-3"):
                 (restore,) = expect(cluster, "router-1", "up up up", "restore")["next"]
@@ -107,7 +119,7 @@ def test_status_follows_a_growing_disaster(make_playground: Callable[..., Playgr
 def test_one_emptied_router_only_needs_time(make_playground: Callable[..., Playground]) -> None:
     cluster = make_playground("--routers", "3")
     cluster.add_user("alice")
-    cluster.ctl("cluster", "await-safe")
+    settle(cluster)
     cluster.kill("router-3")
     expect(cluster, "router-1", "up up down", "start")
     advised: set[str] = set()
@@ -125,7 +137,7 @@ def test_one_emptied_router_only_needs_time(make_playground: Callable[..., Playg
 def test_advice_leads_to_three_copies(make_playground: Callable[..., Playground], tmp_path: Path) -> None:
     cluster = make_playground("--routers", "3", "--shards", "2")
     enrol(cluster, tmp_path / "alice", "alice", "phone").stop()
-    cluster.ctl("cluster", "await-safe")
+    settle(cluster)
     cluster.kill("router-1")
     cluster.kill("router-2")
     _, recover = expect(cluster, None, "down down up", "start recover")["next"]
@@ -138,6 +150,7 @@ def test_advice_leads_to_three_copies(make_playground: Callable[..., Playground]
     assert f"Epoch {view['epoch']} " in status(cluster, None).stdout
     assert "1 of 3 copies" in cluster.ctl("cluster", "await-safe", "--timeout", "1", check=TEMPORARY).stderr
     wait_until(lambda: cluster.metric("router-3", "wardpost_router_shards_under_replicated") == 2, 30)
+    wait_until(lambda: cluster.metric("router-3", "wardpost_router_devices_held") == 1, 30)
     run(*shlex.split(view["next"][1]["command"]), check=0)
     assert "cluster admit" in expect(cluster, "router-3", "up", "add")["next"][0]["command"]
 
@@ -153,7 +166,7 @@ def test_advice_leads_to_three_copies(make_playground: Callable[..., Playground]
 def test_two_of_five_take_the_majority_of_one_shard(make_playground: Callable[..., Playground]) -> None:
     cluster = make_playground("--routers", "5", "--shards", "2")
     cluster.add_user("alice")
-    cluster.ctl("cluster", "await-safe")
+    settle(cluster)
     cluster.kill("router-2")
     cluster.kill("router-3")
 

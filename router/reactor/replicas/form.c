@@ -98,10 +98,11 @@ bool wp_form_empty(struct wp_reactor *reactor, const struct wp_roster_node *node
     if (self && roster->version == 0) {
         return last_index_of(reactor, node->number, WP_META_GROUP) <= FOUNDING_INDEX;
     }
-    /* Where a group has a leader, an empty replica is only behind. */
+    /* Where a group has a leader, an empty replica is only behind. So is one on the only directory that the
+     * roster has ever known of its node. */
     for (uint32_t group = 0; group <= roster->shard_count; group++) {
         bool told = node->forgotten > 0 ? self || wp_report_of(reactor, node->number)
-                                        : group == WP_META_GROUP &&
+                                        : group == WP_META_GROUP && node->directory_id == 0 &&
                                               wp_report_of_group(reactor, node->number, group, WP_REPORT_FRESH_MS);
         struct wp_plan_group led;
         wp_meta_group_known(reactor, group, &led);

@@ -29,31 +29,13 @@ static uint32_t level_of(const struct wp_reactor *reactor, uint32_t node)
     return 0;
 }
 
-/* Whether the node runs on another directory than the roster knows. Its reports are then refused. */
-static bool directory_lost(const struct wp_reactor *reactor, uint32_t node)
-{
-    const struct wp_reactor_config *config = &reactor->config;
-    if (node == config->self) {
-        return wp_meta_node_check(reactor->roster, node, config->directory_id, config->incarnation,
-                   config->start_id) == WP_META_SEEN_FORGOTTEN;
-    }
-    for (uint32_t i = 0; i < reactor->core->router_count; i++) {
-        const struct router_link *router = reactor->core->routers[i];
-        if (router->node == node && router->up) {
-            return wp_meta_node_check(reactor->roster, node, wp_link_directory_id(router->link),
-                       wp_link_incarnation(router->link), wp_link_start_id(router->link)) == WP_META_SEEN_FORGOTTEN;
-        }
-    }
-    return false;
-}
-
 static void node_fill(
     struct wp_reactor *reactor, const struct wp_roster_node *from, struct wp_overview_node *node)
 {
     int64_t median_ms = wp_clock_median_ms(reactor);
     *node = (struct wp_overview_node){.number = from->number, .state = from->state};
     node->forgotten = wp_watch_rebuilding(reactor, from);
-    node->empty = directory_lost(reactor, from->number) || wp_form_empty(reactor, from);
+    node->empty = wp_watch_empty(reactor, from);
     snprintf(node->name, sizeof(node->name), "%s", from->name);
     snprintf(node->endpoint, sizeof(node->endpoint), "%s", from->endpoint);
     if (from->number == reactor->config.self) {

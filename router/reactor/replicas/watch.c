@@ -4,6 +4,7 @@
 #include "router/reactor/reactor_state.h"
 
 #include "base/log.h"
+#include "router/reactor/replicas/form.h"
 #include "router/reactor/replicas/meta.h"
 #include "router/reactor/replicas/report.h"
 
@@ -164,18 +165,47 @@ bool wp_watch_rebuilding(struct wp_reactor *reactor, const struct wp_roster_node
     return false;
 }
 
+/* Whether the node runs on another directory than the roster knows. Its reports are then refused. */
+static bool directory_lost(const struct wp_reactor *reactor, uint32_t node)
+{
+    const struct wp_reactor_config *config = &reactor->config;
+    if (node == config->self) {
+        return wp_meta_node_check(reactor->roster, node, config->directory_id, config->incarnation,
+                   config->start_id) == WP_META_SEEN_FORGOTTEN;
+    }
+    for (uint32_t i = 0; i < reactor->core->router_count; i++) {
+        const struct router_link *router = reactor->core->routers[i];
+        if (router->node == node && router->up) {
+            return wp_meta_node_check(reactor->roster, node, wp_link_directory_id(router->link),
+                       wp_link_incarnation(router->link), wp_link_start_id(router->link)) == WP_META_SEEN_FORGOTTEN;
+        }
+    }
+    return false;
+}
+
+bool wp_watch_empty(struct wp_reactor *reactor, const struct wp_roster_node *node)
+{
+    return node->state != WP_NODE_REMOVED &&
+           (directory_lost(reactor, node->number) || wp_form_empty(reactor, node));
+}
+
 void wp_watch_count(struct wp_reactor *reactor)
 {
     const struct wp_roster *roster = reactor->roster;
     struct wp_watch *watch = &wp_meta_work(reactor)->watch;
     uint64_t count = 0;
+    uint64_t empty = 0;
     if (reactor->mono_ms < watch->counted_ms + COUNT_MS) {
         return;
     }
     watch->counted_ms = reactor->mono_ms;
     for (uint32_t i = 0; i < roster->node_count; i++) {
         count += roster->nodes[i].state != WP_NODE_REMOVED && wp_watch_rebuilding(reactor, &roster->nodes[i]);
+        empty += wp_watch_empty(reactor, &roster->nodes[i]);
     }
+    bool forming = wp_form_pending(reactor);
+    wp_metric_set(WP_M_FORMING, forming);
+    wp_metric_set(WP_M_NODE_EMPTIED, forming ? 0 : empty);
     wp_metric_set(WP_M_NODE_FORGOTTEN, count);
     uint64_t under_replicated = 0;
     for (uint32_t shard = 1; shard <= roster->shard_count; shard++) {

@@ -23,5 +23,7 @@ void wp_watch_count(struct wp_reactor *reactor);
 bool wp_watch_rebuilding(struct wp_reactor *reactor, const struct wp_roster_node *node);
 /* Whether the process of the node that is connected now (or this one) is the one that the roster knows. */
 bool wp_watch_known(const struct wp_reactor *reactor, const struct wp_roster_node *node);
+/* Whether the node runs without its data, and no rebuild has begun. */
+bool wp_watch_empty(struct wp_reactor *reactor, const struct wp_roster_node *node);
 
 #endif

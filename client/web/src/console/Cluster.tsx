@@ -176,7 +176,7 @@ export function Cluster({ view, traffic }: { view: Query<Overview>; traffic: Tra
                 <Icon name="warning" />
                 <div>
                   {view.alarms.map(({ alarm, text }) => alarm === kind && <h2>{visible(text)}</h2>)}
-                  {kind in ADVICE && <p>{ADVICE[kind]}</p>}
+                  <p>{ADVICE[kind]}</p>
                 </div>
               </div>
             ))}
