@@ -46,7 +46,7 @@ UNDER_ASAN["ci"] = UNDER_ASAN["full"] | {
 # Modules with long tests, the longest first. They begin before the others, so that at the end no worker has long to do while the rest wait.
 LONG = ["test_chaos", "test_runbooks", "test_recover", "test_partitions", "test_snapshot", "test_rebuild", "test_plans", "test_crash", "test_failover", "test_catchup",
         "test_membership", "test_rolling", "test_bench_check", "test_cluster", "test_team", "test_powercut", "test_gateways",
-        "test_gateway_cut", "test_conversation", "test_agent", "test_ctl_nodes", "test_ctl_cluster"]
+        "test_gateway_cut", "test_epoch_devices", "test_conversation", "test_agent", "test_ctl_nodes", "test_ctl_cluster"]
 
 
 def selected(item):

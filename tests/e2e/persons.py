@@ -60,7 +60,7 @@ class Person:
         done = subprocess.run([BIN / "wardpost", *words], env=environment, pass_fds=[reading], capture_output=True, text=True,
                               input=text or "", timeout=60 * SLOW)
         os.close(reading)
-        assert done.returncode == check, done
+        assert check in (None, done.returncode), done
         return done
 
 

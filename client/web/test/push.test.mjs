@@ -2,7 +2,7 @@
 // service has decrypted is injected through the DevTools protocol.
 import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
-import { appendFileSync } from "node:fs";
+import { appendFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { after, before, test } from "node:test";
@@ -60,6 +60,7 @@ before(async () => {
   lab = await ward.integration("lab");
   ann = await Phone.enrolled(ward, "ann", { pin: "" });
   await ann.installed();
+  await ward.ctl("backup", "create", join(ward.folder, "backup"));
   await ann.context.exposeFunction(
     "mockSubscribe",
     async (key) => (subscription = await service("subscribe", Buffer.from(key).toString("base64url"))),
@@ -131,4 +132,18 @@ test("the app replaces a subscription that is gone, and has every message", asyn
   await listed("on");
   await ann.open("lab");
   await eventually(async () => assert.deepEqual((await ann.texts()).sort(), ["potassium 6.9", "repeat sample", "sodium 128"]));
+});
+
+test("a hidden app waits for a restore, and renews the subscription that the backup lacks", async () => {
+  await ann.page.evaluate(() => Object.defineProperty(document, "hidden", { value: true }));
+  await ward.ctl("playground", "kill", "--node", "router-1");
+  rmSync(join(ward.cluster, "router-1/data"), { recursive: true });
+  await ward.ctl("playground", "start", "--node", "router-1");
+  await ann.sees("do not know this device");
+  await ann.audit();
+  await ward.ctl("backup", "restore", join(ward.folder, "backup"));
+  await ward.ctl("device", "release", "--all");
+  await listed("on");
+  await lab("ann", "after the restore");
+  await ann.message("after the restore").waitFor();
 });

@@ -1,0 +1,32 @@
+"""A released client across a restore of the current cluster."""
+
+from collections.abc import Callable
+from pathlib import Path
+
+from conftest import wait_until
+from disasters import empty
+
+from .versions import CURRENT, RELEASED, Cluster, Home
+
+
+def test_a_released_client_keeps_its_store_and_carries_on(make_cluster: Callable[..., Cluster], make_home: Callable[..., Home], tmp_path: Path) -> None:
+    cluster = make_cluster(CURRENT)
+    old, new = make_home(RELEASED, cluster.link("old")), make_home(CURRENT, cluster.link("new"))
+    cluster.ctl("backup", "create", tmp_path / "backup")
+    old.stop()
+    new.send("old", "lost")
+    wait_until(lambda: new.states("@old") == ["sent"], 30, "acceptance")
+    new.stop()
+    empty(cluster, "router-1")
+    cluster.start("router-1")
+    old.start()
+    wait_until(lambda: cluster.log("gateway-1").count("reason=unknown-device"), 60, "the refusal")
+    old.send("new", "queued")
+
+    cluster.ctl("backup", "restore", tmp_path / "backup")
+    cluster.ctl("device", "release", "--all")
+    new.start()
+    old.ask("chats")
+    wait_until(lambda: old.ask("state")["online"], 90, "the connection")
+    wait_until(lambda: old.texts("@new") == ["queued", "lost"] and new.texts("@old") == ["lost", "queued"], 30, "both messages", final=True)
+    assert "reason=removed" not in old.log()
