@@ -9,7 +9,9 @@ from disasters import empty
 from .versions import CURRENT, RELEASED, Cluster, Home
 
 
-def test_a_released_client_keeps_its_store_and_carries_on(make_cluster: Callable[..., Cluster], make_home: Callable[..., Home], tmp_path: Path) -> None:
+def test_a_released_client_keeps_its_store_and_carries_on(
+    make_cluster: Callable[..., Cluster], make_home: Callable[..., Home], tmp_path: Path
+) -> None:
     cluster = make_cluster(CURRENT)
     old, new = make_home(RELEASED, cluster.link("old")), make_home(CURRENT, cluster.link("new"))
     cluster.ctl("backup", "create", tmp_path / "backup")
@@ -28,5 +30,6 @@ def test_a_released_client_keeps_its_store_and_carries_on(make_cluster: Callable
     new.start()
     old.ask("chats")
     wait_until(lambda: old.ask("state")["online"], 90, "the connection")
-    wait_until(lambda: old.texts("@new") == ["queued", "lost"] and new.texts("@old") == ["lost", "queued"], 30, "both messages", final=True)
+    wait_until(lambda: old.texts("@new") == ["queued", "lost"], 30, "the resend", final=True)
+    wait_until(lambda: new.texts("@old") == ["lost", "queued"], 30, "the queued message", final=True)
     assert "reason=removed" not in old.log()

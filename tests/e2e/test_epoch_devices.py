@@ -48,7 +48,8 @@ def unlock(agent: Agent, pin: str = PIN) -> str:
 
 
 def shows(agent: Agent, text: str) -> None:
-    with closing(Terminal(agent.home, Person(agent.home).environment, 80, 24, f"{BIN}/wardpost chat")) as terminal:
+    terminal = Terminal(agent.home, Person(agent.home).environment, 80, 24, f"{BIN}/wardpost chat")
+    with closing(terminal):
         terminal.shows(text)
 
 
@@ -58,7 +59,9 @@ def vault_holds(playground: Playground, router: str, shares: int) -> None:
     wait_until(lambda: vault.read_bytes().count(b"WPV1\1\0\0\0") == shares, 30, f"{shares} shares")
 
 
-def test_devices_carry_on_after_a_restore_with_the_vault_of_another_router(playground: Playground, people: People, tmp_path: Path) -> None:
+def test_devices_carry_on_after_a_restore_with_the_vault_of_another_router(
+    playground: Playground, people: People, tmp_path: Path
+) -> None:
     ann, bob, removed, wiped, changed, unset = map(people, ("ann", "bob", "rex", "wes", "cho", "uma"))
     lab = playground.add_person("lab")
     with connect(playground, lab) as engine:
@@ -90,13 +93,14 @@ def test_devices_carry_on_after_a_restore_with_the_vault_of_another_router(playg
     ann.send("bob", "queued")
     for router in ROUTERS[:2]:
         (playground.dir / router / "data.vault").unlink()
-    (tmp_path / "no-journal").touch()
+    no_journal = tmp_path / "empty"
+    no_journal.touch()
 
     playground.up()
     reaches(ann, "obstacle", "unknown-device")
     shows(ann, "does not know this device")
     assert "does not know this device" in unlock(bob)
-    epoch = playground.ctl_json("backup", "restore", tmp_path / "backup", "--journal", tmp_path / "no-journal")["epoch"]
+    epoch = playground.ctl_json("backup", "restore", tmp_path / "backup", "--journal", no_journal)["epoch"]
     late.start()
     removed.start()
     reaches(ann, "obstacle", "held")
@@ -130,7 +134,9 @@ def test_devices_carry_on_after_a_restore_with_the_vault_of_another_router(playg
     assert playground.pid("gateway-1") == gateway
 
 
-def test_a_recovery_without_a_vault_grows_back_and_the_gateway_follows(playground: Playground, people: People) -> None:
+def test_a_recovery_without_a_vault_grows_back_and_the_gateway_follows(
+    playground: Playground, people: People
+) -> None:
     ann, bob, pat = map(people, ("ann", "bob", "pat"))
     pat.ask("pin", new=PIN)
     pat.restart()

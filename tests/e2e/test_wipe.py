@@ -261,24 +261,25 @@ def test_a_removed_device_without_a_pin_stays_closed(make_playground, phone):
 
 
 def test_a_backup_that_is_put_back_closes_newer_devices_until_the_newer_data_is_back(make_playground, phone):
-    cluster = make_playground()
+    size = ("--shards", "1", "--reactors", "1")  # a shard without users says unknown-device
+    cluster = make_playground(*size)
     data, older, newer = (cluster.dir / "router-1" / name for name in ("data", "older", "newer"))
     bob = phone(cluster, "bob")
     cluster.down()
     shutil.copytree(data, older)
-    cluster.up()
+    cluster.up(*size)
     carla, dora = phone(cluster, "carla"), phone(cluster, "dora", pin=None)
     cluster.down()
     data.rename(newer)
     older.rename(data)
-    cluster.up()
+    cluster.up(*size)
     assert opens(bob, PIN)
     assert "removed" in wardpost(carla, "chats", pin=PIN, check=DENIED).stderr
     wait_until(lambda: "removed" in wardpost(dora, "chats", check=None).stderr, what="the refusal")
     cluster.down()
     data.rename(older)
     newer.rename(data)
-    cluster.up()
+    cluster.up(*size)
     assert opens(carla, PIN)
     wait_until(lambda: wardpost(dora, "chats", check=None).returncode == 0, what="the store is open")
 
