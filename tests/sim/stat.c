@@ -46,7 +46,12 @@ static struct page *page_find(const uint8_t *id)
 
 static void answer_pursue(void *context, uint64_t argument)
 {
-    if (!sim_order_pursue(context)) {
+    struct sim_order *order = context;
+    if (order->error ==
+        WP_E_FEATURE_LEVEL) { /* The router that was asked has not heard of the upgrade yet. */
+        order->answered = false;
+    }
+    if (!sim_order_pursue(order)) {
         sim_after(50000, NULL, answer_pursue, context, argument);
     }
 }
@@ -143,7 +148,8 @@ const char *sim_stat_unfinished(void)
         /* The recipient may have left meanwhile. */
         if (page->order &&
             !(page->order->answered && (page->by_recipient || page->order->error == WP_E_NOT_FOUND))) {
-            return sim_text("the sender of STAT %u is not told of its acknowledgement", i);
+            return sim_text("the sender of STAT %u is not told of its acknowledgement (%s)", i,
+                wp_error_slug(page->order->error));
         }
     }
     return NULL;
