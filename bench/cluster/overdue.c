@@ -136,6 +136,10 @@ static int message_assign(struct wp_deployment *deployment, json_t *open, json_t
 {
     const char *to = member_of(message, "to");
     if (!wp_manifest_owns(&deployment->manifest, member_of(message, "sender"))) {
+        if (wp_manifest_owns(&deployment->manifest, wp_address_name(to))) {
+            fprintf(stderr, "wardpost-bench: warning: tell %s that nobody reads their STAT message to %s\n",
+                member_of(message, "sender"), to);
+        }
         return WP_OK;
     }
     int error =

@@ -210,6 +210,8 @@ def bench(broker, *words):
         done = subprocess.run(list(map(str, command)), capture_output=True, text=True, check=False, timeout=600)
     except subprocess.TimeoutExpired as error:
         raise RuntimeError(f"{words[0]}: no end after 10 minutes") from error
+    if done.returncode == 1:  # A delivery error is a result, and must not be tried again.
+        raise AssertionError(f"{broker.name}, {words[0]}: {done.stderr}")
     if done.returncode != 0:
         raise RuntimeError(f"{words[0]}: exit status {done.returncode}: {''.join(done.stderr.strip().splitlines()[-1:])}")
     return json.loads(done.stdout)
