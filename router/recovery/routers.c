@@ -114,7 +114,10 @@ static int answers_check(struct wp_rebuild_job *job)
             return living_refuse(job, node);
         }
         if (node->lost && runs_with_data(job, node)) {
-            return WP_JOB_FAIL(job, WP_E_EXISTS, "%s is not lost: it answers, and has its data", node->name);
+            return WP_JOB_FAIL(job, WP_E_EXISTS,
+                "%s is not lost: it answers, and has data. If that data was rolled back, stop the router and "
+                "keep its directory",
+                node->name);
         }
         /* An emptied router has only lost its disk, and can rejoin at once. */
         node->lost = node->lost && !job->answers[i].answered;
