@@ -255,8 +255,8 @@ int wp_contact_listed(struct wp_core *core, const char *user, const Wp__Devices 
         for (size_t j = 0; j < devices->n_devices && !there; j++) {
             there = listed[j] == device->key_id;
         }
-        if (!there && core->epoch < core->epoch_max) {
-            device->listed = false; /* This cluster may predate the device. */
+        if (!there && (core->epoch < core->epoch_max || old->listed_ms / 1000 < core->epoch)) {
+            device->listed = false; /* This epoch's data may predate the device. An epoch is a Unix time. */
         } else if (!there && device_bury(core, user, device) != WP_OK) {
             return core->failed;
         }

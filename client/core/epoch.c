@@ -17,6 +17,7 @@
 
 #define DAY_S (24U * 3600)
 #define TTL_DEFAULT_S (7 * DAY_S)      /* If the gateway does not name the policy. */
+#define STAT_AGE_MAX_S 3600U           /* An older STAT is shown, but does not ring or escalate. */
 #define QUEUED_MAX (WP_OUTBOX_MAX / 2) /* Replays leave room for new messages. */
 
 static const char value_name[] = "epoch";
@@ -74,6 +75,8 @@ static int replay_prepare(struct wp_core *core, const struct wp_row *row, const 
     outgoing->ttl_s = age_s(core, message) < ttl_s ? ttl_s - (uint32_t)age_s(core, message) : 0;
     if (message->stat && message->stat->answer) {
         outgoing->lane = WP__LANE__ROUTINE; /* It has been acknowledged, so it must not ring. */
+    } else if (outgoing->lane == WP__LANE__STAT && age_s(core, message) > STAT_AGE_MAX_S) {
+        outgoing->lane = WP__LANE__URGENT;
     }
     if (message->sealing == WP__SEALING__PLAIN && !letter->to_team) {
         outgoing->id = wire_id; /* An integration has nothing else to recognise a duplicate by. */

@@ -207,6 +207,33 @@ static void an_older_epoch_costs_neither_a_message_nor_a_newer_device(void **sta
     assert_string_equal(rig_chat(tablet, "@ann"), "new one|new two");
 }
 
+static void last_nights_stat_is_shown_and_does_not_ring(void **state)
+{
+    (void)state;
+    stat_send("to", "bob", "bed 4", 24 * 3600);
+    lose(bob);
+    rig->now_ms += 8ULL * 3600 * 1000;
+    reconnect(5);
+    assert_string_equal(rig_chat(bob, "@ann"), "new old|new bed 4");
+    assert_null(ringing());
+}
+
+static void restoring_too_old_a_backup_can_be_corrected(void **state)
+{
+    (void)state;
+    struct rig_device *tablet = rig_add(rig, "bob", "tablet");
+    rig_send(ann, "bob", "one");
+    settle();
+    for (unsigned restore = 0; restore < 2; restore++) {
+        tablet->gone = restore == 0;
+        rig->now_ms += 60000;
+        reconnect(rig->now_ms / 1000);
+        rig_send(ann, "bob", restore == 0 ? "two" : "three");
+        settle();
+    }
+    assert_non_null(strstr(rig_chat(tablet, "@ann"), "new three"));
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
 
 int main(void)
@@ -219,6 +246,8 @@ int main(void)
         TEST(an_acknowledged_stat_is_acknowledged_again_and_stays_silent),
         TEST(a_team_stat_that_another_member_took_reaches_only_those_who_lack_it),
         TEST(an_older_epoch_costs_neither_a_message_nor_a_newer_device),
+        TEST(last_nights_stat_is_shown_and_does_not_ring),
+        TEST(restoring_too_old_a_backup_can_be_corrected),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
