@@ -12,6 +12,7 @@
 #define CLUSTER_FORMAT WP_JOURNAL_WORD "cluster=%016" PRIx64 " "
 #define SERIES_FORMAT " series=%" PRIu32 "/%" PRIu64 "/%" PRIu64 " time_ms=%" PRIu64
 #define CHECKPOINT_FORMAT " checkpoint=%" PRIu64 " voters=%" PRIu32 " prior=%" PRIu64 "/%" PRIu64
+#define KEY_FORMAT " key=%016" PRIx64
 #define IDENTITY_FORMAT " created_ms=%" PRIu64 " number=%" PRIu32
 
 const char *wp_journal_action_name(enum wp_journal_action action)
@@ -35,6 +36,9 @@ int wp_journal_line_write(
             " entry=%" PRIu64 " action=%s" IDENTITY_FORMAT " object=%s%s%s", entry->sequence,
             wp_journal_action_name(entry->action), entry->created_ms, entry->number, entry->name,
             entry->part[0] ? "/" : "", entry->part);
+        if (entry->key) {
+            size += (size_t)snprintf(text + size, sizeof text - size, KEY_FORMAT, entry->key);
+        }
     } else {
         size += (size_t)snprintf(text + size, sizeof text - size, CHECKPOINT_FORMAT, head->last, line->voters,
             head->prior_epoch, head->prior_last);
@@ -61,8 +65,10 @@ static bool fields_parse(const char *text, struct wp_journal_line *line)
             &head->prior_last) == 4) {
         return true;
     }
-    if (sscanf(text + used, " entry=%" SCNu64 " action=%15s" IDENTITY_FORMAT " object=%64[^/ ]/%64s",
-            &entry->sequence, action, &entry->created_ms, &entry->number, entry->name, entry->part) < 5) {
+    if (sscanf(text + used,
+            " entry=%" SCNu64 " action=%15s" IDENTITY_FORMAT " object=%64[^/ ]/%64s" KEY_FORMAT,
+            &entry->sequence, action, &entry->created_ms, &entry->number, entry->name, entry->part,
+            &entry->key) < 5) {
         return false;
     }
     for (entry->action = 0; entry->action < WP_JOURNAL_ACTION_COUNT; entry->action++) {

@@ -3,7 +3,7 @@
  *     wardpost-journal cluster=ID router=NAME series=SHARD/EPOCH/BEGAN_MS time_ms=T checkpoint=LAST voters=3
  *         prior=EPOCH/LAST signature=BASE64
  *     wardpost-journal cluster=ID router=NAME series=SHARD/EPOCH/BEGAN_MS time_ms=T entry=7 action=lock
- *         created_ms=T number=1 object=alice/phone signature=BASE64
+ *         created_ms=T number=1 object=alice/phone [key=HEX] signature=BASE64
  *
  * The signature is Ed25519 over the text before " signature=", with the key of the audit heads. The first
  * word separates the two uses. Pure. */

@@ -8,6 +8,7 @@
 #include "router/journal/coverage.h"
 #include "router/reactor/devices/vault.h"
 #include "router/state/machine_inner.h"
+#include "router/state/tombstones.h"
 
 /* Like the functions below, it returns WP_E_NOT_FOUND if there is nothing to change. */
 static int command_run(struct wp_machine *machine, const struct wp_command_kind *kind, const void *command)
@@ -46,7 +47,10 @@ static int device_redo(struct wp_machine *machine, struct wp_journal_entry *entr
 static int user_redo(struct wp_machine *machine, struct wp_journal_entry *entry)
 {
     const struct wp_mailbox *mailbox = wp_machine_user(machine, wp_text_slice(entry->name));
-    if (!mailbox || mailbox->created_ms != entry->created_ms || mailbox->deactivated_ms) {
+    /* A user created in this edit is one that lost_device_bury added. */
+    bool added =
+        mailbox && mailbox->created_ms == machine->time_ms && mailbox->created_ms > machine->epoch.state_ms;
+    if (!mailbox || (mailbox->created_ms != entry->created_ms && !added) || mailbox->deactivated_ms) {
         return WP_E_NOT_FOUND;
     }
     const Wp__CommandUserDeactivate command = {.user = entry->name};
@@ -129,6 +133,35 @@ static bool line_due(const struct wp_journal_line *line, const struct wp_journal
     return actions[line->entry.action].irreversible || (wp_journal_line_continues(line, state) && !known);
 }
 
+/* Whether `lines[0]` bars a device that was enrolled in the lost period, and is the last word on it. */
+static bool bars_lost_device(
+    const struct wp_machine *machine, const struct wp_journal_line *lines, uint32_t count, bool complete)
+{
+    const struct wp_journal_entry *entry = &lines[0].entry;
+    bool bars =
+        entry->key && entry->created_ms > machine->epoch.state_ms && entry->action != WP_JOURNAL_UNLOCK;
+    for (uint32_t i = 1; i < count && bars && complete; i++) {
+        bars = lines[i].entry.key != entry->key;
+    }
+    return bars;
+}
+
+/* The state lacks the device, and perhaps its user. With a tombstone it hears that it is removed, and closes
+ * its store. */
+static int lost_device_bury(struct wp_machine *machine, struct wp_journal_entry entry)
+{
+    int error = command_run(machine, &wp_command_user_add, &(Wp__CommandUserAdd){.user = entry.name});
+    struct wp_mailbox *mailbox = wp_machine_user(machine, wp_text_slice(entry.name));
+    if (!mailbox) {
+        return error == WP_E_NOT_FOUND ? WP_OK : error;
+    }
+    uint8_t key[WP_TOMBSTONE_SIZE];
+    wp_put_u64be(key, entry.key);
+    mailbox->dirty_user = true;
+    wp_machine_mailbox_dirty(machine, mailbox);
+    return wp_tombstone_add(mailbox, key);
+}
+
 static int vault_redo(struct wp_machine *machine, const struct wp_vault *vault, uint64_t *count)
 {
     struct wp_vault_row row;
@@ -193,6 +226,11 @@ int wp_journal_replay(const struct wp_journal *journal, const struct wp_vault *v
     /* The hold comes first, so that no message moves from a locked device to one that is in doubt. */
     error = error || complete ? error : wp_machine_devices_hold(machine);
     machine->journal.began_ms = 0; /* The commands must not add these entries a second time. */
+    for (uint32_t i = 0; i < count && !error; i++) {
+        error = bars_lost_device(machine, lines + i, count - i, complete)
+                    ? lost_device_bury(machine, lines[i].entry)
+                    : WP_OK;
+    }
     for (uint32_t i = 0; i < count && !error; i++) {
         if (line_due(&lines[i], &state, complete)) {
             error = entry_redo(machine, lines[i].entry, "(journal)", &report->replayed);

@@ -49,7 +49,7 @@ int wp_machine_journal_begin(struct wp_machine *machine, uint64_t prior_epoch, u
 }
 
 static int entry_add(struct wp_machine *machine, enum wp_journal_action action, const char *name,
-    const char *part, uint64_t created_ms, uint32_t number)
+    const char *part, uint64_t created_ms, const struct wp_device *device)
 {
     if (!machine->journal.began_ms) {
         return WP_OK;
@@ -60,7 +60,8 @@ static int entry_add(struct wp_machine *machine, enum wp_journal_action action, 
     record.name = wp_lend_text(name);
     record.part = wp_lend_text(part);
     record.created_ms = created_ms;
-    record.number = number;
+    record.number = device ? device->number : 0;
+    record.key = device && device->enrolled ? wp_get_u64be(device->enrolled->sign_key) : 0;
     if (++machine->journal.last > WP_JOURNAL_KEPT_MAX) {
         row_delete(machine, machine->journal.last - WP_JOURNAL_KEPT_MAX);
     }
@@ -71,13 +72,13 @@ static int entry_add(struct wp_machine *machine, enum wp_journal_action action, 
 int wp_machine_journal_device(struct wp_machine *machine, enum wp_journal_action action,
     const struct wp_mailbox *mailbox, const struct wp_device *device)
 {
-    return entry_add(machine, action, mailbox->user, device->name, device->created_ms, device->number);
+    return entry_add(machine, action, mailbox->user, device->name, device->created_ms, device);
 }
 
 int wp_machine_journal_name(struct wp_machine *machine, enum wp_journal_action action, const char *name,
     const char *part, uint64_t created_ms)
 {
-    return entry_add(machine, action, name, part, created_ms, 0);
+    return entry_add(machine, action, name, part, created_ms, NULL);
 }
 
 int wp_journal_entry_read(
@@ -94,6 +95,7 @@ int wp_journal_entry_read(
             .time_ms = record->time_ms,
             .action = record->action,
             .number = record->number,
+            .key = record->key,
             .created_ms = record->created_ms};
         snprintf(ret_entry->name, sizeof ret_entry->name, "%s", record->name);
         snprintf(ret_entry->part, sizeof ret_entry->part, "%s", record->part);

@@ -36,6 +36,7 @@ struct wp_journal_entry {
     enum wp_journal_action action;
     uint32_t number;     /* Of the device; otherwise 0. */
     uint64_t created_ms; /* Of the device, user or team. It tells the holders of one name apart. */
+    uint64_t key;        /* An enrolled device's tombstone, read as big-endian; otherwise 0. */
     char name[WP_NAME_SIZE_MAX + 1]; /* The user or team. */
     char part[WP_NAME_SIZE_MAX + 1]; /* The device or member; otherwise empty. */
 };

@@ -15,7 +15,7 @@ int wp_tombstones_load(struct wp_mailbox *mailbox, struct wp_slice stored)
     return stored.size > 0 && !mailbox->tombstones ? WP_E_NOMEM : WP_OK;
 }
 
-int wp_tombstone_add(struct wp_mailbox *mailbox, const uint8_t sign_key[32])
+int wp_tombstone_add(struct wp_mailbox *mailbox, const uint8_t sign_key[WP_TOMBSTONE_SIZE])
 {
     uint8_t all[WP_TOMBSTONES_MAX * WP_TOMBSTONE_SIZE];
     const struct wp_bytes *old = mailbox->tombstones;

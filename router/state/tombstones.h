@@ -11,7 +11,7 @@
 struct wp_mailbox;
 
 /* The caller marks the user's record as dirty. WP_OK or WP_E_NOMEM. */
-int wp_tombstone_add(struct wp_mailbox *mailbox, const uint8_t sign_key[32]);
+int wp_tombstone_add(struct wp_mailbox *mailbox, const uint8_t sign_key[WP_TOMBSTONE_SIZE]);
 /* Takes RecordUser.removed_keys. WP_OK, WP_E_CORRUPT or WP_E_NOMEM. */
 int wp_tombstones_load(struct wp_mailbox *mailbox, struct wp_slice stored);
 

@@ -105,6 +105,25 @@ def test_a_restore_repeats_what_happened_after_the_backup(playground: Playground
     cluster.ctl("audit", "verify", "--heads", journal)
 
 
+def test_a_device_enrolled_after_the_backup_stays_barred(playground: Playground, tmp_path: Path) -> None:
+    cluster, backup = playground, tmp_path / "backup"
+    cluster.add_user("wiped")
+    cluster.ctl("backup", "create", backup)
+    expected = dict.fromkeys(["fine", "found"], "unknown-device")
+    expected |= dict.fromkeys(["locked", "wiped", "left"], "removed")
+    phones = {user: phone(cluster, user) for user in expected}
+    for user in "found", "locked":
+        cluster.admin("POST", f"/v1/users/{user}/devices/phone/lock", {})
+    cluster.ctl("device", "unlock", "found/phone")
+    cluster.ctl("device", "wipe", "wiped/phone", "--yes")
+    cluster.ctl("user", "deactivate", "left")
+    lose_data(cluster)
+    restore(cluster, backup)
+    told = {user: outcome(lambda: device.connect(device.enrolment())) for user, device in phones.items()}
+    assert told == expected
+    assert "deactivated" in cluster.ctl("enrol", "left", check=REFUSED).stderr
+
+
 def test_without_a_journal_devices_are_held_until_released(
     playground: Playground, people: Callable[..., Agent], tmp_path: Path
 ) -> None:
