@@ -87,7 +87,8 @@ static void losses_print(const json_t *plan, bool restore)
 
 static void journal_print(const json_t *journal)
 {
-    printf("\nLocks, wipes and removals\n  - Later ones that are repeated: %lld.\n",
+    printf("\nLocks, wipes and removals\n  - Later ones that are repeated: %lld. Afterwards, audit show "
+           "lists them.\n",
         number(journal, "replayed"));
     if (text(journal, "problem")[0]) {
         printf("  - The lock journal cannot confirm that these are all: %s.\n"
@@ -95,7 +96,8 @@ static void journal_print(const json_t *journal)
                "    Otherwise, repeat the locks and removals of integrations at once: they are never held.\n",
             text(journal, "problem"));
     } else {
-        printf("  - The lock journal is complete up to %s. Repeat any that came later.\n",
+        printf("  - The lock journal is complete up to %s. Later entries in it count too, but some may be "
+               "missing.\n",
             stamp(journal, "current_ms").text);
     }
     if (number(journal, "forged") > 0) {
@@ -153,7 +155,11 @@ void ctl_plan_result_print(const json_t *report, bool restore, const struct ctl_
         puts("  - Start the routers that rejoin.");
     }
     if (number(json_object_get(report, "journal"), "held") > 0) {
-        puts("  - Lock the devices that are missing, then run: wardpostctl device release --all");
+        puts("  - Repeat the lost locks, wipes and removals, then run: wardpostctl device release --all");
+    }
+    if (json_array_size(json_object_get(json_object_get(report, "affected"), "without_share")) > 0) {
+        puts("  - If no vault survives, enrol the listed devices with a PIN again: wardpostctl enrol USER "
+             "--replace");
     }
     if (missing > 0) {
         printf("  - Add %lld more router%s: wardpostctl %s\n", missing, missing == 1 ? "" : "s",

@@ -203,6 +203,9 @@ static const char *lock_text(const json_t *answer, const json_t *row)
     if (!json_is_true(json_object_get(row, "locked"))) {
         return json_is_true(json_object_get(row, "held")) ? "held" : "no";
     }
+    if (json_is_true(json_object_get(row, "wiped"))) {
+        return "wiped";
+    }
     return !ctl_text_is(answer, "role", "leader")            ? "yes"
            : json_is_true(json_object_get(row, "in_effect")) ? "in effect"
                                                              : "requested";

@@ -25,7 +25,9 @@ static int device_release(const struct ctl_arguments *arguments)
     if (arguments->json) {
         ctl_print_json(answer);
     } else if (arguments->all) {
-        printf("released %lld device%s; locked devices stay locked\n", count, count == 1 ? "" : "s");
+        printf("released %lld device%s; locked devices stay locked, and the others connect at their next "
+               "attempt\n",
+            count, count == 1 ? "" : "s");
     } else {
         printf("%s: released; the device can connect again\n", arguments->name);
     }

@@ -98,7 +98,8 @@ static int sources_open(struct wp_rebuild_job *job)
     for (uint32_t i = 0; i < job->source_count && job->restore && !error; i++) {
         if (wp_store_populated(job->sources[i], job->router->identity->shard_count)) {
             error = WP_JOB_FAIL(job, WP_E_EXISTS,
-                "the cluster has users; a backup is restored only into an empty cluster. If a majority of "
+                "the cluster has users, perhaps from an earlier restore; a backup is restored only into an "
+                "empty cluster. If a majority of "
                 "the "
                 "routers is lost, use wardpostctl cluster recover");
         }

@@ -136,8 +136,7 @@ static int survivors_check(struct wp_rebuild_job *job)
     if (majorities_survive(job)) {
         return WP_JOB_FAIL(job, WP_E_EXISTS,
             "every shard has a majority on the surviving routers, so there is nothing to recover. Start "
-            "them, "
-            "and see wardpostctl cluster status");
+            "any that are down, and see wardpostctl cluster status");
     }
     for (uint32_t i = 0; i < job->roster->node_count; i++) {
         const struct wp_roster_node *node = &job->roster->nodes[i];

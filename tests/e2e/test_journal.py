@@ -144,6 +144,7 @@ def test_without_a_journal_devices_are_held_until_released(
     assert outcome(stolen.connect) == outcome(lambda: stolen.connect(stolen.enrolment())) == "held"
     assert outcome(lambda: rawmqtt.Device(cluster.endpoint(), *lab)) == "ok"
     assert " held " in cluster.ctl("device", "list", "bob").stdout
+    assert cluster.ctl("device", "list", "wiped").stdout.splitlines()[1].split()[2] == "wiped"
     assert "device release" in cluster.ctl("device", "unlock", "bob/phone", check=REFUSED).stderr
 
     refusals = cluster.log("gateway-1").count("reason=held")
