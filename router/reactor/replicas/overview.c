@@ -151,6 +151,14 @@ static void led_unreported(const struct shard *shard, struct wp_overview_group *
         !wp_router_up(shard->reactor, wp_raft_id_node(leader), shard->number)) {
         return;
     }
+    /* A replica that cannot stand for election never forgets its leader, so the leader's own word counts. */
+    const struct wp_member *self = wp_membership_find(membership, shard->replica);
+    const struct group_report *report =
+        wp_report_of_group(shard->reactor, wp_raft_id_node(leader), shard->number, WP_REPORT_FRESH_MS);
+    if ((shard->barred || !self || self->role != WP_MEMBER_VOTER) && report && !report->leading &&
+        report->term >= wp_group_term(shard->group)) {
+        return;
+    }
     group->leader = leader;
     group->term = wp_group_term(shard->group);
     for (uint32_t i = 0; i < membership->count; i++) {
