@@ -262,9 +262,11 @@ static int copy_send(struct wp_core *core, const Wp__HomeOutgoing *outgoing, Wp_
     }
     Wp__HomeOutgoing copy = WP__HOME_OUTGOING__INIT;
     copy.to = wp_text_copy(core, core->identity.user);
-    /* A team's replay has one copy for each member. */
-    letter->photo = outgoing->replay && letter->to_team ? NULL : letter->photo;
-    copy.photo = outgoing->photo && letter->photo;
+    if (outgoing->replay && letter->to_team) { /* There is one such copy for each member. */
+        letter->photo = NULL;
+    } else {
+        copy.photo = outgoing->photo;
+    }
     letter->kind = WP__LETTER__KIND__COPY;
     if (outgoing->alone) { /* The letter names its conversation and first id already. */
         letter->resent_to = outgoing->to;
