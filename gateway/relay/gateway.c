@@ -171,6 +171,7 @@ void wp_gateway_answer(struct wp_gateway *gateway, const struct wp_submit_answer
     if (!client || !wp_copies_answered(&client->copies, &whole)) {
         return;
     }
+    whole.error = wp_client_error_relayed(client, whole.error);
     wp_client_teams_release(client);
     struct wp_session_turn turn;
     wp_client_turn_begin(client, &turn);

@@ -203,8 +203,8 @@ static void answer_bring(struct wp_gateway *gateway, const struct wp_answer *ans
         memcpy(&correlation, answer->correlation.data, sizeof correlation);
         wp_team_lookup_answered(client, correlation, answer->error);
     } else {
-        wp_session_answer(
-            &client->session, &turn, answer->method, answer->correlation, answer->error, answer->payload);
+        wp_session_answer(&client->session, &turn, answer->method, answer->correlation,
+            wp_client_error_relayed(client, answer->error), answer->payload);
     }
     wp_client_turn_end(client, &turn);
 }

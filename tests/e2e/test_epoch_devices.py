@@ -8,7 +8,7 @@ from pathlib import Path
 import pytest
 
 from catchup import check_digests
-from conftest import BIN, Playground, wait_until
+from conftest import BIN, Breach, Playground, TimedOut, wait_until
 from disasters import connect, empty
 from enrolled import Agent
 from persons import Person, Terminal
@@ -32,7 +32,10 @@ def reaches(agent: Agent, member: str, value: object) -> None:
 
 
 def has(agent: Agent, chat: str, member: str, values: list[str]) -> None:
-    wait_until(lambda: [each[member] for each in agent.chat(chat)] == values, 60, str(values), final=True)
+    try:
+        wait_until(lambda: [each[member] for each in agent.chat(chat)] == values, 60)
+    except TimedOut:
+        raise Breach(f"expected {member} {values} in {agent.chat(chat)}\n{agent.log()[-3000:]}") from None
 
 
 def unlock(agent: Agent, pin: str = PIN) -> str:

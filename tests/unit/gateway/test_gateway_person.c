@@ -61,6 +61,46 @@ static void test_questions_go_to_who_knows(void **state)
     rig_destroy(&rig);
 }
 
+static void expect_error(const struct wp_mqtt_packet *packet, int error)
+{
+    assert_true(packet->properties.user_count > 0);
+    assert_true(wp_slice_equal(packet->properties.user[0].value, slice_of(wp_error_slug(error))));
+}
+
+static void expect_refusals(struct rig_client *client, int given, int relayed)
+{
+    uint8_t packed[100];
+    size_t size;
+    client->rig->router.ask_answer = client->rig->router.answer = given;
+    ask(client, 1, "wp/v1/rpc/devices", "berta", packed, &size);
+    rig_client_expect(client, WP_MQTT_PUBACK);
+    struct wp_mqtt_packet packet = rig_client_expect(client, WP_MQTT_PUBLISH);
+    expect_error(&packet, relayed);
+    packet = rig_publish_packet("wp/v1/to/berta", 2, "bed 4");
+    rig_client_send(client, &packet);
+    packet = rig_client_expect(client, WP_MQTT_PUBACK);
+    expect_error(&packet, relayed);
+}
+
+/* The router may have come back with an empty disk. */
+static void test_nobody_is_unknown_until_the_session_has_resumed(void **state)
+{
+    (void)state;
+    struct rig *rig = rig_create(&(struct rig_options){0});
+    struct rig_client *anna = rig_client_attach(rig, WP_MQTT_5, "anna/phone");
+    rig_router_stop(rig);
+    rig->router.hold_attach = true;
+    rig_router_start(rig);
+    RIG_UNTIL(rig, rig->router.held_attach);
+    expect_refusals(anna, WP_E_UNKNOWN_RECIPIENT, WP_E_UNAVAILABLE);
+    expect_refusals(anna, WP_E_AUTH, WP_E_UNAVAILABLE);
+    expect_refusals(anna, WP_E_DENIED, WP_E_DENIED);
+    rig_attach_release(rig);
+    expect_refusals(anna, WP_E_UNKNOWN_RECIPIENT, WP_E_UNKNOWN_RECIPIENT);
+    rig_client_close(&anna);
+    rig_destroy(&rig);
+}
+
 /* A router that cannot say, one that is gone, and one that says nothing: asked again, or told in the end. */
 static void test_questions_survive_a_router_restart(void **state)
 {
@@ -148,6 +188,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_questions_go_to_who_knows),
         cmocka_unit_test(test_questions_survive_a_router_restart),
+        cmocka_unit_test(test_nobody_is_unknown_until_the_session_has_resumed),
         cmocka_unit_test(test_what_an_integration_sends_is_sealed),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
