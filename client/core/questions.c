@@ -132,6 +132,12 @@ static void team_take(struct wp_core *core, const char *name, const Wp__Team *te
     }
 }
 
+/* A refusal of this device says nothing about the subject, and an unlock or a restore may end it. */
+static bool refusal_is_temporary(int error)
+{
+    return error == WP_E_AUTH || error == WP_E_LOCKED || wp_error_class(error) == WP_CLASS_RETRY;
+}
+
 /* Somebody that the cluster does not know, or who may not be asked about. */
 static void refusal_take(struct wp_core *core, const struct wp_question *question, int error)
 {
@@ -169,7 +175,7 @@ void wp_questions_answer(struct wp_core *core, const struct wp_connection_event 
         }
         return;
     }
-    if (event->error && wp_error_class(event->error) == WP_CLASS_RETRY) {
+    if (event->error && refusal_is_temporary(event->error)) {
         question->asked_ms = core->now_ms;
         return;
     }

@@ -394,7 +394,9 @@ static int port_ask(void *context, const char *method, uint64_t number, struct w
         return WP_E_FULL;
     }
     wp_arena_reset(&rig->arena);
-    if (strcmp(method, "devices") == 0) {
+    if (rig->ask_error) {
+        event.error = rig->ask_error;
+    } else if (strcmp(method, "devices") == 0) {
         Wp__DevicesAsk *ask;
         Wp__Devices answer = WP__DEVICES__INIT;
         Wp__DeviceKeys *list[RIG_DEVICES_MAX];

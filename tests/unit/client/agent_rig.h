@@ -61,6 +61,7 @@ struct rig {
     size_t accepted_count;
     int refuse_with;         /* the next submit is refused so */
     unsigned asks_refused;   /* so many questions are not taken by the connection */
+    int ask_error;           /* The answer to every question. */
     const char *integration; /* a user of whom the cluster says so: plain bodies are for it alone */
     char plain[100];         /* the last one */
     unsigned parts_max;      /* devices that a letter is sealed for at a time; 0: as many as may be */

@@ -7,6 +7,7 @@
 
 #include <cmocka.h>
 
+#include "base/error.h"
 #include "client/core/stat.h"
 #include "tests/unit/client/agent_rig.h"
 
@@ -234,6 +235,21 @@ static void restoring_too_old_a_backup_can_be_corrected(void **state)
     assert_non_null(strstr(rig_chat(tablet, "@ann"), "new three"));
 }
 
+static void a_refusal_of_the_asker_costs_neither_a_message_nor_a_peer(void **state)
+{
+    (void)state;
+    static const int errors[] = {WP_E_AUTH, WP_E_LOCKED, WP_E_HELD};
+    for (unsigned i = 0; i < sizeof errors / sizeof errors[0]; i++) {
+        rig->ask_error = errors[i];
+        reconnect(i + 1);
+        rig_send(ann, "bob", wp_error_slug(errors[i]));
+        settle();
+        rig->ask_error = WP_OK;
+        reconnect(i + 1);
+    }
+    assert_string_equal(rig_chat(bob, "@ann"), "new old|new bad-credentials|new locked|new held");
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
 
 int main(void)
@@ -248,6 +264,7 @@ int main(void)
         TEST(an_older_epoch_costs_neither_a_message_nor_a_newer_device),
         TEST(last_nights_stat_is_shown_and_does_not_ring),
         TEST(restoring_too_old_a_backup_can_be_corrected),
+        TEST(a_refusal_of_the_asker_costs_neither_a_message_nor_a_peer),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
