@@ -16,7 +16,7 @@ from pathlib import Path
 
 import rawmqtt
 from conftest import Playground, run, wait_until
-from enrolled import Agent
+from enrolled import Agent, skewed
 from rawdevice import Enrolled, Link, ask, pack
 from test_audit import Liar, shown
 
@@ -103,6 +103,20 @@ def test_a_restore_repeats_what_happened_after_the_backup(playground: Playground
     assert (report["held"], report["forged"]) == (0, 1)
     assert {user: outcome(device.connect) for user, device in phones.items()} == expected | {"fine": "locked"}
     cluster.ctl("audit", "verify", "--heads", journal)
+
+
+def test_an_outdated_journal_needs_confirmation(playground: Playground, tmp_path: Path) -> None:
+    cluster, backup = playground, tmp_path / "backup"
+    device = phone(cluster, "ann")
+    cluster.ctl("backup", "create", backup)
+    cluster.admin("POST", "/v1/users/ann/devices/phone/lock", {})
+    lose_data(cluster)
+    pid = cluster.pid("router-1")
+    told = cluster.ctl("backup", "restore", backup, env=skewed(3_600_000), check=REFUSED).stderr
+    assert "journal ends over 30 minutes ago" in told and "nothing was changed" in told
+    assert cluster.pid("router-1") == pid
+    cluster.ctl("backup", "restore", backup)
+    assert outcome(device.connect) == "locked"
 
 
 def test_a_device_enrolled_after_the_backup_stays_barred(playground: Playground, tmp_path: Path) -> None:
