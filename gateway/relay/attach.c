@@ -36,8 +36,8 @@ void wp_client_attach_again(struct wp_client *client, uint64_t at_ms)
 
 int wp_client_error_relayed(const struct wp_client *client, int error)
 {
-    bool unknown = error == WP_E_UNKNOWN_RECIPIENT || error == WP_E_AUTH;
-    return unknown && client->attach != WP_CLIENT_ATTACHED ? WP_E_UNAVAILABLE : error;
+    bool withheld = error == WP_E_UNKNOWN_RECIPIENT || error == WP_E_AUTH || error == WP_E_LOCKED;
+    return withheld && client->attach != WP_CLIENT_ATTACHED ? WP_E_UNAVAILABLE : error;
 }
 
 void wp_client_attach_start(struct wp_client *client, const struct wp_session_effect *effect)

@@ -126,7 +126,8 @@ uint64_t wp_gateway_team_stamp(struct wp_gateway *gateway, uint32_t shard);
 void wp_client_attach_start(struct wp_client *client, const struct wp_session_effect *effect);
 void wp_client_attach_again(struct wp_client *client, uint64_t at_ms);
 /* What the device is told of a shard's answer. Routers that came back with empty disks know nobody, so "no
- * such user or device" is final only while the session's own shard has confirmed the session. */
+ * such user or device" is final only while the session's own shard has confirmed the session. A lock is left
+ * for the refused resume to report: a client of 0.1.0 reads any refusal as an empty device list. */
 int wp_client_error_relayed(const struct wp_client *client, int error);
 void wp_client_subscribe_try(struct wp_client *client);
 void wp_client_detach(struct wp_client *client);

@@ -94,6 +94,7 @@ static void test_nobody_is_unknown_until_the_session_has_resumed(void **state)
     RIG_UNTIL(rig, rig->router.held_attach);
     expect_refusals(anna, WP_E_UNKNOWN_RECIPIENT, WP_E_UNAVAILABLE);
     expect_refusals(anna, WP_E_AUTH, WP_E_UNAVAILABLE);
+    expect_refusals(anna, WP_E_LOCKED, WP_E_UNAVAILABLE);
     expect_refusals(anna, WP_E_DENIED, WP_E_DENIED);
     rig_attach_release(rig);
     expect_refusals(anna, WP_E_UNKNOWN_RECIPIENT, WP_E_UNKNOWN_RECIPIENT);
