@@ -8,7 +8,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { devices } from "playwright-core";
 
 import { Phone, PHONE, PIN } from "./phone.mjs";
-import { run, Ward } from "./ward.mjs";
+import { eventually, run, Ward } from "./ward.mjs";
 
 const ward = new Ward();
 let ann, cy, annLink;
@@ -171,15 +171,40 @@ test("a remote lock closes the app until it is lifted, and a wipe for good", asy
   await ann.sees("No messages yet");
 });
 
-test("a store that the browser deleted is reported", async () => {
+test("a store that something else holds open is reported, and kept", async () => {
+  const other = await ann.context.newPage();
+  await other.goto(new URL("sw.js", ward.url).href);
   await ann.page.goto("about:blank");
+  await eventually(() =>
+    other.evaluate(async () => {
+      const { value: folder } = await (await navigator.storage.getDirectory()).values().next();
+      window.held = await (await folder.getFileHandle("store.db")).createWritable();
+    }),
+  );
+  await ann.page.goto(ward.url);
+  await ann.sees("restart the browser");
+  await other.evaluate(() => window.held.abort());
+  await other.close();
+  await ann.tap("Try again");
+  await ann.unlock();
+  await ann.sees("No messages yet");
+});
+
+test("a store that the browser deleted under the open app is reported, and can be set up again", async () => {
   const session = await ann.context.newCDPSession(ann.page);
   await session.send("Storage.clearDataForOrigin", {
     origin: new URL(ward.url).origin,
     storageTypes: "file_systems,indexeddb",
   });
+  await ann.page.goto("about:blank");
   await ann.page.goto(ward.url);
   await ann.sees("has deleted Wardpost's data");
+  await ann.page.goto(await ward.link("ann", "--replace"));
+  await ann.choosePin(PIN);
+  await ann.sees("No messages yet");
+  await ann.page.reload();
+  await ann.unlock();
+  await ann.sees("No messages yet");
 });
 
 test("a policy can require a PIN, which can then be changed", async () => {

@@ -1,7 +1,7 @@
 // The device's files in the origin-private file system. Opening one is asynchronous, so all are opened at the start.
 import { DeviceError } from "../device";
 
-const FOLDER = "wardpost";
+const FOLDER = /^wardpost(-\d+)?$/;
 const NAMES = ["slots", "store.db", "store.db-wal", "store.db-journal"];
 const RELEASE_WAIT_MS = 5000;
 const RETRY_MS = 50;
@@ -16,10 +16,22 @@ async function openWhenReleased(file: FileSystemFileHandle): Promise<FileSystemS
       return await file.createSyncAccessHandle();
     } catch (error) {
       if (!(error instanceof DOMException && ["NoModificationAllowedError", "InvalidStateError"].includes(error.name))) throw error;
-      if (performance.now() > end) throw new DeviceError("busy", "Wardpost is still open in another tab. Close that tab and try again.");
+      if (performance.now() > end) {
+        throw new DeviceError("unavailable", "Wardpost's data is still in use. Close its other tabs, or restart the browser.");
+      }
       await new Promise((resolve) => setTimeout(resolve, RETRY_MS));
     }
   }
+}
+
+/**
+ * Returns the oldest folder, or creates one with a new name. If site data is cleared while a file is open, Chromium
+ * keeps that path locked until it restarts.
+ */
+async function openFolder(root: FileSystemDirectoryHandle): Promise<FileSystemDirectoryHandle> {
+  const names = [];
+  for await (const name of root.keys()) if (FOLDER.test(name)) names.push(name);
+  return root.getDirectoryHandle(names.sort()[0] ?? `wardpost-${Date.now()}`, { create: true });
 }
 
 export class Files {
@@ -30,7 +42,7 @@ export class Files {
     if (!root || !("createSyncAccessHandle" in FileSystemFileHandle.prototype)) {
       throw new DeviceError("unsupported", "This browser does not let Wardpost store messages. Leave private mode, or update the browser.");
     }
-    const folder = await root.getDirectoryHandle(FOLDER, { create: true });
+    const folder = await openFolder(root);
     const handles = [];
     for (const name of NAMES) handles.push(await openWhenReleased(await folder.getFileHandle(name, { create: true })));
     return new Files(handles);
