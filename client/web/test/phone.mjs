@@ -138,8 +138,10 @@ export class Phone {
     return eventually(async () => assert.deepEqual(await this.texts(), texts));
   }
 
-  attach(buffer, name = "photo.jpg") {
-    return this.page.getByLabel("Choose a photo").setInputFiles({ name, mimeType: "image/jpeg", buffer });
+  /** Takes a buffer or a path. Playwright needs many seconds to copy a large buffer into the page. */
+  attach(photo) {
+    const file = Buffer.isBuffer(photo) ? { name: "photo.jpg", mimeType: "image/jpeg", buffer: photo } : photo;
+    return this.page.getByLabel("Choose a photo").setInputFiles(file);
   }
 
   /** Waits until the service worker has the app. */

@@ -1,6 +1,6 @@
 // Photos, and what is left on disk.
 import assert from "node:assert/strict";
-import { readFileSync } from "node:fs";
+import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { after, before, test } from "node:test";
 
@@ -78,9 +78,11 @@ test("a broken or oversized picture gets a clear message and keeps the caption",
   await ann.field.fill("my caption");
   const huge = Buffer.from(saved);
   huge.write("7fff7fff", huge.indexOf(Buffer.from("ffc00011", "hex")) + 5, "hex");
+  const long = join(ward.folder, "long.jpg");
+  writeFileSync(long, Buffer.alloc(41_000_000));
   for (const [file, message] of [
     [Buffer.from("not a picture"), /not a picture that this browser can open/],
-    [Buffer.alloc(41_000_000), /too large. The limit is 40 MB/],
+    [long, /too large. The limit is 40 MB/],
     [Buffer.alloc(0), /not a picture that this browser can open/],
     [huge, /too large|not a picture/],
   ]) {
