@@ -102,6 +102,7 @@ void wp_group_no_candidate(struct wp_group *group, bool set);
 /* The connection to the node of the present leader broke: wp_replica_leader_lost. */
 void wp_group_leader_lost(struct wp_group *group, uint64_t now_ms);
 
+bool wp_group_is_leader(const struct wp_group *group); /* It won the election. */
 bool wp_group_leading(const struct wp_group *group); /* and an entry of the own term is applied */
 bool wp_group_can_propose(const struct wp_group *group);
 uint64_t wp_group_transferring(const struct wp_group *group); /* raft id that leadership goes to; 0 = none */

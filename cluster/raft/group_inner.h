@@ -40,7 +40,6 @@ struct wp_group {
     uint32_t queue_count;
 };
 
-bool wp_group_is_leader(const struct wp_group *group);
 /* Carries out an update in the order of raft.md, rule 2: write, then (unless parked) messages and apply. */
 int wp_group_handle_update(struct wp_group *group, const struct wp_replica_update *update);
 /* Sends the messages of an update, reading from the log what memory no longer holds. */

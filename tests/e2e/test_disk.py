@@ -9,6 +9,7 @@ import re
 import shutil
 import subprocess
 import time
+from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 
@@ -294,12 +295,12 @@ def led_by_others(cluster):
     return len(found := leaders(cluster)) == 8 and "router-1" not in found.values()
 
 
-def may_hang(cluster, router="router-1"):
+def may_hang(cluster, router="router-1", **environment):
     """Starts the router anew; its disk hangs while the returned file is there."""
     cluster.kill(router, signal="TERM")
     power = Power(cluster, node=router)
     hang = cluster.dir / "hang"
-    power.environment = {"WP_POWERCUT_STALL": hang}
+    power.environment = {"WP_POWERCUT_STALL": hang, **environment}
     power.on()
     return hang
 
@@ -322,6 +323,41 @@ def test_a_disk_that_hangs_gives_its_shards_to_others(make_playground):
     hang.unlink()
     for received in drain_all(cluster, receiving).values():
         assert [payload for _, payload, _ in received][-1] == "accepted"
+
+
+def hang_after_election(cluster, hang):
+    """Moves shard 1 to router-1. Returns whether the disk hung between the election and the first entry."""
+    def seen_by(router):
+        return next(row for row in cluster.admin("GET", "/v1/status", node=router)["shards"] if row["shard"] == 1)
+
+    def only_elected():
+        return seen_by("router-2")["leader"] == "router-1" and seen_by("router-1")["role"] != "leader"
+
+    cluster.ctl("shard", "transfer", "1", "router-2", check=None)
+    with ThreadPoolExecutor() as pool:
+        transfer = pool.submit(cluster.ctl, "shard", "transfer", "1", "router-1", check=None)
+        while not transfer.done() and not only_elected():
+            time.sleep(0.005)
+        hang.touch()
+        time.sleep(1)
+        if only_elected():
+            return True
+        hang.unlink()
+        return False
+
+
+def test_a_disk_that_hangs_just_after_an_election_gives_up_that_shard(make_playground):
+    """The winner cannot serve before its first entry is on disk, but its heartbeats prevent another election."""
+    cluster = make_playground("--routers", "3")
+    (sender,), receiving = people(cluster, 1, 16)
+    hang = may_hang(cluster, WP_POWERCUT_SLOW_MS=80)
+    wait_until(lambda: hang_after_election(cluster, hang), 90, "a hang just after the election")
+    wait_until(lambda: led_by_others(cluster), 20, "other leaders")
+    with Device(cluster.endpoint(), *sender) as device:
+        for receiver in receiving:
+            assert device.publish(receiver[0].split("/")[0], "accepted").code == 0
+    hang.unlink()
+    wait_until(lambda: cluster.admin("GET", "/v1/cluster")["safe"], 60, "router-1 to catch up")
 
 
 @pytest.mark.parametrize("others", ("one is down", "all hang"))

@@ -295,13 +295,22 @@ static const char *unfit(const struct shard *shard)
     return reactor->full && shard->number != WP_META_GROUP && wp_shard_space(shard) ? "full" : NULL;
 }
 
+/* Whether the shard is ours to hand over. A winner whose disk hangs never begins to lead, but its heartbeats
+ * prevent another election. */
+static bool holds(const struct shard *shard)
+{
+    return shard->reactor->stalled_ms > 0 ? wp_group_is_leader(shard->group) : wp_group_leading(shard->group);
+}
+
 static void wp_leads_tick(struct wp_reactor *reactor)
 {
     uint64_t *preferred_ms =
         reactor->services[WP_SERVICE_leadership]; /* when it last asked who should lead */
     bool may_prefer = reactor->stalled_ms == 0 && reactor->mono_ms >= *preferred_ms + PREFER_MS;
     for (struct shard *shard = wp_group_next(reactor, NULL); shard; shard = wp_group_next(reactor, shard)) {
-        if (!wp_group_leading(shard->group)) {
+        if (!holds(shard)) {
+            /* A winner that never led gets no call of wp_leads_changed. */
+            lead_of(shard)->handover = (struct wp_handover){0};
             placed_forget(shard);
             continue;
         }
@@ -363,7 +372,7 @@ int wp_reactor_transfer(struct wp_reactor *reactor, uint32_t number, uint32_t to
 static bool leads_busy(struct wp_reactor *reactor)
 {
     for (struct shard *shard = wp_group_next(reactor, NULL); shard; shard = wp_group_next(reactor, shard)) {
-        if (wp_group_leading(shard->group) && successor(shard) != 0) {
+        if (holds(shard) && successor(shard) != 0) {
             return true;
         }
     }

@@ -660,6 +660,12 @@ static void node_step(struct sim_node *node)
     if ((sim->now_ms + node->number) % SIM_TICK_MS == 0 && !sim->result->breach[0]) {
         check_error(node, wp_group_tick(node->group, sim->now_ms));
     }
+    /* Some winners hand over before they lead, as a router does whose disk hangs. */
+    if (!sim->result->breach[0] && !sim->healed && wp_group_term(node->group) % 8 == 0 &&
+        wp_group_is_leader(node->group) && !wp_group_leading(node->group) &&
+        !wp_replica_parked(wp_group_replica(node->group))) {
+        node_transfer(node);
+    }
     if (sim->result->breach[0] || !wp_group_leading(node->group)) {
         return;
     }
