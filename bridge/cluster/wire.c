@@ -2,6 +2,7 @@
  * cluster must compute the same ones: changing them turns repeats into new pages during an upgrade. */
 #include "bridge/cluster/wire.h"
 
+#include <inttypes.h>
 #include <sodium.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -86,9 +87,13 @@ static void keys_add(struct wp_bridge_wire *wire, const struct wp_bridge_page *p
     if (page->alert_key.size > 0) {
         wp_bridge_key_make(&page->alert_key, 1, wire->alert_key);
     }
+    if (page->alert_time_s) {
+        snprintf(wire->alert_time, sizeof wire->alert_time, "%" PRIu64, page->alert_time_s);
+    }
     property_add(wire, "wp-repeat-key", wp_text_slice(wire->repeat_key));
     property_add(wire, "wp-repeat-content", wp_text_slice(wire->repeat_content));
     property_add(wire, "wp-alert", wp_text_slice(wire->alert_key));
+    property_add(wire, "wp-alert-time", wp_text_slice(wire->alert_time));
 }
 
 struct wp_bridge_wire *wp_bridge_wire_create(

@@ -15,6 +15,7 @@ struct wp_bridge_wire {
     struct wp_mqtt_user_property properties[WP_CONNECTION_PROPERTIES_MAX];
     char repeat_key[WP_BRIDGE_KEY_TEXT_SIZE], repeat_content[WP_BRIDGE_KEY_TEXT_SIZE];
     char alert_key[WP_BRIDGE_KEY_TEXT_SIZE]; /* Empty without one. */
+    char alert_time[sizeof "18446744073709551615"];
     uint8_t bytes[];
 };
 

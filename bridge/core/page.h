@@ -39,6 +39,7 @@ struct wp_bridge_page {
     /* What a repeat has in common with the first, if that is not the text. `to` and `lane` always count. */
     struct wp_slice repeat_content;
     struct wp_slice alert_key; /* Of any size. A page replaces the sender's open page with this key. */
+    uint64_t alert_time_s;     /* When the condition began or, in a cancel, ended. 0: unknown. */
     struct wp_slice context;   /* UTF-8 that the cluster stores and returns with states. No patient data. */
     struct wp_slice log_id;    /* The protocol's message ID, logged with a refusal. No patient data. */
     const char *method;        /* A string literal. */

@@ -3,6 +3,8 @@
 
 #include <ctype.h>
 #include <stdio.h>
+#include <string.h>
+#include <time.h>
 
 #include "bridge/hl7/display.h"
 
@@ -194,6 +196,24 @@ static bool has_seconds(struct wp_slice time)
     return digits >= strlen("YYYYMMDDhhmmss");
 }
 
+/* Seconds since 1970, or 0 if the time is less exact or is none. It is compared only with the same device's
+ * times, so one without a zone counts as UTC. */
+static uint64_t seconds_of(struct wp_slice time)
+{
+    char text[sizeof "YYYYMMDDhhmmss.ssss+ZZZZ"];
+    struct tm parts = {0}, zone = {0};
+    if (!has_seconds(time) || time.size >= sizeof text) {
+        return 0;
+    }
+    snprintf(text, sizeof text, "%.*s", (int)time.size, (const char *)time.data);
+    const char *offset = strpbrk(text, "+-");
+    if (!strptime(text, "%Y%m%d%H%M%S", &parts) || (offset && !strptime(offset, "%z", &zone))) {
+        return 0;
+    }
+    time_t seconds = timegm(&parts) - zone.tm_gmtoff;
+    return seconds > 0 ? (uint64_t)seconds : 0;
+}
+
 /* After a restart, a device sends its alarms again under a new MSH-10. Only a time tells these from a new
  * alarm that reuses the identifier, and an alarm can end and return within a minute. */
 static struct wp_slice content_make(
@@ -237,6 +257,8 @@ const char *wp_hl7_alarm_page(struct wp_hl7_order *order)
     draft.repeat_content =
         draft.alert_key.size > 0 ? content_make(order, &alarm, action, title) : draft.alert_key;
     draft.until_cancel = action == REMIND;
+    /* Follow-ups state no time, because some devices date an alarm's end with the time of its start. */
+    draft.alert_time_s = action == END || !alarm.phase || alarm.phase == phases ? seconds_of(alarm.time) : 0;
     if (action == END) {
         wp_hl7_order_cancel(order, &draft);
         return NULL;

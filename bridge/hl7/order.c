@@ -189,6 +189,7 @@ static void page_add(
     if (!by_alert || !draft->until_cancel || page.alert_key.size == 0) {
         page.repeat_key = wp_hl7_join(order->message, page.repeat_key, " ", wp_text_slice(position), "");
     }
+    page.alert_time_s = page.alert_key.size > 0 ? draft->alert_time_s : 0;
     page.repeat_content = by_alert ? draft->repeat_content : order->contents;
     page.log_id = wp_hl7_field(&order->message->delimiters, order->message->segments[0], 10);
     if (pages->count == WP_BRIDGE_BATCH_MAX) {

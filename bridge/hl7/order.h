@@ -43,6 +43,7 @@ struct wp_hl7_draft {
     struct wp_slice body;
     uint32_t segment; /* One that no other draft of the message has. */
     struct wp_slice alert_key;
+    uint64_t alert_time_s;
     bool keeps_open_page; /* The alert key serves only to recognise repeats. */
     /* Unless empty, a repeat is what has this content and the alert key, whatever its MSH-10. */
     struct wp_slice repeat_content;

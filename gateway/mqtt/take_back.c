@@ -1,6 +1,7 @@
 /* An alert key may name a patient, so only its hash leaves the gateway. */
 #include "gateway/mqtt/take_back.h"
 
+#include <ctype.h>
 #include <sodium.h>
 
 #include "base/error.h"
@@ -8,6 +9,7 @@
 #include "proto/uuid.h"
 
 #define KEY_SIZE_MAX 256U
+#define TIME_DIGITS_MAX 12U /* It refuses milliseconds. */
 
 /* How often the property occurs; *ret_value is the last. */
 static uint32_t property_find(
@@ -42,10 +44,22 @@ static int hash_make(
     return WP_OK;
 }
 
-/* Leaves the results alone if there is no key. */
+static bool time_read(const struct wp_mqtt_properties *properties, uint64_t *ret_time_s)
+{
+    struct wp_slice text;
+    uint32_t count = property_find(properties, "wp-alert-time", &text);
+    bool valid = count == 0 || (count == 1 && text.size > 0 && text.size <= TIME_DIGITS_MAX);
+    *ret_time_s = 0;
+    for (size_t i = 0; valid && i < text.size; i++) {
+        valid = isdigit(text.data[i]);
+        *ret_time_s = *ret_time_s * 10 + (uint8_t)(text.data[i] - '0');
+    }
+    return valid;
+}
+
+/* Leaves `ask` alone if there is no key. */
 static int alert_read(struct wp_session *session, struct wp_session_turn *turn,
-    const struct wp_mqtt_properties *properties, ProtobufCBinaryData *ret_key, uint64_t *ret_order,
-    const char **ret_detail)
+    const struct wp_mqtt_properties *properties, Wp__AlertAsk *ask, const char **ret_detail)
 {
     struct wp_slice key;
     uint32_t count = property_find(properties, "wp-alert", &key);
@@ -60,9 +74,13 @@ static int alert_read(struct wp_session *session, struct wp_session_turn *turn,
         *ret_detail = "wp-alert must be one key of 1 to 256 bytes";
         return WP_E_INVALID;
     }
+    if (!time_read(properties, &ask->time_s)) {
+        *ret_detail = "wp-alert-time must be one number of seconds since 1970";
+        return WP_E_INVALID;
+    }
     uint64_t last = session->alert_order ? session->alert_order : randombytes_uniform(UINT16_MAX + 1);
-    *ret_order = session->alert_order = wp_alert_order_next(last, turn->cluster_ms);
-    return hash_make(turn->arena, wp_text_slice(session->user), key, ret_key);
+    ask->order = session->alert_order = wp_alert_order_next(last, turn->cluster_ms);
+    return hash_make(turn->arena, wp_text_slice(session->user), key, &ask->key);
 }
 
 /* The value is a list of UUIDs with commas between them. */
@@ -98,7 +116,11 @@ static int recalls_read(const struct wp_session *session, struct wp_arena *arena
 int wp_take_back_read(struct wp_session *session, struct wp_session_turn *turn,
     const struct wp_mqtt_properties *properties, Wp__Header *header, const char **ret_detail)
 {
-    int error = alert_read(session, turn, properties, &header->alert, &header->alert_order, ret_detail);
+    Wp__AlertAsk ask = WP__ALERT_ASK__INIT;
+    int error = alert_read(session, turn, properties, &ask, ret_detail);
+    header->alert = ask.key;
+    header->alert_order = ask.order;
+    header->alert_time_s = ask.time_s;
     return error ? error : recalls_read(session, turn->arena, properties, header, ret_detail);
 }
 
@@ -110,7 +132,7 @@ int wp_cancel_read(struct wp_session *session, struct wp_session_turn *turn,
         return WP_E_NOMEM;
     }
     wp__alert_ask__init(ask);
-    int error = alert_read(session, turn, properties, &ask->key, &ask->order, ret_detail);
+    int error = alert_read(session, turn, properties, ask, ret_detail);
     if (!error && ask->key.len == 0) {
         *ret_detail = "a cancel needs the user property wp-alert";
         error = WP_E_INVALID;

@@ -10,7 +10,7 @@
 
 #define WP_TOPIC_CANCEL "wp/v1/cancel"
 
-/* Sets the header's `recalls`, `alert` and `alert_order`. Its lane must be set. */
+/* Sets the header's `recalls` and its members for an alert. Its lane must be set. */
 int wp_take_back_read(struct wp_session *session, struct wp_session_turn *turn,
     const struct wp_mqtt_properties *properties, Wp__Header *header, const char **ret_detail);
 /* Reads a PUBLISH to WP_TOPIC_CANCEL. */

@@ -234,6 +234,7 @@ void wp_client_alert_announce(struct wp_client *client, const Wp__Header *header
     Wp__AlertAsk ask = WP__ALERT_ASK__INIT;
     ask.key = header->alert;
     ask.order = header->alert_order;
+    ask.time_s = header->alert_time_s;
     if (client->ask_count < ASKS_OF_CLIENT_MAX / 2 &&
         wp_client_ask_own(client, client->shard, METHOD_ALERT, &ask.base, 0) == WP_OK) {
         wp_gateway_asks_pump(client->gateway);

@@ -114,6 +114,23 @@ def test_a_correction_replaces_a_page_and_an_alarms_end_cancels_it(ward):
     ward.one.await_state(passed, "cancelled")
 
 
+def test_a_late_end_of_an_earlier_alarm_leaves_the_page_open(ward):
+    def at(number, phase, second):
+        return alarm(number, phase).replace("Alarmed", "Relapsed").replace(
+            f"20260301080{number}", f"202603010900{second}")
+
+    with connect(ward) as client:
+        assert verdict(client.send_message(at(41, "start", 30))) == ("CA", "41")
+        assert verdict(client.send_message(at(42, "end", 20))) == ("CA", "42")
+        # Only a page that is still open can be replaced.
+        assert verdict(client.send_message(at(43, "escalate", 35))) == ("CA", "43")
+        (second,) = arrivals(ward, "escalated\nRelapsed")
+        (first,) = arrivals(ward, "priority\nRelapsed")
+        ward.one.await_state(first, "replaced")
+        assert verdict(client.send_message(at(44, "end", 40))) == ("CA", "44")
+    ward.one.await_state(second, "cancelled")
+
+
 def test_a_batch_and_a_long_report_arrive_whole(ward):
     report = result(8, "Lengthy", "word " * 3000 + "end|||AA")
     with connect(ward) as client:

@@ -233,7 +233,7 @@ static void wire_lost(void *context)
 /* Returns NULL if the connection does not take it. */
 static struct item *publish(struct device *device, struct item draft)
 {
-    char key[24];
+    char key[24], time[24];
     uint8_t random[WP_UUID_SIZE];
     struct item *item = &world.items[world.item_count];
     if (world.item_count == ITEMS_MAX || device->subscriptions < 2) {
@@ -243,7 +243,9 @@ static struct item *publish(struct device *device, struct item draft)
     sim_random_bytes(random, sizeof random);
     wp_uuid7_make(sim_wall_ms(), random, item->id);
     snprintf(key, sizeof key, "%td", item->episode ? item->episode - world.episodes : 0);
-    const struct wp_mqtt_user_property alert = {wp_text_slice("wp-alert"), wp_text_slice(key)};
+    snprintf(time, sizeof time, "%u", world.item_count + 1);
+    const struct wp_mqtt_user_property alert[] = {{wp_text_slice("wp-alert"), wp_text_slice(key)},
+        {wp_text_slice("wp-alert-time"), wp_text_slice(time)}};
     const struct wp_connection_publish what = {.recipient = item->to,
         .to_team = item->to && strcmp(item->to, TEAM) == 0,
         .topic = item->to ? NULL : "wp/v1/cancel",
@@ -251,8 +253,8 @@ static struct item *publish(struct device *device, struct item draft)
         .id = item->id,
         .body = wp_text_slice("text"),
         .user = item,
-        .properties = &alert,
-        .property_count = item->episode != NULL};
+        .properties = alert,
+        .property_count = item->episode ? 2 : 0};
     if (wp_connection_publish(device->connection, &what)) {
         return NULL;
     }

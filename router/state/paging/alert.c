@@ -4,7 +4,8 @@
  *    once, and only after it was accepted, so a refused page or a repeat replaces nothing.
  * 2. A report can arrive after a later page or a cancel. Its own page is then the one that ends.
  * 3. The home of a replaced STAT says how long it had gone unanswered, and the newest page inherits that.
- * 4. A cancel ends only a page with an earlier stamp. In doubt, the page stays.
+ * 4. A cancel ends only a page with an earlier stamp, and not one whose condition began after the time that
+ *    the cancel states. In doubt, the page stays.
  * 5. A full table drops the key that changed least recently, and its page goes on. Keys without a page go
  *    first, except recent ones, which are needed to recognise a late page or a repeated cancel. */
 #include "router/state/paging/alert.h"
@@ -24,6 +25,7 @@
 #define CANCELS_MAX 8U              /* A client that reconnects repeats all its open publishes. */
 #define FOUND_AT (WP_UUID_SIZE - 1) /* In an older cancel's id, this byte is replaced by its answer. */
 #define RECENT_CHANGES (WP_ALERTS_MAX / 4)
+#define LATE_MAX_S 86400U /* A time that lies further back comes from a clock that was reset. */
 
 struct page {
     uint8_t id[WP_UUID_SIZE];
@@ -32,12 +34,13 @@ struct page {
 };
 
 /* RecordAlert in memory. */
-struct wp_alert {
-    TAILQ_ENTRY(wp_alert) list;
+struct wp_alert_key {
+    TAILQ_ENTRY(wp_alert_key) list;
     uint64_t number; /* Of its record; 0 while it is being changed, and in no list. */
     struct page page;
     uint64_t page_order; /* Without a page: that of the newest one that was cancelled. */
     uint64_t announced_order, cancel_order;
+    uint64_t began_s;
     uint8_t cancels[CANCELS_MAX][WP_UUID_SIZE]; /* Their ids, newest first. */
     uint8_t cancel_count;
     bool cancel_found;                               /* By the newest. */
@@ -46,7 +49,7 @@ struct wp_alert {
 
 static struct wp_slice alert_name(const void *object)
 {
-    const struct wp_alert *alert = object;
+    const struct wp_alert_key *alert = object;
     return wp_slice(alert->name, WP_ALERT_SIZE + strlen(alert->name + WP_ALERT_SIZE));
 }
 
@@ -65,7 +68,7 @@ void wp_alerts_fini(struct wp_alerts *alerts)
     wp_names_fini(&alerts->by_key);
 }
 
-static struct wp_alert_list *list_of(struct wp_alerts *alerts, const struct wp_alert *alert)
+static struct wp_alert_list *list_of(struct wp_alerts *alerts, const struct wp_alert_key *alert)
 {
     return alert->page.address[0] ? &alerts->open : &alerts->ended;
 }
@@ -90,13 +93,14 @@ static Wp__TraceHead head_of(const struct page *page, const char *sender)
 }
 
 /* Finds a key or, with `add`, adds it. NULL: it is unknown, or there is no memory. */
-static struct wp_alert *alert_get(struct wp_alerts *alerts, const char *sender, const uint8_t *key, bool add)
+static struct wp_alert_key *alert_get(
+    struct wp_alerts *alerts, const char *sender, const uint8_t *key, bool add)
 {
-    struct wp_alert wanted = {0};
+    struct wp_alert_key wanted = {0};
     memcpy(wanted.name, key, WP_ALERT_SIZE);
     snprintf(wanted.name + WP_ALERT_SIZE, WP_NAME_SIZE_MAX + 1, "%s", sender);
     uint64_t hash = wp_names_hash(alert_name(&wanted));
-    struct wp_alert *alert = wp_names_find(&alerts->by_key, alert_name(&wanted), hash);
+    struct wp_alert_key *alert = wp_names_find(&alerts->by_key, alert_name(&wanted), hash);
     if (alert || !add || !(alert = malloc(sizeof *alert))) {
         return alert;
     }
@@ -109,7 +113,7 @@ static struct wp_alert *alert_get(struct wp_alerts *alerts, const char *sender, 
 }
 
 /* Takes a key out of the store and its list, to be changed and then saved. */
-static void alert_unsave(struct wp_machine *machine, struct wp_alert *alert)
+static void alert_unsave(struct wp_machine *machine, struct wp_alert_key *alert)
 {
     if (alert->number) {
         struct wp_key key;
@@ -124,7 +128,7 @@ static void room_make(struct wp_machine *machine)
 {
     struct wp_alerts *alerts = &machine->alerts;
     if (alerts->by_key.count > WP_ALERTS_MAX) {
-        struct wp_alert *oldest = TAILQ_FIRST(&alerts->ended);
+        struct wp_alert_key *oldest = TAILQ_FIRST(&alerts->ended);
         if (!oldest || alerts->last_number - oldest->number < RECENT_CHANGES) {
             oldest = TAILQ_FIRST(&alerts->open);
         }
@@ -135,7 +139,7 @@ static void room_make(struct wp_machine *machine)
     }
 }
 
-static int alert_save(struct wp_machine *machine, struct wp_alert *alert)
+static int alert_save(struct wp_machine *machine, struct wp_alert_key *alert)
 {
     WP_ASSERT(alert->number == 0);
     room_make(machine);
@@ -151,6 +155,7 @@ static int alert_save(struct wp_machine *machine, struct wp_alert *alert)
     record.cancel_order = alert->cancel_order;
     record.cancel = wp_lend_bytes(alert->cancels, (size_t)alert->cancel_count * WP_UUID_SIZE);
     record.cancel_found = alert->cancel_found;
+    record.began_s = alert->began_s;
     struct wp_key key;
     wp_key_mailbox(&key, machine->shard, WP_KEY_ALERT, alert->number);
     return wp_machine_put_packed(machine, &key, &record.base);
@@ -222,7 +227,7 @@ static int inherit_take(struct wp_machine *machine, const struct signal *signal)
 /* At the sender's shard. */
 static int unanswered_take(struct wp_machine *machine, const struct signal *signal)
 {
-    const struct wp_alert *alert = alert_get(&machine->alerts, signal->sender, signal->key, false);
+    const struct wp_alert_key *alert = alert_get(&machine->alerts, signal->sender, signal->key, false);
     if (!alert || !alert->page.address[0] || wp_alert_precedes(signal->order, alert->cancel_order) ||
         WP_BUG == 149) { /* 149: each replacement has a deadline of its own */
         return WP_OK;
@@ -267,7 +272,7 @@ static int end_take(struct wp_machine *machine, const struct signal *signal)
     return error || !unanswered ? error : to_sender(machine, &report, unanswered_take);
 }
 
-static bool is_superseded(const struct wp_alert *alert, uint64_t order)
+static bool is_superseded(const struct wp_alert_key *alert, uint64_t order)
 {
     /* Between connections, the clocks count if the announcements agree with them. */
     bool earlier = alert->page.address[0]
@@ -280,7 +285,7 @@ static bool is_superseded(const struct wp_alert *alert, uint64_t order)
 /* At the sender's shard. */
 static int page_register(struct wp_machine *machine, const struct signal *signal)
 {
-    struct wp_alert *alert = alert_get(&machine->alerts, signal->sender, signal->key, true);
+    struct wp_alert_key *alert = alert_get(&machine->alerts, signal->sender, signal->key, true);
     if (!alert) {
         return WP_E_NOMEM;
     }
@@ -353,17 +358,25 @@ int wp_alert_signal_take(struct wp_machine *machine, const Wp__TraceSignal *sign
     return (from_home ? page_register : takers[taken.kind])(machine, &taken);
 }
 
+/* Whether the sender speaks of an earlier condition than the newest that it has paged about. */
+static bool is_late(const struct wp_alert_key *alert, const Wp__AlertAsk *ask)
+{
+    return ask->time_s && ask->time_s < alert->began_s && alert->began_s - ask->time_s <= LATE_MAX_S;
+}
+
 /* A gateway announces each page while it submits it, so that a cancel right behind it is not called unknown.
  */
-static int announcement_take(struct wp_machine *machine, struct wp_alert *alert, uint64_t order)
+static int announcement_take(struct wp_machine *machine, struct wp_alert_key *alert, const Wp__AlertAsk *ask)
 {
     alert_unsave(machine, alert);
     alert->announced_order =
-        wp_alert_precedes(order, alert->announced_order) ? alert->announced_order : order;
+        wp_alert_precedes(ask->order, alert->announced_order) ? alert->announced_order : ask->order;
+    alert->began_s = ask->time_s && !is_late(alert, ask) ? ask->time_s : alert->began_s;
     return alert_save(machine, alert);
 }
 
-static int cancel_take(struct wp_machine *machine, struct wp_alert *alert, const Wp__CommandAlert *command)
+static int cancel_take(
+    struct wp_machine *machine, struct wp_alert_key *alert, const Wp__CommandAlert *command)
 {
     uint64_t order = command->alert->order;
     const struct signal end = {
@@ -382,13 +395,14 @@ static int cancel_take(struct wp_machine *machine, struct wp_alert *alert, const
     memcpy(alert->cancels, command->alert->cancel.data, WP_UUID_SIZE);
     alert->cancel_count += alert->cancel_count < CANCELS_MAX;
     alert->cancel_found = ends || awaited;
+    alert->began_s = alert->cancel_found ? 0 : alert->began_s;
     int error = alert_save(machine, alert);
     return error || !ends ? error : to_home(machine, &end, end_take);
 }
 
 const uint8_t *wp_alert_last_cancel(struct wp_machine *machine, const char *sender, const uint8_t *key)
 {
-    const struct wp_alert *alert = alert_get(&machine->alerts, sender, key, false);
+    const struct wp_alert_key *alert = alert_get(&machine->alerts, sender, key, false);
     return alert && alert->cancel_count > 0 ? alert->cancels[0] : NULL;
 }
 
@@ -402,12 +416,12 @@ static int apply_alert(struct wp_machine *machine, const void *message, struct w
         result->error = WP_E_INVALID;
         return WP_OK;
     }
-    struct wp_alert *alert = alert_get(&machine->alerts, command->user, ask->key.data, true);
+    struct wp_alert_key *alert = alert_get(&machine->alerts, command->user, ask->key.data, true);
     if (!alert) {
         return WP_E_NOMEM;
     }
     if (ask->cancel.len == 0) {
-        return announcement_take(machine, alert, ask->order);
+        return announcement_take(machine, alert, ask);
     }
     for (uint32_t i = 0; i < alert->cancel_count; i++) {
         if (memcmp(alert->cancels[i], ask->cancel.data, FOUND_AT) == 0) {
@@ -415,6 +429,11 @@ static int apply_alert(struct wp_machine *machine, const void *message, struct w
             result->error = found ? WP_OK : WP_E_UNKNOWN_RECIPIENT;
             return WP_OK;
         }
+    }
+    if (is_late(alert, ask)) {
+        WP_ASSERT(alert->number);
+        result->error = WP_E_UNKNOWN_RECIPIENT;
+        return WP_OK;
     }
     int error = cancel_take(machine, alert, command);
     result->error = alert->cancel_found ? WP_OK : WP_E_UNKNOWN_RECIPIENT;
@@ -434,7 +453,7 @@ static int load_alert(struct wp_machine *machine, struct wp_slice key, const voi
         (record->page && !wp_trace_head_valid(record->page))) {
         return WP_E_CORRUPT;
     }
-    struct wp_alert *alert = alert_get(&machine->alerts, record->sender, record->key.data, true);
+    struct wp_alert_key *alert = alert_get(&machine->alerts, record->sender, record->key.data, true);
     if (!alert || alert->number) {
         return alert ? WP_E_CORRUPT : WP_E_NOMEM;
     }
@@ -448,6 +467,7 @@ static int load_alert(struct wp_machine *machine, struct wp_slice key, const voi
         memcpy(alert->cancels, record->cancel.data, record->cancel.len);
     }
     alert->cancel_found = record->cancel_found;
+    alert->began_s = record->began_s;
     TAILQ_INSERT_TAIL(list_of(&machine->alerts, alert), alert, list);
     return WP_OK;
 }
@@ -456,9 +476,10 @@ static void hash_alerts(const struct wp_machine *machine, XXH3_state_t *state)
 {
     const struct wp_alert_list *const lists[] = {&machine->alerts.open, &machine->alerts.ended};
     for (size_t i = 0; i < sizeof lists / sizeof lists[0]; i++) {
-        for (const struct wp_alert *alert = TAILQ_FIRST(lists[i]); alert; alert = TAILQ_NEXT(alert, list)) {
+        for (const struct wp_alert_key *alert = TAILQ_FIRST(lists[i]); alert;
+            alert = TAILQ_NEXT(alert, list)) {
             const uint64_t row[] = {i, alert->number, alert->page_order, alert->announced_order,
-                alert->cancel_order, alert->cancel_found};
+                alert->cancel_order, alert->cancel_found, alert->began_s};
             wp_hash_bytes(state, wp_slice(row, sizeof row));
             wp_hash_bytes(state, wp_slice(alert->page.id, WP_UUID_SIZE));
             wp_hash_bytes(state, wp_slice(alert->cancels, sizeof alert->cancels));

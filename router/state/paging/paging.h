@@ -126,7 +126,7 @@ struct wp_traces {
 /* The alert keys of this shard's integrations (alert.c). */
 struct wp_alerts {
     struct wp_names by_key;
-    TAILQ_HEAD(wp_alert_list, wp_alert) open, ended; /* The least recently changed first. */
+    TAILQ_HEAD(wp_alert_list, wp_alert_key) open, ended; /* The least recently changed first. */
     uint64_t last_number;
 };
 

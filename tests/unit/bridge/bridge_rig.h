@@ -13,7 +13,7 @@ struct bridge_rig {
     struct wp_bridge_host host;
     struct wp_exchange *exchange;
     /* A copy of each page: {action, lane, ttl_s, to: [], text, repeat_key, repeat_content, alert_key,
-     * context}. Text that is not UTF-8 is left out. */
+     * alert_time_s, context}. Text that is not UTF-8 is left out. */
     json_t *pages;
     unsigned notes[WP_BRIDGE_DENIED + 1];
     char cause[256]; /* Of the last note. */

@@ -285,6 +285,29 @@ static void an_alarm_is_known_again_by_its_key(void **state)
         R40("2") "PID|1||4712\rPV1|||ICU\r" FIRST PHASE("end", ""), "alert_key"));
 }
 
+static json_int_t alert_time(const char *message)
+{
+    transmit(message);
+    assert_int_equal(page_count(), 1);
+    return json_integer_value(json_object_get(json_array_get(rig.pages, 0), "alert_time_s"));
+}
+
+static void an_alarms_start_and_end_state_their_times(void **state)
+{
+    (void)state;
+#define AT(time, phase) R40("1") DOE LATER(time) SPO2("PH", "78") PHASE(phase, "")
+    const json_int_t start_s = 1772352060;
+    assert_int_equal(alert_time(AT("20260301080100", "start")), start_s);
+    assert_int_equal(alert_time(AT("20260301080107.25", "end")), start_s + 7);
+    assert_int_equal(alert_time(AT("20260301030100.1234-0500", "end")), start_s);
+    assert_int_equal(alert_time(AT("20260301133100+0530", "end")), start_s);
+    assert_int_equal(alert_time(AT("20260301080100", "continue")), 0);
+    assert_int_equal(alert_time(AT("202603010801", "end")), 0);
+    assert_int_equal(alert_time(AT("20260301080100+x", "end")), 0);
+    assert_int_equal(alert_time(AT("00000000000000", "end")), 0);
+    assert_int_equal(alert_time(AT("19000101000000", "start")), 0);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -300,6 +323,7 @@ int main(void)
         HL7_TEST(an_alarm_pages_by_priority_and_place),
         HL7_TEST(phases_page_cancel_or_leave_the_page),
         HL7_TEST(an_alarm_is_known_again_by_its_key),
+        HL7_TEST(an_alarms_start_and_end_state_their_times),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

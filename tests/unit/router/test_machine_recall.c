@@ -92,7 +92,7 @@ static int recall_as(const char *user, const struct page *page)
 }
 
 /* `cancel` stands for the id of a cancel; 0: a page is announced. */
-static int alert_ask(const char *user, uint32_t key, uint8_t cancel, uint64_t its_order)
+static int alert_ask_at(const char *user, uint32_t key, uint8_t cancel, uint64_t its_order, uint64_t time_s)
 {
     uint8_t hash[WP_ALERT_SIZE] = {0}, id[WP_UUID_SIZE] = {cancel};
     Wp__AlertAsk ask = WP__ALERT_ASK__INIT;
@@ -101,9 +101,15 @@ static int alert_ask(const char *user, uint32_t key, uint8_t cancel, uint64_t it
     ask.key = wp_lend_bytes(hash, sizeof hash);
     ask.cancel = wp_lend_bytes(id, cancel ? sizeof id : 0);
     ask.order = its_order;
+    ask.time_s = time_s;
     command.user = wp_lend_text(user);
     command.alert = &ask;
     return apply(WP_COMMAND_ALERT, &command.base);
+}
+
+static int alert_ask(const char *user, uint32_t key, uint8_t cancel, uint64_t its_order)
+{
+    return alert_ask_at(user, key, cancel, its_order, 0);
 }
 
 static int cancel(uint32_t key, uint8_t id)
@@ -429,6 +435,36 @@ static void an_older_cancel_spares_a_newer_page(void **state)
     assert_int_equal(stat_rows("dev"), 0);
 }
 
+static void alert_begun(uint64_t time_s)
+{
+    struct page page = {"bob", WP__LANE__STAT, .key = 1, .order = order_next()};
+    assert_int_equal(alert_ask_at("ann", 1, 0, page.order, time_s), WP_OK);
+    sent(page);
+}
+
+static void the_end_of_an_earlier_alarm_spares_the_page(void **state)
+{
+    (void)state;
+    const uint64_t start_s = 1772352060;
+    alert_begun(start_s);
+    alert_begun(0); /* A follow-up. */
+    fixture_restart(&f);
+    assert_int_equal(alert_ask_at("ann", 1, 1, order_next(), start_s - 1), WP_E_UNKNOWN_RECIPIENT);
+    alert_begun(start_s - 60); /* The whole of an earlier alarm is sent late. */
+    assert_int_equal(alert_ask_at("ann", 1, 2, order_next(), start_s - 30), WP_E_UNKNOWN_RECIPIENT);
+    assert_int_equal(stat_rows("bob"), 1);
+    assert_int_equal(alert_ask_at("ann", 1, 3, order_next(), start_s), WP_OK);
+
+    alert_begun(start_s - 3600); /* Summer time has ended. */
+    assert_int_equal(alert_ask_at("ann", 1, 4, order_next(), start_s - 3590), WP_OK);
+    alert_begun(start_s);
+    assert_int_equal(cancel(1, 5), WP_OK);
+    alert_begun(start_s);
+    alert_begun(1000); /* The device has lost its clock. */
+    assert_int_equal(alert_ask_at("ann", 1, 6, order_next(), 1010), WP_OK);
+    assert_int_equal(stat_rows("bob"), 0);
+}
+
 static void a_client_that_repeats_several_cancels_keeps_its_last_page(void **state)
 {
     (void)state;
@@ -529,6 +565,7 @@ int main(void)
         TEST(a_page_that_is_overtaken_ends_at_once),
         TEST(a_page_that_is_replaced_again_and_again_escalates_in_time),
         TEST(an_older_cancel_spares_a_newer_page),
+        TEST(the_end_of_an_earlier_alarm_spares_the_page),
         TEST(a_client_that_repeats_several_cancels_keeps_its_last_page),
         TEST(a_refused_copy_below_stat_replaces_nothing),
         TEST(an_alarm_that_alternates_between_lanes_escalates_in_time),
