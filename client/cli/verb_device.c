@@ -188,6 +188,7 @@ static int order(const struct wp_command *command, const char *verb, const char 
         printf("%s\n", done);
         return WP_EXIT_OK;
     }
+    unsetenv("WARDPOST_PIN_FD"); /* Unlocking is not needed, and fails while the cluster is unreachable. */
     int exit_code = wp_home_open(command, false, &talk);
     if (!exit_code) {
         exit_code = wp_home_ask(talk, json_pack("{s:s}", "do", verb), NULL);

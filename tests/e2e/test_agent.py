@@ -440,6 +440,7 @@ def test_programs_start_the_agent_that_they_need(playground, people, tmp_path):
         wardpost("send", "bob", "two")  # the agent is there and open
         wardpost("stop")
         assert wardpost("send", "bob", "no", pin="1357", check=None).returncode == 77
+        wardpost("stop", pin="1357")  # It does not try the PIN.
         wardpost("send", "bob", "three", pin="2468")
         wait_until(lambda: bob.texts("@ann") == ["one", "two", "three"], 20, "bob has all of them")
     finally:
