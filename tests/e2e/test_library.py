@@ -2,11 +2,31 @@
 import os
 import subprocess
 import time
+from contextlib import closing
 
 import pytest
 
 from conftest import BIN, BUILD, ROOT, run, wait_until
 from library import library_program
+from persons import Home
+
+PRINT_ROLES = """
+#include <stdio.h>
+#include "client/lib/wardpost.h"
+
+static void each(void *line, const struct wardpost_message *message)
+{
+    printf("%s [%s] %d\\n", message->text, wardpost_role(line), wardpost_acknowledged_unread(line));
+}
+
+int main(int argc, char **argv)
+{
+    struct wardpost *line;
+    char why[256];
+    return argc != 3 || wardpost_open(argv[1], &line, why, sizeof why) ||
+           wardpost_history(line, argv[2], 0, 10, each, line);
+}
+"""
 
 
 @pytest.mark.slow
@@ -106,6 +126,17 @@ def test_a_loop_of_its_own_waits_for_messages_and_for_more(people, tmp_path):
             assert loop.stdout.readline() == "over: closed\n"
         finally:
             loop.kill()
+
+
+def test_a_program_learns_the_role_and_whether_only_a_notice_was_acknowledged(tmp_path):
+    stat, answer = {"chat": "%cardio", "mine": True, "lane": "stat"}, {"person": "cem", "by": "cover"}
+    story = [{**stat, "text": "unseen", "acknowledged": {**answer, "notice_only": True}},
+             {**stat, "text": "seen", "acknowledged": answer},
+             {"text": "on call", "addressed": {"chat": "%renal"}}, {"text": "personal"}]
+    history = library_program(tmp_path, PRINT_ROLES)
+    with closing(Home(tmp_path / "home", messages=story)) as home:
+        assert history(home.path, "%cardio") == "unseen [%cardio] 1\nseen [%cardio] 0\n"
+        assert history(home.path, "@bob") == "on call [%renal] 0\npersonal [] 0\n"
 
 
 def test_a_home_without_a_device_is_a_sentence(tmp_path):
