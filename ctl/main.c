@@ -235,7 +235,7 @@ static int option_take(int id, const char *value, struct ctl_arguments *argument
     case OPTION_SHARDS:
         return shards_parse(value, &arguments->shards);
     case OPTION_REACTORS:
-        return number_parse("reactors", value, 1, CTL_REACTORS_MAX, &arguments->reactors);
+        return number_parse("reactors", value, 1, 64, &arguments->reactors);
     case OPTION_PORT_BASE:
         return number_parse("port-base", value, CTL_PORT_BASE_MIN, CTL_PORT_BASE_MAX, &arguments->port_base);
     case OPTION_SIGNAL:

@@ -63,8 +63,8 @@ const struct ctl_option ctl_options[] = {
         "least 4)",
         FOR_UP},
     {{"reactors", required_argument, NULL, OPTION_REACTORS}, "W",
-        "reactor threads per router (1 to 16; default 2, or 1 in a playground with fewer than 2 cores per "
-        "router)",
+        "reactor threads per router (1 to 64, in a playground to 16; default 2, or 1 in a playground with fewer "
+        "than 2 cores per router)",
         FOR_UP | FOR_NODE_ADD},
     {{"port-base", required_argument, NULL, OPTION_PORT_BASE}, "P",
         "use fixed ports: router i at P+20(i-1); gateway j from P+200+10(j-1) for mqtt, mqtts, ws, wss, "

@@ -288,6 +288,12 @@ static int roster_load(struct program *program, char *ret_text, size_t text_size
             "wardpostctl node add");
         return WP_E_CONFIG;
     }
+    const struct wp_roster_node *self = wp_roster_node(program->roster, program->self);
+    if (self && self->reactors != program->config->reactors) {
+        wp_log(WP_LOG_ERROR, "reactors_differ",
+            "file=%u cluster=%u hint=\"some shards are unreachable here: set reactors to the cluster's number\"",
+            program->config->reactors, self->reactors);
+    }
     return WP_OK;
 }
 

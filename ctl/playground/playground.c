@@ -16,6 +16,7 @@
 #include "ctl/playground/bridges.h"
 #include "ctl/playground/layout.h"
 #include "ctl/playground/lifecycle.h"
+#include "ctl/playground/ports.h"
 #include "ctl/playground/web.h"
 #include "ctl/playground/work.h"
 
@@ -165,6 +166,9 @@ static int status_print(struct ctl_work *work, const struct ctl_arguments *argum
 static int ctl_playground_up(const struct ctl_arguments *arguments)
 {
     int echoed;
+    if (arguments->reactors > CTL_REACTORS_MAX) {
+        return ctl_fail(CTL_USAGE, "--reactors: a playground's routers have at most %u", CTL_REACTORS_MAX);
+    }
     if (!arguments->no_start && ctl_session_echo(&echoed)) {
         return echoed;
     }

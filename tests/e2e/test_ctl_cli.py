@@ -118,6 +118,8 @@ def test_version():
     (["playground", "up", "--gateways", "2x"], '--gateways "2x": expected a number'),
     (["playground", "up", "--shards", "6"], "expected a power of two"),
     (["playground", "up", "--reactors", "99"], "--reactors"),
+    (["playground", "up", "--reactors", "17"], "at most 16"),
+    (["node", "add", "router-4", "--reactors", "64"], "requires --endpoint and --key"),
     (["playground", "up", "--port-base", "80"], "--port-base"),
     (["playground", "up", "--env", "NOVALUE"], "expected NAME=VALUE"),
     (["playground", "up", "--timeout", "0"], "--timeout"),
