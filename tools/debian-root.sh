@@ -48,6 +48,8 @@ system_create() {
     echo force-unsafe-io >"$2/etc/dpkg/dpkg.cfg.d/unsafe-io"
     printf '#!/bin/sh\nexit 101\n' | install /dev/stdin "$2/usr/sbin/policy-rc.d"
     cp /etc/resolv.conf "$2/etc/resolv.conf"
+    # Debian's installer and container runtimes write this file, but debootstrap does not.
+    printf '127.0.0.1 localhost\n::1 localhost\n' >"$2/etc/hosts"
 }
 
 # system_run RELEASE DIRECTORY LOG: runs the script on standard input inside. No mount or process outlives it.
