@@ -4,8 +4,8 @@
  *    once, and only after it was accepted, so a refused page or a repeat replaces nothing.
  * 2. A report can arrive after a later page or a cancel. Its own page is then the one that ends.
  * 3. The home of a replaced STAT says how long it had gone unanswered, and the newest page inherits that.
- * 4. A cancel ends only a page with an earlier stamp, and not one whose condition began after the time that
- *    the cancel states. In doubt, the page stays.
+ * 4. A cancel ends only a page with an earlier stamp. Neither a cancel nor a page ends one whose condition
+ *    began after the time that they state. In doubt, the page stays.
  * 5. A full table drops the key that changed least recently, and its page goes on. Keys without a page go
  *    first, except recent ones, which are needed to recognise a late page or a repeated cancel. */
 #include "router/state/paging/alert.h"
@@ -167,7 +167,7 @@ struct signal {
     const char *sender;
     const uint8_t *key;
     struct page page;
-    uint64_t order, since_ms;
+    uint64_t order, since_ms, time_s;
 };
 
 static int signal_send(struct wp_machine *machine, uint32_t shard, const struct signal *signal)
@@ -178,6 +178,7 @@ static int signal_send(struct wp_machine *machine, uint32_t shard, const struct 
     alert.key = wp_lend_bytes(signal->key, WP_ALERT_SIZE);
     alert.order = signal->order;
     alert.since_ms = signal->since_ms;
+    alert.time_s = signal->time_s;
     Wp__TraceSignal outer = WP__TRACE_SIGNAL__INIT;
     outer.head = &head;
     outer.alert = &alert;
@@ -282,6 +283,17 @@ static bool is_superseded(const struct wp_alert_key *alert, uint64_t order)
            wp_alert_precedes(order, alert->cancel_order);
 }
 
+/* Whether the sender speaks of an earlier condition than the newest that it has paged about. */
+static bool is_late(const struct wp_alert_key *alert, uint64_t time_s)
+{
+    return time_s && time_s < alert->began_s && alert->began_s - time_s <= LATE_MAX_S;
+}
+
+static void began_set(struct wp_alert_key *alert, uint64_t time_s)
+{
+    alert->began_s = time_s && !is_late(alert, time_s) ? time_s : alert->began_s;
+}
+
 /* At the sender's shard. */
 static int page_register(struct wp_machine *machine, const struct signal *signal)
 {
@@ -295,10 +307,16 @@ static int page_register(struct wp_machine *machine, const struct signal *signal
         WP_BUG != 150) { /* 150: the last to arrive wins */
         return to_home(machine, &end, end_take);
     }
+    /* If a later page is announced, the time may be that one's, and it replaces this page anyway. */
+    if (is_late(alert, signal->time_s) && signal->order >= alert->announced_order) {
+        WP_ASSERT(alert->number);
+        return WP_OK;
+    }
     end.page = alert->page;
     end.order = alert->page_order;
     alert_unsave(machine, alert);
     alert->page = signal->page;
+    began_set(alert, signal->time_s);
     /* It also stands for the page that it replaces, so a cancel must be later than both. */
     alert->page_order = end.page.address[0] ? MAX(signal->order, end.order) : signal->order;
     int error = alert_save(machine, alert);
@@ -333,7 +351,8 @@ int wp_alert_accepted(struct wp_machine *machine, const Wp__Header *header)
         .sender = trace->sender,
         .key = header->alert.data,
         .page.lane = header->lane,
-        .order = header->alert_order};
+        .order = header->alert_order,
+        .time_s = header->alert_time_s};
     memcpy(signal.page.id, trace->id, WP_UUID_SIZE);
     snprintf(signal.page.address, sizeof signal.page.address, "%s", trace->address);
     int error = trace->home ? WP_OK : wp_trace_add(machine, trace, (struct wp_step){.kind = WP_STEP(ALERT)});
@@ -353,15 +372,9 @@ int wp_alert_signal_take(struct wp_machine *machine, const Wp__TraceSignal *sign
         return WP_OK;
     }
     const struct signal taken = {alert->kind, signal->head->sender, alert->key.data, page_of(signal->head),
-        alert->order, alert->since_ms};
+        alert->order, alert->since_ms, alert->time_s};
     bool from_home = taken.kind == SIGNAL(PAGE) && home_of(machine, &taken) != machine->shard;
     return (from_home ? page_register : takers[taken.kind])(machine, &taken);
-}
-
-/* Whether the sender speaks of an earlier condition than the newest that it has paged about. */
-static bool is_late(const struct wp_alert_key *alert, const Wp__AlertAsk *ask)
-{
-    return ask->time_s && ask->time_s < alert->began_s && alert->began_s - ask->time_s <= LATE_MAX_S;
 }
 
 /* A gateway announces each page while it submits it, so that a cancel right behind it is not called unknown.
@@ -371,7 +384,7 @@ static int announcement_take(struct wp_machine *machine, struct wp_alert_key *al
     alert_unsave(machine, alert);
     alert->announced_order =
         wp_alert_precedes(ask->order, alert->announced_order) ? alert->announced_order : ask->order;
-    alert->began_s = ask->time_s && !is_late(alert, ask) ? ask->time_s : alert->began_s;
+    began_set(alert, ask->time_s);
     return alert_save(machine, alert);
 }
 
@@ -380,16 +393,17 @@ static int cancel_take(
 {
     uint64_t order = command->alert->order;
     const struct signal end = {
-        SIGNAL(CANCEL), command->user, command->alert->key.data, alert->page, alert->page_order, 0};
-    bool ends = alert->page.address[0] && wp_alert_follows(order, alert->page_order);
-    bool awaited = alert->announced_order && !is_superseded(alert, alert->announced_order) &&
+        SIGNAL(CANCEL), command->user, command->alert->key.data, alert->page, alert->page_order, 0, 0};
+    bool late = is_late(alert, command->alert->time_s);
+    bool ends = !late && alert->page.address[0] && wp_alert_follows(order, alert->page_order);
+    bool awaited = !late && alert->announced_order && !is_superseded(alert, alert->announced_order) &&
                    wp_alert_follows(order, alert->announced_order);
     alert_unsave(machine, alert);
     if (ends || (awaited && !alert->page.address[0])) {
         alert->page = (struct page){0};
         alert->page_order = awaited ? alert->announced_order : alert->page_order;
     }
-    alert->cancel_order = wp_alert_precedes(order, alert->cancel_order) ? alert->cancel_order : order;
+    alert->cancel_order = late || wp_alert_precedes(order, alert->cancel_order) ? alert->cancel_order : order;
     alert->cancels[0][FOUND_AT] = alert->cancel_found;
     memmove(alert->cancels + 1, alert->cancels, sizeof alert->cancels - WP_UUID_SIZE);
     memcpy(alert->cancels, command->alert->cancel.data, WP_UUID_SIZE);
@@ -429,11 +443,6 @@ static int apply_alert(struct wp_machine *machine, const void *message, struct w
             result->error = found ? WP_OK : WP_E_UNKNOWN_RECIPIENT;
             return WP_OK;
         }
-    }
-    if (is_late(alert, ask)) {
-        WP_ASSERT(alert->number);
-        result->error = WP_E_UNKNOWN_RECIPIENT;
-        return WP_OK;
     }
     int error = cancel_take(machine, alert, command);
     result->error = alert->cancel_found ? WP_OK : WP_E_UNKNOWN_RECIPIENT;

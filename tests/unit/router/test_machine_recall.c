@@ -3,6 +3,7 @@
 
 #include "base/error.h"
 #include "proto/alert_order.h"
+#include "router/state/intake/intake.h"
 #include "router/state/paging/alert.h"
 #include "router/state/push.h"
 #include "router/state/recall.h"
@@ -23,6 +24,7 @@ struct page {
     uint32_t key;     /* Stands for an alert key; 0: none. */
     uint64_t order;   /* 0: the next. */
     const char *team; /* It is a member's copy. */
+    uint64_t time_s;  /* When its condition began. */
     uint8_t id[WP_UUID_SIZE];
 };
 
@@ -61,6 +63,7 @@ static int send_as(struct sender *sender, struct page *page)
     header.recalls = page->recalls ? wp_lend_bytes(page->recalls->id, WP_UUID_SIZE) : header.recalls;
     header.alert = wp_lend_bytes(key, page->key ? sizeof key : 0);
     header.alert_order = page->order = page->order ? page->order : order_next();
+    header.alert_time_s = page->time_s;
     Wp__Envelope envelope = WP__ENVELOPE__INIT;
     envelope.header = &header;
     envelope.key_parts = list;
@@ -437,7 +440,7 @@ static void an_older_cancel_spares_a_newer_page(void **state)
 
 static void alert_begun(uint64_t time_s)
 {
-    struct page page = {"bob", WP__LANE__STAT, .key = 1, .order = order_next()};
+    struct page page = {"bob", WP__LANE__STAT, .key = 1, .order = order_next(), .time_s = time_s};
     assert_int_equal(alert_ask_at("ann", 1, 0, page.order, time_s), WP_OK);
     sent(page);
 }
@@ -450,8 +453,9 @@ static void the_end_of_an_earlier_alarm_spares_the_page(void **state)
     alert_begun(0); /* A follow-up. */
     fixture_restart(&f);
     assert_int_equal(alert_ask_at("ann", 1, 1, order_next(), start_s - 1), WP_E_UNKNOWN_RECIPIENT);
-    alert_begun(start_s - 60); /* The whole of an earlier alarm is sent late. */
-    assert_int_equal(alert_ask_at("ann", 1, 2, order_next(), start_s - 30), WP_E_UNKNOWN_RECIPIENT);
+    /* It separates the repeats of the two alarms, like any cancel. */
+    const uint8_t key[WP_ALERT_SIZE] = {1}, *last = wp_alert_last_cancel(f.machine, "ann", key);
+    assert_true(last && last[0] == 1);
     assert_int_equal(stat_rows("bob"), 1);
     assert_int_equal(alert_ask_at("ann", 1, 3, order_next(), start_s), WP_OK);
 
@@ -463,6 +467,28 @@ static void the_end_of_an_earlier_alarm_spares_the_page(void **state)
     alert_begun(1000); /* The device has lost its clock. */
     assert_int_equal(alert_ask_at("ann", 1, 6, order_next(), 1010), WP_OK);
     assert_int_equal(stat_rows("bob"), 0);
+}
+
+static void an_earlier_alarm_that_is_sent_late_does_not_replace_the_page(void **state)
+{
+    (void)state;
+    const uint64_t start_s = 1772352060;
+    sent((struct page){"bob", WP__LANE__STAT, .key = 1, .time_s = start_s}); /* Nothing announced it. */
+    sent((struct page){"cem", WP__LANE__STAT, .key = 1, .time_s = start_s - 60});
+    assert_int_equal(alert_ask_at("ann", 1, 1, order_next(), start_s - 30), WP_E_UNKNOWN_RECIPIENT);
+    assert_int_equal(stat_rows("bob"), 1);
+    assert_int_equal(stat_rows("cem"), 1);
+    assert_int_equal(alert_ask_at("ann", 1, 2, order_next(), start_s + 30), WP_OK);
+    assert_int_equal(stat_rows("bob"), 0);
+
+    /* An announcement that overtakes a page does not make it late. */
+    struct page first = {"bob", WP__LANE__STAT, .key = 2, .order = order_next(), .time_s = start_s};
+    struct page second = {"dev", WP__LANE__STAT, .key = 2, .order = order_next(), .time_s = start_s + 1};
+    alert_ask_at("ann", 2, 0, second.order, second.time_s);
+    sent(first);
+    sent(second);
+    assert_int_equal(stat_rows("bob"), 0);
+    assert_int_equal(stat_rows("dev"), 1);
 }
 
 static void a_client_that_repeats_several_cancels_keeps_its_last_page(void **state)
@@ -566,6 +592,7 @@ int main(void)
         TEST(a_page_that_is_replaced_again_and_again_escalates_in_time),
         TEST(an_older_cancel_spares_a_newer_page),
         TEST(the_end_of_an_earlier_alarm_spares_the_page),
+        TEST(an_earlier_alarm_that_is_sent_late_does_not_replace_the_page),
         TEST(a_client_that_repeats_several_cancels_keeps_its_last_page),
         TEST(a_refused_copy_below_stat_replaces_nothing),
         TEST(an_alarm_that_alternates_between_lanes_escalates_in_time),
