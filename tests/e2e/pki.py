@@ -19,7 +19,8 @@ class Pki:
     def openssl(self, *words):
         subprocess.run(["openssl", *words], cwd=self.folder, check=True, capture_output=True)
 
-    def issue(self, name, issuer=None, extension="subjectAltName=DNS:localhost", days=30, renews=None):
+    def issue(self, name, issuer=None, extension="subjectAltName=DNS:localhost", days=30, renews=None,
+              expired=False):
         """Without an issuer, makes a root. With `renews`, reuses that certificate's subject and key."""
         if renews:
             (self.folder / f"{name}.key").write_bytes((self.folder / f"{renews}.key").read_bytes())
@@ -27,9 +28,22 @@ class Pki:
             self.openssl("ecparam", "-genkey", "-noout", "-name", "prime256v1", "-out", f"{name}.key")
         (self.folder / "extensions").write_text(extension if issuer else CA)
         self.openssl("req", "-new", "-key", f"{name}.key", "-subj", f"/CN={renews or name}", "-out", "csr")
+        if expired:
+            self.sign_expired(name, issuer)
+            return
         signer = ["-CA", f"{issuer}.pem", "-CAkey", f"{issuer}.key"] if issuer else ["-key", f"{name}.key"]
         self.openssl("x509", "-req", "-in", "csr", *signer, "-set_serial", str(next(self.serials)),
                      "-days", str(days), "-extfile", "extensions", "-out", f"{name}.pem")
+
+    def sign_expired(self, name, issuer):
+        """Only `openssl ca` can issue for past dates both in OpenSSL 3.0 and in 3.5."""
+        (self.folder / "index").write_text("")
+        (self.folder / "serial").write_text(f"{next(self.serials):08x}")
+        (self.folder / "ca.cnf").write_text("[past]\ndatabase=index\nserial=serial\npolicy=any\n[any]\n")
+        self.openssl("ca", "-batch", "-config", "ca.cnf", "-name", "past", "-md", "sha256", "-preserveDN",
+                     "-cert", f"{issuer}.pem", "-keyfile", f"{issuer}.key", "-extfile", "extensions",
+                     "-startdate", "20200101000000Z", "-enddate", "20210101000000Z",
+                     "-in", "csr", "-notext", "-outdir", ".", "-out", f"{name}.pem")
 
     def chain(self, *names):
         path = self.folder / ("+".join(names) + ".chain")

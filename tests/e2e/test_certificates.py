@@ -42,8 +42,8 @@ def test_bad_files_are_named_and_the_working_certificate_stays(make_playground, 
     assert abs(expires_s - time.time() - 20 * DAY_S) < DAY_S, "the intermediate expires first"
     assert check_config(playground, 0) == ""
 
-    pki.issue("stale", "issuing", days=-1)
-    pki.issue("stale-ca", "root", CA, days=-1, renews="issuing")
+    pki.issue("stale", "issuing", expired=True)
+    pki.issue("stale-ca", "root", CA, expired=True, renews="issuing")
     pki.issue("impostor")
     pki.issue("foreign", "impostor")
     pki.issue("locked", "issuing")

@@ -71,7 +71,7 @@ def test_the_tls_certificate_must_fit(tmp_path):
     pki.issue("root")
     pki.issue("good", "root")
     pki.issue("other", "root", "subjectAltName=DNS:other.example")
-    pki.issue("old", "root", days=-1)
+    pki.issue("old", "root", expired=True)
 
     def using(key, *chain):
         return INVENTORY + f"tls: {{certificate: {pki.chain(*chain).name}, key: {key}.key}}\n"
