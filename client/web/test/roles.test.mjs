@@ -16,10 +16,13 @@ const roleBar = (text) => priya.page.getByRole("region", { name: "Your roles" })
 const received = (person, text) =>
   eventually(async () => (await person.history("ann")).find((message) => message.text === text) ?? assert.fail(text));
 
-/** The names appear once their keys are on the device, so the message does not leave without its held parts. */
+/** A STAT does not wait for slow keys, and would leave without its held parts. So this waits for them. */
 async function stat(text, reach) {
   await ann.tap("STAT");
-  await ann.button(`May reach ${reach}`).waitFor();
+  await ann.tap(`May reach ${reach}`);
+  const listed = ann.page.getByRole("dialog", { name: "Who may get it" }).getByRole("list");
+  await listed.filter({ hasNotText: "At most a notice" }).waitFor();
+  await ann.tap("Close");
   await ann.send(text);
 }
 
@@ -40,6 +43,10 @@ before(async () => {
   await role("escalate", "sam:1s", "priya:1s");
   const phones = ["ann", "priya"].map((user) => Phone.enrolled(ward, user, { pin: "" }));
   [ann, priya, omar, sam] = await Promise.all([...phones, ward.terminal("omar"), ward.terminal("sam")]);
+  // A phone that is closed before it has uploaded its prekeys can get only a notice.
+  await priya.find("Sam Berg");
+  await priya.send("Good morning");
+  await priya.status("Good morning", "Delivered");
 });
 after(() => ward.stop());
 
