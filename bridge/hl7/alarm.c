@@ -257,7 +257,7 @@ const char *wp_hl7_alarm_page(struct wp_hl7_order *order)
     draft.repeat_content =
         draft.alert_key.size > 0 ? content_make(order, &alarm, action, title) : draft.alert_key;
     draft.until_cancel = action == REMIND;
-    /* Follow-ups state no time, because some devices date an alarm's end with the time of its start. */
+    /* Follow-ups state no time, in case a device dates an alarm's end with the time of its start. */
     draft.alert_time_s = action == END || !alarm.phase || alarm.phase == phases ? seconds_of(alarm.time) : 0;
     if (action == END) {
         wp_hl7_order_cancel(order, &draft);
