@@ -1,1 +1,1 @@
-wp_library(wp_storage SOURCES *.c rocks/*.c sim/*.c PUBLIC wp_base LINK dep_rocksdb)
+wp_library(wp_storage SOURCES *.c rocks/*.c PUBLIC wp_base LINK dep_rocksdb)

@@ -6,10 +6,10 @@
  *   log     Raft entries and hard state of every shard. Written only by the committer thread: one synced
  * write at a time, everything that arrived meanwhile goes in the next (group commit).
  *
- * Bodies: storage/rocks (a log of our own, RocksDB for state) and storage/sim (ordered map; unsynced writes
- * can vanish or tear). Values carry a version byte and a checksum added and verified inside the body
- * (storage/record.h): a mismatch is WP_E_CORRUPT, is counted, names instance and key in wp_store_error_text,
- * and is never served.
+ * Bodies: storage/rocks (a log of our own, RocksDB for state) and tests/support/sim_store (ordered map;
+ * unsynced writes can vanish or tear). Values carry a version byte and a checksum added and verified inside
+ * the body (storage/record.h): a mismatch is WP_E_CORRUPT, is counted, names instance and key in
+ * wp_store_error_text, and is never served.
  *
  * Threads: wp_state_* may be called from any thread (a batch or an iterator belongs to one thread at a time).
  * wp_log_submit may be called from any thread; completions run on the committer thread. */

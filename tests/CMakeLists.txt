@@ -4,11 +4,12 @@ include(${CMAKE_SOURCE_DIR}/tools/cmake/testing.cmake)
 
 wp_test_library(wp_support_secure SOURCES support/secure_*.c LINK wp_secure dep_sodium dep_cmocka)
 wp_test_library(wp_support_storage SOURCES support/storage_*.c LINK wp_storage dep_cmocka)
+wp_test_library(wp_sim_store SOURCES support/sim_store/*.c LINK wp_storage)
 wp_test_library(wp_support_clock SOURCES support/steady_clock.c LINK Threads::Threads ${CMAKE_DL_LIBS})
 wp_preload_library(wp_recorder crash/recorder.c)
 wp_test_library(wp_crash SOURCES crash/life.c crash/disk.c crash/image.c LINK wp_support_storage)
 add_dependencies(wp_crash wp_recorder)
-foreach(library IN ITEMS wp_secure wp_storage wp_cluster wp_meta wp_machine wp_dispatch wp_router wp_gateway)
+foreach(library IN ITEMS wp_secure wp_storage wp_sim_store wp_cluster wp_meta wp_machine wp_dispatch wp_router wp_gateway)
   wp_bugs_library(${library})
 endforeach()
 

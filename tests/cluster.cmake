@@ -1,8 +1,8 @@
-wp_unit_tests(wp_meta dep_raft)
+wp_unit_tests(wp_meta wp_sim_store dep_raft)
 target_link_libraries(test_meta_machine PRIVATE wp_router)
 
 wp_wrap(test_cluster_sim wp_log_submit)
-wp_with_bugs(test_cluster_sim wp_cluster wp_storage)
+wp_with_bugs(test_cluster_sim wp_cluster wp_storage wp_sim_store)
 foreach(bug 4 10 11 12 13 14 15 16 17 18 19 20 21)
   wp_bug_test(test_cluster_bug_${bug} ${bug} PASSES COMMAND test_cluster_sim_bugs --expect-breach)
 endforeach()

@@ -1,4 +1,4 @@
-wp_unit_tests(wp_support_clock wp_support_storage wp_router dep_sodium dep_jansson)
+wp_unit_tests(wp_support_clock wp_support_storage wp_sim_store wp_router dep_sodium dep_jansson)
 target_compile_definitions(test_lifecycle PRIVATE WP_PAGING_MANUAL="${CMAKE_SOURCE_DIR}/docs/operator/paging.md")
 wp_wrap(test_router_keepers wp_heads_write)
 wp_wrap(test_router_heads setsockopt)
@@ -49,7 +49,7 @@ foreach(bug 100 101)
 endforeach()
 
 wp_fuzz(journal LINK wp_router dep_sodium)
-wp_fuzz(machine SOURCES unit/router/machine_*.c LINK wp_machine_tiny wp_machine wp_storage dep_cmocka)
+wp_fuzz(machine SOURCES unit/router/machine_*.c LINK wp_machine_tiny wp_machine wp_sim_store dep_cmocka)
 target_compile_definitions(fuzz_machine PRIVATE MODEL_MESSAGES=20000u)
 
 # The vault's file at each moment at which the power could fail (crash/README.md); once more with syncs that do nothing,

@@ -5,7 +5,7 @@ add_custom_target(sim_commit BYPRODUCTS ${commit_source} WORKING_DIRECTORY ${CMA
   COMMAND ${CMAKE_COMMAND} -DOUTPUT=${commit_source} -P tools/cmake/commit.cmake)
 # wp_client comes first: gateway/edge, which is not simulated, also exports names that begin with wp_connection.
 wp_test_program(wardpost-sim SOURCES sim/*.c ${commit_source}
-  LINK wp_bug wp_client wp_router wp_gateway dep_raft dep_sodium dep_zmq dep_jansson)
+  LINK wp_bug wp_client wp_router wp_gateway wp_sim_store dep_raft dep_sodium dep_zmq dep_jansson)
 wp_wrap(wardpost-sim wp_log_submit wp_state_commit wp_shard_apply wp_meta_group_apply wp_store_shard_wipe wp_state_install_commit
   wp_group_lease_ms wp_lease_held wp_leases_granted wp_shard_send wp_replica_start wp_replica_finish wp_stat_accepted wp_machine_ended
   wp_machine_outbox_add wp_stat_delivered wp_session_input)
@@ -14,7 +14,8 @@ wp_wrap(wardpost-sim wp_reactor_pump_writable wp_dispatch_refused wp_link_send)
 wp_wrap(wardpost-sim wp_stat_hold wp_trace_add wp_notice_queue wp_roles_hand_over wp_stat_team_changed)
 wp_wrap(wardpost-sim wp_machine_apply)
 if(WP_BUG_TESTS)
-  target_link_libraries(wardpost-sim PRIVATE wp_cluster_bugs wp_meta_bugs wp_machine_bugs wp_dispatch_bugs wp_router_bugs wp_gateway_bugs)
+  target_link_libraries(wardpost-sim PRIVATE wp_cluster_bugs wp_meta_bugs wp_machine_bugs wp_dispatch_bugs wp_router_bugs wp_gateway_bugs
+    wp_sim_store_bugs)
   target_sources(wardpost-sim PRIVATE "$<FILTER:$<TARGET_OBJECTS:wp_storage_bugs>,EXCLUDE,/storage/rocks/>")
 endif()
 

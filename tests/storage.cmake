@@ -1,4 +1,4 @@
-wp_unit_tests(wp_support_storage dep_rocksdb)
+wp_unit_tests(wp_support_storage wp_sim_store dep_rocksdb)
 wp_wrap(test_storage_fails pwrite pread __pread_chk fdatasync fsync mkdir opendir rename renameat rocksdb_write rocksdb_flush
   rocksdb_ingest_external_file rocksdb_iter_get_error rocksdb_sstfilewriter_open rocksdb_sstfilewriter_put
   rocksdb_sstfilewriter_finish rocksdb_open rocksdb_get_pinned)
@@ -7,7 +7,7 @@ wp_wrap(test_storage_shard rocksdb_write rocksdb_flush rocksdb_ingest_external_f
 
 # Seeded bugs: one case of a test must fail with each.
 foreach(test IN ITEMS disk damage shard sim)
-  wp_with_bugs(test_storage_${test} wp_storage)
+  wp_with_bugs(test_storage_${test} wp_storage wp_sim_store)
 endforeach()
 function(wp_storage_bug bug test case)
   wp_bug_test(${test}_bug${bug} ${bug} COMMAND ${test}_bugs ENV WP_TEST_FILTER=${case})

@@ -38,7 +38,6 @@ CYCLES: dict[str, list[int]] = {
     "router/reactor": [30],
     "storage": [2],
     "storage/rocks": [3],
-    "storage/sim": [4],
 }
 # Each of these names is exported by two files, which therefore cannot share a program. No name may be added.
 DUPLICATES: set[str] = {

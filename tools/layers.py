@@ -24,7 +24,6 @@ ALLOWED = {
     "proto/x509": set(),
     "storage": set(),
     "storage/rocks": {"storage"},
-    "storage/sim": {"storage"},
     "node": set(),
     "node/fabric": {"node"},
     "node/config": {"node", "node/fabric"},

@@ -14,7 +14,6 @@
 #include "router/reactor/replicas/allow.h"
 #include "router/reactor/replicas/epoch.h"
 #include "router/reactor/replicas/roster_form.h"
-#include "storage/sim/sim.h"
 #include "tests/sim/disk.h"
 #include "tests/sim/fairness.h"
 #include "tests/sim/net.h"
@@ -24,6 +23,7 @@
 #include "tests/sim/uv.h"
 #include "tests/sim/ward.h"
 #include "tests/sim/zap.h"
+#include "tests/support/sim_store/sim.h"
 
 #define CLUSTER_ID UINT64_C(0x5157415244504f53)
 

@@ -5,13 +5,13 @@
 #include "base/error.h"
 #include "router/reactor/replicas/epoch.h"
 #include "router/reactor/router.h"
-#include "storage/sim/sim.h"
 #include "tests/sim/disk.h"
 #include "tests/sim/operator.h"
 #include "tests/sim/people.h"
 #include "tests/sim/ports.h"
 #include "tests/sim/replicas.h"
 #include "tests/sim/salvage.h"
+#include "tests/support/sim_store/sim.h"
 
 #define SECOND_US UINT64_C(1000000)
 #define LAG_US (4 * SECOND_US)

@@ -3,10 +3,10 @@
 
 #include "base/assert.h"
 #include "base/error.h"
-#include "storage/sim/sim.h"
 #include "tests/sim/faults.h"
 #include "tests/sim/operator.h"
 #include "tests/sim/steps.h"
+#include "tests/support/sim_store/sim.h"
 
 #define FREE_BYTES (UINT64_C(1) << 40)
 #define STEPS_MAX 6u /* of a wipe or an installation */

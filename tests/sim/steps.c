@@ -16,11 +16,11 @@
 #include "base/error.h"
 #include "cluster/raft/replica_step.h"
 #include "router/reactor/reactor_state.h"
-#include "storage/sim/sim.h"
 #include "tests/sim/cluster.h"
 #include "tests/sim/disaster.h"
 #include "tests/sim/faults.h"
 #include "tests/support/bug.h"
+#include "tests/support/sim_store/sim.h"
 
 #define ENTRIES_MAX (1u << 18) /* a power of two */
 #define TERMS_MAX 1024u

@@ -1,9 +1,9 @@
-/* Looks into a simulated store (storage/sim/sim.h) the way the tests of cluster/ need: what of one shard's
+/* Looks into a simulated store (tests/support/sim_store/sim.h) the way the tests of cluster/ need: what of one shard's
  * log is synced, and the store as it is found after a power failure. */
 #ifndef WP_TESTS_CLUSTER_DISK_H
 #define WP_TESTS_CLUSTER_DISK_H
 
-#include "storage/sim/sim.h"
+#include "tests/support/sim_store/sim.h"
 
 /* First and last synced index; 0 = none. Reads the whole log. */
 uint64_t disk_log_first(struct wp_store *disk, uint32_t shard);

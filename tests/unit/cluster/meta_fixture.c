@@ -11,7 +11,7 @@
 
 #include "base/error.h"
 #include "proto/frame.h"
-#include "storage/sim/sim.h"
+#include "tests/support/sim_store/sim.h"
 
 void meta_init(struct meta_fixture *f)
 {

@@ -12,7 +12,7 @@
 #include "base/error.h"
 #include "base/prng.h"
 #include "router/reactor/policy.h"
-#include "storage/sim/sim.h"
+#include "tests/support/sim_store/sim.h"
 #include "tests/unit/cluster/meta_fixture.h"
 
 static int setup(void **state)

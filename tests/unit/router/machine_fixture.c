@@ -15,7 +15,7 @@
 #include "proto/frame.h"
 #include "proto/uuid.h"
 #include "router/state/tables/keys.h"
-#include "storage/sim/sim.h"
+#include "tests/support/sim_store/sim.h"
 
 void fixture_init(struct fixture *f)
 {

@@ -15,7 +15,7 @@
 #include "router/state/tables/keys.h"
 #include "storage/behind.h"
 #include "storage/body.h"
-#include "storage/sim/sim.h"
+#include "tests/support/sim_store/sim.h"
 #include "tests/unit/router/machine_fixture.h"
 
 #define WANTED_MAX 16u

@@ -15,7 +15,7 @@
 #include "proto/intake.h"
 #include "router/state/epoch.h"
 #include "router/state/tables/keys.h"
-#include "storage/sim/sim.h"
+#include "tests/support/sim_store/sim.h"
 #include "tests/support/storage_rocks.h"
 #include "tests/unit/router/machine_fixture.h"
 

@@ -8,7 +8,7 @@
 
 #include "router/admin/export.h"
 #include "router/state/tables/keys.h"
-#include "storage/sim/sim.h"
+#include "tests/support/sim_store/sim.h"
 
 #define ROWS 100u /* Of each kind; each fills several chunks. */
 

@@ -10,7 +10,7 @@
 
 #include "base/error.h"
 #include "cluster/meta/self.h"
-#include "storage/sim/sim.h"
+#include "tests/support/sim_store/sim.h"
 
 static void key_of(char letter, char key[WP_KEY_TEXT_SIZE])
 {

@@ -17,7 +17,7 @@
 #include "base/metric.h"
 #include "base/prng.h"
 #include "storage/rocks/rocks.h"
-#include "storage/sim/sim.h"
+#include "tests/support/sim_store/sim.h"
 
 #define MIB (1024ull * 1024ull)
 

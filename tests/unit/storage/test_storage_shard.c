@@ -15,7 +15,7 @@
 #include "base/error.h"
 #include "base/log.h"
 #include "storage/rocks/rocks.h"
-#include "storage/sim/sim.h"
+#include "tests/support/sim_store/sim.h"
 #include "tests/support/storage_rocks.h"
 #include "tests/support/storage_suite.h"
 

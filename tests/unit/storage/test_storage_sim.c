@@ -11,9 +11,9 @@
 #include "base/prng.h"
 #include "storage/body.h"
 #include "storage/layout.h"
-#include "storage/sim/frame.h"
-#include "storage/sim/map.h"
-#include "storage/sim/sim.h"
+#include "tests/support/sim_store/frame.h"
+#include "tests/support/sim_store/map.h"
+#include "tests/support/sim_store/sim.h"
 
 static struct wp_store *body_reopen(struct wp_store **store)
 {

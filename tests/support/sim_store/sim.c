@@ -1,5 +1,5 @@
 /* The simulated body: life, sync, crash, injection. See sim.h for what may happen to what. */
-#include "storage/sim/sim.h"
+#include "tests/support/sim_store/sim.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -8,7 +8,7 @@
 #include "base/error.h"
 #include "base/prng.h"
 #include "storage/disk.h"
-#include "storage/sim/sim_store.h"
+#include "tests/support/sim_store/sim_store.h"
 
 #define SECTOR_SIZE 512u
 #define RESERVE_BYTES (1ull << 30)

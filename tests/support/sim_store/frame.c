@@ -1,5 +1,5 @@
 /* See frame.h. */
-#include "storage/sim/frame.h"
+#include "tests/support/sim_store/frame.h"
 
 #include <string.h>
 

@@ -5,7 +5,7 @@
 
 #include "base/assert.h"
 #include "base/error.h"
-#include "storage/sim/sim_store.h"
+#include "tests/support/sim_store/sim_store.h"
 
 #define BOUNDARIES_MAX 4096u /* a memtable has a size too: beyond, the commit flushes */
 

@@ -1,7 +1,7 @@
 /* Invariant: a node with more than one reference is never written; sim_own makes a private copy first. A
  * change descends from the root, so a node with one reference below an owned parent belongs to this version
  * alone. */
-#include "storage/sim/map.h"
+#include "tests/support/sim_store/map.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -4,8 +4,8 @@
 #include <string.h>
 
 #include "base/error.h"
-#include "storage/sim/frame.h"
-#include "storage/sim/sim_store.h"
+#include "tests/support/sim_store/frame.h"
+#include "tests/support/sim_store/sim_store.h"
 
 static void entry_map_key(uint8_t key[SIM_LOG_KEY_SIZE], uint32_t shard, uint64_t index)
 {

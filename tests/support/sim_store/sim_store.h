@@ -1,11 +1,11 @@
-/* The simulated body, inside. Private to storage/sim. */
+/* The simulated body, inside. Private to this folder. */
 #ifndef WP_STORAGE_SIM_SIM_STORE_H
 #define WP_STORAGE_SIM_SIM_STORE_H
 
 #include "storage/body.h"
 #include "storage/layout.h"
-#include "storage/sim/map.h"
-#include "storage/sim/sim.h"
+#include "tests/support/sim_store/map.h"
+#include "tests/support/sim_store/sim.h"
 
 struct sim_pending {
     size_t frame_size; /* bytes in the WAL */

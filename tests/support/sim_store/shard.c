@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "base/error.h"
-#include "storage/sim/sim_store.h"
+#include "tests/support/sim_store/sim_store.h"
 
 struct sim_install {
     struct wp_state_install base;
