@@ -123,7 +123,7 @@ lint: ## run the linters on every file that tools/lint-exempt.txt does not list
 	@tools/setup develop
 	@tools/lint
 
-format: ## reformat the C files that `make lint` checks, then run the linters
+format: ## reformat the C and web files that `make lint` checks, then run the linters
 	@tools/setup develop
 	@tools/lint --fix
 
