@@ -18,8 +18,7 @@ export function parseAddress(text: string): Address {
 }
 
 export const formatChat = ({ kind, name }: Address): string => SIGILS[kind] + name;
-export const formatAddress = (address: Address): string =>
-  address.kind === "user" ? address.name : formatChat(address);
+export const formatAddress = (address: Address): string => (address.kind === "user" ? address.name : formatChat(address));
 export const userChat = (name: string): string => formatChat({ kind: "user", name });
 export const teamChat = (name: string): string => formatChat({ kind: "team", name });
 export const isRole = (chat: string): boolean => parseAddress(chat).kind === "role";

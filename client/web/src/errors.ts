@@ -26,5 +26,4 @@ const SENTENCES: Record<string, string> = {
 
 export const slugOf = (error: unknown): string => (error instanceof DeviceError ? error.slug : "");
 export const reason = (slug: string, otherwise: string): string => SENTENCES[slug] ?? sentence(visible(otherwise));
-export const explain = (error: unknown): string =>
-  reason(slugOf(error), error instanceof Error ? error.message : String(error));
+export const explain = (error: unknown): string => reason(slugOf(error), error instanceof Error ? error.message : String(error));

@@ -23,7 +23,11 @@ export function peerName(peer: Peer): string {
 
 /** Returns a test for whether somebody else among `peers` has a name that reads the same. */
 export function namesakesAmong(peers: Peer[]): (peer: Peer) => boolean {
-  const plain = (peer: Peer): string => peerName(peer).normalize("NFKD").toLowerCase().replace(/^(dr|prof)\b|[^\p{L}\p{N}]/gu, "");
+  const plain = (peer: Peer): string =>
+    peerName(peer)
+      .normalize("NFKD")
+      .toLowerCase()
+      .replace(/^(dr|prof)\b|[^\p{L}\p{N}]/gu, "");
   const holders = new Map<string, string[]>();
   for (const peer of peers) holders.set(plain(peer), [...(holders.get(plain(peer)) ?? []), peer.chat]);
   const isPerson = (chat: string): boolean => parseAddress(chat).kind === "user";
@@ -37,11 +41,9 @@ export function distinctNames(peers: Peer[]): (peer: Peer) => string {
 }
 
 export const senderName = (message: Message): string => visible(message.from_name || message.from);
-export const job = (profile: Profile): string =>
-  visible([profile.title, profile.department].filter(Boolean).join(", "));
+export const job = (profile: Profile): string => visible([profile.title, profile.department].filter(Boolean).join(", "));
 export const count = (number: number, noun: string): string => `${number} ${noun}${number === 1 ? "" : "s"}`;
-export const sentence = (text: string): string =>
-  text.replace(/^./, (first) => first.toUpperCase()).replace(/\.?$/, ".");
+export const sentence = (text: string): string => text.replace(/^./, (first) => first.toUpperCase()).replace(/\.?$/, ".");
 
 function serviceText({ kind, role, until = 0, sender }: NonNullable<Message["service"]>, written: number): string {
   if (kind === "role-ended") return `${peerName(role)} stopped being yours (${moment(written)}).`;

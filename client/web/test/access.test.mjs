@@ -33,11 +33,7 @@ async function film(link) {
   const file = join(ward.folder, "camera.y4m");
   const header = `YUV4MPEG2 W${side} H${side} F10:1 Ip A1:1 C420jpeg\nFRAME\n`;
   writeFileSync(file, Buffer.concat([Buffer.from(header), luma, Buffer.alloc((side * side) / 2, 128)]));
-  return [
-    "--use-fake-ui-for-media-stream",
-    "--use-fake-device-for-media-stream",
-    `--use-file-for-fake-video-capture=${file}`,
-  ];
+  return ["--use-fake-ui-for-media-stream", "--use-fake-device-for-media-stream", `--use-file-for-fake-video-capture=${file}`];
 }
 
 before(async () => {

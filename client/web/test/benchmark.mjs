@@ -13,10 +13,7 @@ const SENDERS = 20;
 /** Every file that the service worker stores, as the gateway sends it. */
 function firstLoad(folder) {
   const names = readFileSync(join(folder, "SHA256SUMS"), "utf8").match(/\S+$/gm);
-  return names.reduce(
-    (sum, name) => sum + statSync(join(folder, extname(name) === ".png" ? name : `${name}.gz`)).size,
-    0,
-  );
+  return names.reduce((sum, name) => sum + statSync(join(folder, extname(name) === ".png" ? name : `${name}.gz`)).size, 0);
 }
 
 /** Without a PIN, whose constant hashing time would hide the store's. Every message is unread, which is the slower case. */
@@ -48,8 +45,7 @@ try {
   const senders = [];
   for (let number = 0; number < SENDERS; number++) senders.push(await ward.integration(`system${number}`));
   const cases = [];
-  for (const count of [100, 10_000])
-    cases.push({ count, phone: await filled(ward, senders, `has${count}`, count), times: [] });
+  for (const count of [100, 10_000]) cases.push({ count, phone: await filled(ward, senders, `has${count}`, count), times: [] });
   for (let round = 0; round < ROUNDS; round++) for (const { phone, times } of cases) times.push(await opening(phone));
 
   const [few, many] = cases.map(({ count, times }) => {

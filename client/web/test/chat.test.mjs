@@ -141,7 +141,10 @@ test("a team reply reaches no later pager, none with Team only, and only the one
   await ann.audit();
   await ann.send("Between us");
 
-  for (const [pager, text] of [[gus, "Bleeding in bed 2"], [hal, "Seizure in bed 9"]]) {
+  for (const [pager, text] of [
+    [gus, "Bleeding in bed 2"],
+    [hal, "Seizure in bed 9"],
+  ]) {
     await page(pager, text, "stat");
     await ann.message(text).getByRole("button", { name: "Acknowledge", disabled: false }).waitFor();
   }
@@ -244,8 +247,7 @@ test("a desktop shows two panes and works by keyboard alone", async () => {
   const dee = await Phone.enrolled(ward, "dee", { options: DESKTOP });
   const { keyboard } = dee.page;
   const focused = (locator) => locator.evaluate((element) => element === document.activeElement);
-  const tabTo = (locator, key = "Tab") =>
-    eventually(async () => assert.ok((await keyboard.press(key), await focused(locator))));
+  const tabTo = (locator, key = "Tab") => eventually(async () => assert.ok((await keyboard.press(key), await focused(locator))));
   await tabTo(dee.button("New message"));
   await keyboard.press("Enter");
   await keyboard.type("oberg");

@@ -129,12 +129,15 @@ test("the console enrols a device by QR code, then locks, unlocks and wipes it",
   await loaded("Save profile");
   await admin.tap("Enrol a device");
   const picture = await page.getByRole("img", { name: "QR code" }).screenshot();
-  const [pixels, width, height] = await page.evaluate(async (bytes) => {
-    const image = await createImageBitmap(new Blob([new Uint8Array(bytes)]));
-    const canvas = new OffscreenCanvas(image.width, image.height).getContext("2d");
-    canvas.drawImage(image, 0, 0);
-    return [canvas.getImageData(0, 0, image.width, image.height).data, image.width, image.height];
-  }, [...picture]);
+  const [pixels, width, height] = await page.evaluate(
+    async (bytes) => {
+      const image = await createImageBitmap(new Blob([new Uint8Array(bytes)]));
+      const canvas = new OffscreenCanvas(image.width, image.height).getContext("2d");
+      canvas.drawImage(image, 0, 0);
+      return [canvas.getImageData(0, 0, image.width, image.height).data, image.width, image.height];
+    },
+    [...picture],
+  );
   await inspect("enrol");
   const wardpost = (...words) => run(join(BIN, "wardpost"), ["--home", join(ward.folder, "cy"), ...words]);
   await wardpost("enrol", jsQR(pixels, width, height).data, "--device", "phone");

@@ -12,8 +12,7 @@ const needs = { skip: process.env.WP_EFFORT !== "ci" && (await pair.refused) };
 let ward, ann, bob;
 
 const having = (texts, prefix) => texts.filter((text) => text.startsWith(prefix));
-const showsOnce = (phone, prefix, texts) =>
-  eventually(async () => assert.deepEqual(having(await phone.texts(), prefix), texts));
+const showsOnce = (phone, prefix, texts) => eventually(async () => assert.deepEqual(having(await phone.texts(), prefix), texts));
 
 async function noWarnings() {
   for (const phone of [ann, bob]) {
@@ -234,7 +233,12 @@ test("1,000 messages are shown once and in order while either path fails at rand
     await Promise.all([clear(ann, "bob"), clear(bob, "ann")]);
   }
   await noWarnings();
-  await eventually(async () => assert.ok((await counts()).every((count, index) => count > earlier[index]), "each path won"));
+  await eventually(async () =>
+    assert.ok(
+      (await counts()).every((count, index) => count > earlier[index]),
+      "each path won",
+    ),
+  );
 });
 
 test("a locked phone that cannot hear of its lock is cut off by its peer", needs, async () => {

@@ -8,8 +8,7 @@ import { build } from "esbuild";
 
 import { ROOT } from "./ward.mjs";
 
-const session = (bundler) =>
-  bundler.onLoad({ filter: /src\/session\.ts$/ }, () => ({ contents: "export const ask = globalThis.ask;" }));
+const session = (bundler) => bundler.onLoad({ filter: /src\/session\.ts$/ }, () => ({ contents: "export const ask = globalThis.ask;" }));
 const { outputFiles } = await build({
   entryPoints: [join(ROOT, "client/web/src/conversation/drafts.ts")],
   bundle: true,
@@ -49,7 +48,10 @@ test("a refused draft is tried again only when the page is hidden", async () => 
   full = false;
   await type("@bob", "one two");
   await type("@cem", "other");
-  assert.deepEqual(asked.splice(0), [["@bob", "one"], ["@cem", "other"]]);
+  assert.deepEqual(asked.splice(0), [
+    ["@bob", "one"],
+    ["@cem", "other"],
+  ]);
   assert.ok(drafts.hasUnsavedDrafts());
   page.dispatchEvent(new Event("visibilitychange"));
   await settle();
@@ -63,7 +65,11 @@ test("a refused draft that is cleared is deleted, also at the second attempt", a
   await type("@bob", "");
   full = false;
   page.dispatchEvent(new Event("visibilitychange"));
-  assert.deepEqual(asked, [["@bob", "one"], ["@bob", undefined], ["@bob", undefined]]);
+  assert.deepEqual(asked, [
+    ["@bob", "one"],
+    ["@bob", undefined],
+    ["@bob", undefined],
+  ]);
 });
 
 test("the page neither deletes nor saves again a draft that is being sent", async () => {

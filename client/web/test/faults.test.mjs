@@ -89,8 +89,7 @@ test("a page is killed in mid-send", async () => {
         document.querySelector(".send").click();
         await new Promise((resolve) => setTimeout(resolve, 5));
       }
-      const count = () =>
-        [...document.querySelectorAll(".text")].filter((text) => texts.includes(text.textContent)).length;
+      const count = () => [...document.querySelectorAll(".text")].filter((text) => texts.includes(text.textContent)).length;
       while (count() === 0) await new Promise((resolve) => setTimeout(resolve));
       return count();
     }, burst);
@@ -186,7 +185,7 @@ test("full storage gets a clear message and loses nothing", async () => {
   // The browser has granted some room in advance, and the store frees pages as it goes: a retry may succeed.
   // A failure disconnects the device. Further ones must not cancel its next attempt to connect.
   let text;
-  for (let number = 0, refusals = 0; refusals < 4; ) {
+  for (let number = 0, refusals = 0; refusals < 4;) {
     assert.ok(number < 200, "the storage never filled");
     text = `large ${number};${"x".repeat(60_000)}`;
     if (refusals === 0) await ann.field.fill(text);

@@ -18,7 +18,9 @@ after(() => ward.stop());
 
 /** Puppeteer turns off most background requests. The rest go to a proxy that hangs up; only loopback bypasses it. */
 async function offlinePreferences() {
-  const proxy = createServer((socket) => socket.destroy()).listen(0, "127.0.0.1").unref();
+  const proxy = createServer((socket) => socket.destroy())
+    .listen(0, "127.0.0.1")
+    .unref();
   await once(proxy, "listening");
   const { address, port } = proxy.address();
   return {

@@ -13,10 +13,7 @@ let ann, bob, cem, chat;
 const lines = (expected) =>
   eventually(async () => {
     const found = await ann.page.locator(".change, .message .text").allTextContents();
-    assert.deepEqual(
-      found.map((text) => text.replace(/ \d\d:\d\d$/, "")).slice(-expected.length),
-      expected,
-    );
+    assert.deepEqual(found.map((text) => text.replace(/ \d\d:\d\d$/, "")).slice(-expected.length), expected);
   });
 const candidate = (name) => ann.page.locator(".candidates .row", { hasText: name });
 const received = (person, text) => eventually(async () => assert.ok((await person.texts(chat)).includes(text)));

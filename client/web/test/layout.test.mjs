@@ -79,7 +79,8 @@ test("an input method's Enter sends nothing", async () => {
     window.matchMedia = (query) => (query === "(pointer: fine)" ? { matches: true } : matchMedia(query));
   });
   const devtools = await ann.context.newCDPSession(ann.page);
-  const enter = (windowsVirtualKeyCode) => devtools.send("Input.dispatchKeyEvent", { type: "rawKeyDown", key: "Enter", windowsVirtualKeyCode });
+  const enter = (windowsVirtualKeyCode) =>
+    devtools.send("Input.dispatchKeyEvent", { type: "rawKeyDown", key: "Enter", windowsVirtualKeyCode });
   await ann.field.tap();
   await ann.page.locator("textarea:focus").waitFor();
   await devtools.send("Input.imeSetComposition", { text: "とうよ", selectionStart: 3, selectionEnd: 3 });
@@ -115,7 +116,11 @@ test("a draft survives a restart with its priority, and ends when it is sent", a
 
 test("a long message folds", async () => {
   await sam.wardpost("send", "ann", `Plan:${"\nanother step".repeat(30)}`);
-  const hidden = () => ann.message("Plan:").locator(".text").evaluate((text) => text.scrollHeight - text.clientHeight);
+  const hidden = () =>
+    ann
+      .message("Plan:")
+      .locator(".text")
+      .evaluate((text) => text.scrollHeight - text.clientHeight);
   assert.ok((await hidden()) > 400);
   await ann.tap("Show all");
   await eventually(async () => assert.equal(await hidden(), 0));

@@ -11,7 +11,10 @@ const { dialAddress, splitAtNumbers } = await import(`data:text/javascript,${enc
 /** Each example has its links in square brackets. */
 function check(examples) {
   const marked = (text) => splitAtNumbers(text.replace(/[[\]]/g, "")).map((piece, at) => (at % 2 ? `[${piece}]` : piece));
-  assert.deepEqual(examples.map((example) => marked(example).join("")), examples);
+  assert.deepEqual(
+    examples.map((example) => marked(example).join("")),
+    examples,
+  );
 }
 
 test("telephone numbers are links", () => {

@@ -201,17 +201,13 @@ export class Phone {
       await this.page.emulateMedia({ colorScheme });
       const { violations, passes } = await this.page.evaluate(() => window.axe.run());
       assert.deepEqual(
-        violations.flatMap(({ id, nodes }) =>
-          nodes.map((node) => `${colorScheme} ${id}: ${node.html} ${node.failureSummary}`),
-        ),
+        violations.flatMap(({ id, nodes }) => nodes.map((node) => `${colorScheme} ${id}: ${node.html} ${node.failureSummary}`)),
         [],
       );
       assert.ok(passes.length > 0);
     }
     const overflows = () =>
-      [document.documentElement, ...document.querySelectorAll(".scroll, dialog")].some(
-        (box) => box.scrollWidth > box.clientWidth,
-      );
+      [document.documentElement, ...document.querySelectorAll(".scroll, dialog")].some((box) => box.scrollWidth > box.clientWidth);
     assert.equal(await this.page.evaluate(overflows), false);
     assert.deepEqual(this.faults, []);
   }

@@ -57,17 +57,17 @@ test("a photo arrives upright, small and without metadata, in a browser and a te
   await ben.page.locator(".photo").click();
   const shown = ben.page.getByRole("dialog").getByRole("img", { name: "Photo from Ann" });
   await eventually(async () => {
-    const look = (canvas) => [
-      canvas.width / canvas.height,
-      ...canvas.getContext("2d").getImageData(canvas.width / 2, 20, 1, 1).data,
-    ];
+    const look = (canvas) => [canvas.width / canvas.height, ...canvas.getContext("2d").getImageData(canvas.width / 2, 20, 1, 1).data];
     const [shape, red, green] = await shown.evaluate(look);
     assert.ok(shape === 0.75 && red > 240 && green < 15);
   });
   await ben.audit();
   await ben.tap("Close");
   await ben.layout(CRAMPED.large);
-  const cutOff = await ben.message(CANARY).locator(".bubble").evaluate((bubble) => bubble.scrollWidth - bubble.clientWidth);
+  const cutOff = await ben
+    .message(CANARY)
+    .locator(".bubble")
+    .evaluate((bubble) => bubble.scrollWidth - bubble.clientWidth);
   assert.equal(cutOff, 0);
   await ben.layout(PHONE);
 
@@ -105,10 +105,7 @@ test("the canary text and photo are in no file of a browser's profile or of the 
   for (const phone of [ann, ben]) await phone.close();
   await ward.ctl("playground", "down");
   const middle = saved.subarray(9000, 9048); // Aligned, so that its base64 is a part of the photo's.
-  const needles = [CANARY, middle.toString("base64")].flatMap((text) => [
-    Buffer.from(text),
-    Buffer.from(text, "utf16le"),
-  ]);
+  const needles = [CANARY, middle.toString("base64")].flatMap((text) => [Buffer.from(text), Buffer.from(text, "utf16le")]);
   assert.deepEqual(filesWith(ward.folder, [middle]).found, [join(ward.folder, "saved.jpg")]);
   for (const folder of [ann.profile, ben.profile, ward.cluster]) {
     const { found, searched } = filesWith(folder, needles);

@@ -35,10 +35,8 @@ function replacePushManager() {
 }
 
 const origin = () => new URL(ward.url).origin;
-const permit = (setting) =>
-  devtools.send("Browser.setPermission", { origin: origin(), permission: { name: "notifications" }, setting });
-const listed = (state) =>
-  eventually(async () => assert.equal((await ward.ctl("device", "list", "ann")).devices[0].push, state));
+const permit = (setting) => devtools.send("Browser.setPermission", { origin: origin(), permission: { name: "notifications" }, setting });
+const listed = (state) => eventually(async () => assert.equal((await ward.ctl("device", "list", "ann")).devices[0].push, state));
 const inject = (data) =>
   devtools.send("ServiceWorker.deliverPushMessage", { origin: origin(), registrationId: worker.registrationId, data });
 const wakeUp = (kind) =>
@@ -146,7 +144,9 @@ test("a changed subscription reaches the cluster", async () => {
 
 test("a page whose sound has stopped says so, and notifies instead", async () => {
   await ann.page.evaluate(() => Object.defineProperty(AudioContext.prototype, "currentTime", { value: 0, configurable: true }));
-  await (await ward.integration("monitor"))("ann", "asystole", "stat");
+  await (
+    await ward.integration("monitor")
+  )("ann", "asystole", "stat");
   await displayed("STAT message");
   await ann.sees("Sound is off");
   await ann.audit();

@@ -88,7 +88,10 @@ test("a recalled STAT leaves a marker, and no banner or notification", async () 
   });
   const standing = (titles) =>
     eventually(async () => assert.deepEqual(await worker.evaluate(() => [...new Set([...self.shown].map(({ title }) => title))]), titles));
-  for (const [lane, title] of [["routine", "New message"], ["stat", "STAT message"]]) {
+  for (const [lane, title] of [
+    ["routine", "New message"],
+    ["stat", "STAT message"],
+  ]) {
     const { id } = JSON.parse(await ben.wardpost("send", "ann", "Bay 2 now", "--lane", lane, "-o", "json"));
     await standing([title]);
     await ben.wardpost("recall", id);

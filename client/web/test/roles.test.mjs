@@ -55,7 +55,10 @@ test("a STAT to a role reaches its second step with the text while the sender's 
   await priya.close();
   await ann.tap("New message");
   await ann.page.getByRole("searchbox").fill("cardiology on call");
-  await ann.row(ROLE).getByText(/Omar Haddad until \d\d:\d\d/).waitFor();
+  await ann
+    .row(ROLE)
+    .getByText(/Omar Haddad until \d\d:\d\d/)
+    .waitFor();
   await ann.audit();
   await ann.row(ROLE).tap();
   await header(/Omar Haddad until \d\d:\d\d/);
@@ -77,7 +80,10 @@ test("a STAT to a role reaches its second step with the text while the sender's 
   await ann.sees("Acknowledged by Priya Raman (cover)");
   assert.doesNotMatch(await ann.message(text).innerText(), /notice|without the text/);
   await ann.message(text).locator(".status").press("Enter"); // A late receipt could move it during a tap.
-  await ann.page.getByRole("dialog").getByText(/Sam Berg, Priya Raman|Priya Raman, Sam Berg/).waitFor();
+  await ann.page
+    .getByRole("dialog")
+    .getByText(/Sam Berg, Priya Raman|Priya Raman, Sam Berg/)
+    .waitFor();
   await ann.audit();
   await ann.tap("Close");
   assert.deepEqual(filesWith(ward.cluster, [text]).found, []);
@@ -119,7 +125,10 @@ test("a role is taken in two taps, with its open STAT, and a reply shows role an
   await priya.sees("A reply acknowledges");
   await priya.audit();
   await priya.quickReply("On my way");
-  await ann.message("Bed 9").getByText(/Acknowledged by Priya Raman, /).waitFor();
+  await ann
+    .message("Bed 9")
+    .getByText(/Acknowledged by Priya Raman, /)
+    .waitFor();
   await ann.message("On my way").getByText(`As ${ROLE}`).waitFor();
   assert.equal(await ann.message("On my way").locator(".sender").innerText(), "Priya Raman");
   await header("Priya Raman until");

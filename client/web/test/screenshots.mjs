@@ -24,9 +24,7 @@ async function strip(page) {
         [0, at, 1200, 2],
       ])
         context.fillRect(...box);
-    context.stroke(
-      new Path2D(`M0 380${"h40q20 -40 40 0h25l10 25l18 -240l18 290l12 -75h32q35 -220 70 0h35".repeat(4)}`),
-    );
+    context.stroke(new Path2D(`M0 380${"h40q20 -40 40 0h25l10 25l18 -240l18 290l12 -75h32q35 -220 70 0h35".repeat(4)}`));
     return canvas.toDataURL("image/jpeg");
   });
   return Buffer.from(url.split(",")[1], "base64");

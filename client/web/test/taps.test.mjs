@@ -95,7 +95,14 @@ test("after a restart, a notification leads to its conversation and a quick repl
 // Only CI runs the tests below.
 
 test("the manual's table has every task", () => {
-  assert.deepEqual(tapsInManual().map(([row]) => row).sort(), Object.values(TASKS).map(({ row }) => row).sort());
+  assert.deepEqual(
+    tapsInManual()
+      .map(([row]) => row)
+      .sort(),
+    Object.values(TASKS)
+      .map(({ row }) => row)
+      .sort(),
+  );
 });
 
 test("an urgent notification leads past a newer routine message, to a typed reply", async () => {

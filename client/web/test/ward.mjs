@@ -155,9 +155,7 @@ export class Ward {
       .replaceAll("/etc/wardpost/gateway-", join(this.cluster, "gateway-1/"))
       .replace("/usr/share/wardpost/web", this.app)
       .replace("listen:\n", `$&  mqtt: '${mqtt}'\n`);
-    await this.reconfigure(
-      (own) => own.replace(sections, "") + installed.replace("tls:\n", `$&${own.match(/^ {2}client_ca: .*\n/m)[0]}`),
-    );
+    await this.reconfigure((own) => own.replace(sections, "") + installed.replace("tls:\n", `$&${own.match(/^ {2}client_ca: .*\n/m)[0]}`));
     this.url = `https://localhost:${port}/`;
     this.browserArgs = [trusting(join(this.cluster, "gateway-1/tls.pem"))];
   }
@@ -177,10 +175,7 @@ export class Ward {
   async staff(...rows) {
     const file = join(this.folder, "staff.csv");
     const quote = (cell) => `"${cell.replaceAll('"', '""')}"`;
-    writeFileSync(
-      file,
-      ["user,name,title,department,teams", ...rows.map((row) => row.map(quote).join(","))].join("\n"),
-    );
+    writeFileSync(file, ["user,name,title,department,teams", ...rows.map((row) => row.map(quote).join(","))].join("\n"));
     await this.ctl("user", "import", file);
   }
 
@@ -216,12 +211,8 @@ export class Ward {
     const [host, port] = this.info.gateways[0].mqtt.split(":");
     const login = ["-h", host, "-p", port, "-V", "5", "-q", "1", "-u", `${user}/main`, "-P", secret];
     return (to, texts, lane = "routine") =>
-      run(
-        "mosquitto_pub",
-        [...login, "-t", `wp/v1/to/${to}`, "-l", "-D", "publish", "user-property", "wp-priority", lane],
-        {
-          input: `${[texts].flat().join("\n")}\n`,
-        },
-      );
+      run("mosquitto_pub", [...login, "-t", `wp/v1/to/${to}`, "-l", "-D", "publish", "user-property", "wp-priority", lane], {
+        input: `${[texts].flat().join("\n")}\n`,
+      });
   }
 }

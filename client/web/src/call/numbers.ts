@@ -4,10 +4,7 @@
 // number only if they are written as nothing else is, or if a word before them says so.
 
 const GAP = String.raw`(?:[ \u00a0./-]|[ \u00a0]?\(|\)[ \u00a0-]?)`;
-const CANDIDATE = new RegExp(
-  String.raw`(?<![\p{L}\p{N}_+#=/@-]|\d[.,:])(\(?\+?\d(?:${GAP}?\d)*)((?:,? ?(?:x|ext\.?) ?\d{1,6})?)`,
-  "giu",
-);
+const CANDIDATE = new RegExp(String.raw`(?<![\p{L}\p{N}_+#=/@-]|\d[.,:])(\(?\+?\d(?:${GAP}?\d)*)((?:,? ?(?:x|ext\.?) ?\d{1,6})?)`, "giu");
 
 /** With a country code; North American; and with a trunk prefix, as in most other countries. */
 const FORMS: [form: RegExp, fewestDigits: number, mostDigits: number][] = [

@@ -53,8 +53,8 @@ function Face({ card, until }: { card: Card; until: number }): VNode {
         </p>
         <p>
           To set up Wardpost,{" "}
-          {web_link ? "scan this code with your phone's camera and open the link" : "run wardpost enrol with the link below"}. It
-          works once, until <b>{when(until)}</b>.
+          {web_link ? "scan this code with your phone's camera and open the link" : "run wardpost enrol with the link below"}. It works
+          once, until <b>{when(until)}</b>.
         </p>
         {replaces && (
           <p>

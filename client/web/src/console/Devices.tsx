@@ -87,8 +87,8 @@ function Enrolment({ user, invitation, devices, lock, onClose }: EnrolmentProps)
     <Dialog title={replaces ? `Replace ${user}/${replaces}` : `Enrol a device for ${user}`} onClose={onClose}>
       {lost && (
         <p class="banner warning">
-          This adds a device. If it replaces {lost.device}, close this and choose Replace, or messages that wait for{" "}
-          {lost.device} will not reach the new one.
+          This adds a device. If it replaces {lost.device}, close this and choose Replace, or messages that wait for {lost.device} will not
+          reach the new one.
         </p>
       )}
       <QrCode modules={invitation.modules} />
@@ -98,8 +98,7 @@ function Enrolment({ user, invitation, devices, lock, onClose }: EnrolmentProps)
       </p>
       {replaces && (
         <p>
-          Using it removes {replaces}. Waiting messages are sent again or shown as notices; those already on {replaces} do not
-          move.
+          Using it removes {replaces}. Waiting messages are sent again or shown as notices; those already on {replaces} do not move.
         </p>
       )}
       {old && !old.locked && <Button label="Old device lost? Lock it now" onClick={() => action.run(() => lock(old.device))} />}
@@ -164,8 +163,8 @@ export function Devices({ user, changed, printCard }: DevicesProps): VNode {
         {held && !locked && <Release name={name} done={list.reload} />}
         <Confirm label="Wipe" title={`Wipe ${name}?`} verb="Wipe permanently" act={() => wipe(name)}>
           <p>
-            The messages on this device become permanently unreadable. By default, a second administrator must request the
-            same wipe within 10 minutes.
+            The messages on this device become permanently unreadable. By default, a second administrator must request the same wipe within
+            10 minutes.
           </p>
         </Confirm>
       </div>

@@ -46,8 +46,8 @@ function CloseStat({ id, closed }: { id: string; closed: () => void }): VNode {
     <>
       <h3>Close this STAT</h3>
       <p>
-        Close it only when the matter has been handed to a person in another way. Its escalation and alarm end, and the sender is
-        told. The reason goes into the audit log, so name no patient.
+        Close it only when the matter has been handed to a person in another way. Its escalation and alarm end, and the sender is told. The
+        reason goes into the audit log, so name no patient.
       </p>
       <Form fields={{ reason: "Reason" }} button="Close STAT" submit={close} />
     </>

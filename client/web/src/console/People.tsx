@@ -68,8 +68,8 @@ function Person({ person, changed, printCards, onClose }: PersonProps): VNode {
       act={() => run("user deactivate", [user]).finally(changed).then(onClose)}
     >
       <p>
-        For somebody who has left. Their devices and links are removed, they leave all teams, and messages that wait for them are
-        refused. This cannot be undone; to stop a phone for a while, lock it.
+        For somebody who has left. Their devices and links are removed, they leave all teams, and messages that wait for them are refused.
+        This cannot be undone; to stop a phone for a while, lock it.
       </p>
     </Confirm>
   );
@@ -85,12 +85,7 @@ function Person({ person, changed, printCards, onClose }: PersonProps): VNode {
     <Dialog wide title={title} onClose={onClose}>
       <Devices user={user} changed={changed} printCard={printCard} />
       <h3>Profile</h3>
-      <Form
-        fields={PROFILE}
-        initial={person}
-        button="Save profile"
-        submit={(values) => run("user set", [user], values).finally(changed)}
-      />
+      <Form fields={PROFILE} initial={person} button="Save profile" submit={(values) => run("user set", [user], values).finally(changed)} />
       <Cover kind="user" name={user} cover={person.cover} changed={changed} />
       <div class="heading">
         <h3>Leaving the hospital</h3>
@@ -196,12 +191,7 @@ export function People(): VNode {
         </Dialog>
       )}
       {typeof open === "object" && (
-        <Person
-          person={users.find(({ user }) => user === open.user) ?? open}
-          changed={changed}
-          printCards={setOrder}
-          onClose={close}
-        />
+        <Person person={users.find(({ user }) => user === open.user) ?? open} changed={changed} printCards={setOrder} onClose={close} />
       )}
     </>
   );

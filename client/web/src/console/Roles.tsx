@@ -32,8 +32,7 @@ interface Role extends Summary {
 const chat = (name: string): string => formatChat({ kind: "role", name });
 const DAY = { weekday: "short", day: "numeric", month: "short" } as const;
 const CLOCK = { hour: "2-digit", minute: "2-digit", hourCycle: "h23" } as const;
-const format = (time: number, options: Intl.DateTimeFormatOptions): string =>
-  new Date(time).toLocaleString(undefined, options);
+const format = (time: number, options: Intl.DateTimeFormatOptions): string => new Date(time).toLocaleString(undefined, options);
 const moment = (time: number): string => format(time, { ...DAY, ...CLOCK });
 
 interface AssignProps {
@@ -96,8 +95,7 @@ function Week({ role, week, choose }: WeekProps): VNode {
         disabled={piece.until_ms <= role.now_ms}
         onClick={() => choose(piece.whole)}
       >
-        {format(piece.from_ms, CLOCK)}–{piece.until_ms === end ? "24:00" : format(piece.until_ms, CLOCK)}{" "}
-        <b>{piece.user ?? "Nobody"}</b>
+        {format(piece.from_ms, CLOCK)}–{piece.until_ms === end ? "24:00" : format(piece.until_ms, CLOCK)} <b>{piece.user ?? "Nobody"}</b>
         {piece.overridden && " Override"}
       </button>
     </li>

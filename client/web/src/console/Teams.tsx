@@ -131,9 +131,7 @@ export function Teams(): VNode {
           <Form fields={{ team: "Team name" }} button="Add" submit={add} />
         </Dialog>
       )}
-      {open && (
-        <Details row={list.data?.teams.find(({ team }) => team === open.team) ?? open} reload={list.reload} onClose={close} />
-      )}
+      {open && <Details row={list.data?.teams.find(({ team }) => team === open.team) ?? open} reload={list.reload} onClose={close} />}
     </>
   );
 }

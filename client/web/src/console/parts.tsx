@@ -16,9 +16,7 @@ export const fold = (text: string): string => text.normalize("NFKD").replace(/\p
 
 export type Health = "good" | "urgent" | "stat" | "plain";
 
-export const Tag = ({ health, text }: { health: Health; text: string }): VNode => (
-  <span class={`tag ${health}`}>{visible(text)}</span>
-);
+export const Tag = ({ health, text }: { health: Health; text: string }): VNode => <span class={`tag ${health}`}>{visible(text)}</span>;
 
 export const Button = ({ label, disabled, onClick }: { label: string; disabled?: boolean; onClick: () => void }): VNode => (
   <button type="button" class="button" aria-disabled={disabled} onClick={disabled ? undefined : onClick}>
@@ -137,9 +135,7 @@ export function Table<T>({ label, rows, id, columns, empty }: TableProps<T>): VN
   if (!rows.length) return <p class="card hint">{empty}</p>;
   const first = Math.max(0, Math.min(wanted, (Math.ceil(rows.length / PAGE_ROWS) - 1) * PAGE_ROWS));
   const page = rows.slice(first, first + PAGE_ROWS);
-  const cell = (content: ComponentChildren): VNode => (
-    <td>{typeof content === "string" ? <bdi>{visible(content)}</bdi> : content}</td>
-  );
+  const cell = (content: ComponentChildren): VNode => <td>{typeof content === "string" ? <bdi>{visible(content)}</bdi> : content}</td>;
   return (
     <>
       {rows.length > PAGE_ROWS && (

@@ -45,8 +45,7 @@ export function pieces(timeline: Span[], overrides: Override[], from: number, un
 }
 
 /** The value of a `datetime-local` input. */
-export const localText = (time: number): string =>
-  new Date(time - new Date(time).getTimezoneOffset() * 60_000).toISOString().slice(0, 16);
+export const localText = (time: number): string => new Date(time - new Date(time).getTimezoneOffset() * 60_000).toISOString().slice(0, 16);
 
 /** Throws unless the clock shows that time exactly once. */
 export function localTime(text: string): number {

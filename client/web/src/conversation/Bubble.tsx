@@ -52,7 +52,9 @@ export function Bubble({ message, found, shown, inherited, follows, namesake, on
   const named = parseAddress(message.chat).kind !== "user" && !message.mine && (!follows || message.as_role !== undefined);
   const classes = ["message", message.mine ? "mine" : "theirs", message.lane, found && "found", follows && "follows"];
   if (message.recalled) classes.push("recalled");
-  const listed = message.recalled ? Number(message.recalled.people?.length) > 1 : (message.people ?? message.planned ?? message.told) !== undefined;
+  const listed = message.recalled
+    ? Number(message.recalled.people?.length) > 1
+    : (message.people ?? message.planned ?? message.told) !== undefined;
   const warnings = warningsOf(message);
   const reader = noticeReader(message);
   if (message.overdue && !reader && !calleeOf(message)) warnings.push(noNumberFor(message));
@@ -73,7 +75,9 @@ export function Bubble({ message, found, shown, inherited, follows, namesake, on
         {message.lane !== "routine" && <span class={`tag ${message.lane}`}>{LANES[message.lane]}</span>}
         {capacityOf(message) && (
           <p class="addressed">
-            <b><bdi>{capacityOf(message)}</bdi></b>
+            <b>
+              <bdi>{capacityOf(message)}</bdi>
+            </b>
             {whyHere(message) && `. ${whyHere(message)}`}
           </p>
         )}
@@ -98,12 +102,7 @@ export function Bubble({ message, found, shown, inherited, follows, namesake, on
           ))}
           <time>{clock(message.written)}</time>
           {status && listed ? (
-            <button
-              type="button"
-              class={`status ${status.tone}`}
-              aria-haspopup="dialog"
-              onClick={() => onDetails(message)}
-            >
+            <button type="button" class={`status ${status.tone}`} aria-haspopup="dialog" onClick={() => onDetails(message)}>
               {progress}
             </button>
           ) : (
@@ -112,7 +111,11 @@ export function Bubble({ message, found, shown, inherited, follows, namesake, on
         </p>
       </div>
       {warnings.map((warning) => (
-        <p key={warning} class={`note ${message.overdue ? "failed" : status?.tone ?? ""}`} role={message.mine && !inherited ? "alert" : undefined}>
+        <p
+          key={warning}
+          class={`note ${message.overdue ? "failed" : (status?.tone ?? "")}`}
+          role={message.mine && !inherited ? "alert" : undefined}
+        >
           <Icon name="warning" />
           {warning}
         </p>
@@ -122,15 +125,10 @@ export function Bubble({ message, found, shown, inherited, follows, namesake, on
       {reader && <CallPerson person={reader} />}
       {recalling && <RecallDialog message={message} onClose={() => setRecalling(false)} />}
       {message.error === "not-encrypted" && !message.recalled && (
-        <Confirm
-          label="Send without encryption"
-          title="Send without encryption?"
-          verb="Send"
-          act={() => ask("plain", { id: message.id })}
-        >
+        <Confirm label="Send without encryption" title="Send without encryption?" verb="Send" act={() => ask("plain", { id: message.id })}>
           <p>
-            This and later messages to this recipient will be readable on the hospital's servers. Do this only for a
-            system, never for a person.
+            This and later messages to this recipient will be readable on the hospital's servers. Do this only for a system, never for a
+            person.
           </p>
         </Confirm>
       )}

@@ -71,14 +71,10 @@ function Safety({ contact }: { contact: Contact }): VNode {
     <>
       <h3>Safety number{verified && ": verified"}</h3>
       {changed && !verified && (
-        <p class="banner warning">
-          This number has changed. The person has a new device, or someone is impersonating them.
-        </p>
+        <p class="banner warning">This number has changed. The person has a new device, or someone is impersonating them.</p>
       )}
       <p class="safety">{safety.replace(/\D/g, "").replace(/\d{5}(?!$)/g, "$& ")}</p>
-      <p class="hint">
-        Compare it in person or by phone. If you both see the same number, nobody else can read your messages.
-      </p>
+      <p class="hint">Compare it in person or by phone. If you both see the same number, nobody else can read your messages.</p>
       <Problem text={action.problem} />
       <button type="button" class="button" onClick={toggle}>
         {verified ? "Remove verification" : "The numbers match"}
@@ -107,8 +103,7 @@ export function About({ peer, role, stored, onClose, onDeleted }: Props): VNode 
   }
   function close(): void {
     // The change has been seen, so its warning ends.
-    if (contact?.changed)
-      ask("verify", { user: contact.user, safety: contact.safety, verified: false }).then(refresh, refresh);
+    if (contact?.changed) ask("verify", { user: contact.user, safety: contact.safety, verified: false }).then(refresh, refresh);
     onClose();
   }
   return (

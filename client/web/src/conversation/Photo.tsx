@@ -28,18 +28,8 @@ export function Canvas({ load, side, label }: { load: () => Promise<string>; sid
     observer.observe(canvas);
     return () => observer.disconnect();
   }, []);
-  if (broken)
-    return <span class="broken">This photo cannot be shown. Reopen the conversation, or ask for it again.</span>;
-  return (
-    <canvas
-      ref={element}
-      width={1}
-      height={1}
-      role="img"
-      aria-label={label}
-      onContextMenu={(event) => event.preventDefault()}
-    />
-  );
+  if (broken) return <span class="broken">This photo cannot be shown. Reopen the conversation, or ask for it again.</span>;
+  return <canvas ref={element} width={1} height={1} role="img" aria-label={label} onContextMenu={(event) => event.preventDefault()} />;
 }
 
 export function Photo({ message, size }: { message: Message; size: { width: number; height: number } }): VNode {

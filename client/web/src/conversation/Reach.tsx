@@ -15,7 +15,11 @@ const RECHECK_MS = 15_000;
 /** Asking also fetches those people's keys, so the message need not wait for them. `holder` changes with the role's. */
 export function MayReach({ chat, shown, holder }: { chat: string; shown: boolean; holder?: string }): VNode | null {
   const [listing, setListing] = useState(false);
-  const online = useLoaded(() => ask("state", {}), [], ({ event }) => event === "state").value?.online;
+  const online = useLoaded(
+    () => ask("state", {}),
+    [],
+    ({ event }) => event === "state",
+  ).value?.online;
   const round = useRecheck(RECHECK_MS);
   const { value: people = [] } = useLoaded(
     async () => (online ? (await ask("plan", { chat })).people : []),
@@ -56,13 +60,17 @@ export function Reached({ message: { told = [], planned = [], people = [], ackno
       {told.length > 0 && (
         <>
           <h3>Covers who were told</h3>
-          <p><bdi>{told.map(peerName).join(", ")}</bdi></p>
+          <p>
+            <bdi>{told.map(peerName).join(", ")}</bdi>
+          </p>
         </>
       )}
       {others.length > 0 && (
         <>
           <h3>{goesOn ? "May get it if nobody acknowledges" : "Could read it only if it went on to them"}</h3>
-          <p><bdi>{others.map(memberName).join(", ")}</bdi></p>
+          <p>
+            <bdi>{others.map(memberName).join(", ")}</bdi>
+          </p>
         </>
       )}
     </>

@@ -11,7 +11,11 @@ import { memberNames, OUTCOMES } from "./status";
 
 export function RecallDialog({ message, onClose }: { message: Message; onClose: () => void }): VNode {
   const action = useAction();
-  const online = useLoaded(() => ask("state", {}), [], ({ event }) => event === "state").value?.online;
+  const online = useLoaded(
+    () => ask("state", {}),
+    [],
+    ({ event }) => event === "state",
+  ).value?.online;
   const recall = (): void => action.run(() => ask("recall", { key: message.key }).then(onClose));
   return (
     <Dialog title="Recall this message?" onClose={onClose}>

@@ -139,11 +139,7 @@ export function Timeline({ chat, list, shown, history, reused = 0, at, showNewes
         </ol>
       </div>
       {(showNewest ?? (!atEnd || (stat && !isAhead(stat.key)))) && (
-        <button
-          type="button"
-          class={`jump${stat ? " stat" : ""}`}
-          onClick={stat || !showNewest ? () => show(stat?.key) : showNewest}
-        >
+        <button type="button" class={`jump${stat ? " stat" : ""}`} onClick={stat || !showNewest ? () => show(stat?.key) : showNewest}>
           <Icon name="down" />
           {stat ? "Unread STAT" : unread.length > 0 ? count(unread.length, "unread message") : "Newest"}
         </button>

@@ -43,9 +43,7 @@ export function useHistory(chat: string, unread: number, newest: number, at?: nu
         const page = (await ask("messages", { chat, before, count })).messages;
         // A short page can also mean long texts, so only the device can say that nothing precedes it.
         const earlier = page[0] ? (await ask("messages", { chat, before: page[0].key, count: 1 })).messages : [];
-        const changed = work.changed
-          .splice(0)
-          .filter(({ key }) => key >= (page[0]?.key ?? 0) && key < (end ?? Infinity));
+        const changed = work.changed.splice(0).filter(({ key }) => key >= (page[0]?.key ?? 0) && key < (end ?? Infinity));
         setMessages((known = []) => merge(keep ? known : [], merge(page, changed)));
         setComplete(earlier.length === 0);
         setProblem("");

@@ -31,11 +31,7 @@ function isShown(element: Element | null, frame: DOMRect): boolean {
 }
 
 /** A message counts once it was on screen at two looks in a row, so scrolling past it does not. */
-export function useReading(
-  list: RefObject<HTMLElement | null>,
-  chat: string,
-  latest: RefObject<Message[] | undefined>,
-): void {
+export function useReading(list: RefObject<HTMLElement | null>, chat: string, latest: RefObject<Message[] | undefined>): void {
   useEffect(() => {
     let before = new Set<number>();
     const timer = setInterval(() => {
@@ -43,19 +39,15 @@ export function useReading(
       const frame = list.current;
       if (!frame || unread.length === 0 || !document.hasFocus() || isPageObscured()) return before.clear();
       // A group's change has no bubble and sends no receipt. It may stand apart from the keys around it.
-      for (const { key } of unread.filter(({ change }) => change))
-        ask("read", { chat, from: key, until: key }).catch(() => undefined);
+      for (const { key } of unread.filter(({ change }) => change)) ask("read", { chat, from: key, until: key }).catch(() => undefined);
       const box = frame.getBoundingClientRect();
-      const now = unread
-        .map(({ key }) => key)
-        .filter((key) => isShown(frame.querySelector(`[data-key="${key}"] .bubble`), box));
+      const now = unread.map(({ key }) => key).filter((key) => isShown(frame.querySelector(`[data-key="${key}"] .bubble`), box));
       // One range names them all, because they are neighbours. It stops at a photo that has not been drawn yet.
       const blank = now.find((key) => frame.querySelector(`[data-key="${key}"] canvas:not([data-drawn])`)) ?? Infinity;
       const seen = now.filter((key) => before.has(key) && key < blank);
       before = new Set(now);
       // After a failure they stay unread, and the next look tries again.
-      if (seen.length > 0)
-        ask("read", { chat, from: Math.min(...seen), until: Math.max(...seen) }).catch(() => undefined);
+      if (seen.length > 0) ask("read", { chat, from: Math.min(...seen), until: Math.max(...seen) }).catch(() => undefined);
     }, LOOK_MS);
     return () => clearInterval(timer);
   }, [chat]);

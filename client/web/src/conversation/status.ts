@@ -45,8 +45,7 @@ export function memberNames(people: Person[]): (member: Person) => string {
   return (member) => nameOf(peerOf(member));
 }
 
-export const names = (people: Person[]): string =>
-  people.slice(0, 3).map(memberName).join(", ") + (people.length > 3 ? " and others" : "");
+export const names = (people: Person[]): string => people.slice(0, 3).map(memberName).join(", ") + (people.length > 3 ? " and others" : "");
 
 export const declinedBy = ({ declined }: Message): string => (declined?.length ? `Declined by ${names(declined)}.` : "");
 
@@ -58,8 +57,7 @@ export function failedAnswer({ acknowledged, declined_here, acknowledgeable }: M
 }
 
 /** What a `warning` says of a person's devices. */
-export const devicesAre = (warning: string): string =>
-  warning === "unreachable" ? "offline and cannot be woken" : "locked";
+export const devicesAre = (warning: string): string => (warning === "unreachable" ? "offline and cannot be woken" : "locked");
 
 const failure = (text: string): Status => ({ text, icon: "warning", tone: "failed" });
 
@@ -100,7 +98,11 @@ export function noticeReader({ mine, acknowledged, people = [], chat, state, rec
 
 /** A role's message needs only one person, so this names those with whom it has got furthest. */
 function roleStatus({ people = [] }: Message): Status | undefined {
-  for (const [state, words] of [["read", "Read by"], ["delivered", "Delivered to"], ["sent", "Sent to"]] as const) {
+  for (const [state, words] of [
+    ["read", "Read by"],
+    ["delivered", "Delivered to"],
+    ["sent", "Sent to"],
+  ] as const) {
     const those = people.filter((member) => member.state === state);
     if (those.length > 0) return { ...PROGRESS[state], text: `${words} ${names(those)}` };
   }
@@ -149,10 +151,7 @@ function outgoingNotes(message: Message): (string | false)[] {
     message.state === "refused" &&
       (all === 0 || failed === 0) &&
       // For a group, this slug has several causes, and the device has said which.
-      reason(
-        message.group && message.error === "unknown-recipient" ? "" : (message.error ?? ""),
-        message.reason || "It was refused",
-      ),
+      reason(message.group && message.error === "unknown-recipient" ? "" : (message.error ?? ""), message.reason || "It was refused"),
     message.state === "refused" && message.direct === true && "It reached their phone directly, but was not recorded.",
     message.state === "expired" && "It was not collected in time, and will not arrive.",
     failed > 0 && `It did not reach ${isRole(message.chat) ? names(missed) : `${failed} of ${all}`}.`,
@@ -191,9 +190,7 @@ function closure({ closed, recalled, withdrawn }: Message): string | undefined {
 
 /** What the reader must notice. */
 export const warningsOf = (message: Message): string[] =>
-  [...(message.mine ? outgoingNotes(message) : incomingNotes(message)), closure(message)].filter(
-    (note): note is string => Boolean(note),
-  );
+  [...(message.mine ? outgoingNotes(message) : incomingNotes(message)), closure(message)].filter((note): note is string => Boolean(note));
 
 /** The role or person for whom a message was written, or the role for which it replies. */
 export function capacityOf({ addressed, as_role, as_cover }: Message): string {

@@ -241,5 +241,4 @@ export const hasDeclined = ({ declined_here: own }: Message): boolean => !!own &
 export const isUnread = (message: Message): boolean => message.state === "new" || message.new === true;
 
 /** Changes with a message's content, which an authentic or a readable copy can replace. */
-export const versionOf = ({ key, id, state, replaced }: Message): string =>
-  [key, id, state === "unreadable", replaced].join();
+export const versionOf = ({ key, id, state, replaced }: Message): string => [key, id, state === "unreadable", replaced].join();

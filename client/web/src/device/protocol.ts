@@ -12,9 +12,7 @@ export type ToWorker =
   | { kind: "hurry" };
 
 export type FromWorker =
-  | { kind: "line"; number: number; json: string }
-  | { kind: "hash"; pin: string; salt: Uint8Array }
-  | { kind: "crashed"; why: string };
+  { kind: "line"; number: number; json: string } | { kind: "hash"; pin: string; salt: Uint8Array } | { kind: "crashed"; why: string };
 
 /** The Argon2 worker answers with the hash, or with null. */
 export interface HashJob {

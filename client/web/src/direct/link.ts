@@ -45,8 +45,7 @@ export class Link {
     };
     this.channel.onmessage = ({ data }) => typeof data === "string" && this.receive(data);
     this.channel.onclose = () => this.close();
-    this.connection.onconnectionstatechange = () =>
-      this.connection.connectionState === "failed" ? this.close() : events.change();
+    this.connection.onconnectionstatechange = () => (this.connection.connectionState === "failed" ? this.close() : events.change());
   }
 
   get working(): boolean {

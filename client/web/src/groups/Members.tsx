@@ -14,8 +14,7 @@ import { Identity } from "../ui/Identity";
 import { changeGroup } from "./change";
 import { Picker } from "./Picker";
 
-export const groupSize = ({ member, members }: Group): string =>
-  member && members > 0 ? `Group of ${members}` : "Group";
+export const groupSize = ({ member, members }: Group): string => (member && members > 0 ? `Group of ${members}` : "Group");
 
 const peerOf = (person: GroupMember): Peer => ({ ...person, chat: userChat(person.user) });
 
@@ -76,8 +75,7 @@ export function Members({ id }: { id: string }): VNode {
   const { named, member, owner, people = [] } = value.group;
   if (!member) return <p>You are not in this group. A member can add you.</p>;
   const nameOf = distinctNames(people.map(peerOf));
-  const add = (users: string[]): Promise<void> =>
-    changeGroup({ action: "add", group: id, users }).then(() => setAdding(false));
+  const add = (users: string[]): Promise<void> => changeGroup({ action: "add", group: id, users }).then(() => setAdding(false));
   return (
     <>
       {!named && <p class="hint">This device learns the group's name when another member opens Wardpost.</p>}

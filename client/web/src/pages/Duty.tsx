@@ -27,7 +27,13 @@ function OffDuty({ profile }: { profile: Profile }): VNode {
       off duty
       <span class="extra">
         {profile.off_duty_until && ` until ${moment(profile.off_duty_until)}`},{" "}
-        {cover ? <>covered by <bdi>{peerName(cover)}</bdi></> : "with no cover named"}
+        {cover ? (
+          <>
+            covered by <bdi>{peerName(cover)}</bdi>
+          </>
+        ) : (
+          "with no cover named"
+        )}
       </span>
       .
     </>
@@ -58,7 +64,11 @@ export function PeerOffDuty({ peer, open }: { peer: Peer; open: Open }): VNode |
       <div>
         <bdi>{peerName(peer)}</bdi> is <OffDuty profile={value} />
       </div>
-      {cover && <button type="button" class="button" onClick={() => open(cover)}>Write to cover</button>}
+      {cover && (
+        <button type="button" class="button" onClick={() => open(cover)}>
+          Write to cover
+        </button>
+      )}
     </div>
   );
 }
@@ -87,7 +97,11 @@ export function GoOffDuty({ user, held, until, onClose }: { user: string; held: 
   const end = useRef<HTMLInputElement>(null);
   const [text, setText] = useState("");
   const action = useAction();
-  const { value } = useLoaded(() => ask("directory", { text, count: 5 }), [text], ({ event }) => event === "state");
+  const { value } = useLoaded(
+    () => ask("directory", { text, count: 5 }),
+    [text],
+    ({ event }) => event === "state",
+  );
   const choose = (cover: string): void =>
     action.run(async () => ask("duty", { off_duty: true, cover, until: untilOf(end.current) }).then(onClose));
   const people = value?.people.filter((person) => person.user !== user && person.reachable) ?? [];
@@ -102,8 +116,15 @@ export function GoOffDuty({ user, held, until, onClose }: { user: string; held: 
       ))}
       <p class="hint">Colleagues see this before they write to you. Messages still reach you.</p>
       <Until label="Off duty until (optional)" field={end} initial={until} />
-      <input type="search" dir="auto" aria-label="Search for a cover" placeholder="Name, job or team" autocomplete="off"
-        maxlength={60} onInput={(event) => setText(event.currentTarget.value.trim())} />
+      <input
+        type="search"
+        dir="auto"
+        aria-label="Search for a cover"
+        placeholder="Name, job or team"
+        autocomplete="off"
+        maxlength={60}
+        onInput={(event) => setText(event.currentTarget.value.trim())}
+      />
       <Problem text={action.problem} />
       <ul class="rows">
         {peers.map((peer) => (
@@ -115,7 +136,9 @@ export function GoOffDuty({ user, held, until, onClose }: { user: string; held: 
         ))}
       </ul>
       {value && text && peers.length === 0 && <p role="status">Nothing found.</p>}
-      <button type="button" class="button" onClick={() => choose("")}>Use my usual cover</button>
+      <button type="button" class="button" onClick={() => choose("")}>
+        Use my usual cover
+      </button>
     </Dialog>
   );
 }

@@ -15,8 +15,7 @@ import { Scanner } from "./Scanner";
 
 // A cookie usually outlives a browser's eviction of the store, and so tells a lost store from a new device.
 const MARK = "wardpost-enrolled=1";
-const setMark = (days: number): string =>
-  (document.cookie = `${MARK}; max-age=${days * 86_400}; samesite=strict; secure`);
+const setMark = (days: number): string => (document.cookie = `${MARK}; max-age=${days * 86_400}; samesite=strict; secure`);
 const DEAD_LINK = ["link-used", "link-expired", "not-found", "malformed"];
 
 function Welcome({ problem, onLink }: { problem: string; onLink: (link: string) => void }): VNode {
@@ -96,8 +95,8 @@ export function Enrol({ state, link, setLink, onDone }: Props): VNode {
   return (
     <Panel title="Choose a PIN">
       <p>
-        You are setting up Wardpost as <b>{owner.user}</b>. The PIN protects your messages if this device is lost.
-        Nobody can recover it for you.
+        You are setting up Wardpost as <b>{owner.user}</b>. The PIN protects your messages if this device is lost. Nobody can recover it for
+        you.
       </p>
       <ChoosePin least={state.pin_length_min} verb="Start messaging" save={enrol} skip={() => enrol()} />
     </Panel>
@@ -107,7 +106,10 @@ export function Enrol({ state, link, setLink, onDone }: Props): VNode {
 export function StartAgain({ label, erase = eraseDevice }: { label: string; erase?: () => Promise<void> }): VNode {
   function act(): Promise<void> {
     setMark(0);
-    ask("state", {}).then(({ biometric }) => biometric && discardCredential(biometric), () => undefined);
+    ask("state", {}).then(
+      ({ biometric }) => biometric && discardCredential(biometric),
+      () => undefined,
+    );
     forgetDrafts();
     return erase();
   }
@@ -120,15 +122,7 @@ export function StartAgain({ label, erase = eraseDevice }: { label: string; eras
 }
 
 /** People often open the app by tapping their old link again, so the way on must be the harmless one. */
-export function AlreadyEnrolled({
-  state,
-  link,
-  onDismiss,
-}: {
-  state: State;
-  link: string;
-  onDismiss: () => void;
-}): VNode {
+export function AlreadyEnrolled({ state, link, onDismiss }: { state: State; link: string; onDismiss: () => void }): VNode {
   const { value: owner } = useLoaded(
     () => ask("link", { link }),
     [link],

@@ -146,14 +146,7 @@ export function Home({ state, update, onLock }: { state: State; update?: () => v
           )}
         </section>
         {view.peer && chats && drafts ? (
-          <Conversation
-            key={`${view.peer.chat} ${view.at}`}
-            peer={chat ?? view.peer}
-            chat={chat}
-            at={view.at}
-            open={open}
-            onBack={back}
-          />
+          <Conversation key={`${view.peer.chat} ${view.at}`} peer={chat ?? view.peer} chat={chat} at={view.at} open={open} onBack={back} />
         ) : (
           <p class="conversation empty">Choose a conversation, or start a new one.</p>
         )}

@@ -8,9 +8,7 @@ import { Panel } from "../ui/Panel";
 export function isIosTab(): boolean {
   const agent = navigator.userAgent;
   const ios = /iPhone|iPad|iPod/.test(agent) || (agent.includes("Macintosh") && navigator.maxTouchPoints > 1);
-  return (
-    ios && !matchMedia("(display-mode: standalone)").matches && !("standalone" in navigator && navigator.standalone)
-  );
+  return ios && !matchMedia("(display-mode: standalone)").matches && !("standalone" in navigator && navigator.standalone);
 }
 
 export function InstallFirst(): VNode {

@@ -133,9 +133,7 @@ export function Refused({ state }: { state: State }): VNode {
   }, [locked]);
   return (
     <Panel title={locked ? "This device is locked" : `This device was ${state.refused}`}>
-      <p role="alert">
-        Messages cannot reach you here. Ask your administrator {locked ? "to unlock it" : "for a new link"}.
-      </p>
+      <p role="alert">Messages cannot reach you here. Ask your administrator {locked ? "to unlock it" : "for a new link"}.</p>
       <StartAgain label="Set up again" />
     </Panel>
   );

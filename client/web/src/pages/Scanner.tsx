@@ -19,8 +19,7 @@ export function Scanner({ onCode, onClose }: { onCode: (text: string) => void; o
     });
     camera.then(
       (stream) => element.current && (element.current.srcObject = stream),
-      () =>
-        setProblem("Wardpost cannot use the camera. Allow it in the browser's settings, or paste your link instead."),
+      () => setProblem("Wardpost cannot use the camera. Allow it in the browser's settings, or paste your link instead."),
     );
     const timer = setInterval(() => {
       const video = element.current;

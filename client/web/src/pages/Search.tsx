@@ -31,17 +31,7 @@ function Group({ title, children }: { title: string; children: ComponentChildren
   );
 }
 
-export function Search({
-  user,
-  chats,
-  open,
-  onBack,
-}: {
-  user: string;
-  chats: Chat[];
-  open: Open;
-  onBack: () => void;
-}): VNode {
+export function Search({ user, chats, open, onBack }: { user: string; chats: Chat[]; open: Open; onBack: () => void }): VNode {
   const [typed, setTyped] = useState("");
   const text = typed.trim();
   const directory = useLoaded(
@@ -92,7 +82,11 @@ export function Search({
               <Row key={role.chat} peer={role} onClick={() => open(role)}>
                 <span class={vacant ? "holder vacant" : "holder"}>
                   <Holder role={unknown ? "unknown" : role} />
-                  {vacant && <>. <Route role={role} /></>}
+                  {vacant && (
+                    <>
+                      . <Route role={role} />
+                    </>
+                  )}
                 </span>
               </Row>
             );
@@ -129,7 +123,13 @@ export function Search({
           {messages.map((message) => {
             const peer = chats.find((chat) => chat.chat === message.chat) ?? { chat: message.chat };
             return (
-              <Row key={message.key} peer={peer} time={message.written} namesake={hasNamesake(peer)} onClick={() => open(peer, message.key)}>
+              <Row
+                key={message.key}
+                peer={peer}
+                time={message.written}
+                namesake={hasNamesake(peer)}
+                onClick={() => open(peer, message.key)}
+              >
                 <Preview message={message} />
               </Row>
             );
@@ -137,14 +137,8 @@ export function Search({
         </Group>
         <p class="empty" role="status">
           {settled && total === 0 && (text ? "Nothing found. " : "Type a colleague's name, role or department. ")}
-          {settled &&
-            text &&
-            directory.value?.partial &&
-            "The staff directory is not available now, so some people may be missing. "}
-          {settled &&
-            text &&
-            (directory.value?.more || messages.length === RESULTS) &&
-            "There are more results. Type more to narrow them."}
+          {settled && text && directory.value?.partial && "The staff directory is not available now, so some people may be missing. "}
+          {settled && text && (directory.value?.more || messages.length === RESULTS) && "There are more results. Type more to narrow them."}
         </p>
       </div>
     </>

@@ -47,8 +47,7 @@ export function Settings({ state, held, push, onClose }: { state: State; held: R
       <Notifications push={push} />
       {persistent === false && (
         <p class="hint">
-          The browser may delete your messages when storage runs low. To prevent that, install Wardpost from the
-          browser's menu.
+          The browser may delete your messages when storage runs low. To prevent that, install Wardpost from the browser's menu.
         </p>
       )}
       {step === "saved" && <p role="status">Your new PIN is saved.</p>}
@@ -56,7 +55,9 @@ export function Settings({ state, held, push, onClose }: { state: State; held: R
         <ChoosePin least={state.pin_length_min} verb="Save PIN" change={state.pin} save={save} />
       ) : (
         <>
-<button type="button" class="button" onClick={() => setStep("duty")}>{state.off_duty ? "Change cover" : "Go off duty"}</button>
+          <button type="button" class="button" onClick={() => setStep("duty")}>
+            {state.off_duty ? "Change cover" : "Go off duty"}
+          </button>
           <button type="button" class="button" onClick={() => setStep("choosing")}>
             {state.pin ? "Change PIN" : "Set a PIN"}
           </button>

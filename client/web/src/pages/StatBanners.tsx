@@ -76,7 +76,8 @@ export function Overdue({ message, peer, more, show }: Props): VNode {
       <Icon name="waiting" />
       <div class="words">
         <button type="button" onClick={show}>
-          STAT not acknowledged. Call {peer.group && "somebody in "}<bdi>{peerName(peer)}</bdi> now.
+          STAT not acknowledged. Call {peer.group && "somebody in "}
+          <bdi>{peerName(peer)}</bdi> now.
         </button>
         <p class="extra">
           {declinedBy(message)} {coversTold(message)} {!calleeOf(message) && noNumberFor(message)}

@@ -4,8 +4,7 @@ import type { Lane } from "../device/api";
 /** service-worker/notifications.ts has the words for each. */
 export type Kind = Lane | "overdue" | "unsent" | "failed" | "reopen";
 
-const isAllowed = (): boolean =>
-  "serviceWorker" in navigator && "Notification" in window && Notification.permission === "granted";
+const isAllowed = (): boolean => "serviceWorker" in navigator && "Notification" in window && Notification.permission === "granted";
 
 const registration = async (): Promise<ServiceWorkerRegistration | undefined> =>
   isAllowed() ? navigator.serviceWorker.getRegistration() : undefined;

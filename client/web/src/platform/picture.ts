@@ -47,8 +47,7 @@ export async function pictureOf(file: File): Promise<string> {
   const url = URL.createObjectURL(file);
   try {
     const image = await load(url);
-    if (image.naturalWidth * image.naturalHeight > PIXELS_MAX)
-      throw new Error("This picture is too large. The limit is 120 megapixels");
+    if (image.naturalWidth * image.naturalHeight > PIXELS_MAX) throw new Error("This picture is too large. The limit is 120 megapixels");
     return scale(image);
   } finally {
     URL.revokeObjectURL(url);

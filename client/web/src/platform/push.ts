@@ -52,7 +52,7 @@ async function sendTest(): Promise<boolean> {
   const arrived = new Promise<true>((resolve) => (channel.onmessage = () => resolve(true)));
   try {
     await ask("push", { test: true });
-    for (const end = performance.now() + TEST_WAIT_MS; performance.now() < end; ) {
+    for (const end = performance.now() + TEST_WAIT_MS; performance.now() < end;) {
       if (await Promise.race([arrived, pause(1000)])) return true;
       const status = await ask("push", {}).catch(() => undefined);
       if (status && !status.testing && status.state !== "on") break;

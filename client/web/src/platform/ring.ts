@@ -62,9 +62,7 @@ function play(context: AudioContext, lane: Lane): void {
   for (const [index, frequency] of TONES[lane].entries()) {
     const start = context.currentTime + index * TONE_S;
     const volume = new GainNode(context, { gain: 0 });
-    volume.gain
-      .setValueAtTime(lane === "routine" ? 0.1 : 0.4, start)
-      .exponentialRampToValueAtTime(0.01, start + TONE_S);
+    volume.gain.setValueAtTime(lane === "routine" ? 0.1 : 0.4, start).exponentialRampToValueAtTime(0.01, start + TONE_S);
     const tone = new OscillatorNode(context, { frequency });
     tone.connect(volume).connect(context.destination);
     tone.start(start);

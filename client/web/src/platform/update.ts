@@ -4,8 +4,7 @@ import { useEffect, useState } from "preact/hooks";
 const CHECK_MS = 3_600_000;
 
 let touched = false;
-for (const type of ["pointerdown", "keydown", "input"])
-  addEventListener(type, () => (touched = true), { capture: true, once: true });
+for (const type of ["pointerdown", "keydown", "input"]) addEventListener(type, () => (touched = true), { capture: true, once: true });
 
 function activate(worker: ServiceWorker): void {
   navigator.serviceWorker.addEventListener("controllerchange", () => location.reload());

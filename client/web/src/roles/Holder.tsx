@@ -41,15 +41,28 @@ export function Holder({ role }: { role: Holding }): VNode {
   if (typeof role === "string") return <>{UNSETTLED[role]}</>;
   const until = role.until ? ` until ${ending(role.until)}` : "";
   if (role.mine) return <>Yours{until}</>;
-  return <>{role.holder ? <PersonName person={role.holder} /> : "Nobody holds it"}{until}</>;
+  return (
+    <>
+      {role.holder ? <PersonName person={role.holder} /> : "Nobody holds it"}
+      {until}
+    </>
+  );
 }
 
 /** Where a message goes when the holder does not get it. */
 export function Route({ role }: { role: Role }): VNode | null {
-  const { value } = useLoaded(() => ask("steps", { role: role.chat }), [role], ({ event }) => event === "names");
+  const { value } = useLoaded(
+    () => ask("steps", { role: role.chat }),
+    [role],
+    ({ event }) => event === "names",
+  );
   if (!value) return null;
   if (value.steps.length === 0) return <>A message reaches nobody. Call instead.</>;
-  return <>Messages go to <bdi>{value.steps.map(peerName).join(", or else ")}</bdi>.</>;
+  return (
+    <>
+      Messages go to <bdi>{value.steps.map(peerName).join(", or else ")}</bdi>.
+    </>
+  );
 }
 
 function HolderOffDuty({ holder }: { holder: Person }): VNode | null {
@@ -66,7 +79,12 @@ function HolderOffDuty({ holder }: { holder: Person }): VNode | null {
 
 /** Above the composer, if a message would not simply go to a holder who is on duty. */
 export function RoleWarning({ role }: { role: Holding }): VNode | null {
-  if (role === "removed") return <p class="banner warning" role="status">This role no longer exists.</p>;
+  if (role === "removed")
+    return (
+      <p class="banner warning" role="status">
+        This role no longer exists.
+      </p>
+    );
   if (typeof role === "string") return null;
   if (role.holder && !role.mine) return <HolderOffDuty key={role.holder.person} holder={role.holder} />;
   const brief = role.mine ? "You hold this role" : "Nobody holds this role";

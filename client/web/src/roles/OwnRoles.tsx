@@ -19,8 +19,7 @@ const CANDIDATES_SHOWN = 8;
 const DOUBLE_TAP_MS = 500;
 
 /** The cluster has the same rule, but the request names the end so that it is the one that was shown. */
-const usualEnd = ({ until = 0 }: Role): number =>
-  until > now() && until <= now() + 24 * HOUR_MS ? until : now() + 12 * HOUR_MS;
+const usualEnd = ({ until = 0 }: Role): number => (until > now() && until <= now() + 24 * HOUR_MS ? until : now() + 12 * HOUR_MS);
 
 interface Change {
   /** False at first: a button may have appeared under the finger that opened the dialog. */
@@ -30,7 +29,15 @@ interface Change {
   apply: (role: Role, holder?: string) => void;
 }
 
-function ChangeDialog({ title, onClose, children }: { title: string; onClose: () => void; children: (change: Change) => ComponentChildren }): VNode {
+function ChangeDialog({
+  title,
+  onClose,
+  children,
+}: {
+  title: string;
+  onClose: () => void;
+  children: (change: Change) => ComponentChildren;
+}): VNode {
   const field = useRef<HTMLInputElement>(null);
   const [chosen, setChosen] = useState(0);
   const action = useAction();
@@ -65,8 +72,12 @@ function Take({ roles, onClose }: { roles: Role[]; onClose: () => void }): VNode
             {roles.map((role) => (
               <li key={role.chat}>
                 <span class="lines">
-                  <b><bdi>{peerName(role)}</bdi></b>
-                  <span class="detail"><Holder role={role} /></span>
+                  <b>
+                    <bdi>{peerName(role)}</bdi>
+                  </b>
+                  <span class="detail">
+                    <Holder role={role} />
+                  </span>
                 </span>
                 <button type="button" class="button primary" aria-disabled={!ready} onClick={() => apply(role)}>
                   <span>
@@ -87,8 +98,12 @@ function Candidate({ person, ready, onChosen }: { person: Person; ready: boolean
   return (
     <li>
       <span class="lines">
-        <b><bdi>{peerName(peer)}</bdi> {peer.off_duty && <span class="tag">Off duty</span>}</b>
-        <span class="detail"><Identity peer={peer} /></span>
+        <b>
+          <bdi>{peerName(peer)}</bdi> {peer.off_duty && <span class="tag">Off duty</span>}
+        </b>
+        <span class="detail">
+          <Identity peer={peer} />
+        </span>
       </span>
       <button type="button" class="button primary" aria-label={`Hand over to ${peerName(peer)}`} aria-disabled={!ready} onClick={onChosen}>
         Hand over
@@ -98,7 +113,11 @@ function Candidate({ person, ready, onChosen }: { person: Person; ready: boolean
 }
 
 function HandOver({ role, onClose }: { role: Role; onClose: () => void }): VNode {
-  const { value, error } = useLoaded(() => ask("role", { role: role.chat }), [], ({ event }) => event === "names" || event === "state");
+  const { value, error } = useLoaded(
+    () => ask("role", { role: role.chat }),
+    [],
+    ({ event }) => event === "names" || event === "state",
+  );
   const [text, setText] = useState("");
   const all = value?.candidates ?? [];
   const isNext = ({ person }: Person): number => Number(person === value?.next?.person);
@@ -116,8 +135,14 @@ function HandOver({ role, onClose }: { role: Role; onClose: () => void }): VNode
           <Problem text={error ? explain(error) : ""} />
           {value && all.length === 0 && <p>Nobody else may hold it. Ask your administrator.</p>}
           {all.length > CANDIDATES_SHOWN && (
-            <input type="search" dir="auto" aria-label="Search by name" placeholder={`Search ${all.length} people`} autocomplete="off"
-              onInput={(event) => setText(event.currentTarget.value.trim().toLowerCase())} />
+            <input
+              type="search"
+              dir="auto"
+              aria-label="Search by name"
+              placeholder={`Search ${all.length} people`}
+              autocomplete="off"
+              onInput={(event) => setText(event.currentTarget.value.trim().toLowerCase())}
+            />
           )}
           <ul class="choices">
             {found.slice(0, CANDIDATES_SHOWN).map((person) => (
@@ -131,7 +156,14 @@ function HandOver({ role, onClose }: { role: Role; onClose: () => void }): VNode
 }
 
 export function Yours({ role }: { role: Role }): VNode {
-  return <><b><bdi>{peerName(role)}</bdi></b> is yours{role.until && ` until ${ending(role.until)}`}.</>;
+  return (
+    <>
+      <b>
+        <bdi>{peerName(role)}</bdi>
+      </b>{" "}
+      is yours{role.until && ` until ${ending(role.until)}`}.
+    </>
+  );
 }
 
 /** `warning` is for somebody who is off duty, or about to be. */
@@ -142,7 +174,13 @@ export function HeldRole({ role, warning }: { role: Role; warning?: string }): V
       <div role="status">
         <Yours role={role} /> {warning}
       </div>
-      <button type="button" class="button" aria-label={`Hand over ${peerName(role)}`} aria-haspopup="dialog" onClick={() => setHanding(true)}>
+      <button
+        type="button"
+        class="button"
+        aria-label={`Hand over ${peerName(role)}`}
+        aria-haspopup="dialog"
+        onClick={() => setHanding(true)}
+      >
         Hand over
       </button>
       {handing && <HandOver role={role} onClose={() => setHanding(false)} />}
@@ -165,7 +203,16 @@ export function RoleBar({ own: { held, others, ended }, offDuty }: { own: OwnRol
         return (
           <div key={role.chat} class={`banner ended${present && !present.holder ? " warning" : ""}`}>
             <div role="status">
-              <b><bdi>{peerName(role)}</bdi></b> is no longer yours. {present && <>{present.holder && "Now: "}<Holder role={present} />.</>}
+              <b>
+                <bdi>{peerName(role)}</bdi>
+              </b>{" "}
+              is no longer yours.{" "}
+              {present && (
+                <>
+                  {present.holder && "Now: "}
+                  <Holder role={present} />.
+                </>
+              )}
             </div>
             <IconButton name="close" label={`Dismiss the end of ${peerName(role)}`} onClick={() => dismissEnded(role)} />
           </div>

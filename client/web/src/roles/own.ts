@@ -24,8 +24,7 @@ const NONE: OwnRoles = { held: [], others: [], ended: [] };
 // It outlives the lock screen.
 let last = { user: "", own: NONE, partial: false };
 
-const without = (roles: Role[], others: Role[]): Role[] =>
-  roles.filter(({ chat }) => !others.some((other) => other.chat === chat));
+const without = (roles: Role[], others: Role[]): Role[] => roles.filter(({ chat }) => !others.some((other) => other.chat === chat));
 
 /** What the cluster's notices say, for an app that starts without a connection. */
 async function announced(): Promise<Role[]> {
@@ -62,6 +61,10 @@ export function useOwnRoles({ user, online }: State, activity?: unknown): OwnRol
   const all = [...own.held, ...own.others];
   const period = last.partial ? RETRY_MS : all.length > 0 ? RECHECK_MS : IDLE_RECHECK_MS;
   const round = useRecheck(period, Math.min(...all.map(({ until = Infinity }) => until)));
-  useLoaded(() => load(user), [user, online, round, activity], ({ event }) => event === "role" || event === "refresh");
+  useLoaded(
+    () => load(user),
+    [user, online, round, activity],
+    ({ event }) => event === "role" || event === "refresh",
+  );
   return own;
 }

@@ -41,8 +41,7 @@ async function show(cause: Cause): Promise<void> {
   const { title, body, stays = false } = WORDS.get(kind) ?? { ...ROUTINE, stays: false };
   // Without `renotify`, a tag would replace the previous notification silently.
   const replaces = "renotify" in Notification.prototype;
-  if (stays || !replaces)
-    await close((other) => other.kind === kind && (other.pushed !== pushed || (!replaces && other.name === name)));
+  if (stays || !replaces) await close((other) => other.kind === kind && (other.pushed !== pushed || (!replaces && other.name === name)));
   if (kind === "ended") await close((other) => other.kind === "stat");
   const manner = { requireInteraction: stays, ...(replaces && { tag: name ?? kind, renotify: true }) };
   const data = { ...cause, at: Date.now() };
@@ -95,8 +94,7 @@ self.addEventListener("message", (event) => {
   const { notify, key, withdraw } = event.data as { notify?: string; key?: number; withdraw?: string };
   const name = notify === "stat" || notify === "overdue" ? `${notify}-key-${key}` : undefined;
   if (notify) event.waitUntil(inTurn(() => show({ kind: notify, name, key, pushed: false })));
-  const meant = (other: Partial<Cause>): boolean =>
-    key === undefined ? other.kind === withdraw : other.name === `${withdraw}-key-${key}`;
+  const meant = (other: Partial<Cause>): boolean => (key === undefined ? other.kind === withdraw : other.name === `${withdraw}-key-${key}`);
   if (withdraw) event.waitUntil(inTurn(() => close(meant)));
 });
 self.addEventListener("notificationclick", (event) => {

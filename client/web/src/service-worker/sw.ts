@@ -24,8 +24,7 @@ async function refreshConfig(cache: Cache): Promise<Response> {
   // The files are stored with their content security policy, which may name the gateways. If storing them fails, the
   // policies still differ the next time. A 404 need not come with the files' policy, so there only a change counts.
   const known = await cache.match(response.ok ? "index.html" : CONFIG);
-  if (known && known.headers.get(POLICY) !== response.headers.get(POLICY))
-    await storeFiles(cache, "reload").catch(() => undefined);
+  if (known && known.headers.get(POLICY) !== response.headers.get(POLICY)) await storeFiles(cache, "reload").catch(() => undefined);
   await cache.put(CONFIG, response.clone());
   return response;
 }

@@ -22,7 +22,13 @@ export function Until({ label, field, initial, onInput }: Props): VNode {
   return (
     <label class="field">
       {label}
-      <input ref={field} type="datetime-local" min={fieldValue(now())} defaultValue={initial ? fieldValue(initial) : ""} onInput={onInput} />
+      <input
+        ref={field}
+        type="datetime-local"
+        min={fieldValue(now())}
+        defaultValue={initial ? fieldValue(initial) : ""}
+        onInput={onInput}
+      />
     </label>
   );
 }

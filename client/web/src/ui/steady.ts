@@ -35,10 +35,7 @@ export interface Steady<Target> {
 }
 
 /** `subject` names what a tap would act on; without one, nothing needs protection. No time counts unless `ready`. */
-export function useSteady<Target extends HTMLElement>(
-  subject: string | undefined,
-  ready: () => boolean = () => true,
-): Steady<Target> {
+export function useSteady<Target extends HTMLElement>(subject: string | undefined, ready: () => boolean = () => true): Steady<Target> {
   const ref = useRef<Target>(null);
   const [settled, setSettled] = useState<string>();
   const rest = useRef<{ since: number; x: number; y: number } | undefined>(undefined);

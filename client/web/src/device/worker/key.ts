@@ -34,7 +34,8 @@ function transact<T>(mode: IDBTransactionMode, action: (store: IDBObjectStore) =
 /** Creates the key only if none is stored. A failed read rejects, because a new key would lose the device. */
 export async function loadKey(): Promise<Uint8Array> {
   const found = await transact("readonly", (store) => store.get(NAME) as IDBRequest<Wrapped | undefined>);
-  if (found !== undefined) return new Uint8Array(await crypto.subtle.decrypt({ name: "AES-GCM", iv: found.iv }, found.wrapper, found.sealed));
+  if (found !== undefined)
+    return new Uint8Array(await crypto.subtle.decrypt({ name: "AES-GCM", iv: found.iv }, found.wrapper, found.sealed));
   const key = crypto.getRandomValues(new Uint8Array(KEY_SIZE));
   const iv = crypto.getRandomValues(new Uint8Array(IV_SIZE));
   const wrapper = await crypto.subtle.generateKey({ name: "AES-GCM", length: 256 }, false, ["encrypt", "decrypt"]);
