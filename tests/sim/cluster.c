@@ -14,6 +14,7 @@
 #include "router/reactor/replicas/allow.h"
 #include "router/reactor/replicas/epoch.h"
 #include "router/reactor/replicas/roster_form.h"
+#include "router/state/command.h"
 #include "tests/sim/disk.h"
 #include "tests/sim/fairness.h"
 #include "tests/sim/net.h"
@@ -43,6 +44,11 @@ struct sim_gateway *sim_gateway_of(const struct sim_process *process)
 {
     bool gateway = process && process->index >= SIM_ROUTERS_MAX;
     return gateway ? &sim_cluster.gateways[process->index - SIM_ROUTERS_MAX] : NULL;
+}
+
+bool sim_cluster_supports(uint8_t command)
+{
+    return wp_command_find(command)->level <= sim_cluster.last_level;
 }
 
 static void keys_make(struct wp_keypair *keys)

@@ -56,6 +56,7 @@ struct sim_cluster {
     uint64_t mailbox_messages_max;
     bool plain_to_teams; /* policy integrations_to_teams */
     uint32_t level;      /* The feature level that no shard may exceed; the upgrade raises it. */
+    uint32_t last_level; /* The feature level at which the run ends. */
     bool disaster;       /* This run loses a majority. */
     uint64_t epoch;      /* 0 until the recovery. */
     uint64_t delivery_timeout_ms;
@@ -65,6 +66,9 @@ extern struct sim_cluster sim_cluster;
 
 void sim_cluster_create(uint32_t routers, uint32_t gateways);
 void sim_cluster_destroy(void);
+
+/* Whether the run reaches the feature level of this command of a shard. */
+bool sim_cluster_supports(uint8_t command);
 
 /* One more machine with an empty disk, not started; NULL: there are as many as may be. */
 struct sim_router *sim_router_add(void);

@@ -3,6 +3,7 @@
 
 #include "base/assert.h"
 #include "base/error.h"
+#include "tests/sim/digest.h"
 #include "tests/sim/faults.h"
 #include "tests/sim/operator.h"
 #include "tests/sim/steps.h"
@@ -219,6 +220,7 @@ int __wrap_wp_state_commit(
     struct wp_store *store, struct wp_state_batch *batch, uint32_t shard, uint64_t index, uint64_t term)
 {
     sim_effect();
+    sim_digest_commit(shard, index, term);
     return __real_wp_state_commit(store, batch, shard, index, term);
 }
 

@@ -6,6 +6,7 @@
 
 #include "base/assert.h"
 #include "base/error.h"
+#include "tests/sim/digest.h"
 
 #define CONNECT_TIMEOUT_US 3000000u
 
@@ -94,6 +95,8 @@ static void flush(struct sim_wire *wire)
 {
     struct wp_client *client = wire->client;
     if (client->out.size > 0) {
+        sim_digest_frame(
+            wire->gateway->process.index, SIM_DIGEST_DEVICE, wp_slice(client->out.data, client->out.size));
         sim_effect();
         if (sim_effective()) {
             sim_after(way_us(&wire->down_us), NULL, device_data,
@@ -207,6 +210,7 @@ void sim_wire_write(struct sim_wire *wire, struct wp_buffer *buffer)
     if (buffer->size == 0) {
         return;
     }
+    sim_digest_frame(SIM_DIGEST_DEVICE, wire->gateway->process.index, wp_slice(buffer->data, buffer->size));
     /* Now and then in two parts: nobody may rely on where packets end. */
     size_t first = buffer->size > 1 && sim_chance(100) ? 1 + sim_random(buffer->size - 1) : buffer->size;
     sim_after(way_us(&wire->up_us), &wire->gateway->process, gateway_data,

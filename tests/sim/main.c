@@ -11,6 +11,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "proto/frame.h"
 #include "tests/sim/ports.h"
 #include "tests/sim/run.h"
 #include "tests/sim/shrink.h"
@@ -97,6 +98,9 @@ static void breach_print(const struct sim_options *options, const struct sim_res
     printf("BREACH seed %llu: %s\n  replay: %swardpost-sim --seed %llu --seconds %llu --faults %u",
         (unsigned long long)options->seed, result->breach, bug, (unsigned long long)options->seed,
         (unsigned long long)options->seconds, options->kinds);
+    if (options->level) {
+        printf(" --level %u", options->level);
+    }
     const char *before = " --without ";
     for (uint32_t i = 0; i < SIM_FAULTS_MAX; i++) {
         if (options->without[i]) {
@@ -105,6 +109,15 @@ static void breach_print(const struct sim_options *options, const struct sim_res
         }
     }
     printf(" --trace --log   (build of %s)\n", wp_sim_commit);
+}
+
+static void digests_print(uint64_t seed, const struct sim_result *result)
+{
+    const struct sim_digests *digests = &result->digests;
+    printf("seed %llu state %016llx frames %016llx trace %016llx (%llu commits, %llu frames)\n",
+        (unsigned long long)seed, (unsigned long long)digests->state, (unsigned long long)digests->frames,
+        (unsigned long long)result->hash, (unsigned long long)digests->commit_count,
+        (unsigned long long)digests->frame_count);
 }
 
 /* One seed in a hundred runs twice, and the traces must be equal. */
@@ -119,6 +132,13 @@ static void result_take(struct job *job, struct sim_result *result)
     if (job->second && job->first.hash != result->hash && !result->breach[0]) {
         snprintf(result->breach, sizeof result->breach, "two runs differ: trace %016llx and %016llx",
             (unsigned long long)job->first.hash, (unsigned long long)result->hash);
+    }
+    if (job->second && memcmp(&job->first.digests, &result->digests, sizeof result->digests) != 0 &&
+        !result->breach[0]) {
+        snprintf(result->breach, sizeof result->breach, "two runs differ in their digests");
+    }
+    if (sim_digest_on) {
+        digests_print(job->options.seed, result);
     }
     sum.doubled += job->second;
     sum.seeds++;
@@ -203,7 +223,7 @@ static void run_all(void)
 
 static const char usage[] =
     "usage: wardpost-sim [--seed N] [--count N] [--jobs N] [--for S] [--seconds S] [--faults SET]\n"
-    "                    [--without LIST] [--shrink] [--twice] [--trace] [--log]\n"
+    "                    [--level N] [--without LIST] [--shrink] [--twice] [--digest] [--trace] [--log]\n"
     "\n"
     "Runs a whole cluster (routers, gateways, devices) on a simulated clock, network and disk. A seed is a "
     "run.\n"
@@ -222,9 +242,11 @@ static const char usage[] =
     "                  262144: a hospital system repeats its pages at two bridges;\n"
     "                  524288: the ward has on-call roles;\n"
     "                  1048576: people start and change groups\n"
+    "  --level N       stay at this feature level (the seed picks one, and the cluster is upgraded)\n"
     "  --without LIST  leave out these faults, as a replay says\n"
     "  --shrink        after a breach, search for a run with fewer faults that ends alike\n"
     "  --twice         every seed twice; the traces must be equal (always for one in a hundred)\n"
+    "  --digest        print for each seed the digests of all state written and all frames sent\n"
     "  --trace         print every message and fault; --log: the programs' log lines too\n"
     "WP_BUG=N in the environment switches a seeded bug on (README.md).\n"
     "example: wardpost-sim --seed 1 --count 200 --jobs 2\n";
@@ -266,6 +288,12 @@ static bool option_take(int choice)
     case 'f':
         plan.options.kinds = (uint32_t)number_of(optarg);
         return true;
+    case 'e':
+        plan.options.level = (uint32_t)number_of(optarg);
+        return plan.options.level >= WP_FEATURE_LEVEL_MIN && plan.options.level <= WP_FEATURE_LEVEL_MAX;
+    case 'd':
+        sim_digest_on = true;
+        return true;
     case 'w':
         without_take(optarg);
         return true;
@@ -291,7 +319,7 @@ int main(int argc, char **argv)
     static const struct option rows[] = {{"seed", 1, 0, 's'}, {"count", 1, 0, 'c'}, {"jobs", 1, 0, 'j'},
         {"for", 1, 0, 'r'}, {"seconds", 1, 0, 't'}, {"faults", 1, 0, 'f'}, {"without", 1, 0, 'w'},
         {"shrink", 0, 0, 'x'}, {"twice", 0, 0, '2'}, {"trace", 0, 0, 'v'}, {"log", 0, 0, 'l'},
-        {"help", 0, 0, 'h'}, {0, 0, 0, 0}};
+        {"level", 1, 0, 'e'}, {"digest", 0, 0, 'd'}, {"help", 0, 0, 'h'}, {0, 0, 0, 0}};
     for (int choice; (choice = getopt_long(argc, argv, "", rows, NULL)) != -1;) {
         if (choice == 'h') {
             fputs(usage, stdout);
@@ -301,6 +329,10 @@ int main(int argc, char **argv)
             fputs(usage, stderr);
             return 64;
         }
+    }
+    if (plan.options.level == 1 && plan.options.kinds & SIM_FAULT_DISASTER) {
+        fputs("wardpost-sim: a recovery (fault 2048) needs feature level 2\n", stderr);
+        return 64;
     }
     sim_entropy_install();
     if (sodium_init() < 0) {

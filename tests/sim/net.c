@@ -10,6 +10,7 @@
 #include "base/error.h"
 #include "node/fabric/port.h"
 #include "node/fabric/zap.h"
+#include "tests/sim/digest.h"
 #include "tests/sim/zap.h"
 
 #define RECONNECT_US 100000u
@@ -463,6 +464,7 @@ void wp_port_send_finish(struct wp_port *port, struct wp_buffer *batch)
     struct sim_socket *socket = port->socket;
     struct conn *conn = socket->sending;
     unsigned side = socket->listening ? 0 : 1;
+    sim_digest_frame(conn->process[!side], conn->process[side], wp_slice(batch->data, batch->size));
     sim_effect();
     if (sim_effective() && conn->sides[side]) {
         struct message *message = malloc(sizeof *message + batch->size);

@@ -444,6 +444,9 @@ static void plan_begin(const struct script *script)
     if (plan->script || (pilot && operator.grown)) {
         return;
     }
+    if (pilot && sim_cluster.last_level < wp_meta_level(WP_META_REPLICATION)) {
+        return;
+    }
     script = pilot ? &grow : script;
     *plan = (struct plan){0};
     if (!script->begin(plan)) {

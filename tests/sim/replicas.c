@@ -344,7 +344,7 @@ const char *sim_replicas_unfinished(void)
                 return sim_text("%s has applied entry %llu of group %u, others %llu", reactor->config.node,
                     (unsigned long long)index, shard->number, (unsigned long long)most[shard->number]);
             }
-            if (wanted && shard->machine && shard->machine->level < WP_FEATURE_LEVEL_MAX) {
+            if (wanted && shard->machine && shard->machine->level < sim_cluster.last_level) {
                 return sim_text("%s has shard %u at feature level %u", reactor->config.node, shard->number,
                     shard->machine->level);
             }

@@ -119,12 +119,14 @@ static void phases(const struct sim_options *options, uint32_t users)
     if (sim_cluster.disaster && !sim_disaster_run()) {
         return;
     }
-    sim_profiles_begin(users, options->seed % 8 == 4);
+    if (sim_cluster_supports(WP_COMMAND_PROFILES)) {
+        sim_profiles_begin(users, options->seed % 8 == 4 && sim_cluster_supports(WP_COMMAND_TEAM_PHONE));
+    }
     sim_fairness_congest(true);
-    sim_leaver_begin(options->seed % 6 == 2);
-    sim_recall_begin(options->kinds & SIM_FAULT_RECALL);
+    sim_leaver_begin(options->seed % 6 == 2 && sim_cluster_supports(WP_COMMAND_DIRECTORY));
+    sim_recall_begin(options->kinds & SIM_FAULT_RECALL && sim_cluster_supports(WP_COMMAND_RECALL));
     sim_faults_begin(options->kinds, options->without);
-    if (sim_cluster.level < WP_FEATURE_LEVEL_MAX) {
+    if (sim_cluster.level < sim_cluster.last_level) {
         sim_operator_upgrade(1 + sim_random(options->seconds * 1000000 + 1));
     }
     if (!sim_run_until(sim_now_us() + options->seconds * 1000000)) {
@@ -178,13 +180,17 @@ void sim_run(const struct sim_options *options, struct sim_result *result)
     uint32_t users = 4 + (uint32_t)sim_random(5);
     uint64_t per_mille = sim_random(1000); /* Half of the clusters begin at the level of a release. */
     sim_cluster.level = per_mille < 250 ? 1 : per_mille < 500 ? 2 : WP_FEATURE_LEVEL_MAX;
+    sim_cluster.last_level = WP_FEATURE_LEVEL_MAX;
+    if (options->level) {
+        sim_cluster.level = sim_cluster.last_level = options->level;
+    }
     sim_people_create(users);
     sim_stat_begin();
     sim_rota_begin(options->kinds & SIM_FAULT_ROLES && !disaster);
-    bool groups = options->kinds & SIM_FAULT_GROUPS && !disaster;
+    bool groups = options->kinds & SIM_FAULT_GROUPS && !disaster && sim_cluster_supports(WP_COMMAND_GROUP);
     if (sim_rota_present()) {
         sim_ward_create(options->kinds & SIM_FAULT_RECALL);
-    } else if (options->seed % 3 == 0 && !disaster && !groups) {
+    } else if (options->seed % 3 == 0 && !disaster && !groups && sim_cluster_supports(WP_COMMAND_USER_DEACTIVATE)) {
         sim_holder_create();
     } else if (options->seed % 3 == 1 && !disaster && !groups) {
         sim_ward_create(false);
@@ -192,7 +198,7 @@ void sim_run(const struct sim_options *options, struct sim_result *result)
     if (groups) {
         sim_groups_create();
     }
-    sim_sender_begin(options->kinds & SIM_FAULT_REPEATS && !disaster);
+    sim_sender_begin(options->kinds & SIM_FAULT_REPEATS && !disaster && sim_cluster_supports(WP_COMMAND_ALIASES));
     sim_teams_create(disaster ? SIM_TEAMS_MAX : (uint32_t)sim_random(3), users);
     for (uint32_t i = 0; i < sim_cluster.router_count; i++) {
         sim_router_start(&sim_cluster.routers[i]);
@@ -203,6 +209,7 @@ void sim_run(const struct sim_options *options, struct sim_result *result)
     sim_after(LOOK_US, NULL, look, NULL, 0);
     phases(options, users);
     result->hash = sim_trace_hash();
+    result->digests = sim_digest_finish();
     result->events = sim_event_count();
     result->faults = sim_faults_count();
     sim_history_counts(&result->sent, &result->accepted, &result->shown);

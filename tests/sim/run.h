@@ -6,17 +6,20 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "tests/sim/digest.h"
 #include "tests/sim/faults.h"
 
 struct sim_options {
     uint64_t seed;
     uint64_t seconds;             /* with faults */
     uint32_t kinds;               /* enum sim_fault */
+    uint32_t level;               /* The only feature level; 0: the seed picks one, and an upgrade follows. */
     bool without[SIM_FAULTS_MAX]; /* faults that are left out, by their number */
 };
 
 struct sim_result {
     uint64_t hash, events, sent, accepted, shown, faults;
+    struct sim_digests digests;
     char breach[600]; /* empty: none */
 };
 

@@ -357,14 +357,16 @@ const char *sim_stat_stranded(void)
     return NULL;
 }
 
-/* Any of the newest that the ward has sent, and that `place` has unless that is negative. */
+/* Any of the newest that the ward has sent, and that `place` has unless that is negative. A run that stays
+ * below feature level 3 has no guaranteed ones, and takes the others. */
 static struct page *recent_choose(int place)
 {
     uint32_t start = (uint32_t)sim_random(RECENT_PAGES);
     for (uint32_t i = 0; i < RECENT_PAGES; i++) {
         uint32_t back = (start + i) % RECENT_PAGES;
         struct page *page = back < page_count ? &pages[page_count - 1 - back] : NULL;
-        if (page && page->of_ward && page->guaranteed && (place < 0 || page->phones[place])) {
+        bool eligible = page && page->of_ward && (page->guaranteed || sim_cluster.last_level < 3);
+        if (eligible && (place < 0 || page->phones[place])) {
             return page;
         }
     }

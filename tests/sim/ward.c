@@ -169,7 +169,8 @@ static bool phone_step(struct user *user, struct phone *phone)
         command.number = phone->number;
         command.prekey = wp_lend_bytes(any_signed, sizeof any_signed);
         user_order(user, WP_COMMAND_PREKEYS_PUT, &command.base);
-    } else if (nurse && user != &ward.users[SIM_WARD_LEGACY] && !phone->acknowledges) {
+    } else if (nurse && user != &ward.users[SIM_WARD_LEGACY] && !phone->acknowledges &&
+               sim_cluster_supports(WP_COMMAND_ACKNOWLEDGE)) {
         Wp__CommandSubscribe command = WP__COMMAND_SUBSCRIBE__INIT;
         command.user = user->name;
         command.device = phone->name;
@@ -206,7 +207,7 @@ static void nurse_leave(struct user *user)
 {
     Wp__CommandUserDeactivate command = WP__COMMAND_USER_DEACTIVATE__INIT;
     command.user = user->name;
-    user->has_left = true;
+    user->has_left = sim_cluster_supports(WP_COMMAND_USER_DEACTIVATE);
     user_order(user, WP_COMMAND_USER_DEACTIVATE, &command.base);
 }
 
@@ -270,6 +271,16 @@ static void nurse_change(struct user *user)
     }
 }
 
+static struct phone *phone_unusable(struct view *view)
+{
+    for (uint32_t i = 0; i < view->phone_count; i++) {
+        if (!view->phones[i].usable) {
+            return &view->phones[i];
+        }
+    }
+    return NULL;
+}
+
 static void user_step(struct user *user)
 {
     bool nurse = user < &ward.users[SIM_WARD_NURSES];
@@ -284,8 +295,14 @@ static void user_step(struct user *user)
         if (!ward.calm && sim_chance(20)) {
             user_order(user, WP_COMMAND_USER_REUSE, &command.base);
         }
-    } else if (nurse && ward.leaving) {
+    } else if (nurse && ward.leaving && sim_cluster_supports(WP_COMMAND_USER_DEACTIVATE)) {
         nurse_leave(user);
+    } else if (ward.leaving && phone_unusable(view)) {
+        /* At feature level 1 nobody can leave. What waits for this phone then returns to its sender. */
+        Wp__CommandDeviceRemove command = WP__COMMAND_DEVICE_REMOVE__INIT;
+        command.user = user->name;
+        command.device = phone_unusable(view)->name;
+        user_order(user, WP_COMMAND_DEVICE_REMOVE, &command.base);
     } else if (view->phone_count == 0 && user == &ward.users[SIM_WARD_DISPLAY]) {
         Wp__CommandDeviceAdd command = WP__COMMAND_DEVICE_ADD__INIT;
         command.user = command.device = user->name;
@@ -533,7 +550,7 @@ static void step(void *context, uint64_t argument)
         }
         bool answer =
             order && (order->command == WP_COMMAND_ACKNOWLEDGE || order->command == WP_COMMAND_DECLINE);
-        if (answer && order->error && !user->has_left) {
+        if (answer && order->error && sim_cluster_supports(order->command) && !user->has_left) {
             sim_breach(
                 "I18", "%s cannot answer a STAT on their phone: %s", user->name, wp_error_slug(order->error));
         }
@@ -675,7 +692,8 @@ const char *sim_ward_unfinished(void)
     const char *lacks = ward.present && !ward.leaving ? sim_stat_stranded() : NULL;
     lacks = lacks || !ward.present ? lacks : sim_stat_unanswered();
     lacks = lacks ? lacks : sim_rota_unfinished();
-    for (int place = 0; ward.present && !lacks && place < SIM_WARD_NURSES; place++) {
+    bool may_leave = ward.present && sim_cluster_supports(WP_COMMAND_USER_DEACTIVATE);
+    for (int place = 0; may_leave && !lacks && place < SIM_WARD_NURSES; place++) {
         lacks = ward.users[place].view.deactivated ? NULL : "a nurse does not leave";
     }
     return lacks;
