@@ -28,6 +28,8 @@ elseif(WP_COVERAGE)
   set(sim_seeds 15) # not optimized
 endif()
 wp_test(test_sim COMMAND wardpost-sim --seed 1 --count ${sim_seeds} TIMEOUT 600) # seconds; minutes on a busy machine
+# A removed router loses its disk once more before it is added again.
+wp_test(test_sim_removed_router_emptied COMMAND wardpost-sim --seed 864100125 --seconds 20 --faults 1023)
 # The same faults after the loss of a majority and the recovery.
 math(EXPR recovery_seeds "${sim_seeds} / 2")
 wp_test(test_sim_recovery COMMAND wardpost-sim --faults 3071 --seed 1 --count ${recovery_seeds} TIMEOUT 600)

@@ -38,6 +38,7 @@ struct sim_router {
     uint64_t disk_slow_us;          /* more for each sync */
     uint64_t disk_full_us;          /* no space until then */
     uint32_t forgotten;             /* how often the roster must have noticed that its disk was lost */
+    uint32_t forgotten_number;      /* in the row with this number; a router that is added again gets a new one */
 };
 
 struct sim_gateway {

@@ -73,11 +73,13 @@ static const struct wp_roster_node *node_of(const struct wp_roster *roster, cons
     return wp_roster_node_keyed(roster, router->keys.public_text);
 }
 
-/* The roster does not know yet that the router's disk is another one. */
+/* The roster does not know yet that the router's disk is another one. A later row of the same router has never
+ * known the lost disk, and has nothing to notice. */
 static bool forgetting(const struct wp_roster *roster, const struct sim_router *router)
 {
     const struct wp_roster_node *node = node_of(roster, router);
-    return node && node->state != WP_NODE_REMOVED && node->forgotten < router->forgotten;
+    return node && node->number == router->forgotten_number && node->state != WP_NODE_REMOVED &&
+           node->forgotten < router->forgotten;
 }
 
 static const char *group_text(const struct wp_plan_view *view, uint32_t group)
@@ -148,6 +150,7 @@ void sim_router_forgets(struct sim_router *router)
     const struct wp_roster_node *node = roster ? node_of(roster, router) : NULL;
     if (node && node->directory_id) {
         router->forgotten = node->forgotten + 1;
+        router->forgotten_number = node->number;
     }
 }
 
@@ -289,7 +292,6 @@ static bool step_clear(struct plan *plan)
         return false;
     }
     sim_router_disk(router, SIM_DISK_EMPTIED);
-    router->forgotten = 0; /* the roster has a new row for it */
     router->retired = false;
     sim_router_start(router);
     plan->other = router;
