@@ -13,6 +13,7 @@
 
 #include "proto/frame.h"
 #include "tests/sim/ports.h"
+#include "tests/sim/record.h"
 #include "tests/sim/run.h"
 #include "tests/sim/shrink.h"
 #include "tests/sim/world.h"
@@ -223,7 +224,8 @@ static void run_all(void)
 
 static const char usage[] =
     "usage: wardpost-sim [--seed N] [--count N] [--jobs N] [--for S] [--seconds S] [--faults SET]\n"
-    "                    [--level N] [--without LIST] [--shrink] [--twice] [--digest] [--trace] [--log]\n"
+    "                    [--level N] [--without LIST] [--shrink] [--twice] [--digest]\n"
+    "                    [--record FOLDER] [--trace] [--log]\n"
     "\n"
     "Runs a whole cluster (routers, gateways, devices) on a simulated clock, network and disk. A seed is a "
     "run.\n"
@@ -247,6 +249,7 @@ static const char usage[] =
     "  --shrink        after a breach, search for a run with fewer faults that ends alike\n"
     "  --twice         every seed twice; the traces must be equal (always for one in a hundred)\n"
     "  --digest        print for each seed the digests of all state written and all frames sent\n"
+    "  --record FOLDER write the entries that each shard applies to a file there\n"
     "  --trace         print every message and fault; --log: the programs' log lines too\n"
     "WP_BUG=N in the environment switches a seeded bug on (README.md).\n"
     "example: wardpost-sim --seed 1 --count 200 --jobs 2\n";
@@ -294,6 +297,9 @@ static bool option_take(int choice)
     case 'd':
         sim_digest_on = true;
         return true;
+    case 'o':
+        sim_record_folder = optarg;
+        return true;
     case 'w':
         without_take(optarg);
         return true;
@@ -319,7 +325,8 @@ int main(int argc, char **argv)
     static const struct option rows[] = {{"seed", 1, 0, 's'}, {"count", 1, 0, 'c'}, {"jobs", 1, 0, 'j'},
         {"for", 1, 0, 'r'}, {"seconds", 1, 0, 't'}, {"faults", 1, 0, 'f'}, {"without", 1, 0, 'w'},
         {"shrink", 0, 0, 'x'}, {"twice", 0, 0, '2'}, {"trace", 0, 0, 'v'}, {"log", 0, 0, 'l'},
-        {"level", 1, 0, 'e'}, {"digest", 0, 0, 'd'}, {"help", 0, 0, 'h'}, {0, 0, 0, 0}};
+        {"level", 1, 0, 'e'}, {"digest", 0, 0, 'd'}, {"record", 1, 0, 'o'},
+        {"help", 0, 0, 'h'}, {0, 0, 0, 0}};
     for (int choice; (choice = getopt_long(argc, argv, "", rows, NULL)) != -1;) {
         if (choice == 'h') {
             fputs(usage, stdout);

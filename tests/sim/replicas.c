@@ -21,6 +21,7 @@
 #include "tests/sim/ports.h"
 #include "tests/sim/leaver.h"
 #include "tests/sim/profiles.h"
+#include "tests/sim/record.h"
 #include "tests/sim/salvage.h"
 #include "tests/sim/world.h"
 #include "tests/sim/recall.h"
@@ -72,6 +73,9 @@ static void applied_note(uint32_t group, uint64_t index, uint64_t term, struct w
     if (*known && *known != hash) {
         sim_breach("I7", "%s applies another entry %llu of group %u than others did",
             sim_current() ? sim_current()->name : "-", (unsigned long long)index, group);
+    }
+    if (!*known && sim_cluster.epoch == 0) {
+        sim_record_entry(group, index, term, entry);
     }
     *known = hash;
     entry_explain(group, index, term, entry);

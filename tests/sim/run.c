@@ -17,6 +17,7 @@
 #include "tests/sim/leaver.h"
 #include "tests/sim/profiles.h"
 #include "tests/sim/recall.h"
+#include "tests/sim/record.h"
 #include "tests/sim/replicas.h"
 #include "tests/sim/rota.h"
 #include "tests/sim/salvage.h"
@@ -207,7 +208,9 @@ void sim_run(const struct sim_options *options, struct sim_result *result)
         sim_gateway_start(&sim_cluster.gateways[i]);
     }
     sim_after(LOOK_US, NULL, look, NULL, 0);
+    sim_record_begin(options->seed);
     phases(options, users);
+    sim_record_end();
     result->hash = sim_trace_hash();
     result->digests = sim_digest_finish();
     result->events = sim_event_count();
