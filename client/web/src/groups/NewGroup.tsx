@@ -4,10 +4,10 @@ import { useState } from "preact/hooks";
 
 import { teamChat } from "../address";
 import type { Peer } from "../device/api";
-import type { Open } from "../pages/Home";
 import { ask, useLoaded } from "../session";
 import { Dialog } from "../ui/Dialog";
 import { Icon } from "../ui/Icon";
+import type { Open } from "../view";
 import { changeGroup } from "./change";
 import { Picker } from "./Picker";
 

@@ -11,7 +11,7 @@ import { brief, namesakesAmong, peerName, preview, senderName } from "../text";
 import { Avatar } from "../ui/Avatar";
 import { Icon } from "../ui/Icon";
 import { Identity } from "../ui/Identity";
-import type { Open } from "./Home";
+import type { Open } from "../view";
 
 interface RowProps {
   peer: Peer;

@@ -11,8 +11,8 @@ import { Problem, useAction } from "../ui/action";
 import { Dialog } from "../ui/Dialog";
 import { Identity } from "../ui/Identity";
 import { Until, untilOf } from "../ui/Until";
+import type { Open } from "../view";
 import { Row } from "./ChatList";
-import type { Open } from "./Home";
 
 const RECHECK_MS = 15_000;
 const END_CHECK_MS = 2000;

@@ -5,7 +5,7 @@ import { useEffect, useState } from "preact/hooks";
 import { CallNow } from "../call/Call";
 import { Conversation } from "../conversation/Conversation";
 import { hasUnsavedDrafts, useDrafts } from "../conversation/drafts";
-import type { Chat, Message, Peer, State } from "../device/api";
+import type { Chat, Message, State } from "../device/api";
 import { useCalendar } from "../platform/calendar";
 import { usePush } from "../platform/push";
 import { useOwnRoles } from "../roles/own";
@@ -14,6 +14,7 @@ import { ask, useLoaded } from "../session";
 import { peerName } from "../text";
 import { Banners } from "../ui/Banners";
 import { Icon, IconButton } from "../ui/Icon";
+import type { Open, View } from "../view";
 import { ChatList } from "./ChatList";
 import { OwnOffDuty } from "./Duty";
 import { SoundWarning, WakeWarning } from "./Notifications";
@@ -22,15 +23,6 @@ import { Outage } from "./Outage";
 import { Search } from "./Search";
 import { Settings } from "./Settings";
 import { Overdue, Unacknowledged, Unsent } from "./StatBanners";
-
-/** `at` is the key of a message to show. */
-export type Open = (peer: Peer, at?: number) => void;
-
-interface View {
-  searching?: boolean;
-  peer?: Peer;
-  at?: number;
-}
 
 // It outlives the lock screen, so that unlocking returns to the same place.
 let lastView: View = {};

@@ -14,8 +14,8 @@ import { Problem } from "../ui/action";
 import { useFocus } from "../ui/focus";
 import { IconButton } from "../ui/Icon";
 import { Identity } from "../ui/Identity";
+import type { Open } from "../view";
 import { Preview, Row } from "./ChatList";
-import type { Open } from "./Home";
 
 const RESULTS = 30;
 

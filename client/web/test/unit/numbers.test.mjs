@@ -1,12 +1,10 @@
-// Which digits in a message become a link, and what it dials. It needs no browser.
+// Which digits in a message become a link, and what it dials.
 import assert from "node:assert/strict";
-import { readFileSync } from "node:fs";
 import { test } from "node:test";
 
-import { transformSync } from "esbuild";
+import { load } from "./load.mjs";
 
-const { code } = transformSync(readFileSync(new URL("../src/call/numbers.ts", import.meta.url), "utf8"), { loader: "ts" });
-const { dialAddress, splitAtNumbers } = await import(`data:text/javascript,${encodeURIComponent(code)}`);
+const { dialAddress, splitAtNumbers } = await load("call/numbers");
 
 /** Each example has its links in square brackets. */
 function check(examples) {
