@@ -7,6 +7,9 @@ const PREVIEW_MAX = 200;
 // Control characters, and the bidirectional controls that could make "10 mg" read "01 mg".
 const HIDDEN = /(?![\t\n\r])[\p{Cc}\u202a-\u202e\u2066-\u2069]/gu;
 
+/** A sentence around a name. The name is kept apart, so that its direction cannot reorder the rest (ui/Named.tsx). */
+export type Phrase = [before: string, name: string, after: string];
+
 export const LANES: Record<Lane, string> = { routine: "Routine", urgent: "Urgent", stat: "STAT" };
 
 /** Replaces each character that would act instead of showing with its code. */

@@ -9,6 +9,7 @@ import { peerName } from "../text";
 import { Dialog } from "../ui/Dialog";
 import { hasKeyboard } from "../ui/focus";
 import { Icon, IconButton } from "../ui/Icon";
+import { calleeOf, NO_NUMBER } from "./callee";
 import { dialAddress, splitAtNumbers } from "./numbers";
 
 interface DialProps {
@@ -38,17 +39,6 @@ function CallButton({ number, children }: { number: string; children: ComponentC
     </Dial>
   );
 }
-
-/** Whom the sender of an overdue STAT can call: the recipient, or else the latest cover who has a number. */
-export function calleeOf({ overdue }: Message): { number: string; cover?: Peer } | undefined {
-  if (overdue?.phone) return { number: overdue.phone };
-  const cover = overdue?.told.filter(({ phone }) => phone).at(-1);
-  return cover?.phone ? { number: cover.phone, cover } : undefined;
-}
-
-const NO_NUMBER = "No telephone number is listed. Ask your hospital's switchboard.";
-const NO_GROUP_NUMBER = "A group has no telephone number. To call a member, open your conversation with them.";
-export const noNumberFor = ({ group }: Message): string => (group ? NO_GROUP_NUMBER : NO_NUMBER);
 
 /** Nothing if there is no number: show `noNumberFor` then. `discreet` leaves out a cover's name. */
 export function CallNow({ message, discreet = false }: { message: Message; discreet?: boolean }): VNode | null {

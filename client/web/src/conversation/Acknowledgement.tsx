@@ -1,12 +1,13 @@
 // The answer to a STAT: the buttons that give it, and who gave it.
 import type { VNode } from "preact";
 
-import { hasDeclined, type Message, versionOf } from "../device/api";
+import { type Message, versionOf } from "../device/api";
 import { ask } from "../session";
-import { moment, visible } from "../text";
 import { Problem, useAction } from "../ui/action";
 import { Icon } from "../ui/Icon";
+import { Named } from "../ui/Named";
 import { useSteady } from "../ui/steady";
+import { acknowledgementOf, declineOf, offersDecline } from "./message";
 
 interface Props {
   message: Message;
@@ -36,7 +37,7 @@ export function Answers({ message, read, ready, onAcknowledged }: Props): VNode 
             Acknowledge
           </button>
         )}
-        {declinable && !hasDeclined(message) && (
+        {offersDecline(message) && (
           <button type="button" class="button" aria-disabled={!steady} onClick={guard(decline)}>
             Decline
           </button>
@@ -48,26 +49,26 @@ export function Answers({ message, read, ready, onAcknowledged }: Props): VNode 
 }
 
 export function Acknowledgement({ message, read }: Pick<Props, "message" | "read">): VNode {
-  const { acknowledged: answer, declined_here: declined } = message;
+  const answer = acknowledgementOf(message);
+  const decline = declineOf(message);
   return (
     <>
-      {answer && answer.by !== "delivery" && answer.unsent !== "refused" && (
+      {answer && (
         <p class="acknowledged" role="status">
-          <Icon name={answer.unsent ? "waiting" : "sent"} />
-          {answer.unsent ? (
+          <Icon name={answer === "queued" ? "waiting" : "sent"} />
+          {answer === "queued" ? (
             "Acknowledgement queued"
           ) : (
             <span>
-              Acknowledged by <bdi>{visible(answer.name || answer.person)}</bdi>
-              {answer.by === "cover" && " (cover)"}, {moment(answer.time)}
+              <Named phrase={answer} />
             </span>
           )}
         </p>
       )}
-      {declined && hasDeclined(message) && (
+      {decline && (
         <p class="acknowledged" role="status">
-          <Icon name={declined.unsent ? "waiting" : "close"} />
-          {declined.unsent ? "Decline queued" : `You declined, ${moment(declined.time)}`}
+          <Icon name={decline.icon} />
+          {decline.text}
         </p>
       )}
       {message.acknowledgeable && <Answers message={message} read={read} />}

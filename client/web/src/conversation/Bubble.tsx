@@ -1,26 +1,26 @@
 import type { VNode } from "preact";
 import { useEffect, useRef, useState } from "preact/hooks";
 
-import { parseAddress } from "../address";
-import { calleeOf, CallNow, CallPeer, CallPerson, noNumberFor } from "../call/Call";
+import { CallNow, CallPeer, CallPerson } from "../call/Call";
 import type { Message } from "../device/api";
 import { ask } from "../session";
 import { clock, LANES, senderName } from "../text";
 import { Confirm } from "../ui/Confirm";
 import { Icon } from "../ui/Icon";
 import { Acknowledgement } from "./Acknowledgement";
+import { appearanceOf, isPressing, noticeSender } from "./message";
 import { Photo } from "./Photo";
 import { usePreviewed } from "./reading";
 import { RecallDialog } from "./Recall";
 import { SenderIdentity } from "./Sender";
-import { capacityOf, labelsOf, noticeReader, statusOf, warningsOf, whyHere } from "./status";
+import { capacityOf, labelsOf, whyHere } from "./status";
 import { Text } from "./Text";
 
 const STUCK_MS = 10_000;
 
 /** Whether an urgent or STAT message has been queued for so long that its writer should use another way. */
 function useStuck(message: Message): boolean {
-  const queued = message.state === "waiting" && message.lane !== "routine" && !message.direct;
+  const queued = isPressing(message);
   const [stuck, setStuck] = useState(false);
   useEffect(() => {
     const timer = queued ? setTimeout(() => setStuck(true), STUCK_MS) : undefined;
@@ -48,19 +48,11 @@ export function Bubble({ message, found, shown, inherited, follows, namesake, on
   const stuck = useStuck(message);
   usePreviewed(item, message);
   const [recalling, setRecalling] = useState(false);
-  const status = message.mine ? statusOf(message) : undefined;
-  const named = parseAddress(message.chat).kind !== "user" && !message.mine && (!follows || message.as_role !== undefined);
+  const appearance = appearanceOf(message, { stuck, inherited, follows });
+  const { status, showsSender, reader } = appearance;
   const classes = ["message", message.mine ? "mine" : "theirs", message.lane, found && "found", follows && "follows"];
   if (message.recalled) classes.push("recalled");
-  const listed = message.recalled
-    ? Number(message.recalled.people?.length) > 1
-    : (message.people ?? message.planned ?? message.told) !== undefined;
-  const warnings = warningsOf(message);
-  const reader = noticeReader(message);
-  if (message.overdue && !reader && !calleeOf(message)) warnings.push(noNumberFor(message));
-  if (stuck) warnings.push("Not sent yet. If it is urgent, call.");
-  if (inherited) warnings.push(`${message.mine ? "To" : "From"} somebody else, who had this username before.`);
-  const caller = message.cover?.sender ?? message.service?.sender;
+  const caller = noticeSender(message);
   const progress = status && (
     <>
       <Icon name={status.icon} />
@@ -70,8 +62,8 @@ export function Bubble({ message, found, shown, inherited, follows, namesake, on
   return (
     <li ref={item} class={classes.filter(Boolean).join(" ")} data-key={message.key}>
       <div class="bubble">
-        <bdi class={named ? "sender" : "reader-only"}>{message.mine ? "You" : senderName(message)}</bdi>
-        {named && namesake && <SenderIdentity user={message.from} />}
+        <bdi class={showsSender ? "sender" : "reader-only"}>{message.mine ? "You" : senderName(message)}</bdi>
+        {showsSender && namesake && <SenderIdentity user={message.from} />}
         {message.lane !== "routine" && <span class={`tag ${message.lane}`}>{LANES[message.lane]}</span>}
         {capacityOf(message) && (
           <p class="addressed">
@@ -85,7 +77,7 @@ export function Bubble({ message, found, shown, inherited, follows, namesake, on
         {(message.text || message.recalled) && <Text message={message} found={found} />}
         <Acknowledgement message={message} read={shown ? undefined : () => item.current?.scrollIntoView()} />
         <p class="meta">
-          {message.mine && !message.recalled && (
+          {appearance.offersRecall && (
             <button
               type="button"
               class="recall"
@@ -101,7 +93,7 @@ export function Bubble({ message, found, shown, inherited, follows, namesake, on
             <span key={label}>{label} ·</span>
           ))}
           <time>{clock(message.written)}</time>
-          {status && listed ? (
+          {status && appearance.listsRecipients ? (
             <button type="button" class={`status ${status.tone}`} aria-haspopup="dialog" onClick={() => onDetails(message)}>
               {progress}
             </button>
@@ -110,12 +102,8 @@ export function Bubble({ message, found, shown, inherited, follows, namesake, on
           )}
         </p>
       </div>
-      {warnings.map((warning) => (
-        <p
-          key={warning}
-          class={`note ${message.overdue ? "failed" : (status?.tone ?? "")}`}
-          role={message.mine && !inherited ? "alert" : undefined}
-        >
+      {appearance.warnings.map((warning) => (
+        <p key={warning} class={`note ${appearance.warningTone}`} role={message.mine && !inherited ? "alert" : undefined}>
           <Icon name="warning" />
           {warning}
         </p>
@@ -124,7 +112,7 @@ export function Bubble({ message, found, shown, inherited, follows, namesake, on
       {caller && <CallPeer peer={caller} />}
       {reader && <CallPerson person={reader} />}
       {recalling && <RecallDialog message={message} onClose={() => setRecalling(false)} />}
-      {message.error === "not-encrypted" && !message.recalled && (
+      {appearance.offersPlain && (
         <Confirm label="Send without encryption" title="Send without encryption?" verb="Send" act={() => ask("plain", { id: message.id })}>
           <p>
             This and later messages to this recipient will be readable on the hospital's servers. Do this only for a system, never for a

@@ -1,23 +1,36 @@
 import type { VNode } from "preact";
 import { useLayoutEffect, useState } from "preact/hooks";
 
-import { formatAddress, isRole, parseAddress } from "../address";
+import { isRole } from "../address";
 import type { Lane, Message, Pager, Peer } from "../device/api";
-import { explain, slugOf } from "../errors";
+import { explain } from "../errors";
 import { pictureOf } from "../platform/picture";
 import { ask } from "../session";
-import { LANES, peerName, senderName } from "../text";
+import { LANES, type Phrase } from "../text";
 import { Problem } from "../ui/action";
 import { hasKeyboard, useFocus } from "../ui/focus";
 import { Icon, IconButton } from "../ui/Icon";
+import { Named } from "../ui/Named";
 import { useSteady } from "../ui/steady";
-import { type Draft, draftOf, EMPTY, releaseDraft, useDraft } from "./drafts";
+import {
+  afterFailure,
+  afterQuickReply,
+  afterWriting,
+  canSend,
+  type Context,
+  type Draft,
+  EMPTY,
+  type Hints,
+  hintsOf,
+  placeholderOf,
+  planOf,
+  quickRepliesOf,
+} from "./compose";
+import { draftOf, releaseDraft, useDraft } from "./drafts";
 import { Canvas } from "./Photo";
 import { MayReach } from "./Reach";
-import { answer, answeredBy, isBusy, pagersOf, QUICK_REPLIES, staysOpen, withWriter } from "./reply";
+import { type Answer, QUICK_REPLIES } from "./reply";
 
-const UNCERTAIN = "Wardpost had to restart. Send this again only if it is not shown above.";
-const TEXT_BYTES_MAX = 65_536;
 // "off" keeps the text out of the browser's saved session. In Chrome for Android it also turns off the keyboard's word
 // suggestions, unless only the form has it, which is enough there.
 const FIELD_AUTOCOMPLETE = /Android.*Chrome/.test(navigator.userAgent) ? undefined : "off";
@@ -25,9 +38,9 @@ const FIELD_AUTOCOMPLETE = /Android.*Chrome/.test(navigator.userAgent) ? undefin
 /** Keeps the focus, and so the phone's keyboard, in the text field. */
 const keepFocus = (event: Event): void => event.preventDefault();
 
-const isEmpty = ({ text, picture, scaling }: Draft): boolean => !text.trim() && !picture && !scaling;
-
-const isQuickReply = ({ text, picture, scaling }: Draft): boolean => QUICK_REPLIES.includes(text) && !picture && !scaling;
+async function answer(answers: Answer[]): Promise<void> {
+  for (const { request, key } of answers) await ask(request, { key });
+}
 
 function Picker({ camera, onFile }: { camera?: boolean; onFile: (file: File) => void }): VNode {
   const label = camera ? "Take a photo" : "Choose a photo";
@@ -49,36 +62,24 @@ function Picker({ camera, onFile }: { camera?: boolean; onFile: (file: File) => 
   );
 }
 
-function StatEffect({ stat, busy, open }: { stat: Message; busy: boolean; open: boolean }): VNode | null {
-  if (open) {
-    return (
-      <p class="hint">
-        This message does not answer the STAT from <bdi>{senderName(stat)}</bdi>.
-      </p>
-    );
-  }
-  if (busy && !stat.declinable) return null;
+function Hint({ phrase }: { phrase: Phrase }): VNode {
   return (
     <p class="hint">
-      A reply {busy ? "that begins with “Busy” declines" : "acknowledges"} the STAT from <bdi>{senderName(stat)}</bdi>.
-      {!busy && stat.declinable && " “Busy” declines it."}
+      <Named phrase={phrase} />
     </p>
   );
 }
 
 /** Says who outside the team gets the reply. */
-function Pagers({ pagers, teamOnly, onToggle }: { pagers: Pager[]; teamOnly: boolean; onToggle: () => void }): VNode {
-  const effect = `paged this team and ${teamOnly ? "does not get" : "also gets"} your reply.`;
+function Pagers({ hints, teamOnly, onToggle }: { hints: Hints; teamOnly: boolean; onToggle: () => void }): VNode {
   return (
     <div class="pagers">
       <div>
-        {pagers.map((pager) => (
-          <p key={pager.chat} class="hint">
-            <bdi>{peerName(pager)}</bdi> {pager.automated ? "is a system and does not get replies." : effect}
-          </p>
+        {hints.pagers.map(({ chat, phrase }) => (
+          <Hint key={chat} phrase={phrase} />
         ))}
       </div>
-      {pagers.some(({ automated }) => !automated) && (
+      {hints.offersTeamOnly && (
         <button type="button" class="toggle" aria-pressed={teamOnly} onMouseDown={keepFocus} onClick={onToggle}>
           Team only
         </button>
@@ -87,12 +88,10 @@ function Pagers({ pagers, teamOnly, onToggle }: { pagers: Pager[]; teamOnly: boo
   );
 }
 
-function AsRole({ role, personal, onToggle }: { role: Peer; personal: boolean; onToggle: () => void }): VNode {
+function AsRole({ hint, personal, onToggle }: { hint: Phrase; personal: boolean; onToggle: () => void }): VNode {
   return (
     <div class="pagers">
-      <p class="hint">
-        {personal ? "Not replying" : "Replying"} for <bdi>{peerName(role)}</bdi>.
-      </p>
+      <Hint phrase={hint} />
       <button type="button" class="toggle" aria-pressed={personal} onMouseDown={keepFocus} onClick={onToggle}>
         Personal
       </button>
@@ -124,18 +123,11 @@ export function Composer({ chat, newest, answerable, started, shown, pagers = []
   const [options, setOptions] = useState(false);
   const [personal, setPersonal] = useState(false);
   const field = useFocus<HTMLTextAreaElement>(newest === 0 || started || hasKeyboard());
-  const empty = isEmpty(draft);
-  const current = withWriter(shown, { until: newest, pagers });
-  const about = empty ? current : (draft.subject ?? current);
-  const stats = answeredBy(shown, about);
-  const stat = stats.at(-1);
-  const outsiders = pagersOf(shown, about);
-  // A quick reply is about what is on screen when it is chosen.
-  const affected = [...answeredBy(shown, current).map(({ key }) => key), ...pagersOf(shown, current).map((pager) => pager.chat)].join();
-  const offered = answerable && !answered && (empty || isQuickReply(draft));
-  const chosen = offered && draft.subject?.until === newest && draft.subject.writer === current.writer ? draft.text : "";
-  const replies = useSteady<HTMLDivElement>(offered && affected ? affected : undefined);
-  const write = (members: Partial<Draft>): void => change(isEmpty(draftOf(chat)) ? { ...members, subject: current } : members);
+  const context: Context = { chat, newest, awaitsReply: answerable && !answered, shown, pagers, asRole, personal };
+  const hints = hintsOf(draft, context);
+  const quick = quickRepliesOf(draft, context);
+  const replies = useSteady<HTMLDivElement>(quick?.affected);
+  const write = (members: Partial<Draft>): void => change(afterWriting(draftOf(chat), context, members));
 
   useLayoutEffect(() => setAnswered(false), [newest]);
   useLayoutEffect(() => setPersonal(false), [asRole?.chat, shown.at(-1)?.key]);
@@ -150,36 +142,22 @@ export function Composer({ chat, newest, answerable, started, shown, pagers = []
   }, [draft.text]);
 
   /** The field empties at once, so that a second tap sends nothing, and fills again if the message was not stored. */
-  function send({ text, lane, picture, scaling, teamOnly, subject = current }: Draft): void {
-    if (scaling || (!text.trim() && !picture)) return;
-    if (new TextEncoder().encode(text).length > TEXT_BYTES_MAX) {
-      return change({ problem: "This message is too long. Send it in parts." });
-    }
+  function send(): void {
+    const written = draftOf(chat);
+    const plan = planOf(written, context);
+    if (!plan) return;
+    if ("problem" in plan) return change(plan);
     change(EMPTY);
     releaseDraft(chat);
     setAnswered(true);
     setOptions(false);
-    const { kind, name } = parseAddress(chat);
-    const people = teamOnly ? [] : pagersOf(shown, subject).filter(({ automated }) => !automated);
-    const also = people.map((pager) => parseAddress(pager.chat).name);
-    const to = kind === "team" ? { team: name, also } : { to: formatAddress({ kind, name }) };
-    const settled = staysOpen(shown, subject, teamOnly) ? [] : answeredBy(shown, subject);
-    ask("send", { ...to, text: text.trim(), lane, photo: picture, personal, ends_draft: true }).then(
+    ask("send", plan.request).then(
       () =>
-        answer(settled, text).then(onSent, (error: unknown) =>
+        answer(plan.answers).then(onSent, (error: unknown) =>
           change({ problem: `Your reply was sent, but the STAT is still open. ${explain(error)}` }),
         ),
       (error: unknown) => {
-        const since = draftOf(chat);
-        const problem = slugOf(error) === "closed" ? UNCERTAIN : `Not sent. ${explain(error)}`;
-        change({
-          text: [text, since.text].filter(Boolean).join("\n"),
-          lane,
-          subject,
-          teamOnly: teamOnly || since.teamOnly,
-          picture: since.picture ?? picture,
-          problem,
-        });
+        change(afterFailure({ ...written, subject: plan.subject }, draftOf(chat), error));
         setAnswered(false);
       },
     );
@@ -200,7 +178,7 @@ export function Composer({ chat, newest, answerable, started, shown, pagers = []
   function onKeyDown(event: KeyboardEvent): void {
     if (event.key !== "Enter" || event.shiftKey || !hasKeyboard()) return;
     event.preventDefault();
-    send(draftOf(chat));
+    send();
   }
 
   function laneToggle(lane: Lane): VNode {
@@ -216,11 +194,11 @@ export function Composer({ chat, newest, answerable, started, shown, pagers = []
   const urgent = draft.lane === "urgent"; // The chosen priority always stands beside the text.
   return (
     <div class={`composer ${draft.lane}`}>
-      <div class="notes" tabIndex={draft.problem || stat || outsiders.length > 0 ? 0 : undefined}>
+      <div class="notes" tabIndex={draft.problem || hints.aboutStat || hints.pagers.length > 0 ? 0 : undefined}>
         <Problem text={draft.problem} />
-        {stat && <StatEffect stat={stat} busy={isBusy(draft.text)} open={staysOpen(shown, about, teamOnly)} />}
-        {outsiders.length > 0 && <Pagers pagers={outsiders} teamOnly={teamOnly} onToggle={() => change({ teamOnly: !teamOnly })} />}
-        {asRole && (!stat || personal) && <AsRole role={asRole} personal={personal} onToggle={() => setPersonal(!personal)} />}
+        {hints.stat && <Hint phrase={hints.stat} />}
+        {hints.pagers.length > 0 && <Pagers hints={hints} teamOnly={teamOnly} onToggle={() => change({ teamOnly: !teamOnly })} />}
+        {hints.role && <AsRole hint={hints.role} personal={personal} onToggle={() => setPersonal(!personal)} />}
         {(draft.lane === "stat" || isRole(chat)) && <MayReach chat={chat} shown={draft.lane === "stat"} holder={holder} />}
         {picture && (
           <div class="attachment">
@@ -230,15 +208,15 @@ export function Composer({ chat, newest, answerable, started, shown, pagers = []
         )}
       </div>
       {/* A quick reply only fills the field, so that a slip sends nothing. */}
-      {offered && (
+      {quick && (
         <div ref={replies.ref} class="replies" role="group" aria-label="Quick replies" hidden={options}>
           {QUICK_REPLIES.map((text) => (
             <button
               key={text}
               type="button"
-              aria-pressed={text === chosen}
+              aria-pressed={text === quick.chosen}
               aria-disabled={!replies.steady}
-              onClick={replies.guard(() => change({ text: text === chosen ? "" : text, subject: current }))}
+              onClick={replies.guard(() => change(afterQuickReply(draft, context, text)))}
             >
               {text}
             </button>
@@ -268,7 +246,7 @@ export function Composer({ chat, newest, answerable, started, shown, pagers = []
           rows={1}
           dir="auto"
           aria-label="Message"
-          placeholder={picture ? "Caption" : draft.lane === "routine" ? "Message" : `${LANES[draft.lane]} message`}
+          placeholder={placeholderOf(draft)}
           autocomplete={FIELD_AUTOCOMPLETE}
           spellcheck={!hasKeyboard()} // Some desktop browsers check spelling on their maker's servers.
           value={draft.text}
@@ -279,9 +257,9 @@ export function Composer({ chat, newest, answerable, started, shown, pagers = []
           type="button"
           class="icon-button send"
           aria-label="Send"
-          aria-disabled={empty || draft.scaling !== undefined}
+          aria-disabled={!canSend(draft)}
           onMouseDown={keepFocus}
-          onClick={() => send(draftOf(chat))}
+          onClick={send}
         >
           <Icon name="send" />
         </button>

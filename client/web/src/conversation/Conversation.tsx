@@ -17,7 +17,9 @@ import { Identity } from "../ui/Identity";
 import type { Open } from "../view";
 import { Composer } from "./Composer";
 import { About, Receipts } from "./Details";
+import { endingOf } from "./entries";
 import { useHistory } from "./history";
+import { noticeSender } from "./message";
 import { useShown } from "./reading";
 import { Timeline } from "./Timeline";
 
@@ -39,11 +41,10 @@ export function Conversation({ peer, chat, at, open, onBack }: Props): VNode {
   const started = chat?.last.change === "create" && chat.unread === 0; // Its starter has come to write.
   const title = useFocus<HTMLHeadingElement>(chat !== undefined && !started && !hasKeyboard());
   const last = history.messages?.at(-1);
-  const written = history.messages?.filter(({ change }) => !change).at(-1);
+  const { newest, behind, answerable } = endingOf(chat, history.messages ?? [], at);
   const outside = peer.group?.member === false;
-  const behind = at !== undefined && last !== undefined && last.key < (chat?.last.key ?? 0);
   const service = peer.chat === SERVICE_CHAT;
-  const caller = last?.cover?.sender ?? last?.service?.sender;
+  const caller = last && noticeSender(last);
   const role = useHolding(peer.chat, chat?.last.key);
   const showNewest = (): void => open(peer);
   useDirect(peer.chat);
@@ -99,8 +100,8 @@ export function Conversation({ peer, chat, at, open, onBack }: Props): VNode {
       {!service && !outside && (
         <Composer
           chat={peer.chat}
-          newest={Math.max(chat?.last.key ?? 0, last?.key ?? 0)}
-          answerable={!behind && written?.mine === false && written.sealing === "device"}
+          newest={newest}
+          answerable={answerable}
           started={started}
           shown={shown}
           pagers={chat?.pagers}

@@ -2,8 +2,8 @@
 import type { VNode } from "preact";
 
 import { parseAddress, userChat } from "../address";
-import type { Contact, Member, Message, Peer } from "../device/api";
-import { explain, reason } from "../errors";
+import type { Contact, Peer } from "../device/api";
+import { explain } from "../errors";
 import { Members } from "../groups/Members";
 import { type Holding, RoleFacts } from "../roles/Holder";
 import { ask, refresh, useLoaded } from "../session";
@@ -12,24 +12,17 @@ import { Problem, useAction } from "../ui/action";
 import { Confirm } from "../ui/Confirm";
 import { Dialog } from "../ui/Dialog";
 import { Icon } from "../ui/Icon";
-import { changeDraft, EMPTY, saveDrafts } from "./drafts";
+import { EMPTY } from "./compose";
+import { changeDraft, saveDrafts } from "./drafts";
 import { Reached } from "./Reach";
 import { Outcomes } from "./Recall";
-import { devicesAre, memberNames, progressOf } from "./status";
+import { notesOn, recipientsOf } from "./recipients";
+import { memberNames, progressOf } from "./status";
 
-const ORDER = ["refused", "expired", "waiting", "sent", "delivered", "read"];
-
-function recipientsOf({ chat, people = [], state, warning, notified }: Message, peer: Peer): Member[] {
-  const { kind, name } = parseAddress(chat);
-  return kind === "user" ? [{ person: name, name: peer.name, state: state as Member["state"], time: 0, warning, notified }] : [...people];
-}
-
-/** How far a message has got with each recipient. Those who have not seen it come first. */
+/** How far a message has got with each recipient. */
 export function Receipts({ id, peer, onClose }: { id: string; peer: Peer; onClose: () => void }): VNode {
   const { value, error } = useLoaded(() => ask("message", { id }), [id]);
-  const members = (value ? recipientsOf(value.message, peer) : []).sort(
-    (one, other) => ORDER.indexOf(one.state) - ORDER.indexOf(other.state),
-  );
+  const members = value ? recipientsOf(value.message, peer) : [];
   const nameOf = memberNames(members);
   if (value?.message.recalled)
     return (
@@ -51,9 +44,9 @@ export function Receipts({ id, peer, onClose }: { id: string; peer: Peer; onClos
                 <Icon name={icon} />
                 {text} {member.time > 0 && moment(member.time)}
               </span>
-              {member.error && <small>{reason(member.error, member.error.replaceAll("-", " "))}</small>}
-              {member.warning && <small>All devices are {devicesAre(member.warning)}.</small>}
-              {member.outsider && <small>Not in this team. They paged it.</small>}
+              {notesOn(member).map((note) => (
+                <small key={note}>{note}</small>
+              ))}
             </li>
           );
         })}

@@ -2,12 +2,13 @@
 import type { VNode } from "preact";
 import { useState } from "preact/hooks";
 
-import { isRole, userChat } from "../address";
-import type { Message, Person } from "../device/api";
+import { isRole } from "../address";
+import type { Message } from "../device/api";
 import { useRecheck } from "../platform/recheck";
 import { ask, useLoaded } from "../session";
 import { peerName } from "../text";
 import { Dialog } from "../ui/Dialog";
+import { standbyOf } from "./recipients";
 import { memberName, names } from "./status";
 
 const RECHECK_MS = 15_000;
@@ -50,11 +51,9 @@ export function MayReach({ chat, shown, holder }: { chat: string; shown: boolean
 }
 
 /** Below the recipients of a message that has been sent. */
-export function Reached({ message: { told = [], planned = [], people = [], acknowledged, closed, lane } }: { message: Message }): VNode {
-  const isListed = ({ person }: Person): boolean =>
-    people.some((member) => member.person === person) || told.some(({ chat }) => chat === userChat(person));
-  const others = planned.filter((person) => !isListed(person));
-  const goesOn = lane === "stat" && !acknowledged && !closed;
+export function Reached({ message }: { message: Message }): VNode {
+  const { told = [] } = message;
+  const standby = standbyOf(message);
   return (
     <>
       {told.length > 0 && (
@@ -65,11 +64,11 @@ export function Reached({ message: { told = [], planned = [], people = [], ackno
           </p>
         </>
       )}
-      {others.length > 0 && (
+      {standby.people.length > 0 && (
         <>
-          <h3>{goesOn ? "May get it if nobody acknowledges" : "Could read it only if it went on to them"}</h3>
+          <h3>{standby.heading}</h3>
           <p>
-            <bdi>{others.map(memberName).join(", ")}</bdi>
+            <bdi>{standby.people.map(memberName).join(", ")}</bdi>
           </p>
         </>
       )}

@@ -7,6 +7,7 @@ import { preview } from "../text";
 import { Problem, useAction } from "../ui/action";
 import { Dialog } from "../ui/Dialog";
 import { Icon } from "../ui/Icon";
+import { recallMustWait } from "./message";
 import { memberNames, OUTCOMES } from "./status";
 
 export function RecallDialog({ message, onClose }: { message: Message; onClose: () => void }): VNode {
@@ -26,7 +27,7 @@ export function RecallDialog({ message, onClose }: { message: Message; onClose: 
         It is removed from their devices and yours, and a marker stays. You will see whether anybody had read it.
         {message.lane === "stat" && " The STAT stops ringing, and nobody else is called."}
       </p>
-      {online === false && message.state !== "waiting" && (
+      {recallMustWait(message, online) && (
         <p class="problem">You are offline. They keep it until Wardpost is open and connected again. If it matters, call.</p>
       )}
       <Problem text={action.problem} />

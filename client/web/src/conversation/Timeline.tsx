@@ -2,12 +2,12 @@ import { type ComponentProps, Fragment, type RefObject, type VNode } from "preac
 import { useEffect, useLayoutEffect, useMemo, useRef, useState } from "preact/hooks";
 
 import { isUnread, type Message } from "../device/api";
-import { inOrderOfEvents } from "../groups/change";
-import { clock, count, day, moment, visible } from "../text";
+import { clock, moment, visible } from "../text";
 import { Problem } from "../ui/action";
 import { Icon } from "../ui/Icon";
 import { scrollList } from "../ui/steady";
 import { Bubble } from "./Bubble";
+import { entriesOf, jumpLabel } from "./entries";
 import type { History } from "./history";
 import { useReading } from "./reading";
 import { useNamesakes } from "./Sender";
@@ -111,37 +111,33 @@ export function Timeline({ chat, list, shown, history, reused = 0, at, showNewes
         )}
         {/* A tap can unfold a message, after which the list may no longer be at its end. */}
         <ol onClick={() => requestAnimationFrame(measure)}>
-          {inOrderOfEvents(messages ?? []).map((message, index, all) => {
-            const previous = all[index - 1];
-            const newDay = !previous || day(previous.written) !== day(message.written);
-            return (
-              <Fragment key={message.key}>
-                {newDay && <li class="divider">{day(message.written)}</li>}
-                {message.key === place.firstUnread && previous && <li class="divider new">New</li>}
-                {message.change ? (
-                  <li class="change" data-key={message.key}>
-                    {visible(message.text)} <time>{clock(message.written)}</time>
-                  </li>
-                ) : (
-                  <CachedBubble
-                    message={message}
-                    inherited={message.written < reused}
-                    shown={shown.includes(message)}
-                    found={message.key === at}
-                    follows={!newDay && previous.from === message.from}
-                    namesake={hasNamesake(message)}
-                    onDetails={onDetails}
-                  />
-                )}
-              </Fragment>
-            );
-          })}
+          {entriesOf(messages ?? [], place.firstUnread).map(({ message, day, firstNew, follows }) => (
+            <Fragment key={message.key}>
+              {day && <li class="divider">{day}</li>}
+              {firstNew && <li class="divider new">New</li>}
+              {message.change ? (
+                <li class="change" data-key={message.key}>
+                  {visible(message.text)} <time>{clock(message.written)}</time>
+                </li>
+              ) : (
+                <CachedBubble
+                  message={message}
+                  inherited={message.written < reused}
+                  shown={shown.includes(message)}
+                  found={message.key === at}
+                  follows={follows}
+                  namesake={hasNamesake(message)}
+                  onDetails={onDetails}
+                />
+              )}
+            </Fragment>
+          ))}
         </ol>
       </div>
       {(showNewest ?? (!atEnd || (stat && !isAhead(stat.key)))) && (
         <button type="button" class={`jump${stat ? " stat" : ""}`} onClick={stat || !showNewest ? () => show(stat?.key) : showNewest}>
           <Icon name="down" />
-          {stat ? "Unread STAT" : unread.length > 0 ? count(unread.length, "unread message") : "Newest"}
+          {jumpLabel(unread)}
         </button>
       )}
     </div>

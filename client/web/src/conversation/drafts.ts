@@ -1,26 +1,11 @@
 // What has been typed but not sent. It follows the typing into the device's encrypted store, and is kept nowhere else.
 import { useEffect, useState } from "preact/hooks";
 
-import type { Lane } from "../device/api";
 import { ask } from "../session";
-import { QUICK_REPLIES, type Subject } from "./reply";
+import { type Draft, EMPTY, isWorthKeeping } from "./compose";
 
 const SAVE_MS = 500;
 
-export interface Draft {
-  text: string;
-  lane: Lane;
-  /** A JPEG in base64. */
-  picture?: string;
-  /** The picture that is being prepared. Until it is ready, its caption must not leave. */
-  scaling?: File;
-  subject?: Subject;
-  /** No pager gets it. */
-  teamOnly: boolean;
-  problem: string;
-}
-
-export const EMPTY: Draft = { text: "", lane: "routine", picture: undefined, subject: undefined, teamOnly: false, problem: "" };
 const drafts = new Map<string, Draft>();
 /** The drafts that the store has, or has been sent. */
 const stored = new Map<string, Draft>();
@@ -31,10 +16,6 @@ const refused = new Set<string>();
 const changes = new EventTarget();
 let timer: number | undefined;
 let loading: Promise<void> | undefined;
-
-/** A quick reply may have been chosen by a slip, and costs one tap to choose again. */
-const isWorthKeeping = ({ text, picture }: Draft): boolean =>
-  picture !== undefined || (text.trim() !== "" && !QUICK_REPLIES.includes(text));
 
 export const draftOf = (chat: string): Draft => drafts.get(chat) ?? EMPTY;
 export const hasUnsavedDrafts = (): boolean => unsaved.size + refused.size > 0;

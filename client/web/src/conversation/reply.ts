@@ -1,7 +1,6 @@
 // Which STAT messages a reply answers, and who outside a team gets it.
 import { parseAddress } from "../address";
 import type { Message, Pager } from "../device/api";
-import { ask } from "../session";
 
 export const QUICK_REPLIES = ["On my way", "Will call", "Received", "Busy"];
 
@@ -44,10 +43,13 @@ export function pagersOf(shown: Message[], subject: Subject): Pager[] {
 export const staysOpen = (shown: Message[], subject: Subject, teamOnly: boolean): boolean =>
   teamOnly && pagersOf(shown, subject).length > 0;
 
+export interface Answer {
+  request: "acknowledge" | "decline";
+  key: number;
+}
+
 /** "Busy" never acknowledges, also where declining is not available. */
-export async function answer(stats: Message[], reply: string): Promise<void> {
-  for (const { key, declinable } of stats) {
-    if (!isBusy(reply)) await ask("acknowledge", { key });
-    else if (declinable) await ask("decline", { key });
-  }
+export function answersTo(stats: Message[], reply: string): Answer[] {
+  if (!isBusy(reply)) return stats.map(({ key }) => ({ request: "acknowledge", key }));
+  return stats.filter(({ declinable }) => declinable).map(({ key }) => ({ request: "decline", key }));
 }

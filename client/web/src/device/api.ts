@@ -169,6 +169,13 @@ export interface Chat extends Peer {
   last: Message;
 }
 
+/** A list of STAT messages is absent if it would be empty. */
+export interface Lists {
+  chats: Chat[];
+  unacknowledged?: Message[];
+  overdue?: Message[];
+}
+
 export interface PushStatus {
   state: "unconfigured" | "off" | "denied" | "on" | "gone" | "refused" | "unreachable";
   testing?: boolean;
@@ -200,7 +207,7 @@ export interface Requests {
   unlock: [{ pin?: string; secret?: string; check: true }, unknown];
   biometric: [{ pin: string; credential: string; secret: string } | Nothing, unknown];
   pin: [{ old?: string; new: string }, unknown];
-  chats: [Nothing, { chats: Chat[]; unacknowledged?: Message[]; overdue?: Message[] }];
+  chats: [Nothing, Lists];
   acknowledge: [{ key: number }, unknown];
   decline: [{ key: number }, unknown];
   dismiss: [{ key: number }, unknown];

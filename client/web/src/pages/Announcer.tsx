@@ -1,11 +1,11 @@
 import type { VNode } from "preact";
 import { useEffect, useRef, useState } from "preact/hooks";
 
-import { isUnread, type Lane, type Message, type State } from "../device/api";
+import type { Lane, Message, State } from "../device/api";
 import { clearNotifications, type Kind, notify, withdraw } from "../platform/notify";
 import { ring } from "../platform/ring";
 import { ask, useEvents, useLoaded } from "../session";
-import { LANES, senderName } from "../text";
+import { announcementsOf, isTakenBack, settledLanes, spokenText } from "./announcements";
 
 const REMEMBERED_MAX = 1000;
 
@@ -28,10 +28,7 @@ function useWithdrawal(kind: Kind, holds: boolean | undefined): void {
 /** Closes the notification of a message that its sender took back, unless it also stands for others. */
 async function withdrawFor({ key }: Message): Promise<void> {
   withdraw("stat", key);
-  const { chats, unacknowledged } = await ask("chats", {});
-  if (!unacknowledged) withdraw("stat");
-  if (!chats.some(({ urgent }) => urgent)) withdraw("urgent");
-  if (!chats.some(({ unread }) => unread > 0)) withdraw("routine");
+  for (const lane of settledLanes(await ask("chats", {}))) withdraw(lane);
 }
 
 /** A queued STAT leaves only while the page runs, and a phone suspends a hidden page. */
@@ -71,11 +68,10 @@ export function Announcer({ state, discreet }: { state: State; discreet: boolean
     if (event.event === "remind") announce("stat", "stat", (event.stat as Message).key);
     if (event.event !== "message") return;
     const message = event.message as Message;
-    if (!message.mine && (message.recalled || message.withdrawn)) withdrawFor(message).catch(() => undefined);
-    if ((message.acknowledged && !message.overdue) || message.closed || message.declined_here) return;
-    if (message.overdue?.dismissed === false) once("stat", "overdue", message);
-    if (message.lane === "stat" && ["refused", "expired"].includes(message.state)) once("stat", "failed", message);
-    if (isUnread(message) && once(message.lane, message.lane, message)) setLatest(message);
+    if (isTakenBack(message)) withdrawFor(message).catch(() => undefined);
+    for (const { tone, kind, spoken } of announcementsOf(message)) {
+      if (once(tone, kind, message) && spoken) setLatest(message);
+    }
   });
   useUnsentWarning(state.waiting_stat > 0);
   useWithdrawal("unsent", state.locked ? undefined : state.waiting_stat > 0);
@@ -96,12 +92,7 @@ export function Announcer({ state, discreet }: { state: State; discreet: boolean
 
   return (
     <div class="reader-only" aria-live={latest?.lane === "stat" ? "assertive" : "polite"}>
-      {latest && (
-        <p key={latest.key}>
-          {latest.change ? "A group has changed" : `${LANES[latest.lane]} message`}
-          {!discreet && !latest.change && ` from ${senderName(latest)}`}
-        </p>
-      )}
+      {latest && <p key={latest.key}>{spokenText(latest, discreet)}</p>}
     </div>
   );
 }

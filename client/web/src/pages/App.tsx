@@ -19,6 +19,7 @@ import { AlreadyEnrolled, Enrol, StartAgain } from "./Enrol";
 import { Home } from "./Home";
 import { InstallFirst, isIosTab } from "./InstallFirst";
 import { Refused, RequirePin, Unlock } from "./Locked";
+import { isHidden, type Screen, screenOf } from "./screen";
 
 /** Takes an enrolment link out of the address bar. */
 function takeLink(): string {
@@ -48,8 +49,8 @@ function Pages({ link, setLink }: { link: string; setLink: (link: string) => voi
   const open = state?.enrolled === true && !state.locked;
   useEffect(() => void (open || forgetDrafts()), [open]);
   // The new PIN, for as long as unlocking with a face or finger is on offer.
-  const [newPin, setNewPin] = useState<string>();
-  const withdrawOffer = (): void => setNewPin(undefined);
+  const [newPin, setNewPin] = useState("");
+  const withdrawOffer = (): void => setNewPin("");
   useIdle(open && state.pin && !covered, state?.idle_lock_s ?? 0, () => {
     withdrawOffer();
     setCovered(true);
@@ -71,21 +72,19 @@ function Pages({ link, setLink }: { link: string; setLink: (link: string) => voi
   setClockOffset(state.clock_offset);
   stampTap(state.clock_offset);
   if (!state.enrolled) return <Enrol state={state} link={link} setLink={setLink} onDone={offerBiometric} />;
-  const hidden = state.locked || (covered && state.pin);
-  function page(): VNode | undefined {
-    if (!state) return;
-    if (link) return <AlreadyEnrolled state={state} link={link} onDismiss={clearLink} />;
-    if (state.refused) return <Refused state={state} />;
-    if (state.locked && !state.pin)
-      return <Stopped title="Wardpost cannot open its data" text={explain(state.why)} verb="Try again" act={reload} />;
-    if (hidden) return <Unlock state={state} onUnlock={() => setCovered(false)} />;
-    if (state.pin_required && !state.pin) return <RequirePin state={state} onDone={offerBiometric} />;
-    if (newPin && state.pin) return <OfferBiometric state={state} pin={newPin} onDone={withdrawOffer} />;
-  }
+  const pages: Record<Screen, VNode> = {
+    "already-enrolled": <AlreadyEnrolled state={state} link={link} onDismiss={clearLink} />,
+    refused: <Refused state={state} />,
+    "cannot-open": <Stopped title="Wardpost cannot open its data" text={explain(state.why)} verb="Try again" act={reload} />,
+    unlock: <Unlock state={state} onUnlock={() => setCovered(false)} />,
+    "require-pin": <RequirePin state={state} onDone={offerBiometric} />,
+    "offer-biometric": <OfferBiometric state={state} pin={newPin} onDone={withdrawOffer} />,
+    home: <Home state={state} update={update} onLock={() => setCovered(true)} />,
+  };
   return (
     <>
-      {page() ?? <Home state={state} update={update} onLock={() => setCovered(true)} />}
-      <Announcer state={state} discreet={hidden} />
+      {pages[screenOf(state, { link: link !== "", covered, newPin: newPin !== "" })]}
+      <Announcer state={state} discreet={isHidden(state, covered)} />
     </>
   );
 }

@@ -7,11 +7,12 @@ import { usePreviewed } from "../conversation/reading";
 import { briefStatusOf, capacityOf } from "../conversation/status";
 import type { Chat, Message, Peer } from "../device/api";
 import { ask, useLoaded } from "../session";
-import { brief, namesakesAmong, peerName, preview, senderName } from "../text";
+import { brief, LANES, namesakesAmong, peerName, preview, senderName } from "../text";
 import { Avatar } from "../ui/Avatar";
 import { Icon } from "../ui/Icon";
 import { Identity } from "../ui/Identity";
 import type { Open } from "../view";
+import { draftsOnly, draftTag, rowsOf } from "./rows";
 
 interface RowProps {
   peer: Peer;
@@ -95,7 +96,7 @@ function DraftRow({ chat, current, open }: { chat: string; current: boolean; ope
 }
 
 function DraftTag({ chat }: { chat: string }): VNode {
-  return <span class="tag">{draftOf(chat).lane === "stat" ? "Unsent STAT draft" : "Draft"}</span>;
+  return <span class="tag">{draftTag(draftOf(chat).lane)}</span>;
 }
 
 interface Props {
@@ -107,18 +108,17 @@ interface Props {
 }
 
 export function ChatList({ chats, drafts, current, open }: Props): VNode {
-  const unbegun = drafts.filter((draft) => !chats.some(({ chat }) => chat === draft));
+  const unbegun = draftsOnly(drafts, chats);
   if (chats.length + unbegun.length === 0)
     return <p class="scroll empty">No messages yet. Find a colleague or a team by name to write the first.</p>;
   const hasNamesake = namesakesAmong(chats);
-  const sorted = [...chats].sort((one, other) => Number(other.stat) - Number(one.stat));
   return (
     <ul class="scroll rows">
-      {sorted.map((chat) => (
+      {rowsOf(chats).map(({ chat, style, priority }) => (
         <Row
           key={chat.chat}
           peer={chat}
-          style={chat.stat ? "unread stat" : chat.unread ? "unread" : ""}
+          style={style}
           time={chat.last.written}
           current={chat.chat === current}
           namesake={hasNamesake(chat)}
@@ -126,8 +126,7 @@ export function ChatList({ chats, drafts, current, open }: Props): VNode {
         >
           <Preview message={chat.last} />
           {drafts.includes(chat.chat) && <DraftTag chat={chat.chat} />}
-          {chat.stat && <span class="tag stat">STAT</span>}
-          {!chat.stat && chat.urgent && <span class="tag urgent">Urgent</span>}
+          {priority && <span class={`tag ${priority}`}>{LANES[priority]}</span>}
           {chat.unread > 0 && (
             <span class="count">
               {chat.unread}

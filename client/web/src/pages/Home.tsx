@@ -15,6 +15,7 @@ import { peerName } from "../text";
 import { Banners } from "../ui/Banners";
 import { Icon, IconButton } from "../ui/Icon";
 import type { Open, View } from "../view";
+import { isWorking, type StatAlert, statAlertsOf } from "./alerts";
 import { ChatList } from "./ChatList";
 import { OwnOffDuty } from "./Duty";
 import { SoundWarning, WakeWarning } from "./Notifications";
@@ -61,7 +62,7 @@ function useTwoPanes(): boolean {
 
 export function Home({ state, update, onLock }: { state: State; update?: () => void; onLock: () => void }): VNode {
   const lists = useLoaded(() => ask("chats", {}), []).value;
-  const { chats, unacknowledged = [], overdue = [] } = lists ?? {};
+  const chats = lists?.chats;
   const [view, go, back] = useView();
   const drafts = useDrafts();
   const twoPanes = useTwoPanes();
@@ -78,30 +79,23 @@ export function Home({ state, update, onLock }: { state: State; update?: () => v
   useNotified(lists, state.clock_offset, { toList, show });
   const search = (): void => go({ ...view, searching: true });
   const chat = chats?.find((other) => other.chat === view.peer?.chat);
-  const following = view.at === undefined && !view.searching;
-  // The last message of the open conversation has its own button.
-  const waiting = unacknowledged.filter(({ key }) => !(following && key === chat?.last.key));
-  function banner(Banner: typeof Overdue, [message, next]: Message[]): VNode | undefined {
-    const peer = chats?.find((other) => other.chat === message?.chat);
-    if (!message || !peer) return undefined;
-    return <Banner key={message.key} message={message} peer={peer} more={next !== undefined} show={() => show(peer, message)} />;
-  }
-  const working = view.peer !== undefined || view.searching === true;
+  const { unacknowledged, overdue, call, unread } = statAlertsOf(lists, view);
+  const banner = (Banner: typeof Overdue, alert?: StatAlert): VNode | undefined =>
+    alert && <Banner key={alert.message.key} {...alert} show={() => show(alert.peer, alert.message)} />;
   const listed = !view.searching && (!view.peer || twoPanes);
-  const stat = chats?.find((other) => other.stat && other.chat !== waiting[0]?.chat && !(following && other === chat));
 
   return (
-    <div class={`home${view.peer && !view.searching ? " in-conversation" : ""}${working ? " working" : ""}`}>
+    <div class={`home${view.peer && !view.searching ? " in-conversation" : ""}${isWorking(view) ? " working" : ""}`}>
       <aside aria-label="Alerts">
-        <Banners place={view} beside={waiting[0] && overdue[0] && <CallNow message={overdue[0]} />}>
-          {banner(Unacknowledged, waiting)}
+        <Banners place={view} beside={call && <CallNow message={call} />}>
+          {banner(Unacknowledged, unacknowledged)}
           {banner(Overdue, overdue)}
           {state.waiting_stat > 0 && <Unsent />}
-          {stat && working && (
-            <button type="button" class="banner stat" data-brief="Unread STAT" onClick={() => open(stat)}>
+          {unread && (
+            <button type="button" class="banner stat" data-brief="Unread STAT" onClick={() => open(unread)}>
               <Icon name="bell" />
               <b>
-                Unread STAT: <bdi>{peerName(stat)}</bdi>
+                Unread STAT: <bdi>{peerName(unread)}</bdi>
               </b>
             </button>
           )}

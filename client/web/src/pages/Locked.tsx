@@ -10,10 +10,11 @@ import { readSecret } from "../platform/authenticator";
 import { useOwnRoles } from "../roles/own";
 import { Yours } from "../roles/OwnRoles";
 import { ask, refresh, useLoaded } from "../session";
-import { count, visible } from "../text";
+import { visible } from "../text";
 import { Problem, useAction } from "../ui/action";
 import { hasKeyboard } from "../ui/focus";
 import { Panel } from "../ui/Panel";
+import { lockedAlertsOf } from "./alerts";
 import { StartAgain } from "./Enrol";
 import { SoundWarning } from "./Notifications";
 import { Outage } from "./Outage";
@@ -28,7 +29,6 @@ function Unread({ state }: { state: State }): VNode {
   const { value } = useLoaded(() => ask("chats", {}), []);
   const { held } = useOwnRoles(state);
   const overdue = value?.overdue?.[0];
-  const stat = value?.chats.some((chat) => chat.stat);
   return (
     <>
       <Outage state={state} />
@@ -39,14 +39,11 @@ function Unread({ state }: { state: State }): VNode {
         </div>
       )}
       {state.waiting_stat > 0 && <Unsent />}
-      {value?.unacknowledged && !stat && <p class="banner stat">A STAT needs your acknowledgement</p>}
-      {state.unread > 0 && (
-        <p class={`banner ${stat ? "stat" : "calm"}`}>
-          {count(state.unread, "unread message")}
-          {stat && ", including STAT"}
-          {!stat && value?.chats.some((chat) => chat.urgent) && ", including urgent"}
+      {lockedAlertsOf(value, state.unread).map(({ text, look }, index) => (
+        <p key={index} class={`banner ${look}`}>
+          {text}
         </p>
-      )}
+      ))}
       {held.map((role) => (
         <p key={role.chat}>
           <Yours role={role} />

@@ -4,6 +4,7 @@ import { useState } from "preact/hooks";
 import type { Push, PushState } from "../platform/push";
 import { useSilent } from "../platform/ring";
 import { Problem, useAction } from "../ui/action";
+import { canEnable, cannotWake } from "./alerts";
 
 const ADVICE: Record<PushState, string> = {
   on: "Notifications are on. They show no names or text, and do not ring on a muted phone.",
@@ -18,13 +19,9 @@ const ADVICE: Record<PushState, string> = {
   unreachable: "The notification service could not be reached. If a test fails too, tell your administrator.",
 };
 
-/** Without push, a page that still runs in the background can notify, if it has the permission. */
-const canEnable = ({ state = "on", permission }: Push): boolean =>
-  ["off", "failed", "gone"].includes(state) || (state === "unconfigured" && permission === "default");
-
 export function WakeWarning({ push, onOpen }: { push: Push; onOpen: () => void }): VNode | null {
   const { busy, problem, run } = useAction();
-  if (!push.state || push.state === "on") return null;
+  if (!cannotWake(push)) return null;
   return (
     <div class="banner warning wake" data-brief="No ring while closed">
       <button type="button" onClick={onOpen}>

@@ -6,6 +6,7 @@ import { useDirectChat } from "../direct/direct";
 import { reason } from "../errors";
 import { count, peerName } from "../text";
 import { Icon } from "../ui/Icon";
+import { showsOutage } from "./alerts";
 
 const QUIET_MS = 30_000;
 const QUIET_DIRECT_MS = 3000; // The conversation goes on, so nothing else shows that the server is gone.
@@ -30,7 +31,7 @@ export function Outage({ state, chats }: { state: State; chats?: Chat[] }): VNod
     };
   }, [state.online, direct]);
 
-  if (state.online || !(long || state.obstacle)) return null;
+  if (!showsOutage(state, long)) return null;
   if (direct) {
     return (
       <div class="banner warning" role="alert" data-brief="Direct connection only">

@@ -2,24 +2,22 @@
 import type { VNode } from "preact";
 import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
 
-import { calleeOf, CallNow, noNumberFor } from "../call/Call";
+import { CallNow } from "../call/Call";
+import { calleeOf, noNumberFor } from "../call/callee";
 import { Answers } from "../conversation/Acknowledgement";
 import { endsInView, usePreviewed } from "../conversation/reading";
 import { capacityOf, coversTold, declinedBy, failedAnswer, whyHere } from "../conversation/status";
-import { isUnread, type Message, type Peer } from "../device/api";
+import { isUnread } from "../device/api";
 import { ask } from "../session";
 import { isPreviewWhole, peerName, preview } from "../text";
 import { Problem, useAction } from "../ui/action";
 import { Icon } from "../ui/Icon";
 import { useSteady } from "../ui/steady";
+import { cautionsOf, type StatAlert } from "./alerts";
 
 const UNSENT_MS = 3000;
 
-interface Props {
-  message: Message;
-  peer: Peer;
-  /** Another one takes its place when it is dealt with. */
-  more: boolean;
+interface Props extends StatAlert {
   show: () => void;
 }
 
@@ -50,8 +48,7 @@ export function Unacknowledged({ message, peer, more, show }: Props): VNode {
           {isUnread(message) && "Unread "}STAT: <bdi>{peerName(peer)}</bdi>
         </button>
         <p ref={excerpt} class="excerpt" dir="auto">
-          {message.unauthenticated && "(Sender not verified) "}
-          {(message.late || message.claimed !== undefined) && "(May be old) "}
+          {cautionsOf(message)}
           {preview(message)}
         </p>
         {message.addressed && (

@@ -1,34 +1,12 @@
 // Leads from a tapped notification to its conversation.
 import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
 
-import type { Chat, Message, Requests } from "../device/api";
+import type { Chat, Lists, Message } from "../device/api";
 import { onTap, takeTap, type Tapped } from "../platform/tapped";
+import { targetOf } from "./target";
 
 const WAIT_MS = 30_000; // For the message to arrive. Later, nobody may be looking.
 const KINDS = ["", "routine", "urgent", "stat", "overdue", "failed"];
-
-type Lists = Requests["chats"][1];
-
-/**
- * The message of a push was not on the device when its notification appeared, so it is one that has arrived since. Older
- * unread messages never count: opening one would mark it as read. Only an open STAT rings again, and so may be meant.
- */
-function messageOf({ kind, at, key, clockOffset = 0 }: Tapped, lists: Lists): { message?: Message; sure: boolean } {
-  const { chats, unacknowledged = [], overdue = [] } = lists;
-  const lasts = chats.map(({ last }) => last);
-  const named = [...unacknowledged, ...overdue, ...lasts].find((message) => message.key === key);
-  if (named || kind === "failed") return { message: named, sure: true };
-  if (kind === "overdue") return { message: overdue[0], sure: false };
-
-  const isNew = ({ received = 0 }: Message): boolean => received >= at + clockOffset;
-  const fresh = chats.filter(({ last }) => isNew(last));
-  const lastOf = (wanted: (chat: Chat) => boolean): Message | undefined => fresh.find(wanted)?.last;
-  const stat = unacknowledged.find(isNew) ?? lastOf((chat) => chat.stat || chat.last.lane === "stat");
-  const urgent = lastOf((chat) => chat.urgent || chat.last.lane === "urgent");
-  const routine = lastOf((chat) => chat.last.lane === "routine") ?? lastOf((chat) => chat.unread > 1);
-  const arrived = kind ? { stat, urgent, routine }[kind] : (stat ?? urgent ?? routine);
-  return arrived ? { message: arrived, sure: true } : { message: kind === "stat" ? unacknowledged[0] : undefined, sure: false };
-}
 
 interface Ways {
   /** Leaves whatever is open, so that the user does not answer in the wrong conversation. */
@@ -69,7 +47,7 @@ export function useNotified(lists: Lists | undefined, clockOffset: number, ways:
 
   useLayoutEffect(() => {
     if (!tapped || !lists) return;
-    const { message, sure } = messageOf(tapped, lists);
+    const { message, sure } = targetOf(tapped, lists);
     const chat = lists.chats.find((other) => other.chat === message?.chat);
     if (message && chat && message.key !== shown.current) ways.show(chat, message);
     shown.current = message?.key;

@@ -11,8 +11,9 @@ import { Dialog } from "../ui/Dialog";
 import { Icon, IconButton } from "../ui/Icon";
 import { Identity } from "../ui/Identity";
 import { Until, untilOf } from "../ui/Until";
+import type { OwnRoles } from "./held";
 import { Holder } from "./Holder";
-import { dismissEnded, type OwnRoles } from "./own";
+import { dismissEnded } from "./own";
 
 const HOUR_MS = 3_600_000;
 const CANDIDATES_SHOWN = 8;

@@ -4,6 +4,7 @@ import type { Role, State } from "../device/api";
 import { useRecheck } from "../platform/recheck";
 import { ask, refresh, useLoaded } from "../session";
 import { now } from "../text";
+import { afterAnswer, announcedIn, NONE, type OwnRoles, without } from "./held";
 
 // The request goes to every shard, so those without a role ask seldom. A new holder is told by an event.
 const RECHECK_MS = 60_000;
@@ -11,43 +12,14 @@ const IDLE_RECHECK_MS = 15 * 60_000;
 const RETRY_MS = 15_000;
 const NOTICES_READ = 100;
 
-export interface OwnRoles {
-  held: Role[];
-  /** Those that the user may take. */
-  others: Role[];
-  /** Those that stopped being the user's while the app ran, until that is dismissed. */
-  ended: Role[];
-}
-
-const NONE: OwnRoles = { held: [], others: [], ended: [] };
-
 // It outlives the lock screen.
 let last = { user: "", own: NONE, partial: false };
 
-const without = (roles: Role[], others: Role[]): Role[] => roles.filter(({ chat }) => !others.some((other) => other.chat === chat));
-
-/** What the cluster's notices say, for an app that starts without a connection. */
-async function announced(): Promise<Role[]> {
-  const roles = new Map<string, Role>();
-  const { messages } = await ask("messages", { chat: SERVICE_CHAT, count: NOTICES_READ });
-  // The two kinds travel in different lanes, so one can overtake the other.
-  for (const { service } of messages.sort((one, other) => one.written - other.written)) {
-    if (service?.kind === "role") roles.set(service.role.chat, { ...service.role, until: service.until, mine: true });
-    if (service?.kind === "role-ended") roles.delete(service.role.chat);
-  }
-  return [...roles.values()];
-}
-
-/** Without an answer from its shard, a role stays the user's until its known end. */
 async function load(user: string): Promise<void> {
-  const { roles, partial } = await ask("roles", {}).catch(() => ({ roles: [], partial: true }));
+  const answer = await ask("roles", {}).catch(() => ({ roles: [], partial: true }));
   const first = last.user !== user;
-  const known = first && partial ? await announced() : [];
-  const before = first ? NONE : last.own;
-  const unconfirmed = partial ? without([...known, ...before.held], roles) : [];
-  const held = [...roles.filter(({ mine }) => mine), ...unconfirmed.filter(({ until = 0 }) => until > now())];
-  const others = roles.filter(({ mine, eligible }) => eligible && !mine);
-  last = { user, partial, own: { held, others, ended: without([...before.ended, ...before.held], held) } };
+  const notices = first && answer.partial ? (await ask("messages", { chat: SERVICE_CHAT, count: NOTICES_READ })).messages : [];
+  last = { user, partial: answer.partial, own: afterAnswer(first ? NONE : last.own, answer, announcedIn(notices), now()) };
 }
 
 export function dismissEnded(role: Role): void {

@@ -1,0 +1,13 @@
+// Whom to call about an overdue STAT, and what to say if there is no number.
+import type { Message, Peer } from "../device/api";
+
+/** The recipient, or else the latest cover who has a number. */
+export function calleeOf({ overdue }: Message): { number: string; cover?: Peer } | undefined {
+  if (overdue?.phone) return { number: overdue.phone };
+  const cover = overdue?.told.filter(({ phone }) => phone).at(-1);
+  return cover?.phone ? { number: cover.phone, cover } : undefined;
+}
+
+export const NO_NUMBER = "No telephone number is listed. Ask your hospital's switchboard.";
+const NO_GROUP_NUMBER = "A group has no telephone number. To call a member, open your conversation with them.";
+export const noNumberFor = ({ group }: Message): string => (group ? NO_GROUP_NUMBER : NO_NUMBER);

@@ -1,0 +1,83 @@
+// Which banners stand above the conversations and on the lock screen.
+import type { Chat, Lists, Message, State } from "../device/api";
+import type { Push } from "../platform/push";
+import { count } from "../text";
+import type { View } from "../view";
+
+export interface StatAlert {
+  message: Message;
+  peer: Chat;
+  /** Another one takes its place when it is dealt with. */
+  more: boolean;
+}
+
+export interface StatAlerts {
+  /** The first STAT that the user must answer. */
+  unacknowledged?: StatAlert;
+  /** The first of the user's own that nobody has answered in time. */
+  overdue?: StatAlert;
+  /** That overdue STAT, if another banner comes before its own. Its call button stays in view. */
+  call?: Message;
+  /** A conversation with an unread STAT that nothing else on the screen points to. */
+  unread?: Chat;
+}
+
+function firstOf([message, next]: Message[], chats: Chat[]): StatAlert | undefined {
+  const peer = chats.find(({ chat }) => chat === message?.chat);
+  if (!message || !peer) return undefined;
+  return { message, peer, more: next !== undefined };
+}
+
+/** Whether the user has left the conversation list. */
+export const isWorking = ({ peer, searching }: View): boolean => peer !== undefined || searching === true;
+
+export function statAlertsOf(lists: Lists | undefined, view: View): StatAlerts {
+  const { chats = [], unacknowledged = [], overdue = [] } = lists ?? {};
+  const atEnd = view.at === undefined && !view.searching;
+  const followed = atEnd ? chats.find(({ chat }) => chat === view.peer?.chat) : undefined;
+  // The last message of the open conversation has its own button.
+  const waiting = unacknowledged.filter(({ key }) => key !== followed?.last.key);
+  const unread = chats.find((chat) => chat.stat && chat.chat !== waiting[0]?.chat && chat !== followed);
+  return {
+    unacknowledged: firstOf(waiting, chats),
+    overdue: firstOf(overdue, chats),
+    call: waiting.length > 0 ? overdue[0] : undefined,
+    unread: isWorking(view) ? unread : undefined,
+  };
+}
+
+/** What stands before the text of a STAT in its banner, from which it can be acknowledged without its notes being seen. */
+export function cautionsOf({ unauthenticated, late, claimed }: Message): string {
+  const unverified = unauthenticated ? "(Sender not verified) " : "";
+  const old = late || claimed !== undefined ? "(May be old) " : "";
+  return unverified + old;
+}
+
+export interface LockedAlert {
+  text: string;
+  look: "stat" | "calm";
+}
+
+/** What is waiting, without names or text. */
+export function lockedAlertsOf(lists: Lists | undefined, unread: number): LockedAlert[] {
+  const { chats = [], unacknowledged } = lists ?? {};
+  const stat = chats.some((chat) => chat.stat);
+  const alerts: LockedAlert[] = [];
+  if (unacknowledged && !stat) alerts.push({ text: "A STAT needs your acknowledgement", look: "stat" });
+  if (unread === 0) return alerts;
+  const text = count(unread, "unread message");
+  if (stat) alerts.push({ text: `${text}, including STAT`, look: "stat" });
+  else if (chats.some((chat) => chat.urgent)) alerts.push({ text: `${text}, including urgent`, look: "calm" });
+  else alerts.push({ text, look: "calm" });
+  return alerts;
+}
+
+/** An obstacle does not pass by itself, so it is shown at once. Any other outage is shown when it has lasted `long`. */
+export const showsOutage = ({ online, obstacle }: State, long: boolean): boolean => !online && (long || obstacle !== undefined);
+
+/** Whether the device is known not to ring while the app is closed. */
+export const cannotWake = ({ state }: Push): boolean => state !== undefined && state !== "on";
+
+/** Without push, a page that still runs in the background can notify, if it has the permission. */
+export const canEnable = ({ state = "on", permission }: Push): boolean =>
+  ["off", "failed", "gone"].includes(state) || (state === "unconfigured" && permission === "default");

@@ -1,0 +1,208 @@
+// What the composer says about a reply, and what sending it does.
+import assert from "node:assert/strict";
+import { test } from "node:test";
+
+import { at, stat } from "./examples.mjs";
+import { load } from "./load.mjs";
+
+const { afterFailure, afterQuickReply, afterWriting, DeviceError, EMPTY, hintsOf, isWorthKeeping, placeholderOf, planOf, quickRepliesOf } =
+  await load("conversation/compose", "device/device");
+
+const ALICE = { chat: "@alice", name: "Alice Ng" };
+const BOB = { chat: "@bob", name: "Bob Roy" };
+const LAB = { chat: "@lab", name: "Laboratory", automated: true };
+const fromBob = (members) => stat({ from: "bob", from_name: "Bob Roy", ...members });
+
+/** A conversation in which these STAT messages have been on screen. */
+function showing(shown, members) {
+  return { chat: "@alice", newest: shown.at(-1)?.key ?? 1, awaitsReply: true, shown, pagers: [], personal: false, ...members };
+}
+const inTeam = (shown, pagers = []) => showing(shown, { chat: "#icu", pagers });
+const type = (text, context, draft = EMPTY) => ({ ...draft, ...afterWriting(draft, context, { text }) });
+const tap = (text, context, draft = EMPTY) => ({ ...draft, ...afterQuickReply(draft, context, text) });
+const answers = (draft, context) => planOf(draft, context).answers.map(({ request, key }) => `${request} ${key}`);
+
+function hints(draft, context) {
+  const { stat, pagers, role } = hintsOf(draft, context);
+  return [stat, ...pagers.map(({ phrase }) => phrase), role].filter(Boolean).map((phrase) => phrase.join(""));
+}
+
+test("a reply acknowledges the STAT on screen, and says so before it is written", () => {
+  const context = showing([stat()]);
+  assert.deepEqual(hints(EMPTY, context), ["A reply acknowledges the STAT from Alice Ng. “Busy” declines it."]);
+  assert.deepEqual(answers(type("Coming", context), context), ["acknowledge 1"]);
+});
+
+test("a reply that begins with the word Busy declines", () => {
+  const context = showing([stat()]);
+  assert.deepEqual(hints(type("Busy", context), context), ["A reply that begins with “Busy” declines the STAT from Alice Ng."]);
+  for (const text of ["Busy", " busy, in theatre", "BUSY!"]) assert.deepEqual(answers(type(text, context), context), ["decline 1"], text);
+  for (const text of ["Not busy", "Busybody"]) assert.deepEqual(answers(type(text, context), context), ["acknowledge 1"], text);
+});
+
+test("Busy does not acknowledge a STAT that cannot be declined", () => {
+  const context = showing([stat({ declinable: undefined })]);
+  assert.deepEqual(hints(EMPTY, context), ["A reply acknowledges the STAT from Alice Ng."]);
+  assert.deepEqual(hints(type("Busy", context), context), []);
+  assert.deepEqual(answers(type("Busy", context), context), []);
+});
+
+test("a reply does not acknowledge a STAT that has not been on screen", () => {
+  const context = showing([], { newest: 7 });
+  assert.deepEqual(hints(EMPTY, context), []);
+  assert.deepEqual(answers(type("Coming", context), context), []);
+});
+
+test("a reply does not acknowledge a STAT that arrived while it was being written", () => {
+  const later = showing([stat({ key: 1 }), stat({ key: 2 })]);
+  const begun = type("Com", showing([stat({ key: 1 })]));
+  assert.deepEqual(answers(type("Coming", later, begun), later), ["acknowledge 1"]);
+
+  const first = showing([stat({ key: 2 })]);
+  const chatter = type("Lunch?", first, type("Lun", showing([])));
+  assert.deepEqual(hints(chatter, first), []);
+  assert.deepEqual(answers(chatter, first), []);
+});
+
+test("a reply that is deleted and begun again is about the STAT messages on screen now", () => {
+  const later = showing([stat({ key: 1 }), stat({ key: 2 })]);
+  const deleted = type("", later, type("Lun", showing([], { newest: 0 })));
+  assert.match(hints(deleted, later)[0], /^A reply acknowledges/);
+  assert.deepEqual(answers(type("Coming", later, deleted), later), ["acknowledge 1", "acknowledge 2"]);
+});
+
+test("a reply does not take back a decline", () => {
+  const context = showing([stat({ declined_here: { time: at(9) } })]);
+  assert.deepEqual(hints(EMPTY, context), []);
+  assert.deepEqual(answers(type("Try Dr Roy", context), context), []);
+});
+
+test("in a team, a reply answers and reaches only the last person who paged", () => {
+  const context = inTeam([fromBob({ key: 1 }), stat({ key: 2 }), fromBob({ key: 3 })], [ALICE, BOB]);
+  const draft = type("On my way", context);
+  assert.deepEqual(hints(draft, context), [
+    "A reply acknowledges the STAT from Bob Roy. “Busy” declines it.",
+    "Bob Roy paged this team and also gets your reply.",
+  ]);
+  assert.deepEqual(answers(draft, context), ["acknowledge 1", "acknowledge 3"]);
+  assert.deepEqual(planOf(draft, context).request.also, ["bob"]);
+});
+
+test("a reply does not pass to another person's STAT when a colleague answers the one that it was about", () => {
+  const draft = type("On my way", inTeam([stat({ key: 1 }), fromBob({ key: 2 })], [ALICE, BOB]));
+  const later = { ...inTeam([stat({ key: 1 })], [ALICE, BOB]), newest: 2 };
+  assert.deepEqual(answers(draft, later), []);
+  assert.deepEqual(planOf(draft, later).request.also, ["bob"]);
+});
+
+test("a notice about a STAT counts as its writer's", () => {
+  const notice = stat({ key: 2, from: "wardpost", cover: { sender: BOB, to: { chat: "#icu" }, time: at(9) } });
+  const context = inTeam([fromBob({ key: 1 }), notice]);
+  assert.deepEqual(answers(type("Coming", context), context), ["acknowledge 1", "acknowledge 2"]);
+});
+
+test("Team only keeps a reply from the pager, and leaves their STAT open", () => {
+  const context = inTeam([stat()], [ALICE]);
+  const draft = { ...type("Who is nearest?", context), teamOnly: true };
+  assert.deepEqual(hints(draft, context), [
+    "This message does not answer the STAT from Alice Ng.",
+    "Alice Ng paged this team and does not get your reply.",
+  ]);
+  assert.deepEqual(answers(draft, context), []);
+  assert.deepEqual(planOf(draft, context).request.also, []);
+});
+
+test("Team only still acknowledges a member's STAT, because the member gets the reply", () => {
+  const context = inTeam([stat()], [BOB]);
+  assert.deepEqual(answers({ ...type("Coming", context), teamOnly: true }, context), ["acknowledge 1"]);
+});
+
+test("without a STAT, every person who paged the team gets the reply, and no system does", () => {
+  const context = inTeam([], [ALICE, LAB, BOB]);
+  assert.equal(hints(EMPTY, context)[1], "Laboratory is a system and does not get replies.");
+  assert.deepEqual(planOf(type("Seen", context), context).request.also, ["alice", "bob"]);
+  assert.equal(hintsOf(EMPTY, context).offersTeamOnly, true);
+  assert.equal(hintsOf(EMPTY, inTeam([], [LAB])).offersTeamOnly, false);
+});
+
+test("a reply for a role says so, and beside a STAT only if it is personal", () => {
+  const asRole = { chat: "%cardio", name: "Cardiology on call" };
+  const personal = showing([stat()], { asRole, personal: true });
+  assert.deepEqual(hints(EMPTY, showing([], { asRole })), ["Replying for Cardiology on call."]);
+  assert.equal(hintsOf(EMPTY, showing([stat()], { asRole })).role, undefined);
+  assert.equal(hints(EMPTY, personal)[1], "Not replying for Cardiology on call.");
+  assert.equal(planOf(type("Hello", personal), personal).request.personal, true);
+});
+
+test("quick replies are offered for somebody else's message until the user writes something", () => {
+  const context = showing([]);
+  assert.deepEqual(quickRepliesOf(EMPTY, context), { chosen: "", affected: undefined });
+  assert.equal(quickRepliesOf(type("On my", context), context), undefined);
+  assert.equal(quickRepliesOf({ ...tap("Received", context), picture: "jpeg" }, context), undefined);
+  assert.equal(quickRepliesOf(EMPTY, showing([], { awaitsReply: false })), undefined);
+});
+
+test("a quick reply fills the field, and a second tap empties it", () => {
+  const context = showing([stat()]);
+  const draft = tap("On my way", context);
+  assert.equal(draft.text, "On my way");
+  assert.equal(quickRepliesOf(draft, context).chosen, "On my way");
+  assert.equal(tap("On my way", context, draft).text, "");
+});
+
+test("after another STAT, a quick reply must be chosen again to answer it", () => {
+  const [first, later] = [showing([stat({ key: 1 })]), showing([stat({ key: 1 }), stat({ key: 2 })])];
+  const draft = tap("On my way", first);
+  assert.equal(quickRepliesOf(draft, later).chosen, "");
+  assert.notEqual(quickRepliesOf(draft, later).affected, quickRepliesOf(draft, first).affected);
+  assert.deepEqual(answers(draft, later), ["acknowledge 1"]);
+  assert.deepEqual(answers(tap("On my way", later, draft), later), ["acknowledge 1", "acknowledge 2"]);
+});
+
+test("a message goes to the open conversation, trimmed, with its priority and photo", () => {
+  const draft = { ...EMPTY, text: " Bed 4\n", lane: "stat", picture: "jpeg" };
+  const rest = { text: "Bed 4", lane: "stat", photo: "jpeg", personal: false, ends_draft: true };
+  assert.deepEqual(planOf(draft, showing([])).request, { to: "alice", ...rest });
+  assert.deepEqual(planOf(draft, showing([], { chat: "%cardio" })).request, { to: "%cardio", ...rest });
+  assert.deepEqual(planOf(draft, inTeam([])).request, { team: "icu", also: [], ...rest });
+});
+
+test("blank text is not sent, nor a caption whose photo is not ready", () => {
+  const context = showing([stat()]);
+  assert.equal(planOf(type(" \n", context), context), undefined);
+  assert.equal(planOf({ ...type("The wound", context), scaling: {} }, context), undefined);
+  assert.equal(planOf({ ...EMPTY, picture: "jpeg" }, context).request.photo, "jpeg");
+});
+
+test("a text may have 65,536 bytes", () => {
+  const context = showing([stat()]);
+  const longest = "é".repeat(32_768);
+  assert.equal(planOf(type(longest, context), context).request.text, longest);
+  assert.deepEqual(planOf(type(`${longest}.`, context), context), { problem: "This message is too long. Send it in parts." });
+});
+
+test("a message that was not stored returns to the field, and still answers only the earlier STAT", () => {
+  const later = showing([stat({ key: 1 }), stat({ key: 2 })]);
+  const unsent = { ...type("Coming", showing([stat({ key: 1 })])), lane: "urgent", picture: "jpeg", teamOnly: true };
+  const draft = afterFailure(unsent, type("in 5", later), new DeviceError("no-space", ""));
+  assert.deepEqual([draft.text, draft.lane, draft.picture, draft.teamOnly], ["Coming\nin 5", "urgent", "jpeg", true]);
+  assert.equal(draft.problem, "Not sent. Storage on this device is full. Free some space, then try again.");
+  assert.deepEqual(answers(draft, later), ["acknowledge 1"]);
+});
+
+test("after a restart, the app does not claim that the message was not sent", () => {
+  const { problem } = afterFailure({ ...EMPTY, text: "Coming" }, EMPTY, new DeviceError("closed", ""));
+  assert.equal(problem, "Wardpost had to restart. Send this again only if it is not shown above.");
+});
+
+test("text and photos are kept as a draft, but a quick reply is not", () => {
+  assert.equal(isWorthKeeping({ text: "Bed 4" }), true);
+  assert.equal(isWorthKeeping({ text: "", picture: "jpeg" }), true);
+  assert.equal(isWorthKeeping({ text: " " }), false);
+  assert.equal(isWorthKeeping({ text: "On my way" }), false);
+});
+
+test("the empty field names the priority", () => {
+  const drafts = [{ lane: "routine" }, { lane: "urgent" }, { lane: "stat" }, { lane: "stat", picture: "jpeg" }];
+  assert.deepEqual(drafts.map(placeholderOf), ["Message", "Urgent message", "STAT message", "Caption"]);
+});
