@@ -68,3 +68,15 @@ wp_with_bugs(test_machine_groups wp_machine)
 foreach(bug 137 139)
   wp_bug_test(test_machine_bug_${bug} ${bug} COMMAND test_machine_groups_bugs)
 endforeach()
+
+# Logs of simulated shards, and what a release made of each entry (sim/README.md).
+set(replay_archive ${CMAKE_CURRENT_SOURCE_DIR}/sim/released_logs.tar.xz)
+add_custom_command(OUTPUT replay.stamp DEPENDS ${replay_archive}
+  COMMAND ${CMAKE_COMMAND} -E rm -rf replay
+  COMMAND ${CMAKE_COMMAND} -E tar xf ${replay_archive}
+  COMMAND ${CMAKE_COMMAND} -E touch replay.stamp)
+target_sources(test_machine_replay PRIVATE ${CMAKE_CURRENT_BINARY_DIR}/replay.stamp)
+wp_with_bugs(test_machine_replay wp_machine)
+foreach(bug 80 81 90 91 147 148 149 150 155 156 157 158 159 160 161 162 163 186)
+  wp_bug_test(test_machine_replay_bug_${bug} ${bug} COMMAND test_machine_replay_bugs)
+endforeach()
