@@ -35,7 +35,7 @@ CYCLES: dict[str, list[int]] = {
     "gateway/upstream": [3],
     "node/fabric": [4],
     "router/delivery": [2],
-    "router/reactor": [30],
+    "router/reactor": [3],  # router/README.md gives the reason.
     "storage": [2],
     "storage/rocks": [3],
 }

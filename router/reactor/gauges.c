@@ -7,6 +7,7 @@
 #include "router/reactor/devices/vault_sync.h"
 #include "router/reactor/policy.h"
 #include "router/reactor/reactor_state.h"
+#include "router/reactor/replicas/group_status.h"
 #include "router/reactor/replicas/report.h"
 #include "router/state/paging/paging.h"
 #include "router/state/roles.h"

@@ -5,10 +5,13 @@
 #include "base/assert.h"
 #include "base/clock.h"
 #include "base/error.h"
+#include "router/reactor/loop.h"
 #include "router/reactor/policy.h"
 #include "router/reactor/reactor_state.h"
-#include "router/reactor/replicas/report.h"
 #include "router/reactor/replicas/epoch.h"
+#include "router/reactor/replicas/report_table.h"
+#include "router/reactor/replicas/slot.h"
+#include "router/reactor/turn.h"
 
 #define FRAME_ARENA_BYTES (8u * 1024 * 1024)
 #define APPLY_ARENA_BYTES (64u * 1024 * 1024)

@@ -5,6 +5,8 @@
 #include "router/reactor/reactor_state.h"
 #include "router/reactor/replicas/report.h"
 #include "router/reactor/replicas/snapshot.h"
+#include "router/reactor/router_frames.h"
+#include "router/reactor/turn.h"
 
 static struct peer *peer_of(struct link_user *user)
 {
@@ -44,6 +46,7 @@ void wp_reactor_link_up(void *context, struct wp_link *link)
     struct router_link *router = router_of(wp_link_user(link));
     if (router) {
         wp_router_link_up(reactor, router);
+        wp_report_send(reactor, router);
     } else if (pull_of(wp_link_user(link))) {
         wp_snapshot_link_up(pull_of(wp_link_user(link)));
     } else {

@@ -10,7 +10,8 @@
 #include "base/error.h"
 #include "proto/frame.h"
 #include "router/reactor/reactor_state.h"
-#include "router/reactor/replicas/report.h"
+#include "router/reactor/replicas/report_table.h"
+#include "router/reactor/replicas/space.h"
 #include "router/state/command.h"
 
 #define FORWARDS_MAX 65536u
@@ -289,13 +290,8 @@ static void asked_answered(struct wp_answer *answer, uint32_t item, int error)
     free(asked);
 }
 
-void wp_propose_take(struct wp_reactor *reactor, struct peer *peer, const ProtobufCMessage *message)
+void wp_propose_take(struct wp_reactor *reactor, const struct peer *peer, const Wp__Propose *propose)
 {
-    const Wp__Propose *propose = (const Wp__Propose *)message;
-    if (propose->command == WP_COMMAND_LOOK) {
-        wp_look_take(reactor, peer, propose);
-        return;
-    }
     struct asked *asked = calloc(1, sizeof(*asked));
     int error = WP_E_NOMEM;
     if (asked) {

@@ -24,7 +24,6 @@ struct wp_vault;
 struct wp_group;
 struct wp_dispatch;
 struct wp_overview;
-struct wp_overview_group;
 
 struct wp_reactor_config {
     uint32_t index;
@@ -131,8 +130,6 @@ uint32_t wp_reactor_shard_first(struct wp_reactor *reactor);
 uint32_t wp_reactor_shard_next(struct wp_reactor *reactor, uint32_t shard);
 /* Job: fills what this reactor knows: its groups, and on reactor 0 the nodes (overview.h). */
 void wp_reactor_overview(struct wp_reactor *reactor, struct wp_overview *overview);
-void wp_reactor_overview_group(
-    struct wp_reactor *reactor, uint32_t shard, struct wp_overview_group *ret_group);
 /* Job: which replicas of a wiped device's shard have nothing of it left, as far as this leader knows; it asks
  * those that did not say so. How many rows were filled. */
 struct wp_wiped_node {
@@ -145,8 +142,6 @@ uint32_t wp_reactor_wiped(struct wp_reactor *reactor, uint32_t shard, uint64_t m
  * no voter of it is there; WP_E_EXISTS: it leads already; WP_E_UNAVAILABLE: not reachable, or another is
  * under way. */
 int wp_reactor_transfer(struct wp_reactor *reactor, uint32_t shard, uint32_t to);
-/* Job: a new roster holds from now on (retained). */
-void wp_reactor_roster_set(struct wp_reactor *reactor, const struct wp_roster *roster);
 /* Job: whether a device that was locked at `locked_ms` can get nothing more from anywhere. False when another
  * router leads. */
 bool wp_reactor_lock_in_effect(

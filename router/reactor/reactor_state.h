@@ -12,6 +12,7 @@
 
 #define PEERS_MAX 1024u /* links of one reactor; a power of two */
 #define ENTRY_TARGET_BYTES (256u * 1024)
+#define CURSORS_BYTES_MAX ((size_t)64 * 1024) /* room in an entry for one command of cursors */
 #define ATTACHES_MAX 65536u /* attach commands under way */
 #define JOBS_MAX 4096u
 #define READS_MAX 16u /* catch-up reads of one reactor under way */
@@ -94,14 +95,10 @@ struct reactor_core {
 };
 
 /* reactor.c */
-/* Whether each shard here has a leader; told to other threads. */
-void wp_reactor_ready_refresh(struct wp_reactor *reactor);
+void wp_reactor_wake(struct wp_reactor *reactor);
+
 /* reactor_gauges.c: once a second. */
 void wp_reactor_gauges_refresh(struct wp_reactor *reactor);
-void wp_reactor_on_timer(uv_timer_t *timer);
-void wp_reactor_on_hand_over(void *context);
-void wp_reactor_on_prepare(uv_prepare_t *prepare);
-void wp_reactor_wake(struct wp_reactor *reactor);
 
 /* reactor_link.c: callbacks of the fabric */
 void wp_reactor_link_up(void *context, struct wp_link *link);
@@ -149,12 +146,10 @@ struct waiters wp_shard_committed(struct shard *shard);
 void wp_answer_relay(struct shard *shard, const struct waiter *waiter, const struct wp_result *result);
 /* Puts what is gathered of cursors into the open entry. */
 void wp_shard_cursors(struct shard *shard);
-/* Proposes what is due. With `along`, another shard has proposed in this turn, and what could wait shares its sync
- * and its round trip. Returns whether something left that others may join without delaying an urgent entry. */
-bool wp_shard_propose(struct shard *shard, bool along);
-/* Whether the open entry waits for company: one of this reactor left a moment ago, or enough of the shard are
- * on their way. */
-bool wp_shard_gathers(const struct shard *shard);
+/* Closes the open entry and queues it for the log. Returns WP_OK or WP_E_NOMEM. */
+int wp_shard_seal(struct shard *shard);
+/* Frees every entry without answering its waiters. */
+void wp_shard_entries_free(struct shard *shard);
 bool wp_shard_idle(const struct shard *shard);
 /* Answers every waiter with `error`; those of commands that may still be committed, and that nothing
  * recognizes when they come again (wp_answer_relay), with WP_E_TIMEOUT. */

@@ -34,17 +34,11 @@ bool wp_router_mutual(const struct wp_reactor *reactor, uint32_t node);
 void wp_router_link_up(struct wp_reactor *reactor, struct router_link *router);
 void wp_router_link_down(struct wp_reactor *reactor, struct router_link *router);
 
-/* A frame of another router: on a link that it made (`peer`), or an answer on one of ours. */
-void wp_router_frame(
-    struct wp_reactor *reactor, struct peer *peer, enum wp_frame_type type, struct wp_slice payload);
-void wp_router_answer(
-    struct wp_reactor *reactor, struct router_link *router, enum wp_frame_type type, struct wp_slice payload);
-
 /* reactor_propose.c: commands for leaders elsewhere, and commands from elsewhere */
 int wp_reactor_forward(struct wp_reactor *reactor, uint32_t shard, uint8_t command,
     const ProtobufCMessage *message, struct wp_answer *answer, uint32_t item);
 void wp_forward_answered(struct wp_reactor *reactor, const ProtobufCMessage *message);
-void wp_propose_take(struct wp_reactor *reactor, struct peer *peer, const ProtobufCMessage *message);
+void wp_propose_take(struct wp_reactor *reactor, const struct peer *peer, const Wp__Propose *propose);
 void wp_propose_reply(struct wp_reactor *reactor, uint32_t peer, uint64_t number, int error);
 
 /* reactor_look.c: a Propose that only reads */

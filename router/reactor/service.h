@@ -25,7 +25,9 @@ struct wp_reactor;
     X(vault) \
     X(push) \
     X(undelivered) \
+    X(roster) \
     X(meta) \
+    X(watch) \
     X(form) \
     X(epoch) \
     X(replicas) \

@@ -106,21 +106,8 @@ struct shard *wp_shard_next(struct wp_reactor *reactor, const struct shard *shar
 struct shard *wp_reactor_group_of(struct wp_reactor *reactor, uint64_t number);
 struct shard *wp_group_next(struct wp_reactor *reactor, const struct shard *shard);
 
-/* Loads the slot's data as Raft id `replica` without starting it. `bootstrap` is the membership of a new
- * group; with NULL the replica waits to be added. */
-int wp_shard_open(struct shard *shard, uint64_t replica, const struct wp_membership *bootstrap);
-/* Before a replica is closed: refuses every waiter and disconnects every device. */
-void wp_shard_evict(struct shard *shard);
-/* Frees the replica, once all of its writes have completed. The slot stays. */
-void wp_shard_shut(struct shard *shard);
-/* The limits with which a shard's state machine starts. */
-struct wp_machine_limits wp_shard_limits(const struct wp_reactor *reactor);
-
 /* Refreshes mono_ms from CLOCK_BOOTTIME, so that leases keep running while the machine is suspended. */
 void wp_reactor_clock(struct wp_reactor *reactor);
-/* Proposes and sends what is pending. Call it at the end of a callback that the reactor did not make itself.
- */
-void wp_reactor_settle(struct wp_reactor *reactor);
 /* Reports a fatal error; nothing is proposed, applied or answered afterwards. */
 void wp_reactor_fail(struct wp_reactor *reactor, int error, const char *what);
 

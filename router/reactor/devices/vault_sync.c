@@ -17,8 +17,9 @@
 #include "base/error.h"
 #include "base/log.h"
 #include "proto/frame.h"
-#include "router/reactor/replicas/report.h"
+#include "router/reactor/replicas/report_table.h"
 #include "router/reactor/router.h"
+#include "router/reactor/turn.h"
 #include "router/state/command.h"
 #include "router/state/epoch.h"
 
@@ -358,25 +359,25 @@ static void share_taken(struct wp_reactor *reactor, const Wp__VaultReply *reply)
     }
 }
 
-void wp_vault_replied(struct wp_reactor *reactor, const ProtobufCMessage *message)
+bool wp_vault_replied(struct wp_reactor *reactor, const Wp__VaultReply *reply)
 {
-    const Wp__VaultReply *reply = (const Wp__VaultReply *)message;
     struct shard *shard = wp_reactor_shard(reactor, reply->shard);
     if (!reactor->config.vault) {
-        return;
+        return false;
     }
     if (!shard) {
         share_taken(reactor, reply);
     } else if (reply->share.len == WP_SHARE_SIZE) {
         share_came(shard, reply);
     } else if (reply->id.len == WP_SHARE_ID_SIZE && !reply->error) {
-        wp_share_kept(reactor, reply->id.data, reply->node);
+        return true;
     } else if (reply->id.len == WP_SHARE_ID_SIZE && reply->wiped) {
         (void)wipe_repeat(shard, reply->mailbox, reply->device, reply->id.data);
     } else if (reply->wiped) {
         told_add(
             shard, &(struct told){.mailbox = reply->mailbox, .device = reply->device, .node = reply->node});
     }
+    return false;
 }
 
 /* --- what there must be ------------------------------------------------------------------------------------

@@ -39,9 +39,10 @@ bool wp_vault_busy(const struct wp_reactor *reactor);
 /* Asks each other replica of the shard. */
 void wp_vault_tell(struct shard *shard, const Wp__Vault *vault);
 
-/* Frames VAULT and VAULT_REPLY. */
+/* Frame VAULT. */
 void wp_vault_take(struct wp_reactor *reactor, struct peer *peer, const ProtobufCMessage *message);
-void wp_vault_replied(struct wp_reactor *reactor, const ProtobufCMessage *message);
+/* Frame VAULT_REPLY. Returns true if it says that a replica keeps a new share, for wp_share_kept. */
+bool wp_vault_replied(struct wp_reactor *reactor, const Wp__VaultReply *reply);
 
 /* Compares what there must be with what there is; before each report. */
 void wp_vaults_compare(struct wp_reactor *reactor);

@@ -1,16 +1,12 @@
 /* Questions of devices. Those that change nothing are answered at once, the others by the apply of their
  * command.
  *
- * 1. An answer that the link does not take is dropped: who hears nothing for 5 s asks again, and every
- * question may come twice.
- * 2. Who asks is known to the gateway by its session. The asker's own shard looks once more: a device that is
+ * Who asks is known to the gateway by its session. The asker's own shard looks once more: a device that is
  * locked, removed or connected elsewhere gets no answer from there, so that no gateway speaks for devices of
  * others. */
 #include "router/reactor/messages/ask.h"
 
-#include <sodium.h>
 #include <stdio.h>
-#include <stdlib.h>
 
 #include "base/error.h"
 #include "proto/frame.h"
@@ -23,69 +19,6 @@
 #include "router/state/groups.h"
 #include "router/state/paging/paging.h"
 #include "router/state/roles.h"
-
-#define ASKS_MAX 4096u /* of one reactor, waiting for the log */
-
-void wp_ask_reply(
-    struct wp_reactor *reactor, uint32_t number, uint64_t ticket, int error, const struct wp_buffer *answer)
-{
-    const struct peer *peer = wp_peer_find(reactor, number);
-    Wp__AskReply reply = WP__ASK_REPLY__INIT;
-    reply.ticket = ticket;
-    reply.error = error;
-    if (!error) {
-        reply.answer = (ProtobufCBinaryData){answer->size, answer->data};
-    }
-    if (peer) {
-        (void)wp_link_send(peer->link, WP_LINK_CONTROL, WP_FRAME_ASK_REPLY, &reply.base);
-    }
-}
-
-int wp_ask_pack(const ProtobufCMessage *message, struct wp_buffer *out)
-{
-    uint8_t *p = wp_buffer_reserve(out, protobuf_c_message_get_packed_size(message));
-    if (!p) {
-        return WP_E_UNAVAILABLE;
-    }
-    out->size += protobuf_c_message_pack(message, p);
-    return WP_OK;
-}
-
-/* --- answers that wait for the log -------------------------------------------------------------------------
- */
-
-static void ask_answer(struct shard *shard, const struct waiter *waiter, const struct wp_result *result)
-{
-    struct ask_wait *wait = waiter->context;
-    struct wp_reactor *reactor = shard->reactor;
-    struct wp_buffer *out = &reactor->scratch;
-    out->size = 0;
-    int error = result->error || !wait->answer ? result->error : wait->answer(shard, wait, result, out);
-    wp_ask_reply(reactor, wait->peer, wait->ticket, error, out);
-    reactor->core->ask_count--;
-    sodium_memzero(wait, sizeof(*wait)); /* it may have had a share */
-    free(wait);
-}
-
-/* Proposes what the answer needs. `wait` is copied. */
-int wp_ask_propose(
-    struct shard *shard, uint8_t type, const ProtobufCMessage *command, const struct ask_wait *wait)
-{
-    struct wp_reactor *reactor = shard->reactor;
-    struct ask_wait *kept = reactor->core->ask_count < ASKS_MAX ? malloc(sizeof(*kept)) : NULL;
-    if (!kept) {
-        return WP_E_UNAVAILABLE;
-    }
-    *kept = *wait;
-    const struct waiter waiter = {.answer = ask_answer, .context = kept};
-    int error = wp_shard_command(shard, type, command, &waiter);
-    if (error) {
-        free(kept);
-        return error == WP_E_NOMEM ? WP_E_UNAVAILABLE : error;
-    }
-    reactor->core->ask_count++;
-    return WP_OK;
-}
 
 /* --- methods: WP_OK with the answer in `out`, WP_OK with *waits, or the refusal
  * ------------------------------

@@ -4,26 +4,8 @@
 #define WP_ROUTER_REACTOR_ASK_H
 
 #include "proto/dispatch_wire.h"
+#include "router/reactor/messages/ask_reply.h"
 #include "router/reactor/peer.h"
-
-/* A question whose answer waits for the log. */
-struct ask_wait {
-    uint32_t peer;
-    uint64_t ticket;
-    /* Packs the answer into `out` once the command was applied without an error. WP_OK or the refusal.
-     * NULL: the answer is empty. */
-    int (*answer)(struct shard *shard, const struct ask_wait *wait, const struct wp_result *result,
-        struct wp_buffer *out);
-    char user[WP_NAME_SIZE_MAX + 1]; /* asked about */
-    char role[WP_NAME_SIZE_MAX + 1]; /* likewise */
-    uint8_t share[32];               /* to answer with: reactor_share.c */
-    struct {
-        uint8_t id[WP_UUID_SIZE];
-    } page; /* this and the next: intake.c */
-    struct {
-        uint32_t count, hold_s;
-    } changes;
-};
 
 /* Who asks, as far as this shard knows. */
 struct asker {
@@ -45,14 +27,7 @@ extern const struct ask_method wp_intake_methods[];
 
 /* Frame ASK. */
 void wp_frame_ask(struct wp_reactor *reactor, struct peer *peer, const ProtobufCMessage *message);
-/* For methods of other files. `answer` is not looked at after an error. */
-void wp_ask_reply(
-    struct wp_reactor *reactor, uint32_t peer, uint64_t ticket, int error, const struct wp_buffer *answer);
-/* Proposes what the answer needs. `wait` is copied. WP_OK or the refusal. */
-int wp_ask_propose(
-    struct shard *shard, uint8_t type, const ProtobufCMessage *command, const struct ask_wait *wait);
-/* Appends a packed message. WP_OK or WP_E_UNAVAILABLE. */
-int wp_ask_pack(const ProtobufCMessage *message, struct wp_buffer *out);
+
 /* reactor_plain.c */
 
 /* Whether the message may get into the log as it stands in `view` then: WP_OK, WP_E_PLAIN_REFUSED, or as

@@ -21,7 +21,8 @@
 #include "proto/frame.h"
 #include "router/reactor/messages/outbox_item.h"
 #include "router/reactor/messages/route.h"
-#include "router/reactor/replicas/report.h"
+#include "router/reactor/replicas/report_table.h"
+#include "router/reactor/replicas/space.h"
 
 #define GATHER_MS 20u        /* receipts wait so long for others */
 #define GATHER_RECEIPTS 256u /* but not when so many are there */

@@ -5,6 +5,7 @@
 #include "base/error.h"
 #include "router/delivery/catch_up.h"
 #include "router/reactor/reactor_state.h"
+#include "router/reactor/turn.h"
 
 #define READ_ARENA_BYTES (16u * 1024 * 1024)
 

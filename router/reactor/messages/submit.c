@@ -8,7 +8,7 @@
 #include "router/reactor/devices/push.h"
 #include "router/reactor/messages/ask.h"
 #include "router/reactor/reactor_state.h"
-#include "router/reactor/replicas/report.h"
+#include "router/reactor/replicas/space.h"
 #include "router/state/command.h"
 
 #define QUIET_FRESH_MS 100u

@@ -6,7 +6,7 @@
 
 #include "router/reactor/messages/outbox.h"
 #include "router/reactor/reactor_state.h"
-#include "router/reactor/replicas/report.h"
+#include "router/reactor/replicas/report_table.h"
 
 #define REPORT_MS_MIN 100u /* Between the extra reports that tell other routers of a change in our lag. */
 

@@ -11,7 +11,7 @@
 #include "base/clock.h"
 #include "base/log.h"
 #include "base/metric.h"
-#include "router/reactor/replicas/report.h"
+#include "router/reactor/replicas/report_table.h"
 
 /* For the clocks of all, once so many routers are heard as a group needs to elect its leader. */
 #define CLOCK_WAIT_MS 2000u

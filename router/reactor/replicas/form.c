@@ -5,8 +5,8 @@
 
 #include "base/error.h"
 #include "base/log.h"
-#include "router/reactor/replicas/meta.h"
-#include "router/reactor/replicas/report.h"
+#include "router/reactor/replicas/group_status.h"
+#include "router/reactor/replicas/report_table.h"
 
 #define FOUNDING_INDEX 1u
 #define TELL_MS 10000u
@@ -105,7 +105,7 @@ bool wp_form_empty(struct wp_reactor *reactor, const struct wp_roster_node *node
                                         : group == WP_META_GROUP && node->directory_id == 0 &&
                                               wp_report_of_group(reactor, node->number, group, WP_REPORT_FRESH_MS);
         struct wp_plan_group led;
-        wp_meta_group_known(reactor, group, &led);
+        wp_reactor_plan_group(reactor, group, &led);
         if (told && !led.known && wp_roster_replica(roster, group, node->number) &&
             last_index_of(reactor, node->number, group) <= FOUNDING_INDEX) {
             return true;

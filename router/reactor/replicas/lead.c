@@ -12,7 +12,10 @@
 #include "base/log.h"
 #include "cluster/meta/overview.h"
 #include "router/reactor/replicas/clock.h"
+#include "router/reactor/replicas/group_status.h"
 #include "router/reactor/replicas/handover.h"
+#include "router/reactor/replicas/space.h"
+#include "router/reactor/router.h"
 
 /* A leadership is given to the replica that should have it at most so often, and not before it settled. */
 #define PREFER_MS 500u

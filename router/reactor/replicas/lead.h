@@ -3,7 +3,7 @@
 #ifndef WP_ROUTER_REACTOR_LEAD_H
 #define WP_ROUTER_REACTOR_LEAD_H
 
-#include "router/reactor/replicas/report.h"
+#include "router/reactor/replicas/report_table.h"
 
 /* The `leading` hook, which the meta group needs too. */
 void wp_leads_changed(struct shard *shard, bool leading);

@@ -1,9 +1,7 @@
 /* Why reactor 0 alone has the meta group: one place on each node learns the roster, and what the others need
  * is an immutable copy.
  *
- * Invariants
- *   1. Every reactor gets every roster that is the newest when it is told, in rising order of versions.
- *   2. Nothing is proposed from inside of a call of the group. */
+ * Invariant: nothing is proposed from inside of a call of the group. */
 #include "router/reactor/replicas/meta.h"
 
 #include <stdlib.h>
@@ -13,6 +11,7 @@
 #include "base/log.h"
 #include "proto/frame.h"
 #include "router/reactor/reactor_state.h"
+#include "router/reactor/replicas/group_status.h"
 #include "router/reactor/replicas/lead.h"
 #include "router/reactor/replicas/watch.h"
 
@@ -20,7 +19,12 @@
 #define PLAN_MS 1000u
 #define BOOTSTRAP_ARENA_MAX (4u << 20)
 
-struct meta_work *wp_meta_work(const struct wp_reactor *reactor)
+struct meta_work {
+    uint64_t bootstrap_ms; /* when the first roster was proposed */
+    uint64_t planned_ms;   /* last question to the planner */
+};
+
+static struct meta_work *work_of(const struct wp_reactor *reactor)
 {
     return reactor->services[WP_SERVICE_meta];
 }
@@ -81,65 +85,6 @@ void wp_meta_group_leading(void *context, bool leading)
     }
 }
 
-/* --- the roster to every reactor
- * ------------------------------------------------------------------------------
- */
-
-struct roster_job {
-    struct wp_reactor_job job; /* first */
-    struct wp_roster *roster;
-};
-
-static void roster_run(struct wp_reactor_job *job, struct wp_reactor *reactor)
-{
-    struct roster_job *taken = (struct roster_job *)job;
-    if (taken->roster->version > reactor->roster->version && !reactor->closing) {
-        wp_reactor_roster_set(reactor, taken->roster);
-    }
-    wp_roster_release(&taken->roster);
-    free(taken);
-}
-
-/* A reactor that cannot take it now is told with the next turn. */
-static void sibling_tell(
-    struct meta_work *work, struct wp_reactor *sibling, uint32_t index, const struct wp_roster *roster)
-{
-    struct roster_job *job = calloc(1, sizeof(*job));
-    if (!job) {
-        return;
-    }
-    job->job.run = roster_run;
-    job->roster = wp_roster_retain(roster);
-    if (wp_reactor_post(sibling, &job->job)) {
-        wp_roster_release(&job->roster);
-        free(job);
-        return;
-    }
-    work->told[index] = roster->version;
-}
-
-void wp_meta_settle(struct wp_reactor *reactor)
-{
-    struct shard *shard = meta_of(reactor);
-    const struct wp_reactor_config *config = &reactor->config;
-    if (!shard) {
-        return;
-    }
-    (void)wp_shard_propose(shard, false);
-    const struct wp_roster *roster = wp_meta_roster(shard->meta);
-    if (!roster) {
-        return;
-    }
-    if (roster->version > reactor->roster->version) {
-        wp_reactor_roster_set(reactor, roster);
-    }
-    for (uint32_t i = 1; i < config->reactor_count && i < SIBLINGS_MAX && config->reactors; i++) {
-        if (wp_meta_work(reactor)->told[i] < roster->version) {
-            sibling_tell(wp_meta_work(reactor), config->reactors[i], i, roster);
-        }
-    }
-}
-
 /* --- what the leader of the meta group does
  * -------------------------------------------------------------------
  */
@@ -149,7 +94,7 @@ static void bootstrap_if_due(struct shard *shard)
 {
     struct wp_reactor *reactor = shard->reactor;
     if (wp_meta_roster(shard->meta) || !wp_group_leading(shard->group) ||
-        reactor->mono_ms < wp_meta_work(reactor)->bootstrap_ms + BOOTSTRAP_RETRY_MS) {
+        reactor->mono_ms < work_of(reactor)->bootstrap_ms + BOOTSTRAP_RETRY_MS) {
         return;
     }
     struct wp_arena arena;
@@ -163,30 +108,9 @@ static void bootstrap_if_due(struct shard *shard)
         }
     }
     if (command && wp_shard_command(shard, WP_META_BOOTSTRAP, &command->base, NULL) == WP_OK) {
-        wp_meta_work(reactor)->bootstrap_ms = reactor->mono_ms;
+        work_of(reactor)->bootstrap_ms = reactor->mono_ms;
     }
     wp_arena_fini(&arena);
-}
-
-void wp_meta_group_known(struct wp_reactor *reactor, uint32_t group, struct wp_plan_group *out)
-{
-    const struct shard *shard = wp_reactor_group_of(reactor, group);
-    uint64_t term = 0, index;
-    *out = (struct wp_plan_group){0};
-    if (shard && wp_group_leading(shard->group)) {
-        out->known = true;
-        out->membership = *wp_replica_committed_membership(wp_group_replica(shard->group), &index);
-        term = wp_group_term(shard->group);
-    }
-    for (uint32_t i = 0; i < reactor->report_count; i++) {
-        const struct group_report *report =
-            wp_report_of_group(reactor, reactor->reports[i].node, group, WP_REPORT_FRESH_MS);
-        if (report && report->leading && report->term > term && report->membership.count > 0) {
-            out->known = true;
-            out->membership = report->membership;
-            term = report->term;
-        }
-    }
 }
 
 void wp_reactor_plan_view(
@@ -195,7 +119,7 @@ void wp_reactor_plan_view(
     const struct wp_roster *roster = reactor->roster;
     struct wp_plan_view view = {.roster = roster, .groups = groups};
     for (uint32_t group = 0; group <= roster->shard_count; group++) {
-        wp_meta_group_known(reactor, group, &groups[group]);
+        wp_reactor_plan_group(reactor, group, &groups[group]);
     }
     for (uint32_t i = 0; i < roster->node_count; i++) {
         uint32_t number = roster->nodes[i].number;
@@ -205,22 +129,13 @@ void wp_reactor_plan_view(
     *ret_view = view;
 }
 
-void wp_meta_command(
-    struct shard *shard, uint8_t command, const ProtobufCMessage *message, uint64_t *ret_asked_ms)
-{
-    if (wp_shard_command(shard, command, message, NULL) == WP_OK) {
-        *ret_asked_ms = shard->reactor->mono_ms;
-    }
-}
-
 static void plan_take(struct shard *shard, const struct wp_plan *plan)
 {
-    uint64_t asked_ms;
     if (plan->kind == WP_PLAN_REMOVE) {
         Wp__MetaNodeState command = WP__META_NODE_STATE__INIT;
         command.number = plan->from;
         command.state = WP_NODE_REMOVED;
-        wp_meta_command(shard, WP_META_NODE_STATE, &command.base, &asked_ms);
+        (void)wp_shard_command(shard, WP_META_NODE_STATE, &command.base, NULL);
     } else if (plan->kind == WP_PLAN_WANTED) {
         struct wp_roster_wanted wanted = plan->wanted;
         Wp__MetaWantedSet command = WP__META_WANTED_SET__INIT;
@@ -228,7 +143,7 @@ static void plan_take(struct shard *shard, const struct wp_plan *plan)
         command.ids = wanted.ids;
         command.n_ids = wanted.count;
         command.version = shard->reactor->roster->version;
-        wp_meta_command(shard, WP_META_WANTED_SET, &command.base, &asked_ms);
+        (void)wp_shard_command(shard, WP_META_WANTED_SET, &command.base, NULL);
         wp_log(WP_LOG_INFO, "move_planned", "shard=%u from=%u to=%u", plan->group, plan->from, plan->to);
     }
 }
@@ -239,12 +154,12 @@ static void plan_next(struct shard *shard)
     struct wp_reactor *reactor = shard->reactor;
     struct wp_plan_view view;
     struct wp_plan plan;
-    if (reactor->mono_ms < wp_meta_work(reactor)->planned_ms + PLAN_MS || reactor->stopping ||
+    if (reactor->mono_ms < work_of(reactor)->planned_ms + PLAN_MS || reactor->stopping ||
         reactor->mono_ms < shard->leading_ms + WP_REPORT_FRESH_MS ||
         reactor->roster->version != wp_meta_roster(shard->meta)->version) {
         return;
     }
-    wp_meta_work(reactor)->planned_ms = reactor->mono_ms;
+    work_of(reactor)->planned_ms = reactor->mono_ms;
     struct wp_plan_group *groups = calloc(reactor->roster->shard_count + 1, sizeof(*groups));
     if (groups) {
         wp_reactor_plan_view(reactor, groups, &view);

@@ -10,7 +10,7 @@
 #include "router/reactor/reactor_state.h"
 #include "router/reactor/replicas/clock.h"
 #include "router/reactor/replicas/form.h"
-#include "router/reactor/replicas/meta.h"
+#include "router/reactor/replicas/group_status.h"
 #include "router/reactor/replicas/report.h"
 #include "router/reactor/replicas/watch.h"
 #include "router/state/paging/paging.h"
@@ -105,118 +105,6 @@ static void nodes_fill(struct wp_reactor *reactor, struct wp_overview *overview)
 /* --- groups
  * -------------------------------------------------------------------------------------------------- */
 
-/* The newest leader that reports, and its report. */
-static const struct group_report *leader_report(const struct wp_reactor *reactor, uint32_t group)
-{
-    const struct group_report *newest = NULL;
-    for (uint32_t i = 0; i < reactor->report_count; i++) {
-        const struct group_report *report =
-            wp_report_of_group(reactor, reactor->reports[i].node, group, WP_REPORT_FRESH_MS);
-        if (report && report->leading && (!newest || report->term > newest->term)) {
-            newest = report;
-        }
-    }
-    return newest;
-}
-
-static void member_put(const struct wp_reactor *reactor, uint32_t number, struct wp_overview_group *group,
-    const struct wp_member *from, uint64_t lag)
-{
-    uint32_t node = wp_raft_id_node(from->id);
-    const struct wp_roster_node *of = wp_roster_node(reactor->roster, node);
-    bool here = node == reactor->config.self;
-    /* A start that is not in the roster yet could be rolled back unnoticed: nobody relies on it so far.
-     * Without a leader nothing is in sync anyway, and the roster may be unable to learn of starts. */
-    bool there = of && (!group->leader || wp_watch_known(reactor, of)) && wp_report_of(reactor, node);
-    group->members[group->member_count++] = (struct wp_overview_member){
-        .replica = from->id,
-        .voter = from->role == WP_MEMBER_VOTER,
-        .wanted = wp_roster_wants(reactor->roster, number, from),
-        .reachable = here || (there && wp_router_up(reactor, node, number)),
-        .has_lag = lag != WP_LAG_UNKNOWN,
-        .lag = lag != WP_LAG_UNKNOWN ? lag : 0,
-    };
-}
-
-static void led_here(const struct shard *shard, struct wp_overview_group *group)
-{
-    uint64_t index;
-    const struct wp_membership *membership =
-        wp_replica_committed_membership(wp_group_replica(shard->group), &index);
-    group->leader = shard->replica;
-    group->term = wp_group_term(shard->group);
-    for (uint32_t i = 0; i < membership->count; i++) {
-        const struct wp_member *member = &membership->members[i];
-        member_put(shard->reactor, shard->number, group, member, wp_report_lag(shard, member->id));
-    }
-}
-
-static void led_elsewhere(const struct wp_reactor *reactor, uint32_t number,
-    const struct group_report *report, struct wp_overview_group *group)
-{
-    uint32_t node = wp_raft_id_node(report->replica);
-    if (!wp_router_up(reactor, node, number)) {
-        return;
-    }
-    group->leader = report->replica;
-    group->term = report->term;
-    for (uint32_t i = 0; i < report->membership.count; i++) {
-        member_put(reactor, number, group, &report->membership.members[i], report->lags[i]);
-    }
-}
-
-/* A leader that did not report yet: what our own replica knows. */
-static void led_unreported(const struct shard *shard, struct wp_overview_group *group)
-{
-    uint64_t index;
-    const struct wp_membership *membership =
-        wp_replica_committed_membership(wp_group_replica(shard->group), &index);
-    uint64_t leader = wp_group_leader(shard->group);
-    if (leader == 0 || leader == shard->replica ||
-        !wp_router_up(shard->reactor, wp_raft_id_node(leader), shard->number)) {
-        return;
-    }
-    /* A replica that cannot stand for election never forgets its leader, so the leader's own word counts. */
-    const struct wp_member *self = wp_membership_find(membership, shard->replica);
-    const struct group_report *report =
-        wp_report_of_group(shard->reactor, wp_raft_id_node(leader), shard->number, WP_REPORT_FRESH_MS);
-    if ((shard->barred || !self || self->role != WP_MEMBER_VOTER) && report && !report->leading &&
-        report->term >= wp_group_term(shard->group)) {
-        return;
-    }
-    group->leader = leader;
-    group->term = wp_group_term(shard->group);
-    for (uint32_t i = 0; i < membership->count; i++) {
-        const struct wp_member *member = &membership->members[i];
-        member_put(shard->reactor, shard->number, group, member, member->id == leader ? 0 : WP_LAG_UNKNOWN);
-    }
-}
-
-void wp_reactor_overview_group(struct wp_reactor *reactor, uint32_t number, struct wp_overview_group *group)
-{
-    const struct wp_roster_wanted *wanted = &reactor->roster->wanted[number];
-    const struct shard *shard = wp_reactor_group_of(reactor, number);
-    const struct group_report *report = leader_report(reactor, number);
-    *group = (struct wp_overview_group){.known = true, .wanted_count = wanted->count};
-    for (uint32_t i = 0; i < wanted->count; i++) {
-        group->wanted[i] = wanted->ids[i];
-    }
-    /* A leader that was cut off goes on reporting for a moment: the term tells which one is the present. */
-    bool here =
-        shard && wp_group_leading(shard->group) && (!report || report->term <= wp_group_term(shard->group));
-    if (here) {
-        led_here(shard, group);
-    } else if (report && (!shard || report->term >= wp_group_term(shard->group))) {
-        led_elsewhere(reactor, number, report, group);
-    } else if (shard) {
-        led_unreported(shard, group);
-    }
-    for (uint32_t i = 0; !group->leader && i < wanted->count; i++) {
-        const struct wp_member member = {wanted->ids[i], WP_MEMBER_VOTER};
-        member_put(reactor, number, group, &member, WP_LAG_UNKNOWN);
-    }
-}
-
 void wp_reactor_overview(struct wp_reactor *reactor, struct wp_overview *overview)
 {
     const struct wp_reactor_config *config = &reactor->config;
@@ -228,7 +116,7 @@ void wp_reactor_overview(struct wp_reactor *reactor, struct wp_overview *overvie
         number += config->reactor_count) {
         struct wp_overview_group *group = &overview->groups[number];
         const struct shard *shard = wp_reactor_shard(reactor, number);
-        const struct group_report *report = leader_report(reactor, number);
+        const struct group_report *report = wp_group_leader_report(reactor, number);
         wp_reactor_overview_group(reactor, number, group);
         if (shard) {
             wp_report_dropped(shard, group->dropped);

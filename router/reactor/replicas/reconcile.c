@@ -7,7 +7,8 @@
 #include "cluster/meta/reconcile.h"
 #include "router/reactor/devices/vault_sync.h"
 #include "router/reactor/replicas/lead.h"
-#include "router/reactor/replicas/report.h"
+#include "router/reactor/replicas/report_table.h"
+#include "router/reactor/router.h"
 
 #define STEP_MS 200u
 /* Entries that a learner may be behind when it is promoted: they are on their way. */

@@ -17,7 +17,9 @@
 #include "cluster/meta/self.h"
 #include "router/reactor/reactor_state.h"
 #include "router/reactor/replicas/form.h"
-#include "router/reactor/replicas/report.h"
+#include "router/reactor/replicas/report_table.h"
+#include "router/reactor/replicas/slot.h"
+#include "router/reactor/turn.h"
 
 #define UNWANTED_MS 3000u
 

@@ -18,8 +18,6 @@
 #include "router/state/refusals.h"
 #include "router/state/roles.h"
 
-#define FORGOT_REPORTS 2u
-
 /* --- sending
  * ------------------------------------------------------------------------------------------------
  */
@@ -293,41 +291,6 @@ void wp_reports_tick(struct wp_reactor *reactor)
  * ----------------------------------------------------------------------------------------------
  */
 
-/* Makes room: what a node told that is no longer there. */
-static bool removed_drop(struct wp_reactor *reactor)
-{
-    for (uint32_t i = 0; i < reactor->report_count; i++) {
-        const struct wp_roster_node *node = wp_roster_node(reactor->roster, reactor->reports[i].node);
-        if (!node || node->state == WP_NODE_REMOVED) {
-            free(reactor->reports[i].groups);
-            reactor->reports[i] = reactor->reports[--reactor->report_count];
-            return true;
-        }
-    }
-    return false;
-}
-
-static struct node_report *report_slot(struct wp_reactor *reactor, uint32_t node)
-{
-    for (uint32_t i = 0; i < reactor->report_count; i++) {
-        if (reactor->reports[i].node == node) {
-            return &reactor->reports[i];
-        }
-    }
-    if (reactor->report_count == WP_ROSTER_NODES_MAX && !removed_drop(reactor)) {
-        return NULL;
-    }
-    struct node_report *report = &reactor->reports[reactor->report_count];
-    *report = (struct node_report){0};
-    report->groups = calloc((size_t)reactor->config.shard_count + 1, sizeof(*report->groups));
-    if (!report->groups) {
-        return NULL;
-    }
-    report->node = node;
-    reactor->report_count++;
-    return report;
-}
-
 static void group_take(struct wp_reactor *reactor, struct node_report *report, const Wp__GroupState *state)
 {
     if (state->group > reactor->config.shard_count || wp_raft_id_node(state->replica) != report->node ||
@@ -403,7 +366,7 @@ void wp_report_take(struct wp_reactor *reactor, struct peer *peer, const Protobu
 
 static void report_take(struct wp_reactor *reactor, uint32_t node, const Wp__NodeState *state)
 {
-    struct node_report *report = report_slot(reactor, node);
+    struct node_report *report = wp_report_slot(reactor, node);
     if (!report) {
         return;
     }
@@ -436,130 +399,4 @@ static void report_take(struct wp_reactor *reactor, uint32_t node, const Wp__Nod
     }
 }
 
-void wp_report_drop(struct wp_reactor *reactor, uint32_t node)
-{
-    for (uint32_t i = 0; i < reactor->report_count; i++) {
-        struct node_report *report = &reactor->reports[i];
-        if (report->node == node) {
-            report->at_ms = 0;
-            report->has_offset = report->full = false;
-            memset(report->groups, 0, ((size_t)reactor->config.shard_count + 1) * sizeof(*report->groups));
-        }
-    }
-}
-
-static void wp_reports_free(struct wp_reactor *reactor)
-{
-    for (uint32_t i = 0; i < reactor->report_count; i++) {
-        free(reactor->reports[i].groups);
-    }
-    reactor->report_count = 0;
-}
-
 const struct wp_reactor_service wp_reports_service = {.tick = wp_reports_tick, .destroy = wp_reports_free};
-
-/* --- what follows from them
- * ---------------------------------------------------------------------------------
- */
-
-const struct node_report *wp_report_of(const struct wp_reactor *reactor, uint32_t node)
-{
-    for (uint32_t i = 0; i < reactor->report_count; i++) {
-        const struct node_report *report = &reactor->reports[i];
-        if (report->node == node && reactor->mono_ms < report->at_ms + WP_REPORT_FRESH_MS) {
-            return report;
-        }
-    }
-    return NULL;
-}
-
-bool wp_report_yields(const struct wp_reactor *reactor, uint32_t node)
-{
-    for (uint32_t i = 0; i < reactor->report_count; i++) {
-        if (reactor->reports[i].node == node) {
-            return reactor->reports[i].yields;
-        }
-    }
-    return false;
-}
-
-const struct group_report *wp_report_of_group(
-    const struct wp_reactor *reactor, uint32_t node, uint32_t group, uint64_t fresh_ms)
-{
-    const struct node_report *report = wp_report_of(reactor, node);
-    const struct group_report *found =
-        report && group <= reactor->config.shard_count ? &report->groups[group] : NULL;
-    return found && found->replica && reactor->mono_ms < found->at_ms + fresh_ms ? found : NULL;
-}
-
-uint64_t wp_report_lag(const struct shard *shard, uint64_t replica)
-{
-    if (replica == shard->replica) {
-        return 0;
-    }
-    const struct group_report *report =
-        wp_report_of_group(shard->reactor, wp_raft_id_node(replica), shard->number, WP_REPORT_FRESH_MS);
-    if (!report || report->replica != replica) {
-        return WP_LAG_UNKNOWN;
-    }
-    /* What came before we led is compared with our log of now: at worst too far behind. */
-    uint64_t last = wp_replica_last_index(wp_group_replica(shard->group));
-    uint64_t behind = last > report->last_index ? last - report->last_index : 0;
-    return report->behind < behind ? report->behind : behind;
-}
-
-uint64_t wp_report_forgot(const struct shard *shard)
-{
-    const struct wp_membership *membership = wp_replica_membership(wp_group_replica(shard->group));
-    for (uint32_t i = 0; i < membership->count; i++) {
-        uint64_t id = membership->members[i].id;
-        const struct group_report *report =
-            wp_report_of_group(shard->reactor, wp_raft_id_node(id), shard->number, WP_REPORT_FRESH_MS);
-        if (report && report->replica == id && report->less_count >= FORGOT_REPORTS) {
-            return id;
-        }
-    }
-    return 0;
-}
-
-bool wp_shard_space(const struct shard *shard)
-{
-    const struct wp_reactor *reactor = shard->reactor;
-    const struct wp_membership *membership = wp_replica_membership(wp_group_replica(shard->group));
-    uint32_t with_room = 0;
-    for (uint32_t i = 0; i < membership->count; i++) {
-        const struct wp_member *member = &membership->members[i];
-        const struct node_report *report = wp_report_of(reactor, wp_raft_id_node(member->id));
-        bool own = member->id == shard->replica;
-        if (member->role != WP_MEMBER_VOTER) {
-            continue;
-        }
-        if (own ? reactor->memory_full : report && report->memory_full) {
-            return false;
-        }
-        with_room += !(own ? reactor->full : report && report->full);
-    }
-    return with_room > wp_membership_voter_count(membership) / 2;
-}
-
-bool wp_shard_full(const struct shard *shard)
-{
-    return shard->reactor->full || !wp_shard_space(shard);
-}
-
-/* As in a mailbox, one message may take a quarter of what remains, so photos leave room for text. */
-bool wp_shard_space_take(struct shard *shard, enum wp_reserve reserve, bool stat, uint64_t bytes)
-{
-    enum { RESERVE_BYTES = 8 << 20, AROUND_BYTES = 1024 /* its trace, receipt and ID */ };
-    uint32_t *used = &shard->reserve_used[reserve];
-    if (!wp_shard_full(shard)) {
-        *used = 0;
-        return true;
-    }
-    bytes += AROUND_BYTES;
-    if (!stat || wp_machine_level(shard->machine) < 3 || *used + 4 * bytes > RESERVE_BYTES) {
-        return false;
-    }
-    *used += (uint32_t)bytes;
-    return true;
-}

@@ -1,5 +1,4 @@
-/* The inside of a pull, shared by snapshot_pull.c (from the offer to the last chunk) and snapshot_replace.c
- * (from there to the open shard). */
+/* The state of snapshots, shared by snapshot_source.c and snapshot_pull.c. */
 #ifndef WP_ROUTER_SNAPSHOT_INNER_H
 #define WP_ROUTER_SNAPSHOT_INNER_H
 
@@ -67,13 +66,6 @@ struct snapshot_pull {
     struct wp_group *group_closed;
     struct wp_machine *machine; /* loaded by the worker after the installation */
 };
-
-/* Ends the pull, with `error` for the operator (WP_OK: it did its work); it is freed, at the latest when its
- * worker is done. */
-void wp_snapshot_pull_end(struct snapshot_pull *pull, int error, const char *why);
-/* All rows are there: closes the shard. */
-void wp_snapshot_replace_begin(struct snapshot_pull *pull);
-void wp_snapshot_replace_tick(struct snapshot_pull *pull);
 
 /* snapshot_source.c, snapshot_pull.c */
 void wp_snapshot_sessions_tick(struct wp_reactor *reactor);

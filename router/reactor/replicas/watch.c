@@ -5,8 +5,8 @@
 
 #include "base/log.h"
 #include "router/reactor/replicas/form.h"
-#include "router/reactor/replicas/meta.h"
-#include "router/reactor/replicas/report.h"
+#include "router/reactor/replicas/group_status.h"
+#include "router/reactor/replicas/report_table.h"
 
 #define WATCH_MS 200u
 #define COUNT_MS 1000u
@@ -15,12 +15,35 @@
 #define FORGOT_MS 3000u        /* a node must show a directory that forgot for so long */
 #define HEARD_MS_MAX 1500u     /* and be heard so lately */
 
+struct wp_watch {
+    uint64_t watched_ms;                    /* last look at the nodes */
+    uint64_t counted_ms;                    /* when the nodes that forgot were last counted */
+    uint64_t asked_ms[WP_ROSTER_NODES_MAX]; /* last proposal about a node, by its place */
+    uint64_t gateway_ms[WP_ROSTER_GATEWAYS_MAX]; /* when a gateway was last connected, or admitted; by its place */
+};
+
+const struct wp_reactor_service wp_watch_service = {.reactor_bytes = sizeof(struct wp_watch)};
+
+static struct wp_watch *watch_of(const struct wp_reactor *reactor)
+{
+    return reactor->services[WP_SERVICE_watch];
+}
+
 /* A start of a node's process. */
 struct start {
     uint64_t directory_id;
     uint64_t boot;
     uint64_t id;
 };
+
+/* Proposes a command that nobody waits for, and notes the time if it was taken. */
+static void command_propose(
+    struct shard *shard, uint8_t command, const ProtobufCMessage *message, uint64_t *ret_asked_ms)
+{
+    if (wp_shard_command(shard, command, message, NULL) == WP_OK) {
+        *ret_asked_ms = shard->reactor->mono_ms;
+    }
+}
 
 static void seen_propose(struct shard *meta, uint32_t number, struct start start, uint64_t *asked_ms)
 {
@@ -29,7 +52,7 @@ static void seen_propose(struct shard *meta, uint32_t number, struct start start
     command.directory_id = start.directory_id;
     command.boot = start.boot;
     command.start_id = start.id;
-    wp_meta_command(meta, WP_META_NODE_SEEN, &command.base, asked_ms);
+    command_propose(meta, WP_META_NODE_SEEN, &command.base, asked_ms);
 }
 
 static void forgot_propose(struct shard *meta, const struct wp_roster_node *node, struct start start,
@@ -47,7 +70,7 @@ static void forgot_propose(struct shard *meta, const struct wp_roster_node *node
         "node=%s how=%s directory=%016llx boot=%llu known=%016llx known_boot=%llu", node->name, how,
         (unsigned long long)start.directory_id, (unsigned long long)start.boot,
         (unsigned long long)node->directory_id, (unsigned long long)node->boot);
-    wp_meta_command(meta, WP_META_NODE_FORGOT, &command.base, asked_ms);
+    command_propose(meta, WP_META_NODE_FORGOT, &command.base, asked_ms);
 }
 
 static bool rebuilding_other(struct wp_reactor *reactor, const struct wp_roster_node *node)
@@ -113,7 +136,7 @@ static void peer_watch(struct shard *meta, struct peer *peer)
     if (!node || node->state == WP_NODE_REMOVED || start.directory_id == 0) {
         return;
     }
-    uint64_t *asked_ms = &wp_meta_work(reactor)->watch.asked_ms[node - roster->nodes];
+    uint64_t *asked_ms = &watch_of(reactor)->asked_ms[node - roster->nodes];
     enum wp_meta_seen seen = wp_meta_node_check(roster, peer->node, start.directory_id, start.boot, start.id);
     if (seen != WP_META_SEEN_FORGOTTEN) {
         peer->forgot_ms = 0;
@@ -133,7 +156,7 @@ void wp_watch_nodes(struct shard *meta)
     const struct wp_reactor_config *config = &reactor->config;
     const struct wp_roster *roster = wp_meta_roster(meta->meta);
     const struct wp_roster_node *self = wp_roster_node(roster, config->self);
-    struct wp_watch *watch = &wp_meta_work(reactor)->watch;
+    struct wp_watch *watch = watch_of(reactor);
     if (reactor->mono_ms < watch->watched_ms + WATCH_MS) {
         return;
     }
@@ -158,7 +181,7 @@ bool wp_watch_rebuilding(struct wp_reactor *reactor, const struct wp_roster_node
         if (!wp_roster_replica(reactor->roster, group, node->number)) {
             continue;
         }
-        wp_meta_group_known(reactor, group, &known);
+        wp_reactor_plan_group(reactor, group, &known);
         if (known.known && !wp_roster_member(reactor->roster, group, node->number, &known.membership)) {
             return true;
         }
@@ -194,7 +217,7 @@ bool wp_watch_empty(struct wp_reactor *reactor, const struct wp_roster_node *nod
 bool wp_watch_gateway_down(const struct wp_reactor *reactor, uint32_t place)
 {
     const struct wp_roster_gateway *gateway = &reactor->roster->gateways[place];
-    uint64_t seen_ms = wp_meta_work(reactor)->watch.gateway_ms[place];
+    uint64_t seen_ms = watch_of(reactor)->gateway_ms[place];
     return !gateway->revoked && seen_ms > 0 && reactor->mono_ms >= seen_ms + GATEWAY_DOWN_MS &&
            !wp_gateway_link(reactor, gateway->name);
 }
@@ -203,7 +226,7 @@ bool wp_watch_gateway_down(const struct wp_reactor *reactor, uint32_t place)
 static uint64_t gateways_watch(struct wp_reactor *reactor)
 {
     const struct wp_roster *roster = reactor->roster;
-    uint64_t *seen_ms = wp_meta_work(reactor)->watch.gateway_ms;
+    uint64_t *seen_ms = watch_of(reactor)->gateway_ms;
     uint64_t down = 0;
     for (uint32_t i = 0; i < roster->gateway_count; i++) {
         const struct wp_roster_gateway *gateway = &roster->gateways[i];
@@ -219,7 +242,7 @@ static uint64_t gateways_watch(struct wp_reactor *reactor)
 void wp_watch_count(struct wp_reactor *reactor)
 {
     const struct wp_roster *roster = reactor->roster;
-    struct wp_watch *watch = &wp_meta_work(reactor)->watch;
+    struct wp_watch *watch = watch_of(reactor);
     uint64_t count = 0;
     uint64_t empty = 0;
     if (reactor->mono_ms < watch->counted_ms + COUNT_MS) {
@@ -242,19 +265,4 @@ void wp_watch_count(struct wp_reactor *reactor)
         under_replicated += roster->wanted[shard].count < roster->replication;
     }
     wp_metric_set(WP_M_UNDER_REPLICATED, under_replicated);
-}
-
-bool wp_watch_known(const struct wp_reactor *reactor, const struct wp_roster_node *node)
-{
-    const struct wp_reactor_config *config = &reactor->config;
-    if (node->number == config->self) {
-        return node->start_id == config->start_id;
-    }
-    for (uint32_t i = 0; i < reactor->core->router_count; i++) {
-        const struct router_link *router = reactor->core->routers[i];
-        if (router->node == node->number && router->up && wp_link_start_id(router->link) == node->start_id) {
-            return true;
-        }
-    }
-    return false;
 }

@@ -9,6 +9,7 @@
 #include "base/clock.h"
 #include "base/error.h"
 #include "proto/address.h"
+#include "router/reactor/loop.h"
 #include "router/reactor/policy.h"
 #include "router/reactor/reactor_state.h"
 #include "tests/support/steady_clock.h"

@@ -9,6 +9,7 @@
 #include <stdlib.h>
 
 #include "base/error.h"
+#include "router/reactor/batching.h"
 #include "router/reactor/reactor_state.h"
 
 static void no_matter(void *context)

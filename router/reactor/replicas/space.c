@@ -1,0 +1,55 @@
+/* Admission by disk and memory. A voter that has not reported counts as having space.
+ *
+ * Invariant: while a shard stays full, each reserve admits at most RESERVE_BYTES. */
+#include "router/reactor/replicas/space.h"
+
+#include "router/reactor/replicas/report_table.h"
+
+#define RESERVE_BYTES (8u << 20)
+#define AROUND_BYTES 1024u /* The trace, receipt and ID of a message. */
+
+bool wp_shard_space(const struct shard *shard)
+{
+    const struct wp_reactor *reactor = shard->reactor;
+    const struct wp_membership *membership = wp_replica_membership(wp_group_replica(shard->group));
+    uint32_t with_room = 0;
+    for (uint32_t i = 0; i < membership->count; i++) {
+        const struct wp_member *member = &membership->members[i];
+        if (member->role != WP_MEMBER_VOTER) {
+            continue;
+        }
+        bool full = reactor->full;
+        bool memory_full = reactor->memory_full;
+        if (member->id != shard->replica) {
+            const struct node_report *report = wp_report_of(reactor, wp_raft_id_node(member->id));
+            full = report && report->full;
+            memory_full = report && report->memory_full;
+        }
+        if (memory_full) {
+            return false;
+        }
+        with_room += !full;
+    }
+    return with_room > wp_membership_voter_count(membership) / 2;
+}
+
+bool wp_shard_full(const struct shard *shard)
+{
+    return shard->reactor->full || !wp_shard_space(shard);
+}
+
+/* As in a mailbox, one message may take a quarter of what remains, so photos leave room for text. */
+bool wp_shard_space_take(struct shard *shard, enum wp_reserve reserve, bool stat, uint64_t bytes)
+{
+    uint32_t *used = &shard->reserve_used[reserve];
+    if (!wp_shard_full(shard)) {
+        *used = 0;
+        return true;
+    }
+    bytes += AROUND_BYTES;
+    if (!stat || wp_machine_level(shard->machine) < 3 || *used + 4 * bytes > RESERVE_BYTES) {
+        return false;
+    }
+    *used += (uint32_t)bytes;
+    return true;
+}
