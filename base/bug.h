@@ -4,8 +4,101 @@
 #ifndef WP_BASE_BUG_H
 #define WP_BASE_BUG_H
 
-/* A row has the bug's name, its number and what goes wrong. */
+/* A row has the bug's name, its number and what goes wrong. Code names a bug with WP_BUG_IS; only files of
+ * release 0.1.0 compare WP_BUG with its number. The build fails if two bugs share a number, or one has no
+ * test. CMake and tests/sim/find_bugs read the rows, so each stays on one line. */
 #define WP_BUG_TABLE(X)                                                                                      \
+    /* The store. */                                                                                         \
+    X(COMPLETION_BEFORE_SYNC, 1, "a log write completes before it is synced")                                \
+    X(SYNC_ERROR_IGNORED, 2, "the error of a synced write is ignored")                                       \
+    X(CHECKSUM_IGNORED, 3, "a record's checksum is not checked")                                             \
+    X(SNAPSHOT_LACKS_MEMBERSHIP, 4, "a snapshot lacks the row of the group's membership")                    \
+    X(INSTALL_WITHOUT_MARKER, 5, "a snapshot is installed without its marker")                               \
+    /* Raft, leases and the meta group. */                                                                   \
+    X(VOTE_NOT_STORED, 10, "a vote is not stored")                                                           \
+    X(APPLY_BEFORE_COMMIT, 11, "an entry is applied before it is committed")                                 \
+    X(COMMIT_INDEX_GOES_BACK, 12, "the commit index may go back")                                            \
+    X(OLD_WRITE_COMPLETES_NEW, 13, "an older write completes a newer one")                                   \
+    X(DURABLE_BEFORE_SYNC, 14, "an entry counts as durable before it is synced")                             \
+    X(APPLY_BEFORE_DURABLE, 15, "an entry is applied before it is durable locally")                          \
+    X(HARD_STATE_NOT_AWAITED, 16, "a replica goes on before its hard state is written")                      \
+    X(CONFIGURATION_INSIDE_BATCH, 17, "a configuration change is not first in its batch")                    \
+    X(STALE_REJECTION_TRUSTED, 18, "a leader trusts a stale rejection")                                      \
+    X(SOLE_VOTER_KEEPS_TERM, 19, "a sole voter starts in the term that it finds")                            \
+    X(LEASE_FROM_RECEIPT, 20, "a leader's lease counts from the time of receipt")                            \
+    X(VOTE_AFTER_LOSS, 21, "a replica votes after losing acknowledged entries")                              \
+    X(OLD_TERM_COMMITTED, 22, "old terms' entries commit by counting (Raft, figure 8)")                      \
+    X(LEASE_FROM_ANSWER, 40, "a gateway's lease counts from the answer")                                     \
+    X(OLD_GATEWAY_LIST_WINS, 69, "an older gateway list replaces a newer one")                               \
+    X(REPLICATION_NOT_STORED, 102, "a raised replication factor is not stored")                              \
+    /* Mailboxes and delivery. */                                                                            \
+    X(DUPLICATE_WINDOW_NOT_STORED, 30, "the duplicate window is not stored")                                 \
+    X(EXPIRY_DEPENDS_ON_LANE, 31, "messages of higher lanes expire early")                                   \
+    X(CURSOR_GOES_BACK, 32, "a late acknowledgement moves the cursor back")                                  \
+    X(FIRST_DEVICE_DROPS_MESSAGE, 33, "a message is dropped once one device has it")                         \
+    X(OLD_ATTACHMENT_SUBMITS, 34, "an older attachment still submits")                                       \
+    X(UNSENT_COUNTS_AS_RESENT, 35, "a message that was never sent counts as resent")                         \
+    X(ATTACH_EPOCH_RESTARTS, 36, "attach epochs begin anew")                                                 \
+    X(INDEX_ROW_STAYS, 37, "the index row of a removed message stays")                                       \
+    X(TIME_GOES_BACK, 38, "leader time runs backwards")                                                      \
+    X(SET_ASIDE_DELETES, 39, "setting a message aside deletes it")                                           \
+    X(RECEIPT_PER_DEVICE, 43, "each device makes a receipt")                                                 \
+    X(LIMITS_NOT_STORED, 46, "limits are not stored")                                                        \
+    X(LEVEL_NOT_STORED, 56, "the feature level is not stored")                                               \
+    X(NOTICE_ENDS_TWICE, 57, "a notice of a lost message ends a second time")                                \
+    X(SEALING_NOT_STORED, 66, "a message's sealing is not stored")                                           \
+    X(REFUSALS_NOT_STORED, 68, "refused publishes are not stored")                                           \
+    X(STAT_WITHOUT_RESERVE, 74, "a full mailbox has no reserve for a STAT")                                  \
+    X(WAKE_UP_NOT_STORED, 85, "the outcome of a wake-up is not stored")                                      \
+    X(LOWEST_SHARD_SERVED_FIRST, 115, "the lowest shard gets a link's credit first")                         \
+    X(OWN_MESSAGE_SETTLED_FOR_ALL, 120, "a message to oneself is settled for all devices")                   \
+    X(PUBACK_COVERS_UNSENT, 121, "a PUBACK covers a receipt that was not sent")                              \
+    X(BATCH_TAKES_ANY_RECEIPT, 122, "a batch takes receipts of any state")                                   \
+    X(THROTTLE_NEVER_LAPSES, 130, "a throttle's rate never lapses")                                          \
+    X(STAT_THROTTLED, 131, "a STAT is throttled with urgent messages")                                       \
+    /* Teams, groups and the outbox. */                                                                      \
+    X(OUTBOX_ITEM_APPLIED_TWICE, 41, "a repeated outbox item is applied again")                              \
+    X(OUTBOX_TAKEN_NOT_STORED, 42, "what was taken of an outbox is not stored")                              \
+    X(FORMER_MEMBER_SERVED, 44, "members of an earlier epoch get a team's message")                          \
+    X(WATERMARK_NOT_STORED, 45, "the outbox watermark is not stored")                                        \
+    X(SHARED_BODY_GOES_EARLY, 47, "a shared body is deleted with its first copy")                            \
+    X(SHARED_BODY_STAYS, 48, "a shared body is never deleted")                                               \
+    X(BODY_NUMBER_REUSED, 49, "the numbers of shared bodies are used again")                                 \
+    X(UNREADABLE_COPY_QUEUED, 52, "members get copies that they cannot read")                                \
+    X(PART_GOES_TO_ALL_MEMBERS, 55, "each part of a team's message goes to all members")                     \
+    X(OUTBOX_AGREEMENT_SKIPPED, 86, "a new epoch skips the outbox agreement")                                \
+    X(STALE_MEMBER_COUNTS_AS_SERVED, 125, "a member with stale devices counts as served")                    \
+    X(COPIES_REPEAT_AFTER_ATTACH, 126, "copies are deduplicated only within an attachment")                  \
+    X(REMOVED_MEMBER_SERVED, 135, "a removed member still gets a group's messages")                          \
+    X(STAT_FOLLOWS_NEW_MEMBER, 136, "an open STAT follows a new member of a group")                          \
+    X(OWNER_NOT_STORED, 137, "a group's new owner is not stored")                                            \
+    X(LEAVER_STAYS_IN_GROUPS, 138, "a leaver stays in their groups")                                         \
+    X(GROUP_REQUEST_APPLIED_TWICE, 139, "a repeated request to a group is applied again")                    \
+    X(TEAM_PHONE_NOT_STORED, 185, "a team's telephone number is not stored")                                 \
+    /* Users and devices. */                                                                                 \
+    X(ONE_TIME_KEY_REUSED, 50, "a one-time key that is uploaded again is taken")                             \
+    X(TOKEN_REUSED, 51, "a token opens many connections")                                                    \
+    X(LOCK_NOT_STORED, 53, "a device's lock is not stored")                                                  \
+    X(GRANT_USE_NOT_STORED, 54, "the use of a grant is not stored")                                          \
+    X(LEAVER_WITHOUT_RECEIPTS, 58, "deactivation drops messages without a receipt")                          \
+    X(TEAM_MESSAGE_TO_REUSED_NAME, 59, "a team's message reaches the next holder of a name")                 \
+    X(REPLACED_DEVICE_NOT_STORED, 67, "the device that a grant replaces is not stored")                      \
+    X(PROFILE_NOT_STORED, 71, "a profile is not stored")                                                     \
+    X(JOURNAL_COUNTER_NOT_STORED, 88, "the journal's counter is not stored")                                 \
+    X(RELEASE_UNLOCKS, 89, "a release also unlocks a device")                                                \
+    X(VOID_LINK_NOT_STORED, 100, "the voiding of a link is not stored")                                      \
+    X(REVOCATION_NOT_STORED, 101, "the revocation of issuers is not stored")                                 \
+    X(SHARE_LOSS_NOT_STORED, 105, "the loss of a key share is not stored")                                   \
+    X(DIRECTORY_KEY_NOT_STORED, 110, "a user's directory key is not stored")                                 \
+    X(RETURN_UNDOES_LOCK, 111, "a leaver's return undoes the help desk's lock")                              \
+    /* Encryption. */                                                                                        \
+    X(MESSAGE_KEY_REUSED, 60, "one message key encrypts every message")                                      \
+    X(LATE_MESSAGE_OPENS_TWICE, 61, "a message that came late decrypts again")                               \
+    X(KEY_NOT_BOUND_TO_MESSAGE, 62, "nothing ties a key to its message")                                     \
+    X(SKIPPED_KEYS_NOT_STORED, 63, "skipped message keys are not stored")                                    \
+    X(FAILURE_CHANGES_SESSION, 64, "a message that does not decrypt changes the session")                    \
+    X(SESSION_START_REPLAYED, 65, "the start of a session is accepted again")                                \
+    /* Paging. */                                                                                            \
     X(ALARM_REPEATED, 80, "a deadline raises the alarm again")                                               \
     X(DEADLINE_EARLY, 81, "a deadline fires early")                                                          \
     X(LAST_RESORT_SKIPPED, 90, "the last resort is notified only if there is no other cover")                \
@@ -23,9 +116,23 @@
     X(HAND_OVER_STOPS_DEADLINE, 161, "a hand-over stops the deadline")                                       \
     X(VACANT_DURING_HAND_OVER, 162, "a role counts as vacant during a hand-over")                            \
     X(OVERDUE_NOT_HANDED_OVER, 163, "an overdue STAT is not handed over")                                    \
-    X(NOTICE_ENDS_STAT, 186, "the acknowledgement of a notice ends the STAT")
+    X(NOTICE_ENDS_STAT, 186, "the acknowledgement of a notice ends the STAT")                                \
+    /* Recall. */                                                                                            \
+    X(EARLIER_LEADERS_FORGOTTEN, 145, "a leader forgets what earlier ones may have sent")                    \
+    X(RACING_DELIVERY_OVERLOOKED, 146, "a delivery that races its recall is overlooked")                     \
+    X(DIRECT_COPY_OVERLOOKED, 151, "a recall overlooks a copy on the direct path")                           \
+    X(ONE_DEVICE_SPEAKS_FOR_ALL, 152, "one device's reply to a recall counts for all")                       \
+    X(RECALL_LEAVES_GAP, 153, "the next message reports a recalled one as missing")                          \
+    /* Pages of integrations. */                                                                             \
+    X(REPEAT_PER_DEVICE_AT_GATEWAY, 170, "a gateway recognises only one device's repeats")                   \
+    X(LEDGER_NOT_STORED, 171, "the ledger of pages is not stored")                                           \
+    X(SECOND_CLAIM_WINS, 172, "a second claim of a page wins")                                               \
+    X(ALIAS_FOLLOWS_REUSED_NAME, 173, "an alias reaches the next holder of a name")                          \
+    X(OTHER_CONTENT_IS_REPEAT, 174, "a key with other content counts as a repeat")                           \
+    X(REPEAT_PER_DEVICE_AT_SHARD, 175, "a shard recognises only one device's repeats")
 
 enum wp_seeded_bug {
+    WP_BUG_NONE = 0,
 #define X(name, number, fault) WP_BUG_##name = (number),
     WP_BUG_TABLE(X)
 #undef X

@@ -17,6 +17,7 @@ file(GLOB areas CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR}/unit unit
 foreach(area IN LISTS areas ITEMS sim)
   wp_area(${area})
 endforeach()
+wp_bug_tests_check()
 
 # Programs for the end-to-end tests.
 include(faults.cmake)

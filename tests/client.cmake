@@ -6,6 +6,6 @@ wp_fuzz(connection LINK wp_client wp_mqtt)
 
 wp_bugs_library(wp_core)
 wp_with_bugs(test_agent_recall wp_core)
-foreach(bug 151 152 153)
+foreach(bug DIRECT_COPY_OVERLOOKED ONE_DEVICE_SPEAKS_FOR_ALL RECALL_LEAVES_GAP)
   wp_bug_test(test_agent_recall_bug_${bug} ${bug} COMMAND test_agent_recall_bugs)
 endforeach()

@@ -5,7 +5,7 @@ wp_wrap(test_gateway_routers wp_fabric_connect wp_fabric_disconnect wp_link_set_
 target_link_libraries(test_gateway_push PRIVATE wp_gateway_push dep_curl)
 
 wp_with_bugs(test_gateway_lease wp_gateway)
-wp_bug_test(test_gateway_lease_bug 40 COMMAND test_gateway_lease_bugs)
+wp_bug_test(test_gateway_lease_bug_LEASE_FROM_ANSWER LEASE_FROM_ANSWER COMMAND test_gateway_lease_bugs)
 
 wp_fuzz(gateway_session LINK wp_gateway)
 wp_fuzz(page LINK wp_gateway)

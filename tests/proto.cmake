@@ -3,7 +3,8 @@ wp_unit_tests(wp_support_secure wp_mqtt wp_backup)
 wp_wrap(test_secure_schedules crypto_aead_xchacha20poly1305_ietf_encrypt crypto_box_keypair crypto_scalarmult
   crypto_scalarmult_base crypto_sign_verify_detached)
 wp_with_bugs(test_secure_schedules wp_secure)
-foreach(bug 60 61 62 63 64 65)
+foreach(bug MESSAGE_KEY_REUSED LATE_MESSAGE_OPENS_TWICE KEY_NOT_BOUND_TO_MESSAGE SKIPPED_KEYS_NOT_STORED FAILURE_CHANGES_SESSION
+    SESSION_START_REPLAYED)
   wp_bug_test(test_secure_bug_${bug} ${bug} COMMAND test_secure_schedules_bugs --count 200)
 endforeach()
 

@@ -25,26 +25,33 @@ if(WP_BUG_TESTS)
   list(JOIN tiny_sources "|" replaced)
   target_sources(test_machine_model PRIVATE "$<FILTER:$<TARGET_OBJECTS:wp_machine_bugs>,EXCLUDE,${replaced}>")
 endif()
-foreach(bug 30 31 32 33 34 35 36 37 38 39 41 42 43 44 45 46 47 48 49 50 51 52 53 54 55)
+foreach(bug DUPLICATE_WINDOW_NOT_STORED EXPIRY_DEPENDS_ON_LANE CURSOR_GOES_BACK FIRST_DEVICE_DROPS_MESSAGE OLD_ATTACHMENT_SUBMITS
+    UNSENT_COUNTS_AS_RESENT ATTACH_EPOCH_RESTARTS INDEX_ROW_STAYS TIME_GOES_BACK SET_ASIDE_DELETES OUTBOX_ITEM_APPLIED_TWICE
+    OUTBOX_TAKEN_NOT_STORED RECEIPT_PER_DEVICE FORMER_MEMBER_SERVED WATERMARK_NOT_STORED LIMITS_NOT_STORED SHARED_BODY_GOES_EARLY
+    SHARED_BODY_STAYS BODY_NUMBER_REUSED ONE_TIME_KEY_REUSED TOKEN_REUSED UNREADABLE_COPY_QUEUED LOCK_NOT_STORED
+    GRANT_USE_NOT_STORED PART_GOES_TO_ALL_MEMBERS)
   wp_bug_test(test_machine_bug_${bug} ${bug} COMMAND test_machine_model)
 endforeach()
 wp_with_bugs(test_machine_reserve wp_machine)
-wp_bug_test(test_machine_bug_74 74 COMMAND test_machine_reserve_bugs)
+wp_bug_test(test_machine_bug_STAT_WITHOUT_RESERVE STAT_WITHOUT_RESERVE COMMAND test_machine_reserve_bugs)
 
 if(WP_BUG_TESTS)
   target_link_libraries(test_machine_lost PRIVATE wp_bug wp_machine_bugs)
 endif()
-foreach(bug 57 63 64)
+foreach(bug NOTICE_ENDS_TWICE SEALING_NOT_STORED REPLACED_DEVICE_NOT_STORED)
   wp_bug_test(test_machine_bug_${bug} ${bug} COMMAND test_machine_lost)
 endforeach()
 
+wp_with_bugs(test_machine_leaver wp_machine)
+wp_bug_test(test_machine_bug_TEAM_MESSAGE_TO_REUSED_NAME TEAM_MESSAGE_TO_REUSED_NAME COMMAND test_machine_leaver_bugs)
+
 wp_with_bugs(test_machine_intake wp_machine)
-foreach(bug 172 173)
+foreach(bug SECOND_CLAIM_WINS ALIAS_FOLLOWS_REUSED_NAME)
   wp_bug_test(test_machine_bug_${bug} ${bug} COMMAND test_machine_intake_bugs)
 endforeach()
 
 wp_with_bugs(test_machine_withdraw wp_machine)
-foreach(bug 100 101)
+foreach(bug VOID_LINK_NOT_STORED REVOCATION_NOT_STORED)
   wp_bug_test(test_machine_bug_${bug} ${bug} COMMAND test_machine_withdraw_bugs)
 endforeach()
 
@@ -61,11 +68,11 @@ if(WP_BUG_TESTS)
   wp_test_program(crash_vault_bug SOURCES crash/vault.c LINK wp_crash wp_router dep_sodium)
   target_compile_definitions(crash_vault_bug PRIVATE WP_VAULT_UNSYNCED)
   wp_wrap(crash_vault_bug fdatasync)
-  wp_bug_test(test_router_vault_crash_bug 0 COMMAND crash_vault_bug)
+  wp_bug_test(test_router_vault_crash_bug NONE COMMAND crash_vault_bug)
 endif()
 
 wp_with_bugs(test_machine_groups wp_machine)
-foreach(bug 137 139)
+foreach(bug OWNER_NOT_STORED GROUP_REQUEST_APPLIED_TWICE)
   wp_bug_test(test_machine_bug_${bug} ${bug} COMMAND test_machine_groups_bugs)
 endforeach()
 
@@ -77,6 +84,9 @@ add_custom_command(OUTPUT replay.stamp DEPENDS ${replay_archive}
   COMMAND ${CMAKE_COMMAND} -E touch replay.stamp)
 target_sources(test_machine_replay PRIVATE ${CMAKE_CURRENT_BINARY_DIR}/replay.stamp)
 wp_with_bugs(test_machine_replay wp_machine)
-foreach(bug 80 81 90 91 147 148 149 150 155 156 157 158 159 160 161 162 163 186)
+foreach(bug ALARM_REPEATED DEADLINE_EARLY LAST_RESORT_SKIPPED DISPLAY_SETTLES_STAT RECALL_STAYS_AT_HOME ALERT_PAGE_NOT_STORED
+    REPLACEMENT_RESTARTS_WAIT LAST_ARRIVAL_WINS ROLE_STEP_EARLY ROLE_STEP_REPEATED PART_GOES_TO_NEW_DEVICE LATER_PARTS_RELEASED
+    STEPS_OUTLAST_ANSWER PARTS_OUTLIVE_PAGE HAND_OVER_STOPS_DEADLINE VACANT_DURING_HAND_OVER OVERDUE_NOT_HANDED_OVER
+    NOTICE_ENDS_STAT)
   wp_bug_test(test_machine_replay_bug_${bug} ${bug} COMMAND test_machine_replay_bugs)
 endforeach()

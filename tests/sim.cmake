@@ -33,50 +33,58 @@ wp_test(test_sim_removed_router_emptied COMMAND wardpost-sim --seed 864100125 --
 # The same faults after the loss of a majority and the recovery.
 math(EXPR recovery_seeds "${sim_seeds} / 2")
 wp_test(test_sim_recovery COMMAND wardpost-sim --faults 3071 --seed 1 --count ${recovery_seeds} TIMEOUT 600)
-wp_bug_test(test_sim_bug_86 86 COMMAND wardpost-sim --faults 3071 --seed 1 --count 40)
+wp_bug_test(test_sim_bug_OUTBOX_AGREEMENT_SKIPPED OUTBOX_AGREEMENT_SKIPPED COMMAND wardpost-sim --faults 3071 --seed 1 --count 40)
 # The same over links that take one delivery at a time.
 math(EXPR narrow_seeds "${sim_seeds} / 5")
 wp_test(test_sim_narrow COMMAND wardpost-sim --faults 17407 --seed 1 --count ${narrow_seeds} TIMEOUT 600)
-wp_bug_test(test_sim_bug_115 115 COMMAND wardpost-sim --faults 17407 --seed 1 --count 60)
+wp_bug_test(test_sim_bug_LOWEST_SHARD_SERVED_FIRST LOWEST_SHARD_SERVED_FIRST COMMAND wardpost-sim --faults 17407 --seed 1 --count 60)
 # The same with on-call roles.
 math(EXPR role_seeds "${sim_seeds} / 4")
 wp_test(test_sim_roles COMMAND wardpost-sim --faults 525311 --seed 1 --count ${role_seeds} TIMEOUT 600)
-foreach(bug RANGE 155 163)
+foreach(bug ROLE_STEP_EARLY ROLE_STEP_REPEATED PART_GOES_TO_NEW_DEVICE LATER_PARTS_RELEASED STEPS_OUTLAST_ANSWER
+    PARTS_OUTLIVE_PAGE HAND_OVER_STOPS_DEADLINE VACANT_DURING_HAND_OVER OVERDUE_NOT_HANDED_OVER)
   wp_bug_test(test_sim_bug_${bug} ${bug} COMMAND wardpost-sim --faults 525311 --seed 1 --count 100)
 endforeach()
 # The same with a hospital system that repeats its pages.
 wp_test(test_sim_repeats COMMAND wardpost-sim --faults 263167 --seed 1 --count ${narrow_seeds} TIMEOUT 600)
-foreach(bug 170 171 174 175)
+foreach(bug REPEAT_PER_DEVICE_AT_GATEWAY LEDGER_NOT_STORED OTHER_CONTENT_IS_REPEAT REPEAT_PER_DEVICE_AT_SHARD)
   wp_bug_test(test_sim_bug_${bug} ${bug} COMMAND wardpost-sim --faults 263167 --seed 1 --count 60)
 endforeach()
 # The same while people start and change groups.
 wp_test(test_sim_groups COMMAND wardpost-sim --faults 1049599 --seed 1 --count ${narrow_seeds} TIMEOUT 600)
-foreach(bug 135 136 138)
+foreach(bug REMOVED_MEMBER_SERVED STAT_FOLLOWS_NEW_MEMBER LEAVER_STAYS_IN_GROUPS)
   wp_bug_test(test_sim_bug_${bug} ${bug} COMMAND wardpost-sim --faults 1049599 --seed 1 --count 40)
 endforeach()
 # Roles, recall, repeats and groups at once. The ward's pages are then recalled and replaced too.
 math(EXPR together_seeds "${sim_seeds} / 10")
 wp_test(test_sim_together COMMAND wardpost-sim --faults 1967103 --seed 1 --count ${together_seeds} TIMEOUT 600)
+# A name that is not in the table must abort the program, so that it cannot count as a bug found.
+wp_test(test_sim_unknown_bug COMMAND sh -c "ulimit -c 0 && $0 --help && exit 1 || test $? = 134" $<TARGET_FILE:wardpost-sim>
+  ENV WP_BUG=NO_SUCH_BUG)
 # Test the tester: what the simulator finds within a few seeds it must go on finding. It stops at the first.
-foreach(bug 10 11 13 16 17 22 30 33 37 40 42 43 45 46 56 57 58 71 80 81 88 89 90 91 101 102 105 125 186)
+foreach(bug VOTE_NOT_STORED APPLY_BEFORE_COMMIT OLD_WRITE_COMPLETES_NEW HARD_STATE_NOT_AWAITED CONFIGURATION_INSIDE_BATCH
+    OLD_TERM_COMMITTED DUPLICATE_WINDOW_NOT_STORED FIRST_DEVICE_DROPS_MESSAGE INDEX_ROW_STAYS LEASE_FROM_ANSWER
+    OUTBOX_TAKEN_NOT_STORED RECEIPT_PER_DEVICE WATERMARK_NOT_STORED LIMITS_NOT_STORED LEVEL_NOT_STORED NOTICE_ENDS_TWICE
+    LEAVER_WITHOUT_RECEIPTS PROFILE_NOT_STORED ALARM_REPEATED DEADLINE_EARLY JOURNAL_COUNTER_NOT_STORED RELEASE_UNLOCKS
+    LAST_RESORT_SKIPPED DISPLAY_SETTLES_STAT REVOCATION_NOT_STORED REPLICATION_NOT_STORED SHARE_LOSS_NOT_STORED
+    STALE_MEMBER_COUNTS_AS_SERVED NOTICE_ENDS_STAT THROTTLE_NEVER_LAPSES STAT_THROTTLED REFUSALS_NOT_STORED)
   wp_bug_test(test_sim_bug_${bug} ${bug} COMMAND wardpost-sim --seed 1 --count 40)
 endforeach()
-wp_bug_test(test_sim_bug_130 130 COMMAND wardpost-sim --seed 1 --count 40)
-wp_bug_test(test_sim_bug_131 131 COMMAND wardpost-sim --seed 1 --count 40)
-wp_bug_test(test_sim_bug_185 185 COMMAND wardpost-sim --seed 4 --count 100)
-foreach(bug 110 111)
+wp_bug_test(test_sim_bug_TEAM_PHONE_NOT_STORED TEAM_PHONE_NOT_STORED COMMAND wardpost-sim --seed 4 --count 100)
+foreach(bug DIRECTORY_KEY_NOT_STORED RETURN_UNDOES_LOCK)
   wp_bug_test(test_sim_bug_${bug} ${bug} COMMAND wardpost-sim --seed 2 --count 80)
 endforeach()
-foreach(bug 120 121 122) # quiet messages and batches of receipts
+foreach(bug OWN_MESSAGE_SETTLED_FOR_ALL PUBACK_COVERS_UNSENT BATCH_TAKES_ANY_RECEIPT) # quiet messages and batches of receipts
   wp_bug_test(test_sim_bug_${bug} ${bug} COMMAND wardpost-sim --seed 1 --count 40)
 endforeach()
 # These are rare, so the search begins at a seed that shows each.
-wp_bug_test(test_sim_bug_85 85 COMMAND wardpost-sim --seed 63 --count 200 TIMEOUT 600)
-wp_bug_test(test_sim_bug_36 36 COMMAND wardpost-sim --seed 41 --count 200 TIMEOUT 600)
-wp_bug_test(test_sim_bug_126 126 COMMAND wardpost-sim --seed 1 --count 200 TIMEOUT 600)
+wp_bug_test(test_sim_bug_WAKE_UP_NOT_STORED WAKE_UP_NOT_STORED COMMAND wardpost-sim --seed 63 --count 200 TIMEOUT 600)
+wp_bug_test(test_sim_bug_ATTACH_EPOCH_RESTARTS ATTACH_EPOCH_RESTARTS COMMAND wardpost-sim --seed 41 --count 200 TIMEOUT 600)
+wp_bug_test(test_sim_bug_COPIES_REPEAT_AFTER_ATTACH COPIES_REPEAT_AFTER_ATTACH COMMAND wardpost-sim --seed 1 --count 200 TIMEOUT 600)
 # Senders take messages back, under the usual faults.
 math(EXPR recall_seeds "${sim_seeds} / 3")
 wp_test(test_sim_recall COMMAND wardpost-sim --faults 132095 --seed 1 --count ${recall_seeds} TIMEOUT 600)
-foreach(bug 145 146 147 148 149 150)
+foreach(bug EARLIER_LEADERS_FORGOTTEN RACING_DELIVERY_OVERLOOKED RECALL_STAYS_AT_HOME ALERT_PAGE_NOT_STORED
+    REPLACEMENT_RESTARTS_WAIT LAST_ARRIVAL_WINS)
   wp_bug_test(test_sim_bug_${bug} ${bug} COMMAND wardpost-sim --faults 132095 --seed 1 --count 200 TIMEOUT 600)
 endforeach()

@@ -10,14 +10,14 @@ foreach(test IN ITEMS disk damage shard sim)
   wp_with_bugs(test_storage_${test} wp_storage wp_sim_store)
 endforeach()
 function(wp_storage_bug bug test case)
-  wp_bug_test(${test}_bug${bug} ${bug} COMMAND ${test}_bugs ENV WP_TEST_FILTER=${case})
+  wp_bug_test(${test}_bug_${bug} ${bug} COMMAND ${test}_bugs ENV WP_TEST_FILTER=${case})
 endfunction()
-wp_storage_bug(2 test_storage_disk failed_write_is_never_acknowledged)
-wp_storage_bug(3 test_storage_damage record_under_a_wrong_key_is_never_served)
-wp_storage_bug(5 test_storage_shard *crash_at_every_step)
-wp_storage_bug(1 test_storage_sim crash_keeps_what_was_acknowledged_and_may_tear_the_rest)
-wp_storage_bug(2 test_storage_sim failed_sync_acknowledges_nothing)
-wp_storage_bug(3 test_storage_sim flipped_bits_are_never_served)
+wp_storage_bug(SYNC_ERROR_IGNORED test_storage_disk failed_write_is_never_acknowledged)
+wp_storage_bug(CHECKSUM_IGNORED test_storage_damage record_under_a_wrong_key_is_never_served)
+wp_storage_bug(INSTALL_WITHOUT_MARKER test_storage_shard *crash_at_every_step)
+wp_storage_bug(COMPLETION_BEFORE_SYNC test_storage_sim crash_keeps_what_was_acknowledged_and_may_tear_the_rest)
+wp_storage_bug(SYNC_ERROR_IGNORED test_storage_sim failed_sync_acknowledges_nothing)
+wp_storage_bug(CHECKSUM_IGNORED test_storage_sim flipped_bits_are_never_served)
 
 # The store under the power-cut shim (shim/README.md); once more with a store that acknowledges before it syncs, and one that
 # ignores failed syncs: both must be found.
@@ -27,9 +27,9 @@ wp_with_bugs(powercut_child wp_storage)
 add_dependencies(test_storage_powercut wp_powercut powercut_child)
 set_tests_properties(test_storage_powercut PROPERTIES
   ENVIRONMENT "WP_POWERCUT_CHILD=powercut_child;ASAN_OPTIONS=verify_asan_link_order=0")
-wp_bug_test(test_storage_powercut_bug1 1 COMMAND test_storage_powercut
+wp_bug_test(test_storage_powercut_bug_COMPLETION_BEFORE_SYNC COMPLETION_BEFORE_SYNC COMMAND test_storage_powercut
   ENV WP_POWERCUT_CHILD=powercut_child_bugs WP_TEST_FILTER=acknowledged_entries_survive_every_cut)
-wp_bug_test(test_storage_powercut_bug2 2 COMMAND test_storage_powercut
+wp_bug_test(test_storage_powercut_bug_SYNC_ERROR_IGNORED SYNC_ERROR_IGNORED COMMAND test_storage_powercut
   ENV WP_POWERCUT_CHILD=powercut_child_bugs WP_TEST_FILTER=failed_syncs_are_never_acknowledged)
 
 # Crash images (crash/README.md): every moment at which the power could fail. The recorded program runs once more with stores
@@ -40,6 +40,6 @@ wp_with_bugs(crash_run wp_storage)
 wp_test_program(crash_images SOURCES crash/main.c LINK wp_crash wp_crash_plan)
 add_dependencies(crash_images crash_run)
 wp_test(test_storage_crash COMMAND crash_images TIMEOUT 900 ENV ASAN_OPTIONS=verify_asan_link_order=0:detect_leaks=0)
-foreach(bug 1 5)
-  wp_bug_test(test_storage_crash_bug${bug} ${bug} COMMAND crash_images 500 ENV WP_CRASH_RUN=./crash_run_bugs)
+foreach(bug COMPLETION_BEFORE_SYNC INSTALL_WITHOUT_MARKER)
+  wp_bug_test(test_storage_crash_bug_${bug} ${bug} COMMAND crash_images 500 ENV WP_CRASH_RUN=./crash_run_bugs)
 endforeach()

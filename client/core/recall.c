@@ -8,6 +8,7 @@
 #include <stdio.h>
 
 #include "base/assert.h"
+#include "base/bug.h"
 #include "base/error.h"
 #include "client/core/contacts.h"
 #include "client/core/messages.h"
@@ -504,7 +505,7 @@ void wp_recall_take(struct wp_core *core, const Wp__Letter *letter, Wp__HomeMess
             outcome = stored > outcome ? stored : outcome;
             known = true;
         }
-        if (WP_BUG != 153) { /* 153: the next message misses the recalled one */
+        if (!WP_BUG_IS(RECALL_LEAVES_GAP)) {
             wp_order_arrived(core, marker->from, id, WP__SEALING__DEVICE);
         }
     }

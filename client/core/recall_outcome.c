@@ -7,6 +7,7 @@
 #include <stdio.h>
 
 #include "base/assert.h"
+#include "base/bug.h"
 #include "base/error.h"
 #include "client/core/contacts.h"
 #include "client/core/effects.h"
@@ -135,8 +136,7 @@ static bool written_here(const struct wp_core *core, const Wp__HomeMessage *mess
 static bool has_one_copy(
     const struct wp_core *core, const Wp__HomeMessage *message, const Wp__HomePerson *person)
 {
-    /* 151: a copy on the direct path is overlooked */
-    bool direct = (message->offered || message->direct) && WP_BUG != 151;
+    bool direct = (message->offered || message->direct) && !WP_BUG_IS(DIRECT_COPY_OVERLOOKED);
     return written_here(core, message) && !direct && message->letter_id.len == 0 && !person->recall_resent;
 }
 
@@ -183,8 +183,7 @@ static bool all_replied(struct wp_core *core, const Wp__HomeMessage *message, co
         const Wp__HomeDevice *device = contact->devices[i];
         bool could = device->gone ? device->gone_ms >= message->time_ms
                                   : device->created_ms <= message->recall->time_ms;
-        /* 152: one device speaks for all */
-        if (could && !has_replied(person, device->key_id) && WP_BUG != 152) {
+        if (could && !has_replied(person, device->key_id) && !WP_BUG_IS(ONE_DEVICE_SPEAKS_FOR_ALL)) {
             return false;
         }
     }

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/assert.h"
+#include "base/bug.h"
 #include "base/error.h"
 #include "base/metric.h"
 #include "gateway/mqtt/session_internal.h"
@@ -81,7 +82,7 @@ int wp_session_batch_admit(struct wp_session *session, uint64_t now_ms, const Wp
     }
     Wp__Deliver new = *deliver;
     new.sequence = batch.sequences[batch.count - 1];
-    uint32_t first = WP_BUG == 121 && batch.count > 1; /* 121: a PUBACK covers a receipt that was not sent */
+    uint32_t first = WP_BUG_IS(PUBACK_COVERS_UNSENT) && batch.count > 1;
     int error = reduced || first ? payload_reduce(&new, &batch, first, arena) : WP_OK;
     error = error ? error : wp_positions_open_batch(&session->positions, batch.sequences, batch.count);
     if (!error) {

@@ -16,6 +16,7 @@
 #include <string.h>
 
 #include "base/assert.h"
+#include "base/bug.h"
 #include "base/error.h"
 #include "base/metric.h"
 #include "base/names.h"
@@ -227,17 +228,16 @@ static void digest_set(const struct wp_client *client, const struct wp_page_requ
     uint8_t hash[crypto_generichash_BYTES_MIN];
     crypto_generichash_state state;
     crypto_generichash_init(&state, client->digest_key, sizeof client->digest_key, sizeof hash);
-    /* 170: a repeat is recognised only from the same device */
-    hash_add(&state, wp_text_slice(WP_BUG == 170 ? client->session.device : ""));
+    hash_add(&state, wp_text_slice(WP_BUG_IS(REPEAT_PER_DEVICE_AT_GATEWAY) ? client->session.device : ""));
     hash_add(&state, wp_text_slice(client->session.user));
     hash_add(&state, request->repeat_key);
     crypto_generichash_state of_key = state;
     crypto_generichash_final(&of_key, hash, sizeof hash);
     page->repeat_key = wp_get_u64le(hash) | 1;
-    if (WP_BUG != 174) { /* 174: a key that comes with other content is a repeat */
+    if (!WP_BUG_IS(OTHER_CONTENT_IS_REPEAT)) {
         hash_add(&state, request->repeat_content);
     }
-    if (request->repeat_content.size == 0 && WP_BUG != 174) {
+    if (request->repeat_content.size == 0 && !WP_BUG_IS(OTHER_CONTENT_IS_REPEAT)) {
         const uint8_t lane = (uint8_t)page->lane;
         hash_add(&state, wp_slice(&lane, sizeof lane));
         hash_add(&state, body);

@@ -2,6 +2,7 @@
 #include "router/delivery/receipts.h"
 
 #include "base/assert.h"
+#include "base/bug.h"
 #include "base/error.h"
 #include "proto/schema.h"
 
@@ -50,8 +51,9 @@ static uint64_t follower_find(const struct wp_dispatch *dispatch, const struct a
         return 0;
     }
     *ret_view = view_of(dispatch, at, next.sequence);
-    /* 122: a batch takes receipts of any state */
-    return ret_view->state == WP__RECEIPT_STATE__DELIVERED || WP_BUG == 122 ? next.sequence : 0;
+    return ret_view->state == WP__RECEIPT_STATE__DELIVERED || WP_BUG_IS(BATCH_TAKES_ANY_RECEIPT)
+               ? next.sequence
+               : 0;
 }
 
 int wp_receipts_pack(struct wp_dispatch *dispatch, const struct attachment *at, uint64_t first, bool batch,

@@ -73,7 +73,7 @@ void wp_machine_put_index(struct wp_machine *machine, const struct wp_mailbox *m
     p = wp_wire_put_u64(p, 6, row->receipt_state);
     p = wp_wire_put_i32(p, 7, row->receipt_error);
     p = wp_wire_put_u64(p, 8, row->body);
-    p = wp_wire_put_u64(p, 9, WP_BUG == 63 ? 0 : row->sealing); /* 63: the sealing is not persisted */
+    p = wp_wire_put_u64(p, 9, WP_BUG == 66 ? 0 : row->sealing); /* 66: the sealing is not persisted */
     struct wp_key key;
     wp_key_position(&key, machine->shard, WP_KEY_INDEX, mailbox->number, (uint8_t)lane, row->sequence);
     struct wp_slice record = wp_slice(value, (size_t)(p - value));

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "base/assert.h"
+#include "base/bug.h"
 #include "base/error.h"
 #include "proto/issuer.h"
 
@@ -53,7 +54,7 @@ int wp_grant_put(struct wp_machine *machine, const struct wp_mailbox *mailbox, s
     record.expires_ms = grant->expires_ms;
     record.used = grant->used;
     record.voided = grant->voided;
-    record.replaces = WP_BUG == 64 ? 0 : grant->replaces; /* 64: what it replaces is not persisted */
+    record.replaces = WP_BUG_IS(REPLACED_DEVICE_NOT_STORED) ? 0 : grant->replaces;
     struct wp_key key;
     grant_key(machine, mailbox, grant->key, &key);
     return wp_machine_put_packed(machine, &key, &record.base);
@@ -64,7 +65,7 @@ int wp_grant_void(struct wp_machine *machine, const struct wp_mailbox *mailbox, 
     WP_ASSERT(!grant->used && machine->level >= 3);
     grant->used = grant->voided = true;
     wp_grant_clear(grant);
-    return WP_BUG == 100 ? WP_OK : wp_grant_put(machine, mailbox, grant); /* 100: voiding is not persisted */
+    return WP_BUG_IS(VOID_LINK_NOT_STORED) ? WP_OK : wp_grant_put(machine, mailbox, grant);
 }
 
 int wp_grants_spare(struct wp_machine *machine, struct wp_mailbox *mailbox, const struct wp_device *device)

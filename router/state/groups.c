@@ -9,6 +9,7 @@
 #include <stdlib.h>
 
 #include "base/assert.h"
+#include "base/bug.h"
 #include "base/error.h"
 #include "proto/wire.h"
 #include "router/state/teams.h"
@@ -101,7 +102,7 @@ static int members_add(struct wp_machine *machine, struct wp_team *team, const W
             error = wp_team_member_put(machine, team, user);
         }
     }
-    if (!error && WP_BUG == 136) { /* 136: an open STAT follows a new member of a group */
+    if (!error && WP_BUG_IS(STAT_FOLLOWS_NEW_MEMBER)) {
         error = wp_stat_team_changed(machine, team, change->users, change->n_users, true);
     }
     return error;
@@ -113,8 +114,7 @@ static int owners_add(struct wp_machine *machine, struct wp_team *team, const Wp
     for (size_t i = 0; i < change->n_users && !error; i++) {
         struct wp_slice user = wp_text_slice(change->users[i]);
         wp_team_seat_find(machine, team, user)->owner = true;
-        /* 137: a new owner is not persisted */
-        error = WP_BUG == 137 ? WP_OK : wp_team_member_put(machine, team, user);
+        error = WP_BUG_IS(OWNER_NOT_STORED) ? WP_OK : wp_team_member_put(machine, team, user);
     }
     return error;
 }
@@ -123,8 +123,8 @@ static int owners_add(struct wp_machine *machine, struct wp_team *team, const Wp
 static int members_remove(struct wp_machine *machine, struct wp_team *team, const Wp__GroupChange *change)
 {
     int error = wp_stat_team_changed(machine, team, change->users, change->n_users, false);
-    if (WP_BUG == 135 && change->kind == WP_GROUP_CHANGE(REMOVE) && change->user[0]) {
-        return error; /* 135: a removed member still gets the group's messages */
+    if (WP_BUG_IS(REMOVED_MEMBER_SERVED) && change->kind == WP_GROUP_CHANGE(REMOVE) && change->user[0]) {
+        return error;
     }
     for (size_t i = 0; i < change->n_users && !error; i++) {
         wp_team_member_remove(machine, team, wp_text_slice(change->users[i]));
@@ -250,8 +250,7 @@ int wp_groups_drop_users(struct wp_machine *machine, const char *id, char *const
         }
         struct wp_team **teams = groups_select(machine, has_user, users[i]);
         error = teams ? WP_OK : WP_E_NOMEM;
-        /* 138: a leaver stays in their groups */
-        for (size_t k = 0; !error && teams[k] && WP_BUG != 138; k++) {
+        for (size_t k = 0; !error && teams[k] && !WP_BUG_IS(LEAVER_STAYS_IN_GROUPS); k++) {
             error = user_drop(machine, teams[k], users[i]);
         }
         free((void *)teams);

@@ -3,6 +3,7 @@
 
 #include <stdio.h>
 
+#include "base/bug.h"
 #include "base/error.h"
 #include "router/state/machine_inner.h"
 
@@ -30,7 +31,7 @@ static int head_put(struct wp_machine *machine)
     Wp__JournalHead record = WP__JOURNAL_HEAD__INIT;
     record.epoch = machine->journal.epoch;
     record.began_ms = machine->journal.began_ms;
-    record.last = WP_BUG == 88 ? 0 : machine->journal.last; /* 88: the journal's counter is not persisted */
+    record.last = WP_BUG_IS(JOURNAL_COUNTER_NOT_STORED) ? 0 : machine->journal.last;
     record.prior_epoch = machine->journal.prior_epoch;
     record.prior_last = machine->journal.prior_last;
     return row_put(machine, 0, &record.base);

@@ -8,6 +8,7 @@
 #include "router/state/recall.h"
 
 #include "base/assert.h"
+#include "base/bug.h"
 #include "base/error.h"
 #include "router/state/machine_inner.h"
 #include "router/state/reroute.h"
@@ -164,8 +165,7 @@ int wp_trace_rows_remove(struct wp_machine *machine, const struct wp_trace *trac
 void wp_machine_expose(struct wp_machine *machine, uint64_t mailbox, Wp__Lane lane, uint64_t sequence)
 {
     struct wp_mailbox *box = lane < WP_LANE_COUNT ? wp_machine_mailbox(machine, mailbox) : NULL;
-    /* 146: a delivery that races the recall is overlooked */
-    if (box && sequence > box->exposed[lane] && WP_BUG != 146) {
+    if (box && sequence > box->exposed[lane] && !WP_BUG_IS(RACING_DELIVERY_OVERLOOKED)) {
         box->exposed[lane] = sequence;
     }
 }

@@ -3,6 +3,7 @@
  * loaded. */
 #include <stdlib.h>
 
+#include "base/bug.h"
 #include "base/error.h"
 #include "router/state/machine_inner.h"
 
@@ -19,7 +20,7 @@ static int load_machine(struct wp_machine *machine, struct wp_slice key, const v
     const Wp__RecordMachine *record = value;
     (void)key;
     machine->time_ms = record->time_ms;
-    if (machine->body_last > record->last_body && WP_BUG != 49) {
+    if (machine->body_last > record->last_body && !WP_BUG_IS(BODY_NUMBER_REUSED)) {
         return WP_E_CORRUPT; /* A row names a body that was never allocated. */
     }
     machine->body_last = record->last_body;

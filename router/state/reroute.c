@@ -9,6 +9,7 @@
  * 5. A plain message passes on as it is. */
 #include "router/state/reroute.h"
 
+#include "base/bug.h"
 #include "base/error.h"
 #include "router/state/users.h"
 
@@ -138,7 +139,7 @@ static int other_row_take(struct pass *pass, uint32_t lane, struct wp_row *row)
     if (pass->unreachable || waits || (!row->sealing && !pass->prekeys)) {
         return WP_OK;
     }
-    row->receipt_state = WP_BUG == 57 ? 0 : WP__RECEIPT_STATE__REFUSED; /* 57: a notice ends a second time */
+    row->receipt_state = WP_BUG_IS(NOTICE_ENDS_TWICE) ? 0 : WP__RECEIPT_STATE__REFUSED;
     wp_machine_put_index(pass->machine, pass->mailbox, lane, row, false);
     int error =
         sender_tell(pass->machine, pass->mailbox, row, WP__RECEIPT_STATE__REFUSED, WP_E_STALE_DEVICES);

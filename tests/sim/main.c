@@ -92,9 +92,9 @@ void sim_run_apart(const struct sim_options *options, struct sim_result *ret_res
 
 static void breach_print(const struct sim_options *options, const struct sim_result *result)
 {
-    char bug[32] = "";
+    char bug[64] = "";
     if (wp_bug) {
-        snprintf(bug, sizeof bug, "WP_BUG=%d ", wp_bug);
+        snprintf(bug, sizeof bug, "WP_BUG=%s ", wp_bug_name());
     }
     printf("BREACH seed %llu: %s\n  replay: %swardpost-sim --seed %llu --seconds %llu --faults %u",
         (unsigned long long)options->seed, result->breach, bug, (unsigned long long)options->seed,
@@ -251,7 +251,7 @@ static const char usage[] =
     "  --digest        print for each seed the digests of all state written and all frames sent\n"
     "  --record FOLDER write the entries that each shard applies to a file there\n"
     "  --trace         print every message and fault; --log: the programs' log lines too\n"
-    "WP_BUG=N in the environment switches a seeded bug on (README.md).\n"
+    "WP_BUG=NAME in the environment switches a seeded bug on (base/bug.h).\n"
     "example: wardpost-sim --seed 1 --count 200 --jobs 2\n";
 
 static void without_take(const char *list)

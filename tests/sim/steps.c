@@ -13,18 +13,17 @@
 #include <xxhash.h>
 
 #include "base/assert.h"
+#include "base/bug.h"
 #include "base/error.h"
 #include "cluster/raft/replica_step.h"
 #include "router/reactor/reactor_state.h"
 #include "tests/sim/cluster.h"
 #include "tests/sim/disaster.h"
 #include "tests/sim/faults.h"
-#include "tests/support/bug.h"
 #include "tests/support/sim_store/sim.h"
 
 #define ENTRIES_MAX (1u << 18) /* a power of two */
 #define TERMS_MAX 1024u
-#define ENGINE_COUNTS_REPLICAS 22 /* a seeded bug that stands here: the engine is not ours */
 
 /* --- the log --- */
 
@@ -219,7 +218,8 @@ int __wrap_wp_replica_finish(struct wp_replica *replica, enum wp_replica_role ro
     uint64_t commit_before, struct wp_replica_update *ret_update)
 {
     bool led = role_before == WP_REPLICA_LEADER;
-    if (wp_bug == ENGINE_COUNTS_REPLICAS && led && replica->raft.state == RAFT_LEADER) {
+    /* This seeded bug stands here, because the engine is not ours. */
+    if (WP_BUG_IS(OLD_TERM_COMMITTED) && led && replica->raft.state == RAFT_LEADER) {
         commit_by_counting(replica);
     }
     int error = __real_wp_replica_finish(replica, role_before, commit_before, ret_update);

@@ -129,6 +129,12 @@ endfunction()
 wp_test_library(wp_bug SOURCES support/bug.c)
 target_compile_options(wp_bug INTERFACE -UWP_BUG -DWP_BUG=wp_bug "SHELL:-include ${CMAKE_CURRENT_SOURCE_DIR}/support/bug.h")
 
+# wp_bug_names: the names in the table of base/bug.h.
+set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${CMAKE_SOURCE_DIR}/base/bug.h)
+file(READ ${CMAKE_SOURCE_DIR}/base/bug.h wp_bug_names)
+string(REGEX MATCHALL " X\\([A-Z0-9_]+," wp_bug_names "${wp_bug_names}")
+list(TRANSFORM wp_bug_names REPLACE " X\\((.*)," "\\1")
+
 # wp_bugs_library(LIBRARY): LIBRARY_bugs, the sources of LIBRARY that name WP_BUG, with the bug chosen at run time. A program that
 # links these objects does not take the correct ones from the archive.
 function(wp_bugs_library library)
@@ -148,16 +154,29 @@ function(wp_with_bugs program)
   endif()
 endfunction()
 
-# wp_bug_test(NAME NUMBER [PASSES] COMMAND ... [TIMEOUT SECONDS] [ENV ...]): a test that must fail with that seeded bug. PASSES: the
-# command itself checks that the bug is found.
-function(wp_bug_test name number)
+# wp_bug_test(NAME BUG [PASSES] COMMAND ... [TIMEOUT SECONDS] [ENV ...]): a test that must fail with the seeded bug of that name, or
+# with NONE if the command has a fault built in. PASSES: the command itself checks that the bug is found.
+function(wp_bug_test name bug)
+  if(NOT bug IN_LIST wp_bug_names AND NOT bug STREQUAL "NONE")
+    message(FATAL_ERROR "${name}: base/bug.h has no seeded bug named ${bug}")
+  endif()
+  set_property(GLOBAL APPEND PROPERTY wp_tested_bugs ${bug})
   if(WP_BUG_TESTS)
     cmake_parse_arguments(ARG "PASSES" "" "" ${ARGN})
-    wp_test(${name} ${ARG_UNPARSED_ARGUMENTS} ENV WP_BUG=${number})
+    wp_test(${name} ${ARG_UNPARSED_ARGUMENTS} ENV WP_BUG=${bug})
     set_property(TEST ${name} APPEND PROPERTY LABELS bug)
     if(NOT ARG_PASSES)
       set_tests_properties(${name} PROPERTIES WILL_FAIL TRUE)
     endif()
+  endif()
+endfunction()
+
+# wp_bug_tests_check(): fails unless each seeded bug has been named by wp_bug_test.
+function(wp_bug_tests_check)
+  get_property(tested GLOBAL PROPERTY wp_tested_bugs)
+  list(REMOVE_ITEM wp_bug_names ${tested})
+  if(wp_bug_names)
+    message(FATAL_ERROR "No test must find these seeded bugs: ${wp_bug_names}. Call wp_bug_test in tests/AREA.cmake.")
   endif()
 endfunction()
 

@@ -6,6 +6,7 @@
 #include <stdio.h>
 
 #include "base/assert.h"
+#include "base/bug.h"
 #include "base/error.h"
 #include "proto/group_id.h"
 #include "router/state/groups.h"
@@ -156,8 +157,8 @@ static int apply_group(struct wp_machine *machine, const void *message, struct w
     uint32_t placement = creates ? id_place(machine, command, id) : 0;
     struct wp_team *team = wp_machine_team_or_group(machine, wp_text_slice(id));
     result->group = id;
-    /* 139: a repeated request is applied again */
-    if (team && team->group && wp_groups_has_applied(team, command->user, ask->nonce) && WP_BUG != 139) {
+    if (team && team->group && wp_groups_has_applied(team, command->user, ask->nonce) &&
+        !WP_BUG_IS(GROUP_REQUEST_APPLIED_TWICE)) {
         return WP_OK;
     }
     if (team ? !team->group || !wp_team_has(machine, team, wp_text_slice(command->user)) : !creates) {

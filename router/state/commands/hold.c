@@ -3,6 +3,7 @@
  * 1. To senders, a held device is a locked one: messages wait for it, and they are warned. The device itself
  *    gets a retryable refusal, so it closes and erases nothing.
  * 2. A device is never both held and locked, so a release never unlocks one. */
+#include "base/bug.h"
 #include "base/error.h"
 #include "router/state/machine_inner.h"
 #include "router/state/reroute.h"
@@ -24,7 +25,7 @@ static int mailbox_hold(
             device->leaver_lock = false;
             wp_machine_device_dirty(machine, mailbox, device, WP_DEVICE_DIRTY_RECORD);
         }
-        if (WP_BUG == 89 && !held) { /* 89: a release unlocks */
+        if (WP_BUG_IS(RELEASE_UNLOCKS) && !held) {
             device->locked_ms = 0;
         }
     }

@@ -5,6 +5,7 @@
  * 3. Nothing dated before the reuse reaches the new holder. */
 #include "router/state/machine_inner.h"
 
+#include "base/bug.h"
 #include "base/error.h"
 #include "router/state/grants.h"
 #include "router/state/paging/paging.h"
@@ -16,8 +17,8 @@ static int lane_empty(struct wp_machine *machine, struct wp_mailbox *mailbox, ui
     int error = WP_OK;
     while (mailbox->lanes[lane].count > 0 && !error) {
         const struct wp_row *row = wp_lane_row(&mailbox->lanes[lane], 0);
-        /* 58: deactivation drops messages without a receipt */
-        if (lane != WP__LANE__RECEIPT && !row->acknowledged && !row->receipt_state && WP_BUG != 58) {
+        if (lane != WP__LANE__RECEIPT && !row->acknowledged && !row->receipt_state &&
+            !WP_BUG_IS(LEAVER_WITHOUT_RECEIPTS)) {
             error = wp_machine_ended(machine, wp_intern_name(&machine->intern, row->sender), row->id,
                 wp_mailbox_key(mailbox), WP__RECEIPT_STATE__REFUSED, WP_E_UNKNOWN_RECIPIENT);
         }

@@ -1,5 +1,6 @@
 /* The feature level of a shard. LEVEL records it in the shard's own log, so every replica changes its rules
  * at the same entry and older entries replay as they did. A rule of level N tests `machine->level >= N`. */
+#include "base/bug.h"
 #include "base/error.h"
 #include "router/state/machine_inner.h"
 
@@ -24,7 +25,7 @@ static int apply_level(struct wp_machine *machine, const void *message, struct w
     int error = level_take(machine, command);
     error = error || !surveys ? error : wp_staff_survey(machine);
     error = error || machine->journal.began_ms ? error : wp_machine_journal_begin(machine, 0, 0);
-    if (error || WP_BUG == 56) { /* 56: the level is not persisted */
+    if (error || WP_BUG_IS(LEVEL_NOT_STORED)) {
         return error;
     }
     wp_key_tag(&key, machine->shard, WP_KEY_LEVEL);

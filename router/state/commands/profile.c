@@ -1,6 +1,7 @@
 /* Users' profiles and the search over them. In memory a profile is one immutable block of NUL-terminated
  * strings: the fields, then the folded forms of those that are searched. The folded forms are derived, so
  * they are neither stored nor hashed. */
+#include "base/bug.h"
 #include "base/error.h"
 #include "router/state/directory.h"
 #include "router/state/machine_inner.h"
@@ -84,7 +85,7 @@ static int profile_change(
         fields[i] = change->fields & 1U << i ? given[i] : fields[i];
     }
     int error = profile_set(mailbox, fields);
-    if (error || WP_BUG == 71) { /* 71: a profile is not persisted */
+    if (error || WP_BUG_IS(PROFILE_NOT_STORED)) {
         return error;
     }
     if (!mailbox->profile) {

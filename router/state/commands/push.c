@@ -5,6 +5,7 @@
 
 #include <stdlib.h>
 
+#include "base/bug.h"
 #include "base/error.h"
 #include "proto/push.h"
 #include "router/state/machine_inner.h"
@@ -277,8 +278,7 @@ static int apply_push_result(struct wp_machine *machine, const void *message, st
             error = lane_cover(machine, command, device, lane);
         }
     }
-    /* 85: the outcome of a wake-up is not persisted */
-    return error || WP_BUG == 85 ? error : push_put(machine, command->mailbox, device);
+    return error || WP_BUG_IS(WAKE_UP_NOT_STORED) ? error : push_put(machine, command->mailbox, device);
 }
 
 const struct wp_command_kind wp_command_push_result = {

@@ -3,6 +3,7 @@
  * A publish is identified by its id. It is counted and yields a receipt when it first arrives as dropped. */
 #include "router/state/refusals.h"
 
+#include "base/bug.h"
 #include "base/error.h"
 #include "router/state/machine_inner.h"
 #include "router/state/users.h"
@@ -134,7 +135,7 @@ static int apply_refusals(struct wp_machine *machine, const void *message, struc
     for (size_t i = 0; i < command->n_publishes && !error; i++) {
         error = publish_take(machine, &record, command->publishes[i]);
     }
-    if (!error && WP_BUG != 65) { /* 65: refused publishes are not persisted */
+    if (!error && !WP_BUG_IS(REFUSALS_NOT_STORED)) {
         struct wp_key key;
         wp_key_name(&key, machine->shard, WP_KEY_REFUSALS, record_key(&record));
         error = wp_machine_put_packed(machine, &key, &record.base);

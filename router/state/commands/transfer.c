@@ -4,6 +4,7 @@
  * 1. Items are applied in order and once. A repeated item is skipped, and an early one waits for its repeat.
  * 2. Applying an item always succeeds.
  * 3. Items are read in place, because what they append borrows from the entry. */
+#include "base/bug.h"
 #include "base/error.h"
 #include "proto/wire.h"
 #include "router/state/machine_inner.h"
@@ -148,7 +149,7 @@ static int item_take(struct wp_machine *machine, struct wp_outbox_peer *peer, ui
     struct wp_slice item, struct wp_result *result)
 {
     bool next = sequence == peer->taken + 1;
-    if (!next && !(WP_BUG == 41 && sequence == peer->taken)) { /* 41: a repeated item is applied again */
+    if (!next && !(WP_BUG_IS(OUTBOX_ITEM_APPLIED_TWICE) && sequence == peer->taken)) {
         return WP_OK;
     }
     wp_machine_outbox_taken_set(machine, peer, sequence);

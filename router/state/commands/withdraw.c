@@ -3,6 +3,7 @@
  * 1. A void grant keeps its row until it expires, so that it cannot be added again.
  * 2. The time before which issuers are revoked only grows, and no usable grant is of an earlier issuer.
  * 3. Enrolled devices are not affected. */
+#include "base/bug.h"
 #include "base/error.h"
 #include "router/state/grants.h"
 #include "router/state/machine_inner.h"
@@ -52,7 +53,7 @@ static int apply_issuers_revoke(struct wp_machine *machine, const void *message,
     for (uint32_t i = 0; i < machine->mailbox_count && !error; i++) {
         error = revoked_grants_void(machine, machine->mailboxes[i]);
     }
-    if (error || WP_BUG == 101) { /* 101: a revocation is not persisted */
+    if (error || WP_BUG_IS(REVOCATION_NOT_STORED)) {
         return error;
     }
     wp_key_tag(&key, machine->shard, WP_KEY_ISSUERS);

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 
 #include "base/assert.h"
+#include "base/bug.h"
 #include "base/error.h"
 #include "router/state/intake/intake.h"
 #include "router/state/machine_inner.h"
@@ -142,8 +143,7 @@ static bool user_judge(
     if (!mailbox || strcmp(name, sender) == 0) {
         return false;
     }
-    /* 173: an alias reaches the next holder of its target's name */
-    if (target->named_ms && target->named_ms < mailbox->reused_ms && WP_BUG != 173) {
+    if (target->named_ms && target->named_ms < mailbox->reused_ms && !WP_BUG_IS(ALIAS_FOLLOWS_REUSED_NAME)) {
         target->obstacle = WP_E_REASSIGNED;
     } else if (mailbox->deactivated_ms || mailbox->left_ms) {
         target->obstacle = WP_E_UNKNOWN_RECIPIENT;

@@ -12,6 +12,7 @@
 #include <sys/queue.h>
 
 #include "base/assert.h"
+#include "base/bug.h"
 #include "base/error.h"
 #include "router/state/intake/intake.h"
 #include "router/state/machine_inner.h"
@@ -249,8 +250,7 @@ static int entry_put(struct wp_machine *machine, const struct entry *entry)
     struct wp_key key;
     describe(machine, entry, 0, entry->event_count, &record);
     wp_key_mailbox(&key, machine->shard, WP_KEY_LEDGER, entry->number);
-    /* 171: the ledger is not persisted */
-    return WP_BUG == 171 ? WP_OK : wp_machine_put_packed(machine, &key, &record.entry.base);
+    return WP_BUG_IS(LEDGER_NOT_STORED) ? WP_OK : wp_machine_put_packed(machine, &key, &record.entry.base);
 }
 
 static void pending_remove(struct wp_page_ledger *ledger, struct entry *entry)
@@ -448,9 +448,9 @@ static int page_enter(
     struct wp_machine *machine, struct wp_slice sender, const Wp__LedgerEntry *page, uint64_t time_ms)
 {
     struct entry *entry = entry_find(machine, sender, page->id.data);
-    /* 172: a second claim wins */
     bool loses = !entry && !page->complete &&
-                 earlier_find(machine, sender, page->id.data, machine->time_ms) && WP_BUG != 172;
+                 earlier_find(machine, sender, page->id.data, machine->time_ms) &&
+                 !WP_BUG_IS(SECOND_CLAIM_WINS);
     if (loses || (entry && entry->complete)) {
         return WP_OK;
     }

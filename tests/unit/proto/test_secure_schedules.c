@@ -1,7 +1,7 @@
 /* Random schedules of devices that write to each other over a network that loses, repeats, reorders and
  * changes, and that die at the worst moments (secure_people.h has what must be true).
  *
- * test_secure_schedules [--seed N] [--count N]; for test_secure_schedules_bugs, WP_BUG=n selects a seeded bug
+ * test_secure_schedules [--seed N] [--count N]; for test_secure_schedules_bugs, WP_BUG=NAME selects a seeded bug
  * (secure/README.md). A breach names its seed; --seed N --count 1 shows it again. */
 #include <inttypes.h>
 #include <sodium.h>

@@ -6,6 +6,7 @@
 #include <stddef.h>
 
 #include <cmocka.h>
+#include <stdio.h>
 
 #include "base/error.h"
 
@@ -89,6 +90,47 @@ static void test_a_new_holder_gets_no_earlier_message_or_receipt(void **state)
     fixture_fini(&f);
 }
 
+/* Of two messages to a team on another shard, only the one accepted after the hand-over is for the new
+ * holder. */
+static void test_a_new_holder_gets_no_team_message_that_was_on_its_way(void **state)
+{
+    (void)state;
+    struct fixture home;
+    struct fixture f;
+    struct sender lab = {"lab", "d1", 1, 0};
+    char member[16] = "";
+    level_two(&home);
+    level_two(&f);
+    fixture_ring(&home, 4);
+    fixture_ring(&f, 4);
+    for (unsigned i = 0; !member[0] || fixture_shard_of(&home, member) == FIXTURE_SHARD; i++) {
+        (void)snprintf(member, sizeof member, "nurse%u", i);
+    }
+    fixture_begin(&home);
+    fixture_team_add(&home, "icu");
+    fixture_members_add(&home, "icu", (const char *const[]){"lab", member}, 2);
+    assert_int_equal(fixture_apply(&home)->error, WP_OK);
+    fixture_user(&f, member, 1);
+    hand_over(&f, member);
+    fixture_begin(&f);
+    fixture_device_add(&f, member, "d1");
+    assert_int_equal(fixture_apply(&f)->error, WP_OK);
+    for (uint64_t sequence = 1; sequence <= 2; sequence++) {
+        struct message message = {.recipient = "icu", .to_team = true, .ttl_ms = HOUR_MS};
+        uint32_t receipts;
+        assert_int_equal(fixture_send(&home, &lab, &message)->error, WP_OK);
+        struct wp_slice item =
+            wp_machine_outbox_item(home.machine, fixture_shard_of(&home, member), sequence, &receipts);
+        fixture_begin(&f);
+        fixture_transfer(&f, 1, sequence, &item, 1);
+        assert_int_equal(fixture_apply(&f)->transfer.taken, 1);
+        assert_int_equal(fixture_messages(&f), sequence - 1);
+        home.time_ms = f.time_ms;
+    }
+    fixture_fini(&home);
+    fixture_fini(&f);
+}
+
 static void test_a_sender_is_not_asked_to_encrypt_again_for_a_new_holder(void **state)
 {
     (void)state;
@@ -163,6 +205,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_deactivation_ends_waiting_messages_with_a_receipt),
         cmocka_unit_test(test_a_new_holder_gets_no_earlier_message_or_receipt),
+        cmocka_unit_test(test_a_new_holder_gets_no_team_message_that_was_on_its_way),
         cmocka_unit_test(test_a_sender_is_not_asked_to_encrypt_again_for_a_new_holder),
         cmocka_unit_test(test_a_non_member_sends_only_to_an_open_team),
         cmocka_unit_test(test_level_1_refuses_the_commands_and_keeps_its_messages),

@@ -1,7 +1,7 @@
 /* Power cuts: a program runs under wp_powercut.so, is killed, and what it finds at its next start is the
  * image of what its syncs had covered. First the shim is tested itself, case by case; then the store: every
  * acknowledged index is there after each of several cuts. Against a store that acknowledges before its sync
- * (WP_BUG=1) this test must fail. */
+ * (WP_BUG=COMPLETION_BEFORE_SYNC) this test must fail. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
