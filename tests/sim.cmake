@@ -58,6 +58,10 @@ endforeach()
 # Roles, recall, repeats and groups at once. The ward's pages are then recalled and replaced too.
 math(EXPR together_seeds "${sim_seeds} / 10")
 wp_test(test_sim_together COMMAND wardpost-sim --faults 1967103 --seed 1 --count ${together_seeds} TIMEOUT 600)
+# A run must also end, and repeat its digests, at a level that lacks what its scenarios need.
+foreach(level 1 2)
+  wp_test(test_sim_level_${level} COMMAND wardpost-sim --level ${level} --faults 1967103 --seconds 5 --count 3 --digest --twice)
+endforeach()
 # A name that is not in the table must abort the program, so that it cannot count as a bug found.
 wp_test(test_sim_unknown_bug COMMAND sh -c "ulimit -c 0 && $0 --help && exit 1 || test $? = 134" $<TARGET_FILE:wardpost-sim>
   ENV WP_BUG=NO_SUCH_BUG)
