@@ -159,6 +159,13 @@ test("after another STAT, a quick reply must be chosen again to answer it", () =
   assert.deepEqual(answers(tap("On my way", later, draft), later), ["acknowledge 1", "acknowledge 2"]);
 });
 
+test("a quick reply must also be chosen again when a colleague answers its STAT and another person's remains", () => {
+  const draft = tap("On my way", inTeam([stat({ key: 1 }), fromBob({ key: 2 })]));
+  const later = { ...inTeam([stat({ key: 1 })]), newest: 2 };
+  assert.equal(quickRepliesOf(draft, later).chosen, "");
+  assert.deepEqual(answers(tap("On my way", later, draft), later), ["acknowledge 1"]);
+});
+
 test("a message goes to the open conversation, trimmed, with its priority and photo", () => {
   const draft = { ...EMPTY, text: " Bed 4\n", lane: "stat", picture: "jpeg" };
   const rest = { text: "Bed 4", lane: "stat", photo: "jpeg", personal: false, ends_draft: true };
