@@ -11,7 +11,7 @@ wp_wrap(wardpost-sim wp_log_submit wp_state_commit wp_shard_apply wp_meta_group_
   wp_machine_outbox_add wp_stat_delivered wp_session_input)
 wp_wrap(wardpost-sim wp_store_lag wp_throttle_rates wp_submits_throttle wp_submits_next)
 wp_wrap(wardpost-sim wp_reactor_pump_writable wp_dispatch_refused wp_link_send)
-wp_wrap(wardpost-sim wp_stat_hold wp_trace_add wp_notice_queue wp_roles_hand_over wp_stat_team_changed)
+wp_wrap(wardpost-sim wp_stat_hold wp_trace_store wp_notice_queue wp_roles_hand_over wp_stat_team_changed)
 wp_wrap(wardpost-sim wp_machine_apply)
 wp_wrap(wardpost-sim wp_state_put wp_state_insert wp_state_delete wp_state_delete_run wp_state_delete_range wp_state_install_add)
 if(WP_BUG_TESTS)

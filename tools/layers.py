@@ -11,7 +11,7 @@ import sys
 # the room above it.
 NODE = {"node", "node/fabric", "node/config", "node/http", "node/tls"}
 CLUSTER = {"storage", "cluster/raft", "cluster/meta"}
-STATE = {"storage", "router/state", "router/state/tables"}
+STATE = {"storage", "router/page", "router/state", "router/state/tables"}
 REACTOR = NODE | CLUSTER | STATE | {"proto/crypto", "router/delivery", "router/reactor"}
 CODECS = {"proto/mqtt", "proto/crypto"}
 RELAY = NODE | CODECS | {"gateway/mqtt", "gateway/upstream", "gateway/relay"}
@@ -32,6 +32,7 @@ ALLOWED = {
     "cluster/raft": {"storage"},
     "cluster/meta": {"storage", "cluster/raft"},
     "router/state/tables": set(),
+    "router/page": {"router/state/tables"},
     "router/state": STATE,
     "router/delivery": STATE,
     "router/reactor": REACTOR,

@@ -5,6 +5,7 @@
 #include <stdio.h>
 
 #include "base/error.h"
+#include "router/page/codec.h"
 #include "router/state/paging/paging.h"
 
 #define LIMIT_DEFAULT 100
@@ -14,69 +15,79 @@
 /* A message is in the first of these states for which it has a step. */
 static const struct {
     const char *name, *text;
-    Wp__Step__Kind kind;
+    enum wp_page_step_kind kind;
     bool personal; /* It describes one recipient, and so not a whole team. */
     bool shared;   /* It is the same for all recipients. */
 } states[] = {
-    {"acknowledged", "acknowledged by a person", WP_STEP(ACKNOWLEDGED), false, true},
-    {"closed", "closed by an operator", WP_STEP(CLOSED), false, true},
-    {"recalled", "taken back by its sender", WP_STEP(RECALLED), false, true},
-    {"overdue", "overdue, nobody has answered", WP_STEP(OVERDUE), false, true},
-    {"delivered", "on a device", WP_STEP(DELIVERED), false, false},
-    {"delivered", "on a device", WP_STEP(REACHED), false, false},
-    {"expired", "expired, never on a device", WP_STEP(EXPIRED), true, false},
-    {"refused", "refused, not on a device", WP_STEP(REFUSED), true, false},
-    {"pushed", "waiting, wake-up sent", WP_STEP(PUSHED), true, false},
-    {"accepted", "waiting, not on a device yet", WP_STEP(ACCEPTED), false, false},
+    {"acknowledged", "acknowledged by a person", WP_STEP_ACKNOWLEDGED, false, true},
+    {"closed", "closed by an operator", WP_STEP_CLOSED, false, true},
+    {"recalled", "taken back by its sender", WP_STEP_RECALLED, false, true},
+    {"overdue", "overdue, nobody has answered", WP_STEP_OVERDUE, false, true},
+    {"delivered", "on a device", WP_STEP_DELIVERED, false, false},
+    {"delivered", "on a device", WP_STEP_REACHED, false, false},
+    {"expired", "expired, never on a device", WP_STEP_EXPIRED, true, false},
+    {"refused", "refused, not on a device", WP_STEP_REFUSED, true, false},
+    {"pushed", "waiting, wake-up sent", WP_STEP_PUSHED, true, false},
+    {"accepted", "waiting, not on a device yet", WP_STEP_ACCEPTED, false, false},
 };
 
 /* The steps that are shown. Their names are stable; their texts are for people, and precede the name. */
 static const struct {
     const char *name, *text;
     bool at_home; /* Other shards only repeat it. */
-} steps_shown[64] = {
-    [WP_STEP(REJECTED)] = {"refused", "not accepted for", false},
-    [WP_STEP(ACCEPTED)] = {"accepted", "queued for", false},
-    [WP_STEP(REFUSED)] = {"refused", "could not be delivered to", false},
-    [WP_STEP(EXPIRED)] = {"expired", "expired before it reached", false},
-    [WP_STEP(PUSHED)] = {"pushed", "wake-up sent to", false},
-    [WP_STEP(DELIVERED)] = {"delivered", "stored on a device of", false},
-    [WP_STEP(ACKNOWLEDGED)] = {"acknowledged", "acknowledged by", true},
-    [WP_STEP(OVERDUE)] = {"overdue", "overdue, no answer from", true},
-    [WP_STEP(COVER)] = {"passed-to-cover", "escalated to", false},
-    [WP_STEP(COVER_TOLD)] = {"cover-queued", "notice queued for the cover", false},
-    [WP_STEP(COVER_DELIVERED)] = {"cover-delivered", "notice stored on a device of", false},
-    [WP_STEP(COVER_REFUSED)] = {"cover-refused", "could not notify the cover", false},
-    [WP_STEP(ENDED)] = {"no-cover-left", "no further cover for", false},
-    [WP_STEP(DECLINED)] = {"declined", "declined by", false},
-    [WP_STEP(CLOSED)] = {"closed", "closed by an operator, no answer from", true},
-    [WP_STEP(VACANT)] = {"nobody-can-answer", "no answer is possible from", false},
-    [WP_STEP(ADDED)] = {"joined-team", "passed to the new member", false},
-    [WP_STEP(REMOVED)] = {"left-team", "no longer expected from", false},
-    [WP_STEP(STRANDED)] = {"resend-requested", "sender asked to resend it to", false},
-    [WP_STEP(FOLLOWED)] = {"notice-queued", "notice without the text queued for", false},
-    [WP_STEP(FOLLOW_DELIVERED)] = {"notice-delivered", "notice stored on a device of", false},
-    [WP_STEP(HOLDER)] = {"passed-to-holder", "the role is held by", true},
-    [WP_STEP(RELEASED)] = {"text-released", "text released to", false},
-    [WP_STEP(ROUTED)] = {"refused", "returned, because nobody could get it for", true},
-    [WP_STEP(RECALLED)] = {"recalled", "recalled by its sender from", true},
-    [WP_STEP(UNDELIVERED)] = {"undelivered", "never sent to a device of", false},
-    [WP_STEP(INHERITED)] = {"inherited", "continues an unanswered page's escalation for", false},
+} steps_shown[WP_STEP_KINDS] = {
+    [WP_STEP_REJECTED] = {"refused", "not accepted for", false},
+    [WP_STEP_ACCEPTED] = {"accepted", "queued for", false},
+    [WP_STEP_REFUSED] = {"refused", "could not be delivered to", false},
+    [WP_STEP_EXPIRED] = {"expired", "expired before it reached", false},
+    [WP_STEP_PUSHED] = {"pushed", "wake-up sent to", false},
+    [WP_STEP_DELIVERED] = {"delivered", "stored on a device of", false},
+    [WP_STEP_ACKNOWLEDGED] = {"acknowledged", "acknowledged by", true},
+    [WP_STEP_OVERDUE] = {"overdue", "overdue, no answer from", true},
+    [WP_STEP_COVER] = {"passed-to-cover", "escalated to", false},
+    [WP_STEP_COVER_NOTIFIED] = {"cover-queued", "notice queued for the cover", false},
+    [WP_STEP_COVER_DELIVERED] = {"cover-delivered", "notice stored on a device of", false},
+    [WP_STEP_COVER_REFUSED] = {"cover-refused", "could not notify the cover", false},
+    [WP_STEP_ENDED] = {"no-cover-left", "no further cover for", false},
+    [WP_STEP_DECLINED] = {"declined", "declined by", false},
+    [WP_STEP_NOTICE_ACKNOWLEDGED] = {"notice-acknowledged", "notice acknowledged, text not seen, by", false},
+    [WP_STEP_CLOSED] = {"closed", "closed by an operator, no answer from", true},
+    [WP_STEP_VACANT] = {"nobody-can-answer", "no answer is possible from", false},
+    [WP_STEP_ADDED] = {"joined-team", "passed to the new member", false},
+    [WP_STEP_REMOVED] = {"left-team", "no longer expected from", false},
+    [WP_STEP_RESEND_ASKED] = {"resend-requested", "sender asked to resend it to", false},
+    [WP_STEP_NOTICE_QUEUED] = {"notice-queued", "notice without the text queued for", false},
+    [WP_STEP_NOTICE_DELIVERED] = {"notice-delivered", "notice stored on a device of", false},
+    [WP_STEP_HOLDER] = {"passed-to-holder", "the role is held by", true},
+    [WP_STEP_RELEASED] = {"text-released", "text released to", false},
+    [WP_STEP_RETURNED] = {"refused", "returned, because nobody could get it for", true},
+    [WP_STEP_RECALLED] = {"recalled", "recalled by its sender from", true},
+    [WP_STEP_UNDELIVERED] = {"undelivered", "never sent to a device of", false},
+    [WP_STEP_INHERITED] = {"inherited", "continues an unanswered page's escalation for", false},
 };
 
 #define STATE_COUNT (sizeof states / sizeof states[0])
 
 static bool name_read(const char *text, char ret_name[WP_ADDRESS_SIZE])
 {
-    snprintf(ret_name, WP_ADDRESS_SIZE, "%s", text ? text : "");
+    snprintf(ret_name, WP_ADDRESS_SIZE, "%s", text);
     return wp_address_valid(ret_name);
+}
+
+/* No body is an empty one. */
+static json_t *body_copy(const json_t *body)
+{
+    if (!body) {
+        return json_object();
+    }
+    return json_deep_copy(body);
 }
 
 const char *admin_trace_query_read(const json_t *body, struct admin_trace_query *ret_query)
 {
     const char *id = NULL, *user = NULL, *team = NULL, *sender = NULL, *state = NULL;
     json_int_t since = 0, until = 0, limit = LIMIT_DEFAULT;
-    json_t *copy = body ? json_deep_copy(body) : json_object();
+    json_t *copy = body_copy(body);
     bool known = json_unpack(copy, "{s?s, s?s, s?s, s?s, s?s, s?I, s?I, s?I !}", "id", &id, "user", &user,
                      "team", &team, "sender", &sender, "state", &state, "since_ms", &since, "until_ms",
                      &until, "limit", &limit) == 0;
@@ -108,47 +119,76 @@ const char *admin_trace_query_read(const json_t *body, struct admin_trace_query 
     return problem;
 }
 
+static bool is_in_state(const struct wp_trace *trace, size_t state, const char *user)
+{
+    if (wp_page_is_rejected(&trace->page) || trace->page.state == WP_PAGE_RETURNED) {
+        return states[state].kind == WP_STEP_REFUSED;
+    }
+    if (states[state].shared) {
+        return wp_page_has(&trace->page, states[state].kind);
+    }
+    if (states[state].personal && !user && wp_address_parse(trace->address).kind != WP_ADDRESS_USER) {
+        return false;
+    }
+    return wp_trace_step(trace, states[state].kind, user) != NULL;
+}
+
 /* The row of `states` for one recipient, or with NULL for the whole message. */
 static size_t state_of(const struct wp_trace *trace, const char *user)
 {
-    bool rejected = trace->kinds == 1U << WP_STEP(REJECTED) || trace->state == WP_PAGE_RETURNED;
-    size_t i = 0;
-    for (; i < STATE_COUNT - 1; i++) {
-        bool applies = user || trace->to.kind == WP_ADDRESS_USER || !states[i].personal;
-        if (rejected ? states[i].kind == WP_STEP(REFUSED)
-                     : applies && wp_trace_step(trace, states[i].kind, states[i].shared ? NULL : user)) {
-            break;
-        }
+    size_t state = 0;
+    while (state < STATE_COUNT - 1 && !is_in_state(trace, state, user)) {
+        state++;
     }
-    return i;
+    return state;
 }
 
-static const char *state_text(const struct wp_trace *trace, size_t state)
+static const char *state_text(const struct wp_page *page, size_t state)
 {
-    if (states[state].kind == WP_STEP(ACKNOWLEDGED) && trace->rank == WP_BY_DELIVERY) {
+    if (states[state].kind == WP_STEP_ACKNOWLEDGED && page->rank == WP_BY_DELIVERY) {
         return "on a device that cannot acknowledge";
     }
-    bool stored = strcmp(states[state].name, "delivered") == 0;
-    return stored && wp_trace_is_open(trace) ? "on a device, not acknowledged" : states[state].text;
+    if (strcmp(states[state].name, "delivered") == 0 && wp_page_is_active(page)) {
+        return "on a device, not acknowledged";
+    }
+    return states[state].text;
 }
 
-static bool matches(const struct wp_trace *trace, const struct admin_trace_query *query)
+static bool matches(const struct wp_page_head *head, const struct admin_trace_query *query)
 {
-    return trace->time_ms >= query->since_ms && (!query->until_ms || trace->time_ms <= query->until_ms) &&
-           (!query->sender[0] || strcmp(trace->sender, query->sender) == 0) &&
-           (!query->team[0] ||
-               (trace->to.kind == WP_ADDRESS_TEAM && strcmp(trace->to.name, query->team) == 0));
+    struct wp_address to = wp_address_parse(head->address);
+    return head->time_ms >= query->since_ms && (!query->until_ms || head->time_ms <= query->until_ms) &&
+           (!query->sender[0] || strcmp(head->sender, query->sender) == 0) &&
+           (!query->team[0] || (to.kind == WP_ADDRESS_TEAM && strcmp(to.name, query->team) == 0));
+}
+
+/* Whether the policies let operators see it. */
+static bool is_visible(const struct wp_machine *machine, const struct wp_page *page)
+{
+    if (wp_page_is_pinned(page) && wp_page_is_active(page)) {
+        return true; /* Whatever raises the alarm must be found, to be closed. */
+    }
+    /* A role's message and a person's recall are shown in any lane, unless tracing is off. */
+    bool recalled = page->state == WP_PAGE_RECALLED && page->outcome.recall.reason == WP_RECALL_PERSON;
+    if (page->target->has_holder || recalled) {
+        return wp_trace_lane_shown(machine, WP__LANE__STAT);
+    }
+    return wp_trace_lane_shown(machine, page->head.lane);
 }
 
 static bool is_listed(const struct wp_trace *trace, const char *user, const char *state)
 {
-    if (user ? strcmp(trace->address, user) != 0 && !wp_trace_step(trace, WP_STEP(ACCEPTED), user)
-             : !trace->home) {
+    const struct wp_page *page = &trace->page;
+    if (!user && !page->is_home) {
+        return false;
+    }
+    if (user && strcmp(trace->address, user) != 0 &&
+        !wp_party_contact_find(&page->parties, user, WP_CONTACT_RECIPIENT)) {
         return false;
     }
     if (strcmp(state, "unacknowledged") == 0) {
-        return trace->lane == WP__LANE__STAT && wp_page_open(trace->state) &&
-               (trace->started_ms || !trace->home);
+        return wp_page_is_stat(page) && wp_page_open(page->state) &&
+               (page->timer.started_ms || !page->is_home);
     }
     return !state[0] || strcmp(state, states[state_of(trace, user)].name) == 0;
 }
@@ -156,77 +196,134 @@ static bool is_listed(const struct wp_trace *trace, const char *user, const char
 static json_t *message_pack(const struct wp_trace *trace, const char *user)
 {
     static const char *const lanes[] = {"routine", "urgent", "stat"};
-    char id[WP_UUID_TEXT_SIZE], resends[WP_UUID_TEXT_SIZE];
-    wp_uuid_format(trace->id, id);
-    wp_uuid_format(trace->resends, resends);
-    const struct wp_step *first = wp_trace_planned(trace, 0);
-    uint64_t wait_ms = first ? (uint64_t)first->value * 1000 : trace->deadline_ms;
+    const struct wp_page *page = &trace->page;
+    const struct wp_page_head *head = &page->head;
+    char id[WP_UUID_TEXT_SIZE];
+    wp_uuid_format(head->id, id);
     size_t state = state_of(trace, user);
-    return json_pack("{s:s, s:I, s:s, s:s, s:s, s:s, s:s, s:o*, s:o*, s:s*}", "id", id, "time_ms",
-        (json_int_t)trace->time_ms, "sender", trace->sender, "to", trace->address, "lane", lanes[trace->lane],
-        "state", states[state].name, "state_text", state_text(trace, state), "open",
-        wp_trace_is_open(trace) ? json_true() : NULL, "deadline_ms",
-        wait_ms ? json_integer((json_int_t)trace->started_ms + (json_int_t)wait_ms) : NULL, "resends",
-        trace->is_resend ? resends : NULL);
+    json_t *row = json_pack("{s:s, s:I, s:s, s:s, s:s, s:s, s:s}", "id", id, "time_ms",
+        (json_int_t)head->time_ms, "sender", head->sender, "to", head->address, "lane", lanes[head->lane],
+        "state", states[state].name, "state_text", state_text(page, state));
+    if (wp_page_is_active(page)) {
+        json_object_set_new(row, "open", json_true());
+    }
+    uint64_t wait_ms = wp_page_wait_ms(page, 0);
+    if (wait_ms) {
+        uint64_t deadline_ms = page->timer.started_ms + wait_ms;
+        json_object_set_new(row, "deadline_ms", json_integer((json_int_t)deadline_ms));
+    }
+    if (head->is_resend) {
+        wp_uuid_format(head->resends, id);
+        json_object_set_new(row, "resends", json_string(id));
+    }
+    return row;
 }
 
-/* Returns NULL for a step that this shard does not show. */
-static json_t *step_pack(const struct wp_trace *trace, const struct wp_step *step)
+static bool is_step_shown(const struct wp_page *page, const struct wp_step *step)
+{
+    if (!steps_shown[step->kind].name || (steps_shown[step->kind].at_home && !page->is_home)) {
+        return false;
+    }
+    switch (step->kind) {
+    case WP_STEP_ADDED:
+        return step->round == 0;
+    case WP_STEP_ENDED:
+        return page->head.rules->ends_with_last_resort;
+    case WP_STEP_HOLDER:
+        return step->name[0];
+    default:
+        return true;
+    }
+}
+
+static const char *step_text(const struct wp_step *step)
+{
+    if (step->kind == WP_STEP_ACKNOWLEDGED && step->ack.rank == WP_BY_DELIVERY) {
+        return "settled, with no answer, by delivery to";
+    }
+    if (step->kind == WP_STEP_RECALLED && step->recall.reason == WP_RECALL_CANCELLED) {
+        return "cancelled by its sender for";
+    }
+    if (step->kind == WP_STEP_RECALLED && step->recall.reason == WP_RECALL_REPLACED) {
+        return "replaced by a later page for";
+    }
+    if (step->kind == WP_STEP_REFUSED && step->refusal.error == WP_E_RECALLED) {
+        return "removed from the mailbox of";
+    }
+    return steps_shown[step->kind].text;
+}
+
+static json_t *step_pack(const struct wp_page *page, const struct wp_step *step)
 {
     static const char *const ranks[] = {
         [WP_BY_DELIVERY] = "delivery", [WP_BY_COVER] = "cover", [WP_BY_RECIPIENT] = "recipient"};
-    bool answer = step->kind == WP_STEP(ACKNOWLEDGED);
-    if (!steps_shown[step->kind].name || (steps_shown[step->kind].at_home && !trace->home) ||
-        (step->kind == WP_STEP(ADDED) && step->round > 0) ||
-        (step->kind == WP_STEP(ENDED) && !trace->persistent) ||
-        (step->kind == WP_STEP(HOLDER) && (step->value || !step->name[0])) ||
-        (step->kind == WP_STEP(ROUTED) && !step->value)) {
-        return NULL;
+    const char *name = step->name;
+    if (!name[0]) {
+        name = page->head.address;
     }
-    const char *text = answer && step->value == WP_BY_DELIVERY ? "settled, with no answer, by delivery to"
-                                                               : steps_shown[step->kind].text;
-    const char *name = steps_shown[step->kind].name;
-    if (step->unread) {
-        name = "notice-acknowledged";
-        text = "notice acknowledged, text not seen, by";
-    } else if (step->kind == WP_STEP(RECALLED) && step->value != WP_RECALL_PERSON) {
-        text = step->value == WP_RECALL_CANCELLED ? "cancelled by its sender for"
-                                                  : "replaced by a later page for";
-    } else if (step->kind == WP_STEP(REFUSED) && step->value == WP_E_RECALLED) {
-        text = "removed from the mailbox of";
+    json_t *row = json_pack("{s:I, s:s, s:s, s:s}", "time_ms", (json_int_t)step->time_ms, "step",
+        steps_shown[step->kind].name, "text", step_text(step), "name", name);
+    if (step->device[0]) {
+        json_object_set_new(row, "device", json_string(step->device));
     }
-    return json_pack("{s:I, s:s, s:s, s:s, s:s*, s:s*, s:s*}", "time_ms", (json_int_t)step->time_ms, "step",
-        name, "text", text, "name", step->name[0] ? step->name : trace->address, "device",
-        step->device[0] ? step->device : NULL, "by", answer ? ranks[step->value] : NULL, "error",
-        step->value < 0 ? wp_error_slug(step->value) : NULL);
+    if (step->kind == WP_STEP_ACKNOWLEDGED) {
+        json_object_set_new(row, "by", json_string(ranks[step->ack.rank]));
+    }
+    if (wp_step_error(step)) {
+        json_object_set_new(row, "error", json_string(wp_error_slug(wp_step_error(step))));
+    }
+    return row;
+}
+
+/* Adds the trace to the answer. Returns false once that is full. */
+static bool trace_add(
+    const struct wp_trace *trace, const struct admin_trace_query *query, json_t *messages, json_t *steps)
+{
+    const char *user = NULL;
+    if (query->user[0]) {
+        user = query->user;
+    }
+    if (is_listed(trace, user, query->state)) {
+        json_array_append_new(messages, message_pack(trace, user));
+    }
+    if (json_array_size(messages) > query->limit) {
+        return false;
+    }
+    for (uint32_t i = 0; query->has_id && i < trace->step_count; i++) {
+        if (is_step_shown(&trace->page, &trace->steps[i])) {
+            json_array_append_new(steps, step_pack(&trace->page, &trace->steps[i]));
+        }
+        if (json_array_size(steps) > STEPS_MAX) {
+            return false;
+        }
+    }
+    return true;
+}
+
+/* The next older trace that the query has to look at. With NULL, the newest. */
+static const struct wp_trace *trace_next(
+    const struct wp_machine *machine, const struct admin_trace_query *query, const struct wp_trace *trace)
+{
+    if (query->has_id && trace) {
+        return trace->same_id;
+    }
+    if (query->has_id) {
+        return wp_trace_newest(machine, query->id);
+    }
+    if (trace) {
+        return TAILQ_PREV(trace, wp_trace_list, all);
+    }
+    return TAILQ_LAST(&wp_machine_traces(machine)->all, wp_trace_list);
 }
 
 json_t *admin_trace_query_run(const struct wp_machine *machine, const struct admin_trace_query *query)
 {
     json_t *messages = json_array(), *steps = json_array();
-    const char *user = query->user[0] ? query->user : NULL;
-    const struct wp_trace *trace = query->has_id
-                                       ? wp_trace_newest(machine, query->id)
-                                       : TAILQ_LAST(&wp_machine_traces(machine)->all, wp_trace_list);
     bool more = false;
-    for (; trace && !more; trace = query->has_id ? trace->namesake : TAILQ_PREV(trace, wp_trace_list, all)) {
-        /* Whatever raises the alarm must be found, to be closed. */
-        bool alarming = trace->persistent && wp_trace_is_open(trace) && wp_page_overdue(trace->state);
-        /* A role's message and a person's recall are shown in any lane, unless tracing is off. */
-        const struct wp_step *recall =
-            trace->state == WP_PAGE_RECALLED ? wp_trace_step(trace, WP_STEP(RECALLED), NULL) : NULL;
-        bool any_lane = trace->to.kind == WP_ADDRESS_ROLE || (recall && recall->value == WP_RECALL_PERSON);
-        uint32_t lane = any_lane ? WP__LANE__STAT : trace->lane;
-        if (!(alarming || wp_trace_lane_shown(machine, lane)) || !matches(trace, query)) {
-            continue;
-        }
-        if (is_listed(trace, user, query->state)) {
-            json_array_append_new(messages, message_pack(trace, user));
-            more = json_array_size(messages) > query->limit;
-        }
-        for (uint32_t i = 0; query->has_id && i < trace->step_count && !more; i++) {
-            json_array_append_new(steps, step_pack(trace, &trace->steps[i]));
-            more = json_array_size(steps) > STEPS_MAX;
+    for (const struct wp_trace *trace = trace_next(machine, query, NULL); trace && !more;
+        trace = trace_next(machine, query, trace)) {
+        if (is_visible(machine, &trace->page) && matches(&trace->page.head, query)) {
+            more = !trace_add(trace, query, messages, steps);
         }
     }
     return json_pack("{s:o, s:o, s:b}", "messages", messages, "steps", steps, "more", more);

@@ -10,6 +10,7 @@
 #include "base/assert.h"
 #include "base/bug.h"
 #include "base/error.h"
+#include "base/try.h"
 #include "router/state/machine_inner.h"
 #include "router/state/reroute.h"
 #include "router/state/users.h"
@@ -132,34 +133,22 @@ int wp_recall_refused(struct wp_machine *machine, struct wp_mailbox *mailbox, co
                                                      : WP_OK;
 }
 
-static int party_rows_remove(
-    struct wp_machine *machine, const struct wp_trace *trace, struct wp_mailbox *mailbox, bool spare_text)
+int wp_recall_rows_remove(struct wp_machine *machine, struct wp_mailbox *mailbox, const char *sender,
+    const uint8_t *id, Wp__Lane lane, bool spare_text)
 {
-    uint32_t sender = wp_intern_get(&machine->intern, wp_text_slice(trace->sender));
-    const struct wp_lane *rows = &mailbox->lanes[trace->lane];
-    int error = sender ? WP_OK : WP_E_NOMEM;
-    for (uint32_t index = rows->count; index-- > 0 && !error;) {
+    uint32_t interned = wp_intern_get(&machine->intern, wp_text_slice(sender));
+    if (!interned) {
+        return WP_E_NOMEM;
+    }
+    const struct wp_lane *rows = &mailbox->lanes[lane];
+    for (uint32_t index = rows->count; index-- > 0;) {
         const struct wp_row *row = wp_lane_row(rows, index);
-        if (row_is(row, sender, trace->id) && !(spare_text && !row->receipt_state)) {
-            error = row_end(machine, mailbox, row);
-            error = error ? error : wp_mailbox_remove(machine, mailbox, trace->lane, index);
+        if (row_is(row, interned, id) && !(spare_text && !row->receipt_state)) {
+            WP_TRY(row_end(machine, mailbox, row));
+            WP_TRY(wp_mailbox_remove(machine, mailbox, lane, index));
         }
     }
-    return error;
-}
-
-int wp_trace_rows_remove(struct wp_machine *machine, const struct wp_trace *trace, bool spare_texts)
-{
-    int error = WP_OK;
-    for (uint32_t i = 0; i < trace->step_count && !error; i++) {
-        const struct wp_step step = trace->steps[i]; /* A receipt adds a step, which can move them all. */
-        bool recipient = step.kind == WP_STEP(ACCEPTED) || step.kind == WP_STEP(FOLLOWED);
-        struct wp_mailbox *mailbox = recipient || step.kind == WP_STEP(COVER_TOLD)
-                                         ? wp_machine_user(machine, wp_text_slice(step.name))
-                                         : NULL;
-        error = mailbox ? party_rows_remove(machine, trace, mailbox, spare_texts) : WP_OK;
-    }
-    return error;
+    return WP_OK;
 }
 
 void wp_machine_expose(struct wp_machine *machine, uint64_t mailbox, Wp__Lane lane, uint64_t sequence)

@@ -8,7 +8,6 @@
 
 struct wp_mailbox;
 struct wp_row;
-struct wp_trace;
 
 /* Whether this is the header of a recall. */
 static inline bool wp_header_recalls(uint32_t level, const Wp__Header *header)
@@ -25,9 +24,10 @@ int wp_recall_queue(struct wp_machine *machine, struct wp_mailbox *mailbox, cons
     struct wp_row *row, uint64_t accepted_ms, struct wp_slice envelope);
 /* A message could not be queued. If it is a recall, what it names is removed all the same. */
 int wp_recall_refused(struct wp_machine *machine, struct wp_mailbox *mailbox, const Wp__Header *header);
-/* Removes what is queued for the trace's parties on this shard. With `spare_texts`, the recipients' own
- * copies are left for the recall that follows. */
-int wp_trace_rows_remove(struct wp_machine *machine, const struct wp_trace *trace, bool spare_texts);
+/* Removes a message and its notices from a mailbox. With `spare_text`, the message itself is left for the
+ * recall that follows. */
+int wp_recall_rows_remove(struct wp_machine *machine, struct wp_mailbox *mailbox, const char *sender,
+    const uint8_t *id, Wp__Lane lane, bool spare_text);
 
 /* These two are for the leader, and change no replicated state. */
 

@@ -509,13 +509,14 @@ void sim_recall_look(const struct wp_machine *machine)
     for (struct item *item = world.items; item < world.items + world.item_count; item++) {
         const struct wp_trace *trace =
             item->episode && item->episode->storm ? wp_trace_newest(machine, item->id) : NULL;
-        if (trace && trace->started_ms) {
-            item->started_ms = trace->started_ms;
-            item->has_deadline = trace->deadline_ms > 0;
-            item->escalated =
-                item->escalated || trace->covers > 0 || wp_trace_step(trace, WP_STEP(OVERDUE), NULL);
-            bool earlier = trace->since_ms && (!item->since_ms || trace->since_ms < item->since_ms);
-            item->since_ms = earlier ? trace->since_ms : item->since_ms;
+        if (trace && trace->page.timer.started_ms) {
+            item->started_ms = trace->page.timer.started_ms;
+            item->has_deadline = trace->page.timer.deadline_ms > 0;
+            item->escalated = item->escalated || trace->page.chain.cover_count > 0 ||
+                              wp_trace_step(trace, WP_STEP_OVERDUE, NULL);
+            bool earlier = trace->page.timer.since_ms &&
+                           (!item->since_ms || trace->page.timer.since_ms < item->since_ms);
+            item->since_ms = earlier ? trace->page.timer.since_ms : item->since_ms;
         }
     }
 }

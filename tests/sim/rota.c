@@ -235,7 +235,7 @@ void sim_rota_look(const struct wp_machine *machine)
     }
     for (const struct wp_held_text *held = LIST_FIRST(&machine->traces.held); held;
         held = LIST_NEXT(held, link)) {
-        if (!wp_page_open(held->trace->state)) {
+        if (!wp_page_open(held->trace->page.state)) {
             sim_breach("I41", "shard %u keeps the held parts of a message that has ended", machine->shard);
         }
     }
@@ -308,9 +308,9 @@ static void home_step_check(const struct wp_machine *machine, struct sent *sent,
                                       ? wp_rota_span(role, machine->time_ms)->holder
                                       : NULL;
     ptrdiff_t number = sent - rota.messages;
-    if (step->kind == WP_STEP(COVER)) {
+    if (step->kind == WP_STEP_COVER) {
         step_check(machine, sent, step->name);
-    } else if (step->kind == WP_STEP(VACANT)) {
+    } else if (step->kind == WP_STEP_VACANT) {
         sent->vacant = true;
         /* A lock in this very entry has not been looked at yet. */
         const struct wp_mailbox *local =
@@ -320,33 +320,33 @@ static void home_step_check(const struct wp_machine *machine, struct sent *sent,
             is_able(sent, sim_ward_place(wp_text_slice(holder->address)))) {
             sim_breach("I40", "message %td passes over %s, who holds the role", number, holder->address);
         }
-    } else if (step->kind == WP_STEP(HOLDER) && !step->value && holder) {
+    } else if (step->kind == WP_STEP_HOLDER && holder) {
         sent->reached |= user_bit(holder->address);
-    } else if (step->kind == WP_STEP(INHERITED)) {
-        sent->since_ms = machine->time_ms - (uint32_t)step->value;
-    } else if (step->kind == WP_STEP(RECALLED)) {
+    } else if (step->kind == WP_STEP_INHERITED) {
+        sent->since_ms = machine->time_ms - step->inherit.waited_ms;
+    } else if (step->kind == WP_STEP_RECALLED) {
         sent->routed = true;
-    } else if (step->kind == WP_STEP(ROUTED)) {
+    } else if (step->kind == WP_STEP_ROUTED || step->kind == WP_STEP_RETURNED) {
         sent->routed = true;
-        if ((step->value == WP_OK) != (sent->given != 0)) {
+        if ((step->kind == WP_STEP_ROUTED) != (sent->given != 0)) {
             sim_breach("I43", "the sender of message %td is told wrongly whether anybody got it", number);
         }
     }
 }
 
-typedef int trace_add_fn(struct wp_machine *, struct wp_trace *, struct wp_step);
-trace_add_fn __real_wp_trace_add, __wrap_wp_trace_add;
-int __wrap_wp_trace_add(struct wp_machine *machine, struct wp_trace *trace, struct wp_step step)
+typedef int trace_store_fn(struct wp_machine *, struct wp_trace *, const struct wp_step *);
+trace_store_fn __real_wp_trace_store, __wrap_wp_trace_store;
+int __wrap_wp_trace_store(struct wp_machine *machine, struct wp_trace *trace, const struct wp_step *step)
 {
-    struct sent *sent = sent_find(trace->id);
-    if (sent && step.kind == WP_STEP(DECLINED)) {
-        sent->declined |= user_bit(step.name);
+    struct sent *sent = sent_find(trace->page.head.id);
+    if (sent && (step->kind == WP_STEP_DECLINED || step->kind == WP_STEP_NOTICE_ACKNOWLEDGED)) {
+        sent->declined |= user_bit(step->name);
     }
     if (sent && machine->shard == sent->home && trace->step_count >= sent->seen) {
         sent->seen = trace->step_count + 1;
-        home_step_check(machine, sent, &step);
+        home_step_check(machine, sent, step);
     }
-    return __real_wp_trace_add(machine, trace, step);
+    return __real_wp_trace_store(machine, trace, step);
 }
 
 static void part_check(

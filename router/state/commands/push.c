@@ -70,8 +70,8 @@ static bool ends_stat(
         return false;
     }
     const struct wp_trace *trace = wp_trace_newest(machine, row->id);
-    return trace && trace->lane == WP__LANE__STAT && trace->rank == WP_BY_NOBODY &&
-           strcmp(trace->sender, mailbox->user) != 0;
+    return trace && wp_page_is_stat(&trace->page) && trace->page.rank == WP_BY_NOBODY &&
+           strcmp(trace->page.head.sender, mailbox->user) != 0;
 }
 
 struct party_search {

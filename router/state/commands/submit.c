@@ -655,16 +655,6 @@ static int submit_accept(struct wp_machine *machine, const struct submit *submit
     return error || !replaces ? error : wp_alert_accepted(machine, header);
 }
 
-static bool was_started(const struct wp_machine *machine, const Wp__Header *header)
-{
-    const struct wp_trace *trace = wp_trace_newest(machine, header->message_id.data);
-    while (trace && !(trace->started_ms && strcmp(trace->sender, header->sender) == 0 &&
-                        strcmp(trace->address, header->recipient) == 0)) {
-        trace = trace->namesake;
-    }
-    return trace != NULL;
-}
-
 /* A STAT that escalates starts without a recipient, like one to an empty team, so nobody can answer it. Its
  * id is not marked as seen: a repeat is refused too, or accepted once there is a device. */
 static int submit_refuse(struct wp_machine *machine, struct submit *submit, int refusal)
@@ -675,7 +665,7 @@ static int submit_refuse(struct wp_machine *machine, struct submit *submit, int 
     if (!error && submit->mailbox && refusal != WP_E_STALE_DEVICES) {
         error = wp_recall_refused(machine, submit->mailbox, header);
     }
-    if (error || !submit->escalates || was_started(machine, header)) {
+    if (error || !submit->escalates || wp_stat_started(machine, header)) {
         return error;
     }
     const struct wp_mailbox *mailbox = wp_machine_user(machine, wp_text_slice(header->recipient));

@@ -2,7 +2,7 @@
  *
  * 1. Members ascend by name, each once; `epoch` grows with every command that changes them.
  * 2. The members in the entry that accepts a message are those who get it; what happens to the team
- * afterwards changes nothing for it, except for an open STAT (paging/escalation.c). */
+ * afterwards changes nothing for it, except for an open STAT (router/page/membership.c). */
 #include "router/state/machine_inner.h"
 
 #include <stdlib.h>

@@ -15,11 +15,14 @@
 #include <sys/param.h>
 
 #include "base/assert.h"
+#include "base/bug.h"
 #include "base/error.h"
+#include "base/try.h"
 #include "proto/alert_order.h"
+#include "router/page/codec.h"
 #include "router/state/intake/intake.h"
 #include "router/state/outbox.h"
-#include "router/state/paging/stat.h"
+#include "router/state/paging/apply.h"
 
 #define SIGNAL(kind) WP__ALERT_SIGNAL__KIND__##kind
 #define CANCELS_MAX 8U              /* A client that reconnects repeats all its open publishes. */
@@ -70,25 +73,25 @@ void wp_alerts_fini(struct wp_alerts *alerts)
 
 static struct wp_alert_list *list_of(struct wp_alerts *alerts, const struct wp_alert_key *alert)
 {
-    return alert->page.address[0] ? &alerts->open : &alerts->ended;
+    if (alert->page.address[0]) {
+        return &alerts->open;
+    }
+    return &alerts->ended;
 }
 
-static struct page page_of(const Wp__TraceHead *head)
+static struct page page_of(const struct wp_page_head *head)
 {
     struct page page = {.lane = head->lane};
-    memcpy(page.id, head->id.data, WP_UUID_SIZE);
+    memcpy(page.id, head->id, WP_UUID_SIZE);
     snprintf(page.address, sizeof page.address, "%s", head->address);
     return page;
 }
 
 /* The result borrows from both arguments, and suffices to find the trace. */
-static Wp__TraceHead head_of(const struct page *page, const char *sender)
+static struct wp_page_head head_of(const struct page *page, const char *sender)
 {
-    Wp__TraceHead head = WP__TRACE_HEAD__INIT;
-    head.id = wp_lend_bytes(page->id, WP_UUID_SIZE);
-    head.sender = wp_lend_text(sender);
-    head.address = wp_lend_text(page->address);
-    head.lane = page->lane;
+    struct wp_page_head head = {.sender = sender, .address = page->address, .lane = page->lane};
+    memcpy(head.id, page->id, WP_UUID_SIZE);
     return head;
 }
 
@@ -101,8 +104,12 @@ static struct wp_alert_key *alert_get(
     snprintf(wanted.name + WP_ALERT_SIZE, WP_NAME_SIZE_MAX + 1, "%s", sender);
     uint64_t hash = wp_names_hash(alert_name(&wanted));
     struct wp_alert_key *alert = wp_names_find(&alerts->by_key, alert_name(&wanted), hash);
-    if (alert || !add || !(alert = malloc(sizeof *alert))) {
+    if (alert || !add) {
         return alert;
+    }
+    alert = malloc(sizeof *alert);
+    if (!alert) {
+        return NULL;
     }
     *alert = wanted;
     if (wp_names_insert(&alerts->by_key, alert, hash)) {
@@ -148,8 +155,11 @@ static int alert_save(struct wp_machine *machine, struct wp_alert_key *alert)
     Wp__RecordAlert record = WP__RECORD_ALERT__INIT;
     record.sender = alert->name + WP_ALERT_SIZE;
     record.key = wp_lend_bytes(alert->name, WP_ALERT_SIZE);
-    Wp__TraceHead head = head_of(&alert->page, record.sender);
-    record.page = alert->page.address[0] && WP_BUG != 148 ? &head : NULL; /* 148: the page is not persisted */
+    const struct wp_page_head head = head_of(&alert->page, record.sender);
+    Wp__TraceHead page = wp_page_head_encode(&head);
+    if (alert->page.address[0] && !WP_BUG_IS(ALERT_PAGE_NOT_STORED)) {
+        record.page = &page;
+    }
     record.page_order = alert->page_order;
     record.announced_order = alert->announced_order;
     record.cancel_order = alert->cancel_order;
@@ -172,7 +182,8 @@ struct signal {
 
 static int signal_send(struct wp_machine *machine, uint32_t shard, const struct signal *signal)
 {
-    Wp__TraceHead head = head_of(&signal->page, signal->sender);
+    const struct wp_page_head head = head_of(&signal->page, signal->sender);
+    Wp__TraceHead page = wp_page_head_encode(&head);
     Wp__AlertSignal alert = WP__ALERT_SIGNAL__INIT;
     alert.kind = signal->kind;
     alert.key = wp_lend_bytes(signal->key, WP_ALERT_SIZE);
@@ -180,7 +191,7 @@ static int signal_send(struct wp_machine *machine, uint32_t shard, const struct 
     alert.since_ms = signal->since_ms;
     alert.time_s = signal->time_s;
     Wp__TraceSignal outer = WP__TRACE_SIGNAL__INIT;
-    outer.head = &head;
+    outer.head = &page;
     outer.alert = &alert;
     return wp_machine_outbox_signal(machine, shard, WP_ITEM_SIGNAL_3, &outer.base);
 }
@@ -192,23 +203,28 @@ static uint32_t home_of(const struct wp_machine *machine, const struct signal *s
     return wp_machine_home_of(machine, wp_address_parse(signal->page.address));
 }
 
-/* These two call `take` at once if the signal is for this shard. */
+/* Calls `take` at once if the signal is for this shard. */
+static int to_shard(struct wp_machine *machine, uint32_t shard, const struct signal *signal, signal_fn *take)
+{
+    if (shard == machine->shard) {
+        return take(machine, signal);
+    }
+    return signal_send(machine, shard, signal);
+}
 
 static int to_home(struct wp_machine *machine, const struct signal *signal, signal_fn *take)
 {
-    uint32_t shard = home_of(machine, signal);
-    return shard == machine->shard ? take(machine, signal) : signal_send(machine, shard, signal);
+    return to_shard(machine, home_of(machine, signal), signal, take);
 }
 
 static int to_sender(struct wp_machine *machine, const struct signal *signal, signal_fn *take)
 {
-    uint32_t shard = wp_machine_shard_of(machine, wp_text_slice(signal->sender));
-    return shard == machine->shard ? take(machine, signal) : signal_send(machine, shard, signal);
+    return to_shard(machine, wp_machine_shard_of(machine, wp_text_slice(signal->sender)), signal, take);
 }
 
 static struct wp_trace *trace_of(const struct wp_machine *machine, const struct signal *signal)
 {
-    Wp__TraceHead head = head_of(&signal->page, signal->sender);
+    const struct wp_page_head head = head_of(&signal->page, signal->sender);
     return wp_trace_find(machine, &head);
 }
 
@@ -216,13 +232,11 @@ static struct wp_trace *trace_of(const struct wp_machine *machine, const struct 
 static int inherit_take(struct wp_machine *machine, const struct signal *signal)
 {
     struct wp_trace *trace = trace_of(machine, signal);
-    if (!trace || signal->since_ms >= machine->time_ms ||
-        (trace->since_ms && trace->since_ms <= signal->since_ms)) {
+    if (!trace) {
         return WP_OK;
     }
-    const struct wp_step step = {
-        .kind = WP_STEP(INHERITED), .value = (int32_t)MIN(machine->time_ms - signal->since_ms, INT32_MAX)};
-    return wp_trace_add(machine, trace, step);
+    return wp_paging_apply(
+        machine, trace, &(struct wp_page_event){WP_ON_INHERIT, .inherit.since_ms = signal->since_ms});
 }
 
 /* At the sender's shard. */
@@ -230,29 +244,13 @@ static int unanswered_take(struct wp_machine *machine, const struct signal *sign
 {
     const struct wp_alert_key *alert = alert_get(&machine->alerts, signal->sender, signal->key, false);
     if (!alert || !alert->page.address[0] || wp_alert_precedes(signal->order, alert->cancel_order) ||
-        WP_BUG == 149) { /* 149: each replacement has a deadline of its own */
+        WP_BUG_IS(REPLACEMENT_RESTARTS_WAIT)) {
         return WP_OK;
     }
     struct signal onward = *signal;
     onward.kind = SIGNAL(INHERIT);
     onward.page = alert->page;
     return to_home(machine, &onward, inherit_take);
-}
-
-/* When a STAT would have had to begin, to be this far along its chain by its deadlines alone. */
-static uint64_t unanswered_since_ms(const struct wp_machine *machine, const struct wp_trace *trace)
-{
-    uint64_t own_ms = (trace->escalate_ms ? trace->escalate_ms : machine->time_ms) - trace->planned_ms;
-    return trace->since_ms ? MIN(own_ms, trace->since_ms) : own_ms;
-}
-
-/* A page below STAT passes on what it inherited for one deadline, so an alarm that alternates between two
- * lanes still escalates. */
-static bool is_unanswered(const struct wp_machine *machine, const struct wp_trace *trace)
-{
-    uint64_t deadline_ms = trace->time_ms + UINT64_C(1000) * machine->limits.stat_deadline_s;
-    return trace->lane == WP__LANE__STAT ? trace->started_ms && wp_page_open(trace->state)
-                                         : trace->since_ms && machine->time_ms < deadline_ms;
 }
 
 /* At the home of a page that is cancelled or replaced. */
@@ -262,25 +260,32 @@ static int end_take(struct wp_machine *machine, const struct signal *signal)
     if (!trace) {
         return WP_OK;
     }
-    bool replaced = signal->kind == SIGNAL(REPLACE);
-    bool unanswered = replaced && is_unanswered(machine, trace);
+    if (signal->kind == SIGNAL(CANCEL)) {
+        return wp_paging_apply(
+            machine, trace, &(struct wp_page_event){WP_ON_RECALL, .recall.reason = WP_RECALL_CANCELLED});
+    }
     struct signal report = *signal;
     report.kind = SIGNAL(UNANSWERED);
-    report.since_ms = unanswered_since_ms(machine, trace);
-    int error = wp_stat_announce(machine, trace,
-        (struct wp_step){
-            .kind = WP_STEP(RECALLED), .value = replaced ? WP_RECALL_REPLACED : WP_RECALL_CANCELLED});
-    return error || !unanswered ? error : to_sender(machine, &report, unanswered_take);
+    bool unanswered = wp_page_unanswered_since(
+        &trace->page, machine->time_ms, machine->limits.stat_deadline_s, &report.since_ms);
+    WP_TRY(wp_paging_apply(
+        machine, trace, &(struct wp_page_event){WP_ON_RECALL, .recall.reason = WP_RECALL_REPLACED}));
+    if (!unanswered) {
+        return WP_OK;
+    }
+    return to_sender(machine, &report, unanswered_take);
 }
 
 static bool is_superseded(const struct wp_alert_key *alert, uint64_t order)
 {
+    if (wp_alert_precedes(order, alert->page_order) || wp_alert_precedes(order, alert->cancel_order)) {
+        return true;
+    }
+    if (!alert->page.address[0]) {
+        return order == alert->page_order;
+    }
     /* Between connections, the clocks count if the announcements agree with them. */
-    bool earlier = alert->page.address[0]
-                       ? order < alert->page_order && alert->page_order == alert->announced_order
-                       : order == alert->page_order;
-    return earlier || wp_alert_precedes(order, alert->page_order) ||
-           wp_alert_precedes(order, alert->cancel_order);
+    return order < alert->page_order && alert->page_order == alert->announced_order;
 }
 
 /* Whether the sender speaks of an earlier condition than the newest that it has paged about. */
@@ -291,7 +296,9 @@ static bool is_late(const struct wp_alert_key *alert, uint64_t time_s)
 
 static void began_set(struct wp_alert_key *alert, uint64_t time_s)
 {
-    alert->began_s = time_s && !is_late(alert, time_s) ? time_s : alert->began_s;
+    if (time_s && !is_late(alert, time_s)) {
+        alert->began_s = time_s;
+    }
 }
 
 /* At the sender's shard. */
@@ -302,9 +309,12 @@ static int page_register(struct wp_machine *machine, const struct signal *signal
         return WP_E_NOMEM;
     }
     struct signal end = *signal;
-    end.kind = alert->page.address[0] ? SIGNAL(REPLACE) : SIGNAL(CANCEL);
-    if (alert->number && is_superseded(alert, signal->order) &&
-        WP_BUG != 150) { /* 150: the last to arrive wins */
+    bool has_page = alert->page.address[0];
+    end.kind = SIGNAL(CANCEL);
+    if (has_page) {
+        end.kind = SIGNAL(REPLACE);
+    }
+    if (alert->number && is_superseded(alert, signal->order) && !WP_BUG_IS(LAST_ARRIVAL_WINS)) {
         return to_home(machine, &end, end_take);
     }
     /* If a later page is announced, the time may be that one's, and it replaces this page anyway. */
@@ -317,46 +327,64 @@ static int page_register(struct wp_machine *machine, const struct signal *signal
     alert_unsave(machine, alert);
     alert->page = signal->page;
     began_set(alert, signal->time_s);
+    if (!has_page) {
+        alert->page_order = signal->order;
+        return alert_save(machine, alert);
+    }
     /* It also stands for the page that it replaces, so a cancel must be later than both. */
-    alert->page_order = end.page.address[0] ? MAX(signal->order, end.order) : signal->order;
-    int error = alert_save(machine, alert);
-    return error || !end.page.address[0] ? error : to_home(machine, &end, end_take);
+    alert->page_order = MAX(signal->order, end.order);
+    WP_TRY(alert_save(machine, alert));
+    return to_home(machine, &end, end_take);
 }
 
 /* At the page's home, from every shard that has accepted a copy. */
 static int page_take(struct wp_machine *machine, const struct signal *signal)
 {
     struct wp_trace *trace = trace_of(machine, signal);
-    if (!trace || wp_trace_has(trace, WP_STEP(ALERT))) {
+    if (!trace || wp_page_has(&trace->page, WP_STEP_ALERT)) {
         return WP_OK;
     }
-    int error = wp_trace_add(machine, trace, (struct wp_step){.kind = WP_STEP(ALERT)});
-    return error ? error : to_sender(machine, signal, page_register);
+    WP_TRY(wp_trace_note(machine, trace, (struct wp_step){.kind = WP_STEP_ALERT}));
+    return to_sender(machine, signal, page_register);
+}
+
+/* The trace of a submitted page, or NULL. */
+static struct wp_trace *submitted_find(const struct wp_machine *machine, const Wp__Header *header)
+{
+    const char *name = header->recipient;
+    if (header->team[0]) {
+        name = header->team;
+    }
+    for (struct wp_trace *trace = wp_trace_newest(machine, header->message_id.data); trace;
+        trace = trace->same_id) {
+        const struct wp_page_head *head = &trace->page.head;
+        if (head->lane == header->lane && strcmp(head->sender, header->sender) == 0 &&
+            strcmp(wp_address_parse(head->address).name, name) == 0) {
+            return trace;
+        }
+    }
+    return NULL;
 }
 
 int wp_alert_accepted(struct wp_machine *machine, const Wp__Header *header)
 {
-    struct wp_trace *trace = machine->level >= 3 && header->alert.len == WP_ALERT_SIZE
-                                 ? wp_trace_newest(machine, header->message_id.data)
-                                 : NULL;
-    const char *name = header->team[0] ? header->team : header->recipient;
-    while (trace && (trace->lane != header->lane || strcmp(trace->sender, header->sender) != 0 ||
-                        strcmp(trace->to.name, name) != 0)) {
-        trace = trace->namesake;
-    }
-    if (!trace || wp_trace_has(trace, WP_STEP(ALERT))) {
+    if (machine->level < 3 || header->alert.len != WP_ALERT_SIZE) {
         return WP_OK;
     }
-    struct signal signal = {.kind = SIGNAL(PAGE),
-        .sender = trace->sender,
+    struct wp_trace *trace = submitted_find(machine, header);
+    if (!trace || wp_page_has(&trace->page, WP_STEP_ALERT)) {
+        return WP_OK;
+    }
+    const struct signal signal = {.kind = SIGNAL(PAGE),
+        .sender = trace->page.head.sender,
         .key = header->alert.data,
-        .page.lane = header->lane,
+        .page = page_of(&trace->page.head),
         .order = header->alert_order,
         .time_s = header->alert_time_s};
-    memcpy(signal.page.id, trace->id, WP_UUID_SIZE);
-    snprintf(signal.page.address, sizeof signal.page.address, "%s", trace->address);
-    int error = trace->home ? WP_OK : wp_trace_add(machine, trace, (struct wp_step){.kind = WP_STEP(ALERT)});
-    return error ? error : to_home(machine, &signal, page_take);
+    if (!trace->page.is_home) {
+        WP_TRY(wp_trace_note(machine, trace, (struct wp_step){.kind = WP_STEP_ALERT}));
+    }
+    return to_home(machine, &signal, page_take);
 }
 
 int wp_alert_signal_take(struct wp_machine *machine, const Wp__TraceSignal *signal)
@@ -367,14 +395,17 @@ int wp_alert_signal_take(struct wp_machine *machine, const Wp__TraceSignal *sign
         [SIGNAL(UNANSWERED)] = unanswered_take,
         [SIGNAL(INHERIT)] = inherit_take};
     const Wp__AlertSignal *alert = signal->alert;
-    if (machine->level < 3 || !wp_trace_head_valid(signal->head) || alert->key.len != WP_ALERT_SIZE ||
+    struct wp_page_head head;
+    if (machine->level < 3 || !wp_page_head_decode(signal->head, &head) || alert->key.len != WP_ALERT_SIZE ||
         (size_t)alert->kind >= sizeof takers / sizeof takers[0]) {
         return WP_OK;
     }
-    const struct signal taken = {alert->kind, signal->head->sender, alert->key.data, page_of(signal->head),
-        alert->order, alert->since_ms, alert->time_s};
-    bool from_home = taken.kind == SIGNAL(PAGE) && home_of(machine, &taken) != machine->shard;
-    return (from_home ? page_register : takers[taken.kind])(machine, &taken);
+    const struct signal taken = {alert->kind, head.sender, alert->key.data, page_of(&head), alert->order,
+        alert->since_ms, alert->time_s};
+    if (taken.kind == SIGNAL(PAGE) && home_of(machine, &taken) != machine->shard) {
+        return page_register(machine, &taken); /* It comes from the home. */
+    }
+    return takers[taken.kind](machine, &taken);
 }
 
 /* A gateway announces each page while it submits it, so that a cancel right behind it is not called unknown.
@@ -382,8 +413,9 @@ int wp_alert_signal_take(struct wp_machine *machine, const Wp__TraceSignal *sign
 static int announcement_take(struct wp_machine *machine, struct wp_alert_key *alert, const Wp__AlertAsk *ask)
 {
     alert_unsave(machine, alert);
-    alert->announced_order =
-        wp_alert_precedes(ask->order, alert->announced_order) ? alert->announced_order : ask->order;
+    if (!wp_alert_precedes(ask->order, alert->announced_order)) {
+        alert->announced_order = ask->order;
+    }
     began_set(alert, ask->time_s);
     return alert_save(machine, alert);
 }
@@ -401,23 +433,44 @@ static int cancel_take(
     alert_unsave(machine, alert);
     if (ends || (awaited && !alert->page.address[0])) {
         alert->page = (struct page){0};
-        alert->page_order = awaited ? alert->announced_order : alert->page_order;
+        if (awaited) {
+            alert->page_order = alert->announced_order;
+        }
     }
-    alert->cancel_order = late || wp_alert_precedes(order, alert->cancel_order) ? alert->cancel_order : order;
+    if (!late && !wp_alert_precedes(order, alert->cancel_order)) {
+        alert->cancel_order = order;
+    }
     alert->cancels[0][FOUND_AT] = alert->cancel_found;
     memmove(alert->cancels + 1, alert->cancels, sizeof alert->cancels - WP_UUID_SIZE);
     memcpy(alert->cancels, command->alert->cancel.data, WP_UUID_SIZE);
     alert->cancel_count += alert->cancel_count < CANCELS_MAX;
     alert->cancel_found = ends || awaited;
-    alert->began_s = alert->cancel_found ? 0 : alert->began_s;
-    int error = alert_save(machine, alert);
-    return error || !ends ? error : to_home(machine, &end, end_take);
+    if (alert->cancel_found) {
+        alert->began_s = 0;
+    }
+    WP_TRY(alert_save(machine, alert));
+    if (!ends) {
+        return WP_OK;
+    }
+    return to_home(machine, &end, end_take);
 }
 
 const uint8_t *wp_alert_last_cancel(struct wp_machine *machine, const char *sender, const uint8_t *key)
 {
     const struct wp_alert_key *alert = alert_get(&machine->alerts, sender, key, false);
-    return alert && alert->cancel_count > 0 ? alert->cancels[0] : NULL;
+    if (!alert || alert->cancel_count == 0) {
+        return NULL;
+    }
+    return alert->cancels[0];
+}
+
+/* Whether the key's cancel with this index, from the newest, found a page. */
+static bool cancel_found(const struct wp_alert_key *alert, uint32_t index)
+{
+    if (index == 0) {
+        return alert->cancel_found;
+    }
+    return alert->cancels[index][FOUND_AT] != 0;
 }
 
 /* Refuses a cancel that finds no page with WP_E_UNKNOWN_RECIPIENT. */
@@ -437,16 +490,18 @@ static int apply_alert(struct wp_machine *machine, const void *message, struct w
     if (ask->cancel.len == 0) {
         return announcement_take(machine, alert, ask);
     }
-    for (uint32_t i = 0; i < alert->cancel_count; i++) {
-        if (memcmp(alert->cancels[i], ask->cancel.data, FOUND_AT) == 0) {
-            bool found = i == 0 ? alert->cancel_found : alert->cancels[i][FOUND_AT] != 0;
-            result->error = found ? WP_OK : WP_E_UNKNOWN_RECIPIENT;
-            return WP_OK;
-        }
+    uint32_t index = 0;
+    while (index < alert->cancel_count && memcmp(alert->cancels[index], ask->cancel.data, FOUND_AT) != 0) {
+        index++;
     }
-    int error = cancel_take(machine, alert, command);
-    result->error = alert->cancel_found ? WP_OK : WP_E_UNKNOWN_RECIPIENT;
-    return error;
+    if (index == alert->cancel_count) { /* It is no repeat. */
+        WP_TRY(cancel_take(machine, alert, command));
+        index = 0;
+    }
+    if (!cancel_found(alert, index)) {
+        result->error = WP_E_UNKNOWN_RECIPIENT;
+    }
+    return WP_OK;
 }
 
 const struct wp_command_kind wp_command_alert = {
@@ -456,18 +511,24 @@ static int load_alert(struct wp_machine *machine, struct wp_slice key, const voi
 {
     const Wp__RecordAlert *record = value;
     uint64_t number;
+    struct wp_page_head head;
     if (wp_key_parse_mailbox(key, &number) || !wp_address_valid(record->sender) ||
         record->key.len != WP_ALERT_SIZE || record->cancel.len % WP_UUID_SIZE != 0 ||
         record->cancel.len > (size_t)CANCELS_MAX * WP_UUID_SIZE ||
-        (record->page && !wp_trace_head_valid(record->page))) {
+        (record->page && !wp_page_head_decode(record->page, &head))) {
         return WP_E_CORRUPT;
     }
     struct wp_alert_key *alert = alert_get(&machine->alerts, record->sender, record->key.data, true);
-    if (!alert || alert->number) {
-        return alert ? WP_E_CORRUPT : WP_E_NOMEM;
+    if (!alert) {
+        return WP_E_NOMEM;
+    }
+    if (alert->number) {
+        return WP_E_CORRUPT;
     }
     alert->number = machine->alerts.last_number = number;
-    alert->page = record->page ? page_of(record->page) : (struct page){0};
+    if (record->page) {
+        alert->page = page_of(&head);
+    }
     alert->page_order = record->page_order;
     alert->announced_order = record->announced_order;
     alert->cancel_order = record->cancel_order;

@@ -8,6 +8,7 @@
 
 #include "base/assert.h"
 #include "base/error.h"
+#include "base/try.h"
 #include "proto/cover.h"
 #include "router/state/machine_inner.h"
 #include "router/state/roles.h"
@@ -40,7 +41,10 @@ const struct wp_covers *wp_machine_covers(const struct wp_machine *machine, cons
 {
     static const struct wp_covers none;
     const struct wp_covers *covers = covers_find(machine, address);
-    return covers ? covers : &none;
+    if (!covers) {
+        return &none;
+    }
+    return covers;
 }
 
 const struct wp_cover *wp_cover_in_effect(const struct wp_covers *covers)
@@ -49,14 +53,21 @@ const struct wp_cover *wp_cover_in_effect(const struct wp_covers *covers)
     if (covers->chosen.address[0] && !covers->chosen.left) {
         return &covers->chosen;
     }
-    return covers->standing.left ? &nobody : &covers->standing;
+    if (covers->standing.left) {
+        return &nobody;
+    }
+    return &covers->standing;
 }
 
 const char *wp_cover_former(const struct wp_covers *covers)
 {
-    return covers->chosen.left     ? covers->chosen.address
-           : covers->standing.left ? covers->standing.address
-                                   : "";
+    if (covers->chosen.left) {
+        return covers->chosen.address;
+    }
+    if (covers->standing.left) {
+        return covers->standing.address;
+    }
+    return "";
 }
 
 Wp__Duty wp_machine_duty(const struct wp_machine *machine, const char *user)
@@ -64,7 +75,9 @@ Wp__Duty wp_machine_duty(const struct wp_machine *machine, const char *user)
     const struct wp_covers *covers = wp_machine_covers(machine, user);
     Wp__Duty duty = WP__DUTY__INIT;
     duty.off_duty = covers->chosen.named_ms != 0;
-    duty.cover = wp_lend_text(duty.off_duty ? wp_cover_in_effect(covers)->address : "");
+    if (duty.off_duty) {
+        duty.cover = wp_lend_text(wp_cover_in_effect(covers)->address);
+    }
     duty.until_ms = covers->off_duty_until_ms;
     return duty;
 }
@@ -92,8 +105,12 @@ void wp_machine_covers_drop(struct wp_machine *machine, const char *address)
 static struct wp_covers *covers_get(struct wp_machine *machine, const char *address)
 {
     struct wp_covers *covers = covers_find(machine, address);
-    if (covers || !(covers = calloc(1, sizeof *covers))) {
+    if (covers) {
         return covers;
+    }
+    covers = calloc(1, sizeof *covers);
+    if (!covers) {
+        return NULL;
     }
     snprintf(covers->address, sizeof covers->address, "%s", address);
     if (wp_names_insert(&machine->covers, covers, wp_names_hash(covers_key(covers)))) {
@@ -116,16 +133,27 @@ static void cover_set(struct wp_cover *cover, const char *address, uint64_t name
     snprintf(cover->address, sizeof cover->address, "%s", address);
 }
 
+/* A role has steps in place of a cover. */
+static bool can_be_covered(const struct wp_machine *machine, struct wp_address address)
+{
+    if (address.kind == WP_ADDRESS_TEAM) {
+        return wp_machine_team(machine, wp_text_slice(address.name)) != NULL;
+    }
+    return address.kind == WP_ADDRESS_USER && wp_machine_user_active(machine, address.name);
+}
+
 static int change_check(const struct wp_machine *machine, const char *address, const char *cover)
 {
-    struct wp_address parsed = wp_address_parse(address);
-    bool exists = parsed.kind == WP_ADDRESS_TEAM
-                      ? wp_machine_team(machine, wp_text_slice(parsed.name)) != NULL
-                      : parsed.kind == WP_ADDRESS_USER && wp_machine_user_active(machine, parsed.name);
     if (!wp_machine_address_known(machine, cover)) {
         return WP_E_FEATURE_LEVEL;
     }
-    return !cover_valid(address, cover) ? WP_E_INVALID : exists ? WP_OK : WP_E_NOT_FOUND;
+    if (!cover_valid(address, cover)) {
+        return WP_E_INVALID;
+    }
+    if (!can_be_covered(machine, wp_address_parse(address))) {
+        return WP_E_NOT_FOUND;
+    }
+    return WP_OK;
 }
 
 static int covers_put(struct wp_machine *machine, struct wp_covers *covers)
@@ -166,14 +194,28 @@ static void until_set(struct wp_machine *machine, struct wp_covers *covers, uint
     }
 }
 
+static int choice_check(
+    const struct wp_machine *machine, const char *user, const char *cover, uint64_t until_ms)
+{
+    bool reserved = machine->level >= 3 && strcmp(cover, WP_COVER_LOAD_TEST) == 0;
+    if (reserved || (until_ms && !wp_off_duty_end_valid(until_ms, machine->time_ms))) {
+        return WP_E_INVALID;
+    }
+    return change_check(machine, user, cover);
+}
+
 int wp_covers_choose(struct wp_machine *machine, const Wp__CommandDuty *command, struct wp_result *result)
 {
-    bool off_duty = command->duty && command->duty->off_duty;
-    const char *cover = off_duty ? command->duty->cover : "";
-    bool reserved = machine->level >= 3 && strcmp(cover, WP_COVER_LOAD_TEST) == 0;
-    uint64_t until_ms = off_duty && machine->level >= 3 ? command->duty->until_ms : 0;
-    bool untimely = until_ms && !wp_off_duty_end_valid(until_ms, machine->time_ms);
-    result->error = reserved || untimely ? WP_E_INVALID : change_check(machine, command->user, cover);
+    const char *cover = "";
+    uint64_t since_ms = 0, until_ms = 0;
+    if (command->duty && command->duty->off_duty) {
+        cover = command->duty->cover;
+        since_ms = machine->time_ms;
+        if (machine->level >= 3) {
+            until_ms = command->duty->until_ms;
+        }
+    }
+    result->error = choice_check(machine, command->user, cover, until_ms);
     if (result->error) {
         return WP_OK;
     }
@@ -181,7 +223,7 @@ int wp_covers_choose(struct wp_machine *machine, const Wp__CommandDuty *command,
     if (!covers) {
         return WP_E_NOMEM;
     }
-    cover_set(&covers->chosen, cover, off_duty ? machine->time_ms : 0);
+    cover_set(&covers->chosen, cover, since_ms);
     until_set(machine, covers, until_ms);
     return covers_put(machine, covers);
 }
@@ -202,38 +244,43 @@ bool wp_covers_due(struct wp_machine *machine, uint64_t now_ms)
 
 int wp_covers_expire(struct wp_machine *machine)
 {
-    bool due = wp_covers_due(machine, machine->time_ms);
-    int error = WP_OK;
-    for (uint32_t i = 0; due && i < machine->covers.capacity && !error; i++) {
+    if (!wp_covers_due(machine, machine->time_ms)) {
+        return WP_OK;
+    }
+    for (uint32_t i = 0; i < machine->covers.capacity; i++) {
         struct wp_covers *covers = machine->covers.slots[i].object;
         if (covers && covers->off_duty_until_ms && covers->off_duty_until_ms <= machine->time_ms) {
             WP_ASSERT(covers->chosen.named_ms != 0);
             cover_set(&covers->chosen, "", 0);
             until_set(machine, covers, 0);
-            error = covers_put(machine, covers);
+            WP_TRY(covers_put(machine, covers));
         }
     }
-    return error;
+    return WP_OK;
 }
 
+/* Returns whether the cover has changed. A leaver was named up to `time_ms`, and anybody else after it. */
 static bool left_set(struct wp_cover *cover, const char *user, bool left, uint64_t time_ms)
 {
-    bool meant = left ? cover->named_ms <= time_ms : cover->named_ms > time_ms;
-    bool news = cover->left != left && meant && strcmp(cover->address, user) == 0;
-    cover->left = news ? left : cover->left;
-    return news;
+    bool is_meant = left == (cover->named_ms <= time_ms) && strcmp(cover->address, user) == 0;
+    if (!is_meant || cover->left == left) {
+        return false;
+    }
+    cover->left = left;
+    return true;
 }
 
 static int covers_left_set(struct wp_machine *machine, const char *user, bool left, uint64_t time_ms)
 {
-    int error = WP_OK;
-    for (uint32_t i = 0; i < machine->covers.capacity && !error; i++) {
+    for (uint32_t i = 0; i < machine->covers.capacity; i++) {
         struct wp_covers *covers = machine->covers.slots[i].object;
         bool standing = covers && left_set(&covers->standing, user, left, time_ms);
         bool chosen = covers && left_set(&covers->chosen, user, left, time_ms);
-        error = standing || chosen ? covers_put(machine, covers) : WP_OK;
+        if (standing || chosen) {
+            WP_TRY(covers_put(machine, covers));
+        }
     }
-    return error;
+    return WP_OK;
 }
 
 int wp_covers_leaver_mark(struct wp_machine *machine, const char *user, uint64_t left_ms)
@@ -263,7 +310,9 @@ static int load_cover(struct wp_machine *machine, struct wp_slice key, const voi
     }
     cover_set(&covers->standing, record->standing, record->standing_ms);
     cover_set(&covers->chosen, record->chosen, record->off_duty_ms);
-    until_set(machine, covers, record->off_duty_ms ? record->off_duty_until_ms : 0);
+    if (record->off_duty_ms) {
+        until_set(machine, covers, record->off_duty_until_ms);
+    }
     covers->standing.left = record->standing_left;
     covers->chosen.left = record->chosen_left;
     return WP_OK;
@@ -281,7 +330,9 @@ static void hash_covers(const struct wp_machine *machine, XXH3_state_t *state)
     uint64_t sum = 0;
     for (uint32_t i = 0; i < machine->covers.capacity; i++) {
         const struct wp_covers *covers = machine->covers.slots[i].object;
-        sum += covers ? covers_hash(covers) : 0;
+        if (covers) {
+            sum += covers_hash(covers);
+        }
     }
     if (machine->covers.count > 0) {
         wp_hash_u64(state, sum);

@@ -10,39 +10,72 @@
 #include <sys/param.h>
 
 #include "base/error.h"
+#include "base/try.h"
 #include "router/state/outbox.h"
-#include "router/state/paging/escalation.h"
 #include "router/state/paging/notice.h"
+#include "router/state/paging/open.h"
 #include "router/state/roles.h"
 
-int wp_holding_take(struct wp_machine *machine, const Wp__RecordHolding *news)
+int wp_holding_take(struct wp_machine *machine, const Wp__RecordHolding *update)
 {
-    if (!wp_address_valid(news->role) || !news->holder || !wp_address_valid(news->holder->address)) {
+    if (!wp_address_valid(update->role) || !update->holder || !wp_address_valid(update->holder->address)) {
         return WP_OK;
     }
-    const Wp__RecordHolding *known = wp_machine_holding(machine, news->role);
-    bool held = known && strcmp(known->holder->address, news->holder->address) == 0;
-    /* The end of a shift is no news to its holder. */
-    bool tells = news->ended ? held && news->holder->until_ms > 0 : !held;
-    int error = news->ended && !held ? WP_OK : wp_holding_store(machine, news);
-    return error || !tells ? error : wp_notice_holding(machine, news);
+    const Wp__RecordHolding *known = wp_machine_holding(machine, update->role);
+    bool held = known && strcmp(known->holder->address, update->holder->address) == 0;
+    if (update->ended && !held) {
+        return WP_OK;
+    }
+    WP_TRY(wp_holding_store(machine, update));
+    /* A holder hears of a new shift and of an early end, but not of the end that they expect. */
+    bool ends_early = update->ended && update->holder->until_ms > 0;
+    if (held && !ends_early) {
+        return WP_OK;
+    }
+    return wp_notice_holding(machine, update);
 }
 
-static int holding_send(struct wp_machine *machine, Wp__RecordHolding *news)
+static int holding_send(struct wp_machine *machine, Wp__RecordHolding *update)
 {
-    uint32_t shard = wp_machine_shard_of(machine, wp_text_slice(news->holder->address));
+    uint32_t shard = wp_machine_shard_of(machine, wp_text_slice(update->holder->address));
+    if (shard == machine->shard) {
+        return wp_holding_take(machine, update);
+    }
     Wp__StaffSignal signal = WP__STAFF_SIGNAL__INIT;
-    signal.holding = news;
-    return shard == machine->shard ? wp_holding_take(machine, news)
-                                   : wp_machine_outbox_signal(machine, shard, WP_ITEM_STAFF, &signal.base);
+    signal.holding = update;
+    return wp_machine_outbox_signal(machine, shard, WP_ITEM_STAFF, &signal.base);
+}
+
+static Wp__RecordHolding holding_of(const Wp__RecordRole *role, Wp__RoleEntry *holder)
+{
+    Wp__RecordHolding holding = WP__RECORD_HOLDING__INIT;
+    holding.role = role->role;
+    holding.name = role->name;
+    holding.holder = holder;
+    return holding;
+}
+
+/* The role still names its former holder. */
+static int holding_end(struct wp_machine *machine, const Wp__RecordRole *role, char *successor)
+{
+    Wp__RoleEntry former = *role->holder;
+    if (former.until_ms <= machine->time_ms) {
+        former.until_ms = 0;
+    }
+    Wp__RecordHolding end = holding_of(role, &former);
+    end.ended = true;
+    end.successor = successor;
+    return holding_send(machine, &end);
 }
 
 /* Frees `rota` if anything has changed. */
 static int role_update(struct wp_machine *machine, const struct wp_rota *rota, const struct wp_span *span)
 {
     Wp__RecordRole role = *rota->role;
-    Wp__RoleEntry former = role.holder ? *role.holder : (Wp__RoleEntry)WP__ROLE_ENTRY__INIT;
-    Wp__RoleEntry present = WP__ROLE_ENTRY__INIT;
+    Wp__RoleEntry former = WP__ROLE_ENTRY__INIT, present = WP__ROLE_ENTRY__INIT;
+    if (role.holder) {
+        former = *role.holder;
+    }
     if (span->holder) {
         present.address = span->holder->address;
         present.named_ms = span->holder->named_ms;
@@ -53,20 +86,34 @@ static int role_update(struct wp_machine *machine, const struct wp_rota *rota, c
     if (!changes && former.until_ms == present.until_ms && former.id == present.id) {
         return WP_OK;
     }
-    Wp__RecordHolding news = WP__RECORD_HOLDING__INIT;
-    news.role = role.role;
-    news.name = role.name;
-    Wp__RecordHolding end = news;
-    news.holder = &present;
-    end.holder = &former;
-    end.ended = true;
-    end.successor = present.address;
-    former.until_ms = former.until_ms > machine->time_ms ? former.until_ms : 0;
-    int error = changes && role.holder ? holding_send(machine, &end) : WP_OK;
-    role.holder = span->holder ? &present : NULL;
-    error = error || !role.holder ? error : holding_send(machine, &news);
-    error = error || !changes ? error : wp_stat_holder_changed(machine, &role, former.address);
-    return error ? error : wp_role_store(machine, &role);
+    if (changes && role.holder) {
+        WP_TRY(holding_end(machine, &role, present.address));
+    }
+    role.holder = NULL;
+    if (span->holder) {
+        role.holder = &present;
+        Wp__RecordHolding holding = holding_of(&role, &present);
+        WP_TRY(holding_send(machine, &holding));
+    }
+    if (changes) {
+        WP_TRY(wp_stat_holder_changed(machine, &role, former.address));
+    }
+    return wp_role_store(machine, &role);
+}
+
+static int roles_update(struct wp_machine *machine, const struct wp_rota **rotas, uint32_t count)
+{
+    uint64_t due_ms = UINT64_MAX;
+    for (uint32_t i = 0; i < count; i++) {
+        const struct wp_span *span = wp_rota_span(rotas[i], machine->time_ms);
+        uint64_t end_ms = wp_span_end_ms(rotas[i], span);
+        if (end_ms) {
+            due_ms = MIN(due_ms, end_ms);
+        }
+        WP_TRY(role_update(machine, rotas[i], span));
+    }
+    machine->roles_due_ms = due_ms;
+    return WP_OK;
 }
 
 int wp_roles_hand_over(struct wp_machine *machine)
@@ -76,15 +123,10 @@ int wp_roles_hand_over(struct wp_machine *machine)
     }
     uint32_t count = 0;
     const struct wp_rota **rotas = wp_machine_roles(machine, &count);
-    uint64_t due_ms = UINT64_MAX;
-    int error = count == machine->roles.count ? WP_OK : WP_E_NOMEM;
-    for (uint32_t i = 0; i < count && !error; i++) {
-        const struct wp_span *span = wp_rota_span(rotas[i], machine->time_ms);
-        uint64_t end_ms = wp_span_end_ms(rotas[i], span);
-        due_ms = end_ms ? MIN(due_ms, end_ms) : due_ms;
-        error = role_update(machine, rotas[i], span);
+    if (!rotas && machine->roles.count > 0) {
+        return WP_E_NOMEM;
     }
+    int error = roles_update(machine, rotas, count);
     free((void *)rotas);
-    machine->roles_due_ms = due_ms;
     return error;
 }

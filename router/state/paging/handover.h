@@ -4,8 +4,8 @@
 
 #include "router/state/paging/paging.h"
 
-/* Records what a role's shard says about a user of this shard, and tells the user. It ignores malformed news.
- * WP_OK or WP_E_NOMEM. */
-int wp_holding_take(struct wp_machine *machine, const Wp__RecordHolding *news);
+/* Records what a role's shard says about a user of this shard, and notifies the user. It ignores a malformed
+ * update. WP_OK or WP_E_NOMEM. */
+int wp_holding_take(struct wp_machine *machine, const Wp__RecordHolding *update);
 
 #endif

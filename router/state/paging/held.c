@@ -8,13 +8,15 @@
 #include <sys/param.h>
 
 #include "base/assert.h"
+#include "base/bug.h"
 #include "base/error.h"
+#include "base/try.h"
 #include "router/state/machine_inner.h"
 
 #define CLUSTER_BYTES_MAX (UINT64_C(128) << 20)
 #define SHARD_BYTES_MIN (UINT64_C(4) << 20)
-#define PARTS_BYTES_MAX                                                                                      \
-    (WP_KEY_PARTS_MAX * (size_t)640) /* With the largest body, a signal still fits a frame. */
+/* With the largest body, a signal still fits a frame. */
+#define PARTS_BYTES_MAX (WP_KEY_PARTS_MAX * (size_t)640)
 
 int wp_held_make(struct wp_machine *machine, const Wp__Header *header, struct wp_slice envelope,
     struct wp_slice parts, Wp__RecordHeld *ret_record)
@@ -42,8 +44,10 @@ int wp_held_make(struct wp_machine *machine, const Wp__Header *header, struct wp
     }
     size_t size = wp_key_parts_select(&ordinary, NULL, 0, packed);
     ret_record->envelope = wp_lend_bytes(packed, size + wp__envelope__pack(&addition, packed + size));
-    ret_record->expires_ms =
-        machine->time_ms + (header->ttl_ms ? header->ttl_ms : machine->limits.ttl_default_ms);
+    ret_record->expires_ms = machine->time_ms + machine->limits.ttl_default_ms;
+    if (header->ttl_ms) {
+        ret_record->expires_ms = machine->time_ms + header->ttl_ms;
+    }
     return WP_OK;
 }
 
@@ -60,19 +64,22 @@ static int held_take(struct wp_traces *traces, struct wp_trace *trace, const Wp_
     LIST_INSERT_HEAD(&traces->held, held, link);
     trace->held = held;
     traces->held_bytes += held->size;
-    traces->held_due_ms = MIN(traces->held_due_ms, wp_page_open(trace->state) ? held->expires_ms : 0);
+    traces->held_due_ms = MIN(traces->held_due_ms, held->expires_ms);
+    if (!wp_page_open(trace->page.state)) {
+        traces->held_due_ms = 0;
+    }
     return WP_OK;
 }
 
 int wp_held_keep(struct wp_machine *machine, struct wp_trace *trace, const Wp__RecordHeld *record)
 {
-    if (!record || record->envelope.len == 0 || trace->held || !trace->persistent) {
+    if (record->envelope.len == 0 || trace->held || !trace->page.head.rules->holds_text) {
         return WP_OK;
     }
     struct wp_key key;
     wp_key_mailbox(&key, machine->shard, WP_KEY_HELD, trace->number);
-    int error = wp_machine_put_packed(machine, &key, &record->base);
-    return error ? error : held_take(&machine->traces, trace, record);
+    WP_TRY(wp_machine_put_packed(machine, &key, &record->base));
+    return held_take(&machine->traces, trace, record);
 }
 
 void wp_held_drop(struct wp_machine *machine, struct wp_trace *trace)
@@ -96,7 +103,9 @@ static struct wp_trace *oldest_find(const struct wp_traces *traces)
 {
     struct wp_trace *oldest = NULL;
     for (const struct wp_held_text *held = LIST_FIRST(&traces->held); held; held = LIST_NEXT(held, link)) {
-        oldest = !oldest || held->trace->number < oldest->number ? held->trace : oldest;
+        if (!oldest || held->trace->number < oldest->number) {
+            oldest = held->trace;
+        }
     }
     WP_ASSERT(oldest);
     return oldest;
@@ -109,9 +118,8 @@ void wp_held_trim(struct wp_machine *machine)
         traces->held_due_ms = UINT64_MAX;
         for (struct wp_held_text *held = LIST_FIRST(&traces->held), *next; held; held = next) {
             next = LIST_NEXT(held, link);
-            /* 160: held parts outlive the page */
-            if ((!wp_page_open(held->trace->state) && WP_BUG != 160) ||
-                held->expires_ms <= machine->time_ms) {
+            bool has_ended = !wp_page_open(held->trace->page.state) && !WP_BUG_IS(PARTS_OUTLIVE_PAGE);
+            if (has_ended || held->expires_ms <= machine->time_ms) {
                 wp_held_drop(machine, held->trace);
             } else {
                 traces->held_due_ms = MIN(traces->held_due_ms, held->expires_ms);
@@ -135,10 +143,14 @@ bool wp_held_read(
 const struct wp_key_part *wp_held_part(
     const struct wp_key_parts *parts, const struct wp_mailbox *mailbox, const struct wp_device *device)
 {
-    const struct wp_key_part *part =
-        device->enrolled ? wp_key_parts_find(parts, mailbox->user, device->name) : NULL;
-    /* 157: a part goes to a new phone that has the name of the old one */
-    return part && (part->key_id == device->enrolled->key_id || WP_BUG == 157) ? part : NULL;
+    if (!device->enrolled) {
+        return NULL;
+    }
+    const struct wp_key_part *part = wp_key_parts_find(parts, mailbox->user, device->name);
+    if (part && part->key_id != device->enrolled->key_id && !WP_BUG_IS(PART_GOES_TO_NEW_DEVICE)) {
+        return NULL; /* It was made for an earlier device of the same name. */
+    }
+    return part;
 }
 
 /* Records come in the order of their traces, so the search goes on from the one that was loaded last. */
@@ -146,7 +158,10 @@ static int load_held(struct wp_machine *machine, struct wp_slice key, const void
 {
     const Wp__RecordHeld *record = value;
     const struct wp_held_text *last = LIST_FIRST(&machine->traces.held);
-    struct wp_trace *trace = last ? TAILQ_NEXT(last->trace, all) : TAILQ_FIRST(&machine->traces.all);
+    struct wp_trace *trace = TAILQ_FIRST(&machine->traces.all);
+    if (last) {
+        trace = TAILQ_NEXT(last->trace, all);
+    }
     uint64_t number;
     if (wp_key_parse_mailbox(key, &number) || record->envelope.len == 0) {
         return WP_E_CORRUPT;
@@ -154,7 +169,10 @@ static int load_held(struct wp_machine *machine, struct wp_slice key, const void
     while (trace && trace->number != number) {
         trace = TAILQ_NEXT(trace, all);
     }
-    return trace ? held_take(&machine->traces, trace, record) : WP_E_CORRUPT;
+    if (!trace) {
+        return WP_E_CORRUPT;
+    }
+    return held_take(&machine->traces, trace, record);
 }
 
 static void hash_held(const struct wp_machine *machine, XXH3_state_t *state)

@@ -18,7 +18,7 @@ struct wp_held_text {
  * empty if there are no parts, or if they are malformed. */
 int wp_held_make(struct wp_machine *machine, const Wp__Header *header, struct wp_slice envelope,
     struct wp_slice parts, Wp__RecordHeld *ret_record);
-/* Keeps a copy, unless the trace has one already. `record` may be NULL. */
+/* Keeps a copy, unless the trace has one already. */
 int wp_held_keep(struct wp_machine *machine, struct wp_trace *trace, const Wp__RecordHeld *record);
 /* Deletes it, if the trace has one. */
 void wp_held_drop(struct wp_machine *machine, struct wp_trace *trace);

@@ -4,10 +4,13 @@
 
 #include <inttypes.h>
 #include <stdio.h>
+#include <sys/param.h>
 #include <time.h>
 
 #include "base/assert.h"
+#include "base/bug.h"
 #include "base/error.h"
+#include "base/try.h"
 #include "proto/wire.h"
 #include "router/state/paging/held.h"
 #include "router/state/paging/trace.h"
@@ -17,9 +20,8 @@
 #define SENDER "wardpost"
 #define PROPERTIES_MAX 7U
 #define ENVELOPE_RELEASED 14U /* The field's number. */
-#define ENTRY_RELEASED_MAX                                                                                   \
-    (UINT64_C(32) << 20) /* Half of the entry's arena. Further notices have no text.                         \
-                          */
+/* Half of the entry's arena. Further notices have no text. */
+#define ENTRY_RELEASED_MAX (UINT64_C(32) << 20)
 
 static const struct {
     const char *word, *sentence;
@@ -35,8 +37,16 @@ struct own_message {
     const char *to;
     Wp__Lane lane;
     char text[640];
-    const char *properties[PROPERTIES_MAX][2]; /* Up to the first without a name. */
+    const char *properties[PROPERTIES_MAX][2]; /* The name and value of each. */
+    size_t property_count;
 };
+
+static void property_add(struct own_message *message, const char *name, const char *value)
+{
+    WP_ASSERT(message->property_count < PROPERTIES_MAX);
+    message->properties[message->property_count][0] = name;
+    message->properties[message->property_count++][1] = value;
+}
 
 static void id_make(
     const struct wp_machine *machine, struct wp_slice basis, uint64_t seed, uint8_t ret_id[WP_UUID_SIZE])
@@ -46,12 +56,12 @@ static void id_make(
     wp_uuid7_make(machine->time_ms, random.digest, ret_id);
 }
 
-static void clock_format(uint64_t time_ms, bool with_date, char ret_clock[32])
+static struct tm utc_of(uint64_t time_ms)
 {
     struct tm parts = {0};
     time_t seconds = (time_t)(time_ms / 1000);
     gmtime_r(&seconds, &parts);
-    strftime(ret_clock, 32, with_date ? "%Y-%m-%d %H:%M UTC" : "%H:%M UTC", &parts);
+    return parts;
 }
 
 /* Packs it, followed by `room` bytes, into memory that lasts until the next entry. NULL when out of memory.
@@ -61,7 +71,7 @@ static uint8_t *message_pack(
 {
     Wp__Property properties[PROPERTIES_MAX], *list[PROPERTIES_MAX];
     Wp__Header header = WP__HEADER__INIT;
-    for (size_t i = 0; i < PROPERTIES_MAX && message->properties[i][0]; i++) {
+    for (size_t i = 0; i < message->property_count; i++) {
         list[header.n_properties++] = &properties[i];
         wp__property__init(list[i]);
         list[i]->name = wp_lend_text(message->properties[i][0]);
@@ -79,39 +89,62 @@ static uint8_t *message_pack(
     envelope.header = &header;
     envelope.body = wp_lend_bytes(message->text, strlen(message->text));
     uint8_t *packed = wp_arena_alloc(&machine->entry_arena, wp__envelope__get_packed_size(&envelope) + room);
-    *ret_size = packed ? wp__envelope__pack(&envelope, packed) : 0;
+    if (packed) {
+        *ret_size = wp__envelope__pack(&envelope, packed);
+    }
     return packed;
+}
+
+static void notice_describe(
+    const struct wp_page *page, enum wp_notice_reason reason, struct own_message *message)
+{
+    const struct wp_page_head *head = &page->head;
+    const struct tm sent = utc_of(head->time_ms);
+    char clock[32];
+    strftime(clock, sizeof clock, "%H:%M UTC", &sent);
+    if (wp_page_is_stat(page)) {
+        /* Devices of release 0.2.0 can acknowledge only a notice of the kind "cover", to a user or team. */
+        property_add(message, "wp-notice", "cover");
+        snprintf(message->text, sizeof message->text,
+            "Automatic notice: a STAT message from %s to %s, sent at %s, has not been acknowledged. %s Call "
+            "%s.",
+            head->sender, head->address, clock, reasons[reason].sentence, head->sender);
+    } else {
+        property_add(message, "wp-notice", "message");
+        snprintf(message->text, sizeof message->text,
+            "Automatic notice: %s wrote to %s at %s. The text cannot be shown on this device. If it does not "
+            "follow, call %s.",
+            head->sender, head->address, clock, head->sender);
+    }
 }
 
 static uint8_t *notice_pack(struct wp_machine *machine, const struct wp_trace *trace,
     enum wp_notice_reason reason, const char *to, size_t room, size_t *ret_size)
 {
-    char id[WP_UUID_TEXT_SIZE], time_ms[24], clock[32];
-    clock_format(trace->time_ms, false, clock);
-    wp_uuid_format(trace->id, id);
-    snprintf(time_ms, sizeof time_ms, "%" PRIu64, trace->time_ms);
-    bool stat = trace->lane == WP__LANE__STAT, role = trace->to.kind == WP_ADDRESS_ROLE;
-    /* Devices of release 0.2.0 can acknowledge only a notice of the kind "cover", to a user or team. */
-    struct own_message message = {.to = wp_address_parse(to).name,
-        .lane = (Wp__Lane)trace->lane,
-        .properties = {{"wp-notice", stat ? "cover" : "message"}, {"wp-notice-id", id},
-            {"wp-notice-sender", trace->sender}, {"wp-notice-to", role ? trace->to.name : trace->address},
-            {"wp-notice-time", time_ms},
-            {trace->persistent ? "wp-notice-reason" : NULL, reasons[reason].word},
-            {role ? "wp-notice-role" : NULL, trace->to.name}}};
-    if (stat) {
-        snprintf(message.text, sizeof message.text,
-            "Automatic notice: a STAT message from %s to %s, sent at %s, has not been acknowledged. %s Call "
-            "%s.",
-            trace->sender, trace->address, clock, reasons[reason].sentence, trace->sender);
-    } else {
-        snprintf(message.text, sizeof message.text,
-            "Automatic notice: %s wrote to %s at %s. The text cannot be shown on this device. If it does not "
-            "follow, call %s.",
-            trace->sender, trace->address, clock, trace->sender);
+    const struct wp_page *page = &trace->page;
+    const struct wp_page_head *head = &page->head;
+    char id[WP_UUID_TEXT_SIZE], time_ms[24];
+    wp_uuid_format(head->id, id);
+    snprintf(time_ms, sizeof time_ms, "%" PRIu64, head->time_ms);
+    const char *addressee = head->address;
+    if (page->target->has_holder) {
+        addressee = wp_address_parse(head->address).name;
     }
-    uint64_t seed = trace->number + (trace->persistent ? (uint64_t)trace->step_count << 40 : 0);
-    id_make(machine, wp_slice(trace->id, WP_UUID_SIZE), seed, message.id);
+    struct own_message message = {.to = wp_address_parse(to).name, .lane = head->lane};
+    notice_describe(page, reason, &message);
+    property_add(&message, "wp-notice-id", id);
+    property_add(&message, "wp-notice-sender", head->sender);
+    property_add(&message, "wp-notice-to", addressee);
+    property_add(&message, "wp-notice-time", time_ms);
+    uint64_t seed = trace->number;
+    if (head->rules->follows_people) { /* One person can then get several notices, for different reasons. */
+        seed += (uint64_t)trace->step_count << 40;
+        property_add(&message, "wp-notice-reason", reasons[reason].word);
+        if (page->target->has_holder) {
+            property_add(&message, "wp-notice-role", addressee);
+        }
+    }
+    id_make(machine, wp_slice(head->id, WP_UUID_SIZE), seed, message.id);
     return message_pack(machine, &message, room, ret_size);
 }
 
@@ -136,12 +169,13 @@ static void release_choose(const struct wp_machine *machine, const struct wp_tra
         const struct wp_mailbox *mailbox = wp_machine_user(machine, wp_text_slice(people[i]));
         for (uint32_t k = 0; mailbox && k < mailbox->device_count && release->count < WP_KEY_PARTS_MAX; k++) {
             const struct wp_key_part *part = wp_held_part(&release->held, mailbox, mailbox->devices[k]);
-            release->parts[release->count] = part;
-            release->count += part != NULL;
+            if (part) {
+                release->parts[release->count++] = part;
+            }
         }
     }
-    /* 158: the parts of later steps are released with those of the first */
-    for (uint32_t i = 0; WP_BUG == 158 && release->count > 0 && i < release->held.count; i++) {
+    for (uint32_t i = 0; WP_BUG_IS(LATER_PARTS_RELEASED) && release->count > 0 && i < release->held.count;
+        i++) {
         release->parts[i] = &release->held.items[i];
         release->count = i + 1;
     }
@@ -170,15 +204,19 @@ int wp_notice_open(struct wp_machine *machine, struct wp_trace *trace, enum wp_n
     if (!packed) {
         return WP_E_NOMEM;
     }
-    size = release.count > 0 ? (size_t)(release_append(&release, packed + size) - packed) : size;
-    machine->traces.released_bytes += release.size;
-    /* For a role's holder it is the message itself, and waits as long as that would. */
-    bool lasts = release.count > 0 && reason == WP_NOTICE_ROLE;
-    struct wp_row row = {.expires_ms = lasts ? trace->held->expires_ms : machine->time_ms + WP_NOTICE_LIFE_MS,
-        .sender = wp_intern_get(&machine->intern, wp_text_slice(trace->sender)),
-        .size = (uint32_t)size,
+    struct wp_row row = {.expires_ms = machine->time_ms + WP_NOTICE_LIFE_MS,
+        .sender = wp_intern_get(&machine->intern, wp_text_slice(trace->page.head.sender)),
         .receipt_state = WP_ROW_NOTICE};
-    memcpy(row.id, trace->id, WP_UUID_SIZE);
+    if (release.count > 0) {
+        size = (size_t)(release_append(&release, packed + size) - packed);
+        machine->traces.released_bytes += release.size;
+    }
+    /* For a role's holder it is the message itself, and waits as long as that would. */
+    if (release.count > 0 && reason == WP_NOTICE_ROLE) {
+        row.expires_ms = trace->held->expires_ms;
+    }
+    row.size = (uint32_t)size;
+    memcpy(row.id, trace->page.head.id, WP_UUID_SIZE);
     *ret_notice =
         (struct wp_notice){row, wp_slice(packed, size), trace, WP__SEALING__PLAIN, release.count > 0};
     return wp_machine_body_put(
@@ -189,14 +227,18 @@ void wp_notice_promote(struct wp_notice *notice)
 {
     WP_ASSERT(notice->has_text);
     notice->row.receipt_state = 0;
-    notice->sealing = notice->trace->resendable ? WP__SEALING__DEVICE : WP__SEALING__GATEWAY;
+    notice->sealing = WP__SEALING__GATEWAY;
+    if (notice->trace->page.head.resendable) {
+        notice->sealing = WP__SEALING__DEVICE;
+    }
 }
 
 int wp_notice_refusal(struct wp_machine *machine, const struct wp_notice *notice, struct wp_mailbox *mailbox)
 {
-    return mailbox->device_count == 0 || wp_mailbox_unreachable(mailbox)
-               ? WP_E_NO_DEVICE
-               : wp_mailbox_room(machine, mailbox, notice->trace->lane, notice->envelope.size);
+    if (mailbox->device_count == 0 || wp_mailbox_unreachable(mailbox)) {
+        return WP_E_NO_DEVICE;
+    }
+    return wp_mailbox_room(machine, mailbox, notice->trace->page.head.lane, notice->envelope.size);
 }
 
 static int releases_note(
@@ -205,24 +247,25 @@ static int releases_note(
     struct wp_key_parts parts;
     int error = wp_key_parts_read(&parts, notice->envelope);
     WP_ASSERT(!error); /* It was packed here, from parts that could be read. */
-    for (uint32_t i = 0; i < mailbox->device_count && !error; i++) {
+    for (uint32_t i = 0; i < mailbox->device_count; i++) {
         const struct wp_device *device = mailbox->devices[i];
         if (wp_held_part(&parts, mailbox, device)) {
-            error = wp_trace_add(machine, notice->trace,
-                (struct wp_step){.kind = WP_STEP(RELEASED), .name = mailbox->user, .device = device->name});
+            WP_TRY(wp_trace_note(machine, notice->trace,
+                (struct wp_step){WP_STEP_RELEASED, .name = mailbox->user, .device = device->name}));
         }
     }
-    return error;
+    return WP_OK;
 }
 
 int wp_notice_queue(struct wp_machine *machine, const struct wp_notice *notice, struct wp_mailbox *mailbox)
 {
+    if (notice->has_text) {
+        WP_TRY(releases_note(machine, notice, mailbox));
+    }
     struct wp_row row = notice->row;
-    int error = notice->has_text ? releases_note(machine, notice, mailbox) : WP_OK;
-    error = error ? error
-                  : wp_mailbox_queue(machine, mailbox, notice->trace->lane, &row, machine->time_ms,
-                        notice->envelope, notice->sealing);
-    return error ? error : wp_mailbox_trim(machine, mailbox);
+    WP_TRY(wp_mailbox_queue(machine, mailbox, notice->trace->page.head.lane, &row, machine->time_ms,
+        notice->envelope, notice->sealing));
+    return wp_mailbox_trim(machine, mailbox);
 }
 
 void wp_notice_close(struct wp_machine *machine, const struct wp_notice *notice)
@@ -230,20 +273,37 @@ void wp_notice_close(struct wp_machine *machine, const struct wp_notice *notice)
     wp_machine_body_release(machine, notice->row.body);
 }
 
-static void holding_describe(const Wp__RecordHolding *holding, struct own_message *message)
+/* The message borrows `until_ms`, which is the end of the shift as text. */
+static void holding_describe(
+    const Wp__RecordHolding *holding, const char *until_ms, struct own_message *message)
 {
-    char role[WP_PROFILE_TEXT_MAX + WP_ADDRESS_SIZE + 4], until[32];
-    snprintf(role, sizeof role, "%s%s%%%s%s", holding->name, holding->name[0] ? " (" : "", holding->role,
-        holding->name[0] ? ")" : "");
-    clock_format(holding->holder->until_ms, true, until);
-    if (!holding->ended) {
-        snprintf(message->text, sizeof message->text, "Automatic notice: you now hold the role %s, until %s.",
-            role, until);
+    char role[WP_PROFILE_TEXT_MAX + WP_ADDRESS_SIZE + 4];
+    if (holding->name[0]) {
+        snprintf(role, sizeof role, "%s (%%%s)", holding->name, holding->role);
     } else {
-        snprintf(message->text, sizeof message->text,
-            "Automatic notice: you no longer hold the role %s. %.64s holds it now.", role,
-            holding->successor[0] ? holding->successor : "Nobody");
+        snprintf(role, sizeof role, "%%%s", holding->role);
     }
+    if (holding->ended) {
+        const char *successor = holding->successor;
+        if (!successor[0]) {
+            successor = "Nobody";
+        }
+        message->lane = WP__LANE__ROUTINE;
+        property_add(message, "wp-notice", "role-ended");
+        property_add(message, "wp-notice-role", holding->role);
+        snprintf(message->text, sizeof message->text,
+            "Automatic notice: you no longer hold the role %s. %.64s holds it now.", role, successor);
+        return;
+    }
+    const struct tm end = utc_of(holding->holder->until_ms);
+    char until[32];
+    strftime(until, sizeof until, "%Y-%m-%d %H:%M UTC", &end);
+    message->lane = WP__LANE__URGENT;
+    property_add(message, "wp-notice", "role");
+    property_add(message, "wp-notice-role", holding->role);
+    property_add(message, "wp-notice-until", until_ms);
+    snprintf(message->text, sizeof message->text, "Automatic notice: you now hold the role %s, until %s.",
+        role, until);
 }
 
 int wp_notice_holding(struct wp_machine *machine, const Wp__RecordHolding *holding)
@@ -256,16 +316,13 @@ int wp_notice_holding(struct wp_machine *machine, const Wp__RecordHolding *holdi
     }
     char until[24];
     snprintf(until, sizeof until, "%" PRIu64, until_ms);
-    struct own_message message = {.to = mailbox->user,
-        .lane = holding->ended ? WP__LANE__ROUTINE : WP__LANE__URGENT,
-        .properties = {{"wp-notice", holding->ended ? "role-ended" : "role"},
-            {"wp-notice-role", holding->role}, {holding->ended ? NULL : "wp-notice-until", until}}};
-    holding_describe(holding, &message);
+    struct own_message message = {.to = mailbox->user};
+    holding_describe(holding, until, &message);
     id_make(machine, wp_text_slice(message.text), mailbox->lanes[message.lane].tail, message.id);
-    size_t size;
+    size_t size = 0;
     const uint8_t *packed = message_pack(machine, &message, 0, &size);
     uint64_t latest_ms = machine->time_ms + machine->limits.ttl_max_ms;
-    struct wp_row row = {.expires_ms = until_ms < latest_ms ? until_ms : latest_ms,
+    struct wp_row row = {.expires_ms = MIN(until_ms, latest_ms),
         .sender = wp_intern_get(&machine->intern, wp_text_slice(SENDER)),
         .size = (uint32_t)size,
         .receipt_state = WP_ROW_NOTICE};
@@ -276,7 +333,7 @@ int wp_notice_holding(struct wp_machine *machine, const Wp__RecordHolding *holdi
     if (wp_mailbox_room(machine, mailbox, message.lane, size)) {
         return WP_OK;
     }
-    int error = wp_mailbox_queue(
-        machine, mailbox, message.lane, &row, machine->time_ms, wp_slice(packed, size), WP__SEALING__PLAIN);
-    return error ? error : wp_mailbox_trim(machine, mailbox);
+    WP_TRY(wp_mailbox_queue(
+        machine, mailbox, message.lane, &row, machine->time_ms, wp_slice(packed, size), WP__SEALING__PLAIN));
+    return wp_mailbox_trim(machine, mailbox);
 }

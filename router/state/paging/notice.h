@@ -10,8 +10,6 @@
 #define WP_ROW_NOTICE WP__RECEIPT_STATE__OVERDUE
 #define WP_NOTICE_LIFE_MS UINT64_C(43200000)
 
-enum wp_notice_reason { WP_NOTICE_OVERDUE, WP_NOTICE_DEVICE, WP_NOTICE_JOINED, WP_NOTICE_ROLE };
-
 /* One notice, whose body any number of mailboxes share. */
 struct wp_notice {
     struct wp_row row;
@@ -21,7 +19,7 @@ struct wp_notice {
     bool has_text;
 };
 
-/* `to` is the address that is told. The held parts of `people` are released with it. After WP_OK,
+/* `to` is the address that it names. The held parts of `people` are released with it. After WP_OK,
  * wp_notice_close must follow. */
 int wp_notice_open(struct wp_machine *machine, struct wp_trace *trace, enum wp_notice_reason reason,
     const char *to, char *const *people, size_t count, struct wp_notice *ret_notice);
@@ -32,7 +30,7 @@ int wp_notice_refusal(struct wp_machine *machine, const struct wp_notice *notice
 int wp_notice_queue(struct wp_machine *machine, const struct wp_notice *notice, struct wp_mailbox *mailbox);
 void wp_notice_close(struct wp_machine *machine, const struct wp_notice *notice);
 
-/* Tells a person of this shard that a role is now theirs, or no longer. */
+/* Notifies a person of this shard that a role is now theirs, or no longer. */
 int wp_notice_holding(struct wp_machine *machine, const Wp__RecordHolding *holding);
 
 #endif

@@ -1,6 +1,7 @@
-/* Paging in a shard's state machine: the trace of each message, the acknowledgements and deadlines of STAT
- * messages, who covers for whom, and messages to roles (docs/operator/paging.md). This is the only header of
- * the folder that other code includes, and other code only reads its structs.
+/* Paging in a shard's state machine: the table of traced messages, who covers for whom, and the calls through
+ * which the rest of the machine gives events to pages (docs/operator/paging.md). The pages' own decisions are
+ * in router/page. This is the only header of the folder that other code includes, and other code only reads
+ * its structs.
  *
  * It belongs to the state machine's thread, and does nothing below feature level 2. Times are leader times.
  */
@@ -11,99 +12,23 @@
 
 #include "base/names.h"
 #include "proto/role.h"
+#include "router/page/page.h"
 #include "router/state/machine.h"
-
-#define WP_STEP(kind) WP__STEP__KIND__##kind
 
 /* The words of the policy trace_lanes. */
 enum wp_trace_lanes { WP_TRACE_URGENT, WP_TRACE_STAT, WP_TRACE_ROUTINE, WP_TRACE_OFF };
 
-/* An acknowledgement is passed on only if it outranks those before it. */
-enum wp_answer_rank { WP_BY_NOBODY, WP_BY_DELIVERY, WP_BY_COVER, WP_BY_RECIPIENT };
-
-/* How a sender took a message back: a person did, or an integration with an alert key. It is stored. */
-enum wp_recall_reason { WP_RECALL_PERSON, WP_RECALL_CANCELLED, WP_RECALL_REPLACED, WP_RECALL_REASONS };
-
-/* The open states come first. lifecycle.c has the transitions. */
-enum wp_page_state {
-    WP_PAGE_WAITING,
-    WP_PAGE_ESCALATING,
-    WP_PAGE_ROUTING, /* A message below STAT to a role begins here, and ends as routed or returned. */
-    WP_PAGE_UNANSWERED,
-    WP_PAGE_ROUTED,
-    WP_PAGE_RETURNED,
-    WP_PAGE_SETTLED,
-    WP_PAGE_CLOSED,
-    WP_PAGE_COVERED,
-    WP_PAGE_ACKNOWLEDGED,
-    WP_PAGE_RECALLED,
-};
-
-static inline bool wp_page_open(enum wp_page_state state)
-{
-    return state <= WP_PAGE_UNANSWERED;
-}
-
-static inline bool wp_page_overdue(enum wp_page_state state)
-{
-    return state == WP_PAGE_ESCALATING || state == WP_PAGE_UNANSWERED;
-}
-
-/* The most that anybody in a round can do with a STAT. It is stored. */
-enum wp_ability { WP_CAN_NOTHING, WP_CAN_RECEIVE, WP_CAN_ANSWER, WP_ABILITY_COUNT };
-
-/* A round is the turn of one address: 0 is the addressee's, and n is the nth cover's. */
-struct wp_round {
-    uint32_t awaited;                  /* Reports; UINT32_MAX while the cover's shard has not said. */
-    uint16_t shards[WP_ABILITY_COUNT]; /* By their last report. */
-    uint8_t best;                      /* The highest ability that was ever reported. */
-};
-
-struct wp_step {
-    uint64_t time_ms;
-    const char *name; /* This and `device` are interned in a stored step, and never NULL there. */
-    const char *device;
-    int32_t value;
-    Wp__Step__Kind kind;
-    uint16_t shard;
-    uint8_t round;
-    bool unread;
-};
-
+/* A page, with its steps for operators to see and its place in the shard's tables. */
 struct wp_trace {
     TAILQ_ENTRY(wp_trace) all, open;
-    struct wp_trace *namesake; /* The next older trace with the same id. */
+    struct wp_trace *same_id; /* The next older trace with the same id. */
     struct wp_step *steps;
     struct wp_held_text *held; /* The message and its held key parts (held.h); NULL: none. */
-    const char *sender;        /* Interned. */
-    struct wp_address to;      /* Parsed from `address`. */
     uint64_t number;
-    uint64_t time_ms;
-    uint64_t started_ms;  /* 0: this trace awaits no acknowledgement. */
-    uint64_t escalate_ms; /* When the next cover is due; 0: never. */
-    uint64_t resend_ms;   /* When the wait for resends ends; 0: there is none. */
-    uint64_t planned_ms;  /* The sum of the waits of its rounds so far. */
-    uint64_t
-        since_ms;   /* Those waits count from here, because it replaces unanswered pages; 0: it does not. */
-    uint64_t kinds; /* A bit for each kind of step that it has. */
-    uint32_t deadline_ms;
     uint32_t step_count, step_capacity;
-    enum wp_page_state state;
-    struct wp_round round; /* The current one, at the home. */
-    int32_t
-        shards_missing; /* Shards of the team's members, or of the role's holders, that have yet to answer. */
-    uint8_t id[WP_UUID_SIZE];
-    uint8_t resends[WP_UUID_SIZE];
-    bool is_resend;
-    bool persistent, resendable; /* As in TraceHead. */
-    bool in_review;              /* Only during an entry. */
-    bool home;
-    uint8_t lane;
-    uint8_t rank;    /* An enum wp_answer_rank. */
-    uint8_t covers;  /* The number of the current round, at the home. */
-    uint8_t skipped; /* Covers who could never answer. */
-    uint8_t called;  /* The newest round with parties on this shard. */
-    char address[];
+    bool in_review; /* Only during an entry. */
+    struct wp_page page;
+    char address[]; /* The page borrows it. */
 };
 
 TAILQ_HEAD(wp_trace_list, wp_trace);
@@ -111,15 +36,16 @@ TAILQ_HEAD(wp_trace_list, wp_trace);
 struct wp_traces {
     struct wp_names by_id;     /* The newest trace with each id. */
     struct wp_trace_list all;  /* Oldest first. */
-    struct wp_trace_list open; /* Open STAT messages, in the same order. */
+    struct wp_trace_list open; /* The active pages, in the same order. */
     struct wp_trace *pinned;   /* Neither it nor an older one can age out; NULL: unknown. Not replicated. */
     struct wp_buffer reviews;  /* struct wp_review, of the entry being applied. */
+    struct wp_page_effects effects; /* Of the events under way, the innermost last. */
     uint64_t records;
     LIST_HEAD(, wp_held_text) held;
     uint64_t held_bytes;
     uint64_t held_due_ms;    /* A lower bound of their expiry; not replicated. */
     uint64_t released_bytes; /* By the entry being applied. */
-    uint64_t due_ms;         /* A lower bound of every wp_trace_due_ms; not replicated. */
+    uint64_t due_ms;         /* A lower bound of every wp_page_due_ms; not replicated. */
     uint32_t in_lane[WP_LANE_COUNT];
 };
 
@@ -154,14 +80,12 @@ const char *wp_cover_former(const struct wp_covers *covers);
 const struct wp_traces *wp_machine_traces(const struct wp_machine *machine);
 /* Whether the policy lets operators see traces of this lane. STAT is tracked either way. */
 bool wp_trace_lane_shown(const struct wp_machine *machine, uint32_t lane);
-/* Whether it is an open STAT that this shard coordinates or has a party of. */
-bool wp_trace_is_open(const struct wp_trace *trace);
 /* The newest trace with this id, or NULL. */
 struct wp_trace *wp_trace_newest(const struct wp_machine *machine, const uint8_t id[WP_UUID_SIZE]);
-/* The last step of this kind, with this name unless that is NULL; or NULL. Valid until a step is added. */
-const struct wp_step *wp_trace_step(const struct wp_trace *trace, Wp__Step__Kind kind, const char *name);
-/* At the home of a message to a role, the step that follows round number `round`; or NULL. */
-const struct wp_step *wp_trace_planned(const struct wp_trace *trace, uint32_t round);
+/* Searches the trace for operators: the last step of this kind, with this name unless that is NULL; or NULL.
+ * Valid until a step is added. */
+const struct wp_step *wp_trace_step(
+    const struct wp_trace *trace, enum wp_page_step_kind kind, const char *name);
 
 struct wp_stat_totals {
     uint32_t overdue;
@@ -186,7 +110,7 @@ bool wp_machine_stat_due(struct wp_machine *machine, uint64_t now_ms);
 
 /* Never NULL. */
 const struct wp_covers *wp_machine_covers(const struct wp_machine *machine, const char *address);
-/* What the user and colleagues are told. */
+/* What the user and colleagues see. */
 Wp__Duty wp_machine_duty(const struct wp_machine *machine, const char *user);
 
 /* It must not be moved. */
@@ -208,7 +132,7 @@ void wp_alerts_fini(struct wp_alerts *alerts);
 void wp_machine_covers_init(struct wp_machine *machine);
 void wp_machine_covers_fini(struct wp_machine *machine);
 
-/* The following are for apply, and tell this module what happened elsewhere. An int result is WP_OK or
+/* The following are for apply, and inform this module of what happened elsewhere. An int result is WP_OK or
  * WP_E_NOMEM. */
 
 struct wp_mailbox;
@@ -221,6 +145,8 @@ int wp_stat_rejected(struct wp_machine *machine, const Wp__Header *header, int r
 /* The message is accepted, and `person` is one of its recipients. Empty: they follow, or live elsewhere. */
 int wp_stat_accepted(
     struct wp_machine *machine, const Wp__Header *header, uint64_t accepted_ms, struct wp_slice person);
+/* Whether the message has begun to escalate for its one recipient. */
+bool wp_stat_started(const struct wp_machine *machine, const Wp__Header *header);
 /* After wp_stat_accepted, if the message has an alert key: it replaces the page before it. */
 int wp_alert_accepted(struct wp_machine *machine, const Wp__Header *header);
 /* Follows wp_stat_accepted. Keeps the packed HeldParts, if any, with the envelope that they were cut from,
@@ -238,7 +164,7 @@ bool wp_stat_lacks_text(const struct wp_machine *machine, const struct wp_mailbo
 /* The device confirmed that it has the row, which is a message in `lane`. */
 int wp_stat_delivered(struct wp_machine *machine, const struct wp_mailbox *mailbox,
     const struct wp_device *device, uint32_t lane, const struct wp_row *row);
-/* A push service took a wake-up for the row. Also tells the sender. */
+/* A push service took a wake-up for the row. Also notifies the sender. */
 int wp_machine_notified(struct wp_machine *machine, const struct wp_mailbox *mailbox,
     const struct wp_device *device, const struct wp_row *row);
 /* Applies a packed TraceSignal from another shard, and ignores a malformed one. */

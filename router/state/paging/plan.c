@@ -1,14 +1,13 @@
 /* A shard's part of the plan: who may get a message, so that its sender can encrypt the key for them ahead.
- * It must name everybody whom escalation.c can choose. */
+ * It must name everybody whom router/page/escalation.c can choose. */
 #include "base/error.h"
 #include "router/state/machine_inner.h"
 #include "router/state/roles.h"
 #include "router/state/teams.h"
 
 #define HOUR_MS UINT64_C(3600000)
-#define NEXT_SHIFT_MS                                                                                        \
-    (24 * HOUR_MS) /* The next holder is left out if their shift begins later than this.                     \
-                    */
+/* The next holder is left out if their shift begins later than this. */
+#define NEXT_SHIFT_MS (24 * HOUR_MS)
 
 static void name_add(char **names, size_t *count, size_t limit, const char *name)
 {
@@ -28,28 +27,41 @@ static void holders_add(
     uint64_t horizon_ms = now_ms + HOUR_MS;
     for (size_t i = 0; i < rota->role->n_steps; i++) {
         uint32_t delay_s = rota->role->steps[i]->delay_s;
-        horizon_ms += (delay_s ? delay_s : machine->limits.stat_deadline_s) * UINT64_C(1000);
+        if (delay_s == 0) {
+            delay_s = machine->limits.stat_deadline_s;
+        }
+        horizon_ms += delay_s * UINT64_C(1000);
     }
     const struct wp_span *present = wp_rota_span(rota, now_ms);
-    size_t wanted = present->holder ? 2 : 1;
+    size_t with_next = 1 + (present->holder != NULL);
     for (const struct wp_span *span = present; span < rota->spans + rota->span_count; span++) {
-        if (span->from_ms > (plan->n_people < wanted ? now_ms + NEXT_SHIFT_MS : horizon_ms)) {
+        uint64_t latest_ms = horizon_ms;
+        if (plan->n_people < with_next) {
+            latest_ms = now_ms + NEXT_SHIFT_MS;
+        }
+        if (span->from_ms > latest_ms) {
             break;
         }
-        name_add(
-            plan->people, &plan->n_people, WP_PLAN_PEOPLE_MAX, span->holder ? span->holder->address : "");
+        if (span->holder) {
+            name_add(plan->people, &plan->n_people, WP_PLAN_PEOPLE_MAX, span->holder->address);
+        }
+    }
+}
+
+static void members_add(const struct wp_machine *machine, const char *name, Wp__Plan *plan)
+{
+    const struct wp_team *team = wp_machine_team(machine, wp_text_slice(name));
+    for (uint32_t i = 0; team && i < team->member_count && i < WP_PLAN_PEOPLE_MAX; i++) {
+        plan->people[plan->n_people++] = wp_lend_text((const char *)wp_team_member(machine, team, i).data);
     }
 }
 
 static void step_plan(const struct wp_machine *machine, const char *address, Wp__Plan *plan)
 {
     struct wp_address to = wp_address_parse(address);
-    const struct wp_team *team =
-        to.kind == WP_ADDRESS_TEAM ? wp_machine_team(machine, wp_text_slice(to.name)) : NULL;
-    for (uint32_t i = 0; team && i < team->member_count && i < WP_PLAN_PEOPLE_MAX; i++) {
-        plan->people[plan->n_people++] = wp_lend_text((const char *)wp_team_member(machine, team, i).data);
-    }
-    if (to.kind == WP_ADDRESS_USER && wp_machine_user_active(machine, address)) {
+    if (to.kind == WP_ADDRESS_TEAM) {
+        members_add(machine, to.name, plan);
+    } else if (to.kind == WP_ADDRESS_USER && wp_machine_user_active(machine, address)) {
         plan->people[plan->n_people++] = wp_lend_text(address);
     }
     plan->cover = wp_lend_text(wp_cover_in_effect(wp_machine_covers(machine, address))->address);
@@ -63,7 +75,9 @@ static void chain_plan(
     name_add(plan->next, &plan->n_next, WP_ROLE_STEPS_MAX, own->standing.address);
     for (size_t i = 0; rota && i < rota->role->n_steps; i++) {
         const Wp__RoleEntry *step = rota->role->steps[i];
-        name_add(plan->next, &plan->n_next, WP_ROLE_STEPS_MAX, step->left ? "" : step->address);
+        if (!step->left) {
+            name_add(plan->next, &plan->n_next, WP_ROLE_STEPS_MAX, step->address);
+        }
     }
     plan->last_resort = wp_lend_text(machine->limits.default_cover);
 }
@@ -72,12 +86,18 @@ int wp_machine_plan(
     const struct wp_machine *machine, const Wp__PlanAsk *ask, uint64_t now_ms, struct wp_plan_part *ret_plan)
 {
     struct wp_address to = wp_address_parse(ask->address);
-    if (machine->level < 3 || !wp_address_valid(to.name)) {
-        return machine->level < 3 ? WP_E_FEATURE_LEVEL : WP_E_INVALID;
+    if (machine->level < 3) {
+        return WP_E_FEATURE_LEVEL;
     }
-    const struct wp_rota *rota = to.kind == WP_ADDRESS_ROLE ? wp_machine_role(machine, to.name) : NULL;
-    if (to.kind == WP_ADDRESS_ROLE && !rota) {
-        return WP_E_UNKNOWN_RECIPIENT;
+    if (!wp_address_valid(to.name)) {
+        return WP_E_INVALID;
+    }
+    const struct wp_rota *rota = NULL;
+    if (wp_page_target_of(ask->address)->has_holder) {
+        rota = wp_machine_role(machine, to.name);
+        if (!rota) {
+            return WP_E_UNKNOWN_RECIPIENT;
+        }
     }
     Wp__Plan *plan = &ret_plan->plan;
     wp__plan__init(plan);

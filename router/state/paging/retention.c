@@ -1,14 +1,17 @@
 /* When traces are removed, and the end of an entry.
  *
- * 1. A persistent STAT that is overdue never ages out.
+ * 1. A pinned page, which is an overdue STAT, never ages out.
  * 2. A full shard drops what costs least.
- * 3. Before an open STAT is dropped, for room or for age, the sender and the last resort are told. */
+ * 3. Before an open page is dropped, for room or for age, it gets the chance to raise the alarm. */
+#include <sys/param.h>
+
+#include "base/assert.h"
 #include "base/error.h"
+#include "base/try.h"
 #include "router/state/machine_inner.h"
+#include "router/state/paging/apply.h"
 #include "router/state/paging/cover.h"
-#include "router/state/paging/escalation.h"
 #include "router/state/paging/held.h"
-#include "router/state/paging/party.h"
 
 #define CLUSTER_RECORDS_MAX 1000000U
 #define SHARD_RECORDS_MIN 20000U
@@ -20,96 +23,145 @@
 /* What removing a trace would cost, lowest first. */
 enum loss { LOSS_REFUSAL, LOSS_HISTORY, LOSS_ACKNOWLEDGEMENT, LOSS_DEADLINE };
 
-static enum loss loss_of(const struct wp_machine *machine, const struct wp_trace *trace)
+static enum loss loss_of(const struct wp_machine *machine, const struct wp_page *page)
 {
-    if (wp_page_open(trace->state) && trace->escalate_ms) {
+    if (wp_page_open(page->state) && page->timer.escalate_ms) {
         return LOSS_DEADLINE;
     }
-    if (trace->kinds == 1U << WP_STEP(REJECTED)) {
+    if (wp_page_is_rejected(page)) {
         return LOSS_REFUSAL;
     }
-    bool unanswered = (trace->lane == WP__LANE__STAT || trace->persistent) && wp_page_open(trace->state) &&
-                      !trace->is_resend &&
-                      (machine->time_ms < trace->time_ms + DAY_MS || wp_trace_pinned(trace));
-    return unanswered ? LOSS_ACKNOWLEDGEMENT : LOSS_HISTORY;
+    bool is_recent = machine->time_ms < page->head.time_ms + DAY_MS;
+    if (wp_page_needs_taker(page) && (is_recent || wp_page_is_pinned(page))) {
+        return LOSS_ACKNOWLEDGEMENT;
+    }
+    return LOSS_HISTORY;
 }
 
 static uint64_t keep_ms(const struct wp_machine *machine)
 {
-    uint32_t days = machine->limits.trace_keep_days ? machine->limits.trace_keep_days : KEEP_DAYS_DEFAULT;
-    return (machine->limits.trace_lanes == WP_TRACE_OFF ? 1 : days) * DAY_MS;
+    if (machine->limits.trace_lanes == WP_TRACE_OFF) {
+        return DAY_MS;
+    }
+    if (machine->limits.trace_keep_days == 0) {
+        return KEEP_DAYS_DEFAULT * DAY_MS;
+    }
+    return machine->limits.trace_keep_days * DAY_MS;
 }
 
-/* The oldest trace that can age out, if it has done so by `time_ms`. */
+/* The oldest trace that can age out, if it has done so by `time_ms`; or NULL. */
 static struct wp_trace *aged_by(struct wp_machine *machine, uint64_t time_ms)
 {
     struct wp_traces *traces = &machine->traces;
-    struct wp_trace *trace = traces->pinned ? TAILQ_NEXT(traces->pinned, all) : TAILQ_FIRST(&traces->all);
-    for (; trace && wp_trace_pinned(trace); trace = TAILQ_NEXT(trace, all)) {
+    struct wp_trace *trace = TAILQ_FIRST(&traces->all);
+    if (traces->pinned) {
+        trace = TAILQ_NEXT(traces->pinned, all);
+    }
+    for (; trace && wp_page_is_pinned(&trace->page); trace = TAILQ_NEXT(trace, all)) {
         traces->pinned = trace;
     }
-    bool aged = trace && trace->time_ms + keep_ms(machine) <= time_ms;
-    return aged && loss_of(machine, trace) != LOSS_DEADLINE ? trace : NULL;
+    if (!trace || trace->page.head.time_ms + keep_ms(machine) > time_ms ||
+        loss_of(machine, &trace->page) == LOSS_DEADLINE) {
+        return NULL;
+    }
+    return trace;
+}
+
+static bool pages_due(struct wp_traces *traces, uint64_t now_ms)
+{
+    if (traces->due_ms > now_ms) {
+        return false;
+    }
+    traces->due_ms = UINT64_MAX;
+    for (const struct wp_trace *trace = TAILQ_FIRST(&traces->open); trace; trace = TAILQ_NEXT(trace, open)) {
+        uint64_t due_ms = wp_page_due_ms(&trace->page);
+        traces->due_ms = MIN(traces->due_ms, due_ms);
+    }
+    return traces->due_ms <= now_ms;
 }
 
 bool wp_machine_stat_due(struct wp_machine *machine, uint64_t now_ms)
 {
     struct wp_traces *traces = &machine->traces;
-    if (traces->due_ms <= now_ms) {
-        traces->due_ms = UINT64_MAX;
-        for (const struct wp_trace *trace = TAILQ_FIRST(&traces->open); trace;
-            trace = TAILQ_NEXT(trace, open)) {
-            uint64_t due_ms = wp_trace_due_ms(trace);
-            traces->due_ms = due_ms < traces->due_ms ? due_ms : traces->due_ms;
-        }
-    }
-    return traces->due_ms <= now_ms || (machine->roles.count > 0 && machine->roles_due_ms <= now_ms) ||
+    return pages_due(traces, now_ms) || (machine->roles.count > 0 && machine->roles_due_ms <= now_ms) ||
            (traces->held_bytes > 0 && traces->held_due_ms <= now_ms) || wp_covers_due(machine, now_ms) ||
            (now_ms > IDLE_TRIM_MS && aged_by(machine, now_ms - IDLE_TRIM_MS));
+}
+
+static int trace_evict(struct wp_machine *machine, struct wp_trace *trace, bool is_loss)
+{
+    WP_TRY(wp_paging_apply(machine, trace, &(struct wp_page_event){.kind = WP_ON_EVICT}));
+    machine->drops[WP_DROP_STAT_FORGOTTEN] += is_loss;
+    wp_trace_remove(machine, trace);
+    return WP_OK;
+}
+
+static int aged_remove(struct wp_machine *machine)
+{
+    for (uint32_t i = 0; i < AGED_PER_ENTRY_MAX; i++) {
+        struct wp_trace *trace = aged_by(machine, machine->time_ms);
+        if (!trace) {
+            break;
+        }
+        const struct wp_page *page = &trace->page;
+        bool had_no_deadline =
+            page->head.rules->kept_until_answered && page->timer.started_ms && wp_page_open(page->state);
+        WP_TRY(trace_evict(machine, trace, had_no_deadline));
+    }
+    return WP_OK;
 }
 
 static int room_make(struct wp_machine *machine)
 {
     struct wp_traces *traces = &machine->traces;
-    uint32_t bound = CLUSTER_RECORDS_MAX / (machine->limits.shard_count ? machine->limits.shard_count : 1);
-    bound = bound > SHARD_RECORDS_MIN ? bound : SHARD_RECORDS_MIN;
+    uint32_t bound = CLUSTER_RECORDS_MAX / MAX(machine->limits.shard_count, 1U);
+    bound = MAX(bound, SHARD_RECORDS_MIN);
     if (traces->records <= bound) {
         return WP_OK;
     }
-    int error = WP_OK;
     bound -= bound / 100; /* Freeing some spare room spreads the cost of the scan over many entries. */
     for (enum loss loss = LOSS_REFUSAL; loss <= LOSS_DEADLINE; loss++) {
-        for (struct wp_trace *trace = TAILQ_FIRST(&traces->all), *next;
-            trace && traces->records > bound && !error; trace = next) {
+        for (struct wp_trace *trace = TAILQ_FIRST(&traces->all), *next; trace && traces->records > bound;
+            trace = next) {
             next = TAILQ_NEXT(trace, all);
-            if (loss_of(machine, trace) != loss) {
-                continue;
+            if (loss_of(machine, &trace->page) == loss) {
+                WP_TRY(trace_evict(machine, trace, loss > LOSS_HISTORY));
             }
-            if (trace->persistent && trace->started_ms) {
-                error = wp_stat_escalate(machine, trace, WP_ON_EVICTION);
-            }
-            machine->drops[WP_DROP_STAT_FORGOTTEN] += loss > LOSS_HISTORY;
-            wp_trace_remove(machine, trace);
         }
     }
-    return error;
+    return WP_OK;
+}
+
+/* All parties get what they lack before any shard reports what they can do. */
+static int reviews_apply(struct wp_machine *machine)
+{
+    const struct wp_buffer *queue = &machine->traces.reviews;
+    const struct wp_review *reviews = (const void *)queue->data;
+    size_t count = queue->size / sizeof *reviews;
+    for (size_t i = 0; i < count; i++) {
+        const struct wp_page_event event = {WP_ON_REVIEW_PARTY, .party.person = reviews[i].person};
+        if (reviews[i].person) {
+            WP_TRY(wp_paging_apply(machine, reviews[i].trace, &event));
+        }
+    }
+    for (size_t i = 0; i < count; i++) {
+        struct wp_trace *trace = reviews[i].trace;
+        if (trace->in_review) {
+            WP_TRY(wp_paging_apply(machine, trace, &(struct wp_page_event){.kind = WP_ON_REVIEW}));
+            trace->in_review = false;
+        }
+    }
+    WP_ASSERT(queue->size == count * sizeof *reviews); /* A review asks for no other. */
+    return WP_OK;
 }
 
 int wp_paging_entry_close(struct wp_machine *machine)
 {
-    int error = wp_parties_review(machine);
-    struct wp_trace *aged;
-    for (uint32_t i = 0; i < AGED_PER_ENTRY_MAX && !error && (aged = aged_by(machine, machine->time_ms));
-        i++) {
-        if (aged->persistent && aged->started_ms && wp_page_open(aged->state)) { /* It had no deadline. */
-            error = wp_stat_escalate(machine, aged, WP_ON_EVICTION);
-            machine->drops[WP_DROP_STAT_FORGOTTEN]++;
-        }
-        wp_trace_remove(machine, aged);
-    }
-    error = error ? error : room_make(machine);
+    WP_TRY(reviews_apply(machine));
+    WP_TRY(aged_remove(machine));
+    WP_TRY(room_make(machine));
     wp_held_trim(machine);
     machine->traces.released_bytes = 0;
     machine->traces.reviews.size = 0; /* This includes those that evicted traces have asked for. */
-    return error;
+    return WP_OK;
 }

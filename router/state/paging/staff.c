@@ -1,14 +1,16 @@
 /* What a shard knows about users of other shards: which members of its teams are persons, and which covers
  * have left. The commands COVER and DUTY are here because they ask. Asking needs feature level 3.
  *
- * 1. A shard asks about a user whom it begins to name. A user's shard tells all others of each change.
- * 2. Answers and news of one user come through the same outbox, so the last to arrive is the newest.
- * 3. A person who has left the staff directory counts as a leaver, and may return. So news of a person that
- *    concerns covers has the time since which that person holds the name.
+ * 1. A shard asks about a user whom it begins to name. A user's shard sends an update to all others at each
+ * change.
+ * 2. Answers and updates on one user come through the same outbox, so the last to arrive is the newest.
+ * 3. A person who has left the staff directory counts as a leaver, and may return. So an update on a person
+ * that concerns covers has the time since which that person holds the name.
  * 4. Only a deactivation, which is final, takes somebody out of their groups. */
 #include <stdlib.h>
 
 #include "base/error.h"
+#include "base/try.h"
 #include "proto/group_id.h"
 #include "router/state/groups.h"
 #include "router/state/machine_inner.h"
@@ -19,100 +21,127 @@
 #include "router/state/teams.h"
 #include "router/state/users.h"
 
-static int team_learn(struct wp_machine *machine, struct wp_team *team, const Wp__StaffSignal *news)
+static int team_update(struct wp_machine *machine, struct wp_team *team, const Wp__StaffSignal *update)
 {
-    int error = WP_OK;
-    for (size_t i = 0; i < news->n_persons && !error; i++) {
-        error = wp_team_person_set(machine, team, wp_text_slice(news->persons[i]), true);
+    if (!team) {
+        return WP_OK;
     }
-    for (size_t i = 0; i < news->n_leavers && !error; i++) {
-        error = wp_team_person_set(machine, team, wp_text_slice(news->leavers[i]), false);
+    for (size_t i = 0; i < update->n_persons; i++) {
+        WP_TRY(wp_team_person_set(machine, team, wp_text_slice(update->persons[i]), true));
     }
-    return error;
+    for (size_t i = 0; i < update->n_leavers; i++) {
+        WP_TRY(wp_team_person_set(machine, team, wp_text_slice(update->leavers[i]), false));
+    }
+    return WP_OK;
 }
 
-static int news_take(struct wp_machine *machine, const Wp__StaffSignal *news)
+static int update_take(struct wp_machine *machine, const Wp__StaffSignal *update)
 {
-    int error = wp_groups_drop_users(machine, news->team, news->gone, news->n_gone);
-    if (news->team[0]) {
-        struct wp_team *team = wp_machine_team_or_group(machine, wp_text_slice(news->team));
-        return team && !error ? team_learn(machine, team, news) : error;
+    WP_TRY(wp_groups_drop_users(machine, update->team, update->gone, update->n_gone));
+    if (update->team[0]) {
+        return team_update(machine, wp_machine_team_or_group(machine, wp_text_slice(update->team)), update);
     }
     /* Each team has records of its own, so the order does not matter. */
-    for (uint32_t i = 0; i < machine->teams.capacity && !error; i++) {
-        struct wp_team *team = machine->teams.slots[i].object;
-        error = team ? team_learn(machine, team, news) : WP_OK;
+    for (uint32_t i = 0; i < machine->teams.capacity; i++) {
+        WP_TRY(team_update(machine, machine->teams.slots[i].object, update));
     }
-    for (size_t i = 0; i < news->n_leavers && !error; i++) {
-        error = wp_covers_leaver_mark(machine, news->leavers[i], news->time_ms);
-        error = error ? error : wp_roles_left_set(machine, news->leavers[i], true, news->time_ms);
+    for (size_t i = 0; i < update->n_leavers; i++) {
+        WP_TRY(wp_covers_leaver_mark(machine, update->leavers[i], update->time_ms));
+        WP_TRY(wp_roles_left_set(machine, update->leavers[i], true, update->time_ms));
     }
-    for (size_t i = 0; i < news->n_persons && !error; i++) {
-        error = wp_covers_leaver_unmark(machine, news->persons[i], news->time_ms);
-        error = error ? error : wp_roles_left_set(machine, news->persons[i], false, news->time_ms);
+    for (size_t i = 0; i < update->n_persons; i++) {
+        WP_TRY(wp_covers_leaver_unmark(machine, update->persons[i], update->time_ms));
+        WP_TRY(wp_roles_left_set(machine, update->persons[i], false, update->time_ms));
     }
-    return error;
+    return WP_OK;
 }
 
-/* Tells `shard` what has become of these users. */
-static int news_give(struct wp_machine *machine, uint32_t shard, const char *team, char **users, size_t count)
+/* Sorts the users into the update's lists, each of which has room for all. */
+static void update_fill(const struct wp_machine *machine, Wp__StaffSignal *update, char **users, size_t count)
+{
+    for (size_t i = 0; i < count; i++) {
+        const struct wp_mailbox *mailbox = wp_machine_user(machine, wp_text_slice(users[i]));
+        bool unfit =
+            wp_group_id_valid(update->team) && (!mailbox || wp_machine_is_integration(machine, users[i]));
+        if (unfit || (mailbox && mailbox->deactivated_ms)) {
+            update->gone[update->n_gone++] = users[i];
+        }
+        if (mailbox && (mailbox->deactivated_ms || (mailbox->left_ms && mailbox->kind == WP_USER_PERSON))) {
+            update->leavers[update->n_leavers++] = users[i];
+        } else if (mailbox && mailbox->kind == WP_USER_PERSON) {
+            update->persons[update->n_persons++] = users[i];
+            if (!update->team[0] && count == 1) {
+                update->time_ms = mailbox->created_ms;
+            }
+        }
+    }
+}
+
+static int update_deliver(struct wp_machine *machine, uint32_t shard, const Wp__StaffSignal *update)
+{
+    if (update->n_persons + update->n_leavers + update->n_gone == 0) {
+        return WP_OK;
+    }
+    if (shard == machine->shard) {
+        return update_take(machine, update);
+    }
+    return wp_machine_outbox_signal(machine, shard, WP_ITEM_STAFF, &update->base);
+}
+
+/* Lets `shard` know what has become of these users. */
+static int update_send(
+    struct wp_machine *machine, uint32_t shard, const char *team, char **users, size_t count)
 {
     char **lists = calloc(3 * count + 1, sizeof(char *));
     if (!lists) {
         return WP_E_NOMEM;
     }
-    Wp__StaffSignal news = WP__STAFF_SIGNAL__INIT;
-    news.team = wp_lend_text(team);
-    news.time_ms = machine->time_ms;
-    news.persons = lists;
-    news.leavers = lists + count;
-    news.gone = lists + 2 * count;
-    for (size_t i = 0; i < count; i++) {
-        const struct wp_mailbox *mailbox = wp_machine_user(machine, wp_text_slice(users[i]));
-        bool unfit = wp_group_id_valid(team) && (!mailbox || wp_machine_is_integration(machine, users[i]));
-        if (unfit || (mailbox && mailbox->deactivated_ms)) {
-            news.gone[news.n_gone++] = users[i];
-        }
-        if (mailbox && (mailbox->deactivated_ms || (mailbox->left_ms && mailbox->kind == WP_USER_PERSON))) {
-            news.leavers[news.n_leavers++] = users[i];
-        } else if (mailbox && mailbox->kind == WP_USER_PERSON) {
-            news.persons[news.n_persons++] = users[i];
-            news.time_ms = !team[0] && count == 1 ? mailbox->created_ms : news.time_ms;
-        }
-    }
-    int error = WP_OK;
-    if (news.n_persons + news.n_leavers + news.n_gone > 0) {
-        error = shard == machine->shard ? news_take(machine, &news)
-                                        : wp_machine_outbox_signal(machine, shard, WP_ITEM_STAFF, &news.base);
-    }
+    Wp__StaffSignal update = WP__STAFF_SIGNAL__INIT;
+    update.team = wp_lend_text(team);
+    update.time_ms = machine->time_ms;
+    update.persons = lists;
+    update.leavers = lists + count;
+    update.gone = lists + 2 * count;
+    update_fill(machine, &update, users, count);
+    int error = update_deliver(machine, shard, &update);
     free(lists);
     return error;
 }
 
 static int shard_ask(struct wp_machine *machine, const void *team, uint32_t shard, char **users, size_t count)
 {
+    if (shard == machine->shard) {
+        return update_send(machine, shard, team, users, count);
+    }
     Wp__StaffSignal question = WP__STAFF_SIGNAL__INIT;
     question.asker = machine->shard;
     question.team = wp_lend_text(team);
     question.asked = users;
     question.n_asked = count;
-    return shard == machine->shard ? news_give(machine, shard, team, users, count)
-                                   : wp_machine_outbox_signal(machine, shard, WP_ITEM_STAFF, &question.base);
+    return wp_machine_outbox_signal(machine, shard, WP_ITEM_STAFF, &question.base);
 }
 
 int wp_staff_ask(struct wp_machine *machine, const char *team, char *const *users, size_t count)
 {
-    return machine->level >= 3 ? wp_machine_by_shard(machine, users, count, shard_ask, team) : WP_OK;
+    if (machine->level < 3) {
+        return WP_OK;
+    }
+    return wp_machine_by_shard(machine, users, count, shard_ask, team);
 }
 
 int wp_staff_changed(struct wp_machine *machine, struct wp_mailbox *mailbox)
 {
-    char *user = mailbox->user;
-    int error = machine->level >= 3 ? news_give(machine, machine->shard, "", &user, 1) : WP_OK;
-    for (uint32_t shard = 1; machine->level >= 3 && shard <= machine->limits.shard_count && !error; shard++) {
-        error = shard == machine->shard ? WP_OK : news_give(machine, shard, "", &user, 1);
+    if (machine->level < 3) {
+        return WP_OK;
     }
-    return error;
+    char *user = mailbox->user;
+    WP_TRY(update_send(machine, machine->shard, "", &user, 1));
+    for (uint32_t shard = 1; shard <= machine->limits.shard_count; shard++) {
+        if (shard != machine->shard) {
+            WP_TRY(update_send(machine, shard, "", &user, 1));
+        }
+    }
+    return WP_OK;
 }
 
 int wp_staff_signal_apply(struct wp_machine *machine, struct wp_slice packed)
@@ -125,52 +154,74 @@ int wp_staff_signal_apply(struct wp_machine *machine, struct wp_slice packed)
     if (signal->holding) {
         return wp_holding_take(machine, signal->holding);
     }
-    return wp_outbox_peer(&machine->outbox, signal->asker)
-               ? news_give(machine, signal->asker, signal->team, signal->asked, signal->n_asked)
-               : news_take(machine, signal);
+    if (wp_outbox_peer(&machine->outbox, signal->asker)) {
+        return update_send(machine, signal->asker, signal->team, signal->asked, signal->n_asked);
+    }
+    return update_take(machine, signal);
 }
 
 static int cover_ask(struct wp_machine *machine, const struct wp_cover *cover)
 {
     char *user = wp_lend_text(cover->address);
-    bool asks = machine->level >= 3 && user[0] && wp_address_parse(user).kind == WP_ADDRESS_USER;
-    return asks ? wp_staff_ask(machine, "", &user, 1) : WP_OK;
+    if (!user[0] || wp_address_parse(user).kind != WP_ADDRESS_USER) {
+        return WP_OK;
+    }
+    return wp_staff_ask(machine, "", &user, 1);
 }
 
-static int members_ask(struct wp_machine *machine, const struct wp_team *team)
+static int covers_ask(struct wp_machine *machine, const void *object)
 {
+    const struct wp_covers *covers = object;
+    WP_TRY(cover_ask(machine, &covers->standing));
+    return cover_ask(machine, &covers->chosen);
+}
+
+static int members_ask(struct wp_machine *machine, const void *object)
+{
+    const struct wp_team *team = object;
     char **members = wp_team_names(machine, team);
-    int error = members ? wp_staff_ask(machine, team->name, members, team->member_count) : WP_E_NOMEM;
+    if (!members) {
+        return WP_E_NOMEM;
+    }
+    int error = wp_staff_ask(machine, team->name, members, team->member_count);
     free(members);
+    return error;
+}
+
+/* Asks about each object of the table, in the order of their names. */
+static int table_survey(struct wp_machine *machine, const struct wp_names *table,
+    int (*ask)(struct wp_machine *machine, const void *object))
+{
+    if (table->count == 0) {
+        return WP_OK;
+    }
+    uint32_t count = 0;
+    void **objects = wp_names_sorted(table, &count);
+    if (!objects) {
+        return WP_E_NOMEM;
+    }
+    int error = WP_OK;
+    for (uint32_t i = 0; i < count && !error; i++) {
+        error = ask(machine, objects[i]);
+    }
+    free(objects);
     return error;
 }
 
 int wp_staff_survey(struct wp_machine *machine)
 {
-    uint32_t team_count = 0, cover_count = 0;
-    void **teams = machine->teams.count ? wp_names_sorted(&machine->teams, &team_count) : NULL;
-    void **covers = machine->covers.count ? wp_names_sorted(&machine->covers, &cover_count) : NULL;
-    int error = (machine->teams.count && !teams) || (machine->covers.count && !covers) ? WP_E_NOMEM : WP_OK;
-    for (uint32_t i = 0; teams && i < team_count && !error; i++) {
-        error = members_ask(machine, teams[i]);
-    }
-    for (uint32_t i = 0; covers && i < cover_count && !error; i++) {
-        const struct wp_covers *both = covers[i];
-        error = cover_ask(machine, &both->standing);
-        error = error ? error : cover_ask(machine, &both->chosen);
-    }
-    free(covers);
-    free(teams);
-    return error;
+    WP_TRY(table_survey(machine, &machine->teams, members_ask));
+    return table_survey(machine, &machine->covers, covers_ask);
 }
 
 static int apply_cover(struct wp_machine *machine, const void *message, struct wp_result *result)
 {
     const Wp__CommandCover *command = message;
-    int error = wp_covers_name(machine, command, result);
-    return error || result->error
-               ? error
-               : cover_ask(machine, &wp_machine_covers(machine, command->address)->standing);
+    WP_TRY(wp_covers_name(machine, command, result));
+    if (result->error) {
+        return WP_OK;
+    }
+    return cover_ask(machine, &wp_machine_covers(machine, command->address)->standing);
 }
 
 const struct wp_command_kind wp_command_cover = {
@@ -179,9 +230,11 @@ const struct wp_command_kind wp_command_cover = {
 static int apply_duty(struct wp_machine *machine, const void *message, struct wp_result *result)
 {
     const Wp__CommandDuty *command = message;
-    int error = wp_covers_choose(machine, command, result);
-    return error || result->error ? error
-                                  : cover_ask(machine, &wp_machine_covers(machine, command->user)->chosen);
+    WP_TRY(wp_covers_choose(machine, command, result));
+    if (result->error) {
+        return WP_OK;
+    }
+    return cover_ask(machine, &wp_machine_covers(machine, command->user)->chosen);
 }
 
 const struct wp_command_kind wp_command_duty = {

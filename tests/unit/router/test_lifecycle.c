@@ -8,7 +8,7 @@
 
 #include <cmocka.h>
 
-#include "router/state/paging/lifecycle.h"
+#include "router/page/lifecycle.h"
 
 static void words_print(FILE *out, const char *const *words, unsigned bits)
 {
@@ -34,16 +34,16 @@ static void the_manual_has_the_same_table(void **state)
         [WP_PAGE_COVERED] = "covered",
         [WP_PAGE_ACKNOWLEDGED] = "acknowledged",
         [WP_PAGE_RECALLED] = "recalled"};
-    static const char *const events[WP_ON_NOTHING] = {[WP_ON_DEADLINE] = "the deadline passes",
-        [WP_ON_VACANCY] = "nobody can answer",
-        [WP_ON_CHAIN_END] = "no cover is left",
-        [WP_ON_EVICTION] = "a full shard drops its trace",
-        [WP_ON_DELIVERY] = "a delivery counts",
-        [WP_ON_QUEUED] = "it is queued for a person",
-        [WP_ON_COVER_ANSWER] = "a cover acknowledges",
-        [WP_ON_RECIPIENT_ANSWER] = "a recipient acknowledges",
-        [WP_ON_CLOSE] = "an operator closes it",
-        [WP_ON_RECALL] = "its sender takes it back"};
+    static const char *const events[WP_WHEN_NOTHING] = {[WP_WHEN_DEADLINE] = "the deadline passes",
+        [WP_WHEN_VACANCY] = "nobody can answer",
+        [WP_WHEN_CHAIN_END] = "no cover is left",
+        [WP_WHEN_EVICTION] = "a full shard drops its trace",
+        [WP_WHEN_DELIVERY] = "a delivery counts",
+        [WP_WHEN_QUEUED] = "it is queued for a person",
+        [WP_WHEN_COVER_ANSWER] = "a cover acknowledges",
+        [WP_WHEN_RECIPIENT_ANSWER] = "a recipient acknowledges",
+        [WP_WHEN_CLOSE] = "an operator closes it",
+        [WP_WHEN_RECALL] = "its sender takes it back"};
     static const char *const actions[] = {
         "raises the alarm", "tells the next cover", "tells the last resort", "tells everybody"};
     static char table[4096], manual[65536];
@@ -53,7 +53,7 @@ static void the_manual_has_the_same_table(void **state)
     for (const struct wp_page_transition *row = wp_page_transitions; row->from; row++) {
         fputs("|", out);
         words_print(out, states, row->from);
-        words_print(out, events, 1U << row->event);
+        words_print(out, events, 1U << row->trigger);
         words_print(out, states, 1U << row->to);
         words_print(out, actions, row->actions);
         fputs("\n", out);
@@ -75,14 +75,15 @@ static void only_a_person_an_operator_or_a_delivery_ends_a_stat(void **state)
     (void)state;
     for (const struct wp_page_transition *row = wp_page_transitions; row->from; row++) {
         if (row->from == 1U << WP_PAGE_ROUTING) { /* It is no STAT. */
-            assert_false(row->actions & WP_DO_ALARM);
+            assert_false(row->actions & WP_ACTION_ALARM);
             continue;
         }
-        bool ends = row->event == WP_ON_DELIVERY || row->event == WP_ON_CLOSE || row->event == WP_ON_RECALL ||
-                    row->event == WP_ON_COVER_ANSWER || row->event == WP_ON_RECIPIENT_ANSWER;
+        bool ends = row->trigger == WP_WHEN_DELIVERY || row->trigger == WP_WHEN_CLOSE ||
+                    row->trigger == WP_WHEN_RECALL || row->trigger == WP_WHEN_COVER_ANSWER ||
+                    row->trigger == WP_WHEN_RECIPIENT_ANSWER;
         assert_int_equal(!wp_page_open(row->to), ends);
-        assert_int_equal((row->actions & WP_DO_ANNOUNCE) != 0, ends);
-        assert_true(ends || !(row->from >> WP_PAGE_WAITING & 1) || row->actions & WP_DO_ALARM);
+        assert_int_equal((row->actions & WP_ACTION_ANNOUNCE) != 0, ends);
+        assert_true(ends || !(row->from >> WP_PAGE_WAITING & 1) || row->actions & WP_ACTION_ALARM);
     }
 }
 

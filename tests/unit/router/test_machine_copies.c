@@ -158,8 +158,8 @@ static void a_stat_in_two_batches_has_one_trace_and_its_full_deadline(void **sta
     assert_batch(batch_send(1, MEMBERS("ann")), WP_OK, 1, 0);
     const struct wp_trace *trace = wp_trace_newest(f.machine, page.id);
     assert_string_equal(trace->address, "#icu");
-    assert_int_equal(trace->round.best, WP_CAN_ANSWER);
-    assert_non_null(wp_trace_step(trace, WP_STEP(REFUSED), "noor"));
+    assert_int_equal(trace->page.chain.best, WP_CAN_ANSWER);
+    assert_non_null(wp_trace_step(trace, WP_STEP_REFUSED, "noor"));
     assert_false(wp_machine_stat_due(f.machine, f.time_ms + 119999));
     assert_true(wp_machine_stat_due(f.machine, f.time_ms + 120000));
 }

@@ -312,7 +312,7 @@ static void other_refusals_and_those_beyond_the_rate_are_only_traced(void **stat
     fixture_restart(&f);
     APPLY(user_add, "gus");
     assert_int_equal(offer_new("misspelt"), WP_E_UNKNOWN_RECIPIENT);
-    assert_non_null(wp_trace_step(wp_trace_newest(f.machine, page.id), WP_STEP(REJECTED), NULL));
+    assert_non_null(wp_trace_step(wp_trace_newest(f.machine, page.id), WP_STEP_REJECTED, NULL));
     page = (struct message){.recipient = "gus", .lane = WP__LANE__URGENT, .sealing = WP__SEALING__GATEWAY};
     assert_int_equal(fixture_send(&f, &ann, &page)->error, WP_E_NO_DEVICE);
     page = (struct message){.recipient = "gus", .lane = WP__LANE__STAT, .sealing = WP__SEALING__DEVICE};
@@ -323,7 +323,7 @@ static void other_refusals_and_those_beyond_the_rate_are_only_traced(void **stat
         assert_int_equal(offer_new("gus"), WP_E_NO_DEVICE);
         assert_int_equal(offer("gus"), WP_E_NO_DEVICE); /* A repeat is not counted. */
     }
-    assert_non_null(wp_trace_step(wp_trace_newest(f.machine, page.id), WP_STEP(REJECTED), NULL));
+    assert_non_null(wp_trace_step(wp_trace_newest(f.machine, page.id), WP_STEP_REJECTED, NULL));
     pass(60000);
     assert_int_equal(alarms(), 2);
     assert_int_equal(offer("gus"), WP_E_NO_DEVICE);

@@ -538,7 +538,7 @@ static void a_recall_is_traced_in_a_lane_that_is_not(void **state)
     assert_null(wp_trace_newest(f.machine, page.id));
     assert_int_equal(recall_as("ann", &page), WP_OK);
     pass(0);
-    assert_int_equal(wp_trace_newest(f.machine, page.id)->state, WP_PAGE_RECALLED);
+    assert_int_equal(wp_trace_newest(f.machine, page.id)->page.state, WP_PAGE_RECALLED);
 
     f.limits.trace_lanes = WP_TRACE_OFF;
     fixture_restart(&f);

@@ -74,10 +74,10 @@ static void only_those_who_were_told_can_acknowledge(void **state)
     assert_int_equal(acknowledge("cem", page.id), WP_E_NOT_FOUND);
     assert_int_equal(fired_after(120000), 1);
     assert_int_equal(acknowledge("cem", page.id), WP_OK);
-    assert_int_equal(wp_trace_newest(f.machine, page.id)->rank, WP_BY_COVER);
+    assert_int_equal(wp_trace_newest(f.machine, page.id)->page.rank, WP_BY_COVER);
     assert_int_equal(acknowledge("bob", page.id), WP_OK);
     assert_int_equal(acknowledge("cem", page.id), WP_OK);
-    assert_int_equal(wp_trace_newest(f.machine, page.id)->rank, WP_BY_RECIPIENT);
+    assert_int_equal(wp_trace_newest(f.machine, page.id)->page.rank, WP_BY_RECIPIENT);
 }
 
 static void a_resend_shares_the_deadline_of_its_first_copy(void **state)

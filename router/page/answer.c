@@ -1,0 +1,161 @@
+/* Acknowledgements, declines, and the two other ways in which somebody ends a page.
+ *
+ * 1. Whoever was given a STAT may answer it, also after their turn is over.
+ * 2. Acknowledging a notice in place of the text ends only that person's turn, as a decline does. The sender
+ *    is notified, but may be a machine, run an older release or have lost the phone. */
+#include "router/page/answer.h"
+
+#include "base/assert.h"
+#include "base/bug.h"
+#include "base/error.h"
+#include "base/try.h"
+#include "router/page/home.h"
+#include "router/page/outcome.h"
+
+static struct wp_step answer_step(
+    const struct wp_page_run *run, enum wp_page_step_kind kind, const struct wp_page_answer *answer)
+{
+    struct wp_step step = {
+        kind, .time_ms = run->world->now_ms, .name = answer->person, .device = answer->device};
+    if (kind == WP_STEP_ACKNOWLEDGED) {
+        step.ack.rank = answer->rank;
+    }
+    return step;
+}
+
+/* The review reports to the home if nobody else here can answer. */
+static int turn_end(struct wp_page_run *run, enum wp_page_step_kind kind, const struct wp_page_answer *answer)
+{
+    WP_TRY(wp_page_record(run, answer_step(run, kind, answer)));
+    return wp_page_review_later(run, NULL);
+}
+
+static int acknowledgement_take(struct wp_page_run *run, const struct wp_page_answer *answer)
+{
+    const struct wp_step step = answer_step(run, WP_STEP_ACKNOWLEDGED, answer);
+    if (!wp_page_transition_find(run->page->state, wp_page_trigger_of(&step))) {
+        return WP_OK;
+    }
+    return wp_page_report(run, step);
+}
+
+/* Only the sender is notified. Any other device, even this person's, may have the text and must go on
+ * ringing. */
+static int notice_acknowledgement_take(struct wp_page_run *run, const struct wp_page_answer *answer)
+{
+    const struct wp_page *page = run->page;
+    if (!wp_page_open(page->state) || wp_party_find(&page->parties, answer->person)->acknowledged_notice) {
+        return WP_OK;
+    }
+    Wp__ReceiptState state = WP__RECEIPT_STATE__ACKNOWLEDGED;
+    if (answer->rank == WP_BY_COVER) {
+        state = WP__RECEIPT_STATE__ACKNOWLEDGED_COVER;
+    }
+    WP_TRY(wp_page_receipt(run, page->head.sender, state, answer->person, WP_E_UNREADABLE));
+    return turn_end(run, WP_STEP_NOTICE_ACKNOWLEDGED, answer);
+}
+
+/* The person's other devices are notified too, so that they stop ringing. */
+static int decline_take(struct wp_page_run *run, const struct wp_page_answer *answer)
+{
+    const struct wp_page *page = run->page;
+    if (!wp_page_open(page->state) || wp_party_has_passed(wp_party_find(&page->parties, answer->person))) {
+        return WP_OK;
+    }
+    WP_TRY(turn_end(run, WP_STEP_DECLINED, answer));
+    WP_TRY(wp_page_receipt(run, page->head.sender, WP__RECEIPT_STATE__DECLINED, answer->person, WP_OK));
+    return wp_page_receipt(run, answer->person, WP__RECEIPT_STATE__DECLINED, answer->person, WP_OK);
+}
+
+static int answer_take(struct wp_page_run *run, const struct wp_page_answer *answer)
+{
+    WP_ASSERT(answer->rank == WP_BY_COVER || answer->rank == WP_BY_RECIPIENT);
+    switch (answer->kind) {
+    case WP_ANSWER_ACKNOWLEDGE:
+        return acknowledgement_take(run, answer);
+    case WP_ANSWER_ACKNOWLEDGE_NOTICE:
+        return notice_acknowledgement_take(run, answer);
+    default:
+        return decline_take(run, answer);
+    }
+}
+
+/* As what the person may answer. WP_BY_NOBODY: they were never given the page, or the name is another's now.
+ */
+static enum wp_answer_rank rank_of(const struct wp_page_run *run, const char *person)
+{
+    static const struct {
+        enum wp_contact_kind contact;
+        enum wp_answer_rank rank;
+    } claims[] = {{WP_CONTACT_NOTICE, WP_BY_RECIPIENT}, {WP_CONTACT_RECIPIENT, WP_BY_RECIPIENT},
+        {WP_CONTACT_COVER_NOTICE, WP_BY_COVER}};
+    const struct wp_page_user user = wp_page_user_find(run, person);
+    for (size_t i = 0; i < sizeof claims / sizeof claims[0]; i++) {
+        const struct wp_party_contact *contact =
+            wp_party_contact_find(&run->page->parties, person, claims[i].contact);
+        if (contact && wp_page_user_check(&user, contact->time_ms)) {
+            return WP_BY_NOBODY;
+        }
+        if (contact) {
+            return claims[i].rank;
+        }
+    }
+    return WP_BY_NOBODY;
+}
+
+/* Whether the device that answers has had a notice, and not the text. */
+static bool has_only_notice(const struct wp_page *page, const struct wp_page_answer *answer)
+{
+    if (answer->opened || !page->head.rules->needs_reader || WP_BUG_IS(NOTICE_ENDS_STAT)) {
+        return false;
+    }
+    const struct wp_parties *parties = &page->parties;
+    const struct wp_party_device *device = wp_party_device_find(parties, answer->person, answer->device);
+    bool has_notice = wp_party_contact_find(parties, answer->person, WP_CONTACT_COVER_NOTICE) ||
+                      wp_party_contact_find(parties, answer->person, WP_CONTACT_NOTICE) ||
+                      device->notice_ms > answer->device_created_ms;
+    return has_notice && device->text_ms <= answer->device_created_ms;
+}
+
+int wp_page_on_answer(struct wp_page_run *run, const struct wp_page_event *event)
+{
+    const struct wp_page *page = run->page;
+    struct wp_page_answer answer = event->answer;
+    answer.rank = rank_of(run, answer.person);
+    if (!wp_page_is_stat(page) || answer.rank == WP_BY_NOBODY) {
+        return WP_OK;
+    }
+    WP_TRY(wp_page_emit(run, (struct wp_page_effect){.kind = WP_DO_CONFIRM}));
+    if (answer.kind == WP_ANSWER_ACKNOWLEDGE && has_only_notice(page, &answer)) {
+        answer.kind = WP_ANSWER_ACKNOWLEDGE_NOTICE;
+    }
+    if (!run->world->has_original) {
+        return answer_take(run, &answer);
+    }
+    const struct wp_page_effect forward = {WP_DO_FORWARD, .event = {WP_ON_RESEND_ANSWERED, .answer = answer}};
+    WP_TRY(wp_page_emit(run, forward));
+    if (answer.kind == WP_ANSWER_ACKNOWLEDGE && page->rank == WP_BY_NOBODY) {
+        return wp_page_record(run, answer_step(run, WP_STEP_ACKNOWLEDGED, &answer));
+    }
+    return WP_OK;
+}
+
+int wp_page_on_resend_answered(struct wp_page_run *run, const struct wp_page_event *event)
+{
+    return answer_take(run, &event->answer);
+}
+
+int wp_page_on_close(struct wp_page_run *run, const struct wp_page_event *event)
+{
+    (void)event;
+    if (!wp_page_is_stat(run->page) || !wp_page_is_active(run->page)) {
+        return WP_OK;
+    }
+    WP_TRY(wp_page_emit(run, (struct wp_page_effect){.kind = WP_DO_CONFIRM}));
+    return wp_page_report(run, (struct wp_step){.kind = WP_STEP_CLOSED});
+}
+
+int wp_page_on_recall(struct wp_page_run *run, const struct wp_page_event *event)
+{
+    return wp_page_announce(run, (struct wp_step){WP_STEP_RECALLED, .recall.reason = event->recall.reason});
+}

@@ -1,0 +1,351 @@
+/* The codec. Released routers read what it writes, so its bytes never change within a feature level.
+ *
+ * 1. A stored Step has one number, `value`, whose meaning depends on its kind. The table says which.
+ * 2. A signal is a stored Step too. Five kinds of it mean another thing there than in a trace. */
+#include "router/page/codec.h"
+
+#include <string.h>
+
+#include "base/assert.h"
+#include "base/error.h"
+
+#define STORED(kind) WP__STEP__KIND__##kind
+
+/* The member of a step that `value` holds. */
+enum value { NONE, ONE, REFUSAL, JOIN, EXPECTED, REPORT, NEXT, PLAN, START, INHERIT, ACK, RECALL };
+
+static const struct {
+    Wp__Step__Kind stored;
+    enum value value;
+} kinds[WP_STEP_KINDS] = {
+    [WP_STEP_REJECTED] = {STORED(REJECTED), REFUSAL},
+    [WP_STEP_ACCEPTED] = {STORED(ACCEPTED), NONE},
+    [WP_STEP_REFUSED] = {STORED(REFUSED), REFUSAL},
+    [WP_STEP_EXPIRED] = {STORED(EXPIRED), NONE},
+    [WP_STEP_PUSHED] = {STORED(PUSHED), NONE},
+    [WP_STEP_RELEASED] = {STORED(RELEASED), NONE},
+    [WP_STEP_DELIVERED] = {STORED(DELIVERED), NONE},
+    [WP_STEP_UNDELIVERED] = {STORED(UNDELIVERED), NONE},
+    [WP_STEP_ADDED] = {STORED(ADDED), NONE},
+    [WP_STEP_REMOVED] = {STORED(REMOVED), NONE},
+    [WP_STEP_DECLINED] = {STORED(DECLINED), NONE},
+    [WP_STEP_NOTICE_ACKNOWLEDGED] = {STORED(DECLINED), NONE}, /* With `unread`. */
+    [WP_STEP_RESEND_ASKED] = {STORED(RESEND_ASKED), NONE},
+    [WP_STEP_RESEND_DUE] = {STORED(RESEND_DUE), NONE},
+    [WP_STEP_NOTICE_QUEUED] = {STORED(NOTICE_QUEUED), NONE},
+    [WP_STEP_NOTICE_DELIVERED] = {STORED(NOTICE_DELIVERED), NONE},
+    [WP_STEP_COVER_NOTIFIED] = {STORED(COVER_NOTIFIED), NONE},
+    [WP_STEP_COVER_DELIVERED] = {STORED(COVER_DELIVERED), NONE},
+    [WP_STEP_COVER_REFUSED] = {STORED(COVER_REFUSED), REFUSAL},
+    [WP_STEP_CALLED] = {STORED(CALLED), NONE},
+    [WP_STEP_JOINED] = {STORED(JOINED), JOIN},
+    [WP_STEP_COVER_JOINED] = {STORED(COVER_JOINED), JOIN},
+    [WP_STEP_EXPECTED] = {STORED(EXPECTED), EXPECTED},
+    [WP_STEP_REPORT] = {STORED(REPORT), REPORT},
+    [WP_STEP_CAPABLE] = {STORED(CAPABLE), NONE},
+    [WP_STEP_FOR_PEOPLE] = {STORED(FOR_PEOPLE), NONE},
+    [WP_STEP_REACHED] = {STORED(REACHED), NONE},
+    [WP_STEP_REACHED_PERSON] = {STORED(REACHED_PERSON), NONE},
+    [WP_STEP_HOLDER_REACHED] = {STORED(HOLDER), ONE},
+    [WP_STEP_NEXT] = {STORED(NEXT), NEXT},
+    [WP_STEP_NEXT_NOW] = {STORED(NEXT_NOW), NEXT},
+    [WP_STEP_PLANNED] = {STORED(PLANNED), PLAN},
+    [WP_STEP_STARTED] = {STORED(STARTED), START},
+    [WP_STEP_HOLDER] = {STORED(HOLDER), NONE},
+    [WP_STEP_VACANT] = {STORED(VACANT), NONE},
+    [WP_STEP_COVER] = {STORED(COVER), NONE},
+    [WP_STEP_ENDED] = {STORED(ENDED), NONE},
+    [WP_STEP_ALERT] = {STORED(ALERT), NONE},
+    [WP_STEP_INHERITED] = {STORED(INHERITED), INHERIT},
+    [WP_STEP_OVERDUE] = {STORED(OVERDUE), NONE},
+    [WP_STEP_ACKNOWLEDGED] = {STORED(ACKNOWLEDGED), ACK},
+    [WP_STEP_CLOSED] = {STORED(CLOSED), NONE},
+    [WP_STEP_RECALLED] = {STORED(RECALLED), RECALL},
+    [WP_STEP_ROUTED] = {STORED(ROUTED), NONE},
+    [WP_STEP_RETURNED] = {STORED(ROUTED), REFUSAL},
+};
+
+/* The signals that name people. */
+static const struct {
+    enum wp_page_event_kind event;
+    Wp__Step__Kind stored;
+} people_signals[] = {
+    {WP_ON_CALL_PEOPLE, STORED(COVER_NOTIFIED)},
+    {WP_ON_ADD_PEOPLE, STORED(ADDED)},
+    {WP_ON_REMOVE_PEOPLE, STORED(REMOVED)},
+};
+
+#define PEOPLE_SIGNALS (sizeof people_signals / sizeof people_signals[0])
+
+Wp__TraceHead wp_page_head_encode(const struct wp_page_head *head)
+{
+    Wp__TraceHead stored = WP__TRACE_HEAD__INIT;
+    stored.id = wp_lend_bytes(head->id, WP_UUID_SIZE);
+    stored.sender = wp_lend_text(head->sender);
+    stored.address = wp_lend_text(head->address);
+    stored.lane = head->lane;
+    stored.time_ms = head->time_ms;
+    stored.level_3_rules = head->rules == &wp_page_rules_level_3;
+    stored.resendable = head->resendable;
+    if (head->is_resend) {
+        stored.resends = wp_lend_bytes(head->resends, WP_UUID_SIZE);
+    }
+    return stored;
+}
+
+bool wp_page_head_decode(const Wp__TraceHead *stored, struct wp_page_head *ret_head)
+{
+    if (!stored || stored->id.len != WP_UUID_SIZE || !wp_address_valid(stored->sender) ||
+        !wp_address_well_formed(stored->address) || (uint32_t)stored->lane > WP__LANE__STAT) {
+        return false;
+    }
+    *ret_head = (struct wp_page_head){.sender = stored->sender,
+        .address = stored->address,
+        .rules = &wp_page_rules_level_2,
+        .time_ms = stored->time_ms,
+        .lane = stored->lane,
+        .is_resend = stored->resends.len == WP_UUID_SIZE,
+        .resendable = stored->resendable};
+    if (stored->level_3_rules) {
+        ret_head->rules = &wp_page_rules_level_3;
+    }
+    memcpy(ret_head->id, stored->id.data, WP_UUID_SIZE);
+    if (ret_head->is_resend) {
+        memcpy(ret_head->resends, stored->resends.data, WP_UUID_SIZE);
+    }
+    return true;
+}
+
+static int32_t value_encode(const struct wp_step *step)
+{
+    switch (kinds[step->kind].value) {
+    case ONE:
+        return 1;
+    case REFUSAL:
+        return step->refusal.error;
+    case JOIN:
+        return (int32_t)step->join.shard;
+    case EXPECTED:
+        return step->expected.shards;
+    case REPORT:
+        return (int32_t)step->report.ability;
+    case NEXT:
+        return step->next.number;
+    case PLAN:
+        return (int32_t)step->plan.delay_s;
+    case START:
+        return (int32_t)step->start.deadline_s;
+    case INHERIT:
+        return (int32_t)step->inherit.waited_ms;
+    case ACK:
+        return (int32_t)step->ack.rank;
+    case RECALL:
+        return (int32_t)step->recall.reason;
+    default:
+        return 0;
+    }
+}
+
+/* Returns false if the value is out of range. */
+static bool value_decode(const Wp__Step *stored, struct wp_step *step)
+{
+    int32_t value = stored->value;
+    switch (kinds[step->kind].value) {
+    case REFUSAL:
+        step->refusal.error = value;
+        return true;
+    case JOIN:
+        step->join.shard = (uint32_t)value;
+        return true;
+    case EXPECTED:
+        step->expected.shards = value;
+        return true;
+    case REPORT:
+        step->report.shard = (uint16_t)stored->shard;
+        step->report.ability = (enum wp_ability)value;
+        return value >= WP_CAN_NOTHING && value < WP_ABILITY_COUNT;
+    case NEXT:
+        step->next.number = value;
+        return true;
+    case PLAN:
+        step->plan.delay_s = (uint32_t)value;
+        return true;
+    case START:
+        step->start.deadline_s = (uint32_t)value;
+        return true;
+    case INHERIT:
+        step->inherit.waited_ms = (uint32_t)value;
+        return true;
+    case ACK:
+        step->ack.rank = (enum wp_answer_rank)value;
+        return value >= WP_BY_DELIVERY && value <= WP_BY_RECIPIENT;
+    case RECALL:
+        step->recall.reason = (enum wp_recall_reason)value;
+        return value >= WP_RECALL_PERSON && value < WP_RECALL_REASONS;
+    default:
+        return true;
+    }
+}
+
+Wp__Step wp_step_encode(const struct wp_step *step)
+{
+    WP_ASSERT(step->kind < WP_STEP_KINDS);
+    Wp__Step stored = WP__STEP__INIT;
+    stored.kind = kinds[step->kind].stored;
+    stored.time_ms = step->time_ms;
+    stored.name = wp_lend_text(step->name);
+    stored.device = wp_lend_text(step->device);
+    stored.value = value_encode(step);
+    stored.round = step->round;
+    stored.unread = step->kind == WP_STEP_NOTICE_ACKNOWLEDGED;
+    if (step->kind == WP_STEP_REPORT) {
+        stored.shard = step->report.shard;
+    }
+    return stored;
+}
+
+/* Returns WP_STEP_KINDS if there is none. */
+static enum wp_page_step_kind kind_decode(const Wp__Step *stored)
+{
+    if (stored->kind == STORED(DECLINED) && stored->unread) {
+        return WP_STEP_NOTICE_ACKNOWLEDGED;
+    }
+    if (stored->kind == STORED(HOLDER) && stored->value == 0) {
+        return WP_STEP_HOLDER;
+    }
+    if (stored->kind == STORED(ROUTED) && stored->value != 0) {
+        return WP_STEP_RETURNED;
+    }
+    enum wp_page_step_kind kind = 0;
+    while (kind < WP_STEP_KINDS && kinds[kind].stored != stored->kind) {
+        kind++;
+    }
+    return kind;
+}
+
+static bool fields_valid(const Wp__Step *stored)
+{
+    return stored && stored->round <= UINT8_MAX && stored->shard <= UINT16_MAX &&
+           (!stored->name[0] || wp_address_well_formed(stored->name)) &&
+           (!stored->device[0] || wp_address_valid(stored->device));
+}
+
+bool wp_step_decode(const Wp__Step *stored, struct wp_step *ret_step)
+{
+    if (!fields_valid(stored)) {
+        return false;
+    }
+    struct wp_step step = {kind_decode(stored), .round = (uint8_t)stored->round, .time_ms = stored->time_ms,
+        .name = stored->name, .device = stored->device};
+    if (step.kind == WP_STEP_KINDS || !value_decode(stored, &step)) {
+        return false;
+    }
+    *ret_step = step;
+    return true;
+}
+
+int wp_step_error(const struct wp_step *step)
+{
+    if (kinds[step->kind].value != REFUSAL) {
+        return WP_OK;
+    }
+    return step->refusal.error;
+}
+
+uint64_t wp_page_stored_kinds(const struct wp_page *page)
+{
+    uint64_t bits = 0;
+    for (uint64_t rest = page->kinds; rest; rest &= rest - 1) {
+        bits |= UINT64_C(1) << kinds[__builtin_ctzll(rest)].stored;
+    }
+    return bits;
+}
+
+static Wp__Step call_encode(Wp__Step__Kind kind, const struct wp_page_call *call)
+{
+    Wp__Step stored = WP__STEP__INIT;
+    stored.kind = kind;
+    stored.time_ms = call->named_ms;
+    stored.name = wp_lend_text(call->address);
+    stored.round = call->round;
+    return stored;
+}
+
+static void people_encode(const struct wp_page_event *event, struct wp_page_signal *signal)
+{
+    size_t row = 0;
+    while (people_signals[row].event != event->kind) {
+        row++;
+        WP_ASSERT(row < PEOPLE_SIGNALS);
+    }
+    signal->step = call_encode(people_signals[row].stored, &event->people.call);
+    signal->message.members = (char **)(uintptr_t)wp_page_people_names(&event->people.list);
+    signal->message.n_members = event->people.list.count;
+}
+
+void wp_page_signal_encode(
+    const struct wp_page_head *head, const struct wp_page_event *event, struct wp_page_signal *ret_signal)
+{
+    wp__trace_signal__init(&ret_signal->message);
+    ret_signal->message.head = &ret_signal->head;
+    ret_signal->message.step = &ret_signal->step;
+    ret_signal->head = wp_page_head_encode(head);
+    ret_signal->head.resends = wp_lend_bytes(NULL, 0); /* The original is known only to this shard. */
+    switch (event->kind) {
+    case WP_ON_STEP:
+        ret_signal->step = wp_step_encode(&event->step);
+        break;
+    case WP_ON_TEXT:
+        wp__step__init(&ret_signal->step);
+        ret_signal->step.kind = STORED(HELD);
+        break;
+    case WP_ON_CALL_COVER:
+        ret_signal->step = call_encode(STORED(COVER), &event->cover.call);
+        ret_signal->step.value = event->cover.number;
+        break;
+    default:
+        people_encode(event, ret_signal);
+        break;
+    }
+}
+
+static bool event_decode(const Wp__TraceSignal *signal, struct wp_page_event *event)
+{
+    const Wp__Step *stored = signal->step;
+    const struct wp_page_call call = {stored->name, stored->time_ms, (uint8_t)stored->round};
+    if (stored->kind == STORED(HELD)) {
+        event->kind = WP_ON_TEXT;
+        return true;
+    }
+    if (stored->kind == STORED(COVER)) {
+        event->kind = WP_ON_CALL_COVER;
+        event->cover.call = call;
+        event->cover.number = stored->value;
+        return call.address[0];
+    }
+    for (size_t row = 0; row < PEOPLE_SIGNALS; row++) {
+        if (stored->kind == people_signals[row].stored) {
+            event->kind = people_signals[row].event;
+            event->people.call = call;
+            event->people.list = (struct wp_page_people){.count = signal->n_members, .many = signal->members};
+            return call.address[0];
+        }
+    }
+    event->kind = WP_ON_STEP;
+    return wp_step_decode(stored, &event->step);
+}
+
+bool wp_page_signal_decode(
+    const Wp__TraceSignal *signal, struct wp_page_head *ret_head, struct wp_page_event *ret_event)
+{
+    struct wp_page_event event;
+    memset(&event, 0, sizeof event);
+    event.from_peer = true;
+    event.text = signal->held;
+    if (!fields_valid(signal->step) || !event_decode(signal, &event) ||
+        !wp_page_head_decode(signal->head, ret_head)) {
+        return false;
+    }
+    *ret_event = event;
+    return true;
+}

@@ -1,0 +1,130 @@
+/* A recipient's copy, from its acceptance to a device.
+ *
+ * 1. A resend is a message of its own, with its own trace. What happens to it also counts for its original,
+ *    which has the deadline.
+ * 2. A device that has got only a notice has not got the page. */
+#include "router/page/delivery.h"
+
+#include "base/error.h"
+#include "base/try.h"
+#include "router/page/home.h"
+#include "router/page/outcome.h"
+
+#define REJECTIONS_MAX 8U /* A sender who retries must not fill the shard. */
+
+static int forward(struct wp_page_run *run, struct wp_page_event event)
+{
+    return wp_page_emit(run, (struct wp_page_effect){WP_DO_FORWARD, .event = event});
+}
+
+int wp_page_on_rejected(struct wp_page_run *run, const struct wp_page_event *event)
+{
+    if (run->page->step_count >= REJECTIONS_MAX) {
+        return WP_OK;
+    }
+    return wp_page_record(run, (struct wp_step){WP_STEP_REJECTED, .refusal.error = event->rejected.error});
+}
+
+static int recipient_add(struct wp_page_run *run, const char *person, uint64_t accepted_ms)
+{
+    if (!wp_page_has(run->page, WP_STEP_ACCEPTED)) {
+        WP_TRY(wp_page_join(run, accepted_ms));
+    }
+    WP_TRY(wp_page_record(run, (struct wp_step){WP_STEP_ACCEPTED, .time_ms = accepted_ms, .name = person}));
+    return wp_page_review_later(run, NULL);
+}
+
+int wp_page_on_accepted(struct wp_page_run *run, const struct wp_page_event *event)
+{
+    const char *person = event->accepted.person;
+    uint64_t accepted_ms = event->accepted.time_ms;
+    WP_TRY(wp_page_start(run, accepted_ms));
+    if (!person) {
+        return WP_OK;
+    }
+    if (run->world->has_original) {
+        WP_TRY(forward(run, (struct wp_page_event){WP_ON_RESEND_ACCEPTED, .party.person = person}));
+        return recipient_add(run, person, accepted_ms);
+    }
+    /* This goes first, or the home could let a delivery count as soon as the shard has joined. */
+    WP_TRY(wp_page_share_capability(run, person, accepted_ms));
+    WP_TRY(recipient_add(run, person, accepted_ms));
+    return wp_page_notify_latecomer(run, person);
+}
+
+int wp_page_on_resend_accepted(struct wp_page_run *run, const struct wp_page_event *event)
+{
+    WP_TRY(wp_page_share_capability(run, event->party.person, 0));
+    return wp_page_notify_latecomer(run, event->party.person);
+}
+
+static struct wp_step delivery_step(enum wp_page_step_kind kind, const struct wp_page_event *event)
+{
+    return (struct wp_step){kind, .name = event->delivered.person, .device = event->delivered.device};
+}
+
+/* Lets the home know that the text is on a device. `is_known`: the home has seen the delivery itself. */
+static int delivery_count(struct wp_page_run *run, const struct wp_page_event *event, bool is_known)
+{
+    const struct wp_page *page = run->page;
+    const char *person = event->delivered.person;
+    WP_TRY(wp_page_share_capability(run, person, 0));
+    if (!is_known) {
+        WP_TRY(wp_page_share_once(run, delivery_step(WP_STEP_REACHED, event)));
+    }
+    if (page->head.rules->needs_reader && !wp_page_has(page, WP_STEP_CAPABLE) &&
+        wp_page_user_find(run, person).kind == WP_PAGE_USER_PERSON) {
+        WP_TRY(wp_page_share_once(run, delivery_step(WP_STEP_REACHED_PERSON, event)));
+    }
+    if (page->target->settles_at_once && wp_page_settled_by(page)) {
+        return wp_page_settle(run);
+    }
+    return WP_OK;
+}
+
+/* A role's message is one row for all of a person's devices, and shows its text only with a key part. */
+static bool is_only_notice(const struct wp_page *page, const struct wp_page_event *event)
+{
+    if (event->delivered.is_notice) {
+        return true;
+    }
+    return page->target->has_holder &&
+           !wp_party_device_find(&page->parties, event->delivered.person, event->delivered.device)
+                ->released_ms;
+}
+
+int wp_page_on_delivered(struct wp_page_run *run, const struct wp_page_event *event)
+{
+    const struct wp_page *page = run->page;
+    if (is_only_notice(page, event)) {
+        if (wp_party_contact_find(&page->parties, event->delivered.person, WP_CONTACT_COVER_NOTICE)) {
+            return wp_page_record(run, delivery_step(WP_STEP_COVER_DELIVERED, event));
+        }
+        return wp_page_record(run, delivery_step(WP_STEP_NOTICE_DELIVERED, event));
+    }
+    WP_TRY(wp_page_record(run, delivery_step(WP_STEP_DELIVERED, event)));
+    if (run->world->has_original) {
+        return forward(run, (struct wp_page_event){WP_ON_RESEND_DELIVERED, .delivered = event->delivered});
+    }
+    return delivery_count(run, event, page->is_home);
+}
+
+int wp_page_on_resend_delivered(struct wp_page_run *run, const struct wp_page_event *event)
+{
+    if (run->page->head.rules->follows_people) {
+        WP_TRY(wp_page_record(run, delivery_step(WP_STEP_DELIVERED, event)));
+        WP_TRY(wp_page_review_later(run, NULL));
+    }
+    return delivery_count(run, event, false);
+}
+
+int wp_page_on_lost(struct wp_page_run *run, const struct wp_page_event *event)
+{
+    struct wp_step step = {WP_STEP_EXPIRED, .name = event->lost.person};
+    if (event->lost.error) {
+        step.kind = WP_STEP_REFUSED;
+        step.refusal.error = event->lost.error;
+    }
+    WP_TRY(wp_page_record(run, step));
+    return wp_page_review_later(run, event->lost.person);
+}

@@ -1,0 +1,10 @@
+/* What becomes of the recipients' copies. */
+#ifndef WP_ROUTER_PAGE_DELIVERY_H
+#define WP_ROUTER_PAGE_DELIVERY_H
+
+#include "router/page/run.h"
+
+wp_page_handler wp_page_on_rejected, wp_page_on_accepted, wp_page_on_resend_accepted, wp_page_on_delivered,
+    wp_page_on_resend_delivered, wp_page_on_lost;
+
+#endif

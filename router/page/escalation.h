@@ -1,0 +1,9 @@
+/* How the home moves a page down its chain. */
+#ifndef WP_ROUTER_PAGE_ESCALATION_H
+#define WP_ROUTER_PAGE_ESCALATION_H
+
+#include "router/page/run.h"
+
+wp_page_handler wp_page_on_time, wp_page_on_evict;
+
+#endif

@@ -1,0 +1,134 @@
+/* What can happen to a page. The comment of a kind begins with the member of the union that it uses. An event
+ * borrows its names until all its effects are carried out. */
+#ifndef WP_ROUTER_PAGE_EVENT_H
+#define WP_ROUTER_PAGE_EVENT_H
+
+#include "router/page/step.h"
+#include "router/page/world.h"
+
+enum wp_page_event_kind {
+    /* From this shard's commands and mailboxes. */
+    WP_ON_REJECTED,        /* rejected: a submit of it was refused. */
+    WP_ON_ACCEPTED,        /* accepted */
+    WP_ON_TEXT_HELD,       /* Its text is kept, if there is any, so it can go to a role's holder. */
+    WP_ON_DELIVERED,       /* delivered */
+    WP_ON_LOST,            /* lost: a copy expired, or was refused after it had been accepted. */
+    WP_ON_ANSWER,          /* answer: a person acknowledges or declines. */
+    WP_ON_CLOSE,           /* An operator closes it. */
+    WP_ON_RECALL,          /* recall: at the home. */
+    WP_ON_INHERIT,         /* inherit: at the home; it replaces a page that was unanswered. */
+    WP_ON_TIME,            /* The time has reached wp_page_due_ms. */
+    WP_ON_EVICT,           /* It is about to be dropped, for room or for age. */
+    WP_ON_DEVICES_CHANGED, /* party */
+    WP_ON_TEAM_CHANGED,    /* team */
+    WP_ON_HOLDER_CHANGED,  /* hand_over */
+    WP_ON_NOTE,            /* step: a fact to record, which calls for no decision. */
+
+    /* At the end of the entry in which WP_DO_REVIEW asked for them. */
+    WP_ON_REVIEW_PARTY, /* party */
+    WP_ON_REVIEW,
+
+    /* Signals, from the page of the same message on this or another shard. */
+    WP_ON_STEP,          /* step: a report to the home, or an outcome from it. */
+    WP_ON_TEXT,          /* It only brings `text` to the home. */
+    WP_ON_CALL_COVER,    /* cover: at the shard of the cover's address. */
+    WP_ON_CALL_PEOPLE,   /* people: they are covers. */
+    WP_ON_ADD_PEOPLE,    /* people: they have joined the addressed team, or hold the addressed role. */
+    WP_ON_REMOVE_PEOPLE, /* people: they have left the team or role of the call. */
+
+    /* From a resend to its original. */
+    WP_ON_RESEND_ACCEPTED,  /* party */
+    WP_ON_RESEND_DELIVERED, /* delivered */
+    WP_ON_RESEND_ANSWERED,  /* answer, with its rank */
+
+    /* From the page to itself, for what must wait until earlier effects are carried out. */
+    WP_ON_COVER_CALLED,    /* cover: all its people have been called. */
+    WP_ON_COVER_TURN,      /* turn: the person is to get the open notice. */
+    WP_ON_COVER_OFFERED,   /* turn */
+    WP_ON_HOLDER_TURN,     /* turn: the person holds the role, and the home awaits this shard. */
+    WP_ON_HOLDER_SERVED,   /* party */
+    WP_ON_MESSAGE_TURN,    /* turn: the person is to get a role's message. */
+    WP_ON_MESSAGE_OFFERED, /* turn */
+    WP_ON_NOTICE_TURN,     /* party: no resend has come in time. */
+    WP_ON_NOTICE_OFFERED,  /* turn */
+
+    WP_PAGE_EVENT_KINDS
+};
+
+enum wp_page_answer_kind {
+    WP_ANSWER_ACKNOWLEDGE,
+    WP_ANSWER_ACKNOWLEDGE_NOTICE, /* The page itself concludes this from a plain acknowledgement. */
+    WP_ANSWER_DECLINE,
+};
+
+struct wp_page_answer {
+    enum wp_page_answer_kind kind;
+    const char *person, *device;
+    uint64_t device_created_ms; /* 0: it is gone. */
+    bool opened;                /* The device says that it has shown the text. */
+    enum wp_answer_rank rank;
+};
+
+struct wp_page_event {
+    enum wp_page_event_kind kind;
+    bool from_peer;             /* It is a signal from another shard. */
+    const Wp__RecordHeld *text; /* What such a signal brings, or NULL. */
+    union {
+        struct {
+            int error;
+        } rejected;
+        struct {
+            const char *person; /* A recipient on this shard. NULL: they follow, or live elsewhere. */
+            uint64_t time_ms;
+        } accepted;
+        struct {
+            const char *person, *device;
+            bool is_notice;
+        } delivered;
+        struct {
+            const char *person;
+            int error; /* WP_OK: it expired. */
+        } lost;
+        struct wp_page_answer answer;
+        struct {
+            enum wp_recall_reason reason;
+        } recall;
+        struct {
+            uint64_t since_ms;
+        } inherit;
+        struct {
+            const char *person;
+        } party;
+        struct {
+            const char *address;
+            uint64_t created_ms;
+            struct wp_page_people people;
+            bool joined; /* Otherwise they have left. */
+        } team;
+        struct {
+            const char *address;
+            uint64_t created_ms;
+            const Wp__RoleEntry *holder; /* NULL: nobody. */
+            const char *former;          /* Empty: nobody. */
+        } hand_over;
+        struct wp_step step;
+        struct {
+            struct wp_page_call call;
+            int32_t number; /* Its place in the chain. */
+            int32_t shards; /* Once it is called: how many will report. */
+            bool notified;  /* Once it is called: its people are taken to have the notice. */
+        } cover;
+        struct {
+            struct wp_page_call call;
+            struct wp_page_people list;
+        } people;
+        struct {
+            struct wp_page_call call;
+            const char *person;
+            int refusal;   /* Once it is offered: why they cannot get the notice. */
+            bool has_text; /* Once it is offered: the notice has the text for some device. */
+        } turn;
+    };
+};
+
+#endif

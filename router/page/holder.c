@@ -1,0 +1,101 @@
+/* A message to a role, from its home to the mailbox of the holder, or below STAT of a cover.
+ *
+ * 1. The home waits for the holder's shard to confirm, so it cannot take the role for vacant between the
+ *    reports of the former holder's shard and the new one's.
+ * 2. A person without a held key part gets a notice, and the sender is asked for the text. */
+#include "router/page/holder.h"
+
+#include "base/error.h"
+#include "base/try.h"
+#include "router/page/home.h"
+#include "router/page/review.h"
+
+int wp_page_holder_send(struct wp_page_run *run, const Wp__RoleEntry *holder)
+{
+    if (!holder || wp_page_is_sender(run->page, holder->address)) { /* A sender does not mean themselves. */
+        return wp_page_record(run, (struct wp_step){.kind = WP_STEP_HOLDER});
+    }
+    WP_TRY(wp_page_record(run, (struct wp_step){WP_STEP_HOLDER, .name = holder->address}));
+    const struct wp_page_call call = {run->page->head.address, holder->named_ms, 0};
+    return wp_page_send_people(run, WP_ON_ADD_PEOPLE, call, wp_page_people_one(holder->address));
+}
+
+int wp_page_on_text_held(struct wp_page_run *run, const struct wp_page_event *event)
+{
+    (void)event;
+    const struct wp_page *page = run->page;
+    if (!page->target->has_holder || wp_page_has(page, WP_STEP_HOLDER) ||
+        wp_page_has(page, WP_STEP_HOLDER_REACHED)) {
+        return WP_OK;
+    }
+    const Wp__RecordRole *role =
+        run->world->view->role(run->world->context, wp_address_parse(page->head.address).name);
+    if (!role) {
+        return WP_OK;
+    }
+    return wp_page_holder_send(run, role->holder);
+}
+
+int wp_page_on_holder_turn(struct wp_page_run *run, const struct wp_page_event *event)
+{
+    WP_TRY(wp_page_join(run, 0));
+    WP_TRY(wp_page_on_message_turn(run, event));
+    return wp_page_raise(
+        run, (struct wp_page_event){WP_ON_HOLDER_SERVED, .party.person = event->turn.person});
+}
+
+int wp_page_on_holder_served(struct wp_page_run *run, const struct wp_page_event *event)
+{
+    WP_TRY(wp_page_ability_report(run));
+    return wp_page_report(run, (struct wp_step){WP_STEP_HOLDER_REACHED, .name = event->party.person});
+}
+
+static int refusal_record(struct wp_page_run *run, const struct wp_page_event *event, int refusal)
+{
+    return wp_page_record(run, (struct wp_step){WP_STEP_REFUSED, .name = event->turn.person,
+                                   .round = event->turn.call.round, .refusal.error = refusal});
+}
+
+int wp_page_on_message_turn(struct wp_page_run *run, const struct wp_page_event *event)
+{
+    const struct wp_page *page = run->page;
+    const char *person = event->turn.person;
+    const struct wp_page_user user = wp_page_user_find(run, person);
+    if (user.kind == WP_PAGE_USER_INTEGRATION && !user.deactivated) {
+        return refusal_record(run, event, WP_E_NO_DEVICE);
+    }
+    int refusal = wp_page_user_check(&user, event->turn.call.named_ms);
+    if (refusal) {
+        return refusal_record(run, event, refusal);
+    }
+    if (wp_page_is_stat(page)) {
+        if (wp_party_contact_find(&page->parties, person, WP_CONTACT_RECIPIENT)) {
+            return wp_page_party_add(run, person); /* The role has come back to them. */
+        }
+        WP_TRY(wp_page_share_capability(run, person, 0));
+    }
+    WP_TRY(wp_page_record(
+        run, (struct wp_step){WP_STEP_ACCEPTED, .name = person, .round = event->turn.call.round}));
+    WP_TRY(wp_page_review_later(run, NULL));
+    return wp_page_notice_offer(run, WP_NOTICE_ROLE, WP_ON_MESSAGE_OFFERED, event->turn.call, person);
+}
+
+int wp_page_on_message_offered(struct wp_page_run *run, const struct wp_page_event *event)
+{
+    const struct wp_page_head *head = &run->page->head;
+    const char *person = event->turn.person;
+    if (event->turn.refusal) {
+        return refusal_record(run, event, event->turn.refusal);
+    }
+    WP_TRY(wp_page_receipt(run, head->sender, WP__RECEIPT_STATE__ROUTED, person, WP_OK));
+    if (event->turn.has_text && run->world->view->has_key_part(run->world->context, person)) {
+        return wp_page_notice_queue(run, person, true);
+    }
+    WP_TRY(wp_page_receipt(run, head->sender, WP__RECEIPT_STATE__REFUSED, person, WP_E_STALE_DEVICES));
+    if (head->resendable && wp_page_user_find(run, person).kind == WP_PAGE_USER_PERSON) {
+        WP_TRY(wp_page_receipt(run, head->sender, WP__RECEIPT_STATE__RESEND, person, WP_OK));
+    }
+    WP_TRY(wp_page_record_later(
+        run, (struct wp_step){WP_STEP_NOTICE_QUEUED, .name = person, .round = event->turn.call.round}));
+    return wp_page_notice_queue(run, person, false);
+}

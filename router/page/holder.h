@@ -1,0 +1,13 @@
+/* How a message to a role reaches a person. An int result is WP_OK or WP_E_NOMEM. */
+#ifndef WP_ROUTER_PAGE_HOLDER_H
+#define WP_ROUTER_PAGE_HOLDER_H
+
+#include "router/page/run.h"
+
+/* At the home, passes the page to the role's holder, who may be NULL. */
+int wp_page_holder_send(struct wp_page_run *run, const Wp__RoleEntry *holder);
+
+wp_page_handler wp_page_on_text_held, wp_page_on_holder_turn, wp_page_on_holder_served,
+    wp_page_on_message_turn, wp_page_on_message_offered;
+
+#endif

@@ -1,0 +1,233 @@
+/* The start of a page, and the reports that its home takes.
+ *
+ * 1. The home coordinates the page. Other shards with recipients or covers register with it, report to it,
+ * and receive its outcomes.
+ * 2. Only the home decides which acknowledgement counts.
+ * 3. The home ignores a report about any round but the current one. */
+#include "router/page/home.h"
+
+#include <sys/param.h>
+
+#include "base/bug.h"
+#include "base/error.h"
+#include "base/try.h"
+#include "router/page/outcome.h"
+
+static int peer_take(struct wp_page_run *run, struct wp_step join)
+{
+    const struct wp_page *page = run->page;
+    uint32_t shard = join.join.shard;
+    if (shard == run->world->shard || shard < 1 || shard > run->world->shard_count) {
+        return WP_OK;
+    }
+    bool for_covers = join.kind == WP_STEP_COVER_JOINED;
+    for (uint32_t i = 0; i < page->peer_count; i++) {
+        if (page->peers[i].shard == shard && page->peers[i].for_covers == for_covers) {
+            return WP_OK;
+        }
+    }
+    if (page->has_outcome) {
+        const struct wp_page_effect send = {
+            WP_DO_SEND, .send = {.event = {WP_ON_STEP, .step = page->outcome}, .shard = shard}};
+        WP_TRY(wp_page_emit(run, send));
+    }
+    return wp_page_record(run, join);
+}
+
+static int ability_take(struct wp_page_run *run, struct wp_step step)
+{
+    const struct wp_page *page = run->page;
+    if (!page->head.rules->detects_vacancy || !wp_page_open(page->state) ||
+        step.round != page->chain.cover_count) {
+        return WP_OK;
+    }
+    if (page->state == WP_PAGE_ROUTING) {
+        if (step.report.ability == WP_CAN_ANSWER) {
+            return wp_page_announce(run, (struct wp_step){.kind = WP_STEP_ROUTED});
+        }
+        return wp_page_record(run, step);
+    }
+    /* The sender hears of a cover once somebody there has the notice queued. */
+    const char *cover = wp_page_chain_cover(&page->chain);
+    if (cover && page->chain.best == WP_CAN_NOTHING && step.report.ability != WP_CAN_NOTHING) {
+        WP_TRY(wp_page_notify_covered(run, cover));
+    }
+    return wp_page_record(run, step);
+}
+
+static int record_if(struct wp_page_run *run, bool condition, struct wp_step step)
+{
+    if (!condition) {
+        return WP_OK;
+    }
+    return wp_page_record(run, step);
+}
+
+int wp_page_report(struct wp_page_run *run, struct wp_step step)
+{
+    const struct wp_page *page = run->page;
+    if (!page->is_home) {
+        return wp_page_send(run, page->head.address, (struct wp_page_event){WP_ON_STEP, .step = step}, false);
+    }
+    uint32_t round = page->chain.cover_count;
+    switch (step.kind) {
+    case WP_STEP_ACKNOWLEDGED:
+    case WP_STEP_CLOSED:
+        return wp_page_announce(run, step);
+    case WP_STEP_JOINED:
+    case WP_STEP_COVER_JOINED:
+        return peer_take(run, step);
+    case WP_STEP_REPORT:
+        return ability_take(run, step);
+    case WP_STEP_NEXT:
+    case WP_STEP_NEXT_NOW:
+        return record_if(run, step.next.number == (int32_t)round, step);
+    case WP_STEP_EXPECTED:
+        return record_if(run, round > 0 && step.round == round, step);
+    case WP_STEP_HOLDER_REACHED:
+        return wp_page_record(run, step);
+    case WP_STEP_CAPABLE:
+    case WP_STEP_FOR_PEOPLE:
+    case WP_STEP_REACHED:
+    case WP_STEP_REACHED_PERSON:
+        return record_if(run, !wp_page_has(page, step.kind), step);
+    default:
+        return WP_OK;
+    }
+}
+
+int wp_page_share(struct wp_page_run *run, struct wp_step step)
+{
+    WP_TRY(record_if(run, !run->page->is_home, step));
+    return wp_page_report(run, step);
+}
+
+int wp_page_share_once(struct wp_page_run *run, struct wp_step step)
+{
+    if (wp_page_has(run->page, step.kind)) {
+        return WP_OK;
+    }
+    return wp_page_share(run, step);
+}
+
+int wp_page_share_capability(struct wp_page_run *run, const char *person, uint64_t accepted_ms)
+{
+    const struct wp_page *page = run->page;
+    bool needs_reader = page->head.rules->needs_reader;
+    if (wp_page_has(page, WP_STEP_CAPABLE) || (!wp_page_is_stat(page) && !needs_reader)) {
+        return WP_OK;
+    }
+    struct wp_page_user user = wp_page_user_find(run, person);
+    if (wp_page_is_stat(page) && user.can_acknowledge) {
+        return wp_page_share_once(run, (struct wp_step){WP_STEP_CAPABLE, .time_ms = accepted_ms});
+    }
+    if (needs_reader && (user.kind == WP_PAGE_USER_PERSON || user.kind == WP_PAGE_USER_UNDECIDED)) {
+        return wp_page_share_once(run, (struct wp_step){WP_STEP_FOR_PEOPLE, .time_ms = accepted_ms});
+    }
+    return WP_OK;
+}
+
+int wp_page_join(struct wp_page_run *run, uint64_t accepted_ms)
+{
+    return wp_page_report(
+        run, (struct wp_step){WP_STEP_JOINED, .time_ms = accepted_ms, .join.shard = run->world->shard});
+}
+
+/* A message below STAT waits for nobody. `own_s` is a step's own delay, or 0 for the policy's. */
+static uint32_t wait_s(const struct wp_page_run *run, uint32_t own_s)
+{
+    if (!wp_page_is_stat(run->page)) {
+        return 0;
+    }
+    if (own_s) {
+        return own_s;
+    }
+    return run->world->deadline_s;
+}
+
+/* Copies the role's steps, so that a later change of them leaves this page alone. */
+static int role_plan(struct wp_page_run *run, const char *name)
+{
+    WP_TRY(wp_page_share_once(run, (struct wp_step){.kind = WP_STEP_FOR_PEOPLE}));
+    const Wp__RecordRole *role = run->world->view->role(run->world->context, name);
+    for (size_t i = 0; role && i < role->n_steps; i++) {
+        const Wp__RoleEntry *entry = role->steps[i];
+        const struct wp_step planned = {WP_STEP_PLANNED, .time_ms = entry->named_ms, .name = entry->address,
+            .plan.delay_s = wait_s(run, entry->delay_s)};
+        WP_TRY(wp_page_record(run, planned));
+    }
+    return WP_OK;
+}
+
+static int members_expect(struct wp_page_run *run, const char *name)
+{
+    const struct wp_page_world *world = run->world;
+    const struct wp_page_head *head = &run->page->head;
+    struct wp_page_team team;
+    WP_TRY(world->view->team(world->context, name, &team));
+    if (!team.exists) {
+        return WP_OK;
+    }
+    int32_t shards = wp_page_other_shards(run, team.members, head->sender);
+    WP_TRY(wp_page_record(run, (struct wp_step){WP_STEP_EXPECTED, .expected.shards = shards}));
+    bool has_cover = world->view->covers(world->context, head->address).standing.address[0];
+    if (head->rules->needs_reader && (team.had_person || has_cover)) {
+        return wp_page_share_once(run, (struct wp_step){.kind = WP_STEP_FOR_PEOPLE});
+    }
+    return WP_OK;
+}
+
+int wp_page_start(struct wp_page_run *run, uint64_t accepted_ms)
+{
+    const struct wp_page *page = run->page;
+    bool is_page = wp_page_is_stat(page) || page->target->has_holder;
+    if (!is_page || !page->is_home || page->timer.started_ms || page->head.is_resend) {
+        return WP_OK;
+    }
+    const char *name = wp_address_parse(page->head.address).name;
+    if (page->target->has_holder) {
+        WP_TRY(role_plan(run, name));
+    }
+    WP_TRY(wp_page_record(
+        run, (struct wp_step){WP_STEP_STARTED, .time_ms = accepted_ms, .start.deadline_s = wait_s(run, 0)}));
+    if (page->target->has_members) {
+        WP_TRY(members_expect(run, name));
+    }
+    return wp_page_review_later(run, NULL);
+}
+
+/* An integration's copies go straight to the members' shards, which then state when they accepted them. */
+bool wp_page_starts_with(const struct wp_step *report)
+{
+    bool is_first = report->kind == WP_STEP_JOINED || report->kind == WP_STEP_CAPABLE ||
+                    report->kind == WP_STEP_FOR_PEOPLE;
+    return is_first && report->time_ms;
+}
+
+int wp_page_on_step(struct wp_page_run *run, const struct wp_page_event *event)
+{
+    const struct wp_step *step = &event->step;
+    if (run->page->is_home) {
+        if (wp_page_starts_with(step)) {
+            WP_TRY(wp_page_start(run, step->time_ms));
+        }
+        return wp_page_report(run, *step);
+    }
+    if (step->kind == WP_STEP_RECALLED && WP_BUG_IS(RECALL_STAYS_AT_HOME)) {
+        return WP_OK;
+    }
+    if (!wp_step_is_outcome(step)) {
+        return WP_OK;
+    }
+    return wp_page_announce(run, *step);
+}
+
+int wp_page_on_inherit(struct wp_page_run *run, const struct wp_page_event *event)
+{
+    uint64_t since_ms = event->inherit.since_ms, known_ms = run->page->timer.since_ms;
+    if (since_ms >= run->world->now_ms || (known_ms && known_ms <= since_ms)) {
+        return WP_OK;
+    }
+    uint32_t waited_ms = (uint32_t)MIN(run->world->now_ms - since_ms, INT32_MAX);
+    return wp_page_record(run, (struct wp_step){WP_STEP_INHERITED, .inherit.waited_ms = waited_ms});
+}

@@ -1,0 +1,25 @@
+/* How the shards of a page work with its home. An int result is WP_OK or WP_E_NOMEM. */
+#ifndef WP_ROUTER_PAGE_HOME_H
+#define WP_ROUTER_PAGE_HOME_H
+
+#include "router/page/run.h"
+
+/* Starts the deadline, if this is the home of a page that has not started. */
+int wp_page_start(struct wp_page_run *run, uint64_t accepted_ms);
+/* Whether a report from another shard can be the first that the home hears of the page. */
+bool wp_page_starts_with(const struct wp_step *report);
+/* Gives a step to the home, which may be this shard. */
+int wp_page_report(struct wp_page_run *run, struct wp_step step);
+/* The same for a step that this shard also records. */
+int wp_page_share(struct wp_page_run *run, struct wp_step step);
+/* The same, unless this shard has a step of that kind. */
+int wp_page_share_once(struct wp_page_run *run, struct wp_step step);
+/* Shares what keeps a delivery from settling the page, now that `person` is a recipient. With `accepted_ms`,
+ * that can start the page at its home. */
+int wp_page_share_capability(struct wp_page_run *run, const char *person, uint64_t accepted_ms);
+/* Registers this shard with the home, as one that has recipients. `accepted_ms` is as above. */
+int wp_page_join(struct wp_page_run *run, uint64_t accepted_ms);
+
+wp_page_handler wp_page_on_step, wp_page_on_inherit;
+
+#endif

@@ -1,0 +1,74 @@
+/* The states of a page and the transitions between them.
+ *
+ * The table in docs/operator/paging.md is the same one, and a test compares them. A state is never stored: it
+ * is what the page's steps lead to. */
+#ifndef WP_ROUTER_PAGE_LIFECYCLE_H
+#define WP_ROUTER_PAGE_LIFECYCLE_H
+
+#include <stdbool.h>
+
+#include "router/page/step.h"
+
+/* The open states come first. */
+enum wp_page_state {
+    WP_PAGE_WAITING,
+    WP_PAGE_ESCALATING,
+    WP_PAGE_ROUTING, /* A message below STAT to a role begins here, and ends as routed or returned. */
+    WP_PAGE_UNANSWERED,
+    WP_PAGE_ROUTED,
+    WP_PAGE_RETURNED,
+    WP_PAGE_SETTLED,
+    WP_PAGE_CLOSED,
+    WP_PAGE_COVERED,
+    WP_PAGE_ACKNOWLEDGED,
+    WP_PAGE_RECALLED,
+};
+
+static inline bool wp_page_open(enum wp_page_state state)
+{
+    return state <= WP_PAGE_UNANSWERED;
+}
+
+static inline bool wp_page_overdue(enum wp_page_state state)
+{
+    return state == WP_PAGE_ESCALATING || state == WP_PAGE_UNANSWERED;
+}
+
+enum wp_page_trigger {
+    WP_WHEN_DEADLINE,
+    WP_WHEN_VACANCY,   /* Nobody in the current round can answer. */
+    WP_WHEN_CHAIN_END, /* The last resort was called, or there is none. */
+    WP_WHEN_EVICTION,  /* A full shard is about to drop the page. */
+    WP_WHEN_DELIVERY,  /* A delivery counts as the answer. */
+    WP_WHEN_COVER_ANSWER,
+    WP_WHEN_RECIPIENT_ANSWER,
+    WP_WHEN_CLOSE,
+    WP_WHEN_RECALL, /* By a person, or with an alert key. */
+    WP_WHEN_QUEUED, /* A message below STAT is queued for somebody who can read it. */
+    WP_WHEN_NOTHING
+};
+
+enum wp_page_action {
+    WP_ACTION_ALARM = 1,       /* Notify the sender that it is overdue, and raise the alarm. */
+    WP_ACTION_NEXT_COVER = 2,  /* Begin the next round. */
+    WP_ACTION_LAST_RESORT = 4, /* The same, but skip to the last resort. */
+    WP_ACTION_ANNOUNCE = 8,    /* Notify the sender and everybody whom it has reached. */
+};
+
+struct wp_page_transition {
+    unsigned from; /* A bit for each state. */
+    enum wp_page_trigger trigger;
+    enum wp_page_state to;
+    unsigned actions;
+};
+
+/* Its last row has no `from`. */
+extern const struct wp_page_transition wp_page_transitions[];
+
+/* Returns NULL if the trigger changes nothing in this state. */
+const struct wp_page_transition *wp_page_transition_find(
+    enum wp_page_state state, enum wp_page_trigger trigger);
+/* The trigger that a step records, or WP_WHEN_NOTHING. */
+enum wp_page_trigger wp_page_trigger_of(const struct wp_step *step);
+
+#endif

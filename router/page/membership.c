@@ -1,0 +1,114 @@
+/* Changes of a team's members and of a role's holder, while a STAT is open.
+ *
+ * 1. The shard of the team or role signals each change to the shards of the people concerned.
+ * 2. A new team or role with the name of a removed one does not get the old one's pages. */
+#include "router/page/membership.h"
+
+#include <string.h>
+
+#include "base/bug.h"
+#include "base/error.h"
+#include "base/try.h"
+#include "router/page/holder.h"
+#include "router/page/review.h"
+
+/* Whether the page is a STAT that has reached this team or role. If so, *ret_call is the call of it as a
+ * cover, or NULL if it is the addressee. */
+static bool has_reached(const struct wp_page *page, const char *address, uint64_t created_ms,
+    const struct wp_page_call **ret_call)
+{
+    if (!page->head.rules->follows_people || !wp_page_is_stat(page)) {
+        return false;
+    }
+    *ret_call = wp_page_call_find(page, address);
+    if (*ret_call) {
+        return (*ret_call)->named_ms >= created_ms;
+    }
+    return strcmp(page->head.address, address) == 0 && page->head.time_ms >= created_ms;
+}
+
+int wp_page_on_team_changed(struct wp_page_run *run, const struct wp_page_event *event)
+{
+    const struct wp_page_call *as_cover;
+    if (!has_reached(run->page, event->team.address, event->team.created_ms, &as_cover)) {
+        return WP_OK;
+    }
+    WP_TRY(wp_page_emit(run, (struct wp_page_effect){.kind = WP_DO_CONFIRM}));
+    struct wp_page_call call = {event->team.address, run->world->now_ms, 0};
+    enum wp_page_event_kind kind = WP_ON_ADD_PEOPLE;
+    if (as_cover) {
+        call.round = as_cover->round;
+        kind = WP_ON_CALL_PEOPLE;
+    }
+    if (!event->team.joined) {
+        kind = WP_ON_REMOVE_PEOPLE;
+    }
+    return wp_page_send_people(run, kind, call, event->team.people);
+}
+
+static int former_remove(struct wp_page_run *run, const struct wp_page_event *event, uint8_t round)
+{
+    if (!event->hand_over.former[0]) {
+        return WP_OK;
+    }
+    const struct wp_page_call call = {event->hand_over.address, run->world->now_ms, round};
+    return wp_page_send_people(run, WP_ON_REMOVE_PEOPLE, call, wp_page_people_one(event->hand_over.former));
+}
+
+int wp_page_on_holder_changed(struct wp_page_run *run, const struct wp_page_event *event)
+{
+    const struct wp_page *page = run->page;
+    const Wp__RoleEntry *holder = event->hand_over.holder;
+    const struct wp_page_call *as_cover;
+    if (!has_reached(page, event->hand_over.address, event->hand_over.created_ms, &as_cover)) {
+        return WP_OK;
+    }
+    if ((!as_cover && !page->is_home) ||
+        (WP_BUG_IS(OVERDUE_NOT_HANDED_OVER) && wp_page_overdue(page->state))) {
+        return WP_OK;
+    }
+    WP_TRY(wp_page_emit(run, (struct wp_page_effect){.kind = WP_DO_CONFIRM}));
+    if (!as_cover) {
+        WP_TRY(wp_page_holder_send(run, holder));
+        return former_remove(run, event, 0);
+    }
+    if (!holder) {
+        return former_remove(run, event, as_cover->round);
+    }
+    /* A cover's former holder stays a party, or the round could seem vacant before the successor reports. */
+    const struct wp_page_call call = {event->hand_over.address, holder->named_ms, as_cover->round};
+    return wp_page_send_people(run, WP_ON_CALL_PEOPLE, call, wp_page_people_one(holder->address));
+}
+
+int wp_page_on_add_people(struct wp_page_run *run, const struct wp_page_event *event)
+{
+    char *const *people = wp_page_people_names(&event->people.list);
+    for (size_t i = 0; i < event->people.list.count; i++) {
+        if (!wp_page_can_be_party(run->page, people[i])) {
+            continue;
+        }
+        if (run->page->target->has_holder) {
+            const struct wp_page_event turn = {
+                WP_ON_HOLDER_TURN, .turn = {.call = event->people.call, .person = people[i]}};
+            WP_TRY(wp_page_raise(run, turn));
+        } else {
+            WP_TRY(wp_page_party_add(run, people[i]));
+        }
+    }
+    return WP_OK;
+}
+
+int wp_page_on_remove_people(struct wp_page_run *run, const struct wp_page_event *event)
+{
+    char *const *people = wp_page_people_names(&event->people.list);
+    for (size_t i = 0; i < event->people.list.count; i++) {
+        if (!wp_page_can_be_party(run->page, people[i]) ||
+            !wp_party_had_turn(&run->page->parties, people[i])) {
+            continue;
+        }
+        WP_TRY(wp_page_record(
+            run, (struct wp_step){WP_STEP_REMOVED, .name = people[i], .round = event->people.call.round}));
+        WP_TRY(wp_page_review_later(run, NULL));
+    }
+    return WP_OK;
+}

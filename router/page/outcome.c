@@ -1,0 +1,152 @@
+/* The announcement of outcomes.
+ *
+ * 1. Only the home decides on an outcome. The other shards repeat it for their own parties.
+ * 2. The sender hears of every outcome, and covers of every end. Recipients hear of every end but a delivery
+ *    that counts.
+ * 3. A shard or recipient that comes after the outcome is notified then. */
+#include "router/page/outcome.h"
+
+#include "base/assert.h"
+#include "base/bug.h"
+#include "base/error.h"
+#include "base/try.h"
+
+static int outcome_notify(struct wp_page_run *run, const char *user)
+{
+    static const Wp__ReceiptState recalls[WP_RECALL_REASONS] = {
+        [WP_RECALL_PERSON] = WP__RECEIPT_STATE__RECALLED,
+        [WP_RECALL_CANCELLED] = WP__RECEIPT_STATE__CANCELLED,
+        [WP_RECALL_REPLACED] = WP__RECEIPT_STATE__REPLACED};
+    static const Wp__ReceiptState answers[] = {[WP_BY_DELIVERY] = WP__RECEIPT_STATE__ACKNOWLEDGED_DELIVERY,
+        [WP_BY_COVER] = WP__RECEIPT_STATE__ACKNOWLEDGED_COVER,
+        [WP_BY_RECIPIENT] = WP__RECEIPT_STATE__ACKNOWLEDGED};
+    const struct wp_page *page = run->page;
+    const struct wp_step *outcome = &page->outcome;
+    const char *addressee = wp_address_parse(page->head.address).name;
+    WP_ASSERT(page->has_outcome);
+    switch (outcome->kind) {
+    case WP_STEP_OVERDUE:
+        return wp_page_receipt(run, user, page->target->overdue, addressee, WP_OK);
+    case WP_STEP_ACKNOWLEDGED:
+        return wp_page_receipt(run, user, answers[outcome->ack.rank], outcome->name, WP_OK);
+    case WP_STEP_CLOSED:
+        return wp_page_receipt(run, user, page->target->closed, addressee, WP_OK);
+    case WP_STEP_RECALLED:
+        return wp_page_receipt(run, user, recalls[outcome->recall.reason], page->head.sender, WP_OK);
+    case WP_STEP_RETURNED:
+        if (!wp_page_is_sender(page, user)) {
+            return WP_OK;
+        }
+        return wp_page_receipt(run, user, WP__RECEIPT_STATE__REFUSED, addressee, outcome->refusal.error);
+    default:
+        WP_ASSERT(outcome->kind == WP_STEP_ROUTED);
+        return WP_OK; /* The recipients' shards have notified the sender of who got it. */
+    }
+}
+
+static bool recipients_hear(const struct wp_page *page)
+{
+    return !wp_page_open(page->state) && page->state != WP_PAGE_SETTLED;
+}
+
+/* Whether the contact's party hears how the page ended. A recipient does not also hear it as a cover. */
+static bool hears_end(const struct wp_page *page, const struct wp_party_contact *contact)
+{
+    if (contact->kind == WP_CONTACT_RECIPIENT) {
+        return recipients_hear(page);
+    }
+    bool is_new_member = contact->kind == WP_CONTACT_ADDED && contact->round == 0;
+    if (contact->kind != WP_CONTACT_COVER_NOTICE && !is_new_member) {
+        return false;
+    }
+    return !recipients_hear(page) ||
+           !wp_party_contact_find(&page->parties, contact->person, WP_CONTACT_RECIPIENT);
+}
+
+static int parties_notify(struct wp_page_run *run)
+{
+    const struct wp_parties *parties = &run->page->parties;
+    for (uint32_t i = 0; i < parties->contact_count; i++) {
+        if (hears_end(run->page, &parties->contacts[i])) {
+            WP_TRY(outcome_notify(run, parties->contacts[i].person));
+        }
+    }
+    return WP_OK;
+}
+
+/* Takes what is queued out of the parties' mailboxes. */
+static int parties_withdraw(struct wp_page_run *run, enum wp_recall_reason reason)
+{
+    const struct wp_parties *parties = &run->page->parties;
+    for (uint32_t i = 0; i < parties->contact_count; i++) {
+        const struct wp_party_contact *contact = &parties->contacts[i];
+        if (contact->kind == WP_CONTACT_ADDED || contact->kind == WP_CONTACT_RESEND) {
+            continue; /* These queue nothing. */
+        }
+        const struct wp_page_effect withdraw = {
+            WP_DO_WITHDRAW, .withdraw = {contact->person, .spare_text = reason == WP_RECALL_PERSON}};
+        WP_TRY(wp_page_emit(run, withdraw));
+    }
+    return WP_OK;
+}
+
+static int peers_notify(struct wp_page_run *run, struct wp_step outcome)
+{
+    for (uint32_t i = 0; i < run->page->peer_count; i++) {
+        const struct wp_page_effect send = {
+            WP_DO_SEND, .send = {.event = {WP_ON_STEP, .step = outcome}, .shard = run->page->peers[i].shard}};
+        WP_TRY(wp_page_emit(run, send));
+    }
+    return WP_OK;
+}
+
+int wp_page_announce(struct wp_page_run *run, struct wp_step outcome)
+{
+    const struct wp_page *page = run->page;
+    const struct wp_page_transition *transition =
+        wp_page_transition_find(page->state, wp_page_trigger_of(&outcome));
+    if (!transition && outcome.kind != WP_STEP_OVERDUE) {
+        return WP_OK;
+    }
+    if (WP_BUG_IS(STEPS_OUTLAST_ANSWER) && outcome.kind == WP_STEP_ACKNOWLEDGED &&
+        page->state == WP_PAGE_ESCALATING) {
+        return wp_page_receipt(run, page->head.sender, WP__RECEIPT_STATE__ACKNOWLEDGED, outcome.name, WP_OK);
+    }
+    WP_TRY(wp_page_record(run, outcome));
+    if (outcome.kind == WP_STEP_RECALLED) {
+        WP_TRY(parties_withdraw(run, outcome.recall.reason));
+    }
+    if (page->is_home) {
+        WP_TRY(outcome_notify(run, page->head.sender));
+        WP_TRY(peers_notify(run, outcome));
+    }
+    if (transition && transition->actions & WP_ACTION_ANNOUNCE) {
+        WP_TRY(parties_notify(run));
+    }
+    return WP_OK;
+}
+
+int wp_page_settle(struct wp_page_run *run)
+{
+    const char *user = wp_page_settled_by(run->page);
+    WP_ASSERT(user);
+    return wp_page_announce(
+        run, (struct wp_step){WP_STEP_ACKNOWLEDGED, .name = user, .ack.rank = WP_BY_DELIVERY});
+}
+
+int wp_page_notify_latecomer(struct wp_page_run *run, const char *person)
+{
+    if (!recipients_hear(run->page) || wp_page_user_find(run, person).kind == WP_PAGE_USER_UNKNOWN) {
+        return WP_OK;
+    }
+    return outcome_notify(run, person);
+}
+
+int wp_page_notify_covered(struct wp_page_run *run, const char *cover)
+{
+    const struct wp_page_target *target = wp_page_target_of(cover);
+    if (target->has_holder) {
+        return WP_OK; /* The holder's shard names the person. */
+    }
+    return wp_page_receipt(run, run->page->head.sender, target->covered, wp_address_parse(cover).name, WP_OK);
+}

@@ -1,0 +1,18 @@
+/* Who hears that a page is overdue or has ended, and with which receipt. An int result is WP_OK or
+ * WP_E_NOMEM. */
+#ifndef WP_ROUTER_PAGE_OUTCOME_H
+#define WP_ROUTER_PAGE_OUTCOME_H
+
+#include "router/page/run.h"
+
+/* Records an outcome, unless the page's state rules it out, and notifies those concerned on this shard. The
+ * home also notifies the sender and the other shards. */
+int wp_page_announce(struct wp_page_run *run, struct wp_step outcome);
+/* Lets the delivery count as the acknowledgement. wp_page_settled_by must name somebody. */
+int wp_page_settle(struct wp_page_run *run);
+/* Notifies a recipient whose copy came after the page had ended. */
+int wp_page_notify_latecomer(struct wp_page_run *run, const char *person);
+/* Notifies the sender that the cover with this address has been notified. */
+int wp_page_notify_covered(struct wp_page_run *run, const char *cover);
+
+#endif

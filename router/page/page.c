@@ -1,0 +1,109 @@
+/* The table of events, and the two that belong to no other file. */
+#include "router/page/page.h"
+
+#include "base/assert.h"
+#include "base/error.h"
+#include "base/try.h"
+#include "router/page/answer.h"
+#include "router/page/call.h"
+#include "router/page/delivery.h"
+#include "router/page/escalation.h"
+#include "router/page/holder.h"
+#include "router/page/home.h"
+#include "router/page/membership.h"
+#include "router/page/review.h"
+
+static int on_note(struct wp_page_run *run, const struct wp_page_event *event)
+{
+    return wp_page_record(run, event->step);
+}
+
+static int on_text(struct wp_page_run *run, const struct wp_page_event *event)
+{
+    if (!event->text) {
+        return WP_OK;
+    }
+    return wp_page_emit(run, (struct wp_page_effect){WP_DO_KEEP_TEXT, .text = event->text});
+}
+
+static wp_page_handler *const handlers[WP_PAGE_EVENT_KINDS] = {
+    [WP_ON_NOTE] = on_note,
+    [WP_ON_TEXT] = on_text,
+
+    [WP_ON_REJECTED] = wp_page_on_rejected,
+    [WP_ON_ACCEPTED] = wp_page_on_accepted,
+    [WP_ON_RESEND_ACCEPTED] = wp_page_on_resend_accepted,
+    [WP_ON_DELIVERED] = wp_page_on_delivered,
+    [WP_ON_RESEND_DELIVERED] = wp_page_on_resend_delivered,
+    [WP_ON_LOST] = wp_page_on_lost,
+
+    [WP_ON_ANSWER] = wp_page_on_answer,
+    [WP_ON_RESEND_ANSWERED] = wp_page_on_resend_answered,
+    [WP_ON_CLOSE] = wp_page_on_close,
+    [WP_ON_RECALL] = wp_page_on_recall,
+
+    [WP_ON_STEP] = wp_page_on_step,
+    [WP_ON_INHERIT] = wp_page_on_inherit,
+
+    [WP_ON_TIME] = wp_page_on_time,
+    [WP_ON_EVICT] = wp_page_on_evict,
+
+    [WP_ON_CALL_COVER] = wp_page_on_call_cover,
+    [WP_ON_COVER_CALLED] = wp_page_on_cover_called,
+    [WP_ON_CALL_PEOPLE] = wp_page_on_call_people,
+    [WP_ON_COVER_TURN] = wp_page_on_cover_turn,
+    [WP_ON_COVER_OFFERED] = wp_page_on_cover_offered,
+
+    [WP_ON_TEAM_CHANGED] = wp_page_on_team_changed,
+    [WP_ON_HOLDER_CHANGED] = wp_page_on_holder_changed,
+    [WP_ON_ADD_PEOPLE] = wp_page_on_add_people,
+    [WP_ON_REMOVE_PEOPLE] = wp_page_on_remove_people,
+
+    [WP_ON_TEXT_HELD] = wp_page_on_text_held,
+    [WP_ON_HOLDER_TURN] = wp_page_on_holder_turn,
+    [WP_ON_HOLDER_SERVED] = wp_page_on_holder_served,
+    [WP_ON_MESSAGE_TURN] = wp_page_on_message_turn,
+    [WP_ON_MESSAGE_OFFERED] = wp_page_on_message_offered,
+
+    [WP_ON_DEVICES_CHANGED] = wp_page_on_devices_changed,
+    [WP_ON_REVIEW_PARTY] = wp_page_on_review_party,
+    [WP_ON_REVIEW] = wp_page_on_review,
+    [WP_ON_NOTICE_TURN] = wp_page_on_notice_turn,
+    [WP_ON_NOTICE_OFFERED] = wp_page_on_notice_offered,
+};
+
+static bool calls_covers(const struct wp_page_event *event)
+{
+    return event->kind == WP_ON_CALL_COVER || event->kind == WP_ON_CALL_PEOPLE;
+}
+
+static bool names_people(const struct wp_page_event *event)
+{
+    return calls_covers(event) || event->kind == WP_ON_ADD_PEOPLE || event->kind == WP_ON_REMOVE_PEOPLE;
+}
+
+bool wp_page_begins_with(const struct wp_page_event *signal)
+{
+    if (signal->kind == WP_ON_STEP) {
+        return wp_page_starts_with(&signal->step);
+    }
+    return calls_covers(signal) || signal->kind == WP_ON_ADD_PEOPLE;
+}
+
+int wp_page_handle(struct wp_page *page, const struct wp_page_world *world, const struct wp_page_event *event,
+    struct wp_page_effects *effects)
+{
+    WP_ASSERT(event->kind < WP_PAGE_EVENT_KINDS && handlers[event->kind]);
+    struct wp_page_run run = {.page = page, .world = world, .effects = effects};
+    if (event->from_peer && names_people(event)) {
+        /* The first member of a team who has a message ends its routing, and the others must still get it. */
+        if (!wp_page_open(page->state) && page->state != WP_PAGE_ROUTED) {
+            return WP_OK;
+        }
+        WP_TRY(on_text(&run, event));
+    }
+    if (event->from_peer && calls_covers(event)) {
+        WP_TRY(wp_page_report(&run, (struct wp_step){WP_STEP_COVER_JOINED, .join.shard = world->shard}));
+    }
+    return handlers[event->kind](&run, event);
+}

@@ -1,0 +1,101 @@
+/* The parties of a page on one shard: its recipients, the members who joined later, and its covers.
+ *
+ * 1. The tables change only by wp_parties_take, so they are the same after the steps are loaded again.
+ * 2. Contacts are in the order in which they were made, which is the order of the parties' receipts. */
+#ifndef WP_ROUTER_PAGE_PARTY_H
+#define WP_ROUTER_PAGE_PARTY_H
+
+#include <stdbool.h>
+
+#include "router/page/step.h"
+
+enum wp_contact_kind {
+    WP_CONTACT_RECIPIENT,    /* Their turn began with a copy of their own. */
+    WP_CONTACT_ADDED,        /* Their turn began as a cover or a new member. */
+    WP_CONTACT_COVER_NOTICE, /* They were queued a cover's notice. */
+    WP_CONTACT_NOTICE,       /* They were queued a notice in place of their copy. */
+    WP_CONTACT_RESEND,       /* The sender was asked to resend it to them. */
+};
+
+/* Of a turn. */
+enum wp_standing {
+    WP_STANDING_IN,
+    WP_STANDING_REFUSED, /* Nothing could be queued for them, so far. */
+    WP_STANDING_OUT,     /* They have declined or left, or their copy has expired. This is final. */
+};
+
+/* One occasion on which the page turned to a party. */
+struct wp_party_contact {
+    const char *person; /* Interned. */
+    uint64_t time_ms;
+    uint32_t previous; /* The number, from 1, of the same party's contact before it; 0: none. */
+    uint8_t kind;      /* An enum wp_contact_kind. */
+    uint8_t standing;  /* An enum wp_standing, if it is a turn. */
+    uint8_t round;
+};
+
+struct wp_party {
+    const char *name;      /* Interned. */
+    uint64_t refused_ms;   /* When their copy was last refused, */
+    int refusal;           /* and why; WP_OK: never. */
+    uint32_t last_contact; /* Its number, from 1; 0: none. */
+    bool removed, expired; /* At some time. */
+    bool declined, acknowledged_notice;
+};
+
+/* Whether they have ended their own turn, and every later one. */
+static inline bool wp_party_has_passed(const struct wp_party *party)
+{
+    return party->declined || party->acknowledged_notice;
+}
+
+/* When a party's device last got something; 0: never. A replacement may have the name of a lost device, so
+ * compare these with the time at which the device was created. */
+struct wp_party_device {
+    const char *person, *name; /* Interned. */
+    uint64_t text_ms, notice_ms, cover_notice_ms, released_ms;
+};
+
+struct wp_parties {
+    struct wp_party *items;
+    struct wp_party_contact *contacts;
+    struct wp_party_device *devices;
+    uint32_t count, capacity;
+    uint32_t contact_count, contact_capacity;
+    uint32_t device_count, device_capacity;
+    uint32_t resends_from; /* The contacts from this index on are newer than the last end of a wait. */
+};
+
+static inline bool wp_contact_is_turn(const struct wp_party_contact *contact)
+{
+    return contact->kind == WP_CONTACT_RECIPIENT || contact->kind == WP_CONTACT_ADDED;
+}
+
+/* Takes a recorded step into the parties and their contacts. WP_OK or WP_E_NOMEM. */
+int wp_parties_take(struct wp_parties *parties, const struct wp_step *step);
+/* The same for the devices, which only pages that follow people need. */
+int wp_party_devices_take(struct wp_parties *parties, const struct wp_step *step);
+void wp_parties_fini(struct wp_parties *parties);
+
+/* What the following return is valid until the next step. */
+
+/* Never NULL. A stranger has no contacts and no flags. */
+const struct wp_party *wp_party_find(const struct wp_parties *parties, const char *person);
+/* Never NULL. A device that has got nothing has no times. */
+const struct wp_party_device *wp_party_device_find(
+    const struct wp_parties *parties, const char *person, const char *device);
+/* Whether a key part was released to any of the person's devices. */
+bool wp_party_has_release(const struct wp_parties *parties, const char *person);
+/* The person's last contact of this kind, or NULL. */
+const struct wp_party_contact *wp_party_contact_find(
+    const struct wp_parties *parties, const char *person, enum wp_contact_kind kind);
+/* Whether the person has ever had a turn. */
+bool wp_party_had_turn(const struct wp_parties *parties, const char *person);
+/* The person's last turn that is not over, or NULL. */
+const struct wp_party_contact *wp_party_turn_find(const struct wp_parties *parties, const char *person);
+/* Whether the sender was asked to resend it to the person, and the wait for that has not ended. */
+bool wp_party_awaits_resend(const struct wp_parties *parties, const char *person);
+/* Whether the contact queued something that its party has yet to answer. */
+bool wp_contact_awaits_answer(const struct wp_parties *parties, const struct wp_party_contact *contact);
+
+#endif

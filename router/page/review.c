@@ -1,0 +1,192 @@
+/* The review of a shard's parties.
+ *
+ * 1. A person who has a usable device has the STAT or a notice on the newest one, or will get it.
+ * 2. A shard reports to the home what the parties of its newest round can do, and again when that changes.
+ * 3. Both are reviewed at the end of an entry, so they never depend on a change that is half done. */
+#include "router/page/review.h"
+
+#include <sys/param.h>
+
+#include "base/error.h"
+#include "base/try.h"
+#include "router/page/home.h"
+
+/* The most that the user can do in this turn. */
+static enum wp_ability ability_of(const struct wp_page_user *user, const struct wp_party_contact *turn)
+{
+    if (!user->device || wp_page_user_check(user, turn->time_ms)) {
+        return WP_CAN_NOTHING;
+    }
+    if (user->kind == WP_PAGE_USER_PERSON) {
+        return WP_CAN_ANSWER;
+    }
+    return WP_CAN_RECEIVE;
+}
+
+int wp_page_ability_report(struct wp_page_run *run)
+{
+    const struct wp_page *page = run->page;
+    enum wp_ability best = WP_CAN_NOTHING;
+    for (uint32_t i = 0; i < page->parties.contact_count && best != WP_CAN_ANSWER; i++) {
+        const struct wp_party_contact *turn = &page->parties.contacts[i];
+        if (wp_contact_is_turn(turn) && turn->round == page->called_round &&
+            turn->standing == WP_STANDING_IN) {
+            const struct wp_page_user user = wp_page_user_find(run, turn->person);
+            enum wp_ability ability = ability_of(&user, turn);
+            best = MAX(best, ability);
+        }
+    }
+    if (page->has_reported && page->reported_round == page->called_round && page->reported == best) {
+        return WP_OK;
+    }
+    return wp_page_share(run, (struct wp_step){WP_STEP_REPORT, .round = page->called_round,
+                                  .report = {(uint16_t)run->world->shard, best}});
+}
+
+int wp_page_on_review(struct wp_page_run *run, const struct wp_page_event *event)
+{
+    (void)event;
+    if (!wp_page_open(run->page->state)) {
+        return WP_OK;
+    }
+    return wp_page_ability_report(run);
+}
+
+/* The person's turn, if they could answer the STAT but their newest device has nothing of it; or NULL. */
+static const struct wp_party_contact *turn_unserved(const struct wp_page_run *run, const char *person)
+{
+    const struct wp_page *page = run->page;
+    const struct wp_party_contact *turn = wp_party_turn_find(&page->parties, person);
+    if (!turn || !wp_page_is_stat(page) || !wp_page_open(page->state)) {
+        return NULL;
+    }
+    const struct wp_page_user user = wp_page_user_find(run, person);
+    if (ability_of(&user, turn) != WP_CAN_ANSWER) {
+        return NULL;
+    }
+    const struct wp_party_device *device = wp_party_device_find(&page->parties, person, user.device);
+    bool was_delivered = device->text_ms > user.device_created_ms ||
+                         device->notice_ms > user.device_created_ms ||
+                         device->cover_notice_ms > user.device_created_ms;
+    if (was_delivered || run->world->view->is_queued(run->world->context, person)) {
+        return NULL;
+    }
+    return turn;
+}
+
+static enum wp_notice_reason reason_of(const struct wp_page *page, const struct wp_party_contact *turn)
+{
+    if (turn->round > 0) {
+        return WP_NOTICE_OVERDUE;
+    }
+    if (page->target->has_holder) {
+        return WP_NOTICE_ROLE;
+    }
+    if (turn->kind == WP_CONTACT_ADDED) {
+        return WP_NOTICE_JOINED;
+    }
+    return WP_NOTICE_DEVICE;
+}
+
+static int notice_offer(struct wp_page_run *run, const struct wp_party_contact *turn)
+{
+    const struct wp_page_call call = {.round = turn->round};
+    return wp_page_notice_offer(run, reason_of(run->page, turn), WP_ON_NOTICE_OFFERED, call, turn->person);
+}
+
+int wp_page_on_notice_offered(struct wp_page_run *run, const struct wp_page_event *event)
+{
+    const struct wp_page *page = run->page;
+    const char *person = event->turn.person;
+    uint8_t round = event->turn.call.round;
+    if (event->turn.refusal) {
+        return WP_OK;
+    }
+    if (round > 0) {
+        WP_TRY(wp_page_record(run, (struct wp_step){WP_STEP_COVER_NOTIFIED, .name = person, .round = round}));
+        return wp_page_notice_queue(run, person, false);
+    }
+    WP_TRY(wp_page_record(run, (struct wp_step){WP_STEP_NOTICE_QUEUED, .name = person}));
+    WP_TRY(wp_page_notice_queue(run, person, false));
+    if (page->target->has_holder) {
+        return wp_page_receipt(run, page->head.sender, WP__RECEIPT_STATE__ROUTED, person, WP_OK);
+    }
+    return WP_OK;
+}
+
+static int resend_ask(struct wp_page_run *run, const char *person)
+{
+    const struct wp_page *page = run->page;
+    if (wp_party_awaits_resend(&page->parties, person)) {
+        return WP_OK;
+    }
+    if (!wp_page_user_find(run, person).has_prekey) {
+        return WP_OK; /* Their first prekey brings another review. */
+    }
+    const struct wp_party *party = wp_party_find(&page->parties, person);
+    bool just_returned = party->refusal == WP_E_STALE_DEVICES && party->refused_ms == run->world->now_ms;
+    WP_TRY(wp_page_record(run, (struct wp_step){WP_STEP_RESEND_ASKED, .name = person}));
+    if (just_returned) {
+        return WP_OK; /* The sender was asked with that receipt. */
+    }
+    return wp_page_receipt(run, page->head.sender, WP__RECEIPT_STATE__RESEND, person, WP_OK);
+}
+
+/* Restores invariant 1 for one party. The sender first gets a chance to resend the text. */
+int wp_page_on_review_party(struct wp_page_run *run, const struct wp_page_event *event)
+{
+    const char *person = event->party.person;
+    const struct wp_party_contact *turn = turn_unserved(run, person);
+    if (!turn) {
+        return WP_OK;
+    }
+    if (run->page->head.resendable && turn->round == 0 &&
+        !run->world->view->has_key_part(run->world->context, person)) {
+        return resend_ask(run, person);
+    }
+    return notice_offer(run, turn);
+}
+
+int wp_page_on_notice_turn(struct wp_page_run *run, const struct wp_page_event *event)
+{
+    const struct wp_party_contact *turn = turn_unserved(run, event->party.person);
+    if (!turn) {
+        return WP_OK;
+    }
+    return notice_offer(run, turn);
+}
+
+int wp_page_resends_expire(struct wp_page_run *run)
+{
+    const struct wp_parties *parties = &run->page->parties;
+    uint32_t first = parties->resends_from;
+    WP_TRY(wp_page_record(run, (struct wp_step){.kind = WP_STEP_RESEND_DUE}));
+    for (uint32_t i = parties->contact_count; i-- > first;) {
+        const struct wp_party_contact *contact = &parties->contacts[i];
+        if (contact->kind == WP_CONTACT_RESEND) {
+            WP_TRY(wp_page_raise(
+                run, (struct wp_page_event){WP_ON_NOTICE_TURN, .party.person = contact->person}));
+        }
+    }
+    return wp_page_review_later(run, NULL);
+}
+
+int wp_page_on_devices_changed(struct wp_page_run *run, const struct wp_page_event *event)
+{
+    if (!wp_party_had_turn(&run->page->parties, event->party.person)) {
+        return WP_OK;
+    }
+    return wp_page_review_later(run, event->party.person);
+}
+
+int wp_page_party_add(struct wp_page_run *run, const char *person)
+{
+    const struct wp_page_user user = wp_page_user_find(run, person);
+    if (user.kind == WP_PAGE_USER_UNKNOWN || user.kind == WP_PAGE_USER_INTEGRATION || user.deactivated) {
+        return WP_OK;
+    }
+    WP_TRY(wp_page_share_capability(run, person, 0));
+    WP_TRY(wp_page_join(run, 0));
+    WP_TRY(wp_page_record(run, (struct wp_step){WP_STEP_ADDED, .name = person}));
+    return wp_page_review_later(run, person);
+}

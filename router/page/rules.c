@@ -1,0 +1,25 @@
+/* The rule set of each feature level. Level 1 has no pages. */
+#include "router/page/rules.h"
+
+const struct wp_page_rules wp_page_rules_level_2 = {
+    .alarm_ms = UINT64_C(12) * 3600 * 1000,
+};
+
+const struct wp_page_rules wp_page_rules_level_3 = {
+    .detects_vacancy = true,
+    .ends_with_last_resort = true,
+    .follows_people = true,
+    .needs_reader = true,
+    .holds_text = true,
+    .routes_below_stat = true,
+    .kept_until_answered = true,
+    .alarm_ms = UINT64_MAX,
+};
+
+const struct wp_page_rules *wp_page_rules_choose(uint32_t level, bool is_page)
+{
+    if (level >= 3 && is_page) {
+        return &wp_page_rules_level_3;
+    }
+    return &wp_page_rules_level_2;
+}

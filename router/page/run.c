@@ -1,0 +1,157 @@
+/* Effects and reads of the world. Every change of a page passes through wp_page_record. */
+#include "router/page/run.h"
+
+#include <string.h>
+
+#include "base/assert.h"
+#include "base/buffer.h"
+#include "base/error.h"
+#include "base/try.h"
+
+static bool may_raise(const struct wp_page_effect *effect)
+{
+    switch (effect->kind) {
+    case WP_DO_STORE:
+    case WP_DO_CONFIRM:
+    case WP_DO_REVIEW:
+    case WP_DO_FORWARD:
+    case WP_DO_SEND:
+    case WP_DO_KEEP_TEXT:
+        return false;
+    case WP_DO_RECEIPT:
+        return effect->receipt.state == WP__RECEIPT_STATE__REFUSED;
+    default:
+        return true;
+    }
+}
+
+int wp_page_emit(struct wp_page_run *run, struct wp_page_effect effect)
+{
+    struct wp_page_effects *effects = run->effects;
+    WP_TRY(WP_ARRAY_RESERVE(effects->items, effects->count, effects->capacity, 16));
+    effects->items[effects->count++] = effect;
+    run->has_raised = run->has_raised || may_raise(&effect);
+    return WP_OK;
+}
+
+int wp_page_record(struct wp_page_run *run, struct wp_step step)
+{
+    WP_ASSERT(!run->has_raised);
+    if (step.time_ms == 0) {
+        step.time_ms = run->world->now_ms;
+    }
+    WP_TRY(wp_page_replay(run->page, run->world->shard, run->world->names, &step));
+    return wp_page_emit(run, (struct wp_page_effect){WP_DO_STORE, .step = step});
+}
+
+int wp_page_record_later(struct wp_page_run *run, struct wp_step step)
+{
+    return wp_page_raise(run, (struct wp_page_event){WP_ON_NOTE, .step = step});
+}
+
+int wp_page_raise(struct wp_page_run *run, struct wp_page_event event)
+{
+    return wp_page_emit(run, (struct wp_page_effect){WP_DO_RAISE, .event = event});
+}
+
+int wp_page_send(struct wp_page_run *run, const char *address, struct wp_page_event event, bool with_text)
+{
+    const struct wp_page_world *world = run->world;
+    uint32_t shard = world->view->shard_of(world->context, wp_address_parse(address).name);
+    if (shard == world->shard) {
+        return wp_page_raise(run, event);
+    }
+    return wp_page_emit(run, (struct wp_page_effect){WP_DO_SEND, .send = {event, shard, with_text}});
+}
+
+int wp_page_send_people(struct wp_page_run *run, enum wp_page_event_kind kind, struct wp_page_call call,
+    struct wp_page_people people)
+{
+    /* A new member of the addressed team has no held key part, and gets the text from its sender. */
+    bool with_text = kind == WP_ON_CALL_PEOPLE || (kind == WP_ON_ADD_PEOPLE && run->page->target->has_holder);
+    const struct wp_page_event event = {kind, .people = {call, people}};
+    return wp_page_emit(
+        run, (struct wp_page_effect){WP_DO_SEND_PEOPLE, .send = {.event = event, .with_text = with_text}});
+}
+
+int wp_page_receipt(
+    struct wp_page_run *run, const char *user, Wp__ReceiptState state, const char *name, int error)
+{
+    return wp_page_emit(run, (struct wp_page_effect){WP_DO_RECEIPT, .receipt = {user, name, state, error}});
+}
+
+int wp_page_review_later(struct wp_page_run *run, const char *person)
+{
+    if (!run->page->head.rules->follows_people || !wp_page_is_active(run->page)) {
+        return WP_OK;
+    }
+    struct wp_page_effect review = {.kind = WP_DO_REVIEW};
+    if (person) {
+        review.review.person = wp_page_intern(run->world->names, person);
+        if (!review.review.person) {
+            return WP_E_NOMEM;
+        }
+    }
+    return wp_page_emit(run, review);
+}
+
+int wp_page_notice_offer(struct wp_page_run *run, enum wp_notice_reason reason, enum wp_page_event_kind reply,
+    struct wp_page_call call, const char *person)
+{
+    const struct wp_page_effect open = {WP_DO_NOTICE_OPEN,
+        .notice = {.reason = reason, .to = person, .people = wp_page_people_one(person), .must_fit = true}};
+    const struct wp_page_effect offer = {
+        WP_DO_NOTICE_OFFER, .event = {reply, .turn = {.call = call, .person = person}}};
+    WP_TRY(wp_page_emit(run, open));
+    WP_TRY(wp_page_emit(run, offer));
+    return wp_page_emit(run, (struct wp_page_effect){.kind = WP_DO_NOTICE_CLOSE});
+}
+
+int wp_page_notice_queue(struct wp_page_run *run, const char *person, bool as_message)
+{
+    return wp_page_emit(run, (struct wp_page_effect){WP_DO_NOTICE_QUEUE, .queue = {person, as_message}});
+}
+
+struct wp_page_user wp_page_user_find(const struct wp_page_run *run, const char *name)
+{
+    return run->world->view->user(run->world->context, name);
+}
+
+int wp_page_user_check(const struct wp_page_user *user, uint64_t named_ms)
+{
+    if (user->kind == WP_PAGE_USER_UNKNOWN || user->deactivated) {
+        return WP_E_UNKNOWN_RECIPIENT;
+    }
+    if (named_ms < user->reused_ms) {
+        return WP_E_REASSIGNED;
+    }
+    return WP_OK;
+}
+
+bool wp_page_is_sender(const struct wp_page *page, const char *name)
+{
+    return strcmp(page->head.sender, name) == 0;
+}
+
+bool wp_page_can_be_party(const struct wp_page *page, const char *name)
+{
+    return wp_address_valid(name) && !wp_page_is_sender(page, name);
+}
+
+int32_t wp_page_other_shards(const struct wp_page_run *run, struct wp_page_people people, const char *except)
+{
+    const struct wp_page_world *world = run->world;
+    char *const *names = wp_page_people_names(&people);
+    uint8_t seen[(UINT16_MAX + 1) / 8] = {0};
+    int32_t count = 0;
+    for (size_t i = 0; i < people.count; i++) {
+        uint32_t shard = world->view->shard_of(world->context, names[i]);
+        WP_ASSERT(shard <= UINT16_MAX);
+        uint8_t bit = (uint8_t)(1U << shard % 8);
+        if (shard != world->shard && !(seen[shard / 8] & bit) && strcmp(names[i], except) != 0) {
+            seen[shard / 8] |= bit;
+            count++;
+        }
+    }
+    return count;
+}

@@ -1,0 +1,55 @@
+/* The handling of one event, and the tools that all handlers share. An int result is WP_OK or WP_E_NOMEM.
+ *
+ * Some effects raise events, which record steps of their own. A handler that has emitted such an effect must
+ * record nothing more, or the page's steps would not be in the order of their effects. It raises an event for
+ * the rest of its work instead. wp_page_record asserts this. */
+#ifndef WP_ROUTER_PAGE_RUN_H
+#define WP_ROUTER_PAGE_RUN_H
+
+#include "router/page/effect.h"
+#include "router/page/state.h"
+
+struct wp_page_run {
+    struct wp_page *page;
+    const struct wp_page_world *world;
+    struct wp_page_effects *effects;
+    bool has_raised; /* An effect so far may raise an event for this page. */
+};
+
+typedef int wp_page_handler(struct wp_page_run *run, const struct wp_page_event *event);
+
+int wp_page_emit(struct wp_page_run *run, struct wp_page_effect effect);
+/* Changes the page by the step, and has it stored. */
+int wp_page_record(struct wp_page_run *run, struct wp_step step);
+/* The same, after the effects so far have been carried out. */
+int wp_page_record_later(struct wp_page_run *run, struct wp_step step);
+/* Has the page take this event after the effects so far have been carried out. */
+int wp_page_raise(struct wp_page_run *run, struct wp_page_event event);
+/* Sends a signal to the shard of `address`, or raises it if that is this one. */
+int wp_page_send(struct wp_page_run *run, const char *address, struct wp_page_event event, bool with_text);
+/* Sends one of the three signals that name people, to each of their shards. */
+int wp_page_send_people(struct wp_page_run *run, enum wp_page_event_kind kind, struct wp_page_call call,
+    struct wp_page_people people);
+/* Queues a receipt for `user` that is about the user, team or role `name`. */
+int wp_page_receipt(
+    struct wp_page_run *run, const char *user, Wp__ReceiptState state, const char *name, int error);
+/* Asks for a review at the end of the entry, if the page is active. `person` is a party who may lack it, or
+ * NULL. */
+int wp_page_review_later(struct wp_page_run *run, const char *person);
+/* Opens a notice for one person, offers it with an event of the kind `reply`, and closes it. */
+int wp_page_notice_offer(struct wp_page_run *run, enum wp_notice_reason reason, enum wp_page_event_kind reply,
+    struct wp_page_call call, const char *person);
+/* Queues the open notice. */
+int wp_page_notice_queue(struct wp_page_run *run, const char *person, bool as_message);
+
+struct wp_page_user wp_page_user_find(const struct wp_page_run *run, const char *name);
+/* Whether what was meant for this name at `named_ms` can go to the user who has it now: WP_OK,
+ * WP_E_UNKNOWN_RECIPIENT or WP_E_REASSIGNED. */
+int wp_page_user_check(const struct wp_page_user *user, uint64_t named_ms);
+bool wp_page_is_sender(const struct wp_page *page, const char *name);
+/* Whether a name in a signal is a username, and not the sender's. */
+bool wp_page_can_be_party(const struct wp_page *page, const char *name);
+/* How many shards other than this one have any of these people. `except` is left out, and may be "". */
+int32_t wp_page_other_shards(const struct wp_page_run *run, struct wp_page_people people, const char *except);
+
+#endif

@@ -1,0 +1,343 @@
+/* How each step changes a page, and when time next concerns it. Nothing here decides or has an effect. */
+#include "router/page/state.h"
+
+#include <stdlib.h>
+#include <string.h>
+#include <sys/param.h>
+
+#include "base/assert.h"
+#include "base/buffer.h"
+#include "base/bug.h"
+#include "base/error.h"
+#include "base/try.h"
+
+/* A team's copies and parts are submitted one by one, so a device that can acknowledge may be yet to come. */
+#define SETTLE_MS 5000U
+#define RESEND_WAIT_MS 3000U /* A sender who is awake has resent the text by then. */
+
+_Static_assert(WP_STEP_KINDS <= 64, "wp_page.kinds has a bit for each.");
+
+void wp_page_init(struct wp_page *page, const struct wp_page_head *head, bool is_home)
+{
+    *page = (struct wp_page){.head = *head,
+        .target = wp_page_target_of(head->address),
+        .is_home = is_home,
+        .state = WP_PAGE_WAITING};
+    if (head->rules->routes_below_stat && !wp_page_is_stat(page)) {
+        page->state = WP_PAGE_ROUTING;
+    }
+}
+
+void wp_page_fini(struct wp_page *page)
+{
+    wp_parties_fini(&page->parties);
+    wp_page_chain_fini(&page->chain);
+    free(page->peers);
+    free(page->calls);
+}
+
+const char *wp_page_intern(struct wp_intern *names, const char *name)
+{
+    static const char nobody[] = "";
+    if (!name || !name[0]) {
+        return nobody;
+    }
+    uint32_t number = wp_intern_get(names, wp_text_slice(name));
+    if (!number) {
+        return NULL;
+    }
+    return (const char *)wp_intern_name(names, number).data;
+}
+
+uint64_t wp_page_wait_ms(const struct wp_page *page, uint32_t round)
+{
+    const struct wp_page_planned *next = wp_page_chain_planned(&page->chain, round);
+    if (!next) {
+        return page->timer.deadline_ms;
+    }
+    if (WP_BUG_IS(ROLE_STEP_EARLY)) {
+        return next->delay_s * UINT64_C(500);
+    }
+    return next->delay_s * UINT64_C(1000);
+}
+
+/* Sets the deadline of the round that begins at `time_ms`. */
+static void round_time(struct wp_page *page, uint64_t time_ms)
+{
+    uint64_t wait_ms = wp_page_wait_ms(page, page->chain.cover_count);
+    bool stands_still =
+        !page->head.rules->ends_with_last_resort && page->chain.cover_count >= WP_COVER_STEPS_MAX;
+    page->timer.escalate_ms = 0;
+    if (wait_ms && !stands_still) {
+        page->timer.escalate_ms = time_ms + wait_ms;
+        page->timer.planned_ms += wait_ms;
+    }
+}
+
+static void timer_take(struct wp_page *page, const struct wp_step *step)
+{
+    struct wp_page_timer *timer = &page->timer;
+    switch (step->kind) {
+    case WP_STEP_STARTED:
+        timer->started_ms = step->time_ms;
+        timer->deadline_ms = step->start.deadline_s * 1000;
+        if (WP_BUG_IS(DEADLINE_EARLY)) {
+            timer->deadline_ms /= 2;
+        }
+        round_time(page, step->time_ms);
+        break;
+    case WP_STEP_COVER:
+        round_time(page, step->time_ms);
+        break;
+    case WP_STEP_NEXT_NOW:
+        if (timer->escalate_ms) {
+            timer->escalate_ms = timer->started_ms;
+        }
+        break;
+    case WP_STEP_ENDED:
+        timer->escalate_ms = 0;
+        break;
+    case WP_STEP_HOLDER:
+        if (WP_BUG_IS(HAND_OVER_STOPS_DEADLINE) && step->time_ms > timer->started_ms) {
+            timer->escalate_ms = 0;
+        }
+        break;
+    case WP_STEP_INHERITED:
+        timer->since_ms = step->time_ms - step->inherit.waited_ms;
+        break;
+    case WP_STEP_RESEND_ASKED:
+        timer->resend_ms = step->time_ms + RESEND_WAIT_MS;
+        break;
+    case WP_STEP_RESEND_DUE:
+        timer->resend_ms = 0;
+        break;
+    default:
+        break;
+    }
+    /* A page that replaces unanswered ones is as far along its chain as they would be by now. */
+    if (timer->since_ms && timer->escalate_ms && wp_page_is_stat(page)) {
+        timer->escalate_ms = MIN(timer->escalate_ms, timer->since_ms + timer->planned_ms);
+    }
+}
+
+static void lifecycle_take(struct wp_page *page, const struct wp_step *step)
+{
+    const struct wp_page_transition *transition =
+        wp_page_transition_find(page->state, wp_page_trigger_of(step));
+    if (transition) {
+        page->state = transition->to;
+    }
+    bool is_overdue = step->kind == WP_STEP_OVERDUE && wp_page_open(page->state);
+    if (wp_step_is_outcome(step) && (transition || is_overdue)) {
+        page->outcome = *step;
+        page->has_outcome = true;
+    }
+}
+
+static int peer_add(struct wp_page *page, const struct wp_step *step)
+{
+    WP_TRY(WP_ARRAY_RESERVE(page->peers, page->peer_count, page->peer_capacity, 2));
+    page->peers[page->peer_count++] =
+        (struct wp_page_peer){step->join.shard, step->kind == WP_STEP_COVER_JOINED};
+    return WP_OK;
+}
+
+static int call_add(struct wp_page *page, const struct wp_step *step)
+{
+    WP_TRY(WP_ARRAY_RESERVE(page->calls, page->call_count, page->call_capacity, 1));
+    page->calls[page->call_count++] = (struct wp_page_call){step->name, step->time_ms, step->round};
+    page->called_round = MAX(page->called_round, step->round);
+    return WP_OK;
+}
+
+static int facts_take(struct wp_page *page, uint32_t shard, const struct wp_step *step)
+{
+    switch (step->kind) {
+    case WP_STEP_JOINED:
+    case WP_STEP_COVER_JOINED:
+        return peer_add(page, step);
+    case WP_STEP_CALLED:
+        return call_add(page, step);
+    case WP_STEP_REPORT:
+        if (step->report.shard == shard) {
+            page->has_reported = true;
+            page->reported_round = step->round;
+            page->reported = (uint8_t)step->report.ability;
+        }
+        break;
+    case WP_STEP_DELIVERED:
+    case WP_STEP_REACHED:
+        if (!page->first_reached) {
+            page->first_reached = step->name;
+        }
+        break;
+    case WP_STEP_REACHED_PERSON:
+        if (!page->first_person_reached) {
+            page->first_person_reached = step->name;
+        }
+        break;
+    case WP_STEP_ACKNOWLEDGED:
+        page->rank = step->ack.rank;
+        break;
+    default:
+        break;
+    }
+    return WP_OK;
+}
+
+int wp_page_replay(struct wp_page *page, uint32_t shard, struct wp_intern *names, struct wp_step *step)
+{
+    WP_ASSERT(step->kind < WP_STEP_KINDS);
+    step->name = wp_page_intern(names, step->name);
+    step->device = wp_page_intern(names, step->device);
+    if (!step->name || !step->device) {
+        return WP_E_NOMEM;
+    }
+    page->step_count++;
+    page->kinds |= UINT64_C(1) << step->kind;
+    lifecycle_take(page, step);
+    WP_TRY(facts_take(page, shard, step));
+    WP_TRY(wp_parties_take(&page->parties, step));
+    if (page->head.rules->follows_people) {
+        WP_TRY(wp_party_devices_take(&page->parties, step));
+    }
+    if (page->is_home || step->kind != WP_STEP_REPORT) { /* Other shards record only their own reports. */
+        WP_TRY(wp_page_chain_take(&page->chain, step, page->target->has_holder));
+    }
+    timer_take(page, step);
+    return WP_OK;
+}
+
+bool wp_page_needs_taker(const struct wp_page *page)
+{
+    return wp_page_open(page->state) && !page->head.is_resend &&
+           (wp_page_is_stat(page) || page->head.rules->routes_below_stat);
+}
+
+bool wp_page_is_active(const struct wp_page *page)
+{
+    if (page->timer.started_ms) {
+        return wp_page_open(page->state);
+    }
+    bool has_party = wp_page_has(page, WP_STEP_ACCEPTED) || wp_page_has(page, WP_STEP_COVER_NOTIFIED) ||
+                     wp_page_has(page, WP_STEP_ADDED) || wp_page_has(page, WP_STEP_CALLED);
+    return has_party && wp_page_needs_taker(page);
+}
+
+const struct wp_page_call *wp_page_call_find(const struct wp_page *page, const char *address)
+{
+    for (uint32_t i = 0; i < page->call_count; i++) {
+        if (strcmp(page->calls[i].address, address) == 0) {
+            return &page->calls[i];
+        }
+    }
+    return NULL;
+}
+
+const char *wp_page_settled_by(const struct wp_page *page)
+{
+    if (!page->timer.started_ms || !wp_page_open(page->state) || !wp_page_is_stat(page)) {
+        return NULL;
+    }
+    if (wp_page_has(page, WP_STEP_CAPABLE) || page->chain.shards_missing > 0) {
+        return NULL; /* Somebody can acknowledge it, or may turn out to. */
+    }
+    if (wp_page_has(page, WP_STEP_FOR_PEOPLE) && !WP_BUG_IS(DISPLAY_SETTLES_STAT)) {
+        return page->first_person_reached;
+    }
+    return page->first_reached;
+}
+
+/* A page below STAT passes on what it inherited for one deadline, so an alarm that alternates between two
+ * lanes still escalates. */
+static bool is_unanswered(const struct wp_page *page, uint64_t now_ms, uint32_t deadline_s)
+{
+    if (wp_page_is_stat(page)) {
+        return page->timer.started_ms && wp_page_open(page->state);
+    }
+    return page->timer.since_ms && now_ms < page->head.time_ms + UINT64_C(1000) * deadline_s;
+}
+
+bool wp_page_unanswered_since(
+    const struct wp_page *page, uint64_t now_ms, uint32_t deadline_s, uint64_t *ret_since_ms)
+{
+    const struct wp_page_timer *timer = &page->timer;
+    if (!is_unanswered(page, now_ms, deadline_s)) {
+        return false;
+    }
+    uint64_t round_end_ms = now_ms;
+    if (timer->escalate_ms) {
+        round_end_ms = timer->escalate_ms;
+    }
+    *ret_since_ms = round_end_ms - timer->planned_ms;
+    if (timer->since_ms) {
+        *ret_since_ms = MIN(*ret_since_ms, timer->since_ms);
+    }
+    return true;
+}
+
+/* Whether every shard of the current round has reported, and waiting for any of them is pointless. */
+static bool is_vacant(const struct wp_page *page)
+{
+    if (!page->head.rules->detects_vacancy || !page->timer.started_ms ||
+        !wp_page_transition_find(page->state, WP_WHEN_VACANCY)) {
+        return false;
+    }
+    bool delivery_may_count = page->chain.cover_count == 0 && !wp_page_has(page, WP_STEP_FOR_PEOPLE) &&
+                              !wp_page_has(page, WP_STEP_CAPABLE);
+    if (delivery_may_count) {
+        return wp_page_chain_lacks(&page->chain, WP_CAN_RECEIVE);
+    }
+    return wp_page_chain_lacks(&page->chain, WP_CAN_ANSWER);
+}
+
+/* What time brings next to an open page, and when; UINT64_MAX: never. */
+static enum wp_page_trigger trigger_next(const struct wp_page *page, uint64_t *ret_time_ms)
+{
+    const struct wp_page_timer *timer = &page->timer;
+    uint64_t deadline_ms = UINT64_MAX;
+    if (timer->escalate_ms) {
+        deadline_ms = timer->escalate_ms;
+    }
+    if (wp_page_settled_by(page)) {
+        *ret_time_ms = MIN(deadline_ms, timer->started_ms + SETTLE_MS);
+        return WP_WHEN_DELIVERY;
+    }
+    if (is_vacant(page)) {
+        uint64_t vacant_ms = timer->started_ms;
+        bool has_copies = wp_page_has(page, WP_STEP_ACCEPTED) || wp_page_has(page, WP_STEP_JOINED);
+        if (page->chain.cover_count == 0 && has_copies) {
+            vacant_ms += page->target->gather_ms;
+        }
+        *ret_time_ms = MIN(deadline_ms, vacant_ms);
+        return WP_WHEN_VACANCY;
+    }
+    *ret_time_ms = deadline_ms;
+    return WP_WHEN_DEADLINE;
+}
+
+enum wp_page_trigger wp_page_trigger_due(const struct wp_page *page, uint64_t now_ms)
+{
+    if (!wp_page_open(page->state)) {
+        return WP_WHEN_NOTHING;
+    }
+    uint64_t due_ms;
+    enum wp_page_trigger trigger = trigger_next(page, &due_ms);
+    if (due_ms > now_ms) {
+        return WP_WHEN_NOTHING;
+    }
+    return trigger;
+}
+
+uint64_t wp_page_due_ms(const struct wp_page *page)
+{
+    if (!wp_page_open(page->state)) {
+        return UINT64_MAX;
+    }
+    uint64_t due_ms;
+    trigger_next(page, &due_ms);
+    if (page->timer.resend_ms) {
+        return MIN(due_ms, page->timer.resend_ms);
+    }
+    return due_ms;
+}

@@ -1,0 +1,122 @@
+/* A page as one shard knows it, and what can be read from that.
+ *
+ * A page is a STAT, or any message to a role. Other traced messages use the same structure, and never start.
+ *
+ * 1. Only the head and the steps are stored. The rest follows from them by wp_page_replay, both when a step
+ * is recorded and when it is loaded. No decision reads the steps again.
+ * 2. The shard of a page's address is its home. Only the home has the chain and the deadline.
+ * 3. Outside this folder, a page is only read. Times are leader times. */
+#ifndef WP_ROUTER_PAGE_STATE_H
+#define WP_ROUTER_PAGE_STATE_H
+
+#include "proto/uuid.h"
+#include "router/page/chain.h"
+#include "router/page/lifecycle.h"
+#include "router/page/party.h"
+#include "router/page/rules.h"
+#include "router/page/target.h"
+
+/* What is fixed when a shard first hears of the message. */
+struct wp_page_head {
+    uint8_t id[WP_UUID_SIZE];
+    uint8_t resends[WP_UUID_SIZE]; /* With `is_resend`: the id of the page whose deadline applies. */
+    const char *sender, *address;  /* They must outlive the page. */
+    const struct wp_page_rules *rules;
+    uint64_t time_ms;
+    Wp__Lane lane;
+    bool is_resend;
+    bool resendable; /* A device encrypted it, and can do so again. */
+};
+
+/* Another shard that the home keeps informed. */
+struct wp_page_peer {
+    uint32_t shard;
+    bool for_covers; /* A shard that has both recipients and covers is listed twice. */
+};
+
+struct wp_page_timer {
+    uint64_t started_ms;  /* 0: this shard awaits no answer. */
+    uint64_t escalate_ms; /* When the next round is due; 0: never. */
+    uint64_t resend_ms;   /* When the wait for resends ends; 0: there is none. */
+    uint64_t planned_ms;  /* The sum of the waits of its rounds so far. */
+    uint64_t since_ms;    /* If it replaces unanswered pages, those waits count from here; otherwise 0. */
+    uint32_t deadline_ms;
+};
+
+struct wp_page {
+    struct wp_page_head head;
+    const struct wp_page_target *target; /* Of its address. */
+    bool is_home, has_outcome;
+    enum wp_page_state state;
+    enum wp_answer_rank rank; /* Of its last acknowledgement. */
+    uint32_t step_count;
+    uint64_t kinds;         /* A bit for each kind of step that it has. */
+    struct wp_step outcome; /* With `has_outcome`: how it ended or, while it is open, that it is overdue. */
+    struct wp_page_timer timer;
+    struct wp_parties parties;
+
+    /* At the home. */
+    struct wp_page_chain chain;
+    struct wp_page_peer *peers;
+    uint32_t peer_count, peer_capacity;
+    const char *first_reached, *first_person_reached; /* Who had it first; NULL: nobody. */
+
+    /* The covers that this shard was called for. The time of each is that of its first call. */
+    struct wp_page_call *calls;
+    uint32_t call_count, call_capacity;
+    uint8_t called_round;             /* The newest of their rounds. */
+    uint8_t reported_round, reported; /* This shard's last report, if it has made one. */
+    bool has_reported;
+};
+
+/* It copies the head, but not its names. */
+void wp_page_init(struct wp_page *page, const struct wp_page_head *head, bool is_home);
+void wp_page_fini(struct wp_page *page);
+/* Changes the page by one step, which has a time, and interns the step's names in place. `shard` is the one
+ * that the page is on. WP_OK or WP_E_NOMEM. */
+int wp_page_replay(struct wp_page *page, uint32_t shard, struct wp_intern *names, struct wp_step *step);
+/* Returns the lasting copy of a name: "" for NULL, and NULL when out of memory. */
+const char *wp_page_intern(struct wp_intern *names, const char *name);
+
+static inline bool wp_page_has(const struct wp_page *page, enum wp_page_step_kind kind)
+{
+    return page->kinds >> kind & 1;
+}
+
+static inline bool wp_page_is_stat(const struct wp_page *page)
+{
+    return page->head.lane == WP__LANE__STAT;
+}
+
+/* Whether every submit of it was refused. */
+static inline bool wp_page_is_rejected(const struct wp_page *page)
+{
+    return page->kinds == UINT64_C(1) << WP_STEP_REJECTED;
+}
+
+/* Whether it must be kept whatever its age. */
+static inline bool wp_page_is_pinned(const struct wp_page *page)
+{
+    return page->head.rules->kept_until_answered && wp_page_overdue(page->state);
+}
+
+/* Whether it is open, and would matter if somebody had it: a STAT or a role's message, but not a resend. */
+bool wp_page_needs_taker(const struct wp_page *page);
+/* Whether it is open, and this shard coordinates it or has a party of it. */
+bool wp_page_is_active(const struct wp_page *page);
+/* How long a round lasts if nobody answers, at the home; 0: it has no deadline. */
+uint64_t wp_page_wait_ms(const struct wp_page *page, uint32_t round);
+/* This shard's first call for the address, or NULL. */
+const struct wp_page_call *wp_page_call_find(const struct wp_page *page, const char *address);
+/* The user whose delivery counts as the answer to an open STAT, or NULL. */
+const char *wp_page_settled_by(const struct wp_page *page);
+/* Whether a page that replaces this one inherits a wait. If so, *ret_since_ms is when a STAT would have had
+ * to begin, to be this far along its chain by its deadlines alone. `deadline_s` is the policy. */
+bool wp_page_unanswered_since(
+    const struct wp_page *page, uint64_t now_ms, uint32_t deadline_s, uint64_t *ret_since_ms);
+/* What time has brought about by `now_ms`, or WP_WHEN_NOTHING. */
+enum wp_page_trigger wp_page_trigger_due(const struct wp_page *page, uint64_t now_ms);
+/* When it next needs WP_ON_TIME; UINT64_MAX: never. */
+uint64_t wp_page_due_ms(const struct wp_page *page);
+
+#endif

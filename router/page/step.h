@@ -1,0 +1,127 @@
+/* A step is one fact in the life of a page. Steps are all that is stored of it, and operators see most of
+ * them in its trace. codec.h converts them to and from their stored form.
+ *
+ * The comment of a kind names the members of the step that it uses. All others are zero. */
+#ifndef WP_ROUTER_PAGE_STEP_H
+#define WP_ROUTER_PAGE_STEP_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+enum wp_page_step_kind {
+    /* The copy for the recipient `name`. */
+    WP_STEP_REJECTED,    /* The submit was refused with `refusal`. It has no name. */
+    WP_STEP_ACCEPTED,    /* They are a recipient in `round`. */
+    WP_STEP_REFUSED,     /* With `refusal`, in `round`. */
+    WP_STEP_EXPIRED,     /* Before any device had it. */
+    WP_STEP_PUSHED,      /* A wake-up was sent to `device`. */
+    WP_STEP_RELEASED,    /* The held key part for `device` is queued. */
+    WP_STEP_DELIVERED,   /* To `device`. */
+    WP_STEP_UNDELIVERED, /* It was recalled before it was sent to any device. */
+
+    /* The party `name`, on this shard. */
+    WP_STEP_ADDED,               /* They are a cover in `round`, or have joined the team of that round. */
+    WP_STEP_REMOVED,             /* They have left the team or role of `round`. */
+    WP_STEP_DECLINED,            /* On `device`. */
+    WP_STEP_NOTICE_ACKNOWLEDGED, /* On `device`, which had not shown the text. */
+    WP_STEP_RESEND_ASKED,        /* Their newest device lacks it, and the sender was asked to resend it. */
+    WP_STEP_RESEND_DUE,          /* The wait for all resends is over. It has no name. */
+    WP_STEP_NOTICE_QUEUED,       /* For a recipient of `round`, in place of the text. */
+    WP_STEP_NOTICE_DELIVERED,    /* To `device`. */
+    WP_STEP_COVER_NOTIFIED,      /* The notice for a cover of `round` is queued. */
+    WP_STEP_COVER_DELIVERED,     /* To `device`. */
+    WP_STEP_COVER_REFUSED,       /* With `refusal`, in `round`. The name may also be a team's or a role's. */
+    WP_STEP_CALLED,              /* This shard takes part in `round`, which goes to the address `name`. */
+
+    /* What the home learns. */
+    WP_STEP_JOINED,         /* The shard `join` has recipients. */
+    WP_STEP_COVER_JOINED,   /* The shard `join` has covers. */
+    WP_STEP_EXPECTED,       /* `expected` shards will join in round 0, or report in a later `round`. */
+    WP_STEP_REPORT,         /* `report` says what a shard's parties of `round` can do. */
+    WP_STEP_CAPABLE,        /* A recipient has a device that can acknowledge. */
+    WP_STEP_FOR_PEOPLE,     /* It is meant for people, so a delivery to an integration does not settle it. */
+    WP_STEP_REACHED,        /* It, or a resend, was delivered to `device` of `name`. */
+    WP_STEP_REACHED_PERSON, /* The same, and `name` is a person. */
+    WP_STEP_HOLDER_REACHED, /* The shard of the holder `name` has taken it. */
+    WP_STEP_NEXT,           /* The cover number `next` has been covered by `name` since `time_ms`. */
+    WP_STEP_NEXT_NOW,       /* The same, and that cover could not be notified. */
+
+    /* What the home decides. */
+    WP_STEP_PLANNED,   /* The role's next step is `name`, named at `time_ms`, and follows after `plan`. */
+    WP_STEP_STARTED,   /* The deadline `start` runs. */
+    WP_STEP_HOLDER,    /* `name` holds the addressed role; empty: nobody. */
+    WP_STEP_VACANT,    /* Nobody at the cover `name` can answer; empty: at the addressee. */
+    WP_STEP_COVER,     /* The next round goes to the address `name`. */
+    WP_STEP_ENDED,     /* No cover is left. */
+    WP_STEP_ALERT,     /* It has an alert key, which the sender's shard has been sent. */
+    WP_STEP_INHERITED, /* The pages that it replaces have gone unanswered for `inherit`. */
+
+    /* The outcomes, which the home announces to the other shards. They come last. */
+    WP_STEP_OVERDUE,
+    WP_STEP_ACKNOWLEDGED, /* By `name` on `device`, as `ack`. A delivery has no device. */
+    WP_STEP_CLOSED,
+    WP_STEP_RECALLED, /* For `recall`. */
+    WP_STEP_ROUTED,   /* A message below STAT to a role is queued for somebody. */
+    WP_STEP_RETURNED, /* It is queued for nobody, because of `refusal`. */
+
+    WP_STEP_KINDS
+};
+
+/* The numbers of the next three enums are stored. */
+
+/* An acknowledgement is passed on only if it outranks those before it. */
+enum wp_answer_rank { WP_BY_NOBODY, WP_BY_DELIVERY, WP_BY_COVER, WP_BY_RECIPIENT };
+
+/* How a sender took a message back: a person did, or an integration with an alert key. */
+enum wp_recall_reason { WP_RECALL_PERSON, WP_RECALL_CANCELLED, WP_RECALL_REPLACED, WP_RECALL_REASONS };
+
+/* The most that anybody in a round can do with a STAT. */
+enum wp_ability { WP_CAN_NOTHING, WP_CAN_RECEIVE, WP_CAN_ANSWER, WP_ABILITY_COUNT };
+
+struct wp_step {
+    enum wp_page_step_kind kind;
+    uint8_t round;    /* 0 is the addressee's turn, and n is the nth cover's. */
+    uint64_t time_ms; /* Leader time. Until the step is recorded, 0 stands for that moment. */
+    const char *name; /* This and `device` may be NULL until the step is recorded. Then they are interned. */
+    const char *device;
+    union {
+        struct {
+            int error;
+        } refusal;
+        struct {
+            uint32_t shard;
+        } join;
+        struct {
+            int32_t shards;
+        } expected;
+        struct {
+            uint16_t shard;
+            enum wp_ability ability;
+        } report;
+        struct {
+            int32_t number;
+        } next;
+        struct {
+            uint32_t delay_s;
+        } plan;
+        struct {
+            uint32_t deadline_s; /* 0: none. */
+        } start;
+        struct {
+            uint32_t waited_ms;
+        } inherit;
+        struct {
+            enum wp_answer_rank rank;
+        } ack;
+        struct {
+            enum wp_recall_reason reason;
+        } recall;
+    };
+};
+
+static inline bool wp_step_is_outcome(const struct wp_step *step)
+{
+    return step->kind >= WP_STEP_OVERDUE;
+}
+
+#endif

@@ -1,0 +1,36 @@
+/* How a user, a team and a role differ as the addressee or the cover of a page. No other file of this folder
+ * tests the kind of an address. */
+#ifndef WP_ROUTER_PAGE_TARGET_H
+#define WP_ROUTER_PAGE_TARGET_H
+
+#include "proto/address.h"
+#include "router/page/world.h"
+
+struct wp_page_resolved {
+    struct wp_page_people people;
+    uint64_t named_ms; /* When they were named. */
+};
+
+struct wp_page_target {
+    /* Who is called when the address is a cover that was named at `named_ms`. It runs on the shard of `name`.
+     * WP_OK or WP_E_NOMEM. */
+    int (*resolve)(const struct wp_page_world *world, const char *name, uint64_t named_ms,
+        struct wp_page_resolved *ret_resolved);
+    /* The refusal of a cover that resolves to nobody who could help. WP_OK: the address is its one person. */
+    int vacancy;
+    /* The receipts that name the address. Where there is a holder, `covered` names that person instead. */
+    Wp__ReceiptState overdue, closed, covered;
+    /* Each member gets a copy, on their own shard, and the home expects those shards to join. */
+    bool has_members;
+    /* The home keeps the text and passes it to one holder at a time. Its chain is the role's steps. */
+    bool has_holder;
+    /* A delivery that counts settles it at once, because no other copy can be on its way. */
+    bool settles_at_once;
+    /* How long copies may take to arrive. Until then, the addressee is not taken to be vacant. */
+    uint32_t gather_ms;
+};
+
+/* Never NULL. */
+const struct wp_page_target *wp_page_target_of(const char *address);
+
+#endif

@@ -1,0 +1,103 @@
+/* All that a page may know besides itself and its event: the time, the policies, and a view of its shard's
+ * users, teams, roles and covers.
+ *
+ * The view only reads. Names that it returns are borrowed until all effects of the event are carried out. */
+#ifndef WP_ROUTER_PAGE_WORLD_H
+#define WP_ROUTER_PAGE_WORLD_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include "proto/schema.h"
+#include "router/state/tables/intern.h"
+
+/* A list of usernames. A list of one needs no array. */
+struct wp_page_people {
+    size_t count;
+    char *const *many;
+    char *one;
+};
+
+static inline struct wp_page_people wp_page_people_one(const char *person)
+{
+    return (struct wp_page_people){.count = 1, .one = wp_lend_text(person)};
+}
+
+/* The result may point into `people`. */
+static inline char *const *wp_page_people_names(const struct wp_page_people *people)
+{
+    if (people->many) {
+        return people->many;
+    }
+    return &people->one;
+}
+
+/* An address that somebody has named. Whoever took over the name later is not meant. */
+struct wp_page_nominee {
+    const char *address; /* Empty: nobody. */
+    uint64_t named_ms;
+};
+
+/* One round's claim on an address and its people. */
+struct wp_page_call {
+    const char *address;
+    uint64_t named_ms; /* Whoever took over a name later is not meant. */
+    uint8_t round;
+};
+
+enum wp_page_user_kind {
+    WP_PAGE_USER_UNKNOWN,
+    WP_PAGE_USER_UNDECIDED, /* They have never had a device. */
+    WP_PAGE_USER_INTEGRATION,
+    WP_PAGE_USER_PERSON,
+};
+
+struct wp_page_user {
+    enum wp_page_user_kind kind;
+    bool deactivated;
+    bool can_acknowledge; /* On some usable device. */
+    bool has_prekey;      /* A sender can start a session with some usable device. */
+    uint64_t reused_ms;   /* When the name passed to this user; 0: nobody had it before. */
+    const char *device;   /* The newest usable one, since an older one may lie in a drawer; or NULL. */
+    uint64_t device_created_ms;
+};
+
+struct wp_page_team {
+    bool exists, is_group, had_person;
+    struct wp_page_people members;
+};
+
+struct wp_page_covers {
+    struct wp_page_nominee chosen;    /* By the person, when going off duty. */
+    struct wp_page_nominee standing;  /* By an operator. */
+    struct wp_page_nominee in_effect; /* The first of the two who has not left. */
+};
+
+struct wp_page_view {
+    /* The shard of a user, team or role, by its name without a sigil. */
+    uint32_t (*shard_of)(void *context, const char *name);
+    struct wp_page_user (*user)(void *context, const char *name);
+    /* The members are borrowed only until the next call. WP_OK or WP_E_NOMEM. */
+    int (*team)(void *context, const char *name, struct wp_page_team *ret_team);
+    /* Returns NULL if there is none. */
+    const Wp__RecordRole *(*role)(void *context, const char *name);
+    struct wp_page_covers (*covers)(void *context, const char *address);
+    /* These two ask about this page and the newest usable device of a person who has one: whether a key part
+     * is held for it, and whether the page, a resend or a notice is queued for it. */
+    bool (*has_key_part)(void *context, const char *person);
+    bool (*is_queued)(void *context, const char *person);
+};
+
+struct wp_page_world {
+    uint64_t now_ms; /* Leader time. */
+    uint32_t shard, shard_count;
+    uint32_t deadline_s;     /* For new pages; 0: none. */
+    const char *last_resort; /* Empty: none. */
+    bool has_original;       /* The page is a resend, and the page that it repeats is on this shard. */
+    struct wp_intern *names; /* The pool of the names that pages keep. It must outlive them. */
+    const struct wp_page_view *view;
+    void *context;
+};
+
+#endif

@@ -1,0 +1,18 @@
+/* Gives events to pages and carries out their effects. These are for apply. An int result is WP_OK or
+ * WP_E_NOMEM. */
+#ifndef WP_ROUTER_STATE_PAGING_APPLY_H
+#define WP_ROUTER_STATE_PAGING_APPLY_H
+
+#include "router/state/paging/trace.h"
+
+/* Returns when the event, and all that it raises, have had their effects. */
+int wp_paging_apply(struct wp_machine *machine, struct wp_trace *trace, const struct wp_page_event *event);
+/* The same. *ret_confirmed says whether the event concerned the page (WP_DO_CONFIRM). */
+int wp_paging_ask(struct wp_machine *machine, struct wp_trace *trace, const struct wp_page_event *event,
+    bool *ret_confirmed);
+/* Sends a signal to another shard through the outbox. With `with_text`, the trace's held text goes along if
+ * there is one and the outbox has room. */
+int wp_paging_send(struct wp_machine *machine, const struct wp_trace *trace, uint32_t shard,
+    const struct wp_page_event *event, bool with_text);
+
+#endif

@@ -1,0 +1,255 @@
+/* Turns what happens to a message, from its submit to a device, into events of its page.
+ *
+ * 1. A STAT, a message to a role and a page with an alert key are always traced. Other messages are traced if
+ *    the policy shows their lane.
+ * 2. Recalls and messages to oneself are never traced. */
+#include <stdio.h>
+
+#include "base/assert.h"
+#include "base/error.h"
+#include "base/try.h"
+#include "router/page/codec.h"
+#include "router/state/outbox.h"
+#include "router/state/paging/alert.h"
+#include "router/state/paging/apply.h"
+#include "router/state/paging/held.h"
+#include "router/state/paging/notice.h"
+#include "router/state/recall.h"
+
+static void address_of(const Wp__Header *header, char ret_address[WP_ADDRESS_SIZE])
+{
+    if (header->to_team) {
+        wp_address_format(WP_ADDRESS_TEAM, header->recipient, ret_address);
+    } else if (header->team[0]) { /* It is one member's copy. */
+        wp_address_format(WP_ADDRESS_TEAM, header->team, ret_address);
+    } else if (header->to_role) {
+        wp_address_format(WP_ADDRESS_ROLE, header->recipient, ret_address);
+    } else {
+        wp_address_format(WP_ADDRESS_USER, header->recipient, ret_address);
+    }
+}
+
+/* The head borrows from `header` and `address`. Returns false if the header is malformed. */
+static bool head_of(const struct wp_machine *machine, const Wp__Header *header, char address[WP_ADDRESS_SIZE],
+    struct wp_page_head *ret_head)
+{
+    address_of(header, address);
+    if (header->message_id.len != WP_UUID_SIZE || (uint32_t)header->lane >= WP_LANE_COUNT ||
+        !wp_address_valid(header->sender) || !wp_address_well_formed(address)) {
+        return false;
+    }
+    const struct wp_page_rules *rules =
+        wp_page_rules_choose(machine->level, header->lane == WP__LANE__STAT || header->to_role);
+    *ret_head = (struct wp_page_head){.sender = header->sender,
+        .address = address,
+        .rules = rules,
+        .lane = header->lane,
+        .resendable = rules->follows_people && header->sealing == WP__SEALING__DEVICE};
+    memcpy(ret_head->id, header->message_id.data, WP_UUID_SIZE);
+    return true;
+}
+
+static bool is_traced(const struct wp_machine *machine, const Wp__Header *header)
+{
+    if (header->to_role) {
+        return true;
+    }
+    bool always = header->lane == WP__LANE__STAT || (header->alert.len && machine->level >= 3);
+    if (machine->level < 2 || !(always || wp_trace_lane_shown(machine, header->lane))) {
+        return false;
+    }
+    bool to_self = !header->to_team && strcmp(header->recipient, header->sender) == 0;
+    return !to_self && !wp_header_recalls(machine->level, header);
+}
+
+/* Marks the head as a resend if the message that it names was meant for the same person. */
+static void resend_mark(const struct wp_machine *machine, const Wp__Header *header, struct wp_page_head *head)
+{
+    if (header->resends.len != WP_UUID_SIZE) {
+        return;
+    }
+    const struct wp_trace *trace =
+        wp_trace_meant_for(machine, header->resends.data, head->sender, head->address);
+    if (!trace || trace->page.head.lane != head->lane) {
+        return;
+    }
+    const struct wp_page_head *earlier = &trace->page.head;
+    head->is_resend = true;
+    if (earlier->is_resend) {
+        memcpy(head->resends, earlier->resends, WP_UUID_SIZE);
+    } else {
+        memcpy(head->resends, earlier->id, WP_UUID_SIZE);
+    }
+}
+
+/* Gives the event to the message's page, if it is traced. A new page is dated `time_ms`. */
+static int submit_apply(
+    struct wp_machine *machine, const Wp__Header *header, uint64_t time_ms, const struct wp_page_event *event)
+{
+    char address[WP_ADDRESS_SIZE];
+    struct wp_page_head head;
+    if (!head_of(machine, header, address, &head)) {
+        return WP_OK;
+    }
+    head.time_ms = time_ms;
+    resend_mark(machine, header, &head);
+    struct wp_trace *trace;
+    WP_TRY(wp_trace_get(machine, &head, &trace));
+    return wp_paging_apply(machine, trace, event);
+}
+
+int wp_stat_rejected(struct wp_machine *machine, const Wp__Header *header, int refusal)
+{
+    /* After these two, it is encrypted again and resubmitted at once. */
+    if (refusal == WP_E_STALE_DEVICES || refusal == WP_E_NOT_SEALED || !is_traced(machine, header)) {
+        return WP_OK;
+    }
+    const struct wp_page_event event = {WP_ON_REJECTED, .rejected.error = refusal};
+    return submit_apply(machine, header, machine->time_ms, &event);
+}
+
+int wp_stat_accepted(
+    struct wp_machine *machine, const Wp__Header *header, uint64_t accepted_ms, struct wp_slice person)
+{
+    if (!is_traced(machine, header)) {
+        return WP_OK;
+    }
+    char name[WP_ADDRESS_SIZE];
+    struct wp_page_event event = {WP_ON_ACCEPTED, .accepted = {.time_ms = accepted_ms}};
+    if (person.size > 0) {
+        snprintf(name, sizeof name, "%.*s", (int)person.size, (const char *)person.data);
+        event.accepted.person = name;
+    }
+    return submit_apply(machine, header, accepted_ms, &event);
+}
+
+bool wp_stat_started(const struct wp_machine *machine, const Wp__Header *header)
+{
+    for (const struct wp_trace *trace = wp_trace_newest(machine, header->message_id.data); trace;
+        trace = trace->same_id) {
+        if (trace->page.timer.started_ms && strcmp(trace->page.head.sender, header->sender) == 0 &&
+            strcmp(trace->address, header->recipient) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static int text_hold(struct wp_machine *machine, struct wp_trace *trace, const Wp__Header *header,
+    struct wp_slice envelope, struct wp_slice parts)
+{
+    Wp__RecordHeld text;
+    WP_TRY(wp_held_make(machine, header, envelope, parts, &text));
+    WP_TRY(wp_held_keep(machine, trace, &text));
+    if (!trace->held || trace->page.is_home) {
+        return WP_OK;
+    }
+    /* An integration's copies bypass their team's shard. */
+    uint32_t home = wp_machine_home_of(machine, wp_address_parse(trace->address));
+    return wp_paging_send(machine, trace, home, &(struct wp_page_event){.kind = WP_ON_TEXT}, true);
+}
+
+int wp_stat_hold(
+    struct wp_machine *machine, const Wp__Header *header, struct wp_slice envelope, struct wp_slice parts)
+{
+    char address[WP_ADDRESS_SIZE];
+    struct wp_page_head head;
+    if ((parts.size == 0 && !header->to_role) || !head_of(machine, header, address, &head)) {
+        return WP_OK;
+    }
+    struct wp_trace *trace = wp_trace_find(machine, &head);
+    if (!trace || !wp_page_open(trace->page.state) || trace->page.head.is_resend) {
+        return WP_OK;
+    }
+    if (!trace->held && header->sealing != WP__SEALING__PLAIN) {
+        WP_TRY(text_hold(machine, trace, header, envelope, parts));
+    }
+    return wp_paging_apply(machine, trace, &(struct wp_page_event){.kind = WP_ON_TEXT_HELD});
+}
+
+/* Returns NULL also for a row that only stands for a message to a removed device. */
+static struct wp_trace *row_trace(
+    const struct wp_machine *machine, const struct wp_mailbox *mailbox, const struct wp_row *row)
+{
+    struct wp_slice sender = wp_intern_name(&machine->intern, row->sender);
+    if (!row->receipt_state) {
+        return wp_trace_of(machine, row->id, sender, mailbox->user, WP_CONTACT_RECIPIENT);
+    }
+    if (row->receipt_state != WP_ROW_NOTICE) {
+        return NULL;
+    }
+    struct wp_trace *trace = wp_trace_of(machine, row->id, sender, mailbox->user, WP_CONTACT_COVER_NOTICE);
+    if (trace) {
+        return trace;
+    }
+    return wp_trace_of(machine, row->id, sender, mailbox->user, WP_CONTACT_NOTICE);
+}
+
+bool wp_stat_lacks_text(const struct wp_machine *machine, const struct wp_mailbox *mailbox,
+    const struct wp_device *device, const struct wp_row *row)
+{
+    if (!row->body || row->receipt_state) {
+        return false;
+    }
+    struct wp_slice sender = wp_intern_name(&machine->intern, row->sender);
+    for (const struct wp_trace *trace = wp_trace_newest(machine, row->id); trace; trace = trace->same_id) {
+        const struct wp_page *page = &trace->page;
+        if (page->target->has_holder && wp_slice_equal(sender, wp_text_slice(page->head.sender)) &&
+            wp_party_has_release(&page->parties, mailbox->user)) {
+            return !wp_party_device_find(&page->parties, mailbox->user, device->name)->released_ms;
+        }
+    }
+    return false;
+}
+
+int wp_stat_delivered(struct wp_machine *machine, const struct wp_mailbox *mailbox,
+    const struct wp_device *device, uint32_t lane, const struct wp_row *row)
+{
+    WP_ASSERT(lane < WP_LANE_COUNT);
+    if (machine->traces.in_lane[lane] == 0) {
+        return WP_OK;
+    }
+    struct wp_trace *trace = row_trace(machine, mailbox, row);
+    if (!trace) {
+        return WP_OK;
+    }
+    const struct wp_page_event event = {
+        WP_ON_DELIVERED, .delivered = {mailbox->user, device->name, .is_notice = row->receipt_state != 0}};
+    return wp_paging_apply(machine, trace, &event);
+}
+
+int wp_machine_notified(struct wp_machine *machine, const struct wp_mailbox *mailbox,
+    const struct wp_device *device, const struct wp_row *row)
+{
+    struct wp_trace *trace = row_trace(machine, mailbox, row);
+    if (trace) {
+        WP_TRY(wp_trace_note(
+            machine, trace, (struct wp_step){WP_STEP_PUSHED, .name = mailbox->user, .device = device->name}));
+    }
+    return wp_machine_row_ended(machine, mailbox, row, WP__RECEIPT_STATE__NOTIFIED);
+}
+
+int wp_machine_signal_apply(struct wp_machine *machine, struct wp_slice packed)
+{
+    Wp__TraceSignal *signal;
+    if (machine->level < 2 || wp_schema_decode(&wp__trace_signal__descriptor, packed, &machine->arena,
+                                  (ProtobufCMessage **)&signal)) {
+        return WP_OK;
+    }
+    if (signal->alert) {
+        return wp_alert_signal_take(machine, signal);
+    }
+    struct wp_page_head head;
+    struct wp_page_event event;
+    if (!wp_page_signal_decode(signal, &head, &event)) {
+        return WP_OK;
+    }
+    struct wp_trace *trace = wp_trace_find(machine, &head);
+    if (!trace && wp_page_begins_with(&event)) {
+        WP_TRY(wp_trace_get(machine, &head, &trace));
+    }
+    if (!trace) {
+        return WP_OK;
+    }
+    return wp_paging_apply(machine, trace, &event);
+}

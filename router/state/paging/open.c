@@ -1,0 +1,107 @@
+/* The command STAT_DUE, changes of members and holders, and the reads of the list of open pages.
+ * The work of one entry is bounded, however many pages are open. */
+#include "router/state/paging/open.h"
+
+#include <sys/param.h>
+
+#include "base/error.h"
+#include "base/try.h"
+#include "router/state/paging/apply.h"
+#include "router/state/paging/cover.h"
+#include "router/state/users.h"
+
+#define ENTRY_RECORDS_MAX 10000U /* An entry stops once it has added about this many steps. */
+
+static int apply_stat_due(struct wp_machine *machine, const void *message, struct wp_result *result)
+{
+    (void)message;
+    struct wp_traces *traces = &machine->traces;
+    uint64_t records_max = traces->records + ENTRY_RECORDS_MAX;
+    WP_TRY(wp_covers_expire(machine)); /* First, so that no STAT goes to a cover whose time is over. */
+    for (struct wp_trace *trace = TAILQ_FIRST(&traces->open), *next; trace && traces->records < records_max;
+        trace = next) {
+        next = TAILQ_NEXT(trace, open);
+        if (wp_page_due_ms(&trace->page) > machine->time_ms) {
+            continue;
+        }
+        bool was_waiting = trace->page.state == WP_PAGE_WAITING;
+        WP_TRY(wp_paging_apply(machine, trace, &(struct wp_page_event){.kind = WP_ON_TIME}));
+        if (was_waiting && wp_page_overdue(trace->page.state)) {
+            result->overdue++;
+        }
+    }
+    return WP_OK;
+}
+
+/* A delivery that counts as the acknowledgement must enter the log first. */
+const struct wp_command_kind wp_command_stat_due = {
+    NULL, apply_stat_due, 2, WP_CMD_AFTER_CURSORS | WP_CMD_WHEN_FULL};
+
+/* Gives a change of `people` persons to the open pages. The newest come first, in case there are more than
+ * one entry can take. */
+static int change_apply(struct wp_machine *machine, const struct wp_page_event *event, size_t people)
+{
+    size_t records = 0;
+    for (struct wp_trace *trace = TAILQ_LAST(&machine->traces.open, wp_trace_list);
+        trace && records < ENTRY_RECORDS_MAX; trace = TAILQ_PREV(trace, wp_trace_list, open)) {
+        bool concerned;
+        WP_TRY(wp_paging_ask(machine, trace, event, &concerned));
+        if (concerned) {
+            records += people;
+        }
+    }
+    return WP_OK;
+}
+
+int wp_stat_team_changed(
+    struct wp_machine *machine, const struct wp_team *team, char *const *users, size_t count, bool joined)
+{
+    char address[WP_ADDRESS_SIZE];
+    wp_address_format(WP_ADDRESS_TEAM, team->name, address);
+    const struct wp_page_event event = {
+        WP_ON_TEAM_CHANGED, .team = {address, team->created_ms, {.count = count, .many = users}, joined}};
+    return change_apply(machine, &event, count);
+}
+
+int wp_stat_holder_changed(struct wp_machine *machine, const Wp__RecordRole *role, const char *former)
+{
+    char address[WP_ADDRESS_SIZE];
+    wp_address_format(WP_ADDRESS_ROLE, role->role, address);
+    const struct wp_page_event event = {
+        WP_ON_HOLDER_CHANGED, .hand_over = {address, role->created_ms, role->holder, former}};
+    return change_apply(machine, &event, 1);
+}
+
+struct wp_stat_totals wp_machine_stat_totals(const struct wp_machine *machine, uint64_t now_ms)
+{
+    struct wp_stat_totals totals = {0};
+    for (const struct wp_trace *trace = TAILQ_FIRST(&machine->traces.open); trace;
+        trace = TAILQ_NEXT(trace, open)) {
+        const struct wp_page *page = &trace->page;
+        uint64_t age_ms = now_ms - MIN(now_ms, page->timer.started_ms);
+        if (page->timer.started_ms && wp_page_is_stat(page) && age_ms < page->head.rules->alarm_ms) {
+            totals.overdue += wp_page_overdue(page->state);
+            totals.oldest_ms = MAX(totals.oldest_ms, age_ms);
+        }
+    }
+    return totals;
+}
+
+void wp_machine_unacknowledged_each(const struct wp_machine *machine, uint64_t since_ms,
+    void (*each)(void *context, uint64_t mailbox, uint64_t queued_ms), void *context)
+{
+    for (const struct wp_trace *trace = TAILQ_LAST(&machine->traces.open, wp_trace_list); trace;
+        trace = TAILQ_PREV(trace, wp_trace_list, open)) {
+        const struct wp_parties *parties = &trace->page.parties;
+        for (uint32_t i = 0; wp_page_is_stat(&trace->page) && i < parties->contact_count; i++) {
+            const struct wp_party_contact *contact = &parties->contacts[i];
+            if (contact->time_ms < since_ms || !wp_contact_awaits_answer(parties, contact)) {
+                continue;
+            }
+            const struct wp_mailbox *mailbox = wp_machine_user(machine, wp_text_slice(contact->person));
+            if (mailbox) {
+                each(context, mailbox->number, contact->time_ms);
+            }
+        }
+    }
+}

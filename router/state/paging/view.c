@@ -1,0 +1,181 @@
+/* Answers a page's questions from the shard's tables. Nothing here changes them. */
+#include "router/state/paging/view.h"
+
+#include <stdlib.h>
+
+#include "base/assert.h"
+#include "base/error.h"
+#include "router/state/outbox.h"
+#include "router/state/paging/held.h"
+#include "router/state/paging/notice.h"
+#include "router/state/roles.h"
+#include "router/state/teams.h"
+#include "router/state/users.h"
+
+static uint32_t shard_of(void *context, const char *name)
+{
+    const struct wp_paging_view *view = context;
+    return wp_machine_shard_of(view->machine, wp_text_slice(name));
+}
+
+/* Returns NULL if none is usable. */
+static const struct wp_device *newest_device(const struct wp_mailbox *mailbox)
+{
+    for (uint32_t i = mailbox->device_count; i-- > 0;) { /* They ascend by number. */
+        if (wp_device_usable(mailbox->devices[i])) {
+            return mailbox->devices[i];
+        }
+    }
+    return NULL;
+}
+
+static bool can_acknowledge(const struct wp_mailbox *mailbox)
+{
+    for (uint32_t i = 0; i < mailbox->device_count; i++) {
+        if (mailbox->devices[i]->acknowledges && wp_device_usable(mailbox->devices[i])) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static enum wp_page_user_kind kind_of(const struct wp_machine *machine, const struct wp_mailbox *mailbox)
+{
+    if (mailbox->kind == WP_USER_PERSON) {
+        return WP_PAGE_USER_PERSON;
+    }
+    if (mailbox->kind == WP_USER_AWAITED || wp_mailbox_undecided(machine, mailbox)) {
+        return WP_PAGE_USER_UNDECIDED;
+    }
+    return WP_PAGE_USER_INTEGRATION;
+}
+
+static struct wp_page_user user_find(void *context, const char *name)
+{
+    const struct wp_paging_view *view = context;
+    const struct wp_mailbox *mailbox = wp_machine_user(view->machine, wp_text_slice(name));
+    if (!mailbox) {
+        return (struct wp_page_user){.kind = WP_PAGE_USER_UNKNOWN};
+    }
+    struct wp_page_user user = {.kind = kind_of(view->machine, mailbox),
+        .deactivated = mailbox->deactivated_ms != 0,
+        .can_acknowledge = can_acknowledge(mailbox),
+        .has_prekey = wp_mailbox_has_prekey(mailbox),
+        .reused_ms = mailbox->reused_ms};
+    const struct wp_device *device = newest_device(mailbox);
+    if (device) {
+        user.device = device->name;
+        user.device_created_ms = device->created_ms;
+    }
+    return user;
+}
+
+static int team_find(void *context, const char *name, struct wp_page_team *ret_team)
+{
+    struct wp_paging_view *view = context;
+    const struct wp_team *team = wp_machine_team_or_group(view->machine, wp_text_slice(name));
+    if (!team) {
+        *ret_team = (struct wp_page_team){.exists = false};
+        return WP_OK;
+    }
+    free((void *)view->members);
+    view->members = wp_team_names(view->machine, team);
+    if (!view->members) {
+        return WP_E_NOMEM;
+    }
+    *ret_team = (struct wp_page_team){.exists = true,
+        .is_group = team->group != NULL,
+        .had_person = team->had_person,
+        .members = {.count = team->member_count, .many = view->members}};
+    return WP_OK;
+}
+
+static const Wp__RecordRole *role_find(void *context, const char *name)
+{
+    const struct wp_paging_view *view = context;
+    const struct wp_rota *rota = wp_machine_role(view->machine, name);
+    if (!rota) {
+        return NULL;
+    }
+    return rota->role;
+}
+
+static struct wp_page_nominee nominee_of(const struct wp_cover *cover)
+{
+    return (struct wp_page_nominee){cover->address, cover->named_ms};
+}
+
+static struct wp_page_covers covers_find(void *context, const char *address)
+{
+    const struct wp_paging_view *view = context;
+    const struct wp_covers *covers = wp_machine_covers(view->machine, address);
+    return (struct wp_page_covers){.chosen = nominee_of(&covers->chosen),
+        .standing = nominee_of(&covers->standing),
+        .in_effect = nominee_of(wp_cover_in_effect(covers))};
+}
+
+static bool has_key_part(void *context, const char *person)
+{
+    const struct wp_paging_view *view = context;
+    const struct wp_mailbox *mailbox = wp_machine_user(view->machine, wp_text_slice(person));
+    WP_ASSERT(mailbox);
+    const struct wp_device *device = newest_device(mailbox);
+    struct wp_key_parts parts;
+    return device && wp_held_read(view->machine, view->trace, &parts) &&
+           wp_held_part(&parts, mailbox, device);
+}
+
+/* Whether the row is the page, a resend of it or its notice. */
+static bool row_carries(
+    const struct wp_machine *machine, const struct wp_page *page, const struct wp_row *row)
+{
+    if (!wp_slice_equal(wp_intern_name(&machine->intern, row->sender), wp_text_slice(page->head.sender))) {
+        return false;
+    }
+    if (memcmp(row->id, page->head.id, WP_UUID_SIZE) == 0) {
+        return !row->receipt_state || row->receipt_state == WP_ROW_NOTICE;
+    }
+    if (row->receipt_state || !wp_page_has(page, WP_STEP_RESEND_ASKED)) {
+        return false;
+    }
+    const struct wp_trace *resend = wp_trace_newest(machine, row->id);
+    return resend && resend->page.head.is_resend &&
+           memcmp(resend->page.head.resends, page->head.id, WP_UUID_SIZE) == 0;
+}
+
+static bool is_queued(void *context, const char *person)
+{
+    const struct wp_paging_view *view = context;
+    const struct wp_mailbox *mailbox = wp_machine_user(view->machine, wp_text_slice(person));
+    WP_ASSERT(mailbox);
+    const struct wp_device *device = newest_device(mailbox);
+    const struct wp_lane *rows = &mailbox->lanes[WP__LANE__STAT];
+    for (uint32_t index = rows->count; device && index-- > 0;) {
+        const struct wp_row *row = wp_lane_row(rows, index);
+        if (row_carries(view->machine, &view->trace->page, row) &&
+            wp_cursor_owing(&device->cursors[WP__LANE__STAT], row->sequence) != WP_SETTLED) {
+            return true;
+        }
+    }
+    return false;
+}
+
+struct wp_page_world wp_paging_world(struct wp_paging_view *view)
+{
+    static const struct wp_page_view answers = {.shard_of = shard_of,
+        .user = user_find,
+        .team = team_find,
+        .role = role_find,
+        .covers = covers_find,
+        .has_key_part = has_key_part,
+        .is_queued = is_queued};
+    struct wp_machine *machine = view->machine;
+    return (struct wp_page_world){.now_ms = machine->time_ms,
+        .shard = machine->shard,
+        .shard_count = machine->outbox.peer_count,
+        .deadline_s = machine->limits.stat_deadline_s,
+        .last_resort = machine->limits.default_cover,
+        .names = &machine->intern,
+        .view = &answers,
+        .context = view};
+}
