@@ -55,6 +55,7 @@ foreach(bug VOID_LINK_NOT_STORED REVOCATION_NOT_STORED)
   wp_bug_test(test_machine_bug_${bug} ${bug} COMMAND test_machine_withdraw_bugs)
 endforeach()
 
+wp_fuzz(page_signal LINK wp_machine)
 wp_fuzz(journal LINK wp_router dep_sodium)
 wp_fuzz(machine SOURCES unit/router/machine_*.c LINK wp_machine_tiny wp_machine wp_sim_store dep_cmocka)
 target_compile_definitions(fuzz_machine PRIVATE MODEL_MESSAGES=20000u)
@@ -89,4 +90,17 @@ foreach(bug ALARM_REPEATED DEADLINE_EARLY LAST_RESORT_SKIPPED DISPLAY_SETTLES_ST
     STEPS_OUTLAST_ANSWER PARTS_OUTLIVE_PAGE HAND_OVER_STOPS_DEADLINE VACANT_DURING_HAND_OVER OVERDUE_NOT_HANDED_OVER
     NOTICE_ENDS_STAT)
   wp_bug_test(test_machine_replay_bug_${bug} ${bug} COMMAND test_machine_replay_bugs)
+endforeach()
+
+# Every order of a page's events in a small world (explore/README.md).
+wp_test_program(wardpost-explore SOURCES explore/*.c LINK wp_machine)
+set(explore_bound 3)
+if(WP_ASAN OR WP_TSAN OR WP_COVERAGE)
+  set(explore_bound 2)
+endif()
+wp_test(test_page_explore COMMAND wardpost-explore ${explore_bound})
+wp_with_bugs(wardpost-explore wp_machine)
+foreach(bug ALARM_REPEATED DEADLINE_EARLY LAST_RESORT_SKIPPED RECALL_STAYS_AT_HOME ROLE_STEP_EARLY ROLE_STEP_REPEATED
+    STEPS_OUTLAST_ANSWER HAND_OVER_STOPS_DEADLINE VACANT_DURING_HAND_OVER OVERDUE_NOT_HANDED_OVER NOTICE_ENDS_STAT)
+  wp_bug_test(test_page_explore_bug_${bug} ${bug} COMMAND wardpost-explore_bugs 2)
 endforeach()

@@ -13,13 +13,15 @@ import sys
 # What programs say at their end. Seeded bugs have breaches, and do not count.
 TOLD = {
     "simulated clusters": r"^(?P<number>\d+) seeds, 0 breaches;.* (?P<seconds>[\d.]+) s, [\d.]+ seeds/s$",
+    "states of a page": r"^explored (?P<number>\d+) states of a page ",
     "crash images": r"^reached: (?P<number>\d+) crash images .* lives, (?P<rate>\d+) a second, 0 breaches$",
     "inputs of fuzz corpora": r"^replayed (?P<number>\d+) inputs$",
     "new inputs of fuzzing": r"^Done (?P<number>\d+) runs in (?P<seconds>\d+) second",
 }
 # The least that each effort must reach. Other efforts may skip tests for lack of something on the machine.
 EFFORTS = ("ci", "soak")
-LEAST = {"simulated clusters": (500, 2000), "crash images": (500, 5000), "inputs of fuzz corpora": (1, 1), "new inputs of fuzzing": (1, 1),
+LEAST = {"simulated clusters": (500, 2000), "states of a page": (1000000, 1000000),
+         "crash images": (500, 5000), "inputs of fuzz corpora": (1, 1), "new inputs of fuzzing": (1, 1),
          "processes killed under load": (60, 100), "partitions": (6, 10), "rounds of chaos": (12, 30),
          "messages under ThreadSanitizer": (1000, 1000)}
 

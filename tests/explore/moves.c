@@ -1,0 +1,275 @@
+/* The moves. Each changes the model, and gives the page the events that the shard's state machine would.
+ * Nothing prevents a move from being repeated. */
+#include "tests/explore/moves.h"
+
+#include <sys/param.h>
+
+#include "base/error.h"
+#include "tests/explore/oracle.h"
+
+#define NOWHERE SHARDS
+
+static uint32_t shard_if(bool possible, uint32_t shard)
+{
+    if (!possible) {
+        return NOWHERE;
+    }
+    return shard;
+}
+
+static uint64_t due_ms(const struct world *world, uint32_t shard)
+{
+    if (!world->pages[shard]) {
+        return UINT64_MAX;
+    }
+    return wp_page_due_ms(world->pages[shard]);
+}
+
+static uint32_t at_home(const struct world *world, uint32_t subject)
+{
+    (void)world;
+    (void)subject;
+    return HOME;
+}
+
+static void submit(struct world *world, uint32_t subject)
+{
+    (void)subject;
+    if (!world->pages[HOME]) {
+        world->history.round_ms = world->now_ms;
+    }
+    entry_submit();
+}
+
+static uint32_t signal_where(const struct world *world, uint32_t shard)
+{
+    return shard_if(world->inbox[shard].count > 0, shard);
+}
+
+static void signal_arrive(struct world *world, uint32_t shard)
+{
+    (void)world;
+    (void)shard;
+    entry_receive();
+}
+
+static void transfer_arrive(struct world *world, uint32_t shard)
+{
+    (void)world;
+    (void)shard;
+    while (entry_receive()) {
+    }
+}
+
+/* Timers that are due may fire in any order, but time does not pass one. Signals may take any time. */
+static uint32_t timer_where(const struct world *world, uint32_t shard)
+{
+    uint64_t own_ms = due_ms(world, shard), other_ms = due_ms(world, 1 - shard);
+    return shard_if(own_ms != UINT64_MAX && own_ms <= MAX(other_ms, world->now_ms), shard);
+}
+
+static void timer_fire(struct world *world, uint32_t shard)
+{
+    uint64_t time_ms = due_ms(world, shard);
+    world->now_ms = MAX(world->now_ms, time_ms);
+    entry_apply(&(struct wp_page_event){.kind = WP_ON_TIME});
+}
+
+static uint32_t any_shard(const struct world *world, uint32_t shard)
+{
+    (void)world;
+    return shard;
+}
+
+static void timer_repeat(struct world *world, uint32_t shard)
+{
+    (void)world;
+    (void)shard;
+    entry_apply(&(struct wp_page_event){.kind = WP_ON_TIME});
+}
+
+static uint32_t fetch_where(const struct world *world, uint32_t person)
+{
+    return shard_if(world->queued[person], person_shard(person));
+}
+
+static void phone_fetch(struct world *world, uint32_t person)
+{
+    unsigned queued = world->queued[person];
+    world->shown[person] |= queued;
+    world->queued[person] = 0;
+    if (queued & HAS_MESSAGE) {
+        entry_apply(
+            &(struct wp_page_event){WP_ON_DELIVERED, .delivered = {person_names[person], "phone", false}});
+    }
+    if (queued & HAS_NOTICE) {
+        entry_apply(
+            &(struct wp_page_event){WP_ON_DELIVERED, .delivered = {person_names[person], "phone", true}});
+    }
+}
+
+static uint32_t answer_where(const struct world *world, uint32_t person)
+{
+    return shard_if(world->queued[person] || world->shown[person], person_shard(person));
+}
+
+static void answer(struct world *world, uint32_t person, enum wp_page_answer_kind kind)
+{
+    phone_fetch(world, person);
+    bool has_read = world->shown[person] & HAS_TEXT;
+    if (kind == WP_ANSWER_ACKNOWLEDGE && has_read) {
+        world->history.readers |= BIT(person);
+    } else {
+        world->history.passed |= BIT(person);
+    }
+    oracle_observe(world);
+    entry_apply(&(struct wp_page_event){WP_ON_ANSWER,
+        .answer = {kind, person_names[person], "phone", world->phone_ms[person], .opened = has_read}});
+}
+
+static void acknowledge(struct world *world, uint32_t person)
+{
+    answer(world, person, WP_ANSWER_ACKNOWLEDGE);
+}
+
+static void decline(struct world *world, uint32_t person)
+{
+    answer(world, person, WP_ANSWER_DECLINE);
+}
+
+static void recall(struct world *world, uint32_t subject)
+{
+    (void)subject;
+    world->history.recalled = true;
+    entry_apply(&(struct wp_page_event){WP_ON_RECALL, .recall.reason = WP_RECALL_PERSON});
+}
+
+static void operator_close(struct world *world, uint32_t subject)
+{
+    (void)subject;
+    world->history.closed = true;
+    entry_apply(&(struct wp_page_event){.kind = WP_ON_CLOSE});
+}
+
+/* A shard gives changes of people only to its active pages. */
+static void change_apply(const struct world *world, uint32_t shard, const struct wp_page_event *event)
+{
+    if (world->pages[shard] && wp_page_is_active(world->pages[shard])) {
+        entry_apply(event);
+    }
+}
+
+static uint32_t hand_over_where(const struct world *world, uint32_t person)
+{
+    return shard_if(person != world->holder && (person == ANN || person == BOB || person == NOBODY), HOME);
+}
+
+static void hand_over(struct world *world, uint32_t person)
+{
+    Wp__RoleEntry holder = WP__ROLE_ENTRY__INIT;
+    struct wp_page_event event = {WP_ON_HOLDER_CHANGED, .hand_over = {.address = ROLE, .former = ""}};
+    if (world->holder != NOBODY) {
+        event.hand_over.former = person_names[world->holder];
+    }
+    if (person != NOBODY) {
+        holder.address = wp_lend_text(person_names[person]);
+        event.hand_over.holder = &holder;
+    }
+    world->holder = (uint8_t)person;
+    oracle_observe(world);
+    change_apply(world, HOME, &event);
+}
+
+static uint32_t membership_where(const struct world *world, uint32_t person)
+{
+    (void)world;
+    return shard_if(person == CAL || person == DEE, TEAM_SHARD);
+}
+
+static void membership_change(struct world *world, uint32_t person)
+{
+    world->members ^= BIT(person);
+    oracle_observe(world);
+    const struct wp_page_event event = {WP_ON_TEAM_CHANGED,
+        .team = {TEAM, 0, wp_page_people_one(person_names[person]), .joined = world->members & BIT(person)}};
+    change_apply(world, TEAM_SHARD, &event);
+}
+
+static uint32_t staff_where(const struct world *world, uint32_t person)
+{
+    return shard_if(!(world->left & BIT(person)), person_shard(person));
+}
+
+/* The message itself comes back with `error`. A notice passes to the next phone, without the text. */
+static void phone_remove(struct world *world, uint32_t person, int error)
+{
+    change_apply(world, person_shard(person),
+        &(struct wp_page_event){WP_ON_DEVICES_CHANGED, .party.person = person_names[person]});
+    if (world->queued[person] & HAS_MESSAGE) {
+        entry_lose(person, error);
+    }
+    world->queued[person] &= HAS_NOTICE;
+    world->shown[person] = 0;
+}
+
+static void leave(struct world *world, uint32_t person)
+{
+    world->left |= BIT(person);
+    oracle_observe(world);
+    phone_remove(world, person, WP_E_UNKNOWN_RECIPIENT);
+    world->queued[person] = 0;
+}
+
+static uint32_t replace_where(const struct world *world, uint32_t person)
+{
+    return shard_if(has_key_part(world, person), person_shard(person));
+}
+
+/* The new phone has the old one's name. It is younger than all that went before, and older than what follows.
+ */
+static void phone_replace(struct world *world, uint32_t person)
+{
+    world->phone_ms[person] = world->now_ms++;
+    phone_remove(world, person, WP_E_STALE_DEVICES);
+}
+
+const struct move moves[] = {
+    {"the nurse submits the STAT", ONCE, false, at_home, submit},
+    {"the signals of one entry arrive at shard", FOR_SHARDS, true, signal_where, transfer_arrive},
+    {"a timer fires at shard", FOR_SHARDS, true, timer_where, timer_fire},
+    {"a transfer is split, and one signal arrives at shard", FOR_SHARDS, false, signal_where, signal_arrive},
+    {"the command for timers is repeated at shard", FOR_SHARDS, false, any_shard, timer_repeat},
+    {"it is fetched by the phone of", FOR_PEOPLE, false, fetch_where, phone_fetch},
+    {"it is acknowledged by", FOR_PEOPLE, false, answer_where, acknowledge},
+    {"it is declined by", FOR_PEOPLE, false, answer_where, decline},
+    {"the nurse recalls it", ONCE, false, at_home, recall},
+    {"an operator closes it", ONCE, false, at_home, operator_close},
+    {"the role passes to", FOR_PEOPLE_OR_NOBODY, false, hand_over_where, hand_over},
+    {"the team is left or joined by", FOR_PEOPLE, false, membership_where, membership_change},
+    {"the hospital is left by", FOR_PEOPLE, false, staff_where, leave},
+    {"a new phone is given to", FOR_PEOPLE, false, replace_where, phone_replace},
+    {0},
+};
+
+uint32_t move_subject_count(const struct move *move)
+{
+    static const uint32_t counts[] = {
+        [ONCE] = 1, [FOR_SHARDS] = SHARDS, [FOR_PEOPLE] = PEOPLE, [FOR_PEOPLE_OR_NOBODY] = PEOPLE + 1};
+    return counts[move->subjects];
+}
+
+void move_play(struct world *world, const struct move *move, uint32_t subject, uint32_t shard)
+{
+    entry_begin(world, shard);
+    move->play(world, subject);
+    entry_end();
+    bool waits = false, resends = false;
+    for (uint32_t i = 0; i < SHARDS; i++) {
+        if (world->inbox[i].count > 0) {
+            return;
+        }
+        waits = waits || due_ms(world, i) != UINT64_MAX;
+        resends = resends || (world->pages[i] && world->pages[i]->timer.resend_ms);
+    }
+    oracle_at_rest(world, waits, resends);
+}

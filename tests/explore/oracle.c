@@ -1,0 +1,139 @@
+/* The oracle knows what people did, what was queued for them, their receipts, and the escalations in the
+ * operator's trace. Of a page it reads only what the alarm shows to operators. */
+#include "tests/explore/oracle.h"
+
+#include <string.h>
+
+#define LATE_MS_MAX PEOPLE /* Each new phone takes a millisecond, during which a timer may come due. */
+
+const char *oracle_breach;
+
+static void require(bool holds, const char *otherwise)
+{
+    if (!holds && !oracle_breach) {
+        oracle_breach = otherwise;
+    }
+}
+
+/* Those whose turn it is, or would be, in this round. */
+static unsigned round_people(const struct world *world, uint32_t round)
+{
+    if (round == 0) {
+        return BIT(world->holder) & ~BIT(NOBODY);
+    }
+    if (strcmp(round_addresses[round], TEAM) == 0) {
+        return world->members;
+    }
+    return BIT(person_named(round_addresses[round]));
+}
+
+static unsigned can_answer(const struct world *world, uint32_t round)
+{
+    return round_people(world, round) & ~(unsigned)(world->left | world->history.passed);
+}
+
+void oracle_observe(struct world *world)
+{
+    struct history *history = &world->history;
+    for (uint32_t round = 0; round <= history->rounds; round++) {
+        history->turn_came |= round_people(world, round);
+    }
+    /* A hand-over must not open a gap. But the home cannot know of a member who is just joining elsewhere. */
+    unsigned able = can_answer(world, history->rounds);
+    if (history->rounds > 0 || !able) {
+        history->steady &= able;
+    }
+}
+
+void oracle_round(struct world *world, const char *address)
+{
+    struct history *history = &world->history;
+    if (history->rounds + 1U == ROUNDS || strcmp(address, round_addresses[history->rounds + 1]) != 0) {
+        require(false, "a step fires out of order");
+        return;
+    }
+    require(!history->sender_saw_end, "a step fires after the sender has read that the STAT has ended");
+    require(history->sender_saw_overdue, "a step fires, and the sender does not read that it is overdue");
+    uint64_t due_ms = history->round_ms + UINT64_C(1000) * round_wait_s[history->rounds];
+    require(world->now_ms >= due_ms || !history->steady, "a step fires early, while somebody can answer");
+    require(world->now_ms <= due_ms + LATE_MS_MAX, "a step fires late");
+    history->rounds++;
+    history->round_ms = world->now_ms;
+    history->steady = UINT8_MAX;
+    oracle_observe(world);
+}
+
+void oracle_queued(struct world *world, enum person person)
+{
+    require(world->history.turn_came & BIT(person), "somebody gets it before their turn");
+    require(!(world->left & BIT(person)), "somebody who has left gets it");
+    world->history.rung |= BIT(person);
+    world->history.silenced &= ~BIT(person);
+}
+
+/* Whether the receipt says that the STAT has ended. It must then be true. */
+static bool end_check(const struct history *history, Wp__ReceiptState state, const char *name)
+{
+    switch (state) {
+    case WP__RECEIPT_STATE__ACKNOWLEDGED:
+    case WP__RECEIPT_STATE__ACKNOWLEDGED_COVER:
+        require(history->readers & BIT(person_named(name)),
+            "it is called acknowledged by somebody who did not read it");
+        return true;
+    case WP__RECEIPT_STATE__CLOSED_ROLE:
+        require(history->closed, "it is called closed, and no operator has asked");
+        return true;
+    case WP__RECEIPT_STATE__RECALLED:
+        require(history->recalled, "it is called recalled, and its sender has not asked");
+        return true;
+    default:
+        require(state != WP__RECEIPT_STATE__ACKNOWLEDGED_DELIVERY, "a delivery settles a STAT for people");
+        return false;
+    }
+}
+
+void oracle_receipt(
+    struct world *world, const char *user, Wp__ReceiptState state, const char *name, int error)
+{
+    struct history *history = &world->history;
+    bool ends = !error && end_check(history, state, name);
+    if (strcmp(user, SENDER) != 0) {
+        history->silenced |= (unsigned)ends << person_named(user);
+        return;
+    }
+    history->sender_saw_end |= ends;
+    if (state == WP__RECEIPT_STATE__OVERDUE_ROLE) {
+        require(!history->sender_saw_overdue, "the sender reads twice that it is overdue");
+        require(!history->sender_saw_end, "the sender reads that it is overdue after it has ended");
+        history->sender_saw_overdue = true;
+    }
+}
+
+/* Whether all these people have something of it on their present phones, or queued for them. */
+static bool all_have_it(const struct world *world, unsigned people)
+{
+    for (enum person person = 0; person < PEOPLE; person++) {
+        if (people & BIT(person) && !world->queued[person] && !world->shown[person]) {
+            return false;
+        }
+    }
+    return true;
+}
+
+void oracle_at_rest(const struct world *world, bool waits, bool resends)
+{
+    const struct history *history = &world->history;
+    bool alarm = wp_page_overdue(world->pages[HOME]->state);
+    if (history->readers || history->recalled || history->closed) {
+        require(history->sender_saw_end, "it has ended, and the sender does not know");
+        require(!(history->rung & ~history->silenced), "it has ended, and somebody's phone goes on ringing");
+        require(!alarm && !waits, "it has ended, and its alarm or a deadline stays");
+        return;
+    }
+    require(alarm == history->sender_saw_overdue, "the sender and the alarm disagree");
+    require(waits || (alarm && history->rounds + 1U == ROUNDS), "it stands still before the last resort");
+    for (uint32_t round = 0; round <= history->rounds && !resends; round++) {
+        require(all_have_it(world, can_answer(world, round)),
+            "it is open, and somebody whose turn has come lacks it");
+    }
+}

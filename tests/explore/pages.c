@@ -1,0 +1,120 @@
+/* A page's names are interned, so copies share them and hashes take their addresses.
+ *
+ * A hash leaves out the times of contacts, calls and outcomes. A page compares them only with the time at
+ * which a name was reused, which never happens in the small world. */
+#include "tests/explore/pages.h"
+
+#include <stdlib.h>
+#include <string.h>
+#define XXH_INLINE_ALL
+#include <xxhash.h>
+
+#include "base/assert.h"
+
+_Static_assert(sizeof(void *) != 8 || sizeof(struct wp_page) == 384,
+    "A new member of a page must be copied and hashed here.");
+
+static void *bytes_copy(const void *bytes, size_t size)
+{
+    if (size == 0) {
+        return NULL;
+    }
+    void *copy = malloc(size);
+    WP_ASSERT(copy);
+    return memcpy(copy, bytes, size);
+}
+
+#define ARRAY_COPY(items, count, capacity)                                                                   \
+    ((items) = bytes_copy((const void *)(items), (count) * sizeof *(items)), (capacity) = (count))
+
+struct wp_page *page_make(const struct wp_page_head *head, bool is_home)
+{
+    struct wp_page page;
+    wp_page_init(&page, head, is_home);
+    return bytes_copy(&page, sizeof page);
+}
+
+struct wp_page *page_copy(const struct wp_page *page)
+{
+    struct wp_page *copy = bytes_copy(page, sizeof *page);
+    struct wp_parties *parties = &copy->parties;
+    struct wp_page_chain *chain = &copy->chain;
+    ARRAY_COPY(parties->items, parties->count, parties->capacity);
+    ARRAY_COPY(parties->contacts, parties->contact_count, parties->contact_capacity);
+    ARRAY_COPY(parties->devices, parties->device_count, parties->device_capacity);
+    ARRAY_COPY(chain->plan, chain->plan_count, chain->plan_capacity);
+    ARRAY_COPY(chain->covers, chain->cover_count, chain->cover_capacity);
+    ARRAY_COPY(chain->reports, chain->report_count, chain->report_capacity);
+    ARRAY_COPY(copy->peers, copy->peer_count, copy->peer_capacity);
+    ARRAY_COPY(copy->calls, copy->call_count, copy->call_capacity);
+    return copy;
+}
+
+void page_free(struct wp_page *page)
+{
+    if (page) {
+        wp_page_fini(page);
+        free(page);
+    }
+}
+
+#define WORDS(...)                                                                                           \
+    (const uint64_t[])                                                                                       \
+    {                                                                                                        \
+        __VA_ARGS__                                                                                          \
+    }
+#define HASH(seed, ...) XXH3_64bits_withSeed(WORDS(__VA_ARGS__), sizeof(WORDS(__VA_ARGS__)), seed)
+#define NAME(name) ((uintptr_t)(name))
+
+/* The order of parties and devices means nothing, so their hashes are added. */
+static uint64_t parties_hash(const struct wp_parties *parties)
+{
+    uint64_t hash = parties->resends_from;
+    for (uint32_t i = 0; i < parties->contact_count; i++) {
+        const struct wp_party_contact *contact = &parties->contacts[i];
+        hash = HASH(hash, NAME(contact->person), contact->kind, contact->standing, contact->round);
+    }
+    for (uint32_t i = 0; i < parties->count; i++) {
+        const struct wp_party *party = &parties->items[i];
+        hash += HASH(1, NAME(party->name), party->refused_ms, (uint64_t)party->refusal, party->removed,
+            party->expired, party->declined, party->acknowledged_notice);
+    }
+    for (uint32_t i = 0; i < parties->device_count; i++) {
+        const struct wp_party_device *device = &parties->devices[i];
+        hash += HASH(2, NAME(device->person), NAME(device->name), device->text_ms, device->notice_ms,
+            device->cover_notice_ms, device->released_ms != 0);
+    }
+    return hash;
+}
+
+/* The plan is the same in every world. */
+static uint64_t chain_hash(const struct wp_page_chain *chain)
+{
+    uint64_t hash = HASH(3, NAME(chain->next.address), chain->awaited, (uint64_t)chain->shards_missing,
+        chain->best, chain->skipped);
+    for (uint32_t i = 0; i < chain->cover_count; i++) {
+        hash = HASH(hash, NAME(chain->covers[i]));
+    }
+    for (uint32_t i = 0; i < chain->report_count; i++) {
+        hash += HASH(4, chain->reports[i].shard, chain->reports[i].ability);
+    }
+    return hash;
+}
+
+/* The number of steps is left out. It limits only the refused submits that are recorded. */
+uint64_t page_hash(const struct wp_page *page)
+{
+    const struct wp_page_timer *timer = &page->timer;
+    uint64_t hash = HASH(5, page->state, page->rank, page->kinds, page->has_outcome, page->outcome.kind,
+        NAME(page->outcome.name), timer->started_ms, timer->escalate_ms, timer->resend_ms, timer->planned_ms,
+        timer->since_ms, NAME(page->first_reached), NAME(page->first_person_reached), page->called_round,
+        page->has_reported, page->reported_round, page->reported, parties_hash(&page->parties),
+        chain_hash(&page->chain));
+    for (uint32_t i = 0; i < page->peer_count; i++) {
+        hash = HASH(hash, page->peers[i].shard, page->peers[i].for_covers);
+    }
+    for (uint32_t i = 0; i < page->call_count; i++) {
+        hash = HASH(hash, NAME(page->calls[i].address), page->calls[i].round);
+    }
+    return hash;
+}

@@ -1,0 +1,398 @@
+/* The view and the effects of router/page, for the small world. Every signal and every stored step passes
+ * through the product's codec. */
+#include "tests/explore/world.h"
+
+#include <string.h>
+#include <xxhash.h>
+
+#include "base/assert.h"
+#include "base/error.h"
+#include "router/page/codec.h"
+#include "tests/explore/oracle.h"
+#include "tests/explore/pages.h"
+
+#define FIRST_PHONE_MS 1U
+#define SENT_MS 1000U
+#define SIGNAL_KINDS_MAX 32768U /* Different signals in one search. */
+#define SENT_WITH_NEXT 0x8000U  /* A flag in a signal's id. */
+#define REVIEWS_MAX 16U
+
+const char *const person_names[PEOPLE] = {"ann", "bob", "cal", "dee", "desk"};
+const char *const round_addresses[ROUNDS] = {ROLE, TEAM, "bob", "desk"};
+const uint32_t round_wait_s[ROUNDS - 1] = {60, 90, 120}; /* The last is the policy's deadline. */
+
+static const struct wp_page_head head = {.sender = SENDER,
+    .address = ROLE,
+    .rules = &wp_page_rules_level_3,
+    .time_ms = SENT_MS,
+    .lane = WP__LANE__STAT,
+    .resendable = true};
+
+/* Each different signal is kept once, at the place of its hash. */
+static struct {
+    uint64_t hash;
+    Wp__TraceSignal *message;
+} signals[SIGNAL_KINDS_MAX];
+
+static struct wp_intern names;
+static struct wp_page_effects effects;
+
+static struct {
+    struct world *world;
+    uint32_t shard;
+    bool notice_has_text, in_review, has_sent;
+    uint32_t review_count;
+    const char *reviews[REVIEWS_MAX];
+} entry;
+
+uint32_t person_shard(enum person person)
+{
+    return person == BOB || person == DEE;
+}
+
+enum person person_named(const char *name)
+{
+    enum person person = 0;
+    while (person < PEOPLE && strcmp(person_names[person], name) != 0) {
+        person++;
+    }
+    return person;
+}
+
+bool has_key_part(const struct world *world, enum person person)
+{
+    return person != NOBODY && world->phone_ms[person] == FIRST_PHONE_MS && !(world->left & BIT(person));
+}
+
+static uint32_t view_shard_of(void *context, const char *name)
+{
+    (void)context;
+    if (strcmp(name, &ROLE[1]) == 0) {
+        return HOME + 1;
+    }
+    if (strcmp(name, &TEAM[1]) == 0) {
+        return TEAM_SHARD + 1;
+    }
+    return person_shard(person_named(name)) + 1;
+}
+
+static struct wp_page_user view_user(void *context, const char *name)
+{
+    const struct world *world = context;
+    enum person person = person_named(name);
+    WP_ASSERT(person != NOBODY && person_shard(person) == entry.shard);
+    if (world->left & BIT(person)) {
+        return (struct wp_page_user){WP_PAGE_USER_PERSON, .deactivated = true};
+    }
+    return (struct wp_page_user){WP_PAGE_USER_PERSON, .can_acknowledge = true, .has_prekey = true,
+        .device = "phone", .device_created_ms = world->phone_ms[person]};
+}
+
+static int view_team(void *context, const char *name, struct wp_page_team *ret_team)
+{
+    static char *members[PEOPLE];
+    const struct world *world = context;
+    WP_ASSERT(strcmp(name, &TEAM[1]) == 0 && entry.shard == TEAM_SHARD);
+    *ret_team = (struct wp_page_team){.exists = true, .had_person = true, .members.many = members};
+    for (enum person person = 0; person < PEOPLE; person++) {
+        if (world->members & BIT(person)) {
+            members[ret_team->members.count++] = wp_lend_text(person_names[person]);
+        }
+    }
+    return WP_OK;
+}
+
+static const Wp__RecordRole *view_role(void *context, const char *name)
+{
+    static Wp__RoleEntry entries[3], *steps[] = {&entries[1], &entries[2]};
+    static Wp__RecordRole role;
+    const struct world *world = context;
+    WP_ASSERT(strcmp(name, &ROLE[1]) == 0 && entry.shard == HOME);
+    for (uint32_t i = 0; i < 2; i++) {
+        steps[i]->address = wp_lend_text(round_addresses[i + 1]);
+        steps[i]->delay_s = round_wait_s[i];
+    }
+    role = (Wp__RecordRole){.steps = steps, .n_steps = 2};
+    if (world->holder != NOBODY) {
+        role.holder = &entries[0];
+        role.holder->address = wp_lend_text(person_names[world->holder]);
+    }
+    return &role;
+}
+
+static struct wp_page_covers view_covers(void *context, const char *address)
+{
+    (void)context;
+    (void)address;
+    return (struct wp_page_covers){{"", 0}, {"", 0}, {"", 0}};
+}
+
+static bool view_has_key_part(void *context, const char *person)
+{
+    const struct world *world = context;
+    return world->has_text[entry.shard] && has_key_part(world, person_named(person));
+}
+
+static bool view_is_queued(void *context, const char *person)
+{
+    const struct world *world = context;
+    return world->queued[person_named(person)];
+}
+
+struct world world_make(void)
+{
+    _Static_assert(offsetof(struct world, pages) == offsetof(struct world, unused) + 1, "It has no padding.");
+    wp_intern_init(&names);
+    struct world world;
+    memset(&world, 0, sizeof world);
+    world.now_ms = SENT_MS;
+    world.holder = ANN;
+    world.members = BIT(CAL) | BIT(DEE);
+    for (enum person person = 0; person < PEOPLE; person++) {
+        world.phone_ms[person] = FIRST_PHONE_MS;
+    }
+    world.history.steady = UINT8_MAX;
+    oracle_observe(&world);
+    return world;
+}
+
+uint64_t world_hash(const struct world *world)
+{
+    return XXH3_64bits(world, offsetof(struct world, pages));
+}
+
+static void signal_send(uint32_t shard, const struct wp_page_event *event, bool with_text)
+{
+    static Wp__RecordHeld text = WP__RECORD_HELD__INIT;
+    struct world *world = entry.world;
+    struct wp_page_signal signal;
+    uint8_t packed[512];
+    wp_page_signal_encode(&head, event, &signal);
+    if (with_text && world->has_text[entry.shard]) {
+        signal.message.held = &text;
+    }
+    size_t size = wp__trace_signal__pack(&signal.message, packed);
+    WP_ASSERT(size <= sizeof packed);
+    uint64_t hash = XXH3_64bits(packed, size);
+    uint32_t id = hash % SIGNAL_KINDS_MAX;
+    for (uint32_t tries = 0; signals[id].message && signals[id].hash != hash; tries++) {
+        WP_ASSERT(tries < SIGNAL_KINDS_MAX);
+        id = (id + 1) % SIGNAL_KINDS_MAX;
+    }
+    if (!signals[id].message) {
+        signals[id].hash = hash;
+        signals[id].message = wp__trace_signal__unpack(NULL, size, packed);
+    }
+    WP_ASSERT(shard != entry.shard && world->inbox[shard].count < SIGNALS_MAX);
+    if (entry.has_sent) {
+        world->inbox[shard].ids[world->inbox[shard].count - 1] |= SENT_WITH_NEXT;
+    }
+    world->inbox[shard].ids[world->inbox[shard].count++] = (uint16_t)id;
+    entry.has_sent = true;
+}
+
+static void people_send(const struct wp_page_effect *effect)
+{
+    const struct wp_page_people *all = &effect->send.event.people.list;
+    for (uint32_t shard = 0; shard < SHARDS; shard++) {
+        char *here[PEOPLE];
+        struct wp_page_event event = effect->send.event;
+        event.people.list = (struct wp_page_people){.many = here};
+        for (size_t i = 0; i < all->count; i++) {
+            char *name = wp_page_people_names(all)[i];
+            if (person_shard(person_named(name)) == shard) {
+                here[event.people.list.count++] = name;
+            }
+        }
+        if (event.people.list.count > 0 && shard == entry.shard) {
+            entry_apply(&event);
+        } else if (event.people.list.count > 0) {
+            signal_send(shard, &event, effect->send.with_text);
+        }
+    }
+}
+
+static void step_store(const struct wp_step *step)
+{
+    const Wp__Step stored = wp_step_encode(step);
+    struct wp_step loaded;
+    WP_ASSERT(wp_step_decode(&stored, &loaded) && loaded.kind == step->kind && loaded.round == step->round);
+    if (step->kind == WP_STEP_COVER) {
+        oracle_round(entry.world, step->name);
+    }
+}
+
+static void notice_queue(enum person person, bool as_message)
+{
+    struct world *world = entry.world;
+    bool with_text = entry.notice_has_text && has_key_part(world, person);
+    if (with_text) {
+        const struct wp_step released = {WP_STEP_RELEASED, .name = person_names[person], .device = "phone"};
+        entry_apply(&(struct wp_page_event){WP_ON_NOTE, .step = released});
+        world->queued[person] |= HAS_TEXT;
+    }
+    if (as_message) {
+        world->queued[person] |= HAS_MESSAGE;
+    } else {
+        world->queued[person] |= HAS_NOTICE;
+    }
+    oracle_queued(world, person);
+}
+
+static void notice_open(const struct wp_page_people *people)
+{
+    entry.notice_has_text = false;
+    for (size_t i = 0; i < people->count; i++) {
+        entry.notice_has_text |= view_has_key_part(entry.world, wp_page_people_names(people)[i]);
+    }
+}
+
+static void notice_offer(struct wp_page_event event)
+{
+    event.turn.has_text = entry.notice_has_text;
+    entry_apply(&event);
+}
+
+static void receipt_give(const struct wp_page_effect *effect)
+{
+    oracle_receipt(entry.world, effect->receipt.user, effect->receipt.state, effect->receipt.name,
+        effect->receipt.error);
+    if (effect->receipt.state == WP__RECEIPT_STATE__REFUSED) {
+        entry_lose(person_named(effect->receipt.name), effect->receipt.error);
+    }
+}
+
+static void effect_apply(const struct wp_page_effect *effect)
+{
+    switch (effect->kind) {
+    case WP_DO_STORE:
+        step_store(&effect->step);
+        break;
+    case WP_DO_RECEIPT:
+        receipt_give(effect);
+        break;
+    case WP_DO_REVIEW:
+        entry.in_review = true;
+        if (effect->review.person) {
+            WP_ASSERT(entry.review_count < REVIEWS_MAX);
+            entry.reviews[entry.review_count++] = effect->review.person;
+        }
+        break;
+    case WP_DO_RAISE:
+        entry_apply(&effect->event);
+        break;
+    case WP_DO_SEND:
+        signal_send(effect->send.shard - 1, &effect->send.event, effect->send.with_text);
+        break;
+    case WP_DO_SEND_PEOPLE:
+        people_send(effect);
+        break;
+    case WP_DO_KEEP_TEXT:
+        entry.world->has_text[entry.shard] = true;
+        break;
+    case WP_DO_WITHDRAW: /* The recall that follows removes a text that is spared. */
+        entry.world->queued[person_named(effect->withdraw.person)] = 0;
+        break;
+    case WP_DO_NOTICE_OPEN:
+        notice_open(&effect->notice.people);
+        break;
+    case WP_DO_NOTICE_OFFER:
+        notice_offer(effect->event);
+        break;
+    case WP_DO_NOTICE_QUEUE:
+        notice_queue(person_named(effect->queue.person), effect->queue.as_message);
+        break;
+    default:
+        WP_ASSERT(effect->kind == WP_DO_CONFIRM || effect->kind == WP_DO_NOTICE_CLOSE);
+        break;
+    }
+}
+
+void entry_begin(struct world *world, uint32_t shard)
+{
+    entry.world = world;
+    entry.shard = shard;
+    entry.in_review = entry.has_sent = false;
+    entry.review_count = 0;
+    if (world->pages[shard]) {
+        world->pages[shard] = page_copy(world->pages[shard]);
+    }
+}
+
+void entry_apply(const struct wp_page_event *event)
+{
+    static const struct wp_page_view view = {
+        view_shard_of, view_user, view_team, view_role, view_covers, view_has_key_part, view_is_queued};
+    struct wp_page *page = entry.world->pages[entry.shard];
+    if (!page) {
+        return;
+    }
+    const struct wp_page_world world = {.now_ms = entry.world->now_ms,
+        .shard = entry.shard + 1,
+        .shard_count = SHARDS,
+        .deadline_s = round_wait_s[ROUNDS - 2],
+        .last_resort = round_addresses[ROUNDS - 1],
+        .names = &names,
+        .view = &view,
+        .context = entry.world};
+    uint32_t first = effects.count;
+    WP_ASSERT(wp_page_handle(page, &world, event, &effects) == WP_OK);
+    for (uint32_t i = first; i < effects.count; i++) {
+        const struct wp_page_effect effect = effects.items[i];
+        effect_apply(&effect);
+    }
+    effects.count = first;
+}
+
+static void page_begin(void)
+{
+    if (!entry.world->pages[entry.shard]) {
+        entry.world->pages[entry.shard] = page_make(&head, entry.shard == HOME);
+    }
+}
+
+void entry_submit(void)
+{
+    page_begin();
+    entry_apply(&(struct wp_page_event){WP_ON_ACCEPTED, .accepted = {NULL, entry.world->now_ms}});
+    if (wp_page_open(entry.world->pages[HOME]->state)) {
+        entry.world->has_text[HOME] = true;
+        entry_apply(&(struct wp_page_event){.kind = WP_ON_TEXT_HELD});
+    }
+}
+
+bool entry_receive(void)
+{
+    uint16_t *ids = entry.world->inbox[entry.shard].ids, *count = &entry.world->inbox[entry.shard].count;
+    struct wp_page_head decoded;
+    struct wp_page_event event;
+    uint16_t id = ids[0];
+    WP_ASSERT(*count > 0 && wp_page_signal_decode(signals[id & ~SENT_WITH_NEXT].message, &decoded, &event));
+    memmove(ids, ids + 1, --*count * sizeof *ids);
+    ids[*count] = 0;
+    if (wp_page_begins_with(&event)) {
+        page_begin();
+    }
+    entry_apply(&event);
+    return id & SENT_WITH_NEXT;
+}
+
+void entry_lose(enum person person, int error)
+{
+    entry_apply(&(struct wp_page_event){WP_ON_LOST, .lost = {person_names[person], error}});
+}
+
+void entry_end(void)
+{
+    for (uint32_t i = 0; i < entry.review_count; i++) {
+        entry_apply(&(struct wp_page_event){WP_ON_REVIEW_PARTY, .party.person = entry.reviews[i]});
+    }
+    if (entry.in_review) {
+        entry_apply(&(struct wp_page_event){.kind = WP_ON_REVIEW});
+    }
+    const struct wp_page *page = entry.world->pages[entry.shard];
+    if (page) {
+        entry.world->has_text[entry.shard] &= wp_page_open(page->state);
+        entry.world->page_hashes[entry.shard] = page_hash(page);
+    }
+}

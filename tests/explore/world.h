@@ -1,0 +1,85 @@
+/* The small world in which one STAT is explored: two shards that run the product's page, and a model of all
+ * that lies around it. README.md describes its people.
+ *
+ * A world is a plain value, except for its pages. Sets of people have a bit for each. */
+#ifndef WP_TESTS_EXPLORE_WORLD_H
+#define WP_TESTS_EXPLORE_WORLD_H
+
+#include "router/page/page.h"
+
+#define SHARDS 2U
+#define HOME 0U /* The index of the role's shard. A shard's number is its index plus one. */
+#define TEAM_SHARD 1U
+#define SIGNALS_MAX 31U
+#define ROUNDS 4U /* The holder, two steps and the last resort. */
+#define SENDER "nurse"
+#define ROLE "%cardio"
+#define TEAM "#ward"
+#define BIT(person) (1U << (person))
+
+enum person { ANN, BOB, CAL, DEE, DESK, PEOPLE, NOBODY = PEOPLE };
+
+/* What is queued for a phone, or what it has shown. */
+enum content { HAS_MESSAGE = 1, HAS_NOTICE = 2, HAS_TEXT = 4 };
+
+/* What people did and were shown. The oracle judges by this alone. */
+struct history {
+    uint64_t round_ms; /* When the trace showed the present round to begin. */
+    uint8_t rounds;    /* The steps that the trace has shown. */
+    uint8_t turn_came; /* Those who have held the role, or been at a step that was reached. */
+    uint8_t readers;   /* They acknowledged it with the text before their eyes. */
+    uint8_t passed;    /* They declined, or acknowledged a notice. */
+    uint8_t rung;      /* Something of it was queued for them. */
+    uint8_t silenced;  /* They got a receipt that it has ended. */
+    uint8_t steady;    /* They could answer throughout the present round. In round 0: any holder could. */
+    bool recalled, closed;
+    bool sender_saw_overdue, sender_saw_end;
+    uint8_t unused[5]; /* The world is hashed whole. */
+};
+
+struct world {
+    /* Everything up to `pages` is the world's identity. It has no padding. */
+    uint64_t now_ms;
+    uint64_t phone_ms[PEOPLE]; /* When it was enrolled. Only a first phone has a held key part. */
+    uint64_t page_hashes[SHARDS];
+    struct history history;
+    struct {
+        uint16_t count, ids[SIGNALS_MAX];
+    } inbox[SHARDS];                       /* The signals on their way from the other shard. */
+    uint8_t queued[PEOPLE], shown[PEOPLE]; /* Bits of enum content. */
+    uint8_t holder;                        /* An enum person. */
+    uint8_t members, left;
+    bool has_text[SHARDS];
+    uint8_t unused[1];
+
+    struct wp_page *pages[SHARDS]; /* NULL: the shard has not heard of it. */
+};
+
+extern const char *const person_names[PEOPLE];
+extern const char *const round_addresses[ROUNDS];
+extern const uint32_t round_wait_s[ROUNDS - 1];
+
+uint32_t person_shard(enum person person);
+/* Returns NOBODY for any other name. */
+enum person person_named(const char *name);
+bool has_key_part(const struct world *world, enum person person);
+
+/* The world before the STAT is sent. Call it once. */
+struct world world_make(void);
+uint64_t world_hash(const struct world *world);
+
+/* One log entry of a shard. It begins by giving the world a copy of that shard's page, which the caller frees
+ * with page_free when it is done with the world. */
+void entry_begin(struct world *world, uint32_t shard);
+/* Gives an event to the page, if the shard has one, and carries out the effects. */
+void entry_apply(const struct wp_page_event *event);
+/* Gives the page the sender's submit. */
+void entry_submit(void);
+/* Takes the oldest signal from the shard's inbox. Returns whether the entry that sent it also sent the next.
+ */
+bool entry_receive(void);
+/* Reports that the person's copy is lost, as a refusal's receipt does. */
+void entry_lose(enum person person, int error);
+void entry_end(void);
+
+#endif
