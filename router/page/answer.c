@@ -85,7 +85,7 @@ static int answer_take(struct wp_page_run *run, const struct wp_page_answer *ans
 static enum wp_answer_rank rank_of(const struct wp_page_run *run, const char *person)
 {
     static const struct {
-        enum wp_contact_kind contact;
+        enum wp_party_contact_kind contact;
         enum wp_answer_rank rank;
     } claims[] = {{WP_CONTACT_NOTICE, WP_BY_RECIPIENT}, {WP_CONTACT_RECIPIENT, WP_BY_RECIPIENT},
         {WP_CONTACT_COVER_NOTICE, WP_BY_COVER}};

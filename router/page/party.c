@@ -35,8 +35,8 @@ static struct wp_party *party_get(struct wp_parties *parties, const char *name)
     return &parties->items[parties->count++];
 }
 
-static int contact_add(
-    struct wp_parties *parties, struct wp_party *party, enum wp_contact_kind kind, const struct wp_step *step)
+static int contact_add(struct wp_parties *parties, struct wp_party *party, enum wp_party_contact_kind kind,
+    const struct wp_step *step)
 {
     WP_TRY(WP_ARRAY_RESERVE(parties->contacts, parties->contact_count, parties->contact_capacity, 1));
     struct wp_party_contact *contact = &parties->contacts[parties->contact_count++];
@@ -45,7 +45,7 @@ static int contact_add(
         .previous = party->last_contact,
         .kind = (uint8_t)kind,
         .round = step->round};
-    if (wp_contact_is_turn(contact) && wp_party_has_passed(party)) {
+    if (wp_party_contact_is_turn(contact) && wp_party_has_passed(party)) {
         contact->standing = WP_STANDING_OUT;
     }
     party->last_contact = parties->contact_count;
@@ -61,7 +61,7 @@ static void standing_set(
     for (struct wp_party_contact *contact = contact_at(parties, party->last_contact); contact;
         contact = contact_at(parties, contact->previous)) {
         bool in_round = round == EVERY_ROUND || contact->round == round;
-        if (wp_contact_is_turn(contact) && in_round && contact->standing != WP_STANDING_OUT) {
+        if (wp_party_contact_is_turn(contact) && in_round && contact->standing != WP_STANDING_OUT) {
             contact->standing = (uint8_t)standing;
         }
     }
@@ -233,7 +233,7 @@ bool wp_party_has_release(const struct wp_parties *parties, const char *person)
 }
 
 const struct wp_party_contact *wp_party_contact_find(
-    const struct wp_parties *parties, const char *person, enum wp_contact_kind kind)
+    const struct wp_parties *parties, const char *person, enum wp_party_contact_kind kind)
 {
     const struct wp_party_contact *contact =
         contact_at(parties, wp_party_find(parties, person)->last_contact);
@@ -253,7 +253,7 @@ const struct wp_party_contact *wp_party_turn_find(const struct wp_parties *parti
 {
     const struct wp_party_contact *contact =
         contact_at(parties, wp_party_find(parties, person)->last_contact);
-    while (contact && !(wp_contact_is_turn(contact) && contact->standing != WP_STANDING_OUT)) {
+    while (contact && !(wp_party_contact_is_turn(contact) && contact->standing != WP_STANDING_OUT)) {
         contact = contact_at(parties, contact->previous);
     }
     return contact;
@@ -265,7 +265,7 @@ bool wp_party_awaits_resend(const struct wp_parties *parties, const char *person
     return asked && asked >= parties->contacts + parties->resends_from;
 }
 
-bool wp_contact_awaits_answer(const struct wp_parties *parties, const struct wp_party_contact *contact)
+bool wp_party_contact_awaits_answer(const struct wp_parties *parties, const struct wp_party_contact *contact)
 {
     if (contact->kind == WP_CONTACT_ADDED) {
         return false; /* A notice follows, which is a contact of its own. */

@@ -9,7 +9,7 @@
 
 #include "router/page/step.h"
 
-enum wp_contact_kind {
+enum wp_party_contact_kind {
     WP_CONTACT_RECIPIENT,    /* Their turn began with a copy of their own. */
     WP_CONTACT_ADDED,        /* Their turn began as a cover or a new member. */
     WP_CONTACT_COVER_NOTICE, /* They were queued a cover's notice. */
@@ -29,7 +29,7 @@ struct wp_party_contact {
     const char *person; /* Interned. */
     uint64_t time_ms;
     uint32_t previous; /* The number, from 1, of the same party's contact before it; 0: none. */
-    uint8_t kind;      /* An enum wp_contact_kind. */
+    uint8_t kind;      /* An enum wp_party_contact_kind. */
     uint8_t standing;  /* An enum wp_standing, if it is a turn. */
     uint8_t round;
 };
@@ -66,7 +66,7 @@ struct wp_parties {
     uint32_t resends_from; /* The contacts from this index on are newer than the last end of a wait. */
 };
 
-static inline bool wp_contact_is_turn(const struct wp_party_contact *contact)
+static inline bool wp_party_contact_is_turn(const struct wp_party_contact *contact)
 {
     return contact->kind == WP_CONTACT_RECIPIENT || contact->kind == WP_CONTACT_ADDED;
 }
@@ -88,7 +88,7 @@ const struct wp_party_device *wp_party_device_find(
 bool wp_party_has_release(const struct wp_parties *parties, const char *person);
 /* The person's last contact of this kind, or NULL. */
 const struct wp_party_contact *wp_party_contact_find(
-    const struct wp_parties *parties, const char *person, enum wp_contact_kind kind);
+    const struct wp_parties *parties, const char *person, enum wp_party_contact_kind kind);
 /* Whether the person has ever had a turn. */
 bool wp_party_had_turn(const struct wp_parties *parties, const char *person);
 /* The person's last turn that is not over, or NULL. */
@@ -96,6 +96,6 @@ const struct wp_party_contact *wp_party_turn_find(const struct wp_parties *parti
 /* Whether the sender was asked to resend it to the person, and the wait for that has not ended. */
 bool wp_party_awaits_resend(const struct wp_parties *parties, const char *person);
 /* Whether the contact queued something that its party has yet to answer. */
-bool wp_contact_awaits_answer(const struct wp_parties *parties, const struct wp_party_contact *contact);
+bool wp_party_contact_awaits_answer(const struct wp_parties *parties, const struct wp_party_contact *contact);
 
 #endif

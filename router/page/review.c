@@ -29,7 +29,7 @@ int wp_page_ability_report(struct wp_page_run *run)
     enum wp_ability best = WP_CAN_NOTHING;
     for (uint32_t i = 0; i < page->parties.contact_count && best != WP_CAN_ANSWER; i++) {
         const struct wp_party_contact *turn = &page->parties.contacts[i];
-        if (wp_contact_is_turn(turn) && turn->round == page->called_round &&
+        if (wp_party_contact_is_turn(turn) && turn->round == page->called_round &&
             turn->standing == WP_STANDING_IN) {
             const struct wp_page_user user = wp_page_user_find(run, turn->person);
             enum wp_ability ability = ability_of(&user, turn);

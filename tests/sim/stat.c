@@ -26,7 +26,7 @@ struct page {
     char sender[WP_ADDRESS_SIZE], person[WP_ADDRESS_SIZE];
     char to[WP_ADDRESS_SIZE]; /* The user, team or role. */
     bool has_deadline, by_recipient;
-    bool level_3; /* A shard took it at feature level 3, */
+    bool level_3;    /* A shard took it at feature level 3, */
     bool guaranteed; /* and all were there, as was the last resort. */
     bool to_team, of_ward, for_nurse, may_close;
     bool declined, refused;
@@ -219,10 +219,9 @@ static bool may_be_vacant(const struct wp_machine *machine, const struct page *p
 {
     const struct wp_mailbox *mailbox = wp_machine_user(machine, wp_text_slice(page->to));
     bool expired = page->ttl_ms && machine->time_ms >= page->accepted_ms + page->ttl_ms;
-    return page->level_3 &&
-           (page->to_team || page->declined || page->refused || expired || !mailbox ||
-               mailbox->number > MAILBOXES_MAX ||
-               shards[machine->shard].unusable[mailbox->number - 1] >= page->accepted_index);
+    return page->level_3 && (page->to_team || page->declined || page->refused || expired || !mailbox ||
+                                mailbox->number > MAILBOXES_MAX ||
+                                shards[machine->shard].unusable[mailbox->number - 1] >= page->accepted_index);
 }
 
 static void end_check(const struct page *page, struct wp_slice person, Wp__ReceiptState state)

@@ -123,7 +123,7 @@ int wp_roles_hand_over(struct wp_machine *machine)
     }
     uint32_t count = 0;
     const struct wp_rota **rotas = wp_machine_roles(machine, &count);
-    if (!rotas && machine->roles.count > 0) {
+    if (count != machine->roles.count) {
         return WP_E_NOMEM;
     }
     int error = roles_update(machine, rotas, count);

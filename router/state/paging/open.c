@@ -95,7 +95,7 @@ void wp_machine_unacknowledged_each(const struct wp_machine *machine, uint64_t s
         const struct wp_parties *parties = &trace->page.parties;
         for (uint32_t i = 0; wp_page_is_stat(&trace->page) && i < parties->contact_count; i++) {
             const struct wp_party_contact *contact = &parties->contacts[i];
-            if (contact->time_ms < since_ms || !wp_contact_awaits_answer(parties, contact)) {
+            if (contact->time_ms < since_ms || !wp_party_contact_awaits_answer(parties, contact)) {
                 continue;
             }
             const struct wp_mailbox *mailbox = wp_machine_user(machine, wp_text_slice(contact->person));

@@ -77,7 +77,7 @@ struct wp_trace *wp_trace_find(const struct wp_machine *machine, const struct wp
 }
 
 struct wp_trace *wp_trace_of(const struct wp_machine *machine, const uint8_t *id, struct wp_slice sender,
-    const char *person, enum wp_contact_kind contact)
+    const char *person, enum wp_party_contact_kind contact)
 {
     for (struct wp_trace *trace = wp_trace_newest(machine, id); trace; trace = trace->same_id) {
         if (wp_slice_equal(wp_text_slice(trace->page.head.sender), sender) &&

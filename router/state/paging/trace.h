@@ -19,7 +19,7 @@ struct wp_review {
 struct wp_trace *wp_trace_find(const struct wp_machine *machine, const struct wp_page_head *head);
 /* The newest trace of the message that has had this kind of contact with `person`, or NULL. */
 struct wp_trace *wp_trace_of(const struct wp_machine *machine, const uint8_t *id, struct wp_slice sender,
-    const char *person, enum wp_contact_kind contact);
+    const char *person, enum wp_party_contact_kind contact);
 /* The trace of a message that was meant for `person`, who may have joined its team since; or NULL. */
 struct wp_trace *wp_trace_meant_for(
     const struct wp_machine *machine, const uint8_t *id, const char *sender, const char *person);
