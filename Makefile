@@ -1,6 +1,6 @@
 # Developer commands. Each target calls a script in tools/ or tests/, or CMake.
 .DEFAULT_GOAL := help
-.PHONY: help setup build install deb test-install test-packages test-samba demo demo-stop test test-web bench-web bench-console bench-deadlines bench-backup bench-bridge bench-direct screenshots check soak chaos ward-day asan tsan goals fuzz coverage lint format fresh-machine clean
+.PHONY: help setup build install deb test-install test-packages test-samba demo demo-stop test test-superseded test-web bench-web bench-console bench-deadlines bench-backup bench-bridge bench-direct screenshots check soak chaos ward-day asan tsan goals fuzz coverage lint format fresh-machine clean
 
 EFFORT ?= short
 AREA ?=
@@ -14,7 +14,7 @@ DESTDIR ?=
 PROGRAMS = wardpost-router wardpost-gateway wardpost-bridge wardpostctl wardpost wardpost-bench wardpost-check wardpost_shared manuals
 
 help: ## list the targets
-	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  make %-14s %s\n", $$1, $$2 }' Makefile
+	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  make %-15s %s\n", $$1, $$2 }' Makefile
 
 setup: ## install missing packages (Debian 12 and 13, as root or with sudo)
 	@tools/setup develop
@@ -41,6 +41,12 @@ demo-stop: ## stop the demo cluster
 test: ## a test for each guarantee, under 10 minutes on two cores once built (EFFORT=ci: every suite, with lint, sanitizers and fuzzing)
 	@tools/setup $(if $(filter ci soak,$(EFFORT)),develop,test)
 	@tools/test $(EFFORT)
+
+test-superseded: build ## the programs of 0.1.0 and 0.2.0 beside the current ones; CI only opens recordings of what they stored
+	@tools/setup test
+	@tools/build-released
+	@WP_BUILD=build/release WP_EFFORT=ci tools/e2e build/log/superseded 4 -m superseded tests/compat
+	@WP_EFFORT=ci WP_RELEASE=0.2.0 tools/test-web upgrade
 
 test-web: build ## the web app in Chromium against real playgrounds (ONLY=NAME: one file of client/web/test, or matching titles)
 	@tools/setup test
@@ -93,7 +99,7 @@ chaos: ## inject random faults into a cluster under load for MINUTES=10; totals 
 ward-day: MINUTES = 20
 ward-day: build ## one day in a hospital for MINUTES=20, checked by what its people see (SEED=N: repeat a day's choices)
 	@tools/setup test
-	@tools/build-released 0.2.0 0.2.0-web
+	@tools/build-released 0.3.0 0.3.0-web
 	@WP_BUILD=build/release /usr/bin/python3 tests/day/day.py --minutes $(MINUTES) $(if $(SEED),--seed $(SEED))
 
 asan: ## all unit and end-to-end tests under AddressSanitizer and UBSan

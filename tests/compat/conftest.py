@@ -8,23 +8,41 @@ import subprocess
 import pytest
 
 import conftest as harness
-from push_service import PushService
+from sites import site  # noqa: F401
 
-from .versions import RELEASES, V0_2, Cluster, Home
+from .recordings import Left
+from .versions import LATEST, RELEASES, Cluster, Home
 from .ward import Ward
 
 # Reports the logs of a failed test, and tells tools/test whether the failure was a time-out.
 pytest_runtest_makereport = harness.pytest_runtest_makereport
-pytest_configure = harness.pytest_configure
 
 _numbers = itertools.count(1)
 NO_HISTORY = 3
 
 
-@pytest.fixture(params=[pytest.param(each, id=each.name, marks=() if each is V0_2 else pytest.mark.slow)
-                        for each in RELEASES])
+def pytest_configure(config):
+    harness.pytest_configure(config)
+    config.addinivalue_line("markers", "recordable: tools/record-released runs it; set by versions.py")
+    config.addinivalue_line("markers", "superseded: only `make test-superseded` runs it; set by conftest.py")
+
+
+@pytest.hookimpl(tryfirst=True)
+def pytest_collection_modifyitems(items):
+    """`make test` needs only the latest release. Of the others, CI uses only the recordings."""
+    for item in items:
+        release = item.callspec.params.get("release", LATEST) if hasattr(item, "callspec") else LATEST
+        if release != LATEST:
+            item.add_marker("slow")
+            if not release.recorded:
+                item.add_marker("superseded")
+
+
+@pytest.fixture(params=RELEASES, ids=lambda version: version.name)
 def release(request):
-    """Each release in turn, built if necessary. `make test` needs only the latest."""
+    """Each release in turn, built if necessary."""
+    if request.param.recorded:
+        return request.param
     command = [harness.ROOT / "tools/build-released", request.param.name]
     done = subprocess.run(command, capture_output=True, text=True)
     if done.returncode == NO_HISTORY:
@@ -40,25 +58,35 @@ def without_web_app(monkeypatch):
 
 
 @pytest.fixture
-def make_cluster(request):
-    """make_cluster(version, *options of `playground up`, settings={node: {key: value}}, start=True)."""
+def new_cluster(request):
+    """new_cluster(version): a playground whose folder does not exist yet."""
     folder = harness.folder_for_playgrounds()
     folder = folder.with_name(f"{folder.name}c")
 
-    def make(version, *options, settings=None, start=True):
+    def new(version):
         folder.mkdir(parents=True, exist_ok=True)
         cluster = Cluster(folder / str(next(_numbers)), version)
         request.addfinalizer(lambda: cluster.destroy(keep=harness.failed(request)))
-        cluster.up("--no-start", "--shards", "4", *options)
-        for node, values in (settings or {}).items():
-            cluster.configure(node, values)
-        return cluster.up("--shards", "4") if start else cluster
+        return cluster
 
     def remove_if_empty():
         with contextlib.suppress(OSError):
             os.rmdir(folder)
 
     request.addfinalizer(remove_if_empty)
+    return new
+
+
+@pytest.fixture
+def make_cluster(new_cluster):
+    """make_cluster(version, *options of `playground up`, settings={node: {key: value}}, start=True)."""
+    def make(version, *options, settings=None, start=True):
+        cluster = new_cluster(version)
+        cluster.up("--no-start", "--shards", "4", *options)
+        for node, values in (settings or {}).items():
+            cluster.configure(node, values)
+        return cluster.up("--shards", "4") if start else cluster
+
     return make
 
 
@@ -72,7 +100,8 @@ def released(release, make_cluster):
 def make_home(request, make_cluster, tmp_path):
     """make_home(version, link, pin=None, device="phone"): an enrolled device whose agent is running."""
     def make(version, link, pin=None, device="phone"):
-        home = Home(tmp_path / f"h{next(_numbers)}", version, pin)
+        paths = (tmp_path / f"h{number}" for number in _numbers)  # A recording has used some.
+        home = Home(next(path for path in paths if not path.exists()), version, pin)
         request.addfinalizer(home.close)
         home.wardpost("enrol", link, "--device", device, *(["--pin"] if pin else []))
         home.wardpost("stop")
@@ -83,10 +112,13 @@ def make_home(request, make_cluster, tmp_path):
 
 
 @pytest.fixture
-def ward(request, release, make_cluster, make_home, tmp_path):
-    service = PushService(tmp_path)
-    request.addfinalizer(service.close)
-    return Ward(release, make_cluster, make_home, service, tmp_path)
+def left(request, release):
+    return Left(request)
+
+
+@pytest.fixture
+def ward(request, release):
+    return Ward(request)
 
 
 @pytest.fixture

@@ -2,10 +2,14 @@
  * test_clients.py compiles it against that header and runs it with the current library.
  *
  * It prints the chat with bob, sends him "ping", waits for his answer, acknowledges it and marks the chat as
- * read. WITHOUT_STAT leaves out the functions that release 0.1.0 lacks. */
+ * read. LEVEL is the release's feature level, and leaves out the functions that it lacks. */
 #include <stdio.h>
 
 #include "client/lib/wardpost.h"
+
+#ifndef LEVEL
+#define LEVEL 3
+#endif
 
 static void message_print(void *context, const struct wardpost_message *message)
 {
@@ -15,7 +19,7 @@ static void message_print(void *context, const struct wardpost_message *message)
         message->mine, message->state, message->reason);
 }
 
-#ifndef WITHOUT_STAT
+#if LEVEL >= 2
 static void stat_print(void *line, const struct wardpost_message *message)
 {
     (void)message;
@@ -28,6 +32,16 @@ static int acknowledge(struct wardpost *line, const struct wardpost_message *mes
     stat_print(line, message);
     int error = wardpost_acknowledge(line, message->key);
     return error ? error : wardpost_history(line, "@bob", 0, 1, stat_print, line);
+}
+#endif
+
+#if LEVEL >= 3
+/* Declining a STAT that is already acknowledged succeeds and changes nothing. */
+static void decline(struct wardpost *line, int64_t key)
+{
+    printf("%s|%d|%s|%d\n", wardpost_declined_by(line), wardpost_closed_by_operator(line),
+        wardpost_role(line), wardpost_acknowledged_unread(line));
+    printf("%d\n", wardpost_decline(line, key));
 }
 #endif
 
@@ -54,8 +68,11 @@ static int converse(struct wardpost *line)
         return error;
     }
     message_print(NULL, &message);
-#ifndef WITHOUT_STAT
+#if LEVEL >= 2
     error = acknowledge(line, &message);
+#endif
+#if LEVEL >= 3
+    decline(line, message.key);
 #endif
     return error ? error : wardpost_read(line, "@bob");
 }

@@ -17,7 +17,7 @@ def verbs(release, program):
 def arguments(release, program, verb):
     """Returns the placeholders of a verb's required arguments, such as ["TEAM", "USER"]."""
     usage = help_text(release, program, verb).splitlines()[0].partition(f"{program} {verb}")[2]
-    return [word.rstrip(".") for word in usage.split() if not word.startswith("[")]
+    return [word.rstrip(".") for word in usage.partition("[")[0].split()]
 
 
 def flags(release, program, verb=""):

@@ -1,12 +1,18 @@
-"""A bridge that is installed before the upgrade has finished."""
+"""Bridges and clusters of different versions."""
+import contextlib
+import http.client
+import json
+import smtplib
+import socket
 from collections.abc import Callable
 
 import pytest
 
-from bridges import PATIENT, Bridge
+from bridges import PATIENT, Bridge, Receiver, hl7_result
+from conftest import wait_until
 from rawmqtt import new_id
 
-from .versions import CURRENT, V0_2, Cluster, Version, only
+from .versions import CURRENT, V0_2, V0_3, Cluster, Version, only, since
 
 
 @pytest.mark.slow
@@ -28,3 +34,66 @@ def test_a_released_gateway_makes_senders_repeat(
 
     cluster.switch_node("gateway-1", CURRENT)
     assert bridge.post("1", to="pump", text="K 6.8", lane="stat", status=503)["error"] == "feature-level"
+
+
+def page_in_each_protocol(bridge, name):
+    """Four pages for the alias 4711, whose texts have `name`. Another call with that name repeats them."""
+    bridge.post(name, to="4711", text=f"JSON {name}")
+    with socket.create_connection(bridge.endpoint("mllp"), 60) as line:
+        line.sendall(hl7_result(name, "4711"))
+        assert b"MSA|AA" in line.recv(4096)
+    with smtplib.SMTP(*bridge.endpoint("smtp"), "test", timeout=60) as mail:
+        mail.sendmail("lab@ward.example", "4711@pager.example",
+                      f"Message-Id: <{name}@lab>\r\nSubject: Mail {name}\r\n\r\nHb 6.1\r\n")
+    with contextlib.closing(http.client.HTTPConnection(*bridge.endpoint(), timeout=60)) as line:
+        line.request("POST", "/wctp", f"""<wctp-Operation wctpVersion="wctp-dtd-v1r3"><wctp-SubmitRequest>
+            <wctp-SubmitHeader><wctp-Originator senderID="{bridge.sender}" securityCode="{bridge.token}"/>
+            <wctp-MessageControl messageID="{name}" deliveryPriority="LOW"/>
+            <wctp-Recipient recipientID="4711"/></wctp-SubmitHeader>
+            <wctp-Payload><wctp-Alphanumeric>WCTP {name}</wctp-Alphanumeric></wctp-Payload>
+            </wctp-SubmitRequest></wctp-Operation>""", {"Content-Type": "text/xml"})
+        assert b"wctp-Success" in line.getresponse().read()
+
+
+@pytest.mark.slow
+@since(V0_3)
+def test_a_released_bridge_works_with_the_upgraded_cluster_and_hands_over(release, make_cluster, make_home):
+    """The current bridge takes over the released configuration and credentials, and recognizes repeats."""
+    cluster = make_cluster(release, "--bridge")
+    ann, bridge = make_home(CURRENT, cluster.link("ann")), Bridge(cluster)
+    cluster.ctl("alias", "add", "4711", "ann")
+    for node in ("router-1", "gateway-1"):
+        cluster.switch_node(node, CURRENT)
+    cluster.upgrade()
+
+    def page_and_acknowledge(text):
+        page = bridge.post(to="4711", text=text, lane="stat", context=text)
+        wait_until(lambda: text in ann.texts("@hospital"), 60, "the STAT")
+        ann.ask("acknowledge", id=page["id"])
+        assert bridge.await_state(page, "acknowledged")["acknowledged_by"] == "ann"
+        wait_until(lambda: (text, "acknowledged") in callbacks(), 60, "the callback")
+
+    def callbacks():
+        changes = [json.loads(body) for _, _, body in list(receiver.requests)]
+        return [(change.get("context"), change["state"]) for change in changes]
+
+    with Receiver() as receiver:
+        bridge.configure([{"name": bridge.sender, "callback_url": receiver.url, "wctp_polling": False}],
+                         limits=PATIENT)
+        cluster.switch_node(bridge.name, release)
+        page_in_each_protocol(bridge, "first")
+        page_and_acknowledge("K 6.8")
+        alarm = bridge.post(to="4711", text="SpO2 88", lane="stat", alert_key="bed 9")
+
+        cluster.switch_node(bridge.name, CURRENT)
+        page_in_each_protocol(bridge, "first")
+        page_in_each_protocol(bridge, "second")
+        assert bridge.post(cancel=True, alert_key="bed 9") == {"state": "cancelled"}
+        bridge.await_state(alarm, "cancelled")
+        page_and_acknowledge("K 7.1")
+
+    def count(name):
+        return sum(name in text.lower() for text in ann.texts("@hospital"))
+
+    wait_until(lambda: count("second") == 4, 60, "the later pages")
+    assert count("first") == 4

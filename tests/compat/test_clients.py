@@ -7,9 +7,10 @@ import subprocess
 import pytest
 
 from conftest import ROOT, need_program, run, wait_until
+from enrolled import await_plan
 from photos import PHOTO
 
-from .versions import CURRENT, V0_2, since
+from .versions import CURRENT, V0_1, V0_2, V0_3, since, stored_since
 
 LIBRARY = "lib/libwardpost.so.0"
 
@@ -66,18 +67,68 @@ def test_the_released_client_pages_and_is_paged(release, make_cluster, make_home
 
 
 @pytest.mark.slow
-def test_links_made_before_the_upgrade_enrol_after_it(release, released, make_home):
-    plain, tls, used = released.link("ann"), released.link("bob", "--tls"), released.link("cem")
-    make_home(release, used)
-    released.stop_all()
-    released.start_all(CURRENT)
+@since(V0_3)
+def test_the_released_client_uses_roles_groups_and_recalls(release, make_cluster, make_home):
+    """Each version in turn writes, and the other one holds the role, covers and reads."""
+    cluster = make_cluster(CURRENT)
+    homes = {user: make_home(version, cluster.link(user))
+             for user, version in (("old", release), ("new", CURRENT), ("holder", release))}
+    cluster.ctl("policy", "set", "stat_deadline_s", "3600")
+    holder = homes["holder"]
+    for home in homes.values():
+        home.online()
+
+    def own(home, message_id):
+        return home.ask("message", id=message_id)["message"]
+
+    def message(home, chat, text):
+        return wait_until(lambda: [row for row in home.chat(chat) if row["text"] == text], 60, text)[0]
+
+    for writer, reader in (("old", "new"), ("new", "old")):
+        sender, cover, role = homes[writer], homes[reader], f"for-{writer}"
+        for words in (f"add {role}", f"eligible {role} holder", f"escalate {role} {reader}"):
+            cluster.ctl("role", *words.split())
+        holder.wardpost("role", role, "take")
+        await_plan(sender, f"%{role}", "holder", reader)
+        stat = sender.send(f"%{role}", "bed 4", lane="stat")["id"]
+        key = message(holder, f"@{writer}", "bed 4")["key"]
+        sender.stop()
+        holder.ask("decline", key=key)
+        cover.ask("acknowledge", key=message(cover, f"@{writer}", "bed 4")["key"])
+        sender.start()
+        answer = wait_until(lambda: own(sender, stat).get("acknowledged"), 60, "the acknowledgement")
+        assert (answer["person"], answer["by"], answer.get("notice_only")) == (reader, "cover", None)
+
+        sender.online()
+        group = sender.ask("group", action="create", name=f"Of {writer}", users=[reader])["chat"]
+        mistake = sender.send(group, "wrong bed")["id"]
+        assert message(cover, group, "wrong bed")["group"]["title"] == f"Of {writer}"
+        sender.ask("recall", id=mistake)
+        wait_until(lambda: own(sender, mistake)["recalled"]["outcome"] == "removed", 60, "the recall")
+        assert "wrong bed" not in cover.texts(group)
+
+
+def store_links(left):
+    left.cluster = cluster = left.make_cluster(left.release)
+    left.links = cluster.link("ann"), cluster.link("bob", "--tls"), cluster.link("cem")
+    left.make_home(left.release, left.links[2]).stop()
+    cluster.stop_all()
+
+
+@pytest.mark.slow
+@stored_since(V0_1)
+def test_links_made_before_the_upgrade_enrol_after_it(release, left, make_home):
+    left.by(store_links, "links")
+    plain, tls, used = left.links
+    left.cluster.start_all(CURRENT)
 
     ann, bob = make_home(CURRENT, plain), make_home(CURRENT, tls)
     ann.wardpost("send", "bob", "hello", "--wait")
     assert bob.texts("@ann") == ["hello"]
-    statuses = [version.run("wardpost", "--home", ann.home.with_name(version.name), "enrol", used,
-                            "--device", "tablet", check=None).returncode for version in (release, CURRENT)]
-    assert statuses[0] == statuses[1] != 0
+    statuses = {version.run("wardpost", "--home", ann.home.with_name(version.name), "enrol", used,
+                            "--device", "tablet", check=None).returncode
+                for version in (release, CURRENT) if not version.recorded}
+    assert len(statuses) == 1 and 0 not in statuses
 
 
 @pytest.mark.slow
@@ -115,9 +166,8 @@ def test_a_program_built_against_the_released_header_runs(release, make_cluster,
     program = tmp_path / "program"
     (tmp_path / "client/lib").mkdir(parents=True)
     (tmp_path / "client/lib/wardpost.h").write_text(release.source("**/wardpost.h"))
-    acknowledges = release.level >= 2
     run(need_program("cc"), "-I", tmp_path, "-o", program, ROOT / "tests/compat/library_user.c",
-        release.tree / LIBRARY, *([] if acknowledges else ["-DWITHOUT_STAT"]), check=0)
+        release.tree / LIBRARY, f"-DLEVEL={release.level}", check=0)
     environment = {**os.environ, "LD_LIBRARY_PATH": str(library.tree / "lib")}
     assert str(library.tree / LIBRARY) in run("ldd", program, env=environment, check=0).stdout
 
@@ -136,7 +186,8 @@ def test_a_program_built_against_the_released_header_runs(release, make_cluster,
     earlier, ping, pong = ann.chat("@bob")
     assert (ping["text"], ping["lane"]) == ("ping", "urgent")
     assert lines[:4] == [line(earlier, "new"), "invalid", line(ping, "waiting"), line(pong, "new")]
-    assert lines[4:] == ([f"{pong['written']}|0|", f"{pong['written']}|0|ann"] if acknowledges else [])
+    stat = [f"{pong['written']}|0|", f"{pong['written']}|0|ann"] * (release.level >= 2)
+    assert lines[4:] == stat + ["|0||0", "0"] * (release.level >= 3)
     assert process.returncode == 0 and pong["state"] == "read"
 
 

@@ -3,7 +3,7 @@ import pytest
 
 from conftest import wait_until
 
-from .versions import CURRENT, V0_2, since
+from .versions import CURRENT, V0_2, only
 
 
 def titles(home):
@@ -11,7 +11,7 @@ def titles(home):
 
 
 @pytest.mark.slow
-@since(V0_2)
+@only(V0_2)
 def test_the_released_client_takes_part_as_in_a_team(release, make_cluster, make_home):
     cluster = make_cluster(CURRENT)
     old = make_home(release, cluster.link("old"))
@@ -45,7 +45,7 @@ def test_the_released_client_takes_part_as_in_a_team(release, make_cluster, make
 
 
 @pytest.mark.slow
-@since(V0_2)
+@only(V0_2)
 def test_a_cluster_below_level_3_refuses(release, released, make_home):
     ann = make_home(CURRENT, released.link("ann"))
     released.add_user("bob")

@@ -9,7 +9,7 @@ import pytest
 
 from conftest import wait_until
 
-from .versions import CURRENT, V0_2, Cluster, Home, Version, since
+from .versions import CURRENT, V0_2, Cluster, Home, Version, only
 
 
 @pytest.mark.slow
@@ -39,7 +39,7 @@ def test_a_released_device_waits_out_a_hold(
 
 
 @pytest.mark.slow
-@since(V0_2)
+@only(V0_2)
 def test_a_released_device_that_cannot_deposit_its_share_still_receives(
     release: Version, make_cluster: Callable[..., Cluster], make_home: Callable[..., Home], tmp_path: Path
 ) -> None:
@@ -57,7 +57,7 @@ def test_a_released_device_that_cannot_deposit_its_share_still_receives(
 
 
 @pytest.mark.slow
-@since(V0_2)
+@only(V0_2)
 def test_a_share_is_deposited_at_a_released_level_and_the_upgrade_names_the_rest(
     release: Version, make_cluster: Callable[..., Cluster], make_home: Callable[..., Home], tmp_path: Path
 ) -> None:

@@ -1,14 +1,17 @@
 """Homes that the released `wardpost` wrote are complete when the current one opens them."""
+import base64
 import json
 
 import pytest
 
 from conftest import wait_until
-from photos import PHOTO
+from photos import padded
 
-from .versions import CURRENT, V0_2, restricted, since
+from .versions import CURRENT, V0_1, V0_2, V0_3, restricted, since, stored_since
 
 PIN = "246813"
+PHOTO = base64.b64encode(padded(10_000)).decode()
+UNSENT = [f"unsent {number}" for number in range(3)]
 SETTINGS = {"keep_days": 30, "keep_messages": 5000, "keep_mib": 64, "lease_s": 3600, "alert": "/bin/true"}
 
 
@@ -19,11 +22,15 @@ def contents(home):
             "contacts": home.ask("contacts")["contacts"], "found": home.ask("search", text="bed")["messages"]}
 
 
-@pytest.mark.parametrize("pin", [None, PIN], ids=["without-pin", "with-pin"])
-def test_a_home_opens_whole(release, released, make_home, pin):
-    """With a PIN, the store's key also needs the share that the released router put into its vault."""
-    cluster = released
-    ann, bob = make_home(release, cluster.link("ann"), pin), make_home(release, cluster.link("bob"))
+def enrol_ann_and_bob(left, pin):
+    left.ann = left.make_home(left.release, left.cluster.link("ann"), pin)
+    left.bob = left.make_home(left.release, left.cluster.link("bob"))
+    return left.ann, left.bob
+
+
+def store_conversations(left, pin):
+    left.cluster = cluster = left.make_cluster(left.release)
+    ann, bob = enrol_ann_and_bob(left, pin)
     (ann.home / "settings").write_text(json.dumps(SETTINGS))
     ann.wardpost("chats")  # unlocks
     cluster.ctl("team", "add", "icu")
@@ -40,10 +47,9 @@ def test_a_home_opens_whole(release, released, make_home, pin):
     bob.stop()
     cluster.kill("gateway-1", "TERM")
     wait_until(lambda: not ann.ask("state")["online"], 30, "the agent is offline")
-    unsent = [f"unsent {number}" for number in range(3)]
-    for text in unsent:
+    for text in UNSENT:
         ann.send("bob", text)
-    before = contents(ann)
+    left.before = before = contents(ann)
     assert [row["verified"] for row in before["contacts"]] == [True] and len(before["found"]) == 4
     ann.kill()
     # Bob's message waits in the cluster, encrypted with the session that the released agents share.
@@ -52,8 +58,16 @@ def test_a_home_opens_whole(release, released, make_home, pin):
     queued = bob.send("ann", "queued")["id"]
     wait_until(lambda: bob.ask("message", id=queued)["message"]["state"] == "sent", 30, "acceptance")
     bob.stop()
-
     cluster.stop_all()
+
+
+@stored_since(V0_1)
+@pytest.mark.parametrize("pin", [None, PIN], ids=["without-pin", "with-pin"])
+def test_a_home_opens_whole(release, left, pin):
+    """With a PIN, the store's key also needs the share that the released router put into its vault."""
+    left.by(store_conversations, "home-with-pin" if pin else "home", pin)
+    cluster, ann, bob, before = left.cluster, left.ann, left.bob, left.before
+
     cluster.start_all(CURRENT)
     ann.start(CURRENT)
     if pin:
@@ -72,14 +86,16 @@ def test_a_home_opens_whole(release, released, make_home, pin):
         assert restricted(after[part], before[part]) == before[part]
     assert {row["chat"]: row["unread"] for row in after["chats"]} == {"@bob": 4, "#icu": 1}
 
-    # Bob stays on the released client and decrypts what the current one sends in the same session.
+    # Bob decrypts what the current client sends in the same session. His is the released one, if it is built.
     bob.start()
     ann.wardpost("send", "bob", "upgraded", "--wait")
-    assert bob.texts("@ann")[6:] == ["queued", *unsent, "upgraded"]
+    assert bob.texts("@ann")[6:] == ["queued", *UNSENT, "upgraded"]
     for message in bob.chat("@ann") + ann.chat("@bob"):
         assert message["sealing"] == "device" and message["state"] != "unreadable"
         assert not message.get("missing") and not message.get("changed")
 
+    if release.recorded:
+        return
     # The released client still opens the home, so a device can be rolled back.
     texts = ann.texts("@bob")
     ann.stop()
@@ -87,15 +103,11 @@ def test_a_home_opens_whole(release, released, make_home, pin):
     assert [message["text"] for message in ann.json("history", "bob")] == texts
 
 
-@pytest.mark.slow
-@since(V0_2)
-@pytest.mark.parametrize("pin", [None, PIN], ids=["without-pin", "with-pin"])
-def test_names_photos_and_open_stats_of_a_home_open_whole(release, released, make_home, pin):
-    """These are the tables of store versions 2 to 4."""
-    cluster = released
+def store_photos_and_stats(left, pin):
+    left.cluster = cluster = left.make_cluster(left.release)
     cluster.ctl("policy", "set", "stat_deadline_s", "1")
     cluster.ctl("user", "add", "bob", "--name", "Bob Öztürk", "--title", "Nurse", "--department", "ICU")
-    ann, bob = make_home(release, cluster.link("ann"), pin), make_home(release, cluster.link("bob"))
+    ann, bob = enrol_ann_and_bob(left, pin)
     ann.wardpost("send", "bob", "hello", "--wait")
     photo, unanswered, answered = (bob.send("ann", "bed 4", **members)["id"] for members in
                                    ({"photo": PHOTO}, {"lane": "stat"}, {"lane": "stat"}))
@@ -112,12 +124,24 @@ def test_names_photos_and_open_stats_of_a_home_open_whole(release, released, mak
     cluster.kill("gateway-1", "TERM")
     wait_until(lambda: not ann.ask("state")["online"], 30, "the agent is offline")
     ann.ask("acknowledge", id=answered)
-    before = contents(ann)
+    left.before, left.ids = contents(ann), (photo, unanswered, answered)
     ann.kill()
+    bob.stop()
+    cluster.stop_all()
 
-    # The gateway stays down, so all of this comes from the store. Only the PIN needs the cluster.
+
+@pytest.mark.slow
+@stored_since(V0_2)
+@pytest.mark.parametrize("pin", [None, PIN], ids=["without-pin", "with-pin"])
+def test_names_photos_and_open_stats_of_a_home_open_whole(left, pin):
+    """These are the tables of store versions 2 to 4."""
+    left.by(store_photos_and_stats, "stats-with-pin" if pin else "stats", pin)
+    cluster, ann, bob, before = left.cluster, left.ann, left.bob, left.before
+    photo, unanswered, answered = left.ids
+
+    # The cluster stays down, so all of this comes from the store. Only the PIN needs the cluster.
     if pin:
-        cluster.start("gateway-1")
+        cluster.start_all(CURRENT)
     ann.start(CURRENT)
     ann.wardpost("chats")
     after = contents(ann)
@@ -128,10 +152,62 @@ def test_names_photos_and_open_stats_of_a_home_open_whole(release, released, mak
     assert ann.ask("photo", key=ann.ask("message", id=photo)["message"]["key"])["data"] == PHOTO
 
     if not pin:
-        cluster.start("gateway-1")
+        cluster.start_all(CURRENT)
+    bob.start()
     ann.wardpost("chats")
     wait_until(lambda: "acknowledged" in bob.ask("message", id=answered)["message"], 60,
                "the queued acknowledgement")
+
+
+@pytest.mark.slow
+@since(V0_3)
+def test_drafts_groups_roles_recalls_and_declines_of_a_home_open_whole(release, released, make_home):
+    """The home is unlocked with the biometric secret that the released agent was given."""
+    cluster = released
+    ann, bob = make_home(release, cluster.link("ann"), PIN), make_home(release, cluster.link("bob"))
+    for words in ("policy set stat_deadline_s 3600", "role add cardio --name Cardiology",
+                  "role assign cardio ann --until 12h"):
+        cluster.ctl(*words.split())
+    ann.wardpost("chats")
+    secret, draft = "5e" * 32, {"draft": {"text": "half a senten", "lane": "urgent"}, "photo": PHOTO}
+    ann.ask("biometric", pin=PIN, secret=secret, credential="finger")
+    bob.online()
+    group = bob.ask("group", action="create", name="Bed 4", users=["ann"])["chat"]
+    bob.wardpost("send", group, "bed 4 is ready", "--wait")
+    recalled, to_role, declined = (bob.send(to, "bed 5", lane=lane)["id"] for to, lane in
+                                   (("ann", "routine"), ("%cardio", "stat"), ("ann", "stat")))
+    wait_until(lambda: len(ann.chat("@bob")) == 3 and ann.chat("@wardpost"), 30, "the messages and the role")
+    bob.ask("recall", id=recalled)
+    wait_until(lambda: "recalled" in ann.ask("message", id=recalled)["message"], 30, "the recall")
+    wait_until(lambda: [row["title"] for row in ann.ask("groups")["groups"]] == ["Bed 4"], 30, "the name")
+    ann.ask("draft", chat="@bob", **draft)
+    cluster.kill("gateway-1", "TERM")
+    wait_until(lambda: not ann.ask("state")["online"], 30, "the agent is offline")
+    ann.ask("decline", id=declined)
+    before = {**contents(ann), **ann.ask("groups")}
+    ann.kill()
+    bob.stop()
+
+    cluster.stop_all()
+    cluster.start_all(CURRENT)
+    ann.start(CURRENT)
+    assert ann.ask("state")["locked"]
+    ann.ask("unlock", secret=secret)
+
+    # Only the queued decline changes, by being sent.
+    bob.start()
+    wait_until(lambda: "declined" in bob.ask("message", id=declined)["message"], 60, "the queued decline")
+    after = {**contents(ann), **ann.ask("groups")}
+    stored = {message["id"]: message for message in before["messages"]["@bob"]}
+    assert stored[declined].pop("declined_here")["unsent"] == "queued"
+    assert stored[to_role]["addressed"]["chat"] == "%cardio" and stored[recalled]["text"] == ""
+    for part in ("messages", "contacts", "groups", "unacknowledged"):
+        assert restricted(after[part], before[part]) == before[part]
+    assert ann.ask("draft", chat="@bob").items() >= draft.items()
+    ann.ask("acknowledge", id=to_role)
+    wait_until(lambda: "acknowledged" in bob.ask("message", id=to_role)["message"], 30, "the acknowledgement")
+    ann.wardpost("send", group, "on my way", "--wait")
+    assert bob.texts(group)[-1] == "on my way"
 
 
 @pytest.mark.slow

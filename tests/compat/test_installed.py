@@ -7,10 +7,11 @@ import yaml
 
 from conftest import BIN
 from hosts import make_site
+from pki import Pki
 from sites import await_state, distribute, server
 
 from .shapes import Shapes
-from .versions import V0_2, since
+from .versions import CURRENT, V0_2, since, stored_since
 
 INVENTORY = """public_name: localhost
 shards: 4
@@ -20,6 +21,10 @@ monitoring: true
 machines:
   - {name: router-1, role: router, address: 10.20.0.1}
   - {name: gateway-1, role: gateway, address: 10.20.0.1}
+"""
+BRIDGE = "  - {name: bridge-1, role: bridge, address: 10.20.0.1}\n"
+BRIDGE_SETTINGS = """listen: {http: 127.0.0.1:8444}
+senders: [{name: lab, protocols: json, addresses: 127.0.0.1}]
 """
 RELEASED = "/opt/released"
 
@@ -38,7 +43,14 @@ def test_an_inventory_its_keys_and_its_bundles_stay_valid(release, tmp_path):
               tmp_path, "/usr/local/share/wardpost/web", tmp_path, f"{RELEASED}/share/wardpost/web"]
     with make_site(mounts) as site:
         admin, host, old, new = site.hosts["admin"], server(site, 1), Shapes(), Shapes()
-        (admin.home / "inventory.yaml").write_text(INVENTORY)
+        inventory = INVENTORY
+        if "bridge" in release.servers():
+            inventory += BRIDGE
+            (admin.home / "settings").mkdir()
+            (admin.home / "settings/bridge.yaml").write_text(BRIDGE_SETTINGS)
+            host.run("umask 077; install -d -m 755 /etc/wardpost/bridge; cd /etc/wardpost/bridge; "
+                     "echo 0123456789abcdef | tee lab.token lab@bridge-1.secret lab@bridge-1.stat.secret")
+        (admin.home / "inventory.yaml").write_text(inventory)
         admin.run(f"{RELEASED}/bin/wardpostctl cluster init inventory.yaml")
         for bundle in admin.home.glob("wardpost-cluster/*.bundle"):
             shutil.copy(bundle, host.home)
@@ -47,10 +59,13 @@ def test_an_inventory_its_keys_and_its_bundles_stay_valid(release, tmp_path):
             done = host.run(f"{control} cluster install {name}.bundle --json")
             assert shapes.add("cluster install", json.loads(done.stdout))["installed"]
 
-        # The router is installed by the release. The gateway's bundle waits for the current version.
+        # The router is installed by the release. The other bundles wait for the current version.
         install(old, f"{RELEASED}/bin/wardpostctl", "router-1")
         install(new, "wardpostctl", "gateway-1")
         assert old.missing_from(new) == []
+        if "bridge" in release.servers():
+            install(new, "wardpostctl", "bridge-1")
+            host.run("wardpost-bridge --check-config --config /etc/wardpost/bridge.yaml")
         for role in ("router", "gateway"):
             unit = release.source(f"deploy/systemd/wardpost-{role}.service.in")
             host.start_unit(role, unit.replace("@WP_BINDIR@", "/usr/local/bin"))
@@ -60,11 +75,40 @@ def test_an_inventory_its_keys_and_its_bundles_stay_valid(release, tmp_path):
         config = host.root / "etc/wardpost/router.yaml"
         config.write_text(config.read_text() + "log_level: debug\n")
         keys = contents(admin.home / "wardpost-ca") | contents(admin.home / "wardpost-cluster/keys")
-        distribute(site, INVENTORY + "  - {name: gateway-2, role: gateway, address: 10.20.0.2}\n")
+        distribute(site, inventory + "  - {name: gateway-2, role: gateway, address: 10.20.0.2}\n")
         assert len(keys) >= 10 and keys.items() <= contents(admin.home).items()
-        for name in ("router-1", "gateway-1"):
-            install(new, "wardpostctl", name)
+        for role in release.servers():
+            install(new, "wardpostctl", f"{role}-1")
         merged = yaml.safe_load(config.read_text())
         assert merged["log_level"] == "debug" and merged["fabric"]["allow"][-1]["node"] == "gateway-2"
         host.run(f"{RELEASED}/bin/wardpost-router --check-config --config /etc/wardpost/router.yaml")
         host.run("wardpostctl cluster admit gateway-2.bundle")
+        if "bridge" in release.servers():
+            bridge = yaml.safe_load((host.root / "etc/wardpost/bridge.yaml").read_text())
+            assert bridge.items() >= yaml.safe_load(BRIDGE_SETTINGS).items()
+
+
+def store_bundles(left):
+    """With the hospital's own certificate, because that of a private CA would expire in a recording."""
+    pki = Pki(left.folder)
+    pki.issue("root", days=3650)
+    pki.issue("leaf", "root", days=3650)
+    tls = f"tls: {{certificate: {pki.chain('leaf', 'root').name}, key: leaf.key}}\n"
+    (left.folder / "inventory.yaml").write_text(tls + INVENTORY)
+    left.release.run("wardpostctl", "cluster", "init", "inventory.yaml", cwd=left.folder)
+
+
+@pytest.mark.slow
+@stored_since(V0_2)
+def test_bundles_install_and_a_second_init_keeps_the_keys(left, request):
+    left.by(store_bundles, "bundles")
+    keys = contents(left.folder / "wardpost-ca") | contents(left.folder / "wardpost-cluster/keys")
+    host = server(request.getfixturevalue("site"), 1)
+
+    for role in ("router", "gateway"):
+        shutil.copy(left.folder / f"wardpost-cluster/{role}-1.bundle", host.home)
+        host.run(f"wardpostctl cluster install {role}-1.bundle")
+        host.run(f"wardpost-{role} --check-config --config /etc/wardpost/{role}.yaml")
+
+    CURRENT.run("wardpostctl", "cluster", "init", "inventory.yaml", cwd=left.folder)
+    assert len(keys) >= 8 and keys.items() <= contents(left.folder).items()

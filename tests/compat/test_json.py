@@ -5,21 +5,26 @@ its scenario covers everything in the released list of verbs, routes or requests
 """
 import concurrent.futures
 import copy
+import datetime
+import itertools
 import json
 import re
 import shutil
 import socket
+import time
 
 import pytest
 
 from conftest import AdminConnection, wait_until
 from crowd import crowd
 from disasters import empty
+from enrolled import await_plan
 from photos import PHOTO
 
 from . import released_help
 from .shapes import Shapes
-from .versions import CURRENT, V0_1, V0_2, Home
+from .versions import CURRENT, V0_1, V0_2, V0_3, Home
+from .ward import DIRECTORY_KEYS, YEAR_2100_MS
 
 pytestmark = pytest.mark.slow
 
@@ -33,6 +38,7 @@ machines:
 MINIMUM = {
     V0_1: {"wardpostctl": 450, "routes": 23, "admin": 350, "wardpost": 180, "requests": 16, "agent": 180},
     V0_2: {"wardpostctl": 700, "routes": 53, "admin": 480, "wardpost": 250, "requests": 26, "agent": 340},
+    V0_3: {"wardpostctl": 950, "routes": 70, "admin": 680, "wardpost": 330, "requests": 30, "agent": 520},
 }
 # Release 0.1.0 has no table of its reading routes.
 READ_ROUTES = ["/v1/status", "/v1/cluster", "/v1/gateways", "/v1/policies", "/v1/users",
@@ -100,6 +106,51 @@ def verbs_of_0_2(cluster, ctl, folder):
     ctl("cluster admit", "site/wardpost-cluster/edge.bundle")
 
 
+def open_stat(cluster):
+    """Returns the id of a STAT to the team `empty`, which nobody can answer."""
+    cluster.ctl("team", "add", "empty")
+    cluster.ctl("team", "senders", "empty", "anyone")
+    sent = cluster.wardpost("desk/phone", "send", "--team", "empty", "text", "--lane", "stat", "-o", "json")
+    return json.loads(sent.stdout)["id"]
+
+
+def verbs_of_0_3(cluster, ctl, folder):
+    start, end = (datetime.date.today() + datetime.timedelta(days) for days in (10, 11))
+    (folder / "rota.csv").write_text(f"from,until,name\n{start} 00:00Z,{end} 00:00Z,dee\n")
+    (folder / "feeds").mkdir()
+    (folder / "feeds/cardio.yaml").touch(0o600)
+    (folder / "feeds/cardio.yaml").write_text(f"url: {folder}/rota.csv\n")
+    (folder / "aliases.csv").write_text("alias,target\n4712,dee\n")
+    ctl("role add", "cardio", "--name", "Cardiology", "--warn", "0")
+    ctl("role set", "cardio", "--phone", "4711")
+    ctl("role eligible", "cardio", "dee")
+    ctl("role escalate", "cardio", "dee:3m", "#night")
+    ctl("role preview", "rota.csv")
+    ctl("role schedule", "cardio", "rota.csv")
+    ctl("role sync", "--config", "feeds")
+    ctl("role stop-sync")
+    ctl("role assign", "cardio", "dee", "--until", "12h")
+    ctl("role list")
+    ctl("role unassign", "cardio", ctl("role show", "cardio")[0]["overrides"][0]["id"])
+    ctl("alias add", "4711", "%cardio")
+    ctl("alias import", "aliases.csv", "--prune")
+    ctl("alias list")
+    ctl("alias remove", "4712")
+    ctl("role remove", "cardio")
+    ctl("bridge secrets", "monitors", "bridge-1")
+    ctl("user watch", "monitors", "1h")
+    ctl("team phone", "night", "4713")
+    ctl("directory link", "dee", DIRECTORY_KEYS[0])
+    ctl("directory unlink", "dee")
+    ctl("directory stop")
+    ctl("user cards", "dee")
+    ctl("user void-links", "dee")
+    ctl("message close", open_stat(cluster), "--reason", "telephoned")
+    ctl("audit search")
+    ctl("cluster replicate", "3")
+    ctl("ca revoke")
+
+
 def offline_verbs(cluster, ctl):
     """Restore and recovery are only planned. A plan has the members of a report."""
     def members():
@@ -150,6 +201,8 @@ def operator_scenario(cluster, release, tmp_path, unused_address):
     ctl("gateway add", "spare", f"--key={release.new_curve_key(folder / 'spare.key')}")
     if release != V0_1:
         verbs_of_0_2(cluster, ctl, folder)
+    if release.level >= 3:
+        verbs_of_0_3(cluster, ctl, folder)
     for verb in ("user list", "team list", "policy list", "gateway list", "node list", "shard list", "status",
                  "cluster status", "cluster upgrade", "playground status", "audit show", "audit verify",
                  "ca show", "keygen id"):
@@ -202,8 +255,9 @@ def test_wardpostctl_prints_every_released_member(release, make_cluster, tmp_pat
 
     old, new, old_on_new = side_by_side(operator_scenario, clusters, release, tmp_path, unused_address)
 
-    # test_installed.py has `cluster install`. The others need a synchronized clock or the console's pages.
-    covered = old.labels() | {"cluster install", "clock wait", "console"}
+    # test_installed.py has `cluster install`, and test_syncs.py `directory sync`. The others need a
+    # synchronized clock or the console's pages.
+    covered = old.labels() | {"cluster install", "directory sync", "clock wait", "console"}
     assert set(released_help.verbs(release, "wardpostctl")) - covered == set()
     # With --json, the release prints only a sentence for these.
     sentences = {"audit compare", "audit verify"} if release == V0_1 else set()
@@ -235,6 +289,43 @@ def routes_of_0_2(cluster, request):
     request("POST", "/v1/gateway-list", body=request("GET", "/v1/gateway-list"))
     for route in ("journal", "traffic"):
         request("GET", f"/v1/shards/*/{route}", 1)
+
+
+def routes_of_0_3(cluster, request):
+    hour = {"from_ms": YEAR_2100_MS, "until_ms": YEAR_2100_MS + 3600_000}
+    request("POST", "/v1/roles", body={"role": "cardio", "name": "Cardiology", "warn_hours": 0})
+    request("POST", "/v1/roles/*/profile", "cardio", body={"phone": "4711"})
+    request("POST", "/v1/roles/*/eligible", "cardio", body={"users": ["bob"]})
+    request("POST", "/v1/roles/*/steps", "cardio", body={"to": ["#icu"], "delays_s": [90]})
+    request("POST", "/v1/roles/*/shifts", "cardio", body={**hour, "shifts": [{"user": "bob", **hour}]})
+    request("POST", "/v1/roles/*/overrides", "cardio", body={"user": "bob", "until_ms": YEAR_2100_MS})
+    request("POST", "/v1/aliases", body={"aliases": [{"alias": "4711", "target": "%cardio"}]})
+    request("POST", "/v1/users/*/watch", "pump", body={"silence_max_s": 3600})
+    request("POST", "/v1/teams/*/phone", "icu", body={"phone": "4713"})
+    request("POST", "/v1/messages/*/close", open_stat(cluster), body={"reason": "telephoned"})
+    request("POST", "/v1/cluster/replicate", body={"replication": 3})
+    request("DELETE", "/v1/users/*/grants", "bob")
+    cluster.ctl("ca", "rotate")
+    issuer = json.loads((cluster.dir / "authority/issuer.key").read_text())["certificate"]
+    request("POST", "/v1/issuers/revoke", body={"issuer": issuer})
+
+    linked = {"user": "locum", "key": DIRECTORY_KEYS[0]}
+    request("POST", "/v1/directory/links", body={"users": [linked]})
+    for action in ("directory", "suspend", "resume", "suspend"):
+        request("POST", f"/v1/users/*/{action}", "locum", body=linked)
+    request("POST", "/v1/teams/*/directory", "locums", body={"key": DIRECTORY_KEYS[1]})
+    for source in ("directory", "schedules"):
+        request("POST", f"/v1/{source}/status", body={"result": "ok"})
+
+    request("GET", "/v1/roles")
+    for shard, route in itertools.product((1, 2, 3, 4), ("roles", "aliases", "issuers")):
+        request("GET", f"/v1/shards/*/{route}", shard)
+    override = request("GET", "/v1/roles/*", "cardio")["overrides"][0]["id"]
+    request("DELETE", "/v1/roles/*/overrides/*", "cardio", override)
+    request("DELETE", "/v1/roles/*", "cardio")
+    left_ms = max(row.get("left_ms", 0) for row in cluster.ctl_json("user", "list")["users"])
+    wait_until(lambda: time.time() > left_ms / 1000 + 1.5, 10, "the end of the leaver's grace")
+    request("POST", "/v1/users/*/expire", "locum", body={**linked, "grace_s": 1})
 
 
 def admin_scenario(cluster, release, tmp_path, unused_address):
@@ -287,6 +378,8 @@ def admin_scenario(cluster, release, tmp_path, unused_address):
     settle(cluster)
     if release != V0_1:
         routes_of_0_2(cluster, request)
+    if release.level >= 3:
+        routes_of_0_3(cluster, request)
     for node in ("router-1", "router-2", "router-3"):  # a list covers the shards that the router leads
         for route in ("status", "cluster", "gateways", "policies", "users", "teams", "teams?replica=any",
                       "users?replica=any&after=user-1&limit=2"):
@@ -384,6 +477,40 @@ def requests_of_0_2(cluster, make_home, command, as_integration, ask):
     ask(cem, "enrol", link=link, error="exists")
 
 
+def requests_of_0_3(cluster, make_home, command, ask):
+    fay, gus = (make_home(cluster.version, cluster.link(user)) for user in ("fay", "gus"))
+    for words in ("policy set stat_deadline_s 3600", "user set fay --name Fay", "user set gus --name Gus",
+                  "role add cardio --name Cardiology --phone 4711", "role eligible cardio fay gus",
+                  "role escalate cardio cem"):
+        cluster.ctl(*words.split())
+    fay.wardpost("send", "gus", "hello", "--wait")
+    command(gus, "role", "cardio", "take")
+    for request, members in (("role", {"role": "cardio"}), ("roles", {}), ("steps", {"role": "cardio"})):
+        ask(gus, request, **members)
+    await_plan(fay, "%cardio", "gus", "cem")
+    ask(fay, "plan", chat="%cardio")
+
+    for decline in (lambda stat: ask(gus, "decline", id=stat), lambda stat: command(gus, "decline", stat)):
+        stat = fay.send("%cardio", "bed 4", lane="stat")["id"]
+        wait_until(lambda: stat in [message["id"] for message in gus.chat("@fay")], 30, "the STAT")
+        decline(stat)
+        wait_until(lambda: fay.ask("message", id=stat)["message"].get("told"), 30, "the next step")
+        ask(fay, "message", id=stat)
+    ask(gus, "previewed", key=gus.chat("@fay")[0]["key"])
+    ask(fay, "recall", id=stat)
+    command(fay, "recall", fay.chat("@gus")[0]["id"])
+
+    group = ask(fay, "group", action="create", name="Bed 4", users=["gus"])["chat"]
+    command(fay, "group", "show", group)
+    ask(fay, "groups")
+    ask(fay, "draft", chat="@gus", draft={"text": "half a senten"}, photo=PHOTO)
+    ask(fay, "draft", chat="@gus")
+    ask(fay, "drafts")
+    fay.ask("pin", old="", new=PIN)
+    ask(fay, "biometric", pin=PIN, secret="5e" * 32, credential="finger")
+    ask(fay, "state")
+
+
 def device_scenario(cluster, release, make_home):
     """Returns the shapes of the commands and those of the agent's requests."""
     version, commands, requests = cluster.version, Shapes(), Shapes()
@@ -462,6 +589,8 @@ def device_scenario(cluster, release, make_home):
             requests.add(f"event {event['event']}", event)
     if release != V0_1:
         requests_of_0_2(cluster, make_home, command, as_integration, ask)
+    if release.level >= 3:
+        requests_of_0_3(cluster, make_home, command, ask)
     return commands, requests
 
 

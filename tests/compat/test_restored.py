@@ -9,7 +9,7 @@ from catchup import check_digests
 from conftest import wait_until
 from disasters import empty
 
-from .versions import CURRENT, V0_2, Cluster, Home, Version, since
+from .versions import CURRENT, V0_2, Cluster, Home, Version, stored_since
 from .ward import Ward
 
 
@@ -40,27 +40,34 @@ def test_a_released_client_keeps_its_store_and_carries_on(
     assert "reason=removed" not in old.log()
 
 
-@since(V0_2)
-def test_a_released_backup_and_journal_are_restored(release: Version, ward: Ward, tmp_path: Path) -> None:
-    cluster, key, backup = ward.cluster, tmp_path / "backup.key", tmp_path / "backup"
+def store_a_backup(ward: Ward) -> None:
+    ward.open()
+    cluster, key, backup = ward.cluster, ward.folder / "backup.key", ward.folder / "backup"
     cluster.ctl("keygen", "backup", key)
     cluster.ctl("backup", "create", backup, "--encrypt-to", f"{key}.pub")
-    summary = cluster.ctl_json("backup", "verify", backup, "--secret-key", key)
+    ward.summary = cluster.ctl_json("backup", "verify", backup.name, "--secret-key", key, cwd=ward.folder)
     # Only the journal has these.
     cluster.admin("POST", "/v1/users/desk/devices/spare/lock", {})
     cluster.ctl("device", "remove", "lab/spare")
-    before, records = ward.directory(), cluster.ctl_json("audit", "show")
+    ward.before, ward.records = ward.directory(), cluster.ctl_json("audit", "show")
     cluster.stop_all()
     empty(cluster, "router-1")
 
+
+@stored_since(V0_2)
+def test_a_released_backup_and_journal_are_restored(release: Version, ward: Ward) -> None:
+    ward.by(store_a_backup, "backup")
+    cluster, key, backup = ward.cluster, ward.folder / "backup.key", ward.folder / "backup"
+
     cluster.start_all(CURRENT)
-    assert cluster.ctl_json("backup", "verify", backup, "--secret-key", key).items() >= summary.items()
+    summary = cluster.ctl_json("backup", "verify", backup.name, "--secret-key", key, cwd=ward.folder)
+    assert summary.items() >= ward.summary.items()
     journal = cluster.ctl_json("backup", "restore", backup, "--secret-key", key, timeout_s=120)["journal"]
 
     assert (journal["replayed"], journal["held"], journal["forged"]) == (2, 0, 0)
     assert cluster.level() == release.level
-    ward.assert_directory_is(before)
-    assert records[0] in cluster.ctl_json("audit", "show")
+    ward.assert_directory_is(ward.before)
+    assert ward.records[0] in cluster.ctl_json("audit", "show")
     cluster.ctl("audit", "verify", "--heads", cluster.dir / "audit-heads")
     cluster.upgrade()
     ward.assert_ann_is_woken_and_reads()
@@ -85,7 +92,7 @@ def test_a_released_survivor_is_recovered(
     cluster.ctl("cluster", "recover", "--lost", "router-2,router-3", "--apply", "--yes")
     cluster.up("--shards", "4")
     cluster.assert_node_runs("router-1", CURRENT)
-    assert cluster.level() == 2
+    assert cluster.level() == max(release.level, 2)
     cluster.ctl("device", "release", "--all")
     ann.start()
     bob.start()

@@ -2,6 +2,7 @@
 import json
 import os
 import re
+import shutil
 
 import pytest
 
@@ -10,7 +11,7 @@ from conftest import Breach, wait_until
 from disasters import connect, empty
 from rawmqtt import PUBACK, Closed, Device, new_id
 
-from .versions import CURRENT, V0_1, V0_2, restricted, since
+from .versions import CURRENT, V0_1, V0_2, V0_3, restricted, since, stored_since
 
 LANES = ["stat", "urgent", "routine"]
 USER_PROPERTY = 0x26
@@ -19,7 +20,9 @@ INBOX, RECEIPTS, NOTICES = "wp/v1/inbox/#", "wp/v1/receipts/#", "wp/v1/notices/#
 
 def publish(device, to, body, lane="routine", message_id=None):
     """Sends to a user or a #team. Returns the error slug, or None if the message was accepted."""
-    properties = [(USER_PROPERTY, ("wp-priority", lane)), (USER_PROPERTY, ("wp-id", message_id or new_id()))]
+    properties = [(USER_PROPERTY, ("wp-priority", lane))]
+    if message_id:
+        properties.append((USER_PROPERTY, ("wp-id", message_id)))
     topic = f"wp/v1/team/{to[1:]}" if to.startswith("#") else None
     answer = device.publish(to, body, topic=topic, extra=properties)
     return answer.user("wp-error") or answer.code or None
@@ -56,19 +59,17 @@ def directory(cluster):
     return found
 
 
-@pytest.mark.slow
-@pytest.mark.parametrize("signal", ["TERM", "KILL"])
-def test_a_data_directory_opens_whole(release, released, signal, tmp_path):
-    """After SIGTERM the state comes from the database; after SIGKILL the released log is replayed."""
-    cluster = released
-    lab, ann, bob, pump, lost = (cluster.add_person(name) for name in ("lab", "ann", "bob", "pump", "lost"))
+def store_queued_messages(left, signal):
+    left.cluster = cluster = left.make_cluster(left.release)
+    left.logins = [cluster.add_person(name) for name in ("lab", "ann", "bob", "pump", "lost")]
+    lab, ann, bob = left.logins[:3]
     cluster.ctl("team", "add", "icu")
     cluster.ctl("team", "member", "add", "icu", "ann", "bob", "lab")
     cluster.ctl("user", "limit", "pump", "--recipients", "#icu", "--lanes", "urgent", "--per-minute", "30")
     cluster.ctl("policy", "set", "late_device", "oldest")
     cluster.ctl("policy", "set", "body_bytes_max", "300000")
     cluster.ctl("device", "lock", "lost/phone")
-    key = release.new_curve_key(tmp_path / "retired.key")
+    key = left.release.new_curve_key(left.folder / "retired.key")
     cluster.ctl("gateway", "add", "retired", f"--key={key}")
     cluster.ctl("gateway", "revoke", "retired")
 
@@ -89,13 +90,26 @@ def test_a_data_directory_opens_whole(release, released, signal, tmp_path):
         for to, messages in (("ann", direct), ("#icu", to_team)):
             for lane, message_id, body in messages:
                 assert publish(sender, to, body, lane, message_id) is None
-    before = directory(cluster)
-
+    left.before, left.taken, left.direct, left.to_team = directory(cluster), taken, direct, to_team
     cluster.stop_all(signal)
+
+
+@pytest.mark.slow
+@stored_since(V0_1)
+@pytest.mark.parametrize("signal", ["TERM", "KILL"])
+def test_a_data_directory_opens_whole(release, left, signal):
+    """After SIGTERM the state comes from the database; after SIGKILL the released log is replayed."""
+    left.by(store_queued_messages, f"messages-{signal}", signal)
+    cluster, before, taken, direct, to_team = left.cluster, left.before, left.taken, left.direct, left.to_team
+    lab, ann, bob, pump, lost = left.logins
+    if release.level >= 3 and signal == "TERM":
+        blobs = cluster.dir.glob("router-1/data/state/*.blob")
+        assert any(direct[-1][2] in path.read_bytes() for path in blobs)
+
     cluster.start_all(CURRENT)
 
     after = directory(cluster)
-    assert release != V0_1 or after["policies"]["direct_path"] == "off"
+    assert release.level > 1 or after["policies"]["direct_path"] == "off"
     after["policies"] = {name: after["policies"].get(name) for name in before["policies"]}
     assert after == before
     with Device(cluster.endpoint(), *lost) as device:
@@ -117,10 +131,21 @@ def test_a_data_directory_opens_whole(release, released, signal, tmp_path):
                 raise Breach(f"the mailbox of {person[0]} holds {[body[:20] for _, _, body in found]}")
 
 
-@since(V0_2)
-@pytest.mark.parametrize("signal", ["TERM", "KILL"])
-def test_what_level_2_stores_opens_whole(ward, signal):
-    """Each STAT is open when the release stops, and ends under the current programs."""
+def refused_publish(ward):
+    """MQTT 3.1.1 has no refusal: the first attempt is cut off, and a repeat is acknowledged."""
+    with Device(ward.cluster.endpoint(), *ward.spare, version=4) as device:
+        device.send(rawmqtt.publish("wp/v1/to/nobody", "report", packet_id=7, version=4))
+        device.wait(PUBACK)
+
+
+def trace(ward, message):
+    """Without wake-ups, which a slow phone or an open STAT can cause at any time."""
+    steps = ward.cluster.ctl_json("message", "trace", message)["steps"]
+    return [row for row in steps if row["step"] != "pushed"]
+
+
+def store_two_stats(ward, signal):
+    ward.open()
     cluster, ann = ward.cluster, ward.ann
 
     def page():
@@ -128,42 +153,39 @@ def test_what_level_2_stores_opens_whole(ward, signal):
             lab.subscribe(NOTICES)
             return lab.publish("ann/stat", "potassium 6.8").user("wp-id")
 
-    def refused_publish():
-        """MQTT 3.1.1 has no refusal: the first attempt is cut off, and a repeat is acknowledged."""
-        with Device(cluster.endpoint(), *ward.spare, version=4) as device:
-            device.send(rawmqtt.publish("wp/v1/to/nobody", "report", packet_id=7, version=4))
-            device.wait(PUBACK)
-
-    def trace(message):
-        """Without wake-ups, which a slow phone or an open STAT can cause at any time."""
-        steps = cluster.ctl_json("message", "trace", message)["steps"]
-        return [row for row in steps if row["step"] != "pushed"]
-
     # A policy reaches the shards a moment after the command returns, so each is set ahead of its page.
     cluster.ctl("policy", "set", "stat_deadline_s", 3600)
     with pytest.raises(Closed):
-        refused_publish()
+        refused_publish(ward)
     ann.start()
     ann.online()
-    answered = page()
+    ward.answered = page()
     cluster.ctl("policy", "set", "stat_deadline_s", 3)
-    wait_until(lambda: "delivered" in [row["step"] for row in trace(answered)], 30, "the delivery")
-    steps = trace(answered)
+    wait_until(lambda: "delivered" in [row["step"] for row in trace(ward, ward.answered)], 30, "the delivery")
+    ward.steps = trace(ward, ward.answered)
     ann.stop()
-    before = ward.directory()
-    unanswered = page()
-
+    ward.before = ward.directory()
+    ward.unanswered = page()
     cluster.stop_all(signal)
-    wake_ups = ward.wake_ups()
+    ward.earlier_wake_ups = ward.wake_ups()
+
+
+@stored_since(V0_2)
+@pytest.mark.parametrize("signal", ["TERM", pytest.param("KILL", marks=pytest.mark.slow)])
+def test_the_directory_traces_and_notices_open_whole(ward, signal):
+    """Each STAT is open when the release stops, and ends under the current programs."""
+    ward.by(store_two_stats, f"ward-{signal}", signal)
+    cluster, ann, answered = ward.cluster, ward.ann, ward.answered
+
     cluster.start_all(CURRENT)
 
-    ward.assert_directory_is(before)
-    assert restricted(trace(answered), steps) == steps
-    refused_publish()
+    ward.assert_directory_is(ward.before)
+    assert restricted(trace(ward, answered), ward.steps) == ward.steps
+    refused_publish(ward)
     cluster.upgrade()
     with connect(cluster, ward.desk) as desk:
-        assert desk.take(timeout=30).user("wp-notice-id") == unanswered
-    ward.assert_ann_is_woken_and_reads(wake_ups)
+        assert desk.take(timeout=30).user("wp-notice-id") == ward.unanswered
+    ward.assert_ann_is_woken_and_reads(ward.earlier_wake_ups)
     ann.ask("acknowledge", id=answered)
     with connect(cluster, ward.lab) as lab:
         notices = (json.loads(lab.take(timeout=30).payload) for _ in range(20))
@@ -171,17 +193,22 @@ def test_what_level_2_stores_opens_whole(ward, signal):
     assert (told["state"], told["person"]) == ("acknowledged", "ann")
 
 
-@pytest.mark.slow
-@since(V0_2)
-def test_a_restored_cluster_keeps_its_epoch_and_its_held_devices(release, released, make_home, tmp_path):
-    cluster = released
-    ann = make_home(release, cluster.link("ann"))
-    ann.stop()
-    cluster.ctl("backup", "create", tmp_path / "backup")
+def store_a_restored_cluster(left):
+    left.cluster = cluster = left.make_cluster(left.release)
+    left.ann = left.make_home(left.release, cluster.link("ann"))
+    left.ann.stop()
+    cluster.ctl("backup", "create", left.folder / "backup")
     empty(cluster, "router-1")
-    cluster.ctl("backup", "restore", tmp_path / "backup", "--yes", "--journal", os.devnull, timeout_s=120)
-    epoch = cluster.admin("GET", "/v1/cluster")["epoch"]
+    cluster.ctl("backup", "restore", left.folder / "backup", "--yes", "--journal", os.devnull, timeout_s=120)
+    left.epoch = cluster.admin("GET", "/v1/cluster")["epoch"]
     cluster.stop_all()
+
+
+@pytest.mark.slow
+@stored_since(V0_2)
+def test_a_restored_cluster_keeps_its_epoch_and_its_held_devices(left):
+    left.by(store_a_restored_cluster, "restored")
+    cluster, ann, epoch = left.cluster, left.ann, left.epoch
 
     cluster.start_all(CURRENT)
 
@@ -191,21 +218,28 @@ def test_a_restored_cluster_keeps_its_epoch_and_its_held_devices(release, releas
     ann.online()
 
 
-@pytest.mark.slow
-def test_audit_chains_exports_and_signed_heads_verify(release, make_cluster, tmp_path):
-    cluster = make_cluster(release, settings={"router-1": {"audit.heads_every_s": 1}})
+def store_audit_records(left):
+    settings = {"router-1": {"audit.heads_every_s": 1}}
+    left.cluster = cluster = left.make_cluster(left.release, settings=settings)
     for name in ("ann", "bob", "cem", "dee"):
         cluster.add_person(name)
     cluster.ctl("device", "lock", "ann/phone")
     written = cluster.dir / "audit-heads"
     wait_until(lambda: "; 0 records " in
                cluster.ctl("audit", "verify", "--heads", written, check=None).stdout, 20, "signed heads")
-    export, heads = tmp_path / "export.json", tmp_path / "heads"
-    export.write_text(cluster.ctl("audit", "export").stdout)
-    records = cluster.ctl_json("audit", "show")
-    assert len(records) >= 9
+    (left.folder / "export.json").write_text(cluster.ctl("audit", "export").stdout)
+    left.records = cluster.ctl_json("audit", "show")
     cluster.stop_all()
-    heads.write_text(written.read_text())
+    shutil.copy(written, left.folder / "heads")
+
+
+@pytest.mark.slow
+@stored_since(V0_1)
+def test_audit_chains_exports_and_signed_heads_verify(left):
+    left.by(store_audit_records, "audit")
+    cluster, records = left.cluster, left.records
+    export, heads = left.folder / "export.json", left.folder / "heads"
+    assert len(records) >= 9
 
     cluster.start_all(CURRENT)
     cluster.add_person("eve")
@@ -221,21 +255,30 @@ def test_audit_chains_exports_and_signed_heads_verify(release, make_cluster, tmp
     cluster.ctl("audit", "verify", "--heads", heads, check=65)
 
 
-@pytest.mark.slow
-def test_authorities_and_certificates_stay_valid(release, released, make_home, tmp_path):
-    """Starting the servers also loads the released cluster key, CURVE keys and TLS keys."""
-    cluster = released
+def store_authorities(left):
+    left.cluster = cluster = left.make_cluster(left.release)
     cluster.add_user("lab")
-    cluster.ctl("device", "certificate", "lab/old", cwd=tmp_path)
-    authority = cluster.ctl_json("ca", "show")
-    ann = make_home(release, cluster.link("ann"))
-
+    cluster.ctl("device", "certificate", "lab/old", cwd=left.folder)
+    left.authority = {name: value for name, value in cluster.ctl_json("ca", "show").items() if name != "dir"}
+    left.ann = left.make_home(left.release, cluster.link("ann"))
+    left.ann.stop()
     cluster.stop_all()
-    cluster.start_all(CURRENT)
 
-    assert cluster.ctl_json("ca", "show").items() >= authority.items()
+
+@pytest.mark.slow
+@stored_since(V0_1)
+def test_authorities_and_certificates_stay_valid(release, left, make_home, tmp_path):
+    """Starting the servers also loads the released cluster key, CURVE keys and TLS keys."""
+    left.by(store_authorities, "authorities")
+    cluster, ann = left.cluster, left.ann
+
+    cluster.start_all(CURRENT)
+    ann.start()
+
+    assert cluster.ctl_json("ca", "show").items() >= left.authority.items()
     cluster.ctl("device", "certificate", "lab/new", cwd=tmp_path)
-    for name in ("lab@old", "lab@new"):
+    # TLS uses the real clock, by which a recorded device's certificate expires.
+    for name in ["lab@new"] if release.recorded else ["lab@old", "lab@new"]:
         files = (tmp_path / f"{name}.pem", tmp_path / f"{name}.key")
         with Device(cluster.endpoint("mqtts"), ca=cluster.dir / "ca.pem", certificate=files) as device:
             assert device.connack.code == 0
@@ -272,8 +315,23 @@ def test_the_example_configurations_load(release, make_cluster, server, tmp_path
     installed = re.sub(r"@\w+_KEY@", lambda match: release.new_curve_key(tmp_path / match[0]), installed)
     for name in ("gateway.key", "gateway-1.key", "router-1.key"):
         release.new_curve_key(tmp_path / name)
-    manual = release.source("docs/configuration.md")
+    manual = release.source("docs/**/configuration.md")
     documented = re.search(rf"## wardpost-{server}\s+```yaml\n(.*?)```", manual, re.DOTALL)[1]
     for text in (installed, documented):
         (tmp_path / "config.yaml").write_text(re.sub(r"/etc/wardpost/(\S+)", file_for, text))
         CURRENT.run(f"wardpost-{server}", "--config", tmp_path / "config.yaml", "--check-config")
+
+
+@pytest.mark.slow
+@since(V0_3)
+def test_the_example_configurations_of_a_bridge_load(release, make_cluster, tmp_path):
+    """They are completed with a certificate and with credentials that the released wardpostctl made."""
+    cluster = make_cluster(release)
+    cluster.ctl("bridge", "secrets", "lab", "bridge-1", cwd=tmp_path)
+    for name in ("tls.pem", "tls.key"):
+        shutil.copy(cluster.dir / "gateway-1" / name, tmp_path)
+    manual = release.source("docs/**/configuration.md")
+    documented = re.search(r"## wardpost-bridge\s+```yaml\n(.*?)```", manual, re.DOTALL)[1]
+    for text in (release.source("deploy/examples/bridge.yaml"), documented + f"credentials: {tmp_path}\n"):
+        (tmp_path / "config.yaml").write_text(text.replace("/etc/wardpost/bridge", str(tmp_path)))
+        CURRENT.run("wardpost-bridge", "--config", tmp_path / "config.yaml", "--check-config")

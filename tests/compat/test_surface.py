@@ -11,11 +11,11 @@ import pytest
 from conftest import run
 
 from . import released_help
-from .versions import CURRENT, V0_1, V0_2
+from .versions import CURRENT, SERVERS, V0_1, V0_2, V0_3, with_releases
 
 USAGE, CONFIG = 64, 78
 
-# A valid value for each placeholder in the help texts. Paths are relative to an empty folder.
+# A valid value for each placeholder in the help texts, or a flag. Paths are relative to an empty folder.
 SAMPLES = {
     "FORMAT": "json", "LANE": "stat", "now|oldest": "oldest", "SIGNAL": "TERM", "NAME=VALUE": "A=b",
     "USER/DEVICE": "ann/phone", "HOST:PORT": "{address}", "ENDPOINT": "tcp://{address}", "KEY": "k" * 40,
@@ -23,7 +23,9 @@ SAMPLES = {
     "SHARD": "1", "SECONDS": "2", "N": "2", "M": "2", "S": "2", "W": "2", "R": "2", "BYTES": "512",
     "KIND@Ts": "kill-leader@1s", "NAME=PID": f"self={os.getpid()}", "VERSION": "5",
     "DURATION": "2h", "TIME": "2h", "STATE": "overdue", "URL": "https://{address}/", "WHO": "anyone",
-    "NUMBER": "2", "NAMES": "router-2",
+    "NUMBER": "2", "NAMES": "router-2", "B": "1", "LIMIT": "10m", "WHEN": "oldest", "HOURS": "2",
+    "OVERRIDE": "2", "ORDER": "dmy", "COPIES": "3", "--zone": "Europe/London",
+    "--listen": "missing/console.sock",
 }
 # Lower bounds on what is found in each release, so that a broken pattern cannot pass for success.
 MINIMUM = {
@@ -31,6 +33,9 @@ MINIMUM = {
            "router keys": 40, "gateway keys": 22, "metrics": 86, "policies": 12, "log events": 90},
     V0_2: {"wardpostctl verbs": 77, "wardpostctl probes": 630, "wardpost verbs": 22, "wardpost probes": 160,
            "router keys": 42, "gateway keys": 36, "metrics": 109, "policies": 21, "log events": 120},
+    V0_3: {"wardpostctl verbs": 107, "wardpostctl probes": 900, "wardpost verbs": 26, "wardpost probes": 180,
+           "router keys": 43, "gateway keys": 37, "bridge keys": 27, "metrics": 158, "policies": 22,
+           "log events": 145},
 }
 # What a verb needs besides its arguments. With these, no command starts a process or opens a connection.
 REQUIRED = {
@@ -44,11 +49,21 @@ REQUIRED = {
     "cluster recover": ["--lost", "router-2"],
     "clock wait": ["--timeout", "1"],
     "user set": ["--name", "Ann"],
+    "role set": ["--name", "Cardiology"],
+    "role assign": ["--until", "12h"],
+    "role sync": ["--config", "missing"],
+    "directory sync": ["--config", "missing"],
+    "message close": ["--reason", "telephoned"],
+    "user cards": ["--replace"],
+    "console --listen": ["--url", SAMPLES["URL"]],
+    "console --url": ["--listen", SAMPLES["--listen"]],
     "delete": ["--yes"],
     "notices": ["--as", "ann/phone"],
     "receipts": ["--as", "ann/phone"],
     "--gateway": ["--as", "ann/phone", "--secret-file", "missing"],
 }
+# Arguments that their placeholders do not describe. --keep needs a directory.
+ARGUMENTS = {"backup create": ["."], "message close": [SAMPLES["UUID"]]}
 
 
 def sample(placeholder):
@@ -94,31 +109,28 @@ def test_verbs_accept_their_flags(release, program, changed_statuses):
     verbs, commands = released_help.verbs(release, program), []
     # `wardpost enrol` needs a real link. The other modules run it with each of its own flags.
     for verb in (verb for verb in verbs if (program, verb) != ("wardpost", "enrol")):
-        arguments = map(sample, released_help.arguments(release, program, verb))
-        if verb == "backup create":
-            arguments = ["."]  # --keep needs a directory.
+        arguments = ARGUMENTS.get(verb) or map(sample, released_help.arguments(release, program, verb))
         command = [*verb.split(), *arguments, *REQUIRED.get(verb, [])]
         commands.append(command)
         for flag, value in released_help.flags(release, program, verb).items():
             words = verb.split() if flag == "--all" else command  # It stands for the argument.
-            commands.append([*words, flag, *([sample(value)] if value else []), *REQUIRED.get(flag, [])])
+            values = [SAMPLES.get(flag) or sample(value)] if value else []
+            commands.append([*words, flag, *values, *REQUIRED.get(f"{verb} {flag}", REQUIRED.get(flag, []))])
     assert len(verbs) >= MINIMUM[release][f"{program} verbs"]
-    assert len(commands) >= MINIMUM[release][f"{program} probes"]
     assert changed_statuses(program, commands) == []
+    assert len(commands) >= MINIMUM[release][f"{program} probes"]
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("program, required, flags_min", [
-    ("wardpost-router", ["--config", "missing"], 5),
-    ("wardpost-gateway", ["--config", "missing"], 4),
-    ("wardpost-check", ["missing"], 4),
-])
-def test_programs_without_verbs_accept_their_flags(release, program, required, flags_min, changed_statuses):
+@with_releases("program", {f"wardpost-{name}": first for name, first in {**SERVERS, "check": V0_1}.items()})
+def test_programs_without_verbs_accept_their_flags(release, program, changed_statuses):
+    required = ["missing"] if program == "wardpost-check" else ["--config", "missing"]
     flags = released_help.flags(release, program)
+    explained = [["explain", "missing", "--sender", "lab", *required]] if flags.pop("--sender", None) else []
     flags.pop("--rebuild", None)  # Its help says that it is not a stable interface.
     commands = [[*required, flag, *([sample(value)] if value else [])] for flag, value in flags.items()]
-    assert len(commands) >= flags_min
-    assert changed_statuses(program, commands) == []
+    assert len(commands) >= (5 if program == "wardpost-router" else 4)
+    assert changed_statuses(program, commands + explained) == []
 
 
 @pytest.mark.slow
@@ -145,17 +157,20 @@ def test_the_benchmark_accepts_its_scenarios_and_flags(release, changed_statuses
 
 def documented_keys(release, server):
     """Returns {key: (type or range, default)} from the table that the release generated from its parser."""
-    manual = release.source("docs/configuration.md")
+    manual = release.source("docs/**/configuration.md")
     section = manual.partition(f"## wardpost-{server}")[2].partition("\n## ")[0]
     rows = re.findall(r"^\| `([a-z_.]+)` \| (.+?) \| (.+?) \|", section, re.MULTILINE)
     return {key: (kind, default) for key, kind, default in rows}
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("server", ["router", "gateway"])
+@with_releases("server", SERVERS)
 def test_configuration_keys_accept_their_values(release, make_cluster, server):
     """Tries each key with its default and the ends of its range. Required keys and lists are in the file."""
-    cluster, node = make_cluster(release, "--routers", "3", start=False), f"{server}-1"
+    # A bridge's check reads its credentials, which only a running cluster can issue.
+    cluster = (make_cluster(release, "--bridge") if server == "bridge" else
+               make_cluster(release, "--routers", "3", start=False))
+    node = f"{server}-1"
     path = cluster.dir / node / f"{server}.yaml"
     original = path.read_text()
 
@@ -194,11 +209,12 @@ def metric_surface(cluster, node):
 
 @pytest.mark.slow
 def test_metrics_pages_and_policies_exist(release, make_cluster):
-    old, new = make_cluster(release), make_cluster(CURRENT)
-    documented = re.findall(r"^\| `(wardpost_\w+)", release.source("docs/metrics.md"), re.MULTILINE)
+    old, new = (make_cluster(version, *["--bridge"] * ("bridge" in release.servers()))
+                for version in (release, CURRENT))
+    documented = re.findall(r"^\| `(wardpost_\w+)", release.source("docs/**/metrics.md"), re.MULTILINE)
     assert len(documented) >= MINIMUM[release]["metrics"]
     served = set()
-    for node in ("router-1", "gateway-1"):
+    for node in old.nodes():
         (old_types, old_samples), (types, samples) = metric_surface(old, node), metric_surface(new, node)
         assert old_types - types == set() and old_samples - samples == set()
         assert [new.page(node, page)[0] for page in ("/livez", "/readyz")] == [200, 200]
@@ -224,7 +240,7 @@ def test_log_event_names_exist(release, tmp_path):
     # A gateway never listens for nodes, so link-time optimisation drops the code of this event.
     names_of_router = {b"fabric_key_denied\0"}
     count, missing = 0, []
-    for program in ("wardpost-router", "wardpost-gateway", "wardpost"):
+    for program in (*(f"wardpost-{server}" for server in release.servers()), "wardpost"):
         old, new = (constants_of(version.program(program), tmp_path) for version in (release, CURRENT))
         offered = [name for name in names if b"\0" + name in old]
         if program == "wardpost-gateway":

@@ -13,7 +13,7 @@ from rawmqtt import Device, new_id
 from sealing import enrol_on_the_wire, make_team
 from traffic import Receiver, compare, people, start_senders
 
-from .versions import CURRENT, V0_1, V0_2, since
+from .versions import CURRENT, RELEASES, V0_1, V0_2, below, only
 
 ROUTERS = ["router-1", "router-2", "router-3"]
 GATEWAYS = ("gateway-1", "gateway-2")
@@ -116,8 +116,11 @@ def test_a_rolling_upgrade_under_load_loses_nothing(release, make_cluster, reque
         alarms.send()
         assert cluster.level() == release.level
 
-    def assert_upgrade_is_refused(naming):
-        assert naming in cluster.ctl("cluster", "upgrade", check=REFUSED).stderr
+    def assert_level_is_held_by(node):
+        if release.level < CURRENT.level:
+            assert node in cluster.ctl("cluster", "upgrade", check=REFUSED).stderr
+        else:
+            cluster.ctl("cluster", "upgrade")
         assert cluster.level() == release.level
 
     def back_up():
@@ -136,7 +139,7 @@ def test_a_rolling_upgrade_under_load_loses_nothing(release, make_cluster, reque
     switch("gateway-1", CURRENT)
     switch("gateway-2", CURRENT)
     switch("router-2", CURRENT)
-    assert_upgrade_is_refused(naming="router-3")
+    assert_level_is_held_by("router-3")
     switch("router-3", CURRENT)
 
     # Every node can still be rolled back: the released router opens what the current one wrote.
@@ -144,7 +147,7 @@ def test_a_rolling_upgrade_under_load_loses_nothing(release, make_cluster, reque
     switch("router-1", CURRENT)
     switch("gateway-2", release)
 
-    assert_upgrade_is_refused(naming="gateway-2")
+    assert_level_is_held_by("gateway-2")
     back_up()
     switch("gateway-2", CURRENT)
     cluster.upgrade()
@@ -168,6 +171,7 @@ def test_a_new_cluster_starts_at_the_highest_level(make_cluster):
 
 
 @pytest.mark.slow
+@below(3)
 def test_pages_and_aliases_wait_for_the_upgrade(released):
     cluster = released
     cluster.stop_all()
@@ -183,12 +187,11 @@ def test_pages_and_aliases_wait_for_the_upgrade(released):
 
 
 @pytest.mark.slow
-def test_a_released_gateway_is_refused_after_the_upgrade(release, released, tmp_path):
+@below(3)
+def test_settings_of_later_levels_wait_for_the_upgrade(release, released, tmp_path):
     cluster = released
-    assert cluster.level() == release.level
     cluster.stop_all()
     cluster.start_all(CURRENT)
-    assert cluster.level() == release.level
     # A node of 0.1.0 could not use these.
     for endpoint in ("tcp://localhost:9", "tcp://[::1]:9") if release == V0_1 else ():
         refused = cluster.ctl("node", "add", "router-9", "--endpoint", endpoint, "--key", "x" * 40, check=65)
@@ -201,6 +204,16 @@ def test_a_released_gateway_is_refused_after_the_upgrade(release, released, tmp_
     if release != V0_1:
         (tmp_path / "staff.csv").write_text("user,name,phone\nzoe,Zoe,4711\n")
         assert "ignoring the phone column" in cluster.ctl("user", "import", tmp_path / "staff.csv").stderr
+
+
+@pytest.mark.slow
+@below(CURRENT.level)
+def test_a_released_gateway_is_refused_after_the_upgrade(release, released):
+    cluster = released
+    assert cluster.level() == release.level
+    cluster.stop_all()
+    cluster.start_all(CURRENT)
+    assert cluster.level() == release.level
     upgraded = cluster.ctl_json("cluster", "upgrade")
     assert (upgraded["before"], upgraded["feature_level"]) == (release.level, CURRENT.level)
 
@@ -217,7 +230,7 @@ def test_a_released_gateway_is_refused_after_the_upgrade(release, released, tmp_
 
 
 @pytest.mark.slow
-@since(V0_2)
+@only(*(release for release in RELEASES if V0_2.level <= release.level < CURRENT.level))
 def test_a_released_router_does_not_start_on_data_of_a_higher_level(release, make_cluster):
     cluster = make_cluster(CURRENT)
     cluster.add_user("ann")

@@ -17,6 +17,7 @@ class Version(NamedTuple):
     name: str
     tree: pathlib.Path
     level: int  # its highest feature level
+    recorded: bool = False  # It has no programs, and stands for the recordings of what they stored.
 
     def program(self, name):
         return self.tree / "bin" / name
@@ -30,6 +31,9 @@ class Version(NamedTuple):
         assert paths, f"release {self.name} has none of {patterns}"
         return "".join(path.read_text() for path in paths)
 
+    def servers(self):
+        return [server for server, first in SERVERS.items() if self.level >= first.level]
+
     def new_curve_key(self, path):
         """Makes a key pair, and returns its public key."""
         return json.loads(self.run("wardpostctl", "keygen", "curve", path, "--json").stdout)["public"]
@@ -37,18 +41,41 @@ class Version(NamedTuple):
 
 V0_1 = Version("0.1.0", ROOT / "build/released-0.1.0", 1)
 V0_2 = Version("0.2.0", ROOT / "build/released-0.2.0", 2)
-RELEASES = [V0_1, V0_2]
+V0_3 = Version("0.3.0", ROOT / "build/released-0.3.0", 3)
+RELEASES = [V0_1, V0_2, V0_3]
+LATEST = RELEASES[-1]
 CURRENT = Version("current", BUILD, 3)
+SERVERS = {"router": V0_1, "gateway": V0_1, "bridge": V0_3}  # with the first release that has each
 
 
 def only(*releases):
     """Limits a test that uses the fixture `release` to these."""
-    return pytest.mark.parametrize("release", releases, indirect=True, ids=lambda version: version.name)
+    return pytest.mark.parametrize("release", releases, indirect=True,
+                                   ids=lambda version: version.name + "-recorded" * version.recorded)
 
 
 def since(first):
     """Limits a test to the releases that have a feature."""
     return only(*RELEASES[RELEASES.index(first):])
+
+
+def stored_since(first):
+    """The same for a test that uses `Left.by`. It also runs on the recordings of the superseded releases."""
+    releases = RELEASES[RELEASES.index(first):]
+    recordings = [release._replace(recorded=True) for release in releases[:-1]]
+    return lambda test: pytest.mark.recordable(only(*releases, *recordings)(test))
+
+
+def below(level):
+    """Limits a test to the releases that lack a feature level."""
+    return only(*(release for release in RELEASES if release.level < level))
+
+
+def with_releases(name, firsts):
+    """Gives a test the parameter `name`: each key of `firsts`, with each release since the key's value."""
+    pairs = [pytest.param(release, key, id=f"{release.name}-{key}")
+             for key, first in firsts.items() for release in RELEASES[RELEASES.index(first):]]
+    return pytest.mark.parametrize(("release", name), pairs, indirect=["release"])
 
 
 def assert_runs(pid, program):
@@ -89,7 +116,8 @@ class Cluster(Playground):
             self.assert_node_runs(node, version)
 
     def upgrade(self):
-        """Raises the feature level. Routers notice only after a moment that an older node has left."""
+        """Raises the feature level, if the current build has a higher one. Routers notice only after a moment
+        that an older node has left."""
         wait_until(lambda: self.ctl("cluster", "upgrade", check=None).returncode == 0, 30, "cluster upgrade")
         wait_until(lambda: self.level() == CURRENT.level, 30, "the new level")
 

@@ -1,21 +1,31 @@
-"""A released cluster with one of everything that feature level 2 added to the directory."""
+"""A released cluster with one of everything that feature levels 2 and 3 added to the directory."""
 from conftest import wait_until
 from disasters import connect
-from push_service import ask_push
+from paging import Pager, outcome
+from push_service import PushService, ask_push
 
+from .recordings import Left
 from .versions import restricted
 
+DIRECTORY_KEYS = [f"6f1c2a34-9b7d-4e21-8c55-0a1b2c3d4e5{digit}" for digit in (1, 2)]
+YEAR_2100_MS = 4102444800000
 
-class Ward:
+
+class Ward(Left):
     """Ann is off duty, covered by the desk, and has a push subscription. Her agent is stopped.
 
     `lab`, `spare` and `desk` are the logins of integrations."""
 
-    def __init__(self, release, make_cluster, make_home, service, folder):
+    def __init__(self, request):
+        super().__init__(request)
+        if not self.release.recorded:  # A recording's push service is gone.
+            self.service = PushService(self.folder)
+            request.addfinalizer(self.service.close)
+
+    def open(self):
+        release, service, folder = self.release, self.service, self.folder
         release.run("wardpostctl", "keygen", "push", folder / "push.key")
-        self.service = service
-        self.cluster = make_cluster(release, settings={"gateway-1": service.settings()})
-        cluster = self.cluster
+        self.cluster = cluster = self.make_cluster(release, settings={"gateway-1": service.settings()})
 
         self.lab, self.desk = cluster.add_person("lab"), cluster.add_person("desk")
         self.spare = ("lab/spare", cluster.add_device("lab/spare"))
@@ -31,12 +41,39 @@ class Ward:
             cluster.ctl(*words.split())
         cluster.publish_gateways()
 
-        self.ann = ann = make_home(release, cluster.link("ann"))
+        self.ann = ann = self.make_home(release, cluster.link("ann"))
         ann.online()
         ann.wardpost("duty", "off", "desk")
         self.subscription = service.ask("subscribe", ask_push(ann)["server_key"])
         assert ask_push(ann, app="https://ward.example/", subscription=self.subscription)["state"] == "on"
+        if release.level >= 3:
+            self.add_level_3()
         ann.stop()
+
+    def add_level_3(self):
+        """Ann owns a group and holds %cardio by an override. The staff directory has suspended `locum`."""
+        cluster = self.cluster
+        for words in ("role add cardio --name Cardiology --phone 4711 --warn 0",
+                      "role eligible cardio ann bob", "role escalate cardio bob:3m #icu",
+                      "role assign cardio ann --until 12h", "policy set idle_lock_s 60",
+                      "user cover desk %cardio", "alias add 4W^412 %cardio", "alias add * #icu",
+                      "user watch lab 1h", "user set bob --phone 4712", "team phone icu 4713", "ca revoke"):
+            cluster.ctl(*words.split())
+        hour = {"from_ms": YEAR_2100_MS, "until_ms": YEAR_2100_MS + 3600_000}
+        cluster.admin("POST", "/v1/roles/cardio/shifts", {**hour, "shifts": [{"user": "bob", **hour}]})
+        locum = {"user": "locum", "key": DIRECTORY_KEYS[0]}
+        cluster.admin("POST", "/v1/directory/links", {"users": [locum]})
+        cluster.admin("POST", "/v1/users/locum/suspend", locum)
+        cluster.admin("POST", "/v1/teams/locums/directory", {"key": DIRECTORY_KEYS[1]})
+        self.group = self.ann.ask("group", action="create", name="Bed 4", users=["bob"])["chat"]
+
+    def level_3_directory(self):
+        cluster = self.cluster
+        role = cluster.admin("GET", "/v1/roles/cardio")
+        return {"role": {name: role[name] for name in role.keys() - {"now_ms", "gap_ms", "timeline"}},
+                "aliases": cluster.ctl_json("alias", "list"),
+                "watch": cluster.admin("GET", "/v1/users/lab/devices")["silence_max_s"],
+                "issuers": [cluster.admin("GET", f"/v1/shards/{shard}/issuers") for shard in (1, 2, 3, 4)]}
 
     def directory(self):
         """What the admin routes report, without the members that change by themselves."""
@@ -44,8 +81,11 @@ class Ward:
             found = self.cluster.admin("GET", f"/v1/{route}")[route.rpartition("/")[2]]
             return sorted(([row.get(name) for name in names] for row in found), key=lambda row: row[0])
 
-        users = rows("users", "user", "created_ms", "state", "name", "title", "department", "cover")
-        return {"users": users, "teams": rows("teams", "team", "members", "senders", "cover"),
+        users = rows("users", "user", "created_ms", "state", "name", "title", "department", "cover", "phone",
+                     "directory_key", "left_ms")
+        teams = rows("teams", "team", "members", "senders", "cover", "phone", "directory_key")
+        return {**(self.level_3_directory() if self.release.level >= 3 else {}),
+                "users": users, "teams": teams,
                 "devices": {user: rows(f"users/{user}/devices", "device", "locked", "push")
                             for user, *_ in users},
                 "policies": dict(rows("policies", "policy", "value")),
@@ -54,6 +94,9 @@ class Ward:
     def assert_directory_is(self, before):
         for word in ("Müller", "#icu", "anyone", "deactivated", "Rosa", "['phone', False, 'on']"):
             assert word in str(before)
+        if self.release.level >= 3:
+            for word in ("Cardiology", "4W^412", "4712", "4713", *DIRECTORY_KEYS):
+                assert word in str(before)
         assert before["gateway list"]["list"]
         assert restricted(self.directory(), before) == before
 
@@ -61,10 +104,17 @@ class Ward:
         return len(self.service.ask("requests", self.subscription["clientHash"]))
 
     def assert_ann_is_woken_and_reads(self, earlier_wake_ups=0):
-        """Starts her agent, which finds her still off duty."""
+        """Starts her agent, which finds her still off duty, and from level 3 with her role and her group."""
         with connect(self.cluster, self.cluster.add_person("pump")) as pump:
             assert pump.publish("ann/urgent", "wake up").code == 0
-        wait_until(lambda: self.wake_ups() > earlier_wake_ups, 60, "the wake-up")
+        if not self.release.recorded:
+            wait_until(lambda: self.wake_ups() > earlier_wake_ups, 60, "the wake-up")
         self.ann.start()
         wait_until(lambda: "wake up" in self.ann.texts("@pump"), 30, "the message")
         assert self.ann.ask("duty")["cover"] == "desk"
+        if self.release.level >= 3:
+            with Pager(self.cluster, *self.lab) as lab:
+                assert outcome(lab.page("by alias", "4w^412")) == "%cardio"
+            wait_until(lambda: "by alias" in self.ann.texts("@lab"), 30, "the page to her role")
+            people = self.ann.ask("group", group=self.group)["group"]["people"]
+            assert {row["user"]: row["owner"] for row in people} == {"ann": True, "bob": False}

@@ -1,4 +1,5 @@
-// An app that was installed from release 0.2.0 works with the current servers, updates itself and keeps its store.
+// An app that was installed from a release works with the current servers, updates itself and keeps its store.
+// WP_RELEASE names a release other than the latest.
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
 import { cpSync, readdirSync, realpathSync, rmSync } from "node:fs";
@@ -11,7 +12,9 @@ import { BIN, eventually, ROOT, Ward } from "./ward.mjs";
 
 const NO_HISTORY = 3;
 const CODE = /^(app-\w+\.js|wardpost-\w+\.wasm)$/;
-const built = spawnSync(join(ROOT, "tools/build-released"), ["0.2.0", "0.2.0-web"], { encoding: "utf8" });
+const RELEASE = process.env.WP_RELEASE ?? "0.3.0";
+const LEVEL = { "0.2.0": 2, "0.3.0": 3 }[RELEASE];
+const built = spawnSync(join(ROOT, "tools/build-released"), [RELEASE, `${RELEASE}-web`], { encoding: "utf8" });
 const skip = built.status === NO_HISTORY && process.env.WP_EFFORT !== "ci" && built.stderr;
 const ward = new Ward();
 const expected = []; // The whole conversation.
@@ -33,23 +36,24 @@ function runs(phone, folder) {
   });
 }
 
-test("an installed app of 0.2.0 outlives the upgrade, updates itself and opens its store whole", { skip }, async () => {
+test("an installed app of a release outlives the upgrade, updates itself and opens its store whole", { skip }, async () => {
   assert.equal(built.status, 0, built.stdout + built.stderr);
   const current = ward.web;
-  released = realpathSync(join(ROOT, "build/released-0.2.0-web"));
+  released = realpathSync(join(ROOT, `build/released-${RELEASE}-web`));
   assert.equal(codeIn(released).length, 2);
-  for (const name of codeIn(released)) assert.ok(!codeIn(current).includes(name), `both versions have ${name}`);
+  assert.notDeepEqual(codeIn(released), codeIn(current));
 
-  Object.assign(ward, { bin: join(ROOT, "build/released-0.2.0/bin"), web: released });
+  Object.assign(ward, { bin: join(ROOT, `build/released-${RELEASE}/bin`), web: released });
   await ward.start();
-  await ward.staff(["ann", "Ann", "", "", ""], ["cy", "Cy Young", "", "", ""]);
+  await ward.staff(["ann", "Ann", "", "", ""], ["cy", "Cy Young", "", "", ""], ["di", "Di Eng", "", "", ""]);
   ann = await Phone.enrolled(ward, "ann");
   const cy = await ward.terminal("cy");
+  const di = await ward.terminal("di");
 
-  async function exchange(text, lane = "routine") {
+  async function exchange(text) {
     await ann.send(text);
     await ann.status(text, /Delivered|Read/);
-    await cy.wardpost("send", "ann", `re: ${text}`, "--lane", lane);
+    await cy.wardpost("send", "ann", `re: ${text}`);
     expected.push(text, `re: ${text}`);
     await ann.shows(expected);
   }
@@ -57,7 +61,9 @@ test("an installed app of 0.2.0 outlives the upgrade, updates itself and opens i
   await ann.find("Cy Young");
   await ann.attach(join(ROOT, "tests/fuzz/corpus/jpeg/baseline"));
   await ann.page.getByRole("img", { name: "Photo to send" }).waitFor();
-  await exchange("left heel", "stat");
+  await exchange("left heel");
+  // It comes from a third person, because a reply would acknowledge it.
+  await di.wardpost("send", "ann", "bed 4", "--lane", "stat", "--wait");
   await ann.installed();
 
   // The servers and the app that they serve are replaced under the open page.
@@ -67,13 +73,20 @@ test("an installed app of 0.2.0 outlives the upgrade, updates itself and opens i
   ward.bin = BIN;
   await ward.ctl("playground", "up");
   const { before, feature_level: level } = await ward.ctl("cluster", "upgrade");
-  assert.ok(before === 2 && level > before);
+  const { nodes } = await ward.ctl("node", "list");
+  assert.deepEqual([before, level], [LEVEL, nodes[0].level_max]);
   await exchange("old app, new servers");
   await runs(ann, released);
 
   await ward.gateways("kill");
   await ann.send("queued across the update");
   await ann.status("queued across the update", "Queued");
+  const draft = LEVEL >= 3 ? "an old draft" : "";
+  if (draft) {
+    await ann.field.fill(draft);
+    await ann.toList();
+    await ann.sees("Draft");
+  }
   await ann.close();
   await ward.gateways("start");
   await ann.launch();
@@ -86,12 +99,15 @@ test("an installed app of 0.2.0 outlives the upgrade, updates itself and opens i
   await ann.unlock();
   await ann.open("Cy Young");
   await ann.shows(expected);
+  assert.equal(await ann.field.inputValue(), draft);
   await ann.page.locator(".photo").click();
   const photo = ann.page.getByRole("dialog").getByRole("img");
   await eventually(async () => assert.deepEqual(await photo.evaluate(({ width, height }) => [width, height]), [24, 16]));
   await ann.tap("Close");
+  await ann.open("Di Eng");
   await ann.button("Acknowledge").first().click();
-  await eventually(async () => assert.equal((await cy.history("ann"))[1].acknowledged?.person, "ann"));
+  await eventually(async () => assert.equal((await di.history("ann"))[0].acknowledged?.person, "ann"));
+  await ann.open("Cy Young");
   await exchange("new app");
   assert.deepEqual(await cy.texts("ann"), expected);
   assert.deepEqual(ann.faults, []);
@@ -99,7 +115,7 @@ test("an installed app of 0.2.0 outlives the upgrade, updates itself and opens i
 
 // Only CI runs the tests below.
 
-test("it can then unlock with a face or finger, and 0.2.0 still opens its files with the PIN", { skip }, async () => {
+test("it can then unlock with a face or finger, and the release still opens its files with the PIN", { skip }, async () => {
   await ann.field.fill("a draft");
   await ann.toList();
   await ann.sees("Draft");
@@ -119,7 +135,10 @@ test("it can then unlock with a face or finger, and 0.2.0 still opens its files 
   rmSync(ward.app, { recursive: true });
   cpSync(released, ward.app, { recursive: true });
   await ward.gateways("start");
-  await ann.launch();
+  // A release that knows biometrics asks for one. Without an authenticator, the browser's own dialog would cover the page.
+  await ann.launch("about:blank");
+  await Authenticator.attach(ann);
+  await ann.page.goto(ward.url);
   await runs(ann, released);
   await ann.unlock();
   await ann.open("Cy Young");

@@ -1,0 +1,166 @@
+"""STAT messages that are open when a release stops go on, and end, under the current programs.
+
+Every page here has the same chain: Ben, Cem, the team #icu with Dee, and Eve as the last resort. No deadline
+passes by itself. The current servers start with a clock that is ahead by just over one deadline."""
+import pytest
+
+from conftest import wait_until
+from enrolled import await_plan, found_in
+from paging import Pager, outcome
+
+from .versions import CURRENT, V0_3, restricted, since
+
+DEADLINE_S = 1200
+CHAIN = ("ben", "cem", "dee", "eve")
+ADDRESSES = ("ben", "#ward", "%cardio")
+SETTINGS = (f"policy set stat_deadline_s {DEADLINE_S}", "policy set default_cover eve",
+            "team add ward", "team member add ward ben", "team senders ward anyone", "team cover ward cem",
+            "team add icu", "team member add icu dee", "user cover ben cem", "user cover cem #icu",
+            "role add cardio", "role assign cardio ben --until 12h", "role escalate cardio cem #icu",
+            "alias add 4711 %cardio")
+ALARM = {"lane": "stat", "repeat_key": "result-1", "alert": "bed-4", "context": "order 17", "report": "1"}
+
+
+class Pages:
+    """Ann and the integration `lab` write. `texts` has the text of each page by its id."""
+
+    def __init__(self, release, cluster, make_home):
+        self.cluster, self.texts = cluster, {}
+        self.homes = {user: make_home(release, cluster.link(user)) for user in ("ann", *CHAIN)}
+        self.ann, self.lab = self.homes["ann"], cluster.add_person("lab")
+        for home in self.homes.values():
+            home.online()
+        for words in SETTINGS:
+            cluster.ctl(*words.split())
+
+    def from_ann(self, address):
+        await_plan(self.ann, address if address[0] in "#%" else f"@{address}", *CHAIN[1:])
+        text = f"CANARY {len(self.texts)} for {address}"
+        return self.note(self.ann.send(address, text, lane="stat")["id"], text)
+
+    def from_lab(self, **properties):
+        text = f"CANARY {len(self.texts)} from the lab"
+        with Pager(self.cluster, *self.lab) as lab:
+            # A routine page waits long for the plan, so the gateway has it for the STAT.
+            assert outcome(lab.page("sample received", "4711")) == "%cardio"
+            return self.note(lab.page(text, "4711", **properties).user("wp-id"), text)
+
+    def note(self, page, text):
+        self.texts[page] = text
+        self.copy("ben", page)
+        return page
+
+    def copies(self, user, page):
+        home = self.homes[user]
+        return [message for chat in ("@ann", "@lab", "#ward") for message in home.chat(chat)
+                if message["text"] == self.texts[page]]
+
+    def copy(self, user, page):
+        """Waits until this person has the text."""
+        (message,) = wait_until(lambda: self.copies(user, page), 60, f"{self.texts[page]!r} at {user}")
+        return message
+
+    def answer(self, verb, user, pages):
+        for page in pages:
+            self.homes[user].ask(verb, key=self.copy(user, page)["key"])
+
+    def steps(self, page):
+        return self.cluster.ctl_json("message", "trace", page)["steps"]
+
+    def names(self, page, step):
+        return [row["name"] for row in self.steps(page) if row["step"] == step]
+
+    def assert_has_reached(self, pages, count):
+        """The first `count` people of the chain have the text. No key part of the others is released."""
+        for page in pages:
+            for user in CHAIN[:count]:
+                self.copy(user, page)
+            assert self.names(page, "passed-to-cover") == ["cem", "#icu", "eve"][:count - 1]
+            released = self.names(page, "text-released")  # A role's holder has a key part too.
+            assert [user for user in released if user != "ben"] == list(CHAIN[1:count])
+            assert [user for user in CHAIN[count:] if self.copies(user, page)] == []
+
+    def await_overdue(self, pages):
+        def reached():
+            rows = self.cluster.admin("POST", "/v1/messages", {"state": "overdue"})["messages"]
+            alarms = [row["alarm"] for row in self.cluster.admin("GET", "/v1/cluster")["alarms"]]
+            return {row["id"] for row in rows} == set(pages) and ("stat-overdue" in alarms) == bool(pages)
+
+        wait_until(reached, 60, f"{len(pages)} overdue pages and their alarm")
+
+    def acknowledged(self, page):
+        """Who ended it and as what, as its sender sees it."""
+        if "lab" in self.texts[page]:
+            with Pager(self.cluster, *self.lab) as lab:
+                (event,) = wait_until(lambda: [row for row in lab.ask("state", id=page)["events"]
+                                               if row["state"] == "acknowledged"], 60, "the acknowledgement")
+            assert "unread" not in event
+            return event["name"], event["by"]
+        answer = wait_until(lambda: self.ann.ask("message", id=page)["message"].get("acknowledged"), 60,
+                            "the acknowledgement")
+        assert "notice_only" not in answer
+        return answer["person"], answer["by"]
+
+
+@since(V0_3)
+@pytest.mark.parametrize("signal", ["TERM", pytest.param("KILL", marks=pytest.mark.slow)])
+def test_open_and_overdue_stats_go_on_to_their_end(release, released, make_home, monkeypatch, signal):
+    """After SIGTERM the state comes from the database; after SIGKILL the released log is replayed."""
+    cluster, pages = released, Pages(release, released, make_home)
+    waiting, escalating = ([*map(pages.from_ann, ADDRESSES), pages.from_lab(lane="stat")] for _ in range(2))
+    unanswered, answered, alarm = pages.from_ann("%cardio"), pages.from_ann("ben"), pages.from_lab(**ALARM)
+    pages.answer("acknowledge", "ben", [answered])
+    assert pages.acknowledged(answered) == ("ben", "recipient")
+    pages.answer("decline", "ben", escalating)
+    for user in CHAIN:
+        pages.answer("decline", user, [unanswered])
+    wait_until(lambda: "no-cover-left" in str(pages.steps(unanswered)), 60, "the end of the chain")
+    pages.assert_has_reached([*waiting, alarm], 1)
+    pages.assert_has_reached(escalating, 2)
+    pages.await_overdue([*escalating, unanswered])
+    traces = {page: pages.steps(page) for page in pages.texts}
+    for home in pages.homes.values():
+        home.stop()
+
+    cluster.stop_all(signal)
+    monkeypatch.setenv("WARDPOST_CLOCK_SKEW_MS", str(1000 * (DEADLINE_S + 1)))
+    cluster.start_all(CURRENT)
+    # Ann stays offline, so a cover can get the text only from a held key part. Dee keeps her released client.
+    for user in CHAIN:
+        pages.homes[user].start(release if user == "dee" else CURRENT)
+
+    # The deadline has moved each open page on by one step, and no other page.
+    pages.await_overdue([*waiting, *escalating, unanswered, alarm])
+    pages.assert_has_reached([*waiting, alarm], 2)
+    pages.assert_has_reached(escalating, 3)
+    pages.assert_has_reached([unanswered], 4)
+    pages.assert_has_reached([answered], 1)
+    for page, steps in traces.items():
+        assert restricted(pages.steps(page)[:len(steps)], steps) == steps
+
+    cluster.upgrade()
+    pages.answer("decline", "cem", waiting)
+    pages.assert_has_reached(waiting, 3)
+    pages.answer("decline", "dee", escalating)
+    pages.assert_has_reached(escalating, 4)
+
+    # The ledger knows the repeat key, the alert key and the events that the integration has not confirmed.
+    with Pager(cluster, *pages.lab) as lab:
+        repeat = lab.page(pages.texts[alarm], "4711", **ALARM)
+        assert (outcome(repeat), repeat.user("wp-id")) == ("%cardio repeat", alarm)
+        changes = lab.ask("changes")["changes"]
+        assert {(row["id"], row["context"]) for row in changes} == {(alarm, "order 17")}
+        assert {"accepted", "delivered", "overdue"} <= {row["state"] for row in changes}
+        cancel = lab.publish(None, "", topic="wp/v1/cancel", extra=[(0x26, ("wp-alert", ALARM["alert"]))])
+        assert (cancel.code, cancel.user("wp-warning")) == (0, None)
+        lab.state(repeat, state="cancelled")
+
+    endings = (waiting, "dee", "cover"), (escalating, "eve", "cover"), ([unanswered], "ben", "recipient")
+    for ended, user, _ in endings:
+        pages.answer("acknowledge", user, ended)
+    pages.await_overdue([])
+    pages.ann.start(CURRENT)
+    for ended, user, by in endings:
+        assert [pages.acknowledged(page) for page in ended] == [(user, by)] * len(ended)
+    pages.assert_has_reached(waiting, 3)
+    assert found_in(cluster.dir, "CANARY") == []

@@ -1,0 +1,98 @@
+"""The current wardpostctl carries on a release's syncs, with the same settings."""
+import datetime
+import json
+import re
+
+import pytest
+import yaml
+
+from slapd import Slapd
+
+from .shapes import Shapes
+from .versions import CURRENT, V0_3, since
+
+pytestmark = pytest.mark.slow
+
+DAY_MS = 86400_000
+
+
+@since(V0_3)
+def test_a_directory_sync_keeps_its_settings_and_its_links(release, released, request, tmp_path):
+    cluster, server = released, Slapd(tmp_path / "slapd")
+    request.addfinalizer(server.stop)
+    ann = server.person("ann", "Ann Smith", title="Registrar", ou="ICU", telephoneNumber="4711")
+    bob, cem = server.person("bob", "Bob Berg"), server.person("cem", "Cem Dunn")
+    team = server.group("WP-ICU", ann, bob, cem)
+    path = server.settings(
+        people_filter="(sn=*)", teams_filter="(cn=WP-*)", teams_prefix="WP-", deactivate_after="14d",
+        leave_percent=50, referrals="ignore", timeout_s=60,
+        attributes=dict(user="uid", name="cn", title="title", department="ou", phone="telephoneNumber"))
+    path.write_text(yaml.safe_dump(json.loads(path.read_text())))
+    rows = re.findall(r"^\| (`.*?) \|", release.source("docs/operator/directory.md"), re.MULTILINE)
+    keys = re.findall(r"`(?:attributes)?\.?([a-z_]+)`", " ".join(rows))
+    assert len(keys) >= 17 and [key for key in keys if f"{key}:" not in path.read_text()] == []
+    old, new = Shapes(), Shapes()
+
+    def sync(shapes):
+        """Returns what it changed."""
+        answer = shapes.add("directory sync", cluster.ctl_json("directory", "sync", "--config", path))
+        return {name: value for name, value in answer.items() if value and name != "unchanged"}
+
+    def lock(entry, locked):
+        server.replace(entry, pwdAccountLockedTime="000001010000Z" if locked else [])
+
+    def members():
+        return cluster.admin("GET", "/v1/teams/icu/members")["members"]
+
+    sync(old)
+    lock(bob, True)
+    assert sync(old)["locked"] == ["bob"] and members() == ["ann", "cem"]
+
+    cluster.stop_all()
+    cluster.start_all(CURRENT)
+
+    assert sync(new) == {}
+    # Only the stored links tell that this is the same person, and that Bob was locked by a sync.
+    server.rename(ann, "uid=ann-smith")
+    server.replace(team, member=[ann.replace("=ann", "=ann-smith"), bob, cem])
+    lock(bob, False)
+    lock(cem, True)
+    changed = sync(new)
+    assert (changed["unlocked"], changed["locked"], members()) == (["bob"], ["cem"], ["ann", "bob"])
+    assert old.missing_from(new) == []
+
+
+@since(V0_3)
+def test_a_feed_keeps_its_settings_and_its_shifts(released, tmp_path):
+    """The rota can be read only with each of the settings."""
+    cluster, rota, feeds = released, tmp_path / "rota.csv", tmp_path / "feeds"
+    cluster.ctl("user", "add", "omar", "--name", "Omar Müller")
+    cluster.add_user("priya")
+    cluster.ctl("role", "add", "cardio")
+    feeds.mkdir()
+    (feeds / "cardio.yaml").touch(0o600)
+    (feeds / "cardio.yaml").write_text(
+        f"url: {rota}\nca_file: {cluster.dir}/ca.pem\nzone: Asia/Tokyo\nhandover: '09:00'\ndate_order: mdy\n"
+        "ignore: registrar\nencoding: cp850\n")
+    first = datetime.date.today() + datetime.timedelta(10)
+
+    def sync(*names):
+        """Returns the shifts as (day, holder). A day begins at 09:00 in Tokyo, which is midnight in UTC."""
+        rows = (f"{first + datetime.timedelta(day):%m/%d/%Y},{name}\n" for day, name in enumerate(names))
+        rota.write_text("date,name\n" + "".join(rows), "cp850")
+        cluster.ctl("role", "sync", "--config", feeds)
+        return shifts()
+
+    def shifts():
+        first_day = (first - datetime.date(1970, 1, 1)).days
+        return [(row["from_ms"] / DAY_MS - first_day, row["user"])
+                for row in cluster.ctl_json("role", "show", "cardio")["shifts"]]
+
+    before = sync("Registrar: Omar Müller", "priya")
+    assert before == [(0, "omar"), (1, "priya")]
+
+    cluster.stop_all()
+    cluster.start_all(CURRENT)
+
+    assert shifts() == before
+    assert sync("Registrar: Omar Müller", "priya", "Omar Müller") == [*before, (2, "omar")]
