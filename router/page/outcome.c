@@ -136,6 +136,9 @@ int wp_page_settle(struct wp_page_run *run)
 
 int wp_page_notify_latecomer(struct wp_page_run *run, const char *person)
 {
+    if (!run->page->has_outcome) {
+        return WP_OK; /* It is open, or the chain of a load test has ended without one. */
+    }
     if (!recipients_hear(run->page) || wp_page_user_find(run, person).kind == WP_PAGE_USER_UNKNOWN) {
         return WP_OK;
     }
