@@ -25,6 +25,11 @@ static uint64_t due_ms(const struct world *world, uint32_t shard)
     return wp_page_due_ms(world->pages[shard]);
 }
 
+static bool is_at_rest(const struct world *world)
+{
+    return world->inbox[0].count + world->inbox[1].count == 0;
+}
+
 static uint32_t at_home(const struct world *world, uint32_t subject)
 {
     (void)world;
@@ -71,6 +76,9 @@ static uint32_t timer_where(const struct world *world, uint32_t shard)
 static void timer_fire(struct world *world, uint32_t shard)
 {
     uint64_t time_ms = due_ms(world, shard);
+    if (time_ms > world->now_ms && is_at_rest(world)) {
+        oracle_idle(world);
+    }
     world->now_ms = MAX(world->now_ms, time_ms);
     entry_apply(&(struct wp_page_event){.kind = WP_ON_TIME});
 }
@@ -263,11 +271,11 @@ void move_play(struct world *world, const struct move *move, uint32_t subject, u
     entry_begin(world, shard);
     move->play(world, subject);
     entry_end();
+    if (!is_at_rest(world)) {
+        return;
+    }
     bool waits = false, resends = false;
     for (uint32_t i = 0; i < SHARDS; i++) {
-        if (world->inbox[i].count > 0) {
-            return;
-        }
         waits = waits || due_ms(world, i) != UINT64_MAX;
         resends = resends || (world->pages[i] && world->pages[i]->timer.resend_ms);
     }

@@ -1,8 +1,10 @@
 /* The oracle knows what people did, what was queued for them, their receipts, and the escalations in the
- * operator's trace. Of a page it reads only what the alarm shows to operators. */
+ * operator's trace. Of a page it learns only what the alarm shows, and whether a timer is still to fire. */
 #include "tests/explore/oracle.h"
 
 #include <string.h>
+
+#include "base/error.h"
 
 #define LATE_MS_MAX PEOPLE /* Each new phone takes a millisecond, during which a timer may come due. */
 
@@ -97,6 +99,10 @@ void oracle_receipt(
 {
     struct history *history = &world->history;
     bool ends = !error && end_check(history, state, name);
+    if (state == WP__RECEIPT_STATE__DECLINED || error == WP_E_UNREADABLE) {
+        require(
+            history->passed & BIT(person_named(name)), "somebody is said to have passed it on, and has not");
+    }
     if (strcmp(user, SENDER) != 0) {
         history->silenced |= (unsigned)ends << person_named(user);
         return;
@@ -109,21 +115,35 @@ void oracle_receipt(
     }
 }
 
-/* Whether all these people have something of it on their present phones, or queued for them. */
-static bool all_have_it(const struct world *world, unsigned people)
+void oracle_idle(const struct world *world)
+{
+    uint32_t round = world->history.rounds;
+    require(round + 1 == ROUNDS || can_answer(world, round), "it waits, although nobody can answer");
+}
+
+/* Each of these people must have it on their present phone, or queued for it. */
+static void reach_check(const struct world *world, unsigned people, bool resends)
 {
     for (enum person person = 0; person < PEOPLE; person++) {
-        if (people & BIT(person) && !world->queued[person] && !world->shown[person]) {
-            return false;
+        unsigned has = world->queued[person] | world->shown[person];
+        if (!(people & BIT(person))) {
+            continue;
+        }
+        if (has_key_part(world, person)) {
+            require(has & HAS_TEXT, "it is open, and somebody whose turn has come lacks its text");
+        } else {
+            require(has || resends, "it is open, and somebody whose turn has come lacks even a notice");
         }
     }
-    return true;
 }
 
 void oracle_at_rest(const struct world *world, bool waits, bool resends)
 {
     const struct history *history = &world->history;
     bool alarm = wp_page_overdue(world->pages[HOME]->state);
+    for (enum person person = 0; history->recalled && person < PEOPLE; person++) {
+        require(!(world->queued[person] & HAS_NOTICE), "it is recalled, and a notice of it stays queued");
+    }
     if (history->readers || history->recalled || history->closed) {
         require(history->sender_saw_end, "it has ended, and the sender does not know");
         require(!(history->rung & ~history->silenced), "it has ended, and somebody's phone goes on ringing");
@@ -132,8 +152,7 @@ void oracle_at_rest(const struct world *world, bool waits, bool resends)
     }
     require(alarm == history->sender_saw_overdue, "the sender and the alarm disagree");
     require(waits || (alarm && history->rounds + 1U == ROUNDS), "it stands still before the last resort");
-    for (uint32_t round = 0; round <= history->rounds && !resends; round++) {
-        require(all_have_it(world, can_answer(world, round)),
-            "it is open, and somebody whose turn has come lacks it");
+    for (uint32_t round = 0; round <= history->rounds; round++) {
+        reach_check(world, can_answer(world, round), resends);
     }
 }

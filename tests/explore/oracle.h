@@ -15,7 +15,10 @@ void oracle_round(struct world *world, const char *address);
 void oracle_queued(struct world *world, enum person person);
 void oracle_receipt(
     struct world *world, const char *user, Wp__ReceiptState state, const char *name, int error);
-/* No signal is on its way. `waits`: a shard has a timer, and `resends`: one waits for a resend. */
+/* Time is about to pass, although no signal is on its way. */
+void oracle_idle(const struct world *world);
+/* No signal is on its way. `waits`: something will still happen by itself, and `resends`: the sender still
+ * has time to resend the text. */
 void oracle_at_rest(const struct world *world, bool waits, bool resends);
 
 #endif

@@ -11,8 +11,11 @@
 
 #include "base/assert.h"
 
-_Static_assert(sizeof(void *) != 8 || sizeof(struct wp_page) == 384,
-    "A new member of a page must be copied and hashed here.");
+/* A new member must be copied and hashed here. This misses one that fits into padding. */
+_Static_assert(
+    sizeof(void *) != 8 || (sizeof(struct wp_page) == 384 && sizeof(struct wp_party) == 32 &&
+                               sizeof(struct wp_party_contact) == 24 && sizeof(struct wp_party_device) == 48),
+    "The page has changed.");
 
 static void *bytes_copy(const void *bytes, size_t size)
 {

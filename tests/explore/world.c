@@ -229,10 +229,12 @@ static void notice_queue(enum person person, bool as_message)
     if (with_text) {
         const struct wp_step released = {WP_STEP_RELEASED, .name = person_names[person], .device = "phone"};
         entry_apply(&(struct wp_page_event){WP_ON_NOTE, .step = released});
-        world->queued[person] |= HAS_TEXT;
     }
     if (as_message) {
+        WP_ASSERT(with_text);
         world->queued[person] |= HAS_MESSAGE;
+    } else if (with_text) {
+        world->queued[person] |= HAS_NOTICE | HAS_NOTICE_TEXT;
     } else {
         world->queued[person] |= HAS_NOTICE;
     }
@@ -290,8 +292,10 @@ static void effect_apply(const struct wp_page_effect *effect)
     case WP_DO_KEEP_TEXT:
         entry.world->has_text[entry.shard] = true;
         break;
-    case WP_DO_WITHDRAW: /* The recall that follows removes a text that is spared. */
-        entry.world->queued[person_named(effect->withdraw.person)] = 0;
+    case WP_DO_WITHDRAW:
+        WP_ASSERT(
+            effect->withdraw.spare_text); /* A person's recall follows, and takes the message's place. */
+        entry.world->queued[person_named(effect->withdraw.person)] &= HAS_MESSAGE;
         break;
     case WP_DO_NOTICE_OPEN:
         notice_open(&effect->notice.people);

@@ -20,7 +20,12 @@
 enum person { ANN, BOB, CAL, DEE, DESK, PEOPLE, NOBODY = PEOPLE };
 
 /* What is queued for a phone, or what it has shown. */
-enum content { HAS_MESSAGE = 1, HAS_NOTICE = 2, HAS_TEXT = 4 };
+enum content {
+    HAS_MESSAGE = 1,
+    HAS_NOTICE = 2,
+    HAS_NOTICE_TEXT = 4,
+    HAS_TEXT = HAS_MESSAGE | HAS_NOTICE_TEXT
+};
 
 /* What people did and were shown. The oracle judges by this alone. */
 struct history {
