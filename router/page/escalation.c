@@ -1,7 +1,7 @@
 /* Deadlines, and the choice of the next cover. A role's steps are covers that were chosen in advance.
  *
  * 1. The home chooses each cover, and never one that it has chosen before.
- * 2. The home never depends on a reply from a cover's shard: without one, the deadline moves the page on. */
+ * 2. A deadline moves the page on even if a cover's shard has not replied. A page without one waits. */
 #include "router/page/escalation.h"
 
 #include <string.h>
@@ -24,7 +24,7 @@ static bool is_untried(const struct wp_page *page, const char *cover)
            !wp_page_chain_has_tried(&page->chain, cover);
 }
 
-static struct wp_page_nominee step_choose(const struct wp_page_chain *chain)
+static struct wp_page_nominee planned_choose(const struct wp_page_chain *chain)
 {
     uint32_t round = chain->cover_count;
     if (WP_BUG_IS(ROLE_STEP_REPEATED) && round > 0) {
@@ -43,7 +43,7 @@ static struct wp_page_nominee cover_choose(const struct wp_page_run *run)
     const struct wp_page *page = run->page;
     const struct wp_page_chain *chain = &page->chain;
     if (page->target->has_holder) {
-        return step_choose(chain);
+        return planned_choose(chain);
     }
     if (chain->cover_count >= WP_COVER_STEPS_MAX + chain->skipped || chain->cover_count >= ROUNDS_MAX) {
         return nobody;

@@ -3,7 +3,7 @@
  * 1. The home coordinates the page. Other shards with recipients or covers register with it, report to it,
  * and receive its outcomes.
  * 2. Only the home decides which acknowledgement counts.
- * 3. The home ignores a report about any round but the current one. */
+ * 3. Abilities and a cover's replies count only for the current round. Answers count whenever they come. */
 #include "router/page/home.h"
 
 #include <sys/param.h>
@@ -197,7 +197,7 @@ int wp_page_start(struct wp_page_run *run, uint64_t accepted_ms)
 }
 
 /* An integration's copies go straight to the members' shards, which then state when they accepted them. */
-bool wp_page_starts_with(const struct wp_step *report)
+bool wp_page_is_first_report(const struct wp_step *report)
 {
     bool is_first = report->kind == WP_STEP_JOINED || report->kind == WP_STEP_CAPABLE ||
                     report->kind == WP_STEP_FOR_PEOPLE;
@@ -208,7 +208,7 @@ int wp_page_on_step(struct wp_page_run *run, const struct wp_page_event *event)
 {
     const struct wp_step *step = &event->step;
     if (run->page->is_home) {
-        if (wp_page_starts_with(step)) {
+        if (wp_page_is_first_report(step)) {
             WP_TRY(wp_page_start(run, step->time_ms));
         }
         return wp_page_report(run, *step);

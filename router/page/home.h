@@ -7,7 +7,7 @@
 /* Starts the deadline, if this is the home of a page that has not started. */
 int wp_page_start(struct wp_page_run *run, uint64_t accepted_ms);
 /* Whether a report from another shard can be the first that the home hears of the page. */
-bool wp_page_starts_with(const struct wp_step *report);
+bool wp_page_is_first_report(const struct wp_step *report);
 /* Gives a step to the home, which may be this shard. */
 int wp_page_report(struct wp_page_run *run, struct wp_step step);
 /* The same for a step that this shard also records. */

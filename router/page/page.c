@@ -85,7 +85,7 @@ static bool names_people(const struct wp_page_event *event)
 bool wp_page_begins_with(const struct wp_page_event *signal)
 {
     if (signal->kind == WP_ON_STEP) {
-        return wp_page_starts_with(&signal->step);
+        return wp_page_is_first_report(&signal->step);
     }
     return calls_covers(signal) || signal->kind == WP_ON_ADD_PEOPLE;
 }

@@ -1,6 +1,6 @@
 /* The parties of a page on one shard: its recipients, the members who joined later, and its covers.
  *
- * 1. The tables change only by wp_parties_take, so they are the same after the steps are loaded again.
+ * 1. The tables change only by taking steps, so they are the same after the steps are loaded again.
  * 2. Contacts are in the order in which they were made, which is the order of the parties' receipts. */
 #ifndef WP_ROUTER_PAGE_PARTY_H
 #define WP_ROUTER_PAGE_PARTY_H

@@ -1,8 +1,10 @@
 /* The review of a shard's parties.
  *
- * 1. A person who has a usable device has the STAT or a notice on the newest one, or will get it.
+ * 1. A person who has a usable device has the STAT or a notice on the newest one, or will get it. The
+ *    exception is a mailbox without room for the notice, which is not tried again until the next review.
  * 2. A shard reports to the home what the parties of its newest round can do, and again when that changes.
- * 3. Both are reviewed at the end of an entry, so they never depend on a change that is half done. */
+ * 3. Both are reviewed at the end of an entry, so they never depend on a change that is half done. Only a
+ *    new holder's shard also reports at once (holder.c). */
 #include "router/page/review.h"
 
 #include <sys/param.h>

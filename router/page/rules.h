@@ -32,7 +32,8 @@ extern const struct wp_page_rules wp_page_rules_level_2;
 /* Release 0.3.0. */
 extern const struct wp_page_rules wp_page_rules_level_3;
 
-/* The rule set of a message that begins at this feature level. `is_page`: it is a STAT, or goes to a role. */
+/* The rule set of a message that begins at this feature level. `is_page`: it is a STAT, or was
+ * submitted to a role. */
 const struct wp_page_rules *wp_page_rules_choose(uint32_t level, bool is_page);
 
 #endif

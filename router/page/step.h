@@ -12,7 +12,7 @@ enum wp_page_step_kind {
     /* The copy for the recipient `name`. */
     WP_STEP_REJECTED,    /* The submit was refused with `refusal`. It has no name. */
     WP_STEP_ACCEPTED,    /* They are a recipient in `round`. */
-    WP_STEP_REFUSED,     /* With `refusal`, in `round`. */
+    WP_STEP_REFUSED,     /* With `refusal`. Only a role's message has it in another `round` than 0. */
     WP_STEP_EXPIRED,     /* Before any device had it. */
     WP_STEP_PUSHED,      /* A wake-up was sent to `device`. */
     WP_STEP_RELEASED,    /* The held key part for `device` is queued. */
@@ -30,7 +30,7 @@ enum wp_page_step_kind {
     WP_STEP_NOTICE_DELIVERED,    /* To `device`. */
     WP_STEP_COVER_NOTIFIED,      /* The notice for a cover of `round` is queued. */
     WP_STEP_COVER_DELIVERED,     /* To `device`. */
-    WP_STEP_COVER_REFUSED,       /* With `refusal`, in `round`. The name may also be a team's or a role's. */
+    WP_STEP_COVER_REFUSED,       /* With `refusal`: a person in `round`, or a whole team or role. */
     WP_STEP_CALLED,              /* This shard takes part in `round`, which goes to the address `name`. */
 
     /* What the home learns. */

@@ -1,5 +1,5 @@
-/* How a user, a team and a role differ as the addressee or the cover of a page. No other file of this folder
- * tests the kind of an address. */
+/* How a user, a team and a role differ as the addressee or the cover of a page. The other files of this
+ * folder branch on these members, never on the kind of an address. */
 #ifndef WP_ROUTER_PAGE_TARGET_H
 #define WP_ROUTER_PAGE_TARGET_H
 

@@ -1,6 +1,6 @@
-/* The command STAT_DUE, changes of members and holders, and the reads of the list of open pages.
- * The work of one entry is bounded, however many pages are open. */
-#include "router/state/paging/open.h"
+/* The command STAT_DUE, changes of members and holders, and the reads of the list of active pages.
+ * An entry adds a bounded number of steps. Deadlines beyond that fire in the next one. */
+#include "router/state/paging/active.h"
 
 #include <sys/param.h>
 
@@ -18,9 +18,9 @@ static int apply_stat_due(struct wp_machine *machine, const void *message, struc
     struct wp_traces *traces = &machine->traces;
     uint64_t records_max = traces->records + ENTRY_RECORDS_MAX;
     WP_TRY(wp_covers_expire(machine)); /* First, so that no STAT goes to a cover whose time is over. */
-    for (struct wp_trace *trace = TAILQ_FIRST(&traces->open), *next; trace && traces->records < records_max;
+    for (struct wp_trace *trace = TAILQ_FIRST(&traces->active), *next; trace && traces->records < records_max;
         trace = next) {
-        next = TAILQ_NEXT(trace, open);
+        next = TAILQ_NEXT(trace, active);
         if (wp_page_due_ms(&trace->page) > machine->time_ms) {
             continue;
         }
@@ -37,13 +37,13 @@ static int apply_stat_due(struct wp_machine *machine, const void *message, struc
 const struct wp_command_kind wp_command_stat_due = {
     NULL, apply_stat_due, 2, WP_CMD_AFTER_CURSORS | WP_CMD_WHEN_FULL};
 
-/* Gives a change of `people` persons to the open pages. The newest come first, in case there are more than
- * one entry can take. */
+/* Gives a change of `people` persons to the active pages. The newest come first, because those beyond the
+ * bound miss the change. */
 static int change_apply(struct wp_machine *machine, const struct wp_page_event *event, size_t people)
 {
     size_t records = 0;
-    for (struct wp_trace *trace = TAILQ_LAST(&machine->traces.open, wp_trace_list);
-        trace && records < ENTRY_RECORDS_MAX; trace = TAILQ_PREV(trace, wp_trace_list, open)) {
+    for (struct wp_trace *trace = TAILQ_LAST(&machine->traces.active, wp_trace_list);
+        trace && records < ENTRY_RECORDS_MAX; trace = TAILQ_PREV(trace, wp_trace_list, active)) {
         bool concerned;
         WP_TRY(wp_paging_ask(machine, trace, event, &concerned));
         if (concerned) {
@@ -75,8 +75,8 @@ int wp_stat_holder_changed(struct wp_machine *machine, const Wp__RecordRole *rol
 struct wp_stat_totals wp_machine_stat_totals(const struct wp_machine *machine, uint64_t now_ms)
 {
     struct wp_stat_totals totals = {0};
-    for (const struct wp_trace *trace = TAILQ_FIRST(&machine->traces.open); trace;
-        trace = TAILQ_NEXT(trace, open)) {
+    for (const struct wp_trace *trace = TAILQ_FIRST(&machine->traces.active); trace;
+        trace = TAILQ_NEXT(trace, active)) {
         const struct wp_page *page = &trace->page;
         uint64_t age_ms = now_ms - MIN(now_ms, page->timer.started_ms);
         if (page->timer.started_ms && wp_page_is_stat(page) && age_ms < page->head.rules->alarm_ms) {
@@ -90,8 +90,8 @@ struct wp_stat_totals wp_machine_stat_totals(const struct wp_machine *machine, u
 void wp_machine_unacknowledged_each(const struct wp_machine *machine, uint64_t since_ms,
     void (*each)(void *context, uint64_t mailbox, uint64_t queued_ms), void *context)
 {
-    for (const struct wp_trace *trace = TAILQ_LAST(&machine->traces.open, wp_trace_list); trace;
-        trace = TAILQ_PREV(trace, wp_trace_list, open)) {
+    for (const struct wp_trace *trace = TAILQ_LAST(&machine->traces.active, wp_trace_list); trace;
+        trace = TAILQ_PREV(trace, wp_trace_list, active)) {
         const struct wp_parties *parties = &trace->page.parties;
         for (uint32_t i = 0; wp_page_is_stat(&trace->page) && i < parties->contact_count; i++) {
             const struct wp_party_contact *contact = &parties->contacts[i];

@@ -1,6 +1,6 @@
-/* What concerns all of a shard's open pages at once. For apply. */
-#ifndef WP_ROUTER_STATE_PAGING_OPEN_H
-#define WP_ROUTER_STATE_PAGING_OPEN_H
+/* What concerns all of a shard's active pages at once. For apply. */
+#ifndef WP_ROUTER_STATE_PAGING_ACTIVE_H
+#define WP_ROUTER_STATE_PAGING_ACTIVE_H
 
 #include "router/state/paging/paging.h"
 

@@ -12,8 +12,8 @@
 #include "base/error.h"
 #include "base/try.h"
 #include "router/state/outbox.h"
+#include "router/state/paging/active.h"
 #include "router/state/paging/notice.h"
-#include "router/state/paging/open.h"
 #include "router/state/roles.h"
 
 int wp_holding_take(struct wp_machine *machine, const Wp__RecordHolding *update)

@@ -1,4 +1,6 @@
-/* A notice with text is one row for all of a person's devices. The gateway gives the text to those that have
+/* Packs and queues the notices, and releases held key parts with them.
+ *
+ * A notice with text is one row for all of a person's devices. The gateway gives the text to those that have
  * a key part in it, and the notice to the others. */
 #include "router/state/paging/notice.h"
 

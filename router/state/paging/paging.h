@@ -20,7 +20,7 @@ enum wp_trace_lanes { WP_TRACE_URGENT, WP_TRACE_STAT, WP_TRACE_ROUTINE, WP_TRACE
 
 /* A page, with its steps for operators to see and its place in the shard's tables. */
 struct wp_trace {
-    TAILQ_ENTRY(wp_trace) all, open;
+    TAILQ_ENTRY(wp_trace) all, active;
     struct wp_trace *same_id; /* The next older trace with the same id. */
     struct wp_step *steps;
     struct wp_held_text *held; /* The message and its held key parts (held.h); NULL: none. */
@@ -34,11 +34,11 @@ struct wp_trace {
 TAILQ_HEAD(wp_trace_list, wp_trace);
 
 struct wp_traces {
-    struct wp_names by_id;     /* The newest trace with each id. */
-    struct wp_trace_list all;  /* Oldest first. */
-    struct wp_trace_list open; /* The active pages, in the same order. */
-    struct wp_trace *pinned;   /* Neither it nor an older one can age out; NULL: unknown. Not replicated. */
-    struct wp_buffer reviews;  /* struct wp_review, of the entry being applied. */
+    struct wp_names by_id;       /* The newest trace with each id. */
+    struct wp_trace_list all;    /* Oldest first. */
+    struct wp_trace_list active; /* The active pages, in the same order. */
+    struct wp_trace *pinned;     /* Neither it nor an older one can age out; NULL: unknown. Not replicated. */
+    struct wp_buffer reviews;    /* struct wp_review, of the entry being applied. */
     struct wp_page_effects effects; /* Of the events under way, the innermost last. */
     uint64_t records;
     LIST_HEAD(, wp_held_text) held;

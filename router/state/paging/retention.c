@@ -73,7 +73,8 @@ static bool pages_due(struct wp_traces *traces, uint64_t now_ms)
         return false;
     }
     traces->due_ms = UINT64_MAX;
-    for (const struct wp_trace *trace = TAILQ_FIRST(&traces->open); trace; trace = TAILQ_NEXT(trace, open)) {
+    for (const struct wp_trace *trace = TAILQ_FIRST(&traces->active); trace;
+        trace = TAILQ_NEXT(trace, active)) {
         uint64_t due_ms = wp_page_due_ms(&trace->page);
         traces->due_ms = MIN(traces->due_ms, due_ms);
     }

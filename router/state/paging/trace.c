@@ -23,7 +23,7 @@ void wp_traces_init(struct wp_traces *traces)
 {
     wp_names_init(&traces->by_id, trace_key);
     TAILQ_INIT(&traces->all);
-    TAILQ_INIT(&traces->open);
+    TAILQ_INIT(&traces->active);
 }
 
 static void trace_free(struct wp_trace *trace)
@@ -198,7 +198,7 @@ void wp_trace_remove(struct wp_machine *machine, struct wp_trace *trace)
     wp_held_drop(machine, trace);
     id_unlink(machine, trace);
     if (wp_page_is_active(&trace->page)) {
-        TAILQ_REMOVE(&traces->open, trace, open);
+        TAILQ_REMOVE(&traces->active, trace, active);
     }
     if (wp_page_is_pinned(&trace->page)) {
         traces->pinned = NULL;
@@ -213,16 +213,16 @@ void wp_trace_remove(struct wp_machine *machine, struct wp_trace *trace)
 }
 
 /* The list is ordered by number, so that it is the same after a restart. */
-static void open_insert(struct wp_traces *traces, struct wp_trace *trace)
+static void active_insert(struct wp_traces *traces, struct wp_trace *trace)
 {
-    struct wp_trace *before = TAILQ_LAST(&traces->open, wp_trace_list);
+    struct wp_trace *before = TAILQ_LAST(&traces->active, wp_trace_list);
     while (before && before->number > trace->number) {
-        before = TAILQ_PREV(before, wp_trace_list, open);
+        before = TAILQ_PREV(before, wp_trace_list, active);
     }
     if (before) {
-        TAILQ_INSERT_AFTER(&traces->open, before, trace, open);
+        TAILQ_INSERT_AFTER(&traces->active, before, trace, active);
     } else {
-        TAILQ_INSERT_HEAD(&traces->open, trace, open);
+        TAILQ_INSERT_HEAD(&traces->active, trace, active);
     }
 }
 
@@ -240,9 +240,9 @@ static void indexes_update(struct wp_traces *traces, struct wp_trace *trace, str
 {
     struct indexed now = indexed_of(trace);
     if (now.active && !before.active) {
-        open_insert(traces, trace);
+        active_insert(traces, trace);
     } else if (before.active && !now.active) {
-        TAILQ_REMOVE(&traces->open, trace, open);
+        TAILQ_REMOVE(&traces->active, trace, active);
     }
     if (before.pinned && !now.pinned) {
         traces->pinned = NULL;
@@ -323,8 +323,8 @@ int wp_trace_note(struct wp_machine *machine, struct wp_trace *trace, struct wp_
 int wp_stat_devices_changed(struct wp_machine *machine, const struct wp_mailbox *mailbox)
 {
     const struct wp_page_event event = {WP_ON_DEVICES_CHANGED, .party.person = mailbox->user};
-    for (struct wp_trace *trace = TAILQ_FIRST(&machine->traces.open); trace;
-        trace = TAILQ_NEXT(trace, open)) {
+    for (struct wp_trace *trace = TAILQ_FIRST(&machine->traces.active); trace;
+        trace = TAILQ_NEXT(trace, active)) {
         WP_TRY(local_apply(machine, trace, &event));
     }
     return WP_OK;
