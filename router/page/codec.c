@@ -332,7 +332,9 @@ static bool event_decode(const Wp__TraceSignal *signal, struct wp_page_event *ev
         }
     }
     event->kind = WP_ON_STEP;
-    return wp_step_decode(stored, &event->step);
+    bool names_user = stored->kind == STORED(ACKNOWLEDGED) || stored->kind == STORED(REACHED) ||
+                      stored->kind == STORED(REACHED_PERSON);
+    return (!names_user || stored->name[0]) && wp_step_decode(stored, &event->step);
 }
 
 bool wp_page_signal_decode(

@@ -28,7 +28,8 @@ static int outcome_notify(struct wp_page_run *run, const char *user)
     case WP_STEP_OVERDUE:
         return wp_page_receipt(run, user, page->target->overdue, addressee, WP_OK);
     case WP_STEP_ACKNOWLEDGED:
-        return wp_page_receipt(run, user, answers[outcome->ack.rank], outcome->name, WP_OK);
+        return wp_page_receipt(
+            run, user, answers[outcome->ack.rank], wp_address_parse(outcome->name).name, WP_OK);
     case WP_STEP_CLOSED:
         return wp_page_receipt(run, user, page->target->closed, addressee, WP_OK);
     case WP_STEP_RECALLED:
@@ -59,8 +60,8 @@ static bool hears_end(const struct wp_page *page, const struct wp_party_contact 
     if (contact->kind != WP_CONTACT_COVER_NOTICE && !is_new_member) {
         return false;
     }
-    return !recipients_hear(page) ||
-           !wp_party_contact_find(&page->parties, contact->person, WP_CONTACT_RECIPIENT);
+    const char *person = wp_party_of(&page->parties, contact)->name;
+    return !recipients_hear(page) || !wp_party_contact_find(&page->parties, person, WP_CONTACT_RECIPIENT);
 }
 
 static int parties_notify(struct wp_page_run *run)
@@ -68,7 +69,7 @@ static int parties_notify(struct wp_page_run *run)
     const struct wp_parties *parties = &run->page->parties;
     for (uint32_t i = 0; i < parties->contact_count; i++) {
         if (hears_end(run->page, &parties->contacts[i])) {
-            WP_TRY(outcome_notify(run, parties->contacts[i].person));
+            WP_TRY(outcome_notify(run, wp_party_of(parties, &parties->contacts[i])->name));
         }
     }
     return WP_OK;
@@ -83,8 +84,8 @@ static int parties_withdraw(struct wp_page_run *run, enum wp_recall_reason reaso
         if (contact->kind == WP_CONTACT_ADDED || contact->kind == WP_CONTACT_RESEND) {
             continue; /* These queue nothing. */
         }
-        const struct wp_page_effect withdraw = {
-            WP_DO_WITHDRAW, .withdraw = {contact->person, .spare_text = reason == WP_RECALL_PERSON}};
+        const struct wp_page_effect withdraw = {WP_DO_WITHDRAW,
+            .withdraw = {wp_party_of(parties, contact)->name, .spare_text = reason == WP_RECALL_PERSON}};
         WP_TRY(wp_page_emit(run, withdraw));
     }
     return WP_OK;

@@ -40,7 +40,7 @@ static int contact_add(struct wp_parties *parties, struct wp_party *party, enum 
 {
     WP_TRY(WP_ARRAY_RESERVE(parties->contacts, parties->contact_count, parties->contact_capacity, 1));
     struct wp_party_contact *contact = &parties->contacts[parties->contact_count++];
-    *contact = (struct wp_party_contact){.person = party->name,
+    *contact = (struct wp_party_contact){.party = (uint32_t)(party - parties->items),
         .time_ms = step->time_ms,
         .previous = party->last_contact,
         .kind = (uint8_t)kind,
@@ -270,7 +270,7 @@ bool wp_party_contact_awaits_answer(const struct wp_parties *parties, const stru
     if (contact->kind == WP_CONTACT_ADDED) {
         return false; /* A notice follows, which is a contact of its own. */
     }
-    const struct wp_party *party = wp_party_find(parties, contact->person);
+    const struct wp_party *party = wp_party_of(parties, contact);
     bool lost = party->expired || (party->refusal && party->refusal != WP_E_STALE_DEVICES);
     return !wp_party_has_passed(party) && !(contact->kind == WP_CONTACT_RECIPIENT && lost);
 }

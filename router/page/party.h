@@ -26,8 +26,8 @@ enum wp_standing {
 
 /* One occasion on which the page turned to a party. */
 struct wp_party_contact {
-    const char *person; /* Interned. */
     uint64_t time_ms;
+    uint32_t party;    /* Its index. */
     uint32_t previous; /* The number, from 1, of the same party's contact before it; 0: none. */
     uint8_t kind;      /* An enum wp_party_contact_kind. */
     uint8_t standing;  /* An enum wp_standing, if it is a turn. */
@@ -65,6 +65,12 @@ struct wp_parties {
     uint32_t device_count, device_capacity;
     uint32_t resends_from; /* The contacts from this index on are newer than the last end of a wait. */
 };
+
+static inline const struct wp_party *wp_party_of(
+    const struct wp_parties *parties, const struct wp_party_contact *contact)
+{
+    return &parties->items[contact->party];
+}
 
 static inline bool wp_party_contact_is_turn(const struct wp_party_contact *contact)
 {

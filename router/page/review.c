@@ -33,7 +33,7 @@ int wp_page_ability_report(struct wp_page_run *run)
         const struct wp_party_contact *turn = &page->parties.contacts[i];
         if (wp_party_contact_is_turn(turn) && turn->round == page->called_round &&
             turn->standing == WP_STANDING_IN) {
-            const struct wp_page_user user = wp_page_user_find(run, turn->person);
+            const struct wp_page_user user = wp_page_user_find(run, wp_party_of(&page->parties, turn)->name);
             enum wp_ability ability = ability_of(&user, turn);
             best = MAX(best, ability);
         }
@@ -93,7 +93,8 @@ static enum wp_notice_reason reason_of(const struct wp_page *page, const struct 
 static int notice_offer(struct wp_page_run *run, const struct wp_party_contact *turn)
 {
     const struct wp_page_call call = {.round = turn->round};
-    return wp_page_notice_offer(run, reason_of(run->page, turn), WP_ON_NOTICE_OFFERED, call, turn->person);
+    return wp_page_notice_offer(run, reason_of(run->page, turn), WP_ON_NOTICE_OFFERED, call,
+        wp_party_of(&run->page->parties, turn)->name);
 }
 
 int wp_page_on_notice_offered(struct wp_page_run *run, const struct wp_page_event *event)
@@ -166,8 +167,8 @@ int wp_page_resends_expire(struct wp_page_run *run)
     for (uint32_t i = parties->contact_count; i-- > first;) {
         const struct wp_party_contact *contact = &parties->contacts[i];
         if (contact->kind == WP_CONTACT_RESEND) {
-            WP_TRY(wp_page_raise(
-                run, (struct wp_page_event){WP_ON_NOTICE_TURN, .party.person = contact->person}));
+            WP_TRY(wp_page_raise(run, (struct wp_page_event){WP_ON_NOTICE_TURN,
+                                          .party.person = wp_party_of(parties, contact)->name}));
         }
     }
     return wp_page_review_later(run, NULL);

@@ -75,7 +75,8 @@ static uint64_t parties_hash(const struct wp_parties *parties)
     uint64_t hash = parties->resends_from;
     for (uint32_t i = 0; i < parties->contact_count; i++) {
         const struct wp_party_contact *contact = &parties->contacts[i];
-        hash = HASH(hash, NAME(contact->person), contact->kind, contact->standing, contact->round);
+        hash = HASH(hash, NAME(wp_party_of(parties, contact)->name), contact->kind, contact->standing,
+            contact->round);
     }
     for (uint32_t i = 0; i < parties->count; i++) {
         const struct wp_party *party = &parties->items[i];

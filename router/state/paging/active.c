@@ -98,7 +98,8 @@ void wp_machine_unacknowledged_each(const struct wp_machine *machine, uint64_t s
             if (contact->time_ms < since_ms || !wp_party_contact_awaits_answer(parties, contact)) {
                 continue;
             }
-            const struct wp_mailbox *mailbox = wp_machine_user(machine, wp_text_slice(contact->person));
+            const struct wp_mailbox *mailbox =
+                wp_machine_user(machine, wp_text_slice(wp_party_of(parties, contact)->name));
             if (mailbox) {
                 each(context, mailbox->number, contact->time_ms);
             }

@@ -10,6 +10,7 @@
 
 #include "base/error.h"
 #include "proto/cover.h"
+#include "router/page/codec.h"
 #include "router/page/page.h"
 
 static struct wp_intern names;
@@ -33,6 +34,24 @@ static const Wp__RecordRole *role_of_load_test(void *context, const char *name)
     return &role;
 }
 
+static void page_begin(const char *address, Wp__Lane lane)
+{
+    const struct wp_page_head head = {
+        .sender = "ann", .address = address, .rules = &wp_page_rules_level_3, .lane = lane};
+    wp_intern_init(&names);
+    wp_page_init(&page, &head, true);
+}
+
+static int tear_down(void **state)
+{
+    (void)state;
+    wp_page_fini(&page);
+    wp_intern_fini(&names);
+    free(effects.items);
+    effects = (struct wp_page_effects){0};
+    return 0;
+}
+
 static void handle(struct wp_page_event event)
 {
     static const struct wp_page_view view = {.user = user_without_device, .role = role_of_load_test};
@@ -45,12 +64,7 @@ static void handle(struct wp_page_event event)
 static void a_resend_may_follow_a_chain_that_ended_without_an_outcome(void **state)
 {
     (void)state;
-    const struct wp_page_head head = {.sender = "ann",
-        .address = "%load-0123456789ab-cardio",
-        .rules = &wp_page_rules_level_3,
-        .lane = WP__LANE__URGENT};
-    wp_intern_init(&names);
-    wp_page_init(&page, &head, true);
+    page_begin("%load-0123456789ab-cardio", WP__LANE__URGENT);
     handle((struct wp_page_event){WP_ON_ACCEPTED, .accepted = {NULL, 1000}});
     handle((struct wp_page_event){.kind = WP_ON_REVIEW});
     handle((struct wp_page_event){.kind = WP_ON_TIME});
@@ -60,15 +74,41 @@ static void a_resend_may_follow_a_chain_that_ended_without_an_outcome(void **sta
 
     handle((struct wp_page_event){WP_ON_RESEND_ACCEPTED, .party.person = "bob"});
     assert_int_equal(effects.count, 0);
-    wp_page_fini(&page);
-    wp_intern_fini(&names);
-    free(effects.items);
+}
+
+/* Returns false if the page's home would ignore this step from another shard. */
+static bool signal_take(struct wp_step step)
+{
+    struct wp_page_event event = {WP_ON_STEP, .step = step};
+    struct wp_page_signal signal;
+    struct wp_page_head head;
+    event.step.device = "phone";
+    wp_page_signal_encode(&page.head, &event, &signal);
+    if (!wp_page_signal_decode(&signal.message, &head, &event)) {
+        return false;
+    }
+    handle(event);
+    return true;
+}
+
+/* A receipt with any other name could not be stored, or loaded again. */
+static void a_malformed_signal_puts_only_a_username_into_a_receipt(void **state)
+{
+    (void)state;
+    page_begin("bob", WP__LANE__STAT);
+    assert_false(signal_take((struct wp_step){WP_STEP_REACHED, .name = ""}));
+    assert_false(signal_take((struct wp_step){WP_STEP_REACHED_PERSON, .name = ""}));
+    assert_false(signal_take((struct wp_step){WP_STEP_ACKNOWLEDGED, .name = "", .ack.rank = WP_BY_COVER}));
+    assert_true(signal_take((struct wp_step){WP_STEP_ACKNOWLEDGED, .name = "#bob", .ack.rank = WP_BY_COVER}));
+    assert_int_equal(effects.items[effects.count - 1].kind, WP_DO_RECEIPT);
+    assert_string_equal(effects.items[effects.count - 1].receipt.name, "bob");
 }
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_resend_may_follow_a_chain_that_ended_without_an_outcome),
+        cmocka_unit_test_teardown(a_resend_may_follow_a_chain_that_ended_without_an_outcome, tear_down),
+        cmocka_unit_test_teardown(a_malformed_signal_puts_only_a_username_into_a_receipt, tear_down),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
