@@ -55,6 +55,8 @@ wp_test(test_sim_groups COMMAND wardpost-sim --faults 1049599 --seed 1 --count $
 foreach(bug REMOVED_MEMBER_SERVED STAT_FOLLOWS_NEW_MEMBER LEAVER_STAYS_IN_GROUPS)
   wp_bug_test(test_sim_bug_${bug} ${bug} COMMAND wardpost-sim --faults 1049599 --seed 1 --count 40)
 endforeach()
+# A request that added a leaver is repeated after its author's removal.
+wp_test(test_sim_groups_leaver_added COMMAND wardpost-sim --seed 101422 --level 3 --seconds 5 --faults 1967103)
 # Roles, recall, repeats and groups at once. The ward's pages are then recalled and replaced too.
 math(EXPR together_seeds "${sim_seeds} / 10")
 wp_test(test_sim_together COMMAND wardpost-sim --faults 1967103 --seed 1 --count ${together_seeds} TIMEOUT 600)

@@ -322,8 +322,11 @@ static void change_follow(const Wp__GroupAsk *ask, const struct wp_result *resul
         act->group->members &= ~named;
     }
     act->group->owners &= act->group->members;
-    /* The change log has only what changed something. */
-    act->applied = act->group->members != before.members || act->group->owners != before.owners;
+    /* The change log has only what changed something. A leaver may have dropped out, and is then added anew.
+     */
+    bool adds_leaver = ask->kind == WP_GROUP_CHANGE(ADD) && named & all.gone;
+    act->applied =
+        act->group->members != before.members || act->group->owners != before.owners || adds_leaver;
 }
 
 static void submit_follow(
