@@ -21,7 +21,6 @@ class Message:
     taken_back: bool = False  # The sender recalled or replaced it.
     also: list[str] = field(default_factory=list)  # People outside the team whom the composer named.
     id: str = ""
-    before_upgrade: bool = False  # The cluster was still at the feature level of 0.2.0.
 
     # What the sender was last shown.
     refused: bool = False
@@ -127,8 +126,6 @@ def answer_faults(message: Message, copies: list[Copy], notified: set[str]) -> I
     if message.lane != "stat" or not message.accepted or (message.taken_back and message.withdrawn):
         return
     readers = {copy.user for copy in copies if copy.opened}
-    if message.before_upgrade:  # No cover could have the text then.
-        readers |= notified
     person = message.acknowledged_by
     if person and person not in readers | notified:
         yield f"unanswered: the sender reads that {person} acknowledged, who never saw it"

@@ -110,7 +110,8 @@ class Day:
         hospital, servers, partial = self.hospital, self.servers, functools.partial
         servers.open()
         hospital.open()
-        hospital.note("day begun", "on 0.2.0")
+        servers.add_bridges(self.receiver.url)
+        hospital.note("day begun", f"on {servers.version.name}")
         end = time.monotonic() + seconds
         self.repeat("terminals", 2, self.look_at_terminals, self.night)
         self.repeat("help desk", 6, hospital.watch_alarms, self.night)
@@ -118,17 +119,14 @@ class Day:
         for user in IN_BROWSERS:
             self.repeat(f"{user} looks", 15, lambda _, phone=hospital.phones[user]: phone.look(), self.night)
             self.repeat(f"{user} writes", 25, partial(hospital.write, phone=hospital.phones[user]))
-        self.evening.wait(seconds / 20)
-
-        servers.upgrade_all()
-        self.upgraded = time.time()
-        hospital.adopt_new_features()
-        servers.add_bridges(self.receiver.url)
-        hospital.note("cluster upgraded")
         self.repeat("rota", 3, hospital.plan_shifts)
         self.repeat("lab", 4, partial(hospital.report_result, lab=Laboratory(servers, self.receiver)))
         self.repeat("nurse call", 4, partial(hospital.call_nurse, system=NurseCall(servers)))
-        # Two terminals stay on 0.2.0 until noon.
+        self.evening.wait(seconds / 20)
+
+        servers.upgrade_all()
+        hospital.note("cluster upgraded")
+        # Two terminals stay on the release until noon.
         terminals = [phone for phone in hospital.all_phones if phone.user not in IN_BROWSERS]
         late = random.Random(self.seed).sample(terminals, 2)
         for phone in [phone for phone in hospital.all_phones if phone not in late]:
@@ -166,7 +164,6 @@ class Day:
         message.ended = min([message.ended, *(step["time_ms"] / 1000 for step in steps
                                               if step["step"] in ("acknowledged", "closed", "recalled"))])
         message.ended_by = [step["name"] for step in steps if step["step"] == "acknowledged"]
-        message.before_upgrade = any(step["time_ms"] / 1000 < self.upgraded for step in steps)
         if "notice-acknowledged" in kinds:
             self.noticed.add(message.token)
 

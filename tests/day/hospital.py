@@ -6,7 +6,7 @@ import threading
 import time
 
 from checker import LAST_RESORT, Message, Roster
-from compat.versions import CURRENT, V0_2
+from compat.versions import CURRENT, LATEST
 from phones import Browser, Terminal
 from slapd import TEAMS
 
@@ -54,7 +54,7 @@ class Hospital:
             phone.online()
 
     def open(self):
-        """The hospital as it ran on 0.2.0."""
+        """The hospital as it ran on the latest release."""
         for user in sorted(set().union(*self.teams.values())):
             self.list_in_directory(user)
             self.servers.ctl("user", "add", user, "--name", self.names[user])
@@ -68,32 +68,29 @@ class Hospital:
         # WebRTC would use the machine's real network.
         for policy in ("stat_deadline_s", DEADLINE_S), ("default_cover", LAST_RESORT), ("direct_path", "off"):
             self.servers.ctl("policy", "set", *policy)
-        self.set_covers({address: cover for address, cover in COVERS.items() if cover[0] != "%"})
         for user in list(self.entries):
-            self.enrol(user, V0_2)
-
-    def set_covers(self, covers):
-        for address, cover in covers.items():
+            self.enrol(user, LATEST)
+        self.sync()
+        self.add_roles()
+        for address, cover in COVERS.items():
             self.roster.add(f"cover {address}", cover)
             self.servers.ctl("team" if address[0] == "#" else "user", "cover", address.lstrip("#"), cover)
+        self.servers.ctl("alias", "add", "*", LAST_RESORT)
+        for address in (*self.entries, *self.teams, *ROLE_STEPS):
+            self.add_alias(address)
 
     def add_alias(self, address):
         alias = str(4700 + next(self.numbers["alias"]))
         self.servers.insist("alias", "add", alias, address)
         self.aliases[address] = alias
 
-    def adopt_new_features(self):
-        self.sync()
+    def add_roles(self):
         for role, steps in ROLE_STEPS.items():
             self.servers.ctl("role", "add", role[1:], "--name", self.names[role])
             self.servers.ctl("role", "eligible", role[1:], *self.entries)
             self.servers.ctl("role", "escalate", role[1:], *(f"{step}:{DEADLINE_S // 2}s" for step in steps))
             for step in steps:
                 self.roster.add(f"cover {role}", step)
-        self.set_covers(COVERS)
-        self.servers.ctl("alias", "add", "*", LAST_RESORT)
-        for address in (*self.entries, *self.teams, *ROLE_STEPS):
-            self.add_alias(address)
 
     def sync(self, **settings):
         self.servers.insist("directory", "sync", "--config", self.directory.settings(**settings))
@@ -102,8 +99,8 @@ class Hospital:
         phones = [phone for _, phone in sorted(self.phones.items()) if phone.in_hand and wanted(phone)]
         return phones[int(random.random() * len(phones))] if phones else None
 
-    def current_terminal(self, random):
-        return self.someone(random, lambda phone: isinstance(phone, Terminal) and phone.version == CURRENT)
+    def some_terminal(self, random):
+        return self.someone(random, lambda phone: isinstance(phone, Terminal))
 
     def compose(self, sender, stream, to, lane):
         token = f"ref-{stream}-{next(self.numbers[stream])}"
@@ -114,18 +111,16 @@ class Hospital:
     def write(self, random, phone=None):
         """Somebody writes, and sometimes thinks better of it."""
         stream = phone.user if phone else "staff"
-        phone = phone or self.someone(random, lambda phone: isinstance(phone, Terminal))
+        phone = phone or self.some_terminal(random)
         # Terminals also write to those who have left.
         people = self.entries if isinstance(phone, Terminal) else self.phones
-        kinds = [sorted(set(people) - {phone.user}), list(self.teams)]
-        if phone.version == CURRENT:
-            kinds.append(list(ROLE_STEPS))
+        kinds = [sorted(set(people) - {phone.user}), list(self.teams), list(ROLE_STEPS)]
         if isinstance(phone, Terminal):
             kinds.append([group for group, members in list(self.groups.items()) if phone.user in members])
         to = random.choice(random.choice([kind for kind in kinds if kind]))
         lane = random.choice([lane for lane in LANES if lane != "urgent" or isinstance(phone, Terminal)])
         message = self.compose(phone, stream, to, lane)
-        if phone.write(message) and random.random() < 0.15 and phone.version == CURRENT:
+        if phone.write(message) and random.random() < 0.15:
             self.pause(random.choice([0, 0.3, 3]))
             message.taken_back = True
             self.counts["recall"] += bool(phone.recall(message))
@@ -217,7 +212,7 @@ class Hospital:
     def change_group(self, random):
         """Somebody starts a group, or its owner adds or removes a member."""
         with self.staffing:
-            phone, asked = self.current_terminal(random), time.time()
+            phone, asked = self.some_terminal(random), time.time()
             others = sorted(set(self.phones) - {phone.user})
             owned = [f"#{group['id']}" for group in phone.request("groups").get("groups", [])
                      if group["owner"] and f"#{group['id']}" in self.groups]
@@ -253,7 +248,7 @@ class Hospital:
     def take_role(self, random):
         """Somebody takes a role for the rest of its shift."""
         with self.staffing:
-            phone, role, asked = self.current_terminal(random), random.choice(list(ROLE_STEPS)), time.time()
+            phone, role, asked = self.some_terminal(random), random.choice(list(ROLE_STEPS)), time.time()
             spans = [span for span in self.roster.spans[role] if span.asked < asked < span.ended - 5]
             until = spans[0].ended if spans else asked + 5
             self.roster.add(role, phone.user, asked, until=until)
@@ -264,7 +259,7 @@ class Hospital:
                 self.note("role taken", f"{role} {phone.user}")
 
     def go_off_duty(self, random):
-        phone, cover = self.current_terminal(random), random.choice(PERMANENT)
+        phone, cover = self.some_terminal(random), random.choice(PERMANENT)
         until = time.time() + SHIFT_S
         self.roster.add(f"cover {phone.user}", cover, time.time(), until=until)
         if "error" not in phone.request("duty", off_duty=True, cover=cover, until=int(1000 * until)):
@@ -277,6 +272,6 @@ class Hospital:
         for row in rows if "stat-overdue" in alarms else ():
             self.overdue.add(row["id"])
             is_old = row["time_ms"] / 1000 < time.time() - 4 * DEADLINE_S
-            if is_old and random.random() < 0.3 and self.aliases:
+            if is_old and random.random() < 0.3:
                 done = self.servers.ctl("message", "close", row["id"], "--reason", "telephoned", check=None)
                 self.counts["closed by the help desk"] += done.returncode == 0

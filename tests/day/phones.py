@@ -113,7 +113,7 @@ class Terminal(Home):
     def write(self, message):
         """Returns whether the device took it."""
         to = {"team": message.to[1:]} if message.to[0] == "#" else {"to": message.to}
-        if self.version == CURRENT and message.lane == "stat":
+        if message.lane == "stat":
             self.request("plan", chat=message.to if message.to[0] in "#%" else f"@{message.to}")
         reply = self.request("send", text=f"Bed 4, {message.token}", lane=message.lane, **to)
         return "message" in reply

@@ -1,4 +1,5 @@
-"""The hospital's cluster: a playground that begins as 0.2.0, and that tests/chaos can put its faults into."""
+"""The hospital's cluster: a playground that begins as the latest release, and that tests/chaos can put its
+faults into."""
 import contextlib
 import json
 import os
@@ -7,7 +8,7 @@ import shutil
 import signal
 
 from bridges import Bridge
-from compat.versions import CURRENT, V0_2, Cluster
+from compat.versions import CURRENT, LATEST, Cluster
 from conftest import ROOT, wait_until
 from netcluster import NetCluster
 from pki import Pki, reload
@@ -44,11 +45,11 @@ class Servers(Cluster):
     leaders, ready = NetCluster.leaders, NetCluster.ready
 
     def __init__(self, path):
-        super().__init__(path, V0_2)
+        super().__init__(path, LATEST)
         self.processes = {}
 
     def open(self):
-        os.environ["WARDPOST_WEB"] = str(ROOT / "build/released-0.2.0-web")
+        os.environ["WARDPOST_WEB"] = str(ROOT / f"build/released-{LATEST.name}-web")
         self.up("--routers", "3", "--gateways", "2")
         self.ctl("cluster", "await-safe", timeout_s=90)
 
@@ -85,9 +86,11 @@ class Servers(Cluster):
 
     def upgrade_all(self):
         os.environ["WARDPOST_WEB"] = str(ROOT / "build/web")
-        for node in self.routers + self.gateways:
+        for node in *self.routers, *self.gateways, *BRIDGES:
             self.switch_node(node, CURRENT)
+        self.up()  # The gateways now serve the current app.
         self.upgrade()
+        self.find_processes()
 
     def add_bridges(self, callback_url):
         self.up("--bridges", "2")
@@ -99,7 +102,6 @@ class Servers(Cluster):
             Bridge(self, name).configure([{"name": "hospital", "protocols": "json"},
                                           *({**sender, "addresses": "127.0.0.1"} for sender in senders)])
             self.restart(name, signal="TERM")
-        self.find_processes()
 
     def renew_certificates(self, folder):
         folder.mkdir(exist_ok=True)

@@ -51,7 +51,6 @@ def verdicts(to, devices, copy=(), notified=(), **facts):
     ("#icu", "bob-1 cem-1 eva-1", {**ANSWERED, "ended": 200}),
     ("bob", "bob-1", {**NOTICED, "alarm": True}),
     ("bob", "bob-1", {**NOTICED, "ended_by": ["bob"]}),
-    ("bob", "bob-1", {**NOTICED, "ended_by": ["cem"], "before_upgrade": True}),
     ("bob", "bob-1", {**RECALLED, "lane": "stat", "copy": {"kept": False}})])
 def test_what_may_happen_passes(to, devices, facts):
     assert verdicts(to, devices, **facts) == []
