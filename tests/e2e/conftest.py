@@ -76,6 +76,11 @@ def folder_for_playgrounds():
     return base / RUN
 
 
+def unused_path(folder, stem):
+    """For a module's playground. A worker can return to a module, and keeps its earlier playground after any failure."""
+    return folder / f"{stem}{next(_numbers)}"
+
+
 class Breach(AssertionError):
     """A promise to the people who send and receive was broken."""
 

@@ -9,7 +9,7 @@ import subprocess
 
 import pytest
 
-from conftest import BIN, SLOW, Playground, run, wait_until
+from conftest import BIN, SLOW, Playground, run, unused_path, wait_until
 from enrolled import enrol
 
 pytestmark = pytest.mark.xdist_group("bench-cluster")
@@ -20,7 +20,7 @@ BYSTANDERS = ["bench-rp-00000", "bench-s-00000", "switchboard"]
 @pytest.fixture(scope="module")
 def cluster(playground_folder, tmp_path_factory):
     """Its real users and team have the default prefix, and its default cover is an enrolled person."""
-    cluster = Playground(playground_folder / "deployed")
+    cluster = Playground(unused_path(playground_folder, "deployed"))
     try:
         cluster.up("--routers", "3")
         cluster.ctl("cluster", "await-safe")

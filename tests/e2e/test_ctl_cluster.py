@@ -8,7 +8,7 @@ from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 
-from conftest import SLOW, run, wait_until
+from conftest import SLOW, run, unused_path, wait_until
 from replicas import ROUTERS, await_loss
 
 REFUSED, NOT_FOUND, UNAVAILABLE, TEMPORARY = 65, 66, 69, 75
@@ -18,7 +18,7 @@ REFUSED, NOT_FOUND, UNAVAILABLE, TEMPORARY = 65, 66, 69, 75
 def three(playground_folder):
     """Three routers for tests that leave them as they were."""
     from conftest import Playground
-    made = Playground(playground_folder / "three")
+    made = Playground(unused_path(playground_folder, "three"))
     made.up("--routers", "3")
     made.ctl("cluster", "await-safe")
     for shard in range(1, 9):  # what the operator puts somewhere stays there: no leader changes while a test compares answers

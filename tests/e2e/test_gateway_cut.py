@@ -5,7 +5,7 @@ import time
 
 import pytest
 
-from conftest import EFFORT, counted, wait_until
+from conftest import EFFORT, counted, unused_path, wait_until
 from netcluster import SHARDS, NetCluster
 from netns import make_lab
 from rawmqtt import DISCONNECT, PUBLISH, Closed, Device, puback
@@ -22,7 +22,7 @@ def cluster(playground_folder, request):
     lab = make_lab()
     cluster = None
     try:
-        cluster = NetCluster(playground_folder / "cut", lab)
+        cluster = NetCluster(unused_path(playground_folder, "cut"), lab)
         cluster.up()
         yield cluster
     finally:

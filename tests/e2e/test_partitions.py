@@ -11,7 +11,7 @@ import time
 
 import pytest
 
-from conftest import SLOW, counted, wait_until
+from conftest import SLOW, counted, unused_path, wait_until
 from netcluster import SHARDS, NetCluster
 from netns import make_lab
 from rawmqtt import PUBACK, Closed, Device
@@ -30,7 +30,7 @@ def cluster(playground_folder, request):
     lab = make_lab()
     cluster = None
     try:
-        cluster = NetCluster(playground_folder / "net", lab)
+        cluster = NetCluster(unused_path(playground_folder, "net"), lab)
         cluster.up()
         yield cluster
     finally:
