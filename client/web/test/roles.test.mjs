@@ -109,7 +109,7 @@ test("a STAT to a role can be called about and recalled, also from its covers", 
 test("a role is taken in two taps, with its open STAT, and a reply shows role and person", async () => {
   await priya.toList();
   await role("escalate", "sam:1h");
-  await role("assign", "priya", "--from", "7h", "--until", "20h");
+  await role("assign", "priya", "--from", "7h", "--until", "13h"); // It ends today or tomorrow, at any hour.
   await stat("Bed 9: new murmur", "Omar Haddad, Priya Raman, Sam Berg");
   await received(omar, "Bed 9: new murmur");
   await countTaps(priya, TASKS.take, async (finger) => {
