@@ -94,11 +94,11 @@ endforeach()
 
 # Every order of a page's events in a small world (explore/README.md).
 wp_test_program(wardpost-explore SOURCES explore/*.c LINK wp_machine)
-set(explore_bound 3)
-if(WP_ASAN OR WP_TSAN OR WP_COVERAGE)
-  set(explore_bound 2)
+wp_test(test_page_explore COMMAND wardpost-explore 2)
+if(NOT (WP_ASAN OR WP_TSAN OR WP_COVERAGE))
+  wp_test(test_page_explore_deep COMMAND wardpost-explore 3)
+  set_property(TEST test_page_explore_deep APPEND PROPERTY LABELS slow)
 endif()
-wp_test(test_page_explore COMMAND wardpost-explore ${explore_bound})
 wp_with_bugs(wardpost-explore wp_machine)
 foreach(bug ALARM_REPEATED DEADLINE_EARLY LAST_RESORT_SKIPPED RECALL_STAYS_AT_HOME ROLE_STEP_EARLY ROLE_STEP_REPEATED
     STEPS_OUTLAST_ANSWER HAND_OVER_STOPS_DEADLINE VACANT_DURING_HAND_OVER OVERDUE_NOT_HANDED_OVER NOTICE_ENDS_STAT)
