@@ -65,7 +65,10 @@ int wp_grant_void(struct wp_machine *machine, const struct wp_mailbox *mailbox, 
     WP_ASSERT(!grant->used && machine->level >= 3);
     grant->used = grant->voided = true;
     wp_grant_clear(grant);
-    return WP_BUG_IS(VOID_LINK_NOT_STORED) ? WP_OK : wp_grant_put(machine, mailbox, grant);
+    if (WP_BUG_IS(VOID_LINK_NOT_STORED)) {
+        return WP_OK;
+    }
+    return wp_grant_put(machine, mailbox, grant);
 }
 
 int wp_grants_spare(struct wp_machine *machine, struct wp_mailbox *mailbox, const struct wp_device *device)

@@ -114,7 +114,9 @@ static int owners_add(struct wp_machine *machine, struct wp_team *team, const Wp
     for (size_t i = 0; i < change->n_users && !error; i++) {
         struct wp_slice user = wp_text_slice(change->users[i]);
         wp_team_seat_find(machine, team, user)->owner = true;
-        error = WP_BUG_IS(OWNER_NOT_STORED) ? WP_OK : wp_team_member_put(machine, team, user);
+        if (!WP_BUG_IS(OWNER_NOT_STORED)) {
+            error = wp_team_member_put(machine, team, user);
+        }
     }
     return error;
 }

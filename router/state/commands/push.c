@@ -278,7 +278,10 @@ static int apply_push_result(struct wp_machine *machine, const void *message, st
             error = lane_cover(machine, command, device, lane);
         }
     }
-    return error || WP_BUG_IS(WAKE_UP_NOT_STORED) ? error : push_put(machine, command->mailbox, device);
+    if (error || WP_BUG_IS(WAKE_UP_NOT_STORED)) {
+        return error;
+    }
+    return push_put(machine, command->mailbox, device);
 }
 
 const struct wp_command_kind wp_command_push_result = {

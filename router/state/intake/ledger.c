@@ -250,7 +250,10 @@ static int entry_put(struct wp_machine *machine, const struct entry *entry)
     struct wp_key key;
     describe(machine, entry, 0, entry->event_count, &record);
     wp_key_mailbox(&key, machine->shard, WP_KEY_LEDGER, entry->number);
-    return WP_BUG_IS(LEDGER_NOT_STORED) ? WP_OK : wp_machine_put_packed(machine, &key, &record.entry.base);
+    if (WP_BUG_IS(LEDGER_NOT_STORED)) {
+        return WP_OK;
+    }
+    return wp_machine_put_packed(machine, &key, &record.entry.base);
 }
 
 static void pending_remove(struct wp_page_ledger *ledger, struct entry *entry)
