@@ -177,6 +177,7 @@ const char *wp_receipt_state_name(Wp__ReceiptState state)
         [WP__RECEIPT_STATE__CANCELLED] = "cancelled",
         [WP__RECEIPT_STATE__REPLACED] = "replaced",
         [WP__RECEIPT_STATE__UNDELIVERED] = "undelivered",
+        [WP__RECEIPT_STATE__DELAYED] = "delayed",
         [WP__RECEIPT_STATE__GROUP] = "group",
         [WP__RECEIPT_STATE__ROUTED] = "routed",
         [WP__RECEIPT_STATE__OVERDUE_ROLE] = "overdue",

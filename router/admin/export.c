@@ -39,6 +39,7 @@ static bool tag_exported(enum wp_key_tag tag)
     case WP_KEY_MAILBOX:
     case WP_KEY_TEAM:
     case WP_KEY_ALIAS:
+    case WP_KEY_FALLBACK:
     case WP_KEY_WATCH:
     case WP_KEY_GROUP:
     case WP_KEY_MEMBER:
@@ -73,6 +74,7 @@ static bool tag_exported(enum wp_key_tag tag)
     case WP_KEY_TRACE:
     case WP_KEY_HELD:
     case WP_KEY_ALERT:
+    case WP_KEY_FLOOD:
     case WP_KEY_END:
         break;
     }

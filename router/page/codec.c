@@ -86,6 +86,7 @@ Wp__TraceHead wp_page_head_encode(const struct wp_page_head *head)
     stored.lane = head->lane;
     stored.time_ms = head->time_ms;
     stored.level_3_rules = head->rules == &wp_page_rules_level_3;
+    stored.level_4_rules = head->rules == &wp_page_rules_level_4;
     stored.resendable = head->resendable;
     if (head->is_resend) {
         stored.resends = wp_lend_bytes(head->resends, WP_UUID_SIZE);
@@ -108,6 +109,9 @@ bool wp_page_head_decode(const Wp__TraceHead *stored, struct wp_page_head *ret_h
         .resendable = stored->resendable};
     if (stored->level_3_rules) {
         ret_head->rules = &wp_page_rules_level_3;
+    }
+    if (stored->level_4_rules) {
+        ret_head->rules = &wp_page_rules_level_4;
     }
     memcpy(ret_head->id, stored->id.data, WP_UUID_SIZE);
     if (ret_head->is_resend) {

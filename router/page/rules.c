@@ -16,8 +16,27 @@ const struct wp_page_rules wp_page_rules_level_3 = {
     .alarm_ms = UINT64_MAX,
 };
 
+const struct wp_page_rules wp_page_rules_level_4 = {
+    .detects_vacancy = true,
+    .ends_with_last_resort = true,
+    .follows_people = true,
+    .needs_reader = true,
+    .holds_text = true,
+    .routes_below_stat = true,
+    .kept_until_answered = true,
+    .continues_replaced = true,
+    .needs_shown_text = true,
+    .goes_onward = true,
+    .holds_text_until_end = true,
+    .ages = true,
+    .alarm_ms = UINT64_MAX,
+};
+
 const struct wp_page_rules *wp_page_rules_choose(uint32_t level, bool is_page)
 {
+    if (level >= 4 && is_page) {
+        return &wp_page_rules_level_4;
+    }
     if (level >= 3 && is_page) {
         return &wp_page_rules_level_3;
     }

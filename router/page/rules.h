@@ -23,6 +23,16 @@ struct wp_page_rules {
     bool routes_below_stat;
     /* While it is overdue it never ages out, and before it is dropped the last resort is called. */
     bool kept_until_answered;
+    /* A replacement continues it, and goes to everybody who was given its text. */
+    bool continues_replaced;
+    /* A text that is stored on a device, but was never shown, does not count as seen. */
+    bool needs_shown_text;
+    /* If it reaches nobody, it goes to the sender's next choice, the fallback and the last resort. */
+    bool goes_onward;
+    /* Its text is held while it is open, whatever its time to live. */
+    bool holds_text_until_end;
+    /* After the policy's time, it no longer follows a team to new members or a role to new holders. */
+    bool ages;
     /* How long after its start it counts for the alarm. */
     uint64_t alarm_ms;
 };
@@ -31,6 +41,7 @@ struct wp_page_rules {
 extern const struct wp_page_rules wp_page_rules_level_2;
 /* Release 0.3.0. */
 extern const struct wp_page_rules wp_page_rules_level_3;
+extern const struct wp_page_rules wp_page_rules_level_4;
 
 /* The rule set of a message that begins at this feature level. `is_page`: it is a STAT, or was
  * submitted to a role. */

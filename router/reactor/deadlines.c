@@ -41,6 +41,8 @@ static int limits_propose(struct shard *shard, const struct waiter *waiter)
     command.stat_deadline_s = limits->stat_deadline_s;
     command.trace_lanes = limits->trace_lanes;
     command.trace_keep_days = limits->trace_keep_days;
+    command.urgent_deadline_s = limits->urgent_deadline_s;
+    command.stat_ring_hours = limits->stat_ring_hours;
     command.default_cover = wp_lend_text(limits->default_cover);
     return wp_shard_command(shard, WP_COMMAND_LIMITS, &command.base, waiter);
 }

@@ -36,6 +36,9 @@ uint32_t wp_policy_level(enum wp_policy policy)
 {
     bool released = policy <= WP_POLICY_INTEGRATIONS_TO_TEAMS || policy == WP_POLICY_PIN_LENGTH_MIN ||
                     policy > WP_POLICY_DEFAULT_COVER;
+    if (policy == WP_POLICY_URGENT_DEADLINE_S || policy == WP_POLICY_STAT_RING_HOURS) {
+        return 4;
+    }
     if (policy == WP_POLICY_IDLE_LOCK_S) {
         return 3;
     }
@@ -188,6 +191,12 @@ void wp_policy_limits(const struct wp_roster *roster, struct wp_machine_limits *
     ret_limits->trace_lanes = wp_policy_get(roster, WP_POLICY_TRACE_LANES);
     ret_limits->trace_keep_days =
         upgraded ? (uint32_t)wp_policy_number(roster, WP_POLICY_TRACE_KEEP_DAYS) : 0;
+    ret_limits->urgent_deadline_s = 0;
+    ret_limits->stat_ring_hours = 0;
+    if (roster && wp_roster_level(roster) >= 4) {
+        ret_limits->urgent_deadline_s = (uint32_t)wp_policy_number(roster, WP_POLICY_URGENT_DEADLINE_S);
+        ret_limits->stat_ring_hours = (uint32_t)wp_policy_number(roster, WP_POLICY_STAT_RING_HOURS);
+    }
     snprintf(
         ret_limits->default_cover, WP_ADDRESS_SIZE, "%.65s", strcmp(cover, WP_POLICY_NO_COVER) ? cover : "");
 }

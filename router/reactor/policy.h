@@ -47,6 +47,10 @@
     X(GROUP_MEMBERS_MAX, "group_members_max", "50", 2, 250, "most members of a group")                       \
     X(GROUP_IDLE_DAYS, "group_idle_days", "30", 1, 3650,                                                     \
         "days without a message or change after which a group is removed")                                   \
+    X(URGENT_DEADLINE_S, "urgent_deadline_s", "600", 0, 86400,                                               \
+        "seconds after which an urgent message that no device has taken is reported; 0: never")              \
+    X(STAT_RING_HOURS, "stat_ring_hours", "12", 1, 2160,                                                     \
+        "hours after which an overdue STAT no longer rings for new members and holders")                     \
     X(TRACE_KEEP_DAYS, "trace_keep_days", "7", 1, 90, "days for which a message's trace is kept")            \
     X(STAT_DEADLINE_S, "stat_deadline_s", "0", 0, 3600,                                                      \
         "seconds after which an unacknowledged STAT is reported to its sender and the cover; 0: never")

@@ -82,6 +82,9 @@ struct wp_machine_limits {
     uint32_t trace_lanes;                /* enum wp_trace_lanes */
     uint32_t trace_keep_days;            /* 0: the default */
     char default_cover[WP_ADDRESS_SIZE]; /* empty: none */
+    /* And these, from feature level 4. */
+    uint32_t urgent_deadline_s; /* 0: none */
+    uint32_t stat_ring_hours;   /* 0: no limit */
 };
 
 /* Loads the shard's state into memory (reads index rows, no bodies). WP_E_CORRUPT, WP_E_IO, WP_E_NOMEM. */

@@ -52,6 +52,17 @@ int wp_machine_outbox_add(
     return WP_OK;
 }
 
+enum wp_item_field wp_machine_signal_field(const struct wp_machine *machine)
+{
+    if (machine->level >= 4) {
+        return WP_ITEM_SIGNAL_4;
+    }
+    if (machine->level == 3) {
+        return WP_ITEM_SIGNAL_3;
+    }
+    return WP_ITEM_SIGNAL;
+}
+
 int wp_machine_outbox_signal(struct wp_machine *machine, uint32_t destination, enum wp_item_field field,
     const ProtobufCMessage *signal)
 {

@@ -16,7 +16,9 @@ uint64_t wp_machine_outbox_bytes_max(const struct wp_machine *machine);
 int wp_machine_outbox_add(
     struct wp_machine *machine, uint32_t destination, struct wp_slice packed, uint32_t receipts);
 /* Fields of OutboxItem that hold a signal. */
-enum wp_item_field { WP_ITEM_SIGNAL = 3, WP_ITEM_SIGNAL_3 = 4, WP_ITEM_STAFF = 5 };
+enum wp_item_field { WP_ITEM_SIGNAL = 3, WP_ITEM_SIGNAL_3 = 4, WP_ITEM_STAFF = 5, WP_ITEM_SIGNAL_4 = 6 };
+/* The field for a TraceSignal, which makes the destination wait until it has this shard's feature level. */
+enum wp_item_field wp_machine_signal_field(const struct wp_machine *machine);
 /* Adds an item with one such field, unless the outbox is far over its bound. WP_OK or WP_E_NOMEM. */
 int wp_machine_outbox_signal(struct wp_machine *machine, uint32_t destination, enum wp_item_field field,
     const ProtobufCMessage *signal);

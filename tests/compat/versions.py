@@ -44,7 +44,7 @@ V0_2 = Version("0.2.0", ROOT / "build/released-0.2.0", 2)
 V0_3 = Version("0.3.0", ROOT / "build/released-0.3.0", 3)
 RELEASES = [V0_1, V0_2, V0_3]
 LATEST = RELEASES[-1]
-CURRENT = Version("current", BUILD, 3)
+CURRENT = Version("current", BUILD, 4)
 SERVERS = {"router": V0_1, "gateway": V0_1, "bridge": V0_3}  # with the first release that has each
 
 

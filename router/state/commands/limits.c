@@ -24,6 +24,8 @@ static void limits_take(struct wp_machine *machine, const Wp__CommandLimits *com
     limits->stat_deadline_s = command->stat_deadline_s;
     limits->trace_lanes = command->trace_lanes;
     limits->trace_keep_days = command->trace_keep_days;
+    limits->urgent_deadline_s = command->urgent_deadline_s;
+    limits->stat_ring_hours = command->stat_ring_hours;
     strcpy(limits->default_cover, command->default_cover); /* a valid address */
 }
 
@@ -93,6 +95,10 @@ static void hash_limits(const struct wp_machine *machine, XXH3_state_t *state)
         wp_hash_u64(state, limits->trace_keep_days);
         wp_hash_bytes(state, wp_text_slice(limits->default_cover));
     }
+    if (machine->level >= 4) {
+        wp_hash_u64(state, limits->urgent_deadline_s);
+        wp_hash_u64(state, limits->stat_ring_hours);
+    }
 }
 
 const struct wp_record_kind wp_limits_records = {
@@ -112,5 +118,7 @@ bool wp_machine_limits_due(
            own->stat_per_minute_max != limits->stat_per_minute_max ||
            own->stat_deadline_s != limits->stat_deadline_s || own->trace_lanes != limits->trace_lanes ||
            own->trace_keep_days != limits->trace_keep_days ||
+           own->urgent_deadline_s != limits->urgent_deadline_s ||
+           own->stat_ring_hours != limits->stat_ring_hours ||
            strcmp(own->default_cover, limits->default_cover) != 0;
 }

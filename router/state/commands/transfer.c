@@ -132,7 +132,8 @@ static int item_apply(struct wp_machine *machine, struct wp_slice item)
         if (field.type != WP_WIRE_BYTES) {
             continue;
         }
-        bool signal = field.number == WP_ITEM_SIGNAL || field.number == WP_ITEM_SIGNAL_3;
+        bool signal = field.number == WP_ITEM_SIGNAL || field.number == WP_ITEM_SIGNAL_3 ||
+                      field.number == WP_ITEM_SIGNAL_4;
         int error = field.number == 1               ? team_item_apply(machine, field.bytes)
                     : field.number == 2             ? receipts_item_apply(machine, field.bytes)
                     : signal                        ? wp_machine_signal_apply(machine, field.bytes)
@@ -161,8 +162,20 @@ static int item_take(struct wp_machine *machine, struct wp_outbox_peer *peer, ui
 static uint32_t item_level(struct wp_slice item)
 {
     struct wp_wire_field field;
-    uint32_t number = wp_wire_next(&item, &field) == 1 ? field.number : 0;
-    return number == WP_ITEM_SIGNAL_3 || number == WP_ITEM_STAFF ? 3 : number == WP_ITEM_SIGNAL ? 2 : 1;
+    if (wp_wire_next(&item, &field) != 1) {
+        return 1;
+    }
+    switch (field.number) {
+    case WP_ITEM_SIGNAL:
+        return 2;
+    case WP_ITEM_SIGNAL_3:
+    case WP_ITEM_STAFF:
+        return 3;
+    case WP_ITEM_SIGNAL_4:
+        return 4;
+    default:
+        return 1;
+    }
 }
 
 static int apply_transfer_in(struct wp_machine *machine, const void *message, struct wp_result *result)

@@ -193,7 +193,7 @@ static int signal_send(struct wp_machine *machine, uint32_t shard, const struct 
     Wp__TraceSignal outer = WP__TRACE_SIGNAL__INIT;
     outer.head = &page;
     outer.alert = &alert;
-    return wp_machine_outbox_signal(machine, shard, WP_ITEM_SIGNAL_3, &outer.base);
+    return wp_machine_outbox_signal(machine, shard, wp_machine_signal_field(machine), &outer.base);
 }
 
 typedef int signal_fn(struct wp_machine *machine, const struct signal *signal);

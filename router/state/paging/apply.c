@@ -40,11 +40,7 @@ int wp_paging_send(struct wp_machine *machine, const struct wp_trace *trace, uin
         text.envelope = wp_lend_bytes(trace->held->envelope, trace->held->size);
         signal.message.held = &text;
     }
-    enum wp_item_field field = WP_ITEM_SIGNAL;
-    if (machine->level >= 3) {
-        field = WP_ITEM_SIGNAL_3;
-    }
-    return wp_machine_outbox_signal(machine, shard, field, &signal.message.base);
+    return wp_machine_outbox_signal(machine, shard, wp_machine_signal_field(machine), &signal.message.base);
 }
 
 struct people_signal {

@@ -52,7 +52,9 @@ enum wp_key_tag {
     WP_KEY_LEDGER = 38,     /* number:u64                   LedgerEntry (intake.proto) */
     WP_KEY_WATCH = 39,      /* user                         CommandWatch (intake.proto) */
     WP_KEY_ALERT = 40,      /* number:u64                   RecordAlert (trace.proto) */
-    WP_KEY_END = 41,        /* above every tag in use */
+    WP_KEY_FALLBACK = 41,   /* -                            Choice (envelope.proto) */
+    WP_KEY_FLOOD = 42,      /* user                         RecordFlood (trace.proto) */
+    WP_KEY_END = 43,        /* above every tag in use */
 };
 
 #define WP_KEY_SIZE_MAX (5u + 2u * WP_NAME_SIZE_MAX + 1u)
