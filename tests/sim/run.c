@@ -162,6 +162,17 @@ static void phases(const struct sim_options *options, uint32_t users)
     sim_throttle_check();
 }
 
+/* Half of the clusters begin at the level of a release. */
+static uint32_t first_level_choose(void)
+{
+    static const uint32_t released[] = {1, 3, 2};
+    uint64_t per_mille = sim_random(1000);
+    if (per_mille < 500) {
+        return released[per_mille * (sizeof released / sizeof released[0]) / 500];
+    }
+    return WP_FEATURE_LEVEL_MAX;
+}
+
 void sim_run(const struct sim_options *options, struct sim_result *result)
 {
     sim_world_init(options->seed);
@@ -179,8 +190,7 @@ void sim_run(const struct sim_options *options, struct sim_result *result)
         sim_cluster.mailbox_messages_max = SIM_MAILBOX_ROOMY;
     }
     uint32_t users = 4 + (uint32_t)sim_random(5);
-    uint64_t per_mille = sim_random(1000); /* Half of the clusters begin at the level of a release. */
-    sim_cluster.level = per_mille < 250 ? 1 : per_mille < 500 ? 2 : WP_FEATURE_LEVEL_MAX;
+    sim_cluster.level = first_level_choose();
     sim_cluster.last_level = WP_FEATURE_LEVEL_MAX;
     if (options->level) {
         sim_cluster.level = sim_cluster.last_level = options->level;
