@@ -49,6 +49,10 @@ static void open_describe(const json_t *message, char text[WP_STAT_TEXT_SIZE])
     } else {
         append(text, "Not acknowledged: call %s now.", name_of(message));
     }
+    if (wp_json_true(json_object_get(message, "overdue"), "restored")) {
+        append(text, " The service was restored, and may no longer escalate it.");
+        return;
+    }
     append(text, " %s", json_array_size(told) > 0 ? "Cover told:" : "No cover was told.");
     for (size_t i = 0; i < json_array_size(told); i++) {
         append(text, " %s%c", name_of(json_array_get(told, i)), i + 1 < json_array_size(told) ? ',' : '.');

@@ -227,6 +227,13 @@ struct wp_core {
 /* Notes a failure; returns `error`. The rest of the turn may go on: all of it is given up. */
 int wp_core_fail(struct wp_core *core, int error);
 
+/* Whether a time of the cluster may lie before the last restore or recovery. An epoch's number is at least the
+ * second in which it began. */
+static inline bool wp_core_predates_epoch(const struct wp_core *core, uint64_t time_ms)
+{
+    return time_ms / 1000 <= core->epoch;
+}
+
 /* Packs at the end of `out`. WP_OK or WP_E_NOMEM. */
 int wp_pack(const ProtobufCMessage *message, struct wp_buffer *out);
 /* Saves `head` and, when it is not empty, `body` in `row`. */

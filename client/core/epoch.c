@@ -2,13 +2,14 @@
  *
  * A replay goes to one recipient, or to a role, under a new id. Under the old one, a team's shard that
  * survived would discard it although a member's shard lost the copy, and a lost receipt would never be made
- * again. */
+ * again. An open STAT goes to its whole team instead, so that it has one deadline and one chain of covers. */
 #include "client/core/epoch.h"
 
 #include <string.h>
 
 #include "base/error.h"
 #include "base/log.h"
+#include "client/core/ack_letter.h"
 #include "client/core/groups.h"
 #include "client/core/messages.h"
 #include "client/core/names.h"
@@ -17,11 +18,13 @@
 #include "client/core/questions.h"
 #include "client/core/recall.h"
 #include "client/core/stat.h"
+#include "client/core/stat_raise.h"
+#include "client/core/stat_status.h"
 #include "proto/address.h"
 
 #define DAY_S (24U * 3600)
 #define TTL_DEFAULT_S (7 * DAY_S)      /* If the gateway does not name the policy. */
-#define STAT_AGE_MAX_S 3600U           /* An older STAT is shown, but does not ring or escalate. */
+#define LAPSE_AGE_MAX_S (7 * DAY_S)
 #define QUEUED_MAX (WP_OUTBOX_MAX / 2) /* Replays leave room for new messages. */
 
 static const char value_name[] = "epoch";
@@ -78,9 +81,9 @@ static int replay_prepare(struct wp_core *core, const struct wp_row *row, const 
     letter->to = wp_lend_text(to.kind == WP_ADDRESS_ROLE ? message->chat : to.name);
     outgoing->alone = outgoing->replay = true;
     outgoing->ttl_s = age_s(core, message) < ttl_s ? ttl_s - (uint32_t)age_s(core, message) : 0;
-    if (message->stat && (message->stat->answer || message->stat->closed)) {
+    if (message->stat && (!wp_stat_is_unanswered(message) || message->stat->closed)) {
         outgoing->lane = WP__LANE__ROUTINE; /* It is settled, so it must not ring. */
-    } else if (outgoing->lane == WP__LANE__STAT && age_s(core, message) > STAT_AGE_MAX_S) {
+    } else if (outgoing->lane == WP__LANE__STAT && age_s(core, message) > WP_STAT_RAISE_AGE_MAX_S) {
         outgoing->lane = WP__LANE__URGENT;
     }
     if (message->sealing == WP__SEALING__PLAIN && to.kind == WP_ADDRESS_USER) {
@@ -102,29 +105,45 @@ static int replay_queue(
     return core->outgoing_count < QUEUED_MAX ? wp_outbox_add(core, &outgoing, letter) : WP_E_FULL;
 }
 
-/* What cannot be replayed ends here, because its receipt may never come. */
-static void message_replay(
-    struct wp_core *core, const struct wp_row *row, const Wp__HomeMessage *message, uint32_t ttl_default_s)
+/* Queues an open STAT for its own address, and returns whether it did. A group may have gained members, who
+ * must not get its earlier messages. */
+static bool stat_raise(
+    struct wp_core *core, const Wp__HomeMessage *message, Wp__HomeOutgoing outgoing, const Wp__Letter *letter)
 {
-    Wp__HomeOutgoing outgoing;
-    Wp__Letter letter;
-    if (replay_prepare(core, row, message, ttl_default_s, &outgoing, &letter)) {
-        return;
+    if (outgoing.lane != WP__LANE__STAT || wp_group_id_of_chat(message->chat)) {
+        return false;
     }
+    outgoing.raises = true;
+    if (letter->to_team) {
+        outgoing.to_team = true;
+        outgoing.alone = false;
+        outgoing.resends.len = 0;
+    }
+    return replay_queue(core, outgoing, letter, letter->to) == WP_OK;
+}
+
+/* What cannot be replayed ends here, because its receipt may never come. After `raised`, only a team's
+ * outsiders still need a copy. */
+static void copies_replay(struct wp_core *core, const Wp__HomeMessage *message, Wp__HomeOutgoing outgoing,
+    const Wp__Letter *letter, bool raised)
+{
     /* The cluster does not check a replay against a group. Somebody who was removed just before the message
      * was accepted may be among its people, and has no receipt. */
-    const Wp__HomeGroup *group = wp_group_id_of_chat(message->chat) ? wp_groups_find(core, letter.to) : NULL;
-    size_t count = letter.to_team ? message->n_people : 1;
+    const Wp__HomeGroup *group = wp_group_id_of_chat(message->chat) ? wp_groups_find(core, letter->to) : NULL;
+    size_t count = letter->to_team ? message->n_people : 1;
     for (size_t i = 0; i < count && !core->failed; i++) {
-        if (letter.to_team && message->people[i]->state != WP__HOME_STATE__HOME_SENT) {
+        if (letter->to_team && message->people[i]->state != WP__HOME_STATE__HOME_SENT) {
             continue;
         }
-        char *person = letter.to_team ? message->people[i]->person : letter.to;
+        if (raised && !(letter->to_team && message->people[i]->outsider)) {
+            continue;
+        }
+        char *person = letter->to_team ? message->people[i]->person : letter->to;
         Wp__HomeOutgoing copy = outgoing;
-        copy.lane = letter.to_team ? wp_message_lane_for(message->people[i], copy.lane) : copy.lane;
+        copy.lane = letter->to_team ? wp_message_lane_for(message->people[i], copy.lane) : copy.lane;
         copy.resends.len = copy.lane == WP__LANE__STAT ? copy.resends.len : 0;
         bool gone = group && group->epoch > 0 && !wp_groups_lists(group->members, group->n_members, person);
-        int error = gone ? WP_E_UNKNOWN_RECIPIENT : replay_queue(core, copy, &letter, person);
+        int error = gone ? WP_E_UNKNOWN_RECIPIENT : replay_queue(core, copy, letter, person);
         if (error) {
             wp_outcome_add(core, wp_binary_slice(message->id), person,
                 error == WP_E_EXPIRED ? WP__HOME_STATE__HOME_EXPIRED : WP__HOME_STATE__HOME_REFUSED,
@@ -133,7 +152,27 @@ static void message_replay(
     }
 }
 
-/* Goes back through the last day, and further until it has seen every message without a final receipt. */
+static void message_replay(
+    struct wp_core *core, const struct wp_row *row, const Wp__HomeMessage *message, uint32_t ttl_default_s)
+{
+    Wp__HomeOutgoing outgoing;
+    Wp__Letter letter;
+    bool open = wp_stat_is_open(row, message);
+    bool undelivered = row->state == WP__HOME_STATE__HOME_SENT && !message->recall;
+    bool raised = false;
+    if ((open || undelivered) && strcmp(message->from_device, core->identity.device) == 0 &&
+        replay_prepare(core, row, message, ttl_default_s, &outgoing, &letter) == WP_OK) {
+        raised = open && stat_raise(core, message, outgoing, &letter);
+        if (undelivered) {
+            copies_replay(core, message, outgoing, &letter, raised);
+        }
+    }
+    if (open && !raised) {
+        wp_stat_lapse(core, row->key, true);
+    }
+}
+
+/* Goes back through the last week, and further until it has seen every message without a final receipt. */
 static void history_replay(struct wp_core *core, uint32_t ttl_default_s)
 {
     struct wp_scan scan = {.table = WP_TABLE_MESSAGES, .down = true};
@@ -141,15 +180,16 @@ static void history_replay(struct wp_core *core, uint32_t ttl_default_s)
     int64_t open = wp_store_count(core->store, WP_TABLE_MESSAGES, WP__HOME_STATE__HOME_SENT, NULL);
     for (Wp__HomeMessage *message; (message = head_next(core, &scan, &wp__home_message__descriptor, &row));) {
         wp_recall_repeat(core, &row, message);
-        if (row.state == WP__HOME_STATE__HOME_SENT) {
-            open--;
-            if (!message->recall && strcmp(message->from_device, core->identity.device) == 0) {
-                message_replay(core, &row, message, ttl_default_s);
-            }
+        bool recent = age_s(core, message) < (uint64_t)LAPSE_AGE_MAX_S;
+        if (!recent && open <= 0) {
+            return;
+        }
+        open -= row.state == WP__HOME_STATE__HOME_SENT;
+        if (message->mine && (recent || row.state == WP__HOME_STATE__HOME_SENT)) {
+            message_replay(core, &row, message, ttl_default_s);
         } else if (age_s(core, message) < (uint64_t)DAY_S) {
             wp_stat_acknowledge_again(core, row.key, message);
-        } else if (open <= 0) {
-            return;
+            wp_ack_letter_send(core, message);
         }
     }
 }

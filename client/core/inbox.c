@@ -16,6 +16,7 @@
 #include "base/charset.h"
 #include "base/error.h"
 #include "base/log.h"
+#include "client/core/ack_letter.h"
 #include "client/core/contacts.h"
 #include "client/core/effects.h"
 #include "client/core/group_sync.h"
@@ -29,6 +30,7 @@
 #include "client/core/released.h"
 #include "client/core/role_messages.h"
 #include "client/core/stat.h"
+#include "client/core/stat_raise.h"
 #include "proto/address.h"
 
 #define MENDED_MS 60000u /* a device gets a new session at most so often */
@@ -370,6 +372,9 @@ static void copy_take(struct wp_core *core, const struct incoming *in, const Wp_
     message.mine = true;
     message.chat = role ? letter->to : message.chat;
     message.people_known = role;
+    if (letter->raised) {
+        message.lane = WP__LANE__STAT;
+    }
     message.reply = letter->reply;
     message.planned = letter->planned;
     message.n_planned = letter->n_planned;
@@ -379,9 +384,15 @@ static void copy_take(struct wp_core *core, const struct incoming *in, const Wp_
             wp_photo_save(core, key, wp_binary_slice(letter->photo->jpeg));
         }
         wp_outcomes_apply(core, wp_binary_slice(letter->id), key);
+        if (letter->raised && wp_core_predates_epoch(core, in->message->accepted_ms)) {
+            wp_stat_lapse(core, key, true);
+        }
     }
     if (letter->resent_id.len == WP_UUID_SIZE && wp_address_valid(letter->resent_to)) {
         wp_message_resent(core, letter);
+    }
+    if (letter->raised) {
+        wp_stat_raise_copied(core, letter);
     }
 }
 
@@ -389,6 +400,10 @@ static void copy_take(struct wp_core *core, const struct incoming *in, const Wp_
 static void read_take(struct wp_core *core, const struct incoming *in, const Wp__Letter *letter)
 {
     bool own = strcmp(in->sender, core->identity.user) == 0;
+    Wp__HomeNotice answer;
+    if (wp_ack_letter_read(core, in->sender, letter, &answer)) {
+        wp_stat_notice_take(core, wp_binary_slice(letter->read[0]), &answer);
+    }
     for (size_t i = 0; i < letter->n_read && i < WP_READ_MAX; i++) {
         struct wp_row row;
         Wp__HomeMessage *message;

@@ -37,6 +37,7 @@
 #include "client/core/recall.h"
 #include "client/core/recall_status.h"
 #include "client/core/seal.h"
+#include "client/core/stat_raise.h"
 #include "proto/address.h"
 #include "proto/mqtt/mqtt.h"
 
@@ -140,6 +141,9 @@ static int message_note(struct wp_core *core, const Wp__HomeOutgoing *outgoing, 
 {
     struct wp_row row;
     Wp__HomeMessage *message;
+    if (outgoing->raises) {
+        wp_stat_raise_done(core, outgoing, error);
+    }
     int found = outgoing->message ? wp_message_get(core, outgoing->message, &row, &message) : WP_E_NOT_FOUND;
     if (found) {
         return found == WP_E_NOT_FOUND ? WP_OK : found;
@@ -188,8 +192,11 @@ static int copy_send(struct wp_core *core, const Wp__HomeOutgoing *outgoing, Wp_
         letter->planned = message->planned;
         letter->n_planned = message->n_planned;
     }
+    letter->raised = outgoing->lane == WP__LANE__STAT && (outgoing->raises || !outgoing->alone);
     if (outgoing->alone) { /* The letter names its conversation and first id already. */
         letter->resent_to = outgoing->to;
+        letter->resent_id = outgoing->id;
+    } else if (outgoing->raises) {
         letter->resent_id = outgoing->id;
     } else {
         letter->to = outgoing->to;
@@ -238,7 +245,7 @@ static int id_note(struct wp_core *core, const Wp__HomeOutgoing *outgoing, const
         wp_message_get(core, outgoing->message, &row, &message) == WP_E_NOT_FOUND) { /* deleted meanwhile */
         return core->failed;
     }
-    if (!core->failed && !outgoing->alone) {
+    if (!core->failed && (!outgoing->alone || outgoing->raises)) {
         message->wire_id = outgoing->id;
         message->letter_id = letter->id;
         wp_row_save(core, WP_TABLE_MESSAGES, &row, &message->base, wp_slice(NULL, 0));
@@ -463,6 +470,7 @@ static bool entry_try(struct wp_core *core, struct wp_outgoing *entry, bool *ret
         *ret_removed = entry_refuse(core, entry, WP_E_EXPIRED, wp_slice(NULL, 0)) == WP_OK;
         return false;
     }
+    wp_stat_raise_check(core, outgoing);
     if (outgoing->renew[0] && !entry->asked) {
         entry->asked = wp_question_devices(core, entry->to, outgoing->renew) == WP_OK;
         return false;

@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "base/error.h"
+#include "client/core/ack_letter.h"
 #include "client/core/channel.h"
 #include "client/core/effects.h"
 #include "client/core/messages.h"
@@ -99,7 +100,7 @@ static void lists_update(struct wp_core *core, int64_t key, const Wp__HomeMessag
     const Wp__HomeStat *stat = message->stat;
     if (message->mine) {
         bool open = wp_stat_is_unanswered(message) && !stat->closed;
-        group_set(core, OVERDUE, key, stat->overdue && open && !stat->dismissed);
+        group_set(core, OVERDUE, key, wp_stat_is_overdue(stat) && open && !stat->dismissed);
     } else {
         /* Only a recipient silences the STAT for the recipients. */
         bool as_cover = wp_stat_own_role(stat) == WP__HOME_NOTICE__KIND__BY_COVER;
@@ -112,6 +113,11 @@ static int change_save(struct wp_core *core, struct wp_row *row, const Wp__HomeM
 {
     lists_update(core, row->key, message);
     return wp_message_change(core, row, message, wp_slice(NULL, 0));
+}
+
+int wp_stat_save(struct wp_core *core, struct wp_row *row, const Wp__HomeMessage *message)
+{
+    return change_save(core, row, message);
 }
 
 static bool cover_add(struct wp_core *core, Wp__HomeStat *stat, char *name)
@@ -297,6 +303,11 @@ static void notice_take(struct wp_core *core, struct wp_slice id, Wp__HomeNotice
     wp_row_save(core, WP_TABLE_EARLY, &row, &notice->base, wp_slice(NULL, 0));
 }
 
+void wp_stat_notice_take(struct wp_core *core, struct wp_slice id, Wp__HomeNotice *notice)
+{
+    notice_take(core, id, notice);
+}
+
 void wp_stat_catch_up(struct wp_core *core, int64_t key, struct wp_slice id)
 {
     struct wp_scan scan = {.table = WP_TABLE_EARLY, .by_group = true, .group = id_group(core, id)};
@@ -469,6 +480,7 @@ static int own_acknowledge(struct wp_core *core, struct wp_row *row, Wp__HomeMes
     message->stat->acknowledged_here = true;
     rpcs_queue(core, UNSENT, row->key, message, 0);
     wp_channel_acknowledge(core, message);
+    wp_ack_letter_send(core, message);
     return change_save(core, row, message);
 }
 
@@ -546,7 +558,7 @@ int wp_stat_dismiss_request(struct wp_core *core, struct wp_request *request)
     struct wp_row row;
     Wp__HomeMessage *message = NULL;
     int error = requested_get(core, request, &row, &message);
-    if (error || !message->stat || !message->stat->overdue) {
+    if (error || !message->stat || !wp_stat_is_overdue(message->stat)) {
         return WP_REFUSE(request, error ? error : WP_E_NOT_FOUND, "there is no such overdue message");
     }
     message->stat->dismissed = true;

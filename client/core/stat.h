@@ -23,6 +23,9 @@ void wp_stat_received(struct wp_core *core, int64_t key, struct wp_slice wire_id
 /* Applies the notices about `id` that came before message `key`. */
 void wp_stat_catch_up(struct wp_core *core, int64_t key, struct wp_slice id);
 void wp_stat_notice(struct wp_core *core, const struct wp_connection_receipt *receipt);
+void wp_stat_notice_take(struct wp_core *core, struct wp_slice id, Wp__HomeNotice *notice);
+/* Saves a message whose `stat` has changed, and updates the lists. */
+int wp_stat_save(struct wp_core *core, struct wp_row *row, const Wp__HomeMessage *message);
 /* Has the effect of a notice that `person` acknowledged `id`. The caller checks that it is a recipient. */
 void wp_stat_acknowledged(struct wp_core *core, struct wp_slice id, const char *person, uint64_t time_ms);
 /* Repeats the acknowledgement or decline of message `key`, if it was made here and the cluster had accepted

@@ -129,9 +129,12 @@ void wp_stat_json_add(struct wp_core *core, const Wp__HomeMessage *message, json
     } else if (stat->answer) {
         json_object_set_new(out, "acknowledged", answer_json(core, stat));
     }
-    if (stat->overdue && unanswered && !stat->closed) {
+    if (wp_stat_is_overdue(stat) && unanswered && !stat->closed) {
         json_t *overdue =
             json_pack("{s:o, s:b}", "told", told_json(core, stat), "dismissed", stat->dismissed);
+        if (stat->lapsed) {
+            json_object_set_new(overdue, "restored", json_true());
+        }
         wp_name_add_phone(core, overdue, wp_address_of_chat(message->chat));
         json_object_set_new(out, "overdue", overdue);
     }

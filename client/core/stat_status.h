@@ -14,6 +14,11 @@ extern const char *const wp_stat_roles[WP_STAT_NOTICE_KINDS];
 bool wp_stat_has_answer(const Wp__HomeStat *stat, Wp__HomeNotice__Kind least);
 /* Whether it has no answer, or is this user's own and only a notice about it was acknowledged. */
 bool wp_stat_is_unanswered(const Wp__HomeMessage *message);
+/* Whether its sender is to be warned while it is open. */
+static inline bool wp_stat_is_overdue(const Wp__HomeStat *stat)
+{
+    return stat->overdue || stat->lapsed;
+}
 /* The role in which this user acknowledges an incoming STAT: as its cover or as a recipient. */
 Wp__HomeNotice__Kind wp_stat_own_role(const Wp__HomeStat *stat);
 bool wp_stat_can_acknowledge(const Wp__HomeMessage *message);

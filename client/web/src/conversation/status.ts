@@ -33,8 +33,10 @@ const NOTIFIED: Status = { text: "Phone notified", icon: "sent", tone: "" };
 export const progressOf = ({ state, notified }: Member | Message): Status =>
   state === "sent" && notified ? NOTIFIED : PROGRESS[state as Progress];
 
-export const coversTold = ({ overdue }: Message): string =>
-  overdue?.told.length ? `Cover told: ${overdue.told.map(peerName).join(", ")}.` : "No cover was told.";
+export function coversTold({ overdue }: Message): string {
+  if (overdue?.restored) return "The service was restored, and may no longer escalate it.";
+  return overdue?.told.length ? `Cover told: ${overdue.told.map(peerName).join(", ")}.` : "No cover was told.";
+}
 
 export const memberName = (member: Person): string => visible(member.name || member.person);
 

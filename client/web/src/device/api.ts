@@ -125,7 +125,7 @@ export interface Message {
   closed?: { time: number };
   recalled?: Recall;
   withdrawn?: { reason: "recalled" | "cancelled" | "replaced"; time: number };
-  overdue?: { told: Peer[]; dismissed: boolean; phone?: string };
+  overdue?: { told: Peer[]; dismissed: boolean; restored?: boolean; phone?: string };
   cover?: { sender: Peer; to: Peer; time: number; followed?: boolean };
   addressed?: Peer;
   as_role?: Peer;

@@ -1,0 +1,424 @@
+/* Open STAT messages across a restore or recovery (client/core/stat_raise.c, ack_letter.c).
+ *
+ * Ann writes to Bob, or to the team of Bob and Cat. The cluster knows only the STAT messages that it has
+ * accepted in its present epoch, and refuses an acknowledgement of any other. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <stdio.h>
+#include <string.h>
+
+#include <cmocka.h>
+
+#include "base/error.h"
+#include "client/core/outbox.h"
+#include "tests/unit/client/agent_rig.h"
+
+#define MINUTE_MS UINT64_C(60000)
+#define HOUR_MS (60 * MINUTE_MS)
+
+static struct rig *rig;
+static struct rig_device *ann, *bob, *cat;
+
+static struct {
+    unsigned stats; /* Accepted in this epoch. The last one follows. */
+    uint8_t id[WP_UUID_SIZE];
+    char to[WP_ADDRESS_SIZE];
+    bool to_team, acknowledged;
+    size_t held;
+} cluster;
+
+static void accept(
+    struct rig_device *from, const struct wp_connection_publish *publish, const Wp__Sealed *sealed)
+{
+    (void)from;
+    if (publish->lane == WP__LANE__STAT) {
+        cluster.stats++;
+        cluster.to_team = publish->to_team;
+        cluster.held = sealed->n_held;
+        memcpy(cluster.id, publish->id, WP_UUID_SIZE);
+        (void)snprintf(cluster.to, sizeof cluster.to, "%s", publish->recipient);
+    }
+}
+
+/* Cat covers for everybody. */
+static int plan_answer(struct wp_slice question, struct wp_buffer *out)
+{
+    Wp__PlanAsk *ask;
+    Wp__Plan plan = WP__PLAN__INIT;
+    char *cover = wp_lend_text("cat");
+    wp_schema_decode(&wp__plan_ask__descriptor, question, &rig->arena, (ProtobufCMessage **)&ask);
+    plan.people = plan.next = &cover;
+    plan.n_people = ask->step;
+    plan.n_next = !ask->step;
+    return wp_pack(&plan.base, out);
+}
+
+static int answer(struct rig *unused, const char *method, struct wp_slice question, struct wp_buffer *out)
+{
+    (void)unused;
+    if (strcmp(method, "plan") == 0) {
+        return plan_answer(question, out);
+    }
+    if (strcmp(method, "acknowledge") != 0) {
+        return RIG_PASS;
+    }
+    Wp__AcknowledgeAsk *ask;
+    wp_schema_decode(&wp__acknowledge_ask__descriptor, question, &rig->arena, (ProtobufCMessage **)&ask);
+    if (cluster.stats == 0 || memcmp(ask->id.data, cluster.id, WP_UUID_SIZE) != 0) {
+        return WP_E_NOT_FOUND;
+    }
+    cluster.acknowledged = true;
+    return WP_OK;
+}
+
+static int setup(void **state)
+{
+    (void)state;
+    memset(&cluster, 0, sizeof cluster);
+    rig = rig_create();
+    rig->accept = accept;
+    rig->answer = answer;
+    ann = rig_add(rig, "ann", "phone");
+    bob = rig_add(rig, "bob", "phone");
+    cat = rig_add(rig, "cat", "phone");
+    return 0;
+}
+
+static int teardown(void **state)
+{
+    (void)state;
+    rig_destroy(rig);
+    return 0;
+}
+
+static void settle(void)
+{
+    for (unsigned i = 0; i < 4; i++) {
+        rig_run(rig);
+    }
+}
+
+static void connect(struct rig_device *device)
+{
+    rig_up(device);
+    settle();
+}
+
+/* After `outage_ms`, the cluster is back without its queues and traces. Nobody has reconnected yet. */
+static void restore(uint64_t outage_ms)
+{
+    for (struct rig_device *device = rig->devices; device < rig->devices + rig->count; device++) {
+        rig_down(device);
+        for (size_t i = 0; i < device->box_size; i++) {
+            device->box[i].done = true;
+        }
+    }
+    memset(&cluster, 0, sizeof cluster);
+    rig->now_ms += outage_ms;
+    rig->epoch = rig->now_ms / 1000;
+    rig->now_ms += MINUTE_MS;
+}
+
+static void restore_and_connect(uint64_t outage_ms)
+{
+    restore(outage_ms);
+    for (unsigned i = 0; i < rig->count; i++) {
+        if (!rig->devices[i].gone) {
+            rig_up(&rig->devices[i]);
+        }
+    }
+    settle();
+}
+
+static void stat_send(const char *to, int ttl_s)
+{
+    bool team = to[0] == '#';
+    rig_ask(ann,
+        json_pack("{s:s, s:s, s:s, s:s, s:i}", "do", "send", team ? "team" : "to", to + team, "text", "bed 4",
+            "lane", "stat", "ttl", ttl_s),
+        NULL);
+    settle();
+}
+
+static json_t *listed(struct rig_device *device, const char *list)
+{
+    return json_object_get(rig_ask(device, json_pack("{s:s}", "do", "chats"), NULL), list);
+}
+
+static json_t *last(struct rig_device *device)
+{
+    return json_object_get(json_array_get(listed(device, "chats"), 0), "last");
+}
+
+static const char *acknowledged(struct rig_device *device, const char *member)
+{
+    const char *text =
+        json_string_value(json_object_get(json_object_get(last(device), "acknowledged"), member));
+    return text ? text : "";
+}
+
+static void act(struct rig_device *device, const char *verb)
+{
+    rig_ask(device, json_pack("{s:s, s:O}", "do", verb, "key", json_object_get(last(device), "key")), NULL);
+    settle();
+}
+
+/* Whether the device has the banner that says so. */
+static bool is_warned(struct rig_device *device)
+{
+    const json_t *message = json_array_get(listed(device, "overdue"), 0);
+    return json_is_true(json_object_get(json_object_get(message, "overdue"), "restored"));
+}
+
+/* A notice about the last STAT that the cluster has accepted. */
+static void notify(struct rig_device *device, const char *state, const char *person)
+{
+    struct wp_connection_event event = {.kind = WP_CONNECTION_RECEIPT,
+        .receipt = {.has_id = true,
+            .notice = true,
+            .state = wp_text_slice(state),
+            .person = wp_text_slice(person),
+            .by = wp_text_slice("recipient")}};
+    memcpy(event.receipt.id, cluster.id, WP_UUID_SIZE);
+    rig_deliver(device, &event);
+}
+
+static void a_delivered_stat_escalates_again_and_is_shown_once(void **state)
+{
+    (void)state;
+    stat_send("bob", 3600);
+    for (unsigned restores = 0; restores < 2; restores++) {
+        restore_and_connect(5 * MINUTE_MS);
+        assert_int_equal(cluster.stats, 1);
+        assert_string_equal(cluster.to, "bob");
+        assert_int_equal(cluster.held, 1);
+    }
+    assert_string_equal(rig_chat(bob, "@ann"), "new bed 4");
+    assert_string_equal(rig_chat(ann, "@bob"), "delivered bed 4");
+    assert_int_equal(json_array_size(listed(bob, "unacknowledged")), 1);
+    assert_null(listed(ann, "overdue"));
+
+    notify(ann, "overdue", "bob");
+    assert_non_null(listed(ann, "overdue"));
+    act(bob, "acknowledge");
+    assert_true(cluster.acknowledged);
+    assert_string_equal(acknowledged(bob, "unsent"), "");
+    assert_null(listed(ann, "overdue"));
+}
+
+static void a_stat_is_raised_once_wherever_its_sender_is_killed(void **state)
+{
+    for (int said = 0; said < 8; said++) {
+        setup(state);
+        stat_send("bob", 3600);
+        restore(MINUTE_MS);
+        ann->say_left = said;
+        connect(ann);
+        ann->say_left = -1;
+        settle();
+        assert_int_equal(cluster.stats, 1);
+        teardown(state);
+    }
+}
+
+static void a_team_stat_is_raised_as_one_page(void **state)
+{
+    (void)state;
+    struct rig_device *tablet = rig_add(rig, "ann", "tablet");
+    struct rig_device *dan = rig_add(rig, "dan", "phone");
+    rig_down(cat);
+    rig_down(dan);
+    stat_send("#" RIG_TEAM, 3600);
+    rig->outsider = "dan"; /* He joined the team after the backup. */
+    restore_and_connect(MINUTE_MS);
+    assert_int_equal(cluster.stats, 1);
+    assert_true(cluster.to_team);
+    assert_string_equal(rig_chat(bob, "#" RIG_TEAM), "new bed 4");
+    assert_string_equal(rig_chat(cat, "#" RIG_TEAM), "new bed 4");
+    assert_string_equal(rig_chat(tablet, "#" RIG_TEAM), "sent bed 4");
+    assert_string_equal(rig_chat(ann, "#" RIG_TEAM), "delivered bed 4");
+    const json_t *dans = json_array_get(json_object_get(last(ann), "people"), 2);
+    assert_string_equal(json_string_value(json_object_get(dans, "state")), "refused");
+    act(bob, "acknowledge");
+    assert_true(cluster.acknowledged);
+}
+
+static void a_stat_to_a_role_goes_to_the_role_again(void **state)
+{
+    (void)state;
+    stat_send("%cardio", 3600);
+    rig_receipt(rig, "ann", cluster.id, "delivered", "bob", "");
+    settle();
+    restore_and_connect(MINUTE_MS);
+    assert_int_equal(cluster.stats, 1);
+    assert_string_equal(cluster.to, "%cardio");
+    notify(ann, "acknowledged", "bob");
+    assert_string_equal(acknowledged(ann, "person"), "bob");
+}
+
+static void a_stat_that_has_ended_is_left_alone(void **state)
+{
+    (void)state;
+    static const char *const ends[] = {"acknowledged", "closed"};
+    for (size_t i = 0; i < sizeof ends / sizeof ends[0]; i++) {
+        stat_send("bob", 3600);
+        notify(ann, ends[i], "bob");
+    }
+    stat_send("bob", 3600);
+    act(ann, "recall");
+    restore_and_connect(MINUTE_MS);
+    assert_int_equal(cluster.stats, 0);
+    assert_null(listed(ann, "overdue"));
+}
+
+static void an_acknowledgement_that_the_restore_lost_reaches_a_sender_who_was_offline(void **state)
+{
+    (void)state;
+    stat_send("bob", 3600);
+    rig_down(ann);
+    act(bob, "acknowledge");
+    restore(MINUTE_MS);
+    connect(bob);
+    rig_down(bob);
+    connect(ann);
+    assert_string_equal(acknowledged(ann, "person"), "bob");
+    assert_string_equal(acknowledged(ann, "by"), "recipient");
+    assert_int_equal(cluster.stats, 0); /* Nobody is paged for it. */
+}
+
+static void a_recipient_is_warned_until_the_sender_has_raised_it(void **state)
+{
+    (void)state;
+    stat_send("bob", 3600);
+    restore(MINUTE_MS);
+    connect(bob);
+    act(bob, "acknowledge");
+    assert_string_equal(acknowledged(bob, "unsent"), "refused");
+    connect(ann);
+    assert_string_equal(acknowledged(ann, "person"), "bob");
+}
+
+static void an_acknowledgement_during_the_outage_ends_the_raised_stat(void **state)
+{
+    (void)state;
+    stat_send("bob", 3600);
+    restore(MINUTE_MS);
+    act(bob, "acknowledge");
+    connect(ann);
+    connect(bob);
+    assert_int_equal(cluster.stats, 1);
+    assert_true(cluster.acknowledged);
+    assert_string_equal(acknowledged(bob, "unsent"), "");
+}
+
+static void a_stat_that_is_hours_old_warns_its_sender_until_it_is_acknowledged(void **state)
+{
+    (void)state;
+    stat_send("bob", 7 * 24 * 3600);
+    restore_and_connect(50 * HOUR_MS);
+    assert_int_equal(cluster.stats, 0);
+    rig_kill(ann);
+    settle();
+    assert_true(is_warned(ann));
+    act(bob, "acknowledge");
+    assert_string_equal(acknowledged(ann, "person"), "bob");
+    assert_null(listed(ann, "overdue"));
+}
+
+static void a_stat_that_has_expired_on_its_phone_warns_even_a_sender_who_dismissed_it(void **state)
+{
+    (void)state;
+    stat_send("bob", 60);
+    notify(ann, "overdue", "bob");
+    act(ann, "dismiss");
+    restore_and_connect(5 * MINUTE_MS);
+    assert_true(is_warned(ann));
+    act(ann, "dismiss");
+    assert_null(listed(ann, "overdue"));
+}
+
+static void a_raise_that_waits_or_is_refused_is_shown(void **state)
+{
+    (void)state;
+    stat_send("bob", 3600);
+    restore(MINUTE_MS);
+    rig->ask_error = WP_E_UNAVAILABLE;
+    connect(ann);
+    assert_int_equal(wp_outbox_stat_count(ann->core), 1);
+    rig->ask_error = WP_OK;
+    bob->gone = true; /* He was added after the backup. */
+    rig_kill(ann);
+    settle();
+    assert_int_equal(wp_outbox_stat_count(ann->core), 0);
+    assert_true(is_warned(ann));
+}
+
+static void the_senders_other_device_warns_until_the_writer_has_raised_it(void **state)
+{
+    (void)state;
+    struct rig_device *tablet = rig_add(rig, "ann", "tablet");
+    stat_send("bob", 3600);
+    restore(MINUTE_MS);
+    connect(tablet);
+    assert_true(is_warned(tablet));
+    assert_int_equal(cluster.stats, 0);
+    connect(ann);
+    assert_null(listed(tablet, "overdue"));
+    assert_string_equal(rig_chat(tablet, "@bob"), "delivered bed 4");
+    notify(tablet, "acknowledged", "bob");
+    assert_string_equal(acknowledged(tablet, "person"), "bob");
+}
+
+/* The letter that a device sends for its user's acknowledgement, claiming to be a recipient's. */
+static void letter_send(struct rig_device *from, uint8_t *id)
+{
+    Wp__HomeOutgoing outgoing = WP__HOME_OUTGOING__INIT;
+    Wp__Letter letter = WP__LETTER__INIT;
+    ProtobufCBinaryData read = wp_lend_bytes(id, WP_UUID_SIZE);
+    outgoing.to = wp_lend_text("ann");
+    letter.kind = WP__LETTER__KIND__READ;
+    letter.read = &read;
+    letter.n_read = 1;
+    letter.acknowledged = true;
+    assert_int_equal(wp_outbox_add(from->core, &outgoing, &letter), WP_OK);
+    settle();
+}
+
+static void only_a_recipient_or_a_cover_acknowledges_by_letter(void **state)
+{
+    (void)state;
+    struct rig_device *dan = rig_add(rig, "dan", "phone");
+    uint8_t id[WP_UUID_SIZE];
+    stat_send("bob", 24 * 3600);
+    memcpy(id, cluster.id, sizeof id);
+    restore_and_connect(2 * HOUR_MS);
+    letter_send(dan, id);
+    assert_true(is_warned(ann));
+    letter_send(cat, id);
+    assert_string_equal(acknowledged(ann, "by"), "cover");
+    assert_null(listed(ann, "overdue"));
+}
+
+#define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        TEST(a_delivered_stat_escalates_again_and_is_shown_once),
+        cmocka_unit_test(a_stat_is_raised_once_wherever_its_sender_is_killed),
+        TEST(a_team_stat_is_raised_as_one_page),
+        TEST(a_stat_to_a_role_goes_to_the_role_again),
+        TEST(a_stat_that_has_ended_is_left_alone),
+        TEST(an_acknowledgement_that_the_restore_lost_reaches_a_sender_who_was_offline),
+        TEST(a_recipient_is_warned_until_the_sender_has_raised_it),
+        TEST(an_acknowledgement_during_the_outage_ends_the_raised_stat),
+        TEST(a_stat_that_is_hours_old_warns_its_sender_until_it_is_acknowledged),
+        TEST(a_stat_that_has_expired_on_its_phone_warns_even_a_sender_who_dismissed_it),
+        TEST(a_raise_that_waits_or_is_refused_is_shown),
+        TEST(the_senders_other_device_warns_until_the_writer_has_raised_it),
+        TEST(only_a_recipient_or_a_cover_acknowledges_by_letter),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
