@@ -116,6 +116,8 @@
     X(HAND_OVER_STOPS_DEADLINE, 161, "a hand-over stops the deadline")                                       \
     X(VACANT_DURING_HAND_OVER, 162, "a role counts as vacant during a hand-over")                            \
     X(OVERDUE_NOT_HANDED_OVER, 163, "an overdue STAT is not handed over")                                    \
+    X(ROLE_NOTICES_IN_TWO_LANES, 205, "the end of a shift is announced in another lane than its start")      \
+    X(NEW_END_NOT_ANNOUNCED, 206, "a holder is not told that the shift has another end")                     \
     X(NOTICE_ENDS_STAT, 186, "the acknowledgement of a notice ends the STAT")                                \
     /* Recall. */                                                                                            \
     X(EARLIER_LEADERS_FORGOTTEN, 145, "a leader forgets what earlier ones may have sent")                    \

@@ -92,6 +92,9 @@ foreach(bug ALARM_REPEATED DEADLINE_EARLY LAST_RESORT_SKIPPED DISPLAY_SETTLES_ST
   wp_bug_test(test_machine_replay_bug_${bug} ${bug} COMMAND test_machine_replay_bugs)
 endforeach()
 
+wp_with_bugs(test_machine_role wp_machine)
+wp_bug_test(test_machine_role_bug_NEW_END_NOT_ANNOUNCED NEW_END_NOT_ANNOUNCED COMMAND test_machine_role_bugs)
+
 # Every order of a page's events in a small world (explore/README.md).
 wp_test_program(wardpost-explore SOURCES explore/*.c LINK wp_machine)
 wp_test(test_page_explore COMMAND wardpost-explore 2)

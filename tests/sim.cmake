@@ -13,6 +13,7 @@ wp_wrap(wardpost-sim wp_store_lag wp_throttle_rates wp_submits_throttle wp_submi
 wp_wrap(wardpost-sim wp_reactor_pump_writable wp_dispatch_refused wp_link_send)
 wp_wrap(wardpost-sim wp_stat_hold wp_trace_store wp_notice_queue wp_roles_hand_over wp_stat_team_changed)
 wp_wrap(wardpost-sim wp_machine_apply)
+wp_wrap(wardpost-sim wp_mailbox_queue)
 wp_wrap(wardpost-sim wp_state_put wp_state_insert wp_state_delete wp_state_delete_run wp_state_delete_range wp_state_install_add)
 if(WP_BUG_TESTS)
   target_link_libraries(wardpost-sim PRIVATE wp_cluster_bugs wp_meta_bugs wp_machine_bugs wp_dispatch_bugs wp_router_bugs wp_gateway_bugs
@@ -42,7 +43,7 @@ wp_bug_test(test_sim_bug_LOWEST_SHARD_SERVED_FIRST LOWEST_SHARD_SERVED_FIRST COM
 math(EXPR role_seeds "${sim_seeds} / 4")
 wp_test(test_sim_roles COMMAND wardpost-sim --faults 525311 --seed 1 --count ${role_seeds} TIMEOUT 600)
 foreach(bug ROLE_STEP_EARLY ROLE_STEP_REPEATED PART_GOES_TO_NEW_DEVICE LATER_PARTS_RELEASED STEPS_OUTLAST_ANSWER
-    PARTS_OUTLIVE_PAGE HAND_OVER_STOPS_DEADLINE VACANT_DURING_HAND_OVER OVERDUE_NOT_HANDED_OVER)
+    PARTS_OUTLIVE_PAGE HAND_OVER_STOPS_DEADLINE VACANT_DURING_HAND_OVER OVERDUE_NOT_HANDED_OVER ROLE_NOTICES_IN_TWO_LANES)
   wp_bug_test(test_sim_bug_${bug} ${bug} COMMAND wardpost-sim --faults 525311 --seed 1 --count 100)
 endforeach()
 # The same with a hospital system that repeats its pages.

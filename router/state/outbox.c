@@ -71,6 +71,12 @@ int wp_machine_outbox_signal(struct wp_machine *machine, uint32_t destination, e
         machine->drops[WP_DROP_RECEIPT_OUTBOX]++;
         return WP_OK;
     }
+    return wp_machine_outbox_signal_force(machine, destination, field, signal);
+}
+
+int wp_machine_outbox_signal_force(struct wp_machine *machine, uint32_t destination, enum wp_item_field field,
+    const ProtobufCMessage *signal)
+{
     size_t size = protobuf_c_message_get_packed_size(signal);
     machine->item.size = 0;
     uint8_t *item = wp_buffer_reserve(&machine->item, WP_WIRE_FIELD_SIZE_MAX + size);

@@ -22,6 +22,9 @@ enum wp_item_field wp_machine_signal_field(const struct wp_machine *machine);
 /* Adds an item with one such field, unless the outbox is far over its bound. WP_OK or WP_E_NOMEM. */
 int wp_machine_outbox_signal(struct wp_machine *machine, uint32_t destination, enum wp_item_field field,
     const ProtobufCMessage *signal);
+/* The same whatever the outbox's size, for a signal that is rare and that nothing repeats. */
+int wp_machine_outbox_signal_force(struct wp_machine *machine, uint32_t destination, enum wp_item_field field,
+    const ProtobufCMessage *signal);
 /* Calls `each` once for every shard that has any of these users, with those users in their order. Returns its
  * first error, or WP_E_NOMEM. */
 int wp_machine_by_shard(struct wp_machine *machine, char *const *users, size_t count,

@@ -19,6 +19,7 @@
 #include "tests/sim/recall.h"
 #include "tests/sim/record.h"
 #include "tests/sim/replicas.h"
+#include "tests/sim/role_notices.h"
 #include "tests/sim/rota.h"
 #include "tests/sim/salvage.h"
 #include "tests/sim/sender.h"
@@ -93,6 +94,8 @@ static void unfinished(void)
         sim_breach(sim_cluster.epoch ? "I16" : "I3", "%s", sim_history_unreceipted());
     } else if (sim_stat_unfinished()) {
         sim_breach("I13", "%s", sim_stat_unfinished());
+    } else if (sim_ward_unfinished() && sim_role_notices_untrue()) {
+        sim_breach("I44", "%s", sim_role_notices_untrue());
     } else if (sim_ward_unfinished()) {
         const char *invariant = sim_rota_unfinished() ? "I43" : sim_stat_stranded() ? "I19" : "I18";
         sim_breach(invariant, "%s", sim_ward_unfinished());
@@ -197,6 +200,7 @@ void sim_run(const struct sim_options *options, struct sim_result *result)
     }
     sim_people_create(users);
     sim_stat_begin();
+    sim_role_notices_begin();
     sim_rota_begin(options->kinds & SIM_FAULT_ROLES && !disaster);
     bool groups = options->kinds & SIM_FAULT_GROUPS && !disaster && sim_cluster_supports(WP_COMMAND_GROUP);
     if (sim_rota_present()) {

@@ -13,6 +13,7 @@
 #include "tests/sim/cluster.h"
 #include "tests/sim/orders.h"
 #include "tests/sim/ports.h"
+#include "tests/sim/role_notices.h"
 #include "tests/sim/rota.h"
 #include "tests/sim/stat.h"
 
@@ -145,6 +146,7 @@ static void phone_receive(struct user *user, struct phone *phone)
     Wp__Positions positions = WP__POSITIONS__INIT, *lanes = &positions;
     Wp__CursorAdvance advance = WP__CURSOR_ADVANCE__INIT, *advances = &advance;
     Wp__CommandCursors command = WP__COMMAND_CURSORS__INIT;
+    sim_role_notices_show((int)(user - ward.users), phone->number, phone->lane, phone->owed, phone->owed_count);
     positions.lane = phone->lane;
     positions.sequence = positions.rejected = phone->owed;
     positions.n_sequence = phone->owed_count;
@@ -562,7 +564,8 @@ static void step(void *context, uint64_t argument)
     sender_pursue();
     sim_rota_step(ward.calm);
     ward.leaving = ward.leaving ||
-                   (ward.calm && !sim_stat_stranded() && !sim_stat_unanswered() && !sim_rota_unfinished());
+                   (ward.calm && !sim_stat_stranded() && !sim_stat_unanswered() && !sim_rota_unfinished() &&
+                       !sim_role_notices_untrue());
 }
 
 void sim_ward_create(bool takes_back)
@@ -617,7 +620,10 @@ static void phone_look(
         .has_prekey = device->enrolled && device->enrolled->prekey,
         .acknowledges = device->acknowledges};
     snprintf(ret_phone->name, sizeof ret_phone->name, "%.15s", device->name);
-    for (uint32_t lane = 0; lane < WP_SEQUENCE_COUNT && ret_phone->owed_count == 0; lane++) {
+    /* Lanes are independent, so where their order matters, half of the phones fetch the routine one last. */
+    uint32_t first = sim_rota_present() ? device->number % 2 : 0;
+    for (uint32_t turn = 0; turn < WP_SEQUENCE_COUNT && ret_phone->owed_count == 0; turn++) {
+        uint32_t lane = (first + turn) % WP_SEQUENCE_COUNT;
         ret_phone->lane = (Wp__Lane)lane;
         for (uint32_t i = 0; i < mailbox->lanes[lane].count && ret_phone->owed_count < ROWS_MAX; i++) {
             uint64_t sequence = wp_lane_row(&mailbox->lanes[lane], i)->sequence;
@@ -680,6 +686,7 @@ void sim_ward_look(const struct wp_machine *machine)
         }
     }
     sim_rota_look(machine);
+    sim_role_notices_look(machine);
 }
 
 void sim_ward_calm(void)
@@ -692,6 +699,9 @@ const char *sim_ward_unfinished(void)
     const char *lacks = ward.present && !ward.leaving ? sim_stat_stranded() : NULL;
     lacks = lacks || !ward.present ? lacks : sim_stat_unanswered();
     lacks = lacks ? lacks : sim_rota_unfinished();
+    if (!lacks && !ward.leaving) {
+        lacks = sim_role_notices_untrue();
+    }
     bool may_leave = ward.present && sim_cluster_supports(WP_COMMAND_USER_DEACTIVATE);
     for (int place = 0; may_leave && !lacks && place < SIM_WARD_NURSES; place++) {
         lacks = ward.users[place].view.deactivated ? NULL : "a nurse does not leave";

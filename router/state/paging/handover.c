@@ -3,12 +3,20 @@
  * 1. The holder in a role's record is the one who was last announced. Every entry begins and ends by bringing
  *    it up to date, so nothing is given to somebody whose shift is over.
  * 2. Shifts that begin and end during an outage are not announced.
- * 3. An offline edit announces nothing. The first entry of the new epoch does. */
+ * 3. An offline edit announces nothing. The first entry of the new epoch does.
+ *
+ * From feature level 4, the last notice that a device gets about a role is true:
+ *
+ * 4. The updates about one role reach a person's shard in order, and none is dropped.
+ * 5. Each notice replaces the one that still waits, and all use one lane, so none arrives after a newer one.
+ *    A mailbox thus has at most one for each role, and takes it even when it is full.
+ * 6. A notice waits until the latest end that any of the person's devices may have been told. */
 #include "router/state/paging/handover.h"
 
 #include <stdlib.h>
 #include <sys/param.h>
 
+#include "base/bug.h"
 #include "base/error.h"
 #include "base/try.h"
 #include "router/state/outbox.h"
@@ -16,23 +24,86 @@
 #include "router/state/paging/notice.h"
 #include "router/state/roles.h"
 
+/* A rota that is imported a fixed time ahead extends a permanent holder's shift at every import. */
+#define EXTENSION_AHEAD_MS (UINT64_C(7) * 24 * 3600 * 1000)
+
+/* `known` is this holder's record, or NULL. */
+static int level_3_take(
+    struct wp_machine *machine, const Wp__RecordHolding *update, const Wp__RecordHolding *known)
+{
+    if (update->ended && !known) {
+        return WP_OK;
+    }
+    /* A holder hears of a new shift and of an early end, but not of the end that they expect. */
+    bool is_silent = known && !(update->ended && update->holder->until_ms > 0);
+    WP_TRY(wp_holding_store(machine, update));
+    if (is_silent) {
+        return WP_OK;
+    }
+    return wp_notice_holding(machine, update, update->holder->until_ms);
+}
+
+/* Until when a device may act on an earlier notice, unless it gets this update. */
+static uint64_t correction_until_ms(
+    const struct wp_machine *machine, const Wp__RecordHolding *update, const Wp__RecordHolding *known)
+{
+    uint64_t until_ms = MAX(update->holder->until_ms, wp_notice_holding_expiry_ms(machine, update));
+    if (known) {
+        return MAX(until_ms, known->holder->until_ms);
+    }
+    return until_ms;
+}
+
+static int end_take(
+    struct wp_machine *machine, const Wp__RecordHolding *update, const Wp__RecordHolding *known)
+{
+    uint64_t until_ms = correction_until_ms(machine, update, known);
+    /* Nobody is told of the end that they expect. The role's shard may be the first to reach that time. */
+    if (until_ms > update->holder->from_ms) {
+        WP_TRY(wp_notice_holding(machine, update, until_ms));
+    }
+    if (!known) {
+        return WP_OK;
+    }
+    return wp_holding_store(machine, update);
+}
+
+static int shift_take(
+    struct wp_machine *machine, const Wp__RecordHolding *update, const Wp__RecordHolding *known)
+{
+    if (update->holder->until_ms <= machine->time_ms) {
+        return WP_OK; /* It is over already, and the next update says so. */
+    }
+    if (!known || !WP_BUG_IS(NEW_END_NOT_ANNOUNCED)) {
+        WP_TRY(wp_notice_holding(machine, update, correction_until_ms(machine, update, known)));
+    }
+    return wp_holding_store(machine, update);
+}
+
 int wp_holding_take(struct wp_machine *machine, const Wp__RecordHolding *update)
 {
     if (!wp_address_valid(update->role) || !update->holder || !wp_address_valid(update->holder->address)) {
         return WP_OK;
     }
     const Wp__RecordHolding *known = wp_machine_holding(machine, update->role);
-    bool held = known && strcmp(known->holder->address, update->holder->address) == 0;
-    if (update->ended && !held) {
-        return WP_OK;
+    const Wp__RecordHolding *other = NULL;
+    if (known && strcmp(known->holder->address, update->holder->address) != 0) {
+        other = known;
+        known = NULL;
     }
-    WP_TRY(wp_holding_store(machine, update));
-    /* A holder hears of a new shift and of an early end, but not of the end that they expect. */
-    bool ends_early = update->ended && update->holder->until_ms > 0;
-    if (held && !ends_early) {
-        return WP_OK;
+    if (machine->level < 4) {
+        return level_3_take(machine, update, known);
     }
-    return wp_notice_holding(machine, update);
+    if (update->ended) {
+        return end_take(machine, update, known);
+    }
+    if (other) { /* A restore has lost the end of that shift. */
+        Wp__RecordHolding end = *other;
+        end.ended = true;
+        end.successor = update->holder->address;
+        WP_TRY(end_take(machine, &end, other));
+    }
+    return shift_take(machine, update, known);
 }
 
 static int holding_send(struct wp_machine *machine, Wp__RecordHolding *update)
@@ -43,6 +114,9 @@ static int holding_send(struct wp_machine *machine, Wp__RecordHolding *update)
     }
     Wp__StaffSignal signal = WP__STAFF_SIGNAL__INIT;
     signal.holding = update;
+    if (machine->level >= 4) {
+        return wp_machine_outbox_signal_force(machine, shard, WP_ITEM_STAFF, &signal.base);
+    }
     return wp_machine_outbox_signal(machine, shard, WP_ITEM_STAFF, &signal.base);
 }
 
@@ -61,6 +135,9 @@ static int holding_end(struct wp_machine *machine, const Wp__RecordRole *role, c
     Wp__RoleEntry former = *role->holder;
     if (former.until_ms <= machine->time_ms) {
         former.until_ms = 0;
+    }
+    if (machine->level >= 4) {
+        former.from_ms = machine->time_ms;
     }
     Wp__RecordHolding end = holding_of(role, &former);
     end.ended = true;
@@ -101,11 +178,29 @@ static int role_update(struct wp_machine *machine, const struct wp_rota *rota, c
     return wp_role_store(machine, &role);
 }
 
+/* When a later end of the present holder's shift is to be announced; 0 unless that can wait. */
+static uint64_t extension_due_ms(
+    const struct wp_machine *machine, const struct wp_rota *rota, const struct wp_span *span)
+{
+    const Wp__RoleEntry *told = rota->role->holder;
+    bool is_extended = told && span->holder && strcmp(told->address, span->holder->address) == 0 &&
+                       told->id == machine->epoch.number && wp_span_end_ms(rota, span) > told->until_ms;
+    if (machine->level < 4 || !is_extended || told->until_ms <= machine->time_ms + EXTENSION_AHEAD_MS) {
+        return 0;
+    }
+    return told->until_ms - EXTENSION_AHEAD_MS;
+}
+
 static int roles_update(struct wp_machine *machine, const struct wp_rota **rotas, uint32_t count)
 {
     uint64_t due_ms = UINT64_MAX;
     for (uint32_t i = 0; i < count; i++) {
         const struct wp_span *span = wp_rota_span(rotas[i], machine->time_ms);
+        uint64_t extension_ms = extension_due_ms(machine, rotas[i], span);
+        if (extension_ms) {
+            due_ms = MIN(due_ms, extension_ms);
+            continue;
+        }
         uint64_t end_ms = wp_span_end_ms(rotas[i], span);
         if (end_ms) {
             due_ms = MIN(due_ms, end_ms);

@@ -22,6 +22,9 @@
 #define SENDER "wardpost"
 #define PROPERTIES_MAX 7U
 #define ENVELOPE_RELEASED 14U /* The field's number. */
+/* The id of a notice about a role ends with this many bytes of the role's hash. */
+#define ROLE_TAG_SIZE 6U
+#define HOLDING_LIFE_MAX_MS (UINT64_C(400) * 24 * 3600 * 1000)
 /* Half of the entry's arena. Further notices have no text. */
 #define ENTRY_RELEASED_MAX (UINT64_C(32) << 20)
 
@@ -275,9 +278,30 @@ void wp_notice_close(struct wp_machine *machine, const struct wp_notice *notice)
     wp_machine_body_release(machine, notice->row.body);
 }
 
+/* It says only what stays true, because a former holder does not hear of later changes. */
+static void holding_end_describe(const struct wp_machine *machine, const Wp__RecordHolding *holding,
+    const char *role, struct own_message *message)
+{
+    char sequel[WP_ADDRESS_SIZE + 32] = "Nobody took it over.";
+    const char *successor = holding->successor;
+    message->lane = WP__LANE__URGENT;
+    if (machine->level < 4) {
+        snprintf(sequel, sizeof sequel, "%.64s holds it now.", successor[0] ? successor : "Nobody");
+    } else if (successor[0]) {
+        snprintf(sequel, sizeof sequel, "It passed to %.64s.", successor);
+    }
+    if (machine->level < 4 || WP_BUG_IS(ROLE_NOTICES_IN_TWO_LANES)) {
+        message->lane = WP__LANE__ROUTINE;
+    }
+    property_add(message, "wp-notice", "role-ended");
+    property_add(message, "wp-notice-role", holding->role);
+    snprintf(message->text, sizeof message->text, "Automatic notice: you no longer hold the role %s. %s",
+        role, sequel);
+}
+
 /* The message borrows `until_ms`, which is the end of the shift as text. */
-static void holding_describe(
-    const Wp__RecordHolding *holding, const char *until_ms, struct own_message *message)
+static void holding_describe(const struct wp_machine *machine, const Wp__RecordHolding *holding,
+    const char *until_ms, struct own_message *message)
 {
     char role[WP_PROFILE_TEXT_MAX + WP_ADDRESS_SIZE + 4];
     if (holding->name[0]) {
@@ -286,15 +310,7 @@ static void holding_describe(
         snprintf(role, sizeof role, "%%%s", holding->role);
     }
     if (holding->ended) {
-        const char *successor = holding->successor;
-        if (!successor[0]) {
-            successor = "Nobody";
-        }
-        message->lane = WP__LANE__ROUTINE;
-        property_add(message, "wp-notice", "role-ended");
-        property_add(message, "wp-notice-role", holding->role);
-        snprintf(message->text, sizeof message->text,
-            "Automatic notice: you no longer hold the role %s. %.64s holds it now.", role, successor);
+        holding_end_describe(machine, holding, role, message);
         return;
     }
     const struct tm end = utc_of(holding->holder->until_ms);
@@ -308,23 +324,75 @@ static void holding_describe(
         role, until);
 }
 
-int wp_notice_holding(struct wp_machine *machine, const Wp__RecordHolding *holding)
+static void role_tag(const char *role, uint8_t id[WP_UUID_SIZE])
+{
+    XXH64_canonical_t hash;
+    XXH64_canonicalFromHash(&hash, XXH3_64bits(role, strlen(role)));
+    memcpy(id + WP_UUID_SIZE - ROLE_TAG_SIZE, hash.digest, ROLE_TAG_SIZE);
+}
+
+/* The index in the urgent lane of the notice about this role, or WP_ROW_NONE. */
+static uint32_t holding_row_find(
+    const struct wp_machine *machine, const struct wp_mailbox *mailbox, const char *role)
+{
+    const struct wp_lane *rows = &mailbox->lanes[WP__LANE__URGENT];
+    for (uint32_t index = 0; index < rows->count; index++) {
+        const struct wp_row *row = wp_lane_row(rows, index);
+        if (row->receipt_state != WP_ROW_NOTICE ||
+            !wp_slice_equal(wp_intern_name(&machine->intern, row->sender), wp_text_slice(SENDER))) {
+            continue;
+        }
+        uint8_t id[WP_UUID_SIZE];
+        memcpy(id, row->id, sizeof id);
+        role_tag(role, id);
+        if (memcmp(id, row->id, sizeof id) == 0) {
+            return index;
+        }
+    }
+    return WP_ROW_NONE;
+}
+
+uint64_t wp_notice_holding_expiry_ms(const struct wp_machine *machine, const Wp__RecordHolding *holding)
+{
+    const struct wp_mailbox *mailbox = wp_machine_user(machine, wp_text_slice(holding->holder->address));
+    uint32_t index = mailbox ? holding_row_find(machine, mailbox, holding->role) : WP_ROW_NONE;
+    if (index == WP_ROW_NONE) {
+        return 0;
+    }
+    return wp_lane_row(&mailbox->lanes[WP__LANE__URGENT], index)->expires_ms;
+}
+
+static int holding_row_remove(struct wp_machine *machine, struct wp_mailbox *mailbox, const char *role)
+{
+    wp_mailbox_touch(machine, mailbox);
+    uint32_t index = holding_row_find(machine, mailbox, role);
+    if (index == WP_ROW_NONE) {
+        return WP_OK;
+    }
+    return wp_mailbox_remove(machine, mailbox, WP__LANE__URGENT, index);
+}
+
+int wp_notice_holding(struct wp_machine *machine, const Wp__RecordHolding *holding, uint64_t expires_ms)
 {
     struct wp_mailbox *mailbox = wp_machine_user(machine, wp_text_slice(holding->holder->address));
-    uint64_t until_ms = holding->holder->until_ms;
-    if (!mailbox || mailbox->kind != WP_USER_PERSON || until_ms <= machine->time_ms ||
+    if (!mailbox || mailbox->kind != WP_USER_PERSON || expires_ms <= machine->time_ms ||
         wp_mailbox_holder_check(mailbox, holding->holder->named_ms)) {
         return WP_OK;
     }
     char until[24];
-    snprintf(until, sizeof until, "%" PRIu64, until_ms);
+    snprintf(until, sizeof until, "%" PRIu64, holding->holder->until_ms);
     struct own_message message = {.to = mailbox->user};
-    holding_describe(holding, until, &message);
+    holding_describe(machine, holding, until, &message);
     id_make(machine, wp_text_slice(message.text), mailbox->lanes[message.lane].tail, message.id);
+    bool replaces = machine->level >= 4;
+    if (replaces) {
+        role_tag(holding->role, message.id);
+        WP_TRY(holding_row_remove(machine, mailbox, holding->role));
+    }
     size_t size = 0;
     const uint8_t *packed = message_pack(machine, &message, 0, &size);
-    uint64_t latest_ms = machine->time_ms + machine->limits.ttl_max_ms;
-    struct wp_row row = {.expires_ms = MIN(until_ms, latest_ms),
+    uint64_t life_ms = replaces ? HOLDING_LIFE_MAX_MS : machine->limits.ttl_max_ms;
+    struct wp_row row = {.expires_ms = MIN(expires_ms, machine->time_ms + life_ms),
         .sender = wp_intern_get(&machine->intern, wp_text_slice(SENDER)),
         .size = (uint32_t)size,
         .receipt_state = WP_ROW_NOTICE};
@@ -332,7 +400,9 @@ int wp_notice_holding(struct wp_machine *machine, const Wp__RecordHolding *holdi
     if (!packed || !row.sender) {
         return WP_E_NOMEM;
     }
-    if (wp_mailbox_room(machine, mailbox, message.lane, size)) {
+    const struct wp_lane *rows = &mailbox->lanes[message.lane];
+    bool has_position = rows->tail + 1 - wp_lane_head(rows) < UINT32_MAX;
+    if (wp_mailbox_room(machine, mailbox, message.lane, size) && !(replaces && has_position)) {
         return WP_OK;
     }
     WP_TRY(wp_mailbox_queue(

@@ -30,7 +30,10 @@ int wp_notice_refusal(struct wp_machine *machine, const struct wp_notice *notice
 int wp_notice_queue(struct wp_machine *machine, const struct wp_notice *notice, struct wp_mailbox *mailbox);
 void wp_notice_close(struct wp_machine *machine, const struct wp_notice *notice);
 
-/* Notifies a person of this shard that a role is now theirs, or no longer. */
-int wp_notice_holding(struct wp_machine *machine, const Wp__RecordHolding *holding);
+/* Notifies a person of this shard that a role is now theirs, or no longer, unless `expires_ms` has passed.
+ * From feature level 4, it replaces the notice about that role that still waits for them. */
+int wp_notice_holding(struct wp_machine *machine, const Wp__RecordHolding *holding, uint64_t expires_ms);
+/* When that waiting notice expires; 0 if there is none. */
+uint64_t wp_notice_holding_expiry_ms(const struct wp_machine *machine, const Wp__RecordHolding *holding);
 
 #endif

@@ -612,6 +612,111 @@ static void an_open_stat_passes_to_the_next_holder_who_is_told(void **state)
     assert_string_equal(after(0), "DECLINED cem, OVERDUE_ROLE cardio, COVERED desk");
 }
 
+/* The user's phone fetches the one notice that may wait: "nothing", "ended", or the hour of the end. */
+static const char *notice_read(const char *user)
+{
+    const Wp__Envelope *notice = newest_envelope(user, WP__LANE__URGENT);
+    assert_int_equal(mailbox(user)->lanes[WP__LANE__ROUTINE].count, 0);
+    if (!notice) {
+        return "nothing";
+    }
+    page.lane = WP__LANE__URGENT;
+    text[0] = '\0';
+    if (strcmp(property(notice, "wp-notice"), "role-ended") == 0) {
+        text_add("ended");
+    } else {
+        text_add("until %d", (int)((strtoull(property(notice, "wp-notice-until"), NULL, 10) - HOURS(0)) / HOUR_MS));
+    }
+    deliver(user);
+    assert_int_equal(mailbox(user)->lanes[WP__LANE__URGENT].count, 0);
+    return text;
+}
+
+static void shift_set(const char *user, uint64_t until_hours)
+{
+    assert_int_equal(shifts_set(HOURS(0), HOURS(9999), ENTRIES(SHIFT(user, 0, until_hours))), WP_OK);
+}
+
+static void a_newer_notice_about_a_role_replaces_the_one_that_waits(void **state)
+{
+    (void)state;
+    APPLY(level, 4);
+    assign("cardio", "dev", HOURS(12));
+    assign("cardio", "eva", HOURS(1));
+    restart();
+    assign("cardio", "dev", HOURS(2));
+    assert_string_equal(notice_read("dev"), "until 12");
+    assert_string_equal(notice_read("eva"), "ended");
+
+    /* The notice about another role stays. */
+    role_apply(command_of("lead", ACTION(ADD)), NULL, 0);
+    assign("lead", "fay", HOURS(3));
+    assign("cardio", "fay", HOURS(4));
+    assert_int_equal(mailbox("fay")->lanes[WP__LANE__URGENT].count, 2);
+}
+
+static void a_holder_hears_of_each_new_end_but_not_of_the_expected_one(void **state)
+{
+    (void)state;
+    APPLY(level, 4);
+    shift_set("dev", 8);
+    assert_string_equal(notice_read("dev"), "until 8");
+    shift_set("dev", 8);
+    assert_string_equal(notice_read("dev"), "nothing");
+    shift_set("dev", 12);
+    assert_string_equal(notice_read("dev"), "until 12");
+    shift_set("dev", 2);
+    assert_string_equal(notice_read("dev"), "until 2");
+    after(2 * (uint64_t)HOUR_MS);
+    assert_string_equal(notice_read("dev"), "nothing");
+}
+
+static void a_correction_waits_as_long_as_the_notice_that_it_corrects_applies(void **state)
+{
+    (void)state;
+    APPLY(level, 4);
+    shift_set("dev", 2000);
+    assert_string_equal(notice_read("dev"), "until 2000");
+    shift_set("dev", 3);
+    shift_set("dev", 2);
+    after(2 * (uint64_t)HOUR_MS);
+    const struct wp_lane *rows = &mailbox("dev")->lanes[WP__LANE__URGENT];
+    assert_int_equal(wp_lane_row(rows, 0)->expires_ms, HOURS(2000));
+    assert_string_equal(notice_read("dev"), "ended");
+}
+
+static void a_distant_end_that_keeps_moving_is_announced_a_week_ahead(void **state)
+{
+    (void)state;
+    APPLY(level, 4);
+    shift_set("dev", 200);
+    assert_string_equal(notice_read("dev"), "until 200");
+    shift_set("dev", 224);
+    shift_set("dev", 248);
+    after(31 * (uint64_t)HOUR_MS);
+    assert_string_equal(notice_read("dev"), "nothing");
+    after(HOUR_MS);
+    assert_string_equal(notice_read("dev"), "until 248");
+}
+
+static void a_full_mailbox_takes_the_notice_about_a_role(void **state)
+{
+    (void)state;
+    APPLY(level, 4);
+    page.lane = WP__LANE__ROUTINE;
+    page.body_size = 60000;
+    while (page.body_size > 0) {
+        if (send_raw("dev", NULL, wp_text_slice(""))) {
+            page.body_size /= 2;
+        }
+    }
+    assert_int_equal(send_raw("dev", NULL, wp_text_slice("")), WP_E_MAILBOX_FULL);
+    assign("cardio", "dev", HOURS(12));
+    assign("cardio", "eva", HOURS(12));
+    assert_int_equal(mailbox("dev")->lanes[WP__LANE__URGENT].count, 1);
+    assert_string_equal(property(newest_envelope("dev", WP__LANE__URGENT), "wp-notice"), "role-ended");
+}
+
 static void removing_a_role_moves_its_stat_on(void **state)
 {
     (void)state;
@@ -798,6 +903,11 @@ int main(void)
         TEST(malformed_held_parts_refuse_nothing),
         TEST(held_parts_end_with_closing_expiry_or_the_shards_bound),
         TEST(an_open_stat_passes_to_the_next_holder_who_is_told),
+        TEST(a_newer_notice_about_a_role_replaces_the_one_that_waits),
+        TEST(a_holder_hears_of_each_new_end_but_not_of_the_expected_one),
+        TEST(a_correction_waits_as_long_as_the_notice_that_it_corrects_applies),
+        TEST(a_distant_end_that_keeps_moving_is_announced_a_week_ahead),
+        TEST(a_full_mailbox_takes_the_notice_about_a_role),
         TEST(removing_a_role_moves_its_stat_on),
         TEST(only_eligible_people_take_a_role_and_only_its_holder_hands_it_over),
         TEST(an_import_replaces_only_its_window_and_leaves_overrides),
