@@ -127,6 +127,8 @@
     X(RECALL_LEAVES_GAP, 153, "the next message reports a recalled one as missing")                          \
     /* Pages of integrations. */                                                                             \
     X(REPEAT_PER_DEVICE_AT_GATEWAY, 170, "a gateway recognises only one device's repeats")                   \
+    /* Pages that reach nobody. */                                                                           \
+    X(FALLBACK_SKIPPED, 180, "a page that reaches nobody skips the fallback")                                \
     X(LEDGER_NOT_STORED, 171, "the ledger of pages is not stored")                                           \
     X(SECOND_CLAIM_WINS, 172, "a second claim of a page wins")                                               \
     X(ALIAS_FOLLOWS_REUSED_NAME, 173, "an alias reaches the next holder of a name")                          \

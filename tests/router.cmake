@@ -50,6 +50,9 @@ foreach(bug SECOND_CLAIM_WINS ALIAS_FOLLOWS_REUSED_NAME)
   wp_bug_test(test_machine_bug_${bug} ${bug} COMMAND test_machine_intake_bugs)
 endforeach()
 
+wp_with_bugs(test_machine_onward wp_machine)
+wp_bug_test(test_machine_bug_FALLBACK_SKIPPED FALLBACK_SKIPPED COMMAND test_machine_onward_bugs)
+
 wp_with_bugs(test_machine_withdraw wp_machine)
 foreach(bug VOID_LINK_NOT_STORED REVOCATION_NOT_STORED)
   wp_bug_test(test_machine_bug_${bug} ${bug} COMMAND test_machine_withdraw_bugs)

@@ -274,8 +274,8 @@ void wp_session_warn(struct wp_session *session, uint64_t publish, enum wp_sessi
     }
 }
 
-void wp_session_refuse(struct wp_session *session, struct wp_session_turn *turn, uint64_t publish, int error,
-    const char *detail)
+void wp_session_refuse(
+    struct wp_session *session, struct wp_session_turn *turn, uint64_t publish, int error, const char *detail)
 {
     struct wp_session_publish *open = wp_session_publish_find(session, publish);
     if (open) {
@@ -543,6 +543,7 @@ static int envelope_make(struct wp_session *session, struct wp_session_turn *tur
         return wp_sealed_take(
             packet->publish.payload, session->policy->body_bytes_max, turn->arena, envelope, ret_detail);
     }
+    header->from_person = session->person;
     return WP_OK;
 }
 

@@ -63,6 +63,8 @@ static const struct {
     [WP_STEP_RETURNED] = {"refused", "returned, because nobody could get it for", true},
     [WP_STEP_RECALLED] = {"recalled", "recalled by its sender from", true},
     [WP_STEP_UNDELIVERED] = {"undelivered", "never sent to a device of", false},
+    [WP_STEP_DELAYED] = {"delayed", "reported as not yet on a device of", false},
+    [WP_STEP_MERGED] = {"merged", "counted in a flood's notice, not passed on, for", false},
     [WP_STEP_INHERITED] = {"inherited", "continues an unanswered page's escalation for", false},
 };
 
@@ -121,7 +123,11 @@ const char *admin_trace_query_read(const json_t *body, struct admin_trace_query 
 
 static bool is_in_state(const struct wp_trace *trace, size_t state, const char *user)
 {
-    if (wp_page_is_rejected(&trace->page) || trace->page.state == WP_PAGE_RETURNED) {
+    const struct wp_page *page = &trace->page;
+    bool never_accepted = wp_page_has(page, WP_STEP_REJECTED) && wp_page_awaits_delivery(page) &&
+                          !wp_page_has(page, WP_STEP_ACCEPTED) && !wp_page_has(page, WP_STEP_JOINED);
+    if (wp_page_is_rejected(page) || never_accepted ||
+        (page->state == WP_PAGE_RETURNED && wp_page_is_unplaced(page))) {
         return states[state].kind == WP_STEP_REFUSED;
     }
     if (states[state].shared) {
@@ -148,7 +154,7 @@ static const char *state_text(const struct wp_page *page, size_t state)
     if (states[state].kind == WP_STEP_ACKNOWLEDGED && page->rank == WP_BY_DELIVERY) {
         return "on a device that cannot acknowledge";
     }
-    if (strcmp(states[state].name, "delivered") == 0 && wp_page_is_active(page)) {
+    if (strcmp(states[state].name, "delivered") == 0 && wp_page_is_active(page) && wp_page_is_stat(page)) {
         return "on a device, not acknowledged";
     }
     return states[state].text;
@@ -168,9 +174,11 @@ static bool is_visible(const struct wp_machine *machine, const struct wp_page *p
     if (wp_page_is_pinned(page) && wp_page_is_active(page)) {
         return true; /* Whatever raises the alarm must be found, to be closed. */
     }
-    /* A role's message and a person's recall are shown in any lane, unless tracing is off. */
+    /* A role's message, a recall and a page that reached nobody are shown in any lane, unless tracing is off.
+     */
     bool recalled = page->state == WP_PAGE_RECALLED && page->outcome.recall.reason == WP_RECALL_PERSON;
-    if (page->target->has_holder || recalled) {
+    bool went_onward = wp_page_has(page, WP_STEP_VACANT) || wp_page_has(page, WP_STEP_CALLED);
+    if (page->target->has_holder || recalled || went_onward) {
         return wp_trace_lane_shown(machine, WP__LANE__STAT);
     }
     return wp_trace_lane_shown(machine, page->head.lane);
@@ -204,11 +212,11 @@ static json_t *message_pack(const struct wp_trace *trace, const char *user)
     json_t *row = json_pack("{s:s, s:I, s:s, s:s, s:s, s:s, s:s}", "id", id, "time_ms",
         (json_int_t)head->time_ms, "sender", head->sender, "to", head->address, "lane", lanes[head->lane],
         "state", states[state].name, "state_text", state_text(page, state));
-    if (wp_page_is_active(page)) {
+    if (wp_page_is_active(page) && (wp_page_is_stat(page) || wp_page_is_unplaced(page))) {
         json_object_set_new(row, "open", json_true());
     }
     uint64_t wait_ms = wp_page_wait_ms(page, 0);
-    if (wait_ms) {
+    if (wait_ms && wp_page_is_stat(page)) {
         uint64_t deadline_ms = page->timer.started_ms + wait_ms;
         json_object_set_new(row, "deadline_ms", json_integer((json_int_t)deadline_ms));
     }
@@ -246,6 +254,12 @@ static const char *step_text(const struct wp_step *step)
     }
     if (step->kind == WP_STEP_RECALLED && step->recall.reason == WP_RECALL_REPLACED) {
         return "replaced by a later page for";
+    }
+    if (step->kind == WP_STEP_COVER && step->cover.kind == WP_COVER_CHOICE) {
+        return "passed to the sender's next choice,";
+    }
+    if (step->kind == WP_STEP_COVER && step->cover.kind == WP_COVER_FALLBACK) {
+        return "passed to the fallback";
     }
     if (step->kind == WP_STEP_REFUSED && step->refusal.error == WP_E_RECALLED) {
         return "removed from the mailbox of";

@@ -15,7 +15,8 @@
 
 static bool can_cover(const struct wp_page *page, const char *person)
 {
-    return !wp_page_is_sender(page, person) && strcmp(person, page->head.address) != 0;
+    bool is_addressee = !page->head.is_unrouted && strcmp(person, page->head.address) == 0;
+    return !wp_page_is_sender(page, person) && !is_addressee;
 }
 
 static bool any_can_cover(const struct wp_page *page, struct wp_page_people people)
@@ -99,7 +100,8 @@ static int turns_raise(
 int wp_page_on_call_people(struct wp_page_run *run, const struct wp_page_event *event)
 {
     WP_TRY(call_note(run, event->people.call));
-    if (!wp_page_is_stat(run->page)) { /* They get the message in the holder's place. */
+    if (!wp_page_is_stat(run->page) && !event->people.call.as_notice) {
+        /* They get the message in the holder's place. */
         return turns_raise(run, event, WP_ON_MESSAGE_TURN);
     }
     const struct wp_page_effect open = {WP_DO_NOTICE_OPEN,

@@ -18,10 +18,19 @@ static int plan_add(struct wp_page_chain *chain, const struct wp_step *step)
     return WP_OK;
 }
 
-static int round_add(struct wp_page_chain *chain, const char *cover)
+static int choice_add(struct wp_page_chain *chain, const struct wp_step *step)
+{
+    WP_TRY(WP_ARRAY_RESERVE(chain->choices, chain->choice_count, chain->choice_capacity, 1));
+    chain->choices[chain->choice_count++] = (struct wp_page_nominee){step->name, step->time_ms};
+    return WP_OK;
+}
+
+static int round_add(struct wp_page_chain *chain, const struct wp_step *step)
 {
     WP_TRY(WP_ARRAY_RESERVE(chain->covers, chain->cover_count, chain->cover_capacity, 2));
-    chain->covers[chain->cover_count++] = cover;
+    chain->covers[chain->cover_count++] = step->name;
+    chain->stage = (uint8_t)MAX(chain->stage, step->cover.kind);
+    chain->is_vacant = false;
     chain->report_count = 0;
     chain->awaited = UINT32_MAX;
     chain->best = WP_CAN_NOTHING;
@@ -40,6 +49,7 @@ static int report_add(struct wp_page_chain *chain, const struct wp_step *step)
     }
     chain->reports[index] = (struct wp_page_report){step->report.shard, (uint8_t)step->report.ability};
     chain->best = (uint8_t)MAX(chain->best, step->report.ability);
+    chain->was_queued = chain->was_queued || chain->best != WP_CAN_NOTHING;
     return WP_OK;
 }
 
@@ -48,8 +58,10 @@ int wp_page_chain_take(struct wp_page_chain *chain, const struct wp_step *step, 
     switch (step->kind) {
     case WP_STEP_PLANNED:
         return plan_add(chain, step);
+    case WP_STEP_CHOICE:
+        return choice_add(chain, step);
     case WP_STEP_COVER:
-        return round_add(chain, step->name);
+        return round_add(chain, step);
     case WP_STEP_REPORT:
         return report_add(chain, step);
     case WP_STEP_STARTED:
@@ -79,6 +91,7 @@ int wp_page_chain_take(struct wp_page_chain *chain, const struct wp_step *step, 
         chain->shards_missing--;
         break;
     case WP_STEP_VACANT:
+        chain->is_vacant = true;
         if (chain->cover_count > 0 && chain->best != WP_CAN_ANSWER) {
             chain->skipped++;
         }
@@ -96,6 +109,7 @@ int wp_page_chain_take(struct wp_page_chain *chain, const struct wp_step *step, 
 void wp_page_chain_fini(struct wp_page_chain *chain)
 {
     free(chain->plan);
+    free(chain->choices);
     free((void *)chain->covers);
     free(chain->reports);
 }
@@ -128,7 +142,7 @@ bool wp_page_chain_has_tried(const struct wp_page_chain *chain, const char *addr
 
 bool wp_page_chain_lacks(const struct wp_page_chain *chain, enum wp_ability ability)
 {
-    if (chain->report_count < chain->awaited || (chain->cover_count == 0 && chain->shards_missing > 0)) {
+    if (chain->report_count < chain->awaited) {
         return false;
     }
     for (uint32_t i = 0; i < chain->report_count; i++) {

@@ -23,16 +23,21 @@ struct wp_page_report {
 
 struct wp_page_chain {
     struct wp_page_planned *plan;
-    const char **covers;            /* The address of each round from 1. Interned. */
-    struct wp_page_report *reports; /* Each shard's last one in the current round. */
+    struct wp_page_nominee *choices; /* The sender's further ones. */
+    const char **covers;             /* The address of each round from 1. Interned. */
+    struct wp_page_report *reports;  /* Each shard's last one in the current round. */
     struct wp_page_nominee next; /* The last cover's own cover. Its address is NULL until one has replied. */
     uint32_t plan_count, plan_capacity;
+    uint32_t choice_count, choice_capacity;
     uint32_t cover_count, cover_capacity; /* The count is the number of the current round. */
     uint32_t report_count, report_capacity;
     uint32_t awaited;       /* Reports in this round; UINT32_MAX until the cover's shard has replied. */
     int32_t shards_missing; /* Shards of the team's members, or of the role's holders, yet to answer. */
     uint8_t best;           /* The highest ability that was ever reported in this round. */
     uint8_t skipped;        /* Covers who could never answer. */
+    uint8_t stage;          /* The highest enum wp_cover_kind of its rounds. */
+    bool is_vacant;         /* The current round was found vacant. */
+    bool was_queued;        /* In some round, somebody could at least receive it. */
 };
 
 /* Takes a recorded step. WP_OK or WP_E_NOMEM. */
@@ -44,7 +49,8 @@ const struct wp_page_planned *wp_page_chain_planned(const struct wp_page_chain *
 /* The address of the current round. NULL: it is the addressee's. */
 const char *wp_page_chain_cover(const struct wp_page_chain *chain);
 bool wp_page_chain_has_tried(const struct wp_page_chain *chain, const char *address);
-/* Whether every shard of the current round has reported, and none has a party with this ability or more. */
+/* Whether every known shard of the current round has reported, and none has a party with this ability or
+ * more. */
 bool wp_page_chain_lacks(const struct wp_page_chain *chain, enum wp_ability ability);
 
 #endif

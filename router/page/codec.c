@@ -12,7 +12,7 @@
 #define STORED(kind) WP__STEP__KIND__##kind
 
 /* The member of a step that `value` holds. */
-enum value { NONE, ONE, REFUSAL, JOIN, EXPECTED, REPORT, NEXT, PLAN, START, INHERIT, ACK, RECALL };
+enum value { NONE, ONE, REFUSAL, JOIN, EXPECTED, REPORT, NEXT, PLAN, COVER, START, INHERIT, ACK, RECALL };
 
 static const struct {
     Wp__Step__Kind stored;
@@ -53,7 +53,10 @@ static const struct {
     [WP_STEP_STARTED] = {STORED(STARTED), START},
     [WP_STEP_HOLDER] = {STORED(HOLDER), NONE},
     [WP_STEP_VACANT] = {STORED(VACANT), NONE},
-    [WP_STEP_COVER] = {STORED(COVER), NONE},
+    [WP_STEP_CHOICE] = {STORED(CHOICE), NONE},
+    [WP_STEP_COVER] = {STORED(COVER), COVER},
+    [WP_STEP_DELAYED] = {STORED(DELAYED), NONE},
+    [WP_STEP_MERGED] = {STORED(MERGED), NONE},
     [WP_STEP_ENDED] = {STORED(ENDED), NONE},
     [WP_STEP_ALERT] = {STORED(ALERT), NONE},
     [WP_STEP_INHERITED] = {STORED(INHERITED), INHERIT},
@@ -88,6 +91,10 @@ Wp__TraceHead wp_page_head_encode(const struct wp_page_head *head)
     stored.level_3_rules = head->rules == &wp_page_rules_level_3;
     stored.level_4_rules = head->rules == &wp_page_rules_level_4;
     stored.resendable = head->resendable;
+    stored.from_system = head->from_system;
+    stored.skips_fallback = head->skips_fallback;
+    stored.unrouted = head->is_unrouted;
+    stored.merged = head->merged;
     if (head->is_resend) {
         stored.resends = wp_lend_bytes(head->resends, WP_UUID_SIZE);
     }
@@ -112,6 +119,10 @@ bool wp_page_head_decode(const Wp__TraceHead *stored, struct wp_page_head *ret_h
     }
     if (stored->level_4_rules) {
         ret_head->rules = &wp_page_rules_level_4;
+        ret_head->from_system = stored->from_system;
+        ret_head->skips_fallback = stored->skips_fallback;
+        ret_head->is_unrouted = stored->unrouted;
+        ret_head->merged = stored->merged;
     }
     memcpy(ret_head->id, stored->id.data, WP_UUID_SIZE);
     if (ret_head->is_resend) {
@@ -137,6 +148,8 @@ static int32_t value_encode(const struct wp_step *step)
         return step->next.number;
     case PLAN:
         return (int32_t)step->plan.delay_s;
+    case COVER:
+        return (int32_t)step->cover.kind;
     case START:
         return (int32_t)step->start.deadline_s;
     case INHERIT:
@@ -174,6 +187,9 @@ static bool value_decode(const Wp__Step *stored, struct wp_step *step)
     case PLAN:
         step->plan.delay_s = (uint32_t)value;
         return true;
+    case COVER:
+        step->cover.kind = (enum wp_cover_kind)value;
+        return value >= WP_COVER_NAMED && value < WP_COVER_KINDS;
     case START:
         step->start.deadline_s = (uint32_t)value;
         return true;
@@ -272,6 +288,7 @@ static Wp__Step call_encode(Wp__Step__Kind kind, const struct wp_page_call *call
     stored.time_ms = call->named_ms;
     stored.name = wp_lend_text(call->address);
     stored.round = call->round;
+    stored.as_notice = call->as_notice;
     return stored;
 }
 
@@ -316,7 +333,8 @@ void wp_page_signal_encode(
 static bool event_decode(const Wp__TraceSignal *signal, struct wp_page_event *event)
 {
     const Wp__Step *stored = signal->step;
-    const struct wp_page_call call = {stored->name, stored->time_ms, (uint8_t)stored->round};
+    const struct wp_page_call call = {
+        stored->name, stored->time_ms, (uint8_t)stored->round, stored->as_notice};
     if (stored->kind == STORED(HELD)) {
         event->kind = WP_ON_TEXT;
         return true;
@@ -336,9 +354,9 @@ static bool event_decode(const Wp__TraceSignal *signal, struct wp_page_event *ev
         }
     }
     event->kind = WP_ON_STEP;
-    bool names_user = stored->kind == STORED(ACKNOWLEDGED) || stored->kind == STORED(REACHED) ||
-                      stored->kind == STORED(REACHED_PERSON);
-    return (!names_user || stored->name[0]) && wp_step_decode(stored, &event->step);
+    bool needs_name = stored->kind == STORED(ACKNOWLEDGED) || stored->kind == STORED(REACHED) ||
+                      stored->kind == STORED(REACHED_PERSON) || stored->kind == STORED(CHOICE);
+    return (!needs_name || stored->name[0]) && wp_step_decode(stored, &event->step);
 }
 
 bool wp_page_signal_decode(

@@ -34,21 +34,37 @@ static int recipient_add(struct wp_page_run *run, const char *person, uint64_t a
     return wp_page_review_later(run, NULL);
 }
 
+static int choices_report(struct wp_page_run *run, const struct wp_page_event *event)
+{
+    for (size_t i = 0; wp_page_goes_onward(run->page) && i < event->accepted.choice_count; i++) {
+        const Wp__Choice *choice = event->accepted.choices[i];
+        if (wp_address_well_formed(choice->address)) {
+            WP_TRY(wp_page_report(
+                run, (struct wp_step){WP_STEP_CHOICE, .time_ms = choice->named_ms, .name = choice->address}));
+        }
+    }
+    return WP_OK;
+}
+
 int wp_page_on_accepted(struct wp_page_run *run, const struct wp_page_event *event)
 {
     const char *person = event->accepted.person;
     uint64_t accepted_ms = event->accepted.time_ms;
     WP_TRY(wp_page_start(run, accepted_ms));
     if (!person) {
-        return WP_OK;
+        return choices_report(run, event);
     }
     if (run->world->has_original) {
         WP_TRY(forward(run, (struct wp_page_event){WP_ON_RESEND_ACCEPTED, .party.person = person}));
         return recipient_add(run, person, accepted_ms);
     }
+    bool is_first = !wp_page_has(run->page, WP_STEP_ACCEPTED);
     /* This goes first, or the home could let a delivery count as soon as the shard has joined. */
     WP_TRY(wp_page_share_capability(run, person, accepted_ms));
     WP_TRY(recipient_add(run, person, accepted_ms));
+    if (is_first) {
+        WP_TRY(choices_report(run, event));
+    }
     return wp_page_notify_latecomer(run, person);
 }
 
@@ -69,7 +85,7 @@ static int delivery_count(struct wp_page_run *run, const struct wp_page_event *e
     const struct wp_page *page = run->page;
     const char *person = event->delivered.person;
     WP_TRY(wp_page_share_capability(run, person, 0));
-    if (!is_known) {
+    if (!is_known || (wp_page_awaits_delivery(page) && !wp_page_has(page, WP_STEP_FOR_PEOPLE))) {
         WP_TRY(wp_page_share_once(run, delivery_step(WP_STEP_REACHED, event)));
     }
     if (page->head.rules->needs_reader && !wp_page_has(page, WP_STEP_CAPABLE) &&
@@ -93,14 +109,26 @@ static bool is_only_notice(const struct wp_page *page, const struct wp_page_even
                 ->released_ms;
 }
 
+/* Below STAT, nobody answers, so a page ends when a person to whom it was passed on has the notice. */
+static int notice_delivery_take(struct wp_page_run *run, const struct wp_page_event *event)
+{
+    const struct wp_page *page = run->page;
+    const char *person = event->delivered.person;
+    if (!wp_party_contact_find(&page->parties, person, WP_CONTACT_COVER_NOTICE)) {
+        return wp_page_record(run, delivery_step(WP_STEP_NOTICE_DELIVERED, event));
+    }
+    WP_TRY(wp_page_record(run, delivery_step(WP_STEP_COVER_DELIVERED, event)));
+    if (!wp_page_awaits_delivery(page) || wp_page_user_find(run, person).kind != WP_PAGE_USER_PERSON) {
+        return WP_OK;
+    }
+    return wp_page_share_once(run, delivery_step(WP_STEP_REACHED_PERSON, event));
+}
+
 int wp_page_on_delivered(struct wp_page_run *run, const struct wp_page_event *event)
 {
     const struct wp_page *page = run->page;
     if (is_only_notice(page, event)) {
-        if (wp_party_contact_find(&page->parties, event->delivered.person, WP_CONTACT_COVER_NOTICE)) {
-            return wp_page_record(run, delivery_step(WP_STEP_COVER_DELIVERED, event));
-        }
-        return wp_page_record(run, delivery_step(WP_STEP_NOTICE_DELIVERED, event));
+        return notice_delivery_take(run, event);
     }
     WP_TRY(wp_page_record(run, delivery_step(WP_STEP_DELIVERED, event)));
     if (run->world->has_original) {

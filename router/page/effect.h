@@ -23,6 +23,8 @@ enum wp_page_effect_kind {
     WP_DO_KEEP_TEXT, /* text: unless the page has one already. */
     WP_DO_WITHDRAW,  /* withdraw: remove the page from a mailbox. An undelivered copy raises WP_ON_LOST. */
 
+    WP_DO_COUNT, /* count: the page goes to the fallback or last resort, singly or in a flood's notice. */
+
     WP_DO_NOTICE_OPEN,  /* notice */
     WP_DO_NOTICE_OFFER, /* event: raise it with `has_text`, and with the mailbox's `refusal` unless it has
                            one. */
@@ -57,6 +59,9 @@ struct wp_page_effect {
             const char *person;
             bool spare_text; /* Only notices go. The recall that follows takes the place of the text. */
         } withdraw;
+        struct {
+            bool is_merged;
+        } count;
         struct {
             enum wp_notice_reason reason;
             const char *to;               /* The address that it names. */

@@ -1,85 +1,36 @@
-/* Deadlines, and the choice of the next cover. A role's steps are covers that were chosen in advance.
+/* Deadlines, and the beginning of each round.
  *
- * 1. The home chooses each cover, and never one that it has chosen before.
- * 2. A deadline moves the page on even if a cover's shard has not replied. A page without one waits. */
+ * 1. The home chooses each round's address (successor.c).
+ * 2. A deadline moves the page on even if a cover's shard has not replied. A page without one waits.
+ * 3. A STAT is never merged into a flood's count, since somebody has to answer each. */
 #include "router/page/escalation.h"
-
-#include <string.h>
 
 #include "base/assert.h"
 #include "base/bug.h"
 #include "base/error.h"
 #include "base/try.h"
-#include "proto/cover.h"
 #include "router/page/outcome.h"
 #include "router/page/review.h"
+#include "router/page/successor.h"
 
-#define ROUNDS_MAX 15U /* Skipped ones included, before the last resort. */
-
-static const struct wp_page_nominee nobody = {NULL, 0};
-
-static bool is_untried(const struct wp_page *page, const char *cover)
-{
-    return cover && cover[0] && strcmp(cover, page->head.address) != 0 &&
-           !wp_page_chain_has_tried(&page->chain, cover);
-}
-
-static struct wp_page_nominee planned_choose(const struct wp_page_chain *chain)
-{
-    uint32_t round = chain->cover_count;
-    if (WP_BUG_IS(ROLE_STEP_REPEATED) && round > 0) {
-        round--;
-    }
-    const struct wp_page_planned *planned = wp_page_chain_planned(chain, round);
-    if (!planned) {
-        return nobody;
-    }
-    return planned->cover;
-}
-
-/* The next cover whom somebody has named, or nobody. */
-static struct wp_page_nominee cover_choose(const struct wp_page_run *run)
+static int round_begin(struct wp_page_run *run, struct wp_page_successor next)
 {
     const struct wp_page *page = run->page;
-    const struct wp_page_chain *chain = &page->chain;
-    if (page->target->has_holder) {
-        return planned_choose(chain);
+    struct wp_step cover = {WP_STEP_COVER, .name = next.nominee.address};
+    if (page->head.rules->goes_onward) {
+        cover.cover.kind = next.kind;
     }
-    if (chain->cover_count >= WP_COVER_STEPS_MAX + chain->skipped || chain->cover_count >= ROUNDS_MAX) {
-        return nobody;
-    }
-    const struct wp_page_covers own = run->world->view->covers(run->world->context, page->head.address);
-    const struct wp_page_nominee candidates[] = {chain->next, own.chosen, own.standing};
-    for (size_t i = 0; i < sizeof candidates / sizeof candidates[0]; i++) {
-        if (is_untried(page, candidates[i].address)) {
-            return candidates[i];
-        }
-    }
-    return nobody;
-}
-
-static struct wp_page_nominee last_resort_choose(const struct wp_page_run *run)
-{
-    if (WP_BUG_IS(LAST_RESORT_SKIPPED) && run->page->chain.cover_count > 0) {
-        return nobody;
-    }
-    if (!is_untried(run->page, run->world->last_resort)) {
-        return nobody;
-    }
-    return (struct wp_page_nominee){run->world->last_resort, run->world->now_ms};
-}
-
-static int round_begin(struct wp_page_run *run, struct wp_page_nominee cover)
-{
-    const struct wp_page *page = run->page;
-    WP_ASSERT(page->chain.cover_count <= ROUNDS_MAX);
-    WP_TRY(wp_page_record(run, (struct wp_step){WP_STEP_COVER, .name = cover.address}));
-    struct wp_page_event call = {WP_ON_CALL_COVER,
-        .cover = {.call = {cover.address, cover.named_ms, 0}, .number = (int32_t)page->chain.cover_count}};
+    WP_ASSERT(page->chain.cover_count < UINT8_MAX);
+    WP_TRY(wp_page_record(run, cover));
+    struct wp_page_event call = {
+        WP_ON_CALL_COVER, .cover = {.call = {.address = next.nominee.address,
+                                        .named_ms = next.nominee.named_ms,
+                                        .as_notice = !wp_page_is_stat(page) && !wp_page_is_unplaced(page)},
+                              .number = (int32_t)page->chain.cover_count}};
     if (page->head.rules->detects_vacancy) {
         call.cover.call.round = (uint8_t)page->chain.cover_count;
     }
-    return wp_page_send(run, cover.address, call, true);
+    return wp_page_send(run, next.nominee.address, call, true);
 }
 
 static int chain_end(struct wp_page_run *run)
@@ -87,54 +38,106 @@ static int chain_end(struct wp_page_run *run)
     return wp_page_record_later(run, (struct wp_step){.kind = WP_STEP_ENDED});
 }
 
-/* Gives up a message below STAT that nobody has got. */
-static int message_return(struct wp_page_run *run)
+static int stat_pass_on(struct wp_page_run *run, enum wp_page_trigger trigger)
 {
-    return wp_page_announce(run, (struct wp_step){WP_STEP_RETURNED, .refusal.error = WP_E_VACANT});
-}
-
-static int last_resort_call(struct wp_page_run *run)
-{
-    bool is_routing = run->page->state == WP_PAGE_ROUTING;
-    struct wp_page_nominee last_resort = last_resort_choose(run);
-    if (!last_resort.address && is_routing) {
-        return message_return(run);
+    const struct wp_page *page = run->page;
+    const struct wp_page_successor next = wp_page_successor_choose(run, trigger);
+    bool has_ended = page->state == WP_PAGE_UNANSWERED;
+    if (!next.nominee.address && has_ended) {
+        return WP_OK;
     }
-    if (!last_resort.address) {
+    if (!next.nominee.address) {
         return chain_end(run);
     }
-    WP_TRY(round_begin(run, last_resort));
-    if (is_routing || !run->page->head.rules->ends_with_last_resort) {
+    WP_TRY(round_begin(run, next));
+    bool is_last = next.kind == WP_COVER_LAST_RESORT || has_ended || trigger == WP_WHEN_EVICTION;
+    if (!is_last || !page->head.rules->ends_with_last_resort) {
         return WP_OK;
     }
     return chain_end(run);
 }
 
-/* A load test's users have a mark in their names and a reserved cover, so that they wake no real person. */
-static bool is_load_test(const struct wp_page *page, const char *cover)
+/* Gives up a page below STAT that has reached nobody. */
+static int message_return(struct wp_page_run *run)
 {
-    if (!page->head.rules->ends_with_last_resort || strcmp(cover, WP_COVER_LOAD_TEST) != 0) {
-        return false;
-    }
-    for (const char *dash = strchr(page->head.address, '-'); dash; dash = strchr(dash + 1, '-')) {
-        size_t digits = strspn(dash + 1, "0123456789abcdef");
-        if (digits == WP_LOAD_TEST_DIGITS && dash[1 + digits] == '-') {
-            return true;
-        }
-    }
-    return false;
+    return wp_page_announce(run, (struct wp_step){WP_STEP_RETURNED, .refusal.error = WP_E_VACANT});
 }
 
-static int next_cover_call(struct wp_page_run *run)
+/* Ends a page below STAT that is to go nowhere else. Its copies still wait, and end with their own receipts.
+ */
+static int message_leave(struct wp_page_run *run)
 {
-    struct wp_page_nominee cover = cover_choose(run);
-    if (!cover.address) {
-        return last_resort_call(run);
+    return wp_page_announce(run, (struct wp_step){.kind = WP_STEP_ROUTED});
+}
+
+/* A team of integrations has no use for the fallback. A page that has no copy may be for anybody. */
+static bool is_for_people(const struct wp_page *page)
+{
+    return wp_page_has(page, WP_STEP_FOR_PEOPLE) ||
+           !(wp_page_has(page, WP_STEP_ACCEPTED) || wp_page_has(page, WP_STEP_JOINED));
+}
+
+static int message_merge(struct wp_page_run *run)
+{
+    WP_TRY(wp_page_emit(run, (struct wp_page_effect){WP_DO_COUNT, .count.is_merged = true}));
+    WP_TRY(wp_page_record(run, (struct wp_step){.kind = WP_STEP_MERGED}));
+    return message_leave(run);
+}
+
+/* Reports an urgent message that no device has taken, unless a receipt has told its sender of the loss. */
+static int delay_report(struct wp_page_run *run)
+{
+    const struct wp_page *page = run->page;
+    const struct wp_party *party = wp_party_find(&page->parties, page->head.address);
+    bool is_lost = party->expired || (party->refusal && party->refusal != WP_E_STALE_DEVICES);
+    if (is_lost || page->head.is_unrouted || wp_page_has(page, WP_STEP_DELAYED) ||
+        (page->chain.cover_count > 0 && !page->target->has_holder)) {
+        return WP_OK;
     }
-    if (is_load_test(run->page, cover.address)) {
+    WP_TRY(wp_page_record(run, (struct wp_step){.kind = WP_STEP_DELAYED}));
+    return wp_page_receipt(
+        run, page->head.sender, WP__RECEIPT_STATE__DELAYED, wp_address_parse(page->head.address).name, WP_OK);
+}
+
+static int message_pass_on(struct wp_page_run *run, enum wp_page_trigger trigger)
+{
+    const struct wp_page *page = run->page;
+    if (trigger == WP_WHEN_DEADLINE) {
+        WP_TRY(delay_report(run));
+    }
+    bool is_test = wp_page_is_load_test(run);
+    if (!wp_page_is_unplaced(page) && (!page->head.from_system || !is_for_people(page) || is_test)) {
+        return message_leave(run);
+    }
+    if (is_test && !page->head.rules->goes_onward) {
         return chain_end(run);
     }
-    return round_begin(run, cover);
+    const struct wp_page_successor next = wp_page_successor_choose(run, trigger);
+    if (!next.nominee.address) {
+        return message_return(run);
+    }
+    bool can_flood = next.kind >= WP_COVER_FALLBACK && page->chain.stage < WP_COVER_FALLBACK &&
+                     !wp_page_is_unplaced(page) && !page->head.merged;
+    if (can_flood && run->world->view->is_flooded(run->world->context, page->head.sender)) {
+        return message_merge(run);
+    }
+    if (can_flood) {
+        WP_TRY(wp_page_emit(run, (struct wp_page_effect){.kind = WP_DO_COUNT}));
+    }
+    return round_begin(run, next);
+}
+
+/* A page that is dropped can be followed no further, so an integration's is counted as lost. */
+static int message_evict(struct wp_page_run *run)
+{
+    const struct wp_page *page = run->page;
+    if (wp_page_is_unplaced(page)) {
+        return message_return(run);
+    }
+    if (page->head.from_system && !page->head.merged && is_for_people(page) && !wp_page_is_load_test(run)) {
+        return message_merge(run);
+    }
+    return message_leave(run);
 }
 
 /* Carries out the transition for a trigger that moves the page on, if its state has one. */
@@ -146,20 +149,20 @@ static int escalate(struct wp_page_run *run, enum wp_page_trigger trigger)
         return WP_OK;
     }
     if (transition->to == WP_PAGE_RETURNED) {
-        return message_return(run);
+        return message_evict(run);
     }
     WP_ASSERT(page->timer.started_ms && transition->actions & (WP_ACTION_NEXT_COVER | WP_ACTION_LAST_RESORT));
     if (trigger == WP_WHEN_VACANCY) {
         WP_TRY(
             wp_page_record(run, (struct wp_step){WP_STEP_VACANT, .name = wp_page_chain_cover(&page->chain)}));
     }
+    if (!wp_page_is_stat(page)) {
+        return message_pass_on(run, trigger);
+    }
     if (transition->actions & WP_ACTION_ALARM || WP_BUG_IS(ALARM_REPEATED)) {
         WP_TRY(wp_page_announce(run, (struct wp_step){.kind = WP_STEP_OVERDUE}));
     }
-    if (transition->actions & WP_ACTION_LAST_RESORT) {
-        return last_resort_call(run);
-    }
-    return next_cover_call(run);
+    return stat_pass_on(run, trigger);
 }
 
 int wp_page_on_time(struct wp_page_run *run, const struct wp_page_event *event)

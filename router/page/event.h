@@ -80,6 +80,8 @@ struct wp_page_event {
         struct {
             const char *person; /* A recipient on this shard. NULL: they follow, or live elsewhere. */
             uint64_t time_ms;
+            Wp__Choice *const *choices; /* The sender's further ones. */
+            size_t choice_count;
         } accepted;
         struct {
             const char *person, *device;

@@ -16,7 +16,7 @@ int wp_page_holder_send(struct wp_page_run *run, const Wp__RoleEntry *holder)
         return wp_page_record(run, (struct wp_step){.kind = WP_STEP_HOLDER});
     }
     WP_TRY(wp_page_record(run, (struct wp_step){WP_STEP_HOLDER, .name = holder->address}));
-    const struct wp_page_call call = {run->page->head.address, holder->named_ms, 0};
+    const struct wp_page_call call = {.address = run->page->head.address, .named_ms = holder->named_ms};
     return wp_page_send_people(run, WP_ON_ADD_PEOPLE, call, wp_page_people_one(holder->address));
 }
 
@@ -24,7 +24,7 @@ int wp_page_on_text_held(struct wp_page_run *run, const struct wp_page_event *ev
 {
     (void)event;
     const struct wp_page *page = run->page;
-    if (!page->target->has_holder || wp_page_has(page, WP_STEP_HOLDER) ||
+    if (!page->target->has_holder || page->head.is_unrouted || wp_page_has(page, WP_STEP_HOLDER) ||
         wp_page_has(page, WP_STEP_HOLDER_REACHED)) {
         return WP_OK;
     }

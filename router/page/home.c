@@ -6,12 +6,15 @@
  * 3. Abilities and a cover's replies count only for the current round. Answers count whenever they come. */
 #include "router/page/home.h"
 
+#include <string.h>
 #include <sys/param.h>
 
 #include "base/bug.h"
 #include "base/error.h"
 #include "base/try.h"
 #include "router/page/outcome.h"
+
+#define CHOICES_MAX 8U
 
 static int peer_take(struct wp_page_run *run, struct wp_step join)
 {
@@ -41,8 +44,8 @@ static int ability_take(struct wp_page_run *run, struct wp_step step)
         step.round != page->chain.cover_count) {
         return WP_OK;
     }
-    if (page->state == WP_PAGE_ROUTING) {
-        if (step.report.ability == WP_CAN_ANSWER) {
+    if (page->state == WP_PAGE_ROUTING && wp_page_is_unplaced(page)) {
+        if (step.report.ability == WP_CAN_ANSWER && !wp_page_awaits_delivery(page)) {
             return wp_page_announce(run, (struct wp_step){.kind = WP_STEP_ROUTED});
         }
         return wp_page_record(run, step);
@@ -61,6 +64,29 @@ static int record_if(struct wp_page_run *run, bool condition, struct wp_step ste
         return WP_OK;
     }
     return wp_page_record(run, step);
+}
+
+/* Every shard that has accepted a copy reports the choices. */
+static int choice_take(struct wp_page_run *run, struct wp_step step)
+{
+    const struct wp_page_chain *chain = &run->page->chain;
+    for (uint32_t i = 0; i < chain->choice_count; i++) {
+        if (strcmp(chain->choices[i].address, step.name) == 0) {
+            return WP_OK;
+        }
+    }
+    return record_if(run, wp_page_goes_onward(run->page) && chain->choice_count < CHOICES_MAX, step);
+}
+
+static int delivery_take(struct wp_page_run *run, struct wp_step step)
+{
+    const struct wp_page *page = run->page;
+    WP_TRY(record_if(run, !wp_page_has(page, step.kind), step));
+    bool counts = step.kind == WP_STEP_REACHED_PERSON || !wp_page_has(page, WP_STEP_FOR_PEOPLE);
+    if (!wp_page_awaits_delivery(page) || !counts) {
+        return WP_OK;
+    }
+    return wp_page_announce(run, (struct wp_step){.kind = WP_STEP_ROUTED});
 }
 
 int wp_page_report(struct wp_page_run *run, struct wp_step step)
@@ -86,10 +112,13 @@ int wp_page_report(struct wp_page_run *run, struct wp_step step)
         return record_if(run, round > 0 && step.round == round, step);
     case WP_STEP_HOLDER_REACHED:
         return wp_page_record(run, step);
-    case WP_STEP_CAPABLE:
-    case WP_STEP_FOR_PEOPLE:
+    case WP_STEP_CHOICE:
+        return choice_take(run, step);
     case WP_STEP_REACHED:
     case WP_STEP_REACHED_PERSON:
+        return delivery_take(run, step);
+    case WP_STEP_CAPABLE:
+    case WP_STEP_FOR_PEOPLE:
         return record_if(run, !wp_page_has(page, step.kind), step);
     default:
         return WP_OK;
@@ -133,9 +162,12 @@ int wp_page_join(struct wp_page_run *run, uint64_t accepted_ms)
         run, (struct wp_step){WP_STEP_JOINED, .time_ms = accepted_ms, .join.shard = run->world->shard});
 }
 
-/* A message below STAT waits for nobody. `own_s` is a step's own delay, or 0 for the policy's. */
+/* How long a round lasts. `own_s` is a step's own delay, which only a STAT observes, or 0. */
 static uint32_t wait_s(const struct wp_page_run *run, uint32_t own_s)
 {
+    if (wp_page_awaits_delivery(run->page) && run->page->head.lane == WP__LANE__URGENT) {
+        return run->world->urgent_deadline_s;
+    }
     if (!wp_page_is_stat(run->page)) {
         return 0;
     }
@@ -180,17 +212,17 @@ static int members_expect(struct wp_page_run *run, const char *name)
 int wp_page_start(struct wp_page_run *run, uint64_t accepted_ms)
 {
     const struct wp_page *page = run->page;
-    bool is_page = wp_page_is_stat(page) || page->target->has_holder;
+    bool is_page = wp_page_is_stat(page) || page->target->has_holder || wp_page_awaits_delivery(page);
     if (!is_page || !page->is_home || page->timer.started_ms || page->head.is_resend) {
         return WP_OK;
     }
     const char *name = wp_address_parse(page->head.address).name;
-    if (page->target->has_holder) {
+    if (page->target->has_holder && !page->head.is_unrouted) {
         WP_TRY(role_plan(run, name));
     }
     WP_TRY(wp_page_record(
         run, (struct wp_step){WP_STEP_STARTED, .time_ms = accepted_ms, .start.deadline_s = wait_s(run, 0)}));
-    if (page->target->has_members) {
+    if (page->target->has_members && !page->head.is_unrouted) {
         WP_TRY(members_expect(run, name));
     }
     return wp_page_review_later(run, NULL);

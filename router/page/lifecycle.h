@@ -13,7 +13,7 @@
 enum wp_page_state {
     WP_PAGE_WAITING,
     WP_PAGE_ESCALATING,
-    WP_PAGE_ROUTING, /* A message below STAT to a role begins here, and ends as routed or returned. */
+    WP_PAGE_ROUTING, /* A page below STAT begins here, and ends as routed or returned. */
     WP_PAGE_UNANSWERED,
     WP_PAGE_ROUTED,
     WP_PAGE_RETURNED,
@@ -44,7 +44,7 @@ enum wp_page_trigger {
     WP_WHEN_RECIPIENT_ANSWER,
     WP_WHEN_CLOSE,
     WP_WHEN_RECALL, /* By a person, or with an alert key. */
-    WP_WHEN_QUEUED, /* A message below STAT is queued for somebody who can read it. */
+    WP_WHEN_QUEUED, /* A page below STAT has got as far as the cluster follows it. */
     WP_WHEN_NOTHING
 };
 

@@ -1,7 +1,8 @@
 /* Changes of a team's members and of a role's holder, while a STAT is open.
  *
  * 1. The shard of the team or role signals each change to the shards of the people concerned.
- * 2. A new team or role with the name of a removed one does not get the old one's pages. */
+ * 2. A new team or role with the name of a removed one does not get the old one's pages.
+ * 3. An old, overdue STAT stays with those who have it, and rings for nobody new. */
 #include "router/page/membership.h"
 
 #include <string.h>
@@ -24,17 +25,27 @@ static bool has_reached(const struct wp_page *page, const char *address, uint64_
     if (*ret_call) {
         return (*ret_call)->named_ms >= created_ms;
     }
-    return strcmp(page->head.address, address) == 0 && page->head.time_ms >= created_ms;
+    return !page->head.is_unrouted && strcmp(page->head.address, address) == 0 &&
+           page->head.time_ms >= created_ms;
+}
+
+static bool has_aged(const struct wp_page_run *run)
+{
+    const struct wp_page *page = run->page;
+    uint64_t ring_ms = run->world->ring_ms;
+    return page->head.rules->ages && ring_ms && wp_page_overdue(page->state) &&
+           run->world->now_ms >= page->head.time_ms + ring_ms;
 }
 
 int wp_page_on_team_changed(struct wp_page_run *run, const struct wp_page_event *event)
 {
     const struct wp_page_call *as_cover;
-    if (!has_reached(run->page, event->team.address, event->team.created_ms, &as_cover)) {
+    if (!has_reached(run->page, event->team.address, event->team.created_ms, &as_cover) ||
+        (event->team.joined && has_aged(run))) {
         return WP_OK;
     }
     WP_TRY(wp_page_emit(run, (struct wp_page_effect){.kind = WP_DO_CONFIRM}));
-    struct wp_page_call call = {event->team.address, run->world->now_ms, 0};
+    struct wp_page_call call = {.address = event->team.address, .named_ms = run->world->now_ms};
     enum wp_page_event_kind kind = WP_ON_ADD_PEOPLE;
     if (as_cover) {
         call.round = as_cover->round;
@@ -51,7 +62,8 @@ static int former_remove(struct wp_page_run *run, const struct wp_page_event *ev
     if (!event->hand_over.former[0]) {
         return WP_OK;
     }
-    const struct wp_page_call call = {event->hand_over.address, run->world->now_ms, round};
+    const struct wp_page_call call = {
+        .address = event->hand_over.address, .named_ms = run->world->now_ms, .round = round};
     return wp_page_send_people(run, WP_ON_REMOVE_PEOPLE, call, wp_page_people_one(event->hand_over.former));
 }
 
@@ -60,7 +72,8 @@ int wp_page_on_holder_changed(struct wp_page_run *run, const struct wp_page_even
     const struct wp_page *page = run->page;
     const Wp__RoleEntry *holder = event->hand_over.holder;
     const struct wp_page_call *as_cover;
-    if (!has_reached(page, event->hand_over.address, event->hand_over.created_ms, &as_cover)) {
+    if (!has_reached(page, event->hand_over.address, event->hand_over.created_ms, &as_cover) ||
+        has_aged(run)) {
         return WP_OK;
     }
     if ((!as_cover && !page->is_home) ||
@@ -76,7 +89,8 @@ int wp_page_on_holder_changed(struct wp_page_run *run, const struct wp_page_even
         return former_remove(run, event, as_cover->round);
     }
     /* A cover's former holder stays a party, or the round could seem vacant before the successor reports. */
-    const struct wp_page_call call = {event->hand_over.address, holder->named_ms, as_cover->round};
+    const struct wp_page_call call = {
+        .address = event->hand_over.address, .named_ms = holder->named_ms, .round = as_cover->round};
     return wp_page_send_people(run, WP_ON_CALL_PEOPLE, call, wp_page_people_one(holder->address));
 }
 

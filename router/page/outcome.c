@@ -35,7 +35,7 @@ static int outcome_notify(struct wp_page_run *run, const char *user)
     case WP_STEP_RECALLED:
         return wp_page_receipt(run, user, recalls[outcome->recall.reason], page->head.sender, WP_OK);
     case WP_STEP_RETURNED:
-        if (!wp_page_is_sender(page, user)) {
+        if (!wp_page_is_sender(page, user) || !wp_page_is_unplaced(page)) {
             return WP_OK;
         }
         return wp_page_receipt(run, user, WP__RECEIPT_STATE__REFUSED, addressee, outcome->refusal.error);
@@ -149,6 +149,9 @@ int wp_page_notify_latecomer(struct wp_page_run *run, const char *person)
 int wp_page_notify_covered(struct wp_page_run *run, const char *cover)
 {
     const struct wp_page_target *target = wp_page_target_of(cover);
+    if (run->page->head.merged) {
+        return WP_OK; /* It is no message of the sender's. */
+    }
     if (target->has_holder) {
         return WP_OK; /* The holder's shard names the person. */
     }

@@ -1,7 +1,7 @@
 /* The review of a shard's parties.
  *
- * 1. A person who has a usable device has the STAT or a notice on the newest one, or will get it. The
- *    exception is a mailbox without room for the notice, which is not tried again until the next review.
+ * 1. A person who has a usable device has the STAT or a notice on the newest one, or will get it. If their
+ *    mailbox has no room for the notice, they cannot answer until a later review has queued it.
  * 2. A shard reports to the home what the parties of its newest round can do, and again when that changes.
  * 3. Both are reviewed at the end of an entry, so they never depend on a change that is half done. Only a
  *    new holder's shard also reports at once (holder.c). */
@@ -25,6 +25,13 @@ static enum wp_ability ability_of(const struct wp_page_user *user, const struct 
     return WP_CAN_RECEIVE;
 }
 
+/* Whether an integration's page below STAT has left the recipient only a notice, and cannot be resent. */
+static bool lacks_text(const struct wp_page *page, const struct wp_party_contact *turn)
+{
+    return page->head.from_system && !wp_page_is_stat(page) && turn->kind == WP_CONTACT_RECIPIENT &&
+           wp_party_of(&page->parties, turn)->refusal == WP_E_STALE_DEVICES;
+}
+
 int wp_page_ability_report(struct wp_page_run *run)
 {
     const struct wp_page *page = run->page;
@@ -35,6 +42,9 @@ int wp_page_ability_report(struct wp_page_run *run)
             turn->standing == WP_STANDING_IN) {
             const struct wp_page_user user = wp_page_user_find(run, wp_party_of(&page->parties, turn)->name);
             enum wp_ability ability = ability_of(&user, turn);
+            if (lacks_text(page, turn)) {
+                ability = MIN(ability, WP_CAN_RECEIVE);
+            }
             best = MAX(best, ability);
         }
     }
@@ -103,7 +113,16 @@ int wp_page_on_notice_offered(struct wp_page_run *run, const struct wp_page_even
     const char *person = event->turn.person;
     uint8_t round = event->turn.call.round;
     if (event->turn.refusal) {
-        return WP_OK;
+        const struct wp_party_contact *turn = wp_party_turn_find(&page->parties, person);
+        if (!page->head.rules->goes_onward || turn->standing == WP_STANDING_REFUSED) {
+            return WP_OK;
+        }
+        struct wp_step refused = {
+            WP_STEP_REFUSED, .name = person, .round = round, .refusal.error = event->turn.refusal};
+        if (round > 0) {
+            refused.kind = WP_STEP_COVER_REFUSED;
+        }
+        return wp_page_record(run, refused);
     }
     if (round > 0) {
         WP_TRY(wp_page_record(run, (struct wp_step){WP_STEP_COVER_NOTIFIED, .name = person, .round = round}));

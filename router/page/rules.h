@@ -43,8 +43,7 @@ extern const struct wp_page_rules wp_page_rules_level_2;
 extern const struct wp_page_rules wp_page_rules_level_3;
 extern const struct wp_page_rules wp_page_rules_level_4;
 
-/* The rule set of a message that begins at this feature level. `is_page`: it is a STAT, or was
- * submitted to a role. */
+/* The rule set of a message that begins at this feature level. `is_page`: see state.h. */
 const struct wp_page_rules *wp_page_rules_choose(uint32_t level, bool is_page);
 
 #endif

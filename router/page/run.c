@@ -17,6 +17,7 @@ static bool may_raise(const struct wp_page_effect *effect)
     case WP_DO_FORWARD:
     case WP_DO_SEND:
     case WP_DO_KEEP_TEXT:
+    case WP_DO_COUNT:
         return false;
     case WP_DO_RECEIPT:
         return effect->receipt.state == WP__RECEIPT_STATE__REFUSED;
@@ -82,7 +83,8 @@ int wp_page_receipt(
 
 int wp_page_review_later(struct wp_page_run *run, const char *person)
 {
-    if (!run->page->head.rules->follows_people || !wp_page_is_active(run->page)) {
+    if (!run->page->head.rules->follows_people || !wp_page_is_active(run->page) ||
+        !wp_page_has_chain(run->page)) {
         return WP_OK;
     }
     struct wp_page_effect review = {.kind = WP_DO_REVIEW};

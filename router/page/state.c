@@ -13,6 +13,8 @@
 
 /* A team's copies and parts are submitted one by one, so a device that can acknowledge may be yet to come. */
 #define SETTLE_MS 5000U
+/* Below STAT, a shard whose members are all integrations does not join. */
+#define JOIN_WAIT_MS 10000U
 #define RESEND_WAIT_MS 3000U /* A sender who is awake has resent the text by then. */
 
 _Static_assert(WP_STEP_KINDS <= 64, "wp_page.kinds has a bit for each.");
@@ -145,7 +147,8 @@ static int peer_add(struct wp_page *page, const struct wp_step *step)
 static int call_add(struct wp_page *page, const struct wp_step *step)
 {
     WP_TRY(WP_ARRAY_RESERVE(page->calls, page->call_count, page->call_capacity, 1));
-    page->calls[page->call_count++] = (struct wp_page_call){step->name, step->time_ms, step->round};
+    page->calls[page->call_count++] =
+        (struct wp_page_call){.address = step->name, .named_ms = step->time_ms, .round = step->round};
     page->called_round = MAX(page->called_round, step->round);
     return WP_OK;
 }
@@ -276,11 +279,29 @@ bool wp_page_unanswered_since(
     return true;
 }
 
-/* Whether every shard of the current round has reported, and waiting for any of them is pointless. */
+static bool can_be_vacant(const struct wp_page *page)
+{
+    if (!page->head.rules->detects_vacancy || !page->timer.started_ms || !wp_page_has_chain(page) ||
+        !wp_page_transition_find(page->state, WP_WHEN_VACANCY)) {
+        return false;
+    }
+    if (page->state == WP_PAGE_UNANSWERED) {
+        return page->head.rules->goes_onward && !page->chain.is_vacant;
+    }
+    /* A person's message to a role stays with the first who is queued it. */
+    return wp_page_is_stat(page) || page->head.from_system || wp_page_is_unplaced(page);
+}
+
+static bool misses_shards(const struct wp_page *page)
+{
+    return page->chain.cover_count == 0 && page->chain.shards_missing > 0;
+}
+
+/* Whether the shards of the current round have reported, and waiting for any of them is pointless. */
 static bool is_vacant(const struct wp_page *page)
 {
-    if (!page->head.rules->detects_vacancy || !page->timer.started_ms ||
-        !wp_page_transition_find(page->state, WP_WHEN_VACANCY)) {
+    if (!can_be_vacant(page) ||
+        (misses_shards(page) && (wp_page_is_stat(page) || page->target->has_holder))) {
         return false;
     }
     bool delivery_may_count = page->chain.cover_count == 0 && !wp_page_has(page, WP_STEP_FOR_PEOPLE) &&
@@ -308,6 +329,9 @@ static enum wp_page_trigger trigger_next(const struct wp_page *page, uint64_t *r
         bool has_copies = wp_page_has(page, WP_STEP_ACCEPTED) || wp_page_has(page, WP_STEP_JOINED);
         if (page->chain.cover_count == 0 && has_copies) {
             vacant_ms += page->target->gather_ms;
+        }
+        if (misses_shards(page)) {
+            vacant_ms = timer->started_ms + JOIN_WAIT_MS;
         }
         *ret_time_ms = MIN(deadline_ms, vacant_ms);
         return WP_WHEN_VACANCY;

@@ -1,6 +1,7 @@
 /* A page as one shard knows it, and what can be read from that.
  *
- * A page is a STAT, or any message to a role. Other traced messages use the same structure, and never start.
+ * A page is a STAT, a message to a role, an urgent message to people, or an integration's message to people.
+ * Other traced messages use the same structure, and never start.
  *
  * 1. Only the head and the steps are stored. The rest follows from them by wp_page_replay, both when a step
  * is recorded and when it is loaded. No decision reads the steps again.
@@ -26,6 +27,11 @@ struct wp_page_head {
     Wp__Lane lane;
     bool is_resend;
     bool resendable; /* A device encrypted it, and can do so again. */
+    /* These need a rule set that goes onward. */
+    bool from_system;    /* An integration sent it. */
+    bool skips_fallback; /* The operator's. */
+    bool is_unrouted;    /* It never goes to its address, nor to the covers of that. */
+    uint32_t merged;     /* It is no message, but stands for so many that reached nobody. */
 };
 
 /* Another shard that the home keeps informed. */
@@ -88,6 +94,32 @@ static inline bool wp_page_is_stat(const struct wp_page *page)
     return page->head.lane == WP__LANE__STAT;
 }
 
+/* Whether it goes to the sender's further choices and the fallback, if it reaches nobody. */
+static inline bool wp_page_goes_onward(const struct wp_page *page)
+{
+    return page->head.rules->goes_onward && (wp_page_is_stat(page) || page->head.from_system);
+}
+
+/* Whether anybody follows if it reaches nobody. A person's urgent message is only reported to that person. */
+static inline bool wp_page_has_chain(const struct wp_page *page)
+{
+    return wp_page_is_stat(page) || page->target->has_holder || page->head.from_system;
+}
+
+/* Whether a page below STAT is open until a device has it. Otherwise, it ends as soon as it is queued. */
+static inline bool wp_page_awaits_delivery(const struct wp_page *page)
+{
+    return page->head.rules->goes_onward && !wp_page_is_stat(page) &&
+           (page->head.from_system || page->head.lane == WP__LANE__URGENT);
+}
+
+/* Whether it is a role's message that nobody has been queued, so that its sender is yet to get a receipt. */
+static inline bool wp_page_is_unplaced(const struct wp_page *page)
+{
+    return page->target->has_holder && !page->head.is_unrouted &&
+           !(wp_page_awaits_delivery(page) && page->chain.was_queued);
+}
+
 /* Whether every submit of it was refused. */
 static inline bool wp_page_is_rejected(const struct wp_page *page)
 {
@@ -100,7 +132,7 @@ static inline bool wp_page_is_pinned(const struct wp_page *page)
     return page->head.rules->kept_until_answered && wp_page_overdue(page->state);
 }
 
-/* Whether it is open, and would matter if somebody had it: a STAT or a role's message, but not a resend. */
+/* Whether it is open, and would matter if somebody had it: a page, but not a resend. */
 bool wp_page_needs_taker(const struct wp_page *page);
 /* Whether it is open, and this shard coordinates it or has a party of it. */
 bool wp_page_is_active(const struct wp_page *page);

@@ -51,7 +51,10 @@ enum wp_page_step_kind {
     WP_STEP_STARTED,   /* The deadline `start` runs. */
     WP_STEP_HOLDER,    /* `name` holds the addressed role; empty: nobody. */
     WP_STEP_VACANT,    /* Nobody at the cover `name` can answer; empty: at the addressee. */
-    WP_STEP_COVER,     /* The next round goes to the address `name`. */
+    WP_STEP_CHOICE,    /* The sender's next further choice is `name`, named at `time_ms`. */
+    WP_STEP_COVER,     /* The next round goes to the address `name`, as `cover`. */
+    WP_STEP_DELAYED,   /* No device has taken an urgent message in time. */
+    WP_STEP_MERGED,    /* It reached nobody, and is counted in a notice instead of being passed on. */
     WP_STEP_ENDED,     /* No cover is left. */
     WP_STEP_ALERT,     /* It has an alert key, which the sender's shard has been sent. */
     WP_STEP_INHERITED, /* The pages that it replaces have gone unanswered for `inherit`. */
@@ -61,13 +64,13 @@ enum wp_page_step_kind {
     WP_STEP_ACKNOWLEDGED, /* By `name` on `device`, as `ack`. A delivery has no device. */
     WP_STEP_CLOSED,
     WP_STEP_RECALLED, /* For `recall`. */
-    WP_STEP_ROUTED,   /* A message below STAT to a role is queued for somebody. */
-    WP_STEP_RETURNED, /* It is queued for nobody, because of `refusal`. */
+    WP_STEP_ROUTED,   /* A page below STAT needs no further attention. */
+    WP_STEP_RETURNED, /* It has reached nobody, because of `refusal`. */
 
     WP_STEP_KINDS
 };
 
-/* The numbers of the next three enums are stored. */
+/* The numbers of the next four enums are stored. */
 
 /* An acknowledgement is passed on only if it outranks those before it. */
 enum wp_answer_rank { WP_BY_NOBODY, WP_BY_DELIVERY, WP_BY_COVER, WP_BY_RECIPIENT };
@@ -77,6 +80,15 @@ enum wp_recall_reason { WP_RECALL_PERSON, WP_RECALL_CANCELLED, WP_RECALL_REPLACE
 
 /* The most that anybody in a round can do with a STAT. */
 enum wp_ability { WP_CAN_NOTHING, WP_CAN_RECEIVE, WP_CAN_ANSWER, WP_ABILITY_COUNT };
+
+/* Why an address has a round. A rule set that does not go onward stores only the first. */
+enum wp_cover_kind {
+    WP_COVER_NAMED,
+    WP_COVER_CHOICE,
+    WP_COVER_FALLBACK,
+    WP_COVER_LAST_RESORT,
+    WP_COVER_KINDS
+};
 
 struct wp_step {
     enum wp_page_step_kind kind;
@@ -104,6 +116,9 @@ struct wp_step {
         struct {
             uint32_t delay_s;
         } plan;
+        struct {
+            enum wp_cover_kind kind;
+        } cover;
         struct {
             uint32_t deadline_s; /* 0: none. */
         } start;

@@ -44,6 +44,9 @@ struct wp_page_call {
     const char *address;
     uint64_t named_ms; /* Whoever took over a name later is not meant. */
     uint8_t round;
+    /* Below STAT: they get a notice that has the text, and not the message. Its sender has a final receipt or
+     * will get one from somebody else, and must not get a second. */
+    bool as_notice;
 };
 
 enum wp_page_user_kind {
@@ -87,6 +90,8 @@ struct wp_page_view {
      * is held for it, and whether the page, a resend or a notice is queued for it. */
     bool (*has_key_part)(void *context, const char *person);
     bool (*is_queued)(void *context, const char *person);
+    /* Whether this shard has lately passed on so many of the sender's pages that further ones are counted. */
+    bool (*is_flooded)(void *context, const char *sender);
 };
 
 struct wp_page_world {
@@ -94,8 +99,11 @@ struct wp_page_world {
     uint32_t shard, shard_count;
     uint32_t deadline_s;     /* For new pages; 0: none. */
     const char *last_resort; /* Empty: none. */
-    bool has_original;       /* The page is a resend, and the page that it repeats is on this shard. */
-    struct wp_intern *names; /* The pool of the names that pages keep. It must outlive them. */
+    struct wp_page_nominee fallback;
+    uint32_t urgent_deadline_s; /* For new pages; 0: none. */
+    uint64_t ring_ms;           /* How long an overdue STAT follows its team or role; 0: without end. */
+    bool has_original;          /* The page is a resend, and the page that it repeats is on this shard. */
+    struct wp_intern *names;    /* The pool of the names that pages keep. It must outlive them. */
     const struct wp_page_view *view;
     void *context;
 };

@@ -86,6 +86,7 @@ void wp_machine_destroy(struct wp_machine **machine)
     wp_machine_roles_fini(taken);
     wp_traces_fini(&taken->traces);
     wp_alerts_fini(&taken->alerts);
+    free(taken->floods.items);
     wp_arena_fini(&taken->entry_arena);
     wp_names_fini(&taken->teams);
     wp_names_fini(&taken->users);

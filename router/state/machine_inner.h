@@ -148,13 +148,13 @@ struct wp_mailbox {
     /* Not replicated (recall.h): only positions up to these can have reached a device. */
     uint64_t exposed[WP_LANE_COUNT];
     uint64_t exposed_term; /* in which that holds */
-    char user[];      /* NUL-terminated */
+    char user[];           /* NUL-terminated */
 };
 
 struct wp_team_seat {
-    uint32_t user; /* interned */
-    bool person;   /* as far as this shard has heard (paging/staff.c) */
-    bool synced;   /* the team's directory group listed the member */
+    uint32_t user;   /* interned */
+    bool person;     /* as far as this shard has heard (paging/staff.c) */
+    bool synced;     /* the team's directory group listed the member */
     bool owner;      /* of a group */
     uint32_t joined; /* in a group: its epoch at that time */
 };
@@ -244,6 +244,8 @@ struct wp_machine {
     uint64_t shares_lost;     /* devices */
     struct wp_traces traces;
     struct wp_alerts alerts;
+    struct wp_floods floods;
+    struct wp_cover fallback;      /* From feature level 4. */
     struct wp_names covers;        /* struct wp_covers by address */
     struct wp_names roles;         /* struct wp_role (roles.h) */
     struct wp_names holdings;      /* Wp__RecordHolding by role, of this shard's users */
@@ -329,7 +331,8 @@ bool wp_mailbox_drop_if_free(
     struct wp_machine *machine, struct wp_mailbox *mailbox, uint32_t lane, uint32_t index);
 /* The same for every message kept. */
 void wp_mailbox_sweep(struct wp_machine *machine, struct wp_mailbox *mailbox);
-/* `author` wrote the message that was just appended to its own mailbox, and counts as having acknowledged it. */
+/* `author` wrote the message that was just appended to its own mailbox, and counts as having acknowledged it.
+ */
 int wp_mailbox_own_settle(
     struct wp_machine *machine, struct wp_mailbox *mailbox, uint32_t lane, struct wp_device *author);
 /* What counts against the bounds: what the most advanced active device still has to get. */

@@ -13,7 +13,7 @@
 
 /* A new member must be copied and hashed here. This misses one that fits into padding. */
 _Static_assert(
-    sizeof(void *) != 8 || (sizeof(struct wp_page) == 384 && sizeof(struct wp_party) == 32 &&
+    sizeof(void *) != 8 || (sizeof(struct wp_page) == 408 && sizeof(struct wp_party) == 32 &&
                                sizeof(struct wp_party_contact) == 24 && sizeof(struct wp_party_device) == 48),
     "The page has changed.");
 
@@ -46,6 +46,7 @@ struct wp_page *page_copy(const struct wp_page *page)
     ARRAY_COPY(parties->contacts, parties->contact_count, parties->contact_capacity);
     ARRAY_COPY(parties->devices, parties->device_count, parties->device_capacity);
     ARRAY_COPY(chain->plan, chain->plan_count, chain->plan_capacity);
+    ARRAY_COPY(chain->choices, chain->choice_count, chain->choice_capacity);
     ARRAY_COPY(chain->covers, chain->cover_count, chain->cover_capacity);
     ARRAY_COPY(chain->reports, chain->report_count, chain->report_capacity);
     ARRAY_COPY(copy->peers, copy->peer_count, copy->peer_capacity);
@@ -95,7 +96,7 @@ static uint64_t parties_hash(const struct wp_parties *parties)
 static uint64_t chain_hash(const struct wp_page_chain *chain)
 {
     uint64_t hash = HASH(3, NAME(chain->next.address), chain->awaited, (uint64_t)chain->shards_missing,
-        chain->best, chain->skipped);
+        chain->best, chain->skipped, chain->stage, chain->is_vacant, chain->choice_count);
     for (uint32_t i = 0; i < chain->cover_count; i++) {
         hash = HASH(hash, NAME(chain->covers[i]));
     }

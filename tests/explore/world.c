@@ -326,7 +326,7 @@ void entry_begin(struct world *world, uint32_t shard)
 void entry_apply(const struct wp_page_event *event)
 {
     static const struct wp_page_view view = {
-        view_shard_of, view_user, view_team, view_role, view_covers, view_has_key_part, view_is_queued};
+        view_shard_of, view_user, view_team, view_role, view_covers, view_has_key_part, view_is_queued, NULL};
     struct wp_page *page = entry.world->pages[entry.shard];
     if (!page) {
         return;

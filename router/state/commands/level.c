@@ -2,6 +2,7 @@
  * at the same entry and older entries replay as they did. A rule of level N tests `machine->level >= N`. */
 #include "base/bug.h"
 #include "base/error.h"
+#include "router/state/intake/intake.h"
 #include "router/state/machine_inner.h"
 
 static int level_take(struct wp_machine *machine, const Wp__CommandLevel *command)
@@ -25,6 +26,9 @@ static int apply_level(struct wp_machine *machine, const void *message, struct w
     int error = level_take(machine, command);
     error = error || !surveys ? error : wp_staff_survey(machine);
     error = error || machine->journal.began_ms ? error : wp_machine_journal_begin(machine, 0, 0);
+    if (!error && machine->level >= 4) {
+        error = wp_aliases_fallback_announce(machine);
+    }
     if (error || WP_BUG_IS(LEVEL_NOT_STORED)) {
         return error;
     }

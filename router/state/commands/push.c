@@ -101,6 +101,7 @@ static struct wp_row *ringing_next(const struct wp_machine *machine, const struc
         bool rings = row->receipt_state == WP__RECEIPT_STATE__OVERDUE ||
                      row->receipt_state == WP__RECEIPT_STATE__OVERDUE_TEAM ||
                      row->receipt_state == WP__RECEIPT_STATE__OVERDUE_ROLE ||
+                     row->receipt_state == WP__RECEIPT_STATE__DELAYED ||
                      row->receipt_state == WP__RECEIPT_STATE__RESEND || ends_stat(machine, mailbox, row);
         if (lane != WP__LANE__RECEIPT) {
             rings =

@@ -11,6 +11,7 @@
 
 #include "base/assert.h"
 #include "base/error.h"
+#include "base/try.h"
 #include "proto/dispatch_wire.h"
 #include "proto/frame.h"
 #include "proto/wire.h"
@@ -54,7 +55,7 @@ struct submit {
     uint32_t first, end; /* members of the team that it is for */
     uint64_t expires_ms;
     int refusal;    /* of the member that it is the copy for */
-    bool escalates; /* although it is refused */
+    bool escalates; /* although it is refused, at feature level 3 */
 };
 
 static bool is_copy(const Wp__Header *header)
@@ -194,6 +195,9 @@ static int envelope_read(struct wp_machine *machine, struct submit *submit)
             return error;
         }
     }
+    if (envelope->header && envelope->header->refusal > 0) {
+        envelope->header->refusal = WP_OK; /* It is no error. */
+    }
     if (envelope->header && machine->level < 3) {
         envelope->header->to_role = false; /* as for a replica of an earlier release; no leader proposes it */
     }
@@ -235,12 +239,16 @@ static void envelope_open(struct wp_machine *machine, struct submit *submit)
 /* --- checks: WP_OK or the refusal
  * ------------------------------------------------------------------------------ */
 
-/* Nobody may be reading the refusal of an integration's STAT. It comes first, as it does before the log for
- * the other lanes. */
+/* Nobody may be reading the refusal of an integration's page. It comes first, as it does before the log. */
 static int check_reachable(struct wp_machine *machine, struct submit *submit)
 {
     const Wp__Header *header = submit->envelope.header;
-    if (machine->level < 3 || header->lane != WP__LANE__STAT || header->sealing == WP__SEALING__DEVICE) {
+    if (machine->level >= 4 && header->refusal < 0) {
+        return header->refusal;
+    }
+    bool is_page =
+        header->lane == WP__LANE__STAT || (machine->level >= 4 && header->sealing == WP__SEALING__GATEWAY);
+    if (machine->level < 3 || !is_page || header->sealing == WP__SEALING__DEVICE) {
         return WP_OK;
     }
     int error = wp_machine_plain_check(machine, header, submit->packed.size);
@@ -655,30 +663,51 @@ static int submit_accept(struct wp_machine *machine, const struct submit *submit
     return error || !replaces ? error : wp_alert_accepted(machine, header);
 }
 
-/* A STAT that escalates starts without a recipient, like one to an empty team, so nobody can answer it. Its
- * id is not marked as seen: a repeat is refused too, or accepted once there is a device. */
+/* Starts a refused page without a recipient, like one to an empty team, so that it moves on at once. Its id
+ * is not marked as seen: a repeat is refused too, or accepted once there is a device. */
+static int refused_pass_on(struct wp_machine *machine, struct submit *submit, int refusal)
+{
+    const Wp__Header *header = submit->envelope.header;
+    const struct wp_mailbox *mailbox = NULL;
+    if (!header->to_team && !header->to_role && !header->refusal) {
+        mailbox = wp_machine_user(machine, wp_text_slice(header->recipient));
+    }
+    if (wp_stat_started(machine, header) || (mailbox && wp_mailbox_sender_check(mailbox, submit->user))) {
+        return WP_OK;
+    }
+    if (check_rate(machine, submit)) {
+        if (header->sealing == WP__SEALING__DEVICE) {
+            return WP_OK; /* A person reads the refusal. */
+        }
+        return wp_flood_add(machine, header->sender, 1);
+    }
+    WP_TRY(rate_take(machine, submit));
+    if (check_body(machine, submit)) {
+        submit->held.size = 0;
+    }
+    WP_TRY(wp_stat_pass_on(machine, header, refusal, submit->packed, submit->held));
+    if (header->lane != WP__LANE__STAT) {
+        return WP_OK; /* A refused page replaces nothing, unless it escalates. */
+    }
+    return wp_alert_accepted(machine, header);
+}
+
 static int submit_refuse(struct wp_machine *machine, struct submit *submit, int refusal)
 {
     const Wp__Header *header = submit->envelope.header;
-    int error = wp_stat_rejected(machine, header, refusal);
+    WP_TRY(wp_stat_rejected(machine, header, refusal));
     /* A recall for outdated devices comes again at once. */
-    if (!error && submit->mailbox && refusal != WP_E_STALE_DEVICES) {
-        error = wp_recall_refused(machine, submit->mailbox, header);
+    if (submit->mailbox && refusal != WP_E_STALE_DEVICES) {
+        WP_TRY(wp_recall_refused(machine, submit->mailbox, header));
     }
-    if (error || !submit->escalates || wp_stat_started(machine, header)) {
-        return error;
+    bool passes_on = submit->escalates;
+    if (machine->level >= 4) {
+        passes_on = wp_stat_passes_on(machine, header, refusal);
     }
-    const struct wp_mailbox *mailbox = wp_machine_user(machine, wp_text_slice(header->recipient));
-    WP_ASSERT(mailbox);
-    if (wp_mailbox_sender_check(mailbox, submit->user) || check_rate(machine, submit)) {
+    if (!passes_on) {
         return WP_OK;
     }
-    error = rate_take(machine, submit);
-    error = error ? error : wp_stat_accepted(machine, header, machine->time_ms, wp_text_slice(""));
-    if (!error && !check_body(machine, submit)) {
-        error = wp_stat_hold(machine, header, submit->packed, submit->held);
-    }
-    return error ? error : wp_alert_accepted(machine, header);
+    return refused_pass_on(machine, submit, refusal);
 }
 
 /* --- stream

@@ -8,6 +8,7 @@
 #include "base/assert.h"
 #include "base/bug.h"
 #include "base/error.h"
+#include "base/try.h"
 #include "router/state/intake/intake.h"
 #include "router/state/machine_inner.h"
 #include "router/state/reroute.h"
@@ -89,6 +90,9 @@ static int change_make(struct wp_machine *machine, const Wp__Alias *change)
         wp_names_remove(&machine->aliases, old, wp_names_hash(alias_key(old)));
         free(old);
     }
+    if (strcmp(canonical, WP_ALIAS_FALLBACK) == 0) {
+        WP_TRY(wp_fallback_changed(machine, change->target, machine->time_ms));
+    }
     if (!change->target[0]) {
         wp_state_delete(machine->batch, wp_key_slice(&key));
         return WP_OK;
@@ -99,6 +103,15 @@ static int change_make(struct wp_machine *machine, const Wp__Alias *change)
     record.named_ms = machine->time_ms;
     int error = wp_machine_put_packed(machine, &key, &record.base);
     return error ? error : alias_keep(machine, canonical, &record);
+}
+
+int wp_aliases_fallback_announce(struct wp_machine *machine)
+{
+    const struct alias *alias = alias_find(machine, WP_ALIAS_FALLBACK);
+    if (!alias) {
+        return WP_OK;
+    }
+    return wp_fallback_changed(machine, alias_target(alias), alias->named_ms);
 }
 
 /* WP_E_NOT_FOUND: all that it asks for is to remove aliases that do not exist. */

@@ -56,6 +56,8 @@ uint32_t wp_machine_silent(const struct wp_machine *machine, uint64_t now_ms, ch
 
 void wp_aliases_init(struct wp_machine *machine);
 void wp_aliases_fini(struct wp_machine *machine);
+/* Gives every shard the fallback, if this one has its alias. For apply; WP_OK or WP_E_NOMEM. */
+int wp_aliases_fallback_announce(struct wp_machine *machine);
 void wp_watches_init(struct wp_machine *machine);
 void wp_watches_fini(struct wp_machine *machine);
 int wp_ledger_init(struct wp_machine *machine);

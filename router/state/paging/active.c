@@ -8,9 +8,42 @@
 #include "base/try.h"
 #include "router/state/paging/apply.h"
 #include "router/state/paging/cover.h"
+#include "router/state/paging/flood.h"
+#include "router/state/paging/notice.h"
 #include "router/state/users.h"
 
 #define ENTRY_RECORDS_MAX 10000U /* An entry stops once it has added about this many steps. */
+
+/* The notice of a flood is a page without a recipient, so it takes the same path as those it stands for. */
+static int flood_report(struct wp_machine *machine, const char *sender, uint32_t count)
+{
+    struct wp_page_head head = {.sender = sender,
+        .address = sender,
+        .rules = wp_page_rules_choose(machine->level, true),
+        .time_ms = machine->time_ms,
+        .lane = WP__LANE__URGENT,
+        .from_system = true,
+        .is_unrouted = true,
+        .merged = count};
+    wp_notice_id_make(machine, wp_text_slice(sender), count, head.id);
+    struct wp_trace *trace;
+    WP_TRY(wp_trace_get(machine, &head, &trace));
+    return wp_paging_apply(
+        machine, trace, &(struct wp_page_event){WP_ON_ACCEPTED, .accepted.time_ms = machine->time_ms});
+}
+
+static int floods_report(struct wp_machine *machine)
+{
+    for (;;) {
+        const char *sender;
+        uint32_t count;
+        WP_TRY(wp_flood_take(machine, &sender, &count));
+        if (count == 0) {
+            return WP_OK;
+        }
+        WP_TRY(flood_report(machine, sender, count));
+    }
+}
 
 static int apply_stat_due(struct wp_machine *machine, const void *message, struct wp_result *result)
 {
@@ -30,7 +63,7 @@ static int apply_stat_due(struct wp_machine *machine, const void *message, struc
             result->overdue++;
         }
     }
-    return WP_OK;
+    return floods_report(machine);
 }
 
 /* A delivery that counts as the acknowledgement must enter the log first. */

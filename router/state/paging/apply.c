@@ -9,6 +9,7 @@
 #include "base/try.h"
 #include "router/page/codec.h"
 #include "router/state/outbox.h"
+#include "router/state/paging/flood.h"
 #include "router/state/paging/held.h"
 #include "router/state/paging/notice.h"
 #include "router/state/paging/view.h"
@@ -168,6 +169,11 @@ static int effect_apply(struct apply *apply, struct wp_trace *trace, struct wp_t
         return wp_held_keep(machine, trace, effect->text);
     case WP_DO_WITHDRAW:
         return withdraw(machine, trace, effect);
+    case WP_DO_COUNT:
+        if (effect->count.is_merged) {
+            return wp_flood_add(machine, trace->page.head.sender, 1);
+        }
+        return wp_flood_pass(machine, trace->page.head.sender);
     case WP_DO_NOTICE_OPEN:
         return notice_open(apply, trace, effect);
     case WP_DO_NOTICE_OFFER:

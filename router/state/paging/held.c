@@ -1,7 +1,9 @@
 /* Held envelopes and their record. They stay in memory too, because apply never reads the disk.
  *
  * 1. Between entries, only an open trace has one, it has not expired, and the shard is within its bound.
- * 2. Losing one costs only the text: whoever has no part gets a notice. */
+ *    Under a rule set that holds the text until the end, it never expires.
+ * 2. A STAT's is never dropped for that of a page that awaits a delivery in a lower lane.
+ * 3. Losing one costs only the text: whoever has no part gets a notice. */
 #include "router/state/paging/held.h"
 
 #include <stdlib.h>
@@ -51,6 +53,23 @@ int wp_held_make(struct wp_machine *machine, const Wp__Header *header, struct wp
     return WP_OK;
 }
 
+static uint64_t held_until_ms(const struct wp_held_text *held)
+{
+    if (held->trace->page.head.rules->holds_text_until_end) {
+        return UINT64_MAX;
+    }
+    return held->expires_ms;
+}
+
+void wp_held_review(struct wp_traces *traces, struct wp_trace *trace)
+{
+    struct wp_held_text *held = trace->held;
+    if (held && !held->has_ended && !wp_page_open(trace->page.state) && !WP_BUG_IS(PARTS_OUTLIVE_PAGE)) {
+        held->has_ended = true;
+        LIST_INSERT_HEAD(&traces->held_ended, held, ended);
+    }
+}
+
 static int held_take(struct wp_traces *traces, struct wp_trace *trace, const Wp__RecordHeld *record)
 {
     struct wp_held_text *held = malloc(sizeof *held + record->envelope.len);
@@ -59,15 +78,14 @@ static int held_take(struct wp_traces *traces, struct wp_trace *trace, const Wp_
     }
     held->trace = trace;
     held->expires_ms = record->expires_ms;
+    held->has_ended = false;
     held->size = record->envelope.len;
     memcpy(held->envelope, record->envelope.data, held->size);
     LIST_INSERT_HEAD(&traces->held, held, link);
     trace->held = held;
     traces->held_bytes += held->size;
-    traces->held_due_ms = MIN(traces->held_due_ms, held->expires_ms);
-    if (!wp_page_open(trace->page.state)) {
-        traces->held_due_ms = 0;
-    }
+    traces->held_due_ms = MIN(traces->held_due_ms, held_until_ms(held));
+    wp_held_review(traces, trace);
     return WP_OK;
 }
 
@@ -94,6 +112,9 @@ void wp_held_drop(struct wp_machine *machine, struct wp_trace *trace)
     WP_ASSERT(machine->traces.held_bytes >= held->size);
     machine->traces.held_bytes -= held->size;
     LIST_REMOVE(held, link);
+    if (held->has_ended) {
+        LIST_REMOVE(held, ended);
+    }
     trace->held = NULL;
     free(held);
 }
@@ -111,23 +132,47 @@ static struct wp_trace *oldest_find(const struct wp_traces *traces)
     return oldest;
 }
 
+static void expired_drop(struct wp_machine *machine)
+{
+    struct wp_traces *traces = &machine->traces;
+    traces->held_due_ms = UINT64_MAX;
+    for (struct wp_held_text *held = LIST_FIRST(&traces->held), *next; held; held = next) {
+        next = LIST_NEXT(held, link);
+        uint64_t until_ms = held_until_ms(held);
+        if (until_ms <= machine->time_ms) {
+            wp_held_drop(machine, held->trace);
+        } else {
+            traces->held_due_ms = MIN(traces->held_due_ms, until_ms);
+        }
+    }
+}
+
+/* Freeing some spare room spreads the cost of the scan over many entries. */
+static void lower_lanes_drop(struct wp_machine *machine, uint64_t bound)
+{
+    struct wp_traces *traces = &machine->traces;
+    for (struct wp_trace *trace = TAILQ_FIRST(&traces->all); trace && traces->held_bytes > bound - bound / 8;
+        trace = TAILQ_NEXT(trace, all)) {
+        if (wp_page_awaits_delivery(&trace->page)) {
+            wp_held_drop(machine, trace);
+        }
+    }
+}
+
 void wp_held_trim(struct wp_machine *machine)
 {
     struct wp_traces *traces = &machine->traces;
-    if (traces->held_due_ms <= machine->time_ms) {
-        traces->held_due_ms = UINT64_MAX;
-        for (struct wp_held_text *held = LIST_FIRST(&traces->held), *next; held; held = next) {
-            next = LIST_NEXT(held, link);
-            bool has_ended = !wp_page_open(held->trace->page.state) && !WP_BUG_IS(PARTS_OUTLIVE_PAGE);
-            if (has_ended || held->expires_ms <= machine->time_ms) {
-                wp_held_drop(machine, held->trace);
-            } else {
-                traces->held_due_ms = MIN(traces->held_due_ms, held->expires_ms);
-            }
-        }
+    while (!LIST_EMPTY(&traces->held_ended)) {
+        wp_held_drop(machine, LIST_FIRST(&traces->held_ended)->trace);
     }
-    while (traces->held_bytes > SHARD_BYTES_MIN &&
-           traces->held_bytes > CLUSTER_BYTES_MAX / MAX(machine->limits.shard_count, 1U)) {
+    if (traces->held_due_ms <= machine->time_ms) {
+        expired_drop(machine);
+    }
+    uint64_t bound = MAX(SHARD_BYTES_MIN, CLUSTER_BYTES_MAX / MAX(machine->limits.shard_count, 1U));
+    if (traces->held_bytes > bound) {
+        lower_lanes_drop(machine, bound);
+    }
+    while (traces->held_bytes > bound) {
         wp_held_drop(machine, oldest_find(traces));
     }
 }
@@ -136,7 +181,7 @@ bool wp_held_read(
     const struct wp_machine *machine, const struct wp_trace *trace, struct wp_key_parts *ret_parts)
 {
     const struct wp_held_text *held = trace->held;
-    return held && held->expires_ms > machine->time_ms &&
+    return held && held_until_ms(held) > machine->time_ms &&
            wp_key_parts_read(ret_parts, wp_slice(held->envelope, held->size)) == WP_OK;
 }
 

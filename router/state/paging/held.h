@@ -7,9 +7,10 @@
 #include "router/state/paging/paging.h"
 
 struct wp_held_text {
-    LIST_ENTRY(wp_held_text) link;
+    LIST_ENTRY(wp_held_text) link, ended;
     struct wp_trace *trace;
-    uint64_t expires_ms;
+    uint64_t expires_ms; /* Of the message. */
+    bool has_ended;
     size_t size;
     uint8_t envelope[]; /* Packed. Its key parts are the held ones. */
 };
@@ -20,6 +21,8 @@ int wp_held_make(struct wp_machine *machine, const Wp__Header *header, struct wp
     struct wp_slice parts, Wp__RecordHeld *ret_record);
 /* Keeps a copy, unless the trace has one already. */
 int wp_held_keep(struct wp_machine *machine, struct wp_trace *trace, const Wp__RecordHeld *record);
+/* Has the text deleted at the end of the entry, if the page has one and is no longer open. */
+void wp_held_review(struct wp_traces *traces, struct wp_trace *trace);
 /* Deletes it, if the trace has one. */
 void wp_held_drop(struct wp_machine *machine, struct wp_trace *trace);
 /* At the end of an entry, deletes what has ended or expired, and the oldest beyond the shard's bound. */

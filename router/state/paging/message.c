@@ -1,7 +1,7 @@
 /* Turns what happens to a message, from its submit to a device, into events of its page.
  *
- * 1. A STAT, a message to a role and a page with an alert key are always traced. Other messages are traced if
- *    the policy shows their lane.
+ * 1. A page (router/page/state.h) and a message with an alert key are always traced. Other messages are
+ *    traced if the policy shows their lane.
  * 2. Recalls and messages to oneself are never traced. */
 #include <stdio.h>
 
@@ -12,9 +12,12 @@
 #include "router/state/outbox.h"
 #include "router/state/paging/alert.h"
 #include "router/state/paging/apply.h"
+#include "router/state/paging/fallback.h"
 #include "router/state/paging/held.h"
 #include "router/state/paging/notice.h"
 #include "router/state/recall.h"
+#include "router/state/teams.h"
+#include "router/state/users.h"
 
 static void address_of(const Wp__Header *header, char ret_address[WP_ADDRESS_SIZE])
 {
@@ -29,22 +32,98 @@ static void address_of(const Wp__Header *header, char ret_address[WP_ADDRESS_SIZ
     }
 }
 
-/* The head borrows from `header` and `address`. Returns false if the header is malformed. */
-static bool head_of(const struct wp_machine *machine, const Wp__Header *header, char address[WP_ADDRESS_SIZE],
-    struct wp_page_head *ret_head)
+static bool is_from_system(const Wp__Header *header)
+{
+    return header->sealing != WP__SEALING__DEVICE && !header->from_person;
+}
+
+static bool is_traced_anyway(const struct wp_machine *machine, const Wp__Header *header)
+{
+    return header->lane == WP__LANE__STAT || (header->alert.len && machine->level >= 3) ||
+           wp_trace_lane_shown(machine, header->lane);
+}
+
+/* Whether the cluster follows a message below STAT until a device has it. All shards of a team must agree on
+ * that, or have no trace of it. */
+static bool is_followed(const struct wp_machine *machine, const Wp__Header *header)
+{
+    if (machine->level < 4 || header->quiet ||
+        (!is_from_system(header) && header->lane != WP__LANE__URGENT)) {
+        return false;
+    }
+    if (header->sealing != WP__SEALING__PLAIN) {
+        return true; /* It is for people. */
+    }
+    if (header->to_team) {
+        const struct wp_team *team = wp_machine_team(machine, wp_text_slice(header->recipient));
+        if (team && team->member_count == 0) {
+            return true;
+        }
+    }
+    return (header->to_team || header->team[0]) && is_traced_anyway(machine, header);
+}
+
+static bool is_to_self(const Wp__Header *header)
+{
+    return !header->to_team && !header->to_role && strcmp(header->recipient, header->sender) == 0;
+}
+
+bool wp_stat_passes_on(const struct wp_machine *machine, const Wp__Header *header, int refusal)
+{
+    if (machine->level < 4 || header->team[0] || wp_header_recalls(machine->level, header)) {
+        return false;
+    }
+    if (header->refusal) {
+        return is_from_system(header);
+    }
+    if (is_to_self(header) || (refusal != WP_E_UNKNOWN_RECIPIENT && refusal != WP_E_NO_DEVICE &&
+                                  refusal != WP_E_REASSIGNED && refusal != WP_E_MAILBOX_FULL)) {
+        return false;
+    }
+    if (!is_from_system(header)) { /* A team that a person cannot find may be a group of others. */
+        return header->lane == WP__LANE__STAT && !header->to_team;
+    }
+    return header->lane == WP__LANE__STAT || header->to_team || header->to_role ||
+           !wp_machine_is_integration(machine, header->recipient);
+}
+
+/* Whether the refusal means that the address is not the one that the sender meant, or is barred to it. */
+static bool is_unrouted(const struct wp_machine *machine, const Wp__Header *header, int refusal)
+{
+    if (header->refusal || refusal == WP_E_REASSIGNED) {
+        return true;
+    }
+    if (refusal != WP_E_UNKNOWN_RECIPIENT) {
+        return false;
+    }
+    const struct wp_mailbox *mailbox = wp_machine_user(machine, wp_text_slice(header->recipient));
+    return header->to_team || header->to_role || !mailbox || !mailbox->deactivated_ms;
+}
+
+/* The head borrows from `header` and `address`. `refusal` is the submit's, or WP_OK. Returns false if the
+ * header is malformed. */
+static bool head_of(const struct wp_machine *machine, const Wp__Header *header, int refusal,
+    char address[WP_ADDRESS_SIZE], struct wp_page_head *ret_head)
 {
     address_of(header, address);
     if (header->message_id.len != WP_UUID_SIZE || (uint32_t)header->lane >= WP_LANE_COUNT ||
         !wp_address_valid(header->sender) || !wp_address_well_formed(address)) {
         return false;
     }
-    const struct wp_page_rules *rules =
-        wp_page_rules_choose(machine->level, header->lane == WP__LANE__STAT || header->to_role);
+    bool passes_on = refusal && wp_stat_passes_on(machine, header, refusal);
+    bool is_page =
+        header->lane == WP__LANE__STAT || header->to_role || passes_on || is_followed(machine, header);
+    const struct wp_page_rules *rules = wp_page_rules_choose(machine->level, is_page);
     *ret_head = (struct wp_page_head){.sender = header->sender,
         .address = address,
         .rules = rules,
         .lane = header->lane,
         .resendable = rules->follows_people && header->sealing == WP__SEALING__DEVICE};
+    if (rules->goes_onward) {
+        ret_head->from_system = is_from_system(header);
+        ret_head->skips_fallback = header->skips_fallback;
+        ret_head->is_unrouted = passes_on && is_unrouted(machine, header, refusal);
+    }
     memcpy(ret_head->id, header->message_id.data, WP_UUID_SIZE);
     return true;
 }
@@ -54,12 +133,10 @@ static bool is_traced(const struct wp_machine *machine, const Wp__Header *header
     if (header->to_role) {
         return true;
     }
-    bool always = header->lane == WP__LANE__STAT || (header->alert.len && machine->level >= 3);
-    if (machine->level < 2 || !(always || wp_trace_lane_shown(machine, header->lane))) {
+    if (machine->level < 2 || !(is_traced_anyway(machine, header) || is_followed(machine, header))) {
         return false;
     }
-    bool to_self = !header->to_team && strcmp(header->recipient, header->sender) == 0;
-    return !to_self && !wp_header_recalls(machine->level, header);
+    return !is_to_self(header) && !wp_header_recalls(machine->level, header);
 }
 
 /* Marks the head as a resend if the message that it names was meant for the same person. */
@@ -83,12 +160,12 @@ static void resend_mark(const struct wp_machine *machine, const Wp__Header *head
 }
 
 /* Gives the event to the message's page, if it is traced. A new page is dated `time_ms`. */
-static int submit_apply(
-    struct wp_machine *machine, const Wp__Header *header, uint64_t time_ms, const struct wp_page_event *event)
+static int submit_apply(struct wp_machine *machine, const Wp__Header *header, int refusal, uint64_t time_ms,
+    const struct wp_page_event *event)
 {
     char address[WP_ADDRESS_SIZE];
     struct wp_page_head head;
-    if (!head_of(machine, header, address, &head)) {
+    if (!head_of(machine, header, refusal, address, &head)) {
         return WP_OK;
     }
     head.time_ms = time_ms;
@@ -100,12 +177,20 @@ static int submit_apply(
 
 int wp_stat_rejected(struct wp_machine *machine, const Wp__Header *header, int refusal)
 {
+    bool passes_on = wp_stat_passes_on(machine, header, refusal);
     /* After these two, it is encrypted again and resubmitted at once. */
-    if (refusal == WP_E_STALE_DEVICES || refusal == WP_E_NOT_SEALED || !is_traced(machine, header)) {
+    bool returns = refusal == WP_E_STALE_DEVICES || refusal == WP_E_NOT_SEALED;
+    if (!passes_on && (returns || !is_traced(machine, header))) {
         return WP_OK;
     }
     const struct wp_page_event event = {WP_ON_REJECTED, .rejected.error = refusal};
-    return submit_apply(machine, header, machine->time_ms, &event);
+    return submit_apply(machine, header, refusal, machine->time_ms, &event);
+}
+
+static struct wp_page_event accepted_event(const Wp__Header *header, uint64_t accepted_ms)
+{
+    return (struct wp_page_event){WP_ON_ACCEPTED,
+        .accepted = {.time_ms = accepted_ms, .choices = header->onward, .choice_count = header->n_onward}};
 }
 
 int wp_stat_accepted(
@@ -115,20 +200,30 @@ int wp_stat_accepted(
         return WP_OK;
     }
     char name[WP_ADDRESS_SIZE];
-    struct wp_page_event event = {WP_ON_ACCEPTED, .accepted = {.time_ms = accepted_ms}};
+    struct wp_page_event event = accepted_event(header, accepted_ms);
     if (person.size > 0) {
         snprintf(name, sizeof name, "%.*s", (int)person.size, (const char *)person.data);
         event.accepted.person = name;
     }
-    return submit_apply(machine, header, accepted_ms, &event);
+    return submit_apply(machine, header, WP_OK, accepted_ms, &event);
+}
+
+int wp_stat_pass_on(struct wp_machine *machine, const Wp__Header *header, int refusal,
+    struct wp_slice envelope, struct wp_slice parts)
+{
+    const struct wp_page_event event = accepted_event(header, machine->time_ms);
+    WP_TRY(submit_apply(machine, header, refusal, machine->time_ms, &event));
+    return wp_stat_hold(machine, header, envelope, parts);
 }
 
 bool wp_stat_started(const struct wp_machine *machine, const Wp__Header *header)
 {
+    char address[WP_ADDRESS_SIZE];
+    address_of(header, address);
     for (const struct wp_trace *trace = wp_trace_newest(machine, header->message_id.data); trace;
         trace = trace->same_id) {
         if (trace->page.timer.started_ms && strcmp(trace->page.head.sender, header->sender) == 0 &&
-            strcmp(trace->address, header->recipient) == 0) {
+            strcmp(trace->address, address) == 0) {
             return true;
         }
     }
@@ -154,7 +249,7 @@ int wp_stat_hold(
 {
     char address[WP_ADDRESS_SIZE];
     struct wp_page_head head;
-    if ((parts.size == 0 && !header->to_role) || !head_of(machine, header, address, &head)) {
+    if ((parts.size == 0 && !header->to_role) || !head_of(machine, header, WP_OK, address, &head)) {
         return WP_OK;
     }
     struct wp_trace *trace = wp_trace_find(machine, &head);
@@ -238,6 +333,12 @@ int wp_machine_signal_apply(struct wp_machine *machine, struct wp_slice packed)
     }
     if (signal->alert) {
         return wp_alert_signal_take(machine, signal);
+    }
+    if (signal->fallback && machine->level >= 4) {
+        return wp_fallback_store(machine, signal->fallback);
+    }
+    if (signal->flood) {
+        return wp_flood_add(machine, signal->flood->sender, signal->flood->merged);
     }
     struct wp_page_head head;
     struct wp_page_event event;

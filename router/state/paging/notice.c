@@ -53,7 +53,7 @@ static void property_add(struct own_message *message, const char *name, const ch
     message->properties[message->property_count++][1] = value;
 }
 
-static void id_make(
+void wp_notice_id_make(
     const struct wp_machine *machine, struct wp_slice basis, uint64_t seed, uint8_t ret_id[WP_UUID_SIZE])
 {
     XXH128_canonical_t random;
@@ -100,6 +100,15 @@ static uint8_t *message_pack(
     return packed;
 }
 
+/* A page that the gateway could not route has its sender as its address. */
+static const char *addressee_describe(const struct wp_page_head *head)
+{
+    if (head->is_unrouted && strcmp(head->address, head->sender) == 0) {
+        return "an unknown recipient";
+    }
+    return head->address;
+}
+
 static void notice_describe(
     const struct wp_page *page, enum wp_notice_reason reason, struct own_message *message)
 {
@@ -113,7 +122,25 @@ static void notice_describe(
         snprintf(message->text, sizeof message->text,
             "Automatic notice: a STAT message from %s to %s, sent at %s, has not been acknowledged. %s Call "
             "%s.",
-            head->sender, head->address, clock, reasons[reason].sentence, head->sender);
+            head->sender, addressee_describe(head), clock, reasons[reason].sentence, head->sender);
+    } else if (head->merged) {
+        const char *noun = "pages";
+        if (head->merged == 1) {
+            noun = "page";
+        }
+        property_add(message, "wp-notice", "flood");
+        snprintf(message->text, sizeof message->text,
+            "Automatic notice: %" PRIu32
+            " %s from %s, up to %s, reached nobody and could not be passed on. Ask "
+            "those who run %s what it sent.",
+            head->merged, noun, head->sender, clock, head->sender);
+    } else if (reason == WP_NOTICE_OVERDUE) {
+        property_add(message, "wp-notice", "unreached");
+        snprintf(message->text, sizeof message->text,
+            "Automatic notice: a page from %s to %s, sent at %s, has reached nobody. Its text cannot be "
+            "shown "
+            "on this device. Ask those who run %s what it said.",
+            head->sender, addressee_describe(head), clock, head->sender);
     } else {
         property_add(message, "wp-notice", "message");
         snprintf(message->text, sizeof message->text,
@@ -149,7 +176,7 @@ static uint8_t *notice_pack(struct wp_machine *machine, const struct wp_trace *t
             property_add(&message, "wp-notice-role", addressee);
         }
     }
-    id_make(machine, wp_slice(head->id, WP_UUID_SIZE), seed, message.id);
+    wp_notice_id_make(machine, wp_slice(head->id, WP_UUID_SIZE), seed, message.id);
     return message_pack(machine, &message, room, ret_size);
 }
 
@@ -219,6 +246,9 @@ int wp_notice_open(struct wp_machine *machine, struct wp_trace *trace, enum wp_n
     /* For a role's holder it is the message itself, and waits as long as that would. */
     if (release.count > 0 && reason == WP_NOTICE_ROLE) {
         row.expires_ms = trace->held->expires_ms;
+    }
+    if (row.expires_ms <= machine->time_ms) { /* The page has outlived its time to live. */
+        row.expires_ms = machine->time_ms + WP_NOTICE_LIFE_MS;
     }
     row.size = (uint32_t)size;
     memcpy(row.id, trace->page.head.id, WP_UUID_SIZE);
@@ -383,7 +413,7 @@ int wp_notice_holding(struct wp_machine *machine, const Wp__RecordHolding *holdi
     snprintf(until, sizeof until, "%" PRIu64, holding->holder->until_ms);
     struct own_message message = {.to = mailbox->user};
     holding_describe(machine, holding, until, &message);
-    id_make(machine, wp_text_slice(message.text), mailbox->lanes[message.lane].tail, message.id);
+    wp_notice_id_make(machine, wp_text_slice(message.text), mailbox->lanes[message.lane].tail, message.id);
     bool replaces = machine->level >= 4;
     if (replaces) {
         role_tag(holding->role, message.id);

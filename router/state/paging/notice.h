@@ -1,4 +1,4 @@
-/* The cluster's own messages. A notice stands in for the text of a STAT or of a message to a role: who wrote
+/* The cluster's own messages. A notice stands in for the text of a page: who wrote
  * to whom, and when. It carries the encrypted text along for the devices that have a held key part. These are
  * for apply. An int result is WP_OK or WP_E_NOMEM. */
 #ifndef WP_ROUTER_STATE_PAGING_NOTICE_H
@@ -35,5 +35,9 @@ void wp_notice_close(struct wp_machine *machine, const struct wp_notice *notice)
 int wp_notice_holding(struct wp_machine *machine, const Wp__RecordHolding *holding, uint64_t expires_ms);
 /* When that waiting notice expires; 0 if there is none. */
 uint64_t wp_notice_holding_expiry_ms(const struct wp_machine *machine, const Wp__RecordHolding *holding);
+
+/* Makes an id of the present time, which is the same on every replica. */
+void wp_notice_id_make(
+    const struct wp_machine *machine, struct wp_slice basis, uint64_t seed, uint8_t ret_id[WP_UUID_SIZE]);
 
 #endif

@@ -42,6 +42,7 @@ struct wp_traces {
     struct wp_page_effects effects; /* Of the events under way, the innermost last. */
     uint64_t records;
     LIST_HEAD(, wp_held_text) held;
+    LIST_HEAD(, wp_held_text) held_ended; /* Those of them whose pages have ended during this entry. */
     uint64_t held_bytes;
     uint64_t held_due_ms;    /* A lower bound of their expiry; not replicated. */
     uint64_t released_bytes; /* By the entry being applied. */
@@ -54,6 +55,12 @@ struct wp_alerts {
     struct wp_names by_key;
     TAILQ_HEAD(wp_alert_list, wp_alert_key) open, ended; /* The least recently changed first. */
     uint64_t last_number;
+};
+
+/* The integrations whose pages have lately reached nobody (flood.c). */
+struct wp_floods {
+    struct wp_flood *items;
+    uint32_t count, capacity;
 };
 
 struct wp_cover {
@@ -142,10 +149,20 @@ struct wp_team;
 
 /* A submit was refused. */
 int wp_stat_rejected(struct wp_machine *machine, const Wp__Header *header, int refusal);
+/* Whether a submit with this refusal is to reach a person all the same, from feature level 4. */
+bool wp_stat_passes_on(const struct wp_machine *machine, const Wp__Header *header, int refusal);
+/* Follows wp_stat_rejected, and starts the page without a recipient. The rest is as for wp_stat_hold. */
+int wp_stat_pass_on(struct wp_machine *machine, const Wp__Header *header, int refusal,
+    struct wp_slice envelope, struct wp_slice parts);
+/* So many of an integration's pages have reached nobody, and are not passed on. A person gets a notice with
+ * their number. It does nothing below feature level 4. */
+int wp_flood_add(struct wp_machine *machine, const char *sender, uint32_t count);
+/* The alias "*", which is this shard's, has a new target; empty: none. */
+int wp_fallback_changed(struct wp_machine *machine, const char *target, uint64_t named_ms);
 /* The message is accepted, and `person` is one of its recipients. Empty: they follow, or live elsewhere. */
 int wp_stat_accepted(
     struct wp_machine *machine, const Wp__Header *header, uint64_t accepted_ms, struct wp_slice person);
-/* Whether the message has begun to escalate for its one recipient. */
+/* Whether the message has begun to escalate. */
 bool wp_stat_started(const struct wp_machine *machine, const Wp__Header *header);
 /* After wp_stat_accepted, if the message has an alert key: it replaces the page before it. */
 int wp_alert_accepted(struct wp_machine *machine, const Wp__Header *header);

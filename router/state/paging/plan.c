@@ -1,5 +1,5 @@
 /* A shard's part of the plan: who may get a message, so that its sender can encrypt the key for them ahead.
- * It must name everybody whom router/page/escalation.c can choose. */
+ * It must name everybody whom router/page/successor.c can choose. */
 #include "base/error.h"
 #include "router/state/machine_inner.h"
 #include "router/state/roles.h"
@@ -56,23 +56,28 @@ static void members_add(const struct wp_machine *machine, const char *name, Wp__
     }
 }
 
-static void step_plan(const struct wp_machine *machine, const char *address, Wp__Plan *plan)
+static void step_plan(const struct wp_machine *machine, const Wp__PlanAsk *ask, Wp__Plan *plan)
 {
+    const char *address = ask->address;
     struct wp_address to = wp_address_parse(address);
     if (to.kind == WP_ADDRESS_TEAM) {
         members_add(machine, to.name, plan);
     } else if (to.kind == WP_ADDRESS_USER && wp_machine_user_active(machine, address)) {
         plan->people[plan->n_people++] = wp_lend_text(address);
     }
-    plan->cover = wp_lend_text(wp_cover_in_effect(wp_machine_covers(machine, address))->address);
+    if (!ask->below_stat) {
+        plan->cover = wp_lend_text(wp_cover_in_effect(wp_machine_covers(machine, address))->address);
+    }
 }
 
 static void chain_plan(
-    const struct wp_machine *machine, const char *address, const struct wp_rota *rota, Wp__Plan *plan)
+    const struct wp_machine *machine, const Wp__PlanAsk *ask, const struct wp_rota *rota, Wp__Plan *plan)
 {
-    const struct wp_covers *own = wp_machine_covers(machine, address);
-    name_add(plan->next, &plan->n_next, WP_ROLE_STEPS_MAX, own->chosen.address);
-    name_add(plan->next, &plan->n_next, WP_ROLE_STEPS_MAX, own->standing.address);
+    const struct wp_covers *own = wp_machine_covers(machine, ask->address);
+    if (!ask->below_stat) {
+        name_add(plan->next, &plan->n_next, WP_ROLE_STEPS_MAX, own->chosen.address);
+        name_add(plan->next, &plan->n_next, WP_ROLE_STEPS_MAX, own->standing.address);
+    }
     for (size_t i = 0; rota && i < rota->role->n_steps; i++) {
         const Wp__RoleEntry *step = rota->role->steps[i];
         if (!step->left) {
@@ -80,6 +85,7 @@ static void chain_plan(
         }
     }
     plan->last_resort = wp_lend_text(machine->limits.default_cover);
+    plan->fallback = wp_lend_text(machine->fallback.address);
 }
 
 int wp_machine_plan(
@@ -107,9 +113,9 @@ int wp_machine_plan(
         holders_add(machine, rota, now_ms, plan);
     }
     if (ask->step) {
-        step_plan(machine, ask->address, plan);
+        step_plan(machine, ask, plan);
     } else {
-        chain_plan(machine, ask->address, rota, plan);
+        chain_plan(machine, ask, rota, plan);
     }
     return WP_OK;
 }

@@ -11,6 +11,7 @@
 #include "router/state/machine_inner.h"
 #include "router/state/paging/apply.h"
 #include "router/state/paging/cover.h"
+#include "router/state/paging/flood.h"
 #include "router/state/paging/held.h"
 
 #define CLUSTER_RECORDS_MAX 1000000U
@@ -21,10 +22,27 @@
 #define IDLE_TRIM_MS 60000U /* Any entry removes old traces; an idle shard gets one this much later. */
 
 /* What removing a trace would cost, lowest first. */
-enum loss { LOSS_REFUSAL, LOSS_HISTORY, LOSS_ACKNOWLEDGEMENT, LOSS_DEADLINE };
+enum loss {
+    LOSS_REFUSAL,
+    LOSS_UNSEEN_HISTORY,
+    LOSS_HISTORY,
+    LOSS_DELIVERY,
+    LOSS_ACKNOWLEDGEMENT,
+    LOSS_DEADLINE
+};
 
 static enum loss loss_of(const struct wp_machine *machine, const struct wp_page *page)
 {
+    if (wp_page_awaits_delivery(page) && wp_page_needs_taker(page)) {
+        return LOSS_DELIVERY;
+    }
+    if (wp_page_has(page, WP_STEP_MERGED) && wp_page_has(page, WP_STEP_REJECTED)) {
+        return LOSS_REFUSAL;
+    }
+    if (wp_page_awaits_delivery(page) && !page->target->has_holder && !wp_page_has(page, WP_STEP_ALERT) &&
+        !wp_page_has(page, WP_STEP_VACANT) && !wp_trace_lane_shown(machine, page->head.lane)) {
+        return LOSS_UNSEEN_HISTORY;
+    }
     if (wp_page_open(page->state) && page->timer.escalate_ms) {
         return LOSS_DEADLINE;
     }
@@ -86,6 +104,7 @@ bool wp_machine_stat_due(struct wp_machine *machine, uint64_t now_ms)
     struct wp_traces *traces = &machine->traces;
     return pages_due(traces, now_ms) || (machine->roles.count > 0 && machine->roles_due_ms <= now_ms) ||
            (traces->held_bytes > 0 && traces->held_due_ms <= now_ms) || wp_covers_due(machine, now_ms) ||
+           wp_flood_due(machine, now_ms) ||
            (now_ms > IDLE_TRIM_MS && aged_by(machine, now_ms - IDLE_TRIM_MS));
 }
 
@@ -105,8 +124,8 @@ static int aged_remove(struct wp_machine *machine)
             break;
         }
         const struct wp_page *page = &trace->page;
-        bool had_no_deadline =
-            page->head.rules->kept_until_answered && page->timer.started_ms && wp_page_open(page->state);
+        bool had_no_deadline = page->head.rules->kept_until_answered && page->timer.started_ms &&
+                               wp_page_open(page->state) && !wp_page_awaits_delivery(page);
         WP_TRY(trace_evict(machine, trace, had_no_deadline));
     }
     return WP_OK;
@@ -126,7 +145,7 @@ static int room_make(struct wp_machine *machine)
             trace = next) {
             next = TAILQ_NEXT(trace, all);
             if (loss_of(machine, &trace->page) == loss) {
-                WP_TRY(trace_evict(machine, trace, loss > LOSS_HISTORY));
+                WP_TRY(trace_evict(machine, trace, loss > LOSS_DELIVERY));
             }
         }
     }

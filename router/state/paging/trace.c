@@ -247,9 +247,7 @@ static void indexes_update(struct wp_traces *traces, struct wp_trace *trace, str
     if (before.pinned && !now.pinned) {
         traces->pinned = NULL;
     }
-    if (trace->held && !wp_page_open(trace->page.state)) {
-        traces->held_due_ms = 0;
-    }
+    wp_held_review(traces, trace);
     if (now.active) {
         uint64_t due_ms = wp_page_due_ms(&trace->page);
         traces->due_ms = MIN(traces->due_ms, due_ms);

@@ -6,6 +6,7 @@
 #include "base/assert.h"
 #include "base/error.h"
 #include "router/state/outbox.h"
+#include "router/state/paging/flood.h"
 #include "router/state/paging/held.h"
 #include "router/state/paging/notice.h"
 #include "router/state/roles.h"
@@ -160,6 +161,12 @@ static bool is_queued(void *context, const char *person)
     return false;
 }
 
+static bool is_flooded(void *context, const char *sender)
+{
+    const struct wp_paging_view *view = context;
+    return wp_flood_is_on(view->machine, sender);
+}
+
 struct wp_page_world wp_paging_world(struct wp_paging_view *view)
 {
     static const struct wp_page_view answers = {.shard_of = shard_of,
@@ -168,13 +175,17 @@ struct wp_page_world wp_paging_world(struct wp_paging_view *view)
         .role = role_find,
         .covers = covers_find,
         .has_key_part = has_key_part,
-        .is_queued = is_queued};
+        .is_queued = is_queued,
+        .is_flooded = is_flooded};
     struct wp_machine *machine = view->machine;
     return (struct wp_page_world){.now_ms = machine->time_ms,
         .shard = machine->shard,
         .shard_count = machine->outbox.peer_count,
         .deadline_s = machine->limits.stat_deadline_s,
         .last_resort = machine->limits.default_cover,
+        .fallback = nominee_of(&machine->fallback),
+        .urgent_deadline_s = machine->limits.urgent_deadline_s,
+        .ring_ms = machine->limits.stat_ring_hours * UINT64_C(3600000),
         .names = &machine->intern,
         .view = &answers,
         .context = view};

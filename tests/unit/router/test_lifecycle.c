@@ -39,7 +39,7 @@ static void the_manual_has_the_same_table(void **state)
         [WP_WHEN_CHAIN_END] = "no cover is left",
         [WP_WHEN_EVICTION] = "a full shard drops its trace",
         [WP_WHEN_DELIVERY] = "a delivery counts",
-        [WP_WHEN_QUEUED] = "it is queued for a person",
+        [WP_WHEN_QUEUED] = "it reaches a person",
         [WP_WHEN_COVER_ANSWER] = "a cover acknowledges",
         [WP_WHEN_RECIPIENT_ANSWER] = "a recipient acknowledges",
         [WP_WHEN_CLOSE] = "an operator closes it",

@@ -1,0 +1,146 @@
+/* The path of a page: its covers or its role's steps, the sender's further choices, the fallback, and the
+ * last resort.
+ *
+ * 1. No address is chosen twice, and the page never goes back along the path.
+ * 2. A STAT that reached somebody, or whose deadline passed, skips the choices and the fallback, because they
+ *    would only delay the last resort.
+ * 3. The fallback stands in for a last resort that is missing, or where nobody can answer.
+ * 4. A load test wakes no real person. */
+#include "router/page/successor.h"
+
+#include <string.h>
+
+#include "base/bug.h"
+#include "proto/cover.h"
+
+#define NAMED_ROUNDS_MAX 15U /* Skipped covers included. */
+
+static const struct wp_page_successor nobody = {{NULL, 0}, WP_COVER_NAMED};
+
+static bool is_untried(const struct wp_page *page, const char *cover)
+{
+    return cover && cover[0] && strcmp(cover, page->head.address) != 0 &&
+           !wp_page_chain_has_tried(&page->chain, cover);
+}
+
+static struct wp_page_successor first_untried(
+    const struct wp_page *page, const struct wp_page_nominee *nominees, size_t count, enum wp_cover_kind kind)
+{
+    for (size_t i = 0; i < count; i++) {
+        if (is_untried(page, nominees[i].address)) {
+            return (struct wp_page_successor){nominees[i], kind};
+        }
+    }
+    return nobody;
+}
+
+static struct wp_page_successor planned_choose(const struct wp_page_chain *chain)
+{
+    uint32_t round = chain->cover_count;
+    if (WP_BUG_IS(ROLE_STEP_REPEATED) && round > 0) {
+        round--;
+    }
+    const struct wp_page_planned *planned = wp_page_chain_planned(chain, round);
+    if (!planned) {
+        return nobody;
+    }
+    return (struct wp_page_successor){planned->cover, WP_COVER_NAMED};
+}
+
+/* The next cover whom somebody has named. Only a STAT goes to the covers of a user or team. */
+static struct wp_page_successor named_choose(const struct wp_page_run *run)
+{
+    const struct wp_page *page = run->page;
+    const struct wp_page_chain *chain = &page->chain;
+    if (chain->stage != WP_COVER_NAMED || page->head.is_unrouted) {
+        return nobody;
+    }
+    if (page->target->has_holder) {
+        return planned_choose(chain);
+    }
+    if (!wp_page_is_stat(page) || chain->cover_count >= WP_COVER_STEPS_MAX + chain->skipped ||
+        chain->cover_count >= NAMED_ROUNDS_MAX) {
+        return nobody;
+    }
+    const struct wp_page_covers own = run->world->view->covers(run->world->context, page->head.address);
+    const struct wp_page_nominee candidates[] = {chain->next, own.chosen, own.standing};
+    return first_untried(page, candidates, sizeof candidates / sizeof candidates[0], WP_COVER_NAMED);
+}
+
+static struct wp_page_successor fallback_choose(const struct wp_page_run *run)
+{
+    if (!wp_page_goes_onward(run->page) || run->page->head.skips_fallback || WP_BUG_IS(FALLBACK_SKIPPED)) {
+        return nobody;
+    }
+    return first_untried(run->page, &run->world->fallback, 1, WP_COVER_FALLBACK);
+}
+
+static struct wp_page_successor onward_choose(const struct wp_page_run *run, enum wp_page_trigger trigger)
+{
+    const struct wp_page *page = run->page;
+    if (!wp_page_goes_onward(page) ||
+        (wp_page_is_stat(page) && (trigger != WP_WHEN_VACANCY || page->first_reached))) {
+        return nobody;
+    }
+    struct wp_page_successor choice =
+        first_untried(page, page->chain.choices, page->chain.choice_count, WP_COVER_CHOICE);
+    if (choice.nominee.address) {
+        return choice;
+    }
+    return fallback_choose(run);
+}
+
+static struct wp_page_successor last_resort_choose(const struct wp_page_run *run)
+{
+    const struct wp_page_nominee last_resort = {run->world->last_resort, run->world->now_ms};
+    if (WP_BUG_IS(LAST_RESORT_SKIPPED) && run->page->chain.cover_count > 0) {
+        return nobody;
+    }
+    return first_untried(run->page, &last_resort, 1, WP_COVER_LAST_RESORT);
+}
+
+/* A load test's users have a mark in their names, and a reserved cover. */
+static bool is_load_test(const struct wp_page *page, const char *cover)
+{
+    if (!page->head.rules->ends_with_last_resort || !cover || strcmp(cover, WP_COVER_LOAD_TEST) != 0) {
+        return false;
+    }
+    for (const char *dash = strchr(page->head.address, '-'); dash; dash = strchr(dash + 1, '-')) {
+        size_t digits = strspn(dash + 1, "0123456789abcdef");
+        if (digits == WP_LOAD_TEST_DIGITS && dash[1 + digits] == '-') {
+            return true;
+        }
+    }
+    return false;
+}
+
+bool wp_page_is_load_test(const struct wp_page_run *run)
+{
+    const struct wp_page *page = run->page;
+    if (wp_page_is_stat(page) || page->target->has_holder) {
+        return is_load_test(page, named_choose(run).nominee.address);
+    }
+    return is_load_test(
+        page, run->world->view->covers(run->world->context, page->head.address).standing.address);
+}
+
+struct wp_page_successor wp_page_successor_choose(const struct wp_page_run *run, enum wp_page_trigger trigger)
+{
+    struct wp_page_successor next = nobody;
+    if (trigger != WP_WHEN_EVICTION && run->page->state != WP_PAGE_UNANSWERED) {
+        if (wp_page_is_load_test(run)) {
+            return nobody;
+        }
+        next = named_choose(run);
+        if (!next.nominee.address) {
+            next = onward_choose(run, trigger);
+        }
+    }
+    if (!next.nominee.address) {
+        next = last_resort_choose(run);
+    }
+    if (!next.nominee.address && (!run->world->last_resort[0] || trigger == WP_WHEN_VACANCY)) {
+        next = fallback_choose(run);
+    }
+    return next;
+}

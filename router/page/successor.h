@@ -1,0 +1,18 @@
+/* Who gets a page next. router/state/paging/plan.c must name everybody whom this can choose. */
+#ifndef WP_ROUTER_PAGE_SUCCESSOR_H
+#define WP_ROUTER_PAGE_SUCCESSOR_H
+
+#include "router/page/run.h"
+
+struct wp_page_successor {
+    struct wp_page_nominee nominee; /* Its address is NULL if there is nobody. */
+    enum wp_cover_kind kind;
+};
+
+/* The address of the next round, at the home. `trigger` is what ends the present one. */
+struct wp_page_successor wp_page_successor_choose(
+    const struct wp_page_run *run, enum wp_page_trigger trigger);
+/* Whether the page belongs to a load test, and has come to the reserved cover that ends its path. */
+bool wp_page_is_load_test(const struct wp_page_run *run);
+
+#endif

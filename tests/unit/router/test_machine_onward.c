@@ -1,0 +1,559 @@
+/* Pages that reach nobody, on one shard and in fake time. The simulator covers several shards. */
+#include <stdlib.h>
+
+#include "proto/cover.h"
+#include "router/state/intake/intake.h"
+#include "router/state/tables/keys.h"
+#include "tests/unit/router/machine_steps.h"
+
+#define URGENT_MS UINT64_C(600000)
+#define NAMES(...) ((const char *const[]){__VA_ARGS__, NULL})
+
+static struct sender lab, ann;
+static uint8_t keys;
+static uint64_t heard_until;
+
+/* The next message, or the last. */
+static struct {
+    struct sender *from;
+    uint8_t id[WP_UUID_SIZE];
+    Wp__Lane lane;
+    uint64_t ttl_ms;
+    size_t body_size;
+    const char *choice;
+    bool skips_fallback;
+    int refusal;
+} page;
+
+static void person_add(const char *user)
+{
+    assert_int_equal(APPLY(user_add, user), WP_OK);
+    assert_int_equal(fixture_enrol_now(&f, user, "phone", ++keys)->error, WP_OK);
+    phone_ready(user, true);
+}
+
+static void team_add(const char *team, const char *const *members)
+{
+    size_t count = 0;
+    while (members[count]) {
+        count++;
+    }
+    assert_int_equal(APPLY(team_add, team), WP_OK);
+    assert_int_equal(APPLY(team_open, team, true), WP_OK);
+    assert_true(count == 0 || APPLY(members_add, team, members, count) == WP_OK);
+}
+
+static void fallback_set(const char *target)
+{
+    Wp__Alias alias = WP__ALIAS__INIT, *list = &alias;
+    Wp__CommandAliases command = WP__COMMAND_ALIASES__INIT;
+    alias.alias = wp_lend_text("*");
+    alias.target = wp_lend_text(target);
+    command.changes = &list;
+    command.n_changes = 1;
+    assert_int_equal(apply(WP_COMMAND_ALIASES, &command.base), WP_OK);
+}
+
+static size_t part_add(const char *user, Wp__KeyPart **list, size_t count)
+{
+    static Wp__KeyPart parts[8];
+    static char devices[8][32];
+    if (!mailbox(user) || mailbox(user)->device_count == 0 || !newest_phone(user)->enrolled) {
+        return count;
+    }
+    wp__key_part__init(list[count] = &parts[count]);
+    snprintf(devices[count], sizeof devices[count], "%s/phone", user);
+    parts[count].device = devices[count];
+    parts[count].key_id = newest_phone(user)->enrolled->key_id;
+    return count + 1;
+}
+
+/* Submits `page` as its gateway or device would, with held parts for all who may get it. With `team`, it is
+ * one member's copy. */
+static int submit(const char *address, const char *team)
+{
+    static uint8_t packed[1U << 20], body[1U << 19];
+    struct wp_address to = wp_address_parse(address);
+    Wp__KeyPart *list[8];
+    Wp__HeldParts held = WP__HELD_PARTS__INIT;
+    Wp__Header header = WP__HEADER__INIT;
+    Wp__Envelope envelope = WP__ENVELOPE__INIT;
+    Wp__Choice choice = WP__CHOICE__INIT, *choices = &choice;
+    header.version = 1;
+    header.message_id = wp_lend_bytes(page.id, WP_UUID_SIZE);
+    header.sender = wp_lend_text(page.from->user);
+    header.sender_device = wp_lend_text(page.from->device);
+    header.recipient = wp_lend_text(to.name);
+    header.to_team = to.kind == WP_ADDRESS_TEAM;
+    header.to_role = to.kind == WP_ADDRESS_ROLE;
+    header.team = wp_lend_text(team);
+    header.lane = page.lane;
+    header.ttl_ms = page.ttl_ms;
+    header.sealing = WP__SEALING__GATEWAY;
+    if (page.from == &ann) {
+        header.sealing = WP__SEALING__DEVICE;
+    }
+    header.skips_fallback = page.skips_fallback;
+    header.refusal = page.refusal;
+    if (page.choice) {
+        choice.address = wp_lend_text(page.choice);
+        header.onward = &choices;
+        header.n_onward = 1;
+    }
+    envelope.header = &header;
+    envelope.body = wp_lend_bytes(body, page.body_size);
+    envelope.key_parts = list;
+    if (to.kind == WP_ADDRESS_USER) {
+        envelope.n_key_parts = part_add(address, list, 0);
+    }
+    size_t count = envelope.n_key_parts;
+    for (const char *const *name = NAMES("bob", "cem", "sue", "desk"); *name; name++) {
+        count = part_add(*name, list, count);
+    }
+    held.parts = list + envelope.n_key_parts;
+    held.n_parts = count - envelope.n_key_parts;
+    envelope.held = &held;
+    return APPLY(submit_raw, page.from, wp_slice(packed, wp__envelope__pack(&envelope, packed)));
+}
+
+static int send_to(const char *address)
+{
+    fixture_id(&f, f.time_ms, page.id);
+    return submit(address, "");
+}
+
+static Wp__Envelope *envelope_at(const char *user, Wp__Lane lane, uint32_t index)
+{
+    const struct wp_row *row = wp_lane_row(&mailbox(user)->lanes[lane], index);
+    struct wp_buffer value = WP_BUFFER_INIT;
+    struct wp_key key;
+    Wp__RecordMessage *record;
+    Wp__Envelope *envelope;
+    wp_key_position(&key, FIXTURE_SHARD, WP_KEY_MESSAGE, mailbox(user)->number, (uint8_t)lane, row->sequence);
+    if (row->body) {
+        wp_key_mailbox(&key, FIXTURE_SHARD, WP_KEY_BODY, row->body);
+    }
+    assert_int_equal(wp_state_get(f.store, wp_key_slice(&key), &value), WP_OK);
+    assert_int_equal(wp_schema_decode(&wp__record_message__descriptor, wp_slice(value.data, value.size),
+                         &f.arena, (ProtobufCMessage **)&record),
+        WP_OK);
+    assert_int_equal(
+        wp_schema_decode(&wp__envelope__descriptor, wp_slice(record->envelope.data, record->envelope.len),
+            &f.arena, (ProtobufCMessage **)&envelope),
+        WP_OK);
+    wp_buffer_free(&value);
+    return envelope;
+}
+
+static uint32_t queued(const char *user, Wp__Lane lane)
+{
+    return mailbox(user)->lanes[lane].count;
+}
+
+/* The newest thing that waits for the user in the page's lane. */
+static const char *got(const char *user)
+{
+    static char text[64];
+    if (queued(user, page.lane) == 0) {
+        return "nothing";
+    }
+    const Wp__Envelope *envelope = envelope_at(user, page.lane, queued(user, page.lane) - 1);
+    if (envelope->header->n_properties == 0) {
+        return "the message";
+    }
+    snprintf(text, sizeof text, "%s", envelope->header->properties[0]->value);
+    if (envelope->released.len && envelope->n_key_parts > 0) {
+        strcat(text, " with text");
+    }
+    return text;
+}
+
+static void deliver(const char *user)
+{
+    fixture_acknowledge_one(&f, mailbox(user)->number, newest_phone(user)->number, page.lane,
+        mailbox(user)->lanes[page.lane].tail);
+}
+
+/* Lets time pass. Returns the sender's receipts and notices since the last call. */
+static const char *after(uint64_t time_ms)
+{
+    pass(time_ms);
+    return receipts_take(page.from->user, &heard_until);
+}
+
+static void as_ann(Wp__Lane lane)
+{
+    page.from = &ann;
+    page.lane = lane;
+}
+
+static void restart_with(const char *last_resort)
+{
+    snprintf(f.limits.default_cover, sizeof f.limits.default_cover, "%s", last_resort);
+    fixture_restart(&f);
+}
+
+/* The laboratory sends routine pages. Sue is the fallback, and Desk the last resort. Nia has no phone. */
+static int set_up_at(uint32_t level)
+{
+    fixture_init(&f);
+    f.limits.urgent_deadline_s = URGENT_MS / 1000;
+    f.limits.stat_ring_hours = 12;
+    f.limits.mailbox_messages_max = 100;
+    f.limits.mailbox_bytes_max = 1U << 30;
+    f.limits.body_bytes_max = 1U << 20;
+    f.limits.stat_per_minute_max = 20;
+    paging_start(level);
+    keys = 0;
+    heard_until = 0;
+    for (const char *const *name = NAMES("ann", "bob", "cem", "sue", "desk"); *name; name++) {
+        person_add(*name);
+    }
+    assert_int_equal(APPLY(user_add, "nia"), WP_OK);
+    fixture_user(&f, "lab", 1);
+    fixture_attach_now(&f, "lab", "d1");
+    phone_subscribe("lab", true);
+    lab = (struct sender){"lab", "d1", newest_phone("lab")->epoch, 0};
+    ann = (struct sender){"ann", "phone", newest_phone("ann")->epoch, 0};
+    fallback_set("sue");
+    memset(&page, 0, sizeof page);
+    page.from = &lab;
+    page.body_size = 16;
+    return 0;
+}
+
+static int set_up(void **state)
+{
+    (void)state;
+    return set_up_at(4);
+}
+
+static int set_up_at_level_3(void **state)
+{
+    (void)state;
+    return set_up_at(3);
+}
+
+static int tear_down(void **state)
+{
+    (void)state;
+    fixture_fini(&f);
+    return 0;
+}
+
+static void a_delivered_page_goes_nowhere_else(void **state)
+{
+    (void)state;
+    page.lane = WP__LANE__URGENT;
+    assert_int_equal(send_to("bob"), WP_OK);
+    assert_string_equal(after(URGENT_MS - 1), "");
+    deliver("bob");
+    assert_int_equal(fixture_rows(&f, WP_KEY_HELD), 0);
+    assert_int_equal(APPLY(deactivate, "bob"), WP_OK);
+    assert_string_equal(after(DAY_MS), "DELIVERED bob");
+    assert_string_equal(got("sue"), "nothing");
+}
+
+static void a_refused_page_is_still_refused_and_reaches_the_fallback(void **state)
+{
+    static const struct {
+        const char *to;
+        int refusal;
+    } cases[] = {{"nobody", WP_E_UNKNOWN_RECIPIENT}, {"#nobody", WP_E_UNKNOWN_RECIPIENT},
+        {"%nobody", WP_E_UNKNOWN_RECIPIENT}, {"nia", WP_E_NO_DEVICE}, {"cem", WP_E_UNKNOWN_RECIPIENT},
+        {"bob", WP_E_MAILBOX_FULL}};
+    (void)state;
+    assert_int_equal(APPLY(deactivate, "cem"), WP_OK);
+    while (send_to("bob") == WP_OK) {
+    }
+    after(MINUTE_MS);
+    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+        uint32_t before = queued("sue", page.lane);
+        assert_int_equal(send_to(cases[i].to), cases[i].refusal);
+        assert_int_equal(submit(cases[i].to, ""), cases[i].refusal); /* A retry pages nobody again. */
+        assert_string_equal(after(0), "COVERED sue");
+        assert_int_equal(queued("sue", page.lane), before + 1);
+        assert_string_equal(got("sue"), "unreached with text");
+    }
+    assert_string_equal(got("desk"), "nothing");
+}
+
+static void what_the_gateway_refused_never_goes_to_its_address(void **state)
+{
+    (void)state;
+    cover_set("bob", "cem");
+    page.lane = WP__LANE__STAT;
+    page.refusal = WP_E_DENIED;
+    page.skips_fallback = true;
+    assert_int_equal(send_to("bob"), WP_E_DENIED);
+    assert_string_equal(after(0), "OVERDUE bob, COVERED desk");
+    assert_string_equal(got("desk"), "cover with text");
+    assert_true(queued("bob", page.lane) + queued("cem", page.lane) + queued("sue", page.lane) == 0);
+}
+
+static void a_leavers_page_takes_the_whole_path_with_one_final_receipt(void **state)
+{
+    (void)state;
+    page.choice = "cem";
+    assert_int_equal(send_to("bob"), WP_OK);
+    assert_int_equal(APPLY(deactivate, "bob"), WP_OK);
+    assert_string_equal(after(0), "REFUSED bob, COVERED cem");
+    assert_string_equal(got("cem"), "unreached with text");
+    assert_int_equal(APPLY(lock, "cem", "phone", true), WP_OK);
+    assert_string_equal(after(0), "COVERED sue");
+    assert_int_equal(APPLY(deactivate, "sue"), WP_OK);
+    assert_string_equal(after(0), "COVERED desk");
+    assert_string_equal(got("desk"), "unreached with text");
+    deliver("desk");
+    assert_string_equal(after(DAY_MS), "");
+    assert_int_equal(wp_trace_newest(f.machine, page.id)->page.state, WP_PAGE_ROUTED);
+}
+
+static void an_expired_page_and_one_for_a_replaced_phone_go_onward_with_their_text(void **state)
+{
+    (void)state;
+    page.ttl_ms = MINUTE_MS;
+    assert_int_equal(send_to("bob"), WP_OK);
+    pass(MINUTE_MS);
+    fixture_expire_now(&f, 10);
+    assert_string_equal(after(0), "EXPIRED bob, COVERED sue");
+    assert_string_equal(got("sue"), "unreached with text");
+
+    assert_int_equal(send_to("cem"), WP_OK);
+    assert_int_equal(APPLY(grant_replace, "cem", ++keys, "phone"), WP_OK);
+    assert_int_equal(APPLY(enrol, "cem", "phone", keys, keys, f.time_ms), WP_OK);
+    assert_string_equal(after(0), "REFUSED cem, COVERED sue");
+}
+
+static void a_team_goes_onward_only_if_no_member_has_a_phone(void **state)
+{
+    (void)state;
+    team_add("ward", NAMES("nia", "bob"));
+    fixture_id(&f, f.time_ms, page.id);
+    assert_int_equal(submit("nia", "ward"), WP_OK);
+    assert_int_equal(submit("bob", "ward"), WP_OK);
+    assert_string_equal(after(HOUR_MS), "REFUSED nia");
+    assert_int_equal(APPLY(lock, "bob", "phone", true), WP_OK);
+    assert_string_equal(after(0), "COVERED sue");
+
+    team_add("empty", NAMES(NULL));
+    assert_int_equal(send_to("#empty"), WP_OK);
+    assert_string_equal(after(0), "COVERED sue");
+    assert_string_equal(got("sue"), "unreached with text");
+}
+
+static void an_urgent_page_that_no_device_takes_is_reported(void **state)
+{
+    (void)state;
+    page.lane = WP__LANE__URGENT;
+    assert_int_equal(send_to("bob"), WP_OK);
+    assert_string_equal(after(URGENT_MS - 1), "");
+    assert_string_equal(after(1), "DELAYED bob, COVERED sue");
+    assert_string_equal(after(URGENT_MS), "COVERED desk");
+    assert_string_equal(after(URGENT_MS), "");
+    deliver("bob");
+    assert_string_equal(after(0), "DELIVERED bob");
+}
+
+static void a_persons_urgent_message_is_reported_only_to_that_person(void **state)
+{
+    (void)state;
+    as_ann(WP__LANE__URGENT);
+    assert_int_equal(send_to("bob"), WP_OK);
+    assert_int_equal(send_to("cem"), WP_OK);
+    deliver("cem");
+    assert_string_equal(after(URGENT_MS), "DELIVERED cem, DELAYED bob");
+    assert_int_equal(APPLY(deactivate, "bob"), WP_OK);
+    assert_int_equal(send_to("nia"), WP_E_NO_DEVICE);
+    assert_string_equal(after(DAY_MS), "REFUSED bob");
+    assert_true(queued("sue", page.lane) + queued("desk", page.lane) == 0);
+}
+
+static void a_persons_stat_to_somebody_without_a_device_goes_to_the_covers(void **state)
+{
+    (void)state;
+    cover_set("nia", "cem");
+    as_ann(WP__LANE__STAT);
+    assert_int_equal(send_to("nia"), WP_E_NO_DEVICE);
+    assert_string_equal(after(0), "OVERDUE nia, COVERED cem");
+    assert_string_equal(got("cem"), "cover with text");
+    assert_string_equal(after(DEADLINE_MS), "COVERED desk");
+}
+
+static void the_fallback_stands_in_for_the_last_resort(void **state)
+{
+    (void)state;
+    as_ann(WP__LANE__STAT);
+    assert_int_equal(send_to("bob"), WP_OK);
+    assert_string_equal(after(DEADLINE_MS), "OVERDUE bob, COVERED desk");
+    assert_int_equal(APPLY(deactivate, "desk"), WP_OK);
+    assert_string_equal(after(0), "COVERED sue");
+    assert_string_equal(after(DAY_MS), "");
+
+    restart_with("");
+    assert_int_equal(send_to("bob"), WP_OK);
+    assert_string_equal(after(DEADLINE_MS), "OVERDUE bob, COVERED sue");
+}
+
+static void a_stat_keeps_its_text_beyond_its_time_to_live(void **state)
+{
+    (void)state;
+    cover_set("bob", "cem");
+    as_ann(WP__LANE__STAT);
+    page.ttl_ms = 1000;
+    assert_int_equal(send_to("bob"), WP_OK);
+    deliver("bob");
+    after(DEADLINE_MS);
+    after(DEADLINE_MS);
+    assert_string_equal(got("cem"), "cover with text");
+    assert_string_equal(got("desk"), "cover with text");
+}
+
+static void routine_texts_never_displace_that_of_a_stat(void **state)
+{
+    (void)state;
+    page.lane = WP__LANE__STAT;
+    assert_int_equal(send_to("bob"), WP_OK);
+    const struct wp_trace *stat = wp_trace_newest(f.machine, page.id);
+    page.lane = WP__LANE__ROUTINE;
+    page.body_size = 1U << 19;
+    for (const char *const *name = NAMES("ann", "bob", "cem"); *name; name++) {
+        for (int i = 0; i < 90; i++) {
+            assert_int_equal(send_to(*name), WP_OK);
+        }
+    }
+    assert_in_range(fixture_rows(&f, WP_KEY_HELD), 200, 256);
+    assert_non_null(stat->held);
+}
+
+static void a_cover_whose_mailbox_is_full_does_not_hold_the_stat_back(void **state)
+{
+    (void)state;
+    page.lane = WP__LANE__STAT;
+    f.limits.stat_per_minute_max = f.limits.stat_deadline_s = 0;
+    fixture_restart(&f);
+    while (send_to("cem") == WP_OK) {
+    }
+    after(0);
+    team_add("ward", NAMES("bob"));
+    fixture_id(&f, f.time_ms, page.id);
+    assert_int_equal(submit("bob", "ward"), WP_OK);
+    assert_int_equal(APPLY(members_add, "ward", NAMES("cem"), 1), WP_OK);
+    assert_int_equal(APPLY(members_remove, "ward", NAMES("bob"), 1), WP_OK);
+    assert_string_equal(after(2000), "OVERDUE_TEAM ward, COVERED sue");
+}
+
+static const char *flood_text(void)
+{
+    const Wp__Envelope *notice = envelope_at("sue", WP__LANE__URGENT, queued("sue", WP__LANE__URGENT) - 1);
+    static char text[256];
+    snprintf(text, sizeof text, "%.*s", (int)notice->body.len, (const char *)notice->body.data);
+    return text;
+}
+
+static void a_flood_becomes_one_notice_with_a_count(void **state)
+{
+    (void)state;
+    for (int i = 0; i < 50; i++) {
+        assert_int_equal(send_to("bob"), WP_OK);
+    }
+    assert_int_equal(APPLY(deactivate, "bob"), WP_OK);
+    pass(0);
+    pass(5000);
+    assert_int_equal(queued("sue", WP__LANE__ROUTINE), 10);
+    assert_int_equal(queued("sue", WP__LANE__URGENT), 1);
+    assert_non_null(strstr(flood_text(), "40 pages from lab"));
+
+    assert_int_equal(send_to("bob"), WP_E_UNKNOWN_RECIPIENT);
+    pass(0);
+    pass(MINUTE_MS - 1);
+    assert_int_equal(queued("sue", WP__LANE__URGENT), 1);
+    pass(1);
+    assert_non_null(strstr(flood_text(), "1 page from lab"));
+    assert_int_equal(send_to("bob"), WP_E_UNKNOWN_RECIPIENT);
+    pass(0);
+    assert_int_equal(queued("sue", WP__LANE__ROUTINE), 11);
+    pass(2 * MINUTE_MS);
+    assert_int_equal(fixture_rows(&f, WP_KEY_FLOOD), 0);
+}
+
+static void stats_beyond_the_senders_limit_are_counted(void **state)
+{
+    (void)state;
+    page.lane = WP__LANE__STAT;
+    for (int i = 0; i < 23; i++) {
+        assert_int_equal(send_to("nobody"), WP_E_UNKNOWN_RECIPIENT);
+    }
+    pass(5000);
+    assert_int_equal(queued("sue", WP__LANE__STAT), 20);
+    assert_non_null(strstr(flood_text(), "3 pages from lab"));
+}
+
+static void an_old_overdue_stat_rings_for_no_new_member(void **state)
+{
+    (void)state;
+    team_add("ward", NAMES("bob"));
+    page.lane = WP__LANE__STAT;
+    fixture_id(&f, f.time_ms, page.id);
+    assert_int_equal(submit("bob", "ward"), WP_OK);
+    pass(12 * HOUR_MS - 1);
+    assert_int_equal(APPLY(members_add, "ward", NAMES("cem"), 1), WP_OK);
+    assert_int_equal(queued("cem", page.lane), 1);
+    pass(1);
+    assert_int_equal(APPLY(members_add, "ward", NAMES("ann"), 1), WP_OK);
+    assert_int_equal(queued("ann", page.lane), 0);
+    assert_int_equal(wp_machine_stat_totals(f.machine, f.time_ms).overdue, 1);
+}
+
+static void a_load_test_wakes_no_real_person(void **state)
+{
+    (void)state;
+    char user[32];
+    snprintf(user, sizeof user, "bench-%0*d-1", WP_LOAD_TEST_DIGITS, 0);
+    person_add(user);
+    cover_set(user, WP_COVER_LOAD_TEST);
+    page.lane = WP__LANE__URGENT;
+    assert_int_equal(send_to(user), WP_OK);
+    pass(URGENT_MS);
+    assert_true(queued("sue", page.lane) + queued("desk", page.lane) == 0);
+}
+
+static void an_upgrade_finds_the_fallback(void **state)
+{
+    (void)state;
+    assert_int_equal(send_to("nia"), WP_E_NO_DEVICE);
+    assert_string_equal(after(0), "");
+    assert_int_equal(APPLY(level, 4), WP_OK);
+    assert_int_equal(send_to("nia"), WP_E_NO_DEVICE);
+    assert_string_equal(after(0), "COVERED sue");
+    fallback_set("");
+    assert_int_equal(send_to("nia"), WP_E_NO_DEVICE);
+    assert_string_equal(after(0), "COVERED desk");
+}
+
+#define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        TEST(a_delivered_page_goes_nowhere_else),
+        TEST(a_refused_page_is_still_refused_and_reaches_the_fallback),
+        TEST(what_the_gateway_refused_never_goes_to_its_address),
+        TEST(a_leavers_page_takes_the_whole_path_with_one_final_receipt),
+        TEST(an_expired_page_and_one_for_a_replaced_phone_go_onward_with_their_text),
+        TEST(a_team_goes_onward_only_if_no_member_has_a_phone),
+        TEST(an_urgent_page_that_no_device_takes_is_reported),
+        TEST(a_persons_urgent_message_is_reported_only_to_that_person),
+        TEST(a_persons_stat_to_somebody_without_a_device_goes_to_the_covers),
+        TEST(the_fallback_stands_in_for_the_last_resort),
+        TEST(a_stat_keeps_its_text_beyond_its_time_to_live),
+        TEST(routine_texts_never_displace_that_of_a_stat),
+        TEST(a_cover_whose_mailbox_is_full_does_not_hold_the_stat_back),
+        TEST(a_flood_becomes_one_notice_with_a_count),
+        TEST(stats_beyond_the_senders_limit_are_counted),
+        TEST(an_old_overdue_stat_rings_for_no_new_member),
+        TEST(a_load_test_wakes_no_real_person),
+        cmocka_unit_test_setup_teardown(an_upgrade_finds_the_fallback, set_up_at_level_3, tear_down),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
