@@ -133,6 +133,7 @@
     X(SECOND_CLAIM_WINS, 172, "a second claim of a page wins")                                               \
     X(ALIAS_FOLLOWS_REUSED_NAME, 173, "an alias reaches the next holder of a name")                          \
     X(OTHER_CONTENT_IS_REPEAT, 174, "a key with other content counts as a repeat")                           \
+    X(LOST_PAGE_IS_REPEAT, 190, "the repeat of a lost page is not delivered")                                \
     X(REPEAT_PER_DEVICE_AT_SHARD, 175, "a shard recognises only one device's repeats")
 
 enum wp_seeded_bug {

@@ -115,7 +115,7 @@ int wp_machine_receipt_append(struct wp_machine *machine, const struct wp_ended 
 {
     int failure = wp_ledger_take(machine, ended);
     if (failure || ended->state == WP__RECEIPT_STATE__PAGE_ACCEPTED ||
-        ended->state == WP__RECEIPT_STATE__PAGE_READ) {
+        ended->state == WP__RECEIPT_STATE__PAGE_READ || ended->state == WP__RECEIPT_STATE__PAGE_LOST) {
         return failure;
     }
     struct wp_mailbox *mailbox = wp_machine_user(machine, ended->sender);

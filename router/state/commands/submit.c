@@ -83,6 +83,12 @@ static bool is_keyed(const struct wp_machine *machine, const Wp__Header *header)
     return header->keyed && machine->level >= 3;
 }
 
+/* The repeat of a lost page is no duplicate of it. No leader proposes one below feature level 4. */
+static uint64_t page_user(struct wp_slice user, const Wp__Header *header)
+{
+    return wp_names_hash(user) + header->lost_ms;
+}
+
 /* A page is a duplicate only at the same address, because its PUBACK names the address of that attempt.
  * Copies are told apart by copy_sender. */
 static uint64_t page_sender(uint64_t user, const Wp__Header *header)
@@ -221,7 +227,7 @@ static void envelope_open(struct wp_machine *machine, struct submit *submit)
     } else {
         submit->keyed = is_keyed(machine, header);
         if (submit->keyed) { /* 175: a shard recognises a page only from the same device */
-            uint64_t user = WP_BUG == 175 ? submit->sender : wp_names_hash(submit->user);
+            uint64_t user = WP_BUG == 175 ? submit->sender : page_user(submit->user, header);
             submit->sender = submit->is_batch ? user : page_sender(user, header);
             wp_seen_timeless(submit->id, submit->timeless);
         }
@@ -761,7 +767,7 @@ bool wp_machine_accepted(
     uint8_t timeless[WP_UUID_SIZE];
     const uint8_t *id = header->message_id.data;
     if (is_keyed(machine, header)) {
-        sender = page_sender(wp_names_hash(user), header);
+        sender = page_sender(page_user(user, header), header);
         wp_seen_timeless(id, timeless);
         id = timeless;
     }

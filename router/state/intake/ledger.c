@@ -6,6 +6,7 @@
  * 3. Numbers ascend, and follow the time, so one that a sender may still confirm is not given out again.
  * 4. A sender's entries leave oldest first, so the indexes are the same after a restart.
  * 5. An entry is in its sender's `pending` list and in `by_number` exactly while it has unconfirmed events.
+ * 6. From feature level 4, the repeat of a lost page gets an entry of its own, with the same digest.
  */
 #include <stdlib.h>
 #include <sys/param.h>
@@ -14,6 +15,7 @@
 #include "base/assert.h"
 #include "base/bug.h"
 #include "base/error.h"
+#include "base/try.h"
 #include "router/state/intake/intake.h"
 #include "router/state/machine_inner.h"
 #include "router/state/users.h"
@@ -23,6 +25,7 @@
 #define AGED_PER_ENTRY_MAX 256U
 #define EVENTS_MAX 32U         /* A sequence is an entry's number times this, plus the event's index. */
 #define MINOR_EVENTS_UNTIL 16U /* The rest is kept for those that decide the state. */
+#define LOST_STAT_PAUSE_MS 60000U
 #define DOUBTS 4096U
 #define DOUBT_MS 1000U /* News from another shard takes about a tenth of this. */
 #define NEWS_MS 3000U  /* The same across a change of leader. */
@@ -42,13 +45,14 @@ struct entry {
     uint64_t number;
     uint64_t time_ms;
     uint64_t repeat_key;
+    uint64_t lost_ms;
     uint64_t held_until_ms; /* This and `offered` are the leader's own, and are not replicated. */
     uint32_t address;       /* Interned. */
     uint32_t recipients, delivered, failed;
     uint8_t id[WP_UUID_SIZE];
     uint8_t event_count, confirmed, offered;
     uint8_t lane;
-    bool fallback, report, complete;
+    bool fallback, report, complete, lacks_text, passed_on;
     char context[];
 };
 
@@ -222,6 +226,9 @@ static Wp__LedgerEntry head_describe(const struct wp_machine *machine, const str
     head.confirmed = entry->confirmed;
     head.delivered = entry->delivered;
     head.failed = entry->failed;
+    head.lost_ms = entry->lost_ms;
+    head.lacks_text = entry->lacks_text;
+    head.passed_on = entry->passed_on;
     return head;
 }
 
@@ -377,6 +384,8 @@ static struct entry *entry_add(struct wp_machine *machine, struct wp_slice sende
     entry->repeat_key = page->repeat_key;
     entry->lane = (uint8_t)page->lane;
     entry->report = page->report;
+    entry->lost_ms = page->lost_ms;
+    entry->passed_on = page->passed_on;
     memcpy(entry->id, page->id.data, WP_UUID_SIZE);
     memcpy(entry->context, page->context, context_size);
     entry->namesake = index_find(&ledger->by_digest, digest_key(entry));
@@ -433,6 +442,43 @@ static bool event_has(const struct entry *entry, uint32_t state, uint32_t name)
     return false;
 }
 
+/* Whether somebody has dealt with the page, or its sender has taken it back. */
+static bool has_ended(const struct entry *entry)
+{
+    for (uint32_t i = 0; i < entry->event_count; i++) {
+        switch (entry->events[i].state) {
+        case WP__RECEIPT_STATE__ACKNOWLEDGED:
+        case WP__RECEIPT_STATE__ACKNOWLEDGED_COVER:
+            if (entry->events[i].error != WP_E_UNREADABLE) {
+                return true;
+            }
+            break;
+        case WP__RECEIPT_STATE__ACKNOWLEDGED_DELIVERY:
+        case WP__RECEIPT_STATE__CLOSED:
+        case WP__RECEIPT_STATE__CLOSED_TEAM:
+        case WP__RECEIPT_STATE__CLOSED_ROLE:
+        case WP__RECEIPT_STATE__CANCELLED:
+        case WP__RECEIPT_STATE__REPLACED:
+            return true;
+        default:
+            break;
+        }
+    }
+    return false;
+}
+
+/* Whether a repeat is to be delivered. An alarm may repeat every few seconds while nobody can get it, and
+ * each new STAT rings again for its covers, so only the first repeat of a STAT is delivered without a pause.
+ */
+static bool is_lost(const struct entry *entry, uint64_t now_ms)
+{
+    bool all_failed = entry->failed > 0 && entry->failed >= entry->recipients && entry->delivered == 0;
+    bool pauses =
+        entry->lane == WP__LANE__STAT && entry->lost_ms && now_ms < entry->time_ms + LOST_STAT_PAUSE_MS;
+    return entry->complete && (all_failed || entry->lacks_text) && !pauses && !has_ended(entry) &&
+           !WP_BUG_IS(LOST_PAGE_IS_REPEAT);
+}
+
 static int acceptance_note(struct wp_machine *machine, struct entry *entry, uint64_t time_ms)
 {
     if (event_has(entry, WP__RECEIPT_STATE__PAGE_ACCEPTED, 0) || entry->event_count == EVENTS_MAX) {
@@ -445,15 +491,15 @@ static int acceptance_note(struct wp_machine *machine, struct entry *entry, uint
             .state = WP__RECEIPT_STATE__PAGE_ACCEPTED});
 }
 
-/* A claim under another id loses to the entry of an earlier attempt. One under the same id moves the page to
- * its address, unless it is complete. */
+/* A claim under another id loses to the entry of an earlier attempt, unless it names that one as lost. One
+ * under the same id moves the page to its address, unless it is complete. */
 static int page_enter(
     struct wp_machine *machine, struct wp_slice sender, const Wp__LedgerEntry *page, uint64_t time_ms)
 {
     struct entry *entry = entry_find(machine, sender, page->id.data);
-    bool loses = !entry && !page->complete &&
-                 earlier_find(machine, sender, page->id.data, machine->time_ms) &&
-                 !WP_BUG_IS(SECOND_CLAIM_WINS);
+    const struct entry *earlier = earlier_find(machine, sender, page->id.data, machine->time_ms);
+    bool follows = earlier && page->lost_ms && page->lost_ms == wp_uuid7_time_ms(earlier->id);
+    bool loses = !entry && !page->complete && earlier && !follows && !WP_BUG_IS(SECOND_CLAIM_WINS);
     if (loses || (entry && entry->complete)) {
         return WP_OK;
     }
@@ -516,6 +562,7 @@ static enum listing listing_of(uint32_t state)
     case WP__RECEIPT_STATE__COVERED_TEAM:
     case WP__RECEIPT_STATE__DECLINED:
     case WP__RECEIPT_STATE__ROUTED:
+    case WP__RECEIPT_STATE__DELAYED:
         return LIST_WHILE_FEW;
     default:
         return LIST_EACH;
@@ -524,6 +571,14 @@ static enum listing listing_of(uint32_t state)
 
 static int event_take(struct wp_machine *machine, struct entry *entry, const struct wp_ended *ended)
 {
+    if (ended->state == WP__RECEIPT_STATE__PAGE_LOST) {
+        entry->lacks_text = true;
+        return entry_put(machine, entry);
+    }
+    if (machine->level >= 4 &&
+        (ended->state == WP__RECEIPT_STATE__COVERED || ended->state == WP__RECEIPT_STATE__COVERED_TEAM)) {
+        entry->passed_on = true;
+    }
     bool unread = ended->error == WP_E_UNREADABLE && ended->state != WP__RECEIPT_STATE__REFUSED;
     enum listing listing = unread ? LIST_WHILE_FEW : listing_of(ended->state);
     /* The page's state says that it was cancelled or replaced, so this is no failure. */
@@ -547,12 +602,37 @@ static int event_take(struct wp_machine *machine, struct entry *entry, const str
     return error ? error : entry_put(machine, entry);
 }
 
+/* The repeat of a lost STAT to a user is its resend. It has receipts of its own, but the notices about both
+ * come under the id of the first. */
+static int resends_update(struct wp_machine *machine, const struct entry *first, const struct wp_ended *ended)
+{
+    bool is_shared = listing_of(ended->state) != LIST_FIRST && ended->state != WP__RECEIPT_STATE__REPLACED &&
+                     ended->state != WP__RECEIPT_STATE__CANCELLED;
+    if (!is_shared || first->lane != WP__LANE__STAT ||
+        wp_address_parse(name_of(machine, first->address)).kind != WP_ADDRESS_USER) {
+        return WP_OK;
+    }
+    for (struct entry *entry = index_find(&machine->ledger->by_digest, digest_key(first));
+        entry != first && entry->lost_ms; entry = entry->namesake) {
+        /* A notice that was queued before the repeat says nothing about it. */
+        if (entry->address == first->address && entry->sender == first->sender &&
+            ended->time_ms > wp_uuid7_time_ms(entry->id)) {
+            WP_TRY(event_take(machine, entry, ended));
+        }
+    }
+    return WP_OK;
+}
+
 int wp_ledger_take(struct wp_machine *machine, const struct wp_ended *ended)
 {
     if (ended->state != WP__RECEIPT_STATE__PAGE_ACCEPTED) {
         struct entry *entry =
             TAILQ_EMPTY(&machine->ledger->all) ? NULL : entry_find(machine, ended->sender, ended->id);
-        return entry ? event_take(machine, entry, ended) : WP_OK;
+        if (!entry) {
+            return WP_OK;
+        }
+        WP_TRY(event_take(machine, entry, ended));
+        return resends_update(machine, entry, ended);
     }
     Wp__LedgerEntry *page;
     const struct wp_mailbox *mailbox = wp_machine_user(machine, ended->sender);
@@ -602,6 +682,7 @@ int wp_ledger_earlier(const struct wp_machine *machine, const char *sender, cons
     }
     if (head) {
         *head = head_describe(machine, entry);
+        head->lost = machine->level >= 4 && is_lost(entry, now_ms);
     }
     *ret_earlier = head;
     return WP_OK;
@@ -688,6 +769,7 @@ static int load_entry(struct wp_machine *machine, struct wp_slice key, const voi
     entry->confirmed = (uint8_t)record->confirmed;
     entry->delivered = record->delivered;
     entry->failed = record->failed;
+    entry->lacks_text = record->lacks_text;
     int error = WP_OK;
     for (size_t i = 0; i < record->n_events && !error; i++) {
         const Wp__LedgerEvent *event = record->events[i];
@@ -708,6 +790,10 @@ static void hash_ledger(const struct wp_machine *machine, XXH3_state_t *state)
         const uint64_t row[] = {entry->number, entry->complete, entry->event_count, entry->confirmed,
             entry->delivered, entry->failed, entry->sender->bytes};
         wp_hash_bytes(state, wp_slice(row, sizeof row));
+        if (entry->lost_ms || entry->lacks_text || entry->passed_on) {
+            const uint64_t loss[] = {entry->lost_ms, entry->lacks_text, entry->passed_on};
+            wp_hash_bytes(state, wp_slice(loss, sizeof loss));
+        }
     }
 }
 

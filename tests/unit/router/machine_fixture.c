@@ -583,6 +583,7 @@ void fixture_envelope(const struct fixture *f, const struct sender *sender, cons
     header.sealing = message->sealing;
     header.quiet = message->quiet;
     header.keyed = message->keyed;
+    header.lost_ms = message->lost_ms;
     header.ledger_entry = wp_lend_bytes(message->ledger_entry.data, message->ledger_entry.size);
     Wp__Envelope envelope = WP__ENVELOPE__INIT;
     envelope.header = &header;

@@ -58,6 +58,7 @@ struct message {
     Wp__Sealing sealing;
     bool quiet;
     bool keyed;
+    uint64_t lost_ms;
     struct wp_slice ledger_entry;
     struct sealed_for parts[16]; /* up to the first without a device */
     uint8_t id[16];              /* all zero: a fresh one is made and stands here afterwards */

@@ -369,6 +369,100 @@ static void test_acknowledging_the_text_after_its_notice_is_a_second_event(void 
     }
 }
 
+static void level_raise(void)
+{
+    fixture_begin(&f);
+    fixture_level(&f, 4);
+    fixture_apply(&f);
+}
+
+/* A page to Bob that lives for a minute. */
+static const struct wp_result *attempt_send(Wp__Lane lane, uint64_t lost_ms, uint8_t ret_id[WP_UUID_SIZE])
+{
+    uint8_t packed[64];
+    Wp__LedgerEntry entry = WP__LEDGER_ENTRY__INIT;
+    entry.address = wp_lend_text("bob");
+    entry.lane = lane;
+    entry.recipients = 1;
+    entry.lost_ms = lost_ms;
+    struct message message = {.recipient = "bob",
+        .lane = lane,
+        .ttl_ms = MINUTE_MS,
+        .keyed = true,
+        .lost_ms = lost_ms,
+        .ledger_entry = wp_slice(packed, wp__ledger_entry__pack(&entry, packed))};
+    f.time_ms++;
+    memcpy(message.id, id_of(7, ret_id), WP_UUID_SIZE);
+    return fixture_send(&f, &bridges[0], &message);
+}
+
+static void expire(void)
+{
+    f.time_ms += MINUTE_MS + 1;
+    fixture_expire_now(&f, 16);
+}
+
+static void test_the_repeat_of_a_lost_page_is_delivered_once(void **state)
+{
+    (void)state;
+    uint8_t first[WP_UUID_SIZE];
+    uint8_t second[WP_UUID_SIZE];
+    uint8_t id[WP_UUID_SIZE];
+    attempt_send(WP__LANE__ROUTINE, 0, first);
+    expire();
+    assert_false(earlier_of("lab", 7)->lost);
+    level_raise();
+    assert_true(earlier_of("lab", 7)->lost);
+
+    assert_false(attempt_send(WP__LANE__ROUTINE, wp_uuid7_time_ms(first), second)->submit.duplicate);
+    restart();
+    /* A concurrent repeat has read the same of the ledger. */
+    assert_int_equal(attempt_send(WP__LANE__ROUTINE, wp_uuid7_time_ms(first), id)->submit.first_ms,
+        wp_uuid7_time_ms(second));
+    assert_memory_equal(earlier_of("lab", 7)->id.data, second, WP_UUID_SIZE);
+    fixture_acknowledge_one(&f, bob, 1, WP__LANE__ROUTINE, 2);
+    expire();
+    assert_false(earlier_of("lab", 7)->lost);
+}
+
+static void test_a_claim_wins_over_the_attempt_that_it_names_as_lost(void **state)
+{
+    (void)state;
+    uint8_t first[WP_UUID_SIZE];
+    uint8_t ids[2][WP_UUID_SIZE];
+    level_raise();
+    assert_int_equal(claim("lab", id_of(7, first), "#icu"), WP_OK);
+    for (int i = 0; i < 2; i++) {
+        Wp__LedgerEntry entry = WP__LEDGER_ENTRY__INIT;
+        Wp__CommandLedgerClaim command = WP__COMMAND_LEDGER_CLAIM__INIT;
+        f.time_ms++;
+        entry.id = wp_lend_bytes(id_of(7, ids[i]), WP_UUID_SIZE);
+        entry.sender = wp_lend_text("lab");
+        entry.address = wp_lend_text("#icu");
+        entry.lost_ms = wp_uuid7_time_ms(first);
+        command.entry = &entry;
+        assert_int_equal(run(WP_COMMAND_LEDGER_CLAIM, &command.base), WP_OK);
+        assert_memory_equal(earlier_of("lab", 7)->id.data, ids[0], WP_UUID_SIZE);
+        assert_int_equal(earlier_of("lab", 7)->lost_ms, entry.lost_ms);
+    }
+}
+
+static void test_a_lost_stat_that_was_answered_is_not_delivered_again(void **state)
+{
+    (void)state;
+    uint8_t first[WP_UUID_SIZE];
+    level_raise();
+    attempt_send(WP__LANE__STAT, 0, first);
+    expire();
+    assert_true(earlier_of("lab", 7)->lost);
+    Wp__CommandClose command = WP__COMMAND_CLOSE__INIT;
+    command.id = wp_lend_bytes(first, WP_UUID_SIZE);
+    command.actor = wp_lend_text("root");
+    command.reason = wp_lend_text("telephoned");
+    assert_int_equal(run(WP_COMMAND_CLOSE, &command.base), WP_OK);
+    assert_false(earlier_of("lab", 7)->lost);
+}
+
 /* The first page's unconfirmed events, or NULL. */
 static const Wp__LedgerEntry *changes_of(const char *sender, uint32_t hold_s)
 {
@@ -527,6 +621,9 @@ int main(void)
         TEST(test_a_routine_page_has_a_state_for_a_week_that_only_its_sender_sees),
         TEST(test_a_team_s_first_and_last_failures_are_events),
         TEST(test_acknowledging_the_text_after_its_notice_is_a_second_event),
+        TEST(test_the_repeat_of_a_lost_page_is_delivered_once),
+        TEST(test_a_claim_wins_over_the_attempt_that_it_names_as_lost),
+        TEST(test_a_lost_stat_that_was_answered_is_not_delivered_again),
         TEST(test_a_change_stays_until_its_sender_confirms_it),
         TEST(test_the_next_holder_of_a_name_sees_no_page),
         TEST(test_a_flood_displaces_only_its_own_sender_s_pages),
