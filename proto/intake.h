@@ -9,8 +9,9 @@
 #define WP_PAGE_DIGEST_AT 6U
 #define WP_PAGE_DIGEST_SIZE 10U
 
-#define WP_PAGE_CONTEXT_MAX 512U /* Bytes. */
-#define WP_CHANGES_MAX 64U       /* Listed or confirmed at once. */
+#define WP_METHOD_REFUSED "refused" /* RefusedAsk */
+#define WP_PAGE_CONTEXT_MAX 512U    /* Bytes. */
+#define WP_CHANGES_MAX 64U          /* Listed or confirmed at once. */
 #define WP_CHANGES_HOLD_S_MAX 300U
 #define WP_READ_IDS_MAX 256U
 

@@ -15,6 +15,7 @@
 
 #define REPEAT_MS 1000U /* Whoever asked may have disconnected. */
 #define STEPS_MAX 15U   /* The cluster tries no more covers. */
+#define ONWARD_SUBJECT "-"
 
 struct node {
     struct wp_map_node link;
@@ -32,7 +33,8 @@ struct node {
 /* How much older than a message an answer may be. */
 struct age {
     uint32_t fresh_ms; /* Beyond this it is asked for again. */
-    uint32_t grace_ms; /* For this much longer a STAT uses it without waiting for the new one. */
+    uint32_t
+        grace_ms; /* For this much longer a message in a hurry uses it without waiting for the new one. */
 };
 
 /* An old answer about a recipient could keep the text from them. For a cover, a notice may do. */
@@ -40,6 +42,9 @@ static const struct age holders_age = {0, 0};
 static const struct age recipient_keys_age = {WP_PLAN_FRESH_MS, 0};
 static const struct age chain_age = {WP_PLAN_FRESH_MS, WP_PLAN_GRACE_MS};
 static const struct age cover_keys_age = {WP_PLAN_KEYS_FRESH_MS, WP_PLAN_GRACE_MS};
+/* All messages share these few answers, so steady traffic keeps them fresh and never waits. */
+static const struct age onward_age = {250, 750};
+static const struct age onward_keys_age = {WP_PLAN_FRESH_MS / 2, WP_PLAN_FRESH_MS / 2};
 
 struct wp_plans {
     struct wp_map map;
@@ -156,9 +161,32 @@ static void wait_until(struct wp_plan_walk *walk, uint64_t from_ms, uint32_t spa
     }
 }
 
+bool wp_plan_has_chain(const Wp__Header *header)
+{
+    return header->lane == WP__LANE__STAT || header->to_role || header->alert.len > 0;
+}
+
+/* A role's message below STAT is patient, because even its recipient reads it by a held part. */
+static bool hurries(const struct wp_plan_walk *walk)
+{
+    return walk->lane == WP__LANE__STAT || (walk->onward && !is_role(walk->address));
+}
+
+/* A refused message has no recipient but those of its plan. */
+static bool is_refused(const struct wp_plan_walk *walk)
+{
+    return walk->onward && walk->onward->refusal;
+}
+
+/* The addressee has ordinary key parts. */
+static bool is_addressee(const struct wp_plan_walk *walk, const char *address)
+{
+    return !is_refused(walk) && strcmp(address, walk->address) == 0;
+}
+
 static uint32_t wait_of(const struct wp_plan_walk *walk)
 {
-    return walk->lane == WP__LANE__STAT ? walk->wait_ms : walk->wait_ms * WP_PLAN_PATIENCE;
+    return hurries(walk) ? walk->wait_ms : walk->wait_ms * WP_PLAN_PATIENCE;
 }
 
 /* Asks unless the question is open. With `waits`, it has the walk wait if an answer can be expected. A
@@ -169,7 +197,7 @@ static void node_refresh(struct node *node, struct wp_plan_walk *walk, bool wait
     int error = WP_OK;
     if (node->asked_ms == 0 || walk->now_ms - node->sent_ms >= REPEAT_MS) {
         const struct wp_plan_question question = {
-            node->query, node->subject, node->number, walk->lane == WP__LANE__STAT && !own_shard};
+            node->query, node->subject, node->number, hurries(walk) && !own_shard};
         error = walk->ask(walk->context, &question);
         node->sent_ms = error ? node->sent_ms : walk->now_ms;
         node->asked_ms = error || node->asked_ms ? node->asked_ms : walk->now_ms;
@@ -202,9 +230,11 @@ static struct node *visit(struct wp_plans *plans, struct wp_plan_walk *walk, enu
         return NULL;
     }
     node->walk = plans->walks;
+    if (is_refused(walk)) {
+        age = holders_age;
+    }
     if (walk->ask && !is_fresh(node, walk, age.fresh_ms)) {
-        node_refresh(
-            node, walk, walk->lane != WP__LANE__STAT || !is_fresh(node, walk, age.fresh_ms + age.grace_ms));
+        node_refresh(node, walk, !hurries(walk) || !is_fresh(node, walk, age.fresh_ms + age.grace_ms));
     }
     return node;
 }
@@ -214,7 +244,7 @@ static void people_add(
 {
     for (size_t i = 0; i < plan->n_people && walk->count < WP_PLAN_PEOPLE_MAX; i++) {
         const char *user = plan->people[i];
-        bool other = strcmp(user, walk->sender) != 0 && strcmp(user, walk->address) != 0;
+        bool other = strcmp(user, walk->sender) != 0 && !is_addressee(walk, user);
         const struct node *node = other ? visit(plans, walk, WP_PLAN_KEYS, user, age) : NULL;
         if (node) {
             walk->people[walk->count++] = node->subject;
@@ -223,14 +253,17 @@ static void people_add(
 }
 
 /* Adds the people of one step. Returns the step's own cover, or NULL. */
-static const char *step_add(struct wp_plans *plans, struct wp_plan_walk *walk, const char *address)
+static const char *step_add(struct wp_plans *plans, struct wp_plan_walk *walk, const char *address,
+    struct age age, struct age keys_age)
 {
-    const struct node *node =
-        strcmp(address, walk->address) != 0 ? visit(plans, walk, WP_PLAN_STEP, address, chain_age) : NULL;
+    if (is_addressee(walk, address)) {
+        return NULL;
+    }
+    const struct node *node = visit(plans, walk, WP_PLAN_STEP, address, age);
     if (!node || !node->plan) {
         return NULL;
     }
-    people_add(plans, walk, node->plan, cover_keys_age);
+    people_add(plans, walk, node->plan, keys_age);
     return node->plan->cover[0] ? node->plan->cover : NULL;
 }
 
@@ -239,11 +272,44 @@ static void chain_add(struct wp_plans *plans, struct wp_plan_walk *walk, const W
     uint32_t steps = 0;
     for (size_t i = 0; i < plan->n_next; i++) {
         for (const char *address = plan->next[i]; address && steps < STEPS_MAX; steps++) {
-            const char *cover = step_add(plans, walk, address);
+            const char *cover = step_add(plans, walk, address, chain_age, cover_keys_age);
             address = is_role(walk->address) ? NULL : cover;
         }
     }
-    (void)step_add(plans, walk, plan->last_resort);
+    if (!walk->onward) {
+        (void)step_add(plans, walk, plan->last_resort, chain_age, cover_keys_age);
+    }
+}
+
+static void addressee_add(struct wp_plans *plans, struct wp_plan_walk *walk)
+{
+    const struct node *root = visit(
+        plans, walk, WP_PLAN_ADDRESSEE, walk->address, is_role(walk->address) ? holders_age : chain_age);
+    if (walk->ask && walk->addressee_keys) {
+        (void)visit(plans, walk, WP_PLAN_KEYS, walk->address, recipient_keys_age);
+    }
+    if (root && root->plan) {
+        people_add(plans, walk, root->plan, recipient_keys_age);
+        chain_add(plans, walk, root->plan);
+    }
+}
+
+/* Adds the sender's further choices, the fallback and the last resort. Their covers do not count. */
+static void onward_add(struct wp_plans *plans, struct wp_plan_walk *walk)
+{
+    const Wp__Header *header = walk->onward;
+    for (size_t i = 0; i < header->n_onward; i++) {
+        (void)step_add(plans, walk, header->onward[i]->address, onward_age, onward_keys_age);
+    }
+    const struct node *node = visit(plans, walk, WP_PLAN_ONWARD, ONWARD_SUBJECT, onward_age);
+    if (!node || !node->plan) {
+        return;
+    }
+    /* The fallback stands in for a STAT's missing last resort, even if the sender has skipped it. */
+    if (!header->skips_fallback || header->lane == WP__LANE__STAT) {
+        (void)step_add(plans, walk, node->plan->fallback, onward_age, onward_keys_age);
+    }
+    (void)step_add(plans, walk, node->plan->last_resort, onward_age, onward_keys_age);
 }
 
 bool wp_plans_walk(struct wp_plans *plans, struct wp_plan_walk *walk)
@@ -255,14 +321,11 @@ bool wp_plans_walk(struct wp_plans *plans, struct wp_plan_walk *walk)
     plans->walks++;
     walk->count = 0;
     walk->due_ms = 0;
-    const struct node *root = visit(
-        plans, walk, WP_PLAN_ADDRESSEE, walk->address, is_role(walk->address) ? holders_age : chain_age);
-    if (walk->ask && walk->addressee_keys) {
-        (void)visit(plans, walk, WP_PLAN_KEYS, walk->address, recipient_keys_age);
+    if (!walk->onward || wp_plan_has_chain(walk->onward)) {
+        addressee_add(plans, walk);
     }
-    if (root && root->plan) {
-        people_add(plans, walk, root->plan, recipient_keys_age);
-        chain_add(plans, walk, root->plan);
+    if (walk->onward) {
+        onward_add(plans, walk);
     }
     uint32_t span_ms = WP_PLAN_ROUNDS * wait_of(walk);
     if (walk->due_ms == 0 || walk->now_ms - walk->began_ms >= span_ms) {

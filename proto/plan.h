@@ -17,7 +17,7 @@
 /* For this much longer, a STAT asks about covers again but does not wait. It is the time to type one. */
 #define WP_PLAN_GRACE_MS 120000U
 /* A role's own shard gets this many times the wait, because it must accept the message anyway. So does any
- * question for a message below STAT. */
+ * question for a role's message below STAT. */
 #define WP_PLAN_PATIENCE 8U
 #define WP_PLAN_ROUNDS 3U /* All other questions together get this many times the wait. */
 
@@ -25,13 +25,14 @@ enum wp_plan_query {
     WP_PLAN_ADDRESSEE, /* The RPC `plan`. */
     WP_PLAN_STEP,      /* The same with PlanAsk.step. */
     WP_PLAN_KEYS,      /* The RPC `devices`. */
+    WP_PLAN_ONWARD,    /* `plan` with PlanAsk.below_stat, which any shard answers alike. It has no subject. */
 };
 
 struct wp_plan_question {
     enum wp_plan_query query;
     const char *subject; /* An address; for keys, a user. */
     uint32_t number;     /* The same in each repeat. */
-    bool hurries;        /* A STAT waits for it, and could be accepted without that shard. */
+    bool hurries;        /* The message that waits for it could be accepted without that shard. */
 };
 
 /* Sends a question, which may be a repeat. WP_OK; WP_E_FULL: there will be room soon; any other error: no
@@ -42,6 +43,8 @@ struct wp_plan_walk {
     const char *address;
     const char *sender; /* Left out of `people`, like the addressee. */
     Wp__Lane lane;
+    /* Of an integration's message from feature level 4, which can go onward; otherwise NULL. */
+    const Wp__Header *onward;
     wp_plan_asker *ask; /* NULL: list what is known, and ignore the members below up to `count`. */
     void *context;
     bool addressee_keys; /* Also ask for the keys of the addressee, who is a user. */
@@ -56,6 +59,10 @@ struct wp_plan_walk {
 };
 
 struct wp_plans;
+
+/* Whether the message can reach its addressee's holders or covers. With an alert key, it may replace a STAT
+ * that has. */
+bool wp_plan_has_chain(const Wp__Header *header);
 
 /* The cache is emptied when a walk finds more than `capacity` answers in it. WP_OK or WP_E_NOMEM. */
 int wp_plans_create(uint32_t capacity, struct wp_plans **ret_plans);

@@ -61,6 +61,11 @@ bool wp_rules_allow(const struct wp_rules *rules, struct wp_address to)
     return found;
 }
 
+bool wp_rules_allow_lane(const struct wp_rules *rules, Wp__Lane lane)
+{
+    return !rules || !rules->said->lanes || (rules->said->lanes & 1U << lane);
+}
+
 int wp_rules_check(
     struct wp_rules *rules, struct wp_address to, Wp__Lane lane, uint64_t now_ms, const char **ret_detail)
 {
@@ -71,7 +76,7 @@ int wp_rules_check(
         *ret_detail = "the rules of this integration do not allow the recipient";
         return WP_E_DENIED;
     }
-    if (rules->said->lanes && !(rules->said->lanes & 1u << lane)) {
+    if (!wp_rules_allow_lane(rules, lane)) {
         *ret_detail = "the rules of this integration do not allow the lane";
         return WP_E_DENIED;
     }

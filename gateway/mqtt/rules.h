@@ -23,5 +23,6 @@ int wp_rules_check(
 
 /* Whether the rules, which may be NULL, list this recipient. For a page, whose `to.name` above is NULL. */
 bool wp_rules_allow(const struct wp_rules *rules, struct wp_address to);
+bool wp_rules_allow_lane(const struct wp_rules *rules, Wp__Lane lane);
 
 #endif

@@ -13,6 +13,7 @@
 #include "base/error.h"
 #include "base/metric.h"
 #include "gateway/mqtt/refusal.h"
+#include "gateway/mqtt/refused.h"
 #include "gateway/mqtt/session_internal.h"
 
 void wp_session_init(struct wp_session *session, const struct wp_session_policy *policy, uint64_t now_ms)
@@ -175,10 +176,12 @@ size_t wp_session_input(struct wp_session *session, struct wp_session_turn *turn
     if (found == 0) {
         return 0;
     }
-    if (found == WP_E_TOO_LARGE && wp_session_on_unreadable(session, turn, input, size, &consumed)) {
+    if (found == WP_E_TOO_LARGE &&
+        wp_session_on_unreadable(session, turn, input, size, &consumed, ret_effect)) {
         return consumed;
     }
     if (found < 0) {
+        wp_refused_count_unread(session, turn, input);
         input_refuse(session, turn, found,
             found == WP_E_TOO_LARGE ? WP_MQTT_RC_PACKET_TOO_LARGE : WP_MQTT_RC_MALFORMED);
         return 0;
@@ -187,14 +190,19 @@ size_t wp_session_input(struct wp_session *session, struct wp_session_turn *turn
     struct wp_mqtt_packet packet;
     uint8_t code = WP_MQTT_RC_MALFORMED;
     int error = wp_mqtt_decode(wp_slice(input.data, size), session->version, turn->arena, &packet, &code);
-    if (error && error != WP_E_NOMEM && wp_session_on_unreadable(session, turn, input, size, &consumed)) {
+    if (error && error != WP_E_NOMEM &&
+        wp_session_on_unreadable(session, turn, input, size, &consumed, ret_effect)) {
         return consumed;
     }
     if (error) {
+        wp_refused_count_unread(session, turn, wp_slice(input.data, size));
         input_refuse(session, turn, error, error == WP_E_NOMEM ? WP_MQTT_RC_QUOTA_EXCEEDED : code);
         return size;
     }
     packet_dispatch(session, turn, &packet, ret_effect);
+    if (session->breaking) {
+        wp_refused_count_unread(session, turn, wp_slice(input.data + size, input.size - size));
+    }
     return size;
 }
 
@@ -204,7 +212,7 @@ bool wp_session_blocked(const struct wp_session *session)
         return session->refusing;
     }
     if (session->state == WP_SESSION_ATTACHING || session->request_since_ms != 0 ||
-        session->stopped_for_rate || wp_session_refusal_blocks(session)) {
+        session->stopped_for_rate || session->breaking || wp_session_refusal_blocks(session)) {
         return true;
     }
     /* MQTT 5 clients that pass Receive Maximum are told so; 3.1.1 has no such limit, so they are slowed down.

@@ -53,6 +53,12 @@ struct wp_session_denial {
     int error;
 };
 
+/* Messages that a step refused, and that can only be counted. */
+struct wp_session_refused {
+    uint32_t count;
+    char recipient[WP_NAME_SIZE_MAX + 1]; /* the user whom all were for, or empty */
+};
+
 /* What one step may use. */
 struct wp_session_turn {
     uint64_t now_ms;       /* monotonic */
@@ -60,9 +66,10 @@ struct wp_session_turn {
     uint64_t cluster_ms;   /* what time it is for the routers */
     const uint8_t *random; /* 16 fresh random bytes; random_used tells that the next step needs others */
     bool random_used;
-    struct wp_arena *arena;          /* reset by the caller between steps */
-    struct wp_buffer *out;           /* bytes for the device are appended */
-    struct wp_session_denial denial; /* cleared by the caller, set by the step */
+    struct wp_arena *arena;            /* reset by the caller between steps */
+    struct wp_buffer *out;             /* bytes for the device are appended */
+    struct wp_session_denial denial;   /* cleared by the caller, set by the step */
+    struct wp_session_refused refused; /* likewise */
 };
 
 enum wp_session_effect_kind {
@@ -93,6 +100,9 @@ struct wp_session_effect {
             uint64_t publish; /* number of the PUBLISH in this session: 1, 2, 3 ... */
             Wp__Envelope *envelope;
             const struct wp_page_request *page; /* not NULL: the recipient is yet to be chosen */
+            /* Not WP_OK: pass it on, and refuse it with this error and `detail`. */
+            int refusal;
+            const char *detail;
         } submit;
         struct {
             uint64_t publish;
@@ -122,6 +132,8 @@ struct wp_session_publish {
     bool closed;     /* its PUBACK has left */
     bool again;      /* with DUP: an earlier connection has sent it too */
     bool copied; /* plain text to a team: a copy for each member, of which the team's shard knows nothing */
+    uint8_t disconnect; /* not 0: its refusal is a DISCONNECT with this code */
+    int refusal;        /* it is being passed on, and gets this answer whatever the shard's is */
     int error;
     uint8_t id[16];
     struct wp_session_page page;
@@ -158,7 +170,9 @@ struct wp_session {
     bool server_keep_alive; /* policy replaced it */
     bool clean_start;
     bool problem_info;
-    bool person; /* the device has keys and seals what it sends to a team */
+    bool person;    /* the device has keys and seals what it sends to a team */
+    bool passes_on; /* set by the caller: a person is to hear of the messages that are refused */
+    bool breaking;  /* a PUBLISH with `disconnect` is open: nothing more is read */
     bool inbox_subscribed;
     bool receipts_subscribed;
     bool notices_subscribed;
@@ -221,6 +235,11 @@ void wp_session_submitted(struct wp_session *session, struct wp_session_turn *tu
 /* As wp_session_submitted with an error, and with a static sentence for the Reason String. */
 void wp_session_refuse(struct wp_session *session, struct wp_session_turn *turn, uint64_t publish, int error,
     const char *detail);
+/* The same, but the answer waits for wp_session_submitted. */
+void wp_session_refuse_later(
+    struct wp_session *session, struct wp_session_publish *publish, int error, const char *detail);
+/* How many PUBLISHes wait for that. */
+uint32_t wp_session_refusals_open(const struct wp_session *session);
 /* The PUBLISH with this number, valid until the next step; NULL if it has been answered. */
 struct wp_session_publish *wp_session_publish_find(struct wp_session *session, uint64_t publish);
 

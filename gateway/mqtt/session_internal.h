@@ -40,7 +40,7 @@ void wp_session_on_publish(struct wp_session *session, struct wp_session_turn *t
  * is a 3.1.1 PUBLISH with a packet identifier, it is refused like any other and true is returned, with the
  * bytes consumed; 0: more are needed. */
 bool wp_session_on_unreadable(struct wp_session *session, struct wp_session_turn *turn, struct wp_slice input,
-    uint32_t size, size_t *ret_consumed);
+    uint32_t size, size_t *ret_consumed, struct wp_session_effect *effect);
 /* Whether 3.1.1 input waits because the connection ends, or is likely to. What is submitted meanwhile would
  * be sent again on the next one. */
 bool wp_session_refusal_blocks(const struct wp_session *session);

@@ -13,6 +13,7 @@
 #include "base/error.h"
 #include "base/metric.h"
 #include "gateway/mqtt/refusal.h"
+#include "gateway/mqtt/refused.h"
 #include "gateway/mqtt/sealed.h"
 #include "gateway/mqtt/session_internal.h"
 #include "gateway/mqtt/take_back.h"
@@ -163,17 +164,51 @@ static void publishes_flush(struct wp_session *session, struct wp_session_turn *
     }
 }
 
-static void publish_refuse(struct wp_session *session, struct wp_session_turn *turn,
-    struct wp_session_publish *publish, int error, const char *detail)
+void wp_session_refuse_later(
+    struct wp_session *session, struct wp_session_publish *publish, int error, const char *detail)
 {
-    wp_metric_add(WP_M_PUBLISHES_REFUSED, 1);
-    publish->answered = true;
-    publish->error = error;
+    publish->refusal = error;
     publish->detail = detail;
     if (session->repeats && !(publish->attempt.repeat && wp_refusal_permanent(error))) {
         session->refusing = true;
     }
+}
+
+uint32_t wp_session_refusals_open(const struct wp_session *session)
+{
+    uint32_t count = 0;
+    for (uint32_t i = 0; i < session->publish_count; i++) {
+        count += publish_at(session, i)->refusal && !publish_at(session, i)->answered;
+    }
+    return count;
+}
+
+static void publish_refuse(struct wp_session *session, struct wp_session_turn *turn,
+    struct wp_session_publish *publish, int error, const char *detail)
+{
+    wp_session_refuse_later(session, publish, error, detail);
+    publish->answered = true;
+    publish->error = error;
+    if (publish->disconnect) {
+        wp_session_fail(session, turn, error, publish->disconnect, detail);
+        return;
+    }
+    wp_metric_add(WP_M_PUBLISHES_REFUSED, 1);
     publishes_flush(session, turn);
+}
+
+/* Refuses the newest PUBLISH, after it has been passed on if it can be. */
+static void message_refuse(struct wp_session *session, struct wp_session_turn *turn,
+    const struct wp_mqtt_packet *packet, int error, const char *detail, struct wp_session_effect *effect)
+{
+    struct wp_session_publish *publish = publish_at(session, session->publish_count - 1);
+    Wp__Envelope *envelope = wp_refused_take(session, turn, packet, publish, error);
+    if (!envelope) {
+        publish_refuse(session, turn, publish, error, detail);
+        return;
+    }
+    *effect = (struct wp_session_effect){.kind = WP_SESSION_SUBMIT,
+        .submit = {session->publish_number, envelope, .refusal = error, .detail = detail}};
 }
 
 bool wp_session_refusal_blocks(const struct wp_session *session)
@@ -290,6 +325,10 @@ void wp_session_submitted(struct wp_session *session, struct wp_session_turn *tu
     if (!answered) {
         return;
     }
+    if (answered->refusal) {
+        publish_refuse(session, turn, answered, answered->refusal, answered->detail);
+        return;
+    }
     answered->accepted_ms = accepted_ms;
     if (error == WP_E_DISK_RESERVE || (error && answered->copied && session->version == WP_MQTT_5)) {
         error = refusal_outside_the_log(answered, error);
@@ -315,27 +354,41 @@ bool wp_session_rate_allows(struct wp_session *session, uint64_t now_ms)
     return session->tokens_x1000 >= 1000;
 }
 
-/* Errors that end the connection whatever was open before; true when it ended. */
-static bool publish_breaks(
-    struct wp_session *session, struct wp_session_turn *turn, const struct wp_mqtt_packet *packet)
+/* Ends the connection because of this PUBLISH. Its sender may never notice, so it is passed on first. */
+static void publish_break(struct wp_session *session, struct wp_session_turn *turn,
+    const struct wp_mqtt_packet *packet, uint8_t code, const char *detail, struct wp_session_effect *effect)
+{
+    struct wp_session_publish *publish = session->passes_on ? publish_push(session) : NULL;
+    if (!publish) {
+        wp_session_fail(session, turn, WP_E_INVALID, code, detail);
+        return;
+    }
+    publish->disconnect = code;
+    session->breaking = true;
+    message_refuse(session, turn, packet, WP_E_INVALID, detail, effect);
+}
+
+/* Errors that end the connection whatever was open before; true when it ends. */
+static bool publish_breaks(struct wp_session *session, struct wp_session_turn *turn,
+    const struct wp_mqtt_packet *packet, struct wp_session_effect *effect)
 {
     if (packet->publish.qos == 0) {
         wp_metric_add(WP_M_QOS0_REFUSED, 1);
-        wp_session_fail(session, turn, WP_E_INVALID, WP_MQTT_RC_IMPLEMENTATION, "publish with QoS 1");
+        publish_break(session, turn, packet, WP_MQTT_RC_IMPLEMENTATION, "publish with QoS 1", effect);
         return true;
     }
     if (packet->publish.qos == 2) {
-        wp_session_fail(session, turn, WP_E_INVALID, WP_MQTT_RC_QOS_UNSUPPORTED, "publish with QoS 1");
+        publish_break(session, turn, packet, WP_MQTT_RC_QOS_UNSUPPORTED, "publish with QoS 1", effect);
         return true;
     }
     if (packet->publish.retain && !session->repeats) {
-        wp_session_fail(
-            session, turn, WP_E_INVALID, WP_MQTT_RC_RETAIN_UNSUPPORTED, "nothing is retained here");
+        publish_break(
+            session, turn, packet, WP_MQTT_RC_RETAIN_UNSUPPORTED, "nothing is retained here", effect);
         return true;
     }
     if (session->version == WP_MQTT_5 && wp_mqtt_has(&packet->properties, WP_MQTT_P_TOPIC_ALIAS)) {
-        wp_session_fail(
-            session, turn, WP_E_INVALID, WP_MQTT_RC_TOPIC_ALIAS_INVALID, "topic aliases are not offered");
+        publish_break(
+            session, turn, packet, WP_MQTT_RC_TOPIC_ALIAS_INVALID, "topic aliases are not offered", effect);
         return true;
     }
     if (session->version == WP_MQTT_5 &&
@@ -585,11 +638,11 @@ static bool refusal_stands(const struct wp_session_publish *publish)
 }
 
 /* Adds the PUBLISH to those without a PUBACK. NULL: it has been dealt with. */
-static struct wp_session_publish *publish_begin(
-    struct wp_session *session, struct wp_session_turn *turn, const struct wp_mqtt_packet *packet)
+static struct wp_session_publish *publish_begin(struct wp_session *session, struct wp_session_turn *turn,
+    const struct wp_mqtt_packet *packet, struct wp_session_effect *effect)
 {
     wp_metric_add(WP_M_PUBLISHES, 1);
-    if (publish_breaks(session, turn, packet)) {
+    if (publish_breaks(session, turn, packet, effect)) {
         return NULL;
     }
     if (publish_open(session, packet->publish.id)) {
@@ -611,7 +664,7 @@ static struct wp_session_publish *publish_begin(
     publish->received_us = turn->now_us;
     publish->again = packet->publish.dup;
     if (!within_rate && session->version == WP_MQTT_5) {
-        publish_refuse(session, turn, publish, refusal_outside_the_log(publish, WP_E_RATE), NULL);
+        message_refuse(session, turn, packet, refusal_outside_the_log(publish, WP_E_RATE), NULL, effect);
         return NULL;
     }
     if (session->policy->publish_per_second_max) {
@@ -626,7 +679,7 @@ static struct wp_session_publish *publish_begin(
 }
 
 bool wp_session_on_unreadable(struct wp_session *session, struct wp_session_turn *turn, struct wp_slice input,
-    uint32_t size, size_t *ret_consumed)
+    uint32_t size, size_t *ret_consumed, struct wp_session_effect *effect)
 {
     struct wp_mqtt_packet packet;
     int found = session->repeats ? wp_mqtt_publish_head(input, &packet) : WP_E_MALFORMED;
@@ -639,11 +692,15 @@ bool wp_session_on_unreadable(struct wp_session *session, struct wp_session_turn
     uint8_t stand_in[sizeof size]; /* for the payload, which is not kept */
     wp_put_u32le(stand_in, size);
     packet.publish.payload = wp_slice(stand_in, sizeof stand_in);
-    struct wp_session_publish *publish = publish_begin(session, turn, &packet);
+    struct wp_session_publish *publish = publish_begin(session, turn, &packet, effect);
     if (publish && size > session->policy->packet_bytes_max) {
-        publish_refuse(session, turn, publish, WP_E_BODY_TOO_LARGE, "a packet over the announced maximum");
+        message_refuse(
+            session, turn, &packet, WP_E_BODY_TOO_LARGE, "a packet over the announced maximum", effect);
     } else if (publish) {
-        publish_refuse(session, turn, publish, WP_E_INVALID, "a malformed packet");
+        message_refuse(session, turn, &packet, WP_E_INVALID, "a malformed packet", effect);
+    }
+    if (effect->kind == WP_SESSION_SUBMIT) {
+        effect->submit.envelope->body = wp_lend_bytes(NULL, 0);
     }
     return true;
 }
@@ -651,12 +708,12 @@ bool wp_session_on_unreadable(struct wp_session *session, struct wp_session_turn
 void wp_session_on_publish(struct wp_session *session, struct wp_session_turn *turn,
     const struct wp_mqtt_packet *packet, struct wp_session_effect *effect)
 {
-    struct wp_session_publish *publish = publish_begin(session, turn, packet);
+    struct wp_session_publish *publish = publish_begin(session, turn, packet, effect);
     if (!publish) {
         return;
     }
     if (packet->publish.retain) {
-        publish_refuse(session, turn, publish, WP_E_INVALID, "nothing is retained here");
+        message_refuse(session, turn, packet, WP_E_INVALID, "nothing is retained here", effect);
         return;
     }
     Wp__Envelope *envelope = NULL;
@@ -691,7 +748,7 @@ void wp_session_on_publish(struct wp_session *session, struct wp_session_turn *t
     error = error ? error : envelope_make(session, turn, packet, &envelope, &publish->made_id, &detail);
     if (error) {
         error = error == WP_E_NOMEM || error == WP_E_RATE ? refusal_outside_the_log(publish, error) : error;
-        publish_refuse(session, turn, publish, error, detail);
+        message_refuse(session, turn, packet, error, detail, effect);
         return;
     }
     memcpy(publish->id, envelope->header->message_id.data, WP_UUID_SIZE);
@@ -706,4 +763,5 @@ void wp_session_on_publish(struct wp_session *session, struct wp_session_turn *t
     effect->submit.publish = session->publish_number;
     effect->submit.envelope = envelope;
     effect->submit.page = page;
+    effect->submit.refusal = WP_OK;
 }

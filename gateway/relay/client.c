@@ -17,6 +17,7 @@
 #include "base/metric.h"
 #include "base/names.h"
 #include "gateway/relay/intake.h"
+#include "gateway/relay/onward.h"
 
 #define CALM_READS_US 500u    /* for routine reads, in one iteration of the loop */
 #define PUT_OFF_US_MAX 50000u /* so that busy sockets starve no other */
@@ -206,6 +207,7 @@ static void client_end(struct wp_client *client)
         wp_penalty_add(
             &client->gateway->penalties, client->session.user, client->session.device, wp_gateway_now_ms());
     }
+    wp_onward_abandon(client);
     wp_client_detach(client);
     streams_close(client);
     wp_client_asks_forget(client);
@@ -263,6 +265,7 @@ void wp_client_turn_begin_at(struct wp_client *client, struct wp_moment now, str
     turn->arena = &gateway->arena;
     turn->out = &client->out;
     turn->denial.detail = NULL;
+    turn->refused.count = 0;
 }
 
 void wp_client_turn_end(struct wp_client *client, struct wp_session_turn *turn)
@@ -272,6 +275,9 @@ void wp_client_turn_end(struct wp_client *client, struct wp_session_turn *turn)
     }
     if (turn->denial.detail) {
         denial_log(client, &turn->denial);
+    }
+    if (turn->refused.count > 0) {
+        wp_onward_count(client, turn->refused.recipient, turn->refused.count);
     }
     if (client->session.repeats) {
         wp_client_refusals_record(client, turn);
@@ -377,16 +383,19 @@ static int stream_push(
     return WP_OK;
 }
 
-/* A role's shard never takes plain text and names no devices, so the stream gets only the sealed form. */
-static int planned_push(
+/* No shard will name devices for it, so the stream gets only the sealed form. */
+static int sealed_push(
     struct wp_client *client, uint64_t publish, const Wp__Envelope *envelope, uint64_t now_ms)
 {
-    if (!envelope->header->to_role || envelope->header->sealing != WP__SEALING__PLAIN) {
-        return stream_push(client, publish, envelope, now_ms);
-    }
+    struct wp_sealing *sealing = client->gateway->sealing;
     struct wp_buffer packed = WP_BUFFER_INIT;
     struct wp_submit_list unused;
-    int error = wp_sealing_seal_envelope(client->gateway->sealing, envelope, false, &packed, &unused);
+    int error;
+    if (envelope->header->to_role && !envelope->header->refusal) {
+        error = wp_sealing_seal_envelope(sealing, envelope, false, &packed, &unused);
+    } else {
+        error = wp_sealing_seal_unreached(sealing, envelope, &packed);
+    }
     Wp__Envelope *sealed = error ? NULL : wp__envelope__unpack(NULL, packed.size, packed.data);
     if (sealed) {
         error = stream_push(client, publish, sealed, now_ms);
@@ -394,6 +403,34 @@ static int planned_push(
     }
     wp_buffer_free(&packed);
     return error || sealed ? error : WP_E_NOMEM;
+}
+
+static int planned_push(
+    struct wp_client *client, uint64_t publish, const Wp__Envelope *envelope, uint64_t now_ms)
+{
+    const Wp__Header *header = envelope->header;
+    if ((header->to_role || header->refusal) && header->sealing == WP__SEALING__PLAIN) {
+        return sealed_push(client, publish, envelope, now_ms);
+    }
+    return stream_push(client, publish, envelope, now_ms);
+}
+
+int wp_client_push_unreached(
+    struct wp_client *client, uint64_t publish, const Wp__Envelope *envelope, uint64_t now_ms)
+{
+    const struct wp_planned message = {client->number, publish, envelope, false};
+    if (envelope->header->refusal && wp_planning_hold(client->gateway->planning, &message, now_ms)) {
+        return WP_OK;
+    }
+    return sealed_push(client, publish, envelope, now_ms);
+}
+
+void wp_client_plan_await(struct wp_client *client, uint32_t shard, const Wp__Envelope *envelope)
+{
+    const struct wp_planned message = {client->number, 0, envelope, true};
+    if (wp_planning_hold(client->gateway->planning, &message, wp_gateway_now_ms())) {
+        wp_stream_pause(client->streams[shard - 1]);
+    }
 }
 
 int wp_client_push(struct wp_client *client, uint64_t publish, const Wp__Envelope *envelope, uint64_t now_ms)
@@ -410,7 +447,7 @@ int wp_client_push(struct wp_client *client, uint64_t publish, const Wp__Envelop
         int refusal = client->session.version == WP_MQTT_5 ? WP_E_FEATURE_LEVEL : WP_E_UNKNOWN_RECIPIENT;
         return header->to_role ? refusal : stream_push(client, publish, &older, now_ms);
     }
-    const struct wp_planned message = {client->number, publish, envelope};
+    const struct wp_planned message = {client->number, publish, envelope, false};
     return !client->session.person && wp_planning_hold(gateway->planning, &message, now_ms)
                ? WP_OK
                : planned_push(client, publish, envelope, now_ms);
@@ -423,10 +460,17 @@ void wp_gateway_planned_push(struct wp_gateway *gateway)
     while (wp_planning_take(gateway->planning, now_ms, &message)) {
         struct wp_client *client = wp_gateway_client_find(gateway, message.owner);
         WP_ASSERT(client && !client->ended);
+        if (message.in_stream) {
+            uint32_t shard = wp_routing_shard_of(gateway->routing, message.envelope->header->recipient);
+            wp_stream_resume(gateway->submits, client->streams[shard - 1]);
+            wp_gateway_pump(gateway, shard, now_ms);
+            continue;
+        }
         const struct wp_submit_answer refusal = {.owner = message.owner,
             .publish = message.publish,
             .error = planned_push(client, message.publish, message.envelope, now_ms)};
-        if (refusal.error) {
+        if (refusal.error &&
+            !wp_onward_pass(client, message.publish, message.envelope, refusal.error, NULL)) {
             wp_gateway_answer(gateway, &refusal);
         }
     }
@@ -470,12 +514,24 @@ static int page_take(
 void wp_client_submit(
     struct wp_client *client, struct wp_session_turn *turn, const struct wp_session_effect *effect)
 {
-    client->routine = effect->submit.envelope->header->lane == WP__LANE__ROUTINE;
-    int error = effect->submit.page
-                    ? page_take(client, turn, effect)
-                    : wp_client_push(client, effect->submit.publish, effect->submit.envelope, turn->now_ms);
-    if (error) {
-        wp_session_submitted(&client->session, turn, effect->submit.publish, error, 0);
+    Wp__Envelope *envelope = effect->submit.envelope;
+    uint64_t publish = effect->submit.publish;
+    int error;
+    client->routine = envelope->header->lane == WP__LANE__ROUTINE;
+    if (effect->submit.refusal) {
+        if (!wp_onward_pass(client, publish, envelope, effect->submit.refusal, effect->submit.detail)) {
+            wp_session_refuse(&client->session, turn, publish, effect->submit.refusal, effect->submit.detail);
+        }
+        return;
+    }
+    if (effect->submit.page) {
+        error = page_take(client, turn, effect);
+    } else {
+        wp_onward_retry_mark(client, publish, envelope->header);
+        error = wp_client_push(client, publish, envelope, turn->now_ms);
+    }
+    if (error && (effect->submit.page || !wp_onward_pass(client, publish, envelope, error, NULL))) {
+        wp_session_submitted(&client->session, turn, publish, error, 0);
     }
 }
 
@@ -495,7 +551,9 @@ static void effect_take(
         wp_client_ask(client, turn, effect);
         return;
     case WP_SESSION_SUBMIT:
-        heard_note(client, turn->now_ms);
+        if (!effect->submit.refusal) {
+            heard_note(client, turn->now_ms);
+        }
         wp_client_submit(client, turn, effect);
         return;
     case WP_SESSION_CANCEL:
@@ -512,6 +570,11 @@ size_t wp_client_input(struct wp_client *client, struct wp_slice input)
     size_t taken = 0;
     size_t consumed = 1;
     const struct wp_moment now = wp_moment_now();
+    if (client->session.state == WP_SESSION_LIVE && !client->session.person &&
+        wp_routing_level(client->gateway->routing) >= 4) {
+        client->session.passes_on = true;
+        wp_sealing_onward_enable(client->gateway->sealing);
+    }
     while (consumed > 0 && taken < input.size && client->session.state != WP_SESSION_CLOSED &&
            !wp_client_blocked(client)) {
         struct wp_session_turn turn;

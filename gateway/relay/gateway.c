@@ -18,6 +18,7 @@
 #include "gateway/relay/direct.h"
 #include "gateway/relay/gateway_internal.h"
 #include "gateway/relay/intake.h"
+#include "gateway/relay/onward.h"
 #include "gateway/relay/search.h"
 #include "node/fabric/zloop.h"
 #include "proto/frame.h"
@@ -184,6 +185,9 @@ void wp_gateway_answer(struct wp_gateway *gateway, const struct wp_submit_answer
     if (!client || (answer->batch && whole.copies == 0) || !wp_copies_answered(&client->copies, &whole)) {
         return;
     }
+    if (whole.error) {
+        wp_onward_answered(client, whole.publish, whole.error);
+    }
     whole.error = wp_client_error_relayed(client, whole.error);
     wp_client_teams_release(client);
     struct wp_session_turn turn;
@@ -203,6 +207,24 @@ void wp_gateway_answer(struct wp_gateway *gateway, const struct wp_submit_answer
     wp_client_turn_end(client, &turn);
 }
 
+/* The plain message that a shard has refused before its log, in the frame's arena. NULL unless it can go
+ * onward. */
+static Wp__Envelope *refused_read(
+    struct wp_gateway *gateway, const Wp__SubmitReply *reply, struct wp_client **ret_client)
+{
+    if (!gateway->submits || reply->devices.len == 0) {
+        return NULL;
+    }
+    Wp__Envelope *envelope;
+    *ret_client = wp_gateway_client_find(gateway, wp_submits_owner(gateway->submits, reply->ticket));
+    if (!*ret_client || !(*ret_client)->session.passes_on ||
+        wp_schema_decode(&wp__envelope__descriptor, wp_submits_envelope(gateway->submits, reply->ticket),
+            &gateway->frame_arena, (ProtobufCMessage **)&envelope)) {
+        return NULL;
+    }
+    return envelope;
+}
+
 static void on_submit_reply(struct wp_gateway *gateway, const Wp__SubmitReply *reply)
 {
     struct wp_submit_answer answer;
@@ -214,7 +236,16 @@ static void on_submit_reply(struct wp_gateway *gateway, const Wp__SubmitReply *r
         (reply->error == WP_E_NOT_SEALED || reply->error == WP_E_STALE_DEVICES)) {
         wp_sealing_told(gateway->sealing, wp_submits_envelope(gateway->submits, reply->ticket), reply);
     }
+    struct wp_client *client = NULL;
+    const Wp__Envelope *refused = refused_read(gateway, reply, &client);
+    if (refused && reply->error == WP_E_NOT_SEALED) {
+        wp_client_plan_await(client, wp_submits_shard_of(gateway->submits, reply->ticket), refused);
+    }
     if (!gateway->submits || !wp_submits_reply(gateway->submits, reply, wp_gateway_now_ms(), &answer)) {
+        return;
+    }
+    if (refused && wp_onward_pass(client, answer.publish, refused,
+                       wp_client_error_relayed(client, answer.error), NULL)) {
         return;
     }
     if (answer.batch) {
@@ -522,6 +553,7 @@ static void on_timer(uv_timer_t *timer)
             client->session.heard_ms = turn.now_ms; /* we do not listen: its silence means nothing */
         }
         wp_session_tick(&client->session, &turn);
+        wp_client_pages_submit(client, &turn); /* A page waits only so long for its further choices. */
         gateway->in_backlog = client->dirty == &gateway->routine; /* then it keeps its place */
         wp_client_turn_end(client, &turn);
         gateway->in_backlog = false;
@@ -536,6 +568,7 @@ static void on_timer(uv_timer_t *timer)
     if (gateway->phase % 5 == 0 && gateway->submits) {
         wp_routing_tick(gateway->routing, wp_gateway_now_ms());
         give_up_late(gateway);
+        wp_onward_report(gateway);
         wp_gateway_asks_pump(gateway);
         wp_gateway_asks_give_up(gateway);
         pump_all(gateway);
@@ -625,6 +658,9 @@ int wp_gateway_create(const struct wp_gateway_setup *config, struct wp_gateway *
         .turn = on_turn,
         .writable = on_writable};
     int error = wp_asks_create(&gateway->asks);
+    if (!error) {
+        error = wp_refusal_limit_create(&gateway->refusal_limit);
+    }
     error = error ? error : wp_sealing_create(&gateway->sealing);
     error = error ? error
                   : wp_planning_create(gateway->sealing, wp_gateway_plan_ask, gateway, &gateway->planning);
@@ -656,6 +692,7 @@ void wp_gateway_destroy(struct wp_gateway **gateway)
     wp_submits_destroy(&taken->submits);
     wp_searches_free(taken);
     wp_asks_destroy(&taken->asks);
+    wp_refusal_limit_destroy(&taken->refusal_limit);
     wp_planning_destroy(&taken->planning);
     wp_sealing_destroy(&taken->sealing);
     wp_leases_destroy(&taken->leases);

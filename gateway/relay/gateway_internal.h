@@ -7,6 +7,7 @@
 #include "gateway/relay/gateway.h"
 #include "gateway/relay/log_limit.h"
 #include "gateway/relay/penalty.h"
+#include "gateway/relay/refusal_limit.h"
 #include "gateway/upstream/asks.h"
 #include "gateway/upstream/lease.h"
 #include "gateway/upstream/planning.h"
@@ -52,6 +53,7 @@ struct wp_gateway {
     uint64_t search_count;
     struct wp_sealing *sealing;
     struct wp_planning *planning;
+    struct wp_refusal_limit *refusal_limit;
     TAILQ_HEAD(, wp_client) copiers;     /* clients whose copies wait for a turn with work left */
     struct wp_sealing_work sealing_work; /* left in this turn */
     uint32_t copy_first;
@@ -125,6 +127,12 @@ void wp_gateway_answer(struct wp_gateway *gateway, const struct wp_submit_answer
  * may wait for its plan first. What wp_stream_push returns, or why a message to a role is refused. */
 int wp_client_push(struct wp_client *client, uint64_t publish, const Wp__Envelope *envelope, uint64_t now_ms);
 
+/* The same for a message with Header.refusal, or to a team without members: only its plan can read it. */
+int wp_client_push_unreached(
+    struct wp_client *client, uint64_t publish, const Wp__Envelope *envelope, uint64_t now_ms);
+/* The shard has named the devices of this message's recipient. Its stream waits if the plan is not known. */
+void wp_client_plan_await(struct wp_client *client, uint32_t shard, const Wp__Envelope *envelope);
+
 /* Queues the messages that have finished waiting for their plans. */
 void wp_gateway_planned_push(struct wp_gateway *gateway);
 
@@ -185,6 +193,8 @@ void wp_gateway_on_subscribe_reply(struct wp_gateway *gateway, const Wp__Subscri
 /* question.c */
 void wp_client_ask(
     struct wp_client *client, struct wp_session_turn *turn, const struct wp_session_effect *effect);
+/* Submits or answers the pages whose route is decided. */
+void wp_client_pages_submit(struct wp_client *client, struct wp_session_turn *turn);
 /* Queues a question of the gateway's own, whose answer is not for the device. Errors of wp_asks_add. */
 int wp_client_ask_own(struct wp_client *client, uint32_t shard, const char *method,
     const ProtobufCMessage *question, uint32_t correlation);

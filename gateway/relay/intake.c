@@ -7,26 +7,30 @@
  *    other page is claimed in the ledger first, so that all attempts have one id on all shards.
  * 3. Pages with the same candidates and lane, or the same alert key, are submitted in their order.
  * 4. If the repeat key is the alert key, the digest includes that key's last cancel, which is asked for
- * first. */
+ * first.
+ * 5. A repeat of a lost page is a new page with the same digest, and Header.lost_ms tells the two apart.
+ * 6. The further choices never refuse a page, and delay it by little more than ONWARD_WAIT_MS. */
 #include "gateway/relay/intake.h"
 
 #include <sodium.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "base/assert.h"
 #include "base/bug.h"
 #include "base/error.h"
 #include "base/metric.h"
 #include "base/names.h"
+#include "base/try.h"
+#include "gateway/mqtt/refused.h"
 #include "gateway/relay/gateway_internal.h"
 #include "gateway/relay/page_json.h"
 
 #define WAITING_BYTES_MAX ((size_t)4 << 20) /* Of one connection; a single page may be larger. */
 #define QUESTIONS_MAX 32U
-#define NOTED_BYTES_MAX 16384U
-#define INTENDED_NOTE "\n[Meant for %s, who could not be paged]"
+#define ONWARD_WAIT_MS 250U
 
 /* A page, or the question "resolve", which has no envelope. */
 struct page {
@@ -35,12 +39,14 @@ struct page {
     uint64_t line;    /* A hash of the candidates and the lane. */
     uint64_t alert;   /* A hash of the alert key; 0: none. */
     uint64_t repeat_key;
+    uint64_t chosen_ms;             /* When its address was chosen; 0: not yet. */
+    uint64_t lost_ms;               /* As in Header, like `passed_on`. */
     uint32_t route_ask, ledger_ask; /* The numbers of its open questions; 0: none. */
     int error;                      /* Of the ledger's shard, or of the gateway. */
     uint8_t id[WP_UUID_SIZE];
     uint8_t alert_key[WP_ALERT_SIZE]; /* Only with `awaits_cancel`. */
     Wp__Lane lane;
-    bool report;
+    bool report, passed_on;
     bool awaits_cancel; /* Its digest still lacks the last cancel. */
     bool looked_up;
     bool repeat;                   /* An earlier attempt is in the ledger. */
@@ -147,6 +153,8 @@ static Wp__LedgerEntry entry_of(const struct page *page)
     entry.recipients = page->route.choice.recipients;
     entry.fallback = page->route.choice.fallback;
     entry.report = page->report;
+    entry.lost_ms = page->lost_ms;
+    entry.passed_on = page->passed_on;
     return entry;
 }
 
@@ -157,6 +165,18 @@ static bool needs_claim(const struct page *page)
            (choice->unusable || wp_address_parse(choice->address).kind != WP_ADDRESS_USER);
 }
 
+static bool has_route(const struct page *page)
+{
+    return page->route.chosen || !page->route.question[0];
+}
+
+static bool question_is_answerable(const struct wp_client *client, const struct wp_page_route *route)
+{
+    const struct wp_routing *routing = client->gateway->routing;
+    const char *name = wp_address_parse_chat(route->question).name;
+    return wp_routing_shard_up(routing, wp_routing_shard_of(routing, name));
+}
+
 /* Asks what the page needs to know next. */
 static void page_advance(struct wp_client *client, struct page *page, uint64_t now_ms)
 {
@@ -164,18 +184,28 @@ static void page_advance(struct wp_client *client, struct page *page, uint64_t n
     if (page->error || page->complete) {
         return;
     }
+    if (route->chosen && !page->chosen_ms) {
+        page->chosen_ms = now_ms;
+    }
+    while (
+        route->chosen && route->question[0] && !page->route_ask && !question_is_answerable(client, route)) {
+        wp_page_route_answer(route, &(Wp__Target)WP__TARGET__INIT, false);
+    }
     if (route->question[0] && !page->route_ask) {
         Wp__TargetAsk question = WP__TARGET_ASK__INIT;
         question.name = route->question;
         question.named_ms = route->named_ms;
         page->route_ask = page_ask(
             client, page, wp_address_parse_chat(route->question).name, "target", &question.base, now_ms);
+        if (route->chosen) {
+            page->error = WP_OK;
+        }
     }
     if (!page->ledger_ask && page->awaits_cancel) {
         Wp__AlertAsk question = WP__ALERT_ASK__INIT;
         question.key = wp_lend_bytes(page->alert_key, sizeof page->alert_key);
         page->ledger_ask = page_ask(client, page, client->session.user, "cancelled", &question.base, now_ms);
-    } else if (!page->ledger_ask && (!page->looked_up || (!route->question[0] && needs_claim(page)))) {
+    } else if (!page->ledger_ask && (!page->looked_up || (has_route(page) && needs_claim(page)))) {
         Wp__LedgerEntry question = WP__LEDGER_ENTRY__INIT;
         question = page->looked_up ? entry_of(page) : question;
         question.id = wp_lend_bytes(page->id, sizeof page->id);
@@ -282,6 +312,7 @@ int wp_intake_page(
     }
     wp__envelope__pack(envelope, page->data);
     page->publish = effect->submit.publish;
+    page->route.lists_onward = client->session.passes_on;
     page->alert = header->alert.len ? wp_names_hash(wp_slice(header->alert.data, header->alert.len)) | 1 : 0;
     page->line = header->lane;
     for (uint32_t i = 0; i < page->route.name_count; i++) {
@@ -414,6 +445,15 @@ static void earlier_take(struct page *page, const Wp__LedgerEntry *earlier)
         page->error = earlier || is_claim ? WP_E_UNAVAILABLE : WP_OK;
         return;
     }
+    if (earlier->lost && !is_claim) {
+        page->lost_ms = wp_uuid7_time_ms(earlier->id.data);
+        page->passed_on = earlier->passed_on;
+        uint64_t made_ms = MAX(wp_uuid7_time_ms(page->id), page->lost_ms + 1);
+        wp_uuid7_make(made_ms, earlier->id.data + WP_PAGE_DIGEST_AT, page->id);
+        return;
+    }
+    page->lost_ms = earlier->lost_ms;
+    page->passed_on = earlier->lost_ms && earlier->passed_on;
     bool ours = is_claim && memcmp(page->id, earlier->id.data, WP_UUID_SIZE) == 0;
     memcpy(page->id, earlier->id.data, WP_UUID_SIZE);
     (void)snprintf(page->claimed, sizeof page->claimed, "%s", earlier->address);
@@ -426,6 +466,7 @@ static void earlier_take(struct page *page, const Wp__LedgerEntry *earlier)
         /* Some members may have it, so the others are to get it too. A user's shard would have told. */
         page->repeat = true;
         page->route_ask = 0;
+        page->chosen_ms = 0;
         wp_page_route_pin(&page->route, earlier);
     }
 }
@@ -453,7 +494,9 @@ static void page_answered(
     int error =
         answer->error ? answer->error : wp_schema_decode(kind, answer->payload, turn->arena, &message);
     *(is_target ? &page->route_ask : &page->ledger_ask) = 0;
-    if (error && is_target) { /* It does not matter if the page is a repeat. */
+    if (error && is_target && page->route.chosen) {
+        wp_page_route_answer(&page->route, &(Wp__Target)WP__TARGET__INIT, false);
+    } else if (error && is_target) { /* It does not matter if the page is a repeat. */
         page->route.question[0] = '\0';
         page->route.error = error;
         page->route.detail = NULL;
@@ -500,48 +543,52 @@ static bool must_follow(const struct wp_intake *intake, const struct page *page)
     return before != page;
 }
 
-static bool is_decided(const struct wp_intake *intake, const struct page *page)
+static bool is_decided(const struct wp_intake *intake, const struct page *page, uint64_t now_ms)
 {
     if (page->error || page->complete) {
         return true;
     }
-    return !page->ledger_ask && !page->route.question[0] &&
+    bool waited = page->route.chosen && now_ms - page->chosen_ms >= ONWARD_WAIT_MS;
+    return !page->ledger_ask && (!page->route.question[0] || waited) &&
            (page->route.error || !page->publish || !must_follow(intake, page));
 }
 
-/* The fallback has to pass a page on, and "Please call 4455" does not say to whom. Only short plain text gets
- * the line: it would corrupt anything else, or take it over the size limit. */
-static int intended_append(const struct wp_page_route *route, struct wp_arena *arena, Wp__Envelope *envelope)
+static int onward_fill(const struct wp_page_route *route, struct wp_arena *arena, Wp__Header *header)
 {
-    const struct wp_slice body = wp_slice(envelope->body.data, envelope->body.len);
-    if (!route->choice.fallback || route->candidate_count == 0 || body.size > NOTED_BYTES_MAX ||
-        envelope->header->sealing != WP__SEALING__PLAIN || envelope->header->content_type[0] ||
-        body.size == 0 || !wp_mqtt_utf8_valid(body)) {
+    header->skips_fallback = route->own_fallback || route->choice.fallback;
+    if (route->onward_count == 0) {
         return WP_OK;
     }
-    const size_t room = sizeof INTENDED_NOTE + WP_ALIAS_SIZE;
-    uint8_t *text = wp_arena_alloc(arena, body.size + room);
-    if (!text) {
+    struct listed {
+        Wp__Choice choice;
+        char address[WP_ADDRESS_SIZE];
+    } *listed = wp_arena_alloc(arena, route->onward_count * sizeof *listed);
+    header->onward = (Wp__Choice **)wp_arena_alloc(arena, route->onward_count * sizeof(Wp__Choice *));
+    if (!listed || !header->onward) {
         return WP_E_NOMEM;
     }
-    memcpy(text, body.data, body.size);
-    int added = snprintf((char *)text + body.size, room, INTENDED_NOTE, route->names[0]);
-    envelope->body = wp_lend_bytes(text, body.size + (size_t)added);
+    for (uint32_t i = 0; i < route->onward_count; i++) {
+        Wp__Choice *choice = &listed[i].choice;
+        wp__choice__init(choice);
+        choice->address = memcpy(listed[i].address, route->onward[i].address, WP_ADDRESS_SIZE);
+        choice->named_ms = route->onward[i].named_ms ? route->onward[i].named_ms : header->received_ms;
+        header->onward[header->n_onward++] = choice;
+    }
     return WP_OK;
 }
 
-static int envelope_address(const struct page *page, struct wp_arena *arena, Wp__Envelope **ret_envelope)
+/* Makes the page's envelope for `to`. `is_diverted`: it goes to somebody whom the sender did not mean. */
+static int envelope_open(const struct page *page, struct wp_address to, bool is_diverted,
+    struct wp_arena *arena, Wp__Envelope **ret_envelope)
 {
-    const struct wp_address to = wp_address_parse(page->route.choice.address);
-    const Wp__LedgerEntry entry = entry_of(page);
     char *name = wp_arena_alloc(arena, strlen(to.name) + 1);
-    uint8_t *packed = wp_arena_alloc(arena, wp__ledger_entry__get_packed_size(&entry));
     Wp__Envelope *envelope;
-    if (!name || !packed ||
-        wp_schema_decode(&wp__envelope__descriptor, wp_slice(page->data, page->size), arena,
-            (ProtobufCMessage **)&envelope) ||
-        intended_append(&page->route, arena, envelope)) {
+    if (!name || wp_schema_decode(&wp__envelope__descriptor, wp_slice(page->data, page->size), arena,
+                     (ProtobufCMessage **)&envelope)) {
         return WP_E_NOMEM;
+    }
+    if (is_diverted && page->route.candidate_count > 0) {
+        WP_TRY(wp_intended_append(wp_text_slice(page->route.names[0]), arena, envelope));
     }
     Wp__Header *header = envelope->header;
     memcpy(header->message_id.data, page->id, WP_UUID_SIZE);
@@ -549,16 +596,61 @@ static int envelope_address(const struct page *page, struct wp_arena *arena, Wp_
     header->to_team = to.kind == WP_ADDRESS_TEAM;
     header->to_role = to.kind == WP_ADDRESS_ROLE;
     header->keyed = true;
+    header->lost_ms = page->lost_ms;
+    header->passed_on = page->passed_on;
+    *ret_envelope = envelope;
+    return WP_OK;
+}
+
+static int envelope_address(const struct page *page, struct wp_arena *arena, Wp__Envelope **ret_envelope)
+{
+    const struct wp_address to = wp_address_parse(page->route.choice.address);
+    const Wp__LedgerEntry entry = entry_of(page);
+    uint8_t *packed = wp_arena_alloc(arena, wp__ledger_entry__get_packed_size(&entry));
+    uint8_t *lost_id = wp_arena_alloc(arena, WP_UUID_SIZE);
+    Wp__Envelope *envelope;
+    if (!packed || !lost_id) {
+        return WP_E_NOMEM;
+    }
+    WP_TRY(envelope_open(page, to, page->route.choice.fallback, arena, &envelope));
+    Wp__Header *header = envelope->header;
     if (to.kind == WP_ADDRESS_USER) {
         header->ledger_entry = wp_lend_bytes(packed, wp__ledger_entry__pack(&entry, packed));
+    }
+    if (page->route.lists_onward) {
+        WP_TRY(onward_fill(&page->route, arena, header));
+    }
+    /* The lost STAT is still open, and an answer to this one is to end it. An alert key does that itself. */
+    if (page->lost_ms && page->lane == WP__LANE__STAT && !page->alert && to.kind == WP_ADDRESS_USER) {
+        wp_uuid7_make(page->lost_ms, page->id + WP_PAGE_DIGEST_AT, lost_id);
+        header->resends = wp_lend_bytes(lost_id, WP_UUID_SIZE);
     }
     *ret_envelope = envelope;
     return WP_OK;
 }
 
-/* Returns the envelope to submit, or NULL if the page has been answered. */
-static Wp__Envelope *page_release(
-    struct wp_client *client, struct wp_session_turn *turn, const struct page *page)
+/* The envelope of a page that nobody can take, for the last resort. NULL when out of memory. */
+static Wp__Envelope *unrouted_open(
+    const struct wp_client *client, const struct page *page, struct wp_arena *arena)
+{
+    const struct wp_page_route *route = &page->route;
+    struct wp_address to = wp_address_parse_chat(route->names[0]);
+    if (route->candidate_count == 0 || !wp_address_valid(to.name) || route->error == WP_E_PLAIN_REFUSED) {
+        to = (struct wp_address){WP_ADDRESS_USER, client->session.user};
+    } else if (to.kind == WP_ADDRESS_NONE) {
+        to.kind = WP_ADDRESS_USER;
+    }
+    Wp__Envelope *envelope;
+    if (envelope_open(page, to, true, arena, &envelope)) {
+        return NULL;
+    }
+    envelope->header->skips_fallback = true; /* It has been tried. */
+    return envelope;
+}
+
+/* Returns the envelope to submit, or NULL if the page has been answered. A refusal goes into `submit`. */
+static Wp__Envelope *page_release(struct wp_client *client, struct wp_session_turn *turn,
+    const struct page *page, struct wp_session_effect *submit)
 {
     struct wp_session_publish *publish = wp_session_publish_find(&client->session, page->publish);
     Wp__Envelope *envelope = NULL;
@@ -568,8 +660,13 @@ static Wp__Envelope *page_release(
     int error = page->complete ? WP_OK : page->error ? page->error : page->route.error;
     if (error && !page->error && page->route.detail) {
         wp_metric_add(WP_M_PAGES_UNROUTED, 1);
-        wp_session_refuse(&client->session, turn, page->publish, error, page->route.detail);
-        return NULL;
+        submit->submit.refusal = error;
+        submit->submit.detail = page->route.detail;
+        envelope = unrouted_open(client, page, turn->arena);
+        if (!envelope) {
+            wp_session_refuse(&client->session, turn, page->publish, error, page->route.detail);
+        }
+        return envelope;
     }
     error = error || page->complete ? error : envelope_address(page, turn->arena, &envelope);
     if (!error) {
@@ -593,12 +690,12 @@ bool wp_intake_next(
     struct wp_intake *intake = client->intake;
     for (struct page *page = intake ? TAILQ_FIRST(&intake->pages) : NULL, *next; page; page = next) {
         next = TAILQ_NEXT(page, next);
-        if (!is_decided(intake, page)) {
+        if (!is_decided(intake, page, turn->now_ms)) {
             continue;
         }
         struct wp_session_effect submit = {.kind = WP_SESSION_SUBMIT, .submit.publish = page->publish};
         if (page->publish) {
-            submit.submit.envelope = page_release(client, turn, page);
+            submit.submit.envelope = page_release(client, turn, page, &submit);
         } else {
             resolve_answer(client, turn, page);
         }

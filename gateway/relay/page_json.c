@@ -26,6 +26,7 @@ static const struct word {
 } words[] = {
     {STATE(PAGE_ACCEPTED), ALWAYS, "accepted", NULL},
     {STATE(ROUTED), NEVER, "routed", NULL},
+    {STATE(DELAYED), NEVER, "delayed", NULL},
     {STATE(COVERED), NEVER, "covered", NULL},
     {STATE(COVERED_TEAM), NEVER, "covered", NULL},
     {STATE(EXPIRED), IF_ALL_FAILED, "expired", NULL},

@@ -25,7 +25,13 @@ static const struct obstacle {
 static void name_next(struct wp_page_route *route)
 {
     route->named_ms = 0;
-    if (route->next < route->name_count) {
+    uint32_t end = route->name_count;
+    if (route->chosen && !route->lists_onward) {
+        end = 0;
+    } else if (route->chosen && !route->own_fallback) {
+        end = route->candidate_count; /* The shards know the operator's fallback. */
+    }
+    if (route->next < end) {
         route->asks_fallback = route->next >= route->candidate_count;
         memcpy(route->question, route->names[route->next++], WP_ALIAS_SIZE);
         return;
@@ -54,6 +60,8 @@ void wp_page_route_begin(struct wp_page_route *route, const struct wp_page_reque
         wp_alias_canonical(
             request->fallback.size ? request->fallback : wp_text_slice(WP_ALIAS_FALLBACK), fallback) &&
         strcmp(fallback, "none") != 0;
+    route->own_fallback =
+        route->name_count == route->candidate_count || strcmp(fallback, WP_ALIAS_FALLBACK) != 0;
     name_next(route);
 }
 
@@ -68,7 +76,8 @@ void wp_page_route_pin(struct wp_page_route *route, const Wp__LedgerEntry *earli
 {
     route->choice = (struct wp_page_choice){0};
     route->error = WP_OK;
-    route->next = 0;
+    route->next = route->onward_count = 0;
+    route->chosen = false;
     route->asks_fallback = earlier->fallback;
     address_ask(route, earlier->address, earlier->time_ms);
 }
@@ -85,6 +94,18 @@ static void obstacle_note(struct wp_page_route *route, int error)
     }
 }
 
+static void onward_add(struct wp_page_route *route, const Wp__Target *target)
+{
+    bool known = strcmp(target->address, route->choice.address) == 0;
+    for (uint32_t i = 0; i < route->onward_count && !known; i++) {
+        known = strcmp(target->address, route->onward[i].address) == 0;
+    }
+    if (!known && route->onward_count < WP_PAGE_NAMES_MAX) {
+        (void)snprintf(route->onward[route->onward_count].address, WP_ADDRESS_SIZE, "%s", target->address);
+        route->onward[route->onward_count++].named_ms = target->named_ms;
+    }
+}
+
 void wp_page_route_answer(struct wp_page_route *route, const Wp__Target *target, bool allowed)
 {
     WP_ASSERT(route->question[0]);
@@ -95,6 +116,14 @@ void wp_page_route_answer(struct wp_page_route *route, const Wp__Target *target,
         return;
     }
     int obstacle = !found ? WP_E_UNKNOWN_RECIPIENT : !allowed ? WP_E_DENIED : target->obstacle;
+    if (route->chosen) {
+        /* Somebody without a usable device may have one when their turn comes. */
+        if (!obstacle || obstacle == WP_E_LOCKED || obstacle == WP_E_NO_DEVICE || obstacle == WP_E_VACANT) {
+            onward_add(route, target);
+        }
+        name_next(route);
+        return;
+    }
     /* Below STAT, only a page that waits for a locked device is better than a refusal. */
     bool last_resort = found && allowed && target->last_resort && (route->stat || obstacle == WP_E_LOCKED);
     if (!obstacle || (last_resort && !route->choice.address[0])) {
@@ -104,7 +133,8 @@ void wp_page_route_answer(struct wp_page_route *route, const Wp__Target *target,
         (void)snprintf(route->choice.address, sizeof route->choice.address, "%s", target->address);
     }
     if (!obstacle) {
-        route->next = route->name_count;
+        route->chosen = true;
+        route->error = WP_OK;
     } else if (found || route->named_ms) {
         obstacle_note(route, obstacle);
     }

@@ -24,6 +24,15 @@ struct wp_page_route {
     const char *detail;
     char names[WP_PAGE_NAMES_MAX + 1][WP_ALIAS_SIZE]; /* Canonical; the fallback follows the candidates. */
     uint32_t candidate_count, name_count;
+    /* Set it after wp_page_route_begin to have the names behind the choice asked about too. */
+    bool lists_onward;
+    bool chosen; /* `choice` is final, and any further question is for `onward`. */
+    struct {
+        char address[WP_ADDRESS_SIZE];
+        uint64_t named_ms; /* 0: it was not named by an alias. */
+    } onward[WP_PAGE_NAMES_MAX];
+    uint32_t onward_count;
+    bool own_fallback; /* The sender has named one, or none, in place of the operator's. */
 
     /* The rest is private. */
     uint32_t next;

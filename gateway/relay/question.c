@@ -185,8 +185,12 @@ int wp_gateway_plan_ask(void *context, uint64_t owner, const struct wp_plan_ques
 {
     struct wp_gateway *gateway = context;
     struct wp_client *client = wp_gateway_client_find(gateway, owner);
-    uint32_t shard = wp_routing_shard_of(gateway->routing, wp_address_parse(question->subject).name);
-    if (!client || (question->hurries && !wp_routing_shard_up(gateway->routing, shard))) {
+    if (!client) {
+        return WP_E_UNAVAILABLE;
+    }
+    const char *subject = question->query == WP_PLAN_ONWARD ? client->session.user : question->subject;
+    uint32_t shard = wp_routing_shard_of(gateway->routing, wp_address_parse(subject).name);
+    if (question->hurries && !wp_routing_shard_up(gateway->routing, shard)) {
         return WP_E_UNAVAILABLE;
     }
     if (client->plan_asks >= PLAN_ASKS_MAX) {
@@ -194,7 +198,8 @@ int wp_gateway_plan_ask(void *context, uint64_t owner, const struct wp_plan_ques
     }
     Wp__PlanAsk plan = WP__PLAN_ASK__INIT;
     Wp__DevicesAsk devices = WP__DEVICES_ASK__INIT;
-    plan.address = devices.user = wp_lend_text(question->subject);
+    plan.address = devices.user = wp_lend_text(subject);
+    plan.below_stat = question->query == WP_PLAN_ONWARD;
     plan.step = question->query == WP_PLAN_STEP;
     int error = question->query == WP_PLAN_KEYS
                     ? wp_client_ask_own(client, shard, own_devices, &devices.base, question->number)
@@ -281,6 +286,13 @@ void wp_gateway_asks_pump(struct wp_gateway *gateway)
     wp_asks_pump(gateway->asks, wp_gateway_now_ms(), ask_send, gateway);
 }
 
+void wp_client_pages_submit(struct wp_client *client, struct wp_session_turn *turn)
+{
+    for (struct wp_session_effect submit; wp_intake_next(client, turn, &submit);) {
+        wp_client_submit(client, turn, &submit);
+    }
+}
+
 /* Returns false if the answer is not about a page. */
 static bool page_answer_bring(struct wp_client *client, struct wp_session_turn *turn, struct wp_answer answer)
 {
@@ -288,9 +300,7 @@ static bool page_answer_bring(struct wp_client *client, struct wp_session_turn *
     if (!wp_intake_answer(client, turn, &answer)) {
         return false;
     }
-    for (struct wp_session_effect submit; wp_intake_next(client, turn, &submit);) {
-        wp_client_submit(client, turn, &submit);
-    }
+    wp_client_pages_submit(client, turn);
     wp_gateway_asks_pump(client->gateway);
     return true;
 }
@@ -299,6 +309,11 @@ static void answer_bring(struct wp_gateway *gateway, const struct wp_answer *ans
 {
     if (strcmp(answer->method, WP_SEARCH_METHOD) == 0) {
         wp_search_answered(gateway, answer);
+        return;
+    }
+    if (strcmp(answer->method, WP_METHOD_REFUSED) == 0) {
+        wp_refusal_limit_reported(
+            gateway->refusal_limit, answer->correlation, answer->error, wp_gateway_now_ms());
         return;
     }
     struct wp_client *client = wp_gateway_client_find(gateway, answer->owner);

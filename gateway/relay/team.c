@@ -290,7 +290,13 @@ void wp_gateway_on_members(struct wp_gateway *gateway, const Wp__SubmitReply *re
         !wp_submits_reply(gateway->submits, reply, wp_gateway_now_ms(), &answer)) {
         return;
     }
-    if (copied) {
+    if (copied && members.count == 0 && client->session.passes_on) {
+        /* It is accepted as ever, but by the team's shard, which passes it on. */
+        answer.error = wp_client_push_unreached(client, answer.publish, envelope, wp_gateway_now_ms());
+        if (answer.error) {
+            wp_gateway_answer(gateway, &answer);
+        }
+    } else if (copied) {
         client->copies.batches = members.batches = reply->batches;
         copies_queue(client, &answer, line, packed, &members);
         followers_queue(client, answer.shard, line, reply, &members);

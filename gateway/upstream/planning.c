@@ -18,7 +18,7 @@ struct message {
     uint64_t owner;
     uint64_t publish;
     uint64_t since_ms, began_ms;
-    bool ready;
+    bool ready, in_stream;
     Wp__Envelope *envelope;
 };
 
@@ -139,9 +139,10 @@ static bool may_go(struct wp_planning *planning, const struct wp_planned *messag
     struct wp_plan_walk walk = {.address = address,
         .sender = header->sender,
         .lane = header->lane,
+        .onward = wp_sealing_onward(planning->sealing, header),
         .ask = question_pass,
         .context = planning,
-        .addressee_keys = !header->to_team && !header->to_role &&
+        .addressee_keys = !header->to_team && !header->to_role && !header->refusal &&
                           !wp_sealing_find(planning->sealing, wp_text_slice(header->recipient)),
         .wait_ms = WP_PLANNING_WAIT_MS,
         .now_ms = now_ms,
@@ -177,6 +178,7 @@ bool wp_planning_hold(struct wp_planning *planning, const struct wp_planned *mes
         .publish = message->publish,
         .since_ms = now_ms,
         .began_ms = began_ms,
+        .in_stream = message->in_stream,
         .envelope = envelope_copy(message->envelope)};
     if (!kept->envelope ||
         wp_map_insert(&planning->lines, &kept->line, line_of(kept->owner, kept->envelope->header))) {
@@ -198,13 +200,18 @@ void wp_planning_answered(
     planning->review_ms = 0;
 }
 
+static struct wp_planned planned_of(const struct message *message)
+{
+    return (struct wp_planned){message->owner, message->publish, message->envelope, message->in_stream};
+}
+
 static void review(struct wp_planning *planning, uint64_t now_ms)
 {
     struct message *next;
     planning->review_ms = now_ms + REVIEW_MS;
     for (struct message *message = TAILQ_FIRST(&planning->waiting); message; message = next) {
         next = TAILQ_NEXT(message, next);
-        const struct wp_planned planned = {message->owner, message->publish, message->envelope};
+        const struct wp_planned planned = planned_of(message);
         message->ready = may_go(planning, &planned, message->since_ms, &message->began_ms, now_ms);
         if (message->ready) {
             TAILQ_REMOVE(&planning->waiting, message, next);
@@ -220,7 +227,7 @@ bool wp_planning_take(struct wp_planning *planning, uint64_t now_ms, struct wp_p
     }
     struct message *message = TAILQ_FIRST(&planning->ready);
     if (message) {
-        *ret_message = (struct wp_planned){message->owner, message->publish, message->envelope};
+        *ret_message = planned_of(message);
     }
     bool found = message != NULL;
     taken_set(planning, found ? message_remove(planning, &planning->ready, message) : NULL);

@@ -1,5 +1,6 @@
 /* Plain messages that wait until the gateway knows for whom to hold key parts (docs/developer/device.md,
- * "Held key parts"): every STAT, and any message to a role. No I/O and no clock; one thread.
+ * "Held key parts"): every STAT, any message to a role and, from feature level 4, any message to a team or to
+ * somebody who is known to be a person. No I/O and no clock; one thread.
  *
  * A connection's messages to one address keep their order, except that a STAT passes lower lanes. */
 #ifndef WP_GATEWAY_PLANNING_H
@@ -24,6 +25,8 @@ struct wp_planned {
     uint64_t owner;
     uint64_t publish;
     const Wp__Envelope *envelope;
+    bool
+        in_stream; /* It was submitted before its recipient was known to be a person, and its stream waits. */
 };
 
 /* Returns true if the message waits, as a copy. Otherwise, also without memory, it is to be submitted now. */

@@ -52,6 +52,7 @@ struct wp_sealing {
     TAILQ_HEAD(, wp_recipient) order; /* by `told` */
     uint64_t told;
     struct wp_plans *plans;
+    bool onward;
     struct wp_buffer held;          /* the held key parts of one envelope */
     struct wp_arena arena;          /* of what is decoded */
     struct wp_arena text_arena;     /* of a text that is converted to UTF-8 */
@@ -94,6 +95,7 @@ int wp_sealing_create(struct wp_sealing **ret_sealing)
 void wp_sealing_clear(struct wp_sealing *sealing)
 {
     wp_plans_clear(sealing->plans);
+    sealing->onward = false;
     while (!TAILQ_EMPTY(&sealing->order)) {
         recipient_forget(sealing, TAILQ_FIRST(&sealing->order));
     }
@@ -284,21 +286,40 @@ struct wp_plans *wp_sealing_plans(struct wp_sealing *sealing)
     return sealing->plans;
 }
 
+void wp_sealing_onward_enable(struct wp_sealing *sealing)
+{
+    sealing->onward = true;
+}
+
+const Wp__Header *wp_sealing_onward(const struct wp_sealing *sealing, const Wp__Header *header)
+{
+    return sealing->onward ? header : NULL;
+}
+
+static bool plans_for_user(const struct wp_sealing *sealing, const Wp__Header *header)
+{
+    if (header->refusal || person_find(sealing, header->recipient)) {
+        return true;
+    }
+    if (header->lane != WP__LANE__STAT) {
+        return false;
+    }
+    const struct wp_recipient *planned = planned_find(sealing, header->recipient);
+    return !planned || !planned->integration; /* That gets plain text, so there is no key. */
+}
+
 bool wp_sealing_plans_for(
     const struct wp_sealing *sealing, const Wp__Header *header, char ret_address[WP_ADDRESS_SIZE])
 {
-    if ((header->lane != WP__LANE__STAT && !header->to_role) || header->sealing != WP__SEALING__PLAIN ||
-        header->team[0]) {
+    if ((header->lane != WP__LANE__STAT && !header->to_role && !sealing->onward) ||
+        header->sealing != WP__SEALING__PLAIN || header->team[0]) {
         return false;
     }
     enum wp_address_kind kind = header->to_role   ? WP_ADDRESS_ROLE
                                 : header->to_team ? WP_ADDRESS_TEAM
                                                   : WP_ADDRESS_USER;
-    const struct wp_recipient *planned = kind == WP_ADDRESS_USER && !person_find(sealing, header->recipient)
-                                             ? planned_find(sealing, header->recipient)
-                                             : NULL;
-    if (planned && planned->integration) {
-        return false; /* It gets plain text, so there is no key. */
+    if (kind == WP_ADDRESS_USER && !plans_for_user(sealing, header)) {
+        return false;
     }
     wp_address_format(kind, header->recipient, ret_address);
     return true;
@@ -498,7 +519,9 @@ static int part_append(struct wp_sealing *sealing, const struct wp_sealed_letter
 static int held_append(
     struct wp_sealing *sealing, const struct wp_sealed_letter *letter, size_t room, struct wp_buffer *out)
 {
-    struct wp_plan_walk walk = {.address = letter->address, .sender = letter->header.sender};
+    struct wp_plan_walk walk = {.address = letter->address,
+        .sender = letter->header.sender,
+        .onward = wp_sealing_onward(sealing, &letter->header)};
     uint32_t parts = 0;
     int error = WP_OK;
     sealing->held.size = 0;
@@ -573,7 +596,8 @@ static bool is_only_held(struct wp_sealing *sealing, const Wp__Header *header)
         return true;
     }
     const struct wp_recipient *planned = planned_find(sealing, header->recipient);
-    struct wp_plan_walk walk = {.address = address, .sender = header->sender};
+    struct wp_plan_walk walk = {
+        .address = address, .sender = header->sender, .onward = wp_sealing_onward(sealing, header)};
     return planned && planned->unusable && wp_plans_walk(sealing->plans, &walk) && walk.count > 0;
 }
 
@@ -602,6 +626,21 @@ int wp_sealing_seal_envelope(struct wp_sealing *sealing, const Wp__Envelope *env
         wp_recipient_agree(person, header->received_ms);
         error = wp_sealed_letter_pack(sealing, letter, &person, 1, out);
         *ret_list = (struct wp_submit_list){(uint32_t)wp_names_hash(recipient_key(person)), person->told};
+    }
+    sodium_memzero(letter->key, sizeof letter->key);
+    return error;
+}
+
+int wp_sealing_seal_unreached(struct wp_sealing *sealing, const Wp__Envelope *envelope, struct wp_buffer *out)
+{
+    struct wp_sealed_letter *letter = &sealing->letter;
+    int error = wp_sealed_letter_make(sealing, envelope, false, letter);
+    letter->header.n_properties = 0; /* No reader gets them, and they may say as much as the text. */
+    if (envelope->body.len == 0) {
+        letter->refusal = WP_E_NOT_TEXT;
+    }
+    if (!error) {
+        error = wp_sealed_letter_pack(sealing, letter, NULL, 0, out);
     }
     sodium_memzero(letter->key, sizeof letter->key);
     return error;

@@ -33,7 +33,12 @@ void wp_sealing_member_told(struct wp_sealing *sealing, const Wp__MemberKeys *me
 
 /* The plans that decide who gets held key parts. They last as long as `sealing`. */
 struct wp_plans *wp_sealing_plans(struct wp_sealing *sealing);
-/* Whether a message with this header may get held key parts. If so, writes its address. */
+/* From now until it is cleared, messages can go onward, as from feature level 4. */
+void wp_sealing_onward_enable(struct wp_sealing *sealing);
+/* The value of wp_plan_walk.onward for a message. */
+const Wp__Header *wp_sealing_onward(const struct wp_sealing *sealing, const Wp__Header *header);
+/* Whether a message with this header may get held key parts. If so, writes its address. Below STAT, a user
+ * must be known to be a person, so that messages between integrations never wait for a plan. */
 bool wp_sealing_plans_for(
     const struct wp_sealing *sealing, const Wp__Header *header, char ret_address[WP_ADDRESS_SIZE]);
 /* The packed Devices of somebody in a plan; empty if there is no such user. */
@@ -45,7 +50,11 @@ void wp_sealing_planned_told(struct wp_sealing *sealing, const char *user, struc
  * WP_E_BODY_TOO_LARGE, WP_E_NOT_TEXT (unless `allow_binary`). */
 int wp_sealing_seal_envelope(struct wp_sealing *sealing, const Wp__Envelope *envelope, bool allow_binary,
     struct wp_buffer *out, struct wp_submit_list *ret_list);
-/* The same for a packed envelope. `context` is the wp_sealing. */
+/* Appends it with held key parts only, and with none if its body is empty or is not text: it has no
+ * recipient. WP_OK, WP_E_NOMEM or WP_E_BODY_TOO_LARGE. */
+int wp_sealing_seal_unreached(
+    struct wp_sealing *sealing, const Wp__Envelope *envelope, struct wp_buffer *out);
+/* As wp_sealing_seal_envelope, for a packed envelope. `context` is the wp_sealing. */
 int wp_sealing_seal(void *context, struct wp_slice envelope, bool allow_binary, struct wp_buffer *out,
     struct wp_submit_list *ret_list);
 

@@ -74,11 +74,11 @@ struct wp_submit_answer {
     uint64_t publish;
     int error;
     uint64_t accepted_ms;
-    bool locked;      /* all devices of a recipient are locked */
-    uint32_t shard;   /* whose stream has one entry less; 0: none */
-    bool unreachable; /* no device of the recipient is connected or can be woken */
-    uint32_t batch;   /* wp_submit_batch.number; 0: it is no batch */
-    uint32_t copies;  /* how many copies of a team message it answers; 0 is one */
+    bool locked;       /* all devices of a recipient are locked */
+    uint32_t shard;    /* whose stream has one entry less; 0: none */
+    bool unreachable;  /* no device of the recipient is connected or can be woken */
+    uint32_t batch;    /* wp_submit_batch.number; 0: it is no batch */
+    uint32_t copies;   /* how many copies of a team message it answers; 0 is one */
     uint64_t first_ms; /* as in SubmitReply */
     bool resent;       /* the gateway sent it more than once */
 };
@@ -129,6 +129,10 @@ bool wp_stream_takes_copy(const struct wp_stream *stream, Wp__Lane lane);
 /* What was pushed last, and has not left yet, is sent in this form. `sealed` is taken. */
 void wp_stream_seal(struct wp_submits *submits, struct wp_stream *stream, struct wp_buffer *sealed,
     struct wp_submit_list list);
+
+/* Until it is resumed as often, the stream sends nothing, and seals nothing that a shard refuses as plain. */
+void wp_stream_pause(struct wp_stream *stream);
+void wp_stream_resume(struct wp_submits *submits, struct wp_stream *stream);
 
 /* What waited for earlier messages and may go now stands at the end of the stream again. */
 void wp_stream_release(struct wp_submits *submits, struct wp_stream *stream, uint64_t now_ms);

@@ -20,12 +20,12 @@ struct entry {
     uint32_t slot;
     Wp__Lane lane;
     bool to_team;
-    bool part;         /* of a person's message to a large team */
-    uint32_t line;     /* of a plain message to a team from an integration; 0: another one */
-    uint32_t attempts; /* times sent that may have reached the log */
+    bool part;           /* of a person's message to a large team */
+    uint32_t line;       /* of a plain message to a team from an integration; 0: another one */
+    uint32_t attempts;   /* times sent that may have reached the log */
     uint32_t generation; /* of its slot when it was pushed */
-    uint32_t sealings; /* times that the shard wanted it sealed, or sealed anew */
-    uint32_t batch;    /* wp_submit_batch.number; its members stand behind the envelope */
+    uint32_t sealings;   /* times that the shard wanted it sealed, or sealed anew */
+    uint32_t batch;      /* wp_submit_batch.number; its members stand behind the envelope */
     uint32_t members_size;
     uint32_t rank;   /* its place among the followers of `leader` */
     uint64_t leader; /* ticket of the last sending that named it as a follower */
@@ -51,6 +51,7 @@ struct wp_stream {
     uint32_t shard;
     uint32_t waiting[LANE_COUNT]; /* unsent entries by their lane */
     uint32_t teams_open;          /* entries to teams that were sent and have no answer */
+    uint32_t pauses;              /* wp_stream_pause without its wp_stream_resume */
     Wp__Lane turn_lane;
     int8_t ready_lane; /* -1: in no list */
     bool integration;
@@ -70,8 +71,8 @@ struct shard {
     uint64_t offered_ms;
     Wp__Lane offered_lane;
     struct wp_pacer bytes[WP__LANE__STAT]; /* of the two lanes that are throttled */
-    struct wp_pacer teams;                 /* routine submits to teams, at the lowest rate that a leader asks for */
-    struct wp_pacer teams_asked;           /* that of its own leader; never charged */
+    struct wp_pacer teams;       /* routine submits to teams, at the lowest rate that a leader asks for */
+    struct wp_pacer teams_asked; /* that of its own leader; never charged */
     uint64_t waiting_bytes;
     uint64_t open;        /* routine submits that were sent and have no answer */
     uint64_t teams_open;  /* the same of those to teams, in any lane */

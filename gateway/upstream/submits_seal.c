@@ -55,7 +55,7 @@ int wp_submit_seal_again(struct wp_submits *submits, struct entry *entry, const 
     }
     for (struct entry *at = entry; at; at = at->next) {
         int error = WP_E_NOT_FOUND;
-        if (reply->error == WP_E_NOT_SEALED && !at->sealed && !at->to_team) {
+        if (reply->error == WP_E_NOT_SEALED && !at->sealed && !at->to_team && entry->stream->pauses == 0) {
             error = entry_seal(submits, at);
         }
         if (at == entry && error && error != WP_E_NOT_FOUND) {
@@ -69,11 +69,33 @@ int wp_submit_seal_again(struct wp_submits *submits, struct entry *entry, const 
     return WP_OK;
 }
 
+void wp_stream_pause(struct wp_stream *stream)
+{
+    stream->pauses++;
+}
+
+void wp_stream_resume(struct wp_submits *submits, struct wp_stream *stream)
+{
+    WP_ASSERT(stream->pauses > 0);
+    if (--stream->pauses > 0 || !stream->unsent) {
+        return;
+    }
+    for (struct entry *at = stream->unsent; at; at = at->next) {
+        if (!at->sealed && !at->to_team) {
+            (void)entry_seal(submits, at); /* Otherwise it goes as it is, and the shard says what it needs. */
+        }
+    }
+    wp_submits_unsend(submits, stream->unsent, false);
+}
+
 /* What is under way to the same person was sealed for other devices, and may be refused for it: what follows
  * would pass it. */
 bool wp_stream_must_wait(const struct wp_stream *stream)
 {
     const struct entry *next = stream->unsent;
+    if (stream->pauses > 0) {
+        return true;
+    }
     for (const struct entry *at = stream->first; next->sealed && at != next; at = at->next) {
         if (at->sealed && at->list.person == next->list.person && at->list.told != next->list.told) {
             return true;

@@ -5,7 +5,9 @@
  * 2. It is never held back: a submit whose answer finds no room in the link comes again.
  * 3. What was accepted before and comes again, plain this time, goes into the log without its text: apply
  *    knows it by its id, and counts its number. So does a message for a name that does not exist, and a STAT
- *    for a team without members or for a user who cannot get it, which has to be escalated. */
+ *    for a team without members or for a user who cannot get it, which has to be escalated.
+ * 4. From feature level 4, an integration's are answered before the log instead. Its gateway then submits
+ * them with the text, encrypted for those to whom they go onward. */
 #include "base/assert.h"
 #include "base/clock.h"
 #include "base/error.h"
@@ -98,15 +100,22 @@ int wp_plain_check(const struct shard *shard, struct wp_submit_view *view, const
     int error = free ? WP_OK : wp_machine_plain_check(shard->machine, header, view->envelope.size);
     bool escalates = (error == WP_E_NO_DEVICE || error == WP_E_UNKNOWN_RECIPIENT) &&
                      header->lane == WP__LANE__STAT && wp_machine_level(shard->machine) >= 3;
-    if (error == WP_E_NOT_FOUND || escalates) {
+    bool comes_again = view->integration && wp_machine_level(shard->machine) >= 4;
+    if ((error == WP_E_NOT_FOUND || escalates) && !comes_again) {
         return text_withhold(&shard->reactor->frame_arena, view, header);
+    }
+    if (error == WP_E_NOT_FOUND) { /* A deposed leader may have missed that the name was added. */
+        error = wp_shard_confirmed(shard, wp_clock_boot_ms()) ? WP_E_UNKNOWN_RECIPIENT : WP_E_UNAVAILABLE;
     }
     if (error == WP_E_NOT_SEALED && view->team_stamp &&
         view->team_stamp == wp_machine_team_stamp(shard->machine, header->recipient, view->envelope.size)) {
         return WP_OK;
     }
     /* Apply refuses it if somebody has joined meanwhile. */
-    view->team_stamp = error == WP_E_NOT_SEALED ? wp_machine_empty_team_stamp(shard->machine, header) : 0;
+    view->team_stamp = 0;
+    if (error == WP_E_NOT_SEALED && !comes_again) {
+        view->team_stamp = wp_machine_empty_team_stamp(shard->machine, header);
+    }
     if (view->team_stamp) {
         return text_withhold(&shard->reactor->frame_arena, view, header);
     }
@@ -232,11 +241,14 @@ void wp_plain_refuse(struct shard *shard, struct peer *peer, const struct wp_sub
     reply.followers = reply.batches ? followers_count(shard, view, header) : 0;
     wp_metric_add(WP_M_REFUSED, error != WP_E_NOT_SEALED); /* of which the sender never hears */
     uint64_t stamp = wp_machine_team_stamp(shard->machine, header->recipient, view->envelope.size);
-    int packed = header->to_team
-                     ? wp_team_pack(shard, header->recipient, error == WP_E_NOT_SEALED, stamp, out)
-                 : header->to_role ? WP_OK
-                                   : devices_pack(shard, header->recipient, out);
-    *(header->to_team ? &reply.team : &reply.devices) = (ProtobufCBinaryData){out->size, out->data};
+    int packed = WP_OK;
+    if (header->to_team && error != WP_E_UNKNOWN_RECIPIENT) {
+        packed = wp_team_pack(shard, header->recipient, error == WP_E_NOT_SEALED, stamp, out);
+        reply.team = wp_lend_bytes(out->data, out->size);
+    } else if (!header->to_role) { /* Also for an unknown team: a list marks a refusal before the log. */
+        packed = devices_pack(shard, header->recipient, out);
+        reply.devices = wp_lend_bytes(out->data, out->size);
+    }
     lists_reply(reactor, peer->number, &reply, packed == WP_OK, credit);
 }
 

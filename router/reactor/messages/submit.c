@@ -130,6 +130,9 @@ static bool may_wait(const struct shard *shard, const Wp__Header *header)
 /* A replica of an earlier release knows neither roles nor held parts. */
 static int level_check(const struct shard *shard, struct wp_submit_view *view, const Wp__Header *header)
 {
+    if ((header->refusal || header->lost_ms) && wp_machine_level(shard->machine) < 4) {
+        return WP_E_UNAVAILABLE; /* The gateway has heard of level 4, so the shard follows within moments. */
+    }
     if (wp_machine_level(shard->machine) >= 3) {
         return WP_OK;
     }

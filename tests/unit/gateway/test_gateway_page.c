@@ -101,6 +101,27 @@ static void test_a_repeat_follows_an_unfinished_attempt_if_it_can(void **state)
     assert_string_equal(decision(&route), "ann");
 }
 
+static void test_the_later_choices_and_the_sender_s_own_fallback_go_onward(void **state)
+{
+    (void)state;
+    const char *const names[] = {"leaver", "4W^412", "private", "@ann", "old", "new", "leaver"};
+    struct wp_page_request request = {.name_count = sizeof names / sizeof *names};
+    for (uint32_t i = 0; i < request.name_count; i++) {
+        request.names[i] = wp_text_slice(names[i]);
+    }
+    for (uint32_t own = 0; own < 2; own++) {
+        struct wp_page_route route;
+        request.fallback = wp_text_slice(own ? "#icu" : "");
+        wp_page_route_begin(&route, &request, false);
+        route.lists_onward = true;
+        assert_string_equal(decision(&route), "ann");
+        assert_int_equal(route.own_fallback, own);
+        assert_int_equal(route.onward_count, 1 + own);
+        assert_string_equal(route.onward[0].address, "new");
+        assert_string_equal(route.onward[1].address, own ? "#icu" : "");
+    }
+}
+
 static void test_the_topic_takes_a_lane_and_a_time_to_live(void **state)
 {
     (void)state;
@@ -186,6 +207,8 @@ static void test_the_state_says_no_more_than_happened(void **state)
     assert_string_equal(state_of(1, STATE(DELIVERED), STATE(DECLINED)), "declined");
     assert_string_equal(state_of(3, STATE(DELIVERED), STATE(DECLINED)), "delivered");
     assert_string_equal(state_of(1, STATE(PAGE_READ), STATE(OVERDUE)), "overdue");
+    assert_string_equal(state_of(1, STATE(PAGE_ACCEPTED), STATE(DELAYED)), "accepted");
+    assert_string_equal(state_of(1, STATE(COVERED), STATE(REFUSED)), "refused");
     assert_string_equal(state_of(1, STATE(OVERDUE), STATE(COVERED)), "overdue");
     assert_string_equal(state_of(1, STATE(OVERDUE), STATE(ACKNOWLEDGED_COVER)), "overdue");
     assert_string_equal(state_of(1, STATE(OVERDUE), STATE(ACKNOWLEDGED)), "acknowledged");
@@ -200,6 +223,7 @@ int main(void)
         cmocka_unit_test(test_the_first_usable_candidate_gets_it),
         cmocka_unit_test(test_without_a_fallback_it_is_refused_or_tried_after_all),
         cmocka_unit_test(test_a_repeat_follows_an_unfinished_attempt_if_it_can),
+        cmocka_unit_test(test_the_later_choices_and_the_sender_s_own_fallback_go_onward),
         cmocka_unit_test(test_the_topic_takes_a_lane_and_a_time_to_live),
         cmocka_unit_test(test_ambiguous_properties_are_refused),
         cmocka_unit_test(test_the_state_says_no_more_than_happened),

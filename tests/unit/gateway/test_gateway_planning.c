@@ -36,6 +36,8 @@ static struct {
     } asks[ASKS_MAX];
     unsigned asked, answered;
     const char *silent, *down, *locked;
+    const char *fallback;
+    void (*header_change)(Wp__Header *header);
     uint64_t now_ms, publish;
     Wp__Header header;
     Wp__Envelope envelope;
@@ -91,6 +93,14 @@ static void plan_pack(bool step, char *address, struct wp_buffer *out)
     assert_int_equal(wp_message_append(&plan.base, out), WP_OK);
 }
 
+static void onward_pack(struct wp_buffer *out)
+{
+    Wp__Plan plan = WP__PLAN__INIT;
+    plan.fallback = wp_lend_text(fixture.fallback);
+    plan.last_resort = wp_lend_text("old");
+    assert_int_equal(wp_message_append(&plan.base, out), WP_OK);
+}
+
 /* Answers until nothing is asked any more. Returns the numbers of the messages that have left. */
 static const char *run(void)
 {
@@ -105,6 +115,8 @@ static const char *run(void)
             enum wp_plan_query query = fixture.asks[fixture.answered].query;
             if (query == WP_PLAN_KEYS) {
                 devices_pack(subject, &packed);
+            } else if (query == WP_PLAN_ONWARD) {
+                onward_pack(&packed);
             } else {
                 plan_pack(query == WP_PLAN_STEP, subject, &packed);
             }
@@ -137,9 +149,12 @@ static bool hold(const char *address, Wp__Lane lane)
     fixture.header.to_role = to.kind == WP_ADDRESS_ROLE;
     fixture.header.lane = lane;
     fixture.header.received_ms = NOW_MS;
+    if (fixture.header_change) {
+        fixture.header_change(&fixture.header);
+    }
     fixture.envelope.header = &fixture.header;
     fixture.envelope.body = wp_lend_bytes("K 6.8", 5);
-    const struct wp_planned message = {OWNER, ++fixture.publish, &fixture.envelope};
+    const struct wp_planned message = {OWNER, ++fixture.publish, &fixture.envelope, false};
     return wp_planning_hold(fixture.planning, &message, ++fixture.now_ms);
 }
 
@@ -368,6 +383,112 @@ static void test_only_a_device_with_a_part_is_given_the_released_text(void **sta
     assert_string_equal(given->key_parts[0]->device, "cat/phone");
 }
 
+/* Feature level 4, after Bob's shard has named his devices. Cat is the fallback. */
+static void onward_begin(void)
+{
+    struct wp_buffer packed = WP_BUFFER_INIT;
+    wp_sealing_onward_enable(fixture.sealing);
+    fixture.fallback = "cat";
+    devices_pack("bob", &packed);
+    wp_sealing_planned_told(fixture.sealing, "bob", wp_slice(packed.data, packed.size));
+    wp_buffer_free(&packed);
+}
+
+static void test_a_routine_message_to_a_person_is_held_for_the_fallback(void **state)
+{
+    (void)state;
+    onward_begin();
+    assert_true(hold("bob", WP__LANE__ROUTINE));
+    assert_string_equal(run(), "1");
+    assert_int_equal(sealed()->held->n_parts, 1);
+    assert_opens(sealed(), 0, CAT, "bob");
+
+    /* Steady traffic renews the plan without waiting, and so learns that the fallback is gone. */
+    fixture.fallback = "";
+    for (int i = 0; i < 30; i++) {
+        fixture.now_ms += 100;
+        assert_false(hold("bob", WP__LANE__ROUTINE));
+        run();
+    }
+    assert_null(sealed()->held);
+}
+
+static void test_a_message_to_an_unknown_user_asks_nothing(void **state)
+{
+    (void)state;
+    onward_begin();
+    assert_false(hold("printer", WP__LANE__URGENT));
+    assert_int_equal(fixture.asked, 0);
+}
+
+static void test_a_silent_fallback_delays_one_message_briefly(void **state)
+{
+    (void)state;
+    onward_begin();
+    fixture.silent = "cat";
+    assert_true(hold("bob", WP__LANE__ROUTINE));
+    assert_string_equal(run(), "");
+    fixture.now_ms += WP_PLANNING_WAIT_MS;
+    assert_string_equal(run(), "1");
+    assert_false(hold("bob", WP__LANE__ROUTINE));
+}
+
+static void fallback_skip(Wp__Header *header)
+{
+    header->skips_fallback = true;
+}
+
+static void choice_add(Wp__Header *header)
+{
+    static Wp__Choice choice = WP__CHOICE__INIT;
+    static Wp__Choice *list = &choice;
+    choice.address = wp_lend_text("cat");
+    header->onward = &list;
+    header->n_onward = 1;
+    header->skips_fallback = true;
+}
+
+static void test_the_sender_s_choices_replace_the_fallback(void **state)
+{
+    (void)state;
+    onward_begin();
+    fixture.header_change = fallback_skip;
+    hold("bob", WP__LANE__URGENT);
+    run();
+    assert_null(sealed()->held);
+    fixture.header_change = choice_add;
+    assert_true(hold("bob", WP__LANE__URGENT));
+    assert_string_equal(run(), "2");
+    assert_opens(sealed(), 0, CAT, "bob");
+}
+
+static void refusal_set(Wp__Header *header)
+{
+    header->refusal = WP_E_INVALID;
+}
+
+static void test_a_refused_message_gets_a_fresh_plan_that_may_name_its_addressee(void **state)
+{
+    (void)state;
+    onward_begin();
+    hold("bob", WP__LANE__ROUTINE);
+    run();
+    fixture.fallback = "bob";
+    fixture.header_change = refusal_set;
+    assert_true(hold("bob", WP__LANE__ROUTINE));
+    assert_string_equal(run(), "2");
+
+    struct wp_buffer packed = WP_BUFFER_INIT;
+    Wp__Envelope *envelope;
+    assert_int_equal(wp_sealing_seal_unreached(fixture.sealing, &fixture.envelope, &packed), WP_OK);
+    assert_int_equal(wp_schema_decode(&wp__envelope__descriptor, wp_slice(packed.data, packed.size),
+                         &fixture.arena, (ProtobufCMessage **)&envelope),
+        WP_OK);
+    wp_buffer_free(&packed);
+    assert_int_equal(envelope->n_key_parts, 0);
+    assert_opens(envelope, 0, BOB, "bob");
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
@@ -384,6 +505,11 @@ int main(void)
         TEST(test_an_integration_is_asked_about_once),
         TEST(test_a_closed_connection_leaves_nothing),
         TEST(test_only_a_device_with_a_part_is_given_the_released_text),
+        TEST(test_a_routine_message_to_a_person_is_held_for_the_fallback),
+        TEST(test_a_message_to_an_unknown_user_asks_nothing),
+        TEST(test_a_silent_fallback_delays_one_message_briefly),
+        TEST(test_the_sender_s_choices_replace_the_fallback),
+        TEST(test_a_refused_message_gets_a_fresh_plan_that_may_name_its_addressee),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

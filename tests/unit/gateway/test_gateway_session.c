@@ -1027,21 +1027,21 @@ static void delivery_make(struct delivery *delivery, Wp__Lane lane, uint64_t seq
     wp__header__init(&delivery->header);
     wp__property__init(&delivery->property);
     assert_int_equal(wp_uuid_parse(slice_of(ID), delivery->id), WP_OK);
-    delivery->property.name = (char *)(uintptr_t) "ward";
-    delivery->property.value = (char *)(uintptr_t) "7b";
+    delivery->property.name = (char *)(uintptr_t)"ward";
+    delivery->property.value = (char *)(uintptr_t)"7b";
     delivery->properties[0] = &delivery->property;
     delivery->header.version = 1;
     delivery->header.message_id = (ProtobufCBinaryData){16, delivery->id};
-    delivery->header.sender = (char *)(uintptr_t) "berta";
-    delivery->header.sender_device = (char *)(uintptr_t) "tablet";
-    delivery->header.recipient = (char *)(uintptr_t) "anna";
+    delivery->header.sender = (char *)(uintptr_t)"berta";
+    delivery->header.sender_device = (char *)(uintptr_t)"tablet";
+    delivery->header.recipient = (char *)(uintptr_t)"anna";
     delivery->header.lane = lane;
     delivery->header.utf8_payload = true;
-    delivery->header.content_type = (char *)(uintptr_t) "text/plain";
+    delivery->header.content_type = (char *)(uintptr_t)"text/plain";
     delivery->header.properties = delivery->properties;
     delivery->header.n_properties = 1;
     delivery->envelope.header = &delivery->header;
-    delivery->envelope.body = (ProtobufCBinaryData){5, (uint8_t *)(uintptr_t) "hello"};
+    delivery->envelope.body = (ProtobufCBinaryData){5, (uint8_t *)(uintptr_t)"hello"};
     delivery->deliver.lane = lane;
     delivery->deliver.sequence = sequence;
     delivery->deliver.accepted_ms = 1700000000123u;
@@ -1155,7 +1155,7 @@ static void test_receipt_says_how_a_message_ended(void **state)
     assert_int_equal(wp_uuid_parse(slice_of(ID), id), WP_OK);
     Wp__Receipt receipt = WP__RECEIPT__INIT;
     receipt.message_id = (ProtobufCBinaryData){16, id};
-    receipt.person = (char *)(uintptr_t) "bob";
+    receipt.person = (char *)(uintptr_t)"bob";
     receipt.state = WP__RECEIPT_STATE__REFUSED;
     receipt.error = WP_E_MAILBOX_FULL;
     receipt.time_ms = 1700000000123u;
@@ -1172,7 +1172,7 @@ static void test_receipt_says_how_a_message_ended(void **state)
         assert_int_equal(packet.properties.user_count, versions[i] == WP_MQTT_5 ? 5 : 0);
     }
     Wp__Receipt idle = WP__RECEIPT__INIT;
-    idle.person = (char *)(uintptr_t) "tablet";
+    idle.person = (char *)(uintptr_t)"tablet";
     idle.state = WP__RECEIPT_STATE__IDLE;
     idle.time_ms = 5;
     receipt_deliver(fixture, 7, &idle);
@@ -1311,6 +1311,92 @@ static void test_ends_that_the_cluster_asks_for(void **state)
     }
 }
 
+static void test_a_refusal_waits_until_its_message_is_passed_on(void **state)
+{
+    struct fixture *fixture = *state;
+    go_live(fixture, WP_MQTT_5);
+    fixture->session.passes_on = true;
+    struct wp_mqtt_packet packet = publish_packet(1, "wp/v1/to/Dr Kim/stat");
+    give(fixture, &packet);
+    const struct wp_session_effect *effect = &fixture->effect;
+    assert_int_equal(effect->submit.refusal, WP_E_UNKNOWN_RECIPIENT);
+    const Wp__Envelope *envelope = effect->submit.envelope;
+    assert_string_equal(envelope->header->recipient, "anna");
+    assert_int_equal(envelope->header->lane, WP__LANE__STAT);
+    assert_slice(wp_slice(envelope->body.data, envelope->body.len),
+        "hello\n[Meant for wp/v1/to/Dr Kim/stat, who could not be paged]");
+    wp_session_refuse_later(&fixture->session, wp_session_publish_find(&fixture->session, 1),
+        effect->submit.refusal, effect->submit.detail);
+    expect_nothing(fixture);
+    assert_int_equal(wp_session_refusals_open(&fixture->session), 1);
+
+    wp_session_submitted(&fixture->session, &fixture->turn, 1, WP_E_UNAVAILABLE, 0);
+    packet = expect(fixture, WP_MQTT_PUBACK);
+    assert_string_equal(property(&packet, "wp-error"), "unknown-recipient");
+    assert_slice(packet.properties.reason_string, "no such topic");
+}
+
+static void test_qos_0_is_passed_on_and_what_follows_it_is_counted(void **state)
+{
+    struct fixture *fixture = *state;
+    go_live(fixture, WP_MQTT_311);
+    fixture->session.passes_on = true;
+    struct wp_mqtt_packet packet = publish_packet(0, "wp/v1/to/bob/urgent");
+    packet.publish.qos = 0;
+    fixture->in.size = 0;
+    for (int i = 0; i < 3; i++) {
+        assert_int_equal(wp_mqtt_encode(&packet, WP_MQTT_311, &fixture->in), WP_OK);
+    }
+    const struct wp_slice input = wp_slice(fixture->in.data, fixture->in.size);
+    assert_int_equal(
+        wp_session_input(&fixture->session, &fixture->turn, input, &fixture->effect), input.size / 3);
+    assert_string_equal(fixture->effect.submit.envelope->header->recipient, "bob");
+    assert_int_equal(fixture->turn.refused.count, 2);
+    assert_true(wp_session_blocked(&fixture->session));
+    wp_session_refuse(&fixture->session, &fixture->turn, 1, WP_E_INVALID, NULL);
+    assert_int_equal(fixture->session.state, WP_SESSION_CLOSED);
+    expect_nothing(fixture);
+}
+
+/* Returns how many messages were counted. None may be passed on. */
+static uint32_t counted(struct fixture *fixture, struct wp_mqtt_packet packet, const char *error)
+{
+    fixture->turn.refused.count = 0;
+    give(fixture, &packet);
+    assert_int_equal(fixture->effect.kind, WP_SESSION_NOTHING);
+    packet = expect(fixture, WP_MQTT_PUBACK);
+    assert_string_equal(property(&packet, "wp-error"), error);
+    return fixture->turn.refused.count;
+}
+
+static void test_what_the_rules_forbid_is_only_counted(void **state)
+{
+    struct fixture *fixture = *state;
+    go_live(fixture, WP_MQTT_5);
+    fixture->session.passes_on = true;
+    uint8_t packed[32];
+    char *to = wp_lend_text("bob");
+    Wp__Rules rules = WP__RULES__INIT;
+    rules.to = &to;
+    rules.n_to = rules.per_minute = 1;
+    rules.lanes = 1U << WP__LANE__ROUTINE;
+    assert_int_equal(
+        wp_rules_take(&fixture->session.rules, wp_slice(packed, wp__rules__pack(&rules, packed)), 100000),
+        WP_OK);
+    assert_int_equal(counted(fixture, publish_packet(1, "wp/v1/to/eve"), "denied"), 1);
+    assert_string_equal(fixture->turn.refused.recipient, "eve");
+    assert_int_equal(counted(fixture, publish_packet(2, "wp/v1/to/bob/stat"), "denied"), 1);
+    assert_int_equal(counted(fixture, publish_packet(3, "elsewhere"), "unknown-recipient"), 1);
+
+    struct wp_mqtt_packet packet = publish_packet(4, "wp/v1/to/bob");
+    give(fixture, &packet);
+    wp_session_submitted(&fixture->session, &fixture->turn, 4, WP_OK, 0);
+    expect(fixture, WP_MQTT_PUBACK);
+    assert_int_equal(counted(fixture, packet, "rate"), 1);
+    packet.publish.dup = true; /* Its sender is asked to retry. */
+    assert_int_equal(counted(fixture, packet, "unavailable"), 0);
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
@@ -1351,6 +1437,9 @@ int main(void)
         TEST(test_delivery_that_is_not_sent),
         TEST(test_acknowledgements_are_gathered),
         TEST(test_packets_that_end_the_connection),
+        TEST(test_a_refusal_waits_until_its_message_is_passed_on),
+        TEST(test_qos_0_is_passed_on_and_what_follows_it_is_counted),
+        TEST(test_what_the_rules_forbid_is_only_counted),
         TEST(test_disconnect_is_a_good_end),
         TEST(test_ends_that_the_cluster_asks_for),
     };

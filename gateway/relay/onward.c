@@ -1,0 +1,153 @@
+/* 1. The sender gets the same refusal whatever becomes of passing its message on, only a commit later.
+ * 2. A lost message is passed on or counted. If it is unknown whether it was passed on, it is counted too.
+ * 3. An outage or an overload loses nothing, because the sender is asked to retry, and so pages nobody. */
+#include "gateway/relay/onward.h"
+
+#include "base/error.h"
+#include "base/map.h"
+#include "base/names.h"
+#include "gateway/mqtt/refused.h"
+#include "gateway/relay/gateway_internal.h"
+#include "proto/intake.h"
+
+void wp_onward_count(struct wp_client *client, const char *recipient, uint32_t count)
+{
+    const struct wp_refusal_report report = {client->session.user, client->session.device, recipient, count};
+    wp_refusal_limit_count(client->gateway->refusal_limit, &report, wp_gateway_now_ms());
+}
+
+/* What a message has in common with its retries after `error`. A page's id changes, but its digest stays. */
+static uint64_t retry_key(const struct wp_client *client, const struct wp_session_publish *publish,
+    const uint8_t id[WP_UUID_SIZE], int error)
+{
+    uint64_t message = wp_names_hash(wp_slice(id + WP_PAGE_DIGEST_AT, WP_PAGE_DIGEST_SIZE));
+    if (publish->attempt.number > 0) { /* MQTT 3.1.1 has no ids. */
+        message = publish->attempt.fingerprint;
+    }
+    return wp_map_hash(wp_names_hash(wp_text_slice(client->session.user)), message, (uint32_t)error);
+}
+
+static bool is_retry(const struct wp_client *client, const struct wp_session_publish *publish,
+    const uint8_t id[WP_UUID_SIZE], int error)
+{
+    if (wp_refused_before(publish)) {
+        return true;
+    }
+    if (publish->attempt.number > 0 && !publish->attempt.repeat) {
+        return false; /* The same text may be a second call from the same bed. */
+    }
+    return wp_refusal_limit_knows(
+        client->gateway->refusal_limit, retry_key(client, publish, id, error), wp_gateway_now_ms());
+}
+
+static const char *user_of(const Wp__Header *header)
+{
+    bool to_other_user =
+        !header->to_team && !header->to_role && strcmp(header->recipient, header->sender) != 0;
+    return to_other_user ? header->recipient : "";
+}
+
+/* The error with which the shard is to answer. A submit stream would act on the ones that are replaced. */
+static int shard_refusal(int error)
+{
+    bool is_special = error == WP_E_PLAIN_REFUSED || error == WP_E_NOT_SEALED || error == WP_E_STALE_DEVICES;
+    return is_special ? WP_E_INVALID : error;
+}
+
+/* Without a text that a person could be shown, it still tells who wrote to whom. */
+static int refusal_push(struct wp_client *client, uint64_t publish, const Wp__Envelope *envelope, int error)
+{
+    Wp__Header header = *envelope->header;
+    Wp__Envelope refused = WP__ENVELOPE__INIT;
+    refused.header = &header;
+    if (header.sealing == WP__SEALING__PLAIN && error != WP_E_BODY_TOO_LARGE && error != WP_E_TOO_LARGE &&
+        error != WP_E_NOT_TEXT) {
+        refused.body = envelope->body;
+    }
+    header.sealing = WP__SEALING__PLAIN;
+    header.refusal = shard_refusal(error);
+    return wp_client_push_unreached(client, publish, &refused, wp_gateway_now_ms());
+}
+
+bool wp_onward_pass(
+    struct wp_client *client, uint64_t publish, const Wp__Envelope *envelope, int error, const char *detail)
+{
+    const Wp__Header *header = envelope->header;
+    const uint8_t *id = header->message_id.data;
+    struct wp_session_publish *open = wp_session_publish_find(&client->session, publish);
+    if (!client->session.passes_on || !open || open->refusal || header->passed_on ||
+        wp_error_class(error) == WP_CLASS_RETRY || is_retry(client, open, id, error)) {
+        return false;
+    }
+    struct wp_refusal_limit *limit = client->gateway->refusal_limit;
+    uint64_t now_ms = wp_gateway_now_ms();
+    wp_refusal_limit_remember(limit, retry_key(client, open, id, error), now_ms);
+    if (error == WP_E_DENIED ||
+        !wp_refusal_limit_admit(limit, client->session.user, header->lane == WP__LANE__STAT, now_ms) ||
+        refusal_push(client, publish, envelope, error)) {
+        wp_onward_count(client, user_of(header), 1);
+        return false;
+    }
+    wp_session_refuse_later(&client->session, open, error, detail);
+    return true;
+}
+
+void wp_onward_retry_mark(struct wp_client *client, uint64_t publish, Wp__Header *header)
+{
+    if (!client->session.passes_on || !(header->keyed || client->session.repeats)) {
+        return; /* A shard recognises the retry of any other by its id. */
+    }
+    const struct wp_session_publish *open = wp_session_publish_find(&client->session, publish);
+    if (open && is_retry(client, open, header->message_id.data, WP_E_MAILBOX_FULL)) {
+        header->passed_on = true;
+    }
+}
+
+void wp_onward_answered(struct wp_client *client, uint64_t publish, int error)
+{
+    const struct wp_session_publish *open = wp_session_publish_find(&client->session, publish);
+    if (!client->session.passes_on || !open) {
+        return;
+    }
+    /* No shard's log has seen a plain message to a team that ends like this. */
+    bool not_copied = open->copied && !open->refusal &&
+                      (error == WP_E_DENIED || error == WP_E_NOT_TEXT || error == WP_E_BODY_TOO_LARGE);
+    bool not_passed = open->refusal && error != shard_refusal(open->refusal);
+    if (not_passed || (not_copied && !is_retry(client, open, open->id, error))) {
+        wp_onward_count(client, "", 1);
+    }
+    if (not_copied || error == WP_E_MAILBOX_FULL) {
+        wp_refusal_limit_remember(
+            client->gateway->refusal_limit, retry_key(client, open, open->id, error), wp_gateway_now_ms());
+    }
+}
+
+void wp_onward_abandon(struct wp_client *client)
+{
+    uint32_t count = wp_session_refusals_open(&client->session);
+    if (count > 0) {
+        wp_onward_count(client, "", count);
+    }
+}
+
+static int report_send(void *context, const struct wp_refusal_report *report)
+{
+    struct wp_gateway *gateway = context;
+    uint8_t packed[2 * WP_ADDRESS_SIZE];
+    Wp__RefusedAsk ask = WP__REFUSED_ASK__INIT;
+    ask.recipient = wp_lend_text(report->recipient);
+    ask.count = report->count;
+    const struct wp_question question = {.shard = wp_routing_shard_of(gateway->routing,
+                                             report->recipient[0] ? report->recipient : report->user),
+        .user = report->user,
+        .device = report->device,
+        .method = WP_METHOD_REFUSED,
+        .question = wp_slice(packed, wp__refused_ask__pack(&ask, packed)),
+        .correlation = wp_text_slice(report->user)};
+    return wp_asks_add(gateway->asks, &question, wp_gateway_now_ms());
+}
+
+void wp_onward_report(struct wp_gateway *gateway)
+{
+    wp_refusal_limit_report(gateway->refusal_limit, report_send, gateway, wp_gateway_now_ms());
+}

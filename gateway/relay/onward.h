@@ -1,0 +1,30 @@
+/* Lets a person hear of an integration's messages that are refused before a shard's log
+ * (docs/developer/intake.md, "Refused messages"). It does nothing unless wp_session.passes_on is set. The
+ * thread of the loop. */
+#ifndef WP_GATEWAY_RELAY_ONWARD_H
+#define WP_GATEWAY_RELAY_ONWARD_H
+
+#include "gateway/relay/gateway.h"
+
+/* The message is refused with `error`. Returns true if it is being submitted with Header.refusal: the answer
+ * to that submit then brings the PUBLISH this refusal. Otherwise the caller refuses it now, and it has been
+ * counted if it is lost. `detail` is static text or NULL. */
+bool wp_onward_pass(
+    struct wp_client *client, uint64_t publish, const Wp__Envelope *envelope, int error, const char *detail);
+
+/* Counts messages that are lost without being passed on. `recipient` is as in RefusedAsk. */
+void wp_onward_count(struct wp_client *client, const char *recipient, uint32_t count);
+
+/* Sets Header.passed_on if the message is the retry of one that a shard has refused and passed on. */
+void wp_onward_retry_mark(struct wp_client *client, uint64_t publish, Wp__Header *header);
+
+/* The submit of a PUBLISH has failed. Call it before wp_session_submitted. */
+void wp_onward_answered(struct wp_client *client, uint64_t publish, int error);
+
+/* The session is over, so what was being passed on is counted instead. */
+void wp_onward_abandon(struct wp_client *client);
+
+/* Adds the counts that are due to the gateway's questions. */
+void wp_onward_report(struct wp_gateway *gateway);
+
+#endif
