@@ -80,7 +80,9 @@ struct ctl_arguments {
     bool literal, adopt, scheduled;
     const char *valid; /* a duration */
     const char *user, *team, *sender, *state, *since, *until, *limit; /* filters for messages */
+    const char *to;
     const char *reason;
+    unsigned count; /* of messages to close; 0 = not confirmed */
     const char *warn; /* hours before a gap in a role's schedule */
     const char *zone, *handover, *date_order, *ignore; /* how to read a rota */
     const char *after, *search; /* of a page of a list */

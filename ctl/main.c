@@ -246,6 +246,8 @@ static int option_take(int id, const char *value, struct ctl_arguments *argument
         return number_parse("per-minute", value, 1, 1000000, &arguments->per_minute);
     case OPTION_KEEP:
         return number_parse("keep", value, 1, 100000, &arguments->keep);
+    case OPTION_COUNT:
+        return number_parse("count", value, 1, 1000000, &arguments->count);
     case OPTION_TIMEOUT:
         return number_parse("timeout", value, 1, 3600, &arguments->timeout_s);
     default:
@@ -306,6 +308,7 @@ static int verb_check(const struct ctl_verb *verb, const struct asked *asked, in
     }
     int wanted = arguments->all ? 0 : (int)words_count(verb->names);
     wanted -= (verb->options & FOR_INVITE) && arguments->replace && words_left == 1; /* The cluster knows whom. */
+    wanted -= verb->names && verb->names[0] == '['; /* "[ID]..." may be none. */
     if (words_open(verb->names) ? words_left < wanted : words_left != wanted) {
         return ctl_fail(CTL_USAGE, "usage: wardpostctl %s%s%s%s [OPTION]...", verb->words,
             verb->names ? " " : "", verb->names ? verb->names : "", verb->options & FOR_RELEASE ? "|--all" : "");

@@ -26,6 +26,7 @@ enum option_id {
     OPTION_TIMEOUT,
     OPTION_PER_MINUTE,
     OPTION_KEEP,
+    OPTION_COUNT,
     OPTION_MEMBER_BASE,
 };
 

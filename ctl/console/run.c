@@ -25,10 +25,10 @@ static const char *const verbs[] = {"audit search", "cluster status", "cluster t
     "team cover", "team list", "team member add", "team member list", "team member remove", "team phone",
     "team remove", "team senders", "user add", "user cards", "user cover", "user deactivate", "user list",
     "user set", "user void-links", NULL};
-static const char *const options[] = {"--action", "--actor", "--after", "--department", "--device", "--from",
-    "--limit", "--name", "--object", "--outcome", "--phone", "--reason", "--search", "--sender", "--since",
-    "--state", "--team", "--timeout", "--title", "--until", "--user", "--valid", NULL};
-static const char *const switches[] = {"--all", "--replace", NULL};
+static const char *const options[] = {"--action", "--actor", "--after", "--count", "--department", "--device",
+    "--from", "--limit", "--name", "--object", "--outcome", "--phone", "--reason", "--search", "--sender",
+    "--since", "--state", "--team", "--timeout", "--title", "--to", "--until", "--user", "--valid", NULL};
+static const char *const switches[] = {"--all", "--dry-run", "--replace", NULL};
 
 struct command_line {
     char verb[32];

@@ -4,9 +4,13 @@
 #include <string.h>
 #include <time.h>
 
+#include "base/try.h"
 #include "ctl/access.h"
 #include "ctl/filter.h"
+#include "ctl/goal.h"
 #include "proto/uuid.h"
+
+#define ROWS_MAX 1000 /* Of one request. */
 
 static const struct ctl_column message_columns[] = {{"time_ms", "TIME"}, {"id", "ID"}, {"sender", "FROM"},
     {"to", "TO"}, {"lane", "LANE"}, {"state_text", "STATE"}, {"resends", "RESEND OF"}, {NULL, NULL}};
@@ -47,23 +51,36 @@ static int answer_end(json_t *answer, const char *if_more)
                    : CTL_OK;
 }
 
-static int message_list(const struct ctl_arguments *arguments)
+/* Makes the body of a search from the filters. */
+static int query_make(const struct ctl_arguments *arguments, json_int_t limit, json_t **ret_query)
 {
     json_int_t since;
     json_int_t until;
-    if (ctl_period_read(arguments, &since, &until)) {
-        return CTL_USAGE;
+    WP_TRY(ctl_period_read(arguments, &since, &until));
+    const char *team = arguments->team;
+    if (team) {
+        team = wp_address_skip_sigil(team, WP_ADDRESS_TEAM);
     }
+    *ret_query = json_pack("{s:o*, s:o*, s:o*, s:o*, s:o*, s:I}", "user", filter_pack(arguments->user),
+        "team", filter_pack(team), "to", filter_pack(arguments->to), "sender", filter_pack(arguments->sender),
+        "state", filter_pack(arguments->state), "limit", limit);
+    if (since) {
+        json_object_set_new(*ret_query, "since_ms", json_integer(since));
+    }
+    if (until) {
+        json_object_set_new(*ret_query, "until_ms", json_integer(until));
+    }
+    return CTL_OK;
+}
+
+static int message_list(const struct ctl_arguments *arguments)
+{
     char *end;
     long limit = strtol(arguments->limit ? arguments->limit : "100", &end, 10);
+    json_t *query;
+    WP_TRY(query_make(arguments, *end ? 0 : limit, &query));
     json_t *answer = NULL;
-    int status = ctl_call_once(arguments, "POST", "/v1/messages",
-        json_pack("{s:o*, s:o*, s:o*, s:o*, s:o*, s:o*, s:I}", "user", filter_pack(arguments->user), "team",
-            filter_pack(arguments->team ? wp_address_skip_sigil(arguments->team, WP_ADDRESS_TEAM) : NULL),
-            "sender", filter_pack(arguments->sender), "state", filter_pack(arguments->state), "since_ms",
-            since ? json_integer(since) : NULL, "until_ms", until ? json_integer(until) : NULL, "limit",
-            (json_int_t)(*end ? 0 : limit)),
-        &answer);
+    int status = ctl_call_once(arguments, "POST", "/v1/messages", query, &answer);
     if (status) {
         json_decref(answer);
         return status;
@@ -104,22 +121,13 @@ static int message_trace(const struct ctl_arguments *arguments)
                                          "policies trace_lanes and trace_keep_days exclude it");
 }
 
-static int message_close(const struct ctl_arguments *arguments)
+static int one_close(const struct ctl_arguments *arguments)
 {
     char path[128];
-    uint8_t id[WP_UUID_SIZE];
-    wp_address_lower(arguments->all_words[0]);
-    if (wp_uuid_parse(wp_text_slice(arguments->name), id)) {
-        return ctl_fail(
-            CTL_USAGE, "invalid message ID: expected a UUID, as shown by wardpostctl message list");
-    }
-    json_t *reason = arguments->reason ? json_string(arguments->reason) : NULL, *answer = NULL;
-    if (!reason) {
-        return ctl_fail(CTL_USAGE, "message close requires --reason with UTF-8 text, for example "
-                                   "--reason \"reached by telephone\"");
-    }
+    json_t *answer = NULL;
     snprintf(path, sizeof path, "/v1/messages/%.36s/close", arguments->name);
-    int status = ctl_call_once(arguments, "POST", path, json_pack("{s:o}", "reason", reason), &answer);
+    int status =
+        ctl_call_once(arguments, "POST", path, json_pack("{s:s}", "reason", arguments->reason), &answer);
     if (!status && arguments->json) {
         ctl_print_json(answer);
     } else if (!status) {
@@ -129,12 +137,228 @@ static int message_close(const struct ctl_arguments *arguments)
     return status;
 }
 
+/* The open STAT messages that one `message close` has selected. */
+struct selection {
+    struct ctl_access *access;
+    json_t *rows; /* As a search returns them. */
+    json_t *keys; /* An object with a member for each row, since searches overlap. */
+};
+
+static const char *row_text(const json_t *row, const char *member)
+{
+    return json_string_value(json_object_get(row, member));
+}
+
+/* Adds the open messages of a search, whose complete answer the caller then owns. Takes `query`. */
+static int selection_search(struct selection *selection, json_t *query, json_t **ret_answer)
+{
+    int status = ctl_call(selection->access, "POST", "/v1/messages", query, ret_answer);
+    if (!status && json_array_size(json_object_get(*ret_answer, "missing_shards"))) {
+        status = ctl_fail(CTL_TEMPORARY, "nothing was closed: some shards did not answer");
+    }
+    if (status) {
+        json_decref(*ret_answer);
+        return status;
+    }
+    const json_t *rows = json_object_get(*ret_answer, "messages");
+    for (size_t i = json_array_size(rows); i-- > 0;) {
+        json_t *row = json_array_get(rows, i);
+        char key[WP_UUID_TEXT_SIZE + WP_ADDRESS_SIZE];
+        snprintf(key, sizeof key, "%s%s", row_text(row, "id"), row_text(row, "to"));
+        if (json_object_get(row, "open") && ctl_text_is(row, "lane", "stat") &&
+            !json_object_get(selection->keys, key)) {
+            json_object_set(selection->keys, key, json_true());
+            json_array_append(selection->rows, row);
+        }
+    }
+    return CTL_OK;
+}
+
+static int ids_select(struct selection *selection, const struct ctl_arguments *arguments)
+{
+    for (unsigned i = 0; i < arguments->word_count; i++) {
+        const char *id = arguments->all_words[i];
+        json_t *answer = NULL;
+        WP_TRY(selection_search(selection, json_pack("{s:s}", "id", id), &answer));
+        const json_t *row = json_array_get(json_object_get(answer, "messages"), 0);
+        bool known = row != NULL;
+        if (known && !json_object_get(row, "open")) {
+            fprintf(stderr, "wardpostctl: skipping %s, which is not an open STAT\n", id);
+        }
+        json_decref(answer);
+        if (!known) {
+            return ctl_fail(
+                CTL_NOT_FOUND, "nothing was closed: message %s not found; see wardpostctl message list", id);
+        }
+    }
+    return CTL_OK;
+}
+
+/* Searches back in time, from the oldest row of each answer. */
+static int filters_select(struct selection *selection, const struct ctl_arguments *arguments)
+{
+    json_t *query;
+    WP_TRY(query_make(arguments, ROWS_MAX, &query));
+    if (!arguments->state) {
+        json_object_set_new(query, "state", json_string("overdue"));
+    }
+    int status = CTL_OK;
+    for (bool more = true; more;) {
+        json_t *answer = NULL;
+        status = selection_search(selection, json_copy(query), &answer);
+        if (status) {
+            break;
+        }
+        const json_t *oldest = json_array_get(json_object_get(answer, "messages"), 0);
+        json_int_t until_ms = json_integer_value(json_object_get(oldest, "time_ms"));
+        if (until_ms == json_integer_value(json_object_get(query, "until_ms"))) {
+            until_ms--; /* A whole answer is from one millisecond. The rest of it needs another run. */
+        }
+        more = json_is_true(json_object_get(answer, "more")) && until_ms > 0;
+        json_object_set_new(query, "until_ms", json_integer(until_ms));
+        json_decref(answer);
+    }
+    json_decref(query);
+    return status;
+}
+
+/* Closes the rows from `first` on that fit into a request, and gives each its "result". */
+static int batch_close(struct selection *selection, size_t first, const char *reason)
+{
+    json_t *batch = json_array();
+    for (size_t i = first; i < first + ROWS_MAX && i < json_array_size(selection->rows); i++) {
+        const json_t *row = json_array_get(selection->rows, i);
+        json_array_append_new(
+            batch, json_pack("{s:s, s:s}", "id", row_text(row, "id"), "to", row_text(row, "to")));
+    }
+    json_t *answer = NULL;
+    int status = ctl_call(selection->access, "POST", "/v1/messages/close",
+        json_pack("{s:s, s:o}", "reason", reason, "messages", batch), &answer);
+    const json_t *results = json_object_get(answer, "results");
+    for (size_t i = 0; i < json_array_size(results); i++) {
+        json_object_set(json_array_get(selection->rows, first + i), "result", json_array_get(results, i));
+    }
+    json_decref(answer);
+    return status;
+}
+
+static int selection_close(struct selection *selection, const struct ctl_arguments *arguments)
+{
+    size_t count = json_array_size(selection->rows);
+    int status = CTL_OK;
+    for (size_t first = 0; first < count && !status; first += ROWS_MAX) {
+        status = batch_close(selection, first, arguments->reason);
+    }
+    size_t closed = 0;
+    size_t ended = 0;
+    for (size_t i = 0; i < count; i++) {
+        const json_t *row = json_array_get(selection->rows, i);
+        closed += ctl_text_is(row, "result", "ok");
+        ended += ctl_text_is(row, "result", "exists") || ctl_text_is(row, "result", "not-found");
+    }
+    if (arguments->json) {
+        ctl_print_json_new(
+            json_pack("{s:I, s:O}", "closed", (json_int_t)closed, "messages", selection->rows));
+    } else if (closed || !status) {
+        printf("Closed %zu of %zu STAT messages; their senders are told\n", closed, count);
+    }
+    fflush(stdout);
+    if (ended) {
+        fprintf(stderr, "wardpostctl: %zu had ended in the meantime\n", ended);
+    }
+    if (!status && closed + ended < count) {
+        return ctl_fail(CTL_TEMPORARY,
+            "%zu may still be open, because their shards did not answer; try again", count - closed - ended);
+    }
+    return status;
+}
+
+static int selection_show(const struct selection *selection, const struct ctl_arguments *arguments)
+{
+    size_t count = json_array_size(selection->rows);
+    if (arguments->json) {
+        ctl_print_json_new(json_pack("{s:i, s:O}", "closed", 0, "messages", selection->rows));
+    } else if (count) {
+        ctl_print_table(selection->rows, message_columns);
+    }
+    fflush(stdout);
+    if (!arguments->dry_run) {
+        return ctl_fail(
+            CTL_REFUSED, "nothing was closed: to close the %zu selected, give --count %zu", count, count);
+    }
+    if (!arguments->json) {
+        printf("Dry run: %zu would be closed\n", count);
+    }
+    return CTL_OK;
+}
+
+static int many_close(struct selection *selection, const struct ctl_arguments *arguments)
+{
+    if (arguments->word_count) {
+        WP_TRY(ids_select(selection, arguments));
+    } else {
+        WP_TRY(filters_select(selection, arguments));
+    }
+    size_t count = json_array_size(selection->rows);
+    bool confirmed = arguments->word_count || count == arguments->count || count == 0;
+    if (arguments->dry_run || !confirmed) {
+        return selection_show(selection, arguments);
+    }
+    return selection_close(selection, arguments);
+}
+
+static int close_check(const struct ctl_arguments *arguments)
+{
+    for (unsigned i = 0; i < arguments->word_count; i++) {
+        uint8_t id[WP_UUID_SIZE];
+        wp_address_lower(arguments->all_words[i]);
+        if (wp_uuid_parse(wp_text_slice(arguments->all_words[i]), id)) {
+            return ctl_fail(
+                CTL_USAGE, "invalid message ID: expected a UUID, as shown by wardpostctl message list");
+        }
+    }
+    const char *state = arguments->state;
+    bool filtered = arguments->user || arguments->team || arguments->to || arguments->sender || state ||
+                    arguments->since || arguments->until || arguments->count;
+    if (arguments->word_count && filtered) {
+        return ctl_fail(CTL_USAGE, "message close takes either IDs, or filters and --count");
+    }
+    if (state && strcmp(state, "overdue") != 0 && strcmp(state, "unacknowledged") != 0) {
+        return ctl_fail(CTL_USAGE, "invalid --state \"%s\": expected overdue or unacknowledged", state);
+    }
+    json_t *reason = json_string(arguments->reason); /* NULL for none, and for what is not UTF-8. */
+    bool has_reason = reason != NULL;
+    json_decref(reason);
+    if (!has_reason && !arguments->dry_run) {
+        return ctl_fail(CTL_USAGE, "message close requires --reason with UTF-8 text, for example "
+                                   "--reason \"reached by telephone\"");
+    }
+    return CTL_OK;
+}
+
+static int message_close(const struct ctl_arguments *arguments)
+{
+    WP_TRY(close_check(arguments));
+    if (arguments->word_count == 1 && !arguments->dry_run) {
+        return one_close(arguments);
+    }
+    struct ctl_access *access;
+    WP_TRY(ctl_access_open(arguments, &access));
+    struct selection selection = {access, json_array(), json_object()};
+    int status = many_close(&selection, arguments);
+    json_decref(selection.rows);
+    json_decref(selection.keys);
+    ctl_access_close(&access);
+    return status;
+}
+
 const struct ctl_verb ctl_message_verbs[] = {
     {"message list", NULL, "list recent STAT and urgent messages with their state",
         "wardpostctl message list --user alice --since 2h", FOR_CLUSTER | FOR_MESSAGES, message_list},
     {"message trace", "ID", "show each step of a message with its time",
         "wardpostctl message trace 019b6200-5c1e-7a40-8f21-3c9d0e7b1a55", FOR_CLUSTER, message_trace},
-    {"message close", "ID", "end an open STAT and its alarm without an acknowledgement; needs --reason",
+    {"message close", "[ID]...",
+        "end open STAT messages, by ID or by filters, and their alarm; needs --reason",
         "wardpostctl message close 019b6200-5c1e-7a40-8f21-3c9d0e7b1a55 --reason phoned",
         FOR_CLUSTER | FOR_CLOSE, message_close},
     {0},

@@ -27,7 +27,7 @@ static inline uint64_t admin_every_reactor(const struct wp_admin *admin)
     return admin->config.reactor_count >= 64 ? UINT64_MAX : (UINT64_C(1) << admin->config.reactor_count) - 1;
 }
 
-enum { ADMIN_PARTS_MAX = 6, ADMIN_PATH_SIZE = 512, ADMIN_AUDITED_MAX = 7 };
+enum { ADMIN_PARTS_MAX = 6, ADMIN_PATH_SIZE = 512, ADMIN_AUDITED_MAX = 8 };
 
 /* A request as its handler gets it. Names of users, teams and devices in the path are valid. */
 struct admin_request {

@@ -1,13 +1,17 @@
-/* Searches the message traces of all shards, and closes a STAT. A search is a POST so that it is audited. The
- * GET by which one router asks another is not, and is therefore closed to operators. */
+/* Searches the message traces of all shards, and closes STAT messages. A search is a POST so that it is
+ * audited. The GET by which one router asks another is not, and is therefore closed to operators. */
 #include <stdlib.h>
 
 #include "base/error.h"
+#include "base/try.h"
 #include "cluster/raft/group.h"
+#include "proto/audit.h"
 #include "proto/frame.h"
 #include "proto/profile.h"
 #include "router/admin/admin_state.h"
 #include "router/admin/trace_query.h"
+
+#define CLOSE_MAX 1000U /* In one request. A search returns no more. */
 
 struct search {
     struct admin_trace_query query;
@@ -148,41 +152,157 @@ static struct admin_answer message_search(struct wp_admin *admin, const struct a
     return search_everywhere(admin, request->body);
 }
 
-/* Proposes the command to the shard of each message that a search has found. A shard's failure is
- * reported even if another has closed its part. */
-static int close_propose(struct wp_admin *admin, const json_t *found, const Wp__CommandClose *command)
+static const char *reason_of(const struct admin_request *request)
 {
-    int failure = WP_OK;
-    bool closed = false, known = false;
-    const json_t *message;
-    size_t i;
-    json_array_foreach(json_object_get(found, "messages"), i, message)
-    {
-        const char *to = json_string_value(json_object_get(message, "to"));
-        uint32_t shard = wp_shard_of(
-            admin->config.hash_key, admin->config.shard_count, wp_address_parse(to ? to : "").name);
-        int error = admin_propose(admin, shard, WP_COMMAND_CLOSE, &command->base);
-        closed = closed || error == WP_OK;
-        known = known || error == WP_E_EXISTS;
-        if (error && error != WP_E_EXISTS && error != WP_E_NOT_FOUND) {
-            failure = error;
+    return json_string_value(json_object_get(request->body, "reason"));
+}
+
+static const char *reason_problem(const struct admin_request *request)
+{
+    const char *reason = reason_of(request);
+    if (!reason || !reason[strspn(reason, " ")]) {
+        return "is missing";
+    }
+    return wp_profile_text_problem(reason);
+}
+
+/* A STAT at its home. */
+struct closing_item {
+    uint8_t id[WP_UUID_SIZE];
+    uint32_t shard;
+    int error;
+};
+
+/* One CLOSE for each item. All are proposed at once, so those of a shard share an entry of its log. */
+struct closing {
+    struct wp_answer answer; /* First, because the reactor passes it to the callback. */
+    struct admin_task *task;
+    char actor[WP_AUDIT_TEXT_MAX + 1], reason[WP_AUDIT_TEXT_MAX + 1];
+    uint32_t
+        open[64]; /* For each bit of a task: the unanswered items, and one while that reactor proposes. */
+    uint32_t count;
+    struct closing_item items[];
+};
+
+static void closing_free(struct admin_task *task)
+{
+    free(task->data);
+}
+
+static void closing_release(struct closing *closing, uint32_t reactor_index)
+{
+    if (--closing->open[reactor_index] == 0) {
+        admin_job_finish(closing->task);
+    }
+}
+
+static void closing_answered(struct wp_answer *answer, uint32_t item, int error)
+{
+    struct closing *closing = (struct closing *)answer;
+    closing->items[item].error = error;
+    closing_release(closing, admin_reactor_of(closing->task->admin, closing->items[item].shard));
+}
+
+static void closing_run(struct admin_task *task, struct wp_reactor *reactor, uint32_t reactor_index)
+{
+    struct closing *closing = task->data;
+    Wp__CommandClose command = WP__COMMAND_CLOSE__INIT;
+    command.actor = closing->actor;
+    command.reason = closing->reason;
+    closing->open[reactor_index] = 1;
+    for (uint32_t i = 0; i < closing->count; i++) {
+        const struct closing_item *item = &closing->items[i];
+        if (admin_reactor_of(task->admin, item->shard) != reactor_index) {
+            continue;
+        }
+        command.id = wp_lend_bytes(item->id, WP_UUID_SIZE);
+        closing->open[reactor_index]++;
+        int error =
+            wp_reactor_propose(reactor, item->shard, WP_COMMAND_CLOSE, &command.base, &closing->answer, i);
+        if (error) {
+            closing_answered(&closing->answer, i, error);
         }
     }
-    if (failure || closed) {
-        return failure;
+    closing_release(closing, reactor_index);
+}
+
+static bool item_read(const struct wp_admin *admin, const json_t *row, struct closing_item *ret_item)
+{
+    const char *id = json_string_value(json_object_get(row, "id"));
+    const char *to = json_string_value(json_object_get(row, "to"));
+    if (!id || !to || !wp_address_well_formed(to) || wp_uuid_parse(wp_text_slice(id), ret_item->id)) {
+        return false;
     }
-    if (json_array_size(json_object_get(found, "missing_shards"))) {
+    ret_item->shard =
+        wp_shard_of(admin->config.hash_key, admin->config.shard_count, wp_address_parse(to).name);
+    return true;
+}
+
+/* Closes at most CLOSE_MAX rows of a search. With WP_OK, `ret_errors` has the result of each. WP_E_INVALID:
+ * a row lacks its "id" or "to", and nothing was done. */
+static int rows_close(struct wp_admin *admin, const struct admin_request *request, const json_t *rows,
+    int ret_errors[CLOSE_MAX])
+{
+    uint32_t count = (uint32_t)json_array_size(rows);
+    if (count > CLOSE_MAX) {
+        return WP_E_INVALID;
+    }
+    struct closing *closing = calloc(1, sizeof *closing + count * sizeof closing->items[0]);
+    if (!closing) {
+        return WP_E_NOMEM;
+    }
+    struct admin_task *task = admin_task_create(admin, closing_run, closing_free, closing);
+    if (!task) {
+        free(closing);
+        return WP_E_NOMEM;
+    }
+    closing->answer.answered = closing_answered;
+    closing->task = task;
+    snprintf(closing->actor, sizeof closing->actor, "%s", request->http->actor);
+    snprintf(closing->reason, sizeof closing->reason, "%s", reason_of(request));
+    uint64_t reactors = 0;
+    for (; closing->count < count; closing->count++) {
+        struct closing_item *item = &closing->items[closing->count];
+        if (!item_read(admin, json_array_get(rows, closing->count), item)) {
+            admin_task_release(task);
+            return WP_E_INVALID;
+        }
+        reactors |= UINT64_C(1) << admin_reactor_of(admin, item->shard);
+    }
+    int error = admin_task_perform(task, reactors);
+    for (uint32_t i = 0; i < count && !error; i++) {
+        ret_errors[i] = closing->items[i].error;
+    }
+    admin_task_release(task);
+    return error;
+}
+
+/* Closes what the search for one id has found. A shard's failure is reported even if another has closed its
+ * part. */
+static int found_close(struct wp_admin *admin, const struct admin_request *request, const json_t *found)
+{
+    const json_t *rows = json_object_get(found, "messages");
+    int errors[CLOSE_MAX] = {0};
+    WP_TRY(rows_close(admin, request, rows, errors));
+    int result = WP_E_NOT_FOUND;
+    for (size_t i = 0; i < json_array_size(rows); i++) {
+        if (errors[i] && errors[i] != WP_E_EXISTS && errors[i] != WP_E_NOT_FOUND) {
+            return errors[i];
+        }
+        if (errors[i] == WP_OK || result == WP_E_NOT_FOUND) {
+            result = errors[i];
+        }
+    }
+    if (result && json_array_size(json_object_get(found, "missing_shards"))) {
         return WP_E_UNAVAILABLE;
     }
-    return known ? WP_E_EXISTS : WP_E_NOT_FOUND;
+    return result;
 }
 
 static struct admin_answer message_close(struct wp_admin *admin, const struct admin_request *request)
 {
     uint8_t id[WP_UUID_SIZE];
-    const char *reason = json_string_value(json_object_get(request->body, "reason"));
-    const char *problem =
-        reason && reason[strspn(reason, " ")] ? wp_profile_text_problem(reason) : "is missing";
+    const char *problem = reason_problem(request);
     if (wp_uuid_parse(wp_text_slice(request->name), id)) {
         return admin_refusal(WP_E_INVALID, ADMIN_TRACE_ID_PROBLEM);
     }
@@ -195,11 +315,7 @@ static struct admin_answer message_close(struct wp_admin *admin, const struct ad
     if (found.status != 200) {
         return found;
     }
-    Wp__CommandClose command = WP__COMMAND_CLOSE__INIT;
-    command.id = wp_lend_bytes(id, sizeof id);
-    command.actor = wp_lend_text(request->http->actor);
-    command.reason = wp_lend_text(reason);
-    int error = close_propose(admin, found.body, &command);
+    int error = found_close(admin, request, found.body);
     json_decref(found.body);
     switch (error) {
     case WP_OK:
@@ -214,10 +330,38 @@ static struct admin_answer message_close(struct wp_admin *admin, const struct ad
     }
 }
 
+/* Each shard audits the messages that it closes, with the reason. */
+static struct admin_answer messages_close(struct wp_admin *admin, const struct admin_request *request)
+{
+    const char *problem = reason_problem(request);
+    if (problem) {
+        return admin_refusal(WP_E_INVALID, "the reason %s", problem);
+    }
+    const json_t *rows = json_object_get(request->body, "messages");
+    int errors[CLOSE_MAX] = {0};
+    int error = WP_E_INVALID;
+    if (json_is_array(rows)) {
+        error = rows_close(admin, request, rows, errors);
+    }
+    if (error == WP_E_INVALID) {
+        return admin_refusal(
+            error, "\"messages\" must be a list of at most %u objects with \"id\" and \"to\"", CLOSE_MAX);
+    }
+    if (error) {
+        return admin_failure(error);
+    }
+    json_t *results = json_array();
+    for (size_t i = 0; i < json_array_size(rows); i++) {
+        json_array_append_new(results, json_string(wp_error_slug(errors[i])));
+    }
+    return admin_ok(200, json_pack("{s:o}", "results", results));
+}
+
 const struct admin_route admin_message_routes[] = {
+    {"POST", "/v1/messages/close", WP_OPERATOR_HELPDESK, {NULL}, messages_close, ADMIN_AUDIT_REQUIRED},
     {"POST", "/v1/messages/*/close", WP_OPERATOR_HELPDESK, {NULL}, message_close, ADMIN_AUDIT_REQUIRED},
     {"POST", "/v1/messages", WP_OPERATOR_HELPDESK,
-        {"id", "user", "team", "sender", "state", "since_ms", "until_ms"}, message_search,
+        {"id", "user", "team", "to", "sender", "state", "since_ms", "until_ms"}, message_search,
         ADMIN_AUDIT_REQUIRED},
     {"GET", "/v1/shards/*/messages/*", WP_OPERATOR_VIEWER, {NULL}, shard_search, ADMIN_READ},
     {0},

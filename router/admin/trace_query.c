@@ -87,12 +87,12 @@ static json_t *body_copy(const json_t *body)
 
 const char *admin_trace_query_read(const json_t *body, struct admin_trace_query *ret_query)
 {
-    const char *id = NULL, *user = NULL, *team = NULL, *sender = NULL, *state = NULL;
+    const char *id = NULL, *user = NULL, *team = NULL, *sender = NULL, *state = NULL, *to = NULL;
     json_int_t since = 0, until = 0, limit = LIMIT_DEFAULT;
     json_t *copy = body_copy(body);
-    bool known = json_unpack(copy, "{s?s, s?s, s?s, s?s, s?s, s?I, s?I, s?I !}", "id", &id, "user", &user,
-                     "team", &team, "sender", &sender, "state", &state, "since_ms", &since, "until_ms",
-                     &until, "limit", &limit) == 0;
+    bool known = json_unpack(copy, "{s?s, s?s, s?s, s?s, s?s, s?s, s?I, s?I, s?I !}", "id", &id, "user",
+                     &user, "team", &team, "to", &to, "sender", &sender, "state", &state, "since_ms", &since,
+                     "until_ms", &until, "limit", &limit) == 0;
     struct admin_trace_query query = {.since_ms = (uint64_t)since,
         .until_ms = (uint64_t)until,
         .limit = (uint32_t)limit,
@@ -103,18 +103,23 @@ const char *admin_trace_query_read(const json_t *body, struct admin_trace_query 
     }
     const char *problem = NULL;
     if (!known || since < 0 || until < 0) {
-        problem = "the body may have the texts id, user, team, sender and state, and the numbers since_ms, "
-                  "until_ms and limit";
+        problem =
+            "the body may have the texts id, user, team, to, sender and state, and the numbers since_ms, "
+            "until_ms and limit";
     } else if (id && wp_uuid_parse(wp_text_slice(id), query.id)) {
         problem = ADMIN_TRACE_ID_PROBLEM;
     } else if ((user && !name_read(user, query.user)) || (team && !name_read(team, query.team)) ||
                (sender && !name_read(sender, query.sender))) {
         problem = "invalid user or team name: use 1 to 64 characters from a-z 0-9 . _ -";
+    } else if (to && !wp_address_well_formed(to)) {
+        problem = "invalid address: use a username, #TEAM or %ROLE";
     } else if (!state_known) {
         problem = "invalid state: use accepted, pushed, delivered, acknowledged, overdue, closed, recalled, "
                   "expired, refused or unacknowledged";
     } else if (limit < 1 || limit > LIMIT_MAX) {
         problem = "the limit must be from 1 to 1000";
+    } else if (to) {
+        snprintf(query.to, sizeof query.to, "%s", to);
     }
     json_decref(copy);
     *ret_query = query;
@@ -165,6 +170,7 @@ static bool matches(const struct wp_page_head *head, const struct admin_trace_qu
     struct wp_address to = wp_address_parse(head->address);
     return head->time_ms >= query->since_ms && (!query->until_ms || head->time_ms <= query->until_ms) &&
            (!query->sender[0] || strcmp(head->sender, query->sender) == 0) &&
+           (!query->to[0] || strcmp(head->address, query->to) == 0) &&
            (!query->team[0] || (to.kind == WP_ADDRESS_TEAM && strcmp(to.name, query->team) == 0));
 }
 

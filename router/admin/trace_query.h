@@ -15,6 +15,7 @@ struct admin_trace_query {
     bool has_id;
     uint8_t id[WP_UUID_SIZE];
     char user[WP_ADDRESS_SIZE], team[WP_ADDRESS_SIZE], sender[WP_ADDRESS_SIZE], state[WP_ADDRESS_SIZE];
+    char to[WP_ADDRESS_SIZE]; /* The address, with its sigil. */
 };
 
 /* Returns NULL, or a sentence that says what is wrong with `body`. */

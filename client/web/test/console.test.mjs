@@ -302,6 +302,24 @@ test("the console lists an unanswered STAT and traces it", async () => {
   await close();
 });
 
+test("the console closes the listed STATs at once, unless the list has changed", async () => {
+  const unanswered = () => ward.ctl("message", "list", "--state", "unacknowledged");
+  for (const text of ["lactate 6", "lactate 7"]) await lab("bob", text, "stat");
+  await page.reload();
+  await shows(3, ["bob", "bob"]);
+  await admin.tap("Close all listed");
+  await admin.button("Close 2 STATs").waitFor();
+  await fill("Reason", "the ward has telephoned");
+  await inspect("close-many");
+  await lab("bob", "lactate 8", "stat");
+  await admin.tap("Close 2 STATs");
+  await admin.sees("The list has changed");
+  assert.equal((await unanswered()).length, 3);
+  await admin.tap("Close 3 STATs");
+  await admin.sees("No messages found");
+  assert.deepEqual(await unanswered(), []);
+});
+
 test("the console replaces a lost phone, and the new one hears of what waited", async () => {
   const [{ device }] = (await ward.ctl("device", "list", "bob")).devices;
   await lab("bob", "sodium 118", "urgent");

@@ -1,4 +1,4 @@
-// The messages page: unanswered STATs, the trace of a message, and closing a STAT. None shows a message's text.
+// The messages page: unanswered STATs, the trace of a message, and closing STATs. None shows a message's text.
 import type { VNode } from "preact";
 import { useEffect, useMemo, useState } from "preact/hooks";
 
@@ -36,12 +36,15 @@ function State({ state, state_text = state }: Message): VNode {
   return <Tag health={["overdue", "expired", "refused"].includes(state) ? "stat" : "plain"} text={state_text} />;
 }
 
-function CloseStat({ id, closed }: { id: string; closed: () => void }): VNode {
-  async function close({ reason }: Record<"reason", string>): Promise<void> {
+const closer =
+  (ids: string[], options: Options, closed: () => void) =>
+  async ({ reason }: Record<"reason", string>): Promise<void> => {
     if (!reason) throw new Error("give a reason, such as who was reached and how");
-    await run("message close", [id], { reason });
+    await run("message close", ids, { ...options, reason });
     closed();
-  }
+  };
+
+function CloseStat({ id, closed }: { id: string; closed: () => void }): VNode {
   return (
     <>
       <h3>Close this STAT</h3>
@@ -49,8 +52,51 @@ function CloseStat({ id, closed }: { id: string; closed: () => void }): VNode {
         Close it only when the matter has been handed to a person in another way. Its escalation and alarm end, and the sender is told. The
         reason goes into the audit log, so name no patient.
       </p>
-      <Form fields={{ reason: "Reason" }} button="Close STAT" submit={close} />
+      <Form fields={{ reason: "Reason" }} button="Close STAT" submit={closer([id], {}, closed)} />
     </>
+  );
+}
+
+const COLUMNS = { Sent: (row: Message) => when(row.time_ms), From: (row: Message) => row.sender, To: (row: Message) => row.to };
+const rowId = (row: Message): string => `${row.sender} ${row.id} ${row.to}`;
+
+/** Shows what the filters select. If their number has changed when it is confirmed, none is closed. */
+function CloseMany({ filters, changed, onClose }: { filters: Options; changed: () => void; onClose: () => void }): VNode {
+  const selection = useVerb<{ messages: Message[] }>("message close", [], { options: { ...filters, "dry-run": true } });
+  function closed(): void {
+    changed();
+    onClose();
+  }
+  async function close(count: number, values: Record<"reason", string>): Promise<void> {
+    try {
+      await closer([], { ...filters, count: String(count) }, closed)(values);
+    } catch (error) {
+      selection.reload();
+      const changedMeanwhile = error instanceof Error && error.message.includes("--count");
+      throw changedMeanwhile ? new Error("the list has changed, so nothing was closed; check it again") : error;
+    }
+  }
+  return (
+    <Dialog wide title="Close these STATs" onClose={onClose}>
+      <Loaded query={selection}>
+        {({ messages }) => (
+          <>
+            <p>
+              Close them only when each matter has been dealt with in another way. Their escalation and alarm end, and the senders are told.
+              The reason goes into the audit log, so name no patient.
+            </p>
+            {messages.length > 0 && (
+              <Form
+                fields={{ reason: "Reason" }}
+                button={messages.length === 1 ? "Close 1 STAT" : `Close ${messages.length} STATs`}
+                submit={(values) => close(messages.length, values)}
+              />
+            )}
+            <Table label="Selected" rows={messages} id={rowId} empty="None of them is open any more." columns={{ ...COLUMNS, State }} />
+          </>
+        )}
+      </Loaded>
+    </Dialog>
   );
 }
 
@@ -92,19 +138,23 @@ function Trace({ id, changed, onClose }: { id: string; changed: () => void; onCl
 }
 
 const STATES = { unacknowledged: "Unanswered STATs", overdue: "Overdue STATs", "": "All traced messages" };
+const AGES = { "": "Any time", "1h": "Over 1 hour ago", "12h": "Over 12 hours ago", "1d": "Over 1 day ago", "7d": "Over 7 days ago" };
 
 /** Every search is audited, so the list is not polled. It is read again when the text of the overdue alarm changes. */
 export function Messages({ alarm }: { alarm?: string }): VNode {
   const [state, setState] = useState("unacknowledged");
   const [people, setPeople] = useState<Options>({});
   const [open, setOpen] = useState("");
-  const options = Object.fromEntries(Object.entries({ ...people, state, limit: "1000" }).filter(([, value]) => value));
-  const list = useVerb<Message[]>("message list", [], { options });
+  const [until, setUntil] = useState("");
+  const [closing, setClosing] = useState(false);
+  const filters = Object.fromEntries(Object.entries({ ...people, state, until }).filter(([, value]) => value));
+  const list = useVerb<Message[]>("message list", [], { options: { ...filters, limit: "1000" } });
   const readAt = useMemo(Date.now, [list.data]);
   useEffect(() => void (list.data && list.reload()), [alarm]);
 
   function search({ sender, to }: Record<"sender" | "to", string>): void {
-    setPeople({ sender: sender.toLowerCase(), [parseAddress(to).kind]: to.toLowerCase() });
+    const { kind } = parseAddress(to);
+    setPeople({ sender: sender.toLowerCase(), [kind === "role" ? "to" : kind]: to.toLowerCase() });
     list.reload();
   }
   return (
@@ -113,10 +163,12 @@ export function Messages({ alarm }: { alarm?: string }): VNode {
         <h1>Messages</h1>
         {list.data && <p class="hint">As of {when(readAt)}</p>}
         <Button label="Refresh" onClick={list.reload} />
+        {state && list.data && list.data.length > 1 && <Button label="Close all listed" onClick={() => setClosing(true)} />}
       </div>
       <div class="tools">
         <Filter label="Show" choices={STATES} value={state} set={setState} />
-        <Form fields={{ sender: "From (username)", to: "To (username or #team)" }} button="Search" submit={search} />
+        <Filter label="Sent" choices={AGES} value={until} set={setUntil} />
+        <Form fields={{ sender: "From (username)", to: "To (username, #team or %role)" }} button="Search" submit={search} />
         <Form fields={{ id: "Message ID" }} button="Trace" submit={({ id }) => setOpen(id)} />
       </div>
       <Loaded query={list}>
@@ -124,12 +176,10 @@ export function Messages({ alarm }: { alarm?: string }): VNode {
           <Table
             label="Messages"
             rows={[...messages].reverse()}
-            id={(row) => `${row.sender} ${row.id} ${row.to}`}
+            id={rowId}
             empty="No messages found."
             columns={{
-              Sent: (row) => when(row.time_ms),
-              From: (row) => row.sender,
-              To: (row) => row.to,
+              ...COLUMNS,
               Priority: (row) => LANES[row.lane],
               State,
               Trace: (row) => <Opener label={row.id} onClick={() => setOpen(row.id)} />,
@@ -137,6 +187,7 @@ export function Messages({ alarm }: { alarm?: string }): VNode {
           />
         )}
       </Loaded>
+      {closing && <CloseMany filters={filters} changed={list.reload} onClose={() => setClosing(false)} />}
       {open && <Trace id={open} changed={list.reload} onClose={() => setOpen("")} />}
     </>
   );

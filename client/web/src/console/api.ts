@@ -63,7 +63,7 @@ export interface Query<T> {
 }
 
 interface Settings {
-  options?: Options;
+  options?: Flags;
   everyMs?: number;
 }
 
