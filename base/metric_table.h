@@ -31,6 +31,14 @@
         "age of the oldest open STAT, in those shards")                                                      \
     X(STAT_FORGOTTEN, counter, "router", "wardpost_router_stat_forgotten_total",                             \
         "unacknowledged STAT messages that are no longer tracked because the trace was full")                \
+    X(LAST_RESORT_LOST, gauge, "router", "wardpost_router_last_resort_lost",                                 \
+        "1 if the policy default_cover names nobody with a usable device; only one router reports it")       \
+    X(LAST_RESORT_UNREACHED, counter, "router", "wardpost_router_last_resort_unreached_total",               \
+        "overdue STAT messages that found nobody at the last resort, or at the end of their chain")          \
+    X(PAGES_RETURNED, counter, "router", "wardpost_router_pages_returned_total",                             \
+        "pages below STAT that reached nobody at all")                                                       \
+    X(TRACES_USED, gauge, "router", "wardpost_router_traces_used_percent",                                   \
+        "share of its trace records that is in use, in the fullest shard that this router leads")            \
     X(TEAMS_UNSTAFFED, gauge, "router", "wardpost_router_teams_unstaffed",                                   \
         "teams that have lost their last person, in the shards that this router leads")                      \
     X(ROLES_VACANT, gauge, "router", "wardpost_router_roles_vacant",                                         \

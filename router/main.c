@@ -24,6 +24,7 @@
 #include "proto/crypto/witness.h"
 #include "router/admin/admin.h"
 #include "router/admin/heads.h"
+#include "router/admin/last_resort.h"
 #include "router/data_directory.h"
 #include "router/identity.h"
 #include "router/memory.h"
@@ -70,6 +71,7 @@ struct program {
     uint32_t gateway_count;
     struct wp_admin *admin;
     struct wp_admin_heads *heads;
+    struct wp_last_resort_watch *last_resort;
     struct wp_management *management;
     uv_loop_t loop;
     uv_async_t keep; /* the loop alive, which the signal handles do not */
@@ -450,6 +452,9 @@ static void on_metrics(void *context)
         }
         sum.stat_held_bytes += gauges.stat_held_bytes;
         sum.stat_overdue += gauges.stat_overdue;
+        if (gauges.traces_percent > sum.traces_percent) {
+            sum.traces_percent = gauges.traces_percent;
+        }
         if (gauges.stat_oldest_ms > sum.stat_oldest_ms) {
             sum.stat_oldest_ms = gauges.stat_oldest_ms;
         }
@@ -479,6 +484,7 @@ static void on_metrics(void *context)
     wp_metric_set(WP_M_ROLES_UNREACHABLE, sum.roles[WP_ROLE_UNREACHABLE]);
     wp_metric_set(WP_M_HELD_BYTES, sum.stat_held_bytes);
     wp_metric_set(WP_M_STAT_OVERDUE, sum.stat_overdue);
+    wp_metric_set(WP_M_TRACES_USED, sum.traces_percent);
     wp_metric_set(WP_M_STAT_OLDEST, sum.stat_oldest_ms / 1000);
     wp_metric_set(WP_M_DISK_FREE, disk.free_bytes);
     wp_metric_set(WP_M_DISK_RESERVE, disk.reserve_bytes);
@@ -530,6 +536,9 @@ static int admin_create(struct program *program)
 static int management_start(struct program *program, char *ret_text, size_t text_size)
 {
     int error = heads_start(program);
+    if (!error) {
+        error = wp_last_resort_watch_start(program->admin, &program->last_resort);
+    }
     if (error) {
         snprintf(ret_text, text_size, "out of memory");
         return error;
@@ -572,6 +581,7 @@ static void program_end(struct program *program)
     if (program->management) {
         wp_management_destroy(&program->management);
     }
+    wp_last_resort_watch_stop(&program->last_resort);
     wp_admin_heads_stop(&program->heads);
     for (uint32_t i = 0; i < program->reactor_count; i++) {
         wp_reactor_stop_begin(program->reactors[i]);

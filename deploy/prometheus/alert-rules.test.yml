@@ -166,6 +166,42 @@ tests:
       - {series: 'wardpost_router_stat_overdue{instance="a"}', values: 2x10 1x9}
     alert_rule_test:
       - {eval_time: 11m, alertname: WardpostStatDeadlineMissed, exp_alerts: []}
+  - name: WardpostLastResortLost
+    interval: 1m
+    input_series:
+      - {series: 'wardpost_router_last_resort_lost', values: 0x10 1x80}
+    alert_rule_test: [{eval_time: 12m, alertname: WardpostLastResortLost, exp_alerts: []}]
+    promql_expr_test:
+      - expr: count(ALERTS{alertname="WardpostLastResortLost", alertstate="firing"})
+        eval_time: 13m
+        exp_samples: [{labels: '{}', value: 1}]
+  - name: WardpostLastResortUnreached
+    interval: 1m
+    input_series:
+      - {series: 'wardpost_router_last_resort_unreached_total', values: 0x10 1x80}
+    alert_rule_test: [{eval_time: 10m, alertname: WardpostLastResortUnreached, exp_alerts: []}]
+    promql_expr_test:
+      - expr: count(ALERTS{alertname="WardpostLastResortUnreached", alertstate="firing"})
+        eval_time: 11m
+        exp_samples: [{labels: '{}', value: 1}]
+  - name: WardpostPageReturned
+    interval: 1m
+    input_series:
+      - {series: 'wardpost_router_pages_returned_total', values: 0x10 1x80}
+    alert_rule_test: [{eval_time: 10m, alertname: WardpostPageReturned, exp_alerts: []}]
+    promql_expr_test:
+      - expr: count(ALERTS{alertname="WardpostPageReturned", alertstate="firing"})
+        eval_time: 11m
+        exp_samples: [{labels: '{}', value: 1}]
+  - name: WardpostTracesFull
+    interval: 1m
+    input_series:
+      - {series: 'wardpost_router_traces_used_percent', values: 80x10 81x80}
+    alert_rule_test: [{eval_time: 25m, alertname: WardpostTracesFull, exp_alerts: []}]
+    promql_expr_test:
+      - expr: count(ALERTS{alertname="WardpostTracesFull", alertstate="firing"})
+        eval_time: 26m
+        exp_samples: [{labels: '{}', value: 1}]
   - name: WardpostPushFailing without a response
     interval: 1m
     input_series:

@@ -136,6 +136,32 @@ groups:
             The traces are full, or a STAT without a deadline outlived its trace. Ask the last resort to follow up its notices,
             and look for a flooding sender with wardpostctl message list.
           manual: operator/paging.md#tracing-a-message
+      - alert: WardpostLastResortLost
+        expr: wardpost_router_last_resort_lost > 0
+        for: 2m
+        labels: {severity: page}
+        annotations:
+          summary: The last resort is unknown, has left, is empty or has no usable device.
+          description: >-
+            A STAT that its covers do not answer may reach nobody. Name another default_cover with wardpostctl policy set,
+            or give the present one a member, holder or device.
+          manual: operator/monitoring.md#without-prometheus
+      - alert: WardpostLastResortUnreached
+        expr: increase(wardpost_router_last_resort_unreached_total[5m]) > 0
+        labels: {severity: page}
+        annotations:
+          summary: An overdue STAT has found nobody at the end of its chain.
+          description: >-
+            Find it in the console or with wardpostctl message list, and reach somebody by telephone. Then check default_cover.
+          manual: operator/monitoring.md#without-prometheus
+      - alert: WardpostPageReturned
+        expr: increase(wardpost_router_pages_returned_total[5m]) > 0
+        labels: {severity: page}
+        annotations:
+          summary: A page below STAT has reached nobody, not even the last resort.
+          description: >-
+            The log line page_returned names its sender and address. Ask the sender what it was about, and check the address and default_cover.
+          manual: operator/monitoring.md#without-prometheus
       - alert: WardpostDevicesBehind
         expr: wardpost_router_devices_behind > 0
         for: 2m
@@ -296,6 +322,16 @@ groups:
           manual: operator/bridge.md#limits
   - name: wardpost-ticket
     rules:
+      - alert: WardpostTracesFull
+        expr: wardpost_router_traces_used_percent > 80
+        for: 15m
+        labels: {severity: ticket}
+        annotations:
+          summary: A shard's traces are nearly full, so it will drop the oldest early.
+          description: >-
+            Close old overdue STAT messages with wardpostctl message close, and look for a flooding sender. If the traffic is normal,
+            lower trace_keep_days or trace fewer lanes.
+          manual: operator/paging.md#tracing-a-message
       - alert: WardpostReplicasBehind
         expr: wardpost_router_replicas_behind > 0
         for: 5m

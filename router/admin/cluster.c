@@ -7,10 +7,9 @@
 #include "cluster/raft/group.h"
 #include "proto/frame.h"
 #include "router/admin/admin_state.h"
+#include "router/admin/reach.h"
 #include "router/reactor/policy.h"
 #include "router/reactor/replicas/meta.h"
-#include "router/state/listing.h"
-#include "router/state/roles.h"
 
 /* --- overview
  * ----------------------------------------------------------------------------------------------- */
@@ -225,106 +224,6 @@ static void warning_add(json_t *warnings, const char *word, const char *text)
     json_array_append_new(warnings, json_pack("{s:s, s:s}", "warning", word, "text", text));
 }
 
-#define COVER_MEMBERS_MAX 32u /* Each costs a look-up, so a larger team is trusted to have a device. */
-
-struct cover {
-    char address[WP_ADDRESS_SIZE];
-    size_t member_count; /* May exceed the number of names that are kept. */
-    char members[COVER_MEMBERS_MAX][WP_NAME_SIZE_MAX + 1];
-};
-
-static void member_note(void *context, const char *user)
-{
-    struct cover *cover = context;
-    if (user && cover->member_count < COVER_MEMBERS_MAX) {
-        snprintf(cover->members[cover->member_count], sizeof cover->members[0], "%s", user);
-    }
-    cover->member_count++;
-}
-
-/* WP_E_NOT_FOUND unless the address is an active user who has not left and has a usable device, a team with
- * members, or a role with a holder. */
-static int cover_look(struct wp_reactor *reactor, uint32_t shard, void *context)
-{
-    const struct wp_machine *machine = wp_reactor_machine(reactor, shard);
-    if (!machine || !wp_group_leading(wp_reactor_group(reactor, shard))) {
-        return WP_E_NOT_LEADER;
-    }
-    struct cover *found = context;
-    struct wp_address cover = wp_address_parse(found->address);
-    struct wp_user_view user;
-    bool present = cover.kind == WP_ADDRESS_USER && !wp_machine_user_find(machine, cover.name, &user) &&
-                   !user.deactivated_ms && !user.left_ms && user.usable > 0;
-    const struct wp_rota *rota = cover.kind == WP_ADDRESS_ROLE ? wp_machine_role(machine, cover.name) : NULL;
-    present = present || (rota && rota->role->holder);
-    int error = cover.kind == WP_ADDRESS_TEAM
-                    ? wp_machine_members_each(machine, cover.name, member_note, found)
-                    : WP_OK;
-    return error || !(present || found->member_count > 0) ? WP_E_NOT_FOUND : WP_OK;
-}
-
-static bool any_usable(const json_t *devices)
-{
-    static const char *const bars[] = {"locked", "wiped", "held", "share_lost"};
-    bool usable = false;
-    for (size_t i = 0; !usable && i < json_array_size(devices); i++) {
-        usable = true;
-        for (size_t k = 0; k < sizeof bars / sizeof bars[0]; k++) {
-            usable = usable && !json_is_true(json_object_get(json_array_get(devices, i), bars[k]));
-        }
-    }
-    return usable;
-}
-
-/* Also lists the members of a team. False also if the cover's shard does not answer. */
-static bool cover_is_gone(struct wp_admin *admin, const struct wp_overview *overview, struct cover *found)
-{
-    struct wp_address cover = wp_address_parse(found->address);
-    uint32_t shard = wp_shard_of(admin->config.hash_key, admin->config.shard_count, cover.name);
-    int error = admin_call(admin, shard, cover_look, found, sizeof *found);
-    const struct wp_overview_node *leader =
-        wp_overview_node(overview, wp_raft_id_node(overview->groups[shard].leader));
-    if (error != WP_E_NOT_LEADER || !leader || !leader->reachable) {
-        return error == WP_E_NOT_FOUND;
-    }
-    bool team = cover.kind == WP_ADDRESS_TEAM;
-    char path[ADMIN_PATH_SIZE];
-    const char *part = team ? "/members" : cover.kind == WP_ADDRESS_USER ? "/devices" : "";
-    snprintf(path, sizeof path, "/v1/%ss/%s%s", wp_address_noun(cover.kind), cover.name, part);
-    struct admin_answer answer;
-    if (admin_leader_ask(admin, shard, path, &answer)) {
-        return false;
-    }
-    const json_t *members = json_object_get(answer.body, "members");
-    for (size_t i = 0; i < json_array_size(members); i++) {
-        member_note(found, json_string_value(json_array_get(members, i)));
-    }
-    const char *state = json_string_value(json_object_get(answer.body, "state"));
-    bool unusable = team ? found->member_count == 0
-                         : (state && strcmp(state, "active") != 0) || json_object_get(answer.body, "left");
-    unusable = unusable || json_is_null(json_object_get(answer.body, "holder")) ||
-               (cover.kind == WP_ADDRESS_USER && !any_usable(json_object_get(answer.body, "devices")));
-    json_decref(answer.body);
-    return answer.status == 404 || (answer.status == 200 && unusable);
-}
-
-/* Whether the address is gone, or a team of which every member is. */
-static bool reaches_nobody(struct wp_admin *admin, const struct wp_overview *overview, const char *address)
-{
-    struct cover cover = {0};
-    snprintf(cover.address, sizeof cover.address, "%s", address);
-    if (cover_is_gone(admin, overview, &cover)) {
-        return true;
-    }
-    bool nobody = cover.member_count > 0 && cover.member_count <= COVER_MEMBERS_MAX;
-    for (size_t i = 0; nobody && i < cover.member_count; i++) {
-        struct cover member = {0};
-        snprintf(member.address, sizeof member.address, "%s", cover.members[i]);
-        nobody = cover_is_gone(admin, overview, &member);
-    }
-    return nobody;
-}
-
 /* Policies under which an unanswered STAT can stay with its recipient. */
 static json_t *warnings_pack(struct wp_admin *admin, const struct wp_overview *overview)
 {
@@ -340,7 +239,7 @@ static json_t *warnings_pack(struct wp_admin *admin, const struct wp_overview *o
         if (!limits.default_cover[0]) {
             warning_add(warnings, "no-last-resort",
                 "no last resort for STAT; use wardpostctl policy set default_cover");
-        } else if (reaches_nobody(admin, overview, limits.default_cover)) {
+        } else if (admin_reach_find(admin, overview, limits.default_cover) == ADMIN_REACH_NOBODY) {
             char text[256];
             snprintf(text, sizeof text,
                 "no last resort for STAT: %s is unknown, has left, is empty or has no usable device; use "

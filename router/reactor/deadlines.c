@@ -98,8 +98,6 @@ static void deadline_answer(struct shard *shard, const struct waiter *waiter, co
     ((struct deadline_state *)waiter->context)->in_flight = false;
     if (result->command == WP_COMMAND_EXPIRE) {
         wp_metric_add(WP_M_EXPIRED, result->expire.expired);
-    } else if (result->command == WP_COMMAND_STAT_DUE) {
-        wp_metric_add(WP_M_STAT_DEADLINES, result->overdue);
     }
 }
 

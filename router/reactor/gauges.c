@@ -1,5 +1,6 @@
 /* Numbers of a reactor for metrics, gathered once a second and read by any thread. */
 #include <stdlib.h>
+#include <sys/param.h>
 
 #include "base/clock.h"
 #include "base/log.h"
@@ -92,6 +93,7 @@ void wp_reactor_gauges_refresh(struct wp_reactor *reactor)
             struct wp_stat_totals stat = wp_machine_stat_totals(shard->machine, reactor->leader_ms);
             sum.stat_overdue += stat.overdue;
             sum.stat_oldest_ms = stat.oldest_ms > sum.stat_oldest_ms ? stat.oldest_ms : sum.stat_oldest_ms;
+            sum.traces_percent = MAX(sum.traces_percent, wp_machine_traces_percent(shard->machine));
             sum.held += totals.held;
             sum.silent += wp_report_silent(shard).count;
             sum.shares_lost += wp_vault_lost_count(shard);

@@ -134,6 +134,12 @@ struct wp_group *wp_reactor_group(struct wp_reactor *reactor, uint32_t shard)
     return found ? found->group : NULL;
 }
 
+bool wp_reactor_leads_meta(struct wp_reactor *reactor)
+{
+    const struct shard *meta = wp_reactor_group_of(reactor, WP_META_GROUP);
+    return meta && wp_group_leading(meta->group);
+}
+
 uint32_t wp_reactor_shard_first(struct wp_reactor *reactor)
 {
     const struct shard *shard = wp_shard_next(reactor, NULL);

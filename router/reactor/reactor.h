@@ -103,6 +103,7 @@ struct wp_reactor_gauges {
     uint64_t unstaffed;                    /* teams, likewise */
     uint64_t roles[WP_ROLE_ALARMS];        /* likewise */
     uint64_t stat_held_bytes;
+    uint64_t traces_percent; /* of the fullest shard led here */
     uint64_t leads;      /* shards led here */
     uint64_t leaderless; /* shards with a replica here and no leader that is known */
     uint64_t behind;     /* wanted replicas of shards led here that are not in step */
@@ -125,6 +126,8 @@ int wp_reactor_post(struct wp_reactor *reactor, struct wp_reactor_job *job);
 struct wp_machine *wp_reactor_machine(struct wp_reactor *reactor, uint32_t shard);
 struct wp_dispatch *wp_reactor_dispatch(struct wp_reactor *reactor, uint32_t shard);
 struct wp_group *wp_reactor_group(struct wp_reactor *reactor, uint32_t shard);
+/* Job: whether this reactor leads the meta group. */
+bool wp_reactor_leads_meta(struct wp_reactor *reactor);
 /* Job: first shard with a replica here, then the next; 0 at the end. */
 uint32_t wp_reactor_shard_first(struct wp_reactor *reactor);
 uint32_t wp_reactor_shard_next(struct wp_reactor *reactor, uint32_t shard);

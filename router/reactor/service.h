@@ -25,6 +25,7 @@ struct wp_reactor;
     X(vault) \
     X(push) \
     X(undelivered) \
+    X(incidents) \
     X(roster) \
     X(meta) \
     X(watch) \

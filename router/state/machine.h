@@ -143,8 +143,7 @@ struct wp_result {
             uint32_t expired;
             bool more; /* the limit was reached and others are due */
         } expire;
-        uint32_t overdue; /* STAT_DUE: deadlines that fired */
-        struct {          /* TEAM_*: state after it */
+        struct { /* TEAM_*: state after it */
             uint64_t epoch;
             uint32_t members;
             uint32_t changed; /* members that came or went */

@@ -129,7 +129,9 @@ def test_cluster_status_warns_when_the_last_resort_is_gone(playground):
                          ("team member add night new", True), ("team member add night desk", False),
                          ("policy set default_cover new", True), ("policy set default_cover #night", False),
                          ("team remove night", True), ("policy set default_cover desk", False),
-                         ("user deactivate desk", True)):
+                         ("role add cardio", False), ("policy set default_cover %cardio", True),
+                         ("role assign cardio new --until 1h", True),
+                         ("policy set default_cover desk", False), ("user deactivate desk", True)):
         playground.ctl(*words.split())
         found = [row["warning"] for row in playground.ctl_json("cluster", "status")["warnings"]]
         assert found == ["no-last-resort"] * warns, words
@@ -297,6 +299,10 @@ def test_the_trace_says_why_and_follows_its_policy(playground, lab):
 
 @pytest.mark.parametrize("words, text", [
     ("message trace 12", "invalid message ID"),
+    ("message close 019b6200-5c1e-7a40-8f21-3c9d0e7b1a55 --sender lab --reason phoned", "either IDs"),
+    ("message close --state closed --dry-run", "invalid --state"),
+    ("message close --count 0 --reason phoned", "invalid --count"),
+    ("message close --to a/b --dry-run", "invalid address"),
     ("message close 12 --reason phoned", "invalid message ID"),
     ("message close 019b6200-5c1e-7a40-8f21-3c9d0e7b1a55", "requires --reason"),
     ("message close 019b6200-5c1e-7a40-8f21-3c9d0e7b1a55 --reason=a\x07", "control character"),

@@ -14,6 +14,7 @@
 #include "proto/role.h"
 #include "router/page/page.h"
 #include "router/state/machine.h"
+#include "router/state/paging/incident.h"
 
 /* The words of the policy trace_lanes. */
 enum wp_trace_lanes { WP_TRACE_URGENT, WP_TRACE_STAT, WP_TRACE_ROUTINE, WP_TRACE_OFF };
@@ -27,6 +28,7 @@ struct wp_trace {
     uint64_t number;
     uint32_t step_count, step_capacity;
     bool in_review; /* Only during an entry. */
+    uint8_t noted;  /* A bit for each kind of incident that it has had. Not replicated. */
     struct wp_page page;
     char address[]; /* The page borrows it. */
 };
@@ -48,6 +50,7 @@ struct wp_traces {
     uint64_t released_bytes; /* By the entry being applied. */
     uint64_t due_ms;         /* A lower bound of every wp_page_due_ms; not replicated. */
     uint32_t in_lane[WP_LANE_COUNT];
+    struct wp_incidents incidents[WP_INCIDENT_KINDS];
 };
 
 /* The alert keys of this shard's integrations (alert.c). */
@@ -85,6 +88,8 @@ const char *wp_cover_former(const struct wp_covers *covers);
 /* The following are reads. What they return is borrowed until the next apply. */
 
 const struct wp_traces *wp_machine_traces(const struct wp_machine *machine);
+/* How much of its limit of trace records the shard uses. */
+uint32_t wp_machine_traces_percent(const struct wp_machine *machine);
 /* Whether the policy lets operators see traces of this lane. STAT is tracked either way. */
 bool wp_trace_lane_shown(const struct wp_machine *machine, uint32_t lane);
 /* The newest trace with this id, or NULL. */

@@ -131,11 +131,21 @@ static int aged_remove(struct wp_machine *machine)
     return WP_OK;
 }
 
+static uint32_t records_max(const struct wp_machine *machine)
+{
+    uint32_t share = CLUSTER_RECORDS_MAX / MAX(machine->limits.shard_count, 1U);
+    return MAX(share, SHARD_RECORDS_MIN);
+}
+
+uint32_t wp_machine_traces_percent(const struct wp_machine *machine)
+{
+    return (uint32_t)(machine->traces.records * 100 / records_max(machine));
+}
+
 static int room_make(struct wp_machine *machine)
 {
     struct wp_traces *traces = &machine->traces;
-    uint32_t bound = CLUSTER_RECORDS_MAX / MAX(machine->limits.shard_count, 1U);
-    bound = MAX(bound, SHARD_RECORDS_MIN);
+    uint32_t bound = records_max(machine);
     if (traces->records <= bound) {
         return WP_OK;
     }

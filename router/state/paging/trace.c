@@ -259,8 +259,12 @@ int wp_trace_handle(struct wp_machine *machine, struct wp_trace *trace, const st
 {
     WP_ASSERT(trace->step_count == trace->page.step_count);
     struct indexed before = indexed_of(trace);
+    const char *last_resort = machine->limits.default_cover;
+    trace->noted |= (uint8_t)wp_incident_kinds(&trace->page, last_resort); /* It may have been loaded so. */
     WP_TRY(wp_page_handle(&trace->page, world, event, &machine->traces.effects));
     indexes_update(&machine->traces, trace, before);
+    unsigned incidents = wp_incident_kinds(&trace->page, last_resort) & ~(unsigned)trace->noted;
+    wp_incidents_add(machine->traces.incidents, &trace->page, incidents);
     return WP_OK;
 }
 

@@ -569,6 +569,59 @@ static void a_full_shard_tells_the_last_resort_before_it_forgets(void **state)
     assert_int_equal(waiting_for("desk"), 1);
 }
 
+static const struct wp_incidents *incidents(enum wp_incident_kind kind)
+{
+    return &wp_machine_traces(f.machine)->incidents[kind];
+}
+
+/* Each `pass` restarts the machine, which forgets the incidents so far. */
+static void an_overdue_stat_is_one_incident_also_after_a_restart(void **state)
+{
+    (void)state;
+    cover_set("bob", "cem");
+    send_to("bob");
+    assert_int_equal(incidents(WP_INCIDENT_OVERDUE)->count, 0);
+    pass(DEADLINE_MS);
+    assert_int_equal(incidents(WP_INCIDENT_OVERDUE)->count, 1);
+    const struct wp_incident *incident = &incidents(WP_INCIDENT_OVERDUE)->recent[0];
+    assert_memory_equal(incident->id, page.id, WP_UUID_SIZE);
+    assert_string_equal(incident->sender, "ann");
+    assert_string_equal(incident->address, "bob");
+    pass(DEADLINE_MS);
+    assert_int_equal(waiting_for("desk"), 1);
+    assert_int_equal(incidents(WP_INCIDENT_OVERDUE)->count, 0);
+    assert_int_equal(incidents(WP_INCIDENT_UNREACHED)->count, 0);
+}
+
+static void a_last_resort_without_a_device_is_one_incident(void **state)
+{
+    (void)state;
+    APPLY(lock, "desk", "phone", true);
+    send_to("bob");
+    pass(DEADLINE_MS);
+    APPLY(lock, "desk", "phone", false);
+    APPLY(lock, "desk", "phone", true);
+    assert_int_equal(incidents(WP_INCIDENT_UNREACHED)->count, 1);
+    assert_string_equal(incidents(WP_INCIDENT_UNREACHED)->recent[0].last, "desk");
+
+    /* It is also found wanting as an ordinary cover, although the chain goes on. */
+    cover_set("cem", "desk");
+    cover_set("desk", "dev");
+    send_to("cem");
+    pass(DEADLINE_MS);
+    assert_int_equal(waiting_for("dev"), 1);
+    assert_int_equal(incidents(WP_INCIDENT_UNREACHED)->count, 1);
+}
+
+static void the_traces_show_how_full_they_are(void **state)
+{
+    (void)state;
+    assert_int_equal(wp_machine_traces_percent(f.machine), 0);
+    f.machine->traces.records += 850000;
+    assert_int_equal(wp_machine_traces_percent(f.machine), 85);
+    f.machine->traces.records -= 850000;
+}
+
 static void a_team_that_loses_its_last_person_raises_an_alarm(void **state)
 {
     (void)state;
@@ -813,6 +866,9 @@ int main(void)
         TEST(an_open_stat_follows_its_team_and_its_covering_team),
         TEST(the_alarm_lasts_until_an_operator_closes_it),
         TEST(a_full_shard_tells_the_last_resort_before_it_forgets),
+        TEST(an_overdue_stat_is_one_incident_also_after_a_restart),
+        TEST(a_last_resort_without_a_device_is_one_incident),
+        TEST(the_traces_show_how_full_they_are),
         TEST(a_team_that_loses_its_last_person_raises_an_alarm),
         TEST(a_leaver_of_the_directory_is_gone_until_the_return),
         TEST(a_cover_who_has_left_is_not_shown),

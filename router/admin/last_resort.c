@@ -1,0 +1,112 @@
+/* The watch on the last resort. It has a thread, because a check waits for other shards and routers.
+ *
+ * 1. Only the leader of the meta group checks, so one router reports.
+ * 2. It logs each change once. A check without a result changes nothing. */
+#include "router/admin/last_resort.h"
+
+#include <semaphore.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/error.h"
+#include "base/log.h"
+#include "base/metric.h"
+#include "router/admin/reach.h"
+#include "router/reactor/policy.h"
+#include "router/reactor/replicas/meta.h"
+
+#define INTERVAL_S 3
+
+struct wp_last_resort_watch {
+    struct wp_admin *admin;
+    pthread_t thread;
+    sem_t stop;
+    char lost[WP_ADDRESS_SIZE]; /* The address that was logged as lost; empty: none. */
+};
+
+static int limits_read(struct wp_reactor *reactor, uint32_t shard, void *ret_limits)
+{
+    (void)shard;
+    if (!wp_reactor_leads_meta(reactor)) {
+        return WP_E_NOT_LEADER;
+    }
+    wp_policy_limits(wp_reactor_roster(reactor), ret_limits);
+    return WP_OK;
+}
+
+static enum admin_reach reach_find(struct wp_admin *admin, const char *address)
+{
+    struct wp_overview *overview;
+    if (admin_overview(admin, &overview)) {
+        return ADMIN_REACH_UNKNOWN;
+    }
+    enum admin_reach reach = admin_reach_find(admin, overview, address);
+    free(overview);
+    return reach;
+}
+
+static void watch_check(struct wp_last_resort_watch *watch)
+{
+    struct wp_machine_limits limits = {0};
+    int error = admin_call(watch->admin, WP_META_GROUP, limits_read, &limits, sizeof limits);
+    if (error && error != WP_E_NOT_LEADER) {
+        return;
+    }
+    const char *address = limits.default_cover;
+    if (!address[0]) { /* There is none, or another router watches it. */
+        watch->lost[0] = '\0';
+        return;
+    }
+    enum admin_reach reach = reach_find(watch->admin, address);
+    if (reach == ADMIN_REACH_NOBODY && strcmp(watch->lost, address) != 0) {
+        wp_log(WP_LOG_ERROR, "last_resort_lost", "default_cover=%s", address);
+        memcpy(watch->lost, address, sizeof watch->lost);
+    } else if (reach == ADMIN_REACH_SOMEBODY && watch->lost[0]) {
+        wp_log(WP_LOG_INFO, "last_resort_restored", "default_cover=%s", address);
+        watch->lost[0] = '\0';
+    }
+}
+
+static void *watch_run(void *context)
+{
+    struct wp_last_resort_watch *watch = context;
+    pthread_setname_np(pthread_self(), "last-resort");
+    for (;;) {
+        struct timespec until;
+        clock_gettime(CLOCK_MONOTONIC, &until);
+        until.tv_sec += INTERVAL_S;
+        if (sem_clockwait(&watch->stop, CLOCK_MONOTONIC, &until) == 0) {
+            return NULL;
+        }
+        watch_check(watch);
+        wp_metric_set(WP_M_LAST_RESORT_LOST, watch->lost[0] != '\0');
+    }
+}
+
+int wp_last_resort_watch_start(struct wp_admin *admin, struct wp_last_resort_watch **ret_watch)
+{
+    struct wp_last_resort_watch *watch = calloc(1, sizeof *watch);
+    if (!watch) {
+        return WP_E_NOMEM;
+    }
+    watch->admin = admin;
+    sem_init(&watch->stop, 0, 0);
+    if (pthread_create(&watch->thread, NULL, watch_run, watch)) {
+        free(watch);
+        return WP_E_NOMEM;
+    }
+    *ret_watch = watch;
+    return WP_OK;
+}
+
+void wp_last_resort_watch_stop(struct wp_last_resort_watch **watch)
+{
+    if (!*watch) {
+        return;
+    }
+    sem_post(&(*watch)->stop);
+    pthread_join((*watch)->thread, NULL);
+    sem_destroy(&(*watch)->stop);
+    free(*watch);
+    *watch = NULL;
+}
