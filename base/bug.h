@@ -119,6 +119,7 @@
     X(ROLE_NOTICES_IN_TWO_LANES, 205, "the end of a shift is announced in another lane than its start")      \
     X(NEW_END_NOT_ANNOUNCED, 206, "a holder is not told that the shift has another end")                     \
     X(NOTICE_ENDS_STAT, 186, "the acknowledgement of a notice ends the STAT")                                \
+    X(STORED_COUNTS_AS_SHOWN, 200, "a text that is stored on a device counts as shown")                      \
     /* Recall. */                                                                                            \
     X(EARLIER_LEADERS_FORGOTTEN, 145, "a leader forgets what earlier ones may have sent")                    \
     X(RACING_DELIVERY_OVERLOOKED, 146, "a delivery that races its recall is overlooked")                     \

@@ -137,7 +137,8 @@ enum wp_frame_type {
     X(WATCH, 56, command_watch)                                                                              \
     X(RECALL, 57, command_recall)                                                                            \
     X(UNDELIVERED, 58, command_undelivered)                                                                  \
-    X(ALERT, 59, command_alert)
+    X(ALERT, 59, command_alert)                                                                              \
+    X(SENDER_CLOSE, 60, command_sender_close)
 
 enum wp_command_type {
 #define X(name, number, message) WP_COMMAND_##name = number,

@@ -42,6 +42,9 @@ foreach(bug NOTICE_ENDS_TWICE SEALING_NOT_STORED REPLACED_DEVICE_NOT_STORED)
   wp_bug_test(test_machine_bug_${bug} ${bug} COMMAND test_machine_lost)
 endforeach()
 
+wp_with_bugs(test_machine_paging wp_machine)
+wp_bug_test(test_machine_bug_STORED_COUNTS_AS_SHOWN STORED_COUNTS_AS_SHOWN COMMAND test_machine_paging_bugs)
+
 wp_with_bugs(test_machine_leaver wp_machine)
 wp_bug_test(test_machine_bug_TEAM_MESSAGE_TO_REUSED_NAME TEAM_MESSAGE_TO_REUSED_NAME COMMAND test_machine_leaver_bugs)
 

@@ -218,6 +218,25 @@ struct receipt_text {
     char json[RECEIPT_JSON_SIZE_MAX];
 };
 
+/* Who acknowledged or closed a STAT; empty for other notices, and if an operator closed it. */
+static const char *receipt_actor(const Wp__Receipt *receipt)
+{
+    switch (receipt->state) {
+    case WP__RECEIPT_STATE__ACKNOWLEDGED:
+        return "recipient";
+    case WP__RECEIPT_STATE__ACKNOWLEDGED_COVER:
+        return "cover";
+    case WP__RECEIPT_STATE__ACKNOWLEDGED_DELIVERY:
+        return "delivery";
+    case WP__RECEIPT_STATE__CLOSED:
+    case WP__RECEIPT_STATE__CLOSED_TEAM:
+    case WP__RECEIPT_STATE__CLOSED_ROLE:
+        return receipt->error == WP_E_CLOSED ? "sender" : "";
+    default:
+        return "";
+    }
+}
+
 static void receipt_write(const Wp__Receipt *receipt, struct receipt_text *text)
 {
     bool idle = receipt->state == WP__RECEIPT_STATE__IDLE;
@@ -233,14 +252,14 @@ static void receipt_write(const Wp__Receipt *receipt, struct receipt_text *text)
     bool role = receipt->state == WP__RECEIPT_STATE__OVERDUE_ROLE ||
                 receipt->state == WP__RECEIPT_STATE__CLOSED_ROLE || receipt->error == WP_E_VACANT;
     text->unread = receipt->error == WP_E_UNREADABLE && wp_receipt_is_notice(receipt->state);
-    bool failed = receipt->error && !text->unread;
+    const char *actor = receipt_actor(receipt);
+    bool failed = receipt->error && !text->unread && !actor[0];
     text->name_key = idle ? "wp-device" : team ? "wp-team" : role ? "wp-role" : "wp-person";
     text->detail_key = failed ? "wp-error" : "wp-by";
-    text->detail = failed                                                    ? wp_error_slug(receipt->error)
-                   : receipt->state == WP__RECEIPT_STATE__ACKNOWLEDGED       ? "recipient"
-                   : receipt->state == WP__RECEIPT_STATE__ACKNOWLEDGED_COVER ? "cover"
-                   : receipt->state == WP__RECEIPT_STATE__ACKNOWLEDGED_DELIVERY ? "delivery"
-                                                                                : "";
+    text->detail = actor;
+    if (failed) {
+        text->detail = wp_error_slug(receipt->error);
+    }
     char detail[64] = "";
     if (text->detail[0]) {
         snprintf(detail, sizeof detail, ",\"%s\":\"%s\"%s", text->detail_key + 3, text->detail,

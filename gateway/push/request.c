@@ -22,16 +22,30 @@ static const struct wording {
     [WP__PUSH_KIND__PUSH_STAT] = {"stat", "STAT message", "Open Wardpost to acknowledge it."},
 };
 
-/* The text is a Declarative Web Push message, which Safari can display without the service worker. */
-static bool body_make(const Wp__Push *push, uint8_t ret_body[WP_PUSH_BODY_SIZE])
+static const struct wording *wording_of(const Wp__Push *push)
 {
     static const struct wording resend = {
         "resend", "Message not delivered", "Open Wardpost to send it again."};
+    static const struct wording delayed = {
+        "delayed", "Urgent message not delivered", "It has reached nobody yet. Call instead."};
     static const struct wording recalled[] = {{"recalled", "STAT taken back", "Open Wardpost to see which."},
         {"ended", "STAT taken back", "No STAT is waiting for you."}};
-    const struct wording *wording = push->resend     ? &resend
-                                    : push->recalled ? &recalled[push->no_stat != 0]
-                                                     : &wordings[push->kind];
+    if (push->resend) {
+        return &resend;
+    }
+    if (push->delayed) {
+        return &delayed;
+    }
+    if (push->recalled) {
+        return &recalled[push->no_stat != 0];
+    }
+    return &wordings[push->kind];
+}
+
+/* The text is a Declarative Web Push message, which Safari can display without the service worker. */
+static bool body_make(const Wp__Push *push, uint8_t ret_body[WP_PUSH_BODY_SIZE])
+{
+    const struct wording *wording = wording_of(push);
     char text[WP_PUSH_TEXT_SIZE];
     json_t *tag = push->position ? json_sprintf("%s-%" PRIu64, wording->kind, push->position) : NULL;
     /* Safari reports a tap only by opening this address. One that ends with "=" asks for the kind. */

@@ -71,6 +71,7 @@ static const struct method {
     {"acknowledge", &wp__acknowledge_ask__descriptor, NULL},
     {"decline", &wp__acknowledge_ask__descriptor, NULL},
     {"recall", &wp__recall_ask__descriptor, recall_subject},
+    {"close", &wp__recall_ask__descriptor, recall_subject},
     {"duty", &wp__duty_ask__descriptor, NULL},
     {"prekeys", &wp__prekeys_put__descriptor, NULL},
     {"read", &wp__read_ask__descriptor, NULL},

@@ -159,6 +159,9 @@ static const char *state_text(const struct wp_page *page, size_t state)
     if (states[state].kind == WP_STEP_ACKNOWLEDGED && page->rank == WP_BY_DELIVERY) {
         return "on a device that cannot acknowledge";
     }
+    if (states[state].kind == WP_STEP_CLOSED && page->state == WP_PAGE_CLOSED && page->outcome.name[0]) {
+        return "closed by its sender";
+    }
     if (strcmp(states[state].name, "delivered") == 0 && wp_page_is_active(page) && wp_page_is_stat(page)) {
         return "on a device, not acknowledged";
     }
@@ -255,6 +258,9 @@ static const char *step_text(const struct wp_step *step)
     if (step->kind == WP_STEP_ACKNOWLEDGED && step->ack.rank == WP_BY_DELIVERY) {
         return "settled, with no answer, by delivery to";
     }
+    if (step->kind == WP_STEP_CLOSED && step->name[0]) {
+        return "closed by its sender";
+    }
     if (step->kind == WP_STEP_RECALLED && step->recall.reason == WP_RECALL_CANCELLED) {
         return "cancelled by its sender for";
     }
@@ -288,6 +294,9 @@ static json_t *step_pack(const struct wp_page *page, const struct wp_step *step)
     }
     if (step->kind == WP_STEP_ACKNOWLEDGED) {
         json_object_set_new(row, "by", json_string(ranks[step->ack.rank]));
+    }
+    if (step->kind == WP_STEP_CLOSED && step->name[0]) {
+        json_object_set_new(row, "by", json_string("sender"));
     }
     if (wp_step_error(step)) {
         json_object_set_new(row, "error", json_string(wp_error_slug(wp_step_error(step))));

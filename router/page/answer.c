@@ -2,7 +2,8 @@
  *
  * 1. Whoever was given a STAT may answer it, also after their turn is over.
  * 2. Acknowledging a notice in place of the text ends only that person's turn, as a decline does. The sender
- *    is notified, but may be a machine, run an older release or have lost the phone. */
+ *    is notified, but may be a machine, run an older release or have lost the phone.
+ * 3. Only a device knows what it has shown. Deliveries decide only for one that cannot say. */
 #include "router/page/answer.h"
 
 #include "base/assert.h"
@@ -103,17 +104,34 @@ static enum wp_answer_rank rank_of(const struct wp_page_run *run, const char *pe
     return WP_BY_NOBODY;
 }
 
-/* Whether the device that answers has had a notice, and not the text. */
+/* Whether the page's own copy was encrypted for the device. Any other gets the text only by a resend. */
+static bool is_first_reader(const struct wp_page *page, const struct wp_page_answer *answer)
+{
+    const struct wp_party_contact *copy =
+        wp_party_contact_find(&page->parties, answer->person, WP_CONTACT_RECIPIENT);
+    return copy && !page->target->has_holder && answer->device_created_ms < copy->time_ms;
+}
+
+/* Whether the device acknowledges a notice, and has not shown the text. */
 static bool has_only_notice(const struct wp_page *page, const struct wp_page_answer *answer)
 {
-    if (answer->opened || !page->head.rules->needs_reader || WP_BUG_IS(NOTICE_ENDS_STAT)) {
+    const struct wp_page_rules *rules = page->head.rules;
+    if (answer->opened || !rules->needs_reader || WP_BUG_IS(NOTICE_ENDS_STAT)) {
         return false;
+    }
+    bool needs_shown_text = rules->needs_shown_text && !WP_BUG_IS(STORED_COUNTS_AS_SHOWN);
+    if (needs_shown_text && !answer->cannot_say) {
+        return true;
     }
     const struct wp_parties *parties = &page->parties;
     const struct wp_party_device *device = wp_party_device_find(parties, answer->person, answer->device);
     bool has_notice = wp_party_contact_find(parties, answer->person, WP_CONTACT_COVER_NOTICE) ||
                       wp_party_contact_find(parties, answer->person, WP_CONTACT_NOTICE) ||
                       device->notice_ms > answer->device_created_ms;
+    /* Such a device acknowledges a resent text under the id of the resend too, and that answer counts. */
+    if (needs_shown_text && !is_first_reader(page, answer)) {
+        return has_notice;
+    }
     return has_notice && device->text_ms <= answer->device_created_ms;
 }
 
@@ -147,12 +165,12 @@ int wp_page_on_resend_answered(struct wp_page_run *run, const struct wp_page_eve
 
 int wp_page_on_close(struct wp_page_run *run, const struct wp_page_event *event)
 {
-    (void)event;
     if (!wp_page_is_stat(run->page) || !wp_page_is_active(run->page)) {
         return WP_OK;
     }
     WP_TRY(wp_page_emit(run, (struct wp_page_effect){.kind = WP_DO_CONFIRM}));
-    return wp_page_report(run, (struct wp_step){.kind = WP_STEP_CLOSED});
+    return wp_page_report(
+        run, (struct wp_step){WP_STEP_CLOSED, .name = event->close.sender, .device = event->close.device});
 }
 
 int wp_page_on_recall(struct wp_page_run *run, const struct wp_page_event *event)

@@ -14,7 +14,7 @@ enum wp_page_event_kind {
     WP_ON_DELIVERED,       /* delivered */
     WP_ON_LOST,            /* lost: a copy expired, or was refused after it had been accepted. */
     WP_ON_ANSWER,          /* answer: a person acknowledges or declines. */
-    WP_ON_CLOSE,           /* An operator closes it. */
+    WP_ON_CLOSE,           /* close */
     WP_ON_RECALL,          /* recall: at the home. */
     WP_ON_INHERIT,         /* inherit: at the home; it replaces a page that was unanswered. */
     WP_ON_TIME,            /* The time has reached wp_page_due_ms. */
@@ -66,6 +66,7 @@ struct wp_page_answer {
     const char *person, *device;
     uint64_t device_created_ms; /* 0: it is gone. */
     bool opened;                /* The device says that it has shown the text. */
+    bool cannot_say;            /* It is of release 0.2.0, which never sets `opened`. */
     enum wp_answer_rank rank;
 };
 
@@ -92,6 +93,9 @@ struct wp_page_event {
             int error; /* WP_OK: it expired. */
         } lost;
         struct wp_page_answer answer;
+        struct {
+            const char *sender, *device; /* NULL: an operator closes it. */
+        } close;
         struct {
             enum wp_recall_reason reason;
         } recall;

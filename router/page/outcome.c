@@ -31,6 +31,9 @@ static int outcome_notify(struct wp_page_run *run, const char *user)
         return wp_page_receipt(
             run, user, answers[outcome->ack.rank], wp_address_parse(outcome->name).name, WP_OK);
     case WP_STEP_CLOSED:
+        if (outcome->name[0]) {
+            return wp_page_receipt(run, user, page->target->closed, addressee, WP_E_CLOSED);
+        }
         return wp_page_receipt(run, user, page->target->closed, addressee, WP_OK);
     case WP_STEP_RECALLED:
         return wp_page_receipt(run, user, recalls[outcome->recall.reason], page->head.sender, WP_OK);

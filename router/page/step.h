@@ -62,10 +62,10 @@ enum wp_page_step_kind {
     /* The outcomes, which the home announces to the other shards. They come last. */
     WP_STEP_OVERDUE,
     WP_STEP_ACKNOWLEDGED, /* By `name` on `device`, as `ack`. A delivery has no device. */
-    WP_STEP_CLOSED,
-    WP_STEP_RECALLED, /* For `recall`. */
-    WP_STEP_ROUTED,   /* A page below STAT needs no further attention. */
-    WP_STEP_RETURNED, /* It has reached nobody, because of `refusal`. */
+    WP_STEP_CLOSED,       /* By its sender `name` on `device`; empty: by an operator. */
+    WP_STEP_RECALLED,     /* For `recall`. */
+    WP_STEP_ROUTED,       /* A page below STAT needs no further attention. */
+    WP_STEP_RETURNED,     /* It has reached nobody, because of `refusal`. */
 
     WP_STEP_KINDS
 };

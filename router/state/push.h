@@ -32,6 +32,7 @@ struct wp_push_backlog {
     uint64_t tail[WP_SEQUENCE_COUNT];
     bool ignored;  /* It has not fetched a routine message that it was woken for. */
     bool resend;   /* Its notices ask only for resends, and none says that a STAT is overdue. */
+    bool delayed;  /* Apart from recalls, they say only that urgent messages are delayed. */
     bool recalled; /* Its notices say only that STAT messages were taken back, */
     bool no_stat;  /* and none is left for its user to answer. */
 };

@@ -175,6 +175,7 @@ static bool watch_send(
     frame.ticket = &ticket;
     frame.kind = kind;
     frame.resend = kind == WP__PUSH_KIND__PUSH_OVERDUE && backlog->resend;
+    frame.delayed = kind == WP__PUSH_KIND__PUSH_OVERDUE && backlog->delayed;
     frame.recalled = kind == WP__PUSH_KIND__PUSH_OVERDUE && backlog->recalled;
     frame.no_stat = frame.recalled && backlog->no_stat;
     if (kind == WP__PUSH_KIND__PUSH_STAT || kind == WP__PUSH_KIND__PUSH_OVERDUE) {

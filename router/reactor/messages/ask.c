@@ -221,6 +221,19 @@ static int ask_recall(struct shard *shard, const struct asker *asker, const Prot
     return wp_ask_propose(shard, WP_COMMAND_RECALL, &command.base, wait);
 }
 
+static int ask_close(struct shard *shard, const struct asker *asker, const ProtobufCMessage *question,
+    struct ask_wait *wait, bool *waits, struct wp_buffer *out)
+{
+    (void)out;
+    Wp__RecallAsk ask = *(const Wp__RecallAsk *)question;
+    Wp__CommandSenderClose command = WP__COMMAND_SENDER_CLOSE__INIT;
+    command.user = wp_lend_text(asker->user);
+    command.device = wp_lend_text(asker->device);
+    command.message = &ask;
+    *waits = true;
+    return wp_ask_propose(shard, WP_COMMAND_SENDER_CLOSE, &command.base, wait);
+}
+
 static int ask_alert(struct shard *shard, const struct asker *asker, const ProtobufCMessage *question,
     struct ask_wait *wait, bool *waits, struct wp_buffer *out)
 {
@@ -335,6 +348,7 @@ static const struct ask_method methods[] = {
     {"acknowledge", &wp__acknowledge_ask__descriptor, ask_acknowledge},
     {"decline", &wp__acknowledge_ask__descriptor, ask_decline},
     {"recall", &wp__recall_ask__descriptor, ask_recall},
+    {"close", &wp__recall_ask__descriptor, ask_close},
     {"alert", &wp__alert_ask__descriptor, ask_alert},
     {"duty", &wp__duty_ask__descriptor, ask_duty},
     {"prekeys", &wp__prekeys_put__descriptor, ask_prekeys},

@@ -132,14 +132,17 @@ bool wp_machine_push_backlog(const struct wp_machine *machine, uint64_t mailbox,
     }
     const struct wp_row *notice =
         ringing_next(machine, box, found, WP__LANE__RECEIPT, woken[WP__LANE__RECEIPT], now_ms);
-    bool resend = false;
-    while (
-        notice && (notice->receipt_state == WP__RECEIPT_STATE__RESEND || ends_stat(machine, box, notice))) {
+    bool resend = false, delayed = false;
+    while (notice &&
+           (notice->receipt_state == WP__RECEIPT_STATE__RESEND ||
+               notice->receipt_state == WP__RECEIPT_STATE__DELAYED || ends_stat(machine, box, notice))) {
         resend = resend || notice->receipt_state == WP__RECEIPT_STATE__RESEND;
+        delayed = delayed || notice->receipt_state == WP__RECEIPT_STATE__DELAYED;
         notice = ringing_next(machine, box, found, WP__LANE__RECEIPT, notice->sequence, now_ms);
     }
     ret_backlog->resend = resend && !notice;
-    ret_backlog->recalled = ret_backlog->first[WP__LANE__RECEIPT] && !resend && !notice;
+    ret_backlog->delayed = delayed && !resend && !notice;
+    ret_backlog->recalled = ret_backlog->first[WP__LANE__RECEIPT] && !resend && !delayed && !notice;
     struct party_search open = {.mailbox = mailbox};
     if (ret_backlog->recalled) {
         wp_machine_unacknowledged_each(machine, 0, party_match, &open);

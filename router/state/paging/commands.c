@@ -1,4 +1,5 @@
-/* The commands with which people act on a page: ACKNOWLEDGE, DECLINE, CLOSE, RECALL and UNDELIVERED.
+/* The commands with which people act on a page: ACKNOWLEDGE, DECLINE, CLOSE, SENDER_CLOSE, RECALL and
+ * UNDELIVERED.
  *
  * 1. One id can reach a person under several addresses, and is displayed once. An answer or a closing
  *    therefore goes to every page with that id.
@@ -26,6 +27,24 @@ static int page_ask(struct wp_machine *machine, struct wp_trace *trace, const st
     return WP_OK;
 }
 
+/* Devices say whether they have shown a text since the release that opens held key parts. */
+static bool cannot_say(struct wp_machine *machine, const struct wp_device *device)
+{
+    if (!device->enrolled || !device->enrolled->prekey) {
+        return true;
+    }
+    const struct wp_bytes *packed = device->enrolled->prekey;
+    Wp__Signed *signed_prekey;
+    Wp__Prekey *prekey;
+    if (wp_schema_decode(&wp__signed__descriptor, wp_slice(packed->data, packed->size), &machine->arena,
+            (ProtobufCMessage **)&signed_prekey) ||
+        wp_schema_decode(&wp__prekey__descriptor, wp_slice(signed_prekey->body.data, signed_prekey->body.len),
+            &machine->arena, (ProtobufCMessage **)&prekey)) {
+        return false; /* In doubt, the page stays open. */
+    }
+    return !prekey->opens_held;
+}
+
 static int answer_apply(struct wp_machine *machine, struct wp_page_answer answer,
     const Wp__AcknowledgeAsk *ask, struct wp_result *result)
 {
@@ -41,6 +60,7 @@ static int answer_apply(struct wp_machine *machine, struct wp_page_answer answer
     const struct wp_device *device = wp_mailbox_device_named(mailbox, answer.device);
     if (device) {
         answer.device_created_ms = device->created_ms;
+        answer.cannot_say = !ask->opened && cannot_say(machine, device);
     }
     answer.opened = ask->opened;
     for (struct wp_trace *trace = wp_trace_newest(machine, ask->id.data); trace; trace = trace->same_id) {
@@ -104,18 +124,38 @@ static int apply_close(struct wp_machine *machine, const void *message, struct w
 const struct wp_command_kind wp_command_close = {&wp__command_close__descriptor, apply_close, 3,
     WP_CMD_OPERATOR | WP_CMD_WHEN_FULL | WP_CMD_AFTER_CURSORS};
 
-static bool recall_valid(const struct wp_machine *machine, const Wp__CommandRecall *command)
+static bool sender_ask_valid(const struct wp_machine *machine, const char *user, const Wp__RecallAsk *ask)
 {
-    const Wp__RecallAsk *ask = command->message;
     return ask && ask->id.len == WP_UUID_SIZE && (uint32_t)ask->lane < WP_LANE_COUNT &&
-           wp_address_valid(command->user) && wp_address_well_formed(ask->address) &&
+           wp_address_valid(user) && wp_address_well_formed(ask->address) &&
            wp_machine_home_of(machine, wp_address_parse(ask->address)) == machine->shard;
 }
+
+/* It succeeds also if the STAT has ended or is forgotten, because nothing escalates then. */
+static int apply_sender_close(struct wp_machine *machine, const void *message, struct wp_result *result)
+{
+    const Wp__CommandSenderClose *command = message;
+    if (!sender_ask_valid(machine, command->user, command->message) || !wp_address_valid(command->device)) {
+        result->error = WP_E_INVALID;
+        return WP_OK;
+    }
+    const struct wp_page_event event = {WP_ON_CLOSE, .close = {command->user, command->device}};
+    for (struct wp_trace *trace = wp_trace_newest(machine, command->message->id.data); trace;
+        trace = trace->same_id) {
+        if (strcmp(trace->page.head.sender, command->user) == 0) {
+            WP_TRY(wp_paging_apply(machine, wp_trace_original(machine, trace), &event));
+        }
+    }
+    return WP_OK;
+}
+
+const struct wp_command_kind wp_command_sender_close = {
+    &wp__command_sender_close__descriptor, apply_sender_close, 4, WP_CMD_WHEN_FULL | WP_CMD_AFTER_CURSORS};
 
 static int apply_recall(struct wp_machine *machine, const void *message, struct wp_result *result)
 {
     const Wp__CommandRecall *command = message;
-    if (!recall_valid(machine, command)) {
+    if (!sender_ask_valid(machine, command->user, command->message)) {
         result->error = WP_E_INVALID;
         return WP_OK;
     }

@@ -473,6 +473,106 @@ static void a_member_without_the_text_leaves_the_stat_to_the_others(void **state
     assert_string_equal(after(1), "OVERDUE_TEAM icu, COVERED desk");
 }
 
+/* Bob's new phone gets a notice, and then stores the resent text. */
+static struct message notice_then_text(bool is_release_020)
+{
+    assert_int_equal(APPLY(level, 4), WP_OK);
+    page = (struct message){0};
+    send_with("bob", &page, WP__SEALING__DEVICE);
+    phone_replace("bob");
+    /* A signed prekey, with and without `opens_held`. */
+    const char *prekey = is_release_020 ? "\n\002\010\001" : "\n\002\040\001";
+    assert_int_equal(APPLY(prekeys_put, "bob", "phone", newest_phone("bob")->number, prekey, 0, 0), WP_OK);
+    pass(RESEND_WAIT_MS);
+    deliver("bob");
+    struct message resend = {.resends = page.id};
+    send_with("bob", &resend, WP__SEALING__DEVICE);
+    deliver("bob");
+    heard();
+    return resend;
+}
+
+static void a_text_that_is_only_stored_does_not_count_as_seen(void **state)
+{
+    (void)state;
+    notice_then_text(false);
+    acknowledge_unopened("bob");
+    assert_string_equal(after(0), "ACKNOWLEDGED bob, OVERDUE bob, COVERED desk");
+    assert_int_equal(alarms(), 1);
+    answer(WP_COMMAND_ACKNOWLEDGE, "bob"); /* Now he has read it. */
+    assert_string_equal(heard(), "ACKNOWLEDGED bob");
+    assert_int_equal(alarms(), 0);
+}
+
+static void release_020_ends_a_resent_stat_only_under_the_id_of_its_text(void **state)
+{
+    (void)state;
+    const struct message resend = notice_then_text(true);
+    acknowledge_unopened("bob");
+    pass(0);
+    assert_int_equal(alarms(), 1);
+    page = resend;
+    acknowledge_unopened("bob");
+    assert_int_equal(alarms(), 0);
+}
+
+/* Bob has the text, and then gets a notice too, as a member of the covering team. */
+static void only_release_020_is_taken_to_have_shown_a_delivered_text(void **state)
+{
+    (void)state;
+    assert_int_equal(APPLY(level, 4), WP_OK);
+    join("icu", "bob");
+    cover_set("bob", "#icu");
+    for (uint32_t is_release_020 = 0; is_release_020 < 2; is_release_020++) {
+        const char *prekey = is_release_020 ? "\n\002\010\001" : "\n\002\040\001";
+        APPLY(prekeys_put, "bob", "phone", newest_phone("bob")->number, prekey, 0, 0);
+        send_to("bob");
+        deliver("bob");
+        pass(DEADLINE_MS);
+        deliver("bob");
+        acknowledge_unopened("bob");
+        assert_int_equal(alarms(), !is_release_020);
+        close_with("phoned");
+    }
+}
+
+static int close_as(const char *user)
+{
+    Wp__RecallAsk ask = WP__RECALL_ASK__INIT;
+    Wp__CommandSenderClose command = WP__COMMAND_SENDER_CLOSE__INIT;
+    ask.id = wp_lend_bytes(page.id, WP_UUID_SIZE);
+    ask.address = wp_lend_text("bob");
+    command.user = wp_lend_text(user);
+    command.device = wp_lend_text("phone");
+    command.message = &ask;
+    return apply(WP_COMMAND_SENDER_CLOSE, &command.base);
+}
+
+static void only_its_sender_closes_a_stat_and_everybody_hears_who_did(void **state)
+{
+    (void)state;
+    cover_set("bob", "cem");
+    send_to("bob"); /* It began before the upgrade. */
+    assert_int_equal(close_as("ann"), WP_E_FEATURE_LEVEL);
+    assert_int_equal(APPLY(level, 4), WP_OK);
+    assert_string_equal(after(DEADLINE_MS), "OVERDUE bob, COVERED cem");
+    close_as("bob");
+    assert_int_equal(alarms(), 1);
+    assert_int_equal(close_as("ann"), WP_OK);
+    assert_int_equal(close_as("ann"), WP_OK);
+    assert_string_equal(after(HOUR_MS), "CLOSED bob");
+    assert_int_equal(alarms(), 0);
+    assert_int_equal(waiting_for("bob"), 1); /* The text stays. */
+    assert_int_equal(waiting_for("desk"), 0);
+    static const char *const told[] = {"bob", "cem"};
+    for (size_t i = 0; i < 2; i++) {
+        struct wp_receipt_view view;
+        assert_int_equal(wp_machine_receipt(f.machine, mailbox(told[i])->number, 1, &view), WP_OK);
+        assert_int_equal(view.state, WP__RECEIPT_STATE__CLOSED);
+        assert_int_equal(view.error, WP_E_CLOSED);
+    }
+}
+
 static void the_text_follows_if_the_sender_wakes_in_time(void **state)
 {
     (void)state;
@@ -861,6 +961,10 @@ int main(void)
         TEST(acknowledging_a_notice_ends_a_turn_and_not_the_stat),
         TEST(a_new_phone_with_the_old_name_has_not_had_the_text),
         TEST(a_member_without_the_text_leaves_the_stat_to_the_others),
+        TEST(a_text_that_is_only_stored_does_not_count_as_seen),
+        TEST(release_020_ends_a_resent_stat_only_under_the_id_of_its_text),
+        TEST(only_release_020_is_taken_to_have_shown_a_delivered_text),
+        TEST(only_its_sender_closes_a_stat_and_everybody_hears_who_did),
         TEST(the_text_follows_if_the_sender_wakes_in_time),
         TEST(an_integrations_message_does_not_wait_for_a_locked_phone),
         TEST(an_open_stat_follows_its_team_and_its_covering_team),
