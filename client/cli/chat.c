@@ -154,6 +154,19 @@ const json_t *wp_chat_acknowledgeable(const struct wp_chat *chat)
     return json_array_get(chat->unacknowledged, 0);
 }
 
+const json_t *wp_chat_closable(const struct wp_chat *chat)
+{
+    if (wp_json_true(json_array_get(chat->overdue, 0), "closable")) {
+        return json_array_get(chat->overdue, 0);
+    }
+    for (size_t i = json_array_size(chat->messages); chat->mode == WP_CHAT_TALK && i-- > 0;) {
+        if (wp_json_true(json_array_get(chat->messages, i), "closable")) {
+            return json_array_get(chat->messages, i);
+        }
+    }
+    return NULL;
+}
+
 const json_t *wp_chat_open_row(const struct wp_chat *chat)
 {
     const json_t *row;
@@ -342,6 +355,9 @@ static void chats_take(struct wp_chat *chat, const json_t *answer)
     list_take(&chat->chats, answer, "chats");
     value_keep(&chat->unacknowledged, json_object_get(answer, "unacknowledged"));
     value_keep(&chat->overdue, json_object_get(answer, "overdue"));
+    if (!chat->overdue) {
+        value_keep(&chat->overdue, json_object_get(answer, "delayed"));
+    }
     json_array_foreach(chat->chats, i, row)
     {
         place = strcmp(wp_json_text(row, "chat"), chosen) == 0 ? i : place;
@@ -387,7 +403,7 @@ void wp_chat_event(struct wp_chat *chat, const json_t *event)
         return;
     }
     wp_answers_changed(&chat->answers, message);
-    if (wp_show_decline_failed(message)) {
+    if (wp_show_answer_failed(message)) {
         char text[WP_STAT_TEXT_SIZE];
         wp_show_acknowledgement(message, text);
         snprintf(chat->notice, sizeof chat->notice, "%.399s", text);

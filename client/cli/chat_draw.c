@@ -123,9 +123,14 @@ static int banners_draw(struct wp_chat *chat, struct wp_canvas *canvas, int row)
     char text[WP_STAT_TEXT_SIZE], line[WP_STAT_TEXT_SIZE + 32];
     row = stat_banner_draw(chat, canvas, row);
     if (chat->overdue) {
-        wp_show_acknowledgement(json_array_get(chat->overdue, 0), text);
-        snprintf(line, sizeof line, "%s  Ctrl-X dismiss", text);
-        unsigned column = wp_canvas_say(canvas, row, 1, canvas->columns, WP_LOOK_STAT, " STAT ") + 1;
+        const json_t *message = json_array_get(chat->overdue, 0);
+        bool stat = json_object_get(message, "overdue");
+        wp_show_acknowledgement(message, text);
+        snprintf(line, sizeof line, "%s  Ctrl-X dismiss%s", text,
+            wp_json_true(message, "closable") ? "  Ctrl-T close" : "");
+        unsigned column = wp_canvas_say(canvas, row, 1, canvas->columns, stat ? WP_LOOK_STAT : WP_LOOK_URGENT,
+                              stat ? " STAT " : "urgent") +
+                          1;
         row += wrap(canvas, row, rows_max, column, canvas->columns, WP_LOOK_FAILED, line);
     }
     if (chat->mode == WP_CHAT_TALK && json_object_get(chat->profile, "role")) {
@@ -549,6 +554,9 @@ static void hint_draw(const struct wp_chat *chat, struct wp_canvas *canvas, unsi
     if (!stat && wp_json_true(waiting, "declinable") &&
         wp_answers_seen(&chat->answers, wp_json_number(waiting, "key"))) {
         column = wp_canvas_say(canvas, row, column, canvas->columns, WP_LOOK_STRONG, "Ctrl-R decline  ");
+    }
+    if (!stat && !waiting && !chat->overdue && wp_chat_closable(chat)) {
+        column = wp_canvas_say(canvas, row, column, canvas->columns, WP_LOOK_FAINT, "Ctrl-T close STAT  ");
     }
     if (text == hints[WP_CHAT_LIST] && column + strlen(text) > canvas->columns) {
         text = strstr(text, "n new");

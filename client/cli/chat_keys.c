@@ -1,12 +1,17 @@
 /* What keys do in the list, in a conversation and while a name is typed. */
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "client/cli/chat_new.h"
 #include "client/cli/chat_state.h"
 #include "client/cli/people.h"
 #include "client/cli/show.h"
+#include "client/cli/text.h"
 #include "proto/address.h"
+
+#define EXCERPT_COLUMNS 24U
+#define EXCERPT_BYTES 200U
 
 /* Who wrote the STAT, if the open conversation is the cluster's and ends with its notice; otherwise NULL. */
 static const char *notice_writer(const struct wp_chat *chat)
@@ -218,6 +223,23 @@ static void banner_answer(struct wp_chat *chat, const char *verb)
     chat->sought_key = key;
 }
 
+/* Asks first and names the STAT, because the banner may have changed just before the key. */
+static void close_ask(struct wp_chat *chat)
+{
+    const json_t *message = wp_chat_closable(chat);
+    char *text = message ? wp_show_text(message, false) : NULL;
+    if (!text) {
+        snprintf(chat->notice, sizeof chat->notice, "no open STAT of yours to close");
+        return;
+    }
+    char label[WP_LABEL_SIZE];
+    wp_label_chat(message, label);
+    chat->closing_key = wp_json_number(message, "key");
+    snprintf(chat->notice, sizeof chat->notice, "Ctrl-Y stop escalating \"%.*s\" to %.100s  Esc cancel",
+        (int)wp_text_fit(text, strnlen(text, EXCERPT_BYTES), EXCERPT_COLUMNS), text, label);
+    free(text);
+}
+
 void wp_chat_key(struct wp_chat *chat, uint32_t key)
 {
     static void (*const modes[])(struct wp_chat *, uint32_t) = {[WP_CHAT_LIST] = list_key,
@@ -237,6 +259,13 @@ void wp_chat_key(struct wp_chat *chat, uint32_t key)
             wp_chat_top(chat);
         }
         chat->doomed[0] = '\0';
+    } else if (chat->closing_key) {
+        if (key == WP_KEY_AGREE) {
+            wp_chat_ask(chat, json_pack("{s:s, s:I}", "do", "close", "key", chat->closing_key));
+        }
+        chat->closing_key = 0;
+    } else if (key == WP_KEY_CLOSE) {
+        close_ask(chat);
     } else if (key == WP_KEY_ACKNOWLEDGE || key == WP_KEY_DECLINE) {
         banner_answer(chat, key == WP_KEY_DECLINE ? "decline" : "acknowledge");
     } else if (key == WP_KEY_DISMISS && chat->overdue) {

@@ -131,13 +131,14 @@ static void above(struct pen *pen, const json_t *message, const json_t *previous
 /* Says, on a line of its own, which role or person the message was for. */
 static void addressed(struct pen *pen, const json_t *message)
 {
-    char words[WP_ROLE_TEXT_SIZE], text[WP_ROLE_TEXT_SIZE + 32];
+    char words[WP_ROLE_TEXT_SIZE], text[WP_ROLE_TEXT_SIZE + 64];
     wp_show_addressed(message, words);
-    if (words[0]) {
+    const char *why = wp_show_why_here(message);
+    if (words[0] || why[0]) {
         snprintf(
-            text, sizeof text, "%s%s", words + 1, wp_show_covering(message) ? "; you are the cover" : "");
+            text, sizeof text, "%s%s%s", words + strspn(words, " "), words[0] && why[0] ? "; " : "", why);
         pen->row++;
-        paragraph(pen, wp_show_covering(message) ? WP_LOOK_WARNING : WP_LOOK_FAINT, text, 0);
+        paragraph(pen, why[0] ? WP_LOOK_WARNING : WP_LOOK_FAINT, text, 0);
     }
 }
 
@@ -190,8 +191,8 @@ static void status(struct pen *pen, const json_t *message, unsigned column)
     char answer[WP_STAT_TEXT_SIZE];
     wp_show_acknowledgement(message, answer);
     if (answer[0]) {
-        bool alarming = json_object_get(message, "overdue") || wp_show_decline_failed(message) ||
-                        wp_show_recall_failed(message);
+        bool alarming =
+            wp_show_alarm(message) || wp_show_answer_failed(message) || wp_show_recall_failed(message);
         pen->row++;
         paragraph(pen, alarming ? WP_LOOK_FAILED : WP_LOOK_STRONG, answer, 0);
     }

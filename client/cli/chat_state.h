@@ -22,7 +22,7 @@ struct wp_chat {
     json_t *chats;
     json_t *contacts;
     json_t *unacknowledged; /* Incoming STAT messages, newest first; or NULL. */
-    json_t *overdue;        /* Outgoing ones likewise. */
+    json_t *overdue;        /* Outgoing ones likewise; without any, the urgent messages that are delayed. */
     struct wp_answers answers;
     json_t *profile;  /* Of the person whose conversation is open; or NULL. */
     json_t *messages; /* of the open conversation, oldest first */
@@ -48,6 +48,7 @@ struct wp_chat {
     struct wp_edit edit;
     char notice[400];                  /* until the next key */
     char doomed[WP_NAME_SIZE_MAX + 2]; /* conversation that Ctrl-Y deletes; else empty */
+    json_int_t closing_key;            /* The STAT that Ctrl-Y closes; 0: none. */
     bool over;
     char why[400];
 };
@@ -72,6 +73,10 @@ void wp_chat_profile_ask(struct wp_chat *chat);
 
 /* The STAT message for the banner, or NULL. */
 const json_t *wp_chat_acknowledgeable(const struct wp_chat *chat);
+
+/* The STAT that Ctrl-T offers to close: that of the banner, or else the newest in the open conversation; or
+ * NULL. */
+const json_t *wp_chat_closable(const struct wp_chat *chat);
 
 /* The row of the open conversation in `chats`, or NULL. */
 const json_t *wp_chat_open_row(const struct wp_chat *chat);

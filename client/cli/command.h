@@ -61,6 +61,7 @@ int wp_person_search(const struct wp_command *command);
 int wp_person_photo(const struct wp_command *command);
 int wp_person_ack(const struct wp_command *command);
 int wp_person_decline(const struct wp_command *command);
+int wp_person_close(const struct wp_command *command);
 int wp_person_role(const struct wp_command *command);
 int wp_person_recall(const struct wp_command *command);
 int wp_person_duty(const struct wp_command *command);

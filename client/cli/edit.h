@@ -35,6 +35,7 @@ enum wp_key {
     WP_KEY_DECLINE,
     WP_KEY_TEAM_ONLY,
     WP_KEY_DISMISS,
+    WP_KEY_CLOSE,
     WP_KEY_QUIT,
 };
 

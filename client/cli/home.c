@@ -244,7 +244,7 @@ void wp_message_print(const struct wp_command *command, const json_t *message)
     char answer[WP_STAT_TEXT_SIZE];
     wp_show_acknowledgement(message, answer);
     const char *marks[] = {late, claimed, status, answer, sealing, failure, locked, planned,
-        wp_show_covering(message) ? "you are the cover" : "",
+        wp_show_why_here(message),
         wp_json_true(message, "unauthenticated") ? "may be forged: call before you act on it" : "",
         wp_json_true(message, "replaced") ? "replaces a forged message: tell your administrator" : "",
         wp_json_true(message, "non_member") ? "not in this team" : "",
@@ -280,9 +280,12 @@ void wp_home_overdue_print(struct wp_talk *talk, json_t *told)
     json_t *answer = NULL;
     char text[256];
     wp_talk_ask(talk, json_pack("{s:s}", "do", "chats"), &answer, text, sizeof text);
-    const json_t *overdue = json_object_get(answer, "overdue");
-    for (size_t i = json_array_size(overdue); i-- > 0;) {
-        wp_overdue_print(told, json_array_get(overdue, i));
+    static const char *const lists[] = {"delayed", "overdue"};
+    for (size_t list = 0; list < sizeof lists / sizeof lists[0]; list++) {
+        const json_t *messages = json_object_get(answer, lists[list]);
+        for (size_t i = json_array_size(messages); i-- > 0;) {
+            wp_overdue_print(told, json_array_get(messages, i));
+        }
     }
     json_decref(answer);
 }

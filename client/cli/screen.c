@@ -150,6 +150,7 @@ static uint32_t control_key(wint_t key)
         [15] = WP_KEY_TEAM_ONLY,
         [16] = WP_KEY_UP,
         [18] = WP_KEY_DECLINE,
+        [20] = WP_KEY_CLOSE,
         [21] = WP_KEY_CUT_LEFT,
         [23] = WP_KEY_CUT_WORD,
         [24] = WP_KEY_DISMISS,

@@ -25,9 +25,13 @@ void wp_show_addressed(const json_t *message, char ret_text[WP_ROLE_TEXT_SIZE])
     }
 }
 
-bool wp_show_covering(const json_t *message)
+const char *wp_show_why_here(const json_t *message)
 {
-    return json_object_get(message, "addressed") && wp_json_true(message, "as_cover");
+    if (wp_json_true(message, "unreached")) {
+        return "it reached nobody, so it was passed on to you";
+    }
+    bool covering = json_object_get(message, "addressed") && wp_json_true(message, "as_cover");
+    return covering ? "you are the cover" : "";
 }
 
 static bool has_got(const json_t *message, const char *user)
@@ -49,7 +53,8 @@ void wp_show_planned(const json_t *message, char ret_text[WP_ROLE_TEXT_SIZE])
     const json_t *planned = json_object_get(message, "planned");
     const char *state = wp_json_text(message, "state");
     bool open = strcmp(wp_json_text(message, "lane"), "stat") == 0 && strcmp(state, "waiting") != 0 &&
-                !json_object_get(message, "acknowledged") && !json_object_get(message, "closed");
+                !json_object_get(message, "acknowledged") && !json_object_get(message, "closed") &&
+                !json_object_get(message, "closing");
     size_t count = 0;
     size_t used = 0;
     ret_text[0] = '\0';

@@ -10,8 +10,8 @@
 
 /* What follows the sender's name: " to %cardio", " as %cardio" or " as cover for %cardio". */
 void wp_show_addressed(const json_t *message, char ret_text[WP_ROLE_TEXT_SIZE]);
-/* Whether it is a STAT that this user has as a cover. */
-bool wp_show_covering(const json_t *message);
+/* Why this user has a message that was for somebody else; or an empty text. */
+const char *wp_show_why_here(const json_t *message);
 /* Who else may get this user's open STAT. */
 void wp_show_planned(const json_t *message, char ret_text[WP_ROLE_TEXT_SIZE]);
 /* Who holds a role and until when. `role` is as in the reply to the request `role`. */

@@ -30,11 +30,14 @@ __attribute__((format(printf, 2, 3))) static void append(
     va_end(list);
 }
 
-/* An outgoing STAT that nobody has acknowledged. */
+/* An outgoing STAT that nobody has acknowledged, or an urgent message that no device has taken. */
 static void open_describe(const json_t *message, char text[WP_STAT_TEXT_SIZE])
 {
     const json_t *told = json_object_get(json_object_get(message, "overdue"), "told");
     const json_t *declined = json_object_get(message, "declined");
+    if (json_object_get(message, "delayed")) {
+        append(text, "Not delivered to %s yet: call instead.", name_of(message));
+    }
     if (declined) {
         append(text, "Declined by %s", wp_json_text(json_array_get(declined, 0), "person"));
         append(text, json_array_size(declined) > 1 ? " and %zu more." : ".", json_array_size(declined) - 1);
@@ -46,6 +49,8 @@ static void open_describe(const json_t *message, char text[WP_STAT_TEXT_SIZE])
         append(text, "%sNot acknowledged: call for help now.", declined ? " " : "");
     } else if (wp_address_parse(name_of(message)).kind == WP_ADDRESS_ROLE) {
         append(text, "Not acknowledged by %s: call for help now.", name_of(message));
+    } else if (strcmp(wp_json_text(message, "error"), "unknown-recipient") == 0) { /* They have left. */
+        append(text, "Not acknowledged: call for help now.");
     } else {
         append(text, "Not acknowledged: call %s now.", name_of(message));
     }
@@ -59,16 +64,26 @@ static void open_describe(const json_t *message, char text[WP_STAT_TEXT_SIZE])
     }
 }
 
-void wp_show_overdue(json_t *told, const json_t *message, char ret_text[WP_STAT_TEXT_SIZE])
+const json_t *wp_show_alarm(const json_t *message)
 {
     const json_t *overdue = json_object_get(message, "overdue");
+    return overdue ? overdue : json_object_get(message, "delayed");
+}
+
+void wp_show_overdue(json_t *told, const json_t *message, char ret_text[WP_STAT_TEXT_SIZE])
+{
+    const json_t *alarm = wp_show_alarm(message);
     const char *id = wp_json_text(message, "id");
     ret_text[0] = '\0';
-    if (!overdue || wp_json_true(overdue, "dismissed")) {
+    if (!alarm || wp_json_true(alarm, "dismissed")) {
         json_object_del(told, id);
         return;
     }
-    append(ret_text, "! your STAT to %s is overdue (%s). ", name_of(message), id);
+    if (json_object_get(message, "delayed")) {
+        append(ret_text, "! your urgent message to %s is delayed (%s). ", name_of(message), id);
+    } else {
+        append(ret_text, "! your STAT to %s is overdue (%s). ", name_of(message), id);
+    }
     open_describe(message, ret_text);
     if (strcmp(wp_json_text(told, id), ret_text) == 0) {
         ret_text[0] = '\0';
@@ -89,10 +104,30 @@ static const char *own_decline_text(const char *unsent)
     return "! not declined: the service refused it; call the sender";
 }
 
+static const char *closing_text(const char *unsent)
+{
+    if (strcmp(unsent, "queued") == 0) {
+        return "closing queued; it escalates until the service has that";
+    }
+    if (strcmp(unsent, "unavailable") == 0) {
+        return "! not closed: the service is too old for that; it still escalates, so call the help desk";
+    }
+    return "! not closed: the service refused; it still escalates, so call the help desk";
+}
+
+static const char *closed_text(const json_t *message)
+{
+    if (strcmp(wp_json_text(json_object_get(message, "closed"), "by"), "sender") != 0) {
+        return "closed by an administrator without an acknowledgement";
+    }
+    return wp_json_true(message, "mine") ? "closed by you" : "closed by its sender; it needs no answer";
+}
+
 void wp_show_acknowledgement(const json_t *message, char ret_text[WP_STAT_TEXT_SIZE])
 {
     const json_t *answer = json_object_get(message, "acknowledged");
     const json_t *declined = json_object_get(message, "declined_here");
+    const json_t *closing = json_object_get(message, "closing");
     const char *unsent = wp_json_text(answer, "unsent");
     if (wp_show_recall(message, ret_text)) {
         return;
@@ -102,7 +137,9 @@ void wp_show_acknowledgement(const json_t *message, char ret_text[WP_STAT_TEXT_S
             strcmp(unsent, "queued") == 0 ? "acknowledgement queued"
                                           : "! your acknowledgement could not be passed on; reply or call");
     } else if (json_object_get(message, "closed")) {
-        append(ret_text, "closed by an administrator without an acknowledgement");
+        append(ret_text, "%s", closed_text(message));
+    } else if (closing) {
+        append(ret_text, "%s", closing_text(wp_json_text(closing, "unsent")));
     } else if (is_by_person(answer)) {
         append(ret_text, "✓ acknowledged by %s%s", wp_json_text(answer, "person"),
             strcmp(wp_json_text(answer, "by"), "cover") == 0 ? " (cover)" : "");
@@ -116,9 +153,10 @@ void wp_show_acknowledgement(const json_t *message, char ret_text[WP_STAT_TEXT_S
     }
 }
 
-bool wp_show_decline_failed(const json_t *message)
+bool wp_show_answer_failed(const json_t *message)
 {
-    const char *unsent = wp_json_text(json_object_get(message, "declined_here"), "unsent");
+    const char *member = wp_json_true(message, "mine") ? "closing" : "declined_here";
+    const char *unsent = wp_json_text(json_object_get(message, member), "unsent");
     return unsent[0] && strcmp(unsent, "queued") != 0;
 }
 
@@ -135,13 +173,13 @@ void wp_show_duty(const char *user, const json_t *profile, char ret_text[WP_STAT
 bool wp_show_rings(const json_t *event, json_int_t *overdue_key)
 {
     const json_t *message = json_object_get(event, "message");
-    const json_t *overdue = json_object_get(message, "overdue");
+    const json_t *overdue = wp_show_alarm(message);
     if (overdue && wp_json_number(message, "key") != *overdue_key) {
         *overdue_key = wp_json_number(message, "key");
         return !wp_json_true(overdue, "dismissed");
     }
     bool answered = is_by_person(json_object_get(message, "acknowledged")) ||
                     json_object_get(message, "closed") || json_object_get(message, "declined_here");
-    return strcmp(wp_json_text(event, "event"), "remind") == 0 || wp_show_decline_failed(message) ||
+    return strcmp(wp_json_text(event, "event"), "remind") == 0 || wp_show_answer_failed(message) ||
            (strcmp(wp_json_text(message, "lane"), "stat") == 0 && wp_show_new(message) && !answered);
 }

@@ -11,11 +11,13 @@
 /* "✓ acknowledged by bob", or that it was declined or closed, or that it is overdue, who was told, and to
  * call. For a message that was taken back, it is wp_show_recall. */
 void wp_show_acknowledgement(const json_t *message, char ret_text[WP_STAT_TEXT_SIZE]);
-/* A line for a verb, if this user's STAT is overdue and not dismissed. `told` is an object that remembers the
- * lines for each message, so that none comes twice in a row; it may be NULL. */
+/* The member `overdue` or `delayed` of this user's message, or NULL. */
+const json_t *wp_show_alarm(const json_t *message);
+/* A line for a verb, if the message has such an alarm and that is not dismissed. `told` is an object that
+ * remembers the lines for each message, so that none comes twice in a row; it may be NULL. */
 void wp_show_overdue(json_t *told, const json_t *message, char ret_text[WP_STAT_TEXT_SIZE]);
-/* Whether the cluster has refused this user's decline. */
-bool wp_show_decline_failed(const json_t *message);
+/* Whether the cluster has refused this user's decline or closing. */
+bool wp_show_answer_failed(const json_t *message);
 /* "bob is off duty, covered by carol". `profile` has the members `off_duty` and `cover`. */
 void wp_show_duty(const char *user, const json_t *profile, char ret_text[WP_STAT_TEXT_SIZE]);
 /* Whether an event of the agent should ring the bell. `overdue_key` remembers the last overdue message. */

@@ -165,7 +165,12 @@ static int sends_serve(struct wp_talk *talk, struct wp_chat *chat)
         bool declines = strcmp(wp_json_text(request, "do"), "decline") == 0;
         if (talk && (declines || strcmp(wp_json_text(request, "do"), "acknowledge") == 0) &&
             wp_talk_ask(talk, json_deep_copy(request), NULL, text, sizeof text) != WP_OK) {
-            fprintf(stderr, "wardpost: the STAT message was not %s: %s\n", declines ? "declined" : "acknowledged", text);
+            fprintf(stderr, "wardpost: the STAT message was not %s: %s\n",
+                declines ? "declined" : "acknowledged", text);
+        }
+        if (talk && strcmp(wp_json_text(request, "do"), "close") == 0 &&
+            wp_talk_ask(talk, json_deep_copy(request), NULL, text, sizeof text) != WP_OK) {
+            fprintf(stderr, "wardpost: the STAT message was not closed: %s\n", text);
         }
         if (strcmp(wp_json_text(request, "do"), "send") != 0) {
             continue;

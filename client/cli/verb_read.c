@@ -300,9 +300,9 @@ int wp_person_listen(const struct wp_command *command)
     return exit_code;
 }
 
-static bool has_overdue(const json_t *chats_answer, const char *chat)
+static bool is_listed(const json_t *chats_answer, const char *list, const char *chat)
 {
-    const json_t *overdue = json_object_get(chats_answer, "overdue");
+    const json_t *overdue = json_object_get(chats_answer, list);
     bool found = false;
     for (size_t i = 0; i < json_array_size(overdue) && !found; i++) {
         found = strcmp(wp_json_text(json_array_get(overdue, i), "chat"), chat) == 0;
@@ -340,8 +340,9 @@ int wp_person_chats(const struct wp_command *command)
         wp_show_failure(last, failure, sizeof failure);
         char label[WP_LABEL_SIZE];
         wp_label_user(name, chat, label);
-        printf("%7s  %-16s %-10s  %s%s%s%s%s%s%.*s\n", count, label, when,
-            has_overdue(answer, name) ? "STAT overdue; " : "",
+        printf("%7s  %-16s %-10s  %s%s%s%s%s%s%s%.*s\n", count, label, when,
+            is_listed(answer, "overdue", name) ? "STAT overdue; " : "",
+            is_listed(answer, "delayed", name) ? "urgent not delivered; " : "",
             wp_json_true(chat, "stat") ? "STAT unread; " : "",
             wp_json_true(chat, "urgent") ? "urgent unread; " : "", failure[0] ? "✗ " : "",
             wp_json_true(last, "mine") ? "you: " : "", wp_show_caution(last),

@@ -15,6 +15,7 @@
 
 #define LEAVE_MS 3000u /* a device that is online needs less to send */
 #define ARRIVE_MS 600u /* and mostly knows by then that the message arrived, or was refused */
+#define COVER_MS 1500u /* The cluster names the cover of a refused STAT within this time. */
 #define SAY_MS 1000u   /* who waits longer is told for what */
 #define RECENT_COUNT 10
 
@@ -104,6 +105,7 @@ static json_t *await(const struct wp_command *command, struct wp_talk *talk, jso
     uint64_t say_us = connects(talk) ? now_us + 1000ull * SAY_MS : now_us;
     int error = WP_OK;
     char warning[200] = "";
+    json_t *told = json_object();
     while (!ended(message) && now_us < end_us && (error == WP_OK || error == WP_E_TIMEOUT)) {
         bool waited = state_is(message, "waiting");
         if (now_us >= say_us) {
@@ -112,6 +114,9 @@ static json_t *await(const struct wp_command *command, struct wp_talk *talk, jso
         }
         message = message_next(talk, message, say_us < end_us ? say_us : end_us, &error);
         now_us = wp_clock_mono_us();
+        if (json_object_get(message, "delayed")) {
+            wp_overdue_print(told, message);
+        }
         if (!warning[0]) {
             wp_show_warning(message, warning, sizeof warning);
             fprintf(stderr, "%s%s", warning, warning[0] ? "\n" : "");
@@ -120,6 +125,7 @@ static json_t *await(const struct wp_command *command, struct wp_talk *talk, jso
             say_us = now_us + 1000ull * SAY_MS;
         }
     }
+    json_decref(told);
     return message;
 }
 
@@ -141,6 +147,23 @@ static json_t *follow(const struct wp_command *command, struct wp_talk *talk, js
         message = message_next(talk, message, end_us, &error);
     }
     return message;
+}
+
+/* A STAT that cannot reach its user goes on to the covers. Says who was told instead. */
+static void covers_print(struct wp_talk *talk, json_t *message)
+{
+    const char *error = wp_json_text(message, "error");
+    if (strcmp(error, "no-device") != 0 && strcmp(error, "unknown-recipient") != 0 &&
+        strcmp(error, "mailbox-full") != 0) {
+        return;
+    }
+    uint64_t end_us = wp_clock_mono_us() + 1000ULL * COVER_MS;
+    json_incref(message);
+    for (int failure = WP_OK; !failure && !json_object_get(message, "told");) {
+        message = message_next(talk, message, end_us, &failure);
+    }
+    wp_overdue_print(NULL, message);
+    json_decref(message);
 }
 
 static int outcome_print(
@@ -349,6 +372,9 @@ int wp_person_send(const struct wp_command *command)
         pagers_print(pagers, command->reply && to.kind == WP_ADDRESS_TEAM);
         unacknowledged_print(talk, chat);
         exit_code = outcome_print(command, talk, chat, message);
+        if (to.kind == WP_ADDRESS_USER && command->lane == WP__LANE__STAT) {
+            covers_print(talk, message);
+        }
         json_decref(message);
     }
     json_decref(pagers);

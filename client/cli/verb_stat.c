@@ -1,4 +1,4 @@
-/* `wardpost ack`, `wardpost decline` and `wardpost duty`. */
+/* `wardpost ack`, `wardpost decline`, `wardpost close` and `wardpost duty`. */
 #include <string.h>
 
 #include "base/clock.h"
@@ -10,20 +10,21 @@
 
 #define CONFIRM_US 3000000U
 
-/* One of the two answers to a STAT. */
+/* An answer to a STAT, or its sender's closing. */
 struct stat_answer {
     const char *verb;
     const char *request;
     const char *member; /* Of the message; it has `unsent` until the cluster has accepted the answer. */
     const char *failure;
+    const char *list; /* Of the request `chats`: the messages that the verb lists without an ID. */
+    const char *done; /* The member that says so when the cluster has accepted it. */
 };
 
-static int unacknowledged_list(
-    const struct wp_command *command, struct wp_talk *talk, const struct stat_answer *kind)
+static int open_list(const struct wp_command *command, struct wp_talk *talk, const struct stat_answer *kind)
 {
     json_t *answer = NULL;
     int exit_code = wp_home_ask(talk, json_pack("{s:s}", "do", "chats"), &answer);
-    const json_t *list = json_object_get(answer, "unacknowledged");
+    const json_t *list = json_object_get(answer, kind->list);
     for (size_t i = json_array_size(list); i-- > 0;) {
         wp_home_previewed(command, talk, json_array_get(list, i));
         wp_message_print(command, json_array_get(list, i));
@@ -33,7 +34,7 @@ static int unacknowledged_list(
         }
     }
     if (!exit_code && !list && !command->json) {
-        (void)fputs("no unacknowledged STAT messages\n", stderr);
+        (void)fprintf(stderr, "no %s STAT messages\n", kind->list);
     }
     json_decref(answer);
     return exit_code;
@@ -52,6 +53,17 @@ static bool is_queued(const json_t *line, const struct stat_answer *kind)
 static json_int_t key_of(const json_t *line)
 {
     return wp_json_number(json_object_get(line, "message"), "key");
+}
+
+static const char *end_of(const json_t *message)
+{
+    if (json_object_get(message, "withdrawn")) {
+        return "is already taken back";
+    }
+    if (json_object_get(message, "closed")) {
+        return "is already closed";
+    }
+    return json_object_get(message, "acknowledged") ? "is already acknowledged" : "is not open";
 }
 
 /* Waits briefly for the cluster, and prints the message with its text. The answer is stored either way. */
@@ -79,12 +91,16 @@ static int answer_give(const struct wp_command *command, struct wp_talk *talk, c
             exit_code = wp_home_barred(talk, kind->failure);
         } else if (unsent_of(line, kind)[0]) {
             exit_code = WP_EXIT_REFUSED;
-        } else if (!json_object_get(message, kind->member)) {
+        } else if (!json_object_get(message, kind->done)) {
             (void)fflush(stdout);
-            (void)fprintf(stderr, "%s: this STAT is already %s, so nothing was changed\n", kind->failure,
-                json_object_get(message, "withdrawn") ? "taken back"
-                : json_object_get(message, "closed")  ? "closed"
-                                                      : "acknowledged");
+            (void)fprintf(
+                stderr, "%s: this STAT %s, so nothing was changed\n", kind->failure, end_of(message));
+        } else if (wp_json_true(json_object_get(message, kind->done), "notice_only") && !command->json) {
+            (void)fflush(stdout);
+            (void)fputs(
+                "! this was only a notice, so the STAT stays open; to see whether its text has arrived, "
+                "run: wardpost ack\n",
+                stderr);
         }
     }
     json_decref(line);
@@ -96,8 +112,8 @@ static int answer_run(const struct wp_command *command, const struct stat_answer
     struct wp_talk *talk;
     int exit_code = wp_home_open(command, true, &talk);
     if (!exit_code) {
-        exit_code = command->argument_count > 0 ? answer_give(command, talk, kind)
-                                                : unacknowledged_list(command, talk, kind);
+        exit_code =
+            command->argument_count > 0 ? answer_give(command, talk, kind) : open_list(command, talk, kind);
         wp_talk_close(&talk);
     }
     return exit_code;
@@ -105,13 +121,21 @@ static int answer_run(const struct wp_command *command, const struct stat_answer
 
 int wp_person_ack(const struct wp_command *command)
 {
-    static const struct stat_answer kind = {"ack", "acknowledge", "acknowledged", "not acknowledged"};
+    static const struct stat_answer kind = {
+        "ack", "acknowledge", "acknowledged", "not acknowledged", "unacknowledged", "acknowledged"};
     return answer_run(command, &kind);
 }
 
 int wp_person_decline(const struct wp_command *command)
 {
-    static const struct stat_answer kind = {"decline", "decline", "declined_here", "not declined"};
+    static const struct stat_answer kind = {
+        "decline", "decline", "declined_here", "not declined", "unacknowledged", "declined_here"};
+    return answer_run(command, &kind);
+}
+
+int wp_person_close(const struct wp_command *command)
+{
+    static const struct stat_answer kind = {"close", "close", "closing", "not closed", "overdue", "closed"};
     return answer_run(command, &kind);
 }
 

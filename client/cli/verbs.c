@@ -34,6 +34,10 @@ const struct wp_verb wp_verbs[] = {
         "decline a STAT message, so that a cover is told\nWithout ID, lists the newest ten that are "
         "unacknowledged.",
         "wardpost decline", 0, wp_person_decline, NULL},
+    {WP_GROUP_MESSAGES, "close", "[ID]", 0, 1,
+        "end the escalation of a STAT that you sent\nIts text stays. Without ID, lists your overdue STAT "
+        "messages.",
+        "wardpost close", 0, wp_person_close, NULL},
     {WP_GROUP_MESSAGES, "recall", "[ID]", 0, 1,
         "take back a message that you sent\nWithout ID, lists your recent messages.", "wardpost recall", 0,
         wp_person_recall, NULL},

@@ -93,6 +93,7 @@ struct wp_outgoing {
     int64_t recalls; /* HomeOutgoing.recalls */
     bool cancelled;  /* HomeOutgoing.cancelled */
     bool direct;     /* it was sent on the present direct channel */
+    bool unknown;    /* Its recipient is no user now. It is a STAT, and leaves all the same. */
     uint8_t tries;
     uint8_t stale;     /* refusals in a row because of devices */
     uint64_t later_ms; /* not before */
@@ -227,8 +228,8 @@ struct wp_core {
 /* Notes a failure; returns `error`. The rest of the turn may go on: all of it is given up. */
 int wp_core_fail(struct wp_core *core, int error);
 
-/* Whether a time of the cluster may lie before the last restore or recovery. An epoch's number is at least the
- * second in which it began. */
+/* Whether a time of the cluster may lie before the last restore or recovery. An epoch's number is at least
+ * the second in which it began. */
 static inline bool wp_core_predates_epoch(const struct wp_core *core, uint64_t time_ms)
 {
     return time_ms / 1000 <= core->epoch;

@@ -325,8 +325,10 @@ static void text_take(struct wp_core *core, const struct incoming *in, const Wp_
     /* The cluster checks only the senders of what is addressed to the group itself. */
     message.non_member =
         team && (letter->non_member || (!in->team[0] && wp_groups_lacks(core, message.chat, in->sender)));
-    if (in->released) { /* Its predecessor was for the addressee. */
-        message.addressed = wp_text_copy(core, in->released);
+    if (in->released) {                                        /* Its predecessor was for the addressee. */
+        bool unrouted = strcmp(in->released, in->sender) == 0; /* It was for a name that does not exist. */
+        message.addressed = wp_text_copy(core, unrouted ? "" : in->released);
+        message.unreached = unrouted || wp_slice_equal(in->message->service.kind, wp_text_slice("unreached"));
     } else {
         gap_note(core, letter, &message);
     }
@@ -336,6 +338,7 @@ static void text_take(struct wp_core *core, const struct incoming *in, const Wp_
         message.addressed = role ? letter->to : message.addressed;
         wp_role_reply_take(core, letter->reply, &message);
         wp_role_service_take(core, &in->message->service, &message);
+        wp_unreached_service_take(core, in->message, &message);
     }
     struct wp_slice text = wp_photo_receive(core, letter, &message);
     struct wp_slice type = wp_slice(letter->content_type, strlen(letter->content_type));
@@ -379,7 +382,14 @@ static void copy_take(struct wp_core *core, const struct incoming *in, const Wp_
     message.planned = letter->planned;
     message.n_planned = letter->n_planned;
     message.time_ms = written_of(letter, message.time_ms);
-    if (message_store(core, &message, WP__HOME_STATE__HOME_SENT, text, &key) == WP_OK) {
+    Wp__HomeState state = WP__HOME_STATE__HOME_SENT;
+    if (letter->kind == WP__LETTER__KIND__REFUSED_COPY) {
+        state = WP__HOME_STATE__HOME_REFUSED;
+        message.lane = WP__LANE__STAT;
+        message.error = letter->refusal;
+        message.reason = wp_text_copy(core, wp_error_text(letter->refusal));
+    }
+    if (message_store(core, &message, state, text, &key) == WP_OK) {
         if (message.photo) {
             wp_photo_save(core, key, wp_binary_slice(letter->photo->jpeg));
         }
@@ -475,6 +485,7 @@ static void letter_take(struct wp_core *core, const struct incoming *in, const W
         [WP__LETTER__KIND__COPY] = copy_take,
         [WP__LETTER__KIND__CONFIRM] = confirm_take,
         [WP__LETTER__KIND__ROLE_COPY] = copy_take,
+        [WP__LETTER__KIND__REFUSED_COPY] = copy_take,
         [WP__LETTER__KIND__RECALL] = recall_take,
         [WP__LETTER__KIND__RECALL_REPLY] = recall_reply_take,
     };

@@ -429,7 +429,7 @@ json_t *wp_message_json(struct wp_core *core, const struct wp_row *row, const Wp
         return NULL;
     }
     times_add(message, out);
-    wp_stat_json_add(core, message, out);
+    wp_stat_json_add(core, row, message, out);
     wp_role_json_add(core, message, out);
     wp_groups_message_json(core, message, out);
     wp_recall_json_add(core, message, out);

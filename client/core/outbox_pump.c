@@ -148,6 +148,7 @@ static int message_note(struct wp_core *core, const Wp__HomeOutgoing *outgoing, 
     if (found) {
         return found == WP_E_NOT_FOUND ? WP_OK : found;
     }
+    wp_recall_close_repeat(core, row.key, message);
     if (outgoing->alone) {
         return wp_outcome_note(core, &row, message, outgoing->to, state, error, core->now_ms);
     }
@@ -185,6 +186,9 @@ static int copy_send(struct wp_core *core, const Wp__HomeOutgoing *outgoing, Wp_
     }
     bool role = wp_address_parse(outgoing->alone ? letter->to : outgoing->to).kind == WP_ADDRESS_ROLE;
     letter->kind = role ? WP__LETTER__KIND__ROLE_COPY : WP__LETTER__KIND__COPY;
+    if (letter->refusal) {
+        letter->kind = WP__LETTER__KIND__REFUSED_COPY;
+    }
     struct wp_row row;
     Wp__HomeMessage *message;
     if ((role || outgoing->lane == WP__LANE__STAT) &&
@@ -207,6 +211,14 @@ static int copy_send(struct wp_core *core, const Wp__HomeOutgoing *outgoing, Wp_
     return error == WP_E_FULL ? WP_OK : error;
 }
 
+/* Whether it is the first sending of a STAT to a user, which the cluster escalates although it refuses it. */
+static bool escalates_refused(const struct wp_outgoing *entry, int error)
+{
+    bool to_user = !entry->to_team && wp_address_parse(entry->to).kind == WP_ADDRESS_USER;
+    return entry->lane == WP__LANE__STAT && entry->message && !entry->alone && to_user &&
+           (error == WP_E_NO_DEVICE || error == WP_E_UNKNOWN_RECIPIENT || error == WP_E_MAILBOX_FULL);
+}
+
 static int entry_refuse(struct wp_core *core, struct wp_outgoing *entry, int error, struct wp_slice text)
 {
     struct wp_row row;
@@ -224,7 +236,12 @@ static int entry_refuse(struct wp_core *core, struct wp_outgoing *entry, int err
     if (!failed && entry->recalls && entry->to_team) {
         wp_recall_for_team(core, entry->recalls, NULL, NULL);
     }
+    bool escalates = escalates_refused(entry, error);
     failed = failed ? failed : wp_outbox_remove(core, entry);
+    if (!failed && escalates) { /* The person's other devices will be told that it is overdue. */
+        letter->refusal = error;
+        return copy_send(core, outgoing, letter);
+    }
     /* Of a large team some have it already: the person's other devices show that. */
     return failed || !wp_parts_reached(outgoing, NULL) ? failed : copy_send(core, outgoing, letter);
 }
@@ -504,6 +521,9 @@ static bool entry_try(struct wp_core *core, struct wp_outgoing *entry, bool *ret
     if (error) {
         return false;
     }
+    if (entry->unknown) {
+        recipients.persons = true; /* It has only held parts. */
+    }
     if (entry->recalls && entry->to_team) {
         wp_recall_for_team(core, entry->recalls, recipients.team, letter);
     }
@@ -764,7 +784,7 @@ static enum refusal refusal_of(int error)
 static void entry_refused(struct wp_core *core, struct wp_outgoing *entry, int error, struct wp_slice text)
 {
     enum refusal refusal = refusal_of(error);
-    if (!entry->to_team && entry->tries == 0 &&
+    if (!entry->to_team && entry->tries == 0 && !entry->unknown &&
         (error == WP_E_UNKNOWN_RECIPIENT || error == WP_E_REASSIGNED)) {
         refusal = ASK_AGAIN; /* the device list says whether the name has a new holder */
     }
@@ -799,6 +819,7 @@ static void entry_refused(struct wp_core *core, struct wp_outgoing *entry, int e
         wp_outbox_unseal(entry);
     }
     if (refusal == ASK_AGAIN) {
+        entry->unknown = false;
         contacts_expire(core, entry);
         for (size_t i = 0; i < core->outgoing_count; i++) { /* Those sealed ahead are outdated too. */
             if (way_of(&core->outgoing[i]) == way_of(entry)) {
@@ -894,10 +915,13 @@ void wp_outbox_unknown(struct wp_core *core, const char *name, bool team, int er
 {
     for (size_t i = 0; i < core->outgoing_count && !core->failed;) {
         struct wp_outgoing *entry = &core->outgoing[i];
-        if (!entry->open && entry->to_team == team && strcmp(entry->to, name) == 0) {
-            entry_refuse(core, entry, error, reason_of(entry, error, wp_slice(NULL, 0)));
-        } else {
+        if (entry->open || entry->to_team != team || strcmp(entry->to, name) != 0) {
             i++;
+        } else if (core->policy.can_decline && escalates_refused(entry, error)) {
+            entry->unknown = true; /* Only the cluster knows whether it is a leaver, who has covers. */
+            i++;
+        } else {
+            entry_refuse(core, entry, error, reason_of(entry, error, wp_slice(NULL, 0)));
         }
     }
 }

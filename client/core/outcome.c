@@ -196,16 +196,6 @@ static bool state_arrived(int state)
     return state == WP__HOME_STATE__HOME_DELIVERED || state == WP__HOME_STATE__HOME_READ;
 }
 
-/* An outsider does not count: its copy says nothing about the team. */
-static bool reached_somebody(const struct wp_row *row, const Wp__HomeMessage *message)
-{
-    bool reached = state_arrived((int)row->state);
-    for (size_t i = 0; i < message->n_people && !reached; i++) {
-        reached = !message->people[i]->outsider && state_arrived((int)message->people[i]->state);
-    }
-    return reached;
-}
-
 /* A recalled message or its recall has come back, so `person` gets the recall alone. Returns whether that is
  * new. */
 static bool recall_again(struct wp_core *core, Wp__HomeMessage *message, const char *person, size_t *room)
@@ -246,7 +236,7 @@ int wp_message_again(
     }
     outgoing.to = wp_text_copy(core, person);
     outgoing.alone = true;
-    outgoing.follows = reached_somebody(row, message);
+    outgoing.follows = wp_stat_reached_somebody(row, message);
     outgoing.lane = wp_message_lane_for(entry, message->lane);
     if (outgoing.lane == WP__LANE__STAT) {
         outgoing.resends = message->wire_id.len > 0 ? message->wire_id : message->id;
@@ -388,8 +378,10 @@ static void stat_follow(
     struct wp_core *core, struct wp_row *row, Wp__HomeMessage *message, size_t *room, const char *person)
 {
     bool team = is_listed(message, person);
-    bool settled = message->stat && (message->stat->closed || wp_stat_has_answer(message->stat,
-                                                                  WP__HOME_NOTICE__KIND__BY_RECIPIENT));
+    const Wp__HomeStat *stat = message->stat;
+    /* Whoever has acknowledged only a notice still needs the text. */
+    bool settled = stat && (stat->closed || (wp_stat_has_answer(stat, WP__HOME_NOTICE__KIND__BY_RECIPIENT) &&
+                                                !stat->answer->notice_only));
     if (message->lane != WP__LANE__STAT || settled ||
         strcmp(message->from_device, core->identity.device) != 0 ||
         strcmp(person, core->identity.user) == 0 || (!team && !wp_message_had(message, person)) ||

@@ -2,7 +2,9 @@
  * 2. A recall names every id under which its recipient may know the message, and they all count as arrived.
  * So a late copy is a duplicate, and the next message misses nothing.
  * 3. Any of the sender's devices can begin a recall. The one that wrote the message repeats it, because only
- * that one knows of every copy. */
+ * that one knows of every copy.
+ * 4. The cluster can close only a STAT that it has. So a closing waits for its message, and is repeated after
+ * each further copy. */
 #include "client/core/recall.h"
 
 #include <stdio.h>
@@ -10,6 +12,7 @@
 #include "base/assert.h"
 #include "base/bug.h"
 #include "base/error.h"
+#include "base/try.h"
 #include "client/core/contacts.h"
 #include "client/core/messages.h"
 #include "client/core/order.h"
@@ -17,6 +20,7 @@
 #include "client/core/recall_outcome.h"
 #include "client/core/recall_status.h"
 #include "client/core/stat.h"
+#include "client/core/stat_status.h"
 #include "proto/address.h"
 
 #define OUTCOME(name) WP__RECALL_OUTCOME__RECALL_##name
@@ -142,7 +146,8 @@ static bool letter_queue(
 }
 
 /* Ends the message's traces, so that a STAT stops even if no letter can be encrypted. */
-static void traces_end(struct wp_core *core, int64_t key, const Wp__HomeMessage *message)
+static void traces_end(
+    struct wp_core *core, enum wp_stat_end end, int64_t key, const Wp__HomeMessage *message)
 {
     struct wp_address to = wp_address_parse_chat(message->chat);
     char address[WP_ADDRESS_SIZE];
@@ -151,19 +156,19 @@ static void traces_end(struct wp_core *core, int64_t key, const Wp__HomeMessage 
     ask.address = address;
     ask.lane = message->lane;
     ask.id = message->wire_id.len > 0 ? message->wire_id : message->id;
-    wp_stat_recall_queue(core, key, &ask);
+    wp_stat_end_queue(core, end, key, &ask);
     if (message->lane != WP__LANE__STAT) {
         return;
     }
     if (message->letter_id.len > 0) {
         ask.id = message->letter_id;
-        wp_stat_recall_queue(core, key, &ask);
+        wp_stat_end_queue(core, end, key, &ask);
     }
     for (struct resends resends = resends_begin(key); resends_next(core, &resends);) {
         ask.address = wp_lend_text(resends.person);
         ask.id = wp_lend_bytes(resends.id, WP_UUID_SIZE);
         if (wp_uuid7_time_ms(resends.id) != 0) {
-            wp_stat_recall_queue(core, key, &ask);
+            wp_stat_end_queue(core, end, key, &ask);
         }
     }
 }
@@ -208,7 +213,7 @@ static void advance(struct wp_core *core, int64_t key)
     people_complete(core, key, message);
     if (!message->recall->posted && (!team || letter_queue(core, key, message, NULL))) {
         message->recall->posted = true;
-        traces_end(core, key, message);
+        traces_end(core, WP_STAT_RECALL, key, message);
         if (team) {
             team_expire(core, message->chat);
         }
@@ -235,8 +240,16 @@ void wp_recall_turn(struct wp_core *core)
     due->size = 0;
 }
 
+void wp_recall_close_repeat(struct wp_core *core, int64_t key, const Wp__HomeMessage *message)
+{
+    if (message->stat && message->stat->close_ms && !message->stat->close_error && !message->recall) {
+        traces_end(core, WP_STAT_CLOSE, key, message);
+    }
+}
+
 void wp_recall_repeat(struct wp_core *core, struct wp_row *row, Wp__HomeMessage *message)
 {
+    wp_recall_close_repeat(core, row->key, message);
     if (wp_recall_is_here(message)) {
         message->recall->posted = false;
         for (size_t i = 0; i < message->n_people; i++) {
@@ -392,26 +405,55 @@ static int requested_get(
     return wp_message_find(core, core->identity.user, wp_slice(id, sizeof id), row, ret_message, alias);
 }
 
+/* The message of this user's that the request names, or the request's refusal. */
+static int own_get(
+    struct wp_core *core, struct wp_request *request, struct wp_row *row, Wp__HomeMessage **ret_message)
+{
+    int error = requested_get(core, request->in, row, ret_message);
+    if (error == WP_E_INVALID) {
+        return WP_REFUSE(request, error, "invalid message ID: expected a UUID");
+    }
+    if (!error && !(*ret_message)->mine) {
+        error = WP_E_NOT_FOUND;
+    }
+    if (error) {
+        return WP_REFUSE(request, error,
+            "this device has no such message of yours; only its sender can %s a message",
+            json_string_value(json_object_get(request->in, "do")));
+    }
+    return WP_OK;
+}
+
+int wp_recall_close_request(struct wp_core *core, struct wp_request *request)
+{
+    struct wp_row row;
+    Wp__HomeMessage *message;
+    WP_TRY(own_get(core, request, &row, &message));
+    if (wp_stat_can_close(&row, message)) {
+        WP_TRY(wp_stat_closing_note(core, &row, message));
+        if (row.state != WP__HOME_STATE__HOME_WAITING) {
+            traces_end(core, WP_STAT_CLOSE, row.key, message);
+        }
+    } else if (message->lane != WP__LANE__STAT && !(message->stat && message->stat->overdue)) {
+        return WP_REFUSE(request, WP_E_INVALID, "only a STAT can be closed");
+    }
+    WP_TRY(wp_message_get(core, row.key, &row, &message));
+    json_object_set_new(request->out, "message", wp_message_json(core, &row, message));
+    return WP_OK;
+}
+
 int wp_recall_request(struct wp_core *core, struct wp_request *request)
 {
     struct wp_row row;
-    Wp__HomeMessage *message = NULL;
-    int error = requested_get(core, request->in, &row, &message);
-    if (error || !message->mine) {
-        return WP_REFUSE(request, error ? error : WP_E_NOT_FOUND, "%s",
-            error == WP_E_INVALID
-                ? "invalid message ID: expected a UUID"
-                : "this device has no such message of yours; only its sender can recall a message");
+    Wp__HomeMessage *message;
+    WP_TRY(own_get(core, request, &row, &message));
+    if (!message->recall) {
+        WP_TRY(recall_begin(core, request, &row, message));
     }
-    error = message->recall ? WP_OK : recall_begin(core, request, &row, message);
-    if (!error) {
-        wp_recall_turn(core);
-        error = wp_message_get(core, row.key, &row, &message);
-    }
-    if (!error) {
-        json_object_set_new(request->out, "message", wp_message_json(core, &row, message));
-    }
-    return error;
+    wp_recall_turn(core);
+    WP_TRY(wp_message_get(core, row.key, &row, &message));
+    json_object_set_new(request->out, "message", wp_message_json(core, &row, message));
+    return WP_OK;
 }
 
 int wp_recall_previewed_request(struct wp_core *core, struct wp_request *request)

@@ -30,6 +30,17 @@ void wp_role_reply_take(struct wp_core *core, Wp__RoleReply *reply, Wp__HomeMess
     message->chat = reply->as_cover ? message->chat : page->chat;
 }
 
+static bool service_add(struct wp_core *core, Wp__HomeMessage *message)
+{
+    message->service = wp_arena_alloc(&core->arena, sizeof *message->service);
+    if (!message->service) {
+        wp_core_fail(core, WP_E_NOMEM);
+        return false;
+    }
+    wp__home_service__init(message->service);
+    return true;
+}
+
 void wp_role_service_take(
     struct wp_core *core, const struct wp_connection_service *said, Wp__HomeMessage *message)
 {
@@ -44,12 +55,9 @@ void wp_role_service_take(
             continue;
         }
         char *sender = wp_address_copy(core, WP_ADDRESS_USER, said->sender);
-        message->service = wp_arena_alloc(&core->arena, sizeof *message->service);
-        if (!message->service) {
-            wp_core_fail(core, WP_E_NOMEM);
+        if (!service_add(core, message)) {
             return;
         }
-        wp__home_service__init(message->service);
         message->service->kind = kinds[i].kind;
         message->service->role = role;
         message->service->until_ms = said->until_ms;
@@ -57,9 +65,34 @@ void wp_role_service_take(
     }
 }
 
+void wp_unreached_service_take(
+    struct wp_core *core, const struct wp_connection_message *delivery, Wp__HomeMessage *message)
+{
+    bool flood = wp_slice_equal(delivery->service.kind, wp_text_slice("flood"));
+    if (!flood && !wp_slice_equal(delivery->service.kind, wp_text_slice("unreached"))) {
+        return;
+    }
+    const struct wp_connection_cover *page = &delivery->cover;
+    char *sender = wp_address_copy(core, WP_ADDRESS_USER, delivery->service.sender);
+    char *to = wp_address_copy(core, WP_ADDRESS_ROLE, delivery->service.role);
+    if (!to) {
+        to = wp_address_copy(core, page->to_team ? WP_ADDRESS_TEAM : WP_ADDRESS_USER, page->to);
+    }
+    if (!sender || !service_add(core, message)) {
+        return;
+    }
+    message->service->kind = flood ? WP__HOME_SERVICE__KIND__FLOOD : WP__HOME_SERVICE__KIND__UNREACHED;
+    message->service->sender = sender;
+    message->service->time_ms = page->time_ms;
+    if (to && strcmp(to, sender) != 0) { /* Otherwise it was for a name that does not exist. */
+        message->service->to = to;
+    }
+}
+
 void wp_role_service_tell(struct wp_core *core, const Wp__HomeMessage *message)
 {
-    if (message->service && message->service->kind != WP__HOME_SERVICE__KIND__MESSAGE) {
+    if (message->service && message->service->role[0] &&
+        message->service->kind != WP__HOME_SERVICE__KIND__MESSAGE) {
         json_t *event = wp_service_json(core, message->service);
         json_object_set_new(event, "event", json_string("role"));
         wp_effect_tell(core, 0, event);

@@ -12,6 +12,9 @@ void wp_role_reply_take(struct wp_core *core, Wp__RoleReply *reply, Wp__HomeMess
 /* Sets message->service if the cluster itself says something about a role. */
 void wp_role_service_take(
     struct wp_core *core, const struct wp_connection_service *said, Wp__HomeMessage *message);
+/* The same for a notice that an integration's pages have reached nobody, which comes without their text. */
+void wp_unreached_service_take(
+    struct wp_core *core, const struct wp_connection_message *delivery, Wp__HomeMessage *message);
 /* Sends the event `role` if the stored message says that a role has come or gone. */
 void wp_role_service_tell(struct wp_core *core, const Wp__HomeMessage *message);
 

@@ -10,16 +10,28 @@ json_t *wp_person_json(struct wp_core *core, const char *user)
     return out;
 }
 
+static json_t *peer_json(struct wp_core *core, const char *address)
+{
+    return address[0] ? wp_stat_peer_json(core, address) : NULL;
+}
+
+static json_t *time_json(uint64_t time_ms)
+{
+    return time_ms ? json_integer((json_int_t)time_ms) : NULL;
+}
+
 json_t *wp_service_json(struct wp_core *core, const Wp__HomeService *service)
 {
     static const char *const kinds[] = {[WP__HOME_SERVICE__KIND__ROLE] = "role",
         [WP__HOME_SERVICE__KIND__ROLE_ENDED] = "role-ended",
-        [WP__HOME_SERVICE__KIND__MESSAGE] = "message"};
-    return json_pack("{s:s, s:o, s:o*, s:o*}", "kind",
+        [WP__HOME_SERVICE__KIND__MESSAGE] = "message",
+        [WP__HOME_SERVICE__KIND__UNREACHED] = "unreached",
+        [WP__HOME_SERVICE__KIND__FLOOD] = "flood"};
+    return json_pack("{s:s, s:o*, s:o*, s:o*, s:o*, s:o*}", "kind",
         (size_t)service->kind < sizeof kinds / sizeof kinds[0] ? kinds[service->kind] : "", "role",
-        wp_stat_peer_json(core, service->role), "until",
-        service->until_ms ? json_integer((json_int_t)service->until_ms) : NULL, "sender",
-        service->sender[0] ? wp_stat_peer_json(core, service->sender) : NULL);
+        peer_json(core, service->role), "until", time_json(service->until_ms), "sender",
+        peer_json(core, service->sender), "to", peer_json(core, service->to), "time",
+        time_json(service->time_ms));
 }
 
 void wp_role_json_add(struct wp_core *core, const Wp__HomeMessage *message, json_t *out)
@@ -32,6 +44,9 @@ void wp_role_json_add(struct wp_core *core, const Wp__HomeMessage *message, json
     }
     if (message->reply ? message->reply->as_cover : message->stat && message->stat->covering) {
         json_object_set_new(out, "as_cover", json_true());
+    }
+    if (message->unreached) {
+        json_object_set_new(out, "unreached", json_true());
     }
     if (message->service) {
         json_object_set_new(out, "service", wp_service_json(core, message->service));

@@ -1,5 +1,5 @@
 /* What is known about a STAT is stored in its message (HomeStat). The table STATS holds references to
- * messages: five lists, and one group for each id that a notice may name. A reference can outlive its
+ * messages: seven lists, and one group for each id that a notice may name. A reference can outlive its
  * message. */
 #include "client/core/stat.h"
 
@@ -23,9 +23,17 @@
 #define LISTED_MAX 10U
 
 /* Stored as groups. In UNACKNOWLEDGED, a row's state counts reminders and its time is the last alert's. In
- * the last three, the state is 1 once the cluster has answered `feature-level`, and the time is when it did.
- */
-enum list { UNACKNOWLEDGED = 1, OVERDUE = 2, UNSENT = 3, UNSENT_DECLINES = 4, UNSENT_RECALLS = 5 };
+ * those that are unsent, the state is 1 once the cluster has answered `feature-level`, and the time is when
+ * it did. */
+enum list {
+    UNACKNOWLEDGED = 1,
+    OVERDUE = 2,
+    UNSENT = 3,
+    UNSENT_DECLINES = 4,
+    UNSENT_RECALLS = 5,
+    UNSENT_CLOSES = 6,
+    DELAYED = 7,
+};
 
 static bool is_word(struct wp_slice text, const char *word)
 {
@@ -101,6 +109,7 @@ static void lists_update(struct wp_core *core, int64_t key, const Wp__HomeMessag
     if (message->mine) {
         bool open = wp_stat_is_unanswered(message) && !stat->closed;
         group_set(core, OVERDUE, key, wp_stat_is_overdue(stat) && open && !stat->dismissed);
+        group_set(core, DELAYED, key, stat->delayed && !stat->dismissed);
     } else {
         /* Only a recipient silences the STAT for the recipients. */
         bool as_cover = wp_stat_own_role(stat) == WP__HOME_NOTICE__KIND__BY_COVER;
@@ -239,6 +248,8 @@ static bool notice_merge(struct wp_core *core, Wp__HomeMessage *message, Wp__Hom
         return message->mine && notified_set(message, notice->name);
     case WP__HOME_NOTICE__KIND__OVERDUE:
         return message->mine && flag_raise(&stat->overdue);
+    case WP__HOME_NOTICE__KIND__DELAYED:
+        return message->mine && flag_raise(&stat->delayed);
     case WP__HOME_NOTICE__KIND__COVERED:
         return message->mine && cover_add(core, stat, notice->name);
     case WP__HOME_NOTICE__KIND__DECLINED:
@@ -327,12 +338,14 @@ void wp_stat_notice(struct wp_core *core, const struct wp_connection_receipt *re
         [WP__HOME_NOTICE__KIND__BY_RECIPIENT] = "acknowledged",
         [WP__HOME_NOTICE__KIND__DECLINED] = "declined",
         [WP__HOME_NOTICE__KIND__CLOSED] = "closed",
+        [WP__HOME_NOTICE__KIND__DELAYED] = "delayed",
         [WP__HOME_NOTICE__KIND__RECALLED] = "recalled",
         [WP__HOME_NOTICE__KIND__CANCELLED] = "cancelled",
         [WP__HOME_NOTICE__KIND__REPLACED] = "replaced"};
     Wp__HomeNotice notice = WP__HOME_NOTICE__INIT;
     notice.name = wp_address_copy(core, receipt->team ? WP_ADDRESS_TEAM : WP_ADDRESS_USER, receipt->person);
     notice.notice_only = receipt->notice_only;
+    notice.by_sender = is_word(receipt->by, "sender");
     notice.time_ms = receipt->time_ms;
     wp_effect_acknowledge(core, receipt->packet_id);
     for (size_t kind = 0; receipt->has_id && notice.name && kind < sizeof states / sizeof states[0]; kind++) {
@@ -408,9 +421,10 @@ static void rpcs_queue(
     core->acknowledgements_asked = false;
 }
 
-void wp_stat_recall_queue(struct wp_core *core, int64_t key, Wp__RecallAsk *ask)
+void wp_stat_end_queue(struct wp_core *core, enum wp_stat_end end, int64_t key, Wp__RecallAsk *ask)
 {
-    struct wp_row row = {.group = UNSENT_RECALLS, .time_ms = core->now_ms};
+    static const enum list lists[] = {[WP_STAT_RECALL] = UNSENT_RECALLS, [WP_STAT_CLOSE] = UNSENT_CLOSES};
+    struct wp_row row = {.group = lists[end], .time_ms = core->now_ms};
     Wp__HomeReference reference = WP__HOME_REFERENCE__INIT;
     reference.message = key;
     reference.recall = ask;
@@ -558,11 +572,21 @@ int wp_stat_dismiss_request(struct wp_core *core, struct wp_request *request)
     struct wp_row row;
     Wp__HomeMessage *message = NULL;
     int error = requested_get(core, request, &row, &message);
-    if (error || !message->stat || !wp_stat_is_overdue(message->stat)) {
+    if (error || !message->stat || !(wp_stat_is_overdue(message->stat) || message->stat->delayed)) {
         return WP_REFUSE(request, error ? error : WP_E_NOT_FOUND, "there is no such overdue message");
     }
     message->stat->dismissed = true;
     return change_save(core, &row, message);
+}
+
+int wp_stat_closing_note(struct wp_core *core, struct wp_row *row, Wp__HomeMessage *message)
+{
+    if (!stat_ensure(core, message)) {
+        return core->failed;
+    }
+    message->stat->close_ms = core->now_ms;
+    message->stat->close_error = WP_OK;
+    return change_save(core, row, message);
 }
 
 static int rpcs_open(struct wp_core *core, enum list list, const char *method)
@@ -590,7 +614,28 @@ void wp_stat_turn(struct wp_core *core)
     if (core->up && !core->acknowledgements_asked) {
         core->acknowledgements_asked = rpcs_open(core, UNSENT, "acknowledge") == WP_OK &&
                                        rpcs_open(core, UNSENT_DECLINES, "decline") == WP_OK &&
-                                       rpcs_open(core, UNSENT_RECALLS, "recall") == WP_OK;
+                                       rpcs_open(core, UNSENT_RECALLS, "recall") == WP_OK &&
+                                       rpcs_open(core, UNSENT_CLOSES, "close") == WP_OK;
+    }
+}
+
+/* A STAT is closed once the cluster has taken that for each of its ids. The cluster sends no notice for one
+ * that it has forgotten. */
+static void close_confirm(struct wp_core *core, int64_t key, Wp__HomeStat *stat)
+{
+    struct wp_scan scan = {.table = WP_TABLE_STATS, .by_group = true, .group = UNSENT_CLOSES};
+    struct wp_row row;
+    for (const Wp__HomeReference *reference; (reference = head_next(core, &scan, &row));) {
+        if (reference->message == key) {
+            return;
+        }
+    }
+    Wp__HomeNotice closed = WP__HOME_NOTICE__INIT;
+    closed.kind = WP__HOME_NOTICE__KIND__CLOSED;
+    closed.by_sender = true;
+    closed.time_ms = stat->close_ms;
+    if (!stat->closed) {
+        stat->closed = arena_copy(core, &closed, sizeof closed, 0);
     }
 }
 
@@ -607,6 +652,11 @@ static void verdict_note(struct wp_core *core, int64_t key, enum list list, int 
     if (list == UNSENT) {
         stat->accepted = stat->accepted || !error;
         stat->refusals += error != WP_OK;
+    } else if (list == UNSENT_CLOSES) {
+        stat->close_error = error;
+        if (!error) {
+            close_confirm(core, key, stat);
+        }
     } else {
         stat->decline_accepted = stat->decline_accepted || !error;
         stat->decline_refusals += error != WP_OK;
@@ -655,7 +705,8 @@ static json_t *listed_next(struct wp_core *core, struct wp_scan *scan, struct wp
         if (!reference) {
             return NULL;
         }
-        if (wp_message_get(core, reference->message, &row, &message) == WP_OK && message->stat) {
+        if (wp_message_get(core, reference->message, &row, &message) == WP_OK && message->stat &&
+            (scan->group != DELAYED || wp_stat_is_delayed(&row, message))) {
             return wp_message_json(core, &row, message);
         }
         wp_core_fail(core, wp_store_delete(core->store, WP_TABLE_STATS, entry->key));
@@ -681,6 +732,7 @@ void wp_stat_lists_add(struct wp_core *core, json_t *out)
 {
     list_add(core, UNACKNOWLEDGED, "unacknowledged", out);
     list_add(core, OVERDUE, "overdue", out);
+    list_add(core, DELAYED, "delayed", out);
 }
 
 /* Only the newest STAT reminds, so that many of them ring no more often than one. */

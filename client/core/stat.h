@@ -34,18 +34,24 @@ void wp_stat_acknowledge_again(struct wp_core *core, int64_t key, const Wp__Home
 
 /* Ends the reminders and warnings for message `key`, which is being recalled. The caller saves `message`. */
 void wp_stat_recalled(struct wp_core *core, int64_t key, Wp__HomeMessage *message, uint64_t time_ms);
-/* Queues the RPC `recall` for message `key`. */
-void wp_stat_recall_queue(struct wp_core *core, int64_t key, Wp__RecallAsk *ask);
+/* Records that the user closes their own STAT. The caller queues the RPCs. */
+int wp_stat_closing_note(struct wp_core *core, struct wp_row *row, Wp__HomeMessage *message);
+
+enum wp_stat_end { WP_STAT_RECALL, WP_STAT_CLOSE };
+
+/* Queues the RPC `recall` or `close` for message `key`. */
+void wp_stat_end_queue(struct wp_core *core, enum wp_stat_end end, int64_t key, Wp__RecallAsk *ask);
 
 /* The requests `acknowledge`, `decline` and `dismiss`. */
 int wp_stat_acknowledge_request(struct wp_core *core, struct wp_request *request);
 int wp_stat_decline_request(struct wp_core *core, struct wp_request *request);
 int wp_stat_dismiss_request(struct wp_core *core, struct wp_request *request);
-/* Adds the lists `unacknowledged` and `overdue` to a reply, unless they are empty. Resets the arena. */
+/* Adds the lists `unacknowledged`, `overdue` and `delayed` to a reply, unless they are empty. Resets the
+ * arena. */
 void wp_stat_lists_add(struct wp_core *core, json_t *out);
 /* Sends the event `remind` when it is due. */
 void wp_stat_tick(struct wp_core *core);
-/* Opens RPCs for stored acknowledgements, declines and recalls. */
+/* Opens RPCs for stored acknowledgements, declines, recalls and closings. */
 void wp_stat_turn(struct wp_core *core);
 /* Takes the answer to the RPC `name`. Returns false if it must be repeated. */
 bool wp_stat_answer(struct wp_core *core, const char *name, int error);

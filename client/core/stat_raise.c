@@ -13,17 +13,8 @@
 
 bool wp_stat_is_open(const struct wp_row *row, const Wp__HomeMessage *message)
 {
-    const Wp__HomeStat *stat = message->stat;
-    if (!message->mine || message->lane != WP__LANE__STAT || message->recall ||
-        row->state == WP__HOME_STATE__HOME_WAITING) {
-        return false;
-    }
-    if (stat && (stat->closed || !wp_stat_is_unanswered(message))) {
-        return false;
-    }
-    /* One that failed says so itself, unless its sender relies on the covers. */
-    bool failed = row->state == WP__HOME_STATE__HOME_REFUSED || row->state == WP__HOME_STATE__HOME_EXPIRED;
-    return !failed || (stat && wp_stat_is_overdue(stat));
+    return message->lane == WP__LANE__STAT && row->state != WP__HOME_STATE__HOME_WAITING &&
+           wp_stat_awaits_answer(row, message);
 }
 
 void wp_stat_lapse(struct wp_core *core, int64_t key, bool lapsed)
@@ -94,7 +85,8 @@ void wp_stat_raise_copied(struct wp_core *core, const Wp__Letter *copy)
     char alone[WP_NAME_SIZE_MAX + 1];
     const char *own = core->identity.user;
     struct wp_slice id = wp_binary_slice(copy->resent_id);
-    if (id.size != WP_UUID_SIZE || wp_message_find(core, own, wp_binary_slice(copy->id), &row, &message, alone)) {
+    if (id.size != WP_UUID_SIZE ||
+        wp_message_find(core, own, wp_binary_slice(copy->id), &row, &message, alone)) {
         return;
     }
     /* A close or recall from this device must name the id that escalates. */

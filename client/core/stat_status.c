@@ -41,11 +41,55 @@ bool wp_stat_is_set_aside(const Wp__HomeStat *stat)
     return stat && (stat->closed || wp_stat_is_declined(stat));
 }
 
+bool wp_stat_awaits_answer(const struct wp_row *row, const Wp__HomeMessage *message)
+{
+    const Wp__HomeStat *stat = message->stat;
+    if (!message->mine || message->recall) {
+        return false;
+    }
+    if (stat && (stat->closed || !wp_stat_is_unanswered(message))) {
+        return false;
+    }
+    /* One that has failed may escalate all the same. The copy from a device of release 0.3.0 has no lane. */
+    bool failed = row->state == WP__HOME_STATE__HOME_REFUSED || row->state == WP__HOME_STATE__HOME_EXPIRED;
+    return (stat && wp_stat_is_overdue(stat)) || (message->lane == WP__LANE__STAT && !failed);
+}
+
+bool wp_stat_can_close(const struct wp_row *row, const Wp__HomeMessage *message)
+{
+    bool queued = message->stat && message->stat->close_ms && !message->stat->close_error;
+    return !queued && wp_stat_awaits_answer(row, message);
+}
+
+static bool has_arrived(int64_t state)
+{
+    return state == WP__HOME_STATE__HOME_DELIVERED || state == WP__HOME_STATE__HOME_READ;
+}
+
+bool wp_stat_reached_somebody(const struct wp_row *row, const Wp__HomeMessage *message)
+{
+    bool reached = has_arrived(row->state);
+    for (size_t i = 0; i < message->n_people && !reached; i++) {
+        reached = !message->people[i]->outsider && has_arrived(message->people[i]->state);
+    }
+    return reached;
+}
+
+bool wp_stat_is_delayed(const struct wp_row *row, const Wp__HomeMessage *message)
+{
+    return message->stat && message->stat->delayed && !message->recall &&
+           !wp_stat_reached_somebody(row, message);
+}
+
+/* Why the cluster has refused an RPC. An older gateway or router does not know it at all. */
+static const char *refusal_name(int error)
+{
+    return error == WP_E_FEATURE_LEVEL || error == WP_E_NOT_FOUND ? "unavailable" : "refused";
+}
+
 static json_t *own_decline_json(const Wp__HomeStat *stat)
 {
-    /* A gateway of release 0.2.0 does not know the RPC. */
-    bool too_old = stat->decline_error == WP_E_FEATURE_LEVEL || stat->decline_error == WP_E_NOT_FOUND;
-    const char *unsent = too_old ? "unavailable" : "refused";
+    const char *unsent = refusal_name(stat->decline_error);
     if (wp_stat_is_declined(stat)) {
         unsent = stat->decline_accepted ? NULL : "queued";
     }
@@ -100,11 +144,20 @@ static json_t *told_json(struct wp_core *core, const Wp__HomeStat *stat)
     return told;
 }
 
-void wp_stat_json_add(struct wp_core *core, const Wp__HomeMessage *message, json_t *out)
+void wp_stat_json_add(
+    struct wp_core *core, const struct wp_row *row, const Wp__HomeMessage *message, json_t *out)
 {
     const Wp__HomeStat *stat = message->stat;
+    if (wp_stat_can_close(row, message)) {
+        json_object_set_new(out, "closable", json_true());
+    }
     if (!stat) {
         return;
+    }
+    if (wp_stat_is_delayed(row, message)) {
+        json_t *delayed = json_pack("{s:b}", "dismissed", stat->dismissed);
+        wp_name_add_phone(core, delayed, wp_address_of_chat(message->chat));
+        json_object_set_new(out, "delayed", delayed);
     }
     if (wp_stat_can_acknowledge(message)) {
         json_object_set_new(out, "acknowledgeable", json_true());
@@ -125,9 +178,16 @@ void wp_stat_json_add(struct wp_core *core, const Wp__HomeMessage *message, json
     }
     bool unanswered = wp_stat_is_unanswered(message);
     if (stat->closed && (unanswered || !wp_stat_has_answer(stat, WP__HOME_NOTICE__KIND__BY_COVER))) {
-        json_object_set_new(out, "closed", json_pack("{s:I}", "time", (json_int_t)stat->closed->time_ms));
+        json_object_set_new(out, "closed",
+            json_pack("{s:I, s:s*}", "time", (json_int_t)stat->closed->time_ms, "by",
+                stat->closed->by_sender ? "sender" : NULL));
     } else if (stat->answer) {
         json_object_set_new(out, "acknowledged", answer_json(core, stat));
+    }
+    if (stat->close_ms && unanswered && !stat->closed) {
+        const char *unsent = stat->close_error ? refusal_name(stat->close_error) : "queued";
+        json_object_set_new(
+            out, "closing", json_pack("{s:I, s:s}", "time", (json_int_t)stat->close_ms, "unsent", unsent));
     }
     if (wp_stat_is_overdue(stat) && unanswered && !stat->closed) {
         json_t *overdue =

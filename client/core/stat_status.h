@@ -24,12 +24,21 @@ Wp__HomeNotice__Kind wp_stat_own_role(const Wp__HomeStat *stat);
 bool wp_stat_can_acknowledge(const Wp__HomeMessage *message);
 /* Whether this user has declined it, and the cluster has not refused that. */
 bool wp_stat_is_declined(const Wp__HomeStat *stat);
-/* Whether an incoming STAT needs no attention although it may be unacknowledged: an operator has closed it,
+/* Whether an incoming STAT needs no attention although it may be unacknowledged: it is closed,
  * or this user has declined it. `stat` may be NULL. */
 bool wp_stat_is_set_aside(const Wp__HomeStat *stat);
+/* Whether it is this user's own STAT, which is queued or open. */
+bool wp_stat_awaits_answer(const struct wp_row *row, const Wp__HomeMessage *message);
+/* The same, unless its closing is queued. */
+bool wp_stat_can_close(const struct wp_row *row, const Wp__HomeMessage *message);
+/* Whether a device of a recipient has this user's message. An outsider's copy says nothing about a team. */
+bool wp_stat_reached_somebody(const struct wp_row *row, const Wp__HomeMessage *message);
+/* Whether the cluster has reported this user's urgent message as delayed, and it has reached nobody since. */
+bool wp_stat_is_delayed(const struct wp_row *row, const Wp__HomeMessage *message);
 /* {"chat", "name"} for a user's or a team's address. */
 json_t *wp_stat_peer_json(struct wp_core *core, const char *address);
 /* Adds the members about acknowledgement to a message's JSON. */
-void wp_stat_json_add(struct wp_core *core, const Wp__HomeMessage *message, json_t *out);
+void wp_stat_json_add(
+    struct wp_core *core, const struct wp_row *row, const Wp__HomeMessage *message, json_t *out);
 
 #endif

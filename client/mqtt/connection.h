@@ -49,7 +49,7 @@ enum wp_connection_event_kind {
     WP_CONNECTION_ANSWER,     /* to wp_connection_ask: answer, or error */
 };
 
-/* The overdue STAT that a cover's notice is about. */
+/* The overdue STAT that a cover's notice is about, or the page below STAT that has reached nobody. */
 struct wp_connection_cover {
     bool present;
     bool to_team;
@@ -62,7 +62,7 @@ struct wp_connection_cover {
 
 /* The other properties of a message from the cluster itself; all empty for anybody else's. */
 struct wp_connection_service {
-    struct wp_slice kind; /* "cover", "message", "role" or "role-ended" */
+    struct wp_slice kind; /* The property wp-notice. */
     struct wp_slice role; /* Without its sigil. */
     struct wp_slice sender;
     uint64_t until_ms;

@@ -36,6 +36,10 @@ static struct {
     char to[WP_ADDRESS_SIZE];
     bool to_team;
     Wp__Lane lane;
+    const char *notice; /* The kind of notice below STAT. */
+    int close_error;
+    char closed[200]; /* The addresses of the RPCs `close`. */
+    unsigned accepted_at_close;
 } cluster;
 
 static void *unpacked(const ProtobufCMessageDescriptor *type, struct wp_slice packed)
@@ -85,6 +89,13 @@ static int answer(struct rig *unused, const char *method, struct wp_slice questi
     if (strcmp(method, "role") == 0) {
         return role_answer(unpacked(&wp__role_ask__descriptor, question), out);
     }
+    if (strcmp(method, "close") == 0) {
+        const Wp__RecallAsk *ask = unpacked(&wp__recall_ask__descriptor, question);
+        size_t used = strlen(cluster.closed);
+        (void)snprintf(cluster.closed + used, sizeof cluster.closed - used, "%s ", ask->address);
+        cluster.accepted_at_close = cluster.accepted;
+        return cluster.close_error;
+    }
     if (strcmp(method, "acknowledge") == 0) {
         cluster.opened = ((Wp__AcknowledgeAsk *)unpacked(&wp__acknowledge_ask__descriptor, question))->opened;
     }
@@ -115,6 +126,7 @@ static int setup(void **state)
     (void)state;
     memset(&cluster, 0, sizeof cluster);
     cluster.holder = "bob";
+    cluster.notice = "message";
     rig = rig_create();
     rig->answer = answer;
     rig->accept = accept;
@@ -267,9 +279,9 @@ static void release(struct rig_device *device, int part, const char *reason)
     wp_uuid_format(own, own_id);
     wp_uuid_format(cluster.id, id);
     bool stat = cluster.lane == WP__LANE__STAT;
-    const char *pairs[] = {"wp-id", own_id, "wp-from", "cluster", "wp-notice", stat ? "cover" : "message",
-        "wp-notice-id", id, "wp-notice-sender", "ann", "wp-notice-to", to.name, "wp-notice-reason", reason,
-        header.to_role ? "wp-notice-role" : NULL, to.name, NULL};
+    const char *pairs[] = {"wp-id", own_id, "wp-from", "cluster", "wp-notice",
+        stat ? "cover" : cluster.notice, "wp-notice-id", id, "wp-notice-sender", "ann", "wp-notice-to",
+        to.name, "wp-notice-reason", reason, header.to_role ? "wp-notice-role" : NULL, to.name, NULL};
     for (int repeat = 0; repeat < 2; repeat++) { /* Any delivery may come twice. */
         publish(device, stat ? "wp/v1/inbox/stat/wardpost" : "wp/v1/inbox/routine/wardpost", pairs,
             part < 0 ? wp_text_slice("notice") : wp_slice(payload.data, payload.size),
@@ -453,6 +465,138 @@ static void test_a_stat_is_closed_after_only_its_notice_was_acknowledged(void **
     assert_non_null(at(last(ann), "closed"));
     assert_null(at(last(ann), "acknowledged"));
     assert_int_equal(overdue_count(ann), 0);
+}
+
+static void test_the_text_follows_an_acknowledged_notice_and_asks_again(void **state)
+{
+    (void)state;
+    bob->locked = true;
+    write_to(ann, "%cardio", "stat", "arrest");
+    release(bob, -1, "role");
+    act(bob, "acknowledge");
+    assert_false(cluster.opened);
+    char id[WP_UUID_TEXT_SIZE];
+    wp_uuid_format(cluster.id, id);
+    publish(ann, "wp/v1/notices/acknowledged/bob",
+        (const char *[]){"wp-id", id, "wp-by", "recipient", "wp-unread", "1", NULL}, wp_text_slice(""), "");
+    pass(1);
+    tell("wp/v1/notices/resend/bob", NULL, NULL);
+    const json_t *waiting = at(rig_ask(bob, json_pack("{s:s}", "do", "chats"), NULL), "unacknowledged.0");
+    assert_string_equal(text_at(waiting, "text"), "arrest");
+    rig_ask(bob, json_pack("{s:s, s:s}", "do", "acknowledge", "id", id), NULL);
+    rig_run(rig);
+    assert_true(cluster.opened);
+}
+
+static void test_a_closing_survives_a_restart_and_waits_for_its_message(void **state)
+{
+    (void)state;
+    write_to(ann, "bob", "stat", "arrest");
+    assert_true(json_is_true(at(last(ann), "closable")));
+    rig_down(ann);
+    act(ann, "close");
+    rig_kill(ann);
+    rig_down(ann);
+    assert_string_equal(text_at(last(ann), "closing.unsent"), "queued");
+    assert_null(at(last(ann), "closable"));
+    rig_up(ann);
+    rig_run(rig);
+    assert_string_equal(cluster.closed, "bob ");
+    assert_string_equal(text_at(last(ann), "closed.by"), "sender");
+    assert_string_equal(text_at(last(ann), "text"), "arrest");
+
+    rig_down(ann);
+    write_to(ann, "%cardio", "stat", "not sent yet");
+    act(ann, "close");
+    rig_up(ann);
+    rig_run(rig);
+    assert_string_equal(cluster.closed, "bob %cardio ");
+    assert_int_equal(cluster.accepted_at_close, 2);
+
+    rig->epoch = rig->now_ms / 1000; /* A restore may have reopened both. */
+    cluster.closed[0] = '\0';
+    rig_down(ann);
+    rig_up(ann);
+    rig_run(rig);
+    assert_non_null(strstr(cluster.closed, "bob"));
+}
+
+static void test_a_closing_names_every_resend(void **state)
+{
+    (void)state;
+    write_to(ann, "#" RIG_TEAM, "stat", "arrest");
+    tell("wp/v1/notices/resend/bob", NULL, NULL);
+    act(ann, "close");
+    assert_string_equal(cluster.closed, "#" RIG_TEAM " bob ");
+}
+
+static void test_only_an_own_stat_can_be_closed_and_an_old_cluster_says_so(void **state)
+{
+    (void)state;
+    int error;
+    write_to(ann, "bob", "urgent", "see bed 4");
+    rig_ask(ann, json_pack("{s:s, s:s}", "do", "close", "id", text_at(last(ann), "id")), &error);
+    assert_int_equal(error, WP_E_INVALID);
+    write_to(ann, "bob", "stat", "arrest");
+    rig_ask(bob, json_pack("{s:s, s:s}", "do", "close", "id", text_at(last(bob), "id")), &error);
+    assert_int_equal(error, WP_E_NOT_FOUND);
+    tell("wp/v1/notices/overdue/bob", NULL, NULL);
+    static const int errors[] = {WP_E_NOT_FOUND, WP_E_FEATURE_LEVEL};
+    for (size_t i = 0; i < 2; i++) {
+        cluster.close_error = errors[i];
+        act(ann, "close");
+        assert_string_equal(text_at(last(ann), "closing.unsent"), "unavailable");
+        assert_null(at(last(ann), "closed"));
+        assert_int_equal(overdue_count(ann), 1);
+    }
+}
+
+static void test_a_stat_to_a_leaver_leaves_with_its_held_parts(void **state)
+{
+    (void)state;
+    struct rig_device *laptop = rig_add(rig, "ann", "laptop");
+    rig_remove(bob);
+    write_to(ann, "bob", "stat", "arrest");
+    assert_string_equal(text_at(last(ann), "error"), "unknown-recipient");
+    assert_string_equal(text_at(last(ann), "planned.0.person"), "cat");
+    assert_string_equal(text_at(last(laptop), "state"), "refused");
+    assert_null(at(last(ann), "closable"));
+    assert_int_equal(wp_uuid_parse(wp_text_slice(text_at(last(ann), "id")), cluster.id), WP_OK);
+    tell("wp/v1/notices/covered/cat", NULL, NULL);
+    assert_string_equal(text_at(last(ann), "state"), "refused");
+    assert_string_equal(text_at(last(ann), "overdue.told.0.chat"), "@cat");
+    assert_true(json_is_true(at(last(ann), "closable")));
+}
+
+static void test_a_delayed_message_is_listed_until_it_is_delivered(void **state)
+{
+    (void)state;
+    rig_down(bob);
+    write_to(ann, "bob", "urgent", "see bed 4");
+    tell("wp/v1/notices/delayed/bob", NULL, NULL);
+    assert_non_null(at(rig_ask(ann, json_pack("{s:s}", "do", "chats"), NULL), "delayed.0.delayed"));
+    rig_up(bob);
+    rig_run(rig);
+    assert_null(at(last(ann), "delayed"));
+    assert_null(at(rig_ask(ann, json_pack("{s:s}", "do", "chats"), NULL), "delayed"));
+}
+
+static void test_a_page_that_reached_nobody_says_whom_it_was_for(void **state)
+{
+    (void)state;
+    cluster.notice = "unreached";
+    write_to(ann, "%cardio", "routine", "K 6.9");
+    release(cat, 1, "overdue");
+    assert_string_equal(text_at(last(cat), "text"), "K 6.9");
+    assert_string_equal(text_at(last(cat), "addressed.chat"), "%cardio");
+    assert_true(json_is_true(at(last(cat), "unreached")));
+    release(bob, -1, "overdue");
+    assert_string_equal(text_at(last(bob), "service.kind"), "unreached");
+    assert_string_equal(text_at(last(bob), "service.sender.chat"), "@ann");
+    assert_string_equal(text_at(last(bob), "service.to.chat"), "%cardio");
+    cluster.notice = "flood";
+    release(bob, -1, "overdue");
+    assert_string_equal(text_at(last(bob), "service.kind"), "flood");
 }
 
 static void test_a_part_opens_only_for_its_device_message_and_addressee(void **state)
@@ -727,6 +871,13 @@ int main(void)
         TEST(test_a_cover_reads_and_acknowledges_while_the_sender_is_away),
         TEST(test_an_acknowledgement_of_a_notice_says_so),
         TEST(test_a_stat_is_closed_after_only_its_notice_was_acknowledged),
+        TEST(test_the_text_follows_an_acknowledged_notice_and_asks_again),
+        TEST(test_a_closing_survives_a_restart_and_waits_for_its_message),
+        TEST(test_a_closing_names_every_resend),
+        TEST(test_only_an_own_stat_can_be_closed_and_an_old_cluster_says_so),
+        TEST(test_a_stat_to_a_leaver_leaves_with_its_held_parts),
+        TEST(test_a_delayed_message_is_listed_until_it_is_delivered),
+        TEST(test_a_page_that_reached_nobody_says_whom_it_was_for),
         TEST(test_a_part_opens_only_for_its_device_message_and_addressee),
         TEST(test_a_holder_who_cannot_open_it_gets_it_again),
         TEST(test_a_holder_without_a_part_gets_a_resend),

@@ -1318,6 +1318,23 @@ static void the_sender_sees_a_decline_and_a_close(void **state)
     assert_true(shows(24, 90, "! no device of bob is connected or can be woken; if it is urgent, call\n"));
 }
 
+static void closing_names_the_stat_and_needs_a_second_key(void **state)
+{
+    (void)state;
+    has(message(1, "bob", "bed 2", 9, "{\"closed\": {\"time\": 1, \"by\": \"sender\"}}"));
+    has(message(2, "alice", "bed 3", 8, "{\"lane\": \"stat\", \"closable\": true}"));
+    has(message(3, "alice", "bed 5", 7, "{\"lane\": \"urgent\", \"delayed\": {\"dismissed\": false}}"));
+    begin("@bob");
+    assert_true(shows(24, 90, "closed by its sender; it needs no answer\n"));
+    assert_true(shows(24, 90, "Not delivered to bob yet: call instead.\n"));
+    assert_true(shows(24, 90, "Ctrl-T close STAT  Enter send"));
+    assert_false(answers(0, WP_KEY_CLOSE, "close", 2));
+    assert_false(answers(0, WP_KEY_ESCAPE, "close", 2));
+    assert_false(answers(0, WP_KEY_CLOSE, "close", 2));
+    assert_true(shows(24, 90, "Ctrl-Y stop escalating \"bed 3\" to bob  Esc cancel"));
+    assert_true(answers(0, WP_KEY_AGREE, "close", 2));
+}
+
 static void a_recalled_message_is_a_marker_with_its_outcomes(void **state)
 {
     (void)state;
@@ -1458,6 +1475,7 @@ int main(void)
         TEST(a_reply_acknowledges_the_stat_messages_of_one_sender),
         TEST(busy_declines_and_a_later_reply_does_not_acknowledge),
         TEST(the_sender_sees_a_decline_and_a_close),
+        TEST(closing_names_the_stat_and_needs_a_second_key),
         TEST(a_recalled_message_is_a_marker_with_its_outcomes),
         TEST(a_reply_to_a_team_names_the_pagers_that_were_shown),
         TEST(a_reply_that_answers_a_stat_goes_to_no_other_pager),
