@@ -55,8 +55,13 @@ static int tear_down(void **state)
 static void handle(struct wp_page_event event)
 {
     static const struct wp_page_view view = {.user = user_without_device, .role = role_of_load_test};
-    const struct wp_page_world world = {
-        .now_ms = 1000, .shard = 1, .shard_count = 1, .last_resort = "desk", .names = &names, .view = &view};
+    const struct wp_page_world world = {.now_ms = 1000,
+        .shard = 1,
+        .shard_count = 1,
+        .urgent_deadline_s = 600,
+        .last_resort = "desk",
+        .names = &names,
+        .view = &view};
     effects.count = 0;
     assert_int_equal(wp_page_handle(&page, &world, &event, &effects), WP_OK);
 }
@@ -74,6 +79,19 @@ static void a_resend_may_follow_a_chain_that_ended_without_an_outcome(void **sta
 
     handle((struct wp_page_event){WP_ON_RESEND_ACCEPTED, .party.person = "bob"});
     assert_int_equal(effects.count, 0);
+}
+
+/* Until then, passing it on or returning it could give its sender a second final receipt. */
+static void the_deadline_of_a_roles_urgent_message_waits_for_the_holders_shard(void **state)
+{
+    (void)state;
+    page_begin("%cardio", WP__LANE__URGENT);
+    page.head.rules = &wp_page_rules_level_4;
+    handle((struct wp_page_event){WP_ON_ACCEPTED, .accepted = {NULL, 1000}});
+    assert_int_equal(wp_page_due_ms(&page), UINT64_MAX);
+
+    handle((struct wp_page_event){WP_ON_STEP, .step = {WP_STEP_REPORT, .report = {2, WP_CAN_ANSWER}}});
+    assert_int_equal(wp_page_due_ms(&page), 601000);
 }
 
 /* Returns false if the page's home would ignore this step from another shard. */
@@ -108,6 +126,8 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_teardown(a_resend_may_follow_a_chain_that_ended_without_an_outcome, tear_down),
+        cmocka_unit_test_teardown(
+            the_deadline_of_a_roles_urgent_message_waits_for_the_holders_shard, tear_down),
         cmocka_unit_test_teardown(a_malformed_signal_puts_only_a_username_into_a_receipt, tear_down),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
