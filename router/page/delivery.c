@@ -153,6 +153,11 @@ int wp_page_on_lost(struct wp_page_run *run, const struct wp_page_event *event)
         step.kind = WP_STEP_REFUSED;
         step.refusal.error = event->lost.error;
     }
+    const struct wp_party_contact *copy =
+        wp_party_contact_find(&run->page->parties, event->lost.person, WP_CONTACT_RECIPIENT);
+    if (copy && wp_page_awaits_delivery(run->page)) { /* A role's step has its copy in a later round. */
+        step.round = copy->round;
+    }
     WP_TRY(wp_page_record(run, step));
     return wp_page_review_later(run, event->lost.person);
 }

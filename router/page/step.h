@@ -13,7 +13,7 @@ enum wp_page_step_kind {
     WP_STEP_REJECTED,    /* The submit was refused with `refusal`. It has no name. */
     WP_STEP_ACCEPTED,    /* They are a recipient in `round`. */
     WP_STEP_REFUSED,     /* With `refusal`. Only a role's message has it in another `round` than 0. */
-    WP_STEP_EXPIRED,     /* Before any device had it. */
+    WP_STEP_EXPIRED,     /* Before any device had it; `round` likewise. */
     WP_STEP_PUSHED,      /* A wake-up was sent to `device`. */
     WP_STEP_RELEASED,    /* The held key part for `device` is queued. */
     WP_STEP_DELIVERED,   /* To `device`. */

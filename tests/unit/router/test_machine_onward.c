@@ -325,6 +325,29 @@ static void an_expired_page_and_one_for_a_replaced_phone_go_onward_with_their_te
     assert_string_equal(after(0), "REFUSED cem, COVERED sue");
 }
 
+static void a_page_that_expires_at_a_roles_step_goes_onward(void **state)
+{
+    (void)state;
+    Wp__RoleEntry step = WP__ROLE_ENTRY__INIT, *steps = &step;
+    Wp__CommandRole command = WP__COMMAND_ROLE__INIT;
+    command.role = wp_lend_text("cardio");
+    command.action = WP__COMMAND_ROLE__ACTION__ADD;
+    assert_int_equal(apply(WP_COMMAND_ROLE, &command.base), WP_OK);
+    step.address = wp_lend_text("bob");
+    command.action = WP__COMMAND_ROLE__ACTION__STEPS;
+    command.entries = &steps;
+    command.n_entries = 1;
+    assert_int_equal(apply(WP_COMMAND_ROLE, &command.base), WP_OK);
+
+    page.ttl_ms = MINUTE_MS;
+    assert_int_equal(send_to("%cardio"), WP_OK);
+    assert_string_equal(after(0), "ROUTED bob");
+    pass(MINUTE_MS);
+    fixture_expire_now(&f, 10);
+    assert_string_equal(after(0), "EXPIRED bob, COVERED sue");
+    assert_string_equal(got("sue"), "unreached with text");
+}
+
 static void a_team_goes_onward_only_if_no_member_has_a_phone(void **state)
 {
     (void)state;
@@ -541,6 +564,7 @@ int main(void)
         TEST(what_the_gateway_refused_never_goes_to_its_address),
         TEST(a_leavers_page_takes_the_whole_path_with_one_final_receipt),
         TEST(an_expired_page_and_one_for_a_replaced_phone_go_onward_with_their_text),
+        TEST(a_page_that_expires_at_a_roles_step_goes_onward),
         TEST(a_team_goes_onward_only_if_no_member_has_a_phone),
         TEST(an_urgent_page_that_no_device_takes_is_reported),
         TEST(a_persons_urgent_message_is_reported_only_to_that_person),
