@@ -8,12 +8,12 @@ wp_test_program(wardpost-sim SOURCES sim/*.c ${commit_source}
   LINK wp_bug wp_client wp_router wp_gateway wp_sim_store dep_raft dep_sodium dep_zmq dep_jansson)
 wp_wrap(wardpost-sim wp_log_submit wp_state_commit wp_shard_apply wp_meta_group_apply wp_store_shard_wipe wp_state_install_commit
   wp_group_lease_ms wp_lease_held wp_leases_granted wp_shard_send wp_replica_start wp_replica_finish wp_stat_accepted wp_machine_ended
-  wp_machine_outbox_add wp_stat_delivered wp_session_input)
+  wp_machine_outbox_add wp_mailbox_append wp_session_input)
 wp_wrap(wardpost-sim wp_store_lag wp_throttle_rates wp_submits_throttle wp_submits_next)
 wp_wrap(wardpost-sim wp_reactor_pump_writable wp_dispatch_refused wp_link_send)
 wp_wrap(wardpost-sim wp_stat_hold wp_trace_store wp_notice_queue wp_roles_hand_over wp_stat_team_changed)
 wp_wrap(wardpost-sim wp_machine_apply)
-wp_wrap(wardpost-sim wp_mailbox_queue)
+wp_wrap(wardpost-sim wp_mailbox_queue wp_stat_pass_on wp_machine_ended_close)
 wp_wrap(wardpost-sim wp_state_put wp_state_insert wp_state_delete wp_state_delete_run wp_state_delete_range wp_state_install_add)
 if(WP_BUG_TESTS)
   target_link_libraries(wardpost-sim PRIVATE wp_cluster_bugs wp_meta_bugs wp_machine_bugs wp_dispatch_bugs wp_router_bugs wp_gateway_bugs
@@ -45,6 +45,10 @@ wp_test(test_sim_roles COMMAND wardpost-sim --faults 525311 --seed 1 --count ${r
 foreach(bug ROLE_STEP_EARLY ROLE_STEP_REPEATED PART_GOES_TO_NEW_DEVICE LATER_PARTS_RELEASED STEPS_OUTLAST_ANSWER
     PARTS_OUTLIVE_PAGE HAND_OVER_STOPS_DEADLINE VACANT_DURING_HAND_OVER OVERDUE_NOT_HANDED_OVER ROLE_NOTICES_IN_TWO_LANES)
   wp_bug_test(test_sim_bug_${bug} ${bug} COMMAND wardpost-sim --faults 525311 --seed 1 --count 100)
+endforeach()
+# The rules of feature level 4, in a ward that has time to work.
+foreach(bug FALLBACK_SKIPPED STORED_COUNTS_AS_SHOWN)
+  wp_bug_test(test_sim_bug_${bug} ${bug} COMMAND wardpost-sim --level 4 --faults 512 --seconds 20 --seed 1 --count 60)
 endforeach()
 # The same with a hospital system that repeats its pages.
 wp_test(test_sim_repeats COMMAND wardpost-sim --faults 263167 --seed 1 --count ${narrow_seeds} TIMEOUT 600)

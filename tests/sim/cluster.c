@@ -112,7 +112,10 @@ static struct wp_roster *roster_form(struct sim_router *router, uint32_t *ret_se
     }
     wp_policy_put(roster, WP_POLICY_INTEGRATIONS_TO_TEAMS, sim_cluster.plain_to_teams ? "plain" : "sealed");
     wp_policy_put(roster, WP_POLICY_STAT_DEADLINE_S, SIM_STAT_DEADLINE_S);
-    wp_policy_put(roster, WP_POLICY_DEFAULT_COVER, SIM_WARD_DESK); /* Without a ward, its shard refuses. */
+    wp_policy_put(roster, WP_POLICY_URGENT_DEADLINE_S, SIM_URGENT_DEADLINE_S);
+    if (sim_cluster.has_last_resort) { /* Without a ward, its shard refuses. */
+        wp_policy_put(roster, WP_POLICY_DEFAULT_COVER, SIM_WARD_DESK);
+    }
     return roster;
 }
 
@@ -432,6 +435,7 @@ void sim_cluster_create(uint32_t routers, uint32_t gateways)
     sim_cluster.founder_count = routers;
     sim_cluster.gateway_count = gateways;
     sim_cluster.mailbox_messages_max = sim_chance(200) ? 60 : SIM_MAILBOX_ROOMY;
+    sim_cluster.has_last_resort = true;
     sim_cluster.plain_to_teams = sim_chance(500);
     sim_cluster.delivery_timeout_ms = sim_chance(200) ? 1500 : 30000;
     sim_random_bytes(sim_cluster.hash_key, sizeof sim_cluster.hash_key);

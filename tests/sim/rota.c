@@ -21,6 +21,8 @@
 #define ROLES 2U
 #define TARGETS 4U /* The roles, then the ward's teams. */
 #define MESSAGES_MAX 1024U
+#define ONWARD_MAX 4U /* A choice, the fallback, the last resort, and the fallback in its place. */
+#define URGENT_DEADLINE_MS 2000U
 #define SHIFTS 4U
 #define LONG_SHIFT_MS 3600000U
 
@@ -30,12 +32,15 @@ struct sent {
     struct {
         char address[WP_ADDRESS_SIZE];
         uint64_t delay_ms;
-    } steps[WP_ROLE_STEPS_MAX + 1]; /* The last resort follows the role's own. */
+        bool is_optional;
+    } steps[WP_ROLE_STEPS_MAX + ONWARD_MAX];
     uint64_t accepted_us, accepted_ms, round_ms, created_ms;
     uint64_t since_ms, delays_ms; /* When a page that it replaces began (0: none), and the delays so far. */
     uint32_t reached, targets;    /* Users and TARGETS whose turn has come. */
     uint32_t given, declined;
     bool stat, expires, vacant, routed;
+    bool awaits_delivery; /* Below STAT, it goes on until a device has it, and I45 checks who is shown it. */
+    bool is_urgent;
 };
 
 static char targets[TARGETS][16] = {"%cardio", "%consultant", "#ward-0", "#ward-1"};
@@ -241,13 +246,44 @@ void sim_rota_look(const struct wp_machine *machine)
     }
 }
 
+static void step_add(struct sent *sent, const char *address, uint32_t delay_s, bool is_optional)
+{
+    snprintf(sent->steps[sent->step_count].address, WP_ADDRESS_SIZE, "%s", address);
+    sent->steps[sent->step_count].delay_ms = UINT64_C(1000) * delay_s;
+    sent->steps[sent->step_count++].is_optional = is_optional;
+}
+
+/* I18 and I45 say which of the steps after the role's own are needed. */
+static void steps_expect(const struct wp_machine *machine, struct sent *sent, const Wp__Header *header)
+{
+    const Wp__RecordRole *role = wp_machine_role(machine, header->recipient)->role;
+    uint32_t deadline_s = machine->limits.stat_deadline_s;
+    for (size_t i = 0; i < role->n_steps; i++) {
+        const Wp__RoleEntry *step = role->steps[i];
+        step_add(sent, step->address, step->delay_s ? step->delay_s : deadline_s, false);
+    }
+    bool has_fallback = machine->level >= 4 && !header->skips_fallback;
+    if (header->n_onward > 0) {
+        step_add(sent, header->onward[0]->address, deadline_s, true);
+    }
+    if (has_fallback) {
+        step_add(sent, sim_ward_fallback(), deadline_s, true);
+    }
+    if (sim_cluster.has_last_resort) {
+        step_add(sent, SIM_WARD_DESK, deadline_s, false);
+    }
+    if (has_fallback) {
+        step_add(sent, sim_ward_fallback(), deadline_s, true);
+    }
+}
+
 typedef int hold_fn(struct wp_machine *, const Wp__Header *, struct wp_slice, struct wp_slice);
 hold_fn __real_wp_stat_hold, __wrap_wp_stat_hold;
 int __wrap_wp_stat_hold(
     struct wp_machine *machine, const Wp__Header *header, struct wp_slice envelope, struct wp_slice parts)
 {
     if (header->to_role && sim_effective() && !sent_find(header->message_id.data) &&
-        rota.count < MESSAGES_MAX) {
+        wp_machine_role(machine, header->recipient) && rota.count < MESSAGES_MAX) {
         const Wp__RecordRole *role = wp_machine_role(machine, header->recipient)->role;
         struct sent *sent = &rota.messages[rota.count++];
         memcpy(sent->id, header->message_id.data, WP_UUID_SIZE);
@@ -258,13 +294,9 @@ int __wrap_wp_stat_hold(
         sent->accepted_us = sim_now_us();
         sent->accepted_ms = sent->round_ms = machine->time_ms;
         sent->created_ms = role->created_ms;
-        sent->step_count = (uint32_t)role->n_steps + 1;
-        for (uint32_t i = 0; i < sent->step_count; i++) {
-            const Wp__RoleEntry *step = i < role->n_steps ? role->steps[i] : NULL;
-            snprintf(sent->steps[i].address, WP_ADDRESS_SIZE, "%s", step ? step->address : SIM_WARD_DESK);
-            sent->steps[i].delay_ms =
-                UINT64_C(1000) * (step && step->delay_s ? step->delay_s : machine->limits.stat_deadline_s);
-        }
+        sent->is_urgent = machine->level >= 4 && header->lane == WP__LANE__URGENT;
+        sent->awaits_delivery = machine->level >= 4 && !sent->stat && header->sealing == WP__SEALING__GATEWAY;
+        steps_expect(machine, sent, header);
     }
     return __real_wp_stat_hold(machine, header, envelope, parts);
 }
@@ -279,6 +311,10 @@ static bool is_able(const struct sent *sent, int place)
 static void step_check(const struct wp_machine *machine, struct sent *sent, const char *address)
 {
     ptrdiff_t number = sent - rota.messages;
+    while (sent->fired < sent->step_count && sent->steps[sent->fired].is_optional &&
+           strcmp(address, sent->steps[sent->fired].address) != 0) {
+        sent->fired++;
+    }
     if (sent->fired == sent->step_count || strcmp(address, sent->steps[sent->fired].address) != 0) {
         sim_breach("I40", "step %u of message %td goes to %s, whose turn it is not", sent->fired + 1, number,
             address);
@@ -287,7 +323,10 @@ static void step_check(const struct wp_machine *machine, struct sent *sent, cons
     sent->delays_ms += sent->steps[sent->fired].delay_ms;
     bool due = machine->time_ms >= sent->round_ms + sent->steps[sent->fired].delay_ms ||
                (sent->since_ms && machine->time_ms >= sent->since_ms + sent->delays_ms);
-    if (!sent->vacant && !(sent->stat && due)) {
+    if (!sent->stat) {
+        due = sent->is_urgent && machine->time_ms >= sent->round_ms + URGENT_DEADLINE_MS;
+    }
+    if (!sent->vacant && !due) {
         sim_breach("I40", "step %u of message %td fires early", sent->fired + 1, number);
     } else if (sim_stat_answered(sent->id)) {
         sim_breach("I42", "step %u of message %td fires after its acknowledgement", sent->fired + 1, number);
@@ -328,7 +367,7 @@ static void home_step_check(const struct wp_machine *machine, struct sent *sent,
         sent->routed = true;
     } else if (step->kind == WP_STEP_ROUTED || step->kind == WP_STEP_RETURNED) {
         sent->routed = true;
-        if ((step->kind == WP_STEP_ROUTED) != (sent->given != 0)) {
+        if (!sent->awaits_delivery && (step->kind == WP_STEP_ROUTED) != (sent->given != 0)) {
             sim_breach("I43", "the sender of message %td is told wrongly whether anybody got it", number);
         }
     }
@@ -380,7 +419,6 @@ int __wrap_wp_notice_queue(
         targets_look(machine);
         for (uint32_t i = 0; i < parts.count; i++) {
             part_check(machine, sent, &parts.items[i]);
-            sim_stat_released(notice->row.id, sim_ward_place(parts.items[i].user));
         }
     }
     if (sent) {

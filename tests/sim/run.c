@@ -26,6 +26,7 @@
 #include "tests/sim/stat.h"
 #include "tests/sim/teams.h"
 #include "tests/sim/throttle.h"
+#include "tests/sim/unreached.h"
 #include "tests/sim/uv.h"
 #include "tests/sim/ward.h"
 
@@ -61,7 +62,8 @@ static bool all_there(void)
     return sim_people_quiet() && sim_teams_quiet() && sim_operator_done() && sim_history_complete(&missing) &&
            !sim_cluster_lacks() && !sim_holder_unfinished() && !sim_replicas_unfinished() &&
            !sim_stat_unfinished() && sim_profiles_done() && sim_leaver_done() && !sim_history_unreceipted() &&
-           !sim_ward_unfinished() && !sim_recall_unfinished() && !sim_groups_unfinished();
+           !sim_stat_unanswered() && !sim_rota_unfinished() && !sim_ward_unfinished() &&
+           !sim_unreached_unfinished() && !sim_recall_unfinished() && !sim_groups_unfinished();
 }
 
 static bool ready(void)
@@ -94,11 +96,16 @@ static void unfinished(void)
         sim_breach(sim_cluster.epoch ? "I16" : "I3", "%s", sim_history_unreceipted());
     } else if (sim_stat_unfinished()) {
         sim_breach("I13", "%s", sim_stat_unfinished());
+    } else if (sim_stat_unanswered()) {
+        sim_breach("I18", "%s", sim_stat_unanswered());
+    } else if (sim_rota_unfinished()) {
+        sim_breach("I43", "%s", sim_rota_unfinished());
     } else if (sim_ward_unfinished() && sim_role_notices_untrue()) {
         sim_breach("I44", "%s", sim_role_notices_untrue());
     } else if (sim_ward_unfinished()) {
-        const char *invariant = sim_rota_unfinished() ? "I43" : sim_stat_stranded() ? "I19" : "I18";
-        sim_breach(invariant, "%s", sim_ward_unfinished());
+        sim_breach("I19", "%s", sim_ward_unfinished());
+    } else if (sim_unreached_unfinished()) {
+        sim_breach("I45", "%s", sim_unreached_unfinished());
     } else if (sim_recall_unfinished()) {
         sim_breach("I31", "%s", sim_recall_unfinished());
     } else if (sim_groups_unfinished()) {
@@ -200,6 +207,7 @@ void sim_run(const struct sim_options *options, struct sim_result *result)
     }
     sim_people_create(users);
     sim_stat_begin();
+    sim_unreached_begin();
     sim_role_notices_begin();
     sim_rota_begin(options->kinds & SIM_FAULT_ROLES && !disaster);
     bool groups = options->kinds & SIM_FAULT_GROUPS && !disaster && sim_cluster_supports(WP_COMMAND_GROUP);
@@ -240,6 +248,7 @@ void sim_run(const struct sim_options *options, struct sim_result *result)
     sim_history_free();
     sim_orders_free();
     sim_ward_free();
+    sim_stat_free();
     sim_groups_free();
     sim_uv_free();
     sim_world_fini();

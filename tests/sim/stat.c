@@ -1,18 +1,26 @@
-/* The checks see what enters the state machine and which notices leave it, never its traces. Every replica
- * applies each command, so a notice is identified by its place in the log. */
+/* The checks know what entered the state machine, what people were shown (screens.h) and did, and what
+ * senders and operators are told. Every replica applies each command, so a notice is identified by its place
+ * in the log.
+ *
+ * A page is judged by the rules of the lowest feature level that any shard had when it began. */
 #include "tests/sim/stat.h"
 
 #include <stdio.h>
+#include <stdlib.h>
+#include <sys/param.h>
 
+#include "base/assert.h"
 #include "base/error.h"
+#include "base/names.h"
+#include "router/state/paging/paging.h"
 #include "router/state/users.h"
 #include "tests/sim/cluster.h"
 #include "tests/sim/history.h"
-#include "tests/sim/orders.h"
+#include "tests/sim/people.h"
 #include "tests/sim/quiet.h"
 #include "tests/sim/recall.h"
 #include "tests/sim/salvage.h"
-#include "tests/sim/ward.h"
+#include "tests/sim/screens.h"
 #include "tests/sim/world.h"
 
 #define PAGES_MAX 2048U
@@ -23,34 +31,87 @@
 
 struct page {
     uint8_t id[WP_UUID_SIZE];
-    char sender[WP_ADDRESS_SIZE], person[WP_ADDRESS_SIZE];
-    char to[WP_ADDRESS_SIZE]; /* The user, team or role. */
-    bool has_deadline, by_recipient;
-    bool level_3;    /* A shard took it at feature level 3, */
-    bool guaranteed; /* and all were there, as was the last resort. */
-    bool to_team, of_ward, for_nurse, may_close;
-    bool declined, refused;
-    bool has_alert;   /* It may be replaced, and may inherit the wait of an earlier page. */
-    uint32_t readers; /* A bit for each place that was given its text. */
-    uint64_t accepted_index;
-    uint64_t ttl_ms;                 /* 0: it outlives the run. */
-    uint64_t phones[SIM_WARD_USERS]; /* A bit for the number of each device that has it or its notice. */
-    uint64_t accepted_ms;
-    uint64_t overdue_at, acknowledged_at; /* Places in the log; 0: not yet. Any other end counts too. */
+    char sender[WP_ADDRESS_SIZE], address[WP_ADDRESS_SIZE];
+    struct wp_address to;
+    uint32_t level;
+    bool level_3; /* Some shard took it at feature level 3 or above. */
+    bool is_stat; /* Below STAT, only a page that may replace another is watched. */
+    bool has_deadline, skips_fallback, of_ward;
+    bool has_copy, for_nurse;
+    uint8_t alert[WP_ALERT_SIZE];
+    uint64_t alert_order; /* 0: it has no alert key. */
+    bool is_superseded;   /* A later page with its key was accepted before it had an answer. */
+    uint64_t ttl_ms;      /* 0: it outlives the run. */
+    uint64_t accepted_index, accepted_ms, accepted_us;
+
+    /* What people did. Sets have a bit for each place in the ward. */
+    uint32_t takers;  /* They acknowledged it after reading its text. */
+    uint32_t passers; /* They declined it, or acknowledged only a notice. */
+    bool may_close, may_recall;
+    const struct sim_order *ending; /* The last request that must end it. */
+
+    /* What its sender was told. */
+    uint64_t overdue_at, ended_at; /* Places in the log; 0: not yet. */
+    bool is_answered;              /* It has ended in another way than by a replacement. */
+    bool by_recipient, refused;
+
+    /* The last entry after which operators found it among the overdue ones. */
+    uint32_t listed_shard;
+    uint64_t listed_index;
+
+    /* Outside the ward: the one answer that it may get. */
+    char person[WP_ADDRESS_SIZE];
     Wp__AcknowledgeAsk ask;
     Wp__CommandAcknowledge command;
     struct sim_order *order;
 };
 
 static struct page pages[PAGES_MAX];
+static struct wp_names pages_by_id;
 static uint32_t page_count, answer_count;
 
 /* Each shard after its newest entry. */
 static struct {
     uint64_t epoch, index;
-    uint32_t level, overdue, deadline_s;
+    uint32_t level, deadline_s;
+    uint32_t alarms, listed;          /* What the alarm counts, and how many the list of overdue pages has. */
     uint64_t unusable[MAILBOXES_MAX]; /* The last entry after which the mailbox had no usable device. */
 } shards[SIM_SHARDS + 1];
+
+static struct wp_slice page_key(const void *page)
+{
+    return wp_slice(((const struct page *)page)->id, WP_UUID_SIZE);
+}
+
+static struct page *page_find(const uint8_t *id)
+{
+    struct wp_slice key = wp_slice(id, WP_UUID_SIZE);
+    return wp_names_find(&pages_by_id, key, wp_names_hash(key));
+}
+
+/* What `cluster status` and `message list --state overdue` show. */
+static void alarms_look(const struct wp_machine *machine)
+{
+    shards[machine->shard].alarms = wp_machine_stat_totals(machine, machine->time_ms).overdue;
+    shards[machine->shard].listed = 0;
+    for (const struct wp_trace *trace = TAILQ_FIRST(&wp_machine_traces(machine)->active); trace;
+        trace = TAILQ_NEXT(trace, active)) {
+        if (!trace->page.is_home || !wp_page_overdue(trace->page.state)) {
+            continue;
+        }
+        shards[machine->shard].listed++;
+        struct page *page = page_find(trace->page.head.id);
+        if (page) {
+            page->listed_shard = machine->shard;
+            page->listed_index = machine->applied_index;
+        }
+    }
+}
+
+static bool is_listed(const struct page *page)
+{
+    return page->listed_index && page->listed_index == shards[page->listed_shard].index;
+}
 
 void sim_stat_look(const struct wp_machine *machine)
 {
@@ -65,7 +126,7 @@ void sim_stat_look(const struct wp_machine *machine)
     shards[machine->shard].index = machine->applied_index;
     shards[machine->shard].level = machine->level;
     shards[machine->shard].deadline_s = machine->limits.stat_deadline_s;
-    shards[machine->shard].overdue = wp_machine_stat_totals(machine, machine->time_ms).overdue;
+    alarms_look(machine);
     for (uint32_t i = 0; i < machine->mailbox_count && i < MAILBOXES_MAX; i++) {
         const struct wp_mailbox *mailbox = machine->mailboxes[i];
         bool usable = false;
@@ -79,35 +140,46 @@ void sim_stat_look(const struct wp_machine *machine)
     }
 }
 
-static bool all_upgraded(void)
+uint32_t sim_stat_level(void)
 {
-    bool upgraded = true;
+    uint32_t level = WP_FEATURE_LEVEL_MAX;
     for (uint32_t shard = 1; shard <= SIM_SHARDS; shard++) {
-        upgraded = upgraded && shards[shard].level >= 3;
+        level = MIN(level, shards[shard].level);
     }
-    return upgraded;
+    return level;
 }
 
 void sim_stat_begin(void)
 {
     memset(shards, 0, sizeof shards);
+    wp_names_init(&pages_by_id, page_key);
     page_count = answer_count = 0;
 }
 
-static struct page *page_find(const uint8_t *id)
+void sim_stat_free(void)
 {
-    for (uint32_t i = page_count; i-- > 0;) {
-        if (memcmp(pages[i].id, id, WP_UUID_SIZE) == 0) {
-            return &pages[i];
-        }
-    }
-    return NULL;
+    wp_names_fini(&pages_by_id);
+}
+
+/* Whether a device of this user of people.h has shown the page. */
+static bool is_shown_outside(const struct page *page, const char *person)
+{
+    static const char prefix[] = "user-";
+    const struct sim_message *message = sim_history_find(page->id);
+    return message && strncmp(person, prefix, strlen(prefix)) == 0 &&
+           message->surfaced & sim_people_devices(1U << strtoul(person + strlen(prefix), NULL, 10));
 }
 
 static void answer_pursue(void *context, uint64_t argument)
 {
-    struct sim_order *order = context;
-    if (!sim_order_pursue(order)) {
+    struct page *page = context;
+    if (!page->order && (page->level < 4 || is_shown_outside(page, page->person))) {
+        page->order = sim_order_create();
+        page->order->name = page->person;
+        page->order->command = WP_COMMAND_ACKNOWLEDGE;
+        page->order->message = &page->command.base;
+    }
+    if (!page->order || !sim_order_pursue(page->order)) {
         sim_after(50000, NULL, answer_pursue, context, argument);
     }
 }
@@ -124,12 +196,8 @@ static void answer_plan(struct page *page, struct wp_slice person)
     page->command.user = page->person;
     page->command.device = wp_lend_text("phone");
     page->command.message = &page->ask;
-    page->order = sim_order_create();
-    page->order->name = page->person;
-    page->order->command = WP_COMMAND_ACKNOWLEDGE;
-    page->order->message = &page->command.base;
     answer_count++;
-    sim_after(sim_random(UINT64_C(2000) * DEADLINE_MS), NULL, answer_pursue, page->order, 0);
+    sim_after(sim_random(UINT64_C(2000) * DEADLINE_MS), NULL, answer_pursue, page, 0);
 }
 
 /* The home's policy counts, and a new policy may reach the shard of a team's member first. */
@@ -140,143 +208,245 @@ static bool has_deadline(const struct wp_machine *machine, const Wp__Header *hea
     return (home == machine->shard ? machine->limits.stat_deadline_s : shards[home].deadline_s) > 0;
 }
 
-typedef int accepted_fn(struct wp_machine *, const Wp__Header *, uint64_t, struct wp_slice);
-accepted_fn __real_wp_stat_accepted, __wrap_wp_stat_accepted;
-int __wrap_wp_stat_accepted(
-    struct wp_machine *machine, const Wp__Header *header, uint64_t accepted_ms, struct wp_slice person)
+static bool has_same_key(const struct page *page, const struct page *other)
 {
-    /* A refused one is only escalated. */
-    bool refused = !person.size && !header->to_team && !header->team[0] && !header->to_role;
-    if (!refused && sim_current() && sim_effective() && !sim_router_outdated(sim_router_of(sim_current()))) {
-        sim_salvage_accepted(machine, header->message_id.data, person);
-        sim_quiet_accepted(machine, header);
-    } else if (!refused && !sim_current()) {
-        /* A recovery applies a survivor's whole log, including entries that no router had applied. */
-        sim_quiet_accepted(machine, header);
+    return page != other && page->alert_order && other->alert_order &&
+           memcmp(page->alert, other->alert, WP_ALERT_SIZE) == 0 && strcmp(page->sender, other->sender) == 0;
+}
+
+static void superseded_mark(struct page *page)
+{
+    for (struct page *other = pages; other < pages + page_count; other++) {
+        struct page *earlier = other->alert_order < page->alert_order ? other : page;
+        if (has_same_key(page, other) && !earlier->is_answered) {
+            earlier->is_superseded = true;
+        }
     }
+}
+
+static struct page *page_add(const struct wp_machine *machine, const Wp__Header *header, uint64_t accepted_ms)
+{
+    struct page *page = &pages[page_count++];
+    *page = (struct page){.level = MIN(sim_stat_level(), machine->level),
+        .is_stat = header->lane == WP__LANE__STAT,
+        .has_deadline = has_deadline(machine, header),
+        .skips_fallback = header->skips_fallback,
+        .of_ward = strcmp(header->sender, SIM_WARD_SENDER) == 0,
+        .ttl_ms = header->ttl_ms,
+        .accepted_index = machine->entry_index,
+        .accepted_ms = accepted_ms,
+        .accepted_us = sim_now_us()};
+    memcpy(page->id, header->message_id.data, WP_UUID_SIZE);
+    snprintf(page->sender, sizeof page->sender, "%s", header->sender);
+    if (header->team[0]) {
+        wp_address_format(WP_ADDRESS_TEAM, header->team, page->address);
+    } else if (header->to_team) {
+        wp_address_format(WP_ADDRESS_TEAM, header->recipient, page->address);
+    } else if (header->to_role) {
+        wp_address_format(WP_ADDRESS_ROLE, header->recipient, page->address);
+    } else {
+        wp_address_format(WP_ADDRESS_USER, header->recipient, page->address);
+    }
+    page->to = wp_address_parse(page->address);
+    if (header->alert.len == WP_ALERT_SIZE) {
+        memcpy(page->alert, header->alert.data, WP_ALERT_SIZE);
+        page->alert_order = header->alert_order;
+        superseded_mark(page);
+    }
+    char id[WP_UUID_TEXT_SIZE];
+    wp_uuid_format(page->id, id);
+    sim_trace("STAT %td is %s, from %s to %s in lane %d, key %02x%02x", page - pages, id, page->sender,
+        page->address, header->lane, page->alert[0], page->alert[1]);
+    int error = wp_names_insert(&pages_by_id, page, wp_names_hash(page_key(page)));
+    WP_ASSERT(!error);
+    return page;
+}
+
+/* Returns NULL if the page is not watched. */
+static struct page *page_watch(
+    const struct wp_machine *machine, const Wp__Header *header, uint64_t accepted_ms, struct wp_slice person)
+{
     /* A recovery may lose any step of an earlier STAT. */
     const struct sim_message *message = sim_history_find(header->message_id.data);
     bool at_risk = sim_cluster.disaster && (sim_cluster.epoch == 0 || (message && message->before_recovery));
-    bool watched = !at_risk && sim_effective() && header->lane == WP__LANE__STAT && machine->level >= 2 &&
-                   strcmp(header->sender, header->recipient) != 0 && !sim_recall_sends(header->sender);
+    bool watched = !at_risk && sim_effective() && (header->lane == WP__LANE__STAT || header->alert.len > 0) &&
+                   machine->level >= 2 && strcmp(header->sender, header->recipient) != 0 &&
+                   !sim_recall_sends(header->sender);
     struct page *page = watched ? page_find(header->message_id.data) : NULL;
     if (watched && !page && page_count < PAGES_MAX) {
-        page = &pages[page_count++];
-        *page = (struct page){.accepted_ms = accepted_ms, .has_deadline = has_deadline(machine, header)};
-        memcpy(page->id, header->message_id.data, WP_UUID_SIZE);
-        snprintf(page->sender, sizeof page->sender, "%s", header->sender);
-        snprintf(page->to, sizeof page->to, "%s", header->team[0] ? header->team : header->recipient);
-        page->to_team = header->to_team || header->team[0] || header->to_role;
-        page->of_ward = strcmp(header->sender, SIM_WARD_SENDER) == 0;
-        page->guaranteed = page->has_deadline && all_upgraded() && sim_ward_ready();
-        page->ttl_ms = header->ttl_ms;
-        page->has_alert = header->alert.len > 0;
-        page->accepted_index = machine->entry_index;
+        page = page_add(machine, header, accepted_ms);
     }
     if (page) {
         const struct wp_mailbox *mailbox = wp_machine_user(machine, person);
         page->level_3 = page->level_3 || machine->level >= 3;
-        page->refused = page->refused || refused; /* Its sender is told at once, and gets no receipt. */
+        page->has_copy = page->has_copy || person.size;
         page->for_nurse = page->for_nurse || (page->of_ward && mailbox && mailbox->kind == WP_USER_PERSON);
     }
     if (page && accepted_ms < page->accepted_ms) {
         page->accepted_ms = accepted_ms;
     }
-    if (page && !page->of_ward && person.size && !page->order && (page - pages) % 3 == 0 &&
-        answer_count < ANSWERS_MAX) {
+    if (page && !page->of_ward && page->is_stat && person.size && !page->person[0] &&
+        (page - pages) % 3 == 0 && answer_count < ANSWERS_MAX) {
         answer_plan(page, person);
     }
+    return page;
+}
+
+/* Its sender is refused at once, and gets no receipt. */
+typedef int pass_on_fn(struct wp_machine *, const Wp__Header *, int, struct wp_slice, struct wp_slice);
+pass_on_fn __real_wp_stat_pass_on, __wrap_wp_stat_pass_on;
+int __wrap_wp_stat_pass_on(struct wp_machine *machine, const Wp__Header *header, int refusal,
+    struct wp_slice envelope, struct wp_slice parts)
+{
+    struct page *page = page_watch(machine, header, machine->time_ms, wp_text_slice(""));
+    if (page) {
+        page->refused = true;
+    }
+    return __real_wp_stat_pass_on(machine, header, refusal, envelope, parts);
+}
+
+typedef int accepted_fn(struct wp_machine *, const Wp__Header *, uint64_t, struct wp_slice);
+accepted_fn __real_wp_stat_accepted, __wrap_wp_stat_accepted;
+int __wrap_wp_stat_accepted(
+    struct wp_machine *machine, const Wp__Header *header, uint64_t accepted_ms, struct wp_slice person)
+{
+    if (sim_current() && sim_effective() && !sim_router_outdated(sim_router_of(sim_current()))) {
+        sim_salvage_accepted(machine, header->message_id.data, person);
+        sim_quiet_accepted(machine, header);
+    } else if (!sim_current()) {
+        /* A recovery applies a survivor's whole log, including entries that no router had applied. */
+        sim_quiet_accepted(machine, header);
+    }
+    page_watch(machine, header, accepted_ms, person);
     return __real_wp_stat_accepted(machine, header, accepted_ms, person);
-}
-
-typedef int delivered_fn(struct wp_machine *, const struct wp_mailbox *, const struct wp_device *, uint32_t,
-    const struct wp_row *);
-delivered_fn __real_wp_stat_delivered, __wrap_wp_stat_delivered;
-int __wrap_wp_stat_delivered(struct wp_machine *machine, const struct wp_mailbox *mailbox,
-    const struct wp_device *device, uint32_t lane, const struct wp_row *row)
-{
-    int place = sim_effective() ? sim_ward_place(wp_mailbox_key(mailbox)) : -1;
-    /* A row that was refused for this person only says that a message is lost. */
-    struct page *page =
-        place >= 0 && row->receipt_state != WP__RECEIPT_STATE__REFUSED ? page_find(row->id) : NULL;
-    if (page) {
-        page->phones[place] |= UINT64_C(1) << device->number % 64;
-        page->readers |= (uint32_t)!row->receipt_state << place;
-    }
-    return __real_wp_stat_delivered(machine, mailbox, device, lane, row);
-}
-
-void sim_stat_released(const uint8_t *id, int place)
-{
-    struct page *page = place >= 0 ? page_find(id) : NULL;
-    if (page) {
-        page->readers |= 1U << place;
-    }
 }
 
 /* Whether the STAT may have had nobody who could answer it. `machine` is its home. */
 static bool may_be_vacant(const struct wp_machine *machine, const struct page *page)
 {
-    const struct wp_mailbox *mailbox = wp_machine_user(machine, wp_text_slice(page->to));
+    if (!page->level_3) {
+        return false;
+    }
+    if (page->to.kind == WP_ADDRESS_ROLE) {
+        return true; /* I40 checks it, and knows the holder. */
+    }
+    if (page->to.kind == WP_ADDRESS_TEAM) { /* Its copies get 2 seconds, which is longer than the deadline. */
+        return page->level < 4 || !page->has_copy;
+    }
+    const struct wp_mailbox *mailbox = wp_machine_user(machine, wp_text_slice(page->to.name));
+    int place = sim_ward_place(wp_text_slice(page->to.name));
     bool expired = page->ttl_ms && machine->time_ms >= page->accepted_ms + page->ttl_ms;
-    return page->level_3 && (page->to_team || page->declined || page->refused || expired || !mailbox ||
-                                mailbox->number > MAILBOXES_MAX ||
-                                shards[machine->shard].unusable[mailbox->number - 1] >= page->accepted_index);
+    return (place >= 0 && page->passers >> place & 1) || page->refused || expired || !mailbox ||
+           mailbox->number > MAILBOXES_MAX ||
+           shards[machine->shard].unusable[mailbox->number - 1] >= page->accepted_index;
 }
 
-static void end_check(const struct page *page, struct wp_slice person, Wp__ReceiptState state)
+/* Whether it may continue an earlier page that nobody had answered, and whose time is up. */
+static bool may_inherit(const struct wp_machine *machine, const struct page *page)
 {
-    int place = sim_ward_place(person);
-    if (state == WP__RECEIPT_STATE__CLOSED || state == WP__RECEIPT_STATE__CLOSED_TEAM ||
-        state == WP__RECEIPT_STATE__CLOSED_ROLE) {
-        if (!page->may_close) {
-            sim_breach("I18", "STAT %td is closed, and no operator has asked", page - pages);
-        }
-    } else if (place < 0 || !page->phones[place]) {
-        sim_breach("I18", "STAT %td counts as answered by somebody who never got it", page - pages);
-    } else if (!(page->readers >> place & 1)) {
-        sim_breach("I18", "STAT %td is ended by somebody who got only a notice", page - pages);
-    } else if (state == WP__RECEIPT_STATE__ACKNOWLEDGED_DELIVERY && place != SIM_WARD_LEGACY &&
-               page->for_nurse) {
-        sim_breach("I18", "delivery to %.*s settles STAT %td, which is for people", (int)person.size,
-            (const char *)person.data, page - pages);
+    if (page->alert_order && page->level < 4) {
+        return true;
     }
+    for (const struct page *earlier = pages; earlier < pages + page_count; earlier++) {
+        if (has_same_key(page, earlier) && earlier->alert_order < page->alert_order &&
+            earlier->is_superseded &&
+            (earlier->overdue_at || machine->time_ms >= earlier->accepted_ms + DEADLINE_MS)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void overdue_check(const struct wp_machine *machine, struct page *page, uint64_t at)
+{
+    if (machine->time_ms < page->accepted_ms + DEADLINE_MS && !may_be_vacant(machine, page) &&
+        !may_inherit(machine, page)) {
+        sim_breach("I14", "the deadline of STAT %td fires early", page - pages);
+    } else if (page->overdue_at && page->overdue_at != at) {
+        sim_breach("I13", "the deadline of STAT %td fires twice", page - pages);
+    } else if (page->ended_at && page->ended_at < at) {
+        sim_breach("I13", "the deadline of STAT %td fires after its acknowledgement", page - pages);
+    }
+    page->overdue_at = at;
+}
+
+/* The sender is told that the person has acknowledged it, or that a delivery to them counts. */
+static void answer_check(const struct page *page, const char *person, bool by_delivery)
+{
+    const struct sim_sight *sight = sim_screens_sight(page->id);
+    int place = sim_ward_place(wp_text_slice(person));
+    if (place < 0 || !sight->phones[place]) {
+        sim_breach("I18", "STAT %td counts as answered by somebody who never got it", page - pages);
+    } else if (!(sight->holders >> place & 1)) {
+        sim_breach("I18", "STAT %td is ended by somebody who got only a notice", page - pages);
+    } else if (by_delivery && place != SIM_WARD_LEGACY && page->for_nurse) {
+        sim_breach("I18", "delivery to %s settles STAT %td, which is for people", person, page - pages);
+    } else if (!by_delivery && page->level >= 4 && !(page->takers >> place & 1)) {
+        sim_breach(
+            "I18", "STAT %td is ended by %s, who has not read and acknowledged it", page - pages, person);
+    }
+}
+
+static void outside_answer_check(const struct page *page, const char *person, bool by_delivery)
+{
+    if (sim_history_find(page->id) && !is_shown_outside(page, person)) {
+        sim_breach("I18", "STAT %td counts as answered by %s, who was never shown it", page - pages, person);
+    } else if (!by_delivery && !(page->order && strcmp(page->person, person) == 0)) {
+        sim_breach("I18", "STAT %td is ended by %s, who has not acknowledged it", page - pages, person);
+    }
+}
+
+/* Returns whether the receipt says that the page has ended. */
+static bool end_check(const struct page *page, struct wp_slice name, Wp__ReceiptState state)
+{
+    char person[WP_ADDRESS_SIZE];
+    snprintf(person, sizeof person, "%.*s", (int)name.size, (const char *)name.data);
+    bool is_asked = true;
+    switch (state) {
+    case WP__RECEIPT_STATE__ACKNOWLEDGED:
+    case WP__RECEIPT_STATE__ACKNOWLEDGED_COVER:
+    case WP__RECEIPT_STATE__ACKNOWLEDGED_DELIVERY:
+        if (page->of_ward && page->level >= 3) {
+            answer_check(page, person, state == WP__RECEIPT_STATE__ACKNOWLEDGED_DELIVERY);
+        } else if (page->level >= 4) {
+            outside_answer_check(page, person, state == WP__RECEIPT_STATE__ACKNOWLEDGED_DELIVERY);
+        }
+        break;
+    case WP__RECEIPT_STATE__CLOSED:
+    case WP__RECEIPT_STATE__CLOSED_TEAM:
+    case WP__RECEIPT_STATE__CLOSED_ROLE:
+        is_asked = page->may_close;
+        break;
+    case WP__RECEIPT_STATE__RECALLED:
+        is_asked = page->may_recall;
+        break;
+    case WP__RECEIPT_STATE__REPLACED:
+        is_asked = page->alert_order;
+        break;
+    default:
+        return false;
+    }
+    if (!is_asked) {
+        sim_breach("I18", "STAT %td is closed or taken back, and nobody has asked", page - pages);
+    }
+    return true;
 }
 
 static void notice_check(
     const struct wp_machine *machine, struct page *page, struct wp_slice person, Wp__ReceiptState state)
 {
     uint64_t at = machine->entry_index << 20 | machine->ordinal;
-    page->declined = page->declined || state == WP__RECEIPT_STATE__DECLINED;
     page->refused = page->refused || state == WP__RECEIPT_STATE__REFUSED;
-    if (state == WP__RECEIPT_STATE__ACKNOWLEDGED || state == WP__RECEIPT_STATE__ACKNOWLEDGED_COVER ||
-        state == WP__RECEIPT_STATE__ACKNOWLEDGED_DELIVERY || state == WP__RECEIPT_STATE__CLOSED ||
-        state == WP__RECEIPT_STATE__CLOSED_TEAM || state == WP__RECEIPT_STATE__CLOSED_ROLE) {
-        page->acknowledged_at = page->acknowledged_at ? page->acknowledged_at : at;
-        page->by_recipient = page->by_recipient || state == WP__RECEIPT_STATE__ACKNOWLEDGED;
-        if (page->of_ward && page->guaranteed) {
-            end_check(page, person, state);
+    page->by_recipient = page->by_recipient || state == WP__RECEIPT_STATE__ACKNOWLEDGED;
+    if (state == WP__RECEIPT_STATE__OVERDUE || state == WP__RECEIPT_STATE__OVERDUE_TEAM ||
+        state == WP__RECEIPT_STATE__OVERDUE_ROLE) {
+        overdue_check(machine, page, at);
+    } else if (end_check(page, person, state)) {
+        page->is_answered = page->is_answered || state != WP__RECEIPT_STATE__REPLACED;
+        if (!page->ended_at) {
+            page->ended_at = at;
         }
     }
-    if (state == WP__RECEIPT_STATE__RECALLED || state == WP__RECEIPT_STATE__REPLACED) {
-        page->acknowledged_at = page->acknowledged_at ? page->acknowledged_at : at;
-        if (!(state == WP__RECEIPT_STATE__RECALLED ? page->may_close : page->has_alert)) {
-            sim_breach("I18", "STAT %td is taken back, and its sender has not asked", page - pages);
-        }
-    }
-    if (state != WP__RECEIPT_STATE__OVERDUE && state != WP__RECEIPT_STATE__OVERDUE_TEAM &&
-        state != WP__RECEIPT_STATE__OVERDUE_ROLE) {
-        return;
-    }
-    if (machine->time_ms < page->accepted_ms + DEADLINE_MS && !page->has_alert &&
-        !may_be_vacant(machine, page)) {
-        sim_breach("I14", "the deadline of STAT %td fires early", page - pages);
-    } else if (page->overdue_at && page->overdue_at != at) {
-        sim_breach("I13", "the deadline of STAT %td fires twice", page - pages);
-    } else if (page->acknowledged_at && page->acknowledged_at < at) {
-        sim_breach("I13", "the deadline of STAT %td fires after its acknowledgement", page - pages);
-    }
-    page->overdue_at = at;
 }
 
 typedef int ended_fn(
@@ -285,10 +455,9 @@ ended_fn __real_wp_machine_ended, __wrap_wp_machine_ended;
 int __wrap_wp_machine_ended(struct wp_machine *machine, struct wp_slice sender, const uint8_t *id,
     struct wp_slice person, Wp__ReceiptState state, int error)
 {
-    struct page *page = sim_effective() && id ? page_find(id) : NULL;
-    if (page && error == WP_E_UNREADABLE) { /* Acknowledging a notice ends only that person's turn. */
-        page->declined = true;
-    } else if (page && wp_slice_equal(sender, wp_text_slice(page->sender))) {
+    /* With WP_E_UNREADABLE, it says that somebody has acknowledged only a notice. */
+    struct page *page = sim_effective() && id && error != WP_E_UNREADABLE ? page_find(id) : NULL;
+    if (page && wp_slice_equal(sender, wp_text_slice(page->sender))) {
         notice_check(machine, page, person, state);
     }
     return __real_wp_machine_ended(machine, sender, id, person, state, error);
@@ -297,14 +466,14 @@ int __wrap_wp_machine_ended(struct wp_machine *machine, struct wp_slice sender, 
 bool sim_stat_answered(const uint8_t *id)
 {
     const struct page *page = page_find(id);
-    return page && page->acknowledged_at;
+    return page && page->ended_at;
 }
 
 const char *sim_stat_unfinished(void)
 {
     for (uint32_t i = 0; i < page_count; i++) {
         const struct page *page = &pages[i];
-        if (page->has_deadline && !page->overdue_at && !page->acknowledged_at) {
+        if (page->is_stat && page->has_deadline && !page->overdue_at && !page->ended_at) {
             return sim_text("STAT %u is neither acknowledged nor overdue", i);
         }
         /* The recipient may have left meanwhile. */
@@ -317,75 +486,137 @@ const char *sim_stat_unfinished(void)
     return NULL;
 }
 
+/* Whether the last resort has been shown it, or in its absence the fallback, if either can be reached. */
+static bool has_reached_end(const struct page *page)
+{
+    uint32_t viewers = sim_screens_sight(page->id)->viewers;
+    if (viewers >> SIM_WARD_LAST_RESORT & 1) {
+        return true;
+    }
+    if (sim_ward_on_duty(SIM_WARD_LAST_RESORT, page->accepted_us)) {
+        return false;
+    }
+    return page->level < 4 || page->skips_fallback || viewers >> SIM_WARD_FALLBACK & 1 ||
+           !sim_ward_on_duty(SIM_WARD_FALLBACK, page->accepted_us);
+}
+
+/* A replacement ends nothing: a later page with the same key must have been answered, or raise the alarm. */
+static bool is_continued(const struct page *page)
+{
+    for (const struct page *later = pages; later < pages + page_count; later++) {
+        if (has_same_key(page, later) && later->alert_order > page->alert_order &&
+            (later->is_answered || is_listed(later))) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* What is wrong with a STAT that has come to rest, or NULL. */
+static const char *rest_fault(const struct page *page)
+{
+    if (page->ended_at && is_listed(page)) {
+        return "has ended, and its alarm stays on";
+    }
+    if (page->ended_at && !page->is_answered && page->level >= 4 && !is_continued(page)) {
+        return "was replaced without an answer, and no later page has an answer or an alarm";
+    }
+    if (page->ended_at) {
+        return NULL;
+    }
+    if (page->ending && page->ending->answered && !page->ending->error) {
+        return "was acknowledged, closed or recalled, and its sender is not told";
+    }
+    if (!page->overdue_at || !is_listed(page)) {
+        return "is unanswered, and not overdue";
+    }
+    if (!has_reached_end(page)) {
+        return "is unanswered, and neither the last resort nor the fallback in its place is shown it";
+    }
+    return NULL;
+}
+
 const char *sim_stat_unanswered(void)
 {
-    uint32_t alarms = 0, open = 0;
-    for (uint32_t i = 0; i < page_count; i++) {
-        const struct page *page = &pages[i];
-        if (!page->guaranteed || page->acknowledged_at) {
+    uint32_t alarms = 0, listed = 0, open = 0;
+    for (const struct page *page = pages; page < pages + page_count; page++) {
+        if (!page->is_stat || !page->has_deadline || page->level < 3) {
             continue;
         }
-        /* A full mailbox takes no notice. */
-        bool told =
-            page->phones[SIM_WARD_LAST_RESORT] || sim_cluster.mailbox_messages_max < SIM_MAILBOX_ROOMY;
-        if (!page->overdue_at || !told) {
-            return sim_text("STAT %u for %s is unanswered, and %s", i, page->to,
-                page->overdue_at ? "the last resort is not told" : "not overdue");
+        const char *fault = rest_fault(page);
+        if (fault) {
+            return sim_text("STAT %td for %s %s", page - pages, page->address, fault);
         }
-        open++;
+        open += !page->ended_at;
     }
     for (uint32_t shard = 1; shard <= SIM_SHARDS; shard++) {
-        alarms += shards[shard].overdue;
+        alarms += shards[shard].alarms;
+        listed += shards[shard].listed;
     }
-    return alarms < open ? sim_text("%u STAT messages are unanswered, and the alarm counts %u", open, alarms)
-                         : NULL;
+    if (alarms < open || alarms > listed) { /* The list also has pages that are not watched here. */
+        return sim_text("the alarm counts %u, with %u unanswered and %u listed", alarms, open, listed);
+    }
+    return NULL;
 }
 
 const char *sim_stat_stranded(void)
 {
     for (uint32_t i = 0; i < page_count && sim_cluster.mailbox_messages_max >= SIM_MAILBOX_ROOMY; i++) {
         const struct page *page = &pages[i];
-        bool follows = page->guaranteed && page->for_nurse && !page->to_team && !page->acknowledged_at &&
-                       !page->declined && !page->ttl_ms;
-        int place = follows ? sim_ward_place(wp_text_slice(page->to)) : -1;
-        uint64_t usable = place >= 0 ? sim_ward_phones(place) : 0;
-        if (usable && !(page->phones[place] >> (63 - __builtin_clzll(usable)) & 1)) {
-            return sim_text("STAT %u is open, and not on the newest usable phone of %s", i, page->to);
+        if (!page->is_stat || page->level < 3 || !page->for_nurse || page->to.kind != WP_ADDRESS_USER ||
+            page->ended_at || page->ttl_ms) {
+            continue;
+        }
+        int place = sim_ward_place(wp_text_slice(page->to.name));
+        uint64_t usable = sim_ward_phones(place);
+        if (usable && !(page->passers >> place & 1) &&
+            !(sim_screens_sight(page->id)->phones[place] >> (63 - __builtin_clzll(usable)) & 1)) {
+            return sim_text("STAT %u is open, and not on the newest usable phone of %s", i, page->address);
         }
     }
     return NULL;
 }
 
-/* Any of the newest that the ward has sent, and that `place` has unless that is negative. A run that stays
- * below feature level 3 has no guaranteed ones, and takes the others. */
-static struct page *recent_choose(int place)
+/* While the shards are on their way to feature level 3, a page may be given to somebody who cannot answer it.
+ */
+static bool is_answerable(const struct page *page)
 {
-    uint32_t start = (uint32_t)sim_random(RECENT_PAGES);
-    for (uint32_t i = 0; i < RECENT_PAGES; i++) {
-        uint32_t back = (start + i) % RECENT_PAGES;
-        struct page *page = back < page_count ? &pages[page_count - 1 - back] : NULL;
-        bool eligible = page && page->of_ward && (page->guaranteed || sim_cluster.last_level < 3);
-        if (eligible && (place < 0 || page->phones[place])) {
-            return page;
+    return page && page->of_ward && page->is_stat && (page->level >= 3 || sim_cluster.last_level < 3);
+}
+
+bool sim_stat_answerable(const uint8_t *id)
+{
+    return is_answerable(page_find(id));
+}
+
+void sim_stat_answer(const uint8_t *id, int place, bool takes_on, const struct sim_order *order)
+{
+    struct page *page = page_find(id);
+    if (takes_on) {
+        page->takers |= 1U << place;
+        page->ending = order;
+    } else {
+        page->passers |= 1U << place;
+    }
+}
+
+const uint8_t *sim_stat_recent(const char **ret_address)
+{
+    uint32_t recent = MIN(page_count, RECENT_PAGES), start = (uint32_t)sim_random(RECENT_PAGES);
+    for (uint32_t i = 0; i < recent; i++) {
+        const struct page *page = &pages[page_count - 1 - (start + i) % recent];
+        if (is_answerable(page)) {
+            *ret_address = page->address;
+            return page->id;
         }
     }
     return NULL;
 }
 
-const uint8_t *sim_stat_shown_to(int place, bool *ret_has_text)
+void sim_stat_end(const uint8_t *id, Wp__ReceiptState state, const struct sim_order *order)
 {
-    const struct page *page = recent_choose(place);
-    *ret_has_text = page && page->readers >> place & 1;
-    return page ? page->id : NULL;
-}
-
-const uint8_t *sim_stat_to_close(const char **ret_name)
-{
-    struct page *page = recent_choose(-1);
-    if (!page) {
-        return NULL;
-    }
-    page->may_close = true;
-    *ret_name = page->to;
-    return page->id;
+    struct page *page = page_find(id);
+    page->may_close = page->may_close || state == WP__RECEIPT_STATE__CLOSED;
+    page->may_recall = page->may_recall || state == WP__RECEIPT_STATE__RECALLED;
+    page->ending = order;
 }

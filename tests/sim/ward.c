@@ -8,6 +8,8 @@
 
 #include "base/assert.h"
 #include "base/error.h"
+#include "proto/intake.h"
+#include "router/state/machine_inner.h"
 #include "router/state/teams.h"
 #include "router/state/users.h"
 #include "tests/sim/cluster.h"
@@ -15,14 +17,22 @@
 #include "tests/sim/ports.h"
 #include "tests/sim/role_notices.h"
 #include "tests/sim/rota.h"
+#include "tests/sim/screens.h"
 #include "tests/sim/stat.h"
+#include "tests/sim/unreached.h"
 
 #define STEP_US 30000U
+#define BUSY_US_MAX 4000000U
 #define TEAMS 2U
+#define ANNEX "#annex" /* A further team, of the porter alone. */
+#define UNKNOWN "nobody"
 #define PHONES_MAX 3U
 #define PHONE_NUMBER_MAX 48U
+#define NAMES_MAX 32U
 #define ROWS_MAX 32U
 #define LOSES_SHARES 1U /* This nurse's phones lose their share where the others' are locked. */
+#define AWAY 4          /* Where mailboxes are small, this nurse's phone is off until the faults end. */
+#define SENDER_PAGES 8U /* Too few for a flood. */
 #define GRANT_LIFE_MS 3600000U
 
 struct phone {
@@ -38,7 +48,7 @@ struct phone {
 /* A mailbox after the newest entry. */
 struct view {
     uint64_t index, mailbox;
-    bool deactivated;
+    bool deactivated, full;
     uint32_t phone_count;
     struct phone phones[PHONES_MAX];
 };
@@ -49,6 +59,8 @@ struct user {
     struct sim_order *order;
     uint32_t grants;
     bool granted, has_left;
+    uint64_t busy_us;        /* Until then, the person does not look at a phone. */
+    uint64_t able_us;        /* Since when it has had a phone and room in its mailbox; 0: not now. */
     uint64_t deposited;      /* A bit for each phone that has ever tried to. */
     uint64_t lost_index[64]; /* By phone: the first entry after which its share was seen to be lost. */
 };
@@ -59,26 +71,46 @@ struct team_view {
     uint32_t members;
 };
 
-/* A team STAT that is sent as a gateway sends an integration's. */
+/* The page that is being sent. A gateway sends an integration's to a team as batches of copies. */
 struct copies {
     Wp__Header header;
-    uint8_t id[WP_UUID_SIZE];
+    uint8_t id[WP_UUID_SIZE], alert[WP_ALERT_SIZE];
+    char sender[16], address[WP_ADDRESS_SIZE];
+    Wp__Choice choice, *choices;
     uint32_t left, batch; /* Who has no answer yet, and who of them is in the batch that is under way. */
 };
 
 static struct {
-    bool present, calm, leaving, takes_back;
+    bool present, calm, leaving, takes_back, floods;
+    const char *fallback;
+    struct sim_order *fallback_order;
+    uint32_t fallback_shards; /* A bit for each shard that names it. */
+    uint64_t fallback_us;     /* Since when all do. */
+    uint32_t monitor_pages;
     struct team_view teams[TEAMS];
     struct copies copies;
     struct user users[SIM_WARD_USERS];
     struct sim_order *operator, * sender;
     uint32_t turns; /* Of the operator, whose first ones set up the teams. */
     uint64_t sent;
+    char names[NAMES_MAX][16];
     struct wp_buffer commands; /* ProtobufCMessage *, kept for late attempts. */
 } ward;
 
 static char teams[TEAMS][8] = {"ward-0", "ward-1"};
 static uint8_t any_signed[] = {0x0a, 1, 's'};
+
+/* An attempt may fire long after the order was answered. */
+static const char *name_keep(const char *name)
+{
+    uint32_t i = 0;
+    while (ward.names[i][0] && strcmp(ward.names[i], name) != 0) {
+        i++;
+        WP_ASSERT(i < NAMES_MAX);
+    }
+    snprintf(ward.names[i], sizeof ward.names[i], "%s", name);
+    return ward.names[i];
+}
 
 struct sim_order *sim_ward_order(const char *name, uint8_t command, const ProtobufCMessage *message)
 {
@@ -90,7 +122,7 @@ struct sim_order *sim_ward_order(const char *name, uint8_t command, const Protob
     WP_ASSERT(!error);
     sim_trace("ward: %s for %s", message->descriptor->short_name, name);
     struct sim_order *order = sim_order_create();
-    order->name = name;
+    order->name = name_keep(name);
     order->command = command;
     order->message = copy;
     return order;
@@ -101,8 +133,31 @@ static void user_order(struct user *user, uint8_t command, const ProtobufCMessag
     user->order = sim_ward_order(user->name, command, message);
 }
 
+static int place_of(const struct user *user)
+{
+    return (int)(user - ward.users);
+}
+
+/* If the answer to a refused submit is lost, only a new attachment can learn the outcome. */
+static void attachment_renew(struct sim_order *order)
+{
+    void *command = (void *)(uintptr_t)order->message; /* It is the ward's own copy. */
+    if (order->command == WP_COMMAND_SUBMIT) {
+        ((Wp__CommandSubmit *)command)->epoch = ++ward.sent;
+    } else if (order->command == WP_COMMAND_SUBMIT_COPIES) {
+        ((Wp__CommandSubmitCopies *)command)->epoch = ++ward.sent;
+    }
+    order->error = WP_OK;
+}
+
 static bool is_idle(struct sim_order **order)
 {
+    if (*order && !(*order)->open && (*order)->error == WP_E_TIMEOUT) {
+        attachment_renew(*order);
+    }
+    if (*order && (*order)->error == WP_E_MAILBOX_FULL) {
+        (*order)->answered = true; /* Not every sender tries again. */
+    }
     if (*order && sim_order_pursue(*order)) {
         WP_ASSERT((*order)->error != WP_E_INVALID && (*order)->error != WP_E_MALFORMED);
         *order = NULL;
@@ -146,11 +201,15 @@ static void phone_receive(struct user *user, struct phone *phone)
     Wp__Positions positions = WP__POSITIONS__INIT, *lanes = &positions;
     Wp__CursorAdvance advance = WP__CURSOR_ADVANCE__INIT, *advances = &advance;
     Wp__CommandCursors command = WP__COMMAND_CURSORS__INIT;
-    sim_role_notices_show((int)(user - ward.users), phone->number, phone->lane, phone->owed, phone->owed_count);
+    sim_role_notices_show(
+        (int)(user - ward.users), phone->number, phone->lane, phone->owed, phone->owed_count);
     positions.lane = phone->lane;
     positions.sequence = positions.rejected = phone->owed;
     positions.n_sequence = phone->owed_count;
     positions.n_rejected = user == &ward.users[SIM_WARD_DISPLAY] && sim_chance(200);
+    for (size_t i = positions.n_rejected; phone->lane != WP__LANE__RECEIPT && i < phone->owed_count; i++) {
+        sim_screens_store(place_of(user), phone->number, phone->key_id, phone->lane, phone->owed[i]);
+    }
     advance.mailbox = user->view.mailbox;
     advance.device = phone->number;
     advance.acknowledged = &lanes;
@@ -185,23 +244,65 @@ static bool phone_step(struct user *user, struct phone *phone)
     return user->order != NULL;
 }
 
-static void nurse_answer(struct user *user)
+/* A bit for the number of each. */
+static uint64_t phones_usable(const struct view *view)
 {
+    uint64_t phones = 0;
+    for (uint32_t i = 0; i < view->phone_count; i++) {
+        phones |= (uint64_t)view->phones[i].usable << view->phones[i].number % 64;
+    }
+    return phones;
+}
+
+static void nurse_answer(struct user *user, struct sim_screen screen)
+{
+    if (ward.calm || !screen.id || !sim_stat_answerable(screen.id)) {
+        return;
+    }
+    struct phone *phone = user->view.phones;
+    while (phone->number != screen.phone) {
+        phone++;
+    }
+    if (!phone->acknowledges) {
+        return;
+    }
     Wp__AcknowledgeAsk ask = WP__ACKNOWLEDGE_ASK__INIT;
-    bool has_text;
-    const uint8_t *id = sim_stat_shown_to((int)(user - ward.users), &has_text);
-    ask.opened = has_text;
-    ask.id = wp_lend_bytes(id, WP_UUID_SIZE);
+    ask.opened = screen.opened;
+    ask.id = wp_lend_bytes(screen.id, WP_UUID_SIZE);
     ask.sender = wp_lend_text(SIM_WARD_SENDER);
     Wp__CommandAcknowledge acknowledge = WP__COMMAND_ACKNOWLEDGE__INIT;
     Wp__CommandDecline decline = WP__COMMAND_DECLINE__INIT;
     acknowledge.user = decline.user = user->name;
-    acknowledge.device = decline.device = wp_lend_text("phone");
+    acknowledge.device = decline.device = phone->name;
     acknowledge.message = decline.message = &ask;
-    if (id && sim_chance(500)) {
+    bool acknowledges = sim_chance(600);
+    if (acknowledges) {
         user_order(user, WP_COMMAND_ACKNOWLEDGE, &acknowledge.base);
-    } else if (id) {
+    } else {
         user_order(user, WP_COMMAND_DECLINE, &decline.base);
+    }
+    sim_stat_answer(screen.id, place_of(user), acknowledges && screen.opened, user->order);
+}
+
+/* People look at their phones now and then, and answer at once, later or never. A notice is answered sooner,
+ * because it says that the page is overdue. */
+static void person_look(struct user *user)
+{
+    uint64_t phones = phones_usable(&user->view);
+    while (ward.calm && sim_screens_show(place_of(user), phones).id) {
+    }
+    if (sim_now_us() < user->busy_us) {
+        return;
+    }
+    if (sim_chance(80)) {
+        user->busy_us = sim_now_us() + sim_random(BUSY_US_MAX);
+    } else if (sim_chance(600)) {
+        struct sim_screen screen = sim_screens_show(place_of(user), phones);
+        if (sim_chance(screen.opened ? 150 : 500)) {
+            nurse_answer(user, screen);
+        }
+    } else if (sim_chance(80)) {
+        nurse_answer(user, sim_screens_revisit(place_of(user), phones));
     }
 }
 
@@ -283,125 +384,6 @@ static struct phone *phone_unusable(struct view *view)
     return NULL;
 }
 
-static void user_step(struct user *user)
-{
-    bool nurse = user < &ward.users[SIM_WARD_NURSES];
-    struct view *view = &user->view;
-    if (!view->mailbox) {
-        Wp__CommandUserAdd command = WP__COMMAND_USER_ADD__INIT;
-        command.user = user->name;
-        user_order(user, WP_COMMAND_USER_ADD, &command.base);
-    } else if (view->deactivated) {
-        Wp__CommandUserReuse command = WP__COMMAND_USER_REUSE__INIT;
-        command.user = user->name;
-        if (!ward.calm && sim_chance(20)) {
-            user_order(user, WP_COMMAND_USER_REUSE, &command.base);
-        }
-    } else if (nurse && ward.leaving && sim_cluster_supports(WP_COMMAND_USER_DEACTIVATE)) {
-        nurse_leave(user);
-    } else if (ward.leaving && phone_unusable(view)) {
-        /* At feature level 1 nobody can leave. What waits for this phone then returns to its sender. */
-        Wp__CommandDeviceRemove command = WP__COMMAND_DEVICE_REMOVE__INIT;
-        command.user = user->name;
-        command.device = phone_unusable(view)->name;
-        user_order(user, WP_COMMAND_DEVICE_REMOVE, &command.base);
-    } else if (view->phone_count == 0 && user == &ward.users[SIM_WARD_DISPLAY]) {
-        Wp__CommandDeviceAdd command = WP__COMMAND_DEVICE_ADD__INIT;
-        command.user = command.device = user->name;
-        command.secret_hash = wp_lend_bytes(sim_cluster.secret_key, WP_SECRET_HASH_SIZE);
-        user_order(user, WP_COMMAND_DEVICE_ADD, &command.base);
-    } else if (view->phone_count == 0 || user->granted) {
-        enrolment_step(user, NULL);
-    } else if (nurse && !ward.calm && sim_chance(15)) {
-        nurse_change(user);
-    } else if (nurse && !ward.calm && user != &ward.users[SIM_WARD_LEGACY] && sim_chance(15)) {
-        nurse_answer(user);
-    } else {
-        for (uint32_t i = 0; i < view->phone_count; i++) {
-            if (view->phones[i].usable && phone_step(user, &view->phones[i])) {
-                break;
-            }
-        }
-    }
-}
-
-static void members_change(char *team, char **users, size_t count, bool join)
-{
-    Wp__CommandTeamMemberAdd add = WP__COMMAND_TEAM_MEMBER_ADD__INIT;
-    Wp__CommandTeamMemberRemove remove = WP__COMMAND_TEAM_MEMBER_REMOVE__INIT;
-    add.team = remove.team = team;
-    add.users = remove.users = users;
-    add.n_users = remove.n_users = count;
-    ward.operator= join ? sim_ward_order(team, WP_COMMAND_TEAM_MEMBER_ADD, &add.base)
-                        : sim_ward_order(team, WP_COMMAND_TEAM_MEMBER_REMOVE, &remove.base);
-}
-
-static void cover_change(void)
-{
-    char address[WP_ADDRESS_SIZE], other[WP_ADDRESS_SIZE];
-    address_choose(address);
-    address_choose(other);
-    struct wp_address to = wp_address_parse(address);
-    int place = sim_ward_place(wp_text_slice(address));
-    const char *name = place >= 0 ? ward.users[place].name : teams[strcmp(to.name, teams[0]) != 0];
-    Wp__Duty duty = WP__DUTY__INIT;
-    Wp__CommandDuty chosen = WP__COMMAND_DUTY__INIT;
-    Wp__CommandCover standing = WP__COMMAND_COVER__INIT;
-    chosen.user = standing.address = address;
-    duty.cover = standing.cover = wp_lend_text(strcmp(address, other) == 0 ? "" : other);
-    duty.off_duty = sim_chance(700);
-    chosen.duty = &duty;
-    ward.operator= place >= 0 && sim_chance(300) ? sim_ward_order(name, WP_COMMAND_DUTY, &chosen.base)
-                                                 : sim_ward_order(name, WP_COMMAND_COVER, &standing.base);
-}
-
-static void stat_recall(void)
-{
-    char address[WP_ADDRESS_SIZE];
-    const char *name = NULL;
-    Wp__RecallAsk ask = WP__RECALL_ASK__INIT;
-    Wp__CommandRecall command = WP__COMMAND_RECALL__INIT;
-    ask.id = wp_lend_bytes(sim_stat_to_close(&name), WP_UUID_SIZE);
-    if (!name) {
-        return;
-    }
-    bool team = strcmp(name, teams[0]) == 0 || strcmp(name, teams[1]) == 0;
-    bool user = sim_ward_place(wp_text_slice(name)) >= 0;
-    wp_address_format(user ? WP_ADDRESS_USER : team ? WP_ADDRESS_TEAM : WP_ADDRESS_ROLE, name, address);
-    ask.address = address;
-    ask.lane = WP__LANE__STAT;
-    command.user = wp_lend_text(SIM_WARD_SENDER);
-    command.message = &ask;
-    ward.operator= sim_ward_order(name, WP_COMMAND_RECALL, &command.base);
-}
-
-static void operator_step(void)
-{
-    uint32_t turn = ward.turns++;
-    char *team = teams[turn < 2 * TEAMS ? turn / 2 : sim_random(TEAMS)];
-    char *users[] = {ward.users[sim_random(SIM_WARD_DISPLAY + 1)].name, ward.users[SIM_WARD_DISPLAY].name,
-        wp_lend_text(SIM_WARD_SENDER)};
-    const char *name = NULL;
-    if (turn < 2 * TEAMS && turn % 2 == 0) {
-        Wp__CommandTeamAdd command = WP__COMMAND_TEAM_ADD__INIT;
-        command.team = team;
-        ward.operator= sim_ward_order(team, WP_COMMAND_TEAM_ADD, &command.base);
-    } else if (turn < 2 * TEAMS) {
-        members_change(team, users, 3, true);
-    } else if (sim_chance(60)) {
-        members_change(team, users, 1, sim_chance(450));
-    } else if (sim_chance(80)) {
-        cover_change();
-    } else if (sim_chance(15)) {
-        Wp__CommandClose command = WP__COMMAND_CLOSE__INIT;
-        command.id = wp_lend_bytes(sim_stat_to_close(&name), WP_UUID_SIZE);
-        command.actor = command.reason = wp_lend_text("phoned");
-        ward.operator= name ? sim_ward_order(name, WP_COMMAND_CLOSE, &command.base) : NULL;
-    } else if (ward.takes_back && sim_chance(30)) {
-        stat_recall();
-    }
-}
-
 struct parts {
     char devices[SIM_WARD_USERS * PHONES_MAX][40];
     Wp__KeyPart items[SIM_WARD_USERS * PHONES_MAX], *list[SIM_WARD_USERS * PHONES_MAX];
@@ -448,6 +430,206 @@ static ProtobufCBinaryData envelope_pack(Wp__Header *header, uint32_t nurses, ui
     return wp_lend_bytes(packed, wp__envelope__pack(&envelope, packed));
 }
 
+static Wp__Header header_make(char *sender, uint8_t id[WP_UUID_SIZE])
+{
+    uint8_t random[WP_UUID_SIZE];
+    sim_random_bytes(random, sizeof random);
+    wp_uuid7_make(sim_wall_ms(), random, id);
+    Wp__Header header = WP__HEADER__INIT;
+    header.version = 1;
+    header.message_id = wp_lend_bytes(id, WP_UUID_SIZE);
+    header.sender = header.sender_device = sender;
+    return header;
+}
+
+/* Each submit is the first of a new attachment, so a late one is refused and none waits for another. */
+static struct sim_order *submit_order(Wp__Header *header)
+{
+    uint8_t packed[2048];
+    Wp__CommandSubmit command = WP__COMMAND_SUBMIT__INIT;
+    command.user = command.device = header->sender;
+    command.epoch = ++ward.sent;
+    command.sequence = 1;
+    command.envelope = envelope_pack(header, UINT32_MAX, packed);
+    return sim_ward_order(header->recipient, WP_COMMAND_SUBMIT, &command.base);
+}
+
+static bool is_away(const struct user *user)
+{
+    return place_of(user) == AWAY && sim_cluster.mailbox_messages_max < SIM_MAILBOX_ROOMY && !ward.calm;
+}
+
+static void mailbox_fill(struct user *user)
+{
+    uint8_t id[WP_UUID_SIZE];
+    if (!user->view.full) {
+        Wp__Header header = header_make(user->name, id);
+        header.recipient = user->name;
+        header.sealing = WP__SEALING__DEVICE;
+        user->order = submit_order(&header);
+    }
+}
+
+static void user_step(struct user *user)
+{
+    bool nurse = user < &ward.users[SIM_WARD_NURSES];
+    struct view *view = &user->view;
+    if (!view->mailbox) {
+        Wp__CommandUserAdd command = WP__COMMAND_USER_ADD__INIT;
+        command.user = user->name;
+        user_order(user, WP_COMMAND_USER_ADD, &command.base);
+    } else if (view->deactivated) {
+        Wp__CommandUserReuse command = WP__COMMAND_USER_REUSE__INIT;
+        command.user = user->name;
+        if (!ward.calm && sim_chance(20)) {
+            user_order(user, WP_COMMAND_USER_REUSE, &command.base);
+        }
+    } else if (nurse && ward.leaving && sim_cluster_supports(WP_COMMAND_USER_DEACTIVATE)) {
+        nurse_leave(user);
+    } else if (ward.leaving && phone_unusable(view)) {
+        /* At feature level 1 nobody can leave. What waits for this phone then returns to its sender. */
+        Wp__CommandDeviceRemove command = WP__COMMAND_DEVICE_REMOVE__INIT;
+        command.user = user->name;
+        command.device = phone_unusable(view)->name;
+        user_order(user, WP_COMMAND_DEVICE_REMOVE, &command.base);
+    } else if (view->phone_count == 0 && user == &ward.users[SIM_WARD_DISPLAY]) {
+        Wp__CommandDeviceAdd command = WP__COMMAND_DEVICE_ADD__INIT;
+        command.user = command.device = user->name;
+        command.secret_hash = wp_lend_bytes(sim_cluster.secret_key, WP_SECRET_HASH_SIZE);
+        user_order(user, WP_COMMAND_DEVICE_ADD, &command.base);
+    } else if (place_of(user) != SIM_WARD_PORTER && (view->phone_count == 0 || user->granted)) {
+        enrolment_step(user, NULL);
+    } else if (is_away(user) && view->phones[0].has_prekey &&
+               (view->phones[0].acknowledges || !sim_cluster_supports(WP_COMMAND_ACKNOWLEDGE))) {
+        mailbox_fill(user);
+    } else if (nurse && !ward.calm && !is_away(user) && sim_chance(15)) {
+        nurse_change(user);
+    } else {
+        person_look(user);
+        for (uint32_t i = 0; i < view->phone_count && !user->order; i++) {
+            if (view->phones[i].usable && phone_step(user, &view->phones[i])) {
+                break;
+            }
+        }
+    }
+}
+
+static void members_change(char *team, char **users, size_t count, bool join)
+{
+    Wp__CommandTeamMemberAdd add = WP__COMMAND_TEAM_MEMBER_ADD__INIT;
+    Wp__CommandTeamMemberRemove remove = WP__COMMAND_TEAM_MEMBER_REMOVE__INIT;
+    add.team = remove.team = team;
+    add.users = remove.users = users;
+    add.n_users = remove.n_users = count;
+    ward.operator= join ? sim_ward_order(team, WP_COMMAND_TEAM_MEMBER_ADD, &add.base)
+                        : sim_ward_order(team, WP_COMMAND_TEAM_MEMBER_REMOVE, &remove.base);
+}
+
+static void cover_change(void)
+{
+    char address[WP_ADDRESS_SIZE], other[WP_ADDRESS_SIZE];
+    address_choose(address);
+    address_choose(other);
+    struct wp_address to = wp_address_parse(address);
+    int place = sim_ward_place(wp_text_slice(address));
+    const char *name = place >= 0 ? ward.users[place].name : teams[strcmp(to.name, teams[0]) != 0];
+    Wp__Duty duty = WP__DUTY__INIT;
+    Wp__CommandDuty chosen = WP__COMMAND_DUTY__INIT;
+    Wp__CommandCover standing = WP__COMMAND_COVER__INIT;
+    chosen.user = standing.address = address;
+    duty.cover = standing.cover = wp_lend_text(strcmp(address, other) == 0 ? "" : other);
+    duty.off_duty = sim_chance(700);
+    chosen.duty = &duty;
+    ward.operator= place >= 0 && sim_chance(300) ? sim_ward_order(name, WP_COMMAND_DUTY, &chosen.base)
+                                                 : sim_ward_order(name, WP_COMMAND_COVER, &standing.base);
+}
+
+static void stat_close(void)
+{
+    const char *address;
+    const uint8_t *id = sim_stat_recent(&address);
+    if (!id) {
+        return;
+    }
+    Wp__CommandClose command = WP__COMMAND_CLOSE__INIT;
+    command.id = wp_lend_bytes(id, WP_UUID_SIZE);
+    command.actor = command.reason = wp_lend_text("phoned");
+    ward.operator= sim_ward_order(wp_address_parse(address).name, WP_COMMAND_CLOSE, &command.base);
+    sim_stat_end(id, WP__RECEIPT_STATE__CLOSED, ward.operator);
+}
+
+/* Its sender closes a STAT, or recalls it. */
+static void stat_take_back(Wp__ReceiptState state)
+{
+    const char *address;
+    const uint8_t *id = sim_stat_recent(&address);
+    if (!id) {
+        return;
+    }
+    Wp__RecallAsk ask = WP__RECALL_ASK__INIT;
+    Wp__CommandRecall recall = WP__COMMAND_RECALL__INIT;
+    Wp__CommandSenderClose close = WP__COMMAND_SENDER_CLOSE__INIT;
+    ask.id = wp_lend_bytes(id, WP_UUID_SIZE);
+    ask.address = wp_lend_text(address);
+    ask.lane = WP__LANE__STAT;
+    recall.user = close.user = close.device = wp_lend_text(SIM_WARD_SENDER);
+    recall.message = close.message = &ask;
+    const char *name = wp_address_parse(address).name;
+    if (state == WP__RECEIPT_STATE__CLOSED) {
+        ward.operator= sim_ward_order(name, WP_COMMAND_SENDER_CLOSE, &close.base);
+    } else {
+        ward.operator= sim_ward_order(name, WP_COMMAND_RECALL, &recall.base);
+    }
+    sim_stat_end(id, state, ward.operator);
+}
+
+static void fallback_name(void)
+{
+    Wp__Alias alias = WP__ALIAS__INIT, *changes = &alias;
+    Wp__CommandAliases command = WP__COMMAND_ALIASES__INIT;
+    alias.alias = wp_lend_text(WP_ALIAS_FALLBACK);
+    alias.target = wp_lend_text(ward.fallback);
+    command.changes = &changes;
+    command.n_changes = 1;
+    ward.fallback_order = sim_ward_order(WP_ALIAS_FALLBACK, WP_COMMAND_ALIASES, &command.base);
+    ward.operator= ward.fallback_order;
+}
+
+static void operator_step(void)
+{
+    uint32_t turn = ward.turns++;
+    char *team = teams[turn < 2 * TEAMS ? turn / 2 : sim_random(TEAMS)];
+    char *users[] = {ward.users[sim_random(SIM_WARD_DISPLAY + 1)].name, ward.users[SIM_WARD_DISPLAY].name,
+        wp_lend_text(SIM_WARD_SENDER)};
+    if (turn < 2 * TEAMS && turn % 2 == 0) {
+        Wp__CommandTeamAdd command = WP__COMMAND_TEAM_ADD__INIT;
+        command.team = team;
+        ward.operator= sim_ward_order(team, WP_COMMAND_TEAM_ADD, &command.base);
+    } else if (turn < 2 * TEAMS) {
+        members_change(team, users, 3, true);
+    } else if (turn == 2 * TEAMS) {
+        Wp__CommandTeamAdd command = WP__COMMAND_TEAM_ADD__INIT;
+        command.team = wp_lend_text(&ANNEX[1]);
+        ward.operator= sim_ward_order(command.team, WP_COMMAND_TEAM_ADD, &command.base);
+    } else if (turn == 2 * TEAMS + 1) {
+        users[0] = ward.users[SIM_WARD_PORTER].name;
+        members_change(wp_lend_text(&ANNEX[1]), users, 1, true);
+    } else if (ward.fallback[0] && !ward.fallback_order && sim_stat_level() >= 3 &&
+               ward.users[SIM_WARD_FALLBACK].view.mailbox) {
+        fallback_name();
+    } else if (sim_chance(60)) {
+        members_change(team, users, 1, sim_chance(450));
+    } else if (sim_chance(80)) {
+        cover_change();
+    } else if (sim_chance(15)) {
+        stat_close();
+    } else if (sim_chance(15)) {
+        stat_take_back(WP__RECEIPT_STATE__CLOSED);
+    } else if (ward.takes_back && sim_chance(30)) {
+        stat_take_back(WP__RECEIPT_STATE__RECALLED);
+    }
+}
+
 static uint32_t shard_of(int place)
 {
     return wp_shard_of(sim_cluster.hash_key, SIM_SHARDS, ward.users[place].name);
@@ -480,65 +662,134 @@ static void batch_send(struct copies *copies)
     ward.sender = sim_ward_order(names[0], WP_COMMAND_SUBMIT_COPIES, &command.base);
 }
 
-/* Each submit is the first of a new attachment, so a late one is refused and none waits for another. */
-static void sender_step(void)
+/* An address at which a page will find nobody, or may not. */
+static void dead_end_choose(char ret_address[WP_ADDRESS_SIZE])
 {
-    char address[WP_ADDRESS_SIZE];
-    uint8_t *id = ward.copies.id, random[WP_UUID_SIZE], packed[2048];
-    address_choose(address);
-    sim_random_bytes(random, sizeof random);
-    wp_uuid7_make(sim_wall_ms(), random, id);
-    int place = sim_ward_place(wp_text_slice(address));
-    int team = strcmp(wp_address_parse(address).name, teams[0]) != 0;
-    Wp__Header header = WP__HEADER__INIT;
-    header.version = 1;
-    header.message_id = wp_lend_bytes(id, WP_UUID_SIZE);
-    header.sender = header.sender_device = wp_lend_text(SIM_WARD_SENDER);
-    header.recipient = place >= 0 ? ward.users[place].name : teams[team];
-    header.to_team = place < 0;
-    header.lane = WP__LANE__STAT;
-    header.ttl_ms = sim_chance(150) ? 1 + sim_random(2000) : 0;
-    if (wp_address_parse(address).kind == WP_ADDRESS_ROLE) {
-        header.recipient = sim_rota_choose();
-        header.to_team = false;
-        header.to_role = true;
-        header.lane = sim_chance(750) ? WP__LANE__STAT : (Wp__Lane)sim_random(2);
+    const char *const addresses[] = {UNKNOWN, ANNEX, ward.users[SIM_WARD_PORTER].name, ward.users[AWAY].name};
+    size_t index = sim_random(sizeof addresses / sizeof addresses[0]);
+    if (ward.floods && sim_chance(700)) {
+        index = 0;
     }
+    snprintf(ret_address, WP_ADDRESS_SIZE, "%s", addresses[index]);
+}
+
+/* Begins a page from this sender to any address. */
+static Wp__Header *page_begin(const char *sender, uint32_t dead_end_per_mille)
+{
+    struct copies *page = &ward.copies;
+    snprintf(page->sender, sizeof page->sender, "%s", sender);
+    if (sim_stat_level() >= 4 && sim_chance(dead_end_per_mille)) {
+        dead_end_choose(page->address);
+    } else {
+        address_choose(page->address);
+    }
+    struct wp_address to = wp_address_parse(page->address);
+    page->header = header_make(page->sender, page->id);
+    page->header.recipient = wp_lend_text(to.name);
+    page->header.to_team = to.kind == WP_ADDRESS_TEAM;
+    page->header.to_role = to.kind == WP_ADDRESS_ROLE;
+    page->header.ttl_ms = sim_chance(150) ? 1 + sim_random(2000) : 0;
+    return &page->header;
+}
+
+/* What a gateway adds to an integration's page. */
+static void path_choose(struct copies *page)
+{
+    if (strcmp(page->address, UNKNOWN) == 0 && sim_chance(500)) {
+        page->header.refusal = WP_E_UNKNOWN_RECIPIENT;
+    }
+    page->header.skips_fallback = sim_chance(100);
+    if (sim_chance(200)) {
+        wp__choice__init(&page->choice);
+        page->choice.address = ward.users[sim_random(SIM_WARD_NURSES)].name;
+        page->choice.named_ms = sim_wall_ms();
+        page->choices = &page->choice;
+        page->header.onward = &page->choices;
+        page->header.n_onward = 1;
+    }
+}
+
+/* Whom a gateway takes for the members of a team. */
+static uint32_t members_of(const char *address)
+{
+    if (strcmp(address, ANNEX) == 0) {
+        return 1U << SIM_WARD_PORTER;
+    }
+    return ward.teams[strcmp(address + 1, teams[0]) != 0].members;
+}
+
+static void page_send(bool as_copies)
+{
+    struct copies *page = &ward.copies;
+    if (page->header.sealing == WP__SEALING__GATEWAY && sim_stat_level() >= 4) {
+        path_choose(page);
+    }
+    sim_unreached_send(&page->header);
+    page->batch = 0;
+    if (as_copies) {
+        page->left = members_of(page->address);
+        batch_send(page);
+    } else {
+        ward.sender = submit_order(&page->header);
+    }
+}
+
+/* The laboratory sends STAT messages, as an integration or as a person, and below STAT only to roles or with
+ * an alert key. It is a member of the teams with nurses. */
+static void lab_send(void)
+{
+    struct copies *page = &ward.copies;
+    Wp__Header *header = page_begin(SIM_WARD_SENDER, 100);
     if (ward.takes_back && sim_chance(400)) {
-        static uint8_t alerts[][WP_ALERT_SIZE] = {{1}, {2}, {3}};
-        header.alert = wp_lend_bytes(alerts[sim_random(sizeof alerts / sizeof alerts[0])], WP_ALERT_SIZE);
-        header.alert_order = (ward.sent + 1) << 16; /* All come through one connection. */
+        page->alert[0] = (uint8_t)sim_random(2);
+        page->alert[1] = (uint8_t)(ward.sent / 32); /* Each key is used for a few pages. */
+        header->alert = wp_lend_bytes(page->alert, WP_ALERT_SIZE);
+        header->alert_order = (ward.sent + 1) << 16; /* All come through one connection. */
     }
-    if (header.to_team && ward.teams[team].members && sim_chance(400)) {
-        ward.copies.header = header;
-        ward.copies.left = ward.teams[team].members;
-        batch_send(&ward.copies);
-        return;
+    header->lane = WP__LANE__STAT;
+    if ((header->to_role || header->alert.len) && sim_chance(250)) {
+        header->lane = (Wp__Lane)sim_random(2);
     }
-    if (place != SIM_WARD_DISPLAY && (place >= 0 || header.to_role || sim_chance(400))) {
-        header.sealing = sim_chance(500) ? WP__SEALING__DEVICE : WP__SEALING__GATEWAY;
+    bool as_copies = header->to_team && members_of(page->address) &&
+                     (strcmp(page->address, ANNEX) == 0 || sim_chance(400));
+    bool is_plain = strcmp(page->address, ward.users[SIM_WARD_DISPLAY].name) == 0 ||
+                    (header->to_team && !as_copies && sim_chance(600));
+    if (!is_plain) {
+        header->sealing = !as_copies && sim_chance(500) ? WP__SEALING__DEVICE : WP__SEALING__GATEWAY;
     }
-    Wp__CommandSubmit command = WP__COMMAND_SUBMIT__INIT;
-    command.user = command.device = header.sender;
-    command.epoch = ++ward.sent;
-    command.sequence = 1;
-    command.envelope = envelope_pack(&header, UINT32_MAX, packed);
-    ward.sender = sim_ward_order(header.recipient, WP_COMMAND_SUBMIT, &command.base);
+    page_send(as_copies);
+}
+
+/* Monitors send pages below STAT to people. */
+static void monitor_send(void)
+{
+    char sender[16];
+    snprintf(sender, sizeof sender, "monitor-%u", ward.floods ? 0 : ward.monitor_pages++ / SENDER_PAGES);
+    Wp__Header *header = page_begin(sender, ward.floods ? 800 : 400);
+    header->lane = (Wp__Lane)sim_random(2);
+    header->sealing = WP__SEALING__GATEWAY;
+    bool to_display = strcmp(ward.copies.address, ward.users[SIM_WARD_DISPLAY].name) == 0;
+    if (!to_display && (!header->to_team || members_of(ward.copies.address) & ~(1U << SIM_WARD_DISPLAY))) {
+        page_send(header->to_team);
+    }
 }
 
 static void sender_pursue(void)
 {
     const struct sim_order *order = ward.sender;
-    if (!is_idle(&ward.sender) || ward.calm) {
+    if (!is_idle(&ward.sender)) {
         return;
     }
-    if (order && order->command == WP_COMMAND_SUBMIT_COPIES && order->error != WP_E_STALE_DEVICES) {
+    if (order && (order->command == WP_COMMAND_SUBMIT || order->error != WP_E_STALE_DEVICES)) {
+        sim_unreached_submitted(ward.copies.batch, order->error);
         ward.copies.left &= ~ward.copies.batch;
     }
     if (ward.copies.left) {
         batch_send(&ward.copies);
-    } else if (sim_chance(150)) {
-        sender_step();
+    } else if (!ward.calm && sim_chance(150)) {
+        lab_send();
+    } else if (!ward.calm && sim_stat_level() >= 4 && sim_chance(ward.floods ? 400 : 120)) {
+        monitor_send();
     }
 }
 
@@ -563,9 +814,9 @@ static void step(void *context, uint64_t argument)
     }
     sender_pursue();
     sim_rota_step(ward.calm);
-    ward.leaving = ward.leaving ||
-                   (ward.calm && !sim_stat_stranded() && !sim_stat_unanswered() && !sim_rota_unfinished() &&
-                       !sim_role_notices_untrue());
+    ward.leaving =
+        ward.leaving || (ward.calm && !ward.sender && !sim_stat_stranded() && !sim_stat_unanswered() &&
+                            !sim_rota_unfinished() && !sim_role_notices_untrue());
 }
 
 void sim_ward_create(bool takes_back)
@@ -577,6 +828,13 @@ void sim_ward_create(bool takes_back)
     }
     snprintf(ward.users[SIM_WARD_DISPLAY].name, sizeof ward.users[0].name, "display");
     snprintf(ward.users[SIM_WARD_LAST_RESORT].name, sizeof ward.users[0].name, SIM_WARD_DESK);
+    snprintf(ward.users[SIM_WARD_FALLBACK].name, sizeof ward.users[0].name, "office");
+    snprintf(ward.users[SIM_WARD_PORTER].name, sizeof ward.users[0].name, "porter");
+    const char *const fallbacks[] = {
+        ward.users[SIM_WARD_FALLBACK].name, ward.users[SIM_WARD_FALLBACK].name, ANNEX, ""};
+    ward.fallback = fallbacks[sim_random(sizeof fallbacks / sizeof fallbacks[0])];
+    ward.floods = sim_chance(150);
+    sim_cluster.has_last_resort = sim_chance(650);
     sim_after(100000, NULL, step, NULL, 0);
 }
 
@@ -594,19 +852,30 @@ char *sim_ward_user(int place)
     return ward.users[place].name;
 }
 
-bool sim_ward_ready(void)
+bool sim_ward_on_duty(int place, uint64_t since_us)
 {
-    return ward.users[SIM_WARD_LAST_RESORT].view.phone_count > 0;
+    uint64_t able_us = ward.users[place].able_us;
+    if (!able_us || able_us >= since_us) {
+        return false;
+    }
+    if (place == SIM_WARD_LAST_RESORT) {
+        return sim_cluster.has_last_resort;
+    }
+    return strcmp(ward.fallback, ward.users[place].name) == 0 && ward.fallback_us &&
+           ward.fallback_us < since_us;
+}
+
+const char *sim_ward_fallback(void)
+{
+    return ward.fallback;
 }
 
 uint64_t sim_ward_phones(int place)
 {
-    const struct user *user = &ward.users[place];
-    uint64_t phones = 0;
-    for (uint32_t i = 0; i < user->view.phone_count && !user->has_left; i++) {
-        phones |= (uint64_t)user->view.phones[i].usable << user->view.phones[i].number % 64;
+    if (ward.users[place].has_left) {
+        return 0;
     }
-    return phones;
+    return phones_usable(&ward.users[place].view);
 }
 
 static void phone_look(
@@ -665,8 +934,18 @@ static void losses_check(
     }
 }
 
+/* The fallback is in force once every shard has heard of it. */
+static void fallback_look(const struct wp_machine *machine)
+{
+    ward.fallback_shards |= (uint32_t)(machine->fallback.address[0] != '\0') << (machine->shard - 1);
+    if (!ward.fallback_us && ward.fallback_shards == (1U << SIM_SHARDS) - 1) {
+        ward.fallback_us = sim_now_us();
+    }
+}
+
 void sim_ward_look(const struct wp_machine *machine)
 {
+    fallback_look(machine);
     teams_look(machine);
     for (struct user *user = ward.users; ward.present && user < ward.users + SIM_WARD_USERS; user++) {
         const struct wp_mailbox *mailbox = wp_machine_user(machine, wp_text_slice(user->name));
@@ -684,6 +963,14 @@ void sim_ward_look(const struct wp_machine *machine)
         for (uint32_t i = 0; i < view->phone_count; i++) {
             phone_look(mailbox, mailbox->devices[i], &view->phones[i]);
         }
+        uint64_t messages, bytes;
+        wp_mailbox_backlog(mailbox, &messages, &bytes);
+        view->full = messages >= sim_cluster.mailbox_messages_max;
+        if (view->full || view->phone_count == 0) {
+            user->able_us = 0;
+        } else if (!user->able_us) {
+            user->able_us = sim_now_us();
+        }
     }
     sim_rota_look(machine);
     sim_role_notices_look(machine);
@@ -696,11 +983,15 @@ void sim_ward_calm(void)
 
 const char *sim_ward_unfinished(void)
 {
-    const char *lacks = ward.present && !ward.leaving ? sim_stat_stranded() : NULL;
-    lacks = lacks || !ward.present ? lacks : sim_stat_unanswered();
-    lacks = lacks ? lacks : sim_rota_unfinished();
+    const char *lacks = ward.leaving ? NULL : sim_stat_stranded();
     if (!lacks && !ward.leaving) {
         lacks = sim_role_notices_untrue();
+    }
+    if (!lacks && ward.fallback_order && sim_cluster.last_level >= 4 && !ward.fallback_us) {
+        lacks = "a shard does not hear of the fallback";
+    }
+    if (!lacks && ward.sender) {
+        lacks = "a submit gets no answer";
     }
     bool may_leave = ward.present && sim_cluster_supports(WP_COMMAND_USER_DEACTIVATE);
     for (int place = 0; may_leave && !lacks && place < SIM_WARD_NURSES; place++) {
@@ -716,5 +1007,6 @@ void sim_ward_free(void)
         protobuf_c_message_free_unpacked(commands[i], NULL);
     }
     wp_buffer_free(&ward.commands);
+    sim_screens_free();
     memset(&ward, 0, sizeof ward);
 }

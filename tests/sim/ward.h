@@ -1,6 +1,9 @@
 /* A ward whose people are paged while their lives go on: phones are locked, wiped and replaced, people leave,
- * teams and covers change, and STAT messages are acknowledged, declined, ignored or closed. A display is in
- * its teams, and the desk is the last resort. stat.c checks the outcome. */
+ * teams and covers change, and STAT messages are read, acknowledged, declined, ignored or closed. A display
+ * is in its teams. In most runs the desk is the last resort, and in half of them the office is the fallback.
+ *
+ * From feature level 4, pages in every lane also go to an unknown name and to a team without phones. Where
+ * mailboxes are small, one nurse's is full. stat.c and unreached.c check the outcome. */
 #ifndef WP_SIM_WARD_H
 #define WP_SIM_WARD_H
 
@@ -10,18 +13,28 @@
 #define SIM_WARD_DESK "desk"
 
 /* Places of the ward's users. The nurses come first, and the first of them has phones of release 0.1.0. */
-enum { SIM_WARD_LEGACY, SIM_WARD_NURSES = 5, SIM_WARD_DISPLAY = SIM_WARD_NURSES, SIM_WARD_LAST_RESORT };
-#define SIM_WARD_USERS 7
+enum {
+    SIM_WARD_LEGACY,
+    SIM_WARD_NURSES = 5,
+    SIM_WARD_DISPLAY = SIM_WARD_NURSES,
+    SIM_WARD_LAST_RESORT,
+    SIM_WARD_FALLBACK,
+    SIM_WARD_PORTER, /* He never has a phone. */
+    SIM_WARD_USERS,
+};
 
 /* With `takes_back`, its sender also recalls STAT messages, and replaces pages by alert keys. */
 void sim_ward_create(bool takes_back);
 /* The place of a user of the ward, or -1. */
 int sim_ward_place(struct wp_slice user);
-/* Whether the last resort has a phone. */
-bool sim_ward_ready(void);
+/* Whether the desk has been the last resort, or the office the fallback, ever since this time, with a phone
+ * and room in its mailbox. */
+bool sim_ward_on_duty(int place, uint64_t since_us);
+/* The address that the operator makes the fallback, or "". */
+const char *sim_ward_fallback(void);
 /* A bit for the number of each usable phone; 0 if the name may have had another holder. */
 uint64_t sim_ward_phones(int place);
-/* A command for the shard of `name`, which must outlive the run. The message is copied. */
+/* A command for the shard of `name`. The name and the message are copied. */
 struct sim_order *sim_ward_order(const char *name, uint8_t command, const ProtobufCMessage *message);
 /* The name of the user at this place. */
 char *sim_ward_user(int place);

@@ -1,0 +1,223 @@
+/* Envelopes are read when they enter a mailbox, because the ward's phones have no connections. Every replica
+ * appends the same ones at the same positions. */
+#include "tests/sim/screens.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <sys/param.h>
+
+#include "base/assert.h"
+#include "base/error.h"
+#include "base/names.h"
+#include "base/try.h"
+#include "router/state/machine_inner.h"
+#include "router/state/users.h"
+#include "tests/sim/world.h"
+
+#define POSITIONS_MAX 4096U
+#define ITEMS_MAX 4096U
+#define KEYS_MAX 8U
+#define RECENT_ITEMS 32U
+
+/* An envelope in a mailbox. */
+struct content {
+    struct sim_sight *sight; /* Of the page that it is, or that it is a notice of. */
+    bool is_notice, is_plain;
+    uint32_t key_count;
+    uint64_t key_ids[KEYS_MAX]; /* Of the owner's phones that can decrypt the page's text. */
+};
+
+/* An envelope on a phone. */
+struct item {
+    struct content *content;
+    uint32_t phone;
+    bool has_text, shown;
+};
+
+struct owner {
+    struct content mailbox[WP_LANE_COUNT][POSITIONS_MAX];
+    struct item items[ITEMS_MAX];
+    uint32_t item_count;
+};
+
+static struct owner *owners[SIM_WARD_USERS];
+static struct wp_names sights;
+
+static struct wp_slice sight_key(const void *sight)
+{
+    return wp_slice(((const struct sim_sight *)sight)->id, WP_UUID_SIZE);
+}
+
+static struct sim_sight *sight_get(const uint8_t *id)
+{
+    if (!sights.count) {
+        wp_names_init(&sights, sight_key);
+    }
+    uint64_t hash = wp_names_hash(wp_slice(id, WP_UUID_SIZE));
+    struct sim_sight *sight = wp_names_find(&sights, wp_slice(id, WP_UUID_SIZE), hash);
+    if (sight) {
+        return sight;
+    }
+    sight = calloc(1, sizeof *sight);
+    WP_ASSERT(sight);
+    memcpy(sight->id, id, WP_UUID_SIZE);
+    int error = wp_names_insert(&sights, sight, hash);
+    WP_ASSERT(!error);
+    return sight;
+}
+
+static struct owner *owner_get(int place)
+{
+    if (!owners[place]) {
+        owners[place] = calloc(1, sizeof *owners[place]);
+        WP_ASSERT(owners[place]);
+    }
+    return owners[place];
+}
+
+static const char *property_of(const Wp__Header *header, const char *name)
+{
+    for (size_t i = 0; i < header->n_properties; i++) {
+        if (strcmp(header->properties[i]->name, name) == 0) {
+            return header->properties[i]->value;
+        }
+    }
+    return "";
+}
+
+static void content_read(struct content *content, const Wp__Envelope *envelope, const char *user)
+{
+    const Wp__Header *header = envelope->header;
+    const char *notice = property_of(header, "wp-notice");
+    uint8_t id[WP_UUID_SIZE];
+    if (wp_uuid_parse(wp_text_slice(property_of(header, "wp-notice-id")), id)) {
+        memcpy(id, header->message_id.data, WP_UUID_SIZE);
+    }
+    content->sight = sight_get(id);
+    content->is_notice = notice[0];
+    content->is_plain = !content->is_notice && header->sealing == WP__SEALING__PLAIN;
+    if (strcmp(notice, "flood") == 0) {
+        char text[64]; /* The first number in it is the count. */
+        snprintf(text, sizeof text, "%.*s", (int)envelope->body.len, (const char *)envelope->body.data);
+        content->sight->count = (uint32_t)strtoul(text + strcspn(text, "0123456789"), NULL, 10);
+        snprintf(content->sight->sender, WP_ADDRESS_SIZE, "%s", property_of(header, "wp-notice-sender"));
+    }
+    size_t size = strlen(user);
+    for (size_t i = 0; i < envelope->n_key_parts; i++) {
+        const Wp__KeyPart *part = envelope->key_parts[i];
+        if (strncmp(part->device, user, size) == 0 && part->device[size] == '/') {
+            WP_ASSERT(content->key_count < KEYS_MAX);
+            content->key_ids[content->key_count++] = part->key_id;
+        }
+    }
+}
+
+typedef int append_fn(
+    struct wp_machine *, struct wp_mailbox *, uint32_t, struct wp_row *, uint64_t, struct wp_slice);
+append_fn __real_wp_mailbox_append, __wrap_wp_mailbox_append;
+int __wrap_wp_mailbox_append(struct wp_machine *machine, struct wp_mailbox *mailbox, uint32_t lane,
+    struct wp_row *row, uint64_t accepted_ms, struct wp_slice envelope)
+{
+    WP_TRY(__real_wp_mailbox_append(machine, mailbox, lane, row, accepted_ms, envelope));
+    int place = sim_ward_place(wp_mailbox_key(mailbox));
+    if (place < 0 || lane >= WP_LANE_COUNT || !sim_effective()) {
+        return WP_OK;
+    }
+    WP_ASSERT(row->sequence < POSITIONS_MAX);
+    struct content *content = &owner_get(place)->mailbox[lane][row->sequence];
+    if (!content->sight) {
+        Wp__Envelope *unpacked = wp__envelope__unpack(NULL, envelope.size, envelope.data);
+        WP_ASSERT(unpacked && unpacked->header);
+        content_read(content, unpacked, mailbox->user);
+        wp__envelope__free_unpacked(unpacked, NULL);
+    }
+    return WP_OK;
+}
+
+void sim_screens_store(int place, uint32_t phone, uint64_t key_id, Wp__Lane lane, uint64_t sequence)
+{
+    struct owner *owner = owner_get(place);
+    struct item item = {.content = &owner->mailbox[lane][sequence], .phone = phone};
+    struct sim_sight *sight = item.content->sight;
+    WP_ASSERT(sight && owner->item_count < ITEMS_MAX);
+    item.has_text = item.content->is_plain;
+    for (uint32_t i = 0; i < item.content->key_count; i++) {
+        item.has_text = item.has_text || item.content->key_ids[i] == key_id;
+    }
+    if (!item.has_text && !item.content->is_notice) {
+        return; /* It was encrypted for other phones. */
+    }
+    owner->items[owner->item_count++] = item;
+    sight->phones[place] |= UINT64_C(1) << phone % 64;
+    sight->holders |= (uint32_t)item.has_text << place;
+}
+
+static struct sim_screen screen_of(const struct owner *owner, const struct item *item)
+{
+    struct sim_screen screen = {.id = item->content->sight->id, .phone = item->phone};
+    for (const struct item *other = owner->items; other < owner->items + owner->item_count; other++) {
+        bool same = other->content->sight == item->content->sight && other->phone == item->phone;
+        screen.opened = screen.opened || (same && other->shown && other->has_text);
+    }
+    return screen;
+}
+
+/* The newest comes first, so a notice is often shown while the text that it is about is still unread. */
+struct sim_screen sim_screens_show(int place, uint64_t phones)
+{
+    struct owner *owner = owner_get(place);
+    for (uint32_t i = owner->item_count; i-- > 0;) {
+        struct item *item = &owner->items[i];
+        if (item->shown || !(phones >> item->phone % 64 & 1)) {
+            continue;
+        }
+        item->shown = true;
+        item->content->sight->viewers |= 1U << place;
+        item->content->sight->readers |= (uint32_t)item->has_text << place;
+        return screen_of(owner, item);
+    }
+    return (struct sim_screen){0};
+}
+
+struct sim_screen sim_screens_revisit(int place, uint64_t phones)
+{
+    const struct owner *owner = owner_get(place);
+    uint32_t recent = MIN(owner->item_count, RECENT_ITEMS), start = (uint32_t)sim_random(RECENT_ITEMS);
+    for (uint32_t i = 0; i < recent; i++) {
+        const struct item *item = &owner->items[owner->item_count - 1 - (start + i) % recent];
+        if (item->shown && phones >> item->phone % 64 & 1) {
+            return screen_of(owner, item);
+        }
+    }
+    return (struct sim_screen){0};
+}
+
+const struct sim_sight *sim_screens_sight(const uint8_t *id)
+{
+    return sight_get(id);
+}
+
+uint32_t sim_screens_counted(const char *sender)
+{
+    uint32_t count = 0;
+    for (uint32_t i = 0; i < sights.capacity; i++) {
+        const struct sim_sight *sight = sights.slots[i].object;
+        if (sight && sight->viewers && strcmp(sight->sender, sender) == 0) {
+            count += sight->count;
+        }
+    }
+    return count;
+}
+
+void sim_screens_free(void)
+{
+    for (uint32_t i = 0; i < sights.capacity; i++) {
+        free(sights.slots[i].object);
+    }
+    wp_names_fini(&sights);
+    memset(&sights, 0, sizeof sights);
+    for (int place = 0; place < SIM_WARD_USERS; place++) {
+        free(owners[place]);
+        owners[place] = NULL;
+    }
+}

@@ -1,0 +1,41 @@
+/* What the ward's phones have stored, and what their owners have been shown (ward.h). A phone knows only the
+ * envelopes in its mailbox and its own key. A person is shown a message later, or never if the phone is lost
+ * first. Sets of users have a bit for each place in the ward, and sets of phones one for each number. */
+#ifndef WP_SIM_SCREENS_H
+#define WP_SIM_SCREENS_H
+
+#include "tests/sim/ward.h"
+
+/* Who has had a page. */
+struct sim_sight {
+    uint8_t id[WP_UUID_SIZE];
+    uint64_t phones[SIM_WARD_USERS]; /* They have stored its text or a notice of it. */
+    uint32_t holders;                /* A phone of theirs has stored its text. */
+    uint32_t viewers;                /* They were shown its text or a notice of it. */
+    uint32_t readers;                /* They were shown its text. */
+    uint32_t count;                  /* If it is the notice of a flood, it stands for so many pages */
+    char sender[WP_ADDRESS_SIZE];    /* of this sender. */
+};
+
+/* What a person knows of a page from one phone. */
+struct sim_screen {
+    const uint8_t *id; /* NULL: there is none. */
+    uint32_t phone;
+    bool opened; /* This phone has shown the text, and not only a notice. */
+};
+
+/* The phone stores the message at this position of its mailbox. */
+void sim_screens_store(int place, uint32_t phone, uint64_t key_id, Wp__Lane lane, uint64_t sequence);
+/* The person looks at one message that is new on these phones. */
+struct sim_screen sim_screens_show(int place, uint64_t phones);
+/* The person goes back to a recent message that these phones have shown. */
+struct sim_screen sim_screens_revisit(int place, uint64_t phones);
+
+/* Never NULL, and valid until the run ends. */
+const struct sim_sight *sim_screens_sight(const uint8_t *id);
+/* The number of this sender's pages that the notices of floods have counted, as far as people were shown
+ * them. */
+uint32_t sim_screens_counted(const char *sender);
+void sim_screens_free(void);
+
+#endif
