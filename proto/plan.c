@@ -305,8 +305,7 @@ static void onward_add(struct wp_plans *plans, struct wp_plan_walk *walk)
     if (!node || !node->plan) {
         return;
     }
-    /* The fallback stands in for a STAT's missing last resort, even if the sender has skipped it. */
-    if (!header->skips_fallback || header->lane == WP__LANE__STAT) {
+    if (!header->skips_fallback) {
         (void)step_add(plans, walk, node->plan->fallback, onward_age, onward_keys_age);
     }
     (void)step_add(plans, walk, node->plan->last_resort, onward_age, onward_keys_age);

@@ -5,6 +5,7 @@
  *    a batch's `done` may submit more. */
 #include "bridge/cluster/submitter.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 #include <sys/queue.h>
 
@@ -50,6 +51,7 @@ struct account {
     int64_t credit;             /* For per_minute_max. A page costs MINUTE_MS. */
     uint64_t credited_ms, heard_ms;
     bool heard_due;
+    unsigned refused; /* Pages that the bridge itself has refused, of which the cluster is yet to hear. */
 };
 
 struct wp_submitter {
@@ -206,6 +208,17 @@ static void queue_send(struct channel *channel, struct item_queue *from, struct 
     }
 }
 
+/* The answer is not awaited: below feature level 4 it is a refusal. */
+static void refused_report(struct account *account, struct wp_connection *connection)
+{
+    char question[32];
+    (void)snprintf(question, sizeof question, "{\"count\":%u}", account->refused);
+    if (wp_connection_ask(connection, "refused", ++account->submitter->numbers, wp_text_slice(question)) ==
+        WP_OK) {
+        account->refused = 0;
+    }
+}
+
 static void channel_flush(struct channel *channel)
 {
     struct wp_bridge_login *login = &channel->login;
@@ -220,6 +233,9 @@ static void channel_flush(struct channel *channel)
     if (account->heard_due &&
         wp_connection_publish(connection, &(struct wp_connection_publish){.topic = "wp/v1/heard"}) == WP_OK) {
         account->heard_due = false;
+    }
+    if (account->refused > 0) {
+        refused_report(account, connection);
     }
     queue_send(channel, &channel->questions, &channel->asked);
     queue_send(channel, &channel->pages, &channel->sent);
@@ -236,7 +252,7 @@ static void on_idle(uv_idle_t *idle)
         for (unsigned i = 0; i < submitter->config->senders_count; i++) {
             struct channel *channel = &submitter->accounts[i].channels[stat];
             if (!TAILQ_EMPTY(&channel->pages) || !TAILQ_EMPTY(&channel->questions) ||
-                (!stat && channel->account->heard_due)) {
+                (!stat && (channel->account->heard_due || channel->account->refused > 0))) {
                 channel_flush(channel);
             }
         }
@@ -355,6 +371,10 @@ static void host_submit(void *context, struct wp_bridge_sender *sender, const st
         }
         if (outcome->verdict != WP_BRIDGE_PENDING && !asks) {
             outcome_count(account, page->log_id, outcome);
+        }
+        if (page->action == WP_BRIDGE_SEND &&
+            (outcome->verdict == WP_BRIDGE_REFUSED || outcome->error == WP_E_RATE)) {
+            account->refused++;
         }
     }
     flush_soon(submitter);

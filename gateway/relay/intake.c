@@ -26,6 +26,7 @@
 #include "base/try.h"
 #include "gateway/mqtt/refused.h"
 #include "gateway/relay/gateway_internal.h"
+#include "gateway/relay/onward.h"
 #include "gateway/relay/page_json.h"
 
 #define WAITING_BYTES_MAX ((size_t)4 << 20) /* Of one connection; a single page may be larger. */
@@ -387,6 +388,22 @@ static int changes_take(
                        turn->now_ms);
 }
 
+/* The device has itself refused pages of the system behind it. */
+static int refused_take(
+    struct wp_client *client, struct wp_session_turn *turn, const struct wp_session_effect *effect)
+{
+    uint32_t count;
+    WP_TRY(level_check(client));
+    if (!client->session.passes_on) {
+        return WP_E_FEATURE_LEVEL;
+    }
+    WP_TRY(wp_refused_question_read(effect->ask.question, &count));
+    wp_onward_count(client, "", count);
+    wp_session_answer(
+        &client->session, turn, WP_METHOD_REFUSED, effect->ask.correlation, WP_OK, wp_text_slice("{}"));
+    return WP_OK;
+}
+
 static const struct rpc {
     const char *method;
     int (*take)(
@@ -416,6 +433,9 @@ int wp_intake_question(
     if (effect->ask.correlation.size == 0) { /* Only `wp/v1/heard` has none. */
         (void)wp_intake_heard(client, turn->now_ms);
         return level_check(client);
+    }
+    if (wp_slice_equal(effect->ask.method, wp_text_slice(WP_METHOD_REFUSED))) {
+        return refused_take(client, turn, effect);
     }
     int error = rpc ? level_check(client) : WP_E_NOT_FOUND;
     if (error) {

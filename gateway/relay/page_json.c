@@ -11,6 +11,7 @@
 #include "proto/uuid.h"
 
 #define CHANGES_DEFAULT 16
+#define REFUSED_MAX 1000000
 
 #define STATE(name) WP__RECEIPT_STATE__##name
 
@@ -170,6 +171,19 @@ int wp_changes_question_read(struct wp_slice json, struct wp_arena *arena, Wp__C
     ask.count = (uint32_t)count;
     ask.hold_s = (uint32_t)hold_s;
     *ret_ask = ask;
+    return WP_OK;
+}
+
+int wp_refused_question_read(struct wp_slice json, uint32_t *ret_count)
+{
+    json_t *question = question_load(json);
+    json_int_t count = 0;
+    bool valid = json_unpack(question, "{s:I !}", "count", &count) == 0 && count > 0 && count <= REFUSED_MAX;
+    json_decref(question);
+    if (!valid) {
+        return WP_E_INVALID;
+    }
+    *ret_count = (uint32_t)count;
     return WP_OK;
 }
 

@@ -17,6 +17,7 @@ int wp_state_question_read(struct wp_slice json, struct wp_arena *arena, Wp__Led
 /* `packed` is a LedgerEntry. */
 int wp_state_answer_write(struct wp_slice packed, struct wp_arena *arena, struct wp_slice *ret_json);
 
+int wp_refused_question_read(struct wp_slice json, uint32_t *ret_count);
 int wp_changes_question_read(struct wp_slice json, struct wp_arena *arena, Wp__ChangesAsk *ret_ask);
 /* `packed` is a Changes. */
 int wp_changes_answer_write(struct wp_slice packed, struct wp_arena *arena, struct wp_slice *ret_json);

@@ -293,7 +293,7 @@ void wp_sealing_onward_enable(struct wp_sealing *sealing)
 
 const Wp__Header *wp_sealing_onward(const struct wp_sealing *sealing, const Wp__Header *header)
 {
-    return sealing->onward ? header : NULL;
+    return sealing->onward && !header->from_person ? header : NULL;
 }
 
 static bool plans_for_user(const struct wp_sealing *sealing, const Wp__Header *header)
@@ -311,7 +311,7 @@ static bool plans_for_user(const struct wp_sealing *sealing, const Wp__Header *h
 bool wp_sealing_plans_for(
     const struct wp_sealing *sealing, const Wp__Header *header, char ret_address[WP_ADDRESS_SIZE])
 {
-    if ((header->lane != WP__LANE__STAT && !header->to_role && !sealing->onward) ||
+    if ((header->lane != WP__LANE__STAT && !header->to_role && !wp_sealing_onward(sealing, header)) ||
         header->sealing != WP__SEALING__PLAIN || header->team[0]) {
         return false;
     }

@@ -142,6 +142,9 @@ static void event_give(struct machine *machine, uint8_t kind, const uint8_t *dat
                 wp_slice(data, size < 64 ? size : 64), error, wp_slice(data, size));
         }
         return;
+    case 11:
+        machine->session.passes_on = machine->session.state == WP_SESSION_LIVE;
+        return;
     case 9:
         wp_session_close(&machine->session, &machine->turn, error, NULL);
         return;

@@ -58,6 +58,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         WP_ASSERT(ask.n_confirm <= WP_CHANGES_MAX && ask.count <= WP_CHANGES_MAX);
     }
     (void)wp_state_question_read(bytes, &arena, &page);
+    (void)wp_refused_question_read(bytes, &(uint32_t){0});
     (void)wp_state_answer_write(bytes, &arena, &json);
     (void)wp_changes_answer_write(bytes, &arena, &json);
     wp_arena_fini(&arena);

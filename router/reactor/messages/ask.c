@@ -10,6 +10,7 @@
 
 #include "base/error.h"
 #include "proto/frame.h"
+#include "proto/intake.h"
 #include "router/reactor/devices/push.h"
 #include "router/reactor/devices/vault_sync.h"
 #include "router/reactor/messages/direct.h"
@@ -380,6 +381,9 @@ static int asker_find(
         return WP_E_MALFORMED;
     }
     ret_asker->own = wp_shard_of(config->hash_key, config->shard_count, ask->user) == shard->number;
+    if (strcmp(ask->method, WP_METHOD_REFUSED) == 0) {
+        ret_asker->own = false; /* The gateway asks by itself, and the device may have left. */
+    }
     if (ret_asker->own && wp_machine_device_find(shard->machine, ask->user, ask->device, &ret_asker->view)) {
         return WP_E_AUTH;
     }

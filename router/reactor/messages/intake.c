@@ -1,5 +1,5 @@
 /* The questions that a gateway asks about the pages of integrations (docs/developer/intake.md). All but
- * "target" go to the asker's own shard. */
+ * "target" and "refused" go to the asker's own shard. */
 #include <string.h>
 
 #include "base/assert.h"
@@ -199,6 +199,24 @@ static int ask_read(struct shard *shard, const struct asker *asker, const Protob
     return wp_ask_propose(shard, WP_COMMAND_READ, &command.base, wait);
 }
 
+static int ask_refused(struct shard *shard, const struct asker *asker, const ProtobufCMessage *question,
+    struct ask_wait *wait, bool *waits, struct wp_buffer *out)
+{
+    (void)out;
+    const Wp__RefusedAsk *ask = (const Wp__RefusedAsk *)question;
+    if (wp_machine_level(shard->machine) < 4) {
+        return WP_E_UNAVAILABLE; /* The gateway has heard of level 4, so the shard follows within moments. */
+    }
+    if (ask->count == 0 || wp_machine_is_integration(shard->machine, ask->recipient)) {
+        return WP_OK; /* No person has missed them. */
+    }
+    Wp__CommandRefusals command = WP__COMMAND_REFUSALS__INIT;
+    command.user = wp_lend_text(asker->user);
+    command.count = ask->count;
+    *waits = true;
+    return wp_ask_propose(shard, WP_COMMAND_REFUSALS, &command.base, wait);
+}
+
 const struct ask_method wp_intake_methods[] = {
     {"target", &wp__target_ask__descriptor, ask_target},
     {"lookup", &wp__ledger_entry__descriptor, ask_lookup},
@@ -208,5 +226,6 @@ const struct ask_method wp_intake_methods[] = {
     {"changes", &wp__changes_ask__descriptor, ask_changes},
     {"heard", &wp__command_watch__descriptor, ask_heard},
     {"read", &wp__read_ask__descriptor, ask_read},
+    {WP_METHOD_REFUSED, &wp__refused_ask__descriptor, ask_refused},
     {0},
 };

@@ -1,11 +1,13 @@
 /* The command REFUSALS and its record. Memory holds each user's record as it is stored.
  *
- * A publish is identified by its id. It is counted and yields a receipt when it first arrives as dropped. */
+ * A publish is identified by its id. It is counted and yields a receipt when it first arrives as dropped.
+ * With a count in place of publishes, the command only adds to the sender's flood notice. */
 #include "router/state/refusals.h"
 
 #include "base/bug.h"
 #include "base/error.h"
 #include "router/state/machine_inner.h"
+#include "router/state/paging/paging.h"
 #include "router/state/users.h"
 
 static struct wp_slice record_key(const void *record)
@@ -114,6 +116,9 @@ static int publish_take(struct wp_machine *machine, Wp__RecordRefusals *record, 
 static int apply_refusals(struct wp_machine *machine, const void *message, struct wp_result *result)
 {
     const Wp__CommandRefusals *command = message;
+    if (machine->level >= 4 && command->count > 0) {
+        return wp_flood_add(machine, command->user, command->count);
+    }
     if (!wp_machine_user_exists(machine, command->user) || !command_valid(command)) {
         result->error = WP_E_INVALID;
         return WP_OK;

@@ -569,6 +569,21 @@ static enum listing listing_of(uint32_t state)
     }
 }
 
+/* Below STAT, nobody answers for the recipient, so a page is not read just because the fallback has read it.
+ */
+static bool is_read_elsewhere(
+    const struct wp_machine *machine, const struct entry *entry, const struct wp_ended *ended)
+{
+    if (ended->state != WP__RECEIPT_STATE__PAGE_READ || entry->lane == WP__LANE__STAT || !entry->passed_on) {
+        return false;
+    }
+    struct wp_address to = wp_address_parse(name_of(machine, entry->address));
+    if (to.kind == WP_ADDRESS_USER) {
+        return !wp_slice_equal(ended->person, wp_text_slice(to.name));
+    }
+    return entry->delivered == 0;
+}
+
 static int event_take(struct wp_machine *machine, struct entry *entry, const struct wp_ended *ended)
 {
     if (ended->state == WP__RECEIPT_STATE__PAGE_LOST) {
@@ -582,7 +597,7 @@ static int event_take(struct wp_machine *machine, struct entry *entry, const str
     bool unread = ended->error == WP_E_UNREADABLE && ended->state != WP__RECEIPT_STATE__REFUSED;
     enum listing listing = unread ? LIST_WHILE_FEW : listing_of(ended->state);
     /* The page's state says that it was cancelled or replaced, so this is no failure. */
-    if (listing == LIST_NEVER || ended->error == WP_E_RECALLED) {
+    if (listing == LIST_NEVER || ended->error == WP_E_RECALLED || is_read_elsewhere(machine, entry, ended)) {
         return WP_OK;
     }
     bool delivered = ended->state == WP__RECEIPT_STATE__DELIVERED;

@@ -32,9 +32,11 @@ static void address_of(const Wp__Header *header, char ret_address[WP_ADDRESS_SIZ
     }
 }
 
+/* Below STAT, an attempt whose predecessor went onward counts as a person's message, and so does not. */
 static bool is_from_system(const Wp__Header *header)
 {
-    return header->sealing != WP__SEALING__DEVICE && !header->from_person;
+    return header->sealing != WP__SEALING__DEVICE && !header->from_person &&
+           (!header->passed_on || header->lane == WP__LANE__STAT);
 }
 
 static bool is_traced_anyway(const struct wp_machine *machine, const Wp__Header *header)
@@ -70,11 +72,14 @@ static bool is_to_self(const Wp__Header *header)
 
 bool wp_stat_passes_on(const struct wp_machine *machine, const Wp__Header *header, int refusal)
 {
-    if (machine->level < 4 || header->team[0] || wp_header_recalls(machine->level, header)) {
+    if (machine->level < 4 || header->team[0] || header->passed_on ||
+        wp_header_recalls(machine->level, header)) {
         return false;
     }
-    if (header->refusal) {
-        return is_from_system(header);
+    if (header->refusal) { /* A page is for people even if it names an integration. */
+        return is_from_system(header) &&
+               (header->keyed || header->to_team || header->to_role || is_to_self(header) ||
+                   !wp_machine_is_integration(machine, header->recipient));
     }
     if (is_to_self(header) || (refusal != WP_E_UNKNOWN_RECIPIENT && refusal != WP_E_NO_DEVICE &&
                                   refusal != WP_E_REASSIGNED && refusal != WP_E_MAILBOX_FULL)) {
@@ -90,11 +95,11 @@ bool wp_stat_passes_on(const struct wp_machine *machine, const Wp__Header *heade
 /* Whether the refusal means that the address is not the one that the sender meant, or is barred to it. */
 static bool is_unrouted(const struct wp_machine *machine, const Wp__Header *header, int refusal)
 {
-    if (header->refusal || refusal == WP_E_REASSIGNED) {
-        return true;
+    if (refusal == WP_E_NO_DEVICE || refusal == WP_E_MAILBOX_FULL) {
+        return is_to_self(header);
     }
     if (refusal != WP_E_UNKNOWN_RECIPIENT) {
-        return false;
+        return true;
     }
     const struct wp_mailbox *mailbox = wp_machine_user(machine, wp_text_slice(header->recipient));
     return header->to_team || header->to_role || !mailbox || !mailbox->deactivated_ms;

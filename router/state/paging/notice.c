@@ -236,8 +236,14 @@ int wp_notice_open(struct wp_machine *machine, struct wp_trace *trace, enum wp_n
     if (!packed) {
         return WP_E_NOMEM;
     }
+    const struct wp_page_head *head = &trace->page.head;
+    if (head->from_system && release.count == 0 && reason != WP_NOTICE_OVERDUE) {
+        /* A recipient is told to ask for the text, so the sender's repeat must get through. */
+        const struct wp_slice sender = wp_text_slice(head->sender);
+        WP_TRY(wp_machine_ended(machine, sender, head->id, sender, WP__RECEIPT_STATE__PAGE_LOST, WP_OK));
+    }
     struct wp_row row = {.expires_ms = machine->time_ms + WP_NOTICE_LIFE_MS,
-        .sender = wp_intern_get(&machine->intern, wp_text_slice(trace->page.head.sender)),
+        .sender = wp_intern_get(&machine->intern, wp_text_slice(head->sender)),
         .receipt_state = WP_ROW_NOTICE};
     if (release.count > 0) {
         size = (size_t)(release_append(&release, packed + size) - packed);

@@ -463,6 +463,27 @@ static void test_a_lost_stat_that_was_answered_is_not_delivered_again(void **sta
     assert_false(earlier_of("lab", 7)->lost);
 }
 
+static void test_a_page_is_not_read_because_its_fallback_has_read_it(void **state)
+{
+    (void)state;
+    static const char *const addresses[] = {"xray", "#icu", "bob"};
+    level_raise();
+    for (uint32_t i = 0; i < 3; i++) {
+        uint8_t id[WP_UUID_SIZE];
+        Wp__LedgerEntry page = WP__LEDGER_ENTRY__INIT, *entry;
+        Wp__CommandLedgerClaim command = WP__COMMAND_LEDGER_CLAIM__INIT;
+        page.id = wp_lend_bytes(id_of(i, id), WP_UUID_SIZE);
+        page.sender = wp_lend_text("lab");
+        page.address = wp_lend_text(addresses[i]);
+        page.passed_on = page.complete = true;
+        command.entry = &page;
+        assert_int_equal(run(WP_COMMAND_LEDGER_CLAIM, &command.base), WP_OK);
+        read_mark(id);
+        assert_int_equal(wp_ledger_state(f.machine, "lab", id, f.time_ms, &arena, &entry), WP_OK);
+        assert_int_equal(entry->n_events, 1 + (strcmp(addresses[i], "bob") == 0));
+    }
+}
+
 /* The first page's unconfirmed events, or NULL. */
 static const Wp__LedgerEntry *changes_of(const char *sender, uint32_t hold_s)
 {
@@ -624,6 +645,7 @@ int main(void)
         TEST(test_the_repeat_of_a_lost_page_is_delivered_once),
         TEST(test_a_claim_wins_over_the_attempt_that_it_names_as_lost),
         TEST(test_a_lost_stat_that_was_answered_is_not_delivered_again),
+        TEST(test_a_page_is_not_read_because_its_fallback_has_read_it),
         TEST(test_a_change_stays_until_its_sender_confirms_it),
         TEST(test_the_next_holder_of_a_name_sees_no_page),
         TEST(test_a_flood_displaces_only_its_own_sender_s_pages),

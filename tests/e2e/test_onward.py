@@ -1,0 +1,110 @@
+"""What cannot reach its recipient reaches a person (docs/operator/paging.md, "The rules of a page")."""
+import itertools
+import re
+from collections.abc import Callable
+
+import pytest
+
+from bridges import Bridge
+from conftest import Playground, wait_until
+from enrolled import Agent, found_in
+from paging import Pager, outcome
+from rawmqtt import Closed, Device
+
+People = Callable[..., Agent]
+MAILBOX_MAX = 20
+
+
+@pytest.fixture
+def playground(make_playground: Callable[..., Playground]) -> Playground:
+    return make_playground("--bridge", settings={"router-1": {"limits.mailbox_messages_max": MAILBOX_MAX}})
+
+
+def reads(agent: Agent, sender: str, *texts: str) -> None:
+    """Waits until the device has these texts of the sender, and asserts that it has each once and no other."""
+    wait_until(lambda: set(agent.texts(sender)) >= set(texts), 30, f"{texts} in {agent.home.name}")
+    assert sorted(agent.texts(sender)) == sorted(texts)
+
+
+def meant(text: str, name: str) -> str:
+    return f"{text}\n[Meant for {name}, who could not be paged]"
+
+
+@pytest.mark.slow
+def test_a_system_s_page_reaches_a_person_with_its_text(playground: Playground, people: People) -> None:
+    desk, boss, ann = map(people, ("desk", "boss", "ann"))
+    for words in (
+        "alias add * desk", "policy set default_cover boss", "user add zed", "user add lee", "user deactivate lee",
+        "user cover zed ann", "team add ward", "team member add ward zed", "team senders ward anyone",
+        "team add empty", "team senders empty anyone",
+    ):
+        playground.ctl(*words.split())
+    logins = {name: playground.add_person(name) for name in ("lab", "bell", "pump", "xray")}
+    playground.ctl("user", "limit", "pump", "--recipients", "ann")
+
+    with Pager(playground, *logins["pump"]) as pump:  # What a rule forbids is only counted.
+        assert {pump.publish("boss", f"forbidden {n}").user("wp-error") for n in range(40)} == {"denied"}
+    assert Bridge(playground).request("POST", "/v1/messages", {"to": "ann", "text": " "})[0] == 400
+
+    with Pager(playground, *logins["lab"]) as lab:
+        topics = {
+            "to/nobody": "unknown-recipient", "to/lee/urgent": "unknown-recipient", "to/zed": "no-device",
+            "team/nobody": "unknown-recipient", "role/nobody": "unknown-recipient", "team/empty": None,
+            "team/ward": None}
+        for topic, error in topics.items():
+            assert lab.publish(None, f"CANARY {topic}", topic=f"wp/v1/{topic}").user("wp-error") == error
+        reads(desk, "@lab", *(f"CANARY {topic}" for topic in topics))
+        assert lab.publish(None, "for the cover", topic="wp/v1/to/zed/stat").user("wp-error") == "no-device"
+        reads(ann, "@lab", "for the cover")
+
+    # MQTT 3.1.1 is refused by a closed connection, and its repeat is dropped. QoS 0 hears nothing at all.
+    with Device(playground.endpoint(), *logins["bell"], version=4) as bell, pytest.raises(Closed):
+        bell.publish(None, "bed 4", topic="wp/v1/to/Ann")
+    with Device(playground.endpoint(), *logins["bell"], version=4) as bell:
+        bell.publish(None, "bed 4", topic="wp/v1/to/Ann", dup=True)
+        bell.submit("ann", "bed 5", qos=0)
+    reads(desk, "@bell", meant("bed 4", "wp/v1/to/Ann"), "bed 5")
+
+    with Pager(playground, *logins["xray"]) as xray:
+        for _ in range(2):
+            assert outcome(xray.page("no route", "4711", fallback="none", repeat_key="1")) == "unknown-recipient"
+        xray.page("second", "4712", fallback="none")
+        reads(boss, "@xray", meant("no route", "4711"), meant("second", "4712"))
+
+        sent = xray.page("next choice", "ward", "nobody", "ann", repeat_key="2")
+        events = xray.state(sent, state="refused", error="no-device")["events"]
+        reads(ann, "@xray", "next choice")
+        wait_until(lambda: ("covered", "ann") in [
+            (event["state"], event["name"]) for event in xray.state(sent)["events"]], 30, f"the cover in {events}")
+        zed = people("zed")
+        assert outcome(xray.page("next choice", "ward", "nobody", "ann", repeat_key="2")) == "#ward"
+        reads(zed, "#ward", "next choice")
+        assert outcome(xray.page("next choice", "ward", "nobody", "ann", repeat_key="2")) == "#ward repeat"
+
+        ann.stop()
+        while xray.page("filler", "ann", fallback="none").code == 0:
+            pass
+        for _ in range(2):
+            assert outcome(xray.page("full", "ann", repeat_key="3")) == "mailbox-full"
+        xray.page("last", "ann")
+        reads(desk, "@xray", "full", "last")
+
+        # A STAT is on a phone that is then lost. The answer to its repeat ends both.
+        first = xray.page("K 6.9", "zed", lane="stat", repeat_key="4")
+        xray.state(first, state="delivered")
+        zed.stop()
+        playground.ctl("device", "remove", "zed/phone")
+        zed = people("zed", "tablet")
+        repeats = (xray.page("K 6.9", "zed", lane="stat", repeat_key="4") for _ in itertools.count())
+        again = wait_until(lambda: outcome(page := next(repeats)) == "zed" and page, 30, "a new page")
+        stat, = wait_until(lambda: [row for row in zed.chat("@xray") if row["text"] == "K 6.9"], 30, "its text")
+        zed.ask("acknowledge", key=stat["key"])
+        for page in first, again:
+            xray.state(page, state="acknowledged", acknowledged_by="zed")
+
+    def counted(sender: str) -> int:
+        notices = desk.texts(f"@{sender}") + desk.texts("@wardpost")
+        return sum(map(int, re.findall(rf"(\d+) pages? from {sender}", " ".join(notices))))
+
+    wait_until(lambda: (counted("pump"), counted("hospital")) == (40, 1), 30, "the counts")
+    assert found_in(playground.dir, "CANARY") == []
