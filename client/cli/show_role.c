@@ -52,7 +52,9 @@ void wp_show_planned(const json_t *message, char ret_text[WP_ROLE_TEXT_SIZE])
 {
     const json_t *planned = json_object_get(message, "planned");
     const char *state = wp_json_text(message, "state");
-    bool open = strcmp(wp_json_text(message, "lane"), "stat") == 0 && strcmp(state, "waiting") != 0 &&
+    bool is_idle =
+        strcmp(state, "waiting") == 0 || (strcmp(state, "refused") == 0 && !json_object_get(message, "told"));
+    bool open = strcmp(wp_json_text(message, "lane"), "stat") == 0 && !is_idle &&
                 !json_object_get(message, "acknowledged") && !json_object_get(message, "closed") &&
                 !json_object_get(message, "closing");
     size_t count = 0;

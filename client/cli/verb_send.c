@@ -154,7 +154,7 @@ static void covers_print(struct wp_talk *talk, json_t *message)
 {
     const char *error = wp_json_text(message, "error");
     if (strcmp(error, "no-device") != 0 && strcmp(error, "unknown-recipient") != 0 &&
-        strcmp(error, "mailbox-full") != 0) {
+        strcmp(error, "reassigned") != 0 && strcmp(error, "mailbox-full") != 0) {
         return;
     }
     uint64_t end_us = wp_clock_mono_us() + 1000ULL * COVER_MS;

@@ -216,7 +216,8 @@ static bool escalates_refused(const struct wp_outgoing *entry, int error)
 {
     bool to_user = !entry->to_team && wp_address_parse(entry->to).kind == WP_ADDRESS_USER;
     return entry->lane == WP__LANE__STAT && entry->message && !entry->alone && to_user &&
-           (error == WP_E_NO_DEVICE || error == WP_E_UNKNOWN_RECIPIENT || error == WP_E_MAILBOX_FULL);
+           (error == WP_E_NO_DEVICE || error == WP_E_UNKNOWN_RECIPIENT || error == WP_E_REASSIGNED ||
+               error == WP_E_MAILBOX_FULL);
 }
 
 static int entry_refuse(struct wp_core *core, struct wp_outgoing *entry, int error, struct wp_slice text)
