@@ -48,18 +48,27 @@ export const job = (profile: Profile): string => visible([profile.title, profile
 export const count = (number: number, noun: string): string => `${number} ${noun}${number === 1 ? "" : "s"}`;
 export const sentence = (text: string): string => text.replace(/^./, (first) => first.toUpperCase()).replace(/\.?$/, ".");
 
-function serviceText({ kind, role, until = 0, sender }: NonNullable<Message["service"]>, written: number): string {
+function serviceText(service: NonNullable<Message["service"]>, written: number, text: string): string {
+  if (!("role" in service)) {
+    if (service.kind !== "unreached") return text;
+    const to = service.to ? peerName(service.to) : "an unknown recipient";
+    const page = `A page from ${peerName(service.sender)} to ${to} (${moment(service.time ?? written)})`;
+    return `${page} reached nobody, and this device cannot show its text. Contact the sender.`;
+  }
+  const { kind, role, until = 0, sender } = service;
   if (kind === "role-ended") return `${peerName(role)} stopped being yours (${moment(written)}).`;
   if (kind === "role") return `You were given the role ${peerName(role)}${until ? `, until ${ending(until)}` : ""}.`;
   return `${sender ? peerName(sender) : "Somebody"} wrote to ${peerName(role)}, but this device cannot show the text. Contact the sender.`;
 }
 
 /** The cluster's notices are reworded with display names and the local time. */
-export function textOf({ cover, service, text, written, mine, recalled, withdrawn }: Message): string {
+export function textOf({ cover, service, text, written, mine, recalled, withdrawn, closed }: Message): string {
   if (recalled) return mine ? "You recalled this message" : "This message was recalled";
-  if (!cover) return service ? serviceText(service, written) : text;
+  if (!cover) return service ? serviceText(service, written, text) : text;
   const stat = `a STAT from ${peerName(cover.sender)} (${moment(cover.time)})`;
   if (withdrawn) return `${peerName(cover.to)} had ${stat}. It has been taken back.`;
+  if (closed?.by === "sender") return `${peerName(cover.to)} had ${stat}.`;
+  if (cover.to.chat === cover.sender.chat) return `Nobody has got ${stat}, because its recipient is unknown. Contact the sender now.`;
   return cover.followed
     ? `${peerName(cover.to)} has ${stat} that this device cannot show. Contact the sender now.`
     : `${peerName(cover.to)} has not acknowledged ${stat}. You are the cover: contact the sender now.`;

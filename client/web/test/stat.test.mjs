@@ -198,3 +198,19 @@ test("the sender sees a decline, a closure, and a recipient who cannot be woken"
   await ann.message("anybody there?").getByText("Closed by an administrator").waitFor();
   await ann.audit();
 });
+
+test("the sender closes a STAT that went to the cover of somebody without a device", async () => {
+  await ward.staff(["dee", "Dee Marsh", "Registrar", "Surgery", "icu"]);
+  await ward.ctl("user", "cover", "dee", "cy");
+  await ann.toList();
+  await ann.find("Dee Marsh");
+  await ann.send("bed 9 is bleeding", "STAT");
+  const overdue = ann.page.locator(".banner.overdue", { hasText: "Dee Marsh" });
+  await overdue.getByText("This person has not set up Wardpost. Cover told: Cy Lindqvist.").waitFor();
+  await ann.audit();
+  await overdue.getByRole("button", { name: "Handled: close STAT" }).tap();
+  await ann.message("bed 9 is bleeding").getByText("You closed it").waitFor();
+  await overdue.waitFor({ state: "detached" });
+  await eventually(async () => assert.equal((await cy.history("ann")).at(-1).closed?.by, "sender"));
+  await ann.audit();
+});

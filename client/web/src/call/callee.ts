@@ -1,9 +1,10 @@
-// Whom to call about an overdue STAT, and what to say if there is no number.
+// Whom to call about an overdue STAT or a delayed message, and what to say if there is no number.
 import type { Message, Peer } from "../device/api";
 
 /** The recipient, or else the latest cover who has a number. */
-export function calleeOf({ overdue }: Message): { number: string; cover?: Peer } | undefined {
-  if (overdue?.phone) return { number: overdue.phone };
+export function calleeOf({ overdue, delayed }: Message): { number: string; cover?: Peer } | undefined {
+  const number = (overdue ?? delayed)?.phone;
+  if (number) return { number };
   const cover = overdue?.told.filter(({ phone }) => phone).at(-1);
   return cover?.phone ? { number: cover.phone, cover } : undefined;
 }

@@ -7,7 +7,7 @@ import { Problem, useAction } from "../ui/action";
 import { Icon } from "../ui/Icon";
 import { Named } from "../ui/Named";
 import { useSteady } from "../ui/steady";
-import { acknowledgementOf, declineOf, offersDecline } from "./message";
+import { acknowledgementOf, closureOf, declineOf, offersDecline } from "./message";
 
 interface Props {
   message: Message;
@@ -48,9 +48,25 @@ export function Answers({ message, read, ready, onAcknowledged }: Props): VNode 
   );
 }
 
+/** For the sender, who has settled the matter in another way. */
+export function Close({ message }: Pick<Props, "message">): VNode {
+  const action = useAction();
+  const { ref, steady, guard } = useSteady<HTMLButtonElement>(message.id);
+  const close = (): void => action.run(() => ask("close", { key: message.key }));
+  return (
+    <>
+      <button ref={ref} type="button" class="button extra" aria-disabled={!steady} onClick={guard(close)}>
+        Handled: close STAT
+      </button>
+      <Problem text={action.problem} />
+    </>
+  );
+}
+
 export function Acknowledgement({ message, read }: Pick<Props, "message" | "read">): VNode {
   const answer = acknowledgementOf(message);
   const decline = declineOf(message);
+  const closure = closureOf(message);
   return (
     <>
       {answer && (
@@ -71,7 +87,18 @@ export function Acknowledgement({ message, read }: Pick<Props, "message" | "read
           {decline.text}
         </p>
       )}
+      {closure && (
+        <p class="acknowledged" role="status">
+          <Icon name="sent" />
+          {closure}
+        </p>
+      )}
       {message.acknowledgeable && <Answers message={message} read={read} />}
+      {message.closable && (
+        <div class="answers">
+          <Close message={message} />
+        </div>
+      )}
     </>
   );
 }

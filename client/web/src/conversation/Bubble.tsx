@@ -73,6 +73,7 @@ export function Bubble({ message, found, shown, inherited, follows, namesake, on
             {whyHere(message) && `. ${whyHere(message)}`}
           </p>
         )}
+        {!capacityOf(message) && whyHere(message) && <p class="addressed">{whyHere(message)}</p>}
         {message.photo && <Photo message={message} size={message.photo} />}
         {(message.text || message.recalled) && <Text message={message} found={found} />}
         <Acknowledgement message={message} read={shown ? undefined : () => item.current?.scrollIntoView()} />

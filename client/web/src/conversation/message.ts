@@ -44,7 +44,7 @@ export function appearanceOf(message: Message, { stuck, inherited, follows }: Ci
   const status = mine ? statusOf(message) : undefined;
   const reader = noticeReader(message);
   const warnings = warningsOf(message);
-  if (overdue && !reader && !calleeOf(message)) warnings.push(noNumberFor(message));
+  if ((overdue ?? message.delayed) && !reader && !calleeOf(message)) warnings.push(noNumberFor(message));
   if (stuck) warnings.push("Not sent yet. If it is urgent, call.");
   if (inherited) warnings.push(`${mine ? "To" : "From"} somebody else, who had this username before.`);
   return {
@@ -65,6 +65,12 @@ export function acknowledgementOf({ acknowledged }: Message): Phrase | "queued" 
   const { name, person, by, time, unsent } = acknowledged;
   if (unsent) return "queued";
   return ["Acknowledged by ", visible(name || person), `${by === "cover" ? " (cover)" : ""}, ${moment(time)}`];
+}
+
+/** That the sender has closed a STAT. */
+export function closureOf({ closed, mine, recalled, withdrawn }: Message): string | undefined {
+  if (closed?.by !== "sender" || recalled || withdrawn) return undefined;
+  return mine ? `You closed it, ${moment(closed.time)}` : `Closed by its sender, ${moment(closed.time)}. It needs no answer.`;
 }
 
 /** The user's own decline, unless it could not be passed on. */

@@ -58,6 +58,14 @@ export function failedAnswer({ acknowledged, declined_here, acknowledgeable }: M
   return failed ? "Your decline could not be passed on. Call the sender." : "";
 }
 
+/** How the user's closing of their own STAT stands, until the cluster has taken it; or "". */
+export function closingNote({ closing }: Message): string {
+  if (!closing) return "";
+  if (closing.unsent === "queued") return "Closing queued. It escalates until the service has that.";
+  const cause = closing.unsent === "unavailable" ? "the service is too old for that" : "the service refused";
+  return `Not closed: ${cause}. It still escalates, so call the help desk.`;
+}
+
 /** What a `warning` says of a person's devices. */
 export const devicesAre = (warning: string): string => (warning === "unreachable" ? "offline and cannot be woken" : "locked");
 
@@ -118,6 +126,8 @@ export function statusOf(message: Message): Status {
   if (message.direct && message.state === "waiting") return { ...own, text: "On their phone" };
   if (message.direct && message.state === "sent") return { ...own, text: "Sent, on their phone" };
   const { all, read, delivered, failed } = reachOf(message);
+  if (message.closed?.by === "sender") return { text: "Closed", icon: "sent", tone: "" };
+  if (message.delayed && message.state === "sent") return failure("Not delivered yet");
   if (message.closed) return failure(message.withdrawn ? "Recalled" : "Closed");
   if (noticeReader(message)) return failure("Acknowledged without the text");
   if (all === 0 && !message.acknowledged) {
@@ -135,6 +145,14 @@ export function statusOf(message: Message): Status {
 export const briefStatusOf = (message: Message): Status =>
   message.overdue && !message.recalled ? failure("Not acknowledged") : statusOf(message);
 
+/** Why the whole message was refused, or "". */
+export function refusalOf(message: Message): string {
+  const { all, failed } = reachOf(message);
+  if (message.state !== "refused" || (all > 0 && failed > 0)) return "";
+  // For a group, this slug has several causes, and the device has said which.
+  return reason(message.group && message.error === "unknown-recipient" ? "" : (message.error ?? ""), message.reason || "It was refused");
+}
+
 function outgoingNotes(message: Message): (string | false)[] {
   if (message.recalled) return recallNotes(message.recalled);
   const { all, failed } = reachOf(message);
@@ -149,11 +167,10 @@ function outgoingNotes(message: Message): (string | false)[] {
   return [
     reader !== undefined && `${memberName(reader)} saw only a notice, not your text. Call them.`,
     declinedBy(message),
-    message.overdue !== undefined && `Not acknowledged. Call now. ${coversTold(message)}`,
-    message.state === "refused" &&
-      (all === 0 || failed === 0) &&
-      // For a group, this slug has several causes, and the device has said which.
-      reason(message.group && message.error === "unknown-recipient" ? "" : (message.error ?? ""), message.reason || "It was refused"),
+    message.overdue !== undefined && `Not acknowledged. ${message.closing ? "" : "Call now. "}${coversTold(message)}`,
+    closingNote(message),
+    message.delayed !== undefined && "It has reached no device in time. Call instead.",
+    refusalOf(message),
     message.state === "refused" && message.direct === true && "It reached their phone directly, but was not recorded.",
     message.state === "expired" && "It was not collected in time, and will not arrive.",
     failed > 0 && `It did not reach ${isRole(message.chat) ? names(missed) : `${failed} of ${all}`}.`,
@@ -187,6 +204,7 @@ const WITHDRAWALS = {
 function closure({ closed, recalled, withdrawn }: Message): string | undefined {
   if (recalled) return undefined;
   if (withdrawn) return `${WITHDRAWALS[withdrawn.reason]}, ${moment(withdrawn.time)}.`;
+  if (closed?.by === "sender") return undefined; // That is no warning: see `closureOf`.
   return closed && `Closed by an administrator without an acknowledgement, ${moment(closed.time)}.`;
 }
 
@@ -200,8 +218,10 @@ export function capacityOf({ addressed, as_role, as_cover }: Message): string {
   return as_role ? `As ${as_cover ? "cover for " : ""}${peerName(as_role)}` : "";
 }
 
-export const whyHere = ({ addressed, as_cover }: Message): string =>
-  addressed && as_cover ? "It was not acknowledged, and you are the cover." : "";
+export function whyHere({ addressed, as_cover, unreached }: Message): string {
+  if (unreached) return "It reached nobody, so it was passed on to you.";
+  return addressed && as_cover ? "It was not acknowledged, and you are the cover." : "";
+}
 
 /** What the reader may want to know. */
 export const labelsOf = (message: Message): string[] =>

@@ -122,7 +122,11 @@ export interface Message {
   declinable?: boolean;
   declined_here?: { time: number; unsent?: "queued" | "unavailable" | "refused" };
   declined?: Decline[];
-  closed?: { time: number };
+  closed?: { time: number; by?: "sender" };
+  closable?: boolean;
+  closing?: { time: number; unsent: "queued" | "unavailable" | "refused" };
+  delayed?: { dismissed: boolean; phone?: string };
+  unreached?: boolean;
   recalled?: Recall;
   withdrawn?: { reason: "recalled" | "cancelled" | "replaced"; time: number };
   overdue?: { told: Peer[]; dismissed: boolean; restored?: boolean; phone?: string };
@@ -132,7 +136,9 @@ export interface Message {
   as_cover?: boolean;
   planned?: Person[];
   told?: Peer[];
-  service?: { kind: "role" | "role-ended" | "message"; role: Peer; until?: number; sender?: Peer };
+  service?:
+    | { kind: "role" | "role-ended" | "message"; role: Peer; until?: number; sender?: Peer }
+    | { kind: "unreached" | "flood"; sender: Peer; to?: Peer; time?: number };
   group?: Group;
   /** It is a line about the group's members, and `text` is its sentence. */
   change?: string;
@@ -174,6 +180,7 @@ export interface Lists {
   chats: Chat[];
   unacknowledged?: Message[];
   overdue?: Message[];
+  delayed?: Message[];
 }
 
 export interface PushStatus {
@@ -210,6 +217,7 @@ export interface Requests {
   chats: [Nothing, Lists];
   acknowledge: [{ key: number }, unknown];
   decline: [{ key: number }, unknown];
+  close: [{ key: number }, unknown];
   dismiss: [{ key: number }, unknown];
   recall: [{ key: number }, unknown];
   previewed: [{ key: number }, unknown];

@@ -51,7 +51,7 @@ export function Announcer({ state, discreet }: { state: State; discreet: boolean
   const { value: open } = useLoaded(
     () => ask("chats", {}),
     [state.locked],
-    ({ event, message }) => event === "delete" || (message as Message | undefined)?.lane === "stat",
+    ({ event, message }) => event === "delete" || ["stat", "urgent"].includes((message as Message | undefined)?.lane ?? ""),
   );
 
   /** Returns whether it was news. */
@@ -77,6 +77,7 @@ export function Announcer({ state, discreet }: { state: State; discreet: boolean
   useWithdrawal("unsent", state.locked ? undefined : state.waiting_stat > 0);
   useWithdrawal("stat", open && open.unacknowledged !== undefined);
   useWithdrawal("overdue", open && open.overdue !== undefined);
+  useWithdrawal("delayed", open && open.delayed !== undefined);
   useWithdrawal("reopen", state.locked);
   // A tab that takes over in the background receives nothing until the PIN is entered.
   useEffect(() => {

@@ -79,7 +79,7 @@ export function Home({ state, update, onLock }: { state: State; update?: () => v
   useNotified(lists, state.clock_offset, { toList, show });
   const search = (): void => go({ ...view, searching: true });
   const chat = chats?.find((other) => other.chat === view.peer?.chat);
-  const { unacknowledged, overdue, call, unread } = statAlertsOf(lists, view);
+  const { unacknowledged, overdue, delayed, call, unread } = statAlertsOf(lists, view);
   const banner = (Banner: typeof Overdue, alert?: StatAlert): VNode | undefined =>
     alert && <Banner key={alert.message.key} {...alert} show={() => show(alert.peer, alert.message)} />;
   const listed = !view.searching && (!view.peer || twoPanes);
@@ -91,6 +91,7 @@ export function Home({ state, update, onLock }: { state: State; update?: () => v
           {banner(Unacknowledged, unacknowledged)}
           {banner(Overdue, overdue)}
           {state.waiting_stat > 0 && <Unsent />}
+          {banner(Overdue, delayed)}
           {unread && (
             <button type="button" class="banner stat" data-brief="Unread STAT" onClick={() => open(unread)}>
               <Icon name="bell" />

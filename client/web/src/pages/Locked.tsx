@@ -38,6 +38,11 @@ function Unread({ state }: { state: State }): VNode {
           <CallNow message={overdue} discreet />
         </div>
       )}
+      {value?.delayed && (
+        <p class="banner overdue" role="alert">
+          Your urgent message has not been delivered. Call the recipient.
+        </p>
+      )}
       {state.waiting_stat > 0 && <Unsent />}
       {lockedAlertsOf(value, state.unread).map(({ text, look }, index) => (
         <p key={index} class={`banner ${look}`}>

@@ -4,16 +4,16 @@ import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
 
 import { CallNow } from "../call/Call";
 import { calleeOf, noNumberFor } from "../call/callee";
-import { Answers } from "../conversation/Acknowledgement";
+import { Answers, Close } from "../conversation/Acknowledgement";
 import { endsInView, usePreviewed } from "../conversation/reading";
-import { capacityOf, coversTold, declinedBy, failedAnswer, whyHere } from "../conversation/status";
+import { capacityOf, closingNote, failedAnswer, whyHere } from "../conversation/status";
 import { isUnread } from "../device/api";
 import { ask } from "../session";
 import { isPreviewWhole, peerName, preview } from "../text";
 import { Problem, useAction } from "../ui/action";
 import { Icon } from "../ui/Icon";
 import { useSteady } from "../ui/steady";
-import { cautionsOf, type StatAlert } from "./alerts";
+import { cautionsOf, overdueWordsOf, type StatAlert } from "./alerts";
 
 const UNSENT_MS = 3000;
 
@@ -64,30 +64,33 @@ export function Unacknowledged({ message, peer, more, show }: Props): VNode {
   );
 }
 
+/** Also for an urgent message that is delayed. */
 export function Overdue({ message, peer, more, show }: Props): VNode {
+  const words = overdueWordsOf(message, peer);
   const action = useAction();
   const { ref, steady, guard } = useSteady<HTMLDivElement>(message.id);
   const dismiss = (): void => action.run(() => ask("dismiss", { key: message.key }));
   return (
-    <div class="banner overdue unanswered" role="alert" data-brief={`Your STAT to ${peerName(peer)} is overdue`}>
+    <div class="banner overdue unanswered" role="alert" data-brief={words.brief}>
       <Icon name="waiting" />
       <div class="words">
         <button type="button" onClick={show}>
-          STAT not acknowledged. Call {peer.group && "somebody in "}
+          {words.lead} Call {peer.group && "somebody in "}
           <bdi>{peerName(peer)}</bdi> now.
         </button>
         <p class="extra">
-          {declinedBy(message)} {coversTold(message)} {!calleeOf(message) && noNumberFor(message)}
+          {words.details} {!calleeOf(message) && noNumberFor(message)}
         </p>
-        {more && <small class="extra">More are overdue.</small>}
+        {more && <small class="extra">{words.more}</small>}
       </div>
       <div ref={ref} class="answers">
         <CallNow message={message} />
+        {message.closable && <Close message={message} />}
         <button type="button" class="button extra" aria-disabled={!steady} onClick={guard(dismiss)}>
           Dismiss
         </button>
       </div>
-      <Problem text={action.problem} />
+      <Problem text={action.problem || closingNote(message)} />
     </div>
   );
 }

@@ -1,7 +1,8 @@
 // Which banners stand above the conversations and on the lock screen.
+import { coversTold, declinedBy, refusalOf } from "../conversation/status";
 import type { Chat, Lists, Message, State } from "../device/api";
 import type { Push } from "../platform/push";
-import { count } from "../text";
+import { count, peerName } from "../text";
 import type { View } from "../view";
 
 export interface StatAlert {
@@ -16,6 +17,8 @@ export interface StatAlerts {
   unacknowledged?: StatAlert;
   /** The first of the user's own that nobody has answered in time. */
   overdue?: StatAlert;
+  /** The first of the user's own urgent messages that no device has taken in time. */
+  delayed?: StatAlert;
   /** That overdue STAT, if another banner comes before its own. Its call button stays in view. */
   call?: Message;
   /** A conversation with an unread STAT that nothing else on the screen points to. */
@@ -32,7 +35,7 @@ function firstOf([message, next]: Message[], chats: Chat[]): StatAlert | undefin
 export const isWorking = ({ peer, searching }: View): boolean => peer !== undefined || searching === true;
 
 export function statAlertsOf(lists: Lists | undefined, view: View): StatAlerts {
-  const { chats = [], unacknowledged = [], overdue = [] } = lists ?? {};
+  const { chats = [], unacknowledged = [], overdue = [], delayed = [] } = lists ?? {};
   const atEnd = view.at === undefined && !view.searching;
   const followed = atEnd ? chats.find(({ chat }) => chat === view.peer?.chat) : undefined;
   // The last message of the open conversation has its own button.
@@ -41,9 +44,25 @@ export function statAlertsOf(lists: Lists | undefined, view: View): StatAlerts {
   return {
     unacknowledged: firstOf(waiting, chats),
     overdue: firstOf(overdue, chats),
+    delayed: firstOf(delayed, chats),
     call: waiting.length > 0 ? overdue[0] : undefined,
     unread: isWorking(view) ? unread : undefined,
   };
+}
+
+/** For the banner of an overdue STAT or a delayed urgent message. */
+export function overdueWordsOf(message: Message, peer: Chat): Record<"brief" | "lead" | "details" | "more", string> {
+  const name = peerName(peer);
+  if (message.delayed) {
+    return {
+      brief: `Your urgent message to ${name} is delayed`,
+      lead: "Urgent message not delivered.",
+      details: "",
+      more: "More are delayed.",
+    };
+  }
+  const details = [refusalOf(message), declinedBy(message), coversTold(message)].filter(Boolean).join(" ");
+  return { brief: `Your STAT to ${name} is overdue`, lead: "STAT not acknowledged.", details, more: "More are overdue." };
 }
 
 /** What stands before the text of a STAT in its banner, from which it can be acknowledged without its notes being seen. */

@@ -17,6 +17,7 @@ export function announcementsOf(message: Message): Announcement[] {
   if ((acknowledged && !overdue) || closed || declined_here) return [];
   const announcements: Announcement[] = [];
   if (overdue?.dismissed === false) announcements.push({ tone: "stat", kind: "overdue", spoken: false });
+  if (message.delayed?.dismissed === false) announcements.push({ tone: "urgent", kind: "delayed", spoken: false });
   if (lane === "stat" && ["refused", "expired"].includes(state)) announcements.push({ tone: "stat", kind: "failed", spoken: false });
   if (isUnread(message)) announcements.push({ tone: lane, kind: lane, spoken: true });
   return announcements;

@@ -6,7 +6,7 @@ import { onTap, takeTap, type Tapped } from "../platform/tapped";
 import { targetOf } from "./target";
 
 const WAIT_MS = 30_000; // For the message to arrive. Later, nobody may be looking.
-const KINDS = ["", "routine", "urgent", "stat", "overdue", "failed"];
+const KINDS = ["", "routine", "urgent", "stat", "overdue", "delayed", "failed"];
 
 interface Ways {
   /** Leaves whatever is open, so that the user does not answer in the wrong conversation. */

@@ -13,11 +13,12 @@ export interface Target {
  * unread messages never count: opening one would mark it as read. Only an open STAT rings again, and so may be meant.
  */
 export function targetOf({ kind, at, key, clockOffset = 0 }: Tapped, lists: Lists): Target {
-  const { chats, unacknowledged = [], overdue = [] } = lists;
+  const { chats, unacknowledged = [], overdue = [], delayed = [] } = lists;
   const lasts = chats.map(({ last }) => last);
-  const named = [...unacknowledged, ...overdue, ...lasts].find((message) => message.key === key);
+  const named = [...unacknowledged, ...overdue, ...delayed, ...lasts].find((message) => message.key === key);
   if (named || kind === "failed") return { message: named, sure: true };
   if (kind === "overdue") return { message: overdue[0], sure: false };
+  if (kind === "delayed") return { message: delayed[0], sure: false };
 
   const isNew = ({ received = 0 }: Message): boolean => received >= at + clockOffset;
   const fresh = chats.filter(({ last }) => isNew(last));

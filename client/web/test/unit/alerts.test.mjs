@@ -151,3 +151,11 @@ test("a tapped notification that names its message opens it", () => {
   assert.equal(opens({ kind: "overdue" }, lists), "@eve, for now");
   assert.equal(opens({ kind: "failed", key: 99 }, lists), "the list");
 });
+
+test("a delayed urgent message rings and has a banner until it is dismissed", () => {
+  const message = outgoing({ key: 4, chat: "@eve", lane: "urgent", state: "sent", delayed: { dismissed: false } });
+  const { delayed } = app.statAlertsOf({ chats: [chat(message)], delayed: [message] }, {});
+  assert.equal(app.overdueWordsOf(delayed.message, delayed.peer).lead, "Urgent message not delivered.");
+  assert.deepEqual(app.announcementsOf(message), [{ tone: "urgent", kind: "delayed", spoken: false }]);
+  assert.deepEqual(app.announcementsOf({ ...message, delayed: { dismissed: true } }), []);
+});

@@ -173,3 +173,21 @@ test("a conversation awaits a reply if a person wrote last, and that message is 
   assert.deepEqual(app.endingOf(chat(incoming({ key: 90 })), [incoming({ key: 5 })], 5), { newest: 90, behind: true, answerable: false });
   assert.deepEqual(app.endingOf(undefined, []), { newest: 0, behind: false, answerable: false });
 });
+
+test("a STAT that its sender closed says so calmly, and a closing that failed warns", () => {
+  const closed = { time: at(9, 30), by: "sender" };
+  assert.equal(app.closureOf(outgoing({ lane: "stat", closed })), "You closed it, 09:30");
+  assert.equal(app.closureOf(stat({ closed })), "Closed by its sender, 09:30. It needs no answer.");
+  assert.deepEqual(appearance(stat({ closed })).warnings, []);
+  assert.equal(app.closureOf(stat({ closed: { time: at(9, 30) } })), undefined);
+  assert.deepEqual(appearance(outgoing({ lane: "stat", closing: { unsent: "unavailable" } })).warnings, [
+    "Not closed: the service is too old for that. It still escalates, so call the help desk.",
+  ]);
+});
+
+test("a notice says whose page reached nobody, and for whom it was", () => {
+  const service = { kind: "unreached", sender: { chat: "@lab" }, to: { chat: "#icu" }, time: at(9, 30) };
+  assert.match(app.textOf(incoming({ service })), /^A page from lab to #icu \(09:30\) reached nobody/);
+  assert.match(app.textOf(incoming({ service: { ...service, to: undefined } })), /to an unknown recipient/);
+  assert.equal(app.textOf(incoming({ text: "12 pages", service: { kind: "flood", sender: service.sender } })), "12 pages");
+});
