@@ -42,7 +42,7 @@ static void the_manual_has_the_same_table(void **state)
         [WP_WHEN_QUEUED] = "it reaches a person",
         [WP_WHEN_COVER_ANSWER] = "a cover acknowledges",
         [WP_WHEN_RECIPIENT_ANSWER] = "a recipient acknowledges",
-        [WP_WHEN_CLOSE] = "an operator closes it",
+        [WP_WHEN_CLOSE] = "an operator or its sender closes it",
         [WP_WHEN_RECALL] = "its sender takes it back"};
     static const char *const actions[] = {
         "raises the alarm", "tells the next cover", "tells the last resort", "tells everybody"};
