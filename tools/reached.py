@@ -21,7 +21,8 @@ TOLD = {
 # The least that each effort must reach. Other efforts may skip tests for lack of something on the machine.
 EFFORTS = ("ci", "soak")
 LEAST = {"simulated clusters": (500, 2000), "states of a page": (1000000, 1000000),
-         "crash images": (500, 5000), "inputs of fuzz corpora": (1, 1), "new inputs of fuzzing": (1, 1),
+         "crash images": (500, 5000), "inputs of fuzz corpora": (1, 1),
+         "new inputs of fuzzing": (2000000, 2000000),
          "processes killed under load": (60, 100), "partitions": (6, 10), "rounds of chaos": (12, 30),
          "messages under ThreadSanitizer": (1000, 1000)}
 

@@ -44,6 +44,8 @@ UNDER_ASAN = {
     "test_rules", "test_stat", "test_team_sealing", "test_a_router_with_a_bad_disk_is_rebuilt_under_load[emptied]"}
 # Modules with the longest tests. They begin first, then the other slow tests, so that at the end no worker has long to do while the rest wait.
 LONG = ["test_chaos", "test_partitions", "test_runbooks", "test_catchup", "test_snapshot", "test_recover", "test_failover"]
+# Modules of many short tests. They come last, and keep the other workers busy during the last long ones.
+SHORT = {"test_bad_input", "test_bench", "test_cluster_init", "test_config", "test_ctl_cli", "test_input"}
 
 
 def selected(item):
@@ -55,7 +57,11 @@ def selected(item):
 
 def starting_order(item):
     module = item.module.__name__
-    return LONG.index(module) if module in LONG else len(LONG) + (item.get_closest_marker("slow") is None)
+    if module in LONG:
+        return LONG.index(module)
+    if item.get_closest_marker("slow"):
+        return len(LONG)
+    return len(LONG) + 1 + (module in SHORT)
 
 
 def pytest_configure(config):

@@ -56,11 +56,16 @@ function(wp_preload_library name)
   set_target_properties(${name} PROPERTIES PREFIX "" LIBRARY_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/tests)
 endfunction()
 
-# wp_test(NAME COMMAND ... [TIMEOUT SECONDS] [ENV NAME=VALUE...]): registers a test with ctest.
+# wp_test(NAME COMMAND ... [TIMEOUT SECONDS] [ENV NAME=VALUE...]): registers a test with ctest. Simulations and searches use no
+# real clock, so they get the label `compute`. tools/test runs those on idle CPU time, where they may wait long for their turn.
 function(wp_test name)
   cmake_parse_arguments(ARG "" "TIMEOUT" "COMMAND;ENV" TIMEOUT 300 ${ARGN})
   add_test(NAME ${name} COMMAND ${ARG_COMMAND} WORKING_DIRECTORY ${CMAKE_BINARY_DIR}/tests)
   set_tests_properties(${name} PROPERTIES LABELS unit TIMEOUT ${ARG_TIMEOUT} ENVIRONMENT "${ARG_ENV}")
+  list(GET ARG_COMMAND 0 program)
+  if(program MATCHES "^(wardpost-(sim|explore)|test_.*_(model|sim|schedules))(_bugs)?$")
+    set_tests_properties(${name} PROPERTIES LABELS "unit;compute" TIMEOUT 3600)
+  endif()
 endfunction()
 
 # wp_unit_tests(LIBRARY...): makes each unit/AREA/test_*.c of the current area a cmocka test that links these libraries. The
