@@ -8,7 +8,7 @@ from conftest import wait_until
 from enrolled import await_plan, found_in
 from paging import Pager, outcome
 
-from .versions import CURRENT, V0_3, restricted, since
+from .versions import CURRENT, V0_3, only, restricted, since
 
 DEADLINE_S = 1200
 CHAIN = ("ben", "cem", "dee", "eve")
@@ -164,3 +164,47 @@ def test_open_and_overdue_stats_go_on_to_their_end(release, released, make_home,
         assert [pages.acknowledged(page) for page in ended] == [(user, by)] * len(ended)
     pages.assert_has_reached(waiting, 3)
     assert found_in(cluster.dir, "CANARY") == []
+
+
+@pytest.mark.slow
+@only(V0_3)
+def test_open_stats_survive_a_rollback_and_keep_their_rules_after_the_upgrade(release, released, make_home):
+    """At level 4 a STAT goes on to the fallback. One of level 3 ends its chain without it."""
+    cluster, pages = released, Pages(release, released, make_home)
+    cluster.ctl("policy", "set", "default_cover", "none")
+    cluster.ctl("alias", "add", "*", "eve")
+
+    def restart(version):
+        cluster.stop_all()
+        cluster.start_all(version)
+        assert cluster.level() == release.level
+
+    old = [pages.from_lab(lane="stat")]
+    restart(CURRENT)
+    for policy in "urgent_deadline_s", "stat_ring_hours":
+        assert "feature level" in cluster.ctl("policy", "set", policy, "5", check=65).stderr
+    old.append(pages.from_lab(lane="stat"))
+    pages.answer("decline", "ben", old)
+    pages.assert_has_reached(old, 2)
+
+    # The release opens what the current programs have stored, and carries on.
+    restart(release)
+    pages.await_overdue(old)
+    pages.answer("decline", "cem", old)
+    pages.assert_has_reached(old, 3)
+
+    restart(CURRENT)
+    cluster.upgrade()
+    cluster.ctl("policy", "set", "stat_ring_hours", "5")  # It returns when the shards have applied it.
+    new = pages.from_lab(lane="stat")
+    for user in "ben", "cem":
+        pages.answer("decline", user, [new])
+    pages.answer("decline", "dee", [*old, new])
+    for page in old:
+        wait_until(lambda: pages.names(page, "no-cover-left"), 60, "the end of the chain")
+    wait_until(lambda: pages.names(new, "passed-to-cover") == ["cem", "#icu", "eve"], 60, "the fallback")
+    pages.assert_has_reached(old, 3)
+
+    pages.answer("acknowledge", "ben", [*old, new])
+    assert [pages.acknowledged(page) for page in (*old, new)] == [("ben", "recipient")] * 3
+    pages.await_overdue([])
