@@ -37,8 +37,12 @@
         "overdue STAT messages that found nobody at the last resort, or at the end of their chain")          \
     X(PAGES_RETURNED, counter, "router", "wardpost_router_pages_returned_total",                             \
         "pages below STAT that reached nobody at all")                                                       \
-    X(TRACES_USED, gauge, "router", "wardpost_router_traces_used_percent",                                   \
-        "share of its trace records that is in use, in the fullest shard that this router leads")            \
+    X(TRACE_RECORDS, gauge, "router", "wardpost_router_trace_records",                                       \
+        "trace records of the fullest shard that this router leads")                                         \
+    X(TRACE_RECORDS_OPEN, gauge, "router", "wardpost_router_trace_records_open",                             \
+        "the same for the records of open pages alone, which cannot be dropped without harm")                \
+    X(TRACE_RECORDS_MAX, gauge, "router", "wardpost_router_trace_records_max",                               \
+        "trace records that a shard can keep; 0 if this router leads none")                                  \
     X(TEAMS_UNSTAFFED, gauge, "router", "wardpost_router_teams_unstaffed",                                   \
         "teams that have lost their last person, in the shards that this router leads")                      \
     X(ROLES_VACANT, gauge, "router", "wardpost_router_roles_vacant",                                         \

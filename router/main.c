@@ -9,6 +9,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 #include <unistd.h>
 #include <uv.h>
 
@@ -452,9 +453,9 @@ static void on_metrics(void *context)
         }
         sum.stat_held_bytes += gauges.stat_held_bytes;
         sum.stat_overdue += gauges.stat_overdue;
-        if (gauges.traces_percent > sum.traces_percent) {
-            sum.traces_percent = gauges.traces_percent;
-        }
+        sum.trace_records = MAX(sum.trace_records, gauges.trace_records);
+        sum.trace_open = MAX(sum.trace_open, gauges.trace_open);
+        sum.trace_limit = MAX(sum.trace_limit, gauges.trace_limit);
         if (gauges.stat_oldest_ms > sum.stat_oldest_ms) {
             sum.stat_oldest_ms = gauges.stat_oldest_ms;
         }
@@ -484,7 +485,9 @@ static void on_metrics(void *context)
     wp_metric_set(WP_M_ROLES_UNREACHABLE, sum.roles[WP_ROLE_UNREACHABLE]);
     wp_metric_set(WP_M_HELD_BYTES, sum.stat_held_bytes);
     wp_metric_set(WP_M_STAT_OVERDUE, sum.stat_overdue);
-    wp_metric_set(WP_M_TRACES_USED, sum.traces_percent);
+    wp_metric_set(WP_M_TRACE_RECORDS, sum.trace_records);
+    wp_metric_set(WP_M_TRACE_RECORDS_OPEN, sum.trace_open);
+    wp_metric_set(WP_M_TRACE_RECORDS_MAX, sum.trace_limit);
     wp_metric_set(WP_M_STAT_OLDEST, sum.stat_oldest_ms / 1000);
     wp_metric_set(WP_M_DISK_FREE, disk.free_bytes);
     wp_metric_set(WP_M_DISK_RESERVE, disk.reserve_bytes);

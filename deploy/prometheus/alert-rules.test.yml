@@ -196,11 +196,12 @@ tests:
   - name: WardpostTracesFull
     interval: 1m
     input_series:
-      - {series: 'wardpost_router_traces_used_percent', values: 80x10 81x80}
-    alert_rule_test: [{eval_time: 25m, alertname: WardpostTracesFull, exp_alerts: []}]
+      - {series: 'wardpost_router_trace_records_open', values: 10000x10 10001x80}
+      - {series: 'wardpost_router_trace_records_max', values: 20000x90}
+    alert_rule_test: [{eval_time: 15m, alertname: WardpostTracesFull, exp_alerts: []}]
     promql_expr_test:
       - expr: count(ALERTS{alertname="WardpostTracesFull", alertstate="firing"})
-        eval_time: 26m
+        eval_time: 16m
         exp_samples: [{labels: '{}', value: 1}]
   - name: WardpostPushFailing without a response
     interval: 1m

@@ -323,14 +323,13 @@ groups:
   - name: wardpost-ticket
     rules:
       - alert: WardpostTracesFull
-        expr: wardpost_router_traces_used_percent > 80
-        for: 15m
+        expr: wardpost_router_trace_records_open > wardpost_router_trace_records_max / 2
+        for: 5m
         labels: {severity: ticket}
         annotations:
-          summary: A shard's traces are nearly full, so it will drop the oldest early.
+          summary: Open pages fill half of a shard's traces. When they fill all, some are no longer tracked.
           description: >-
-            Close old overdue STAT messages with wardpostctl message close, and look for a flooding sender. If the traffic is normal,
-            lower trace_keep_days or trace fewer lanes.
+            Look for a flooding sender with wardpostctl message list, and close old overdue STAT messages with wardpostctl message close.
           manual: operator/paging.md#tracing-a-message
       - alert: WardpostReplicasBehind
         expr: wardpost_router_replicas_behind > 0

@@ -93,7 +93,10 @@ void wp_reactor_gauges_refresh(struct wp_reactor *reactor)
             struct wp_stat_totals stat = wp_machine_stat_totals(shard->machine, reactor->leader_ms);
             sum.stat_overdue += stat.overdue;
             sum.stat_oldest_ms = stat.oldest_ms > sum.stat_oldest_ms ? stat.oldest_ms : sum.stat_oldest_ms;
-            sum.traces_percent = MAX(sum.traces_percent, wp_machine_traces_percent(shard->machine));
+            struct wp_trace_usage traces = wp_machine_trace_usage(shard->machine);
+            sum.trace_records = MAX(sum.trace_records, traces.records);
+            sum.trace_open = MAX(sum.trace_open, traces.open);
+            sum.trace_limit = MAX(sum.trace_limit, traces.limit);
             sum.held += totals.held;
             sum.silent += wp_report_silent(shard).count;
             sum.shares_lost += wp_vault_lost_count(shard);

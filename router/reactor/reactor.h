@@ -103,7 +103,7 @@ struct wp_reactor_gauges {
     uint64_t unstaffed;                    /* teams, likewise */
     uint64_t roles[WP_ROLE_ALARMS];        /* likewise */
     uint64_t stat_held_bytes;
-    uint64_t traces_percent; /* of the fullest shard led here */
+    uint64_t trace_records, trace_open, trace_limit; /* the highest of the shards led here */
     uint64_t leads;      /* shards led here */
     uint64_t leaderless; /* shards with a replica here and no leader that is known */
     uint64_t behind;     /* wanted replicas of shards led here that are not in step */

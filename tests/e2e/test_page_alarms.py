@@ -70,7 +70,7 @@ def test_lost_pages_are_logged_once_and_a_flood_is_bounded_and_closed(make_playg
             assert [device.wait(PUBACK).code for _ in range(20)] == [0] * 20
     wait_until(lambda: total(cluster, "stat_deadlines_missed_total") == FLOOD + 2, 60, "the flood is overdue")
     assert len(logged(cluster, "stat_overdue")) <= 22
-    wait_until(lambda: total(cluster, "traces_used_percent") > 0)
+    wait_until(lambda: FLOOD < total(cluster, "trace_records_open") <= total(cluster, "trace_records"))
     wait_until(lambda: total(cluster, "last_resort_lost") == 0)
     # Only a change of the meta group's leader makes a second router log it.
     reporters = [row["program"] for row in logged(cluster, "last_resort_lost")]
@@ -83,6 +83,7 @@ def test_lost_pages_are_logged_once_and_a_flood_is_bounded_and_closed(make_playg
     for count in (), ("--count", FLOOD - 1):
         assert f"--count {FLOOD}" in cluster.ctl(*close, "--sender", "pump", *count, check=REFUSED).stderr
     assert cluster.ctl_json(*close, "--sender", "pump", "--count", FLOOD)["closed"] == FLOOD
+    wait_until(lambda: total(cluster, "trace_records_open") < FLOOD < total(cluster, "trace_records_max"))
     assert sorted(overdue(cluster)) == sorted([first, second])
 
     # A stop writes the number of omitted lines, and the next leader says what is still overdue.

@@ -88,8 +88,6 @@ const char *wp_cover_former(const struct wp_covers *covers);
 /* The following are reads. What they return is borrowed until the next apply. */
 
 const struct wp_traces *wp_machine_traces(const struct wp_machine *machine);
-/* How much of its limit of trace records the shard uses. */
-uint32_t wp_machine_traces_percent(const struct wp_machine *machine);
 /* Whether the policy lets operators see traces of this lane. STAT is tracked either way. */
 bool wp_trace_lane_shown(const struct wp_machine *machine, uint32_t lane);
 /* The newest trace with this id, or NULL. */
@@ -105,6 +103,12 @@ struct wp_stat_totals {
 };
 /* Of the messages whose home this shard is. */
 struct wp_stat_totals wp_machine_stat_totals(const struct wp_machine *machine, uint64_t now_ms);
+
+/* A shard's trace records. Those of open pages cannot be dropped without harm. */
+struct wp_trace_usage {
+    uint64_t records, open, limit;
+};
+struct wp_trace_usage wp_machine_trace_usage(const struct wp_machine *machine);
 
 /* Teams that had a person among their members, and have none now. */
 struct wp_unstaffed {

@@ -137,9 +137,14 @@ static uint32_t records_max(const struct wp_machine *machine)
     return MAX(share, SHARD_RECORDS_MIN);
 }
 
-uint32_t wp_machine_traces_percent(const struct wp_machine *machine)
+struct wp_trace_usage wp_machine_trace_usage(const struct wp_machine *machine)
 {
-    return (uint32_t)(machine->traces.records * 100 / records_max(machine));
+    struct wp_trace_usage usage = {.records = machine->traces.records, .limit = records_max(machine)};
+    for (const struct wp_trace *trace = TAILQ_FIRST(&machine->traces.active); trace;
+        trace = TAILQ_NEXT(trace, active)) {
+        usage.open += trace->step_count + 1;
+    }
+    return usage;
 }
 
 static int room_make(struct wp_machine *machine)

@@ -716,10 +716,14 @@ static void a_last_resort_without_a_device_is_one_incident(void **state)
 static void the_traces_show_how_full_they_are(void **state)
 {
     (void)state;
-    assert_int_equal(wp_machine_traces_percent(f.machine), 0);
-    f.machine->traces.records += 850000;
-    assert_int_equal(wp_machine_traces_percent(f.machine), 85);
-    f.machine->traces.records -= 850000;
+    send_to("bob");
+    struct wp_trace_usage usage = wp_machine_trace_usage(f.machine);
+    assert_true(usage.records > 1);
+    assert_int_equal(usage.open, usage.records);
+    assert_int_equal(usage.limit, 1000000);
+    assert_int_equal(close_with("telephoned"), WP_OK);
+    assert_true(wp_machine_trace_usage(f.machine).records > usage.records);
+    assert_int_equal(wp_machine_trace_usage(f.machine).open, 0);
 }
 
 static void a_team_that_loses_its_last_person_raises_an_alarm(void **state)
