@@ -120,6 +120,9 @@
     X(NEW_END_NOT_ANNOUNCED, 206, "a holder is not told that the shift has another end")                     \
     X(NOTICE_ENDS_STAT, 186, "the acknowledgement of a notice ends the STAT")                                \
     X(STORED_COUNTS_AS_SHOWN, 200, "a text that is stored on a device counts as shown")                      \
+    /* Time. */                                                                                              \
+    X(DEADLINE_FOLLOWS_WALL_CLOCK, 210, "leader time stands still until the wall clock has caught up")       \
+    X(CORRECTION_DELAYS_DEADLINE, 211, "setting the time back restarts the round of an open page")           \
     /* Recall. */                                                                                            \
     X(EARLIER_LEADERS_FORGOTTEN, 145, "a leader forgets what earlier ones may have sent")                    \
     X(RACING_DELIVERY_OVERLOOKED, 146, "a delivery that races its recall is overlooked")                     \

@@ -99,6 +99,8 @@
     X(FABRIC_FRAMES, counter, "all", "wardpost_fabric_frames_total", "fabric frames sent")                   \
     X(CLOCK_OFF, gauge, "router", "wardpost_router_clock_off",                                               \
         "1 while the clock is over 500 ms from the cluster median")                                          \
+    X(TIME_OFF, gauge, "router", "wardpost_router_time_off_seconds",                                         \
+        "how far the cluster's time is from the routers' clocks; 0 within 10 s")                             \
     X(NODE_FORGOTTEN, gauge, "router", "wardpost_node_forgotten",                                            \
         "routers that lost data and are not yet rebuilt")                                                    \
     X(LEADS, gauge, "router", "wardpost_router_shards_led", "shards that this router leads")                 \

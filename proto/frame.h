@@ -138,7 +138,9 @@ enum wp_frame_type {
     X(RECALL, 57, command_recall)                                                                            \
     X(UNDELIVERED, 58, command_undelivered)                                                                  \
     X(ALERT, 59, command_alert)                                                                              \
-    X(SENDER_CLOSE, 60, command_sender_close)
+    X(SENDER_CLOSE, 60, command_sender_close)                                                                \
+    X(TIME_SET, 68, command_time_set)                                                                        \
+    X(TIME_LOST, 69, command_time_lost)
 
 enum wp_command_type {
 #define X(name, number, message) WP_COMMAND_##name = number,

@@ -48,6 +48,9 @@ wp_bug_test(test_machine_bug_STORED_COUNTS_AS_SHOWN STORED_COUNTS_AS_SHOWN COMMA
 wp_with_bugs(test_machine_leaver wp_machine)
 wp_bug_test(test_machine_bug_TEAM_MESSAGE_TO_REUSED_NAME TEAM_MESSAGE_TO_REUSED_NAME COMMAND test_machine_leaver_bugs)
 
+wp_with_bugs(test_machine_retime wp_machine)
+wp_bug_test(test_machine_bug_CORRECTION_DELAYS_DEADLINE CORRECTION_DELAYS_DEADLINE COMMAND test_machine_retime_bugs)
+
 wp_with_bugs(test_machine_intake wp_machine)
 foreach(bug SECOND_CLAIM_WINS ALIAS_FOLLOWS_REUSED_NAME LOST_PAGE_IS_REPEAT)
   wp_bug_test(test_machine_bug_${bug} ${bug} COMMAND test_machine_intake_bugs)

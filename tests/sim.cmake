@@ -99,3 +99,6 @@ foreach(bug EARLIER_LEADERS_FORGOTTEN RACING_DELIVERY_OVERLOOKED RECALL_STAYS_AT
     REPLACEMENT_RESTARTS_WAIT LAST_ARRIVAL_WINS)
   wp_bug_test(test_sim_bug_${bug} ${bug} COMMAND wardpost-sim --faults 132095 --seed 1 --count 200 TIMEOUT 600)
 endforeach()
+# The same while the routers' clocks are stepped, start wrong and are corrected.
+wp_test(test_sim_clocks COMMAND wardpost-sim --faults 2098175 --seed 1 --count ${narrow_seeds} TIMEOUT 600)
+wp_bug_test(test_sim_bug_DEADLINE_FOLLOWS_WALL_CLOCK DEADLINE_FOLLOWS_WALL_CLOCK COMMAND wardpost-sim --faults 2098175 --seed 1 --count 40)

@@ -330,6 +330,24 @@ static void held_judge(const struct wp_overview *overview, struct wp_judgement *
     }
 }
 
+static void time_judge(const struct wp_overview *overview, struct wp_judgement *judgement)
+{
+    long long ahead_s = 0;
+    for (uint32_t shard = 1; shard <= overview->shard_count; shard++) {
+        if (llabs(overview->groups[shard].time_ahead_s) > llabs(ahead_s)) {
+            ahead_s = overview->groups[shard].time_ahead_s;
+        }
+    }
+    if (ahead_s != 0) {
+        struct wp_alarm *alarm = alarm_add(judgement, WP_ALARM_TIME_OFF, "cluster");
+        long long off_s = llabs(ahead_s);
+        snprintf(alarm->text, sizeof(alarm->text),
+            "the cluster's time is %lld:%02lld:%02lld %s the routers' clocks, and shifts follow it; check the "
+            "clocks, and if they are right, run wardpostctl cluster set-time",
+            off_s / 3600, off_s / 60 % 60, off_s % 60, ahead_s > 0 ? "ahead of" : "behind");
+    }
+}
+
 static void starved_judge(const struct wp_overview *overview, struct wp_judgement *judgement)
 {
     uint32_t count = 0;
@@ -509,6 +527,7 @@ void wp_overview_judge(const struct wp_overview *overview, struct wp_judgement *
     gateways_judge(overview, ret_judgement);
     held_judge(overview, ret_judgement);
     starved_judge(overview, ret_judgement);
+    time_judge(overview, ret_judgement);
     shares_judge(overview, ret_judgement);
     overdue_judge(overview, ret_judgement);
     teams_judge(overview, ret_judgement);

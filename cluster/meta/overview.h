@@ -99,6 +99,7 @@ struct wp_overview_group {
     uint32_t held;    /* devices */
     uint32_t shares_lost;
     uint32_t starved; /* devices */
+    int64_t time_ahead_s; /* of the routers' clocks; 0: within the tolerance */
     bool no_users;
 };
 
@@ -153,6 +154,7 @@ bool wp_overview_lag(const struct wp_overview_group *group, uint64_t *ret_lag);
     X(WP_ALARM_NO_LEADER, "no-leader")                                                                       \
     X(WP_ALARM_BEHIND, "replicas-behind")                                                                    \
     X(WP_ALARM_CLOCK_OFF, "clock-off")                                                                       \
+    X(WP_ALARM_TIME_OFF, "time-off")                                                                         \
     X(WP_ALARM_DISK_FULL, "disk-full")                                                                       \
     X(WP_ALARM_MEMORY_FULL, "memory-full")                                                                   \
     X(WP_ALARM_FORGOTTEN, "forgotten")                                                                       \
@@ -183,7 +185,7 @@ struct wp_judgement {
     bool safe;         /* every group is, on at least `replication` routers */
     char summary[512]; /* one sentence */
     uint32_t alarm_count;
-    struct wp_alarm alarms[5 * WP_ROSTER_NODES_MAX + WP_ROSTER_GATEWAYS_MAX + 27 + WP_ROLE_ALARMS +
+    struct wp_alarm alarms[5 * WP_ROSTER_NODES_MAX + WP_ROSTER_GATEWAYS_MAX + 28 + WP_ROLE_ALARMS +
                            WP_ALARMS_DROPPED_MAX];
 };
 

@@ -1,6 +1,7 @@
 /* Why this file exists: the verbs that change who belongs to the cluster. Each is one request to the meta
  * group, which carries the change out on its own; --wait only watches. */
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -191,6 +192,25 @@ static int ctl_cluster_upgrade(const struct ctl_arguments *arguments)
     return status;
 }
 
+static int ctl_cluster_set_time(const struct ctl_arguments *arguments)
+{
+    json_t *answer = NULL;
+    int status = ctl_call_once(arguments, "POST", "/v1/cluster/time", NULL, &answer);
+    long long step_ms = json_integer_value(json_object_get(answer, "step_ms"));
+    long long step_s = llabs(step_ms) / 1000;
+    if (!status && arguments->json) {
+        ctl_print_json(answer);
+    } else if (!status && step_ms == 0) {
+        printf("the cluster's time already agrees with the routers' clocks\n");
+    } else if (!status) {
+        printf("the cluster's time is set %s by %lld:%02lld:%02lld\nCheck the holders of roles with wardpostctl "
+               "role list, and take a new backup.\n",
+            step_ms < 0 ? "back" : "forward", step_s / 3600, step_s / 60 % 60, step_s % 60);
+    }
+    json_decref(answer);
+    return status;
+}
+
 static int ctl_cluster_replicate(const struct ctl_arguments *arguments)
 {
     char done[320];
@@ -262,6 +282,8 @@ static int ctl_gateway_list(const struct ctl_arguments *arguments)
 const struct ctl_verb ctl_nodes_verbs[] = {
     {"cluster upgrade", NULL, "raise the cluster's feature level after all routers and gateways are upgraded",
         "wardpostctl cluster upgrade", FOR_CLUSTER, ctl_cluster_upgrade},
+    {"cluster set-time", NULL, "set the cluster's time to the routers' clocks, after the alarm time-off",
+        "wardpostctl cluster set-time", FOR_CLUSTER, ctl_cluster_set_time},
     {"cluster replicate", "COPIES", "raise the number of copies of each shard to 3 or 5, without downtime",
         "wardpostctl cluster replicate 3 --wait", FOR_CLUSTER | FOR_WAIT, ctl_cluster_replicate},
     {"node add", "NAME", "add a router to the cluster",

@@ -347,6 +347,15 @@ tests:
       - expr: count(ALERTS{alertname="WardpostClockOff", alertstate="firing"})
         eval_time: 11m
         exp_samples: [{labels: '{}', value: 1}]
+  - name: WardpostTimeOff
+    interval: 1m
+    input_series:
+      - {series: 'wardpost_router_time_off_seconds', values: 0x10 10800x80}
+    alert_rule_test: [{eval_time: 10m, alertname: WardpostTimeOff, exp_alerts: []}]
+    promql_expr_test:
+      - expr: count(ALERTS{alertname="WardpostTimeOff", alertstate="firing"})
+        eval_time: 11m
+        exp_samples: [{labels: '{}', value: 1}]
   - name: WardpostDataDamaged
     interval: 1m
     input_series:

@@ -260,6 +260,13 @@ groups:
           summary: A router's clock is over 500 ms from the median, so it gives up leadership.
           description: Fix time synchronization.
           alarm: clock-off
+      - alert: WardpostTimeOff
+        expr: wardpost_router_time_off_seconds > 0
+        labels: {severity: page}
+        annotations:
+          summary: The cluster's time is over 10 s from the routers' clocks, so shifts may change at the wrong time.
+          description: Check the clocks. If they are right, run `wardpostctl cluster set-time`.
+          alarm: time-off
       - alert: WardpostDataDamaged
         expr: >-
           wardpost_router_data_set_aside == 1

@@ -262,6 +262,15 @@ static bool error_is_passing(int error)
     return error == WP_E_NOT_LEADER || error == WP_E_UNAVAILABLE;
 }
 
+/* A device learns the cluster's time only when it connects. */
+static bool time_has_stepped(const struct wp_client *client, const Wp__AttachReply *reply)
+{
+    enum { STEP_MS = 5000 };
+    return reply->time_ms != 0 &&
+           ((int64_t)(reply->time_ms - client->attached_boot_ms) > client->told_max_ms + STEP_MS ||
+               (int64_t)(reply->time_ms - client->asked_boot_ms) < client->told_min_ms - STEP_MS);
+}
+
 void wp_gateway_on_attach_reply(
     struct wp_gateway *gateway, struct wp_link *link, const Wp__AttachReply *reply)
 {
@@ -291,6 +300,8 @@ void wp_gateway_on_attach_reply(
     if (client->attached_once) {
         if (reply->error != WP_OK) {
             wp_session_close(&client->session, &turn, reply->error, NULL);
+        } else if (time_has_stepped(client, reply)) {
+            wp_session_close(&client->session, &turn, WP_E_BUSY, "the cluster's time has changed");
         } else {
             (void)wp_rules_take(&client->session.rules, wp_slice(reply->rules.data, reply->rules.len),
                 turn.now_ms); /* else the old ones hold */
@@ -299,6 +310,8 @@ void wp_gateway_on_attach_reply(
         }
     } else {
         client->attached_once = reply->error == WP_OK;
+        client->told_min_ms = (int64_t)(reply->time_ms - client->attached_boot_ms);
+        client->told_max_ms = (int64_t)(reply->time_ms - client->asked_boot_ms);
         wp_buffer_free(&client->secret);
         wp_session_attached(&client->session, &turn, reply);
     }

@@ -60,6 +60,8 @@ struct wp_client {
     uint64_t stale_until;  /* frames of the backlog up to this number are dropped */
     uint64_t attach_at_ms;
     uint64_t asked_boot_ms;    /* stamp of the last Attach: each has one of its own */
+    /* The cluster's time that the device was told, less the boot clock, lies between these two. */
+    int64_t told_min_ms, told_max_ms;
     uint64_t attached_boot_ms; /* when the shard took the session last */
     uint64_t repeats_until_ms; /* after an Attach: a delivery may be of what was acknowledged already */
     uint64_t subscribe_at_ms;

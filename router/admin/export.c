@@ -56,6 +56,7 @@ static bool tag_exported(enum wp_key_tag tag)
     case WP_KEY_EPOCH:
     case WP_KEY_JOURNAL:
     case WP_KEY_ISSUERS:
+    case WP_KEY_CORRECTION:
         return true;
     case WP_KEY_CURSOR:
     case WP_KEY_INDEX:

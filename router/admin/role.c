@@ -3,13 +3,13 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "base/clock.h"
 #include "base/error.h"
 #include "cluster/raft/group.h"
 #include "proto/frame.h"
 #include "proto/profile.h"
 #include "router/admin/admin_state.h"
 #include "router/admin/role_view.h"
+#include "router/reactor/replicas/clock.h"
 
 #define ACTION(name) WP__COMMAND_ROLE__ACTION__##name
 
@@ -27,13 +27,13 @@ static void reading_free(struct admin_task *task)
     free(reading);
 }
 
-static json_t *summaries_pack(const struct wp_machine *machine, uint32_t shard)
+static json_t *summaries_pack(const struct wp_machine *machine, uint32_t shard, uint64_t now_ms)
 {
     uint32_t count = 0;
     const struct wp_rota **rotas = wp_machine_roles(machine, &count);
     json_t *rows = json_array();
     for (uint32_t i = 0; i < count; i++) {
-        json_array_append_new(rows, admin_role_summary(rotas[i], shard, wp_clock_wall_ms()));
+        json_array_append_new(rows, admin_role_summary(rotas[i], shard, now_ms));
     }
     free((void *)rotas);
     return json_pack("{s:o}", "roles", rows);
@@ -48,9 +48,9 @@ static void reading_run(struct admin_task *task, struct wp_reactor *reactor, uin
     if (!machine || !wp_group_leading(wp_reactor_group(reactor, reading->shard))) {
         reading->error = WP_E_NOT_LEADER;
     } else if (!reading->role[0]) {
-        reading->found = summaries_pack(machine, reading->shard);
+        reading->found = summaries_pack(machine, reading->shard, wp_reactor_time(reactor));
     } else if (rota) {
-        reading->found = admin_role_details(rota, reading->shard, wp_clock_wall_ms());
+        reading->found = admin_role_details(rota, reading->shard, wp_reactor_time(reactor));
     } else {
         reading->error = WP_E_NOT_FOUND;
     }

@@ -239,7 +239,7 @@ static bool starved_look(const struct wp_dispatch *dispatch, struct attachment *
 
 void wp_dispatch_tick(struct wp_dispatch *dispatch, uint64_t mono_ms, uint64_t leader_ms)
 {
-    WP_ASSERT(mono_ms >= dispatch->mono_ms && leader_ms >= dispatch->leader_ms);
+    WP_ASSERT(mono_ms >= dispatch->mono_ms);
     dispatch->mono_ms = mono_ms;
     dispatch->leader_ms = leader_ms;
     if (mono_ms - dispatch->timeouts_checked_ms < TIMEOUT_CHECK_MS) {

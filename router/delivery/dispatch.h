@@ -52,7 +52,7 @@ void wp_dispatch_destroy(struct wp_dispatch **dispatch);
 /* --- events ------------------------------------------------------------------------------------------------
  */
 
-/* Time: `mono_ms` for timeouts and ages, `leader_ms` for expiry. Neither runs backwards. Kicks sessions with
+/* Time: `mono_ms` for timeouts and ages, `leader_ms` for expiry. Only the latter may run back. Kicks sessions with
  * a delivery that is unacknowledged for too long. */
 void wp_dispatch_tick(struct wp_dispatch *dispatch, uint64_t mono_ms, uint64_t leader_ms);
 

@@ -179,6 +179,20 @@ int wp_page_on_time(struct wp_page_run *run, const struct wp_page_event *event)
     return escalate(run, trigger);
 }
 
+/* In doubt, a round that had begun by then is over. A delivery that counts still settles the page. */
+int wp_page_on_time_lost(struct wp_page_run *run, const struct wp_page_event *event)
+{
+    const struct wp_page *page = run->page;
+    if (!wp_page_round_began_by(page, event->time_lost.before_ms)) {
+        return WP_OK;
+    }
+    enum wp_page_trigger trigger = wp_page_trigger_due(page, page->timer.escalate_ms);
+    if (trigger == WP_WHEN_DELIVERY) {
+        return wp_page_settle(run);
+    }
+    return escalate(run, trigger);
+}
+
 int wp_page_on_evict(struct wp_page_run *run, const struct wp_page_event *event)
 {
     (void)event;

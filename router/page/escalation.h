@@ -4,6 +4,6 @@
 
 #include "router/page/run.h"
 
-wp_page_handler wp_page_on_time, wp_page_on_evict;
+wp_page_handler wp_page_on_time, wp_page_on_time_lost, wp_page_on_evict;
 
 #endif

@@ -18,6 +18,7 @@ enum wp_page_event_kind {
     WP_ON_RECALL,          /* recall: at the home. */
     WP_ON_INHERIT,         /* inherit: at the home; it replaces a page that was unanswered. */
     WP_ON_TIME,            /* The time has reached wp_page_due_ms. */
+    WP_ON_TIME_LOST,       /* time_lost: nobody knows how much time has passed since then. */
     WP_ON_EVICT,           /* It is about to be dropped, for room or for age. */
     WP_ON_DEVICES_CHANGED, /* party */
     WP_ON_TEAM_CHANGED,    /* team */
@@ -102,6 +103,9 @@ struct wp_page_event {
         struct {
             uint64_t since_ms;
         } inherit;
+        struct {
+            uint64_t before_ms;
+        } time_lost;
         struct {
             const char *person;
         } party;

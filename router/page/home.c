@@ -216,6 +216,9 @@ int wp_page_start(struct wp_page_run *run, uint64_t accepted_ms)
     if (!is_page || !page->is_home || page->timer.started_ms || page->head.is_resend) {
         return WP_OK;
     }
+    if (page->head.rules->starts_by_own_time) {
+        accepted_ms = MIN(accepted_ms, run->world->now_ms);
+    }
     const char *name = wp_address_parse(page->head.address).name;
     if (page->target->has_holder && !page->head.is_unrouted) {
         WP_TRY(role_plan(run, name));

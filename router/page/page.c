@@ -46,6 +46,7 @@ static wp_page_handler *const handlers[WP_PAGE_EVENT_KINDS] = {
     [WP_ON_INHERIT] = wp_page_on_inherit,
 
     [WP_ON_TIME] = wp_page_on_time,
+    [WP_ON_TIME_LOST] = wp_page_on_time_lost,
     [WP_ON_EVICT] = wp_page_on_evict,
 
     [WP_ON_CALL_COVER] = wp_page_on_call_cover,

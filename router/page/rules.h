@@ -33,6 +33,8 @@ struct wp_page_rules {
     bool holds_text_until_end;
     /* After the policy's time, it no longer follows a team to new members or a role to new holders. */
     bool ages;
+    /* It starts no later than the home hears of it, even if the accepting shard's time is ahead. */
+    bool starts_by_own_time;
     /* How long after its start it counts for the alarm. */
     uint64_t alarm_ms;
 };

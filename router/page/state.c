@@ -63,6 +63,13 @@ uint64_t wp_page_wait_ms(const struct wp_page *page, uint32_t round)
     return next->delay_s * UINT64_C(1000);
 }
 
+bool wp_page_round_began_by(const struct wp_page *page, uint64_t time_ms)
+{
+    const struct wp_page_timer *timer = &page->timer;
+    return wp_page_open(page->state) && timer->escalate_ms &&
+           timer->escalate_ms <= time_ms + wp_page_wait_ms(page, page->chain.cover_count);
+}
+
 /* Sets the deadline of the round that begins at `time_ms`. */
 static void round_time(struct wp_page *page, uint64_t time_ms)
 {

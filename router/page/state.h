@@ -138,6 +138,8 @@ bool wp_page_needs_taker(const struct wp_page *page);
 bool wp_page_is_active(const struct wp_page *page);
 /* How long a round lasts if nobody answers, at the home; 0: it has no deadline. */
 uint64_t wp_page_wait_ms(const struct wp_page *page, uint32_t round);
+/* Whether it is open, and its present round has a deadline and had begun by `time_ms`. */
+bool wp_page_round_began_by(const struct wp_page *page, uint64_t time_ms);
 /* This shard's first call for the address, or NULL. */
 const struct wp_page_call *wp_page_call_find(const struct wp_page *page, const char *address);
 /* The user whose delivery counts as the answer to an open STAT, or NULL. */

@@ -139,4 +139,11 @@ static inline bool wp_step_is_outcome(const struct wp_step *step)
     return step->kind >= WP_STEP_OVERDUE;
 }
 
+/* Whether a timer of the page counts from its time. */
+static inline bool wp_step_sets_timer(const struct wp_step *step)
+{
+    return step->kind == WP_STEP_STARTED || step->kind == WP_STEP_COVER || step->kind == WP_STEP_INHERITED ||
+           step->kind == WP_STEP_RESEND_ASKED;
+}
+
 #endif

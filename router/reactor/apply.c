@@ -7,7 +7,10 @@
 #include "base/error.h"
 #include "base/log.h"
 #include "router/reactor/reactor_state.h"
+#include "router/reactor/replicas/clock.h"
+#include "router/state/epoch.h"
 #include "router/state/journal.h"
+#include "router/state/retime.h"
 
 static void idle_log(struct shard *shard, const struct wp_applied *applied)
 {
@@ -63,7 +66,7 @@ int wp_shard_apply(void *context, uint64_t index, uint64_t term, struct wp_slice
     if (error) {
         return WP_E_CORRUPT;
     }
-    reactor->leader_ms = time_ms > reactor->leader_ms ? time_ms : reactor->leader_ms;
+    uint64_t correction = wp_machine_correction(shard->machine)->number;
     wp_arena_reset(&reactor->core->apply_arena);
     const struct wp_journal_head *journal = wp_machine_journal(shard->machine), before = *journal;
     error = wp_machine_apply(shard->machine, index, term, entry, &reactor->core->apply_arena, &applied);
@@ -75,6 +78,10 @@ int wp_shard_apply(void *context, uint64_t index, uint64_t term, struct wp_slice
     }
     if ((journal->last != before.last || journal->began_ms != before.began_ms) && reactor->config.journalled) {
         reactor->config.journalled(reactor->config.context);
+    }
+    wp_clock_observe(reactor, wp_machine_time_ms(shard->machine), wp_machine_correction(shard->machine));
+    if (wp_machine_correction(shard->machine)->number != correction) {
+        wp_dispatch_kick_all(shard->dispatch, WP_E_UNAVAILABLE); /* Gateways learn the time as they attach. */
     }
     struct waiters waiters = ours ? wp_shard_committed(shard) : (struct waiters){0};
     wp_dispatch_tick(shard->dispatch, reactor->mono_ms, reactor->leader_ms);

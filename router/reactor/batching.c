@@ -135,7 +135,9 @@ bool wp_shard_propose(struct shard *shard, bool along)
         STAILQ_INSERT_TAIL(&shard->log->in_flight, proposal, next);
         shard->log->in_flight_count++;
         wp_pace_left(reactor->core->pace);
-        entry_set_time(proposal->entry, wp_reactor_time(reactor));
+        uint64_t time_ms = wp_reactor_time(reactor);
+        /* The entry may be applied before or after the correction, so it must not move the shard's time. */
+        entry_set_time(proposal->entry, wp_shard_awaits_correction(shard) ? 0 : time_ms);
         struct wp_bytes *entry = proposal->entry;
         proposal->entry = NULL;
         uint64_t index;

@@ -3,11 +3,15 @@
  * one stopped, and apply decides again, so a repeated command does nothing. */
 #include "base/error.h"
 #include "router/reactor/policy.h"
+#include "router/reactor/replicas/clock.h"
 #include "router/reactor/shard.h"
+#include "router/state/epoch.h"
 #include "router/state/groups.h"
 #include "router/state/paging/paging.h"
 
 #define EXPIRE_LIMIT 1000u
+#define HEARTBEAT_MS 1000u
+#define HEARTBEAT_AHEAD_MS 3600000u /* The longest deadline. */
 
 struct deadline {
     /* Returns WP_E_NOT_FOUND if nothing is due, else the result of wp_shard_command. */
@@ -62,11 +66,42 @@ static int expire_propose(struct shard *shard, const struct waiter *waiter)
     return due ? wp_shard_command(shard, WP_COMMAND_EXPIRE, &command.base, waiter) : WP_E_NOT_FOUND;
 }
 
+/* While a deadline runs, the log records the time every second. A router that restarts with a wrong clock
+ * continues from there. */
+static bool heartbeat_due(const struct shard *shard)
+{
+    const struct wp_traces *traces = wp_machine_traces(shard->machine);
+    uint64_t now_ms = shard->reactor->leader_ms;
+    return !TAILQ_EMPTY(&traces->active) && traces->due_ms <= now_ms + HEARTBEAT_AHEAD_MS &&
+           now_ms >= wp_machine_time_ms(shard->machine) + HEARTBEAT_MS;
+}
+
 static int stat_propose(struct shard *shard, const struct waiter *waiter)
 {
     Wp__CommandStatDue command = WP__COMMAND_STAT_DUE__INIT;
-    bool due = wp_machine_stat_due(shard->machine, shard->reactor->leader_ms);
+    bool due = wp_machine_stat_due(shard->machine, shard->reactor->leader_ms) || heartbeat_due(shard);
     return due ? wp_shard_command(shard, WP_COMMAND_STAT_DUE, &command.base, waiter) : WP_E_NOT_FOUND;
+}
+
+/* Whether a page has a round that had begun by then. */
+static bool round_began_by(const struct wp_machine *machine, uint64_t time_ms)
+{
+    const struct wp_trace *trace = TAILQ_FIRST(&wp_machine_traces(machine)->active);
+    while (trace && !wp_page_round_began_by(&trace->page, time_ms)) {
+        trace = TAILQ_NEXT(trace, active);
+    }
+    return trace != NULL;
+}
+
+static int time_lost_propose(struct shard *shard, const struct waiter *waiter)
+{
+    Wp__CommandTimeLost command = WP__COMMAND_TIME_LOST__INIT;
+    command.before_ms = wp_clock_doubt_ms(shard->reactor);
+    if (command.before_ms == 0 || command.before_ms >= shard->reactor->leader_ms ||
+        wp_machine_level(shard->machine) < 4 || !round_began_by(shard->machine, command.before_ms)) {
+        return WP_E_NOT_FOUND;
+    }
+    return wp_shard_command(shard, WP_COMMAND_TIME_LOST, &command.base, waiter);
 }
 
 static int groups_propose(struct shard *shard, const struct waiter *waiter)
@@ -81,6 +116,7 @@ static const struct deadline deadlines[] = {
     {level_propose, .at_election = true}, {limits_propose, .at_election = true},
     {idle_propose, .interval_ms = 3600u * 1000}, {groups_propose, .settle_ms = 3000, .interval_ms = 60000},
     {stat_propose, .settle_ms = 600, .interval_ms = 100}, /* Acknowledgements that were held up go first. */
+    {time_lost_propose, .settle_ms = 600, .interval_ms = 100},
     {expire_propose,
         .settle_ms = 3000}, /* Devices first repeat what they acknowledged to the previous leader. */
 };
@@ -121,14 +157,14 @@ static void deadlines_check(struct shard *shard, bool elected)
 
 static void deadlines_tick(struct shard *shard)
 {
-    if (wp_shard_serves(shard) == WP_OK && !shard->reactor->clock_off) {
+    if (wp_shard_serves(shard) == WP_OK) {
         deadlines_check(shard, false);
     }
 }
 
 static void deadlines_leading(struct shard *shard, bool leading)
 {
-    if (leading) {
+    if (leading && !wp_shard_awaits_correction(shard)) {
         deadlines_check(shard, true);
     }
 }

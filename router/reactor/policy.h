@@ -69,8 +69,8 @@ enum wp_policy {
 #undef X
         WP_POLICY_COUNT
 };
-_Static_assert(WP_POLICY_COUNT + 3 <= WP_ROSTER_POLICIES_MAX,
-    "the roster holds them all, the backup time and two sync statuses");
+_Static_assert(WP_POLICY_COUNT + 4 <= WP_ROSTER_POLICIES_MAX,
+    "the roster holds them all, the backup time, two sync statuses and the correction of the time");
 
 /* Places of the words of LATE_DEVICE. */
 enum wp_late_device { WP_LATE_DEVICE_NOW, WP_LATE_DEVICE_OLDEST };

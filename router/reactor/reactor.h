@@ -168,4 +168,8 @@ int wp_reactor_propose(struct wp_reactor *reactor, uint32_t shard, uint8_t comma
  * wp_reactor_propose; answered with WP_E_INVALID when the shard is led here by now. */
 int wp_reactor_look(struct wp_reactor *reactor, uint32_t shard, const char *path, struct wp_answer *answer);
 
+/* The correction that would set the cluster's time to the routers' clocks, and *ret_step_ms, by which that
+ * moves it. WP_OK, WP_E_EXISTS if the time is right, or WP_E_CLOCK if no majority of the clocks agrees. */
+int wp_reactor_correction_plan(struct wp_reactor *reactor, Wp__CommandTimeSet *ret_correction, int64_t *ret_step_ms);
+
 #endif

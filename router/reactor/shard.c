@@ -15,6 +15,7 @@
 #include "proto/frame.h"
 #include "router/reactor/reactor_state.h"
 #include "router/state/command.h"
+#include "router/state/retime.h"
 
 #define LEASE_ECHO_MS 500u /* the shortest election timeout of the groups */
 #define OPEN_KEEP_BYTES (2u * ENTRY_TARGET_BYTES)
@@ -166,9 +167,15 @@ bool wp_shard_backlogged(const struct shard *shard, uint32_t count)
     return count == 0;
 }
 
+bool wp_shard_awaits_correction(const struct shard *shard)
+{
+    return shard->machine && wp_machine_correction(shard->machine)->number < shard->reactor->correction.number;
+}
+
 int wp_shard_serves(const struct shard *shard)
 {
-    if (!shard || shard->reactor->stopping || !wp_group_leading(shard->group)) {
+    if (!shard || shard->reactor->stopping || !wp_group_leading(shard->group) ||
+        wp_shard_awaits_correction(shard)) {
         return WP_E_NOT_LEADER;
     }
     return WP_OK;

@@ -26,6 +26,8 @@ struct wp_reactor {
     uint64_t reported_ms; /* Set it to 0 to send our report with the next tick. */
     uint64_t mono_ms;
     uint64_t leader_ms;
+    Wp__CommandTimeSet correction; /* The last one that is known. leader_ms is on its scale. */
+    uint64_t observed_ms;          /* Atomic: the latest time of its shards, less all corrections. */
     uint64_t unsure_ms;  /* When a gateway last had sessions that it did not end itself. */
     uint64_t calm_ms;    /* Until when routine work leaves room for STAT. */
     uint64_t stalled_ms; /* Since when the disk has been hanging or slow; 0 if it is healthy. */
@@ -93,6 +95,8 @@ int wp_shard_command(
 int wp_shard_level_propose(struct shard *shard, const struct waiter *waiter);
 /* Whether at least `count` closed entries are waiting for room in the log. */
 bool wp_shard_backlogged(const struct shard *shard, uint32_t count);
+/* Whether the shard has yet to apply the last correction of the time. Until then it serves nobody. */
+bool wp_shard_awaits_correction(const struct shard *shard);
 /* Whether the shard accepts commands from devices: WP_OK or WP_E_NOT_LEADER. `shard` may be NULL. */
 int wp_shard_serves(const struct shard *shard);
 /* Whether it serves, and a majority has said so too recently for another leader to exist at `boot_ms`. */

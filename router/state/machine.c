@@ -21,18 +21,16 @@
     (64u * 1024 * 1024) /* an entry of 2 MiB of one-byte positions decodes to 16 MiB                         \
                          */
 
-int wp_machine_create(struct wp_store *store, uint32_t shard, const struct wp_machine_limits *limits,
-    struct wp_machine **ret_machine)
+/* The machine is zeroed. Whatever the result, machine_fini must follow. */
+static int machine_init(
+    struct wp_machine *machine, struct wp_store *store, uint32_t shard, const struct wp_machine_limits *limits)
 {
-    struct wp_machine *machine = calloc(1, sizeof *machine);
-    if (!machine) {
-        return WP_E_NOMEM;
-    }
     machine->store = store;
     machine->shard = shard;
     machine->limits = *limits;
     machine->level = WP_FEATURE_LEVEL_MIN;
     machine->audit.first = 1;
+    wp__command_time_set__init(&machine->correction);
     wp_names_init(&machine->users, wp_mailbox_key);
     wp_streams_init(&machine->streams);
     wp_rates_init(&machine->rates);
@@ -52,23 +50,29 @@ int wp_machine_create(struct wp_store *store, uint32_t shard, const struct wp_ma
     error = error ? error : wp_outbox_init(&machine->outbox, limits->shard_count);
     machine->batch = wp_state_batch_create(store);
     error = error ? error : machine->batch ? wp_machine_load(machine) : WP_E_NOMEM;
+    uint64_t term;
+    wp_state_applied(store, shard, &machine->applied_index, &term);
+    return error;
+}
+
+int wp_machine_create(struct wp_store *store, uint32_t shard, const struct wp_machine_limits *limits,
+    struct wp_machine **ret_machine)
+{
+    struct wp_machine *machine = calloc(1, sizeof *machine);
+    if (!machine) {
+        return WP_E_NOMEM;
+    }
+    int error = machine_init(machine, store, shard, limits);
     if (error) {
         wp_machine_destroy(&machine);
         return error;
     }
-    uint64_t term;
-    wp_state_applied(store, shard, &machine->applied_index, &term);
     *ret_machine = machine;
     return WP_OK;
 }
 
-void wp_machine_destroy(struct wp_machine **machine)
+static void machine_fini(struct wp_machine *taken)
 {
-    struct wp_machine *taken = *machine;
-    *machine = NULL;
-    if (!taken) {
-        return;
-    }
     for (uint32_t i = 0; i < taken->mailbox_count; i++) {
         wp_mailbox_destroy(taken->mailboxes[i]);
     }
@@ -110,7 +114,27 @@ void wp_machine_destroy(struct wp_machine **machine)
     wp_buffer_free(&taken->item);
     wp_buffer_free(&taken->scratch);
     wp_arena_fini(&taken->arena);
-    free(taken);
+}
+
+void wp_machine_destroy(struct wp_machine **machine)
+{
+    if (*machine) {
+        machine_fini(*machine);
+    }
+    free(*machine);
+    *machine = NULL;
+}
+
+/* As a restart does, except that the counters which the reactor compares go on. */
+static int machine_reload(struct wp_machine *machine)
+{
+    const struct wp_machine before = *machine;
+    machine_fini(machine);
+    memset(machine, 0, sizeof *machine);
+    int error = machine_init(machine, before.store, before.shard, &before.limits);
+    memcpy(machine->drops, before.drops, sizeof machine->drops);
+    machine->shares_version += before.shares_version;
+    return error;
 }
 
 /* Number of commands; WP_E_CORRUPT when the entry is not one that this version writes. */
@@ -210,11 +234,43 @@ static int entry_run(
         results[i].ordinal = i;
         results[i].command = type;
         wp_arena_reset(&machine->arena);
+        if (wp_command_find(type)->flags & WP_CMD_REWRITES) {
+            results[i].error = WP_E_INVALID; /* It is not alone. */
+            continue;
+        }
         error = command_run(machine, payload, &results[i]);
     }
     applied->results = results;
     applied->result_count = count;
     return error ? error : wp_roles_hand_over(machine);
+}
+
+/* Whether the entry has one command, which is one with WP_CMD_REWRITES. */
+static bool is_rewrite(struct wp_slice entry, uint8_t *ret_type, struct wp_slice *ret_payload)
+{
+    uint64_t time_ms;
+    struct wp_record_reader reader;
+    if (wp_entry_open(entry, &time_ms, &reader) || wp_record_next(&reader, ret_type, ret_payload) != 1) {
+        return false;
+    }
+    const struct wp_command_kind *kind = wp_command_find(*ret_type);
+    return kind && kind->flags & WP_CMD_REWRITES && reader.rest.size == 0;
+}
+
+/* No time passes with such an entry, and nothing is written from memory. */
+static int rewrite_run(struct wp_machine *machine, uint8_t type, struct wp_slice payload, struct wp_arena *arena,
+    struct wp_applied *applied)
+{
+    struct wp_result *result = wp_arena_alloc(arena, sizeof *result);
+    if (!result) {
+        return WP_E_NOMEM;
+    }
+    memset(result, 0, sizeof *result);
+    result->command = type;
+    applied->results = result;
+    applied->result_count = 1;
+    wp_arena_reset(&machine->arena);
+    return command_run(machine, payload, result);
 }
 
 /* What the entry before gathered was lent to the caller of apply until now. */
@@ -281,12 +337,20 @@ int wp_machine_apply(struct wp_machine *machine, uint64_t index, uint64_t term, 
     machine->entry_term = term;
     lent_take_back(machine);
     int error = WP_OK;
-    if (entry.size > 0) {
+    uint8_t type;
+    struct wp_slice payload;
+    bool rewrites = is_rewrite(entry, &type, &payload);
+    if (rewrites) {
+        error = rewrite_run(machine, type, payload, arena, &applied);
+    } else if (entry.size > 0) {
         error = entry_run(machine, entry, arena, &applied);
         error = error ? error : entry_close(machine);
         lend(machine, &applied);
     }
     error = error ? error : wp_state_commit(machine->store, machine->batch, machine->shard, index, term);
+    if (!error && rewrites && applied.results[0].error == WP_OK) {
+        error = machine_reload(machine);
+    }
     if (error) {
         machine->failed = error;
         return error;

@@ -219,6 +219,7 @@ struct wp_machine {
     struct wp_machine_epoch epoch;
     uint64_t applied_index;
     uint64_t time_ms;
+    Wp__CommandTimeSet correction; /* The last one (retime.h). */
 
     struct wp_names users;
     struct wp_mailbox **mailboxes; /* number - 1 */

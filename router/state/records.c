@@ -7,13 +7,11 @@
 #include "base/error.h"
 #include "router/state/machine_inner.h"
 
-static const struct wp_record_kind *const kinds[] = {
+const struct wp_record_kind *const wp_record_kinds[] = {
 #define X(name) &wp_##name##_records,
     WP_RECORD_TABLE(X)
 #undef X
-};
-
-#define KIND_COUNT (sizeof kinds / sizeof kinds[0])
+        NULL};
 
 static int load_machine(struct wp_machine *machine, struct wp_slice key, const void *value)
 {
@@ -37,7 +35,7 @@ static void hash_machine(const struct wp_machine *machine, XXH3_state_t *state)
 const struct wp_record_kind wp_machine_records = {
     WP_KEY_MACHINE, 1, &wp__record_machine__descriptor, load_machine, .hash = hash_machine};
 
-static struct wp_state_iter *tags_iterate(
+struct wp_state_iter *wp_machine_tags_iterate(
     const struct wp_machine *machine, enum wp_key_tag first, enum wp_key_tag end)
 {
     struct wp_key from, to;
@@ -48,7 +46,7 @@ static struct wp_state_iter *tags_iterate(
 
 static int kind_load(struct wp_machine *machine, const struct wp_record_kind *kind)
 {
-    struct wp_state_iter *iter = tags_iterate(machine, kind->tag, kind->tag + 1);
+    struct wp_state_iter *iter = wp_machine_tags_iterate(machine, kind->tag, kind->tag + 1);
     if (!iter) {
         return WP_E_NOMEM;
     }
@@ -69,9 +67,9 @@ static int kind_load(struct wp_machine *machine, const struct wp_record_kind *ki
 int wp_machine_load(struct wp_machine *machine)
 {
     int error = WP_OK;
-    for (size_t i = 0; i < KIND_COUNT && !error; i++) {
-        machine->record_levels[kinds[i]->tag] = kinds[i]->level;
-        error = kind_load(machine, kinds[i]);
+    for (size_t i = 0; wp_record_kinds[i] && !error; i++) {
+        machine->record_levels[wp_record_kinds[i]->tag] = wp_record_kinds[i]->level;
+        error = kind_load(machine, wp_record_kinds[i]);
     }
     free(machine->lanes_expected);
     machine->lanes_expected = NULL;
@@ -81,15 +79,15 @@ int wp_machine_load(struct wp_machine *machine)
 int wp_machine_hash(struct wp_machine *machine, uint64_t *ret_hash)
 {
     XXH3_state_t *state = XXH3_createState();
-    struct wp_state_iter *iter = state ? tags_iterate(machine, 0, WP_KEY_END) : NULL;
+    struct wp_state_iter *iter = state ? wp_machine_tags_iterate(machine, 0, WP_KEY_END) : NULL;
     if (!iter) {
         XXH3_freeState(state);
         return WP_E_NOMEM;
     }
     XXH3_64bits_reset(state);
-    for (size_t i = 0; i < KIND_COUNT; i++) {
-        if (kinds[i]->hash) {
-            kinds[i]->hash(machine, state);
+    for (size_t i = 0; wp_record_kinds[i]; i++) {
+        if (wp_record_kinds[i]->hash) {
+            wp_record_kinds[i]->hash(machine, state);
         }
     }
     for (; wp_state_iter_valid(iter); wp_state_iter_next(iter)) {

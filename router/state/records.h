@@ -14,7 +14,8 @@
     X(level) X(limits) X(user) X(device) X(enrolled) X(push) X(one_time) X(grant) X(mailbox) X(index) X(cursor) \
     X(alias) X(ledger) X(watch) X(alert) X(fallback) X(flood) \
     X(stream) X(seen) X(rate) X(team) X(team_group) X(member) X(outbox) X(item) X(taken) X(audit_head) \
-    X(profile) X(refusal) X(trace) X(held) X(cover) X(role) X(holding) X(epoch) X(journal) X(issuers) X(machine)
+    X(profile) X(refusal) X(trace) X(held) X(cover) X(role) X(holding) X(epoch) X(journal) X(issuers) \
+    X(correction) X(machine)
 // clang-format on
 
 struct wp_record_kind {
@@ -31,7 +32,12 @@ struct wp_record_kind {
 WP_RECORD_TABLE(X)
 #undef X
 
+extern const struct wp_record_kind *const wp_record_kinds[]; /* All of them in order, then NULL. */
+
 int wp_machine_load(struct wp_machine *machine);
+/* The shard's stored records with tags from `first` up to, but not including, `end`. NULL: out of memory. */
+struct wp_state_iter *wp_machine_tags_iterate(
+    const struct wp_machine *machine, enum wp_key_tag first, enum wp_key_tag end);
 
 static inline void wp_hash_u64(XXH3_state_t *state, uint64_t value)
 {

@@ -17,7 +17,7 @@ VERBS = ["playground up", "playground down", "playground status", "playground ki
          "role add", "role set", "role remove", "role list", "role show", "role assign", "role unassign", "role eligible", "role escalate",
          "role schedule", "role preview", "role sync", "role stop-sync",
          "message list", "message trace", "message close", "status", "cluster status",
-         "cluster await-safe", "cluster recover", "cluster init", "cluster install", "cluster admit", "cluster upgrade", "cluster replicate", "cluster traffic", "clock wait",
+         "cluster await-safe", "cluster recover", "cluster init", "cluster install", "cluster admit", "cluster upgrade", "cluster set-time", "cluster replicate", "cluster traffic", "clock wait",
          "backup create", "backup verify", "backup restore", "node add", "node list", "node drain", "node revive", "node remove", "node replace",
          "gateway add", "gateway list", "gateway revoke", "policy list", "policy set", "shard list", "shard transfer", "shard move",
          "ca init", "ca gateways", "ca rotate", "ca show", "ca publish", "ca revoke", "audit show", "audit search", "audit export", "audit verify", "audit compare", "keygen id",

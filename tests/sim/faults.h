@@ -26,6 +26,7 @@ enum sim_fault {
     SIM_FAULT_REPEATS = 262144, /* A hospital system repeats its pages at two bridges (sender.h). */
     SIM_FAULT_ROLES = 524288,   /* The ward has roles, whose shifts change (rota.h). */
     SIM_FAULT_GROUPS = 1048576, /* People start and change groups (groups.h). */
+    SIM_FAULT_TIME = 2097152,   /* All clocks are stepped, and the operator sets the time (clocks.h). */
 };
 
 struct sim_process;

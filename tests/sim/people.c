@@ -12,6 +12,7 @@
 #include "proto/crypto/letter.h"
 #include "proto/frame.h"
 #include "router/state/machine.h"
+#include "tests/sim/clocks.h"
 #include "tests/sim/cluster.h"
 #include "tests/sim/edge.h"
 #include "tests/sim/history.h"
@@ -375,7 +376,8 @@ static void publish(struct device *device)
 static void refusal_pursue(struct device *device)
 {
     struct refusal *refusal = &device->refusal;
-    if (refusal->orders == 0 && people.active && sim_chance(2)) {
+    /* A start with clocks that are ahead counts as an outage, which outlasts the memory of refusals. */
+    if (refusal->orders == 0 && people.active && sim_chance(2) && !sim_clocks_enabled()) {
         struct sim_message *message = sim_history_add();
         message->sender = device->index;
         message->state = SIM_REFUSED;

@@ -9,6 +9,7 @@
 #include "base/clock.h"
 #include "base/error.h"
 #include "base/log.h"
+#include "tests/sim/clocks.h"
 #include "tests/sim/ports.h"
 #include "tests/sim/world.h"
 
@@ -16,13 +17,16 @@
 
 uint64_t sim_wall_ms(void)
 {
-    return WALL_START_MS + sim_now_us() / 1000;
+    return WALL_START_MS + sim_now_us() / 1000 + (uint64_t)sim_clocks_calendar_ms();
 }
 
 uint64_t wp_clock_wall_ms(void)
 {
     const struct sim_process *process = sim_current();
-    return sim_wall_ms() + (uint64_t)(process ? process->skew_ms : 0);
+    if (!process) {
+        return sim_wall_ms();
+    }
+    return WALL_START_MS + sim_now_us() / 1000 + (uint64_t)(sim_clocks_error_ms() + process->skew_ms);
 }
 
 /* Readings of two machines have nothing in common, and their seconds are not quite as long. */

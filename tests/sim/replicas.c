@@ -13,6 +13,7 @@
 #include "router/reactor/replicas/clock.h"
 #include "router/state/machine_inner.h"
 #include "router/state/tables/keys.h"
+#include "tests/sim/clocks.h"
 #include "tests/sim/cluster.h"
 #include "tests/sim/faults.h"
 #include "tests/sim/history.h"
@@ -118,6 +119,7 @@ int __wrap_wp_shard_apply(void *context, uint64_t index, uint64_t term, struct w
 {
     const struct shard *shard = context;
     uint64_t before_ms = shard->machine->time_ms;
+    uint64_t correction = shard->machine->correction.number;
     struct epochs epochs;
     epochs_note(shard->machine, &epochs);
     if (sim_effective()) {
@@ -136,8 +138,11 @@ int __wrap_wp_shard_apply(void *context, uint64_t index, uint64_t term, struct w
         sim_breach(
             "I7", "shard %u reaches level %u before the upgrade", shard->number, shard->machine->level);
     }
-    epochs_look(shard, &epochs);
+    if (shard->machine->correction.number == correction) { /* Otherwise the table was loaded again. */
+        epochs_look(shard, &epochs);
+    }
     if (sim_effective() && !error) {
+        sim_clocks_applied(shard->machine);
         sim_holder_look(shard->machine, index);
         sim_stat_look(shard->machine);
         sim_ward_look(shard->machine);

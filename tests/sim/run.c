@@ -3,6 +3,7 @@
 
 #include <stdio.h>
 
+#include "tests/sim/clocks.h"
 #include "tests/sim/cluster.h"
 #include "tests/sim/disaster.h"
 #include "tests/sim/edge.h"
@@ -56,7 +57,7 @@ static bool run_until_true(bool (*is)(void), uint64_t max_us)
 static bool all_there(void)
 {
     const struct sim_message *missing;
-    if (sim_sender_unfinished()) {
+    if (sim_sender_unfinished() || sim_clocks_unfinished()) {
         return false;
     }
     return sim_people_quiet() && sim_teams_quiet() && sim_operator_done() && sim_history_complete(&missing) &&
@@ -110,6 +111,8 @@ static void unfinished(void)
         sim_breach("I31", "%s", sim_recall_unfinished());
     } else if (sim_groups_unfinished()) {
         sim_breach("I35", "%s", sim_groups_unfinished());
+    } else if (sim_clocks_unfinished()) {
+        sim_breach("I8", "%s", sim_clocks_unfinished());
     } else if (!sim_leaver_done()) {
         sim_breach("I8", "a directory sync does not end");
     } else if (!sim_profiles_done()) {
@@ -137,6 +140,7 @@ static void phases(const struct sim_options *options, uint32_t users)
     sim_leaver_begin(options->seed % 6 == 2 && sim_cluster_supports(WP_COMMAND_DIRECTORY));
     sim_recall_begin(options->kinds & SIM_FAULT_RECALL && sim_cluster_supports(WP_COMMAND_RECALL));
     sim_faults_begin(options->kinds, options->without);
+    sim_clocks_begin();
     if (sim_cluster.level < sim_cluster.last_level) {
         sim_operator_upgrade(1 + sim_random(options->seconds * 1000000 + 1));
     }
@@ -186,6 +190,9 @@ static uint32_t first_level_choose(void)
 void sim_run(const struct sim_options *options, struct sim_result *result)
 {
     sim_world_init(options->seed);
+    bool clocks = options->kinds & SIM_FAULT_TIME && !(options->kinds & SIM_FAULT_DISASTER) &&
+                  (options->level == 0 || options->level >= 4);
+    sim_clocks_init(clocks);
     sim_throttle_begin(options->seed);
     uint32_t routers = sim_chance(250) ? 5 : sim_chance(150) ? 1 + (uint32_t)sim_random(2) : 3;
     bool disaster = options->kinds & SIM_FAULT_DISASTER;
@@ -202,6 +209,9 @@ void sim_run(const struct sim_options *options, struct sim_result *result)
     uint32_t users = 4 + (uint32_t)sim_random(5);
     sim_cluster.level = first_level_choose();
     sim_cluster.last_level = WP_FEATURE_LEVEL_MAX;
+    if (clocks) {
+        sim_cluster.level = WP_FEATURE_LEVEL_MAX;
+    }
     if (options->level) {
         sim_cluster.level = sim_cluster.last_level = options->level;
     }

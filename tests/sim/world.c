@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "base/prng.h"
+#include "tests/sim/clocks.h"
 
 struct event {
     uint64_t at_us;
@@ -238,7 +239,7 @@ uint64_t sim_trace_hash(void)
 
 void sim_breach(const char *invariant, const char *format, ...)
 {
-    if (world.breach[0]) {
+    if (world.breach[0] || sim_clocks_void(invariant)) {
         return;
     }
     int used =

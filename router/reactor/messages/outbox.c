@@ -23,6 +23,7 @@
 #include "router/reactor/messages/route.h"
 #include "router/reactor/replicas/report_table.h"
 #include "router/reactor/replicas/space.h"
+#include "router/state/retime.h"
 
 #define GATHER_MS 20u        /* receipts wait so long for others */
 #define GATHER_RECEIPTS 256u /* but not when so many are there */
@@ -353,6 +354,7 @@ static bool destination_pump(struct shard *shard, uint32_t destination)
     transfer.n_items = batch.count;
     transfer.patient = !team;
     transfer.stat = stat;
+    transfer.correction = wp_machine_correction(shard->machine)->number;
     if (transfer_send(shard, send, &transfer)) {
         send_again(send, now_ms + wp_route_lost(&send->route, shard->reactor->config.self));
         return false;
@@ -524,6 +526,7 @@ static void transfer_propose(
         Wp__CommandTransferIn command = WP__COMMAND_TRANSFER_IN__INIT;
         command.source = transfer->source;
         command.first = transfer->first;
+        command.correction = transfer->correction;
         command.items = transfer->items;
         command.n_items = transfer->n_items;
         const struct waiter waiter = {.answer = transfer_answer,

@@ -1,23 +1,35 @@
-/* Why leader time follows the boot clock: the wall clock can be set to anything at any moment, and a time
- * that was once replicated holds for ever.
+/* Leader time measures elapsed time, because a wall clock can be set to anything at any moment.
  *
  * Invariants
- *   1. Between two looks at the other clocks leader time advances as the boot clock does.
- *   2. What was measured before our wall clock was set judges nothing after it. */
+ *   1. It advances at least as the boot clock does, less a thousandth while it is ahead of the clocks.
+ *   2. It catches up with every shard's time, and with clocks that agree and are within the tolerance. Only an
+ *      operator's correction moves it further, or back.
+ *   3. A router that starts continues the time of those that run. Only if none does, the clocks decide.
+ *   4. Whenever an unknown time may have passed, that is noted as doubt, and pages escalate.
+ *   5. What was measured before our wall clock was set judges nothing after it. */
 #include "router/reactor/replicas/clock.h"
 
 #include <stdlib.h>
+#include <sys/param.h>
 
+#include "base/bug.h"
 #include "base/clock.h"
+#include "base/error.h"
 #include "base/log.h"
 #include "base/metric.h"
+#include "cluster/meta/time_correction.h"
+#include "router/reactor/reactor_state.h"
 #include "router/reactor/replicas/report_table.h"
+#include "router/state/epoch.h"
+#include "router/state/retime.h"
 
 /* For the clocks of all, once so many routers are heard as a group needs to elect its leader. */
 #define CLOCK_WAIT_MS 2000u
 /* A router believes its own clock alone once that was not set, and no other was heard, for so long: it may be
  * set back at once, and those who know that it is wrong may be cut off for a moment. */
 #define CLOCK_SETTLED_MS 60000u
+#define SLEW_EVERY_MS 1000u /* Leader time that is ahead of the clocks loses a millisecond so often. */
+#define CLOCK_SANE_MS INT64_C(1600000000000) /* A clock that shows less was never set. */
 
 struct leader_clock {
     bool known;            /* wp_clock_known */
@@ -26,9 +38,21 @@ struct leader_clock {
     uint64_t set_ms;       /* when the wall clock was set last; 0 = not since the start */
     uint64_t alone_ms;     /* since when it was not set and no other one was heard; 0 = the start */
     uint64_t heard_ms;     /* since when a majority of a group is heard, while the clocks are not known */
+    uint64_t slewed_ms;    /* When leader time last lost a millisecond. */
+    uint64_t doubt_ms;     /* wp_clock_doubt_ms */
+    uint64_t roster_version; /* That was last searched for a correction. */
+    int64_t alarm_s;       /* wp_clock_time_ahead_s */
 };
 
-const struct wp_reactor_service wp_clock_service = {.reactor_bytes = sizeof(struct leader_clock)};
+struct shard_clock {
+    bool correcting; /* TIME_SET is in flight. */
+    bool was_led;    /* Since the replica opened, here or elsewhere. */
+};
+
+static struct shard_clock *shard_clock_of(const struct shard *shard)
+{
+    return shard->services[WP_SERVICE_clock];
+}
 
 static struct leader_clock *clock_of(const struct wp_reactor *reactor)
 {
@@ -140,36 +164,205 @@ static void clock_watch(struct wp_reactor *reactor, uint64_t boot_ms, int64_t wa
     clock_of(reactor)->wall_ahead_ms = wall_ahead_ms;
 }
 
-/* How far leader time is ahead of the boot clock from now on. */
-static int64_t time_ahead_ms(struct wp_reactor *reactor)
+/* What the routers' clocks show, less the boot clock. Returns false if that cannot be said: too few are known,
+ * or two disagree. The earlier one is then given, because a time that is behind expires nothing. */
+static bool clocks_read(const struct wp_reactor *reactor, int64_t *ret_ahead_ms)
 {
-    int64_t median_ms;
+    uint32_t count;
+    int64_t median_ms = median_of(reactor, &count);
+    bool off = llabs(median_ms) > WP_CLOCK_AHEAD_MS_MAX;
+    *ret_ahead_ms = clock_of(reactor)->wall_ahead_ms;
+    if (off && count == 2) {
+        *ret_ahead_ms += MIN(2 * median_ms, 0);
+        return false;
+    }
+    if (off) {
+        *ret_ahead_ms += median_ms;
+    }
+    return count > reactor->roster->replication / 2;
+}
+
+/* Leader time must not be less than `time_ms`. Both clocks are read in whole milliseconds, so one is left out:
+ * otherwise routers would drive each other ahead. */
+static void time_raise(struct wp_reactor *reactor, uint64_t time_ms)
+{
+    struct leader_clock *clock = clock_of(reactor);
+    reactor->leader_ms = MAX(reactor->leader_ms, time_ms);
+    if (clock->time_ahead_ms == 0 || WP_BUG_IS(DEADLINE_FOLLOWS_WALL_CLOCK)) {
+        return;
+    }
+    int64_t ahead_ms = (int64_t)time_ms - (int64_t)wp_clock_boot_ms() - 1;
+    if (ahead_ms > clock->time_ahead_ms + WP_TIME_TOLERANCE_MS) {
+        clock->doubt_ms = time_ms; /* Nothing tells how long ago that time was right. */
+    }
+    clock->time_ahead_ms = MAX(clock->time_ahead_ms, ahead_ms);
+}
+
+/* Of the routers that run, the earliest time counts. If that is too early, the shards raise it. */
+static void time_start(struct wp_reactor *reactor, uint64_t boot_ms)
+{
+    struct leader_clock *clock = clock_of(reactor);
+    int64_t total_ms = reactor->correction.total_ms;
+    bool continues = false;
+    (void)clocks_read(reactor, &clock->time_ahead_ms);
+    for (uint32_t i = 0; i < reactor->report_count; i++) {
+        const struct node_report *report = wp_report_of(reactor, reactor->reports[i].node);
+        if (!report || report->elapsed_ms == 0) {
+            continue;
+        }
+        int64_t ahead_ms = (int64_t)report->elapsed_ms + total_ms - (int64_t)report->at_ms;
+        if (!continues || ahead_ms < clock->time_ahead_ms) {
+            clock->time_ahead_ms = ahead_ms;
+            clock->doubt_ms = report->doubt_ms ? report->doubt_ms + (uint64_t)total_ms : 0;
+        }
+        continues = true;
+    }
+    clock->slewed_ms = boot_ms;
+    time_raise(reactor, reactor->leader_ms);
+}
+
+static void clocks_follow(struct wp_reactor *reactor, uint64_t boot_ms)
+{
+    struct leader_clock *clock = clock_of(reactor);
+    int64_t median_ms, ahead_ms;
     bool off;
-    uint32_t clocks = clock_judge(reactor, &median_ms, &off);
-    int64_t wall_ms = clock_of(reactor)->wall_ahead_ms;
-    int64_t most_ms = wall_ms + median_ms + WP_CLOCK_AHEAD_MS_MAX;
-    if (clock_of(reactor)->time_ahead_ms == 0) {
-        return wall_ms < most_ms ? wall_ms : most_ms;
+    if (clock_judge(reactor, &median_ms, &off) == 0 || !clocks_read(reactor, &ahead_ms)) {
+        return;
     }
-    if (clocks > 0 && !off) {
-        return wall_ms;
+    if (ahead_ms > clock->time_ahead_ms + WP_TIME_TOLERANCE_MS) {
+        return;
     }
-    /* Of two clocks nobody can say which one is wrong: ours does not wait for the other. */
-    return clocks > 2 && most_ms < clock_of(reactor)->time_ahead_ms ? most_ms
-                                                                    : clock_of(reactor)->time_ahead_ms;
+    if (ahead_ms >= clock->time_ahead_ms || WP_BUG_IS(DEADLINE_FOLLOWS_WALL_CLOCK)) {
+        clock->time_ahead_ms = ahead_ms;
+    } else if (boot_ms >= clock->slewed_ms + SLEW_EVERY_MS) {
+        clock->time_ahead_ms--;
+        clock->slewed_ms = boot_ms;
+    }
+}
+
+static void correction_take(struct wp_reactor *reactor, const Wp__CommandTimeSet *correction)
+{
+    struct leader_clock *clock = clock_of(reactor);
+    if (correction->number <= reactor->correction.number) {
+        return;
+    }
+    int64_t step_ms = correction->total_ms - reactor->correction.total_ms, ahead_ms;
+    reactor->correction = *correction;
+    reactor->leader_ms += reactor->leader_ms ? (uint64_t)step_ms : 0;
+    clock->doubt_ms += clock->doubt_ms ? (uint64_t)step_ms : 0;
+    if (clock->time_ahead_ms == 0) {
+        return;
+    }
+    wp_log(WP_LOG_WARN, "time_set", "reactor=%u step_ms=%lld", reactor->config.index, (long long)step_ms);
+    clock->time_ahead_ms += step_ms;
+    /* A router that started by the clocks before it heard of the correction has made that step already. */
+    if (step_ms > 0 && clocks_read(reactor, &ahead_ms) && clock->time_ahead_ms > ahead_ms + WP_TIME_TOLERANCE_MS) {
+        clock->time_ahead_ms = MAX(ahead_ms, clock->time_ahead_ms - step_ms);
+        reactor->leader_ms = 0;
+    }
 }
 
 uint64_t wp_reactor_time(struct wp_reactor *reactor)
 {
+    struct leader_clock *clock = clock_of(reactor);
     int64_t wall_ms = (int64_t)wp_clock_wall_ms();
     uint64_t boot_ms = wp_clock_boot_ms();
     clock_watch(reactor, boot_ms, wall_ms - (int64_t)boot_ms);
-    if (wp_clock_known(reactor)) {
-        clock_of(reactor)->time_ahead_ms = time_ahead_ms(reactor);
-        uint64_t time_ms = (uint64_t)((int64_t)boot_ms + clock_of(reactor)->time_ahead_ms);
-        reactor->leader_ms = time_ms > reactor->leader_ms ? time_ms : reactor->leader_ms;
+    if (clock->roster_version != reactor->roster->version) {
+        clock->roster_version = reactor->roster->version;
+        const Wp__CommandTimeSet correction = wp_time_correction_read(reactor->roster);
+        correction_take(reactor, &correction);
     }
+    if (!wp_clock_known(reactor)) {
+        return reactor->leader_ms;
+    }
+    if (clock->time_ahead_ms == 0) {
+        time_start(reactor, boot_ms);
+    }
+    clocks_follow(reactor, boot_ms);
+    reactor->leader_ms = MAX(reactor->leader_ms, (uint64_t)((int64_t)boot_ms + clock->time_ahead_ms));
     return reactor->leader_ms;
+}
+
+void wp_clock_observe(struct wp_reactor *reactor, uint64_t time_ms, const Wp__CommandTimeSet *correction)
+{
+    correction_take(reactor, correction);
+    uint64_t elapsed_ms = time_ms - (uint64_t)correction->total_ms;
+    if (time_ms == 0 || elapsed_ms <= reactor->observed_ms) {
+        return;
+    }
+    __atomic_store_n(&reactor->observed_ms, elapsed_ms, __ATOMIC_RELAXED);
+    time_raise(reactor, elapsed_ms + (uint64_t)reactor->correction.total_ms);
+}
+
+uint64_t wp_clock_doubt_ms(const struct wp_reactor *reactor)
+{
+    return clock_of(reactor)->doubt_ms;
+}
+
+int64_t wp_clock_time_ahead_s(const struct wp_reactor *reactor)
+{
+    return clock_of(reactor)->alarm_s;
+}
+
+void wp_clock_report(const struct wp_reactor *reactor, Wp__NodeState *state)
+{
+    const struct leader_clock *clock = clock_of(reactor);
+    int64_t total_ms = reactor->correction.total_ms;
+    if (clock->time_ahead_ms != 0) {
+        state->elapsed_ms = wp_clock_boot_ms() + (uint64_t)(clock->time_ahead_ms - total_ms);
+    }
+    if (clock->doubt_ms != 0) {
+        state->doubt_ms = clock->doubt_ms - (uint64_t)total_ms;
+    }
+}
+
+/* How far leader time is ahead of the clocks. Returns false if that cannot be said. */
+static bool time_judge(struct wp_reactor *reactor, int64_t *ret_ahead_ms)
+{
+    int64_t time_ms = (int64_t)wp_reactor_time(reactor), ahead_ms;
+    if (clock_of(reactor)->time_ahead_ms == 0 || !clocks_read(reactor, &ahead_ms)) {
+        return false;
+    }
+    *ret_ahead_ms = time_ms - (int64_t)wp_clock_boot_ms() - ahead_ms;
+    return true;
+}
+
+int wp_reactor_correction_plan(struct wp_reactor *reactor, Wp__CommandTimeSet *ret_correction, int64_t *ret_step_ms)
+{
+    int64_t ahead_ms;
+    if (!time_judge(reactor, &ahead_ms) || (int64_t)reactor->leader_ms - ahead_ms < CLOCK_SANE_MS) {
+        return WP_E_CLOCK;
+    }
+    if (llabs(ahead_ms) <= WP_TIME_TOLERANCE_MS) {
+        return WP_E_EXISTS;
+    }
+    *ret_step_ms = -ahead_ms;
+    wp__command_time_set__init(ret_correction);
+    ret_correction->number = reactor->correction.number + 1;
+    ret_correction->total_ms = reactor->correction.total_ms - ahead_ms;
+    ret_correction->time_ms = reactor->leader_ms - (uint64_t)ahead_ms;
+    return WP_OK;
+}
+
+static void time_check(struct wp_reactor *reactor)
+{
+    struct leader_clock *clock = clock_of(reactor);
+    int64_t ahead_ms;
+    if (!time_judge(reactor, &ahead_ms)) {
+        return;
+    }
+    int64_t alarm_s = llabs(ahead_ms) > WP_TIME_TOLERANCE_MS ? ahead_ms / 1000 : 0;
+    if ((clock->alarm_s - alarm_s) * 1000 > WP_TIME_TOLERANCE_MS && alarm_s < 0) {
+        clock->doubt_ms = reactor->leader_ms; /* The clocks may be right: all machines were paused. */
+    }
+    if (alarm_s != 0 && clock->alarm_s == 0) {
+        wp_log(WP_LOG_ERROR, "time_off", "reactor=%u ahead_of_the_clocks_s=%lld", reactor->config.index,
+            (long long)alarm_s);
+    } else if (alarm_s == 0 && clock->alarm_s != 0) {
+        wp_log(WP_LOG_INFO, "time_good", "reactor=%u", reactor->config.index);
+    }
+    clock->alarm_s = alarm_s;
 }
 
 void wp_clock_check(struct wp_reactor *reactor)
@@ -181,7 +374,83 @@ void wp_clock_check(struct wp_reactor *reactor)
         wp_log(off ? WP_LOG_ERROR : WP_LOG_INFO, off ? "clock_off" : "clock_good",
             "reactor=%u behind_the_median_ms=%lld", reactor->config.index, (long long)median_ms);
     }
+    time_check(reactor);
     if (reactor->config.index == 0) {
         wp_metric_set(WP_M_CLOCK_OFF, reactor->clock_off);
+        wp_metric_set(WP_M_TIME_OFF, (uint64_t)llabs(clock_of(reactor)->alarm_s));
     }
 }
+
+static int clock_open(struct shard *shard)
+{
+    *shard_clock_of(shard) = (struct shard_clock){0};
+    wp_clock_observe(shard->reactor, wp_machine_time_ms(shard->machine), wp_machine_correction(shard->machine));
+    return WP_OK;
+}
+
+static void leader_note(struct shard *shard)
+{
+    uint64_t leader = wp_group_leader(shard->group);
+    shard_clock_of(shard)->was_led |= leader != 0 && leader != shard->replica;
+}
+
+/* The first leader after an outage has the whole log by now. If that is ahead of the clocks, they do not tell
+ * how long the outage was. */
+static void clock_leading(struct shard *shard, bool leading)
+{
+    struct leader_clock *clock = clock_of(shard->reactor);
+    int64_t ahead_ms;
+    if (!leading || shard_clock_of(shard)->was_led || wp_shard_awaits_correction(shard)) {
+        return;
+    }
+    shard_clock_of(shard)->was_led = true;
+    (void)clocks_read(shard->reactor, &ahead_ms);
+    uint64_t time_ms = wp_machine_time_ms(shard->machine);
+    if ((int64_t)time_ms > (int64_t)wp_clock_boot_ms() + ahead_ms + WP_TIME_TOLERANCE_MS) {
+        clock->doubt_ms = MAX(clock->doubt_ms, time_ms);
+    }
+}
+
+/* The reactors of a router keep one time, although each has only some of the shards. */
+static void clock_tick(struct wp_reactor *reactor)
+{
+    for (uint32_t i = 0; reactor->config.reactors && i < reactor->config.reactor_count; i++) {
+        const struct wp_reactor *other = reactor->config.reactors[i];
+        uint64_t elapsed_ms = other ? __atomic_load_n(&other->observed_ms, __ATOMIC_RELAXED) : 0;
+        if (elapsed_ms > reactor->observed_ms) {
+            wp_clock_observe(reactor, elapsed_ms + (uint64_t)reactor->correction.total_ms, &reactor->correction);
+        }
+    }
+}
+
+static void correction_answer(struct shard *shard, const struct waiter *waiter, const struct wp_result *result)
+{
+    (void)waiter;
+    (void)result;
+    shard_clock_of(shard)->correcting = false;
+}
+
+/* The command must be alone in its entry. If it is not, the shard refuses it, and it is proposed again. */
+static void correction_propose(struct shard *shard)
+{
+    bool *in_flight = &shard_clock_of(shard)->correcting;
+    if (*in_flight || !wp_shard_awaits_correction(shard) || !wp_group_leading(shard->group)) {
+        return;
+    }
+    if (shard->log->open_waiters.count > 0 && wp_shard_seal(shard)) {
+        return;
+    }
+    const struct waiter waiter = {correction_answer, .stat = true};
+    *in_flight = wp_shard_command(shard, WP_COMMAND_TIME_SET, &shard->reactor->correction.base, &waiter) == WP_OK;
+    if (*in_flight) {
+        (void)wp_shard_seal(shard);
+    }
+}
+
+const struct wp_reactor_service wp_clock_service = {.reactor_bytes = sizeof(struct leader_clock),
+    .shard_bytes = sizeof(struct shard_clock),
+    .shard_tick = leader_note,
+    .leading = clock_leading,
+    .tick = clock_tick,
+    .open = clock_open,
+    .turn = correction_propose};

@@ -133,6 +133,7 @@ void wp_reactor_overview(struct wp_reactor *reactor, struct wp_overview *overvie
             group->no_users = totals.users == 0;
             group->held = (uint32_t)totals.held;
             group->silent = wp_report_silent(shard);
+            group->time_ahead_s = wp_clock_time_ahead_s(reactor);
             group->starved = wp_dispatch_starved(shard->dispatch);
             group->shares_lost = wp_vault_lost_count(shard);
             struct wp_unstaffed unstaffed = wp_machine_unstaffed(shard->machine);
@@ -147,6 +148,7 @@ void wp_reactor_overview(struct wp_reactor *reactor, struct wp_overview *overvie
             group->no_users = report->no_users;
             group->held = report->held;
             group->silent = report->silent;
+            group->time_ahead_s = report->time_ahead_s;
             group->starved = report->starved;
             group->shares_lost = report->shares_lost;
             group->unstaffed = report->unstaffed;

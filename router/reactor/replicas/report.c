@@ -39,7 +39,7 @@ struct state_parts {
 static size_t dropped_list(const struct shard *shard, Wp__DroppedPublishes *users[WP_OVERVIEW_DROPPED_MAX])
 {
     return shard->machine
-               ? wp_machine_dropped(shard->machine, wp_clock_wall_ms(), users, WP_OVERVIEW_DROPPED_MAX)
+               ? wp_machine_dropped(shard->machine, shard->reactor->leader_ms, users, WP_OVERVIEW_DROPPED_MAX)
                : 0;
 }
 
@@ -64,7 +64,7 @@ void wp_report_dropped(
 struct wp_overview_silent wp_report_silent(const struct shard *shard)
 {
     struct wp_overview_silent silent;
-    silent.count = wp_machine_silent(shard->machine, wp_clock_wall_ms(), silent.users, sizeof(silent.users));
+    silent.count = wp_machine_silent(shard->machine, shard->reactor->leader_ms, silent.users, sizeof(silent.users));
     return silent;
 }
 
@@ -137,7 +137,7 @@ static int parts_fill(struct wp_reactor *reactor, struct state_parts *parts)
         parts->groups[at].dropped = parts->dropped[at];
         parts->groups[at].n_dropped = parts->groups[at].leading ? dropped_list(shard, parts->dropped[at]) : 0;
         if (parts->groups[at].leading && shard->machine) {
-            parts->groups[at].overdue = wp_machine_stat_totals(shard->machine, wp_clock_wall_ms()).overdue;
+            parts->groups[at].overdue = wp_machine_stat_totals(shard->machine, reactor->leader_ms).overdue;
             struct wp_machine_totals totals;
             wp_machine_totals(shard->machine, &totals);
             parts->groups[at].no_users = totals.users == 0;
@@ -145,6 +145,7 @@ static int parts_fill(struct wp_reactor *reactor, struct state_parts *parts)
             parts->silent[at] = wp_report_silent(shard);
             parts->groups[at].silent = parts->silent[at].count;
             parts->groups[at].silent_users = parts->silent[at].users;
+            parts->groups[at].time_ahead_s = wp_clock_time_ahead_s(reactor);
             parts->groups[at].starved = wp_dispatch_starved(shard->dispatch);
             parts->groups[at].shares_lost = wp_vault_lost_count(shard);
             struct wp_unstaffed unstaffed = wp_machine_unstaffed(shard->machine);
@@ -185,6 +186,7 @@ static Wp__NodeState state_of(const struct wp_reactor *reactor, const struct sta
 {
     Wp__NodeState state = WP__NODE_STATE__INIT;
     state.wall_ms = wp_clock_wall_ms();
+    wp_clock_report(reactor, &state);
     state.full = reactor->full;
     state.disk_full = reactor->disk_full;
     state.memory_full = reactor->memory_full;
@@ -314,6 +316,7 @@ static void group_take(struct wp_reactor *reactor, struct node_report *report, c
     group->overdue = state->overdue;
     group->no_users = state->no_users;
     group->held = state->held;
+    group->time_ahead_s = state->time_ahead_s;
     group->silent.count = state->silent;
     snprintf(group->silent.users, sizeof(group->silent.users), "%s", state->silent_users);
     group->starved = state->starved;
@@ -377,6 +380,8 @@ static void report_take(struct wp_reactor *reactor, uint32_t node, const Wp__Nod
     uint64_t wall_ms = wp_clock_wall_ms();
     report->at_ms = wp_clock_boot_ms();
     report->wall_ms = state->wall_ms;
+    report->elapsed_ms = state->elapsed_ms;
+    report->doubt_ms = state->doubt_ms;
     report->full = state->full;
     report->disk_full = state->disk_full;
     report->memory_full = state->memory_full;

@@ -32,6 +32,7 @@ struct group_report {
     uint32_t held;                                               /* likewise */
     uint32_t shares_lost;                                        /* likewise */
     uint32_t starved;                                            /* likewise */
+    int64_t time_ahead_s;                                        /* likewise */
     bool no_users;                                               /* likewise */
 };
 
@@ -39,6 +40,7 @@ struct node_report {
     uint32_t node;
     uint64_t at_ms; /* 0 = none yet */
     uint64_t wall_ms;
+    uint64_t elapsed_ms, doubt_ms; /* as in NodeState */
     bool full;
     bool disk_full;         /* which is why, or */
     bool memory_full;       /* this, or both */

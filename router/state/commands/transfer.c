@@ -184,11 +184,13 @@ static int apply_transfer_in(struct wp_machine *machine, const void *message, st
     struct wp_wire_field field;
     uint64_t source = 0;
     uint64_t sequence = 0;
+    uint64_t correction = 0;
     struct wp_slice rest = payload;
     int more;
     while ((more = wp_wire_next(&rest, &field)) == 1) {
         source = field.number == 1 && field.type == WP_WIRE_VARINT ? field.value : source;
         sequence = field.number == 2 && field.type == WP_WIRE_VARINT ? field.value : sequence;
+        correction = field.number == 110 && field.type == WP_WIRE_VARINT ? field.value : correction;
     }
     struct wp_outbox_peer *peer = wp_outbox_peer(&machine->outbox, source);
     if (more) {
@@ -204,6 +206,9 @@ static int apply_transfer_in(struct wp_machine *machine, const void *message, st
         }
         /* The source was upgraded first. It repeats the item, and this shard follows within moments. */
         if (machine->level < item_level(field.bytes)) {
+            break;
+        }
+        if (correction != machine->correction.number) { /* Likewise, one of the two has corrected its time. */
             break;
         }
         wp_arena_reset(&machine->arena);

@@ -1,4 +1,4 @@
-/* The command STAT_DUE, changes of members and holders, and the reads of the list of active pages.
+/* The commands STAT_DUE and TIME_LOST, changes of members and holders, and the reads of the list of active pages.
  * An entry adds a bounded number of steps. Deadlines beyond that fire in the next one. */
 #include "router/state/paging/active.h"
 
@@ -66,6 +66,21 @@ static int apply_stat_due(struct wp_machine *machine, const void *message, struc
 /* A delivery that counts as the acknowledgement must enter the log first. */
 const struct wp_command_kind wp_command_stat_due = {
     NULL, apply_stat_due, 2, WP_CMD_AFTER_CURSORS | WP_CMD_WHEN_FULL};
+
+static int apply_time_lost(struct wp_machine *machine, const void *message, struct wp_result *result)
+{
+    (void)result;
+    const struct wp_page_event event = {
+        WP_ON_TIME_LOST, .time_lost.before_ms = ((const Wp__CommandTimeLost *)message)->before_ms};
+    for (struct wp_trace *trace = TAILQ_FIRST(&machine->traces.active), *next; trace; trace = next) {
+        next = TAILQ_NEXT(trace, active);
+        WP_TRY(wp_paging_apply(machine, trace, &event));
+    }
+    return WP_OK;
+}
+
+const struct wp_command_kind wp_command_time_lost = {
+    &wp__command_time_lost__descriptor, apply_time_lost, 4, WP_CMD_AFTER_CURSORS | WP_CMD_WHEN_FULL};
 
 /* Gives a change of `people` persons to the active pages. The newest come first, because those beyond the
  * bound miss the change. */

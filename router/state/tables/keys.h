@@ -54,7 +54,8 @@ enum wp_key_tag {
     WP_KEY_ALERT = 40,      /* number:u64                   RecordAlert (trace.proto) */
     WP_KEY_FALLBACK = 41,   /* -                            Choice (envelope.proto) */
     WP_KEY_FLOOD = 42,      /* user                         RecordFlood (trace.proto) */
-    WP_KEY_END = 43,        /* above every tag in use */
+    WP_KEY_CORRECTION = 47, /* -                            CommandTimeSet (command.proto) */
+    WP_KEY_END = 48,        /* above every tag in use */
 };
 
 #define WP_KEY_SIZE_MAX (5u + 2u * WP_NAME_SIZE_MAX + 1u)

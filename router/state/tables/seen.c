@@ -10,6 +10,7 @@
 
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 #include <xxhash.h>
 
 #include "base/assert.h"
@@ -342,7 +343,8 @@ static int id_append(
     added->bucket_low = (uint32_t)bucket->number;
     table_place(seen, place);
     seen->count++;
-    uint64_t made_ms = wp_uuid7_time_ms(id);
+    /* An id is further ahead only after the time was set back. It must not push the floor into the future. */
+    uint64_t made_ms = MIN(wp_uuid7_time_ms(id), accepted_ms + WP_SEEN_AHEAD_MAX_MS);
     bucket->newest_ms = made_ms > bucket->newest_ms ? made_ms : bucket->newest_ms;
     bucket->last_ms = accepted_ms;
     bucket->count++;

@@ -4,9 +4,12 @@
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
+#include <stdio.h>
 
 #include <cmocka.h>
 
+#include "base/error.h"
+#include "cluster/meta/time_correction.h"
 #include "router/reactor/reactor_state.h"
 #include "router/reactor/replicas/clock.h"
 #include "router/reactor/replicas/report.h"
@@ -125,37 +128,101 @@ static void test_a_wrong_clock_stays_wrong_when_nobody_is_heard(void **state)
     static struct cluster cluster;
     cluster_begin(&cluster, 3);
     wall_ahead_ms = HOUR_MS;
-    assert_int_equal(pass(&cluster, 1000, true), WP_CLOCK_AHEAD_MS_MAX);
-    assert_int_equal(pass(&cluster, 60000, false), WP_CLOCK_AHEAD_MS_MAX);
+    assert_int_equal(pass(&cluster, 1000, true), 0);
+    assert_int_equal(pass(&cluster, 60000, false), 0);
     assert_true(cluster.reactor.clock_off);
     wp_roster_release(&cluster.roster);
 }
 
-static void test_a_cluster_that_is_set_right_follows(void **state)
+/* All routers' clocks are set by so much. What leader time is ahead of the right one. */
+static int64_t all_step(struct cluster *cluster, int64_t step_ms)
+{
+    wall_ahead_ms += step_ms;
+    pass(cluster, 25, false);
+    for (uint32_t i = 0; i < cluster->reactor.report_count; i++) {
+        cluster->reports[i] = (struct node_report){.node = i + 2, .at_ms = boot_ms, .has_offset = true};
+    }
+    return pass(cluster, 25, false);
+}
+
+/* As the operator's command does. */
+static void time_set(struct cluster *cluster, int64_t expected_ms)
+{
+    Wp__CommandTimeSet correction;
+    int64_t step_ms;
+    assert_int_equal(wp_reactor_correction_plan(&cluster->reactor, &correction, &step_ms), WP_OK);
+    assert_int_equal(step_ms, expected_ms);
+    struct wp_roster_policy *policy = &cluster->roster->policies[0];
+    snprintf(policy->key, sizeof policy->key, WP_TIME_CORRECTION_KEY);
+    wp_time_correction_format(&correction, policy->value);
+    cluster->roster->policy_count = 1;
+    cluster->roster->version++;
+    assert_int_equal(wp_reactor_correction_plan(&cluster->reactor, &correction, &step_ms), WP_E_EXISTS);
+}
+
+static void test_only_a_small_step_forward_is_followed(void **state)
 {
     (void)state;
     static struct cluster cluster;
-    cluster_begin(&cluster, 2);
+    cluster_begin(&cluster, 3);
     assert_int_equal(pass(&cluster, 1000, true), 0);
-    wall_ahead_ms = HOUR_MS;
-    assert_int_equal(pass(&cluster, 25, false), 0);
-    cluster.reports[0] = (struct node_report){.node = 2, .at_ms = boot_ms, .has_offset = true};
-    assert_int_equal(pass(&cluster, 25, false), HOUR_MS); /* the other one was set too */
+    assert_int_equal(all_step(&cluster, 5000), 5000);
+    assert_int_equal(wp_clock_time_ahead_s(&cluster.reactor), 0);
+    assert_int_equal(wp_clock_doubt_ms(&cluster.reactor), 0);
+    assert_int_equal(all_step(&cluster, HOUR_MS), 5000);
+    assert_int_equal(wp_clock_time_ahead_s(&cluster.reactor), -3600);
+    assert_int_equal(wp_clock_doubt_ms(&cluster.reactor), cluster.reactor.leader_ms);
+    time_set(&cluster, HOUR_MS);
+    assert_int_equal(pass(&cluster, 25, false), 5000 + HOUR_MS);
+    assert_int_equal(wp_clock_time_ahead_s(&cluster.reactor), 0);
     wp_roster_release(&cluster.roster);
 }
 
-static void test_a_single_router_takes_a_clock_that_stays(void **state)
+static void test_time_goes_on_after_a_step_back(void **state)
 {
     (void)state;
     static struct cluster cluster;
     cluster_begin(&cluster, 1);
     assert_int_equal(pass(&cluster, 1000, false), 0);
-    wall_ahead_ms = DAY_MS;
+    assert_int_equal(all_step(&cluster, -HOUR_MS), 0);
+    assert_int_equal(wp_clock_time_ahead_s(&cluster.reactor), 3600);
+    for (int second = 0; second < 120; second++) {
+        assert_in_range(-pass(&cluster, 1000, false), 0, second);
+    }
+    int64_t ahead_ms = pass(&cluster, 0, false);
+    assert_true(ahead_ms < 0); /* It slews towards the clock. */
+    time_set(&cluster, -HOUR_MS - ahead_ms);
+    assert_int_equal(pass(&cluster, 1000, false), -HOUR_MS);
+    assert_int_equal(wp_clock_doubt_ms(&cluster.reactor), 0);
+    wp_roster_release(&cluster.roster);
+}
+
+static void test_a_start_behind_the_stored_time_continues_it_in_doubt(void **state)
+{
+    (void)state;
+    static struct cluster cluster;
+    const Wp__CommandTimeSet none = WP__COMMAND_TIME_SET__INIT;
+    cluster_begin(&cluster, 1);
+    wp_clock_observe(&cluster.reactor, START_MS + HOUR_MS, &none);
+    pass(&cluster, 0, false);
+    pass(&cluster, 5001, false);
+    assert_int_equal(cluster.reactor.leader_ms, START_MS + HOUR_MS + 5000);
+    assert_int_equal(wp_clock_doubt_ms(&cluster.reactor), START_MS + HOUR_MS);
+    wp_roster_release(&cluster.roster);
+}
+
+static void test_a_router_that_starts_continues_the_time_of_the_others(void **state)
+{
+    (void)state;
+    static struct cluster cluster;
+    cluster_begin(&cluster, 3);
+    wall_ahead_ms = DAY_MS; /* On all three. */
+    for (uint32_t i = 0; i < 2; i++) {
+        cluster.reports[i] = (struct node_report){
+            .node = i + 2, .at_ms = boot_ms, .has_offset = true, .elapsed_ms = START_MS + boot_ms};
+    }
+    cluster.reactor.report_count = 2;
     assert_int_equal(pass(&cluster, 25, false), 0);
-    wall_ahead_ms = HOUR_MS;
-    assert_int_equal(pass(&cluster, 59000, false), 0);
-    assert_int_equal(pass(&cluster, 59000, false), 0);
-    assert_int_equal(pass(&cluster, 1000, false), HOUR_MS);
     wp_roster_release(&cluster.roster);
 }
 
@@ -169,6 +236,7 @@ static void test_one_of_two_routers_does_not_wait_for_the_other(void **state)
     assert_int_equal(pass(&cluster, 1000, false), -HOUR_MS);
     wall_ahead_ms = 0; /* set right a while after the start */
     assert_int_equal(pass(&cluster, 25, false), -HOUR_MS);
+    time_set(&cluster, HOUR_MS);
     assert_int_equal(pass(&cluster, 60000, false), 0);
 
     wall_ahead_ms = HOUR_MS;
@@ -177,7 +245,7 @@ static void test_one_of_two_routers_does_not_wait_for_the_other(void **state)
     assert_true(cluster.reactor.clock_off);
     assert_true(pass(&cluster, 59000, false) < HOUR_MS); /* cut off */
     assert_true(cluster.reactor.clock_off);
-    assert_int_equal(pass(&cluster, 1000, false), HOUR_MS); /* nobody says that it is wrong */
+    assert_int_equal(pass(&cluster, 1000, false), 0); /* nobody says that it is wrong */
     assert_false(cluster.reactor.clock_off);
     wp_roster_release(&cluster.roster);
 }
@@ -194,6 +262,8 @@ static void test_time_goes_on_beside_one_wrong_clock(void **state)
         assert_int_equal(pass(&cluster, 1000, false), 0);
     }
     assert_true(cluster.reactor.clock_off);
+    assert_int_equal(wp_clock_time_ahead_s(&cluster.reactor), 0);
+    assert_int_equal(wp_reactor_correction_plan(&cluster.reactor, &(Wp__CommandTimeSet){0}, &(int64_t){0}), WP_E_CLOCK);
     wp_roster_release(&cluster.roster);
 }
 
@@ -220,8 +290,10 @@ int main(void)
     const struct CMUnitTest tests[] = {cmocka_unit_test(test_two_of_four_may_lead),
         cmocka_unit_test(test_a_clock_that_is_set_ahead_moves_nothing),
         cmocka_unit_test(test_a_wrong_clock_stays_wrong_when_nobody_is_heard),
-        cmocka_unit_test(test_a_cluster_that_is_set_right_follows),
-        cmocka_unit_test(test_a_single_router_takes_a_clock_that_stays),
+        cmocka_unit_test(test_only_a_small_step_forward_is_followed),
+        cmocka_unit_test(test_time_goes_on_after_a_step_back),
+        cmocka_unit_test(test_a_start_behind_the_stored_time_continues_it_in_doubt),
+        cmocka_unit_test(test_a_router_that_starts_continues_the_time_of_the_others),
         cmocka_unit_test(test_one_of_two_routers_does_not_wait_for_the_other),
         cmocka_unit_test(test_time_goes_on_beside_one_wrong_clock),
         cmocka_unit_test(test_a_router_that_is_left_alone_trusts_its_clock_again)};

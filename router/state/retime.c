@@ -1,0 +1,327 @@
+/* TIME_SET: moves a shard's time by a step, and rewrites the times in its records to match. Every field whose
+ * name ends in "_ms" is an instant, unless the table below says otherwise.
+ *
+ * 1. Whatever was to last for a while has as long left as before.
+ * 2. Instants keep their order, so a name's holders are still told apart. All shards map them alike.
+ * 3. No past instant lies in the future afterwards, and those well before the new time do not change.
+ * 4. Times that people took from a calendar do not change.
+ * 5. Bodies, the audit log, the journal and what is signed are not rewritten. */
+#include "router/state/retime.h"
+
+#include <sys/param.h>
+
+#include "base/bug.h"
+#include "base/error.h"
+#include "base/try.h"
+#include "router/state/machine_inner.h"
+
+/* After a step back, the last minute keeps its pace. What lies between it and the new time is compressed into
+ * the ten minutes before, since nobody knows when the time went wrong. */
+#define RECENT_MS INT64_C(60000)
+#define COMPRESSED_MS INT64_C(600000)
+#define ORDER_TIME_SHIFT 22 /* See proto/alert_order.h. */
+
+enum meaning {
+    INSTANT,  /* It is compared with other instants. */
+    INTERVAL, /* The start or the end of a period of elapsed time. */
+    CALENDAR,
+    PAST,     /* An instant that must not lie in the future. */
+    HANDOVER, /* An instant that must stay after those before it, even if they are compressed together. */
+    HISTORY,  /* An instant that is only shown. In the future, it was certainly wrong by the whole step. */
+    PRESENT,
+    ORDER,
+};
+
+/* The first row that matches counts. Without a message, it matches the field in all of them. */
+static const struct {
+    const ProtobufCMessageDescriptor *message;
+    const char *field;
+    enum meaning meaning;
+} meanings[] = {
+    {&wp__record_machine__descriptor, "time_ms", PRESENT},
+    {&wp__record_grant__descriptor, "expires_ms", CALENDAR},
+    {&wp__command_issuers_revoke__descriptor, "before_ms", CALENDAR},
+    {&wp__role_entry__descriptor, "from_ms", CALENDAR},
+    {&wp__role_entry__descriptor, "until_ms", CALENDAR},
+    {&wp__record_cover__descriptor, "off_duty_until_ms", CALENDAR},
+    {&wp__alert_signal__descriptor, "since_ms", INTERVAL},
+    {NULL, "expires_ms", INTERVAL},
+    {NULL, "active_ms", INTERVAL},
+    {NULL, "token_ms", PAST},
+    {NULL, "reused_ms", HANDOVER},
+};
+
+/* Fields of type bytes that hold a message. */
+static const struct {
+    const char *field;
+    const ProtobufCMessageDescriptor *content;
+} item_fields[] = {
+    {"signal", &wp__trace_signal__descriptor},
+    {"signal_3", &wp__trace_signal__descriptor},
+    {"signal_4", &wp__trace_signal__descriptor},
+    {"staff", &wp__staff_signal__descriptor},
+};
+
+struct retiming {
+    struct wp_machine *machine;
+    int64_t step_ms;
+    int64_t now_ms;     /* The new time. */
+    enum meaning usual; /* Of a field that has no row. */
+};
+
+static uint64_t interval_map(const struct retiming *retiming, uint64_t time_ms)
+{
+    if (time_ms == 0 || time_ms > INT64_MAX / 2) { /* Neither stands for a time. */
+        return time_ms;
+    }
+    return (uint64_t)MAX((int64_t)time_ms + retiming->step_ms, 1);
+}
+
+static uint64_t instant_map(const struct retiming *retiming, uint64_t time_ms)
+{
+    int64_t kept_ms = retiming->now_ms - RECENT_MS - COMPRESSED_MS;
+    if (retiming->step_ms > 0 || (int64_t)time_ms <= kept_ms) {
+        return time_ms;
+    }
+    int64_t after_ms = (int64_t)time_ms - kept_ms, span_ms = COMPRESSED_MS - retiming->step_ms;
+    if (after_ms >= span_ms) {
+        return interval_map(retiming, time_ms);
+    }
+    return (uint64_t)(kept_ms + after_ms * COMPRESSED_MS / span_ms);
+}
+
+static uint64_t value_map(const struct retiming *retiming, enum meaning meaning, uint64_t value)
+{
+    uint64_t instant_ms = instant_map(retiming, value);
+    switch (meaning) {
+    case INSTANT:
+        return instant_ms;
+    case INTERVAL:
+        return interval_map(retiming, value);
+    case PAST:
+        return MIN(instant_ms, (uint64_t)retiming->now_ms - RECENT_MS);
+    case HANDOVER:
+        return instant_ms + (instant_ms != value);
+    case HISTORY:
+        if (retiming->step_ms < 0 && value > (uint64_t)retiming->now_ms) {
+            return interval_map(retiming, value);
+        }
+        break;
+    case PRESENT:
+        return MAX(MAX(instant_ms, interval_map(retiming, value)), (uint64_t)retiming->now_ms);
+    case ORDER:
+        return interval_map(retiming, value >> ORDER_TIME_SHIFT) << ORDER_TIME_SHIFT |
+               value % (UINT64_C(1) << ORDER_TIME_SHIFT);
+    case CALENDAR:
+        break;
+    }
+    return value;
+}
+
+static bool ends_with(const char *text, const char *end)
+{
+    size_t size = strlen(text), end_size = strlen(end);
+    return size >= end_size && strcmp(text + size - end_size, end) == 0;
+}
+
+static void number_retime(const struct retiming *retiming, const ProtobufCMessageDescriptor *message,
+    const char *field, uint64_t *value)
+{
+    if (ends_with(field, "order")) {
+        *value = value_map(retiming, ORDER, *value);
+    }
+    if (!ends_with(field, "_ms")) {
+        return;
+    }
+    for (size_t i = 0; i < sizeof meanings / sizeof meanings[0]; i++) {
+        if ((!meanings[i].message || meanings[i].message == message) &&
+            strcmp(meanings[i].field, field) == 0) {
+            *value = value_map(retiming, meanings[i].meaning, *value);
+            return;
+        }
+    }
+    *value = value_map(retiming, retiming->usual, *value);
+}
+
+/* Somebody who took a role or went off duty while the time was ahead meant "from now, for so long". */
+static void choices_retime(const struct retiming *retiming, ProtobufCMessage *message)
+{
+    if (retiming->step_ms > 0) {
+        return;
+    }
+    if (message->descriptor == &wp__role_entry__descriptor) {
+        Wp__RoleEntry *entry = (Wp__RoleEntry *)message;
+        if (entry->from_ms == entry->named_ms && entry->named_ms > (uint64_t)retiming->now_ms) {
+            entry->from_ms = instant_map(retiming, entry->from_ms);
+            entry->until_ms = MAX(instant_map(retiming, entry->until_ms), entry->from_ms + 1);
+        }
+    } else if (message->descriptor == &wp__record_cover__descriptor) {
+        Wp__RecordCover *cover = (Wp__RecordCover *)message;
+        if (cover->off_duty_ms > (uint64_t)retiming->now_ms) {
+            cover->off_duty_until_ms = instant_map(retiming, cover->off_duty_until_ms);
+        }
+    }
+}
+
+static int packed_retime(const struct retiming *retiming, const ProtobufCMessageDescriptor *descriptor,
+    ProtobufCBinaryData *packed);
+
+static int item_field_retime(const struct retiming *retiming, const char *field, ProtobufCBinaryData *packed)
+{
+    for (size_t i = 0; i < sizeof item_fields / sizeof item_fields[0]; i++) {
+        if (packed->len > 0 && strcmp(item_fields[i].field, field) == 0) {
+            return packed_retime(retiming, item_fields[i].content, packed);
+        }
+    }
+    return WP_OK;
+}
+
+/* The recursion is as deep as the schemas nest. */
+static int message_retime(const struct retiming *retiming, ProtobufCMessage *message)
+{
+    const ProtobufCMessageDescriptor *descriptor = message->descriptor;
+    choices_retime(retiming, message);
+    for (unsigned i = 0; i < descriptor->n_fields; i++) {
+        const ProtobufCFieldDescriptor *field = &descriptor->fields[i];
+        void *values = (char *)message + field->offset;
+        size_t count = 1;
+        if (field->label == PROTOBUF_C_LABEL_REPEATED) {
+            count = *(size_t *)(void *)((char *)message + field->quantifier_offset);
+            values = *(void **)values;
+        }
+        for (size_t k = 0; k < count; k++) {
+            if (field->type == PROTOBUF_C_TYPE_UINT64) {
+                number_retime(retiming, descriptor, field->name, (uint64_t *)values + k);
+            } else if (field->type == PROTOBUF_C_TYPE_MESSAGE && ((ProtobufCMessage **)values)[k]) {
+                WP_TRY(message_retime(retiming, ((ProtobufCMessage **)values)[k]));
+            } else if (field->type == PROTOBUF_C_TYPE_BYTES && descriptor == &wp__outbox_item__descriptor) {
+                WP_TRY(item_field_retime(retiming, field->name, (ProtobufCBinaryData *)values + k));
+            }
+        }
+    }
+    return WP_OK;
+}
+
+/* The new bytes are in the machine's arena. */
+static int packed_retime(const struct retiming *retiming, const ProtobufCMessageDescriptor *descriptor,
+    ProtobufCBinaryData *packed)
+{
+    struct wp_arena *arena = &retiming->machine->arena;
+    ProtobufCMessage *message;
+    WP_TRY(wp_schema_decode(descriptor, wp_slice(packed->data, packed->len), arena, &message));
+    WP_TRY(message_retime(retiming, message));
+    uint8_t *bytes = wp_arena_alloc(arena, protobuf_c_message_get_packed_size(message) + 1);
+    if (!bytes) {
+        return WP_E_NOMEM;
+    }
+    *packed = (ProtobufCBinaryData){protobuf_c_message_pack(message, bytes), bytes};
+    return WP_OK;
+}
+
+static int record_retime(
+    const struct retiming *retiming, const ProtobufCMessageDescriptor *descriptor, struct wp_state_iter *iter)
+{
+    struct wp_slice stored = wp_state_iter_value(iter);
+    ProtobufCBinaryData packed = wp_lend_bytes(stored.data, stored.size);
+    wp_arena_reset(&retiming->machine->arena);
+    WP_TRY(packed_retime(retiming, descriptor, &packed));
+    if (!wp_slice_equal(stored, wp_slice(packed.data, packed.len))) {
+        wp_state_put(retiming->machine->batch, wp_state_iter_key(iter), wp_slice(packed.data, packed.len));
+    }
+    return WP_OK;
+}
+
+static int records_retime(
+    const struct retiming *retiming, enum wp_key_tag tag, const ProtobufCMessageDescriptor *descriptor)
+{
+    struct wp_state_iter *iter = wp_machine_tags_iterate(retiming->machine, tag, tag + 1);
+    if (!iter) {
+        return WP_E_NOMEM;
+    }
+    int error = WP_OK;
+    for (; wp_state_iter_valid(iter) && !error; wp_state_iter_next(iter)) {
+        error = record_retime(retiming, descriptor, iter);
+    }
+    if (!error) {
+        error = wp_state_iter_error(iter);
+    }
+    wp_state_iter_destroy(&iter);
+    return error;
+}
+
+/* `iter` is at the trace's head, and moves past its last step. */
+static int trace_retime(struct retiming retiming, const struct wp_trace *trace, struct wp_state_iter *iter)
+{
+    bool is_open = wp_page_is_active(&trace->page);
+    for (uint32_t i = 0; i <= trace->step_count; i++) {
+        if (!wp_state_iter_valid(iter)) {
+            WP_TRY(wp_state_iter_error(iter));
+            return WP_E_CORRUPT;
+        }
+        retiming.usual = is_open ? INSTANT : HISTORY;
+        if (i > 0 && is_open && wp_step_sets_timer(&trace->steps[i - 1]) &&
+            !WP_BUG_IS(CORRECTION_DELAYS_DEADLINE)) {
+            retiming.usual = INTERVAL;
+        }
+        WP_TRY(record_retime(&retiming, i == 0 ? &wp__trace_head__descriptor : &wp__step__descriptor, iter));
+        wp_state_iter_next(iter);
+    }
+    return WP_OK;
+}
+
+static int traces_retime(const struct retiming *retiming)
+{
+    struct wp_state_iter *iter = wp_machine_tags_iterate(retiming->machine, WP_KEY_TRACE, WP_KEY_TRACE + 1);
+    if (!iter) {
+        return WP_E_NOMEM;
+    }
+    int error = WP_OK;
+    for (const struct wp_trace *trace = TAILQ_FIRST(&retiming->machine->traces.all); trace && !error;
+        trace = TAILQ_NEXT(trace, all)) {
+        error = trace_retime(*retiming, trace, iter);
+    }
+    wp_state_iter_destroy(&iter);
+    return error;
+}
+
+static int apply_time_set(struct wp_machine *machine, const void *message, struct wp_result *result)
+{
+    const Wp__CommandTimeSet *correction = message;
+    if (correction->number <= machine->correction.number) {
+        result->error = WP_E_EXISTS;
+        return WP_OK;
+    }
+    const struct retiming retiming = {
+        machine, correction->total_ms - machine->correction.total_ms, (int64_t)correction->time_ms, INSTANT};
+    struct wp_key key;
+    wp_key_tag(&key, machine->shard, WP_KEY_CORRECTION);
+    WP_TRY(wp_machine_put_packed(machine, &key, message)); /* The arena that holds it is reused below. */
+    for (const struct wp_record_kind *const *kind = wp_record_kinds; *kind; kind++) {
+        if ((*kind)->descriptor && (*kind)->tag != WP_KEY_CORRECTION) {
+            WP_TRY(records_retime(&retiming, (*kind)->tag, (*kind)->descriptor));
+        }
+    }
+    WP_TRY(records_retime(&retiming, WP_KEY_ITEM, &wp__outbox_item__descriptor));
+    return traces_retime(&retiming);
+}
+
+const struct wp_command_kind wp_command_time_set = {
+    &wp__command_time_set__descriptor, apply_time_set, 4, WP_CMD_WHEN_FULL | WP_CMD_REWRITES};
+
+static int load_correction(struct wp_machine *machine, struct wp_slice key, const void *value)
+{
+    const Wp__CommandTimeSet *record = value;
+    (void)key;
+    machine->correction.number = record->number;
+    machine->correction.total_ms = record->total_ms;
+    machine->correction.time_ms = record->time_ms;
+    return WP_OK;
+}
+
+const struct wp_record_kind wp_correction_records = {
+    WP_KEY_CORRECTION, 4, &wp__command_time_set__descriptor, load_correction, NULL, NULL};
+
+const Wp__CommandTimeSet *wp_machine_correction(const struct wp_machine *machine)
+{
+    return &machine->correction;
+}

@@ -1,0 +1,312 @@
+/* An operator sets a shard's time back or forward, and a leader reports lost time. Each test lets the time
+ * jump ahead first, as after a start with wrong clocks. The simulator covers several shards. */
+#include "proto/alert_order.h"
+#include "router/state/epoch.h"
+#include "router/state/outbox.h"
+#include "router/state/retime.h"
+#include "router/state/roles.h"
+#include "tests/unit/router/machine_steps.h"
+
+#define AHEAD_MS (INT64_C(3) * HOUR_MS)
+
+static struct sender lab;
+
+static int set_up(void **state)
+{
+    (void)state;
+    fixture_init(&f);
+    paging_start(4);
+    fixture_user(&f, "lab", 1);
+    fixture_user(&f, "bob", 1);
+    lab = (struct sender){"lab", "d1", 1, 0};
+    fixture_attach_now(&f, "lab", "d1");
+    phone_subscribe("lab", true);
+    phone_subscribe("bob", true);
+    f.time_ms += HOUR_MS;
+    return 0;
+}
+
+static int tear_down(void **state)
+{
+    (void)state;
+    fixture_fini(&f);
+    return 0;
+}
+
+static Wp__CommandTimeSet correction_by(int64_t step_ms)
+{
+    Wp__CommandTimeSet command = *wp_machine_correction(f.machine);
+    command.number++;
+    command.total_ms += step_ms;
+    command.time_ms = f.time_ms + (uint64_t)step_ms;
+    return command;
+}
+
+static void time_set(int64_t step_ms)
+{
+    const Wp__CommandTimeSet command = correction_by(step_ms);
+    assert_int_equal(apply(WP_COMMAND_TIME_SET, &command.base), WP_OK);
+    f.time_ms = command.time_ms;
+    assert_int_equal(wp_machine_time_ms(f.machine), f.time_ms);
+    restart();
+}
+
+static void time_lose(uint64_t before_ms)
+{
+    Wp__CommandTimeLost command = WP__COMMAND_TIME_LOST__INIT;
+    command.before_ms = before_ms;
+    assert_int_equal(apply(WP_COMMAND_TIME_LOST, &command.base), WP_OK);
+}
+
+static void stat_send(void)
+{
+    struct message page = {.recipient = "bob", .lane = WP__LANE__STAT};
+    assert_int_equal(fixture_send(&f, &lab, &page)->error, WP_OK);
+}
+
+static uint32_t overdue_after(uint64_t time_ms)
+{
+    pass(time_ms);
+    return wp_machine_stat_totals(f.machine, f.time_ms).overdue;
+}
+
+static void role_change(Wp__CommandRole__Action action, const char *user, uint64_t from_ms, uint64_t until_ms)
+{
+    Wp__RoleEntry entry = WP__ROLE_ENTRY__INIT, *list = &entry;
+    entry.address = wp_lend_text(user);
+    entry.from_ms = from_ms;
+    entry.until_ms = until_ms;
+    Wp__CommandRole command = WP__COMMAND_ROLE__INIT;
+    command.action = action;
+    command.role = wp_lend_text("cardio");
+    command.from_ms = from_ms;
+    command.until_ms = until_ms;
+    command.entries = &list;
+    command.n_entries = user[0] != '\0';
+    assert_int_equal(apply(WP_COMMAND_ROLE, &command.base), WP_OK);
+}
+
+static const char *holder_after(uint64_t time_ms)
+{
+    pass(time_ms);
+    const Wp__RoleEntry *holder = wp_machine_role(f.machine, "cardio")->role->holder;
+    return holder ? holder->address : "";
+}
+
+static void test_a_deadline_has_as_long_left_in_either_direction(void **state)
+{
+    (void)state;
+    f.time_ms += AHEAD_MS;
+    stat_send();
+    assert_int_equal(overdue_after(100000), 0);
+    time_set(-AHEAD_MS);
+    assert_int_equal(overdue_after(10000), 0);
+    time_set(40 * (int64_t)DAY_MS);
+    assert_int_equal(overdue_after(9999), 0);
+    assert_int_equal(overdue_after(1), 1);
+}
+
+static void test_a_message_has_as_long_left_in_either_direction(void **state)
+{
+    (void)state;
+    f.time_ms += AHEAD_MS;
+    fixture_send(&f, &lab, &(struct message){.recipient = "bob", .ttl_ms = HOUR_MS});
+    f.time_ms += HOUR_MS / 2;
+    time_set(-AHEAD_MS);
+    assert_int_equal(wp_machine_expiry_due_ms(f.machine), f.time_ms + HOUR_MS / 2);
+    time_set(40 * (int64_t)DAY_MS);
+    assert_int_equal(fixture_expire_now(&f, 10)->expire.expired, 0);
+    assert_string_equal(fixture_pending(&f, mailbox("bob")->number, 1, WP__LANE__ROUTINE), "1");
+    f.time_ms += HOUR_MS / 2;
+    assert_int_equal(fixture_expire_now(&f, 10)->expire.expired, 1);
+}
+
+static void test_a_repeat_is_recognised_and_its_id_shuts_out_no_later_one(void **state)
+{
+    (void)state;
+    struct message early = {.recipient = "bob"};
+    f.time_ms += UINT64_C(5) * DAY_MS;
+    assert_int_equal(fixture_send(&f, &lab, &early)->error, WP_OK);
+    time_set(-5 * (int64_t)DAY_MS);
+    assert_true(fixture_send(&f, &lab, &early)->submit.duplicate);
+    for (int day = 0; day < 3; day++, f.time_ms += DAY_MS + HOUR_MS) {
+        assert_int_equal(fixture_send(&f, &lab, &(struct message){.recipient = "bob"})->error, WP_OK);
+    }
+}
+
+static void test_the_holders_of_a_name_are_still_told_apart(void **state)
+{
+    (void)state;
+    struct message old = {.recipient = "bob"};
+    fixture_id(&f, f.time_ms, old.id);
+    fixture_user(&f, "cem", 1);
+    f.time_ms += AHEAD_MS - HOUR_MS;
+    cover_set("lab", "bob");
+    f.time_ms += 1;
+    assert_int_equal(APPLY(deactivate, "bob"), WP_OK);
+    assert_int_equal(APPLY(reuse, "bob"), WP_OK);
+    assert_int_equal(APPLY(device_add, "bob", "d1"), WP_OK);
+    f.time_ms += 1000;
+    cover_set("cem", "bob");
+    f.time_ms += UINT64_C(2) * HOUR_MS;
+    time_set(-AHEAD_MS);
+    assert_int_equal(
+        wp_mailbox_holder_check(mailbox("bob"), wp_machine_covers(f.machine, "lab")->standing.named_ms),
+        WP_E_REASSIGNED);
+    assert_int_equal(
+        wp_mailbox_holder_check(mailbox("bob"), wp_machine_covers(f.machine, "cem")->standing.named_ms),
+        WP_OK);
+    assert_int_equal(fixture_send(&f, &lab, &old)->error, WP_E_REASSIGNED);
+    assert_int_equal(fixture_send(&f, &lab, &(struct message){.recipient = "bob"})->error, WP_OK);
+}
+
+static void test_what_happened_before_keeps_its_date(void **state)
+{
+    (void)state;
+    uint64_t created_ms = newest_phone("bob")->created_ms;
+    f.time_ms += AHEAD_MS;
+    time_set(-AHEAD_MS);
+    assert_int_equal(newest_phone("bob")->created_ms, created_ms);
+}
+
+static void test_a_phone_connects_with_a_token_of_the_new_time(void **state)
+{
+    (void)state;
+    assert_int_equal(APPLY(user_add, "ann"), WP_OK);
+    f.time_ms += AHEAD_MS;
+    assert_int_equal(fixture_enrol_now(&f, "ann", "phone", 1)->error, WP_OK);
+    assert_int_equal(APPLY(attach_token, "ann", "phone", 1, f.time_ms + MINUTE_MS, 7), WP_OK);
+    time_set(-AHEAD_MS);
+    assert_int_equal(APPLY(attach_token, "ann", "phone", 1, f.time_ms, 8), WP_OK);
+}
+
+static void test_shifts_follow_the_calendar_and_a_take_its_duration(void **state)
+{
+    (void)state;
+    uint64_t start_ms = f.time_ms;
+    role_change(WP__COMMAND_ROLE__ACTION__ADD, "", 0, 0);
+    role_change(WP__COMMAND_ROLE__ACTION__SHIFTS, "day", start_ms, start_ms + UINT64_C(2) * HOUR_MS);
+    role_change(WP__COMMAND_ROLE__ACTION__SHIFTS, "night", start_ms + UINT64_C(2) * HOUR_MS, start_ms + DAY_MS);
+    assert_string_equal(holder_after(AHEAD_MS), "night");
+    time_set(-AHEAD_MS);
+    assert_string_equal(holder_after(0), "day");
+
+    assert_string_equal(holder_after(AHEAD_MS), "night");
+    role_change(WP__COMMAND_ROLE__ACTION__OVERRIDE_ADD, "bob", 0, f.time_ms + HOUR_MS);
+    time_set(-AHEAD_MS);
+    assert_string_equal(holder_after(0), "bob");
+    assert_string_equal(holder_after(HOUR_MS), "day");
+    assert_string_equal(holder_after(HOUR_MS), "night");
+}
+
+static void test_a_correction_applies_once_and_only_alone(void **state)
+{
+    (void)state;
+    const Wp__CommandTimeSet command = correction_by(-(int64_t)MINUTE_MS);
+    fixture_begin(&f);
+    fixture_user_add(&f, "cem");
+    assert_int_equal(wp_schema_append(&f.entry, WP_COMMAND_TIME_SET, &command.base), WP_OK);
+    assert_int_equal(fixture_apply(&f)->error, WP_E_INVALID);
+    time_set(-(int64_t)MINUTE_MS);
+    assert_int_equal(apply(WP_COMMAND_TIME_SET, &command.base), WP_E_EXISTS);
+    assert_int_equal(wp_machine_time_ms(f.machine), f.time_ms);
+}
+
+/* Its copy of a team's message would otherwise expire, or outlive its time. */
+static void test_items_pass_only_between_shards_with_the_same_time(void **state)
+{
+    (void)state;
+    const struct wp_slice item = wp_slice("\022", 2); /* No receipts. */
+    fixture_ring(&f, 4);
+    time_set(-(int64_t)MINUTE_MS);
+    fixture_begin(&f);
+    fixture_transfer(&f, 1, 1, &item, 1);
+    assert_int_equal(fixture_apply(&f)->transfer.watermark, 0);
+
+    ProtobufCBinaryData packed = wp_lend_bytes(item.data, item.size);
+    Wp__CommandTransferIn command = WP__COMMAND_TRANSFER_IN__INIT;
+    command.source = command.first = command.correction = command.n_items = 1;
+    command.items = &packed;
+    assert_int_equal(result_of(WP_COMMAND_TRANSFER_IN, &command.base)->transfer.watermark, 1);
+}
+
+static int signal_queue(struct wp_machine *machine, void *signal)
+{
+    return wp_machine_outbox_signal(machine, 1, WP_ITEM_SIGNAL_4, signal);
+}
+
+/* A later page with the same alert key must not look like an earlier one. */
+static void test_signals_on_their_way_are_corrected(void **state)
+{
+    (void)state;
+    Wp__AlertSignal alert = WP__ALERT_SIGNAL__INIT;
+    Wp__TraceSignal signal = WP__TRACE_SIGNAL__INIT, *queued;
+    Wp__OutboxItem *item;
+    uint32_t receipts;
+    fixture_ring(&f, 4);
+    f.time_ms += AHEAD_MS;
+    alert.order = wp_alert_order_next(7, f.time_ms);
+    signal.alert = &alert;
+    assert_int_equal(wp_machine_edit(f.machine, f.time_ms, signal_queue, &signal), WP_OK);
+    f.index++;
+    time_set(-AHEAD_MS);
+    assert_int_equal(
+        wp_schema_decode(&wp__outbox_item__descriptor, wp_machine_outbox_item(f.machine, 1, 1, &receipts),
+            &f.arena, (ProtobufCMessage **)&item),
+        WP_OK);
+    assert_int_equal(
+        wp_schema_decode(&wp__trace_signal__descriptor, wp_slice(item->signal_4.data, item->signal_4.len),
+            &f.arena, (ProtobufCMessage **)&queued),
+        WP_OK);
+    assert_int_equal(queued->alert->order, wp_alert_order_next(7, f.time_ms));
+}
+
+static void test_lost_time_ends_only_the_rounds_that_had_begun(void **state)
+{
+    (void)state;
+    uint64_t lost_ms = f.time_ms;
+    stat_send();
+    f.time_ms += 1;
+    stat_send();
+    time_lose(lost_ms);
+    assert_int_equal(overdue_after(0), 1);
+    time_lose(lost_ms);
+    assert_int_equal(overdue_after(0), 1);
+}
+
+static int accept_ahead(struct wp_machine *machine, void *header)
+{
+    return wp_stat_accepted(machine, header, machine->time_ms + AHEAD_MS, wp_text_slice("bob"));
+}
+
+static void test_a_page_from_a_shard_that_is_ahead_starts_now(void **state)
+{
+    (void)state;
+    uint8_t id[WP_UUID_SIZE];
+    fixture_id(&f, f.time_ms, id);
+    Wp__Header header = WP__HEADER__INIT;
+    header.message_id = wp_lend_bytes(id, sizeof id);
+    header.sender = wp_lend_text("lab");
+    header.recipient = wp_lend_text("bob");
+    header.lane = WP__LANE__STAT;
+    assert_int_equal(wp_machine_edit(f.machine, f.time_ms, accept_ahead, &header), WP_OK);
+    f.index++;
+    assert_int_equal(overdue_after(DEADLINE_MS), 1);
+}
+
+int main(void)
+{
+#define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
+    const struct CMUnitTest tests[] = {TEST(test_a_deadline_has_as_long_left_in_either_direction),
+        TEST(test_a_message_has_as_long_left_in_either_direction),
+        TEST(test_a_repeat_is_recognised_and_its_id_shuts_out_no_later_one),
+        TEST(test_the_holders_of_a_name_are_still_told_apart), TEST(test_what_happened_before_keeps_its_date),
+        TEST(test_a_phone_connects_with_a_token_of_the_new_time),
+        TEST(test_shifts_follow_the_calendar_and_a_take_its_duration),
+        TEST(test_a_correction_applies_once_and_only_alone),
+        TEST(test_items_pass_only_between_shards_with_the_same_time),
+        TEST(test_signals_on_their_way_are_corrected),
+        TEST(test_lost_time_ends_only_the_rounds_that_had_begun),
+        TEST(test_a_page_from_a_shard_that_is_ahead_starts_now)};
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
