@@ -11,12 +11,25 @@
 #include <stdint.h>
 
 #define WP_ALERT_CLOCKS_APART_MS 2000U
+#define WP_PREVIOUS_READERS_MAX 128U /* Of a replaced page, who get held key parts of the later one. */
 
 /* The order after `last`. A connection begins with a random number below 65,536. */
 static inline uint64_t wp_alert_order_next(uint64_t last, uint64_t cluster_ms)
 {
     uint64_t counted = last + (1U << 16), timed = cluster_ms << 22 | (last & UINT16_MAX);
     return timed > counted ? timed : counted;
+}
+
+/* The cluster's time, at the earliest, when the publish reached its gateway. */
+static inline uint64_t wp_alert_order_ms(uint64_t order)
+{
+    return order >> 22;
+}
+
+/* How bad a condition is: the lane that its sender asked for counts first, then Header.alert_severity. */
+static inline uint32_t wp_alert_gravity(uint32_t lane, uint32_t severity)
+{
+    return lane * 10 + severity;
 }
 
 /* Whether `first` is known to have been published before `second`. */

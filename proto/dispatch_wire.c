@@ -75,6 +75,7 @@ static int key_part_open(struct wp_slice bytes, struct wp_arena *arena, Wp__Enve
 static int envelope_open(
     struct wp_slice rest, struct wp_arena *arena, Wp__Envelope *ret_envelope, size_t *ret_body_size)
 {
+    enum { ENVELOPE_READERS = 80 };
     wp__envelope__init(ret_envelope);
     bool body = false;
     struct wp_wire_field field;
@@ -84,6 +85,9 @@ static int envelope_open(
     while (!error && (more = wp_wire_next(&rest, &field)) == 1) {
         if (field.type == WP_WIRE_BYTES && field.number == WP_ENVELOPE_HELD && rest.size == 0) {
             continue; /* apply ignores held parts that it cannot decode */
+        }
+        if (field.type == WP_WIRE_BYTES && field.number == ENVELOPE_READERS) {
+            continue; /* They are for the gateway, which gets a plain envelope back to encrypt it. */
         }
         if (field.type != WP_WIRE_BYTES || field.number > 4) {
             return WP_E_MALFORMED;

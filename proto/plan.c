@@ -326,6 +326,8 @@ bool wp_plans_walk(struct wp_plans *plans, struct wp_plan_walk *walk)
     if (walk->onward) {
         onward_add(plans, walk);
     }
+    const Wp__Plan readers = {.n_people = walk->reader_count, .people = walk->readers};
+    people_add(plans, walk, &readers, recipient_keys_age);
     uint32_t span_ms = WP_PLAN_ROUNDS * wait_of(walk);
     if (walk->due_ms == 0 || walk->now_ms - walk->began_ms >= span_ms) {
         return true;

@@ -45,6 +45,8 @@ struct wp_plan_walk {
     Wp__Lane lane;
     /* Of an integration's message from feature level 4, which can go onward; otherwise NULL. */
     const Wp__Header *onward;
+    char **readers; /* They had the text that it replaces, and come last. */
+    size_t reader_count;
     wp_plan_asker *ask; /* NULL: list what is known, and ignore the members below up to `count`. */
     void *context;
     bool addressee_keys; /* Also ask for the keys of the addressee, who is a user. */

@@ -86,6 +86,9 @@ foreach(bug OWNER_NOT_STORED GROUP_REQUEST_APPLIED_TWICE)
   wp_bug_test(test_machine_bug_${bug} ${bug} COMMAND test_machine_groups_bugs)
 endforeach()
 
+wp_with_bugs(test_machine_replacement wp_machine)
+wp_bug_test(test_machine_bug_REPLACEMENT_SKIPS_READERS REPLACEMENT_SKIPS_READERS COMMAND test_machine_replacement_bugs)
+
 # Logs of simulated shards, and what a release made of each entry (sim/README.md).
 set(replay_archive ${CMAKE_CURRENT_SOURCE_DIR}/sim/released_logs.tar.xz)
 add_custom_command(OUTPUT replay.stamp DEPENDS ${replay_archive}

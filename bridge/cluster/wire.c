@@ -93,7 +93,26 @@ static void keys_add(struct wp_bridge_wire *wire, const struct wp_bridge_page *p
     property_add(wire, "wp-repeat-key", wp_text_slice(wire->repeat_key));
     property_add(wire, "wp-repeat-content", wp_text_slice(wire->repeat_content));
     property_add(wire, "wp-alert", wp_text_slice(wire->alert_key));
-    property_add(wire, "wp-alert-time", wp_text_slice(wire->alert_time));
+    if (page->is_follow_up) {
+        property_add(wire, "wp-alert-seen", wp_text_slice(wire->alert_time));
+    } else {
+        property_add(wire, "wp-alert-time", wp_text_slice(wire->alert_time));
+    }
+}
+
+static void condition_add(struct wp_bridge_wire *wire, const struct wp_bridge_page *page)
+{
+    if (page->condition.size == 0) {
+        return;
+    }
+    wp_bridge_key_make(&page->condition, 1, wire->condition);
+    snprintf(wire->severity, sizeof wire->severity, "%u", page->severity);
+    if (page->continues.size > 0) {
+        wp_bridge_key_make(&page->continues, 1, wire->continues);
+    }
+    property_add(wire, "wp-alert-condition", wp_text_slice(wire->condition));
+    property_add(wire, "wp-alert-severity", wp_text_slice(wire->severity));
+    property_add(wire, "wp-alert-continues", wp_text_slice(wire->continues));
 }
 
 struct wp_bridge_wire *wp_bridge_wire_create(
@@ -119,6 +138,7 @@ struct wp_bridge_wire *wp_bridge_wire_create(
     if (cancels) {
         return wire;
     }
+    condition_add(wire, page);
     wire->publish.lane = page->lane;
     wire->publish.ttl_s = page->ttl_s;
     for (unsigned i = 0; i < page->to_count; i++) {

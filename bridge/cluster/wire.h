@@ -16,6 +16,7 @@ struct wp_bridge_wire {
     char repeat_key[WP_BRIDGE_KEY_TEXT_SIZE], repeat_content[WP_BRIDGE_KEY_TEXT_SIZE];
     char alert_key[WP_BRIDGE_KEY_TEXT_SIZE]; /* Empty without one. */
     char alert_time[sizeof "18446744073709551615"];
+    char condition[WP_BRIDGE_KEY_TEXT_SIZE], continues[WP_BRIDGE_KEY_TEXT_SIZE], severity[sizeof "255"];
     uint8_t bytes[];
 };
 

@@ -40,10 +40,15 @@ struct wp_bridge_page {
     struct wp_slice repeat_content;
     struct wp_slice alert_key; /* Of any size. A page replaces the sender's open page with this key. */
     uint64_t alert_time_s;     /* When the condition began or, in a cancel, ended. 0: unknown. */
-    struct wp_slice context;   /* UTF-8 that the cluster stores and returns with states. No patient data. */
-    struct wp_slice log_id;    /* The protocol's message ID, logged with a refusal. No patient data. */
-    const char *method;        /* A string literal. */
-    bool polled;               /* Its state changes are kept for a sender with wctp_polling. */
+    bool is_follow_up;         /* `alert_time_s` is when the condition, which began earlier, was observed. */
+    struct wp_slice condition; /* What is wrong, without readings. Of any size. */
+    uint8_t severity;          /* How bad that is, from 0 to 9. */
+    /* The page says only that the condition of this alert key lasts. It is a repeat unless that is worse. */
+    struct wp_slice continues;
+    struct wp_slice context; /* UTF-8 that the cluster stores and returns with states. No patient data. */
+    struct wp_slice log_id;  /* The protocol's message ID, logged with a refusal. No patient data. */
+    const char *method;      /* A string literal. */
+    bool polled;             /* Its state changes are kept for a sender with wctp_polling. */
 };
 
 enum wp_bridge_verdict {

@@ -4,6 +4,7 @@
 #include <ctype.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/param.h>
 #include <time.h>
 
 #include "bridge/hl7/display.h"
@@ -25,7 +26,7 @@ static const char *const facet_words[] = {[PHASE] = "68481 68165 MDC_ATTR_EVENT_
 /* Of several phases in one alarm, the earliest in this list counts. */
 enum action {
     RAISE,
-    REMIND, /* It pages once for each priority, in case the alarm's start was never sent. */
+    REMIND, /* It pages only if the alarm is worse than its page says, or has none. */
     LEAVE,  /* Silencing an alarm at the device does not say that somebody has dealt with it. */
     END,
 };
@@ -187,31 +188,53 @@ static struct wp_slice body_show(const struct wp_hl7_order *order, const struct 
     return wp_hl7_keep(message, &out);
 }
 
-static bool has_seconds(struct wp_slice time)
+static size_t digits_of(struct wp_slice time)
 {
     size_t digits = 0;
     while (digits < time.size && isdigit(time.data[digits])) {
         digits++;
     }
-    return digits >= strlen("YYYYMMDDhhmmss");
+    return digits;
 }
 
-/* Seconds since 1970, or 0 if the time is less exact or is none. It is compared only with the same device's
- * times, so one without a zone counts as UTC. */
-static uint64_t seconds_of(struct wp_slice time)
+static bool has_seconds(struct wp_slice time)
 {
-    char text[sizeof "YYYYMMDDhhmmss.ssss+ZZZZ"];
+    return digits_of(time) >= strlen("YYYYMMDDhhmmss");
+}
+
+/* Seconds since 1970, or 0 if it is no time. It is compared only with the same device's times, so one without
+ * a zone counts as UTC. A time without seconds is a span: an end has its first second and a page its last, so
+ * that an end within the span cancels nothing. */
+static uint64_t seconds_of(struct wp_slice time, enum action action)
+{
+    char text[sizeof "YYYYMMDDhhmmss.ssss+ZZZZ"], whole[] = "YYYYMMDD235959";
     struct tm parts = {0}, zone = {0};
-    if (!has_seconds(time) || time.size >= sizeof text) {
+    size_t digits = MIN(digits_of(time), strlen(whole));
+    if (digits < strlen("YYYYMMDDhh") || digits % 2 != 0 || time.size >= sizeof text) {
         return 0;
     }
+    if (action == END) {
+        memset(whole, '0', strlen(whole));
+    }
+    memcpy(whole, time.data, digits);
     snprintf(text, sizeof text, "%.*s", (int)time.size, (const char *)time.data);
     const char *offset = strpbrk(text, "+-");
-    if (!strptime(text, "%Y%m%d%H%M%S", &parts) || (offset && !strptime(offset, "%z", &zone))) {
+    if (!strptime(whole, "%Y%m%d%H%M%S", &parts) || (offset && !strptime(offset, "%z", &zone))) {
         return 0;
     }
     time_t seconds = timegm(&parts) - zone.tm_gmtoff;
-    return seconds > 0 ? (uint64_t)seconds : 0;
+    return (uint64_t)MAX(seconds, 0);
+}
+
+static uint8_t severity_of(const struct wp_hl7_subject *subject)
+{
+    static const char *const priorities[] = {"PN", "PL", "PM", "PH"};
+    uint8_t severity = sizeof priorities / sizeof priorities[0];
+    while (
+        severity > 0 && subject->critical.size == 0 && !wp_hl7_has_flag(subject, priorities[severity - 1])) {
+        severity--;
+    }
+    return severity;
 }
 
 /* After a restart, a device sends its alarms again under a new MSH-10. Only a time tells these from a new
@@ -256,9 +279,8 @@ const char *wp_hl7_alarm_page(struct wp_hl7_order *order)
     }
     draft.repeat_content =
         draft.alert_key.size > 0 ? content_make(order, &alarm, action, title) : draft.alert_key;
-    draft.until_cancel = action == REMIND;
-    /* Follow-ups state no time, in case a device dates an alarm's end with the time of its start. */
-    draft.alert_time_s = action == END || !alarm.phase || alarm.phase == phases ? seconds_of(alarm.time) : 0;
+    draft.continues = action == REMIND;
+    draft.alert_time_s = seconds_of(alarm.time, action);
     if (action == END) {
         wp_hl7_order_cancel(order, &draft);
         return NULL;
@@ -270,8 +292,11 @@ const char *wp_hl7_alarm_page(struct wp_hl7_order *order)
         return "a rule says that this alarm pages nobody";
     }
     /* A follow-up that does not state a priority must not take the place of a STAT. */
-    draft.keeps_open_page =
-        alarm.phase && alarm.phase != phases && !critical && !wp_hl7_has_flag(subject, "PM PL PN");
+    draft.is_follow_up = alarm.phase && alarm.phase != phases;
+    draft.severity = severity_of(subject);
+    draft.keeps_open_page = draft.is_follow_up && draft.severity == 0;
+    const struct wp_slice condition[] = {order->patient, subject->codes[0]};
+    draft.condition = wp_hl7_digest(order->message, condition, 2);
     draft.body = body_show(order, &alarm);
     wp_hl7_order_page(order, &draft);
     return NULL;

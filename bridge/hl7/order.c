@@ -186,7 +186,7 @@ static void page_add(
     snprintf(position, sizeof position, "%u.%u", by_alert ? 0 : (unsigned)draft->segment, part);
     page.repeat_key = by_alert ? draft->alert_key : order->identity;
     /* A cancel ends the repeats of a page whose repeat key is its alert key. */
-    if (!by_alert || !draft->until_cancel || page.alert_key.size == 0) {
+    if (!by_alert || !draft->continues || page.alert_key.size == 0) {
         page.repeat_key = wp_hl7_join(order->message, page.repeat_key, " ", wp_text_slice(position), "");
     }
     page.alert_time_s = page.alert_key.size > 0 ? draft->alert_time_s : 0;
@@ -244,6 +244,15 @@ void wp_hl7_order_page(struct wp_hl7_order *order, const struct wp_hl7_draft *dr
         page.text = wp_hl7_keep(message, &text);
         bool keyed = part == 1 && !draft->keeps_open_page && !is_key_taken(order, draft->alert_key);
         page.alert_key = keyed ? draft->alert_key : wp_text_slice("");
+        page.condition = page.continues = wp_text_slice("");
+        if (part == 1) {
+            page.is_follow_up = draft->is_follow_up;
+            page.condition = draft->condition;
+            page.severity = draft->severity;
+        }
+        if (part == 1 && draft->continues) {
+            page.continues = draft->alert_key;
+        }
         page_add(order, draft, part, page);
         rest = wp_slice(rest.data + size, rest.size - size);
     }

@@ -44,10 +44,13 @@ struct wp_hl7_draft {
     uint32_t segment; /* One that no other draft of the message has. */
     struct wp_slice alert_key;
     uint64_t alert_time_s;
+    bool is_follow_up; /* This and the next two are as in wp_bridge_page. */
+    struct wp_slice condition;
+    uint8_t severity;
     bool keeps_open_page; /* The alert key serves only to recognise repeats. */
     /* Unless empty, a repeat is what has this content and the alert key, whatever its MSH-10. */
     struct wp_slice repeat_content;
-    bool until_cancel; /* After the alert key is cancelled, that content is new again. */
+    bool continues; /* It says only that the condition lasts. After a cancel, its content is new again. */
 };
 
 /* Adds a page, or up to five if the body needs them. Each begins with the title, patient and place. */

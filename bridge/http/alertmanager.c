@@ -3,7 +3,8 @@
  * Alertmanager sends a whole group again whenever one of its alerts changes, and annotations often hold a
  * measured value. An alert is therefore known by its labels, its start and its recipient, but not its text.
  * That is both its repeat key and its alert key, so it pages again after it has resolved, even with the same
- * start. Alertmanager resolves an alert by itself when Prometheus is cut off for some minutes.
+ * start. Alertmanager resolves an alert by itself when Prometheus is cut off for some minutes. A resolution
+ * is known by its end, so one that is sent twice spares a page that has come between.
  */
 #include "bridge/http/alertmanager.h"
 
@@ -77,9 +78,14 @@ static bool page_make(const json_t *alert, const struct wp_bridge_request *reque
         .to = {to},
         .to_count = to.size > 0,
         .text = wp_slice(bytes->text.data, bytes->text.size),
-        .repeat_key = resolved ? wp_slice(NULL, 0) : key,
+        .repeat_key = key,
         .repeat_content = key,
-        .alert_key = key};
+        .alert_key = key,
+        .condition = key,
+        .continues = key};
+    if (resolved) {
+        page->repeat_key = member(alert, NULL, "endsAt");
+    }
     wp_bridge_lane_parse(lane, &page->lane);
     return true;
 }

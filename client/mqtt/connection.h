@@ -23,7 +23,7 @@
 #define WP_CONNECTION_ANSWER_MS 6000u  /* a PINGREQ without any answer: DOWN */
 #define WP_CONNECTION_PROBE_MS 3000u   /* the same after wp_connection_probe */
 #define WP_CONNECTION_SECRET_MAX 4096u /* bytes of the password */
-#define WP_CONNECTION_PROPERTIES_MAX 16u
+#define WP_CONNECTION_PROPERTIES_MAX 20u
 #define WP_CONNECTION_PARTS_MAX 8u /* of one team message that a device publishes together */
 
 struct wp_connection;

@@ -83,3 +83,23 @@ int wp_page_request_read(
     *ret_request = request;
     return WP_OK;
 }
+
+static size_t slice_move(struct wp_slice *slice, uint8_t *bytes, size_t offset)
+{
+    if (bytes && slice->size > 0) {
+        slice->data = memcpy(bytes + offset, slice->data, slice->size);
+    }
+    return offset + slice->size;
+}
+
+size_t wp_page_request_move(struct wp_page_request *request, uint8_t *bytes)
+{
+    size_t size = 0;
+    for (uint32_t i = 0; i < request->name_count; i++) {
+        size = slice_move(&request->names[i], bytes, size);
+    }
+    for (size_t i = 0; i < sizeof singles / sizeof *singles; i++) {
+        size = slice_move((void *)((char *)request + singles[i].offset), bytes, size);
+    }
+    return size;
+}

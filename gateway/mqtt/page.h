@@ -24,5 +24,8 @@ struct wp_page_request {
 /* Returns WP_OK, or WP_E_INVALID with a static sentence in *ret_detail. */
 int wp_page_request_read(const struct wp_mqtt_properties *properties, struct wp_page_request *ret_request,
     const char **ret_detail);
+/* Copies what the request borrows to `bytes`, and makes it point there. Returns their size; with NULL, that
+ * is all. */
+size_t wp_page_request_move(struct wp_page_request *request, uint8_t *bytes);
 
 #endif

@@ -446,7 +446,8 @@ static int property_take_own(
             return WP_E_INVALID;
         }
         wish->has_lane = true;
-    } else if (NAME_IS(property->name, "wp-alert") || NAME_IS(property->name, "wp-recalls")) {
+    } else if (NAME_IS(property->name, "wp-alert") || NAME_IS(property->name, "wp-alert-continues") ||
+               NAME_IS(property->name, "wp-recalls")) {
         wish->takes_back = true;
     }
     return WP_OK; /* other names below wp- are reserved: not carried */
@@ -734,6 +735,8 @@ void wp_session_on_publish(struct wp_session *session, struct wp_session_turn *t
         effect->cancel.publish = session->publish_number;
         if (refused) {
             publish_refuse(session, turn, publish, refused, detail);
+        } else {
+            effect->cancel.ask->resent = packet->publish.dup;
         }
         return;
     }

@@ -5,6 +5,7 @@
 #include <sodium.h>
 
 #include "base/error.h"
+#include "base/try.h"
 #include "proto/alert_order.h"
 #include "proto/uuid.h"
 
@@ -44,15 +45,17 @@ static int hash_make(
     return WP_OK;
 }
 
-static bool time_read(const struct wp_mqtt_properties *properties, uint64_t *ret_time_s)
+/* *ret_number is 0 if the property is absent. */
+static bool number_read(
+    const struct wp_mqtt_properties *properties, const char *name, size_t digits_max, uint64_t *ret_number)
 {
     struct wp_slice text;
-    uint32_t count = property_find(properties, "wp-alert-time", &text);
-    bool valid = count == 0 || (count == 1 && text.size > 0 && text.size <= TIME_DIGITS_MAX);
-    *ret_time_s = 0;
+    uint32_t count = property_find(properties, name, &text);
+    bool valid = count == 0 || (count == 1 && text.size > 0 && text.size <= digits_max);
+    *ret_number = 0;
     for (size_t i = 0; valid && i < text.size; i++) {
         valid = isdigit(text.data[i]);
-        *ret_time_s = *ret_time_s * 10 + (uint8_t)(text.data[i] - '0');
+        *ret_number = *ret_number * 10 + (uint8_t)(text.data[i] - '0');
     }
     return valid;
 }
@@ -74,13 +77,41 @@ static int alert_read(struct wp_session *session, struct wp_session_turn *turn,
         *ret_detail = "wp-alert must be one key of 1 to 256 bytes";
         return WP_E_INVALID;
     }
-    if (!time_read(properties, &ask->time_s)) {
+    if (!number_read(properties, "wp-alert-time", TIME_DIGITS_MAX, &ask->time_s)) {
         *ret_detail = "wp-alert-time must be one number of seconds since 1970";
         return WP_E_INVALID;
     }
     uint64_t last = session->alert_order ? session->alert_order : randombytes_uniform(UINT16_MAX + 1);
     ask->order = session->alert_order = wp_alert_order_next(last, turn->cluster_ms);
     return hash_make(turn->arena, wp_text_slice(session->user), key, &ask->key);
+}
+
+/* Reads what a page says about the course of its condition. */
+static int condition_read(const struct wp_session *session, struct wp_arena *arena,
+    const struct wp_mqtt_properties *properties, Wp__Header *header, const char **ret_detail)
+{
+    struct wp_slice condition, key;
+    uint64_t severity;
+    if (!number_read(properties, "wp-alert-seen", TIME_DIGITS_MAX, &header->alert_seen_s) ||
+        (header->alert_seen_s && header->alert_time_s)) {
+        *ret_detail = "wp-alert-seen must be one number of seconds since 1970, in place of wp-alert-time";
+        return WP_E_INVALID;
+    }
+    if (!number_read(properties, "wp-alert-severity", 1, &severity)) {
+        *ret_detail = "wp-alert-severity must be one digit";
+        return WP_E_INVALID;
+    }
+    header->alert_severity = (uint32_t)severity;
+    if (session->person || property_find(properties, "wp-alert-condition", &condition) == 0) {
+        return WP_OK;
+    }
+    ProtobufCBinaryData hash;
+    WP_TRY(hash_make(arena, wp_text_slice(session->user), condition, &hash));
+    header->alert_condition = wp_get_u64le(hash.data) | 1;
+    if (property_find(properties, "wp-alert-continues", &key) == 0) {
+        return WP_OK;
+    }
+    return hash_make(arena, wp_text_slice(session->user), key, &header->continues);
 }
 
 /* The value is a list of UUIDs with commas between them. */
@@ -117,11 +148,12 @@ int wp_take_back_read(struct wp_session *session, struct wp_session_turn *turn,
     const struct wp_mqtt_properties *properties, Wp__Header *header, const char **ret_detail)
 {
     Wp__AlertAsk ask = WP__ALERT_ASK__INIT;
-    int error = alert_read(session, turn, properties, &ask, ret_detail);
+    WP_TRY(alert_read(session, turn, properties, &ask, ret_detail));
     header->alert = ask.key;
     header->alert_order = ask.order;
     header->alert_time_s = ask.time_s;
-    return error ? error : recalls_read(session, turn->arena, properties, header, ret_detail);
+    WP_TRY(condition_read(session, turn->arena, properties, header, ret_detail));
+    return recalls_read(session, turn->arena, properties, header, ret_detail);
 }
 
 int wp_cancel_read(struct wp_session *session, struct wp_session_turn *turn,

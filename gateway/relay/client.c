@@ -18,6 +18,7 @@
 #include "base/names.h"
 #include "gateway/relay/intake.h"
 #include "gateway/relay/onward.h"
+#include "gateway/relay/previous.h"
 
 #define CALM_READS_US 500u    /* for routine reads, in one iteration of the loop */
 #define PUT_OFF_US_MAX 50000u /* so that busy sockets starve no other */
@@ -212,6 +213,7 @@ static void client_end(struct wp_client *client)
     streams_close(client);
     wp_client_asks_forget(client);
     wp_planning_forget(client->gateway->planning, client->number);
+    wp_previous_forget(client);
     wp_intake_free(client);
     client->gateway->held_bytes -= client->held.bytes;
     wp_holdback_clear(&client->held);
@@ -437,9 +439,6 @@ int wp_client_push(struct wp_client *client, uint64_t publish, const Wp__Envelop
 {
     struct wp_gateway *gateway = client->gateway;
     const Wp__Header *header = envelope->header;
-    if (header->alert.len > 0 && !header->team[0] && !header->keyed) {
-        wp_client_alert_announce(client, header);
-    }
     if (wp_routing_level(gateway->routing) < 3) { /* An older router would take a role for a user. */
         Wp__Envelope older = *envelope;
         older.held = NULL;
@@ -498,10 +497,6 @@ static void heard_note(struct wp_client *client, uint64_t now_ms)
 static int page_take(
     struct wp_client *client, struct wp_session_turn *turn, const struct wp_session_effect *effect)
 {
-    const Wp__Header *header = effect->submit.envelope->header;
-    if (header->alert.len > 0) { /* Now, because a cancel can overtake a page that waits for its route. */
-        wp_client_alert_announce(client, header);
-    }
     int error = wp_intake_page(client, turn, effect);
     if (error == WP_E_UNAVAILABLE && client->attach == WP_CLIENT_ATTACHED) {
         wp_client_attach_again(
@@ -554,7 +549,9 @@ static void effect_take(
         if (!effect->submit.refusal) {
             heard_note(client, turn->now_ms);
         }
-        wp_client_submit(client, turn, effect);
+        if (effect->submit.refusal || !wp_previous_hold(client, effect, turn->now_ms)) {
+            wp_client_submit(client, turn, effect);
+        }
         return;
     case WP_SESSION_CANCEL:
         heard_note(client, turn->now_ms);

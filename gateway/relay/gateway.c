@@ -19,6 +19,7 @@
 #include "gateway/relay/gateway_internal.h"
 #include "gateway/relay/intake.h"
 #include "gateway/relay/onward.h"
+#include "gateway/relay/previous.h"
 #include "gateway/relay/search.h"
 #include "node/fabric/zloop.h"
 #include "proto/frame.h"
@@ -564,6 +565,7 @@ static void on_timer(uv_timer_t *timer)
         wp_client_teams_release(client);
         wp_client_copies_submit(client, 0); /* a held message has left room without an answer */
     }
+    wp_previous_tick(gateway);
     wp_gateway_planned_push(gateway);
     if (gateway->phase % 5 == 0 && gateway->submits) {
         wp_routing_tick(gateway->routing, wp_gateway_now_ms());

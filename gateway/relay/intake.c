@@ -254,7 +254,7 @@ static void hash_add(crypto_generichash_state *state, struct wp_slice field)
 /* Gives the page the digest that its repeats will have, at any gateway. Every release must compute the same.
  */
 static void digest_set(const struct wp_client *client, const struct wp_page_request *request,
-    struct wp_slice body, struct page *page)
+    const Wp__Envelope *envelope, struct page *page)
 {
     uint8_t hash[crypto_generichash_BYTES_MIN];
     crypto_generichash_state state;
@@ -269,9 +269,9 @@ static void digest_set(const struct wp_client *client, const struct wp_page_requ
         hash_add(&state, request->repeat_content);
     }
     if (request->repeat_content.size == 0 && !WP_BUG_IS(OTHER_CONTENT_IS_REPEAT)) {
-        const uint8_t lane = (uint8_t)page->lane;
+        const uint8_t lane = (uint8_t)(page->lane - envelope->header->lanes_raised);
         hash_add(&state, wp_slice(&lane, sizeof lane));
-        hash_add(&state, body);
+        hash_add(&state, wp_slice(envelope->body.data, envelope->body.len));
         for (uint32_t i = 0; i < request->name_count; i++) {
             hash_add(&state, request->names[i]);
         }
@@ -321,7 +321,7 @@ int wp_intake_page(
     }
     memcpy(page->id, header->message_id.data, sizeof page->id);
     if (request->repeat_key.size > 0) {
-        digest_set(client, request, wp_slice(envelope->body.data, envelope->body.len), page);
+        digest_set(client, request, envelope, page);
     }
     if (request->until_cancel && header->alert.len == sizeof page->alert_key) {
         page->awaits_cancel = true;

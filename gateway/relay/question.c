@@ -6,6 +6,7 @@
 #include "base/error.h"
 #include "base/log.h"
 #include "gateway/relay/intake.h"
+#include "gateway/relay/previous.h"
 #include "gateway/relay/search.h"
 #include "gateway/relay/team_lookup.h"
 #include "proto/address.h"
@@ -241,7 +242,7 @@ void wp_client_alert_announce(struct wp_client *client, const Wp__Header *header
     ask.key = header->alert;
     ask.order = header->alert_order;
     ask.time_s = header->alert_time_s;
-    if (client->ask_count < ASKS_OF_CLIENT_MAX / 2 &&
+    if (ask.key.len > 0 && client->ask_count < ASKS_OF_CLIENT_MAX / 2 &&
         wp_client_ask_own(client, client->shard, METHOD_ALERT, &ask.base, 0) == WP_OK) {
         wp_gateway_asks_pump(client->gateway);
     }
@@ -331,6 +332,10 @@ static void answer_bring(struct wp_gateway *gateway, const struct wp_answer *ans
         return;
     }
     wp_client_turn_begin(client, &turn);
+    if (wp_previous_answer(client, &turn, answer)) {
+        wp_client_turn_end(client, &turn);
+        return;
+    }
     if (strcmp(answer->method, METHOD_REFUSALS) == 0) {
         refusals_answered(client, &turn, answer->error);
     } else if (strcmp(answer->method, METHOD_ALERT) == 0) {

@@ -140,6 +140,8 @@ static bool may_go(struct wp_planning *planning, const struct wp_planned *messag
         .sender = header->sender,
         .lane = header->lane,
         .onward = wp_sealing_onward(planning->sealing, header),
+        .readers = message->envelope->readers,
+        .reader_count = message->envelope->n_readers,
         .ask = question_pass,
         .context = planning,
         .addressee_keys = !header->to_team && !header->to_role && !header->refusal &&
@@ -154,7 +156,7 @@ static bool may_go(struct wp_planning *planning, const struct wp_planned *messag
     return ready && !must_follow(planning, message);
 }
 
-static Wp__Envelope *envelope_copy(const Wp__Envelope *envelope)
+Wp__Envelope *wp_envelope_copy(const Wp__Envelope *envelope)
 {
     uint8_t *packed = malloc(wp__envelope__get_packed_size(envelope));
     Wp__Envelope *copy =
@@ -179,7 +181,7 @@ bool wp_planning_hold(struct wp_planning *planning, const struct wp_planned *mes
         .since_ms = now_ms,
         .began_ms = began_ms,
         .in_stream = message->in_stream,
-        .envelope = envelope_copy(message->envelope)};
+        .envelope = wp_envelope_copy(message->envelope)};
     if (!kept->envelope ||
         wp_map_insert(&planning->lines, &kept->line, line_of(kept->owner, kept->envelope->header))) {
         wp__envelope__free_unpacked(kept->envelope, NULL);

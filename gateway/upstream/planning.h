@@ -40,4 +40,7 @@ bool wp_planning_take(struct wp_planning *planning, uint64_t now_ms, struct wp_p
 /* Drops the messages of a connection that has ended. */
 void wp_planning_forget(struct wp_planning *planning, uint64_t owner);
 
+/* Release it with wp__envelope__free_unpacked. NULL when out of memory. */
+Wp__Envelope *wp_envelope_copy(const Wp__Envelope *envelope);
+
 #endif

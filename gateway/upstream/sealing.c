@@ -459,6 +459,8 @@ int wp_sealed_letter_make(struct wp_sealing *sealing, const Wp__Envelope *envelo
     Wp__Letter content = WP__LETTER__INIT;
     WP_ASSERT(header->sealing == WP__SEALING__PLAIN && header->message_id.len == WP_UUID_SIZE);
     letter->header = *header;
+    letter->readers = envelope->readers;
+    letter->reader_count = envelope->n_readers;
     letter->header.sealing = WP__SEALING__GATEWAY;
     letter->header.utf8_payload = false;
     letter->header.content_type = wp_lend_text(protobuf_c_empty_string);
@@ -521,6 +523,8 @@ static int held_append(
 {
     struct wp_plan_walk walk = {.address = letter->address,
         .sender = letter->header.sender,
+        .readers = letter->readers,
+        .reader_count = letter->reader_count,
         .onward = wp_sealing_onward(sealing, &letter->header)};
     uint32_t parts = 0;
     int error = WP_OK;

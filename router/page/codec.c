@@ -60,6 +60,8 @@ static const struct {
     [WP_STEP_ENDED] = {STORED(ENDED), NONE},
     [WP_STEP_ALERT] = {STORED(ALERT), NONE},
     [WP_STEP_INHERITED] = {STORED(INHERITED), INHERIT},
+    [WP_STEP_SUPERSEDED] = {STORED(SUPERSEDED), NONE},
+    [WP_STEP_READER] = {STORED(READER), NONE},
     [WP_STEP_OVERDUE] = {STORED(OVERDUE), NONE},
     [WP_STEP_ACKNOWLEDGED] = {STORED(ACKNOWLEDGED), ACK},
     [WP_STEP_CLOSED] = {STORED(CLOSED), NONE},
@@ -76,6 +78,7 @@ static const struct {
     {WP_ON_CALL_PEOPLE, STORED(COVER_NOTIFIED)},
     {WP_ON_ADD_PEOPLE, STORED(ADDED)},
     {WP_ON_REMOVE_PEOPLE, STORED(REMOVED)},
+    {WP_ON_ADD_READERS, STORED(READER)},
 };
 
 #define PEOPLE_SIGNALS (sizeof people_signals / sizeof people_signals[0])
@@ -95,6 +98,10 @@ Wp__TraceHead wp_page_head_encode(const struct wp_page_head *head)
     stored.skips_fallback = head->skips_fallback;
     stored.unrouted = head->is_unrouted;
     stored.merged = head->merged;
+    if (head->alert_order) {
+        stored.alert = wp_lend_bytes(head->alert, WP_ALERT_SIZE);
+        stored.alert_order = head->alert_order;
+    }
     if (head->is_resend) {
         stored.resends = wp_lend_bytes(head->resends, WP_UUID_SIZE);
     }
@@ -125,6 +132,10 @@ bool wp_page_head_decode(const Wp__TraceHead *stored, struct wp_page_head *ret_h
         ret_head->merged = stored->merged;
     }
     memcpy(ret_head->id, stored->id.data, WP_UUID_SIZE);
+    if (stored->alert.len == WP_ALERT_SIZE) {
+        memcpy(ret_head->alert, stored->alert.data, WP_ALERT_SIZE);
+        ret_head->alert_order = stored->alert_order;
+    }
     if (ret_head->is_resend) {
         memcpy(ret_head->resends, stored->resends.data, WP_UUID_SIZE);
     }

@@ -118,7 +118,8 @@ static int notice_delivery_take(struct wp_page_run *run, const struct wp_page_ev
         return wp_page_record(run, delivery_step(WP_STEP_NOTICE_DELIVERED, event));
     }
     WP_TRY(wp_page_record(run, delivery_step(WP_STEP_COVER_DELIVERED, event)));
-    if (!wp_page_awaits_delivery(page) || wp_page_user_find(run, person).kind != WP_PAGE_USER_PERSON) {
+    if (!wp_page_awaits_delivery(page) || wp_page_user_find(run, person).kind != WP_PAGE_USER_PERSON ||
+        !wp_party_had_turn(&page->parties, person)) {
         return WP_OK;
     }
     return wp_page_share_once(run, delivery_step(WP_STEP_REACHED_PERSON, event));

@@ -25,6 +25,10 @@ enum wp_page_effect_kind {
 
     WP_DO_COUNT, /* count: the page goes to the fallback or last resort, singly or in a flood's notice. */
 
+    /* These two are for the newest page of its alert key, and may be carried out later in the entry. */
+    WP_DO_HAND_OVER,    /* Give it WP_ON_TAKE_OVER. If it confirms, raise WP_ON_TAKEN_OVER. */
+    WP_DO_PASS_READERS, /* readers: give it WP_ON_READERS for those of wp_page_reader_since. */
+
     WP_DO_NOTICE_OPEN,  /* notice */
     WP_DO_NOTICE_OFFER, /* event: raise it with `has_text`, and with the mailbox's `refusal` unless it has
                            one. */
@@ -33,7 +37,13 @@ enum wp_page_effect_kind {
 };
 
 /* Why somebody gets a notice. */
-enum wp_notice_reason { WP_NOTICE_OVERDUE, WP_NOTICE_DEVICE, WP_NOTICE_JOINED, WP_NOTICE_ROLE };
+enum wp_notice_reason {
+    WP_NOTICE_OVERDUE,
+    WP_NOTICE_DEVICE,
+    WP_NOTICE_JOINED,
+    WP_NOTICE_ROLE,
+    WP_NOTICE_REPLACED
+};
 
 struct wp_page_effect {
     enum wp_page_effect_kind kind;
@@ -62,6 +72,9 @@ struct wp_page_effect {
         struct {
             bool is_merged;
         } count;
+        struct {
+            uint32_t first, end; /* Indexes of contacts. */
+        } readers;
         struct {
             enum wp_notice_reason reason;
             const char *to;               /* The address that it names. */

@@ -17,6 +17,10 @@ enum wp_page_event_kind {
     WP_ON_CLOSE,           /* close */
     WP_ON_RECALL,          /* recall: at the home. */
     WP_ON_INHERIT,         /* inherit: at the home; it replaces a page that was unanswered. */
+    WP_ON_SUPERSEDED,      /* At the home: a later page has its alert key. */
+    WP_ON_TAKE_OVER,       /* inherit: at the home; an earlier STAT is handed over to it. */
+    WP_ON_TAKEN_OVER,      /* inherit: at the home; a later STAT has confirmed this hand-over. */
+    WP_ON_READERS,         /* people: at the home; they have had an earlier text since the call's time. */
     WP_ON_TIME,            /* The time has reached wp_page_due_ms. */
     WP_ON_TIME_LOST,       /* time_lost: nobody knows how much time has passed since then. */
     WP_ON_EVICT,           /* It is about to be dropped, for room or for age. */
@@ -36,6 +40,7 @@ enum wp_page_event_kind {
     WP_ON_CALL_PEOPLE,   /* people: they are covers. */
     WP_ON_ADD_PEOPLE,    /* people: they have joined the addressed team, or hold the addressed role. */
     WP_ON_REMOVE_PEOPLE, /* people: they have left the team or role of the call. */
+    WP_ON_ADD_READERS,   /* people: as WP_ON_READERS, at their shard. */
 
     /* From a resend to its original. */
     WP_ON_RESEND_ACCEPTED,  /* party */
@@ -52,6 +57,8 @@ enum wp_page_event_kind {
     WP_ON_MESSAGE_OFFERED, /* turn */
     WP_ON_NOTICE_TURN,     /* party: no resend has come in time. */
     WP_ON_NOTICE_OFFERED,  /* turn */
+    WP_ON_READER_TURN,     /* turn: the person has had an earlier text. */
+    WP_ON_READER_OFFERED,  /* turn */
 
     WP_PAGE_EVENT_KINDS
 };
@@ -102,6 +109,7 @@ struct wp_page_event {
         } recall;
         struct {
             uint64_t since_ms;
+            bool overdue;
         } inherit;
         struct {
             uint64_t before_ms;

@@ -16,6 +16,12 @@
 
 #define CHOICES_MAX 8U
 
+static int step_send(struct wp_page_run *run, uint32_t shard, struct wp_step step)
+{
+    return wp_page_emit(run,
+        (struct wp_page_effect){WP_DO_SEND, .send = {.event = {WP_ON_STEP, .step = step}, .shard = shard}});
+}
+
 static int peer_take(struct wp_page_run *run, struct wp_step join)
 {
     const struct wp_page *page = run->page;
@@ -29,10 +35,11 @@ static int peer_take(struct wp_page_run *run, struct wp_step join)
             return WP_OK;
         }
     }
+    if (wp_page_has(page, WP_STEP_SUPERSEDED)) {
+        WP_TRY(step_send(run, shard, (struct wp_step){.kind = WP_STEP_SUPERSEDED}));
+    }
     if (page->has_outcome) {
-        const struct wp_page_effect send = {
-            WP_DO_SEND, .send = {.event = {WP_ON_STEP, .step = page->outcome}, .shard = shard}};
-        WP_TRY(wp_page_emit(run, send));
+        WP_TRY(step_send(run, shard, page->outcome));
     }
     return wp_page_record(run, join);
 }
@@ -251,6 +258,9 @@ int wp_page_on_step(struct wp_page_run *run, const struct wp_page_event *event)
     if (step->kind == WP_STEP_RECALLED && WP_BUG_IS(RECALL_STAYS_AT_HOME)) {
         return WP_OK;
     }
+    if (step->kind == WP_STEP_SUPERSEDED) {
+        return record_if(run, !wp_page_has(run->page, step->kind), *step);
+    }
     if (!wp_step_is_outcome(step)) {
         return WP_OK;
     }
@@ -259,10 +269,16 @@ int wp_page_on_step(struct wp_page_run *run, const struct wp_page_event *event)
 
 int wp_page_on_inherit(struct wp_page_run *run, const struct wp_page_event *event)
 {
-    uint64_t since_ms = event->inherit.since_ms, known_ms = run->page->timer.since_ms;
-    if (since_ms >= run->world->now_ms || (known_ms && known_ms <= since_ms)) {
+    const struct wp_page *page = run->page;
+    uint64_t now_ms = run->world->now_ms, known_ms = now_ms;
+    if (page->timer.since_ms) {
+        known_ms = MIN(now_ms, page->timer.since_ms);
+    }
+    bool raises_alarm = event->inherit.overdue && page->state == WP_PAGE_WAITING;
+    if (event->inherit.since_ms >= known_ms && !raises_alarm) {
         return WP_OK;
     }
-    uint32_t waited_ms = (uint32_t)MIN(run->world->now_ms - since_ms, INT32_MAX);
-    return wp_page_record(run, (struct wp_step){WP_STEP_INHERITED, .inherit.waited_ms = waited_ms});
+    uint32_t waited_ms = (uint32_t)MIN(now_ms - MIN(event->inherit.since_ms, known_ms), INT32_MAX);
+    return wp_page_record(
+        run, (struct wp_step){WP_STEP_INHERITED, .round = raises_alarm, .inherit.waited_ms = waited_ms});
 }

@@ -94,11 +94,11 @@ static int parties_withdraw(struct wp_page_run *run, enum wp_recall_reason reaso
     return WP_OK;
 }
 
-static int peers_notify(struct wp_page_run *run, struct wp_step outcome)
+int wp_page_peers_notify(struct wp_page_run *run, struct wp_step step)
 {
     for (uint32_t i = 0; i < run->page->peer_count; i++) {
         const struct wp_page_effect send = {
-            WP_DO_SEND, .send = {.event = {WP_ON_STEP, .step = outcome}, .shard = run->page->peers[i].shard}};
+            WP_DO_SEND, .send = {.event = {WP_ON_STEP, .step = step}, .shard = run->page->peers[i].shard}};
         WP_TRY(wp_page_emit(run, send));
     }
     return WP_OK;
@@ -122,7 +122,7 @@ int wp_page_announce(struct wp_page_run *run, struct wp_step outcome)
     }
     if (page->is_home) {
         WP_TRY(outcome_notify(run, page->head.sender));
-        WP_TRY(peers_notify(run, outcome));
+        WP_TRY(wp_page_peers_notify(run, outcome));
     }
     if (transition && transition->actions & WP_ACTION_ANNOUNCE) {
         WP_TRY(parties_notify(run));

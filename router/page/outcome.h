@@ -14,5 +14,7 @@ int wp_page_settle(struct wp_page_run *run);
 int wp_page_notify_latecomer(struct wp_page_run *run, const char *person);
 /* Notifies the sender that the cover with this address has been notified. */
 int wp_page_notify_covered(struct wp_page_run *run, const char *cover);
+/* Sends a step from the home to every shard that has joined. */
+int wp_page_peers_notify(struct wp_page_run *run, struct wp_step step);
 
 #endif

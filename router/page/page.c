@@ -2,6 +2,7 @@
 #include "router/page/page.h"
 
 #include "base/assert.h"
+#include "base/bug.h"
 #include "base/error.h"
 #include "base/try.h"
 #include "router/page/answer.h"
@@ -11,6 +12,7 @@
 #include "router/page/holder.h"
 #include "router/page/home.h"
 #include "router/page/membership.h"
+#include "router/page/replacement.h"
 #include "router/page/review.h"
 
 static int on_note(struct wp_page_run *run, const struct wp_page_event *event)
@@ -44,6 +46,14 @@ static wp_page_handler *const handlers[WP_PAGE_EVENT_KINDS] = {
 
     [WP_ON_STEP] = wp_page_on_step,
     [WP_ON_INHERIT] = wp_page_on_inherit,
+
+    [WP_ON_SUPERSEDED] = wp_page_on_superseded,
+    [WP_ON_TAKE_OVER] = wp_page_on_take_over,
+    [WP_ON_TAKEN_OVER] = wp_page_on_taken_over,
+    [WP_ON_READERS] = wp_page_on_readers,
+    [WP_ON_ADD_READERS] = wp_page_on_add_readers,
+    [WP_ON_READER_TURN] = wp_page_on_reader_turn,
+    [WP_ON_READER_OFFERED] = wp_page_on_reader_offered,
 
     [WP_ON_TIME] = wp_page_on_time,
     [WP_ON_TIME_LOST] = wp_page_on_time_lost,
@@ -88,7 +98,7 @@ bool wp_page_begins_with(const struct wp_page_event *signal)
     if (signal->kind == WP_ON_STEP) {
         return wp_page_is_first_report(&signal->step);
     }
-    return calls_covers(signal) || signal->kind == WP_ON_ADD_PEOPLE;
+    return calls_covers(signal) || signal->kind == WP_ON_ADD_PEOPLE || signal->kind == WP_ON_ADD_READERS;
 }
 
 int wp_page_handle(struct wp_page *page, const struct wp_page_world *world, const struct wp_page_event *event,
@@ -106,5 +116,15 @@ int wp_page_handle(struct wp_page *page, const struct wp_page_world *world, cons
     if (event->from_peer && calls_covers(event)) {
         WP_TRY(wp_page_report(&run, (struct wp_step){WP_STEP_COVER_JOINED, .join.shard = world->shard}));
     }
-    return handlers[event->kind](&run, event);
+    uint32_t passed = 0; /* The contacts before this one have been passed on to the later page. */
+    if (wp_page_has(page, WP_STEP_SUPERSEDED)) {
+        passed = page->parties.contact_count;
+    }
+    WP_TRY(handlers[event->kind](&run, event));
+    if (!wp_page_has(page, WP_STEP_SUPERSEDED) || passed == page->parties.contact_count ||
+        WP_BUG_IS(REPLACEMENT_SKIPS_READERS)) {
+        return WP_OK;
+    }
+    return wp_page_emit(
+        &run, (struct wp_page_effect){WP_DO_PASS_READERS, .readers = {passed, page->parties.contact_count}});
 }

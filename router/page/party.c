@@ -88,6 +88,8 @@ static int party_take(struct wp_parties *parties, const struct wp_step *step)
         return contact_add(parties, party, WP_CONTACT_RECIPIENT, step);
     case WP_STEP_ADDED:
         return contact_add(parties, party, WP_CONTACT_ADDED, step);
+    case WP_STEP_READER:
+        return contact_add(parties, party, WP_CONTACT_READER, step);
     case WP_STEP_RESEND_ASKED:
         return contact_add(parties, party, WP_CONTACT_RESEND, step);
     case WP_STEP_COVER_NOTIFIED:
@@ -137,6 +139,7 @@ int wp_parties_take(struct wp_parties *parties, const struct wp_step *step)
         return WP_OK;
     case WP_STEP_ACCEPTED:
     case WP_STEP_ADDED:
+    case WP_STEP_READER:
     case WP_STEP_RESEND_ASKED:
     case WP_STEP_COVER_NOTIFIED:
     case WP_STEP_NOTICE_QUEUED:
@@ -267,7 +270,7 @@ bool wp_party_awaits_resend(const struct wp_parties *parties, const char *person
 
 bool wp_party_contact_awaits_answer(const struct wp_parties *parties, const struct wp_party_contact *contact)
 {
-    if (contact->kind == WP_CONTACT_ADDED) {
+    if (contact->kind == WP_CONTACT_ADDED || contact->kind == WP_CONTACT_READER) {
         return false; /* A notice follows, which is a contact of its own. */
     }
     const struct wp_party *party = wp_party_of(parties, contact);

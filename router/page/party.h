@@ -15,6 +15,7 @@ enum wp_party_contact_kind {
     WP_CONTACT_COVER_NOTICE, /* They were queued a cover's notice. */
     WP_CONTACT_NOTICE,       /* They were queued a notice in place of their copy. */
     WP_CONTACT_RESEND,       /* The sender was asked to resend it to them. */
+    WP_CONTACT_READER,       /* They have had the text of an earlier page. A cover's notice follows. */
 };
 
 /* Of a turn. */

@@ -18,6 +18,8 @@ static bool may_raise(const struct wp_page_effect *effect)
     case WP_DO_SEND:
     case WP_DO_KEEP_TEXT:
     case WP_DO_COUNT:
+    case WP_DO_HAND_OVER:
+    case WP_DO_PASS_READERS:
         return false;
     case WP_DO_RECEIPT:
         return effect->receipt.state == WP__RECEIPT_STATE__REFUSED;
@@ -69,7 +71,8 @@ int wp_page_send_people(struct wp_page_run *run, enum wp_page_event_kind kind, s
     struct wp_page_people people)
 {
     /* A new member of the addressed team has no held key part, and gets the text from its sender. */
-    bool with_text = kind == WP_ON_CALL_PEOPLE || (kind == WP_ON_ADD_PEOPLE && run->page->target->has_holder);
+    bool with_text = kind == WP_ON_CALL_PEOPLE || kind == WP_ON_ADD_READERS ||
+                     (kind == WP_ON_ADD_PEOPLE && run->page->target->has_holder);
     const struct wp_page_event event = {kind, .people = {call, people}};
     return wp_page_emit(
         run, (struct wp_page_effect){WP_DO_SEND_PEOPLE, .send = {.event = event, .with_text = with_text}});

@@ -27,7 +27,7 @@ int wp_page_record_later(struct wp_page_run *run, struct wp_step step);
 int wp_page_raise(struct wp_page_run *run, struct wp_page_event event);
 /* Sends a signal to the shard of `address`, or raises it if that is this one. */
 int wp_page_send(struct wp_page_run *run, const char *address, struct wp_page_event event, bool with_text);
-/* Sends one of the three signals that name people, to each of their shards. */
+/* Sends one of the signals that name people, to each of their shards. */
 int wp_page_send_people(struct wp_page_run *run, enum wp_page_event_kind kind, struct wp_page_call call,
     struct wp_page_people people);
 /* Queues a receipt for `user` that is about the user, team or role `name`. */

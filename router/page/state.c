@@ -16,6 +16,10 @@
 /* Below STAT, a shard whose members are all integrations does not join. */
 #define JOIN_WAIT_MS 10000U
 #define RESEND_WAIT_MS 3000U /* A sender who is awake has resent the text by then. */
+/* A key may be used for days without a cancel, and must not ring for everybody whom it ever reached. */
+#define READER_MS UINT64_C(86400000)
+#define READERS_WAIT_MS 60000U /* The shards of an earlier page have passed on its readers by then. */
+#define COVER_REPLY_MS 2000U
 
 _Static_assert(WP_STEP_KINDS <= 64, "wp_page.kinds has a bit for each.");
 
@@ -113,6 +117,9 @@ static void timer_take(struct wp_page *page, const struct wp_step *step)
         break;
     case WP_STEP_INHERITED:
         timer->since_ms = step->time_ms - step->inherit.waited_ms;
+        if (step->round > 0 && page->state == WP_PAGE_WAITING) {
+            timer->escalate_ms = timer->started_ms;
+        }
         break;
     case WP_STEP_RESEND_ASKED:
         timer->resend_ms = step->time_ms + RESEND_WAIT_MS;
@@ -125,7 +132,11 @@ static void timer_take(struct wp_page *page, const struct wp_step *step)
     }
     /* A page that replaces unanswered ones is as far along its chain as they would be by now. */
     if (timer->since_ms && timer->escalate_ms && wp_page_is_stat(page)) {
-        timer->escalate_ms = MIN(timer->escalate_ms, timer->since_ms + timer->planned_ms);
+        uint64_t due_ms = timer->since_ms + timer->planned_ms;
+        if (page->head.rules->continues_replaced && page->chain.awaited == UINT32_MAX) {
+            due_ms = MAX(due_ms, step->time_ms + COVER_REPLY_MS); /* The reply names the cover's own cover. */
+        }
+        timer->escalate_ms = MIN(timer->escalate_ms, due_ms);
     }
 }
 
@@ -263,7 +274,7 @@ const char *wp_page_settled_by(const struct wp_page *page)
 static bool is_unanswered(const struct wp_page *page, uint64_t now_ms, uint32_t deadline_s)
 {
     if (wp_page_is_stat(page)) {
-        return page->timer.started_ms && wp_page_open(page->state);
+        return wp_page_is_open_stat(page);
     }
     return page->timer.since_ms && now_ms < page->head.time_ms + UINT64_C(1000) * deadline_s;
 }
@@ -284,6 +295,30 @@ bool wp_page_unanswered_since(
         *ret_since_ms = MIN(*ret_since_ms, timer->since_ms);
     }
     return true;
+}
+
+uint64_t wp_page_reader_since(
+    const struct wp_page *page, const struct wp_party_contact *contact, uint64_t now_ms)
+{
+    if (wp_party_contact_is_turn(contact)) {
+        return now_ms;
+    }
+    if (contact->kind != WP_CONTACT_READER || contact->time_ms + READER_MS <= now_ms ||
+        wp_party_had_turn(&page->parties, wp_party_of(&page->parties, contact)->name)) {
+        return 0;
+    }
+    return contact->time_ms;
+}
+
+uint64_t wp_page_text_needed_ms(const struct wp_page *page)
+{
+    if (wp_page_open(page->state)) {
+        return UINT64_MAX;
+    }
+    if (page->head.alert_order && page->state != WP_PAGE_RECALLED) {
+        return page->head.time_ms + READERS_WAIT_MS;
+    }
+    return 0;
 }
 
 static bool can_be_vacant(const struct wp_page *page)

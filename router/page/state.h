@@ -24,6 +24,8 @@ struct wp_page_head {
     const char *sender, *address;  /* They must outlive the page. */
     const struct wp_page_rules *rules;
     uint64_t time_ms;
+    uint8_t alert[WP_ALERT_SIZE]; /* Its alert key, with `alert_order`. */
+    uint64_t alert_order;         /* 0: it has no key, or began before feature level 4. */
     Wp__Lane lane;
     bool is_resend;
     bool resendable; /* A device encrypted it, and can do so again. */
@@ -120,6 +122,18 @@ static inline bool wp_page_is_unplaced(const struct wp_page *page)
            !(wp_page_awaits_delivery(page) && page->chain.was_queued);
 }
 
+/* At the home. */
+static inline bool wp_page_is_open_stat(const struct wp_page *page)
+{
+    return wp_page_is_stat(page) && page->timer.started_ms && wp_page_open(page->state);
+}
+
+/* Whether it has ever been acknowledged, settled or closed. */
+static inline bool wp_page_is_answered(const struct wp_page *page)
+{
+    return wp_page_has(page, WP_STEP_ACKNOWLEDGED) || wp_page_has(page, WP_STEP_CLOSED);
+}
+
 /* Whether every submit of it was refused. */
 static inline bool wp_page_is_rejected(const struct wp_page *page)
 {
@@ -148,6 +162,12 @@ const char *wp_page_settled_by(const struct wp_page *page);
  * to begin, to be this far along its chain by its deadlines alone. `deadline_s` is the policy. */
 bool wp_page_unanswered_since(
     const struct wp_page *page, uint64_t now_ms, uint32_t deadline_s, uint64_t *ret_since_ms);
+/* If the contact's party is to get the page that replaces this one: since when they have had a text of its
+ * alert key without a turn, which for a turn is `now_ms`. Otherwise 0. */
+uint64_t wp_page_reader_since(
+    const struct wp_page *page, const struct wp_party_contact *contact, uint64_t now_ms);
+/* Until when its held text may be needed; UINT64_MAX: it is open. */
+uint64_t wp_page_text_needed_ms(const struct wp_page *page);
 /* What time has brought about by `now_ms`, or WP_WHEN_NOTHING. */
 enum wp_page_trigger wp_page_trigger_due(const struct wp_page *page, uint64_t now_ms);
 /* When it next needs WP_ON_TIME; UINT64_MAX: never. */

@@ -32,6 +32,7 @@ enum wp_page_step_kind {
     WP_STEP_COVER_DELIVERED,     /* To `device`. */
     WP_STEP_COVER_REFUSED,       /* With `refusal`: a person in `round`, or a whole team or role. */
     WP_STEP_CALLED,              /* This shard takes part in `round`, which goes to the address `name`. */
+    WP_STEP_READER,              /* They have had the text of an earlier page since `time_ms`. */
 
     /* What the home learns. */
     WP_STEP_JOINED,         /* The shard `join` has recipients. */
@@ -47,17 +48,19 @@ enum wp_page_step_kind {
     WP_STEP_NEXT_NOW,       /* The same, and that cover could not be notified. */
 
     /* What the home decides. */
-    WP_STEP_PLANNED,   /* The role's next step is `name`, named at `time_ms`, and follows after `plan`. */
-    WP_STEP_STARTED,   /* The deadline `start` runs. */
-    WP_STEP_HOLDER,    /* `name` holds the addressed role; empty: nobody. */
-    WP_STEP_VACANT,    /* Nobody at the cover `name` can answer; empty: at the addressee. */
-    WP_STEP_CHOICE,    /* The sender's next further choice is `name`, named at `time_ms`. */
-    WP_STEP_COVER,     /* The next round goes to the address `name`, as `cover`. */
-    WP_STEP_DELAYED,   /* No device has taken an urgent message in time. */
-    WP_STEP_MERGED,    /* It reached nobody, and is counted in a notice instead of being passed on. */
-    WP_STEP_ENDED,     /* No cover is left. */
-    WP_STEP_ALERT,     /* It has an alert key, which the sender's shard has been sent. */
-    WP_STEP_INHERITED, /* The pages that it replaces have gone unanswered for `inherit`. */
+    WP_STEP_PLANNED,    /* The role's next step is `name`, named at `time_ms`, and follows after `plan`. */
+    WP_STEP_STARTED,    /* The deadline `start` runs. */
+    WP_STEP_HOLDER,     /* `name` holds the addressed role; empty: nobody. */
+    WP_STEP_VACANT,     /* Nobody at the cover `name` can answer; empty: at the addressee. */
+    WP_STEP_CHOICE,     /* The sender's next further choice is `name`, named at `time_ms`. */
+    WP_STEP_COVER,      /* The next round goes to the address `name`, as `cover`. */
+    WP_STEP_DELAYED,    /* No device has taken an urgent message in time. */
+    WP_STEP_MERGED,     /* It reached nobody, and is counted in a notice instead of being passed on. */
+    WP_STEP_ENDED,      /* No cover is left. */
+    WP_STEP_ALERT,      /* It has an alert key, which the sender's shard has been sent. */
+    WP_STEP_INHERITED,  /* The pages that it replaces have gone unanswered for `inherit`; in `round` 1, one is
+                           overdue. */
+    WP_STEP_SUPERSEDED, /* A later page has its alert key. The other shards record this too. */
 
     /* The outcomes, which the home announces to the other shards. They come last. */
     WP_STEP_OVERDUE,

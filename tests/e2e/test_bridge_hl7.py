@@ -8,7 +8,7 @@ from hl7.client import MLLPClient
 
 from bridges import PATIENT, Bridge, running_ward
 from conftest import SLOW, run, wait_until
-from enrolled import found_in
+from enrolled import enrol, found_in
 from pki import Pki
 
 pytestmark = pytest.mark.xdist_group("bridge-hl7")
@@ -109,7 +109,7 @@ def test_a_correction_replaces_a_page_and_an_alarms_end_cancels_it(ward):
         assert wrong["lane"] == passed["lane"] == "stat"
         assert verdict(client.send_message(result(5, "Amended", "4.1|mmol/L||N|||C"))) == ("AA", "5")
         assert verdict(client.send_message(alarm(6, "end"))) == ("CA", "6")
-    assert arrivals(ward, "CORRECTED: Potassium: 4.1")[0]["lane"] == "urgent"
+    assert arrivals(ward, "CORRECTED: Potassium: 4.1")[0]["lane"] == "stat"  # It continues an open STAT.
     ward.one.await_state(wrong, "replaced")
     ward.one.await_state(passed, "cancelled")
 
@@ -129,6 +129,39 @@ def test_a_late_end_of_an_earlier_alarm_leaves_the_page_open(ward):
         ward.one.await_state(first, "replaced")
         assert verdict(client.send_message(at(44, "end", 40))) == ("CA", "44")
     ward.one.await_state(second, "cancelled")
+
+
+def test_an_acknowledged_alarm_pages_again_only_when_it_is_worse_and_its_reader_follows_it(ward, tmp_path):
+    def report(number, phase, priority, certificate=None):
+        message = alarm(number, phase).replace("Alarmed", "Lasting").replace("4W^412", "5E^1").replace(
+            f"20260301080{number}", f"202603011000{number}").replace("|PH", f"|{priority}")
+        with connect(ward, certificate) as client:
+            answer = client.send_message(message)
+            assert verdict(answer) == ("CA", str(number)), answer
+
+    def titles(count):
+        return [(row["lane"], row["text"].split("\n")[0]) for row in arrivals(ward, "Lasting", count)]
+
+    ward.playground.ctl("alias", "add", "5E", "alice")
+    report(51, "start", "PH")
+    ward.alice.ask("acknowledge", key=arrivals(ward, "Lasting")[0]["key"])
+    ward.one.await_state(arrivals(ward, "Lasting")[0], "acknowledged")
+    report(52, "continue", "PH", "lab")
+    report(53, "continue", "")
+    bob = enrol(ward.playground, tmp_path / "bob", "bob")
+    try:
+        ward.playground.ctl("alias", "add", "5E", "bob")
+        report(54, "deescalate", "PM")
+        arrivals(ward, "de-escalated\nLasting")
+        report(55, "continue", "PM", "lab")
+        report(56, "continue", "PH")
+        assert titles(3) == [("stat", "ALARM, high priority"), ("urgent", "ALARM, medium priority, de-escalated"),
+                             ("stat", "ALARM, high priority, continuing")]
+        report(57, "end", "PH")
+        report(58, "continue", "PH", "lab")
+        wait_until(lambda: sum("continuing" in text for text in bob.texts("@hospital")) == 2, 60, "the new alarm")
+    finally:
+        bob.stop()
 
 
 def test_a_batch_and_a_long_report_arrive_whole(ward):

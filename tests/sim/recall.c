@@ -41,9 +41,11 @@ struct device {
 /* Publishes with one alert key. */
 struct episode {
     uint32_t left;
-    bool storm;    /* STAT pages for the absent reader, each soon after the last. */
-    bool switches; /* Its last publish is a cancel through the other device, much later. */
-    bool unsure;   /* An answer or a connection was lost, so the order of its publishes is unknown. */
+    bool storm;     /* STAT pages for the absent reader, each soon after the last. */
+    bool fades;     /* The same, but only the first is sure to be a STAT. */
+    bool continues; /* It began at feature level 4. */
+    bool switches;  /* Its last publish is a cancel through the other device, much later. */
+    bool unsure;    /* An answer or a connection was lost, so the order of its publishes is unknown. */
     uint64_t next_us;
 };
 
@@ -59,6 +61,7 @@ struct item {
     uint64_t recalled_us;              /* When that was accepted. */
     uint64_t ask_us;                   /* When the RPC `recall` is due; 0: it is not. */
     uint32_t shown, undelivered, told; /* A bit for each device. */
+    uint32_t noticed, rang;            /* Likewise: it showed a notice about it; it showed it as a STAT. */
     uint64_t ended_ms, overdue_ms;     /* Of the notices to its sender. */
     bool ask_answered, unknown_alert;
     uint64_t started_ms, since_ms; /* These and the next are from its home. */
@@ -67,7 +70,7 @@ struct item {
 
 static struct {
     bool calm;
-    uint32_t upgraded; /* A bit for each shard. */
+    uint32_t upgraded, continuing; /* A bit for each shard at level 3, and at level 4. */
     struct device devices[DEVICES];
     Wp__CommandTeamAdd team;
     Wp__CommandTeamMemberAdd members;
@@ -122,10 +125,20 @@ static void go_offline(struct device *device, uint64_t for_us)
 }
 
 /* Returns false if the device goes away without acknowledging it. */
-static bool message_take(struct device *device, const struct wp_connection_message *message)
+static bool message_take(struct device *device, const struct wp_connection_event *event)
 {
-    struct item *item = item_find(message->id);
+    const struct wp_connection_message *message = &event->message;
+    uint8_t id[WP_UUID_SIZE];
+    struct item *item = NULL;
+    if (wp_uuid_parse(wp_connection_property(event, "wp-notice-id"), id) == WP_OK) {
+        item = item_find(id);
+    }
+    if (item) { /* These readers have no keys, so the cluster holds no text for them. */
+        item->noticed |= 1U << (device - world.devices);
+    }
+    item = item_find(message->id);
     if (item) {
+        item->rang |= (uint32_t)(message->lane == WP__LANE__STAT) << (device - world.devices);
         item->shown |= 1U << (device - world.devices);
         truth_check(item);
     }
@@ -187,7 +200,7 @@ static bool event_take(struct device *device, const struct wp_connection_event *
         puback_take(event);
         return true;
     case WP_CONNECTION_MESSAGE:
-        return message_take(device, &event->message) &&
+        return message_take(device, event) &&
                wp_connection_acknowledge(device->connection, event->message.packet_id) == WP_OK;
     case WP_CONNECTION_RECEIPT:
         notice_take(device, &event->receipt);
@@ -313,11 +326,15 @@ static void episode_step(struct episode *episode)
             return;
         }
     }
-    const struct item draft = {.episode = episode,
-        .to = cancels          ? NULL
-              : episode->storm ? users[ABSENT]
-                               : reader_choose(),
-        .lane = episode->storm ? WP__LANE__STAT : (Wp__Lane)sim_random(WP_LANE_COUNT)};
+    struct item draft = {.episode = episode, .lane = WP__LANE__STAT};
+    if (episode->storm) {
+        draft.to = users[ABSENT];
+    } else if (!cancels) {
+        draft.to = reader_choose();
+    }
+    if (!episode->storm || (episode->fades && episode->next_us)) {
+        draft.lane = (Wp__Lane)sim_random(WP_LANE_COUNT);
+    }
     if (publish(&world.devices[switches ? MONITOR_B : MONITOR_A], draft)) {
         episode->left--;
         uint64_t pause_us = episode->storm || sim_chance(500) ? sim_random(400000) : 0;
@@ -328,9 +345,12 @@ static void episode_step(struct episode *episode)
 static void monitor_step(void)
 {
     if (!world.calm && world.episode_count < EPISODES_MAX && sim_chance(30)) {
-        bool storm = sim_chance(250);
-        world.episodes[world.episode_count++] = (struct episode){
-            .left = 2 + (uint32_t)sim_random(4), .storm = storm, .switches = !storm && sim_chance(500)};
+        bool storm = sim_chance(250), continues = __builtin_popcount(world.continuing) == SIM_SHARDS;
+        world.episodes[world.episode_count++] = (struct episode){.left = 2 + (uint32_t)sim_random(4),
+            .storm = storm,
+            .switches = !storm && sim_chance(500),
+            .continues = continues};
+        world.episodes[world.episode_count - 1].fades = storm && continues && sim_chance(500);
     }
     for (struct episode *episode = world.episodes; episode < world.episodes + world.episode_count;
         episode++) {
@@ -338,6 +358,53 @@ static void monitor_step(void)
             episode_step(episode);
         }
     }
+}
+
+/* Whether a page may stay open although it is not its key's last: it is a STAT, or may have been raised to
+ * one, and only lower lanes follow. */
+static bool may_outlast(const struct item *page)
+{
+    bool has_stat = false;
+    for (const struct item *item = world.items; item < world.items + world.item_count; item++) {
+        if (item->episode != page->episode) {
+            continue;
+        }
+        if (item > page && (!item->to || item->lane == WP__LANE__STAT)) {
+            return false;
+        }
+        has_stat = item->to && (has_stat || item->lane == WP__LANE__STAT);
+    }
+    return has_stat && world.continuing;
+}
+
+/* Every device that showed a page since the key's last cancel shows the last one. A STAT that nobody has seen
+ * still rings when its reader comes. */
+static const char *readers_unfinished(const struct episode *episode)
+{
+    const struct item *last = NULL;
+    uint32_t readers = 0, rang = 0;
+    for (const struct item *item = world.items; item < world.items + world.item_count; item++) {
+        if (item->episode == episode && item->to) {
+            last = item;
+            readers |= item->shown | item->noticed;
+            rang |= item->rang;
+        } else if (item->episode == episode) {
+            last = NULL;
+            readers = 0;
+        }
+    }
+    if (!last) {
+        return NULL;
+    }
+    uint32_t lacking = readers & ~(last->shown | last->noticed);
+    if (lacking) {
+        return sim_text("%s had an earlier text, and does not get page %td",
+            world.devices[__builtin_ctz(lacking)].name, last - world.items);
+    }
+    if (episode->storm && !(rang & 1U << ABSENT)) {
+        return sim_text("no STAT is left for the absent reader of page %td", last - world.items);
+    }
+    return NULL;
 }
 
 /* Of a key's pages, only the last is open, unless a cancel followed it. */
@@ -350,7 +417,7 @@ static const char *episode_unfinished(const struct episode *episode)
         if (item->episode != episode) {
             continue;
         }
-        if (item->state == OPEN || (page && !page->ended_ms)) {
+        if (item->state == OPEN || (page && !page->ended_ms && !may_outlast(page))) {
             return sim_text("item %td has no answer, or does not end the page before it", item - world.items);
         }
         if (!item->to && !first && !item->unknown_alert) {
@@ -363,7 +430,7 @@ static const char *episode_unfinished(const struct episode *episode)
     if (page && page->ended_ms) {
         sim_breach("I31", "page %td has ended, although nothing followed it", page - world.items);
     }
-    bool inherits = episode->storm && page && page != first && first->has_deadline;
+    bool inherits = episode->storm && !episode->fades && page && page != first && first->has_deadline;
     if (inherits && (page->since_ms ? page->since_ms : page->started_ms) > first->started_ms &&
         !(page->since_ms && escalated)) {
         return sim_text(
@@ -396,7 +463,13 @@ const char *sim_recall_unfinished(void)
                 world.devices[__builtin_ctz(untold)].name, item - world.items);
         }
     }
-    return alerts_unfinished();
+    const char *lacks = alerts_unfinished();
+    for (uint32_t i = 0; i < world.episode_count && !lacks; i++) {
+        if (world.episodes[i].continues && !world.episodes[i].unsure) {
+            lacks = readers_unfinished(&world.episodes[i]);
+        }
+    }
+    return lacks;
 }
 
 static bool orders_done(struct sim_order *orders[2])
@@ -506,6 +579,7 @@ void sim_recall_mark(Wp__Header *header)
 void sim_recall_look(const struct wp_machine *machine)
 {
     world.upgraded |= (uint32_t)(machine->level >= 3) << machine->shard;
+    world.continuing |= (uint32_t)(machine->level >= 4) << machine->shard;
     for (struct item *item = world.items; item < world.items + world.item_count; item++) {
         const struct wp_trace *trace =
             item->episode && item->episode->storm ? wp_trace_newest(machine, item->id) : NULL;

@@ -1,14 +1,16 @@
 /* The questions that a gateway asks about the pages of integrations (docs/developer/intake.md). All but
- * "target" and "refused" go to the asker's own shard. */
+ * "target", "previous" and "refused" go to the asker's own shard. */
 #include <string.h>
 
 #include "base/assert.h"
 #include "base/clock.h"
 #include "base/error.h"
+#include "base/try.h"
 #include "router/reactor/messages/ask.h"
 #include "router/reactor/reactor_state.h"
 #include "router/reactor/replicas/clock.h"
 #include "router/state/intake/intake.h"
+#include "router/state/paging/paging.h"
 
 /* No log checks these answers, and a deposed leader could name a former recipient or miss a page. */
 static int reading_check(const struct shard *shard)
@@ -85,6 +87,17 @@ static int ask_cancelled(struct shard *shard, const struct asker *asker, const P
     Wp__AlertAsk last = WP__ALERT_ASK__INIT;
     last.cancel = wp_lend_bytes(cancel, WP_UUID_SIZE);
     return wp_ask_pack(&last.base, out);
+}
+
+static int ask_previous(struct shard *shard, const struct asker *asker, const ProtobufCMessage *question,
+    struct ask_wait *wait, bool *waits, struct wp_buffer *out)
+{
+    (void)wait, (void)waits;
+    struct wp_previous previous;
+    WP_TRY(reading_check(shard));
+    WP_TRY(wp_machine_previous(shard->machine, asker->user, (const Wp__PreviousAsk *)question,
+        wp_reactor_time(shard->reactor), &previous));
+    return wp_ask_pack(&previous.answer.base, out);
 }
 
 static int claim_answer(
@@ -221,6 +234,7 @@ const struct ask_method wp_intake_methods[] = {
     {"target", &wp__target_ask__descriptor, ask_target},
     {"lookup", &wp__ledger_entry__descriptor, ask_lookup},
     {"cancelled", &wp__alert_ask__descriptor, ask_cancelled},
+    {"previous", &wp__previous_ask__descriptor, ask_previous},
     {"claim", &wp__ledger_entry__descriptor, ask_claim},
     {"state", &wp__ledger_entry__descriptor, ask_state},
     {"changes", &wp__changes_ask__descriptor, ask_changes},

@@ -364,7 +364,9 @@ static int check_seen_room(struct wp_machine *machine, struct submit *submit)
 
 static bool is_limited(const struct wp_machine *machine, const struct submit *submit)
 {
-    return submit->envelope.header->lane == WP__LANE__STAT && machine->limits.stat_per_minute_max > 0;
+    const Wp__Header *header = submit->envelope.header;
+    bool was_raised = machine->level >= 4 && header->lanes_raised > 0; /* Its sender asked for no STAT. */
+    return header->lane == WP__LANE__STAT && !was_raised && machine->limits.stat_per_minute_max > 0;
 }
 
 /* Members of a team are looked at one by one, when their copies are made. */
@@ -692,9 +694,6 @@ static int refused_pass_on(struct wp_machine *machine, struct submit *submit, in
         submit->held.size = 0;
     }
     WP_TRY(wp_stat_pass_on(machine, header, refusal, submit->packed, submit->held));
-    if (header->lane != WP__LANE__STAT) {
-        return WP_OK; /* A refused page replaces nothing, unless it escalates. */
-    }
     return wp_alert_accepted(machine, header);
 }
 

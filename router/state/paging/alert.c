@@ -1,16 +1,14 @@
-/* The command ALERT, and the table of alert keys (docs/developer/recall.md).
+/* The command ALERT, and the signals between an integration's shard and its pages (docs/developer/recall.md).
  *
  * 1. The integration's shard keeps the newest page of each key, wherever that went. A page's home reports it
  *    once, and only after it was accepted, so a refused page or a repeat replaces nothing.
  * 2. A report can arrive after a later page or a cancel. Its own page is then the one that ends.
- * 3. The home of a replaced STAT says how long it had gone unanswered, and the newest page inherits that.
- * 4. A cancel ends only a page with an earlier stamp. Neither a cancel nor a page ends one whose condition
- *    began after the time that they state. In doubt, the page stays.
- * 5. A full table drops the key that changed least recently, and its page goes on. Keys without a page go
- *    first, except recent ones, which are needed to recognise a late page or a repeated cancel. */
+ * 3. What a superseded page hands on goes through the integration's shard: its readers to the newest page,
+ * and an open STAT to the newest STAT. If that is the page itself, the key keeps it as `open_stat`, for a
+ * later STAT or a cancel to end.
+ * 4. A page that began before feature level 4 ends at once, and the newest page inherits only its wait. */
 #include "router/state/paging/alert.h"
 
-#include <stdio.h>
 #include <stdlib.h>
 #include <sys/param.h>
 
@@ -22,167 +20,29 @@
 #include "router/page/codec.h"
 #include "router/state/intake/intake.h"
 #include "router/state/outbox.h"
+#include "router/state/paging/alert_key.h"
 #include "router/state/paging/apply.h"
+#include "router/state/users.h"
 
 #define SIGNAL(kind) WP__ALERT_SIGNAL__KIND__##kind
-#define CANCELS_MAX 8U              /* A client that reconnects repeats all its open publishes. */
 #define FOUND_AT (WP_UUID_SIZE - 1) /* In an older cancel's id, this byte is replaced by its answer. */
-#define RECENT_CHANGES (WP_ALERTS_MAX / 4)
-#define LATE_MAX_S 86400U /* A time that lies further back comes from a clock that was reset. */
-
-struct page {
-    uint8_t id[WP_UUID_SIZE];
-    Wp__Lane lane;
-    char address[WP_ADDRESS_SIZE]; /* Empty: there is none. */
-};
-
-/* RecordAlert in memory. */
-struct wp_alert_key {
-    TAILQ_ENTRY(wp_alert_key) list;
-    uint64_t number; /* Of its record; 0 while it is being changed, and in no list. */
-    struct page page;
-    uint64_t page_order; /* Without a page: that of the newest one that was cancelled. */
-    uint64_t announced_order, cancel_order;
-    uint64_t began_s;
-    uint8_t cancels[CANCELS_MAX][WP_UUID_SIZE]; /* Their ids, newest first. */
-    uint8_t cancel_count;
-    bool cancel_found;                               /* By the newest. */
-    char name[WP_ALERT_SIZE + WP_NAME_SIZE_MAX + 1]; /* The key, then the sender. */
-};
-
-static struct wp_slice alert_name(const void *object)
-{
-    const struct wp_alert_key *alert = object;
-    return wp_slice(alert->name, WP_ALERT_SIZE + strlen(alert->name + WP_ALERT_SIZE));
-}
-
-void wp_alerts_init(struct wp_alerts *alerts)
-{
-    wp_names_init(&alerts->by_key, alert_name);
-    TAILQ_INIT(&alerts->open);
-    TAILQ_INIT(&alerts->ended);
-}
-
-void wp_alerts_fini(struct wp_alerts *alerts)
-{
-    for (uint32_t i = 0; i < alerts->by_key.capacity; i++) {
-        free(alerts->by_key.slots[i].object);
-    }
-    wp_names_fini(&alerts->by_key);
-}
-
-static struct wp_alert_list *list_of(struct wp_alerts *alerts, const struct wp_alert_key *alert)
-{
-    if (alert->page.address[0]) {
-        return &alerts->open;
-    }
-    return &alerts->ended;
-}
-
-static struct page page_of(const struct wp_page_head *head)
-{
-    struct page page = {.lane = head->lane};
-    memcpy(page.id, head->id, WP_UUID_SIZE);
-    snprintf(page.address, sizeof page.address, "%s", head->address);
-    return page;
-}
-
-/* The result borrows from both arguments, and suffices to find the trace. */
-static struct wp_page_head head_of(const struct page *page, const char *sender)
-{
-    struct wp_page_head head = {.sender = sender, .address = page->address, .lane = page->lane};
-    memcpy(head.id, page->id, WP_UUID_SIZE);
-    return head;
-}
-
-/* Finds a key or, with `add`, adds it. NULL: it is unknown, or there is no memory. */
-static struct wp_alert_key *alert_get(
-    struct wp_alerts *alerts, const char *sender, const uint8_t *key, bool add)
-{
-    struct wp_alert_key wanted = {0};
-    memcpy(wanted.name, key, WP_ALERT_SIZE);
-    snprintf(wanted.name + WP_ALERT_SIZE, WP_NAME_SIZE_MAX + 1, "%s", sender);
-    uint64_t hash = wp_names_hash(alert_name(&wanted));
-    struct wp_alert_key *alert = wp_names_find(&alerts->by_key, alert_name(&wanted), hash);
-    if (alert || !add) {
-        return alert;
-    }
-    alert = malloc(sizeof *alert);
-    if (!alert) {
-        return NULL;
-    }
-    *alert = wanted;
-    if (wp_names_insert(&alerts->by_key, alert, hash)) {
-        free(alert);
-        return NULL;
-    }
-    return alert;
-}
-
-/* Takes a key out of the store and its list, to be changed and then saved. */
-static void alert_unsave(struct wp_machine *machine, struct wp_alert_key *alert)
-{
-    if (alert->number) {
-        struct wp_key key;
-        wp_key_mailbox(&key, machine->shard, WP_KEY_ALERT, alert->number);
-        wp_state_delete(machine->batch, wp_key_slice(&key));
-        TAILQ_REMOVE(list_of(&machine->alerts, alert), alert, list);
-        alert->number = 0;
-    }
-}
-
-static void room_make(struct wp_machine *machine)
-{
-    struct wp_alerts *alerts = &machine->alerts;
-    if (alerts->by_key.count > WP_ALERTS_MAX) {
-        struct wp_alert_key *oldest = TAILQ_FIRST(&alerts->ended);
-        if (!oldest || alerts->last_number - oldest->number < RECENT_CHANGES) {
-            oldest = TAILQ_FIRST(&alerts->open);
-        }
-        WP_ASSERT(oldest);
-        alert_unsave(machine, oldest);
-        wp_names_remove(&alerts->by_key, oldest, wp_names_hash(alert_name(oldest)));
-        free(oldest);
-    }
-}
-
-static int alert_save(struct wp_machine *machine, struct wp_alert_key *alert)
-{
-    WP_ASSERT(alert->number == 0);
-    room_make(machine);
-    alert->number = ++machine->alerts.last_number;
-    TAILQ_INSERT_TAIL(list_of(&machine->alerts, alert), alert, list);
-    Wp__RecordAlert record = WP__RECORD_ALERT__INIT;
-    record.sender = alert->name + WP_ALERT_SIZE;
-    record.key = wp_lend_bytes(alert->name, WP_ALERT_SIZE);
-    const struct wp_page_head head = head_of(&alert->page, record.sender);
-    Wp__TraceHead page = wp_page_head_encode(&head);
-    if (alert->page.address[0] && !WP_BUG_IS(ALERT_PAGE_NOT_STORED)) {
-        record.page = &page;
-    }
-    record.page_order = alert->page_order;
-    record.announced_order = alert->announced_order;
-    record.cancel_order = alert->cancel_order;
-    record.cancel = wp_lend_bytes(alert->cancels, (size_t)alert->cancel_count * WP_UUID_SIZE);
-    record.cancel_found = alert->cancel_found;
-    record.began_s = alert->began_s;
-    struct wp_key key;
-    wp_key_mailbox(&key, machine->shard, WP_KEY_ALERT, alert->number);
-    return wp_machine_put_packed(machine, &key, &record.base);
-}
 
 /* What an AlertSignal says. */
 struct signal {
     Wp__AlertSignal__Kind kind;
     const char *sender;
     const uint8_t *key;
-    struct page page;
-    uint64_t order, since_ms, time_s;
+    struct wp_alert_page page, later;
+    uint64_t order, since_ms, time_s, seen_s, condition;
+    uint32_t gravity;
+    bool overdue;
+    char **readers;
+    size_t reader_count;
 };
 
 static int signal_send(struct wp_machine *machine, uint32_t shard, const struct signal *signal)
 {
-    const struct wp_page_head head = head_of(&signal->page, signal->sender);
+    const struct wp_page_head head = wp_alert_page_head(&signal->page, signal->sender);
     Wp__TraceHead page = wp_page_head_encode(&head);
     Wp__AlertSignal alert = WP__ALERT_SIGNAL__INIT;
     alert.kind = signal->kind;
@@ -190,7 +50,18 @@ static int signal_send(struct wp_machine *machine, uint32_t shard, const struct 
     alert.order = signal->order;
     alert.since_ms = signal->since_ms;
     alert.time_s = signal->time_s;
+    alert.seen_s = signal->seen_s;
+    alert.condition = signal->condition;
+    alert.gravity = signal->gravity;
+    alert.overdue = signal->overdue;
+    const struct wp_page_head later_head = wp_alert_page_head(&signal->later, signal->sender);
+    Wp__TraceHead later = wp_page_head_encode(&later_head);
+    if (signal->later.address[0]) {
+        alert.later = &later;
+    }
     Wp__TraceSignal outer = WP__TRACE_SIGNAL__INIT;
+    outer.members = signal->readers;
+    outer.n_members = signal->reader_count;
     outer.head = &page;
     outer.alert = &alert;
     return wp_machine_outbox_signal(machine, shard, wp_machine_signal_field(machine), &outer.base);
@@ -222,16 +93,29 @@ static int to_sender(struct wp_machine *machine, const struct signal *signal, si
     return to_shard(machine, wp_machine_shard_of(machine, wp_text_slice(signal->sender)), signal, take);
 }
 
-static struct wp_trace *trace_of(const struct wp_machine *machine, const struct signal *signal)
+static int to_later(struct wp_machine *machine, const struct signal *signal, signal_fn *take)
 {
-    const struct wp_page_head head = head_of(&signal->page, signal->sender);
+    return to_shard(
+        machine, wp_machine_home_of(machine, wp_address_parse(signal->later.address)), signal, take);
+}
+
+static struct wp_trace *trace_of(
+    const struct wp_machine *machine, const struct signal *signal, const struct wp_alert_page *page)
+{
+    const struct wp_page_head head = wp_alert_page_head(page, signal->sender);
     return wp_trace_find(machine, &head);
+}
+
+static bool is_same(const struct wp_alert_page *page, const struct wp_alert_page *other)
+{
+    return memcmp(page->id, other->id, WP_UUID_SIZE) == 0 && page->lane == other->lane &&
+           strcmp(page->address, other->address) == 0;
 }
 
 /* At the home of the newest page. */
 static int inherit_take(struct wp_machine *machine, const struct signal *signal)
 {
-    struct wp_trace *trace = trace_of(machine, signal);
+    struct wp_trace *trace = trace_of(machine, signal, &signal->page);
     if (!trace) {
         return WP_OK;
     }
@@ -242,7 +126,7 @@ static int inherit_take(struct wp_machine *machine, const struct signal *signal)
 /* At the sender's shard. */
 static int unanswered_take(struct wp_machine *machine, const struct signal *signal)
 {
-    const struct wp_alert_key *alert = alert_get(&machine->alerts, signal->sender, signal->key, false);
+    const struct wp_alert_key *alert = wp_alert_key_get(&machine->alerts, signal->sender, signal->key, false);
     if (!alert || !alert->page.address[0] || wp_alert_precedes(signal->order, alert->cancel_order) ||
         WP_BUG_IS(REPLACEMENT_RESTARTS_WAIT)) {
         return WP_OK;
@@ -256,13 +140,16 @@ static int unanswered_take(struct wp_machine *machine, const struct signal *sign
 /* At the home of a page that is cancelled or replaced. */
 static int end_take(struct wp_machine *machine, const struct signal *signal)
 {
-    struct wp_trace *trace = trace_of(machine, signal);
+    struct wp_trace *trace = trace_of(machine, signal, &signal->page);
     if (!trace) {
         return WP_OK;
     }
     if (signal->kind == SIGNAL(CANCEL)) {
         return wp_paging_apply(
             machine, trace, &(struct wp_page_event){WP_ON_RECALL, .recall.reason = WP_RECALL_CANCELLED});
+    }
+    if (trace->page.head.alert_order) {
+        return wp_paging_apply(machine, trace, &(struct wp_page_event){.kind = WP_ON_SUPERSEDED});
     }
     struct signal report = *signal;
     report.kind = SIGNAL(UNANSWERED);
@@ -276,71 +163,290 @@ static int end_take(struct wp_machine *machine, const struct signal *signal)
     return to_sender(machine, &report, unanswered_take);
 }
 
-static bool is_superseded(const struct wp_alert_key *alert, uint64_t order)
+/* Tells the home of one of a key's pages, if there is such a page, that it is cancelled or replaced. */
+static int end_send(struct wp_machine *machine, Wp__AlertSignal__Kind kind, const struct wp_alert_key *alert,
+    const struct wp_alert_page *page, uint64_t order)
 {
-    if (wp_alert_precedes(order, alert->page_order) || wp_alert_precedes(order, alert->cancel_order)) {
-        return true;
+    const struct signal end = {.kind = kind,
+        .sender = alert->name + WP_ALERT_SIZE,
+        .key = (const uint8_t *)alert->name,
+        .page = *page,
+        .order = order};
+    if (!page->address[0]) {
+        return WP_OK;
     }
-    if (!alert->page.address[0]) {
-        return order == alert->page_order;
-    }
-    /* Between connections, the clocks count if the announcements agree with them. */
-    return order < alert->page_order && alert->page_order == alert->announced_order;
+    return to_home(machine, &end, end_take);
 }
 
-/* Whether the sender speaks of an earlier condition than the newest that it has paged about. */
-static bool is_late(const struct wp_alert_key *alert, uint64_t time_s)
+/* At the home of a superseded STAT. */
+static int taken_over_take(struct wp_machine *machine, const struct signal *signal)
 {
-    return time_s && time_s < alert->began_s && alert->began_s - time_s <= LATE_MAX_S;
+    struct wp_trace *trace = trace_of(machine, signal, &signal->page);
+    if (!trace) {
+        return WP_OK;
+    }
+    return wp_paging_apply(
+        machine, trace, &(struct wp_page_event){WP_ON_TAKEN_OVER, .inherit.overdue = signal->overdue});
 }
 
-static void began_set(struct wp_alert_key *alert, uint64_t time_s)
+static signal_fn hand_over_take, readers_take;
+
+/* At the home of the later STAT. */
+static int take_over_take(struct wp_machine *machine, const struct signal *signal)
 {
-    if (time_s && !is_late(alert, time_s)) {
-        alert->began_s = time_s;
+    struct wp_trace *trace = trace_of(machine, signal, &signal->later);
+    const struct wp_page_event event = {WP_ON_TAKE_OVER, .inherit = {signal->since_ms, signal->overdue}};
+    bool confirmed = false;
+    if (trace) {
+        WP_TRY(wp_paging_ask(machine, trace, &event, &confirmed));
     }
+    struct signal reply = *signal;
+    if (!confirmed) {
+        reply.kind = SIGNAL(HAND_OVER);
+        return to_sender(machine, &reply, hand_over_take);
+    }
+    reply.kind = SIGNAL(TAKEN_OVER);
+    return to_home(machine, &reply, taken_over_take);
+}
+
+/* The STAT that is to take over from the signal's page, or NULL. Neither is asked twice. */
+static const struct wp_alert_page *later_stat(const struct wp_alert_key *alert, const struct signal *signal)
+{
+    if (alert->open_stat.address[0] && is_same(&alert->open_stat, &signal->later)) {
+        return NULL;
+    }
+    if (alert->page.lane == WP__LANE__STAT && !is_same(&alert->page, &signal->later)) {
+        return &alert->page;
+    }
+    if (alert->open_stat_order > signal->order) {
+        return &alert->open_stat;
+    }
+    return NULL;
+}
+
+/* At the sender's shard. */
+static int hand_over_take(struct wp_machine *machine, const struct signal *signal)
+{
+    struct wp_alert_key *alert = wp_alert_key_get(&machine->alerts, signal->sender, signal->key, false);
+    if (!alert || is_same(&alert->page, &signal->page) || is_same(&alert->open_stat, &signal->page)) {
+        return WP_OK;
+    }
+    if ((!alert->page.address[0] && signal->order <= alert->page_order) ||
+        wp_alert_precedes(signal->order, alert->cancel_order)) {
+        return end_send(machine, SIGNAL(CANCEL), alert, &signal->page, signal->order);
+    }
+    const struct wp_alert_page *later = later_stat(alert, signal);
+    if (later) {
+        struct signal onward = *signal;
+        onward.kind = SIGNAL(TAKE_OVER);
+        onward.later = *later;
+        if (WP_BUG_IS(REPLACEMENT_RESTARTS_WAIT)) {
+            onward.since_ms = UINT64_MAX;
+        }
+        return to_later(machine, &onward, take_over_take);
+    }
+    /* Of two with one order, neither would give way. */
+    if (alert->open_stat_order == signal->order) {
+        return WP_OK;
+    }
+    const struct wp_alert_key was = *alert;
+    wp_alert_key_unsave(machine, alert);
+    alert->open_stat = signal->page;
+    alert->open_stat_order = signal->order;
+    WP_TRY(wp_alert_key_save(machine, alert));
+    if (was.open_stat_order > signal->order) {
+        return WP_OK; /* It has ended. */
+    }
+    return end_send(machine, SIGNAL(REPLACE), alert, &was.open_stat, was.open_stat_order);
+}
+
+/* At the home of the later page. */
+static int add_readers_take(struct wp_machine *machine, const struct signal *signal)
+{
+    struct wp_trace *trace = trace_of(machine, signal, &signal->later);
+    const struct wp_page_event event = {
+        WP_ON_READERS, .people = {.call.named_ms = signal->since_ms,
+                           .list = {.count = signal->reader_count, .many = signal->readers}}};
+    bool confirmed = true;
+    if (trace) {
+        WP_TRY(wp_paging_ask(machine, trace, &event, &confirmed));
+    }
+    if (confirmed) {
+        return WP_OK;
+    }
+    struct signal back = *signal;
+    back.kind = SIGNAL(READERS);
+    return to_sender(machine, &back, readers_take);
+}
+
+/* At the sender's shard. */
+static int readers_take(struct wp_machine *machine, const struct signal *signal)
+{
+    const struct wp_alert_key *alert = wp_alert_key_get(&machine->alerts, signal->sender, signal->key, false);
+    if (!alert || !alert->page.address[0] || is_same(&alert->page, &signal->later) ||
+        wp_alert_precedes(signal->order, alert->cancel_order)) {
+        return WP_OK;
+    }
+    struct signal onward = *signal;
+    onward.kind = SIGNAL(ADD_READERS);
+    onward.later = alert->page;
+    return to_later(machine, &onward, add_readers_take);
+}
+
+static int readers_flush(struct wp_machine *machine, struct signal *signal)
+{
+    if (signal->reader_count > 0) {
+        WP_TRY(to_sender(machine, signal, readers_take));
+    }
+    signal->reader_count = 0;
+    return WP_OK;
+}
+
+/* Sends one signal for each run of readers with the same time. `signal` has room for all. */
+static int readers_send(struct wp_machine *machine, const struct wp_hand_over *item, struct signal *signal)
+{
+    const struct wp_page *page = &item->trace->page;
+    for (uint32_t i = item->effect.readers.first; i < item->effect.readers.end; i++) {
+        const struct wp_party_contact *contact = &page->parties.contacts[i];
+        const char *person = wp_party_of(&page->parties, contact)->name;
+        const struct wp_mailbox *mailbox = wp_machine_user(machine, wp_text_slice(person));
+        uint64_t since_ms = wp_page_reader_since(page, contact, machine->time_ms);
+        if (!since_ms || !mailbox || wp_mailbox_holder_check(mailbox, contact->time_ms)) {
+            continue;
+        }
+        if (since_ms != signal->since_ms) {
+            WP_TRY(readers_flush(machine, signal));
+        }
+        signal->since_ms = since_ms;
+        signal->readers[signal->reader_count++] = wp_lend_text(person);
+    }
+    return readers_flush(machine, signal);
+}
+
+static int hand_over_apply(struct wp_machine *machine, const struct wp_hand_over *item)
+{
+    const struct wp_page *page = &item->trace->page;
+    struct signal signal = {.kind = SIGNAL(HAND_OVER),
+        .sender = page->head.sender,
+        .key = page->head.alert,
+        .page = wp_alert_page_of(&page->head),
+        .order = page->head.alert_order};
+    if (item->effect.kind == WP_DO_HAND_OVER) {
+        if (!wp_page_unanswered_since(page, machine->time_ms, 0, &signal.since_ms)) {
+            return WP_OK;
+        }
+        signal.overdue = wp_page_overdue(page->state);
+        return to_sender(machine, &signal, hand_over_take);
+    }
+    signal.kind = SIGNAL(READERS);
+    signal.readers = (char **)calloc(item->effect.readers.end - item->effect.readers.first, sizeof(char *));
+    if (!signal.readers) {
+        return WP_E_NOMEM;
+    }
+    int error = readers_send(machine, item, &signal);
+    free((void *)signal.readers);
+    return error;
+}
+
+int wp_alert_hand_overs_apply(struct wp_machine *machine)
+{
+    const struct wp_buffer *queue = &machine->traces.hand_overs;
+    for (size_t at = 0; at < queue->size; at += sizeof(struct wp_hand_over)) {
+        struct wp_hand_over item; /* One can bring further ones, and so move the queue. */
+        memcpy(&item, queue->data + at, sizeof item);
+        WP_TRY(hand_over_apply(machine, &item));
+    }
+    return WP_OK;
+}
+
+/* After a clock was set back, the stamps from before would outrank every new page. */
+static void orders_void(const struct wp_machine *machine, struct wp_alert_key *alert, uint64_t order)
+{
+    uint64_t *const stored[] = {
+        &alert->page_order, &alert->announced_order, &alert->cancel_order, &alert->stat_order};
+    for (size_t i = 0; i < sizeof stored / sizeof stored[0]; i++) {
+        if (wp_alert_order_is_void(machine, *stored[i], order)) {
+            *stored[i] = 0;
+        }
+    }
+}
+
+/* Makes the signal's page the newest of an unsaved key. */
+static void page_set(
+    const struct wp_machine *machine, struct wp_alert_key *alert, const struct signal *signal)
+{
+    wp_alert_key_note(machine, alert, signal->order, signal->time_s, signal->seen_s);
+    if (machine->level >= 4) {
+        if (!alert->before.address[0] || machine->time_ms >= alert->replaced_ms + WP_ALERT_IN_FLIGHT_MS) {
+            alert->before = alert->page;
+        }
+        alert->replaced_ms = machine->time_ms;
+        alert->page_time_s = MAX(signal->time_s, signal->seen_s);
+        alert->condition = signal->condition;
+        alert->gravity = signal->gravity;
+    }
+    if (signal->page.lane == WP__LANE__STAT) {
+        alert->open_stat = (struct wp_alert_page){0};
+        alert->open_stat_order = 0;
+    }
+    /* It also stands for the page that it replaces, so a cancel must be later than both. */
+    if (!alert->page.address[0] || signal->order > alert->page_order) {
+        alert->page_order = signal->order;
+    }
+    alert->page = signal->page;
 }
 
 /* At the sender's shard. */
 static int page_register(struct wp_machine *machine, const struct signal *signal)
 {
-    struct wp_alert_key *alert = alert_get(&machine->alerts, signal->sender, signal->key, true);
+    struct wp_alert_key *alert = wp_alert_key_get(&machine->alerts, signal->sender, signal->key, true);
     if (!alert) {
         return WP_E_NOMEM;
     }
-    struct signal end = *signal;
-    bool has_page = alert->page.address[0];
-    end.kind = SIGNAL(CANCEL);
-    if (has_page) {
-        end.kind = SIGNAL(REPLACE);
-    }
-    if (alert->number && is_superseded(alert, signal->order) && !WP_BUG_IS(LAST_ARRIVAL_WINS)) {
+    struct wp_alert_key was = *alert;
+    orders_void(machine, &was, signal->order);
+    uint64_t stated_s = MAX(signal->time_s, signal->seen_s);
+    bool has_page = was.page.address[0];
+    bool is_newer = was.page_time_s && stated_s > was.page_time_s;
+    if (was.number && !is_newer && wp_alert_key_supersedes(&was, signal->order) &&
+        !WP_BUG_IS(LAST_ARRIVAL_WINS)) {
+        struct signal end = *signal;
+        end.kind = SIGNAL(CANCEL);
+        if (has_page) {
+            end.kind = SIGNAL(REPLACE);
+        }
         return to_home(machine, &end, end_take);
     }
+    bool is_older = has_page && stated_s && stated_s < was.page_time_s;
     /* If a later page is announced, the time may be that one's, and it replaces this page anyway. */
-    if (is_late(alert, signal->time_s) && signal->order >= alert->announced_order) {
-        WP_ASSERT(alert->number);
+    if (wp_alert_key_is_late(&was, stated_s) && (is_older || signal->order >= was.announced_order)) {
+        WP_ASSERT(was.number);
         return WP_OK;
     }
-    end.page = alert->page;
-    end.order = alert->page_order;
-    alert_unsave(machine, alert);
-    alert->page = signal->page;
-    began_set(alert, signal->time_s);
-    if (!has_page) {
-        alert->page_order = signal->order;
-        return alert_save(machine, alert);
+    wp_alert_key_unsave(machine, alert);
+    orders_void(machine, alert, signal->order);
+    page_set(machine, alert, signal);
+    WP_TRY(wp_alert_key_save(machine, alert));
+    if (is_older && was.page_time_s - stated_s > WP_ALERT_LATE_MAX_S) {
+        return WP_OK; /* The key follows the new clock, but nothing proves that this page is the later. */
     }
-    /* It also stands for the page that it replaces, so a cancel must be later than both. */
-    alert->page_order = MAX(signal->order, end.order);
-    WP_TRY(alert_save(machine, alert));
+    if (signal->page.lane == WP__LANE__STAT) {
+        WP_TRY(end_send(machine, SIGNAL(REPLACE), alert, &was.open_stat, was.open_stat_order));
+    }
+    if (!has_page) {
+        return WP_OK;
+    }
+    struct signal end = *signal;
+    end.kind = SIGNAL(REPLACE);
+    end.page = was.page;
+    end.order = was.page_order;
     return to_home(machine, &end, end_take);
 }
 
 /* At the page's home, from every shard that has accepted a copy. */
 static int page_take(struct wp_machine *machine, const struct signal *signal)
 {
-    struct wp_trace *trace = trace_of(machine, signal);
+    struct wp_trace *trace = trace_of(machine, signal, &signal->page);
     if (!trace || wp_page_has(&trace->page, WP_STEP_ALERT)) {
         return WP_OK;
     }
@@ -375,12 +481,17 @@ int wp_alert_accepted(struct wp_machine *machine, const Wp__Header *header)
     if (!trace || wp_page_has(&trace->page, WP_STEP_ALERT)) {
         return WP_OK;
     }
-    const struct signal signal = {.kind = SIGNAL(PAGE),
+    struct signal signal = {.kind = SIGNAL(PAGE),
         .sender = trace->page.head.sender,
         .key = header->alert.data,
-        .page = page_of(&trace->page.head),
+        .page = wp_alert_page_of(&trace->page.head),
         .order = header->alert_order,
         .time_s = header->alert_time_s};
+    if (machine->level >= 4) {
+        signal.seen_s = header->alert_seen_s;
+        signal.condition = header->alert_condition;
+        signal.gravity = wp_alert_gravity(header->lane - header->lanes_raised, header->alert_severity);
+    }
     if (!trace->page.is_home) {
         WP_TRY(wp_trace_note(machine, trace, (struct wp_step){.kind = WP_STEP_ALERT}));
     }
@@ -393,15 +504,34 @@ int wp_alert_signal_take(struct wp_machine *machine, const Wp__TraceSignal *sign
         [SIGNAL(CANCEL)] = end_take,
         [SIGNAL(REPLACE)] = end_take,
         [SIGNAL(UNANSWERED)] = unanswered_take,
-        [SIGNAL(INHERIT)] = inherit_take};
+        [SIGNAL(INHERIT)] = inherit_take,
+        [SIGNAL(HAND_OVER)] = hand_over_take,
+        [SIGNAL(TAKE_OVER)] = take_over_take,
+        [SIGNAL(TAKEN_OVER)] = taken_over_take,
+        [SIGNAL(READERS)] = readers_take,
+        [SIGNAL(ADD_READERS)] = add_readers_take};
     const Wp__AlertSignal *alert = signal->alert;
     struct wp_page_head head;
     if (machine->level < 3 || !wp_page_head_decode(signal->head, &head) || alert->key.len != WP_ALERT_SIZE ||
         (size_t)alert->kind >= sizeof takers / sizeof takers[0]) {
         return WP_OK;
     }
-    const struct signal taken = {alert->kind, head.sender, alert->key.data, page_of(&head), alert->order,
-        alert->since_ms, alert->time_s};
+    struct signal taken = {.kind = alert->kind,
+        .sender = head.sender,
+        .key = alert->key.data,
+        .page = wp_alert_page_of(&head),
+        .order = alert->order,
+        .since_ms = alert->since_ms,
+        .time_s = alert->time_s,
+        .seen_s = alert->seen_s,
+        .condition = alert->condition,
+        .gravity = alert->gravity,
+        .overdue = alert->overdue,
+        .readers = signal->members,
+        .reader_count = signal->n_members};
+    if (wp_page_head_decode(alert->later, &head)) {
+        taken.later = wp_alert_page_of(&head);
+    }
     if (taken.kind == SIGNAL(PAGE) && home_of(machine, &taken) != machine->shard) {
         return page_register(machine, &taken); /* It comes from the home. */
     }
@@ -412,52 +542,70 @@ int wp_alert_signal_take(struct wp_machine *machine, const Wp__TraceSignal *sign
  */
 static int announcement_take(struct wp_machine *machine, struct wp_alert_key *alert, const Wp__AlertAsk *ask)
 {
-    alert_unsave(machine, alert);
+    wp_alert_key_unsave(machine, alert);
+    orders_void(machine, alert, ask->order);
+    uint64_t seen_s = 0;
+    if (machine->level >= 4) {
+        seen_s = ask->seen_s;
+        if (ask->stat) {
+            alert->stat_order = MAX(alert->stat_order, ask->order);
+        }
+    }
+    wp_alert_key_note(machine, alert, ask->order, ask->time_s, seen_s);
     if (!wp_alert_precedes(ask->order, alert->announced_order)) {
         alert->announced_order = ask->order;
     }
-    began_set(alert, ask->time_s);
-    return alert_save(machine, alert);
+    return wp_alert_key_save(machine, alert);
 }
 
-static int cancel_take(
-    struct wp_machine *machine, struct wp_alert_key *alert, const Wp__CommandAlert *command)
+static void cancel_remember(struct wp_alert_key *alert, const Wp__AlertAsk *cancel, bool found)
 {
-    uint64_t order = command->alert->order;
-    const struct signal end = {
-        SIGNAL(CANCEL), command->user, command->alert->key.data, alert->page, alert->page_order, 0, 0};
-    bool late = is_late(alert, command->alert->time_s);
-    bool ends = !late && alert->page.address[0] && wp_alert_follows(order, alert->page_order);
-    bool awaited = !late && alert->announced_order && !is_superseded(alert, alert->announced_order) &&
-                   wp_alert_follows(order, alert->announced_order);
-    alert_unsave(machine, alert);
-    if (ends || (awaited && !alert->page.address[0])) {
-        alert->page = (struct page){0};
-        if (awaited) {
-            alert->page_order = alert->announced_order;
-        }
-    }
-    if (!late && !wp_alert_precedes(order, alert->cancel_order)) {
-        alert->cancel_order = order;
-    }
     alert->cancels[0][FOUND_AT] = alert->cancel_found;
     memmove(alert->cancels + 1, alert->cancels, sizeof alert->cancels - WP_UUID_SIZE);
-    memcpy(alert->cancels, command->alert->cancel.data, WP_UUID_SIZE);
-    alert->cancel_count += alert->cancel_count < CANCELS_MAX;
-    alert->cancel_found = ends || awaited;
-    if (alert->cancel_found) {
-        alert->began_s = 0;
+    memcpy(alert->cancels, cancel->cancel.data, WP_UUID_SIZE);
+    alert->cancel_count += alert->cancel_count < WP_ALERT_CANCELS_MAX;
+    alert->cancel_found = found;
+    alert->overlaps = false; /* If it found nothing, it is taken for the end of the earlier condition. */
+    if (found) {
+        alert->began_s = alert->seen_s = 0;
     }
-    WP_TRY(alert_save(machine, alert));
+}
+
+static int cancel_take(struct wp_machine *machine, struct wp_alert_key *alert, const Wp__AlertAsk *cancel)
+{
+    const struct wp_alert_key was = *alert;
+    bool late = wp_alert_key_doubts_end(machine, alert, cancel->time_s);
+    bool ends =
+        !late && was.page.address[0] && wp_alert_key_cancel_follows(machine, alert, cancel, was.page_order);
+    bool awaited = !late && was.announced_order && !wp_alert_key_supersedes(alert, was.announced_order) &&
+                   wp_alert_key_cancel_follows(machine, alert, cancel, was.announced_order);
+    wp_alert_key_unsave(machine, alert);
+    if (ends || (awaited && !was.page.address[0])) {
+        alert->page = alert->open_stat = alert->before = (struct wp_alert_page){0};
+        alert->open_stat_order = 0;
+        if (awaited) {
+            alert->page_order = was.announced_order;
+        }
+    }
+    bool has_order = machine->level < 4 || !cancel->resent || ends || awaited;
+    if (!late && has_order && !wp_alert_precedes(cancel->order, was.cancel_order)) {
+        alert->cancel_order = cancel->order;
+        if (machine->level >= 4 && !alert->page.address[0]) {
+            alert->page_time_s = cancel->time_s;
+        }
+    }
+    cancel_remember(alert, cancel, ends || awaited);
+    WP_TRY(wp_alert_key_save(machine, alert));
     if (!ends) {
         return WP_OK;
     }
-    return to_home(machine, &end, end_take);
+    WP_TRY(end_send(machine, SIGNAL(CANCEL), alert, &was.open_stat, was.open_stat_order));
+    return end_send(machine, SIGNAL(CANCEL), alert, &was.page, was.page_order);
 }
 
 const uint8_t *wp_alert_last_cancel(struct wp_machine *machine, const char *sender, const uint8_t *key)
 {
-    const struct wp_alert_key *alert = alert_get(&machine->alerts, sender, key, false);
+    const struct wp_alert_key *alert = wp_alert_key_get(&machine->alerts, sender, key, false);
     if (!alert || alert->cancel_count == 0) {
         return NULL;
     }
@@ -483,7 +631,7 @@ static int apply_alert(struct wp_machine *machine, const void *message, struct w
         result->error = WP_E_INVALID;
         return WP_OK;
     }
-    struct wp_alert_key *alert = alert_get(&machine->alerts, command->user, ask->key.data, true);
+    struct wp_alert_key *alert = wp_alert_key_get(&machine->alerts, command->user, ask->key.data, true);
     if (!alert) {
         return WP_E_NOMEM;
     }
@@ -495,7 +643,7 @@ static int apply_alert(struct wp_machine *machine, const void *message, struct w
         index++;
     }
     if (index == alert->cancel_count) { /* It is no repeat. */
-        WP_TRY(cancel_take(machine, alert, command));
+        WP_TRY(cancel_take(machine, alert, ask));
         index = 0;
     }
     if (!cancel_found(alert, index)) {
@@ -506,56 +654,3 @@ static int apply_alert(struct wp_machine *machine, const void *message, struct w
 
 const struct wp_command_kind wp_command_alert = {
     &wp__command_alert__descriptor, apply_alert, 3, WP_CMD_WHEN_FULL};
-
-static int load_alert(struct wp_machine *machine, struct wp_slice key, const void *value)
-{
-    const Wp__RecordAlert *record = value;
-    uint64_t number;
-    struct wp_page_head head;
-    if (wp_key_parse_mailbox(key, &number) || !wp_address_valid(record->sender) ||
-        record->key.len != WP_ALERT_SIZE || record->cancel.len % WP_UUID_SIZE != 0 ||
-        record->cancel.len > (size_t)CANCELS_MAX * WP_UUID_SIZE ||
-        (record->page && !wp_page_head_decode(record->page, &head))) {
-        return WP_E_CORRUPT;
-    }
-    struct wp_alert_key *alert = alert_get(&machine->alerts, record->sender, record->key.data, true);
-    if (!alert) {
-        return WP_E_NOMEM;
-    }
-    if (alert->number) {
-        return WP_E_CORRUPT;
-    }
-    alert->number = machine->alerts.last_number = number;
-    if (record->page) {
-        alert->page = page_of(&head);
-    }
-    alert->page_order = record->page_order;
-    alert->announced_order = record->announced_order;
-    alert->cancel_order = record->cancel_order;
-    alert->cancel_count = (uint8_t)(record->cancel.len / WP_UUID_SIZE);
-    if (alert->cancel_count > 0) {
-        memcpy(alert->cancels, record->cancel.data, record->cancel.len);
-    }
-    alert->cancel_found = record->cancel_found;
-    alert->began_s = record->began_s;
-    TAILQ_INSERT_TAIL(list_of(&machine->alerts, alert), alert, list);
-    return WP_OK;
-}
-
-static void hash_alerts(const struct wp_machine *machine, XXH3_state_t *state)
-{
-    const struct wp_alert_list *const lists[] = {&machine->alerts.open, &machine->alerts.ended};
-    for (size_t i = 0; i < sizeof lists / sizeof lists[0]; i++) {
-        for (const struct wp_alert_key *alert = TAILQ_FIRST(lists[i]); alert;
-            alert = TAILQ_NEXT(alert, list)) {
-            const uint64_t row[] = {i, alert->number, alert->page_order, alert->announced_order,
-                alert->cancel_order, alert->cancel_found, alert->began_s};
-            wp_hash_bytes(state, wp_slice(row, sizeof row));
-            wp_hash_bytes(state, wp_slice(alert->page.id, WP_UUID_SIZE));
-            wp_hash_bytes(state, wp_slice(alert->cancels, sizeof alert->cancels));
-        }
-    }
-}
-
-const struct wp_record_kind wp_alert_records = {
-    WP_KEY_ALERT, 3, &wp__record_alert__descriptor, load_alert, .hash = hash_alerts};

@@ -8,5 +8,7 @@
 
 /* Takes a signal that has `alert`, and ignores a malformed one. WP_OK or WP_E_NOMEM. */
 int wp_alert_signal_take(struct wp_machine *machine, const Wp__TraceSignal *signal);
+/* At the end of an entry, carries out what superseded pages have asked for. WP_OK or WP_E_NOMEM. */
+int wp_alert_hand_overs_apply(struct wp_machine *machine);
 
 #endif

@@ -15,4 +15,10 @@ int wp_paging_ask(struct wp_machine *machine, struct wp_trace *trace, const stru
 int wp_paging_send(struct wp_machine *machine, const struct wp_trace *trace, uint32_t shard,
     const struct wp_page_event *event, bool with_text);
 
+/* A WP_DO_HAND_OVER or WP_DO_PASS_READERS. It concerns another page, so it waits for the end of the entry. */
+struct wp_hand_over {
+    struct wp_trace *trace;
+    struct wp_page_effect effect;
+};
+
 #endif

@@ -1,8 +1,8 @@
 /* Held envelopes and their record. They stay in memory too, because apply never reads the disk.
  *
- * 1. Between entries, only an open trace has one, it has not expired, and the shard is within its bound.
- *    Under a rule set that holds the text until the end, it never expires.
- * 2. A STAT's is never dropped for that of a page that awaits a delivery in a lower lane.
+ * 1. Between entries, only a page that may need it has one, it has not expired, and the shard is within its
+ *    bound. Under a rule set that holds the text until the end, it never expires.
+ * 2. An open STAT's is never dropped for that of a page that has ended, or awaits a delivery in a lower lane.
  * 3. Losing one costs only the text: whoever has no part gets a notice. */
 #include "router/state/paging/held.h"
 
@@ -55,6 +55,9 @@ int wp_held_make(struct wp_machine *machine, const Wp__Header *header, struct wp
 
 static uint64_t held_until_ms(const struct wp_held_text *held)
 {
+    if (held->trace->page.head.alert_order && !WP_BUG_IS(PARTS_OUTLIVE_PAGE)) {
+        return wp_page_text_needed_ms(&held->trace->page);
+    }
     if (held->trace->page.head.rules->holds_text_until_end) {
         return UINT64_MAX;
     }
@@ -64,10 +67,16 @@ static uint64_t held_until_ms(const struct wp_held_text *held)
 void wp_held_review(struct wp_traces *traces, struct wp_trace *trace)
 {
     struct wp_held_text *held = trace->held;
-    if (held && !held->has_ended && !wp_page_open(trace->page.state) && !WP_BUG_IS(PARTS_OUTLIVE_PAGE)) {
-        held->has_ended = true;
-        LIST_INSERT_HEAD(&traces->held_ended, held, ended);
+    if (!held || held->has_ended || WP_BUG_IS(PARTS_OUTLIVE_PAGE)) {
+        return;
     }
+    uint64_t needed_ms = wp_page_text_needed_ms(&trace->page);
+    if (needed_ms > 0) {
+        traces->held_due_ms = MIN(traces->held_due_ms, needed_ms);
+        return;
+    }
+    held->has_ended = true;
+    LIST_INSERT_HEAD(&traces->held_ended, held, ended);
 }
 
 static int held_take(struct wp_traces *traces, struct wp_trace *trace, const Wp__RecordHeld *record)
@@ -153,7 +162,7 @@ static void lower_lanes_drop(struct wp_machine *machine, uint64_t bound)
     struct wp_traces *traces = &machine->traces;
     for (struct wp_trace *trace = TAILQ_FIRST(&traces->all); trace && traces->held_bytes > bound - bound / 8;
         trace = TAILQ_NEXT(trace, all)) {
-        if (wp_page_awaits_delivery(&trace->page)) {
+        if (wp_page_awaits_delivery(&trace->page) || !wp_page_open(trace->page.state)) {
             wp_held_drop(machine, trace);
         }
     }

@@ -130,6 +130,10 @@ static bool head_of(const struct wp_machine *machine, const Wp__Header *header, 
         ret_head->is_unrouted = passes_on && is_unrouted(machine, header, refusal);
     }
     memcpy(ret_head->id, header->message_id.data, WP_UUID_SIZE);
+    if (machine->level >= 4 && header->alert.len == WP_ALERT_SIZE) {
+        memcpy(ret_head->alert, header->alert.data, WP_ALERT_SIZE);
+        ret_head->alert_order = header->alert_order;
+    }
     return true;
 }
 

@@ -35,6 +35,7 @@ static const struct {
     [WP_NOTICE_DEVICE] = {"device", "Its text cannot be shown on this device."},
     [WP_NOTICE_JOINED] = {"joined", "It was sent before you joined the team."},
     [WP_NOTICE_ROLE] = {"role", "You are on call, and its text cannot be shown on this device."},
+    [WP_NOTICE_REPLACED] = {"replaced", NULL},
 };
 
 struct own_message {
@@ -119,6 +120,16 @@ static void notice_describe(
     if (wp_page_is_stat(page)) {
         /* Devices of release 0.2.0 can acknowledge only a notice of the kind "cover", to a user or team. */
         property_add(message, "wp-notice", "cover");
+    }
+    if (reason == WP_NOTICE_REPLACED) {
+        if (!wp_page_is_stat(page)) {
+            property_add(message, "wp-notice", "replacement");
+        }
+        snprintf(message->text, sizeof message->text,
+            "Automatic notice: at %s, %s replaced a message that you were given. Do not rely on the earlier "
+            "text. The new one went to %s, and cannot be shown on this device.",
+            clock, head->sender, addressee_describe(head));
+    } else if (wp_page_is_stat(page)) {
         snprintf(message->text, sizeof message->text,
             "Automatic notice: a STAT message from %s to %s, sent at %s, has not been acknowledged. %s Call "
             "%s.",

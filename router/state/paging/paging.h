@@ -11,6 +11,7 @@
 #include <sys/queue.h>
 
 #include "base/names.h"
+#include "proto/alert_order.h"
 #include "proto/role.h"
 #include "router/page/page.h"
 #include "router/state/machine.h"
@@ -41,6 +42,7 @@ struct wp_traces {
     struct wp_trace_list active; /* The active pages, in the same order. */
     struct wp_trace *pinned;     /* Neither it nor an older one can age out; NULL: unknown. Not replicated. */
     struct wp_buffer reviews;    /* struct wp_review, of the entry being applied. */
+    struct wp_buffer hand_overs; /* struct wp_hand_over, likewise. */
     struct wp_page_effects effects; /* Of the events under way, the innermost last. */
     uint64_t records;
     LIST_HEAD(, wp_held_text) held;
@@ -53,7 +55,7 @@ struct wp_traces {
     struct wp_incidents incidents[WP_INCIDENT_KINDS];
 };
 
-/* The alert keys of this shard's integrations (alert.c). */
+/* The alert keys of this shard's integrations (alert_key.c). */
 struct wp_alerts {
     struct wp_names by_key;
     TAILQ_HEAD(wp_alert_list, wp_alert_key) open, ended; /* The least recently changed first. */
@@ -138,6 +140,18 @@ struct wp_plan_part {
 /* Answers the RPC "plan". WP_OK, WP_E_FEATURE_LEVEL, WP_E_INVALID or WP_E_UNKNOWN_RECIPIENT. */
 int wp_machine_plan(
     const struct wp_machine *machine, const Wp__PlanAsk *ask, uint64_t now_ms, struct wp_plan_part *ret_plan);
+
+/* It must not be moved. */
+struct wp_previous {
+    Wp__Previous answer;
+    Wp__TraceHead heads[3], *pages[3];
+    uint32_t shards[WP_PREVIOUS_READERS_MAX];
+    char *readers[WP_PREVIOUS_READERS_MAX];
+};
+/* Answers the RPC "previous" of `sender`, and changes nothing. The answer also borrows from `ask`. WP_OK,
+ * WP_E_FEATURE_LEVEL or WP_E_INVALID. */
+int wp_machine_previous(struct wp_machine *machine, const char *sender, const Wp__PreviousAsk *ask,
+    uint64_t now_ms, struct wp_previous *ret_previous);
 
 /* The following are for the life of the machine. */
 

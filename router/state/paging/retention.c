@@ -9,6 +9,7 @@
 #include "base/error.h"
 #include "base/try.h"
 #include "router/state/machine_inner.h"
+#include "router/state/paging/alert.h"
 #include "router/state/paging/apply.h"
 #include "router/state/paging/cover.h"
 #include "router/state/paging/flood.h"
@@ -192,11 +193,13 @@ static int reviews_apply(struct wp_machine *machine)
 
 int wp_paging_entry_close(struct wp_machine *machine)
 {
+    WP_TRY(wp_alert_hand_overs_apply(machine));
     WP_TRY(reviews_apply(machine));
     WP_TRY(aged_remove(machine));
     WP_TRY(room_make(machine));
     wp_held_trim(machine);
     machine->traces.released_bytes = 0;
-    machine->traces.reviews.size = 0; /* This includes those that evicted traces have asked for. */
+    machine->traces.reviews.size = 0; /* These include those that evicted traces have asked for. */
+    machine->traces.hand_overs.size = 0;
     return WP_OK;
 }

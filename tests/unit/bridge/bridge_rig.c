@@ -22,11 +22,13 @@ static void page_record(struct bridge_rig *rig, const struct wp_bridge_page *pag
         json_array_append_new(to, string_of(page->to[i]));
     }
     json_array_append_new(rig->pages,
-        json_pack("{s:s, s:s, s:I, s:o, s:o*, s:o*, s:o*, s:o*, s:I, s:o*}", "action", actions[page->action],
-            "lane", wp_bridge_lane_name(page->lane), "ttl_s", (json_int_t)page->ttl_s, "to", to, "text",
-            string_of(page->text), "repeat_key", string_of(page->repeat_key), "repeat_content",
-            string_of(page->repeat_content), "alert_key", string_of(page->alert_key), "alert_time_s",
-            (json_int_t)page->alert_time_s, "context", string_of(page->context)));
+        json_pack("{s:s, s:s, s:I, s:o, s:o*, s:o*, s:o*, s:o*, s:I, s:o*, s:b, s:o*, s:i, s:o*}", "action",
+            actions[page->action], "lane", wp_bridge_lane_name(page->lane), "ttl_s", (json_int_t)page->ttl_s,
+            "to", to, "text", string_of(page->text), "repeat_key", string_of(page->repeat_key),
+            "repeat_content", string_of(page->repeat_content), "alert_key", string_of(page->alert_key),
+            "alert_time_s", (json_int_t)page->alert_time_s, "context", string_of(page->context),
+            "is_follow_up", page->is_follow_up, "condition", string_of(page->condition), "severity",
+            page->severity, "continues", string_of(page->continues)));
 }
 
 static void batch_complete(struct wp_bridge_batch *batch, int error)

@@ -292,7 +292,7 @@ static json_int_t alert_time(const char *message)
     return json_integer_value(json_object_get(json_array_get(rig.pages, 0), "alert_time_s"));
 }
 
-static void an_alarms_start_and_end_state_their_times(void **state)
+static void every_phase_of_an_alarm_states_its_time(void **state)
 {
     (void)state;
 #define AT(time, phase) R40("1") DOE LATER(time) SPO2("PH", "78") PHASE(phase, "")
@@ -301,11 +301,40 @@ static void an_alarms_start_and_end_state_their_times(void **state)
     assert_int_equal(alert_time(AT("20260301080107.25", "end")), start_s + 7);
     assert_int_equal(alert_time(AT("20260301030100.1234-0500", "end")), start_s);
     assert_int_equal(alert_time(AT("20260301133100+0530", "end")), start_s);
-    assert_int_equal(alert_time(AT("20260301080100", "continue")), 0);
-    assert_int_equal(alert_time(AT("202603010801", "end")), 0);
+    assert_true(json_is_false(json_object_get(json_array_get(rig.pages, 0), "is_follow_up")));
+    assert_int_equal(alert_time(AT("20260301080100", "deescalate")), start_s);
+    assert_true(json_is_true(json_object_get(json_array_get(rig.pages, 0), "is_follow_up")));
+    /* Without seconds, an end follows only the pages of earlier minutes. */
+    assert_int_equal(alert_time(AT("202603010801", "start")), start_s + 59);
+    assert_int_equal(alert_time(AT("202603010801", "end")), start_s);
+    assert_int_equal(alert_time(AT("202603010901+0100", "end")), start_s);
+    assert_int_equal(alert_time(AT("2026030108", "update")), start_s - 60 + 3599);
+    assert_int_equal(alert_time(AT("20260301", "end")), 0);
     assert_int_equal(alert_time(AT("20260301080100+x", "end")), 0);
     assert_int_equal(alert_time(AT("00000000000000", "end")), 0);
     assert_int_equal(alert_time(AT("19000101000000", "start")), 0);
+}
+
+static json_int_t severity(const char *message)
+{
+    transmit(message);
+    return json_integer_value(json_object_get(json_array_get(rig.pages, 0), "severity"));
+}
+
+static void an_alarm_that_continues_names_its_key_and_condition(void **state)
+{
+    (void)state;
+    assert_true(agree(START("1", FIRST), GOING_ON("2", "PM", "88"), "condition"));
+    assert_string_equal(page(0, "continues"), page(0, "alert_key"));
+    assert_false(agree(START("1", FIRST), R40("2") "PID|1||4712\r" FIRST SPO2("PH", "78"), "condition"));
+    assert_string_equal(page(0, "continues"), "");
+    assert_true(severity(GOING_ON("2", "PH", "88")) > severity(GOING_ON("2", "PM", "88")));
+    assert_true(severity(GOING_ON("2", "PM", "88")) > severity(GOING_ON("2", "PL", "88")));
+
+    /* Without a priority it replaces nothing, and is needless all the same if the alarm has a page. */
+    assert_int_equal(severity(GOING_ON("2", "", "88")), 0);
+    assert_string_equal(page(0, "alert_key"), "");
+    assert_string_not_equal(page(0, "continues"), "");
 }
 
 int main(void)
@@ -323,7 +352,8 @@ int main(void)
         HL7_TEST(an_alarm_pages_by_priority_and_place),
         HL7_TEST(phases_page_cancel_or_leave_the_page),
         HL7_TEST(an_alarm_is_known_again_by_its_key),
-        HL7_TEST(an_alarms_start_and_end_state_their_times),
+        HL7_TEST(an_alarm_that_continues_names_its_key_and_condition),
+        HL7_TEST(every_phase_of_an_alarm_states_its_time),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -131,12 +131,28 @@ static void an_alert_is_known_by_its_labels_and_start(void **state)
     assert_string_equal(bridge_rig_page(&rig, 4, "lane"), "routine");
 }
 
+static void a_repeat_continues_an_alert_and_a_resolution_is_known_by_its_end(void **state)
+{
+    (void)state;
+#define RESOLVED(end)                                                                                        \
+    "{\"status\":\"resolved\",\"startsAt\":\"1\",\"endsAt\":\"" end "\",\"labels\":{" FRIDGE "}}"
+    assert_int_equal(
+        post("/v1/alertmanager", "{\"alerts\":[" ALERT("firing", "1", FRIDGE, "9 C") "," RESOLVED(
+                                     "2") "," RESOLVED("2") "," RESOLVED("3") "]}"),
+        200);
+    assert_string_equal(bridge_rig_page(&rig, 0, "continues"), bridge_rig_page(&rig, 0, "alert_key"));
+    assert_string_not_equal(bridge_rig_page(&rig, 0, "condition"), "");
+    assert_string_equal(bridge_rig_page(&rig, 1, "repeat_key"), bridge_rig_page(&rig, 2, "repeat_key"));
+    assert_string_not_equal(bridge_rig_page(&rig, 1, "repeat_key"), bridge_rig_page(&rig, 3, "repeat_key"));
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {TEST(a_page_is_answered_only_after_its_outcome),
         TEST(the_status_says_whether_to_repeat), TEST(a_mistake_is_named_without_quoting_the_request),
-        TEST(a_body_from_windows_gives_the_same_page), TEST(an_alert_is_known_by_its_labels_and_start)};
+        TEST(a_body_from_windows_gives_the_same_page), TEST(an_alert_is_known_by_its_labels_and_start),
+        TEST(a_repeat_continues_an_alert_and_a_resolution_is_known_by_its_end)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

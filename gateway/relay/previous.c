@@ -1,0 +1,411 @@
+/* What the shards say of the previous page decides three things about a new one: that it is a STAT if that is
+ * an open one, that its readers get held key parts, and that a condition which only continues is a repeat.
+ *
+ * 1. The wait is bounded, and no answer is needed: without one the page leaves as it came, and the shards
+ * keep an open STAT open.
+ * 2. A page whose lane or fate depends on the answer asks only after its announcement is committed, so the
+ *    answer knows every earlier announcement and cancel of its connection.
+ * 3. A connection's publishes in one lane, or with one key, leave in their order. */
+#include "gateway/relay/previous.h"
+
+#include <sodium.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/param.h>
+
+#include "base/error.h"
+#include "base/metric.h"
+#include "gateway/mqtt/page.h"
+#include "proto/address.h"
+#include "proto/alert_order.h"
+
+/* The gateway's own questions have these very strings, which tells their answers from others. */
+static const char own_alert[] = "alert";
+static const char own_previous[] = "previous";
+
+struct publish {
+    TAILQ_ENTRY(publish) next;
+    uint64_t number;
+    uint64_t due_ms;
+    uint32_t questions; /* Without an answer. */
+    Wp__Envelope *envelope;
+    struct wp_page_request request; /* With `is_page`. Its slices are in `bytes`. */
+    bool is_page, awaits_announcement;
+
+    /* From the answers. */
+    uint8_t id[WP_UUID_SIZE];      /* Of the key's newest page, */
+    char address[WP_ADDRESS_SIZE]; /* if this is not empty. */
+    bool is_late, is_same, is_worse, stands, open_stat;
+    uint32_t reader_count;
+    char *readers[WP_PREVIOUS_READERS_MAX];
+    uint8_t bytes[];
+};
+
+/* The waiting publishes of one connection. It is listed only while it has some. */
+struct wp_previous_queue {
+    LIST_ENTRY(wp_previous_queue) link;
+    struct wp_client *client;
+    TAILQ_HEAD(, publish) publishes;
+};
+
+static struct wp_previous_queue *queue_find(const struct wp_client *client)
+{
+    struct wp_previous_queue *queue = LIST_FIRST(&client->gateway->previous);
+    while (queue && queue->client != client) {
+        queue = LIST_NEXT(queue, link);
+    }
+    return queue;
+}
+
+static void publish_free(struct publish *publish)
+{
+    for (uint32_t i = 0; i < publish->reader_count; i++) {
+        free(publish->readers[i]);
+    }
+    wp__envelope__free_unpacked(publish->envelope, NULL);
+    free(publish);
+}
+
+void wp_previous_forget(struct wp_client *client)
+{
+    struct wp_previous_queue *queue = queue_find(client);
+    if (!queue) {
+        return;
+    }
+    for (struct publish *publish = TAILQ_FIRST(&queue->publishes), *next; publish; publish = next) {
+        next = TAILQ_NEXT(publish, next);
+        publish_free(publish);
+    }
+    LIST_REMOVE(queue, link);
+    free(queue);
+}
+
+/* Empty if it has none. */
+static struct wp_slice key_of(const Wp__Header *header)
+{
+    if (header->alert.len > 0) {
+        return wp_slice(header->alert.data, header->alert.len);
+    }
+    return wp_slice(header->continues.data, header->continues.len);
+}
+
+static bool shares_key(const Wp__Header *header, const Wp__Header *other)
+{
+    return key_of(header).size > 0 && wp_slice_equal(key_of(header), key_of(other));
+}
+
+/* Whether a publish before `end`, or with NULL any, must leave before one with this header. */
+static bool must_follow(
+    const struct wp_previous_queue *queue, const struct publish *end, const Wp__Header *header)
+{
+    /* NOLINTNEXTLINE(clang-analyzer-unix.Malloc): a publish is unlinked before it is freed. */
+    for (const struct publish *at = TAILQ_FIRST(&queue->publishes); at != end; at = TAILQ_NEXT(at, next)) {
+        if (at->envelope->header->lane == header->lane || shares_key(header, at->envelope->header)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static Wp__AlertAsk announcement_of(const Wp__Header *header)
+{
+    Wp__AlertAsk ask = WP__ALERT_ASK__INIT;
+    ask.key = wp_lend_bytes(key_of(header).data, key_of(header).size);
+    ask.order = header->alert_order;
+    ask.time_s = header->alert_time_s;
+    ask.seen_s = header->alert_seen_s;
+    ask.stat = header->lane == WP__LANE__STAT && header->continues.len == 0;
+    return ask;
+}
+
+/* Returns whether an answer is to be expected in time. */
+static bool question_send(struct wp_client *client, uint64_t number, uint32_t shard, const char *method,
+    const ProtobufCMessage *question)
+{
+    return wp_client_ask_own(client, shard, method, question, (uint32_t)number) == WP_OK &&
+           wp_routing_shard_up(client->gateway->routing, shard);
+}
+
+static void previous_ask(
+    struct wp_client *client, struct publish *publish, uint32_t shard, Wp__TraceHead *page)
+{
+    Wp__AlertAsk alert = announcement_of(publish->envelope->header);
+    Wp__PreviousAsk question = WP__PREVIOUS_ASK__INIT;
+    question.page = page;
+    if (!page) {
+        question.alert = &alert;
+    }
+    if (wp_routing_shard_up(client->gateway->routing, shard)) {
+        publish->questions += question_send(client, publish->number, shard, own_previous, &question.base);
+    }
+}
+
+/* Returns NULL when out of memory. */
+static struct publish *publish_copy(const struct wp_session_effect *effect)
+{
+    struct wp_page_request request = {0};
+    if (effect->submit.page) {
+        request = *effect->submit.page;
+    }
+    struct publish *publish = calloc(1, sizeof *publish + wp_page_request_move(&request, NULL));
+    if (!publish) {
+        return NULL;
+    }
+    wp_page_request_move(&request, publish->bytes);
+    publish->request = request;
+    publish->is_page = effect->submit.page != NULL;
+    publish->number = effect->submit.publish;
+    publish->envelope = wp_envelope_copy(effect->submit.envelope);
+    if (!publish->envelope) {
+        free(publish);
+        return NULL;
+    }
+    return publish;
+}
+
+/* Takes `publish`, and frees it when out of memory. */
+static bool queue_append(struct wp_client *client, struct publish *publish)
+{
+    struct wp_previous_queue *queue = queue_find(client);
+    if (!queue) {
+        queue = malloc(sizeof *queue);
+        if (!queue) {
+            publish_free(publish);
+            return false;
+        }
+        queue->client = client;
+        TAILQ_INIT(&queue->publishes);
+        LIST_INSERT_HEAD(&client->gateway->previous, queue, link);
+    }
+    for (struct publish *at = TAILQ_FIRST(&queue->publishes); at; at = TAILQ_NEXT(at, next)) {
+        if (shares_key(publish->envelope->header, at->envelope->header)) {
+            at->due_ms = MIN(at->due_ms, publish->due_ms); /* A STAT waits no longer for them. */
+        }
+    }
+    TAILQ_INSERT_TAIL(&queue->publishes, publish, next);
+    return true;
+}
+
+bool wp_previous_hold(struct wp_client *client, const struct wp_session_effect *effect, uint64_t now_ms)
+{
+    Wp__Header *header = effect->submit.envelope->header;
+    bool asks = key_of(header).size > 0;
+    if (wp_routing_level(client->gateway->routing) <
+        4) { /* An older router refuses fields that it does not know. */
+        header->alert_seen_s = header->alert_condition = header->alert_severity = 0;
+        header->continues.len = 0;
+        asks = false;
+    }
+    const struct wp_previous_queue *queue = queue_find(client);
+    struct publish *publish = NULL;
+    if (asks || (queue && must_follow(queue, NULL, header))) {
+        publish = publish_copy(effect);
+    }
+    if (!publish) {
+        wp_client_alert_announce(client, header);
+        return false;
+    }
+    const Wp__AlertAsk announcement = announcement_of(header);
+    bool is_announced = header->alert.len > 0 &&
+                        question_send(client, publish->number, client->shard, own_alert, &announcement.base);
+    publish->awaits_announcement = is_announced && !announcement.stat;
+    if (asks && !publish->awaits_announcement) {
+        previous_ask(client, publish, client->shard, NULL);
+    }
+    wp_gateway_asks_pump(client->gateway);
+    publish->due_ms = now_ms + (uint64_t)WP_PLANNING_WAIT_MS * WP_PLAN_PATIENCE;
+    if (header->lane == WP__LANE__STAT) {
+        publish->due_ms = now_ms + WP_PLANNING_WAIT_MS;
+    }
+    return queue_append(client, publish);
+}
+
+static void readers_take(struct publish *publish, const Wp__Previous *previous)
+{
+    for (size_t i = 0; i < previous->n_readers && publish->reader_count < WP_PREVIOUS_READERS_MAX; i++) {
+        bool known = false;
+        for (uint32_t k = 0; k < publish->reader_count && !known; k++) {
+            known = strcmp(publish->readers[k], previous->readers[i]) == 0;
+        }
+        if (!known) {
+            publish->readers[publish->reader_count] = strdup(previous->readers[i]);
+            publish->reader_count += publish->readers[publish->reader_count] != NULL;
+        }
+    }
+}
+
+/* Takes the answer of the sender's shard, and asks the homes. */
+static void key_take(struct wp_client *client, struct publish *publish, const Wp__Previous *previous)
+{
+    const Wp__Header *header = publish->envelope->header;
+    publish->is_late = previous->late;
+    if (previous->condition && header->alert_condition) {
+        publish->is_same = previous->condition == header->alert_condition &&
+                           wp_alert_gravity(header->lane, header->alert_severity) <= previous->gravity;
+        publish->is_worse = !publish->is_same;
+    }
+    for (size_t i = 0; i < previous->n_pages; i++) {
+        Wp__TraceHead *page = previous->pages[i];
+        if (page->id.len != WP_UUID_SIZE || !wp_address_well_formed(page->address)) {
+            return;
+        }
+        if (i == 0) {
+            memcpy(publish->id, page->id.data, WP_UUID_SIZE);
+            snprintf(publish->address, sizeof publish->address, "%s", page->address);
+        }
+        const char *name = wp_address_parse(page->address).name;
+        previous_ask(client, publish, wp_routing_shard_of(client->gateway->routing, name), page);
+    }
+}
+
+static void previous_take(struct wp_client *client, struct publish *publish, const Wp__Previous *previous)
+{
+    publish->open_stat = publish->open_stat || previous->open_stat;
+    if (!publish->address[0]) {
+        key_take(client, publish, previous);
+        return;
+    }
+    if (previous->n_pages != 1 || previous->pages[0]->id.len != WP_UUID_SIZE) {
+        return;
+    }
+    if (previous->stands && memcmp(previous->pages[0]->id.data, publish->id, WP_UUID_SIZE) == 0) {
+        publish->stands = true;
+    }
+    readers_take(publish, previous);
+    for (size_t i = 0; i < previous->n_shards; i++) {
+        uint32_t shard = previous->shards[i];
+        if (shard >= 1 && shard <= wp_routing_shard_count(client->gateway->routing)) {
+            previous_ask(client, publish, shard, previous->pages[0]);
+        }
+    }
+}
+
+static bool continues(const struct publish *publish)
+{
+    return publish->is_page && publish->envelope->header->continues.len > 0;
+}
+
+static bool is_repeat(const struct publish *publish)
+{
+    return continues(publish) && publish->is_same && publish->stands;
+}
+
+static void repeat_answer(
+    struct wp_client *client, struct wp_session_turn *turn, const struct publish *publish)
+{
+    struct wp_session_publish *open = wp_session_publish_find(&client->session, publish->number);
+    const struct wp_address to = wp_address_parse(publish->address);
+    if (!open) {
+        return;
+    }
+    memcpy(open->id, publish->id, sizeof open->id);
+    snprintf(open->recipient, sizeof open->recipient, "%.64s", to.name);
+    open->page = (struct wp_session_page){.routed = true, .repeat = true, .kind = (uint8_t)to.kind};
+    wp_metric_add(WP_M_PAGES_REPEATED, 1);
+    wp_session_submitted(&client->session, turn, publish->number, WP_OK, 0);
+}
+
+static void publish_submit(struct wp_client *client, struct wp_session_turn *turn, struct publish *publish)
+{
+    Wp__Envelope envelope = *publish->envelope;
+    Wp__Header header = *envelope.header;
+    struct wp_session_effect effect = {
+        .kind = WP_SESSION_SUBMIT, .submit = {.publish = publish->number, .envelope = &envelope}};
+    envelope.header = &header;
+    if (header.alert.len > 0 && !publish->is_late) {
+        envelope.readers = publish->readers;
+        envelope.n_readers = publish->reader_count;
+        if (publish->open_stat) {
+            header.lanes_raised = WP__LANE__STAT - header.lane;
+            header.lane = WP__LANE__STAT;
+        }
+    }
+    /* A condition can get better and worse again, and is then no repeat of the first time. */
+    uint8_t content[crypto_generichash_BYTES_MIN];
+    struct wp_slice *repeat_content = &publish->request.repeat_content;
+    if (continues(publish) && publish->is_worse && publish->address[0] && repeat_content->size > 0) {
+        crypto_generichash(content, sizeof content, repeat_content->data, repeat_content->size, publish->id,
+            sizeof publish->id);
+        *repeat_content = wp_slice(content, sizeof content);
+    }
+    if (publish->is_page) {
+        effect.submit.page = &publish->request;
+    }
+    wp_client_submit(client, turn, &effect);
+}
+
+static void queue_release(struct wp_previous_queue *queue, struct wp_session_turn *turn)
+{
+    for (struct publish *publish = TAILQ_FIRST(&queue->publishes), *next; publish; publish = next) {
+        next = TAILQ_NEXT(publish, next);
+        bool waits = (publish->questions > 0 || publish->awaits_announcement) && !is_repeat(publish);
+        if ((waits && turn->now_ms < publish->due_ms) ||
+            must_follow(queue, publish, publish->envelope->header)) {
+            continue;
+        }
+        TAILQ_REMOVE(&queue->publishes, publish, next);
+        if (is_repeat(publish)) {
+            repeat_answer(queue->client, turn, publish);
+        } else {
+            publish_submit(queue->client, turn, publish);
+        }
+        publish_free(publish);
+    }
+    if (TAILQ_EMPTY(&queue->publishes)) {
+        wp_previous_forget(queue->client);
+    }
+}
+
+static void answer_take(
+    struct wp_client *client, struct wp_arena *arena, struct publish *publish, const struct wp_answer *answer)
+{
+    if (answer->method == own_alert) {
+        if (publish->awaits_announcement && !answer->error) {
+            previous_ask(client, publish, client->shard, NULL);
+        }
+        publish->awaits_announcement = false;
+        return;
+    }
+    Wp__Previous *previous;
+    publish->questions--;
+    if (!answer->error && wp_schema_decode(&wp__previous__descriptor, answer->payload, arena,
+                              (ProtobufCMessage **)&previous) == WP_OK) {
+        previous_take(client, publish, previous);
+    }
+}
+
+bool wp_previous_answer(
+    struct wp_client *client, struct wp_session_turn *turn, const struct wp_answer *answer)
+{
+    if (answer->method != own_alert && answer->method != own_previous) {
+        return false;
+    }
+    uint32_t number;
+    memcpy(&number, answer->correlation.data, sizeof number);
+    struct wp_previous_queue *queue = queue_find(client);
+    if (!queue) {
+        return true;
+    }
+    for (struct publish *publish = TAILQ_FIRST(&queue->publishes); publish;
+        publish = TAILQ_NEXT(publish, next)) {
+        if ((uint32_t)publish->number == number) {
+            answer_take(client, turn->arena, publish, answer);
+        }
+    }
+    queue_release(queue, turn);
+    wp_gateway_asks_pump(client->gateway);
+    return true;
+}
+
+void wp_previous_tick(struct wp_gateway *gateway)
+{
+    for (struct wp_previous_queue *queue = LIST_FIRST(&gateway->previous), *next; queue; queue = next) {
+        struct wp_client *client = queue->client;
+        struct wp_session_turn turn;
+        next = LIST_NEXT(queue, link);
+        wp_client_turn_begin(client, &turn);
+        queue_release(queue, &turn);
+        wp_client_turn_end(client, &turn);
+    }
+}

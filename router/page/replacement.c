@@ -1,0 +1,141 @@
+/* How a replacement continues a page (docs/developer/recall.md). The two pages know nothing of each other:
+ * what one hands on goes through the sender's shard, which knows the newest page of their key.
+ *
+ * 1. An open STAT ends as replaced only after a later STAT has taken it over. If it is overdue, so is that
+ * one by then, unless it has ended. Any other page ends at once.
+ * 2. Every shard of a superseded page passes on its readers, also those whom it gets later (page.c).
+ * 3. A reader gets the later page as a cover does, and may answer it, but has no turn: nobody waits for them.
+ */
+#include "router/page/replacement.h"
+
+#include "base/assert.h"
+#include "base/error.h"
+#include "base/try.h"
+#include "router/page/home.h"
+#include "router/page/outcome.h"
+
+static int replaced_announce(struct wp_page_run *run)
+{
+    return wp_page_announce(run, (struct wp_step){WP_STEP_RECALLED, .recall.reason = WP_RECALL_REPLACED});
+}
+
+static int hand_over(struct wp_page_run *run)
+{
+    return wp_page_emit(run, (struct wp_page_effect){.kind = WP_DO_HAND_OVER});
+}
+
+/* Whether the page has itself given way to a later one, which must then take what was meant for it. */
+static bool is_replaced(const struct wp_page *page)
+{
+    return page->state == WP_PAGE_RECALLED && page->outcome.recall.reason == WP_RECALL_REPLACED;
+}
+
+int wp_page_on_superseded(struct wp_page_run *run, const struct wp_page_event *event)
+{
+    (void)event;
+    const struct wp_page *page = run->page;
+    WP_ASSERT(page->is_home);
+    if (!wp_page_has(page, WP_STEP_SUPERSEDED)) {
+        const struct wp_step superseded = {.kind = WP_STEP_SUPERSEDED};
+        WP_TRY(wp_page_record(run, superseded));
+        WP_TRY(wp_page_peers_notify(run, superseded));
+    }
+    if (wp_page_is_open_stat(page)) {
+        return hand_over(run);
+    }
+    return replaced_announce(run);
+}
+
+int wp_page_on_take_over(struct wp_page_run *run, const struct wp_page_event *event)
+{
+    const struct wp_page *page = run->page;
+    if (!wp_page_is_stat(page) || !page->timer.started_ms ||
+        (is_replaced(page) && !wp_page_is_answered(page))) {
+        return WP_OK;
+    }
+    WP_TRY(wp_page_emit(run, (struct wp_page_effect){.kind = WP_DO_CONFIRM}));
+    if (!wp_page_open(page->state)) {
+        return WP_OK;
+    }
+    uint32_t step_count = page->step_count;
+    WP_TRY(wp_page_on_inherit(run, event));
+    if (page->step_count == step_count) {
+        return WP_OK;
+    }
+    WP_TRY(wp_page_raise(run, (struct wp_page_event){.kind = WP_ON_TIME}));
+    if (wp_page_has(page, WP_STEP_SUPERSEDED)) {
+        return hand_over(run);
+    }
+    return WP_OK;
+}
+
+int wp_page_on_taken_over(struct wp_page_run *run, const struct wp_page_event *event)
+{
+    if (wp_page_overdue(run->page->state) && !event->inherit.overdue) {
+        return hand_over(run); /* It has become overdue since it was handed over. */
+    }
+    return replaced_announce(run);
+}
+
+int wp_page_on_readers(struct wp_page_run *run, const struct wp_page_event *event)
+{
+    const struct wp_page *page = run->page;
+    if (is_replaced(page)) {
+        return WP_OK;
+    }
+    WP_TRY(wp_page_emit(run, (struct wp_page_effect){.kind = WP_DO_CONFIRM}));
+    if (page->state == WP_PAGE_RECALLED) {
+        return WP_OK;
+    }
+    const struct wp_page_call call = {.address = page->head.address, .named_ms = event->people.call.named_ms};
+    return wp_page_send_people(run, WP_ON_ADD_READERS, call, event->people.list);
+}
+
+int wp_page_on_add_readers(struct wp_page_run *run, const struct wp_page_event *event)
+{
+    if (event->text) {
+        WP_TRY(wp_page_emit(run, (struct wp_page_effect){WP_DO_KEEP_TEXT, .text = event->text}));
+    }
+    if (event->from_peer) {
+        WP_TRY(wp_page_report(run, (struct wp_step){WP_STEP_COVER_JOINED, .join.shard = run->world->shard}));
+    }
+    char *const *people = wp_page_people_names(&event->people.list);
+    for (size_t i = 0; i < event->people.list.count; i++) {
+        const struct wp_page_event turn = {
+            WP_ON_READER_TURN, .turn = {.call = event->people.call, .person = people[i]}};
+        WP_TRY(wp_page_raise(run, turn));
+    }
+    return WP_OK;
+}
+
+int wp_page_on_reader_turn(struct wp_page_run *run, const struct wp_page_event *event)
+{
+    const struct wp_page *page = run->page;
+    const char *person = event->turn.person;
+    uint64_t since_ms = event->turn.call.named_ms;
+    if (!wp_page_can_be_party(page, person) || wp_party_had_turn(&page->parties, person) ||
+        wp_party_contact_find(&page->parties, person, WP_CONTACT_READER)) {
+        return WP_OK;
+    }
+    const struct wp_page_user user = wp_page_user_find(run, person);
+    if (wp_page_user_check(&user, since_ms)) {
+        return WP_OK;
+    }
+    WP_TRY(wp_page_record(run, (struct wp_step){WP_STEP_READER, .time_ms = since_ms, .name = person}));
+    if (page->state == WP_PAGE_RECALLED) {
+        return WP_OK;
+    }
+    return wp_page_notice_offer(run, WP_NOTICE_REPLACED, WP_ON_READER_OFFERED, event->turn.call, person);
+}
+
+int wp_page_on_reader_offered(struct wp_page_run *run, const struct wp_page_event *event)
+{
+    const char *person = event->turn.person;
+    if (event->turn.refusal) {
+        return wp_page_record(run,
+            (struct wp_step){WP_STEP_COVER_REFUSED, .name = person, .refusal.error = event->turn.refusal});
+    }
+    WP_TRY(wp_page_record(run, (struct wp_step){WP_STEP_COVER_NOTIFIED, .name = person}));
+    WP_TRY(wp_page_notice_queue(run, person, false));
+    return wp_page_notify_latecomer(run, person);
+}

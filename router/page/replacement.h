@@ -1,0 +1,10 @@
+/* A page that a later one with its alert key supersedes, and that later page. */
+#ifndef WP_ROUTER_PAGE_REPLACEMENT_H
+#define WP_ROUTER_PAGE_REPLACEMENT_H
+
+#include "router/page/run.h"
+
+wp_page_handler wp_page_on_superseded, wp_page_on_take_over, wp_page_on_taken_over, wp_page_on_readers,
+    wp_page_on_add_readers, wp_page_on_reader_turn, wp_page_on_reader_offered;
+
+#endif

@@ -1,0 +1,66 @@
+/* What an integration's shard knows of one alert key, and what follows from it about the order of its pages
+ * and cancels. An int result is WP_OK or WP_E_NOMEM. */
+#ifndef WP_ROUTER_STATE_PAGING_ALERT_KEY_H
+#define WP_ROUTER_STATE_PAGING_ALERT_KEY_H
+
+#include "router/state/paging/paging.h"
+
+#define WP_ALERT_CANCELS_MAX 8U /* A client that reconnects repeats all its open publishes. */
+/* A page has reached the integration's shard by then, and the readers of an earlier one have reached it. */
+#define WP_ALERT_IN_FLIGHT_MS 10000U
+#define WP_ALERT_LATE_MAX_S 86400U /* A page that is dated further back comes from a clock that was reset.   \
+                                    */
+
+struct wp_alert_page {
+    uint8_t id[WP_UUID_SIZE];
+    Wp__Lane lane;
+    char address[WP_ADDRESS_SIZE]; /* Empty: there is none. */
+};
+
+/* RecordAlert in memory, which describes the members. */
+struct wp_alert_key {
+    TAILQ_ENTRY(wp_alert_key) list;
+    uint64_t number; /* Of its record; 0 while it is being changed, and in no list. */
+    struct wp_alert_page page, open_stat, before;
+    uint64_t page_order; /* Without a page: that of the newest one that was cancelled. */
+    uint64_t announced_order, cancel_order, stat_order, open_stat_order;
+    uint64_t began_s, seen_s, page_time_s;
+    uint64_t heard_ms, replaced_ms;
+    uint64_t condition;
+    uint32_t gravity;
+    uint8_t cancels[WP_ALERT_CANCELS_MAX][WP_UUID_SIZE]; /* Their ids, newest first. */
+    uint8_t cancel_count;
+    bool cancel_found; /* By the newest. */
+    bool overlaps;
+    char name[WP_ALERT_SIZE + WP_NAME_SIZE_MAX + 1]; /* The key, then the sender. */
+};
+
+struct wp_alert_page wp_alert_page_of(const struct wp_page_head *head);
+/* The result borrows from both arguments, and suffices to find the trace. */
+struct wp_page_head wp_alert_page_head(const struct wp_alert_page *page, const char *sender);
+
+/* Finds a key or, with `add`, adds it. NULL: it is unknown, or there is no memory. */
+struct wp_alert_key *wp_alert_key_get(
+    struct wp_alerts *alerts, const char *sender, const uint8_t *key, bool add);
+/* Takes a key out of the store and its list, to be changed and then saved. */
+void wp_alert_key_unsave(struct wp_machine *machine, struct wp_alert_key *alert);
+int wp_alert_key_save(struct wp_machine *machine, struct wp_alert_key *alert);
+
+/* Whether a page with this order is known to precede the key's newest page or its last cancel. */
+bool wp_alert_key_supersedes(const struct wp_alert_key *alert, uint64_t order);
+/* Whether what states `time_s` speaks of an earlier time than the key's messages so far. */
+bool wp_alert_key_is_late(const struct wp_alert_key *alert, uint64_t time_s);
+/* Whether a cancel that states `time_s` may be the end of an earlier condition than the newest. */
+bool wp_alert_key_doubts_end(
+    const struct wp_machine *machine, const struct wp_alert_key *alert, uint64_t time_s);
+/* Whether a cancel that is not doubted for its time follows the page with this order. */
+bool wp_alert_key_cancel_follows(const struct wp_machine *machine, const struct wp_alert_key *alert,
+    const Wp__AlertAsk *cancel, uint64_t order);
+/* Takes what a page states, when it is announced and when it is accepted. The key must be unsaved. */
+void wp_alert_key_note(const struct wp_machine *machine, struct wp_alert_key *alert, uint64_t order,
+    uint64_t time_s, uint64_t seen_s);
+/* Whether the stored order was stamped on another connection than `order`, by a clock that has been set back
+ * since. It then says nothing about what came first. */
+bool wp_alert_order_is_void(const struct wp_machine *machine, uint64_t stored, uint64_t order);
+
+#endif

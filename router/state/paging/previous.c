@@ -1,0 +1,101 @@
+/* A shard's answer to the RPC "previous": what a gateway needs to know of the page that a new one will
+ * replace. A missing or outdated answer costs a reader the text, or makes an alarm page again. It never ends
+ * a page. */
+#include <sys/param.h>
+
+#include "base/error.h"
+#include "proto/alert_order.h"
+#include "router/page/codec.h"
+#include "router/state/machine_inner.h"
+#include "router/state/paging/alert_key.h"
+#include "router/state/paging/trace.h"
+
+#define UNANSWERED_STANDS_MS UINT64_C(86400000) /* Then a condition that nobody has taken on pages again. */
+
+static void page_add(struct wp_previous *previous, const struct wp_alert_page *page, const char *sender)
+{
+    if (!page->address[0]) {
+        return;
+    }
+    size_t index = previous->answer.n_pages++;
+    const struct wp_page_head head = wp_alert_page_head(page, sender);
+    previous->heads[index] = wp_page_head_encode(&head);
+    previous->heads[index].id = wp_lend_bytes(page->id, WP_UUID_SIZE);
+    previous->pages[index] = &previous->heads[index];
+}
+
+static void key_describe(
+    const struct wp_alert_key *alert, const Wp__AlertAsk *ask, uint64_t now_ms, struct wp_previous *previous)
+{
+    const char *sender = alert->name + WP_ALERT_SIZE;
+    Wp__Previous *answer = &previous->answer;
+    page_add(previous, &alert->page, sender);
+    page_add(previous, &alert->open_stat, sender);
+    if (now_ms < alert->replaced_ms + WP_ALERT_IN_FLIGHT_MS) {
+        page_add(previous, &alert->before, sender);
+    }
+    answer->condition = alert->condition;
+    answer->gravity = alert->gravity;
+    answer->late = wp_alert_key_is_late(alert, MAX(ask->time_s, ask->seen_s));
+    answer->open_stat = alert->stat_order > MAX(alert->page_order, alert->cancel_order) &&
+                        !wp_alert_precedes(ask->order, alert->stat_order) &&
+                        now_ms < wp_alert_order_ms(alert->stat_order) + WP_ALERT_IN_FLIGHT_MS;
+}
+
+static bool stands(const struct wp_page *page, uint64_t now_ms)
+{
+    if (page->state == WP_PAGE_RECALLED) {
+        return false;
+    }
+    bool may_be_lost = wp_page_has(page, WP_STEP_REJECTED) || wp_page_has(page, WP_STEP_REFUSED) ||
+                       wp_page_has(page, WP_STEP_EXPIRED) || page->state == WP_PAGE_RETURNED;
+    return wp_page_is_answered(page) || (!may_be_lost && now_ms < page->head.time_ms + UNANSWERED_STANDS_MS);
+}
+
+static void page_describe(const struct wp_page *page, uint64_t now_ms, struct wp_previous *previous)
+{
+    Wp__Previous *answer = &previous->answer;
+    answer->open_stat = wp_page_is_open_stat(page);
+    answer->stands = page->is_home && stands(page, now_ms);
+    for (uint32_t i = 0; i < page->peer_count && answer->n_shards < WP_PREVIOUS_READERS_MAX; i++) {
+        previous->shards[answer->n_shards++] = page->peers[i].shard;
+    }
+    /* The newest come first: covers and successors, before the members of a large team. */
+    for (uint32_t i = page->parties.contact_count; i-- > 0 && answer->n_readers < WP_PREVIOUS_READERS_MAX;) {
+        const struct wp_party_contact *contact = &page->parties.contacts[i];
+        if (wp_page_reader_since(page, contact, now_ms)) {
+            previous->readers[answer->n_readers++] = wp_lend_text(wp_party_of(&page->parties, contact)->name);
+        }
+    }
+}
+
+int wp_machine_previous(struct wp_machine *machine, const char *sender, const Wp__PreviousAsk *ask,
+    uint64_t now_ms, struct wp_previous *ret_previous)
+{
+    Wp__Previous *answer = &ret_previous->answer;
+    wp__previous__init(answer);
+    answer->pages = ret_previous->pages;
+    answer->shards = ret_previous->shards;
+    answer->readers = ret_previous->readers;
+    if (machine->level < 4) {
+        return WP_E_FEATURE_LEVEL;
+    }
+    if (ask->alert && ask->alert->key.len == WP_ALERT_SIZE) {
+        const struct wp_alert_key *alert =
+            wp_alert_key_get(&machine->alerts, sender, ask->alert->key.data, false);
+        if (alert) {
+            key_describe(alert, ask->alert, now_ms, ret_previous);
+        }
+        return WP_OK;
+    }
+    struct wp_page_head head;
+    if (!wp_page_head_decode(ask->page, &head) || strcmp(head.sender, sender) != 0) {
+        return WP_E_INVALID;
+    }
+    answer->pages[answer->n_pages++] = ask->page;
+    const struct wp_trace *trace = wp_trace_find(machine, &head);
+    if (trace) {
+        page_describe(&trace->page, now_ms, ret_previous);
+    }
+    return WP_OK;
+}

@@ -1,0 +1,614 @@
+/* Replacements, cancels and continuing alarms at feature level 4, on one shard in fake time. The simulator
+ * covers several shards. */
+#include "proto/alert_order.h"
+#include "router/state/tables/keys.h"
+#include "tests/unit/router/machine_steps.h"
+
+#define STAT WP__LANE__STAT
+#define URGENT WP__LANE__URGENT
+#define START_S UINT64_C(1772352060)
+
+static const char *const people[] = {"bob", "cem", "dev", "eva", "desk"};
+#define PEOPLE (sizeof people / sizeof people[0])
+
+static const uint8_t key[WP_ALERT_SIZE] = {1};
+static struct sender lab;
+static uint64_t order, heard_until[PEOPLE + 2];
+static uint8_t cancels;
+
+struct page {
+    const char *to;
+    Wp__Lane lane;
+    uint64_t order; /* 0: the next. */
+    uint64_t time_s, seen_s;
+    uint32_t lanes_raised, severity;
+    int refusal;    /* That it is to get. */
+    bool no_parts;  /* Only its recipient can read it. */
+    bool announced; /* Already, or never. */
+    uint8_t id[WP_UUID_SIZE];
+};
+
+static uint64_t order_next(void)
+{
+    return order = wp_alert_order_next(order, f.time_ms);
+}
+
+static int alert_apply(Wp__AlertAsk ask)
+{
+    Wp__CommandAlert command = WP__COMMAND_ALERT__INIT;
+    ask.key = wp_lend_bytes(key, sizeof key);
+    command.user = wp_lend_text("lab");
+    command.alert = &ask;
+    return apply(WP_COMMAND_ALERT, &command.base);
+}
+
+static void announce(struct page *page)
+{
+    Wp__AlertAsk ask = WP__ALERT_ASK__INIT;
+    if (!page->order) {
+        page->order = order_next();
+    }
+    ask.order = page->order;
+    ask.time_s = page->time_s;
+    ask.seen_s = page->seen_s;
+    ask.stat = page->lane == STAT;
+    assert_int_equal(alert_apply(ask), WP_OK);
+    page->announced = true;
+}
+
+/* Announces and submits it as a gateway does, with a key part for everybody. */
+static struct page sent(struct page page)
+{
+    char devices[PEOPLE][16];
+    uint8_t packed[1024];
+    Wp__KeyPart parts[PEOPLE], *list[PEOPLE];
+    for (size_t i = 0; i < PEOPLE; i++) {
+        wp__key_part__init(list[i] = &parts[i]);
+        snprintf(devices[i], sizeof devices[i], "%s/phone", people[i]);
+        parts[i].device = devices[i];
+        parts[i].key_id = i + 1;
+    }
+    if (!page.announced) {
+        announce(&page);
+    }
+    fixture_id(&f, f.time_ms, page.id);
+    Wp__Header header = WP__HEADER__INIT;
+    header.version = 1;
+    header.message_id = wp_lend_bytes(page.id, WP_UUID_SIZE);
+    header.sender = wp_lend_text(lab.user);
+    header.sender_device = wp_lend_text(lab.device);
+    header.recipient = wp_lend_text(wp_address_parse(page.to).name);
+    header.to_team = wp_address_parse(page.to).kind == WP_ADDRESS_TEAM;
+    header.to_role = wp_address_parse(page.to).kind == WP_ADDRESS_ROLE;
+    header.lane = page.lane;
+    header.sealing = WP__SEALING__GATEWAY;
+    header.alert = wp_lend_bytes(key, sizeof key);
+    header.alert_order = page.order;
+    header.alert_time_s = page.time_s;
+    header.alert_seen_s = page.seen_s;
+    header.alert_condition = 77;
+    header.alert_severity = page.severity;
+    header.lanes_raised = page.lanes_raised;
+    Wp__HeldParts held = WP__HELD_PARTS__INIT;
+    Wp__Envelope envelope = WP__ENVELOPE__INIT;
+    envelope.header = &header;
+    envelope.key_parts = held.parts = list;
+    envelope.n_key_parts = header.to_role ? 0 : PEOPLE;
+    held.n_parts = PEOPLE;
+    envelope.held = page.no_parts ? NULL : &held;
+    assert_int_equal(
+        APPLY(submit_raw, &lab, wp_slice(packed, wp__envelope__pack(&envelope, packed))), page.refusal);
+    return page;
+}
+
+#define SENT(address, ...) sent((struct page){.to = (address), .lane = __VA_ARGS__})
+
+static bool cancel_with(uint64_t its_order, uint64_t time_s, bool resent)
+{
+    const uint8_t id[WP_UUID_SIZE] = {++cancels};
+    Wp__AlertAsk ask = WP__ALERT_ASK__INIT;
+    ask.cancel = wp_lend_bytes(id, sizeof id);
+    ask.order = its_order;
+    ask.time_s = time_s;
+    ask.resent = resent;
+    return alert_apply(ask) == WP_OK;
+}
+
+/* Whether a cancel on the pages' connection finds a page. */
+static bool cancel(uint64_t time_s)
+{
+    return cancel_with(order_next(), time_s, false);
+}
+
+static int answer(uint8_t type, const char *user, const struct page *page)
+{
+    Wp__AcknowledgeAsk ask = WP__ACKNOWLEDGE_ASK__INIT;
+    Wp__CommandAcknowledge command = WP__COMMAND_ACKNOWLEDGE__INIT;
+    ask.id = wp_lend_bytes(page->id, WP_UUID_SIZE);
+    ask.sender = wp_lend_text("lab");
+    ask.opened = true;
+    command.user = wp_lend_text(user);
+    command.device = wp_lend_text("phone");
+    command.message = &ask;
+    return apply(type, &command.base);
+}
+
+static void acknowledge(const char *user, const struct page *page)
+{
+    assert_int_equal(answer(WP_COMMAND_ACKNOWLEDGE, user, page), WP_OK);
+}
+
+static enum wp_page_state state_of(const struct page *page)
+{
+    return wp_trace_newest(f.machine, page->id)->page.state;
+}
+
+static uint32_t alarms(void)
+{
+    return wp_machine_stat_totals(f.machine, f.time_ms).overdue;
+}
+
+static const char *heard(const char *user)
+{
+    return receipts_take(user, &heard_until[mailbox(user)->number]);
+}
+
+static const char *row_kind(const char *user, const struct wp_row *row)
+{
+    struct wp_buffer value = WP_BUFFER_INIT;
+    struct wp_key stored;
+    if (!row->receipt_state) {
+        return "";
+    }
+    wp_key_mailbox(&stored, FIXTURE_SHARD, WP_KEY_BODY, row->body);
+    assert_int_equal(wp_state_get(f.store, wp_key_slice(&stored), &value), WP_OK);
+    char device[32];
+    bool has_part = memmem(value.data, value.size, device, (size_t)sprintf(device, "%s/phone", user));
+    wp_buffer_free(&value);
+    return has_part ? "" : "(notice)";
+}
+
+/* Whose mailbox has the page, once for each row. */
+static const char *holders(const struct page *page)
+{
+    static char text[128];
+    size_t used = 0;
+    text[0] = '\0';
+    for (size_t i = 0; i < PEOPLE; i++) {
+        const struct wp_lane *rows = &mailbox(people[i])->lanes[page->lane];
+        for (uint32_t index = 0; index < rows->count; index++) {
+            const struct wp_row *row = wp_lane_row(rows, index);
+            if (memcmp(row->id, page->id, WP_UUID_SIZE) == 0) {
+                used += (size_t)snprintf(text + used, sizeof text - used, "%s%s%s", used ? " " : "",
+                    people[i], row_kind(people[i], row));
+            }
+        }
+    }
+    return text;
+}
+
+/* What a gateway learns before it submits the next page. */
+static struct {
+    bool open_stat, stands, late;
+    uint32_t gravity;
+    char readers[128];
+} previous;
+
+static void previous_ask(uint64_t seen_s)
+{
+    struct wp_previous of_key, of_page;
+    Wp__AlertAsk alert = WP__ALERT_ASK__INIT;
+    Wp__PreviousAsk ask = WP__PREVIOUS_ASK__INIT;
+    alert.key = wp_lend_bytes(key, sizeof key);
+    alert.order = order_next();
+    alert.seen_s = seen_s;
+    ask.alert = &alert;
+    assert_int_equal(wp_machine_previous(f.machine, "lab", &ask, f.time_ms, &of_key), WP_OK);
+    memset(&previous, 0, sizeof previous);
+    previous.open_stat = of_key.answer.open_stat;
+    previous.late = of_key.answer.late;
+    previous.gravity = of_key.answer.gravity;
+    ask.alert = NULL;
+    for (size_t i = 0; i < of_key.answer.n_pages; i++) {
+        ask.page = of_key.pages[i];
+        assert_int_equal(wp_machine_previous(f.machine, "bob", &ask, f.time_ms, &of_page), WP_E_INVALID);
+        assert_int_equal(wp_machine_previous(f.machine, "lab", &ask, f.time_ms, &of_page), WP_OK);
+        previous.open_stat = previous.open_stat || of_page.answer.open_stat;
+        previous.stands = previous.stands || (i == 0 && of_page.answer.stands);
+        for (size_t k = 0; i == 0 && k < of_page.answer.n_readers; k++) {
+            sprintf(previous.readers + strlen(previous.readers), "%s%s", k ? " " : "", of_page.readers[k]);
+        }
+    }
+}
+
+/* Cem covers for Bob, and Desk is the last resort. */
+static int set_up(void **state)
+{
+    (void)state;
+    memset(heard_until, 0, sizeof heard_until);
+    order = 7;
+    fixture_init(&f);
+    f.limits.stat_per_minute_max = 0;
+    paging_start(4);
+    for (size_t i = 0; i < PEOPLE; i++) {
+        assert_int_equal(APPLY(user_add, people[i]), WP_OK);
+        assert_int_equal(fixture_enrol_now(&f, people[i], "phone", (uint8_t)(i + 1))->error, WP_OK);
+        phone_subscribe(people[i], true);
+    }
+    assert_int_equal(APPLY(user_add, "lab"), WP_OK);
+    cover_set("bob", "cem");
+    lab = (struct sender){.user = "lab", .device = "engine", .epoch = 1};
+    f.time_ms++;
+    return 0;
+}
+
+static int tear_down(void **state)
+{
+    (void)state;
+    pass(0);
+    fixture_fini(&f);
+    return 0;
+}
+
+static struct page overdue_sent(void)
+{
+    struct page page = SENT("bob", STAT);
+    pass(DEADLINE_MS);
+    assert_string_equal(holders(&page), "bob cem");
+    return page;
+}
+
+static void a_stat_takes_over_with_the_alarm_on_and_in_its_place(void **state)
+{
+    (void)state;
+    struct page first = overdue_sent();
+    pass(DEADLINE_MS / 2);
+    struct page second = SENT("bob", STAT);
+    assert_int_equal(state_of(&first), WP_PAGE_RECALLED);
+    assert_int_equal(alarms(), 1); /* In the same entry. */
+    assert_string_equal(holders(&first), "");
+    assert_string_equal(holders(&second), "bob cem");
+    assert_string_equal(heard("cem"), "REPLACED lab");
+    pass(DEADLINE_MS / 2 - 1);
+    assert_string_equal(holders(&second), "bob cem");
+    pass(1);
+    assert_string_equal(holders(&second), "bob cem desk");
+}
+
+static void the_alarm_stays_on_without_a_deadline(void **state)
+{
+    (void)state;
+    f.limits.stat_deadline_s = 0;
+    assert_int_equal(APPLY(limits, 1, &f.limits), WP_OK);
+    struct page first = SENT("bob", STAT);
+    assert_int_equal(answer(WP_COMMAND_DECLINE, "bob", &first), WP_OK);
+    pass(0);
+    assert_int_equal(alarms(), 1);
+    struct page second = SENT("bob", STAT);
+    assert_true(state_of(&first) == WP_PAGE_RECALLED && alarms() == 1);
+    assert_string_equal(holders(&second), "bob cem");
+}
+
+static void a_lower_lane_leaves_the_stat_open_and_reaches_its_later_covers(void **state)
+{
+    (void)state;
+    struct page first = overdue_sent(), second = SENT("bob", URGENT);
+    assert_int_equal(alarms(), 1);
+    assert_string_equal(holders(&second), "bob cem");
+    struct page third = SENT("bob", WP__LANE__ROUTINE);
+    pass(DEADLINE_MS);
+    assert_string_equal(holders(&first), "bob cem desk");
+    assert_string_equal(holders(&second), "");
+    assert_string_equal(holders(&third), "bob cem desk");
+    previous_ask(0);
+    assert_true(previous.open_stat);
+
+    struct page fourth = SENT("bob", STAT);
+    assert_true(state_of(&first) == WP_PAGE_RECALLED && alarms() == 1);
+    assert_string_equal(holders(&fourth), "bob cem desk");
+}
+
+static void a_cancel_ends_the_stat_that_a_lower_lane_left_open(void **state)
+{
+    (void)state;
+    struct page first = overdue_sent(), second = SENT("bob", URGENT);
+    pass(0);
+    assert_true(cancel(0));
+    assert_true(state_of(&first) == WP_PAGE_RECALLED && state_of(&second) == WP_PAGE_RECALLED);
+    struct page next = SENT("dev", STAT);
+    assert_string_equal(holders(&next), "dev");
+}
+
+static void a_stat_that_is_overtaken_by_its_correction_stays_open(void **state)
+{
+    (void)state;
+    struct page first = {.to = "bob", .lane = STAT};
+    announce(&first);
+    previous_ask(0);
+    assert_true(previous.open_stat);
+    struct page second = SENT("dev", URGENT);
+    first = sent(first);
+    assert_int_equal(state_of(&first), WP_PAGE_WAITING);
+    assert_string_equal(holders(&second), "bob dev");
+    assert_true(cancel(0) && state_of(&first) == WP_PAGE_RECALLED);
+}
+
+static void another_address_does_not_leave_the_readers_behind(void **state)
+{
+    (void)state;
+    overdue_sent();
+    previous_ask(0);
+    assert_string_equal(previous.readers, "cem bob");
+    struct page second = SENT("dev", STAT);
+    assert_string_equal(holders(&second), "bob cem dev desk");
+    struct page third = SENT("eva", STAT, .no_parts = true);
+    assert_string_equal(holders(&third), "bob(notice) cem(notice) dev(notice) eva desk(notice)");
+    assert_int_equal(alarms(), 1);
+    struct page fourth = SENT("eva", STAT);
+    acknowledge("bob", &fourth);
+    assert_int_equal(alarms(), 0);
+}
+
+static void whoever_acted_on_the_old_value_gets_the_correction(void **state)
+{
+    (void)state;
+    struct page first = overdue_sent();
+    acknowledge("cem", &first);
+    pass(3 * DAY_MS);
+    previous_ask(0);
+    assert_false(previous.open_stat);
+    struct page second = SENT("bob", URGENT);
+    assert_string_equal(holders(&second), "bob cem");
+    assert_string_equal(heard("cem"), "ACKNOWLEDGED_COVER cem, REPLACED lab");
+    pass(DAY_MS - 1);
+    struct page third = SENT("bob", STAT);
+    assert_string_equal(holders(&third), "bob cem");
+    assert_int_equal(alarms(), 0); /* After an answer, it has its own deadline. */
+    acknowledge("bob", &third);
+    pass(1); /* A key that is used for days does not ring for everybody who ever had it. */
+    struct page fourth = SENT("bob", STAT);
+    assert_string_equal(holders(&fourth), "bob");
+}
+
+static void a_former_member_gets_it_and_a_leaver_does_not(void **state)
+{
+    (void)state;
+    static const char *const members[] = {"bob", "dev", "eva"};
+    assert_int_equal(APPLY(team_add, "icu"), WP_OK);
+    assert_int_equal(APPLY(team_open, "icu", true), WP_OK);
+    assert_int_equal(APPLY(members_add, "icu", members, 3), WP_OK);
+    SENT("#icu", URGENT);
+    assert_int_equal(APPLY(members_remove, "icu", members + 1, 2), WP_OK);
+    assert_int_equal(APPLY(deactivate, "eva"), WP_OK);
+    struct page second = SENT("#icu", URGENT);
+    assert_string_equal(holders(&second), "bob dev");
+}
+
+static void role_apply(Wp__CommandRole__Action action, const char *holder)
+{
+    Wp__RoleEntry entry = WP__ROLE_ENTRY__INIT, *list = &entry;
+    Wp__CommandRole command = WP__COMMAND_ROLE__INIT;
+    entry.address = wp_lend_text(holder);
+    entry.until_ms = f.time_ms + HOUR_MS;
+    command.action = action;
+    command.role = wp_lend_text("cardio");
+    command.entries = &list;
+    command.n_entries = holder[0] != '\0';
+    assert_int_equal(apply(WP_COMMAND_ROLE, &command.base), WP_OK);
+}
+
+static void a_former_holder_gets_it(void **state)
+{
+    (void)state;
+    role_apply(WP__COMMAND_ROLE__ACTION__ADD, "");
+    role_apply(WP__COMMAND_ROLE__ACTION__OVERRIDE_ADD, "dev");
+    struct page first = SENT("%cardio", STAT);
+    acknowledge("dev", &first);
+    role_apply(WP__COMMAND_ROLE__ACTION__OVERRIDE_ADD, "eva");
+    struct page second = SENT("%cardio", URGENT);
+    assert_string_equal(holders(&second), "dev eva");
+}
+
+static void a_refused_correction_reaches_the_readers(void **state)
+{
+    (void)state;
+    struct page first = overdue_sent();
+    struct page second = SENT("nobody", URGENT, .refusal = WP_E_UNKNOWN_RECIPIENT);
+    pass(0);
+    assert_string_equal(holders(&second), "bob cem desk");
+    assert_true(state_of(&first) == WP_PAGE_ESCALATING && alarms() == 1);
+    struct page third = SENT("nobody", STAT, .refusal = WP_E_UNKNOWN_RECIPIENT);
+    assert_string_equal(holders(&third), "bob cem desk");
+    assert_true(state_of(&first) == WP_PAGE_RECALLED && alarms() == 1);
+}
+
+static void a_readers_copy_is_no_delivery_to_the_recipient(void **state)
+{
+    (void)state;
+    SENT("dev", URGENT);
+    struct page second = SENT("bob", URGENT);
+    fixture_acknowledge_one(&f, mailbox("dev")->number, 1, URGENT, 2);
+    assert_non_null(wp_trace_step(wp_trace_newest(f.machine, second.id), WP_STEP_COVER_DELIVERED, "dev"));
+    assert_int_equal(state_of(&second), WP_PAGE_ROUTING);
+}
+
+static void a_raised_lane_is_not_refused_for_the_stat_limit(void **state)
+{
+    (void)state;
+    f.limits.stat_per_minute_max = 1;
+    assert_int_equal(APPLY(limits, 1, &f.limits), WP_OK);
+    SENT("bob", STAT);
+    SENT("bob", STAT, .refusal = WP_E_RATE);
+    SENT("bob", STAT, .lanes_raised = 1, .severity = 3);
+    previous_ask(0);
+    assert_int_equal(previous.gravity, wp_alert_gravity(URGENT, 3));
+}
+
+static void the_text_is_kept_for_a_minute_after_an_answer(void **state)
+{
+    (void)state;
+    struct page page = SENT("bob", STAT);
+    acknowledge("bob", &page);
+    pass(MINUTE_MS - 1);
+    assert_int_equal(fixture_rows(&f, WP_KEY_HELD), 1);
+    pass(1);
+    assert_int_equal(fixture_rows(&f, WP_KEY_HELD), 0);
+}
+
+static void a_page_stands_while_it_is_answered_or_under_way(void **state)
+{
+    (void)state;
+    SENT("bob", STAT);
+    pass(DAY_MS - 1);
+    previous_ask(0);
+    assert_true(previous.stands);
+    pass(1);
+    previous_ask(0);
+    assert_false(previous.stands);
+    struct page page = SENT("bob", STAT);
+    acknowledge("bob", &page);
+    pass(5 * DAY_MS);
+    previous_ask(0);
+    assert_true(previous.stands && !previous.open_stat);
+    assert_true(cancel(0));
+    previous_ask(0);
+    assert_false(previous.stands);
+    SENT("nobody", STAT, .refusal = WP_E_UNKNOWN_RECIPIENT);
+    previous_ask(0);
+    assert_false(previous.stands);
+}
+
+static void an_end_in_the_second_of_a_start_is_doubted_if_another_alarm_lacks_one(void **state)
+{
+    (void)state;
+    SENT("bob", STAT, .time_s = START_S);
+    assert_true(cancel(START_S));
+    SENT("bob", STAT, .time_s = START_S + 10);
+    struct page page = SENT("bob", STAT, .time_s = START_S + 20);
+    pass(0);
+    assert_false(cancel(START_S + 20));
+    assert_int_equal(state_of(&page), WP_PAGE_WAITING);
+    assert_true(cancel(START_S + 20));
+}
+
+static void a_follow_up_dates_an_alarm_whose_start_did_not_page(void **state)
+{
+    (void)state;
+    struct page page = SENT("bob", STAT, .seen_s = START_S + 30);
+    pass(0);
+    assert_false(cancel(START_S + 10));
+    assert_int_equal(state_of(&page), WP_PAGE_WAITING);
+    assert_true(cancel(START_S + 31));
+
+    /* Some devices date an end with the time of the start. */
+    SENT("bob", STAT, .time_s = START_S + 40);
+    SENT("bob", STAT, .seen_s = START_S + 50);
+    assert_true(cancel(START_S + 40));
+}
+
+static void a_late_follow_up_replaces_nothing(void **state)
+{
+    (void)state;
+    struct page page = SENT("bob", STAT, .time_s = START_S);
+    previous_ask(START_S - 5);
+    assert_true(previous.late);
+    struct page late = {.to = "dev", .lane = STAT, .seen_s = START_S - 5};
+    announce(&late);
+    announce(&(struct page){.seen_s = START_S + 5}); /* The alarm continues. */
+    late = sent(late);
+    assert_false(cancel(START_S - 1));
+    assert_string_equal(holders(&page), "bob");
+    assert_string_equal(holders(&late), "dev");
+}
+
+static void an_alarm_from_days_ago_ends_no_newer_page(void **state)
+{
+    (void)state;
+    struct page page = SENT("bob", STAT, .time_s = START_S);
+    assert_false(cancel(START_S - 200000));
+    struct page old = SENT("dev", STAT, .time_s = START_S - 200000);
+    assert_true(cancel(START_S - 199990)); /* It may be that the device has lost its clock. */
+    assert_true(state_of(&old) == WP_PAGE_RECALLED && state_of(&page) == WP_PAGE_WAITING);
+}
+
+static void a_page_that_is_dated_after_a_cancel_outlives_it(void **state)
+{
+    (void)state;
+    struct page page = {"bob", STAT, .order = order_next(), .time_s = START_S, .announced = true};
+    assert_false(cancel(START_S - 1));
+    page = sent(page);
+    assert_int_equal(state_of(&page), WP_PAGE_WAITING);
+}
+
+static void a_cancel_on_another_connection_must_come_after_the_page_was_known(void **state)
+{
+    (void)state;
+    /* The page's gateway is 50 ms behind, and the cancel reached its own gateway 20 ms before the page. */
+    SENT("bob", STAT, .order = wp_alert_order_next(8, f.time_ms - 50));
+    assert_false(cancel_with(wp_alert_order_next(9, f.time_ms - 20), 0, false));
+    assert_true(cancel_with(wp_alert_order_next(9, f.time_ms), 0, false));
+}
+
+static void a_cancel_that_is_sent_again_needs_a_time(void **state)
+{
+    (void)state;
+    struct page page = SENT("bob", STAT, .time_s = START_S);
+    pass(5000);
+    assert_false(cancel_with(wp_alert_order_next(9, f.time_ms), 0, true));
+    assert_int_equal(state_of(&page), WP_PAGE_WAITING);
+    assert_true(cancel_with(wp_alert_order_next(9, f.time_ms), START_S + 1, true));
+}
+
+static void a_cancel_from_a_clock_that_was_ahead_ends_no_later_page(void **state)
+{
+    (void)state;
+    assert_false(cancel_with(wp_alert_order_next(9, f.time_ms + HOUR_MS), 0, false));
+    struct page page = SENT("bob", STAT);
+    assert_int_equal(state_of(&page), WP_PAGE_WAITING);
+    assert_true(cancel(0));
+}
+
+static void without_times_one_connection_keeps_its_order(void **state)
+{
+    (void)state;
+    struct page overtaken = {.to = "bob", .lane = STAT};
+    announce(&overtaken);
+    assert_true(cancel(0));
+    overtaken = sent(overtaken);
+    uint64_t earlier = order_next();
+    struct page page = SENT("bob", STAT);
+    assert_false(cancel_with(earlier, 0, false));
+    assert_true(state_of(&overtaken) == WP_PAGE_RECALLED && state_of(&page) == WP_PAGE_WAITING);
+    assert_true(cancel(0) && state_of(&page) == WP_PAGE_RECALLED);
+}
+
+int main(void)
+{
+#define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
+    const struct CMUnitTest tests[] = {
+        TEST(a_stat_takes_over_with_the_alarm_on_and_in_its_place),
+        TEST(the_alarm_stays_on_without_a_deadline),
+        TEST(a_lower_lane_leaves_the_stat_open_and_reaches_its_later_covers),
+        TEST(a_cancel_ends_the_stat_that_a_lower_lane_left_open),
+        TEST(a_stat_that_is_overtaken_by_its_correction_stays_open),
+        TEST(another_address_does_not_leave_the_readers_behind),
+        TEST(whoever_acted_on_the_old_value_gets_the_correction),
+        TEST(a_former_member_gets_it_and_a_leaver_does_not),
+        TEST(a_former_holder_gets_it),
+        TEST(a_refused_correction_reaches_the_readers),
+        TEST(a_readers_copy_is_no_delivery_to_the_recipient),
+        TEST(a_raised_lane_is_not_refused_for_the_stat_limit),
+        TEST(the_text_is_kept_for_a_minute_after_an_answer),
+        TEST(a_page_stands_while_it_is_answered_or_under_way),
+        TEST(an_end_in_the_second_of_a_start_is_doubted_if_another_alarm_lacks_one),
+        TEST(a_follow_up_dates_an_alarm_whose_start_did_not_page),
+        TEST(a_late_follow_up_replaces_nothing),
+        TEST(an_alarm_from_days_ago_ends_no_newer_page),
+        TEST(a_page_that_is_dated_after_a_cancel_outlives_it),
+        TEST(a_cancel_on_another_connection_must_come_after_the_page_was_known),
+        TEST(a_cancel_that_is_sent_again_needs_a_time),
+        TEST(a_cancel_from_a_clock_that_was_ahead_ends_no_later_page),
+        TEST(without_times_one_connection_keeps_its_order),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
