@@ -56,9 +56,6 @@ foreach(bug SECOND_CLAIM_WINS ALIAS_FOLLOWS_REUSED_NAME LOST_PAGE_IS_REPEAT)
   wp_bug_test(test_machine_bug_${bug} ${bug} COMMAND test_machine_intake_bugs)
 endforeach()
 
-wp_with_bugs(test_machine_onward wp_machine)
-wp_bug_test(test_machine_bug_FALLBACK_SKIPPED FALLBACK_SKIPPED COMMAND test_machine_onward_bugs)
-
 wp_with_bugs(test_machine_withdraw wp_machine)
 foreach(bug VOID_LINK_NOT_STORED REVOCATION_NOT_STORED)
   wp_bug_test(test_machine_bug_${bug} ${bug} COMMAND test_machine_withdraw_bugs)
@@ -116,6 +113,7 @@ if(NOT (WP_ASAN OR WP_TSAN OR WP_COVERAGE))
 endif()
 wp_with_bugs(wardpost-explore wp_machine)
 foreach(bug ALARM_REPEATED DEADLINE_EARLY LAST_RESORT_SKIPPED RECALL_STAYS_AT_HOME ROLE_STEP_EARLY ROLE_STEP_REPEATED
-    STEPS_OUTLAST_ANSWER HAND_OVER_STOPS_DEADLINE VACANT_DURING_HAND_OVER OVERDUE_NOT_HANDED_OVER NOTICE_ENDS_STAT)
+    STEPS_OUTLAST_ANSWER HAND_OVER_STOPS_DEADLINE VACANT_DURING_HAND_OVER OVERDUE_NOT_HANDED_OVER NOTICE_ENDS_STAT
+    FALLBACK_SKIPPED)
   wp_bug_test(test_page_explore_bug_${bug} ${bug} COMMAND wardpost-explore_bugs 2)
 endforeach()

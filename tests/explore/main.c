@@ -26,6 +26,7 @@ static struct {
 } path[DEPTH_MAX];
 
 static uint64_t entries;
+const char *oracle_breach;
 
 static uint64_t *slot_find(uint64_t word)
 {
@@ -68,7 +69,7 @@ static bool seen_add(const struct world *world, uint32_t bound)
 
 static void breach_print(uint32_t depth)
 {
-    printf("BREACH: %s\n", oracle_breach);
+    printf("BREACH, for the %s: %s\n", scenario->name, oracle_breach);
     for (uint32_t i = 0; i <= depth; i++) {
         uint32_t subject = path[i].subject;
         printf("  %s", path[i].move->text);
@@ -122,10 +123,15 @@ int main(int argc, char **argv)
         fprintf(stderr, "usage: wardpost-explore BOUND, a number of events from 0 to %u\n", BOUND_MAX);
         return 64;
     }
-    seen_resize(1024);
-    const struct world world = world_make();
-    explore(&world, moves, 0, (uint32_t)bound, 0);
+    uint64_t states = 0;
+    for (scenario = scenarios; scenario->name; scenario++) {
+        seen_resize(1024);
+        const struct world world = world_make();
+        explore(&world, moves, 0, (uint32_t)bound, 0);
+        states += seen.count;
+        seen.count = seen.capacity = 0;
+    }
     printf("explored %llu states of a page in %llu entries, with up to %lu outside events\n",
-        (unsigned long long)seen.count, (unsigned long long)entries, bound);
+        (unsigned long long)states, (unsigned long long)entries, bound);
     return 0;
 }

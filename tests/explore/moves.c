@@ -17,6 +17,11 @@ static uint32_t shard_if(bool possible, uint32_t shard)
     return shard;
 }
 
+static bool is_stat(void)
+{
+    return scenario->head.lane == WP__LANE__STAT;
+}
+
 static uint64_t due_ms(const struct world *world, uint32_t shard)
 {
     if (!world->pages[shard]) {
@@ -77,7 +82,10 @@ static void timer_fire(struct world *world, uint32_t shard)
 {
     uint64_t time_ms = due_ms(world, shard);
     if (time_ms > world->now_ms && is_at_rest(world)) {
-        oracle_idle(world);
+        scenario->oracle->idle(world);
+    }
+    if (time_ms > world->now_ms && !is_at_rest(world) && !is_stat()) {
+        world->history.had_outage = true;
     }
     world->now_ms = MAX(world->now_ms, time_ms);
     entry_apply(&(struct wp_page_event){.kind = WP_ON_TIME});
@@ -104,8 +112,9 @@ static uint32_t fetch_where(const struct world *world, uint32_t person)
 static void phone_fetch(struct world *world, uint32_t person)
 {
     unsigned queued = world->queued[person];
-    world->shown[person] |= queued;
+    world->stored[person] |= queued;
     world->queued[person] = 0;
+    scenario->oracle->observe(world);
     if (queued & HAS_MESSAGE) {
         entry_apply(
             &(struct wp_page_event){WP_ON_DELIVERED, .delivered = {person_names[person], "phone", false}});
@@ -118,19 +127,19 @@ static void phone_fetch(struct world *world, uint32_t person)
 
 static uint32_t answer_where(const struct world *world, uint32_t person)
 {
-    return shard_if(world->queued[person] || world->shown[person], person_shard(person));
+    return shard_if(is_stat() && (world->queued[person] || world->stored[person]), person_shard(person));
 }
 
 static void answer(struct world *world, uint32_t person, enum wp_page_answer_kind kind)
 {
     phone_fetch(world, person);
-    bool has_read = world->shown[person] & HAS_TEXT;
+    bool has_read = world->stored[person] & HAS_TEXT;
     if (kind == WP_ANSWER_ACKNOWLEDGE && has_read) {
         world->history.readers |= BIT(person);
     } else {
         world->history.passed |= BIT(person);
     }
-    oracle_observe(world);
+    scenario->oracle->observe(world);
     entry_apply(&(struct wp_page_event){WP_ON_ANSWER,
         .answer = {kind, person_names[person], "phone", world->phone_ms[person], .opened = has_read}});
 }
@@ -149,7 +158,29 @@ static void recall(struct world *world, uint32_t subject)
 {
     (void)subject;
     world->history.recalled = true;
-    entry_apply(&(struct wp_page_event){WP_ON_RECALL, .recall.reason = WP_RECALL_PERSON});
+    struct wp_page_event event = {WP_ON_RECALL, .recall.reason = WP_RECALL_PERSON};
+    if (scenario->head.from_system) {
+        event.recall.reason = WP_RECALL_CANCELLED;
+    }
+    entry_apply(&event);
+}
+
+static uint32_t close_where(const struct world *world, uint32_t subject)
+{
+    (void)world;
+    (void)subject;
+    return shard_if(is_stat(), HOME);
+}
+
+static uint32_t expiry_where(const struct world *world, uint32_t person)
+{
+    return shard_if(!is_stat() && world->queued[person] & HAS_MESSAGE, person_shard(person));
+}
+
+static void copy_expire(struct world *world, uint32_t person)
+{
+    world->queued[person] &= ~HAS_MESSAGE;
+    entry_lose(person, WP_OK);
 }
 
 static void operator_close(struct world *world, uint32_t subject)
@@ -184,7 +215,7 @@ static void hand_over(struct world *world, uint32_t person)
         event.hand_over.holder = &holder;
     }
     world->holder = (uint8_t)person;
-    oracle_observe(world);
+    scenario->oracle->observe(world);
     change_apply(world, HOME, &event);
 }
 
@@ -197,7 +228,7 @@ static uint32_t membership_where(const struct world *world, uint32_t person)
 static void membership_change(struct world *world, uint32_t person)
 {
     world->members ^= BIT(person);
-    oracle_observe(world);
+    scenario->oracle->observe(world);
     const struct wp_page_event event = {WP_ON_TEAM_CHANGED,
         .team = {TEAM, 0, wp_page_people_one(person_names[person]), .joined = world->members & BIT(person)}};
     change_apply(world, TEAM_SHARD, &event);
@@ -216,14 +247,14 @@ static void phone_remove(struct world *world, uint32_t person, int error)
     if (world->queued[person] & HAS_MESSAGE) {
         entry_lose(person, error);
     }
-    world->queued[person] &= HAS_NOTICE;
-    world->shown[person] = 0;
+    world->queued[person] &= HAS_NOTICE | HAS_ONWARD;
+    world->stored[person] = 0;
 }
 
 static void leave(struct world *world, uint32_t person)
 {
     world->left |= BIT(person);
-    oracle_observe(world);
+    scenario->oracle->observe(world);
     phone_remove(world, person, WP_E_UNKNOWN_RECIPIENT);
     world->queued[person] = 0;
 }
@@ -242,7 +273,7 @@ static void phone_replace(struct world *world, uint32_t person)
 }
 
 const struct move moves[] = {
-    {"the nurse submits the STAT", ONCE, false, at_home, submit},
+    {"the sender submits it", ONCE, false, at_home, submit},
     {"the signals of one entry arrive at shard", FOR_SHARDS, true, signal_where, transfer_arrive},
     {"a timer fires at shard", FOR_SHARDS, true, timer_where, timer_fire},
     {"a transfer is split, and one signal arrives at shard", FOR_SHARDS, false, signal_where, signal_arrive},
@@ -250,8 +281,9 @@ const struct move moves[] = {
     {"it is fetched by the phone of", FOR_PEOPLE, false, fetch_where, phone_fetch},
     {"it is acknowledged by", FOR_PEOPLE, false, answer_where, acknowledge},
     {"it is declined by", FOR_PEOPLE, false, answer_where, decline},
-    {"the nurse recalls it", ONCE, false, at_home, recall},
-    {"an operator closes it", ONCE, false, at_home, operator_close},
+    {"the sender takes it back", ONCE, false, at_home, recall},
+    {"an operator closes it", ONCE, false, close_where, operator_close},
+    {"the copy expires for", FOR_PEOPLE, false, expiry_where, copy_expire},
     {"the role passes to", FOR_PEOPLE_OR_NOBODY, false, hand_over_where, hand_over},
     {"the team is left or joined by", FOR_PEOPLE, false, membership_where, membership_change},
     {"the hospital is left by", FOR_PEOPLE, false, staff_where, leave},
@@ -270,6 +302,7 @@ void move_play(struct world *world, const struct move *move, uint32_t subject, u
 {
     entry_begin(world, shard);
     move->play(world, subject);
+    scenario->oracle->observe(world);
     entry_end();
     if (!is_at_rest(world)) {
         return;
@@ -279,5 +312,5 @@ void move_play(struct world *world, const struct move *move, uint32_t subject, u
         waits = waits || due_ms(world, i) != UINT64_MAX;
         resends = resends || (world->pages[i] && world->pages[i]->timer.resend_ms);
     }
-    oracle_at_rest(world, waits, resends);
+    scenario->oracle->at_rest(world, waits, resends);
 }

@@ -96,7 +96,7 @@ static uint64_t parties_hash(const struct wp_parties *parties)
 static uint64_t chain_hash(const struct wp_page_chain *chain)
 {
     uint64_t hash = HASH(3, NAME(chain->next.address), chain->awaited, (uint64_t)chain->shards_missing,
-        chain->best, chain->skipped, chain->stage, chain->is_vacant, chain->choice_count);
+        chain->best, chain->skipped, chain->stage, chain->is_vacant, chain->choice_count, chain->was_queued);
     for (uint32_t i = 0; i < chain->cover_count; i++) {
         hash = HASH(hash, NAME(chain->covers[i]));
     }

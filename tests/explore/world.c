@@ -19,14 +19,17 @@
 
 const char *const person_names[PEOPLE] = {"ann", "bob", "cal", "dee", "desk"};
 const char *const round_addresses[ROUNDS] = {ROLE, TEAM, "bob", "desk"};
-const uint32_t round_wait_s[ROUNDS - 1] = {60, 90, 120}; /* The last is the policy's deadline. */
 
-static const struct wp_page_head head = {.sender = SENDER,
-    .address = ROLE,
-    .rules = &wp_page_rules_level_3,
-    .time_ms = SENT_MS,
-    .lane = WP__LANE__STAT,
-    .resendable = true};
+#define HEAD .address = ROLE, .rules = &wp_page_rules_level_4, .time_ms = SENT_MS
+
+const struct scenario scenarios[] = {
+    {"STAT", {HEAD, .sender = "nurse", .lane = WP__LANE__STAT, .resendable = true}, {60, 90, 120, 120}, 2,
+        &stat_oracle},
+    {"urgent page", {HEAD, .sender = "lab", .lane = WP__LANE__URGENT, .from_system = true},
+        {600, 600, 600, 600}, 1, &urgent_oracle},
+    {0},
+};
+const struct scenario *scenario;
 
 /* Each different signal is kept once, at the place of its hash. */
 static struct {
@@ -40,7 +43,7 @@ static struct wp_page_effects effects;
 static struct {
     struct world *world;
     uint32_t shard;
-    bool notice_has_text, in_review, has_sent;
+    bool notice_has_text, notice_is_onward, in_review, has_sent;
     uint32_t review_count;
     const char *reviews[REVIEWS_MAX];
 } entry;
@@ -110,9 +113,9 @@ static const Wp__RecordRole *view_role(void *context, const char *name)
     WP_ASSERT(strcmp(name, &ROLE[1]) == 0 && entry.shard == HOME);
     for (uint32_t i = 0; i < 2; i++) {
         steps[i]->address = wp_lend_text(round_addresses[i + 1]);
-        steps[i]->delay_s = round_wait_s[i];
+        steps[i]->delay_s = scenario->wait_s[i];
     }
-    role = (Wp__RecordRole){.steps = steps, .n_steps = 2};
+    role = (Wp__RecordRole){.steps = steps, .n_steps = scenario->step_count};
     if (world->holder != NOBODY) {
         role.holder = &entries[0];
         role.holder->address = wp_lend_text(person_names[world->holder]);
@@ -139,20 +142,29 @@ static bool view_is_queued(void *context, const char *person)
     return world->queued[person_named(person)];
 }
 
+static bool view_is_flooded(void *context, const char *sender)
+{
+    (void)context;
+    (void)sender;
+    return false;
+}
+
 struct world world_make(void)
 {
     _Static_assert(offsetof(struct world, pages) == offsetof(struct world, unused) + 1, "It has no padding.");
-    wp_intern_init(&names);
+    if (scenario == scenarios) {
+        wp_intern_init(&names);
+    }
     struct world world;
     memset(&world, 0, sizeof world);
-    world.now_ms = SENT_MS;
+    world.now_ms = world.history.sent_ms = SENT_MS;
     world.holder = ANN;
     world.members = BIT(CAL) | BIT(DEE);
     for (enum person person = 0; person < PEOPLE; person++) {
         world.phone_ms[person] = FIRST_PHONE_MS;
     }
     world.history.steady = UINT8_MAX;
-    oracle_observe(&world);
+    scenario->oracle->observe(&world);
     return world;
 }
 
@@ -167,7 +179,7 @@ static void signal_send(uint32_t shard, const struct wp_page_event *event, bool 
     struct world *world = entry.world;
     struct wp_page_signal signal;
     uint8_t packed[512];
-    wp_page_signal_encode(&head, event, &signal);
+    wp_page_signal_encode(&scenario->head, event, &signal);
     if (with_text && world->has_text[entry.shard]) {
         signal.message.held = &text;
     }
@@ -218,7 +230,7 @@ static void step_store(const struct wp_step *step)
     struct wp_step loaded;
     WP_ASSERT(wp_step_decode(&stored, &loaded) && loaded.kind == step->kind && loaded.round == step->round);
     if (step->kind == WP_STEP_COVER) {
-        oracle_round(entry.world, step->name);
+        scenario->oracle->round(entry.world, step->name);
     }
 }
 
@@ -230,19 +242,23 @@ static void notice_queue(enum person person, bool as_message)
         const struct wp_step released = {WP_STEP_RELEASED, .name = person_names[person], .device = "phone"};
         entry_apply(&(struct wp_page_event){WP_ON_NOTE, .step = released});
     }
+    unsigned content = HAS_NOTICE;
     if (as_message) {
         WP_ASSERT(with_text);
-        world->queued[person] |= HAS_MESSAGE;
+        content = HAS_MESSAGE;
     } else if (with_text) {
-        world->queued[person] |= HAS_NOTICE | HAS_NOTICE_TEXT;
-    } else {
-        world->queued[person] |= HAS_NOTICE;
+        content |= HAS_NOTICE_TEXT;
     }
-    oracle_queued(world, person);
+    if (entry.notice_is_onward) {
+        content |= HAS_ONWARD;
+    }
+    world->queued[person] |= content;
+    scenario->oracle->queued(world, person, content);
 }
 
-static void notice_open(const struct wp_page_people *people)
+static void notice_open(const struct wp_page_people *people, enum wp_notice_reason reason)
 {
+    entry.notice_is_onward = reason == WP_NOTICE_OVERDUE && scenario->head.lane != WP__LANE__STAT;
     entry.notice_has_text = false;
     for (size_t i = 0; i < people->count; i++) {
         entry.notice_has_text |= view_has_key_part(entry.world, wp_page_people_names(people)[i]);
@@ -257,9 +273,9 @@ static void notice_offer(struct wp_page_event event)
 
 static void receipt_give(const struct wp_page_effect *effect)
 {
-    oracle_receipt(entry.world, effect->receipt.user, effect->receipt.state, effect->receipt.name,
+    scenario->oracle->receipt(entry.world, effect->receipt.user, effect->receipt.state, effect->receipt.name,
         effect->receipt.error);
-    if (effect->receipt.state == WP__RECEIPT_STATE__REFUSED) {
+    if (effect->receipt.state == WP__RECEIPT_STATE__REFUSED && person_named(effect->receipt.name) != NOBODY) {
         entry_lose(person_named(effect->receipt.name), effect->receipt.error);
     }
 }
@@ -293,12 +309,12 @@ static void effect_apply(const struct wp_page_effect *effect)
         entry.world->has_text[entry.shard] = true;
         break;
     case WP_DO_WITHDRAW:
-        WP_ASSERT(
-            effect->withdraw.spare_text); /* A person's recall follows, and takes the message's place. */
-        entry.world->queued[person_named(effect->withdraw.person)] &= HAS_MESSAGE;
+        /* A person's recall follows, and takes the message's place. */
+        entry.world->queued[person_named(effect->withdraw.person)] &=
+            HAS_MESSAGE * effect->withdraw.spare_text;
         break;
     case WP_DO_NOTICE_OPEN:
-        notice_open(&effect->notice.people);
+        notice_open(&effect->notice.people, effect->notice.reason);
         break;
     case WP_DO_NOTICE_OFFER:
         notice_offer(effect->event);
@@ -307,7 +323,8 @@ static void effect_apply(const struct wp_page_effect *effect)
         notice_queue(person_named(effect->queue.person), effect->queue.as_message);
         break;
     default:
-        WP_ASSERT(effect->kind == WP_DO_CONFIRM || effect->kind == WP_DO_NOTICE_CLOSE);
+        WP_ASSERT(effect->kind == WP_DO_CONFIRM || effect->kind == WP_DO_COUNT ||
+                  effect->kind == WP_DO_NOTICE_CLOSE);
         break;
     }
 }
@@ -325,8 +342,8 @@ void entry_begin(struct world *world, uint32_t shard)
 
 void entry_apply(const struct wp_page_event *event)
 {
-    static const struct wp_page_view view = {
-        view_shard_of, view_user, view_team, view_role, view_covers, view_has_key_part, view_is_queued, NULL};
+    static const struct wp_page_view view = {view_shard_of, view_user, view_team, view_role, view_covers,
+        view_has_key_part, view_is_queued, view_is_flooded};
     struct wp_page *page = entry.world->pages[entry.shard];
     if (!page) {
         return;
@@ -334,7 +351,9 @@ void entry_apply(const struct wp_page_event *event)
     const struct wp_page_world world = {.now_ms = entry.world->now_ms,
         .shard = entry.shard + 1,
         .shard_count = SHARDS,
-        .deadline_s = round_wait_s[ROUNDS - 2],
+        .deadline_s = scenario->wait_s[ROUNDS - 1],
+        .urgent_deadline_s = scenario->wait_s[ROUNDS - 1],
+        .fallback = {round_addresses[scenario->step_count + 1], 0},
         .last_resort = round_addresses[ROUNDS - 1],
         .names = &names,
         .view = &view,
@@ -351,14 +370,14 @@ void entry_apply(const struct wp_page_event *event)
 static void page_begin(void)
 {
     if (!entry.world->pages[entry.shard]) {
-        entry.world->pages[entry.shard] = page_make(&head, entry.shard == HOME);
+        entry.world->pages[entry.shard] = page_make(&scenario->head, entry.shard == HOME);
     }
 }
 
 void entry_submit(void)
 {
     page_begin();
-    entry_apply(&(struct wp_page_event){WP_ON_ACCEPTED, .accepted = {NULL, entry.world->now_ms}});
+    entry_apply(&(struct wp_page_event){WP_ON_ACCEPTED, .accepted = {.time_ms = entry.world->now_ms}});
     if (wp_page_open(entry.world->pages[HOME]->state)) {
         entry.world->has_text[HOME] = true;
         entry_apply(&(struct wp_page_event){.kind = WP_ON_TEXT_HELD});

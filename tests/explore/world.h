@@ -1,4 +1,4 @@
-/* The small world in which one STAT is explored: two shards that run the product's page, and a model of all
+/* The small world in which one page is explored: two shards that run the product's page, and a model of all
  * that lies around it. README.md describes its people.
  *
  * A world is a plain value, except for its pages. Sets of people have a bit for each. */
@@ -11,24 +11,25 @@
 #define HOME 0U /* The index of the role's shard. A shard's number is its index plus one. */
 #define TEAM_SHARD 1U
 #define SIGNALS_MAX 31U
-#define ROUNDS 4U /* The holder, two steps and the last resort. */
-#define SENDER "nurse"
+#define ROUNDS 4U /* The holder, the team, Bob and the last resort. */
 #define ROLE "%cardio"
 #define TEAM "#ward"
 #define BIT(person) (1U << (person))
 
 enum person { ANN, BOB, CAL, DEE, DESK, PEOPLE, NOBODY = PEOPLE };
 
-/* What is queued for a phone, or what it has shown. */
+/* What is queued for a phone, or what it has stored. */
 enum content {
     HAS_MESSAGE = 1,
     HAS_NOTICE = 2,
     HAS_NOTICE_TEXT = 4,
+    HAS_ONWARD = 8, /* The notice says that the page has reached nobody. */
     HAS_TEXT = HAS_MESSAGE | HAS_NOTICE_TEXT
 };
 
 /* What people did and were shown. The oracle judges by this alone. */
 struct history {
+    uint64_t sent_ms;
     uint64_t round_ms; /* When the trace showed the present round to begin. */
     uint8_t rounds;    /* The steps that the trace has shown. */
     uint8_t turn_came; /* Those who have held the role, or been at a step that was reached. */
@@ -39,7 +40,10 @@ struct history {
     uint8_t steady;    /* They could answer throughout the present round. In round 0: any holder could. */
     bool recalled, closed;
     bool sender_saw_overdue, sender_saw_end;
-    uint8_t unused[5]; /* The world is hashed whole. */
+    bool had_outage;      /* A deadline has passed while a signal was on its way. */
+    bool reached_at_rest; /* A person had it, and every shard has had the time to learn that. */
+    uint8_t final_rounds; /* Those for which the sender gets a final receipt. */
+    uint8_t unused[2];    /* The world is hashed whole. */
 };
 
 struct world {
@@ -50,9 +54,9 @@ struct world {
     struct history history;
     struct {
         uint16_t count, ids[SIGNALS_MAX];
-    } inbox[SHARDS];                       /* The signals on their way from the other shard. */
-    uint8_t queued[PEOPLE], shown[PEOPLE]; /* Bits of enum content. */
-    uint8_t holder;                        /* An enum person. */
+    } inbox[SHARDS];                        /* The signals on their way from the other shard. */
+    uint8_t queued[PEOPLE], stored[PEOPLE]; /* Bits of enum content. */
+    uint8_t holder;                         /* An enum person. */
     uint8_t members, left;
     bool has_text[SHARDS];
     uint8_t unused[1];
@@ -62,14 +66,24 @@ struct world {
 
 extern const char *const person_names[PEOPLE];
 extern const char *const round_addresses[ROUNDS];
-extern const uint32_t round_wait_s[ROUNDS - 1];
+
+struct scenario {
+    const char *name;
+    struct wp_page_head head;
+    uint32_t wait_s[ROUNDS]; /* Of each round. The last is the policy's. */
+    size_t step_count;       /* The role's. With one, Bob is the fallback. */
+    const struct oracle *oracle;
+};
+
+extern const struct scenario scenarios[]; /* Its last row has no name. */
+extern const struct scenario *scenario;   /* The one that is explored. */
 
 uint32_t person_shard(enum person person);
 /* Returns NOBODY for any other name. */
 enum person person_named(const char *name);
 bool has_key_part(const struct world *world, enum person person);
 
-/* The world before the STAT is sent. Call it once. */
+/* The world before the page is sent. */
 struct world world_make(void);
 uint64_t world_hash(const struct world *world);
 

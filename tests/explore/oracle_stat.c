@@ -1,21 +1,11 @@
-/* The oracle knows what people did, what was queued for them, their receipts, and the escalations in the
- * operator's trace. Of a page it learns only what the alarm shows, and whether a timer is still to fire. */
+/* The oracle of the STAT knows what people did, what was queued for them, their receipts, and the escalations
+ * in the operator's trace. Of a page it learns only what the alarm shows, and whether a timer is still to
+ * fire. */
 #include "tests/explore/oracle.h"
 
 #include <string.h>
 
 #include "base/error.h"
-
-#define LATE_MS_MAX PEOPLE /* Each new phone takes a millisecond, during which a timer may come due. */
-
-const char *oracle_breach;
-
-static void require(bool holds, const char *otherwise)
-{
-    if (!holds && !oracle_breach) {
-        oracle_breach = otherwise;
-    }
-}
 
 /* Those whose turn it is, or would be, in this round. */
 static unsigned round_people(const struct world *world, uint32_t round)
@@ -34,7 +24,7 @@ static unsigned can_answer(const struct world *world, uint32_t round)
     return round_people(world, round) & ~(unsigned)(world->left | world->history.passed);
 }
 
-void oracle_observe(struct world *world)
+static void stat_observe(struct world *world)
 {
     struct history *history = &world->history;
     for (uint32_t round = 0; round <= history->rounds; round++) {
@@ -47,7 +37,7 @@ void oracle_observe(struct world *world)
     }
 }
 
-void oracle_round(struct world *world, const char *address)
+static void stat_round(struct world *world, const char *address)
 {
     struct history *history = &world->history;
     if (history->rounds + 1U == ROUNDS || strcmp(address, round_addresses[history->rounds + 1]) != 0) {
@@ -56,17 +46,18 @@ void oracle_round(struct world *world, const char *address)
     }
     require(!history->sender_saw_end, "a step fires after the sender has read that the STAT has ended");
     require(history->sender_saw_overdue, "a step fires, and the sender does not read that it is overdue");
-    uint64_t due_ms = history->round_ms + UINT64_C(1000) * round_wait_s[history->rounds];
+    uint64_t due_ms = history->round_ms + UINT64_C(1000) * scenario->wait_s[history->rounds];
     require(world->now_ms >= due_ms || !history->steady, "a step fires early, while somebody can answer");
     require(world->now_ms <= due_ms + LATE_MS_MAX, "a step fires late");
     history->rounds++;
     history->round_ms = world->now_ms;
     history->steady = UINT8_MAX;
-    oracle_observe(world);
+    stat_observe(world);
 }
 
-void oracle_queued(struct world *world, enum person person)
+static void stat_queued(struct world *world, enum person person, unsigned content)
 {
+    (void)content;
     require(world->history.turn_came & BIT(person), "somebody gets it before their turn");
     require(!(world->left & BIT(person)), "somebody who has left gets it");
     world->history.rung |= BIT(person);
@@ -94,7 +85,7 @@ static bool end_check(const struct history *history, Wp__ReceiptState state, con
     }
 }
 
-void oracle_receipt(
+static void stat_receipt(
     struct world *world, const char *user, Wp__ReceiptState state, const char *name, int error)
 {
     struct history *history = &world->history;
@@ -103,7 +94,7 @@ void oracle_receipt(
         require(
             history->passed & BIT(person_named(name)), "somebody is said to have passed it on, and has not");
     }
-    if (strcmp(user, SENDER) != 0) {
+    if (strcmp(user, scenario->head.sender) != 0) {
         history->silenced |= (unsigned)ends << person_named(user);
         return;
     }
@@ -115,7 +106,7 @@ void oracle_receipt(
     }
 }
 
-void oracle_idle(const struct world *world)
+static void stat_idle(const struct world *world)
 {
     uint32_t round = world->history.rounds;
     require(round + 1 == ROUNDS || can_answer(world, round), "it waits, although nobody can answer");
@@ -125,7 +116,7 @@ void oracle_idle(const struct world *world)
 static void reach_check(const struct world *world, unsigned people, bool resends)
 {
     for (enum person person = 0; person < PEOPLE; person++) {
-        unsigned has = world->queued[person] | world->shown[person];
+        unsigned has = world->queued[person] | world->stored[person];
         if (!(people & BIT(person))) {
             continue;
         }
@@ -137,7 +128,7 @@ static void reach_check(const struct world *world, unsigned people, bool resends
     }
 }
 
-void oracle_at_rest(const struct world *world, bool waits, bool resends)
+static void stat_at_rest(struct world *world, bool waits, bool resends)
 {
     const struct history *history = &world->history;
     bool alarm = wp_page_overdue(world->pages[HOME]->state);
@@ -156,3 +147,6 @@ void oracle_at_rest(const struct world *world, bool waits, bool resends)
         reach_check(world, can_answer(world, round), resends);
     }
 }
+
+const struct oracle stat_oracle = {
+    stat_observe, stat_round, stat_queued, stat_receipt, stat_idle, stat_at_rest};
