@@ -6,6 +6,7 @@
  * left. */
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/param.h>
 
 #include "base/assert.h"
 #include "tests/explore/moves.h"
@@ -127,7 +128,7 @@ int main(int argc, char **argv)
     for (scenario = scenarios; scenario->name; scenario++) {
         seen_resize(1024);
         const struct world world = world_make();
-        explore(&world, moves, 0, (uint32_t)bound, 0);
+        explore(&world, moves, 0, MIN((uint32_t)bound, scenario->bound_max), 0);
         states += seen.count;
         seen.count = seen.capacity = 0;
     }

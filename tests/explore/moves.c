@@ -2,10 +2,12 @@
  * Nothing prevents a move from being repeated. */
 #include "tests/explore/moves.h"
 
+#include <string.h>
 #include <sys/param.h>
 
 #include "base/error.h"
 #include "tests/explore/oracle.h"
+#include "tests/explore/pages.h"
 
 #define NOWHERE SHARDS
 
@@ -109,7 +111,7 @@ static uint32_t fetch_where(const struct world *world, uint32_t person)
     return shard_if(world->queued[person], person_shard(person));
 }
 
-static void phone_fetch(struct world *world, uint32_t person)
+static void phone_store(struct world *world, uint32_t person)
 {
     unsigned queued = world->queued[person];
     world->stored[person] |= queued;
@@ -130,10 +132,11 @@ static uint32_t answer_where(const struct world *world, uint32_t person)
     return shard_if(is_stat() && (world->queued[person] || world->stored[person]), person_shard(person));
 }
 
-static void answer(struct world *world, uint32_t person, enum wp_page_answer_kind kind)
+/* `opens`: the person looks at the text first, if the phone has it. */
+static void answer(struct world *world, uint32_t person, enum wp_page_answer_kind kind, bool opens)
 {
-    phone_fetch(world, person);
-    bool has_read = world->stored[person] & HAS_TEXT;
+    phone_store(world, person);
+    bool has_read = opens && world->stored[person] & HAS_TEXT;
     if (kind == WP_ANSWER_ACKNOWLEDGE && has_read) {
         world->history.readers |= BIT(person);
     } else {
@@ -146,12 +149,32 @@ static void answer(struct world *world, uint32_t person, enum wp_page_answer_kin
 
 static void acknowledge(struct world *world, uint32_t person)
 {
-    answer(world, person, WP_ANSWER_ACKNOWLEDGE);
+    answer(world, person, WP_ANSWER_ACKNOWLEDGE, true);
+}
+
+static uint32_t unopened_where(const struct world *world, uint32_t person)
+{
+    return shard_if(scenario->has_upheavals && (world->queued[person] | world->stored[person]) & HAS_TEXT,
+        person_shard(person));
+}
+
+static void unopened_acknowledge(struct world *world, uint32_t person)
+{
+    answer(world, person, WP_ANSWER_ACKNOWLEDGE, false);
+}
+
+/* A phone repeats the acknowledgement that a restore has lost, once it has the page again. */
+static void phone_fetch(struct world *world, uint32_t person)
+{
+    phone_store(world, person);
+    if (world->history.earlier_readers & BIT(person) && world->stored[person] & HAS_TEXT) {
+        acknowledge(world, person);
+    }
 }
 
 static void decline(struct world *world, uint32_t person)
 {
-    answer(world, person, WP_ANSWER_DECLINE);
+    answer(world, person, WP_ANSWER_DECLINE, true);
 }
 
 static void recall(struct world *world, uint32_t subject)
@@ -170,6 +193,48 @@ static uint32_t close_where(const struct world *world, uint32_t subject)
     (void)world;
     (void)subject;
     return shard_if(is_stat(), HOME);
+}
+
+static uint32_t upheaval_where(const struct world *world, uint32_t subject)
+{
+    (void)world;
+    (void)subject;
+    return shard_if(scenario->has_upheavals, HOME);
+}
+
+static void sender_close(struct world *world, uint32_t subject)
+{
+    (void)subject;
+    world->history.closed_by_sender = true;
+    entry_apply(&(struct wp_page_event){WP_ON_CLOSE, .close = {scenario->head.sender, "phone"}});
+}
+
+static uint32_t restore_where(const struct world *world, uint32_t subject)
+{
+    const struct history *history = &world->history;
+    if (history->sender_saw_end || history->recalled || history->closed_by_sender) {
+        return NOWHERE;
+    }
+    return upheaval_where(world, subject);
+}
+
+/* The cluster forgets the page, and the sender's phone raises it again under a new id. */
+static void restore(struct world *world, uint32_t subject)
+{
+    page_free(world->pages[HOME]);
+    const struct history history = {.sent_ms = world->now_ms,
+        .steady = UINT8_MAX,
+        .earlier_readers = world->history.readers | world->history.earlier_readers};
+    world->history = history;
+    for (uint32_t shard = 0; shard < SHARDS; shard++) {
+        world->pages[shard] = NULL;
+        world->page_hashes[shard] = world->has_text[shard] = 0;
+    }
+    memset(world->inbox, 0, sizeof world->inbox);
+    memset(world->queued, 0, sizeof world->queued);
+    memset(world->stored, 0, sizeof world->stored);
+    scenario->oracle->observe(world);
+    submit(world, subject);
 }
 
 static uint32_t expiry_where(const struct world *world, uint32_t person)
@@ -283,6 +348,10 @@ const struct move moves[] = {
     {"it is declined by", FOR_PEOPLE, false, answer_where, decline},
     {"the sender takes it back", ONCE, false, at_home, recall},
     {"an operator closes it", ONCE, false, close_where, operator_close},
+    {"its notice is acknowledged, with the text unopened, by", FOR_PEOPLE, false, unopened_where,
+        unopened_acknowledge},
+    {"the sender closes it", ONCE, false, upheaval_where, sender_close},
+    {"a backup is restored", ONCE, false, restore_where, restore},
     {"the copy expires for", FOR_PEOPLE, false, expiry_where, copy_expire},
     {"the role passes to", FOR_PEOPLE_OR_NOBODY, false, hand_over_where, hand_over},
     {"the team is left or joined by", FOR_PEOPLE, false, membership_where, membership_change},

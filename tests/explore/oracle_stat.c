@@ -65,8 +65,15 @@ static void stat_queued(struct world *world, enum person person, unsigned conten
 }
 
 /* Whether the receipt says that the STAT has ended. It must then be true. */
-static bool end_check(const struct history *history, Wp__ReceiptState state, const char *name)
+static bool end_check(const struct history *history, Wp__ReceiptState state, const char *name, int error)
 {
+    if (error == WP_E_CLOSED) {
+        require(history->closed_by_sender, "it is called closed by its sender, who has not asked");
+        return true;
+    }
+    if (error) {
+        return false;
+    }
     switch (state) {
     case WP__RECEIPT_STATE__ACKNOWLEDGED:
     case WP__RECEIPT_STATE__ACKNOWLEDGED_COVER:
@@ -89,7 +96,7 @@ static void stat_receipt(
     struct world *world, const char *user, Wp__ReceiptState state, const char *name, int error)
 {
     struct history *history = &world->history;
-    bool ends = !error && end_check(history, state, name);
+    bool ends = end_check(history, state, name, error);
     if (state == WP__RECEIPT_STATE__DECLINED || error == WP_E_UNREADABLE) {
         require(
             history->passed & BIT(person_named(name)), "somebody is said to have passed it on, and has not");
@@ -135,7 +142,7 @@ static void stat_at_rest(struct world *world, bool waits, bool resends)
     for (enum person person = 0; history->recalled && person < PEOPLE; person++) {
         require(!(world->queued[person] & HAS_NOTICE), "it is recalled, and a notice of it stays queued");
     }
-    if (history->readers || history->recalled || history->closed) {
+    if (history->readers || history->recalled || history->closed || history->closed_by_sender) {
         require(history->sender_saw_end, "it has ended, and the sender does not know");
         require(!(history->rung & ~history->silenced), "it has ended, and somebody's phone goes on ringing");
         require(!alarm && !waits, "it has ended, and its alarm or a deadline stays");

@@ -24,9 +24,11 @@ const char *const round_addresses[ROUNDS] = {ROLE, TEAM, "bob", "desk"};
 
 const struct scenario scenarios[] = {
     {"STAT", {HEAD, .sender = "nurse", .lane = WP__LANE__STAT, .resendable = true}, {60, 90, 120, 120}, 2,
-        &stat_oracle},
+        &stat_oracle, false, UINT32_MAX},
+    {"STAT with upheavals", {HEAD, .sender = "nurse", .lane = WP__LANE__STAT, .resendable = true},
+        {60, 90, 120, 120}, 2, &stat_oracle, true, 2},
     {"urgent page", {HEAD, .sender = "lab", .lane = WP__LANE__URGENT, .from_system = true},
-        {600, 600, 600, 600}, 1, &urgent_oracle},
+        {600, 600, 600, 600}, 1, &urgent_oracle, false, 2},
     {0},
 };
 const struct scenario *scenario;
@@ -152,6 +154,7 @@ static bool view_is_flooded(void *context, const char *sender)
 struct world world_make(void)
 {
     _Static_assert(offsetof(struct world, pages) == offsetof(struct world, unused) + 1, "It has no padding.");
+    _Static_assert(offsetof(struct history, final_rounds) + 1 == sizeof(struct history), "Nor has this.");
     if (scenario == scenarios) {
         wp_intern_init(&names);
     }

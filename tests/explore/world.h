@@ -38,12 +38,12 @@ struct history {
     uint8_t rung;      /* Something of it was queued for them. */
     uint8_t silenced;  /* They got a receipt that it has ended. */
     uint8_t steady;    /* They could answer throughout the present round. In round 0: any holder could. */
-    bool recalled, closed;
+    uint8_t earlier_readers; /* They acknowledged it before a restore. */
+    bool recalled, closed, closed_by_sender;
     bool sender_saw_overdue, sender_saw_end;
     bool had_outage;      /* A deadline has passed while a signal was on its way. */
     bool reached_at_rest; /* A person had it, and every shard has had the time to learn that. */
     uint8_t final_rounds; /* Those for which the sender gets a final receipt. */
-    uint8_t unused[2];    /* The world is hashed whole. */
 };
 
 struct world {
@@ -73,6 +73,8 @@ struct scenario {
     uint32_t wait_s[ROUNDS]; /* Of each round. The last is the policy's. */
     size_t step_count;       /* The role's. With one, Bob is the fallback. */
     const struct oracle *oracle;
+    bool has_upheavals; /* It has the rarer events too, and so a lower bound. */
+    uint32_t bound_max;
 };
 
 extern const struct scenario scenarios[]; /* Its last row has no name. */

@@ -11,6 +11,7 @@
 
 #include "base/error.h"
 #include "base/prng.h"
+#include "base/try.h"
 #include "proto/frame.h"
 #include "proto/intake.h"
 #include "router/state/epoch.h"
@@ -44,6 +45,16 @@ static int epoch_begin(struct wp_machine *machine, void *context)
     return wp_machine_epoch_begin(machine, context, "root");
 }
 
+static int lost_pages_note(struct wp_machine *machine, void *context)
+{
+    char sender[16] = "lab-a";
+    while (fixture_shard_of(context, sender) != FIXTURE_SHARD) {
+        sender[4]++;
+    }
+    WP_TRY(wp_fallback_changed(machine, "#icu", 1));
+    return wp_flood_add(machine, sender, 3);
+}
+
 static void fill_intake(struct fixture *f)
 {
     uint8_t id[16];
@@ -67,6 +78,8 @@ static void fill_intake(struct fixture *f)
     assert_int_equal(wp_schema_append(&f->entry, WP_COMMAND_WATCH, &watch.base), WP_OK);
     assert_int_equal(wp_schema_append(&f->entry, WP_COMMAND_LEDGER_CLAIM, &claim.base), WP_OK);
     fixture_apply(f);
+    assert_int_equal(wp_machine_edit(f->machine, 0, lost_pages_note, f), WP_OK);
+    f->index++;
 }
 
 /* A role, and an open page to it with an alert key and a held key part. One name of this shard serves for the
