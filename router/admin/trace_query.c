@@ -181,7 +181,7 @@ static bool matches(const struct wp_page_head *head, const struct admin_trace_qu
 /* Whether the policies let operators see it. */
 static bool is_visible(const struct wp_machine *machine, const struct wp_page *page)
 {
-    if (wp_page_is_pinned(page) && wp_page_is_active(page)) {
+    if (wp_page_is_stat(page) && wp_page_is_pinned(page) && wp_page_is_active(page)) {
         return true; /* Whatever raises the alarm must be found, to be closed. */
     }
     /* A role's message, a recall and a page that reached nobody are shown in any lane, unless tracing is off.

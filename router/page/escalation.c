@@ -102,7 +102,7 @@ static int delay_report(struct wp_page_run *run)
 static int message_pass_on(struct wp_page_run *run, enum wp_page_trigger trigger)
 {
     const struct wp_page *page = run->page;
-    if (trigger == WP_WHEN_DEADLINE) {
+    if (trigger == WP_WHEN_DEADLINE && page->timer.deadline_ms) {
         WP_TRY(delay_report(run));
     }
     bool is_test = wp_page_is_load_test(run);

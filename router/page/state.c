@@ -78,6 +78,11 @@ bool wp_page_round_began_by(const struct wp_page *page, uint64_t time_ms)
 static void round_time(struct wp_page *page, uint64_t time_ms)
 {
     uint64_t wait_ms = wp_page_wait_ms(page, page->chain.cover_count);
+    /* Nothing else would tell the page that its notices have expired. */
+    if (page->chain.cover_count > 0 && wp_page_awaits_delivery(page) && !wp_page_is_unplaced(page) &&
+        (wait_ms == 0 || wait_ms > WP_NOTICE_LIFE_MS)) {
+        wait_ms = WP_NOTICE_LIFE_MS;
+    }
     bool stands_still =
         !page->head.rules->ends_with_last_resort && page->chain.cover_count >= WP_COVER_STEPS_MAX;
     page->timer.escalate_ms = 0;

@@ -17,6 +17,8 @@
 #include "router/page/rules.h"
 #include "router/page/target.h"
 
+#define WP_NOTICE_LIFE_MS UINT64_C(43200000)
+
 /* What is fixed when a shard first hears of the message. */
 struct wp_page_head {
     uint8_t id[WP_UUID_SIZE];
@@ -140,9 +142,12 @@ static inline bool wp_page_is_rejected(const struct wp_page *page)
     return page->kinds == UINT64_C(1) << WP_STEP_REJECTED;
 }
 
-/* Whether it must be kept whatever its age. */
+/* Whether it must be kept whatever its age. Below STAT, its time to live and its path bound how long. */
 static inline bool wp_page_is_pinned(const struct wp_page *page)
 {
+    if (page->state == WP_PAGE_ROUTING) {
+        return page->head.from_system && !wp_page_is_rejected(page);
+    }
     return page->head.rules->kept_until_answered && wp_page_overdue(page->state);
 }
 

@@ -8,7 +8,6 @@
 
 /* The receipt_state of a mailbox row that is such a notice. The row has the id and sender of the STAT. */
 #define WP_ROW_NOTICE WP__RECEIPT_STATE__OVERDUE
-#define WP_NOTICE_LIFE_MS UINT64_C(43200000)
 
 /* One notice, whose body any number of mailboxes share. */
 struct wp_notice {

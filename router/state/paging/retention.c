@@ -1,6 +1,6 @@
 /* When traces are removed, and the end of an entry.
  *
- * 1. A pinned page, which is an overdue STAT, never ages out.
+ * 1. A pinned page never ages out: an overdue STAT, or an integration's page that no device has taken.
  * 2. A full shard drops what costs least.
  * 3. Before an open page is dropped, for room or for age, it gets the chance to raise the alarm. */
 #include <sys/param.h>

@@ -192,6 +192,14 @@ static void id_unlink(struct wp_machine *machine, struct wp_trace *trace)
     }
 }
 
+/* The trace is removed, or can age out from now on. */
+static void pin_release(struct wp_traces *traces, const struct wp_trace *trace)
+{
+    if (traces->pinned && trace->number <= traces->pinned->number) {
+        traces->pinned = NULL;
+    }
+}
+
 void wp_trace_remove(struct wp_machine *machine, struct wp_trace *trace)
 {
     struct wp_traces *traces = &machine->traces;
@@ -200,9 +208,7 @@ void wp_trace_remove(struct wp_machine *machine, struct wp_trace *trace)
     if (wp_page_is_active(&trace->page)) {
         TAILQ_REMOVE(&traces->active, trace, active);
     }
-    if (wp_page_is_pinned(&trace->page)) {
-        traces->pinned = NULL;
-    }
+    pin_release(traces, trace);
     TAILQ_REMOVE(&traces->all, trace, all);
     traces->records -= trace->step_count + 1;
     traces->in_lane[trace->page.head.lane]--;
@@ -245,7 +251,7 @@ static void indexes_update(struct wp_traces *traces, struct wp_trace *trace, str
         TAILQ_REMOVE(&traces->active, trace, active);
     }
     if (before.pinned && !now.pinned) {
-        traces->pinned = NULL;
+        pin_release(traces, trace);
     }
     wp_held_review(traces, trace);
     if (now.active) {

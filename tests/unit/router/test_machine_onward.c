@@ -348,6 +348,20 @@ static void a_page_that_expires_at_a_roles_step_goes_onward(void **state)
     assert_string_equal(got("sue"), "unreached with text");
 }
 
+static void a_routine_page_outlasts_the_traces_age_limit_and_an_unfetched_notice(void **state)
+{
+    (void)state;
+    page.ttl_ms = UINT64_C(8) * DAY_MS;
+    assert_int_equal(send_to("bob"), WP_OK);
+    assert_string_equal(after(page.ttl_ms), "");
+    fixture_expire_now(&f, 10);
+    assert_string_equal(after(0), "EXPIRED bob, COVERED sue");
+    assert_string_equal(after(12 * HOUR_MS), "COVERED desk");
+    assert_string_equal(got("desk"), "unreached with text");
+    after(12 * HOUR_MS);
+    assert_null(wp_trace_newest(f.machine, page.id));
+}
+
 static void a_team_goes_onward_only_if_no_member_has_a_phone(void **state)
 {
     (void)state;
@@ -565,6 +579,7 @@ int main(void)
         TEST(a_leavers_page_takes_the_whole_path_with_one_final_receipt),
         TEST(an_expired_page_and_one_for_a_replaced_phone_go_onward_with_their_text),
         TEST(a_page_that_expires_at_a_roles_step_goes_onward),
+        TEST(a_routine_page_outlasts_the_traces_age_limit_and_an_unfetched_notice),
         TEST(a_team_goes_onward_only_if_no_member_has_a_phone),
         TEST(an_urgent_page_that_no_device_takes_is_reported),
         TEST(a_persons_urgent_message_is_reported_only_to_that_person),
