@@ -143,7 +143,8 @@ struct wp_result {
             uint32_t expired;
             bool more; /* the limit was reached and others are due */
         } expire;
-        struct { /* TEAM_*: state after it */
+        uint32_t overdue; /* STAT_DUE: deadlines that fired */
+        struct {          /* TEAM_*: state after it */
             uint64_t epoch;
             uint32_t members;
             uint32_t changed; /* members that came or went */

@@ -48,7 +48,6 @@ static int floods_report(struct wp_machine *machine)
 static int apply_stat_due(struct wp_machine *machine, const void *message, struct wp_result *result)
 {
     (void)message;
-    (void)result;
     struct wp_traces *traces = &machine->traces;
     uint64_t records_max = traces->records + ENTRY_RECORDS_MAX;
     WP_TRY(wp_covers_expire(machine)); /* First, so that no STAT goes to a cover whose time is over. */
@@ -58,7 +57,11 @@ static int apply_stat_due(struct wp_machine *machine, const void *message, struc
         if (wp_page_due_ms(&trace->page) > machine->time_ms) {
             continue;
         }
+        bool was_waiting = trace->page.state == WP_PAGE_WAITING;
         WP_TRY(wp_paging_apply(machine, trace, &(struct wp_page_event){.kind = WP_ON_TIME}));
+        if (was_waiting && wp_page_overdue(trace->page.state)) {
+            result->overdue++;
+        }
     }
     return floods_report(machine);
 }
