@@ -105,6 +105,10 @@ static int message_pass_on(struct wp_page_run *run, enum wp_page_trigger trigger
     if (trigger == WP_WHEN_DEADLINE && page->timer.deadline_ms) {
         WP_TRY(delay_report(run));
     }
+    if (trigger == WP_WHEN_DEADLINE && wp_page_is_unplaced(page)) {
+        WP_ASSERT(wp_page_has(page, WP_STEP_DELAYED));
+        return WP_OK; /* If it moved on now, its sender could get a final receipt from two rounds. */
+    }
     bool is_test = wp_page_is_load_test(run);
     if (!wp_page_is_unplaced(page) && (!page->head.from_system || !is_for_people(page) || is_test)) {
         return message_leave(run);

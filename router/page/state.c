@@ -364,8 +364,10 @@ static enum wp_page_trigger trigger_next(const struct wp_page *page, uint64_t *r
 {
     const struct wp_page_timer *timer = &page->timer;
     uint64_t deadline_ms = UINT64_MAX;
-    /* Below STAT, a role's message must not move on while a shard that has not reported may yet queue it. */
-    if (timer->escalate_ms && (wp_page_is_stat(page) || !wp_page_is_unplaced(page))) {
+    /* Below STAT, a role's message is reported as delayed, and then waits for the shard that may yet queue
+     * it. */
+    bool awaits_shard = wp_page_has(page, WP_STEP_DELAYED) && wp_page_is_unplaced(page);
+    if (timer->escalate_ms && !awaits_shard) {
         deadline_ms = timer->escalate_ms;
     }
     if (wp_page_settled_by(page)) {

@@ -32,7 +32,7 @@ static void urgent_round(struct world *world, const char *address)
         "the page leaves its path");
     require(world->now_ms >= due_ms || !history->steady || history->had_outage,
         "it moves on early, while a phone can still fetch it");
-    require(world->now_ms <= due_ms + LATE_MS_MAX, "it moves on late");
+    require(world->now_ms <= due_ms + LATE_MS_MAX || history->had_outage, "it moves on late");
     require(!history->reached_at_rest, "it moves on, although a person has it");
     history->rounds++;
     history->round_ms = world->now_ms;
@@ -42,7 +42,7 @@ static void urgent_round(struct world *world, const char *address)
 /* The sender gets a final receipt for each person who is queued the message itself. */
 static void final_receipt(struct history *history)
 {
-    require(!history->final_rounds || history->final_rounds == BIT(history->rounds) || history->had_outage,
+    require(!history->final_rounds || history->final_rounds == BIT(history->rounds),
         "the sender gets final receipts for two rounds");
     history->final_rounds |= BIT(history->rounds);
 }
@@ -99,7 +99,7 @@ static void urgent_at_rest(struct world *world, bool waits, bool resends)
         return;
     }
     require(waits || history->rounds + 1U == ROUNDS, "nobody has it, and it stands still");
-    require(waits || history->final_rounds || history->had_outage, "the sender gets no final receipt");
+    require(waits || history->final_rounds, "the sender gets no final receipt");
     require(world->now_ms < history->sent_ms + UINT64_C(1000) * scenario->wait_s[0] + LATE_MS_MAX ||
                 history->sender_saw_overdue,
         "no phone has taken it in time, and the sender does not know");

@@ -1,5 +1,5 @@
-/* The commands STAT_DUE and TIME_LOST, changes of members and holders, and the reads of the list of active pages.
- * An entry adds a bounded number of steps. Deadlines beyond that fire in the next one. */
+/* The commands STAT_DUE and TIME_LOST, changes of members and holders, and the reads of the list of active
+ * pages. An entry adds a bounded number of steps. Deadlines beyond that fire in the next one. */
 #include "router/state/paging/active.h"
 
 #include <sys/param.h>

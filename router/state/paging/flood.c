@@ -182,8 +182,9 @@ int wp_flood_take(struct wp_machine *machine, const char **ret_sender, uint32_t 
 static int load_flood(struct wp_machine *machine, struct wp_slice key, const void *value)
 {
     const Wp__RecordFlood *record = value;
-    (void)key;
-    if (!wp_address_valid(record->sender)) {
+    struct wp_slice name;
+    if (wp_key_parse_name(key, &name) || !wp_address_valid(record->sender) ||
+        !wp_slice_equal(name, wp_text_slice(record->sender))) {
         return WP_E_CORRUPT;
     }
     struct wp_flood *flood = flood_get(machine, record->sender);
