@@ -9,6 +9,7 @@
 #include "base/assert.h"
 #include "base/error.h"
 #include "base/log.h"
+#include "bridge/core/report.h"
 #include "bridge/core/senders.h"
 #include "proto/origin.h"
 #include "proto/x509/chain.h"
@@ -106,6 +107,7 @@ static void on_event(void *context, const struct wp_connection_event *event)
         login->up = true;
         login->complained = false;
         login_log(login, WP_LOG_INFO, "gateway_up", NULL);
+        wp_bridge_report_epoch(event->epoch);
         if (!login->stat && !event->session_present) {
             wp_connection_subscribe(connection);
         }

@@ -152,6 +152,10 @@ static void item_finish(struct item *item, struct wp_bridge_outcome outcome, boo
     } else {
         channel->page_count--;
         outcome_count(channel->account, log_id, &outcome);
+        if (outcome.verdict == WP_BRIDGE_ACCEPTED) {
+            wp_bridge_report_accepted(
+                channel->account->config->name, log_id, item->wire->publish.lane, &outcome);
+        }
         wp_metric_observe_us(WP_H_BRIDGE_ANSWER, wp_clock_mono_us() - item->started_us);
     }
     struct item *next = same_alert(item);

@@ -46,7 +46,7 @@ struct wp_bridge_page {
     /* The page says only that the condition of this alert key lasts. It is a repeat unless that is worse. */
     struct wp_slice continues;
     struct wp_slice context; /* UTF-8 that the cluster stores and returns with states. No patient data. */
-    struct wp_slice log_id;  /* The protocol's message ID, logged with a refusal. No patient data. */
+    struct wp_slice log_id;  /* The protocol's message ID, for the log. No patient data. */
     const char *method;      /* A string literal. */
     bool polled;             /* Its state changes are kept for a sender with wctp_polling. */
 };

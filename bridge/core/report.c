@@ -1,9 +1,11 @@
-/* Each kind of line is logged at most LINES_MAX times in a period. */
+/* Each kind of line in the table is logged at most LINES_MAX times in a period. */
 #include "bridge/core/report.h"
 
+#include <inttypes.h>
 #include <netdb.h>
 #include <stddef.h>
 #include <stdio.h>
+#include <time.h>
 
 #include "base/assert.h"
 #include "base/clock.h"
@@ -11,6 +13,16 @@
 
 #define PERIOD_MS 10000u
 #define LINES_MAX 20u
+#define ID_QUOTED_SIZE (2 * WP_REPORT_ID_SIZE_MAX + 3)
+
+static const char *id_quote(struct wp_slice id, char ret_quoted[ID_QUOTED_SIZE])
+{
+    char text[WP_REPORT_ID_SIZE_MAX + 1] = "";
+    if (id.size > 0) {
+        snprintf(text, sizeof text, "%.*s", (int)id.size, (const char *)id.data);
+    }
+    return wp_log_quote(text, ret_quoted, ID_QUOTED_SIZE);
+}
 
 static void line_log(enum wp_bridge_report kind, const char *sender, const struct sockaddr_storage *address,
     struct wp_slice id, const char *reason)
@@ -34,10 +46,9 @@ static void line_log(enum wp_bridge_report kind, const char *sender, const struc
         return;
     }
     char host[NI_MAXHOST] = "-", quoted[512];
-    char id_text[WP_REPORT_ID_SIZE_MAX + 1], id_quoted[2 * sizeof id_text + 1] = "";
+    char id_quoted[ID_QUOTED_SIZE] = "";
     if (id.size > 0) {
-        snprintf(id_text, sizeof id_text, "%.*s", (int)id.size, (const char *)id.data);
-        wp_log_quote(id_text, id_quoted, sizeof id_quoted);
+        id_quote(id, id_quoted);
     }
     if (address) {
         getnameinfo(
@@ -60,4 +71,32 @@ void wp_bridge_report_page(
     enum wp_bridge_report kind, const char *sender, struct wp_slice id, const char *reason)
 {
     line_log(kind, sender, NULL, id, reason);
+}
+
+void wp_bridge_report_accepted(
+    const char *sender, struct wp_slice id, Wp__Lane lane, const struct wp_bridge_outcome *outcome)
+{
+    char quoted[ID_QUOTED_SIZE];
+    if (outcome->cancelled) {
+        wp_log(WP_LOG_INFO, "cancel_accepted", "sender=%s id=%s", sender, id_quote(id, quoted));
+    } else if (!outcome->repeat) {
+        wp_log(WP_LOG_INFO, "page_accepted", "sender=%s id=%s lane=%s page=%s", sender, id_quote(id, quoted),
+            wp_bridge_lane_name(lane), outcome->id);
+    }
+}
+
+void wp_bridge_report_epoch(uint64_t epoch)
+{
+    static uint64_t known;
+    if (epoch <= known) {
+        return;
+    }
+    known = epoch;
+    const time_t began_s = (time_t)epoch;
+    struct tm parts;
+    char began[32] = "-";
+    if (gmtime_r(&began_s, &parts)) {
+        strftime(began, sizeof began, "%Y-%m-%dT%H:%M:%SZ", &parts);
+    }
+    wp_log(WP_LOG_WARN, "cluster_restored", "epoch=%" PRIu64 " began=%s", epoch, began);
 }

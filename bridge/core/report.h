@@ -1,11 +1,11 @@
 /* Log lines about what senders do. They never hold a message's text or recipient, and a flood of one kind
- * neither fills the log nor hides another kind. One thread. */
+ * neither fills the log nor hides another kind. Only accepted pages are all logged. One thread. */
 #ifndef WP_BRIDGE_CORE_REPORT_H
 #define WP_BRIDGE_CORE_REPORT_H
 
 #include <sys/socket.h>
 
-#include "base/bytes.h"
+#include "bridge/core/page.h"
 
 #define WP_REPORT_ID_SIZE_MAX 128u
 
@@ -33,5 +33,12 @@ void wp_bridge_report(enum wp_bridge_report kind, const char *sender, const stru
 /* The same for a page that is refused or deferred. `id` is its `log_id`, and is cut at the limit above. */
 void wp_bridge_report_page(
     enum wp_bridge_report kind, const char *sender, struct wp_slice id, const char *reason);
+
+/* The record from which an operator finds the pages to resend (docs/operator/runbooks/resend-pages.md). A
+ * repeat has no line. */
+void wp_bridge_report_accepted(
+    const char *sender, struct wp_slice id, Wp__Lane lane, const struct wp_bridge_outcome *outcome);
+/* Takes the cluster's epoch at each login, and logs it if it is news to this process. */
+void wp_bridge_report_epoch(uint64_t epoch);
 
 #endif

@@ -46,6 +46,7 @@ static int epoch_put(struct wp_machine *machine)
     record.began_ms = machine->epoch.began_ms;
     record.state_ms = machine->epoch.state_ms;
     record.restored = machine->epoch.restored;
+    record.forgets_repeats = machine->epoch.forgets_repeats;
     struct wp_key key;
     wp_key_tag(&key, machine->shard, WP_KEY_EPOCH);
     return wp_machine_put_packed(machine, &key, &record.base);
@@ -57,6 +58,7 @@ int wp_machine_epoch_begin(
     Wp__CommandLevel level = WP__COMMAND_LEVEL__INIT;
     level.level = EPOCH_LEVEL;
     machine->epoch = *epoch;
+    machine->epoch.forgets_repeats = machine->level >= 4;
     for (uint32_t i = 0; i < machine->mailbox_count; i++) {
         mailbox_advance(machine, machine->mailboxes[i]);
     }
@@ -72,8 +74,8 @@ static int load_epoch(struct wp_machine *machine, struct wp_slice key, const voi
 {
     const Wp__RecordEpoch *record = value;
     (void)key;
-    machine->epoch =
-        (struct wp_machine_epoch){record->number, record->began_ms, record->state_ms, record->restored};
+    machine->epoch = (struct wp_machine_epoch){
+        record->number, record->began_ms, record->state_ms, record->restored, record->forgets_repeats};
     return record->number > 0 && record->number < UINT32_MAX ? WP_OK : WP_E_CORRUPT;
 }
 

@@ -10,6 +10,9 @@ struct wp_machine_epoch {
     uint64_t began_ms;
     uint64_t state_ms; /* Leader time of the last entry that survived. */
     bool restored;     /* The shard came from a backup, so its queues were lost. */
+    /* No page of this epoch is a repeat of an earlier one, which the shard of its recipient may have lost.
+     * wp_machine_epoch_begin sets it from feature level 4. */
+    bool forgets_repeats;
 };
 
 struct wp_machine_epoch wp_machine_epoch(const struct wp_machine *machine);

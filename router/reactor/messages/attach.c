@@ -13,6 +13,7 @@
 #include "router/reactor/policy.h"
 #include "router/reactor/reactor_state.h"
 #include "router/reactor/replicas/clock.h"
+#include "router/state/epoch.h"
 #include "router/state/intake/intake.h"
 #include "router/state/refusals.h"
 #include "router/state/tombstones.h"
@@ -78,6 +79,10 @@ static void integration_tell(const struct shard *shard, const char *user,
     }
     crypto_generichash(
         key, crypto_shorthash_KEYBYTES, context, sizeof(context), shard->reactor->config.secret_key, 32);
+    const struct wp_machine_epoch epoch = wp_machine_epoch(shard->machine);
+    if (epoch.forgets_repeats) { /* Another key gives other digests, at gateways of every release. */
+        wp_put_u64le(key, wp_get_u64le(key) ^ epoch.number);
+    }
     reply->fingerprint_key = (ProtobufCBinaryData){crypto_shorthash_KEYBYTES, key};
     reply->silence_max_s = wp_machine_silence_max_s(shard->machine, user);
     const Wp__RecordRefusals *record = wp_machine_refusals(shard->machine, user);
