@@ -12,6 +12,7 @@
 #include "client/core/outbox_pump.h"
 #include "client/core/prekeys.h"
 #include "client/core/questions.h"
+#include "client/core/restore_check.h"
 #include "client/core/stat.h"
 #include "proto/address.h"
 
@@ -135,7 +136,7 @@ void wp_answer_take(struct wp_core *core, const struct wp_connection_event *even
     if (!question) {
         return; /* The RPC was sent twice, and this is the second answer. */
     }
-    if (wp_held_parts_answer(core, question, event)) {
+    if (wp_held_parts_answer(core, question, event) || wp_restore_check_answer(core, question, event)) {
         return;
     }
     if (strcmp(question->method, "acknowledge") == 0 || strcmp(question->method, "decline") == 0 ||

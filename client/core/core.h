@@ -203,6 +203,7 @@ struct wp_core {
     uint64_t question_number;
     uint64_t answer_count;
     bool acknowledgements_asked;  /* No stored acknowledgement needs a new RPC now. */
+    bool restore_checked;         /* Neither does restore_check.c. */
     struct wp_buffer recalls_due; /* Keys of recalled messages to look at when the turn ends. */
     uint64_t session_count;       /* that began since the store was opened */
     uint64_t prekeys_due_ms;      /* the cluster is asked how many it has */

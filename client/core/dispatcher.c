@@ -28,6 +28,7 @@
 #include "client/core/questions.h"
 #include "client/core/recall.h"
 #include "client/core/recall_outcome.h"
+#include "client/core/restore_check.h"
 #include "client/core/stat.h"
 #include "proto/plan.h"
 
@@ -73,6 +74,7 @@ int wp_core_turn(struct wp_core *core)
     wp_recall_turn(core);
     wp_stat_turn(core);
     wp_groups_turn(core);
+    wp_restore_check_turn(core);
     questions_turn(core);
     wp_outbox_pump(core);
     if (core->up && !core->failed) {
@@ -199,6 +201,7 @@ void wp_core_event(struct wp_core *core, const struct wp_connection_event *event
         core->time_known = true;
         core->prekeys_due_ms = 0;
         core->own_due_ms = 0;
+        core->restore_checked = false;
         wp_device_epoch_take(core, event);
         wp_outbox_down(core, false); /* The time may have changed, so waiting letters try again now. */
         break;

@@ -17,6 +17,7 @@
 #include "client/core/outcome.h"
 #include "client/core/questions.h"
 #include "client/core/recall.h"
+#include "client/core/restore_check.h"
 #include "client/core/stat.h"
 #include "client/core/stat_raise.h"
 #include "client/core/stat_status.h"
@@ -208,6 +209,7 @@ void wp_device_epoch_take(struct wp_core *core, const struct wp_connection_event
     wp_put_u64le(value + 8, core->epoch_max);
     wp_core_fail(core, wp_store_value_save(core->store, value_name, wp_slice(value, sizeof value)));
     wp_questions_free(core); /* An unanswered upload may hold one-time keys that were already given out. */
+    wp_restore_check_begin(core);
     contacts_expire(core);
     history_replay(core, up->ttl_default_s ? up->ttl_default_s : TTL_DEFAULT_S);
     wp_outbox_free(core);

@@ -28,6 +28,7 @@
 #include "client/core/recall.h"
 #include "client/core/recall_outcome.h"
 #include "client/core/released.h"
+#include "client/core/restore_check.h"
 #include "client/core/role_messages.h"
 #include "client/core/stat.h"
 #include "client/core/stat_raise.h"
@@ -353,6 +354,7 @@ static void text_take(struct wp_core *core, const struct incoming *in, const Wp_
         wp_photo_save(core, key, wp_binary_slice(letter->photo->jpeg));
     }
     wp_role_service_tell(core, &message);
+    wp_restore_check_note(core, &message);
     if (message.stat) {
         wp_stat_received(core, key, in->direct ? wp_slice(NULL, 0) : in->id);
     } else if (in->sealing != WP__SEALING__DEVICE) { /* An integration may have cancelled it already. */

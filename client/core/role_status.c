@@ -26,12 +26,13 @@ json_t *wp_service_json(struct wp_core *core, const Wp__HomeService *service)
         [WP__HOME_SERVICE__KIND__ROLE_ENDED] = "role-ended",
         [WP__HOME_SERVICE__KIND__MESSAGE] = "message",
         [WP__HOME_SERVICE__KIND__UNREACHED] = "unreached",
-        [WP__HOME_SERVICE__KIND__FLOOD] = "flood"};
-    return json_pack("{s:s, s:o*, s:o*, s:o*, s:o*, s:o*}", "kind",
+        [WP__HOME_SERVICE__KIND__FLOOD] = "flood",
+        [WP__HOME_SERVICE__KIND__DUTY] = "duty"};
+    return json_pack("{s:s, s:o*, s:o*, s:o*, s:o*, s:o*, s:o*}", "kind",
         (size_t)service->kind < sizeof kinds / sizeof kinds[0] ? kinds[service->kind] : "", "role",
         peer_json(core, service->role), "until", time_json(service->until_ms), "sender",
         peer_json(core, service->sender), "to", peer_json(core, service->to), "time",
-        time_json(service->time_ms));
+        time_json(service->time_ms), "restored", service->restored ? json_true() : NULL);
 }
 
 void wp_role_json_add(struct wp_core *core, const Wp__HomeMessage *message, json_t *out)

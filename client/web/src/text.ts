@@ -49,6 +49,7 @@ export const count = (number: number, noun: string): string => `${number} ${noun
 export const sentence = (text: string): string => text.replace(/^./, (first) => first.toUpperCase()).replace(/\.?$/, ".");
 
 function serviceText(service: NonNullable<Message["service"]>, written: number, text: string): string {
+  if ("restored" in service) return sentence(text.replace("Automatic notice: ", ""));
   if (!("role" in service)) {
     if (service.kind !== "unreached") return text;
     const to = service.to ? peerName(service.to) : "an unknown recipient";

@@ -1,4 +1,5 @@
-/* Open STAT messages across a restore or recovery (client/core/stat_raise.c, ack_letter.c).
+/* Open STAT messages, roles and duty across a restore or recovery (client/core/stat_raise.c, ack_letter.c and
+ * restore_check.c).
  *
  * Ann writes to Bob, or to the team of Bob and Cat. The cluster knows only the STAT messages that it has
  * accepted in its present epoch, and refuses an acknowledgement of any other. */
@@ -13,6 +14,7 @@
 
 #include "base/error.h"
 #include "client/core/outbox.h"
+#include "proto/search.h"
 #include "tests/unit/client/agent_rig.h"
 
 #define MINUTE_MS UINT64_C(60000)
@@ -28,6 +30,13 @@ static struct {
     bool to_team, acknowledged;
     size_t held;
 } cluster;
+
+/* What the directory says about the role "cardio" and about Bob. */
+static struct {
+    const char *holder;
+    Wp__DirectoryEntry bob;
+    bool partial;
+} directory;
 
 static void accept(
     struct rig_device *from, const struct wp_connection_publish *publish, const Wp__Sealed *sealed)
@@ -55,11 +64,34 @@ static int plan_answer(struct wp_slice question, struct wp_buffer *out)
     return wp_pack(&plan.base, out);
 }
 
+static int directory_answer(struct wp_slice question, struct wp_buffer *out)
+{
+    Wp__DirectoryAsk *ask;
+    Wp__Directory found = WP__DIRECTORY__INIT;
+    Wp__DirectoryEntry entry = WP__DIRECTORY_ENTRY__INIT, *role = &entry, *person = &directory.bob;
+    uint8_t order[WP_SEARCH_ORDER_SIZE] = {0};
+    wp_schema_decode(&wp__directory_ask__descriptor, question, &rig->arena, (ProtobufCMessage **)&ask);
+    role->id = wp_lend_text("cardio");
+    role->holder = wp_lend_text(directory.holder ? directory.holder : "");
+    role->order = person->order = wp_lend_bytes(order, sizeof order);
+    found.roles = &role;
+    found.people = &person;
+    found.partial = directory.partial;
+    for (size_t i = 0; i < ask->n_users && !directory.partial; i++) {
+        found.n_roles += directory.holder && strcmp(ask->users[i], "%cardio") == 0;
+        found.n_people += strcmp(ask->users[i], "bob") == 0;
+    }
+    return wp_pack(&found.base, out);
+}
+
 static int answer(struct rig *unused, const char *method, struct wp_slice question, struct wp_buffer *out)
 {
     (void)unused;
     if (strcmp(method, "plan") == 0) {
         return plan_answer(question, out);
+    }
+    if (strcmp(method, "directory") == 0) {
+        return directory_answer(question, out);
     }
     if (strcmp(method, "acknowledge") != 0) {
         return RIG_PASS;
@@ -77,6 +109,9 @@ static int setup(void **state)
 {
     (void)state;
     memset(&cluster, 0, sizeof cluster);
+    memset(&directory, 0, sizeof directory);
+    wp__directory_entry__init(&directory.bob);
+    directory.bob.id = wp_lend_text("bob");
     rig = rig_create();
     rig->accept = accept;
     rig->answer = answer;
@@ -401,6 +436,100 @@ static void only_a_recipient_or_a_cover_acknowledges_by_letter(void **state)
     assert_null(listed(ann, "overdue"));
 }
 
+#define RESTORED "new Automatic notice: the service was restored, and lost recent changes. "
+
+/* The cluster's notice of `kind` about a shift of 8 hours. */
+static void role_announce(const char *kind, uint64_t time_ms)
+{
+    struct wp_connection_event event = {.kind = WP_CONNECTION_MESSAGE,
+        .message = {.has_id = true,
+            .lane = WP__LANE__URGENT,
+            .sender = wp_text_slice("wardpost"),
+            .sender_device = wp_text_slice("cluster"),
+            .accepted_ms = time_ms,
+            .body = wp_text_slice(kind),
+            .service = {.kind = wp_text_slice(kind),
+                .role = wp_text_slice("cardio"),
+                .until_ms = time_ms + 8 * HOUR_MS}}};
+    wp_id_make(bob->core, event.message.id);
+    rig_deliver(bob, &event);
+    settle();
+}
+
+static void a_role_that_a_restore_took_away_is_ended_once(void **state)
+{
+    (void)state;
+    role_announce("role", rig->now_ms);
+    rig_ask(bob, json_pack("{s:s, s:s}", "do", "delete", "chat", "@wardpost"), NULL);
+    directory.holder = "cat";
+    directory.partial = true; /* The role's shard is late. */
+    restore_and_connect(MINUTE_MS);
+    assert_string_equal(rig_chat(bob, "@wardpost"), "");
+    directory.partial = false;
+    rig_kill(bob);
+    settle();
+    restore_and_connect(MINUTE_MS);
+    assert_string_equal(
+        rig_chat(bob, "@wardpost"), RESTORED "You no longer hold the role %cardio. It passed to cat.");
+    assert_string_equal(
+        json_string_value(json_object_get(json_object_get(last(bob), "service"), "kind")), "role-ended");
+}
+
+static void a_role_that_is_as_believed_or_over_brings_no_notice(void **state)
+{
+    (void)state;
+    role_announce("role", rig->now_ms);
+    directory.holder = "bob";
+    restore_and_connect(MINUTE_MS);
+    directory.holder = "cat";
+    restore_and_connect(8 * HOUR_MS);
+    role_announce("role", rig->now_ms);
+    role_announce("role-ended", rig->now_ms);
+    restore_and_connect(MINUTE_MS);
+    assert_string_equal(rig_chat(bob, "@wardpost"), "new role|new role|new role-ended");
+}
+
+static void a_notice_that_survived_its_role_is_corrected(void **state)
+{
+    (void)state;
+    uint64_t given_ms = rig->now_ms;
+    restore_and_connect(MINUTE_MS);
+    role_announce("role", given_ms);
+    assert_string_equal(rig_chat(bob, "@wardpost"),
+        "new role|" RESTORED "You no longer hold the role %cardio. Nobody took it over.");
+}
+
+static void an_old_answer_does_not_contradict_a_newer_notice(void **state)
+{
+    (void)state;
+    role_announce("role", rig->now_ms);
+    directory.partial = true;
+    restore_and_connect(MINUTE_MS);
+    role_announce("role", rig->now_ms);
+    directory.partial = false;
+    rig->now_ms += MINUTE_MS;
+    settle();
+    assert_string_equal(rig_chat(bob, "@wardpost"), "new role|new role");
+}
+
+static void a_change_of_duty_is_told_in_both_directions(void **state)
+{
+    (void)state;
+    directory.bob.off_duty = true;
+    directory.bob.cover = wp_lend_text("cat");
+    rig_ask(bob, json_pack("{s:s, s:s}", "do", "profile", "user", "bob"), NULL);
+    settle();
+    restore_and_connect(MINUTE_MS);
+    assert_string_equal(rig_chat(bob, "@wardpost"), "");
+    directory.bob.off_duty = false;
+    restore_and_connect(MINUTE_MS);
+    directory.bob.off_duty = true;
+    restore_and_connect(MINUTE_MS);
+    assert_string_equal(rig_chat(bob, "@wardpost"),
+        RESTORED "You are now on duty.|" RESTORED "You are now off duty, covered by cat.");
+    assert_string_equal(rig_chat(rig_add(rig, "bob", "tablet"), "@wardpost"), "");
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
 
 int main(void)
@@ -419,6 +548,11 @@ int main(void)
         TEST(a_raise_that_waits_or_is_refused_is_shown),
         TEST(the_senders_other_device_warns_until_the_writer_has_raised_it),
         TEST(only_a_recipient_or_a_cover_acknowledges_by_letter),
+        TEST(a_role_that_a_restore_took_away_is_ended_once),
+        TEST(a_role_that_is_as_believed_or_over_brings_no_notice),
+        TEST(a_notice_that_survived_its_role_is_corrected),
+        TEST(an_old_answer_does_not_contradict_a_newer_notice),
+        TEST(a_change_of_duty_is_told_in_both_directions),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

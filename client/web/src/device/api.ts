@@ -138,7 +138,10 @@ export interface Message {
   told?: Peer[];
   service?:
     | { kind: "role" | "role-ended" | "message"; role: Peer; until?: number; sender?: Peer }
-    | { kind: "unreached" | "flood"; sender: Peer; to?: Peer; time?: number };
+    | { kind: "unreached" | "flood"; sender: Peer; to?: Peer; time?: number }
+    // The device wrote these, and `text` says what a restore has changed.
+    | { kind: "role-ended"; role: Peer; sender?: undefined; restored: true }
+    | { kind: "duty"; sender?: undefined; restored: true };
   group?: Group;
   /** It is a line about the group's members, and `text` is its sentence. */
   change?: string;

@@ -1,0 +1,96 @@
+"""What a restore or recovery does to open pages, roles and duty, as people and operators see it."""
+import os
+import socket
+import subprocess
+
+import pytest
+
+from bridges import Bridge, hl7_result
+from catchup import check_digests
+from conftest import SLOW, wait_until
+from disasters import empty
+from enrolled import await_plan, enrol
+from runbooks import commands_of, part_of
+
+pytestmark = pytest.mark.slow
+
+
+def told(agent, words):
+    wait_until(lambda: words in "".join(agent.texts("@wardpost")), 60, words)
+
+
+def test_a_stat_escalates_on_and_people_hear_what_changed(playground, people, tmp_path):
+    noor, ada, desk = map(people, ("noor", "ada", "desk"))
+    for command in ("policy set default_cover desk", "role add cardio", "role eligible cardio ada desk",
+                    "role assign cardio desk --until 12h"):
+        playground.ctl(*command.split())
+    told(desk, "you now hold")
+    playground.ctl("backup", "create", tmp_path / "backup")
+    ada.ask("role", role="cardio", take=True)
+    told(ada, "you now hold")
+    told(desk, "you no longer hold")
+    noor.ask("duty", off_duty=True)
+    wait_until(lambda: noor.ask("profile", user="noor").get("off_duty"), 30, "her device knows")
+    await_plan(noor, "@ada", "desk")
+    noor.send("ada", "bleeding in bay 2", lane="stat")
+    wait_until(lambda: noor.states("@ada") == ["delivered"], 30, "the delivery")
+
+    noor.stop()
+    empty(playground, "router-1")
+    playground.ctl("backup", "restore", tmp_path / "backup", "--yes")
+    playground.ctl("policy", "set", "stat_deadline_s", "1")
+    playground.ctl("device", "release", "--all")
+    noor.start()
+
+    told(ada, "You no longer hold the role %cardio. It passed to desk.")
+    told(noor, "You are now on duty.")
+    wait_until(lambda: noor.chat("@ada")[0].get("told"), 30, "the cover is told")
+    (page,) = ada.chat("@noor")
+    ada.ask("acknowledge", key=page["key"])
+    wait_until(lambda: noor.chat("@ada")[0].get("acknowledged"), 30, "the acknowledgement")
+    wait_until(lambda: not playground.metric("router-1", "wardpost_router_stat_overdue"), 30, "no alarm")
+    wait_until(lambda: "you now hold" in desk.texts("@wardpost")[-1], 30, "the role is the desk's again")
+
+
+def result_send(bridge, number):
+    with socket.create_connection(bridge.endpoint("mllp"), 30 * SLOW) as line:
+        line.sendall(hl7_result(number, "12"))
+        return b"MSA|AA" in line.recv(4096)
+
+
+def pages_list(playground, folder):
+    """Runs the runbook's command. A script that prints the bridge's log stands in for journalctl."""
+    (folder / "log").write_text(playground.log("bridge-1"))
+    (folder / "journalctl").write_text(f"#!/bin/sh\ncat '{folder}/log'\n")
+    (folder / "journalctl").chmod(0o755)
+    ((_, command),) = commands_of(part_of("runbooks/resend-pages"), ["bridge-1"])
+    path = {"PATH": f"{folder}:{os.environ['PATH']}"}
+    done = subprocess.run(["sh", "-c", command], env=path, capture_output=True, text=True, check=True)
+    return [line.partition(" event=")[2] for line in done.stdout.splitlines()]
+
+
+def test_a_page_that_the_runbook_lists_is_delivered_when_resent(make_playground, tmp_path):
+    """The ledger survives, and must not take the resend for a repeat."""
+    playground = make_playground("--routers", "3", "--shards", "2", "--reactors", "1", "--bridges", "1")
+    playground.ctl("cluster", "await-safe")
+    bridge, alice = Bridge(playground), enrol(playground, tmp_path / "alice", "alice")
+    try:
+        playground.ctl("alias", "add", "12", "alice")
+        wait_until(lambda: result_send(bridge, "R17"), 60, "the acceptance")
+        wait_until(lambda: result_send(bridge, "R17"), 60, "the repeat")
+        check_digests(playground)
+        playground.kill("router-1")
+        empty(playground, "router-2", "router-3")
+        playground.ctl("cluster", "recover", "--lost", "router-2,router-3", "--apply", "--yes")
+        playground.ctl("device", "release", "--all")
+
+        wait_until(lambda: "cluster_restored" in playground.log("bridge-1"), 60, "the restore in the log")
+        page, restored = pages_list(playground, tmp_path)
+        assert page.startswith('page_accepted sender=hospital id="R17" lane=routine page=')
+        assert restored.startswith("cluster_restored epoch=")
+        wait_until(lambda: result_send(bridge, "R17"), 60, "the resend")
+        wait_until(lambda: len(alice.chat("@hospital")) == 2, 60, "the resent page")
+        assert pages_list(playground, tmp_path)[2].startswith('page_accepted sender=hospital id="R17"')
+        assert "Potassium" not in playground.log("bridge-1")
+    finally:
+        alice.stop()
