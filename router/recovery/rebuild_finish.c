@@ -2,7 +2,9 @@
 #include <sys/param.h>
 
 #include "base/error.h"
+#include "base/try.h"
 #include "cluster/raft/group.h"
+#include "proto/alias.h"
 #include "router/reactor/replicas/epoch.h"
 #include "router/recovery/rebuild.h"
 #include "router/state/tables/keys.h"
@@ -103,6 +105,9 @@ static int shard_begin(struct wp_machine *machine, void *context)
         const struct wp_machine *other = edit->rebuild->groups[shard].machine;
         edit->group->skipped += other == machine ? 0 : wp_machine_outbox_agree(machine, other);
     }
+    const struct wp_machine_limits *limits = &edit->rebuild->limits;
+    uint32_t owner = wp_shard_of(limits->hash_key, limits->shard_count, WP_ALIAS_FALLBACK);
+    WP_TRY(wp_machine_fallback_agree(machine, edit->rebuild->groups[owner].machine));
     return wp_machine_epoch_begin(machine, &edit->epoch, edit->actor);
 }
 

@@ -34,4 +34,8 @@ int wp_machine_epoch_begin(
  * for each side. Returns the number of items from `other` that neither has any more. */
 uint64_t wp_machine_outbox_agree(struct wp_machine *machine, const struct wp_machine *other);
 
+/* Takes the fallback from the shard that has its alias. A backup may have read the two shards on either side
+ * of a change, and a recovery may have lost the signal between them. WP_OK or WP_E_NOMEM. */
+int wp_machine_fallback_agree(struct wp_machine *machine, const struct wp_machine *owner);
+
 #endif

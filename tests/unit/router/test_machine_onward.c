@@ -4,6 +4,7 @@
 #include "proto/cover.h"
 #include "router/state/intake/intake.h"
 #include "router/state/tables/keys.h"
+#include "router/state/epoch.h"
 #include "tests/unit/router/machine_steps.h"
 
 #define URGENT_MS UINT64_C(600000)
@@ -568,6 +569,23 @@ static void an_upgrade_finds_the_fallback(void **state)
     assert_string_equal(after(0), "COVERED desk");
 }
 
+static int fallback_agree(struct wp_machine *machine, void *owner)
+{
+    return wp_machine_fallback_agree(machine, owner);
+}
+
+static void a_restore_gives_a_shard_the_fallback_of_the_aliass_shard(void **state)
+{
+    (void)state;
+    struct fixture owner; /* It has lost the alias. */
+    fixture_init(&owner);
+    assert_int_equal(wp_machine_edit(f.machine, f.time_ms, fallback_agree, owner.machine), WP_OK);
+    f.index++;
+    fixture_fini(&owner);
+    assert_int_equal(send_to("nia"), WP_E_NO_DEVICE);
+    assert_string_equal(after(0), "COVERED desk");
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
 int main(void)
@@ -592,6 +610,7 @@ int main(void)
         TEST(stats_beyond_the_senders_limit_are_counted),
         TEST(an_old_overdue_stat_rings_for_no_new_member),
         TEST(a_load_test_wakes_no_real_person),
+        TEST(a_restore_gives_a_shard_the_fallback_of_the_aliass_shard),
         cmocka_unit_test_setup_teardown(an_upgrade_finds_the_fallback, set_up_at_level_3, tear_down),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
