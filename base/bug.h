@@ -121,6 +121,7 @@
     X(NEW_END_NOT_ANNOUNCED, 206, "a holder is not told that the shift has another end")                     \
     X(NOTICE_ENDS_STAT, 186, "the acknowledgement of a notice ends the STAT")                                \
     X(STORED_COUNTS_AS_SHOWN, 200, "a text that is stored on a device counts as shown")                      \
+    X(RAISED_STAT_UNTIMED, 215, "a resend waits for the deadline of a STAT that a recovery has lost")        \
     /* Time. */                                                                                              \
     X(DEADLINE_FOLLOWS_WALL_CLOCK, 210, "leader time stands still until the wall clock has caught up")       \
     X(CORRECTION_DELAYS_DEADLINE, 211, "setting the time back restarts the round of an open page")           \

@@ -35,6 +35,7 @@ wp_test(test_sim_removed_router_emptied COMMAND wardpost-sim --seed 864100125 --
 math(EXPR recovery_seeds "${sim_seeds} / 2")
 wp_test(test_sim_recovery COMMAND wardpost-sim --faults 3071 --seed 1 --count ${recovery_seeds} TIMEOUT 600)
 wp_bug_test(test_sim_bug_OUTBOX_AGREEMENT_SKIPPED OUTBOX_AGREEMENT_SKIPPED COMMAND wardpost-sim --faults 3071 --seed 1 --count 40)
+wp_bug_test(test_sim_bug_RAISED_STAT_UNTIMED RAISED_STAT_UNTIMED COMMAND wardpost-sim --faults 3071 --seed 1 --count 40)
 # The same over links that take one delivery at a time.
 math(EXPR narrow_seeds "${sim_seeds} / 5")
 wp_test(test_sim_narrow COMMAND wardpost-sim --faults 17407 --seed 1 --count ${narrow_seeds} TIMEOUT 600)

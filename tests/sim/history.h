@@ -32,6 +32,8 @@ struct sim_message {
     uint16_t receipts[SIM_USERS_MAX]; /* packet identifier of each person's receipt; 0: none came */
     uint64_t accepted_ms;             /* as a device saw it; 0: none did */
     bool before_recovery;             /* It was first sent in an earlier epoch. */
+    bool is_page;                     /* It is a STAT for somebody other than its sender. */
+    uint32_t raises;                  /* Place + 1 of the STAT that it sends again after a recovery. */
     bool to_holder;                   /* the person of holder.h is a recipient */
     bool rerouted;                    /* that person's shard was at feature level 2 before it was sent */
     bool prompt;                      /* and at level 3, where nothing waits for a locked phone */

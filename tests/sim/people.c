@@ -19,6 +19,7 @@
 #include "tests/sim/holder.h"
 #include "tests/sim/orders.h"
 #include "tests/sim/replicas.h"
+#include "tests/sim/salvage.h"
 #include "tests/sim/teams.h"
 
 #define USERS_MAX SIM_USERS_MAX
@@ -59,6 +60,7 @@ struct device {
     bool unsure;          /* a removal without a clear outcome may still take effect */
     uint64_t epoch;       /* the highest so far */
     uint64_t epoch_index; /* the entry of its shard after which that was seen */
+    bool recovered;       /* Its connection is to a cluster in a new epoch. */
     struct sim_order *adding;
     struct sim_order *removing; /* NULL: it is not to be removed */
     Wp__CommandDeviceAdd add;
@@ -227,6 +229,7 @@ static bool on_event(struct device *device, const struct wp_connection_event *ev
             sim_breach("I4", "device %u connects although it is locked", device->index);
         }
         device->subscribing = true;
+        device->recovered = event->epoch != 0;
         wp_connection_subscribe(device->connection);
         wp_connection_subscribe_receipts(device->connection);
         return true;
@@ -311,21 +314,23 @@ static void go_online(struct device *device)
     device->gateway = (device->gateway + 1) % sim_cluster.gateway_count; /* for the next time */
 }
 
-static void publish(struct device *device)
+/* Sends a new message, or raises `stat` if that is not NULL. Returns NULL if the device may not write there. */
+static struct sim_message *publish(
+    struct device *device, bool to_team, uint32_t to, const struct sim_message *stat)
 {
-    bool to_team = sim_teams_count() > 0 && sim_chance(200);
-    uint32_t to = (uint32_t)sim_random(to_team ? sim_teams_count() : people.user_count);
     if (to_team && !(sim_team_maybe(to) & (1u << device->user))) {
-        return; /* only members send to a team */
+        return NULL; /* only members send to a team */
     }
     bool to_holder = !to_team && sim_holder_present() && sim_chance(150);
     to = to_holder ? SIM_HOLDER : to;
-    uint32_t lane = (uint32_t)sim_random(LANES);
+    uint32_t lane = stat ? WP__LANE__STAT : (uint32_t)sim_random(LANES);
     uint32_t place = to_team ? people.user_count + to : to;
     struct sim_message *message = sim_history_add();
     message->sender = device->index;
     message->stream = (device->index * RECIPIENTS_MAX + place) * LANES + lane;
-    message->ttl_s = sim_chance(100) ? 1 + (uint32_t)sim_random(4) : 0;
+    message->is_page = lane == WP__LANE__STAT && (to_team || to != device->user);
+    message->raises = stat ? stat->place + 1 : 0;
+    message->ttl_s = !stat && sim_chance(100) ? 1 + (uint32_t)sim_random(4) : 0;
     message->team = to_team ? to + 1 : 0;
     message->quiet =
         !to_team && !to_holder && lane != WP__LANE__STAT && message->id[15] % (to == device->user ? 2 : 8) == 0;
@@ -356,6 +361,7 @@ static void publish(struct device *device)
         .lane = (Wp__Lane)lane,
         .ttl_s = message->ttl_s,
         .id = message->id,
+        .resends = stat && !to_team ? stat->id : NULL,
         .body = sealed.size ? wp_slice(sealed.data, sealed.size) : wp_slice(body, size),
         .content_type = sealed.size ? WP_SEALED_CONTENT_TYPE : NULL,
         .user = message};
@@ -365,10 +371,21 @@ static void publish(struct device *device)
         (unsigned)message->stream, what.recipient, lane, error);
     if (error) {
         message->state = SIM_REFUSED; /* it never left */
-        return;
+        return message;
     }
     message->number = ++device->numbers[place][lane];
     wire_write(device);
+    return message;
+}
+
+static void stat_raise(struct device *device)
+{
+    const struct sim_message *stat =
+        sim_salvage_to_raise(device->index, wp_connection_open_publishes(device->connection) == 0);
+    if (stat) {
+        uint32_t to = stat->team ? stat->team - 1 : (uint32_t)(stat->stream / LANES % RECIPIENTS_MAX);
+        sim_salvage_raised(stat, publish(device, stat->team != 0, to, stat));
+    }
 }
 
 /* Records a dropped MQTT 3.1.1 publish as a gateway would, twice, as if its PUBACK had been lost. The history
@@ -434,7 +451,11 @@ static void device_step(void *context, uint64_t argument)
     }
     if (people.active && device->subscribed && wp_connection_is_up(device->connection) &&
         sim_random(people.rate) == 0) {
-        publish(device);
+        bool to_team = sim_teams_count() > 0 && sim_chance(200);
+        publish(device, to_team, (uint32_t)sim_random(to_team ? sim_teams_count() : people.user_count), NULL);
+    }
+    if (device->recovered && wp_connection_is_up(device->connection)) {
+        stat_raise(device);
     }
     if (!people.active && device->poison &&
         sim_chance(4)) { /* what was set aside comes with every second attachment */

@@ -64,7 +64,8 @@ static bool all_there(void)
            !sim_cluster_lacks() && !sim_holder_unfinished() && !sim_replicas_unfinished() &&
            !sim_stat_unfinished() && sim_profiles_done() && sim_leaver_done() && !sim_history_unreceipted() &&
            !sim_stat_unanswered() && !sim_rota_unfinished() && !sim_ward_unfinished() &&
-           !sim_unreached_unfinished() && !sim_recall_unfinished() && !sim_groups_unfinished();
+           !sim_unreached_unfinished() && !sim_recall_unfinished() && !sim_groups_unfinished() &&
+           !sim_salvage_unfinished();
 }
 
 static bool ready(void)
@@ -103,6 +104,8 @@ static void unfinished(void)
         sim_breach("I43", "%s", sim_rota_unfinished());
     } else if (sim_ward_unfinished() && sim_role_notices_untrue()) {
         sim_breach("I44", "%s", sim_role_notices_untrue());
+    } else if (sim_salvage_unfinished()) {
+        sim_breach("I21", "%s", sim_salvage_unfinished());
     } else if (sim_ward_unfinished()) {
         sim_breach("I19", "%s", sim_ward_unfinished());
     } else if (sim_unreached_unfinished()) {

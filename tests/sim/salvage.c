@@ -21,6 +21,11 @@ struct position {
 struct route {
     struct position team, copies[SIM_USERS_MAX];
     uint64_t sequences[SIM_SHARDS + 1]; /* In the outbox of the team's shard, by destination. */
+    struct position outcome;            /* Where it first became overdue or was settled. */
+    bool escalated;                     /* The new epoch has such an outcome of it or of its raise. */
+    bool untimed;                       /* A shard took it before it had a deadline to give. */
+    bool warned;
+    const struct sim_message *raise;
 };
 
 static struct {
@@ -28,6 +33,7 @@ static struct {
     uint64_t kept[SIM_SHARDS + 1];
     uint64_t gaps[SIM_SHARDS + 1], reported[SIM_SHARDS + 1];
     struct route routes[MESSAGES_MAX];
+    uint32_t earlier_count; /* Messages that were first sent before the recovery. */
     struct route *sending; /* The team message that is being applied. */
 } salvage;
 
@@ -51,6 +57,7 @@ void sim_salvage_accepted(const struct wp_machine *machine, const uint8_t *id, s
     }
     struct route *route = &salvage.routes[message->place];
     struct position *position = &route->team;
+    route->untimed = route->untimed || (machine->level >= 2 && machine->limits.stat_deadline_s == 0);
     if (person.size > 0) {
         const char *name = sim_text("%.*s", (int)person.size, (const char *)person.data);
         position = &route->copies[strtoul(name + strlen("user-"), NULL, 10)];
@@ -63,6 +70,72 @@ void sim_salvage_accepted(const struct wp_machine *machine, const uint8_t *id, s
         sim_breach(
             "I15", "message %u survived, and shard %u queues it again", message->place, machine->shard);
     }
+}
+
+static bool is_outcome(Wp__ReceiptState state)
+{
+    return state == WP__RECEIPT_STATE__OVERDUE || state == WP__RECEIPT_STATE__OVERDUE_TEAM ||
+           state == WP__RECEIPT_STATE__ACKNOWLEDGED || state == WP__RECEIPT_STATE__ACKNOWLEDGED_DELIVERY;
+}
+
+void sim_salvage_notice(const struct wp_machine *machine, const uint8_t *id, Wp__ReceiptState state)
+{
+    const struct sim_message *message = sim_cluster.disaster && id ? sim_history_find(id) : NULL;
+    if (!message || !is_outcome(state)) {
+        return;
+    }
+    uint32_t place = message->raises ? message->raises - 1 : message->place;
+    if (place >= MESSAGES_MAX) {
+        return;
+    }
+    struct route *route = &salvage.routes[place];
+    /* Outside any process, the recovery applies the rest of a survivor's log. */
+    if (!sim_current() || (sim_effective() && machine->epoch.number > 0)) {
+        route->escalated = true;
+    } else if (sim_effective() && sim_cluster.epoch == 0 && !route->outcome.shard) {
+        route->outcome = (struct position){machine->shard, machine->entry_index};
+    }
+}
+
+static bool is_open_stat(const struct sim_message *message)
+{
+    return message->is_page && message->state == SIM_ACCEPTED && message->ttl_s == 0;
+}
+
+static bool is_warned(const struct route *route)
+{
+    return route->warned || (route->raise && route->raise->state == SIM_REFUSED);
+}
+
+const struct sim_message *sim_salvage_to_raise(uint32_t device, bool retries)
+{
+    for (uint32_t place = 0; place < salvage.earlier_count; place++) {
+        const struct sim_message *message = sim_history_at(place);
+        const struct route *route = &salvage.routes[place];
+        if (message->sender == device && is_open_stat(message) && !route->warned &&
+            (!route->raise || (retries && route->raise->state == SIM_UNKNOWN))) {
+            return message;
+        }
+    }
+    return NULL;
+}
+
+void sim_salvage_raised(const struct sim_message *stat, const struct sim_message *raise)
+{
+    salvage.routes[stat->place].raise = raise;
+    salvage.routes[stat->place].warned = !raise;
+}
+
+const char *sim_salvage_unfinished(void)
+{
+    for (uint32_t place = 0; place < salvage.earlier_count; place++) {
+        const struct route *route = &salvage.routes[place];
+        if (is_open_stat(sim_history_at(place)) && !route->escalated && !is_kept(route->outcome) &&
+            !route->untimed && !is_warned(route)) {
+            return sim_text("STAT %u does not escalate after the recovery, and its sender is not warned", place);
+        }
+    }
+    return NULL;
 }
 
 typedef int add_fn(struct wp_machine *, uint32_t, struct wp_slice, uint32_t);
@@ -121,6 +194,7 @@ void sim_salvage_loaded(const struct wp_rebuild *rebuild)
     for (uint32_t place = 0; place < MESSAGES_MAX && sim_history_at(place); place++) {
         struct sim_message *message = sim_history_at(place);
         message->before_recovery = true;
+        salvage.earlier_count = place + 1;
         for (uint32_t user = 0; user < SIM_USERS_MAX; user++) {
             if (!is_owed(rebuild, &salvage.routes[place], user)) {
                 message->recipients &= ~sim_people_devices(1U << user);

@@ -6,6 +6,7 @@
 #include <stdio.h>
 
 #include "base/assert.h"
+#include "base/bug.h"
 #include "base/error.h"
 #include "base/try.h"
 #include "router/page/codec.h"
@@ -157,6 +158,7 @@ static void resend_mark(const struct wp_machine *machine, const Wp__Header *head
     const struct wp_trace *trace =
         wp_trace_meant_for(machine, header->resends.data, head->sender, head->address);
     if (!trace || trace->page.head.lane != head->lane) {
+        head->is_resend = WP_BUG_IS(RAISED_STAT_UNTIMED);
         return;
     }
     const struct wp_page_head *earlier = &trace->page.head;
