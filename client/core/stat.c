@@ -118,15 +118,10 @@ static void lists_update(struct wp_core *core, int64_t key, const Wp__HomeMessag
     }
 }
 
-static int change_save(struct wp_core *core, struct wp_row *row, const Wp__HomeMessage *message)
+int wp_stat_save(struct wp_core *core, struct wp_row *row, const Wp__HomeMessage *message)
 {
     lists_update(core, row->key, message);
     return wp_message_change(core, row, message, wp_slice(NULL, 0));
-}
-
-int wp_stat_save(struct wp_core *core, struct wp_row *row, const Wp__HomeMessage *message)
-{
-    return change_save(core, row, message);
 }
 
 static bool cover_add(struct wp_core *core, Wp__HomeStat *stat, char *name)
@@ -224,7 +219,7 @@ static void withdrawal_apply(
     if (notice->kind == WP__HOME_NOTICE__KIND__RECALLED && message->stat->covering && !message->recall) {
         wp_message_erase(core, row, message, notice->time_ms);
     }
-    change_save(core, row, message);
+    wp_stat_save(core, row, message);
 }
 
 void wp_stat_recalled(struct wp_core *core, int64_t key, Wp__HomeMessage *message, uint64_t time_ms)
@@ -292,11 +287,11 @@ static void notice_apply(struct wp_core *core, int64_t key, Wp__HomeNotice *noti
         withdrawal_apply(core, &row, message, notice);
     } else if ((message->mine || message->stat) && stat_ensure(core, message) &&
                notice_merge(core, message, notice)) {
-        change_save(core, &row, message);
+        wp_stat_save(core, &row, message);
     }
 }
 
-static void notice_take(struct wp_core *core, struct wp_slice id, Wp__HomeNotice *notice)
+void wp_stat_notice_take(struct wp_core *core, struct wp_slice id, Wp__HomeNotice *notice)
 {
     struct wp_scan scan = {.table = WP_TABLE_STATS, .by_group = true, .group = id_group(core, id)};
     struct wp_row row;
@@ -312,11 +307,6 @@ static void notice_take(struct wp_core *core, struct wp_slice id, Wp__HomeNotice
     /* The message, or a cover's notice about it, may still be on its way. */
     row = (struct wp_row){.group = scan.group, .time_ms = core->now_ms};
     wp_row_save(core, WP_TABLE_EARLY, &row, &notice->base, wp_slice(NULL, 0));
-}
-
-void wp_stat_notice_take(struct wp_core *core, struct wp_slice id, Wp__HomeNotice *notice)
-{
-    notice_take(core, id, notice);
 }
 
 void wp_stat_catch_up(struct wp_core *core, int64_t key, struct wp_slice id)
@@ -352,7 +342,7 @@ void wp_stat_notice(struct wp_core *core, const struct wp_connection_receipt *re
         const char *role = kind < WP_STAT_NOTICE_KINDS ? wp_stat_roles[kind] : NULL;
         if (states[kind] && is_word(receipt->state, states[kind]) && (!role || is_word(receipt->by, role))) {
             notice.kind = (Wp__HomeNotice__Kind)kind;
-            notice_take(core, wp_slice(receipt->id, WP_UUID_SIZE), &notice);
+            wp_stat_notice_take(core, wp_slice(receipt->id, WP_UUID_SIZE), &notice);
         }
     }
 }
@@ -370,7 +360,7 @@ static Wp__HomeNotice provisional_answer(Wp__HomeNotice__Kind role, const char *
 void wp_stat_acknowledged(struct wp_core *core, struct wp_slice id, const char *person, uint64_t time_ms)
 {
     Wp__HomeNotice notice = provisional_answer(WP__HOME_NOTICE__KIND__BY_RECIPIENT, person, time_ms);
-    notice_take(core, id, &notice);
+    wp_stat_notice_take(core, id, &notice);
 }
 
 void wp_stat_prepare(
@@ -495,7 +485,7 @@ static int own_acknowledge(struct wp_core *core, struct wp_row *row, Wp__HomeMes
     rpcs_queue(core, UNSENT, row->key, message, 0);
     wp_channel_acknowledge(core, message);
     wp_ack_letter_send(core, message);
-    return change_save(core, row, message);
+    return wp_stat_save(core, row, message);
 }
 
 /* A decline that the cluster has refused can be tried again. */
@@ -510,7 +500,7 @@ static int own_decline(struct wp_core *core, struct wp_row *row, Wp__HomeMessage
     message->stat->decline_refusals = too_old ? IDS_MAX : 0;
     message->stat->decline_error = too_old ? WP_E_FEATURE_LEVEL : WP_OK;
     rpcs_queue(core, UNSENT_DECLINES, row->key, message, 0);
-    return change_save(core, row, message);
+    return wp_stat_save(core, row, message);
 }
 
 /* The message that a request names by `key`, or an incoming STAT by `id`. */
@@ -576,7 +566,7 @@ int wp_stat_dismiss_request(struct wp_core *core, struct wp_request *request)
         return WP_REFUSE(request, error ? error : WP_E_NOT_FOUND, "there is no such overdue message");
     }
     message->stat->dismissed = true;
-    return change_save(core, &row, message);
+    return wp_stat_save(core, &row, message);
 }
 
 int wp_stat_closing_note(struct wp_core *core, struct wp_row *row, Wp__HomeMessage *message)
@@ -586,7 +576,7 @@ int wp_stat_closing_note(struct wp_core *core, struct wp_row *row, Wp__HomeMessa
     }
     message->stat->close_ms = core->now_ms;
     message->stat->close_error = WP_OK;
-    return change_save(core, row, message);
+    return wp_stat_save(core, row, message);
 }
 
 static int rpcs_open(struct wp_core *core, enum list list, const char *method)
@@ -662,7 +652,7 @@ static void verdict_note(struct wp_core *core, int64_t key, enum list list, int 
         stat->decline_refusals += error != WP_OK;
         stat->decline_error = error;
     }
-    change_save(core, &row, message);
+    wp_stat_save(core, &row, message);
 }
 
 bool wp_stat_answer(struct wp_core *core, const char *name, int error)

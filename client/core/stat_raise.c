@@ -14,7 +14,7 @@
 bool wp_stat_is_open(const struct wp_row *row, const Wp__HomeMessage *message)
 {
     return message->lane == WP__LANE__STAT && row->state != WP__HOME_STATE__HOME_WAITING &&
-           wp_stat_awaits_answer(row, message);
+           wp_stat_can_close(row, message);
 }
 
 void wp_stat_lapse(struct wp_core *core, int64_t key, bool lapsed)
