@@ -24,7 +24,7 @@
 #include "proto/address.h"
 
 #define DAY_S (24U * 3600)
-#define TTL_DEFAULT_S (7 * DAY_S)      /* If the gateway does not name the policy. */
+#define TTL_DEFAULT_S (7 * DAY_S) /* If the gateway does not name the policy. */
 #define LAPSE_AGE_MAX_S (7 * DAY_S)
 #define QUEUED_MAX (WP_OUTBOX_MAX / 2) /* Replays leave room for new messages. */
 

@@ -1,6 +1,6 @@
-/* The stored state is {"held", "due", "duty"}. `held` has the end of each role that the user was told to hold,
- * by address; the notices themselves can be deleted. The keys of `due` are still to be looked up: roles, and
- * the user's own name, for which `duty` says what this device believed.
+/* The stored state is {"held", "due", "duty"}. `held` has the end of each role that the user was told to
+ * hold, by address; the notices themselves can be deleted. The keys of `due` are still to be looked up:
+ * roles, and the user's own name, for which `duty` says what this device believed.
  *
  * A notice of the present epoch settles its role, so an answer that it overtook cannot contradict it. */
 #include "client/core/restore_check.h"

@@ -144,6 +144,7 @@ void ctl_plan_print(const json_t *plan, bool restore)
     losses_print(plan, restore);
     puts("\nWho is affected\n"
          "  - Senders of lost messages. Enrolled devices resend them; integrations must do so themselves.\n"
+         "  - People whose role or duty goes back. Their devices tell them.\n"
          "  - People whose enrolment is lost. They are told to enrol again.");
     names_print(
         "Users who may have missed a team message or a receipt", json_object_get(affected, "transfers_lost"));
@@ -179,10 +180,11 @@ void ctl_plan_result_print(const json_t *report, bool restore, const struct ctl_
     if (number(json_object_get(report, "journal"), "held") > 0) {
         puts("  - Repeat the lost locks, wipes and removals, then run: wardpostctl device release --all");
     }
+    puts("  - Have hospital systems resend their pages. Each bridge has logged them as page_accepted.\n"
+         "  - Have the staff open the app, so that their open STAT messages escalate again.");
     if (json_array_size(json_object_get(json_object_get(report, "affected"), "without_share")) > 0) {
-        puts(
-            "  - Have the staff open the app. Then print cards for the devices that still lack their share:\n"
-            "    wardpostctl user invite --replace cards.html");
+        puts("  - Then print cards for the devices that still lack their share:\n"
+             "    wardpostctl user invite --replace cards.html");
     }
     if (missing > 0) {
         printf("  - Add %lld more router%s: wardpostctl %s\n", missing, missing == 1 ? "" : "s",

@@ -34,7 +34,7 @@ static struct {
     uint64_t gaps[SIM_SHARDS + 1], reported[SIM_SHARDS + 1];
     struct route routes[MESSAGES_MAX];
     uint32_t earlier_count; /* Messages that were first sent before the recovery. */
-    struct route *sending; /* The team message that is being applied. */
+    struct route *sending;  /* The team message that is being applied. */
 } salvage;
 
 void sim_salvage_applied(uint32_t shard, uint64_t index)
@@ -132,7 +132,8 @@ const char *sim_salvage_unfinished(void)
         const struct route *route = &salvage.routes[place];
         if (is_open_stat(sim_history_at(place)) && !route->escalated && !is_kept(route->outcome) &&
             !route->untimed && !is_warned(route)) {
-            return sim_text("STAT %u does not escalate after the recovery, and its sender is not warned", place);
+            return sim_text(
+                "STAT %u does not escalate after the recovery, and its sender is not warned", place);
         }
     }
     return NULL;

@@ -21,7 +21,8 @@ void sim_salvage_accepted(const struct wp_machine *machine, const uint8_t *id, s
 /* The machine makes a receipt or a notice about a message. */
 void sim_salvage_notice(const struct wp_machine *machine, const uint8_t *id, Wp__ReceiptState state);
 
-/* The next STAT that the device has to raise, or NULL. With `retries`, a raise without an answer is given up. */
+/* The next STAT that the device has to raise, or NULL. With `retries`, a raise without an answer is given up.
+ */
 const struct sim_message *sim_salvage_to_raise(uint32_t device, bool retries);
 /* `raise` is NULL if the sender may no longer write there. */
 void sim_salvage_raised(const struct sim_message *stat, const struct sim_message *raise);

@@ -269,7 +269,8 @@ static struct page *page_watch(
     /* A recovery may lose any step of an earlier STAT. */
     const struct sim_message *message = sim_history_find(header->message_id.data);
     bool at_risk = sim_cluster.disaster && (sim_cluster.epoch == 0 || (message && message->before_recovery));
-    at_risk = at_risk || (message && message->raises && !message->team); /* It may share that one's deadline. */
+    at_risk =
+        at_risk || (message && message->raises && !message->team); /* It may share that one's deadline. */
     bool watched = !at_risk && sim_effective() && (header->lane == WP__LANE__STAT || header->alert.len > 0) &&
                    machine->level >= 2 && strcmp(header->sender, header->recipient) != 0 &&
                    !sim_recall_sends(header->sender);

@@ -152,3 +152,9 @@ test("a message says where it comes from, and in which capacity", () => {
   assert.equal(capacityOf(incoming({ addressed: role })), "For Cardiology");
   assert.equal(capacityOf(incoming({ as_role: role, as_cover: true })), "As cover for Cardiology");
 });
+
+test("a STAT that a restore may have stopped says so in place of its covers", () => {
+  assert.deepEqual(notes({ lane: "stat", state: "delivered", overdue: { told: [], dismissed: false, restored: true } }), [
+    "Not acknowledged. Call now. The service was restored, and may no longer escalate it.",
+  ]);
+});
