@@ -21,7 +21,7 @@ def playground(make_playground: Callable[..., Playground]) -> Playground:
 
 
 def reads(agent: Agent, sender: str, *texts: str) -> None:
-    """Waits until the device has these texts of the sender, and asserts that it has each once and no other."""
+    """Waits for these texts of the sender, and asserts that the device has each once and no other."""
     wait_until(lambda: set(agent.texts(sender)) >= set(texts), 30, f"{texts} in {agent.home.name}")
     assert sorted(agent.texts(sender)) == sorted(texts)
 
@@ -34,9 +34,9 @@ def meant(text: str, name: str) -> str:
 def test_a_system_s_page_reaches_a_person_with_its_text(playground: Playground, people: People) -> None:
     desk, boss, ann = map(people, ("desk", "boss", "ann"))
     for words in (
-        "alias add * desk", "policy set default_cover boss", "user add zed", "user add lee", "user deactivate lee",
-        "user cover zed ann", "team add ward", "team member add ward zed", "team senders ward anyone",
-        "team add empty", "team senders empty anyone",
+        "alias add * desk", "policy set default_cover boss", "user add zed", "user cover zed ann",
+        "user add lee", "user deactivate lee", "team add empty", "team senders empty anyone",
+        "team add ward", "team member add ward zed", "team senders ward anyone",
     ):
         playground.ctl(*words.split())
     logins = {name: playground.add_person(name) for name in ("lab", "bell", "pump", "xray")}
@@ -67,15 +67,16 @@ def test_a_system_s_page_reaches_a_person_with_its_text(playground: Playground, 
 
     with Pager(playground, *logins["xray"]) as xray:
         for _ in range(2):
-            assert outcome(xray.page("no route", "4711", fallback="none", repeat_key="1")) == "unknown-recipient"
+            refusal = xray.page("no route", "4711", fallback="none", repeat_key="1")
+            assert outcome(refusal) == "unknown-recipient"
         xray.page("second", "4712", fallback="none")
         reads(boss, "@xray", meant("no route", "4711"), meant("second", "4712"))
 
         sent = xray.page("next choice", "ward", "nobody", "ann", repeat_key="2")
-        events = xray.state(sent, state="refused", error="no-device")["events"]
+        xray.state(sent, state="refused", error="no-device")
         reads(ann, "@xray", "next choice")
         wait_until(lambda: ("covered", "ann") in [
-            (event["state"], event["name"]) for event in xray.state(sent)["events"]], 30, f"the cover in {events}")
+            (event["state"], event["name"]) for event in xray.state(sent)["events"]], 30, "the event")
         zed = people("zed")
         assert outcome(xray.page("next choice", "ward", "nobody", "ann", repeat_key="2")) == "#ward"
         reads(zed, "#ward", "next choice")
@@ -97,7 +98,7 @@ def test_a_system_s_page_reaches_a_person_with_its_text(playground: Playground, 
         zed = people("zed", "tablet")
         repeats = (xray.page("K 6.9", "zed", lane="stat", repeat_key="4") for _ in itertools.count())
         again = wait_until(lambda: outcome(page := next(repeats)) == "zed" and page, 30, "a new page")
-        stat, = wait_until(lambda: [row for row in zed.chat("@xray") if row["text"] == "K 6.9"], 30, "its text")
+        stat, = wait_until(lambda: [row for row in zed.chat("@xray") if row["text"] == "K 6.9"], 30, "it")
         zed.ask("acknowledge", key=stat["key"])
         for page in first, again:
             xray.state(page, state="acknowledged", acknowledged_by="zed")

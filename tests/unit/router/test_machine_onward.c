@@ -292,6 +292,28 @@ static void what_the_gateway_refused_never_goes_to_its_address(void **state)
     assert_true(queued("bob", page.lane) + queued("cem", page.lane) + queued("sue", page.lane) == 0);
 }
 
+/* The gateway only repeats the leader's refusal of the plain text. */
+static void a_stat_that_the_gateway_refused_for_a_leaver_goes_to_the_cover(void **state)
+{
+    (void)state;
+    cover_set("bob", "cem");
+    assert_int_equal(APPLY(deactivate, "bob"), WP_OK);
+    page.lane = WP__LANE__STAT;
+    page.refusal = WP_E_UNKNOWN_RECIPIENT;
+    assert_int_equal(send_to("bob"), WP_E_UNKNOWN_RECIPIENT);
+    assert_string_equal(after(0), "OVERDUE bob, COVERED cem");
+}
+
+static void a_refused_message_to_an_integration_pages_nobody(void **state)
+{
+    (void)state;
+    fixture_user(&f, "printer", 1);
+    page.refusal = WP_E_INVALID;
+    assert_int_equal(send_to("printer"), WP_E_INVALID);
+    assert_string_equal(after(MINUTE_MS), "");
+    assert_string_equal(got("sue"), "nothing");
+}
+
 static void a_leavers_page_takes_the_whole_path_with_one_final_receipt(void **state)
 {
     (void)state;
@@ -594,6 +616,8 @@ int main(void)
         TEST(a_delivered_page_goes_nowhere_else),
         TEST(a_refused_page_is_still_refused_and_reaches_the_fallback),
         TEST(what_the_gateway_refused_never_goes_to_its_address),
+        TEST(a_stat_that_the_gateway_refused_for_a_leaver_goes_to_the_cover),
+        TEST(a_refused_message_to_an_integration_pages_nobody),
         TEST(a_leavers_page_takes_the_whole_path_with_one_final_receipt),
         TEST(an_expired_page_and_one_for_a_replaced_phone_go_onward_with_their_text),
         TEST(a_page_that_expires_at_a_roles_step_goes_onward),
