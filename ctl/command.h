@@ -158,6 +158,7 @@ enum option_set {
     FOR_EPOCH = 1ull << 50, /* restores or recovers */
     FOR_RECOVER = 1ull << 51,
     FOR_INIT = 1ull << 52,
+    FOR_REMOVAL = 1ull << 57, /* can show its warnings alone */
 };
 
 /* Each file with verbs exports an array of these, ended by {0} and listed in verbs.c. */

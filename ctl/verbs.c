@@ -167,6 +167,8 @@ const struct ctl_option ctl_options[] = {
         "without IDs: confirm how many the filters select; if that differs, none is closed", FOR_CLOSE},
     {{"dry-run", no_argument, NULL, OPTION_MEMBER(dry_run)}, NULL,
         "show what would change, and change nothing", FOR_IMPORT | FOR_INSTALL | FOR_CLOSE},
+    {{"dry-run", no_argument, NULL, OPTION_MEMBER(dry_run)}, NULL, "show the warnings, and change nothing",
+        FOR_REMOVAL | FOR_ASSIGN},
     {{"recipients", required_argument, NULL, OPTION_MEMBER(recipients)}, "LIST",
         "comma-separated users and #teams that the integration may send to", FOR_LIMIT},
     {{"senders", required_argument, NULL, OPTION_MEMBER(senders)}, "LIST",
@@ -232,6 +234,8 @@ const struct ctl_option ctl_options[] = {
         "sets "
         "policy wipe_admins to one)",
         FOR_WIPE | FOR_EPOCH},
+    {{"yes", no_argument, NULL, OPTION_MEMBER(yes)}, NULL,
+        "on a terminal, do not ask before naming somebody who cannot be reached", FOR_ASSIGN},
     {{"lost", required_argument, NULL, OPTION_MEMBER(lost)}, "NAMES",
         "comma-separated routers whose data is gone; those that do not answer are removed", FOR_EPOCH},
     {{"for-restore", no_argument, NULL, OPTION_MEMBER(for_restore)}, NULL,

@@ -13,7 +13,7 @@
 #include "ctl/list.h"
 #include "ctl/names.h"
 #include "ctl/setup/paths.h"
-#include "ctl/verbs/cover.h"
+#include "ctl/verbs/references.h"
 
 #define CONFIG_PATH CTL_ETC_DIR "/directory.yaml"
 #define STATUS_PATH "/v1/directory/status"
@@ -141,7 +141,9 @@ static int sync_run(const struct ctl_arguments *arguments, struct ctl_plan *plan
     }
     json_t *locked = locked_of(plan);
     if (json_array_size(locked) > 0) {
-        ctl_covers_warn_all(plan->import.access, locked);
+        json_t *warnings = json_array();
+        ctl_references_check(plan->import.access, json_incref(locked), warnings);
+        ctl_warnings_report(warnings, NULL);
     }
     json_decref(locked);
     return CTL_OK;

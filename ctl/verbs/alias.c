@@ -1,5 +1,7 @@
 /* The verbs `alias add`, `remove`, `list` and `import`. An alias's shard cannot check a target on another
  * one, so that is done here. */
+#include "ctl/verbs/alias.h"
+
 #include <stdio.h>
 #include <string.h>
 
@@ -106,8 +108,7 @@ static const char *alias_fault(struct targets *targets, const json_t *alias)
     return newer && target.kind == WP_ADDRESS_USER ? "reassigned" : NULL;
 }
 
-/* Reads all aliases into a new object, by their canonical form. */
-static int aliases_get(struct ctl_access *access, json_t **ret_aliases)
+int ctl_aliases_get(struct ctl_access *access, json_t **ret_aliases)
 {
     unsigned level = 0;
     int status = ctl_feature_level(access, &level);
@@ -217,7 +218,7 @@ static int alias_list(const struct ctl_arguments *arguments)
     json_t *aliases = NULL;
     json_t *rows = json_array();
     int status = targets_open(arguments, true, &targets);
-    status = status ? status : aliases_get(targets.access, &aliases);
+    status = status ? status : ctl_aliases_get(targets.access, &aliases);
     for (void *at = json_object_iter(aliases); at && !status; at = json_object_iter_next(aliases, at)) {
         json_t *row = json_object_iter_value(at);
         json_object_set_new(row, "fault", json_pack("s?", alias_fault(&targets, row)));
@@ -351,7 +352,7 @@ static int alias_import(const struct ctl_arguments *arguments)
     json_t *aliases = NULL;
     status = ctl_csv_finish(&csv, arguments->name);
     status = status ? status : targets_open(arguments, true, &targets);
-    status = status ? status : aliases_get(targets.access, &aliases);
+    status = status ? status : ctl_aliases_get(targets.access, &aliases);
     status = status ? status : difference_find(arguments, &targets, rows, aliases, &difference);
     if (!status && !arguments->dry_run) {
         status = ctl_import_post(targets.access, "/v1/aliases", "aliases", difference.changes);

@@ -8,7 +8,6 @@
 #include "base/error.h"
 #include "ctl/access.h"
 #include "ctl/goal.h"
-#include "ctl/list.h"
 
 static int role_look_up(struct ctl_access *access, const char *role)
 {
@@ -76,75 +75,6 @@ int ctl_cover_resolve(
     wp_address_format(cover.kind, cover.name, ret_address);
     ctl_access_close(&access);
     return status;
-}
-
-/* The leaver whom `member` of `row` names, or NULL. */
-static const char *leaver_named(const json_t *leavers, const json_t *row, const char *member)
-{
-    for (size_t i = 0; json_is_string(json_object_get(row, member)) && i < json_array_size(leavers); i++) {
-        if (json_equal(json_array_get(leavers, i), json_object_get(row, member))) {
-            return json_string_value(json_array_get(leavers, i));
-        }
-    }
-    return NULL;
-}
-
-static void steps_warn(struct ctl_access *access, const json_t *leavers)
-{
-    json_t *answer = NULL, *role, *step;
-    size_t i, k;
-    (void)wp_operator_call(access->op, "GET", "/v1/roles", NULL, &answer, access->text, sizeof access->text);
-    json_array_foreach(json_object_get(answer, "roles"), i, role)
-    {
-        json_array_foreach(json_object_get(role, "steps"), k, step)
-        {
-            const char *leaver = leaver_named(leavers, step, "to");
-            if (leaver) {
-                fprintf(stderr, "wardpostctl: warning: role %s needs a new step in place of %s\n",
-                    json_string_value(json_object_get(role, "role")), leaver);
-            }
-        }
-    }
-    json_decref(answer);
-}
-
-void ctl_covers_warn_all(struct ctl_access *access, const json_t *leavers)
-{
-    static const char *const kinds[] = {[CTL_LIST_USERS] = "user", [CTL_LIST_TEAMS] = "team"};
-    for (enum ctl_list which = CTL_LIST_USERS; which <= CTL_LIST_TEAMS; which++) {
-        json_t *rows = NULL, *row;
-        const char *name;
-        (void)ctl_list_by_name(access, which, &rows);
-        json_object_foreach(rows, name, row)
-        {
-            const char *leaver = leaver_named(leavers, row, "cover");
-            leaver = leaver ? leaver : leaver_named(leavers, row, "former_cover");
-            if (leaver) {
-                fprintf(stderr, "wardpostctl: warning: %s %s needs a new cover in place of %s\n",
-                    kinds[which], name, leaver);
-            }
-        }
-        json_decref(rows);
-    }
-    steps_warn(access, leavers);
-    json_t *answer = NULL, *policy;
-    size_t i;
-    (void)ctl_call(access, "GET", "/v1/policies", NULL, &answer);
-    json_array_foreach(json_object_get(answer, "policies"), i, policy)
-    {
-        const char *leaver = leaver_named(leavers, policy, "value");
-        if (leaver && ctl_text_is(policy, "policy", "default_cover")) {
-            fprintf(stderr, "wardpostctl: warning: the policy default_cover is still %s\n", leaver);
-        }
-    }
-    json_decref(answer);
-}
-
-void ctl_covers_warn(struct ctl_access *access, const char *leaver)
-{
-    json_t *leavers = json_pack("[s]", leaver);
-    ctl_covers_warn_all(access, leavers);
-    json_decref(leavers);
 }
 
 static int cover_set(const struct ctl_arguments *arguments, const char *kind, const char *name)

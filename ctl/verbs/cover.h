@@ -9,9 +9,4 @@
 int ctl_cover_resolve(
     const struct ctl_arguments *arguments, const char *typed, char ret_address[WP_ADDRESS_SIZE]);
 
-/* Warns on standard error about each user, team and policy whose cover is `leaver`. */
-void ctl_covers_warn(struct ctl_access *access, const char *leaver);
-/* The same for an array of leavers. */
-void ctl_covers_warn_all(struct ctl_access *access, const json_t *leavers);
-
 #endif

@@ -14,8 +14,8 @@
 #include "ctl/file.h"
 #include "ctl/goal.h"
 #include "ctl/list.h"
-#include "ctl/verbs/cover.h"
 #include "ctl/verbs/profile.h"
+#include "ctl/verbs/references.h"
 #include "proto/address.h"
 
 /* "." and ".." are names on the wire, but no names of files. */
@@ -292,11 +292,17 @@ static int ctl_device_remove(const struct ctl_arguments *arguments)
         return status;
     }
     status = device_drop(arguments, access, user, device);
+    json_t *output = json_pack("{s:s}", "removed", arguments->name), *warnings = json_array();
+    if (!status) {
+        ctl_references_check_vacant(access, user, warnings);
+    }
+    ctl_warnings_report(warnings, output);
     if (!status && arguments->json) {
-        ctl_print_json_new(json_pack("{s:s}", "removed", arguments->name));
+        ctl_print_json(output);
     } else if (!status) {
         printf("device %s removed\n", arguments->name);
     }
+    json_decref(output);
     ctl_access_close(&access);
     return status;
 }
@@ -412,6 +418,20 @@ int ctl_user_create(const struct ctl_arguments *arguments, bool exists_fine)
     return status;
 }
 
+static int deactivation_preview(const struct ctl_arguments *arguments, struct ctl_access *access)
+{
+    char path[128];
+    snprintf(path, sizeof path, "/v1/users/%s/devices", arguments->name);
+    int status = ctl_call(access, "GET", path, NULL, NULL);
+    if (status) {
+        return status;
+    }
+    json_t *warnings = json_array();
+    ctl_references_check_holder(access, arguments->name, warnings);
+    ctl_references_check(access, json_pack("[s]", arguments->name), warnings);
+    return ctl_warnings_dry_run(arguments, warnings);
+}
+
 static int ctl_user_deactivate(const struct ctl_arguments *arguments)
 {
     struct ctl_access *access;
@@ -420,22 +440,31 @@ static int ctl_user_deactivate(const struct ctl_arguments *arguments)
     if (status) {
         return status;
     }
-    json_t *devices = json_array(), *teams = json_array(), *name;
+    if (arguments->dry_run) {
+        status = deactivation_preview(arguments, access);
+        ctl_access_close(&access);
+        return status;
+    }
+    json_t *devices = json_array(), *teams = json_array(), *warnings = json_array(), *name;
     size_t i;
     bool marked = false;
+    ctl_references_check_holder(access, arguments->name, warnings);
     status = devices_drop(arguments, access, devices, &marked);
     if (!status && !marked) {
         fprintf(stderr,
             "wardpostctl: warning: at feature level 1, waiting messages and enrolment links remain and the "
             "name is not reserved; repeat this command after wardpostctl cluster upgrade\n");
     }
-    status = status ? status : teams_leave(arguments, access, teams);
-    if (!status && marked) {
-        ctl_covers_warn(access, arguments->name);
+    if (marked) { /* The teams still list the user. */
+        ctl_references_check(access, json_pack("[s]", arguments->name), warnings);
+    } else {
+        json_array_clear(warnings);
     }
+    status = status ? status : teams_leave(arguments, access, teams);
+    json_t *output = json_pack("{s:s, s:O, s:O}", "user", arguments->name, "devices", devices, "teams", teams);
+    ctl_warnings_report(warnings, output);
     if (arguments->json) {
-        ctl_print_json_new(
-            json_pack("{s:s, s:O, s:O}", "user", arguments->name, "devices", devices, "teams", teams));
+        ctl_print_json(output);
     } else {
         json_array_foreach(devices, i, name)
         {
@@ -449,6 +478,7 @@ static int ctl_user_deactivate(const struct ctl_arguments *arguments)
             printf("user %s deactivated: no devices or team memberships remain\n", arguments->name);
         }
     }
+    json_decref(output);
     json_decref(devices);
     json_decref(teams);
     ctl_access_close(&access);
@@ -463,7 +493,7 @@ const struct ctl_verb ctl_directory_verbs[] = {
         FOR_CLUSTER | FOR_LIMIT, ctl_user_limit},
     {"user deactivate", "NAME",
         "end a user's waiting messages; remove its devices, links and team memberships",
-        "wardpostctl user deactivate alice", FOR_CLUSTER, ctl_user_deactivate},
+        "wardpostctl user deactivate alice", FOR_CLUSTER | FOR_REMOVAL, ctl_user_deactivate},
     {"device add", "USER/DEVICE", "add a device and print its secret (shown only once)",
         "wardpostctl device add alice/phone", FOR_CLUSTER | FOR_SECRET | FOR_DEVICE, ctl_device_add},
     {"device list", "USER", "list a user's devices", "wardpostctl device list alice", FOR_CLUSTER,

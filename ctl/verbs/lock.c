@@ -6,6 +6,7 @@
 #include "base/clock.h"
 #include "ctl/access.h"
 #include "ctl/goal.h"
+#include "ctl/verbs/references.h"
 
 #define POLL_MS 100L
 #define CONFIRM_MS 3000u /* a connected device needs less */
@@ -64,22 +65,24 @@ static void confirmation_wait(
     }
 }
 
-static void lock_print(const struct ctl_arguments *arguments, bool lock, const struct effect *effect)
+static void lock_print(
+    const struct ctl_arguments *arguments, bool lock, const struct effect *effect, json_t *warnings)
 {
+    json_t *root = json_pack("{s:s, s:b}", "device", arguments->name, "locked", lock);
+    ctl_warnings_report(warnings, root);
     if (arguments->json) {
-        json_t *root = json_pack("{s:s, s:b}", "device", arguments->name, "locked", lock);
         if (lock) {
             json_object_set_new(root, "confirmed_ms",
                 effect->confirmed_ms ? json_integer(effect->confirmed_ms) : json_null());
         }
         ctl_print_json(root);
-        json_decref(root);
     } else if (lock) {
         printf("%s: %s\n", arguments->name,
             effect->confirmed_ms
                 ? "confirmed by the device"
                 : "not yet confirmed by the device; it is notified when it next tries to connect");
     }
+    json_decref(root);
 }
 
 static int lock_set(const struct ctl_arguments *arguments, bool lock)
@@ -108,7 +111,11 @@ static int lock_set(const struct ctl_arguments *arguments, bool lock)
         confirmation_wait(access, user, device, &effect);
     }
     if (!status) {
-        lock_print(arguments, lock, &effect);
+        json_t *warnings = json_array();
+        if (lock) {
+            ctl_references_check_vacant(access, user, warnings);
+        }
+        lock_print(arguments, lock, &effect, warnings);
     }
     ctl_access_close(&access);
     return status;

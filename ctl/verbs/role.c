@@ -2,12 +2,15 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "base/clock.h"
 #include "base/duration.h"
+#include "base/try.h"
 #include "ctl/access.h"
 #include "ctl/filter.h"
 #include "ctl/verbs/cover.h"
+#include "ctl/verbs/references.h"
 #include "proto/profile.h"
 #include "proto/role.h"
 
@@ -28,8 +31,27 @@ static int role_check(const struct ctl_arguments *arguments)
                      arguments->name);
 }
 
-/* One request about the role, unless `status` is a failure already. It takes `body`. `part` follows the role
- * in the path; with NULL, the path is that of all roles. */
+/* It takes `body`. `part` follows the role in the path; with NULL, the path is that of all roles. */
+static int role_call(const struct ctl_arguments *arguments, const char *method, const char *part, json_t *body,
+    json_t **ret_answer)
+{
+    char path[PATH_SIZE] = "/v1/roles";
+    if (part) {
+        snprintf(path, sizeof path, "/v1/roles/%.64s%s", role_of(arguments), part);
+    }
+    return ctl_call_once(arguments, method, path, body, ret_answer);
+}
+
+static void change_print(const struct ctl_arguments *arguments, const json_t *answer, const char *done)
+{
+    if (arguments->json) {
+        ctl_print_json(answer);
+    } else {
+        printf("role %s %s\n", role_of(arguments), done);
+    }
+}
+
+/* One request about the role and its output, unless `status` is a failure already. */
 static int change(const struct ctl_arguments *arguments, int status, const char *method, const char *part,
     json_t *body, const char *done)
 {
@@ -38,16 +60,10 @@ static int change(const struct ctl_arguments *arguments, int status, const char 
         json_decref(body);
         return status;
     }
-    char path[PATH_SIZE] = "/v1/roles";
     json_t *answer = NULL;
-    if (part) {
-        snprintf(path, sizeof path, "/v1/roles/%.64s%s", role_of(arguments), part);
-    }
-    status = ctl_call_once(arguments, method, path, body, &answer);
-    if (!status && arguments->json) {
-        ctl_print_json(answer);
-    } else if (!status) {
-        printf("role %s %s\n", role_of(arguments), done);
+    status = role_call(arguments, method, part, body, &answer);
+    if (!status) {
+        change_print(arguments, answer, done);
     }
     json_decref(answer);
     return status;
@@ -101,7 +117,8 @@ static int role_set(const struct ctl_arguments *arguments)
 
 static int role_remove(const struct ctl_arguments *arguments)
 {
-    return change(arguments, CTL_OK, "DELETE", "", NULL, "removed");
+    WP_TRY(role_check(arguments));
+    return ctl_address_remove(arguments, WP_ADDRESS_ROLE, role_of(arguments));
 }
 
 static bool is_none(const struct ctl_arguments *arguments)
@@ -109,21 +126,20 @@ static bool is_none(const struct ctl_arguments *arguments)
     return arguments->word_count == 2 && strcmp(arguments->words[1], "none") == 0;
 }
 
-static bool has_usable_device(const json_t *devices)
+/* Adds a warning if the user cannot be paged. Being offline matters only for a shift that begins `at_once`. */
+static void reach_check(const json_t *devices, const char *user, bool at_once, json_t *warnings)
 {
-    static const char *const obstacles[] = {"locked", "wiped", "held", "share_lost"};
-    bool usable = false;
-    for (size_t i = 0; i < json_array_size(devices) && !usable; i++) {
-        usable = true;
-        for (size_t k = 0; k < sizeof obstacles / sizeof obstacles[0]; k++) {
-            usable = usable && !json_is_true(json_object_get(json_array_get(devices, i), obstacles[k]));
-        }
+    if (!ctl_has_usable_device(devices, false)) {
+        json_array_append_new(
+            warnings, json_sprintf("\"%s\" has no usable device, and is skipped until they have one", user));
+    } else if (at_once && !ctl_has_usable_device(devices, true)) {
+        json_array_append_new(warnings,
+            json_sprintf("no device of \"%s\" is connected or can be woken, so pages will not ring", user));
     }
-    return usable;
 }
 
 /* Only an active person can hold a role. */
-static int holder_check(const struct ctl_arguments *arguments, const char *user)
+static int holder_check(const struct ctl_arguments *arguments, const char *user, bool at_once, json_t *warnings)
 {
     char path[PATH_SIZE];
     json_t *answer = NULL;
@@ -136,9 +152,8 @@ static int holder_check(const struct ctl_arguments *arguments, const char *user)
         status = ctl_fail(CTL_REFUSED, "\"%s\" has left, and cannot hold a role", user);
     } else if (!status && json_is_false(json_object_get(first, "keys"))) {
         status = ctl_fail(CTL_REFUSED, "\"%s\" is an integration, and cannot hold a role", user);
-    } else if (!status && !has_usable_device(json_object_get(answer, "devices"))) {
-        fprintf(stderr,
-            "wardpostctl: warning: \"%s\" has no usable device, and is skipped until they have one\n", user);
+    } else if (!status) {
+        reach_check(answer, user, at_once, warnings);
     }
     json_decref(answer);
     return status;
@@ -146,12 +161,13 @@ static int holder_check(const struct ctl_arguments *arguments, const char *user)
 
 static int role_eligible(const struct ctl_arguments *arguments)
 {
-    json_t *users = json_array();
+    json_t *users = json_array(), *warnings = json_array();
     int status = role_check(arguments);
     for (unsigned i = 1; i < arguments->word_count && !is_none(arguments) && !status; i++) {
-        status = holder_check(arguments, arguments->all_words[i]);
+        status = holder_check(arguments, arguments->all_words[i], false, warnings);
         json_array_append_new(users, json_string(arguments->all_words[i]));
     }
+    ctl_warnings_report(warnings, NULL);
     return change(arguments, status, "POST", "/eligible", json_pack("{s:o}", "users", users), "updated");
 }
 
@@ -195,6 +211,46 @@ static int moment_read(const char *text, bool is_end, json_int_t start_ms, json_
                    : CTL_OK;
 }
 
+/* Only somebody at a terminal is asked, so scripts run on. */
+static int assignment_confirm(const struct ctl_arguments *arguments)
+{
+    char line[16];
+    if (arguments->yes || arguments->json || !isatty(STDIN_FILENO) || !isatty(STDERR_FILENO)) {
+        return CTL_OK;
+    }
+    fputs("Assign the role anyway? [y/N] ", stderr);
+    if (fgets(line, sizeof line, stdin) && (line[0] == 'y' || line[0] == 'Y')) {
+        return CTL_OK;
+    }
+    return ctl_fail(CTL_REFUSED, "not confirmed, so nothing was changed");
+}
+
+static int override_add(
+    const struct ctl_arguments *arguments, json_t *override, bool at_once, const char *done)
+{
+    json_t *warnings = json_array();
+    int status = holder_check(arguments, arguments->words[1], at_once, warnings);
+    if (!status && arguments->dry_run) {
+        return ctl_warnings_dry_run(arguments, warnings);
+    }
+    json_t *output = json_object();
+    json_t *answer = NULL;
+    ctl_warnings_report(warnings, output);
+    if (!status && json_object_size(output) > 0) {
+        status = assignment_confirm(arguments);
+    }
+    if (!status) {
+        status = role_call(arguments, "POST", "/overrides", json_incref(override), &answer);
+    }
+    if (!status) {
+        json_object_update(answer, output);
+        change_print(arguments, answer, done);
+    }
+    json_decref(answer);
+    json_decref(output);
+    return status;
+}
+
 static int role_assign(const struct ctl_arguments *arguments)
 {
     if (!arguments->until) {
@@ -215,23 +271,60 @@ static int role_assign(const struct ctl_arguments *arguments)
     }
     snprintf(done, sizeof done, "is held by %.64s from %s until %s", user,
         ctl_local_time_format(from_ms, from), ctl_local_time_format(until_ms, until));
-    status = role_check(arguments);
-    return change(arguments, status ? status : holder_check(arguments, user), "POST", "/overrides",
-        json_pack("{s:s, s:I, s:I}", "user", user, "from_ms", at_once ? 0 : from_ms, "until_ms", until_ms),
-        done);
+    WP_TRY(role_check(arguments));
+    json_t *override =
+        json_pack("{s:s, s:I, s:I}", "user", user, "from_ms", at_once ? 0 : from_ms, "until_ms", until_ms);
+    status = override_add(arguments, override, from_ms <= now_ms, done);
+    json_decref(override);
+    return status;
+}
+
+/* The removal of an override can leave the role vacant, or give it back to somebody who cannot be paged. */
+static void holder_review(const struct ctl_arguments *arguments, json_t *warnings)
+{
+    struct ctl_access *access;
+    if (ctl_access_open(arguments, &access)) {
+        return;
+    }
+    char text[PATH_SIZE];
+    json_t *role = NULL;
+    json_t *devices = NULL;
+    snprintf(text, sizeof text, "/v1/roles/%.64s", role_of(arguments));
+    (void)ctl_call(access, "GET", text, NULL, &role);
+    const char *holder = json_string_value(json_object_get(role, "holder"));
+    if (holder) {
+        snprintf(text, sizeof text, "/v1/users/%.64s/devices", holder);
+        if (ctl_call(access, "GET", text, NULL, &devices) == CTL_OK) {
+            reach_check(devices, holder, true, warnings);
+        }
+    } else {
+        wp_address_format(WP_ADDRESS_ROLE, role_of(arguments), text);
+        ctl_references_check_vacant(access, text, warnings);
+    }
+    json_decref(devices);
+    json_decref(role);
+    ctl_access_close(&access);
 }
 
 static int role_unassign(const struct ctl_arguments *arguments)
 {
     const char *id = arguments->words[1];
+    if (!id[0] || strlen(id) >= 20 || strspn(id, "0123456789") != strlen(id)) {
+        return ctl_fail(CTL_USAGE, "invalid override \"%s\": expected its number in wardpostctl role show", id);
+    }
+    WP_TRY(role_check(arguments));
     char part[64];
-    bool valid = id[0] && strlen(id) < 20 && strspn(id, "0123456789") == strlen(id);
+    json_t *answer = NULL;
     snprintf(part, sizeof part, "/overrides/%.20s", id);
-    return change(arguments,
-        valid ? CTL_OK
-              : ctl_fail(
-                    CTL_USAGE, "invalid override \"%s\": expected its number in wardpostctl role show", id),
-        "DELETE", part, NULL, "updated");
+    int status = role_call(arguments, "DELETE", part, NULL, &answer);
+    if (!status) {
+        json_t *warnings = json_array();
+        holder_review(arguments, warnings);
+        ctl_warnings_report(warnings, answer);
+        change_print(arguments, answer, "updated");
+    }
+    json_decref(answer);
+    return status;
 }
 
 /* One text, such as "bob:90s carol(left)"; NULL if there are no entries. */
@@ -367,7 +460,7 @@ const struct ctl_verb ctl_role_verbs[] = {
     {"role set", "ROLE", "change a role's display name, telephone number or gap alarm",
         "wardpostctl role set cardio --warn 72", FOR_CLUSTER | FOR_ROLE, role_set},
     {"role remove", "ROLE", "remove a role; its open STAT messages go on to their next steps",
-        "wardpostctl role remove cardio", FOR_CLUSTER, role_remove},
+        "wardpostctl role remove cardio", FOR_CLUSTER | FOR_REMOVAL, role_remove},
     {"role list", NULL, "list the roles and their holders", "wardpostctl role list", FOR_CLUSTER, role_list},
     {"role show", "ROLE", "show a role's steps, coming shifts and overrides", "wardpostctl role show cardio",
         FOR_CLUSTER, role_show},

@@ -4,9 +4,12 @@
 #include <string.h>
 
 #include "base/error.h"
+#include "base/try.h"
 #include "ctl/access.h"
 #include "ctl/command.h"
+#include "ctl/goal.h"
 #include "ctl/verbs/profile.h"
+#include "ctl/verbs/references.h"
 #include "proto/address.h"
 
 static int team_check(const char *name)
@@ -15,6 +18,26 @@ static int team_check(const char *name)
                ? CTL_OK
                : ctl_fail(CTL_USAGE,
                      "\"%s\" is not a valid team name: use 1 to 64 characters from a-z 0-9 . _ -", name);
+}
+
+/* Warns if the request has left the team without members, or closed it to integrations. */
+static void references_warn(const struct ctl_arguments *arguments, const json_t *body, json_t *answer)
+{
+    struct ctl_access *access;
+    bool closes = ctl_text_is(body, "senders", "members");
+    if ((!closes && !json_object_get(body, "remove")) || ctl_access_open(arguments, &access)) {
+        return;
+    }
+    char address[WP_ADDRESS_SIZE];
+    json_t *warnings = json_array();
+    wp_address_format(WP_ADDRESS_TEAM, arguments->name, address);
+    if (closes) {
+        ctl_references_check_aliases(access, address, " (only its members may write to it)", warnings);
+    } else {
+        ctl_references_check_vacant(access, address, warnings);
+    }
+    ctl_warnings_report(warnings, answer);
+    ctl_access_close(&access);
 }
 
 /* One request about `arguments->name`; `done` is said of it. */
@@ -27,7 +50,11 @@ static int change(const struct ctl_arguments *arguments, const char *method, con
         return status;
     }
     json_t *answer = NULL;
-    status = ctl_call_once(arguments, method, path, body, &answer);
+    status = ctl_call_once(arguments, method, path, json_incref(body), &answer);
+    if (!status) {
+        references_warn(arguments, body, answer);
+    }
+    json_decref(body);
     if (!status && arguments->json) {
         ctl_print_json(answer);
     } else if (!status) {
@@ -44,9 +71,8 @@ static int ctl_team_add(const struct ctl_arguments *arguments)
 
 static int ctl_team_remove(const struct ctl_arguments *arguments)
 {
-    char path[128];
-    snprintf(path, sizeof path, "/v1/teams/%.64s", arguments->name);
-    return change(arguments, "DELETE", path, NULL, "removed");
+    WP_TRY(team_check(arguments->name));
+    return ctl_address_remove(arguments, WP_ADDRESS_TEAM, arguments->name);
 }
 
 static int members_change(const struct ctl_arguments *arguments, const char *what)
@@ -142,7 +168,7 @@ static int ctl_team_member_list(const struct ctl_arguments *arguments)
 const struct ctl_verb ctl_team_verbs[] = {
     {"team add", "TEAM", "add a team", "wardpostctl team add icu", FOR_CLUSTER, ctl_team_add},
     {"team remove", "TEAM", "remove a team; messages already sent to it are still delivered",
-        "wardpostctl team remove icu", FOR_CLUSTER, ctl_team_remove},
+        "wardpostctl team remove icu", FOR_CLUSTER | FOR_REMOVAL, ctl_team_remove},
     {"team senders", "TEAM WHO", "set who may send to a team: members (the default) or anyone",
         "wardpostctl team senders code anyone", FOR_CLUSTER, ctl_team_senders},
     {"team phone", "TEAM NUMBER", "set the telephone number at which every user can call a team, or none",

@@ -6,6 +6,7 @@
 #include "base/clock.h"
 #include "ctl/access.h"
 #include "ctl/verbs/cluster.h"
+#include "ctl/verbs/references.h"
 
 #define POLL_MS 200L
 
@@ -30,7 +31,8 @@ static bool progress_text(const json_t *state, char *ret_text, size_t text_size)
     return count > 0 && erased == count;
 }
 
-static int wipe_wait(const struct ctl_arguments *arguments, struct ctl_access *access, const char *path)
+static int wipe_wait(
+    const struct ctl_arguments *arguments, struct ctl_access *access, const char *path, const char *user)
 {
     uint64_t end_us = wp_clock_mono_us() + (uint64_t)arguments->timeout_s * 1000000;
     char line[640];
@@ -44,6 +46,12 @@ static int wipe_wait(const struct ctl_arguments *arguments, struct ctl_access *a
                 arguments->name, json_string_value(json_object_get(state, "asked_by")));
         }
         bool done = !status && progress_text(state, line, sizeof line);
+        if (done) {
+            json_t *warnings = json_array();
+            ctl_progress("");
+            ctl_references_check_vacant(access, user, warnings);
+            ctl_warnings_report(warnings, state);
+        }
         if (done && arguments->json) {
             ctl_print_json(state);
         }
@@ -90,7 +98,7 @@ static int ctl_device_wipe(const struct ctl_arguments *arguments)
         printf("%s: wipe requested\n", arguments->name);
         fflush(stdout);
     }
-    status = status ? status : wipe_wait(arguments, access, path);
+    status = status ? status : wipe_wait(arguments, access, path, user);
     ctl_access_close(&access);
     return status;
 }

@@ -186,7 +186,11 @@ test("the console manages teams", async () => {
   await admin.tap("Save phone");
   await page.locator("td", { hasText: "+44 20 7946 0958" }).waitFor();
   await inspect("team");
+  await ward.ctl("user", "cover", "ann", "#code");
   await admin.tap("Remove team");
+  await admin.sees("User ann needs a new cover in place of #code");
+  await inspect("remove-team");
+  await ward.ctl("user", "cover", "ann", "none");
   await admin.tap("Remove permanently");
   await admin.sees("No teams found");
   await fill("Search teams", "");
@@ -236,6 +240,9 @@ test("the console shows a role's week across a change of the clocks, and edits o
   await inspect("override");
   await fill("From", `${day(sunday)}T01:00`);
   await admin.tap("Save override");
+  await admin.sees("has no usable device");
+  await inspect("override-question");
+  await admin.tap("Save anyway");
   await onSunday("00:00–01:00 bob", "01:00–08:00 ann Override", "08:00–20:00 Nobody", "20:00–24:00 bob");
   const [{ from_ms, until_ms }] = (await ward.ctl("role", "show", "cardio")).overrides;
   assert.deepEqual([from_ms, until_ms], [sunday - 3_600_000, +sunday + 7 * 3_600_000]);

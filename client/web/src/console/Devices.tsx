@@ -9,6 +9,7 @@ import { Dialog } from "../ui/Dialog";
 import { attempt, EXIT_TEMPORARY, post, run, useVerb } from "./api";
 import { Button, type Health, Loaded, Table, Tag, when } from "./parts";
 import { QrCode } from "./QrCode";
+import { Warnings, warningsOf } from "./Warnings";
 
 const PUSH = {
   on: ["good", "On"],
@@ -136,14 +137,21 @@ export function Devices({ user, changed, printCard }: DevicesProps): VNode {
   const summary = JSON.stringify(list.data?.devices.map(({ locked, held, share_lost }) => [locked, held, share_lost]));
   useEffect(() => void (list.data && changed()), [summary]);
 
-  const change = (verb: string, device: string): Promise<void> => run(verb, [`${user}/${device}`]).then(list.reload);
+  const [warnings, setWarnings] = useState<string[]>([]);
+  const change = (verb: string, device: string): Promise<void> =>
+    run(verb, [`${user}/${device}`])
+      .then(warningsOf)
+      .then(setWarnings)
+      .then(list.reload);
   async function enrol(device?: string): Promise<void> {
     const [made] = (await run<Omit<Invitation, "modules">>("enrol", [user], device ? { replace: true, device } : {})).output;
     if (made) setInvitation({ ...made, modules: await post("qr", made.web_link ?? made.link) });
   }
   /** A wipe may wait for a second administrator or a router. Repeating it reports its progress. */
   async function wipe(name: string): Promise<void> {
-    const { status, message } = await attempt("device wipe", [name], { timeout: "10" });
+    const result = await attempt("device wipe", [name], { timeout: "10" });
+    const { status, message } = result;
+    setWarnings(warningsOf(result));
     if (status && status !== EXIT_TEMPORARY) throw new Error(message);
     setWiping({ done: !status, text: status ? message : `${name} is wiped` });
     list.reload();
@@ -178,6 +186,7 @@ export function Devices({ user, changed, printCard }: DevicesProps): VNode {
         <Button label="Print a card" onClick={() => printCard()} />
       </div>
       <Problem text={action.problem} />
+      <Warnings warnings={warnings} />
       {links > 0 && (
         <div class="heading">
           <p>{count(links, "unused link")} can still enrol a device.</p>

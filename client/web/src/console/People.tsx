@@ -12,6 +12,7 @@ import { Cover } from "./Cover";
 import { Devices, type Lanes, Queued, Release } from "./Devices";
 import { type Page, Pager, usePages } from "./paging";
 import { Button, Filter, Form, Loaded, Opener, Table, Tag } from "./parts";
+import { RemovalWarnings } from "./Warnings";
 
 interface User {
   user: string;
@@ -71,6 +72,7 @@ function Person({ person, changed, printCards, onClose }: PersonProps): VNode {
         For somebody who has left. Their devices and links are removed, they leave all teams, and messages that wait for them are refused.
         This cannot be undone; to stop a phone for a while, lock it.
       </p>
+      <RemovalWarnings verb="user deactivate" name={user} />
     </Confirm>
   );
   if (person.state === "deactivated") {

@@ -3,13 +3,13 @@ import type { VNode } from "preact";
 import { useState } from "preact/hooks";
 
 import { formatChat } from "../address";
-import { explain } from "../errors";
 import { visible } from "../text";
 import { Problem, useAction } from "../ui/action";
 import { Confirm } from "../ui/Confirm";
 import { Dialog } from "../ui/Dialog";
 import { run, useVerb } from "./api";
 import { Button, Filter, fold, Loaded, Table, Tag } from "./parts";
+import { dryRun, Warnings, warningsOf } from "./Warnings";
 import { localText, localTime, type Override, type Piece, pieces, type Span, weekday } from "./week";
 
 const REFRESH_MS = 5000;
@@ -39,7 +39,7 @@ interface AssignProps {
   role: Role;
   /** The times that the form proposes. */
   span: Span;
-  onClose: (warning?: string) => void;
+  onClose: (warnings?: string[]) => void;
 }
 
 function Assign({ role, span, onClose }: AssignProps): VNode {
@@ -47,6 +47,7 @@ function Assign({ role, span, onClose }: AssignProps): VNode {
   const [user, setUser] = useState("");
   const [from, setFrom] = useState(localText(start));
   const [until, setUntil] = useState(localText(span.until_ms));
+  const [warnings, setWarnings] = useState<string[]>([]);
   const action = useAction();
   async function save(): Promise<void> {
     // A proposed time is exact even in the hour that the clocks repeat.
@@ -54,12 +55,16 @@ function Assign({ role, span, onClose }: AssignProps): VNode {
     const untilMs = until === localText(span.until_ms) ? span.until_ms : localTime(until);
     if (untilMs <= Math.max(fromMs, role.now_ms)) throw new Error("the end must be after the start, and in the future");
     const times = { from: fromMs <= role.now_ms ? "now" : new Date(fromMs).toISOString(), until: new Date(untilMs).toISOString() };
-    onClose((await run("role assign", [role.role, user.trim()], times)).message);
+    const words = [role.role, user.trim()];
+    const unconfirmed = warnings.length > 0 ? [] : await dryRun("role assign", words, times);
+    if (unconfirmed.length > 0) setWarnings(unconfirmed);
+    else onClose(warningsOf(await run("role assign", words, times)));
   }
   return (
     <Dialog title={`Override for ${chat(role.role)}`} onClose={() => onClose()}>
       <form
         class="stacked"
+        onInput={() => setWarnings([])}
         onSubmit={(event) => {
           event.preventDefault();
           action.run(save);
@@ -69,8 +74,9 @@ function Assign({ role, span, onClose }: AssignProps): VNode {
         <Filter label="From" type="datetime-local" value={from} set={setFrom} />
         <Filter label="Until" type="datetime-local" value={until} set={setUntil} />
         <Problem text={action.problem} />
+        <Warnings warnings={warnings} />
         <button class="button primary" aria-busy={action.busy}>
-          Save override
+          {warnings.length > 0 ? "Save anyway" : "Save override"}
         </button>
       </form>
     </Dialog>
@@ -115,13 +121,13 @@ function Week({ role, week, choose }: WeekProps): VNode {
   );
 }
 
-function Overrides({ role, changed }: { role: Role; changed: () => void }): VNode {
+function Overrides({ role, changed }: { role: Role; changed: (warnings: string[]) => void }): VNode {
   const remove = (row: Override): VNode => (
     <Confirm
       label="Remove"
       title={`Remove the override for ${row.user}?`}
       verb="Remove override"
-      act={() => run("role unassign", [role.role, String(row.id)]).then(changed)}
+      act={() => run("role unassign", [role.role, String(row.id)]).then(warningsOf).then(changed)}
     >
       <p>The schedule, or an older override, applies again. Without either, the role has no holder.</p>
     </Confirm>
@@ -146,10 +152,10 @@ function Schedule({ name }: { name: string }): VNode {
   const query = useVerb<Role>("role show", [name], { everyMs: REFRESH_MS });
   const [week, setWeek] = useState(0);
   const [chosen, setChosen] = useState<Span>();
-  const [warning, setWarning] = useState("");
-  function close(message = ""): void {
+  const [warnings, setWarnings] = useState<string[]>([]);
+  function close(found: string[] = []): void {
     setChosen(undefined);
-    setWarning(message);
+    setWarnings(found);
     query.reload();
   }
   return (
@@ -173,12 +179,8 @@ function Schedule({ name }: { name: string }): VNode {
               onClick={() => setChosen({ user: null, from_ms: role.now_ms, until_ms: role.now_ms + OVERRIDE_MS })}
             />
           </div>
-          {warning && (
-            <p role="status" class="banner warning">
-              Saved. {explain(warning)}
-            </p>
-          )}
-          <Overrides role={role} changed={() => close()} />
+          <Warnings warnings={warnings} />
+          <Overrides role={role} changed={close} />
           {chosen && <Assign role={role} span={chosen} onClose={close} />}
         </>
       )}

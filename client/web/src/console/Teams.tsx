@@ -10,6 +10,7 @@ import { run, useVerb } from "./api";
 import { Cover } from "./Cover";
 import { type Page, Pager, usePages } from "./paging";
 import { Button, Filter, fold, Form, Loaded, Opener, Table } from "./parts";
+import { RemovalWarnings, Warnings, warningsOf } from "./Warnings";
 
 const SENDERS = { members: "Members", anyone: "Anyone" };
 
@@ -25,7 +26,9 @@ function Members({ team }: { team: string }): VNode {
   const list = useVerb<{ members: string[] }>("team member list", [team]);
   const [search, setSearch] = useState("");
   const action = useAction();
-  const remove = (user: string): void => action.run(() => run("team member remove", [team, user]).then(list.reload));
+  const [warnings, setWarnings] = useState<string[]>([]);
+  const remove = (user: string): void =>
+    action.run(() => run("team member remove", [team, user]).then(warningsOf).then(setWarnings).then(list.reload));
   return (
     <>
       <h3>Members</h3>
@@ -36,6 +39,7 @@ function Members({ team }: { team: string }): VNode {
       />
       <Filter label="Search members" value={search} set={setSearch} />
       <Problem text={action.problem} />
+      {list.data?.members.length === 0 && <Warnings warnings={warnings} />}
       <Loaded query={list}>
         {({ members }) => (
           <Table
@@ -55,7 +59,9 @@ function Members({ team }: { team: string }): VNode {
 function Details({ row, reload, onClose }: { row: Team; reload: () => void; onClose: () => void }): VNode {
   const { team } = row;
   const action = useAction();
-  const allow = (senders: string): void => action.run(() => run("team senders", [team, senders]).then(reload));
+  const [warnings, setWarnings] = useState<string[]>([]);
+  const allow = (senders: string): void =>
+    action.run(() => run("team senders", [team, senders]).then(warningsOf).then(setWarnings).then(reload));
   const remove = (): Promise<void> => run("team remove", [team]).then(onClose);
   return (
     <Dialog wide title={teamChat(team)} onClose={onClose}>
@@ -63,9 +69,11 @@ function Details({ row, reload, onClose }: { row: Team; reload: () => void; onCl
         <Filter label="Who may send" choices={SENDERS} value={row.senders} set={allow} />
         <Confirm label="Remove team" title={`Remove ${teamChat(team)}?`} verb="Remove permanently" act={remove}>
           <p>Messages already sent to it are still delivered.</p>
+          <RemovalWarnings verb="team remove" name={team} />
         </Confirm>
       </div>
       <Problem text={action.problem} />
+      <Warnings warnings={warnings} />
       <Cover kind="team" name={team} cover={row.cover} changed={reload} />
       <Form
         fields={{ phone: "Phone, or empty for none" }}

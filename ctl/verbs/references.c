@@ -1,0 +1,327 @@
+/* A reference lies on the shard of its owner, so the lists of all shards are searched. */
+#include "ctl/verbs/references.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "base/try.h"
+#include "ctl/goal.h"
+#include "ctl/list.h"
+#include "ctl/verbs/alias.h"
+#include "proto/alias.h"
+
+#define PATH_SIZE 128
+
+struct search {
+    struct ctl_access *access;
+    json_t *lost;     /* The addresses that are searched for, as keys. */
+    const char *note; /* It follows the address in a warning. */
+    json_t *teams;    /* By name. */
+    json_t *warnings;
+    bool incomplete;
+};
+
+static const char *text_of(const json_t *row, const char *member)
+{
+    const char *text = json_string_value(json_object_get(row, member));
+    return text ? text : "";
+}
+
+/* A new reference, or NULL. */
+static json_t *fetch(struct ctl_access *access, const char *path)
+{
+    json_t *answer = NULL;
+    if (wp_operator_call(access->op, "GET", path, NULL, &answer, access->text, sizeof access->text)) {
+        json_decref(answer);
+        return NULL;
+    }
+    return answer;
+}
+
+static bool are_members_lost(struct search *search, const char *team)
+{
+    size_t count = (size_t)json_integer_value(json_object_get(json_object_get(search->teams, team), "members"));
+    if (count == 0 || count > json_object_size(search->lost)) {
+        return false;
+    }
+    char path[PATH_SIZE];
+    snprintf(path, sizeof path, "/v1/teams/%.64s/members", team);
+    json_t *answer = fetch(search->access, path);
+    const json_t *members = json_object_get(answer, "members");
+    bool lost = json_array_size(members) > 0;
+    for (size_t i = 0; lost && i < json_array_size(members); i++) {
+        lost = json_object_get(search->lost, json_string_value(json_array_get(members, i))) != NULL;
+    }
+    json_decref(answer);
+    return lost;
+}
+
+static bool is_lost(struct search *search, const char *address)
+{
+    struct wp_address parsed = wp_address_parse(address);
+    if (json_object_get(search->lost, address)) {
+        return true;
+    }
+    if (parsed.kind != WP_ADDRESS_TEAM) {
+        return false;
+    }
+    if (!are_members_lost(search, parsed.name)) {
+        json_object_del(search->teams, parsed.name); /* It is not asked about again. */
+        return false;
+    }
+    json_object_set(search->lost, address, json_true());
+    return true;
+}
+
+/* "role cardio needs a new step in place of bob" */
+static void reference_check(
+    struct search *search, const char *kind, const char *owner, const char *use, const char *address)
+{
+    if (is_lost(search, address)) {
+        json_array_append_new(search->warnings,
+            json_sprintf("%s %s needs a new %s in place of %s%s", kind, owner, use, address, search->note));
+    }
+}
+
+static void covers_check(struct search *search, const char *kind, json_t *rows)
+{
+    for (void *at = json_object_iter(rows); at; at = json_object_iter_next(rows, at)) {
+        const json_t *row = json_object_iter_value(at);
+        reference_check(search, kind, json_object_iter_key(at), "cover", text_of(row, "cover"));
+        reference_check(search, kind, json_object_iter_key(at), "cover", text_of(row, "former_cover"));
+    }
+}
+
+static void roles_check(struct search *search, bool with_steps)
+{
+    json_t *answer = fetch(search->access, "/v1/roles");
+    const json_t *roles = json_object_get(answer, "roles");
+    search->incomplete |= !answer || json_array_size(json_object_get(answer, "missing_shards")) > 0;
+    for (size_t i = 0; i < json_array_size(roles); i++) {
+        const json_t *role = json_array_get(roles, i);
+        const json_t *steps = json_object_get(role, "steps");
+        if (!with_steps) {
+            reference_check(search, "role", text_of(role, "role"), "holder", text_of(role, "holder"));
+        }
+        for (size_t k = 0; with_steps && k < json_array_size(steps); k++) {
+            reference_check(search, "role", text_of(role, "role"), "step", text_of(json_array_get(steps, k), "to"));
+        }
+    }
+    json_decref(answer);
+}
+
+static void aliases_check(struct search *search)
+{
+    json_t *aliases = NULL;
+    search->incomplete |= ctl_aliases_get(search->access, &aliases) != CTL_OK;
+    for (void *at = json_object_iter(aliases); at; at = json_object_iter_next(aliases, at)) {
+        const json_t *row = json_object_iter_value(at);
+        bool is_fallback = strcmp(json_object_iter_key(at), WP_ALIAS_FALLBACK) == 0;
+        reference_check(search, is_fallback ? "the fallback alias" : "alias", text_of(row, "alias"), "target",
+            text_of(row, "target"));
+    }
+    json_decref(aliases);
+}
+
+static void last_resort_check(struct search *search)
+{
+    json_t *answer = fetch(search->access, "/v1/policies");
+    const json_t *policies = json_object_get(answer, "policies");
+    search->incomplete |= !answer;
+    for (size_t i = 0; i < json_array_size(policies); i++) {
+        const json_t *policy = json_array_get(policies, i);
+        if (ctl_text_is(policy, "policy", "default_cover") && is_lost(search, text_of(policy, "value"))) {
+            json_array_append_new(search->warnings,
+                json_sprintf("the policy default_cover is still %s%s, so a STAT has no last resort",
+                    text_of(policy, "value"), search->note));
+        }
+    }
+    json_decref(answer);
+}
+
+/* Roles and aliases came with feature level 3. */
+static bool has_level_3(struct search *search)
+{
+    unsigned level = 0;
+    search->incomplete |= ctl_feature_level(search->access, &level) != CTL_OK;
+    return level >= 3;
+}
+
+static void all_check(struct search *search)
+{
+    json_t *users = NULL;
+    json_t *teams = NULL;
+    search->incomplete |= ctl_list_by_name(search->access, CTL_LIST_USERS, &users) != CTL_OK;
+    search->incomplete |= ctl_list_by_name(search->access, CTL_LIST_TEAMS, &teams) != CTL_OK;
+    search->teams = json_copy(teams);
+    last_resort_check(search);
+    covers_check(search, "user", users);
+    covers_check(search, "team", teams);
+    if (has_level_3(search)) {
+        roles_check(search, true);
+        aliases_check(search);
+    }
+    json_decref(users);
+    json_decref(teams);
+}
+
+static struct search search_of(struct ctl_access *access, const char *address, const char *note, json_t *warnings)
+{
+    return (struct search){access, json_pack("{s:b}", address, true), note, .warnings = warnings};
+}
+
+static void search_end(struct search *search)
+{
+    if (search->incomplete) {
+        json_array_append_new(
+            search->warnings, json_string("not every role, cover and alias could be checked for this name"));
+    }
+    json_decref(search->lost);
+    json_decref(search->teams);
+}
+
+void ctl_references_check(struct ctl_access *access, json_t *addresses, json_t *warnings)
+{
+    struct search search = {access, json_object(), "", .warnings = warnings};
+    for (size_t i = 0; i < json_array_size(addresses); i++) {
+        json_object_set(search.lost, json_string_value(json_array_get(addresses, i)), json_true());
+    }
+    json_decref(addresses);
+    all_check(&search);
+    search_end(&search);
+}
+
+void ctl_references_check_holder(struct ctl_access *access, const char *user, json_t *warnings)
+{
+    struct search search = search_of(access, user, "", warnings);
+    roles_check(&search, false);
+    json_decref(search.lost); /* The check of the steps, which follows, says if the list is incomplete. */
+}
+
+void ctl_references_check_aliases(
+    struct ctl_access *access, const char *address, const char *note, json_t *warnings)
+{
+    struct search search = search_of(access, address, note, warnings);
+    if (has_level_3(&search)) {
+        aliases_check(&search);
+    }
+    search_end(&search);
+}
+
+bool ctl_has_usable_device(const json_t *answer, bool awake)
+{
+    static const char *const obstacles[] = {"locked", "wiped", "held", "share_lost"};
+    const json_t *devices = json_object_get(answer, "devices");
+    bool usable = false;
+    for (size_t i = 0; i < json_array_size(devices) && !usable; i++) {
+        const json_t *device = json_array_get(devices, i);
+        usable = !awake || json_is_true(json_object_get(device, "attached")) || ctl_text_is(device, "push", "on");
+        for (size_t k = 0; k < sizeof obstacles / sizeof obstacles[0]; k++) {
+            usable = usable && !json_is_true(json_object_get(device, obstacles[k]));
+        }
+    }
+    return usable;
+}
+
+static const struct {
+    const char *part; /* It follows the name in the path that reads one. */
+    const char *vacancy;
+} kinds[] = {[WP_ADDRESS_USER] = {"/devices", " (no usable device)"},
+    [WP_ADDRESS_TEAM] = {"/members", " (no members)"},
+    [WP_ADDRESS_ROLE] = {"", " (no holder)"}};
+
+static bool is_vacant(enum wp_address_kind kind, const json_t *answer)
+{
+    if (kind == WP_ADDRESS_USER) {
+        return !ctl_has_usable_device(answer, false);
+    }
+    if (kind == WP_ADDRESS_TEAM) {
+        return json_array_size(json_object_get(answer, "members")) == 0;
+    }
+    return !text_of(answer, "holder")[0];
+}
+
+void ctl_references_check_vacant(struct ctl_access *access, const char *address, json_t *warnings)
+{
+    struct wp_address parsed = wp_address_parse(address);
+    char path[PATH_SIZE];
+    snprintf(path, sizeof path, "/v1/%ss/%.64s%s", wp_address_noun(parsed.kind), parsed.name,
+        kinds[parsed.kind].part);
+    json_t *answer = fetch(access, path);
+    bool vacant = answer && is_vacant(parsed.kind, answer);
+    json_decref(answer);
+    if (!vacant) {
+        return;
+    }
+    struct search search = search_of(access, address, kinds[parsed.kind].vacancy, warnings);
+    if (parsed.kind == WP_ADDRESS_USER && has_level_3(&search)) {
+        roles_check(&search, false);
+    }
+    all_check(&search);
+    search_end(&search);
+}
+
+void ctl_warnings_report(json_t *warnings, json_t *output)
+{
+    fflush(stdout);
+    for (size_t i = 0; i < json_array_size(warnings); i++) {
+        fprintf(stderr, "wardpostctl: warning: %s\n", json_string_value(json_array_get(warnings, i)));
+    }
+    if (output && json_array_size(warnings) > 0) {
+        json_object_set(output, "warnings", warnings);
+    }
+    json_decref(warnings);
+}
+
+int ctl_warnings_dry_run(const struct ctl_arguments *arguments, json_t *warnings)
+{
+    json_t *output = json_pack("{s:b}", "dry_run", true);
+    ctl_warnings_report(warnings, output);
+    if (arguments->json) {
+        ctl_print_json(output);
+    } else {
+        puts("This was a dry run; nothing was changed.");
+    }
+    json_decref(output);
+    return CTL_OK;
+}
+
+static int address_remove(const struct ctl_arguments *arguments, struct ctl_access *access,
+    enum wp_address_kind kind, const char *name)
+{
+    char path[PATH_SIZE];
+    json_t *answer = NULL;
+    snprintf(path, sizeof path, "/v1/%ss/%.64s%s", wp_address_noun(kind), name,
+        arguments->dry_run ? kinds[kind].part : "");
+    int status = ctl_call(access, arguments->dry_run ? "GET" : "DELETE", path, NULL, &answer);
+    if (status) {
+        json_decref(answer);
+        return status;
+    }
+    char address[WP_ADDRESS_SIZE];
+    json_t *warnings = json_array();
+    wp_address_format(kind, name, address);
+    ctl_references_check(access, json_pack("[s]", address), warnings);
+    if (arguments->dry_run) {
+        json_decref(answer);
+        return ctl_warnings_dry_run(arguments, warnings);
+    }
+    if (!arguments->json) {
+        printf("%s %s removed\n", wp_address_noun(kind), name);
+    }
+    ctl_warnings_report(warnings, answer);
+    if (arguments->json) {
+        ctl_print_json(answer);
+    }
+    json_decref(answer);
+    return CTL_OK;
+}
+
+int ctl_address_remove(const struct ctl_arguments *arguments, enum wp_address_kind kind, const char *name)
+{
+    struct ctl_access *access;
+    WP_TRY(ctl_access_open(arguments, &access));
+    int status = address_remove(arguments, access, kind, name);
+    ctl_access_close(&access);
+    return status;
+}
