@@ -139,6 +139,7 @@ enum wp_frame_type {
     X(UNDELIVERED, 58, command_undelivered)                                                                  \
     X(ALERT, 59, command_alert)                                                                              \
     X(SENDER_CLOSE, 60, command_sender_close)                                                                \
+    X(UNREACHABLE, 61, command_unreachable)                                                                  \
     X(TIME_SET, 68, command_time_set)                                                                        \
     X(TIME_LOST, 69, command_time_lost)
 

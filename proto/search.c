@@ -339,6 +339,7 @@ static void hit_set(struct wp_search_hit *hit, const Wp__DirectoryEntry *entry)
         hit->entry.phone = text_copy(hit->fields[WP_PROFILE_PHONE], entry->phone);
     }
     hit->entry.reachable = entry->reachable;
+    hit->entry.obstacle = entry->obstacle;
     hit->entry.members = entry->members;
     hit->entry.epoch = entry->epoch;
     hit->entry.deactivated = entry->deactivated;

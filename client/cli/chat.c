@@ -496,6 +496,31 @@ static void send_failed(struct wp_chat *chat, const json_t *request, int error, 
         open ? "" : wp_address_of_chat(name), text);
 }
 
+/* Takes whether the open role's holder can be reached, if `person` is about them. */
+static void holder_take(struct wp_chat *chat, const json_t *person)
+{
+    json_t *holder = json_object_get(chat->profile, "holder");
+    if (json_equal(json_object_get(holder, "person"), json_object_get(person, "person"))) {
+        json_object_del(holder, "warning");
+        json_object_del(holder, "off_duty");
+        json_object_update_new(holder, json_deep_copy(person));
+    }
+}
+
+/* What was known of the same holder stays until it is checked again. */
+static void role_take(struct wp_chat *chat, const json_t *role)
+{
+    json_t *known = json_incref(json_object_get(chat->profile, "holder"));
+    json_decref(chat->profile);
+    chat->profile = json_deep_copy(role);
+    holder_take(chat, known);
+    json_decref(known);
+    const char *holder = wp_json_text(json_object_get(role, "holder"), "person");
+    if (holder[0] && !wp_json_true(role, "mine")) {
+        wp_chat_ask(chat, json_pack("{s:s, s:[s]}", "do", "reach", "users", holder));
+    }
+}
+
 void wp_chat_answer(
     struct wp_chat *chat, const json_t *request, int error, const char *text, const json_t *answer)
 {
@@ -505,6 +530,8 @@ void wp_chat_answer(
             "no response; the message may still be sent, so check before resending");
     } else if (error && strcmp(verb, "send") == 0) {
         send_failed(chat, request, error, text);
+    } else if (error && strcmp(verb, "reach") == 0) {
+        return; /* An older agent does not know it. */
     } else if (error && strcmp(verb, "previewed") != 0) { /* An older agent does not know that one. */
         snprintf(chat->notice, sizeof chat->notice, "%s", text);
         chat->jump = false; /* what it waits for does not come */
@@ -523,7 +550,9 @@ void wp_chat_answer(
                strcmp(wp_json_text(request, "user"), wp_address_parse_chat(chat->name).name) == 0) {
         value_keep(&chat->profile, answer);
     } else if (strcmp(verb, "role") == 0 && strcmp(wp_json_text(answer, "chat"), chat->name) == 0) {
-        value_keep(&chat->profile, answer);
+        role_take(chat, answer);
+    } else if (strcmp(verb, "reach") == 0) {
+        holder_take(chat, json_array_get(json_object_get(answer, "people"), 0));
     } else if (strcmp(verb, "directory") == 0) {
         wp_chat_new_found(chat, request, answer);
     } else if (strcmp(verb, "search") == 0) {

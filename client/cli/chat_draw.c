@@ -136,7 +136,9 @@ static int banners_draw(struct wp_chat *chat, struct wp_canvas *canvas, int row)
     if (chat->mode == WP_CHAT_TALK && json_object_get(chat->profile, "role")) {
         char holder[WP_ROLE_TEXT_SIZE];
         wp_show_holder(chat->profile, holder);
-        enum wp_look look = json_object_get(chat->profile, "holder") ? WP_LOOK_FAINT : WP_LOOK_WARNING;
+        const json_t *person = json_object_get(chat->profile, "holder");
+        bool is_ready = person && !json_object_get(person, "warning") && !wp_json_true(person, "off_duty");
+        enum wp_look look = is_ready ? WP_LOOK_FAINT : WP_LOOK_WARNING;
         return row + wrap(canvas, row, rows_max, 1, canvas->columns, look, holder);
     }
     wp_show_duty(wp_address_of_chat(chat->name), chat->mode == WP_CHAT_TALK ? chat->profile : NULL, text);

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "client/cli/home.h"
+#include "client/cli/reach.h"
 #include "client/cli/show.h"
 #include "client/cli/show_role.h"
 #include "client/cli/text.h"
@@ -155,6 +156,9 @@ int wp_person_find(const struct wp_command *command)
     exit_code = wp_home_ask(talk,
         json_pack("{s:s, s:s, s:I}", "do", "directory", "text", text, "count", (json_int_t)command->count),
         &answer);
+    if (!wp_json_true(answer, "partial")) {
+        wp_reach_add_holders(talk, json_object_get(answer, "roles"));
+    }
     if (!exit_code && command->json) {
         json_object_del(answer, "n");
         wp_json_line(answer);

@@ -83,6 +83,21 @@ static void until_write(json_int_t until_ms, char *ret_text, size_t text_size)
     }
 }
 
+void wp_show_obstacle(const json_t *person, char ret_text[WP_ROLE_TEXT_SIZE])
+{
+    static const char *const clauses[][2] = {{"no-device", "has no device"},
+        {"locked", "has only locked devices"}, {"unreachable", "is offline and cannot be woken"},
+        {"unknown", "may not be reachable: the service did not answer"}};
+    const char *duty = wp_json_true(person, "off_duty") ? "is off duty" : "";
+    const char *clause = "";
+    for (size_t i = 0; i < sizeof clauses / sizeof clauses[0]; i++) {
+        if (strcmp(wp_json_text(person, "warning"), clauses[i][0]) == 0) {
+            clause = clauses[i][1];
+        }
+    }
+    (void)snprintf(ret_text, WP_ROLE_TEXT_SIZE, "%s%s%s", duty, duty[0] && clause[0] ? " and " : "", clause);
+}
+
 void wp_show_holder(const json_t *role, char ret_text[WP_ROLE_TEXT_SIZE])
 {
     const json_t *holder = json_object_get(role, "holder");
@@ -97,4 +112,11 @@ void wp_show_holder(const json_t *role, char ret_text[WP_ROLE_TEXT_SIZE])
         holder ? "held by " : "nobody holds it", mine ? "you" : wp_json_text(holder, "person"),
         named ? " (" : "", named ? clean : "", named ? ")" : "", until, next[0] ? ", then " : "", next);
     free(clean);
+    char obstacle[WP_ROLE_TEXT_SIZE];
+    size_t used = strlen(ret_text);
+    wp_show_obstacle(holder, obstacle);
+    if (obstacle[0] && !mine) {
+        (void)snprintf(ret_text + used, WP_ROLE_TEXT_SIZE - used, "; %.64s %.100s",
+            wp_json_text(holder, "person"), obstacle);
+    }
 }

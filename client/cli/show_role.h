@@ -14,7 +14,9 @@ void wp_show_addressed(const json_t *message, char ret_text[WP_ROLE_TEXT_SIZE]);
 const char *wp_show_why_here(const json_t *message);
 /* Who else may get this user's open STAT. */
 void wp_show_planned(const json_t *message, char ret_text[WP_ROLE_TEXT_SIZE]);
-/* Who holds a role and until when. `role` is as in the reply to the request `role`. */
+/* Why a page may not reach somebody, such as "has no device". `person` is as in the reply to `reach`. */
+void wp_show_obstacle(const json_t *person, char ret_text[WP_ROLE_TEXT_SIZE]);
+/* Who holds a role and until when, and their obstacle. `role` is as in the reply to the request `role`. */
 void wp_show_holder(const json_t *role, char ret_text[WP_ROLE_TEXT_SIZE]);
 
 #endif

@@ -1,9 +1,12 @@
 /* `wardpost role`: this user's roles, who holds one, and taking or handing it over. */
 #include <string.h>
+#include <unistd.h>
 
 #include "client/cli/home.h"
 #include "client/cli/people.h"
+#include "client/cli/reach.h"
 #include "client/cli/show.h"
+#include "client/cli/show_role.h"
 #include "proto/address.h"
 
 /* NULL if the arguments make no sense. */
@@ -35,10 +38,53 @@ static void role_print(const json_t *role)
     json_decref(label);
     const json_t *candidates = json_object_get(role, "candidates");
     for (size_t i = 0; i < json_array_size(candidates); i++) {
-        printf("%s%s%s", i == 0 ? "    can take it: " : ", ",
-            wp_json_text(json_array_get(candidates, i), "person"),
-            i + 1 == json_array_size(candidates) ? "\n" : "");
+        char obstacle[WP_ROLE_TEXT_SIZE];
+        wp_show_obstacle(json_array_get(candidates, i), obstacle);
+        printf("%s%s", i == 0 ? "    can take it: " : ", ",
+            wp_json_text(json_array_get(candidates, i), "person"));
+        if (obstacle[0]) {
+            printf(" (%s)", obstacle);
+        }
     }
+    if (json_array_size(candidates) > 0) {
+        putchar('\n');
+    }
+}
+
+/* Warns of a new holder who cannot be reached. Only somebody at a terminal is asked, so scripts run on. */
+static int hand_over_confirm(const struct wp_command *command, struct wp_talk *talk, const char *user)
+{
+    char obstacle[WP_ROLE_TEXT_SIZE];
+    char line[16];
+    json_t *people = json_pack("[{s:s}]", "person", user);
+    if (!wp_reach_add(talk, people)) {
+        json_object_set_new(json_array_get(people, 0), "warning", json_string("unknown"));
+    }
+    wp_show_obstacle(json_array_get(people, 0), obstacle);
+    json_decref(people);
+    if (!obstacle[0] || command->json) {
+        return WP_EXIT_OK;
+    }
+    (void)fprintf(stderr, "! %s %s, so pages for this role may go unanswered\n", user, obstacle);
+    if (command->yes || !isatty(STDIN_FILENO) || !isatty(STDERR_FILENO)) {
+        return WP_EXIT_OK;
+    }
+    (void)fputs("Hand it over anyway? [y/N] ", stderr);
+    if (fgets(line, sizeof line, stdin) && (line[0] == 'y' || line[0] == 'Y')) {
+        return WP_EXIT_OK;
+    }
+    (void)fputs("wardpost: the role was not handed over\n", stderr);
+    return WP_EXIT_REFUSED;
+}
+
+static void reach_complete(struct wp_talk *talk, json_t *answer)
+{
+    json_t *people = json_array();
+    json_array_append(people, json_object_get(answer, "holder"));
+    json_array_extend(people, json_object_get(answer, "candidates"));
+    wp_reach_add(talk, people);
+    json_decref(people);
+    wp_reach_add_holders(talk, json_object_get(answer, "roles"));
 }
 
 static void answer_print(const json_t *answer)
@@ -74,7 +120,14 @@ int wp_person_role(const struct wp_command *command)
     }
     json_t *answer = NULL;
     wp_directory_await(talk);
-    exit_code = wp_home_ask(talk, request, &answer);
+    if (json_object_get(request, "holder")) {
+        exit_code = hand_over_confirm(command, talk, wp_json_text(request, "holder"));
+    }
+    if (!exit_code) {
+        exit_code = wp_home_ask(talk, json_incref(request), &answer);
+    }
+    json_decref(request);
+    reach_complete(talk, answer);
     if (!exit_code && command->json) {
         json_object_del(answer, "n");
         wp_json_line(answer);

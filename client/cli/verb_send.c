@@ -8,6 +8,7 @@
 #include "client/cli/chat_answer.h"
 #include "client/cli/home.h"
 #include "client/cli/people.h"
+#include "client/cli/reach.h"
 #include "client/cli/show.h"
 #include "client/cli/show_role.h"
 #include "client/cli/show_stat.h"
@@ -266,6 +267,21 @@ static void duty_read(struct wp_talk *talk, const char *chat, char ret_text[WP_S
     json_decref(profile);
 }
 
+/* Says who of the people that got a message to a role is off duty. */
+static void holders_duty_print(struct wp_talk *talk, const char *role, const json_t *message)
+{
+    json_t *people = json_deep_copy(json_object_get(message, "people"));
+    wp_reach_add(talk, people);
+    for (size_t i = 0; i < json_array_size(people); i++) {
+        const json_t *person = json_array_get(people, i);
+        if (wp_json_true(person, "off_duty") && !failed(person)) {
+            fprintf(stderr, "! %s gets this for %s, but is off duty; if it is urgent, call\n",
+                wp_json_text(person, "person"), role);
+        }
+    }
+    json_decref(people);
+}
+
 /* Who outside the team awaits a reply in `chat`: a new reference, or NULL. Returns an exit code. */
 static int pagers_read(struct wp_talk *talk, const char *chat, json_t **ret_pagers)
 {
@@ -368,6 +384,9 @@ int wp_person_send(const struct wp_command *command)
         duty_read(talk, chat, duty); /* It was refreshed while the message was followed. */
         if (duty[0]) {
             fprintf(stderr, "! %s\n", duty);
+        }
+        if (to.kind == WP_ADDRESS_ROLE) {
+            holders_duty_print(talk, chat, message);
         }
         pagers_print(pagers, command->reply && to.kind == WP_ADDRESS_TEAM);
         unacknowledged_print(talk, chat);

@@ -18,6 +18,7 @@ enum wp_option_set {
     WP_FOR_VERIFY = 1 << 6,
     WP_FOR_SECRET = 1 << 7, /* a device with a secret */
     WP_FOR_DELETE = 1 << 8,
+    WP_FOR_ROLE = 1 << 14,
 };
 
 /* In the order of --help: what a person needs first comes first. */

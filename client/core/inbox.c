@@ -341,6 +341,9 @@ static void text_take(struct wp_core *core, const struct incoming *in, const Wp_
         wp_role_service_take(core, &in->message->service, &message);
         wp_unreached_service_take(core, in->message, &message);
     }
+    if (wp_role_service_superseded(core, &message)) {
+        return;
+    }
     struct wp_slice text = wp_photo_receive(core, letter, &message);
     struct wp_slice type = wp_slice(letter->content_type, strlen(letter->content_type));
     /* What is not text is stored as it is. */

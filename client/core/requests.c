@@ -647,6 +647,7 @@ int wp_request_do(struct wp_core *core, struct wp_request *request)
         {"decline", wp_stat_decline_request}, {"duty", wp_duty_request}, {"profile", wp_profile_request},
         {"role", wp_role_request}, {"roles", wp_roles_request}, {"plan", wp_plan_request},
         {"steps", wp_steps_request}, {"group", wp_groups_request_one}, {"groups", wp_groups_request_all},
+        {"reach", wp_reach_request},
         {"recall", wp_recall_request}, {"previewed", wp_recall_previewed_request},
         {"close", wp_recall_close_request}, {"directory", wp_directory_request}};
     const char *name = json_string_value(json_object_get(request->in, "do"));

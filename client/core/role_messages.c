@@ -8,6 +8,8 @@
 #include "client/core/outcome.h"
 #include "client/core/role_status.h"
 
+#define NOTICES_COMPARED 100U
+
 static bool has_reached(const Wp__HomeMessage *page, const char *person)
 {
     const Wp__HomeStat *stat = page->stat;
@@ -87,6 +89,29 @@ void wp_unreached_service_take(
     if (to && strcmp(to, sender) != 0) { /* Otherwise it was for a name that does not exist. */
         message->service->to = to;
     }
+}
+
+bool wp_role_service_superseded(struct wp_core *core, const Wp__HomeMessage *message)
+{
+    if (!message->service || message->service->kind != WP__HOME_SERVICE__KIND__ROLE_ENDED ||
+        message->lane != WP__LANE__ROUTINE) {
+        return false;
+    }
+    struct wp_scan scan = {.table = WP_TABLE_MESSAGES,
+        .down = true,
+        .by_group = true,
+        .group = wp_store_group(core->store, WP_TABLE_MESSAGES, message->chat)};
+    struct wp_row row;
+    for (unsigned i = 0; i < NOTICES_COMPARED && wp_store_next(core->store, &scan, &row) == WP_OK; i++) {
+        Wp__HomeMessage *other;
+        if (row.time_ms > message->time_ms &&
+            wp_row_head(core, &row, &wp__home_message__descriptor, (ProtobufCMessage **)&other) == WP_OK &&
+            other->service && other->service->kind == WP__HOME_SERVICE__KIND__ROLE &&
+            strcmp(other->service->role, message->service->role) == 0) {
+            return true;
+        }
+    }
+    return false;
 }
 
 void wp_role_service_tell(struct wp_core *core, const Wp__HomeMessage *message)

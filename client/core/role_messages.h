@@ -17,5 +17,8 @@ void wp_unreached_service_take(
     struct wp_core *core, const struct wp_connection_message *delivery, Wp__HomeMessage *message);
 /* Sends the event `role` if the stored message says that a role has come or gone. */
 void wp_role_service_tell(struct wp_core *core, const Wp__HomeMessage *message);
+/* Whether it says that a role has ended, and a newer notice that it is this user's has overtaken it. Only a
+ * cluster below feature level 4 sends these in different lanes. */
+bool wp_role_service_superseded(struct wp_core *core, const Wp__HomeMessage *message);
 
 #endif

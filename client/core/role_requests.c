@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/error.h"
+#include "base/try.h"
 #include "client/core/directory.h"
 #include "client/core/held_parts.h"
 #include "client/core/role_status.h"
@@ -110,6 +111,60 @@ int wp_roles_request(struct wp_core *core, struct wp_request *request)
                request->out, json_pack("{s:o, s:b}", "roles", roles, "partial", found->partial))
                ? WP_E_NOMEM
                : WP_OK;
+}
+
+/* NULL if there is none. A cluster of release 0.3.0 says only whether the user has a device. */
+static const char *warning_of(const Wp__DirectoryEntry *entry, bool partial)
+{
+    if (!entry && partial) {
+        return "unknown";
+    }
+    if (!entry || !entry->reachable || entry->obstacle == WP__DIRECTORY_ENTRY__OBSTACLE__NO_DEVICE) {
+        return "no-device";
+    }
+    if (entry->obstacle == WP__DIRECTORY_ENTRY__OBSTACLE__LOCKED) {
+        return "locked";
+    }
+    return entry->obstacle ? "unreachable" : NULL;
+}
+
+static json_t *reach_json(const Wp__Directory *found, const char *user)
+{
+    const Wp__DirectoryEntry *entry = NULL;
+    for (size_t i = 0; i < found->n_people; i++) {
+        if (strcmp(found->people[i]->id, user) == 0) {
+            entry = found->people[i];
+        }
+    }
+    return json_pack("{s:s, s:s*, s:o*}", "person", user, "warning", warning_of(entry, found->partial),
+        "off_duty", entry && entry->off_duty ? json_true() : NULL);
+}
+
+int wp_reach_request(struct wp_core *core, struct wp_request *request)
+{
+    const json_t *listed = json_object_get(request->in, "users");
+    char *users[WP_SEARCH_HITS_MAX];
+    Wp__DirectoryAsk ask = WP__DIRECTORY_ASK__INIT;
+    ask.users = users;
+    ask.count = WP_SEARCH_HITS_MAX;
+    while (ask.n_users < WP_SEARCH_HITS_MAX) {
+        const char *user = json_string_value(json_array_get(listed, ask.n_users));
+        if (!user || !wp_address_valid(user)) {
+            break;
+        }
+        users[ask.n_users++] = wp_lend_text(user);
+    }
+    if (ask.n_users == 0 || ask.n_users != json_array_size(listed)) {
+        return WP_REFUSE(request, WP_E_INVALID, "\"users\" must list 1 to %u usernames", WP_SEARCH_HITS_MAX);
+    }
+    Wp__Directory *found = NULL;
+    WP_TRY(
+        call(core, request, "directory", &ask.base, &wp__directory__descriptor, (ProtobufCMessage **)&found));
+    json_t *people = json_array();
+    for (size_t i = 0; i < ask.n_users; i++) {
+        json_array_append_new(people, reach_json(found, users[i]));
+    }
+    return json_object_set_new(request->out, "people", people) ? WP_E_NOMEM : WP_OK;
 }
 
 int wp_steps_request(struct wp_core *core, struct wp_request *request)

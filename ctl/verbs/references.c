@@ -40,7 +40,8 @@ static json_t *fetch(struct ctl_access *access, const char *path)
 
 static bool are_members_lost(struct search *search, const char *team)
 {
-    size_t count = (size_t)json_integer_value(json_object_get(json_object_get(search->teams, team), "members"));
+    size_t count =
+        (size_t)json_integer_value(json_object_get(json_object_get(search->teams, team), "members"));
     if (count == 0 || count > json_object_size(search->lost)) {
         return false;
     }
@@ -104,7 +105,8 @@ static void roles_check(struct search *search, bool with_steps)
             reference_check(search, "role", text_of(role, "role"), "holder", text_of(role, "holder"));
         }
         for (size_t k = 0; with_steps && k < json_array_size(steps); k++) {
-            reference_check(search, "role", text_of(role, "role"), "step", text_of(json_array_get(steps, k), "to"));
+            reference_check(
+                search, "role", text_of(role, "role"), "step", text_of(json_array_get(steps, k), "to"));
         }
     }
     json_decref(answer);
@@ -165,7 +167,8 @@ static void all_check(struct search *search)
     json_decref(teams);
 }
 
-static struct search search_of(struct ctl_access *access, const char *address, const char *note, json_t *warnings)
+static struct search search_of(
+    struct ctl_access *access, const char *address, const char *note, json_t *warnings)
 {
     return (struct search){access, json_pack("{s:b}", address, true), note, .warnings = warnings};
 }
@@ -215,7 +218,8 @@ bool ctl_has_usable_device(const json_t *answer, bool awake)
     bool usable = false;
     for (size_t i = 0; i < json_array_size(devices) && !usable; i++) {
         const json_t *device = json_array_get(devices, i);
-        usable = !awake || json_is_true(json_object_get(device, "attached")) || ctl_text_is(device, "push", "on");
+        usable =
+            !awake || json_is_true(json_object_get(device, "attached")) || ctl_text_is(device, "push", "on");
         for (size_t k = 0; k < sizeof obstacles / sizeof obstacles[0]; k++) {
             usable = usable && !json_is_true(json_object_get(device, obstacles[k]));
         }

@@ -1,5 +1,6 @@
 /* Warnings about the steps, covers, aliases and policies that name an address which no longer reaches
- * anybody. They never change a verb's exit status. Each function appends sentences to the array `warnings`. */
+ * anybody. They never change a verb's exit status. Each function appends sentences to the array `warnings`.
+ */
 #ifndef WP_CTL_VERBS_REFERENCES_H
 #define WP_CTL_VERBS_REFERENCES_H
 

@@ -32,8 +32,8 @@ static int role_check(const struct ctl_arguments *arguments)
 }
 
 /* It takes `body`. `part` follows the role in the path; with NULL, the path is that of all roles. */
-static int role_call(const struct ctl_arguments *arguments, const char *method, const char *part, json_t *body,
-    json_t **ret_answer)
+static int role_call(const struct ctl_arguments *arguments, const char *method, const char *part,
+    json_t *body, json_t **ret_answer)
 {
     char path[PATH_SIZE] = "/v1/roles";
     if (part) {
@@ -126,7 +126,8 @@ static bool is_none(const struct ctl_arguments *arguments)
     return arguments->word_count == 2 && strcmp(arguments->words[1], "none") == 0;
 }
 
-/* Adds a warning if the user cannot be paged. Being offline matters only for a shift that begins `at_once`. */
+/* Adds a warning if the user cannot be paged. Being offline matters only for a shift that begins `at_once`.
+ */
 static void reach_check(const json_t *devices, const char *user, bool at_once, json_t *warnings)
 {
     if (!ctl_has_usable_device(devices, false)) {
@@ -139,7 +140,8 @@ static void reach_check(const json_t *devices, const char *user, bool at_once, j
 }
 
 /* Only an active person can hold a role. */
-static int holder_check(const struct ctl_arguments *arguments, const char *user, bool at_once, json_t *warnings)
+static int holder_check(
+    const struct ctl_arguments *arguments, const char *user, bool at_once, json_t *warnings)
 {
     char path[PATH_SIZE];
     json_t *answer = NULL;
@@ -310,7 +312,8 @@ static int role_unassign(const struct ctl_arguments *arguments)
 {
     const char *id = arguments->words[1];
     if (!id[0] || strlen(id) >= 20 || strspn(id, "0123456789") != strlen(id)) {
-        return ctl_fail(CTL_USAGE, "invalid override \"%s\": expected its number in wardpostctl role show", id);
+        return ctl_fail(
+            CTL_USAGE, "invalid override \"%s\": expected its number in wardpostctl role show", id);
     }
     WP_TRY(role_check(arguments));
     char part[64];

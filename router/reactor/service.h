@@ -25,6 +25,7 @@ struct wp_reactor;
     X(vault) \
     X(push) \
     X(undelivered) \
+    X(unreachable) \
     X(incidents) \
     X(roster) \
     X(meta) \

@@ -79,8 +79,8 @@ static void notice_add(const struct wp_machine *machine, struct notice notice, s
     wp__envelope__free_unpacked(envelope, NULL);
 }
 
-typedef int queue_fn(
-    struct wp_machine *, struct wp_mailbox *, uint32_t, struct wp_row *, uint64_t, struct wp_slice, Wp__Sealing);
+typedef int queue_fn(struct wp_machine *, struct wp_mailbox *, uint32_t, struct wp_row *, uint64_t,
+    struct wp_slice, Wp__Sealing);
 queue_fn __real_wp_mailbox_queue, __wrap_wp_mailbox_queue;
 int __wrap_wp_mailbox_queue(struct wp_machine *machine, struct wp_mailbox *mailbox, uint32_t lane,
     struct wp_row *row, uint64_t accepted_ms, struct wp_slice envelope, Wp__Sealing sealing)
@@ -96,7 +96,8 @@ int __wrap_wp_mailbox_queue(struct wp_machine *machine, struct wp_mailbox *mailb
     return error;
 }
 
-void sim_role_notices_show(int place, uint32_t phone, Wp__Lane lane, const uint64_t *sequences, uint32_t count)
+void sim_role_notices_show(
+    int place, uint32_t phone, Wp__Lane lane, const uint64_t *sequences, uint32_t count)
 {
     for (uint32_t i = 0; i < count; i++) {
         struct notice *notice = notice_find(place, lane, sequences[i]);
@@ -146,7 +147,8 @@ const char *sim_role_notices_untrue(void)
             for (uint32_t role = 0; role < ROLES; role++) {
                 const struct notice *last = notices.last[place][__builtin_ctzll(phones)][role];
                 if (last && !notices.is_exempt[place][role] && !is_true(last)) {
-                    return sim_text("the last notice to %s about %s is untrue", sim_ward_user(place), roles[role]);
+                    return sim_text(
+                        "the last notice to %s about %s is untrue", sim_ward_user(place), roles[role]);
                 }
             }
         }

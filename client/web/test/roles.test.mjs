@@ -192,6 +192,28 @@ test("a vacant role says where a message goes, and the sender learns that only a
   await ann.audit();
 });
 
+test("a hand-over to somebody who cannot be woken is questioned, and the role's senders are warned", async () => {
+  await role("assign", "priya", "--until", "1h");
+  await omar.wardpost("stop");
+  await priya.toList();
+  await priya.tap(`Hand over ${ROLE}`);
+  await priya.page.locator(".choices li", { hasText: "Omar Haddad" }).getByText("Not reachable").waitFor();
+  await priya.tap("Hand over to Omar Haddad");
+  await priya.sees("Omar Haddad is offline and cannot be woken.");
+  await priya.audit();
+  await priya.tap("Keep the role");
+  assert.equal((await role("show")).holder, "priya");
+  await priya.tap("Hand over to Omar Haddad");
+  await priya.tap("Hand over anyway");
+  await roleBar("is no longer yours");
+  await ann.open(ROLE);
+  await ann.sees("Omar Haddad holds it, but is offline and cannot be woken.");
+  await ann.send("Bed 3: K 6.4");
+  await ann.message("Bed 3: K 6.4").getByText("All devices of Omar Haddad are offline").waitFor();
+  await ann.audit();
+  await omar.wardpost("inbox");
+});
+
 test("without a connection the holder still sees the role, also after a restart, and a sender sees no old holder", async () => {
   await ann.open(ROLE);
   await header("until");

@@ -3,8 +3,11 @@
 #include "router/reactor/messages/directory.h"
 
 #include "base/error.h"
+#include "router/reactor/devices/push.h"
 #include "router/reactor/shard.h"
 #include "router/state/directory.h"
+#include "router/state/reroute.h"
+#include "router/state/users.h"
 
 #define TURN_ENTRIES 2048U
 #define SLICE_ENTRIES_MIN 32U /* Every search advances, also when the budget is spent. */
@@ -13,6 +16,21 @@ struct directory_service {
     uint32_t examined; /* In this turn. */
     struct wp_search_result result;
 };
+
+static Wp__DirectoryEntry__Obstacle obstacle_of(const struct shard *shard, const Wp__DirectoryEntry *person)
+{
+    const struct wp_mailbox *mailbox = wp_machine_user(shard->machine, wp_text_slice(person->id));
+    if (!person->reachable || mailbox->kind != WP_USER_PERSON) {
+        return WP__DIRECTORY_ENTRY__OBSTACLE__NO_DEVICE;
+    }
+    if (wp_mailbox_unreachable(mailbox)) {
+        return WP__DIRECTORY_ENTRY__OBSTACLE__LOCKED;
+    }
+    if (!wp_push_can_reach(shard, mailbox->number)) {
+        return WP__DIRECTORY_ENTRY__OBSTACLE__UNREACHABLE;
+    }
+    return WP__DIRECTORY_ENTRY__OBSTACLE__NONE;
+}
 
 int wp_directory_asked(
     struct shard *shard, const struct asker *asker, const Wp__DirectoryAsk *ask, struct wp_buffer *out)
@@ -32,6 +50,9 @@ int wp_directory_asked(
         } else {
             wp_machine_look_up(shard->machine, ask->users[i], &service->result);
         }
+    }
+    for (uint32_t i = 0; i < service->result.people.count; i++) {
+        service->result.people.best[i]->obstacle = obstacle_of(shard, service->result.people.best[i]);
     }
     uint64_t cursor = 0;
     if (ask->n_users == 0) {

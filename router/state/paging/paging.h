@@ -123,6 +123,11 @@ struct wp_unstaffed wp_machine_unstaffed(const struct wp_machine *machine);
 void wp_machine_unacknowledged_each(const struct wp_machine *machine, uint64_t since_ms,
     void (*each)(void *context, uint64_t mailbox, uint64_t queued_ms), void *context);
 
+/* Whether the appended row belongs to a message to a role. If its sender is to be warned of a person who
+ * cannot be woken, `ret_message` names both, for the command UNREACHABLE; otherwise it is empty. */
+bool wp_machine_role_copy(
+    const struct wp_machine *machine, const struct wp_appended *appended, Wp__Undelivered *ret_message);
+
 /* Whether the leader should propose STAT_DUE. It changes no replicated state. */
 bool wp_machine_stat_due(struct wp_machine *machine, uint64_t now_ms);
 

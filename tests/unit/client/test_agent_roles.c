@@ -860,6 +860,24 @@ static void test_the_role_is_yours(void **state)
     assert_int_equal(json_integer_value(at(last(bob), "service.until")), 77);
 }
 
+/* Below feature level 4, the end of a shift travels in the routine lane. */
+static void test_an_end_that_a_newer_notice_has_overtaken_is_not_shown(void **state)
+{
+    (void)state;
+    const char *pairs[] = {"wp-id", "019b0000-0000-7000-8000-000000000001", "wp-accepted", "2000",
+        "wp-notice", "role", "wp-from", "cluster", "wp-notice-role", "cardio", NULL};
+    publish(bob, "wp/v1/inbox/urgent/wardpost", pairs, wp_text_slice("It is yours."), "");
+    pairs[1] = "019b0000-0000-7000-8000-000000000002";
+    pairs[3] = "1000";
+    pairs[5] = "role-ended";
+    publish(bob, "wp/v1/inbox/routine/wardpost", pairs, wp_text_slice("It has ended."), "");
+    assert_string_equal(text_at(last(bob), "service.kind"), "role");
+    pairs[1] = "019b0000-0000-7000-8000-000000000003";
+    pairs[3] = "3000";
+    publish(bob, "wp/v1/inbox/routine/wardpost", pairs, wp_text_slice("It has ended."), "");
+    assert_string_equal(text_at(last(bob), "service.kind"), "role-ended");
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
@@ -895,6 +913,7 @@ int main(void)
         TEST(test_steps_name_each_once_and_not_the_asker),
         TEST(test_a_released_text_rings_until_the_cover_answers),
         TEST(test_the_role_is_yours),
+        TEST(test_an_end_that_a_newer_notice_has_overtaken_is_not_shown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -625,7 +625,8 @@ static const char *notice_read(const char *user)
     if (strcmp(property(notice, "wp-notice"), "role-ended") == 0) {
         text_add("ended");
     } else {
-        text_add("until %d", (int)((strtoull(property(notice, "wp-notice-until"), NULL, 10) - HOURS(0)) / HOUR_MS));
+        text_add("until %d",
+            (int)((strtoull(property(notice, "wp-notice-until"), NULL, 10) - HOURS(0)) / HOUR_MS));
     }
     deliver(user);
     assert_int_equal(mailbox(user)->lanes[WP__LANE__URGENT].count, 0);
@@ -715,6 +716,26 @@ static void a_full_mailbox_takes_the_notice_about_a_role(void **state)
     assign("cardio", "eva", HOURS(12));
     assert_int_equal(mailbox("dev")->lanes[WP__LANE__URGENT].count, 1);
     assert_string_equal(property(newest_envelope("dev", WP__LANE__URGENT), "wp-notice"), "role-ended");
+}
+
+static void a_sender_is_warned_of_a_holder_only_while_the_message_waits(void **state)
+{
+    (void)state;
+    Wp__Undelivered message = WP__UNDELIVERED__INIT;
+    Wp__CommandUnreachable command = WP__COMMAND_UNREACHABLE__INIT;
+    message.id = wp_lend_bytes(page.id, WP_UUID_SIZE);
+    message.sender = wp_lend_text("ann");
+    message.person = wp_lend_text("bob");
+    command.messages = (Wp__Undelivered *[]){&message};
+    command.n_messages = 1;
+    APPLY(level, 4);
+    page.lane = WP__LANE__URGENT;
+    send_to("%cardio", EVERYBODY);
+    assert_int_equal(apply(WP_COMMAND_UNREACHABLE, &command.base), WP_OK);
+    assert_string_equal(after(0), "ROUTED bob, QUEUED bob unavailable");
+    deliver("bob");
+    assert_int_equal(apply(WP_COMMAND_UNREACHABLE, &command.base), WP_OK);
+    assert_string_equal(after(0), "DELIVERED bob");
 }
 
 static void removing_a_role_moves_its_stat_on(void **state)
@@ -908,6 +929,7 @@ int main(void)
         TEST(a_correction_waits_as_long_as_the_notice_that_it_corrects_applies),
         TEST(a_distant_end_that_keeps_moving_is_announced_a_week_ahead),
         TEST(a_full_mailbox_takes_the_notice_about_a_role),
+        TEST(a_sender_is_warned_of_a_holder_only_while_the_message_waits),
         TEST(removing_a_role_moves_its_stat_on),
         TEST(only_eligible_people_take_a_role_and_only_its_holder_hands_it_over),
         TEST(an_import_replaces_only_its_window_and_leaves_overrides),

@@ -127,7 +127,11 @@ function Overrides({ role, changed }: { role: Role; changed: (warnings: string[]
       label="Remove"
       title={`Remove the override for ${row.user}?`}
       verb="Remove override"
-      act={() => run("role unassign", [role.role, String(row.id)]).then(warningsOf).then(changed)}
+      act={() =>
+        run("role unassign", [role.role, String(row.id)])
+          .then(warningsOf)
+          .then(changed)
+      }
     >
       <p>The schedule, or an older override, applies again. Without either, the role has no holder.</p>
     </Confirm>

@@ -107,7 +107,10 @@ export function noticeReader({ mine, acknowledged, people = [], chat, state, rec
 }
 
 /** A role's message needs only one person, so this names those with whom it has got furthest. */
-function roleStatus({ people = [] }: Message): Status | undefined {
+function roleStatus({ people = [], lane, acknowledged }: Message): Status | undefined {
+  const waiting = people.filter(({ state }) => state !== "refused" && state !== "expired");
+  if (lane !== "routine" && !acknowledged && waiting.length > 0 && waiting.every(({ warning }) => warning))
+    return failure(`Sent to ${names(waiting)}, not reachable`);
   for (const [state, words] of [
     ["read", "Read by"],
     ["delivered", "Delivered to"],

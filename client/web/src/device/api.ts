@@ -52,6 +52,12 @@ export interface Person {
   name?: string;
 }
 
+export interface Reachability {
+  person: string;
+  warning?: "no-device" | "locked" | "unreachable" | "unknown";
+  off_duty?: boolean;
+}
+
 export type Decline = Person & { time: number };
 
 export type GroupMember = Profile & { user: string; owner: boolean };
@@ -249,6 +255,7 @@ export interface Requests {
   groups: [Nothing, { groups: Group[] }];
   role: [{ role: string; take?: true; holder?: string; until?: number }, Role];
   roles: [Nothing, { roles: Role[]; partial: boolean }];
+  reach: [{ users: string[] }, { people: Reachability[] }];
   steps: [{ role: string }, { steps: Peer[] }];
   plan: [{ chat: string }, { people: (Person & { text: boolean })[] }];
   contacts: [Nothing, { contacts: Contact[] }];

@@ -8,6 +8,7 @@ import { explain } from "../errors";
 import { groupSize } from "../groups/Members";
 import { NewGroup, useGroups } from "../groups/NewGroup";
 import { Holder, Route } from "../roles/Holder";
+import { ReachTags, useReach } from "../roles/reach";
 import { ask, useLoaded } from "../session";
 import { count, namesakesAmong } from "../text";
 import { Problem } from "../ui/action";
@@ -47,6 +48,7 @@ export function Search({ user, chats, open, onBack }: { user: string; chats: Cha
   const people = directory.value?.people.filter((person) => person.user !== user) ?? [];
   const teams = directory.value?.teams ?? [];
   const roles = directory.value?.roles ?? [];
+  const reachOf = useReach(roles.flatMap(({ holder }) => holder?.person ?? []));
   const groups = useGroups(text);
   const messages = found.value ?? [];
   const settled = directory.value?.text === text;
@@ -88,6 +90,7 @@ export function Search({ user, chats, open, onBack }: { user: string; chats: Cha
                     </>
                   )}
                 </span>
+                {!role.mine && <ReachTags reach={reachOf(role.holder?.person)} />}
               </Row>
             );
           })}

@@ -8,6 +8,7 @@ import { slugOf } from "../errors";
 import { useRecheck } from "../platform/recheck";
 import { ask, useLoaded, usePerson } from "../session";
 import { ending, peerName } from "../text";
+import { obstacleOf, useReach } from "./reach";
 
 const RECHECK_MS = 15_000;
 
@@ -65,19 +66,22 @@ export function Route({ role }: { role: Role }): VNode | null {
   );
 }
 
-function HolderOffDuty({ holder }: { holder: Person }): VNode | null {
+function HolderWarning({ role, holder }: { role: Role; holder: Person }): VNode | null {
   const peer = usePerson(holder);
-  if (!peer.off_duty) return null;
+  const reach = useReach([holder.person], role)(holder.person) ?? { off_duty: peer.off_duty, warning: undefined };
+  const obstacle = obstacleOf(reach);
+  if (!obstacle) return null;
+  const skipped = reach.warning === "no-device" || reach.warning === "locked";
   return (
-    <div class="banner warning" role="status" data-brief="Its holder is off duty">
+    <div class="banner warning" role="status" data-brief={`Its holder ${obstacle}`}>
       <div>
-        <bdi>{peerName(peer)}</bdi> holds it, but is off duty. If it is urgent, call.
+        <bdi>{peerName(peer)}</bdi> holds it, but {obstacle}. {skipped ? <Route role={role} /> : "If it is urgent, call."}
       </div>
     </div>
   );
 }
 
-/** Above the composer, if a message would not simply go to a holder who is on duty. */
+/** Above the composer, if a message would not simply go to a holder who is on duty and can be reached. */
 export function RoleWarning({ role }: { role: Holding }): VNode | null {
   if (role === "removed")
     return (
@@ -86,7 +90,7 @@ export function RoleWarning({ role }: { role: Holding }): VNode | null {
       </p>
     );
   if (typeof role === "string") return null;
-  if (role.holder && !role.mine) return <HolderOffDuty key={role.holder.person} holder={role.holder} />;
+  if (role.holder && !role.mine) return <HolderWarning key={role.holder.person} role={role} holder={role.holder} />;
   const brief = role.mine ? "You hold this role" : "Nobody holds this role";
   return (
     <div class="banner warning" role="status" data-brief={brief}>

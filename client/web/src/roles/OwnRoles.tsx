@@ -2,7 +2,7 @@
 import type { ComponentChildren, VNode } from "preact";
 import { useEffect, useRef, useState } from "preact/hooks";
 
-import type { Person, Role } from "../device/api";
+import type { Person, Reachability, Role } from "../device/api";
 import { explain } from "../errors";
 import { ask, refresh, useLoaded, usePerson } from "../session";
 import { ending, now, peerName } from "../text";
@@ -14,6 +14,7 @@ import { Until, untilOf } from "../ui/Until";
 import type { OwnRoles } from "./held";
 import { Holder } from "./Holder";
 import { dismissEnded } from "./own";
+import { checkObstacle, ReachTags, useReach } from "./reach";
 
 const HOUR_MS = 3_600_000;
 const CANDIDATES_SHOWN = 8;
@@ -26,8 +27,44 @@ interface Change {
   /** False at first: a button may have appeared under the finger that opened the dialog. */
   ready: boolean;
   endOf: (role: Role) => number;
-  /** Without `holder`, the user takes it. */
-  apply: (role: Role, holder?: string) => void;
+  /** Without `holder`, the user takes it. A holder who cannot be reached needs a confirmation. */
+  apply: (role: Role, holder?: Person) => void;
+}
+
+interface Question {
+  role: Role;
+  holder: Person;
+  obstacle: string;
+}
+
+/** The safe choice comes first. A second tap on the button that opened this must not confirm. */
+function Unreachable({ question, onBack, onConfirm }: { question: Question; onBack: () => void; onConfirm: () => void }): VNode {
+  const ready = useReady();
+  return (
+    <Dialog title="Hand over anyway?" onClose={onBack}>
+      <p class="banner warning">
+        <span>
+          <bdi>{peerName(usePerson(question.holder))}</bdi> {question.obstacle}. Pages for <bdi>{peerName(question.role)}</bdi> may go
+          unanswered. Call them before you leave.
+        </span>
+      </p>
+      <button type="button" class="button primary" onClick={onBack}>
+        Keep the role
+      </button>
+      <button type="button" class="button" aria-disabled={!ready} onClick={() => ready && onConfirm()}>
+        Hand over anyway
+      </button>
+    </Dialog>
+  );
+}
+
+function useReady(): boolean {
+  const [ready, setReady] = useState(false);
+  useEffect(() => {
+    const timer = setTimeout(() => setReady(true), DOUBLE_TAP_MS);
+    return () => clearTimeout(timer);
+  }, []);
+  return ready;
 }
 
 function ChangeDialog({
@@ -41,24 +78,34 @@ function ChangeDialog({
 }): VNode {
   const field = useRef<HTMLInputElement>(null);
   const [chosen, setChosen] = useState(0);
+  const [question, setQuestion] = useState<Question>();
   const action = useAction();
-  const [ready, setReady] = useState(false);
-  useEffect(() => {
-    const timer = setTimeout(() => setReady(true), DOUBLE_TAP_MS);
-    return () => clearTimeout(timer);
-  }, []);
+  const ready = useReady();
+  async function change(role: Role, holder?: Person): Promise<void> {
+    setQuestion(undefined);
+    const until = untilOf(field.current) ?? usualEnd(role);
+    await ask("role", { role: role.chat, until, ...(holder ? { holder: holder.person } : { take: true }) }).finally(refresh);
+    onClose();
+  }
   const apply: Change["apply"] = (role, holder) =>
     action.run(async () => {
       if (!ready) return;
-      const until = untilOf(field.current) ?? usualEnd(role);
-      await ask("role", { role: role.chat, until, ...(holder ? { holder } : { take: true }) }).finally(refresh);
-      onClose();
+      const obstacle = holder && (await checkObstacle(holder.person));
+      if (obstacle) setQuestion({ role, holder, obstacle });
+      else await change(role, holder);
     });
   return (
     <Dialog title={title} onClose={onClose}>
       <Problem text={action.problem} />
       {children({ ready, endOf: (role) => chosen || usualEnd(role), apply })}
       <Until label="Another end (optional)" field={field} onInput={() => setChosen(new Date(field.current?.value ?? "").getTime())} />
+      {question && (
+        <Unreachable
+          question={question}
+          onBack={() => setQuestion(undefined)}
+          onConfirm={() => action.run(() => change(question.role, question.holder))}
+        />
+      )}
     </Dialog>
   );
 }
@@ -94,13 +141,20 @@ function Take({ roles, onClose }: { roles: Role[]; onClose: () => void }): VNode
   );
 }
 
-function Candidate({ person, ready, onChosen }: { person: Person; ready: boolean; onChosen: () => void }): VNode {
+interface CandidateProps {
+  person: Person;
+  reach?: Reachability;
+  ready: boolean;
+  onChosen: () => void;
+}
+
+function Candidate({ person, reach, ready, onChosen }: CandidateProps): VNode {
   const peer = usePerson(person);
   return (
     <li>
       <span class="lines">
         <b>
-          <bdi>{peerName(peer)}</bdi> {peer.off_duty && <span class="tag">Off duty</span>}
+          <bdi>{peerName(peer)}</bdi> <ReachTags reach={reach} />
         </b>
         <span class="detail">
           <Identity peer={peer} />
@@ -124,7 +178,9 @@ function HandOver({ role, onClose }: { role: Role; onClose: () => void }): VNode
   const isNext = ({ person }: Person): number => Number(person === value?.next?.person);
   const found = all
     .filter(({ person, name = "" }) => `${name} ${person}`.toLowerCase().includes(text))
-    .sort((one, other) => isNext(other) - isNext(one));
+    .sort((one, other) => isNext(other) - isNext(one))
+    .slice(0, CANDIDATES_SHOWN);
+  const reachOf = useReach(found.map(({ person }) => person));
   return (
     <ChangeDialog title={`Hand over ${peerName(role)}`} onClose={onClose}>
       {({ ready, endOf, apply }) => (
@@ -146,8 +202,14 @@ function HandOver({ role, onClose }: { role: Role; onClose: () => void }): VNode
             />
           )}
           <ul class="choices">
-            {found.slice(0, CANDIDATES_SHOWN).map((person) => (
-              <Candidate key={person.person} person={person} ready={ready} onChosen={() => apply(role, person.person)} />
+            {found.map((person) => (
+              <Candidate
+                key={person.person}
+                person={person}
+                reach={reachOf(person.person)}
+                ready={ready}
+                onChosen={() => apply(role, person)}
+              />
             ))}
           </ul>
         </>

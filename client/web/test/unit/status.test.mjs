@@ -43,6 +43,15 @@ test("a message to a role names those with whom it has got furthest", () => {
   assert.deepEqual(notes(to("%cardio", member("Bob", "refused"), member("Eve", "sent"))), ["It did not reach Bob."]);
 });
 
+test("a role does not hide that its holder cannot be reached", () => {
+  const bob = { ...member("Bob", "sent"), warning: "unreachable" };
+  assert.equal(status({ ...to("%cardio", bob), lane: "urgent" }), "! Sent to Bob, not reachable");
+  assert.equal(status({ ...to("%cardio", bob), lane: "routine" }), "Sent to Bob");
+  assert.deepEqual(notes(to("%cardio", member("Eve", "delivered"), bob)), [
+    "All devices of Bob are offline and cannot be woken. If it is urgent, call.",
+  ]);
+});
+
 test("the sender is warned of a recipient who cannot be reached", () => {
   assert.deepEqual(notes({ warning: "locked" }), ["All of this person's devices are locked. If it is urgent, call."]);
   assert.deepEqual(notes({ warning: "unreachable" }), [

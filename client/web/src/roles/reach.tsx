@@ -1,0 +1,45 @@
+// Whether a role's holder, or somebody who may become it, can be reached.
+import type { VNode } from "preact";
+
+import type { Reachability } from "../device/api";
+import { useRecheck } from "../platform/recheck";
+import { ask, useLoaded } from "../session";
+
+const RECHECK_MS = 15_000;
+
+const OBSTACLES = {
+  "no-device": { tag: "No device", clause: "has no device" },
+  locked: { tag: "Locked", clause: "has only locked devices" },
+  unreachable: { tag: "Not reachable", clause: "is offline and cannot be woken" },
+  unknown: { tag: "", clause: "may not be reachable: the service did not answer" },
+};
+
+/** What follows a person's name if a page may not reach them, or "". */
+export const obstacleOf = ({ warning, off_duty }: Partial<Reachability> = {}): string =>
+  [off_duty && "is off duty", warning && OBSTACLES[warning].clause].filter(Boolean).join(" and ");
+
+/** Asks afresh. A cluster that does not answer is an obstacle too. */
+export const checkObstacle = (user: string): Promise<string> =>
+  ask("reach", { users: [user] }).then(
+    ({ people }) => obstacleOf(people[0]),
+    () => obstacleOf({ warning: "unknown" }),
+  );
+
+/** Returns what is known of each of `users`. Without an answer, that is nothing. */
+export function useReach(users: string[], activity?: unknown): (user?: string) => Reachability | undefined {
+  const round = useRecheck(RECHECK_MS);
+  const { value, error } = useLoaded(
+    async () => (users.length > 0 ? (await ask("reach", { users })).people : []),
+    [users.join(" "), round, activity],
+    ({ event }) => users.length > 0 && event === "state",
+  );
+  return (user) => (error ? undefined : value?.find(({ person, warning }) => person === user && warning !== "unknown"));
+}
+
+export function ReachTags({ reach }: { reach?: Reachability }): VNode {
+  return (
+    <>
+      {reach?.warning && <span class="tag">{OBSTACLES[reach.warning].tag}</span>} {reach?.off_duty && <span class="tag">Off duty</span>}
+    </>
+  );
+}
