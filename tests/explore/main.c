@@ -111,6 +111,7 @@ static void explore(
         }
     }
     page_free(world.pages[shard]);
+    page_free(world.earlier_pages[shard]);
 }
 
 int main(int argc, char **argv)

@@ -237,6 +237,61 @@ static void restore(struct world *world, uint32_t subject)
     submit(world, subject);
 }
 
+static void time_lose(struct world *world, uint32_t subject)
+{
+    (void)subject;
+    struct history *history = &world->history;
+    uint8_t rounds = history->rounds;
+    bool was_open = !history->sender_saw_end;
+    history->steady = 0; /* In doubt, it may escalate early. */
+    entry_apply(&(struct wp_page_event){WP_ON_TIME_LOST, .time_lost.before_ms = world->now_ms});
+    require(!was_open || rounds + 1U == ROUNDS || history->rounds > rounds,
+        "an unknown time has passed, and it does not escalate");
+}
+
+static uint32_t correction_where(const struct world *world, uint32_t subject)
+{
+    (void)subject;
+    const struct history *history = &world->history;
+    return shard_if(scenario->head.alert_order && !history->was_replaced && !history->recalled, HOME);
+}
+
+/* The new page is judged as the old one was, and must take over its place. */
+static void correct(struct world *world, uint32_t subject)
+{
+    (void)subject;
+    const struct history before = world->history;
+    world->history = (struct history){.sent_ms = world->now_ms,
+        .round_ms = world->now_ms,
+        .was_replaced = true,
+        .turn_came = before.turn_came,
+        .steady = UINT8_MAX};
+    if (!before.sender_saw_end) {
+        world->history.earlier_rounds = before.rounds;
+        world->history.earlier_round_ms = before.round_ms;
+    }
+    if (!before.sender_saw_end && before.rounds == 0) {
+        world->history.round_ms = before.round_ms;
+    }
+    scenario->oracle->observe(world);
+    entry_replace();
+    require(!before.sender_saw_overdue || before.sender_saw_end || wp_page_overdue(world->pages[HOME]->state),
+        "a replacement switches the alarm off");
+}
+
+static uint32_t stale_where(const struct world *world, uint32_t person)
+{
+    return shard_if(world->earlier.stored[person] & HAS_TEXT, person_shard(person));
+}
+
+/* That is no answer to the new text. */
+static void stale_acknowledge(struct world *world, uint32_t person)
+{
+    entry_apply_earlier(
+        &(struct wp_page_event){WP_ON_ANSWER, .answer = {WP_ANSWER_ACKNOWLEDGE, person_names[person], "phone",
+                                                  world->phone_ms[person], .opened = true}});
+}
+
 static uint32_t expiry_where(const struct world *world, uint32_t person)
 {
     return shard_if(!is_stat() && world->queued[person] & HAS_MESSAGE, person_shard(person));
@@ -313,7 +368,7 @@ static void phone_remove(struct world *world, uint32_t person, int error)
         entry_lose(person, error);
     }
     world->queued[person] &= HAS_NOTICE | HAS_ONWARD;
-    world->stored[person] = 0;
+    world->stored[person] = world->earlier.stored[person] = world->earlier.queued[person] = 0;
 }
 
 static void leave(struct world *world, uint32_t person)
@@ -352,6 +407,9 @@ const struct move moves[] = {
         unopened_acknowledge},
     {"the sender closes it", ONCE, false, upheaval_where, sender_close},
     {"a backup is restored", ONCE, false, restore_where, restore},
+    {"the clocks step, and an unknown time has passed", ONCE, false, upheaval_where, time_lose},
+    {"the laboratory corrects it", ONCE, false, correction_where, correct},
+    {"the earlier text is acknowledged by", FOR_PEOPLE, false, stale_where, stale_acknowledge},
     {"the copy expires for", FOR_PEOPLE, false, expiry_where, copy_expire},
     {"the role passes to", FOR_PEOPLE_OR_NOBODY, false, hand_over_where, hand_over},
     {"the team is left or joined by", FOR_PEOPLE, false, membership_where, membership_change},

@@ -47,10 +47,15 @@ static void stat_round(struct world *world, const char *address)
     require(!history->sender_saw_end, "a step fires after the sender has read that the STAT has ended");
     require(history->sender_saw_overdue, "a step fires, and the sender does not read that it is overdue");
     uint64_t due_ms = history->round_ms + UINT64_C(1000) * scenario->wait_s[history->rounds];
-    require(world->now_ms >= due_ms || !history->steady, "a step fires early, while somebody can answer");
+    bool catches_up = history->rounds < history->earlier_rounds;
+    require(world->now_ms >= due_ms || !history->steady || catches_up,
+        "a step fires early, while somebody can answer");
     require(world->now_ms <= due_ms + LATE_MS_MAX, "a step fires late");
     history->rounds++;
     history->round_ms = world->now_ms;
+    if (history->rounds == history->earlier_rounds) {
+        history->round_ms = history->earlier_round_ms;
+    }
     history->steady = UINT8_MAX;
     stat_observe(world);
 }
@@ -84,6 +89,7 @@ static bool end_check(const struct history *history, Wp__ReceiptState state, con
         require(history->closed, "it is called closed, and no operator has asked");
         return true;
     case WP__RECEIPT_STATE__RECALLED:
+    case WP__RECEIPT_STATE__CANCELLED:
         require(history->recalled, "it is called recalled, and its sender has not asked");
         return true;
     default:
@@ -117,6 +123,7 @@ static void stat_idle(const struct world *world)
 {
     uint32_t round = world->history.rounds;
     require(round + 1 == ROUNDS || can_answer(world, round), "it waits, although nobody can answer");
+    require(round >= world->history.earlier_rounds, "a replacement has lost its place in the chain");
 }
 
 /* Each of these people must have it on their present phone, or queued for it. */
@@ -141,6 +148,11 @@ static void stat_at_rest(struct world *world, bool waits, bool resends)
     bool alarm = wp_page_overdue(world->pages[HOME]->state);
     for (enum person person = 0; history->recalled && person < PEOPLE; person++) {
         require(!(world->queued[person] & HAS_NOTICE), "it is recalled, and a notice of it stays queued");
+    }
+    for (enum person person = 0; !history->recalled && person < PEOPLE; person++) {
+        require(!(world->earlier.stored[person] & HAS_TEXT) ||
+                    (world->queued[person] | world->stored[person]) & HAS_TEXT,
+            "somebody has the earlier text, and does not get the correction");
     }
     if (history->readers || history->recalled || history->closed || history->closed_by_sender) {
         require(history->sender_saw_end, "it has ended, and the sender does not know");

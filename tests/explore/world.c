@@ -12,7 +12,7 @@
 #include "tests/explore/pages.h"
 
 #define FIRST_PHONE_MS 1U
-#define SENT_MS 1000U
+#define SENT_MS 1000000U
 #define SIGNAL_KINDS_MAX 32768U /* Different signals in one search. */
 #define SENT_WITH_NEXT 0x8000U  /* A flag in a signal's id. */
 #define REVIEWS_MAX 16U
@@ -27,6 +27,9 @@ const struct scenario scenarios[] = {
         &stat_oracle, false, UINT32_MAX},
     {"STAT with upheavals", {HEAD, .sender = "nurse", .lane = WP__LANE__STAT, .resendable = true},
         {60, 90, 120, 120}, 2, &stat_oracle, true, 2},
+    {"laboratory's STAT",
+        {HEAD, .sender = "lab", .lane = WP__LANE__STAT, .from_system = true, .alert_order = 1},
+        {60, 90, 120, 120}, 2, &stat_oracle, false, 2},
     {"urgent page", {HEAD, .sender = "lab", .lane = WP__LANE__URGENT, .from_system = true},
         {600, 600, 600, 600}, 1, &urgent_oracle, false, 2},
     {0},
@@ -48,7 +51,23 @@ static struct {
     bool notice_has_text, notice_is_onward, in_review, has_sent;
     uint32_t review_count;
     const char *reviews[REVIEWS_MAX];
+    bool is_earlier; /* The two pages have changed places in the world. */
+    bool confirmed;
 } entry;
+
+/* Effects of the earlier page that wait for the end of its event. */
+static struct {
+    bool hands_over;
+    unsigned readers;
+} handed;
+
+/* The replacement has the next id. */
+static struct wp_page_head head_of(const struct world *world, bool is_earlier)
+{
+    struct wp_page_head head = scenario->head;
+    head.id[0] = world->history.was_replaced && !is_earlier;
+    return head;
+}
 
 uint32_t person_shard(enum person person)
 {
@@ -153,8 +172,10 @@ static bool view_is_flooded(void *context, const char *sender)
 
 struct world world_make(void)
 {
-    _Static_assert(offsetof(struct world, pages) == offsetof(struct world, unused) + 1, "It has no padding.");
+    _Static_assert(
+        offsetof(struct world, pages) == offsetof(struct world, earlier.unused) + 4, "It has no padding.");
     _Static_assert(offsetof(struct history, final_rounds) + 1 == sizeof(struct history), "Nor has this.");
+    _Static_assert(offsetof(struct world, earlier) == offsetof(struct world, unused) + 1, "Nor has this.");
     if (scenario == scenarios) {
         wp_intern_init(&names);
     }
@@ -182,7 +203,8 @@ static void signal_send(uint32_t shard, const struct wp_page_event *event, bool 
     struct world *world = entry.world;
     struct wp_page_signal signal;
     uint8_t packed[512];
-    wp_page_signal_encode(&scenario->head, event, &signal);
+    const struct wp_page_head head = head_of(world, entry.is_earlier);
+    wp_page_signal_encode(&head, event, &signal);
     if (with_text && world->has_text[entry.shard]) {
         signal.message.held = &text;
     }
@@ -232,7 +254,7 @@ static void step_store(const struct wp_step *step)
     const Wp__Step stored = wp_step_encode(step);
     struct wp_step loaded;
     WP_ASSERT(wp_step_decode(&stored, &loaded) && loaded.kind == step->kind && loaded.round == step->round);
-    if (step->kind == WP_STEP_COVER) {
+    if (step->kind == WP_STEP_COVER && !entry.is_earlier) {
         scenario->oracle->round(entry.world, step->name);
     }
 }
@@ -256,6 +278,10 @@ static void notice_queue(enum person person, bool as_message)
         content |= HAS_ONWARD;
     }
     world->queued[person] |= content;
+    if (entry.is_earlier) {
+        world->history.turn_came |= BIT(person);
+        return;
+    }
     scenario->oracle->queued(world, person, content);
 }
 
@@ -276,10 +302,23 @@ static void notice_offer(struct wp_page_event event)
 
 static void receipt_give(const struct wp_page_effect *effect)
 {
-    scenario->oracle->receipt(entry.world, effect->receipt.user, effect->receipt.state, effect->receipt.name,
-        effect->receipt.error);
+    if (!entry.is_earlier) {
+        scenario->oracle->receipt(entry.world, effect->receipt.user, effect->receipt.state,
+            effect->receipt.name, effect->receipt.error);
+    }
     if (effect->receipt.state == WP__RECEIPT_STATE__REFUSED && person_named(effect->receipt.name) != NOBODY) {
         entry_lose(person_named(effect->receipt.name), effect->receipt.error);
+    }
+}
+
+static void readers_note(uint32_t first, uint32_t end)
+{
+    const struct wp_page *page = entry.world->pages[entry.shard];
+    for (const struct wp_party_contact *contact = page->parties.contacts + first;
+        contact < page->parties.contacts + end; contact++) {
+        if (wp_page_reader_since(page, contact, entry.world->now_ms)) {
+            handed.readers |= BIT(person_named(wp_party_of(&page->parties, contact)->name));
+        }
     }
 }
 
@@ -325,9 +364,17 @@ static void effect_apply(const struct wp_page_effect *effect)
     case WP_DO_NOTICE_QUEUE:
         notice_queue(person_named(effect->queue.person), effect->queue.as_message);
         break;
+    case WP_DO_HAND_OVER:
+        handed.hands_over = true;
+        break;
+    case WP_DO_PASS_READERS:
+        readers_note(effect->readers.first, effect->readers.end);
+        break;
+    case WP_DO_CONFIRM:
+        entry.confirmed = true;
+        break;
     default:
-        WP_ASSERT(effect->kind == WP_DO_CONFIRM || effect->kind == WP_DO_COUNT ||
-                  effect->kind == WP_DO_NOTICE_CLOSE);
+        WP_ASSERT(effect->kind == WP_DO_COUNT || effect->kind == WP_DO_NOTICE_CLOSE);
         break;
     }
 }
@@ -340,6 +387,9 @@ void entry_begin(struct world *world, uint32_t shard)
     entry.review_count = 0;
     if (world->pages[shard]) {
         world->pages[shard] = page_copy(world->pages[shard]);
+    }
+    if (world->earlier_pages[shard]) {
+        world->earlier_pages[shard] = page_copy(world->earlier_pages[shard]);
     }
 }
 
@@ -373,7 +423,8 @@ void entry_apply(const struct wp_page_event *event)
 static void page_begin(void)
 {
     if (!entry.world->pages[entry.shard]) {
-        entry.world->pages[entry.shard] = page_make(&scenario->head, entry.shard == HOME);
+        const struct wp_page_head head = head_of(entry.world, entry.is_earlier);
+        entry.world->pages[entry.shard] = page_make(&head, entry.shard == HOME);
     }
 }
 
@@ -387,6 +438,87 @@ void entry_submit(void)
     }
 }
 
+static void bytes_swap(void *a, void *b, size_t size)
+{
+    uint8_t spare[16];
+    WP_ASSERT(size <= sizeof spare);
+    memcpy(spare, a, size);
+    memcpy(a, b, size);
+    memcpy(b, spare, size);
+}
+
+static void pages_swap(void)
+{
+    struct world *world = entry.world;
+    bytes_swap(world->page_hashes, world->earlier.page_hashes, sizeof world->page_hashes);
+    bytes_swap(world->queued, world->earlier.queued, sizeof world->queued);
+    bytes_swap(world->stored, world->earlier.stored, sizeof world->stored);
+    bytes_swap(world->has_text, world->earlier.has_text, sizeof world->has_text);
+    bytes_swap((void *)world->pages, (void *)world->earlier_pages, sizeof world->pages);
+}
+
+/* The sender's shard is the home. A signal to it stands for the one that brings the readers. */
+static void readers_pass(unsigned readers)
+{
+    char *people[PEOPLE];
+    struct wp_page_event event = {
+        WP_ON_ADD_READERS, .people = {.call = {.address = ROLE, .named_ms = SENT_MS}, .list.many = people}};
+    for (enum person person = 0; person < PEOPLE; person++) {
+        if (readers & BIT(person)) {
+            people[event.people.list.count++] = wp_lend_text(person_names[person]);
+        }
+    }
+    if (entry.shard != HOME) {
+        signal_send(HOME, &event, false);
+        return;
+    }
+    event.kind = WP_ON_READERS;
+    entry_apply(&event);
+}
+
+static void hand_over(void)
+{
+    const struct wp_page *earlier = entry.world->earlier_pages[HOME];
+    struct wp_page_event event = {WP_ON_TAKE_OVER, .inherit.overdue = wp_page_overdue(earlier->state)};
+    WP_ASSERT(wp_page_unanswered_since(earlier, entry.world->now_ms, 0, &event.inherit.since_ms));
+    entry.confirmed = false;
+    entry_apply(&event);
+    WP_ASSERT(entry.confirmed);
+    event.kind = WP_ON_TAKEN_OVER;
+    entry_apply_earlier(&event);
+}
+
+void entry_apply_earlier(const struct wp_page_event *event)
+{
+    entry_end();
+    pages_swap();
+    entry.is_earlier = true;
+    if (event->from_peer && wp_page_begins_with(event)) {
+        page_begin();
+    }
+    entry_apply(event);
+    entry_end();
+    entry.is_earlier = false;
+    pages_swap();
+    unsigned readers = handed.readers;
+    bool hands_over = handed.hands_over;
+    handed.readers = handed.hands_over = 0;
+    if (hands_over) {
+        hand_over();
+    }
+    if (readers) {
+        readers_pass(readers);
+    }
+}
+
+void entry_replace(void)
+{
+    WP_ASSERT(entry.world->history.was_replaced && !entry.world->earlier_pages[HOME]);
+    pages_swap();
+    entry_submit();
+    entry_apply_earlier(&(struct wp_page_event){.kind = WP_ON_SUPERSEDED});
+}
+
 bool entry_receive(void)
 {
     uint16_t *ids = entry.world->inbox[entry.shard].ids, *count = &entry.world->inbox[entry.shard].count;
@@ -396,6 +528,13 @@ bool entry_receive(void)
     WP_ASSERT(*count > 0 && wp_page_signal_decode(signals[id & ~SENT_WITH_NEXT].message, &decoded, &event));
     memmove(ids, ids + 1, --*count * sizeof *ids);
     ids[*count] = 0;
+    if (decoded.id[0] != entry.world->history.was_replaced) {
+        entry_apply_earlier(&event);
+        return id & SENT_WITH_NEXT;
+    }
+    if (event.kind == WP_ON_ADD_READERS && entry.shard == HOME) {
+        event.kind = WP_ON_READERS;
+    }
     if (wp_page_begins_with(&event)) {
         page_begin();
     }
@@ -416,9 +555,11 @@ void entry_end(void)
     if (entry.in_review) {
         entry_apply(&(struct wp_page_event){.kind = WP_ON_REVIEW});
     }
+    entry.in_review = false;
+    entry.review_count = 0;
     const struct wp_page *page = entry.world->pages[entry.shard];
     if (page) {
-        entry.world->has_text[entry.shard] &= wp_page_open(page->state);
+        entry.world->has_text[entry.shard] &= wp_page_text_needed_ms(page) > entry.world->now_ms;
         entry.world->page_hashes[entry.shard] = page_hash(page);
     }
 }

@@ -30,7 +30,11 @@ enum content {
 /* What people did and were shown. The oracle judges by this alone. */
 struct history {
     uint64_t sent_ms;
-    uint64_t round_ms; /* When the trace showed the present round to begin. */
+    uint64_t round_ms;         /* When the trace showed the present round to begin. */
+    uint64_t earlier_round_ms; /* The same for the page that it replaces, if that was open. */
+    uint8_t earlier_rounds;
+    bool was_replaced;
+    uint8_t unused[6];
     uint8_t rounds;    /* The steps that the trace has shown. */
     uint8_t turn_came; /* Those who have held the role, or been at a step that was reached. */
     uint8_t readers;   /* They acknowledged it with the text before their eyes. */
@@ -60,8 +64,15 @@ struct world {
     uint8_t members, left;
     bool has_text[SHARDS];
     uint8_t unused[1];
+    struct { /* The same for the page that this one has replaced. */
+        uint64_t page_hashes[SHARDS];
+        uint8_t queued[PEOPLE], stored[PEOPLE];
+        bool has_text[SHARDS];
+        uint8_t unused[4];
+    } earlier;
 
     struct wp_page *pages[SHARDS]; /* NULL: the shard has not heard of it. */
+    struct wp_page *earlier_pages[SHARDS];
 };
 
 extern const char *const person_names[PEOPLE];
@@ -89,13 +100,17 @@ bool has_key_part(const struct world *world, enum person person);
 struct world world_make(void);
 uint64_t world_hash(const struct world *world);
 
-/* One log entry of a shard. It begins by giving the world a copy of that shard's page, which the caller frees
- * with page_free when it is done with the world. */
+/* One log entry of a shard. It begins by giving the world a copy of that shard's pages, which the caller
+ * frees with page_free when it is done with the world. */
 void entry_begin(struct world *world, uint32_t shard);
 /* Gives an event to the page, if the shard has one, and carries out the effects. */
 void entry_apply(const struct wp_page_event *event);
 /* Gives the page the sender's submit. */
 void entry_submit(void);
+/* Gives an event to the page that was replaced. */
+void entry_apply_earlier(const struct wp_page_event *event);
+/* The page becomes the earlier one, and a new one is submitted with its alert key. */
+void entry_replace(void);
 /* Takes the oldest signal from the shard's inbox. Returns whether the entry that sent it also sent the next.
  */
 bool entry_receive(void);
