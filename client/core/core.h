@@ -230,10 +230,10 @@ struct wp_core {
 int wp_core_fail(struct wp_core *core, int error);
 
 /* Whether a time of the cluster may lie before the last restore or recovery. An epoch's number is at least
- * the second in which it began. */
+ * the second in which it began. One in the future came from a wrong clock, and says nothing. */
 static inline bool wp_core_predates_epoch(const struct wp_core *core, uint64_t time_ms)
 {
-    return time_ms / 1000 <= core->epoch;
+    return time_ms / 1000 <= core->epoch && core->epoch <= core->now_ms / 1000 + 60;
 }
 
 /* Packs at the end of `out`. WP_OK or WP_E_NOMEM. */

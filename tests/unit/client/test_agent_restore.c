@@ -406,6 +406,17 @@ static void the_senders_other_device_warns_until_the_writer_has_raised_it(void *
     assert_string_equal(acknowledged(tablet, "person"), "bob");
 }
 
+static void a_restore_by_a_clock_in_the_future_does_not_make_later_stats_lapse(void **state)
+{
+    (void)state;
+    struct rig_device *tablet = rig_add(rig, "ann", "tablet");
+    restore_and_connect(24 * HOUR_MS);
+    rig->now_ms -= 23 * HOUR_MS;
+    stat_send("bob", 3600);
+    assert_string_equal(rig_chat(tablet, "@bob"), "delivered bed 4");
+    assert_null(listed(tablet, "overdue"));
+}
+
 /* The letter that a device sends for its user's acknowledgement, claiming to be a recipient's. */
 static void letter_send(struct rig_device *from, uint8_t *id)
 {
@@ -547,6 +558,7 @@ int main(void)
         TEST(a_stat_that_has_expired_on_its_phone_warns_even_a_sender_who_dismissed_it),
         TEST(a_raise_that_waits_or_is_refused_is_shown),
         TEST(the_senders_other_device_warns_until_the_writer_has_raised_it),
+        TEST(a_restore_by_a_clock_in_the_future_does_not_make_later_stats_lapse),
         TEST(only_a_recipient_or_a_cover_acknowledges_by_letter),
         TEST(a_role_that_a_restore_took_away_is_ended_once),
         TEST(a_role_that_is_as_believed_or_over_brings_no_notice),
