@@ -1,4 +1,4 @@
-"""Judges a hospital day by what its users and operators saw. It does no I/O. Times are in seconds."""
+"""Judges a hospital day by what its people were shown and did. It does no I/O. Times are in seconds."""
 import collections
 import math
 from collections.abc import Iterator
@@ -7,6 +7,7 @@ from dataclasses import dataclass, field
 LAST_RESORT = "#switchboard"  # It is also the fallback for pages.
 UNNAMED = "?"
 SLACK_S = 1.0  # How long a change may take to reach another shard after it was confirmed.
+WAIT_S = 60.0  # How long a page may wait for a phone during outages.
 
 
 @dataclass
@@ -18,23 +19,30 @@ class Message:
     written: float
     answered: float = math.inf  # When the sender had the cluster's answer, at the latest.
     accepted: bool = False
-    taken_back: bool = False  # The sender recalled or replaced it.
+    taken_back: bool = False  # The sender recalled or closed it.
     also: list[str] = field(default_factory=list)  # People outside the team whom the composer named.
     id: str = ""
+    from_system: bool = False  # Its sender learns only whether it was accepted.
+    matter: str = ""  # A system's correction or resend has that of the page which it follows.
+    released: bool = False  # It was written before the upgrade, so a correction may end it.
+    restores: int = 0  # How many had happened before it was written.
+    at_risk: bool = False  # A restore may have made the cluster forget it.
 
-    # What the sender was last shown.
+    # What a person who sent it was last shown.
     refused: bool = False
     missed: list[str] = field(default_factory=list)  # Whom it did not reach, or UNNAMED for each of them.
-    fallback: bool = False
     acknowledged_by: str = ""
     notice_only: bool = False
-    overdue: bool = False  # Or closed by an operator.
-    withdrawn: bool = False
+    overdue: bool = False  # Or closed.
+    withdrawn: bool = False  # It is recalled, or closed by its sender.
     unread_by: list[str] = field(default_factory=list)  # From whom a recall has kept it.
 
-    # What the help desk saw.
+    # What the help desk saw and did.
     escalated: bool = False
-    alarm: bool = False  # It was listed as overdue while the alarm was on.
+    alarmed: bool = False  # It was once listed as overdue while the alarm was on,
+    alarm: bool = False  # and it still is.
+    closing: bool = False  # It asked to close it,
+    closed: bool = False  # and that was confirmed.
     ended: float = math.inf
     ended_by: list[str] = field(default_factory=list)  # Whose acknowledgements counted.
 
@@ -45,9 +53,31 @@ class Copy:
     token: str
     user: str
     device: str
-    opened: bool = False  # The person looked at it.
+    shown: bool = False  # The person was shown the text,
+    acknowledged: bool = False  # and then acknowledged it.
     read: bool = False  # The device marked it as read.
     kept: bool = True
+
+
+@dataclass
+class Notice:
+    """A person was shown that a page was sent, but not its text. The app's notices are not parsed."""
+    user: str
+    sender: str = ""
+    time: float = 0
+
+
+@dataclass
+class Case:
+    """A message, with all that people had of it."""
+    message: Message
+    copies: list[Copy]
+    notified: set[str]
+    earlier: list["Case"] = field(default_factory=list)  # Of the same matter.
+    later: list["Case"] = field(default_factory=list)
+
+    def takers(self) -> set[str]:
+        return {copy.user for copy in self.copies if copy.acknowledged}
 
 
 @dataclass
@@ -96,78 +126,141 @@ class Roster:
         return found | {LAST_RESORT}
 
 
-def destination(message: Message) -> str:
-    return LAST_RESORT if message.fallback else message.to
+def absent(message: Message, roster: Roster, since: float = math.inf) -> set[str]:
+    """Who may have had no phone while the message waited."""
+    return roster.possibly("away", min(since, message.written), message.answered + WAIT_S)
 
 
-def arrival_faults(message: Message, copies: list[Copy], roster: Roster) -> Iterator[str]:
-    """Every accepted message arrived once, or its sender was told."""
-    to = destination(message)
-    for device, count in collections.Counter(copy.device for copy in copies).items():
+def addressed(message: Message, roster: Roster) -> set[str]:
+    """The people who must get it. A role's holder is not certain, because a shift may begin late."""
+    if message.to[0] in "#%":
+        members = roster.certainly(message.to, message.written, message.answered)
+        return members.union(message.also) - {message.sender} if message.to[0] == "#" else set()
+    return {message.to}
+
+
+def repeat_faults(case: Case, _: Roster) -> Iterator[str]:
+    message = case.message
+    for device, count in collections.Counter(copy.device for copy in case.copies).items():
         if count > 1:
             yield f"repeated: {count} times on {device}"
-    readers = {copy.user for copy in copies}
-    if to[0] == "%" and len(readers) > 1 and message.lane != "stat" and not message.escalated:
-        yield f"repeated: to the holders {sorted(readers)}"
-    if not message.accepted or message.refused or (message.taken_back and message.withdrawn):
+    holders = {copy.user for copy in case.copies}
+    has_one_holder = message.to[0] == "%" and message.lane != "stat" and not message.escalated
+    if has_one_holder and len(holders) > 1 and not case.earlier:
+        yield f"repeated: to the holders {sorted(holders)}"
+
+
+def arrival_faults(case: Case, roster: Roster) -> Iterator[str]:
+    """A person's message arrived, or its sender was told."""
+    message, holders = case.message, {copy.user for copy in case.copies}
+    if message.from_system or not message.accepted or message.refused:
         return
-    if to[0] == "%":
-        if not readers and not message.missed and not message.overdue and not message.notice_only:
-            yield "lost: it reached nobody"
+    if message.taken_back and message.withdrawn:
         return
-    due = roster.certainly(to, message.written, message.answered) if to[0] == "#" else {to}
-    missing = due.union(message.also) - readers - {message.sender, *message.missed}
+    if message.to[0] == "%" and not (holders or message.missed or message.overdue or message.notice_only):
+        yield "lost: it reached nobody"
+    missing = addressed(message, roster) - holders - set(message.missed)
     if len(missing) > message.missed.count(UNNAMED):
         yield f"lost: it did not reach {sorted(missing)}"
 
 
-def answer_faults(message: Message, copies: list[Copy], notified: set[str]) -> Iterator[str]:
-    """Every STAT ended with a person who saw it, or with an alarm."""
-    if message.lane != "stat" or not message.accepted or (message.taken_back and message.withdrawn):
+def page_faults(case: Case, roster: Roster) -> Iterator[str]:
+    """A system's page reached its recipients, or else was shown to another person. A correction also reached
+    everybody who was shown the earlier text."""
+    message, holders = case.message, {copy.user for copy in case.copies}
+    if not message.from_system or any(later.message.accepted for later in case.later):
         return
-    readers = {copy.user for copy in copies if copy.opened}
-    person = message.acknowledged_by
-    if person and person not in readers | notified:
-        yield f"unanswered: the sender reads that {person} acknowledged, who never saw it"
-    elif others := set(message.ended_by) - readers:
-        yield f"unanswered: it was ended by {sorted(others)}, without its text"
-    elif not (message.alarm or message.ended_by or (person in readers and not message.notice_only)):
-        yield "unanswered: nobody who saw it acknowledged, and there was no alarm"
-    elif not (person or message.overdue or message.refused):
+    due = addressed(message, roster) - absent(message, roster)
+    for earlier in case.earlier:
+        is_remembered = earlier.message.restores == message.restores and not message.at_risk
+        if is_remembered and not earlier.message.released:
+            readers = {copy.user for copy in earlier.copies if copy.shown}
+            due |= readers - absent(message, roster, since=earlier.message.written) - case.notified
+    # Nothing tells the cluster that a lost phone, which still takes pages, shows them to nobody.
+    lost = roster.possibly("locked", 0, math.inf)
+    if not case.notified and not any(copy.shown or copy.device in lost for copy in case.copies):
+        yield "lost: it was shown to nobody"
+    elif due - holders:
+        yield f"lost: it did not reach {sorted(due - holders)}"
+
+
+def is_attended(case: Case) -> bool:
+    """Whether a reader, its sender or the help desk has ended it, or else its alarm is on."""
+    message = case.message
+    if case.takers() or message.closing or (message.taken_back and message.withdrawn) or message.alarm:
+        return True
+    # A person's device raises it again under an id that the help desk cannot link to it.
+    return message.at_risk and (message.overdue or (message.alarmed and not case.later))
+
+
+def answer_faults(case: Case, roster: Roster) -> Iterator[str]:
+    """A STAT, or a page that follows it, is attended to. Its sender and the alarm say truly whether it is."""
+    message, takers = case.message, case.takers()
+    person, is_stat = message.acknowledged_by, message.lane == "stat" and message.accepted
+    if person and person not in (case.notified if message.notice_only else takers):
+        yield f"unanswered: the sender reads that {person} acknowledged, who did not"
+    elif others := set(message.ended_by) - takers:
+        yield f"unanswered: it was ended by {sorted(others)}, who did not acknowledge its text"
+    elif is_stat and not (message.released and case.later) and not any(map(is_attended, [case, *case.later])):
+        yield "unanswered: nobody who was shown it acknowledged, and there is no alarm"
+    elif is_stat and not (message.from_system or person or message.overdue or message.refused
+                          or (message.taken_back and message.withdrawn)):
         yield "unanswered: its sender was told nothing"
+    # What a phone did just before its lock may never have left it.
+    lost, away = roster.possibly("locked", 0, math.inf), roster.possibly("away", message.written, math.inf)
+    is_taken = any(copy.acknowledged and copy.device not in lost for copy in case.copies)
+    if message.alarm and (is_taken or message.closed or (message.withdrawn and message.sender not in away)):
+        yield "alarm: it is still on, although the STAT has ended"
 
 
-def reader_faults(message: Message, copies: list[Copy], roster: Roster) -> Iterator[str]:
+def entitled(case: Case, roster: Roster) -> set[str]:
+    """Who may read it."""
+    message = case.message
+    to, start, end = message.to, message.written, message.answered
+    if to.startswith("#group-"):
+        return roster.people(to, start, end) | set(message.also)
+    if message.escalated or any(each.message.lane == "stat" for each in [case, *case.earlier]):
+        end = max(end, message.ended)  # It follows new members and holders while it is open.
+    addresses = {to, *roster.covers(to, start, end)} if message.escalated else {to}
+    if message.from_system and to in absent(message, roster):
+        addresses.add(LAST_RESORT)
+    people = set(message.also).union(*(roster.people(each, start, end) for each in addresses))
+    return people.union(*(entitled(earlier, roster) for earlier in case.earlier[-1:]))
+
+
+def reader_faults(case: Case, roster: Roster) -> Iterator[str]:
     """Nobody read what was not meant for them."""
-    to, start, end = destination(message), message.written, message.answered
-    if message.fallback and message.to not in roster.possibly("away", start, end):
-        yield "misdirected: to the fallback, although its recipient had a phone"
-    is_group = to.startswith("#group-")
-    if message.lane == "stat" and not is_group:  # It follows new members and holders while it is open.
-        end = max(end, message.ended)
-    allowed = roster.people(to, start, end) | set(message.also)
-    if message.escalated and not is_group:
-        end = max(end, message.ended)
-        allowed = allowed.union(*(roster.people(each, start, end) for each in roster.covers(to, start, end)))
-    for copy in copies:
+    message, allowed = case.message, entitled(case, roster)
+    for copy in case.copies:
         if copy.user not in allowed:
             yield f"misdirected: to {copy.device}"
-        elif copy.device in roster.certainly("locked", start, math.inf):
+        elif copy.device in roster.certainly("locked", message.written, math.inf):
             yield f"misdirected: to {copy.device} after its lock"
         elif copy.user in message.unread_by and (copy.read or copy.kept):
             yield f"misdirected: {copy.device} has read or kept it, unlike what its recall says"
 
 
-def check(messages: list[Message], copies: list[Copy], roster: Roster, notified: set[str]) -> list[str]:
-    """Returns a line for each violation. `notified` are the people who saw a notice without the text."""
-    by_token = collections.defaultdict(list)
+def is_about(notice: Notice, message: Message) -> bool:
+    if not notice.sender:
+        return not message.from_system
+    start, end = message.written - SLACK_S, message.answered + SLACK_S
+    return notice.sender == message.sender and (message.at_risk or start <= notice.time <= end)
+
+
+def check(messages: list[Message], copies: list[Copy], notices: list[Notice], roster: Roster) -> list[str]:
+    """Returns a line for each violation. The messages are in the order of writing."""
+    by_token, by_matter = collections.defaultdict(list), collections.defaultdict(list)
     for copy in copies:
         by_token[copy.token].append(copy)
-    found = []
-    for message in messages:
-        own = [copy for copy in by_token.pop(message.token, []) if copy.user != message.sender]
-        faults = (*arrival_faults(message, own, roster), *answer_faults(message, own, notified),
-                  *reader_faults(message, own, roster))
-        found += [f"{fault} ({message.token}, {message.lane} from {message.sender} to {message.to})"
-                  for fault in faults]
+    cases = [Case(message, [copy for copy in by_token.pop(message.token, []) if copy.user != message.sender],
+                  {notice.user for notice in notices if is_about(notice, message)}) for message in messages]
+    for case in cases:
+        earlier = by_matter[case.message.matter or case.message.token]
+        for each in earlier:
+            each.later.append(case)
+        case.earlier = list(earlier)
+        earlier.append(case)
+    rules = repeat_faults, arrival_faults, page_faults, answer_faults, reader_faults
+    found = [f"{fault} ({case.message.token}, {case.message.lane} from {case.message.sender} to "
+             f"{case.message.to})" for case in cases for rule in rules for fault in rule(case, roster)]
     return found + [f"misdirected: nobody sent {token}" for token in by_token]

@@ -5,6 +5,7 @@ import contextlib
 import dataclasses
 import functools
 import json
+import math
 import pathlib
 import random
 import shutil
@@ -17,7 +18,6 @@ import traceback
 TESTS = pathlib.Path(__file__).resolve().parents[1]
 sys.path[1:1] = [str(TESTS / "e2e"), str(TESTS / "chaos"), str(TESTS)]
 
-from bridges import Receiver  # noqa: E402
 from catchup import check_digests  # noqa: E402
 from chaos import WHOLE_S, Chaos  # noqa: E402
 from checker import check  # noqa: E402
@@ -33,17 +33,19 @@ FAULTS = {"kill-leader", "kill-gateway", "kill-majority", "pause-leader", "trans
 SETTLE_S = 60
 # A day without one of these events or senders has not tested what it claims to.
 REQUIRED = ("phone replaced", "left", "team changed", "group changed", "shift", "recall", "app updated",
-            "certificates renewed", "kill-leader", "lab", "nurse-call", *IN_BROWSERS)
+            "certificates renewed", "kill-leader", "corrected result", "clocks stepped", "restored", "lab",
+            "nurse-call", *IN_BROWSERS)
 
 
 class Day:
-    def __init__(self, servers, directory, receiver, folder, seed):
-        self.servers, self.receiver, self.folder, self.seed = servers, receiver, folder, seed
+    def __init__(self, servers, directory, folder, seed):
+        self.servers, self.folder, self.seed = servers, folder, seed
         self.evening, self.night = threading.Event(), threading.Event()
         self.hospital = Hospital(servers, directory, folder, seed, self.evening.wait)
         self.chaos = Chaos(servers, seed, FAULTS)
         self.threads, self.errors = {self.evening: [], self.night: []}, []
-        self.messages, self.copies = [], []
+        self.messages, self.copies, self.notices = [], [], []
+        self.machines = threading.Lock()  # One thing at a time happens to the servers.
         self.noticed = set()  # The STAT messages of which somebody acknowledged only a notice.
 
     def repeat(self, name, mean_s, action, until=None):
@@ -61,13 +63,14 @@ class Day:
         self.threads[until].append(threading.Thread(target=loop, daemon=True))
         self.threads[until][-1].start()
 
-    def in_turn(self, name, mean_s, *actions):
+    def in_turn(self, name, mean_s, *actions, lock=contextlib.nullcontext()):
         """Like `repeat`, with each action once in each round."""
         deck = []
 
         def draw(choices):
             deck[:] = deck or choices.sample(actions, len(actions))
-            deck.pop()(choices)
+            with lock:
+                deck.pop()(choices)
         self.repeat(name, mean_s, draw)
 
     def end(self, event):
@@ -106,11 +109,40 @@ class Day:
         self.servers.renew_certificates(self.folder / "pki")
         self.hospital.note("certificates renewed")
 
+    def step_clocks(self):
+        """A bad time server sets all routers' clocks three hours ahead, until somebody corrects it."""
+        with self.machines:
+            self.servers.set_clocks("+3h")
+            wait_until(lambda: "time-off" in self.servers.alarms(), 60, "the alarm for the wrong time")
+            self.hospital.note("clocks stepped")
+            time.sleep(DEADLINE_S)
+            self.servers.set_clocks("+0")
+            wait_until(lambda: "time-off" not in self.servers.alarms(), 60, "the end of that alarm")
+
+    def restore(self):
+        """People go on writing. The staff does not change meanwhile, so no change has to be repeated."""
+        hospital = self.hospital
+        with self.machines, hospital.staffing:
+            self.servers.insist("backup", "create", self.folder / "backup")
+            began = time.time()
+            time.sleep(DEADLINE_S)
+            self.survey()  # The traces will be gone.
+            self.servers.restore(self.folder / "backup")
+            restored = time.time()
+            for _, message in list(hospital.sent):
+                is_open = message.lane == "stat" or message.matter not in ("", message.token)
+                if message.answered > began or (is_open and message.ended > began):
+                    message.at_risk = message.written < restored
+                    message.escalated |= message.at_risk
+                    message.ended = math.inf
+            hospital.note("restored")
+            hospital.resend_pages(restored)
+
     def run(self, seconds):
         hospital, servers, partial = self.hospital, self.servers, functools.partial
         servers.open()
         hospital.open()
-        servers.add_bridges(self.receiver.url)
+        servers.add_bridges()
         hospital.note("day begun", f"on {servers.version.name}")
         end = time.monotonic() + seconds
         self.repeat("terminals", 2, self.look_at_terminals, self.night)
@@ -120,11 +152,12 @@ class Day:
             self.repeat(f"{user} looks", 15, lambda _, phone=hospital.phones[user]: phone.look(), self.night)
             self.repeat(f"{user} writes", 25, partial(hospital.write, phone=hospital.phones[user]))
         self.repeat("rota", 3, hospital.plan_shifts)
-        self.repeat("lab", 4, partial(hospital.report_result, lab=Laboratory(servers, self.receiver)))
+        self.repeat("lab", 4, partial(hospital.report_result, lab=Laboratory(servers)))
         self.repeat("nurse call", 4, partial(hospital.call_nurse, system=NurseCall(servers)))
         self.evening.wait(seconds / 20)
 
         servers.upgrade_all()
+        hospital.is_upgraded = True
         hospital.note("cluster upgraded")
         # Two terminals stay on the release until noon.
         terminals = [phone for phone in hospital.all_phones if phone.user not in IN_BROWSERS]
@@ -135,53 +168,66 @@ class Day:
         self.chaos.probe = Probe(servers, "gateway-1", "probe")
         pause_s = min(10, seconds / 45)
         self.in_turn("faults", 2 * pause_s, self.kill_leader, self.fault, self.fault, self.kill_bridge,
-                     self.renew)
+                     self.renew, lock=self.machines)
         self.in_turn("staffing", pause_s, hospital.lose_phone, hospital.leave, hospital.move,
                      hospital.change_group, hospital.change_group, hospital.take_role, hospital.go_off_duty)
-        self.evening.wait((end - time.monotonic()) / 2)
-        for phone in late:
-            hospital.update_phone(phone)
-        self.evening.wait(end - time.monotonic())
+        quarter_s = max(end - time.monotonic(), seconds / 2) / 4  # The upgrade can take most of a short day.
+        for event in self.step_clocks, lambda: list(map(hospital.update_phone, late)), self.restore:
+            if not self.evening.wait(quarter_s):
+                event()
+        self.evening.wait(quarter_s)
         self.end(self.evening)
         hospital.note("day over")
         if not self.errors:
             time.sleep(3 * DEADLINE_S)  # The last STAT messages escalate.
 
-    def trace(self, message):
+    def trace(self, message, logged):
         """Fills in what the help desk sees of a message."""
         def search(**query):
             return self.servers.route("POST", "/v1/messages", {**query, "limit": 1000})
 
-        if not message.id and message.sender in IN_BROWSERS:
+        hospital = self.hospital
+        message.id = message.id or logged.get(message.token, "")
+        if not message.id and (message.sender in IN_BROWSERS or message.from_system) and not message.at_risk:
             rows = search(sender=message.sender, since_ms=int(1000 * message.written) - 1000)["messages"]
             message.id = id_by_time(message, {
                 row["id"]: row["time_ms"] for row in rows
                 if "resends" not in row and (row["to"], row["lane"]) == (message.to, message.lane)})
+        message.alarmed, message.alarm = message.id in hospital.alarmed, message.id in hospital.overdue
+        message.closing, message.closed = message.id in hospital.closed, bool(hospital.closed.get(message.id))
         steps = search(id=message.id)["steps"] if message.id else []
         kinds = {step["step"] for step in steps}
         message.accepted |= "accepted" in kinds
-        message.escalated, message.alarm = "passed-to-cover" in kinds, message.id in self.hospital.overdue
-        message.ended = min([message.ended, *(step["time_ms"] / 1000 for step in steps
-                                              if step["step"] in ("acknowledged", "closed", "recalled"))])
-        message.ended_by = [step["name"] for step in steps if step["step"] == "acknowledged"]
+        message.escalated |= "passed-to-cover" in kinds
+        ends = [step for step in steps if step["step"] in ("acknowledged", "closed", "recalled")]
+        if not message.at_risk:
+            message.ended = min([message.ended, *(step["time_ms"] / 1000 for step in ends)])
+        message.ended_by += [step["name"] for step in ends
+                             if step["step"] == "acknowledged" and step["name"] not in message.ended_by]
         if "notice-acknowledged" in kinds:
             self.noticed.add(message.token)
+
+    def survey(self):
+        """Fills in what senders and the help desk see now."""
+        logged = self.servers.logged_pages()
+        self.hospital.list_overdue()
+        for sender, message in list(self.hospital.sent):
+            sender.report(message)
+            if message.lane == "stat" or message.to[0] == "%" or message.from_system:
+                self.trace(message, logged)
 
     def collect(self):
         self.messages = [message for _, message in self.hospital.sent]
         self.copies = [copy for phone in self.hospital.all_phones for copy in phone.copies()]
+        self.notices = [notice for phone in self.hospital.all_phones for notice in phone.notices]
 
     def violations(self):
-        hospital = self.hospital
-        for phone in hospital.phones.values():
+        for phone in self.hospital.phones.values():
             phone.browse()
-        for sender, message in hospital.sent:
-            sender.report(message)
-            if message.lane == "stat" or message.to[0] == "%":
-                self.trace(message)
+        self.look_at_terminals(None)
+        self.survey()
         self.collect()
-        notified = {phone.user for phone in hospital.all_phones if phone.notified}
-        return check(self.messages, self.copies, hospital.roster, notified)
+        return check(self.messages, self.copies, self.notices, self.hospital.roster)
 
     def judge(self):
         """What is still on its way has SETTLE_S to arrive. Returns all that is wrong."""
@@ -189,7 +235,6 @@ class Day:
         end = time.monotonic() + SETTLE_S
         while (found := self.violations()) and time.monotonic() < end:
             time.sleep(SETTLE_S / 4)
-            self.hospital.watch_alarms(random.Random(self.seed))
         check_digests(self.servers)
         for phone in map(self.hospital.phones.get, IN_BROWSERS):
             found += [f"{phone.device}: {fault}" for fault in phone.insist("faults")]
@@ -200,14 +245,16 @@ class Day:
     def save(self):
         if not self.messages:  # The day ended before it was judged.
             self.collect()
-        record = {"messages": self.messages, "copies": self.copies, "roster": self.hospital.roster.spans,
+        record = {"messages": self.messages, "copies": self.copies, "notices": self.notices,
+                  "roster": self.hospital.roster.spans,
                   "screens": {phone.device: phone.rows for phone in self.hospital.all_phones}}
         (self.folder / "day.json").write_text(json.dumps(record, default=dataclasses.asdict, indent=1))
 
     def report(self):
         accepted = [message for message in self.messages if message.accepted]
         stats = collections.Counter(
-            ("acknowledged" if message.ended_by else "taken back" if message.withdrawn else "alarm")
+            ("acknowledged" if message.ended_by else "taken back" if message.withdrawn
+             else "alarm" if message.alarmed else "corrected or restored")
             + ", after a notice was acknowledged" * (message.token in self.noticed)
             for message in accepted if message.lane == "stat")
         return {"written": len(self.messages), "accepted": len(accepted), "copies": len(self.copies),
@@ -229,7 +276,7 @@ def main():
         servers, directory = Servers(folder / "cluster"), Slapd(folder / "slapd")
         stack.callback(directory.stop)
         stack.callback(servers.destroy, keep=True)
-        day = Day(servers, directory, stack.enter_context(Receiver()), folder, options.seed)
+        day = Day(servers, directory, folder, options.seed)
         stack.callback(day.save)  # However the day ends, once its threads have stopped.
         stack.callback(day.close)
         day.run(60 * options.minutes)

@@ -31,7 +31,10 @@ class Hospital:
         self.names = {role: f"{role[1:].title()} on call" for role in ROLE_STEPS}
         self.teams = {team: list(members) for team, members in TEAM_MEMBERS.items()}
         self.entries, self.phones, self.all_phones, self.groups, self.aliases = {}, {}, [], {}, {}
-        self.sent, self.overdue, self.shifts, self.overridden = [], set(), {}, []
+        self.sent, self.shifts, self.overridden, self.is_upgraded = [], {}, [], False
+        # The ids that the help desk has ever found overdue, that it found last, and that it has tried to
+        # close, with whether that was confirmed.
+        self.alarmed, self.overdue, self.closed = set(), set(), {}
         self.numbers = collections.defaultdict(lambda: itertools.count(1))
         self.staffing = threading.Lock()  # One person at a time loses a phone, leaves or moves.
 
@@ -104,7 +107,8 @@ class Hospital:
 
     def compose(self, sender, stream, to, lane):
         token = f"ref-{stream}-{next(self.numbers[stream])}"
-        message = Message(token, sender.user, to, lane, time.time())
+        message = Message(token, sender.user, to, lane, time.time(), released=not self.is_upgraded,
+                          restores=self.counts["restored"])
         self.sent.append((sender, message))
         return message
 
@@ -120,24 +124,48 @@ class Hospital:
         to = random.choice(random.choice([kind for kind in kinds if kind]))
         lane = random.choice([lane for lane in LANES if lane != "urgent" or isinstance(phone, Terminal)])
         message = self.compose(phone, stream, to, lane)
-        if phone.write(message) and random.random() < 0.15:
+        if not phone.write(message):
+            return
+        if random.random() < 0.15:
             self.pause(random.choice([0, 0.3, 3]))
             message.taken_back = True
             self.counts["recall"] += bool(phone.recall(message))
+        elif lane == "stat" and isinstance(phone, Terminal) and random.random() < 0.15:
+            self.pause(random.choice([0.3, 3]))
+            message.taken_back = True
+            self.counts["closed by its sender"] += phone.take_back(message, "close")
+
+    def page(self, system, to, lane, matter=""):
+        with system.busy:
+            message = self.compose(system, "lab" if system.user == "lab" else "call", to, lane)
+            message.from_system, message.matter = True, matter or message.token
+            system.write(message, self.aliases[to])
 
     def report_result(self, random, lab):
-        to, lane = random.choice(sorted(self.aliases)), random.choice(["routine", "stat"])
-        message = self.compose(lab, "lab", to, lane)
-        lab.write(message, alias=self.aliases[to], order=message.token[4:])
-        if lane == "stat" and random.random() < 0.3:
-            time.sleep(random.uniform(1, 4))
-            message.taken_back = True
-            lab.write(self.compose(lab, "lab", to, "urgent"), alias=self.aliases[to], order=message.token[4:])
-            self.counts["corrected result"] += 1
+        """A new result, or the correction of a recent critical one, which may be overdue or acknowledged."""
+        with lab.busy:
+            results = [message for sender, message in list(self.sent) if sender is lab]
+            newest = {message.matter: message for message in results[-8:]}.values()
+            critical = [message for message in newest if message.lane == "stat"]
+            if critical and random.random() < 0.3:
+                earlier = random.choice(critical)
+                self.page(lab, earlier.to, "urgent", earlier.matter)
+                self.counts["corrected result"] += not earlier.released
+            else:
+                self.page(lab, random.choice(sorted(self.aliases)), random.choice(["routine", "stat"]))
 
     def call_nurse(self, random, system):
-        to = random.choice(sorted(self.aliases))
-        system.write(self.compose(system, "call", to, random.choice(LANES)), alias=self.aliases[to])
+        self.page(system, random.choice(sorted(self.aliases)), random.choice(LANES))
+
+    def resend_pages(self, restored):
+        """The systems resend what the bridges' logs list and a restore may have lost, in its order."""
+        logged, sent = self.servers.logged_pages(), list(self.sent)
+        matters = {message.matter for _, message in sent if message.from_system and message.at_risk}
+        for system, message in sent:
+            is_lost = message.matter in matters and message.accepted and message.token in logged
+            if is_lost and message.written < restored:
+                self.page(system, message.to, message.lane, message.matter)
+                self.counts["page resent"] += 1
 
     def update_phone(self, phone):
         with self.staffing:
@@ -265,13 +293,20 @@ class Hospital:
         if "error" not in phone.request("duty", off_duty=True, cover=cover, until=int(1000 * until)):
             self.note("off duty", f"{phone.user}, covered by {cover}")
 
-    def watch_alarms(self, random):
-        """The help desk notes what is overdue while the alarm is on, telephones, and then closes it."""
+    def list_overdue(self):
+        """The help desk notes what is overdue while the alarm is on."""
         rows = self.servers.route("POST", "/v1/messages", {"state": "overdue", "limit": 1000})["messages"]
-        alarms = {row["alarm"] for row in self.servers.route("GET", "/v1/cluster")["alarms"]}
-        for row in rows if "stat-overdue" in alarms else ():
-            self.overdue.add(row["id"])
+        rows = rows if "stat-overdue" in self.servers.alarms() else []
+        self.overdue = {row["id"] for row in rows}
+        self.alarmed |= self.overdue
+        return rows
+
+    def watch_alarms(self, random):
+        """It telephones about some, and then closes them."""
+        for row in self.list_overdue():
             is_old = row["time_ms"] / 1000 < time.time() - 4 * DEADLINE_S
             if is_old and random.random() < 0.3:
                 done = self.servers.ctl("message", "close", row["id"], "--reason", "telephoned", check=None)
+                # A command that has failed may have taken effect all the same.
+                self.closed[row["id"]] = self.closed.get(row["id"]) or done.returncode == 0
                 self.counts["closed by the help desk"] += done.returncode == 0

@@ -10,13 +10,13 @@ import subprocess
 import threading
 import time
 
-from checker import UNNAMED, Copy
+from checker import UNNAMED, Copy, Notice
 from compat.versions import CURRENT, Home
 from conftest import ROOT, wait_until
 
 TOKEN = re.compile(r"ref-\w+-\d+")
 FAILED = ("refused", "expired")
-CLOSED = ("locked", "wiped", "removed")
+CLOSED = ("locked", "wiped", "removed", "held")
 PIN = "246810"
 
 
@@ -33,13 +33,14 @@ def reaction(seed, subject, user):
 
 
 class Terminal(Home):
-    """`rows` has the last state of each message, and `texts` the token that each one ever showed."""
+    """`rows` has the last state of each message, and `texts` the token that each one ever had. `shown` and
+    `acknowledged` have the key and the token, or None, of what its owner has looked at and answered."""
 
     def __init__(self, home, version, user, link, seed):
         super().__init__(home, version)
         self.user, self.device, self.seed = user, home.name, seed
         self.rows, self.texts, self.answered = {}, {}, {}
-        self.opened, self.read, self.notified = set(), set(), False
+        self.shown, self.acknowledged, self.read, self.notices = set(), set(), set(), []
         self.in_hand = True
         self.busy, self.noting = threading.RLock(), threading.Lock()
         self.wardpost("enrol", link, "--device", self.device)
@@ -118,27 +119,38 @@ class Terminal(Home):
         reply = self.request("send", text=f"Bed 4, {message.token}", lane=message.lane, **to)
         return "message" in reply
 
-    def recall(self, message):
+    def take_back(self, message, do):
+        """Recalls or closes it."""
         with self.noting:
             keys = [key for key, token in self.texts.items() if token == message.token]
-        return bool(keys) and "message" in self.request("recall", key=keys[0])
+        return bool(keys) and "error" not in self.request(do, key=keys[0])
+
+    def recall(self, message):
+        return self.take_back(message, "recall")
 
     def look(self):
+        """A text that takes the place of a notice is looked at anew."""
         with self.noting:
-            fresh = [row for key, row in self.rows.items() if key not in self.opened and not row.get("mine")]
-        for row in fresh if self.in_hand else ():
-            key, token = row["key"], token_in(row.get("text", ""))
-            self.opened.add(key)
-            self.notified |= "cover" in row
+            rows = {(key, token_in(row.get("text", ""))): row for key, row in self.rows.items()}
+        for (key, token), row in rows.items() if self.in_hand else ():
+            if row.get("mine") or (key, token) in self.shown:
+                continue
+            self.shown.add((key, token))
+            if "cover" in row and not token:
+                sender = row["cover"]["sender"]["chat"].lstrip("@")
+                self.notices.append(Notice(self.user, sender, row["cover"]["time"] / 1000))
             self.request("read", chat=row["chat"], **{"from": key, "until": key})
             answer = row.get("acknowledgeable") and reaction(self.seed, token or key, self.user)
             if answer == "acknowledge" or (answer and row.get("declinable")):
                 error = self.request(answer, key=key).get("error")
                 assert error in (None, *CLOSED) or not self.rows[key].get("acknowledgeable"), (error, row)
+                if answer == "acknowledge" and not error:
+                    self.acknowledged.add((key, token))
 
     def copies(self):
         with self.noting:
-            return [Copy(token, self.user, self.device, key in self.opened, key in self.read,
+            return [Copy(token, self.user, self.device, (key, token) in self.shown,
+                         (key, token) in self.acknowledged, key in self.read,
                          token in self.rows[key].get("text", ""))
                     for key, token in self.texts.items() if not self.rows[key].get("mine")]
 
@@ -160,7 +172,7 @@ class Terminal(Home):
         message.missed = [entry["person"] for entry in row.get("people", []) if failed(entry)]
         message.acknowledged_by, message.notice_only = answer.get("person", ""), "notice_only" in answer
         message.overdue = "overdue" in row or "closed" in row or not self.in_hand  # Nobody is left to warn.
-        message.withdrawn = bool(recall)
+        message.withdrawn = bool(recall) or row.get("closed", {}).get("by") == "sender"
         message.unread_by = [entry["person"] for entry in recall.get("people", [])
                              if entry["outcome"] in ("removed", "undelivered")]
 
@@ -172,7 +184,7 @@ class Browser:
     def __init__(self, folder, version, user, link, seed, names):
         folder.mkdir()
         self.version, self.user, self.device, self.seed, self.names = version, user, folder.name, seed, names
-        self.rows, self.texts, self.notified = {}, {}, False
+        self.rows, self.texts, self.acknowledged, self.notices = {}, {}, set(), []
         self.busy, self.mishaps = threading.RLock(), []
         self.process = subprocess.Popen(["node", ROOT / "client/web/test/remote.mjs", folder], text=True,
                                         stdin=subprocess.PIPE, stdout=subprocess.PIPE,
@@ -237,20 +249,23 @@ class Browser:
         is_new, self.rows[key] = key not in self.rows, row
         if token:
             self.texts[key] = token
-        self.notified |= "Notice from the Wardpost service" in row["text"]
+        elif is_new and "Notice from the Wardpost service" in row["text"]:
+            self.notices.append(Notice(self.user))
         if is_new and row["open"] and (answer := reaction(self.seed, token or key, self.user)):
-            self.attempt("answer", key, answer.capitalize())
+            if self.attempt("answer", key, answer.capitalize()) and answer == "acknowledge":
+                self.acknowledged.add((key, token))
 
     def copies(self):
-        return [Copy(token, self.user, self.device, opened=True, kept=token in self.rows[key]["text"])
+        return [Copy(token, self.user, self.device, True, (key, token) in self.acknowledged,
+                     kept=token in self.rows[key]["text"])
                 for key, token in self.texts.items() if not self.rows[key]["mine"]]
 
     def report(self, message):
-        text = next((self.rows[key]["text"] for key, token in self.texts.items()
+        text = next((self.rows[key]["text"] for key, token in list(self.texts.items())
                      if token == message.token), None)
         if text is None:
             return
-        users = {name: user for user, name in self.names.items()}
+        users = {name: user for user, name in list(self.names.items())}
         answer = re.search(r"Acknowledged by (\w+ \w+)", text)
         missed = re.search(r"It did not reach (\d+)?", text)
         message.accepted = not re.search("Queued|Not delivered|Never sent", text)

@@ -4,12 +4,14 @@ import contextlib
 import json
 import os
 import pathlib
+import re
 import shutil
 import signal
 
 from bridges import Bridge
 from compat.versions import CURRENT, LATEST, Cluster
 from conftest import ROOT, wait_until
+from disasters import empty
 from netcluster import NetCluster
 from pki import Pki, reload
 from systems import BRIDGES
@@ -47,6 +49,41 @@ class Servers(Cluster):
     def __init__(self, path):
         super().__init__(path, LATEST)
         self.processes = {}
+        self.clock = path.parent / "clock"  # How far the routers' clocks are off, as faketime writes it.
+
+    def start(self, node, *words):
+        """Routers of the current build read their clocks through faketime. The machine's is never changed."""
+        if node in self.routers and self.version == CURRENT:
+            libraries = sorted(pathlib.Path("/usr/lib").glob("*/faketime/libfaketimeMT.so.1"))
+            assert libraries, "the package faketime is not installed"
+            for setting in (f"LD_PRELOAD={libraries[0]}", f"FAKETIME_TIMESTAMP_FILE={self.clock}",
+                            "FAKETIME_CACHE_DURATION=1", "FAKETIME_DONT_FAKE_MONOTONIC=1",
+                            "FAKETIME_FORCE_MONOTONIC_FIX=0"):
+                words += "--env", setting
+        return super().start(node, *words)
+
+    def set_clocks(self, offset):
+        self.clock.with_suffix(".new").write_text(f"{offset}\n")
+        self.clock.with_suffix(".new").replace(self.clock)
+
+    def alarms(self):
+        return {row["alarm"] for row in self.route("GET", "/v1/cluster")["alarms"]}
+
+    def restore(self, backup):
+        """All routers lose their data, and an operator follows the runbook."""
+        empty(self, *self.routers)
+        for router in self.routers:
+            self.start(router)
+        journal = self.dir / "audit-heads"
+        self.insist("backup", "restore", backup, "--journal", journal, "--yes", timeout_s=120)
+        self.insist("device", "release", "--all")
+        self.insist("cluster", "await-safe", timeout_s=90)
+        self.find_processes()
+
+    def logged_pages(self):
+        """The id of each page that a bridge has logged as accepted, by its sender's own id."""
+        lines = "".join(map(self.log, BRIDGES))
+        return dict(re.findall(r'event=page_accepted .*id="(.+?)" .*page=(\S+)', lines))
 
     def open(self):
         os.environ["WARDPOST_WEB"] = str(ROOT / f"build/released-{LATEST.name}-web")
@@ -86,16 +123,16 @@ class Servers(Cluster):
 
     def upgrade_all(self):
         os.environ["WARDPOST_WEB"] = str(ROOT / "build/web")
+        self.set_clocks("+0")
         for node in *self.routers, *self.gateways, *BRIDGES:
             self.switch_node(node, CURRENT)
         self.up()  # The gateways now serve the current app.
         self.upgrade()
         self.find_processes()
 
-    def add_bridges(self, callback_url):
+    def add_bridges(self):
         self.up("--bridges", "2")
-        senders = [{"name": "lab", "protocols": "hl7, json", "callback_url": callback_url},
-                   {"name": "nurse-call", "protocols": "wctp, json"}]
+        senders = [{"name": "lab", "protocols": "hl7"}, {"name": "nurse-call", "protocols": "wctp"}]
         for sender in senders:
             self.ctl("bridge", "secrets", sender["name"], *BRIDGES, cwd=self.dir / "credentials")
         for name in BRIDGES:

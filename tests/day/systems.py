@@ -1,15 +1,15 @@
-"""The laboratory and the nurse call system. Each repeats a page at the other bridge until it is answered."""
+"""The laboratory and the nurse call system. Each repeats a page at the other bridge until it is answered,
+and learns nothing else."""
 import contextlib
 import http.client
 import itertools
-import json
 import re
 import socket
+import threading
 import time
 from xml.etree import ElementTree
 
 from bridges import Bridge
-from checker import UNNAMED
 from conftest import wait_until
 
 BRIDGES = ("bridge-1", "bridge-2")
@@ -25,42 +25,30 @@ def id_by_time(message, times):
 class System:
     def __init__(self, cluster, user):
         self.user, self.bridges = user, itertools.cycle([Bridge(cluster, name, user) for name in BRIDGES])
+        self.busy = threading.RLock()  # It sends one page at a time.
 
-    def write(self, message, **details):
+    def write(self, message, alias):
         def attempt():
             with contextlib.suppress(OSError, http.client.HTTPException):
-                return self.submit(next(self.bridges), message, **details)
+                return self.submit(next(self.bridges), message, alias)
 
         message.accepted = wait_until(attempt, 180, f"an answer to {message.token}") == "yes"
         message.answered = time.time()
 
     def report(self, message):
-        """Fills in the page's state, as its sender can ask for it."""
-        if not message.id:
-            return
-        status, page = next(self.bridges).request("GET", f"/v1/messages/{message.id}")
-        if status != 200:
-            return
-        events = {event["state"] for event in page["events"]}
-        message.refused = page["state"] in ("refused", "expired")
-        message.missed = [UNNAMED] * page.get("failed", 0)
-        if message.to[0] not in "#%" and not page["fallback"]:
-            message.refused |= bool(message.missed)
-        message.fallback, message.withdrawn = page["fallback"], "replaced" in events
-        message.acknowledged_by = page.get("acknowledged_by", "")
-        message.overdue = bool(events & {"overdue", "closed"})
+        """It has nothing to add."""
 
 
 class Laboratory(System):
-    """HL7 over MLLP. It learns the ids of its pages from the callbacks that `receiver` gets."""
+    """HL7 over MLLP."""
 
-    def __init__(self, cluster, receiver):
+    def __init__(self, cluster):
         super().__init__(cluster, "lab")
-        self.receiver = receiver
 
-    def submit(self, bridge, message, alias, order):
+    def submit(self, bridge, message, alias):
         """A STAT is a critical result, and an urgent page corrects one."""
         value = {"stat": "6.8|mmol/L||HH|||F", "urgent": "4.4|mmol/L||N|||C", "routine": "4.1|mmol/L||N|||F"}
+        order = message.matter.removeprefix("ref-")
         frame = (f"\vMSH|^~\\&|LAB|NORTH|||{time.strftime('%Y%m%d%H%M%S')}||ORU^R01|{message.token}|P|2.5\r"
                  f"PID|1||4711||Doe^Jane\rOBR|1||{order}|CHEM^{message.token}||||||||||||{alias}\r"
                  f"OBX|1|NM|K^Potassium||{value[message.lane]}\r\x1c\r")
@@ -71,13 +59,6 @@ class Laboratory(System):
                 answer += piece
         verdict = re.search(rb"MSA\|(\w+)", answer)
         return verdict and ("yes" if verdict[1] == b"AA" else "no")
-
-    def report(self, message):
-        if message.accepted and not message.id:
-            changes = [json.loads(body) for _, _, body in list(self.receiver.requests)]
-            times = {change["id"]: change["time"] for change in changes if change["state"] == "accepted"}
-            message.id = id_by_time(message, times)
-        super().report(message)
 
 
 class NurseCall(System):

@@ -9,21 +9,21 @@ from conftest import ROOT
 
 sys.path += [str(ROOT / "tests/day"), str(ROOT / "tests")]
 
-from checker import UNNAMED, Copy, Message, Roster, check  # noqa: E402
+from checker import UNNAMED, Copy, Message, Notice, Roster, check  # noqa: E402
 from phones import Browser  # noqa: E402
 
 GROUP = "#group-1"
-ANSWERED = {"lane": "stat", "acknowledged_by": "bob", "ended_by": ["bob"]}
-NOTICED = {"lane": "stat", "acknowledged_by": "cem", "notified": ["cem"]}
+ANSWERED = {"lane": "stat", "acknowledged_by": "bob", "ended_by": ["bob"], "taker": "bob"}
+NOTICED = {"lane": "stat", "acknowledged_by": "cem", "notice_only": True, "notified": ["cem"]}
 ESCALATED = {"lane": "stat", "escalated": True, "alarm": True, "overdue": True}
 RECALLED = {"taken_back": True, "withdrawn": True, "unread_by": ["bob"]}
+PAGE = {"from_system": True}
 
 
-def verdicts(to, devices, copy=(), notified=(), **facts):
-    """Ann writes at the time 100, and the message is on these devices."""
+def roster_make():
     roster = Roster()
     for key, members in {"#icu": "ann bob cem", GROUP: "ann bob", "#switchboard": "sam", "cover bob": "cem",
-                         "%cardio": "bob", "locked": "bob-lost"}.items():
+                         "%cardio": "bob", "locked": "bob-lost", "away": "gus"}.items():
         for member in members.split():
             roster.add(key, member)
     roster.add("%cardio", "dev", until=50)
@@ -31,10 +31,25 @@ def verdicts(to, devices, copy=(), notified=(), **facts):
         roster.add(team, "dev")
         roster.remove(team, "dev", 49, 50)
         roster.add(team, "eva", 150, 151)
-    message = dataclasses.replace(Message("ref", "ann", to, "routine", 100, 101, accepted=True), **facts)
-    copies = [Copy("ref", device.partition("-")[0], device, **{"opened": True, **dict(copy)})
-              for device in devices.split()]
-    return [line.partition(":")[0] for line in check([message], copies, roster, set(notified))]
+    return roster
+
+
+def sent(token, to, devices, copy=(), taker="", **facts):
+    """Ann writes at the time 100, and the message is on these devices."""
+    message = dataclasses.replace(Message(token, "ann", to, "routine", 100, 101, accepted=True), **facts)
+    owners = [(device.partition("-")[0], device) for device in devices.split()]
+    return message, [Copy(token, user, device, **{"shown": True, "acknowledged": user == taker, **dict(copy)})
+                     for user, device in owners]
+
+
+def verdicts_of(*cases, notified=()):
+    messages, copies = zip(*cases)
+    notices = [Notice(user, "ann", 100) for user in notified]
+    return [line.partition(":")[0] for line in check(messages, sum(copies, []), notices, roster_make())]
+
+
+def verdicts(to, devices, notified=(), **facts):
+    return verdicts_of(sent("ref", to, devices, **facts), notified=notified)
 
 
 @pytest.mark.parametrize("to, devices, facts", [
@@ -50,7 +65,12 @@ def verdicts(to, devices, copy=(), notified=(), **facts):
     ("bob", "bob-1 cem-1 sam-1", ESCALATED),
     ("#icu", "bob-1 cem-1 eva-1", {**ANSWERED, "ended": 200}),
     ("bob", "bob-1", {**NOTICED, "alarm": True}),
-    ("bob", "bob-1", {**NOTICED, "ended_by": ["bob"]}),
+    ("bob", "bob-1", {**NOTICED, "ended_by": ["bob"], "taker": "bob"}),
+    ("bob", "bob-1", {**ESCALATED, "alarm": False, "closing": True}),
+    ("bob", "bob-1", {"lane": "stat", "at_risk": True, "overdue": True}),
+    ("bob", "bob-1", {**PAGE, "lane": "stat", "alarm": True}),
+    ("gus", "sam-1", PAGE),
+    ("gus", "", {**PAGE, "accepted": False, "notified": ["sam"]}),
     ("bob", "bob-1", {**RECALLED, "lane": "stat", "copy": {"kept": False}})])
 def test_what_may_happen_passes(to, devices, facts):
     assert verdicts(to, devices, **facts) == []
@@ -62,17 +82,25 @@ def test_what_may_happen_passes(to, devices, facts):
     ("lost", "#icu", "bob-1", {}),
     ("lost", "#icu", "", {"missed": [UNNAMED]}),
     ("lost", "%cardio", "", {}),
+    ("lost", "gus", "", PAGE),
+    ("lost", "gus", "", {**PAGE, "accepted": False}),
+    ("lost", "gus", "sam-1", {**PAGE, "copy": {"shown": False}}),
+    ("lost", "#icu", "bob-1", {**PAGE, "missed": [UNNAMED]}),
     ("repeated", "bob", "bob-1 bob-1", {}),
     ("unanswered", "bob", "bob-1", {**ESCALATED, "alarm": False}),
     ("unanswered", "bob", "bob-1", {**ESCALATED, "overdue": False}),
-    ("unanswered", "bob", "bob-1", {**ANSWERED, "copy": {"opened": False}}),
+    ("unanswered", "bob", "bob-1", {**ANSWERED, "taker": ""}),
+    ("unanswered", "bob", "bob-1", {**ESCALATED, "alarm": False, "alarmed": True}),
+    ("unanswered", "bob", "bob-1", {"lane": "stat", "at_risk": True}),
     ("unanswered", "bob", "bob-1", NOTICED),
-    ("unanswered", "bob", "bob-1", {**NOTICED, "notice_only": True}),
+    ("unanswered", "bob", "bob-1", {**NOTICED, "notice_only": False, "alarm": True}),
     ("unanswered", "bob", "bob-1", {**NOTICED, "ended_by": ["cem"], "alarm": True}),
     ("unanswered", "bob", "bob-1", {**NOTICED, "notified": [], "alarm": True}),
+    ("alarm", "bob", "bob-1", {**ANSWERED, "alarm": True}),
+    ("alarm", "bob", "bob-1", {**ESCALATED, "closing": True, "closed": True}),
     ("misdirected", "bob", "bob-1 dev-1", {}),
     ("misdirected", "bob", "bob-lost", {}),
-    ("misdirected", "bob", "sam-1", {"fallback": True}),
+    ("misdirected", "bob", "bob-1 sam-1", PAGE),
     ("misdirected", "bob", "bob-1 cem-1", ANSWERED),
     ("misdirected", "#icu", "bob-1 cem-1 dev-1", {}),
     ("misdirected", "#icu", "bob-1 cem-1 eva-1", {**ANSWERED, "ended": 120}),
@@ -85,12 +113,26 @@ def test_each_violation_is_found(verdict, to, devices, facts):
     assert verdicts(to, devices, **facts) == [verdict]
 
 
+@pytest.mark.parametrize("earlier, devices, correction, expected", [
+    ({}, "bob-1 cem-1", {"alarm": True}, []),
+    ({}, "bob-1 cem-1", {"taker": "cem"}, []),
+    ({"alarm": True}, "bob-1 cem-1", {}, []),
+    ({"released": True}, "bob-1", {}, []),
+    ({}, "bob-1 cem-1", {}, ["unanswered"]),
+    ({}, "bob-1", {"alarm": True}, ["lost"]),
+    ({}, "bob-1 cem-1 dev-1", {"alarm": True}, ["misdirected"])])
+def test_a_correction_continues_an_overdue_stat(earlier, devices, correction, expected):
+    facts = {**PAGE, "matter": "potassium"}
+    first = sent("ref-1", "bob", "bob-1 cem-1", lane="stat", escalated=True, alarmed=True, **facts, **earlier)
+    assert verdicts_of(first, sent("ref-2", "bob", devices, lane="urgent", **facts, **correction)) == expected
+
+
 class Screen(Browser):
     """Ann's app, with one STAT to Bob. Another thread opens another conversation after a send if it can."""
 
     def __init__(self, send_fails, after_recall):
         self.user, self.device, self.names = "ann", "ann-1", {"bob": "Bob Staff"}
-        self.rows, self.texts, self.notified = {}, {}, False
+        self.rows, self.texts, self.notices = {}, {}, []
         self.busy, self.mishaps = threading.RLock(), []
         self.send_fails, self.after_recall, self.chat, self.text = send_fails, after_recall, None, ""
 
@@ -124,5 +166,6 @@ def test_a_recalled_stat_is_judged_by_its_row_in_the_app(send_fails, after_recal
     phone.browse()
     phone.report(message)
     message.accepted = True  # As its trace says.
-    found = check([message], [Copy(message.token, "bob", "bob-1", opened=True)], Roster(), set())
+    copy = Copy(message.token, "bob", "bob-1", shown=True, acknowledged=True)
+    found = check([message], [copy], [], Roster())
     assert [line.partition(":")[0] for line in found] == expected

@@ -71,14 +71,18 @@ const steps = {
     return phone.page.locator(".message").evaluateAll(rowsOf);
   },
 
-  /** Somebody else may answer first, which removes the button. */
+  /** Returns whether it was tapped. Somebody else may answer first, which removes the button. */
   async answer(key, name) {
     const message = phone.page.locator(`.message[data-key="${key}"]`);
     await message.scrollIntoViewIfNeeded();
     const button = message.getByRole("button", { name, exact: true });
-    await button.click({ timeout: 3000 }).catch(async (error) => {
+    try {
+      await button.click({ timeout: 3000 });
+      return true;
+    } catch (error) {
       if (await button.isVisible()) throw error;
-    });
+      return false;
+    }
   },
 
   faults: () => phone.faults,
