@@ -23,6 +23,8 @@
 #define MESSAGES_MAX 1024U
 #define ONWARD_MAX 4U /* A choice, the fallback, the last resort, and the fallback in its place. */
 #define URGENT_DEADLINE_MS 2000U
+#define KEYS_MAX 512U
+#define REPLACEMENT_HELD_MS 60000U /* It keeps its text for the readers of the pages before it. */
 #define SHIFTS 4U
 #define LONG_SHIFT_MS 3600000U
 
@@ -55,6 +57,8 @@ static struct {
     } roles[ROLES];
     uint32_t ever[TARGETS];               /* Who has held it, or been a member. */
     uint64_t troubled_us[SIM_WARD_USERS]; /* When the user last had no usable phone. */
+    uint64_t first_orders[KEYS_MAX]
+                         [SIM_WARD_USERS]; /* Of each alert key's first page that had the user's turn. */
     uint32_t count;
     struct sent messages[MESSAGES_MAX];
 } rota;
@@ -240,7 +244,10 @@ void sim_rota_look(const struct wp_machine *machine)
     }
     for (const struct wp_held_text *held = LIST_FIRST(&machine->traces.held); held;
         held = LIST_NEXT(held, link)) {
-        if (!wp_page_open(held->trace->page.state)) {
+        const struct wp_page *page = &held->trace->page;
+        bool may_replace =
+            page->head.alert_order && machine->time_ms < page->head.time_ms + REPLACEMENT_HELD_MS;
+        if (!wp_page_open(page->state) && !may_replace) {
             sim_breach("I41", "shard %u keeps the held parts of a message that has ended", machine->shard);
         }
     }
@@ -373,11 +380,38 @@ static void home_step_check(const struct wp_machine *machine, struct sent *sent,
     }
 }
 
+/* The ward's alert keys differ in their first two bytes. */
+static uint64_t *first_order_of(const struct wp_page_head *head, int place)
+{
+    return &rota.first_orders[(head->alert[0] << 8 | head->alert[1]) % KEYS_MAX][place];
+}
+
+static void turn_note(const struct wp_page_head *head, const char *user)
+{
+    int place = sim_ward_place(wp_text_slice(user));
+    if (place < 0 || !head->alert_order) {
+        return;
+    }
+    uint64_t *first = first_order_of(head, place);
+    if (!*first || head->alert_order < *first) {
+        *first = head->alert_order;
+    }
+}
+
+/* Whether the user had a page that this one replaces. */
+static bool is_earlier_reader(const struct wp_page_head *head, int place)
+{
+    return *first_order_of(head, place) && *first_order_of(head, place) < head->alert_order;
+}
+
 typedef int trace_store_fn(struct wp_machine *, struct wp_trace *, const struct wp_step *);
 trace_store_fn __real_wp_trace_store, __wrap_wp_trace_store;
 int __wrap_wp_trace_store(struct wp_machine *machine, struct wp_trace *trace, const struct wp_step *step)
 {
     struct sent *sent = sent_find(trace->page.head.id);
+    if (step->kind == WP_STEP_ACCEPTED || step->kind == WP_STEP_ADDED) {
+        turn_note(&trace->page.head, step->name);
+    }
     if (sent && (step->kind == WP_STEP_DECLINED || step->kind == WP_STEP_NOTICE_ACKNOWLEDGED)) {
         sent->declined |= user_bit(step->name);
     }
@@ -389,8 +423,10 @@ int __wrap_wp_trace_store(struct wp_machine *machine, struct wp_trace *trace, co
 }
 
 static void part_check(
-    const struct wp_machine *machine, const struct sent *sent, const struct wp_key_part *part)
+    const struct wp_machine *machine, const struct wp_page_head *head, const struct wp_key_part *part)
 {
+    const struct sent *sent = sent_find(head->id);
+    int place = sim_ward_place(part->user);
     const struct wp_mailbox *owner = wp_machine_user(machine, part->user);
     char name[WP_ADDRESS_SIZE];
     snprintf(name, sizeof name, "%.*s", (int)part->device.size, (const char *)part->device.data);
@@ -399,7 +435,7 @@ static void part_check(
     for (uint32_t i = 0; sent && i < TARGETS; i++) {
         reached |= sent->targets >> i & 1 ? rota.ever[i] : 0;
     }
-    if (!(reached >> sim_ward_place(part->user) & 1)) {
+    if (!(reached >> place & 1) && !is_earlier_reader(head, place)) {
         sim_breach("I41", "a key part of %.*s is released before their step", (int)part->user.size,
             (const char *)part->user.data);
     } else if (!device || device->enrolled->key_id != part->key_id) {
@@ -418,7 +454,7 @@ int __wrap_wp_notice_queue(
     if (rota.present && sim_effective() && wp_key_parts_read(&parts, notice->envelope) == WP_OK) {
         targets_look(machine);
         for (uint32_t i = 0; i < parts.count; i++) {
-            part_check(machine, sent, &parts.items[i]);
+            part_check(machine, &notice->trace->page.head, &parts.items[i]);
         }
     }
     if (sent) {

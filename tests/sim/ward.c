@@ -755,7 +755,8 @@ static void lab_send(void)
     bool is_plain = strcmp(page->address, ward.users[SIM_WARD_DISPLAY].name) == 0 ||
                     (header->to_team && !as_copies && sim_chance(600));
     if (!is_plain) {
-        header->sealing = !as_copies && sim_chance(500) ? WP__SEALING__DEVICE : WP__SEALING__GATEWAY;
+        bool as_person = !as_copies && !header->alert.len && sim_chance(500);
+        header->sealing = as_person ? WP__SEALING__DEVICE : WP__SEALING__GATEWAY;
     }
     page_send(as_copies);
 }
