@@ -259,8 +259,10 @@ static int selection_close(struct selection *selection, const struct ctl_argumen
     if (arguments->json) {
         ctl_print_json_new(
             json_pack("{s:I, s:O}", "closed", (json_int_t)closed, "messages", selection->rows));
-    } else if (closed || !status) {
+    } else if (closed) {
         printf("Closed %zu of %zu STAT messages; their senders are told\n", closed, count);
+    } else if (count == 0) {
+        printf("No open STAT is selected\n");
     }
     fflush(stdout);
     if (ended) {
@@ -282,6 +284,10 @@ static int selection_show(const struct selection *selection, const struct ctl_ar
         ctl_print_table(selection->rows, message_columns);
     }
     fflush(stdout);
+    if (!arguments->dry_run && count == 0) {
+        return ctl_fail(CTL_REFUSED, "nothing was closed: the filters select no open STAT, not --count %u",
+            arguments->count);
+    }
     if (!arguments->dry_run) {
         return ctl_fail(
             CTL_REFUSED, "nothing was closed: to close the %zu selected, give --count %zu", count, count);
@@ -300,7 +306,7 @@ static int many_close(struct selection *selection, const struct ctl_arguments *a
         WP_TRY(filters_select(selection, arguments));
     }
     size_t count = json_array_size(selection->rows);
-    bool confirmed = arguments->word_count || count == arguments->count || count == 0;
+    bool confirmed = arguments->word_count || count == arguments->count;
     if (arguments->dry_run || !confirmed) {
         return selection_show(selection, arguments);
     }

@@ -82,6 +82,7 @@ def test_lost_pages_are_logged_once_and_a_flood_is_bounded_and_closed(make_playg
     close = ("message", "close", "--reason", "interface test")
     for count in (), ("--count", FLOOD - 1):
         assert f"--count {FLOOD}" in cluster.ctl(*close, "--sender", "pump", *count, check=REFUSED).stderr
+    assert "no open STAT" in cluster.ctl(*close, "--sender", "pmup", "--count", FLOOD, check=REFUSED).stderr
     assert cluster.ctl_json(*close, "--sender", "pump", "--count", FLOOD)["closed"] == FLOOD
     wait_until(lambda: total(cluster, "trace_records_open") < FLOOD < total(cluster, "trace_records_max"))
     assert sorted(overdue(cluster)) == sorted([first, second])
