@@ -187,12 +187,19 @@ static void fill(struct fixture *f)
     revoke.before_ms = 1;
     assert_int_equal(wp_schema_append(&f->entry, WP_COMMAND_ISSUERS_REVOKE, &revoke.base), WP_OK);
     fixture_apply(f);
+    Wp__CommandTimeSet correction = WP__COMMAND_TIME_SET__INIT;
+    correction.number = 1;
+    correction.time_ms = f->time_ms;
+    fixture_begin(f);
+    assert_int_equal(wp_schema_append(&f->entry, WP_COMMAND_TIME_SET, &correction.base), WP_OK);
+    assert_int_equal(fixture_apply(f)->error, WP_OK);
 }
 
-/* Bodies and audit records are not read by a start; 11 is no tag. */
+/* Bodies and audit records are not read by a start. */
 static bool is_read(uint8_t tag)
 {
-    return tag != WP_KEY_MESSAGE && tag != WP_KEY_BODY && tag != WP_KEY_AUDIT && tag != 11;
+    bool is_unused = tag == 11 || (tag > WP_KEY_FLOOD && tag < WP_KEY_CORRECTION);
+    return tag != WP_KEY_MESSAGE && tag != WP_KEY_BODY && tag != WP_KEY_AUDIT && !is_unused;
 }
 
 struct keys {
