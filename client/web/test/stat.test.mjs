@@ -206,7 +206,7 @@ test("the sender closes a STAT that went to the cover of somebody without a devi
   await ann.find("Dee Marsh");
   await ann.send("bed 9 is bleeding", "STAT");
   const overdue = ann.page.locator(".banner.overdue", { hasText: "Dee Marsh" });
-  await overdue.getByText("This person has not set up Wardpost. Cover told: Cy Lindqvist.").waitFor();
+  await overdue.getByText("“bed 9 is bleeding” This person has not set up Wardpost. Cover told: Cy Lindqvist.").waitFor();
   await ann.audit();
   await overdue.getByRole("button", { name: "Handled: close STAT" }).tap();
   await ann.message("bed 9 is bleeding").getByText("You closed it").waitFor();

@@ -573,6 +573,26 @@ static void only_its_sender_closes_a_stat_and_everybody_hears_who_did(void **sta
     }
 }
 
+static void the_wake_up_for_a_delayed_message_does_not_speak_of_a_stat(void **state)
+{
+    (void)state;
+    struct wp_push_backlog backlog;
+    f.limits.urgent_deadline_s = 60;
+    fixture_restart(&f);
+    assert_int_equal(APPLY(level, 4), WP_OK);
+    APPLY(push_set, mailbox("ann")->number, 1, "https://push.example/");
+    struct message urgent = {.recipient = "bob", .lane = WP__LANE__URGENT, .sealing = WP__SEALING__DEVICE};
+    urgent.parts[0] = (struct sealed_for){"bob/phone", newest_phone("bob")->enrolled->key_id};
+    assert_int_equal(fixture_send(&f, &ann, &urgent)->error, WP_OK);
+    assert_string_equal(after(60000), "DELAYED bob");
+    assert_true(wp_machine_push_backlog(f.machine, mailbox("ann")->number, 1, f.time_ms, &backlog));
+    assert_true(backlog.delayed && !backlog.recalled);
+    send_to("bob");
+    pass(DEADLINE_MS);
+    assert_true(wp_machine_push_backlog(f.machine, mailbox("ann")->number, 1, f.time_ms, &backlog));
+    assert_false(backlog.delayed);
+}
+
 static void the_text_follows_if_the_sender_wakes_in_time(void **state)
 {
     (void)state;
@@ -969,6 +989,7 @@ int main(void)
         TEST(release_020_ends_a_resent_stat_only_under_the_id_of_its_text),
         TEST(only_release_020_is_taken_to_have_shown_a_delivered_text),
         TEST(only_its_sender_closes_a_stat_and_everybody_hears_who_did),
+        TEST(the_wake_up_for_a_delayed_message_does_not_speak_of_a_stat),
         TEST(the_text_follows_if_the_sender_wakes_in_time),
         TEST(an_integrations_message_does_not_wait_for_a_locked_phone),
         TEST(an_open_stat_follows_its_team_and_its_covering_team),

@@ -2,7 +2,7 @@
 import { coversTold, declinedBy, refusalOf } from "../conversation/status";
 import type { Chat, Lists, Message, State } from "../device/api";
 import type { Push } from "../platform/push";
-import { count, peerName } from "../text";
+import { count, peerName, preview } from "../text";
 import type { View } from "../view";
 
 export interface StatAlert {
@@ -61,7 +61,9 @@ export function overdueWordsOf(message: Message, peer: Chat): Record<"brief" | "
       more: "More are delayed.",
     };
   }
-  const details = [refusalOf(message), declinedBy(message), coversTold(message)].filter(Boolean).join(" ");
+  // The button that closes it must not be taken for that of another STAT to the same person.
+  const excerpt = message.closable && `“${preview(message).replace(/^(.{32}).+/su, "$1…")}”`;
+  const details = [excerpt, refusalOf(message), declinedBy(message), coversTold(message)].filter(Boolean).join(" ");
   return { brief: `Your STAT to ${name} is overdue`, lead: "STAT not acknowledged.", details, more: "More are overdue." };
 }
 
