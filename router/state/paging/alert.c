@@ -333,7 +333,8 @@ static int hand_over_apply(struct wp_machine *machine, const struct wp_hand_over
         .order = page->head.alert_order};
     if (item->effect.kind == WP_DO_HAND_OVER) {
         if (!wp_page_unanswered_since(page, machine->time_ms, 0, &signal.since_ms)) {
-            return WP_OK;
+            /* It was answered later in the entry, and so needs nobody to take over. */
+            return wp_paging_apply(machine, item->trace, &(struct wp_page_event){.kind = WP_ON_SUPERSEDED});
         }
         signal.overdue = wp_page_overdue(page->state);
         return to_sender(machine, &signal, hand_over_take);
