@@ -366,8 +366,8 @@ static bool may_outlast(const struct item *page)
 {
     bool has_stat = false;
     for (const struct item *item = world.items; item < world.items + world.item_count; item++) {
-        if (item->episode != page->episode) {
-            continue;
+        if (item->episode != page->episode || item->unknown_alert) {
+            continue; /* The sender was told that such a cancel ended nothing. */
         }
         if (item > page && (!item->to || item->lane == WP__LANE__STAT)) {
             return false;

@@ -567,9 +567,6 @@ static void cancel_remember(struct wp_alert_key *alert, const Wp__AlertAsk *canc
     alert->cancel_count += alert->cancel_count < WP_ALERT_CANCELS_MAX;
     alert->cancel_found = found;
     alert->overlaps = false; /* If it found nothing, it is taken for the end of the earlier condition. */
-    if (found) {
-        alert->began_s = alert->seen_s = 0;
-    }
 }
 
 static int cancel_take(struct wp_machine *machine, struct wp_alert_key *alert, const Wp__AlertAsk *cancel)
@@ -580,10 +577,17 @@ static int cancel_take(struct wp_machine *machine, struct wp_alert_key *alert, c
         !late && was.page.address[0] && wp_alert_key_cancel_follows(machine, alert, cancel, was.page_order);
     bool awaited = !late && was.announced_order && !wp_alert_key_supersedes(alert, was.announced_order) &&
                    wp_alert_key_cancel_follows(machine, alert, cancel, was.announced_order);
+    /* A page that was published after the cancel may have overtaken it. */
+    bool ends_stat =
+        was.open_stat.address[0] &&
+        (ends || (!late && !cancel->resent && wp_alert_precedes(was.open_stat_order, cancel->order)));
     wp_alert_key_unsave(machine, alert);
-    if (ends || (awaited && !was.page.address[0])) {
-        alert->page = alert->open_stat = alert->before = (struct wp_alert_page){0};
+    if (ends_stat) {
+        alert->open_stat = (struct wp_alert_page){0};
         alert->open_stat_order = 0;
+    }
+    if (ends || (awaited && !was.page.address[0])) {
+        alert->page = alert->before = (struct wp_alert_page){0};
         if (awaited) {
             alert->page_order = was.announced_order;
         }
@@ -595,12 +599,17 @@ static int cancel_take(struct wp_machine *machine, struct wp_alert_key *alert, c
             alert->page_time_s = cancel->time_s;
         }
     }
-    cancel_remember(alert, cancel, ends || awaited);
+    cancel_remember(alert, cancel, ends || awaited || ends_stat);
+    if (ends || awaited) {
+        alert->began_s = alert->seen_s = 0;
+    }
     WP_TRY(wp_alert_key_save(machine, alert));
+    if (ends_stat) {
+        WP_TRY(end_send(machine, SIGNAL(CANCEL), alert, &was.open_stat, was.open_stat_order));
+    }
     if (!ends) {
         return WP_OK;
     }
-    WP_TRY(end_send(machine, SIGNAL(CANCEL), alert, &was.open_stat, was.open_stat_order));
     return end_send(machine, SIGNAL(CANCEL), alert, &was.page, was.page_order);
 }
 

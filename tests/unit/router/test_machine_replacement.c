@@ -319,6 +319,16 @@ static void a_cancel_ends_the_stat_that_a_lower_lane_left_open(void **state)
     assert_string_equal(holders(&next), "dev");
 }
 
+static void a_cancel_that_is_overtaken_ends_only_the_stat_before_it(void **state)
+{
+    (void)state;
+    struct page first = SENT("bob", STAT);
+    uint64_t between = order_next();
+    struct page second = SENT("bob", URGENT);
+    assert_true(cancel_with(between, 0, false));
+    assert_true(state_of(&first) == WP_PAGE_RECALLED && state_of(&second) == WP_PAGE_ROUTING);
+}
+
 static void a_stat_that_is_overtaken_by_its_correction_stays_open(void **state)
 {
     (void)state;
@@ -590,6 +600,7 @@ int main(void)
         TEST(the_alarm_stays_on_without_a_deadline),
         TEST(a_lower_lane_leaves_the_stat_open_and_reaches_its_later_covers),
         TEST(a_cancel_ends_the_stat_that_a_lower_lane_left_open),
+        TEST(a_cancel_that_is_overtaken_ends_only_the_stat_before_it),
         TEST(a_stat_that_is_overtaken_by_its_correction_stays_open),
         TEST(another_address_does_not_leave_the_readers_behind),
         TEST(whoever_acted_on_the_old_value_gets_the_correction),
