@@ -5,7 +5,6 @@
 
 #include "base/error.h"
 #include "router/state/machine_inner.h"
-#include "router/state/paging/fallback.h"
 #include "router/state/users.h"
 
 #define EPOCH_LEVEL 2u
@@ -69,17 +68,6 @@ int wp_machine_epoch_begin(
     int error = wp_command_level.apply(machine, &level, &(struct wp_result){0});
     error = error ? error : epoch_put(machine);
     return error ? error : wp_machine_audit(machine, actor, action, object, WP_OK);
-}
-
-int wp_machine_fallback_agree(struct wp_machine *machine, const struct wp_machine *owner)
-{
-    if (machine->level < 4 || machine == owner) {
-        return WP_OK;
-    }
-    Wp__Choice fallback = WP__CHOICE__INIT;
-    fallback.address = wp_lend_text(owner->fallback.address);
-    fallback.named_ms = owner->fallback.named_ms;
-    return wp_fallback_store(machine, &fallback);
 }
 
 static int load_epoch(struct wp_machine *machine, struct wp_slice key, const void *value)

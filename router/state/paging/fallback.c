@@ -8,6 +8,7 @@
 
 #include "base/error.h"
 #include "base/try.h"
+#include "router/state/epoch.h"
 #include "router/state/outbox.h"
 
 static bool fallback_take(struct wp_machine *machine, const Wp__Choice *fallback)
@@ -45,6 +46,17 @@ int wp_fallback_changed(struct wp_machine *machine, const char *target, uint64_t
             WP_TRY(wp_machine_outbox_signal(machine, shard, WP_ITEM_SIGNAL_4, &signal.base));
         }
     }
+    return wp_fallback_store(machine, &fallback);
+}
+
+int wp_machine_fallback_agree(struct wp_machine *machine, const struct wp_machine *owner)
+{
+    if (machine->level < 4 || machine == owner) {
+        return WP_OK;
+    }
+    Wp__Choice fallback = WP__CHOICE__INIT;
+    fallback.address = wp_lend_text(owner->fallback.address);
+    fallback.named_ms = owner->fallback.named_ms;
     return wp_fallback_store(machine, &fallback);
 }
 
