@@ -155,11 +155,13 @@ def test_an_acknowledged_alarm_pages_again_only_when_it_is_worse_and_its_reader_
         arrivals(ward, "de-escalated\nLasting")
         report(55, "continue", "PM", "lab")
         report(56, "continue", "PH")
-        assert titles(3) == [("stat", "ALARM, high priority"), ("urgent", "ALARM, medium priority, de-escalated"),
+        assert titles(3) == [("stat", "ALARM, high priority"),
+                             ("urgent", "ALARM, medium priority, de-escalated"),
                              ("stat", "ALARM, high priority, continuing")]
         report(57, "end", "PH")
         report(58, "continue", "PH", "lab")
-        wait_until(lambda: sum("continuing" in text for text in bob.texts("@hospital")) == 2, 60, "the new alarm")
+        wait_until(lambda: sum("continuing" in text for text in bob.texts("@hospital")) == 2, 60,
+                   "the new alarm")
     finally:
         bob.stop()
 

@@ -8,8 +8,8 @@
 #define WP_ALERT_CANCELS_MAX 8U /* A client that reconnects repeats all its open publishes. */
 /* A page has reached the integration's shard by then, and the readers of an earlier one have reached it. */
 #define WP_ALERT_IN_FLIGHT_MS 10000U
-#define WP_ALERT_LATE_MAX_S 86400U /* A page that is dated further back comes from a clock that was reset.   \
-                                    */
+/* A page that is dated further back comes from a clock that was reset. */
+#define WP_ALERT_LATE_MAX_S 86400U
 
 struct wp_alert_page {
     uint8_t id[WP_UUID_SIZE];

@@ -364,7 +364,7 @@ static void whoever_acted_on_the_old_value_gets_the_correction(void **state)
     (void)state;
     struct page first = overdue_sent();
     acknowledge("cem", &first);
-    pass(3 * DAY_MS);
+    pass(UINT64_C(3) * DAY_MS);
     previous_ask(0);
     assert_false(previous.open_stat);
     struct page second = SENT("bob", URGENT);
@@ -477,7 +477,7 @@ static void a_page_stands_while_it_is_answered_or_under_way(void **state)
     assert_false(previous.stands);
     struct page page = SENT("bob", STAT);
     acknowledge("bob", &page);
-    pass(5 * DAY_MS);
+    pass(UINT64_C(5) * DAY_MS);
     previous_ask(0);
     assert_true(previous.stands && !previous.open_stat);
     assert_true(cancel(0));
