@@ -203,8 +203,9 @@ static int ctl_cluster_set_time(const struct ctl_arguments *arguments)
     } else if (!status && step_ms == 0) {
         printf("the cluster's time already agrees with the routers' clocks\n");
     } else if (!status) {
-        printf("the cluster's time is set %s by %lld:%02lld:%02lld\nCheck the holders of roles with wardpostctl "
-               "role list, and take a new backup.\n",
+        printf(
+            "the cluster's time is set %s by %lld:%02lld:%02lld\nCheck the holders of roles with wardpostctl "
+            "role list, and take a new backup.\n",
             step_ms < 0 ? "back" : "forward", step_s / 3600, step_s / 60 % 60, step_s % 60);
     }
     json_decref(answer);

@@ -280,7 +280,8 @@ static int deliver(struct wp_dispatch *dispatch, struct attachment *at, Wp__Lane
         /* The shard's time was corrected, which leaves bodies as they are. */
         uint64_t moved_ms = body->accepted_ms + pending->expires_ms - body->expires_ms;
         effect->deliver.body.expires_ms = pending->expires_ms;
-        effect->deliver.body.accepted_ms = body->accepted_ms > dispatch->leader_ms ? moved_ms : body->accepted_ms;
+        effect->deliver.body.accepted_ms =
+            body->accepted_ms > dispatch->leader_ms ? moved_ms : body->accepted_ms;
     }
     effect->undo.after = at->lanes[lane].after;
     effect->undo.quota = at->lanes[lane].quota;

@@ -76,7 +76,8 @@ int wp_shard_apply(void *context, uint64_t index, uint64_t term, struct wp_slice
     if (error) {
         return error;
     }
-    if ((journal->last != before.last || journal->began_ms != before.began_ms) && reactor->config.journalled) {
+    if ((journal->last != before.last || journal->began_ms != before.began_ms) &&
+        reactor->config.journalled) {
         reactor->config.journalled(reactor->config.context);
     }
     wp_clock_observe(reactor, wp_machine_time_ms(shard->machine), wp_machine_correction(shard->machine));

@@ -169,7 +169,8 @@ bool wp_shard_backlogged(const struct shard *shard, uint32_t count)
 
 bool wp_shard_awaits_correction(const struct shard *shard)
 {
-    return shard->machine && wp_machine_correction(shard->machine)->number < shard->reactor->correction.number;
+    return shard->machine &&
+           wp_machine_correction(shard->machine)->number < shard->reactor->correction.number;
 }
 
 int wp_shard_serves(const struct shard *shard)

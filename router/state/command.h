@@ -11,7 +11,8 @@ enum wp_command_flag {
     WP_CMD_OPERATOR = 1,      /* Any router accepts it and forwards it to the shard's leader. */
     WP_CMD_WHEN_FULL = 2,     /* It protects someone or frees space, so a full disk does not stop it. */
     WP_CMD_AFTER_CURSORS = 4, /* Acknowledgements that the leader has batched enter the log before it. */
-    /* It changes the stored records directly, so it must be alone in its entry. The machine then loads them. */
+    /* It changes the stored records directly, so it must be alone in its entry. The machine then loads them.
+     */
     WP_CMD_REWRITES = 8,
 };
 

@@ -22,8 +22,8 @@
                          */
 
 /* The machine is zeroed. Whatever the result, machine_fini must follow. */
-static int machine_init(
-    struct wp_machine *machine, struct wp_store *store, uint32_t shard, const struct wp_machine_limits *limits)
+static int machine_init(struct wp_machine *machine, struct wp_store *store, uint32_t shard,
+    const struct wp_machine_limits *limits)
 {
     machine->store = store;
     machine->shard = shard;
@@ -258,8 +258,8 @@ static bool is_rewrite(struct wp_slice entry, uint8_t *ret_type, struct wp_slice
 }
 
 /* No time passes with such an entry, and nothing is written from memory. */
-static int rewrite_run(struct wp_machine *machine, uint8_t type, struct wp_slice payload, struct wp_arena *arena,
-    struct wp_applied *applied)
+static int rewrite_run(struct wp_machine *machine, uint8_t type, struct wp_slice payload,
+    struct wp_arena *arena, struct wp_applied *applied)
 {
     struct wp_result *result = wp_arena_alloc(arena, sizeof *result);
     if (!result) {

@@ -220,6 +220,7 @@ struct wp_machine {
     uint64_t applied_index;
     uint64_t time_ms;
     Wp__CommandTimeSet correction; /* The last one (retime.h). */
+    int64_t step_ms;               /* By which that one moved the time. */
 
     struct wp_names users;
     struct wp_mailbox **mailboxes; /* number - 1 */
@@ -286,6 +287,16 @@ struct wp_machine {
     struct wp_arena entry_arena;   /* envelopes that the entry made */
     struct wp_key_parts key_parts; /* of the message being looked at */
 };
+
+/* When a message id was made. One that is still in use from before the time was set back is dated anew: some
+ * of its copies may have been accepted, so the others must not be refused. */
+static inline uint64_t wp_machine_id_time_ms(const struct wp_machine *machine, const uint8_t id[WP_UUID_SIZE])
+{
+    uint64_t made_ms = wp_uuid7_time_ms(id), moved_ms = made_ms + (uint64_t)machine->step_ms;
+    bool is_earlier = machine->step_ms < 0 && made_ms > machine->time_ms + WP_SEEN_AHEAD_MAX_MS &&
+                      moved_ms <= machine->correction.time_ms + WP_SEEN_AHEAD_MAX_MS;
+    return is_earlier ? moved_ms : made_ms;
+}
 
 /* --- machine_flush.c: records into the batch ---------------------------------------------------------------
  */

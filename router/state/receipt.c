@@ -123,7 +123,7 @@ int wp_machine_receipt_append(struct wp_machine *machine, const struct wp_ended 
         return WP_OK;
     }
     if (ended->state != WP__RECEIPT_STATE__IDLE &&
-        wp_mailbox_holder_check(mailbox, wp_uuid7_time_ms(ended->id))) {
+        wp_mailbox_holder_check(mailbox, wp_machine_id_time_ms(machine, ended->id))) {
         return WP_OK; /* an earlier holder of the name sent the message */
     }
     wp_mailbox_touch(machine, mailbox);

@@ -291,10 +291,14 @@ static int apply_time_set(struct wp_machine *machine, const void *message, struc
         result->error = WP_E_EXISTS;
         return WP_OK;
     }
+    if (!wp_correction_valid(correction)) {
+        result->error = WP_E_INVALID;
+        return WP_OK;
+    }
     const struct retiming retiming = {
         machine, correction->total_ms - machine->correction.total_ms, (int64_t)correction->time_ms, INSTANT};
     struct wp_key key;
-    wp_key_tag(&key, machine->shard, WP_KEY_CORRECTION);
+    wp_key_mailbox(&key, machine->shard, WP_KEY_CORRECTION, correction->number);
     WP_TRY(wp_machine_put_packed(machine, &key, message)); /* The arena that holds it is reused below. */
     for (const struct wp_record_kind *const *kind = wp_record_kinds; *kind; kind++) {
         if ((*kind)->descriptor && (*kind)->tag != WP_KEY_CORRECTION) {
@@ -312,6 +316,7 @@ static int load_correction(struct wp_machine *machine, struct wp_slice key, cons
 {
     const Wp__CommandTimeSet *record = value;
     (void)key;
+    machine->step_ms = record->total_ms - machine->correction.total_ms;
     machine->correction.number = record->number;
     machine->correction.total_ms = record->total_ms;
     machine->correction.time_ms = record->time_ms;

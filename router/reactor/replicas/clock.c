@@ -2,8 +2,8 @@
  *
  * Invariants
  *   1. It advances at least as the boot clock does, less a thousandth while it is ahead of the clocks.
- *   2. It catches up with every shard's time, and with clocks that agree and are within the tolerance. Only an
- *      operator's correction moves it further, or back.
+ *   2. It catches up with every shard's time, and with clocks that agree and are within the tolerance. Only
+ *      an operator's correction moves it further, or back.
  *   3. A router that starts continues the time of those that run. Only if none does, the clocks decide.
  *   4. Whenever an unknown time may have passed, that is noted as doubt, and pages escalate.
  *   5. What was measured before our wall clock was set judges nothing after it. */
@@ -29,7 +29,6 @@
  * set back at once, and those who know that it is wrong may be cut off for a moment. */
 #define CLOCK_SETTLED_MS 60000u
 #define SLEW_EVERY_MS 1000u /* Leader time that is ahead of the clocks loses a millisecond so often. */
-#define CLOCK_SANE_MS INT64_C(1600000000000) /* A clock that shows less was never set. */
 
 struct leader_clock {
     bool known;            /* wp_clock_known */
@@ -164,8 +163,8 @@ static void clock_watch(struct wp_reactor *reactor, uint64_t boot_ms, int64_t wa
     clock_of(reactor)->wall_ahead_ms = wall_ahead_ms;
 }
 
-/* What the routers' clocks show, less the boot clock. Returns false if that cannot be said: too few are known,
- * or two disagree. The earlier one is then given, because a time that is behind expires nothing. */
+/* What the routers' clocks show, less the boot clock. Returns false if that cannot be said: too few are
+ * known, or two disagree. The earlier one is then given, because a time that is behind expires nothing. */
 static bool clocks_read(const struct wp_reactor *reactor, int64_t *ret_ahead_ms)
 {
     uint32_t count;
@@ -182,8 +181,8 @@ static bool clocks_read(const struct wp_reactor *reactor, int64_t *ret_ahead_ms)
     return count > reactor->roster->replication / 2;
 }
 
-/* Leader time must not be less than `time_ms`. Both clocks are read in whole milliseconds, so one is left out:
- * otherwise routers would drive each other ahead. */
+/* Leader time must not be less than `time_ms`. Both clocks are read in whole milliseconds, so one is left
+ * out: otherwise routers would drive each other ahead. */
 static void time_raise(struct wp_reactor *reactor, uint64_t time_ms)
 {
     struct leader_clock *clock = clock_of(reactor);
@@ -256,7 +255,8 @@ static void correction_take(struct wp_reactor *reactor, const Wp__CommandTimeSet
     wp_log(WP_LOG_WARN, "time_set", "reactor=%u step_ms=%lld", reactor->config.index, (long long)step_ms);
     clock->time_ahead_ms += step_ms;
     /* A router that started by the clocks before it heard of the correction has made that step already. */
-    if (step_ms > 0 && clocks_read(reactor, &ahead_ms) && clock->time_ahead_ms > ahead_ms + WP_TIME_TOLERANCE_MS) {
+    if (step_ms > 0 && clocks_read(reactor, &ahead_ms) &&
+        clock->time_ahead_ms > ahead_ms + WP_TIME_TOLERANCE_MS) {
         clock->time_ahead_ms = MAX(ahead_ms, clock->time_ahead_ms - step_ms);
         reactor->leader_ms = 0;
     }
@@ -328,10 +328,11 @@ static bool time_judge(struct wp_reactor *reactor, int64_t *ret_ahead_ms)
     return true;
 }
 
-int wp_reactor_correction_plan(struct wp_reactor *reactor, Wp__CommandTimeSet *ret_correction, int64_t *ret_step_ms)
+int wp_reactor_correction_plan(
+    struct wp_reactor *reactor, Wp__CommandTimeSet *ret_correction, int64_t *ret_step_ms)
 {
     int64_t ahead_ms;
-    if (!time_judge(reactor, &ahead_ms) || (int64_t)reactor->leader_ms - ahead_ms < CLOCK_SANE_MS) {
+    if (!time_judge(reactor, &ahead_ms)) {
         return WP_E_CLOCK;
     }
     if (llabs(ahead_ms) <= WP_TIME_TOLERANCE_MS) {
@@ -342,7 +343,7 @@ int wp_reactor_correction_plan(struct wp_reactor *reactor, Wp__CommandTimeSet *r
     ret_correction->number = reactor->correction.number + 1;
     ret_correction->total_ms = reactor->correction.total_ms - ahead_ms;
     ret_correction->time_ms = reactor->leader_ms - (uint64_t)ahead_ms;
-    return WP_OK;
+    return wp_correction_valid(ret_correction) ? WP_OK : WP_E_CLOCK;
 }
 
 static void time_check(struct wp_reactor *reactor)
@@ -384,7 +385,8 @@ void wp_clock_check(struct wp_reactor *reactor)
 static int clock_open(struct shard *shard)
 {
     *shard_clock_of(shard) = (struct shard_clock){0};
-    wp_clock_observe(shard->reactor, wp_machine_time_ms(shard->machine), wp_machine_correction(shard->machine));
+    wp_clock_observe(
+        shard->reactor, wp_machine_time_ms(shard->machine), wp_machine_correction(shard->machine));
     return WP_OK;
 }
 
@@ -418,12 +420,14 @@ static void clock_tick(struct wp_reactor *reactor)
         const struct wp_reactor *other = reactor->config.reactors[i];
         uint64_t elapsed_ms = other ? __atomic_load_n(&other->observed_ms, __ATOMIC_RELAXED) : 0;
         if (elapsed_ms > reactor->observed_ms) {
-            wp_clock_observe(reactor, elapsed_ms + (uint64_t)reactor->correction.total_ms, &reactor->correction);
+            wp_clock_observe(
+                reactor, elapsed_ms + (uint64_t)reactor->correction.total_ms, &reactor->correction);
         }
     }
 }
 
-static void correction_answer(struct shard *shard, const struct waiter *waiter, const struct wp_result *result)
+static void correction_answer(
+    struct shard *shard, const struct waiter *waiter, const struct wp_result *result)
 {
     (void)waiter;
     (void)result;
@@ -441,7 +445,8 @@ static void correction_propose(struct shard *shard)
         return;
     }
     const struct waiter waiter = {correction_answer, .stat = true};
-    *in_flight = wp_shard_command(shard, WP_COMMAND_TIME_SET, &shard->reactor->correction.base, &waiter) == WP_OK;
+    *in_flight =
+        wp_shard_command(shard, WP_COMMAND_TIME_SET, &shard->reactor->correction.base, &waiter) == WP_OK;
     if (*in_flight) {
         (void)wp_shard_seal(shard);
     }

@@ -305,7 +305,7 @@ static int check_recipient(struct wp_machine *machine, struct submit *submit)
     } else {
         submit->mailbox = wp_machine_user(machine, recipient);
     }
-    int error = submit->mailbox ? wp_mailbox_holder_check(submit->mailbox, wp_uuid7_time_ms(submit->id))
+    int error = submit->mailbox ? wp_mailbox_holder_check(submit->mailbox, wp_machine_id_time_ms(machine, submit->id))
                 : submit->team  ? WP_OK
                                 : WP_E_UNKNOWN_RECIPIENT;
     if (error) {
@@ -342,7 +342,7 @@ static bool is_duplicate(struct wp_machine *machine, const struct submit *submit
 
 static int check_id_time(struct wp_machine *machine, struct submit *submit)
 {
-    uint64_t made_ms = wp_uuid7_time_ms(submit->id);
+    uint64_t made_ms = wp_machine_id_time_ms(machine, submit->id);
     if (made_ms < wp_seen_oldest_ms(machine->seen, machine->time_ms)) {
         return WP_E_ID_TOO_OLD;
     }

@@ -631,7 +631,7 @@ static int resends_update(struct wp_machine *machine, const struct entry *first,
         entry != first && entry->lost_ms; entry = entry->namesake) {
         /* A notice that was queued before the repeat says nothing about it. */
         if (entry->address == first->address && entry->sender == first->sender &&
-            ended->time_ms > wp_uuid7_time_ms(entry->id)) {
+            ended->time_ms > wp_machine_id_time_ms(machine, entry->id)) {
             WP_TRY(event_take(machine, entry, ended));
         }
     }
@@ -651,7 +651,8 @@ int wp_ledger_take(struct wp_machine *machine, const struct wp_ended *ended)
     }
     Wp__LedgerEntry *page;
     const struct wp_mailbox *mailbox = wp_machine_user(machine, ended->sender);
-    if (machine->level < 3 || !mailbox || wp_mailbox_holder_check(mailbox, wp_uuid7_time_ms(ended->id)) ||
+    if (machine->level < 3 || !mailbox ||
+        wp_mailbox_holder_check(mailbox, wp_machine_id_time_ms(machine, ended->id)) ||
         wp_schema_decode(&wp__ledger_entry__descriptor, ended->ledger_entry, &machine->arena,
             (ProtobufCMessage **)&page)) {
         return WP_OK;

@@ -134,14 +134,28 @@ static void test_a_repeat_is_recognised_and_its_id_shuts_out_no_later_one(void *
     }
 }
 
+static void test_an_id_from_before_the_correction_is_still_taken(void **state)
+{
+    (void)state;
+    struct message on_its_way = {.recipient = "bob"}, further = {.recipient = "bob"};
+    f.time_ms += AHEAD_MS;
+    fixture_id(&f, f.time_ms, on_its_way.id);
+    fixture_id(&f, f.time_ms + HOUR_MS, further.id);
+    time_set(-AHEAD_MS);
+    assert_int_equal(fixture_send(&f, &lab, &on_its_way)->error, WP_OK);
+    assert_true(fixture_send(&f, &lab, &on_its_way)->submit.duplicate);
+    assert_int_equal(fixture_send(&f, &lab, &further)->error, WP_E_ID_IN_FUTURE);
+}
+
 static void test_the_holders_of_a_name_are_still_told_apart(void **state)
 {
     (void)state;
-    struct message old = {.recipient = "bob"};
+    struct message old = {.recipient = "bob"}, ahead = old;
     fixture_id(&f, f.time_ms, old.id);
     fixture_user(&f, "cem", 1);
     f.time_ms += AHEAD_MS - HOUR_MS;
     cover_set("lab", "bob");
+    fixture_id(&f, f.time_ms, ahead.id);
     f.time_ms += 1;
     assert_int_equal(APPLY(deactivate, "bob"), WP_OK);
     assert_int_equal(APPLY(reuse, "bob"), WP_OK);
@@ -157,6 +171,7 @@ static void test_the_holders_of_a_name_are_still_told_apart(void **state)
         wp_mailbox_holder_check(mailbox("bob"), wp_machine_covers(f.machine, "cem")->standing.named_ms),
         WP_OK);
     assert_int_equal(fixture_send(&f, &lab, &old)->error, WP_E_REASSIGNED);
+    assert_int_equal(fixture_send(&f, &lab, &ahead)->error, WP_E_REASSIGNED);
     assert_int_equal(fixture_send(&f, &lab, &(struct message){.recipient = "bob"})->error, WP_OK);
 }
 
@@ -186,7 +201,8 @@ static void test_shifts_follow_the_calendar_and_a_take_its_duration(void **state
     uint64_t start_ms = f.time_ms;
     role_change(WP__COMMAND_ROLE__ACTION__ADD, "", 0, 0);
     role_change(WP__COMMAND_ROLE__ACTION__SHIFTS, "day", start_ms, start_ms + UINT64_C(2) * HOUR_MS);
-    role_change(WP__COMMAND_ROLE__ACTION__SHIFTS, "night", start_ms + UINT64_C(2) * HOUR_MS, start_ms + DAY_MS);
+    role_change(
+        WP__COMMAND_ROLE__ACTION__SHIFTS, "night", start_ms + UINT64_C(2) * HOUR_MS, start_ms + DAY_MS);
     assert_string_equal(holder_after(AHEAD_MS), "night");
     time_set(-AHEAD_MS);
     assert_string_equal(holder_after(0), "day");
@@ -300,6 +316,7 @@ int main(void)
     const struct CMUnitTest tests[] = {TEST(test_a_deadline_has_as_long_left_in_either_direction),
         TEST(test_a_message_has_as_long_left_in_either_direction),
         TEST(test_a_repeat_is_recognised_and_its_id_shuts_out_no_later_one),
+        TEST(test_an_id_from_before_the_correction_is_still_taken),
         TEST(test_the_holders_of_a_name_are_still_told_apart), TEST(test_what_happened_before_keeps_its_date),
         TEST(test_a_phone_connects_with_a_token_of_the_new_time),
         TEST(test_shifts_follow_the_calendar_and_a_take_its_duration),
