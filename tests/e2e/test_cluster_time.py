@@ -8,7 +8,8 @@ AHEAD_MS = 3 * 3600_000
 
 def test_deadlines_run_while_the_time_is_ahead_and_an_operator_sets_it_back(playground, people):
     def alarms():
-        return {row["alarm"]: row["text"] for row in playground.ctl_json("cluster", "status", check=None)["alarms"]}
+        status = playground.ctl_json("cluster", "status", check=None)
+        return {row["alarm"]: row["text"] for row in status["alarms"]}
 
     ann, bob = people("ann"), people("bob")
     playground.restart("router-1", "--env", f"WARDPOST_CLOCK_SKEW_MS={AHEAD_MS}", signal="TERM")
@@ -17,7 +18,8 @@ def test_deadlines_run_while_the_time_is_ahead_and_an_operator_sets_it_back(play
     assert "ahead of the routers' clocks" in wait_until(lambda: alarms().get("time-off"), 20, "the alarm")
     assert playground.metric("router-1", "wardpost_router_time_off_seconds") > AHEAD_MS / 1000 - 60
     assert "event=time_off" in playground.log("router-1")
-    wait_until(lambda: all(agent.ask("state")["clock_offset"] > AHEAD_MS / 2 for agent in (ann, bob)), 30, "the devices' time")
+    wait_until(lambda: min(agent.ask("state")["clock_offset"] for agent in (ann, bob)) > AHEAD_MS / 2, 30,
+               "the devices have the cluster's time")
 
     bob.stop()
     ann.send("bob", "while it was ahead", lane="stat")

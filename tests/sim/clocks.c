@@ -16,7 +16,8 @@
 
 #define ROUNDS_MAX 4096U
 #define STEP_MS_MIN 60000
-#define STEP_MS_MAX (3 * 3600 * 1000)
+#define STEP_MS_MAX (UINT64_C(3) * 3600 * 1000)
+#define STEPPED_MS (INT64_C(3) * WP_TIME_TOLERANCE_MS) /* More than small errors add up to. */
 #define APART_MS 3000
 #define LOOK_US 20000U
 #define IDLE_LOOKS_MAX 25U /* Half a second. A leader checks its deadlines five times as often. */
@@ -97,7 +98,7 @@ static void calendar_follow(const struct wp_machine *machine)
     if (machine->correction.number > clocks.correction) {
         clocks.correction = machine->correction.number;
         clocks.calendar_ms += step_ms;
-    } else if (machine->correction.number == clocks.correction && step_ms > 3 * WP_TIME_TOLERANCE_MS) {
+    } else if (machine->correction.number == clocks.correction && step_ms > STEPPED_MS) {
         if (lives_count() == clocks.step_lives) {
             sim_breach("I51", "the time of shard %u follows a step of %lld ms while all routers run",
                 machine->shard, (long long)step_ms);
@@ -208,7 +209,8 @@ static void disturb(void *context, uint64_t argument)
     if (sim_chance(250)) {
         struct sim_router *router = &sim_cluster.routers[sim_random(sim_cluster.router_count)];
         router->process.skew_ms = sign * APART_MS;
-        sim_trace("the clock of %s is off by %lld ms", router->process.name, (long long)(sign * APART_MS));
+        sim_trace(
+            "the clock of %s is off by %lld ms", router->process.name, (long long)router->process.skew_ms);
     } else {
         clocks.error_ms += sign * (STEP_MS_MIN + (int64_t)sim_random(STEP_MS_MAX));
         sim_trace("all clocks are off by %lld ms", (long long)clocks.error_ms);
@@ -232,7 +234,7 @@ void sim_clocks_begin(void)
 const char *sim_clocks_unfinished(void)
 {
     int64_t ahead_ms = clocks.calendar_ms - clocks.error_ms;
-    if (llabs(ahead_ms) > 3 * WP_TIME_TOLERANCE_MS) {
+    if (llabs(ahead_ms) > STEPPED_MS) {
         return sim_text("the cluster's time stays %lld ms ahead of the clocks", (long long)ahead_ms);
     }
     return NULL;
