@@ -315,7 +315,10 @@ const struct wp_command_kind wp_command_time_set = {
 static int load_correction(struct wp_machine *machine, struct wp_slice key, const void *value)
 {
     const Wp__CommandTimeSet *record = value;
-    (void)key;
+    uint64_t number;
+    if (wp_key_parse_mailbox(key, &number) || number != record->number) {
+        return WP_E_CORRUPT;
+    }
     machine->step_ms = record->total_ms - machine->correction.total_ms;
     machine->correction.number = record->number;
     machine->correction.total_ms = record->total_ms;
