@@ -70,7 +70,7 @@ uint64_t wp_page_wait_ms(const struct wp_page *page, uint32_t round)
 bool wp_page_round_began_by(const struct wp_page *page, uint64_t time_ms)
 {
     const struct wp_page_timer *timer = &page->timer;
-    return wp_page_open(page->state) && timer->escalate_ms &&
+    return timer->escalate_ms && wp_page_due_ms(page) <= timer->escalate_ms &&
            timer->escalate_ms <= time_ms + wp_page_wait_ms(page, page->chain.cover_count);
 }
 

@@ -1,4 +1,4 @@
-/* See clocks.h. A round of a page begins when any replica first applies it. It is late if its shard's leader
+/* See clocks.h. A round of a STAT begins when any replica first applies it. It is late if its shard's leader
  * has had time to spare after its end, however often that leader changes. */
 #include "tests/sim/clocks.h"
 
@@ -117,7 +117,7 @@ void sim_clocks_applied(const struct wp_machine *machine)
     for (const struct wp_trace *trace = TAILQ_FIRST(&machine->traces.active);
         trace && clocks.round_count < ROUNDS_MAX; trace = TAILQ_NEXT(trace, active)) {
         const struct wp_page *page = &trace->page;
-        if (page->timer.escalate_ms && !round_find(machine->shard, trace)) {
+        if (wp_page_is_stat(page) && page->timer.escalate_ms && !round_find(machine->shard, trace)) {
             clocks.rounds[clocks.round_count++] = (struct round){machine->shard, page->chain.cover_count,
                 trace->number, sim_now_us() + wp_page_wait_ms(page, page->chain.cover_count) * 1000,
                 .lives = lives_count()};
