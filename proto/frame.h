@@ -140,8 +140,8 @@ enum wp_frame_type {
     X(ALERT, 59, command_alert)                                                                              \
     X(SENDER_CLOSE, 60, command_sender_close)                                                                \
     X(UNREACHABLE, 61, command_unreachable)                                                                  \
-    X(TIME_SET, 68, command_time_set)                                                                        \
-    X(TIME_LOST, 69, command_time_lost)
+    X(TIME_SET, 62, command_time_set)                                                                        \
+    X(TIME_LOST, 63, command_time_lost)
 
 enum wp_command_type {
 #define X(name, number, message) WP_COMMAND_##name = number,

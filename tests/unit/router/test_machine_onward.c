@@ -2,9 +2,9 @@
 #include <stdlib.h>
 
 #include "proto/cover.h"
+#include "router/state/epoch.h"
 #include "router/state/intake/intake.h"
 #include "router/state/tables/keys.h"
-#include "router/state/epoch.h"
 #include "tests/unit/router/machine_steps.h"
 
 #define URGENT_MS UINT64_C(600000)
@@ -162,10 +162,8 @@ static const char *got(const char *user)
     if (envelope->header->n_properties == 0) {
         return "the message";
     }
-    snprintf(text, sizeof text, "%s", envelope->header->properties[0]->value);
-    if (envelope->released.len && envelope->n_key_parts > 0) {
-        strcat(text, " with text");
-    }
+    bool has_text = envelope->released.len && envelope->n_key_parts > 0;
+    snprintf(text, sizeof text, "%s%s", envelope->header->properties[0]->value, has_text ? " with text" : "");
     return text;
 }
 
@@ -379,9 +377,9 @@ static void a_routine_page_outlasts_the_traces_age_limit_and_an_unfetched_notice
     assert_string_equal(after(page.ttl_ms), "");
     fixture_expire_now(&f, 10);
     assert_string_equal(after(0), "EXPIRED bob, COVERED sue");
-    assert_string_equal(after(12 * HOUR_MS), "COVERED desk");
+    assert_string_equal(after(UINT64_C(12) * HOUR_MS), "COVERED desk");
     assert_string_equal(got("desk"), "unreached with text");
-    after(12 * HOUR_MS);
+    after(UINT64_C(12) * HOUR_MS);
     assert_null(wp_trace_newest(f.machine, page.id));
 }
 
@@ -533,7 +531,7 @@ static void a_flood_becomes_one_notice_with_a_count(void **state)
     assert_int_equal(send_to("bob"), WP_E_UNKNOWN_RECIPIENT);
     pass(0);
     assert_int_equal(queued("sue", WP__LANE__ROUTINE), 11);
-    pass(2 * MINUTE_MS);
+    pass(UINT64_C(2) * MINUTE_MS);
     assert_int_equal(fixture_rows(&f, WP_KEY_FLOOD), 0);
 }
 
@@ -556,7 +554,7 @@ static void an_old_overdue_stat_rings_for_no_new_member(void **state)
     page.lane = WP__LANE__STAT;
     fixture_id(&f, f.time_ms, page.id);
     assert_int_equal(submit("bob", "ward"), WP_OK);
-    pass(12 * HOUR_MS - 1);
+    pass(UINT64_C(12) * HOUR_MS - 1);
     assert_int_equal(APPLY(members_add, "ward", NAMES("cem"), 1), WP_OK);
     assert_int_equal(queued("cem", page.lane), 1);
     pass(1);
