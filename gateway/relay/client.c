@@ -549,9 +549,12 @@ static void effect_take(
         if (!effect->submit.refusal) {
             heard_note(client, turn->now_ms);
         }
-        if (effect->submit.refusal || !wp_previous_hold(client, effect, turn->now_ms)) {
-            wp_client_submit(client, turn, effect);
+        if (!effect->submit.refusal && wp_previous_hold(client, effect, turn->now_ms)) {
+            wp_gateway_asks_pump(client->gateway);
+            return;
         }
+        wp_client_alert_announce(client, effect->submit.envelope->header);
+        wp_client_submit(client, turn, effect);
         return;
     case WP_SESSION_CANCEL:
         heard_note(client, turn->now_ms);

@@ -538,6 +538,17 @@ static void give_up_late(struct wp_gateway *gateway)
     }
 }
 
+static void previous_release(struct wp_gateway *gateway)
+{
+    for (struct wp_client *client = wp_previous_next_client(gateway, NULL), *next; client; client = next) {
+        struct wp_session_turn turn;
+        next = wp_previous_next_client(gateway, client);
+        wp_client_turn_begin(client, &turn);
+        wp_previous_release(client, &turn, wp_client_submit);
+        wp_client_turn_end(client, &turn);
+    }
+}
+
 static void on_timer(uv_timer_t *timer)
 {
     struct wp_gateway *gateway = timer->data;
@@ -565,7 +576,7 @@ static void on_timer(uv_timer_t *timer)
         wp_client_teams_release(client);
         wp_client_copies_submit(client, 0); /* a held message has left room without an answer */
     }
-    wp_previous_tick(gateway);
+    previous_release(gateway);
     wp_gateway_planned_push(gateway);
     if (gateway->phase % 5 == 0 && gateway->submits) {
         wp_routing_tick(gateway->routing, wp_gateway_now_ms());

@@ -14,6 +14,7 @@
 #include <string.h>
 #include <sys/param.h>
 
+#include "base/clock.h"
 #include "base/error.h"
 #include "base/metric.h"
 #include "gateway/mqtt/page.h"
@@ -123,8 +124,23 @@ static Wp__AlertAsk announcement_of(const Wp__Header *header)
 static bool question_send(struct wp_client *client, uint64_t number, uint32_t shard, const char *method,
     const ProtobufCMessage *question)
 {
-    return wp_client_ask_own(client, shard, method, question, (uint32_t)number) == WP_OK &&
-           wp_routing_shard_up(client->gateway->routing, shard);
+    uint8_t packed[WP_ASK_QUESTION_MAX];
+    const uint32_t correlation = (uint32_t)number;
+    if (protobuf_c_message_get_packed_size(question) > sizeof packed) {
+        return false;
+    }
+    const struct wp_question asked = {.owner = client->number,
+        .shard = shard,
+        .user = client->session.user,
+        .device = client->session.device,
+        .method = method,
+        .question = wp_slice(packed, protobuf_c_message_pack(question, packed)),
+        .correlation = wp_slice(&correlation, sizeof correlation)};
+    if (wp_asks_add(client->gateway->asks, &asked, wp_clock_mono_us() / 1000)) {
+        return false;
+    }
+    client->ask_count++;
+    return wp_routing_shard_up(client->gateway->routing, shard);
 }
 
 static void previous_ask(
@@ -203,7 +219,6 @@ bool wp_previous_hold(struct wp_client *client, const struct wp_session_effect *
         publish = publish_copy(effect);
     }
     if (!publish) {
-        wp_client_alert_announce(client, header);
         return false;
     }
     const Wp__AlertAsk announcement = announcement_of(header);
@@ -213,7 +228,6 @@ bool wp_previous_hold(struct wp_client *client, const struct wp_session_effect *
     if (asks && !publish->awaits_announcement) {
         previous_ask(client, publish, client->shard, NULL);
     }
-    wp_gateway_asks_pump(client->gateway);
     publish->due_ms = now_ms + (uint64_t)WP_PLANNING_WAIT_MS * WP_PLAN_PATIENCE;
     if (header->lane == WP__LANE__STAT) {
         publish->due_ms = now_ms + WP_PLANNING_WAIT_MS;
@@ -306,7 +320,8 @@ static void repeat_answer(
     wp_session_submitted(&client->session, turn, publish->number, WP_OK, 0);
 }
 
-static void publish_submit(struct wp_client *client, struct wp_session_turn *turn, struct publish *publish)
+static void publish_submit(struct wp_client *client, struct wp_session_turn *turn, struct publish *publish,
+    wp_previous_submit *submit)
 {
     Wp__Envelope envelope = *publish->envelope;
     Wp__Header header = *envelope.header;
@@ -332,11 +347,15 @@ static void publish_submit(struct wp_client *client, struct wp_session_turn *tur
     if (publish->is_page) {
         effect.submit.page = &publish->request;
     }
-    wp_client_submit(client, turn, &effect);
+    submit(client, turn, &effect);
 }
 
-static void queue_release(struct wp_previous_queue *queue, struct wp_session_turn *turn)
+void wp_previous_release(struct wp_client *client, struct wp_session_turn *turn, wp_previous_submit *submit)
 {
+    struct wp_previous_queue *queue = queue_find(client);
+    if (!queue) {
+        return;
+    }
     for (struct publish *publish = TAILQ_FIRST(&queue->publishes), *next; publish; publish = next) {
         next = TAILQ_NEXT(publish, next);
         bool waits = (publish->questions > 0 || publish->awaits_announcement) && !is_repeat(publish);
@@ -346,14 +365,14 @@ static void queue_release(struct wp_previous_queue *queue, struct wp_session_tur
         }
         TAILQ_REMOVE(&queue->publishes, publish, next);
         if (is_repeat(publish)) {
-            repeat_answer(queue->client, turn, publish);
+            repeat_answer(client, turn, publish);
         } else {
-            publish_submit(queue->client, turn, publish);
+            publish_submit(client, turn, publish, submit);
         }
         publish_free(publish);
     }
     if (TAILQ_EMPTY(&queue->publishes)) {
-        wp_previous_forget(queue->client);
+        wp_previous_forget(client);
     }
 }
 
@@ -393,19 +412,17 @@ bool wp_previous_answer(
             answer_take(client, turn->arena, publish, answer);
         }
     }
-    queue_release(queue, turn);
-    wp_gateway_asks_pump(client->gateway);
     return true;
 }
 
-void wp_previous_tick(struct wp_gateway *gateway)
+struct wp_client *wp_previous_next_client(const struct wp_gateway *gateway, const struct wp_client *after)
 {
-    for (struct wp_previous_queue *queue = LIST_FIRST(&gateway->previous), *next; queue; queue = next) {
-        struct wp_client *client = queue->client;
-        struct wp_session_turn turn;
-        next = LIST_NEXT(queue, link);
-        wp_client_turn_begin(client, &turn);
-        queue_release(queue, &turn);
-        wp_client_turn_end(client, &turn);
+    const struct wp_previous_queue *queue = LIST_FIRST(&gateway->previous);
+    if (after) {
+        queue = LIST_NEXT(queue_find(after), link);
     }
+    if (!queue) {
+        return NULL;
+    }
+    return queue->client;
 }

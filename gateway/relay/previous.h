@@ -5,16 +5,22 @@
 
 #include "gateway/relay/gateway_internal.h"
 
-/* Announces a session's publish if it has an alert key. Returns true if it waits, as a copy. Otherwise, also
- * without memory, it is for wp_client_submit now. Below feature level 4, its header loses the members that
+typedef void wp_previous_submit(
+    struct wp_client *client, struct wp_session_turn *turn, const struct wp_session_effect *effect);
+
+/* The next two queue questions, which the caller is to pump. */
+
+/* Returns true if a session's publish waits, as a copy, and has been announced. Otherwise, also without
+ * memory, it is to be announced and submitted now. Below feature level 4, its header loses the members that
  * need it. */
 bool wp_previous_hold(struct wp_client *client, const struct wp_session_effect *effect, uint64_t now_ms);
-/* Takes an answer, and submits what has finished waiting. Returns false if the answer is for somebody else.
- */
+/* Returns false if the answer is for somebody else. */
 bool wp_previous_answer(
     struct wp_client *client, struct wp_session_turn *turn, const struct wp_answer *answer);
-/* Submits what has waited long enough. Call it every few milliseconds. */
-void wp_previous_tick(struct wp_gateway *gateway);
+/* Answers or submits what has finished waiting. Call it after answers, and every few milliseconds. */
+void wp_previous_release(struct wp_client *client, struct wp_session_turn *turn, wp_previous_submit *submit);
+/* Walks the connections that have waiting publishes. `after` is one of them, or NULL for the first. */
+struct wp_client *wp_previous_next_client(const struct wp_gateway *gateway, const struct wp_client *after);
 /* Drops the publishes of a connection that has ended. */
 void wp_previous_forget(struct wp_client *client);
 

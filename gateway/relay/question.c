@@ -333,6 +333,8 @@ static void answer_bring(struct wp_gateway *gateway, const struct wp_answer *ans
     }
     wp_client_turn_begin(client, &turn);
     if (wp_previous_answer(client, &turn, answer)) {
+        wp_previous_release(client, &turn, wp_client_submit);
+        wp_gateway_asks_pump(gateway);
         wp_client_turn_end(client, &turn);
         return;
     }
