@@ -253,13 +253,12 @@ static void correction_take(struct wp_reactor *reactor, const Wp__CommandTimeSet
         return;
     }
     wp_log(WP_LOG_WARN, "time_set", "reactor=%u step_ms=%lld", reactor->config.index, (long long)step_ms);
-    clock->time_ahead_ms += step_ms;
-    /* A router that started by the clocks before it heard of the correction has made that step already. */
-    if (step_ms > 0 && clocks_read(reactor, &ahead_ms) &&
-        clock->time_ahead_ms > ahead_ms + WP_TIME_TOLERANCE_MS) {
-        clock->time_ahead_ms = MAX(ahead_ms, clock->time_ahead_ms - step_ms);
-        reactor->leader_ms = 0;
+    /* A router that started by the clocks, and has seen no shard's time since, has made that step already. */
+    if (clocks_read(reactor, &ahead_ms) && llabs(clock->time_ahead_ms - ahead_ms) <= WP_TIME_TOLERANCE_MS) {
+        reactor->leader_ms -= reactor->leader_ms ? (uint64_t)step_ms : 0;
+        return;
     }
+    clock->time_ahead_ms += step_ms;
 }
 
 uint64_t wp_reactor_time(struct wp_reactor *reactor)
