@@ -583,6 +583,12 @@ static void stat_take_back(Wp__ReceiptState state)
     sim_stat_end(id, state, ward.operator);
 }
 
+/* A router refuses the command until it has heard of the upgrade, and while its disk is full. */
+static bool is_fallback_named(void)
+{
+    return ward.fallback_order && !ward.fallback_order->error;
+}
+
 static void fallback_name(void)
 {
     Wp__Alias alias = WP__ALIAS__INIT, *changes = &alias;
@@ -614,7 +620,7 @@ static void operator_step(void)
     } else if (turn == 2 * TEAMS + 1) {
         users[0] = ward.users[SIM_WARD_PORTER].name;
         members_change(wp_lend_text(&ANNEX[1]), users, 1, true);
-    } else if (ward.fallback[0] && !ward.fallback_order && sim_stat_level() >= 3 &&
+    } else if (ward.fallback[0] && !is_fallback_named() && sim_stat_level() >= 3 &&
                ward.users[SIM_WARD_FALLBACK].view.mailbox) {
         fallback_name();
     } else if (sim_chance(60)) {
@@ -988,7 +994,7 @@ const char *sim_ward_unfinished(void)
     if (!lacks && !ward.leaving) {
         lacks = sim_role_notices_untrue();
     }
-    if (!lacks && ward.fallback_order && sim_cluster.last_level >= 4 && !ward.fallback_us) {
+    if (!lacks && is_fallback_named() && sim_cluster.last_level >= 4 && !ward.fallback_us) {
         lacks = "a shard does not hear of the fallback";
     }
     if (!lacks && ward.sender) {
