@@ -405,6 +405,7 @@ static void clock_leading(struct shard *shard, bool leading)
         return;
     }
     shard_clock_of(shard)->was_led = true;
+    (void)wp_reactor_time(shard->reactor); /* A sole voter leads before anything has read the clocks. */
     (void)clocks_read(shard->reactor, &ahead_ms);
     uint64_t time_ms = wp_machine_time_ms(shard->machine);
     if ((int64_t)time_ms > (int64_t)wp_clock_boot_ms() + ahead_ms + WP_TIME_TOLERANCE_MS) {

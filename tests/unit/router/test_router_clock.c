@@ -13,6 +13,7 @@
 #include "router/reactor/reactor_state.h"
 #include "router/reactor/replicas/clock.h"
 #include "router/reactor/replicas/report.h"
+#include "router/state/machine_inner.h"
 
 #define NODES 4u
 #define START_MS UINT64_C(1700000000000)
@@ -211,6 +212,21 @@ static void test_a_start_behind_the_stored_time_continues_it_in_doubt(void **sta
     wp_roster_release(&cluster.roster);
 }
 
+/* It leads at once, before anything else has read the clocks. */
+static void test_the_restart_of_a_sole_router_leaves_no_doubt(void **state)
+{
+    (void)state;
+    static struct cluster cluster;
+    static struct wp_machine machine = {.time_ms = START_MS};
+    static struct shard shard = {.reactor = &cluster.reactor, .machine = &machine};
+    cluster_begin(&cluster, 1);
+    assert_int_equal(wp_services_alloc(shard.services, true), 0);
+    assert_int_equal(wp_clock_service.open(&shard), WP_OK);
+    wp_clock_service.leading(&shard, true);
+    assert_int_equal(wp_clock_doubt_ms(&cluster.reactor), 0);
+    wp_roster_release(&cluster.roster);
+}
+
 static void test_a_router_that_starts_continues_the_time_of_the_others(void **state)
 {
     (void)state;
@@ -293,6 +309,7 @@ int main(void)
         cmocka_unit_test(test_only_a_small_step_forward_is_followed),
         cmocka_unit_test(test_time_goes_on_after_a_step_back),
         cmocka_unit_test(test_a_start_behind_the_stored_time_continues_it_in_doubt),
+        cmocka_unit_test(test_the_restart_of_a_sole_router_leaves_no_doubt),
         cmocka_unit_test(test_a_router_that_starts_continues_the_time_of_the_others),
         cmocka_unit_test(test_one_of_two_routers_does_not_wait_for_the_other),
         cmocka_unit_test(test_time_goes_on_beside_one_wrong_clock),
