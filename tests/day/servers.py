@@ -72,8 +72,7 @@ class Servers(Cluster):
     def restore(self, backup):
         """All routers lose their data, and an operator follows the runbook."""
         empty(self, *self.routers)
-        for router in self.routers:
-            self.start(router)
+        self.up()
         journal = self.dir / "audit-heads"
         self.insist("backup", "restore", backup, "--journal", journal, "--yes", timeout_s=120)
         self.insist("device", "release", "--all")
