@@ -52,6 +52,7 @@ struct wp_client {
     bool ended;            /* the end was logged */
     bool takes_signals;    /* it has used the RPC "direct" */
     bool routine;          /* its next bytes are likely to be routine traffic */
+    bool has_raised;       /* a page of its has changed lanes, and may have fallen behind later ones there */
     bool missed;           /* its last delivery was dropped, because that router did not lead */
     uint16_t ask_count;    /* questions without an answer */
     uint16_t plan_asks;    /* those of them that the gateway asked for plans */

@@ -334,6 +334,7 @@ static void publish_submit(struct wp_client *client, struct wp_session_turn *tur
         if (publish->open_stat) {
             header.lanes_raised = WP__LANE__STAT - header.lane;
             header.lane = WP__LANE__STAT;
+            client->has_raised = client->has_raised || header.lanes_raised > 0;
         }
     }
     /* A condition can get better and worse again, and is then no repeat of the first time. */

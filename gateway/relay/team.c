@@ -263,7 +263,7 @@ void wp_client_teams_release(struct wp_client *client)
 {
     struct wp_gateway *gateway = client->gateway;
     /* A page waits also without copies, if its route was found before that of an earlier one to its team. */
-    if (!(client->copies.apart || client->intake) || !client->streams) {
+    if (!(client->copies.apart || client->intake || client->has_raised) || !client->streams) {
         return;
     }
     for (uint32_t i = 0; i < wp_routing_shard_count(gateway->routing); i++) {
