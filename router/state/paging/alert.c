@@ -444,6 +444,20 @@ static int page_register(struct wp_machine *machine, const struct signal *signal
     return to_home(machine, &end, end_take);
 }
 
+/* An earlier attempt of the page that has been taken back, or NULL. A team's copies of two attempts can
+ * differ in their lane, because a gateway raises it. */
+static const struct wp_page *ended_attempt_find(const struct wp_trace *trace)
+{
+    for (const struct wp_trace *other = trace->same_id; other && trace->page.head.alert_order;
+        other = other->same_id) {
+        if (other->page.state == WP_PAGE_RECALLED && strcmp(other->address, trace->address) == 0 &&
+            strcmp(other->page.head.sender, trace->page.head.sender) == 0) {
+            return &other->page;
+        }
+    }
+    return NULL;
+}
+
 /* At the page's home, from every shard that has accepted a copy. */
 static int page_take(struct wp_machine *machine, const struct signal *signal)
 {
@@ -452,7 +466,16 @@ static int page_take(struct wp_machine *machine, const struct signal *signal)
         return WP_OK;
     }
     WP_TRY(wp_trace_note(machine, trace, (struct wp_step){.kind = WP_STEP_ALERT}));
-    return to_sender(machine, signal, page_register);
+    const struct wp_page *attempt = ended_attempt_find(trace);
+    if (!attempt) {
+        return to_sender(machine, signal, page_register);
+    }
+    struct signal end = *signal;
+    end.kind = SIGNAL(CANCEL);
+    if (attempt->outcome.recall.reason == WP_RECALL_REPLACED) {
+        end.kind = SIGNAL(REPLACE);
+    }
+    return end_take(machine, &end);
 }
 
 /* The trace of a submitted page, or NULL. */
