@@ -31,7 +31,7 @@ CYCLES: dict[str, list[int]] = {
     "ctl/verbs": [3, 2],
     "gateway/edge": [3],
     "gateway/mqtt": [5],
-    "gateway/relay": [10],
+    "gateway/relay": [9],
     "gateway/upstream": [3],
     "node/fabric": [4],
     "router/delivery": [2],

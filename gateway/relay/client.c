@@ -427,6 +427,22 @@ int wp_client_push_unreached(
     return sealed_push(client, publish, envelope, now_ms);
 }
 
+bool wp_client_refusal_pass(
+    struct wp_client *client, uint64_t publish, const Wp__Envelope *envelope, int error, const char *detail)
+{
+    struct wp_refused_message refused;
+    struct wp_session_publish *open = wp_session_publish_find(&client->session, publish);
+    if (!open || !wp_onward_admit(client, open, envelope, error, &refused)) {
+        return false;
+    }
+    if (wp_client_push_unreached(client, publish, &refused.envelope, wp_gateway_now_ms())) {
+        wp_onward_lost(client, envelope->header);
+        return false;
+    }
+    wp_session_refuse_later(&client->session, open, error, detail);
+    return true;
+}
+
 void wp_client_plan_await(struct wp_client *client, uint32_t shard, const Wp__Envelope *envelope)
 {
     const struct wp_planned message = {client->number, 0, envelope, true};
@@ -469,7 +485,7 @@ void wp_gateway_planned_push(struct wp_gateway *gateway)
             .publish = message.publish,
             .error = planned_push(client, message.publish, message.envelope, now_ms)};
         if (refusal.error &&
-            !wp_onward_pass(client, message.publish, message.envelope, refusal.error, NULL)) {
+            !wp_client_refusal_pass(client, message.publish, message.envelope, refusal.error, NULL)) {
             wp_gateway_answer(gateway, &refusal);
         }
     }
@@ -514,7 +530,8 @@ void wp_client_submit(
     int error;
     client->routine = envelope->header->lane == WP__LANE__ROUTINE;
     if (effect->submit.refusal) {
-        if (!wp_onward_pass(client, publish, envelope, effect->submit.refusal, effect->submit.detail)) {
+        if (!wp_client_refusal_pass(
+                client, publish, envelope, effect->submit.refusal, effect->submit.detail)) {
             wp_session_refuse(&client->session, turn, publish, effect->submit.refusal, effect->submit.detail);
         }
         return;
@@ -525,7 +542,7 @@ void wp_client_submit(
         wp_onward_retry_mark(client, publish, envelope->header);
         error = wp_client_push(client, publish, envelope, turn->now_ms);
     }
-    if (error && (effect->submit.page || !wp_onward_pass(client, publish, envelope, error, NULL))) {
+    if (error && (effect->submit.page || !wp_client_refusal_pass(client, publish, envelope, error, NULL))) {
         wp_session_submitted(&client->session, turn, publish, error, 0);
     }
 }

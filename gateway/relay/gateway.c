@@ -34,11 +34,6 @@ struct slice {
 };
 static const struct slice slice_usual = {8000, 1024}, slice_calm = {500, 32};
 
-uint64_t wp_gateway_now_ms(void)
-{
-    return wp_clock_mono_us() / 1000;
-}
-
 struct wp_moment wp_moment_now(void)
 {
     return (struct wp_moment){wp_clock_mono_us(), wp_clock_boot_ms()};
@@ -245,7 +240,7 @@ static void on_submit_reply(struct wp_gateway *gateway, const Wp__SubmitReply *r
     if (!gateway->submits || !wp_submits_reply(gateway->submits, reply, wp_gateway_now_ms(), &answer)) {
         return;
     }
-    if (refused && wp_onward_pass(client, answer.publish, refused,
+    if (refused && wp_client_refusal_pass(client, answer.publish, refused,
                        wp_client_error_relayed(client, answer.error), NULL)) {
         return;
     }

@@ -3,6 +3,7 @@
 #define WP_GATEWAY_GATEWAY_INTERNAL_H
 
 #include "base/arena.h"
+#include "base/clock.h"
 #include "gateway/relay/backlog.h"
 #include "gateway/relay/gateway.h"
 #include "gateway/relay/log_limit.h"
@@ -105,7 +106,11 @@ struct wp_moment {
     uint64_t boot_ms;
 };
 
-uint64_t wp_gateway_now_ms(void);
+static inline uint64_t wp_gateway_now_ms(void)
+{
+    return wp_clock_mono_us() / 1000;
+}
+
 struct wp_moment wp_moment_now(void);
 /* What time it is for the leader of `shard`, or was for the last one that was asked about. The wall clock
  * only before any leader told. */
@@ -131,6 +136,11 @@ int wp_client_push(struct wp_client *client, uint64_t publish, const Wp__Envelop
 /* The same for a message with Header.refusal, or to a team without members: only its plan can read it. */
 int wp_client_push_unreached(
     struct wp_client *client, uint64_t publish, const Wp__Envelope *envelope, uint64_t now_ms);
+/* The message is refused with `error`. Returns true if it is being submitted with Header.refusal: the answer
+ * to that submit then brings the PUBLISH this refusal. Otherwise the caller refuses it now. `detail` is
+ * static text or NULL. */
+bool wp_client_refusal_pass(
+    struct wp_client *client, uint64_t publish, const Wp__Envelope *envelope, int error, const char *detail);
 /* The shard has named the devices of this message's recipient. Its stream waits if the plan is not known. */
 void wp_client_plan_await(struct wp_client *client, uint32_t shard, const Wp__Envelope *envelope);
 

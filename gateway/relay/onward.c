@@ -55,40 +55,42 @@ static int shard_refusal(int error)
 }
 
 /* Without a text that a person could be shown, it still tells who wrote to whom. */
-static int refusal_push(struct wp_client *client, uint64_t publish, const Wp__Envelope *envelope, int error)
+static void refused_make(const Wp__Envelope *envelope, int error, struct wp_refused_message *refused)
 {
-    Wp__Header header = *envelope->header;
-    Wp__Envelope refused = WP__ENVELOPE__INIT;
-    refused.header = &header;
-    if (header.sealing == WP__SEALING__PLAIN && error != WP_E_BODY_TOO_LARGE && error != WP_E_TOO_LARGE &&
-        error != WP_E_NOT_TEXT) {
-        refused.body = envelope->body;
+    refused->header = *envelope->header;
+    wp__envelope__init(&refused->envelope);
+    refused->envelope.header = &refused->header;
+    if (refused->header.sealing == WP__SEALING__PLAIN && error != WP_E_BODY_TOO_LARGE &&
+        error != WP_E_TOO_LARGE && error != WP_E_NOT_TEXT) {
+        refused->envelope.body = envelope->body;
     }
-    header.sealing = WP__SEALING__PLAIN;
-    header.refusal = shard_refusal(error);
-    return wp_client_push_unreached(client, publish, &refused, wp_gateway_now_ms());
+    refused->header.sealing = WP__SEALING__PLAIN;
+    refused->header.refusal = shard_refusal(error);
 }
 
-bool wp_onward_pass(
-    struct wp_client *client, uint64_t publish, const Wp__Envelope *envelope, int error, const char *detail)
+void wp_onward_lost(struct wp_client *client, const Wp__Header *header)
+{
+    wp_onward_count(client, user_of(header), 1);
+}
+
+bool wp_onward_admit(struct wp_client *client, const struct wp_session_publish *publish,
+    const Wp__Envelope *envelope, int error, struct wp_refused_message *ret_refused)
 {
     const Wp__Header *header = envelope->header;
     const uint8_t *id = header->message_id.data;
-    struct wp_session_publish *open = wp_session_publish_find(&client->session, publish);
-    if (!client->session.passes_on || !open || open->refusal || header->passed_on ||
-        wp_error_class(error) == WP_CLASS_RETRY || is_retry(client, open, id, error)) {
+    if (!client->session.passes_on || publish->refusal || header->passed_on ||
+        wp_error_class(error) == WP_CLASS_RETRY || is_retry(client, publish, id, error)) {
         return false;
     }
     struct wp_refusal_limit *limit = client->gateway->refusal_limit;
     uint64_t now_ms = wp_gateway_now_ms();
-    wp_refusal_limit_remember(limit, retry_key(client, open, id, error), now_ms);
+    wp_refusal_limit_remember(limit, retry_key(client, publish, id, error), now_ms);
     if (error == WP_E_DENIED ||
-        !wp_refusal_limit_admit(limit, client->session.user, header->lane == WP__LANE__STAT, now_ms) ||
-        refusal_push(client, publish, envelope, error)) {
-        wp_onward_count(client, user_of(header), 1);
+        !wp_refusal_limit_admit(limit, client->session.user, header->lane == WP__LANE__STAT, now_ms)) {
+        wp_onward_lost(client, header);
         return false;
     }
-    wp_session_refuse_later(&client->session, open, error, detail);
+    refused_make(envelope, error, ret_refused);
     return true;
 }
 

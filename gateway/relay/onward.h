@@ -6,11 +6,19 @@
 
 #include "gateway/relay/gateway.h"
 
-/* The message is refused with `error`. Returns true if it is being submitted with Header.refusal: the answer
- * to that submit then brings the PUBLISH this refusal. Otherwise the caller refuses it now, and it has been
- * counted if it is lost. `detail` is static text or NULL. */
-bool wp_onward_pass(
-    struct wp_client *client, uint64_t publish, const Wp__Envelope *envelope, int error, const char *detail);
+/* What is submitted in place of a refused message. It borrows from that one, and must not be moved. */
+struct wp_refused_message {
+    Wp__Envelope envelope;
+    Wp__Header header;
+};
+
+/* The message is refused with `error`. Returns true if the caller is to submit *ret_refused. Otherwise it has
+ * been counted if it is lost. */
+bool wp_onward_admit(struct wp_client *client, const struct wp_session_publish *publish,
+    const Wp__Envelope *envelope, int error, struct wp_refused_message *ret_refused);
+
+/* Counts a message that is lost without being passed on. */
+void wp_onward_lost(struct wp_client *client, const Wp__Header *header);
 
 /* Counts messages that are lost without being passed on. `recipient` is as in RefusedAsk. */
 void wp_onward_count(struct wp_client *client, const char *recipient, uint32_t count);
