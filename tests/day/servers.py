@@ -70,9 +70,8 @@ class Servers(Cluster):
         return {row["alarm"] for row in self.route("GET", "/v1/cluster")["alarms"]}
 
     def restore(self, backup):
-        """All routers lose their data, and an operator follows the runbook."""
+        """All routers lose their data, and an operator follows the runbook. The restore starts them."""
         empty(self, *self.routers)
-        self.up()
         journal = self.dir / "audit-heads"
         self.insist("backup", "restore", backup, "--journal", journal, "--yes", timeout_s=120)
         self.insist("device", "release", "--all")
