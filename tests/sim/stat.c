@@ -30,40 +30,32 @@
 #define RECENT_PAGES 64U
 
 struct page {
-    uint8_t id[WP_UUID_SIZE];
-    char sender[WP_ADDRESS_SIZE], address[WP_ADDRESS_SIZE];
     struct wp_address to;
-    uint32_t level;
-    bool level_3; /* Some shard took it at feature level 3 or above. */
-    bool is_stat; /* Below STAT, only a page that may replace another is watched. */
-    bool has_deadline, skips_fallback, of_ward;
-    bool has_copy, for_nurse;
-    uint8_t alert[WP_ALERT_SIZE];
     uint64_t alert_order; /* 0: it has no alert key. */
-    bool is_superseded;   /* A later page with its key was accepted before it had an answer. */
     uint64_t ttl_ms;      /* 0: it outlives the run. */
     uint64_t accepted_index, accepted_ms, accepted_us;
-
-    /* What people did. Sets have a bit for each place in the ward. */
-    uint32_t takers;  /* They acknowledged it after reading its text. */
-    uint32_t passers; /* They declined it, or acknowledged only a notice. */
-    bool may_close, may_recall;
+    uint64_t overdue_at, ended_at;  /* The places in the log at which its sender was told; 0: not yet. */
+    uint64_t listed_index;          /* The last entry after which operators found it overdue. */
     const struct sim_order *ending; /* The last request that must end it. */
 
-    /* What its sender was told. */
-    uint64_t overdue_at, ended_at; /* Places in the log; 0: not yet. */
-    bool is_answered;              /* It has ended in another way than by a replacement. */
-    bool by_recipient, refused;
-
-    /* The last entry after which operators found it among the overdue ones. */
-    uint32_t listed_shard;
-    uint64_t listed_index;
-
-    /* Outside the ward: the one answer that it may get. */
-    char person[WP_ADDRESS_SIZE];
+    /* Outside the ward: the one answer that it may get, from `person`. */
     Wp__AcknowledgeAsk ask;
     Wp__CommandAcknowledge command;
     struct sim_order *order;
+
+    uint32_t level, listed_shard;
+    uint32_t takers;  /* A bit for each place that acknowledged it after reading its text. */
+    uint32_t passers; /* Likewise, of those who declined it or acknowledged only a notice. */
+    uint8_t id[WP_UUID_SIZE], alert[WP_ALERT_SIZE];
+    char sender[WP_ADDRESS_SIZE], address[WP_ADDRESS_SIZE], person[WP_ADDRESS_SIZE];
+    bool level_3;       /* Some shard took it at feature level 3 or above. */
+    bool is_stat;       /* Below STAT, only a page that may replace another is watched. */
+    bool is_superseded; /* A later page with its key was accepted before it had an answer. */
+    bool is_answered;   /* Its sender was told of another end than a replacement. */
+    bool has_deadline, skips_fallback, of_ward;
+    bool has_copy, for_nurse;
+    bool may_close, may_recall;
+    bool by_recipient, refused;
 };
 
 static struct page pages[PAGES_MAX];
