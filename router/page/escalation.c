@@ -99,6 +99,32 @@ static int delay_report(struct wp_page_run *run)
         run, page->head.sender, WP__RECEIPT_STATE__DELAYED, wp_address_parse(page->head.address).name, WP_OK);
 }
 
+static int onward_begin(struct wp_page_run *run, struct wp_page_successor next)
+{
+    const struct wp_page *page = run->page;
+    bool can_flood = next.kind >= WP_COVER_FALLBACK && page->chain.stage < WP_COVER_FALLBACK &&
+                     !wp_page_is_unplaced(page) && !page->head.merged;
+    if (can_flood && run->world->view->is_flooded(run->world->context, page->head.sender)) {
+        return message_merge(run);
+    }
+    if (can_flood) {
+        WP_TRY(wp_page_emit(run, (struct wp_page_effect){.kind = WP_DO_COUNT}));
+    }
+    return round_begin(run, next);
+}
+
+/* Without a last resort, a role's message ends with its steps. Its sender is told that it is refused, whoever
+ * gets a notice of it afterwards. */
+static int role_refuse(struct wp_page_run *run, struct wp_page_successor next)
+{
+    const struct wp_page_head *head = &run->page->head;
+    WP_TRY(wp_page_record(
+        run, (struct wp_step){WP_STEP_REFUSED, .name = head->address, .refusal.error = WP_E_VACANT}));
+    WP_TRY(onward_begin(run, next));
+    return wp_page_receipt(
+        run, head->sender, WP__RECEIPT_STATE__REFUSED, wp_address_parse(head->address).name, WP_E_VACANT);
+}
+
 static int message_pass_on(struct wp_page_run *run, enum wp_page_trigger trigger)
 {
     const struct wp_page *page = run->page;
@@ -120,15 +146,10 @@ static int message_pass_on(struct wp_page_run *run, enum wp_page_trigger trigger
     if (!next.nominee.address) {
         return message_return(run);
     }
-    bool can_flood = next.kind >= WP_COVER_FALLBACK && page->chain.stage < WP_COVER_FALLBACK &&
-                     !wp_page_is_unplaced(page) && !page->head.merged;
-    if (can_flood && run->world->view->is_flooded(run->world->context, page->head.sender)) {
-        return message_merge(run);
+    if (wp_page_is_unplaced(page) && next.kind != WP_COVER_NAMED && !run->world->last_resort[0]) {
+        return role_refuse(run, next);
     }
-    if (can_flood) {
-        WP_TRY(wp_page_emit(run, (struct wp_page_effect){.kind = WP_DO_COUNT}));
-    }
-    return round_begin(run, next);
+    return onward_begin(run, next);
 }
 
 /* A page that is dropped can be followed no further, so an integration's is counted as lost. */

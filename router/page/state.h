@@ -121,7 +121,8 @@ static inline bool wp_page_awaits_delivery(const struct wp_page *page)
 static inline bool wp_page_is_unplaced(const struct wp_page *page)
 {
     return page->target->has_holder && !page->head.is_unrouted &&
-           !(wp_page_awaits_delivery(page) && page->chain.was_queued);
+           !(wp_page_awaits_delivery(page) && page->chain.was_queued) &&
+           !wp_party_find(&page->parties, page->head.address)->refusal;
 }
 
 /* At the home. */
