@@ -82,6 +82,9 @@ void wp_bridge_report_accepted(
     } else if (!outcome->repeat) {
         wp_log(WP_LOG_INFO, "page_accepted", "sender=%s id=%s lane=%s page=%s", sender, id_quote(id, quoted),
             wp_bridge_lane_name(lane), outcome->id);
+    } else { /* The bridge that took the first attempt may have stopped before it could log that. */
+        wp_log(WP_LOG_INFO, "page_repeated", "sender=%s id=%s lane=%s page=%s", sender, id_quote(id, quoted),
+            wp_bridge_lane_name(lane), outcome->id);
     }
 }
 

@@ -133,7 +133,7 @@ static bool is_in_state(const struct wp_trace *trace, size_t state, const char *
     bool never_accepted = wp_page_has(page, WP_STEP_REJECTED) && wp_page_awaits_delivery(page) &&
                           !wp_page_has(page, WP_STEP_ACCEPTED) && !wp_page_has(page, WP_STEP_JOINED);
     bool found_nobody = wp_party_find(&page->parties, trace->address)->refusal == WP_E_VACANT;
-    if (wp_page_is_rejected(page) || never_accepted || found_nobody ||
+    if (wp_page_is_rejected(page) || never_accepted || found_nobody || page->head.merged ||
         (page->state == WP_PAGE_RETURNED && wp_page_is_unplaced(page))) {
         return states[state].kind == WP_STEP_REFUSED;
     }

@@ -85,12 +85,13 @@ def test_a_page_that_the_runbook_lists_is_delivered_when_resent(make_playground,
         playground.ctl("device", "release", "--all")
 
         wait_until(lambda: "cluster_restored" in playground.log("bridge-1"), 60, "the restore in the log")
-        page, restored = pages_list(playground, tmp_path)
+        page, repeat, restored = pages_list(playground, tmp_path)
         assert page.startswith('page_accepted sender=hospital id="R17" lane=routine page=')
+        assert repeat == page.replace("page_accepted", "page_repeated")
         assert restored.startswith("cluster_restored epoch=")
         wait_until(lambda: result_send(bridge, "R17"), 60, "the resend")
         wait_until(lambda: len(alice.chat("@hospital")) == 2, 60, "the resent page")
-        assert pages_list(playground, tmp_path)[2].startswith('page_accepted sender=hospital id="R17"')
+        assert pages_list(playground, tmp_path)[3].startswith('page_accepted sender=hospital id="R17"')
         assert "Potassium" not in playground.log("bridge-1")
     finally:
         alice.stop()

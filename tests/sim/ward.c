@@ -770,7 +770,7 @@ static void lab_send(void)
 /* Monitors send pages below STAT to people. */
 static void monitor_send(void)
 {
-    char sender[16];
+    char sender[32];
     snprintf(sender, sizeof sender, "monitor-%u", ward.floods ? 0 : ward.monitor_pages++ / SENDER_PAGES);
     Wp__Header *header = page_begin(sender, ward.floods ? 800 : 400);
     header->lane = (Wp__Lane)sim_random(2);
