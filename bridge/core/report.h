@@ -34,8 +34,7 @@ void wp_bridge_report(enum wp_bridge_report kind, const char *sender, const stru
 void wp_bridge_report_page(
     enum wp_bridge_report kind, const char *sender, struct wp_slice id, const char *reason);
 
-/* The record from which an operator finds the pages to resend (docs/operator/runbooks/resend-pages.md). A
- * repeat has no line. */
+/* The record from which an operator finds the pages to resend (docs/operator/runbooks/resend-pages.md). */
 void wp_bridge_report_accepted(
     const char *sender, struct wp_slice id, Wp__Lane lane, const struct wp_bridge_outcome *outcome);
 /* Takes the cluster's epoch at each login, and logs it if it is news to this process. */
