@@ -52,10 +52,10 @@ static int tear_down(void **state)
     return 0;
 }
 
-static void handle(struct wp_page_event event)
+static void handle_at(uint64_t now_ms, struct wp_page_event event)
 {
     static const struct wp_page_view view = {.user = user_without_device, .role = role_of_load_test};
-    const struct wp_page_world world = {.now_ms = 1000,
+    const struct wp_page_world world = {.now_ms = now_ms,
         .shard = 1,
         .shard_count = 1,
         .urgent_deadline_s = 600,
@@ -64,6 +64,11 @@ static void handle(struct wp_page_event event)
         .view = &view};
     effects.count = 0;
     assert_int_equal(wp_page_handle(&page, &world, &event, &effects), WP_OK);
+}
+
+static void handle(struct wp_page_event event)
+{
+    handle_at(1000, event);
 }
 
 static void a_resend_may_follow_a_chain_that_ended_without_an_outcome(void **state)
@@ -82,15 +87,20 @@ static void a_resend_may_follow_a_chain_that_ended_without_an_outcome(void **sta
 }
 
 /* Until then, passing it on or returning it could give its sender a second final receipt. */
-static void the_deadline_of_a_roles_urgent_message_waits_for_the_holders_shard(void **state)
+static void a_roles_urgent_message_is_reported_and_waits_for_the_holders_shard(void **state)
 {
     (void)state;
     page_begin("%cardio", WP__LANE__URGENT);
     page.head.rules = &wp_page_rules_level_4;
     handle((struct wp_page_event){WP_ON_ACCEPTED, .accepted = {NULL, 1000}});
+    handle_at(601000, (struct wp_page_event){.kind = WP_ON_TIME});
+    assert_int_equal(effects.items[effects.count - 1].kind, WP_DO_RECEIPT);
+    assert_int_equal(effects.items[effects.count - 1].receipt.state, WP__RECEIPT_STATE__DELAYED);
+    assert_int_equal(page.chain.cover_count, 0);
     assert_int_equal(wp_page_due_ms(&page), UINT64_MAX);
 
-    handle((struct wp_page_event){WP_ON_STEP, .step = {WP_STEP_REPORT, .report = {2, WP_CAN_ANSWER}}});
+    handle_at(
+        602000, (struct wp_page_event){WP_ON_STEP, .step = {WP_STEP_REPORT, .report = {2, WP_CAN_ANSWER}}});
     assert_int_equal(wp_page_due_ms(&page), 601000);
 }
 
@@ -127,7 +137,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_teardown(a_resend_may_follow_a_chain_that_ended_without_an_outcome, tear_down),
         cmocka_unit_test_teardown(
-            the_deadline_of_a_roles_urgent_message_waits_for_the_holders_shard, tear_down),
+            a_roles_urgent_message_is_reported_and_waits_for_the_holders_shard, tear_down),
         cmocka_unit_test_teardown(a_malformed_signal_puts_only_a_username_into_a_receipt, tear_down),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
