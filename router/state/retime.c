@@ -3,6 +3,8 @@
  *
  * 1. Whatever was to last for a while has as long left as before.
  * 2. Instants keep their order, so a name's holders are still told apart. All shards map them alike.
+ *    The exception is a trace, which keeps the times that may be right unless a timer or that order needs
+ * them.
  * 3. No past instant lies in the future afterwards, and those well before the new time do not change.
  * 4. Times that people took from a calendar do not change.
  * 5. Bodies, the audit log, the journal and what is signed are not rewritten. */
@@ -14,6 +16,7 @@
 #include "base/error.h"
 #include "base/try.h"
 #include "router/state/machine_inner.h"
+#include "router/state/users.h"
 
 /* After a step back, the last minute keeps its pace. What lies between it and the new time is compressed into
  * the ten minutes before, since nobody knows when the time went wrong. */
@@ -28,6 +31,7 @@ enum meaning {
     PAST,     /* An instant that must not lie in the future. */
     HANDOVER, /* An instant that must stay after those before it, even if they are compressed together. */
     HISTORY,  /* An instant that is only shown. In the future, it was certainly wrong by the whole step. */
+    EVENT,    /* An instant that is shown and compared. It stays if it may be from before the wrong period. */
     PRESENT,
     ORDER,
 };
@@ -107,6 +111,11 @@ static uint64_t value_map(const struct retiming *retiming, enum meaning meaning,
             return interval_map(retiming, value);
         }
         break;
+    case EVENT:
+        if ((int64_t)value > MIN(retiming->now_ms, retiming->now_ms - retiming->step_ms - RECENT_MS)) {
+            return instant_ms;
+        }
+        break;
     case PRESENT:
         return MAX(MAX(instant_ms, interval_map(retiming, value)), (uint64_t)retiming->now_ms);
     case ORDER:
@@ -143,23 +152,12 @@ static void number_retime(const struct retiming *retiming, const ProtobufCMessag
     *value = value_map(retiming, retiming->usual, *value);
 }
 
-/* Somebody who took a role or went off duty while the time was ahead meant "from now, for so long". */
-static void choices_retime(const struct retiming *retiming, ProtobufCMessage *message)
+/* An override that was to begin at once still does. Its end stays: that is the hour that everybody was told.
+ */
+static void override_retime(const struct retiming *retiming, Wp__RoleEntry *entry)
 {
-    if (retiming->step_ms > 0) {
-        return;
-    }
-    if (message->descriptor == &wp__role_entry__descriptor) {
-        Wp__RoleEntry *entry = (Wp__RoleEntry *)message;
-        if (entry->from_ms == entry->named_ms && entry->named_ms > (uint64_t)retiming->now_ms) {
-            entry->from_ms = instant_map(retiming, entry->from_ms);
-            entry->until_ms = MAX(instant_map(retiming, entry->until_ms), entry->from_ms + 1);
-        }
-    } else if (message->descriptor == &wp__record_cover__descriptor) {
-        Wp__RecordCover *cover = (Wp__RecordCover *)message;
-        if (cover->off_duty_ms > (uint64_t)retiming->now_ms) {
-            cover->off_duty_until_ms = instant_map(retiming, cover->off_duty_until_ms);
-        }
+    if (entry->from_ms == entry->named_ms && entry->from_ms > (uint64_t)retiming->now_ms) {
+        entry->from_ms = instant_map(retiming, entry->from_ms);
     }
 }
 
@@ -180,7 +178,9 @@ static int item_field_retime(const struct retiming *retiming, const char *field,
 static int message_retime(const struct retiming *retiming, ProtobufCMessage *message)
 {
     const ProtobufCMessageDescriptor *descriptor = message->descriptor;
-    choices_retime(retiming, message);
+    if (descriptor == &wp__role_entry__descriptor) {
+        override_retime(retiming, (Wp__RoleEntry *)message);
+    }
     for (unsigned i = 0; i < descriptor->n_fields; i++) {
         const ProtobufCFieldDescriptor *field = &descriptor->fields[i];
         void *values = (char *)message + field->offset;
@@ -249,20 +249,71 @@ static int records_retime(
     return error;
 }
 
+static bool drives_timer(const struct retiming *retiming, const struct wp_trace *trace, uint32_t index)
+{
+    const struct wp_page *page = &trace->page;
+    const struct wp_step *step = &trace->steps[index];
+    if (!wp_step_sets_timer(step) || WP_BUG_IS(CORRECTION_DELAYS_DEADLINE)) {
+        return false;
+    }
+    if (step->kind == WP_STEP_RESEND_ASKED) {
+        return page->timer.resend_ms != 0;
+    }
+    if (step->kind == WP_STEP_INHERITED || (step->kind == WP_STEP_STARTED && retiming->step_ms > 0)) {
+        return true;
+    }
+    for (uint32_t i = index + 1; i < trace->step_count; i++) {
+        if (trace->steps[i].kind == WP_STEP_COVER) {
+            return false; /* Its round is over. */
+        }
+    }
+    return page->timer.escalate_ms != 0 || !wp_page_overdue(page->state);
+}
+
+/* Whether the step's time tells its user or device from a later one of the same name. */
+static bool precedes_namesake(const struct wp_machine *machine, const struct wp_step *step)
+{
+    if (step->kind == WP_STEP_PLANNED || step->kind == WP_STEP_CHOICE || step->kind == WP_STEP_NEXT ||
+        step->kind == WP_STEP_NEXT_NOW) {
+        return true; /* That user may be on another shard. */
+    }
+    const struct wp_mailbox *mailbox = wp_machine_user(machine, wp_text_slice(step->name));
+    if (!mailbox) {
+        return false;
+    }
+    for (uint32_t i = 0; i < mailbox->device_count; i++) {
+        if (mailbox->devices[i]->created_ms >= step->time_ms) {
+            return true;
+        }
+    }
+    return mailbox->reused_ms >= step->time_ms;
+}
+
+/* Of the times in a trace's record: 0 is its head, and the steps follow. */
+static enum meaning trace_meaning(
+    const struct retiming *retiming, const struct wp_trace *trace, uint32_t record)
+{
+    if (!wp_page_is_active(&trace->page)) {
+        return HISTORY;
+    }
+    if (record > 0 && drives_timer(retiming, trace, record - 1)) {
+        return INTERVAL;
+    }
+    if (record > 0 && precedes_namesake(retiming->machine, &trace->steps[record - 1])) {
+        return INSTANT;
+    }
+    return EVENT;
+}
+
 /* `iter` is at the trace's head, and moves past its last step. */
 static int trace_retime(struct retiming retiming, const struct wp_trace *trace, struct wp_state_iter *iter)
 {
-    bool is_open = wp_page_is_active(&trace->page);
     for (uint32_t i = 0; i <= trace->step_count; i++) {
         if (!wp_state_iter_valid(iter)) {
             WP_TRY(wp_state_iter_error(iter));
             return WP_E_CORRUPT;
         }
-        retiming.usual = is_open ? INSTANT : HISTORY;
-        if (i > 0 && is_open && wp_step_sets_timer(&trace->steps[i - 1]) &&
-            !WP_BUG_IS(CORRECTION_DELAYS_DEADLINE)) {
-            retiming.usual = INTERVAL;
-        }
+        retiming.usual = trace_meaning(&retiming, trace, i);
         WP_TRY(record_retime(&retiming, i == 0 ? &wp__trace_head__descriptor : &wp__step__descriptor, iter));
         wp_state_iter_next(iter);
     }

@@ -195,7 +195,7 @@ static void test_a_phone_connects_with_a_token_of_the_new_time(void **state)
     assert_int_equal(APPLY(attach_token, "ann", "phone", 1, f.time_ms, 8), WP_OK);
 }
 
-static void test_shifts_follow_the_calendar_and_a_take_its_duration(void **state)
+static void test_shifts_and_the_end_of_a_take_follow_the_calendar(void **state)
 {
     (void)state;
     uint64_t start_ms = f.time_ms;
@@ -211,8 +211,71 @@ static void test_shifts_follow_the_calendar_and_a_take_its_duration(void **state
     role_change(WP__COMMAND_ROLE__ACTION__OVERRIDE_ADD, "bob", 0, f.time_ms + HOUR_MS);
     time_set(-AHEAD_MS);
     assert_string_equal(holder_after(0), "bob");
-    assert_string_equal(holder_after(HOUR_MS), "day");
-    assert_string_equal(holder_after(HOUR_MS), "night");
+    assert_string_equal(holder_after(AHEAD_MS + HOUR_MS - 1), "bob");
+    assert_string_equal(holder_after(1), "night");
+}
+
+static void test_off_duty_ends_at_the_hour_that_was_named(void **state)
+{
+    (void)state;
+    f.time_ms += AHEAD_MS;
+    Wp__Duty duty = WP__DUTY__INIT;
+    duty.off_duty = true;
+    duty.cover = wp_lend_text("lab");
+    duty.until_ms = f.time_ms + HOUR_MS;
+    Wp__CommandDuty command = WP__COMMAND_DUTY__INIT;
+    command.user = wp_lend_text("bob");
+    command.duty = &duty;
+    assert_int_equal(apply(WP_COMMAND_DUTY, &command.base), WP_OK);
+    time_set(-AHEAD_MS);
+    assert_int_equal(wp_machine_covers(f.machine, "bob")->off_duty_until_ms, duty.until_ms);
+}
+
+static const struct wp_trace *first_trace(void)
+{
+    return TAILQ_FIRST(&f.machine->traces.all);
+}
+
+/* The time of the first trace's first step of that kind. */
+static uint64_t step_ms_of(unsigned kind)
+{
+    for (uint32_t i = 0; i < first_trace()->step_count; i++) {
+        if (first_trace()->steps[i].kind == kind) {
+            return first_trace()->steps[i].time_ms;
+        }
+    }
+    fail();
+    return 0;
+}
+
+static void test_an_open_page_from_before_the_wrong_time_keeps_its_times(void **state)
+{
+    (void)state;
+    fixture_user(&f, "cem", 1);
+    phone_subscribe("cem", true);
+    cover_set("bob", "cem");
+    uint64_t sent_ms = ++f.time_ms;
+    stat_send();
+    pass(DEADLINE_MS);
+    pass(AHEAD_MS + 5000);
+    time_set(-AHEAD_MS);
+    assert_true(wp_page_is_active(&first_trace()->page));
+    assert_int_equal(first_trace()->page.head.time_ms, sent_ms);
+    assert_int_equal(step_ms_of(WP_STEP_ACCEPTED), sent_ms);
+    assert_int_equal(step_ms_of(WP_STEP_STARTED), sent_ms);
+    assert_int_equal(step_ms_of(WP_STEP_COVER), sent_ms + DEADLINE_MS);
+}
+
+/* Otherwise the new phone would seem to have had the text. */
+static void test_a_step_stays_before_a_later_enrolment(void **state)
+{
+    (void)state;
+    stat_send();
+    f.time_ms += 1000;
+    assert_int_equal(APPLY(device_add, "bob", "d2"), WP_OK);
+    f.time_ms += AHEAD_MS + 5000;
+    time_set(-AHEAD_MS);
+    assert_true(step_ms_of(WP_STEP_ACCEPTED) < newest_phone("bob")->created_ms);
 }
 
 static void test_a_correction_applies_once_and_only_alone(void **state)
@@ -319,8 +382,10 @@ int main(void)
         TEST(test_an_id_from_before_the_correction_is_still_taken),
         TEST(test_the_holders_of_a_name_are_still_told_apart), TEST(test_what_happened_before_keeps_its_date),
         TEST(test_a_phone_connects_with_a_token_of_the_new_time),
-        TEST(test_shifts_follow_the_calendar_and_a_take_its_duration),
-        TEST(test_a_correction_applies_once_and_only_alone),
+        TEST(test_shifts_and_the_end_of_a_take_follow_the_calendar),
+        TEST(test_off_duty_ends_at_the_hour_that_was_named),
+        TEST(test_an_open_page_from_before_the_wrong_time_keeps_its_times),
+        TEST(test_a_step_stays_before_a_later_enrolment), TEST(test_a_correction_applies_once_and_only_alone),
         TEST(test_items_pass_only_between_shards_with_the_same_time),
         TEST(test_signals_on_their_way_are_corrected),
         TEST(test_lost_time_ends_only_the_rounds_that_had_begun),
