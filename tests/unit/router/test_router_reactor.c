@@ -559,7 +559,8 @@ static void test_a_lease_names_what_is_led_and_tells_the_time(void **state)
         assert_int_equal(wp_link_send(gateway.links[i], WP_LINK_CONTROL, WP_FRAME_LEASE, &lease.base), WP_OK);
         struct arrival *reply = gateway_next(&gateway, WP_FRAME_LEASE_REPLY);
         assert_int_equal(reply->number, 4711 + i);
-        assert_in_range(reply->leader_ms, asked_ms, wp_clock_wall_ms());
+        /* Leader time is the sum of two clocks that are each read in whole milliseconds. */
+        assert_in_range(reply->leader_ms, asked_ms, wp_clock_wall_ms() + 1);
         vouched += reply->shard_count;
     }
     assert_int_equal(vouched, router.shard_count);
