@@ -276,8 +276,12 @@ static void chain_add(struct wp_plans *plans, struct wp_plan_walk *walk, const W
             address = is_role(walk->address) ? NULL : cover;
         }
     }
-    if (!walk->onward) {
-        (void)step_add(plans, walk, plan->last_resort, chain_age, cover_keys_age);
+    if (walk->onward) {
+        return;
+    }
+    (void)step_add(plans, walk, plan->last_resort, chain_age, cover_keys_age);
+    if (!walk->skips_fallback) {
+        (void)step_add(plans, walk, plan->fallback, chain_age, cover_keys_age);
     }
 }
 

@@ -43,6 +43,7 @@ struct wp_plan_walk {
     const char *address;
     const char *sender; /* Left out of `people`, like the addressee. */
     Wp__Lane lane;
+    bool skips_fallback; /* It is a person's message below STAT. */
     /* Of an integration's message from feature level 4, which can go onward; otherwise NULL. */
     const Wp__Header *onward;
     char **readers; /* They had the text that it replaces, and come last. */

@@ -84,6 +84,7 @@ bool wp_held_parts_ready(struct wp_core *core, struct wp_outgoing *entry)
     }
     struct wp_plan_walk walk = {.address = address,
         .lane = (Wp__Lane)entry->lane,
+        .skips_fallback = entry->lane != WP__LANE__STAT,
         .since_ms = entry->plan_since_ms,
         .began_ms = entry->plan_began_ms};
     bool ready = wp_held_parts_walk(core, &walk);
@@ -198,7 +199,9 @@ int wp_held_parts_add(struct wp_core *core, const Wp__HomeOutgoing *outgoing,
 {
     char address[WP_ADDRESS_SIZE];
     wp_address_format(outgoing->to_team ? WP_ADDRESS_TEAM : WP_ADDRESS_USER, outgoing->to, address);
-    struct wp_plan_walk walk = {.address = address, .sender = core->identity.user};
+    struct wp_plan_walk walk = {.address = address,
+        .sender = core->identity.user,
+        .skips_fallback = outgoing->lane != WP__LANE__STAT};
     (void)wp_plans_walk(core->plans, &walk);
     if (walk.count == 0) {
         return WP_OK;

@@ -26,6 +26,7 @@ static struct rig_device *ann, *bob, *cat;
 static struct {
     const char *holder;
     const char *last_resort;
+    const char *fallback;
     const char *silent; /* Questions about this address or user get no answer. */
     int error;          /* Of every plan. */
     unsigned plans;     /* How many were asked for. */
@@ -60,6 +61,9 @@ static int plan_answer(const Wp__PlanAsk *ask, struct wp_buffer *out)
     plan.next = next;
     plan.n_next = !ask->step;
     plan.last_resort = wp_lend_text(cluster.last_resort && !ask->step ? cluster.last_resort : "");
+    if (cluster.fallback && !ask->step) {
+        plan.fallback = wp_lend_text(cluster.fallback);
+    }
     assert_int_equal(wp_pack(&plan.base, out), WP_OK);
     return cluster.silent && strcmp(cluster.silent, ask->address) == 0 ? RIG_SILENT : cluster.error;
 }
@@ -716,6 +720,23 @@ static void test_a_group_has_no_plan(void **state)
     assert_int_equal(cluster.plans, 0);
 }
 
+static void test_a_stat_is_encrypted_for_the_fallback(void **state)
+{
+    (void)state;
+    rig_add(rig, "desk", "phone");
+    cluster.fallback = "desk";
+    json_t *plan = call(ann, json_pack("{s:s, s:s}", "do", "plan", "chat", "@bob"), WP_OK);
+    assert_string_equal(text_at(plan, "people.1.person"), "desk");
+    json_decref(plan);
+    write_to(ann, "bob", "stat", "arrest");
+    assert_string_equal(held(), "cat/phone desk/phone");
+    assert_string_equal(text_at(last(ann), "planned.1.person"), "desk");
+    write_to(ann, "%cardio", "stat", "arrest");
+    assert_string_equal(held(), "bob/phone cat/phone desk/phone");
+    write_to(ann, "%cardio", "routine", "later"); /* It never goes there. */
+    assert_string_equal(held(), "bob/phone cat/phone");
+}
+
 static void test_only_stats_and_roles_cost_a_plan(void **state)
 {
     (void)state;
@@ -905,6 +926,7 @@ int main(void)
         TEST(test_an_old_plan_serves_when_no_new_one_comes),
         TEST(test_a_stat_does_not_wait_for_the_plan_that_was_shown_before_it_was_typed),
         TEST(test_a_group_has_no_plan),
+        TEST(test_a_stat_is_encrypted_for_the_fallback),
         TEST(test_only_stats_and_roles_cost_a_plan),
         TEST(test_each_message_asks_who_holds_the_role),
         TEST(test_a_vacant_role_refuses_loudly),
