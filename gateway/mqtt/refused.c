@@ -1,5 +1,6 @@
 /* Only the topic, the payload and the Content Type are read, because any other property may be the reason for
- * the refusal. A text goes on only where the integration's rules would have let it be sent. */
+ * the refusal. A text goes on only where the integration's rules would have let it be sent, and only
+ * if the topic shows that it was for people or names somebody whom a shard can judge. */
 #include "gateway/mqtt/refused.h"
 
 #include <stdio.h>
@@ -15,6 +16,8 @@
 #define NOTED_BYTES_MAX 16384U
 #define INTENDED_NOTE "\n[Meant for %.*s, who could not be paged]"
 #define TOPIC_HEARD "wp/v1/heard"
+#define TOPIC_ROLE "wp/v1/role/"
+#define NAME_LEVELS 4U /* The fourth level of a topic is the recipient. */
 #define PACKET_TYPE_SHIFT 4U
 
 int wp_intended_append(struct wp_slice intended, struct wp_arena *arena, Wp__Envelope *envelope)
@@ -42,6 +45,31 @@ bool wp_refused_before(const struct wp_session_publish *publish)
     return publish->attempt.repeat && publish->attempt.earlier_error;
 }
 
+enum wp_refused_fate wp_refused_fate(const struct wp_session_publish *publish, int error)
+{
+    switch (error) {
+    case WP_E_UNKNOWN_RECIPIENT:
+    case WP_E_REASSIGNED:
+    case WP_E_NO_DEVICE:
+    case WP_E_MAILBOX_FULL:
+        return WP_REFUSED_PASSED_ON;
+    case WP_E_ID_IN_FUTURE:
+    case WP_E_ID_TOO_OLD:
+    case WP_E_EXPIRY_TOO_LONG:
+    case WP_E_BODY_TOO_LARGE:
+    case WP_E_TOO_LARGE:
+    case WP_E_NOT_TEXT: /* No single shard decides about a team's copies. */
+        return publish->copied ? WP_REFUSED_LOST : WP_REFUSED_PASSED_ON;
+    case WP_E_RATE:
+        return WP_REFUSED_LOST;
+    case WP_E_PLAIN_REFUSED:
+    case WP_E_STALE_EPOCH:
+        return WP_REFUSED_NOT_LOST;
+    default:
+        return wp_error_class(error) == WP_CLASS_RETRY ? WP_REFUSED_NOT_LOST : WP_REFUSED_LOST;
+    }
+}
+
 static bool is_message(struct wp_slice topic)
 {
     return !wp_topic_is_question(topic) && !wp_slice_equal(topic, wp_text_slice(WP_TOPIC_CANCEL)) &&
@@ -60,17 +88,35 @@ static struct wp_slice property_find(const struct wp_mqtt_properties *properties
 }
 
 /* The higher of the lanes that the sender has named. A malformed topic may still end in one. */
-static Wp__Lane lane_of(
-    struct wp_slice topic, const struct wp_mqtt_properties *properties, const struct wp_topic_to *to)
+static Wp__Lane lane_of(struct wp_slice topic, bool is_parsed, const struct wp_mqtt_properties *properties,
+    const struct wp_topic_to *to)
 {
     Wp__Lane in_topic = to->lane;
     Wp__Lane in_property = WP__LANE__ROUTINE;
     const uint8_t *slash = topic.size > 0 ? memrchr(topic.data, '/', topic.size) : NULL;
-    if (slash && !to->user[0]) {
+    if (slash && !is_parsed) {
         (void)wp_lane_parse(wp_slice(slash + 1, (size_t)(topic.data + topic.size - slash - 1)), &in_topic);
     }
     (void)wp_lane_parse(property_find(properties, "wp-priority"), &in_property);
     return MAX(in_topic, in_property);
+}
+
+/* The topic without its lane and time to live. */
+static struct wp_slice up_to_name(struct wp_slice topic)
+{
+    uint32_t levels = 0;
+    for (size_t i = 0; i < topic.size; i++) {
+        if (topic.data[i] == '/' && ++levels == NAME_LEVELS) {
+            return wp_slice(topic.data, i);
+        }
+    }
+    return topic;
+}
+
+static bool is_for_people(struct wp_slice topic)
+{
+    const struct wp_slice prefix = wp_slice(topic.data, MIN(topic.size, strlen(TOPIC_ROLE)));
+    return wp_topic_is_page(topic) || wp_slice_equal(prefix, wp_text_slice(TOPIC_ROLE));
 }
 
 /* What the envelope points to. */
@@ -134,24 +180,35 @@ Wp__Envelope *wp_refused_take(const struct wp_session *session, struct wp_sessio
     }
     struct wp_topic_to to = {0};
     struct wp_slice intended = {0};
-    bool is_named = wp_topic_to_parse(topic, &to) == WP_OK && !to.page;
-    to.lane = lane_of(topic, properties, &to);
+    bool is_page = wp_topic_is_page(topic);
+    bool is_parsed = wp_topic_to_parse(topic, &to) == WP_OK;
+    bool is_named = !is_page && (is_parsed || wp_topic_to_parse(up_to_name(topic), &to) == WP_OK);
+    bool to_user = is_named && !to.team && !to.role;
+    if (to_user && strcmp(to.user, session->user) == 0) {
+        return NULL; /* It was for an integration: the sender. */
+    }
+    to.lane = lane_of(topic, is_parsed, properties, &to);
+    if (is_page) {
+        intended = property_find(properties, "wp-to");
+    } else if (!is_parsed) {
+        intended = topic;
+    }
     if (!is_named) {
-        intended = to.page ? property_find(properties, "wp-to") : topic;
         (void)snprintf(to.user, sizeof to.user, "%s", session->user);
     }
     bool permitted = error != WP_E_RATE && wp_rules_allow(session->rules, address_of(&to)) &&
                      wp_rules_allow_lane(session->rules, to.lane);
     struct message *message = permitted ? wp_arena_alloc(turn->arena, sizeof *message) : NULL;
     if (!message) {
-        bool to_user = is_named && !to.team && !to.role;
         (void)snprintf(turn->refused.recipient, sizeof turn->refused.recipient, "%s", to_user ? to.user : "");
         turn->refused.count = 1;
         return NULL;
     }
     message->to = to;
     message_fill(session, turn, packet, properties, message);
-    if (wp_mqtt_utf8_valid(intended)) {
+    if (!is_named && !is_for_people(topic)) {
+        message->envelope.body = wp_lend_bytes(NULL, 0);
+    } else if (wp_mqtt_utf8_valid(intended)) {
         (void)wp_intended_append(intended, turn->arena, &message->envelope); /* The text can do without. */
     }
     return &message->envelope;

@@ -18,6 +18,15 @@ void wp_refused_count_unread(
 /* Whether the PUBLISH repeats one of MQTT 3.1.1 that was refused, and so was passed on or counted. */
 bool wp_refused_before(const struct wp_session_publish *publish);
 
+enum wp_refused_fate {
+    WP_REFUSED_NOT_LOST,  /* Its sender is asked to retry, or it was for an integration. */
+    WP_REFUSED_PASSED_ON, /* By its shard (wp_stat_passes_on), or by the gateway before the log. */
+    WP_REFUSED_LOST,      /* Nobody hears of it unless the gateway counts it. */
+};
+
+/* What has become of a message whose submit has failed with `error`. */
+enum wp_refused_fate wp_refused_fate(const struct wp_session_publish *publish, int error);
+
 /* Ends the body with a line that says whom it was meant for: "Please call 4455" does not tell whoever has to
  * pass it on. Only short plain text gets the line, which would corrupt anything else or take it over the size
  * limit. `intended` is UTF-8. WP_OK or WP_E_NOMEM. */

@@ -132,6 +132,7 @@ struct wp_session_publish {
     bool closed;     /* its PUBACK has left */
     bool again;      /* with DUP: an earlier connection has sent it too */
     bool copied; /* plain text to a team: a copy for each member, of which the team's shard knows nothing */
+    bool to_user;       /* its topic names a user, who is in `recipient` */
     uint8_t disconnect; /* not 0: its refusal is a DISCONNECT with this code */
     int refusal;        /* it is being passed on, and gets this answer whatever the shard's is */
     int error;

@@ -758,6 +758,10 @@ void wp_session_on_publish(struct wp_session *session, struct wp_session_turn *t
     publish->quiet =
         envelope->header->quiet && envelope->header->lane == WP__LANE__ROUTINE && !envelope->header->to_team;
     publish->copied = envelope->header->to_team && envelope->header->sealing == WP__SEALING__PLAIN;
+    publish->to_user = !page && !envelope->header->to_team && !envelope->header->to_role;
+    if (publish->to_user) {
+        memcpy(publish->recipient, envelope->header->recipient, strlen(envelope->header->recipient) + 1);
+    }
     if (refusal_stands(publish)) {
         publish_refuse(session, turn, publish, publish->attempt.earlier_error, NULL);
         return;

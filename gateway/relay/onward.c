@@ -10,6 +10,8 @@
 #include "gateway/relay/gateway_internal.h"
 #include "proto/intake.h"
 
+#define BY_SHARD WP_OK /* In a retry's key, it stands for any refusal that a shard passes on. */
+
 void wp_onward_count(struct wp_client *client, const char *recipient, uint32_t count)
 {
     const struct wp_refusal_report report = {client->session.user, client->session.device, recipient, count};
@@ -100,7 +102,7 @@ void wp_onward_retry_mark(struct wp_client *client, uint64_t publish, Wp__Header
         return; /* A shard recognises the retry of any other by its id. */
     }
     const struct wp_session_publish *open = wp_session_publish_find(&client->session, publish);
-    if (open && is_retry(client, open, header->message_id.data, WP_E_MAILBOX_FULL)) {
+    if (open && is_retry(client, open, header->message_id.data, BY_SHARD)) {
         header->passed_on = true;
     }
 }
@@ -111,16 +113,20 @@ void wp_onward_answered(struct wp_client *client, uint64_t publish, int error)
     if (!client->session.passes_on || !open) {
         return;
     }
-    /* No shard's log has seen a plain message to a team that ends like this. */
-    bool not_copied = open->copied && !open->refusal &&
-                      (error == WP_E_DENIED || error == WP_E_NOT_TEXT || error == WP_E_BODY_TOO_LARGE);
-    bool not_passed = open->refusal && error != shard_refusal(open->refusal);
-    if (not_passed || (not_copied && !is_retry(client, open, open->id, error))) {
-        wp_onward_count(client, "", 1);
+    if (open->refusal) {
+        if (error != shard_refusal(open->refusal)) {
+            wp_onward_count(client, "", 1);
+        }
+        return;
     }
-    if (not_copied || error == WP_E_MAILBOX_FULL) {
-        wp_refusal_limit_remember(
-            client->gateway->refusal_limit, retry_key(client, open, open->id, error), wp_gateway_now_ms());
+    struct wp_refusal_limit *limit = client->gateway->refusal_limit;
+    enum wp_refused_fate fate = wp_refused_fate(open, error);
+    if (fate == WP_REFUSED_LOST && !is_retry(client, open, open->id, error)) {
+        wp_onward_count(client, open->to_user ? open->recipient : "", 1);
+        wp_refusal_limit_remember(limit, retry_key(client, open, open->id, error), wp_gateway_now_ms());
+    }
+    if (fate == WP_REFUSED_PASSED_ON) {
+        wp_refusal_limit_remember(limit, retry_key(client, open, open->id, BY_SHARD), wp_gateway_now_ms());
     }
 }
 

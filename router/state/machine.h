@@ -335,6 +335,8 @@ uint64_t wp_machine_team_stamp(const struct wp_machine *machine, const char *tea
 uint64_t wp_machine_empty_team_stamp(const struct wp_machine *machine, const Wp__Header *header);
 /* Whether the user is known to be an integration, and so receives plain bodies. */
 bool wp_machine_is_integration(const struct wp_machine *machine, const char *user);
+/* Likewise, but also if it has been deactivated. */
+bool wp_machine_was_integration(const struct wp_machine *machine, const char *user);
 /* When a former integration was last invited to enrol; 0: not since the machine was loaded. */
 uint64_t wp_machine_converted_ms(const struct wp_machine *machine);
 /* Appends the packed Devices (device.proto) of the user, with the one-time keys in `taken`. WP_OK,

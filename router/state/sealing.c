@@ -134,6 +134,12 @@ bool wp_machine_is_integration(const struct wp_machine *machine, const char *use
     return mailbox && !mailbox->deactivated_ms && is_integration(machine, mailbox);
 }
 
+bool wp_machine_was_integration(const struct wp_machine *machine, const char *user)
+{
+    const struct wp_mailbox *mailbox = wp_machine_user(machine, wp_text_slice(user));
+    return mailbox && is_integration(machine, mailbox);
+}
+
 uint64_t wp_machine_converted_ms(const struct wp_machine *machine)
 {
     return machine->converted_ms;

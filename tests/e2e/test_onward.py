@@ -36,10 +36,12 @@ def test_a_system_s_page_reaches_a_person_with_its_text(playground: Playground, 
     for words in (
         "alias add * desk", "policy set default_cover boss", "user add zed", "user cover zed ann",
         "user add lee", "user deactivate lee", "team add empty", "team senders empty anyone",
+        "team member add empty ann",
         "team add ward", "team member add ward zed", "team senders ward anyone",
     ):
         playground.ctl(*words.split())
     logins = {name: playground.add_person(name) for name in ("lab", "bell", "pump", "xray")}
+    playground.ctl("team", "member", "remove", "empty", "ann")
     playground.ctl("user", "limit", "pump", "--recipients", "ann")
 
     with Pager(playground, *logins["pump"]) as pump:  # What a rule forbids is only counted.
@@ -47,9 +49,14 @@ def test_a_system_s_page_reaches_a_person_with_its_text(playground: Playground, 
     assert Bridge(playground).request("POST", "/v1/messages", {"to": "ann", "text": " "})[0] == 400
 
     with Pager(playground, *logins["lab"]) as lab:
+        # These may have been for an integration, so the fallback gets only notices.
+        for topic in "to/nobody", "team/nobody":
+            assert lab.publish(None, "CANARY", topic=f"wp/v1/{topic}").user("wp-error") == "unknown-recipient"
+        wait_until(lambda: " ".join(desk.texts("@wardpost")).count("a page from lab") == 2, 30, "the notices")
+        playground.ctl("policy", "set", "plain_integrations", "refuse")
         topics = {
             "to/nobody": "unknown-recipient", "to/lee/urgent": "unknown-recipient", "to/zed": "no-device",
-            "team/nobody": "unknown-recipient", "role/nobody": "unknown-recipient", "team/empty": None,
+            "role/nobody": "unknown-recipient", "team/empty": None,
             "team/ward": None}
         for topic, error in topics.items():
             assert lab.publish(None, f"CANARY {topic}", topic=f"wp/v1/{topic}").user("wp-error") == error
@@ -59,11 +66,11 @@ def test_a_system_s_page_reaches_a_person_with_its_text(playground: Playground, 
 
     # MQTT 3.1.1 is refused by a closed connection, and its repeat is dropped. QoS 0 hears nothing at all.
     with Device(playground.endpoint(), *logins["bell"], version=4) as bell, pytest.raises(Closed):
-        bell.publish(None, "bed 4", topic="wp/v1/to/Ann")
+        bell.publish(None, "bed 4", topic="wp/v1/to/ann/high")
     with Device(playground.endpoint(), *logins["bell"], version=4) as bell:
-        bell.publish(None, "bed 4", topic="wp/v1/to/Ann", dup=True)
+        bell.publish(None, "bed 4", topic="wp/v1/to/ann/high", dup=True)
         bell.submit("ann", "bed 5", qos=0)
-    reads(desk, "@bell", meant("bed 4", "wp/v1/to/Ann"), "bed 5")
+    reads(desk, "@bell", meant("bed 4", "wp/v1/to/ann/high"), "bed 5")
 
     with Pager(playground, *logins["xray"]) as xray:
         for _ in range(2):

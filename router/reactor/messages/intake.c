@@ -220,7 +220,7 @@ static int ask_refused(struct shard *shard, const struct asker *asker, const Pro
     if (wp_machine_level(shard->machine) < 4) {
         return WP_E_UNAVAILABLE; /* The gateway has heard of level 4, so the shard follows within moments. */
     }
-    if (ask->count == 0 || wp_machine_is_integration(shard->machine, ask->recipient)) {
+    if (ask->count == 0 || wp_machine_was_integration(shard->machine, ask->recipient)) {
         return WP_OK; /* No person has missed them. */
     }
     Wp__CommandRefusals command = WP__COMMAND_REFUSALS__INIT;

@@ -88,8 +88,18 @@ static uint32_t persons_list(
     return count;
 }
 
+/* Where integrations may write to each other, an unknown name may be a misspelling of one. */
+static bool may_be_for_integration(const struct shard *shard, const Wp__Header *header)
+{
+    return !shard->reactor->plain_refused && !header->keyed && !header->to_team && !header->to_role &&
+           !wp_machine_user_exists(shard->machine, header->recipient);
+}
+
 int wp_plain_check(const struct shard *shard, struct wp_submit_view *view, const Wp__Header *header)
 {
+    if (header->refusal && may_be_for_integration(shard, header)) {
+        (void)wp_envelope_held_cut(&view->envelope);
+    }
     if (header->sealing != WP__SEALING__PLAIN) {
         return WP_OK;
     }

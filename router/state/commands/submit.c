@@ -646,6 +646,24 @@ static int ledger_tell(struct wp_machine *machine, const struct submit *submit)
         field_in_place(header, LEDGER_ENTRY));
 }
 
+/* Whether the text may be held for people other than its recipient. Otherwise they get only a notice. What a
+ * gateway addresses to its sender has a text only if that was for people. */
+static bool is_text_for_people(const struct wp_machine *machine, const Wp__Header *header)
+{
+    if (machine->level < 4 || header->to_role) {
+        return true;
+    }
+    if (!header->to_team) {
+        return strcmp(header->recipient, header->sender) == 0 ||
+               !wp_machine_was_integration(machine, header->recipient);
+    }
+    if (header->keyed || header->sealing == WP__SEALING__DEVICE || header->from_person) {
+        return true;
+    }
+    const struct wp_team *team = wp_machine_team(machine, wp_text_slice(header->recipient));
+    return team && team->had_person;
+}
+
 static int submit_accept(struct wp_machine *machine, const struct submit *submit, struct wp_result *result)
 {
     int error = seen_add(machine, submit);
@@ -654,7 +672,7 @@ static int submit_accept(struct wp_machine *machine, const struct submit *submit
     const Wp__Header *header = submit->envelope.header;
     struct wp_slice person = wp_text_slice(submit->team || header->to_role ? "" : header->recipient);
     error = error ? error : wp_stat_accepted(machine, header, machine->time_ms, person);
-    if (!error && (submit->held.size > 0 || header->to_role)) {
+    if (!error && (submit->held.size > 0 || header->to_role) && is_text_for_people(machine, header)) {
         error = wp_stat_hold(machine, header, submit->packed, submit->held);
     }
     if (error) {
@@ -690,7 +708,7 @@ static int refused_pass_on(struct wp_machine *machine, struct submit *submit, in
         return wp_flood_add(machine, header->sender, 1);
     }
     WP_TRY(rate_take(machine, submit));
-    if (check_body(machine, submit)) {
+    if (check_body(machine, submit) || !is_text_for_people(machine, header)) {
         submit->held.size = 0;
     }
     WP_TRY(wp_stat_pass_on(machine, header, refusal, submit->packed, submit->held));
@@ -860,7 +878,9 @@ static int member_accept(struct wp_machine *machine, struct submit *submit, stru
                                                 : wp_machine_body_put(machine, machine->time_ms,
                                                       submit->expires_ms, submit->packed, &submit->body);
     error = error ? error : submit_accept(machine, submit, &alone);
-    submit->held.size = 0; /* they are the same for all members */
+    if (submit->held.size > 0 && is_text_for_people(machine, submit->envelope.header)) {
+        submit->held.size = 0; /* they are the same for all members */
+    }
     result->copies.accepted++;
     result->copies.locked |= alone.submit.locked;
     result->copies.accepted_ms = machine->time_ms;

@@ -8,6 +8,7 @@
 #include <stdlib.h>
 
 #include "base/error.h"
+#include "base/try.h"
 #include "proto/address.h"
 #include "proto/frame.h"
 #include "proto/group_id.h"
@@ -299,8 +300,11 @@ static int copy_append(
 static int member_take(struct wp_machine *machine, struct wp_team_message *message, struct wp_slice user)
 {
     struct wp_mailbox *mailbox = wp_machine_user(machine, user);
-    if (wp_stat_accepted(machine, message->header, message->accepted_ms, user)) {
-        return WP_E_NOMEM;
+    if (mailbox && message->sealed.sealing == WP__SEALING__PLAIN &&
+        (mailbox->kind != WP_USER_INTEGRATION || wp_mailbox_undecided(machine, mailbox))) {
+        WP_TRY(wp_stat_plain_accepted(machine, message->header, message->accepted_ms, user));
+    } else {
+        WP_TRY(wp_stat_accepted(machine, message->header, message->accepted_ms, user));
     }
     if (mailbox && message->expires_ms <= machine->time_ms) {
         machine->drops[WP_DROP_COPY_EXPIRED]++;

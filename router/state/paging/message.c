@@ -59,8 +59,9 @@ static bool is_followed(const struct wp_machine *machine, const Wp__Header *head
     }
     if (header->to_team) {
         const struct wp_team *team = wp_machine_team(machine, wp_text_slice(header->recipient));
-        if (team && team->member_count == 0) {
-            return true;
+        if (team && team->member_count <= 1 &&
+            team->member_count == wp_team_has(machine, team, wp_text_slice(header->sender))) {
+            return true; /* Nobody gets a copy. */
         }
     }
     return (header->to_team || header->team[0]) && is_traced_anyway(machine, header);
@@ -71,6 +72,25 @@ static bool is_to_self(const Wp__Header *header)
     return !header->to_team && !header->to_role && strcmp(header->recipient, header->sender) == 0;
 }
 
+/* A STAT to a deactivated integration does not count, because it escalates like any other. */
+static bool is_for_integration(const struct wp_machine *machine, const Wp__Header *header)
+{
+    if (header->to_team || header->to_role) {
+        return false;
+    }
+    if (header->lane == WP__LANE__STAT) {
+        return wp_machine_is_integration(machine, header->recipient);
+    }
+    return wp_machine_was_integration(machine, header->recipient);
+}
+
+static bool is_senders_mistake(int refusal)
+{
+    return refusal == WP_E_ID_IN_FUTURE || refusal == WP_E_ID_TOO_OLD || refusal == WP_E_EXPIRY_TOO_LONG ||
+           refusal == WP_E_BODY_TOO_LARGE;
+}
+
+/* The gateway counts what this leaves out (wp_refused_fate). */
 bool wp_stat_passes_on(const struct wp_machine *machine, const Wp__Header *header, int refusal)
 {
     if (machine->level < 4 || header->team[0] || header->passed_on ||
@@ -79,18 +99,22 @@ bool wp_stat_passes_on(const struct wp_machine *machine, const Wp__Header *heade
     }
     if (header->refusal) { /* A page is for people even if it names an integration. */
         return is_from_system(header) &&
-               (header->keyed || header->to_team || header->to_role || is_to_self(header) ||
-                   !wp_machine_is_integration(machine, header->recipient));
+               (header->keyed || is_to_self(header) || !is_for_integration(machine, header));
     }
-    if (is_to_self(header) || (refusal != WP_E_UNKNOWN_RECIPIENT && refusal != WP_E_NO_DEVICE &&
-                                  refusal != WP_E_REASSIGNED && refusal != WP_E_MAILBOX_FULL)) {
+    if (is_to_self(header)) {
+        return false;
+    }
+    if (is_senders_mistake(refusal)) { /* A team's is counted by the gateway, which alone sees all copies. */
+        return is_from_system(header) && !header->to_team && !is_for_integration(machine, header);
+    }
+    if (refusal != WP_E_UNKNOWN_RECIPIENT && refusal != WP_E_NO_DEVICE && refusal != WP_E_REASSIGNED &&
+        refusal != WP_E_MAILBOX_FULL) {
         return false;
     }
     if (!is_from_system(header)) { /* A team that a person cannot find may be a group of others. */
         return header->lane == WP__LANE__STAT && !header->to_team;
     }
-    return header->lane == WP__LANE__STAT || header->to_team || header->to_role ||
-           !wp_machine_is_integration(machine, header->recipient);
+    return header->lane == WP__LANE__STAT || !is_for_integration(machine, header);
 }
 
 /* Whether the refusal means that the address is not the one that the sender meant, or is barred to it. */
@@ -217,6 +241,16 @@ int wp_stat_accepted(
         event.accepted.person = name;
     }
     return submit_apply(machine, header, WP_OK, accepted_ms, &event);
+}
+
+int wp_stat_plain_accepted(
+    struct wp_machine *machine, const Wp__Header *header, uint64_t accepted_ms, struct wp_slice person)
+{
+    Wp__Header for_people = *header;
+    if (machine->level >= 4 && is_from_system(header)) {
+        for_people.sealing = WP__SEALING__GATEWAY; /* It is followed as an encrypted copy would be. */
+    }
+    return wp_stat_accepted(machine, &for_people, accepted_ms, person);
 }
 
 int wp_stat_pass_on(struct wp_machine *machine, const Wp__Header *header, int refusal,

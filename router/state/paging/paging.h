@@ -175,6 +175,9 @@ struct wp_device;
 struct wp_row;
 struct wp_team;
 
+/* In place of wp_stat_accepted, for the plain copy of a team's member who is no integration. */
+int wp_stat_plain_accepted(
+    struct wp_machine *machine, const Wp__Header *header, uint64_t accepted_ms, struct wp_slice person);
 /* A submit was refused. */
 int wp_stat_rejected(struct wp_machine *machine, const Wp__Header *header, int refusal);
 /* Whether a submit with this refusal is to reach a person all the same, from feature level 4. */

@@ -11,6 +11,7 @@
 
 #include "base/error.h"
 #include "base/prng.h"
+#include "gateway/mqtt/refused.h"
 #include "gateway/mqtt/session.h"
 #include "proto/uuid.h"
 
@@ -1316,7 +1317,7 @@ static void test_a_refusal_waits_until_its_message_is_passed_on(void **state)
     struct fixture *fixture = *state;
     go_live(fixture, WP_MQTT_5);
     fixture->session.passes_on = true;
-    struct wp_mqtt_packet packet = publish_packet(1, "wp/v1/to/Dr Kim/stat");
+    struct wp_mqtt_packet packet = publish_packet(1, "wp/v1/role/Dr Kim/stat");
     give(fixture, &packet);
     const struct wp_session_effect *effect = &fixture->effect;
     assert_int_equal(effect->submit.refusal, WP_E_UNKNOWN_RECIPIENT);
@@ -1324,7 +1325,7 @@ static void test_a_refusal_waits_until_its_message_is_passed_on(void **state)
     assert_string_equal(envelope->header->recipient, "anna");
     assert_int_equal(envelope->header->lane, WP__LANE__STAT);
     assert_slice(wp_slice(envelope->body.data, envelope->body.len),
-        "hello\n[Meant for wp/v1/to/Dr Kim/stat, who could not be paged]");
+        "hello\n[Meant for wp/v1/role/Dr Kim/stat, who could not be paged]");
     wp_session_refuse_later(&fixture->session, wp_session_publish_find(&fixture->session, 1),
         effect->submit.refusal, effect->submit.detail);
     expect_nothing(fixture);
@@ -1334,6 +1335,62 @@ static void test_a_refusal_waits_until_its_message_is_passed_on(void **state)
     packet = expect(fixture, WP_MQTT_PUBACK);
     assert_string_equal(property(&packet, "wp-error"), "unknown-recipient");
     assert_slice(packet.properties.reason_string, "no such topic");
+}
+
+static void test_a_malformed_topic_keeps_its_text_only_for_a_name_that_a_shard_can_judge(void **state)
+{
+    static const struct {
+        const char *topic, *recipient;
+        bool to_team, has_text;
+    } rows[] = {{"wp/v1/to/billing/high", "billing", false, true},
+        {"wp/v1/team/feeds/stat/soon", "feeds", true, true}, {"wp/v1/page/high", "anna", false, true},
+        {"wp/v1/to/Billing", "anna", false, false}, {"wp/v1/team/", "anna", false, false},
+        {"hospital/billing", "anna", false, false}};
+    struct fixture *fixture = *state;
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        go_live(fixture, WP_MQTT_5);
+        fixture->session.passes_on = true;
+        struct wp_mqtt_packet packet = publish_packet(1, rows[i].topic);
+        give(fixture, &packet);
+        assert_int_equal(fixture->effect.kind, WP_SESSION_SUBMIT);
+        const Wp__Envelope *envelope = fixture->effect.submit.envelope;
+        assert_string_equal(envelope->header->recipient, rows[i].recipient);
+        assert_int_equal(envelope->header->to_team, rows[i].to_team);
+        assert_int_equal(envelope->body.len > 0, rows[i].has_text);
+    }
+    struct wp_mqtt_packet to_itself = publish_packet(2, "wp/v1/to/anna/high");
+    give(fixture, &to_itself);
+    assert_int_equal(fixture->effect.kind, WP_SESSION_NOTHING);
+}
+
+static void test_what_no_shard_passes_on_is_lost(void **state)
+{
+    static const struct {
+        int error;
+        enum wp_refused_fate to_user, to_team;
+    } rows[] = {{WP_E_NO_DEVICE, WP_REFUSED_PASSED_ON, WP_REFUSED_PASSED_ON},
+        {WP_E_ID_IN_FUTURE, WP_REFUSED_PASSED_ON, WP_REFUSED_LOST},
+        {WP_E_ID_TOO_OLD, WP_REFUSED_PASSED_ON, WP_REFUSED_LOST},
+        {WP_E_EXPIRY_TOO_LONG, WP_REFUSED_PASSED_ON, WP_REFUSED_LOST},
+        {WP_E_BODY_TOO_LARGE, WP_REFUSED_PASSED_ON, WP_REFUSED_LOST},
+        {WP_E_DENIED, WP_REFUSED_LOST, WP_REFUSED_LOST}, {WP_E_RATE, WP_REFUSED_LOST, WP_REFUSED_LOST},
+        {WP_E_MALFORMED, WP_REFUSED_LOST, WP_REFUSED_LOST},
+        {WP_E_PLAIN_REFUSED, WP_REFUSED_NOT_LOST, WP_REFUSED_NOT_LOST},
+        {WP_E_UNAVAILABLE, WP_REFUSED_NOT_LOST, WP_REFUSED_NOT_LOST}};
+    struct fixture *fixture = *state;
+    go_live(fixture, WP_MQTT_5);
+    struct wp_mqtt_packet packet = publish_packet(1, "wp/v1/to/bob");
+    give(fixture, &packet);
+    packet = publish_packet(2, "wp/v1/team/icu");
+    give(fixture, &packet);
+    const struct wp_session_publish *to_user = wp_session_publish_find(&fixture->session, 1);
+    const struct wp_session_publish *to_team = wp_session_publish_find(&fixture->session, 2);
+    assert_true(to_user->to_user && !to_team->to_user);
+    assert_string_equal(to_user->recipient, "bob");
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        assert_int_equal(wp_refused_fate(to_user, rows[i].error), rows[i].to_user);
+        assert_int_equal(wp_refused_fate(to_team, rows[i].error), rows[i].to_team);
+    }
 }
 
 static void test_qos_0_is_passed_on_and_what_follows_it_is_counted(void **state)
@@ -1438,6 +1495,8 @@ int main(void)
         TEST(test_acknowledgements_are_gathered),
         TEST(test_packets_that_end_the_connection),
         TEST(test_a_refusal_waits_until_its_message_is_passed_on),
+        TEST(test_a_malformed_topic_keeps_its_text_only_for_a_name_that_a_shard_can_judge),
+        TEST(test_what_no_shard_passes_on_is_lost),
         TEST(test_qos_0_is_passed_on_and_what_follows_it_is_counted),
         TEST(test_what_the_rules_forbid_is_only_counted),
         TEST(test_disconnect_is_a_good_end),

@@ -24,6 +24,7 @@ static struct {
     const char *choice;
     bool skips_fallback;
     int refusal;
+    bool is_plain;
 } page;
 
 static void person_add(const char *user)
@@ -94,6 +95,9 @@ static int submit(const char *address, const char *team)
     if (page.from == &ann) {
         header.sealing = WP__SEALING__DEVICE;
     }
+    if (page.is_plain) {
+        header.sealing = WP__SEALING__PLAIN;
+    }
     header.skips_fallback = page.skips_fallback;
     header.refusal = page.refusal;
     if (page.choice) {
@@ -113,7 +117,9 @@ static int submit(const char *address, const char *team)
     }
     held.parts = list + envelope.n_key_parts;
     held.n_parts = count - envelope.n_key_parts;
-    envelope.held = &held;
+    if (!page.is_plain) {
+        envelope.held = &held;
+    }
     return APPLY(submit_raw, page.from, wp_slice(packed, wp__envelope__pack(&envelope, packed)));
 }
 
@@ -258,9 +264,8 @@ static void a_refused_page_is_still_refused_and_reaches_the_fallback(void **stat
     static const struct {
         const char *to;
         int refusal;
-    } cases[] = {{"nobody", WP_E_UNKNOWN_RECIPIENT}, {"#nobody", WP_E_UNKNOWN_RECIPIENT},
-        {"%nobody", WP_E_UNKNOWN_RECIPIENT}, {"nia", WP_E_NO_DEVICE}, {"cem", WP_E_UNKNOWN_RECIPIENT},
-        {"bob", WP_E_MAILBOX_FULL}};
+    } cases[] = {{"nobody", WP_E_UNKNOWN_RECIPIENT}, {"%nobody", WP_E_UNKNOWN_RECIPIENT},
+        {"nia", WP_E_NO_DEVICE}, {"cem", WP_E_UNKNOWN_RECIPIENT}, {"bob", WP_E_MAILBOX_FULL}};
     (void)state;
     assert_int_equal(APPLY(deactivate, "cem"), WP_OK);
     while (send_to("bob") == WP_OK) {
@@ -310,6 +315,120 @@ static void a_refused_message_to_an_integration_pages_nobody(void **state)
     assert_int_equal(send_to("printer"), WP_E_INVALID);
     assert_string_equal(after(MINUTE_MS), "");
     assert_string_equal(got("sue"), "nothing");
+}
+
+static void the_text_for_a_deactivated_integration_reaches_no_person(void **state)
+{
+    (void)state;
+    fixture_user(&f, "printer", 1);
+    team_add("feeds", NAMES("printer"));
+    assert_int_equal(APPLY(deactivate, "printer"), WP_OK);
+    assert_int_equal(send_to("printer"), WP_E_UNKNOWN_RECIPIENT);
+    page.refusal = WP_E_UNKNOWN_RECIPIENT;
+    assert_int_equal(send_to("printer"), WP_E_UNKNOWN_RECIPIENT);
+    assert_string_equal(after(MINUTE_MS), "");
+    assert_string_equal(got("sue"), "nothing");
+
+    page.lane = WP__LANE__STAT; /* It escalates, as a notice. */
+    assert_int_equal(send_to("printer"), WP_E_UNKNOWN_RECIPIENT);
+    page.refusal = WP_OK;
+    assert_int_equal(send_to("printer"), WP_E_UNKNOWN_RECIPIENT);
+    fixture_id(&f, f.time_ms, page.id);
+    assert_int_equal(submit("printer", "feeds"), WP_OK);
+    after(2000);
+    assert_int_equal(queued("sue", page.lane), 3);
+    assert_string_equal(got("sue"), "cover");
+    assert_int_equal(fixture_rows(&f, WP_KEY_HELD), 0);
+}
+
+static void a_team_that_is_not_known_to_have_people_yields_only_a_notice(void **state)
+{
+    static const struct {
+        const char *to;
+        int refusal;
+        const char *got;
+    } cases[] = {{"#feeds", WP_E_INVALID, "unreached"}, {"#removed", WP_E_UNKNOWN_RECIPIENT, "unreached"},
+        {"#alone", WP_OK, "unreached"}, {"#mixed", WP_E_INVALID, "unreached with text"}};
+    (void)state;
+    fixture_user(&f, "printer", 1);
+    team_add("feeds", NAMES("lab", "printer"));
+    team_add("alone", NAMES("lab"));
+    team_add("mixed", NAMES("bob", "printer"));
+    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+        page.refusal = cases[i].refusal;
+        assert_int_equal(send_to(cases[i].to), cases[i].refusal);
+        assert_string_equal(after(0), "COVERED sue");
+        assert_string_equal(got("sue"), cases[i].got);
+    }
+}
+
+/* Submits the page twice, and returns what the fallback has got of it. */
+static const char *refused_twice(const char *address, uint64_t made_ms, int refusal)
+{
+    uint32_t before = queued("sue", page.lane);
+    fixture_id(&f, made_ms, page.id);
+    assert_int_equal(submit(address, ""), refusal);
+    assert_int_equal(submit(address, ""), refusal);
+    pass(0);
+    if (queued("sue", page.lane) == before) {
+        return "nothing";
+    }
+    assert_int_equal(queued("sue", page.lane), before + 1);
+    return got("sue");
+}
+
+static void a_page_with_a_wrong_time_or_size_reaches_the_fallback(void **state)
+{
+    static const struct {
+        Wp__Lane lane;
+        const char *to, *text, *notice;
+    } cases[] = {{WP__LANE__ROUTINE, "bob", "unreached with text", "unreached"},
+        {WP__LANE__STAT, "bob", "cover with text", "cover"},
+        {WP__LANE__STAT, "printer", "nothing", "nothing"}};
+    (void)state;
+    fixture_user(&f, "printer", 1);
+    f.limits.body_bytes_max = 1000;
+    fixture_restart(&f);
+    pass(UINT64_C(30) * DAY_MS);
+    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+        const char *to = cases[i].to;
+        page.lane = cases[i].lane;
+        page.body_size = 16;
+        assert_string_equal(refused_twice(to, f.time_ms + DAY_MS, WP_E_ID_IN_FUTURE), cases[i].text);
+        assert_string_equal(
+            refused_twice(to, f.time_ms - UINT64_C(29) * DAY_MS, WP_E_ID_TOO_OLD), cases[i].text);
+        page.ttl_ms = UINT64_C(1000) * DAY_MS;
+        assert_string_equal(refused_twice(to, f.time_ms, WP_E_EXPIRY_TOO_LONG), cases[i].text);
+        page.ttl_ms = 0;
+        page.body_size = 2000;
+        assert_string_equal(refused_twice(to, f.time_ms, WP_E_BODY_TOO_LARGE), cases[i].notice);
+    }
+    as_ann(WP__LANE__STAT); /* A person reads the refusal. */
+    assert_string_equal(refused_twice("bob", f.time_ms, WP_E_BODY_TOO_LARGE), "nothing");
+}
+
+static void a_plain_page_to_a_team_is_followed_only_for_its_people(void **state)
+{
+    (void)state;
+    fixture_user(&f, "printer", 1);
+    page.is_plain = true;
+    team_add("feeds", NAMES("lab", "printer"));
+    assert_int_equal(send_to("#feeds"), WP_OK);
+    assert_null(wp_trace_newest(f.machine, page.id));
+
+    team_add("ward", NAMES("nia", "bob", "printer"));
+    assert_int_equal(send_to("#ward"), WP_OK);
+    deliver("bob");
+    assert_string_equal(after(HOUR_MS), "REFUSED nia, DELIVERED bob");
+
+    assert_int_equal(APPLY(members_remove, "ward", NAMES("bob"), 1), WP_OK);
+    assert_int_equal(send_to("#ward"), WP_OK);
+    assert_string_equal(after(2000), "REFUSED nia, COVERED sue");
+    assert_string_equal(got("sue"), "unreached");
+
+    team_add("alone", NAMES("lab"));
+    assert_int_equal(send_to("#alone"), WP_OK);
+    assert_string_equal(after(0), "COVERED sue");
 }
 
 static void a_leavers_page_takes_the_whole_path_with_one_final_receipt(void **state)
@@ -409,7 +528,8 @@ static void a_team_goes_onward_only_if_no_member_has_a_phone(void **state)
     assert_int_equal(APPLY(lock, "bob", "phone", true), WP_OK);
     assert_string_equal(after(0), "COVERED sue");
 
-    team_add("empty", NAMES(NULL));
+    team_add("empty", NAMES("cem"));
+    assert_int_equal(APPLY(members_remove, "empty", NAMES("cem"), 1), WP_OK);
     assert_int_equal(send_to("#empty"), WP_OK);
     assert_string_equal(after(0), "COVERED sue");
     assert_string_equal(got("sue"), "unreached with text");
@@ -631,6 +751,10 @@ int main(void)
         TEST(what_the_gateway_refused_never_goes_to_its_address),
         TEST(a_stat_that_the_gateway_refused_for_a_leaver_goes_to_the_cover),
         TEST(a_refused_message_to_an_integration_pages_nobody),
+        TEST(the_text_for_a_deactivated_integration_reaches_no_person),
+        TEST(a_team_that_is_not_known_to_have_people_yields_only_a_notice),
+        TEST(a_page_with_a_wrong_time_or_size_reaches_the_fallback),
+        TEST(a_plain_page_to_a_team_is_followed_only_for_its_people),
         TEST(a_leavers_page_takes_the_whole_path_with_one_final_receipt),
         TEST(an_expired_page_and_one_for_a_replaced_phone_go_onward_with_their_text),
         TEST(a_page_that_expires_at_a_roles_step_goes_onward),
