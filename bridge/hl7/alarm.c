@@ -11,6 +11,7 @@
 
 #define USUAL_TO "{participant}, {bed}, {room}, {unit}"
 #define ANY_ALARM "196616 MDC_EVT_ALARM"
+#define ANY_LIMIT "196648 196652 196670 196674 MDC_EVT_HI MDC_EVT_HI_GT_LIM MDC_EVT_LO MDC_EVT_LO_LT_LIM"
 #define KEEP_ALIVE "196614 258047 MDC_EVT_ACTIVE MDC_EVT_WATCHDOG"
 
 enum facet { PHASE, STATE, PRIORITY, SOURCE, HIDDEN, NO_FACET };
@@ -50,7 +51,8 @@ struct alarm {
     struct wp_hl7_subject subject;
     const struct phase *phase; /* NULL if it has none. */
     struct wp_slice state;
-    struct wp_slice event; /* The first OBX that is no facet. */
+    struct wp_slice event;  /* The first OBX that is no facet. */
+    struct wp_slice source; /* The code of the measurement, or of the device's part. */
     struct wp_slice time;
 };
 
@@ -120,8 +122,17 @@ static void alarm_read(const struct wp_hl7_order *order, struct alarm *alarm)
                 is_coded(order, field(order, obx, 3), ANY_ALARM) ? value : field(order, obx, 3);
             alarm->subject.codes[0] = code(order, coded, 1);
             alarm->subject.codes[1] = code(order, coded, 2);
+        } else if (facet == NO_FACET && alarm->source.size == 0) {
+            alarm->source = code(order, field(order, obx, 3), 1);
+        } else if (facet == SOURCE && alarm->source.size == 0) {
+            alarm->source = code(order, value, 1);
         }
     }
+}
+
+static bool is_follow_up(const struct alarm *alarm)
+{
+    return alarm->phase && alarm->phase != phases;
 }
 
 static enum action action_of(const struct alarm *alarm)
@@ -136,16 +147,46 @@ static enum action action_of(const struct alarm *alarm)
     return action == END && held ? LEAVE : action;
 }
 
-/* Empty if the alarm has no identifier. Monitors count from 1, so the place is part of it, and the patient
- * unless the place is a bed. */
-static struct wp_slice key_make(const struct wp_hl7_order *order)
+/* A text that stands in for a code may have readings in it. */
+static struct wp_slice letters_keep(struct wp_hl7_message *message, struct wp_slice text)
+{
+    struct wp_buffer out = WP_BUFFER_INIT;
+    for (size_t i = 0; i < text.size; i++) {
+        if (isalpha(text.data[i]) || !isascii(text.data[i])) {
+            wp_hl7_put(message, &out, "", wp_slice(text.data + i, 1));
+        }
+    }
+    return wp_hl7_keep(message, &out);
+}
+
+/* Stands for what is wrong with whom. "High" and "low" say nothing without their source. */
+static struct wp_slice condition_make(const struct wp_hl7_order *order, const struct alarm *alarm)
+{
+    const struct wp_slice *codes = alarm->subject.codes;
+    struct wp_slice parts[] = {order->patient, codes[0], wp_text_slice("")};
+    if (codes[0].size == 0) {
+        parts[1] = codes[1];
+    }
+    if (wp_hl7_is_any(codes[0], ANY_LIMIT) || wp_hl7_is_any(codes[1], ANY_LIMIT)) {
+        parts[2] = alarm->source;
+    } else if (codes[1].size == 0 && is_coded(order, field(order, alarm->event, 3), ANY_ALARM)) {
+        struct wp_slice letters = letters_keep(order->message, codes[0]);
+        if (letters.size > 0) {
+            parts[1] = letters;
+        }
+    }
+    return wp_hl7_digest(order->message, parts, 3);
+}
+
+/* Empty if the alarm has no identifier. Monitors count from 1 and reuse their numbers, so the place and the
+ * condition are part of it. */
+static struct wp_slice key_make(const struct wp_hl7_order *order, struct wp_slice condition)
 {
     const struct wp_hl7_delimiters *delimiters = &order->message->delimiters;
     struct wp_slice id = code(order, field(order, order->obr, 29), 2);
     uint8_t delimiter = id.size > 0 ? delimiters->subcomponent : delimiters->component;
     id = id.size > 0 ? id : field(order, order->obr, 3);
-    bool has_bed = order->parties.values[WP_BRIDGE_HL7_BED][0].size > 0;
-    struct wp_slice parts[6] = {order->origin, order->place, has_bed ? wp_text_slice("") : order->patient};
+    struct wp_slice parts[6] = {order->origin, order->place, condition};
     for (unsigned i = 3; i < 6; i++) {
         parts[i] = wp_hl7_trim(wp_hl7_take(&id, delimiter));
     }
@@ -238,7 +279,8 @@ static uint8_t severity_of(const struct wp_hl7_subject *subject)
 }
 
 /* After a restart, a device sends its alarms again under a new MSH-10. Only a time tells these from a new
- * alarm that reuses the identifier, and an alarm can end and return within a minute. */
+ * alarm that reuses the identifier, and an alarm can end and return within a minute. A change can happen
+ * twice, and some devices date both with the alarm's start, so only its MSH-10 identifies it. */
 static struct wp_slice content_make(
     const struct wp_hl7_order *order, const struct alarm *alarm, enum action action, const char *title)
 {
@@ -246,6 +288,9 @@ static struct wp_slice content_make(
     if (action == REMIND) {
         const struct wp_slice parts[] = {order->patient, alarm->subject.codes[0], wp_text_slice(title)};
         return wp_hl7_digest(message, parts, 3);
+    }
+    if (action == RAISE && is_follow_up(alarm)) {
+        return wp_text_slice("");
     }
     const struct wp_slice parts[] = {
         order->patient, wp_hl7_digest(message, message->segments + order->begin, order->end - order->begin)};
@@ -272,7 +317,9 @@ const char *wp_hl7_alarm_page(struct wp_hl7_order *order)
     enum action action = action_of(&alarm);
     char title[64];
     snprintf(title, sizeof title, "ALARM%s%s", priority, alarm.phase ? alarm.phase->words : "");
-    struct wp_hl7_draft draft = {.title = title, .segment = order->begin, .alert_key = key_make(order)};
+    struct wp_hl7_draft draft = {
+        .title = title, .segment = order->begin, .condition = condition_make(order, &alarm)};
+    draft.alert_key = key_make(order, draft.condition);
     if (action == LEAVE || (action == END && draft.alert_key.size == 0)) {
         return action == LEAVE ? "the alarm is only silenced or latched, so its page stays open"
                                : "the alarm has ended, but has no identifier in OBR-29 or OBR-3";
@@ -292,11 +339,9 @@ const char *wp_hl7_alarm_page(struct wp_hl7_order *order)
         return "a rule says that this alarm pages nobody";
     }
     /* A follow-up that does not state a priority must not take the place of a STAT. */
-    draft.is_follow_up = alarm.phase && alarm.phase != phases;
+    draft.is_follow_up = is_follow_up(&alarm);
     draft.severity = severity_of(subject);
     draft.keeps_open_page = draft.is_follow_up && draft.severity == 0;
-    const struct wp_slice condition[] = {order->patient, subject->codes[0]};
-    draft.condition = wp_hl7_digest(order->message, condition, 2);
     draft.body = body_show(order, &alarm);
     wp_hl7_order_page(order, &draft);
     return NULL;

@@ -285,6 +285,34 @@ static void an_alarm_is_known_again_by_its_key(void **state)
         R40("2") "PID|1||4712\rPV1|||ICU\r" FIRST PHASE("end", ""), "alert_key"));
 }
 
+static void another_event_or_patient_has_another_key(void **state)
+{
+    (void)state;
+#define EVENT(patient, event) R40("1") "PID|1||" patient "\rPV1|||4W^412^A\r" FIRST "OBX|1|ST|" event "\r"
+#define HIGH(source, value) "196648^MDC_EVT_HI||High|||PH\rOBX|2|NM|" source "||" value
+    const char *key = "alert_key", *asystole = EVENT("1", "3076||Asystole|||PH");
+    assert_true(agree(asystole, EVENT("1", "3076||Over") PHASE("end", ""), key));
+    assert_false(agree(asystole, EVENT("1", "268||Lead off|||PL"), key));
+    assert_false(agree(asystole, EVENT("1", "268||Lead off") PHASE("end", ""), key));
+    assert_false(agree(asystole, EVENT("2", "3076||Asystole|||PH"), key));
+    assert_true(agree(EVENT("1", HIGH("147842", "150")), EVENT("1", HIGH("147842", "170")), key));
+    assert_false(agree(EVENT("1", HIGH("147842", "150")), EVENT("1", HIGH("150364", "39")), key));
+    assert_false(agree(EVENT("1", "196616||3076^Asystole"), EVENT("1", "196616||268^Lead off"), key));
+    assert_false(agree(EVENT("1", "196616||Asystole"), EVENT("1", "196616||Lead off"), key));
+    assert_true(agree(EVENT("1", "196616||HR 99 > 90"), EVENT("1", "196616||HR 130 > 90"), key));
+}
+
+/* Some devices date every message with the alarm's start. */
+static void a_change_that_happens_again_is_no_repeat(void **state)
+{
+    (void)state;
+#define CHANGE(id, phase) R40(id) DOE FIRST SPO2("PH", "78") PHASE(phase, "active")
+    assert_true(repeats(CHANGE("2", "escalate"), CHANGE("2", "escalate")));
+    assert_false(repeats(CHANGE("2", "escalate"), CHANGE("4", "escalate")));
+    assert_false(repeats(CHANGE("3", "deescalate"), CHANGE("5", "deescalate")));
+    assert_false(repeats(CHANGE("2", "update"), CHANGE("4", "update")));
+}
+
 static json_int_t alert_time(const char *message)
 {
     transmit(message);
@@ -352,6 +380,8 @@ int main(void)
         HL7_TEST(an_alarm_pages_by_priority_and_place),
         HL7_TEST(phases_page_cancel_or_leave_the_page),
         HL7_TEST(an_alarm_is_known_again_by_its_key),
+        HL7_TEST(another_event_or_patient_has_another_key),
+        HL7_TEST(a_change_that_happens_again_is_no_repeat),
         HL7_TEST(an_alarm_that_continues_names_its_key_and_condition),
         HL7_TEST(every_phase_of_an_alarm_states_its_time),
     };
