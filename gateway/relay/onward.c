@@ -65,6 +65,8 @@ static void refused_make(const Wp__Envelope *envelope, int error, struct wp_refu
     if (refused->header.sealing == WP__SEALING__PLAIN && error != WP_E_BODY_TOO_LARGE &&
         error != WP_E_TOO_LARGE && error != WP_E_NOT_TEXT) {
         refused->envelope.body = envelope->body;
+        refused->envelope.readers = envelope->readers;
+        refused->envelope.n_readers = envelope->n_readers;
     }
     refused->header.sealing = WP__SEALING__PLAIN;
     refused->header.refusal = shard_refusal(error);

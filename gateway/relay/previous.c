@@ -37,7 +37,7 @@ struct publish {
     /* From the answers. */
     uint8_t id[WP_UUID_SIZE];      /* Of the key's newest page, */
     char address[WP_ADDRESS_SIZE]; /* if this is not empty. */
-    bool is_late, is_same, is_worse, stands, open_stat;
+    bool replaces_nothing, is_same, is_worse, stands, open_stat;
     uint32_t reader_count;
     char *readers[WP_PREVIOUS_READERS_MAX];
     uint8_t bytes[];
@@ -253,11 +253,14 @@ static void readers_take(struct publish *publish, const Wp__Previous *previous)
 static void key_take(struct wp_client *client, struct publish *publish, const Wp__Previous *previous)
 {
     const Wp__Header *header = publish->envelope->header;
-    publish->is_late = previous->late;
+    publish->replaces_nothing = previous->late;
     if (previous->condition && header->alert_condition) {
         publish->is_same = previous->condition == header->alert_condition &&
                            wp_alert_gravity(header->lane, header->alert_severity) <= previous->gravity;
         publish->is_worse = !publish->is_same;
+        if (previous->n_pages > 0 && previous->condition != header->alert_condition) {
+            publish->replaces_nothing = true;
+        }
     }
     for (size_t i = 0; i < previous->n_pages; i++) {
         Wp__TraceHead *page = previous->pages[i];
@@ -328,7 +331,7 @@ static void publish_submit(struct wp_client *client, struct wp_session_turn *tur
     struct wp_session_effect effect = {
         .kind = WP_SESSION_SUBMIT, .submit = {.publish = publish->number, .envelope = &envelope}};
     envelope.header = &header;
-    if (header.alert.len > 0 && !publish->is_late) {
+    if (header.alert.len > 0 && !publish->replaces_nothing) {
         envelope.readers = publish->readers;
         envelope.n_readers = publish->reader_count;
         if (publish->open_stat) {

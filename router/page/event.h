@@ -17,7 +17,7 @@ enum wp_page_event_kind {
     WP_ON_CLOSE,           /* close */
     WP_ON_RECALL,          /* recall: at the home. */
     WP_ON_INHERIT,         /* inherit: at the home; it replaces a page that was unanswered. */
-    WP_ON_SUPERSEDED,      /* At the home: a later page has its alert key. */
+    WP_ON_SUPERSEDED,      /* superseded: at the home; a later page has its alert key. */
     WP_ON_TAKE_OVER,       /* inherit: at the home; an earlier STAT is handed over to it. */
     WP_ON_TAKEN_OVER,      /* inherit: at the home; a later STAT has confirmed this hand-over. */
     WP_ON_READERS,         /* people: at the home; they have had an earlier text since the call's time. */
@@ -110,7 +110,11 @@ struct wp_page_event {
         struct {
             uint64_t since_ms;
             bool overdue;
+            bool for_people, capable; /* Of an earlier STAT. */
         } inherit;
+        struct {
+            bool lacks_text; /* Nobody can read the later page. */
+        } superseded;
         struct {
             uint64_t before_ms;
         } time_lost;

@@ -271,6 +271,11 @@ int wp_page_on_inherit(struct wp_page_run *run, const struct wp_page_event *even
 {
     const struct wp_page *page = run->page;
     uint64_t now_ms = run->world->now_ms, known_ms = now_ms;
+    if (wp_page_awaits_delivery(page) && page->state == WP_PAGE_ROUTING && page->timer.started_ms &&
+        !page->timer.deadline_ms) {
+        WP_TRY(wp_page_record(
+            run, (struct wp_step){WP_STEP_DEADLINE, .start.deadline_s = run->world->urgent_deadline_s}));
+    }
     if (page->timer.since_ms) {
         known_ms = MIN(now_ms, page->timer.since_ms);
     }

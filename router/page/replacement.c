@@ -2,10 +2,10 @@
  * what one hands on goes through the sender's shard, which knows the newest page of their key.
  *
  * 1. An open STAT ends as replaced only after a later STAT has taken it over. If it is overdue, so is that
- * one by then, unless it has ended. Any other page ends at once.
+ * one by then, unless it has ended. Any other page ends at once, unless it is open and the later has no text.
  * 2. Every shard of a superseded page passes on its readers, also those whom it gets later (page.c).
  * 3. A reader gets the later page as a cover does, and may answer it, but has no turn: nobody waits for them.
- */
+ * 4. A delivery settles the later STAT only if it would have settled the earlier. */
 #include "router/page/replacement.h"
 
 #include "base/assert.h"
@@ -32,7 +32,6 @@ static bool is_replaced(const struct wp_page *page)
 
 int wp_page_on_superseded(struct wp_page_run *run, const struct wp_page_event *event)
 {
-    (void)event;
     const struct wp_page *page = run->page;
     WP_ASSERT(page->is_home);
     if (!wp_page_has(page, WP_STEP_SUPERSEDED)) {
@@ -43,14 +42,28 @@ int wp_page_on_superseded(struct wp_page_run *run, const struct wp_page_event *e
     if (wp_page_is_open_stat(page)) {
         return hand_over(run);
     }
+    if (event->superseded.lacks_text && wp_page_open(page->state)) {
+        return WP_OK;
+    }
     return replaced_announce(run);
+}
+
+static bool can_take_over(const struct wp_page *page, const struct wp_page_event *event)
+{
+    if (!wp_page_is_stat(page) || !page->timer.started_ms) {
+        return false;
+    }
+    if ((event->inherit.for_people && !wp_page_goes_to_people(page)) ||
+        (event->inherit.capable && page->rank == WP_BY_DELIVERY)) {
+        return false;
+    }
+    return !is_replaced(page) || wp_page_is_answered(page);
 }
 
 int wp_page_on_take_over(struct wp_page_run *run, const struct wp_page_event *event)
 {
     const struct wp_page *page = run->page;
-    if (!wp_page_is_stat(page) || !page->timer.started_ms ||
-        (is_replaced(page) && !wp_page_is_answered(page))) {
+    if (!can_take_over(page, event)) {
         return WP_OK;
     }
     WP_TRY(wp_page_emit(run, (struct wp_page_effect){.kind = WP_DO_CONFIRM}));
@@ -58,6 +71,11 @@ int wp_page_on_take_over(struct wp_page_run *run, const struct wp_page_event *ev
         return WP_OK;
     }
     uint32_t step_count = page->step_count;
+    if (event->inherit.capable) { /* The earlier recipients get it as readers. */
+        WP_TRY(wp_page_share_once(run, (struct wp_step){.kind = WP_STEP_CAPABLE}));
+    } else if (event->inherit.for_people) {
+        WP_TRY(wp_page_share_once(run, (struct wp_step){.kind = WP_STEP_FOR_PEOPLE}));
+    }
     WP_TRY(wp_page_on_inherit(run, event));
     if (page->step_count == step_count) {
         return WP_OK;

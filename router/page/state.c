@@ -58,7 +58,7 @@ const char *wp_page_intern(struct wp_intern *names, const char *name)
 uint64_t wp_page_wait_ms(const struct wp_page *page, uint32_t round)
 {
     const struct wp_page_planned *next = wp_page_chain_planned(&page->chain, round);
-    if (!next) {
+    if (!next || wp_page_awaits_delivery(page)) {
         return page->timer.deadline_ms;
     }
     if (WP_BUG_IS(ROLE_STEP_EARLY)) {
@@ -104,6 +104,11 @@ static void timer_take(struct wp_page *page, const struct wp_step *step)
         }
         round_time(page, step->time_ms);
         break;
+    case WP_STEP_DEADLINE:
+        timer->deadline_ms = step->start.deadline_s * 1000;
+        timer->planned_ms = (uint64_t)page->chain.cover_count * timer->deadline_ms;
+        round_time(page, step->time_ms);
+        break;
     case WP_STEP_COVER:
         round_time(page, step->time_ms);
         break;
@@ -136,7 +141,7 @@ static void timer_take(struct wp_page *page, const struct wp_step *step)
         break;
     }
     /* A page that replaces unanswered ones is as far along its chain as they would be by now. */
-    if (timer->since_ms && timer->escalate_ms && wp_page_is_stat(page)) {
+    if (timer->since_ms && timer->escalate_ms && (wp_page_is_stat(page) || wp_page_awaits_delivery(page))) {
         uint64_t due_ms = timer->since_ms + timer->planned_ms;
         if (page->head.rules->continues_replaced && page->chain.awaited == UINT32_MAX) {
             due_ms = MAX(due_ms, step->time_ms + COVER_REPLY_MS); /* The reply names the cover's own cover. */
@@ -274,12 +279,15 @@ const char *wp_page_settled_by(const struct wp_page *page)
     return page->first_reached;
 }
 
-/* A page below STAT passes on what it inherited for one deadline, so an alarm that alternates between two
- * lanes still escalates. */
+/* Before feature level 4, a page below STAT passes on what it inherited for one deadline, so an alarm that
+ * alternates between two lanes still escalates. */
 static bool is_unanswered(const struct wp_page *page, uint64_t now_ms, uint32_t deadline_s)
 {
     if (wp_page_is_stat(page)) {
         return wp_page_is_open_stat(page);
+    }
+    if (page->head.alert_order) {
+        return page->state == WP_PAGE_ROUTING && page->timer.deadline_ms;
     }
     return page->timer.since_ms && now_ms < page->head.time_ms + UINT64_C(1000) * deadline_s;
 }

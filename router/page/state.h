@@ -143,6 +143,20 @@ static inline bool wp_page_is_rejected(const struct wp_page *page)
     return page->kinds == UINT64_C(1) << WP_STEP_REJECTED;
 }
 
+/* At the home: whether it was refused, and no recipient has had a copy since. */
+static inline bool wp_page_has_no_copy(const struct wp_page *page)
+{
+    return wp_page_has(page, WP_STEP_REJECTED) && !wp_page_has(page, WP_STEP_ACCEPTED) &&
+           !wp_page_has(page, WP_STEP_JOINED);
+}
+
+/* At the home: whether it is known to go to people. A refused page is passed on to them. */
+static inline bool wp_page_goes_to_people(const struct wp_page *page)
+{
+    return wp_page_has(page, WP_STEP_CAPABLE) || wp_page_has(page, WP_STEP_FOR_PEOPLE) ||
+           wp_page_has_no_copy(page);
+}
+
 /* Whether it must be kept whatever its age. Below STAT, its time to live and its path bound how long. */
 static inline bool wp_page_is_pinned(const struct wp_page *page)
 {
@@ -164,7 +178,7 @@ bool wp_page_round_began_by(const struct wp_page *page, uint64_t time_ms);
 const struct wp_page_call *wp_page_call_find(const struct wp_page *page, const char *address);
 /* The user whose delivery counts as the answer to an open STAT, or NULL. */
 const char *wp_page_settled_by(const struct wp_page *page);
-/* Whether a page that replaces this one inherits a wait. If so, *ret_since_ms is when a STAT would have had
+/* Whether a page that replaces this one inherits a wait. If so, *ret_since_ms is when a page would have had
  * to begin, to be this far along its chain by its deadlines alone. `deadline_s` is the policy. */
 bool wp_page_unanswered_since(
     const struct wp_page *page, uint64_t now_ms, uint32_t deadline_s, uint64_t *ret_since_ms);

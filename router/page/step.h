@@ -60,6 +60,7 @@ enum wp_page_step_kind {
     WP_STEP_ALERT,      /* It has an alert key, which the sender's shard has been sent. */
     WP_STEP_INHERITED,  /* The pages that it replaces have gone unanswered for `inherit`; in `round` 1, one is
                            overdue. */
+    WP_STEP_DEADLINE,   /* It has had none, and takes on the deadline `start` of an urgent page. */
     WP_STEP_SUPERSEDED, /* A later page has its alert key. The other shards record this too. */
 
     /* The outcomes, which the home announces to the other shards. They come last. */
@@ -146,7 +147,7 @@ static inline bool wp_step_is_outcome(const struct wp_step *step)
 static inline bool wp_step_sets_timer(const struct wp_step *step)
 {
     return step->kind == WP_STEP_STARTED || step->kind == WP_STEP_COVER || step->kind == WP_STEP_INHERITED ||
-           step->kind == WP_STEP_RESEND_ASKED;
+           step->kind == WP_STEP_DEADLINE || step->kind == WP_STEP_RESEND_ASKED;
 }
 
 #endif

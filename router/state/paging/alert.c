@@ -6,7 +6,11 @@
  * 3. What a superseded page hands on goes through the integration's shard: its readers to the newest page,
  * and an open STAT to the newest STAT. If that is the page itself, the key keeps it as `open_stat`, for a
  * later STAT or a cancel to end.
- * 4. A page that began before feature level 4 ends at once, and the newest page inherits only its wait. */
+ * 4. A page that began before feature level 4 ends at once, and the newest page inherits only its wait. So
+ * does a page below STAT that has a deadline, and that no device has taken.
+ * 5. A page that nobody can read ends no open page that somebody can.
+ * 6. A page about another condition replaces nothing. One whose condition began again has no earlier readers.
+ */
 #include "router/state/paging/alert.h"
 
 #include <stdlib.h>
@@ -35,7 +39,7 @@ struct signal {
     struct wp_alert_page page, later;
     uint64_t order, since_ms, time_s, seen_s, condition;
     uint32_t gravity;
-    bool overdue;
+    bool overdue, lacks_text, for_people, capable, urgent;
     char **readers;
     size_t reader_count;
 };
@@ -54,6 +58,10 @@ static int signal_send(struct wp_machine *machine, uint32_t shard, const struct 
     alert.condition = signal->condition;
     alert.gravity = signal->gravity;
     alert.overdue = signal->overdue;
+    alert.lacks_text = signal->lacks_text;
+    alert.for_people = signal->for_people;
+    alert.capable = signal->capable;
+    alert.urgent = signal->urgent;
     const struct wp_page_head later_head = wp_alert_page_head(&signal->later, signal->sender);
     Wp__TraceHead later = wp_page_head_encode(&later_head);
     if (signal->later.address[0]) {
@@ -112,6 +120,13 @@ static bool is_same(const struct wp_alert_page *page, const struct wp_alert_page
            strcmp(page->address, other->address) == 0;
 }
 
+/* At its home: whether people can get only a notice of it. A role's holder, too, reads the held text. */
+static bool lacks_text(const struct wp_trace *trace)
+{
+    const struct wp_page *page = &trace->page;
+    return page->head.alert_order && !trace->held && (wp_page_has_no_copy(page) || page->target->has_holder);
+}
+
 /* At the home of the newest page. */
 static int inherit_take(struct wp_machine *machine, const struct signal *signal)
 {
@@ -128,7 +143,7 @@ static int unanswered_take(struct wp_machine *machine, const struct signal *sign
 {
     const struct wp_alert_key *alert = wp_alert_key_get(&machine->alerts, signal->sender, signal->key, false);
     if (!alert || !alert->page.address[0] || wp_alert_precedes(signal->order, alert->cancel_order) ||
-        WP_BUG_IS(REPLACEMENT_RESTARTS_WAIT)) {
+        (signal->urgent && alert->page.lane == WP__LANE__STAT) || WP_BUG_IS(REPLACEMENT_RESTARTS_WAIT)) {
         return WP_OK;
     }
     struct signal onward = *signal;
@@ -148,15 +163,20 @@ static int end_take(struct wp_machine *machine, const struct signal *signal)
         return wp_paging_apply(
             machine, trace, &(struct wp_page_event){WP_ON_RECALL, .recall.reason = WP_RECALL_CANCELLED});
     }
-    if (trace->page.head.alert_order) {
-        return wp_paging_apply(machine, trace, &(struct wp_page_event){.kind = WP_ON_SUPERSEDED});
-    }
+    const struct wp_page *page = &trace->page;
     struct signal report = *signal;
     report.kind = SIGNAL(UNANSWERED);
-    bool unanswered = wp_page_unanswered_since(
-        &trace->page, machine->time_ms, machine->limits.stat_deadline_s, &report.since_ms);
-    WP_TRY(wp_paging_apply(
-        machine, trace, &(struct wp_page_event){WP_ON_RECALL, .recall.reason = WP_RECALL_REPLACED}));
+    bool unanswered =
+        wp_page_unanswered_since(page, machine->time_ms, machine->limits.stat_deadline_s, &report.since_ms);
+    struct wp_page_event event = {WP_ON_RECALL, .recall.reason = WP_RECALL_REPLACED};
+    if (page->head.alert_order) {
+        event = (struct wp_page_event){WP_ON_SUPERSEDED, .superseded.lacks_text = signal->lacks_text};
+        unanswered = unanswered && !wp_page_is_stat(page); /* A STAT is handed over. */
+        report.urgent = true;
+    } else if (signal->lacks_text && wp_page_open(page->state)) {
+        return WP_OK;
+    }
+    WP_TRY(wp_paging_apply(machine, trace, &event));
     if (!unanswered) {
         return WP_OK;
     }
@@ -195,9 +215,10 @@ static signal_fn hand_over_take, readers_take;
 static int take_over_take(struct wp_machine *machine, const struct signal *signal)
 {
     struct wp_trace *trace = trace_of(machine, signal, &signal->later);
-    const struct wp_page_event event = {WP_ON_TAKE_OVER, .inherit = {signal->since_ms, signal->overdue}};
+    const struct wp_page_event event = {
+        WP_ON_TAKE_OVER, .inherit = {signal->since_ms, signal->overdue, signal->for_people, signal->capable}};
     bool confirmed = false;
-    if (trace) {
+    if (trace && (signal->lacks_text || !lacks_text(trace))) {
         WP_TRY(wp_paging_ask(machine, trace, &event, &confirmed));
     }
     struct signal reply = *signal;
@@ -284,7 +305,7 @@ static int readers_take(struct wp_machine *machine, const struct signal *signal)
 {
     const struct wp_alert_key *alert = wp_alert_key_get(&machine->alerts, signal->sender, signal->key, false);
     if (!alert || !alert->page.address[0] || is_same(&alert->page, &signal->later) ||
-        wp_alert_precedes(signal->order, alert->cancel_order)) {
+        wp_alert_precedes(signal->order, alert->cancel_order) || signal->order < alert->began_order) {
         return WP_OK;
     }
     struct signal onward = *signal;
@@ -337,6 +358,9 @@ static int hand_over_apply(struct wp_machine *machine, const struct wp_hand_over
             return wp_paging_apply(machine, item->trace, &(struct wp_page_event){.kind = WP_ON_SUPERSEDED});
         }
         signal.overdue = wp_page_overdue(page->state);
+        signal.lacks_text = lacks_text(item->trace);
+        signal.for_people = wp_page_goes_to_people(page);
+        signal.capable = wp_page_has(page, WP_STEP_CAPABLE);
         return to_sender(machine, &signal, hand_over_take);
     }
     signal.kind = SIGNAL(READERS);
@@ -363,8 +387,8 @@ int wp_alert_hand_overs_apply(struct wp_machine *machine)
 /* After a clock was set back, the stamps from before would outrank every new page. */
 static void orders_void(const struct wp_machine *machine, struct wp_alert_key *alert, uint64_t order)
 {
-    uint64_t *const stored[] = {
-        &alert->page_order, &alert->announced_order, &alert->cancel_order, &alert->stat_order};
+    uint64_t *const stored[] = {&alert->page_order, &alert->announced_order, &alert->cancel_order,
+        &alert->stat_order, &alert->began_order};
     for (size_t i = 0; i < sizeof stored / sizeof stored[0]; i++) {
         if (wp_alert_order_is_void(machine, *stored[i], order)) {
             *stored[i] = 0;
@@ -372,21 +396,38 @@ static void orders_void(const struct wp_machine *machine, struct wp_alert_key *a
     }
 }
 
+static bool is_other_condition(const struct wp_alert_key *alert, const struct signal *signal)
+{
+    return alert->page.address[0] && alert->condition && signal->condition &&
+           alert->condition != signal->condition;
+}
+
+/* A sender who names no condition may date each update as a beginning. */
+static bool begins_again(const struct wp_alert_key *alert, const struct signal *signal)
+{
+    return signal->condition && alert->page_time_s && signal->time_s > alert->page_time_s;
+}
+
 /* Makes the signal's page the newest of an unsaved key. */
 static void page_set(
     const struct wp_machine *machine, struct wp_alert_key *alert, const struct signal *signal)
 {
+    bool is_other = is_other_condition(alert, signal);
     wp_alert_key_note(machine, alert, signal->order, signal->time_s, signal->seen_s);
     if (machine->level >= 4) {
         if (!alert->before.address[0] || machine->time_ms >= alert->replaced_ms + WP_ALERT_IN_FLIGHT_MS) {
             alert->before = alert->page;
+        }
+        if (is_other || begins_again(alert, signal)) {
+            alert->began_order = signal->order;
+            alert->before = (struct wp_alert_page){0};
         }
         alert->replaced_ms = machine->time_ms;
         alert->page_time_s = MAX(signal->time_s, signal->seen_s);
         alert->condition = signal->condition;
         alert->gravity = signal->gravity;
     }
-    if (signal->page.lane == WP__LANE__STAT) {
+    if (signal->page.lane == WP__LANE__STAT || is_other) {
         alert->open_stat = (struct wp_alert_page){0};
         alert->open_stat_order = 0;
     }
@@ -407,12 +448,16 @@ static int page_register(struct wp_machine *machine, const struct signal *signal
     struct wp_alert_key was = *alert;
     orders_void(machine, &was, signal->order);
     uint64_t stated_s = MAX(signal->time_s, signal->seen_s);
-    bool has_page = was.page.address[0];
+    bool has_page = was.page.address[0], is_other = is_other_condition(&was, signal);
     bool is_newer = was.page_time_s && stated_s > was.page_time_s;
     if (was.number && !is_newer && wp_alert_key_supersedes(&was, signal->order) &&
         !WP_BUG_IS(LAST_ARRIVAL_WINS)) {
+        if (is_other) {
+            return WP_OK;
+        }
         struct signal end = *signal;
         end.kind = SIGNAL(CANCEL);
+        end.lacks_text = false;
         if (has_page) {
             end.kind = SIGNAL(REPLACE);
         }
@@ -428,6 +473,9 @@ static int page_register(struct wp_machine *machine, const struct signal *signal
     orders_void(machine, alert, signal->order);
     page_set(machine, alert, signal);
     WP_TRY(wp_alert_key_save(machine, alert));
+    if (is_other) {
+        return WP_OK;
+    }
     if (is_older && was.page_time_s - stated_s > WP_ALERT_LATE_MAX_S) {
         return WP_OK; /* The key follows the new clock, but nothing proves that this page is the later. */
     }
@@ -468,7 +516,9 @@ static int page_take(struct wp_machine *machine, const struct signal *signal)
     WP_TRY(wp_trace_note(machine, trace, (struct wp_step){.kind = WP_STEP_ALERT}));
     const struct wp_page *attempt = ended_attempt_find(trace);
     if (!attempt) {
-        return to_sender(machine, signal, page_register);
+        struct signal report = *signal;
+        report.lacks_text = lacks_text(trace);
+        return to_sender(machine, &report, page_register);
     }
     struct signal end = *signal;
     end.kind = SIGNAL(CANCEL);
@@ -551,6 +601,10 @@ int wp_alert_signal_take(struct wp_machine *machine, const Wp__TraceSignal *sign
         .condition = alert->condition,
         .gravity = alert->gravity,
         .overdue = alert->overdue,
+        .lacks_text = alert->lacks_text,
+        .for_people = alert->for_people,
+        .capable = alert->capable,
+        .urgent = alert->urgent,
         .readers = signal->members,
         .reader_count = signal->n_members};
     if (wp_page_head_decode(alert->later, &head)) {

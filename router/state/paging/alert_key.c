@@ -152,6 +152,7 @@ int wp_alert_key_save(struct wp_machine *machine, struct wp_alert_key *alert)
     record.page_time_s = alert->page_time_s;
     record.heard_ms = alert->heard_ms;
     record.stat_order = alert->stat_order;
+    record.began_order = alert->began_order;
     record.condition = alert->condition;
     record.gravity = alert->gravity;
     record.replaced_ms = alert->replaced_ms;
@@ -294,6 +295,7 @@ static int load_alert(struct wp_machine *machine, struct wp_slice key, const voi
     alert->page_time_s = record->page_time_s;
     alert->heard_ms = record->heard_ms;
     alert->stat_order = record->stat_order;
+    alert->began_order = record->began_order;
     alert->condition = record->condition;
     alert->gravity = record->gravity;
     alert->replaced_ms = record->replaced_ms;
@@ -314,7 +316,7 @@ static void hash_alerts(const struct wp_machine *machine, XXH3_state_t *state)
             wp_hash_bytes(state, wp_slice(alert->cancels, sizeof alert->cancels));
             const uint64_t more[] = {alert->seen_s, alert->overlaps, alert->page_time_s, alert->heard_ms,
                 alert->stat_order, alert->condition, alert->gravity, alert->replaced_ms,
-                alert->open_stat_order};
+                alert->open_stat_order, alert->began_order};
             if (machine->level >= 4) {
                 wp_hash_bytes(state, wp_slice(more, sizeof more));
             }

@@ -23,7 +23,7 @@ struct wp_alert_key {
     uint64_t number; /* Of its record; 0 while it is being changed, and in no list. */
     struct wp_alert_page page, open_stat, before;
     uint64_t page_order; /* Without a page: that of the newest one that was cancelled. */
-    uint64_t announced_order, cancel_order, stat_order, open_stat_order;
+    uint64_t announced_order, cancel_order, stat_order, open_stat_order, began_order;
     uint64_t began_s, seen_s, page_time_s;
     uint64_t heard_ms, replaced_ms;
     uint64_t condition;

@@ -6,9 +6,11 @@
 
 #define STAT WP__LANE__STAT
 #define URGENT WP__LANE__URGENT
+#define ROUTINE WP__LANE__ROUTINE
+#define URGENT_MS UINT64_C(600000)
 #define START_S UINT64_C(1772352060)
 
-static const char *const people[] = {"bob", "cem", "dev", "eva", "desk"};
+static const char *const people[] = {"bob", "cem", "dev", "eva", "desk", "old"};
 #define PEOPLE (sizeof people / sizeof people[0])
 
 static const uint8_t key[WP_ALERT_SIZE] = {1};
@@ -21,7 +23,8 @@ struct page {
     Wp__Lane lane;
     uint64_t order; /* 0: the next. */
     uint64_t time_s, seen_s;
-    uint32_t lanes_raised, severity;
+    uint32_t lanes_raised, severity, condition;
+    bool plain;     /* It is for an integration. */
     int refusal;    /* That it is to get. */
     bool no_parts;  /* Only its recipient can read it. */
     bool announced; /* Already, or never. */
@@ -86,7 +89,11 @@ static struct page sent(struct page page)
     header.alert_order = page.order;
     header.alert_time_s = page.time_s;
     header.alert_seen_s = page.seen_s;
-    header.alert_condition = 77;
+    header.alert_condition = 77 + page.condition;
+    if (page.refusal == WP_E_NOT_TEXT) {
+        header.refusal = page.refusal;
+        page.no_parts = true;
+    }
     header.alert_severity = page.severity;
     header.lanes_raised = page.lanes_raised;
     Wp__HeldParts held = WP__HELD_PARTS__INIT;
@@ -96,6 +103,11 @@ static struct page sent(struct page page)
     envelope.n_key_parts = header.to_role ? 0 : PEOPLE;
     held.n_parts = PEOPLE;
     envelope.held = page.no_parts ? NULL : &held;
+    if (page.plain) {
+        header.sealing = WP__SEALING__PLAIN;
+        envelope.n_key_parts = 0;
+        envelope.held = NULL;
+    }
     assert_int_equal(
         APPLY(submit_raw, &lab, wp_slice(packed, wp__envelope__pack(&envelope, packed))), page.refusal);
     return page;
@@ -221,7 +233,7 @@ static void previous_ask(uint64_t seen_s)
     }
 }
 
-/* Cem covers for Bob, and Desk is the last resort. */
+/* Cem covers for Bob, and Desk is the last resort. Old's phone cannot acknowledge. */
 static int set_up(void **state)
 {
     (void)state;
@@ -229,11 +241,12 @@ static int set_up(void **state)
     order = 7;
     fixture_init(&f);
     f.limits.stat_per_minute_max = 0;
+    f.limits.urgent_deadline_s = URGENT_MS / 1000;
     paging_start(4);
     for (size_t i = 0; i < PEOPLE; i++) {
         assert_int_equal(APPLY(user_add, people[i]), WP_OK);
         assert_int_equal(fixture_enrol_now(&f, people[i], "phone", (uint8_t)(i + 1))->error, WP_OK);
-        phone_subscribe(people[i], true);
+        phone_subscribe(people[i], strcmp(people[i], "old") != 0);
     }
     assert_int_equal(APPLY(user_add, "lab"), WP_OK);
     cover_set("bob", "cem");
@@ -295,7 +308,7 @@ static void a_lower_lane_leaves_the_stat_open_and_reaches_its_later_covers(void 
     struct page first = overdue_sent(), second = SENT("bob", URGENT);
     assert_int_equal(alarms(), 1);
     assert_string_equal(holders(&second), "bob cem");
-    struct page third = SENT("bob", WP__LANE__ROUTINE);
+    struct page third = SENT("bob", ROUTINE);
     pass(DEADLINE_MS);
     assert_string_equal(holders(&first), "bob cem desk");
     assert_string_equal(holders(&second), "");
@@ -370,6 +383,7 @@ static void whoever_acted_on_the_old_value_gets_the_correction(void **state)
     struct page second = SENT("bob", URGENT);
     assert_string_equal(holders(&second), "bob cem");
     assert_string_equal(heard("cem"), "ACKNOWLEDGED_COVER cem, REPLACED lab");
+    fixture_acknowledge_one(&f, mailbox("bob")->number, 1, URGENT, 1);
     pass(DAY_MS - 1);
     struct page third = SENT("bob", STAT);
     assert_string_equal(holders(&third), "bob cem");
@@ -430,6 +444,111 @@ static void a_refused_correction_reaches_the_readers(void **state)
     struct page third = SENT("nobody", STAT, .refusal = WP_E_UNKNOWN_RECIPIENT);
     assert_string_equal(holders(&third), "bob cem desk");
     assert_true(state_of(&first) == WP_PAGE_RECALLED && alarms() == 1);
+}
+
+static void a_page_without_text_takes_over_only_from_another(void **state)
+{
+    (void)state;
+    struct page first = SENT("bob", STAT), second = SENT("bob", STAT, .refusal = WP_E_NOT_TEXT);
+    assert_int_equal(state_of(&first), WP_PAGE_WAITING);
+    struct page third = SENT("nobody", STAT, .refusal = WP_E_UNKNOWN_RECIPIENT, .no_parts = true);
+    assert_int_equal(state_of(&second), WP_PAGE_RECALLED);
+    pass(DEADLINE_MS);
+    assert_string_equal(holders(&first), "bob cem");
+    struct page fourth = SENT("bob", STAT);
+    assert_true(state_of(&first) == WP_PAGE_RECALLED && state_of(&third) == WP_PAGE_RECALLED);
+    SENT("bob", STAT, .refusal = WP_E_NOT_TEXT);
+    assert_true(cancel(0) && state_of(&fourth) == WP_PAGE_RECALLED && alarms() == 0);
+}
+
+static void a_page_without_text_leaves_an_urgent_one_queued(void **state)
+{
+    (void)state;
+    struct page first = SENT("bob", URGENT);
+    SENT("bob", URGENT, .refusal = WP_E_NOT_TEXT);
+    pass(URGENT_MS);
+    assert_string_equal(holders(&first), "bob desk");
+}
+
+static void a_page_for_an_integration_takes_over_only_from_another(void **state)
+{
+    (void)state;
+    fixture_user(&f, "display", 1);
+    fixture_attach_now(&f, "display", "d1");
+    struct page first = overdue_sent(), second = SENT("display", STAT, .plain = true);
+    struct page third = SENT("display", STAT, .plain = true);
+    assert_int_equal(state_of(&second), WP_PAGE_RECALLED);
+    fixture_acknowledge_one(&f, mailbox("display")->number, 1, STAT, 2);
+    pass(0);
+    assert_int_equal(state_of(&third), WP_PAGE_SETTLED);
+    assert_true(state_of(&first) == WP_PAGE_ESCALATING && alarms() == 1);
+    assert_true(cancel(0) && alarms() == 0);
+}
+
+static void a_delivery_does_not_settle_what_its_readers_can_acknowledge(void **state)
+{
+    (void)state;
+    SENT("bob", STAT);
+    struct page second = SENT("old", STAT);
+    fixture_acknowledge_one(&f, mailbox("old")->number, 1, STAT, 1);
+    pass(DEADLINE_MS);
+    assert_true(wp_page_overdue(state_of(&second)));
+}
+
+static void an_update_inherits_the_wait_of_an_urgent_page(void **state)
+{
+    (void)state;
+    static const Wp__Lane lanes[] = {URGENT, ROUTINE, ROUTINE};
+    struct page page = SENT("bob", URGENT);
+    for (size_t i = 0; i < 3; i++) {
+        pass(URGENT_MS / 4);
+        page = SENT("bob", lanes[i]);
+    }
+    pass(URGENT_MS / 4 - 1);
+    assert_string_equal(holders(&page), "bob");
+    pass(1);
+    assert_string_equal(holders(&page), "bob desk");
+}
+
+static void no_wait_passes_from_a_delivered_page_or_to_a_stat(void **state)
+{
+    (void)state;
+    SENT("bob", URGENT);
+    fixture_acknowledge_one(&f, mailbox("bob")->number, 1, URGENT, 1);
+    struct page page = SENT("bob", ROUTINE);
+    pass(URGENT_MS);
+    assert_string_equal(holders(&page), "bob");
+    SENT("bob", URGENT);
+    pass(URGENT_MS - 1);
+    page = SENT("bob", STAT);
+    pass(DEADLINE_MS - 1);
+    assert_int_equal(state_of(&page), WP_PAGE_WAITING);
+}
+
+static void a_condition_that_begins_again_has_no_earlier_readers(void **state)
+{
+    (void)state;
+    struct page first = SENT("dev", STAT, .time_s = START_S);
+    acknowledge("dev", &first);
+    struct page update = SENT("eva", STAT, .seen_s = START_S + 10);
+    assert_string_equal(holders(&update), "dev eva");
+    pass(0);
+    struct page again = SENT("bob", STAT, .time_s = START_S + 20);
+    assert_string_equal(holders(&again), "bob");
+    assert_int_not_equal(answer(WP_COMMAND_ACKNOWLEDGE, "dev", &again), WP_OK);
+    update = SENT("eva", STAT, .seen_s = START_S + 30);
+    assert_string_equal(holders(&update), "bob eva");
+}
+
+static void another_condition_replaces_nothing(void **state)
+{
+    (void)state;
+    struct page first = SENT("dev", STAT);
+    SENT("dev", URGENT);
+    struct page other = SENT("bob", URGENT, .condition = 1);
+    assert_string_equal(holders(&other), "bob");
+    assert_true(cancel(0) && state_of(&other) == WP_PAGE_RECALLED);
+    assert_int_equal(state_of(&first), WP_PAGE_WAITING);
 }
 
 static void a_readers_copy_is_no_delivery_to_the_recipient(void **state)
@@ -607,6 +726,14 @@ int main(void)
         TEST(a_former_member_gets_it_and_a_leaver_does_not),
         TEST(a_former_holder_gets_it),
         TEST(a_refused_correction_reaches_the_readers),
+        TEST(a_page_without_text_takes_over_only_from_another),
+        TEST(a_page_without_text_leaves_an_urgent_one_queued),
+        TEST(a_page_for_an_integration_takes_over_only_from_another),
+        TEST(a_delivery_does_not_settle_what_its_readers_can_acknowledge),
+        TEST(an_update_inherits_the_wait_of_an_urgent_page),
+        TEST(no_wait_passes_from_a_delivered_page_or_to_a_stat),
+        TEST(a_condition_that_begins_again_has_no_earlier_readers),
+        TEST(another_condition_replaces_nothing),
         TEST(a_readers_copy_is_no_delivery_to_the_recipient),
         TEST(a_raised_lane_is_not_refused_for_the_stat_limit),
         TEST(the_text_is_kept_for_a_minute_after_an_answer),
