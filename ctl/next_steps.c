@@ -222,6 +222,11 @@ bool ctl_no_gateway_connected(const json_t *view)
     return gateways && !ctl_row_of(gateways, "up", json_true());
 }
 
+bool ctl_roster_is_current(const json_t *view)
+{
+    return json_is_string(json_object_get(json_array_get(json_object_get(view, "shards"), 0), "leader"));
+}
+
 static void gateway_advise(struct advice *advice)
 {
     step_add(advice, "gateway", 0,
@@ -236,6 +241,21 @@ static void gateway_advise(struct advice *advice)
     }
 }
 
+/* A gateway remembers the highest epoch until it stops. A restore without the journal can begin a lower one.
+ */
+static void gateway_restart_advise(struct advice *advice)
+{
+    step_add(advice, "gateway", 0,
+        json_string("If a running gateway logs old_epoch_refused, it has met a higher epoch. Restart it:"));
+    if (advice->playground) {
+        command_add(advice, "playground kill --node GATEWAY", "");
+        step_add(advice, "gateway", 0, json_string("Then:"));
+        command_add(advice, "playground up", "");
+    } else {
+        json_object_set_new(advice->last, "command", json_string("systemctl restart wardpost-gateway"));
+    }
+}
+
 static void serving_advise(struct advice *advice)
 {
     const json_t *view = advice->view;
@@ -244,6 +264,9 @@ static void serving_advise(struct advice *advice)
     start_advise(advice, "");
     if (ctl_no_gateway_connected(view)) {
         gateway_advise(advice);
+        if (json_integer_value(json_object_get(view, "epoch")) > 0) {
+            gateway_restart_advise(advice);
+        }
     }
     if (missing > 0) {
         add_advise(advice,

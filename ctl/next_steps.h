@@ -18,5 +18,7 @@ void ctl_next_steps_print(FILE *out, const json_t *steps);
 
 /* Whether the router that gave `view` has no connection from any gateway. */
 bool ctl_no_gateway_connected(const json_t *view);
+/* Whether the meta group has a leader. Without one, a router may have an outdated roster. */
+bool ctl_roster_is_current(const json_t *view);
 
 #endif

@@ -258,11 +258,15 @@ static void nodes_print(const json_t *view)
         }
     }
     ctl_print_table(rows, columns);
+    json_decref(rows);
+    if (newer && !ctl_roster_is_current(view)) {
+        puts("Feature level unknown, until the meta group has a leader");
+        return;
+    }
     printf("Feature level %lld%s\n", (long long)level,
         newer && json_integer_value(json_object_get(view, "roster_version")) > 0
             ? "; when every node is upgraded, run wardpostctl cluster upgrade"
             : "");
-    json_decref(rows);
 }
 
 static int ctl_cluster_status(const struct ctl_arguments *arguments)

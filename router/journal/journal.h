@@ -14,6 +14,8 @@ struct wp_vault;
 int wp_journal_load(const char *paths, uint64_t cluster_id, const uint8_t audit_seed[32],
     struct wp_journal **ret_journal, char *ret_text, size_t text_size);
 void wp_journal_destroy(struct wp_journal **journal);
+/* The highest epoch that a line names, or 0. `journal` may be NULL. */
+uint64_t wp_journal_last_epoch(const struct wp_journal *journal);
 
 /* Sums over shards. Start with zeros. */
 struct wp_journal_report {

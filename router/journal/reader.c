@@ -6,6 +6,7 @@
 #include <sodium.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/param.h>
 
 #define LINES_MAX (1u << 21)
 #define WINDOW_SIZE 16384u
@@ -140,6 +141,15 @@ int wp_journal_load(const char *paths, uint64_t cluster_id, const uint8_t audit_
     lines_compact(journal);
     *ret_journal = journal;
     return WP_OK;
+}
+
+uint64_t wp_journal_last_epoch(const struct wp_journal *journal)
+{
+    uint64_t epoch = 0;
+    for (uint32_t i = 0; journal && i < journal->count; i++) {
+        epoch = MAX(epoch, journal->lines[i].head.epoch);
+    }
+    return epoch;
 }
 
 void wp_journal_destroy(struct wp_journal **journal)

@@ -6,6 +6,7 @@
 #include <pwd.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 #include <sys/stat.h>
 #include <sysexits.h>
 #include <time.h>
@@ -183,7 +184,7 @@ static int epoch_begin(struct wp_rebuild_job *job)
     const struct wp_rebuild_order order = {.roster = job->roster,
         .self = job->self,
         .now_ms = wp_clock_wall_ms(),
-        .epoch_seen = job->epoch_seen,
+        .epoch_seen = MAX(job->epoch_seen, wp_journal_last_epoch(job->journal)),
         .actor = login  ? login
                  : user ? user->pw_name
                         : "?",

@@ -67,6 +67,26 @@ static void test_the_directory_is_quoted(void **state)
         view_of("down", "up", "up"), "kim's ward", "wardpostctl playground up --dir 'kim'\\''s ward';");
 }
 
+static void test_a_gateway_may_need_a_restart_after_a_restore(void **state)
+{
+    (void)state;
+    json_t *view = view_of("up", "up", "up");
+    json_object_set_new(view, "gateways", json_pack("[{s:b}]", "up", false));
+    assert_commands(json_incref(view), NULL, "systemctl start wardpost-gateway;");
+    json_object_set_new(view, "epoch", json_integer(1800000000));
+    assert_commands(view, NULL, "systemctl start wardpost-gateway;systemctl restart wardpost-gateway;");
+}
+
+static void test_a_roster_without_a_leader_may_be_outdated(void **state)
+{
+    (void)state;
+    json_t *view = json_pack("{s:[{s:n}{s:s}]}", "shards", "leader", "leader", "c");
+    assert_false(ctl_roster_is_current(view));
+    json_object_set_new(json_array_get(json_object_get(view, "shards"), 0), "leader", json_string("c"));
+    assert_true(ctl_roster_is_current(view));
+    json_decref(view);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -74,6 +94,8 @@ int main(void)
         cmocka_unit_test(test_the_last_copy_is_started_first),
         cmocka_unit_test(test_a_stranger_is_to_be_admitted),
         cmocka_unit_test(test_the_directory_is_quoted),
+        cmocka_unit_test(test_a_gateway_may_need_a_restart_after_a_restore),
+        cmocka_unit_test(test_a_roster_without_a_leader_may_be_outdated),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -299,6 +299,20 @@ static void test_a_second_restore_needs_every_epoch(void **state)
     assert_incomplete("no lines of epoch");
 }
 
+/* The next epoch must be above it, whatever the clock says. */
+static void test_the_journal_names_an_epoch_that_the_backup_lacks(void **state)
+{
+    (void)state;
+    restore();
+    collect(&restored, 0);
+    collect(&live, 0);
+    struct wp_journal *journal = load();
+    assert_true(wp_journal_last_epoch(journal) > 0);
+    assert_int_equal(wp_journal_last_epoch(journal), wp_machine_epoch(restored.machine).number);
+    assert_int_equal(wp_journal_last_epoch(NULL), 0);
+    wp_journal_destroy(&journal);
+}
+
 static void test_an_uncommitted_entry_does_not_hide_a_lock(void **state)
 {
     (void)state;
@@ -494,6 +508,7 @@ int main(void)
         TEST(test_lines_of_an_empty_replacement_cluster_prove_nothing),
         TEST(test_a_backup_of_level_1_is_never_covered),
         TEST(test_a_second_restore_needs_every_epoch),
+        TEST(test_the_journal_names_an_epoch_that_the_backup_lacks),
         TEST(test_an_uncommitted_entry_does_not_hide_a_lock),
         TEST(test_a_held_device_gets_nothing_until_it_is_released),
         TEST(test_a_leavers_return_does_not_undo_a_repeated_lock),
