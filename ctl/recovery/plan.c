@@ -1,10 +1,12 @@
 #include "ctl/recovery/plan.h"
 
+#include <sys/param.h>
 #include <time.h>
 
 #include "ctl/goal.h"
 
 #define NAMES_SHOWN 10u
+#define TIME_TOLERANCE_S 10 /* Of the alarm time-off. */
 
 static long long number(const json_t *object, const char *key)
 {
@@ -129,6 +131,31 @@ static void copies_print(const json_t *plan)
     }
 }
 
+/* A shard's time never runs back by itself, so the cluster continues from the latest one. */
+static long long time_ahead_s(const json_t *plan)
+{
+    const json_t *shards = json_object_get(plan, "shards");
+    long long time_ms = 0;
+    for (size_t i = 0; i < json_array_size(shards); i++) {
+        time_ms = MAX(time_ms, number(json_array_get(shards, i), "last_change_ms"));
+    }
+    return (time_ms - number(plan, "time_ms")) / 1000;
+}
+
+static void time_print(const json_t *plan)
+{
+    if (time_ahead_s(plan) > TIME_TOLERANCE_S) {
+        printf(
+            "\nWrong time\n"
+            "  - The data's time is %lld s ahead of this machine's clock, and the cluster will continue from "
+            "it.\n"
+            "    Devices that connect then may take their open STAT messages for too old to raise again.\n"
+            "    If the clock is right, stop the gateways first, and start them after: wardpostctl cluster "
+            "set-time\n",
+            time_ahead_s(plan));
+    }
+}
+
 void ctl_plan_print(const json_t *plan, bool restore)
 {
     static const struct ctl_column routers[] = {
@@ -141,6 +168,7 @@ void ctl_plan_print(const json_t *plan, bool restore)
     puts("\nWhat survives");
     ctl_print_table(json_object_get(plan, "shards"), shards);
     copies_print(plan);
+    time_print(plan);
     losses_print(plan, restore);
     puts("\nWho is affected\n"
          "  - Senders of lost messages. Enrolled devices resend them; integrations must do so themselves.\n"
@@ -176,6 +204,9 @@ void ctl_plan_result_print(const json_t *report, bool restore, const struct ctl_
     }
     if (!host->work && rejoining > ctl_plan_routers(report, "rejoins", "empty")) {
         puts("  - Start the routers that rejoin.");
+    }
+    if (time_ahead_s(report) > TIME_TOLERANCE_S) {
+        puts("  - Before devices connect, correct the cluster's time: wardpostctl cluster set-time");
     }
     if (number(json_object_get(report, "journal"), "held") > 0) {
         puts("  - Repeat the lost locks, wipes and removals, then run: wardpostctl device release --all");
