@@ -5,7 +5,6 @@
 #include <netdb.h>
 #include <stddef.h>
 #include <stdio.h>
-#include <time.h>
 
 #include "base/assert.h"
 #include "base/clock.h"
@@ -90,16 +89,13 @@ void wp_bridge_report_accepted(
 
 void wp_bridge_report_epoch(uint64_t epoch)
 {
+    static bool has_logged_in;
     static uint64_t known;
-    if (epoch <= known) {
-        return;
+    if (has_logged_in && epoch != known) {
+        wp_log(WP_LOG_WARN, "cluster_restored", "epoch=%" PRIu64, epoch);
+    } else if (epoch != known) { /* An earlier process may have logged that restore, and pages after it. */
+        wp_log(WP_LOG_INFO, "cluster_epoch", "epoch=%" PRIu64, epoch);
     }
+    has_logged_in = true;
     known = epoch;
-    const time_t began_s = (time_t)epoch;
-    struct tm parts;
-    char began[32] = "-";
-    if (gmtime_r(&began_s, &parts)) {
-        strftime(began, sizeof began, "%Y-%m-%dT%H:%M:%SZ", &parts);
-    }
-    wp_log(WP_LOG_WARN, "cluster_restored", "epoch=%" PRIu64 " began=%s", epoch, began);
 }

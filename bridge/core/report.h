@@ -37,7 +37,7 @@ void wp_bridge_report_page(
 /* The record from which an operator finds the pages to resend (docs/operator/runbooks/resend-pages.md). */
 void wp_bridge_report_accepted(
     const char *sender, struct wp_slice id, Wp__Lane lane, const struct wp_bridge_outcome *outcome);
-/* Takes the cluster's epoch at each login, and logs it if it is news to this process. */
+/* Takes the cluster's epoch at each login, and logs the first one and each change. */
 void wp_bridge_report_epoch(uint64_t epoch);
 
 #endif
