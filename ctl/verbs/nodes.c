@@ -187,6 +187,10 @@ static int ctl_cluster_upgrade(const struct ctl_arguments *arguments)
     } else if (!status) {
         printf("the cluster is at feature level %d, the highest that its nodes support\n",
             (int)json_integer_value(json_object_get(answer, "feature_level")));
+        if (json_integer_value(json_object_get(answer, "before")) <
+            json_integer_value(json_object_get(answer, "feature_level"))) {
+            puts("bridges are not checked: restart any that still runs an earlier release");
+        }
     }
     json_decref(answer);
     return status;
