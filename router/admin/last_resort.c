@@ -1,10 +1,12 @@
 /* The watch on the last resort. It has a thread, because a check waits for other shards and routers.
  *
  * 1. Only the leader of the meta group checks, so one router reports.
- * 2. It logs each change once. A check without a result changes nothing. */
+ * 2. It logs each change once. A check without a result changes nothing.
+ * 3. A router that takes over logs its first result, because the one before may have logged a loss. */
 #include "router/admin/last_resort.h"
 
 #include <semaphore.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -21,7 +23,7 @@ struct wp_last_resort_watch {
     struct wp_admin *admin;
     pthread_t thread;
     sem_t stop;
-    char lost[WP_ADDRESS_SIZE]; /* The address that was logged as lost; empty: none. */
+    struct wp_last_resort_log log;
 };
 
 static int limits_read(struct wp_reactor *reactor, uint32_t shard, void *ret_limits)
@@ -45,26 +47,35 @@ static enum admin_reach reach_find(struct wp_admin *admin, const char *address)
     return reach;
 }
 
+void wp_last_resort_note(struct wp_last_resort_log *log, const char *address, enum admin_reach reach)
+{
+    if (!address[0]) {
+        log->lost[0] = '\0';
+    } else if (reach == ADMIN_REACH_NOBODY && strcmp(log->lost, address) != 0) {
+        wp_log(WP_LOG_ERROR, "last_resort_lost", "default_cover=%s", address);
+        log->is_clear = false;
+        (void)snprintf(log->lost, sizeof log->lost, "%s", address);
+    } else if (reach == ADMIN_REACH_SOMEBODY && !log->is_clear) {
+        wp_log(WP_LOG_INFO, "last_resort_restored", "default_cover=%s", address);
+        *log = (struct wp_last_resort_log){.is_clear = true};
+    }
+}
+
 static void watch_check(struct wp_last_resort_watch *watch)
 {
     struct wp_machine_limits limits = {0};
     int error = admin_call(watch->admin, WP_META_GROUP, limits_read, &limits, sizeof limits);
-    if (error && error != WP_E_NOT_LEADER) {
+    if (error == WP_E_NOT_LEADER) {
+        watch->log = (struct wp_last_resort_log){0};
+    }
+    if (error) {
         return;
     }
-    const char *address = limits.default_cover;
-    if (!address[0]) { /* There is none, or another router watches it. */
-        watch->lost[0] = '\0';
-        return;
+    enum admin_reach reach = ADMIN_REACH_UNKNOWN;
+    if (limits.default_cover[0]) {
+        reach = reach_find(watch->admin, limits.default_cover);
     }
-    enum admin_reach reach = reach_find(watch->admin, address);
-    if (reach == ADMIN_REACH_NOBODY && strcmp(watch->lost, address) != 0) {
-        wp_log(WP_LOG_ERROR, "last_resort_lost", "default_cover=%s", address);
-        memcpy(watch->lost, address, sizeof watch->lost);
-    } else if (reach == ADMIN_REACH_SOMEBODY && watch->lost[0]) {
-        wp_log(WP_LOG_INFO, "last_resort_restored", "default_cover=%s", address);
-        watch->lost[0] = '\0';
-    }
+    wp_last_resort_note(&watch->log, limits.default_cover, reach);
 }
 
 static void *watch_run(void *context)
@@ -79,7 +90,7 @@ static void *watch_run(void *context)
             return NULL;
         }
         watch_check(watch);
-        wp_metric_set(WP_M_LAST_RESORT_LOST, watch->lost[0] != '\0');
+        wp_metric_set(WP_M_LAST_RESORT_LOST, watch->log.lost[0] != '\0');
     }
 }
 
