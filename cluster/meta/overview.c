@@ -201,6 +201,21 @@ static const char *are(uint32_t count)
     return count == 1 ? "" : "s";
 }
 
+static void clock_judge(
+    const struct wp_overview *overview, const struct wp_overview_node *node, struct wp_judgement *judgement)
+{
+    const char *effect = "the clocks disagree and none is trusted, so it can still lead shards; correct the wrong one";
+    for (uint32_t i = 0; i < overview->node_count; i++) {
+        const struct wp_overview_node *other = &overview->nodes[i];
+        if (other->state != WP_NODE_REMOVED && other->reachable && !other->clock_off) {
+            effect = "it cannot lead shards until the clock is corrected";
+        }
+    }
+    struct wp_alarm *alarm = alarm_add(judgement, WP_ALARM_CLOCK_OFF, node->name);
+    snprintf(alarm->text, sizeof(alarm->text), "the clock of %s is off by %lld ms; %s", node->name,
+        (long long)node->offset_ms, effect);
+}
+
 static void nodes_judge(const struct wp_overview *overview, struct wp_judgement *judgement)
 {
     for (uint32_t i = 0; i < overview->node_count; i++) {
@@ -224,10 +239,7 @@ static void nodes_judge(const struct wp_overview *overview, struct wp_judgement 
                 "%s lost data on its disk and is being rebuilt from the other routers", node->name);
         }
         if (node->clock_off) {
-            struct wp_alarm *alarm = alarm_add(judgement, WP_ALARM_CLOCK_OFF, node->name);
-            snprintf(alarm->text, sizeof(alarm->text),
-                "the clock of %s is off by %lld ms; it cannot lead shards until the clock is corrected",
-                node->name, (long long)node->offset_ms);
+            clock_judge(overview, node, judgement);
         }
         if (node->disk_full) {
             struct wp_alarm *alarm = alarm_add(judgement, WP_ALARM_DISK_FULL, node->name);

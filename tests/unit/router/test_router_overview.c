@@ -182,6 +182,22 @@ static void test_learners_of_the_meta_group_stay(void **state)
     free(overview);
 }
 
+static void test_two_clocks_that_disagree_bar_no_router(void **state)
+{
+    (void)state;
+    struct wp_overview *overview = healthy(2);
+    overview->nodes[0].clock_off = overview->nodes[1].clock_off = true;
+    overview->nodes[2].reachable = false;
+    struct wp_judgement judgement;
+    wp_overview_judge(overview, &judgement);
+    unsigned count = 0;
+    for (uint32_t i = 0; i < judgement.alarm_count; i++) {
+        count += strstr(judgement.alarms[i].text, "can still lead shards") != NULL;
+    }
+    assert_int_equal(count, 2);
+    free(overview);
+}
+
 static void test_alarms_of_nodes(void **state)
 {
     (void)state;
@@ -343,6 +359,7 @@ int main(void)
         cmocka_unit_test(test_the_meta_group_counts_too),
         cmocka_unit_test(test_learners_of_the_meta_group_stay),
         cmocka_unit_test(test_alarms_of_nodes),
+        cmocka_unit_test(test_two_clocks_that_disagree_bar_no_router),
         cmocka_unit_test(test_feeds_that_keep_failing_raise_the_alarm_after_two_hours),
         cmocka_unit_test(test_a_directory_sync_that_stops_raises_the_alarm_after_a_day),
         cmocka_unit_test(test_too_few_copies_are_not_safe),
