@@ -14,6 +14,7 @@
 #include "node/throttle.h"
 #include "proto/frame.h"
 #include "router/reactor/reactor_state.h"
+#include "router/reactor/replicas/clock.h"
 #include "router/state/command.h"
 #include "router/state/retime.h"
 
@@ -176,7 +177,7 @@ bool wp_shard_awaits_correction(const struct shard *shard)
 int wp_shard_serves(const struct shard *shard)
 {
     if (!shard || shard->reactor->stopping || !wp_group_leading(shard->group) ||
-        wp_shard_awaits_correction(shard)) {
+        wp_shard_awaits_correction(shard) || !wp_clock_known(shard->reactor)) {
         return WP_E_NOT_LEADER;
     }
     return WP_OK;

@@ -110,8 +110,7 @@ static bool votes_among_few(struct wp_reactor *reactor)
 bool wp_clock_known(struct wp_reactor *reactor)
 {
     const struct wp_roster *roster = reactor->roster;
-    if (clock_of(reactor)->known ||
-        roster->replication < 3) { /* of two nobody can say whose clock is wrong */
+    if (clock_of(reactor)->known || roster->node_count == 0) {
         return true;
     }
     uint32_t nodes = 0, heard = 1, known = 1; /* the last two with our own */
@@ -123,13 +122,13 @@ bool wp_clock_known(struct wp_reactor *reactor)
         heard += other;
         known += other && report->has_offset;
     }
-    if (heard <= roster->replication / 2) {
+    if (heard <= roster->replication / 2 && roster->replication >= 3 && !votes_among_few(reactor)) {
         clock_of(reactor)->heard_ms = 0;
     } else if (clock_of(reactor)->heard_ms == 0) {
         clock_of(reactor)->heard_ms = reactor->mono_ms;
     }
     clock_of(reactor)->known =
-        known >= nodes || votes_among_few(reactor) ||
+        known >= nodes ||
         (clock_of(reactor)->heard_ms > 0 && reactor->mono_ms >= clock_of(reactor)->heard_ms + CLOCK_WAIT_MS);
     return clock_of(reactor)->known;
 }
@@ -197,7 +196,8 @@ static void time_raise(struct wp_reactor *reactor, uint64_t time_ms)
     clock->time_ahead_ms = MAX(clock->time_ahead_ms, ahead_ms);
 }
 
-/* Of the routers that run, the earliest time counts. If that is too early, the shards raise it. */
+/* Of the routers that run, the earliest time counts. If that is too early, the shards raise it. One that
+ * has missed a correction may have started by the clocks, and so have made that step already. */
 static void time_start(struct wp_reactor *reactor, uint64_t boot_ms)
 {
     struct leader_clock *clock = clock_of(reactor);
@@ -206,7 +206,7 @@ static void time_start(struct wp_reactor *reactor, uint64_t boot_ms)
     (void)clocks_read(reactor, &clock->time_ahead_ms);
     for (uint32_t i = 0; i < reactor->report_count; i++) {
         const struct node_report *report = wp_report_of(reactor, reactor->reports[i].node);
-        if (!report || report->elapsed_ms == 0) {
+        if (!report || report->elapsed_ms == 0 || report->correction < reactor->correction.number) {
             continue;
         }
         int64_t ahead_ms = (int64_t)report->elapsed_ms + total_ms - (int64_t)report->at_ms;
@@ -308,6 +308,7 @@ void wp_clock_report(const struct wp_reactor *reactor, Wp__NodeState *state)
 {
     const struct leader_clock *clock = clock_of(reactor);
     int64_t total_ms = reactor->correction.total_ms;
+    state->correction = reactor->correction.number;
     if (clock->time_ahead_ms != 0) {
         state->elapsed_ms = wp_clock_boot_ms() + (uint64_t)(clock->time_ahead_ms - total_ms);
     }

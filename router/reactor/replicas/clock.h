@@ -1,5 +1,5 @@
 /* Leader time, by which messages expire, deadlines pass and shifts change (docs/developer/cluster.md#time).
- * A router learns only from the others that its own clock is wrong, so it leads no shard before it has heard
+ * A router learns only from the others that its own clock is wrong, so it serves no shard before it has heard
  * them. Shared by router/reactor*.c only; the reactor's thread. */
 #ifndef WP_ROUTER_REACTOR_CLOCK_H
 #define WP_ROUTER_REACTOR_CLOCK_H
@@ -15,7 +15,8 @@
 int64_t wp_clock_median_ms(const struct wp_reactor *reactor);
 /* Whether so much is known of the other clocks that ours can be judged: all of them, or those that are known
  * 2 s after so many routers were heard as a group needs to elect its leader: with more, a group that has its
- * majority would wait for routers that are none of its own. Once true it stays so. */
+ * majority would wait for routers that are none of its own. A router that is a majority alone waits as
+ * long, since others may be keeping the time. Once true it stays so. */
 bool wp_clock_known(struct wp_reactor *reactor);
 /* Leader time now. It stands still until the other clocks are known. From then on it advances as the boot
  * clock does, and runs back only by an operator's correction. */

@@ -382,6 +382,7 @@ static void report_take(struct wp_reactor *reactor, uint32_t node, const Wp__Nod
     report->wall_ms = state->wall_ms;
     report->elapsed_ms = state->elapsed_ms;
     report->doubt_ms = state->doubt_ms;
+    report->correction = state->correction;
     report->full = state->full;
     report->disk_full = state->disk_full;
     report->memory_full = state->memory_full;

@@ -40,7 +40,7 @@ struct node_report {
     uint32_t node;
     uint64_t at_ms; /* 0 = none yet */
     uint64_t wall_ms;
-    uint64_t elapsed_ms, doubt_ms; /* as in NodeState */
+    uint64_t elapsed_ms, doubt_ms, correction; /* as in NodeState */
     bool full;
     bool disk_full;         /* which is why, or */
     bool memory_full;       /* this, or both */

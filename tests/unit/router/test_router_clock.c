@@ -242,14 +242,48 @@ static void test_a_router_that_starts_continues_the_time_of_the_others(void **st
     wp_roster_release(&cluster.roster);
 }
 
+/* The second router was down when the time was set, and is the first to start after a power cut. */
+static void test_a_correction_that_another_router_missed_is_not_added_twice(void **state)
+{
+    (void)state;
+    static struct cluster cluster;
+    Wp__CommandTimeSet correction = WP__COMMAND_TIME_SET__INIT;
+    correction.number = 1;
+    correction.total_ms = HOUR_MS;
+    cluster_begin(&cluster, 3);
+    wp_clock_observe(&cluster.reactor, START_MS, &correction);
+    cluster.reports[0] =
+        (struct node_report){.node = 2, .at_ms = boot_ms, .has_offset = true, .elapsed_ms = START_MS + boot_ms};
+    cluster.reports[1] = (struct node_report){.node = 3, .at_ms = boot_ms, .has_offset = true};
+    cluster.reactor.report_count = 2;
+    assert_int_equal(pass(&cluster, 25, false), 0);
+    wp_roster_release(&cluster.roster);
+}
+
+static void test_a_router_with_the_only_copies_continues_the_time_of_the_other(void **state)
+{
+    (void)state;
+    static struct cluster cluster;
+    cluster_begin(&cluster, 2);
+    wall_ahead_ms = DAY_MS; /* On both. */
+    pass(&cluster, 25, false);
+    assert_false(wp_clock_known(&cluster.reactor));
+    cluster.reports[0] =
+        (struct node_report){.node = 2, .at_ms = boot_ms, .has_offset = true, .elapsed_ms = START_MS + boot_ms};
+    cluster.reactor.report_count = 1;
+    assert_int_equal(pass(&cluster, 25, false), 0);
+    wp_roster_release(&cluster.roster);
+}
+
 /* Of two routers either serves its shards alone, for as long as the other one is down. */
-static void test_one_of_two_routers_does_not_wait_for_the_other(void **state)
+static void test_one_of_two_routers_waits_only_briefly_for_the_other(void **state)
 {
     (void)state;
     static struct cluster cluster;
     cluster_begin(&cluster, 2);
     wall_ahead_ms = -HOUR_MS;
-    assert_int_equal(pass(&cluster, 1000, false), -HOUR_MS);
+    pass(&cluster, 25, false);
+    assert_int_equal(pass(&cluster, 2000, false), -HOUR_MS);
     wall_ahead_ms = 0; /* set right a while after the start */
     assert_int_equal(pass(&cluster, 25, false), -HOUR_MS);
     time_set(&cluster, HOUR_MS);
@@ -311,7 +345,9 @@ int main(void)
         cmocka_unit_test(test_a_start_behind_the_stored_time_continues_it_in_doubt),
         cmocka_unit_test(test_the_restart_of_a_sole_router_leaves_no_doubt),
         cmocka_unit_test(test_a_router_that_starts_continues_the_time_of_the_others),
-        cmocka_unit_test(test_one_of_two_routers_does_not_wait_for_the_other),
+        cmocka_unit_test(test_a_correction_that_another_router_missed_is_not_added_twice),
+        cmocka_unit_test(test_a_router_with_the_only_copies_continues_the_time_of_the_other),
+        cmocka_unit_test(test_one_of_two_routers_waits_only_briefly_for_the_other),
         cmocka_unit_test(test_time_goes_on_beside_one_wrong_clock),
         cmocka_unit_test(test_a_router_that_is_left_alone_trusts_its_clock_again)};
     return cmocka_run_group_tests(tests, NULL, NULL);
