@@ -293,6 +293,11 @@ static bool precedes_namesake(const struct wp_machine *machine, const struct wp_
 static enum meaning trace_meaning(
     const struct retiming *retiming, const struct wp_trace *trace, uint32_t record)
 {
+    /* A replacement keeps its text for a minute after it began, for the readers of the pages before it. */
+    if (record == 0 && trace->held && trace->page.head.alert_order && retiming->step_ms > 0 &&
+        (int64_t)interval_map(retiming, trace->page.head.time_ms) + RECENT_MS > retiming->now_ms) {
+        return INTERVAL;
+    }
     if (!wp_page_is_active(&trace->page)) {
         return HISTORY;
     }

@@ -207,16 +207,19 @@ bool wp_alert_key_doubts_end(
 bool wp_alert_key_cancel_follows(const struct wp_machine *machine, const struct wp_alert_key *alert,
     const Wp__AlertAsk *cancel, uint64_t order)
 {
-    if (!wp_alert_follows(cancel->order, order)) {
+    /* A stamp is ahead of this shard's time only if that was set back, or stood still during an outage. */
+    bool page_is_ahead = machine->level >= 4 && (order & UINT16_MAX) != (cancel->order & UINT16_MAX) &&
+                         wp_alert_order_ms(order) > alert->heard_ms;
+    bool was_known = wp_alert_order_ms(cancel->order) >= alert->heard_ms;
+    if (!wp_alert_follows(cancel->order, order) && !(page_is_ahead && was_known)) {
         return false;
     }
     bool has_time = latest_s(alert) && (alert->page_time_s || !alert->page.address[0]);
     if (machine->level < 4 || (has_time && cancel->time_s > latest_s(alert))) {
         return true;
     }
-    /* A gateway's stamp is never ahead of this shard's time, so the page was known when the cancel came. */
-    return !cancel->resent &&
-           (wp_alert_precedes(order, cancel->order) || wp_alert_order_ms(cancel->order) >= alert->heard_ms);
+    return !cancel->resent && !wp_alert_order_is_void(machine, cancel->order, order) &&
+           (wp_alert_precedes(order, cancel->order) || was_known);
 }
 
 void wp_alert_key_note(const struct wp_machine *machine, struct wp_alert_key *alert, uint64_t order,

@@ -584,6 +584,23 @@ static void the_text_is_kept_for_a_minute_after_an_answer(void **state)
     assert_int_equal(fixture_rows(&f, WP_KEY_HELD), 0);
 }
 
+static void the_text_outlasts_a_step_forward(void **state)
+{
+    (void)state;
+    struct page page = SENT("bob", STAT);
+    acknowledge("bob", &page);
+    Wp__CommandTimeSet correction = WP__COMMAND_TIME_SET__INIT;
+    correction.number = 1;
+    correction.total_ms = HOUR_MS;
+    correction.time_ms = f.time_ms + HOUR_MS;
+    assert_int_equal(apply(WP_COMMAND_TIME_SET, &correction.base), WP_OK);
+    f.time_ms = correction.time_ms;
+    pass(MINUTE_MS - 1);
+    assert_int_equal(fixture_rows(&f, WP_KEY_HELD), 1);
+    pass(1);
+    assert_int_equal(fixture_rows(&f, WP_KEY_HELD), 0);
+}
+
 static void a_page_stands_while_it_is_answered_or_under_way(void **state)
 {
     (void)state;
@@ -697,6 +714,25 @@ static void a_cancel_from_a_clock_that_was_ahead_ends_no_later_page(void **state
     assert_true(cancel(0));
 }
 
+/* The gateways' time ran on through an outage that the routers' clocks did not show. */
+static void a_cancel_ends_a_page_that_was_stamped_ahead(void **state)
+{
+    (void)state;
+    struct page page = SENT("bob", STAT, .order = wp_alert_order_next(8, f.time_ms + 4000));
+    assert_false(cancel_with(wp_alert_order_next(9, f.time_ms - 20), 0, false));
+    pass(3500);
+    assert_true(cancel_with(wp_alert_order_next(9, f.time_ms), 0, false));
+    assert_int_equal(state_of(&page), WP_PAGE_RECALLED);
+}
+
+static void a_stamp_from_before_a_step_back_ends_no_page_that_overtook_it(void **state)
+{
+    (void)state;
+    struct page page = SENT("bob", STAT);
+    assert_false(cancel_with(wp_alert_order_next(9, f.time_ms + HOUR_MS), 0, false));
+    assert_int_equal(state_of(&page), WP_PAGE_WAITING);
+}
+
 static void without_times_one_connection_keeps_its_order(void **state)
 {
     (void)state;
@@ -737,6 +773,7 @@ int main(void)
         TEST(a_readers_copy_is_no_delivery_to_the_recipient),
         TEST(a_raised_lane_is_not_refused_for_the_stat_limit),
         TEST(the_text_is_kept_for_a_minute_after_an_answer),
+        TEST(the_text_outlasts_a_step_forward),
         TEST(a_page_stands_while_it_is_answered_or_under_way),
         TEST(an_end_in_the_second_of_a_start_is_doubted_if_another_alarm_lacks_one),
         TEST(a_follow_up_dates_an_alarm_whose_start_did_not_page),
@@ -746,6 +783,8 @@ int main(void)
         TEST(a_cancel_on_another_connection_must_come_after_the_page_was_known),
         TEST(a_cancel_that_is_sent_again_needs_a_time),
         TEST(a_cancel_from_a_clock_that_was_ahead_ends_no_later_page),
+        TEST(a_cancel_ends_a_page_that_was_stamped_ahead),
+        TEST(a_stamp_from_before_a_step_back_ends_no_page_that_overtook_it),
         TEST(without_times_one_connection_keeps_its_order),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
