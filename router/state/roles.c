@@ -363,6 +363,9 @@ static int load_role(struct wp_machine *machine, struct wp_slice key, const void
     for (size_t i = 0; valid && i < role->n_shifts + role->n_overrides; i++) {
         valid = wp_shift_valid(shift_at(role, i));
     }
+    for (size_t i = 0; valid && i < role->n_former; i++) {
+        valid = wp_address_valid(role->former[i]->address);
+    }
     return valid ? role_take(machine, role) : WP_E_CORRUPT;
 }
 

@@ -10,7 +10,8 @@
  * 4. The updates about one role reach a person's shard in order, and none is dropped.
  * 5. Each notice replaces the one that still waits, and all use one lane, so none arrives after a newer one.
  *    A mailbox thus has at most one for each role, and takes it even when it is full.
- * 6. A notice waits until the latest end that any of the person's devices may have been told. */
+ * 6. A notice waits until the latest end that any of the person's devices may have been told.
+ * 7. If a correction of the time puts such an end back into the future, the former holder is told again. */
 #include "router/state/paging/handover.h"
 
 #include <stdlib.h>
@@ -26,6 +27,7 @@
 
 /* A rota that is imported a fixed time ahead extends a permanent holder's shift at every import. */
 #define EXTENSION_AHEAD_MS (UINT64_C(7) * 24 * 3600 * 1000)
+#define FORMER_MAX 16U
 
 /* `known` is this holder's record, or NULL. */
 static int level_3_take(
@@ -129,10 +131,9 @@ static Wp__RecordHolding holding_of(const Wp__RecordRole *role, Wp__RoleEntry *h
     return holding;
 }
 
-/* The role still names its former holder. */
-static int holding_end(struct wp_machine *machine, const Wp__RecordRole *role, char *successor)
+static int holding_end(
+    struct wp_machine *machine, const Wp__RecordRole *role, Wp__RoleEntry former, char *successor)
 {
-    Wp__RoleEntry former = *role->holder;
     if (former.until_ms <= machine->time_ms) {
         former.until_ms = 0;
     }
@@ -143,6 +144,59 @@ static int holding_end(struct wp_machine *machine, const Wp__RecordRole *role, c
     end.ended = true;
     end.successor = successor;
     return holding_send(machine, &end);
+}
+
+static bool is_misinformed(const struct wp_machine *machine, const Wp__RoleEntry *former)
+{
+    return former->id != machine->correction.number && former->until_ms > machine->time_ms;
+}
+
+static bool has_misinformed(const struct wp_machine *machine, const Wp__RecordRole *role)
+{
+    for (size_t i = 0; i < role->n_former; i++) {
+        if (is_misinformed(machine, role->former[i])) {
+            return true;
+        }
+    }
+    return false;
+}
+
+struct former_holders {
+    Wp__RoleEntry entries[FORMER_MAX], *list[FORMER_MAX];
+    size_t count;
+};
+
+static void former_add(
+    const struct wp_machine *machine, struct former_holders *all, const Wp__RoleEntry *entry)
+{
+    for (size_t i = 0; i < all->count; i++) {
+        if (strcmp(all->entries[i].address, entry->address) == 0) {
+            all->entries[i].until_ms = MAX(all->entries[i].until_ms, entry->until_ms);
+            return;
+        }
+    }
+    if (all->count < FORMER_MAX) {
+        all->entries[all->count] = *entry;
+        all->entries[all->count].id = machine->correction.number;
+        all->list[all->count] = &all->entries[all->count];
+        all->count++;
+    }
+}
+
+/* Tells the role's former holders what a correction has made untrue. `role` then borrows `all`. */
+static int former_update(
+    struct wp_machine *machine, Wp__RecordRole *role, char *successor, struct former_holders *all)
+{
+    for (size_t i = 0; i < role->n_former; i++) {
+        const Wp__RoleEntry *former = role->former[i];
+        if (is_misinformed(machine, former) && strcmp(former->address, successor) != 0) {
+            WP_TRY(holding_end(machine, role, *former, successor));
+        }
+        former_add(machine, all, former);
+    }
+    role->former = all->list;
+    role->n_former = all->count;
+    return WP_OK;
 }
 
 /* Frees `rota` if anything has changed. */
@@ -160,15 +214,23 @@ static int role_update(struct wp_machine *machine, const struct wp_rota *rota, c
         present.id = machine->epoch.number; /* A restore may have lost the announcement, so it is repeated. */
     }
     bool changes = strcmp(former.address, present.address) != 0;
-    if (!changes && former.until_ms == present.until_ms && former.id == present.id) {
+    bool is_announced = !changes && former.until_ms == present.until_ms && former.id == present.id;
+    if (is_announced && !has_misinformed(machine, &role)) {
         return WP_OK;
     }
+    struct former_holders former_holders = {0};
     if (changes && role.holder) {
-        WP_TRY(holding_end(machine, &role, present.address));
+        WP_TRY(holding_end(machine, &role, former, present.address));
     }
+    if (changes && role.holder && machine->level >= 4) {
+        former_add(machine, &former_holders, &former);
+    }
+    WP_TRY(former_update(machine, &role, present.address, &former_holders));
     role.holder = NULL;
     if (span->holder) {
         role.holder = &present;
+    }
+    if (span->holder && !is_announced) {
         Wp__RecordHolding holding = holding_of(&role, &present);
         WP_TRY(holding_send(machine, &holding));
     }
@@ -197,7 +259,7 @@ static int roles_update(struct wp_machine *machine, const struct wp_rota **rotas
     for (uint32_t i = 0; i < count; i++) {
         const struct wp_span *span = wp_rota_span(rotas[i], machine->time_ms);
         uint64_t extension_ms = extension_due_ms(machine, rotas[i], span);
-        if (extension_ms) {
+        if (extension_ms && !has_misinformed(machine, rotas[i]->role)) {
             due_ms = MIN(due_ms, extension_ms);
             continue;
         }

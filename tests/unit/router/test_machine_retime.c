@@ -278,6 +278,33 @@ static void test_a_step_stays_before_a_later_enrolment(void **state)
     assert_true(step_ms_of(WP_STEP_ACCEPTED) < newest_phone("bob")->created_ms);
 }
 
+/* The number of the last notice that Cem got about a role. */
+static uint64_t cems_notices(void)
+{
+    return mailbox("cem")->lanes[WP__LANE__URGENT].tail;
+}
+
+static void test_a_shift_that_ran_out_ahead_of_time_is_taken_back(void **state)
+{
+    (void)state;
+    uint64_t begins_ms = f.time_ms + UINT64_C(2) * HOUR_MS;
+    assert_int_equal(APPLY(user_add, "cem"), WP_OK);
+    assert_int_equal(fixture_enrol_now(&f, "cem", "phone", 1)->error, WP_OK);
+    phone_subscribe("cem", true);
+    role_change(WP__COMMAND_ROLE__ACTION__ADD, "", 0, 0);
+    role_change(WP__COMMAND_ROLE__ACTION__SHIFTS, "cem", begins_ms, begins_ms + HOUR_MS);
+    assert_string_equal(holder_after(UINT64_C(2) * HOUR_MS), "cem");
+    assert_string_equal(holder_after(HOUR_MS), "");
+    assert_int_equal(cems_notices(), 1); /* It says "until", and that is in the future again below. */
+    time_set(-AHEAD_MS);
+    assert_string_equal(holder_after(0), "");
+    assert_int_equal(cems_notices(), 2);
+    assert_string_equal(holder_after(HOUR_MS), "");
+    assert_int_equal(cems_notices(), 2);
+    assert_string_equal(holder_after(HOUR_MS), "cem");
+    assert_int_equal(cems_notices(), 3);
+}
+
 static void test_a_correction_applies_once_and_only_alone(void **state)
 {
     (void)state;
@@ -386,6 +413,7 @@ int main(void)
         TEST(test_off_duty_ends_at_the_hour_that_was_named),
         TEST(test_an_open_page_from_before_the_wrong_time_keeps_its_times),
         TEST(test_a_step_stays_before_a_later_enrolment), TEST(test_a_correction_applies_once_and_only_alone),
+        TEST(test_a_shift_that_ran_out_ahead_of_time_is_taken_back),
         TEST(test_items_pass_only_between_shards_with_the_same_time),
         TEST(test_signals_on_their_way_are_corrected),
         TEST(test_lost_time_ends_only_the_rounds_that_had_begun),
