@@ -102,4 +102,7 @@ foreach(bug EARLIER_LEADERS_FORGOTTEN RACING_DELIVERY_OVERLOOKED RECALL_STAYS_AT
 endforeach()
 # The same while the routers' clocks are stepped, start wrong and are corrected.
 wp_test(test_sim_clocks COMMAND wardpost-sim --faults 2098175 --seed 1 --count ${narrow_seeds} TIMEOUT 600)
+# With recalls, bridges, roles and groups too.
+math(EXPR combined_seeds "(${sim_seeds} + 24) / 25")
+wp_test(test_sim_clocks_combined COMMAND wardpost-sim --faults 4064255 --seed 1 --count ${combined_seeds} TIMEOUT 600)
 wp_bug_test(test_sim_bug_DEADLINE_FOLLOWS_WALL_CLOCK DEADLINE_FOLLOWS_WALL_CLOCK COMMAND wardpost-sim --faults 2098175 --seed 1 --count 40)

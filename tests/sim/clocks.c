@@ -4,17 +4,21 @@
 
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/param.h>
 
+#include "base/assert.h"
 #include "cluster/meta/time_correction.h"
 #include "router/reactor/reactor_state.h"
 #include "router/reactor/replicas/clock.h"
 #include "router/state/machine_inner.h"
 #include "tests/sim/cluster.h"
 #include "tests/sim/faults.h"
+#include "tests/sim/history.h"
 #include "tests/sim/orders.h"
 #include "tests/sim/ports.h"
 
 #define ROUNDS_MAX 4096U
+#define STEPS_MAX 1024U
 #define STEP_MS_MIN 60000
 #define STEP_MS_MAX (UINT64_C(3) * 3600 * 1000)
 #define STEPPED_MS (INT64_C(3) * WP_TIME_TOLERANCE_MS) /* More than small errors add up to. */
@@ -35,8 +39,14 @@ struct round {
 };
 
 static struct {
-    bool enabled, disturbed;
+    bool enabled, disturbed, stepped_forward, apart;
     int64_t error_ms, calendar_ms;
+    int64_t errors_ms[STEPS_MAX]; /* The first is 0. */
+    uint32_t step_count;
+    int64_t lead_ms;       /* How far the clocks have moved the elapsed time ahead of the true time. */
+    uint64_t restarted_us; /* When a router was last seen without a time, after the first disturbance. */
+    uint64_t lost_ms;      /* What TIME_LOST says in the entry that is being applied, or 0. */
+    uint64_t elapsed_ms[SIM_SHARDS + 1];
     uint64_t step_lives; /* Of all routers together, when their clocks last agreed with the cluster. */
     uint64_t indexes[SIM_SHARDS + 1], correction;
     struct round rounds[ROUNDS_MAX];
@@ -65,10 +75,79 @@ int64_t sim_clocks_calendar_ms(void)
     return clocks.calendar_ms;
 }
 
-bool sim_clocks_void(const char *invariant)
+bool sim_clocks_disturbed(void)
 {
-    return clocks.disturbed &&
-           (strcmp(invariant, "I5") == 0 || strcmp(invariant, "I14") == 0 || strcmp(invariant, "I40") == 0);
+    return clocks.disturbed;
+}
+
+bool sim_clocks_corrected(void)
+{
+    return clocks.correction > 0;
+}
+
+uint64_t sim_elapsed_ms(const struct wp_machine *machine, uint64_t time_ms)
+{
+    return time_ms - (uint64_t)machine->correction.total_ms;
+}
+
+uint64_t sim_elapsed_min_ms(void)
+{
+    uint64_t least_ms = UINT64_MAX;
+    for (uint32_t shard = 1; shard <= SIM_SHARDS; shard++) {
+        least_ms = MIN(least_ms, clocks.elapsed_ms[shard]);
+    }
+    return least_ms;
+}
+
+uint64_t sim_elapsed_max_ms(void)
+{
+    uint64_t most_ms = 0;
+    for (uint32_t shard = 1; shard <= SIM_SHARDS; shard++) {
+        most_ms = MAX(most_ms, clocks.elapsed_ms[shard]);
+    }
+    return most_ms;
+}
+
+bool sim_clocks_restarted_since(uint64_t since_us)
+{
+    return clocks.restarted_us > since_us;
+}
+
+bool sim_clocks_round_lost(const struct wp_machine *machine, uint64_t began_ms)
+{
+    return clocks.lost_ms && sim_elapsed_ms(machine, clocks.lost_ms) >= began_ms;
+}
+
+void sim_clocks_queued(const struct wp_machine *machine, const uint8_t *id)
+{
+    struct sim_message *message = clocks.enabled ? sim_history_find(id) : NULL;
+    if (message && machine->entry_index > clocks.indexes[machine->shard]) {
+        message->queued_us = sim_now_us();
+    }
+}
+
+void sim_clocks_applying(uint32_t shard, struct wp_slice entry)
+{
+    struct wp_record_reader reader;
+    struct wp_slice payload;
+    uint64_t time_ms;
+    uint8_t type;
+    clocks.lost_ms = 0;
+    if (!clocks.disturbed || wp_entry_open(entry, &time_ms, &reader)) {
+        return;
+    }
+    while (wp_record_next(&reader, &type, &payload) == 1) {
+        if (type != WP_COMMAND_TIME_LOST) {
+            continue;
+        }
+        Wp__CommandTimeLost *command = wp__command_time_lost__unpack(NULL, payload.size, payload.data);
+        WP_ASSERT(command);
+        clocks.lost_ms = MAX(clocks.lost_ms, command->before_ms);
+        wp__command_time_lost__free_unpacked(command, NULL);
+    }
+    if (clocks.lost_ms && !clocks.stepped_forward && !clocks.restarted_us) {
+        sim_breach("I14", "shard %u ends its rounds, although no time can have passed unnoticed", shard);
+    }
 }
 
 static uint64_t lives_count(void)
@@ -107,12 +186,33 @@ static void calendar_follow(const struct wp_machine *machine)
     }
 }
 
+/* The elapsed time gains on the true time only by catching up with a time that the clocks have shown. */
+static void lead_check(const struct wp_machine *machine)
+{
+    int64_t slack_ms = WP_CLOCK_AHEAD_MS_MAX + (clocks.apart ? APART_MS : SIM_SKEW_MS_MAX);
+    int64_t ahead_ms = (int64_t)(machine->time_ms - sim_wall_ms()) + clocks.calendar_ms;
+    int64_t lead_ms = ahead_ms - machine->correction.total_ms;
+    for (uint32_t i = 0; i <= clocks.step_count; i++) {
+        if (ahead_ms <= clocks.errors_ms[i] + slack_ms && ahead_ms >= clocks.errors_ms[i] - STEPPED_MS) {
+            clocks.lead_ms = MAX(clocks.lead_ms, lead_ms);
+        }
+    }
+    if (lead_ms > clocks.lead_ms + slack_ms) {
+        sim_breach("I5", "the time of shard %u gains %lld ms, and no clock explains it", machine->shard,
+            (long long)(lead_ms - clocks.lead_ms));
+    }
+}
+
 void sim_clocks_applied(const struct wp_machine *machine)
 {
     if (!clocks.enabled || machine->applied_index <= clocks.indexes[machine->shard]) {
         return;
     }
     clocks.indexes[machine->shard] = machine->applied_index;
+    if (machine->time_ms) {
+        clocks.elapsed_ms[machine->shard] = sim_elapsed_ms(machine, machine->time_ms);
+    }
+    lead_check(machine);
     calendar_follow(machine);
     for (const struct wp_trace *trace = TAILQ_FIRST(&machine->traces.active);
         trace && clocks.round_count < ROUNDS_MAX; trace = TAILQ_NEXT(trace, active)) {
@@ -155,10 +255,22 @@ static bool is_running(const struct sim_router *router)
     return router->process.alive && router->built && router->process.paused_until_us <= sim_now_us();
 }
 
+static bool has_time(const struct sim_router *router)
+{
+    Wp__NodeState state = WP__NODE_STATE__INIT;
+    if (router->process.alive && router->built) {
+        wp_clock_report(router->reactors[0], &state);
+    }
+    return state.elapsed_ms != 0;
+}
+
 static void look(void *context, uint64_t argument)
 {
     for (uint32_t i = 0; i < sim_cluster.router_count * SIM_REACTORS; i++) {
         const struct sim_router *router = &sim_cluster.routers[i / SIM_REACTORS];
+        if (clocks.disturbed && !router->retired && !has_time(router)) {
+            clocks.restarted_us = sim_now_us();
+        }
         struct wp_reactor *reactor = is_running(router) ? router->reactors[i % SIM_REACTORS] : NULL;
         for (struct shard *shard = reactor ? wp_shard_next(reactor, NULL) : NULL; shard;
             shard = wp_shard_next(reactor, shard)) {
@@ -209,10 +321,14 @@ static void disturb(void *context, uint64_t argument)
     if (sim_chance(250)) {
         struct sim_router *router = &sim_cluster.routers[sim_random(sim_cluster.router_count)];
         router->process.skew_ms = sign * APART_MS;
+        clocks.apart = true;
         sim_trace(
             "the clock of %s is off by %lld ms", router->process.name, (long long)router->process.skew_ms);
     } else {
         clocks.error_ms += sign * (STEP_MS_MIN + (int64_t)sim_random(STEP_MS_MAX));
+        clocks.stepped_forward = clocks.stepped_forward || sign > 0;
+        WP_ASSERT(clocks.step_count + 1 < STEPS_MAX);
+        clocks.errors_ms[++clocks.step_count] = clocks.error_ms;
         sim_trace("all clocks are off by %lld ms", (long long)clocks.error_ms);
         bool restarts = sim_chance(300);
         for (uint32_t i = 0; restarts && i < sim_cluster.router_count; i++) {

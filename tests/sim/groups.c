@@ -27,6 +27,7 @@
 enum stage { ADD, GRANT, ENROL, PREKEY, SUBSCRIBE, READY };
 
 struct person {
+    uint8_t link; /* The number of the enrolment link to make or to use. */
     char name[16], phone[24];
     enum stage stage;
     bool deactivated;
@@ -119,7 +120,7 @@ static struct act *propose(
 /* The stage follows from the newest applied state, so a refused step is taken again. */
 static void enrolment_step(struct person *person)
 {
-    uint8_t key[32] = {0x67, (uint8_t)(person - all.people)};
+    uint8_t key[32] = {0x67, (uint8_t)(person - all.people), person->link};
     Wp__CommandUserAdd add = WP__COMMAND_USER_ADD__INIT;
     Wp__CommandGrantAdd grant = WP__COMMAND_GRANT_ADD__INIT;
     Wp__CommandAttach attach = WP__COMMAND_ATTACH__INIT;
@@ -415,7 +416,10 @@ static void state_look(const struct wp_machine *machine)
                                                          : READY;
             person->epoch = phone->epoch;
         } else if (mailbox && !person->deactivated) {
-            person->stage = mailbox->grant_count > 0 ? ENROL : GRANT;
+            /* Links follow the calendar, so one may expire when that moves. The person then gets another. */
+            bool has_link = wp_machine_links_open(machine, person->name, machine->time_ms) > 0;
+            person->stage = has_link ? ENROL : GRANT;
+            person->link = (uint8_t)(mailbox->grant_count - has_link);
         }
     }
     for (const struct group *group = all.groups; group < all.groups + all.group_count; group++) {

@@ -10,6 +10,7 @@
 #include "base/error.h"
 #include "gateway/mqtt/positions.h"
 #include "router/state/machine.h"
+#include "tests/sim/clocks.h"
 #include "tests/sim/cluster.h"
 #include "tests/sim/disk.h"
 #include "tests/sim/people.h"
@@ -45,6 +46,7 @@ struct sim_message *sim_history_add(void)
     sim_random_bytes(random, sizeof random);
     wp_uuid7_make(sim_wall_ms(), random, message->id);
     message->published_us = sim_now_us();
+    message->published_ms = sim_elapsed_min_ms();
     message->place = message_count;
     buckets[bucket_of(message->id)] = ++message_count;
     return message;
@@ -97,6 +99,27 @@ static bool may_be_late(const struct sim_message *message, uint32_t device, uint
                sim_disks_full_us() >= message->published_us);
 }
 
+/* Wrong clocks make accepted_ms useless, so the true time counts. An outage with wrong clocks may not. */
+static uint64_t age_ms(const struct sim_message *message, uint64_t accepted_ms)
+{
+    if (!sim_clocks_disturbed()) {
+        return sim_wall_ms() > accepted_ms ? sim_wall_ms() - accepted_ms : 0;
+    }
+    return sim_clocks_restarted_since(message->published_us) ? 0 : (sim_now_us() - message->queued_us) / 1000;
+}
+
+static bool has_expired_early(const struct sim_message *message, uint64_t expired_ms)
+{
+    uint64_t ttl_ms = message->ttl_s * UINT64_C(1000);
+    if (ttl_ms == 0) {
+        return true;
+    }
+    if (sim_clocks_disturbed()) {
+        return sim_elapsed_max_ms() < message->published_ms + ttl_ms;
+    }
+    return expired_ms + LATE_MS_MAX < sim_wall_ms() - (sim_now_us() - message->published_us) / 1000 + ttl_ms;
+}
+
 void sim_history_show(uint32_t device, const uint8_t id[WP_UUID_SIZE], uint64_t accepted_ms, bool dup)
 {
     struct sim_message *message = sim_history_find(id);
@@ -123,10 +146,10 @@ void sim_history_show(uint32_t device, const uint8_t id[WP_UUID_SIZE], uint64_t 
             (unsigned)(message - messages), (unsigned long long)message->number,
             (unsigned long long)*last - 1);
     }
-    if (message->ttl_s && sim_wall_ms() > accepted_ms + message->ttl_s * UINT64_C(1000) + LATE_MS_MAX) {
+    if (message->ttl_s && age_ms(message, accepted_ms) > message->ttl_s * UINT64_C(1000) + LATE_MS_MAX) {
         sim_breach("I5", "device %u shows message %u %llu ms after its end", device,
             (unsigned)(message - messages),
-            (unsigned long long)(sim_wall_ms() - accepted_ms - message->ttl_s * UINT64_C(1000)));
+            (unsigned long long)(age_ms(message, accepted_ms) - message->ttl_s * UINT64_C(1000)));
     }
     *last = message->number + 1 > *last ? message->number + 1 : *last;
     message->surfaced |= bit;
@@ -171,12 +194,8 @@ void sim_history_receipt(const struct wp_connection_receipt *receipt)
         sim_breach("I3", "quiet message %u is reported as delivered", message->place);
     } else if (delivered && !message->surfaced) {
         sim_breach("I1", "message %u is said to be delivered, and no device has it", message->place);
-    } else if (wp_slice_equal(receipt->state, wp_slice("expired", 7))) {
-        uint64_t sent_ms = sim_wall_ms() - (sim_now_us() - message->published_us) / 1000;
-        if (message->ttl_s == 0 ||
-            receipt->time_ms + LATE_MS_MAX < sent_ms + message->ttl_s * UINT64_C(1000)) {
-            sim_breach("I5", "message %u expired early", message->place);
-        }
+    } else if (wp_slice_equal(receipt->state, wp_slice("expired", 7)) && has_expired_early(message, receipt->time_ms)) {
+        sim_breach("I5", "message %u expired early", message->place);
     }
 }
 

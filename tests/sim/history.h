@@ -23,6 +23,8 @@ struct sim_message {
     uint32_t size;       /* of its body, whose bytes are all 'A' + the sender's number */
     uint32_t ttl_s;      /* 0: the default, which outlives every run */
     uint64_t published_us;
+    uint64_t published_ms; /* No shard's elapsed time (clocks.h) was less then. */
+    uint64_t queued_us;    /* When a shard last added it to a mailbox. */
     enum { SIM_UNKNOWN, SIM_ACCEPTED, SIM_REFUSED } state;
     bool again;                       /* its sender had to send it over another connection */
     bool wavering;                    /* its sender was about to join or leave the team */

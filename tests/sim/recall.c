@@ -10,6 +10,7 @@
 #include "proto/frame.h"
 #include "proto/mqtt/mqtt.h"
 #include "router/state/machine_inner.h"
+#include "tests/sim/clocks.h"
 #include "tests/sim/edge.h"
 #include "tests/sim/orders.h"
 #include "tests/sim/ports.h"
@@ -63,8 +64,11 @@ struct item {
     uint32_t shown, undelivered, told; /* A bit for each device. */
     uint32_t noticed, rang;            /* Likewise: it showed a notice about it; it showed it as a STAT. */
     uint64_t ended_ms, overdue_ms;     /* Of the notices to its sender. */
+    uint32_t heard_end, heard_overdue; /* A bit for each of the sender's devices. */
+    bool overdue_follows;              /* One of them first heard "overdue" after the end. */
     bool ask_answered, unknown_alert;
     uint64_t started_ms, since_ms; /* These and the next are from its home. */
+    uint64_t correction;           /* Of that shard, when they were read. */
     bool has_deadline, escalated;
 };
 
@@ -102,10 +106,12 @@ static uint32_t devices_of(struct wp_slice user)
 
 static void truth_check(const struct item *item)
 {
+    /* The times of two notices cannot be compared across a correction. Their order can. */
+    bool is_late = sim_clocks_corrected() ? item->overdue_follows : item->overdue_ms > item->ended_ms;
     if (item->shown & item->undelivered) {
         sim_breach(
             "I30", "recalled message %td is called never delivered, and a device got it", item - world.items);
-    } else if (item->ended_ms && item->overdue_ms > item->ended_ms) {
+    } else if (item->ended_ms && is_late) {
         sim_breach("I30", "STAT %td becomes overdue after it was taken back", item - world.items);
     }
 }
@@ -163,8 +169,12 @@ static void notice_take(const struct device *device, const struct wp_connection_
         item->told |= 1U << (device - world.devices); /* The senders are in the team too. */
     } else if (ends) {
         item->ended_ms = notice->time_ms;
+        item->heard_end |= 1U << (device - world.devices);
     } else if (wp_slice_equal(notice->state, wp_text_slice("overdue"))) {
+        uint32_t bit = 1U << (device - world.devices);
         item->overdue_ms = notice->time_ms;
+        item->overdue_follows = item->overdue_follows || (item->heard_end & ~item->heard_overdue & bit);
+        item->heard_overdue |= bit;
     } else if (wp_slice_equal(notice->state, wp_text_slice("undelivered"))) {
         item->undelivered |= devices_of(notice->person);
     }
@@ -584,13 +594,19 @@ void sim_recall_look(const struct wp_machine *machine)
         const struct wp_trace *trace =
             item->episode && item->episode->storm ? wp_trace_newest(machine, item->id) : NULL;
         if (trace && trace->page.timer.started_ms) {
-            item->started_ms = trace->page.timer.started_ms;
+            /* A correction moves only the times that a page still needs. */
+            if (!item->started_ms || item->correction == machine->correction.number) {
+                item->started_ms = sim_elapsed_ms(machine, trace->page.timer.started_ms);
+                item->correction = machine->correction.number;
+            }
             item->has_deadline = trace->page.timer.deadline_ms > 0;
             item->escalated = item->escalated || trace->page.chain.cover_count > 0 ||
                               wp_trace_step(trace, WP_STEP_OVERDUE, NULL);
-            bool earlier = trace->page.timer.since_ms &&
-                           (!item->since_ms || trace->page.timer.since_ms < item->since_ms);
-            item->since_ms = earlier ? trace->page.timer.since_ms : item->since_ms;
+            uint64_t since_ms = sim_elapsed_ms(machine, trace->page.timer.since_ms);
+            bool is_exact = item->correction == machine->correction.number || wp_page_is_active(&trace->page);
+            if (trace->page.timer.since_ms && is_exact && (!item->since_ms || since_ms < item->since_ms)) {
+                item->since_ms = since_ms;
+            }
         }
     }
 }

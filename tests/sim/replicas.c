@@ -118,19 +118,22 @@ int __wrap_wp_shard_apply(void *context, uint64_t index, uint64_t term, struct w
 int __wrap_wp_shard_apply(void *context, uint64_t index, uint64_t term, struct wp_slice entry, bool ours)
 {
     const struct shard *shard = context;
-    uint64_t before_ms = shard->machine->time_ms;
+    uint64_t before_ms = sim_elapsed_ms(shard->machine, shard->machine->time_ms);
     uint64_t correction = shard->machine->correction.number;
     struct epochs epochs;
     epochs_note(shard->machine, &epochs);
     if (sim_effective()) {
         applied_note(shard->number, index, term, entry);
     }
+    sim_clocks_applying(shard->number, entry);
     int error = __real_wp_shard_apply(context, index, term, entry, ours);
-    if (shard->machine->time_ms < before_ms) {
+    uint64_t after_ms = sim_elapsed_ms(shard->machine, shard->machine->time_ms);
+    if (after_ms < before_ms) {
         sim_breach("I5", "the time of shard %u goes back by %llu ms", shard->number,
-            (unsigned long long)(before_ms - shard->machine->time_ms));
+            (unsigned long long)(before_ms - after_ms));
     }
-    if (shard->machine->time_ms > sim_wall_ms() + AHEAD_MS_MAX) {
+    /* Once clocks are wrong, sim_clocks_applied checks this. */
+    if (!sim_clocks_disturbed() && shard->machine->time_ms > sim_wall_ms() + AHEAD_MS_MAX) {
         sim_breach("I5", "the time of shard %u is %llu ms ahead", shard->number,
             (unsigned long long)(shard->machine->time_ms - sim_wall_ms()));
     }

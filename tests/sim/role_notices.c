@@ -8,6 +8,7 @@
 #include "base/assert.h"
 #include "router/state/reroute.h"
 #include "router/state/roles.h"
+#include "tests/sim/clocks.h"
 #include "tests/sim/cluster.h"
 #include "tests/sim/ports.h"
 #include "tests/sim/rota.h"
@@ -86,6 +87,7 @@ int __wrap_wp_mailbox_queue(struct wp_machine *machine, struct wp_mailbox *mailb
     struct wp_row *row, uint64_t accepted_ms, struct wp_slice envelope, Wp__Sealing sealing)
 {
     int error = __real_wp_mailbox_queue(machine, mailbox, lane, row, accepted_ms, envelope, sealing);
+    sim_clocks_queued(machine, row->id);
     if (error || !sim_rota_present() || !sim_effective() || !row->receipt_state) {
         return error;
     }

@@ -11,6 +11,7 @@
 #include "router/state/roles.h"
 #include "router/state/teams.h"
 #include "router/state/users.h"
+#include "tests/sim/clocks.h"
 #include "tests/sim/cluster.h"
 #include "tests/sim/orders.h"
 #include "tests/sim/ports.h"
@@ -222,6 +223,18 @@ int __wrap_wp_stat_team_changed(
     return __real_wp_stat_team_changed(machine, team, users, count, joined);
 }
 
+/* A correction of the time may give a role that stays the same another time of creation. */
+static void created_note(uint32_t role, uint64_t created_ms)
+{
+    uint64_t before_ms = rota.roles[role].created_ms;
+    for (uint32_t i = 0; before_ms && created_ms && created_ms != before_ms && i < rota.count; i++) {
+        if (rota.messages[i].role == role && rota.messages[i].created_ms == before_ms) {
+            rota.messages[i].created_ms = created_ms;
+        }
+    }
+    rota.roles[role].created_ms = created_ms;
+}
+
 void sim_rota_look(const struct wp_machine *machine)
 {
     if (!rota.present) {
@@ -234,7 +247,7 @@ void sim_rota_look(const struct wp_machine *machine)
             machine->applied_index > rota.roles[i].index) {
             const Wp__RoleEntry *holder = role ? wp_rota_span(role, machine->time_ms)->holder : NULL;
             rota.roles[i].index = machine->applied_index;
-            rota.roles[i].created_ms = role ? role->role->created_ms : 0;
+            created_note(i, role ? role->role->created_ms : 0);
             rota.roles[i].planned = role && role->role->n_shifts > 0;
             rota.roles[i].holder = holder ? sim_ward_place(wp_text_slice(holder->address)) : -1;
         }
@@ -299,7 +312,7 @@ int __wrap_wp_stat_hold(
         sent->stat = header->lane == WP__LANE__STAT;
         sent->expires = header->ttl_ms != 0;
         sent->accepted_us = sim_now_us();
-        sent->accepted_ms = sent->round_ms = machine->time_ms;
+        sent->accepted_ms = sent->round_ms = sim_elapsed_ms(machine, machine->time_ms);
         sent->created_ms = role->created_ms;
         sent->is_urgent = machine->level >= 4 && header->lane == WP__LANE__URGENT;
         sent->awaits_delivery = machine->level >= 4 && !sent->stat && header->sealing == WP__SEALING__GATEWAY;
@@ -328,19 +341,20 @@ static void step_check(const struct wp_machine *machine, struct sent *sent, cons
         return;
     }
     sent->delays_ms += sent->steps[sent->fired].delay_ms;
-    bool due = machine->time_ms >= sent->round_ms + sent->steps[sent->fired].delay_ms ||
-               (sent->since_ms && machine->time_ms >= sent->since_ms + sent->delays_ms);
+    uint64_t now_ms = sim_elapsed_ms(machine, machine->time_ms);
+    bool due = now_ms >= sent->round_ms + sent->steps[sent->fired].delay_ms ||
+               (sent->since_ms && now_ms >= sent->since_ms + sent->delays_ms);
     if (!sent->stat) {
-        due = sent->is_urgent && machine->time_ms >= sent->round_ms + URGENT_DEADLINE_MS;
+        due = sent->is_urgent && now_ms >= sent->round_ms + URGENT_DEADLINE_MS;
     }
-    if (!sent->vacant && !due) {
+    if (!sent->vacant && !due && !sim_clocks_round_lost(machine, sent->round_ms)) {
         sim_breach("I40", "step %u of message %td fires early", sent->fired + 1, number);
     } else if (sim_stat_answered(sent->id)) {
         sim_breach("I42", "step %u of message %td fires after its acknowledgement", sent->fired + 1, number);
     }
     sent->fired++;
     sent->vacant = false;
-    sent->round_ms = machine->time_ms;
+    sent->round_ms = now_ms;
     sent->reached |= user_bit(address);
     for (uint32_t i = 0; i < TARGETS; i++) {
         sent->targets |= (uint32_t)(strcmp(address, targets[i]) == 0) << i;
@@ -369,7 +383,7 @@ static void home_step_check(const struct wp_machine *machine, struct sent *sent,
     } else if (step->kind == WP_STEP_HOLDER && holder) {
         sent->reached |= user_bit(holder->address);
     } else if (step->kind == WP_STEP_INHERITED) {
-        sent->since_ms = machine->time_ms - step->inherit.waited_ms;
+        sent->since_ms = sim_elapsed_ms(machine, machine->time_ms) - step->inherit.waited_ms;
     } else if (step->kind == WP_STEP_RECALLED) {
         sent->routed = true;
     } else if (step->kind == WP_STEP_ROUTED || step->kind == WP_STEP_RETURNED) {

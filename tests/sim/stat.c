@@ -14,6 +14,7 @@
 #include "base/names.h"
 #include "router/state/paging/paging.h"
 #include "router/state/users.h"
+#include "tests/sim/clocks.h"
 #include "tests/sim/cluster.h"
 #include "tests/sim/history.h"
 #include "tests/sim/people.h"
@@ -33,10 +34,11 @@ struct page {
     struct wp_address to;
     uint64_t alert_order; /* 0: it has no alert key. */
     uint64_t ttl_ms;      /* 0: it outlives the run. */
-    uint64_t accepted_index, accepted_ms, accepted_us;
-    uint64_t overdue_at, ended_at;  /* The places in the log at which its sender was told; 0: not yet. */
-    uint64_t listed_index;          /* The last entry after which operators found it overdue. */
-    const struct sim_order *ending; /* The last request that must end it. */
+    uint64_t accepted_index, accepted_us;
+    uint64_t accepted_ms, correction; /* The elapsed time (clocks.h), and the shard's correction then. */
+    uint64_t overdue_at, ended_at;    /* The places in the log at which its sender was told; 0: not yet. */
+    uint64_t listed_index;            /* The last entry after which operators found it overdue. */
+    const struct sim_order *ending;   /* The last request that must end it. */
 
     /* Outside the ward: the one answer that it may get, from `person`. */
     Wp__AcknowledgeAsk ask;
@@ -226,7 +228,8 @@ static struct page *page_add(const struct wp_machine *machine, const Wp__Header 
         .of_ward = strcmp(header->sender, SIM_WARD_SENDER) == 0,
         .ttl_ms = header->ttl_ms,
         .accepted_index = machine->entry_index,
-        .accepted_ms = accepted_ms,
+        .accepted_ms = sim_elapsed_ms(machine, accepted_ms),
+        .correction = machine->correction.number,
         .accepted_us = sim_now_us()};
     memcpy(page->id, header->message_id.data, WP_UUID_SIZE);
     snprintf(page->sender, sizeof page->sender, "%s", header->sender);
@@ -276,8 +279,8 @@ static struct page *page_watch(
         page->has_copy = page->has_copy || person.size;
         page->for_nurse = page->for_nurse || (page->of_ward && mailbox && mailbox->kind == WP_USER_PERSON);
     }
-    if (page && accepted_ms < page->accepted_ms) {
-        page->accepted_ms = accepted_ms;
+    if (page && page->correction == machine->correction.number) {
+        page->accepted_ms = MIN(page->accepted_ms, sim_elapsed_ms(machine, accepted_ms));
     }
     if (page && !page->of_ward && page->is_stat && person.size && !page->person[0] &&
         (page - pages) % 3 == 0 && answer_count < ANSWERS_MAX) {
@@ -315,6 +318,11 @@ int __wrap_wp_stat_accepted(
     return __real_wp_stat_accepted(machine, header, accepted_ms, person);
 }
 
+static bool has_waited(const struct wp_machine *machine, const struct page *page, uint64_t wait_ms)
+{
+    return sim_elapsed_ms(machine, machine->time_ms) >= page->accepted_ms + wait_ms;
+}
+
 /* Whether the STAT may have had nobody who could answer it. `machine` is its home. */
 static bool may_be_vacant(const struct wp_machine *machine, const struct page *page)
 {
@@ -329,7 +337,7 @@ static bool may_be_vacant(const struct wp_machine *machine, const struct page *p
     }
     const struct wp_mailbox *mailbox = wp_machine_user(machine, wp_text_slice(page->to.name));
     int place = sim_ward_place(wp_text_slice(page->to.name));
-    bool expired = page->ttl_ms && machine->time_ms >= page->accepted_ms + page->ttl_ms;
+    bool expired = page->ttl_ms && has_waited(machine, page, page->ttl_ms);
     return (place >= 0 && page->passers >> place & 1) || page->refused || expired || !mailbox ||
            mailbox->number > MAILBOXES_MAX ||
            shards[machine->shard].unusable[mailbox->number - 1] >= page->accepted_index;
@@ -343,8 +351,7 @@ static bool may_inherit(const struct wp_machine *machine, const struct page *pag
     }
     for (const struct page *earlier = pages; earlier < pages + page_count; earlier++) {
         if (has_same_key(page, earlier) && earlier->alert_order < page->alert_order &&
-            earlier->is_superseded &&
-            (earlier->overdue_at || machine->time_ms >= earlier->accepted_ms + DEADLINE_MS)) {
+            earlier->is_superseded && (earlier->overdue_at || has_waited(machine, earlier, DEADLINE_MS))) {
             return true;
         }
     }
@@ -353,8 +360,8 @@ static bool may_inherit(const struct wp_machine *machine, const struct page *pag
 
 static void overdue_check(const struct wp_machine *machine, struct page *page, uint64_t at)
 {
-    if (machine->time_ms < page->accepted_ms + DEADLINE_MS && !may_be_vacant(machine, page) &&
-        !may_inherit(machine, page)) {
+    if (!has_waited(machine, page, DEADLINE_MS) && !may_be_vacant(machine, page) &&
+        !may_inherit(machine, page) && !sim_clocks_round_lost(machine, page->accepted_ms)) {
         sim_breach("I14", "the deadline of STAT %td fires early", page - pages);
     } else if (page->overdue_at && page->overdue_at != at) {
         sim_breach("I13", "the deadline of STAT %td fires twice", page - pages);
@@ -588,6 +595,7 @@ void sim_stat_answer(const uint8_t *id, int place, bool takes_on, const struct s
 {
     struct page *page = page_find(id);
     if (takes_on) {
+        sim_trace("%s acknowledges STAT %td", sim_ward_user(place), page - pages);
         page->takers |= 1U << place;
         page->ending = order;
     } else {
@@ -611,6 +619,7 @@ const uint8_t *sim_stat_recent(const char **ret_address)
 void sim_stat_end(const uint8_t *id, Wp__ReceiptState state, const struct sim_order *order)
 {
     struct page *page = page_find(id);
+    sim_trace("STAT %td is to end in state %d", page - pages, state);
     page->may_close = page->may_close || state == WP__RECEIPT_STATE__CLOSED;
     page->may_recall = page->may_recall || state == WP__RECEIPT_STATE__RECALLED;
     page->ending = order;

@@ -7,7 +7,6 @@
 #include <string.h>
 
 #include "base/prng.h"
-#include "tests/sim/clocks.h"
 
 struct event {
     uint64_t at_us;
@@ -239,7 +238,7 @@ uint64_t sim_trace_hash(void)
 
 void sim_breach(const char *invariant, const char *format, ...)
 {
-    if (world.breach[0] || sim_clocks_void(invariant)) {
+    if (world.breach[0]) {
         return;
     }
     int used =
