@@ -99,38 +99,40 @@ static struct wp_page_successor last_resort_choose(const struct wp_page_run *run
     return first_untried(run->page, &last_resort, 1, WP_COVER_LAST_RESORT);
 }
 
-/* A load test's users have a mark in their names, and a reserved cover. */
-static bool is_load_test(const struct wp_page *page, const char *cover)
+/* The mark that the names of one load test share, or NULL. */
+static const char *mark_find(const char *name)
 {
-    if (!page->head.rules->ends_with_last_resort || !cover || strcmp(cover, WP_COVER_LOAD_TEST) != 0) {
-        return false;
-    }
-    for (const char *dash = strchr(page->head.address, '-'); dash; dash = strchr(dash + 1, '-')) {
+    for (const char *dash = strchr(name, '-'); dash; dash = strchr(dash + 1, '-')) {
         size_t digits = strspn(dash + 1, "0123456789abcdef");
         if (digits == WP_LOAD_TEST_DIGITS && dash[1 + digits] == '-') {
-            return true;
+            return dash + 1;
         }
     }
-    return false;
+    return NULL;
 }
 
 bool wp_page_is_load_test(const struct wp_page_run *run)
 {
-    const struct wp_page *page = run->page;
-    if (wp_page_is_stat(page) || page->target->has_holder) {
-        return is_load_test(page, named_choose(run).nominee.address);
+    const struct wp_page_head *head = &run->page->head;
+    const char *mark = mark_find(head->address);
+    if (!mark || !head->rules->ends_with_last_resort) {
+        return false;
     }
-    return is_load_test(
-        page, run->world->view->covers(run->world->context, page->head.address).standing.address);
+    const char *cover = named_choose(run).nominee.address;
+    if (cover) {
+        return strcmp(cover, WP_COVER_LOAD_TEST) == 0;
+    }
+    const char *senders_mark = mark_find(head->sender);
+    return head->rules->goes_onward && senders_mark && memcmp(mark, senders_mark, WP_LOAD_TEST_DIGITS) == 0;
 }
 
 struct wp_page_successor wp_page_successor_choose(const struct wp_page_run *run, enum wp_page_trigger trigger)
 {
     struct wp_page_successor next = nobody;
+    if ((trigger != WP_WHEN_EVICTION || run->page->head.rules->goes_onward) && wp_page_is_load_test(run)) {
+        return nobody;
+    }
     if (trigger != WP_WHEN_EVICTION && run->page->state != WP_PAGE_UNANSWERED) {
-        if (wp_page_is_load_test(run)) {
-            return nobody;
-        }
         next = named_choose(run);
         if (!next.nominee.address) {
             next = onward_choose(run, trigger);

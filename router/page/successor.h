@@ -12,7 +12,8 @@ struct wp_page_successor {
 /* The address of the next round, at the home. `trigger` is what ends the present one. */
 struct wp_page_successor wp_page_successor_choose(
     const struct wp_page_run *run, enum wp_page_trigger trigger);
-/* Whether the page belongs to a load test, and has come to the reserved cover that ends its path. */
+/* Whether the page belongs to a load test, and goes no further: its next cover is the reserved one, or it has
+ * none and its sender is of the same test. */
 bool wp_page_is_load_test(const struct wp_page_run *run);
 
 #endif

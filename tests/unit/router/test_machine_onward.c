@@ -701,13 +701,20 @@ static void an_old_overdue_stat_rings_for_no_new_member(void **state)
 static void a_load_test_wakes_no_real_person(void **state)
 {
     (void)state;
-    char user[32];
-    snprintf(user, sizeof user, "bench-%0*d-1", WP_LOAD_TEST_DIGITS, 0);
+    static const char sender[] = "bench-0123456789ab-s", user[] = "bench-0123456789ab-p";
     person_add(user);
+    fixture_user(&f, sender, 1);
+    lab = (struct sender){sender, "d1", fixture_attach_now(&f, sender, "d1")->attach.epoch, 0};
     cover_set(user, WP_COVER_LOAD_TEST);
+    page.lane = WP__LANE__STAT;
+    assert_int_equal(send_to(user), WP_OK);
     page.lane = WP__LANE__URGENT;
     assert_int_equal(send_to(user), WP_OK);
     pass(URGENT_MS);
+    assert_int_equal(APPLY(deactivate, user), WP_OK);
+    assert_int_equal(send_to("bench-0123456789ab-gone"), WP_E_UNKNOWN_RECIPIENT);
+    pass(URGENT_MS);
+    assert_true(queued("sue", WP__LANE__STAT) + queued("desk", WP__LANE__STAT) == 0);
     assert_true(queued("sue", page.lane) + queued("desk", page.lane) == 0);
 }
 
