@@ -285,7 +285,9 @@ def test_the_trace_says_why_and_follows_its_policy(playground, lab):
     playground.add_person("away")
     refused = rawmqtt.new_id()
     assert lab.publish("nobody/urgent", "x", extra=[(0x26, ("wp-id", refused))]).code == 0x90
-    wait_until(lambda: steps(playground, refused.upper()) == ["refused nobody unknown-recipient"], 30)
+    # There is no fallback or last resort to take it.
+    returned = ["refused nobody unknown-recipient", "nobody-can-answer nobody", "refused nobody vacant"]
+    wait_until(lambda: steps(playground, refused.upper()) == returned, 30)
     expired = page(lab, "away", "urgent/1")
     wait_until(lambda: steps(playground, expired) == ["accepted away", "expired away"], 30)
     playground.ctl("message", "trace", page(lab, "away", "routine"), check=66)
@@ -294,6 +296,8 @@ def test_the_trace_says_why_and_follows_its_policy(playground, lab):
     assert listed(playground, "--until", "2020-01-01 10:00") == listed(playground, "--sender", "away") == []
     playground.admin("GET", "/v1/shards/1/messages/{}", check=404)
     playground.ctl("policy", "set", "trace_lanes", "stat")
+    wait_until(lambda: listed(playground) == [refused])  # It reached nobody.
+    playground.ctl("policy", "set", "trace_lanes", "off")
     wait_until(lambda: listed(playground) == [])
 
 
