@@ -75,7 +75,8 @@ struct waiter {
     bool stat;    /* It hurries, and may use the places in the log that others leave free. */
     bool inbox;   /* This and the rest are for `answer`. */
     bool receipts;
-    bool warns; /* A sender is told if the recipient cannot be reached. */
+    bool warns;     /* A sender is told if the recipient cannot be reached. */
+    bool passes_on; /* The submit was refused before, and only goes to the fallback. */
     uint32_t peer;
     uint32_t credit;
     uint64_t number;

@@ -154,7 +154,8 @@ def test_metrics_count_what_happened(playground):
         router, gateway = playground.metrics("router-1"), playground.metrics("gateway-1")
         assert gateway["wardpost_gateway_connections"] == 2
     for metrics, name, value in (
-            (router, "router_submits_total", 13), (router, "router_accepted_total", 10), (router, "router_refused_total", 3),
+            # A refused message is submitted again, for the fallback.
+            (router, "router_submits_total", 16), (router, "router_accepted_total", 10), (router, "router_refused_total", 3),
             (router, "router_deliveries_total", 10), (router, "router_delivered_total", 10), (router, "router_duplicates_total", 0),
             (router, "router_commit_seconds_count", 10), (gateway, "gateway_publishes_total", 13),
             (gateway, "gateway_publishes_refused_total", 3), (gateway, "gateway_deliveries_total", 10),

@@ -28,7 +28,7 @@ static void submit_answer(struct shard *shard, const struct waiter *waiter, cons
         wp_metric_add(result->submit.duplicate ? WP_M_DUPLICATES : WP_M_ACCEPTED, 1);
     } else {
         reply.resend_from = result->error == WP_E_RESEND ? result->submit.resend_from : 0;
-        wp_metric_add(WP_M_REFUSED, 1);
+        wp_metric_add(WP_M_REFUSED, !waiter->passes_on);
         if (result->error == WP_E_STALE_DEVICES) {
             wp_metric_add(WP_M_STALE_DEVICES, 1);
         }
@@ -187,6 +187,7 @@ static int submit_take(
         .credit = credit,
         .number = view->ticket};
     waiter.warns = header->sealing == WP__SEALING__DEVICE && !header->quiet;
+    waiter.passes_on = header->refusal != WP_OK;
     waiter.received_us = wp_clock_mono_us();
     wp_shard_wait(shard, &waiter);
     return WP_OK;
