@@ -447,6 +447,7 @@ test("the console prints cards, voids them, and deactivates a leaver", async () 
 
 test("the console filters the audit log", async () => {
   await visit("Audit");
+  await fill("Action", "team remove");
   await page.getByRole("cell", { name: "team remove" }).waitFor();
   await inspect("audit");
   await fill("Action", "team add");
