@@ -17,6 +17,7 @@ struct wp_reactor;
 // clang-format off
 #define WP_SERVICE_TABLE(X) \
     X(clock) \
+    X(correction) \
     X(outbox) \
     X(lag) \
     X(refusals) \

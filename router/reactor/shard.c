@@ -168,12 +168,6 @@ bool wp_shard_backlogged(const struct shard *shard, uint32_t count)
     return count == 0;
 }
 
-bool wp_shard_awaits_correction(const struct shard *shard)
-{
-    return shard->machine &&
-           wp_machine_correction(shard->machine)->number < shard->reactor->correction.number;
-}
-
 int wp_shard_serves(const struct shard *shard)
 {
     if (!shard || shard->reactor->stopping || !wp_group_leading(shard->group) ||

@@ -96,8 +96,6 @@ int wp_shard_command(
 int wp_shard_level_propose(struct shard *shard, const struct waiter *waiter);
 /* Whether at least `count` closed entries are waiting for room in the log. */
 bool wp_shard_backlogged(const struct shard *shard, uint32_t count);
-/* Whether the shard has yet to apply the last correction of the time. Until then it serves nobody. */
-bool wp_shard_awaits_correction(const struct shard *shard);
 /* Whether the shard accepts commands from devices: WP_OK or WP_E_NOT_LEADER. `shard` may be NULL. */
 int wp_shard_serves(const struct shard *shard);
 /* Whether it serves, and a majority has said so too recently for another leader to exist at `boot_ms`. */

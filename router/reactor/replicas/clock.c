@@ -31,21 +31,20 @@
 #define SLEW_EVERY_MS 1000u /* Leader time that is ahead of the clocks loses a millisecond so often. */
 
 struct leader_clock {
-    bool known;            /* wp_clock_known */
-    int64_t wall_ahead_ms; /* wall clock less boot clock */
-    int64_t time_ahead_ms; /* leader time less boot clock; 0 = the clocks are not known yet */
-    uint64_t set_ms;       /* when the wall clock was set last; 0 = not since the start */
-    uint64_t alone_ms;     /* since when it was not set and no other one was heard; 0 = the start */
-    uint64_t heard_ms;     /* since when a majority of a group is heard, while the clocks are not known */
-    uint64_t slewed_ms;    /* When leader time last lost a millisecond. */
-    uint64_t doubt_ms;     /* wp_clock_doubt_ms */
+    bool known;              /* wp_clock_known */
+    int64_t wall_ahead_ms;   /* wall clock less boot clock */
+    int64_t time_ahead_ms;   /* leader time less boot clock; 0 = the clocks are not known yet */
+    uint64_t set_ms;         /* when the wall clock was set last; 0 = not since the start */
+    uint64_t alone_ms;       /* since when it was not set and no other one was heard; 0 = the start */
+    uint64_t heard_ms;       /* since when a majority of a group is heard, while the clocks are not known */
+    uint64_t slewed_ms;      /* When leader time last lost a millisecond. */
+    uint64_t doubt_ms;       /* wp_clock_doubt_ms */
     uint64_t roster_version; /* That was last searched for a correction. */
-    int64_t alarm_s;       /* wp_clock_time_ahead_s */
+    int64_t alarm_s;         /* wp_clock_time_ahead_s */
 };
 
 struct shard_clock {
-    bool correcting; /* TIME_SET is in flight. */
-    bool was_led;    /* Since the replica opened, here or elsewhere. */
+    bool was_led; /* Since the replica opened, here or elsewhere. */
 };
 
 static struct shard_clock *shard_clock_of(const struct shard *shard)
@@ -294,6 +293,12 @@ void wp_clock_observe(struct wp_reactor *reactor, uint64_t time_ms, const Wp__Co
     time_raise(reactor, elapsed_ms + (uint64_t)reactor->correction.total_ms);
 }
 
+bool wp_shard_awaits_correction(const struct shard *shard)
+{
+    return shard->machine &&
+           wp_machine_correction(shard->machine)->number < shard->reactor->correction.number;
+}
+
 uint64_t wp_clock_doubt_ms(const struct wp_reactor *reactor)
 {
     return clock_of(reactor)->doubt_ms;
@@ -427,36 +432,9 @@ static void clock_tick(struct wp_reactor *reactor)
     }
 }
 
-static void correction_answer(
-    struct shard *shard, const struct waiter *waiter, const struct wp_result *result)
-{
-    (void)waiter;
-    (void)result;
-    shard_clock_of(shard)->correcting = false;
-}
-
-/* The command must be alone in its entry. If it is not, the shard refuses it, and it is proposed again. */
-static void correction_propose(struct shard *shard)
-{
-    bool *in_flight = &shard_clock_of(shard)->correcting;
-    if (*in_flight || !wp_shard_awaits_correction(shard) || !wp_group_leading(shard->group)) {
-        return;
-    }
-    if (shard->log->open_waiters.count > 0 && wp_shard_seal(shard)) {
-        return;
-    }
-    const struct waiter waiter = {correction_answer, .stat = true};
-    *in_flight =
-        wp_shard_command(shard, WP_COMMAND_TIME_SET, &shard->reactor->correction.base, &waiter) == WP_OK;
-    if (*in_flight) {
-        (void)wp_shard_seal(shard);
-    }
-}
-
 const struct wp_reactor_service wp_clock_service = {.reactor_bytes = sizeof(struct leader_clock),
     .shard_bytes = sizeof(struct shard_clock),
     .shard_tick = leader_note,
     .leading = clock_leading,
     .tick = clock_tick,
-    .open = clock_open,
-    .turn = correction_propose};
+    .open = clock_open};

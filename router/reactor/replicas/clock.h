@@ -34,5 +34,7 @@ uint64_t wp_clock_doubt_ms(const struct wp_reactor *reactor);
 int64_t wp_clock_time_ahead_s(const struct wp_reactor *reactor);
 /* Adds what a router that starts needs to continue our time. */
 void wp_clock_report(const struct wp_reactor *reactor, Wp__NodeState *state);
+/* Whether the shard has yet to apply the last correction of the time. Until then it serves nobody. */
+bool wp_shard_awaits_correction(const struct shard *shard);
 
 #endif
