@@ -10,6 +10,7 @@
 #include "router/state/machine_inner.h"
 
 #include "base/assert.h"
+#include "base/bug.h"
 #include "base/error.h"
 #include "base/try.h"
 #include "proto/dispatch_wire.h"
@@ -226,8 +227,11 @@ static void envelope_open(struct wp_machine *machine, struct submit *submit)
         submit->envelope_error = WP_E_MALFORMED;
     } else {
         submit->keyed = is_keyed(machine, header);
-        if (submit->keyed) { /* 175: a shard recognises a page only from the same device */
-            uint64_t user = WP_BUG == 175 ? submit->sender : page_user(submit->user, header);
+        if (submit->keyed) {
+            uint64_t user = page_user(submit->user, header);
+            if (WP_BUG_IS(REPEAT_PER_DEVICE_AT_SHARD)) {
+                user = submit->sender;
+            }
             submit->sender = submit->is_batch ? user : page_sender(user, header);
             wp_seen_timeless(submit->id, submit->timeless);
         }
