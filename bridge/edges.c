@@ -11,13 +11,14 @@
 #include "bridge/net/poster.h"
 #include "bridge/net/tcp.h"
 #include "bridge/net/web.h"
+#include "bridge/net/workers.h"
 #include "node/config/config.h"
 #include "node/tls/https.h"
 #include "proto/x509/chain.h"
 
 struct wp_bridge_edges {
     uv_loop_t *loop;
-    const struct wp_bridge_host *host;
+    struct wp_bridge_host host; /* The caller's, with the workers. */
     const struct wp_bridge_config *config;
     struct wp_bridge_gate gate;
     struct wp_tls_context *tls;
@@ -148,7 +149,7 @@ int wp_bridge_edges_check(const struct wp_bridge_config *config, char *ret_text,
 static int web_start(struct wp_bridge_edges *edges, bool tls, char *ret_text, size_t text_size)
 {
     const struct wp_bridge_web_config web = {.loop = edges->loop,
-        .host = edges->host,
+        .host = &edges->host,
         .gate = &edges->gate,
         .adapters = wp_bridge_adapters,
         .name = tls ? "https" : "http",
@@ -172,7 +173,7 @@ static int tcp_start(struct wp_bridge_edges *edges, enum wp_bridge_protocol prot
     }
     WP_ASSERT(*adapter);
     tcp.loop = edges->loop;
-    tcp.host = edges->host;
+    tcp.host = &edges->host;
     tcp.gate = &edges->gate;
     tcp.adapter = *adapter;
     tcp.tls_context = &edges->tls;
@@ -181,7 +182,7 @@ static int tcp_start(struct wp_bridge_edges *edges, enum wp_bridge_protocol prot
 
 static int sender_start(struct wp_bridge_edges *edges, unsigned index, char *ret_text, size_t text_size)
 {
-    struct wp_bridge_sender *sender = &edges->host->senders->items[index];
+    struct wp_bridge_sender *sender = &edges->host.senders->items[index];
     const struct wp_bridge_sender_config *config = sender->config;
     int error = tcp_start(edges, WP_BRIDGE_HL7,
         (struct wp_bridge_tcp_config){.name = "mllp", .address = config->mllp, .only = config},
@@ -195,7 +196,7 @@ static int sender_start(struct wp_bridge_edges *edges, unsigned index, char *ret
         adapter++;
     }
     WP_ASSERT(*adapter != NULL);
-    edges->senders[index].callbacks = wp_callbacks_create(edges->loop, edges->host, sender, *adapter);
+    edges->senders[index].callbacks = wp_callbacks_create(edges->loop, &edges->host, sender, *adapter);
     return edges->senders[index].callbacks ? WP_OK : WP_E_NOMEM;
 }
 
@@ -210,8 +211,13 @@ int wp_bridge_edges_start(uv_loop_t *loop, const struct wp_bridge_host *host,
     }
     *ret_edges = edges;
     edges->loop = loop;
-    edges->host = host;
     edges->config = edges->gate.config = config;
+    edges->host = *host;
+    edges->host.offload = wp_bridge_workers_add;
+    edges->host.workers = wp_bridge_workers_create(loop, config->senders_count);
+    if (!edges->host.workers) {
+        return WP_E_NOMEM;
+    }
     const struct {
         enum wp_bridge_protocol protocol;
         struct wp_bridge_tcp_config tcp;
@@ -248,6 +254,7 @@ void wp_bridge_edges_stop(struct wp_bridge_edges *edges)
     if (!edges) {
         return;
     }
+    wp_bridge_workers_destroy(&edges->host.workers);
     wp_bridge_web_destroy(&edges->http);
     wp_bridge_web_destroy(&edges->https);
     wp_bridge_tcp_destroy(&edges->mllp);

@@ -1,4 +1,4 @@
-wp_unit_tests(wp_bridge_adapters dep_sodium)
+wp_unit_tests(wp_bridge_adapters wp_bridge dep_sodium)
 
 wp_fuzz(bridge_hl7 SOURCES unit/bridge/bridge_rig.c LINK wp_bridge_adapters dep_sodium)
 wp_fuzz(bridge_json SOURCES unit/bridge/bridge_rig.c LINK wp_bridge_adapters dep_sodium)

@@ -83,6 +83,19 @@ void wp_exchange_login_ticket(struct wp_exchange *exchange, struct wp_slice subj
 void wp_exchange_submit(
     struct wp_exchange *exchange, const struct wp_bridge_page *pages, size_t count, struct wp_slice memo);
 
+/* The reading of a message that may take long, which must not delay other senders. */
+struct wp_bridge_parser {
+    /* On any thread. It may use only its arguments, the configuration and metrics. */
+    void (*parse)(void *work, struct wp_slice message);
+    /* A hook, called after the earlier answers unless the exchange has ended. It submits or answers. */
+    void (*finish)(struct wp_exchange *exchange, void *work);
+    void (*release)(void *work); /* Frees what `work` holds. */
+};
+/* Copies the message, and takes `work`, which is from malloc or NULL for lack of memory. The adapter gets no
+ * input until `finish`. */
+void wp_exchange_parse(
+    struct wp_exchange *exchange, const struct wp_bridge_parser *parser, void *work, struct wp_slice message);
+
 /* A message yields no page. These count it, and tell the log, `explain` and the watch for silent senders.
  * `cause` is a sentence without anything of the message. The adapter still has to answer. */
 enum wp_bridge_note {

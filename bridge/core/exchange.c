@@ -1,7 +1,7 @@
 /* Keeps the answers of one exchange in order, and its input within the limits.
  *
  * 1. Hooks run only from `advance` and the entry points that call it, never from inside another hook.
- * 2. A turn whose batch is still with the host outlives its exchange, and is freed when the batch is done.
+ * 2. A turn whose batch or job is still with the host outlives its exchange, and is freed when that is done.
  * 3. Running out of memory ends the exchange without an answer, so the sender repeats its message. */
 #include "bridge/core/exchange.h"
 
@@ -16,9 +16,12 @@
 
 #define TURNS_MAX 64u
 
-/* A place in the order of answers: a batch, or without one, `bytes` to send. */
+/* A place in the order of answers: a batch, a job that parses `bytes`, or else `bytes` to send. */
 struct turn {
     struct wp_bridge_batch batch; /* First, so that the batch leads back to its turn. */
+    struct wp_bridge_job job;
+    const struct wp_bridge_parser *parser;
+    void *work;
     STAILQ_ENTRY(turn) next;
     struct wp_exchange *exchange; /* NULL once the answer is not wanted any more. */
     bool ready;
@@ -41,6 +44,7 @@ struct wp_exchange {
     size_t memo_bytes; /* Of all turns. */
     struct wp_bridge_response response;
     bool in_hook, in_answer;
+    bool parsing; /* The last turn has a job. */
     bool closing, starting_tls, input_ended;
     alignas(max_align_t) uint8_t state[];
 };
@@ -65,6 +69,10 @@ static void turn_free(struct turn *turn)
     for (size_t i = 0; i < turn->batch.count; i++) {
         json_decref(turn->batch.outcomes[i].reply);
     }
+    if (turn->parser) {
+        turn->parser->release(turn->work);
+        free(turn->work);
+    }
     free(turn->batch.outcomes);
     free(turn);
 }
@@ -74,6 +82,7 @@ static struct turn *turn_take(struct wp_exchange *exchange)
     struct turn *turn = STAILQ_FIRST(&exchange->turns);
     STAILQ_REMOVE_HEAD(&exchange->turns, next);
     exchange->turn_count--;
+    exchange->parsing = exchange->parsing && !turn->parser;
     exchange->memo_bytes -= turn->size;
     return turn;
 }
@@ -92,7 +101,7 @@ static void abandon(struct wp_exchange *exchange)
 
 static void charge_release(struct wp_exchange *exchange)
 {
-    if (exchange->charged) {
+    if (exchange->charged && !exchange->parsing) {
         exchange->charged->large_count--;
         exchange->charged = NULL;
     }
@@ -150,8 +159,10 @@ static void answers_send(struct wp_exchange *exchange)
     while (exchange->turn_count > 0 && STAILQ_FIRST(&exchange->turns)->ready) {
         struct turn *turn = turn_take(exchange);
         struct wp_slice bytes = wp_slice(turn->bytes, turn->size);
-        exchange->in_answer = true;
-        if (turn->batch.count > 0) {
+        exchange->in_answer = !turn->parser;
+        if (turn->parser) {
+            turn->parser->finish(exchange, turn->work);
+        } else if (turn->batch.count > 0) {
             exchange->adapter->answer(exchange, bytes, turn->batch.outcomes, turn->batch.count);
         } else {
             wp_exchange_say(exchange, bytes);
@@ -163,7 +174,7 @@ static void answers_send(struct wp_exchange *exchange)
 
 static bool is_waiting(const struct wp_exchange *exchange)
 {
-    return exchange->turn_count >= (exchange->adapter->lockstep ? 1 : TURNS_MAX) ||
+    return exchange->parsing || exchange->turn_count >= (exchange->adapter->lockstep ? 1 : TURNS_MAX) ||
            exchange->memo_bytes >= WP_EXCHANGE_SMALL_SIZE;
 }
 
@@ -260,6 +271,44 @@ void wp_exchange_submit(
         turn->batch.outcomes[i] = wp_bridge_page_check(&pages[i]);
     }
     exchange->host->submit(exchange->host->context, exchange->sender, pages, &turn->batch);
+}
+
+static struct turn *turn_of(struct wp_bridge_job *job)
+{
+    return (struct turn *)((uint8_t *)job - offsetof(struct turn, job));
+}
+
+static void job_run(struct wp_bridge_job *job)
+{
+    struct turn *turn = turn_of(job);
+    turn->parser->parse(turn->work, wp_slice(turn->bytes, turn->size));
+}
+
+static void job_done(struct wp_bridge_job *job)
+{
+    batch_done(&turn_of(job)->batch);
+}
+
+void wp_exchange_parse(
+    struct wp_exchange *exchange, const struct wp_bridge_parser *parser, void *work, struct wp_slice message)
+{
+    WP_ASSERT(exchange->in_hook && !exchange->parsing);
+    struct turn *turn = work ? turn_add(exchange, message, 0) : NULL;
+    if (!turn) {
+        free(work);
+        abandon(exchange);
+        return;
+    }
+    turn->job = (struct wp_bridge_job){.run = job_run, .done = job_done};
+    turn->parser = parser;
+    turn->work = work;
+    exchange->parsing = true;
+    if (exchange->host->offload && exchange->sender) {
+        turn->ready = false;
+        exchange->host->offload(exchange->host->workers, exchange->sender->index, &turn->job);
+    } else {
+        job_run(&turn->job);
+    }
 }
 
 void wp_exchange_say(struct wp_exchange *exchange, struct wp_slice bytes)

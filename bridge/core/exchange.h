@@ -5,6 +5,8 @@
 #ifndef WP_BRIDGE_CORE_EXCHANGE_H
 #define WP_BRIDGE_CORE_EXCHANGE_H
 
+#include <sys/queue.h>
+
 #include "bridge/core/adapter.h"
 #include "bridge/core/senders.h"
 
@@ -19,6 +21,13 @@ struct wp_bridge_batch {
     size_t pending; /* For the host's use. */
 };
 
+/* Work for another thread. The host calls `run` there, and then `done` on its own thread. */
+struct wp_bridge_job {
+    void (*run)(struct wp_bridge_job *job);
+    void (*done)(struct wp_bridge_job *job);
+    STAILQ_ENTRY(wp_bridge_job) next; /* For the host's use. */
+};
+
 /* What all exchanges share. */
 struct wp_bridge_host {
     struct wp_bridge_senders *senders;
@@ -30,11 +39,14 @@ struct wp_bridge_host {
     /* `sender` may be NULL. */
     void (*note)(void *context, struct wp_bridge_sender *sender, const struct wp_bridge_peer *peer,
         enum wp_bridge_note note, const char *cause);
+    /* Without these, jobs run at once. `sender` is an index. */
+    struct wp_bridge_workers *workers;
+    void (*offload)(struct wp_bridge_workers *workers, unsigned sender, struct wp_bridge_job *job);
 };
 
 enum wp_exchange_phase {
     WP_EXCHANGE_READING,
-    WP_EXCHANGE_WAITING,   /* For the cluster. Give it no more input until that changes. */
+    WP_EXCHANGE_WAITING,   /* For the cluster or a job. Give it no more input until that changes. */
     WP_EXCHANGE_START_TLS, /* Send the output as it is, then shake hands and call wp_exchange_secured. */
     WP_EXCHANGE_ENDED,     /* Send the output and close. */
 };

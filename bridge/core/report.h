@@ -14,6 +14,7 @@
     X(REFUSED, "page_refused")                                                                               \
     X(DEFERRED, "page_deferred")                                                                             \
     X(MALFORMED, "message_refused")                                                                          \
+    X(AUTO_REPLY, "auto_reply_ignored")                                                                      \
     X(DENIED, "sender_unknown")                                                                              \
     X(TURNED_AWAY, "connection_refused")                                                                     \
     X(TIMED_OUT, "connection_timed_out")                                                                     \

@@ -1,4 +1,4 @@
-/* One pass without a stack, so nesting costs nothing. A tag that separates values on a screen separates them
+/* One pass, in which each tag takes bounded work. A tag that separates values on a screen separates them
  * here, and one that changes what a value means leaves a mark: 10<sup>9</sup> must not become 109. */
 #include "bridge/smtp/html.h"
 
@@ -8,22 +8,27 @@
 #include <string.h>
 
 #include "base/charset.h"
+#include "bridge/smtp/style.h"
 
 #define NAME_SIZE_MAX 10u
+#define SEARCH_DEPTH_MAX 64u
+#define STRUCK_MARK "[struck out: "
 
 /* Lists of names have a blank on both sides of each. */
+static const char block_tags[] =
+    " p div br tr li ul ol dl dt dd table caption h1 h2 h3 h4 h5 h6 hr pre blockquote center section article "
+    "header footer main nav aside address figure figcaption fieldset legend details summary option ";
+static const char struck_tags[] = " s del strike ";
 static const struct tag_row {
     const char *names, *start, *end;
 } tags[] = {
-    {" p div br tr li ul ol dl dt dd table caption h1 h2 h3 h4 h5 h6 hr pre blockquote center section "
-     "article "
-     "header footer ",
-        "\n", "\n"},
+    {block_tags, "\n", "\n"},
     {" td th img ", " ", " "},
     {" sup ", "^", ""},
-    {" s del strike ", "[struck out: ", "]"},
+    {struck_tags, STRUCK_MARK, "]"},
 };
 static const char hidden_tags[] = " script style title ";
+static const char empty_tags[] = " br img hr meta link input col base area wbr ";
 
 /* U+00A0 to U+00FF. */
 static const char latin_1[] =
@@ -37,12 +42,35 @@ static const char latin_1[] =
     "ccedil egrave eacute ecirc euml igrave iacute icirc iuml eth ntilde ograve oacute ocirc otilde ouml "
     "divide "
     "oslash ugrave uacute ucirc uuml yacute thorn yuml ";
-static const char other_names[] = " amp lt gt quot apos le ge ne minus mu uarr darr rarr ndash mdash lsquo "
-                                  "rsquo ldquo rdquo bull hellip euro ";
-static const uint_least16_t other_characters[] = u"&<>\"'≤≥≠−μ↑↓→–—‘’“”•…€";
+static const char other_names[] =
+    " amp lt gt quot OElig oelig Scaron scaron Yuml fnof circ tilde Alpha Beta Gamma Delta Epsilon Zeta "
+    "Eta Theta Iota Kappa Lambda Mu Nu Xi Omicron Pi Rho Sigma Tau Upsilon Phi Chi Psi Omega alpha beta "
+    "gamma delta epsilon zeta eta theta iota kappa lambda mu nu xi omicron pi rho sigmaf sigma tau "
+    "upsilon phi chi psi omega thetasym upsih piv ensp emsp thinsp zwnj zwj lrm rlm ndash mdash lsquo "
+    "rsquo sbquo ldquo rdquo bdquo dagger Dagger bull hellip permil prime Prime lsaquo rsaquo oline frasl"
+    " euro image weierp real trade alefsym larr uarr rarr darr harr crarr lArr uArr rArr dArr hArr forall"
+    " part exist empty nabla isin notin ni prod sum minus lowast radic prop infin ang and or cap cup int "
+    "there4 sim cong asymp ne equiv le ge sub sup nsub sube supe oplus otimes perp sdot lceil rceil "
+    "lfloor rfloor lang rang loz spades clubs hearts diams apos check cross geq leq approx plus percnt "
+    "lpar rpar sol colon comma period equals num ast hairsp numsp hyphen dash pm centerdot half uparrow "
+    "downarrow rightarrow leftarrow female male ohm AMP LT GT ";
+static const uint_least16_t other_characters[] =
+    u"&<>\"ŒœŠšŸƒˆ˜ΑΒΓΔΕΖΗΘΙΚΛΜΝΞΟΠΡΣΤΥΦΧΨΩαβγδεζηθικλμνξ"
+    u"οπρςστυφχψωϑϒϖ\u2002\u2003\u2009\u200c\u200d\u200e\u200f–—‘’‚“”„†‡•…‰′″‹›‾⁄€ℑ℘ℜ™ℵ←↑→↓"
+    u"↔↵⇐⇑⇒⇓⇔∀∂∃∅∇∈∉∋∏∑−∗√∝∞∠∧∨∩∪∫∴∼≅≈≠≡≤≥⊂⊃⊄⊆⊇⊕⊗⊥⋅⌈⌉⌊⌋⟨"
+    u"⟩◊♠♣♥♦'✓✗≥≤≈+%()/:,.=#*\u200a\u2007‐‐±·½↑↓→←♀♂Ω&<>";
+
+struct element {
+    char name[NAME_SIZE_MAX + 1];
+    unsigned style; /* What it is marked as, unless an outer element already is; or 0. */
+    size_t text_at;
+};
 
 struct html_reader {
     GString *out;
+    GArray *open;      /* Elements, outermost first. */
+    GHashTable *rules; /* See wp_style_sheet_read. */
+    unsigned marked;   /* The styles of the open elements. */
     bool preformatted;
     bool unclosed; /* A tag had no end, so no later one is looked for. */
 };
@@ -86,25 +114,31 @@ static const char *entity_take(GString *out, const char *at)
     bool numeric = at[1] == '#';
     const char *name = at + 1 + numeric;
     size_t size = name_size(name);
-    if (size == 0 || size > NAME_SIZE_MAX || name[size] != ';') {
+    /* The semicolon may be missing, but "&copy=1" is part of a URL. */
+    if (size == 0 || size > NAME_SIZE_MAX || name[size] == '=') {
         return NULL;
     }
-    unsigned long character;
+    unsigned long character = 0;
     if (numeric) {
         bool hex = g_ascii_tolower(name[0]) == 'x';
         char *end;
         character = strtoul(name + hex, &end, hex ? 16 : 10);
-        character = *end == ';' && character <= 0x10ffff ? character : 0;
+        size = (size_t)(end - name);
+        character = character <= 0x10ffff ? character : 0;
         character = character < 0xa0 ? wp_charset_windows_1252((uint8_t)character) : character;
     } else {
         int latin = name_find(latin_1, name, size), other = name_find(other_names, name, size);
-        character = latin >= 0 ? 0xa0u + (unsigned)latin : other >= 0 ? other_characters[other] : 0;
+        if (latin >= 0) {
+            character = 0xa0u + (unsigned)latin;
+        } else if (other >= 0 && (name[size] == ';' || other_characters[other] < 0x80)) {
+            character = other_characters[other];
+        }
     }
     if (character == 0 || !g_unichar_validate((gunichar)character)) {
         return NULL;
     }
     g_string_append_unichar(out, character == 0xa0 ? ' ' : (gunichar)character);
-    return name + size + 1;
+    return name + size + (name[size] == ';');
 }
 
 /* The ">" that ends a tag, or NULL. */
@@ -115,6 +149,142 @@ static const char *tag_end_find(const char *at)
         at = *at == '"' || *at == '\'' ? strchr(at + 1, *at) : at;
     }
     return at && *at ? at : NULL;
+}
+
+/* The value of an attribute between `at` and the tag's `end`, or NULL. The caller frees it. */
+static char *attribute_find(const char *at, const char *end, const char *name)
+{
+    while (at < end) {
+        at += strspn(at, " \t\r\n/");
+        size_t size = strcspn(at, " \t\r\n=>");
+        bool is_wanted = size == strlen(name) && g_ascii_strncasecmp(at, name, size) == 0;
+        at += size + strspn(at + size, " \t\r\n");
+        if (at >= end || *at != '=') {
+            continue;
+        }
+        at += 1 + strspn(at + 1, " \t\r\n");
+        bool is_quoted = *at == '"' || *at == '\'';
+        size = strcspn(at + is_quoted, is_quoted ? (const char[]){*at, '\0'} : " \t\r\n>");
+        if (is_wanted) {
+            return g_strndup(at + is_quoted, size);
+        }
+        at = MIN(end, at + is_quoted + size) + is_quoted;
+    }
+    return NULL;
+}
+
+/* The styles that the sheets give an element for its classes or its ID. */
+static unsigned rules_match(const struct html_reader *reader, const char *name, char sign, char *values)
+{
+    unsigned styles = 0;
+    for (char *rest = values, *value; (value = strsep(&rest, " \t\r\n"));) {
+        char selector[128];
+        g_snprintf(selector, sizeof selector, "%s%c%s", name, sign, value);
+        for (char *at = selector; *at; at++) {
+            *at = g_ascii_tolower(*at);
+        }
+        styles |= GPOINTER_TO_UINT(g_hash_table_lookup(reader->rules, selector)) |
+                  GPOINTER_TO_UINT(g_hash_table_lookup(reader->rules, selector + strlen(name)));
+    }
+    g_free(values);
+    return styles;
+}
+
+static void element_open(struct html_reader *reader, const char *name, const char *at, const char *end)
+{
+    char *style = attribute_find(at, end, "style");
+    unsigned styles = (style ? wp_style_read(style) : 0) |
+                      GPOINTER_TO_UINT(g_hash_table_lookup(reader->rules, name)) |
+                      rules_match(reader, name, '.', attribute_find(at, end, "class")) |
+                      rules_match(reader, name, '#', attribute_find(at, end, "id"));
+    g_free(style);
+    if (strcmp(name, "sup") != 0 && (styles & WP_STYLE_RAISED)) {
+        g_string_append(reader->out, "^");
+    }
+    GString *out = reader->out;
+    /* mark_put may remove the last blank. */
+    struct element element = {.text_at = out->len - (out->len > 0 && out->str[out->len - 1] == ' ')};
+    g_strlcpy(element.name, name, sizeof element.name);
+    if (name_find(struck_tags, name, strlen(name)) < 0) {
+        element.style = styles & (WP_STYLE_STRUCK | WP_STYLE_HIDDEN) & ~reader->marked;
+    }
+    reader->marked |= element.style;
+    g_array_append_val(reader->open, element);
+}
+
+/* Closes the open elements from `index` on, and marks the text of each that has a style. */
+static void elements_close(struct html_reader *reader, guint index)
+{
+    GString *out = reader->out;
+    for (guint i = reader->open->len; i > index; i--) {
+        const struct element *element = &g_array_index(reader->open, struct element, i - 1);
+        size_t start = element->text_at, end = element->style ? out->len : start;
+        while (end > start && g_ascii_isspace(out->str[end - 1])) {
+            end--;
+        }
+        if (end > start) {
+            start += strspn(out->str + start, " \t\r\n");
+            g_string_insert_c(out, (gssize)end, ']');
+            g_string_insert(out, (gssize)start, element->style & WP_STYLE_STRUCK ? STRUCK_MARK : "[hidden: ");
+        }
+        reader->marked &= ~element->style;
+    }
+    g_array_set_size(reader->open, index);
+}
+
+/* Closes the innermost element of this name. The end of an inline element does not close a block, and only
+ * that of a list or table closes one of those. */
+static void element_close(struct html_reader *reader, const char *name)
+{
+    bool is_block =
+        name_find(block_tags, name, strlen(name)) >= 0 || name_find(" td th ", name, strlen(name)) >= 0;
+    for (guint i = reader->open->len; i > 0 && reader->open->len - i < SEARCH_DEPTH_MAX; i--) {
+        const char *other = g_array_index(reader->open, struct element, i - 1).name;
+        if (strcmp(other, name) == 0) {
+            elements_close(reader, i - 1);
+            return;
+        }
+        if (name_find(is_block ? " table ul ol dl " : " div p li td th ", other, strlen(other)) >= 0) {
+            return;
+        }
+    }
+}
+
+/* An image of the mail itself is counted as an attachment, and alt="" says that one is only decoration. */
+static void image_put(GString *out, const char *at, const char *end)
+{
+    char *alt = attribute_find(at, end, "alt"), *source = attribute_find(at, end, "src");
+    if (alt && g_strstrip(alt)[0]) {
+        g_string_append(out, "[image: ");
+        for (const char *in = alt, *next; *in; in = next ? next : in + 1) {
+            next = *in == '&' ? entity_take(out, in) : NULL;
+            g_string_append_len(out, in, !next);
+        }
+        g_string_append(out, "] ");
+    } else if (!alt && source && g_ascii_strncasecmp(source, "cid:", strlen("cid:")) != 0) {
+        g_string_append(out, "[image not shown] ");
+    }
+    g_free(alt);
+    g_free(source);
+}
+
+static void tag_put(
+    struct html_reader *reader, const char *name, bool closes, const char *at, const char *end)
+{
+    size_t size = strlen(name);
+    if (closes || name_find(" p li dt dd tr td th ", name, size) >= 0) { /* These need no end tag. */
+        element_close(reader, name);
+    }
+    for (size_t i = 0; i < G_N_ELEMENTS(tags); i++) {
+        if (name_find(tags[i].names, name, size) >= 0) {
+            mark_put(reader->out, closes ? tags[i].end : tags[i].start);
+        }
+    }
+    if (!closes && strcmp(name, "img") == 0) {
+        image_put(reader->out, at, end);
+    } else if (!closes && name_find(empty_tags, name, size) < 0) {
+        element_open(reader, name, at, end);
+    }
 }
 
 static const char *markup_take(struct html_reader *reader, const char *at)
@@ -140,18 +310,34 @@ static const char *markup_take(struct html_reader *reader, const char *at)
     if (reader->unclosed) {
         return NULL;
     }
-    for (size_t i = 0; i < G_N_ELEMENTS(tags); i++) {
-        if (name_find(tags[i].names, name + 2, size) >= 0) {
-            mark_put(reader->out, closes ? tags[i].end : tags[i].start);
-        }
+    if (size > 0 && !hides) {
+        tag_put(reader, name + 2, closes, start + size, end);
     }
     reader->preformatted = strcmp(name, "</pre") == 0 ? !closes : reader->preformatted;
     return hides ? end : end + (comment ? strlen("-->") : 1);
 }
 
+/* A sheet also applies to what precedes it. Returns false if it may strike out text that is not marked. */
+static bool sheets_read(const char *html, GHashTable *rules)
+{
+    char *lower = g_ascii_strdown(html, -1);
+    bool is_understood = true;
+    for (const char *at = lower, *end;
+         (at = strstr(at, "<style")) && (at = strchr(at, '>')) && (end = strstr(at, "</style")); at = end) {
+        is_understood = wp_style_sheet_read(at + 1, (size_t)(end - at - 1), rules) && is_understood;
+    }
+    g_free(lower);
+    return is_understood;
+}
+
 void wp_html_text(const char *html, GString *out)
 {
-    struct html_reader reader = {.out = out};
+    struct html_reader reader = {.out = out,
+        .open = g_array_new(FALSE, FALSE, sizeof(struct element)),
+        .rules = g_hash_table_new_full(g_str_hash, g_str_equal, g_free, NULL)};
+    if (!sheets_read(html, reader.rules)) {
+        g_string_append(out, "[some text may be struck out; that is not shown]\n");
+    }
     for (const char *at = html, *next; *at; at = next ? next : at + 1) {
         next = *at == '<' ? markup_take(&reader, at) : *at == '&' ? entity_take(out, at) : NULL;
         if (!next && g_ascii_isspace(*at) && !reader.preformatted) {
@@ -160,4 +346,7 @@ void wp_html_text(const char *html, GString *out)
             g_string_append_c(out, *at);
         }
     }
+    elements_close(&reader, 0);
+    g_array_free(reader.open, TRUE);
+    g_hash_table_destroy(reader.rules);
 }

@@ -1,6 +1,8 @@
-/* Turns a mail (RFC 5322, MIME) into the text of a page. No I/O; one thread. */
+/* Turns a mail (RFC 5322, MIME) into the text of a page. No I/O; any thread. */
 #ifndef WP_BRIDGE_SMTP_MAIL_H
 #define WP_BRIDGE_SMTP_MAIL_H
+
+#include <stdbool.h>
 
 #include "base/buffer.h"
 #include "base/bytes.h"
@@ -10,6 +12,7 @@ struct wp_mail {
     struct wp_buffer content; /* What a repeat has in common with it: the text without the date. */
     struct wp_buffer id;      /* The Message-ID, if there is one. */
     unsigned dropped;         /* Attachments. */
+    bool is_auto_reply;       /* Such as an out-of-office reply, even if it has no text. */
     const char *problem;      /* After WP_E_MALFORMED: a static sentence. */
 };
 

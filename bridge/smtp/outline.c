@@ -2,8 +2,6 @@
  * GMime divides the mail. */
 #include "bridge/smtp/outline.h"
 
-#include <glib.h>
-
 #define CONTAINERS_MAX 32u
 #define BOUNDARIES_MAX 2000u
 #define FIELDS_MAX 20000u
@@ -13,8 +11,10 @@
 #define ADDRESS_WORK_MAX 1048576u /* GMime reads the earlier address fields again with each new one. */
 #define WORDS_MAX 1000u           /* GMime may load a character set for each encoded word, */
 #define WORD_WORK_MAX 16777216u   /* and searches the rest of the field for its end. */
+#define WORD_WORK_MIN 15u /* It copies a word's charset to the stack, so such a field may have 1 MiB. */
 
 static const char *const address_names[] = {"to", "cc", "bcc", "from", "sender", "reply-to", NULL};
+static const char *const mail_names[] = {"subject", "message-id", "received", "mime-version", NULL};
 
 struct wp_slice wp_mail_line_take(struct wp_slice *rest)
 {
@@ -70,25 +70,110 @@ static bool is_one_of(struct wp_slice name, const char *const *names)
     return *names != NULL;
 }
 
+static bool is_common_name(struct wp_slice name)
+{
+    static const char *const prefixes[] = {"content-", "x-", "list-", "thread-", "resent-", NULL};
+    static const char *const names[] = {"date", "importance", "priority", "precedence", "auto-submitted",
+        "in-reply-to", "references", "return-path", "user-agent", "organization", "dkim-signature", NULL};
+    const char *const *prefix = prefixes;
+    while (*prefix && !has_prefix(name, *prefix)) {
+        prefix++;
+    }
+    return *prefix || is_one_of(name, names) || is_one_of(name, address_names) || is_one_of(name, mail_names);
+}
+
 size_t wp_mail_header_size(struct wp_slice mail)
 {
-    size_t size = 0;
+    size_t size = 0, certain = 0;
     for (struct wp_slice name;;) {
-        size_t field_size = field_take(&mail, &name).size;
+        struct wp_slice field = field_take(&mail, &name);
         if (name.size == 0) {
-            return size;
+            bool blank_line = has_prefix(field, "\r") || has_prefix(field, "\n");
+            return blank_line && certain > 0 ? size : certain;
         }
-        size += field_size;
+        size += field.size;
+        if (is_common_name(name)) {
+            certain = size;
+        }
     }
+}
+
+/* Whether a field that says how to decode the text comes before the next blank line or part. */
+static bool header_goes_on(struct wp_slice rest)
+{
+    struct wp_slice line;
+    do {
+        line = wp_mail_line_take(&rest);
+    } while (line.size > 2 && !has_prefix(line, "--") && !has_prefix(line, "content-transfer-encoding:") &&
+             !has_prefix(line, "content-type:"));
+    return has_prefix(line, "content-");
+}
+
+/* Appends the header at the start of `rest` and the blank line that may be missing, and consumes the former.
+ */
+static void header_copy(struct wp_slice *rest, GString *out, GString *types)
+{
+    struct wp_slice header = wp_slice(rest->data, wp_mail_header_size(*rest)), name;
+    if (header.size > 0) {
+        g_string_append_len(out, (const char *)header.data, (gssize)header.size);
+        *rest = wp_slice(rest->data + header.size, rest->size - header.size);
+    }
+    if (out->str[out->len - 1] != '\n') {
+        g_string_append(out, "\r\n");
+    }
+    if (!has_prefix(*rest, "\r\n") && !has_prefix(*rest, "\n") &&
+        !(header.size > 0 && header_goes_on(*rest))) {
+        g_string_append(out, "\r\n");
+    }
+    while (header.size > 0) {
+        struct wp_slice field = field_take(&header, &name);
+        if (has_prefix(name, "content-type") && contains(field, "multipart")) {
+            g_string_append_len(types, (const char *)field.data, (gssize)field.size);
+        }
+    }
+}
+
+/* Whether the line opens a part of a multipart whose Content-Type is among `types`. */
+static bool is_boundary(struct wp_slice line, const GString *types)
+{
+    while (line.size > 0 && line.data[line.size - 1] <= ' ') {
+        line.size--;
+    }
+    if (line.size <= 2 || !has_prefix(line, "--")) {
+        return false;
+    }
+    const char *end = types->str + types->len;
+    for (const char *at = types->str; (at = memchr(at, '=', (size_t)(end - at)));) {
+        at += 1 + strspn(at + 1, " \"");
+        if ((size_t)(end - at) >= line.size - 2 && memcmp(at, line.data + 2, line.size - 2) == 0 &&
+            strchr("\"; \r\n", at[line.size - 2])) {
+            return true;
+        }
+    }
+    return false;
+}
+
+GString *wp_mail_repair(struct wp_slice mail)
+{
+    GString *out = g_string_new("X-Read-By: wardpost\r\n"), *types = g_string_new(NULL);
+    header_copy(&mail, out, types);
+    while (mail.size > 0) {
+        struct wp_slice line = wp_mail_line_take(&mail);
+        g_string_append_len(out, (const char *)line.data, (gssize)line.size);
+        if (is_boundary(line, types)) {
+            header_copy(&mail, out, types);
+        }
+    }
+    g_string_free(types, TRUE);
+    return out;
 }
 
 bool wp_mail_has_header(struct wp_slice mail)
 {
-    static const char *const others[] = {"subject", "message-id", "received", "mime-version", NULL};
     struct wp_slice name;
     do {
         field_take(&mail, &name);
-    } while (name.size > 0 && !is_one_of(name, address_names) && !is_one_of(name, others));
+    } while (name.size > 0 && !is_one_of(name, address_names) && !is_one_of(name, mail_names));
     return name.size > 0;
 }
 
@@ -101,11 +186,11 @@ bool wp_mail_addresses_bounded(struct wp_slice value)
     return colons <= COLONS_MAX && value.size <= ADDRESS_BYTES_MAX;
 }
 
-static size_t encoded_words_count(struct wp_slice field)
+static size_t occurrences(struct wp_slice field, const char *word)
 {
     size_t count = 0;
-    for (size_t i = 1; i < field.size; i++) {
-        count += field.data[i - 1] == '=' && field.data[i] == '?';
+    for (size_t i = 0; i < field.size; i++) {
+        count += has_prefix(wp_slice(field.data + i, field.size - i), word);
     }
     return count;
 }
@@ -120,9 +205,12 @@ const char *wp_mail_excess(struct wp_slice mail)
         if (has_prefix(name, "content-") && field.size > CONTENT_FIELD_SIZE_MAX) {
             return "a Content header of the mail is longer than 4096 bytes";
         }
-        size_t count = name.size > 0 ? encoded_words_count(field) : 0;
+        size_t count = name.size > 0 ? occurrences(field, "=?") : 0;
+        if (has_prefix(name, "content-")) { /* RFC 2231: name*=charset'language'value */
+            words += (occurrences(field, "'") + 1) / 2;
+        }
         words += count;
-        word_work += (uint64_t)count * field.size;
+        word_work += (uint64_t)(count > 0 ? count + WORD_WORK_MIN : 0) * field.size;
         if (words > WORDS_MAX || word_work > WORD_WORK_MAX) {
             return "the headers of the mail have too many encoded words";
         }

@@ -13,6 +13,7 @@
 
 #include "base/assert.h"
 #include "base/metric.h"
+#include "bridge/core/report.h"
 #include "bridge/smtp/mail.h"
 #include "bridge/smtp/mail_file.h"
 #include "bridge/smtp/recipient.h"
@@ -21,6 +22,7 @@
 #define MISTAKES_MAX 20u
 #define AUTH_FAILURE_COST 7u /* The third ends the connection. */
 #define OK "250 2.0.0 OK"
+#define AUTO_REPLY "the mail is an automatic reply"
 #define TOO_LARGE "552 5.3.4 the mail exceeds the size limit"
 
 enum smtp_input { COMMAND, AUTH_PLAIN, AUTH_NAME, AUTH_PASSWORD, MAIL_DATA };
@@ -311,7 +313,7 @@ static const struct smtp_command {
 static void command_run(struct wp_exchange *exchange, const char *line)
 {
     for (const struct smtp_command *at = commands; at < commands + sizeof commands / sizeof commands[0];
-        at++) {
+         at++) {
         const char *argument = after(line, at->verb);
         if (argument && at->run) {
             at->run(exchange, argument);
@@ -375,38 +377,60 @@ static size_t dots_remove(struct wp_slice data, uint8_t *out)
     return size;
 }
 
-static void mail_submit(struct wp_exchange *exchange, struct wp_slice data)
+struct mail_work {
+    struct wp_mail mail;
+    int error;
+    uint8_t hash[crypto_generichash_BYTES]; /* Of the content, which would be hashed for each recipient. */
+};
+
+static void mail_parse(void *context, struct wp_slice data)
+{
+    struct mail_work *work = context;
+    uint8_t *bytes = malloc(data.size + 1);
+    work->error = bytes ? wp_mail_read(wp_slice(bytes, dots_remove(data, bytes)), &work->mail) : WP_E_NOMEM;
+    crypto_generichash(
+        work->hash, sizeof work->hash, work->mail.content.data, work->mail.content.size, NULL, 0);
+    free(bytes);
+}
+
+static void mail_submit(struct wp_exchange *exchange, void *context)
 {
     struct smtp_state *state = wp_exchange_state(exchange);
+    const struct mail_work *work = context;
+    const struct wp_mail *mail = &work->mail;
+    const struct wp_slice id = wp_slice(mail->id.data, mail->id.size);
     WP_ASSERT(state->recipient_count > 0);
     struct wp_bridge_page *pages = calloc(state->recipient_count, sizeof *pages);
-    uint8_t *bytes = malloc(data.size + 1);
-    struct wp_mail mail = {0};
-    int error = pages && bytes ? wp_mail_read(wp_slice(bytes, dots_remove(data, bytes)), &mail) : WP_E_NOMEM;
     wp_metric_add(WP_M_BRIDGE_SMTP, 1);
-    if (error == WP_E_MALFORMED) {
-        wp_exchange_note(exchange, WP_BRIDGE_MALFORMED, mail.problem);
-        reply(exchange, "554 5.6.0 %s", mail.problem);
-    } else if (error) {
+    if (mail->is_auto_reply) {
+        wp_exchange_note(exchange, WP_BRIDGE_IGNORED, AUTO_REPLY);
+        wp_bridge_report_page(WP_REPORT_AUTO_REPLY, wp_exchange_sender(exchange)->name, id, AUTO_REPLY);
+        reply(exchange, "250 2.0.0 nobody is paged: " AUTO_REPLY);
+    } else if (work->error == WP_E_MALFORMED) {
+        wp_exchange_note(exchange, WP_BRIDGE_MALFORMED, mail->problem);
+        reply(exchange, "554 5.6.0 %s", mail->problem);
+    } else if (work->error || !pages) {
         reply(exchange, "451 4.3.0 out of memory");
     } else {
-        /* The content may be large, and would be hashed again for each recipient. */
-        uint8_t hash[crypto_generichash_BYTES];
-        crypto_generichash(hash, sizeof hash, mail.content.data, mail.content.size, NULL, 0);
         for (uint32_t i = 0; i < state->recipient_count; i++) {
             pages[i] = page_to(&state->recipients[i], WP_BRIDGE_SEND);
-            pages[i].text = wp_slice(mail.text.data, mail.text.size);
-            pages[i].repeat_key = pages[i].log_id = wp_slice(mail.id.data, mail.id.size);
-            pages[i].repeat_content = wp_slice(hash, sizeof hash);
+            pages[i].text = wp_slice(mail->text.data, mail->text.size);
+            pages[i].repeat_key = pages[i].log_id = id;
+            pages[i].repeat_content = wp_slice(work->hash, sizeof work->hash);
         }
-        wp_metric_add(WP_M_BRIDGE_SHORTENED, mail.dropped > 0);
+        wp_metric_add(WP_M_BRIDGE_SHORTENED, mail->dropped > 0);
         wp_exchange_submit(exchange, pages, state->recipient_count, wp_slice(NULL, 0));
     }
     transaction_end(state);
-    wp_mail_free(&mail);
-    free(bytes);
     free(pages);
 }
+
+static void mail_release(void *work)
+{
+    wp_mail_free(&((struct mail_work *)work)->mail);
+}
+
+static const struct wp_bridge_parser mail_parser = {mail_parse, mail_submit, mail_release};
 
 /* One reply stands for all recipients, so it is positive only if each has the page. */
 static void data_answer(struct wp_exchange *exchange, const struct wp_bridge_outcome *outcomes, size_t count)
@@ -442,7 +466,8 @@ static size_t data_take(struct wp_exchange *exchange, struct wp_slice bytes)
         dot += 2;
     }
     size_t size = (size_t)(dot - bytes.data);
-    mail_submit(exchange, wp_slice(bytes.data, size));
+    wp_exchange_parse(
+        exchange, &mail_parser, calloc(1, sizeof(struct mail_work)), wp_slice(bytes.data, size));
     return size + 3;
 }
 

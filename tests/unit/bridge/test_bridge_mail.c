@@ -14,6 +14,10 @@
 #define MULTIPART(type, boundary)                                                                            \
     "Content-Type: multipart/" type "; boundary=" boundary "\r\n\r\n--" boundary "\r\n"
 
+#define BASE64 "Content-Transfer-Encoding: base64\r\n\r\n"
+#define ALTERNATIVES(plain, html)                                                                            \
+    MULTIPART("alternative", "a") "\r\n" plain "\r\n--a\r\n" HTML html "\r\n--a--\r\n"
+
 static struct wp_mail mail;
 static struct wp_buffer built;
 
@@ -79,22 +83,39 @@ static void text_of_simple_devices_is_not_lost(void **state)
     assert_string_equal(
         text_of("Subject: Fridge\r\nDoor is open\r\nTemp: 9\r\n"), "Fridge\nDoor is open\nTemp: 9");
     assert_string_equal(text_of("Subject: Fridge"), "Fridge");
+    assert_string_equal(text_of("Alarm: fridge 2\r\n\r\nCall\r\n"), "Alarm: fridge 2\n\nCall");
+    assert_string_equal(text_of("Subject: Fridge\r\nTemp: 9\r\nCall\r\n"), "Fridge\nTemp: 9\nCall");
+    assert_string_equal(text_of("Subject: Fridge\r\nMailer: 9\r\n\r\nCall\r\n"), "Fridge\nCall");
+    assert_string_equal(text_of(MULTIPART("mixed",
+                            "a") "Door is open\r\n--a\r\nContent-Type: text/plain\r\nTemp: 9\r\n--a--\r\n"),
+        "Door is open\nTemp: 9");
+    assert_string_equal(text_of(MULTIPART("mixed",
+                            "a") "Content-Type: multipart/mixed; boundary=b\r\n\r\n9 \xb0\r\n--a--\r\n"),
+        "9 °");
     assert_string_equal(
         text_of("Content-Type: multipart/mixed; boundary=a\r\n\r\nDoor is open\r\n"), "Door is open");
     assert_string_equal(text_of("Content-Type: multipart/mixed\r\n\r\nDoor is open\r\n"), "Door is open");
     assert_string_equal(text_of("Date: today\r\n\r\n \r\n"), "the mail has neither a subject nor text");
 }
 
-static void the_first_plain_text_is_shown_and_the_rest_is_counted(void **state)
+static void inline_text_is_shown_and_the_rest_is_counted(void **state)
 {
     const char *const cases[][2] = {
-        {MULTIPART("alternative", "a") HTML "rich\r\n--a\r\n\r\nplain\r\n--a--\r\n", "plain"},
+        {MULTIPART("alternative", "a") HTML "<b>k</b> 6\r\n--a\r\n\r\n*K* 6\r\n--a--\r\n", "*K* 6"},
+        {MULTIPART("mixed", "a") HTML "Fridge 2\r\n--a\r\n\r\nConfidential\r\n--a--\r\n",
+            "Fridge 2\nConfidential"},
+        {MULTIPART(
+             "mixed", "a") "\r\nFridge 2\r\n--a\r\nContent-Type: text/plain; name=log\r\n\r\n9\r\n--a--\r\n",
+            "Fridge 2\n[1 attachment is not shown]"},
+        {MULTIPART("alternative", "a") MULTIPART("mixed", "b") "\r\nK\r\n--b\r\n\r\n6\r\n--b--\r\n--a--\r\n",
+            "K\n6"},
+        {"Content-Transfer-Encoding: uuencode\r\n\r\nK 6\r\n", "[1 attachment is not shown]"},
         {MULTIPART("alternative", "a") "\r\n \r\n--a\r\n" HTML "<b>rich</b>\r\n--a--\r\n", "rich"},
         {MULTIPART("mixed", "a") "Content-Disposition: attachment\r\n\r\nlog\r\n--a\r\n" MULTIPART(
              "alternative", "b") "\r\nplain\r\n--b\r\n" HTML
-                                 "rich\r\n--b--\r\n--a\r\n\r\nmore\r\n--a\r\nContent-Type: "
+                                 "plain\r\n--b--\r\n--a\r\n\r\nmore\r\n--a\r\nContent-Type: "
                                  "message/rfc822\r\n\r\nTo: b\r\n\r\nc\r\n--a--\r\n",
-            "plain\n[3 attachments are not shown]"},
+            "plain\nmore\n[2 attachments are not shown]"},
         {"Subject: ECG\r\nDate: Sat, 31 Jan 2026 08:00:00 +0100\r\nContent-Type: "
          "application/pdf\r\n\r\n%PDF-\r\n",
             "ECG\n[1 attachment is not shown]\nSent: Sat, 31 Jan 2026 08:00:00 +0100"}};
@@ -119,6 +140,70 @@ static void html_keeps_its_values_apart(void **state)
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
         assert_string_equal(text_of(cases[i][0]), cases[i][1]);
     }
+}
+
+static void pages_check(const char *const (*cases)[2], size_t count)
+{
+    for (size_t i = 0; i < count; i++) {
+        assert_string_equal(text_of(cases[i][0]), cases[i][1]);
+    }
+}
+
+static void padding_and_damage_do_not_end_a_text(void **state)
+{
+    const char *const cases[][2] = {
+        {"Subject: =?utf-8?B?SzogMQ==?=\r\n =?UTF-8?b?Mi41?= C\r\n\r\n", "K: 12.5 C"},
+        {"Subject: =?utf-8?B?Szo?= =?utf-8?B?gwg==?= =?utf-8?B?tWc?=\r\n\r\n", "K: µg"},
+        {"Subject: K=?utf-8*en?q?_1=002?= =?iso-8859-1?q?=96?= =?x\r\n\r\n",
+            "K 1\ufffd2– =?x\n[unreadable characters are not shown]"},
+        {"Subject: K =?utf-8?b?AQIDBA==?=\r\n\r\n", "K [unreadable text is not shown]"},
+        {MULTIPART("mixed", "a") "Content-Type: text/plain;\r\ncharset=utf-8\r\n" BASE64
+                                 "SzogMTIu\r\n--a--\r\n",
+            "K: 12."},
+        {BASE64 "SzogMQ==\r\nMg==LjU=\r\n", "K: 12.5"}, {BASE64 "SzogMTI\r\n", "K: 12"},
+        {BASE64 "SzogMQ==\r\n\r\nConfidential.\r\n", "K: 1\nConfidential."},
+        {BASE64 "SzogMTIu\r\n\r\nDisclaimer\r\n", "K: 12.\nDisclaimer"}};
+    (void)state;
+    pages_check(cases, sizeof cases / sizeof cases[0]);
+}
+
+static void no_alternative_hides_the_words_of_another(void **state)
+{
+    const char *const cases[][2] = {
+        {ALTERNATIVES("Use HTML.", "Fridge 2"), "Fridge 2\n[another version of this mail says:]\nUse HTML."},
+        {ALTERNATIVES("Alarm\r\nFridge 2", "Alarm"), "Alarm\nFridge 2"},
+        {ALTERNATIVES("K 6.8", "K 6.8 &uarr;"), "K 6.8 ↑"},
+        {ALTERNATIVES("Bed 5 K", "Bed 5 K 5"), "Bed 5 K 5"},
+        {ALTERNATIVES("Give 10 5 mg", "Give <s>10</s> 5 mg"), "Give [struck out: 10] 5 mg"}};
+    (void)state;
+    pages_check(cases, sizeof cases / sizeof cases[0]);
+}
+
+static void styles_and_images_leave_a_mark(void **state)
+{
+    const char *const cases[][2] = {
+        {HTML "<span a b='>' STYLE = \"text-decoration: Line-Through\"><span>10</span> mg </span>5",
+            "[struck out: 10 mg] 5"},
+        {HTML "<table><tr style=text-decoration:line-through><td>1<td>2<tr><td>3</table>4",
+            "[struck out: 1 2]\n3\n4"},
+        {HTML "<p><b style='text-decoration-line:line-through'>1</p>2", "[struck out: 1]\n2"},
+        {HTML "<i class='a Old'>1</i> <b class=old>2</b> <b id=c>3</b><style><!-- /* { */ i.old, #c "
+              "{text-decoration:line-through} --></style>",
+            "[struck out: 1] 2 [struck out: 3]"},
+        {HTML "<style>.old td {text-decoration:line-through}</style>1",
+            "[some text may be struck out; that is not shown]\n1"},
+        {HTML "<s style='text-decoration:line-through'>1</s>2", "[struck out: 1]2"},
+        {HTML "is <b style='display: none'>not</b> warm<p style='display:none'> </p>",
+            "is [hidden: not] warm"},
+        {HTML "1<b style='display:none'></b>2<b style='display:none'> <i style='display:none'>3</i></b>",
+            "12 [hidden: 3]"},
+        {HTML "10<span style='vertical-align:super'>9</span>", "10^9"},
+        {HTML "<img alt='K &gt; 6' src=a><img src=b><img src=c alt=''><img src='cid:d'>",
+            "[image: K > 6] [image not shown]"},
+        {HTML "&beta;&thinsp;&Delta;&rArr;&geq; 8&deg C &#181g ?a&copy=1 A&pi",
+            "β\u2009Δ⇒≥ 8° C µg ?a&copy=1 A&pi"}};
+    (void)state;
+    pages_check(cases, sizeof cases / sizeof cases[0]);
 }
 
 static void a_repeat_may_differ_in_its_trace_and_date_but_not_in_its_text(void **state)
@@ -157,6 +242,7 @@ static void what_would_overwork_the_parser_is_refused(void **state)
     assert_non_null(
         strstr(text_of(repeated("Content-Type: message/rfc822\r\n\r\n", "To: a@b\r\n", 400)), "addresses"));
     assert_non_null(strstr(text_of(repeated("Subject: ", "=?a?q?x ", 1001)), "encoded words"));
+    assert_non_null(strstr(text_of(repeated("", "Content-Type: a/b;c*=l2''d\r\n", 1001)), "encoded words"));
     assert_string_equal(text_of(repeated("Subject: K\r\nTo: ", "a:", 200000)), "K");
 }
 
@@ -165,8 +251,10 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(encodings_and_character_sets_are_undone, set_up, tear_down),
         cmocka_unit_test_setup_teardown(text_of_simple_devices_is_not_lost, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(
-            the_first_plain_text_is_shown_and_the_rest_is_counted, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(inline_text_is_shown_and_the_rest_is_counted, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(padding_and_damage_do_not_end_a_text, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(no_alternative_hides_the_words_of_another, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(styles_and_images_leave_a_mark, set_up, tear_down),
         cmocka_unit_test_setup_teardown(html_keeps_its_values_apart, set_up, tear_down),
         cmocka_unit_test_setup_teardown(
             a_repeat_may_differ_in_its_trace_and_date_but_not_in_its_text, set_up, tear_down),

@@ -104,6 +104,52 @@ static void one_recipient_without_a_page_fails_the_mail(void **state)
     }
 }
 
+static void an_automatic_reply_is_counted_and_pages_nobody_but_an_automatic_alarm_does(void **state)
+{
+    const char *const cases[][2] = {{"Auto-Submitted: Auto-Replied (vacation)\r\nSubject: Away", "resolve"},
+        {"Auto-Submitted: auto-replied", "resolve"}, {"X-Autoreply: yes\r\nSubject: Away", "resolve"},
+        {"Auto-Submitted: auto-generated\r\nSubject: Automatic reply: Fridge", "resolve"},
+        {"Auto-Submitted: auto-generated\r\nPrecedence: bulk\r\nX-Auto-Response-Suppress: All\r\nSubject: "
+         "Fridge",
+            "send"},
+        {"Auto-Submitted: no\r\nSubject: Out of office: call Bob", "send"}};
+    (void)state;
+    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+        say(TO_ALICE);
+        say(cases[i][0]);
+        assert_string_equal(say("\r\n\r\n.\r\n"), "250");
+        assert_string_equal(last("action"), cases[i][1]);
+    }
+    assert_int_equal(rig.notes[WP_BRIDGE_IGNORED], 4);
+}
+
+static struct wp_bridge_job *held_job;
+
+static void job_hold(struct wp_bridge_workers *workers, unsigned sender, struct wp_bridge_job *job)
+{
+    (void)workers;
+    (void)sender;
+    held_job = job;
+}
+
+static void a_mail_is_read_by_a_job_that_may_outlive_its_connection(void **state)
+{
+    (void)state;
+    rig.host.offload = job_hold;
+    say(TO_ALICE);
+    assert_string_equal(say("Subject: K\r\n.\r\n" TO_ALICE "Subject: Na\r\n.\r\n"), "");
+    assert_int_equal(wp_exchange_phase(rig.exchange), WP_EXCHANGE_WAITING);
+    held_job->run(held_job);
+    held_job->done(held_job);
+    assert_string_equal(codes(), "250 250 250 250 354");
+    assert_string_equal(bridge_rig_page(&rig, 1, "text"), "K");
+
+    wp_exchange_destroy(&rig.exchange);
+    held_job->run(held_job);
+    held_job->done(held_job);
+    assert_string_equal(last("action"), "resolve");
+}
+
 static void recipients_are_checked_and_nothing_is_relayed(void **state)
 {
     const char *const cases[][3] = {{"<alice@PAGER.example>", "250", "alice"},
@@ -202,6 +248,10 @@ int main(void)
         cmocka_unit_test_setup_teardown(
             each_recipient_gets_a_page_before_the_mail_is_accepted, set_up, tear_down),
         cmocka_unit_test_setup_teardown(one_recipient_without_a_page_fails_the_mail, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(
+            an_automatic_reply_is_counted_and_pages_nobody_but_an_automatic_alarm_does, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(
+            a_mail_is_read_by_a_job_that_may_outlive_its_connection, set_up, tear_down),
         cmocka_unit_test_setup_teardown(recipients_are_checked_and_nothing_is_relayed, set_up, tear_down),
         cmocka_unit_test_setup_teardown(only_crlf_dot_crlf_ends_the_data, set_up, tear_down),
         cmocka_unit_test_setup_teardown(nothing_is_carried_over_starttls, set_up, tear_down),
