@@ -87,11 +87,12 @@ void wp_exchange_submit(
 struct wp_bridge_parser {
     /* On any thread. It may use only its arguments, the configuration and metrics. */
     void (*parse)(void *work, struct wp_slice message);
-    /* A hook, called after the earlier answers unless the exchange has ended. It submits or answers. */
+    /* A hook, unless the exchange has ended. It submits or answers. */
     void (*finish)(struct wp_exchange *exchange, void *work);
-    void (*release)(void *work); /* Frees what `work` holds. */
+    void (*release)(void *work); /* Frees it. */
+    size_t slow_size;            /* A smaller message is parsed at once. */
 };
-/* Copies the message, and takes `work`, which is from malloc or NULL for lack of memory. The adapter gets no
+/* Copies the message, and takes `work`, which may be NULL for lack of memory. The adapter gets no
  * input until `finish`. */
 void wp_exchange_parse(
     struct wp_exchange *exchange, const struct wp_bridge_parser *parser, void *work, struct wp_slice message);

@@ -69,18 +69,13 @@ static void turn_free(struct turn *turn)
     for (size_t i = 0; i < turn->batch.count; i++) {
         json_decref(turn->batch.outcomes[i].reply);
     }
-    if (turn->parser) {
-        turn->parser->release(turn->work);
-        free(turn->work);
-    }
     free(turn->batch.outcomes);
     free(turn);
 }
 
-static struct turn *turn_take(struct wp_exchange *exchange)
+static struct turn *turn_take(struct wp_exchange *exchange, struct turn *turn)
 {
-    struct turn *turn = STAILQ_FIRST(&exchange->turns);
-    STAILQ_REMOVE_HEAD(&exchange->turns, next);
+    STAILQ_REMOVE(&exchange->turns, turn, turn, next);
     exchange->turn_count--;
     exchange->parsing = exchange->parsing && !turn->parser;
     exchange->memo_bytes -= turn->size;
@@ -91,7 +86,7 @@ static void abandon(struct wp_exchange *exchange)
 {
     exchange->closing = true;
     while (exchange->turn_count > 0) {
-        struct turn *turn = turn_take(exchange);
+        struct turn *turn = turn_take(exchange, STAILQ_FIRST(&exchange->turns));
         turn->exchange = NULL;
         if (turn->ready) {
             turn_free(turn);
@@ -157,12 +152,10 @@ static bool room_reserve(struct wp_exchange *exchange, size_t size)
 static void answers_send(struct wp_exchange *exchange)
 {
     while (exchange->turn_count > 0 && STAILQ_FIRST(&exchange->turns)->ready) {
-        struct turn *turn = turn_take(exchange);
+        struct turn *turn = turn_take(exchange, STAILQ_FIRST(&exchange->turns));
         struct wp_slice bytes = wp_slice(turn->bytes, turn->size);
-        exchange->in_answer = !turn->parser;
-        if (turn->parser) {
-            turn->parser->finish(exchange, turn->work);
-        } else if (turn->batch.count > 0) {
+        exchange->in_answer = true;
+        if (turn->batch.count > 0) {
             exchange->adapter->answer(exchange, bytes, turn->batch.outcomes, turn->batch.count);
         } else {
             wp_exchange_say(exchange, bytes);
@@ -284,31 +277,50 @@ static void job_run(struct wp_bridge_job *job)
     turn->parser->parse(turn->work, wp_slice(turn->bytes, turn->size));
 }
 
+/* The message does not wait for the answers to earlier ones. */
 static void job_done(struct wp_bridge_job *job)
 {
-    batch_done(&turn_of(job)->batch);
+    struct turn *turn = turn_of(job);
+    struct wp_exchange *exchange = turn->exchange;
+    if (exchange) {
+        WP_ASSERT(!exchange->in_hook);
+        exchange->in_hook = true;
+        turn_take(exchange, turn);
+        turn->parser->finish(exchange, turn->work);
+        advance(exchange);
+    }
+    turn->parser->release(turn->work);
+    turn_free(turn);
+    if (exchange && exchange->wake) {
+        exchange->wake(exchange->owner);
+    }
 }
 
 void wp_exchange_parse(
     struct wp_exchange *exchange, const struct wp_bridge_parser *parser, void *work, struct wp_slice message)
 {
     WP_ASSERT(exchange->in_hook && !exchange->parsing);
-    struct turn *turn = work ? turn_add(exchange, message, 0) : NULL;
-    if (!turn) {
-        free(work);
+    if (!work) {
         abandon(exchange);
+        return;
+    }
+    if (!exchange->host->offload || !exchange->sender || message.size < parser->slow_size) {
+        parser->parse(work, message);
+        parser->finish(exchange, work);
+        parser->release(work);
+        return;
+    }
+    struct turn *turn = turn_add(exchange, message, 0);
+    if (!turn) {
+        parser->release(work);
         return;
     }
     turn->job = (struct wp_bridge_job){.run = job_run, .done = job_done};
     turn->parser = parser;
     turn->work = work;
+    turn->ready = false;
     exchange->parsing = true;
-    if (exchange->host->offload && exchange->sender) {
-        turn->ready = false;
-        exchange->host->offload(exchange->host->workers, exchange->sender->index, &turn->job);
-    } else {
-        job_run(&turn->job);
-    }
+    exchange->host->offload(exchange->host->workers, exchange->sender->index, &turn->job);
 }
 
 void wp_exchange_say(struct wp_exchange *exchange, struct wp_slice bytes)

@@ -8,6 +8,7 @@
 
 /* Words beyond this are far past the end of a page. */
 #define COMPARED_SIZE_MAX (4 * WP_BRIDGE_TEXT_SIZE_MAX)
+#define ALTERNATIVES_MAX 4 /* Further ones are only counted. */
 
 void wp_mail_line_add(GString *text, const char *line)
 {
@@ -88,9 +89,10 @@ static void alternative_merge(GString *shown, const GString *preferred)
 static unsigned alternatives_append(GMimeMultipart *multipart, GString *out)
 {
     GString *shown = g_string_new(NULL), *text = g_string_new(NULL);
-    unsigned dropped = 0;
+    int count = MIN(g_mime_multipart_get_count(multipart), ALTERNATIVES_MAX);
+    unsigned dropped = (unsigned)(g_mime_multipart_get_count(multipart) - count);
     for (int plain = 1; plain >= 0; plain--) {
-        for (int i = 0; i < g_mime_multipart_get_count(multipart); i++) {
+        for (int i = 0; i < count; i++) {
             GMimeObject *part = g_mime_multipart_get_part(multipart, i);
             if (has_type(part, "text", "plain") == plain) {
                 dropped += wp_mail_body(part, g_string_truncate(text, 0));

@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/assert.h"
 #include "base/charset.h"
 #include "bridge/smtp/style.h"
 
@@ -78,13 +79,16 @@ struct html_reader {
 /* The position of a name in a list, or -1. */
 static int name_find(const char *list, const char *name, size_t size)
 {
-    int index = 0;
-    for (const char *at = list + 1; *at && size <= NAME_SIZE_MAX; at = strchr(at, ' ') + 1, index++) {
-        if (strncmp(at, name, size) == 0 && at[size] == ' ') {
-            return index;
-        }
+    char word[NAME_SIZE_MAX + 3] = " ";
+    WP_ASSERT(size <= NAME_SIZE_MAX);
+    memcpy(word + 1, name, size);
+    word[size + 1] = ' ';
+    const char *found = strstr(list, word);
+    int index = found ? 0 : -1;
+    for (const char *at = list; found && at < found; at++) {
+        index += *at == ' ';
     }
-    return -1;
+    return index;
 }
 
 static size_t name_size(const char *text)

@@ -4,6 +4,7 @@
 
 #define CONTAINERS_MAX 32u
 #define BOUNDARIES_MAX 2000u
+#define BOUNDARY_SIZE_MAX 128u
 #define FIELDS_MAX 20000u
 #define CONTENT_FIELD_SIZE_MAX 4096u
 #define COLONS_MAX 100u
@@ -11,7 +12,8 @@
 #define ADDRESS_WORK_MAX 1048576u /* GMime reads the earlier address fields again with each new one. */
 #define WORDS_MAX 1000u           /* GMime may load a character set for each encoded word, */
 #define WORD_WORK_MAX 16777216u   /* and searches the rest of the field for its end. */
-#define WORD_WORK_MIN 15u /* It copies a word's charset to the stack, so such a field may have 1 MiB. */
+#define WORD_WORK_MIN 15u      /* It copies a word's charset to the stack, so such a field may have 1 MiB. */
+#define CONTENT_WORD_WORK 128u /* An encoded word may hide parameters that name character sets. */
 
 static const char *const address_names[] = {"to", "cc", "bcc", "from", "sender", "reply-to", NULL};
 static const char *const mail_names[] = {"subject", "message-id", "received", "mime-version", NULL};
@@ -54,12 +56,18 @@ static bool has_prefix(struct wp_slice text, const char *prefix)
            g_ascii_strncasecmp((const char *)text.data, prefix, strlen(prefix)) == 0;
 }
 
-static bool contains(struct wp_slice text, const char *word)
+/* The text from the word on, or an empty slice. */
+static struct wp_slice find(struct wp_slice text, const char *word)
 {
     while (text.size > 0 && !has_prefix(text, word)) {
         text = wp_slice(text.data + 1, text.size - 1);
     }
-    return text.size > 0;
+    return text;
+}
+
+static bool contains(struct wp_slice text, const char *word)
+{
+    return find(text, word).size > 0;
 }
 
 static bool is_one_of(struct wp_slice name, const char *const *names)
@@ -111,7 +119,7 @@ static bool header_goes_on(struct wp_slice rest)
 
 /* Appends the header at the start of `rest` and the blank line that may be missing, and consumes the former.
  */
-static void header_copy(struct wp_slice *rest, GString *out, GString *types)
+static void header_copy(struct wp_slice *rest, GString *out, GString *boundaries)
 {
     struct wp_slice header = wp_slice(rest->data, wp_mail_header_size(*rest)), name;
     if (header.size > 0) {
@@ -128,13 +136,15 @@ static void header_copy(struct wp_slice *rest, GString *out, GString *types)
     while (header.size > 0) {
         struct wp_slice field = field_take(&header, &name);
         if (has_prefix(name, "content-type") && contains(field, "multipart")) {
-            g_string_append_len(types, (const char *)field.data, (gssize)field.size);
+            field = find(field, "boundary");
+            g_string_append_len(
+                boundaries, (const char *)field.data, (gssize)MIN(field.size, BOUNDARY_SIZE_MAX));
         }
     }
 }
 
-/* Whether the line opens a part of a multipart whose Content-Type is among `types`. */
-static bool is_boundary(struct wp_slice line, const GString *types)
+/* Whether the line opens a part of a multipart whose boundary parameter is among `boundaries`. */
+static bool is_boundary(struct wp_slice line, const GString *boundaries)
 {
     while (line.size > 0 && line.data[line.size - 1] <= ' ') {
         line.size--;
@@ -142,8 +152,8 @@ static bool is_boundary(struct wp_slice line, const GString *types)
     if (line.size <= 2 || !has_prefix(line, "--")) {
         return false;
     }
-    const char *end = types->str + types->len;
-    for (const char *at = types->str; (at = memchr(at, '=', (size_t)(end - at)));) {
+    const char *end = boundaries->str + boundaries->len;
+    for (const char *at = boundaries->str; (at = memchr(at, '=', (size_t)(end - at)));) {
         at += 1 + strspn(at + 1, " \"");
         if ((size_t)(end - at) >= line.size - 2 && memcmp(at, line.data + 2, line.size - 2) == 0 &&
             strchr("\"; \r\n", at[line.size - 2])) {
@@ -155,16 +165,16 @@ static bool is_boundary(struct wp_slice line, const GString *types)
 
 GString *wp_mail_repair(struct wp_slice mail)
 {
-    GString *out = g_string_new("X-Read-By: wardpost\r\n"), *types = g_string_new(NULL);
-    header_copy(&mail, out, types);
+    GString *out = g_string_new("X-Read-By: wardpost\r\n"), *boundaries = g_string_new(NULL);
+    header_copy(&mail, out, boundaries);
     while (mail.size > 0) {
         struct wp_slice line = wp_mail_line_take(&mail);
         g_string_append_len(out, (const char *)line.data, (gssize)line.size);
-        if (is_boundary(line, types)) {
-            header_copy(&mail, out, types);
+        if (is_boundary(line, boundaries)) {
+            header_copy(&mail, out, boundaries);
         }
     }
-    g_string_free(types, TRUE);
+    g_string_free(boundaries, TRUE);
     return out;
 }
 
@@ -208,6 +218,7 @@ const char *wp_mail_excess(struct wp_slice mail)
         size_t count = name.size > 0 ? occurrences(field, "=?") : 0;
         if (has_prefix(name, "content-")) { /* RFC 2231: name*=charset'language'value */
             words += (occurrences(field, "'") + 1) / 2;
+            word_work += count > 0 ? CONTENT_WORD_WORK * field.size : 0;
         }
         words += count;
         word_work += (uint64_t)(count > 0 ? count + WORD_WORK_MIN : 0) * field.size;

@@ -428,9 +428,11 @@ static void mail_submit(struct wp_exchange *exchange, void *context)
 static void mail_release(void *work)
 {
     wp_mail_free(&((struct mail_work *)work)->mail);
+    free(work);
 }
 
-static const struct wp_bridge_parser mail_parser = {mail_parse, mail_submit, mail_release};
+static const struct wp_bridge_parser mail_parser = {
+    .parse = mail_parse, .finish = mail_submit, .release = mail_release};
 
 /* One reply stands for all recipients, so it is positive only if each has the page. */
 static void data_answer(struct wp_exchange *exchange, const struct wp_bridge_outcome *outcomes, size_t count)

@@ -243,6 +243,8 @@ static void what_would_overwork_the_parser_is_refused(void **state)
         strstr(text_of(repeated("Content-Type: message/rfc822\r\n\r\n", "To: a@b\r\n", 400)), "addresses"));
     assert_non_null(strstr(text_of(repeated("Subject: ", "=?a?q?x ", 1001)), "encoded words"));
     assert_non_null(strstr(text_of(repeated("", "Content-Type: a/b;c*=l2''d\r\n", 1001)), "encoded words"));
+    assert_string_equal(text_of(repeated(MULTIPART("alternative", "a"), "\r\nK\r\n--a\r\n\r\n", 5)),
+        "K\n[2 attachments are not shown]");
     assert_string_equal(text_of(repeated("Subject: K\r\nTo: ", "a:", 200000)), "K");
 }
 
