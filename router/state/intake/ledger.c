@@ -740,31 +740,46 @@ int wp_ledger_state(const struct wp_machine *machine, const char *sender, const 
     return WP_OK;
 }
 
+/* Lists up to `*count` events of the entry, and subtracts their number. */
+static int changes_add(const struct wp_machine *machine, struct entry *entry, uint32_t *count,
+    struct wp_arena *arena, Wp__Changes *changes)
+{
+    struct description *description = wp_arena_alloc(arena, sizeof *description);
+    if (!description) {
+        return WP_E_NOMEM;
+    }
+    entry->offered = (uint8_t)MIN(entry->event_count, entry->confirmed + *count);
+    describe(machine, entry, entry->confirmed, entry->offered, description);
+    description->entry.sequence = entry->number * EVENTS_MAX + entry->confirmed;
+    changes->entries[changes->n_entries++] = &description->entry;
+    *count -= (uint32_t)description->entry.n_events;
+    return WP_OK;
+}
+
 int wp_ledger_changes(struct wp_machine *machine, const char *sender_name, uint32_t count, uint32_t hold_s,
     uint64_t now_ms, struct wp_arena *arena, Wp__Changes *ret_changes)
 {
     WP_ASSERT(count <= WP_CHANGES_MAX);
-    const struct sender *sender = index_find(&machine->ledger->senders, wp_text_slice(sender_name));
+    struct sender *sender = index_find(&machine->ledger->senders, wp_text_slice(sender_name));
     wp__changes__init(ret_changes);
     ret_changes->entries = wp_arena_alloc(arena, WP_CHANGES_MAX * sizeof(Wp__LedgerEntry *));
     if (!ret_changes->entries) {
         return WP_E_NOMEM;
     }
-    for (struct entry *entry = sender ? TAILQ_FIRST(&sender->pending) : NULL; entry && count > 0;
-        entry = TAILQ_NEXT(entry, pending)) {
-        if (now_ms < entry->held_until_ms || !is_of(machine, entry, sender->name)) {
-            continue;
+    /* With a hold, the pages whose hold has run out come in a second pass, and take turns. */
+    for (unsigned pass = hold_s == 0; sender && pass < 2; pass++) {
+        for (struct entry *entry = TAILQ_FIRST(&sender->pending), *next; entry && count > 0; entry = next) {
+            next = TAILQ_NEXT(entry, pending);
+            if (entry->held_until_ms > (pass == 0 ? 0 : now_ms) || !is_of(machine, entry, sender->name)) {
+                continue;
+            }
+            WP_TRY(changes_add(machine, entry, &count, arena, ret_changes));
+            entry->held_until_ms = now_ms + (uint64_t)hold_s * 1000;
+            if (pass == 1 && hold_s > 0) {
+                TAILQ_REMOVE(&sender->pending, entry, pending);
+                TAILQ_INSERT_TAIL(&sender->pending, entry, pending);
+            }
         }
-        struct description *description = wp_arena_alloc(arena, sizeof *description);
-        if (!description) {
-            return WP_E_NOMEM;
-        }
-        entry->offered = (uint8_t)MIN(entry->event_count, entry->confirmed + count);
-        entry->held_until_ms = now_ms + (uint64_t)hold_s * 1000;
-        describe(machine, entry, entry->confirmed, entry->offered, description);
-        description->entry.sequence = entry->number * EVENTS_MAX + entry->confirmed;
-        ret_changes->entries[ret_changes->n_entries++] = &description->entry;
-        count -= (uint32_t)description->entry.n_events;
     }
     return WP_OK;
 }

@@ -526,6 +526,28 @@ static void test_a_change_stays_until_its_sender_confirms_it(void **state)
     assert_int_equal(changes_of("lab", 0)->events[0]->state, WP__RECEIPT_STATE__PAGE_READ);
 }
 
+/* Whether the only page that is offered, one event at a time, has this id. */
+static bool is_offered_next(const uint8_t *id)
+{
+    Wp__Changes changes;
+    assert_int_equal(wp_ledger_changes(f.machine, "lab", 1, 30, f.time_ms, &arena, &changes), WP_OK);
+    return changes.n_entries == 1 && memcmp(changes.entries[0]->id.data, id, WP_UUID_SIZE) == 0;
+}
+
+static void test_new_changes_go_first_and_unconfirmed_ones_take_turns(void **state)
+{
+    (void)state;
+    uint8_t ids[3][WP_UUID_SIZE];
+    page_send(&bridges[0], 7, ids[0]);
+    page_send(&bridges[0], 8, ids[1]);
+    assert_true(is_offered_next(ids[0]) && is_offered_next(ids[1]));
+    pass(30000);
+    page_send(&bridges[0], 9, ids[2]);
+    assert_true(is_offered_next(ids[2]) && is_offered_next(ids[0]));
+    pass(30000);
+    assert_true(is_offered_next(ids[1]));
+}
+
 static void test_the_next_holder_of_a_name_sees_no_page(void **state)
 {
     (void)state;
@@ -647,6 +669,7 @@ int main(void)
         TEST(test_a_lost_stat_that_was_answered_is_not_delivered_again),
         TEST(test_a_page_is_not_read_because_its_fallback_has_read_it),
         TEST(test_a_change_stays_until_its_sender_confirms_it),
+        TEST(test_new_changes_go_first_and_unconfirmed_ones_take_turns),
         TEST(test_the_next_holder_of_a_name_sees_no_page),
         TEST(test_a_flood_displaces_only_its_own_sender_s_pages),
         TEST(test_silence_is_measured_across_restarts),
