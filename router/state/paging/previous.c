@@ -34,7 +34,10 @@ static void key_describe(
     if (now_ms < alert->replaced_ms + WP_ALERT_IN_FLIGHT_MS) {
         page_add(previous, &alert->before, sender);
     }
-    answer->condition = alert->condition;
+    /* A condition that has begun again does not continue the page of the earlier time. */
+    if (!alert->page_time_s || ask->time_s <= alert->page_time_s) {
+        answer->condition = alert->condition;
+    }
     answer->gravity = alert->gravity;
     answer->late = wp_alert_key_is_late(alert, MAX(ask->time_s, ask->seen_s));
     answer->open_stat = alert->stat_order > MAX(alert->page_order, alert->cancel_order) &&
