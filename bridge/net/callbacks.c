@@ -1,15 +1,15 @@
-/* One cycle: ask for changes, post them, and confirm the posted ones with the next question. At any time
- * exactly one of the timer, the question and the poster is active. */
+/* One cycle: ask for changes, give them to the poster, and wait until it has room for more. Each question
+ * confirms what has been posted by then. At any time, exactly one of the timer, the question and the poster
+ * is awaited. */
 #include "bridge/net/callbacks.h"
 
 #include <stdlib.h>
 
-#include "base/assert.h"
-#include "bridge/core/report.h"
 #include "bridge/net/poster.h"
 
 #define POLL_MS 500u
-#define CHANGES_MAX 32u
+#define CHANGES_MAX 16U
+#define CONFIRMED_MAX 64U /* In one question. */
 #define HOLD_S (WP_POSTER_BUDGET_S + 10u)
 
 struct wp_callbacks {
@@ -21,65 +21,44 @@ struct wp_callbacks {
     struct wp_poster *poster;
     uv_timer_t timer;
     json_t *confirmed; /* Sequence numbers that the cluster has yet to hear of. */
-    json_t *changes;   /* Those in `posts`. */
-    struct wp_post posts[CHANGES_MAX];
-    size_t count;
 };
 
 static void on_timer(uv_timer_t *timer);
 
-static void posts_clear(struct wp_callbacks *callbacks)
-{
-    for (size_t i = 0; i < CHANGES_MAX; i++) {
-        wp_buffer_free(&callbacks->posts[i].body);
-    }
-    callbacks->count = 0;
-    json_decref(callbacks->changes);
-    callbacks->changes = NULL;
-}
-
-static void on_posted(void *context, const char *problem)
+static void on_posted(void *context)
 {
     struct wp_callbacks *callbacks = context;
-    bool all = true;
-    for (size_t i = 0; i < callbacks->count; i++) {
-        if (callbacks->posts[i].verdict == WP_BRIDGE_DEFERRED) {
-            all = false;
-        } else {
-            json_array_append(
-                callbacks->confirmed, json_object_get(json_array_get(callbacks->changes, i), "sequence"));
-        }
+    bool has_failed = wp_poster_collect(callbacks->poster, callbacks->confirmed, CONFIRMED_MAX);
+    uv_timer_start(&callbacks->timer, on_timer, has_failed ? POLL_MS : 0, 0);
+}
+
+static bool change_add(struct wp_callbacks *callbacks, json_t *change)
+{
+    const char *id = json_string_value(json_object_get(change, "id"));
+    struct wp_buffer body = WP_BUFFER_INIT;
+    if (!id || callbacks->adapter->callback(callbacks->sender->config, change, &body) != WP_OK) {
+        wp_buffer_free(&body);
+        return false;
     }
-    if (problem[0]) {
-        wp_bridge_report(WP_REPORT_CALLBACK, callbacks->sender->config->name, NULL, problem);
-    }
-    posts_clear(callbacks);
-    uv_timer_start(&callbacks->timer, on_timer, all ? 0 : POLL_MS, 0);
+    json_int_t sequence = json_integer_value(json_object_get(change, "sequence"));
+    return wp_poster_add(callbacks->poster, id, sequence, &body) == WP_OK;
 }
 
 static void on_answer(struct wp_bridge_batch *batch)
 {
     struct wp_callbacks *callbacks = (struct wp_callbacks *)batch;
-    WP_ASSERT(callbacks->count == 0 && !callbacks->changes);
+    size_t count = 0;
     if (callbacks->outcome.verdict == WP_BRIDGE_ACCEPTED) {
         json_array_clear(callbacks->confirmed);
-        callbacks->changes = json_incref(json_object_get(callbacks->outcome.reply, "changes"));
+        const json_t *changes = json_object_get(callbacks->outcome.reply, "changes");
+        while (count < json_array_size(changes) && change_add(callbacks, json_array_get(changes, count))) {
+            count++;
+        }
         json_decref(callbacks->outcome.reply);
     }
-    for (; callbacks->count < json_array_size(callbacks->changes) && callbacks->count < CHANGES_MAX;
-        callbacks->count++) {
-        json_t *change = json_array_get(callbacks->changes, callbacks->count);
-        struct wp_post *post = &callbacks->posts[callbacks->count];
-        post->subject = json_string_value(json_object_get(change, "id"));
-        if (!post->subject ||
-            callbacks->adapter->callback(callbacks->sender->config, change, &post->body) != WP_OK) {
-            break;
-        }
-    }
-    if (callbacks->count > 0) {
-        wp_poster_post(callbacks->poster, callbacks->posts, callbacks->count);
+    if (count > 0) {
+        wp_poster_flush(callbacks->poster);
     } else {
-        posts_clear(callbacks);
         uv_timer_start(&callbacks->timer, on_timer, POLL_MS, 0);
     }
 }
@@ -87,7 +66,7 @@ static void on_answer(struct wp_bridge_batch *batch)
 static void on_timer(uv_timer_t *timer)
 {
     struct wp_callbacks *callbacks = timer->data;
-    WP_ASSERT(callbacks->count == 0);
+    wp_poster_collect(callbacks->poster, callbacks->confirmed, CONFIRMED_MAX);
     json_t *question = json_pack(
         "{s:O, s:i, s:i}", "confirm", callbacks->confirmed, "count", (int)CHANGES_MAX, "hold_s", (int)HOLD_S);
     char *text = json_dumps(question, JSON_COMPACT);
@@ -140,7 +119,6 @@ void wp_callbacks_destroy(struct wp_callbacks **callbacks)
     *callbacks = NULL;
     if (taken) {
         wp_poster_destroy(&taken->poster);
-        posts_clear(taken);
         json_decref(taken->confirmed);
         free(taken);
     }

@@ -1,41 +1,71 @@
-/* `posts` and `problem` belong to the thread while `count` is not 0. */
+/* 1. Posts go one at a time while the receiver answers at its usual pace. One that takes longer is overtaken.
+ * 2. First attempts go before retries. A post that is given up stays with the cluster, which offers it again.
+ * 3. `added` belongs to the loop, and `active` to the thread. They exchange posts under the lock. */
 #include "bridge/net/poster.h"
 
 #include <curl/curl.h>
 #include <pthread.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/param.h>
+#include <sys/queue.h>
 #include <unistd.h>
 
-#include "base/assert.h"
 #include "base/clock.h"
 #include "base/metric.h"
+#include "bridge/core/report.h"
 #include "bridge/core/senders.h"
 #include "node/waker.h"
 
 #define TIMEOUT_MS 5000L
-#define PASSES 4u
+#define ATTEMPTS_MAX 4U
 #define FIRST_PAUSE_MS 250u /* Each later pause is four times as long. */
+#define PATIENCE_MIN_MS                                                                                      \
+    100U /* Before a post is overtaken. It is twice the time that the last success took. */
+#define PATIENCE_MAX_MS 1000U
 #define RESPONSE_SIZE_MAX 65536u
+#define TICK_MS 20
+#define IDLE_MS 60000
+#define PROBLEM_SIZE 1024U
+
+struct post {
+    TAILQ_ENTRY(post) next;
+    char subject[WP_UUID_TEXT_SIZE];
+    json_int_t sequence;
+    struct wp_buffer body;
+    bool is_blocked; /* By an earlier post with its subject. */
+    unsigned attempts;
+    uint64_t due_ms, end_ms;
+    /* These are set during an attempt. */
+    CURL *handle;
+    struct curl_slist *headers;
+    struct wp_input_copy authority;
+    struct wp_buffer response;
+    uint64_t started_ms;
+};
+
+TAILQ_HEAD(posts, post);
 
 struct wp_poster {
     const struct wp_bridge_config *config;
     const struct wp_bridge_sender_config *sender;
     const struct wp_adapter *adapter;
-    void (*done)(void *context, const char *problem);
+    void (*done)(void *context);
     void *context;
     struct wp_waker waker;
-    CURL *handle;
+    CURL *model; /* Each attempt has a copy. */
+    CURLM *multi;
     pthread_t thread;
-    uv_mutex_t lock; /* For `count` and `stopping`. */
-    uv_cond_t changed;
-    bool stopping;
-    struct wp_post *posts;
-    size_t count;
-    char problem[1024];
+    struct posts added, active;
+    const struct post *latest; /* The attempt that began last, while it lasts. */
+    uint64_t patience_ms;
+    uv_mutex_t lock; /* For the rest. */
+    struct posts flushed, finished;
+    bool stopping, owes_done, is_done;
+    char problem[PROBLEM_SIZE];
 };
 
-/* Reads the token again for each round, so that a new one needs no reload. */
+/* Reads the token again for each attempt, so that a new one needs no reload. */
 static int headers_make(const struct wp_bridge_config *config, const struct wp_bridge_sender_config *sender,
     const char *type, struct curl_slist **headers, char *ret_text, size_t text_size)
 {
@@ -81,24 +111,6 @@ int wp_poster_check(const struct wp_bridge_config *config, const struct wp_bridg
     return error;
 }
 
-/* Returns whether the poster is still running after at most `ms`. */
-static bool pause_ms(struct wp_poster *poster, unsigned ms)
-{
-    uv_mutex_lock(&poster->lock);
-    if (!poster->stopping && ms > 0) {
-        uv_cond_timedwait(&poster->changed, &poster->lock, (uint64_t)ms * 1000000);
-    }
-    bool running = !poster->stopping;
-    uv_mutex_unlock(&poster->lock);
-    return running;
-}
-
-static int on_progress(void *context, curl_off_t a, curl_off_t b, curl_off_t c, curl_off_t d)
-{
-    (void)a, (void)b, (void)c, (void)d;
-    return !pause_ms(context, 0);
-}
-
 /* What exceeds the limit is not needed to judge a response. */
 static size_t on_data(const char *data, size_t size, size_t count, void *context)
 {
@@ -118,112 +130,223 @@ static enum wp_bridge_verdict response_judge(
     return status == 400 || status == 410 || status == 422 ? WP_BRIDGE_REFUSED : WP_BRIDGE_DEFERRED;
 }
 
-/* Returns false if the receiver did not respond. */
-static bool post_try(struct wp_poster *poster, struct wp_post *post)
+static uint64_t now_ms(void)
 {
-    struct wp_buffer response = WP_BUFFER_INIT;
-    long status = 0;
-    curl_easy_setopt(poster->handle, CURLOPT_POSTFIELDS, post->body.data);
-    curl_easy_setopt(poster->handle, CURLOPT_POSTFIELDSIZE, (long)post->body.size);
-    curl_easy_setopt(poster->handle, CURLOPT_WRITEDATA, &response);
-    CURLcode code = curl_easy_perform(poster->handle);
-    curl_easy_getinfo(poster->handle, CURLINFO_RESPONSE_CODE, &status);
-    post->verdict =
-        code ? WP_BRIDGE_DEFERRED : response_judge(poster, status, wp_slice(response.data, response.size));
-    wp_buffer_free(&response);
-    wp_metric_add(post->verdict == WP_BRIDGE_ACCEPTED  ? WP_M_BRIDGE_CALLBACKS
-                  : post->verdict == WP_BRIDGE_REFUSED ? WP_M_BRIDGE_CALLBACKS_DROPPED
-                                                       : WP_M_BRIDGE_CALLBACKS_FAILED,
-        1);
-    if (code) {
-        snprintf(poster->problem, sizeof poster->problem, "%s", curl_easy_strerror(code));
-    } else if (post->verdict != WP_BRIDGE_ACCEPTED) {
-        snprintf(poster->problem, sizeof poster->problem, "not confirmed, with HTTP status %ld", status);
-    }
-    return !code;
+    return wp_clock_mono_us() / 1000;
 }
 
-static bool is_blocked(const struct wp_post *posts, const struct wp_post *post)
+static void attempt_release(struct wp_poster *poster, struct post *post)
 {
-    while (posts < post &&
-           (posts->verdict != WP_BRIDGE_DEFERRED || strcmp(posts->subject, post->subject) != 0)) {
-        posts++;
+    if (post->handle) {
+        curl_multi_remove_handle(poster->multi, post->handle);
+        curl_easy_cleanup(post->handle);
     }
-    return posts < post;
+    curl_slist_free_all(post->headers);
+    wp_input_copy_close(&post->authority);
+    wp_buffer_free(&post->response);
+    post->handle = NULL;
+    post->headers = NULL;
+    post->authority.fd = -1;
+    if (poster->latest == post) {
+        poster->latest = NULL;
+    }
 }
 
-/* Tries each open post once. Returns whether any is left. */
-static bool pass_run(struct wp_poster *poster, size_t count, uint64_t end_us)
+static void post_free(struct posts *posts, struct post *post)
 {
-    bool left = false, responding = true;
-    for (struct wp_post *post = poster->posts; post < poster->posts + count; post++) {
-        if (post->verdict == WP_BRIDGE_DEFERRED && !is_blocked(poster->posts, post)) {
-            if (post->body.size == 0) {
-                post->verdict = WP_BRIDGE_ACCEPTED;
-            } else if (responding && wp_clock_mono_us() < end_us) {
-                responding = post_try(poster, post);
-            }
+    TAILQ_REMOVE(posts, post, next);
+    wp_buffer_free(&post->body);
+    free(post);
+}
+
+static struct post *successor_of(const struct post *post)
+{
+    struct post *later = TAILQ_NEXT(post, next);
+    while (later && strcmp(later->subject, post->subject) != 0) {
+        later = TAILQ_NEXT(later, next);
+    }
+    return later;
+}
+
+/* Confirming a later event of the page would also confirm this one, so those are given up too. */
+static void post_give_up(struct wp_poster *poster, struct post *post)
+{
+    while (post) {
+        struct post *later = successor_of(post);
+        post_free(&poster->active, post);
+        post = later;
+    }
+}
+
+/* `problem` is empty for a post that was accepted. */
+static void attempt_end(
+    struct wp_poster *poster, struct post *post, enum wp_bridge_verdict verdict, const char *problem)
+{
+    static const enum wp_metric counters[] = {[WP_BRIDGE_ACCEPTED] = WP_M_BRIDGE_CALLBACKS,
+        [WP_BRIDGE_REFUSED] = WP_M_BRIDGE_CALLBACKS_DROPPED,
+        [WP_BRIDGE_DEFERRED] = WP_M_BRIDGE_CALLBACKS_FAILED};
+    wp_metric_add(counters[verdict], post->body.size > 0);
+    attempt_release(poster, post);
+    uv_mutex_lock(&poster->lock);
+    if (problem[0]) {
+        (void)snprintf(poster->problem, sizeof poster->problem, "%s", problem);
+    }
+    if (verdict != WP_BRIDGE_DEFERRED) {
+        struct post *later = successor_of(post);
+        if (later) {
+            later->is_blocked = false;
         }
-        left = left || post->verdict == WP_BRIDGE_DEFERRED;
+        TAILQ_REMOVE(&poster->active, post, next);
+        TAILQ_INSERT_TAIL(&poster->finished, post, next);
+    } else if (post->attempts < ATTEMPTS_MAX) {
+        post->due_ms = now_ms() + (FIRST_PAUSE_MS << 2 * (post->attempts - 1));
+    } else {
+        post_give_up(poster, post);
     }
-    return left;
+    uv_mutex_unlock(&poster->lock);
 }
 
-static void round_run(struct wp_poster *poster, size_t count)
+static bool authority_set(const struct wp_poster *poster, struct post *post)
 {
-    uint64_t end_us = wp_clock_mono_us() + (uint64_t)WP_POSTER_BUDGET_S * 1000000;
-    struct curl_slist *headers = NULL;
-    struct wp_input_copy authority = {.fd = -1};
-    bool ready = headers_make(poster->config, poster->sender, poster->adapter->callback_type, &headers,
-                     poster->problem, sizeof poster->problem) == WP_OK;
-    curl_easy_setopt(poster->handle, CURLOPT_HTTPHEADER, headers);
-    if (poster->sender->callback_ca[0]) {
-        ready = ready && !curl_easy_setopt(poster->handle, CURLOPT_CAINFO,
-                             wp_input_copy_open(poster->sender->callback_ca, &authority));
-        curl_easy_setopt(poster->handle, CURLOPT_CAPATH, NULL);
+    const char *path = poster->sender->callback_ca;
+    if (!path[0]) {
+        return true;
     }
-    for (unsigned pass = 0; ready && pass_run(poster, count, end_us); pass++) {
-        ready = pass + 1 < PASSES && pause_ms(poster, FIRST_PAUSE_MS << 2 * pass);
+    curl_easy_setopt(post->handle, CURLOPT_CAPATH, NULL);
+    return !curl_easy_setopt(post->handle, CURLOPT_CAINFO, wp_input_copy_open(path, &post->authority));
+}
+
+static void attempt_start(struct wp_poster *poster, struct post *post)
+{
+    char problem[PROBLEM_SIZE];
+    post->attempts++;
+    if (post->body.size == 0) {
+        attempt_end(poster, post, WP_BRIDGE_ACCEPTED, "");
+        return;
     }
-    wp_input_copy_close(&authority);
-    curl_slist_free_all(headers);
+    if (headers_make(poster->config, poster->sender, poster->adapter->callback_type, &post->headers, problem,
+            sizeof problem) != WP_OK) {
+        attempt_end(poster, post, WP_BRIDGE_DEFERRED, problem);
+        return;
+    }
+    CURL *handle = post->handle = curl_easy_duphandle(poster->model);
+    if (!handle || !authority_set(poster, post) ||
+        curl_easy_setopt(handle, CURLOPT_HTTPHEADER, post->headers) ||
+        curl_easy_setopt(handle, CURLOPT_POSTFIELDS, post->body.data) ||
+        curl_easy_setopt(handle, CURLOPT_POSTFIELDSIZE, (long)post->body.size) ||
+        curl_easy_setopt(handle, CURLOPT_WRITEDATA, &post->response) ||
+        curl_easy_setopt(handle, CURLOPT_PRIVATE, post) || curl_multi_add_handle(poster->multi, handle)) {
+        attempt_end(poster, post, WP_BRIDGE_DEFERRED, "out of memory");
+        return;
+    }
+    post->started_ms = now_ms();
+    poster->latest = post;
+}
+
+static void response_take(struct wp_poster *poster, CURL *handle, CURLcode code)
+{
+    char *private;
+    long status = 0;
+    curl_easy_getinfo(handle, CURLINFO_PRIVATE, &private);
+    curl_easy_getinfo(handle, CURLINFO_RESPONSE_CODE, &status);
+    struct post *post = (void *)private;
+    if (code) {
+        attempt_end(poster, post, WP_BRIDGE_DEFERRED, curl_easy_strerror(code));
+        return;
+    }
+    char problem[64] = "";
+    enum wp_bridge_verdict verdict =
+        response_judge(poster, status, wp_slice(post->response.data, post->response.size));
+    if (verdict == WP_BRIDGE_ACCEPTED) {
+        poster->patience_ms = MIN(MAX(2 * (now_ms() - post->started_ms), PATIENCE_MIN_MS), PATIENCE_MAX_MS);
+    } else {
+        (void)snprintf(problem, sizeof problem, "not confirmed, with HTTP status %ld", status);
+    }
+    attempt_end(poster, post, verdict, problem);
+}
+
+/* Returns the first post that can be tried now, or NULL. */
+static struct post *due_find(const struct wp_poster *poster, bool is_retry)
+{
+    uint64_t time_ms = now_ms();
+    struct post *post = TAILQ_FIRST(&poster->active);
+    while (post &&
+           (post->is_blocked || post->handle || post->due_ms > time_ms || (post->attempts > 0) != is_retry)) {
+        post = TAILQ_NEXT(post, next);
+    }
+    return post;
+}
+
+/* Takes the flushed posts, and asks for more once all have been tried. Returns false to end the thread. */
+static bool posts_exchange(struct wp_poster *poster)
+{
+    uv_mutex_lock(&poster->lock);
+    for (struct post *post; (post = TAILQ_FIRST(&poster->flushed));) {
+        TAILQ_REMOVE(&poster->flushed, post, next);
+        for (const struct post *at = TAILQ_FIRST(&poster->active); at; at = TAILQ_NEXT(at, next)) {
+            post->is_blocked = post->is_blocked || strcmp(at->subject, post->subject) == 0;
+        }
+        TAILQ_INSERT_TAIL(&poster->active, post, next);
+    }
+    if (poster->owes_done && !due_find(poster, false)) {
+        poster->owes_done = false;
+        poster->is_done = true;
+        wp_waker_wake(&poster->waker);
+    }
+    bool running = !poster->stopping;
+    uv_mutex_unlock(&poster->lock);
+    return running;
+}
+
+/* Starts or gives up the next post. Returns whether there was one. */
+static bool next_start(struct wp_poster *poster)
+{
+    struct post *post = due_find(poster, false);
+    if (!post) {
+        post = due_find(poster, true);
+    }
+    if (post && now_ms() >= post->end_ms) {
+        post_give_up(poster, post);
+    } else if (post) {
+        attempt_start(poster, post);
+    }
+    return post != NULL;
 }
 
 static void *thread_run(void *context)
 {
     struct wp_poster *poster = context;
-    uv_mutex_lock(&poster->lock);
-    while (!poster->stopping) {
-        size_t count = poster->count;
-        if (count == 0) {
-            uv_cond_wait(&poster->changed, &poster->lock);
-            continue;
+    for (;;) {
+        int count;
+        curl_multi_perform(poster->multi, &count);
+        for (const CURLMsg *message; (message = curl_multi_info_read(poster->multi, &count));) {
+            response_take(poster, message->easy_handle, message->data.result);
         }
-        uv_mutex_unlock(&poster->lock);
-        round_run(poster, count);
-        uv_mutex_lock(&poster->lock);
-        poster->count = 0;
-        wp_waker_wake(&poster->waker);
+        bool has_room = !poster->latest || now_ms() >= poster->latest->started_ms + poster->patience_ms;
+        if (has_room && !posts_exchange(poster)) {
+            return NULL;
+        }
+        if (!has_room || !next_start(poster)) {
+            curl_multi_poll(poster->multi, NULL, 0, TAILQ_EMPTY(&poster->active) ? IDLE_MS : TICK_MS, NULL);
+        }
     }
-    uv_mutex_unlock(&poster->lock);
-    return NULL;
 }
 
 static void on_woken(void *context)
 {
     struct wp_poster *poster = context;
     uv_mutex_lock(&poster->lock);
-    bool finished = poster->posts && poster->count == 0;
-    poster->posts = finished ? NULL : poster->posts;
+    bool is_done = poster->is_done;
+    poster->is_done = false;
     uv_mutex_unlock(&poster->lock);
-    if (finished) {
-        poster->done(poster->context, poster->problem);
+    if (is_done) {
+        poster->done(poster->context);
     }
 }
 
 static bool handle_prepare(struct wp_poster *poster)
 {
-    CURL *handle = poster->handle = curl_easy_init();
+    CURL *handle = poster->model = curl_easy_init();
     /* An empty proxy overrides the environment. Redirects are off by default. */
     return handle && !curl_easy_setopt(handle, CURLOPT_URL, poster->sender->callback_url) &&
            !curl_easy_setopt(handle, CURLOPT_PROXY, "") &&
@@ -232,16 +355,21 @@ static bool handle_prepare(struct wp_poster *poster)
            !curl_easy_setopt(handle, CURLOPT_HTTP_VERSION, (long)CURL_HTTP_VERSION_1_1) &&
            !curl_easy_setopt(handle, CURLOPT_TIMEOUT_MS, TIMEOUT_MS) &&
            !curl_easy_setopt(handle, CURLOPT_NOSIGNAL, 1L) &&
-           !curl_easy_setopt(handle, CURLOPT_WRITEFUNCTION, on_data) &&
-           !curl_easy_setopt(handle, CURLOPT_XFERINFOFUNCTION, on_progress) &&
-           !curl_easy_setopt(handle, CURLOPT_XFERINFODATA, poster) &&
-           !curl_easy_setopt(handle, CURLOPT_NOPROGRESS, 0L);
+           !curl_easy_setopt(handle, CURLOPT_WRITEFUNCTION, on_data);
 }
 
 static void poster_free(struct wp_poster *poster)
 {
-    curl_easy_cleanup(poster->handle);
-    uv_cond_destroy(&poster->changed);
+    TAILQ_CONCAT(&poster->active, &poster->added, next);
+    TAILQ_CONCAT(&poster->active, &poster->flushed, next);
+    TAILQ_CONCAT(&poster->active, &poster->finished, next);
+    for (struct post *post = TAILQ_FIRST(&poster->active), *later; post; post = later) {
+        later = TAILQ_NEXT(post, next);
+        attempt_release(poster, post);
+        post_free(&poster->active, post);
+    }
+    curl_multi_cleanup(poster->multi);
+    curl_easy_cleanup(poster->model);
     uv_mutex_destroy(&poster->lock);
     free(poster);
     curl_global_cleanup();
@@ -251,25 +379,34 @@ static void thread_end(struct wp_poster *poster)
 {
     uv_mutex_lock(&poster->lock);
     poster->stopping = true;
-    uv_cond_signal(&poster->changed);
     uv_mutex_unlock(&poster->lock);
+    curl_multi_wakeup(poster->multi);
     pthread_join(poster->thread, NULL);
 }
 
 struct wp_poster *wp_poster_create(uv_loop_t *loop, const struct wp_bridge_config *config,
     const struct wp_bridge_sender_config *sender, const struct wp_adapter *adapter,
-    void (*done)(void *context, const char *problem), void *context)
+    void (*done)(void *context), void *context)
 {
     struct wp_poster *poster = malloc(sizeof *poster);
     if (!poster || curl_global_init(CURL_GLOBAL_DEFAULT) != CURLE_OK) {
         free(poster);
         return NULL;
     }
-    *poster = (struct wp_poster){
-        .config = config, .sender = sender, .adapter = adapter, .done = done, .context = context};
+    *poster = (struct wp_poster){.config = config,
+        .sender = sender,
+        .adapter = adapter,
+        .done = done,
+        .context = context,
+        .multi = curl_multi_init(),
+        .patience_ms = PATIENCE_MIN_MS};
+    TAILQ_INIT(&poster->added);
+    TAILQ_INIT(&poster->flushed);
+    TAILQ_INIT(&poster->active);
+    TAILQ_INIT(&poster->finished);
     uv_mutex_init(&poster->lock);
-    uv_cond_init(&poster->changed);
-    if (handle_prepare(poster) && pthread_create(&poster->thread, NULL, thread_run, poster) == 0) {
+    if (poster->multi && handle_prepare(poster) &&
+        pthread_create(&poster->thread, NULL, thread_run, poster) == 0) {
         if (wp_waker_init(&poster->waker, loop, on_woken, poster) == WP_OK) {
             return poster;
         }
@@ -279,17 +416,48 @@ struct wp_poster *wp_poster_create(uv_loop_t *loop, const struct wp_bridge_confi
     return NULL;
 }
 
-void wp_poster_post(struct wp_poster *poster, struct wp_post *posts, size_t count)
+int wp_poster_add(struct wp_poster *poster, const char *subject, json_int_t sequence, struct wp_buffer *body)
 {
-    for (size_t i = 0; i < count; i++) {
-        posts[i].verdict = WP_BRIDGE_DEFERRED;
+    struct post *post = malloc(sizeof *post);
+    if (!post) {
+        wp_buffer_free(body);
+        return WP_E_NOMEM;
     }
+    *post = (struct post){.sequence = sequence,
+        .body = *body,
+        .end_ms = now_ms() + (uint64_t)WP_POSTER_BUDGET_S * 1000,
+        .authority.fd = -1};
+    *body = (struct wp_buffer)WP_BUFFER_INIT;
+    (void)snprintf(post->subject, sizeof post->subject, "%s", subject);
+    TAILQ_INSERT_TAIL(&poster->added, post, next);
+    return WP_OK;
+}
+
+void wp_poster_flush(struct wp_poster *poster)
+{
     uv_mutex_lock(&poster->lock);
-    WP_ASSERT(!poster->posts && count > 0);
-    poster->posts = posts;
-    poster->count = count;
-    uv_cond_signal(&poster->changed);
+    TAILQ_CONCAT(&poster->flushed, &poster->added, next);
+    poster->owes_done = true;
     uv_mutex_unlock(&poster->lock);
+    curl_multi_wakeup(poster->multi);
+}
+
+bool wp_poster_collect(struct wp_poster *poster, json_t *sequences, size_t max)
+{
+    uv_mutex_lock(&poster->lock);
+    for (struct post *post = TAILQ_FIRST(&poster->finished), *later; post && json_array_size(sequences) < max;
+        post = later) {
+        later = TAILQ_NEXT(post, next);
+        json_array_append_new(sequences, json_integer(post->sequence));
+        post_free(&poster->finished, post);
+    }
+    bool has_failed = poster->problem[0];
+    if (has_failed) {
+        wp_bridge_report(WP_REPORT_CALLBACK, poster->sender->name, NULL, poster->problem);
+        poster->problem[0] = '\0';
+    }
+    uv_mutex_unlock(&poster->lock);
+    return has_failed;
 }
 
 void wp_poster_stop(struct wp_poster *poster)

@@ -8,29 +8,29 @@
 
 #include "bridge/core/adapter.h"
 
-/* No attempt begins later than this after wp_poster_post, and none takes over 5 s. */
+/* No attempt begins later than this after wp_poster_add, and none takes over 5 s. */
 #define WP_POSTER_BUDGET_S 20u
 
 struct wp_poster;
-
-struct wp_post {
-    const char *subject;   /* A post is not tried before the earlier ones with this subject are done. */
-    struct wp_buffer body; /* If it is empty, nothing is sent and the post counts as accepted. */
-    enum wp_bridge_verdict verdict; /* Set by the poster. DEFERRED: all its attempts failed. */
-};
 
 /* Whether the sender's CA and NAME.callback, its optional bearer token, are usable. WP_E_CONFIG with a
  * sentence. */
 int wp_poster_check(const struct wp_bridge_config *config, const struct wp_bridge_sender_config *sender,
     char *ret_text, size_t text_size);
 
-/* `done` follows each wp_poster_post. `problem` is why the last failed attempt failed, or empty. NULL when
- * out of memory. */
+/* `done` follows each wp_poster_flush as soon as there is room for more, which is before slow posts end. NULL
+ * when out of memory. */
 struct wp_poster *wp_poster_create(uv_loop_t *loop, const struct wp_bridge_config *config,
     const struct wp_bridge_sender_config *sender, const struct wp_adapter *adapter,
-    void (*done)(void *context, const char *problem), void *context);
-/* The posts belong to the poster until `done`. */
-void wp_poster_post(struct wp_poster *poster, struct wp_post *posts, size_t count);
+    void (*done)(void *context), void *context);
+/* Takes `body`, also on WP_E_NOMEM. An empty one is not sent, and counts as accepted. A post waits for the
+ * earlier ones with its subject, and is given up with them. */
+int wp_poster_add(struct wp_poster *poster, const char *subject, json_int_t sequence, struct wp_buffer *body);
+/* Starts on the posts that were added. */
+void wp_poster_flush(struct wp_poster *poster);
+/* Moves the sequences of posts that were accepted or refused for good to `sequences`, until that has `max`.
+ * Logs the last failure since the previous call, and returns whether there was one. */
+bool wp_poster_collect(struct wp_poster *poster, json_t *sequences, size_t max);
 /* Ends the thread. `done` is not called any more. */
 void wp_poster_stop(struct wp_poster *poster);
 /* After wp_poster_stop, once the loop has ended. */
