@@ -351,7 +351,7 @@ static void host_submit(void *context, struct wp_bridge_sender *sender, const st
     struct account *account = &submitter->accounts[sender->index];
     /* The limits are those before the batch, so that it is taken whole. */
     const unsigned page_counts[] = {account->channels[0].page_count, account->channels[1].page_count};
-    bool credit = has_credit(account, uv_now(submitter->idle.loop));
+    batch->has_credit = has_credit(account, uv_now(submitter->idle.loop)) || batch->has_credit;
     batch->pending = 1;
     for (size_t i = 0; i < batch->count; i++) {
         const struct wp_bridge_page *page = &pages[i];
@@ -366,7 +366,7 @@ static void host_submit(void *context, struct wp_bridge_sender *sender, const st
             *outcome = wp_bridge_failure(WP_E_UNAVAILABLE, "the bridge is stopping");
         } else if ((asks ? channel->question_count : page_counts[stat]) >= account->config->pending_max) {
             *outcome = wp_bridge_failure(WP_E_FULL, "too many of the sender's messages are waiting");
-        } else if (rated && !credit) {
+        } else if (rated && !batch->has_credit) {
             *outcome = wp_bridge_failure(WP_E_RATE, "the sender has exceeded its pages per minute");
         } else if (item_add(channel, page, batch, outcome) != WP_OK) {
             *outcome = wp_bridge_failure(WP_E_NOMEM, NULL);

@@ -79,6 +79,13 @@ void wp_exchange_ticket(
     const struct wp_exchange *exchange, struct wp_slice subject, char ret_ticket[WP_BRIDGE_TICKET_SIZE]);
 void wp_exchange_login_ticket(struct wp_exchange *exchange, struct wp_slice subject, struct wp_slice ticket);
 
+/* Gets the unconsumed part of a request's body, and returns how much it consumes, like the hook `input`. */
+typedef size_t wp_exchange_reader(struct wp_exchange *exchange, const struct wp_bridge_request *request);
+/* In the hook `head`: has the body read while it arrives, in lockstep. The size limit then applies to what is
+ * unconsumed, which the hook `request` gets as the body. */
+void wp_exchange_stream(
+    struct wp_exchange *exchange, const struct wp_bridge_request *request, wp_exchange_reader *reader);
+
 /* Submits 1 to WP_BRIDGE_BATCH_MAX pages of the sender, and reserves a place for their common answer. */
 void wp_exchange_submit(
     struct wp_exchange *exchange, const struct wp_bridge_page *pages, size_t count, struct wp_slice memo);

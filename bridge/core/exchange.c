@@ -43,6 +43,9 @@ struct wp_exchange {
     unsigned turn_count;
     size_t memo_bytes; /* Of all turns. */
     struct wp_bridge_response response;
+    struct wp_bridge_request request; /* For `reader`. */
+    wp_exchange_reader *reader;
+    bool has_credit;
     bool in_hook, in_answer;
     bool parsing; /* The last turn has a job. */
     bool closing, starting_tls, input_ended;
@@ -155,6 +158,7 @@ static void answers_send(struct wp_exchange *exchange)
         struct turn *turn = turn_take(exchange, STAILQ_FIRST(&exchange->turns));
         struct wp_slice bytes = wp_slice(turn->bytes, turn->size);
         exchange->in_answer = true;
+        exchange->has_credit = exchange->reader && turn->batch.has_credit;
         if (turn->batch.count > 0) {
             exchange->adapter->answer(exchange, bytes, turn->batch.outcomes, turn->batch.count);
         } else {
@@ -167,8 +171,23 @@ static void answers_send(struct wp_exchange *exchange)
 
 static bool is_waiting(const struct wp_exchange *exchange)
 {
-    return exchange->parsing || exchange->turn_count >= (exchange->adapter->lockstep ? 1 : TURNS_MAX) ||
+    bool lockstep = exchange->adapter->lockstep || exchange->reader;
+    return exchange->parsing || exchange->turn_count >= (lockstep ? 1 : TURNS_MAX) ||
            exchange->memo_bytes >= WP_EXCHANGE_SMALL_SIZE;
+}
+
+static size_t input_offer(struct wp_exchange *exchange, struct wp_slice bytes)
+{
+    if (!exchange->reader) {
+        return exchange->adapter->input(exchange, bytes);
+    }
+    exchange->request.body = bytes;
+    return exchange->reader(exchange, &exchange->request);
+}
+
+static bool is_incremental(const struct wp_exchange *exchange)
+{
+    return exchange->adapter->input || exchange->reader;
 }
 
 /* Offers the input to a dialogue until it wants more, or has to wait. */
@@ -181,8 +200,7 @@ static void dialogue_run(struct wp_exchange *exchange)
         /* The adapter never sees more than the limit, however the bytes were divided. */
         size_t left = input->size - used;
         size_t offered = left < size_max(exchange) ? left : size_max(exchange);
-        size_t count =
-            offered ? exchange->adapter->input(exchange, wp_slice(input->data + used, offered)) : 0;
+        size_t count = offered ? input_offer(exchange, wp_slice(input->data + used, offered)) : 0;
         WP_ASSERT(count <= offered);
         used += count;
         starved = count == 0;
@@ -203,7 +221,7 @@ static void advance(struct wp_exchange *exchange)
 {
     exchange->in_hook = true;
     answers_send(exchange);
-    if (exchange->adapter->input) {
+    if (is_incremental(exchange)) {
         dialogue_run(exchange);
         answers_send(exchange);
     }
@@ -239,7 +257,7 @@ static struct turn *turn_add(struct wp_exchange *exchange, struct wp_slice bytes
         abandon(exchange);
         return NULL;
     }
-    *turn = (struct turn){.batch = {batch_done, outcomes, count, 0},
+    *turn = (struct turn){.batch = {batch_done, outcomes, count, 0, exchange->has_credit},
         .exchange = exchange,
         .ready = count == 0,
         .size = bytes.size};
@@ -454,7 +472,7 @@ void wp_exchange_input(struct wp_exchange *exchange, struct wp_slice bytes)
 {
     exchange->in_hook = true;
     bool wanted = !exchange->closing && !exchange->starting_tls && bytes.size > 0 &&
-                  (exchange->adapter->input || room_reserve(exchange, exchange->input.size + bytes.size));
+                  (is_incremental(exchange) || room_reserve(exchange, exchange->input.size + bytes.size));
     if (wanted && wp_buffer_append(&exchange->input, bytes.data, bytes.size) != WP_OK) {
         abandon(exchange);
     }
@@ -474,14 +492,22 @@ void wp_exchange_head(struct wp_exchange *exchange, const struct wp_bridge_reque
     if (exchange->adapter->head) {
         exchange->adapter->head(exchange, request);
     }
-    if (!exchange->closing) {
+    if (!exchange->closing && !exchange->reader) {
         room_reserve(exchange, body_size);
     }
     exchange->in_hook = false;
 }
 
+void wp_exchange_stream(
+    struct wp_exchange *exchange, const struct wp_bridge_request *request, wp_exchange_reader *reader)
+{
+    exchange->request = *request;
+    exchange->reader = reader;
+}
+
 void wp_exchange_request(struct wp_exchange *exchange, const struct wp_bridge_request *request)
 {
+    WP_ASSERT(exchange->closing || !is_waiting(exchange));
     exchange->in_hook = true;
     if (!exchange->closing) {
         struct wp_bridge_request whole = *request;

@@ -19,6 +19,8 @@ struct wp_bridge_batch {
     struct wp_bridge_outcome *outcomes;
     size_t count;
     size_t pending; /* For the host's use. */
+    /* Set by the host if it is within the sender's rate. Later batches of the same request inherit it. */
+    bool has_credit;
 };
 
 /* Work for another thread. The host calls `run` there, and then `done` on its own thread. */
@@ -65,10 +67,11 @@ void wp_exchange_input(struct wp_exchange *exchange, struct wp_slice bytes);
 /* The peer sends no more, but still gets the answers to its complete messages. */
 void wp_exchange_input_end(struct wp_exchange *exchange);
 
-/* The head of an HTTP request has arrived. `body_size` is 0 if it is not known. */
+/* The head of an HTTP request has arrived. `body_size` is 0 if it is not known. What `request` points to must
+ * last until the exchange has ended. */
 void wp_exchange_head(
     struct wp_exchange *exchange, const struct wp_bridge_request *request, size_t body_size);
-/* The body is complete. */
+/* The body is complete. The phase must not be WAITING. */
 void wp_exchange_request(struct wp_exchange *exchange, const struct wp_bridge_request *request);
 /* Once it has ended. The status is 0 if there is no response. */
 struct wp_bridge_response wp_exchange_response(const struct wp_exchange *exchange);

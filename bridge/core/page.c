@@ -3,6 +3,7 @@
 
 #include <sodium.h>
 #include <strings.h>
+#include <time.h>
 
 #include "base/assert.h"
 #include "base/metric.h"
@@ -157,6 +158,19 @@ void wp_bridge_key_make(const struct wp_slice *parts, size_t count, char ret_tex
     }
     crypto_generichash_final(&state, hash, sizeof hash);
     sodium_bin2hex(ret_text, WP_BRIDGE_KEY_TEXT_SIZE, hash, sizeof hash);
+}
+
+bool wp_bridge_time_parse(const char *text, int64_t *ret_s)
+{
+    struct tm parts = {0};
+    const char *rest = strptime(text, "%Y-%m-%dT%H:%M:%S", &parts);
+    if (rest && (*rest == '.' || *rest == ',')) {
+        rest += 1 + strspn(rest + 1, "0123456789");
+    }
+    rest = rest && *rest ? strptime(rest, "%z", &parts) : rest;
+    long offset_s = parts.tm_gmtoff;
+    *ret_s = timegm(&parts) - offset_s;
+    return rest && !*rest;
 }
 
 bool wp_bridge_lane_parse(struct wp_slice name, Wp__Lane *ret_lane)

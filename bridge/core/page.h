@@ -87,6 +87,9 @@ void wp_bridge_text_finish(struct wp_buffer *text);
  */
 void wp_bridge_key_make(const struct wp_slice *parts, size_t count, char ret_text[WP_BRIDGE_KEY_TEXT_SIZE]);
 
+/* Reads 2026-01-31T23:59:00, with an optional fraction and zone, as seconds since 1970. No zone is UTC. */
+bool wp_bridge_time_parse(const char *text, int64_t *ret_s);
+
 /* Ignores letter case. */
 bool wp_bridge_lane_parse(struct wp_slice name, Wp__Lane *ret_lane);
 const char *wp_bridge_lane_name(Wp__Lane lane);

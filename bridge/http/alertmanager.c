@@ -1,153 +1,214 @@
-/* Each firing alert is a page, and each resolved one cancels it.
+/* A group of alerts is submitted in batches while it arrives, so its size is bounded neither by memory nor by
+ * the time that the loop can spare. The scanner only finds where to cut: Jansson validates each batch.
  *
- * Alertmanager sends a whole group again whenever one of its alerts changes, and annotations often hold a
- * measured value. An alert is therefore known by its labels, its start and its recipient, but not its text.
- * That is both its repeat key and its alert key, so it pages again after it has resolved, even with the same
- * start. Alertmanager resolves an alert by itself when Prometheus is cut off for some minutes. A resolution
- * is known by its end, so one that is sent twice spares a page that has come between.
- */
+ * Alertmanager retries only after a 5xx, and reports a resolution only if the group has had a 2xx. So an
+ * alert that cannot be paged fails the request only if a retry would help, or if no other was accepted. */
 #include "bridge/http/alertmanager.h"
 
 #include <stdlib.h>
+#include <sys/param.h>
 
-#include "base/assert.h"
 #include "base/metric.h"
+#include "base/try.h"
+#include "bridge/http/alert.h"
 #include "bridge/http/reply.h"
 
-/* What the slices of a page point to. */
-struct alert_bytes {
-    struct wp_buffer key, text;
-};
+#define BATCH_ALERTS 100U
+#define BATCH_SIZE 32768U
+#define NAME "\"alerts\""
+#define OPENING "{" NAME ":["
+#define CLOSING "]}"
 
-static struct wp_slice member(const json_t *alert, const char *section, const char *name)
+/* Takes the next byte, and returns whether it is the comma after an alert. */
+static bool byte_scan(struct wp_alertmanager_group *group, const uint8_t *bytes)
 {
-    return wp_json_slice(json_object_get(section ? json_object_get(alert, section) : alert, name));
-}
-
-/* Appends nothing if the value is empty. */
-static bool part_add(struct wp_buffer *out, const char *separator, struct wp_slice value)
-{
-    return value.size == 0 ||
-           (wp_buffer_append(out, separator, out->size > 0 ? strlen(separator) : 0) == WP_OK &&
-               wp_buffer_append(out, value.data, value.size) == WP_OK);
-}
-
-static bool text_make(const json_t *alert, struct wp_buffer *text)
-{
-    struct wp_slice name = member(alert, "labels", "alertname");
-    bool whole = part_add(text, "", name.size > 0 ? name : wp_text_slice("Alert")) &&
-                 part_add(text, " on ", member(alert, "labels", "instance")) &&
-                 part_add(text, ": ", member(alert, "annotations", "summary")) &&
-                 part_add(text, "\n", member(alert, "annotations", "description"));
-    wp_bridge_text_finish(text);
-    return whole;
-}
-
-static bool key_make(const json_t *alert, struct wp_slice to, struct wp_buffer *key)
-{
-    char *labels = json_dumps(json_object_get(alert, "labels"), JSON_COMPACT | JSON_SORT_KEYS);
-    bool whole = labels && part_add(key, "", wp_text_slice(labels)) &&
-                 part_add(key, "\n", member(alert, NULL, "startsAt")) && part_add(key, "\n", to);
-    free(labels);
-    return whole;
-}
-
-/* A label of the alert, or else an argument of the URL. */
-static struct wp_slice setting(
-    const json_t *alert, const char *label, const struct wp_bridge_request *request, const char *argument)
-{
-    struct wp_slice value = member(alert, "labels", label);
-    const char *common = request->argument(request->context, argument);
-    return value.size > 0 || !common ? value : wp_text_slice(common);
-}
-
-/* One alert's wrong label must not hold up the others. Without a recipient it goes to the fallback or is
- * refused by itself, and an unknown lane errs on the side of waking somebody. */
-static bool page_make(const json_t *alert, const struct wp_bridge_request *request, struct alert_bytes *bytes,
-    struct wp_bridge_page *page)
-{
-    struct wp_slice to = setting(alert, "wardpost_to", request, "to");
-    struct wp_slice lane = setting(alert, "wardpost_lane", request, "lane");
-    bool resolved = wp_slice_equal(member(alert, NULL, "status"), wp_text_slice("resolved"));
-    if (!key_make(alert, to, &bytes->key) || (!resolved && !text_make(alert, &bytes->text))) {
-        return false;
+    uint8_t byte = bytes[group->scanned++];
+    if (group->in_string) {
+        group->in_string = group->is_escaped || byte != '"';
+        group->is_escaped = !group->is_escaped && byte == '\\';
+        group->follows_name = !group->in_string && group->scanned >= strlen(NAME) &&
+                              memcmp(bytes + group->scanned - strlen(NAME), NAME, strlen(NAME)) == 0;
+    } else if (byte == '"') {
+        group->in_string = true;
+    } else if (byte == '[' || byte == '{') {
+        if (++group->depth == 2) {
+            group->in_alerts = byte == '[' && group->follows_name;
+        }
+    } else if (byte == ']' || byte == '}') {
+        group->depth -= group->depth > 0;
+    } else if (byte == ',') {
+        return group->in_alerts && group->depth == 2;
     }
-    struct wp_slice key = wp_slice(bytes->key.data, bytes->key.size);
-    *page = (struct wp_bridge_page){.action = resolved ? WP_BRIDGE_CANCEL : WP_BRIDGE_SEND,
-        .lane = lane.size > 0 ? WP__LANE__STAT : WP__LANE__URGENT,
-        .to = {to},
-        .to_count = to.size > 0,
-        .text = wp_slice(bytes->text.data, bytes->text.size),
-        .repeat_key = key,
-        .repeat_content = key,
-        .alert_key = key,
-        .condition = key,
-        .continues = key};
-    if (resolved) {
-        page->repeat_key = member(alert, NULL, "endsAt");
+    return false;
+}
+
+/* A full mailbox can last for days, and the cluster has passed its page on. */
+static bool needs_retry(const struct wp_bridge_outcome *outcome)
+{
+    return outcome->verdict == WP_BRIDGE_DEFERRED && outcome->error != WP_E_MAILBOX_FULL;
+}
+
+static void failure_note(struct wp_alertmanager_group *group, struct wp_bridge_outcome failure)
+{
+    group->refused++;
+    if (failure.verdict > group->failure.verdict || needs_retry(&failure)) {
+        group->failure = failure;
     }
-    wp_bridge_lane_parse(lane, &page->lane);
-    return true;
+}
+
+static void group_answer(struct wp_exchange *exchange)
+{
+    const struct wp_alertmanager_group *group = wp_exchange_state(exchange);
+    const struct wp_bridge_outcome *failure = &group->failure;
+    if (group->accepted > 0 && !needs_retry(failure)) {
+        json_t *reply = json_pack("{s:I}", "accepted", group->accepted);
+        if (group->refused > 0) {
+            json_object_set_new(reply, "refused", json_integer(group->refused));
+        }
+        wp_json_reply(exchange, (struct wp_bridge_response){.status = 200}, reply);
+    } else if (failure->verdict == WP_BRIDGE_DEFERRED) {
+        wp_json_error(exchange, 503, failure->error, failure->reason, NULL);
+    } else {
+        wp_json_error(exchange, wp_json_status(failure), failure->error, failure->reason, NULL);
+    }
+}
+
+static struct wp_slice argument_get(const struct wp_bridge_request *request, const char *name)
+{
+    const char *value = request->argument(request->context, name);
+    return wp_text_slice(value ? value : "");
+}
+
+/* `pages` has room for all. Those that speak for an alert come first. */
+static void pages_submit(struct wp_exchange *exchange, const struct wp_bridge_request *request,
+    const json_t *alerts, struct wp_webhook_bytes *bytes, struct wp_bridge_page *pages)
+{
+    static const char unlabelled[] = "an alert has no labels";
+    struct wp_alertmanager_group *group = wp_exchange_state(exchange);
+    const struct wp_webhook_defaults defaults = {argument_get(request, "to"), argument_get(request, "lane")};
+    struct wp_bridge_page *extra = pages + json_array_size(alerts);
+    size_t count = 0;
+    size_t extra_count = 0;
+    for (size_t i = 0; i < json_array_size(alerts); i++) {
+        struct wp_bridge_page made[WP_WEBHOOK_PAGES_MAX];
+        int result = wp_webhook_alert_read(json_array_get(alerts, i), &defaults, &bytes[i], made);
+        if (result == WP_E_INVALID) {
+            wp_exchange_note(exchange, WP_BRIDGE_MALFORMED, unlabelled);
+            failure_note(group, wp_bridge_failure(result, unlabelled));
+        } else if (result < 0) {
+            failure_note(group, wp_bridge_failure(result, NULL));
+        } else {
+            pages[count++] = made[0];
+        }
+        if (result == WP_WEBHOOK_PAGES_MAX) {
+            extra[extra_count++] = made[1];
+        }
+    }
+    memmove(pages + count, extra, extra_count * sizeof *pages);
+    group->submitted = count;
+    if (count > 0) {
+        wp_metric_add(WP_M_BRIDGE_HTTP, count);
+        wp_exchange_submit(exchange, pages, MIN(count + extra_count, WP_BRIDGE_BATCH_MAX), wp_slice(NULL, 0));
+    } else if (group->is_complete) {
+        group_answer(exchange);
+    }
 }
 
 static void alerts_submit(
     struct wp_exchange *exchange, const struct wp_bridge_request *request, const json_t *alerts)
 {
     size_t count = json_array_size(alerts);
-    WP_ASSERT(count > 0 && count <= WP_BRIDGE_BATCH_MAX);
-    struct wp_bridge_page *pages = calloc(count, sizeof *pages);
-    struct alert_bytes *bytes = calloc(count, sizeof *bytes);
-    bool whole = pages && bytes;
-    for (size_t i = 0; whole && i < count; i++) {
-        whole = page_make(json_array_get(alerts, i), request, &bytes[i], &pages[i]);
+    if (count == 0) {
+        wp_json_invalid(exchange, "\"alerts\" must list at least one alert");
+        return;
     }
-    if (whole) {
-        wp_metric_add(WP_M_BRIDGE_HTTP, count);
-        wp_exchange_submit(exchange, pages, count, wp_slice(NULL, 0));
+    if (count > WP_BRIDGE_BATCH_MAX) { /* The scanner could not read it. */
+        wp_json_invalid(exchange, "a group of more than 1000 alerts must be in UTF-8");
+        return;
+    }
+    struct wp_bridge_page *pages = calloc(WP_WEBHOOK_PAGES_MAX * count, sizeof *pages);
+    struct wp_webhook_bytes *bytes = calloc(count, sizeof *bytes);
+    if (pages && bytes) {
+        pages_submit(exchange, request, alerts, bytes, pages);
     } else {
         wp_json_error(exchange, 503, WP_E_NOMEM, wp_error_text(WP_E_NOMEM), NULL);
     }
     for (size_t i = 0; bytes && i < count; i++) {
-        wp_buffer_free(&bytes[i].key);
-        wp_buffer_free(&bytes[i].text);
+        wp_webhook_bytes_free(&bytes[i]);
     }
     free(bytes);
     free(pages);
 }
 
-void wp_alertmanager_post(struct wp_exchange *exchange, const struct wp_bridge_request *request)
+/* Makes a JSON document of a part of the body. */
+static int document_make(
+    const struct wp_alertmanager_group *group, struct wp_slice part, struct wp_buffer *document)
 {
-    json_t *body = wp_json_body(exchange, request);
+    WP_TRY(wp_buffer_append(document, OPENING, group->is_continued ? strlen(OPENING) : 0));
+    WP_TRY(wp_buffer_append(document, part.data, part.size));
+    return wp_buffer_append(document, CLOSING, group->is_complete ? 0 : strlen(CLOSING));
+}
+
+static void batch_submit(
+    struct wp_exchange *exchange, const struct wp_bridge_request *request, struct wp_slice part)
+{
+    struct wp_buffer document = WP_BUFFER_INIT;
+    json_t *body = NULL;
+    if (document_make(wp_exchange_state(exchange), part, &document) == WP_OK) {
+        struct wp_bridge_request batch = *request;
+        batch.body = wp_slice(document.data, document.size);
+        body = wp_json_body(exchange, &batch, JSON_ALLOW_NUL);
+    } else {
+        wp_json_error(exchange, 503, WP_E_NOMEM, wp_error_text(WP_E_NOMEM), NULL);
+    }
+    wp_buffer_free(&document);
     if (!body) {
         return;
     }
-    const json_t *alerts = json_object_get(body, "alerts");
-    size_t count = json_array_size(alerts);
-    bool valid = count >= 1 && count <= WP_BRIDGE_BATCH_MAX;
-    for (size_t i = 0; valid && i < count; i++) {
-        valid = json_is_object(json_object_get(json_array_get(alerts, i), "labels"));
+    if (json_integer_value(json_object_get(body, "truncatedAlerts")) > 0) {
+        wp_exchange_note(exchange, WP_BRIDGE_MALFORMED, "Alertmanager left alerts out; remove max_alerts");
     }
-    if (!valid) {
-        wp_json_invalid(exchange, "\"alerts\" must list 1 to 1000 alerts, each with its labels");
-    } else {
-        if (json_integer_value(json_object_get(body, "truncatedAlerts")) > 0) {
-            wp_exchange_note(
-                exchange, WP_BRIDGE_MALFORMED, "Alertmanager left alerts out; remove max_alerts");
-        }
-        alerts_submit(exchange, request, alerts);
-    }
+    alerts_submit(exchange, request, json_object_get(body, "alerts"));
     json_decref(body);
+}
+
+size_t wp_alertmanager_stream(struct wp_exchange *exchange, const struct wp_bridge_request *request)
+{
+    struct wp_alertmanager_group *group = wp_exchange_state(exchange);
+    size_t size_max = MIN(BATCH_SIZE, wp_exchange_sender(exchange)->message_bytes_max / 4);
+    while (group->scanned < request->body.size) {
+        if (byte_scan(group, request->body.data) &&
+            (++group->listed == BATCH_ALERTS || group->scanned >= size_max)) {
+            size_t size = group->scanned;
+            batch_submit(exchange, request, wp_slice(request->body.data, size - 1));
+            group->is_continued = true;
+            group->scanned = group->listed = 0;
+            return size;
+        }
+    }
+    return 0;
+}
+
+void wp_alertmanager_post(struct wp_exchange *exchange, const struct wp_bridge_request *request)
+{
+    struct wp_alertmanager_group *group = wp_exchange_state(exchange);
+    group->is_complete = true;
+    batch_submit(exchange, request, request->body);
 }
 
 void wp_alertmanager_posted(
     struct wp_exchange *exchange, const struct wp_bridge_outcome *outcomes, size_t count)
 {
-    const struct wp_bridge_outcome *worst = wp_bridge_worst(outcomes, count);
-    if (worst->verdict == WP_BRIDGE_ACCEPTED) {
-        wp_json_reply(
-            exchange, (struct wp_bridge_response){.status = 200}, json_pack("{s:i}", "accepted", (int)count));
-    } else { /* Alertmanager retries only after a status of 5xx. */
-        wp_json_error(exchange, worst->verdict == WP_BRIDGE_DEFERRED ? 503 : wp_json_status(worst),
-            worst->error, worst->reason, NULL);
+    struct wp_alertmanager_group *group = wp_exchange_state(exchange);
+    for (size_t i = 0; i < count; i++) {
+        bool is_alert = i < group->submitted;
+        if (outcomes[i].verdict == WP_BRIDGE_ACCEPTED) {
+            group->accepted += is_alert;
+        } else if (is_alert || needs_retry(&outcomes[i])) {
+            failure_note(group, outcomes[i]);
+        }
+    }
+    if (group->is_complete) {
+        group_answer(exchange);
     }
 }

@@ -4,6 +4,22 @@
 
 #include "bridge/core/adapter.h"
 
+/* The progress of one request. The adapter's state must begin with it. */
+struct wp_alertmanager_group {
+    size_t scanned;  /* Bytes of the current batch. */
+    unsigned listed; /* Complete alerts in these. */
+    size_t depth;
+    bool in_string, is_escaped, in_alerts;
+    bool follows_name; /* The last string was "alerts". */
+    bool is_continued; /* The body's start went with an earlier batch. */
+    bool is_complete;
+    size_t submitted; /* Alerts of the batch that is with the cluster. */
+    json_int_t accepted, refused;
+    struct wp_bridge_outcome failure; /* The one that would decide the status. Zeroed while there is none. */
+};
+
+/* For wp_exchange_stream. */
+size_t wp_alertmanager_stream(struct wp_exchange *exchange, const struct wp_bridge_request *request);
 void wp_alertmanager_post(struct wp_exchange *exchange, const struct wp_bridge_request *request);
 void wp_alertmanager_posted(
     struct wp_exchange *exchange, const struct wp_bridge_outcome *outcomes, size_t count);

@@ -12,13 +12,15 @@ static const struct api_route {
     const char *path; /* With a final slash, it matches the paths below it. */
     void (*request)(struct wp_exchange *exchange, const struct wp_bridge_request *request);
     void (*answer)(struct wp_exchange *exchange, const struct wp_bridge_outcome *outcomes, size_t count);
+    wp_exchange_reader *stream; /* It may be NULL. */
 } routes[] = {
-    {"POST", WP_MESSAGES_PATH, wp_messages_post, wp_messages_posted},
-    {"GET", WP_MESSAGES_PATH "/", wp_messages_get, wp_messages_got},
-    {"POST", "/v1/alertmanager", wp_alertmanager_post, wp_alertmanager_posted},
+    {"POST", WP_MESSAGES_PATH, wp_messages_post, wp_messages_posted, NULL},
+    {"GET", WP_MESSAGES_PATH "/", wp_messages_get, wp_messages_got, NULL},
+    {"POST", "/v1/alertmanager", wp_alertmanager_post, wp_alertmanager_posted, wp_alertmanager_stream},
 };
 
 struct api_state {
+    struct wp_alertmanager_group group;
     const struct api_route *route;
 };
 
@@ -48,6 +50,8 @@ static void on_head(struct wp_exchange *exchange, const struct wp_bridge_request
     } else if (!wp_exchange_login(exchange, wp_slice(NULL, 0), wp_bridge_bearer(request))) {
         wp_exchange_note(exchange, WP_BRIDGE_DENIED, denied);
         wp_json_error(exchange, 401, WP_E_AUTH, denied, NULL);
+    } else if (state->route->stream) {
+        wp_exchange_stream(exchange, request, state->route->stream);
     }
 }
 

@@ -46,6 +46,29 @@ static const char *member_read(const char *name, const json_t *value, struct wp_
     return "a member is unknown; the members are to, text, lane, ttl_s, alert_key, cancel and context";
 }
 
+/* An argument of the URL stands for a member that the body lacks. Returns false when out of memory. */
+static bool arguments_merge(const struct wp_bridge_request *request, json_t *body)
+{
+    static const struct {
+        const char *name;
+        bool is_text;
+    } members[] = {{"to", true}, {"text", true}, {"lane", true}, {"alert_key", true}, {"context", true},
+        {"ttl_s", false}, {"cancel", false}};
+    for (size_t i = 0; i < sizeof members / sizeof members[0]; i++) {
+        const char *text = request->argument(request->context, members[i].name);
+        const json_t *own = json_object_get(body, members[i].name);
+        if (!text || !text[0] || (own && !json_is_null(own))) {
+            continue;
+        }
+        json_t *value = members[i].is_text ? json_string(text) : json_loads(text, JSON_DECODE_ANY, NULL);
+        /* No member takes an array, so an unreadable argument is refused under its name. */
+        if (json_object_set_new(body, members[i].name, value ? value : json_array()) != 0) {
+            return false;
+        }
+    }
+    return true;
+}
+
 static const char *page_read(json_t *body, struct wp_bridge_page *page)
 {
     const char *name;
@@ -63,14 +86,17 @@ static const char *page_read(json_t *body, struct wp_bridge_page *page)
 void wp_messages_post(struct wp_exchange *exchange, const struct wp_bridge_request *request)
 {
     wp_metric_add(WP_M_BRIDGE_HTTP, 1);
-    json_t *body = wp_json_body(exchange, request);
+    json_t *body = wp_json_body(exchange, request, 0);
     if (!body) {
         return;
     }
     const char *key = request->header(request->context, "Idempotency-Key");
     struct wp_bridge_page page = {.repeat_key = wp_text_slice(key ? key : "")};
+    bool is_merged = arguments_merge(request, body);
     const char *problem = page_read(body, &page);
-    if (problem) {
+    if (!is_merged) {
+        wp_json_error(exchange, 503, WP_E_NOMEM, wp_error_text(WP_E_NOMEM), NULL);
+    } else if (problem) {
         wp_json_invalid(exchange, problem);
     } else {
         /* The end of an alert is as pressing as its start. */

@@ -6,7 +6,7 @@
 
 #include "base/charset.h"
 
-json_t *wp_json_body(struct wp_exchange *exchange, const struct wp_bridge_request *request)
+json_t *wp_json_body(struct wp_exchange *exchange, const struct wp_bridge_request *request, size_t flags)
 {
     /* Windows tools add a byte order mark, or do not send UTF-8 unless they are told to. */
     const char *type = request->header(request->context, "Content-Type");
@@ -15,9 +15,10 @@ json_t *wp_json_body(struct wp_exchange *exchange, const struct wp_bridge_reques
     wp_arena_init(&arena, 4 * text.size + 4096);
     json_error_t problem = {.line = 1};
     int error = wp_charset_decode(&text, wp_text_slice(type ? type : ""), &arena);
-    json_t *body = error < 0 || text.size == 0
-                       ? NULL
-                       : json_loadb((const char *)text.data, text.size, JSON_REJECT_DUPLICATES, &problem);
+    json_t *body = NULL;
+    if (error >= 0 && text.size > 0) {
+        body = json_loadb((const char *)text.data, text.size, JSON_REJECT_DUPLICATES | flags, &problem);
+    }
     wp_arena_fini(&arena);
     if (json_is_object(body)) {
         return body;

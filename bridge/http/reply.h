@@ -4,8 +4,9 @@
 
 #include "bridge/core/adapter.h"
 
-/* The body as a JSON object, whose reference the caller owns. Otherwise it responds, and returns NULL. */
-json_t *wp_json_body(struct wp_exchange *exchange, const struct wp_bridge_request *request);
+/* The body as a JSON object, whose reference the caller owns. Otherwise it responds, and returns NULL.
+ * `flags` are further ones for json_loadb. */
+json_t *wp_json_body(struct wp_exchange *exchange, const struct wp_bridge_request *request, size_t flags);
 
 /* Takes `value`, which may be NULL for lack of memory. */
 void wp_json_reply(struct wp_exchange *exchange, struct wp_bridge_response response, json_t *value);

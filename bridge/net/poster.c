@@ -20,8 +20,8 @@
 #define TIMEOUT_MS 5000L
 #define ATTEMPTS_MAX 4U
 #define FIRST_PAUSE_MS 250u /* Each later pause is four times as long. */
-#define PATIENCE_MIN_MS                                                                                      \
-    100U /* Before a post is overtaken. It is twice the time that the last success took. */
+/* A post is overtaken after twice the time that the last success took, within these bounds. */
+#define PATIENCE_MIN_MS 100U
 #define PATIENCE_MAX_MS 1000U
 #define RESPONSE_SIZE_MAX 65536u
 #define TICK_MS 20

@@ -7,6 +7,7 @@
 #include <netinet/in.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <strings.h>
 #include <unistd.h>
 
 #include "base/assert.h"
@@ -17,7 +18,10 @@
 #include "node/tls/https.h"
 
 #define SWEEP_MS 250u
-#define DISCARD_SIZE_MAX (1u << 20) /* Of a refused body, so that its sender gets to read the answer. */
+/* Most clients read the answer only once they have sent the body, so a refused one is read and discarded. One
+ * that is announced as larger than this is not. A chunked one is, until its deadline: libmicrohttpd cannot
+ * respond in the middle of a body. */
+#define DISCARD_SIZE_MAX (16U << 20)
 
 struct web_client {
     LIST_ENTRY(web_client) next;
@@ -26,7 +30,6 @@ struct web_client {
     struct wp_bridge_pass pass;
     uint64_t deadline_ms;
     struct wp_exchange *exchange; /* Of the current request. */
-    size_t discarded;
     bool requested, suspended;
     bool idle; /* Between two requests. */
 };
@@ -137,10 +140,15 @@ static bool has_ended(const struct web_client *client)
     return wp_exchange_phase(client->exchange) == WP_EXCHANGE_ENDED;
 }
 
+static bool is_waiting(const struct web_client *client)
+{
+    return wp_exchange_phase(client->exchange) == WP_EXCHANGE_WAITING;
+}
+
 static void on_wake(void *owner)
 {
     struct web_client *client = owner;
-    if (client->suspended && has_ended(client)) {
+    if (client->suspended && !is_waiting(client)) {
         client->suspended = false;
         deadline_set(client, client->web->settings->limits.message_s);
         MHD_resume_connection(client->connection);
@@ -200,11 +208,21 @@ static enum MHD_Result request_begin(struct web_client *client, const struct wp_
         return MHD_NO;
     }
     client->idle = client->requested = false;
-    client->discarded = 0;
     deadline_set(client, web->settings->limits.message_s);
     wp_exchange_head(client->exchange, request, body_size);
     bool unread = body_size > DISCARD_SIZE_MAX || header_get(client->connection, "Expect");
     return has_ended(client) && unread ? respond(client) : MHD_YES;
+}
+
+/* A request target may be a whole URL (RFC 9112 section 3.2.2). */
+static const char *path_of(const char *target)
+{
+    if (strncasecmp(target, "http://", strlen("http://")) != 0 &&
+        strncasecmp(target, "https://", strlen("https://")) != 0) {
+        return target;
+    }
+    const char *path = strchr(strstr(target, "//") + 2, '/');
+    return path ? path : "/";
 }
 
 /* Called for the head of a request, for each piece of its body, at its end, and again when it is resumed. */
@@ -214,7 +232,7 @@ static enum MHD_Result on_request(void *context, struct MHD_Connection *connecti
     struct web_client *client =
         MHD_get_connection_info(connection, MHD_CONNECTION_INFO_SOCKET_CONTEXT)->socket_context;
     const struct wp_bridge_request request = {.method = method,
-        .path = path,
+        .path = path_of(path),
         .context = connection,
         .header = header_get,
         .argument = argument_get};
@@ -224,22 +242,23 @@ static enum MHD_Result on_request(void *context, struct MHD_Connection *connecti
         *request_context = client;
         return client ? request_begin(client, &request) : MHD_NO;
     }
+    if (is_waiting(client)) { /* Any data is offered again. */
+        client->suspended = true;
+        MHD_suspend_connection(connection);
+        return MHD_YES;
+    }
     if (*data_size > 0) {
-        client->discarded += has_ended(client) ? *data_size : 0;
         wp_exchange_input(client->exchange, wp_slice(data, *data_size));
         *data_size = 0;
-        return client->discarded <= DISCARD_SIZE_MAX ? MHD_YES : MHD_NO;
+        return MHD_YES;
     }
     if (!client->requested) {
         client->requested = true;
         wp_exchange_request(client->exchange, &request);
     }
-    if (has_ended(client)) {
-        return respond(client);
-    }
-    client->suspended = true;
-    MHD_suspend_connection(connection);
-    return MHD_YES;
+    /* It is suspended only in the next call, when libmicrohttpd has stopped reading. Otherwise that would
+     * read on after the resumption, and drop a client that has closed its sending side. */
+    return has_ended(client) ? respond(client) : MHD_YES;
 }
 
 static void on_request_end(void *context, struct MHD_Connection *connection, void **request_context,

@@ -5,13 +5,13 @@
 #include <ctype.h>
 #include <stdlib.h>
 #include <strings.h>
-#include <time.h>
 
 #include "base/assert.h"
 #include "bridge/wctp/status.h"
 
 /* A later deliveryBefore is left to the cluster, which may refuse a long time to live. */
 #define DEFAULT_TTL_S 604800
+#define CLOCKS_APART_S 60 /* A sender's clock may be so far ahead when it means "now". */
 #define REPLY_SIZE (WP_BRIDGE_CONTEXT_SIZE_MAX + 1)
 #define REFUSAL(code, text) ((struct wp_wctp_refusal){code, text})
 #define NO_MEMORY REFUSAL(604, "out of memory")
@@ -66,11 +66,11 @@ static bool label_is(struct wp_slice label, const char *const *words)
 }
 
 /* "Yes" and "OK" are missing on purpose: acknowledging a question does not answer it. */
+static const char *const accepts[] = {"accept", "accepted", "acknowledge", "acknowledged", "ack", NULL};
+static const char *const rejects[] = {"reject", "rejected", "decline", "declined", "busy", "escalate", NULL};
+
 static void choice_take(struct choices *choices, struct wp_slice label, struct wp_slice reply)
 {
-    static const char *const accepts[] = {"accept", "accepted", "acknowledge", "acknowledged", "ack", NULL};
-    static const char *const rejects[] = {
-        "reject", "rejected", "decline", "declined", "busy", "escalate", NULL};
     char *kept = label_is(label, accepts)   ? choices->accept
                  : label_is(label, rejects) ? choices->reject
                                             : NULL;
@@ -94,20 +94,6 @@ static void choices_read(const struct wp_xml_element *operation, struct choices 
     }
 }
 
-/* WCTP's times are UTC without a zone. A fraction and a zone are taken as well. */
-static bool time_parse(const char *text, int64_t *ret_s)
-{
-    struct tm parts = {0};
-    const char *rest = strptime(text, "%Y-%m-%dT%H:%M:%S", &parts);
-    if (rest && (*rest == '.' || *rest == ',')) {
-        rest += 1 + strspn(rest + 1, "0123456789");
-    }
-    rest = rest && *rest ? strptime(rest, "%z", &parts) : rest;
-    long offset_s = parts.tm_gmtoff;
-    *ret_s = timegm(&parts) - offset_s;
-    return rest && !*rest;
-}
-
 static struct wp_wctp_refusal control_read(
     const struct wp_xml_element *control, uint64_t now_ms, struct wp_bridge_page *page)
 {
@@ -119,12 +105,15 @@ static struct wp_wctp_refusal control_read(
     if (page->lane == WP__LANE__URGENT && priority[0] && strcasecmp(priority, "NORMAL") != 0) {
         return REFUSAL(302, "deliveryPriority must be HIGH, NORMAL or LOW");
     }
-    if (wp_xml_attribute(control, "deliveryAfter")[0]) {
-        return REFUSAL(400, "deliveryAfter is not supported; send the page when it is due");
+    const char *after = wp_xml_attribute(control, "deliveryAfter");
+    int64_t start_s;
+    int64_t now_s = (int64_t)(now_ms / 1000);
+    if (after[0] && (!wp_bridge_time_parse(after, &start_s) || start_s > now_s + CLOCKS_APART_S)) {
+        return REFUSAL(400, "deliveryAfter must be a past time in UTC; send the page when it is due");
     }
     if (before[0]) {
-        int64_t end_s, now_s = (int64_t)(now_ms / 1000);
-        if (!time_parse(before, &end_s)) {
+        int64_t end_s;
+        if (!wp_bridge_time_parse(before, &end_s)) {
             return REFUSAL(405, "deliveryBefore must have the form 2026-01-31T23:59:00, in UTC");
         }
         if (end_s <= now_s) {
@@ -140,8 +129,29 @@ static bool text_add(struct wp_buffer *buffer, const char *text)
     return wp_buffer_append(buffer, text, strlen(text)) == WP_OK;
 }
 
+/* Lists the choices that no button stands for, and marks any other text, such as an attached waveform. */
+static bool rest_add(const struct wp_xml_element *operation, bool has_buttons, struct wp_buffer *out)
+{
+    bool whole = true;
+    bool is_hidden = count_of(operation, "wctp-IHEPCDDialback") > 1;
+    for (const struct wp_xml_element *at = operation; at <= operation + operation->descendants; at++) {
+        if (at->descendants > 0 || at->text.size == 0) {
+            continue;
+        }
+        if (strcasecmp(at->name, "wctp-Choice") != 0 && strcasecmp(at->name, "wctp-SendChoice") != 0) {
+            is_hidden = is_hidden || (strcasecmp(at->name, "wctp-Alphanumeric") != 0 &&
+                                         strcasecmp(at->name, "wctp-MessageText") != 0 &&
+                                         strcasecmp(at->name, "wctp-ReplyChoice") != 0);
+        } else if (!has_buttons || !(label_is(at->text, accepts) || label_is(at->text, rejects))) {
+            whole = whole && text_add(out, "\n[reply not available here: ") &&
+                    wp_buffer_append(out, at->text.data, at->text.size) == WP_OK && text_add(out, "]");
+        }
+    }
+    return whole && (!is_hidden || text_add(out, "\n[part of the message is not shown]"));
+}
+
 static struct wp_wctp_refusal text_read(
-    const struct wp_xml_element *operation, struct wp_wctp_submission *submission)
+    const struct wp_xml_element *operation, bool has_buttons, struct wp_wctp_submission *submission)
 {
     const struct wp_xml_element *text = either(operation, "wctp-Alphanumeric", "wctp-MessageText");
     const char *number = wp_xml_attribute(wp_xml_find(operation, "wctp-IHEPCDDialback"), "String");
@@ -166,6 +176,10 @@ static struct wp_wctp_refusal text_read(
     }
     if (out->size > WP_BRIDGE_TEXT_SIZE_MAX) {
         return REFUSAL(411, "the text is longer than 16384 bytes");
+    }
+    wp_bridge_text_finish(out);
+    if (out->size > 0 && !rest_add(operation, has_buttons, out)) {
+        return NO_MEMORY;
     }
     wp_bridge_text_finish(out);
     submission->page.text = wp_slice(out->data, out->size);
@@ -232,7 +246,9 @@ struct wp_wctp_refusal wp_wctp_submission_read(const struct wp_xml_element *oper
     page->lane = choices.accept[0] && page->lane == WP__LANE__URGENT ? WP__LANE__STAT : page->lane;
     submission->unanswerable = choices.offered && (!choices.accept[0] || page->lane != WP__LANE__STAT);
     refusal = refusal.code ? refusal : recipient_read(operation, page);
-    refusal = refusal.code ? refusal : text_read(operation, submission);
+    if (!refusal.code) {
+        refusal = text_read(operation, choices.offered && !submission->unanswerable, submission);
+    }
     if (refusal.code) {
         return refusal;
     }

@@ -9,6 +9,7 @@ paths:
   /v1/messages:
     post:
       summary: Send a page, or cancel one
+      description: A member that the body lacks may be given as an argument of the URL.
       parameters:
         - name: Idempotency-Key
           in: header
@@ -69,11 +70,10 @@ paths:
                 alerts:
                   type: array
                   minItems: 1
-                  maxItems: 1000
                   items: {type: object, required: [labels], properties: {labels: {type: object}}}
       responses:
         "200":
-          description: The cluster has committed every alert.
+          description: The cluster has committed every alert that is not counted as refused.
           content:
             application/json:
               schema:
@@ -81,6 +81,7 @@ paths:
                 required: [accepted]
                 properties:
                   accepted: {type: integer}
+                  refused: {type: integer}
         "400": {$ref: "#/components/responses/Refused"}
         "401": {$ref: "#/components/responses/Refused"}
         "403": {$ref: "#/components/responses/Refused"}

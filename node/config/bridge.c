@@ -60,7 +60,7 @@
         "the only addresses or networks that it connects from, separated by commas; these need no TLS")      \
     X(T, TEXT, certificate_name, "", 0, 64, "common name of its client certificate, for HL7 and SMTP")       \
     X(T, TEXT, fallback, "", 0, 128, "recipient for unknown names, or none; empty = the alias *")            \
-    X(T, U32, message_bytes_max, "1048576", 1024, 16777216, "size of one request")                           \
+    X(T, U32, message_bytes_max, "1048576", 1024, 16777216, "size of one request or alert")                  \
     X(T, U32, per_minute_max, "0", 0, 100000000, "routine and urgent pages per minute; 0 = no limit")        \
     X(T, U32, pending_max, "128", 1, 16384, "waiting pages, counted apart for STAT")                         \
     X(T, TEXT, callback_url, "", 0, 2000, "where state changes are posted")                                  \

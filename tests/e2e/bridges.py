@@ -124,6 +124,7 @@ class Receiver(http.server.ThreadingHTTPServer):
 
     def __init__(self):
         self.requests, self.responses = [], queue.SimpleQueue()
+        self.before_response = lambda body: None
         receiver = self
 
         class Handler(http.server.BaseHTTPRequestHandler):
@@ -132,6 +133,7 @@ class Receiver(http.server.ThreadingHTTPServer):
                 planned = receiver.responses
                 status, headers, text = (200, {}, b"") if planned.empty() else planned.get()
                 receiver.requests.append((self.path, self.headers, body))
+                receiver.before_response(body)
                 self.send_response(status)
                 for name, value in {**headers, "Content-Length": len(text)}.items():
                     self.send_header(name, value)

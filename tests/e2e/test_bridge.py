@@ -101,9 +101,10 @@ def test_limits_on_size_and_connections(bridge):
         line.sendall(f"POST /v1/messages HTTP/1.1\r\nHost: x\r\nAuthorization: Bearer {bridge.token}\r\n"
                      f"Content-Length: {1 << 40}\r\n\r\n".encode())
         assert line.makefile("rb").readline().startswith(b"HTTP/1.1 413 ")
-    with contextlib.closing(http.client.HTTPConnection(*bridge.endpoint())) as line:
-        line.request("POST", "/v1/messages", [b" " * 65536] * 17, {"Authorization": f"Bearer {bridge.token}"})
-        assert line.getresponse().status == 413
+    for body in ([b" " * 65536] * 48, b" " * (8 << 20)):  # A list is sent in chunks.
+        with contextlib.closing(http.client.HTTPConnection(*bridge.endpoint())) as line:
+            line.request("POST", "/v1/messages", body, {"Authorization": f"Bearer {bridge.token}"})
+            assert line.getresponse().status == 413
     await_connections(0)
     assert bridge.post(to="alice", text="x" * 16385, status=413)["error"] == "body-too-large"
     assert "routine, urgent or stat" in bridge.post(to="alice", text="x", lane="now", status=400)["message"]

@@ -2,6 +2,8 @@
 file."""
 import concurrent.futures
 import json
+import socket
+import threading
 
 import pytest
 import yaml
@@ -36,9 +38,9 @@ def ward(playground_folder, tmp_path_factory):
 
 
 def arrival(ward, text, sender="hospital"):
-    """Waits for a message with this text, and returns all that have it."""
-    return wait_until(lambda: [row for row in ward.alice.chat(f"@{sender}") if row.get("text") == text],
-                      60, text)
+    """Waits for a message with this text, and returns all that have it. An alert's start is ignored."""
+    return wait_until(lambda: [row for row in ward.alice.chat(f"@{sender}")
+                               if row.get("text", "").partition("\nSince ")[0] == text], 60, text)
 
 
 def test_a_stat_rings_and_its_state_names_who_acknowledged(ward):
@@ -107,8 +109,57 @@ def test_the_same_alarm_pages_again_after_it_has_ended(ward):
         ward.one.post("bed 7", cancel=True, alert_key="bed 7")
         ward.two.await_state(page, "cancelled")
     assert len(set(ids)) == 3
-    wait_until(lambda: any(row.get("text") == "Freezer" and "withdrawn" not in row
+    wait_until(lambda: any(row.get("text", "").startswith("Freezer\n") and "withdrawn" not in row
                            for row in ward.alice.chat("@hospital")), 60, "the alert that fires again")
+
+
+def test_a_resolution_ends_the_page_of_its_labels_unless_that_began_later(ward):
+    def notify(summary, start, end=None):
+        alert = {"status": "resolved" if end else "firing", "labels": {"alertname": "Door"},
+                 "annotations": {"summary": summary}, "startsAt": f"2020-01-01T{start}:00Z",
+                 "endsAt": f"2020-01-01T{end}:00Z" if end else "0001-01-01T00:00:00Z"}
+        assert ward.one.request("POST", "/v1/alertmanager?to=alice&lane=stat", {"alerts": [alert]})[0] == 200
+
+    notify("first", "08:00")
+    first, = arrival(ward, "Door: first")
+    run("wardpost", "--home", ward.alice.home, "ack", first["id"], check=0)
+    ward.one.await_state(first, "acknowledged")
+    notify("repeated", "08:00")
+    notify("second", "09:00")  # The resolution of the first is late.
+    second, = arrival(ward, "Door: second")
+    notify("", "08:00", "08:30")
+    notify("repeated with an earlier start", "08:59")
+    notify("third", "10:00")
+    third, = arrival(ward, "Door: third")
+    ward.one.await_state(second, "replaced")
+    notify("", "10:20", "10:30")  # It has flapped unreported.
+    ward.one.await_state(third, "cancelled")
+    assert not [text for text in ward.alice.texts("@hospital") if text.startswith("Door: repeated")]
+
+
+def test_a_group_is_taken_whole_despite_small_limits_and_a_refused_alert(ward):
+    def notify(status):
+        alerts = [{"status": status, "labels": {"alertname": f"Pump {number}"}, "generatorURL": "x" * 40000}
+                  for number in range(30)]
+        alerts[0]["labels"]["wardpost_to"] = "not\nvalid"
+        return tight.request("POST", "/v1/alertmanager?to=alice", {"alerts": alerts})
+
+    tight = Bridge(ward.playground, sender="tight")
+    assert notify("firing") == (200, {"accepted": 29, "refused": 1})
+    page, = arrival(ward, "Pump 29", "tight")
+    assert notify("resolved")[0] == 200
+    tight.await_state(page, "cancelled")
+
+
+def test_a_client_that_closes_its_sending_side_gets_its_response(ward):
+    body = json.dumps({"to": "alice", "text": "by a proxy"})
+    with socket.create_connection(ward.one.endpoint(), 60) as line:
+        line.sendall(f"POST http://bridge/v1/messages?lane=urgent HTTP/1.1\r\nHost: bridge\r\n"
+                     f"Authorization: Bearer {ward.one.token}\r\nContent-Length: {len(body)}\r\n\r\n"
+                     f"{body}".encode())
+        line.shutdown(socket.SHUT_WR)
+        assert line.makefile("rb").readline().startswith(b"HTTP/1.1 200 ")
+    assert arrival(ward, "by a proxy")[0]["lane"] == "urgent"
 
 
 def test_a_callback_is_repeated_and_goes_only_to_the_configured_address(ward):
@@ -128,6 +179,25 @@ def test_a_callback_is_repeated_and_goes_only_to_the_configured_address(ward):
         assert (path, headers["Authorization"]) == ("/states", "Bearer for-the-lab")
         conforms(json.loads(body), API["webhooks"]["change"]["post"]["requestBody"])
         assert json.loads(body)["id"] == page["id"] and b"INR" not in body
+
+
+def test_a_hanging_callback_delays_only_its_own_page(ward):
+    def posted(context):
+        changes = [json.loads(body) for _, _, body in list(ward.receiver.requests)]
+        return [change["state"] for change in changes if change.get("context") == context]
+
+    lab, release = Bridge(ward.playground, sender="lab"), threading.Event()
+    ward.receiver.before_response = lambda body: b"hangs" in body and release.wait()
+    try:
+        lab.post(to="alice", text="Na 120", context="hangs")
+        wait_until(lambda: posted("hangs"), 60, "the first callback")
+        lab.post(to="alice", text="Na 121", context="hangs too")
+        lab.post(to="alice", text="Na 122", context="answers")
+        wait_until(lambda: "delivered" in posted("answers"), 60, "the other page's callbacks")
+        assert set(posted("hangs")) == {"accepted"}
+    finally:
+        release.set()
+    wait_until(lambda: "delivered" in posted("hangs"), 90, "the delayed callback")
 
 
 def test_routine_limits_do_not_hold_up_a_stat(ward):

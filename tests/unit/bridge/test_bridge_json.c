@@ -4,6 +4,7 @@
 #include <stddef.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <time.h>
 
 #include <cmocka.h>
 
@@ -21,7 +22,8 @@ static struct bridge_rig rig;
 
 static unsigned post(const char *path, const char *body)
 {
-    const char *const fields[] = {BEARER, "Idempotency-Key", "k1", "to", "#facilities", NULL};
+    const char *const fields[] = {
+        BEARER, "Idempotency-Key", "k1", "to", strstr(path, "messages") ? "" : "#facilities", NULL};
     return bridge_rig_request(&rig, &wp_json_adapter, "POST", path, fields, wp_text_slice(body));
 }
 
@@ -108,42 +110,149 @@ static void a_body_from_windows_gives_the_same_page(void **state)
     assert_string_equal(bridge_rig_page(&rig, 1, "text"), "5 \xc2\xb5g");
 }
 
-static void an_alert_is_known_by_its_labels_and_start(void **state)
+#define EIGHT "2027-03-01T08:00:00.25Z"
+#define NINE "2027-03-01T10:00:00+01:00"
+#define TEN "2027-03-01T10:00:00Z"
+#define EIGHT_S 1803888000
+#define GROUP(alerts) "{\"alerts\":[" alerts "]}"
+#define RESOLVED(start, end)                                                                                 \
+    "{\"status\":\"resolved\",\"startsAt\":\"" start "\",\"endsAt\":\"" end "\",\"labels\":{" FRIDGE "}}"
+
+static bool same(size_t one, size_t other, const char *member)
 {
-    (void)state;
-    assert_int_equal(
-        post("/v1/alertmanager",
-            "{\"alerts\":[" ALERT("firing", "1", FRIDGE, "9 C") "," ALERT("firing", "1",
-                "\"instance\":\"blood-bank\",\"alertname\":\"Fridge\"", "10 C") "," ALERT("resolved", "1",
-                FRIDGE, "4 C") "," ALERT("firing", "2", FRIDGE, "9 C") "," ALERT("firing", "1",
-                "\"wardpost_to\":\"bob\",\"wardpost_lane\":\"routine\"", "") "]}"),
-        200);
-    assert_string_equal(bridge_rig_page(&rig, 0, "text"), "Fridge on blood-bank: 9 C");
-    assert_string_equal(bridge_rig_page(&rig, 0, "to"), "#facilities");
-    assert_string_equal(bridge_rig_page(&rig, 0, "lane"), "urgent");
-    assert_string_equal(bridge_rig_page(&rig, 1, "repeat_key"), bridge_rig_page(&rig, 0, "repeat_key"));
-    assert_string_equal(
-        bridge_rig_page(&rig, 1, "repeat_content"), bridge_rig_page(&rig, 0, "repeat_content"));
-    assert_string_equal(bridge_rig_page(&rig, 2, "action"), "cancel");
-    assert_string_equal(bridge_rig_page(&rig, 2, "alert_key"), bridge_rig_page(&rig, 0, "alert_key"));
-    assert_string_not_equal(bridge_rig_page(&rig, 3, "repeat_key"), bridge_rig_page(&rig, 0, "repeat_key"));
-    assert_string_equal(bridge_rig_page(&rig, 4, "to"), "bob");
-    assert_string_equal(bridge_rig_page(&rig, 4, "lane"), "routine");
+    return strcmp(bridge_rig_page(&rig, one, member), bridge_rig_page(&rig, other, member)) == 0;
 }
 
-static void a_repeat_continues_an_alert_and_a_resolution_is_known_by_its_end(void **state)
+static json_int_t time_of(size_t index)
+{
+    return json_integer_value(json_object_get(json_array_get(rig.pages, index), "alert_time_s"));
+}
+
+static void notify(const char *group)
+{
+    assert_int_equal(post("/v1/alertmanager", group), 200);
+}
+
+static void an_alert_is_its_labels_and_a_later_start_is_a_new_page(void **state)
 {
     (void)state;
-#define RESOLVED(end)                                                                                        \
-    "{\"status\":\"resolved\",\"startsAt\":\"1\",\"endsAt\":\"" end "\",\"labels\":{" FRIDGE "}}"
-    assert_int_equal(
-        post("/v1/alertmanager", "{\"alerts\":[" ALERT("firing", "1", FRIDGE, "9 C") "," RESOLVED(
-                                     "2") "," RESOLVED("2") "," RESOLVED("3") "]}"),
-        200);
+    notify(GROUP(ALERT("firing", EIGHT, FRIDGE, "9 C")));
+    notify(GROUP(ALERT("firing", EIGHT, "\"instance\":\"blood-bank\",\"alertname\":\"Fridge\"", "10 C")));
+    notify(GROUP(ALERT("firing", NINE, FRIDGE, "9 C")));
+    notify(GROUP(ALERT("firing", "1", "\"wardpost_to\":\"bob\",\"wardpost_lane\":\"routine\"", "")));
+    assert_string_equal(bridge_rig_page(&rig, 0, "to"), "#facilities");
+    assert_string_equal(bridge_rig_page(&rig, 0, "lane"), "urgent");
     assert_string_equal(bridge_rig_page(&rig, 0, "continues"), bridge_rig_page(&rig, 0, "alert_key"));
-    assert_string_not_equal(bridge_rig_page(&rig, 0, "condition"), "");
-    assert_string_equal(bridge_rig_page(&rig, 1, "repeat_key"), bridge_rig_page(&rig, 2, "repeat_key"));
-    assert_string_not_equal(bridge_rig_page(&rig, 1, "repeat_key"), bridge_rig_page(&rig, 3, "repeat_key"));
+    assert_string_equal(bridge_rig_page(&rig, 0, "repeat_key"), bridge_rig_page(&rig, 0, "alert_key"));
+    assert_true(same(0, 1, "repeat_key") && same(0, 1, "repeat_content"));
+    assert_true(same(0, 2, "alert_key") && same(0, 2, "condition") && !same(0, 2, "repeat_content"));
+    assert_int_equal(time_of(0), EIGHT_S);
+    assert_int_equal(time_of(2), EIGHT_S + 3600);
+    assert_string_equal(bridge_rig_page(&rig, 3, "to"), "bob");
+    assert_string_equal(bridge_rig_page(&rig, 3, "lane"), "routine");
+    assert_string_equal(bridge_rig_page(&rig, 3, "text"), "Alert");
+}
+
+static void a_resolution_is_known_and_dated_by_its_end(void **state)
+{
+    (void)state;
+    notify(GROUP(ALERT("firing", EIGHT, FRIDGE, "9 C")));
+    notify(GROUP(RESOLVED(NINE, TEN) "," RESOLVED(NINE, TEN) "," RESOLVED(NINE, EIGHT) "," RESOLVED(
+        NINE, "0001-01-01T00:00:00Z")));
+    assert_string_equal(bridge_rig_output(&rig), "{\"accepted\":4}\n");
+    assert_string_equal(bridge_rig_page(&rig, 1, "action"), "cancel");
+    assert_true(same(0, 1, "alert_key") && same(1, 2, "repeat_key") && !same(1, 3, "repeat_key"));
+    assert_int_equal(time_of(1), EIGHT_S + 7200);
+    assert_int_equal(time_of(3), EIGHT_S + 3600);
+    assert_int_equal(time_of(4), 0);
+    assert_string_equal(bridge_rig_page(&rig, 4, "repeat_key"), "");
+    /* It also ends the page that a bridge of 0.3.0 has sent. */
+    assert_string_equal(bridge_rig_page(&rig, 5, "alert_key"), "{" FRIDGE "}\n" NINE "\n#facilities");
+}
+
+static void an_alerts_page_has_its_annotations_labels_and_start(void **state)
+{
+    static char group[20000];
+    static const char format[] = GROUP(
+        "{\"startsAt\":\"" EIGHT "\",\"labels\":{" FRIDGE ",\"shelf\":2,\"ward\":\"4W\"},"
+        "\"annotations\":{\"action\":\"Call\\u00004711\",\"description\":\"%0*d\",\"message\":\"9.5 C\","
+        "\"summary\":\"warm\"}}");
+    (void)state;
+    assert_int_equal(setenv("TZ", "CET-1", 1), 0);
+    tzset();
+    (void)snprintf(group, sizeof group, format, 1, 7);
+    notify(group);
+    static const char text[] = "Fridge on blood-bank: warm\n7\n9.5 C\naction: Call 4711\n"
+                               "shelf: 2\nward: 4W\nSince 2027-03-01 09:00 CET";
+    assert_string_equal(bridge_rig_page(&rig, 0, "text"), text);
+    (void)snprintf(group, sizeof group, format, 17000, 7);
+    notify(group);
+    assert_non_null(strstr(bridge_rig_page(&rig, 1, "text"), "ward: 4W\nSince 2027-03-01 09:00 CET\n000"));
+    assert_non_null(strstr(bridge_rig_page(&rig, 1, "text"), "[the rest is too long to show]"));
+}
+
+/* Alertmanager resolves a group only after a 2xx, and repeats it only after a 5xx. */
+static void one_failing_alert_fails_its_group_only_if_a_retry_helps(void **state)
+{
+    (void)state;
+    notify(GROUP("7,{}," ALERT("firing", EIGHT, "\"wardpost_to\":\"a\\nb\"", "") "," ALERT(
+        "firing", EIGHT, FRIDGE, "")));
+    assert_string_equal(bridge_rig_output(&rig), "{\"accepted\":1,\"refused\":3}\n");
+    assert_int_equal(post("/v1/alertmanager", GROUP("{}")), 400);
+    assert_int_equal(post("/v1/alertmanager", GROUP("")), 400);
+    static const int rows[][2] = {{WP_E_UNKNOWN_RECIPIENT, 200}, {WP_E_DENIED, 200}, {WP_E_MAILBOX_FULL, 200},
+        {WP_E_RATE, 503}, {WP_E_UNAVAILABLE, 503}};
+    rig.holds = true;
+    for (unsigned i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        post(
+            "/v1/alertmanager", GROUP(ALERT("firing", EIGHT, "", "") "," ALERT("firing", EIGHT, FRIDGE, "")));
+        rig.held[i]->outcomes[0] = wp_bridge_failure(rows[i][0], NULL);
+        bridge_rig_answer(&rig, i, WP_OK);
+        assert_int_equal(wp_exchange_response(rig.exchange).status, rows[i][1]);
+    }
+}
+
+static void a_group_beyond_the_size_limit_is_paged_whole(void **state)
+{
+    enum { COUNT = 3000 };
+    static char group[COUNT * 512];
+    (void)state;
+    int size = sprintf(group, "{\"x\":[\"alerts\",[1,2]],\"y\":{\"alerts\":[1,2]}, \"alerts\" : [");
+    for (int i = 0; i < COUNT; i++) {
+        size += sprintf(group + size, "%s{\"labels\":{\"alertname\":\"%d\\\"]},\\\\\"},\"z\":[\"%0*d\",1]}",
+            i ? ",\r\n" : "", i, i < 200 ? 1 : 400, 0);
+    }
+    size += sprintf(group + size, "],\"z\":[1,2],\"truncatedAlerts\":1}");
+    assert_true(size > (int)rig.config->senders[0].message_bytes_max);
+    notify(group);
+    assert_string_equal(bridge_rig_output(&rig), "{\"accepted\":3000}\n");
+    assert_int_equal(json_array_size(rig.pages), COUNT);
+    assert_string_equal(bridge_rig_page(&rig, COUNT - 1, "text"), "2999\"]},\\");
+    assert_non_null(strstr(rig.cause, "max_alerts"));
+    group[size / 2] = '\0';
+    assert_int_equal(post("/v1/alertmanager", group), 400);
+    (void)snprintf(group, sizeof group, GROUP(ALERT("firing", EIGHT, FRIDGE, "%01100000d")), 0);
+    assert_int_equal(post("/v1/alertmanager", group), 413);
+}
+
+static unsigned post_with(const char *argument, const char *value, const char *body)
+{
+    const char *const fields[] = {BEARER, argument, value, NULL};
+    return bridge_rig_request(&rig, &wp_json_adapter, "POST", "/v1/messages", fields, wp_text_slice(body));
+}
+
+static void an_argument_stands_for_a_missing_member(void **state)
+{
+    (void)state;
+    assert_int_equal(post_with("lane", "stat", PAGE), 200);
+    assert_string_equal(bridge_rig_page(&rig, 0, "lane"), "stat");
+    assert_int_equal(post_with("to", "bob", PAGE), 200);
+    assert_string_equal(bridge_rig_page(&rig, 1, "to"), "alice");
+    assert_int_equal(post_with("cancel", "true", "{\"alert_key\":\"k\"}"), 200);
+    assert_string_equal(bridge_rig_page(&rig, 2, "action"), "cancel");
+    assert_int_equal(post_with("lane", "now", PAGE), 400);
+    assert_int_equal(post_with("ttl_s", "1h", PAGE), 400);
+    assert_non_null(strstr(rig.cause, "ttl_s"));
 }
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
@@ -152,7 +261,11 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {TEST(a_page_is_answered_only_after_its_outcome),
         TEST(the_status_says_whether_to_repeat), TEST(a_mistake_is_named_without_quoting_the_request),
-        TEST(a_body_from_windows_gives_the_same_page), TEST(an_alert_is_known_by_its_labels_and_start),
-        TEST(a_repeat_continues_an_alert_and_a_resolution_is_known_by_its_end)};
+        TEST(a_body_from_windows_gives_the_same_page),
+        TEST(an_alert_is_its_labels_and_a_later_start_is_a_new_page),
+        TEST(a_resolution_is_known_and_dated_by_its_end),
+        TEST(an_alerts_page_has_its_annotations_labels_and_start),
+        TEST(one_failing_alert_fails_its_group_only_if_a_retry_helps),
+        TEST(a_group_beyond_the_size_limit_is_paged_whole), TEST(an_argument_stands_for_a_missing_member)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -161,6 +161,24 @@ static void what_cannot_be_paged_is_refused_with_its_cause(void **state)
         bridge_rig_request(&rig, &wp_wctp_adapter, "GET", "/wctp", NULL, wp_slice(NULL, 0)), 405);
 }
 
+static void a_page_that_is_already_due_is_sent(void **state)
+{
+    (void)state;
+    assert_has(post(SUBMIT("deliveryAfter='2001-01-01T00:00:00'", TEXT("a"))), "wctp-Success");
+    assert_has(post(SUBMIT("deliveryAfter='soon'", TEXT("a"))), "\"400\"");
+}
+
+static void what_is_not_shown_is_marked(void **state)
+{
+    (void)state;
+    post(SUBMIT("", TEXT("Asystole") "<wctp-IHEPCDImages><wctp-IHEPCDImage>AA==</wctp-IHEPCDImage>"
+                                     "</wctp-IHEPCDImages>"));
+    assert_string_equal(page("text"), "Asystole\n[part of the message is not shown]");
+    post(SUBMIT("allowResponse='false'", MCR(CHOICE("Accept") CHOICE("Theatre 2"))));
+    assert_string_equal(
+        page("text"), "Bed 4\n[reply not available here: Accept]\n[reply not available here: Theatre 2]");
+}
+
 static void sizes_are_limited(void **state)
 {
     static char body[70000];
@@ -278,7 +296,7 @@ static void accept_and_reject_are_the_senders_own_choices(void **state)
                                                          "accept</wctp-SendChoice><wctp-ReplyChoice>A1</"
                                                          "wctp-ReplyChoice></wctp-ChoicePair>")));
     assert_string_equal(page("lane"), "stat");
-    assert_string_equal(page("text"), "Bed 4");
+    assert_string_equal(page("text"), "Bed 4\n[reply not available here: Call back]");
     assert_has(callback("acknowledged"),
         "<wctp-MessageReply MCRMessageReply=\"true\">\n<wctp-ResponseHeader "
         "responseToMessageID=\"a&#10;&quot;b\" responseTimestamp=\"2026-01-31T08:00:00\"");
@@ -373,6 +391,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(delivery_before_is_the_time_to_live, set_up, tear_down),
         cmocka_unit_test_setup_teardown(a_sender_needs_its_token_unless_it_has_none, set_up, tear_down),
         cmocka_unit_test_setup_teardown(a_tracking_number_opens_only_its_own_page, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(a_page_that_is_already_due_is_sent, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(what_is_not_shown_is_marked, set_up, tear_down),
         cmocka_unit_test_setup_teardown(accept_and_reject_are_the_senders_own_choices, set_up, tear_down),
         cmocka_unit_test_setup_teardown(
             statuses_are_those_that_were_asked_for_and_failures, set_up, tear_down),

@@ -1,0 +1,173 @@
+/* A firing alert is a page, and a resolved one cancels it.
+ *
+ * 1. An alert is its labels and its recipient. That is both its alert key and its repeat key, so it pages
+ *    again after it has resolved, even with the same start.
+ * 2. Annotations often hold a reading, so they do not make a page new. A later start does, because the
+ *    resolution before it may never have been sent.
+ * 3. A resolution is known and dated by its end, so a late one spares the page of a later start. */
+#include "bridge/http/alert.h"
+
+#include <stdlib.h>
+#include <sys/param.h>
+#include <time.h>
+
+#include "base/try.h"
+#include "bridge/http/reply.h"
+
+static struct wp_slice member(const json_t *alert, const char *section, const char *name)
+{
+    return wp_json_slice(json_object_get(section ? json_object_get(alert, section) : alert, name));
+}
+
+/* Appends nothing if the value is empty. */
+static int part_add(struct wp_buffer *out, const char *separator, struct wp_slice value)
+{
+    if (value.size > 0 && out->size > 0) {
+        WP_TRY(wp_buffer_append(out, separator, strlen(separator)));
+    }
+    return wp_buffer_append(out, value.data, value.size);
+}
+
+static int json_add(struct wp_buffer *out, const char *separator, const json_t *value)
+{
+    char *text = json_dumps(value, JSON_COMPACT | JSON_SORT_KEYS | JSON_ENCODE_ANY);
+    int error = text ? part_add(out, separator, wp_text_slice(text)) : WP_E_NOMEM;
+    free(text);
+    return error;
+}
+
+/* 0 is unknown, as is Go's zero time. */
+static uint64_t seconds_of(const json_t *alert, const char *name)
+{
+    const char *text = json_string_value(json_object_get(alert, name));
+    int64_t seconds;
+    if (!text || !wp_bridge_time_parse(text, &seconds) || seconds < 0) {
+        return 0;
+    }
+    return (uint64_t)seconds;
+}
+
+/* Appends a line for each member, except the strings with the `shown` names, which end with NULL. */
+static int members_add(struct wp_buffer *text, json_t *members, const char *const *shown)
+{
+    const char *name;
+    json_t *value;
+    json_object_foreach(members, name, value)
+    {
+        bool is_text = json_is_string(value);
+        bool is_done = json_is_null(value) || (is_text && json_string_length(value) == 0);
+        for (const char *const *at = shown; *at; at++) {
+            is_done = is_done || (is_text && strcmp(*at, name) == 0);
+        }
+        if (is_done) {
+            continue;
+        }
+        WP_TRY(part_add(text, "\n", wp_text_slice(name)));
+        if (is_text) {
+            WP_TRY(part_add(text, ": ", wp_json_slice(value)));
+        } else {
+            WP_TRY(json_add(text, ": ", value));
+        }
+    }
+    return WP_OK;
+}
+
+static int annotations_add(const json_t *alert, struct wp_buffer *text)
+{
+    static const char *const shown[] = {"summary", "description", "message", NULL};
+    WP_TRY(part_add(text, "\n", member(alert, "annotations", "description")));
+    WP_TRY(part_add(text, "\n", member(alert, "annotations", "message")));
+    return members_add(text, json_object_get(alert, "annotations"), shown);
+}
+
+static int labels_and_start_add(const json_t *alert, struct wp_buffer *text)
+{
+    static const char *const shown[] = {"alertname", "instance", "wardpost_to", "wardpost_lane", NULL};
+    WP_TRY(members_add(text, json_object_get(alert, "labels"), shown));
+    const time_t start = (time_t)seconds_of(alert, "startsAt");
+    struct tm parts;
+    char line[64];
+    if (start == 0 || !localtime_r(&start, &parts) ||
+        strftime(line, sizeof line, "Since %Y-%m-%d %H:%M %Z", &parts) == 0) {
+        return WP_OK;
+    }
+    return part_add(text, "\n", wp_text_slice(line));
+}
+
+static int text_make(const json_t *alert, struct wp_buffer *text)
+{
+    struct wp_slice name = member(alert, "labels", "alertname");
+    WP_TRY(part_add(text, "", name.size > 0 ? name : wp_text_slice("Alert")));
+    WP_TRY(part_add(text, " on ", member(alert, "labels", "instance")));
+    WP_TRY(part_add(text, ": ", member(alert, "annotations", "summary")));
+    size_t headline_size = text->size;
+    WP_TRY(annotations_add(alert, text));
+    WP_TRY(labels_and_start_add(alert, text));
+    if (text->size > WP_BRIDGE_TEXT_SIZE_MAX) { /* The end is cut, and must not be what names the alert. */
+        text->size = headline_size;
+        WP_TRY(labels_and_start_add(alert, text));
+        WP_TRY(annotations_add(alert, text));
+    }
+    wp_bridge_text_finish(text);
+    return WP_OK;
+}
+
+static int key_make(const json_t *labels, struct wp_slice start, struct wp_slice to, struct wp_buffer *key)
+{
+    WP_TRY(json_add(key, "", labels));
+    WP_TRY(part_add(key, "\n", start));
+    return part_add(key, "\n", to);
+}
+
+static struct wp_slice label_or(const json_t *alert, const char *label, struct wp_slice otherwise)
+{
+    struct wp_slice value = member(alert, "labels", label);
+    return value.size > 0 ? value : otherwise;
+}
+
+int wp_webhook_alert_read(const json_t *alert, const struct wp_webhook_defaults *defaults,
+    struct wp_webhook_bytes *bytes, struct wp_bridge_page ret_pages[WP_WEBHOOK_PAGES_MAX])
+{
+    const json_t *labels = json_object_get(alert, "labels");
+    if (!json_is_object(labels)) {
+        return WP_E_INVALID;
+    }
+    struct wp_slice to = label_or(alert, "wardpost_to", defaults->to);
+    struct wp_slice lane = label_or(alert, "wardpost_lane", defaults->lane);
+    WP_TRY(key_make(labels, wp_slice(NULL, 0), to, &bytes->key));
+    WP_TRY(key_make(labels, member(alert, NULL, "startsAt"), to, &bytes->occurrence));
+    struct wp_slice key = wp_slice(bytes->key.data, bytes->key.size);
+    /* Without a recipient it goes to the fallback. An unknown lane errs on the side of waking somebody. */
+    struct wp_bridge_page page = {.lane = lane.size > 0 ? WP__LANE__STAT : WP__LANE__URGENT,
+        .to = {to},
+        .to_count = to.size > 0,
+        .repeat_content = wp_slice(bytes->occurrence.data, bytes->occurrence.size),
+        .alert_key = key};
+    wp_bridge_lane_parse(lane, &page.lane);
+    uint64_t start_s = seconds_of(alert, "startsAt");
+    if (!wp_slice_equal(member(alert, NULL, "status"), wp_text_slice("resolved"))) {
+        WP_TRY(text_make(alert, &bytes->text));
+        page.text = wp_slice(bytes->text.data, bytes->text.size);
+        page.repeat_key = page.condition = page.continues = key;
+        page.alert_time_s = start_s;
+        ret_pages[0] = page;
+        return 1;
+    }
+    page.action = WP_BRIDGE_CANCEL;
+    uint64_t end_s = seconds_of(alert, "endsAt");
+    if (end_s) {
+        page.repeat_key = member(alert, NULL, "endsAt");
+        page.alert_time_s = MAX(start_s, end_s);
+    }
+    ret_pages[0] = ret_pages[1] = page;
+    /* A bridge of 0.3.0 may have sent the page, and has the start in its alert key. */
+    ret_pages[1].alert_key = page.repeat_content;
+    return wp_slice_equal(key, page.repeat_content) ? 1 : 2;
+}
+
+void wp_webhook_bytes_free(struct wp_webhook_bytes *bytes)
+{
+    wp_buffer_free(&bytes->key);
+    wp_buffer_free(&bytes->occurrence);
+    wp_buffer_free(&bytes->text);
+}

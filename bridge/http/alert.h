@@ -1,0 +1,25 @@
+/* Turns one alert of Alertmanager's webhook into pages. Pure. */
+#ifndef WP_BRIDGE_HTTP_ALERT_H
+#define WP_BRIDGE_HTTP_ALERT_H
+
+#include "bridge/core/page.h"
+
+#define WP_WEBHOOK_PAGES_MAX 2U /* Of one alert. */
+
+/* The URL's arguments, for alerts without the labels wardpost_to and wardpost_lane. They may be empty. */
+struct wp_webhook_defaults {
+    struct wp_slice to, lane;
+};
+
+/* What the slices of an alert's pages point to, besides the alert and the defaults. Zero it first. */
+struct wp_webhook_bytes {
+    struct wp_buffer key, occurrence, text;
+};
+
+/* Returns the number of pages, of which the first speaks for the alert; WP_E_INVALID if it has no labels; or
+ * WP_E_NOMEM. Always call wp_webhook_bytes_free afterwards. */
+int wp_webhook_alert_read(const json_t *alert, const struct wp_webhook_defaults *defaults,
+    struct wp_webhook_bytes *bytes, struct wp_bridge_page ret_pages[WP_WEBHOOK_PAGES_MAX]);
+void wp_webhook_bytes_free(struct wp_webhook_bytes *bytes);
+
+#endif
