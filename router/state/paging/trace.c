@@ -42,6 +42,7 @@ void wp_traces_fini(struct wp_traces *traces)
     }
     wp_names_fini(&traces->by_id);
     wp_buffer_free(&traces->reviews);
+    wp_buffer_free(&traces->hand_overs);
     free(traces->effects.items);
 }
 
