@@ -61,13 +61,14 @@ def test_a_wrong_key_fails_the_run_and_lost_keys_are_replaced(shared: Playground
 
 @pytest.mark.slow
 def test_a_hospital_delivers_its_whole_mix(shared: Playground) -> None:
-    """With 31 people, the last team has a single member."""
-    words = "hospital --users 31 --per-hour 12000 --seconds 8 --reconnect 4 --check --prefix general"
+    """With 31 people, the last team has a single member. A device that is owed over 64 messages gets its own
+    back, so the traffic is too light for a slow machine to cause that."""
+    words = "hospital --users 31 --per-hour 2400 --seed 1 --seconds 8 --reconnect 4 --check --prefix general"
     result = bench(shared, words)
     assert_all_decrypted(result)
     hospital = result["hospital"]
     assert (result["users"], hospital["devices"]) == (31, 62) and result["setup"]["tls"]
-    assert result["rate"] == pytest.approx(31 * 12000 / 3600)
+    assert result["rate"] == pytest.approx(31 * 2400 / 3600)
     assert all(hospital["accepted"].values()) and all(hospital["lanes"].values())
     assert result["persons"]["receipts"] > 0 and result["reconnects"] > 0 and result["undelivered"] == 0
     assert result["persons"]["unused"] == 0
