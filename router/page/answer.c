@@ -165,7 +165,10 @@ int wp_page_on_resend_answered(struct wp_page_run *run, const struct wp_page_eve
 
 int wp_page_on_close(struct wp_page_run *run, const struct wp_page_event *event)
 {
-    if (!wp_page_is_stat(run->page) || !wp_page_is_active(run->page)) {
+    const struct wp_page *page = run->page;
+    /* The sender's closing can reach the home before the first report of a team's shards. */
+    bool is_early = event->close.sender && page->is_home && wp_page_needs_taker(page);
+    if (!wp_page_is_stat(page) || !(wp_page_is_active(page) || is_early)) {
         return WP_OK;
     }
     WP_TRY(wp_page_emit(run, (struct wp_page_effect){.kind = WP_DO_CONFIRM}));

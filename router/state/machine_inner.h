@@ -429,6 +429,10 @@ bool wp_mailbox_undecided(const struct wp_machine *machine, const struct wp_mail
  */
 size_t wp_envelope_for_shard(
     struct wp_machine *machine, struct wp_sealed *sealed, uint32_t shard, uint8_t *to);
+/* A device encrypts for the members that it last heard of. Tells it of those who are no longer members, or it
+ * would wait for them, and send them the message after a restore. WP_OK or WP_E_NOMEM. */
+int wp_team_former_members_refuse(
+    struct wp_machine *machine, const struct wp_team *team, struct wp_sealed *sealed, const uint8_t *id);
 /* Messages to a person that no device has or will get go back to their senders, who seal them anew.
  * Only at feature level 1; see reroute.h. */
 int wp_mailbox_unreadable_return(struct wp_machine *machine, struct wp_mailbox *mailbox);

@@ -7,6 +7,7 @@
 #include "router/state/machine_inner.h"
 
 #include "base/error.h"
+#include "base/try.h"
 #include "router/state/outbox.h"
 #include "router/state/reroute.h"
 #include "router/state/roles.h"
@@ -120,6 +121,23 @@ size_t wp_envelope_for_shard(
         parts->items[i].shard = wp_machine_shard_of(machine, parts->items[i].user);
     }
     return wp_key_parts_select_shard(parts, shard, to);
+}
+
+int wp_team_former_members_refuse(
+    struct wp_machine *machine, const struct wp_team *team, struct wp_sealed *sealed, const uint8_t *id)
+{
+    if (machine->level < 4 || sealed->sealing != WP__SEALING__DEVICE) {
+        return WP_OK;
+    }
+    const struct wp_key_parts *parts = parts_of(machine, sealed);
+    for (const struct wp_key_part *part = parts->items; part < parts->items + parts->count; part++) {
+        if (!wp_team_has(machine, team, part->user) && !wp_slice_equal(part->user, sealed->sender) &&
+            wp_key_parts_of(parts, part->user, NULL) == part) {
+            WP_TRY(wp_machine_ended(
+                machine, sealed->sender, id, part->user, WP__RECEIPT_STATE__REFUSED, WP_E_UNKNOWN_RECIPIENT));
+        }
+    }
+    return WP_OK;
 }
 
 bool wp_machine_is_person(const struct wp_machine *machine, const char *user)

@@ -309,9 +309,10 @@ static int check_recipient(struct wp_machine *machine, struct submit *submit)
     } else {
         submit->mailbox = wp_machine_user(machine, recipient);
     }
-    int error = submit->mailbox ? wp_mailbox_holder_check(submit->mailbox, wp_machine_id_time_ms(machine, submit->id))
-                : submit->team  ? WP_OK
-                                : WP_E_UNKNOWN_RECIPIENT;
+    int error = submit->mailbox
+                    ? wp_mailbox_holder_check(submit->mailbox, wp_machine_id_time_ms(machine, submit->id))
+                : submit->team ? WP_OK
+                               : WP_E_UNKNOWN_RECIPIENT;
     if (error) {
         submit->mailbox = NULL;
     }
@@ -611,6 +612,7 @@ static int team_accept(struct wp_machine *machine, const struct submit *submit)
         .accepted_ms = machine->time_ms,
         .expires_ms = submit->expires_ms,
     };
+    WP_TRY(wp_team_former_members_refuse(machine, submit->team, &message.sealed, submit->id));
     int error = submit->team->group ? wp_groups_touch(machine, submit->team) : WP_OK;
     return error ? error : wp_machine_team_send(machine, submit->team, &message);
 }

@@ -131,6 +131,19 @@ static bool sender_ask_valid(const struct wp_machine *machine, const char *user,
            wp_machine_home_of(machine, wp_address_parse(ask->address)) == machine->shard;
 }
 
+/* A trace is found by its sender, so nobody closes or recalls another's. */
+static struct wp_page_head asked_head(
+    const struct wp_machine *machine, const char *user, const Wp__RecallAsk *ask)
+{
+    struct wp_page_head head = {.sender = user,
+        .address = ask->address,
+        .rules = wp_page_rules_choose(machine->level, ask->lane == WP__LANE__STAT),
+        .time_ms = machine->time_ms,
+        .lane = ask->lane};
+    memcpy(head.id, ask->id.data, WP_UUID_SIZE);
+    return head;
+}
+
 /* It succeeds also if the STAT has ended or is forgotten, because nothing escalates then. */
 static int apply_sender_close(struct wp_machine *machine, const void *message, struct wp_result *result)
 {
@@ -138,6 +151,11 @@ static int apply_sender_close(struct wp_machine *machine, const void *message, s
     if (!sender_ask_valid(machine, command->user, command->message) || !wp_address_valid(command->device)) {
         result->error = WP_E_INVALID;
         return WP_OK;
+    }
+    const struct wp_page_head head = asked_head(machine, command->user, command->message);
+    if (head.lane == WP__LANE__STAT) { /* It may still be on its way, and must not begin to escalate then. */
+        struct wp_trace *trace;
+        WP_TRY(wp_trace_get(machine, &head, &trace));
     }
     const struct wp_page_event event = {WP_ON_CLOSE, .close = {command->user, command->device}};
     for (struct wp_trace *trace = wp_trace_newest(machine, command->message->id.data); trace;
@@ -159,16 +177,9 @@ static int apply_recall(struct wp_machine *machine, const void *message, struct 
         result->error = WP_E_INVALID;
         return WP_OK;
     }
-    const Wp__RecallAsk *ask = command->message;
-    bool is_stat = ask->lane == WP__LANE__STAT;
-    /* A trace is found by its sender, so nobody recalls another's. */
-    struct wp_page_head head = {.sender = command->user,
-        .address = ask->address,
-        .rules = wp_page_rules_choose(machine->level, is_stat),
-        .time_ms = machine->time_ms,
-        .lane = ask->lane};
-    memcpy(head.id, ask->id.data, WP_UUID_SIZE);
-    if (!is_stat && machine->limits.trace_lanes == WP_TRACE_OFF && !wp_trace_find(machine, &head)) {
+    const struct wp_page_head head = asked_head(machine, command->user, command->message);
+    if (head.lane != WP__LANE__STAT && machine->limits.trace_lanes == WP_TRACE_OFF &&
+        !wp_trace_find(machine, &head)) {
         return WP_OK;
     }
     /* Its lane may not be traced. Or a STAT is still on its way, and must not begin to escalate then. */

@@ -542,6 +542,7 @@ static int close_as(const char *user)
     Wp__CommandSenderClose command = WP__COMMAND_SENDER_CLOSE__INIT;
     ask.id = wp_lend_bytes(page.id, WP_UUID_SIZE);
     ask.address = wp_lend_text("bob");
+    ask.lane = WP__LANE__STAT;
     command.user = wp_lend_text(user);
     command.device = wp_lend_text("phone");
     command.message = &ask;
@@ -571,6 +572,31 @@ static void only_its_sender_closes_a_stat_and_everybody_hears_who_did(void **sta
         assert_int_equal(view.state, WP__RECEIPT_STATE__CLOSED);
         assert_int_equal(view.error, WP_E_CLOSED);
     }
+}
+
+static void a_stat_that_is_closed_before_it_arrives_does_not_escalate(void **state)
+{
+    (void)state;
+    assert_int_equal(APPLY(level, 4), WP_OK);
+    page = (struct message){0};
+    fixture_id(&f, f.time_ms, page.id);
+    assert_int_equal(close_as("ann"), WP_OK);
+    send_with("bob", &page, WP__SEALING__GATEWAY);
+    assert_string_equal(after(HOUR_MS), "CLOSED bob");
+    assert_int_equal(alarms() + waiting_for("desk"), 0);
+}
+
+static void a_sender_hears_that_a_former_member_does_not_get_it(void **state)
+{
+    (void)state;
+    assert_int_equal(APPLY(level, 4), WP_OK);
+    join("icu", "bob");
+    struct message message = {.recipient = "icu", .to_team = true, .sealing = WP__SEALING__DEVICE};
+    message.parts[0] = (struct sealed_for){"bob/phone", newest_phone("bob")->enrolled->key_id};
+    message.parts[1] = (struct sealed_for){"cem/phone", newest_phone("cem")->enrolled->key_id};
+    message.parts[2] = (struct sealed_for){"cem/tablet", 99};
+    assert_int_equal(fixture_send(&f, &ann, &message)->error, WP_OK);
+    assert_string_equal(after(0), "REFUSED cem");
 }
 
 static void the_wake_up_for_a_delayed_message_does_not_speak_of_a_stat(void **state)
@@ -989,6 +1015,8 @@ int main(void)
         TEST(release_020_ends_a_resent_stat_only_under_the_id_of_its_text),
         TEST(only_release_020_is_taken_to_have_shown_a_delivered_text),
         TEST(only_its_sender_closes_a_stat_and_everybody_hears_who_did),
+        TEST(a_stat_that_is_closed_before_it_arrives_does_not_escalate),
+        TEST(a_sender_hears_that_a_former_member_does_not_get_it),
         TEST(the_wake_up_for_a_delayed_message_does_not_speak_of_a_stat),
         TEST(the_text_follows_if_the_sender_wakes_in_time),
         TEST(an_integrations_message_does_not_wait_for_a_locked_phone),
