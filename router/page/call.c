@@ -104,9 +104,10 @@ int wp_page_on_call_people(struct wp_page_run *run, const struct wp_page_event *
         /* They get the message in the holder's place. */
         return turns_raise(run, event, WP_ON_MESSAGE_TURN);
     }
-    const struct wp_page_effect open = {WP_DO_NOTICE_OPEN,
-        .notice = {
-            .reason = WP_NOTICE_OVERDUE, .to = event->people.call.address, .people = event->people.list}};
+    const struct wp_page_effect open = {WP_DO_NOTICE_OPEN, .notice = {.reason = WP_NOTICE_OVERDUE,
+                                                               .to = event->people.call.address,
+                                                               .missed = event->people.call.missed,
+                                                               .people = event->people.list}};
     WP_TRY(wp_page_emit(run, open));
     WP_TRY(turns_raise(run, event, WP_ON_COVER_TURN));
     return wp_page_emit(run, (struct wp_page_effect){.kind = WP_DO_NOTICE_CLOSE});
@@ -120,13 +121,17 @@ int wp_page_on_cover_turn(struct wp_page_run *run, const struct wp_page_event *e
     if (!can_cover(page, person) || wp_party_has_passed(&party)) {
         return WP_OK;
     }
+    /* Below STAT, a reader's notice asks nothing of them, and its delivery has not counted. */
+    bool has_notice =
+        wp_party_contact_find(&page->parties, person, WP_CONTACT_COVER_NOTICE) &&
+        (wp_page_is_stat(page) || wp_party_contact_find(&page->parties, person, WP_CONTACT_ADDED));
     const struct wp_page_user user = wp_page_user_find(run, person);
     int refusal = wp_page_user_check(&user, event->turn.call.named_ms);
     if (page->head.rules->detects_vacancy && !refusal) {
         WP_TRY(wp_page_record(
             run, (struct wp_step){WP_STEP_ADDED, .name = person, .round = event->turn.call.round}));
     }
-    if (wp_party_contact_find(&page->parties, person, WP_CONTACT_COVER_NOTICE) && !party.removed) {
+    if (has_notice && !party.removed) {
         if (refusal) {
             return WP_OK;
         }

@@ -63,6 +63,8 @@ static const struct {
     [WP_STEP_DEADLINE] = {STORED(DEADLINE), START},
     [WP_STEP_SUPERSEDED] = {STORED(SUPERSEDED), NONE},
     [WP_STEP_READER] = {STORED(READER), NONE},
+    [WP_STEP_OWNER] = {STORED(OWNER), NONE},
+    [WP_STEP_OWNER_REACHED] = {STORED(OWNER_REACHED), NONE},
     [WP_STEP_OVERDUE] = {STORED(OVERDUE), NONE},
     [WP_STEP_ACKNOWLEDGED] = {STORED(ACKNOWLEDGED), ACK},
     [WP_STEP_CLOSED] = {STORED(CLOSED), NONE},
@@ -301,6 +303,7 @@ static Wp__Step call_encode(Wp__Step__Kind kind, const struct wp_page_call *call
     stored.name = wp_lend_text(call->address);
     stored.round = call->round;
     stored.as_notice = call->as_notice;
+    stored.device = wp_lend_text(call->missed);
     return stored;
 }
 
@@ -346,7 +349,7 @@ static bool event_decode(const Wp__TraceSignal *signal, struct wp_page_event *ev
 {
     const Wp__Step *stored = signal->step;
     const struct wp_page_call call = {
-        stored->name, stored->time_ms, (uint8_t)stored->round, stored->as_notice};
+        stored->name, stored->time_ms, (uint8_t)stored->round, stored->as_notice, stored->device};
     if (stored->kind == STORED(HELD)) {
         event->kind = WP_ON_TEXT;
         return true;
@@ -367,7 +370,8 @@ static bool event_decode(const Wp__TraceSignal *signal, struct wp_page_event *ev
     }
     event->kind = WP_ON_STEP;
     bool needs_name = stored->kind == STORED(ACKNOWLEDGED) || stored->kind == STORED(REACHED) ||
-                      stored->kind == STORED(REACHED_PERSON) || stored->kind == STORED(CHOICE);
+                      stored->kind == STORED(REACHED_PERSON) || stored->kind == STORED(CHOICE) ||
+                      stored->kind == STORED(OWNER);
     return (!needs_name || stored->name[0]) && wp_step_decode(stored, &event->step);
 }
 

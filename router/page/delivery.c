@@ -118,11 +118,18 @@ static int notice_delivery_take(struct wp_page_run *run, const struct wp_page_ev
         return wp_page_record(run, delivery_step(WP_STEP_NOTICE_DELIVERED, event));
     }
     WP_TRY(wp_page_record(run, delivery_step(WP_STEP_COVER_DELIVERED, event)));
+    WP_TRY(wp_page_owner_review(run, person));
     if (!wp_page_awaits_delivery(page) || wp_page_user_find(run, person).kind != WP_PAGE_USER_PERSON ||
         !wp_party_had_turn(&page->parties, person)) {
         return WP_OK;
     }
-    return wp_page_share_once(run, delivery_step(WP_STEP_REACHED_PERSON, event));
+    struct wp_step reached = delivery_step(WP_STEP_REACHED_PERSON, event);
+    const struct wp_party_contact *turn = wp_party_contact_find(&page->parties, person, WP_CONTACT_ADDED);
+    if (turn && turn->round > 0 && !page->was_passed_on) {
+        reached.round = turn->round;
+        return wp_page_share(run, reached);
+    }
+    return wp_page_share_once(run, reached);
 }
 
 int wp_page_on_delivered(struct wp_page_run *run, const struct wp_page_event *event)
@@ -135,6 +142,7 @@ int wp_page_on_delivered(struct wp_page_run *run, const struct wp_page_event *ev
     if (run->world->has_original) {
         return forward(run, (struct wp_page_event){WP_ON_RESEND_DELIVERED, .delivered = event->delivered});
     }
+    WP_TRY(wp_page_owner_review(run, event->delivered.person));
     return delivery_count(run, event, page->is_home);
 }
 

@@ -27,7 +27,8 @@ enum wp_page_effect_kind {
 
     /* These two are for the newest page of its alert key, and may be carried out later in the entry. */
     WP_DO_HAND_OVER,    /* Give it WP_ON_TAKE_OVER. If it confirms, raise WP_ON_TAKEN_OVER. */
-    WP_DO_PASS_READERS, /* readers: give it WP_ON_READERS for those of wp_page_reader_since. */
+    WP_DO_PASS_READERS, /* readers: give it WP_ON_READERS for those of wp_page_reader_since. From the home,
+                           also give it WP_ON_OWNERS for the owners who are awaited. */
 
     WP_DO_NOTICE_OPEN,  /* notice */
     WP_DO_NOTICE_OFFER, /* event: raise it with `has_text`, and with the mailbox's `refusal` unless it has
@@ -78,6 +79,7 @@ struct wp_page_effect {
         struct {
             enum wp_notice_reason reason;
             const char *to;               /* The address that it names. */
+            const char *missed;           /* As in a call. */
             struct wp_page_people people; /* Their held key parts go with it. */
             bool must_fit; /* It is for one person, and loses the text if their mailbox has no room for that.
                             */

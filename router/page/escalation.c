@@ -13,6 +13,15 @@
 #include "router/page/review.h"
 #include "router/page/successor.h"
 
+/* The owner who is all that a page below STAT still waits for, or NULL. */
+static const char *owner_missed(const struct wp_page *page)
+{
+    if (wp_page_is_stat(page) || !page->first_person_reached) {
+        return NULL;
+    }
+    return wp_party_owner_awaited(&page->parties);
+}
+
 static int round_begin(struct wp_page_run *run, struct wp_page_successor next)
 {
     const struct wp_page *page = run->page;
@@ -25,7 +34,8 @@ static int round_begin(struct wp_page_run *run, struct wp_page_successor next)
     struct wp_page_event call = {
         WP_ON_CALL_COVER, .cover = {.call = {.address = next.nominee.address,
                                         .named_ms = next.nominee.named_ms,
-                                        .as_notice = !wp_page_is_stat(page) && !wp_page_is_unplaced(page)},
+                                        .as_notice = !wp_page_is_stat(page) && !wp_page_is_unplaced(page),
+                                        .missed = owner_missed(page)},
                               .number = (int32_t)page->chain.cover_count}};
     if (page->head.rules->detects_vacancy) {
         call.cover.call.round = (uint8_t)page->chain.cover_count;
@@ -94,9 +104,12 @@ static int delay_report(struct wp_page_run *run)
         (page->chain.cover_count > 0 && !page->target->has_holder)) {
         return WP_OK;
     }
-    WP_TRY(wp_page_record(run, (struct wp_step){.kind = WP_STEP_DELAYED}));
-    return wp_page_receipt(
-        run, page->head.sender, WP__RECEIPT_STATE__DELAYED, wp_address_parse(page->head.address).name, WP_OK);
+    const char *name = owner_missed(page);
+    WP_TRY(wp_page_record(run, (struct wp_step){WP_STEP_DELAYED, .name = name}));
+    if (!name) {
+        name = wp_address_parse(page->head.address).name;
+    }
+    return wp_page_receipt(run, page->head.sender, WP__RECEIPT_STATE__DELAYED, name, WP_OK);
 }
 
 static int onward_begin(struct wp_page_run *run, struct wp_page_successor next)

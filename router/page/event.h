@@ -21,6 +21,7 @@ enum wp_page_event_kind {
     WP_ON_TAKE_OVER,       /* inherit: at the home; an earlier STAT is handed over to it. */
     WP_ON_TAKEN_OVER,      /* inherit: at the home; a later STAT has confirmed this hand-over. */
     WP_ON_READERS,         /* people: at the home; they have had an earlier text since the call's time. */
+    WP_ON_OWNERS,          /* people: at the home; they have acknowledged an earlier page. */
     WP_ON_TIME,            /* The time has reached wp_page_due_ms. */
     WP_ON_TIME_LOST,       /* time_lost: nobody knows how much time has passed since then. */
     WP_ON_EVICT,           /* It is about to be dropped, for room or for age. */

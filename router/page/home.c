@@ -41,6 +41,12 @@ static int peer_take(struct wp_page_run *run, struct wp_step join)
     if (page->has_outcome) {
         WP_TRY(step_send(run, shard, page->outcome));
     }
+    for (uint32_t i = 0; page->state == WP_PAGE_ROUTING && i < page->parties.count; i++) {
+        const struct wp_party *party = &page->parties.items[i];
+        if (party->ownership == WP_OWNER_AWAITED) {
+            WP_TRY(step_send(run, shard, (struct wp_step){WP_STEP_OWNER, .name = party->name}));
+        }
+    }
     return wp_page_record(run, join);
 }
 
@@ -88,9 +94,13 @@ static int choice_take(struct wp_page_run *run, struct wp_step step)
 static int delivery_take(struct wp_page_run *run, struct wp_step step)
 {
     const struct wp_page *page = run->page;
-    WP_TRY(record_if(run, !wp_page_has(page, step.kind), step));
-    bool counts = step.kind == WP_STEP_REACHED_PERSON || !wp_page_has(page, WP_STEP_FOR_PEOPLE);
-    if (!wp_page_awaits_delivery(page) || !counts) {
+    bool is_new = !wp_page_has(page, step.kind) || step.kind == WP_STEP_OWNER_REACHED ||
+                  (step.round > 0 && !page->was_passed_on);
+    WP_TRY(record_if(run, is_new, step));
+    bool counts =
+        page->first_person_reached || (page->first_reached && !wp_page_has(page, WP_STEP_FOR_PEOPLE));
+    if (!wp_page_awaits_delivery(page) || !counts ||
+        (!page->was_passed_on && wp_party_owner_awaited(&page->parties))) {
         return WP_OK;
     }
     return wp_page_announce(run, (struct wp_step){.kind = WP_STEP_ROUTED});
@@ -123,6 +133,7 @@ int wp_page_report(struct wp_page_run *run, struct wp_step step)
         return choice_take(run, step);
     case WP_STEP_REACHED:
     case WP_STEP_REACHED_PERSON:
+    case WP_STEP_OWNER_REACHED:
         return delivery_take(run, step);
     case WP_STEP_CAPABLE:
     case WP_STEP_FOR_PEOPLE:
@@ -161,6 +172,33 @@ int wp_page_share_capability(struct wp_page_run *run, const char *person, uint64
         return wp_page_share_once(run, (struct wp_step){WP_STEP_FOR_PEOPLE, .time_ms = accepted_ms});
     }
     return WP_OK;
+}
+
+int wp_page_owner_review(struct wp_page_run *run, const char *person)
+{
+    const struct wp_page *page = run->page;
+    if (page->state != WP_PAGE_ROUTING ||
+        wp_party_find(&page->parties, person)->ownership != WP_OWNER_AWAITED ||
+        !wp_party_has_delivery(&page->parties, person)) {
+        return WP_OK;
+    }
+    return wp_page_share(run, (struct wp_step){WP_STEP_OWNER_REACHED, .name = person});
+}
+
+int wp_page_owner_add(struct wp_page_run *run, const char *person)
+{
+    const struct wp_page *page = run->page;
+    if ((page->state != WP_PAGE_ROUTING && page->state != WP_PAGE_ROUTED) ||
+        !wp_page_can_be_party(page, person)) {
+        return WP_OK;
+    }
+    if (page->is_home && wp_party_find(&page->parties, person)->ownership != WP_OWNER_NOT) {
+        return WP_OK;
+    }
+    const struct wp_step owner = {WP_STEP_OWNER, .name = person};
+    WP_TRY(wp_page_record(run, owner));
+    WP_TRY(wp_page_peers_notify(run, owner));
+    return wp_page_owner_review(run, person);
 }
 
 int wp_page_join(struct wp_page_run *run, uint64_t accepted_ms)
@@ -261,6 +299,9 @@ int wp_page_on_step(struct wp_page_run *run, const struct wp_page_event *event)
     if (step->kind == WP_STEP_SUPERSEDED) {
         return record_if(run, !wp_page_has(run->page, step->kind), *step);
     }
+    if (step->kind == WP_STEP_OWNER) {
+        return wp_page_owner_add(run, step->name);
+    }
     if (!wp_step_is_outcome(step)) {
         return WP_OK;
     }
@@ -271,8 +312,7 @@ int wp_page_on_inherit(struct wp_page_run *run, const struct wp_page_event *even
 {
     const struct wp_page *page = run->page;
     uint64_t now_ms = run->world->now_ms, known_ms = now_ms;
-    if (wp_page_awaits_delivery(page) && page->state == WP_PAGE_ROUTING && page->timer.started_ms &&
-        !page->timer.deadline_ms) {
+    if (wp_page_awaits_delivery(page) && page->timer.started_ms && !page->timer.deadline_ms) {
         WP_TRY(wp_page_record(
             run, (struct wp_step){WP_STEP_DEADLINE, .start.deadline_s = run->world->urgent_deadline_s}));
     }

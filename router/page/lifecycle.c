@@ -25,6 +25,7 @@ const struct wp_page_transition wp_page_transitions[] = {
     {IN(ROUTING), WP_WHEN_DEADLINE, WP_PAGE_ROUTING, WP_ACTION_NEXT_COVER},
     {IN(ROUTING), WP_WHEN_VACANCY, WP_PAGE_ROUTING, WP_ACTION_NEXT_COVER},
     {IN(ROUTING), WP_WHEN_QUEUED, WP_PAGE_ROUTED, WP_ACTION_ANNOUNCE},
+    {IN(ROUTED), WP_WHEN_OWNER, WP_PAGE_ROUTING, 0},
     {IN(ROUTING), WP_WHEN_CHAIN_END, WP_PAGE_RETURNED, WP_ACTION_ANNOUNCE},
     {IN(ROUTING), WP_WHEN_EVICTION, WP_PAGE_RETURNED, WP_ACTION_ANNOUNCE},
     {OPEN | IN(ROUTING) | IN(ROUTED) | IN(RETURNED) | IN(SETTLED) | IN(CLOSED) | IN(COVERED) |
@@ -64,6 +65,8 @@ enum wp_page_trigger wp_page_trigger_of(const struct wp_step *step)
         return WP_WHEN_RECALL;
     case WP_STEP_ROUTED:
         return WP_WHEN_QUEUED;
+    case WP_STEP_OWNER:
+        return WP_WHEN_OWNER;
     default:
         return WP_WHEN_NOTHING;
     }

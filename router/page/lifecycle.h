@@ -45,6 +45,7 @@ enum wp_page_trigger {
     WP_WHEN_CLOSE,
     WP_WHEN_RECALL, /* By a person, or with an alert key. */
     WP_WHEN_QUEUED, /* A page below STAT has got as far as the cluster follows it. */
+    WP_WHEN_OWNER,  /* It must also reach somebody who has acknowledged the page that it replaces. */
     WP_WHEN_NOTHING
 };
 

@@ -51,6 +51,7 @@ static wp_page_handler *const handlers[WP_PAGE_EVENT_KINDS] = {
     [WP_ON_TAKE_OVER] = wp_page_on_take_over,
     [WP_ON_TAKEN_OVER] = wp_page_on_taken_over,
     [WP_ON_READERS] = wp_page_on_readers,
+    [WP_ON_OWNERS] = wp_page_on_owners,
     [WP_ON_ADD_READERS] = wp_page_on_add_readers,
     [WP_ON_READER_TURN] = wp_page_on_reader_turn,
     [WP_ON_READER_OFFERED] = wp_page_on_reader_offered,
@@ -117,12 +118,17 @@ int wp_page_handle(struct wp_page *page, const struct wp_page_world *world, cons
         WP_TRY(wp_page_report(&run, (struct wp_step){WP_STEP_COVER_JOINED, .join.shard = world->shard}));
     }
     uint32_t passed = 0; /* The contacts before this one have been passed on to the later page. */
-    if (wp_page_has(page, WP_STEP_SUPERSEDED)) {
+    bool was_superseded = wp_page_has(page, WP_STEP_SUPERSEDED);
+    enum wp_answer_rank rank = page->rank;
+    if (was_superseded) {
         passed = page->parties.contact_count;
     }
     WP_TRY(handlers[event->kind](&run, event));
-    if (!wp_page_has(page, WP_STEP_SUPERSEDED) || passed == page->parties.contact_count ||
-        WP_BUG_IS(REPLACEMENT_SKIPS_READERS)) {
+    if (!wp_page_has(page, WP_STEP_SUPERSEDED) || WP_BUG_IS(REPLACEMENT_SKIPS_READERS)) {
+        return WP_OK;
+    }
+    bool has_new_owner = (!was_superseded || page->rank != rank) && wp_party_owner_awaited(&page->parties);
+    if (passed == page->parties.contact_count && !has_new_owner) {
         return WP_OK;
     }
     return wp_page_emit(

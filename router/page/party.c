@@ -125,6 +125,13 @@ static int party_take(struct wp_parties *parties, const struct wp_step *step)
         party->acknowledged_notice = true;
         standing_set(parties, party, EVERY_ROUND, WP_STANDING_OUT);
         break;
+    case WP_STEP_ACKNOWLEDGED:
+    case WP_STEP_OWNER:
+        party->ownership = WP_OWNER_AWAITED;
+        break;
+    case WP_STEP_OWNER_REACHED:
+        party->ownership = WP_OWNER_REACHED;
+        break;
     default:
         break;
     }
@@ -137,6 +144,13 @@ int wp_parties_take(struct wp_parties *parties, const struct wp_step *step)
     case WP_STEP_RESEND_DUE:
         parties->resends_from = parties->contact_count;
         return WP_OK;
+    case WP_STEP_ACKNOWLEDGED:
+        if (step->ack.rank == WP_BY_DELIVERY) {
+            return WP_OK;
+        }
+        return party_take(parties, step);
+    case WP_STEP_OWNER:
+    case WP_STEP_OWNER_REACHED:
     case WP_STEP_ACCEPTED:
     case WP_STEP_ADDED:
     case WP_STEP_READER:
@@ -223,6 +237,27 @@ const struct wp_party_device *wp_party_device_find(
         }
     }
     return &unknown;
+}
+
+bool wp_party_has_delivery(const struct wp_parties *parties, const char *person)
+{
+    for (uint32_t i = 0; i < parties->device_count; i++) {
+        const struct wp_party_device *device = &parties->devices[i];
+        if ((device->text_ms || device->cover_notice_ms) && strcmp(device->person, person) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+const char *wp_party_owner_awaited(const struct wp_parties *parties)
+{
+    for (uint32_t i = 0; i < parties->count; i++) {
+        if (parties->items[i].ownership == WP_OWNER_AWAITED) {
+            return parties->items[i].name;
+        }
+    }
+    return NULL;
 }
 
 bool wp_party_has_release(const struct wp_parties *parties, const char *person)

@@ -25,6 +25,9 @@ enum wp_standing {
     WP_STANDING_OUT,     /* They have declined or left, or their copy has expired. This is final. */
 };
 
+/* An owner has acknowledged a STAT, and so acts on its text. Its replacement must reach them. */
+enum wp_ownership { WP_OWNER_NOT, WP_OWNER_AWAITED, WP_OWNER_REACHED };
+
 /* One occasion on which the page turned to a party. */
 struct wp_party_contact {
     uint64_t time_ms;
@@ -42,6 +45,7 @@ struct wp_party {
     uint32_t last_contact; /* Its number, from 1; 0: none. */
     bool removed, expired; /* At some time. */
     bool declined, acknowledged_notice;
+    uint8_t ownership; /* An enum wp_ownership. */
 };
 
 /* Whether they have ended their own turn, and every later one. */
@@ -91,6 +95,10 @@ const struct wp_party *wp_party_find(const struct wp_parties *parties, const cha
 /* Never NULL. A device that has got nothing has no times. */
 const struct wp_party_device *wp_party_device_find(
     const struct wp_parties *parties, const char *person, const char *device);
+/* Whether one of the person's devices has stored their copy, or a cover's or reader's notice. */
+bool wp_party_has_delivery(const struct wp_parties *parties, const char *person);
+/* The first owner who is awaited, or NULL. Those of a STAT always are: they await its replacement. */
+const char *wp_party_owner_awaited(const struct wp_parties *parties);
 /* Whether a key part was released to any of the person's devices. */
 bool wp_party_has_release(const struct wp_parties *parties, const char *person);
 /* The person's last contact of this kind, or NULL. */

@@ -5,10 +5,13 @@
  * one by then, unless it has ended. Any other page ends at once, unless it is open and the later has no text.
  * 2. Every shard of a superseded page passes on its readers, also those whom it gets later (page.c).
  * 3. A reader gets the later page as a cover does, and may answer it, but has no turn: nobody waits for them.
- * 4. A delivery settles the later STAT only if it would have settled the earlier. */
+ * 4. A delivery settles the later STAT only if it would have settled the earlier.
+ * 5. A later page with an urgent deadline is open until it has reached whoever acknowledged the earlier, or
+ * has been passed on to a person. If it has ended by the time that it learns of them, it opens again. */
 #include "router/page/replacement.h"
 
 #include "base/assert.h"
+#include "base/bug.h"
 #include "base/error.h"
 #include "base/try.h"
 #include "router/page/home.h"
@@ -107,6 +110,23 @@ int wp_page_on_readers(struct wp_page_run *run, const struct wp_page_event *even
     }
     const struct wp_page_call call = {.address = page->head.address, .named_ms = event->people.call.named_ms};
     return wp_page_send_people(run, WP_ON_ADD_READERS, call, event->people.list);
+}
+
+int wp_page_on_owners(struct wp_page_run *run, const struct wp_page_event *event)
+{
+    const struct wp_page *page = run->page;
+    if (is_replaced(page)) {
+        return WP_OK;
+    }
+    WP_TRY(wp_page_emit(run, (struct wp_page_effect){.kind = WP_DO_CONFIRM}));
+    if (!wp_page_awaits_delivery(page) || !page->timer.deadline_ms || page->was_passed_on ||
+        WP_BUG_IS(OWNER_NOT_AWAITED)) {
+        return WP_OK;
+    }
+    for (size_t i = 0; i < event->people.list.count; i++) {
+        WP_TRY(wp_page_owner_add(run, wp_page_people_names(&event->people.list)[i]));
+    }
+    return WP_OK;
 }
 
 int wp_page_on_add_readers(struct wp_page_run *run, const struct wp_page_event *event)

@@ -157,6 +157,9 @@ static void lifecycle_take(struct wp_page *page, const struct wp_step *step)
     if (transition) {
         page->state = transition->to;
     }
+    if (page->state == WP_PAGE_ROUTING) {
+        page->has_outcome = false;
+    }
     bool is_overdue = step->kind == WP_STEP_OVERDUE && wp_page_open(page->state);
     if (wp_step_is_outcome(step) && (transition || is_overdue)) {
         page->outcome = *step;
@@ -206,6 +209,7 @@ static int facts_take(struct wp_page *page, uint32_t shard, const struct wp_step
         if (!page->first_person_reached) {
             page->first_person_reached = step->name;
         }
+        page->was_passed_on = page->was_passed_on || step->round > 0;
         break;
     case WP_STEP_ACKNOWLEDGED:
         page->rank = step->ack.rank;

@@ -57,6 +57,7 @@ struct wp_page {
     struct wp_page_head head;
     const struct wp_page_target *target; /* Of its address. */
     bool is_home, has_outcome;
+    bool was_passed_on; /* Below STAT: a person of a later round has it. */
     enum wp_page_state state;
     enum wp_answer_rank rank; /* Of its last acknowledgement. */
     uint32_t step_count;
@@ -155,6 +156,13 @@ static inline bool wp_page_goes_to_people(const struct wp_page *page)
 {
     return wp_page_has(page, WP_STEP_CAPABLE) || wp_page_has(page, WP_STEP_FOR_PEOPLE) ||
            wp_page_has_no_copy(page);
+}
+
+/* Whether the page that replaces it must reach its awaited owners. Once it has gone to somebody in their
+ * place, a later one does not go there again. */
+static inline bool wp_page_passes_owners(const struct wp_page *page)
+{
+    return page->is_home && (wp_page_is_stat(page) || !page->was_passed_on);
 }
 
 /* Whether it must be kept whatever its age. Below STAT, its time to live and its path bound how long. */

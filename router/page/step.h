@@ -42,7 +42,8 @@ enum wp_page_step_kind {
     WP_STEP_CAPABLE,        /* A recipient has a device that can acknowledge. */
     WP_STEP_FOR_PEOPLE,     /* It is meant for people, so a delivery to an integration does not settle it. */
     WP_STEP_REACHED,        /* It, or a resend, was delivered to `device` of `name`. */
-    WP_STEP_REACHED_PERSON, /* The same, and `name` is a person. */
+    WP_STEP_REACHED_PERSON, /* The same, and `name` is a person. With a `round`, it was passed on to them. */
+    WP_STEP_OWNER_REACHED,  /* It was delivered to the owner `name`. */
     WP_STEP_HOLDER_REACHED, /* The shard of the holder `name` has taken it. */
     WP_STEP_NEXT,           /* The cover number `next` has been covered by `name` since `time_ms`. */
     WP_STEP_NEXT_NOW,       /* The same, and that cover could not be notified. */
@@ -61,6 +62,7 @@ enum wp_page_step_kind {
     WP_STEP_INHERITED,  /* The pages that it replaces have gone unanswered for `inherit`; in `round` 1, one is
                            overdue. */
     WP_STEP_DEADLINE,   /* It has had none, and takes on the deadline `start` of an urgent page. */
+    WP_STEP_OWNER,      /* `name` has acknowledged an earlier page. The other shards record this too. */
     WP_STEP_SUPERSEDED, /* A later page has its alert key. The other shards record this too. */
 
     /* The outcomes, which the home announces to the other shards. They come last. */

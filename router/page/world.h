@@ -47,6 +47,8 @@ struct wp_page_call {
     /* Below STAT: they get a notice that has the text, and not the message. Its sender has a final receipt or
      * will get one from somebody else, and must not get a second. */
     bool as_notice;
+    const char
+        *missed; /* The owner whom it has not reached, although it has reached others; or NULL or "". */
 };
 
 enum wp_page_user_kind {

@@ -253,7 +253,8 @@ static uint32_t correction_where(const struct world *world, uint32_t subject)
 {
     (void)subject;
     const struct history *history = &world->history;
-    return shard_if(scenario->head.alert_order && !history->was_replaced && !history->recalled, HOME);
+    return shard_if(
+        is_stat() && scenario->head.alert_order && !history->was_replaced && !history->recalled, HOME);
 }
 
 /* The new page is judged as the old one was, and must take over its place. */
@@ -277,6 +278,25 @@ static void correct(struct world *world, uint32_t subject)
     entry_replace();
     require(!before.sender_saw_overdue || before.sender_saw_end || wp_page_overdue(world->pages[HOME]->state),
         "a replacement switches the alarm off");
+}
+
+static uint32_t owner_where(const struct world *world, uint32_t person)
+{
+    bool corrects = !is_stat() && scenario->head.alert_order;
+    return shard_if(corrects && !world->history.owner && person == BOB, HOME);
+}
+
+/* Bob is on the other shard, and can also be the holder or the fallback. This can come at any time, even
+ * after the page has ended. */
+static void owner_learn(struct world *world, uint32_t person)
+{
+    struct wp_page_event event = {WP_ON_READERS, .people = {.call.named_ms = world->history.sent_ms,
+                                                     .list = wp_page_people_one(person_names[person])}};
+    world->history.owner = (uint8_t)BIT(person);
+    world->history.reached_at_rest = false;
+    entry_apply(&event);
+    event.kind = WP_ON_OWNERS;
+    entry_apply(&event);
 }
 
 static uint32_t stale_where(const struct world *world, uint32_t person)
@@ -410,6 +430,8 @@ const struct move moves[] = {
     {"the clocks step, and an unknown time has passed", ONCE, false, upheaval_where, time_lose},
     {"the laboratory corrects it", ONCE, false, correction_where, correct},
     {"the earlier text is acknowledged by", FOR_PEOPLE, false, stale_where, stale_acknowledge},
+    {"the home learns that the corrected STAT was acknowledged by", FOR_PEOPLE, true, owner_where,
+        owner_learn},
     {"the copy expires for", FOR_PEOPLE, false, expiry_where, copy_expire},
     {"the role passes to", FOR_PEOPLE_OR_NOBODY, false, hand_over_where, hand_over},
     {"the team is left or joined by", FOR_PEOPLE, false, membership_where, membership_change},

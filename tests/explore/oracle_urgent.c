@@ -20,7 +20,15 @@ static unsigned having(const uint8_t contents[PEOPLE], unsigned content)
 static void urgent_observe(struct world *world)
 {
     world->history.readers |= having(world->stored, USEFUL);
+    world->history.told |= having(world->stored, USEFUL | HAS_CORRECTION);
+    world->history.was_passed_on |= having(world->stored, HAS_ONWARD) != 0;
     world->history.steady &= having(world->queued, USEFUL) | having(world->stored, USEFUL);
+}
+
+/* A correction must also reach whoever acknowledged the earlier text, or somebody in their place. */
+static bool is_reached(const struct history *history)
+{
+    return history->was_passed_on || (history->readers && !(history->owner & ~history->told));
 }
 
 static void urgent_round(struct world *world, const char *address)
@@ -50,7 +58,7 @@ static void final_receipt(struct history *history)
 static void urgent_queued(struct world *world, enum person person, unsigned content)
 {
     require(!(world->left & BIT(person)), "somebody who has left gets it");
-    require(content & HAS_TEXT || !has_key_part(world, person) || world->history.readers ||
+    require(content & (HAS_TEXT | HAS_CORRECTION) || !has_key_part(world, person) || world->history.readers ||
                 world->history.recalled || world->history.had_outage,
         "somebody who has a key part gets no text");
     if (content & HAS_MESSAGE) {
@@ -82,7 +90,9 @@ static void urgent_receipt(
 
 static void urgent_idle(const struct world *world)
 {
-    require(having(world->queued, USEFUL), "it waits, although no phone can fetch it");
+    const struct history *history = &world->history;
+    require(having(world->queued, USEFUL) || (history->readers && history->owner),
+        "it waits, although no phone can fetch it");
 }
 
 static void urgent_at_rest(struct world *world, bool waits, bool resends)
@@ -90,15 +100,18 @@ static void urgent_at_rest(struct world *world, bool waits, bool resends)
     struct history *history = &world->history;
     (void)resends;
     urgent_observe(world);
-    history->reached_at_rest = history->readers != 0;
+    history->reached_at_rest = is_reached(history);
     if (history->recalled) {
         require(!having(world->queued, UINT8_MAX), "it is cancelled, and something of it stays queued");
     }
-    if (history->readers || history->recalled) {
+    if (is_reached(history) || history->recalled) {
         require(!waits, "it has ended, and a deadline stays");
         return;
     }
     require(waits || history->rounds + 1U == ROUNDS, "nobody has it, and it stands still");
+    require(waits || history->rounds + 1U < ROUNDS || having(world->queued, HAS_ONWARD) ||
+                world->left & BIT(DESK) || world->now_ms > history->round_ms,
+        "it is given up before the last resort has been told");
     require(waits || history->final_rounds, "the sender gets no final receipt");
     require(world->now_ms < history->sent_ms + UINT64_C(1000) * scenario->wait_s[0] + LATE_MS_MAX ||
                 history->sender_saw_overdue,

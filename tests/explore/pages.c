@@ -82,7 +82,7 @@ static uint64_t parties_hash(const struct wp_parties *parties)
     for (uint32_t i = 0; i < parties->count; i++) {
         const struct wp_party *party = &parties->items[i];
         hash += HASH(1, NAME(party->name), party->refused_ms, (uint64_t)party->refusal, party->removed,
-            party->expired, party->declined, party->acknowledged_notice);
+            party->expired, party->declined, party->acknowledged_notice, party->ownership);
     }
     for (uint32_t i = 0; i < parties->device_count; i++) {
         const struct wp_party_device *device = &parties->devices[i];
@@ -110,11 +110,11 @@ static uint64_t chain_hash(const struct wp_page_chain *chain)
 uint64_t page_hash(const struct wp_page *page)
 {
     const struct wp_page_timer *timer = &page->timer;
-    uint64_t hash = HASH(5, page->state, page->rank, page->kinds, page->has_outcome, page->outcome.kind,
-        NAME(page->outcome.name), timer->started_ms, timer->escalate_ms, timer->resend_ms, timer->planned_ms,
-        timer->since_ms, NAME(page->first_reached), NAME(page->first_person_reached), page->called_round,
-        page->has_reported, page->reported_round, page->reported, parties_hash(&page->parties),
-        chain_hash(&page->chain));
+    uint64_t hash = HASH(5, page->state, page->rank, page->kinds, page->has_outcome, page->was_passed_on,
+        page->outcome.kind, NAME(page->outcome.name), timer->started_ms, timer->escalate_ms, timer->resend_ms,
+        timer->planned_ms, timer->since_ms, NAME(page->first_reached), NAME(page->first_person_reached),
+        page->called_round, page->has_reported, page->reported_round, page->reported,
+        parties_hash(&page->parties), chain_hash(&page->chain));
     for (uint32_t i = 0; i < page->peer_count; i++) {
         hash = HASH(hash, page->peers[i].shard, page->peers[i].for_covers);
     }

@@ -32,6 +32,9 @@ const struct scenario scenarios[] = {
         {60, 90, 120, 120}, 2, &stat_oracle, false, 2},
     {"urgent page", {HEAD, .sender = "lab", .lane = WP__LANE__URGENT, .from_system = true},
         {600, 600, 600, 600}, 1, &urgent_oracle, false, 2},
+    {"urgent correction",
+        {HEAD, .sender = "lab", .lane = WP__LANE__URGENT, .from_system = true, .alert_order = 2},
+        {600, 600, 600, 600}, 1, &urgent_oracle, false, 2},
     {0},
 };
 const struct scenario *scenario;
@@ -48,7 +51,7 @@ static struct wp_page_effects effects;
 static struct {
     struct world *world;
     uint32_t shard;
-    bool notice_has_text, notice_is_onward, in_review, has_sent;
+    bool notice_has_text, notice_is_onward, notice_corrects, in_review, has_sent;
     uint32_t review_count;
     const char *reviews[REVIEWS_MAX];
     bool is_earlier; /* The two pages have changed places in the world. */
@@ -271,6 +274,8 @@ static void notice_queue(enum person person, bool as_message)
     if (as_message) {
         WP_ASSERT(with_text);
         content = HAS_MESSAGE;
+    } else if (entry.notice_corrects) {
+        content |= HAS_CORRECTION;
     } else if (with_text) {
         content |= HAS_NOTICE_TEXT;
     }
@@ -288,6 +293,7 @@ static void notice_queue(enum person person, bool as_message)
 static void notice_open(const struct wp_page_people *people, enum wp_notice_reason reason)
 {
     entry.notice_is_onward = reason == WP_NOTICE_OVERDUE && scenario->head.lane != WP__LANE__STAT;
+    entry.notice_corrects = reason == WP_NOTICE_REPLACED && scenario->head.lane != WP__LANE__STAT;
     entry.notice_has_text = false;
     for (size_t i = 0; i < people->count; i++) {
         entry.notice_has_text |= view_has_key_part(entry.world, wp_page_people_names(people)[i]);

@@ -23,7 +23,8 @@ enum content {
     HAS_MESSAGE = 1,
     HAS_NOTICE = 2,
     HAS_NOTICE_TEXT = 4,
-    HAS_ONWARD = 8, /* The notice says that the page has reached nobody. */
+    HAS_ONWARD = 8,      /* The notice says that the page has reached nobody. */
+    HAS_CORRECTION = 16, /* Below STAT, the notice says that it replaces a text that they were given. */
     HAS_TEXT = HAS_MESSAGE | HAS_NOTICE_TEXT
 };
 
@@ -34,7 +35,10 @@ struct history {
     uint64_t earlier_round_ms; /* The same for the page that it replaces, if that was open. */
     uint8_t earlier_rounds;
     bool was_replaced;
-    uint8_t unused[6];
+    uint8_t owner;      /* They acknowledged the STAT that an urgent page corrects. */
+    uint8_t told;       /* Their phone has had anything of that correction. */
+    bool was_passed_on; /* A phone has had the notice that it has reached nobody. */
+    uint8_t unused[3];
     uint8_t rounds;    /* The steps that the trace has shown. */
     uint8_t turn_came; /* Those who have held the role, or been at a step that was reached. */
     uint8_t readers;   /* They acknowledged it with the text before their eyes. */

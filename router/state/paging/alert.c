@@ -39,7 +39,7 @@ struct signal {
     struct wp_alert_page page, later;
     uint64_t order, since_ms, time_s, seen_s, condition;
     uint32_t gravity;
-    bool overdue, lacks_text, for_people, capable, urgent;
+    bool overdue, lacks_text, for_people, capable, urgent, owners;
     char **readers;
     size_t reader_count;
 };
@@ -62,6 +62,7 @@ static int signal_send(struct wp_machine *machine, uint32_t shard, const struct 
     alert.for_people = signal->for_people;
     alert.capable = signal->capable;
     alert.urgent = signal->urgent;
+    alert.owners = signal->owners;
     const struct wp_page_head later_head = wp_alert_page_head(&signal->later, signal->sender);
     Wp__TraceHead later = wp_page_head_encode(&later_head);
     if (signal->later.address[0]) {
@@ -285,9 +286,12 @@ static int hand_over_take(struct wp_machine *machine, const struct signal *signa
 static int add_readers_take(struct wp_machine *machine, const struct signal *signal)
 {
     struct wp_trace *trace = trace_of(machine, signal, &signal->later);
-    const struct wp_page_event event = {
+    struct wp_page_event event = {
         WP_ON_READERS, .people = {.call.named_ms = signal->since_ms,
                            .list = {.count = signal->reader_count, .many = signal->readers}}};
+    if (signal->owners) {
+        event.kind = WP_ON_OWNERS;
+    }
     bool confirmed = true;
     if (trace) {
         WP_TRY(wp_paging_ask(machine, trace, &event, &confirmed));
@@ -341,6 +345,13 @@ static int readers_send(struct wp_machine *machine, const struct wp_hand_over *i
         signal->since_ms = since_ms;
         signal->readers[signal->reader_count++] = wp_lend_text(person);
     }
+    WP_TRY(readers_flush(machine, signal));
+    signal->owners = true;
+    for (uint32_t i = 0; wp_page_passes_owners(page) && i < page->parties.count; i++) {
+        if (page->parties.items[i].ownership == WP_OWNER_AWAITED) {
+            signal->readers[signal->reader_count++] = wp_lend_text(page->parties.items[i].name);
+        }
+    }
     return readers_flush(machine, signal);
 }
 
@@ -364,7 +375,7 @@ static int hand_over_apply(struct wp_machine *machine, const struct wp_hand_over
         return to_sender(machine, &signal, hand_over_take);
     }
     signal.kind = SIGNAL(READERS);
-    signal.readers = (char **)calloc(item->effect.readers.end - item->effect.readers.first, sizeof(char *));
+    signal.readers = (char **)calloc(page->parties.contact_count + page->parties.count, sizeof(char *));
     if (!signal.readers) {
         return WP_E_NOMEM;
     }
@@ -605,6 +616,7 @@ int wp_alert_signal_take(struct wp_machine *machine, const Wp__TraceSignal *sign
         .for_people = alert->for_people,
         .capable = alert->capable,
         .urgent = alert->urgent,
+        .owners = alert->owners,
         .readers = signal->members,
         .reader_count = signal->n_members};
     if (wp_page_head_decode(alert->later, &head)) {

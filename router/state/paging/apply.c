@@ -111,14 +111,14 @@ static int notice_open(struct apply *apply, struct wp_trace *trace, const struct
     const char *to = effect->notice.to;
     WP_ASSERT(!apply->notice_is_open);
     apply->notice_is_open = true;
-    WP_TRY(wp_notice_open(
-        machine, trace, reason, to, wp_page_people_names(people), people->count, &apply->notice));
+    WP_TRY(wp_notice_open(machine, trace, reason, to, effect->notice.missed, wp_page_people_names(people),
+        people->count, &apply->notice));
     if (!effect->notice.must_fit || !apply->notice.has_text ||
         !wp_notice_refusal(machine, &apply->notice, mailbox_of(machine, to))) {
         return WP_OK;
     }
     wp_notice_close(machine, &apply->notice);
-    return wp_notice_open(machine, trace, reason, to, NULL, 0, &apply->notice);
+    return wp_notice_open(machine, trace, reason, to, effect->notice.missed, NULL, 0, &apply->notice);
 }
 
 static int notice_offer(struct apply *apply, struct wp_trace *trace, struct wp_page_event event)

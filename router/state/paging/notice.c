@@ -20,7 +20,7 @@
 #include "router/state/users.h"
 
 #define SENDER "wardpost"
-#define PROPERTIES_MAX 7U
+#define PROPERTIES_MAX 8U
 #define ENVELOPE_RELEASED 14U /* The field's number. */
 /* The id of a notice about a role ends with this many bytes of the role's hash. */
 #define ROLE_TAG_SIZE 6U
@@ -162,7 +162,7 @@ static void notice_describe(
 }
 
 static uint8_t *notice_pack(struct wp_machine *machine, const struct wp_trace *trace,
-    enum wp_notice_reason reason, const char *to, size_t room, size_t *ret_size)
+    enum wp_notice_reason reason, const char *to, const char *missed, size_t room, size_t *ret_size)
 {
     const struct wp_page *page = &trace->page;
     const struct wp_page_head *head = &page->head;
@@ -175,6 +175,13 @@ static uint8_t *notice_pack(struct wp_machine *machine, const struct wp_trace *t
     }
     struct own_message message = {.to = wp_address_parse(to).name, .lane = head->lane};
     notice_describe(page, reason, &message);
+    if (missed && missed[0]) {
+        property_add(&message, "wp-notice-missed", missed);
+        snprintf(message.text, sizeof message.text,
+            "Automatic notice: %s has corrected a STAT that %s acknowledged, and the correction has not "
+            "reached them. Tell them not to rely on the earlier text.",
+            head->sender, missed);
+    }
     property_add(&message, "wp-notice-id", id);
     property_add(&message, "wp-notice-sender", head->sender);
     property_add(&message, "wp-notice-to", addressee);
@@ -238,12 +245,12 @@ static uint8_t *release_append(const struct release *release, uint8_t *to)
 }
 
 int wp_notice_open(struct wp_machine *machine, struct wp_trace *trace, enum wp_notice_reason reason,
-    const char *to, char *const *people, size_t count, struct wp_notice *ret_notice)
+    const char *to, const char *missed, char *const *people, size_t count, struct wp_notice *ret_notice)
 {
     struct release release;
     size_t size;
     release_choose(machine, trace, people, count, &release);
-    uint8_t *packed = notice_pack(machine, trace, reason, to, release.size, &size);
+    uint8_t *packed = notice_pack(machine, trace, reason, to, missed, release.size, &size);
     if (!packed) {
         return WP_E_NOMEM;
     }

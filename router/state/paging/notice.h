@@ -18,10 +18,10 @@ struct wp_notice {
     bool has_text;
 };
 
-/* `to` is the address that it names. The held parts of `people` are released with it. After WP_OK,
- * wp_notice_close must follow. */
+/* `to` is the address that it names, and `missed` is that of a wp_page_call. The held parts of `people` are
+ * released with it. After WP_OK, wp_notice_close must follow. */
 int wp_notice_open(struct wp_machine *machine, struct wp_trace *trace, enum wp_notice_reason reason,
-    const char *to, char *const *people, size_t count, struct wp_notice *ret_notice);
+    const char *to, const char *missed, char *const *people, size_t count, struct wp_notice *ret_notice);
 /* Makes its row the message itself, whose sender hears how it ends. It must have the text. */
 void wp_notice_promote(struct wp_notice *notice);
 /* Why the mailbox cannot take the notice now: WP_OK, WP_E_NO_DEVICE or WP_E_MAILBOX_FULL. */

@@ -384,6 +384,7 @@ static void whoever_acted_on_the_old_value_gets_the_correction(void **state)
     assert_string_equal(holders(&second), "bob cem");
     assert_string_equal(heard("cem"), "ACKNOWLEDGED_COVER cem, REPLACED lab");
     fixture_acknowledge_one(&f, mailbox("bob")->number, 1, URGENT, 1);
+    fixture_acknowledge_one(&f, mailbox("cem")->number, 1, URGENT, 1);
     pass(DAY_MS - 1);
     struct page third = SENT("bob", STAT);
     assert_string_equal(holders(&third), "bob cem");
@@ -559,6 +560,73 @@ static void a_readers_copy_is_no_delivery_to_the_recipient(void **state)
     fixture_acknowledge_one(&f, mailbox("dev")->number, 1, URGENT, 2);
     assert_non_null(wp_trace_step(wp_trace_newest(f.machine, second.id), WP_STEP_COVER_DELIVERED, "dev"));
     assert_int_equal(state_of(&second), WP_PAGE_ROUTING);
+}
+
+/* The phone stores all that its lane holds. */
+static void fetch(const char *user, Wp__Lane lane)
+{
+    fixture_acknowledge_one(&f, mailbox(user)->number, 1, lane, mailbox(user)->lanes[lane].tail);
+}
+
+/* Cem acknowledges Bob's STAT. Its correction is stored on Bob's phone, but not on hers. */
+static struct page correction_misses_the_cover(void)
+{
+    struct page stat = SENT("bob", STAT);
+    pass(DEADLINE_MS);
+    acknowledge("cem", &stat);
+    struct page correction = SENT("bob", URGENT);
+    fetch("bob", URGENT);
+    return correction;
+}
+
+static void a_correction_waits_for_whoever_acknowledged(void **state)
+{
+    (void)state;
+    struct page correction = correction_misses_the_cover();
+    pass(URGENT_MS - 1);
+    assert_string_equal(holders(&correction), "cem");
+    pass(1);
+    assert_string_equal(holders(&correction), "cem desk");
+    assert_non_null(wp_trace_step(wp_trace_newest(f.machine, correction.id), WP_STEP_DELAYED, "cem"));
+    fetch("desk", URGENT);
+    assert_int_equal(state_of(&correction), WP_PAGE_ROUTED);
+
+    /* The desk has taken it over, so a further update does not go there again. */
+    struct page update = SENT("bob", URGENT);
+    fetch("bob", URGENT);
+    assert_int_equal(state_of(&update), WP_PAGE_ROUTED);
+}
+
+static void a_correction_ends_when_whoever_acknowledged_has_it(void **state)
+{
+    (void)state;
+    struct page correction = correction_misses_the_cover();
+    assert_int_equal(state_of(&correction), WP_PAGE_ROUTING);
+    fetch("cem", URGENT);
+    assert_int_equal(state_of(&correction), WP_PAGE_ROUTED);
+}
+
+static void an_update_of_a_correction_waits_in_its_place(void **state)
+{
+    (void)state;
+    correction_misses_the_cover();
+    pass(URGENT_MS / 2);
+    struct page update = SENT("bob", ROUTINE);
+    fetch("bob", ROUTINE);
+    pass(URGENT_MS / 2);
+    assert_string_equal(holders(&update), "cem desk");
+}
+
+static void a_fallback_that_had_the_earlier_text_is_told_that_it_reached_nobody(void **state)
+{
+    (void)state;
+    SENT("desk", URGENT);
+    struct page correction = SENT("bob", URGENT);
+    fetch("desk", URGENT);
+    pass(URGENT_MS);
+    assert_string_equal(holders(&correction), "bob desk");
+    fetch("desk", URGENT);
+    assert_int_equal(state_of(&correction), WP_PAGE_ROUTED);
 }
 
 static void a_raised_lane_is_not_refused_for_the_stat_limit(void **state)
@@ -771,6 +839,10 @@ int main(void)
         TEST(a_condition_that_begins_again_has_no_earlier_readers),
         TEST(another_condition_replaces_nothing),
         TEST(a_readers_copy_is_no_delivery_to_the_recipient),
+        TEST(a_correction_waits_for_whoever_acknowledged),
+        TEST(a_correction_ends_when_whoever_acknowledged_has_it),
+        TEST(an_update_of_a_correction_waits_in_its_place),
+        TEST(a_fallback_that_had_the_earlier_text_is_told_that_it_reached_nobody),
         TEST(a_raised_lane_is_not_refused_for_the_stat_limit),
         TEST(the_text_is_kept_for_a_minute_after_an_answer),
         TEST(the_text_outlasts_a_step_forward),
