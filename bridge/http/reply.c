@@ -6,6 +6,27 @@
 
 #include "base/charset.h"
 
+/* Each value takes an allocation, and the loop's time. */
+#define VALUES_MAX 20000U
+
+/* Counts the places where a value can begin. */
+static size_t values_count(struct wp_slice text)
+{
+    size_t count = 0;
+    bool in_string = false;
+    for (size_t i = 0; i < text.size; i++) {
+        uint8_t byte = text.data[i];
+        if (byte == '"') {
+            in_string = !in_string;
+        } else if (in_string) {
+            i += byte == '\\';
+        } else {
+            count += byte == ',' || byte == '[' || byte == '{';
+        }
+    }
+    return count;
+}
+
 json_t *wp_json_body(struct wp_exchange *exchange, const struct wp_bridge_request *request, size_t flags)
 {
     /* Windows tools add a byte order mark, or do not send UTF-8 unless they are told to. */
@@ -16,14 +37,16 @@ json_t *wp_json_body(struct wp_exchange *exchange, const struct wp_bridge_reques
     json_error_t problem = {.line = 1};
     int error = wp_charset_decode(&text, wp_text_slice(type ? type : ""), &arena);
     json_t *body = NULL;
-    if (error >= 0 && text.size > 0) {
+    char message[128] = "the body must be a JSON object";
+    if (error >= 0 && values_count(text) > VALUES_MAX) {
+        (void)snprintf(message, sizeof message, "the body has more than %u values", VALUES_MAX);
+    } else if (error >= 0 && text.size > 0) {
         body = json_loadb((const char *)text.data, text.size, JSON_REJECT_DUPLICATES | flags, &problem);
     }
     wp_arena_fini(&arena);
     if (json_is_object(body)) {
         return body;
     }
-    char message[128] = "the body must be a JSON object";
     if (error == WP_E_NOMEM || (!body && json_error_code(&problem) == json_error_out_of_memory)) {
         wp_json_error(exchange, 503, WP_E_NOMEM, wp_error_text(WP_E_NOMEM), NULL);
         return NULL;

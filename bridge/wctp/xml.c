@@ -14,6 +14,9 @@
  * 2 GiB. */
 #pragma GCC diagnostic ignored "-Wdeprecated-declarations"
 
+/* expat reads all attributes of a tag before a handler can stop it, so equals signs are counted first. A
+ * page's text cannot have as many. */
+#define ATTRIBUTES_MAX 20000U
 #define UNDEFINED_ENTITY "the XML uses an entity that is not predefined"
 
 struct xml_reader {
@@ -189,6 +192,14 @@ int wp_xml_read(struct wp_slice bytes, struct wp_slice content_type, struct wp_x
     struct xml_reader reader = {.document = document, .source = trim(bytes)};
     if (error < 0 || reader.source.size == 0) {
         return error == WP_E_NOMEM ? error : WP_E_MALFORMED;
+    }
+    size_t signs = 0;
+    for (size_t i = 0; i < reader.source.size; i++) {
+        signs += reader.source.data[i] == '=';
+    }
+    if (signs > ATTRIBUTES_MAX) {
+        (void)snprintf(document->problem, sizeof document->problem, "the XML has too many attributes");
+        return WP_E_MALFORMED;
     }
     document->root = wp_arena_alloc(&document->arena, WP_XML_ELEMENTS_MAX * sizeof *document->root);
     reader.text = wp_arena_alloc(&document->arena, reader.source.size);

@@ -97,6 +97,9 @@ static void a_mistake_is_named_without_quoting_the_request(void **state)
     char deep[5000] = "";
     assert_int_equal(post("/v1/messages", memset(deep, '[', sizeof deep - 1)), 400);
     assert_non_null(strstr(rig.cause, "nested too deeply"));
+    char wide[20002] = "";
+    assert_int_equal(post("/v1/messages", memset(wide, ',', sizeof wide - 1)), 400);
+    assert_non_null(strstr(rig.cause, "more than 20000 values"));
     assert_int_equal(json_array_size(rig.pages), 0);
 }
 

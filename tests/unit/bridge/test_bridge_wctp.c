@@ -187,6 +187,8 @@ static void sizes_are_limited(void **state)
     assert_has(post(body), "wctp-Success");
     snprintf(body, sizeof body, SUBMIT("", TEXT("%016385d")), 0);
     assert_has(post(body), "\"411\"");
+    memset(body, '=', 20001);
+    assert_has(post(body), "too many attributes");
     snprintf(body, sizeof body, PAGE "%66000s", "");
     assert_has(post(body), "\"411\"");
     snprintf(body, sizeof body, SUBMIT("messageID='%0500d'", TEXT("a")), 0);
