@@ -261,6 +261,8 @@
         "messages acknowledged without a page, such as ADT and keep-alives")                                 \
     X(BRIDGE_TEST_DATA, counter, "bridge", "wardpost_bridge_test_data_total",                                \
         "HL7 messages ignored because they are marked as test data")                                         \
+    X(BRIDGE_UNKNOWN_FLAGS, counter, "bridge", "wardpost_bridge_hl7_unknown_flags_total",                    \
+        "HL7 messages with a flag that neither HL7's table nor a rule knows")                                \
     X(BRIDGE_MALFORMED, counter, "bridge", "wardpost_bridge_malformed_total",                                \
         "messages refused because they are unreadable, unsupported or too large")                            \
     X(BRIDGE_SHORTENED, counter, "bridge", "wardpost_bridge_shortened_total",                                \

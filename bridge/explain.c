@@ -8,6 +8,7 @@
 
 #include "bridge/adapters.h"
 #include "bridge/core/exchange.h"
+#include "bridge/hl7/rule_check.h"
 
 static const char default_config[] =
     "node: bridge\n"
@@ -83,6 +84,10 @@ static void on_note(void *context, struct wp_bridge_sender *sender, const struct
     struct findings *findings = context;
     (void)sender;
     (void)peer;
+    if (note == WP_BRIDGE_UNKNOWN_FLAG) {
+        text_print("warning:", wp_text_slice(cause));
+        return;
+    }
     *(note == WP_BRIDGE_IGNORED ? &findings->taken : &findings->refused) = true;
     text_print(note == WP_BRIDGE_IGNORED ? "no page:" : "refused:", wp_text_slice(cause));
 }
@@ -190,6 +195,11 @@ static int sender_explain(const struct wp_bridge_config *config, const char *nam
     return status;
 }
 
+void wp_bridge_warning_print(const char *text)
+{
+    fprintf(stderr, "wardpost-bridge: warning: %s\n", text);
+}
+
 int wp_bridge_explain(int argc, char **argv)
 {
     const char *path = NULL, *config_path = NULL, *name = NULL;
@@ -212,6 +222,7 @@ int wp_bridge_explain(int argc, char **argv)
         fprintf(stderr, "%s\n", text);
         return EX_CONFIG;
     }
+    wp_hl7_rules_check(config, wp_bridge_warning_print);
     int status = sender_explain(config, name, path);
     wp_bridge_config_free(&config);
     return status;

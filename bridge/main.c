@@ -8,6 +8,7 @@
 #include "bridge/cluster/submitter.h"
 #include "bridge/edges.h"
 #include "bridge/explain.h"
+#include "bridge/hl7/rule_check.h"
 #include "node/http/management.h"
 #include "node/program.h"
 #include "node/watchdog.h"
@@ -37,6 +38,7 @@ static int config_check(void *context, const char *path, char *ret_text, size_t 
     if (error) {
         return error;
     }
+    wp_hl7_rules_check(config, wp_bridge_warning_print);
     struct wp_bridge_senders *senders = wp_bridge_senders_create(config);
     error = senders ? wp_bridge_senders_load(senders, ret_text, text_size) : WP_E_NOMEM;
     error = error ? error : wp_submitter_check(config, ret_text, text_size);
@@ -152,12 +154,19 @@ static void program_release(struct bridge_program *program)
     free(program->senders);
 }
 
+static void rule_warning_log(const char *text)
+{
+    char quoted[TEXT_SIZE];
+    wp_log(WP_LOG_WARN, "hl7_rule_never_matches", "reason=%s", wp_log_quote(text, quoted, sizeof quoted));
+}
+
 static int program_run(struct bridge_program *program)
 {
     char text[TEXT_SIZE] = "", quoted[TEXT_SIZE];
     uv_loop_init(&program->loop);
     uv_timer_init(&program->loop, &program->timer);
     program->timer.data = program;
+    wp_hl7_rules_check(program->config, rule_warning_log);
     int error = program_start(program, text, sizeof text);
     if (error) {
         wp_log(WP_LOG_ERROR, "start_failed", "reason=%s text=%s", wp_error_slug(error),

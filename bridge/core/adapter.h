@@ -107,9 +107,10 @@ void wp_exchange_parse(
 /* A message yields no page. These count it, and tell the log, `explain` and the watch for silent senders.
  * `cause` is a sentence without anything of the message. The adapter still has to answer. */
 enum wp_bridge_note {
-    WP_BRIDGE_IGNORED,   /* It is taken, and needs no page. */
-    WP_BRIDGE_MALFORMED, /* It is refused for its form or content. */
-    WP_BRIDGE_DENIED,    /* It is refused because no sender was identified. */
+    WP_BRIDGE_IGNORED,      /* It is taken, and needs no page. */
+    WP_BRIDGE_MALFORMED,    /* It is refused for its form or content. */
+    WP_BRIDGE_UNKNOWN_FLAG, /* It does page, and `cause` names its HL7 flag. */
+    WP_BRIDGE_DENIED,       /* It is refused because no sender was identified. */
 };
 void wp_exchange_note(struct wp_exchange *exchange, enum wp_bridge_note note, const char *cause);
 

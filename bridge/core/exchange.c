@@ -379,6 +379,7 @@ void wp_exchange_note(struct wp_exchange *exchange, enum wp_bridge_note note, co
 {
     static const enum wp_metric counters[] = {[WP_BRIDGE_IGNORED] = WP_M_BRIDGE_IGNORED,
         [WP_BRIDGE_MALFORMED] = WP_M_BRIDGE_MALFORMED,
+        [WP_BRIDGE_UNKNOWN_FLAG] = WP_M_BRIDGE_UNKNOWN_FLAGS,
         [WP_BRIDGE_DENIED] = WP_M_BRIDGE_DENIED};
     wp_metric_add(counters[note], 1);
     exchange->host->note(exchange->host->context, exchange->sender, &exchange->peer, note, cause);

@@ -43,7 +43,7 @@ struct wp_bridge_page {
     bool is_follow_up;         /* `alert_time_s` is when the condition, which began earlier, was observed. */
     struct wp_slice condition; /* What is wrong, without readings. Of any size. */
     uint8_t severity;          /* How bad that is, from 0 to 9. */
-    /* The page says only that the condition of this alert key lasts. It is a repeat unless that is worse. */
+    /* The page says only that the condition of this alert key lasts. It is a repeat unless that changed. */
     struct wp_slice continues;
     struct wp_slice context; /* UTF-8 that the cluster stores and returns with states. No patient data. */
     struct wp_slice log_id;  /* The protocol's message ID, for the log. No patient data. */

@@ -15,6 +15,7 @@
     X(DEFERRED, "page_deferred")                                                                             \
     X(MALFORMED, "message_refused")                                                                          \
     X(AUTO_REPLY, "auto_reply_ignored")                                                                      \
+    X(UNKNOWN_FLAG, "hl7_flag_unknown")                                                                      \
     X(DENIED, "sender_unknown")                                                                              \
     X(TURNED_AWAY, "connection_refused")                                                                     \
     X(TIMED_OUT, "connection_timed_out")                                                                     \

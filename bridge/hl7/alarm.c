@@ -8,10 +8,12 @@
 #include <time.h>
 
 #include "bridge/hl7/display.h"
+#include "bridge/hl7/nomenclature.h"
 
 #define USUAL_TO "{participant}, {bed}, {room}, {unit}"
 #define ANY_ALARM "196616 MDC_EVT_ALARM"
 #define ANY_LIMIT "196648 196652 196670 196674 MDC_EVT_HI MDC_EVT_HI_GT_LIM MDC_EVT_LO MDC_EVT_LO_LT_LIM"
+#define WAVEFORM "69121 69122 MDC_OBS_WAVE_CTS MDC_OBS_WAVE_NONCTS WAVEFORM"
 #define KEEP_ALIVE "196614 258047 MDC_EVT_ACTIVE MDC_EVT_WATCHDOG"
 
 enum facet { PHASE, STATE, PRIORITY, SOURCE, HIDDEN, NO_FACET };
@@ -27,7 +29,7 @@ static const char *const facet_words[] = {[PHASE] = "68481 68165 MDC_ATTR_EVENT_
 /* Of several phases in one alarm, the earliest in this list counts. */
 enum action {
     RAISE,
-    REMIND, /* It pages only if the alarm is worse than its page says, or has none. */
+    REMIND, /* It pages only if the alarm has no page, or one with another priority. */
     LEAVE,  /* Silencing an alarm at the device does not say that somebody has dealt with it. */
     END,
 };
@@ -53,7 +55,7 @@ struct alarm {
     struct wp_slice state;
     struct wp_slice event;  /* The first OBX that is no facet. */
     struct wp_slice source; /* The code of the measurement, or of the device's part. */
-    struct wp_slice time;
+    struct wp_slice time, shown_time;
 };
 
 static struct wp_slice field(const struct wp_hl7_order *order, struct wp_slice segment, unsigned number)
@@ -110,6 +112,9 @@ static void alarm_read(const struct wp_hl7_order *order, struct alarm *alarm)
         struct wp_slice value = field(order, obx, 5);
         wp_hl7_flags_add(&alarm->subject, &message->delimiters, field(order, obx, 8));
         alarm->time = alarm->time.size > 0 ? alarm->time : code(order, field(order, obx, 14), 1);
+        if (wp_hl7_is_device_header(order->message, obx) || wp_hl7_is_waveform(order->message, obx)) {
+            continue;
+        }
         if (facet == PHASE) {
             phase_set(order, alarm, value);
         } else if (facet == STATE && !wp_hl7_is_any(alarm->state, "active")) {
@@ -164,7 +169,7 @@ static struct wp_slice condition_make(const struct wp_hl7_order *order, const st
 {
     const struct wp_slice *codes = alarm->subject.codes;
     struct wp_slice parts[] = {order->patient, codes[0], wp_text_slice("")};
-    if (codes[0].size == 0) {
+    if (codes[0].size == 0 || wp_hl7_is_any(codes[0], "0")) { /* A vendor's own events have no number. */
         parts[1] = codes[1];
     }
     if (wp_hl7_is_any(codes[0], ANY_LIMIT) || wp_hl7_is_any(codes[1], ANY_LIMIT)) {
@@ -193,22 +198,54 @@ static struct wp_slice key_make(const struct wp_hl7_order *order, struct wp_slic
     return parts[3].size > 0 ? wp_hl7_digest(order->message, parts, 6) : parts[3];
 }
 
+/* The event's value is the alarm's text. Its name is added if that may say more. */
+static struct wp_slice event_show(const struct wp_hl7_order *order, struct wp_slice obx, struct wp_slice name)
+{
+    struct wp_hl7_message *message = order->message;
+    struct wp_slice text = wp_hl7_show_reading(message, obx, name);
+    bool adds = name.size > 0 && !isdigit(name.data[0]) &&
+                !is_coded(order, field(order, obx, 3), ANY_ALARM " " ANY_LIMIT);
+    for (size_t at = 0; adds && at + name.size <= MIN(text.size, WP_HL7_LABEL_SIZE_MAX); at++) {
+        adds = !wp_hl7_same(name, wp_slice(text.data + at, name.size));
+    }
+    if (adds) {
+        return wp_hl7_join(message, name, ": ", text, "");
+    }
+    return text;
+}
+
 static struct wp_slice line_show(
     const struct wp_hl7_order *order, const struct alarm *alarm, struct wp_slice obx)
 {
     struct wp_hl7_message *message = order->message;
     enum facet facet = facet_of(order, obx);
-    if (facet != NO_FACET && facet != SOURCE) {
+    if ((facet != NO_FACET && facet != SOURCE) || wp_hl7_is_device_header(message, obx)) {
         return wp_text_slice("");
     }
-    struct wp_slice name = wp_hl7_show_name(message, field(order, obx, 3));
-    /* The event's value is the alarm's text, unless it is a number. */
+    struct wp_slice name = wp_hl7_term_show(message, wp_hl7_show_name(message, field(order, obx, 3)));
     if (obx.data == alarm->event.data && !wp_hl7_is_any(code(order, field(order, obx, 2), 1), "NM SN")) {
-        return wp_hl7_show_reading(message, obx, name);
+        return event_show(order, obx, name);
     }
     struct wp_slice reading = wp_hl7_show_reading(message, obx, wp_text_slice(""));
-    return facet == SOURCE ? wp_hl7_join(message, wp_text_slice(""), "Source: ", reading, "")
-                           : wp_hl7_join(message, name, name.size > 0 ? ": " : "", reading, "");
+    if (facet == SOURCE) {
+        return wp_hl7_join(message, wp_text_slice(""), "Source: ", reading, "");
+    }
+    reading = wp_hl7_show_dated(
+        message, reading, wp_hl7_show_time(message, field(order, obx, 14)), alarm->shown_time);
+    return wp_hl7_join(message, name, name.size > 0 ? ": " : "", reading, "");
+}
+
+/* Whether the segment begins the waveform that a device has added to the alarm before it (IHE PCD WCM). */
+static bool is_evidence(const struct wp_hl7_order *order, uint32_t index)
+{
+    const struct wp_hl7_message *message = order->message;
+    if (index == message->count || !wp_hl7_is_named(message->segments[index], "OBR") ||
+        !wp_hl7_is_named(message->segments[index - 1], "OBX")) {
+        return false;
+    }
+    struct wp_slice service = field(order, message->segments[index], 4);
+    return is_coded(order, service, WAVEFORM) ||
+           wp_hl7_is_any(wp_hl7_part(code(order, service, 1), ' ', 2), WAVEFORM);
 }
 
 static struct wp_slice body_show(const struct wp_hl7_order *order, const struct alarm *alarm)
@@ -225,7 +262,10 @@ static struct wp_slice body_show(const struct wp_hl7_order *order, const struct 
     }
     wp_hl7_put(
         message, &out, "", wp_text_slice(out.size == 0 ? "The device does not say what is wrong" : ""));
-    wp_hl7_put(message, &out, "\n", wp_hl7_show_time(message, alarm->time));
+    if (is_evidence(order, order->end)) {
+        wp_hl7_put(message, &out, "\n", wp_text_slice(WP_HL7_WAVEFORM_MARK));
+    }
+    wp_hl7_put(message, &out, "\n", alarm->shown_time);
     return wp_hl7_keep(message, &out);
 }
 
@@ -299,10 +339,8 @@ static struct wp_slice content_make(
 
 const char *wp_hl7_alarm_page(struct wp_hl7_order *order)
 {
-    struct alarm alarm = {.subject = {.sender = order->sender,
-                              .type = wp_text_slice(WP_HL7_ALARM_TYPE),
-                              .parties = &order->parties,
-                              .alarm = true}};
+    struct alarm alarm = {
+        .subject = {.sender = order->sender, .type = order->type, .parties = &order->parties, .alarm = true}};
     alarm_read(order, &alarm);
     const struct wp_hl7_subject *subject = &alarm.subject;
     const char *priority = wp_hl7_is_any(subject->critical, "PH") ? ", high priority"
@@ -313,6 +351,9 @@ const char *wp_hl7_alarm_page(struct wp_hl7_order *order)
     if (!priority[0] && !critical &&
         (wp_hl7_is_any(subject->codes[0], KEEP_ALIVE) || wp_hl7_is_any(subject->codes[1], KEEP_ALIVE))) {
         return "it is a keep-alive";
+    }
+    if (!priority[0] && !critical && !alarm.phase && is_evidence(order, order->begin)) {
+        return "it is the waveform of an alarm";
     }
     enum action action = action_of(&alarm);
     char title[64];
@@ -334,7 +375,11 @@ const char *wp_hl7_alarm_page(struct wp_hl7_order *order)
     }
     bool low = !wp_hl7_has_flag(subject, "PM") && wp_hl7_has_flag(subject, "PL PN");
     Wp__Lane lane = critical ? WP__LANE__STAT : low ? WP__LANE__ROUTINE : WP__LANE__URGENT;
-    draft.route = wp_hl7_route(order->config, subject, (struct wp_hl7_route){true, lane, USUAL_TO});
+    draft.route = wp_hl7_route(
+        order->config, subject, (struct wp_hl7_route){.pages = true, .lane = lane, .to = USUAL_TO});
+    if (draft.route.unknown_flag.size > 0) {
+        order->unknown_flag = draft.route.unknown_flag;
+    }
     if (!draft.route.pages) {
         return "a rule says that this alarm pages nobody";
     }
@@ -342,6 +387,7 @@ const char *wp_hl7_alarm_page(struct wp_hl7_order *order)
     draft.is_follow_up = is_follow_up(&alarm);
     draft.severity = severity_of(subject);
     draft.keeps_open_page = draft.is_follow_up && draft.severity == 0;
+    alarm.shown_time = wp_hl7_show_time(order->message, alarm.time);
     draft.body = body_show(order, &alarm);
     wp_hl7_order_page(order, &draft);
     return NULL;

@@ -4,8 +4,6 @@
 
 #include "bridge/hl7/order.h"
 
-#define WP_HL7_ALARM_TYPE "ORU^R40"
-
 /* Adds the alarm's page or cancellation. Returns NULL, or why there is neither. */
 const char *wp_hl7_alarm_page(struct wp_hl7_order *order);
 

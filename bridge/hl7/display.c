@@ -4,22 +4,10 @@
 #include <ctype.h>
 #include <stdio.h>
 
-#include "bridge/hl7/rules.h"
+#include "bridge/hl7/flag.h"
+#include "bridge/hl7/nomenclature.h"
 
-/* Devices give a unit as a number and a name of ISO/IEEE 11073-10101. Other names are shown as they are. */
-static const struct {
-    const char *names, *symbol;
-} device_units[] = {{"MDC_DIM_PERCENT", "%"}, {"MDC_DIM_MMHG", "mmHg"}, {"MDC_DIM_DEGC", "°C"},
-    {"MDC_DIM_BEAT_PER_MIN MDC_DIM_PULS_PER_MIN MDC_DIM_RESP_PER_MIN MDC_DIM_PER_MIN", "/min"},
-    {"MDC_DIM_DIMLESS", ""}};
-
-/* Likewise for the vital signs that most alarms are about. */
-static const struct {
-    const char *names, *words;
-} device_signs[] = {{"MDC_PULS_OXIM_SAT_O2", "SpO2"}, {"MDC_ECG_HEART_RATE", "Heart rate"},
-    {"MDC_PULS_RATE MDC_PULS_OXIM_PULS_RATE", "Pulse"}, {"MDC_RESP_RATE", "Respiratory rate"},
-    {"MDC_PRESS_BLD_NONINV_SYS", "NIBP systolic"}, {"MDC_PRESS_BLD_NONINV_DIA", "NIBP diastolic"},
-    {"MDC_PRESS_BLD_NONINV_MEAN", "NIBP mean"}, {"MDC_TEMP", "Temperature"}};
+#define NOTES_SIZE_MAX 500u
 
 static struct wp_slice component(struct wp_hl7_message *message, struct wp_slice field, unsigned number)
 {
@@ -43,15 +31,41 @@ static struct wp_slice coded_text(struct wp_hl7_message *message, struct wp_slic
     return text;
 }
 
+static bool is_device_code(struct wp_hl7_message *message, struct wp_slice field)
+{
+    return wp_hl7_is_any(component(message, field, 3), "MDC") ||
+           wp_hl7_is_term(component(message, field, 1)) || wp_hl7_is_term(component(message, field, 2));
+}
+
+static struct wp_slice coded_words(struct wp_hl7_message *message, struct wp_slice field)
+{
+    if (is_device_code(message, field)) {
+        return wp_hl7_term_show(message, coded_text(message, field));
+    }
+    return coded_text(message, field);
+}
+
 struct wp_slice wp_hl7_show_name(struct wp_hl7_message *message, struct wp_slice field)
 {
-    struct wp_slice name = coded_text(message, field);
-    for (size_t i = 0; i < sizeof device_signs / sizeof device_signs[0]; i++) {
-        if (wp_hl7_is_any(name, device_signs[i].names)) {
-            return wp_text_slice(device_signs[i].words);
-        }
-    }
-    return wp_hl7_label(message, name);
+    return wp_hl7_label(message, coded_words(message, field));
+}
+
+bool wp_hl7_is_device_header(struct wp_hl7_message *message, struct wp_slice obx)
+{
+    const struct wp_hl7_delimiters *delimiters = &message->delimiters;
+    struct wp_slice code = wp_hl7_field(delimiters, obx, 3), name = component(message, code, 2);
+    /* Without a name, a header differs from a failed measurement or an event by its lack of a type. */
+    bool is_device = wp_hl7_is_any(wp_hl7_part(name, '_', 2), "DEV") ||
+                     (!wp_hl7_is_term(name) && wp_hl7_field(delimiters, obx, 2).size == 0 &&
+                         wp_hl7_is_any(wp_hl7_field(delimiters, obx, 11), "X"));
+    return is_device && is_device_code(message, code) &&
+           wp_hl7_trim(wp_hl7_field(delimiters, obx, 5)).size == 0 &&
+           wp_hl7_trim(wp_hl7_field(delimiters, obx, 8)).size == 0;
+}
+
+bool wp_hl7_is_waveform(struct wp_hl7_message *message, struct wp_slice obx)
+{
+    return wp_hl7_is_any(component(message, wp_hl7_field(&message->delimiters, obx, 2), 1), "NA MA CD");
 }
 
 static struct wp_slice time_show(struct wp_hl7_message *message, struct wp_slice field, bool date_only)
@@ -80,6 +94,29 @@ struct wp_slice wp_hl7_show_time(struct wp_hl7_message *message, struct wp_slice
     return time_show(message, field, false);
 }
 
+struct wp_slice wp_hl7_show_dated(
+    struct wp_hl7_message *message, struct wp_slice text, struct wp_slice time, struct wp_slice usual)
+{
+    if (text.size == 0 || wp_slice_equal(time, usual)) {
+        return text;
+    }
+    return wp_hl7_join(message, text, " at ", time, "");
+}
+
+struct wp_slice wp_hl7_show_notes(
+    struct wp_hl7_message *message, const char *label, uint32_t begin, uint32_t end)
+{
+    struct wp_buffer out = WP_BUFFER_INIT;
+    for (uint32_t i = begin; i < end && out.size <= NOTES_SIZE_MAX; i++) {
+        if (wp_hl7_is_named(message->segments[i], "NTE")) {
+            struct wp_slice note = wp_hl7_field(&message->delimiters, message->segments[i], 3);
+            wp_hl7_put(message, &out, "\n", wp_hl7_text(message, note));
+        }
+    }
+    struct wp_slice notes = wp_hl7_shorten(message, wp_hl7_keep(message, &out), NOTES_SIZE_MAX);
+    return wp_hl7_join(message, wp_text_slice(""), label, notes, "");
+}
+
 /* `family` is the number of the family name's component. The given names and a suffix follow it. */
 static struct wp_slice person_show(struct wp_hl7_message *message, struct wp_slice field, unsigned family)
 {
@@ -92,12 +129,64 @@ static struct wp_slice person_show(struct wp_hl7_message *message, struct wp_sli
     return wp_hl7_keep(message, &out);
 }
 
+enum id_kind { ID_NONE, ID_SOCIAL_SECURITY, ID_OTHER, ID_RECORD_NUMBER };
+
+/* By HL7 table 0203. Some senders put the type in the place of the authority. */
+static enum id_kind id_kind_of(struct wp_hl7_message *message, struct wp_slice id)
+{
+    struct wp_slice type = component(message, id, 5), authority = component(message, id, 4);
+    if (component(message, id, 1).size == 0) {
+        return ID_NONE;
+    }
+    if (wp_hl7_is_any(type, "MR MRN") || wp_hl7_is_any(authority, "MR MRN")) {
+        return ID_RECORD_NUMBER;
+    }
+    if (wp_hl7_is_any(type, "SS SSN") || wp_hl7_is_any(authority, "SS SSN")) {
+        return ID_SOCIAL_SECURITY;
+    }
+    return ID_OTHER;
+}
+
+/* All identifiers of the best kind in PID-3, or else in PID-2. If there are several, each has its authority.
+ */
+static struct wp_slice ids_show(struct wp_hl7_message *message, struct wp_slice pid)
+{
+    struct wp_slice chosen = wp_text_slice("");
+    enum id_kind best = ID_NONE;
+    unsigned count = 0;
+    for (unsigned number = 3; number >= 2 && best < ID_OTHER; number--) {
+        const struct wp_slice ids = wp_hl7_field(&message->delimiters, pid, number);
+        for (struct wp_slice rest = ids; rest.size > 0;) {
+            enum id_kind kind = id_kind_of(message, wp_hl7_take(&rest, message->delimiters.repetition));
+            if (kind > best) {
+                chosen = ids;
+                best = kind;
+                count = 0;
+            }
+            count += kind == best;
+        }
+    }
+    struct wp_buffer out = WP_BUFFER_INIT;
+    while (chosen.size > 0 && out.size <= WP_HL7_LABEL_SIZE_MAX) {
+        struct wp_slice id = wp_hl7_take(&chosen, message->delimiters.repetition);
+        if (id_kind_of(message, id) == best) {
+            struct wp_slice text = first_subcomponent(message, id, 1);
+            if (count > 1) {
+                text = wp_hl7_join(message, text, " (", first_subcomponent(message, id, 4), ")");
+            }
+            wp_hl7_put(message, &out, " / ", text);
+        }
+    }
+    return wp_hl7_shorten(message, wp_hl7_keep(message, &out), WP_HL7_LABEL_SIZE_MAX);
+}
+
 struct wp_slice wp_hl7_show_patient(struct wp_hl7_message *message, struct wp_slice pid)
 {
     const struct wp_hl7_delimiters *delimiters = &message->delimiters;
-    struct wp_slice name = person_show(message, wp_hl7_field(delimiters, pid, 5), 1);
-    struct wp_slice id = first_subcomponent(message, wp_hl7_field(delimiters, pid, 3), 1);
-    id = id.size > 0 ? id : first_subcomponent(message, wp_hl7_field(delimiters, pid, 2), 1);
+    struct wp_slice name = {0}, id = ids_show(message, pid);
+    for (struct wp_slice names = wp_hl7_field(delimiters, pid, 5); names.size > 0 && name.size == 0;) {
+        name = person_show(message, wp_hl7_take(&names, delimiters->repetition), 1);
+    }
     struct wp_slice born = time_show(message, wp_hl7_field(delimiters, pid, 7), true);
     name = name.size > 0 ? name : wp_text_slice("Patient not named");
     return wp_hl7_join(message, wp_hl7_join(message, name, ", ID ", id, ""), ", born ", born, "");
@@ -145,8 +234,8 @@ static void structured_put(struct wp_hl7_message *message, struct wp_slice rest,
 /* Without a coding system, the code may be the value itself, as in "4+^Many". */
 static void coded_put(struct wp_hl7_message *message, struct wp_slice value, struct wp_buffer *out)
 {
-    struct wp_slice code = component(message, value, 1), text = coded_text(message, value);
-    bool telling = component(message, value, 3).size == 0 && !wp_hl7_same(code, text);
+    struct wp_slice code = component(message, value, 1), text = coded_words(message, value);
+    bool telling = component(message, value, 3).size == 0 && !wp_hl7_same(code, coded_text(message, value));
     wp_hl7_put(message, out, ", ",
         wp_hl7_join(message, wp_hl7_text(message, text), " (",
             wp_hl7_text(message, wp_slice(code.data, telling ? code.size : 0)), ")"));
@@ -157,7 +246,8 @@ static void value_put(struct wp_hl7_message *message, struct wp_slice obx, struc
     const struct wp_hl7_delimiters *delimiters = &message->delimiters;
     struct wp_slice type = wp_hl7_code(delimiters, wp_hl7_field(delimiters, obx, 2), 1);
     struct wp_slice rest = wp_hl7_trim(wp_hl7_field(delimiters, obx, 5));
-    bool structured = wp_hl7_is_any(type, "SN"), coded = wp_hl7_is_any(type, "CE CWE CNE CF");
+    bool structured = wp_hl7_is_any(type, "SN"),
+         coded = wp_hl7_is_any(type, "CE CWE CNE CF") || is_device_code(message, rest);
     if (rest.size > 0 && wp_hl7_is_any(type, "ED RP")) {
         wp_hl7_put(message, out, "", wp_text_slice("[attachment not shown]"));
     } else if (structured || coded || wp_hl7_is_any(type, "TX FT")) {
@@ -178,10 +268,8 @@ static struct wp_slice unit_show(struct wp_hl7_message *message, struct wp_slice
 {
     struct wp_slice code = component(message, field, 1), name = component(message, field, 2);
     struct wp_slice system = component(message, field, 3);
-    for (size_t i = 0; i < sizeof device_units / sizeof device_units[0]; i++) {
-        if (wp_hl7_is_any(name, device_units[i].names)) {
-            return wp_text_slice(device_units[i].symbol);
-        }
+    if (wp_hl7_is_term(name)) {
+        return wp_hl7_term_unit_show(message, name);
     }
     if (name.size > 0 && (code.size == 0 || wp_hl7_is_any(system, "MDC SCT"))) {
         return wp_hl7_text(message, name);
@@ -201,10 +289,14 @@ static struct wp_slice flags_show(struct wp_hl7_message *message, struct wp_slic
         struct wp_slice flag = wp_hl7_take(&rest, message->delimiters.repetition);
         struct wp_slice code = component(message, flag, 1);
         struct wp_slice critical = wp_hl7_critical_flag(&message->delimiters, flag);
-        wp_hl7_put(
-            message, &out, " ", wp_hl7_label(message, code.size > 0 ? code : coded_text(message, flag)));
-        if (!wp_hl7_same(code, critical)) {
+        struct wp_slice shown = code.size > 0 ? code : coded_text(message, flag);
+        wp_hl7_put(message, &out, " ", wp_hl7_label(message, shown));
+        if (critical.size > 0 && !memmem(shown.data, shown.size, critical.data, critical.size)) {
             wp_hl7_put(message, &out, " ", critical);
+        } else if (critical.size == 0 && code.size > 0 && wp_hl7_flag_kind(code) == WP_HL7_FLAG_UNKNOWN &&
+                   !wp_hl7_is_any(code, WP_HL7_ALARM_FLAGS)) {
+            struct wp_slice text = wp_hl7_label(message, component(message, flag, 2));
+            wp_hl7_put(message, &out, " ", wp_hl7_join(message, wp_text_slice(""), "(", text, ")"));
         }
     }
     return wp_hl7_join(message, wp_text_slice(""), "[", wp_hl7_keep(message, &out), "]");
@@ -215,6 +307,10 @@ struct wp_slice wp_hl7_show_reading(
 {
     const struct wp_hl7_delimiters *delimiters = &message->delimiters;
     struct wp_buffer out = WP_BUFFER_INIT;
+    if (wp_hl7_is_waveform(message, obx)) {
+        struct wp_slice flags = flags_show(message, wp_hl7_field(delimiters, obx, 8));
+        return wp_hl7_join(message, wp_text_slice(WP_HL7_WAVEFORM_MARK), " ", flags, "");
+    }
     value_put(message, obx, &out);
     bool valued = out.size > 0;
     wp_hl7_put(message, &out, " ", valued ? unit_show(message, wp_hl7_field(delimiters, obx, 6)) : missing);

@@ -4,11 +4,19 @@
 
 #include "bridge/hl7/message.h"
 
+#define WP_HL7_WAVEFORM_MARK "[waveform not shown]"
+
 /* The text of a coded field (CE, CWE), or its code if it has none. */
 struct wp_slice wp_hl7_show_name(struct wp_hl7_message *message, struct wp_slice field);
 /* "2026-03-01 08:15" and the zone, if any. An unusual form is shown as it is. */
 struct wp_slice wp_hl7_show_time(struct wp_hl7_message *message, struct wp_slice field);
-/* Name, identifier and date of birth. `pid` may be empty. */
+/* " at TIME" after `text`, unless the time is empty or is `usual`. Both times are as shown. */
+struct wp_slice wp_hl7_show_dated(
+    struct wp_hl7_message *message, struct wp_slice text, struct wp_slice time, struct wp_slice usual);
+/* The NTE segments from `begin` up to `end`, after `label`. */
+struct wp_slice wp_hl7_show_notes(
+    struct wp_hl7_message *message, const char *label, uint32_t begin, uint32_t end);
+/* Name, record number and date of birth. `pid` may be empty. */
 struct wp_slice wp_hl7_show_patient(struct wp_hl7_message *message, struct wp_slice pid);
 /* Unit, room and bed of PV1-3. */
 struct wp_slice wp_hl7_show_place(struct wp_hl7_message *message, struct wp_slice field);
@@ -17,5 +25,8 @@ struct wp_slice wp_hl7_show_provider(struct wp_hl7_message *message, struct wp_s
 /* OBX-5 to 8, never shortened: "6.8 mmol/L [HH] (range 3.5-5.1)". `missing` stands for an empty value. */
 struct wp_slice wp_hl7_show_reading(
     struct wp_hl7_message *message, struct wp_slice obx, struct wp_slice missing);
+/* Whether an OBX only names the device or channel of those that follow (IHE PCD-01). */
+bool wp_hl7_is_device_header(struct wp_hl7_message *message, struct wp_slice obx);
+bool wp_hl7_is_waveform(struct wp_hl7_message *message, struct wp_slice obx);
 
 #endif

@@ -16,6 +16,7 @@
 #define START 0x0b
 #define END 0x1c
 #define HEADER_START_SIZE 16u /* Enough for a byte order mark, a name and the delimiters. */
+#define SLOW_FRAME_SIZE 16384u
 #define MESSAGES_MAX 1000u
 #define ARENA_SIZE_MIN (8u << 20)
 #define ARENA_SIZE_PER_BYTE 24u
@@ -227,47 +228,83 @@ static struct wp_hl7_verdict frame_check(struct wp_exchange *exchange, struct wp
     return (struct wp_hl7_verdict){WP_HL7_TAKEN, NULL};
 }
 
-static void frame_take(struct wp_exchange *exchange, struct wp_slice frame)
+struct frame_work {
+    struct wp_hl7_frame frame;
+    struct wp_buffer memo;
+};
+
+static void frame_parse(void *context, struct wp_slice bytes)
 {
-    struct wp_hl7_verdict refusal = frame_check(exchange, frame);
-    if (refusal.condition) {
-        wp_exchange_note(exchange, WP_BRIDGE_MALFORMED, refusal.reason);
-        frame_refuse(exchange, frame, refusal);
-        return;
-    }
-    struct wp_arena arena;
-    wp_arena_init(&arena, ARENA_SIZE_MIN + ARENA_SIZE_PER_BYTE * frame.size);
-    struct wp_hl7_pages pages = {0};
-    struct wp_buffer memo = WP_BUFFER_INIT;
-    bool marked = wp_hl7_is_named(frame, "\xef\xbb\xbf"), good = true;
-    for (struct wp_slice unit; good && (unit = wp_hl7_unit_next(&frame)).size > 0;) {
+    struct frame_work *work = context;
+    struct wp_hl7_frame *frame = &work->frame;
+    bool good = true;
+    for (struct wp_slice unit; good && (unit = wp_hl7_unit_next(&bytes)).size > 0;) {
         if (is_batch_header(unit)) {
             good = entry_add(
-                &memo, (struct entry){.kind = unit.data[0] == 'F' ? FILE_HEADER : BATCH_HEADER}, unit);
+                &work->memo, (struct entry){.kind = unit.data[0] == 'F' ? FILE_HEADER : BATCH_HEADER}, unit);
         } else if (is_message(unit)) {
-            size_t earlier = pages.count;
-            struct entry entry = {.verdict = wp_hl7_triage(exchange, unit, marked, &arena, &pages)};
-            entry.page_count = pages.count - earlier;
+            size_t earlier = frame->pages.count;
+            struct entry entry = {.verdict = wp_hl7_triage(frame, unit)};
+            entry.page_count = frame->pages.count - earlier;
             wp_metric_add(WP_M_BRIDGE_HL7, 1);
-            if (entry.verdict.condition) {
-                wp_exchange_note(exchange, WP_BRIDGE_MALFORMED, entry.verdict.reason);
-            }
-            good = entry_add(&memo, entry, unit);
-            for (size_t i = earlier; i < pages.count && good; i++) {
-                good = wp_buffer_append(&memo, &(uint8_t){(uint8_t)pages.items[i].lane}, 1) == WP_OK;
+            good = entry_add(&work->memo, entry, unit);
+            for (size_t i = earlier; i < frame->pages.count && good; i++) {
+                good = wp_buffer_append(&work->memo, &(uint8_t){(uint8_t)frame->pages.items[i].lane}, 1) ==
+                       WP_OK;
             }
         }
     }
-    if (!good) {
-        wp_exchange_close(exchange);
-    } else if (pages.count > 0) {
-        wp_exchange_submit(exchange, pages.items, pages.count, wp_slice(memo.data, memo.size));
-    } else {
-        on_answer(exchange, wp_slice(memo.data, memo.size), NULL, 0);
+    frame->exhausted = frame->exhausted || !good;
+}
+
+static void frame_finish(struct wp_exchange *exchange, void *context)
+{
+    const struct frame_work *work = context;
+    const struct wp_hl7_frame *frame = &work->frame;
+    const struct wp_slice memo = wp_slice(work->memo.data, work->memo.size);
+    for (size_t at = 0; at < frame->notes.size; at += sizeof(struct wp_hl7_note)) {
+        struct wp_hl7_note note;
+        memcpy(&note, frame->notes.data + at, sizeof note);
+        wp_exchange_note(exchange, note.kind, note.cause);
     }
-    wp_buffer_free(&memo);
-    free(pages.items);
-    wp_arena_fini(&arena);
+    if (frame->exhausted) {
+        wp_exchange_close(exchange);
+    } else if (frame->pages.count > 0) {
+        wp_exchange_submit(exchange, frame->pages.items, frame->pages.count, memo);
+    } else {
+        on_answer(exchange, memo, NULL, 0);
+    }
+}
+
+static void frame_release(void *context)
+{
+    struct frame_work *work = context;
+    wp_buffer_free(&work->memo);
+    wp_buffer_free(&work->frame.notes);
+    free(work->frame.pages.items);
+    wp_arena_fini(&work->frame.arena);
+    free(work);
+}
+
+static void frame_take(struct wp_exchange *exchange, struct wp_slice bytes)
+{
+    static const struct wp_bridge_parser parser = {frame_parse, frame_finish, frame_release, SLOW_FRAME_SIZE};
+    struct wp_hl7_verdict refusal = frame_check(exchange, bytes);
+    if (refusal.condition) {
+        wp_exchange_note(exchange, WP_BRIDGE_MALFORMED, refusal.reason);
+        frame_refuse(exchange, bytes, refusal);
+        return;
+    }
+    struct frame_work *work = calloc(1, sizeof *work);
+    if (!work) {
+        wp_exchange_close(exchange);
+        return;
+    }
+    work->frame.config = wp_exchange_config(exchange);
+    work->frame.sender = wp_exchange_sender(exchange);
+    work->frame.marked = wp_hl7_is_named(bytes, "\xef\xbb\xbf");
+    wp_arena_init(&work->frame.arena, ARENA_SIZE_MIN + ARENA_SIZE_PER_BYTE * bytes.size);
+    wp_exchange_parse(exchange, &parser, work, bytes);
 }
 
 /* Whether a new frame begins at this 0x0B. Word processors also use that byte, as a line break. */

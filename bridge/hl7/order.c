@@ -2,6 +2,7 @@
 #include "bridge/hl7/order.h"
 
 #include <stdio.h>
+#include <sys/param.h>
 
 #include "base/assert.h"
 #include "base/metric.h"
@@ -9,6 +10,8 @@
 
 #define PART_SIZE_MAX 12000u /* It leaves room for the longest title, patient and place. */
 #define PARTS_MAX 5u         /* Each may be a STAT that somebody has to acknowledge. */
+#define SPM_SIZE_MAX 4000u   /* Each of its orders reads it. */
+#define CONTINUED_NOTE "[the rest was sent separately and may be missing; look it up]"
 #define PARTS_NOTE "[the rest is too long to show; look it up]"
 
 _Static_assert(PART_SIZE_MAX + 16 * WP_HL7_LABEL_SIZE_MAX <= WP_BRIDGE_TEXT_SIZE_MAX, "no page is cut");
@@ -123,7 +126,8 @@ static void order_read(struct wp_hl7_order *order, struct wp_slice orc)
     party_add(order, WP_BRIDGE_HL7_COPIES, wp_hl7_field(&message->delimiters, order->obr, 28), 1);
     order->urgent =
         is_stat(order, order->obr, 27, 6) || is_stat(order, order->obr, 5, 1) || is_stat(order, orc, 7, 6);
-    for (uint32_t i = order->begin; i < order->end && !wp_hl7_is_named(message->segments[i], "OBX"); i++) {
+    for (uint32_t i = order->obr_index; i < order->end && !wp_hl7_is_named(message->segments[i], "OBX");
+        i++) {
         if (wp_hl7_is_named(message->segments[i], "PRT")) {
             participant_add(order, message->segments[i]);
         } else if (wp_hl7_is_named(message->segments[i], "TQ1")) {
@@ -132,33 +136,73 @@ static void order_read(struct wp_hl7_order *order, struct wp_slice orc)
     }
 }
 
-bool wp_hl7_order_next(struct wp_hl7_order *order)
+/* Reads the segments before the next order, and returns where that begins. */
+static uint32_t context_read(struct wp_hl7_order *order, bool specimen_first)
 {
     struct wp_hl7_message *message = order->message;
     const struct wp_slice *segments = message->segments;
-    if (order->end == 0) {
-        message_begin(order);
-    }
-    uint32_t at = order->end;
+    uint32_t at = order->end, notes_begin = at, specimen = 0;
+    unsigned patients = 0;
     for (; at < message->count && !wp_hl7_is_named(segments[at], "ORC") &&
            !wp_hl7_is_named(segments[at], "OBR") && !wp_hl7_is_named(segments[at], "OBX");
         at++) {
         if (wp_hl7_is_named(segments[at], "PID")) {
             order->patient = wp_hl7_show_patient(message, segments[at]);
+            order->has_patient =
+                !wp_slice_equal(order->patient, wp_hl7_show_patient(message, wp_text_slice("")));
+            order->spm = order->specimen_notes = wp_text_slice("");
+            specimen = 0;
             visit_set(order, wp_text_slice(""));
+            if (patients++ > 0 || order->end > 1) { /* Earlier notes are about somebody else. */
+                notes_begin = at;
+            }
         } else if (wp_hl7_is_named(segments[at], "PV1")) {
             visit_set(order, segments[at]);
+        } else if (wp_hl7_is_named(segments[at], "SPM") && specimen_first) {
+            order->spm = wp_slice(segments[at].data, MIN(segments[at].size, SPM_SIZE_MAX));
+            specimen = at;
         }
     }
+    uint32_t notes_end = at;
+    if (specimen > 0) {
+        order->specimen_notes = wp_hl7_show_notes(message, "Note: ", specimen, at);
+        notes_end = specimen;
+    }
+    if (patients > 0 || order->end == 1) {
+        order->patient_notes = wp_hl7_show_notes(message, "General note: ", notes_begin, notes_end);
+    }
+    return at;
+}
+
+/* ORU has [ORC] OBR {OBX} [SPM {OBX}] for each order. OUL has SPM {OBX} {OBR [ORC] {OBX}} for each specimen.
+ */
+bool wp_hl7_order_next(struct wp_hl7_order *order)
+{
+    struct wp_hl7_message *message = order->message;
+    const struct wp_slice *segments = message->segments;
+    bool specimen_first = wp_hl7_is_any(order->type, "OUL^R22");
+    if (order->end == 0) {
+        message_begin(order);
+    }
+    if (!specimen_first) {
+        order->spm = wp_text_slice("");
+    }
+    uint32_t at = context_read(order, specimen_first);
     struct wp_slice orc = order->obr = wp_text_slice("");
     bool observed = false;
-    for (order->begin = at; at < message->count && !wp_hl7_is_named(segments[at], "PID"); at++) {
+    for (order->begin = order->obr_index = at; at < message->count && !wp_hl7_is_named(segments[at], "PID");
+        at++) {
         struct wp_slice segment = segments[at];
         bool is_obr = wp_hl7_is_named(segment, "OBR"), is_orc = wp_hl7_is_named(segment, "ORC");
-        bool is_visit = wp_hl7_is_named(segment, "PV1");
+        bool is_visit = wp_hl7_is_named(segment, "PV1"), is_specimen = wp_hl7_is_named(segment, "SPM");
         struct wp_slice following = at + 1 < message->count ? segments[at + 1] : wp_text_slice("");
-        bool before_obr = wp_hl7_is_named(following, "OBR");
+        bool before_obr = wp_hl7_is_named(following, "OBR") && !specimen_first;
+        if (is_obr && specimen_first && observed && order->obr.size == 0) {
+            order->obr_index = at;
+            observed = false;
+        }
         if ((is_visit && observed && (order->place.size > 0 || wp_hl7_is_named(following, "PID"))) ||
+            (is_specimen && specimen_first && (observed || order->spm.size > 0)) ||
             (is_obr && (observed || order->obr.size > 0)) ||
             (is_orc && (observed || orc.size > 0 || (order->obr.size > 0 && before_obr)))) {
             break;
@@ -166,6 +210,9 @@ bool wp_hl7_order_next(struct wp_hl7_order *order)
         order->obr = is_obr ? segment : order->obr;
         orc = is_orc ? segment : orc;
         observed = observed || wp_hl7_is_named(segment, "OBX");
+        if (is_specimen && order->spm.size == 0) {
+            order->spm = wp_slice(segment.data, MIN(segment.size, SPM_SIZE_MAX));
+        }
         if (is_visit && order->place.size == 0) { /* The sender has put it after the order. */
             visit_set(order, segment);
         }
@@ -217,13 +264,17 @@ void wp_hl7_order_page(struct wp_hl7_order *order, const struct wp_hl7_draft *dr
     struct wp_hl7_message *message = order->message;
     struct wp_bridge_page page = {.action = WP_BRIDGE_SEND, .lane = draft->route.lane};
     wp_hl7_recipients_set(message, draft->route.to, &order->parties, &page);
+    struct wp_slice body = wp_hl7_join(message, draft->body, "\n", order->patient_notes, "");
+    if (wp_hl7_is_named(message->segments[message->count - 1], "DSC") && order->end == message->count) {
+        body = wp_hl7_join(message, body, "\n", wp_text_slice(CONTINUED_NOTE), "");
+    }
     unsigned count = 0;
-    for (struct wp_slice rest = draft->body; rest.size > 0 && count < PARTS_MAX; count++) {
+    for (struct wp_slice rest = body; rest.size > 0 && count < PARTS_MAX; count++) {
         size_t size = wp_hl7_cut(rest, PART_SIZE_MAX);
         rest = wp_slice(rest.data + size, rest.size - size);
     }
     WP_ASSERT(count > 0 || message->exhausted);
-    struct wp_slice rest = draft->body;
+    struct wp_slice rest = body;
     for (unsigned part = 1; part <= count; part++) {
         size_t size = wp_hl7_cut(rest, PART_SIZE_MAX);
         char numbering[48];

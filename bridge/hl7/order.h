@@ -17,14 +17,20 @@ struct wp_hl7_order {
     const struct wp_bridge_config *config;
     const char *sender;
     struct wp_hl7_pages *pages;
+    struct wp_slice type; /* Such as ORU^R01. */
     bool test_data;
 
     uint32_t begin, end;      /* Its segments. */
     struct wp_slice obr;      /* Empty if observations come without one. */
+    uint32_t obr_index;       /* Or `begin`. In OUL^R22, observations of the specimen may precede it. */
+    struct wp_slice spm;      /* Its first specimen. It may be empty. */
     struct wp_slice provider; /* The field that names who ordered it. */
     bool urgent;              /* It was ordered as STAT. */
     struct wp_hl7_parties parties;
     struct wp_slice patient, place; /* As a page shows them. */
+    struct wp_slice patient_notes, specimen_notes;
+    bool has_patient;
+    struct wp_slice unknown_flag; /* One of those in the message so far. */
 
     uint32_t first_page;                /* Of this message. */
     struct wp_slice origin;             /* Identifies the sending application. */

@@ -1,5 +1,5 @@
-/* 1. A result is essential if it is critical, corrected, or made STAT by a rule. These come first, and whole
- *    up to ESSENTIAL_SIZE.
+/* 1. A result is essential if it is critical, corrected, has an unknown flag, or is made STAT by a rule.
+ * These come first, and whole up to ESSENTIAL_SIZE.
  * 2. The others follow while the page is short, the flagged ones first. The page says how many it leaves out.
  * 3. The alert key covers all essential results, so a page replaces only one whose every such value it
  *    restates. A page without them has no key, and cannot displace a critical one. */
@@ -17,13 +17,13 @@
 #define SHORT_SIZE 600u /* About one screen of a phone. */
 #define FLAGGED_SIZE 1500u
 #define ESSENTIAL_SIZE 24000u
-#define NOTES_SIZE_MAX 500u
 
 enum rank { ESSENTIAL, FLAGGED, PLAIN };
 
 /* An OBX with its notes, and with the following OBX if they are further lines of one text. */
 struct result {
     uint32_t begin, end;
+    struct wp_slice time; /* OBX-14 of its device's header, for lack of its own. */
     struct wp_hl7_route route;
     enum rank rank;
     bool critical, corrected, placed;
@@ -32,6 +32,7 @@ struct result {
 struct results {
     struct wp_hl7_order *order;
     struct wp_slice status; /* OBR-25. */
+    struct wp_slice time;   /* The one that all values have, as it is shown. Empty if they differ. */
     struct result *items;
     uint32_t count, capacity;
 };
@@ -68,45 +69,73 @@ static bool continues(const struct wp_hl7_order *order, struct wp_slice earlier,
            wp_slice_equal(field(order, earlier, 3), field(order, obx, 3));
 }
 
-static void result_add(struct results *results, uint32_t begin, uint32_t end)
+static void result_add(struct results *results, uint32_t begin, struct wp_slice time)
 {
     if (WP_ARRAY_RESERVE(results->items, results->count, results->capacity, 16) != WP_OK) {
         results->order->message->exhausted = true;
         return;
     }
-    results->items[results->count++] = (struct result){.begin = begin, .end = end};
+    results->items[results->count++] = (struct result){.begin = begin, .end = begin, .time = time};
+}
+
+/* OBX-14 as it is shown, or else `inherited`. */
+static struct wp_slice time_of(
+    const struct wp_hl7_order *order, struct wp_slice obx, struct wp_slice inherited)
+{
+    if (code(order, obx, 14).size == 0) {
+        return inherited;
+    }
+    return wp_hl7_show_time(order->message, field(order, obx, 14));
 }
 
 /* Returns whether an OBX says that it is a correction. */
 static bool results_find(struct results *results)
 {
     const struct wp_hl7_order *order = results->order;
-    struct wp_slice earlier = wp_text_slice("");
-    bool corrected = false;
+    struct wp_slice earlier = wp_text_slice(""), inherited = earlier;
+    bool corrected = false, times_differ = false;
     for (uint32_t i = order->begin; i < order->end; i++) {
         struct wp_slice segment = order->message->segments[i];
-        if (wp_hl7_is_named(segment, "OBX")) {
+        if (i == order->obr_index) {
+            earlier = wp_text_slice("");
+        }
+        if (wp_hl7_is_named(segment, "OBX") && wp_hl7_is_device_header(order->message, segment)) {
+            inherited = time_of(order, segment, inherited);
+        } else if (wp_hl7_is_named(segment, "OBX")) {
             if (!continues(order, earlier, segment)) {
-                result_add(results, i, i);
+                result_add(results, i, inherited);
+            }
+            struct wp_slice time = time_of(order, segment, inherited);
+            times_differ = times_differ || (results->count > 1 && !wp_slice_equal(time, results->time)) ||
+                           (time.size > 0 && results->time.size > 0 && !wp_slice_equal(time, results->time));
+            if (time.size > 0) {
+                results->time = time;
             }
             earlier = segment;
             corrected = corrected || wp_hl7_is_any(code(order, segment, 11), CORRECTIONS);
         }
-        if (results->count > 0) {
+        if (results->count > 0 && earlier.size > 0) {
             results->items[results->count - 1].end = i + 1;
         }
+    }
+    if (times_differ) {
+        results->time = wp_text_slice("");
     }
     return corrected;
 }
 
+static bool is_value(const struct wp_hl7_order *order, struct wp_slice segment)
+{
+    return wp_hl7_is_named(segment, "OBX") && !wp_hl7_is_device_header(order->message, segment);
+}
+
 /* `subject` has what the order's results have in common. */
-static void result_route(
-    const struct wp_hl7_order *order, struct wp_hl7_subject subject, struct result *result)
+static void result_route(struct wp_hl7_order *order, struct wp_hl7_subject subject, struct result *result)
 {
     const struct wp_hl7_delimiters *delimiters = &order->message->delimiters;
     for (uint32_t i = result->begin; i < result->end; i++) {
         struct wp_slice segment = order->message->segments[i];
-        if (wp_hl7_is_named(segment, "OBX")) {
+        if (is_value(order, segment)) {
             subject.codes[1] = code(order, segment, 3);
             subject.codes[2] = wp_hl7_code(delimiters, field(order, segment, 3), 4);
             subject.corrected = subject.corrected || wp_hl7_is_any(code(order, segment, 11), CORRECTIONS);
@@ -119,39 +148,38 @@ static void result_route(
     Wp__Lane lane = result->critical                     ? WP__LANE__STAT
                     : result->corrected || order->urgent ? WP__LANE__URGENT
                                                          : WP__LANE__ROUTINE;
-    result->route = wp_hl7_route(order->config, &subject, (struct wp_hl7_route){true, lane, USUAL_TO});
-    result->rank = result->critical || result->corrected || result->route.lane == WP__LANE__STAT ? ESSENTIAL
-                   : subject.flag_count > wp_hl7_has_flag(&subject, "N")                         ? FLAGGED
-                                                                                                 : PLAIN;
-}
-
-/* The NTE segments from `begin` up to `end`. */
-static struct wp_slice notes_show(const struct wp_hl7_order *order, uint32_t begin, uint32_t end)
-{
-    struct wp_hl7_message *message = order->message;
-    struct wp_buffer out = WP_BUFFER_INIT;
-    for (uint32_t i = begin; i < end && out.size <= NOTES_SIZE_MAX; i++) {
-        if (wp_hl7_is_named(message->segments[i], "NTE")) {
-            wp_hl7_put(message, &out, "\n", wp_hl7_text(message, field(order, message->segments[i], 3)));
-        }
+    result->route = wp_hl7_route(
+        order->config, &subject, (struct wp_hl7_route){.pages = true, .lane = lane, .to = USUAL_TO});
+    bool unknown = result->route.unknown_flag.size > 0;
+    if (unknown) {
+        order->unknown_flag = result->route.unknown_flag;
     }
-    struct wp_slice notes = wp_hl7_shorten(message, wp_hl7_keep(message, &out), NOTES_SIZE_MAX);
-    return wp_hl7_join(message, wp_text_slice(""), "Note: ", notes, "");
+    result->rank = PLAIN;
+    if (result->critical || result->corrected || unknown || result->route.lane == WP__LANE__STAT) {
+        result->rank = ESSENTIAL;
+    } else if (subject.flag_count > wp_hl7_has_flag(&subject, "N")) {
+        result->rank = FLAGGED;
+    }
 }
 
 static struct wp_slice result_show(const struct results *results, const struct result *result)
 {
     const struct wp_hl7_order *order = results->order;
     struct wp_hl7_message *message = order->message;
-    struct wp_slice name = {0}, status = {0};
+    struct wp_slice name = {0}, status = {0}, dated = results->time;
     struct wp_buffer readings = WP_BUFFER_INIT, out = WP_BUFFER_INIT;
     for (uint32_t i = result->begin; i < result->end; i++) {
         struct wp_slice segment = message->segments[i];
-        if (wp_hl7_is_named(segment, "OBX")) {
+        if (is_value(order, segment)) {
             name = i == result->begin ? wp_hl7_show_name(message, field(order, segment, 3)) : name;
             struct wp_slice own = code(order, segment, 11);
             status = status.size == 0 || wp_hl7_is_any(own, CORRECTIONS) ? own : status;
-            wp_hl7_put(message, &readings, "\n", wp_hl7_show_reading(message, segment, wp_text_slice("")));
+            struct wp_slice reading = wp_hl7_show_reading(message, segment, wp_text_slice(""));
+            struct wp_slice time = time_of(order, segment, result->time);
+            wp_hl7_put(message, &readings, "\n", wp_hl7_show_dated(message, reading, time, dated));
+            if (reading.size > 0 && time.size > 0) {
+                dated = time;
+            }
         }
     }
     /* The order's own status is for results without one. A correction of the order is in the title. */
@@ -164,8 +192,26 @@ static struct wp_slice result_show(const struct results *results, const struct r
     wp_hl7_put(message, &out, ": ", name);
     wp_hl7_put(message, &out, ": ", reading.size > 0 ? reading : wp_text_slice("no value"));
     wp_hl7_put(message, &out, ", ", doubtful ? wp_text_slice("") : status_show(status));
-    wp_hl7_put(message, &out, "\n", notes_show(order, result->begin, result->end));
+    wp_hl7_put(message, &out, "\n", wp_hl7_show_notes(message, "Note: ", result->begin, result->end));
     return wp_hl7_keep(message, &out);
+}
+
+/* Its number is shown only for lack of a patient, and its time unless the order has the same. */
+static struct wp_slice specimen_show(const struct wp_hl7_order *order, struct wp_slice order_time)
+{
+    struct wp_hl7_message *message = order->message;
+    struct wp_buffer out = WP_BUFFER_INIT;
+    const uint8_t subcomponent = message->delimiters.subcomponent;
+    struct wp_slice time =
+        wp_hl7_show_time(message, wp_hl7_part(code(order, order->spm, 17), subcomponent, 1));
+    wp_hl7_put(message, &out, "", wp_hl7_show_name(message, field(order, order->spm, 4)));
+    if (!order->has_patient) {
+        wp_hl7_put(message, &out, ", ", wp_hl7_label(message, field(order, order->spm, 2)));
+    }
+    if (!wp_slice_equal(time, order_time)) {
+        wp_hl7_put(message, &out, ", ", wp_hl7_join(message, wp_text_slice(""), "collected ", time, ""));
+    }
+    return wp_hl7_join(message, wp_text_slice(""), "Specimen: ", wp_hl7_keep(message, &out), "");
 }
 
 static struct wp_slice footer_show(const struct results *results)
@@ -173,14 +219,33 @@ static struct wp_slice footer_show(const struct results *results)
     const struct wp_hl7_order *order = results->order;
     struct wp_hl7_message *message = order->message;
     struct wp_buffer out = WP_BUFFER_INIT;
-    WP_ASSERT(results->count > 0);
+    const struct wp_slice none = wp_text_slice("");
     struct wp_slice time = wp_hl7_show_time(message, field(order, order->obr, 7));
     struct wp_slice provider = wp_hl7_show_provider(message, order->provider);
-    wp_hl7_put(message, &out, "", wp_hl7_show_name(message, field(order, order->obr, 4)));
-    wp_hl7_put(message, &out, ", ", time);
-    wp_hl7_put(message, &out, "\n", wp_hl7_join(message, wp_text_slice(""), "Ordered by ", provider, ""));
-    wp_hl7_put(message, &out, "\n", notes_show(order, order->begin, results->items[0].begin));
-    return wp_hl7_join(message, wp_text_slice(""), "Order: ", wp_hl7_keep(message, &out), "");
+    struct wp_slice name = wp_hl7_show_name(message, field(order, order->obr, 4));
+    wp_hl7_put(message, &out, "", wp_hl7_join(message, none, "Order: ", name, ""));
+    wp_hl7_put(message, &out, ", ", wp_hl7_join(message, none, name.size > 0 ? "" : "Order: ", time, ""));
+    if (!wp_slice_equal(results->time, time)) {
+        wp_hl7_put(message, &out, "\n", wp_hl7_join(message, none, "Observed ", results->time, ""));
+    }
+    uint32_t first = order->obr_index;
+    while (first < order->end && !is_value(order, message->segments[first])) {
+        first++;
+    }
+    if (time.size == 0 && first < order->end &&
+        time_of(order, message->segments[first], results->time).size == 0) {
+        struct wp_slice issued = field(order, order->obr, 22);
+        if (issued.size == 0) { /* The time of the analysis. */
+            issued = field(order, message->segments[first], 19);
+        }
+        wp_hl7_put(message, &out, "\n",
+            wp_hl7_join(message, none, "Reported ", wp_hl7_show_time(message, issued), ""));
+    }
+    wp_hl7_put(message, &out, "\n", specimen_show(order, time));
+    wp_hl7_put(message, &out, "\n", order->specimen_notes);
+    wp_hl7_put(message, &out, "\n", wp_hl7_join(message, none, "Ordered by ", provider, ""));
+    wp_hl7_put(message, &out, "\n", wp_hl7_show_notes(message, "Note: ", order->obr_index, first));
+    return wp_hl7_keep(message, &out);
 }
 
 static bool belongs(const struct result *result, const char *to)
@@ -259,7 +324,12 @@ static void group_page(struct results *results, struct result *first)
     const struct wp_slice matter[] = {order->origin, order->patient, field(order, order->obr, 3),
         code(order, order->obr, 4), field(order, order->obr, 7)};
     struct wp_slice key = wp_hl7_digest(order->message, matter, sizeof matter / sizeof matter[0]);
-    bool identified = code(order, order->obr, 3).size > 0, critical = false, corrected = false;
+    if (wp_hl7_is_any(order->type, "OUL^R22")) { /* One order may have several specimens. */
+        const struct wp_slice parts[] = {key, field(order, order->spm, 2), field(order, order->spm, 17)};
+        key = wp_hl7_digest(order->message, parts, sizeof parts / sizeof parts[0]);
+    }
+    bool identified = code(order, order->obr, 3).size > 0, critical = false, corrected = false,
+         unknown = false;
     for (struct result *at = first; at < results->items + results->count; at++) {
         if (!belongs(at, draft.route.to)) {
             continue;
@@ -267,6 +337,7 @@ static void group_page(struct results *results, struct result *first)
         at->placed = true;
         critical = critical || at->critical;
         corrected = corrected || at->corrected;
+        unknown = unknown || at->route.unknown_flag.size > 0;
         draft.route.lane = at->route.lane > draft.route.lane ? at->route.lane : draft.route.lane;
         if (at->rank == ESSENTIAL && identified && at->begin < at->end) {
             draft.alert_key = key = key_extend(order, key, order->message->segments[at->begin]);
@@ -275,6 +346,9 @@ static void group_page(struct results *results, struct result *first)
     WP_ASSERT(first->placed);
     draft.title = critical ? (corrected ? "CRITICAL RESULT, CORRECTED" : "CRITICAL RESULT")
                            : (corrected ? "CORRECTED RESULT" : "Result");
+    if (unknown && !critical && !corrected) {
+        draft.title = "Result with an unknown flag";
+    }
     draft.body = body_show(results, draft.route.to);
     wp_hl7_order_page(order, &draft);
 }
@@ -284,12 +358,12 @@ const char *wp_hl7_results_page(struct wp_hl7_order *order)
     struct results results = {.order = order, .status = code(order, order->obr, 25)};
     bool itemised = results_find(&results);
     const struct wp_hl7_subject common = {.sender = order->sender,
-        .type = wp_text_slice(WP_HL7_RESULT_TYPE),
+        .type = order->type,
         .parties = &order->parties,
         .codes = {code(order, order->obr, 4)},
         .corrected = !itemised && wp_hl7_is_any(results.status, CORRECTIONS)};
     if (results.count == 0 && wp_hl7_is_any(results.status, CORRECTIONS " X")) {
-        result_add(&results, order->end, order->end);
+        result_add(&results, order->end, wp_text_slice(""));
     }
     for (uint32_t i = 0; i < results.count; i++) {
         result_route(order, common, &results.items[i]);

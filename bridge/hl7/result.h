@@ -1,10 +1,8 @@
-/* Results (ORU^R01). */
+/* Results (ORU^R01, ORU^R30 and OUL^R22). */
 #ifndef WP_BRIDGE_HL7_RESULT_H
 #define WP_BRIDGE_HL7_RESULT_H
 
 #include "bridge/hl7/order.h"
-
-#define WP_HL7_RESULT_TYPE "ORU^R01"
 
 /* Adds a page for each list of recipients that the order's results go to. Returns NULL, or why there is
  * none. */

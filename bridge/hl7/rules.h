@@ -3,6 +3,7 @@
 #define WP_BRIDGE_HL7_RULES_H
 
 #include "bridge/core/page.h"
+#include "bridge/hl7/flag.h"
 #include "bridge/hl7/message.h"
 #include "node/config/bridge.h"
 
@@ -23,8 +24,9 @@ struct wp_hl7_subject {
     struct wp_slice flags[WP_HL7_FLAGS_MAX];
     unsigned flag_count;
     /* These are flags too, for which there is always room. Each may be empty. */
-    struct wp_slice critical; /* HH, LL, AA or PH. */
-    struct wp_slice stage;    /* "corrected", or an alarm's phase. */
+    struct wp_slice critical;      /* A word such as HH, or an alarm's PH, */
+    struct wp_slice critical_code; /* and the flag that has it. */
+    struct wp_slice stage;         /* "corrected", or an alarm's phase. */
     bool alarm, corrected;
     bool foreign; /* Its type cannot page, so only rules that name the type apply. */
     bool follows; /* It only follows up an alarm that has paged. */
@@ -33,18 +35,20 @@ struct wp_hl7_subject {
 struct wp_hl7_route {
     bool pages;
     Wp__Lane lane;
-    const char *to; /* In the syntax of a rule. */
+    const char *to;               /* In the syntax of a rule. */
+    struct wp_slice unknown_flag; /* The first that neither HL7's table nor a matching rule has. */
 };
 
-/* HH, LL or AA, if a component of this repetition of OBX-8 is one of them; otherwise empty. */
-struct wp_slice wp_hl7_critical_flag(const struct wp_hl7_delimiters *delimiters, struct wp_slice flag);
 /* Adds the flags of a field such as OBX-8. */
 void wp_hl7_flags_add(
     struct wp_hl7_subject *subject, const struct wp_hl7_delimiters *delimiters, struct wp_slice field);
 bool wp_hl7_has_flag(const struct wp_hl7_subject *subject, const char *words);
+/* Whether one of a rule's lists has one of the values. */
+bool wp_hl7_lists(const char *list, const struct wp_slice *values, size_t count);
 
 /* Applies the first matching rule to `usual`. So that a broad rule cannot silence what matters, only one that
- * lists its flag can lower the lane of a critical or corrected subject. */
+ * lists its flag can lower the lane of a critical or corrected subject. One with an unknown flag is at least
+ * urgent. */
 struct wp_hl7_route wp_hl7_route(
     const struct wp_bridge_config *config, const struct wp_hl7_subject *subject, struct wp_hl7_route usual);
 

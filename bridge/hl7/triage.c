@@ -2,9 +2,14 @@
  */
 #include "bridge/hl7/triage.h"
 
+#include <stdio.h>
+
 #include "base/metric.h"
 #include "bridge/hl7/alarm.h"
 #include "bridge/hl7/result.h"
+
+#define CAUSE_SIZE 128u
+#define LOGGED_FLAG_SIZE_MAX 8u
 
 static const struct wp_hl7_verdict taken = {WP_HL7_TAKEN, NULL};
 static const struct wp_hl7_verdict too_complex = {WP_HL7_FAILED, "the message needs too much memory"};
@@ -22,9 +27,17 @@ bool wp_hl7_is_ack(struct wp_slice header)
            wp_hl7_is_any(wp_hl7_code(&delimiters, wp_hl7_field(&delimiters, header, 9), 1), "ACK");
 }
 
-static struct wp_hl7_verdict ignore(struct wp_exchange *exchange, const char *cause)
+static void note_add(struct wp_hl7_frame *frame, enum wp_bridge_note kind, const char *cause)
 {
-    wp_exchange_note(exchange, WP_BRIDGE_IGNORED, cause);
+    const struct wp_hl7_note note = {kind, cause};
+    if (wp_buffer_append(&frame->notes, &note, sizeof note) != WP_OK) {
+        frame->exhausted = true;
+    }
+}
+
+static struct wp_hl7_verdict ignore(struct wp_hl7_frame *frame, const char *cause)
+{
+    note_add(frame, WP_BRIDGE_IGNORED, cause);
     return taken;
 }
 
@@ -37,8 +50,22 @@ static bool has_segment(const struct wp_hl7_message *message, const char *name)
     return at < message->count;
 }
 
-static struct wp_hl7_verdict orders_page(
-    struct wp_exchange *exchange, struct wp_hl7_order *order, bool alarms)
+/* A long flag may be a patient's data that has slipped into OBX-8, so it is not logged. */
+static void unknown_flag_note(struct wp_hl7_frame *frame, struct wp_slice flag)
+{
+    char *cause = wp_arena_alloc(&frame->arena, CAUSE_SIZE);
+    if (flag.size > LOGGED_FLAG_SIZE_MAX) {
+        flag = wp_text_slice("(long text)");
+    }
+    if (cause) {
+        snprintf(cause, CAUSE_SIZE,
+            "the flag %.*s is unknown and pages at least as urgent; list it in hl7_rules", (int)flag.size,
+            (const char *)flag.data);
+        note_add(frame, WP_BRIDGE_UNKNOWN_FLAG, cause);
+    }
+}
+
+static struct wp_hl7_verdict orders_page(struct wp_hl7_frame *frame, struct wp_hl7_order *order, bool alarms)
 {
     const struct wp_hl7_message *message = order->message;
     if (has_segment(message, "ADD")) {
@@ -48,11 +75,21 @@ static struct wp_hl7_verdict orders_page(
     if (!has_segment(message, "OBX") && (alarms || !has_segment(message, "OBR"))) {
         return (struct wp_hl7_verdict){WP_HL7_BAD_STRUCTURE, "the message has no OBX segment"};
     }
+    /* A sender that leaves out a field has MSH-15 in the place of the continuation pointer. */
+    struct wp_slice pointer = header_code(message, 14, 1);
+    bool is_fragment = pointer.size > 0 && !wp_hl7_is_any(pointer, "AL NE ER SU");
     while (wp_hl7_order_next(order)) {
+        if (is_fragment && !order->has_patient && !(alarms && order->place.size > 0)) {
+            return (struct wp_hl7_verdict){WP_HL7_BAD_STRUCTURE,
+                "the message continues another and has no patient; repeat PID in each part"};
+        }
         const char *cause = alarms ? wp_hl7_alarm_page(order) : wp_hl7_results_page(order);
         if (cause) {
-            ignore(exchange, cause);
+            ignore(frame, cause);
         }
+    }
+    if (order->unknown_flag.size > 0) {
+        unknown_flag_note(frame, order->unknown_flag);
     }
     if (order->pages->overflowed) {
         return (struct wp_hl7_verdict){WP_HL7_FAILED, "one frame may make at most 1000 pages"};
@@ -68,21 +105,24 @@ static bool is_unwanted(const struct wp_hl7_order *order, struct wp_slice type)
     return !wp_hl7_route(order->config, &subject, (struct wp_hl7_route){.pages = true}).pages;
 }
 
-static struct wp_hl7_verdict message_triage(
-    struct wp_exchange *exchange, struct wp_hl7_message *message, struct wp_hl7_pages *pages)
+static struct wp_hl7_verdict message_triage(struct wp_hl7_frame *frame, struct wp_hl7_message *message)
 {
-    const struct wp_bridge_sender_config *sender = wp_exchange_sender(exchange);
+    const struct wp_bridge_sender_config *sender = frame->sender;
     struct wp_slice kind = header_code(message, 9, 1), version = header_code(message, 12, 1);
     struct wp_slice type = wp_hl7_join(message, kind, "^", header_code(message, 9, 2), "");
+    if (wp_hl7_is_any(type, "ORU")) { /* Version 2.1 has no event. */
+        type = wp_text_slice("ORU^R01");
+    }
     struct wp_slice processing = header_code(message, 11, 1);
     struct wp_hl7_order order = {.message = message,
-        .config = wp_exchange_config(exchange),
+        .config = frame->config,
         .sender = sender->name,
-        .pages = pages,
+        .pages = &frame->pages,
+        .type = type,
         .test_data = wp_hl7_is_any(processing, "T D")};
-    bool alarms = wp_hl7_is_any(type, WP_HL7_ALARM_TYPE);
+    bool alarms = wp_hl7_is_any(type, WP_BRIDGE_HL7_ALARM_TYPE);
     if (wp_hl7_is_any(kind, "ACK")) {
-        return ignore(exchange, "it is an acknowledgement");
+        return ignore(frame, "it is an acknowledgement");
     }
     if (version.size > 0 && (version.size < 2 || memcmp(version.data, "2.", 2) != 0)) {
         return (struct wp_hl7_verdict){WP_HL7_BAD_VERSION, "the version in MSH-12 is not 2.x"};
@@ -92,22 +132,22 @@ static struct wp_hl7_verdict message_triage(
             WP_HL7_BAD_PROCESSING_ID, "the processing ID in MSH-11 is not P, T or D"};
     }
     if (wp_hl7_is_any(kind, "ADT")) {
-        return ignore(exchange, "ADT messages page nobody");
+        return ignore(frame, "ADT messages page nobody");
     }
-    if (!alarms && !wp_hl7_is_any(type, WP_HL7_RESULT_TYPE " ORU")) {
-        return is_unwanted(&order, type) ? ignore(exchange, "a rule says that this message type pages nobody")
-                                         : (struct wp_hl7_verdict){WP_HL7_BAD_TYPE,
-                                               "the message type in MSH-9 is not ORU R01, ORU R40 or ADT"};
+    if (!wp_hl7_is_any(type, WP_BRIDGE_HL7_PAGING_TYPES)) {
+        return is_unwanted(&order, type)
+                   ? ignore(frame, "a rule says that this message type pages nobody")
+                   : (struct wp_hl7_verdict){WP_HL7_BAD_TYPE,
+                         "the message type in MSH-9 is not ORU R01, R30, R40, OUL R22 or ADT"};
     }
     if (order.test_data && !sender->hl7_test_data) {
         wp_metric_add(WP_M_BRIDGE_TEST_DATA, 1);
-        return ignore(exchange, "MSH-11 marks it as test data, and the sender's hl7_test_data is off");
+        return ignore(frame, "MSH-11 marks it as test data, and the sender's hl7_test_data is off");
     }
-    return orders_page(exchange, &order, alarms);
+    return orders_page(frame, &order, alarms);
 }
 
-struct wp_hl7_verdict wp_hl7_triage(struct wp_exchange *exchange, struct wp_slice bytes, bool marked,
-    struct wp_arena *arena, struct wp_hl7_pages *pages)
+static struct wp_hl7_verdict bytes_triage(struct wp_hl7_frame *frame, struct wp_slice bytes)
 {
     if (!wp_hl7_is_named(bytes, "MSH")) {
         return (struct wp_hl7_verdict){WP_HL7_BAD_STRUCTURE, "the message does not begin with MSH"};
@@ -117,12 +157,13 @@ struct wp_hl7_verdict wp_hl7_triage(struct wp_exchange *exchange, struct wp_slic
             WP_HL7_BAD_DATA, "the delimiters in MSH-1 and MSH-2 are not distinct punctuation marks"};
     }
     struct wp_hl7_message message;
+    struct wp_hl7_pages *pages = &frame->pages;
     uint32_t earlier = pages->count;
     int error =
-        wp_hl7_message_init(&message, bytes, wp_exchange_sender(exchange)->hl7_charset, marked, arena);
+        wp_hl7_message_init(&message, bytes, frame->sender->hl7_charset, frame->marked, &frame->arena);
     struct wp_hl7_verdict verdict = too_complex;
     if (!error) {
-        verdict = message_triage(exchange, &message, pages);
+        verdict = message_triage(frame, &message);
     } else if (error == WP_E_NOT_TEXT) {
         verdict = (struct wp_hl7_verdict){WP_HL7_BAD_DATA, "the message is not text in its character set"};
     } else if (error == WP_E_TOO_LARGE) {
@@ -131,5 +172,14 @@ struct wp_hl7_verdict wp_hl7_triage(struct wp_exchange *exchange, struct wp_slic
     wp_hl7_message_fini(&message);
     pages->count = verdict.condition ? earlier : pages->count;
     pages->overflowed = false;
+    return verdict;
+}
+
+struct wp_hl7_verdict wp_hl7_triage(struct wp_hl7_frame *frame, struct wp_slice bytes)
+{
+    struct wp_hl7_verdict verdict = bytes_triage(frame, bytes);
+    if (verdict.condition) {
+        note_add(frame, WP_BRIDGE_MALFORMED, verdict.reason);
+    }
     return verdict;
 }

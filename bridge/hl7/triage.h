@@ -9,9 +9,25 @@
 /* Whether it is itself an acknowledgement, which is never answered. */
 bool wp_hl7_is_ack(struct wp_slice header);
 
-/* Adds the message's pages, which borrow from `bytes` and `arena`, or refuses it and adds none. It notes what
- * it takes without a page; the caller notes a refusal. `marked` says that a byte order mark preceded it. */
-struct wp_hl7_verdict wp_hl7_triage(struct wp_exchange *exchange, struct wp_slice bytes, bool marked,
-    struct wp_arena *arena, struct wp_hl7_pages *pages);
+/* A call of wp_exchange_note, kept for the thread that may make it. */
+struct wp_hl7_note {
+    enum wp_bridge_note kind;
+    const char *cause;
+};
+
+/* What the messages of one frame become. Pages and notes borrow from the frame's bytes and from `arena`. */
+struct wp_hl7_frame {
+    const struct wp_bridge_config *config;
+    const struct wp_bridge_sender_config *sender;
+    bool marked;    /* A byte order mark preceded it. */
+    bool exhausted; /* There was no memory for a note or an answer. */
+    struct wp_arena arena;
+    struct wp_hl7_pages pages;
+    struct wp_buffer notes; /* Of struct wp_hl7_note. */
+};
+
+/* Adds the message's pages, or refuses it and adds none. It notes a refusal, and what it takes without a
+ * page. Any thread may call it. */
+struct wp_hl7_verdict wp_hl7_triage(struct wp_hl7_frame *frame, struct wp_slice bytes);
 
 #endif

@@ -728,6 +728,15 @@ tests:
       - expr: count(ALERTS{alertname="WardpostBridgeTestData", alertstate="firing"})
         eval_time: 11m
         exp_samples: [{labels: '{}', value: 1}]
+  - name: WardpostBridgeUnknownFlag
+    interval: 1m
+    input_series:
+      - {series: 'wardpost_bridge_hl7_unknown_flags_total{instance="0"}', values: 3x10 4x80}
+    alert_rule_test: [{eval_time: 10m, alertname: WardpostBridgeUnknownFlag, exp_alerts: []}]
+    promql_expr_test:
+      - expr: count(ALERTS{alertname="WardpostBridgeUnknownFlag", alertstate="firing"})
+        eval_time: 11m
+        exp_samples: [{labels: '{}', value: 1}]
   - name: WardpostBridgeCallbacksFailing
     interval: 1m
     input_series:

@@ -545,6 +545,13 @@ groups:
           summary: HL7 results or alarms paged nobody because they are marked as test data.
           description: Check that no production system sends T or D in MSH-11.
           manual: integrator/hl7.md#what-pages
+      - alert: WardpostBridgeUnknownFlag
+        expr: increase(wardpost_bridge_hl7_unknown_flags_total[5m]) > 0
+        labels: {severity: ticket}
+        annotations:
+          summary: An HL7 result or alarm had an unknown flag, which may mean that it is critical.
+          description: The log names the flag. Ask the sender what it means, and list it in a rule.
+          manual: integrator/hl7.md#flags
       - alert: WardpostBridgeCallbacksFailing
         expr: >-
           increase(wardpost_bridge_callbacks_failed_total[5m]) > 0

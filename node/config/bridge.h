@@ -31,6 +31,10 @@ struct wp_bridge_hl7_rule {
 };
 
 #define WP_BRIDGE_HL7_RECIPIENTS_MAX 8u
+/* The message types that can page, separated by blanks. */
+#define WP_BRIDGE_HL7_RESULT_TYPES "ORU^R01 ORU^R30 OUL^R22"
+#define WP_BRIDGE_HL7_ALARM_TYPE "ORU^R40"
+#define WP_BRIDGE_HL7_PAGING_TYPES WP_BRIDGE_HL7_RESULT_TYPES " " WP_BRIDGE_HL7_ALARM_TYPE
 
 /* The placeholders in a rule's `to`. */
 enum wp_bridge_hl7_party {

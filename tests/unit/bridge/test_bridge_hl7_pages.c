@@ -65,7 +65,7 @@ static void flags_and_states_choose_the_lane(void **state)
         {ORDER OBX("K", "1", "!^Panic^L^HH", "F"), "stat", "[! HH]"},
         {ORDER OBX("K", "1", "a~b~c~d~e~f~g~h~i~j~k~l~m~n~o~p~q~HH", "F"), "stat", "q HH]"},
         {ORDER OBX("K", "1", "H", "F"), "routine", "Result\n"},
-        {ORDER OBX("K", "1", "PH", "F"), "routine", "Result\n"},
+        {ORDER OBX("K", "1", "PH", "F"), "urgent", "Result with an unknown flag\n"},
         {ORDER "TQ1|1||||||||S\r" OBX("K", "1", "H", "F"), "urgent", "Result\n"},
         {R01("1") "OBR|1||||||||||||||||||||||||||^^^^^S\r" OBX("K", "1", "", "F"), "urgent", "Result\n"},
         {ORDER OBX("K", "1", "N", "C"), "urgent", "\nCORRECTED: K: 1 mmol/L"},

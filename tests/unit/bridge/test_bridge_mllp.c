@@ -141,7 +141,7 @@ static void refusals_name_their_cause(void **state)
     (void)state;
     static const char *const cases[][2] = {{MSH("ORU^R01", "1", "P|3.0") POTASSIUM, "AR|1|the version"},
         {MSH("ORU^R01", "1", "X|2.5") POTASSIUM, "ERR|||202^^HL70357|E||||the processing ID"},
-        {MSH("ORU^R30", "1", "P|2.3") POTASSIUM, "AR|1|the message type"},
+        {MSH("ORU^R03", "1", "P|2.3") POTASSIUM, "AR|1|the message type"},
         {R01("1") DOE, "AE|1|the message has no OBX"},
         {R01("1") DOE "OBX|1|NM|K||6\rADD|.8|||HH\r", "AE|1|segments that continue in ADD"},
         {POTASSIUM, "AE||the message does not begin with MSH"},
@@ -171,7 +171,7 @@ static void what_pages_nobody_is_counted(void **state)
     transmit(MSH("ORU^R01", "5", "D|2.5") POTASSIUM);
     assert_has(page(0, "text"), "TEST DATA: CRITICAL");
     assert_has(transmit(MSH("ORM^O01", "6", "P|2.5")), "MSA|AA|6\r");
-    assert_has(transmit(MSH("OUL^R22", "7", "P|2.5") POTASSIUM), "MSA|AR|7|");
+    assert_has(transmit(MSH("OML^O21", "7", "P|2.5") POTASSIUM), "MSA|AR|7|");
 }
 
 static void the_senders_text_stays_text_in_the_answer(void **state)
@@ -274,6 +274,37 @@ static void limits_refuse_the_whole(void **state)
     assert_true(has_ended());
 }
 
+static struct wp_bridge_job *held_job;
+
+static void job_hold(struct wp_bridge_workers *workers, unsigned sender, struct wp_bridge_job *job)
+{
+    (void)workers;
+    (void)sender;
+    held_job = job;
+}
+
+static void only_a_large_frame_is_read_by_a_job(void **state)
+{
+    (void)state;
+    rig.host.offload = job_hold;
+    assert_has(transmit(R01("1") POTASSIUM), "MSA|AA|1\r");
+    assert_string_equal(transmit_many(R01("2") POTASSIUM, OBX("T%u", "1", "XH", "F"), 600, ""), "");
+    assert_string_equal(transmit(R01("3") POTASSIUM), "");
+    assert_int_equal(page_count(), 0);
+    held_job->run(held_job);
+    assert_int_equal(rig.notes[WP_BRIDGE_UNKNOWN_FLAG], 0);
+    held_job->done(held_job);
+    assert_int_equal(rig.notes[WP_BRIDGE_UNKNOWN_FLAG], 1);
+    const char *second = strstr(bridge_rig_output(&rig), "MSA|AA|2\r");
+    assert_true(second && strstr(second, "MSA|AA|3\r"));
+
+    transmit_many(R01("4") POTASSIUM, OBX("T%u", "1", "N", "F"), 600, "");
+    wp_exchange_destroy(&rig.exchange);
+    held_job->run(held_job);
+    held_job->done(held_job);
+    assert_int_equal(page_count(), 0);
+}
+
 static void a_stranger_gets_no_answer(void **state)
 {
     (void)state;
@@ -300,6 +331,7 @@ int main(void)
         HL7_TEST(odd_syntax_gives_the_same_value),
         HL7_TEST(a_batch_is_answered_when_all_of_it_is_safe),
         HL7_TEST(limits_refuse_the_whole),
+        HL7_TEST(only_a_large_frame_is_read_by_a_job),
         HL7_TEST(a_stranger_gets_no_answer),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

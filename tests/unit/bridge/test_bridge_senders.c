@@ -83,7 +83,7 @@ static void an_unsafe_or_mistaken_configuration_is_refused(void **state)
             "cannot be told apart"},
         {"hl7_rules: [{lane: fast}]", "routine, urgent, stat or none"},
         {"hl7_rules: [{lane: stat, sender: lba}]", "not one of the senders"},
-        {"hl7_rules: [{lane: stat, type: ADT^A01}]", "only ORU^R01 and ORU^R40 can page"},
+        {"hl7_rules: [{lane: stat, type: ADT^A01}]", "OUL^R22 and ORU^R40 can page"},
         {"hl7_rules: [{lane: stat, to: '{doctor}'}]", "at most one of {ordering}"},
         {"hl7_rules: [{lane: stat, to: '{unit} {bed}'}]", "at most one of {ordering}"},
         {"hl7_rules: [{lane: stat, to: 'a,b,c,d,e,f,g,h,i'}]", "at most 8 recipients"},
