@@ -37,7 +37,7 @@ struct publish {
     /* From the answers. */
     uint8_t id[WP_UUID_SIZE];      /* Of the key's newest page, */
     char address[WP_ADDRESS_SIZE]; /* if this is not empty. */
-    bool replaces_nothing, is_same, is_worse, stands, open_stat;
+    bool replaces_nothing, is_same, has_changed, stands, open_stat;
     uint32_t reader_count;
     char *readers[WP_PREVIOUS_READERS_MAX];
     uint8_t bytes[];
@@ -255,9 +255,13 @@ static void key_take(struct wp_client *client, struct publish *publish, const Wp
     const Wp__Header *header = publish->envelope->header;
     publish->replaces_nothing = previous->late;
     if (previous->condition && header->alert_condition) {
-        publish->is_same = previous->condition == header->alert_condition &&
-                           wp_alert_gravity(header->lane, header->alert_severity) <= previous->gravity;
-        publish->is_worse = !publish->is_same;
+        uint32_t gravity = wp_alert_gravity(header->lane, header->alert_severity);
+        /* The key knows only the gravity of its page, so without a page for an improvement, the next
+         * deterioration would be a repeat. */
+        bool is_better = gravity < previous->gravity && header->alert_severity > 0 && !previous->late;
+        publish->is_same =
+            previous->condition == header->alert_condition && gravity <= previous->gravity && !is_better;
+        publish->has_changed = !publish->is_same;
         if (previous->n_pages > 0 && previous->condition != header->alert_condition) {
             publish->replaces_nothing = true;
         }
@@ -343,7 +347,7 @@ static void publish_submit(struct wp_client *client, struct wp_session_turn *tur
     /* A condition can get better and worse again, and is then no repeat of the first time. */
     uint8_t content[crypto_generichash_BYTES_MIN];
     struct wp_slice *repeat_content = &publish->request.repeat_content;
-    if (continues(publish) && publish->is_worse && publish->address[0] && repeat_content->size > 0) {
+    if (continues(publish) && publish->has_changed && publish->address[0] && repeat_content->size > 0) {
         crypto_generichash(content, sizeof content, repeat_content->data, repeat_content->size, publish->id,
             sizeof publish->id);
         *repeat_content = wp_slice(content, sizeof content);

@@ -24,7 +24,8 @@ def ward(playground_folder, tmp_path_factory):
 
     def configure(ward):
         address = "%s:%d" % listener.getsockname()
-        ward.one.configure([{"name": "hospital", "hl7_ack_address": address}])
+        ward.one.configure([{"name": "hospital", "hl7_ack_address": address}],
+                           hl7_rules=[{"flags": "H HH", "lane": "stat"}])
         ward.two.configure([{"name": "hospital", "certificate_name": "lab"}],
                            listen={"mllp": "", "mllps": "%s:%d" % ward.two.endpoint("mllp")},
                            tls={"client_ca": str(pki.folder / "root.pem")})
@@ -166,6 +167,49 @@ def test_an_acknowledged_alarm_pages_again_only_when_it_is_worse_and_its_reader_
         bob.stop()
 
 
+def test_an_alarm_that_only_continues_pages_each_time_that_it_gets_worse(ward):
+    def stats(count):
+        def found():
+            rows = [row for row in arrivals(ward, "Wavering") if "high priority" in row["text"]]
+            return len(rows) >= count and rows
+        return wait_until(found, 60, f"{count} pages of high priority")
+
+    with connect(ward) as client:
+        def report(number, phase, priority):
+            message = alarm(number, phase).replace("Alarmed", "Wavering").replace("|PH", f"|{priority}")
+            message = message.replace(f"20260301080{number}", "20260301110000")
+            assert verdict(client.send_message(message)) == ("CA", str(number))
+
+        report(61, "start", "PM")
+        arrivals(ward, "Wavering")
+        for count, number in enumerate((62, 66), 1):
+            report(number, "continue", "PH")
+            worse = stats(count)[-1]
+            assert worse["lane"] == "stat"
+            ward.alice.ask("acknowledge", key=worse["key"])
+            ward.one.await_state(worse, "acknowledged")
+            report(number + 1, "continue", "PH")
+            report(number + 2, "continue", "PM")
+            arrivals(ward, "Wavering", 2 * count + 1)
+            report(number + 3, "continue", "PM")
+        assert verdict(client.send_message(result(70, "Sentinel", "4|mmol/L||Q9|||F"))) == ("AA", "70")
+    arrivals(ward, "Sentinel")
+    lanes = [row["lane"] for row in arrivals(ward, "Wavering")]
+    assert lanes == ["urgent", "stat", "urgent", "stat", "urgent"]
+
+
+def test_an_unknown_flag_and_a_rule_that_never_matches_are_reported(ward):
+    before = ward.one.metric("hl7_unknown_flags_total")
+    with connect(ward) as client:
+        assert verdict(client.send_message(result(10, "Flagged", "7.9|mmol/L||XH|||F"))) == ("AA", "10")
+    assert arrivals(ward, "Flagged")[0]["lane"] == "urgent"
+    assert ward.one.metric("hl7_unknown_flags_total") == before + 1
+    for line in ("event=hl7_flag_unknown sender=hospital", "the flag XH is", "event=hl7_rule_never_matches"):
+        wait_until(lambda: line in ward.playground.log("bridge-1"), 60, line)
+    checked = run("wardpost-bridge", "--check-config", "--config", ward.one.path, check=0)
+    assert 'rule 1 of hl7_rules: "H HH" in "flags" never matches' in checked.stderr
+
+
 def test_a_batch_and_a_long_report_arrive_whole(ward):
     report = result(8, "Lengthy", "word " * 3000 + "end|||AA")
     with connect(ward) as client:
@@ -175,6 +219,13 @@ def test_a_batch_and_a_long_report_arrive_whole(ward):
     arrivals(ward, "Batched")
     text = " ".join(row["text"] for row in arrivals(ward, "Lengthy", 2))
     assert text.count("word") == 3000 and "end [AA]" in text
+
+
+def test_a_large_frame_pages_although_its_sender_closes_at_once(ward):
+    message = result(11, "Hasty", rest="|||NE|NE") + "ZXY|" + "x" * 40000 + "\r"
+    with socket.create_connection(ward.one.endpoint("mllp"), 60) as line:
+        line.sendall(f"\v{message}\x1c\r".encode())
+    assert arrivals(ward, "Hasty")[0]["lane"] == "stat"
 
 
 def test_the_application_acknowledgement_comes_on_its_own_connection(ward):
