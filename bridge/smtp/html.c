@@ -72,7 +72,7 @@ struct html_reader {
     GArray *open;      /* Elements, outermost first. */
     GHashTable *rules; /* See wp_style_sheet_read. */
     unsigned marked;   /* The styles of the open elements. */
-    bool preformatted;
+    bool preformatted, has_image_mark;
     bool unclosed; /* A tag had no end, so no later one is looked for. */
 };
 
@@ -255,8 +255,9 @@ static void element_close(struct html_reader *reader, const char *name)
 }
 
 /* An image of the mail itself is counted as an attachment, and alt="" says that one is only decoration. */
-static void image_put(GString *out, const char *at, const char *end)
+static void image_put(struct html_reader *reader, const char *at, const char *end)
 {
+    GString *out = reader->out;
     char *alt = attribute_find(at, end, "alt"), *source = attribute_find(at, end, "src");
     if (alt && g_strstrip(alt)[0]) {
         g_string_append(out, "[image: ");
@@ -266,7 +267,8 @@ static void image_put(GString *out, const char *at, const char *end)
         }
         g_string_append(out, "] ");
     } else if (!alt && source && g_ascii_strncasecmp(source, "cid:", strlen("cid:")) != 0) {
-        g_string_append(out, "[image not shown] ");
+        g_string_append(out, reader->has_image_mark ? "" : "[images are not shown] ");
+        reader->has_image_mark = true;
     }
     g_free(alt);
     g_free(source);
@@ -285,7 +287,7 @@ static void tag_put(
         }
     }
     if (!closes && strcmp(name, "img") == 0) {
-        image_put(reader->out, at, end);
+        image_put(reader, at, end);
     } else if (!closes && name_find(empty_tags, name, size) < 0) {
         element_open(reader, name, at, end);
     }

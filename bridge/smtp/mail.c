@@ -54,6 +54,9 @@ static bool is_auto_reply(GMimeObject *root, const char *subject)
     static const char *const subjects[] = {"Automatic reply:", "Out of Office:", "Out of Office AutoReply:",
         "Automatische Antwort:", "Automatisch antwoord:", "Réponse automatique",
         "Respuesta automática:", "Risposta automatica:"};
+    if (g_mime_content_type_is_type(g_mime_object_get_content_type(root), "multipart", "report")) {
+        return false; /* A bounce may be the only sign that an alarm has not arrived. */
+    }
     const char *submitted = header_of(root, "Auto-Submitted");
     for (size_t i = 0; i < G_N_ELEMENTS(subjects); i++) {
         if (begins_with(submitted, "auto-generated") && begins_with(subject, subjects[i])) {

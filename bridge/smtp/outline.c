@@ -80,7 +80,8 @@ static bool is_one_of(struct wp_slice name, const char *const *names)
 
 static bool is_common_name(struct wp_slice name)
 {
-    static const char *const prefixes[] = {"content-", "x-", "list-", "thread-", "resent-", NULL};
+    static const char *const prefixes[] = {
+        "content-", "x-", "list-", "thread-", "resent-", "received-", NULL};
     static const char *const names[] = {"date", "importance", "priority", "precedence", "auto-submitted",
         "in-reply-to", "references", "return-path", "user-agent", "organization", "dkim-signature", NULL};
     const char *const *prefix = prefixes;

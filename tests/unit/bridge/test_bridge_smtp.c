@@ -112,6 +112,7 @@ static void an_automatic_reply_is_counted_and_pages_nobody_but_an_automatic_alar
         {"Auto-Submitted: auto-generated\r\nPrecedence: bulk\r\nX-Auto-Response-Suppress: All\r\nSubject: "
          "Fridge",
             "send"},
+        {"Auto-Submitted: auto-replied\r\nContent-Type: multipart/report\r\nSubject: Undeliverable", "send"},
         {"Auto-Submitted: no\r\nSubject: Out of office: call Bob", "send"}};
     (void)state;
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
