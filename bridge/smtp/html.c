@@ -158,7 +158,7 @@ static const char *tag_end_find(const char *at)
 /* The value of an attribute between `at` and the tag's `end`, or NULL. The caller frees it. */
 static char *attribute_find(const char *at, const char *end, const char *name)
 {
-    while (at < end) {
+    while (at < end && *at != '>') {
         at += strspn(at, " \t\r\n/");
         size_t size = strcspn(at, " \t\r\n=>");
         bool is_wanted = size == strlen(name) && g_ascii_strncasecmp(at, name, size) == 0;

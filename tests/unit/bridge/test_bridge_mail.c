@@ -197,7 +197,7 @@ static void styles_and_images_leave_a_mark(void **state)
             "is [hidden: not] warm"},
         {HTML "1<b style='display:none'></b>2<b style='display:none'> <i style='display:none'>3</i></b>",
             "12 [hidden: 3]"},
-        {HTML "10<span style='vertical-align:super'>9</span>", "10^9"},
+        {HTML "<a b=c=' >'>K", "K"}, {HTML "10<span style='vertical-align:super'>9</span>", "10^9"},
         {HTML "<img alt='K &gt; 6' src=a><img src=b><img src=b><img src=c alt=''><img src='cid:d'>",
             "[image: K > 6] [images are not shown]"},
         {HTML "&beta;&thinsp;&Delta;&rArr;&geq; 8&deg C &#181g ?a&copy=1 A&pi",
