@@ -45,7 +45,7 @@ static const struct {
 
 static struct wp_slice field(const struct wp_hl7_order *order, struct wp_slice segment, unsigned number)
 {
-    return wp_hl7_field(&order->message->delimiters, segment, number);
+    return wp_hl7_trim(wp_hl7_field(&order->message->delimiters, segment, number));
 }
 
 static struct wp_slice code(const struct wp_hl7_order *order, struct wp_slice segment, unsigned number)

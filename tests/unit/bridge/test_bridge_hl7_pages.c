@@ -179,6 +179,8 @@ static void a_correction_replaces_only_what_it_restates(void **state)
     assert_true(
         agree(R01("2") POTASSIUM, ORDER OBX("NA", "140", "N", "F") OBX("K^Potassium", "4.1", "N", "C"), key));
     assert_true(agree(both, ORDER OBX("K", "4.1", "N", "C") OBX("NA", "112", "LL", "F"), key));
+    assert_true(agree(
+        ORDER OBX("K", "7", "HH", "F|||202603010900"), ORDER OBX("K", "4.1", "N", "C|||202603010900 "), key));
     assert_false(agree(both, ORDER OBX("K", "4.1", "N", "C"), key));
     assert_false(agree(R01("2") POTASSIUM, ORDER OBX("NA", "112", "LL", "F"), key));
     assert_false(agree(R01("2") POTASSIUM, ORDER OBX("K^Potassium", "4.1", "N", "F"), key));
