@@ -77,6 +77,10 @@ def test_a_released_bridge_works_with_the_upgraded_cluster_and_hands_over(releas
         changes = [json.loads(body) for _, _, body in list(receiver.requests)]
         return [(change.get("context"), change["state"]) for change in changes]
 
+    def notify(status):
+        alert = {"status": status, "labels": {"alertname": "Fridge"}, "startsAt": "2020-01-01T00:00:00Z"}
+        assert bridge.request("POST", "/v1/alertmanager?to=4711&lane=stat", {"alerts": [alert]})[0] == 200
+
     with Receiver() as receiver:
         bridge.configure([{"name": bridge.sender, "callback_url": receiver.url, "wctp_polling": False}],
                          limits=PATIENT)
@@ -84,12 +88,17 @@ def test_a_released_bridge_works_with_the_upgraded_cluster_and_hands_over(releas
         page_in_each_protocol(bridge, "first")
         page_and_acknowledge("K 6.8")
         alarm = bridge.post(to="4711", text="SpO2 88", lane="stat", alert_key="bed 9")
+        notify("firing")
+        fridge, = wait_until(lambda: [row for row in ann.chat("@hospital") if row.get("text") == "Fridge"],
+                             60, "the alert")
 
         cluster.switch_node(bridge.name, CURRENT)
         page_in_each_protocol(bridge, "first")
         page_in_each_protocol(bridge, "second")
         assert bridge.post(cancel=True, alert_key="bed 9") == {"state": "cancelled"}
         bridge.await_state(alarm, "cancelled")
+        notify("resolved")
+        bridge.await_state(fridge, "cancelled")
         page_and_acknowledge("K 7.1")
 
     def count(name):
