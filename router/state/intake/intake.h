@@ -38,8 +38,8 @@ int wp_ledger_state(const struct wp_machine *machine, const char *sender, const 
     uint64_t now_ms, struct wp_arena *arena, Wp__LedgerEntry **ret_entry);
 
 /* Lists up to `count` unconfirmed events, and does not list their pages again for `hold_s` unless these
- * events are confirmed. With a hold, pages whose hold has run out come last. It changes no replicated
- * state. */
+ * events are confirmed. With a hold, recent events come first in a backlog, and pages whose hold has run out
+ * come last. It changes no replicated state. */
 int wp_ledger_changes(struct wp_machine *machine, const char *sender, uint32_t count, uint32_t hold_s,
     uint64_t now_ms, struct wp_arena *arena, Wp__Changes *ret_changes);
 

@@ -26,6 +26,7 @@
 #define EVENTS_MAX 32U         /* A sequence is an entry's number times this, plus the event's index. */
 #define MINOR_EVENTS_UNTIL 16U /* The rest is kept for those that decide the state. */
 #define LOST_STAT_PAUSE_MS 60000U
+#define RECENT_MS 5000U
 #define DOUBTS 4096U
 #define DOUBT_MS 1000U /* News from another shard takes about a tenth of this. */
 #define NEWS_MS 3000U  /* The same across a change of leader. */
@@ -756,6 +757,20 @@ static int changes_add(const struct wp_machine *machine, struct entry *entry, ui
     return WP_OK;
 }
 
+/* The newest page with a recent event that has not been offered, if there is a backlog; otherwise NULL. */
+static struct entry *overtaker_find(const struct wp_machine *machine, struct sender *sender)
+{
+    struct entry *found = NULL;
+    struct entry *entry = TAILQ_LAST(&sender->pending, entries);
+    for (uint32_t i = 0; entry && i < WP_CHANGES_MAX; i++, entry = TAILQ_PREV(entry, entries, pending)) {
+        if (!found && !entry->held_until_ms && is_of(machine, entry, sender->name) &&
+            entry->events[entry->confirmed].time_ms + RECENT_MS >= machine->time_ms) {
+            found = entry;
+        }
+    }
+    return entry ? found : NULL;
+}
+
 int wp_ledger_changes(struct wp_machine *machine, const char *sender_name, uint32_t count, uint32_t hold_s,
     uint64_t now_ms, struct wp_arena *arena, Wp__Changes *ret_changes)
 {
@@ -766,16 +781,25 @@ int wp_ledger_changes(struct wp_machine *machine, const char *sender_name, uint3
     if (!ret_changes->entries) {
         return WP_E_NOMEM;
     }
-    /* With a hold, the pages whose hold has run out come in a second pass, and take turns. */
-    for (unsigned pass = hold_s == 0; sender && pass < 2; pass++) {
+    if (!sender) {
+        return WP_OK;
+    }
+    uint64_t until_ms = now_ms + (uint64_t)hold_s * 1000;
+    for (struct entry *entry; hold_s > 0 && count > 0 && (entry = overtaker_find(machine, sender));) {
+        WP_TRY(changes_add(machine, entry, &count, arena, ret_changes));
+        entry->held_until_ms = until_ms;
+    }
+    /* With a hold, the pages whose hold has run out come last, and take turns. */
+    enum { UNOFFERED, ANY };
+    for (int pass = hold_s > 0 ? UNOFFERED : ANY; pass <= ANY; pass++) {
         for (struct entry *entry = TAILQ_FIRST(&sender->pending), *next; entry && count > 0; entry = next) {
             next = TAILQ_NEXT(entry, pending);
-            if (entry->held_until_ms > (pass == 0 ? 0 : now_ms) || !is_of(machine, entry, sender->name)) {
+            if (entry->held_until_ms > (pass == ANY ? now_ms : 0) || !is_of(machine, entry, sender->name)) {
                 continue;
             }
             WP_TRY(changes_add(machine, entry, &count, arena, ret_changes));
-            entry->held_until_ms = now_ms + (uint64_t)hold_s * 1000;
-            if (pass == 1 && hold_s > 0) {
+            entry->held_until_ms = until_ms;
+            if (pass == ANY && hold_s > 0) {
                 TAILQ_REMOVE(&sender->pending, entry, pending);
                 TAILQ_INSERT_TAIL(&sender->pending, entry, pending);
             }

@@ -537,7 +537,7 @@ static bool is_offered_next(const uint8_t *id)
 static void test_new_changes_go_first_and_unconfirmed_ones_take_turns(void **state)
 {
     (void)state;
-    uint8_t ids[3][WP_UUID_SIZE];
+    uint8_t ids[5][WP_UUID_SIZE];
     page_send(&bridges[0], 7, ids[0]);
     page_send(&bridges[0], 8, ids[1]);
     assert_true(is_offered_next(ids[0]) && is_offered_next(ids[1]));
@@ -546,6 +546,13 @@ static void test_new_changes_go_first_and_unconfirmed_ones_take_turns(void **sta
     assert_true(is_offered_next(ids[2]) && is_offered_next(ids[0]));
     pass(30000);
     assert_true(is_offered_next(ids[1]));
+    page_send(&bridges[0], 10, ids[3]);
+    for (uint8_t i = 0; i < WP_CHANGES_MAX; i++) {
+        page_send(&bridges[0], 20 + i, ids[4]);
+    }
+    pass(6000);
+    page_send(&bridges[0], 11, ids[4]);
+    assert_true(is_offered_next(ids[4]) && is_offered_next(ids[3]));
 }
 
 static void test_the_next_holder_of_a_name_sees_no_page(void **state)
