@@ -171,6 +171,21 @@ static const char *state_text(const struct wp_page *page, size_t state)
     return states[state].text;
 }
 
+/* The state is the addressee's, so its text adds where a page went that they did not get. */
+static json_t *state_text_pack(const struct wp_page *page, size_t state)
+{
+    const char *text = state_text(page, state), *cover = wp_page_chain_cover(&page->chain);
+    bool is_missed = states[state].personal || states[state].kind == WP_STEP_ACCEPTED;
+    if (!is_missed || !cover || page->state == WP_PAGE_RETURNED || wp_page_has(page, WP_STEP_MERGED)) {
+        return json_string(text);
+    }
+    int size = (int)strcspn(text, ",");
+    if (page->first_person_reached) {
+        return json_sprintf("%.*s, passed on, on a device of %s", size, text, page->first_person_reached);
+    }
+    return json_sprintf("%.*s, passed on to %s", size, text, cover);
+}
+
 static bool matches(const struct wp_page_head *head, const struct admin_trace_query *query)
 {
     struct wp_address to = wp_address_parse(head->address);
@@ -221,9 +236,9 @@ static json_t *message_pack(const struct wp_trace *trace, const char *user)
     char id[WP_UUID_TEXT_SIZE];
     wp_uuid_format(head->id, id);
     size_t state = state_of(trace, user);
-    json_t *row = json_pack("{s:s, s:I, s:s, s:s, s:s, s:s, s:s}", "id", id, "time_ms",
+    json_t *row = json_pack("{s:s, s:I, s:s, s:s, s:s, s:s, s:o}", "id", id, "time_ms",
         (json_int_t)head->time_ms, "sender", head->sender, "to", head->address, "lane", lanes[head->lane],
-        "state", states[state].name, "state_text", state_text(page, state));
+        "state", states[state].name, "state_text", state_text_pack(page, state));
     if (wp_page_is_active(page) && (wp_page_is_stat(page) || wp_page_is_unplaced(page))) {
         json_object_set_new(row, "open", json_true());
     }

@@ -33,8 +33,9 @@ static bool any_can_cover(const struct wp_page *page, struct wp_page_people peop
 static int call_note(struct wp_page_run *run, struct wp_page_call call)
 {
     if (run->page->head.rules->detects_vacancy && !wp_page_call_find(run->page, call.address)) {
-        WP_TRY(
-            wp_page_record(run, (struct wp_step){WP_STEP_CALLED, .name = call.address, .round = call.round}));
+        const struct wp_step called = {WP_STEP_CALLED, .name = call.address, .round = call.round,
+            .call.as_notice = call.as_notice && wp_page_is_stat(run->page)};
+        WP_TRY(wp_page_record(run, called));
     }
     return wp_page_review_later(run, NULL);
 }

@@ -232,6 +232,7 @@ Wp__Step wp_step_encode(const struct wp_step *step)
     stored.value = value_encode(step);
     stored.round = step->round;
     stored.unread = step->kind == WP_STEP_NOTICE_ACKNOWLEDGED;
+    stored.as_notice = step->kind == WP_STEP_CALLED && step->call.as_notice;
     if (step->kind == WP_STEP_REPORT) {
         stored.shard = step->report.shard;
     }
@@ -273,6 +274,9 @@ bool wp_step_decode(const Wp__Step *stored, struct wp_step *ret_step)
         .name = stored->name, .device = stored->device};
     if (step.kind == WP_STEP_KINDS || !value_decode(stored, &step)) {
         return false;
+    }
+    if (step.kind == WP_STEP_CALLED) {
+        step.call.as_notice = stored->as_notice;
     }
     *ret_step = step;
     return true;

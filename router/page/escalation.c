@@ -22,21 +22,31 @@ static const char *owner_missed(const struct wp_page *page)
     return wp_party_owner_awaited(&page->parties);
 }
 
+/* The `as_notice` of the next round's call. */
+static bool is_passed_as_unreached(const struct wp_page *page)
+{
+    if (!wp_page_is_stat(page)) {
+        return !wp_page_is_unplaced(page);
+    }
+    return wp_page_goes_onward(page) && page->chain.is_vacant && !page->first_reached &&
+           page->chain.skipped == page->chain.cover_count;
+}
+
 static int round_begin(struct wp_page_run *run, struct wp_page_successor next)
 {
     const struct wp_page *page = run->page;
+    bool as_notice = is_passed_as_unreached(page);
     struct wp_step cover = {WP_STEP_COVER, .name = next.nominee.address};
     if (page->head.rules->goes_onward) {
         cover.cover.kind = next.kind;
     }
     WP_ASSERT(page->chain.cover_count < UINT8_MAX);
     WP_TRY(wp_page_record(run, cover));
-    struct wp_page_event call = {
-        WP_ON_CALL_COVER, .cover = {.call = {.address = next.nominee.address,
-                                        .named_ms = next.nominee.named_ms,
-                                        .as_notice = !wp_page_is_stat(page) && !wp_page_is_unplaced(page),
-                                        .missed = owner_missed(page)},
-                              .number = (int32_t)page->chain.cover_count}};
+    struct wp_page_event call = {WP_ON_CALL_COVER, .cover = {.call = {.address = next.nominee.address,
+                                                                 .named_ms = next.nominee.named_ms,
+                                                                 .as_notice = as_notice,
+                                                                 .missed = owner_missed(page)},
+                                                       .number = (int32_t)page->chain.cover_count}};
     if (page->head.rules->detects_vacancy) {
         call.cover.call.round = (uint8_t)page->chain.cover_count;
     }

@@ -178,8 +178,10 @@ static int peer_add(struct wp_page *page, const struct wp_step *step)
 static int call_add(struct wp_page *page, const struct wp_step *step)
 {
     WP_TRY(WP_ARRAY_RESERVE(page->calls, page->call_count, page->call_capacity, 1));
-    page->calls[page->call_count++] =
-        (struct wp_page_call){.address = step->name, .named_ms = step->time_ms, .round = step->round};
+    page->calls[page->call_count++] = (struct wp_page_call){.address = step->name,
+        .named_ms = step->time_ms,
+        .round = step->round,
+        .as_notice = step->call.as_notice};
     page->called_round = MAX(page->called_round, step->round);
     return WP_OK;
 }

@@ -31,7 +31,7 @@ enum wp_page_step_kind {
     WP_STEP_COVER_NOTIFIED,      /* The notice for a cover of `round` is queued. */
     WP_STEP_COVER_DELIVERED,     /* To `device`. */
     WP_STEP_COVER_REFUSED,       /* With `refusal`: a person in `round`, or a whole team or role. */
-    WP_STEP_CALLED,              /* This shard takes part in `round`, which goes to the address `name`. */
+    WP_STEP_CALLED,              /* This shard takes part in `round`, a `call` to the address `name`. */
     WP_STEP_READER,              /* They have had the text of an earlier page since `time_ms`. */
 
     /* What the home learns. */
@@ -109,6 +109,9 @@ struct wp_step {
         struct {
             uint32_t shard;
         } join;
+        struct {
+            bool as_notice; /* That of its wp_page_call. It is kept only for a STAT. */
+        } call;
         struct {
             int32_t shards;
         } expected;

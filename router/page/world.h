@@ -45,7 +45,8 @@ struct wp_page_call {
     uint64_t named_ms; /* Whoever took over a name later is not meant. */
     uint8_t round;
     /* Below STAT: they get a notice that has the text, and not the message. Its sender has a final receipt or
-     * will get one from somebody else, and must not get a second. */
+     * will get one from somebody else, and must not get a second. For a STAT: the notice says that it has
+     * reached nobody. */
     bool as_notice;
     const char
         *missed; /* The owner whom it has not reached, although it has reached others; or NULL or "". */

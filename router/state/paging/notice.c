@@ -130,10 +130,15 @@ static void notice_describe(
             "text. The new one went to %s, and cannot be shown on this device.",
             clock, head->sender, addressee_describe(head));
     } else if (wp_page_is_stat(page)) {
+        const char *fate = "has not been acknowledged";
+        if (reason == WP_NOTICE_OVERDUE && page->call_count > 0 &&
+            page->calls[page->call_count - 1].as_notice) {
+            property_add(message, "wp-notice-unreached", "1");
+            fate = "has reached nobody";
+        }
         snprintf(message->text, sizeof message->text,
-            "Automatic notice: a STAT message from %s to %s, sent at %s, has not been acknowledged. %s Call "
-            "%s.",
-            head->sender, addressee_describe(head), clock, reasons[reason].sentence, head->sender);
+            "Automatic notice: a STAT message from %s to %s, sent at %s, %s. %s Call %s.", head->sender,
+            addressee_describe(head), clock, fate, reasons[reason].sentence, head->sender);
     } else if (head->merged) {
         const char *noun = "pages";
         if (head->merged == 1) {

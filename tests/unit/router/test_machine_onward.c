@@ -2,6 +2,7 @@
 #include <stdlib.h>
 
 #include "proto/cover.h"
+#include "router/admin/trace_query.h"
 #include "router/state/epoch.h"
 #include "router/state/intake/intake.h"
 #include "router/state/tables/keys.h"
@@ -573,6 +574,97 @@ static void a_persons_stat_to_somebody_without_a_device_goes_to_the_covers(void 
     assert_string_equal(after(DEADLINE_MS), "COVERED desk");
 }
 
+/* Whether the newest notice for the user says that the STAT has reached nobody. */
+static bool is_told_unreached(const char *user)
+{
+    const Wp__Envelope *notice = envelope_at(user, page.lane, queued(user, page.lane) - 1);
+    bool is_marked = false;
+    for (size_t i = 0; i < notice->header->n_properties; i++) {
+        is_marked = is_marked || strcmp(notice->header->properties[i]->name, "wp-notice-unreached") == 0;
+    }
+    assert_int_equal(memmem(notice->body.data, notice->body.len, "reached nobody", 14) != NULL, is_marked);
+    return is_marked;
+}
+
+static void a_cover_is_told_whether_a_stat_has_reached_nobody(void **state)
+{
+    (void)state;
+    page.lane = WP__LANE__STAT;
+    assert_int_equal(send_to("nobody"), WP_E_UNKNOWN_RECIPIENT);
+    after(0);
+    assert_true(is_told_unreached("sue"));
+    deliver("sue");
+    after(DEADLINE_MS);
+    assert_false(is_told_unreached("desk")); /* Sue has had it. */
+
+    assert_int_equal(send_to("bob"), WP_OK);
+    deliver("bob");
+    assert_int_equal(APPLY(deactivate, "bob"), WP_OK);
+    after(0);
+    assert_int_equal(queued("desk", page.lane), 2);
+    assert_false(is_told_unreached("desk"));
+
+    cover_set("cem", "nia"); /* She is skipped. */
+    assert_int_equal(send_to("cem"), WP_OK);
+    assert_int_equal(APPLY(deactivate, "cem"), WP_OK);
+    after(0);
+    assert_true(is_told_unreached("sue"));
+}
+
+static void a_covers_next_phone_is_also_told_that_a_stat_has_reached_nobody(void **state)
+{
+    (void)state;
+    page.lane = WP__LANE__STAT;
+    assert_int_equal(send_to("nia"), WP_E_NO_DEVICE);
+    after(0);
+    deliver("sue");
+    restart();
+    assert_int_equal(fixture_enrol_now(&f, "sue", "tablet", ++keys)->error, WP_OK);
+    phone_ready("sue", true);
+    after(0);
+    assert_int_equal(queued("sue", page.lane), 1);
+    assert_true(is_told_unreached("sue"));
+}
+
+/* The state of the last message in the operator's list, and its text. */
+static const char *listed(void)
+{
+    static char text[160];
+    struct admin_trace_query query = {.limit = 1, .has_id = true};
+    memcpy(query.id, page.id, WP_UUID_SIZE);
+    json_t *answer = admin_trace_query_run(f.machine, &query);
+    const char *name, *words;
+    assert_int_equal(
+        json_unpack(answer, "{s:[{s:s, s:s}]}", "messages", "state", &name, "state_text", &words), 0);
+    snprintf(text, sizeof text, "%s: %s", name, words);
+    json_decref(answer);
+    return text;
+}
+
+static void the_operators_list_says_where_a_page_has_gone(void **state)
+{
+    (void)state;
+    page.lane = WP__LANE__URGENT;
+    assert_int_equal(send_to("nia"), WP_E_NO_DEVICE);
+    after(0);
+    assert_string_equal(listed(), "refused: refused, passed on to sue");
+    deliver("sue");
+    assert_string_equal(listed(), "refused: refused, passed on, on a device of sue");
+
+    assert_int_equal(send_to("bob"), WP_OK);
+    assert_string_equal(listed(), "accepted: waiting, not on a device yet");
+    after(URGENT_MS);
+    assert_string_equal(listed(), "accepted: waiting, passed on to sue");
+    deliver("bob");
+    assert_string_equal(listed(), "delivered: on a device");
+
+    fallback_set("");
+    restart_with("nia");
+    assert_int_equal(send_to("nobody"), WP_E_UNKNOWN_RECIPIENT);
+    after(0);
+    assert_string_equal(listed(), "refused: refused, not on a device");
+}
+
 static void the_fallback_stands_in_for_the_last_resort(void **state)
 {
     (void)state;
@@ -771,6 +863,9 @@ int main(void)
         TEST(an_urgent_page_that_no_device_takes_is_reported),
         TEST(a_persons_urgent_message_is_reported_only_to_that_person),
         TEST(a_persons_stat_to_somebody_without_a_device_goes_to_the_covers),
+        TEST(a_cover_is_told_whether_a_stat_has_reached_nobody),
+        TEST(a_covers_next_phone_is_also_told_that_a_stat_has_reached_nobody),
+        TEST(the_operators_list_says_where_a_page_has_gone),
         TEST(the_fallback_stands_in_for_the_last_resort),
         TEST(a_stat_keeps_its_text_beyond_its_time_to_live),
         TEST(routine_texts_never_displace_that_of_a_stat),
