@@ -92,7 +92,11 @@ static int stat_banner_draw(struct wp_chat *chat, struct wp_canvas *canvas, int 
         wp_label_chat(waiting, group);
         snprintf(addressed, sizeof addressed, " in %.600s", group);
     }
-    if (!text || asprintf(&line, "%s%s: %s%s", wp_json_text(waiting, "from"), addressed,
+    char taken[WP_NAME_SIZE_MAX + 32] = "";
+    if (wp_show_taker(waiting)[0]) {
+        snprintf(taken, sizeof taken, " (acknowledged by %.64s)", wp_show_taker(waiting));
+    }
+    if (!text || asprintf(&line, "%s%s%s: %s%s", wp_json_text(waiting, "from"), addressed, taken,
                      wp_show_caution(waiting), text) < 0) {
         free(text);
         return row;
@@ -233,7 +237,7 @@ static void list_row_draw(struct wp_chat *chat, struct wp_canvas *canvas, const 
     } else {
         wp_label_user(name, right - area->left > LIST_COLUMNS ? entry : NULL, label);
     }
-    char count[16] = "", when[32], failure[400];
+    char count[16] = "", when[32];
     if (unread > 0) {
         snprintf(count, sizeof count, unread > 99 ? "99+" : "%lld", (long long)unread);
     }
@@ -265,8 +269,7 @@ static void list_row_draw(struct wp_chat *chat, struct wp_canvas *canvas, const 
         column = wp_canvas_say(canvas, row, column, right, WP_LOOK_URGENT, "urgent") + 1;
         column = wp_canvas_say(canvas, row, column, right, look, urgent_last ? "" : "unread; ");
     }
-    wp_show_failure(last, failure, sizeof failure);
-    if (failure[0]) {
+    if (wp_show_list_failure(last)) {
         column = wp_canvas_say(canvas, row, column, right, chosen ? look : WP_LOOK_FAILED, "✗ ");
     }
     if (wp_json_true(last, "mine")) {

@@ -103,6 +103,9 @@ static void above(struct pen *pen, const json_t *message, const json_t *previous
         snprintf(text, sizeof text, "! This message may not be from %s. Call before you act on it.", from);
         warning(pen, text);
     }
+    if (strcmp(wp_json_text(json_object_get(message, "withdrawn"), "reason"), "replaced") == 0) {
+        warning(pen, "! This message is outdated. Do not rely on it.");
+    }
     if (wp_json_true(message, "non_member")) {
         warning(pen, "! The sender is not in this team.");
     }

@@ -35,7 +35,10 @@ static void open_describe(const json_t *message, char text[WP_STAT_TEXT_SIZE])
 {
     const json_t *told = json_object_get(json_object_get(message, "overdue"), "told");
     const json_t *declined = json_object_get(message, "declined");
-    if (json_object_get(message, "delayed")) {
+    bool has_left = strcmp(wp_json_text(message, "error"), "unknown-recipient") == 0;
+    if (json_object_get(message, "delayed") && has_left) {
+        append(text, "Not delivered to %s, who has left: call for help.", name_of(message));
+    } else if (json_object_get(message, "delayed")) {
         append(text, "Not delivered to %s yet: call instead.", name_of(message));
     }
     if (declined) {
@@ -49,7 +52,7 @@ static void open_describe(const json_t *message, char text[WP_STAT_TEXT_SIZE])
         append(text, "%sNot acknowledged: call for help now.", declined ? " " : "");
     } else if (wp_address_parse(name_of(message)).kind == WP_ADDRESS_ROLE) {
         append(text, "Not acknowledged by %s: call for help now.", name_of(message));
-    } else if (strcmp(wp_json_text(message, "error"), "unknown-recipient") == 0) { /* They have left. */
+    } else if (has_left) {
         append(text, "Not acknowledged: call for help now.");
     } else {
         append(text, "Not acknowledged: call %s now.", name_of(message));
@@ -151,6 +154,23 @@ void wp_show_acknowledgement(const json_t *message, char ret_text[WP_STAT_TEXT_S
     } else {
         open_describe(message, ret_text);
     }
+}
+
+const char *wp_show_taker(const json_t *message)
+{
+    const json_t *answer = json_object_get(message, "acknowledged");
+    if (!is_by_person(answer) || wp_json_true(answer, "notice_only")) {
+        return "";
+    }
+    return wp_json_text(answer, "person");
+}
+
+bool wp_show_list_failure(const json_t *message)
+{
+    char failure[400];
+    wp_show_failure(message, failure, sizeof failure);
+    return failure[0] && !wp_show_taker(message)[0] &&
+           strcmp(wp_json_text(json_object_get(message, "closed"), "by"), "sender") != 0;
 }
 
 bool wp_show_answer_failed(const json_t *message)

@@ -16,6 +16,10 @@ const json_t *wp_show_alarm(const json_t *message);
 /* A line for a verb, if the message has such an alarm and that is not dismissed. `told` is an object that
  * remembers the lines for each message, so that none comes twice in a row; it may be NULL. */
 void wp_show_overdue(json_t *told, const json_t *message, char ret_text[WP_STAT_TEXT_SIZE]);
+/* The username of the person who has read the STAT and acknowledged it, or "". */
+const char *wp_show_taker(const json_t *message);
+/* Whether a list of conversations marks it as failed. A STAT that somebody has since dealt with is not. */
+bool wp_show_list_failure(const json_t *message);
 /* Whether the cluster has refused this user's decline or closing. */
 bool wp_show_answer_failed(const json_t *message);
 /* "bob is off duty, covered by carol". `profile` has the members `off_duty` and `cover`. */

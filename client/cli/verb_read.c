@@ -13,6 +13,7 @@
 #include "client/cli/home.h"
 #include "client/cli/people.h"
 #include "client/cli/show.h"
+#include "client/cli/show_stat.h"
 #include "client/cli/text.h"
 #include "proto/address.h"
 
@@ -226,15 +227,15 @@ static int event_show(
     char key[32];
     snprintf(key, sizeof key, "%020lld", (long long)wp_json_number(message, "key"));
     const json_t *before = json_object_get(unread->messages, key);
-    bool replaced = wp_json_true(message, "replaced");
-    /* One that could not be opened, or was forged, comes again in its place. */
+    bool replaced = wp_json_true(message, "replaced"), unreached = wp_json_true(message, "unreached");
+    /* One that could not be opened, was forged, or has since reached nobody, comes again in its place. */
     if (wp_json_true(message, "mine") || !wp_show_new(message) ||
         (strcmp(wp_json_text(before, "state"), wp_json_text(message, "state")) == 0 &&
-            wp_json_true(before, "replaced") == replaced)) {
+            wp_json_true(before, "replaced") == replaced && wp_json_true(before, "unreached") == unreached)) {
         return WP_EXIT_OK;
     }
     json_object_set_new(unread->messages, key,
-        json_pack("{s:s, s:b}", "state", wp_json_text(message, "state"), "replaced", replaced));
+        json_pack("{s:s, s:b, s:b}", "state", wp_json_text(message, "state"), "replaced", replaced, "unreached", unreached));
     wp_message_print(command, message);
     if (fflush(stdout) != 0) {
         return WP_EXIT_IO;
@@ -326,7 +327,7 @@ int wp_person_chats(const struct wp_command *command)
         const json_t *last = json_object_get(chat, "last");
         const char *name = wp_json_text(chat, "chat");
         json_int_t unread = wp_json_number(chat, "unread");
-        char when[32], count[32] = "", failure[400];
+        char when[32], count[32] = "";
         if (command->json) {
             wp_json_line(chat);
             continue;
@@ -337,14 +338,13 @@ int wp_person_chats(const struct wp_command *command)
         if (unread > 0) {
             snprintf(count, sizeof count, "%lld new", (long long)unread);
         }
-        wp_show_failure(last, failure, sizeof failure);
         char label[WP_LABEL_SIZE];
         wp_label_user(name, chat, label);
         printf("%7s  %-16s %-10s  %s%s%s%s%s%s%s%.*s\n", count, label, when,
             is_listed(answer, "overdue", name) ? "STAT overdue; " : "",
             is_listed(answer, "delayed", name) ? "urgent not delivered; " : "",
             wp_json_true(chat, "stat") ? "STAT unread; " : "",
-            wp_json_true(chat, "urgent") ? "urgent unread; " : "", failure[0] ? "✗ " : "",
+            wp_json_true(chat, "urgent") ? "urgent unread; " : "", wp_show_list_failure(last) ? "✗ " : "",
             wp_json_true(last, "mine") ? "you: " : "", wp_show_caution(last),
             text ? (int)wp_text_fit(text, strlen(text), 60) : 0, text ? text : "");
         free(text);

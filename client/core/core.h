@@ -178,6 +178,13 @@ struct wp_groups {
     char leaving[WP_NAME_SIZE_MAX + 1];      /* The notice of a leave can overtake its answer. */
 };
 
+/* The last change of a role's holder that the user has asked for. Its notice can overtake its answer. */
+struct wp_role_change {
+    char role[WP_NAME_SIZE_MAX + 2]; /* The address; empty: no notice is expected. */
+    bool is_taken;
+    uint64_t asked_ms;
+};
+
 struct wp_core_effect;
 struct wp_plans;
 
@@ -221,6 +228,7 @@ struct wp_core {
     unsigned mended_next;
     struct wp_directory directory;
     struct wp_groups groups;
+    struct wp_role_change role_change;
     struct wp_plans *plans;
     uint64_t plan_due_ms;      /* A letter stops waiting for its plan then; 0: none waits. */
     uint64_t epoch, epoch_max; /* Of the cluster: at the last connection, and the highest ever seen. */

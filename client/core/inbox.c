@@ -329,7 +329,7 @@ static void text_take(struct wp_core *core, const struct incoming *in, const Wp_
     if (in->released) {                                        /* Its predecessor was for the addressee. */
         bool unrouted = strcmp(in->released, in->sender) == 0; /* It was for a name that does not exist. */
         message.addressed = wp_text_copy(core, unrouted ? "" : in->released);
-        message.unreached = unrouted || wp_slice_equal(in->message->service.kind, wp_text_slice("unreached"));
+        message.unreached = unrouted || in->message->cover.unreached;
     } else {
         gap_note(core, letter, &message);
     }
@@ -353,7 +353,12 @@ static void text_take(struct wp_core *core, const struct incoming *in, const Wp_
     if (message.stat && in->released) {
         message.stat->covering = !in->message->cover.followed;
     }
-    if (message_store(core, &message, WP__HOME_STATE__HOME_NEW, text, &key) == WP_OK && message.photo) {
+    Wp__HomeState state = WP__HOME_STATE__HOME_NEW;
+    if (wp_role_service_confirms(core, &message)) {
+        state = WP__HOME_STATE__HOME_SEEN;
+        message.lane = WP__LANE__ROUTINE;
+    }
+    if (message_store(core, &message, state, text, &key) == WP_OK && message.photo) {
         wp_photo_save(core, key, wp_binary_slice(letter->photo->jpeg));
     }
     wp_role_service_tell(core, &message);
@@ -507,7 +512,7 @@ static void letter_take(struct wp_core *core, const struct incoming *in, const W
 }
 
 /* Takes the message that came with a notice. Returns false if the notice is to be shown: the message does not
- * open, or it is a STAT that has been here before and must ring again. */
+ * open, or it has been here before and must ring again, as a STAT or as a page that reached nobody. */
 static bool released_take(
     struct wp_core *core, const struct wp_connection_message *notice, const struct wp_released *released)
 {
@@ -531,7 +536,7 @@ static bool released_take(
     }
     if (earlier == WP_ARRIVAL_AUTHENTICATED ||
         (earlier != WP_ARRIVAL_NONE && in.sealing != WP__SEALING__DEVICE)) {
-        return notice->lane != WP__LANE__STAT;
+        return notice->lane != WP__LANE__STAT && !notice->cover.unreached;
     }
     wp_order_arrived(core, in.sender, in.id, in.sealing);
     letter_take(core, &in, letter);
@@ -551,6 +556,10 @@ void wp_inbox_take(struct wp_core *core, const struct wp_connection_message *mes
     enum wp_arrival earlier = wp_order_arrival(core, in.sender, in.id);
     if (core->failed || earlier == WP_ARRIVAL_AUTHENTICATED) {
         direct_recorded(core, in.sender, in.id, message->accepted_ms);
+        return;
+    }
+    if (earlier == WP_ARRIVAL_NONE && wp_unreached_mark(core, message)) {
+        wp_order_arrived(core, in.sender, in.id, in.sealing);
         return;
     }
     Wp__Letter plain = WP__LETTER__INIT, *letter = &plain;

@@ -498,7 +498,10 @@ static int do_read(struct wp_core *core, struct wp_request *request)
         if (!message->lost && !message->change && !message->unrecorded &&
             !wp_message_unauthenticated(core, message)) {
             ids[count++] = message->id;
-            if (message->sealing == WP__SEALING__GATEWAY) {
+            /* The app hides the text of a page that was replaced, so that is not reported as read. */
+            const Wp__HomeNotice *end = message->stat ? message->stat->withdrawn : NULL;
+            bool is_outdated = end && end->kind == WP__HOME_NOTICE__KIND__REPLACED;
+            if (message->sealing == WP__SEALING__GATEWAY && !is_outdated) {
                 automated[automated_count++] = message->id;
             }
         }

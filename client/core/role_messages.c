@@ -7,8 +7,10 @@
 #include "client/core/messages.h"
 #include "client/core/outcome.h"
 #include "client/core/role_status.h"
+#include "client/core/stat_status.h"
 
 #define NOTICES_COMPARED 100U
+#define CONFIRMATION_MS 30000U /* A later notice may be about somebody else's change. */
 
 static bool has_reached(const Wp__HomeMessage *page, const char *person)
 {
@@ -89,6 +91,40 @@ void wp_unreached_service_take(
     if (to && strcmp(to, sender) != 0) { /* Otherwise it was for a name that does not exist. */
         message->service->to = to;
     }
+}
+
+bool wp_unreached_mark(struct wp_core *core, const struct wp_connection_message *delivery)
+{
+    const struct wp_connection_cover *cover = &delivery->cover;
+    if (!cover->present || !cover->unreached || delivery->lane == WP__LANE__STAT) {
+        return false;
+    }
+    struct wp_row row;
+    Wp__HomeMessage *page;
+    char alone[WP_NAME_SIZE_MAX + 1];
+    const char *sender = wp_address_copy(core, WP_ADDRESS_USER, cover->sender);
+    if (!sender || wp_message_find(core, sender, wp_slice(cover->id, WP_UUID_SIZE), &row, &page, alone) ||
+        page->lost || (row.state != WP__HOME_STATE__HOME_NEW && row.state != WP__HOME_STATE__HOME_SEEN)) {
+        return false;
+    }
+    if (!page->recall && !wp_stat_is_set_aside(page->stat)) {
+        page->unreached = true;
+        row.state = WP__HOME_STATE__HOME_NEW;
+        wp_message_replace(core, &row, page->chat, page, wp_slice(NULL, 0));
+    }
+    return true;
+}
+
+bool wp_role_service_confirms(struct wp_core *core, const Wp__HomeMessage *message)
+{
+    struct wp_role_change *change = &core->role_change;
+    if (!message->service || message->service->kind > WP__HOME_SERVICE__KIND__ROLE_ENDED ||
+        strcmp(message->service->role, change->role) != 0) {
+        return false;
+    }
+    change->role[0] = '\0';
+    return change->is_taken == (message->service->kind == WP__HOME_SERVICE__KIND__ROLE) &&
+           wp_time_distance_ms(change->asked_ms, core->now_ms) < CONFIRMATION_MS;
 }
 
 bool wp_role_service_superseded(struct wp_core *core, const Wp__HomeMessage *message)

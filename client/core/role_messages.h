@@ -15,6 +15,12 @@ void wp_role_service_take(
 /* The same for a notice that an integration's pages have reached nobody, which comes without their text. */
 void wp_unreached_service_take(
     struct wp_core *core, const struct wp_connection_message *delivery, Wp__HomeMessage *message);
+/* If a notice says that a page below STAT has reached nobody, and this device already shows that page, marks
+ * it so and makes it unread. Returns whether that has dealt with the notice. */
+bool wp_unreached_mark(struct wp_core *core, const struct wp_connection_message *delivery);
+/* Whether it only confirms the change of holder that the user has just asked for on this device. Only the
+ * first notice about that role can. */
+bool wp_role_service_confirms(struct wp_core *core, const Wp__HomeMessage *message);
 /* Sends the event `role` if the stored message says that a role has come or gone. */
 void wp_role_service_tell(struct wp_core *core, const Wp__HomeMessage *message);
 /* Whether it says that a role has ended, and a newer notice that it is this user's has overtaken it. Only a

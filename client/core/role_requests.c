@@ -69,10 +69,18 @@ int wp_role_request(struct wp_core *core, struct wp_request *request)
 {
     Wp__RoleAsk ask = WP__ROLE_ASK__INIT;
     Wp__RoleState *state = NULL;
-    int error = role_ask_read(core, request, &ask);
-    error = error ? error
-                  : call(core, request, "role", &ask.base, &wp__role_state__descriptor,
-                        (ProtobufCMessage **)&state);
+    WP_TRY(role_ask_read(core, request, &ask));
+    struct wp_role_change *change = &core->role_change;
+    if (ask.holder[0] && !request->waits) {
+        wp_address_format(WP_ADDRESS_ROLE, ask.role, change->role);
+        change->is_taken = strcmp(ask.holder, core->identity.user) == 0;
+        change->asked_ms = core->now_ms;
+    }
+    int error =
+        call(core, request, "role", &ask.base, &wp__role_state__descriptor, (ProtobufCMessage **)&state);
+    if (ask.holder[0] && error && error != WP_E_BUSY) {
+        change->role[0] = '\0'; /* The user believes that nothing has changed. */
+    }
     if (error) {
         return error;
     }

@@ -380,6 +380,7 @@ void wp_stat_prepare(
         message->stat->cover_to = to;
         message->stat->cover_time_ms = cover->time_ms;
         message->stat->followed = cover->followed;
+        message->unreached = cover->unreached;
     }
 }
 

@@ -134,9 +134,10 @@ static bool message_read(const struct wp_mqtt_packet *packet, struct wp_connecti
             .sender = user_property_find(properties, "wp-notice-sender"),
             .until_ms = number_parse(user_property_find(properties, "wp-notice-until"))};
     }
-    if (wp_slice_equal(message->service.kind, wp_slice("cover", 5)) ||
-        wp_slice_equal(message->service.kind, wp_text_slice("unreached"))) {
+    bool unreached = wp_slice_equal(message->service.kind, wp_text_slice("unreached"));
+    if (unreached || wp_slice_equal(message->service.kind, wp_slice("cover", 5))) {
         cover_read(properties, &message->cover);
+        message->cover.unreached = unreached || user_property_find(properties, "wp-notice-unreached").size > 0;
     }
     return true;
 }

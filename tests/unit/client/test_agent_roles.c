@@ -38,6 +38,7 @@ static struct {
     bool to_team;
     Wp__Lane lane;
     const char *notice; /* The kind of notice below STAT. */
+    bool unreached;     /* Of the notice about a STAT. */
     int close_error;
     char closed[200]; /* The addresses of the RPCs `close`. */
     unsigned accepted_at_close;
@@ -285,7 +286,8 @@ static void release(struct rig_device *device, int part, const char *reason)
     bool stat = cluster.lane == WP__LANE__STAT;
     const char *pairs[] = {"wp-id", own_id, "wp-from", "cluster", "wp-notice",
         stat ? "cover" : cluster.notice, "wp-notice-id", id, "wp-notice-sender", "ann", "wp-notice-to",
-        to.name, "wp-notice-reason", reason, header.to_role ? "wp-notice-role" : NULL, to.name, NULL};
+        to.name, "wp-notice-reason", reason, "wp-notice-unreached", cluster.unreached ? "1" : "",
+        header.to_role ? "wp-notice-role" : NULL, to.name, NULL};
     for (int repeat = 0; repeat < 2; repeat++) { /* Any delivery may come twice. */
         publish(device, stat ? "wp/v1/inbox/stat/wardpost" : "wp/v1/inbox/routine/wardpost", pairs,
             part < 0 ? wp_text_slice("notice") : wp_slice(payload.data, payload.size),
@@ -603,6 +605,62 @@ static void test_a_page_that_reached_nobody_says_whom_it_was_for(void **state)
     assert_string_equal(text_at(last(bob), "service.kind"), "flood");
 }
 
+static void test_a_stat_that_reached_nobody_says_so_with_and_without_its_text(void **state)
+{
+    (void)state;
+    write_to(ann, "bob", "stat", "first");
+    release(cat, 0, "overdue");
+    assert_null(at(last(cat), "unreached"));
+    cluster.unreached = true;
+    write_to(ann, "bob", "stat", "second");
+    release(cat, 0, "overdue");
+    assert_string_equal(text_at(last(cat), "text"), "second");
+    assert_true(json_is_true(at(last(cat), "unreached")) && json_is_true(at(last(cat), "acknowledgeable")));
+    write_to(ann, "bob", "stat", "third");
+    release(cat, -1, "overdue");
+    assert_non_null(at(last(cat), "cover"));
+    assert_true(json_is_true(at(last(cat), "unreached")));
+}
+
+/* Delivers a notice of this kind to Cat, who then reads it. Returns how often it was announced as unread and
+ * as having reached nobody. */
+static unsigned unreached_announcements(const char *kind, int part)
+{
+    unsigned count = 0;
+    cluster.notice = kind;
+    json_array_clear(cat->events);
+    release(cat, part, strcmp(kind, "unreached") == 0 ? "overdue" : "replaced");
+    for (size_t i = 0; i < json_array_size(cat->events); i++) {
+        const json_t *message = at(json_array_get(cat->events, i), "message");
+        count += strcmp(text_at(message, "state"), "new") == 0 && json_is_true(at(message, "unreached"));
+    }
+    rig_ask(cat, json_pack("{s:s, s:s}", "do", "read", "chat", "@ann"), NULL);
+    return count;
+}
+
+static void test_a_correction_that_then_reaches_nobody_is_one_page_that_rings_for_that(void **state)
+{
+    (void)state;
+    write_to(ann, "%cardio", "routine", "one");
+    assert_int_equal(unreached_announcements("replacement", 1), 0);
+    assert_int_equal(unreached_announcements("unreached", 1), 1);
+
+    write_to(ann, "%cardio", "routine", "two");
+    assert_int_equal(unreached_announcements("unreached", 1), 1);
+    assert_int_equal(unreached_announcements("replacement", 1), 0);
+    assert_true(json_is_true(at(last(cat), "unreached")));
+
+    write_to(ann, "%cardio", "routine", "three");
+    assert_int_equal(unreached_announcements("replacement", 1), 0);
+    assert_int_equal(unreached_announcements("unreached", -1), 1); /* The cluster has dropped the text. */
+    assert_string_equal(rig_chat(cat, "@ann"), "read one|read two|read three");
+    assert_string_equal(rig_chat(cat, "@wardpost"), "");
+
+    rig_ask(cat, json_pack("{s:s, s:s}", "do", "delete", "chat", "@ann"), NULL);
+    release(cat, 1, "overdue");
+    assert_string_equal(rig_chat(cat, "@wardpost"), "new notice");
+}
+
 static void test_a_part_opens_only_for_its_device_message_and_addressee(void **state)
 {
     (void)state;
@@ -881,6 +939,47 @@ static void test_the_role_is_yours(void **state)
     assert_int_equal(json_integer_value(at(last(bob), "service.until")), 77);
 }
 
+/* Delivers a notice about the role to Bob. Returns whether it is unread and urgent. */
+static bool role_notice_rings(const char *kind)
+{
+    uint8_t id[WP_UUID_SIZE];
+    char text[WP_UUID_TEXT_SIZE];
+    wp_id_make(ann->core, id);
+    wp_uuid_format(id, text);
+    const char *pairs[] = {
+        "wp-id", text, "wp-from", "cluster", "wp-notice", kind, "wp-notice-role", "cardio", NULL};
+    publish(bob, "wp/v1/inbox/urgent/wardpost", pairs, wp_text_slice("notice"), "");
+    const json_t *notice = last(bob);
+    assert_string_equal(text_at(notice, "id"), text);
+    bool rings = strcmp(text_at(notice, "state"), "new") == 0;
+    assert_string_equal(text_at(notice, "lane"), rings ? "urgent" : "routine");
+    return rings;
+}
+
+static void role_give(const char *holder, int expected)
+{
+    json_decref(
+        call(bob, json_pack("{s:s, s:s, s:s}", "do", "role", "role", "cardio", "holder", holder), expected));
+}
+
+static void test_only_the_notice_of_ones_own_change_of_holder_is_quiet(void **state)
+{
+    (void)state;
+    role_give("cat", WP_OK);
+    assert_false(role_notice_rings("role-ended"));
+    assert_true(role_notice_rings("role"));
+    assert_true(role_notice_rings("role-ended"));
+    role_give("bob", WP_OK);
+    assert_false(role_notice_rings("role"));
+    role_give("bob", WP_OK);
+    assert_true(role_notice_rings("role-ended")); /* Somebody else was quicker. */
+    role_give("ann", WP_E_DENIED);
+    assert_true(role_notice_rings("role-ended"));
+    role_give("cat", WP_OK);
+    pass(60000);
+    assert_true(role_notice_rings("role-ended"));
+}
+
 /* Below feature level 4, the end of a shift travels in the routine lane. */
 static void test_an_end_that_a_newer_notice_has_overtaken_is_not_shown(void **state)
 {
@@ -917,6 +1016,8 @@ int main(void)
         TEST(test_a_stat_to_a_leaver_leaves_with_its_held_parts),
         TEST(test_a_delayed_message_is_listed_until_it_is_delivered),
         TEST(test_a_page_that_reached_nobody_says_whom_it_was_for),
+        TEST(test_a_stat_that_reached_nobody_says_so_with_and_without_its_text),
+        TEST(test_a_correction_that_then_reaches_nobody_is_one_page_that_rings_for_that),
         TEST(test_a_part_opens_only_for_its_device_message_and_addressee),
         TEST(test_a_holder_who_cannot_open_it_gets_it_again),
         TEST(test_a_holder_without_a_part_gets_a_resend),
@@ -935,6 +1036,7 @@ int main(void)
         TEST(test_steps_name_each_once_and_not_the_asker),
         TEST(test_a_released_text_rings_until_the_cover_answers),
         TEST(test_the_role_is_yours),
+        TEST(test_only_the_notice_of_ones_own_change_of_holder_is_quiet),
         TEST(test_an_end_that_a_newer_notice_has_overtaken_is_not_shown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1437,6 +1437,46 @@ static void a_verb_tells_each_change_of_an_overdue_stat_once(void **state)
     json_decref(told);
 }
 
+static void the_banner_says_that_a_cover_has_taken_the_stat(void **state)
+{
+    (void)state;
+    has(message(1, "bob", "hello", 9, "{}"));
+    begin("@bob");
+    chats_are_now("{\"unacknowledged\": [{\"key\": 7, \"chat\": \"@dora\", \"from\": \"dora\", \"text\": \"bay 1\","
+                  "\"acknowledged\": {\"person\": \"cem\", \"by\": \"cover\"}}]}");
+    assert_true(shows(24, 80, "dora (acknowledged by cem): bay 1\n"));
+}
+
+static void the_list_marks_a_refused_stat_only_until_it_is_dealt_with(void **state)
+{
+    (void)state;
+    static const struct {
+        const char *more;
+        bool is_marked;
+    } cases[] = {{"{}", true}, {"{\"acknowledged\": {\"person\": \"cem\", \"by\": \"cover\"}}", false},
+        {"{\"acknowledged\": {\"person\": \"cem\", \"by\": \"cover\", \"notice_only\": true}}", true},
+        {"{\"closed\": {\"by\": \"sender\"}}", false}};
+    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+        json_t *stat = message(1, "alice", "bed 2", 9, cases[i].more);
+        json_object_set_new(stat, "state", json_string("refused"));
+        assert_int_equal(wp_show_list_failure(stat), cases[i].is_marked);
+        json_decref(stat);
+    }
+}
+
+static void notes_name_an_outdated_text_a_page_that_reached_nobody_and_a_leaver(void **state)
+{
+    (void)state;
+    has(message(1, "bob", "K 7.2", 9, "{\"withdrawn\": {\"reason\": \"replaced\"}}"));
+    has(message(2, "bob", "K 3.6", 8, "{}"));
+    has(message(3, "alice", "bed 2", 7, "{\"delayed\": {}, \"error\": \"unknown-recipient\"}"));
+    begin("@bob");
+    assert_true(shows(24, 80, "! This message is outdated. Do not rely on it.\n"));
+    assert_true(shows(24, 80, "Not delivered to bob, who has left: call for help.\n"));
+    arrives(message(2, "bob", "K 3.6", 8, "{\"unreached\": true, \"state\": \"new\"}"));
+    assert_true(shows(24, 80, "it reached nobody, so it was passed on to you\n"));
+}
+
 static void a_reply_to_a_cover_notice_names_whom_to_write_to(void **state)
 {
     (void)state;
@@ -1480,6 +1520,9 @@ int main(void)
         TEST(a_reply_to_a_team_names_the_pagers_that_were_shown),
         TEST(a_reply_that_answers_a_stat_goes_to_no_other_pager),
         TEST(a_team_only_message_answers_no_stat_from_outside),
+        TEST(the_banner_says_that_a_cover_has_taken_the_stat),
+        TEST(the_list_marks_a_refused_stat_only_until_it_is_dealt_with),
+        TEST(notes_name_an_outdated_text_a_page_that_reached_nobody_and_a_leaver),
         TEST(a_verb_tells_each_change_of_an_overdue_stat_once),
         TEST(a_reply_to_a_cover_notice_names_whom_to_write_to),
         TEST(the_list_marks_an_unread_urgent_message),
