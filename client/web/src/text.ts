@@ -63,13 +63,14 @@ function serviceText(service: NonNullable<Message["service"]>, written: number, 
 }
 
 /** The cluster's notices are reworded with display names and the local time. */
-export function textOf({ cover, service, text, written, mine, recalled, withdrawn, closed }: Message): string {
+export function textOf({ cover, service, text, written, mine, recalled, withdrawn, closed, unreached }: Message): string {
   if (recalled) return mine ? "You recalled this message" : "This message was recalled";
   if (!cover) return service ? serviceText(service, written, text) : text;
   const stat = `a STAT from ${peerName(cover.sender)} (${moment(cover.time)})`;
   if (withdrawn) return `${peerName(cover.to)} had ${stat}. It has been taken back.`;
   if (closed?.by === "sender") return `${peerName(cover.to)} had ${stat}.`;
   if (cover.to.chat === cover.sender.chat) return `Nobody has got ${stat}, because its recipient is unknown. Contact the sender now.`;
+  if (unreached) return `${peerName(cover.to)} has not got ${stat}, and this device cannot show it. Contact the sender now.`;
   return cover.followed
     ? `${peerName(cover.to)} has ${stat} that this device cannot show. Contact the sender now.`
     : `${peerName(cover.to)} has not acknowledged ${stat}. You are the cover: contact the sender now.`;

@@ -158,6 +158,7 @@ test("going off duty keeps the role and says so, and two taps hand it over", asy
   await roleBar(/Cardiology on call is no longer yours\. Now: Omar Haddad until/);
   await priya.sees(`${ROLE} stopped being yours`);
   await priya.audit();
+  await role("assign", "sam", "--until", "1h"); // Priya's app finds that out during the next test.
 });
 
 test("a vacant role says where a message goes, and the sender learns that only a notice was acknowledged", async () => {
@@ -191,6 +192,8 @@ test("a vacant role says where a message goes, and the sender learns that only a
   assert.equal(await call.getAttribute("href"), "tel:4712");
   await ann.audit();
 });
+
+test("a former holder's bar follows later changes of the holder", () => roleBar("is no longer yours. Now: Sam Berg until"));
 
 test("a hand-over to somebody who cannot be woken is questioned, and the role's senders are warned", async () => {
   await role("assign", "priya", "--until", "1h");

@@ -214,3 +214,24 @@ test("the sender closes a STAT that went to the cover of somebody without a devi
   await eventually(async () => assert.equal((await cy.history("ann")).at(-1).closed?.by, "sender"));
   await ann.audit();
 });
+
+test("the recipient's banner says that the cover has taken the STAT, and a correction hides the outdated text", async () => {
+  await ward.ctl("user", "cover", "ann", "cy");
+  await ward.ctl("policy", "set", "stat_deadline_s", "1");
+  await ann.toList();
+  const lab = await ward.integration("lab");
+  await lab("ann", "K 7.2", "stat", "k");
+  await eventually(async () => cy.wardpost("ack", (await cy.history("lab"))[0].id));
+  const waiting = ann.page.locator(".banner.stat.unanswered");
+  await waiting.getByText(/Acknowledged by Cy Lindqvist \(cover\)/).waitFor();
+  await ann.audit();
+
+  await lab("ann", `K 3.6 ${"corrected ".repeat(25)}`, "stat", "k");
+  await waiting.getByRole("button", { name: "Read it all" }).tap();
+  await ann.message("K 3.6").waitFor();
+  await ann.button("Show the outdated text").waitFor();
+  assert.equal(await ann.message("K 7.2").count(), 0);
+  await ann.audit();
+  await ann.tap("Show the outdated text");
+  await ann.message("K 7.2").getByText("Replaced by a later message").waitFor();
+});

@@ -210,9 +210,24 @@ export class Ward {
     const { secret } = await this.ctl("device", "add", `${user}/main`);
     const [host, port] = this.info.gateways[0].mqtt.split(":");
     const login = ["-h", host, "-p", port, "-V", "5", "-q", "1", "-u", `${user}/main`, "-P", secret];
-    return (to, texts, lane = "routine") =>
-      run("mosquitto_pub", [...login, "-t", `wp/v1/to/${to}`, "-l", "-D", "publish", "user-property", "wp-priority", lane], {
-        input: `${[texts].flat().join("\n")}\n`,
-      });
+    return (to, texts, lane = "routine", alert = "") =>
+      run(
+        "mosquitto_pub",
+        [
+          ...login,
+          ...(alert ? ["-D", "publish", "user-property", "wp-alert", alert] : []),
+          "-t",
+          `wp/v1/to/${to}`,
+          "-l",
+          "-D",
+          "publish",
+          "user-property",
+          "wp-priority",
+          lane,
+        ],
+        {
+          input: `${[texts].flat().join("\n")}\n`,
+        },
+      );
   }
 }

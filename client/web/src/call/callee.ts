@@ -1,10 +1,14 @@
 // Whom to call about an overdue STAT or a delayed message, and what to say if there is no number.
 import type { Message, Peer } from "../device/api";
 
+/** Whether the recipient has left or was removed. The device may still know their number. */
+export const isForLeaver = ({ error, group }: Message): boolean => error === "unknown-recipient" && !group;
+
 /** The recipient, or else the latest cover who has a number. */
-export function calleeOf({ overdue, delayed }: Message): { number: string; cover?: Peer } | undefined {
+export function calleeOf(message: Message): { number: string; cover?: Peer } | undefined {
+  const { overdue, delayed } = message;
   const number = (overdue ?? delayed)?.phone;
-  if (number) return { number };
+  if (number && !isForLeaver(message)) return { number };
   const cover = overdue?.told.filter(({ phone }) => phone).at(-1);
   return cover?.phone ? { number: cover.phone, cover } : undefined;
 }

@@ -1,4 +1,4 @@
-// The text of a message. A long one is folded.
+// The text of a message. A long one is folded, and one that its sender has replaced is hidden until it is asked for.
 import type { VNode } from "preact";
 import { useState } from "preact/hooks";
 
@@ -18,7 +18,15 @@ export function Text({ message, found }: { message: Message; found: boolean }): 
   const text = visible(textOf(message));
   const pressing = message.acknowledgeable === true || (message.lane !== "routine" && isUnread(message));
   const [whole, setWhole] = useState(found || pressing);
+  const [revealed, setRevealed] = useState(found && !pressing);
   const foldable = !pressing && isLong(text);
+  if (message.withdrawn?.reason === "replaced" && !message.cover && !revealed) {
+    return (
+      <button type="button" class="fold" aria-expanded={false} onClick={() => setRevealed(true)}>
+        Show the outdated text
+      </button>
+    );
+  }
   return (
     <>
       <p class={`text${foldable && !whole ? " folded" : ""}`} dir="auto">

@@ -7,7 +7,7 @@ import { Problem } from "../ui/action";
 import { Icon } from "../ui/Icon";
 import { scrollList } from "../ui/steady";
 import { Bubble } from "./Bubble";
-import { entriesOf, jumpLabel } from "./entries";
+import { entriesOf, jumpLabel, openingOf, pressingOf } from "./entries";
 import type { History } from "./history";
 import { useReading } from "./reading";
 import { useNamesakes } from "./Sender";
@@ -45,7 +45,7 @@ export function Timeline({ chat, list, shown, history, reused = 0, at, showNewes
   const hasNamesake = useNamesakes(chat, messages);
 
   const unread = messages?.filter(isUnread) ?? [];
-  const stat = unread.find((message) => message.lane === "stat");
+  const pressing = pressingOf(unread);
   if (!place.begun) place.firstUnread = unread[0]?.key ?? 0;
 
   function measure(): void {
@@ -69,7 +69,7 @@ export function Timeline({ chat, list, shown, history, reused = 0, at, showNewes
     const first = messages[0]?.key ?? 0;
     const last = messages.at(-1);
     const grown = (last?.key ?? 0) > place.last;
-    if (!place.begun) show(at ?? stat?.key ?? unread[0]?.key);
+    if (!place.begun) show(at ?? openingOf(unread)?.key);
     else if (first < place.first) scrollList(list.current, list.current.scrollTop + list.current.scrollHeight - place.height);
     else if (grown && last?.mine) show();
     else follow();
@@ -84,7 +84,7 @@ export function Timeline({ chat, list, shown, history, reused = 0, at, showNewes
 
   /** Stays at the end, but stops at the first unread message, so that none is pushed off the screen unseen. */
   function follow(): void {
-    if (place.atEnd) show(latest.current?.find((message) => isUnread(message) && isAhead(message.key))?.key);
+    if (place.atEnd) show(latest.current?.find((message) => isUnread(message) && !message.withdrawn && isAhead(message.key))?.key);
   }
 
   // The keyboard and the composer change the list's height.
@@ -134,8 +134,12 @@ export function Timeline({ chat, list, shown, history, reused = 0, at, showNewes
           ))}
         </ol>
       </div>
-      {(showNewest ?? (!atEnd || (stat && !isAhead(stat.key)))) && (
-        <button type="button" class={`jump${stat ? " stat" : ""}`} onClick={stat || !showNewest ? () => show(stat?.key) : showNewest}>
+      {(showNewest ?? (!atEnd || (pressing && !isAhead(pressing.key)))) && (
+        <button
+          type="button"
+          class={`jump${pressing?.lane === "stat" ? " stat" : ""}`}
+          onClick={pressing || !showNewest ? () => show(pressing?.key) : showNewest}
+        >
           <Icon name="down" />
           {jumpLabel(unread)}
         </button>

@@ -39,9 +39,19 @@ export function entriesOf(messages: Message[], firstUnread: number): Entry[] {
   });
 }
 
+/** The unread message that must not be missed: the first STAT that still stands, or else a page that reached nobody. */
+export function pressingOf(unread: Message[]): Message | undefined {
+  const standing = unread.filter(({ withdrawn }) => !withdrawn);
+  return standing.find(({ lane }) => lane === "stat") ?? standing.find(({ unreached }) => unreached);
+}
+
+/** Where a conversation opens. A page that was replaced must not be read before its correction. */
+export const openingOf = (unread: Message[]): Message | undefined =>
+  pressingOf(unread) ?? unread.find(({ withdrawn }) => !withdrawn) ?? unread[0];
+
 /** For the button that scrolls to what the user has not seen. */
 export function jumpLabel(unread: Message[]): string {
-  if (unread.some(({ lane }) => lane === "stat")) return "Unread STAT";
+  if (pressingOf(unread)?.lane === "stat") return "Unread STAT";
   return unread.length > 0 ? count(unread.length, "unread message") : "Newest";
 }
 

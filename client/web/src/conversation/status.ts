@@ -144,9 +144,17 @@ export function statusOf(message: Message): Status {
   return delivered > 0 ? { ...PROGRESS.delivered, text: `Delivered to ${delivered} of ${all}` } : own;
 }
 
-/** For the conversation list, which has no room for the note that a STAT is overdue. */
-export const briefStatusOf = (message: Message): Status =>
-  message.overdue && !message.recalled ? failure("Not acknowledged") : statusOf(message);
+/** Who has read a STAT and acknowledged it. */
+export const takerOf = ({ acknowledged }: Message): Message["acknowledged"] =>
+  acknowledged?.by === "delivery" || acknowledged?.notice_only ? undefined : acknowledged;
+
+/** For the conversation list, which has no room for the notes that a STAT is overdue or acknowledged. */
+export function briefStatusOf(message: Message): Status {
+  if (message.recalled) return statusOf(message);
+  const taker = takerOf(message);
+  if (taker) return { ...PROGRESS.read, text: taker.by === "cover" ? "Cover acknowledged" : "Acknowledged" };
+  return message.overdue ? failure("Not acknowledged") : statusOf(message);
+}
 
 /** Why the whole message was refused, or "". */
 export function refusalOf(message: Message): string {

@@ -5,7 +5,7 @@ import type { Lane, Message, State } from "../device/api";
 import { clearNotifications, type Kind, notify, withdraw } from "../platform/notify";
 import { ring } from "../platform/ring";
 import { ask, useEvents, useLoaded } from "../session";
-import { announcementsOf, isTakenBack, settledLanes, spokenText } from "./announcements";
+import { announcementsOf, isTakenBack, occasionOf, settledLanes, spokenText } from "./announcements";
 
 const REMEMBERED_MAX = 1000;
 
@@ -55,12 +55,12 @@ export function Announcer({ state, discreet }: { state: State; discreet: boolean
   );
 
   /** Returns whether it was news. */
-  function once(lane: Lane, kind: Kind, { key, id }: Message): boolean {
-    const news = `${kind} ${key} ${id}`;
+  function once(lane: Lane, kind: Kind, message: Message): boolean {
+    const news = occasionOf(kind, message);
     if (told.has(news)) return false;
     if (told.size >= REMEMBERED_MAX) told.clear();
     told.add(news);
-    announce(lane, kind, key);
+    announce(lane, kind, message.key);
     return true;
   }
 

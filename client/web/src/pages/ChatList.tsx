@@ -4,7 +4,7 @@ import { useRef } from "preact/hooks";
 import { formatAddress, isRole, parseAddress } from "../address";
 import { draftOf } from "../conversation/drafts";
 import { usePreviewed } from "../conversation/reading";
-import { briefStatusOf, capacityOf } from "../conversation/status";
+import { briefStatusOf, capacityOf, takerOf } from "../conversation/status";
 import type { Chat, Message, Peer } from "../device/api";
 import { ask, useLoaded } from "../session";
 import { brief, LANES, namesakesAmong, peerName, preview, senderName } from "../text";
@@ -49,6 +49,8 @@ export function Row({ peer, style = "", time, current, namesake, onClick, childr
 
 export function Preview({ message }: { message: Message }): VNode {
   const status = message.mine ? briefStatusOf(message) : undefined;
+  // Ticks alone would say that the recipient has it.
+  const spelled = status?.tone === "failed" || takerOf(message)?.by === "cover";
   const text = useRef<HTMLSpanElement>(null);
   usePreviewed(text, message);
   return (
@@ -56,7 +58,7 @@ export function Preview({ message }: { message: Message }): VNode {
       {status && (
         <span class={`status ${status.tone}`}>
           <Icon name={status.icon} />
-          <span class={status.tone === "failed" ? undefined : "reader-only"}>{status.text}:</span>
+          <span class={spelled ? undefined : "reader-only"}>{status.text}:</span>
         </span>
       )}
       {message.addressed && isRole(message.addressed.chat) && (

@@ -5,15 +5,17 @@ import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
 import { CallNow } from "../call/Call";
 import { calleeOf, noNumberFor } from "../call/callee";
 import { Answers, Close } from "../conversation/Acknowledgement";
+import { acknowledgementOf } from "../conversation/message";
 import { endsInView, usePreviewed } from "../conversation/reading";
-import { capacityOf, closingNote, failedAnswer, whyHere } from "../conversation/status";
+import { capacityOf, closingNote, failedAnswer, takerOf, whyHere } from "../conversation/status";
 import { isUnread } from "../device/api";
 import { ask } from "../session";
 import { isPreviewWhole, peerName, preview } from "../text";
 import { Problem, useAction } from "../ui/action";
 import { Icon } from "../ui/Icon";
+import { Named } from "../ui/Named";
 import { useSteady } from "../ui/steady";
-import { cautionsOf, overdueWordsOf, type StatAlert } from "./alerts";
+import { callAdviceOf, cautionsOf, overdueWordsOf, type StatAlert } from "./alerts";
 
 const UNSENT_MS = 3000;
 
@@ -40,6 +42,7 @@ export function Unacknowledged({ message, peer, more, show }: Props): VNode {
     return endsInView(text?.getBoundingClientRect(), text?.closest(".banner-list")?.getBoundingClientRect()).every(Boolean);
   }
   const read = clipped || !isPreviewWhole(message) ? show : undefined;
+  const taken = takerOf(message) && acknowledgementOf(message);
   return (
     <div class="banner stat unanswered" data-brief={`STAT from ${peerName(peer)}`}>
       <Icon name="bell" />
@@ -47,13 +50,21 @@ export function Unacknowledged({ message, peer, more, show }: Props): VNode {
         <button type="button" onClick={show}>
           {isUnread(message) && "Unread "}STAT: <bdi>{peerName(peer)}</bdi>
         </button>
+        {Array.isArray(taken) && (
+          <p role="status">
+            <b>
+              <Named phrase={taken} />
+            </b>
+          </p>
+        )}
         <p ref={excerpt} class="excerpt" dir="auto">
           {cautionsOf(message)}
           {preview(message)}
         </p>
-        {message.addressed && (
+        {(message.addressed ?? message.unreached) && (
           <p class="addressed extra">
-            <bdi>{capacityOf(message)}</bdi>. {whyHere(message)}
+            {message.addressed && <bdi>{capacityOf(message)}. </bdi>}
+            {whyHere(message)}
           </p>
         )}
         {more && <small class="extra">More are waiting.</small>}
@@ -75,8 +86,7 @@ export function Overdue({ message, peer, more, show }: Props): VNode {
       <Icon name="waiting" />
       <div class="words">
         <button type="button" onClick={show}>
-          {words.lead} Call {peer.group && "somebody in "}
-          <bdi>{peerName(peer)}</bdi> now.
+          {words.lead} <Named phrase={callAdviceOf(message, peer)} />
         </button>
         <p class="extra">
           {words.details} {!calleeOf(message) && noNumberFor(message)}

@@ -1,8 +1,9 @@
 // Which banners stand above the conversations and on the lock screen.
+import { calleeOf, isForLeaver } from "../call/callee";
 import { coversTold, declinedBy, refusalOf } from "../conversation/status";
 import type { Chat, Lists, Message, State } from "../device/api";
 import type { Push } from "../platform/push";
-import { count, peerName, preview } from "../text";
+import { count, peerName, type Phrase, preview } from "../text";
 import type { View } from "../view";
 
 export interface StatAlert {
@@ -50,6 +51,13 @@ export function statAlertsOf(lists: Lists | undefined, view: View): StatAlerts {
   };
 }
 
+/** Whom the banner of an overdue STAT or a delayed urgent message says to call. */
+export function callAdviceOf(message: Message, peer: Chat): Phrase {
+  if (!isForLeaver(message)) return [peer.group ? "Call somebody in " : "Call ", peerName(peer), " now."];
+  const cover = calleeOf(message)?.cover ?? message.overdue?.told.at(-1);
+  return cover ? ["Call ", peerName(cover), " now."] : ["Call for help now.", "", ""];
+}
+
 /** For the banner of an overdue STAT or a delayed urgent message. */
 export function overdueWordsOf(message: Message, peer: Chat): Record<"brief" | "lead" | "details" | "more", string> {
   const name = peerName(peer);
@@ -57,7 +65,7 @@ export function overdueWordsOf(message: Message, peer: Chat): Record<"brief" | "
     return {
       brief: `Your urgent message to ${name} is delayed`,
       lead: "Urgent message not delivered.",
-      details: "",
+      details: refusalOf(message),
       more: "More are delayed.",
     };
   }

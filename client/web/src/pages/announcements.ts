@@ -11,7 +11,7 @@ export interface Announcement {
   spoken: boolean;
 }
 
-/** For a message that has arrived or changed. The caller announces each kind once for each message. */
+/** For a message that has arrived or changed. */
 export function announcementsOf(message: Message): Announcement[] {
   const { acknowledged, overdue, closed, declined_here, lane, state } = message;
   if ((acknowledged && !overdue) || closed || declined_here) return [];
@@ -22,6 +22,9 @@ export function announcementsOf(message: Message): Announcement[] {
   if (isUnread(message)) announcements.push({ tone: lane, kind: lane, spoken: true });
   return announcements;
 }
+
+/** Each of these is announced once. A page rings again when it turns out to have reached nobody. */
+export const occasionOf = (kind: Kind, { key, id, unreached = false }: Message): string => `${kind} ${key} ${id} ${unreached}`;
 
 /** `discreet` leaves out the sender. */
 export function spokenText(message: Message, discreet: boolean): string {

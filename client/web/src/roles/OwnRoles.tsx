@@ -12,7 +12,7 @@ import { Icon, IconButton } from "../ui/Icon";
 import { Identity } from "../ui/Identity";
 import { Until, untilOf } from "../ui/Until";
 import type { OwnRoles } from "./held";
-import { Holder } from "./Holder";
+import { Holder, useHolding } from "./Holder";
 import { dismissEnded } from "./own";
 import { checkObstacle, ReachTags, useReach } from "./reach";
 
@@ -251,36 +251,41 @@ export function HeldRole({ role, warning }: { role: Role; warning?: string }): V
   );
 }
 
+/** A former holder is not told of later changes, so this keeps asking who holds it. */
+function EndedRole({ role }: { role: Role }): VNode {
+  const holding = useHolding(role.chat);
+  const present = typeof holding === "object" && !holding.mine ? holding : undefined;
+  return (
+    <div class={`banner ended${present && !present.holder ? " warning" : ""}`}>
+      <div role="status">
+        <b>
+          <bdi>{peerName(role)}</bdi>
+        </b>{" "}
+        is no longer yours.{" "}
+        {present && (
+          <>
+            {present.holder && "Now: "}
+            <Holder role={present} />.
+          </>
+        )}
+      </div>
+      <IconButton name="close" label={`Dismiss the end of ${peerName(role)}`} onClick={() => dismissEnded(role)} />
+    </div>
+  );
+}
+
 /** It is not one of the Banners, which would hide it behind any other. */
 export function RoleBar({ own: { held, others, ended }, offDuty }: { own: OwnRoles; offDuty?: boolean }): VNode | null {
   const [taking, setTaking] = useState(false);
   if (held.length + others.length + ended.length === 0 && !taking) return null;
-  const successor = (role: Role): Role | undefined => others.find(({ chat }) => chat === role.chat);
   return (
     <section class="role-bar" aria-label="Your roles">
       {held.map((role) => (
         <HeldRole key={role.chat} role={role} warning={offDuty ? "Its messages come to you even off duty." : undefined} />
       ))}
-      {ended.map((role) => {
-        const present = successor(role);
-        return (
-          <div key={role.chat} class={`banner ended${present && !present.holder ? " warning" : ""}`}>
-            <div role="status">
-              <b>
-                <bdi>{peerName(role)}</bdi>
-              </b>{" "}
-              is no longer yours.{" "}
-              {present && (
-                <>
-                  {present.holder && "Now: "}
-                  <Holder role={present} />.
-                </>
-              )}
-            </div>
-            <IconButton name="close" label={`Dismiss the end of ${peerName(role)}`} onClick={() => dismissEnded(role)} />
-          </div>
-        );
-      })}
+      {ended.map((role) => (
+        <EndedRole key={role.chat} role={role} />
+      ))}
       {others.length > 0 && (
         <button type="button" class="banner take" aria-haspopup="dialog" onClick={() => (refresh(), setTaking(true))}>
           <Icon name="role" />

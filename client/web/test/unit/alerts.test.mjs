@@ -159,3 +159,22 @@ test("a delayed urgent message rings and has a banner until it is dismissed", ()
   assert.deepEqual(app.announcementsOf(message), [{ tone: "urgent", kind: "delayed", spoken: false }]);
   assert.deepEqual(app.announcementsOf({ ...message, delayed: { dismissed: true } }), []);
 });
+
+test("the banner never says to call somebody who has left", () => {
+  const advice = (members, peer = { chat: "@eve" }) => app.callAdviceOf({ ...toEve, ...members }, peer).join("");
+  const left = (...told) => ({ error: "unknown-recipient", overdue: { told, phone: "4203" } });
+  assert.equal(advice({ error: "no-device" }), "Call eve now.");
+  assert.equal(advice(left()), "Call for help now.");
+  assert.equal(advice(left({ chat: "#desk" })), "Call #desk now.");
+  assert.equal(advice(left({ chat: "@kim", phone: "1" }, { chat: "#desk" })), "Call kim now.");
+  assert.equal(advice({ error: "unknown-recipient", overdue: undefined, delayed: { phone: "4203" } }), "Call for help now.");
+  const group = { title: "Night" };
+  assert.equal(advice({ ...left(), group }, { chat: "#group-b", group }), "Call somebody in Night now.");
+});
+
+test("a page rings again when it turns out to have reached nobody, but not for other changes", () => {
+  const page = incoming({ lane: "urgent", state: "new" });
+  assert.notEqual(app.occasionOf("urgent", { ...page, unreached: true }), app.occasionOf("urgent", page));
+  assert.equal(app.occasionOf("urgent", { ...page, late: true }), app.occasionOf("urgent", page));
+  assert.deepEqual(rings({ ...page, unreached: true }), ["urgent tone, urgent"]);
+});

@@ -191,3 +191,29 @@ test("a notice says whose page reached nobody, and for whom it was", () => {
   assert.match(app.textOf(incoming({ service: { ...service, to: undefined } })), /to an unknown recipient/);
   assert.equal(app.textOf(incoming({ text: "12 pages", service: { kind: "flood", sender: service.sender } })), "12 pages");
 });
+
+test("a notice says that a STAT has not reached its recipient", () => {
+  const cover = { sender: { chat: "@lab" }, to: { chat: "@otto" }, time: at(9, 30) };
+  assert.match(app.textOf(stat({ cover, unreached: true })), /^otto has not got a STAT from lab \(09:30\)/);
+  assert.match(app.textOf(stat({ cover })), /^otto has not acknowledged/);
+});
+
+test("the number of somebody who has left is not offered", () => {
+  const desk = { chat: "#desk", phone: "4000" };
+  const error = "unknown-recipient";
+  assert.deepEqual(app.calleeOf({ ...overdue({ told: [desk], phone: "4203" }), error }), { number: "4000", cover: desk });
+  assert.equal(app.calleeOf({ ...overdue({ phone: "4203" }), error }), undefined);
+  assert.equal(app.calleeOf(outgoing({ delayed: { phone: "4203" }, error })), undefined);
+});
+
+test("a conversation opens at a correction, not at the page that it replaces", () => {
+  const withdrawn = { reason: "replaced", time: at(9) };
+  const opens = (...unread) => app.openingOf(unread)?.key;
+  assert.equal(opens(stat({ key: 1, withdrawn }), stat({ key: 2 })), 2);
+  assert.equal(opens(stat({ key: 1, withdrawn }), incoming({ key: 2, lane: "urgent" })), 2);
+  assert.equal(opens(stat({ key: 1, withdrawn })), 1);
+  assert.equal(opens(incoming({ key: 1 }), incoming({ key: 2, unreached: true }), stat({ key: 3 })), 3);
+  assert.equal(opens(incoming({ key: 1 }), incoming({ key: 2, unreached: true })), 2);
+  assert.equal(opens(), undefined);
+  assert.equal(app.jumpLabel([stat({ withdrawn })]), "1 unread message");
+});

@@ -167,3 +167,12 @@ test("a STAT that a restore may have stopped says so in place of its covers", ()
     "Not acknowledged. Call now. The service was restored, and may no longer escalate it.",
   ]);
 });
+
+test("the list shows a STAT that a reader has acknowledged as that, whatever became of the recipient's copy", () => {
+  const brief = (state, answer) =>
+    shown(briefStatusOf(outgoing({ lane: "stat", state, acknowledged: { person: "priya", name: "Priya", by: "cover", ...answer } })));
+  for (const state of ["refused", "expired", "sent", "delivered"]) assert.equal(brief(state), "Cover acknowledged");
+  assert.equal(brief("delivered", { by: "recipient" }), "Acknowledged");
+  assert.equal(brief("refused", { notice_only: true }), "! Acknowledged without the text");
+  assert.equal(brief("delivered", { by: "delivery" }), "Delivered");
+});
