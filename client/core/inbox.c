@@ -329,7 +329,8 @@ static void text_take(struct wp_core *core, const struct incoming *in, const Wp_
     if (in->released) {                                        /* Its predecessor was for the addressee. */
         bool unrouted = strcmp(in->released, in->sender) == 0; /* It was for a name that does not exist. */
         message.addressed = wp_text_copy(core, unrouted ? "" : in->released);
-        message.unreached = unrouted || in->message->cover.unreached;
+        message.unreached = unrouted;
+        wp_unreached_take(core, &in->message->cover, &message);
     } else {
         gap_note(core, letter, &message);
     }

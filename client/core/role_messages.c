@@ -78,7 +78,10 @@ void wp_unreached_service_take(
     }
     const struct wp_connection_cover *page = &delivery->cover;
     char *sender = wp_address_copy(core, WP_ADDRESS_USER, delivery->service.sender);
-    char *to = wp_address_copy(core, WP_ADDRESS_ROLE, delivery->service.role);
+    char *to = wp_address_copy(core, WP_ADDRESS_USER, page->missed);
+    if (!to) {
+        to = wp_address_copy(core, WP_ADDRESS_ROLE, delivery->service.role);
+    }
     if (!to) {
         to = wp_address_copy(core, page->to_team ? WP_ADDRESS_TEAM : WP_ADDRESS_USER, page->to);
     }
@@ -90,6 +93,15 @@ void wp_unreached_service_take(
     message->service->time_ms = page->time_ms;
     if (to && strcmp(to, sender) != 0) { /* Otherwise it was for a name that does not exist. */
         message->service->to = to;
+    }
+}
+
+void wp_unreached_take(struct wp_core *core, const struct wp_connection_cover *cover, Wp__HomeMessage *page)
+{
+    char *missed = wp_address_copy(core, WP_ADDRESS_USER, cover->missed);
+    page->unreached = page->unreached || cover->unreached;
+    if (missed) {
+        page->addressed = missed;
     }
 }
 
@@ -108,7 +120,7 @@ bool wp_unreached_mark(struct wp_core *core, const struct wp_connection_message 
         return false;
     }
     if (!page->recall && !wp_stat_is_set_aside(page->stat)) {
-        page->unreached = true;
+        wp_unreached_take(core, cover, page);
         row.state = WP__HOME_STATE__HOME_NEW;
         wp_message_replace(core, &row, page->chat, page, wp_slice(NULL, 0));
     }

@@ -15,6 +15,9 @@ void wp_role_service_take(
 /* The same for a notice that an integration's pages have reached nobody, which comes without their text. */
 void wp_unreached_service_take(
     struct wp_core *core, const struct wp_connection_message *delivery, Wp__HomeMessage *message);
+/* Notes in a page that came with a notice whether it has reached nobody. A correction that has missed only
+ * the person who acted on the earlier text is shown as for that person, who is the one to call. */
+void wp_unreached_take(struct wp_core *core, const struct wp_connection_cover *cover, Wp__HomeMessage *page);
 /* If a notice says that a page below STAT has reached nobody, and this device already shows that page, marks
  * it so and makes it unread. Returns whether that has dealt with the notice. */
 bool wp_unreached_mark(struct wp_core *core, const struct wp_connection_message *delivery);

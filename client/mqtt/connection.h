@@ -58,6 +58,7 @@ struct wp_connection_cover {
     uint8_t id[WP_UUID_SIZE];
     struct wp_slice sender;
     struct wp_slice to;
+    struct wp_slice missed; /* Who acknowledged the page that it corrects, and has not got it; or empty. */
     uint64_t time_ms;
 };
 

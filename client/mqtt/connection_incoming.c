@@ -101,6 +101,7 @@ static void cover_read(const struct wp_mqtt_properties *properties, struct wp_co
     cover->present = wp_uuid_parse(user_property_find(properties, "wp-notice-id"), cover->id) == WP_OK;
     cover->sender = user_property_find(properties, "wp-notice-sender");
     cover->to = user_property_find(properties, "wp-notice-to");
+    cover->missed = user_property_find(properties, "wp-notice-missed");
     cover->to_team = wp_address_parse_slice(&cover->to) == WP_ADDRESS_TEAM;
     cover->time_ms = number_parse(user_property_find(properties, "wp-notice-time"));
 }

@@ -39,6 +39,7 @@ static struct {
     Wp__Lane lane;
     const char *notice; /* The kind of notice below STAT. */
     bool unreached;     /* Of the notice about a STAT. */
+    const char *missed; /* Of any notice. */
     int close_error;
     char closed[200]; /* The addresses of the RPCs `close`. */
     unsigned accepted_at_close;
@@ -130,6 +131,7 @@ static int setup(void **state)
 {
     (void)state;
     memset(&cluster, 0, sizeof cluster);
+    cluster.missed = "";
     cluster.holder = "bob";
     cluster.notice = "message";
     rig = rig_create();
@@ -286,8 +288,8 @@ static void release(struct rig_device *device, int part, const char *reason)
     bool stat = cluster.lane == WP__LANE__STAT;
     const char *pairs[] = {"wp-id", own_id, "wp-from", "cluster", "wp-notice",
         stat ? "cover" : cluster.notice, "wp-notice-id", id, "wp-notice-sender", "ann", "wp-notice-to",
-        to.name, "wp-notice-reason", reason, "wp-notice-unreached", cluster.unreached ? "1" : "",
-        header.to_role ? "wp-notice-role" : NULL, to.name, NULL};
+        to.name, "wp-notice-reason", reason, "wp-notice-missed", cluster.missed, "wp-notice-unreached",
+        cluster.unreached ? "1" : "", header.to_role ? "wp-notice-role" : NULL, to.name, NULL};
     for (int repeat = 0; repeat < 2; repeat++) { /* Any delivery may come twice. */
         publish(device, stat ? "wp/v1/inbox/stat/wardpost" : "wp/v1/inbox/routine/wardpost", pairs,
             part < 0 ? wp_text_slice("notice") : wp_slice(payload.data, payload.size),
@@ -661,6 +663,21 @@ static void test_a_correction_that_then_reaches_nobody_is_one_page_that_rings_fo
     assert_string_equal(rig_chat(cat, "@wardpost"), "new notice");
 }
 
+static void test_a_correction_that_missed_its_owner_is_shown_as_for_that_person(void **state)
+{
+    (void)state;
+    for (int has_text = 0; has_text < 2; has_text++) {
+        write_to(ann, "%cardio", "routine", "K 3.6");
+        cluster.missed = "";
+        assert_true(!has_text || unreached_announcements("replacement", 1) == 0);
+        cluster.missed = "pia";
+        assert_int_equal(unreached_announcements("unreached", 1), 1);
+        assert_string_equal(text_at(last(cat), "addressed.chat"), "@pia");
+    }
+    release(bob, -1, "overdue");
+    assert_string_equal(text_at(last(bob), "service.to.chat"), "@pia");
+}
+
 static void test_a_part_opens_only_for_its_device_message_and_addressee(void **state)
 {
     (void)state;
@@ -1018,6 +1035,7 @@ int main(void)
         TEST(test_a_page_that_reached_nobody_says_whom_it_was_for),
         TEST(test_a_stat_that_reached_nobody_says_so_with_and_without_its_text),
         TEST(test_a_correction_that_then_reaches_nobody_is_one_page_that_rings_for_that),
+        TEST(test_a_correction_that_missed_its_owner_is_shown_as_for_that_person),
         TEST(test_a_part_opens_only_for_its_device_message_and_addressee),
         TEST(test_a_holder_who_cannot_open_it_gets_it_again),
         TEST(test_a_holder_without_a_part_gets_a_resend),
