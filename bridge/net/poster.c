@@ -351,6 +351,7 @@ static bool handle_prepare(struct wp_poster *poster)
     return handle && !curl_easy_setopt(handle, CURLOPT_URL, poster->sender->callback_url) &&
            !curl_easy_setopt(handle, CURLOPT_PROXY, "") &&
            !curl_easy_setopt(handle, CURLOPT_PROTOCOLS_STR, "http,https") &&
+           !curl_easy_setopt(handle, CURLOPT_SSLVERSION, (long)CURL_SSLVERSION_TLSv1_2) &&
            !curl_easy_setopt(handle, CURLOPT_USERAGENT, "wardpost-bridge/" WP_VERSION) &&
            !curl_easy_setopt(handle, CURLOPT_HTTP_VERSION, (long)CURL_HTTP_VERSION_1_1) &&
            !curl_easy_setopt(handle, CURLOPT_TIMEOUT_MS, TIMEOUT_MS) &&

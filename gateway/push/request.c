@@ -146,6 +146,8 @@ bool wp_push_request_begin(
     return !curl_easy_setopt(handle, CURLOPT_PROXY, proxy) &&
            !curl_easy_setopt(handle, CURLOPT_NOPROXY, "") &&
            !curl_easy_setopt(handle, CURLOPT_PROTOCOLS_STR, "https") &&
+           !curl_easy_setopt(handle, CURLOPT_SSLVERSION, (long)CURL_SSLVERSION_TLSv1_2) &&
+           !curl_easy_setopt(handle, CURLOPT_PROXY_SSLVERSION, (long)CURL_SSLVERSION_TLSv1_2) &&
            !curl_easy_setopt(handle, CURLOPT_URL, request->push->subscription->endpoint) &&
            !curl_easy_setopt(handle, CURLOPT_COPYPOSTFIELDS, (const char *)body) &&
            !(authorities.len > 0 && curl_easy_setopt(handle, CURLOPT_CAINFO_BLOB, &authorities));
