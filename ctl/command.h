@@ -77,7 +77,7 @@ struct ctl_arguments {
     const char *phone;
     const char *encoding; /* of a CSV file; NULL = detect it */
     const char *leave_percent;
-    bool literal, adopt, scheduled;
+    bool literal, adopt, unlock, scheduled;
     const char *valid; /* a duration */
     const char *user, *team, *sender, *state, *since, *until, *limit; /* filters for messages */
     const char *to;

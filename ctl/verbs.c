@@ -122,6 +122,8 @@ const struct ctl_option ctl_options[] = {
         "remove the aliases that the file lacks, except the fallback", FOR_ALIASES},
     {{"adopt", no_argument, NULL, OPTION_MEMBER(adopt)}, NULL,
         "also link users of the same username whose display name differs or whose account is disabled", FOR_SYNC},
+    {{"unlock", no_argument, NULL, OPTION_MEMBER(unlock)}, NULL,
+        "also unlock enabled accounts whose entry may be older than their lock", FOR_SYNC},
     {{"scheduled", no_argument, NULL, OPTION_MEMBER(scheduled)}, NULL,
         "refuse a cluster without users, which may be waiting for a restore", FOR_SYNC},
     {{"leave-percent", required_argument, NULL, OPTION_MEMBER(leave_percent)}, "N",

@@ -1,7 +1,6 @@
 /* The only file that uses libldap. */
 #include "ctl/directory/connection.h"
 
-#include <errno.h>
 #include <ldap.h>
 #include <signal.h>
 #include <stdio.h>
@@ -11,11 +10,10 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include "base/input.h"
 #include "ctl/command.h"
 #include "ctl/directory/entry.h"
+#include "proto/schema.h"
 
-#define PASSWORD_SIZE_MAX 4096U
 #define ENTRIES_MAX 500000U /* Of one search, and members of one group. */
 
 struct ctl_ldap {
@@ -39,8 +37,8 @@ static const char *advice_for(int code)
     switch (code) {
     case LDAP_SERVER_DOWN:
     case LDAP_CONNECT_ERROR:
-        return "; check that the server is reachable, that its certificate names the host in url, and that "
-               "ca_file has its CA";
+        return "; check that the server is reachable and offers TLS 1.2 or later, that its certificate "
+               "names the host in url, and that ca_file has its CA";
     case LDAP_INVALID_CREDENTIALS:
         return "; check bind_dn and password_file";
     case LDAP_SIZELIMIT_EXCEEDED:
@@ -55,6 +53,12 @@ static const char *advice_for(int code)
     }
 }
 
+static bool is_down(int code)
+{
+    return code == LDAP_SERVER_DOWN || code == LDAP_CONNECT_ERROR || code == LDAP_TIMEOUT ||
+           code == LDAP_BUSY || code == LDAP_UNAVAILABLE;
+}
+
 static int fail(const struct ctl_ldap *ldap, int code, const char *action, const char *object)
 {
     char *diagnostic = NULL;
@@ -63,37 +67,34 @@ static int fail(const struct ctl_ldap *ldap, int code, const char *action, const
     ldap_get_option(ldap->handle, LDAP_OPT_DIAGNOSTIC_MESSAGE, (void *)&diagnostic);
     ctl_entry_shown(diagnostic && strcmp(diagnostic, "(unknown error code)") != 0 ? diagnostic : "", detail);
     ldap_memfree(diagnostic);
-    bool down = code == LDAP_SERVER_DOWN || code == LDAP_CONNECT_ERROR || code == LDAP_TIMEOUT ||
-                code == LDAP_BUSY || code == LDAP_UNAVAILABLE;
-    return ctl_fail(down ? CTL_UNAVAILABLE : CTL_REFUSED, "cannot %s %s: %s%s%s%s", action,
+    return ctl_fail(is_down(code) ? CTL_UNAVAILABLE : CTL_REFUSED, "cannot %s %s: %s%s%s%s", action,
         ctl_entry_shown(object, shown), ldap_err2string(code), detail[0] ? ": " : "", detail,
         advice_for(code));
 }
 
-static int password_read(const char *path, struct wp_input *ret_password)
+/* With GnuTLS, libldap ignores LDAP_OPT_X_TLS_PROTOCOL_MIN (ldap.conf(5)). It takes a priority string as the
+ * cipher suite instead, which OpenSSL would refuse. */
+static int tls_minimum_set(LDAP *handle)
 {
-    if (wp_input_read(path, PASSWORD_SIZE_MAX, ret_password)) {
-        return ctl_fail(CTL_IO, "cannot read the password file %s: %s", path, strerror(errno));
+    const int version = LDAP_OPT_X_TLS_PROTOCOL_TLS1_2;
+    char *package = NULL;
+    ldap_get_option(handle, LDAP_OPT_X_TLS_PACKAGE, (void *)&package);
+    bool openssl = package && strcmp(package, "OpenSSL") == 0;
+    ldap_memfree(package);
+    if (openssl) {
+        return ldap_set_option(handle, LDAP_OPT_X_TLS_PROTOCOL_MIN, &version);
     }
-    if (ret_password->mode & 07) {
-        return ctl_fail(CTL_REFUSED, "other users can access %s; run chmod o= on it", path);
-    }
-    /* With an empty password, a bind succeeds as anonymous (RFC 4513 section 5.1.2). */
-    if (ret_password->size == 0 || strcspn(ret_password->text, "\n") != ret_password->size) {
-        return ctl_fail(CTL_REFUSED, "%s must hold the password on one line", path);
-    }
-    return CTL_OK;
+    return ldap_set_option(handle, LDAP_OPT_X_TLS_CIPHER_SUITE, "NORMAL:-VERS-ALL:+VERS-TLS1.3:+VERS-TLS1.2");
 }
 
 static int tls_configure(const struct ctl_ldap *ldap)
 {
     const int verify = LDAP_OPT_X_TLS_HARD;
-    const int version = LDAP_OPT_X_TLS_PROTOCOL_TLS1_2;
     const int server = 0;
     struct wp_input_copy copy;
     const char *path = wp_input_copy_open(ldap->config->ca_file, &copy);
     bool failed = ldap_set_option(ldap->handle, LDAP_OPT_X_TLS_REQUIRE_CERT, &verify) ||
-                  ldap_set_option(ldap->handle, LDAP_OPT_X_TLS_PROTOCOL_MIN, &version) ||
+                  tls_minimum_set(ldap->handle) ||
                   ldap_set_option(ldap->handle, LDAP_OPT_X_TLS_CACERTFILE, path) ||
                   ldap_set_option(ldap->handle, LDAP_OPT_X_TLS_NEWCTX, &server);
     wp_input_copy_close(&copy);
@@ -131,39 +132,39 @@ static void disconnected(LDAP *handle, Sockbuf *buffer, struct ldap_conncb *call
     (void)callback;
 }
 
-static int session_begin(struct ctl_ldap *ldap, const struct wp_input *password)
+static int session_begin(struct ctl_ldap *ldap, const char *url, const struct wp_input *password)
 {
     const struct wp_directory_config *config = ldap->config;
     const int version = LDAP_VERSION3;
     ldap->on_connect = (struct ldap_conncb){connected, disconnected, ldap};
-    if (ldap_initialize(&ldap->handle, config->url) ||
+    if (ldap_initialize(&ldap->handle, url) ||
         ldap_set_option(ldap->handle, LDAP_OPT_PROTOCOL_VERSION, &version) ||
         ldap_set_option(ldap->handle, LDAP_OPT_REFERRALS, LDAP_OPT_OFF) ||
         ldap_set_option(ldap->handle, LDAP_OPT_NETWORK_TIMEOUT, &ldap->timeout) ||
         ldap_set_option(ldap->handle, LDAP_OPT_TIMEOUT, &ldap->timeout) ||
         ldap_set_option(ldap->handle, LDAP_OPT_CONNECT_CB, &ldap->on_connect)) {
-        return ctl_fail(CTL_REFUSED, "\"%s\" is not a valid LDAP URL", config->url);
+        return ctl_fail(CTL_REFUSED, "\"%s\" is not a valid LDAP URL", url);
     }
     int status = tls_configure(ldap);
     if (status) {
         return status;
     }
-    int code = strncasecmp(config->url, "ldaps:", 6) == 0 ? ldap_connect(ldap->handle)
-                                                          : ldap_start_tls_s(ldap->handle, NULL, NULL);
+    int code = strncasecmp(url, "ldaps:", 6) == 0 ? ldap_connect(ldap->handle)
+                                                  : ldap_start_tls_s(ldap->handle, NULL, NULL);
     alarm(0);
     if (code || !ldap_tls_inplace(ldap->handle)) {
-        return fail(ldap, code > 0 || code == LDAP_TIMEOUT ? code : LDAP_CONNECT_ERROR, "start TLS with",
-            config->url);
+        return fail(
+            ldap, code > 0 || code == LDAP_TIMEOUT ? code : LDAP_CONNECT_ERROR, "start TLS with", url);
     }
     struct berval secret = {password->size, password->text};
     code = ldap_sasl_bind_s(ldap->handle, config->bind_dn, LDAP_SASL_SIMPLE, &secret, NULL, NULL, NULL);
     return code ? fail(ldap, code, "sign in as", config->bind_dn) : CTL_OK;
 }
 
-int ctl_ldap_open(const struct wp_directory_config *config, struct ctl_ldap **ret_ldap)
+int ctl_ldap_open(const struct wp_directory_config *config, const char *url, const struct wp_input *password,
+    struct ctl_ldap **ret_ldap)
 {
     struct ctl_ldap *ldap = calloc(1, sizeof *ldap);
-    struct wp_input password = {0};
     /* No ldap.conf, .ldaprc or variable may weaken the settings. */
     if (!ldap || setenv("LDAPNOINIT", "1", 1)) {
         free(ldap);
@@ -173,9 +174,7 @@ int ctl_ldap_open(const struct wp_directory_config *config, struct ctl_ldap **re
     (void)signal(SIGALRM, handshake_abort);
     ldap->config = config;
     ldap->timeout.tv_sec = config->timeout_s;
-    int status = password_read(config->password_file, &password);
-    status = status ? status : session_begin(ldap, &password);
-    wp_input_free(&password);
+    int status = session_begin(ldap, url, password);
     if (status) {
         ctl_ldap_close(&ldap);
     } else {
@@ -235,24 +234,57 @@ static json_t *entry_convert(const struct ctl_ldap *ldap, LDAPMessage *message)
 }
 
 static int request(struct ctl_ldap *ldap, const char *base, int scope, const char *filter,
-    const char *const *attributes, LDAPControl *control, LDAPMessage **ret_result)
+    const char *const *attributes, LDAPControl *control, int limit, LDAPMessage **ret_result)
 {
     char **names; /* libldap only reads them. */
     memcpy((void *)&names, (const void *)&attributes, sizeof names);
     return ldap_search_ext_s(ldap->handle, base, scope, filter, names, 0, (LDAPControl *[]){control, NULL},
-        NULL, &ldap->timeout, LDAP_NO_LIMIT, ret_result);
+        NULL, &ldap->timeout, limit, ret_result);
 }
 
 int ctl_ldap_read(struct ctl_ldap *ldap, const char *dn, const char *const *attributes, json_t **ret_entry)
 {
     LDAPMessage *result = NULL;
-    int code = request(ldap, dn, LDAP_SCOPE_BASE, "(objectClass=*)", attributes, NULL, &result);
+    int code =
+        request(ldap, dn, LDAP_SCOPE_BASE, "(objectClass=*)", attributes, NULL, LDAP_NO_LIMIT, &result);
     LDAPMessage *found = code ? NULL : ldap_first_entry(ldap->handle, result);
     *ret_entry = found ? entry_convert(ldap, found) : NULL;
     code = found && !*ret_entry ? LDAP_DECODING_ERROR : code;
     ldap_msgfree(result);
-    return code && code != LDAP_NO_SUCH_OBJECT && code != LDAP_REFERRAL ? fail(ldap, code, "read", dn)
-                                                                        : CTL_OK;
+    if (code == LDAP_REFERRAL && strcmp(ldap->config->referrals, "ignore") == 0) {
+        *ret_entry = json_object();
+    }
+    bool absent = code == LDAP_NO_SUCH_OBJECT || code == LDAP_REFERRAL || code == LDAP_INVALID_DN_SYNTAX;
+    return code && !absent ? fail(ldap, code, "read", dn) : CTL_OK;
+}
+
+json_t *ctl_ldap_term(const char *attribute, const char *value)
+{
+    struct berval escaped = {0};
+    ldap_bv2escaped_filter_value(&(struct berval){strlen(value), wp_lend_text(value)}, &escaped);
+    json_t *term = json_sprintf("(%s=%s)", attribute, escaped.bv_val ? escaped.bv_val : "");
+    ber_memfree(escaped.bv_val);
+    return term;
+}
+
+int ctl_ldap_find(struct ctl_ldap *ldap, const char *base, json_t *filter, const char *attribute, int limit,
+    json_t **ret_entries)
+{
+    LDAPMessage *result = NULL;
+    int code = request(ldap, base, LDAP_SCOPE_SUBTREE, json_string_value(filter),
+        (const char *const[]){attribute, NULL}, NULL, limit, &result);
+    json_decref(filter);
+    if (is_down(code) || (code == LDAP_SIZELIMIT_EXCEEDED && limit == LDAP_NO_LIMIT)) {
+        ldap_msgfree(result);
+        return fail(ldap, code, "search", base);
+    }
+    *ret_entries = json_array();
+    LDAPMessage *at = result ? ldap_first_entry(ldap->handle, result) : NULL;
+    for (; at; at = ldap_next_entry(ldap->handle, at)) {
+        json_array_append_new(*ret_entries, entry_convert(ldap, at));
+    }
+    ldap_msgfree(result);
+    return CTL_OK;
 }
 
 /* The root of every Active Directory domain refers to these partitions, which hold no people. */
@@ -307,7 +339,7 @@ static int page_read(struct ctl_ldap *ldap, struct search *search)
         ldap->handle, (ber_int_t)ldap->config->page_size, &search->cookie, 0, &paging);
     code = code ? code
                 : request(ldap, search->base, LDAP_SCOPE_SUBTREE, search->filter, search->attributes, paging,
-                      &result);
+                      LDAP_NO_LIMIT, &result);
     ldap_control_free(paging);
     code = code ? code : cookie_take(ldap, search, result);
     int status = code ? fail(ldap, code, "search", search->base) : references_check(ldap, result);

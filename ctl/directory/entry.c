@@ -115,6 +115,13 @@ static int64_t time_of(const json_t *entry, const char *attribute, int64_t absen
     return timegm(&when);
 }
 
+int64_t ctl_entry_changed_s(const json_t *entry)
+{
+    int64_t changed_s = time_of(entry, "modifyTimestamp", 0);
+    int64_t start_s = time_of(entry, "pwdStartTime", 0);
+    return changed_s && start_s > changed_s ? start_s : changed_s;
+}
+
 bool ctl_entry_disabled(const json_t *entry, int64_t now_s)
 {
     const char *locked = ctl_entry_first(entry, "pwdAccountLockedTime");
@@ -162,4 +169,19 @@ bool ctl_range_parse(const char *attribute, uint32_t *ret_low, uint32_t *ret_hig
     *ret_low = (uint32_t)low;
     *ret_high = (uint32_t)high;
     return true;
+}
+
+const char *ctl_member_of_find(const char *filter, int *ret_size)
+{
+    int negated = 0; /* The depth within a negation. */
+    for (const char *at = filter; *at; at++) {
+        if (negated || (*at == '(' && at[1 + strspn(at + 1, " ")] == '!')) {
+            negated += (*at == '(') - (*at == ')');
+        } else if (strncasecmp(at, CTL_MEMBER_OF, strlen(CTL_MEMBER_OF)) == 0 &&
+                   at[1 + strcspn(at + 1, "*()")] == ')') {
+            *ret_size = (int)strcspn(at, ")") + 1;
+            return at;
+        }
+    }
+    return NULL;
 }

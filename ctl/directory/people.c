@@ -2,7 +2,8 @@
  *
  * 1. A user keeps its username when the account is renamed.
  * 2. An unlinked user is changed only by being adopted, which takes the same username and an agreeing name.
- * 3. A deactivated leaver's name is free, also for the leaver, who then begins like a new person. */
+ * 3. A deactivated leaver's name is free, also for the leaver, who then begins like a new person.
+ * 4. A leaver returns only through an answer that is newer than the lock. */
 #include "ctl/directory/people.h"
 
 #include <stdio.h>
@@ -15,11 +16,6 @@
 static bool is_deactivated(const json_t *user)
 {
     return ctl_text_is(user, "state", "deactivated");
-}
-
-static bool is_enabled(const json_t *person)
-{
-    return json_is_true(json_object_get(person, "enabled"));
 }
 
 static void order(
@@ -46,13 +42,44 @@ static void leaver_plan(struct ctl_plan *plan, json_t *user, uint64_t now_ms)
     }
 }
 
+/* Whether the answer is newer than the lock. An entry that has not changed since is so if the server that
+ * caused the lock now agrees, and that may have been any. A single server must show another cause. */
+static bool is_newer(const struct ctl_plan *plan, const json_t *user, const json_t *person)
+{
+    const char *name = ctl_plan_text(user, "user");
+    json_int_t left_s = json_integer_value(json_object_get(user, "left_ms")) / 1000;
+    if (json_object_get(plan->outdated, name)) {
+        return false;
+    }
+    if (ctl_person_changed_s(person) >= left_s) {
+        return true;
+    }
+    if (plan->replicated) {
+        return !json_object_get(plan->unconfirmed, name);
+    }
+    return ctl_person_changed_s(person) == 0 || plan->snapshot.filter_changed_s >= left_s;
+}
+
+/* Whether a leaver whose account is enabled may return. If not, that is a problem. */
+static bool return_check(struct ctl_plan *plan, const json_t *user, const json_t *person)
+{
+    if (plan->unlock || is_newer(plan, user, person)) {
+        return true;
+    }
+    ctl_plan_problem(plan,
+        "%s stays %s: the account is enabled, but the server may be out of date. If the person is back, sync "
+        "once with --unlock",
+        ctl_plan_text(user, "user"), is_deactivated(user) ? "deactivated" : "locked");
+    return false;
+}
+
 /* Plans the profile of a user whose account is enabled. */
 static void person_place(struct ctl_plan *plan, const char *key, const json_t *user)
 {
     const json_t *person = json_object_get(plan->snapshot.people, key);
     const char *name = ctl_plan_text(user, "user");
     const char *twin = ctl_plan_text(plan->placed, key);
-    WP_ASSERT(is_enabled(person));
+    WP_ASSERT(ctl_person_enabled(person));
     if (is_deactivated(user)) {
         ctl_fail(CTL_OK, "%s is enabled in the directory, but was deactivated by hand and stays so", name);
     } else if (twin) {
@@ -71,21 +98,24 @@ static void linked_plan(struct ctl_plan *plan, json_t *user, uint64_t now_ms, js
     const char *key = ctl_plan_text(user, "directory_key");
     const json_t *person = json_object_get(plan->snapshot.people, key);
     plan->followed += !is_deactivated(user) && !ctl_user_left(user);
-    if (!is_enabled(person)) {
+    if (!ctl_person_enabled(person)) {
         leaver_plan(plan, user, now_ms);
         if (!is_deactivated(user)) {
             json_object_set_new(known, key, json_true());
         }
         return;
     }
+    json_object_set_new(known, key, json_true());
     if (ctl_user_left(user)) {
+        if (!return_check(plan, user, person)) {
+            return;
+        }
         order(plan, plan->resume, name, key, "unlock");
         json_object_del(user, "left_ms");
     }
     if (plan->import.verbose && !ctl_text_is(person, "user", name)) {
         printf("user %s is %s in the directory\n", name, ctl_plan_text(person, "user"));
     }
-    json_object_set_new(known, key, json_true());
     person_place(plan, key, user);
 }
 
@@ -135,6 +165,9 @@ static void newcomer_plan(struct ctl_plan *plan, const char *key, const json_t *
     const char *name = ctl_plan_text(person, "user");
     const json_t *user = json_object_get(plan->import.users, name);
     bool vacant = !user || (is_deactivated(user) && ctl_user_left(user));
+    if (vacant && ctl_text_is(user, "directory_key", key) && !return_check(plan, user, person)) {
+        return;
+    }
     const char *obstacle = !ctl_username_valid(name) ? "is not a valid username"
                            : claims > 1              ? "is wanted by several accounts"
                            : vacant                  ? NULL
@@ -162,7 +195,7 @@ static void unlinked_plan(struct ctl_plan *plan, const json_t *known)
     json_object_foreach(plan->snapshot.people, key, person)
     {
         const char *name = ctl_plan_text(person, "user");
-        if (is_enabled(person) && !json_object_get(known, key)) {
+        if (ctl_person_enabled(person) && !json_object_get(known, key)) {
             json_object_set_new(
                 claims, name, json_integer(json_integer_value(json_object_get(claims, name)) + 1));
         }
@@ -174,9 +207,9 @@ static void unlinked_plan(struct ctl_plan *plan, const json_t *known)
         if (json_object_get(known, key)) {
             continue;
         }
-        if (is_enabled(person) && !name[0]) {
+        if (ctl_person_enabled(person) && !name[0]) {
             ctl_fail(CTL_OK, "skipping %s, which has no username", ctl_plan_text(person, "dn"));
-        } else if (is_enabled(person)) {
+        } else if (ctl_person_enabled(person)) {
             newcomer_plan(plan, key, person, count);
         } else if (count == 0) {
             disabled_plan(plan, key, person, json_object_get(plan->import.users, name));
@@ -188,6 +221,9 @@ static void unlinked_plan(struct ctl_plan *plan, const json_t *known)
 void ctl_people_plan(struct ctl_plan *plan, uint64_t now_ms)
 {
     json_t *known = json_object();
+    if (plan->snapshot.missing[0]) {
+        ctl_plan_problem(plan, "the group %s does not exist; correct people_filter", plan->snapshot.missing);
+    }
     for (void *at = json_object_iter(plan->import.users); at;
         at = json_object_iter_next(plan->import.users, at)) {
         json_t *user = json_object_iter_value(at);

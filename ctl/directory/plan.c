@@ -14,7 +14,8 @@
 
 #define SETS(plan)                                                                                           \
     {&(plan)->placed, &(plan)->links, &(plan)->team_links, &(plan)->suspend, &(plan)->resume,                \
-        &(plan)->expire, &(plan)->adopted_leavers, &(plan)->leaving_first, &(plan)->leaving_last}
+        &(plan)->expire, &(plan)->adopted_leavers, &(plan)->leaving_first, &(plan)->leaving_last,            \
+        &(plan)->unconfirmed, &(plan)->outdated}
 
 int ctl_plan_begin(struct ctl_plan *plan)
 {
@@ -64,6 +65,10 @@ int ctl_plan_check(const struct ctl_plan *plan, unsigned percent)
     if (json_object_size(plan->snapshot.people) == 0 && percent < 100) {
         return ctl_fail(CTL_REFUSED,
             "the directory returned nobody; check base, people_filter and what bind_dn may read");
+    }
+    if (plan->snapshot.missing[0] && plan->leavers > 0) {
+        return ctl_fail(
+            CTL_REFUSED, "people would leave, perhaps because a group in people_filter is missing");
     }
     int status = share_check(plan->leavers, plan->followed, percent, "people would leave");
     int teams = share_check(plan->emptied, plan->staffed, percent, "teams would lose their whole group");

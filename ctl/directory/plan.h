@@ -9,9 +9,14 @@ struct ctl_plan {
     struct ctl_import import; /* Profiles and new members. Planning updates its `users` to their new state. */
     struct ctl_snapshot snapshot;
     bool adopt;        /* Also adopt users whose display name differs, or whose account is disabled. */
+    bool unlock;       /* Also unlock leavers whose entry may be older than their lock. */
+    bool replicated;   /* `url` names several servers. */
     uint64_t grace_ms; /* From suspension to deactivation; UINT64_MAX: never. */
 
     json_t *placed; /* By key, the username of each enabled account that has an active user. */
+    /* Sets of leavers who are enabled in the snapshot: another server does not confirm that, or has a newer
+     * entry that is disabled. */
+    json_t *unconfirmed, *outdated;
     /* Each of these has the key by name. */
     json_t *links, *team_links, *suspend, *resume, *expire;
     json_t *adopted_leavers; /* They are suspended once they are linked. */
@@ -38,6 +43,16 @@ int ctl_plan_apply(const struct ctl_plan *plan);
 static inline const char *ctl_plan_text(const json_t *object, const char *member)
 {
     return json_string_value(json_object_get(object, member));
+}
+
+static inline bool ctl_person_enabled(const json_t *person)
+{
+    return json_is_true(json_object_get(person, "enabled"));
+}
+
+static inline json_int_t ctl_person_changed_s(const json_t *person)
+{
+    return json_integer_value(json_object_get(person, "changed_s"));
 }
 
 /* Whether the user's account was seen disabled or gone. */

@@ -1,5 +1,6 @@
 /* Two searches find the people and the groups that become teams. A member that is neither is read by its
- * name, because it may be a nested group anywhere in the tree, or a person's name in another spelling. */
+ * name, because it may be a nested group anywhere in the tree, or a person's name in another spelling.
+ * What cannot be resolved is recorded, never dropped. */
 #include "ctl/directory/snapshot.h"
 
 #include <stdio.h>
@@ -8,6 +9,7 @@
 #include <strings.h>
 
 #include "base/clock.h"
+#include "base/try.h"
 #include "ctl/command.h"
 #include "ctl/directory/connection.h"
 #include "ctl/directory/entry.h"
@@ -37,10 +39,13 @@ struct reader {
     const struct wp_directory_config *config;
     struct ctl_snapshot *snapshot;
     struct ctl_ldap *ldap;
-    struct dialect dialect; /* With the configured attributes. */
+    struct dialect dialect;                                 /* With the configured attributes. */
+    char names[WP_PROFILE_FIELDS + 1][CTL_ENTRY_TEXT_SIZE]; /* Storage for those, and for the username's. */
     const char *const *group_attributes;
-    json_t *by_dn;    /* A person's key, a group's entry, or null. */
-    json_t *by_uid;   /* The set of people with each uid, which POSIX groups list. */
+    const char *suffix; /* The naming context of `base`. */
+    bool strict;        /* The schema forbids a groupOfNames without members. */
+    json_t *by_dn;      /* A person's key, a group's entry, false for another entry, or null for none. */
+    json_t *by_uid;   /* The set of people with each uid, which POSIX groups list; null if no entry has it. */
     json_t *by_group; /* The set of people with each primary group. */
     json_t *roots;    /* The entries of the snapshot's groups. */
     unsigned look_ups;
@@ -125,8 +130,10 @@ static int person_take(json_t *entry, void *context)
     ctl_entry_shown(ctl_entry_first(entry, reader->dialect.user), user);
     user[strcspn(user, "@")] = '\0'; /* The attribute may be mail or userPrincipalName. */
     wp_address_lower(user);
-    json_t *person = json_pack("{s:s, s:s, s:b}", "dn", ctl_entry_shown(ctl_entry_first(entry, "dn"), dn),
-        "user", user, "enabled", !ctl_entry_disabled(entry, (int64_t)(wp_clock_wall_ms() / 1000)));
+    json_t *person =
+        json_pack("{s:s, s:s, s:I, s:b}", "dn", ctl_entry_shown(ctl_entry_first(entry, "dn"), dn), "user",
+            user, "changed_s", (json_int_t)ctl_entry_changed_s(entry), "enabled",
+            !ctl_entry_disabled(entry, (int64_t)(wp_clock_wall_ms() / 1000)));
     for (int i = 0; i < WP_PROFILE_FIELDS; i++) {
         field_take(reader, entry, (enum wp_profile_field)i, person);
     }
@@ -153,21 +160,41 @@ static int group_take(json_t *entry, void *context)
     return status ? status : dn_note(reader, ctl_entry_first(entry, "dn"), json_incref(entry));
 }
 
+static bool lists_members(const json_t *entry)
+{
+    return ctl_entry_first(entry, "member") || ctl_entry_first(entry, "uniqueMember");
+}
+
+/* Whether the entry is a group whose members are dynamic, or may not be read. */
+static bool hides_members(const struct reader *reader, const json_t *entry)
+{
+    bool listing = ctl_entry_has(entry, "objectClass", "groupOfNames") ||
+                   ctl_entry_has(entry, "objectClass", "groupOfUniqueNames");
+    bool dynamic = ctl_entry_has(entry, "objectClass", "groupOfURLs") ||
+                   ctl_entry_has(entry, "objectClass", "msExchDynamicDistributionList");
+    return !lists_members(entry) && (dynamic || (listing && reader->strict));
+}
+
 static int member_look_up(struct reader *reader, const char *dn)
 {
     json_t *entry = NULL;
     char key[WP_UUID_TEXT_SIZE];
     char number[CTL_ENTRY_TEXT_SIZE];
-    int status =
-        ++reader->look_ups > LOOK_UPS_MAX
-            ? ctl_fail(CTL_REFUSED, "the groups have more than %u members that are not users", LOOK_UPS_MAX)
-            : ctl_ldap_read(reader->ldap, dn, reader->group_attributes, &entry);
-    status = status || !entry ? status : ctl_ldap_members_complete(reader->ldap, entry);
+    if (++reader->look_ups > LOOK_UPS_MAX) {
+        return ctl_fail(CTL_REFUSED, "the groups have more than %u members that are not users", LOOK_UPS_MAX);
+    }
+    WP_TRY(ctl_ldap_read(reader->ldap, dn, reader->group_attributes, &entry));
+    if (!entry) {
+        return dn_note(reader, dn, json_null());
+    }
+    int status = ctl_ldap_members_complete(reader->ldap, entry);
     bool person = ctl_entry_key(entry, key) && json_object_get(reader->snapshot->people, key);
-    bool group = ctl_entry_first(entry, "member") || ctl_entry_first(entry, "uniqueMember") ||
-                 ctl_entry_group_number(entry, number);
-    if (!status) {
-        status = dn_note(reader, dn, person ? json_string(key) : group ? json_incref(entry) : json_null());
+    bool group =
+        lists_members(entry) || hides_members(reader, entry) || ctl_entry_group_number(entry, number);
+    if (!status && person) {
+        status = dn_note(reader, dn, json_string(key));
+    } else if (!status) {
+        status = dn_note(reader, dn, group ? json_incref(entry) : json_false());
     }
     json_decref(entry);
     return status;
@@ -176,9 +203,16 @@ static int member_look_up(struct reader *reader, const char *dn)
 /* The members of one team, and the groups that they come from. Each group is queued once, so cycles end. */
 struct expansion {
     json_t *members;
+    json_t *unresolved;
     json_t *queue;
     json_t *queued; /* By the address of its entry. */
 };
+
+static void unresolved_add(struct expansion *expansion, const char *name)
+{
+    char shown[CTL_ENTRY_TEXT_SIZE];
+    json_object_set_new(expansion->unresolved, ctl_entry_shown(name, shown), json_true());
+}
 
 static void group_queue(struct expansion *expansion, json_t *group)
 {
@@ -204,6 +238,8 @@ static int names_expand(struct reader *reader, const json_t *names, struct expan
             json_object_set_new(expansion->members, json_string_value(member), json_true());
         } else if (json_is_object(member)) {
             group_queue(expansion, member);
+        } else if (json_is_null(member)) {
+            unresolved_add(expansion, json_string_value(json_array_get(names, i)));
         }
         free(dn);
     }
@@ -217,7 +253,21 @@ static int group_expand(struct reader *reader, const json_t *group, struct expan
     for (size_t i = 0; i < json_array_size(uids); i++) {
         ctl_entry_shown(json_string_value(json_array_get(uids, i)), text);
         wp_address_lower(text);
-        json_object_update(expansion->members, json_object_get(reader->by_uid, text));
+        if (!json_object_get(reader->by_uid, text)) { /* The account may be outside `base` or the filter. */
+            json_t *found;
+            WP_TRY(ctl_ldap_find(reader->ldap, reader->suffix, ctl_ldap_term("uid", text), "uid", 1, &found));
+            json_object_set_new(reader->by_uid, text, json_array_size(found) ? json_object() : json_null());
+            json_decref(found);
+        }
+        json_t *people = json_object_get(reader->by_uid, text);
+        if (json_is_object(people)) {
+            json_object_update(expansion->members, people);
+        } else {
+            unresolved_add(expansion, text);
+        }
+    }
+    if (hides_members(reader, group)) {
+        unresolved_add(expansion, ctl_entry_first(group, "dn"));
     }
     if (ctl_entry_group_number(group, text)) { /* A group does not list those whose primary group it is. */
         json_object_update(expansion->members, json_object_get(reader->by_group, text));
@@ -245,7 +295,7 @@ static json_t *group_phone(const struct reader *reader, const json_t *group)
 
 static int team_expand(struct reader *reader, const char *key, json_t *root)
 {
-    struct expansion expansion = {json_object(), json_array(), json_object()};
+    struct expansion expansion = {json_object(), json_object(), json_array(), json_object()};
     int status = CTL_OK;
     group_queue(&expansion, root);
     for (size_t i = 0; i < json_array_size(expansion.queue) && !status; i++) {
@@ -256,9 +306,10 @@ static int team_expand(struct reader *reader, const char *key, json_t *root)
     size_t prefix = strlen(reader->config->teams_prefix);
     ctl_entry_shown(ctl_entry_first(root, "cn"), name);
     json_object_set_new(reader->snapshot->groups, key,
-        json_pack("{s:s, s:s, s:o, s:o*}", "dn", ctl_entry_shown(ctl_entry_first(root, "dn"), dn), "name",
-            name + (strncasecmp(name, reader->config->teams_prefix, prefix) == 0 ? prefix : 0), "members",
-            expansion.members, "phone", group_phone(reader, root)));
+        json_pack("{s:s, s:s, s:o, s:o, s:o*}", "dn", ctl_entry_shown(ctl_entry_first(root, "dn"), dn),
+            "name", name + (strncasecmp(name, reader->config->teams_prefix, prefix) == 0 ? prefix : 0),
+            "members", expansion.members, "unresolved", expansion.unresolved, "phone",
+            group_phone(reader, root)));
     json_decref(expansion.queue);
     json_decref(expansion.queued);
     return status;
@@ -286,17 +337,136 @@ static int groups_read(struct reader *reader, bool ranges)
     return status;
 }
 
+static void filter_change_note(struct ctl_snapshot *snapshot, const json_t *group)
+{
+    if (ctl_entry_changed_s(group) > snapshot->filter_changed_s) {
+        snapshot->filter_changed_s = ctl_entry_changed_s(group);
+    }
+}
+
+/* Notes when the group of a memberOf term has changed, or that it is missing. One that has members exists,
+ * even if it may not be read. */
+static int filter_group_read(struct reader *reader, const char *term, int size)
+{
+    char dn[FILTER_SIZE];
+    json_t *group = NULL;
+    json_t *members = NULL;
+    (void)snprintf(dn, sizeof dn, "%.*s", size - (int)sizeof CTL_MEMBER_OF, term + strlen(CTL_MEMBER_OF));
+    WP_TRY(ctl_ldap_read(reader->ldap, dn, (const char *const[]){"modifyTimestamp", NULL}, &group));
+    if (group) {
+        filter_change_note(reader->snapshot, group);
+        json_decref(group);
+        return CTL_OK;
+    }
+    WP_TRY(ctl_ldap_find(
+        reader->ldap, reader->config->base, json_stringn(term, (size_t)size), "cn", 1, &members));
+    if (json_array_size(members) == 0) {
+        ctl_entry_shown(dn, reader->snapshot->missing);
+    }
+    json_decref(members);
+    return CTL_OK;
+}
+
+/* memberOf names only the groups that list an entry directly. This writes the term, or any of those for the
+ * groups nested in its group. Each term is queued once, so cycles end. */
+static int term_widen(struct reader *reader, const char *term, int size, FILE *out)
+{
+    int status = filter_group_read(reader, term, size);
+    json_t *terms = json_object();
+    json_object_setn_new_nocheck(terms, term, (size_t)size, json_true());
+    (void)fputs("(|", out);
+    for (void *at = json_object_iter(terms); at && !status; at = json_object_iter_next(terms, at)) {
+        json_t *nested = NULL;
+        (void)fputs(json_object_iter_key(at), out);
+        status = ctl_ldap_find(reader->ldap, reader->suffix,
+            json_sprintf("(&%s%s)", reader->dialect.groups, json_object_iter_key(at)), "modifyTimestamp", 0,
+            &nested);
+        for (size_t i = 0; i < json_array_size(nested); i++) {
+            json_t *next = ctl_ldap_term("memberOf", ctl_entry_first(json_array_get(nested, i), "dn"));
+            json_object_set_new(terms, json_string_value(next), json_true());
+            json_decref(next);
+            filter_change_note(reader->snapshot, json_array_get(nested, i));
+        }
+        json_decref(nested);
+    }
+    (void)fputc(')', out);
+    json_decref(terms);
+    return status;
+}
+
+static int filter_write(struct reader *reader, FILE *out)
+{
+    const char *rest = reader->config->people_filter;
+    int size;
+    (void)fprintf(out, "(&%s", reader->dialect.people);
+    for (const char *term; (term = ctl_member_of_find(rest, &size)); rest = term + size) {
+        (void)fprintf(out, "%.*s", (int)(term - rest), rest);
+        WP_TRY(term_widen(reader, term, size, out));
+    }
+    (void)fprintf(out, "%s)", rest);
+    return fflush(out) ? ctl_fail(CTL_TEMPORARY, "out of memory") : CTL_OK;
+}
+
 static int people_read(struct reader *reader)
 {
     const struct dialect *dialect = &reader->dialect;
-    char filter[FILTER_SIZE];
     const char *const attributes[] = {dialect->key, dialect->user, dialect->primary_group, "cn", "uid",
         dialect->fields[WP_PROFILE_NAME], dialect->fields[WP_PROFILE_TITLE],
         dialect->fields[WP_PROFILE_DEPARTMENT], dialect->fields[WP_PROFILE_PHONE], "userAccountControl",
         "accountExpires", "pwdAccountLockedTime", "pwdStartTime", "pwdEndTime", "shadowExpire",
-        "nsAccountLock", "sambaAcctFlags", NULL};
-    (void)snprintf(filter, sizeof filter, "(&%s%s)", dialect->people, reader->config->people_filter);
-    return ctl_ldap_search(reader->ldap, reader->config->base, filter, attributes, person_take, reader);
+        "nsAccountLock", "sambaAcctFlags", "modifyTimestamp", NULL};
+    char *filter = NULL;
+    size_t size;
+    FILE *out = open_memstream(&filter, &size);
+    if (!out) {
+        return ctl_fail(CTL_TEMPORARY, "out of memory");
+    }
+    int status = filter_write(reader, out);
+    (void)fclose(out);
+    if (!status) {
+        status = ctl_ldap_search(reader->ldap, reader->config->base, filter, attributes, person_take, reader);
+    }
+    free(filter);
+    return status;
+}
+
+/* Replaces the default `attribute` with the configured one. A server answers with an attribute's first name,
+ * also when it is asked for an alias or the OID. `buffer` keeps that name. */
+static int attribute_choose(
+    struct reader *reader, const char *configured, char buffer[CTL_ENTRY_TEXT_SIZE], const char **attribute)
+{
+    json_t *found;
+    *attribute = configured[0] ? configured : *attribute;
+    if (!configured[0] || strcmp(configured, "none") == 0) {
+        return CTL_OK;
+    }
+    WP_TRY(ctl_ldap_find(
+        reader->ldap, reader->config->base, json_sprintf("(%s=*)", configured), configured, 1, &found));
+    json_t *entry = json_array_get(found, 0);
+    json_object_del(entry, "dn");
+    if (json_object_size(entry) == 1) {
+        *attribute = ctl_entry_shown(json_object_iter_key(json_object_iter(entry)), buffer);
+        if (!strchr(configured, ';')) {
+            buffer[strcspn(buffer, ";")] = '\0';
+        }
+    } else if (!ctl_entry_values(entry, configured)) {
+        ctl_fail(CTL_OK, "warning: no account has the attribute %s; check its name and what bind_dn may read",
+            configured);
+    }
+    json_decref(found);
+    return CTL_OK;
+}
+
+static const char *suffix_of(const json_t *root, const char *base)
+{
+    const json_t *contexts = ctl_entry_values(root, "namingContexts");
+    for (size_t i = 0; i < json_array_size(contexts); i++) {
+        const char *suffix = strcasestr(base, json_string_value(json_array_get(contexts, i)));
+        if (suffix) {
+            return suffix;
+        }
+    }
+    return base;
 }
 
 static int directory_read(struct reader *reader)
@@ -305,30 +475,36 @@ static int directory_read(struct reader *reader)
     const char *const fields[WP_PROFILE_FIELDS] = {config->attributes.name, config->attributes.title,
         config->attributes.department, config->attributes.phone};
     json_t *root = NULL;
-    int status = ctl_ldap_read(reader->ldap, "", (const char *const[]){"supportedCapabilities", NULL}, &root);
+    WP_TRY(ctl_ldap_read(reader->ldap, "",
+        (const char *const[]){"supportedCapabilities", "objectClass", "namingContexts", NULL}, &root));
     bool active = ctl_entry_has(root, "supportedCapabilities", ACTIVE_DIRECTORY_OID);
+    reader->strict = ctl_entry_has(root, "objectClass", "OpenLDAProotDSE");
+    reader->suffix = suffix_of(root, config->base);
     json_decref(root);
     reader->dialect = active ? active_directory : plain_ldap;
-    reader->dialect.user = config->attributes.user[0] ? config->attributes.user : reader->dialect.user;
+    WP_TRY(attribute_choose(
+        reader, config->attributes.user, reader->names[WP_PROFILE_FIELDS], &reader->dialect.user));
     for (int i = 0; i < WP_PROFILE_FIELDS; i++) {
-        reader->dialect.fields[i] = fields[i][0] ? fields[i] : reader->dialect.fields[i];
+        WP_TRY(attribute_choose(reader, fields[i], reader->names[i], &reader->dialect.fields[i]));
     }
-    status = status ? status : people_read(reader);
-    return status || !(config->teams_base[0] || config->teams_filter[0]) ? status
-                                                                         : groups_read(reader, active);
+    WP_TRY(people_read(reader));
+    return config->teams_base[0] || config->teams_filter[0] ? groups_read(reader, active) : CTL_OK;
 }
 
-int ctl_snapshot_read(const struct wp_directory_config *config, struct ctl_snapshot *snapshot)
+int ctl_snapshot_read(const struct wp_directory_config *config, const char *url,
+    const struct wp_input *password, struct ctl_snapshot *snapshot)
 {
-    *snapshot = (struct ctl_snapshot){json_object(), json_object()};
+    *snapshot = (struct ctl_snapshot){.people = json_object(), .groups = json_object()};
     struct reader reader = {.config = config,
         .snapshot = snapshot,
         .by_dn = json_object(),
         .by_uid = json_object(),
         .by_group = json_object(),
         .roots = json_object()};
-    int status = ctl_ldap_open(config, &reader.ldap);
-    status = status ? status : directory_read(&reader);
+    int status = ctl_ldap_open(config, url, password, &reader.ldap);
+    if (!status) {
+        status = directory_read(&reader);
+    }
     ctl_ldap_close(&reader.ldap);
     json_decref(reader.by_dn);
     json_decref(reader.by_uid);

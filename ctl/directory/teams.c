@@ -2,10 +2,12 @@
  *
  * 1. A member whom the group has listed goes when the group no longer does. Other members stay.
  * 2. A team whose group has vanished keeps its members, except leavers, so that pages still reach somebody.
- * 3. A deactivated leaver goes from every team. */
+ * 3. A deactivated leaver goes from every team.
+ * 4. While a member of the group cannot be resolved, only leavers go, because it may stand for anybody. */
 #include "ctl/directory/teams.h"
 
 #include <stdio.h>
+#include <string.h>
 
 #include "ctl/goal.h"
 #include "ctl/names.h"
@@ -96,7 +98,36 @@ static void leavers_remove(struct ctl_plan *plan, const char *team, bool linked,
     }
 }
 
-static void group_follow(struct ctl_plan *plan, const char *team, json_t *members, json_t *wanted)
+/* Without referential integrity, a group still lists a deleted account, as "ann" or "uid=ann,...". */
+static bool names_leaver(const struct ctl_plan *plan, const char *member)
+{
+    char name[WP_NAME_SIZE_MAX + 2];
+    const char *value = strchr(member, '=') ? strchr(member, '=') + 1 : member;
+    (void)snprintf(name, sizeof name, "%.*s", (int)strcspn(value, ","), value);
+    wp_address_lower(name);
+    return ctl_user_left(json_object_get(plan->import.users, name));
+}
+
+/* Reports the members of the group that cannot be resolved. Returns whether there are any. */
+static bool unresolved_report(struct ctl_plan *plan, const char *team, const char *key)
+{
+    size_t before = json_array_size(plan->problems);
+    json_t *names = json_object_get(json_object_get(plan->snapshot.groups, key), "unresolved");
+    for (void *at = json_object_iter(names); at; at = json_object_iter_next(names, at)) {
+        if (!names_leaver(plan, json_object_iter_key(at))) {
+            ctl_plan_problem(plan,
+                "team %s: cannot resolve %s, so only leavers are removed. Correct the group, or let bind_dn "
+                "read "
+                "the entry and its members",
+                team, json_object_iter_key(at));
+        }
+    }
+    return json_array_size(plan->problems) > before;
+}
+
+/* With `partial`, the group may have more members than `wanted`. */
+static void group_follow(
+    struct ctl_plan *plan, const char *team, json_t *members, json_t *wanted, bool partial)
 {
     json_t *going = json_array();
     size_t others = 0; /* Members who are not wanted. */
@@ -109,13 +140,13 @@ static void group_follow(struct ctl_plan *plan, const char *team, json_t *member
             json_is_true(synced) && ctl_plan_text(json_object_get(plan->import.users, name), "directory_key");
         listed += follows;
         others += !json_object_get(wanted, name);
-        if (follows && !json_object_get(wanted, name)) {
+        if (follows && !partial && !json_object_get(wanted, name)) {
             json_array_append_new(going, json_string(name));
         }
     }
     size_t most = json_object_size(wanted) + others;
     plan->staffed += listed > 0;
-    plan->emptied += listed > 0 && json_object_size(wanted) == 0;
+    plan->emptied += listed > 0 && !partial && json_object_size(wanted) == 0;
     if (most - json_array_size(going) > CTL_TEAM_MEMBERS_MAX) {
         ctl_plan_problem(plan, "adding nobody to team %s, which would have more than %u members", team,
             CTL_TEAM_MEMBERS_MAX);
@@ -141,7 +172,7 @@ static int team_plan(struct ctl_plan *plan, const char *team, const char *key)
     leavers_remove(plan, team, linked, members);
     if (key) {
         json_t *wanted = wanted_of(plan, key);
-        group_follow(plan, team, members, wanted);
+        group_follow(plan, team, members, wanted, unresolved_report(plan, team, key));
         json_decref(wanted);
         ctl_import_team_phone(
             &plan->import, team, json_object_get(json_object_get(plan->snapshot.groups, key), "phone"));

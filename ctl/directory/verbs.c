@@ -8,6 +8,7 @@
 #include "base/clock.h"
 #include "base/duration.h"
 #include "ctl/directory/people.h"
+#include "ctl/directory/servers.h"
 #include "ctl/directory/teams.h"
 #include "ctl/goal.h"
 #include "ctl/list.h"
@@ -89,7 +90,9 @@ static int plan_make(const struct ctl_arguments *arguments, struct ctl_plan *pla
     if (!status && arguments->scheduled && json_object_size(plan->import.users) == 0) {
         status = ctl_fail(CTL_REFUSED, "the cluster has no users; restore it, or run the first sync by hand");
     }
-    status = status ? status : ctl_snapshot_read(config, &plan->snapshot);
+    if (!status) {
+        status = ctl_servers_read(config, plan);
+    }
     if (!status) {
         ctl_people_plan(plan, wp_clock_wall_ms());
         status = ctl_teams_plan(plan);
@@ -157,7 +160,8 @@ static int directory_sync(const struct ctl_arguments *arguments)
             CTL_USAGE, "invalid --leave-percent \"%s\": expected a number from 0 to 100", percent);
     }
     struct ctl_plan plan = {.import = {.verbose = arguments->dry_run && !arguments->json, .synced = true},
-        .adopt = arguments->adopt};
+        .adopt = arguments->adopt,
+        .unlock = arguments->unlock};
     int status = ctl_access_open(arguments, &plan.import.access);
     if (status) {
         return status;

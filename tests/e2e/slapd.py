@@ -20,6 +20,7 @@ include /etc/ldap/schema/nis.schema
 modulepath /usr/lib/ldap
 moduleload back_mdb
 moduleload ppolicy
+moduleload memberof
 TLSCertificateFile {folder}/server.pem
 TLSCertificateKeyFile {folder}/server.key
 database mdb
@@ -32,8 +33,11 @@ rootpw "{password}"
 limits dn.exact={reader} size=3 size.prtotal=unlimited
 limits dn.exact={limited} size=3
 access to attrs=userPassword by anonymous auth
+access to filter=(description=hidden) by * none
+access to filter=(description=private) attrs=member by * none
 access to * by users read
 overlay ppolicy
+overlay memberof
 """
 
 
@@ -95,19 +99,24 @@ class Slapd(Server):
         return run(need_program(name), "-x", "-H", self.plain, "-D", ADMIN, "-w", PASSWORD, *words,
                    env={**os.environ, "LDAPNOINIT": "1"}, **options)
 
-    def change(self, dn, kind, *lines):
+    def change(self, dn, kind, *lines, words=()):
         path = self.folder / "change.ldif"
         path.write_text("\n".join([f"dn: {dn}", f"changetype: {kind}", *lines]) + "\n", "utf-8")
-        self.tool("ldapmodify", "-M", "-f", path, check=0)
+        self.tool("ldapmodify", "-M", *words, "-f", path, check=0)
 
     def add(self, dn, **attributes):
         self.change(dn, "add", *(line for pair in attributes.items() for line in lines_of(*pair)))
         return dn
 
-    def replace(self, dn, **attributes):
+    def replace(self, dn, *words, **attributes):
         """An empty list removes the attribute."""
         self.change(dn, "modify", *(line for name, values in attributes.items()
-                                    for line in (f"replace: {name}", *lines_of(name, values), "-")))
+                                    for line in (f"replace: {name}", *lines_of(name, values), "-")),
+                    words=words)
+
+    def backdate(self, dn, **attributes):
+        """Sets operational attributes too. By default, the entry was last changed long ago."""
+        self.replace(dn, "-e", "relax", **{"modifyTimestamp": "20200101000000Z", **attributes})
 
     def rename(self, dn, rdn):
         self.change(dn, "modrdn", f"newrdn: {rdn}", "deleteoldrdn: 1")

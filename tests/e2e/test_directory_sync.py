@@ -3,6 +3,7 @@ import json
 import os
 import re
 import socket
+import ssl
 import struct
 import subprocess
 import time
@@ -65,6 +66,23 @@ def site(playground, slapd):
     return Site(playground, slapd)
 
 
+@pytest.fixture
+def replica(slapd, tmp_path):
+    """A second server that the first one's CA file trusts. A test replicates by hand."""
+    server = Slapd(tmp_path / "replica")
+    with open(slapd.folder / "ca.pem", "a") as trusted:
+        trusted.write((server.folder / "ca.pem").read_text())
+    yield server
+    server.stop()
+
+
+@pytest.fixture
+def ad(tmp_path):
+    server = FakeAd(tmp_path / "ad")
+    yield server
+    server.stop()
+
+
 def key_in(problem):
     return re.search(r"[0-9a-f-]{36}$", problem)[0]
 
@@ -92,7 +110,7 @@ def test_people_and_nested_groups_become_users_and_teams(site, slapd):
     slapd.person("off3", "A B", pwdEndTime="202001010000+0100")
     slapd.person("off4", "A B", pwdStartTime="29990101000000Z")
     nights = slapd.group("nights", bo.upper().replace(",", ", "), f"cn=wp-Ward 4,{TEAMS}", parent=BASE)
-    ward = slapd.group("wp-Ward 4", ann, nights, f"uid=off1,{PEOPLE}", f"uid=gone,{PEOPLE}")
+    ward = slapd.group("wp-Ward 4", ann, nights, f"uid=off1,{PEOPLE}")
     slapd.add(f"cn=porters,{TEAMS}", objectClass="posixGroup", gidNumber=70, memberUid="di")
     lab = slapd.add(f"cn=lab,{TEAMS}", objectClass="groupOfUniqueNames", uniqueMember=[cy + "#'01'B", bo])
     slapd.defaults["teams_prefix"] = "WP-"
@@ -284,10 +302,146 @@ def test_syncs_of_the_timer_may_overlap_or_die(site, slapd):
     assert [user for user, row in site.users().items() if "left_ms" in row] == ["u00"]
 
 
-def test_active_directory(playground, tmp_path, request):
-    server = FakeAd(tmp_path / "ad")
-    request.addfinalizer(server.stop)
-    site = Site(playground, server)
+def test_nobody_leaves_a_team_while_a_member_cannot_be_resolved(site, slapd):
+    ann, bo, cy, di = (slapd.person(name, "A B") for name in ("ann", "bo", "cy", "di"))
+    printer = slapd.add(f"uid=printer,{BASE}", objectClass="account")
+    nights = slapd.group("nights", cy, parent=BASE)
+    icu = slapd.group("icu", ann, bo, nights, di, printer)
+    porters = slapd.add(f"cn=porters,{TEAMS}", objectClass="posixGroup", gidNumber=70,
+                        memberUid=["ann", "di", "printer"])
+    assert "problems" not in site.sync()
+    whole = site.teams()
+
+    def unresolved():
+        answer = site.sync()
+        assert site.teams() == whole
+        return [re.match(r"team (\S+): cannot resolve (.*), so", line).groups()
+                for line in answer["problems"]]
+
+    for description in "hidden", "private":  # The reader may not see the group, or its members.
+        slapd.replace(nights, description=description)
+        assert unresolved() == [("icu", nights)]
+    slapd.replace(nights, description=[])
+    slapd.replace(icu, description="private")
+    assert unresolved() == [("icu", icu)] and "skipped 1 account or group" in site.alarm()
+    slapd.replace(icu, description=[])
+    renamed = slapd.rename(ann, "uid=amueller")
+    assert unresolved() == [("icu", ann), ("porters", "ann")]
+
+    # Leavers go and newcomers join meanwhile. A leaver's old name is no problem.
+    slapd.delete(di)
+    slapd.replace(icu, member=[ann, nights, di, slapd.person("ed", "A B")])
+    whole = {"icu": ["ann", "bo", "cy", "ed"], "porters": ["ann"]}
+    assert unresolved() == [("icu", ann), ("porters", "ann")]
+    slapd.replace(icu, member=[renamed, nights, di])
+    slapd.replace(porters, memberUid=["amueller", "di"])
+    assert site.sync() == {"memberships_removed": 2} and site.alarm() == ""
+    assert site.teams() == {"icu": ["ann", "cy"], "porters": ["ann"]}
+
+
+def test_an_older_answer_never_unlocks_a_leaver(site, slapd, replica):
+    key, both = str(uuid.uuid4()), f"{slapd.url} {replica.url}"
+    for server in slapd, replica:
+        server.backdate(server.person("ann", "Ann Smith"), entryUUID=str(uuid.UUID(int=1)))
+        bo = server.person("bo", "Bo Berg")
+        server.backdate(bo, entryUUID=key)
+
+    def stays(state, url, **settings):
+        answer = site.sync(url=url, **settings)
+        assert list(answer) == ["problems"] and answer["problems"][0].startswith(f"bo stays {state}")
+        assert "left_ms" in site.users()["bo"]
+
+    site.sync()
+    slapd.replace(bo, shadowExpire=1)
+    assert site.sync(url=both) == {"locked": ["bo"]}
+    down = "ldaps://127.0.0.1:%d" % slapd.held[0].getsockname()[1]  # This port does not begin with TLS.
+    for url in replica.url, f"{down} {replica.url}", f"{replica.url} {down}", f"{replica.url} {slapd.url}":
+        stays("locked", url, deactivate_after="1s")
+    assert site.alarm()
+
+    # A change after the lock counts, unless another server has a later one.
+    replica.backdate(bo, modifyTimestamp="29000101000000Z")
+    slapd.backdate(bo, modifyTimestamp="29010101000000Z")
+    stays("locked", f"{replica.url} {slapd.url}")
+    assert site.sync(url=f"{down} {replica.url}") == {"unlocked": ["bo"]}
+
+    # The servers together can undo a lock without any change to the entry. One alone needs --unlock.
+    for server in slapd, replica:
+        server.backdate(bo, shadowExpire=[])
+    for words, url in ((), both), (("--unlock",), slapd.url):
+        assert site.sync(people_filter="(uid=ann)") == {"locked": ["bo"]}
+        stays("locked", slapd.url)
+        assert site.sync(*words, url=url) == {"unlocked": ["bo"]}
+
+    slapd.delete(bo)
+    assert site.sync() == {"locked": ["bo"]}
+    site.ctl("user", "deactivate", "bo")
+    stays("deactivated", f"{replica.url} {slapd.url}")
+
+
+def test_a_filters_group_includes_its_nested_groups(site, slapd):
+    ann, bo, cy, di = (slapd.person(name, "A B") for name in ("ann", "bo", "cy", "di"))
+    nights = slapd.group("Nächte (4*)", bo, parent=BASE)
+    ward = slapd.group("ward", nights, parent=BASE)
+    clinical = slapd.group("clinical", ann, cy, ward, parent=BASE)
+    slapd.replace(nights, member=[bo, clinical])  # a cycle
+    agency = slapd.group("agency", cy, slapd.group("bank", ann, parent=BASE), parent=BASE)
+    students = slapd.group("students", di, parent=BASE)
+    either = f"(|(memberof={clinical})(memberOf={students}))"
+    slapd.defaults["people_filter"] = f"(&(!(memberOf={agency})){either})"
+    assert site.sync() == {"added": 3} and list(site.users()) == ["ann", "bo", "di"]
+
+    # Only the group shows that somebody has returned to it.
+    slapd.replace(nights, member=clinical)
+    assert site.sync() == {"locked": ["bo"]}
+    slapd.replace(nights, member=bo)
+    for entry in bo, ward, clinical, students:
+        slapd.backdate(entry)
+    assert site.sync() == {"unlocked": ["bo"]}
+
+    slapd.replace(students, description="hidden")
+    assert site.sync() == {}
+    slapd.rename(students, "cn=learners")
+    site.refused(f"the group {students} does not exist")
+
+
+def test_an_attribute_may_be_named_by_an_alias(site, slapd):
+    slapd.person("ann", "Ann Smith", mobile="4711", ou="ICU", title="Registrar")
+    site.sync(attributes={"user": "userid", "name": "surname", "phone": "mobileTelephoneNumber",
+                          "department": "2.5.4.11", "title": "TITLE"})
+    assert [site.users()["ann"][field] for field in ("name", "title", "department", "phone")] == [
+        "Smith", "Registrar", "ICU", "4711"]
+    misspelled = site.run("--dry-run", attributes={"phone": "mobil"})
+    assert "no account has the attribute mobil;" in misspelled.stderr
+
+
+@pytest.mark.filterwarnings("ignore:ssl.TLSVersion")
+def test_every_server_is_tried_and_none_without_tls_1_2(site, slapd, ad):
+    slapd.person("ann", "Ann Smith")
+    with open(slapd.folder / "ca.pem", "a") as trusted:
+        trusted.write((ad.folder / "ca.pem").read_text())
+    first = ad.defaults["url"]
+
+    def second_is_used(url, **settings):
+        done = site.run("--dry-run", url=url, **settings)
+        assert "add user ann" in done.stdout and f"trying {url.split()[-1]}\n" in done.stderr
+        return done.stderr
+
+    with socket.create_server(("127.0.0.1", 0)) as hung:
+        second_is_used(f"ldap://127.0.0.1:{hung.getsockname()[1]}, {slapd.plain}", timeout_s=3)
+    second_is_used(f"{first} {slapd.url}")  # It has nobody.
+    ad.spoil = lambda base, cookie, wanted: 51 if base == PEOPLE else 0
+    ad.tls.maximum_version = ssl.TLSVersion.TLSv1_2
+    assert "busy" in second_is_used(f"{first} {slapd.url}")
+    ad.tls.set_ciphers("ALL:@SECLEVEL=0")
+    ad.tls.minimum_version, ad.tls.maximum_version = ssl.TLSVersion.TLSv1, ssl.TLSVersion.TLSv1_1
+    assert f"cannot start TLS with {first}:" in second_is_used(f"{first} {slapd.url}")
+    site.refused("cannot start TLS", check=69, url=f"{first} {first}")
+    site.refused("Invalid credentials", url=f"{slapd.url} {first}", bind_dn=f"cn=nobody,{BASE}")
+
+
+def test_active_directory(playground, ad):
+    server, site = ad, Site(playground, ad)
 
     def person(name, **attributes):
         return server.add(f"CN={name},{PEOPLE}", **{"sAMAccountName": name, "cn": name, "primaryGroupID": 513,
