@@ -7,7 +7,7 @@
 #include "bridge/smtp/html.h"
 
 /* Words beyond this are far past the end of a page. */
-#define COMPARED_SIZE_MAX (4 * WP_BRIDGE_TEXT_SIZE_MAX)
+#define COMPARED_SIZE_MAX ((size_t)4 * WP_BRIDGE_TEXT_SIZE_MAX)
 #define ALTERNATIVES_MAX 4 /* Further ones are only counted. */
 
 void wp_mail_line_add(GString *text, const char *line)

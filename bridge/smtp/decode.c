@@ -182,12 +182,15 @@ GString *wp_mail_subject_decode(GMimeObject *root)
     GString *out = g_string_new(NULL);
     for (const char *at = value; *at;) {
         struct encoded_word word;
-        const char *end = at;
-        while (*end && !word_read(end, &word)) {
-            end++;
+        if (word_read(at, &word)) {
+            at = words_append(out, &word);
+            continue;
         }
-        text_append(out, wp_slice(at, (size_t)(end - at)), NULL);
-        at = *end ? words_append(out, &word) : end;
+        const char *start = at;
+        while (*at && !word_read(at, &word)) {
+            at++;
+        }
+        text_append(out, wp_slice(start, (size_t)(at - start)), NULL);
     }
     g_free(value);
     return out;

@@ -196,12 +196,14 @@ static unsigned rules_match(const struct html_reader *reader, const char *name, 
 
 static void element_open(struct html_reader *reader, const char *name, const char *at, const char *end)
 {
-    char *style = attribute_find(at, end, "style");
+    char *style = attribute_find(at, end, "style"), *face = attribute_find(at, end, "face");
     unsigned styles = (style ? wp_style_read(style) : 0) |
                       GPOINTER_TO_UINT(g_hash_table_lookup(reader->rules, name)) |
                       rules_match(reader, name, '.', attribute_find(at, end, "class")) |
                       rules_match(reader, name, '#', attribute_find(at, end, "id"));
+    styles |= face && g_ascii_strcasecmp(face, "symbol") == 0 ? WP_STYLE_SYMBOL : 0;
     g_free(style);
+    g_free(face);
     if (strcmp(name, "sup") != 0 && (styles & WP_STYLE_RAISED)) {
         g_string_append(reader->out, "^");
     }
@@ -210,10 +212,22 @@ static void element_open(struct html_reader *reader, const char *name, const cha
     struct element element = {.text_at = out->len - (out->len > 0 && out->str[out->len - 1] == ' ')};
     g_strlcpy(element.name, name, sizeof element.name);
     if (name_find(struck_tags, name, strlen(name)) < 0) {
-        element.style = styles & (WP_STYLE_STRUCK | WP_STYLE_HIDDEN) & ~reader->marked;
+        element.style = styles & ~(unsigned)WP_STYLE_RAISED & ~reader->marked;
     }
     reader->marked |= element.style;
     g_array_append_val(reader->open, element);
+}
+
+/* In the font Symbol, "m" reads as "µ". Its bullets, which are not ASCII, need no mark. */
+static const char *style_mark(unsigned style, const char *text)
+{
+    if (style & WP_STYLE_STRUCK) {
+        return STRUCK_MARK;
+    }
+    if (style & WP_STYLE_HIDDEN) {
+        return "[hidden: ";
+    }
+    return g_ascii_isalpha(*text) ? "[in Greek letters: " : NULL;
 }
 
 /* Closes the open elements from `index` on, and marks the text of each that has a style. */
@@ -226,10 +240,13 @@ static void elements_close(struct html_reader *reader, guint index)
         while (end > start && g_ascii_isspace(out->str[end - 1])) {
             end--;
         }
-        if (end > start) {
-            start += strspn(out->str + start, " \t\r\n");
+        while (start < end && g_ascii_isspace(out->str[start])) {
+            start++;
+        }
+        const char *mark = start < end ? style_mark(element->style, out->str + start) : NULL;
+        if (mark) {
             g_string_insert_c(out, (gssize)end, ']');
-            g_string_insert(out, (gssize)start, element->style & WP_STYLE_STRUCK ? STRUCK_MARK : "[hidden: ");
+            g_string_insert(out, (gssize)start, mark);
         }
         reader->marked &= ~element->style;
     }
@@ -329,7 +346,7 @@ static bool sheets_read(const char *html, GHashTable *rules)
     char *lower = g_ascii_strdown(html, -1);
     bool is_understood = true;
     for (const char *at = lower, *end;
-         (at = strstr(at, "<style")) && (at = strchr(at, '>')) && (end = strstr(at, "</style")); at = end) {
+        (at = strstr(at, "<style")) && (at = strchr(at, '>')) && (end = strstr(at, "</style")); at = end) {
         is_understood = wp_style_sheet_read(at + 1, (size_t)(end - at - 1), rules) && is_understood;
     }
     g_free(lower);

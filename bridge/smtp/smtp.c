@@ -313,7 +313,7 @@ static const struct smtp_command {
 static void command_run(struct wp_exchange *exchange, const char *line)
 {
     for (const struct smtp_command *at = commands; at < commands + sizeof commands / sizeof commands[0];
-         at++) {
+        at++) {
         const char *argument = after(line, at->verb);
         if (argument && at->run) {
             at->run(exchange, argument);

@@ -9,12 +9,13 @@ unsigned wp_style_read(const char *declarations)
 {
     GString *css = g_string_new(";");
     for (const char *at = declarations; *at; at++) {
-        g_string_append_len(css, (const char[]){g_ascii_tolower(*at)}, !g_ascii_isspace(*at));
+        g_string_append_len(css, (const char[]){g_ascii_tolower(*at)}, !strchr(" \t\r\n\"'", *at));
     }
     unsigned styles = strstr(css->str, "line-through") ? WP_STYLE_STRUCK : 0;
     styles |=
         strstr(css->str, ";display:none") || strstr(css->str, ";visibility:hidden") ? WP_STYLE_HIDDEN : 0;
     styles |= strstr(css->str, ";vertical-align:super") ? WP_STYLE_RAISED : 0;
+    styles |= strstr(css->str, ";font-family:symbol") ? WP_STYLE_SYMBOL : 0;
     g_string_free(css, TRUE);
     return styles;
 }

@@ -5,7 +5,7 @@
 #include <glib.h>
 #include <stdbool.h>
 
-enum wp_style { WP_STYLE_STRUCK = 1, WP_STYLE_HIDDEN = 2, WP_STYLE_RAISED = 4 };
+enum wp_style { WP_STYLE_STRUCK = 1, WP_STYLE_HIDDEN = 2, WP_STYLE_RAISED = 4, WP_STYLE_SYMBOL = 8 };
 
 /* The styles that some declarations set, as a mask. */
 unsigned wp_style_read(const char *declarations);

@@ -35,8 +35,8 @@ def words(rng: random.Random, charset: str) -> list[str]:
 
 def entities(rng: random.Random, word: str) -> str:
     names = html.entities.codepoint2name
-    return "".join(rng.choice([letter, f"&#{ord(letter)};", f"&{names.get(ord(letter), f'#x{ord(letter):x}')};"])
-                   for letter in word)
+    return "".join(rng.choice([chr(code), f"&#{code};", f"&{names.get(code, f'#x{code:x}')};"])
+                   for code in map(ord, word))
 
 
 def text_part(rng: random.Random, subtype: str, charset: str, content: list[str]) -> Message:
@@ -127,4 +127,5 @@ def test_every_visible_word_is_in_the_page(first, tmp_path):
                 attached += 1
         assert set(expected) - set(re.split(r"[\s\]]+", page)) == set(), (seed, page)
         assert set(re.findall(r"\[struck out: (\S+)\]", page)) == set(struck), (seed, page)
-        assert sum(map(int, re.findall(r"\[(\d+) attachments? \w+ not shown", page))) == attached, (seed, page)
+        counts = re.findall(r"\[(\d+) attachments? \w+ not shown", page)
+        assert sum(map(int, counts)) == attached, (seed, page)
