@@ -14,8 +14,8 @@
  * 2 GiB. */
 #pragma GCC diagnostic ignored "-Wdeprecated-declarations"
 
-/* expat reads all attributes of a tag before a handler can stop it, so equals signs are counted first. A
- * page's text cannot have as many. */
+/* expat reads all attributes of a tag before a handler can stop it, and a DTD has no elements to count, so
+ * the signs = and < are counted first. A page's text cannot have as many. */
 #define ATTRIBUTES_MAX 20000U
 #define UNDEFINED_ENTITY "the XML uses an entity that is not predefined"
 
@@ -195,10 +195,11 @@ int wp_xml_read(struct wp_slice bytes, struct wp_slice content_type, struct wp_x
     }
     size_t signs = 0;
     for (size_t i = 0; i < reader.source.size; i++) {
-        signs += reader.source.data[i] == '=';
+        signs += reader.source.data[i] == '=' || reader.source.data[i] == '<';
     }
     if (signs > ATTRIBUTES_MAX) {
-        (void)snprintf(document->problem, sizeof document->problem, "the XML has too many attributes");
+        (void)snprintf(
+            document->problem, sizeof document->problem, "the XML has too many attributes or tags");
         return WP_E_MALFORMED;
     }
     document->root = wp_arena_alloc(&document->arena, WP_XML_ELEMENTS_MAX * sizeof *document->root);

@@ -189,6 +189,8 @@ static void sizes_are_limited(void **state)
     assert_has(post(body), "\"411\"");
     memset(body, '=', 20001);
     assert_has(post(body), "too many attributes");
+    memset(body, '<', 20001);
+    assert_has(post(body), "too many attributes or tags");
     snprintf(body, sizeof body, PAGE "%66000s", "");
     assert_has(post(body), "\"411\"");
     snprintf(body, sizeof body, SUBMIT("messageID='%0500d'", TEXT("a")), 0);
