@@ -11,6 +11,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 
 #include "base/assert.h"
 #include "base/error.h"
@@ -40,6 +41,8 @@ struct reader {
     const struct ctl_csv_format *format;
     void *context;
     struct header header;
+    struct ctl_records headings;           /* Its record. */
+    bool keyless;                          /* No header has the key, and the format can do without. */
     json_t *samples[CTL_RECORD_CELLS_MAX]; /* For each cell, how often each value occurs. */
     unsigned sampled_line;                 /* The last line of the sample. */
     unsigned narrowest;                    /* Of the sampled rows. */
@@ -82,6 +85,17 @@ void ctl_csv_warning(struct ctl_csv *csv, const char *format, ...)
     csv->warning_count++;
 }
 
+void ctl_csv_demote(struct ctl_csv *csv)
+{
+    csv->line = 0; /* A problem has its line already. */
+    for (size_t i = 0; i < json_array_size(csv->problems); i++) {
+        ctl_csv_warning(
+            csv, "%s (the entry is skipped)", json_string_value(json_array_get(csv->problems, i)));
+    }
+    json_decref(csv->problems);
+    csv->problems = NULL;
+}
+
 void ctl_csv_emptied(struct ctl_csv *csv, const char *cell)
 {
     if (csv->placeholders++ == 0) {
@@ -102,22 +116,42 @@ static bool heading_equal(const char *heading, const char *cell)
     return !*heading && !*cell;
 }
 
-/* The position of `cell` among the column's headings, or ABSENT. */
+/* "On-Call" and "StartDate:" resemble "on call" and "start date". */
+static bool heading_similar(const char *heading, const char *cell)
+{
+    for (;; heading++, cell++) {
+        heading += strspn(heading, " -");
+        cell += strspn(cell, " _-.:");
+        if (!*heading || *heading != tolower((unsigned char)*cell)) {
+            return !*heading && !*cell;
+        }
+    }
+}
+
+/* The position of `cell` among the column's headings, with similar ones after all others, or ABSENT. */
 static unsigned heading_rank(const struct ctl_csv_column *column, const char *cell)
 {
+    unsigned rank = ABSENT;
     for (unsigned i = 0; i < CTL_CSV_HEADINGS_MAX && column->headings[i]; i++) {
         if (heading_equal(column->headings[i], cell)) {
             return i;
         }
+        if (rank == ABSENT && heading_similar(column->headings[i], cell)) {
+            rank = CTL_CSV_HEADINGS_MAX + i;
+        }
     }
-    return ABSENT;
+    return rank;
 }
 
 /* Reads the record as a header. Without the key, no column counts as known. */
-static struct header header_of(const struct ctl_csv_format *format, const struct ctl_record *record)
+static struct header header_of(const struct reader *reader, const struct ctl_record *record)
 {
+    const struct ctl_csv_format *format = reader->format;
     struct header header = {.width = record->width, .named = record->end};
-    for (unsigned column = 0; column < format->column_count && (column == 0 || header.known); column++) {
+    bool keyless = reader->keyless && record->filled > 1;
+    header.last = keyless ? record->end : 0;
+    for (unsigned column = 0; column < format->column_count && (!column || header.known || keyless);
+        column++) {
         unsigned best = ABSENT;
         header.places[column] = ABSENT;
         for (unsigned i = 0; i < record->end && i < CTL_RECORD_CELLS_MAX; i++) {
@@ -133,9 +167,24 @@ static struct header header_of(const struct ctl_csv_format *format, const struct
     return header;
 }
 
-/* The header is the first of the lines with the most known headings; what precedes it is a title. */
-static void header_find(struct reader *reader, const char *text, const char *end)
+/* Whether the record has a number under a lax heading, like a rota's date beside "Day" and "On call". */
+static bool is_dated(
+    const struct reader *reader, const struct header *header, const struct ctl_record *record)
 {
+    bool dated = false;
+    for (unsigned column = 0; header->known && column < reader->format->column_count; column++) {
+        unsigned place = header->places[column];
+        dated |= place != ABSENT && reader->format->columns[column].lax &&
+                 strpbrk(record->cells[place], "0123456789");
+    }
+    return dated && reader->format->header;
+}
+
+/* The header is the first of the lines with the most known headings; what precedes it is a title. It is
+ * no row of the table under `above`. */
+static void header_find(struct reader *reader, struct header above, const char *text, const char *end)
+{
+    reader->header = (struct header){0};
     for (unsigned number = 1; text < end && number <= TITLE_LINES_MAX; number++) {
         const char *stop = memchr(text, '\n', (size_t)(end - text));
         stop = stop ? stop + 1 : end;
@@ -143,7 +192,10 @@ static void header_find(struct reader *reader, const char *text, const char *end
             struct ctl_records records;
             ctl_records_open(&records, text, stop, 0, *delimiter, false);
             const struct ctl_record *record = ctl_records_next(&records);
-            struct header header = record ? header_of(reader->format, record) : (struct header){0};
+            struct header header = {0};
+            if (record && !is_dated(reader, &above, record)) {
+                header = header_of(reader, record);
+            }
             ctl_records_close(&records);
             if (header.known > reader->header.known) {
                 header.line = text;
@@ -154,7 +206,8 @@ static void header_find(struct reader *reader, const char *text, const char *end
             }
         }
         /* A later header of the same file must not turn the rows before it into a title. */
-        text = reader->header.known > 1 ? end : stop;
+        bool is_sure = reader->header.known > 1 || (reader->keyless && reader->header.known);
+        text = is_sure ? end : stop;
     }
 }
 
@@ -170,14 +223,16 @@ static void heading_check(struct reader *reader, const char *heading, unsigned p
             return;
         }
     }
-    ctl_csv_warning(reader->csv, "ignoring the column \"%s\"", ctl_csv_shown(heading));
+    if (!reader->format->header) {
+        ctl_csv_warning(reader->csv, "ignoring the column \"%s\"", ctl_csv_shown(heading));
+    }
 }
 
 static void header_check(struct reader *reader)
 {
-    struct ctl_records records;
-    ctl_records_open(&records, reader->header.line, reader->header.end, 0, reader->header.delimiter, false);
-    const struct ctl_record *record = ctl_records_next(&records);
+    const struct header *header = &reader->header;
+    ctl_records_open(&reader->headings, header->line, header->end, 0, header->delimiter, false);
+    const struct ctl_record *record = ctl_records_next(&reader->headings);
     reader->csv->line = reader->header.number;
     if (!record || record->end > CTL_RECORD_CELLS_MAX) {
         ctl_csv_problem(reader->csv, "there are more than %u columns", CTL_RECORD_CELLS_MAX);
@@ -187,7 +242,9 @@ static void header_check(struct reader *reader)
             heading_check(reader, record->cells[i], i);
         }
     }
-    ctl_records_close(&records);
+    if (record && reader->format->header && !reader->csv->problems) {
+        reader->format->header(record->cells, record->end, header->places, reader->context);
+    }
 }
 
 static json_int_t sampled(const struct reader *reader, unsigned place, const char *value)
@@ -282,17 +339,24 @@ static bool shift_check(struct reader *reader, const struct ctl_record *record)
 static bool header_repeated(struct reader *reader, const struct ctl_record *record)
 {
     const struct header *first = &reader->header;
-    struct header header = header_of(reader->format, record);
+    struct header header = header_of(reader, record);
     size_t size = reader->format->column_count * sizeof header.places[0];
-    if (header.known == first->known && memcmp(header.places, first->places, size) == 0) {
-        ctl_csv_warning(reader->csv, "skipping a repeated header");
-        return true;
+    bool is_header = header.known > 1;
+    bool is_same = header.known == first->known && memcmp(header.places, first->places, size) == 0;
+    if (is_dated(reader, first, record)) {
+        return false;
     }
-    if (header.known > 1) {
+    for (unsigned i = 0; is_same && reader->keyless && i < first->named; i++) {
+        is_header = true;
+        is_same = strcasecmp(record->cells[i], reader->headings.record.cells[i]) == 0;
+    }
+    if (is_same) {
+        ctl_csv_warning(reader->csv, "skipping a repeated header");
+    } else if (is_header) {
         ctl_csv_problem(
             reader->csv, "this header differs from that on line %u; split the file", first->number);
     }
-    return header.known > 1;
+    return is_same || is_header;
 }
 
 /* Returns whether the record is no row of the table. */
@@ -327,7 +391,9 @@ static void row_take(struct reader *reader, const struct ctl_record *record)
     }
     reader->rows++;
     reader->filled_before = record->filled;
+    reader->csv->cells = record->cells;
     reader->format->row(reader->csv, cells, reader->context);
+    reader->csv->cells = NULL;
 }
 
 static void rows_take(struct reader *reader, const char *end)
@@ -366,7 +432,17 @@ void ctl_csv_parse(
         ctl_csv_problem(csv, "this is not a text file; save the sheet as CSV, or name its --encoding");
         return;
     }
-    header_find(&reader, text, text + size);
+    if (format->header) {
+        reader.keyless = true;
+        header_find(&reader, reader.header, text, text + size);
+    }
+    struct header keyless = reader.header;
+    reader.keyless = false;
+    header_find(&reader, keyless, text, text + size);
+    if (reader.header.known < 2 && keyless.known) {
+        reader.keyless = true;
+        reader.header = keyless;
+    }
     if (!reader.header.known) {
         ctl_csv_problem(csv, "no header with the column \"%s\" was found in the first %u lines",
             format->columns[0].headings[0], TITLE_LINES_MAX);
@@ -380,6 +456,7 @@ void ctl_csv_parse(
     for (unsigned i = 0; i < CTL_RECORD_CELLS_MAX; i++) {
         json_decref(reader.samples[i]);
     }
+    ctl_records_close(&reader.headings);
 }
 
 int ctl_csv_load_as(const char *path, const char *name, const char *encoding, struct wp_input *ret_input)

@@ -12,7 +12,7 @@
 
 #define CTL_CSV_ROWS_MAX 200000U
 #define CTL_CSV_COLUMNS_MAX 16U /* Of a format. */
-#define CTL_CSV_HEADINGS_MAX 12U
+#define CTL_CSV_HEADINGS_MAX 16U
 #define CTL_CSV_REMARKS_MAX 20U /* Problems, and warnings of each kind, that are kept. */
 
 /* One reading. Set `literal`, zero the rest, and free it with ctl_csv_finish. */
@@ -23,12 +23,13 @@ struct ctl_csv {
     json_t *kinds;          /* The number of warnings with each format. */
     unsigned warning_count; /* Also those that were not kept. */
     unsigned line;          /* On which the current row begins. */
+    char *const *cells;     /* All cells of that row, by their place. */
     unsigned placeholders;  /* Cells that were read as empty. */
     char placeholder[64];   /* The first of them, with its line. */
 };
 
 struct ctl_csv_column {
-    const char *headings[CTL_CSV_HEADINGS_MAX]; /* In any case, with _ for a space. Of several in one file,
+    const char *headings[CTL_CSV_HEADINGS_MAX]; /* In any case and punctuation. Of several in one file,
                                                    the first here wins. */
     bool lax; /* A number that never gets the file refused: it may repeat, and is no evidence of a shift. */
 };
@@ -38,6 +39,9 @@ struct ctl_csv_format {
     unsigned column_count;
     /* Gets a tidied cell for each column, empty if the file has none. It may change them. */
     void (*row)(struct ctl_csv *csv, char *const *cells, void *context);
+    /* Optional: the format deals with unknown headings itself, and a header may lack the key. `places` has
+     * the place of each column, or more than `count`. The headings stay valid until the last row. */
+    void (*header)(char *const *headings, unsigned count, const unsigned *places, void *context);
 };
 
 /* Reads a file in `encoding`, or with NULL in any of base/input.h. Returns an exit status, and prints what is
@@ -56,6 +60,8 @@ int ctl_csv_finish(struct ctl_csv *csv, const char *path);
 /* These are about the current line. */
 void ctl_csv_problem(struct ctl_csv *csv, const char *format, ...) __attribute__((format(printf, 2, 3)));
 void ctl_csv_warning(struct ctl_csv *csv, const char *format, ...) __attribute__((format(printf, 2, 3)));
+/* Turns the problems, which must all be about one entry, into warnings that it is skipped. */
+void ctl_csv_demote(struct ctl_csv *csv);
 /* Notes that a placeholder was read as an empty cell. One warning covers all of them. */
 void ctl_csv_emptied(struct ctl_csv *csv, const char *cell);
 

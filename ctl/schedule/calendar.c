@@ -1,5 +1,5 @@
 /* libical knows no line numbers, and drops what it cannot read. So it gets one event or zone at a time, with
- * only the properties that decide who is on call, and any error in those refuses the calendar. */
+ * only the properties that decide who is on call, and any error in those is a problem. */
 #include "ctl/schedule/calendar.h"
 
 #include <stdio.h>
@@ -96,13 +96,7 @@ static void line_keep(struct calendar *calendar, const char *line)
 
 static void event_keep(struct calendar *calendar, icalcomponent *component)
 {
-    icalproperty *error = icalcomponent_get_first_property(component, ICAL_XLICERROR_PROPERTY);
-    if (error) {
-        char text[WP_PROFILE_TEXT_MAX + 1];
-        (void)snprintf(text, sizeof text, "%s", icalproperty_get_xlicerror(error));
-        text[strcspn(text, ".")] = '\0';
-        ctl_csv_problem(calendar->remarks, "the event is not valid: %s", ctl_csv_shown(text));
-    } else if (calendar->count == EVENTS_MAX) {
+    if (calendar->count == EVENTS_MAX) {
         ctl_csv_problem(calendar->remarks, "there are more than %u events", EVENTS_MAX);
     } else if (WP_ARRAY_RESERVE(calendar->events, calendar->count, calendar->capacity, 64)) {
         ctl_csv_problem(calendar->remarks, "out of memory");
@@ -292,6 +286,7 @@ void ctl_calendar_parse(struct ctl_schedule *schedule, const char *text, size_t 
     if (!schedule->until_s) { /* It moves once a day, so that a sync does not change something every time. */
         schedule->until_s = schedule->from_s / CTL_DAY_S * CTL_DAY_S + HORIZON_S;
     }
+    schedule->is_calendar = true;
     icalerror_set_errors_are_fatal(0);
     lines_take(&calendar, text, size);
     events_link(&calendar);

@@ -116,3 +116,51 @@ json_t *ctl_schedule_difference(const json_t *old, const json_t *request, json_i
     free(slices);
     return report;
 }
+
+static const char *user_of(const json_t *shift)
+{
+    const char *user = json_string_value(json_object_get(shift, "user"));
+    return user ? user : "";
+}
+
+/* The order must not depend on whose calendar is imported, or each import would change the holder. */
+static bool precedes(const json_t *a, const json_t *b)
+{
+    if (time_of(a, "from_ms") != time_of(b, "from_ms")) {
+        return time_of(a, "from_ms") < time_of(b, "from_ms");
+    }
+    if (time_of(a, "until_ms") != time_of(b, "until_ms")) {
+        return time_of(a, "until_ms") > time_of(b, "until_ms");
+    }
+    return strcmp(user_of(a), user_of(b)) < 0;
+}
+
+/* The window cuts the start off the shifts that have begun, so those keep their stored order. */
+void ctl_schedule_keep_others(const json_t *old, json_t *request, const char *owner)
+{
+    json_t *shifts = json_object_get(request, "shifts");
+    json_int_t from_ms = time_of(request, "from_ms");
+    json_int_t until_ms = time_of(request, "until_ms");
+    size_t at = 0;
+    for (size_t i = 0; i < json_array_size(old); i++) {
+        const json_t *shift = json_array_get(old, i);
+        json_int_t start_ms = time_of(shift, "from_ms");
+        json_int_t end_ms = time_of(shift, "until_ms");
+        bool is_own = strcmp(user_of(shift), owner) == 0;
+        if (end_ms <= from_ms || start_ms >= until_ms || json_object_get(shift, "left")) {
+            continue;
+        }
+        for (const json_t *next; (next = json_array_get(shifts, at)); at++) {
+            bool is_behind = is_own && time_of(next, "from_ms") <= from_ms;
+            if (!is_behind && (is_own || start_ms <= from_ms || !precedes(next, shift))) {
+                break;
+            }
+        }
+        if (!is_own) {
+            json_array_insert_new(shifts, at++,
+                json_pack("{s:s, s:I, s:I}", "user", user_of(shift), "from_ms",
+                    start_ms > from_ms ? start_ms : from_ms, "until_ms",
+                    end_ms < until_ms ? end_ms : until_ms));
+        }
+    }
+}

@@ -12,4 +12,7 @@
  * - "overlaps": "user" will hold the role, although "other" has a shift too. */
 json_t *ctl_schedule_difference(const json_t *old, const json_t *request, json_int_t since_ms);
 
+/* Adds to a request with the shifts of `owner` those of everybody else in its window. */
+void ctl_schedule_keep_others(const json_t *old, json_t *request, const char *owner);
+
 #endif

@@ -11,6 +11,7 @@
 #include <strings.h>
 
 #include "base/assert.h"
+#include "ctl/schedule/people.h"
 #include "ctl/schedule/rule.h"
 
 #define ZONE_RULES_MAX 24
@@ -38,7 +39,9 @@ struct series {
     bool all_day, cancelled;
     char person[2 * WP_PROFILE_TEXT_MAX];
     const char *attendee;
-    json_t *taken; /* The keys of occurrences that are excluded, replaced or already added. */
+    const char *declined;   /* The address of its holder, who has declined it, until that is reported. */
+    struct ctl_range hours; /* Of each day of an all-day event, if its summary gives any. */
+    json_t *taken;          /* The keys of occurrences that are excluded, replaced or already added. */
 };
 
 static icalproperty *property_of(icalcomponent *component, icalproperty_kind kind)
@@ -165,25 +168,48 @@ static int64_t edge_convert(struct series *series, int64_t local_s)
     return utc_s;
 }
 
-static bool occurrence_add(struct series *series, int64_t local_s, struct length length)
+static void shift_add(struct series *series, int64_t start_s, struct length length, bool excluded)
 {
     struct ctl_schedule *schedule = series->expansion->schedule;
-    char key[KEY_SIZE];
-    bool excluded = series->cancelled || json_object_get(series->taken, key_of(local_s, true, key)) ||
-                    json_object_get(series->taken, key_of(local_s, false, key));
-    int64_t start_s = local_s + (series->all_day ? schedule->handover_s : 0);
     int64_t end_s = start_s + length.wall_s;
     if (end_s + length.exact_s + MARGIN_S < schedule->from_s || start_s - MARGIN_S > schedule->until_s) {
         ctl_schedule_cover(schedule, start_s, end_s + length.exact_s);
-        return true;
+        return;
     }
     int64_t from_s = edge_convert(series, start_s);
     int64_t until_s = (length.wall_s ? edge_convert(series, end_s) : from_s) + length.exact_s;
+    if (series->declined && until_s > schedule->from_s) {
+        ctl_csv_warning(series->remarks, "%s has declined or delegated the event, and does not hold it",
+            ctl_csv_shown(series->declined));
+        series->declined = NULL;
+    }
     if (excluded || from_s >= until_s) { /* The clocks may skip a short shift. */
         ctl_schedule_cover(schedule, from_s, until_s);
     } else {
-        json_object_set_new(series->taken, key_of(local_s, false, key), json_true());
         ctl_schedule_add(schedule, from_s, until_s, series->person, series->attendee);
+    }
+}
+
+static bool occurrence_add(struct series *series, int64_t local_s, struct length length)
+{
+    const struct ctl_schedule *schedule = series->expansion->schedule;
+    char key[KEY_SIZE];
+    bool excluded = series->cancelled || json_object_get(series->taken, key_of(local_s, true, key)) ||
+                    json_object_get(series->taken, key_of(local_s, false, key));
+    if (local_s + length.wall_s + length.exact_s + 2 * MARGIN_S > schedule->from_s) {
+        json_object_set_new(series->taken, key_of(local_s, false, key), json_true());
+    }
+    if (!series->hours.start.has_time) {
+        shift_add(series, local_s + (series->all_day ? schedule->handover_s : 0), length, excluded);
+        return !series->remarks->problems;
+    }
+    struct length daily = {.wall_s = ctl_hours_length_s(&series->hours)};
+    for (int64_t day_s = 0; day_s < length.wall_s + length.exact_s; day_s += CTL_DAY_S) {
+        if (--series->expansion->days_left < 0) {
+            ctl_csv_problem(series->remarks, "the events last too many days");
+            break;
+        }
+        shift_add(series, local_s + day_s + series->hours.start.time_s, daily, excluded);
     }
     return !series->remarks->problems;
 }
@@ -318,6 +344,48 @@ static bool is_cancelled(icalcomponent *component)
     return cancelled;
 }
 
+static bool has_parameter(icalproperty *property, const char *name, const char *values)
+{
+    const char *value = icalproperty_get_parameter_as_string(property, name);
+    return value && ctl_words_any(value, values);
+}
+
+/* Returns the only attendee, or "". Rooms, observers and those who have delegated the event do not count. */
+static const char *attendee_find(icalcomponent *component)
+{
+    const char *found = NULL;
+    unsigned count = 0;
+    for (icalproperty *at = property_of(component, ICAL_ATTENDEE_PROPERTY); at;
+        at = icalcomponent_get_next_property(component, ICAL_ATTENDEE_PROPERTY)) {
+        if (!has_parameter(at, "CUTYPE", "room resource") && !has_parameter(at, "ROLE", "non") &&
+            !has_parameter(at, "PARTSTAT", "delegated")) {
+            found = icalproperty_get_attendee(at);
+            count++;
+        }
+    }
+    return count == 1 && found ? found : "";
+}
+
+/* Returns the address of the event's holder if they have declined it (RFC 5545 section 3.2.12), or NULL. */
+static const char *declined_find(const struct series *series, icalcomponent *component)
+{
+    struct ctl_schedule *schedule = series->expansion->schedule;
+    for (icalproperty *at = property_of(component, ICAL_ATTENDEE_PROPERTY); at;
+        at = icalcomponent_get_next_property(component, ICAL_ATTENDEE_PROPERTY)) {
+        const char *address = icalproperty_get_attendee(at);
+        if (!address || !has_parameter(at, "PARTSTAT", "declined delegated")) {
+            continue;
+        }
+        icalparameter *parameter = icalproperty_get_first_parameter(at, ICAL_CN_PARAMETER);
+        const char *name = parameter ? icalparameter_get_cn(parameter) : NULL;
+        if (ctl_people_holds(schedule, series->person, series->attendee, address) ||
+            (name && name[0] && ctl_people_holds(schedule, series->person, series->attendee, name))) {
+            return address + (strncasecmp(address, "mailto:", 7) == 0 ? 7 : 0);
+        }
+    }
+    return NULL;
+}
+
 /* An exception that names nobody keeps the person of its series. */
 static void person_read(struct series *series, const struct ctl_event *event)
 {
@@ -329,29 +397,34 @@ static void person_read(struct series *series, const struct ctl_event *event)
     const char *summary = icalcomponent_get_summary(component);
     (void)snprintf(series->person, sizeof series->person, "%s", summary ? summary : "");
     wp_profile_text_tidy(series->person);
-    const char *attendee = icalcomponent_count_properties(component, ICAL_ATTENDEE_PROPERTY) == 1
-                               ? icalproperty_get_attendee(property_of(component, ICAL_ATTENDEE_PROPERTY))
-                               : NULL;
-    series->attendee = attendee ? attendee : "";
+    series->attendee = attendee_find(component);
     series->cancelled =
         is_cancelled(event->component) || (event->series && is_cancelled(event->series->component));
+    if (!series->cancelled) {
+        series->declined = declined_find(series, component);
+        series->cancelled = series->declined != NULL;
+    }
 }
 
-/* Whatever is wrong with a single event that is long over, it no longer matters. */
-static bool is_over(const struct series *series)
+/* Whatever is wrong with a single event that is long over, or beyond the horizon, it does not matter. */
+static bool is_remote(const struct series *series)
 {
     int64_t start_s;
     int64_t end_s;
     icalproperty *start = property_of(series->component, ICAL_DTSTART_PROPERTY);
     icalproperty *end = property_of(series->component, ICAL_DTEND_PROPERTY);
-    bool over = (end || !property_of(series->component, ICAL_DURATION_PROPERTY)) &&
-                ctl_local_from_ical(time_of(start), &start_s) &&
-                ctl_local_from_ical(time_of(end ? end : start), &end_s) &&
-                (start_s > end_s ? start_s : end_s) + 2 * MARGIN_S < series->expansion->schedule->from_s;
-    if (over) {
-        ctl_schedule_cover(series->expansion->schedule, start_s, end_s);
+    struct ctl_schedule *schedule = series->expansion->schedule;
+    if (!ctl_local_from_ical(time_of(start), &start_s) ||
+        !ctl_local_from_ical(time_of(end ? end : start), &end_s)) {
+        return false;
     }
-    return over;
+    bool is_over = (end || !property_of(series->component, ICAL_DURATION_PROPERTY)) &&
+                   (start_s > end_s ? start_s : end_s) + 2 * MARGIN_S < schedule->from_s;
+    if (!is_over && start_s - MARGIN_S <= schedule->until_s) {
+        return false;
+    }
+    ctl_schedule_cover(schedule, start_s, end_s > start_s ? end_s : start_s);
+    return true;
 }
 
 static bool start_read(struct series *series)
@@ -366,39 +439,67 @@ static bool start_read(struct series *series)
     /* The only X- property that reaches here is Outlook's mark of an all-day event with times. */
     series->all_day = series->start.is_date || (property_of(series->component, ICAL_X_PROPERTY) &&
                                                    series->start.local_s % CTL_DAY_S == 0);
-    if (series->all_day && series->expansion->schedule->handover_s < 0) {
+    const struct ctl_schedule *schedule = series->expansion->schedule;
+    if (series->all_day && ctl_hours_find(&schedule->hours, series->person, true, &series->hours)) {
+        if (ctl_hours_ambiguous(&series->hours, false)) {
+            ctl_csv_problem(series->remarks, CTL_HOURS_AMBIGUOUS);
+        }
+    } else if (series->all_day && schedule->handover_s < 0) {
         ctl_csv_problem(
             series->remarks, "the event lasts all day; say when a day begins, such as --handover 08:00");
     }
     return !series->remarks->problems;
 }
 
-void ctl_event_expand(struct ctl_expansion *expansion, const struct ctl_event *event)
+static void series_expand(struct series *series, const struct ctl_event *event)
 {
-    WP_ASSERT(expansion->schedule->until_s > 0);
-    struct series series = {.expansion = expansion,
-        .remarks = &expansion->schedule->remarks,
-        .component = event->component,
-        .start.zone = expansion->schedule->zone};
+    icalproperty *error = property_of(event->component, ICAL_XLICERROR_PROPERTY);
+    if (error) {
+        char text[WP_PROFILE_TEXT_MAX + 1];
+        (void)snprintf(text, sizeof text, "%s", icalproperty_get_xlicerror(error));
+        text[strcspn(text, ".")] = '\0';
+        ctl_csv_problem(series->remarks, "the event is not valid: %s", ctl_csv_shown(text));
+        return;
+    }
     /* Some programs copy the rule of a series into its exceptions. */
     bool recurs = !property_of(event->component, ICAL_RECURRENCEID_PROPERTY) &&
                   (property_of(event->component, ICAL_RRULE_PROPERTY) ||
                       property_of(event->component, ICAL_RDATE_PROPERTY));
-    series.remarks->line = event->line;
-    person_read(&series, event);
-    if ((!recurs && is_over(&series)) || !start_read(&series) || !length_read(&series, recurs)) {
+    if ((!recurs && is_remote(series)) || !start_read(series) || !length_read(series, recurs)) {
         return;
     }
-    series.taken = json_object();
-    bool valid = event->series || properties_apply(&series, ICAL_EXDATE_PROPERTY, occurrence_exclude);
+    bool valid = event->series || properties_apply(series, ICAL_EXDATE_PROPERTY, occurrence_exclude);
     for (const struct ctl_event *at = event->series ? NULL : event->next_exception; at && valid;
         at = at->next_exception) {
-        series.remarks->line = at->line;
-        valid = occurrence_exclude(&series, property_of(at->component, ICAL_RECURRENCEID_PROPERTY));
+        series->remarks->line = at->line;
+        valid = occurrence_exclude(series, property_of(at->component, ICAL_RECURRENCEID_PROPERTY));
     }
+    series->remarks->line = event->line;
+    (void)(valid && occurrence_take(series->start.local_s, series) && recurs &&
+           properties_apply(series, ICAL_RDATE_PROPERTY, date_add) &&
+           properties_apply(series, ICAL_RRULE_PROPERTY, rule_add));
+}
+
+void ctl_event_expand(struct ctl_expansion *expansion, const struct ctl_event *event)
+{
+    struct ctl_schedule *schedule = expansion->schedule;
+    WP_ASSERT(schedule->until_s > 0 && !schedule->remarks.problems);
+    struct series series = {.expansion = expansion,
+        .remarks = &schedule->remarks,
+        .component = event->component,
+        .start.zone = schedule->zone,
+        .taken = json_object()};
+    uint32_t count = schedule->count;
     series.remarks->line = event->line;
-    (void)(valid && occurrence_take(series.start.local_s, &series) && recurs &&
-           properties_apply(&series, ICAL_RDATE_PROPERTY, date_add) &&
-           properties_apply(&series, ICAL_RRULE_PROPERTY, rule_add));
+    person_read(&series, event);
+    bool is_dispensable = ctl_people_dispensable(schedule, series.person, series.attendee);
+    schedule->is_aside = !series.cancelled && !ctl_words_vacant(series.person) &&
+                         (is_dispensable || ctl_words_absent(series.person));
+    series_expand(&series, event);
+    schedule->is_aside = false;
+    if (series.remarks->problems && (is_dispensable || (schedule->is_feed && series.cancelled))) {
+        schedule->count = count;
+        ctl_csv_demote(series.remarks);
+    }
     json_decref(series.taken);
 }

@@ -22,7 +22,7 @@ struct ctl_expansion {
     int64_t days_left; /* That rules may still step through. */
 };
 
-/* Adds its shifts, or a problem. */
+/* Adds its shifts, or a problem. In a feed, an invalid event that names nobody is only a warning. */
 void ctl_event_expand(struct ctl_expansion *expansion, const struct ctl_event *event);
 
 #endif

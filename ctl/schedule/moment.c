@@ -8,6 +8,9 @@
 #include "ctl/schedule/zone.h"
 
 #define COUNT(rows) ((int)(sizeof(rows) / sizeof((rows)[0])))
+#define SERIAL_1970 25569 /* A spreadsheet's number for 1970-01-01. */
+#define SERIAL_2000 36526
+#define SERIAL_2100 73051
 
 /* English, then German. The weekdays begin with that of 1970-01-01. */
 static const char *const months[] = {"january", "february", "march", "april", "may", "june", "july", "august",
@@ -42,6 +45,12 @@ static bool word_skip(const char **at, const char *word)
     bool found = strncasecmp(*at, word, strlen(word)) == 0;
     *at += found ? strlen(word) : 0;
     return found;
+}
+
+static bool whole_word_skip(const char **at, const char *word)
+{
+    return strncasecmp(*at, word, strlen(word)) == 0 && !isalpha((unsigned char)(*at)[strlen(word)]) &&
+           word_skip(at, word);
 }
 
 static bool number_read(const char **at, struct number *ret_number)
@@ -144,41 +153,76 @@ static bool sixtieths_read(const char **at, const char *separators, int *ret_val
 }
 
 /* Returns false if the hour does not fit a 12-hour clock that the text names. */
-static bool clock_read(const char **at, int *hour)
+static bool clock_read(const char **at, int *hour, enum ctl_clock *clock)
 {
     *at += strspn(*at, " ");
     (void)word_skip(at, "\u202f"); /* The narrow space of newer spreadsheets. */
-    bool am = word_skip(at, "am") || word_skip(at, "a.m.") || word_skip(at, "a");
-    bool pm = !am && (word_skip(at, "pm") || word_skip(at, "p.m.") || word_skip(at, "p"));
+    bool am = whole_word_skip(at, "am") || word_skip(at, "a.m.") || whole_word_skip(at, "a") ||
+              (*hour == 12 && word_skip(at, "midnight"));
+    bool pm = !am && (whole_word_skip(at, "pm") || word_skip(at, "p.m.") || whole_word_skip(at, "p") ||
+                         (*hour == 12 && word_skip(at, "noon")));
     if (!am && !pm) {
-        (void)(word_skip(at, "uhr") || word_skip(at, "hrs") || word_skip(at, "h"));
+        if (word_skip(at, "uhr") || word_skip(at, "hrs") || whole_word_skip(at, "h") || *hour > 12) {
+            *clock = CTL_CLOCK_24;
+        }
         return true;
     }
     bool valid = *hour >= 1 && *hour <= 12;
     *hour = *hour % 12 + (pm ? 12 : 0);
+    *clock = CTL_CLOCK_12;
     return valid;
 }
 
 static void time_read(const char **text, struct ctl_moment *moment)
 {
     const char *at = *text;
-    struct number first;
-    if (!number_read(&at, &first) || first.digits == 5 || first.digits > 6) {
+    struct number first = {.value = 12, .digits = 2};
+    bool is_named = strncasecmp(at, "noon", 4) == 0 || strncasecmp(at, "midnight", 8) == 0;
+    if (!is_named && (!number_read(&at, &first) || first.digits == 5 || first.digits > 6)) {
         return;
     }
     int packed = first.value * (first.digits <= 2 ? 10000 : first.digits <= 4 ? 100 : 1);
     int hour = packed / 10000;
     int minute = packed / 100 % 100;
     int second = packed % 100;
-    if (first.digits <= 2 && sixtieths_read(&at, ":.h", &minute) && sixtieths_read(&at, ":", &second) &&
-        *at == '.') {
+    moment->clock = **text == '0' || first.digits > 3 ? CTL_CLOCK_24 : CTL_CLOCK_UNKNOWN;
+    moment->has_minutes = first.digits > 2 || sixtieths_read(&at, ":.h", &minute);
+    if (first.digits <= 2 && moment->has_minutes && sixtieths_read(&at, ":", &second) && *at == '.') {
         at += 1 + strspn(at + 1, "0123456789");
     }
-    if (clock_read(&at, &hour) && minute < 60 && second < 60) {
+    if (clock_read(&at, &hour, &moment->clock) && minute < 60 && second < 60) {
         moment->time_s = hour * 3600 + minute * 60 + second;
         moment->has_time = moment->time_s <= CTL_DAY_S;
         *text = moment->has_time ? at : *text;
     }
+}
+
+/* Reads a spreadsheet's count of days, such as 46401, 46401.5 or 0.75. But 0.30 is half past midnight. */
+static bool serial_read(const char *text, struct ctl_moment *moment)
+{
+    struct number days;
+    if (!number_read(&text, &days) || (*text && !strchr(".,", *text))) {
+        return false;
+    }
+    text += *text != '\0';
+    size_t digits = strspn(text, "0123456789");
+    bool is_date = days.value >= SERIAL_2000 && days.value < SERIAL_2100 && days.digits == 5;
+    bool is_time = days.value == 0 && days.digits == 1 && digits > 0 &&
+                   (digits != 2 || strcmp(text, "25") == 0 || strcmp(text, "75") == 0);
+    if (text[digits] || (!is_date && !is_time)) {
+        return false;
+    }
+    double minutes = 0;
+    for (size_t i = digits; i > 0; i--) {
+        minutes = (minutes + (text[i - 1] - '0') * 24 * 60) / 10;
+    }
+    *moment = (struct ctl_moment){
+        .has_time = digits > 0, .clock = CTL_CLOCK_SERIAL, .time_s = (int)(minutes + 0.5) * 60};
+    for (unsigned order = 0; is_date && order < CTL_DATE_ORDERS; order++) {
+        moment->orders |= 1U << order;
+        moment->date_s[order] = (days.value - SERIAL_1970) * CTL_DAY_S;
+    }
+    return true;
 }
 
 static void offset_read(const char **text, struct ctl_moment *moment)
@@ -206,6 +250,9 @@ bool ctl_moment_parse(const char *text, struct ctl_moment *ret_moment)
 {
     struct ctl_moment moment = {0};
     text += text[0] == '\''; /* It keeps a spreadsheet from changing the cell. */
+    if (serial_read(text, ret_moment)) {
+        return true;
+    }
     date_read(&text, &moment);
     if (moment.orders) {
         text += strspn(text, " ,");
@@ -217,4 +264,41 @@ bool ctl_moment_parse(const char *text, struct ctl_moment *ret_moment)
     }
     *ret_moment = moment;
     return !text[0];
+}
+
+bool ctl_range_find(const char *text, struct ctl_range *ret_range)
+{
+    for (const char *from = text; *from; from++) {
+        const char *at = from;
+        struct ctl_range range = {.at = (size_t)(from - text)};
+        if (from > text && (isalnum((unsigned char)from[-1]) || strchr("./", from[-1]))) {
+            continue;
+        }
+        time_read(&at, &range.start);
+        if (!range.start.has_time) {
+            continue;
+        }
+        at += strspn(at, " ");
+        if (word_skip(&at, "-") || word_skip(&at, "\u2013") || word_skip(&at, "\u2014") ||
+            word_skip(&at, "to") || word_skip(&at, "bis")) {
+            at += strspn(at, " ");
+            time_read(&at, &range.end);
+        }
+        if (range.end.has_time) {
+            range.size = (size_t)(at - from);
+            *ret_range = range;
+            return true;
+        }
+    }
+    return false;
+}
+
+bool ctl_moment_is_on(const struct ctl_moment *moment, const char *text)
+{
+    int weekday = name_read(&text, weekdays, COUNT(weekdays), 2);
+    bool found = false;
+    for (unsigned order = 0; weekday >= 0 && order < CTL_DATE_ORDERS; order++) {
+        found |= (moment->orders & (1U << order)) && moment->date_s[order] / CTL_DAY_S % 7 == weekday % 7;
+    }
+    return found && !text[strspn(text, ".")];
 }

@@ -1,61 +1,25 @@
-/* A name is compared by its key: its folded words in alphabetical order, without titles. */
+/* A name is compared by its key, without titles. Profiles have no mail address, so an address stands for its
+ * part before the @, and only within the hospital's domains. */
 #include "ctl/schedule/people.h"
 
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 #include <strings.h>
 
-#include "proto/search.h"
-
 #define TEXT_SIZE (WP_PROFILE_TEXT_MAX + 1)
+#define LABELS_BESIDE_MAX 6U /* Words on each side of a name. */
 
 static const char titles[] = "dr prof med mr mrs ms md rn";
-static const char labels[] =
-    "on call oncall duty shift rota day night weekend week early late primary dienst "
-    "bereitschaft rufbereitschaft tag nacht";
+static const char labels[] = CTL_DUTY_WORDS " week " CTL_PART_WORDS;
 
 struct people {
     json_t *users;
-    json_t *by_key; /* For each key, an array of usernames. */
-    char labels[sizeof labels + (size_t)3 * WP_SEARCH_FOLDED_SIZE];
+    json_t *by_key;      /* For each key, an array of usernames. */
+    const char *owner;   /* Or NULL. */
+    const char *domains; /* NULL: any. */
+    json_t *addresses;   /* If set, it collects the addresses that fit a user. */
+    char labels[sizeof labels + (size_t)(3 + CTL_NAMED_HOURS_MAX) * CTL_KEY_SIZE];
 };
-
-static bool has_word(const char *list, const char *word)
-{
-    size_t size = strlen(word);
-    for (const char *at = list; *at; at += strspn(at, " ")) {
-        if (strcspn(at, " ") == size && strncmp(at, word, size) == 0) {
-            return true;
-        }
-        at += strcspn(at, " ");
-    }
-    return false;
-}
-
-static int word_compare(const void *a, const void *b)
-{
-    return strcmp(*(char *const *)a, *(char *const *)b);
-}
-
-static const char *key_make(const char *text, const char *without, char ret_key[WP_SEARCH_FOLDED_SIZE])
-{
-    char folded[WP_SEARCH_FOLDED_SIZE];
-    char *words[WP_SEARCH_FOLDED_SIZE];
-    size_t count = 0;
-    wp_search_fold(text, folded);
-    for (char *rest = folded; rest;) {
-        words[count] = strsep(&rest, " ");
-        count += words[count][0] && !has_word(without, words[count]);
-    }
-    qsort((void *)words, count, sizeof words[0], word_compare);
-    char *end = ret_key;
-    *end = '\0';
-    for (size_t i = 0; i < count; i++) {
-        end = stpcpy(stpcpy(end, i ? " " : ""), words[i]);
-    }
-    return ret_key;
-}
 
 static bool has_left(const json_t *user)
 {
@@ -67,9 +31,9 @@ static bool has_left(const json_t *user)
 static void people_index(struct people *people)
 {
     for (void *at = json_object_iter(people->users); at; at = json_object_iter_next(people->users, at)) {
-        char key[WP_SEARCH_FOLDED_SIZE];
+        char key[CTL_KEY_SIZE];
         const char *name = json_string_value(json_object_get(json_object_iter_value(at), "name"));
-        if (name && key_make(name, titles, key)[0]) {
+        if (name && ctl_words_key(name, titles, key)[0]) {
             if (!json_object_get(people->by_key, key)) {
                 json_object_set_new(people->by_key, key, json_array());
             }
@@ -79,16 +43,62 @@ static void people_index(struct people *people)
     }
 }
 
+static void people_open(struct people *people, struct ctl_schedule *schedule)
+{
+    *people = (struct people){.users = schedule->users,
+        .by_key = schedule->users_by_name,
+        .owner = schedule->owner,
+        .domains = schedule->domains};
+    const char *more[] = {schedule->ignored, schedule->role, schedule->role_name};
+    char *end = stpcpy(people->labels, labels);
+    for (size_t i = 0; i < sizeof more / sizeof more[0]; i++) {
+        *end++ = ' ';
+        end += wp_search_fold(more[i] ? more[i] : "", end);
+    }
+    for (unsigned i = 0; i < schedule->hours.count; i++) {
+        end = stpcpy(stpcpy(end, " "), schedule->hours.names[i]);
+    }
+    if (!people->by_key) {
+        people->by_key = schedule->users_by_name = json_object();
+        people_index(people);
+    }
+}
+
+/* Whether the address is in one of the domains, or in a subdomain. */
+static bool is_within(const char *address, const char *domains)
+{
+    size_t length = strlen(address);
+    for (const char *at = domains; *(at += strspn(at, " ,@"));) {
+        size_t size = strcspn(at, " ,");
+        if (size < length && strchr("@.", address[length - size - 1]) &&
+            strncasecmp(address + length - size, at, size) == 0) {
+            return true;
+        }
+        at += size;
+    }
+    return false;
+}
+
 /* Adds the users whom a username, an address or a display name may mean to the set `found`. */
 static void candidates_add(const struct people *people, const char *text, json_t *found)
 {
     char name[TEXT_SIZE];
-    char key[WP_SEARCH_FOLDED_SIZE];
+    char key[CTL_KEY_SIZE];
     text += strncasecmp(text, "mailto:", 7) == 0 ? 7 : text[0] == '@';
     (void)snprintf(name, sizeof name, "%.*s", (int)strcspn(text, "@"), text);
-    const json_t *named = json_object_get(people->by_key, key_make(name, titles, key));
+    const json_t *named = json_object_get(people->by_key, ctl_words_key(name, titles, key));
     wp_address_lower(name);
     bool is_user = json_object_get(people->users, name) != NULL;
+    const char *domain = strchr(text, '@');
+    if (domain && (strchr(domain, ' ') || (people->domains && !is_within(text, people->domains)))) {
+        return;
+    }
+    if (domain && people->addresses && (is_user || named)) {
+        char address[TEXT_SIZE];
+        (void)snprintf(address, sizeof address, "%.200s", text);
+        wp_address_lower(address);
+        json_object_set_new(people->addresses, address, json_true());
+    }
     if (is_user) {
         json_object_set_new(found, name, json_true());
     }
@@ -100,9 +110,41 @@ static void candidates_add(const struct people *people, const char *text, json_t
 
 static bool is_label(const struct people *people, const char *text)
 {
-    char key[WP_SEARCH_FOLDED_SIZE];
-    key_make(text, people->labels, key);
+    char key[CTL_KEY_SIZE];
+    ctl_words_key(text, people->labels, key);
     return !key[strspn(key, "0123456789 ")];
+}
+
+/* The same for "Registrar Omar Haddad night". It removes as few labels as it can, because Day is a name too.
+ */
+static void labelled_add(const struct people *people, const char *text, json_t *found)
+{
+    size_t starts[LABELS_BESIDE_MAX + 1] = {0};
+    size_t ends[LABELS_BESIDE_MAX + 1] = {strlen(text)};
+    unsigned before = 0;
+    unsigned after = 0;
+    char part[TEXT_SIZE];
+    char key[CTL_KEY_SIZE];
+    for (size_t at = 0; text[at] && before < LABELS_BESIDE_MAX; at++) {
+        (void)snprintf(part, sizeof part, "%.*s", (int)at, text);
+        if (text[at] == ' ' && !ctl_words_key(part, people->labels, key)[0]) {
+            starts[++before] = at + 1;
+        }
+    }
+    for (size_t at = ends[0]; at > 0 && after < LABELS_BESIDE_MAX; at--) {
+        if (text[at] == ' ' && !ctl_words_key(text + at, people->labels, key)[0]) {
+            ends[++after] = at;
+        }
+    }
+    for (unsigned removed = 0; removed <= before + after && json_object_size(found) == 0; removed++) {
+        for (unsigned i = 0; i <= before && i <= removed; i++) {
+            if (removed - i <= after && starts[i] < ends[removed - i]) {
+                (void)snprintf(
+                    part, sizeof part, "%.*s", (int)(ends[removed - i] - starts[i]), text + starts[i]);
+                candidates_add(people, part, found);
+            }
+        }
+    }
 }
 
 /* Blanks "on call" and marks the ends of the text's parts with '|'. A hyphen within a name ends nothing. */
@@ -131,11 +173,16 @@ static bool parts_read(const struct people *people, const char *text, json_t *fo
     for (char *rest = marked; rest;) {
         char *part = strsep(&rest, "|");
         wp_profile_text_tidy(part);
+        struct ctl_range hours;
+        if (ctl_range_find(part, &hours) && !part[hours.at + hours.size]) {
+            part[hours.at] = '\0';
+            wp_profile_text_tidy(part);
+        }
         if (is_label(people, part)) {
             continue;
         }
         json_t *own = json_object();
-        candidates_add(people, part, own);
+        labelled_add(people, part, own);
         bool known = json_object_size(own) > 0 || strchr(part, '@');
         json_object_update_new(found, own);
         only_labels = false;
@@ -163,62 +210,188 @@ static bool holder_check(const struct people *people, const char *name, struct c
     return true;
 }
 
-/* Returns the username, which `people` holds, or NULL after a problem. */
-static const char *user_find(
-    const struct people *people, const struct ctl_shift *shift, struct ctl_csv *remarks)
+/* Returns the set of users whom an entry may mean, and in `ret_text` the part of it that decides. */
+static json_t *candidates_of(
+    const struct people *people, const char *person, const char *attendee, const char **ret_text)
 {
     json_t *found = json_object();
-    const char *text = shift->person;
+    const char *implied = people->owner ? people->owner : attendee;
+    *ret_text = person;
+    if (!strchr(person, '<') && !(implied[0] && is_label(people, person))) {
+        candidates_add(people, person, found);
+    }
+    if (json_object_size(found) == 0 && parts_read(people, person, found) && implied[0]) {
+        *ret_text = implied;
+        candidates_add(people, implied, found);
+    }
+    return found;
+}
+
+/* Returns the username, which `people` holds, or NULL after a problem. */
+static const char *user_find(
+    const struct people *people, const char *person, const char *attendee, struct ctl_csv *remarks)
+{
+    const char *text;
+    json_t *found = candidates_of(people, person, attendee, &text);
     const char *users[2] = {NULL, NULL};
     size_t count = 0;
-    if (!strchr(text, '<') && !(shift->attendee[0] && is_label(people, text))) {
-        candidates_add(people, text, found);
-    }
-    if (json_object_size(found) == 0 && parts_read(people, text, found) && shift->attendee[0]) {
-        text = shift->attendee;
-        candidates_add(people, text, found);
-    }
     for (void *at = json_object_iter(found); at && count < 2; at = json_object_iter_next(found, at)) {
         void *user = json_object_iter_at(people->users, json_object_iter_key(at));
         users[count] = json_object_iter_key(user);
         count += !has_left(json_object_iter_value(user));
     }
-    if (count > 1) {
+    json_decref(found);
+    const char *domain = text[0] ? strchr(text + 1, '@') : NULL;
+    if (people->owner && (!users[0] || count > 1 || strcmp(users[0], people->owner) != 0)) {
+        ctl_csv_problem(
+            remarks, "\"%s\" is not a shift of this role; if it is, list its words in --ignore", text);
+    } else if (count > 1) {
         ctl_csv_problem(remarks, "\"%s\" may be %s or %s; write the username", text, users[0], users[1]);
     } else if (count == 0 && users[0]) {
         ctl_csv_problem(remarks, "\"%s\" has left, and cannot hold a role", text);
+    } else if (count == 0 && domain && !strpbrk(domain, " >") && people->domains &&
+               !is_within(text, people->domains)) {
+        ctl_csv_problem(
+            remarks, "\"%s\" is an outside address; if it is not, list its domain in --domains", text);
     } else if (count == 0) {
         ctl_csv_problem(remarks,
             "\"%s\" is not a known person; write the username or full name, and list other words in --ignore",
             text);
+    } else if (holder_check(people, users[0], remarks)) {
+        return users[0];
     }
-    json_decref(found);
-    return count == 1 && holder_check(people, users[0], remarks) ? users[0] : NULL;
+    return NULL;
 }
 
-void ctl_schedule_resolve(struct ctl_schedule *schedule, json_t *users, const char *ignored)
+/* Without --domains, the hospital's is the one in which most addresses fit a user. */
+static void domain_infer(struct people *people, struct ctl_schedule *schedule, char ret_domain[TEXT_SIZE])
 {
-    struct people people = {.users = users, .by_key = json_object()};
-    const char *more[] = {ignored, schedule->role, schedule->role_name};
-    char *end = stpcpy(people.labels, labels);
-    for (size_t i = 0; i < sizeof more / sizeof more[0]; i++) {
-        *end++ = ' ';
-        end += wp_search_fold(more[i] ? more[i] : "", end);
-    }
-    people_index(&people);
-    json_t *known = json_object(); /* Each spelling is looked up, and refused, once. */
+    json_t *addresses = people->addresses = json_object();
+    size_t most = 0;
+    bool is_tied = false;
     for (uint32_t i = 0; i < schedule->count; i++) {
-        struct ctl_shift *shift = &schedule->shifts[i];
+        const char *text;
+        json_decref(candidates_of(people, schedule->shifts[i].person, schedule->shifts[i].attendee, &text));
+    }
+    for (void *at = json_object_iter(addresses); at; at = json_object_iter_next(addresses, at)) {
+        const char *domain = strchr(json_object_iter_key(at), '@') + 1;
+        size_t count = 0;
+        for (void *other = json_object_iter(addresses); other;
+            other = json_object_iter_next(addresses, other)) {
+            count += is_within(json_object_iter_key(other), domain);
+        }
+        if (count > most) {
+            most = count;
+            is_tied = false;
+            (void)snprintf(ret_domain, TEXT_SIZE, "%s", domain);
+        }
+        is_tied |= most > 0 && count == most && strcmp(domain, ret_domain) != 0;
+    }
+    schedule->remarks.line = 0;
+    if (is_tied) {
+        ctl_csv_problem(
+            &schedule->remarks, "the addresses have several domains; list the hospital's in --domains");
+    } else if (most > 0) {
+        ctl_csv_warning(&schedule->remarks,
+            "taking addresses at %s for this hospital's users; --domains says which are", ret_domain);
+        people->domains = ret_domain;
+    }
+    people->addresses = NULL;
+    json_decref(addresses);
+}
+
+/* Returns the username, or an empty one after a problem or a warning. */
+static const char *shift_resolve(
+    const struct people *people, struct ctl_schedule *schedule, const struct ctl_shift *shift)
+{
+    bool was_valid = !schedule->remarks.problems;
+    schedule->remarks.line = shift->line;
+    const char *user = user_find(people, shift->person, shift->attendee, &schedule->remarks);
+    if (user) {
+        return user;
+    }
+    bool is_no_shift = ctl_words_vacant(shift->person) || ctl_words_absent(shift->person);
+    if (was_valid && (schedule->is_feed || schedule->owner || (schedule->is_calendar && is_no_shift))) {
+        ctl_csv_demote(&schedule->remarks);
+    }
+    return "";
+}
+
+/* Only its times tell an unknown locum, whose shift must become a gap, from "Team lunch". */
+static bool is_a_shift(const struct ctl_schedule *schedule, const struct ctl_shift *shift)
+{
+    bool found = !schedule->is_calendar || ctl_words_vacant(shift->person);
+    size_t count = ctl_words_absent(shift->person) ? 0 : json_array_size(schedule->stored);
+    for (size_t i = 0; !found && i < count; i++) {
+        const json_t *until_ms = json_object_get(json_array_get(schedule->stored, i), "until_ms");
+        found = json_integer_value(until_ms) == shift->until_s * 1000;
+    }
+    return found;
+}
+
+void ctl_schedule_resolve(struct ctl_schedule *schedule)
+{
+    struct people people;
+    char domain[TEXT_SIZE] = "";
+    people_open(&people, schedule);
+    if (!people.domains) {
+        domain_infer(&people, schedule, domain);
+    }
+    json_t *known = json_object(); /* Each spelling is looked up, and refused, once. */
+    uint32_t kept = 0;
+    for (uint32_t i = 0; i < schedule->count; i++) {
+        struct ctl_shift shift = schedule->shifts[i];
         char spelling[2 * TEXT_SIZE];
-        (void)snprintf(spelling, sizeof spelling, "%s\n%s", shift->person, shift->attendee);
+        (void)snprintf(spelling, sizeof spelling, "%s\n%s", shift.person, shift.attendee);
         if (!json_object_get(known, spelling)) {
-            schedule->remarks.line = shift->line;
-            const char *user = user_find(&people, shift, &schedule->remarks);
-            json_object_set_new(known, spelling, json_string(user ? user : ""));
+            json_object_set_new(known, spelling, json_string(shift_resolve(&people, schedule, &shift)));
         }
         const char *user = json_string_value(json_object_get(known, spelling));
-        (void)snprintf(shift->person, sizeof shift->person, "%s", user ? user : "");
+        if (user && user[0]) {
+            (void)snprintf(shift.person, sizeof shift.person, "%s", user);
+            schedule->shifts[kept++] = shift;
+        } else if (is_a_shift(schedule, &shift)) {
+            schedule->skipped_s += shift.until_s - shift.from_s;
+        } else {
+            continue;
+        }
+        ctl_schedule_cover(schedule, shift.from_s, shift.until_s);
     }
     json_decref(known);
-    json_decref(people.by_key);
+    schedule->count = kept;
+    if (kept == 0 && !schedule->owner && !schedule->remarks.problems) {
+        schedule->remarks.line = 0;
+        ctl_csv_problem(&schedule->remarks, "no entry names a holder; a personal calendar needs --owner");
+    }
+}
+
+bool ctl_people_dispensable(struct ctl_schedule *schedule, const char *person, const char *attendee)
+{
+    if (!schedule->users || (!schedule->is_feed && !schedule->owner)) {
+        return false;
+    }
+    struct people people;
+    struct ctl_csv remarks = {0};
+    people_open(&people, schedule);
+    bool names_nobody = !user_find(&people, person, attendee, &remarks);
+    (void)ctl_csv_finish(&remarks, NULL);
+    return names_nobody;
+}
+
+bool ctl_people_holds(
+    struct ctl_schedule *schedule, const char *person, const char *attendee, const char *other)
+{
+    struct people people;
+    const char *text;
+    people_open(&people, schedule);
+    json_t *holders = candidates_of(&people, person, attendee, &text);
+    json_t *both = json_object();
+    char name[TEXT_SIZE]; /* Outlook appends the employer. */
+    (void)snprintf(name, sizeof name, "%.*s", (int)strcspn(other, "("), other);
+    candidates_add(&people, name, both);
+    size_t count = json_object_size(holders) + json_object_size(both);
+    json_object_update_new(both, holders);
+    bool holds = json_object_size(both) < count || strcasecmp(people.owner ? attendee : text, other) == 0;
+    json_decref(both);
+    return holds;
 }

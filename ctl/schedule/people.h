@@ -5,8 +5,15 @@
 
 #include "ctl/schedule/schedule.h"
 
-/* Replaces each shift's person by a username, or adds a problem. `users` has the rows of `user list` by
- * username. `ignored` has further words that may stand beside a name, as "night" does; it may be NULL. */
-void ctl_schedule_resolve(struct ctl_schedule *schedule, json_t *users, const char *ignored);
+/* Replaces each shift's person by a username. A shift without one is a problem, or is removed with a warning
+ * if the rota is a feed or personal, or if a calendar says that it is vacant or leave. */
+void ctl_schedule_resolve(struct ctl_schedule *schedule);
+
+/* Whether the rota can do without an entry that is invalid: it is a feed's, and names no possible holder. */
+bool ctl_people_dispensable(struct ctl_schedule *schedule, const char *person, const char *attendee);
+
+/* Whether an entry would be held by `other`, which is an address or a name. */
+bool ctl_people_holds(
+    struct ctl_schedule *schedule, const char *person, const char *attendee, const char *other);
 
 #endif

@@ -13,7 +13,7 @@
 
 void ctl_schedule_cover(struct ctl_schedule *schedule, int64_t from_s, int64_t until_s)
 {
-    if (until_s < schedule->from_s - RECENT_S) {
+    if (schedule->is_aside || until_s < schedule->from_s - RECENT_S) {
         return;
     }
     schedule->first_s = !schedule->covers || from_s < schedule->first_s ? from_s : schedule->first_s;
@@ -42,6 +42,8 @@ void ctl_schedule_add(
     } else {
         struct ctl_shift *shift = &schedule->shifts[schedule->count++];
         *shift = (struct ctl_shift){.from_s = from_s, .until_s = until_s, .line = schedule->remarks.line};
+        shift->is_night =
+            until_s - from_s >= CTL_DAY_S - 3600 && ctl_words_any(person, CTL_NIGHT_WORDS " late evening");
         (void)snprintf(shift->person, sizeof shift->person, "%s", person);
         (void)snprintf(
             shift->attendee, sizeof shift->attendee, "%s", wp_profile_text_problem(attendee) ? "" : attendee);
@@ -78,7 +80,7 @@ void ctl_schedule_end(struct ctl_schedule *schedule)
     }
     if (schedule->count > 0) {
         qsort(schedule->shifts, schedule->count, sizeof *schedule->shifts, shift_compare);
-    } else if (!remarks->problems) {
+    } else if (!remarks->problems && !(schedule->owner && schedule->is_calendar)) {
         ctl_csv_problem(remarks, "the rota is empty: it has no shift to import after %s", from);
     }
     for (uint32_t i = 0; i < schedule->count; i++) {
@@ -87,8 +89,24 @@ void ctl_schedule_end(struct ctl_schedule *schedule)
     interval_cut(schedule, &schedule->first_s, &schedule->last_s);
 }
 
+void ctl_schedule_check(struct ctl_schedule *schedule)
+{
+    for (uint32_t i = 1; i < schedule->count && !schedule->remarks.problems; i++) {
+        const struct ctl_shift *shift = &schedule->shifts[i];
+        if (shift->is_night != shift[-1].is_night && shift->from_s == shift[-1].from_s &&
+            shift->until_s == shift[-1].until_s && strcmp(shift->person, shift[-1].person) != 0) {
+            schedule->remarks.line = shift->line;
+            ctl_csv_problem(&schedule->remarks,
+                "this shift and that on line %u both last all day; give their hours like " CTL_SHIFTS_EXAMPLE,
+                shift[-1].line);
+        }
+    }
+}
+
 int ctl_schedule_free(struct ctl_schedule *schedule, const char *name)
 {
+    json_decref(schedule->users_by_name);
+    schedule->users_by_name = NULL;
     free(schedule->shifts);
     schedule->shifts = NULL;
     schedule->count = schedule->capacity = 0;

@@ -3,25 +3,39 @@
 #define WP_CTL_SCHEDULE_SCHEDULE_H
 
 #include "ctl/csv/reader.h"
+#include "ctl/schedule/hours.h"
 #include "ctl/schedule/zone.h"
 #include "proto/profile.h"
 
 struct ctl_shift {
     int64_t from_s, until_s;
     unsigned line;
+    bool is_night;                          /* It has a word such as "night", but lasts all day. */
     char person[WP_PROFILE_TEXT_MAX + 1];   /* As written, until people.h makes it a username. */
     char attendee[WP_PROFILE_TEXT_MAX + 1]; /* Of a calendar's event that has exactly one. */
 };
 
 /* Set the first group of members and `remarks.literal`, and zero the rest. */
 struct ctl_schedule {
-    int64_t from_s, until_s;      /* Only this time is of interest. An `until_s` of 0 sets no limit. */
-    struct ctl_zone zone;         /* Of times that name none. */
-    int handover_s;               /* The time of day at which an all-day entry begins; negative: unknown. */
-    unsigned date_orders;         /* Those of moment.h that are allowed. */
-    const char *role, *role_name; /* They select rows of a table for several roles. NULL: all rows. */
+    int64_t from_s, until_s; /* Only this time is of interest. An `until_s` of 0 sets no limit. */
+    struct ctl_zone zone;    /* Of times that name none. */
+    int handover_s;          /* The time of day at which an all-day entry begins; negative: unknown. */
+    unsigned date_orders;    /* Those of moment.h that are allowed. */
+    struct ctl_named_hours hours;
+    const char *role, *role_name; /* They select rows or columns of a table for several roles. NULL: all. */
+    const char *column;           /* What the table calls the role, or NULL. */
+    char ignored[CTL_KEY_SIZE];   /* The words of --ignore. */
+    const char *domains;          /* Of the hospital's mail addresses, or NULL. */
+    const char *owner;            /* Of a personal calendar, or NULL. */
+    json_t *users;                /* Borrowed rows of `user list`, by username. NULL: there is no cluster. */
+    const json_t *stored;         /* The role's present shifts, borrowed. */
+    bool is_feed; /* Nobody is there to correct it, so entries that name nobody are skipped. */
 
     struct ctl_csv remarks; /* Problems and warnings, also of a calendar. */
+    json_t *users_by_name;  /* An index that people.c builds. */
+    bool is_calendar;
+    bool is_aside;     /* The current entry is like "Team lunch", and adds nothing to the covered time. */
+    int64_t skipped_s; /* The length of the shifts that name nobody. */
     struct ctl_shift *shifts;
     uint32_t count, capacity;
     bool covers;
@@ -35,8 +49,10 @@ void ctl_schedule_add(
     struct ctl_schedule *schedule, int64_t from_s, int64_t until_s, const char *person, const char *attendee);
 
 /* Sorts the shifts so that the last of those that overlap holds, and cuts them, `first_s` and `last_s` to the
- * time of interest. Having no shift is a problem. */
+ * time of interest. Having no shift is a problem, except in a personal calendar. */
 void ctl_schedule_end(struct ctl_schedule *schedule);
+/* Then refuses all-day entries for the day and the night of one date, of which one would hide the other. */
+void ctl_schedule_check(struct ctl_schedule *schedule);
 
 /* Prints the remarks under `name`, unless that is NULL, and frees everything. CTL_OK or CTL_REFUSED. */
 int ctl_schedule_free(struct ctl_schedule *schedule, const char *name);

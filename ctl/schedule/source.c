@@ -83,7 +83,8 @@ static int transfer_run(const struct ctl_source *source, CURL *curl, struct wp_b
     curl_easy_setopt(curl, CURLOPT_PROXY_SSLVERSION, (long)CURL_SSLVERSION_TLSv1_2);
     curl_easy_setopt(curl, CURLOPT_TIMEOUT, TIMEOUT_S);
     curl_easy_setopt(curl, CURLOPT_ACCEPT_ENCODING, "");
-    curl_easy_setopt(curl, CURLOPT_USERAGENT, "wardpostctl/" WP_VERSION);
+    curl_easy_setopt(
+        curl, CURLOPT_USERAGENT, source->user_agent ? source->user_agent : "wardpostctl/" WP_VERSION);
     curl_easy_setopt(curl, CURLOPT_WRITEFUNCTION, bytes_take);
     curl_easy_setopt(curl, CURLOPT_WRITEDATA, bytes);
     if (source->ca_file) {
@@ -106,9 +107,12 @@ static int transfer_run(const struct ctl_source *source, CURL *curl, struct wp_b
             error == CURLE_UNSUPPORTED_PROTOCOL ? "it redirects to an address without TLS"
                                                 : curl_easy_strerror(error));
     }
-    return code == 200 ? CTL_OK
-                       : ctl_fail(CTL_UNAVAILABLE, "cannot fetch %s: the server answered with status %ld",
-                             source->name, code);
+    if (code != 200) {
+        return ctl_fail(CTL_UNAVAILABLE, "cannot fetch %s: the server answered with status %ld%s",
+            source->name, code,
+            source->user_agent ? "" : "; if a browser can fetch it, give the feed that browser's user_agent");
+    }
+    return CTL_OK;
 }
 
 static int url_read(const struct ctl_source *source, struct wp_buffer *bytes)

@@ -5,10 +5,11 @@
 #include "ctl/schedule/schedule.h"
 
 struct ctl_source {
-    const char *location; /* A path or a URL. */
-    const char *name;     /* What messages call it. */
-    const char *encoding; /* NULL: detect it. */
-    const char *ca_file;  /* NULL: the system's authorities. */
+    const char *location;   /* A path or a URL. */
+    const char *name;       /* What messages call it. */
+    const char *encoding;   /* NULL: detect it. */
+    const char *ca_file;    /* NULL: the system's authorities. */
+    const char *user_agent; /* NULL: this program's name. */
 };
 
 bool ctl_source_is_url(const char *location);

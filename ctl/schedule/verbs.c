@@ -6,6 +6,7 @@
 #include <strings.h>
 #include <sys/stat.h>
 #include <time.h>
+#include <unistd.h>
 
 #include "base/clock.h"
 #include "base/duration.h"
@@ -64,7 +65,16 @@ static int settings_read(const struct ctl_arguments *arguments, struct ctl_sched
     static const char *const orders[] = {[CTL_DMY] = "dmy", [CTL_MDY] = "mdy", [CTL_YMD] = "ymd"};
     struct ctl_schedule schedule = {.from_s = (int64_t)(wp_clock_wall_ms() / 60000 * 60),
         .handover_s = -1,
+        .column = arguments->column,
+        .domains = arguments->domains,
+        .owner = arguments->owner,
         .remarks.literal = arguments->literal};
+    ctl_words_key(arguments->ignore ? arguments->ignore : "", "", schedule.ignored);
+    if (!ctl_hours_define(arguments->shifts, &schedule.hours)) {
+        return ctl_fail(CTL_USAGE,
+            "invalid or ambiguous shifts \"%s\": expected a list like " CTL_SHIFTS_EXAMPLE,
+            arguments->shifts);
+    }
     struct ctl_moment handover = {.time_s = -1};
     if (arguments->zone && !ctl_zone_find(arguments->zone, &schedule.zone) &&
         !ctl_zone_find_windows(arguments->zone, &schedule.zone)) {
@@ -157,18 +167,27 @@ static void report_print(const struct ctl_zone *zone, const json_t *report)
 }
 
 /* The window is what the rota covers. A feed also answers for everything after that: otherwise a last shift
- * that is deleted from it would stay. */
+ * that is deleted from it would stay. A personal calendar answers for all of its owner's coming shifts. */
 static json_t *request_make(
     const struct import *import, const struct ctl_schedule *schedule, const json_t *old)
 {
-    json_int_t from_ms = (import->arguments.from ? schedule->from_s : schedule->first_s) * 1000;
+    json_int_t from_ms =
+        (import->arguments.from || schedule->owner ? schedule->from_s : schedule->first_s) * 1000;
     json_int_t until_ms = (import->arguments.until ? schedule->until_s : schedule->last_s) * 1000;
-    for (size_t i = 0; import->is_feed && i < json_array_size(old); i++) {
+    bool is_open = import->is_feed || (schedule->owner && !import->arguments.until);
+    for (size_t i = 0; is_open && i < json_array_size(old); i++) {
         json_int_t end_ms = number_of(json_array_get(old, i), "until_ms");
         until_ms = end_ms > until_ms ? end_ms : until_ms;
     }
-    return json_pack(
+    if (until_ms <= from_ms) { /* An empty personal calendar. */
+        until_ms = from_ms + 60000;
+    }
+    json_t *request = json_pack(
         "{s:I, s:I, s:o}", "from_ms", from_ms, "until_ms", until_ms, "shifts", shifts_pack(schedule));
+    if (request && schedule->owner) {
+        ctl_schedule_keep_others(old, request, schedule->owner);
+    }
+    return request;
 }
 
 static json_t *report_make(const struct import *import, const struct ctl_schedule *schedule,
@@ -194,12 +213,13 @@ static json_t *report_make(const struct import *import, const struct ctl_schedul
     return report;
 }
 
-/* A table has no mark at its end, so one that is half written or half fetched looks whole. */
+/* A table has no mark at its end, so one that is half written or half fetched looks whole. Entries that
+ * name nobody are there, and count as held. */
 static bool loses_most(const struct ctl_schedule *schedule, const json_t *report)
 {
     const json_t *changes = json_object_get(report, "changes");
     json_int_t lost_ms = 0;
-    json_int_t held_ms = 0;
+    json_int_t held_ms = schedule->skipped_s * 1000;
     for (size_t i = 0; i < json_array_size(changes); i++) {
         const json_t *row = json_array_get(changes, i);
         if (json_is_null(json_object_get(row, "after"))) {
@@ -225,9 +245,16 @@ static int import_run(const struct import *import, const char *name, json_t *rep
     status = status ? status : ctl_call(import->access, "GET", path, NULL, &role);
     schedule.role = name;
     schedule.role_name = user_of(role, "name");
+    schedule.users = import->users;
+    schedule.stored = json_object_get(role, "shifts");
+    schedule.is_feed = import->is_feed;
+    if (!status && schedule.owner && !json_object_get(import->users, schedule.owner)) {
+        status = ctl_fail(CTL_NOT_FOUND, "the owner \"%s\" is not a username", schedule.owner);
+    }
     status = status ? status : ctl_source_read(&import->source, &schedule);
     if (!status && !schedule.remarks.problems) {
-        ctl_schedule_resolve(&schedule, import->users, arguments->ignore);
+        ctl_schedule_resolve(&schedule);
+        ctl_schedule_check(&schedule);
     }
     json_t *request = NULL;
     json_t *report = NULL;
@@ -236,7 +263,8 @@ static int import_run(const struct import *import, const char *name, json_t *rep
         report = request ? report_make(import, &schedule, role, request) : NULL;
         status = report ? CTL_OK : ctl_fail(CTL_TEMPORARY, "out of memory");
     }
-    if (report && import->is_feed && loses_most(&schedule, report)) {
+    if (report && import->is_feed && !(schedule.owner && schedule.is_calendar) &&
+        loses_most(&schedule, report)) {
         schedule.remarks.line = 0;
         ctl_csv_problem(&schedule.remarks,
             "it would remove most of the schedule, and may be incomplete; if it is right, import it once "
@@ -306,6 +334,7 @@ static int role_preview(const struct ctl_arguments *arguments)
     struct ctl_schedule schedule = {0};
     int status = settings_read(arguments, &schedule);
     status = status ? status : ctl_source_read(&source, &schedule);
+    ctl_schedule_check(&schedule);
     json_t *shifts = shifts_pack(&schedule);
     int verdict = ctl_schedule_free(&schedule, source.name);
     status = status ? status : verdict;
@@ -325,7 +354,7 @@ static const char *setting_of(const char *text)
     return text[0] ? text : NULL;
 }
 
-/* `path` ends in /ROLE.yaml. */
+/* `path` ends in /ROLE.yaml, or in /ROLE@OWNER.yaml for one of several personal feeds. */
 static int feed_run(struct import import, const char *path, json_t *reports)
 {
     struct wp_feed_config *config = NULL;
@@ -336,14 +365,25 @@ static int feed_run(struct import import, const char *path, json_t *reports)
     const char *file = strrchr(path, '/') + 1;
     (void)snprintf(role, sizeof role, "%.*s", (int)(strlen(file) - strlen(".yaml")), file);
     (void)snprintf(name, sizeof name, "the feed of %s", role);
+    char *owner = role;
+    (void)strsep(&owner, "@");
+    char shared[PATH_MAX + PATH_SIZE];
+    (void)snprintf(shared, sizeof shared, "%.*s%s.yaml", (int)(file - path), path, role);
+    if (owner && access(shared, F_OK) == 0) {
+        return ctl_fail(CTL_REFUSED, "%s would replace the shifts of %s; remove one of them", shared, path);
+    }
     if (stat(path, &info) == 0 && (info.st_mode & 07)) {
         return ctl_fail(CTL_REFUSED, "other users can access %s; run chmod o= on it", path);
     }
     if (wp_feed_config_load(path, &config, text, sizeof text)) {
         return ctl_fail(CTL_REFUSED, "%s", text);
     }
-    import.source =
-        (struct ctl_source){config->url, name, setting_of(config->encoding), setting_of(config->ca_file)};
+    import.source = (struct ctl_source){config->url, name, setting_of(config->encoding),
+        setting_of(config->ca_file), setting_of(config->user_agent)};
+    import.arguments.owner = config->owner[0] ? config->owner : owner;
+    import.arguments.column = setting_of(config->column);
+    import.arguments.domains = setting_of(config->domains);
+    import.arguments.shifts = config->shifts;
     import.arguments.zone = setting_of(config->zone);
     import.arguments.handover = setting_of(config->handover);
     import.arguments.date_order = setting_of(config->date_order);

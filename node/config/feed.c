@@ -15,6 +15,11 @@
     X(T, TEXT, handover, "", 0, 16, "the time of day at which an all-day entry begins")                      \
     X(T, TEXT, date_order, "", 0, 3, "dmy, mdy or ymd")                                                      \
     X(T, TEXT, ignore, "", 0, 128, "words that may stand beside a name")                                     \
+    X(T, TEXT, column, "", 0, 128, "the heading of the role's column")                                       \
+    X(T, TEXT, shifts, "", 0, 500, "the hours of shifts that have only a name")                              \
+    X(T, TEXT, domains, "", 0, 500, "the domains of the hospital's mail addresses")                          \
+    X(T, TEXT, owner, "", 0, 64, "the user whose personal calendar this is")                                 \
+    X(T, TEXT, user_agent, "", 0, 500, "the User-Agent header of the request")                               \
     X(T, TEXT, encoding, "", 0, 64, "the feed's encoding")
 
 #define ROW(T, type, name, default_text, min, max, help)                                                     \
@@ -29,11 +34,16 @@ static int feed_check(struct wp_config_guard *guard, const void *loaded)
 {
     const struct wp_feed_config *config = loaded;
     const char *url = config->url;
-    const char *quotable[] = {config->zone, config->handover, config->encoding};
+    const char *quotable[] = {config->zone, config->handover, config->encoding, config->column,
+        config->shifts, config->domains, config->owner};
     for (size_t i = 0; i < WP_CONFIG_COUNT(quotable); i++) {
         if (strstr(quotable[i], "://")) {
             return wp_config_guard_fail(guard, 1, "only \"url\" takes an address");
         }
+    }
+    if (strpbrk(config->user_agent, "\r\n")) {
+        return wp_config_guard_fail(
+            guard, wp_config_guard_line(guard, "", "user_agent"), "\"user_agent\" must be one line");
     }
     return url[0] == '/' || strstr(url, "://")
                ? WP_OK

@@ -6,8 +6,9 @@
 
 /* No text is NULL. An empty one stands for the default. */
 struct wp_feed_config {
-    char *url, *ca_file;
-    char *zone, *handover, *date_order, *ignore, *encoding; /* As the options of `role schedule`. */
+    char *url, *ca_file, *user_agent;
+    /* As the options of `role schedule`. */
+    char *zone, *handover, *date_order, *ignore, *encoding, *column, *shifts, *domains, *owner;
 };
 
 /* Loads and checks a file. WP_E_NOT_FOUND or WP_E_CONFIG, with a sentence that names the file and line. */

@@ -1,6 +1,7 @@
 """Rotas as they are saved, read by `role preview`, which needs no cluster (docs/operator/on-call.md)."""
 import json
 import re
+import shutil
 from datetime import datetime, timezone
 
 import pytest
@@ -109,7 +110,7 @@ def test_a_table_is_not_guessed_at(read):
         ("2027-02-30,8,20,a", 'line 2: "2027-02-30" is not a valid'),
         ("Mon 14 Jan 2027,8,20,a", "is not a valid"),
         ("14 Jan,8,20,a", "is not a valid"),
-        ("46401,8,20,a", "is not a valid"),
+        ("4640,8,20,a", "is not a valid"),
         ("2027-01-14,8,25:00,a", "is not a valid"),
         ("2027-01-14,20:00,08:00+1,a", '"08:00+1" is not a valid'),
         ("2027-01-14,8,,a", "line 2: the shift needs a time in both"),
@@ -125,6 +126,69 @@ def test_a_table_is_not_guessed_at(read):
     assert read.shifts(head + "Sat 03/04/2027,8,20,a", *BERLIN)[0].startswith("04-03")
     for zone in "EST", "Europe/Nowhere", "../../etc/passwd":
         assert "unknown zone" in read.run(head, "--zone", zone, check=64).stderr
+
+
+def test_hours_that_could_mean_two_things_are_refused(read):
+    head = "date,hours,name\n2027-01-14,"
+    for hours in "9-5", "5-9", "8-8", "7-7:30", "9:00-5:00", "09:00-5:00", "5-9pm", "9am-5", "0.6667-1":
+        assert "line 2: the hours are ambiguous; write" in read.refusal(f"{head}{hours},a", *BERLIN), hours
+    assert "line 3: the hours are" in read.refusal(head + "8:00-8:00,a\n2027-01-14,8:00-8:00,b", *BERLIN)
+    assert "line 2: the hours are" in read.refusal(head + "9-5,a\n2027-01-14,17-9,b", *BERLIN)
+    for hours, shift in [("9-5pm", "09:00 01-14 17:00"), ("8pm-8", "20:00 01-15 08:00"),
+                         ("8-12", "08:00 01-14 12:00"), ("8:00-8:00", "08:00 01-15 08:00"),
+                         ("09:00-05:00", "09:00 01-15 05:00"), ("noon to midnight", "12:00 01-15 00:00")]:
+        assert read.shifts(f"{head}{hours},a\n2020-01-14,9-5,b", "--zone", "UTC") == [f"01-14 {shift} a"]
+    assert "ambiguous shifts" in read.run(head, "--shifts", "Day 9-5", check=64).stderr
+
+
+def test_a_column_that_would_change_the_holder_is_not_ignored(read):
+    options = (*BERLIN, "--handover", "08:00")
+    for heading, cell in [("Swapped with", "priya"), ("Night", "priya"), ("Name", "priya"), ("On call", "No"),
+                          ("Notes", "Annual leave"), ("Cancelled", "yes"), ("Leaves at", "17:00"),
+                          ("Time zone", "America/Chicago")]:
+        text = f"date,user,{heading}\n2027-01-14,omar,{cell}".replace("user,Name", "Name,Name")
+        assert f'line 2: "{cell}" under "{heading}" may change' in read.refusal(text, *options)
+    assert len(read.shifts(text, *options, "--ignore", "time zone")) == 1
+    assert 'only "Site" tells' in read.refusal("date,Site,name\n2027-01-14,A,a\n2027-01-14,B,b", *options)
+    assert 'only "Type" tells' in read.refusal(
+        "date,hours,Type,name\n2027-01-14,8-20,On call,a\n2027-01-14,9-13,Clinic,b", *BERLIN)
+    harmless = ("Day,Date,Name,Shift,Backup,Annual leave,Swap,Phone,Notes\n"
+                "Thu,2020-01-02,ann,Night,,,bob,,\nThu,2027-01-14,ann,,,,,1,\n"
+                "Thu,2027-01-14,omar,,,bob,-,555-1234,covers Ann's leave\n"
+                "Fri,2027-01-15,Doris Day,On call,off,,no,,until 17:00 in theatre")
+    assert len(read.shifts(harmless, *options, "--ignore", "annual leave")) == 3
+
+
+def test_a_grid_takes_only_the_chosen_columns(read):
+    grid = "Date,Renal,ICU day,ICU night\n2027-01-14,ann,,omar\n2027-01-15,leave,TBC,priya\n"
+    hours = (*BERLIN, "--shifts", "Day=8am-8pm, Night=8pm-8am")
+    assert read.shifts(grid, *hours, "--column", "icu") == NIGHTS
+    assert "--column HEADING" in read.refusal(grid, *hours)
+    assert "--column" in read.refusal("date,name\n2027-01-14,a", *hours, "--column", "icu")
+    assert "line 4: this header differs" in read.refusal(
+        grid + "Date,ICU day,ICU night,Renal\n", *hours, "--column", "icu")
+    assert "two columns" in read.refusal("Date,Day,Night,Day,Night\n2027-01-14,a,b,c,d", *hours)
+
+
+def test_all_day_entries_for_days_and_nights(read):
+    def entry(who, end):
+        return event("DTSTART;VALUE=DATE:20270114", f"DTEND;VALUE=DATE:202701{end}", who=who, uid=who)
+    for text in (calendar(entry("Day: a", 16), entry("b (night)", 16)),
+                 "name,from,last day\nDay: a,2027-01-14,2027-01-15\nb (night),2027-01-14,2027-01-15"):
+        assert "both last all day" in read.refusal(text, *BERLIN, "--handover", "08:00")
+        assert read.shifts(text, "--zone", "UTC", "--shifts", "Day 8-20, Night 20-8") == [
+            "01-14 08:00 01-14 20:00 Day: a", "01-14 20:00 01-15 08:00 b (night)",
+            "01-15 08:00 01-15 20:00 Day: a", "01-15 20:00 01-16 08:00 b (night)"]
+    assert read.shifts(calendar(entry("omar 20:00-08:00", 15)), *BERLIN) == [NIGHTS[0] + " 20:00-08:00"]
+
+
+def test_an_older_name_of_a_zone_needs_no_file(read, tmp_path, monkeypatch):
+    """Debian 13 has those files in tzdata-legacy."""
+    (tmp_path / "America").mkdir()
+    for name in "tzdata.zi", "America/New_York":
+        shutil.copy(f"/usr/share/zoneinfo/{name}", tmp_path / name)
+    monkeypatch.setenv("TZDIR", str(tmp_path))
+    assert read.shifts("date,hours,name\n2027-01-14,14-2,omar", "--zone", "US/Eastern") == NIGHTS[:1]
 
 
 def test_zones_of_outlook_and_others_across_both_changes_of_summer_time(read):
@@ -229,5 +293,8 @@ def test_the_examples_of_the_manual(read):
     table, events = (re.search(f"```{kind}\n(.*?)```", manual, re.DOTALL)[1] for kind in ("csv", "ics"))
     assert read.shifts(table, "--zone", "Europe/London") == [
         "03-01 08:00 03-01 20:00 Priya Nair", "03-01 20:00 03-02 08:00 omar"]
+    grid = re.findall("```csv\n(.*?)```", manual, re.DOTALL)[1]
+    assert read.shifts(grid, "--zone", "Europe/London", "--column", "Cardiology", "--shifts",
+                       re.search("--shifts '(.*?)'", manual)[1]) == read.shifts(table, "--zone", "UTC")
     assert read.shifts(events)[3:5] == ["03-22 20:00 03-23 08:00 Night: Omar Haddad",
                                         "03-29 19:00 03-30 07:00 Night: Omar Haddad"]

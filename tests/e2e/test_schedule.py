@@ -128,9 +128,99 @@ def test_people_by_username_name_or_address(shared, unique, role, pair):
     role.load(table((-400, -399, twin), (0, 1, f"Omar {surname}")))
 
 
+def calendar(*entries: tuple) -> str:
+    """Entries of a first day, the day of the hand-over, a summary, and further lines."""
+    lines = ["BEGIN:VCALENDAR"]
+    for start, end, summary, *more in entries:
+        lines += ["BEGIN:VEVENT", f"SUMMARY:{summary}", f"DTSTART:{FIRST + timedelta(start):%Y%m%d}T000000Z",
+                  f"DTEND:{FIRST + timedelta(end):%Y%m%d}T000000Z", *more, "END:VEVENT"]
+    return "\n".join([*lines, "END:VCALENDAR\n"])
+
+
+@pytest.fixture
+def feeds(shared, tmp_path):
+    """Writes the feed NAME.yaml, and syncs all of them."""
+    def sync(name, text, settings="", check=0):
+        (tmp_path / name).write_text(text)
+        (tmp_path / f"{name}.yaml").touch(0o600)
+        (tmp_path / f"{name}.yaml").write_text(f"url: {tmp_path / name}\n{settings}")
+        return shared.ctl("role", "sync", "--config", tmp_path, check=check)
+    yield sync
+    shared.ctl("role", "stop-sync")
+
+
+def test_a_grid_gives_each_role_its_column(role, pair):
+    omar, priya = pair
+    text = f"Date,Surgery on call,Cardiology On-Call\n{FIRST},{priya},{omar}\n"
+    role.load(text, "--zone", "UTC", "--handover", "0:00")
+    assert role.timeline() == [(0, 1, omar)]
+
+
+def test_labels_beside_a_name(shared, unique, role, pair):
+    omar, priya = pair
+    first = unique("Doris")
+    shared.ctl("user", "set", priya, "--name", f"{first} Day")
+    role.load(calendar((0, 1, f"Registrar {omar}"), (1, 2, f"{first} Day night"), (2, 3, f"{omar} late"),
+                       (2, 9, f"{priya} annual leave"), (3, 4, "TBC")), "--ignore", "Registrar")
+    assert role.timeline() == [(0, 1, omar), (1, 2, priya), (2, 3, omar)]
+    assert "not a known person" in role.load(calendar((0, 1, f"{omar} not on call")), check=REFUSED).stderr
+
+
+def test_nobody_holds_what_they_declined(role, pair):
+    omar, priya = (f"mailto:{user}@example.org" for user in pair)
+    said = role.load(calendar(
+        (0, 1, "On call", f"ATTENDEE:{omar}", "ATTENDEE;CUTYPE=ROOM:mailto:mess@example.org"),
+        (1, 2, "On call", f"ATTENDEE;PARTSTAT=DECLINED:{omar}"),
+        (2, 3, pair[0], f"ATTENDEE:{priya}", f"ATTENDEE;PARTSTAT=DECLINED;CN={pair[0]}:mailto:7@example.org"),
+        (3, 4, pair[0], f"ATTENDEE;PARTSTAT=DECLINED:{priya}"),
+        (4, 5, "On call", f"ATTENDEE;PARTSTAT=DELEGATED:{omar}", f"ATTENDEE:{priya}"))).stderr
+    assert said.count("has declined") == 2
+    assert role.timeline() == [(0, 1, pair[0]), (1, 3, None), (3, 4, pair[0]), (4, 5, pair[1])]
+
+
+def test_an_outside_address_is_no_user(role, pair, feeds):
+    omar, priya = pair
+    entries = [(0, 1, f"{omar}@icu.example.org"), (1, 2, "On call", f"ATTENDEE:mailto:{priya}@locum.example")]
+    assert "several domains" in role.load(calendar(*entries), check=REFUSED).stderr
+    assert "outside" in role.load(calendar(*entries), "--domains", "example.org", check=REFUSED).stderr
+    assert "outside address" in feeds(role.name, calendar(*entries, (2, 3, f"{priya}@example.org"))).stderr
+    assert role.timeline() == [(0, 1, omar), (1, 2, None), (2, 3, priya)]
+    feeds(role.name, calendar(*entries), "domains: example.org, locum.example\n")
+    assert role.timeline() == [(0, 1, omar), (1, 2, priya)]
+
+
+def test_an_entry_of_a_feed_that_names_nobody_harms_only_itself(shared, role, pair, feeds):
+    omar, priya = pair
+    role.load(table((0, 3, omar), (3, 4, omar), (4, 20, omar)))
+    said = feeds(role.name, calendar(
+        (1, 2, "Team lunch"), (3, 4, "Jane Doe"), (4, 7, priya), (5, 6, "Teaching"), (6, 6, "Reminder"),
+        (6, 7, "Audit", "RRULE:FREQ=SOMETIMES"), (7, 20, "TBC"), (900, 899, omar))).stderr
+    assert said.count("(the entry is skipped)") == 6
+    assert role.timeline() == [(0, 3, omar), (3, 4, None), (4, 7, priya)]
+    assert "must end after" in feeds(role.name, calendar((4, 7, omar), (9, 8, priya)), check=REFUSED).stderr
+    assert "no entry names a holder" in feeds(role.name, calendar((4, 7, "Clinic")), check=REFUSED).stderr
+    shared.ctl("user", "deactivate", priya)
+    assert "has left" in feeds(role.name, table((0, 1, omar), (1, 2, priya)) + "Printed today,,\n").stderr
+    assert role.timeline() == [(0, 1, omar)]
+
+
+def test_personal_feeds_share_a_role(role, pair, feeds):
+    omar, priya = pair
+    feeds(f"{role.name}@{omar}", calendar((-12, 2, "Cardiology Call"), (4, 5, "Clinic"), (6, 7, "CCU night")),
+          "ignore: ccu\n")
+    hers = [(-11, 4, "On call"), (6, 7, "On call"), (8, 9, "Vacation")]
+    feeds(f"{role.name}@2", calendar(*hers), f"owner: {priya}\n")
+    assert role.timeline() == [(-1, 4, priya), (4, 6, None), (6, 7, priya)]
+    assert feeds(f"{role.name}@2", calendar(*hers), f"owner: {priya}\n").stdout.count("changes: 0") == 2
+    feeds(f"{role.name}@2", calendar(), f"owner: {priya}\n")
+    assert role.timeline() == [(-1, 2, omar), (2, 6, None), (6, 7, omar)]
+    assert "remove one of them" in feeds(role.name, calendar((0, 1, omar)), check=REFUSED).stderr
+
+
 class Feed(BaseHTTPRequestHandler):
     def do_GET(self):
         status, text = self.server.answer if self.path == "/" + SECRET else (404, "")
+        self.server.agent = self.headers["User-Agent"]
         self.send_response(status)
         self.send_header("Location", f"http://127.0.0.1:{self.server.server_port}/{SECRET}")
         self.send_header("Content-Length", str(len(text)))
@@ -183,7 +273,8 @@ def test_the_timer_follows_a_feed_and_keeps_its_address_secret(shared, role, pai
     for misplaced in f"{url}\n", f"url:{url}\n", f"{url}: x\n", f"url: {url}\nzone: {url}\n":
         sync(None, misplaced)
     await_alarm(True)
-    sync(0)
+    sync(0, f"url: {url}\nca_file: {tmp_path}/ca.pem\nuser_agent: Mozilla/5.0 (Linux) Chrome/139\n")
+    assert server.agent == "Mozilla/5.0 (Linux) Chrome/139"
     await_alarm(False)
     for status, text, check in (500, "", UNAVAILABLE), (302, "", UNAVAILABLE), (200, "", REFUSED):
         server.answer = status, text

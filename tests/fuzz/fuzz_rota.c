@@ -15,18 +15,16 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
 static void shifts_check(struct ctl_schedule *schedule)
 {
-    json_t *users =
-        json_pack("{s:{s:s}, s:{s:s}}", "omar", "name", "Omar Haddad", "priya", "name", "Dr Priya Nair");
     WP_ASSERT(schedule->count > 0 && schedule->count <= WP_ROLE_SHIFTS_MAX);
-    ctl_schedule_resolve(schedule, users, "registrar");
+    ctl_schedule_resolve(schedule);
+    ctl_schedule_check(schedule);
     for (uint32_t i = 0; i < schedule->count; i++) {
         const struct ctl_shift *shift = &schedule->shifts[i];
         WP_ASSERT(schedule->from_s <= schedule->first_s && schedule->first_s <= shift->from_s);
         WP_ASSERT(shift->from_s < shift->until_s && shift->until_s <= schedule->last_s);
         WP_ASSERT(i == 0 || shift[-1].from_s <= shift->from_s);
-        WP_ASSERT(schedule->remarks.problems || json_object_get(users, shift->person));
+        WP_ASSERT(json_object_get(schedule->users, shift->person));
     }
-    json_decref(users);
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
@@ -36,7 +34,12 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         .handover_s = 8 * 3600,
         .date_orders = CTL_ANY_ORDER,
         .role = "cardio",
-        .role_name = ""};
+        .role_name = "",
+        .ignored = "registrar",
+        .users =
+            json_pack("{s:{s:s}, s:{s:s}}", "omar", "name", "Omar Haddad", "priya", "name", "Dr Priya Nair"),
+        .is_feed = size % 2};
+    WP_ASSERT(ctl_hours_define("Day 08:00-20:00, Night 8pm-8am", &schedule.hours));
     struct wp_input input;
     char *bytes = malloc(size + 1);
     WP_ASSERT(bytes);
@@ -51,6 +54,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         ctl_schedule_free(&schedule, NULL);
         wp_input_free(&input);
     }
+    json_decref(schedule.users);
     free(bytes);
     return 0;
 }

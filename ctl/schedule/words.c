@@ -1,0 +1,70 @@
+/* The lists are English and German. */
+#include "ctl/schedule/words.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "ctl/csv/filler.h"
+
+static bool has_word(const char *list, const char *word)
+{
+    size_t size = strlen(word);
+    for (const char *at = list; *at; at += strspn(at, " ")) {
+        if (strcspn(at, " ") == size && strncmp(at, word, size) == 0) {
+            return true;
+        }
+        at += strcspn(at, " ");
+    }
+    return false;
+}
+
+static int word_compare(const void *a, const void *b)
+{
+    return strcmp(*(char *const *)a, *(char *const *)b);
+}
+
+const char *ctl_words_key(const char *text, const char *without, char ret_key[CTL_KEY_SIZE])
+{
+    char folded[CTL_KEY_SIZE];
+    char *words[CTL_KEY_SIZE];
+    size_t count = 0;
+    wp_search_fold(text, folded);
+    for (char *rest = folded; rest;) {
+        words[count] = strsep(&rest, " ");
+        count += words[count][0] && !has_word(without, words[count]);
+    }
+    qsort((void *)words, count, sizeof words[0], word_compare);
+    char *end = ret_key;
+    *end = '\0';
+    for (size_t i = 0; i < count; i++) {
+        end = stpcpy(stpcpy(end, i ? " " : ""), words[i]);
+    }
+    return ret_key;
+}
+
+bool ctl_words_any(const char *text, const char *list)
+{
+    char whole[CTL_KEY_SIZE];
+    char rest[CTL_KEY_SIZE];
+    return strcmp(ctl_words_key(text, "", whole), ctl_words_key(text, list, rest)) != 0;
+}
+
+bool ctl_words_all(const char *text, const char *list)
+{
+    char key[CTL_KEY_SIZE];
+    return ctl_words_key(text, "", key)[0] && !ctl_words_key(text, list, key)[0];
+}
+
+bool ctl_words_vacant(const char *text)
+{
+    return ctl_placeholder_of(text) == CTL_PLACEHOLDER_SURE ||
+           ctl_words_all(text, "tba tbc tbd vacant unfilled");
+}
+
+bool ctl_words_absent(const char *text)
+{
+    return ctl_words_any(text,
+               "leave off sick sickness vacation pto absent absence away unavailable study "
+               "conference maternity cancelled canceled declined urlaub krank frei abwesend") &&
+           !ctl_words_any(text, "cover covering for site");
+}
