@@ -9,11 +9,15 @@
 #include "proto/alias.h"
 
 #define DIGITS "0123456789"
+#define NUMBER DIGITS "+-"
+#define SEPARATORS " /,;&\n"
 
 enum column { COLUMN_ALIAS, COLUMN_TARGET, COLUMN_COUNT };
 
 static const struct ctl_csv_column columns[COLUMN_COUNT] = {
-    [COLUMN_ALIAS] = {{"alias", "aliases"}, false},
+    [COLUMN_ALIAS] = {{"alias", "aliases", "pager", "bleep", "beeper", "pager number", "bleep number",
+                          "pager no", "bleep no", "pager id", "pager #", "bleep #"},
+        false},
     [COLUMN_TARGET] = {{"target", "recipient", "user", "username"}, false},
 };
 
@@ -64,11 +68,8 @@ static bool alias_check(struct ctl_csv *csv, const char *alias)
     return false;
 }
 
-static void row_take(struct ctl_csv *csv, char *const *cells, void *context)
+static void alias_take(struct ctl_csv *csv, const char *alias, char *target, json_t *rows)
 {
-    json_t *rows = context;
-    const char *alias = csv->literal ? cells[COLUMN_ALIAS] : guard_remove(cells[COLUMN_ALIAS]);
-    char *target = cells[COLUMN_TARGET];
     char canonical[WP_ALIAS_SIZE];
     if (!alias_check(csv, alias) || !wp_alias_canonical(wp_text_slice(alias), canonical)) {
         return;
@@ -88,6 +89,40 @@ static void row_take(struct ctl_csv *csv, char *const *cells, void *context)
     } else if (strcmp(json_string_value(json_object_get(before, "target")), target) != 0) {
         ctl_csv_problem(csv, "the alias \"%s\" is already on line %lld, with another target", alias,
             (long long)json_integer_value(json_object_get(before, "line")));
+    }
+}
+
+/* Whether it is like "4711 / 4712": numbers of one length. The bed 412/1 and the telephone number 030/123456
+ * are single aliases. */
+static bool is_list(const char *cell)
+{
+    size_t size = strspn(cell, NUMBER);
+    const char *at = cell + size;
+    while (size >= 3 && strcspn(at, NUMBER) > strspn(at, " ") &&
+           strspn(at, SEPARATORS) == strcspn(at, NUMBER) &&
+           strspn(at + strspn(at, SEPARATORS), NUMBER) == size) {
+        at += strspn(at, SEPARATORS) + size;
+    }
+    bool may_be_thousands = size == 3 && cell[size] == ',' && cell[size + 1] != ' ';
+    return !*at && at > cell + size && !may_be_thousands && !is_mangled_number(cell);
+}
+
+static void row_take(struct ctl_csv *csv, char *const *cells, void *context)
+{
+    char *alias = csv->literal ? cells[COLUMN_ALIAS] : guard_remove(cells[COLUMN_ALIAS]);
+    if (csv->literal || !is_list(alias)) {
+        if (!csv->literal && (strstr(alias, " / ") || strstr(alias, " or ")) && strpbrk(alias, DIGITS)) {
+            ctl_csv_warning(
+                csv, "\"%s\" is one alias; if it is several, give each a row", ctl_csv_shown(alias));
+        }
+        alias_take(csv, alias, cells[COLUMN_TARGET], context);
+        return;
+    }
+    ctl_csv_warning(
+        csv, "reading \"%s\" as several aliases; --literal keeps it as one", ctl_csv_shown(alias));
+    char *rest = NULL;
+    for (char *at = strtok_r(alias, SEPARATORS, &rest); at; at = strtok_r(NULL, SEPARATORS, &rest)) {
+        alias_take(csv, at, cells[COLUMN_TARGET], context);
     }
 }
 

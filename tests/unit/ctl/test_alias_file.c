@@ -46,6 +46,19 @@ static void test_real_aliases_are_kept_as_written(void **state)
         "4W^412/A>ann 4 West>#icu +1 555-0100>%cardio 0815>bob *>desk ");
 }
 
+static void test_pagers_and_bleeps(void **state)
+{
+    (void)state;
+    assert_string_equal(parsed("Pager,User\n4711 / 4712,ann\n", false), "4711>ann 4712>ann ");
+    assert_string_equal(
+        parsed("Bleep No.;User\n0815, 0816/0817;ann\n", false), "0815>ann 0816>ann 0817>ann ");
+    assert_string_equal(parsed("Bleep,User\n4711 / 4712,ann\n", true), "4711 / 4712>ann ");
+    assert_string_equal(
+        parsed("pager;alias;user\n1;412/1;a\n2;030 / 12345;b\n3;555 010;c\n4;123,456;d", false),
+        "412/1>a 030 / 12345>b 555 010>c 123,456>d ");
+    assert_refused("pager,user\n4711 / 4712,ann\n4712,bob\n", "line 3: the alias \"4712\" is already");
+}
+
 static void test_guards_of_numbers_are_removed(void **state)
 {
     (void)state;
@@ -82,6 +95,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_real_aliases_are_kept_as_written),
+        cmocka_unit_test(test_pagers_and_bleeps),
         cmocka_unit_test(test_guards_of_numbers_are_removed),
         cmocka_unit_test(test_numbers_that_a_spreadsheet_has_changed_are_refused),
         cmocka_unit_test(test_an_alias_has_one_target),
