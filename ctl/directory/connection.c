@@ -72,29 +72,26 @@ static int fail(const struct ctl_ldap *ldap, int code, const char *action, const
         advice_for(code));
 }
 
-/* With GnuTLS, libldap ignores LDAP_OPT_X_TLS_PROTOCOL_MIN (ldap.conf(5)). It takes a priority string as the
- * cipher suite instead, which OpenSSL would refuse. */
-static int tls_minimum_set(LDAP *handle)
+/* With GnuTLS, libldap ignores LDAP_OPT_X_TLS_PROTOCOL_MIN (ldap.conf(5)), so the version is checked before
+ * anything is sent. GnuTLS calls it "TLS1.2", and OpenSSL "TLSv1.2". */
+static bool tls_is_current(LDAP *handle)
 {
-    const int version = LDAP_OPT_X_TLS_PROTOCOL_TLS1_2;
-    char *package = NULL;
-    ldap_get_option(handle, LDAP_OPT_X_TLS_PACKAGE, (void *)&package);
-    bool openssl = package && strcmp(package, "OpenSSL") == 0;
-    ldap_memfree(package);
-    if (openssl) {
-        return ldap_set_option(handle, LDAP_OPT_X_TLS_PROTOCOL_MIN, &version);
-    }
-    return ldap_set_option(handle, LDAP_OPT_X_TLS_CIPHER_SUITE, "NORMAL:-VERS-ALL:+VERS-TLS1.3:+VERS-TLS1.2");
+    char *name = NULL;
+    ldap_get_option(handle, LDAP_OPT_X_TLS_VERSION, (void *)&name);
+    bool current = name && strncmp(name, "TLS", 3) == 0 && strcmp(name + strspn(name, "TLSv"), "1.2") >= 0;
+    ldap_memfree(name);
+    return current;
 }
 
 static int tls_configure(const struct ctl_ldap *ldap)
 {
     const int verify = LDAP_OPT_X_TLS_HARD;
+    const int version = LDAP_OPT_X_TLS_PROTOCOL_TLS1_2;
     const int server = 0;
     struct wp_input_copy copy;
     const char *path = wp_input_copy_open(ldap->config->ca_file, &copy);
     bool failed = ldap_set_option(ldap->handle, LDAP_OPT_X_TLS_REQUIRE_CERT, &verify) ||
-                  tls_minimum_set(ldap->handle) ||
+                  ldap_set_option(ldap->handle, LDAP_OPT_X_TLS_PROTOCOL_MIN, &version) ||
                   ldap_set_option(ldap->handle, LDAP_OPT_X_TLS_CACERTFILE, path) ||
                   ldap_set_option(ldap->handle, LDAP_OPT_X_TLS_NEWCTX, &server);
     wp_input_copy_close(&copy);
@@ -155,6 +152,9 @@ static int session_begin(struct ctl_ldap *ldap, const char *url, const struct wp
     if (code || !ldap_tls_inplace(ldap->handle)) {
         return fail(
             ldap, code > 0 || code == LDAP_TIMEOUT ? code : LDAP_CONNECT_ERROR, "start TLS with", url);
+    }
+    if (!tls_is_current(ldap->handle)) {
+        return ctl_fail(CTL_UNAVAILABLE, "cannot start TLS with %s: it does not offer TLS 1.2 or later", url);
     }
     struct berval secret = {password->size, password->text};
     code = ldap_sasl_bind_s(ldap->handle, config->bind_dn, LDAP_SASL_SIMPLE, &secret, NULL, NULL, NULL);
