@@ -77,6 +77,18 @@ def test_a_forged_message_is_marked_and_its_replacement_is_shown(home):
     assert listener.wait(timeout=20) == 0
 
 
+def test_listen_shows_a_page_again_when_it_has_reached_nobody(home):
+    home.wardpost("inbox")
+    home.arrives("K 3.6", chat="@carl")
+    listener = subprocess.Popen([BIN / "wardpost", "listen", "--count", "2"], env=home.environment, stdout=subprocess.PIPE, text=True)
+    assert "K 3.6" in listener.stdout.readline()
+    key = home.ask(do="messages", chat="@carl")["messages"][-1]["key"]
+    home.arrives("K 3.6", key=key, state="new", unreached=True)
+    home.arrives("the end")
+    assert "K 3.6  [it reached nobody, so it was passed on to you]" in listener.stdout.readline()
+    assert listener.wait(timeout=20) == 0
+
+
 def test_inbox_leaves_what_came_meanwhile(home):
     """`read` says up to which message, so that one that was not shown stays new."""
     home.ask(do="read", chat="@bob", until=3)

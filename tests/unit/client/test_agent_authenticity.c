@@ -75,7 +75,9 @@ static void inject_plain(struct story *story, const char *text)
 /* Anybody can make an anonymous box from Bob's certificate. */
 static void inject_anonymous(struct story *story, const Wp__Letter *letter)
 {
-    struct wp_letter_bound bound = {.sender = "ann", .sender_device = "phone", .recipient = "bob"};
+    char sender[WP_NAME_SIZE_MAX + 1] = "";
+    memcpy(sender, story->altered.sender.data, story->altered.sender.size);
+    struct wp_letter_bound bound = {.sender = sender, .sender_device = "phone", .recipient = "bob"};
     struct wp_buffer body = WP_BUFFER_INIT;
     struct wp_buffer data = WP_BUFFER_INIT;
     struct wp_buffer box = WP_BUFFER_INIT;
@@ -263,6 +265,42 @@ static void a_copy_from_another_device_replaces_plain_text(void **state)
     assert_string_equal(rig_chat(story->bob, "@bob"), "");
 }
 
+static unsigned read_reports;
+
+static int reports_count(struct rig *rig, const char *method, struct wp_slice question, struct wp_buffer *out)
+{
+    (void)rig, (void)question, (void)out;
+    if (strcmp(method, "read") != 0) {
+        return RIG_PASS;
+    }
+    read_reports++;
+    return WP_OK;
+}
+
+static void a_page_that_was_replaced_is_not_reported_as_read(void **state)
+{
+    struct story *story = *state;
+    Wp__Letter letter = WP__LETTER__INIT;
+    letter.text = wp_binary(slice_of("K 7.2"));
+    story->rig->answer = reports_count;
+    story->altered.sender = slice_of("lab");
+    for (int is_replaced = 0; is_replaced < 2; is_replaced++) {
+        story->altered.id[15]++;
+        inject_anonymous(story, &letter);
+        struct wp_connection_event notice = {.kind = WP_CONNECTION_RECEIPT,
+            .receipt = {
+                .has_id = true, .notice = true, .state = slice_of("replaced"), .person = slice_of("lab")}};
+        memcpy(notice.receipt.id, story->altered.id, WP_UUID_SIZE);
+        if (is_replaced) {
+            rig_deliver(story->bob, &notice);
+        }
+        rig_ask(story->bob, json_pack("{s:s, s:s}", "do", "read", "chat", "@lab"), NULL);
+        rig_run(story->rig);
+        assert_int_equal(read_reports, 1);
+    }
+    assert_string_equal(rig_chat(story->bob, "@lab"), "read K 7.2|read K 7.2");
+}
+
 #define STORY(test) cmocka_unit_test_setup_teardown(test, story_begin, story_end)
 
 int main(void)
@@ -276,6 +314,7 @@ int main(void)
         STORY(plain_text_does_not_move_a_message),
         STORY(an_unreadable_body_does_not_move_a_message),
         STORY(an_integration_gets_no_warning),
+        STORY(a_page_that_was_replaced_is_not_reported_as_read),
         STORY(text_in_the_own_name_is_never_sent_on),
         STORY(a_copy_from_another_device_replaces_plain_text),
     };
