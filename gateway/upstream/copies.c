@@ -111,7 +111,8 @@ bool wp_copies_answered(struct wp_copies *copies, struct wp_submit_answer *answe
     if (open->left > 0) {
         return false;
     }
-    bool wavers = open->accepted && is_temporary(open->error);
+    /* While the cluster's time is set forward, an id is in the future only for the shards that lag. */
+    bool wavers = open->accepted && (is_temporary(open->error) || open->error == WP_E_ID_IN_FUTURE);
     answer->error = wavers ? WP_E_UNAVAILABLE : open->error;
     answer->accepted_ms = open->accepted_ms;
     answer->locked = open->locked;

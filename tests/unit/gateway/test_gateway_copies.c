@@ -36,6 +36,8 @@ static void test_the_last_answer_counts_for_all(void **state)
     } rows[] = {
         {{WP_OK, WP_OK}, 2, 1}, {{WP_OK, WP_OK, WP_OK}, 3, WP_OK},
         {{WP_E_BODY_TOO_LARGE, WP_OK, WP_OK}, 3, WP_E_BODY_TOO_LARGE},
+        {{WP_E_ID_IN_FUTURE, WP_OK, WP_OK}, 3, WP_E_UNAVAILABLE},
+        {{WP_E_ID_IN_FUTURE, WP_E_ID_IN_FUTURE, WP_E_ID_IN_FUTURE}, 3, WP_E_ID_IN_FUTURE},
         {{WP_OK, WP_E_UNAVAILABLE, WP_OK}, 3, WP_E_UNAVAILABLE},
         {{WP_OK, WP_OK, WP_E_DISK_RESERVE}, 3, WP_E_UNAVAILABLE}, /* others have it */
         {{WP_E_DISK_RESERVE, WP_E_DISK_RESERVE, WP_E_DISK_RESERVE}, 3, WP_E_DISK_RESERVE},
