@@ -77,9 +77,27 @@ static int stat_pass_on(struct wp_page_run *run, enum wp_page_trigger trigger)
     return chain_end(run);
 }
 
-/* Gives up a page below STAT that has reached nobody. */
+/* Tells the sender of an urgent message that no device has taken it, if that is still to be done. */
+static int delay_report(struct wp_page_run *run)
+{
+    const struct wp_page *page = run->page;
+    if (wp_page_delay_due_ms(page) == UINT64_MAX) {
+        return WP_OK;
+    }
+    const char *name = owner_missed(page);
+    WP_TRY(wp_page_record(run, (struct wp_step){WP_STEP_DELAYED, .name = name}));
+    if (!name) {
+        name = wp_address_parse(page->head.address).name;
+    }
+    return wp_page_receipt(run, page->head.sender, WP__RECEIPT_STATE__DELAYED, name, WP_OK);
+}
+
+/* Gives up a page below STAT that has reached nobody. Its deadline ends with it. */
 static int message_return(struct wp_page_run *run)
 {
+    if (!wp_page_is_unplaced(run->page)) { /* Otherwise its sender gets a refusal. */
+        WP_TRY(delay_report(run));
+    }
     return wp_page_announce(run, (struct wp_step){WP_STEP_RETURNED, .refusal.error = WP_E_VACANT});
 }
 
@@ -99,27 +117,10 @@ static bool is_for_people(const struct wp_page *page)
 
 static int message_merge(struct wp_page_run *run)
 {
+    WP_TRY(delay_report(run));
     WP_TRY(wp_page_emit(run, (struct wp_page_effect){WP_DO_COUNT, .count.is_merged = true}));
     WP_TRY(wp_page_record(run, (struct wp_step){.kind = WP_STEP_MERGED}));
     return message_leave(run);
-}
-
-/* Reports an urgent message that no device has taken, unless a receipt has told its sender of the loss. */
-static int delay_report(struct wp_page_run *run)
-{
-    const struct wp_page *page = run->page;
-    const struct wp_party *party = wp_party_find(&page->parties, page->head.address);
-    bool is_lost = party->expired || (party->refusal && party->refusal != WP_E_STALE_DEVICES);
-    if (is_lost || page->head.is_unrouted || wp_page_has(page, WP_STEP_DELAYED) ||
-        (page->chain.cover_count > 0 && !page->target->has_holder)) {
-        return WP_OK;
-    }
-    const char *name = owner_missed(page);
-    WP_TRY(wp_page_record(run, (struct wp_step){WP_STEP_DELAYED, .name = name}));
-    if (!name) {
-        name = wp_address_parse(page->head.address).name;
-    }
-    return wp_page_receipt(run, page->head.sender, WP__RECEIPT_STATE__DELAYED, name, WP_OK);
 }
 
 static int onward_begin(struct wp_page_run *run, struct wp_page_successor next)
@@ -151,7 +152,7 @@ static int role_refuse(struct wp_page_run *run, struct wp_page_successor next)
 static int message_pass_on(struct wp_page_run *run, enum wp_page_trigger trigger)
 {
     const struct wp_page *page = run->page;
-    if (trigger == WP_WHEN_DEADLINE && page->timer.deadline_ms) {
+    if (trigger == WP_WHEN_DEADLINE) {
         WP_TRY(delay_report(run));
     }
     if (trigger == WP_WHEN_DEADLINE && wp_page_is_unplaced(page)) {
@@ -219,6 +220,9 @@ int wp_page_on_time(struct wp_page_run *run, const struct wp_page_event *event)
     if (resend_ms && resend_ms <= now_ms) {
         WP_TRY(wp_page_resends_expire(run));
         return wp_page_raise(run, *event);
+    }
+    if (wp_page_delay_due_ms(run->page) <= now_ms) {
+        WP_TRY(delay_report(run));
     }
     enum wp_page_trigger trigger = wp_page_trigger_due(run->page, now_ms);
     if (trigger == WP_WHEN_DELIVERY) {

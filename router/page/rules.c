@@ -28,6 +28,7 @@ const struct wp_page_rules wp_page_rules_level_4 = {
     .needs_shown_text = true,
     .goes_onward = true,
     .holds_text_until_end = true,
+    .releases_to_new_members = true,
     .ages = true,
     .starts_by_own_time = true,
     .alarm_ms = UINT64_MAX,

@@ -417,6 +417,23 @@ enum wp_page_trigger wp_page_trigger_due(const struct wp_page *page, uint64_t no
     return trigger;
 }
 
+uint64_t wp_page_delay_due_ms(const struct wp_page *page)
+{
+    const struct wp_page_timer *timer = &page->timer;
+    if (page->state != WP_PAGE_ROUTING || !timer->deadline_ms || wp_page_has(page, WP_STEP_DELAYED)) {
+        return UINT64_MAX;
+    }
+    const struct wp_party *party = wp_party_find(&page->parties, page->head.address);
+    bool is_lost = party->expired || (party->refusal && party->refusal != WP_E_STALE_DEVICES);
+    if (is_lost || page->head.is_unrouted || (wp_page_has_no_copy(page) && !page->target->has_holder)) {
+        return UINT64_MAX;
+    }
+    if (timer->since_ms) {
+        return timer->since_ms + timer->deadline_ms;
+    }
+    return timer->started_ms + timer->deadline_ms;
+}
+
 uint64_t wp_page_due_ms(const struct wp_page *page)
 {
     if (!wp_page_open(page->state)) {
@@ -424,6 +441,7 @@ uint64_t wp_page_due_ms(const struct wp_page *page)
     }
     uint64_t due_ms;
     trigger_next(page, &due_ms);
+    due_ms = MIN(due_ms, wp_page_delay_due_ms(page));
     if (page->timer.resend_ms) {
         return MIN(due_ms, page->timer.resend_ms);
     }

@@ -200,5 +200,8 @@ uint64_t wp_page_text_needed_ms(const struct wp_page *page);
 enum wp_page_trigger wp_page_trigger_due(const struct wp_page *page, uint64_t now_ms);
 /* When it next needs WP_ON_TIME; UINT64_MAX: never. */
 uint64_t wp_page_due_ms(const struct wp_page *page);
+/* When the sender of an urgent message is to hear that no device has taken it, whichever round it is in.
+ * UINT64_MAX: never, or the sender has been told that or of its loss. */
+uint64_t wp_page_delay_due_ms(const struct wp_page *page);
 
 #endif

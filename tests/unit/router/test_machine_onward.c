@@ -549,6 +549,30 @@ static void an_urgent_page_that_no_device_takes_is_reported(void **state)
     assert_string_equal(after(0), "DELIVERED bob");
 }
 
+static void an_urgent_page_is_reported_in_time_also_after_it_has_gone_onward(void **state)
+{
+    (void)state;
+    page.lane = WP__LANE__URGENT;
+    assert_int_equal(send_to("bob"), WP_OK);
+    assert_string_equal(after(URGENT_MS / 2), "");
+    assert_int_equal(APPLY(lock, "bob", "phone", true), WP_OK);
+    assert_string_equal(after(0), "COVERED sue");
+    assert_string_equal(after(URGENT_MS / 2 - 1), "");
+    assert_string_equal(after(1), "DELAYED bob");
+    assert_string_equal(after(URGENT_MS / 2), "COVERED desk");
+}
+
+static void an_urgent_page_that_can_go_nowhere_is_reported_at_once(void **state)
+{
+    (void)state;
+    restart_with("");
+    page.lane = WP__LANE__URGENT;
+    page.skips_fallback = true;
+    assert_int_equal(send_to("bob"), WP_OK);
+    assert_int_equal(APPLY(lock, "bob", "phone", true), WP_OK);
+    assert_string_equal(after(0), "DELAYED bob");
+}
+
 static void a_persons_urgent_message_is_reported_only_to_that_person(void **state)
 {
     (void)state;
@@ -861,6 +885,8 @@ int main(void)
         TEST(a_routine_page_outlasts_the_traces_age_limit_and_an_unfetched_notice),
         TEST(a_team_goes_onward_only_if_no_member_has_a_phone),
         TEST(an_urgent_page_that_no_device_takes_is_reported),
+        TEST(an_urgent_page_is_reported_in_time_also_after_it_has_gone_onward),
+        TEST(an_urgent_page_that_can_go_nowhere_is_reported_at_once),
         TEST(a_persons_urgent_message_is_reported_only_to_that_person),
         TEST(a_persons_stat_to_somebody_without_a_device_goes_to_the_covers),
         TEST(a_cover_is_told_whether_a_stat_has_reached_nobody),

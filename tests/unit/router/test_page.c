@@ -104,6 +104,22 @@ static void a_roles_urgent_message_is_reported_and_waits_for_the_holders_shard(v
     assert_int_equal(wp_page_due_ms(&page), 601000);
 }
 
+/* The member may have a key part as a cover, and live on a shard that has nothing of the page. */
+static void the_held_text_travels_to_a_new_member_from_level_4(void **state)
+{
+    (void)state;
+    const struct wp_page_event joined = {
+        WP_ON_TEAM_CHANGED, .team = {.address = "#icu", .people = wp_page_people_one("bob"), .joined = true}};
+    page_begin("#icu", WP__LANE__STAT);
+    handle(joined);
+    assert_false(effects.items[effects.count - 1].send.with_text);
+
+    page.head.rules = &wp_page_rules_level_4;
+    handle(joined);
+    assert_int_equal(effects.items[effects.count - 1].kind, WP_DO_SEND_PEOPLE);
+    assert_true(effects.items[effects.count - 1].send.with_text);
+}
+
 /* Returns false if the page's home would ignore this step from another shard. */
 static bool signal_take(struct wp_step step)
 {
@@ -138,6 +154,7 @@ int main(void)
         cmocka_unit_test_teardown(a_resend_may_follow_a_chain_that_ended_without_an_outcome, tear_down),
         cmocka_unit_test_teardown(
             a_roles_urgent_message_is_reported_and_waits_for_the_holders_shard, tear_down),
+        cmocka_unit_test_teardown(the_held_text_travels_to_a_new_member_from_level_4, tear_down),
         cmocka_unit_test_teardown(a_malformed_signal_puts_only_a_username_into_a_receipt, tear_down),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
