@@ -51,6 +51,7 @@ endforeach()
 foreach(bug FALLBACK_SKIPPED STORED_COUNTS_AS_SHOWN)
   wp_bug_test(test_sim_bug_${bug} ${bug} COMMAND wardpost-sim --level 4 --faults 512 --seconds 20 --seed 1 --count 60)
 endforeach()
+wp_bug_test(test_sim_bug_OWNER_NOT_AWAITED OWNER_NOT_AWAITED COMMAND wardpost-sim --level 4 --faults 655872 --seconds 20 --seed 3 --count 60)
 # The same with a hospital system that repeats its pages.
 wp_test(test_sim_repeats COMMAND wardpost-sim --faults 263167 --seed 1 --count ${narrow_seeds} TIMEOUT 600)
 foreach(bug REPEAT_PER_DEVICE_AT_GATEWAY LEDGER_NOT_STORED OTHER_CONTENT_IS_REPEAT REPEAT_PER_DEVICE_AT_SHARD)

@@ -18,11 +18,14 @@
 #define ITEMS_MAX 4096U
 #define KEYS_MAX 8U
 #define RECENT_ITEMS 32U
+#define REPLACEMENT_HELD_MS 60000U
 
 /* An envelope in a mailbox. */
 struct content {
     struct sim_sight *sight; /* Of the page that it is, or that it is a notice of. */
     bool is_notice, is_plain;
+    bool is_for_reader, is_for_holder; /* Of a replaced page, and of a role or its step. */
+    bool is_late; /* It is for a reader, and comes after the minute for which a replacement keeps its text. */
     uint32_t key_count;
     uint64_t key_ids[KEYS_MAX]; /* Of the owner's phones that can decrypt the page's text. */
 };
@@ -85,7 +88,8 @@ static const char *property_of(const Wp__Header *header, const char *name)
     return "";
 }
 
-static void content_read(struct content *content, const Wp__Envelope *envelope, const char *user)
+static void content_read(
+    struct content *content, const Wp__Envelope *envelope, const char *user, uint64_t now_ms)
 {
     const Wp__Header *header = envelope->header;
     const char *notice = property_of(header, "wp-notice");
@@ -96,6 +100,11 @@ static void content_read(struct content *content, const Wp__Envelope *envelope, 
     content->sight = sight_get(id);
     content->is_notice = notice[0];
     content->is_plain = !content->is_notice && header->sealing == WP__SEALING__PLAIN;
+    content->is_for_reader = strcmp(notice, "replacement") == 0;
+    content->is_for_holder = strcmp(notice, "message") == 0;
+    content->is_late =
+        strcmp(property_of(header, "wp-notice-reason"), "replaced") == 0 &&
+        now_ms >= strtoull(property_of(header, "wp-notice-time"), NULL, 10) + REPLACEMENT_HELD_MS;
     if (strcmp(notice, "flood") == 0) {
         char text[64]; /* The first number in it is the count. */
         snprintf(text, sizeof text, "%.*s", (int)envelope->body.len, (const char *)envelope->body.data);
@@ -128,10 +137,29 @@ int __wrap_wp_mailbox_append(struct wp_machine *machine, struct wp_mailbox *mail
     if (!content->sight) {
         Wp__Envelope *unpacked = wp__envelope__unpack(NULL, envelope.size, envelope.data);
         WP_ASSERT(unpacked && unpacked->header);
-        content_read(content, unpacked, mailbox->user);
+        content_read(content, unpacked, mailbox->user, machine->time_ms);
         wp__envelope__free_unpacked(unpacked, NULL);
     }
     return WP_OK;
+}
+
+void sim_screens_seal(const uint8_t *id, const uint64_t held[SIM_WARD_USERS])
+{
+    struct sim_sight *sight = sight_get(id);
+    for (int place = 0; place < SIM_WARD_USERS; place++) {
+        sight->held[place] = sight->is_sealed ? sight->held[place] & held[place] : held[place];
+    }
+    sight->is_sealed = true;
+}
+
+static bool has_stored_text(const struct owner *owner, const struct item *item)
+{
+    for (const struct item *other = owner->items; other < owner->items + owner->item_count; other++) {
+        if (other->content->sight == item->content->sight && other->phone == item->phone && other->has_text) {
+            return true;
+        }
+    }
+    return false;
 }
 
 void sim_screens_store(int place, uint32_t phone, uint64_t key_id, Wp__Lane lane, uint64_t sequence)
@@ -150,6 +178,17 @@ void sim_screens_store(int place, uint32_t phone, uint64_t key_id, Wp__Lane lane
     owner->items[owner->item_count++] = item;
     sight->phones[place] |= UINT64_C(1) << phone % 64;
     sight->holders |= (uint32_t)item.has_text << place;
+    if (!item.content->is_notice || (item.content->is_for_holder && item.has_text)) {
+        sight->addressees |= 1U << place;
+    } else if (!item.content->is_for_reader && (!item.content->is_for_holder || place >= SIM_WARD_NURSES)) {
+        sight->deputies |= 1U << place;
+    }
+    if (sight->held[place] >> key_id % 64 & 1 && !item.content->is_late && !has_stored_text(owner, &item)) {
+        char id[WP_UUID_TEXT_SIZE];
+        wp_uuid_format(sight->id, id);
+        sim_breach(
+            "I45", "%s gets only a notice of %s, on a phone that had a key part", sim_ward_user(place), id);
+    }
 }
 
 static struct sim_screen screen_of(const struct owner *owner, const struct item *item)

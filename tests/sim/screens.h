@@ -11,10 +11,14 @@ struct sim_sight {
     uint8_t id[WP_UUID_SIZE];
     uint64_t phones[SIM_WARD_USERS]; /* They have stored its text or a notice of it. */
     uint32_t holders;                /* A phone of theirs has stored its text. */
-    uint32_t viewers;                /* They were shown its text or a notice of it. */
-    uint32_t readers;                /* They were shown its text. */
-    uint32_t count;                  /* If it is the notice of a flood, it stands for so many pages */
-    char sender[WP_ADDRESS_SIZE];    /* of this sender. */
+    uint32_t addressees;          /* Likewise, and not as a notice that passes it on or corrects another. */
+    uint32_t deputies;            /* A phone of theirs has stored a notice that passes it on to them. */
+    uint32_t viewers;             /* They were shown its text or a notice of it. */
+    uint32_t readers;             /* They were shown its text. */
+    uint32_t count;               /* If it is the notice of a flood, it stands for so many pages */
+    char sender[WP_ADDRESS_SIZE]; /* of this sender. */
+    bool is_sealed;
+    uint64_t held[SIM_WARD_USERS]; /* A bit for the id of each key that its sender made a held part for. */
 };
 
 /* What a person knows of a page from one phone. */
@@ -24,7 +28,10 @@ struct sim_screen {
     bool opened; /* This phone has shown the text, and not only a notice. */
 };
 
-/* The phone stores the message at this position of its mailbox. */
+/* A sender packs the page, or a batch of its copies, with held parts for these keys. */
+void sim_screens_seal(const uint8_t *id, const uint64_t held[SIM_WARD_USERS]);
+/* The phone stores the message at this position of its mailbox. A notice must bring the text if every batch
+ * had a held part for the phone (I45). */
 void sim_screens_store(int place, uint32_t phone, uint64_t key_id, Wp__Lane lane, uint64_t sequence);
 /* The person looks at one message that is new on these phones. */
 struct sim_screen sim_screens_show(int place, uint64_t phones);

@@ -64,6 +64,13 @@ static struct page pages[PAGES_MAX];
 static struct wp_names pages_by_id;
 static uint32_t page_count, answer_count;
 
+/* The last STAT that its sender asked to close before any shard had it. */
+static struct early_close {
+    uint8_t id[WP_UUID_SIZE];
+    const struct sim_order *order;
+    uint64_t ended_at;
+} early;
+
 /* Each shard after its newest entry. */
 static struct {
     uint64_t epoch, index;
@@ -148,6 +155,7 @@ void sim_stat_begin(void)
     memset(shards, 0, sizeof shards);
     wp_names_init(&pages_by_id, page_key);
     page_count = answer_count = 0;
+    early = (struct early_close){0};
 }
 
 void sim_stat_free(void)
@@ -247,6 +255,12 @@ static struct page *page_add(const struct wp_machine *machine, const Wp__Header 
         memcpy(page->alert, header->alert.data, WP_ALERT_SIZE);
         page->alert_order = header->alert_order;
         superseded_mark(page);
+    }
+    if (early.order && memcmp(early.id, page->id, WP_UUID_SIZE) == 0) {
+        page->may_close = true;
+        page->ending = early.order;
+        page->ended_at = early.ended_at;
+        page->is_answered = early.ended_at > 0;
     }
     char id[WP_UUID_TEXT_SIZE];
     wp_uuid_format(page->id, id);
@@ -360,8 +374,12 @@ static bool may_inherit(const struct wp_machine *machine, const struct page *pag
 
 static void overdue_check(const struct wp_machine *machine, struct page *page, uint64_t at)
 {
-    if (!has_waited(machine, page, DEADLINE_MS) && !may_be_vacant(machine, page) &&
-        !may_inherit(machine, page) && !sim_clocks_round_lost(machine, page->accepted_ms)) {
+    /* A team's home may be behind the time of the shard that accepted a copy. */
+    bool is_due =
+        has_waited(machine, page, DEADLINE_MS) ||
+        (page->to.kind == WP_ADDRESS_TEAM && sim_now_us() >= page->accepted_us + 1000 * DEADLINE_MS);
+    if (!is_due && !may_be_vacant(machine, page) && !may_inherit(machine, page) &&
+        !sim_clocks_round_lost(machine, page->accepted_ms)) {
         sim_breach("I14", "the deadline of STAT %td fires early", page - pages);
     } else if (page->overdue_at && page->overdue_at != at) {
         sim_breach("I13", "the deadline of STAT %td fires twice", page - pages);
@@ -433,10 +451,15 @@ static bool end_check(const struct page *page, struct wp_slice name, Wp__Receipt
     return true;
 }
 
+static uint64_t log_place(const struct wp_machine *machine)
+{
+    return machine->entry_index << 20 | machine->ordinal;
+}
+
 static void notice_check(
     const struct wp_machine *machine, struct page *page, struct wp_slice person, Wp__ReceiptState state)
 {
-    uint64_t at = machine->entry_index << 20 | machine->ordinal;
+    uint64_t at = log_place(machine);
     page->refused = page->refused || state == WP__RECEIPT_STATE__REFUSED;
     page->by_recipient = page->by_recipient || state == WP__RECEIPT_STATE__ACKNOWLEDGED;
     if (state == WP__RECEIPT_STATE__OVERDUE || state == WP__RECEIPT_STATE__OVERDUE_TEAM ||
@@ -460,6 +483,9 @@ int __wrap_wp_machine_ended(struct wp_machine *machine, struct wp_slice sender, 
     struct page *page = sim_effective() && id && error != WP_E_UNREADABLE ? page_find(id) : NULL;
     if (page && wp_slice_equal(sender, wp_text_slice(page->sender))) {
         notice_check(machine, page, person, state);
+    } else if (state == WP__RECEIPT_STATE__CLOSED_TEAM && sim_effective() &&
+               memcmp(early.id, id, WP_UUID_SIZE) == 0) {
+        early.ended_at = log_place(machine);
     }
     sim_salvage_notice(machine, id, state);
     return __real_wp_machine_ended(machine, sender, id, person, state, error);
@@ -619,6 +645,12 @@ const uint8_t *sim_stat_recent(const char **ret_address)
 void sim_stat_end(const uint8_t *id, Wp__ReceiptState state, const struct sim_order *order)
 {
     struct page *page = page_find(id);
+    if (!page) {
+        WP_ASSERT(state == WP__RECEIPT_STATE__CLOSED);
+        early = (struct early_close){.order = order};
+        memcpy(early.id, id, WP_UUID_SIZE);
+        return;
+    }
     sim_trace("STAT %td is to end in state %d", page - pages, state);
     page->may_close = page->may_close || state == WP__RECEIPT_STATE__CLOSED;
     page->may_recall = page->may_recall || state == WP__RECEIPT_STATE__RECALLED;

@@ -22,7 +22,8 @@ bool sim_stat_answerable(const uint8_t *id);
 void sim_stat_answer(const uint8_t *id, int place, bool takes_on, const struct sim_order *order);
 /* The id of a recent STAT of the ward, or NULL. *ret_address lasts until the run ends. */
 const uint8_t *sim_stat_recent(const char **ret_address);
-/* An operator or its sender asks for this end: WP__RECEIPT_STATE__CLOSED or WP__RECEIPT_STATE__RECALLED. */
+/* An operator or its sender asks for this end: WP__RECEIPT_STATE__CLOSED or WP__RECEIPT_STATE__RECALLED.
+ * The closing of a team's STAT may come while it is still being sent. */
 void sim_stat_end(const uint8_t *id, Wp__ReceiptState state, const struct sim_order *order);
 
 /* Whether its sender has been told of an acknowledgement, or that it is closed or taken back. */

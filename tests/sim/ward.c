@@ -31,6 +31,7 @@
 #define NAMES_MAX 32U
 #define ROWS_MAX 32U
 #define LOSES_SHARES 1U /* This nurse's phones lose their share where the others' are locked. */
+#define SWITCHES_OFF 3  /* Where there are roles, this nurse's phone is off while she is busy. */
 #define AWAY 4          /* Where mailboxes are small, this nurse's phone is off until the faults end. */
 #define SENDER_PAGES 8U /* Too few for a flood. */
 #define GRANT_LIFE_MS 3600000U
@@ -69,6 +70,7 @@ struct user {
 struct team_view {
     uint64_t index;
     uint32_t members;
+    bool had_person;
 };
 
 /* The page that is being sent. A gateway sends an integration's to a team as batches of copies. */
@@ -219,6 +221,11 @@ static void phone_receive(struct user *user, struct phone *phone)
     user_order(user, WP_COMMAND_CURSORS, &command.base);
 }
 
+static bool is_switched_off(const struct user *user)
+{
+    return place_of(user) == SWITCHES_OFF && sim_rota_present() && sim_now_us() < user->busy_us && !ward.calm;
+}
+
 /* What a phone does by itself. Returns false if it has nothing to do. */
 static bool phone_step(struct user *user, struct phone *phone)
 {
@@ -238,7 +245,7 @@ static bool phone_step(struct user *user, struct phone *phone)
         command.epoch = phone->epoch;
         command.inbox = command.notices = true;
         user_order(user, WP_COMMAND_SUBSCRIBE, &command.base);
-    } else if (phone->owed_count > 0 && (!nurse || ward.calm || sim_chance(200))) {
+    } else if (phone->owed_count > 0 && !is_switched_off(user) && (!nurse || ward.calm || sim_chance(200))) {
         phone_receive(user, phone);
     }
     return user->order != NULL;
@@ -407,6 +414,32 @@ static size_t parts_make(uint32_t users, struct parts *parts)
     return count;
 }
 
+static uint32_t owners_of(Wp__KeyPart *const *parts, size_t count, uint64_t ret_keys[SIM_WARD_USERS])
+{
+    uint32_t owners = 0;
+    memset(ret_keys, 0, SIM_WARD_USERS * sizeof *ret_keys);
+    for (size_t i = 0; i < count; i++) {
+        int place = sim_ward_place(wp_slice(parts[i]->device, strcspn(parts[i]->device, "/")));
+        WP_ASSERT(place >= 0);
+        owners |= 1U << place;
+        if (parts[i]->key_id <= ward.users[place].grants) {
+            ret_keys[place] |= UINT64_C(1) << parts[i]->key_id % 64;
+        }
+    }
+    return owners;
+}
+
+/* The cluster keeps no text of a system's message that may have been meant for an integration. */
+static bool is_text_kept(const Wp__Header *header)
+{
+    for (uint32_t i = 0; i < TEAMS && header->sealing == WP__SEALING__GATEWAY && !ward.copies.batch; i++) {
+        if (strcmp(header->recipient, teams[i]) == 0) {
+            return ward.teams[i].had_person;
+        }
+    }
+    return header->sealing != WP__SEALING__PLAIN;
+}
+
 /* Packs a message. If it is encrypted, it has a key part for each phone of `nurses`. Where there are roles,
  * it also has held parts for everybody, some of them for an earlier phone of the same name. */
 static ProtobufCBinaryData envelope_pack(Wp__Header *header, uint32_t nurses, uint8_t packed[2048])
@@ -426,6 +459,12 @@ static ProtobufCBinaryData envelope_pack(Wp__Header *header, uint32_t nurses, ui
             held.parts[i]->key_id += sim_chance(100) ? PHONE_NUMBER_MAX : 0;
         }
         envelope.held = &held;
+    }
+    uint64_t keys[SIM_WARD_USERS];
+    sim_unreached_sealed(header, owners_of(envelope.key_parts, envelope.n_key_parts, keys));
+    if (sim_stat_level() >= 4 && is_text_kept(header)) {
+        owners_of(held.parts, held.n_parts, keys);
+        sim_screens_seal(header->message_id.data, keys);
     }
     return wp_lend_bytes(packed, wp__envelope__pack(&envelope, packed));
 }
@@ -559,13 +598,8 @@ static void stat_close(void)
 }
 
 /* Its sender closes a STAT, or recalls it. */
-static void stat_take_back(Wp__ReceiptState state)
+static void stat_take_back(const uint8_t *id, const char *address, Wp__ReceiptState state)
 {
-    const char *address;
-    const uint8_t *id = sim_stat_recent(&address);
-    if (!id) {
-        return;
-    }
     Wp__RecallAsk ask = WP__RECALL_ASK__INIT;
     Wp__CommandRecall recall = WP__COMMAND_RECALL__INIT;
     Wp__CommandSenderClose close = WP__COMMAND_SENDER_CLOSE__INIT;
@@ -581,6 +615,15 @@ static void stat_take_back(Wp__ReceiptState state)
         ward.operator= sim_ward_order(name, WP_COMMAND_RECALL, &recall.base);
     }
     sim_stat_end(id, state, ward.operator);
+}
+
+static void recent_take_back(Wp__ReceiptState state)
+{
+    const char *address;
+    const uint8_t *id = sim_stat_recent(&address);
+    if (id) {
+        stat_take_back(id, address, state);
+    }
 }
 
 /* A router refuses the command until it has heard of the upgrade, and while its disk is full. */
@@ -630,9 +673,9 @@ static void operator_step(void)
     } else if (sim_chance(15)) {
         stat_close();
     } else if (sim_chance(15)) {
-        stat_take_back(WP__RECEIPT_STATE__CLOSED);
+        recent_take_back(WP__RECEIPT_STATE__CLOSED);
     } else if (ward.takes_back && sim_chance(30)) {
-        stat_take_back(WP__RECEIPT_STATE__RECALLED);
+        recent_take_back(WP__RECEIPT_STATE__RECALLED);
     }
 }
 
@@ -740,20 +783,23 @@ static void page_send(bool as_copies)
     }
 }
 
-/* The laboratory sends STAT messages, as an integration or as a person, and below STAT only to roles or with
- * an alert key. It is a member of the teams with nurses. */
+/* The laboratory sends STAT messages, as an integration or as a person, and below STAT only where there are
+ * roles. It corrects some that were acknowledged. It is a member of the teams with nurses. */
 static void lab_send(void)
 {
     struct copies *page = &ward.copies;
     Wp__Header *header = page_begin(SIM_WARD_SENDER, 100);
-    if (ward.takes_back && sim_chance(400)) {
-        page->alert[0] = (uint8_t)sim_random(2);
-        page->alert[1] = (uint8_t)(ward.sent / 32); /* Each key is used for a few pages. */
+    const uint8_t *corrected = ward.takes_back && sim_chance(300) ? sim_unreached_acknowledged_key() : NULL;
+    if (corrected || (ward.takes_back && sim_chance(400))) {
+        page->alert[0] = corrected ? corrected[0] : (uint8_t)sim_random(2);
+        page->alert[1] = corrected ? corrected[1] : (uint8_t)(ward.sent / 32); /* A key has a few pages. */
         header->alert = wp_lend_bytes(page->alert, WP_ALERT_SIZE);
         header->alert_order = (ward.sent + 1) << 16; /* All come through one connection. */
     }
     header->lane = WP__LANE__STAT;
-    if ((header->to_role || header->alert.len) && sim_chance(250)) {
+    if (corrected) {
+        header->lane = WP__LANE__URGENT;
+    } else if (sim_rota_present() && sim_chance(250)) {
         header->lane = (Wp__Lane)sim_random(2);
     }
     bool as_copies = header->to_team && members_of(page->address) &&
@@ -765,6 +811,11 @@ static void lab_send(void)
         header->sealing = as_person ? WP__SEALING__DEVICE : WP__SEALING__GATEWAY;
     }
     page_send(as_copies);
+    /* The copies and the closing go to different shards, so either may reach the team's first. */
+    if (as_copies && header->lane == WP__LANE__STAT && !header->alert.len && sim_rota_present() &&
+        sim_stat_level() >= 4 && !ward.operator&& sim_chance(300)) {
+        stat_take_back(page->id, page->address, WP__RECEIPT_STATE__CLOSED);
+    }
 }
 
 /* Monitors send pages below STAT to people. */
@@ -917,7 +968,7 @@ static void teams_look(const struct wp_machine *machine)
         if (!team || machine->applied_index <= ward.teams[i].index) {
             continue;
         }
-        ward.teams[i] = (struct team_view){.index = machine->applied_index};
+        ward.teams[i] = (struct team_view){.index = machine->applied_index, .had_person = team->had_person};
         for (int place = 0; place <= SIM_WARD_DISPLAY; place++) {
             ward.teams[i].members |=
                 (uint32_t)wp_team_has(machine, team, wp_text_slice(ward.users[place].name)) << place;
@@ -979,6 +1030,7 @@ void sim_ward_look(const struct wp_machine *machine)
             user->able_us = sim_now_us();
         }
     }
+    sim_unreached_look(machine);
     sim_rota_look(machine);
     sim_role_notices_look(machine);
 }
