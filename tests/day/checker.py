@@ -8,6 +8,9 @@ LAST_RESORT = "#switchboard"  # It is also the fallback for pages.
 UNNAMED = "?"
 SLACK_S = 1.0  # How long a change may take to reach another shard after it was confirmed.
 WAIT_S = 60.0  # How long a page may wait for a phone during outages.
+URGENT_DEADLINE_S = 10
+PLAN_WAIT_S = 0.25  # How long a gateway waits for an answer about a page's chain.
+PLAN_AGE_S = 180.0  # How old the answers may be that a sender encrypts by.
 
 
 @dataclass
@@ -30,6 +33,8 @@ class Message:
 
     # What a person who sent it was last shown.
     refused: bool = False
+    planned: list[str] = field(default_factory=list)  # Who could read it, as the composer said.
+    delayed: bool = False  # No device had taken it in time.
     missed: list[str] = field(default_factory=list)  # Whom it did not reach, or UNNAMED for each of them.
     acknowledged_by: str = ""
     notice_only: bool = False
@@ -39,6 +44,7 @@ class Message:
 
     # What the help desk saw and did.
     escalated: bool = False
+    notified: list[str] = field(default_factory=list)  # Whose devices stored a notice, as its trace says.
     alarmed: bool = False  # It was once listed as overdue while the alarm was on,
     alarm: bool = False  # and it still is.
     closing: bool = False  # It asked to close it,
@@ -72,7 +78,8 @@ class Case:
     """A message, with all that people had of it."""
     message: Message
     copies: list[Copy]
-    notified: set[str]
+    notified: set[str]  # Who was shown a notice that may be about it,
+    surely_notified: set[str]  # and who has one that can be about no other.
     earlier: list["Case"] = field(default_factory=list)  # Of the same matter.
     later: list["Case"] = field(default_factory=list)
 
@@ -91,7 +98,8 @@ class Span:
 
 
 class Roster:
-    """Who was what, and when. A key is an address, "cover ADDRESS", "away" or "locked"."""
+    """Who was what, and when. A key is an address, "cover ADDRESS", "away", "switched off",
+    "new phone", "locked" or "outage"."""
 
     def __init__(self) -> None:
         self.spans: dict[str, list[Span]] = collections.defaultdict(list)
@@ -184,6 +192,39 @@ def page_faults(case: Case, roster: Roster) -> Iterator[str]:
         yield f"lost: it did not reach {sorted(due - holders)}"
 
 
+def key_holders(message: Message, roster: Roster) -> set[str]:
+    """For whose phones it was certainly encrypted in advance. A gateway does not wait long for keys."""
+    start, end = message.written, message.answered
+    since = max(start - PLAN_AGE_S, SLACK_S)
+    people = set(message.planned)
+    if message.from_system and end - start < PLAN_WAIT_S and not roster.possibly("outage", start, end):
+        people = roster.certainly(LAST_RESORT, start, end)
+        for cover in roster.certainly(f"cover {message.to}", since, end) if message.lane == "stat" else ():
+            people |= roster.certainly(cover, since, end) if cover[0] in "#%" else {cover}
+    return people.difference(*(roster.possibly(key, since, message.ended) for key in ("new phone", "away")))
+
+
+def text_faults(case: Case, roster: Roster) -> Iterator[str]:
+    """A notice stands in for the text only on a phone that had no key part."""
+    holders = {copy.user for copy in case.copies}
+    lacking = (case.surely_notified & key_holders(case.message, roster)) - holders
+    if lacking and not case.message.taken_back:
+        yield f"textless: {sorted(lacking)} got only a notice"
+
+
+def delay_faults(case: Case, roster: Roster) -> Iterator[str]:
+    """An urgent message that no phone took in time was reported to its sender, and a system's went onward."""
+    message = case.message
+    off = roster.certainly("switched off", message.written, message.answered + URGENT_DEADLINE_S + SLACK_S)
+    if message.lane != "urgent" or not message.accepted or message.taken_back or message.to not in off:
+        return
+    viewers = case.surely_notified | {copy.user for copy in case.copies if copy.shown}
+    if message.from_system and not viewers & roster.people(LAST_RESORT, message.written, math.inf):
+        yield "delayed: it did not go to the fallback"
+    elif not message.from_system and not message.delayed:
+        yield "delayed: its sender was not told"
+
+
 def is_attended(case: Case) -> bool:
     """Whether a reader, its sender or the help desk has ended it, or else its alarm is on."""
     message = case.message
@@ -253,14 +294,21 @@ def check(messages: list[Message], copies: list[Copy], notices: list[Notice], ro
     for copy in copies:
         by_token[copy.token].append(copy)
     cases = [Case(message, [copy for copy in by_token.pop(message.token, []) if copy.user != message.sender],
-                  {notice.user for notice in notices if is_about(notice, message)}) for message in messages]
+                  set(), set(message.notified)) for message in messages]
+    for notice in notices:
+        subjects = [case for case in cases if is_about(notice, case.message)]
+        for case in subjects:
+            case.notified.add(notice.user)
+        if notice.sender and len(subjects) == 1:
+            subjects[0].surely_notified.add(notice.user)
     for case in cases:
         earlier = by_matter[case.message.matter or case.message.token]
         for each in earlier:
             each.later.append(case)
         case.earlier = list(earlier)
         earlier.append(case)
-    rules = repeat_faults, arrival_faults, page_faults, answer_faults, reader_faults
+    rules = (repeat_faults, arrival_faults, page_faults, text_faults, delay_faults, answer_faults,
+             reader_faults)
     found = [f"{fault} ({case.message.token}, {case.message.lane} from {case.message.sender} to "
              f"{case.message.to})" for case in cases for rule in rules for fault in rule(case, roster)]
     return found + [f"misdirected: nobody sent {token}" for token in by_token]

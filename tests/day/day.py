@@ -20,7 +20,7 @@ sys.path[1:1] = [str(TESTS / "e2e"), str(TESTS / "chaos"), str(TESTS)]
 
 from catchup import check_digests  # noqa: E402
 from chaos import WHOLE_S, Chaos  # noqa: E402
-from checker import check  # noqa: E402
+from checker import URGENT_DEADLINE_S, check  # noqa: E402
 from conftest import folder_for_playgrounds, wait_until  # noqa: E402
 from faults import FAULTS as ALL_FAULTS  # noqa: E402
 from hospital import DEADLINE_S, IN_BROWSERS, Hospital  # noqa: E402
@@ -33,8 +33,8 @@ FAULTS = {"kill-leader", "kill-gateway", "kill-majority", "pause-leader", "trans
 SETTLE_S = 60
 # A day without one of these events or senders has not tested what it claims to.
 REQUIRED = ("phone replaced", "left", "team changed", "group changed", "shift", "recall", "app updated",
-            "certificates renewed", "kill-leader", "corrected result", "clocks stepped", "restored", "lab",
-            "nurse-call", *IN_BROWSERS)
+            "certificates renewed", "kill-leader", "corrected result", "clocks stepped", "restored",
+            "phone switched off", "lab", "nurse-call", *IN_BROWSERS)
 
 
 class Day:
@@ -91,15 +91,17 @@ class Day:
                 phone.look()
 
     def fault(self, _):
-        self.chaos.round()
-        wait_until(self.chaos.whole, WHOLE_S, "a whole cluster")
+        with self.hospital.outage():
+            self.chaos.round()
+            wait_until(self.chaos.whole, WHOLE_S, "a whole cluster")
 
     def kill_leader(self, choices):
-        with ALL_FAULTS["kill-leader"].happen(self.chaos) as router:
-            self.hospital.note("kill-leader", router)
-            self.evening.wait(choices.uniform(1, 10))
-        self.chaos.taken.clear()
-        wait_until(self.chaos.whole, WHOLE_S, "a whole cluster")
+        with self.hospital.outage():
+            with ALL_FAULTS["kill-leader"].happen(self.chaos) as router:
+                self.hospital.note("kill-leader", router)
+                self.evening.wait(choices.uniform(1, 10))
+            self.chaos.taken.clear()
+            wait_until(self.chaos.whole, WHOLE_S, "a whole cluster")
 
     def kill_bridge(self, choices):
         self.servers.restart(bridge := choices.choice(BRIDGES))
@@ -119,6 +121,10 @@ class Day:
             self.servers.set_clocks("+0")
             wait_until(lambda: "time-off" not in self.servers.alarms(), 60, "the end of that alarm")
 
+    def switch_off(self, system):
+        with self.machines:  # An outage would delay the deadline too.
+            self.hospital.switch_off(random.Random(self.seed), system)
+
     def restore(self):
         """People go on writing. The staff does not change meanwhile, so no change has to be repeated."""
         hospital = self.hospital
@@ -127,7 +133,8 @@ class Day:
             began = time.time()
             time.sleep(DEADLINE_S)
             self.survey()  # The traces will be gone.
-            self.servers.restore(self.folder / "backup")
+            with hospital.outage():
+                self.servers.restore(self.folder / "backup")
             restored = time.time()
             for _, message in list(hospital.sent):
                 is_open = message.lane == "stat" or message.matter not in ("", message.token)
@@ -153,10 +160,13 @@ class Day:
             self.repeat(f"{user} writes", 25, partial(hospital.write, phone=hospital.phones[user]))
         self.repeat("rota", 3, hospital.plan_shifts)
         self.repeat("lab", 4, partial(hospital.report_result, lab=Laboratory(servers)))
-        self.repeat("nurse call", 4, partial(hospital.call_nurse, system=NurseCall(servers)))
+        nurse_call = NurseCall(servers)
+        self.repeat("nurse call", 4, partial(hospital.call_nurse, system=nurse_call))
         self.evening.wait(seconds / 20)
 
-        servers.upgrade_all()
+        with hospital.outage():
+            servers.upgrade_all()
+        servers.insist("policy", "set", "urgent_deadline_s", URGENT_DEADLINE_S)
         hospital.is_upgraded = True
         hospital.note("cluster upgraded")
         # Two terminals stay on the release until noon.
@@ -172,7 +182,12 @@ class Day:
         self.in_turn("staffing", pause_s, hospital.lose_phone, hospital.leave, hospital.move,
                      hospital.change_group, hospital.change_group, hospital.take_role, hospital.go_off_duty)
         quarter_s = max(end - time.monotonic(), seconds / 2) / 4  # The upgrade can take most of a short day.
-        for event in self.step_clocks, lambda: list(map(hospital.update_phone, late)), self.restore:
+
+        def noon():
+            for phone in late:
+                hospital.update_phone(phone)
+            self.switch_off(nurse_call)
+        for event in self.step_clocks, noon, self.restore:
             if not self.evening.wait(quarter_s):
                 event()
         self.evening.wait(quarter_s)
@@ -199,6 +214,8 @@ class Day:
         kinds = {step["step"] for step in steps}
         message.accepted |= "accepted" in kinds
         message.escalated |= "passed-to-cover" in kinds
+        message.notified = [step["name"] for step in steps
+                            if step["step"] in ("cover-delivered", "notice-delivered")]
         ends = [step for step in steps if step["step"] in ("acknowledged", "closed", "recalled")]
         if not message.at_risk:
             message.ended = min([message.ended, *(step["time_ms"] / 1000 for step in ends)])

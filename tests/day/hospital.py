@@ -1,11 +1,12 @@
 """The staff of a small hospital, and what happens to them. Each public method is one event of the day."""
 import collections
+import contextlib
 import itertools
 import math
 import threading
 import time
 
-from checker import LAST_RESORT, Message, Roster
+from checker import LAST_RESORT, SLACK_S, URGENT_DEADLINE_S, Message, Roster
 from compat.versions import CURRENT, LATEST
 from phones import Browser, Terminal
 from slapd import TEAMS
@@ -42,6 +43,12 @@ class Hospital:
         self.counts[event] += 1
         print(f"{time.strftime('%T')} {event} {details}", flush=True)
 
+    @contextlib.contextmanager
+    def outage(self):
+        self.roster.add("outage", "cluster", time.time())
+        yield
+        self.roster.remove("outage", "cluster", time.time(), time.time())
+
     def list_in_directory(self, user):
         self.names[user] = f"{user.title()} Staff"
         self.entries[user] = self.directory.person(user, self.names[user])
@@ -51,6 +58,8 @@ class Hospital:
         folder = self.folder / f"{user}-{next(self.numbers['phone ' + user])}"
         phone = (Browser(folder, version, user, links["web_link"], self.seed, self.names)
                  if user in IN_BROWSERS else Terminal(folder, version, user, links["link"], self.seed))
+        if version == CURRENT:
+            self.roster.add("new phone", user, time.time(), until=time.time())
         self.all_phones.append(phone)
         self.phones[user] = phone
         if user not in IN_BROWSERS:
@@ -172,6 +181,20 @@ class Hospital:
             if phone.in_hand:
                 phone.update()
                 self.note("app updated", phone.device)
+
+    def switch_off(self, random, system):
+        """A colleague and a system write urgently to somebody whose phone is off."""
+        with self.staffing:
+            phone = self.someone(random, lambda phone: phone.user not in PERMANENT)
+            colleague = self.someone(random, lambda other: isinstance(other, Terminal) and other is not phone)
+            with phone.switched_off():
+                self.roster.add("switched off", phone.user, time.time(), time.time())
+                time.sleep(2 * SLACK_S)
+                colleague.write(self.compose(colleague, "staff", phone.user, "urgent"))
+                self.page(system, phone.user, "urgent")
+                time.sleep(URGENT_DEADLINE_S + 4 * SLACK_S)
+                self.roster.remove("switched off", phone.user, time.time(), time.time())
+            self.note("phone switched off", phone.device)
 
     def lose_phone(self, random):
         """It stays switched on. The help desk locks it, and later replaces it."""

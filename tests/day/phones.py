@@ -41,6 +41,7 @@ class Terminal(Home):
         self.user, self.device, self.seed = user, home.name, seed
         self.rows, self.texts, self.answered = {}, {}, {}
         self.shown, self.acknowledged, self.read, self.notices = set(), set(), set(), []
+        self.delayed = set()
         self.in_hand = True
         self.busy, self.noting = threading.RLock(), threading.Lock()
         self.wardpost("enrol", link, "--device", self.device)
@@ -98,6 +99,8 @@ class Terminal(Home):
                 self.texts[key] = token
                 if row["state"] == "read":
                     self.read.add(key)
+            if "delayed" in row:
+                self.delayed.add(key)
             if row["state"] != "waiting":
                 self.answered.setdefault(key, time.time())
 
@@ -111,11 +114,22 @@ class Terminal(Home):
         with self.busy:
             self.stop()
 
+    @contextlib.contextmanager
+    def switched_off(self):
+        self.in_hand = False
+        self.close()
+        self.watcher.join()
+        yield
+        with self.busy:
+            self.start()
+        self.in_hand = True
+
     def write(self, message):
         """Returns whether the device took it."""
         to = {"team": message.to[1:]} if message.to[0] == "#" else {"to": message.to}
         if message.lane == "stat":
-            self.request("plan", chat=message.to if message.to[0] in "#%" else f"@{message.to}")
+            plan = self.request("plan", chat=message.to if message.to[0] in "#%" else f"@{message.to}")
+            message.planned = [row["person"] for row in plan.get("people", []) if row["text"]]
         reply = self.request("send", text=f"Bed 4, {message.token}", lane=message.lane, **to)
         return "message" in reply
 
@@ -169,6 +183,7 @@ class Terminal(Home):
 
         message.id, message.answered = row["id"], self.answered.get(key, math.inf)
         message.accepted, message.refused = row["state"] not in ("waiting", "refused"), failed(row)
+        message.delayed = key in self.delayed
         message.missed = [entry["person"] for entry in row.get("people", []) if failed(entry)]
         message.acknowledged_by, message.notice_only = answer.get("person", ""), "notice_only" in answer
         message.overdue = "overdue" in row or "closed" in row or not self.in_hand  # Nobody is left to warn.

@@ -18,6 +18,7 @@ NOTICED = {"lane": "stat", "acknowledged_by": "cem", "notice_only": True, "notif
 ESCALATED = {"lane": "stat", "escalated": True, "alarm": True, "overdue": True}
 RECALLED = {"taken_back": True, "withdrawn": True, "unread_by": ["bob"]}
 PAGE = {"from_system": True}
+PROMPT = {**PAGE, **ESCALATED, "answered": 100.1}
 
 
 def roster_make():
@@ -27,6 +28,8 @@ def roster_make():
         for member in members.split():
             roster.add(key, member)
     roster.add("%cardio", "dev", until=50)
+    roster.add("switched off", "hal", until=120)
+    roster.add("new phone", "ida", 90, until=90)
     for team in "#icu", GROUP:
         roster.add(team, "dev")
         roster.remove(team, "dev", 49, 50)
@@ -70,6 +73,12 @@ def verdicts(to, devices, notified=(), **facts):
     ("bob", "bob-1", {"lane": "stat", "at_risk": True, "overdue": True}),
     ("bob", "bob-1", {**PAGE, "lane": "stat", "alarm": True}),
     ("gus", "sam-1", PAGE),
+    ("bob", "bob-1 cem-1", {**ESCALATED, "planned": ["cem"], "notified": ["cem"]}),
+    ("bob", "bob-1", {**ESCALATED, "planned": ["ida"], "notified": ["ida"]}),
+    ("bob", "bob-1", {**PROMPT, "answered": 101, "notified": ["sam"]}),
+    ("hal", "hal-1", {"lane": "urgent", "delayed": True}),
+    ("hal", "hal-1", {"lane": "urgent", "answered": 115}),
+    ("hal", "hal-1 sam-1", {**PAGE, "lane": "urgent", "escalated": True}),
     ("gus", "", {**PAGE, "accepted": False, "notified": ["sam"]}),
     ("bob", "bob-1", {**RECALLED, "lane": "stat", "copy": {"kept": False}})])
 def test_what_may_happen_passes(to, devices, facts):
@@ -86,6 +95,11 @@ def test_what_may_happen_passes(to, devices, facts):
     ("lost", "gus", "", {**PAGE, "accepted": False}),
     ("lost", "gus", "sam-1", {**PAGE, "copy": {"shown": False}}),
     ("lost", "#icu", "bob-1", {**PAGE, "missed": [UNNAMED]}),
+    ("textless", "bob", "bob-1", {**ESCALATED, "planned": ["cem"], "notified": ["cem"]}),
+    ("textless", "bob", "bob-1", {**PROMPT, "notified": ["cem"]}),
+    ("textless", "bob", "bob-1", {**PROMPT, "notified": ["sam"]}),
+    ("delayed", "hal", "hal-1", {"lane": "urgent"}),
+    ("delayed", "hal", "hal-1", {**PAGE, "lane": "urgent"}),
     ("repeated", "bob", "bob-1 bob-1", {}),
     ("unanswered", "bob", "bob-1", {**ESCALATED, "alarm": False}),
     ("unanswered", "bob", "bob-1", {**ESCALATED, "overdue": False}),
