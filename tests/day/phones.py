@@ -10,7 +10,7 @@ import subprocess
 import threading
 import time
 
-from checker import UNNAMED, Copy, Notice
+from checker import SLACK_S, UNNAMED, Copy, Notice
 from compat.versions import CURRENT, Home
 from conftest import ROOT, wait_until
 
@@ -159,7 +159,17 @@ class Terminal(Home):
                 error = self.request(answer, key=key).get("error")
                 assert error in (None, *CLOSED) or not self.rows[key].get("acknowledgeable"), (error, row)
                 if answer == "acknowledge" and not error:
-                    self.acknowledged.add((key, token))
+                    self.acknowledged.add(self.text_behind(row, rows) or (key, token))
+
+    def text_behind(self, notice, rows):
+        """Somebody who has been shown a STAT may get a notice of it as a cover, and acknowledge that."""
+        if "cover" not in notice:
+            return None
+        sender, sent_ms = notice["cover"]["sender"]["chat"].lstrip("@"), notice["cover"]["time"]
+        gaps = {(key, token): abs(row["time"] - sent_ms) for (key, token), row in rows.items()
+                if token and (row["from"], row["lane"]) == (sender, "stat")}
+        nearest = min(gaps, key=gaps.get, default=None)
+        return nearest if nearest in self.shown and gaps[nearest] < 1000 * SLACK_S else None
 
     def copies(self):
         with self.noting:
@@ -201,6 +211,7 @@ class Browser:
         self.version, self.user, self.device, self.seed, self.names = version, user, folder.name, seed, names
         self.rows, self.texts, self.acknowledged, self.notices = {}, {}, set(), []
         self.busy, self.mishaps = threading.RLock(), []
+        self.behind_notices = set()  # Texts that were shown, and that an acknowledged notice may be about.
         self.process = subprocess.Popen(["node", ROOT / "client/web/test/remote.mjs", folder], text=True,
                                         stdin=subprocess.PIPE, stdout=subprocess.PIPE,
                                         env={"WP_WEB_WAIT_MS": "20000", **os.environ})
@@ -266,9 +277,12 @@ class Browser:
             self.texts[key] = token
         elif is_new and "Notice from the Wardpost service" in row["text"]:
             self.notices.append(Notice(self.user))
+        if key in self.behind_notices and f"Acknowledged by {self.names[self.user]}" in row["text"]:
+            self.acknowledged.add((key, self.texts[key]))
         if is_new and row["open"] and (answer := reaction(self.seed, token or key, self.user)):
             if self.attempt("answer", key, answer.capitalize()) and answer == "acknowledge":
                 self.acknowledged.add((key, token))
+                self.behind_notices |= {each for each in self.texts if not token and self.rows[each]["open"]}
 
     def copies(self):
         return [Copy(token, self.user, self.device, True, (key, token) in self.acknowledged,
