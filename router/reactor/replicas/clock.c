@@ -286,11 +286,13 @@ void wp_clock_observe(struct wp_reactor *reactor, uint64_t time_ms, const Wp__Co
 {
     correction_take(reactor, correction);
     uint64_t elapsed_ms = time_ms - (uint64_t)correction->total_ms;
-    if (time_ms == 0 || elapsed_ms <= reactor->observed_ms) {
+    uint64_t corrected_ms = elapsed_ms + (uint64_t)reactor->correction.total_ms;
+    /* If correction_take left out a step that the shards made, they are ahead although no time has passed. */
+    if (time_ms == 0 || (elapsed_ms <= reactor->observed_ms && corrected_ms <= reactor->leader_ms)) {
         return;
     }
-    __atomic_store_n(&reactor->observed_ms, elapsed_ms, __ATOMIC_RELAXED);
-    time_raise(reactor, elapsed_ms + (uint64_t)reactor->correction.total_ms);
+    __atomic_store_n(&reactor->observed_ms, MAX(elapsed_ms, reactor->observed_ms), __ATOMIC_RELAXED);
+    time_raise(reactor, corrected_ms);
 }
 
 bool wp_shard_awaits_correction(const struct shard *shard)

@@ -260,6 +260,22 @@ static void test_a_correction_that_another_router_missed_is_not_added_twice(void
     wp_roster_release(&cluster.roster);
 }
 
+/* Another router planned it by a time that was behind. Otherwise every deadline would wait for an hour. */
+static void test_a_needless_correction_that_the_shards_make_is_followed(void **state)
+{
+    (void)state;
+    static struct cluster cluster;
+    Wp__CommandTimeSet correction = WP__COMMAND_TIME_SET__INIT;
+    cluster_begin(&cluster, 3);
+    assert_int_equal(pass(&cluster, 1000, true), 0);
+    wp_clock_observe(&cluster.reactor, START_MS + boot_ms, &correction);
+    correction.number = 1;
+    correction.total_ms = HOUR_MS;
+    wp_clock_observe(&cluster.reactor, START_MS + boot_ms + HOUR_MS, &correction);
+    assert_in_range(pass(&cluster, 1000, true), HOUR_MS - 2, HOUR_MS);
+    wp_roster_release(&cluster.roster);
+}
+
 static void test_a_router_with_the_only_copies_continues_the_time_of_the_other(void **state)
 {
     (void)state;
@@ -346,6 +362,7 @@ int main(void)
         cmocka_unit_test(test_the_restart_of_a_sole_router_leaves_no_doubt),
         cmocka_unit_test(test_a_router_that_starts_continues_the_time_of_the_others),
         cmocka_unit_test(test_a_correction_that_another_router_missed_is_not_added_twice),
+        cmocka_unit_test(test_a_needless_correction_that_the_shards_make_is_followed),
         cmocka_unit_test(test_a_router_with_the_only_copies_continues_the_time_of_the_other),
         cmocka_unit_test(test_one_of_two_routers_waits_only_briefly_for_the_other),
         cmocka_unit_test(test_time_goes_on_beside_one_wrong_clock),
