@@ -1,7 +1,7 @@
 /* The path of a page: its covers or its role's steps, the sender's further choices, the fallback, and the
  * last resort.
  *
- * 1. No address is chosen twice, and the page never goes back along the path.
+ * 1. No address is chosen twice. The page goes back along the path only if nobody can answer at its end.
  * 2. A STAT that reached somebody, or whose deadline passed, skips the choices and the fallback, because they
  *    would only delay the last resort.
  * 3. The fallback stands in for a last resort that is missing, or where nobody can answer.

@@ -291,6 +291,9 @@ static void steps_expect(const struct wp_machine *machine, struct sent *sent, co
     }
     if (sim_cluster.has_last_resort) {
         step_add(sent, SIM_WARD_DESK, deadline_s, false);
+    } else if (header->n_onward >
+               0) { /* A STAT may have skipped it for a fallback where nobody can answer. */
+        step_add(sent, header->onward[0]->address, deadline_s, true);
     }
     if (has_fallback) {
         step_add(sent, sim_ward_fallback(), deadline_s, true);
