@@ -198,6 +198,13 @@ static struct wp_slice key_make(const struct wp_hl7_order *order, struct wp_slic
     return parts[3].size > 0 ? wp_hl7_digest(order->message, parts, 6) : parts[3];
 }
 
+/* A bridge of 0.3.0 may have sent the page. Its key has no event, and no patient if the place is a bed. */
+static struct wp_slice former_key_make(const struct wp_hl7_order *order)
+{
+    bool has_bed = order->parties.values[WP_BRIDGE_HL7_BED][0].size > 0;
+    return key_make(order, has_bed ? wp_text_slice("") : order->patient_key);
+}
+
 /* The event's value is the alarm's text. Its name is added if that may say more. */
 static struct wp_slice event_show(const struct wp_hl7_order *order, struct wp_slice obx, struct wp_slice name)
 {
@@ -370,7 +377,9 @@ const char *wp_hl7_alarm_page(struct wp_hl7_order *order)
     draft.continues = action == REMIND;
     draft.alert_time_s = seconds_of(alarm.time, action);
     if (action == END) {
-        wp_hl7_order_cancel(order, &draft);
+        wp_hl7_order_cancel(order, &draft, 0);
+        draft.alert_key = former_key_make(order);
+        wp_hl7_order_cancel(order, &draft, 1);
         return NULL;
     }
     bool low = !wp_hl7_has_flag(subject, "PM") && wp_hl7_has_flag(subject, "PL PN");

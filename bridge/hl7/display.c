@@ -180,6 +180,16 @@ static struct wp_slice ids_show(struct wp_hl7_message *message, struct wp_slice 
     return wp_hl7_shorten(message, wp_hl7_keep(message, &out), WP_HL7_LABEL_SIZE_MAX);
 }
 
+static struct wp_slice patient_show(
+    struct wp_hl7_message *message, struct wp_slice pid, struct wp_slice name, struct wp_slice id)
+{
+    struct wp_slice born = time_show(message, wp_hl7_field(&message->delimiters, pid, 7), true);
+    if (name.size == 0) {
+        name = wp_text_slice("Patient not named");
+    }
+    return wp_hl7_join(message, wp_hl7_join(message, name, ", ID ", id, ""), ", born ", born, "");
+}
+
 struct wp_slice wp_hl7_show_patient(struct wp_hl7_message *message, struct wp_slice pid)
 {
     const struct wp_hl7_delimiters *delimiters = &message->delimiters;
@@ -187,9 +197,19 @@ struct wp_slice wp_hl7_show_patient(struct wp_hl7_message *message, struct wp_sl
     for (struct wp_slice names = wp_hl7_field(delimiters, pid, 5); names.size > 0 && name.size == 0;) {
         name = person_show(message, wp_hl7_take(&names, delimiters->repetition), 1);
     }
-    struct wp_slice born = time_show(message, wp_hl7_field(delimiters, pid, 7), true);
-    name = name.size > 0 ? name : wp_text_slice("Patient not named");
-    return wp_hl7_join(message, wp_hl7_join(message, name, ", ID ", id, ""), ", born ", born, "");
+    return patient_show(message, pid, name, id);
+}
+
+struct wp_slice wp_hl7_patient_key(struct wp_hl7_message *message, struct wp_slice pid)
+{
+    const struct wp_hl7_delimiters *delimiters = &message->delimiters;
+    for (unsigned number = 3; number >= 2; number--) {
+        struct wp_slice id = first_subcomponent(message, wp_hl7_field(delimiters, pid, number), 1);
+        if (id.size > 0) {
+            return patient_show(message, pid, person_show(message, wp_hl7_field(delimiters, pid, 5), 1), id);
+        }
+    }
+    return wp_hl7_show_patient(message, pid);
 }
 
 struct wp_slice wp_hl7_show_place(struct wp_hl7_message *message, struct wp_slice field)

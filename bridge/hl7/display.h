@@ -18,6 +18,8 @@ struct wp_slice wp_hl7_show_notes(
     struct wp_hl7_message *message, const char *label, uint32_t begin, uint32_t end);
 /* Name, record number and date of birth. `pid` may be empty. */
 struct wp_slice wp_hl7_show_patient(struct wp_hl7_message *message, struct wp_slice pid);
+/* The same with the first name and identifier, if that is not empty. Alert keys of 0.3.0 have this form. */
+struct wp_slice wp_hl7_patient_key(struct wp_hl7_message *message, struct wp_slice pid);
 /* Unit, room and bed of PV1-3. */
 struct wp_slice wp_hl7_show_place(struct wp_hl7_message *message, struct wp_slice field);
 /* A provider's name (XCN), or the identifier if it has none. */

@@ -40,7 +40,7 @@ static void message_begin(struct wp_hl7_order *order)
         wp_hl7_digest(message, message->segments + 1, message->count - 1)};
     order->contents = wp_hl7_digest(message, contents, 3);
     order->first_page = order->pages->count;
-    order->patient = wp_hl7_show_patient(message, wp_text_slice(""));
+    order->patient = order->patient_key = wp_hl7_show_patient(message, wp_text_slice(""));
     order->end = 1;
 }
 
@@ -148,6 +148,7 @@ static uint32_t context_read(struct wp_hl7_order *order, bool specimen_first)
         at++) {
         if (wp_hl7_is_named(segments[at], "PID")) {
             order->patient = wp_hl7_show_patient(message, segments[at]);
+            order->patient_key = wp_hl7_patient_key(message, segments[at]);
             order->has_patient =
                 !wp_slice_equal(order->patient, wp_hl7_show_patient(message, wp_text_slice("")));
             order->spm = order->specimen_notes = wp_text_slice("");
@@ -309,9 +310,9 @@ void wp_hl7_order_page(struct wp_hl7_order *order, const struct wp_hl7_draft *dr
     }
 }
 
-void wp_hl7_order_cancel(struct wp_hl7_order *order, const struct wp_hl7_draft *draft)
+void wp_hl7_order_cancel(struct wp_hl7_order *order, const struct wp_hl7_draft *draft, unsigned part)
 {
-    page_add(order, draft, 0,
+    page_add(order, draft, part,
         (struct wp_bridge_page){
             .action = WP_BRIDGE_CANCEL, .lane = WP__LANE__STAT, .alert_key = draft->alert_key});
 }

@@ -28,6 +28,7 @@ struct wp_hl7_order {
     bool urgent;              /* It was ordered as STAT. */
     struct wp_hl7_parties parties;
     struct wp_slice patient, place; /* As a page shows them. */
+    struct wp_slice patient_key;
     struct wp_slice patient_notes, specimen_notes;
     bool has_patient;
     struct wp_slice unknown_flag; /* One of those in the message so far. */
@@ -61,7 +62,7 @@ struct wp_hl7_draft {
 
 /* Adds a page, or up to five if the body needs them. Each begins with the title, patient and place. */
 void wp_hl7_order_page(struct wp_hl7_order *order, const struct wp_hl7_draft *draft);
-/* Adds the cancellation of the draft's alert key. */
-void wp_hl7_order_cancel(struct wp_hl7_order *order, const struct wp_hl7_draft *draft);
+/* Adds the cancellation of the draft's alert key. `part` counts the draft's cancellations from 0. */
+void wp_hl7_order_cancel(struct wp_hl7_order *order, const struct wp_hl7_draft *draft, unsigned part);
 
 #endif

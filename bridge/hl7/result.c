@@ -309,10 +309,17 @@ static struct wp_slice body_show(const struct results *results, const char *to)
     return wp_hl7_keep(message, &out);
 }
 
+/* Keys outlast an upgrade, so they have a field as it was sent, apart from blanks at the end of the line. */
+static struct wp_slice key_field(const struct wp_hl7_order *order, struct wp_slice segment, unsigned number)
+{
+    return wp_hl7_field(&order->message->delimiters, wp_hl7_trim(segment), number);
+}
+
 /* Observations of a series share order and code, and differ in OBX-4 or in their times. */
 static struct wp_slice key_extend(const struct wp_hl7_order *order, struct wp_slice key, struct wp_slice obx)
 {
-    const struct wp_slice parts[] = {key, field(order, obx, 3), field(order, obx, 4), field(order, obx, 14)};
+    const struct wp_slice parts[] = {
+        key, key_field(order, obx, 3), key_field(order, obx, 4), key_field(order, obx, 14)};
     return wp_hl7_digest(order->message, parts, sizeof parts / sizeof parts[0]);
 }
 
@@ -321,8 +328,8 @@ static void group_page(struct results *results, struct result *first)
 {
     struct wp_hl7_order *order = results->order;
     struct wp_hl7_draft draft = {.route = first->route, .segment = first->begin};
-    const struct wp_slice matter[] = {order->origin, order->patient, field(order, order->obr, 3),
-        code(order, order->obr, 4), field(order, order->obr, 7)};
+    const struct wp_slice matter[] = {order->origin, order->patient_key, key_field(order, order->obr, 3),
+        code(order, order->obr, 4), key_field(order, order->obr, 7)};
     struct wp_slice key = wp_hl7_digest(order->message, matter, sizeof matter / sizeof matter[0]);
     if (wp_hl7_is_any(order->type, "OUL^R22")) { /* One order may have several specimens. */
         const struct wp_slice parts[] = {key, field(order, order->spm, 2), field(order, order->spm, 17)};

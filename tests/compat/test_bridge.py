@@ -55,6 +55,24 @@ def page_in_each_protocol(bridge, name):
         assert b"wctp-Success" in line.getresponse().read()
 
 
+def send_hl7(bridge, kind, name, *segments):
+    """The patient's record number is not the first identifier. `name` is the MSH-10."""
+    lines = [f"MSH|^~\\&|LAB|NORTH|||20260301081500||{kind}|{name}|P|2.6",
+             "PID|1||88^^^SSA^SS~4711^^^NORTH^MR||Doe^Jane||19700102", *segments]
+    with socket.create_connection(bridge.endpoint("mllp"), 60) as line:
+        line.sendall(("\v" + "\r".join(lines) + "\r\x1c\r").encode())
+        assert b"MSA|AA" in line.recv(4096)
+
+
+def report_hl7(bridge, phase, time, result):
+    """An alarm at a bed, one in a unit, and a result with padded and null fields, all for the alias 4711."""
+    for number, place in enumerate(("4711^2^A", "4711")):
+        send_hl7(bridge, "ORU^R40", f"{phase}{number}", f"PV1||I|{place}", f"OBR|1||A1^M|196616|||{time}",
+                 "OBX|1|ST|199684||Asystole|||PH", f"OBX|2|ST|68481||{phase}")
+    send_hl7(bridge, "ORU^R01", phase, "PV1||I|4711", "OBR|1||F18  |CHEM|||202603010800",
+             f'OBX|1|NM|NA^Sodium |""|{result}')
+
+
 @pytest.mark.slow
 @since(V0_3)
 def test_a_released_bridge_works_with_the_upgraded_cluster_and_hands_over(release, make_cluster, make_home):
@@ -77,6 +95,9 @@ def test_a_released_bridge_works_with_the_upgraded_cluster_and_hands_over(releas
         changes = [json.loads(body) for _, _, body in list(receiver.requests)]
         return [(change.get("context"), change["state"]) for change in changes]
 
+    def rows(text):
+        return [row for row in ann.chat("@hospital") if text in row.get("text", "")]
+
     def notify(status):
         alert = {"status": status, "labels": {"alertname": "Fridge"}, "startsAt": "2020-01-01T00:00:00Z"}
         assert bridge.request("POST", "/v1/alertmanager?to=4711&lane=stat", {"alerts": [alert]})[0] == 200
@@ -91,6 +112,9 @@ def test_a_released_bridge_works_with_the_upgraded_cluster_and_hands_over(releas
         notify("firing")
         fridge, = wait_until(lambda: [row for row in ann.chat("@hospital") if row.get("text") == "Fridge"],
                              60, "the alert")
+        report_hl7(bridge, "start", "20260301080100", "112|||LL|||F")
+        wait_until(lambda: len(rows("Asystole") + rows("Sodium: 112")) == 3, 60, "the HL7 pages")
+        asystoles, (sodium,) = rows("Asystole"), rows("Sodium: 112")
 
         cluster.switch_node(bridge.name, CURRENT)
         page_in_each_protocol(bridge, "first")
@@ -99,6 +123,10 @@ def test_a_released_bridge_works_with_the_upgraded_cluster_and_hands_over(releas
         bridge.await_state(alarm, "cancelled")
         notify("resolved")
         bridge.await_state(fridge, "cancelled")
+        report_hl7(bridge, "end", "20260301080200", "118|||LL|||C")
+        for asystole in asystoles:
+            bridge.await_state(asystole, "cancelled")
+        bridge.await_state(sodium, "replaced")
         page_and_acknowledge("K 7.1")
 
     def count(name):

@@ -182,6 +182,8 @@ static void a_correction_replaces_only_what_it_restates(void **state)
     assert_true(agree(
         ORDER OBX("K", "7", "HH", "F|||202603010900"), ORDER OBX("K", "4.1", "N", "C|||202603010900 "), key));
     assert_false(agree(both, ORDER OBX("K", "4.1", "N", "C"), key));
+    assert_false(agree(R01("1") "PID|1||~1\r" OBR("F1", "") OBX("K", "7", "HH", "F"),
+        R01("2") "PID|1||~2\r" OBR("F1", "") OBX("K", "7", "HH", "F"), key));
     assert_false(agree(R01("2") POTASSIUM, ORDER OBX("NA", "112", "LL", "F"), key));
     assert_false(agree(R01("2") POTASSIUM, ORDER OBX("K^Potassium", "4.1", "N", "F"), key));
     assert_false(agree(R01("2") POTASSIUM, ORDER OBX("K^Potassium", "7", "HH", "F|||202603010900"), key));
@@ -318,8 +320,11 @@ static void a_change_that_happens_again_is_no_repeat(void **state)
 static json_int_t alert_time(const char *message)
 {
     transmit(message);
-    assert_int_equal(page_count(), 1);
-    return json_integer_value(json_object_get(json_array_get(rig.pages, 0), "alert_time_s"));
+    assert_int_equal(page_count(), strcmp(page(0, "action"), "cancel") == 0 ? 2 : 1);
+    json_t *time = json_object_get(json_array_get(rig.pages, 0), "alert_time_s");
+    assert_true(
+        json_equal(time, json_object_get(json_array_get(rig.pages, page_count() - 1), "alert_time_s")));
+    return json_integer_value(time);
 }
 
 static void every_phase_of_an_alarm_states_its_time(void **state)
