@@ -16,13 +16,19 @@ struct encoded_word {
     const char *payload, *end; /* The payload is followed by "?=", and that by `end`. */
 };
 
-/* Python's email package labels Chinese subjects with the names of its own codecs. */
-static const char *iconv_name(const char *charset)
+/* Labels of Windows and Python that iconv lacks or reads too narrowly, and up to two of its names to try. */
+static const char *const aliases[][3] = {{"unicode-1-1-utf-7", "UTF-7"}, {"big5_tw", "BIG5"},
+    {"ks_c_5601-1987", "CP949", "EUC-KR"}, {"euc-kr", "CP949", "EUC-KR"}, {"shift_jis", "SJIS", "CP932"},
+    {"iso-2022-jp", "ISO-2022-JP-3"}, {"iso-8859-8-i", "CP1255"}, {"eucgb2312_cn", "GBK"}};
+
+static const char *iconv_name(const char *charset, unsigned attempt)
 {
-    if (g_ascii_strcasecmp(charset, "eucgb2312_cn") == 0) {
-        return "GBK";
+    for (size_t i = 0; i < G_N_ELEMENTS(aliases); i++) {
+        if (g_ascii_strcasecmp(charset, aliases[i][0]) == 0) {
+            return aliases[i][attempt];
+        }
     }
-    return g_ascii_strcasecmp(charset, "big5_tw") == 0 ? "BIG5" : g_mime_charset_iconv_name(charset);
+    return attempt == 1 ? g_mime_charset_iconv_name(charset) : NULL;
 }
 
 /* base/charset.h knows how senders mislabel the common character sets, and iconv knows the others. */
@@ -35,9 +41,10 @@ char *wp_mail_text_decode(struct wp_slice bytes, const char *charset)
     g_snprintf(type, sizeof type, "charset=%s", charset ? charset : "");
     gsize size = 0;
     char *converted = NULL, *text = NULL;
-    if (charset && charset[0] && !wp_charset_overrides_utf8(wp_text_slice(type))) {
+    bool needs_iconv = charset && charset[0] && !wp_charset_overrides_utf8(wp_text_slice(type));
+    for (unsigned i = 1; needs_iconv && !converted && i <= 2 && iconv_name(charset, i); i++) {
         converted = g_convert(
-            (const char *)bytes.data, (gssize)bytes.size, "UTF-8", iconv_name(charset), NULL, &size, NULL);
+            (const char *)bytes.data, (gssize)bytes.size, "UTF-8", iconv_name(charset, i), NULL, &size, NULL);
     }
     if (converted) {
         bytes = wp_slice(converted, size);
@@ -45,7 +52,11 @@ char *wp_mail_text_decode(struct wp_slice bytes, const char *charset)
     struct wp_arena arena;
     wp_arena_init(&arena, 4 * bytes.size + 4096);
     if (wp_charset_decode(&bytes, wp_text_slice(converted ? "charset=utf-8" : type), &arena) >= 0) {
-        text = g_strndup((const char *)bytes.data, bytes.size);
+        g_autofree char *read = g_strndup((const char *)bytes.data, bytes.size);
+        /* ISO 2022, HZ and UTF-7 would pass for ASCII. */
+        bool is_garbled = needs_iconv && !converted &&
+                          (strstr(read, "\x1b$") || strstr(read, "~{") || g_str_has_suffix(charset, "-7"));
+        text = g_strconcat(is_garbled ? "[some characters are not shown correctly] " : "", read, NULL);
     }
     wp_arena_fini(&arena);
     g_free(converted);

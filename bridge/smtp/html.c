@@ -13,6 +13,8 @@
 
 #define NAME_SIZE_MAX 10u
 #define SEARCH_DEPTH_MAX 64u
+#define COLUMNS_MAX 64u
+#define TABLE_DEPTH_MAX 32u
 #define STRUCK_MARK "[struck out: "
 
 /* Lists of names have a blank on both sides of each. */
@@ -24,7 +26,8 @@ static const struct tag_row {
     const char *names, *start, *end;
 } tags[] = {
     {block_tags, "\n", "\n"},
-    {" td th img ", " ", " "},
+    {" td th img textarea ", " ", " "},
+    {" meter progress ", "[a gauge is not shown] ", ""},
     {" sup ", "^", ""},
     {struck_tags, STRUCK_MARK, "]"},
 };
@@ -61,10 +64,22 @@ static const uint_least16_t other_characters[] =
     u"↔↵⇐⇑⇒⇓⇔∀∂∃∅∇∈∉∋∏∑−∗√∝∞∠∧∨∩∪∫∴∼≅≈≠≡≤≥⊂⊃⊄⊆⊇⊕⊗⊥⋅⌈⌉⌊⌋⟨"
     u"⟩◊♠♣♥♦'✓✗≥≤≈+%()/:,.=#*\u200a\u2007‐‐±·½↑↓→←♀♂Ω&<>";
 
+struct list {
+    bool is_ordered, is_reversed;
+    gint64 number; /* Of the next item. */
+};
+
+struct table {
+    unsigned row, column, gap_column; /* The current cell, and where the gap before it begins. */
+    unsigned free_row[COLUMNS_MAX];   /* The first row that no cell so far spans. */
+    bool has_text[COLUMNS_MAX];
+};
+
 struct element {
     char name[NAME_SIZE_MAX + 1];
     unsigned style; /* What it is marked as, unless an outer element already is; or 0. */
     size_t text_at;
+    struct list outer_list;
 };
 
 struct html_reader {
@@ -72,6 +87,9 @@ struct html_reader {
     GArray *open;      /* Elements, outermost first. */
     GHashTable *rules; /* See wp_style_sheet_read. */
     unsigned marked;   /* The styles of the open elements. */
+    struct list list;
+    struct table tables[TABLE_DEPTH_MAX]; /* By depth. The first is for cells outside a table. */
+    unsigned table_depth;
     bool preformatted, has_image_mark;
     bool unclosed; /* A tag had no end, so no later one is looked for. */
 };
@@ -160,10 +178,13 @@ static char *attribute_find(const char *at, const char *end, const char *name)
 {
     while (at < end && *at != '>') {
         at += strspn(at, " \t\r\n/");
-        size_t size = strcspn(at, " \t\r\n=>");
+        size_t size = strcspn(at, " \t\r\n/=>");
         bool is_wanted = size == strlen(name) && g_ascii_strncasecmp(at, name, size) == 0;
         at += size + strspn(at + size, " \t\r\n");
         if (at >= end || *at != '=') {
+            if (is_wanted) {
+                return g_strdup("");
+            }
             continue;
         }
         at += 1 + strspn(at + 1, " \t\r\n");
@@ -175,6 +196,35 @@ static char *attribute_find(const char *at, const char *end, const char *name)
         at = MIN(end, at + is_quoted + size) + is_quoted;
     }
     return NULL;
+}
+
+static gint64 attribute_number(const char *at, const char *end, const char *name, gint64 fallback)
+{
+    g_autofree char *value = attribute_find(at, end, name);
+    return value && value[0] ? (gint32)g_ascii_strtoll(value, NULL, 10) : fallback;
+}
+
+static void cell_open(struct table *table, gint64 width, gint64 height)
+{
+    while (table->column < COLUMNS_MAX - 1 && table->free_row[table->column] > table->row) {
+        table->column++;
+    }
+    for (unsigned i = table->column; i < COLUMNS_MAX && i < table->column + MAX(width, 1); i++) {
+        table->free_row[i] = table->row + (unsigned)MAX(height, 1);
+    }
+}
+
+/* Marks each column of the gap before a cell's text, unless no row above has text there (a spacer). */
+static void cell_close(struct table *table, GString *out, const char *text)
+{
+    while (g_unichar_isspace(g_utf8_get_char(text))) {
+        text = g_utf8_next_char(text);
+    }
+    for (gssize at = text - out->str; out->str[at] && table->gap_column <= table->column;) {
+        unsigned i = table->gap_column++;
+        g_string_insert(out, at, i < table->column && table->has_text[i] ? "[no text] " : "");
+        table->has_text[i] |= i == table->column;
+    }
 }
 
 /* The styles that the sheets give an element for its classes or its ID. */
@@ -196,14 +246,12 @@ static unsigned rules_match(const struct html_reader *reader, const char *name, 
 
 static void element_open(struct html_reader *reader, const char *name, const char *at, const char *end)
 {
-    char *style = attribute_find(at, end, "style"), *face = attribute_find(at, end, "face");
+    g_autofree char *style = attribute_find(at, end, "style"), *face = attribute_find(at, end, "face");
     unsigned styles = (style ? wp_style_read(style) : 0) |
                       GPOINTER_TO_UINT(g_hash_table_lookup(reader->rules, name)) |
                       rules_match(reader, name, '.', attribute_find(at, end, "class")) |
                       rules_match(reader, name, '#', attribute_find(at, end, "id"));
     styles |= face && g_ascii_strcasecmp(face, "symbol") == 0 ? WP_STYLE_SYMBOL : 0;
-    g_free(style);
-    g_free(face);
     if (strcmp(name, "sup") != 0 && (styles & WP_STYLE_RAISED)) {
         g_string_append(reader->out, "^");
     }
@@ -211,6 +259,19 @@ static void element_open(struct html_reader *reader, const char *name, const cha
     /* mark_put may remove the last blank. */
     struct element element = {.text_at = out->len - (out->len > 0 && out->str[out->len - 1] == ' ')};
     g_strlcpy(element.name, name, sizeof element.name);
+    struct table *table = &reader->tables[MIN(reader->table_depth, TABLE_DEPTH_MAX - 1)];
+    if (strcmp(name, "table") == 0 && ++reader->table_depth < TABLE_DEPTH_MAX) {
+        table[1] = (struct table){0};
+    } else if (strcmp(name, "tr") == 0) {
+        table->row++;
+        table->column = table->gap_column = 0;
+    } else if (name_find(" td th ", name, strlen(name)) >= 0) {
+        cell_open(table, attribute_number(at, end, "colspan", 1), attribute_number(at, end, "rowspan", 1));
+    } else if (name_find(" ol ul ", name, strlen(name)) >= 0) {
+        g_autofree char *reversed = attribute_find(at, end, "reversed");
+        element.outer_list = reader->list;
+        reader->list = (struct list){name[0] == 'o', reversed != NULL, attribute_number(at, end, "start", 1)};
+    }
     if (name_find(struck_tags, name, strlen(name)) < 0) {
         element.style = styles & ~(unsigned)WP_STYLE_RAISED & ~reader->marked;
     }
@@ -248,6 +309,13 @@ static void elements_close(struct html_reader *reader, guint index)
             g_string_insert_c(out, (gssize)end, ']');
             g_string_insert(out, (gssize)start, mark);
         }
+        const char *name = element->name;
+        if (name_find(" ol ul ", name, strlen(name)) >= 0) {
+            reader->list = element->outer_list;
+        } else if (name_find(" td th ", name, strlen(name)) >= 0 && reader->table_depth < TABLE_DEPTH_MAX) {
+            cell_close(&reader->tables[reader->table_depth], out, out->str + MIN(element->text_at, out->len));
+        }
+        reader->table_depth -= strcmp(name, "table") == 0;
         reader->marked &= ~element->style;
     }
     g_array_set_size(reader->open, index);
@@ -257,11 +325,11 @@ static void elements_close(struct html_reader *reader, guint index)
  * that of a list or table closes one of those. */
 static void element_close(struct html_reader *reader, const char *name)
 {
-    bool is_block =
-        name_find(block_tags, name, strlen(name)) >= 0 || name_find(" td th ", name, strlen(name)) >= 0;
+    bool is_cell = name_find(" td th ", name, strlen(name)) >= 0;
+    bool is_block = is_cell || name_find(block_tags, name, strlen(name)) >= 0;
     for (guint i = reader->open->len; i > 0 && reader->open->len - i < SEARCH_DEPTH_MAX; i--) {
         const char *other = g_array_index(reader->open, struct element, i - 1).name;
-        if (strcmp(other, name) == 0) {
+        if (strcmp(other, name) == 0 || (is_cell && name_find(" td th ", other, strlen(other)) >= 0)) {
             elements_close(reader, i - 1);
             return;
         }
@@ -271,24 +339,39 @@ static void element_close(struct html_reader *reader, const char *name)
     }
 }
 
+static void value_put(GString *out, const char *start, const char *value)
+{
+    g_string_append(out, start);
+    for (const char *in = value, *next; *in; in = next ? next : in + 1) {
+        next = *in == '&' ? entity_take(out, in) : NULL;
+        g_string_append_len(out, in, !next);
+    }
+    g_string_append(out, "] ");
+}
+
 /* An image of the mail itself is counted as an attachment, and alt="" says that one is only decoration. */
 static void image_put(struct html_reader *reader, const char *at, const char *end)
 {
     GString *out = reader->out;
-    char *alt = attribute_find(at, end, "alt"), *source = attribute_find(at, end, "src");
+    g_autofree char *alt = attribute_find(at, end, "alt"), *source = attribute_find(at, end, "src");
     if (alt && g_strstrip(alt)[0]) {
-        g_string_append(out, "[image: ");
-        for (const char *in = alt, *next; *in; in = next ? next : in + 1) {
-            next = *in == '&' ? entity_take(out, in) : NULL;
-            g_string_append_len(out, in, !next);
-        }
-        g_string_append(out, "] ");
+        value_put(out, "[image: ", alt);
     } else if (!alt && source && g_ascii_strncasecmp(source, "cid:", strlen("cid:")) != 0) {
         g_string_append(out, reader->has_image_mark ? "" : "[images are not shown] ");
         reader->has_image_mark = true;
     }
-    g_free(alt);
-    g_free(source);
+}
+
+static void form_control_put(GString *out, bool is_option, const char *at, const char *end)
+{
+    g_autofree char *type = attribute_find(at, end, "type"), *value = attribute_find(at, end, "value");
+    g_autofree char *chosen = attribute_find(at, end, is_option ? "selected" : "checked");
+    g_autofree char *kind = g_ascii_strdown(type ? type : "text", NAME_SIZE_MAX);
+    if (is_option || name_find(" checkbox radio ", kind, strlen(kind)) >= 0) {
+        g_string_append(out, chosen ? "[x] " : "[ ] ");
+    } else if (value && *value && name_find(" hidden password submit reset image ", kind, strlen(kind)) < 0) {
+        value_put(out, "[", value);
+    }
 }
 
 static void tag_put(
@@ -303,13 +386,37 @@ static void tag_put(
             mark_put(reader->out, closes ? tags[i].end : tags[i].start);
         }
     }
+    if (!closes && name_find(empty_tags, name, size) < 0) {
+        element_open(reader, name, at, end);
+    }
     if (!closes && strcmp(name, "img") == 0) {
         image_put(reader, at, end);
-    } else if (!closes && name_find(empty_tags, name, size) < 0) {
-        element_open(reader, name, at, end);
+    } else if (!closes && name_find(" input option ", name, size) >= 0) {
+        form_control_put(reader->out, name[0] == 'o', at, end);
+    } else if (!closes && strcmp(name, "li") == 0 && reader->list.is_reversed) {
+        g_string_append(reader->out, "[number not shown] ");
+    } else if (!closes && strcmp(name, "li") == 0 && reader->list.is_ordered) { /* "1. 5 mg" reads as 1.5. */
+        reader->list.number = attribute_number(at, end, "value", reader->list.number);
+        g_string_append_printf(reader->out, "%" G_GINT64_FORMAT ") ", reader->list.number++);
     }
 }
 
+/* Outlook displays what is in "<!--[if mso]>", but not its XML settings. The label of a rounded button is
+ * usually repeated for other programs. Comments do not nest. NOLINTNEXTLINE(misc-no-recursion) */
+static void comment_put(GString *out, const char *at, const char *end)
+{
+    g_autofree char *condition = g_ascii_strdown(at, (gssize)strcspn(at, "!>"));
+    g_autofree char *html = g_strdup_printf("%.*s >", (int)(end - at), at); /* Ends "<![endif]". */
+    if (strstr(condition, "[if") && (strstr(condition, "mso") || strstr(condition, "vml"))) {
+        g_autoptr(GString) text = g_string_new(NULL);
+        wp_html_text(strchr(strstr(html, "</xml>") ? g_strrstr(html, "</xml>") : html, '>') + 1, text);
+        if (g_strstrip(text->str)[0] && !(strstr(html, "roundrect") && g_strstr_len(end, 2048, text->str))) {
+            g_string_append_printf(out, "[in Outlook: %s] ", text->str);
+        }
+    }
+}
+
+/* NOLINTNEXTLINE(misc-no-recursion) */
 static const char *markup_take(struct html_reader *reader, const char *at)
 {
     bool closes = at[1] == '/', comment = strncmp(at, "<!--", strlen("<!--")) == 0;
@@ -333,7 +440,9 @@ static const char *markup_take(struct html_reader *reader, const char *at)
     if (reader->unclosed) {
         return NULL;
     }
-    if (size > 0 && !hides) {
+    if (comment) {
+        comment_put(reader->out, start + 1, end);
+    } else if (size > 0 && !hides) {
         tag_put(reader, name + 2, closes, start + size, end);
     }
     reader->preformatted = strcmp(name, "</pre") == 0 ? !closes : reader->preformatted;
@@ -343,16 +452,16 @@ static const char *markup_take(struct html_reader *reader, const char *at)
 /* A sheet also applies to what precedes it. Returns false if it may strike out text that is not marked. */
 static bool sheets_read(const char *html, GHashTable *rules)
 {
-    char *lower = g_ascii_strdown(html, -1);
+    g_autofree char *lower = g_ascii_strdown(html, -1);
     bool is_understood = true;
     for (const char *at = lower, *end;
         (at = strstr(at, "<style")) && (at = strchr(at, '>')) && (end = strstr(at, "</style")); at = end) {
         is_understood = wp_style_sheet_read(at + 1, (size_t)(end - at - 1), rules) && is_understood;
     }
-    g_free(lower);
     return is_understood;
 }
 
+/* NOLINTNEXTLINE(misc-no-recursion) */
 void wp_html_text(const char *html, GString *out)
 {
     struct html_reader reader = {.out = out,

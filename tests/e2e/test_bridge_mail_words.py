@@ -20,11 +20,14 @@ from conftest import run
 LETTERS = {"us-ascii": "abc", "utf-8": "µβ↑Кü血", "utf-16": "µβК血", "iso-8859-1": "µüé", "iso-8859-2": "łčő",
            "iso-8859-7": "βγμ", "iso-8859-15": "œšé", "windows-1250": "łčő", "windows-1251": "Кровь",
            "windows-1252": "œµü", "windows-1256": "دمك", "koi8-r": "Кровь", "shift_jis": "血液表",
-           "euc-jp": "血液型", "iso-2022-jp": "血液型", "gb2312": "血液型", "big5": "血液型", "euc-kr": "혈액형"}
+           "euc-jp": "血液型", "iso-2022-jp": "血液型", "gb2312": "血液型", "big5": "血液型", "euc-kr": "혈액형",
+           "ks_c_5601-1987": "혈액형", "unicode-1-1-utf-7": "µβК血"}
 MARKUP = ["{} ", "<p>{}</p>", "<div><b>{}</b></div>", "{}<br>", "<table><tr><td>{}<td></table>",
           "<ul><li>{}</ul>", "<!-- a > b --><a href='x?a>b'>{}</a>\n", "<address>{}</address>",
           "<del>{}</del> ", "<span style='text-decoration: line-through'>{}</span> ",
-          "<font class=old>{}</font> "]
+          "<font class=old>{}</font> ", "<input value='{}'>", "<ol><li>{}</ol>",
+          "<select><option>{}</select>\n", "<!--[if mso]><p>{}</p><![endif]-->",
+          "<table><tr><th>A<th>B<tr><td><td>{}</table>"]
 
 
 def words(rng: random.Random, charset: str) -> list[str]:
@@ -94,6 +97,11 @@ class Screen(html.parser.HTMLParser):
 
     def handle_starttag(self, tag: str, attrs: list[tuple[str, str | None]]) -> None:
         self.tag = tag
+        self.words += [value for name, value in attrs if name == "value" and value]
+
+    def handle_comment(self, data: str) -> None:
+        if data.startswith("[if mso]>"):
+            self.words += Screen(data.removeprefix("[if mso]>").removesuffix("<![endif]")).words
 
     def handle_endtag(self, tag: str) -> None:
         self.tag = ""
@@ -125,7 +133,7 @@ def test_every_visible_word_is_in_the_page(first, tmp_path):
                 expected += leaf.get_content().split()
             else:
                 attached += 1
-        assert set(expected) - set(re.split(r"[\s\]]+", page)) == set(), (seed, page)
+        assert set(expected) - set(re.split(r"[\s\[\]]+", page)) == set(), (seed, page)
         assert set(re.findall(r"\[struck out: (\S+)\]", page)) == set(struck), (seed, page)
         counts = re.findall(r"\[(\d+) attachments? \w+ not shown", page)
         assert sum(map(int, counts)) == attached, (seed, page)

@@ -209,6 +209,77 @@ static void styles_and_images_leave_a_mark(void **state)
     pages_check(cases, sizeof cases / sizeof cases[0]);
 }
 
+#define CHARSET(name) "Content-Type: text/plain; charset=" name "\r\n\r\n"
+
+static void labels_mean_what_windows_means_by_them(void **state)
+{
+    const char *const cases[][2] = {{CHARSET("unicode-1-1-UTF-7") "5 +ALU-g", "5 µg"},
+        {"Subject: =?unicode-1-1-utf-7?q?K_+ADw-3?=\r\n\r\n", "K <3"},
+        {CHARSET("ks_c_5601-1987") "4 \x8c\x63", "4 똠"}, {CHARSET("euc-kr") "4 \x8c\x63", "4 똠"},
+        {CHARSET("Shift_JIS") "bed \x87\x40", "bed ①"}, {CHARSET("shift_jis") "1\x81\x60", "1〜"},
+        {CHARSET("iso-2022-jp") "bed \x1b(I1\x1b(B", "bed ｱ"}, {CHARSET("iso-8859-8-i") "\xe3\xed", "דם"},
+        {CHARSET("hz-gb-2312") "K 6", "K 6"},
+        {CHARSET("utf-7") "+ALU-g µg", "[some characters are not shown correctly] +ALU-g µg"},
+        {CHARSET("hz-gb-2312") "~{Q*~}", "[some characters are not shown correctly] ~{Q*~}"},
+        {CHARSET("iso-2022-jp") "bed \x1b$B-!", "[some characters are not shown correctly] bed  $B-!"}};
+    (void)state;
+    pages_check(cases, sizeof cases / sizeof cases[0]);
+}
+
+static void a_form_shows_its_values_and_choices(void **state)
+{
+    const char *const cases[][2] = {{HTML "K <input readonly value='&lt;3'> mM", "K [<3] mM"},
+        {HTML "<input type=CHECKBOX checked/>CPR <input value=checked type=radio>DNR", "[x] CPR [ ] DNR"},
+        {HTML "<select><option>left<option selected>right</select>", "[ ] left\n[x] right"},
+        {HTML "K<input type=hidden value=1><input type=password value=2><input type=submit value=Go>", "K"},
+        {HTML "<textarea>1</textarea><textarea>2</textarea>", "1 2"},
+        {HTML "Tank <meter value=0.1></meter>", "Tank [a gauge is not shown]"}};
+    (void)state;
+    pages_check(cases, sizeof cases / sizeof cases[0]);
+}
+
+#define TABLE HTML "<table><tr><th>A<th>B<th>C"
+
+static void a_value_keeps_its_column(void **state)
+{
+    const char *const cases[][2] = {{TABLE "<tr><td>1<td><td>3", "A B C\n1 [no text] 3"},
+        {TABLE "<tr><th>1<td>2<td><tr><td><td>&nbsp;<td>", "A B C\n1 2"},
+        {TABLE "<tr><th>&nbsp;<td><p>\u00a0</p><td><s>3</s>",
+            "A B C\n\u00a0\n[no text] [no text] [struck out: 3]"},
+        {TABLE "<tr><td rowspan=2>1<td colspan=2>2<tr><td><td>3", "A B C\n1 2\n[no text] [no text] 3"},
+        {TABLE "<tr><td colspan=2>1<td>3", "A B C\n1 [no text] 3"},
+        {TABLE "<tr><td><table><tr><td><td>1</table><td><td>3", "A B C\n1\n[no text] 3"},
+        {HTML "<table><tr><td><td>K<td><td>6<tr><td><td>Na<td><td>130", "K 6\nNa 130"}};
+    (void)state;
+    pages_check(cases, sizeof cases / sizeof cases[0]);
+    assert_non_null(text_of(repeated(HTML, "<table><tr><td colspan=99>1<td rowspan=-1>2<tr><td><td>3", 100)));
+}
+
+static void ordered_lists_keep_their_numbers(void **state)
+{
+    const char *const cases[][2] = {{HTML "<ol><li>5 mg<ul><li>x</ul><li>y<ol><li>z<li>w</ol><li>v</ol>",
+                                        "1) 5 mg\nx\n2) y\n1) z\n2) w\n3) v"},
+        {HTML "<ol start=4><li>x<li value=9>y<li value=''>z</ol><li>w", "4) x\n9) y\n10) z\nw"},
+        {HTML "<ol reversed><li>x", "[number not shown] x"},
+        {ALTERNATIVES("1. Call\r\n2. Wait", "<ol><li>Call<li>Wait</ol>"), "1. Call\n2. Wait"}};
+    (void)state;
+    pages_check(cases, sizeof cases / sizeof cases[0]);
+}
+
+static void text_for_outlook_is_shown_once(void **state)
+{
+    const char *const cases[][2] = {
+        {HTML "K <!--[if gte mso 9]><b>6</b><![endif]--> mM", "K [in Outlook: 6] mM"},
+        {HTML "<!--[if mso]>K 6<![endif]--><!--[if !mso]><!-->K 7<!--<![endif]-->", "[in Outlook: K 6] K 7"},
+        {HTML "<!--[if mso]><a href=a>K 6</a><![endif]-->", "[in Outlook: K 6]"},
+        {HTML "<!--[if mso]><v:roundrect>Open</v:roundrect><![endif]--><a href=a>Open</a>", "Open"},
+        {HTML "<!--[if mso]><xml><o:PixelsPerInch>96</o:PixelsPerInch></xml><table><tr><td><![endif]-->K",
+            "K"},
+        {HTML "<!--[if IE]>1<![endif]--><!--[if !mso]>2<![endif]-->K<!--[if !mso]><!--> 6", "K 6"}};
+    (void)state;
+    pages_check(cases, sizeof cases / sizeof cases[0]);
+}
+
 static void a_repeat_may_differ_in_its_trace_and_date_but_not_in_its_text(void **state)
 {
     (void)state;
@@ -260,6 +331,11 @@ int main(void)
         cmocka_unit_test_setup_teardown(padding_and_damage_do_not_end_a_text, set_up, tear_down),
         cmocka_unit_test_setup_teardown(no_alternative_hides_the_words_of_another, set_up, tear_down),
         cmocka_unit_test_setup_teardown(styles_and_images_leave_a_mark, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(labels_mean_what_windows_means_by_them, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(a_form_shows_its_values_and_choices, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(a_value_keeps_its_column, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(ordered_lists_keep_their_numbers, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(text_for_outlook_is_shown_once, set_up, tear_down),
         cmocka_unit_test_setup_teardown(html_keeps_its_values_apart, set_up, tear_down),
         cmocka_unit_test_setup_teardown(
             a_repeat_may_differ_in_its_trace_and_date_but_not_in_its_text, set_up, tear_down),
