@@ -12,7 +12,9 @@
 
 #define USUAL_TO "{participant}, {bed}, {room}, {unit}"
 #define ANY_ALARM "196616 MDC_EVT_ALARM"
-#define ANY_LIMIT "196648 196652 196670 196674 MDC_EVT_HI MDC_EVT_HI_GT_LIM MDC_EVT_LO MDC_EVT_LO_LT_LIM"
+#define ANY_LIMIT                                                                                            \
+    "196648 196650 196652 MDC_EVT_HI MDC_EVT_HI_GT_LIM MDC_EVT_HI_VAL_GT_LIM "                               \
+    "196670 196672 196674 MDC_EVT_LO MDC_EVT_LO_LT_LIM MDC_EVT_LO_VAL_LT_LIM"
 #define WAVEFORM "69121 69122 MDC_OBS_WAVE_CTS MDC_OBS_WAVE_NONCTS WAVEFORM"
 #define KEEP_ALIVE "196614 258047 MDC_EVT_ACTIVE MDC_EVT_WATCHDOG"
 
@@ -264,7 +266,7 @@ static struct wp_slice body_show(const struct wp_hl7_order *order, const struct 
         if (wp_hl7_is_named(segment, "OBX")) {
             wp_hl7_put(message, &out, "\n", line_show(order, alarm, segment));
         } else if (wp_hl7_is_named(segment, "NTE")) {
-            wp_hl7_put(message, &out, "\n", wp_hl7_label(message, field(order, segment, 3)));
+            wp_hl7_put(message, &out, "\n", wp_hl7_show_notes(message, "", i, i + 1));
         }
     }
     wp_hl7_put(

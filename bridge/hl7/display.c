@@ -8,6 +8,7 @@
 #include "bridge/hl7/nomenclature.h"
 
 #define NOTES_SIZE_MAX 500u
+#define COMMENT_TYPES "PI AI GI 1R 2R GR RE DR" /* HL7 table 0364. */
 
 static struct wp_slice component(struct wp_hl7_message *message, struct wp_slice field, unsigned number)
 {
@@ -110,6 +111,10 @@ struct wp_slice wp_hl7_show_notes(
     for (uint32_t i = begin; i < end && out.size <= NOTES_SIZE_MAX; i++) {
         if (wp_hl7_is_named(message->segments[i], "NTE")) {
             struct wp_slice note = wp_hl7_field(&message->delimiters, message->segments[i], 3);
+            struct wp_slice type = wp_hl7_field(&message->delimiters, message->segments[i], 4);
+            if (wp_hl7_trim(note).size == 0 && !wp_hl7_is_any(component(message, type, 1), COMMENT_TYPES)) {
+                note = type; /* The sender has put it one field too far. */
+            }
             wp_hl7_put(message, &out, "\n", wp_hl7_text(message, note));
         }
     }

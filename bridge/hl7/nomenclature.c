@@ -10,10 +10,11 @@ struct phrase {
     const char *parts, *words;
 };
 
-static const struct phrase numbers[] = {{"196648", "High"}, {"196670", "Low"}, {"199680", "Apnea"},
-    {"199684", "Asystole"}, {"199806", "Ventricular fibrillation"}, {"199832", "Ventricular tachycardia"},
-    {"199728", "Tachycardia"}, {"199692", "Sinus bradycardia"}, {"199736", "Atrial fibrillation"},
-    {"199854", "Desaturation"}, {"196880", "Lead off"}, {"147842", "Heart rate"}, {"150456", "SpO2"}, {0}};
+static const struct phrase numbers[] = {{"196648", "High"}, {"196650", "High"}, {"196652", "High"},
+    {"196670", "Low"}, {"196672", "Low"}, {"196674", "Low"}, {"199680", "Apnea"}, {"199684", "Asystole"},
+    {"199806", "Ventricular fibrillation"}, {"199832", "Ventricular tachycardia"}, {"199728", "Tachycardia"},
+    {"199692", "Sinus bradycardia"}, {"199736", "Atrial fibrillation"}, {"199854", "Desaturation"},
+    {"196880", "Lead off"}, {"147842", "Heart rate"}, {"150456", "SpO2"}, {0}};
 
 static const struct phrase terms[] = {{"MDC", ""}, {"MDCX", ""}, {"EVT_STAT", ""}, {"EVT", ""}, {"ATTR", ""},
     {"DEV", ""}, {"MDS", ""}, {"VMD", ""}, {"CHAN", "channel"}, {"ECG_ASYSTOLE", "asystole"},
@@ -26,9 +27,10 @@ static const struct phrase terms[] = {{"MDC", ""}, {"MDCX", ""}, {"EVT_STAT", ""
     {"PRESS_BLD_NONINV", "NIBP"}, {"PRESS_BLD", "blood pressure"}, {"PRESS", "pressure"}, {"ART", "arterial"},
     {"SYS", "systolic"}, {"DIA", "diastolic"}, {"RESP", "respiratory"}, {"AWAY", "airway"},
     {"TEMP", "temperature"}, {"VOL", "volume"}, {"INFUS_COMP", "infusion complete"}, {"OCCL", "occlusion"},
-    {"HI", "high"}, {"LO", "low"}, {"GT", "above"}, {"LT", "below"}, {"LIM", "limit"}, {"OFF", "off"},
-    {"AIR", "air"}, {"NOT", "not"}, {"CHK", "check"}, {"ERR", "error"}, {"DISCONN", "disconnected"},
-    {"MALF", "malfunction"}, {"BATT", "battery"}, {"DEPL", "depleted"}, {"XDUCR", "transducer"}, {0}};
+    {"HI_VAL", "value"}, {"LO_VAL", "value"}, {"VAL", "value"}, {"HI", "high"}, {"LO", "low"},
+    {"GT", "above"}, {"LT", "below"}, {"LIM", "limit"}, {"OFF", "off"}, {"AIR", "air"}, {"NOT", "not"},
+    {"CHK", "check"}, {"ERR", "error"}, {"DISCONN", "disconnected"}, {"MALF", "malfunction"},
+    {"BATT", "battery"}, {"DEPL", "depleted"}, {"XDUCR", "transducer"}, {0}};
 
 static const struct phrase units[] = {{"MDC_DIM", ""}, {"DIMLESS", ""}, {"X", ""}, {"BEAT", ""}, {"PULS", ""},
     {"RESP", ""}, {"PERCENT", "%"}, {"PER", "/"}, {"KILO", "k"}, {"CENTI", "c"}, {"MILLI", "m"},

@@ -14,7 +14,10 @@
 
 #define USUAL_TO "{ordering}, {attending}, {copies}, {bed}, {room}, {unit}"
 #define CORRECTIONS "C W D"
-#define SHORT_SIZE 600u /* About one screen of a phone. */
+#define CONTROL_ROLES "Q E C V F O" /* HL7 table 0369: controls, calibrators and proficiency tests. */
+#define SUSCEPTIBILITIES "S I R MS VS NS SDD SYN-R SYN-S"
+#define COMPARISONS_MAX 500000u /* For one message. Beyond it, a result has only its isolate's number. */
+#define SHORT_SIZE 600u         /* About one screen of a phone. */
 #define FLAGGED_SIZE 1500u
 #define ESSENTIAL_SIZE 24000u
 
@@ -162,6 +165,46 @@ static void result_route(struct wp_hl7_order *order, struct wp_hl7_subject subje
     }
 }
 
+/* The 2 of "2", "2.1" and, since HL7 2.8, "^2^1" in OBX-4. Four parts are a place in a device. */
+static struct wp_slice isolate_of(const struct wp_hl7_order *order, struct wp_slice obx)
+{
+    struct wp_slice id = code(order, obx, 4);
+    if (id.size == 0) {
+        return wp_hl7_code(&order->message->delimiters, field(order, obx, 4), 2);
+    }
+    return wp_hl7_part(id, '.', 4).size > 0 ? wp_text_slice("") : wp_hl7_part(id, '.', 1);
+}
+
+/* Such as "#2, Organism: E. coli", because a page reorders results and leaves some out. Empty if OBX-4 is the
+ * same throughout, or only counts values or lines. */
+static struct wp_slice isolate_show(const struct wp_hl7_order *order, struct wp_slice obx)
+{
+    struct wp_hl7_message *message = order->message;
+    const struct wp_slice none = wp_text_slice(""), id = isolate_of(order, obx), test = field(order, obx, 3);
+    struct wp_slice organism = none;
+    bool is_text = wp_hl7_is_any(code(order, obx, 2), "TX FT"), several = !wp_hl7_is_any(id, "0 1");
+    bool is_long = (order->end - order->begin) * message->count > COMPARISONS_MAX,
+         grouped = is_long && !is_text;
+    for (uint32_t i = order->begin; i < order->end && id.size > 0 && !is_long; i++) {
+        struct wp_slice other = message->segments[i];
+        if (!wp_hl7_is_named(other, "OBX") || isolate_of(order, other).size == 0) {
+            continue;
+        }
+        bool same_id = wp_slice_equal(isolate_of(order, other), id);
+        bool same_test = wp_slice_equal(field(order, other, 3), test);
+        several = several || !same_id;
+        grouped = grouped || (same_id && !same_test) || (same_test && !same_id && !is_text);
+        if (same_id && !same_test && organism.size == 0 && other.data < obx.data &&
+            other.size < FLAGGED_SIZE && !wp_hl7_is_any(code(order, other, 2), "NM SN") &&
+            !wp_hl7_is_any(code(order, other, 8), SUSCEPTIBILITIES)) {
+            organism = wp_hl7_join(message, wp_hl7_show_name(message, field(order, other, 3)), ": ",
+                wp_hl7_show_reading(message, other, none), "");
+        }
+    }
+    struct wp_slice number = wp_hl7_join(message, none, "#", wp_hl7_label(message, id), "");
+    return several && grouped ? wp_hl7_join(message, number, ", ", organism, "") : none;
+}
+
 static struct wp_slice result_show(const struct results *results, const struct result *result)
 {
     const struct wp_hl7_order *order = results->order;
@@ -175,6 +218,9 @@ static struct wp_slice result_show(const struct results *results, const struct r
             struct wp_slice own = code(order, segment, 11);
             status = status.size == 0 || wp_hl7_is_any(own, CORRECTIONS) ? own : status;
             struct wp_slice reading = wp_hl7_show_reading(message, segment, wp_text_slice(""));
+            if (reading.size > 0) {
+                reading = wp_hl7_join(message, reading, " (", isolate_show(order, segment), ")");
+            }
             struct wp_slice time = time_of(order, segment, result->time);
             wp_hl7_put(message, &readings, "\n", wp_hl7_show_dated(message, reading, time, dated));
             if (reading.size > 0 && time.size > 0) {
@@ -197,21 +243,38 @@ static struct wp_slice result_show(const struct results *results, const struct r
 }
 
 /* Its number is shown only for lack of a patient, and its time unless the order has the same. */
-static struct wp_slice specimen_show(const struct wp_hl7_order *order, struct wp_slice order_time)
+static struct wp_slice specimen_show(
+    const struct wp_hl7_order *order, struct wp_slice spm, struct wp_slice order_time)
 {
     struct wp_hl7_message *message = order->message;
     struct wp_buffer out = WP_BUFFER_INIT;
     const uint8_t subcomponent = message->delimiters.subcomponent;
-    struct wp_slice time =
-        wp_hl7_show_time(message, wp_hl7_part(code(order, order->spm, 17), subcomponent, 1));
-    wp_hl7_put(message, &out, "", wp_hl7_show_name(message, field(order, order->spm, 4)));
+    struct wp_slice time = wp_hl7_show_time(message, wp_hl7_part(code(order, spm, 17), subcomponent, 1));
+    wp_hl7_put(message, &out, "", wp_hl7_show_name(message, field(order, spm, 4)));
     if (!order->has_patient) {
-        wp_hl7_put(message, &out, ", ", wp_hl7_label(message, field(order, order->spm, 2)));
+        wp_hl7_put(message, &out, ", ", wp_hl7_label(message, field(order, spm, 2)));
     }
     if (!wp_slice_equal(time, order_time)) {
         wp_hl7_put(message, &out, ", ", wp_hl7_join(message, wp_text_slice(""), "collected ", time, ""));
     }
+    static const char *const remarks[] = {"REJECTED: ", "quality: ", "appropriateness: ", "condition: "};
+    for (unsigned i = 0; i < sizeof remarks / sizeof remarks[0]; i++) {
+        for (struct wp_slice rest = field(order, spm, 21 + i); rest.size > 0 && out.size < FLAGGED_SIZE;) {
+            struct wp_slice name =
+                wp_hl7_show_name(message, wp_hl7_take(&rest, message->delimiters.repetition));
+            wp_hl7_put(message, &out, "; ", wp_hl7_join(message, wp_text_slice(""), remarks[i], name, ""));
+        }
+    }
     return wp_hl7_join(message, wp_text_slice(""), "Specimen: ", wp_hl7_keep(message, &out), "");
+}
+
+/* A child order names the isolate and the organism whose susceptibilities it has. */
+static struct wp_slice parent_show(struct wp_hl7_message *message, struct wp_slice parent)
+{
+    struct wp_slice id = wp_hl7_label(message, wp_hl7_component(&message->delimiters, parent, 2));
+    struct wp_slice name = wp_hl7_label(message, wp_hl7_component(&message->delimiters, parent, 3));
+    struct wp_slice text = wp_hl7_join(message, wp_text_slice(""), "For result #", id, "");
+    return wp_hl7_join(message, text, id.size > 0 ? ": " : "For result: ", name, "");
 }
 
 static struct wp_slice footer_show(const struct results *results)
@@ -225,6 +288,7 @@ static struct wp_slice footer_show(const struct results *results)
     struct wp_slice name = wp_hl7_show_name(message, field(order, order->obr, 4));
     wp_hl7_put(message, &out, "", wp_hl7_join(message, none, "Order: ", name, ""));
     wp_hl7_put(message, &out, ", ", wp_hl7_join(message, none, name.size > 0 ? "" : "Order: ", time, ""));
+    wp_hl7_put(message, &out, "\n", parent_show(message, field(order, order->obr, 26)));
     if (!wp_slice_equal(results->time, time)) {
         wp_hl7_put(message, &out, "\n", wp_hl7_join(message, none, "Observed ", results->time, ""));
     }
@@ -241,7 +305,12 @@ static struct wp_slice footer_show(const struct results *results)
         wp_hl7_put(message, &out, "\n",
             wp_hl7_join(message, none, "Reported ", wp_hl7_show_time(message, issued), ""));
     }
-    wp_hl7_put(message, &out, "\n", specimen_show(order, time));
+    wp_hl7_put(message, &out, "\n", specimen_show(order, order->spm, time));
+    for (uint32_t i = order->begin; i < order->end && out.size < ESSENTIAL_SIZE; i++) {
+        if (wp_hl7_is_named(message->segments[i], "SPM") && message->segments[i].data != order->spm.data) {
+            wp_hl7_put(message, &out, "\n", specimen_show(order, message->segments[i], time));
+        }
+    }
     wp_hl7_put(message, &out, "\n", order->specimen_notes);
     wp_hl7_put(message, &out, "\n", wp_hl7_join(message, none, "Ordered by ", provider, ""));
     wp_hl7_put(message, &out, "\n", wp_hl7_show_notes(message, "Note: ", order->obr_index, first));
@@ -360,8 +429,25 @@ static void group_page(struct results *results, struct result *first)
     wp_hl7_order_page(order, &draft);
 }
 
+/* By the role in SPM-11, or else in OBR-15. One specimen that may be a patient's is enough to page. */
+static bool is_control(const struct wp_hl7_order *order)
+{
+    const struct wp_hl7_delimiters *delimiters = &order->message->delimiters;
+    struct wp_slice role = wp_hl7_code(delimiters, field(order, order->obr, 15), 7);
+    role = order->spm.size > 0 ? code(order, order->spm, 11) : wp_hl7_take(&role, delimiters->subcomponent);
+    for (uint32_t i = order->begin; i < order->end && wp_hl7_is_any(role, CONTROL_ROLES); i++) {
+        if (wp_hl7_is_named(order->message->segments[i], "SPM")) {
+            role = code(order, order->message->segments[i], 11);
+        }
+    }
+    return wp_hl7_is_any(role, CONTROL_ROLES);
+}
+
 const char *wp_hl7_results_page(struct wp_hl7_order *order)
 {
+    if (is_control(order)) {
+        return "the specimen is a quality control or a calibrator";
+    }
     struct results results = {.order = order, .status = code(order, order->obr, 25)};
     bool itemised = results_find(&results);
     const struct wp_hl7_subject common = {.sender = order->sender,

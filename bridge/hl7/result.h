@@ -1,4 +1,4 @@
-/* Results (ORU^R01, ORU^R30 and OUL^R22). */
+/* Results (ORU^R01, ORU^R30 to R32, and OUL^R22). */
 #ifndef WP_BRIDGE_HL7_RESULT_H
 #define WP_BRIDGE_HL7_RESULT_H
 

@@ -1,9 +1,11 @@
 /* Judges rules by what rules.c compares them with. It assumes the usual delimiters. */
 #include "bridge/hl7/rule_check.h"
 
+#include <ctype.h>
 #include <stdio.h>
 
 #include "bridge/hl7/flag.h"
+#include "bridge/hl7/nomenclature.h"
 #include "bridge/hl7/rules.h"
 
 #define PAGING_PHASES "start start_only present tpoint escalate deescalate de-escalate update continue"
@@ -41,9 +43,18 @@ static const char *type_check(const struct wp_bridge_hl7_rule *rule, struct wp_s
 
 static const char *code_check(const struct wp_bridge_hl7_rule *rule, struct wp_slice entry)
 {
-    (void)rule;
     if (has_any(entry, "|^~")) {
         return "write only the code, and separate codes with commas";
+    }
+    /* An alarm's event may be a text, such as "Lead off" or "LEAD OFF". */
+    bool is_list = has_any(entry, " ;"), is_upper_case = !has_any(entry, "abcdefghijklmnopqrstuvwxyz");
+    bool of_alarms = rule->type[0] && admits_type(rule, WP_BRIDGE_HL7_ALARM_TYPE);
+    for (struct wp_slice rest = entry, word; (word = wp_hl7_flag_word_next(&rest)).size > 0;) {
+        is_list = is_list && (isdigit(word.data[0]) || wp_hl7_is_term(word) ||
+                                 (!of_alarms && (word.size < 4 || is_upper_case)));
+    }
+    if (is_list) {
+        return "separate codes with commas, unless the sender writes this as one code";
     }
     return NULL;
 }
@@ -60,9 +71,12 @@ static const char *place_check(const struct wp_bridge_hl7_rule *rule, struct wp_
 static const char *flag_check(const struct wp_bridge_hl7_rule *rule, struct wp_slice entry)
 {
     /* A laboratory may send "CRITICAL HIGH" as one flag, but "H HH" is meant as a list. */
-    bool is_list = has_any(entry, " ;");
+    bool is_list = has_any(entry, " ;/") && !wp_hl7_is_any(entry, "N/A");
     for (struct wp_slice rest = entry, word; (word = wp_hl7_flag_word_next(&rest)).size > 0;) {
-        is_list = is_list && (word.size < 4 || wp_hl7_is_any(word, "corrected " PAGING_PHASES));
+        while (word.size > 0) {
+            struct wp_slice part = wp_hl7_take(&word, '/');
+            is_list = is_list && (part.size < 4 || wp_hl7_is_any(part, "corrected " PAGING_PHASES));
+        }
     }
     if (is_list || has_any(entry, "|^~")) {
         return "write only the flag, and separate flags with commas";

@@ -138,7 +138,7 @@ static struct wp_hl7_verdict message_triage(struct wp_hl7_frame *frame, struct w
         return is_unwanted(&order, type)
                    ? ignore(frame, "a rule says that this message type pages nobody")
                    : (struct wp_hl7_verdict){WP_HL7_BAD_TYPE,
-                         "the message type in MSH-9 is not ORU R01, R30, R40, OUL R22 or ADT"};
+                         "the message type in MSH-9 is not ORU R01, R30-R32, R40, OUL R22 or ADT"};
     }
     if (order.test_data && !sender->hl7_test_data) {
         wp_metric_add(WP_M_BRIDGE_TEST_DATA, 1);

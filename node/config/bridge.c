@@ -375,9 +375,10 @@ static int rule_lists_check(struct wp_config_guard *guard, unsigned line, const 
     const char *list = rule->type;
     for (struct wp_slice type;
         strcasecmp(rule->lane, "none") != 0 && (type = wp_bridge_list_next(&list)).size > 0;) {
-        if (word_find(type, (const char *const[]){"ORU^R01", "ORU^R30", "OUL^R22", "ORU^R40", NULL}) < 0) {
+        if (word_find(type, (const char *const[]){"ORU^R01", "ORU^R30", "ORU^R31", "ORU^R32", "OUL^R22",
+                                "ORU^R40", NULL}) < 0) {
             return wp_config_guard_fail(guard, line,
-                "only ORU^R01, ORU^R30, OUL^R22 and ORU^R40 can page, not \"%.*s\"", (int)type.size,
+                "only ORU^R01, ORU^R30 to R32, OUL^R22 and ORU^R40 can page, not \"%.*s\"", (int)type.size,
                 (const char *)type.data);
         }
     }

@@ -104,6 +104,8 @@ static void a_rule_that_never_matches_is_reported(void **state)
 {
     (void)state;
     static const char *const cases[][2] = {{"{flags: H HH, lane: stat}", "\"H HH\" in \"flags\" never"},
+        {"{flags: H/HH, lane: stat}", "\"H/HH\" in \"flags\" never"}, {"{code: K NA, lane: stat}", "commas"},
+        {"{code: 2823-3;2951-2, lane: stat}", "commas"}, {"{code: TROP GLUC, lane: stat}", "commas"},
         {"{flags: [L, 'H|HH'], lane: stat}", "\"H|HH\" in \"flags\""}, {"{flags: end, lane: none}", "phase"},
         {"{flags: PH corrected, lane: stat}", "commas"}, {"{code: K^Potassium, lane: stat}", "only the code"},
         {"{type: ORU^R01, flags: start, lane: stat}", "only alarms"}, {"{place: 4W^^, lane: stat}", "UNIT"},
@@ -117,7 +119,8 @@ static void a_rule_that_never_matches_is_reported(void **state)
     }
     assert_string_equal(
         warnings_of(
-            "{code: [10839-9, Lead off], flags: [H, corrected, CRITICAL HIGH], lane: stat},"
+            "{code: [10839-9, Lead off], flags: [H, N/A, corrected, CRITICAL HIGH], lane: stat},"
+            "{type: ORU^R40, code: LEAD OFF, lane: urgent}, {type: ORU^R32, code: BUN/CREAT, lane: stat},"
             "{type: ORU^R40, place: [3 West, 4W^^A], flags: [PM, continue], lane: stat},"
             "{type: [ORU^R30, OUL^R22], sender: [lab, web], lane: urgent}, {lane: none},"
             "{flags: HH, lane: stat, to: '#icu'}, {code: K, lane: stat}, {type: ORM^O01, lane: none}"),
@@ -196,6 +199,9 @@ static void point_of_care_and_specimen_results_page(void **state)
         "GLU: 1.2 mmol/L [LL]");
     assert_string_equal(page(0, "lane"), "stat");
 
+    assert_has(body_of(MSH("ORU^R31", "1", "P|2.6") POTASSIUM), "6.8 mmol/L [HH]");
+    assert_has(body_of(MSH("ORU^R32^ORU_R30", "1", "P|2.6") POTASSIUM), "6.8 mmol/L [HH]");
+
 #define ORC(provider) "ORC|SC|||||||||||" provider "\r"
     transmit(R22 DOE "SPM|1|S1||SER^Serum\rOBX|1|ST|Haemolysis||3+\rSAC|\rOBR|1||F1|CHEM\r" ORC(
         "31") "TQ1|||||||||S\rNTE|1||Redrawn\r" OBX("K", "5.9", "H",
@@ -221,6 +227,76 @@ static void point_of_care_and_specimen_results_page(void **state)
     assert_true(page_count() == 1 && strcmp(page(0, "lane"), "stat") == 0);
 }
 
+static void a_susceptibility_names_its_organism(void **state)
+{
+    (void)state;
+#define ORGANISM(type, id, name) "OBX|1|" type "|ORG^Organism|" id "|" name "\r"
+#define MIC(id, value, flag) "OBX|2|ST|CIP|" id "|" value "|||" flag "\r"
+#define CULTURE UNDATED ORGANISM("CE", "1", "^E. coli") ORGANISM("CE", "2", "^S. aureus")
+#define CHILD(parent) "OBR|2||F2|MIC||||||||||||||||||||||" parent "\r" MIC("", ">4", "R")
+    static const char *const cases[][2] = {
+        {CULTURE MIC("2", ">4", "R") MIC("1.1", "0.5", "S"),
+            "CIP: >4 [R] (#2, Organism: S. aureus)\nCIP: 0.5 [S] (#1, Organism: E. coli)\n"
+            "Organism: E. coli (#1)\nOrganism: S. aureus (#2)\n"},
+        {UNDATED ORGANISM("TX", "^1^1", "E. coli") ORGANISM("TX", "^2^1", "Proteus") MIC("^2^2", "1", "S"),
+            "CIP: 1 [S] (#2, Organism: Proteus)\nOrganism: E. coli\nProteus (#2)\n"},
+        {UNDATED MIC("1", "Resistant", "R") MIC("2", "1", "S"), "CIP: Resistant [R] (#1)\nCIP: 1 [S] (#2)\n"},
+        {UNDATED ORGANISM("CE", "1", "^E. coli") MIC("1", "1", "S"), "CIP: 1 [S]\nOrganism: E. coli\n"},
+        {UNDATED "OBX|1|TX|R|1|Clear\rOBX|2|TX|R|2|lungs\rOBX|3|NM|K|3|4\r", "R: Clear\nlungs\nK: 4\n"},
+        {UNDATED "OBX|1|NM|P|2.1.1.1|60\rOBX|2|NM|T|2.1.2.1|37\r", "P: 60\nT: 37\n"},
+        {R01("1") DOE CHILD("600-7&Culture^1^E. coli"), "\nOrder: MIC\nFor result #1: E. coli"},
+        {CULTURE CHILD("ORG^2"), "\nFor result #2"}};
+    for (size_t i = 0; i < COUNT(cases); i++) {
+        transmit(cases[i][0]);
+        assert_has(page(page_count() - 1, "text"), cases[i][1]);
+    }
+    transmit_many(CULTURE, MIC("2", "1", "S"), 800, "");
+    assert_has(page(0, "text"), "CIP: 1 [S] (#2)\n");
+    rig_start("", "{lane: none}");
+    assert_has(body_of(CULTURE MIC("2", ">4", "R~AA")), "(#2, Organism: S. aureus)\n[2 more results");
+}
+
+static void a_control_pages_nobody(void **state)
+{
+    (void)state;
+#define ROLE(role) "SPM|1|S1||SER|||||||" role "\r"
+#define HIGH OBR("F1", "12") OBX("K", "7.9", "HH", "F")
+    static const char *const controls[] = {R22 ROLE("Q^Control^HL70369") HIGH, R22 DOE ROLE("C") HIGH,
+        R01("1") HIGH ROLE("Q"),
+        R01("1") "OBR|1||||||||||||||SER^^^^^^Q&Control\r" OBX("K", "7.9", "HH", "F")};
+    for (size_t i = 0; i < COUNT(controls); i++) {
+        assert_has(transmit(controls[i]), "MSA|AA|");
+        assert_true(page_count() == 0 && rig.notes[WP_BRIDGE_IGNORED] == i + 1);
+    }
+    static const char *const patients[] = {R22 ROLE("P") HIGH, R22 ROLE("R") HIGH,
+        R22 ROLE("Q") HIGH ROLE("") HIGH, R01("1") HIGH ROLE("Q") ROLE("P"), R01("1") HIGH ROLE("Q") HIGH};
+    for (size_t i = 0; i < COUNT(patients); i++) {
+        transmit(patients[i]);
+        assert_int_equal(page_count(), 1);
+        assert_string_equal(page(0, "lane"), "stat");
+    }
+}
+
+static void remarks_on_a_specimen_are_shown(void **state)
+{
+    (void)state;
+#define REMARKS(type, remarks) "SPM|1|S1||" type "|||||||||||||||||" remarks "\r"
+    assert_has(body_of(R01("1") POTASSIUM REMARKS("^Serum", "|||HEM^Hemolyzed^HL70493~CLOT")),
+        "Specimen: Serum; condition: Hemolyzed; condition: CLOT\n");
+    assert_has(body_of(R22 DOE REMARKS("^Serum", "RH^Hemolysis|P^Poor") HIGH),
+        "Specimen: Serum; REJECTED: Hemolysis; quality: Poor\n");
+    assert_has(body_of(R01("1") POTASSIUM REMARKS("SER", "") REMARKS("UR", "") REMARKS("PLAS", "|||HEM")),
+        "Specimen: SER\nSpecimen: UR\nSpecimen: PLAS; condition: HEM\n");
+}
+
+static void a_note_outside_its_field_is_shown(void **state)
+{
+    (void)state;
+#define NOTES "NTE|1|L||Redraw\rNTE|2|L||RE^Remark\rNTE|3|L|Called|X\r"
+    assert_has(body_of(R01("1") POTASSIUM NOTES), "\nNote: Redraw\nCalled\nOrder");
+    assert_has(body_of(R40 "OBX|1|ST|196670||Low\r" NOTES), "Low\nRedraw\nCalled\n2026");
+}
+
 static void a_devices_codes_read_as_words(void **state)
 {
     (void)state;
@@ -229,6 +305,7 @@ static void a_devices_codes_read_as_words(void **state)
         {"ST|199806^MDC_EVT_ECG_V_FIB^MDC||***", "Ventricular fibrillation: ***"},
         {"CWE|196616^MDC_EVT_ALARM^MDC||199832^MDC_EVT_ECG_V_TACHY^MDC", "Ventricular tachycardia"},
         {"ST|196616^MDC_EVT_ALARM^MDC||196940^MDC_EVT_FLUID_LINE_OCCL^MDC", "Fluid line occlusion"},
+        {"ST|196674^MDC_EVT_LO_VAL_LT_LIM^MDC||", "Value below limit"}, {"ST|196674||", "Low"},
         {"ST|196616||MDC_EVT_BATT_LO", "Battery low"}, {"ST|0^MDCX_EVT_ECG_NEW_THING^MDC||", "ECG NEW thing"},
         {"NM|1^MDC_FLOW_FLUID_PUMP^MDC||5|2^MDC_DIM_MILLI_L_PER_HR^MDC", "Flow fluid pump: 5 mL/h"},
         {"NM|147842^^MDC||30|2^MDC_DIM_BEAT_PER_MIN^MDC", "Heart rate: 30 /min"},
@@ -275,6 +352,10 @@ int main(void)
         HL7_TEST(each_value_has_its_time),
         HL7_TEST(a_fragment_needs_its_patient),
         HL7_TEST(point_of_care_and_specimen_results_page),
+        HL7_TEST(a_susceptibility_names_its_organism),
+        HL7_TEST(a_control_pages_nobody),
+        HL7_TEST(remarks_on_a_specimen_are_shown),
+        HL7_TEST(a_note_outside_its_field_is_shown),
         HL7_TEST(a_devices_codes_read_as_words),
         HL7_TEST(headers_and_waveforms_are_no_values),
     };
