@@ -95,7 +95,8 @@ static void keys_add(struct wp_bridge_wire *wire, const struct wp_bridge_page *p
     property_add(wire, "wp-alert", wp_text_slice(wire->alert_key));
     if (page->is_follow_up) {
         property_add(wire, "wp-alert-seen", wp_text_slice(wire->alert_time));
-    } else {
+    }
+    if (!page->is_follow_up || page->action == WP_BRIDGE_CANCEL) {
         property_add(wire, "wp-alert-time", wp_text_slice(wire->alert_time));
     }
 }

@@ -169,6 +169,11 @@ int wp_cancel_read(struct wp_session *session, struct wp_session_turn *turn,
         *ret_detail = "a cancel needs the user property wp-alert";
         error = WP_E_INVALID;
     }
+    if (!error && (!number_read(properties, "wp-alert-seen", TIME_DIGITS_MAX, &ask->seen_s) ||
+                      ask->seen_s > ask->time_s)) {
+        *ret_detail = "wp-alert-seen must be one number of seconds since 1970, not after wp-alert-time";
+        error = WP_E_INVALID;
+    }
     /* What makes a cancel a repeat of another. The alert key does not, because every cancel has it. */
     struct wp_slice id, content, key;
     property_find(properties, "wp-alert", &key);

@@ -252,6 +252,9 @@ void wp_client_cancel(
     struct wp_client *client, struct wp_session_turn *turn, const struct wp_session_effect *effect)
 {
     uint32_t correlation = (uint32_t)effect->cancel.publish | CANCEL_BIT;
+    if (wp_routing_level(client->gateway->routing) < 4) {
+        effect->cancel.ask->seen_s = 0;
+    }
     if (wp_client_ask_own(client, client->shard, METHOD_ALERT, &effect->cancel.ask->base, correlation)) {
         wp_session_submitted(&client->session, turn, effect->cancel.publish, WP_E_UNAVAILABLE, 0);
     }

@@ -449,6 +449,19 @@ static void page_set(
     alert->page = signal->page;
 }
 
+/* A STAT that is dated before the key's page, and has the same condition, ends with that page. */
+static int late_page_keep(struct wp_machine *machine, struct wp_alert_key *alert, const struct signal *signal)
+{
+    if (signal->page.lane != WP__LANE__STAT || !signal->condition || signal->condition != alert->condition ||
+        !alert->page.address[0] || alert->open_stat.address[0]) {
+        return WP_OK;
+    }
+    wp_alert_key_unsave(machine, alert);
+    alert->open_stat = signal->page;
+    alert->open_stat_order = signal->order;
+    return wp_alert_key_save(machine, alert);
+}
+
 /* At the sender's shard. */
 static int page_register(struct wp_machine *machine, const struct signal *signal)
 {
@@ -478,7 +491,7 @@ static int page_register(struct wp_machine *machine, const struct signal *signal
     /* If a later page is announced, the time may be that one's, and it replaces this page anyway. */
     if (wp_alert_key_is_late(&was, stated_s) && (is_older || signal->order >= was.announced_order)) {
         WP_ASSERT(was.number);
-        return WP_OK;
+        return late_page_keep(machine, alert, signal);
     }
     wp_alert_key_unsave(machine, alert);
     orders_void(machine, alert, signal->order);
@@ -655,13 +668,12 @@ static void cancel_remember(struct wp_alert_key *alert, const Wp__AlertAsk *canc
     memcpy(alert->cancels, cancel->cancel.data, WP_UUID_SIZE);
     alert->cancel_count += alert->cancel_count < WP_ALERT_CANCELS_MAX;
     alert->cancel_found = found;
-    alert->overlaps = false; /* If it found nothing, it is taken for the end of the earlier condition. */
 }
 
 static int cancel_take(struct wp_machine *machine, struct wp_alert_key *alert, const Wp__AlertAsk *cancel)
 {
     const struct wp_alert_key was = *alert;
-    bool late = wp_alert_key_doubts_end(machine, alert, cancel->time_s);
+    bool late = wp_alert_key_doubts_end(machine, alert, cancel);
     bool ends =
         !late && was.page.address[0] && wp_alert_key_cancel_follows(machine, alert, cancel, was.page_order);
     bool awaited = !late && was.announced_order && !wp_alert_key_supersedes(alert, was.announced_order) &&
@@ -689,6 +701,8 @@ static int cancel_take(struct wp_machine *machine, struct wp_alert_key *alert, c
         }
     }
     cancel_remember(alert, cancel, ends || awaited || ends_stat);
+    /* A late cancel is taken for the end of the earlier condition. One with `seen_s` can come again. */
+    alert->overlaps = alert->overlaps && late && cancel->seen_s;
     if (ends || awaited) {
         alert->began_s = alert->seen_s = 0;
     }

@@ -188,15 +188,27 @@ bool wp_alert_key_is_late(const struct wp_alert_key *alert, uint64_t time_s)
            latest_s(alert) - time_s <= WP_ALERT_LATE_MAX_S;
 }
 
-bool wp_alert_key_doubts_end(
-    const struct wp_machine *machine, const struct wp_alert_key *alert, uint64_t time_s)
+/* Whether the key has had another condition than the newest, whose cancel can still come or be repeated. */
+static bool has_earlier_condition(const struct wp_machine *machine, const struct wp_alert_key *alert)
 {
+    uint64_t until_ms = wp_alert_order_ms(alert->cancel_order) + WP_ALERT_LATE_MAX_S * UINT64_C(1000);
+    return alert->overlaps ||
+           (alert->cancel_count > 0 && (!alert->cancel_order || machine->time_ms < until_ms));
+}
+
+bool wp_alert_key_doubts_end(
+    const struct wp_machine *machine, const struct wp_alert_key *alert, const Wp__AlertAsk *cancel)
+{
+    uint64_t time_s = cancel->time_s;
     if (machine->level < 4 || !time_s) {
         return wp_alert_key_is_late(alert, time_s);
     }
     uint64_t last_s = latest_s(alert);
     if (alert->page.address[0]) {
         last_s = MAX(last_s, alert->page_time_s);
+    }
+    if (cancel->seen_s) {
+        return cancel->seen_s < last_s && has_earlier_condition(machine, alert);
     }
     if (time_s == alert->began_s || time_s == last_s) {
         return alert->overlaps;
@@ -215,7 +227,8 @@ bool wp_alert_key_cancel_follows(const struct wp_machine *machine, const struct 
         return false;
     }
     bool has_time = latest_s(alert) && (alert->page_time_s || !alert->page.address[0]);
-    if (machine->level < 4 || (has_time && cancel->time_s > latest_s(alert))) {
+    bool is_later = cancel->time_s > latest_s(alert) || cancel->seen_s >= latest_s(alert);
+    if (machine->level < 4 || (has_time && is_later)) {
         return true;
     }
     return !cancel->resent && !wp_alert_order_is_void(machine, cancel->order, order) &&

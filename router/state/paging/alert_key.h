@@ -50,9 +50,10 @@ int wp_alert_key_save(struct wp_machine *machine, struct wp_alert_key *alert);
 bool wp_alert_key_supersedes(const struct wp_alert_key *alert, uint64_t order);
 /* Whether what states `time_s` speaks of an earlier time than the key's messages so far. */
 bool wp_alert_key_is_late(const struct wp_alert_key *alert, uint64_t time_s);
-/* Whether a cancel that states `time_s` may be the end of an earlier condition than the newest. */
+/* Whether a cancel may be the end of an earlier condition than the newest. One with `seen_s` is about a
+ * condition that was paged, so it is doubted only if the key knows of an earlier one. */
 bool wp_alert_key_doubts_end(
-    const struct wp_machine *machine, const struct wp_alert_key *alert, uint64_t time_s);
+    const struct wp_machine *machine, const struct wp_alert_key *alert, const Wp__AlertAsk *cancel);
 /* Whether a cancel that is not doubted for its time follows the page with this order. */
 bool wp_alert_key_cancel_follows(const struct wp_machine *machine, const struct wp_alert_key *alert,
     const Wp__AlertAsk *cancel, uint64_t order);

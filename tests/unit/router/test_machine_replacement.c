@@ -705,6 +705,30 @@ static void an_end_in_the_second_of_a_start_is_doubted_if_another_alarm_lacks_on
     assert_true(cancel(START_S + 20));
 }
 
+static bool cancel_seen(uint64_t seen_s, bool resent)
+{
+    const uint8_t id[WP_UUID_SIZE] = {++cancels};
+    Wp__AlertAsk ask = WP__ALERT_ASK__INIT;
+    ask.cancel = wp_lend_bytes(id, sizeof id);
+    ask.order = order_next();
+    ask.time_s = ask.seen_s = seen_s;
+    ask.resent = resent;
+    return alert_apply(ask) == WP_OK;
+}
+
+static void an_end_with_its_last_observation_is_doubted_only_for_a_day_after_another(void **state)
+{
+    (void)state;
+    SENT("bob", STAT, .time_s = START_S);
+    assert_true(cancel_seen(START_S - 5, false));
+    SENT("bob", STAT, .time_s = START_S + 10);
+    assert_false(cancel_seen(START_S + 9, false));
+    assert_true(cancel_seen(START_S + 10, true));
+    pass(UINT64_C(25) * HOUR_MS);
+    SENT("bob", STAT, .time_s = START_S + 90000);
+    assert_true(cancel_seen(START_S + 89995, false));
+}
+
 static void a_follow_up_dates_an_alarm_whose_start_did_not_page(void **state)
 {
     (void)state;
@@ -848,6 +872,7 @@ int main(void)
         TEST(the_text_outlasts_a_step_forward),
         TEST(a_page_stands_while_it_is_answered_or_under_way),
         TEST(an_end_in_the_second_of_a_start_is_doubted_if_another_alarm_lacks_one),
+        TEST(an_end_with_its_last_observation_is_doubted_only_for_a_day_after_another),
         TEST(a_follow_up_dates_an_alarm_whose_start_did_not_page),
         TEST(a_late_follow_up_replaces_nothing),
         TEST(an_alarm_from_days_ago_ends_no_newer_page),
