@@ -4,7 +4,8 @@
  *    again after it has resolved, even with the same start.
  * 2. Annotations often hold a reading, so they do not make a page new. A later start does, because the
  *    resolution before it may never have been sent.
- * 3. A resolution is known and dated by its end, so a late one spares the page of a later start. */
+ * 3. A resolution is dated by the last second in which the alert fired, and is never a repeat. It spares only
+ *    a page with a later start, and only if the cluster knows of an earlier one that it can belong to. */
 #include "bridge/http/alert.h"
 
 #include <stdlib.h>
@@ -28,9 +29,9 @@ static int part_add(struct wp_buffer *out, const char *separator, struct wp_slic
     return wp_buffer_append(out, value.data, value.size);
 }
 
-static int json_add(struct wp_buffer *out, const char *separator, const json_t *value)
+static int json_add(struct wp_buffer *out, const char *separator, const json_t *value, size_t flags)
 {
-    char *text = json_dumps(value, JSON_COMPACT | JSON_SORT_KEYS | JSON_ENCODE_ANY);
+    char *text = json_dumps(value, flags | JSON_SORT_KEYS | JSON_ENCODE_ANY);
     int error = text ? part_add(out, separator, wp_text_slice(text)) : WP_E_NOMEM;
     free(text);
     return error;
@@ -66,7 +67,7 @@ static int members_add(struct wp_buffer *text, json_t *members, const char *cons
         if (is_text) {
             WP_TRY(part_add(text, ": ", wp_json_slice(value)));
         } else {
-            WP_TRY(json_add(text, ": ", value));
+            WP_TRY(json_add(text, ": ", value, JSON_COMPACT));
         }
     }
     return WP_OK;
@@ -75,6 +76,12 @@ static int members_add(struct wp_buffer *text, json_t *members, const char *cons
 static int annotations_add(const json_t *alert, struct wp_buffer *text)
 {
     static const char *const shown[] = {"summary", "description", "message", NULL};
+    const json_t *values = json_object_get(alert, "values"); /* Grafana's readings. */
+    if (json_object_size(values) > 0) {
+        WP_TRY(json_add(text, "\nValues: ", values, JSON_REAL_PRECISION(15)));
+    } else {
+        WP_TRY(part_add(text, "\nValues: ", member(alert, NULL, "valueString")));
+    }
     WP_TRY(part_add(text, "\n", member(alert, "annotations", "description")));
     WP_TRY(part_add(text, "\n", member(alert, "annotations", "message")));
     return members_add(text, json_object_get(alert, "annotations"), shown);
@@ -114,7 +121,7 @@ static int text_make(const json_t *alert, struct wp_buffer *text)
 
 static int key_make(const json_t *labels, struct wp_slice start, struct wp_slice to, struct wp_buffer *key)
 {
-    WP_TRY(json_add(key, "", labels));
+    WP_TRY(json_add(key, "", labels, JSON_COMPACT));
     WP_TRY(part_add(key, "\n", start));
     return part_add(key, "\n", to);
 }
@@ -156,13 +163,23 @@ int wp_webhook_alert_read(const json_t *alert, const struct wp_webhook_defaults 
     page.action = WP_BRIDGE_CANCEL;
     uint64_t end_s = seconds_of(alert, "endsAt");
     if (end_s) {
-        page.repeat_key = member(alert, NULL, "endsAt");
-        page.alert_time_s = MAX(start_s, end_s);
+        page.alert_time_s = MAX(start_s, end_s - 1);
+        page.is_follow_up = true;
     }
     ret_pages[0] = ret_pages[1] = page;
     /* A bridge of 0.3.0 may have sent the page, and has the start in its alert key. */
     ret_pages[1].alert_key = page.repeat_content;
     return wp_slice_equal(key, page.repeat_content) ? 1 : 2;
+}
+
+json_t *wp_webhook_notice(const json_t *last, json_int_t count)
+{
+    const json_t *labels = json_object_get(last, "labels");
+    return json_pack("{s:O*, s:{s:I}, s:{s:s, s:O*, s:O*, s:O*}}", "startsAt",
+        json_object_get(last, "startsAt"), "annotations", "Left out by the sender", count, "labels",
+        "alertname", "More alerts are not shown", "Grouped with", json_object_get(labels, "alertname"),
+        "wardpost_to", json_object_get(labels, "wardpost_to"), "wardpost_lane",
+        json_object_get(labels, "wardpost_lane"));
 }
 
 void wp_webhook_bytes_free(struct wp_webhook_bytes *bytes)

@@ -21,5 +21,7 @@ struct wp_webhook_bytes {
 int wp_webhook_alert_read(const json_t *alert, const struct wp_webhook_defaults *defaults,
     struct wp_webhook_bytes *bytes, struct wp_bridge_page ret_pages[WP_WEBHOOK_PAGES_MAX]);
 void wp_webhook_bytes_free(struct wp_webhook_bytes *bytes);
+/* An alert for `count` that were left out, to the recipient of `last`, if any. NULL when out of memory. */
+json_t *wp_webhook_notice(const json_t *last, json_int_t count);
 
 #endif

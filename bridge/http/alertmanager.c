@@ -1,25 +1,25 @@
 /* A group of alerts is submitted in batches while it arrives, so its size is bounded neither by memory nor by
- * the time that the loop can spare. The scanner only finds where to cut: Jansson validates each batch.
+ * the time that the loop can spare. The scanner only cuts the body into items, which are its members and its
+ * alerts. Jansson reads each alert by itself, so one that is too large or unreadable harms no other.
  *
  * Alertmanager retries only after a 5xx, and reports a resolution only if the group has had a 2xx. So an
  * alert that cannot be paged fails the request only if a retry would help, or if no other was accepted. */
 #include "bridge/http/alertmanager.h"
 
+#include <ctype.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <sys/param.h>
 
 #include "base/metric.h"
-#include "base/try.h"
 #include "bridge/http/alert.h"
 #include "bridge/http/reply.h"
 
 #define BATCH_ALERTS 100U
 #define BATCH_SIZE 32768U
 #define NAME "\"alerts\""
-#define OPENING "{" NAME ":["
-#define CLOSING "]}"
 
-/* Takes the next byte, and returns whether it is the comma after an alert. */
+/* Takes the next byte, and returns whether it separates two items. */
 static bool byte_scan(struct wp_alertmanager_group *group, const uint8_t *bytes)
 {
     uint8_t byte = bytes[group->scanned++];
@@ -31,13 +31,15 @@ static bool byte_scan(struct wp_alertmanager_group *group, const uint8_t *bytes)
     } else if (byte == '"') {
         group->in_string = true;
     } else if (byte == '[' || byte == '{') {
-        if (++group->depth == 2) {
-            group->in_alerts = byte == '[' && group->follows_name;
+        if (++group->depth == 2 && byte == '[' && group->follows_name) {
+            group->in_alerts = group->has_list = true;
         }
-    } else if (byte == ']' || byte == '}') {
-        group->depth -= group->depth > 0;
-    } else if (byte == ',') {
-        return group->in_alerts && group->depth == 2;
+        return group->depth == 1U + group->in_alerts;
+    } else if (byte == ']' || byte == '}' || byte == ',') {
+        bool separates = group->depth == 1U + group->in_alerts;
+        group->depth -= byte != ',' && group->depth > 0;
+        group->in_alerts = group->in_alerts && group->depth >= 2;
+        return separates;
     }
     return false;
 }
@@ -73,116 +75,116 @@ static void group_answer(struct wp_exchange *exchange)
     }
 }
 
-static struct wp_slice argument_get(const struct wp_bridge_request *request, const char *name)
+static void alert_refuse(struct wp_exchange *exchange, int error, const char *reason)
 {
-    const char *value = request->argument(request->context, name);
-    return wp_text_slice(value ? value : "");
+    if (error != WP_E_NOMEM) {
+        wp_exchange_note(exchange, WP_BRIDGE_MALFORMED, reason);
+    }
+    failure_note(wp_exchange_state(exchange), wp_bridge_failure(error, error == WP_E_NOMEM ? NULL : reason));
 }
 
-/* `pages` has room for all. Those that speak for an alert come first. */
-static void pages_submit(struct wp_exchange *exchange, const struct wp_bridge_request *request,
-    const json_t *alerts, struct wp_webhook_bytes *bytes, struct wp_bridge_page *pages)
+/* The pages that speak for an alert come first. Hooks are never nested, so they can share the arrays. */
+static void batch_submit(struct wp_exchange *exchange, const struct wp_bridge_request *request)
 {
-    static const char unlabelled[] = "an alert has no labels";
+    static struct wp_bridge_page pages[WP_WEBHOOK_PAGES_MAX * (WP_BRIDGE_BATCH_MAX + 1)];
+    static struct wp_webhook_bytes bytes[WP_BRIDGE_BATCH_MAX + 1];
     struct wp_alertmanager_group *group = wp_exchange_state(exchange);
-    const struct wp_webhook_defaults defaults = {argument_get(request, "to"), argument_get(request, "lane")};
-    struct wp_bridge_page *extra = pages + json_array_size(alerts);
-    size_t count = 0;
-    size_t extra_count = 0;
-    for (size_t i = 0; i < json_array_size(alerts); i++) {
+    const char *to = request->argument(request->context, "to");
+    const struct wp_webhook_defaults defaults = {
+        wp_text_slice(to ? to : ""), wp_text_slice(wp_json_lane_argument(exchange, request))};
+    const size_t listed = json_array_size(group->batch);
+    size_t count = 0, extra_count = 0;
+    for (size_t i = 0; i < listed; i++) {
         struct wp_bridge_page made[WP_WEBHOOK_PAGES_MAX];
-        int result = wp_webhook_alert_read(json_array_get(alerts, i), &defaults, &bytes[i], made);
-        if (result == WP_E_INVALID) {
-            wp_exchange_note(exchange, WP_BRIDGE_MALFORMED, unlabelled);
-            failure_note(group, wp_bridge_failure(result, unlabelled));
-        } else if (result < 0) {
-            failure_note(group, wp_bridge_failure(result, NULL));
+        int result = wp_webhook_alert_read(json_array_get(group->batch, i), &defaults, &bytes[i], made);
+        if (result < 0) {
+            alert_refuse(exchange, result, "an alert has no labels");
         } else {
             pages[count++] = made[0];
         }
         if (result == WP_WEBHOOK_PAGES_MAX) {
-            extra[extra_count++] = made[1];
+            pages[listed + extra_count++] = made[1];
         }
     }
-    memmove(pages + count, extra, extra_count * sizeof *pages);
-    group->submitted = count;
+    memmove(pages + count, pages + listed, extra_count * sizeof *pages);
+    group->submitted = count - (group->is_complete && group->truncated > 0); /* The notice is no alert. */
     if (count > 0) {
         wp_metric_add(WP_M_BRIDGE_HTTP, count);
         wp_exchange_submit(exchange, pages, MIN(count + extra_count, WP_BRIDGE_BATCH_MAX), wp_slice(NULL, 0));
     } else if (group->is_complete) {
         group_answer(exchange);
     }
-}
-
-static void alerts_submit(
-    struct wp_exchange *exchange, const struct wp_bridge_request *request, const json_t *alerts)
-{
-    size_t count = json_array_size(alerts);
-    if (count == 0) {
-        wp_json_invalid(exchange, "\"alerts\" must list at least one alert");
-        return;
-    }
-    if (count > WP_BRIDGE_BATCH_MAX) { /* The scanner could not read it. */
-        wp_json_invalid(exchange, "a group of more than 1000 alerts must be in UTF-8");
-        return;
-    }
-    struct wp_bridge_page *pages = calloc(WP_WEBHOOK_PAGES_MAX * count, sizeof *pages);
-    struct wp_webhook_bytes *bytes = calloc(count, sizeof *bytes);
-    if (pages && bytes) {
-        pages_submit(exchange, request, alerts, bytes, pages);
-    } else {
-        wp_json_error(exchange, 503, WP_E_NOMEM, wp_error_text(WP_E_NOMEM), NULL);
-    }
-    for (size_t i = 0; bytes && i < count; i++) {
+    for (size_t i = 0; i < listed; i++) {
         wp_webhook_bytes_free(&bytes[i]);
     }
-    free(bytes);
-    free(pages);
+    json_array_clear(group->batch);
+    group->batch_size = 0;
 }
 
-/* Makes a JSON document of a part of the body. */
-static int document_make(
-    const struct wp_alertmanager_group *group, struct wp_slice part, struct wp_buffer *document)
+/* Takes `alert`, which may be NULL for lack of memory. */
+static void batch_add(struct wp_alertmanager_group *group, json_t *alert)
 {
-    WP_TRY(wp_buffer_append(document, OPENING, group->is_continued ? strlen(OPENING) : 0));
-    WP_TRY(wp_buffer_append(document, part.data, part.size));
-    return wp_buffer_append(document, CLOSING, group->is_complete ? 0 : strlen(CLOSING));
-}
-
-static void batch_submit(
-    struct wp_exchange *exchange, const struct wp_bridge_request *request, struct wp_slice part)
-{
-    struct wp_buffer document = WP_BUFFER_INIT;
-    json_t *body = NULL;
-    if (document_make(wp_exchange_state(exchange), part, &document) == WP_OK) {
-        struct wp_bridge_request batch = *request;
-        batch.body = wp_slice(document.data, document.size);
-        body = wp_json_body(exchange, &batch, JSON_ALLOW_NUL);
-    } else {
-        wp_json_error(exchange, 503, WP_E_NOMEM, wp_error_text(WP_E_NOMEM), NULL);
+    group->batch = group->batch ? group->batch : json_array();
+    if (json_array_append_new(group->batch, alert) != 0) {
+        failure_note(group, wp_bridge_failure(WP_E_NOMEM, NULL));
     }
-    wp_buffer_free(&document);
-    if (!body) {
+}
+
+static void alert_take(
+    struct wp_exchange *exchange, const struct wp_bridge_request *request, struct wp_slice item)
+{
+    struct wp_alertmanager_group *group = wp_exchange_state(exchange);
+    char message[WP_JSON_MESSAGE_SIZE];
+    json_t *alert = NULL;
+    int error = WP_E_TOO_LARGE;
+    if (!group->is_oversized) {
+        error = wp_json_parse(request, item, JSON_ALLOW_NUL, &alert, message);
+    }
+    if (error) {
+        alert_refuse(exchange, error, "an alert is not a valid JSON object, or exceeds a size limit");
         return;
     }
-    if (json_integer_value(json_object_get(body, "truncatedAlerts")) > 0) {
-        wp_exchange_note(exchange, WP_BRIDGE_MALFORMED, "Alertmanager left alerts out; remove max_alerts");
+    batch_add(group, alert);
+    group->batch_size += item.size;
+    bool is_full = json_array_size(group->batch) == BATCH_ALERTS || group->batch_size >= BATCH_SIZE;
+    if (is_full && group->in_alerts) { /* The last alert waits for "truncatedAlerts". */
+        batch_submit(exchange, request);
     }
-    alerts_submit(exchange, request, json_object_get(body, "alerts"));
-    json_decref(body);
+}
+
+/* The other members repeat what the alerts say, and can be as large. */
+static void member_take(struct wp_alertmanager_group *group, struct wp_slice item)
+{
+    char text[64], digits[16];
+    (void)snprintf(text, sizeof text, "%.*s", (int)MIN(item.size, sizeof text - 1), (const char *)item.data);
+    if (sscanf(text, "\"truncatedAlerts\" : %15[0-9]", digits) == 1) {
+        group->truncated = strtoll(digits, NULL, 10);
+    }
 }
 
 size_t wp_alertmanager_stream(struct wp_exchange *exchange, const struct wp_bridge_request *request)
 {
     struct wp_alertmanager_group *group = wp_exchange_state(exchange);
-    size_t size_max = MIN(BATCH_SIZE, wp_exchange_sender(exchange)->message_bytes_max / 4);
+    const uint8_t *bytes = request->body.data;
+    size_t size_max = wp_exchange_sender(exchange)->message_bytes_max;
     while (group->scanned < request->body.size) {
-        if (byte_scan(group, request->body.data) &&
-            (++group->listed == BATCH_ALERTS || group->scanned >= size_max)) {
+        bool is_alert = group->in_alerts;
+        group->start += group->start == group->scanned && isspace(bytes[group->start]);
+        bool has_ended = byte_scan(group, bytes);
+        if (has_ended) {
+            struct wp_slice item = wp_slice(bytes + group->start, group->scanned - 1 - group->start);
+            if (!is_alert) {
+                member_take(group, item);
+            } else if (item.size > 0 || group->is_oversized) {
+                alert_take(exchange, request, item);
+            }
+            group->start = group->scanned;
+        }
+        /* Without a list, the body may be in UTF-16, and is read whole. */
+        if (group->has_list && (has_ended || group->scanned == size_max)) {
             size_t size = group->scanned;
-            batch_submit(exchange, request, wp_slice(request->body.data, size - 1));
-            group->is_continued = true;
-            group->scanned = group->listed = 0;
+            group->is_oversized = !has_ended;
+            group->start = group->scanned = 0;
             return size;
         }
     }
@@ -192,8 +194,37 @@ size_t wp_alertmanager_stream(struct wp_exchange *exchange, const struct wp_brid
 void wp_alertmanager_post(struct wp_exchange *exchange, const struct wp_bridge_request *request)
 {
     struct wp_alertmanager_group *group = wp_exchange_state(exchange);
+    char message[WP_JSON_MESSAGE_SIZE] = "the body is not valid JSON: it ends too early";
+    int error = group->depth > 0 ? WP_E_INVALID : WP_OK;
     group->is_complete = true;
-    batch_submit(exchange, request, request->body);
+    if (!group->has_list) {
+        json_t *body = NULL;
+        error = wp_json_parse(request, request->body, JSON_ALLOW_NUL, &body, message);
+        group->batch = json_incref(json_object_get(body, "alerts"));
+        group->truncated = json_integer_value(json_object_get(body, "truncatedAlerts"));
+        json_decref(body);
+    }
+    size_t count = json_array_size(group->batch);
+    if (error == WP_E_NOMEM) {
+        wp_json_error(exchange, 503, error, wp_error_text(error), NULL);
+    } else if (error) {
+        wp_json_invalid(exchange, message);
+    } else if (count == 0 && group->accepted == 0 && group->refused == 0) {
+        wp_json_invalid(exchange, "\"alerts\" must list at least one alert");
+    } else if (count > WP_BRIDGE_BATCH_MAX) {
+        wp_json_invalid(exchange, "a group of more than 1000 alerts must be in UTF-8");
+    } else {
+        if (group->truncated > 0) {
+            wp_exchange_note(exchange, WP_BRIDGE_MALFORMED, "the sender left alerts out; remove max_alerts");
+            batch_add(group, wp_webhook_notice(json_array_get(group->batch, count - 1), group->truncated));
+        }
+        batch_submit(exchange, request);
+    }
+}
+
+void wp_alertmanager_release(void *state)
+{
+    json_decref(((struct wp_alertmanager_group *)state)->batch);
 }
 
 void wp_alertmanager_posted(

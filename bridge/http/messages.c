@@ -47,7 +47,8 @@ static const char *member_read(const char *name, const json_t *value, struct wp_
 }
 
 /* An argument of the URL stands for a member that the body lacks. Returns false when out of memory. */
-static bool arguments_merge(const struct wp_bridge_request *request, json_t *body)
+static bool arguments_merge(
+    struct wp_exchange *exchange, const struct wp_bridge_request *request, json_t *body)
 {
     static const struct {
         const char *name;
@@ -57,7 +58,11 @@ static bool arguments_merge(const struct wp_bridge_request *request, json_t *bod
     for (size_t i = 0; i < sizeof members / sizeof members[0]; i++) {
         const char *text = request->argument(request->context, members[i].name);
         const json_t *own = json_object_get(body, members[i].name);
-        if (!text || !text[0] || (own && !json_is_null(own))) {
+        bool is_given = own && !json_is_null(own);
+        if (!is_given && strcmp(members[i].name, "lane") == 0) {
+            text = wp_json_lane_argument(exchange, request);
+        }
+        if (is_given || !text || !text[0]) {
             continue;
         }
         json_t *value = members[i].is_text ? json_string(text) : json_loads(text, JSON_DECODE_ANY, NULL);
@@ -86,15 +91,14 @@ static const char *page_read(json_t *body, struct wp_bridge_page *page)
 void wp_messages_post(struct wp_exchange *exchange, const struct wp_bridge_request *request)
 {
     wp_metric_add(WP_M_BRIDGE_HTTP, 1);
-    json_t *body = wp_json_body(exchange, request, 0);
-    if (!body) {
-        return;
-    }
     const char *key = request->header(request->context, "Idempotency-Key");
     struct wp_bridge_page page = {.repeat_key = wp_text_slice(key ? key : "")};
-    bool is_merged = arguments_merge(request, body);
-    const char *problem = page_read(body, &page);
-    if (!is_merged) {
+    char message[WP_JSON_MESSAGE_SIZE];
+    json_t *body = NULL;
+    int error = wp_json_parse(request, request->body, 0, &body, message);
+    bool is_merged = !error && arguments_merge(exchange, request, body);
+    const char *problem = is_merged ? page_read(body, &page) : message;
+    if (!is_merged && error != WP_E_INVALID) {
         wp_json_error(exchange, 503, WP_E_NOMEM, wp_error_text(WP_E_NOMEM), NULL);
     } else if (problem) {
         wp_json_invalid(exchange, problem);

@@ -3,6 +3,7 @@
 
 #include <stdio.h>
 #include <stdlib.h>
+#include <strings.h>
 
 #include "base/charset.h"
 
@@ -27,41 +28,60 @@ static size_t values_count(struct wp_slice text)
     return count;
 }
 
-json_t *wp_json_body(struct wp_exchange *exchange, const struct wp_bridge_request *request, size_t flags)
+int wp_json_parse(const struct wp_bridge_request *request, struct wp_slice text, size_t flags,
+    json_t **ret_object, char message[WP_JSON_MESSAGE_SIZE])
 {
     /* Windows tools add a byte order mark, or do not send UTF-8 unless they are told to. */
     const char *type = request->header(request->context, "Content-Type");
-    struct wp_slice text = request->body;
     struct wp_arena arena;
     wp_arena_init(&arena, 4 * text.size + 4096);
     json_error_t problem = {.line = 1};
     int error = wp_charset_decode(&text, wp_text_slice(type ? type : ""), &arena);
     json_t *body = NULL;
-    char message[128] = "the body must be a JSON object";
+    (void)snprintf(message, WP_JSON_MESSAGE_SIZE, "the body must be a JSON object");
     if (error >= 0 && values_count(text) > VALUES_MAX) {
-        (void)snprintf(message, sizeof message, "the body has more than %u values", VALUES_MAX);
+        (void)snprintf(message, WP_JSON_MESSAGE_SIZE, "the body has more than %u values", VALUES_MAX);
     } else if (error >= 0 && text.size > 0) {
         body = json_loadb((const char *)text.data, text.size, JSON_REJECT_DUPLICATES | flags, &problem);
     }
     wp_arena_fini(&arena);
     if (json_is_object(body)) {
-        return body;
+        *ret_object = body;
+        return WP_OK;
     }
     if (error == WP_E_NOMEM || (!body && json_error_code(&problem) == json_error_out_of_memory)) {
-        wp_json_error(exchange, 503, WP_E_NOMEM, wp_error_text(WP_E_NOMEM), NULL);
-        return NULL;
+        return WP_E_NOMEM;
     }
     if (!body && problem.text[0]) { /* Jansson's own text quotes the input. */
         enum json_error_code code = json_error_code(&problem);
-        snprintf(message, sizeof message, "the body %s at line %d, column %d",
+        snprintf(message, WP_JSON_MESSAGE_SIZE, "the body %s at line %d, column %d",
             code == json_error_duplicate_key    ? "has a member twice"
             : code == json_error_stack_overflow ? "is nested too deeply"
                                                 : "is not valid JSON",
             problem.line, problem.column);
     }
     json_decref(body);
-    wp_json_invalid(exchange, message);
-    return NULL;
+    return WP_E_INVALID;
+}
+
+const char *wp_json_lane_argument(struct wp_exchange *exchange, const struct wp_bridge_request *request)
+{
+    static const char *const names[] = {"lane", "wardpost_lane", "wp-priority", "priority", "prio", "urgency",
+        "severity", "importance", "stat", "urgent"};
+    for (size_t i = 0; i < sizeof names / sizeof names[0]; i++) {
+        const char *value = request->argument(request->context, names[i]);
+        Wp__Lane lane;
+        if (!value || !value[0] || (i > 0 && (!strcasecmp(value, "normal") || !strcasecmp(value, "low")))) {
+            continue;
+        }
+        if (i == 0 || wp_bridge_lane_parse(wp_text_slice(value), &lane)) {
+            return value;
+        }
+        wp_exchange_note(exchange, WP_BRIDGE_MALFORMED,
+            "the URL has an unknown priority, which is paged as urgent; use lane=routine, urgent or stat");
+        return "urgent";
+    }
+    return "";
 }
 
 void wp_json_reply(struct wp_exchange *exchange, struct wp_bridge_response response, json_t *value)
@@ -110,6 +130,7 @@ unsigned wp_json_status(const struct wp_bridge_outcome *outcome)
         return 403;
     case WP_E_NOT_FOUND:
         return 404;
+    case WP_E_TOO_LARGE:
     case WP_E_BODY_TOO_LARGE:
         return 413;
     case WP_E_RATE:

@@ -4,9 +4,13 @@
 
 #include "bridge/core/adapter.h"
 
-/* The body as a JSON object, whose reference the caller owns. Otherwise it responds, and returns NULL.
- * `flags` are further ones for json_loadb. */
-json_t *wp_json_body(struct wp_exchange *exchange, const struct wp_bridge_request *request, size_t flags);
+#define WP_JSON_MESSAGE_SIZE 128U
+/* Reads `text` of the body as a JSON object, whose reference the caller owns. `flags` are further ones for
+ * json_loadb. Returns WP_OK, WP_E_NOMEM, or WP_E_INVALID with the cause in `message`. */
+int wp_json_parse(const struct wp_bridge_request *request, struct wp_slice text, size_t flags,
+    json_t **ret_object, char message[WP_JSON_MESSAGE_SIZE]);
+/* The URL's argument "lane", or else the lane that one such as "priority" asks for. It may be empty. */
+const char *wp_json_lane_argument(struct wp_exchange *exchange, const struct wp_bridge_request *request);
 
 /* Takes `value`, which may be NULL for lack of memory. */
 void wp_json_reply(struct wp_exchange *exchange, struct wp_bridge_response response, json_t *value);

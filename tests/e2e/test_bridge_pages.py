@@ -137,15 +137,55 @@ def test_a_resolution_ends_the_page_of_its_labels_unless_that_began_later(ward):
     assert not [text for text in ward.alice.texts("@hospital") if text.startswith("Door: repeated")]
 
 
+@pytest.mark.parametrize("name, story, is_open", [
+    ("repeated", "10 10-20 10 10-20", False),
+    ("resolved first", "10-20 10 10-20", False),
+    ("resolved at once", "10 20 20-20", False),
+    ("clock set back", "20 10-15", False),
+    ("earlier start", "20 10 10-30", False),
+    ("late", "10 20 10-15 10-15", True),
+    ("late, in the same second", "10 20 10-20 10-20", True),
+    ("retried", "10 10-20 20 10-20", True),
+    ("a lagging peer", "20 10 10-15", True)])
+def test_a_resolution_spares_only_a_later_page_than_the_one_it_may_belong_to(ward, name, story, is_open):
+    """A step is the second of an alert's start and, if it is resolved, that of its end."""
+    for number, step in enumerate(story.split()):
+        start, _, end = step.partition("-")
+        alert = {"status": "resolved" if end else "firing", "labels": {"alertname": name},
+                 "annotations": {"summary": str(number)}, "startsAt": f"2020-01-01T08:00:{start}Z",
+                 "endsAt": f"2020-01-01T08:00:{end}Z" if end else "0001-01-01T00:00:00Z"}
+        assert ward.one.request("POST", "/v1/alertmanager?to=alice&lane=stat", {"alerts": [alert]})[0] == 200
+        if not end and (number == 0 or start >= story[:2]):  # An earlier start is a repeat.
+            page, = arrival(ward, f"{name}: {number}")
+    if is_open:
+        run("wardpost", "--home", ward.alice.home, "ack", page["id"], check=0)
+    ward.one.await_state(page, "acknowledged" if is_open else "cancelled")
+
+
+def test_a_stat_with_an_earlier_start_ends_with_the_page_of_its_alert(ward):
+    def notify(lane, **alert):
+        alert.update(labels={"alertname": "Gas"}, annotations={"summary": lane})
+        path = f"/v1/alertmanager?to=alice&lane={lane}"
+        assert ward.one.request("POST", path, {"alerts": [alert]})[0] == 200
+        return arrival(ward, f"Gas: {lane}")[0]
+
+    first = notify("urgent", startsAt="2020-01-01T09:00:00Z")
+    second = notify("stat", startsAt="2020-01-01T08:00:00Z")
+    notify("stat", status="resolved", startsAt="2020-01-01T08:00:00Z", endsAt="2020-01-01T10:00:00Z")
+    ward.one.await_state(first, "cancelled")
+    ward.one.await_state(second, "cancelled")
+
+
 def test_a_group_is_taken_whole_despite_small_limits_and_a_refused_alert(ward):
     def notify(status):
         alerts = [{"status": status, "labels": {"alertname": f"Pump {number}"}, "generatorURL": "x" * 40000}
                   for number in range(30)]
         alerts[0]["labels"]["wardpost_to"] = "not\nvalid"
+        alerts[1]["annotations"] = {"log": "y" * 1100000}
         return tight.request("POST", "/v1/alertmanager?to=alice", {"alerts": alerts})
 
     tight = Bridge(ward.playground, sender="tight")
-    assert notify("firing") == (200, {"accepted": 29, "refused": 1})
+    assert notify("firing") == (200, {"accepted": 28, "refused": 2})
     page, = arrival(ward, "Pump 29", "tight")
     assert notify("resolved")[0] == 200
     tight.await_state(page, "cancelled")

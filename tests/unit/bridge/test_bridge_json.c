@@ -156,7 +156,7 @@ static void an_alert_is_its_labels_and_a_later_start_is_a_new_page(void **state)
     assert_string_equal(bridge_rig_page(&rig, 3, "text"), "Alert");
 }
 
-static void a_resolution_is_known_and_dated_by_its_end(void **state)
+static void a_resolution_is_dated_by_the_last_second_of_its_alert(void **state)
 {
     (void)state;
     notify(GROUP(ALERT("firing", EIGHT, FRIDGE, "9 C")));
@@ -164,11 +164,12 @@ static void a_resolution_is_known_and_dated_by_its_end(void **state)
         NINE, "0001-01-01T00:00:00Z")));
     assert_string_equal(bridge_rig_output(&rig), "{\"accepted\":4}\n");
     assert_string_equal(bridge_rig_page(&rig, 1, "action"), "cancel");
-    assert_true(same(0, 1, "alert_key") && same(1, 2, "repeat_key") && !same(1, 3, "repeat_key"));
-    assert_int_equal(time_of(1), EIGHT_S + 7200);
+    assert_true(same(0, 1, "alert_key"));
+    assert_true(json_is_true(json_object_get(json_array_get(rig.pages, 1), "is_follow_up")));
+    assert_int_equal(time_of(1), EIGHT_S + 7199);
     assert_int_equal(time_of(3), EIGHT_S + 3600);
     assert_int_equal(time_of(4), 0);
-    assert_string_equal(bridge_rig_page(&rig, 4, "repeat_key"), "");
+    assert_string_equal(bridge_rig_page(&rig, 2, "repeat_key"), "");
     /* It also ends the page that a bridge of 0.3.0 has sent. */
     assert_string_equal(bridge_rig_page(&rig, 5, "alert_key"), "{" FRIDGE "}\n" NINE "\n#facilities");
 }
@@ -229,13 +230,70 @@ static void a_group_beyond_the_size_limit_is_paged_whole(void **state)
     assert_true(size > (int)rig.config->senders[0].message_bytes_max);
     notify(group);
     assert_string_equal(bridge_rig_output(&rig), "{\"accepted\":3000}\n");
-    assert_int_equal(json_array_size(rig.pages), COUNT);
+    assert_int_equal(json_array_size(rig.pages), COUNT + 1);
     assert_string_equal(bridge_rig_page(&rig, COUNT - 1, "text"), "2999\"]},\\");
     assert_non_null(strstr(rig.cause, "max_alerts"));
     group[size / 2] = '\0';
     assert_int_equal(post("/v1/alertmanager", group), 400);
     (void)snprintf(group, sizeof group, GROUP(ALERT("firing", EIGHT, FRIDGE, "%01100000d")), 0);
     assert_int_equal(post("/v1/alertmanager", group), 413);
+}
+
+static void an_alert_that_cannot_be_read_harms_only_itself(void **state)
+{
+    enum { SIZE = 2200000 };
+    static char large[SIZE], wide[50000], group[2 * SIZE + 1000];
+    (void)state;
+    (void)snprintf(large, sizeof large, "\"%0*d\\\"]},\"", SIZE - 100, 0);
+    for (size_t i = 0; i < 21000; i++) {
+        wide[2 * i] = i ? ',' : '[';
+        wide[2 * i + 1] = '1';
+    }
+    wide[42000] = ']';
+    const char *const values[] = {large, wide, "\"\\ud800\"", "1e999", "1,\"x\":2", "NaN"};
+    for (size_t i = 0; i < sizeof values / sizeof values[0]; i++) {
+        json_array_clear(rig.pages);
+        rig.cause[0] = '\0';
+        (void)snprintf(group, sizeof group,
+            "{\"alerts\":[{\"labels\":{\"alertname\":\"a\"}},{\"labels\":{},\"x\":%s},"
+            "{\"labels\":{\"alertname\":\"b\"}}],\"commonAnnotations\":{\"x\":%s}}",
+            values[i], values[i]);
+        notify(group);
+        assert_string_equal(bridge_rig_output(&rig), "{\"accepted\":2,\"refused\":1}\n");
+        assert_string_equal(bridge_rig_page(&rig, 0, "text"), "a");
+        assert_string_equal(bridge_rig_page(&rig, 1, "text"), "b");
+        assert_non_null(strstr(rig.cause, "an alert"));
+    }
+}
+
+static void a_group_from_windows_gives_the_same_page(void **state)
+{
+    static const char group[] = "{ \"alerts\": [\r\n{\"labels\":{\"alertname\":\"5 \xb5g\"}}\r\n] }\r\n";
+    const char *const fields[] = {BEARER, NULL};
+    uint8_t wide[2 * sizeof group] = {0xff, 0xfe};
+    (void)state;
+    for (size_t i = 0; group[i]; i++) {
+        wide[2 + 2 * i] = (uint8_t)group[i];
+    }
+    notify(group);
+    bridge_rig_request(
+        &rig, &wp_json_adapter, "POST", "/v1/alertmanager", fields, wp_slice(wide, sizeof wide));
+    assert_string_equal(bridge_rig_page(&rig, 0, "text"), "5 \xc2\xb5g");
+    assert_string_equal(bridge_rig_page(&rig, 1, "text"), "5 \xc2\xb5g");
+}
+
+static void readings_and_alerts_that_were_left_out_are_shown(void **state)
+{
+    (void)state;
+    notify("{\"alerts\":[{\"labels\":{},\"values\":{\"B\":0.1,\"C\":1},\"valueString\":\"long\"},"
+           "{\"labels\":{" FRIDGE ",\"wardpost_to\":\"bob\"},\"values\":null,\"valueString\":\"[ value=9 ]\"}"
+           "],\n \"truncatedAlerts\": 3}");
+    assert_string_equal(bridge_rig_output(&rig), "{\"accepted\":2}\n");
+    assert_string_equal(bridge_rig_page(&rig, 0, "text"), "Alert\nValues: {\"B\": 0.1, \"C\": 1}");
+    assert_string_equal(bridge_rig_page(&rig, 1, "text"), "Fridge on blood-bank\nValues: [ value=9 ]");
+    assert_string_equal(bridge_rig_page(&rig, 2, "text"),
+        "More alerts are not shown\nLeft out by the sender: 3\nGrouped with: Fridge");
+    assert_string_equal(bridge_rig_page(&rig, 2, "to"), "bob");
 }
 
 static unsigned post_with(const char *argument, const char *value, const char *body)
@@ -258,6 +316,25 @@ static void an_argument_stands_for_a_missing_member(void **state)
     assert_non_null(strstr(rig.cause, "ttl_s"));
 }
 
+static void an_argument_that_looks_like_the_lane_is_not_ignored(void **state)
+{
+    static const char *const rows[][4] = {{"priority", "STAT", "stat"}, {"urgency", "urgent", "urgent"},
+        {"priority", "normal", "routine"}, {"source", "stat", "routine"},
+        {"priority", "high", "urgent", "logged"}, {"stat", "1", "urgent", "logged"}};
+    (void)state;
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        rig.cause[0] = '\0';
+        assert_int_equal(post_with(rows[i][0], rows[i][1], PAGE), 200);
+        assert_string_equal(bridge_rig_page(&rig, i, "lane"), rows[i][2]);
+        assert_int_equal(strstr(rig.cause, "unknown priority") != NULL, rows[i][3] != NULL);
+    }
+    json_array_clear(rig.pages);
+    const char *const fields[] = {BEARER, "priority", "stat", NULL};
+    bridge_rig_request(
+        &rig, &wp_json_adapter, "POST", "/v1/alertmanager", fields, wp_text_slice(GROUP("{\"labels\":{}}")));
+    assert_string_equal(bridge_rig_page(&rig, 0, "lane"), "stat");
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
 int main(void)
@@ -266,9 +343,12 @@ int main(void)
         TEST(the_status_says_whether_to_repeat), TEST(a_mistake_is_named_without_quoting_the_request),
         TEST(a_body_from_windows_gives_the_same_page),
         TEST(an_alert_is_its_labels_and_a_later_start_is_a_new_page),
-        TEST(a_resolution_is_known_and_dated_by_its_end),
+        TEST(a_resolution_is_dated_by_the_last_second_of_its_alert),
         TEST(an_alerts_page_has_its_annotations_labels_and_start),
         TEST(one_failing_alert_fails_its_group_only_if_a_retry_helps),
-        TEST(a_group_beyond_the_size_limit_is_paged_whole), TEST(an_argument_stands_for_a_missing_member)};
+        TEST(a_group_beyond_the_size_limit_is_paged_whole),
+        TEST(an_alert_that_cannot_be_read_harms_only_itself), TEST(a_group_from_windows_gives_the_same_page),
+        TEST(readings_and_alerts_that_were_left_out_are_shown), TEST(an_argument_stands_for_a_missing_member),
+        TEST(an_argument_that_looks_like_the_lane_is_not_ignored)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
