@@ -166,7 +166,7 @@ class Terminal(Home):
         if "cover" not in notice:
             return None
         sender, sent_ms = notice["cover"]["sender"]["chat"].lstrip("@"), notice["cover"]["time"]
-        gaps = {(key, token): abs(row["time"] - sent_ms) for (key, token), row in rows.items()
+        gaps = {(key, token): abs(row.get("written", row["time"]) - sent_ms) for (key, token), row in rows.items()
                 if token and (row["from"], row["lane"]) == (sender, "stat")}
         nearest = min(gaps, key=gaps.get, default=None)
         return nearest if nearest in self.shown and gaps[nearest] < 1000 * SLACK_S else None
@@ -211,7 +211,7 @@ class Browser:
         self.version, self.user, self.device, self.seed, self.names = version, user, folder.name, seed, names
         self.rows, self.texts, self.acknowledged, self.notices = {}, {}, set(), []
         self.busy, self.mishaps = threading.RLock(), []
-        self.behind_notices = set()  # Texts that were shown, and that an acknowledged notice may be about.
+        self.answerable = set()  # Texts that were shown, and that a reply or a notice's button may answer.
         self.process = subprocess.Popen(["node", ROOT / "client/web/test/remote.mjs", folder], text=True,
                                         stdin=subprocess.PIPE, stdout=subprocess.PIPE,
                                         env={"WP_WEB_WAIT_MS": "20000", **os.environ})
@@ -246,7 +246,7 @@ class Browser:
                 message.answered = time.time()
                 message.also = [user for user, name in list(self.names.items())
                                 if f"{name} paged this team and also gets" in sent["pagers"]]
-                self.read(None)
+                self.read(None, has_replied=True)
         return True
 
     def recall(self, message):
@@ -257,9 +257,11 @@ class Browser:
                 self.read(name)
             return self.attempt("recall", name, message.token)
 
-    def read(self, chat, insist=False):
+    def read(self, chat, insist=False, has_replied=False):
         """The conversation with this name, or the open one."""
         for row in (self.insist if insist else self.attempt)("read", chat) or []:
+            if has_replied and not row["mine"] and token_in(row["text"]):
+                self.answerable.add(row["key"])
             self.note(row)
 
     def look(self, every_chat=False):
@@ -277,12 +279,12 @@ class Browser:
             self.texts[key] = token
         elif is_new and "Notice from the Wardpost service" in row["text"]:
             self.notices.append(Notice(self.user))
-        if key in self.behind_notices and f"Acknowledged by {self.names[self.user]}" in row["text"]:
+        if key in self.answerable and f"Acknowledged by {self.names[self.user]}" in row["text"]:
             self.acknowledged.add((key, self.texts[key]))
         if is_new and row["open"] and (answer := reaction(self.seed, token or key, self.user)):
             if self.attempt("answer", key, answer.capitalize()) and answer == "acknowledge":
                 self.acknowledged.add((key, token))
-                self.behind_notices |= {each for each in self.texts if not token and self.rows[each]["open"]}
+                self.answerable |= {each for each in self.texts if not token and self.rows[each]["open"]}
 
     def copies(self):
         return [Copy(token, self.user, self.device, True, (key, token) in self.acknowledged,

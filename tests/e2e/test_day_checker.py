@@ -146,7 +146,7 @@ class Screen(Browser):
 
     def __init__(self, send_fails, after_recall):
         self.user, self.device, self.names = "ann", "ann-1", {"bob": "Bob Staff"}
-        self.rows, self.texts, self.notices, self.behind_notices = {}, {}, [], set()
+        self.rows, self.texts, self.notices, self.answerable = {}, {}, [], set()
         self.busy, self.mishaps = threading.RLock(), []
         self.send_fails, self.after_recall, self.chat, self.text = send_fails, after_recall, None, ""
 
