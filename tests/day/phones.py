@@ -166,7 +166,8 @@ class Terminal(Home):
         if "cover" not in notice:
             return None
         sender, sent_ms = notice["cover"]["sender"]["chat"].lstrip("@"), notice["cover"]["time"]
-        gaps = {(key, token): abs(row.get("written", row["time"]) - sent_ms) for (key, token), row in rows.items()
+        gaps = {(key, token): abs(row.get("written", row["time"]) - sent_ms)
+                for (key, token), row in rows.items()
                 if token and (row["from"], row["lane"]) == (sender, "stat")}
         nearest = min(gaps, key=gaps.get, default=None)
         return nearest if nearest in self.shown and gaps[nearest] < 1000 * SLACK_S else None
