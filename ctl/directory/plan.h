@@ -10,6 +10,7 @@ struct ctl_plan {
     struct ctl_snapshot snapshot;
     bool adopt;        /* Also adopt users whose display name differs, or whose account is disabled. */
     bool unlock;       /* Also unlock leavers whose entry may be older than their lock. */
+    bool may_empty;    /* A team may lose all of its group's members. */
     bool replicated;   /* `url` names several servers. */
     uint64_t grace_ms; /* From suspension to deactivation; UINT64_MAX: never. */
 

@@ -172,6 +172,9 @@ static bool hides_members(const struct reader *reader, const json_t *entry)
                    ctl_entry_has(entry, "objectClass", "groupOfUniqueNames");
     bool dynamic = ctl_entry_has(entry, "objectClass", "groupOfURLs") ||
                    ctl_entry_has(entry, "objectClass", "msExchDynamicDistributionList");
+    if (ctl_entry_first(entry, "memberURL") && (listing || !lists_members(entry))) {
+        return true;
+    }
     return !lists_members(entry) && (dynamic || (listing && reader->strict));
 }
 
@@ -191,8 +194,12 @@ static int member_look_up(struct reader *reader, const char *dn)
     bool person = ctl_entry_key(entry, key) && json_object_get(reader->snapshot->people, key);
     bool group =
         lists_members(entry) || hides_members(reader, entry) || ctl_entry_group_number(entry, number);
-    if (!status && person) {
-        status = dn_note(reader, dn, json_string(key));
+    /* These stand for other entries. A role with a password is a service's account. */
+    bool indirect = ctl_entry_has(entry, "objectClass", "alias") ||
+                    (ctl_entry_has(entry, "objectClass", "organizationalRole") &&
+                        !ctl_entry_has(entry, "objectClass", "simpleSecurityObject"));
+    if (!status && (person || indirect)) {
+        status = dn_note(reader, dn, person ? json_string(key) : json_null());
     } else if (!status) {
         status = dn_note(reader, dn, group ? json_incref(entry) : json_false());
     }
@@ -266,7 +273,15 @@ static int group_expand(struct reader *reader, const json_t *group, struct expan
             unresolved_add(expansion, text);
         }
     }
-    if (hides_members(reader, group)) {
+    bool is_hidden = hides_members(reader, group);
+    if (!is_hidden && !uids && reader->strict && ctl_entry_has(group, "objectClass", "posixGroup")) {
+        json_t *empty; /* For OpenLDAP, an attribute that may not be read is neither present nor absent. */
+        WP_TRY(ctl_ldap_find(
+            reader->ldap, ctl_entry_first(group, "dn"), json_string("(!(memberUid=*))"), "cn", 1, &empty));
+        is_hidden = json_array_size(empty) == 0;
+        json_decref(empty);
+    }
+    if (is_hidden) {
         unresolved_add(expansion, ctl_entry_first(group, "dn"));
     }
     if (ctl_entry_group_number(group, text)) { /* A group does not list those whose primary group it is. */
@@ -322,7 +337,7 @@ static int groups_read(struct reader *reader, bool ranges)
     char range[40];
     (void)snprintf(range, sizeof range, "member;range=0-%u", config->page_size - 1);
     const char *const attributes[] = {reader->dialect.key, "objectClass", "cn", ranges ? range : "member",
-        "uniqueMember", "memberUid", "objectSid", "gidNumber", GROUP_PHONE, NULL};
+        "uniqueMember", "memberUid", "memberURL", "objectSid", "gidNumber", GROUP_PHONE, NULL};
     (void)snprintf(filter, sizeof filter, "(&%s%s)", reader->dialect.groups, config->teams_filter);
     reader->group_attributes = attributes;
     int status = ctl_ldap_search(reader->ldap, config->teams_base[0] ? config->teams_base : config->base,

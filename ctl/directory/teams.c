@@ -3,7 +3,8 @@
  * 1. A member whom the group has listed goes when the group no longer does. Other members stay.
  * 2. A team whose group has vanished keeps its members, except leavers, so that pages still reach somebody.
  * 3. A deactivated leaver goes from every team.
- * 4. While a member of the group cannot be resolved, only leavers go, because it may stand for anybody. */
+ * 4. While a member of the group cannot be resolved, only leavers go, because it may stand for anybody.
+ * 5. So too if the group has nobody, because a hidden list looks like an empty one. */
 #include "ctl/directory/teams.h"
 
 #include <stdio.h>
@@ -143,6 +144,14 @@ static void group_follow(
         if (follows && !partial && !json_object_get(wanted, name)) {
             json_array_append_new(going, json_string(name));
         }
+    }
+    if (json_array_size(going) > 0 && json_object_size(wanted) == 0 && !plan->may_empty) {
+        ctl_plan_problem(plan,
+            "team %s keeps its members, although its group seems empty. Let bind_dn read the group's "
+            "members, "
+            "or if it is right, sync once with --leave-percent 100",
+            team);
+        json_array_clear(going);
     }
     size_t most = json_object_size(wanted) + others;
     plan->staffed += listed > 0;

@@ -84,6 +84,7 @@ static int plan_make(const struct ctl_arguments *arguments, struct ctl_plan *pla
             arguments->config ? arguments->config : CONFIG_PATH, &config, text, sizeof text)) {
         return ctl_fail(CTL_REFUSED, "%s", text);
     }
+    plan->may_empty = arguments->leave_percent && strtoul(arguments->leave_percent, NULL, 10) == 100;
     plan->grace_ms = wp_duration_parse_ms(config->deactivate_after);
     plan->grace_ms = plan->grace_ms ? plan->grace_ms : UINT64_MAX;
     int status = ctl_plan_begin(plan);

@@ -17,6 +17,7 @@ include /etc/ldap/schema/core.schema
 include /etc/ldap/schema/cosine.schema
 include /etc/ldap/schema/inetorgperson.schema
 include /etc/ldap/schema/nis.schema
+include /etc/ldap/schema/dyngroup.schema
 modulepath /usr/lib/ldap
 moduleload back_mdb
 moduleload ppolicy
@@ -34,7 +35,7 @@ limits dn.exact={reader} size=3 size.prtotal=unlimited
 limits dn.exact={limited} size=3
 access to attrs=userPassword by anonymous auth
 access to filter=(description=hidden) by * none
-access to filter=(description=private) attrs=member by * none
+access to filter=(description=private) attrs=member,memberUid by * none
 access to * by users read
 overlay ppolicy
 overlay memberof

@@ -137,10 +137,12 @@ def test_people_and_nested_groups_become_users_and_teams(site, slapd):
     assert (site.users()["ann"]["title"], site.users()["ann"]["phone"]) == ("Registrar", None)
     assert site.teams()["ward-4"] == ["ann", "cy", "di", "locum"]
 
-    # A group that vanishes keeps its team going, and one that empties does not.
+    # A group that vanishes keeps its team going, and so does one that empties, until that is confirmed.
     slapd.delete(lab)
     slapd.replace(f"cn=porters,{TEAMS}", gidNumber=71, memberUid=[])
-    assert "the group of team lab is gone" in site.sync()["problems"][0]
+    assert "team porters keeps its members" in site.sync()["problems"][1]
+    assert site.teams()["porters"] == ["cy", "di"]
+    assert "the group of team lab is gone" in site.sync("--leave-percent", "100")["problems"][0]
     assert (site.teams()["lab"], site.teams()["porters"]) == (["bo", "cy"], [])
     assert "skipped 1 account or group" in site.alarm()
     slapd.group("lab", bo)
@@ -325,6 +327,17 @@ def test_nobody_leaves_a_team_while_a_member_cannot_be_resolved(site, slapd):
     slapd.replace(icu, description="private")
     assert unresolved() == [("icu", icu)] and "skipped 1 account or group" in site.alarm()
     slapd.replace(icu, description=[])
+    slapd.replace(porters, description="private")
+    assert unresolved() == [("porters", porters)]
+    slapd.replace(porters, description=[])
+    alias = slapd.add(f"cn=cy,{BASE}", objectClass=["alias", "extensibleObject"], aliasedObjectName=cy)
+    post = slapd.add(f"cn=matron,{BASE}", objectClass="organizationalRole", roleOccupant=cy)
+    mixed = slapd.add(f"cn=mixed,{BASE}", objectClass=["groupOfNames", "extensibleObject"], member=ann,
+                      memberURL=f"ldap:///{PEOPLE}??sub?(uid=cy)")
+    for member in alias, post, mixed:
+        slapd.replace(nights, member=member)
+        assert unresolved() == [("icu", member)]
+    slapd.replace(nights, member=cy)
     renamed = slapd.rename(ann, "uid=amueller")
     assert unresolved() == [("icu", ann), ("porters", "ann")]
 
