@@ -105,7 +105,7 @@ const struct ctl_option ctl_options[] = {
     {{"shifts", required_argument, NULL, OPTION_MEMBER(shifts)}, "LIST",
         "hours of shifts that have only a name, such as 'Day 08:00-20:00, Night 20:00-08:00'", FOR_ROTA},
     {{"domains", required_argument, NULL, OPTION_MEMBER(domains)}, "LIST",
-        "domains of the hospital's mail addresses (default: the one that fits most users)", FOR_ROTA},
+        "domains of the hospital's mail addresses (default: as the rota's names show)", FOR_ROTA},
     {{"owner", required_argument, NULL, OPTION_MEMBER(owner)}, "USER",
         "the user whose personal calendar this is; other people's shifts stay", FOR_ROTA},
     {{"no-save", no_argument, NULL, OPTION_MEMBER(no_save)}, NULL,

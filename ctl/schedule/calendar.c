@@ -30,10 +30,10 @@ struct calendar {
     struct ctl_csv *remarks;
     struct ctl_event *events;
     uint32_t count, capacity;
-    unsigned depth;        /* Of BEGIN lines. The calendar itself has 1. */
-    const char *kind;      /* Of the event or zone that is being collected, or NULL. */
-    unsigned line;         /* On which that begins. */
-    struct wp_buffer text; /* Its lines. */
+    unsigned depth;         /* Of BEGIN lines. The calendar itself has 1. */
+    const char *kind;       /* Of the event or zone that is being collected, or NULL. */
+    struct ctl_event event; /* What is known of that without libical. */
+    struct wp_buffer text;  /* Its lines. */
 };
 
 bool ctl_calendar_unfold(char *data, size_t *size)
@@ -101,8 +101,8 @@ static void event_keep(struct calendar *calendar, icalcomponent *component)
     } else if (WP_ARRAY_RESERVE(calendar->events, calendar->count, calendar->capacity, 64)) {
         ctl_csv_problem(calendar->remarks, "out of memory");
     } else {
-        calendar->events[calendar->count++] =
-            (struct ctl_event){.component = component, .line = calendar->line};
+        calendar->event.component = component;
+        calendar->events[calendar->count++] = calendar->event;
         return;
     }
     icalcomponent_free(component);
@@ -130,7 +130,7 @@ static void component_end(struct calendar *calendar)
     icalcomponent *component = calendar->remarks->problems || wp_buffer_append(&calendar->text, "", 1)
                                    ? NULL
                                    : icalparser_parse_string((const char *)calendar->text.data);
-    calendar->remarks->line = calendar->line;
+    calendar->remarks->line = calendar->event.line;
     if (!component) {
         ctl_csv_problem(calendar->remarks, "the %s is not valid", calendar->kind);
     } else if (strcmp(calendar->kind, "VEVENT") == 0) {
@@ -155,7 +155,11 @@ static bool is_listed(const char *line, const char *const *names)
 static void event_line_take(struct calendar *calendar, const char *line)
 {
     if (is_named(line, "EXRULE") || (is_named(line, "RECURRENCE-ID") && strcasestr(line, ";RANGE="))) {
-        ctl_csv_problem(calendar->remarks, "EXRULE and RANGE are not supported; export single events");
+        line_keep(calendar, "X-LIC-ERROR:EXRULE and RANGE are not supported\\; export single events");
+    } else if (is_named(line, "CATEGORIES")) {
+        calendar->event.is_leave |= ctl_words_absent(line) || ctl_words_any(line, "leaves");
+    } else if (strcasecmp(line, "X-MICROSOFT-CDO-BUSYSTATUS:OOF") == 0) {
+        calendar->event.is_out_of_office = true;
     } else if (is_listed(line, event_properties) ||
                strcasecmp(line, "X-MICROSOFT-CDO-ALLDAYEVENT:TRUE") == 0) {
         line_keep(calendar, line);
@@ -187,7 +191,7 @@ static void line_take(struct calendar *calendar, const char *line)
     }
     if (calendar->depth == 2 && (is_event || strcasecmp(line, "BEGIN:VTIMEZONE") == 0)) {
         calendar->kind = is_event ? "VEVENT" : "VTIMEZONE";
-        calendar->line = calendar->remarks->line;
+        calendar->event = (struct ctl_event){.line = calendar->remarks->line};
         line_keep(calendar, line);
     } else if (calendar->depth == 2 && ends && calendar->kind) {
         line_keep(calendar, line);
@@ -266,9 +270,8 @@ static void events_link(struct calendar *calendar)
             icalcomponent_free(event->component);
             event->component = NULL;
         } else if (is_exception && !identity) {
-            calendar->remarks->line = event->line;
-            ctl_csv_problem(
-                calendar->remarks, "the event replaces an occurrence, but has no UID to say of what");
+            icalcomponent_add_property(event->component,
+                icalproperty_new_xlicerror("it replaces an occurrence, but has no UID to say of what"));
         } else if (is_exception && series && series != event) {
             event->series = series;
             event->next_exception = series->next_exception;

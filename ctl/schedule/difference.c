@@ -19,6 +19,12 @@ static json_int_t time_of(const json_t *interval, const char *member)
     return json_integer_value(json_object_get(interval, member));
 }
 
+static const char *user_of(const json_t *shift)
+{
+    const char *user = json_string_value(json_object_get(shift, "user"));
+    return user ? user : "";
+}
+
 static int slice_compare(const void *a, const void *b)
 {
     json_int_t x = ((const struct slice *)a)->from_ms;
@@ -35,12 +41,14 @@ static size_t edges_add(struct slice *slices, size_t count, const json_t *shifts
     return count;
 }
 
-static void shifts_paint(struct slice *slices, size_t count, const json_t *shifts, bool are_new)
+static void shifts_paint(
+    struct slice *slices, size_t count, const json_t *shifts, bool are_new, const char *only)
 {
     for (size_t i = 0; i < json_array_size(shifts); i++) {
         const json_t *shift = json_array_get(shifts, i);
         json_t *user = json_object_get(shift, "user");
-        json_int_t until_ms = json_object_get(shift, "left") ? 0 : time_of(shift, "until_ms");
+        bool counts = !json_object_get(shift, "left") && (!only || strcmp(user_of(shift), only) == 0);
+        json_int_t until_ms = counts ? time_of(shift, "until_ms") : 0;
         struct slice key = {.from_ms = time_of(shift, "from_ms")};
         for (struct slice *at = bsearch(&key, slices, count, sizeof key, slice_compare);
             at && at->from_ms < until_ms; at++) {
@@ -84,7 +92,8 @@ static void slice_report(json_t *report, const struct slice *slice, bool in_wind
     }
 }
 
-json_t *ctl_schedule_difference(const json_t *old, const json_t *request, json_int_t since_ms)
+json_t *ctl_schedule_difference(
+    const json_t *old, const json_t *request, json_int_t since_ms, const char *only)
 {
     const json_t *shifts = json_object_get(request, "shifts");
     json_int_t from_ms = time_of(request, "from_ms");
@@ -104,8 +113,8 @@ json_t *ctl_schedule_difference(const json_t *old, const json_t *request, json_i
             slices[count++] = slices[i];
         }
     }
-    shifts_paint(slices, count, old, false);
-    shifts_paint(slices, count, shifts, true);
+    shifts_paint(slices, count, old, false, only);
+    shifts_paint(slices, count, shifts, true, only);
     json_t *report = json_pack("{s:[], s:[], s:[]}", "changes", "gaps", "overlaps");
     for (size_t i = 0; slices[i].from_ms < until_ms; i++) {
         WP_ASSERT(i + 1 < count);
@@ -115,12 +124,6 @@ json_t *ctl_schedule_difference(const json_t *old, const json_t *request, json_i
     }
     free(slices);
     return report;
-}
-
-static const char *user_of(const json_t *shift)
-{
-    const char *user = json_string_value(json_object_get(shift, "user"));
-    return user ? user : "";
 }
 
 /* The order must not depend on whose calendar is imported, or each import would change the holder. */

@@ -9,8 +9,11 @@
  *
  * - "changes": the holder was "before" and will be "after"; either may be null.
  * - "gaps": there will be no shift.
- * - "overlaps": "user" will hold the role, although "other" has a shift too. */
-json_t *ctl_schedule_difference(const json_t *old, const json_t *request, json_int_t since_ms);
+ * - "overlaps": "user" will hold the role, although "other" has a shift too.
+ *
+ * Unless `only` is NULL, it compares the shifts of that user alone. */
+json_t *ctl_schedule_difference(
+    const json_t *old, const json_t *request, json_int_t since_ms, const char *only);
 
 /* Adds to a request with the shifts of `owner` those of everybody else in its window. */
 void ctl_schedule_keep_others(const json_t *old, json_t *request, const char *owner);

@@ -13,10 +13,12 @@
 #include "base/assert.h"
 #include "ctl/schedule/people.h"
 #include "ctl/schedule/rule.h"
+#include "proto/role.h"
 
 #define ZONE_RULES_MAX 24
 #define KEY_SIZE 24U
 #define MARGIN_S (2 * CTL_DAY_S) /* More than any offset from UTC. */
+#define SOON_S (7 * CTL_DAY_S)
 #define LENGTH_MAX_S (3660 * CTL_DAY_S)
 
 struct when {
@@ -38,7 +40,7 @@ struct series {
     struct length length;
     bool all_day, cancelled;
     char person[2 * WP_PROFILE_TEXT_MAX];
-    const char *attendee;
+    char attendee[CTL_KEY_SIZE];
     const char *declined;   /* The address of its holder, who has declined it, until that is reported. */
     struct ctl_range hours; /* Of each day of an all-day event, if its summary gives any. */
     json_t *taken;          /* The keys of occurrences that are excluded, replaced or already added. */
@@ -350,20 +352,30 @@ static bool has_parameter(icalproperty *property, const char *name, const char *
     return value && ctl_words_any(value, values);
 }
 
-/* Returns the only attendee, or "". Rooms, observers and those who have delegated the event do not count. */
-static const char *attendee_find(icalcomponent *component)
+/* Reads the only attendee. Rooms, observers and those who have delegated the event do not count. */
+static void attendee_read(struct series *series, icalcomponent *component)
 {
-    const char *found = NULL;
+    icalproperty *found = NULL;
     unsigned count = 0;
     for (icalproperty *at = property_of(component, ICAL_ATTENDEE_PROPERTY); at;
         at = icalcomponent_get_next_property(component, ICAL_ATTENDEE_PROPERTY)) {
         if (!has_parameter(at, "CUTYPE", "room resource") && !has_parameter(at, "ROLE", "non") &&
             !has_parameter(at, "PARTSTAT", "delegated")) {
-            found = icalproperty_get_attendee(at);
+            found = at;
             count++;
         }
     }
-    return count == 1 && found ? found : "";
+    const char *from = count == 1 ? icalproperty_get_attendee(found) : NULL;
+    bool is_address = from && strchr(from, '@');
+    for (size_t size = 0; from && *from && size < WP_PROFILE_TEXT_MAX; from++) {
+        if (!is_address || !strchr(" \t", *from)) { /* An editor may leave spaces before a fold. */
+            series->attendee[size++] = *from;
+        }
+    }
+    icalparameter *name = is_address ? icalproperty_get_first_parameter(found, ICAL_CN_PARAMETER) : NULL;
+    if (name && icalparameter_get_cn(name)) {
+        ctl_people_weigh(series->expansion->schedule, icalparameter_get_cn(name), series->attendee);
+    }
 }
 
 /* Returns the address of the event's holder if they have declined it (RFC 5545 section 3.2.12), or NULL. */
@@ -397,7 +409,13 @@ static void person_read(struct series *series, const struct ctl_event *event)
     const char *summary = icalcomponent_get_summary(component);
     (void)snprintf(series->person, sizeof series->person, "%s", summary ? summary : "");
     wp_profile_text_tidy(series->person);
-    series->attendee = attendee_find(component);
+    /* People also mark their shifts as out of office. */
+    if ((event->is_leave && !ctl_words_any(series->person, "call oncall duty")) ||
+        (event->is_out_of_office && ctl_people_is_name(series->expansion->schedule, series->person))) {
+        size_t size = strlen(series->person);
+        (void)snprintf(series->person + size, sizeof series->person - size, " (leave)");
+    }
+    attendee_read(series, component);
     series->cancelled =
         is_cancelled(event->component) || (event->series && is_cancelled(event->series->component));
     if (!series->cancelled) {
@@ -497,7 +515,11 @@ void ctl_event_expand(struct ctl_expansion *expansion, const struct ctl_event *e
                          (is_dispensable || ctl_words_absent(series.person));
     series_expand(&series, event);
     schedule->is_aside = false;
-    if (series.remarks->problems && (is_dispensable || (schedule->is_feed && series.cancelled))) {
+    bool is_within_limits = schedule->count < WP_ROLE_SHIFTS_MAX && expansion->days_left >= 0;
+    if (series.remarks->problems && (is_dispensable || (schedule->is_feed && is_within_limits))) {
+        /* It may lie within a longer shift, and then leaves no gap. An unknown start is 0. */
+        schedule->is_in_doubt |=
+            !is_dispensable && !series.cancelled && series.start.local_s < schedule->from_s + SOON_S;
         schedule->count = count;
         ctl_csv_demote(series.remarks);
     }

@@ -9,7 +9,8 @@
 struct ctl_event {
     icalcomponent *component;
     unsigned line;
-    const struct ctl_event *series; /* With a RECURRENCE-ID: the event of which it replaces an occurrence. */
+    bool is_leave, is_out_of_office; /* By its category, and by Outlook's mark. */
+    const struct ctl_event *series;  /* With a RECURRENCE-ID: the event of which it replaces an occurrence. */
     /* A series leads to the first such event, and each of those to the next. */
     const struct ctl_event *next_exception;
 };
@@ -22,7 +23,7 @@ struct ctl_expansion {
     int64_t days_left; /* That rules may still step through. */
 };
 
-/* Adds its shifts, or a problem. In a feed, an invalid event that names nobody is only a warning. */
+/* Adds its shifts, or a problem. In a feed, an invalid event is only a warning. */
 void ctl_event_expand(struct ctl_expansion *expansion, const struct ctl_event *event);
 
 #endif

@@ -1,5 +1,5 @@
 /* A name is compared by its key, without titles. Profiles have no mail address, so an address stands for its
- * part before the @, and only within the hospital's domains. */
+ * part before the @, and only within the hospital's domains. Without --domains, that takes evidence. */
 #include "ctl/schedule/people.h"
 
 #include <stdio.h>
@@ -8,6 +8,8 @@
 
 #define TEXT_SIZE (WP_PROFILE_TEXT_MAX + 1)
 #define LABELS_BESIDE_MAX 6U /* Words on each side of a name. */
+#define NAME_WORDS_MAX 4U
+#define GAPS " ()[],:;/"
 
 static const char titles[] = "dr prof med mr mrs ms md rn";
 static const char labels[] = CTL_DUTY_WORDS " week " CTL_PART_WORDS;
@@ -17,7 +19,7 @@ struct people {
     json_t *by_key;      /* For each key, an array of usernames. */
     const char *owner;   /* Or NULL. */
     const char *domains; /* NULL: any. */
-    json_t *addresses;   /* If set, it collects the addresses that fit a user. */
+    bool is_inferred;    /* So are `domains`, and a full name before the @ counts in any. */
     char labels[sizeof labels + (size_t)(3 + CTL_NAMED_HOURS_MAX) * CTL_KEY_SIZE];
 };
 
@@ -90,14 +92,9 @@ static void candidates_add(const struct people *people, const char *text, json_t
     wp_address_lower(name);
     bool is_user = json_object_get(people->users, name) != NULL;
     const char *domain = strchr(text, '@');
-    if (domain && (strchr(domain, ' ') || (people->domains && !is_within(text, people->domains)))) {
+    bool is_inside = !people->domains || (people->is_inferred && named && strchr(key, ' '));
+    if (domain && (strchr(domain, ' ') || !(is_inside || is_within(text, people->domains)))) {
         return;
-    }
-    if (domain && people->addresses && (is_user || named)) {
-        char address[TEXT_SIZE];
-        (void)snprintf(address, sizeof address, "%.200s", text);
-        wp_address_lower(address);
-        json_object_set_new(people->addresses, address, json_true());
     }
     if (is_user) {
         json_object_set_new(found, name, json_true());
@@ -106,6 +103,15 @@ static void candidates_add(const struct people *people, const char *text, json_t
     for (size_t i = 0; i < json_array_size(named) && !(is_user && strcmp(name, text) == 0); i++) {
         json_object_set_new(found, json_string_value(json_array_get(named, i)), json_true());
     }
+}
+
+static bool is_name(const struct people *people, const char *text)
+{
+    json_t *found = json_object();
+    candidates_add(people, text, found);
+    bool fits = json_object_size(found) > 0;
+    json_decref(found);
+    return fits;
 }
 
 static bool is_label(const struct people *people, const char *text)
@@ -216,7 +222,13 @@ static json_t *candidates_of(
 {
     json_t *found = json_object();
     const char *implied = people->owner ? people->owner : attendee;
+    char key[CTL_KEY_SIZE];
     *ret_text = person;
+    /* A personal calendar has other events too, so a shift takes a word that says so. "1:1" is a meeting. */
+    ctl_words_key(person, "on week", key);
+    if (strcmp(key, "1 1") == 0 || (people->owner && !key[strspn(key, "0123456789 ")])) {
+        implied = "";
+    }
     if (!strchr(person, '<') && !(implied[0] && is_label(people, person))) {
         candidates_add(people, person, found);
     }
@@ -263,70 +275,119 @@ static const char *user_find(
     return NULL;
 }
 
-/* Without --domains, the hospital's is the one in which most addresses fit a user. */
-static void domain_infer(struct people *people, struct ctl_schedule *schedule, char ret_domain[TEXT_SIZE])
+static bool fits_anybody(const struct people *people, const struct ctl_shift *shift, const char **ret_text)
 {
-    json_t *addresses = people->addresses = json_object();
-    size_t most = 0;
-    bool is_tied = false;
-    for (uint32_t i = 0; i < schedule->count; i++) {
-        const char *text;
-        json_decref(candidates_of(people, schedule->shifts[i].person, schedule->shifts[i].attendee, &text));
-    }
-    for (void *at = json_object_iter(addresses); at; at = json_object_iter_next(addresses, at)) {
-        const char *domain = strchr(json_object_iter_key(at), '@') + 1;
-        size_t count = 0;
-        for (void *other = json_object_iter(addresses); other;
-            other = json_object_iter_next(addresses, other)) {
-            count += is_within(json_object_iter_key(other), domain);
-        }
-        if (count > most) {
-            most = count;
-            is_tied = false;
-            (void)snprintf(ret_domain, TEXT_SIZE, "%s", domain);
-        }
-        is_tied |= most > 0 && count == most && strcmp(domain, ret_domain) != 0;
-    }
-    schedule->remarks.line = 0;
-    if (is_tied) {
-        ctl_csv_problem(
-            &schedule->remarks, "the addresses have several domains; list the hospital's in --domains");
-    } else if (most > 0) {
-        ctl_csv_warning(&schedule->remarks,
-            "taking addresses at %s for this hospital's users; --domains says which are", ret_domain);
-        people->domains = ret_domain;
-    }
-    people->addresses = NULL;
-    json_decref(addresses);
+    json_t *found = candidates_of(people, shift->person, shift->attendee, ret_text);
+    bool fits = json_object_size(found) > 0;
+    json_decref(found);
+    return fits;
 }
 
-/* Returns the username, or an empty one after a problem or a warning. */
-static const char *shift_resolve(
-    const struct people *people, struct ctl_schedule *schedule, const struct ctl_shift *shift)
+/* Writes the only domain of the holders' addresses, if a name confirms one of them or all holders are given
+ * by address. One locum's address among the names of the staff shows neither. */
+static void domain_infer(const struct people *people, const struct people *any, struct ctl_schedule *schedule,
+    char ret_domain[TEXT_SIZE])
 {
+    char only[TEXT_SIZE] = "";
+    bool has_names = false;
+    bool is_confirmed = false;
+    for (uint32_t i = 0; i < schedule->count; i++) {
+        const char *text;
+        char domain[TEXT_SIZE];
+        if (!fits_anybody(any, &schedule->shifts[i], &text)) {
+            continue;
+        }
+        const char *at = strchr(text + 1, '@');
+        if (!at) {
+            has_names = true;
+            continue;
+        }
+        (void)snprintf(domain, sizeof domain, "%.*s", (int)strcspn(at, GAPS ">"), at);
+        if (!only[0] || is_within(only, domain)) {
+            memcpy(only, domain, sizeof only);
+        } else if (!is_within(domain, only)) {
+            return;
+        }
+        is_confirmed |= fits_anybody(people, &schedule->shifts[i], &text);
+    }
+    if (only[0] && !schedule->has_outsider && (is_confirmed || !has_names)) {
+        schedule->remarks.line = 0;
+        ctl_csv_warning(&schedule->remarks,
+            "taking addresses at %s for this hospital's users; --domains says which are", only + 1);
+        memcpy(ret_domain, only, sizeof only);
+    }
+}
+
+/* Whether an entry without a holder may say who takes over, like "Omar (Priya sick)", but not "Omar sick". */
+static bool may_be_cover(const struct people *people, const char *text)
+{
+    char part[TEXT_SIZE];
+    const char *name_end = text;
+    unsigned names = 0;
+    bool has_more = false;
+    for (const char *at = text; *(at += strspn(at, GAPS)); at += strcspn(at, GAPS)) {
+        bool is_new = at >= name_end;
+        const char *end = at;
+        for (unsigned i = 0; is_new && i < NAME_WORDS_MAX; i++) {
+            end += strspn(end, GAPS);
+            end += strcspn(end, GAPS);
+            (void)snprintf(part, sizeof part, "%.*s", (int)(end - at), at);
+            name_end = is_name(people, part) ? end : name_end;
+        }
+        (void)snprintf(part, sizeof part, "%.*s", (int)strcspn(at, GAPS), at);
+        names += is_new && at < name_end;
+        has_more |= at >= name_end && !is_label(people, part) && !ctl_words_absent(part) &&
+                    !ctl_words_all(part, "annual parental paternity is all half am pm");
+    }
+    return names > 0 && names + has_more > 1 &&
+           (!has_more || ctl_words_absent(text) || ctl_words_any(text, "cover covers covering swap swapped"));
+}
+
+/* Returns the username, or an empty one after a problem or a warning. "?" precedes one that is in doubt. */
+static json_t *shift_resolve(const struct people *people, const struct people *any,
+    struct ctl_schedule *schedule, const struct ctl_shift *shift)
+{
+    const char *text;
     bool was_valid = !schedule->remarks.problems;
     schedule->remarks.line = shift->line;
-    const char *user = user_find(people, shift->person, shift->attendee, &schedule->remarks);
-    if (user) {
-        return user;
+    bool is_unproven = !fits_anybody(people, shift, &text) && fits_anybody(any, shift, &text);
+    const char *user =
+        user_find(is_unproven ? any : people, shift->person, shift->attendee, &schedule->remarks);
+    if (user && !is_unproven) {
+        return json_string(user);
     }
-    bool is_no_shift = ctl_words_vacant(shift->person) || ctl_words_absent(shift->person);
+    if (user) {
+        ctl_csv_problem(&schedule->remarks,
+            "\"%s\" may be %s or an outside address; list the hospital's domains in --domains", text, user);
+    }
+    bool is_in_doubt = user || (!schedule->owner && may_be_cover(people, shift->person));
+    bool is_no_shift = !is_in_doubt && (ctl_words_vacant(shift->person) || ctl_words_absent(shift->person));
+    schedule->is_in_doubt |= is_in_doubt;
     if (was_valid && (schedule->is_feed || schedule->owner || (schedule->is_calendar && is_no_shift))) {
         ctl_csv_demote(&schedule->remarks);
     }
-    return "";
+    return user ? json_sprintf("?%s", user) : json_string("");
+}
+
+/* Whether the role has a shift that ends with this one, and is that of `user`, unless that is NULL. */
+static bool is_stored(const struct ctl_schedule *schedule, const struct ctl_shift *shift, const char *user)
+{
+    for (size_t i = 0; i < json_array_size(schedule->stored); i++) {
+        const json_t *stored = json_array_get(schedule->stored, i);
+        const char *holder = json_string_value(json_object_get(stored, "user"));
+        if (json_integer_value(json_object_get(stored, "until_ms")) == shift->until_s * 1000 &&
+            (!user || (holder && strcmp(holder, user) == 0))) {
+            return true;
+        }
+    }
+    return false;
 }
 
 /* Only its times tell an unknown locum, whose shift must become a gap, from "Team lunch". */
 static bool is_a_shift(const struct ctl_schedule *schedule, const struct ctl_shift *shift)
 {
-    bool found = !schedule->is_calendar || ctl_words_vacant(shift->person);
-    size_t count = ctl_words_absent(shift->person) ? 0 : json_array_size(schedule->stored);
-    for (size_t i = 0; !found && i < count; i++) {
-        const json_t *until_ms = json_object_get(json_array_get(schedule->stored, i), "until_ms");
-        found = json_integer_value(until_ms) == shift->until_s * 1000;
-    }
-    return found;
+    return !schedule->is_calendar || ctl_words_vacant(shift->person) ||
+           (!ctl_words_absent(shift->person) && is_stored(schedule, shift, NULL));
 }
 
 void ctl_schedule_resolve(struct ctl_schedule *schedule)
@@ -334,8 +395,11 @@ void ctl_schedule_resolve(struct ctl_schedule *schedule)
     struct people people;
     char domain[TEXT_SIZE] = "";
     people_open(&people, schedule);
+    struct people any = people; /* It needs no evidence for an address. */
     if (!people.domains) {
-        domain_infer(&people, schedule, domain);
+        people.domains = domain;
+        people.is_inferred = true;
+        domain_infer(&people, &any, schedule, domain);
     }
     json_t *known = json_object(); /* Each spelling is looked up, and refused, once. */
     uint32_t kept = 0;
@@ -344,9 +408,12 @@ void ctl_schedule_resolve(struct ctl_schedule *schedule)
         char spelling[2 * TEXT_SIZE];
         (void)snprintf(spelling, sizeof spelling, "%s\n%s", shift.person, shift.attendee);
         if (!json_object_get(known, spelling)) {
-            json_object_set_new(known, spelling, json_string(shift_resolve(&people, schedule, &shift)));
+            json_object_set_new(known, spelling, shift_resolve(&people, &any, schedule, &shift));
         }
         const char *user = json_string_value(json_object_get(known, spelling));
+        if (user && user[0] == '?') { /* Doubt neither gives a shift nor takes one away. */
+            user = is_stored(schedule, &shift, user + 1) ? user + 1 : NULL;
+        }
         if (user && user[0]) {
             (void)snprintf(shift.person, sizeof shift.person, "%s", user);
             schedule->shifts[kept++] = shift;
@@ -376,6 +443,47 @@ bool ctl_people_dispensable(struct ctl_schedule *schedule, const char *person, c
     bool names_nobody = !user_find(&people, person, attendee, &remarks);
     (void)ctl_csv_finish(&remarks, NULL);
     return names_nobody;
+}
+
+bool ctl_people_skip_row(struct ctl_schedule *schedule, const char *person)
+{
+    bool is_dispensable = ctl_people_dispensable(schedule, person, "");
+    schedule->is_in_doubt |= !is_dispensable;
+    return is_dispensable || schedule->is_feed;
+}
+
+void ctl_people_weigh(struct ctl_schedule *schedule, const char *name, char address[CTL_KEY_SIZE])
+{
+    struct people people;
+    char part[TEXT_SIZE];
+    char given[CTL_KEY_SIZE];
+    char own[CTL_KEY_SIZE];
+    char words[CTL_KEY_SIZE];
+    json_t *found = json_object();
+    people_open(&people, schedule);
+    candidates_add(&people, address, found);
+    const json_t *user = json_object_get(people.users, json_object_iter_key(json_object_iter(found)));
+    const char *stored = json_string_value(json_object_get(user, "name"));
+    (void)snprintf(part, sizeof part, "%.*s", (int)strcspn(name, "("), name); /* Outlook adds the employer. */
+    bool counts =
+        stored && !people.domains && !strchr(part, '@') && strchr(ctl_words_key(part, titles, given), ' ');
+    if (counts && strcmp(ctl_words_key(stored, titles, own), given) != 0) {
+        /* Tom Reed may be Tomas Reed, but a word of the address itself shows nothing. */
+        ctl_words_key(own, ctl_words_key(address, "", words), own);
+        schedule->has_outsider |= own[0] && !ctl_words_any(given, own);
+    } else if (counts && json_object_size(found) == 1 &&
+               json_array_size(json_object_get(people.by_key, own)) == 1) {
+        (void)snprintf(words, sizeof words, "%.100s%.100s", own, strchr(address, '@'));
+        memcpy(address, words, sizeof words);
+    }
+    json_decref(found);
+}
+
+bool ctl_people_is_name(struct ctl_schedule *schedule, const char *text)
+{
+    struct people people;
+    people_open(&people, schedule);
+    return is_name(&people, text);
 }
 
 bool ctl_people_holds(

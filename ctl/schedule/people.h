@@ -12,6 +12,15 @@ void ctl_schedule_resolve(struct ctl_schedule *schedule);
 /* Whether the rota can do without an entry that is invalid: it is a feed's, and names no possible holder. */
 bool ctl_people_dispensable(struct ctl_schedule *schedule, const char *person, const char *attendee);
 
+/* Whether to skip an invalid row. A feed does, but if the row names a holder, the run fails. */
+bool ctl_people_skip_row(struct ctl_schedule *schedule, const char *person);
+
+/* Weighs an attendee's name as evidence. If it confirms the address, it becomes the part before the @. */
+void ctl_people_weigh(struct ctl_schedule *schedule, const char *name, char address[CTL_KEY_SIZE]);
+
+/* Whether the text is a user's name and nothing else. */
+bool ctl_people_is_name(struct ctl_schedule *schedule, const char *text);
+
 /* Whether an entry would be held by `other`, which is an address or a name. */
 bool ctl_people_holds(
     struct ctl_schedule *schedule, const char *person, const char *attendee, const char *other);

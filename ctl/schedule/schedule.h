@@ -33,7 +33,9 @@ struct ctl_schedule {
 
     struct ctl_csv remarks; /* Problems and warnings, also of a calendar. */
     json_t *users_by_name;  /* An index that people.c builds. */
+    bool has_outsider;      /* An attendee's address fits a user, but their name does not. */
     bool is_calendar;
+    bool is_in_doubt;  /* A feed's skipped entry may change who is on call, so the run must fail. */
     bool is_aside;     /* The current entry is like "Team lunch", and adds nothing to the covered time. */
     int64_t skipped_s; /* The length of the shifts that name nobody. */
     struct ctl_shift *shifts;

@@ -11,6 +11,7 @@
 #include "ctl/csv/filler.h"
 #include "ctl/schedule/layout.h"
 #include "ctl/schedule/people.h"
+#include "proto/role.h"
 
 #define YEAR_JUMP_S (300 * CTL_DAY_S)
 #define HANDOVER_OVERLAP_S (2 * INT64_C(3600))
@@ -273,7 +274,7 @@ static void row_take(struct ctl_csv *csv, char *const *cells, void *context)
         if (layout->uses[row.place] == CTL_COLUMN_HOLDER && has_times) {
             holder_take(table, row, csv->cells);
         } else if (layout->uses[row.place] == CTL_COLUMN_HOLDER) {
-            may_skip = may_skip && ctl_people_dispensable(table->schedule, csv->cells[row.place], "");
+            may_skip = may_skip && ctl_people_skip_row(table->schedule, csv->cells[row.place]);
         }
     }
     if (may_skip) {
@@ -496,7 +497,8 @@ static void rows_add(const struct table *table)
         bool was_valid = !csv->problems;
         bool goes_on = row_add(table, row, order, last_day);
         if (was_valid && csv->problems && !row->until_s && row->person &&
-            ctl_people_dispensable(table->schedule, row->person, "")) {
+            table->schedule->count < WP_ROLE_SHIFTS_MAX &&
+            ctl_people_skip_row(table->schedule, row->person)) {
             ctl_csv_demote(csv);
         } else if (!goes_on) {
             return;

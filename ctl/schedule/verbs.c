@@ -205,8 +205,8 @@ static json_t *report_make(const struct import *import, const struct ctl_schedul
     json_t *report = json_pack("{s:s, s:b, s:I, s:I, s:I, s:o}", "role", schedule->role, "dry_run",
         import->arguments.dry_run, "from_ms", number_of(request, "from_ms"), "until_ms",
         number_of(request, "until_ms"), "shifts", (json_int_t)schedule->count, "overrides", overrides);
-    if (json_object_update_new(report,
-            ctl_schedule_difference(json_object_get(role, "shifts"), request, schedule->from_s * 1000))) {
+    if (json_object_update_new(report, ctl_schedule_difference(json_object_get(role, "shifts"), request,
+                                           schedule->from_s * 1000, NULL))) {
         json_decref(report);
         return NULL;
     }
@@ -214,12 +214,12 @@ static json_t *report_make(const struct import *import, const struct ctl_schedul
 }
 
 /* A table has no mark at its end, so one that is half written or half fetched looks whole. Entries that
- * name nobody are there, and count as held. */
+ * name nobody are there, and count as held, except in a personal feed, whose titles may all become "Busy". */
 static bool loses_most(const struct ctl_schedule *schedule, const json_t *report)
 {
     const json_t *changes = json_object_get(report, "changes");
     json_int_t lost_ms = 0;
-    json_int_t held_ms = schedule->skipped_s * 1000;
+    json_int_t held_ms = schedule->owner ? 0 : schedule->skipped_s * 1000;
     for (size_t i = 0; i < json_array_size(changes); i++) {
         const json_t *row = json_array_get(changes, i);
         if (json_is_null(json_object_get(row, "after"))) {
@@ -230,6 +230,16 @@ static bool loses_most(const struct ctl_schedule *schedule, const json_t *report
         held_ms += (schedule->shifts[i].until_s - schedule->shifts[i].from_s) * 1000;
     }
     return lost_ms > LOSS_ALLOWED_MS && lost_ms > held_ms;
+}
+
+/* A personal feed's new shift may lie hidden under one that another feed is about to give up. */
+static bool has_changed(const struct ctl_schedule *schedule, const json_t *request)
+{
+    json_t *own =
+        ctl_schedule_difference(schedule->stored, request, schedule->from_s * 1000, schedule->owner);
+    bool changed = !own || json_array_size(json_object_get(own, "changes")) > 0;
+    json_decref(own);
+    return changed;
 }
 
 /* Imports one rota. Prints the report, or with --json appends it to `reports`. */
@@ -263,18 +273,16 @@ static int import_run(const struct import *import, const char *name, json_t *rep
         report = request ? report_make(import, &schedule, role, request) : NULL;
         status = report ? CTL_OK : ctl_fail(CTL_TEMPORARY, "out of memory");
     }
-    if (report && import->is_feed && !(schedule.owner && schedule.is_calendar) &&
-        loses_most(&schedule, report)) {
+    if (report && import->is_feed && loses_most(&schedule, report)) {
         schedule.remarks.line = 0;
         ctl_csv_problem(&schedule.remarks,
             "it would remove most of the schedule, and may be incomplete; if it is right, import it once "
-            "with role schedule --from now --until 400d");
+            "with role schedule --from now --until 400d, and a personal feed also with --owner");
     }
     int verdict = ctl_schedule_free(&schedule, import->source.name);
     status = status ? status : verdict;
     /* A feed that has not changed leaves no record in the audit log. */
-    if (!status && !arguments->dry_run &&
-        (!import->is_feed || json_array_size(json_object_get(report, "changes")))) {
+    if (!status && !arguments->dry_run && (!import->is_feed || has_changed(&schedule, request))) {
         (void)snprintf(path, sizeof path, "/v1/roles/%.64s/shifts", name);
         status = ctl_call(import->access, "POST", path, json_incref(request), NULL);
     }
@@ -282,6 +290,9 @@ static int import_run(const struct import *import, const char *name, json_t *rep
         json_array_append(reports, report);
     } else if (!status) {
         report_print(&schedule.zone, report);
+    }
+    if (!status && schedule.is_in_doubt) {
+        status = ctl_fail(CTL_REFUSED, "%s: a skipped entry may change who is on call", import->source.name);
     }
     json_decref(report);
     json_decref(request);
@@ -414,7 +425,7 @@ static int role_sync(const struct ctl_arguments *arguments)
     for (size_t i = 0, count = status ? 0 : files.gl_pathc; i < count; i++) {
         int own = feed_run(import, files.gl_pathv[i], reports);
         if (own) {
-            status = ctl_fail((enum ctl_exit)own, "%s was not imported", files.gl_pathv[i]);
+            status = ctl_fail((enum ctl_exit)own, "%s was not imported completely", files.gl_pathv[i]);
             json_array_append_new(failed, json_string(files.gl_pathv[i]));
         }
     }

@@ -267,7 +267,8 @@ def test_a_calendar_is_not_guessed_at(read):
         assert re.search(f"line 2: .*{words}", read.refusal(calendar(event(*lines)))), lines
     whole = calendar(event(*TIMED))
     assert "cut short" in read.refusal(whole[:-15])
-    assert "line 7: EXRULE" in read.refusal(calendar(event(*TIMED, "EXRULE:FREQ=DAILY")))
+    assert "line 2: the event is not valid: EXRULE and RANGE are not supported; export" in read.refusal(
+        calendar(event(*TIMED, "EXRULE:FREQ=DAILY")))
     assert "no UID" in read.refusal(calendar(event(*TIMED, "RECURRENCE-ID:20270114T190000Z", uid="")))
     for empty in "", calendar(), calendar(event(*TIMED, "STATUS:CANCELLED")):
         assert "the rota is empty" in read.refusal(empty)

@@ -173,20 +173,71 @@ def test_nobody_holds_what_they_declined(role, pair):
         (1, 2, "On call", f"ATTENDEE;PARTSTAT=DECLINED:{omar}"),
         (2, 3, pair[0], f"ATTENDEE:{priya}", f"ATTENDEE;PARTSTAT=DECLINED;CN={pair[0]}:mailto:7@example.org"),
         (3, 4, pair[0], f"ATTENDEE;PARTSTAT=DECLINED:{priya}"),
-        (4, 5, "On call", f"ATTENDEE;PARTSTAT=DELEGATED:{omar}", f"ATTENDEE:{priya}"))).stderr
+        (4, 5, "On call", f"ATTENDEE;PARTSTAT=DELEGATED:{omar}", f"ATTENDEE:{priya}")),
+        "--domains", "example.org").stderr
     assert said.count("has declined") == 2
     assert role.timeline() == [(0, 1, pair[0]), (1, 3, None), (3, 4, pair[0]), (4, 5, pair[1])]
 
 
 def test_an_outside_address_is_no_user(role, pair, feeds):
     omar, priya = pair
-    entries = [(0, 1, f"{omar}@icu.example.org"), (1, 2, "On call", f"ATTENDEE:mailto:{priya}@locum.example")]
-    assert "several domains" in role.load(calendar(*entries), check=REFUSED).stderr
+    agency = (1, 2, "On call", f"ATTENDEE:mailto:{priya}@locum.example")
+    entries = [(0, 1, f"{omar}@icu.example.org"), agency]
+    for rota in entries, [(0, 1, omar), agency]:
+        assert "domains in --domains" in role.load(calendar(*rota), check=REFUSED).stderr
     assert "outside" in role.load(calendar(*entries), "--domains", "example.org", check=REFUSED).stderr
-    assert "outside address" in feeds(role.name, calendar(*entries, (2, 3, f"{priya}@example.org"))).stderr
-    assert role.timeline() == [(0, 1, omar), (1, 2, None), (2, 3, priya)]
+
+    # Doubt fails the run, and neither gives a shift nor takes one away.
+    feeds(role.name, calendar(entries[0], (2, 3, f"{priya}@example.org")))
+    assert "outside address" in feeds(role.name, calendar(*entries, (2, 3, omar)), check=REFUSED).stderr
+    assert role.timeline() == [(0, 1, omar), (1, 2, None), (2, 3, omar)]
+    feeds(role.name, calendar(*entries), "domains: example.org\n")
+    assert role.timeline() == [(0, 1, omar)]
     feeds(role.name, calendar(*entries), "domains: example.org, locum.example\n")
     assert role.timeline() == [(0, 1, omar), (1, 2, priya)]
+
+
+def test_an_attendees_name_confirms_or_refutes_the_address(shared, unique, role, pair):
+    omar, priya = pair
+    haddad, nair = (unique(name).replace("-", "") for name in ("Haddad", "Nair"))
+    shared.ctl("user", "set", omar, "--name", f"Omar {haddad}")
+    shared.ctl("user", "set", priya, "--name", f"Priya {nair}")
+
+    def rota(name, domain):
+        return calendar((0, 1, "On call", f'ATTENDEE;CN="{haddad}, Omar (ICU)":mailto:{omar}@example.org'),
+                        (1, 2, "On call", f"ATTENDEE;CN={name}:mailto:{priya}@{domain}"))
+
+    for name, domain in ("Priya Other", "example.org"), (f"P {nair}", "nhs.example"):
+        said = role.load(rota(name, domain), check=REFUSED).stderr
+        assert f"may be {priya} or an outside" in said and f"may be {omar}" not in said
+    for name, domain in (f"Dr Priya {nair}", "nhs.example"), (f"P {nair}", "exam  \n ple.org"):
+        role.load(rota(name, domain))
+        assert role.timeline() == [(0, 1, omar), (1, 2, priya)]
+
+
+def test_leave_takes_no_shift_and_cover_is_not_leave(role, pair, feeds):
+    omar, priya = pair
+    out = "X-MICROSOFT-CDO-BUSYSTATUS:OOF"
+    role.load(calendar((0, 9, omar), (1, 2, priya, out), (2, 3, priya, "CATEGORIES:ICU,leaves"),
+                       (3, 4, f"{priya} (annual leave)"), (4, 5, f"On call: {priya}", out)))
+    assert role.timeline() == [(0, 4, omar), (4, 5, priya), (5, 9, omar)]
+    for cover in f"{priya} ({omar} sick)", f"Jane Doe - {omar} off", f"{priya} covering", f"{priya}/{omar}":
+        rota = calendar((0, 9, omar), (1, 2, cover))
+        role.load(rota, check=REFUSED)
+        assert "may change who is on call" in feeds(role.name, rota, check=REFUSED).stderr
+    assert role.timeline() == [(0, 9, omar)]
+
+
+def test_an_invalid_entry_of_a_feed_harms_only_itself(role, pair, feeds):
+    omar, priya = pair
+    assert "must end after" in feeds(role.name, calendar((0, 1, omar), (200, 199, priya))).stderr
+    assert role.timeline() == [(0, 1, omar)]
+    for rota, holder in [(calendar((0, 1, priya), (-8, -9, omar)), priya),
+                         (calendar((0, 1, omar), (2, 3, priya, "EXRULE:FREQ=DAILY")), omar),
+                         (table((0, 1, priya), (3, 2, omar)), priya),
+                         (table((0, 1, omar)) + f"soon,later,{priya}\n", omar)]:
+        assert "may change who is on call" in feeds(role.name, rota, check=REFUSED).stderr
+        assert role.timeline() == [(0, 1, holder)]
 
 
 def test_an_entry_of_a_feed_that_names_nobody_harms_only_itself(shared, role, pair, feeds):
@@ -197,7 +248,6 @@ def test_an_entry_of_a_feed_that_names_nobody_harms_only_itself(shared, role, pa
         (6, 7, "Audit", "RRULE:FREQ=SOMETIMES"), (7, 20, "TBC"), (900, 899, omar))).stderr
     assert said.count("(the entry is skipped)") == 6
     assert role.timeline() == [(0, 3, omar), (3, 4, None), (4, 7, priya)]
-    assert "must end after" in feeds(role.name, calendar((4, 7, omar), (9, 8, priya)), check=REFUSED).stderr
     assert "no entry names a holder" in feeds(role.name, calendar((4, 7, "Clinic")), check=REFUSED).stderr
     shared.ctl("user", "deactivate", priya)
     assert "has left" in feeds(role.name, table((0, 1, omar), (1, 2, priya)) + "Printed today,,\n").stderr
@@ -208,13 +258,26 @@ def test_personal_feeds_share_a_role(role, pair, feeds):
     omar, priya = pair
     feeds(f"{role.name}@{omar}", calendar((-12, 2, "Cardiology Call"), (4, 5, "Clinic"), (6, 7, "CCU night")),
           "ignore: ccu\n")
-    hers = [(-11, 4, "On call"), (6, 7, "On call"), (8, 9, "Vacation")]
+    hers = [(-11, 4, "On call"), (6, 7, "On call"), (8, 9, "Vacation"), (9, 10, "1:1"), (10, 11, "")]
     feeds(f"{role.name}@2", calendar(*hers), f"owner: {priya}\n")
     assert role.timeline() == [(-1, 4, priya), (4, 6, None), (6, 7, priya)]
     assert feeds(f"{role.name}@2", calendar(*hers), f"owner: {priya}\n").stdout.count("changes: 0") == 2
-    feeds(f"{role.name}@2", calendar(), f"owner: {priya}\n")
-    assert role.timeline() == [(-1, 2, omar), (2, 6, None), (6, 7, omar)]
+    feeds(f"{role.name}@{omar}", calendar((6, 7, "Night")))
+    for lost in calendar(), calendar((-11, 4, "Busy"), (6, 7, "Busy")):
+        assert "may be incomplete" in feeds(f"{role.name}@2", lost, f"owner: {priya}\n", REFUSED).stderr
+        assert role.timeline() == [(-1, 4, priya), (4, 6, None), (6, 7, priya)]
+    role.load(calendar(), "--owner", priya)
+    assert role.timeline() == [(6, 7, omar)]
     assert "remove one of them" in feeds(role.name, calendar((0, 1, omar)), check=REFUSED).stderr
+
+
+def test_a_swap_between_personal_feeds_takes_one_run(role, pair, feeds):
+    omar, priya = pair
+    shift = calendar((0, 1, "On call"))
+    feeds(f"{role.name}@{priya}", shift)
+    (role.file.parent / f"{role.name}@{priya}").write_text(calendar())
+    feeds(f"{role.name}@{omar}", shift)
+    assert role.timeline() == [(0, 1, omar)]
 
 
 class Feed(BaseHTTPRequestHandler):
