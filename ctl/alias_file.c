@@ -11,14 +11,16 @@
 #define DIGITS "0123456789"
 #define NUMBER DIGITS "+-"
 #define SEPARATORS " /,;&\n"
+#define BLEEPS "bleep", "beeper", "bleep number", "bleep no", "bleep #"
 
-enum column { COLUMN_ALIAS, COLUMN_TARGET, COLUMN_COUNT };
+enum column { COLUMN_ALIAS, COLUMN_TARGET, COLUMN_NAMED, COLUMN_BLEEP, COLUMN_COUNT };
 
 static const struct ctl_csv_column columns[COLUMN_COUNT] = {
-    [COLUMN_ALIAS] = {{"alias", "aliases", "pager", "bleep", "beeper", "pager number", "bleep number",
-                          "pager no", "bleep no", "pager id", "pager #", "bleep #"},
-        false},
+    [COLUMN_ALIAS].headings = {"alias", "aliases", "pager", "pager number", "pager no", "pager id", "pager #",
+        BLEEPS},
     [COLUMN_TARGET] = {{"target", "recipient", "user", "username"}, false},
+    [COLUMN_NAMED] = {{"alias", "aliases"}, true},
+    [COLUMN_BLEEP] = {{BLEEPS}, true},
 };
 
 /* Removes what keeps a spreadsheet from taking the cell for a number: '0123 or ="0123". */
@@ -92,37 +94,49 @@ static void alias_take(struct ctl_csv *csv, const char *alias, char *target, jso
     }
 }
 
-/* Whether it is like "4711 / 4712": numbers of one length. The bed 412/1 and the telephone number 030/123456
- * are single aliases. */
+/* Whether it is like "4711 / 4712": numbers of one length, with a blank at each separator. The beds 412/413
+ * and the telephone number 030 / 123456 are single aliases. */
 static bool is_list(const char *cell)
 {
     size_t size = strspn(cell, NUMBER);
     const char *at = cell + size;
-    while (size >= 3 && strcspn(at, NUMBER) > strspn(at, " ") &&
+    while (size >= 3 && strcspn(at, NUMBER) > strspn(at, " ") && strcspn(at, " \n") < strcspn(at, NUMBER) &&
            strspn(at, SEPARATORS) == strcspn(at, NUMBER) &&
            strspn(at + strspn(at, SEPARATORS), NUMBER) == size) {
         at += strspn(at, SEPARATORS) + size;
     }
-    bool may_be_thousands = size == 3 && cell[size] == ',' && cell[size + 1] != ' ';
-    return !*at && at > cell + size && !may_be_thousands && !is_mangled_number(cell);
+    return !*at && at > cell + size;
 }
 
-static void row_take(struct ctl_csv *csv, char *const *cells, void *context)
+static void cell_take(struct ctl_csv *csv, char *cell, char *target, json_t *rows)
 {
-    char *alias = csv->literal ? cells[COLUMN_ALIAS] : guard_remove(cells[COLUMN_ALIAS]);
+    char *alias = csv->literal ? cell : guard_remove(cell);
     if (csv->literal || !is_list(alias)) {
         if (!csv->literal && (strstr(alias, " / ") || strstr(alias, " or ")) && strpbrk(alias, DIGITS)) {
             ctl_csv_warning(
                 csv, "\"%s\" is one alias; if it is several, give each a row", ctl_csv_shown(alias));
         }
-        alias_take(csv, alias, cells[COLUMN_TARGET], context);
+        alias_take(csv, alias, target, rows);
         return;
     }
     ctl_csv_warning(
         csv, "reading \"%s\" as several aliases; --literal keeps it as one", ctl_csv_shown(alias));
     char *rest = NULL;
     for (char *at = strtok_r(alias, SEPARATORS, &rest); at; at = strtok_r(NULL, SEPARATORS, &rest)) {
-        alias_take(csv, at, cells[COLUMN_TARGET], context);
+        alias_take(csv, at, target, rows);
+    }
+}
+
+/* A file without a column "alias" may have both "pager" and "bleep". A column read twice has one cell. */
+static void row_take(struct ctl_csv *csv, char *const *cells, void *context)
+{
+    bool has_second = cells[COLUMN_ALIAS] != cells[COLUMN_NAMED] &&
+                      cells[COLUMN_ALIAS] != cells[COLUMN_BLEEP] && !is_missing(csv, cells[COLUMN_BLEEP]);
+    if (!has_second || !is_missing(csv, cells[COLUMN_ALIAS])) {
+        cell_take(csv, cells[COLUMN_ALIAS], cells[COLUMN_TARGET], context);
+    }
+    if (has_second) {
+        cell_take(csv, cells[COLUMN_BLEEP], cells[COLUMN_TARGET], context);
     }
 }
 

@@ -457,11 +457,9 @@ static bool start_read(struct series *series)
     /* The only X- property that reaches here is Outlook's mark of an all-day event with times. */
     series->all_day = series->start.is_date || (property_of(series->component, ICAL_X_PROPERTY) &&
                                                    series->start.local_s % CTL_DAY_S == 0);
-    const struct ctl_schedule *schedule = series->expansion->schedule;
-    if (series->all_day && ctl_hours_find(&schedule->hours, series->person, true, &series->hours)) {
-        if (ctl_hours_ambiguous(&series->hours, false)) {
-            ctl_csv_problem(series->remarks, CTL_HOURS_AMBIGUOUS);
-        }
+    struct ctl_schedule *schedule = series->expansion->schedule;
+    if (series->all_day && ctl_people_hours_find(schedule, series->person, &series->hours)) {
+        ctl_schedule_hours_check(schedule, &series->hours, false);
     } else if (series->all_day && schedule->handover_s < 0) {
         ctl_csv_problem(
             series->remarks, "the event lasts all day; say when a day begins, such as --handover 08:00");

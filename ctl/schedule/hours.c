@@ -29,19 +29,25 @@ bool ctl_hours_define(const char *text, struct ctl_named_hours *ret_named)
 }
 
 bool ctl_hours_find(
-    const struct ctl_named_hours *named, const char *text, bool has_person, struct ctl_range *ret_range)
+    const struct ctl_named_hours *named, const char *text, const char *labels, struct ctl_range *ret_range)
 {
     struct ctl_range range;
     if (ctl_range_find(text, &range) &&
-        (!has_person || range.end.clock == CTL_CLOCK_12 || memchr(text + range.at, ':', range.size))) {
+        (!labels || range.end.clock == CTL_CLOCK_12 || memchr(text + range.at, ':', range.size) ||
+            (range.start.time_s % 900 == 0 && range.end.time_s % 900 == 0))) {
         *ret_range = range;
         return true;
     }
     char key[CTL_KEY_SIZE];
+    char words[2 * CTL_KEY_SIZE + 1]; /* Each as written, and without a plural's s. */
     const char *best = NULL;
+    (void)snprintf(words, sizeof words, "%s %s ", ctl_words_key(labels ? labels : text, "", key), key);
+    for (char *at = words + strlen(key); (at = strstr(at, "s "));) {
+        *at = ' ';
+    }
     for (unsigned i = 0; i < named->count; i++) {
         const char *name = named->names[i];
-        if (!ctl_words_all(name, ctl_words_key(text, "", key)) || (best && ctl_words_all(name, best))) {
+        if (!ctl_words_all(name, words) || (best && ctl_words_all(name, best))) {
             continue;
         }
         if (best && !ctl_words_all(best, name)) {
@@ -90,5 +96,6 @@ bool ctl_hours_ambiguous(const struct ctl_range *range, bool is_24_hour)
     if (length_s == CTL_DAY_S) {
         return !start->has_minutes || !end->has_minutes; /* Spreadsheets save 08:00 as 8:00. */
     }
-    return start->time_s < 7 * HOUR_S || length_s < 3 * HOUR_S || length_s > 12 * HOUR_S; /* But 8-12. */
+    bool is_plain = start->has_minutes && end->has_minutes && end->time_s >= 10 * HOUR_S; /* 10:00-11:00 */
+    return start->time_s < 7 * HOUR_S || (length_s < 3 * HOUR_S && !is_plain) || length_s > 12 * HOUR_S;
 }

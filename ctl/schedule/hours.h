@@ -18,10 +18,10 @@ struct ctl_named_hours {
 /* Reads the value of --shifts, which may be NULL. Returns false if it is invalid or ambiguous. */
 bool ctl_hours_define(const char *text, struct ctl_named_hours *ret_named);
 
-/* Finds the hours in the text, or else those of the name that has most of its words. Beside a person's name,
- * hours need a colon, am or pm, because 555-1234 is a telephone number. */
+/* Finds the hours in the text, or else those of the name that has most of its words. A text with a person's
+ * name comes with its other words in `labels`, and 555-1234 in it is a telephone number. */
 bool ctl_hours_find(
-    const struct ctl_named_hours *named, const char *text, bool has_person, struct ctl_range *ret_range);
+    const struct ctl_named_hours *named, const char *text, const char *labels, struct ctl_range *ret_range);
 
 /* From the start to the next time that the clock shows the end. 23:59 means midnight. */
 int64_t ctl_hours_length_s(const struct ctl_range *range);

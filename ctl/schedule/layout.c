@@ -7,6 +7,7 @@
 #include <strings.h>
 
 #include "base/assert.h"
+#include "ctl/schedule/people.h"
 
 #define PART_CODES CTL_PART_WORDS " am pm d n ld"
 #define NEUTRAL CTL_DUTY_WORDS " name person doctor"
@@ -20,7 +21,7 @@ static const char kinds[] = "shift type kind status duty activity assignment tas
 static const char usual_kinds[] =
     NEUTRAL " " PART_CODES " all full long week regular normal override swap cover extra locum confirmed";
 static const char rivals[] = "swap swaps swapped cover covered by with to replacement replaced "
-                             "substitute instead actual vertretung tausch";
+                             "substitute instead changed locum ooh actual vertretung tausch";
 static const char details[] =
     "note notes comment comments remarks bemerkung phone telephone tel mobile pager "
     "bleep ext extension contact email mail id week wk month updated created duration";
@@ -52,7 +53,7 @@ static bool names_part(const struct ctl_schedule *schedule, const char *text)
     struct ctl_range range;
     bool is_whole = ctl_words_any(text, "all full 24h 24") ||
                     (ctl_words_any(text, CTL_DAY_WORDS) && ctl_words_any(text, CTL_NIGHT_WORDS));
-    return ctl_hours_find(&schedule->hours, text, false, &range) ||
+    return ctl_hours_find(&schedule->hours, text, NULL, &range) ||
            (ctl_words_any(text, PART_CODES) && !is_whole);
 }
 
@@ -87,6 +88,17 @@ static enum rank rank_of(const struct ctl_schedule *schedule, const char *headin
     return ctl_words_all(ctl_words_key(heading, NEUTRAL " " PART_CODES, key), jobs) ? RANK_JOB : RANK_NONE;
 }
 
+/* Whether an unknown column of a grid may have more of the role's holders. "Surgery on call" has not. */
+static bool may_hold(const struct ctl_schedule *schedule, const char *heading)
+{
+    char key[CTL_KEY_SIZE];
+    char own[CTL_KEY_SIZE];
+    const char *name = schedule->column ? schedule->column : schedule->role_name;
+    return ctl_words_all(ctl_words_key(name ? name : "", NEUTRAL, own), ctl_words_key(heading, "", key)) ||
+           (!schedule->column && !ctl_words_any(heading, "call oncall") &&
+               !ctl_words_all(heading, "day tag weekday"));
+}
+
 /* Of a column that has no holders. */
 static enum ctl_column_use use_of(const struct ctl_layout *layout, const char *heading, enum rank rank)
 {
@@ -100,11 +112,13 @@ static enum ctl_column_use use_of(const struct ctl_layout *layout, const char *h
         ctl_words_all(ctl_words_key(heading, "name of entry event", key), kinds)) {
         return CTL_COLUMN_KIND;
     }
+    bool is_detail = ctl_words_any(heading, details);
     if (ctl_words_all(ctl_words_key(heading, NEUTRAL, key), rivals) ||
+        (layout->is_grid && !is_detail && !ctl_words_absent(heading) && may_hold(schedule, heading)) ||
         (!(layout->is_grid && schedule->column) && (is_shift || rank == RANK_ROLE))) {
         return CTL_COLUMN_RIVAL;
     }
-    return ctl_words_any(heading, details) ? CTL_COLUMN_DETAIL : CTL_COLUMN_OTHER;
+    return is_detail ? CTL_COLUMN_DETAIL : CTL_COLUMN_OTHER;
 }
 
 /* "Day" beside "Date" is usually the weekday, so it makes no grid by itself. */
@@ -162,7 +176,7 @@ bool ctl_layout_is_absence(const struct ctl_layout *layout, char *const *cells)
 {
     for (unsigned i = 0; i < layout->count; i++) {
         if (layout->uses[i] == CTL_COLUMN_KIND &&
-            (ctl_words_absent(cells[i]) || ctl_words_all(cells[i], "al sl toil") ||
+            (ctl_words_leave(cells[i]) || ctl_words_all(cells[i], "al sl toil") ||
                 strcasecmp(cells[i], "a/l") == 0 || strcasecmp(cells[i], "not on call") == 0)) {
             return true;
         }
@@ -174,7 +188,7 @@ bool ctl_layout_is_absence(const struct ctl_layout *layout, char *const *cells)
 static void part_read(const struct ctl_schedule *schedule, const char *name, struct ctl_entry *entry)
 {
     if (entry->hours.start.has_time || !names_part(schedule, name) ||
-        ctl_hours_find(&schedule->hours, name, false, &entry->hours) || entry->objection) {
+        ctl_hours_find(&schedule->hours, name, NULL, &entry->hours) || entry->objection) {
         return;
     }
     entry->objection = json_sprintf("the shift \"%s\" has no hours; give them like " CTL_SHIFTS_EXAMPLE
@@ -190,13 +204,13 @@ static bool would_decide(
     const char *cell = cells[place];
     struct ctl_range range;
     struct ctl_zone zone;
-    char key[CTL_KEY_SIZE];
     bool is_flag = ctl_words_all(cell, YES) || !cell[strspn(cell, "0123456789.,")];
     if (layout->uses[place] == CTL_COLUMN_RIVAL) {
         return !ctl_words_all(cell, NO) && strcasecmp(cell, holder) != 0 && !(is_flag && has_times);
     }
     if (ctl_words_absent(heading)) {
-        return ctl_words_all(cell, YES) || strcasecmp(cell, holder) == 0;
+        return ctl_words_all(cell, YES) || strcasecmp(cell, holder) == 0 || ctl_words_absent(cell) ||
+               (ctl_words_any(heading, "reason type code category") && !ctl_words_all(cell, NO " none"));
     }
     if (ctl_words_all(heading, "on call oncall duty active")) {
         return ctl_words_all(cell, NO);
@@ -208,18 +222,16 @@ static bool would_decide(
     bool is_time = ctl_moment_parse(cell, &range.start) && !range.start.orders;
     bool has_hours =
         (is_time || ctl_range_find(cell, &range)) && (strchr(cell, ':') || range.start.clock == CTL_CLOCK_12);
-    bool is_leave = ctl_words_absent(cell) && !strchr(ctl_words_key(cell, "annual on day leave", key), ' ') &&
-                    (!key[0] || ctl_words_absent(key));
     if (layout->uses[place] != CTL_COLUMN_OTHER) {
-        return is_leave;
+        return ctl_words_leave(cell);
     }
     bool has_people =
         layout->is_grid || ctl_words_any(heading, jobs) || ctl_words_any(heading, "backup second 2nd call");
-    return !has_people && (is_leave || (has_hours && !has_times));
+    return !has_people && (ctl_words_leave(cell) || (has_hours && !has_times));
 }
 
 struct ctl_entry ctl_layout_entry(
-    const struct ctl_layout *layout, char *const *cells, unsigned place, bool has_times)
+    struct ctl_layout *layout, char *const *cells, unsigned place, bool has_times)
 {
     WP_ASSERT(layout->uses[place] == CTL_COLUMN_HOLDER);
     const struct ctl_schedule *schedule = layout->schedule;
@@ -245,18 +257,29 @@ struct ctl_entry ctl_layout_entry(
         if (use == CTL_COLUMN_KIND && !has_times) {
             part_read(schedule, cell, &entry);
         }
+        if (!entry.objection && use == CTL_COLUMN_KIND &&
+            ctl_words_absent(ctl_words_key(cell, schedule->ignored, key))) {
+            entry.objection = json_sprintf(
+                "\"%s\" may be leave or a shift; write \"leave\", or list a shift's words in --ignore",
+                ctl_csv_shown(cell));
+        }
+        if (use == CTL_COLUMN_OTHER) { /* Such as "Department", if only some rows are the role's. */
+            (rank_of(schedule, cell) == RANK_ROLE ? layout->has_role : layout->has_other)[i] = true;
+        }
         if (!entry.objection && (use != CTL_COLUMN_KIND || ctl_words_all(cell, "no false nein")) &&
-            would_decide(layout, cells, i, cells[place], has_times)) {
+            ((layout->has_role[i] && layout->has_other[i]) ||
+                would_decide(layout, cells, i, cells[place], has_times))) {
             entry.objection = json_sprintf("\"%s\" under \"%s\" may change who is on call; correct the row, "
                                            "or list the heading in --ignore",
                 ctl_csv_shown(cell), ctl_csv_shown(layout->headings[i]));
         }
-        if (use != CTL_COLUMN_DETAIL && !(layout->is_grid && use == CTL_COLUMN_OTHER)) {
-            json_object_set_new(entry.unread, layout->headings[i], json_string(cell));
+        if (use != CTL_COLUMN_DETAIL) {
+            bool is_kind = use != CTL_COLUMN_OTHER || ctl_words_all(layout->headings[i], "day tag weekday");
+            json_object_set_new(entry.unread, layout->headings[i], json_pack(is_kind ? "[s]" : "s", cell));
         }
     }
     if (!has_times && !entry.hours.start.has_time) {
-        (void)ctl_hours_find(&schedule->hours, cells[place], true, &entry.hours);
+        (void)ctl_people_hours_find(layout->schedule, cells[place], &entry.hours);
     }
     return entry;
 }

@@ -23,6 +23,7 @@ struct ctl_layout {
     enum ctl_column_use uses[CTL_RECORD_CELLS_MAX];
     bool is_grid;          /* The headings of the holders' columns may name shifts. */
     const char *role_cell; /* --column, if it is no heading. */
+    bool has_role[CTL_RECORD_CELLS_MAX], has_other[CTL_RECORD_CELLS_MAX]; /* So far, in an unknown column. */
 };
 
 /* What a row says about one holder. The caller releases the JSON values, which may be NULL. */
@@ -30,7 +31,7 @@ struct ctl_entry {
     bool is_unusual;        /* Its kind is not known to mean time on call. */
     struct ctl_range hours; /* Without `has_time`, it has none. */
     json_t *objection;      /* A sentence: why it cannot be imported. */
-    json_t *unread;         /* The cells that may tell it from another row, by heading. */
+    json_t *unread;         /* The cells that may tell it from another row, by heading; kinds in arrays. */
 };
 
 /* `known` marks the columns of times and of the role. `person` is the place of a usual heading for the
@@ -43,6 +44,6 @@ bool ctl_layout_is_absence(const struct ctl_layout *layout, char *const *cells);
 
 /* Reads a row's cells for the holder in column `place`. */
 struct ctl_entry ctl_layout_entry(
-    const struct ctl_layout *layout, char *const *cells, unsigned place, bool has_times);
+    struct ctl_layout *layout, char *const *cells, unsigned place, bool has_times);
 
 #endif

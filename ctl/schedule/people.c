@@ -200,6 +200,26 @@ static bool parts_read(const struct people *people, const char *text, json_t *fo
     return only_labels;
 }
 
+bool ctl_people_hours_find(struct ctl_schedule *schedule, const char *person, struct ctl_range *ret_hours)
+{
+    struct people people;
+    char marked[TEXT_SIZE];
+    char rest[TEXT_SIZE + 1] = "";
+    char key[CTL_KEY_SIZE];
+    people_open(&people, schedule);
+    (void)snprintf(marked, sizeof marked, "%s", person);
+    parts_mark(marked);
+    for (char *next = marked, *end = rest; next;) {
+        const char *part = strsep(&next, "|@");
+        ctl_words_key(ctl_words_key(part, CTL_DUTY_WORDS, key), titles, key);
+        ctl_words_key(key, schedule->ignored, key);
+        if (!strchr(key, ' ') || !json_object_get(people.by_key, key)) {
+            end = stpcpy(stpcpy(end, " "), part);
+        }
+    }
+    return ctl_hours_find(&schedule->hours, person, rest, ret_hours);
+}
+
 static bool holder_check(const struct people *people, const char *name, struct ctl_csv *remarks)
 {
     const json_t *user = json_object_get(people->users, name);

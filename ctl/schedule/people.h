@@ -24,5 +24,7 @@ bool ctl_people_is_name(struct ctl_schedule *schedule, const char *text);
 /* Whether an entry would be held by `other`, which is an address or a name. */
 bool ctl_people_holds(
     struct ctl_schedule *schedule, const char *person, const char *attendee, const char *other);
+/* Finds the hours beside a name, as hours.h does. The name Ann Day is no label. */
+bool ctl_people_hours_find(struct ctl_schedule *schedule, const char *person, struct ctl_range *ret_hours);
 
 #endif

@@ -11,6 +11,20 @@
 /* An older entry is ignored. Otherwise one wrong year in next month's rota would erase this month's. */
 #define RECENT_S (31 * CTL_DAY_S)
 
+void ctl_schedule_hours_check(struct ctl_schedule *schedule, struct ctl_range *hours, bool is_24_hour)
+{
+    bool is_early =
+        hours->size && hours->start.time_s < 4 * 3600 && ctl_hours_length_s(hours) <= CTL_DAY_S / 2;
+    if (ctl_hours_ambiguous(hours, is_24_hour)) {
+        ctl_csv_problem(&schedule->remarks, CTL_HOURS_AMBIGUOUS);
+    } else if (is_early && schedule->handover_s < 0) {
+        ctl_csv_problem(&schedule->remarks, "a night that starts at or after midnight may end its date (give "
+                                            "--handover 08:00) or begin it (give --handover 00:00)");
+    } else if (is_early && hours->start.time_s < schedule->handover_s) {
+        hours->start.time_s += CTL_DAY_S;
+    }
+}
+
 void ctl_schedule_cover(struct ctl_schedule *schedule, int64_t from_s, int64_t until_s)
 {
     if (schedule->is_aside || until_s < schedule->from_s - RECENT_S) {
@@ -30,8 +44,12 @@ void ctl_schedule_add(
         return;
     }
     const char *problem = wp_profile_text_problem(person);
+    struct ctl_range hours; /* Beside the name. They may be on a 12-hour clock, and the clocks may change. */
     if (problem) {
         ctl_csv_problem(&schedule->remarks, "the name %s", problem);
+    } else if (ctl_hours_find(&schedule->hours, person, "", &hours) && !ctl_words_absent(person) &&
+               (llabs(until_s - from_s - ctl_hours_length_s(&hours)) + 3600) % (CTL_DAY_S / 2) > 7200) {
+        ctl_csv_problem(&schedule->remarks, "the hours in \"%s\" are not those of the entry", person);
     } else if (schedule->count == WP_ROLE_SHIFTS_MAX) {
         if (!schedule->remarks.problems) {
             ctl_csv_problem(&schedule->remarks,
@@ -42,8 +60,8 @@ void ctl_schedule_add(
     } else {
         struct ctl_shift *shift = &schedule->shifts[schedule->count++];
         *shift = (struct ctl_shift){.from_s = from_s, .until_s = until_s, .line = schedule->remarks.line};
-        shift->is_night =
-            until_s - from_s >= CTL_DAY_S - 3600 && ctl_words_any(person, CTL_NIGHT_WORDS " late evening");
+        shift->is_all_day = until_s - from_s >= CTL_DAY_S - 3600;
+        shift->is_night = shift->is_all_day && ctl_words_any(person, CTL_NIGHT_WORDS " late evening");
         (void)snprintf(shift->person, sizeof shift->person, "%s", person);
         (void)snprintf(
             shift->attendee, sizeof shift->attendee, "%s", wp_profile_text_problem(attendee) ? "" : attendee);
@@ -91,15 +109,19 @@ void ctl_schedule_end(struct ctl_schedule *schedule)
 
 void ctl_schedule_check(struct ctl_schedule *schedule)
 {
-    for (uint32_t i = 1; i < schedule->count && !schedule->remarks.problems; i++) {
+    const struct ctl_shift *other = NULL; /* The all-day shift that ends last so far. */
+    for (uint32_t i = 0; i < schedule->count && !schedule->remarks.problems; i++) {
         const struct ctl_shift *shift = &schedule->shifts[i];
-        if (shift->is_night != shift[-1].is_night && shift->from_s == shift[-1].from_s &&
-            shift->until_s == shift[-1].until_s && strcmp(shift->person, shift[-1].person) != 0) {
-            schedule->remarks.line = shift->line;
+        schedule->remarks.line = shift->line;
+        if (shift->is_night && schedule->hours.count > 0) {
+            ctl_csv_problem(&schedule->remarks, "this night lasts all day; name it as in --shifts");
+        } else if (shift->is_all_day && other && other->is_night != shift->is_night &&
+                   other->until_s > shift->from_s + 7200 && strcmp(shift->person, other->person) != 0) {
             ctl_csv_problem(&schedule->remarks,
                 "this shift and that on line %u both last all day; give their hours like " CTL_SHIFTS_EXAMPLE,
-                shift[-1].line);
+                other->line);
         }
+        other = shift->is_all_day && (!other || shift->until_s > other->until_s) ? shift : other;
     }
 }
 

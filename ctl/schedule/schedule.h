@@ -10,7 +10,7 @@
 struct ctl_shift {
     int64_t from_s, until_s;
     unsigned line;
-    bool is_night;                          /* It has a word such as "night", but lasts all day. */
+    bool is_all_day, is_night;              /* The latter: all day, with a word like "night". */
     char person[WP_PROFILE_TEXT_MAX + 1];   /* As written, until people.h makes it a username. */
     char attendee[WP_PROFILE_TEXT_MAX + 1]; /* Of a calendar's event that has exactly one. */
 };
@@ -44,6 +44,8 @@ struct ctl_schedule {
     int64_t first_s, last_s; /* The time that the rota covers, with its vacant and cancelled entries. */
 };
 
+/* Refuses ambiguous hours. Moves those from a text to the next date if they start after midnight. */
+void ctl_schedule_hours_check(struct ctl_schedule *schedule, struct ctl_range *hours, bool is_24_hour);
 /* Notes that the rota covers this time, with or without a holder. */
 void ctl_schedule_cover(struct ctl_schedule *schedule, int64_t from_s, int64_t until_s);
 /* Also adds a shift for the current line, if it is of interest. */
@@ -53,7 +55,7 @@ void ctl_schedule_add(
 /* Sorts the shifts so that the last of those that overlap holds, and cuts them, `first_s` and `last_s` to the
  * time of interest. Having no shift is a problem, except in a personal calendar. */
 void ctl_schedule_end(struct ctl_schedule *schedule);
-/* Then refuses all-day entries for the day and the night of one date, of which one would hide the other. */
+/* Then refuses all-day entries for days and for nights that overlap, of which one would hide the other. */
 void ctl_schedule_check(struct ctl_schedule *schedule);
 
 /* Prints the remarks under `name`, unless that is NULL, and frees everything. CTL_OK or CTL_REFUSED. */

@@ -394,14 +394,14 @@ static bool row_add(const struct table *table, struct row *row, unsigned order, 
         ctl_csv_problem(&schedule->remarks, "the last day must follow the first, within 300 days");
         return true;
     }
+    if (matters) {
+        ctl_schedule_hours_check(schedule, &hours, table->is_24_hour);
+    }
     for (int64_t at_s = start_s + hours.start.time_s; start_s < after_s; start_s += CTL_DAY_S) {
         if (!shift_add(schedule, row, at_s, at_s + ctl_hours_length_s(&hours))) {
             return false;
         }
         at_s += CTL_DAY_S;
-    }
-    if (matters && ctl_hours_ambiguous(&hours, table->is_24_hour)) {
-        ctl_csv_problem(&schedule->remarks, CTL_HOURS_AMBIGUOUS);
     }
     return true;
 }
@@ -417,13 +417,15 @@ static int row_compare(const void *a, const void *b)
     return (difference > 0) - (difference < 0);
 }
 
-/* Returns a heading under which only `a` has this text, or NULL. */
-static const char *difference_find(const struct row *a, const struct row *b)
+/* Returns a heading under which only `a` has this text, or NULL. Unless the rows are in doubt anyway,
+ * it is an unknown column that both have filled, such as "Department". */
+static const char *difference_find(const struct row *a, const struct row *b, bool is_same)
 {
+    bool in_doubt = is_same || a->entry.is_unusual || b->entry.is_unusual;
     json_t *cells = a->entry.unread;
     for (void *at = json_object_iter(cells); at; at = json_object_iter_next(cells, at)) {
-        if (!json_equal(
-                json_object_iter_value(at), json_object_get(b->entry.unread, json_object_iter_key(at)))) {
+        const json_t *other = json_object_get(b->entry.unread, json_object_iter_key(at));
+        if ((in_doubt || json_is_string(other)) && !json_equal(json_object_iter_value(at), other)) {
             return json_object_iter_key(at);
         }
     }
@@ -436,12 +438,12 @@ static void rivals_check(const struct table *table, const struct row *outer, con
 {
     struct ctl_csv *csv = &table->schedule->remarks;
     bool is_same = row->from_s == outer->from_s && row->until_s == outer->until_s;
-    const char *heading = difference_find(row, outer);
-    heading = heading ? heading : difference_find(outer, row);
+    const char *heading = difference_find(row, outer, is_same);
+    heading = heading ? heading : difference_find(outer, row, is_same);
     csv->line = row->line;
     if (is_same && row->place != outer->place) {
         ctl_csv_problem(csv, "two columns name a holder for the same time; choose one with --column HEADING");
-    } else if (heading && (is_same || row->entry.is_unusual || outer->entry.is_unusual)) {
+    } else if (heading) {
         ctl_csv_problem(csv,
             "only \"%s\" tells this row from line %u, which names somebody else for that time; give the "
             "shifts' hours with --shifts, rename the column to \"role\", or list its heading in --ignore",

@@ -6,6 +6,9 @@
 
 #include "ctl/csv/filler.h"
 
+#define AWAY "leave off sick sickness vacation pto absent absence away unavailable study conference"
+#define ABSENT AWAY " cancelled canceled declined urlaub krank frei abwesend"
+
 static bool has_word(const char *list, const char *word)
 {
     size_t size = strlen(word);
@@ -63,8 +66,13 @@ bool ctl_words_vacant(const char *text)
 
 bool ctl_words_absent(const char *text)
 {
-    return ctl_words_any(text,
-               "leave off sick sickness vacation pto absent absence away unavailable study "
-               "conference maternity cancelled canceled declined urlaub krank frei abwesend") &&
-           !ctl_words_any(text, "cover covering for site");
+    char key[CTL_KEY_SIZE];
+    ctl_words_key(text, ctl_words_any(text, "hours peak site") ? "off" : "", key);
+    return ctl_words_any(key, ABSENT) && !ctl_words_any(text, "cover covering for");
+}
+
+bool ctl_words_leave(const char *text)
+{
+    return ctl_words_absent(text) &&
+           ctl_words_all(text, ABSENT " annual maternity paternity parental time on duty " CTL_PART_WORDS);
 }

@@ -26,5 +26,6 @@ bool ctl_words_all(const char *text, const char *list);
 /* Whether the text is like "TBC"; whether it has a word like "leave", and is not about covering for that. */
 bool ctl_words_vacant(const char *text);
 bool ctl_words_absent(const char *text);
+bool ctl_words_leave(const char *text); /* Absent, and nothing else: not "Conference call". */
 
 #endif

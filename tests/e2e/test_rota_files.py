@@ -136,6 +136,7 @@ def test_hours_that_could_mean_two_things_are_refused(read):
     assert "line 2: the hours are" in read.refusal(head + "9-5,a\n2027-01-14,17-9,b", *BERLIN)
     for hours, shift in [("9-5pm", "09:00 01-14 17:00"), ("8pm-8", "20:00 01-15 08:00"),
                          ("8-12", "08:00 01-14 12:00"), ("8:00-8:00", "08:00 01-15 08:00"),
+                         ("10:00-11:00", "10:00 01-14 11:00"), ("9:00-11:00", "09:00 01-14 11:00"),
                          ("09:00-05:00", "09:00 01-15 05:00"), ("noon to midnight", "12:00 01-15 00:00")]:
         assert read.shifts(f"{head}{hours},a\n2020-01-14,9-5,b", "--zone", "UTC") == [f"01-14 {shift} a"]
     assert "ambiguous shifts" in read.run(head, "--shifts", "Day 9-5", check=64).stderr
@@ -145,6 +146,7 @@ def test_a_column_that_would_change_the_holder_is_not_ignored(read):
     options = (*BERLIN, "--handover", "08:00")
     for heading, cell in [("Swapped with", "priya"), ("Night", "priya"), ("Name", "priya"), ("On call", "No"),
                           ("Notes", "Annual leave"), ("Cancelled", "yes"), ("Leaves at", "17:00"),
+                          ("Time Off Reason", "Sick"), ("Absence type", "Jury"), ("Changed to", "priya"),
                           ("Time zone", "America/Chicago")]:
         text = f"date,user,{heading}\n2027-01-14,omar,{cell}".replace("user,Name", "Name,Name")
         assert f'line 2: "{cell}" under "{heading}" may change' in read.refusal(text, *options)
@@ -180,6 +182,59 @@ def test_all_day_entries_for_days_and_nights(read):
             "01-14 08:00 01-14 20:00 Day: a", "01-14 20:00 01-15 08:00 b (night)",
             "01-15 08:00 01-15 20:00 Day: a", "01-15 20:00 01-16 08:00 b (night)"]
     assert read.shifts(calendar(entry("omar 20:00-08:00", 15)), *BERLIN) == [NIGHTS[0] + " 20:00-08:00"]
+
+
+def test_only_plain_leave_is_skipped(read):
+    text = "date,shift,hours,name\n2027-01-14,{0},20-8,omar\n2027-01-15,Night,20-8,priya"
+    for kind in "Off-hours", "Maternity on call", "Off site":
+        assert read.shifts(text.format(kind), *BERLIN) == NIGHTS, kind
+    for kind in "Night off", "Maternity leave", "Time off":
+        assert read.shifts(text.format(kind), *BERLIN) == NIGHTS[1:], kind
+    for kind in "Leave (approved)", "Conference call":
+        assert f'line 2: "{kind}" may be leave or' in read.refusal(text.format(kind), *BERLIN)
+    assert read.shifts(text.format(kind), *BERLIN, "--ignore", "conference") == NIGHTS
+
+
+def test_a_row_of_another_department_does_not_take_the_role(read):
+    text = "date,day,hours,Group,name\n2027-01-14,Thu,20-8,Cardiology,a\n2027-01-15,Fri,01:00-02:00,{},b"
+    assert 'only "Group" tells' in read.refusal(text.format("Surgery"), *BERLIN)
+    assert len(read.shifts(text.format("Cardiology"), *BERLIN)) == 2
+
+
+def test_an_unknown_column_of_a_grid_may_have_holders(read):
+    options = (*BERLIN, "--shifts", "Day 8-20, Night 20-8")
+    for heading, more in ("After 5pm", ()), ("Locum on call", ()), ("ICU OOH", ("--column", "ICU")):
+        text = f"Date,{'ICU ' * bool(more)}Night,{heading}\n2027-01-14,omar,ann"
+        assert f'under "{heading}" may change' in read.refusal(text, *options, *more)
+        assert read.shifts(text, *options, *more, "--ignore", heading) == NIGHTS[:1]
+
+
+def test_hours_beside_a_name_are_not_dropped(read):
+    options = (*BERLIN, "--handover", "08:00")
+    for who in "a 9-5", "a (8-8)":
+        for text in calendar(event("DTSTART;VALUE=DATE:20270114", who=who)), f"date,name\n2027-01-14,{who}":
+            assert "line 2: the hours are ambiguous" in read.refusal(text, *options)
+    assert read.shifts("date,name\n2027-01-14,omar 2000-0800", *options) == [NIGHTS[0] + " 2000-0800"]
+    assert "the hours in" in read.refusal(calendar(event(*TIMED, who="a 20:00-23:00")))
+    for who in "a 8-8", "a 20:00-08:00", "a (555-1234)":
+        assert len(read.shifts(calendar(event(*TIMED, who=who)))) == 1
+
+
+def test_a_run_of_nights_within_a_run_of_days(read):
+    text = calendar(event("DTSTART;VALUE=DATE:20270113", "DURATION:P3D", who="Days: a"),
+                    event("DTSTART;VALUE=DATE:20270114", who="Nights: b", uid="b"))
+    assert "both last all day" in read.refusal(text, *BERLIN, "--handover", "08:00")
+    assert "night lasts all day" in read.refusal(text, *BERLIN, "--handover", "08:00", "--shifts", "Day 8-20")
+    assert read.shifts(text, "--zone", "UTC", "--shifts", "Day 8-20, Night 20-8")[1:3] == [
+        "01-14 08:00 01-14 20:00 Days: a", "01-14 20:00 01-15 08:00 Nights: b"]
+
+
+def test_the_hand_over_dates_a_night_from_midnight(read):
+    options = ("--zone", "UTC", "--shifts", "Night 00:00-08:00")
+    for text in "date,night\n2027-01-14,a", calendar(event("DTSTART;VALUE=DATE:20270114", who="Night: a")):
+        assert "--handover 00:00" in read.refusal(text, *options)
+        assert read.shifts(text, *options, "--handover", "08:00")[0].startswith("01-15 00:00 01-15 08:00")
+        assert read.shifts(text, *options, "--handover", "00:00")[0].startswith("01-14 00:00 01-14 08:00")
 
 
 def test_an_older_name_of_a_zone_needs_no_file(read, tmp_path, monkeypatch):

@@ -17,7 +17,8 @@ from conftest import run
 SEEDS = range(int(os.environ.get("WP_ROTA_SEEDS", 105)))
 PEOPLE = ["Omar Haddad", "Nair, Priya", "Doris Day", "ines", "Jürgen Müller", "Al Knight"]
 PATTERNS = [{"": (8, 8)}, {"Day": (8, 20), "Night": (20, 8)}, {"Day": (9, 17), "Night": (17, 9)},
-            {"Early": (7, 15), "Late": (15, 23), "Night": (23, 7)}]
+            {"Early": (7, 15), "Late": (15, 23), "Night": (23, 7)},
+            {"Early": (8, 16), "Late": (16, 24), "Night": (24, 32)}]
 DATES = {
     "iso": date.isoformat,
     "named": lambda day: f"{day:%a %d %b %Y}",
@@ -36,10 +37,10 @@ CLOCKS = {
 
 
 class Rota:
-    def __init__(self, seed):
+    def __init__(self, seed, is_named):
         self.draw = draw = random.Random(seed)
         self.zone = draw.choice(["Europe/London", "America/New_York", "Australia/Sydney"])
-        self.pattern = draw.choice(PATTERNS)
+        self.pattern = draw.choice(PATTERNS if is_named else PATTERNS[:-1])  # Only a name hides a date.
         first = date(2027, 2, 1) + timedelta(draw.randrange(300))
         self.days = [first + timedelta(day) for day in range(draw.randint(2, 20))]
         self.holders = {(day, shift): draw.choice(PEOPLE + [None] * (day != first))
@@ -50,7 +51,8 @@ class Rota:
 
     def expected(self):
         def ms(day, hour):
-            return int(datetime.combine(day, time(hour), ZoneInfo(self.zone)).timestamp()) * 1000
+            local = datetime.combine(day, time(), ZoneInfo(self.zone)) + timedelta(hours=hour)
+            return int(local.timestamp()) * 1000
         return [dict(user=who, from_ms=ms(day, start), until_ms=ms(day + timedelta(end <= start), end))
                 for (day, shift), who in self.holders.items() if who for start, end in [self.pattern[shift]]]
 
@@ -69,7 +71,7 @@ class Rota:
 
     def name_shifts(self):
         if "" not in self.pattern:
-            self.perhaps("--shifts", ", ".join(f"{name} {start:02}:00-{end:02}:00"
+            self.perhaps("--shifts", ", ".join(f"{name} {start % 24:02}:00-{end % 24:02}:00"
                                                for name, (start, end) in self.pattern.items()))
 
     def listed(self, headings, cells):
@@ -78,7 +80,7 @@ class Rota:
         rows = [(day, [*cells(shift), self.name(day, shift)]) for day, shift in self.holders]
         if self.draw.random() < 0.5:
             return [*headings, person], rows
-        rows = [(day, [*row, "On call"]) for day, row in rows]
+        rows = [(day, [*row, self.draw.choice(["On call", "Off-site"])]) for day, row in rows]
         for day in self.draw.sample(self.days, 2):
             kind = self.draw.choice(["Annual leave", "A/L", "Sick", "Study day", "OFF"])
             rows.insert(self.draw.randint(0, len(rows)), (day, [""] * len(headings) + ["ann", kind]))
@@ -97,7 +99,9 @@ class Rota:
 
     def named_rows(self):
         self.name_shifts()
-        return self.listed([self.draw.choice(["Shift", "Day/Night", "Shift type"])], lambda shift: [shift])
+        plural = self.draw.choice(["", "s"])
+        return self.listed([self.draw.choice(["Shift", "Day/Night", "Shift type"])],
+                           lambda shift: [shift + plural * (shift in ("Day", "Night"))])
 
     def grid(self, headings):
         return headings, [(day, [self.name(day, shift) for shift in self.pattern]) for day in self.days]
@@ -140,7 +144,7 @@ def test_each_layout_gives_the_schedule_or_names_the_cause(tmp_path):
     imported = Counter()
     for seed in SEEDS:
         for layout in LAYOUTS[seed % 7], LAYOUTS[(seed + 3) % 7]:
-            rota = Rota(seed)
+            rota = Rota(seed, layout in (Rota.named_rows, Rota.shift_grid, Rota.role_grid))
             text = rota.text(layout)
             (tmp_path / "rota.csv").write_bytes(text.encode(rota.draw.choice(["utf-8-sig", "utf-16"])))
             done = run("wardpostctl", "role", "preview", tmp_path / "rota.csv", "--json",

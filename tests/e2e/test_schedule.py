@@ -156,6 +156,21 @@ def test_a_grid_gives_each_role_its_column(role, pair):
     assert role.timeline() == [(0, 1, omar)]
 
 
+def test_rows_of_other_departments_are_refused(role, pair):
+    text = f"Date,Hours,Unit,Name\n{FIRST},20-8,Surgery,{pair[0]}\n{FIRST},8-20,Cardiology,{pair[1]}\n"
+    assert 'under "Unit" may change' in role.load(text, "--zone", "UTC", check=REFUSED).stderr
+
+
+def test_a_surname_is_not_a_shift(shared, unique, role, pair):
+    name = unique("Ann") + " Day"
+    shared.ctl("user", "set", pair[0], "--name", name)
+    names = name, f"Dr {name}", f"Night: {name}", f"Day: {name}", f"{name} day"
+    role.load("date,name\n" + "".join(f"{FIRST + timedelta(2 * i)},{who}\n" for i, who in enumerate(names)),
+              "--zone", "UTC", "--handover", "08:00", "--shifts", "Day 08:00-18:00, Night 18:00-08:00")
+    shifts = shared.ctl_json("role", "show", role.name)["shifts"]
+    assert [(shift["until_ms"] - shift["from_ms"]) // 3600000 for shift in shifts] == [24, 24, 14, 10, 10]
+
+
 def test_labels_beside_a_name(shared, unique, role, pair):
     omar, priya = pair
     first = unique("Doris")

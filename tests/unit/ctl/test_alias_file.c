@@ -51,11 +51,15 @@ static void test_pagers_and_bleeps(void **state)
     (void)state;
     assert_string_equal(parsed("Pager,User\n4711 / 4712,ann\n", false), "4711>ann 4712>ann ");
     assert_string_equal(
-        parsed("Bleep No.;User\n0815, 0816/0817;ann\n", false), "0815>ann 0816>ann 0817>ann ");
+        parsed("Bleep No.;User\n0815, 0816 / 0817;ann\n", false), "0815>ann 0816>ann 0817>ann ");
     assert_string_equal(parsed("Bleep,User\n4711 / 4712,ann\n", true), "4711 / 4712>ann ");
     assert_string_equal(
         parsed("pager;alias;user\n1;412/1;a\n2;030 / 12345;b\n3;555 010;c\n4;123,456;d", false),
         "412/1>a 030 / 12345>b 555 010>c 123,456>d ");
+    assert_string_equal(parsed("alias,user\n412/413,a\n020/794/600,b\n", false), "412/413>a 020/794/600>b ");
+    assert_string_equal(
+        parsed("Pager,User,Bleep No.\n11,a,12\n,b,22\n31,c,-\n", false), "11>a 12>a 22>b 31>c ");
+    assert_refused("Pager,User,Bleep\n,a,\n", "line 2: the alias is missing");
     assert_refused("pager,user\n4711 / 4712,ann\n4712,bob\n", "line 3: the alias \"4712\" is already");
 }
 
