@@ -483,7 +483,7 @@ int __wrap_wp_machine_ended(struct wp_machine *machine, struct wp_slice sender, 
     struct page *page = sim_effective() && id && error != WP_E_UNREADABLE ? page_find(id) : NULL;
     if (page && wp_slice_equal(sender, wp_text_slice(page->sender))) {
         notice_check(machine, page, person, state);
-    } else if (state == WP__RECEIPT_STATE__CLOSED_TEAM && sim_effective() &&
+    } else if (state == WP__RECEIPT_STATE__CLOSED_TEAM && sim_effective() && id &&
                memcmp(early.id, id, WP_UUID_SIZE) == 0) {
         early.ended_at = log_place(machine);
     }
