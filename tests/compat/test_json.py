@@ -498,7 +498,11 @@ def requests_of_0_3(cluster, make_home, command, ask):
         ask(fay, "message", id=stat)
     ask(gus, "previewed", key=gus.chat("@fay")[0]["key"])
     ask(fay, "recall", id=stat)
-    command(fay, "recall", fay.chat("@gus")[0]["id"])
+    hello = fay.chat("@gus")[0]["id"]
+    command(fay, "recall", hello)
+    # The first call may end before the cluster's notice has come, which adds members.
+    wait_until(lambda: fay.ask("message", id=hello)["message"].get("withdrawn"), 30, "the notice")
+    command(fay, "recall", hello)
 
     group = ask(fay, "group", action="create", name="Bed 4", users=["gus"])["chat"]
     command(fay, "group", "show", group)
