@@ -40,6 +40,7 @@ static void the_manual_has_the_same_table(void **state)
         [WP_WHEN_EVICTION] = "a full shard drops its trace",
         [WP_WHEN_DELIVERY] = "a delivery counts",
         [WP_WHEN_QUEUED] = "it reaches a person",
+        [WP_WHEN_OWNER] = "it turns out to correct an acknowledged STAT",
         [WP_WHEN_COVER_ANSWER] = "a cover acknowledges",
         [WP_WHEN_RECIPIENT_ANSWER] = "a recipient acknowledges",
         [WP_WHEN_CLOSE] = "an operator or its sender closes it",
@@ -74,7 +75,7 @@ static void only_a_person_an_operator_or_a_delivery_ends_a_stat(void **state)
 {
     (void)state;
     for (const struct wp_page_transition *row = wp_page_transitions; row->from; row++) {
-        if (row->from == 1U << WP_PAGE_ROUTING) { /* It is no STAT. */
+        if (row->from == 1U << WP_PAGE_ROUTING || row->from == 1U << WP_PAGE_ROUTED) { /* It is no STAT. */
             assert_false(row->actions & WP_ACTION_ALARM);
             continue;
         }
