@@ -375,9 +375,9 @@ static bool may_inherit(const struct wp_machine *machine, const struct page *pag
 static void overdue_check(const struct wp_machine *machine, struct page *page, uint64_t at)
 {
     /* A team's home may be behind the time of the shard that accepted a copy. */
-    bool is_due =
-        has_waited(machine, page, DEADLINE_MS) ||
-        (page->to.kind == WP_ADDRESS_TEAM && sim_now_us() >= page->accepted_us + 1000 * DEADLINE_MS);
+    bool is_due = has_waited(machine, page, DEADLINE_MS) ||
+                  (page->to.kind == WP_ADDRESS_TEAM &&
+                      sim_now_us() >= page->accepted_us + UINT64_C(1000) * DEADLINE_MS);
     if (!is_due && !may_be_vacant(machine, page) && !may_inherit(machine, page) &&
         !sim_clocks_round_lost(machine, page->accepted_ms)) {
         sim_breach("I14", "the deadline of STAT %td fires early", page - pages);
