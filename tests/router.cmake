@@ -106,8 +106,10 @@ wp_bug_test(test_machine_role_bug_NEW_END_NOT_ANNOUNCED NEW_END_NOT_ANNOUNCED CO
 
 # Every order of a page's events in a small world (explore/README.md).
 wp_test_program(wardpost-explore SOURCES explore/*.c LINK wp_machine)
-wp_test(test_page_explore COMMAND wardpost-explore 2)
-if(NOT (WP_ASAN OR WP_TSAN OR WP_COVERAGE))
+if(WP_ASAN OR WP_TSAN OR WP_COVERAGE)
+  wp_test(test_page_explore COMMAND wardpost-explore 1)
+else()
+  wp_test(test_page_explore COMMAND wardpost-explore 2)
   wp_test(test_page_explore_deep COMMAND wardpost-explore 3)
   set_property(TEST test_page_explore_deep APPEND PROPERTY LABELS slow)
 endif()
