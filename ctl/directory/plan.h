@@ -15,8 +15,8 @@ struct ctl_plan {
     uint64_t grace_ms; /* From suspension to deactivation; UINT64_MAX: never. */
 
     json_t *placed; /* By key, the username of each enabled account that has an active user. */
-    /* Sets of leavers who are enabled in the snapshot: another server does not confirm that, or has a newer
-     * entry that is disabled. */
+    /* Sets of leavers who are enabled in the snapshot: another server gave no answer, or has no enabled
+     * account for them. */
     json_t *unconfirmed, *outdated;
     /* Each of these has the key by name. */
     json_t *links, *team_links, *suspend, *resume, *expire;

@@ -42,9 +42,10 @@ static size_t returns_compare(struct ctl_plan *plan, const json_t *other)
             continue;
         }
         count++;
-        json_int_t lead_s = ctl_person_changed_s(theirs) - ctl_person_changed_s(ours);
-        if (!ctl_person_enabled(theirs) && (!theirs || lead_s >= 0)) {
-            json_object_set_new(theirs && lead_s > 0 ? plan->outdated : plan->unconfirmed, name, json_true());
+        if (!other) {
+            json_object_set_new(plan->unconfirmed, name, json_true());
+        } else if (!ctl_person_enabled(theirs)) {
+            json_object_set_new(plan->outdated, name, json_true());
         }
     }
     return count;

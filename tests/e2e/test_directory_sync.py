@@ -372,10 +372,11 @@ def test_an_older_answer_never_unlocks_a_leaver(site, slapd, replica):
         stays("locked", url, deactivate_after="1s")
     assert site.alarm()
 
-    # A change after the lock counts, unless another server has a later one.
+    # A change after the lock may be an unrelated one, so it counts only if no other server disagrees.
     replica.backdate(bo, modifyTimestamp="29000101000000Z")
-    slapd.backdate(bo, modifyTimestamp="29010101000000Z")
-    stays("locked", f"{replica.url} {slapd.url}")
+    for year in 2899, 2901:
+        slapd.backdate(bo, modifyTimestamp=f"{year}0101000000Z")
+        stays("locked", f"{replica.url} {slapd.url}")
     assert site.sync(url=f"{down} {replica.url}") == {"unlocked": ["bo"]}
 
     # The servers together can undo a lock without any change to the entry. One alone needs --unlock.
