@@ -64,6 +64,18 @@ int wp_json_parse(const struct wp_bridge_request *request, struct wp_slice text,
     return WP_E_INVALID;
 }
 
+/* "0" is missing on purpose: as a priority, it may be the highest. */
+static bool means_default(const char *value)
+{
+    static const char *const words[] = {"normal", "low", "false", "no"};
+    for (size_t i = 0; i < sizeof words / sizeof words[0]; i++) {
+        if (strcasecmp(value, words[i]) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
 const char *wp_json_lane_argument(struct wp_exchange *exchange, const struct wp_bridge_request *request)
 {
     static const char *const names[] = {"lane", "wardpost_lane", "wp-priority", "priority", "prio", "urgency",
@@ -71,7 +83,7 @@ const char *wp_json_lane_argument(struct wp_exchange *exchange, const struct wp_
     for (size_t i = 0; i < sizeof names / sizeof names[0]; i++) {
         const char *value = request->argument(request->context, names[i]);
         Wp__Lane lane;
-        if (!value || !value[0] || (i > 0 && (!strcasecmp(value, "normal") || !strcasecmp(value, "low")))) {
+        if (!value || !value[0] || (i > 0 && means_default(value))) {
             continue;
         }
         if (i == 0 || wp_bridge_lane_parse(wp_text_slice(value), &lane)) {

@@ -319,8 +319,9 @@ static void an_argument_stands_for_a_missing_member(void **state)
 static void an_argument_that_looks_like_the_lane_is_not_ignored(void **state)
 {
     static const char *const rows[][4] = {{"priority", "STAT", "stat"}, {"urgency", "urgent", "urgent"},
-        {"priority", "normal", "routine"}, {"source", "stat", "routine"},
-        {"priority", "high", "urgent", "logged"}, {"stat", "1", "urgent", "logged"}};
+        {"priority", "normal", "routine"}, {"source", "stat", "routine"}, {"stat", "False", "routine"},
+        {"urgent", "no", "routine"}, {"priority", "high", "urgent", "logged"},
+        {"stat", "1", "urgent", "logged"}};
     (void)state;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         rig.cause[0] = '\0';
