@@ -81,7 +81,7 @@ def test_the_page_holds_the_results(shared, tmp_path):
     assert sum(round(point["accepted_per_s"]) for point in runs[0]["series"]) > 20
     assert runs[0]["curve"][-1] == [1.0, runs[0]["ack_us"]["max"]]
     rows = [line.split() for line in (tmp_path / "latency.hgrm").read_text().splitlines() if line.startswith(" ")]
-    assert float(rows[-1][0]) * 1000 == runs[1]["ack_us"]["max"] and int(rows[-1][2]) == runs[1]["ack_us"]["count"]
+    assert round(float(rows[-1][0]) * 1000) == runs[1]["ack_us"]["max"] and int(rows[-1][2]) == runs[1]["ack_us"]["count"]
 
 
 class PlainBroker(threading.Thread):
