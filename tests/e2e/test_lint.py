@@ -57,7 +57,8 @@ class Project:
 def project(tmp_path, tmp_path_factory, monkeypatch):
     # With one cache for all tests, mypy reads the standard library's stubs only once.
     monkeypatch.setenv("MYPY_CACHE_DIR", str(tmp_path_factory.getbasetemp() / "mypy"))
-    for name in ("git", "clang-format-19", "clang-tidy-19", "flake8", "mypy", "shellcheck"):
+    monkeypatch.setenv("XDG_CACHE_HOME", str(tmp_path / "cache"))
+    for name in ("git", "clang-19", "clang-format-19", "clang-tidy-19", "flake8", "mypy", "shellcheck"):
         need_program(name)
     return Project(tmp_path / "project")
 
@@ -96,6 +97,25 @@ def test_new_files_may_use_exempt_files(project):
     project.write("tests/test_untyped.py", UNTYPED_PYTHON)
     project.write("build/ignored.c", UNFORMATTED_C)
     assert "files checked: 5, exempt: 3" in project.lint(status=0)  # The fifth is tools/lint.
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("name, old, new, finding", [
+    ("base/built.c", " // NOLINT", "", "cert-err34-c"),
+    ("base/parts.h", "2", "0", "DivideZero"),
+    ("build/release/compile_commands.json", "BUILD=1", "BUILD=0", "DivideZero"),
+    (".clang-tidy", "cert-err34-c,", "readability-identifier-length,", "identifier-length"),
+])
+def test_a_cached_result_hides_no_finding(project, tmp_path, name, old, new, finding):
+    project.write("base/parts.h", "#define PARTS 2\n")
+    project.write("base/built.c", '#include "base/parts.h"\n\n#include <stdlib.h>\n\n'
+                  "int share(const char *s)\n{\n    int total = atoi(s); // NOLINT\n"
+                  "    return total / (PARTS * FROM_THE_BUILD);\n}\n")
+    project.lint("base/built.c", status=0)
+    assert len(list((tmp_path / "cache/wardpost/lint").iterdir())) == 1
+    project.write(name, (project.root / name).read_text().replace(old, new))
+    for _ in range(2):  # A finding is not cached.
+        assert finding in project.lint("base/built.c", status=1)
 
 
 @pytest.mark.slow
