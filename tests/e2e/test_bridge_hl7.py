@@ -143,6 +143,9 @@ def test_an_acknowledged_alarm_pages_again_only_when_it_is_worse_and_its_reader_
     def titles(count):
         return [(row["lane"], row["text"].split("\n")[0]) for row in arrivals(ward, "Lasting", count)]
 
+    def bob_has(count, what):
+        wait_until(lambda: sum("continuing" in text for text in bob.texts("@hospital")) == count, 60, what)
+
     ward.playground.ctl("alias", "add", "5E", "alice")
     report(51, "start", "PH")
     ward.alice.ask("acknowledge", key=arrivals(ward, "Lasting")[0]["key"])
@@ -159,10 +162,10 @@ def test_an_acknowledged_alarm_pages_again_only_when_it_is_worse_and_its_reader_
         assert titles(3) == [("stat", "ALARM, high priority"),
                              ("urgent", "ALARM, medium priority, de-escalated"),
                              ("stat", "ALARM, high priority, continuing")]
+        bob_has(1, "the worse alarm")  # Its end would remove it from his mailbox.
         report(57, "end", "PH")
         report(58, "continue", "PH", "lab")
-        wait_until(lambda: sum("continuing" in text for text in bob.texts("@hospital")) == 2, 60,
-                   "the new alarm")
+        bob_has(2, "the new alarm")
     finally:
         bob.stop()
 
