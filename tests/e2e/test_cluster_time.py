@@ -16,7 +16,9 @@ def test_deadlines_run_while_the_time_is_ahead_and_an_operator_sets_it_back(play
     playground.ctl("policy", "set", "stat_deadline_s", "1")
     playground.restart("router-1", signal="TERM")
     assert "ahead of the routers' clocks" in wait_until(lambda: alarms().get("time-off"), 20, "the alarm")
-    assert playground.metric("router-1", "wardpost_router_time_off_seconds") > AHEAD_MS / 1000 - 60
+    # Any reactor raises the alarm, but only the first sets the gauge.
+    wait_until(lambda: playground.metric("router-1", "wardpost_router_time_off_seconds")
+               > AHEAD_MS / 1000 - 60, 20, "the gauge")
     assert "event=time_off" in playground.log("router-1")
     wait_until(lambda: min(agent.ask("state")["clock_offset"] for agent in (ann, bob)) > AHEAD_MS / 2, 30,
                "the devices have the cluster's time")
