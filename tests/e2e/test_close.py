@@ -23,7 +23,7 @@ def test_a_refused_stat_goes_to_the_cover_and_its_sender_closes_it(
 
     for user, error in (("new", "no-device"), ("gone", "unknown-recipient")):
         await_plan(ann, f"@{user}", "cem")
-        assert nurse("send", user, f"bed of {user}", "--lane", "stat", check=None).returncode == 65
+        nurse("send", user, f"bed of {user}", "--lane", "stat", "--wait", check=65)
         sent = message_with(ann, f"@{user}", "told")
         assert (sent["state"], sent["error"], sent["told"][0]["chat"]) == ("refused", error, "@cem")
 

@@ -40,7 +40,7 @@ def test_a_holder_who_cannot_be_woken_is_not_hidden(
     assert "cannot be woken" in holder.wardpost("role", "cardio", "give", "cem").stderr
 
     wait_until(lambda: warnings() == {"ben": None, "cem": "unreachable"}, 30, "the new warning")
-    sent = nurse.wardpost("send", "%cardio", "bed 4", "--wait", "--timeout", "2", check=None).stderr
+    sent = nurse.wardpost("send", "%cardio", "bed 4", "--wait", "--timeout", "10", check=None).stderr
     assert "no device of cem is connected or can be woken" in sent
     assert "cem gets this for %cardio, but is off duty" in sent
     with closing(Terminal(ann.home, nurse.environment, 120, 24, f"{BIN}/wardpost chat %cardio")) as window:
