@@ -49,7 +49,9 @@ def test_a_stat_escalates_on_and_people_hear_what_changed(playground, people, tm
     ada.ask("acknowledge", key=page["key"])
     wait_until(lambda: noor.chat("@ada")[0].get("acknowledged"), 30, "the acknowledgement")
     wait_until(lambda: not playground.metric("router-1", "wardpost_router_stat_overdue"), 30, "no alarm")
-    wait_until(lambda: "you now hold" in desk.texts("@wardpost")[-1], 30, "the role is the desk's again")
+    # The desk is also the cover, and may have a later notice about the STAT.
+    wait_until(lambda: "you now hold" in [text for text in desk.texts("@wardpost") if " hold " in text][-1],
+               30, "the role is the desk's again")
 
 
 def result_send(bridge, number):

@@ -204,7 +204,12 @@ test("the sender closes a STAT that went to the cover of somebody without a devi
   await ward.ctl("user", "cover", "dee", "cy");
   await ann.toList();
   await ann.find("Dee Marsh");
-  await ann.send("bed 9 is bleeding", "STAT");
+  // A STAT does not wait for slow keys, and Cy would then get only a notice.
+  await ann.tap("STAT");
+  await ann.page.getByRole("button", { name: "May also reach Cy Lindqvist" }).click();
+  await ann.page.locator(".members li", { hasText: "Cy Lindqvist", hasNotText: "At most a notice" }).waitFor();
+  await ann.tap("Close");
+  await ann.send("bed 9 is bleeding");
   const overdue = ann.page.locator(".banner.overdue", { hasText: "Dee Marsh" });
   await overdue.getByText("“bed 9 is bleeding” This person has not set up Wardpost. Cover told: Cy Lindqvist.").waitFor();
   await ann.audit();
