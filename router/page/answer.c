@@ -34,7 +34,8 @@ static int turn_end(struct wp_page_run *run, enum wp_page_step_kind kind, const 
 static int acknowledgement_take(struct wp_page_run *run, const struct wp_page_answer *answer)
 {
     const struct wp_step step = answer_step(run, WP_STEP_ACKNOWLEDGED, answer);
-    if (!wp_page_transition_find(run->page->state, wp_page_trigger_of(&step))) {
+    if (!run->page->head.alert_order &&
+        !wp_page_transition_find(run->page->state, wp_page_trigger_of(&step))) {
         return WP_OK;
     }
     return wp_page_report(run, step);

@@ -12,7 +12,22 @@
 #define STORED(kind) WP__STEP__KIND__##kind
 
 /* The member of a step that `value` holds. */
-enum value { NONE, ONE, REFUSAL, JOIN, EXPECTED, REPORT, NEXT, PLAN, COVER, START, INHERIT, ACK, RECALL };
+enum value {
+    NONE,
+    ONE,
+    REFUSAL,
+    JOIN,
+    EXPECTED,
+    REPORT,
+    NEXT,
+    PLAN,
+    COVER,
+    START,
+    INHERIT,
+    OWNER,
+    ACK,
+    RECALL
+};
 
 static const struct {
     Wp__Step__Kind stored;
@@ -63,7 +78,7 @@ static const struct {
     [WP_STEP_DEADLINE] = {STORED(DEADLINE), START},
     [WP_STEP_SUPERSEDED] = {STORED(SUPERSEDED), NONE},
     [WP_STEP_READER] = {STORED(READER), NONE},
-    [WP_STEP_OWNER] = {STORED(OWNER), NONE},
+    [WP_STEP_OWNER] = {STORED(OWNER), OWNER},
     [WP_STEP_OWNER_REACHED] = {STORED(OWNER_REACHED), NONE},
     [WP_STEP_OVERDUE] = {STORED(OVERDUE), NONE},
     [WP_STEP_ACKNOWLEDGED] = {STORED(ACKNOWLEDGED), ACK},
@@ -168,6 +183,8 @@ static int32_t value_encode(const struct wp_step *step)
         return (int32_t)step->start.deadline_s;
     case INHERIT:
         return (int32_t)step->inherit.waited_ms;
+    case OWNER:
+        return (int32_t)step->owner.kind;
     case ACK:
         return (int32_t)step->ack.rank;
     case RECALL:
@@ -210,6 +227,9 @@ static bool value_decode(const Wp__Step *stored, struct wp_step *step)
     case INHERIT:
         step->inherit.waited_ms = (uint32_t)value;
         return true;
+    case OWNER:
+        step->owner.kind = (enum wp_owner_kind)value;
+        return value >= WP_OWNER_EARLIER && value < WP_OWNER_KINDS;
     case ACK:
         step->ack.rank = (enum wp_answer_rank)value;
         return value >= WP_BY_DELIVERY && value <= WP_BY_RECIPIENT;
@@ -258,11 +278,29 @@ static enum wp_page_step_kind kind_decode(const Wp__Step *stored)
     return kind;
 }
 
+/* In a call, `device` holds the list of the owners who were missed. */
+static bool device_valid(const Wp__Step *stored)
+{
+    if (stored->kind != STORED(COVER) && stored->kind != STORED(COVER_NOTIFIED)) {
+        return wp_address_valid(stored->device);
+    }
+    for (const char *name = stored->device;; name++) {
+        size_t size = strcspn(name, ",");
+        if (!wp_address_valid_n(name, size)) {
+            return false;
+        }
+        name += size;
+        if (!*name) {
+            return true;
+        }
+    }
+}
+
 static bool fields_valid(const Wp__Step *stored)
 {
     return stored && stored->round <= UINT8_MAX && stored->shard <= UINT16_MAX &&
            (!stored->name[0] || wp_address_well_formed(stored->name)) &&
-           (!stored->device[0] || wp_address_valid(stored->device));
+           (!stored->device[0] || device_valid(stored));
 }
 
 bool wp_step_decode(const Wp__Step *stored, struct wp_step *ret_step)

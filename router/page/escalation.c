@@ -5,6 +5,8 @@
  * 3. A STAT is never merged into a flood's count, since somebody has to answer each. */
 #include "router/page/escalation.h"
 
+#include <string.h>
+
 #include "base/assert.h"
 #include "base/bug.h"
 #include "base/error.h"
@@ -13,13 +15,36 @@
 #include "router/page/review.h"
 #include "router/page/successor.h"
 
-/* The owner who is all that a page below STAT still waits for, or NULL. */
+/* If owners are all that a page below STAT still waits for, the first of them. Otherwise NULL. */
 static const char *owner_missed(const struct wp_page *page)
 {
     if (wp_page_is_stat(page) || !page->first_person_reached) {
         return NULL;
     }
     return wp_party_owner_awaited(&page->parties);
+}
+
+/* The `missed` of the next round's call. Returns NULL when out of memory. */
+static const char *missed_list(const struct wp_page_run *run)
+{
+    static const char rest[] = ",others";
+    const struct wp_parties *parties = &run->page->parties;
+    char list[UINT8_MAX + 1] = "";
+    char *end = list;
+    if (!owner_missed(run->page)) {
+        return "";
+    }
+    for (const struct wp_party *party = parties->items; party < parties->items + parties->count; party++) {
+        if (!party->is_awaited) {
+            continue;
+        }
+        if ((size_t)(end - list) + 1 + strlen(party->name) + sizeof rest > sizeof list) {
+            memcpy(end, rest, sizeof rest);
+            break;
+        }
+        end = stpcpy(stpcpy(end, ","), party->name);
+    }
+    return wp_page_intern(run->world->names, list + 1);
 }
 
 /* The `as_notice` of the next round's call. */
@@ -36,6 +61,10 @@ static int round_begin(struct wp_page_run *run, struct wp_page_successor next)
 {
     const struct wp_page *page = run->page;
     bool as_notice = is_passed_as_unreached(page);
+    const char *missed = missed_list(run);
+    if (!missed) {
+        return WP_E_NOMEM;
+    }
     struct wp_step cover = {WP_STEP_COVER, .name = next.nominee.address};
     if (page->head.rules->goes_onward) {
         cover.cover.kind = next.kind;
@@ -45,7 +74,7 @@ static int round_begin(struct wp_page_run *run, struct wp_page_successor next)
     struct wp_page_event call = {WP_ON_CALL_COVER, .cover = {.call = {.address = next.nominee.address,
                                                                  .named_ms = next.nominee.named_ms,
                                                                  .as_notice = as_notice,
-                                                                 .missed = owner_missed(page)},
+                                                                 .missed = missed},
                                                        .number = (int32_t)page->chain.cover_count}};
     if (page->head.rules->detects_vacancy) {
         call.cover.call.round = (uint8_t)page->chain.cover_count;

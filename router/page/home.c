@@ -43,8 +43,10 @@ static int peer_take(struct wp_page_run *run, struct wp_step join)
     }
     for (uint32_t i = 0; page->state == WP_PAGE_ROUTING && i < page->parties.count; i++) {
         const struct wp_party *party = &page->parties.items[i];
-        if (party->ownership == WP_OWNER_AWAITED) {
-            WP_TRY(step_send(run, shard, (struct wp_step){WP_STEP_OWNER, .name = party->name}));
+        if (party->is_awaited) {
+            const struct wp_step owner = {WP_STEP_OWNER, .time_ms = party->owner_ms, .name = party->name,
+                .owner.kind = WP_OWNER_AWAITED};
+            WP_TRY(step_send(run, shard, owner));
         }
     }
     return wp_page_record(run, join);
@@ -106,6 +108,17 @@ static int delivery_take(struct wp_page_run *run, struct wp_step step)
     return wp_page_announce(run, (struct wp_step){.kind = WP_STEP_ROUTED});
 }
 
+/* Somebody who acknowledges too late to change the outcome acts on the text all the same. */
+static int acknowledgement_take(struct wp_page_run *run, struct wp_step step)
+{
+    const struct wp_page *page = run->page;
+    if (!page->head.alert_order || wp_page_transition_find(page->state, wp_page_trigger_of(&step))) {
+        return wp_page_announce(run, step);
+    }
+    const struct wp_step owner = {WP_STEP_OWNER, .name = step.name, .owner.kind = WP_OWNER_LATE};
+    return record_if(run, !wp_party_find(&page->parties, step.name)->acknowledged, owner);
+}
+
 int wp_page_report(struct wp_page_run *run, struct wp_step step)
 {
     const struct wp_page *page = run->page;
@@ -115,6 +128,7 @@ int wp_page_report(struct wp_page_run *run, struct wp_step step)
     uint32_t round = page->chain.cover_count;
     switch (step.kind) {
     case WP_STEP_ACKNOWLEDGED:
+        return acknowledgement_take(run, step);
     case WP_STEP_CLOSED:
         return wp_page_announce(run, step);
     case WP_STEP_JOINED:
@@ -174,31 +188,57 @@ int wp_page_share_capability(struct wp_page_run *run, const char *person, uint64
     return WP_OK;
 }
 
+/* Whether a key part was released to the device, and not only to a lost one whose name it has taken. */
+static bool has_key_part(const struct wp_page_run *run, const struct wp_party_device *device)
+{
+    const struct wp_page_user user = wp_page_user_find(run, device->person);
+    if (user.device && strcmp(user.device, device->name) == 0 &&
+        device->released_ms < user.device_created_ms) {
+        return false;
+    }
+    return device->released_ms != 0;
+}
+
+/* Whether one of the person's devices has stored their copy, or a notice with a key part for that device. */
+static bool has_text(const struct wp_page_run *run, const char *person)
+{
+    const struct wp_parties *parties = &run->page->parties;
+    for (uint32_t i = 0; i < parties->device_count; i++) {
+        const struct wp_party_device *device = &parties->devices[i];
+        if (strcmp(device->person, person) == 0 &&
+            (device->text_ms || (device->cover_notice_ms && has_key_part(run, device)))) {
+            return true;
+        }
+    }
+    return false;
+}
+
 int wp_page_owner_review(struct wp_page_run *run, const char *person)
 {
     const struct wp_page *page = run->page;
-    if (page->state != WP_PAGE_ROUTING ||
-        wp_party_find(&page->parties, person)->ownership != WP_OWNER_AWAITED ||
-        !wp_party_has_delivery(&page->parties, person)) {
+    if (page->state != WP_PAGE_ROUTING || !wp_party_find(&page->parties, person)->is_awaited ||
+        !has_text(run, person)) {
         return WP_OK;
     }
     return wp_page_share(run, (struct wp_step){WP_STEP_OWNER_REACHED, .name = person});
 }
 
-int wp_page_owner_add(struct wp_page_run *run, const char *person)
+int wp_page_owner_add(struct wp_page_run *run, struct wp_step owner)
 {
     const struct wp_page *page = run->page;
-    if ((page->state != WP_PAGE_ROUTING && page->state != WP_PAGE_ROUTED) ||
-        !wp_page_can_be_party(page, person)) {
+    uint64_t known_ms = wp_party_find(&page->parties, owner.name)->owner_ms;
+    if (!wp_page_can_be_party(page, owner.name) || (page->is_home && known_ms >= owner.time_ms)) {
         return WP_OK;
     }
-    if (page->is_home && wp_party_find(&page->parties, person)->ownership != WP_OWNER_NOT) {
-        return WP_OK;
+    if ((page->state != WP_PAGE_ROUTING && page->state != WP_PAGE_ROUTED) || (page->is_home && known_ms)) {
+        owner.owner.kind = WP_OWNER_EARLIER;
     }
-    const struct wp_step owner = {WP_STEP_OWNER, .name = person};
     WP_TRY(wp_page_record(run, owner));
+    if (owner.owner.kind != WP_OWNER_AWAITED) {
+        return WP_OK;
+    }
     WP_TRY(wp_page_peers_notify(run, owner));
-    return wp_page_owner_review(run, person);
+    return wp_page_owner_review(run, owner.name);
 }
 
 int wp_page_join(struct wp_page_run *run, uint64_t accepted_ms)
@@ -300,7 +340,7 @@ int wp_page_on_step(struct wp_page_run *run, const struct wp_page_event *event)
         return record_if(run, !wp_page_has(run->page, step->kind), *step);
     }
     if (step->kind == WP_STEP_OWNER) {
-        return wp_page_owner_add(run, step->name);
+        return wp_page_owner_add(run, *step);
     }
     if (!wp_step_is_outcome(step)) {
         return WP_OK;

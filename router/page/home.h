@@ -17,9 +17,10 @@ int wp_page_share_once(struct wp_page_run *run, struct wp_step step);
 /* Shares what keeps a delivery from settling the page, now that `person` is a recipient. With `accepted_ms`,
  * that can start the page at its home. */
 int wp_page_share_capability(struct wp_page_run *run, const char *person, uint64_t accepted_ms);
-/* Makes a page below STAT, and its other shards, wait for an owner. One that has been routed opens again. */
-int wp_page_owner_add(struct wp_page_run *run, const char *person);
-/* Shares that the person has it, if they are an awaited owner. */
+/* Takes a step WP_STEP_OWNER that has a time. If the owner is awaited, the page and its other shards wait for
+ * them, and one that has been routed opens again. */
+int wp_page_owner_add(struct wp_page_run *run, struct wp_step owner);
+/* Shares that the person has its text, if they are an awaited owner. */
 int wp_page_owner_review(struct wp_page_run *run, const char *person);
 /* Registers this shard with the home, as one that has recipients. `accepted_ms` is as above. */
 int wp_page_join(struct wp_page_run *run, uint64_t accepted_ms);

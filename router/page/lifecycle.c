@@ -66,6 +66,9 @@ enum wp_page_trigger wp_page_trigger_of(const struct wp_step *step)
     case WP_STEP_ROUTED:
         return WP_WHEN_QUEUED;
     case WP_STEP_OWNER:
+        if (step->owner.kind != WP_OWNER_AWAITED) {
+            return WP_WHEN_NOTHING;
+        }
         return WP_WHEN_OWNER;
     default:
         return WP_WHEN_NOTHING;

@@ -119,16 +119,16 @@ int wp_page_handle(struct wp_page *page, const struct wp_page_world *world, cons
     }
     uint32_t passed = 0; /* The contacts before this one have been passed on to the later page. */
     bool was_superseded = wp_page_has(page, WP_STEP_SUPERSEDED);
-    enum wp_answer_rank rank = page->rank;
+    uint32_t passed_owners = 0;
     if (was_superseded) {
         passed = page->parties.contact_count;
+        passed_owners = page->parties.owner_count;
     }
     WP_TRY(handlers[event->kind](&run, event));
     if (!wp_page_has(page, WP_STEP_SUPERSEDED) || WP_BUG_IS(REPLACEMENT_SKIPS_READERS)) {
         return WP_OK;
     }
-    bool has_new_owner = (!was_superseded || page->rank != rank) && wp_party_owner_awaited(&page->parties);
-    if (passed == page->parties.contact_count && !has_new_owner) {
+    if (passed == page->parties.contact_count && passed_owners == page->parties.owner_count) {
         return WP_OK;
     }
     return wp_page_emit(

@@ -77,6 +77,15 @@ static void refusal_take(struct wp_parties *parties, const struct wp_party *part
     }
 }
 
+static void owner_take(
+    struct wp_parties *parties, struct wp_party *party, enum wp_owner_kind kind, uint64_t time_ms)
+{
+    parties->owner_count += party->owner_ms == 0;
+    party->owner_ms = MAX(party->owner_ms, time_ms);
+    party->is_awaited = party->is_awaited || kind == WP_OWNER_AWAITED;
+    party->acknowledged = party->acknowledged || kind == WP_OWNER_LATE;
+}
+
 static int party_take(struct wp_parties *parties, const struct wp_step *step)
 {
     struct wp_party *party = party_get(parties, step->name);
@@ -126,11 +135,13 @@ static int party_take(struct wp_parties *parties, const struct wp_step *step)
         standing_set(parties, party, EVERY_ROUND, WP_STANDING_OUT);
         break;
     case WP_STEP_ACKNOWLEDGED:
+        owner_take(parties, party, WP_OWNER_LATE, step->time_ms);
+        break;
     case WP_STEP_OWNER:
-        party->ownership = WP_OWNER_AWAITED;
+        owner_take(parties, party, step->owner.kind, step->time_ms);
         break;
     case WP_STEP_OWNER_REACHED:
-        party->ownership = WP_OWNER_REACHED;
+        party->is_awaited = false;
         break;
     default:
         break;
@@ -239,21 +250,10 @@ const struct wp_party_device *wp_party_device_find(
     return &unknown;
 }
 
-bool wp_party_has_delivery(const struct wp_parties *parties, const char *person)
-{
-    for (uint32_t i = 0; i < parties->device_count; i++) {
-        const struct wp_party_device *device = &parties->devices[i];
-        if ((device->text_ms || device->cover_notice_ms) && strcmp(device->person, person) == 0) {
-            return true;
-        }
-    }
-    return false;
-}
-
 const char *wp_party_owner_awaited(const struct wp_parties *parties)
 {
     for (uint32_t i = 0; i < parties->count; i++) {
-        if (parties->items[i].ownership == WP_OWNER_AWAITED) {
+        if (parties->items[i].is_awaited) {
             return parties->items[i].name;
         }
     }

@@ -25,9 +25,6 @@ enum wp_standing {
     WP_STANDING_OUT,     /* They have declined or left, or their copy has expired. This is final. */
 };
 
-/* An owner has acknowledged a STAT, and so acts on its text. Its replacement must reach them. */
-enum wp_ownership { WP_OWNER_NOT, WP_OWNER_AWAITED, WP_OWNER_REACHED };
-
 /* One occasion on which the page turned to a party. */
 struct wp_party_contact {
     uint64_t time_ms;
@@ -45,7 +42,9 @@ struct wp_party {
     uint32_t last_contact; /* Its number, from 1; 0: none. */
     bool removed, expired; /* At some time. */
     bool declined, acknowledged_notice;
-    uint8_t ownership; /* An enum wp_ownership. */
+    bool acknowledged; /* This page, with its text. */
+    bool is_awaited;   /* They are an owner, and the page is open until they have it. */
+    uint64_t owner_ms; /* Since when they have been an owner; 0: they are none. */
 };
 
 /* Whether they have ended their own turn, and every later one. */
@@ -68,6 +67,7 @@ struct wp_parties {
     uint32_t count, capacity;
     uint32_t contact_count, contact_capacity;
     uint32_t device_count, device_capacity;
+    uint32_t owner_count;
     uint32_t resends_from; /* The contacts from this index on are newer than the last end of a wait. */
 };
 
@@ -95,9 +95,7 @@ const struct wp_party *wp_party_find(const struct wp_parties *parties, const cha
 /* Never NULL. A device that has got nothing has no times. */
 const struct wp_party_device *wp_party_device_find(
     const struct wp_parties *parties, const char *person, const char *device);
-/* Whether one of the person's devices has stored their copy, or a cover's or reader's notice. */
-bool wp_party_has_delivery(const struct wp_parties *parties, const char *person);
-/* The first owner who is awaited, or NULL. Those of a STAT always are: they await its replacement. */
+/* The first owner who is awaited, or NULL. */
 const char *wp_party_owner_awaited(const struct wp_parties *parties);
 /* Whether a key part was released to any of the person's devices. */
 bool wp_party_has_release(const struct wp_parties *parties, const char *person);

@@ -6,8 +6,9 @@
  * 2. Every shard of a superseded page passes on its readers, also those whom it gets later (page.c).
  * 3. A reader gets the later page as a cover does, and may answer it, but has no turn: nobody waits for them.
  * 4. A delivery settles the later STAT only if it would have settled the earlier.
- * 5. A later page with an urgent deadline is open until it has reached whoever acknowledged the earlier, or
- * has been passed on to a person. If it has ended by the time that it learns of them, it opens again. */
+ * 5. Every page passes on its owners, whatever became of it. One with an urgent deadline is open until they
+ * have its text, or it has been passed on to a person. If it has ended when it learns of them, it opens
+ * again. */
 #include "router/page/replacement.h"
 
 #include "base/assert.h"
@@ -119,12 +120,14 @@ int wp_page_on_owners(struct wp_page_run *run, const struct wp_page_event *event
         return WP_OK;
     }
     WP_TRY(wp_page_emit(run, (struct wp_page_effect){.kind = WP_DO_CONFIRM}));
-    if (!wp_page_awaits_delivery(page) || !page->timer.deadline_ms || page->was_passed_on ||
-        WP_BUG_IS(OWNER_NOT_AWAITED)) {
-        return WP_OK;
+    struct wp_step owner = {WP_STEP_OWNER, .time_ms = event->people.call.named_ms};
+    if (wp_page_awaits_delivery(page) && page->timer.deadline_ms && !page->was_passed_on &&
+        !WP_BUG_IS(OWNER_NOT_AWAITED)) {
+        owner.owner.kind = WP_OWNER_AWAITED;
     }
     for (size_t i = 0; i < event->people.list.count; i++) {
-        WP_TRY(wp_page_owner_add(run, wp_page_people_names(&event->people.list)[i]));
+        owner.name = wp_page_people_names(&event->people.list)[i];
+        WP_TRY(wp_page_owner_add(run, owner));
     }
     return WP_OK;
 }

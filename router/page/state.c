@@ -329,6 +329,20 @@ uint64_t wp_page_reader_since(
     return contact->time_ms;
 }
 
+uint64_t wp_page_owner_since(const struct wp_page *page, const struct wp_party *party, uint64_t now_ms)
+{
+    if (!page->is_home) {
+        return 0;
+    }
+    if (party->acknowledged) {
+        return now_ms;
+    }
+    if (party->owner_ms + READER_MS <= now_ms) {
+        return 0;
+    }
+    return party->owner_ms;
+}
+
 uint64_t wp_page_text_needed_ms(const struct wp_page *page)
 {
     if (wp_page_open(page->state)) {

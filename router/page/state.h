@@ -158,13 +158,6 @@ static inline bool wp_page_goes_to_people(const struct wp_page *page)
            wp_page_has_no_copy(page);
 }
 
-/* Whether the page that replaces it must reach its awaited owners. Once it has gone to somebody in their
- * place, a later one does not go there again. */
-static inline bool wp_page_passes_owners(const struct wp_page *page)
-{
-    return page->is_home && (wp_page_is_stat(page) || !page->was_passed_on);
-}
-
 /* Whether it must be kept whatever its age. Below STAT, its time to live and its path bound how long. */
 static inline bool wp_page_is_pinned(const struct wp_page *page)
 {
@@ -194,6 +187,9 @@ bool wp_page_unanswered_since(
  * alert key without a turn, which for a turn is `now_ms`. Otherwise 0. */
 uint64_t wp_page_reader_since(
     const struct wp_page *page, const struct wp_party_contact *contact, uint64_t now_ms);
+/* If the party is an owner of the page that replaces this one: since when, counted as for a reader. Otherwise
+ * 0. */
+uint64_t wp_page_owner_since(const struct wp_page *page, const struct wp_party *party, uint64_t now_ms);
 /* Until when its held text may be needed; UINT64_MAX: it is open. */
 uint64_t wp_page_text_needed_ms(const struct wp_page *page);
 /* What time has brought about by `now_ms`, or WP_WHEN_NOTHING. */

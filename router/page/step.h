@@ -62,7 +62,7 @@ enum wp_page_step_kind {
     WP_STEP_INHERITED,  /* The pages that it replaces have gone unanswered for `inherit`; in `round` 1, one is
                            overdue. */
     WP_STEP_DEADLINE,   /* It has had none, and takes on the deadline `start` of an urgent page. */
-    WP_STEP_OWNER,      /* `name` has acknowledged an earlier page. The other shards record this too. */
+    WP_STEP_OWNER,      /* `name` has been an `owner` since `time_ms`. Other shards record an awaited one. */
     WP_STEP_SUPERSEDED, /* A later page has its alert key. The other shards record this too. */
 
     /* The outcomes, which the home announces to the other shards. They come last. */
@@ -76,7 +76,7 @@ enum wp_page_step_kind {
     WP_STEP_KINDS
 };
 
-/* The numbers of the next four enums are stored. */
+/* The numbers of the next five enums are stored. */
 
 /* An acknowledgement is passed on only if it outranks those before it. */
 enum wp_answer_rank { WP_BY_NOBODY, WP_BY_DELIVERY, WP_BY_COVER, WP_BY_RECIPIENT };
@@ -94,6 +94,14 @@ enum wp_cover_kind {
     WP_COVER_FALLBACK,
     WP_COVER_LAST_RESORT,
     WP_COVER_KINDS
+};
+
+/* An owner has acknowledged a STAT, and so acts on its text. Its replacements must reach them. */
+enum wp_owner_kind {
+    WP_OWNER_EARLIER, /* Of an earlier page. This one only passes them on. */
+    WP_OWNER_AWAITED, /* Of an earlier page. This one is open until they have its text. */
+    WP_OWNER_LATE,    /* Of this page, which had already ended. */
+    WP_OWNER_KINDS
 };
 
 struct wp_step {
@@ -134,6 +142,9 @@ struct wp_step {
         struct {
             uint32_t waited_ms;
         } inherit;
+        struct {
+            enum wp_owner_kind kind;
+        } owner;
         struct {
             enum wp_answer_rank rank;
         } ack;

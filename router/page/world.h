@@ -48,8 +48,9 @@ struct wp_page_call {
      * will get one from somebody else, and must not get a second. For a STAT: the notice says that it has
      * reached nobody. */
     bool as_notice;
-    const char
-        *missed; /* The owner whom it has not reached, although it has reached others; or NULL or "". */
+    /* The owners whom it has not reached, although it has reached others, separated by commas; or NULL or "".
+     */
+    const char *missed;
 };
 
 enum wp_page_user_kind {

@@ -274,7 +274,7 @@ static void notice_queue(enum person person, bool as_message)
     if (as_message) {
         WP_ASSERT(with_text);
         content = HAS_MESSAGE;
-    } else if (entry.notice_corrects) {
+    } else if (with_text && entry.notice_corrects) {
         content |= HAS_CORRECTION;
     } else if (with_text) {
         content |= HAS_NOTICE_TEXT;

@@ -24,7 +24,7 @@ enum content {
     HAS_NOTICE = 2,
     HAS_NOTICE_TEXT = 4,
     HAS_ONWARD = 8,      /* The notice says that the page has reached nobody. */
-    HAS_CORRECTION = 16, /* Below STAT, the notice says that it replaces a text that they were given. */
+    HAS_CORRECTION = 16, /* Below STAT, the notice has the text, in place of one that they were given. */
     HAS_TEXT = HAS_MESSAGE | HAS_NOTICE_TEXT
 };
 
@@ -36,7 +36,7 @@ struct history {
     uint8_t earlier_rounds;
     bool was_replaced;
     uint8_t owner;      /* They acknowledged the STAT that an urgent page corrects. */
-    uint8_t told;       /* Their phone has had anything of that correction. */
+    uint8_t told;       /* Their phone has had the text of that correction. */
     bool was_passed_on; /* A phone has had the notice that it has reached nobody. */
     uint8_t unused[3];
     uint8_t rounds;    /* The steps that the trace has shown. */

@@ -262,20 +262,18 @@ static bool has_right_receipts(const struct page *page)
     return page->finals == 1 || (page->to_role && page->finals > 0 && is_one_each) || page->is_replaced;
 }
 
-/* Who acknowledged the STAT that this urgent page corrects, and has no correction on a phone. */
+/* Who acknowledged a STAT that this urgent page corrects, and does not have its text on a phone. */
 static uint32_t owners_missed(const struct page *page)
 {
-    uint32_t reached = 0;
-    for (; page && page->lane == WP__LANE__URGENT; page = page->earlier) {
-        const struct sim_sight *sight = sim_screens_sight(page->id);
-        if (sight->deputies || page->is_plain) {
-            return 0;
-        }
-        for (int place = 0; place < SIM_WARD_NURSES; place++) {
-            reached |= (uint32_t)(sight->phones[place] != 0) << place;
-        }
+    const struct sim_sight *sight = sim_screens_sight(page->id);
+    if (page->lane != WP__LANE__URGENT || sight->deputies || page->is_plain) {
+        return 0;
     }
-    return page ? page->owners & ~reached : 0;
+    uint32_t owners = 0;
+    for (const struct page *earlier = page->earlier; earlier; earlier = earlier->earlier) {
+        owners |= earlier->owners;
+    }
+    return owners & ~sight->holders;
 }
 
 /* Whether a phone of its recipients has its text. If that came late, the page must also have gone onward,

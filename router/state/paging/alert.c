@@ -347,12 +347,15 @@ static int readers_send(struct wp_machine *machine, const struct wp_hand_over *i
     }
     WP_TRY(readers_flush(machine, signal));
     signal->owners = true;
-    for (uint32_t i = 0; wp_page_passes_owners(page) && i < page->parties.count; i++) {
-        if (page->parties.items[i].ownership == WP_OWNER_AWAITED) {
-            signal->readers[signal->reader_count++] = wp_lend_text(page->parties.items[i].name);
+    for (uint32_t i = 0; i < page->parties.count; i++) {
+        const struct wp_party *party = &page->parties.items[i];
+        signal->since_ms = wp_page_owner_since(page, party, machine->time_ms);
+        if (signal->since_ms) {
+            signal->readers[signal->reader_count++] = wp_lend_text(party->name);
+            WP_TRY(readers_flush(machine, signal));
         }
     }
-    return readers_flush(machine, signal);
+    return WP_OK;
 }
 
 static int hand_over_apply(struct wp_machine *machine, const struct wp_hand_over *item)

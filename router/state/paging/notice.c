@@ -166,12 +166,21 @@ static void notice_describe(
     }
 }
 
+/* Describes the first owner of a list of missed ones. */
+static void missed_describe(const struct wp_page_head *head, const char *missed, struct own_message *message)
+{
+    snprintf(message->text, sizeof message->text,
+        "Automatic notice: %s has corrected a STAT that %.*s acknowledged, and the correction has not "
+        "reached them. Tell them not to rely on the earlier text.",
+        head->sender, (int)strcspn(missed, ","), missed);
+}
+
 static uint8_t *notice_pack(struct wp_machine *machine, const struct wp_trace *trace,
     enum wp_notice_reason reason, const char *to, const char *missed, size_t room, size_t *ret_size)
 {
     const struct wp_page *page = &trace->page;
     const struct wp_page_head *head = &page->head;
-    char id[WP_UUID_TEXT_SIZE], time_ms[24];
+    char id[WP_UUID_TEXT_SIZE], time_ms[24], first_missed[WP_ADDRESS_SIZE];
     wp_uuid_format(head->id, id);
     snprintf(time_ms, sizeof time_ms, "%" PRIu64, head->time_ms);
     const char *addressee = head->address;
@@ -181,11 +190,9 @@ static uint8_t *notice_pack(struct wp_machine *machine, const struct wp_trace *t
     struct own_message message = {.to = wp_address_parse(to).name, .lane = head->lane};
     notice_describe(page, reason, &message);
     if (missed && missed[0]) {
-        property_add(&message, "wp-notice-missed", missed);
-        snprintf(message.text, sizeof message.text,
-            "Automatic notice: %s has corrected a STAT that %s acknowledged, and the correction has not "
-            "reached them. Tell them not to rely on the earlier text.",
-            head->sender, missed);
+        snprintf(first_missed, sizeof first_missed, "%.*s", (int)strcspn(missed, ","), missed);
+        property_add(&message, "wp-notice-missed", first_missed);
+        missed_describe(head, missed, &message);
     }
     property_add(&message, "wp-notice-id", id);
     property_add(&message, "wp-notice-sender", head->sender);
@@ -282,7 +289,7 @@ int wp_notice_open(struct wp_machine *machine, struct wp_trace *trace, enum wp_n
     row.size = (uint32_t)size;
     memcpy(row.id, trace->page.head.id, WP_UUID_SIZE);
     *ret_notice =
-        (struct wp_notice){row, wp_slice(packed, size), trace, WP__SEALING__PLAIN, release.count > 0};
+        (struct wp_notice){row, wp_slice(packed, size), trace, WP__SEALING__PLAIN, release.count > 0, missed};
     return wp_machine_body_put(
         machine, machine->time_ms, row.expires_ms, ret_notice->envelope, &ret_notice->row.body);
 }
@@ -321,6 +328,44 @@ static int releases_note(
     return WP_OK;
 }
 
+/* Queues a message that is about no page. With `must_fit`, a full mailbox does not get it. */
+static int message_queue(struct wp_machine *machine, struct wp_mailbox *mailbox,
+    const struct own_message *message, uint64_t expires_ms, bool must_fit)
+{
+    size_t size = 0;
+    const uint8_t *packed = message_pack(machine, message, 0, &size);
+    struct wp_row row = {.expires_ms = expires_ms,
+        .sender = wp_intern_get(&machine->intern, wp_text_slice(SENDER)),
+        .size = (uint32_t)size,
+        .receipt_state = WP_ROW_NOTICE};
+    memcpy(row.id, message->id, WP_UUID_SIZE);
+    if (!packed || !row.sender) {
+        return WP_E_NOMEM;
+    }
+    const struct wp_lane *rows = &mailbox->lanes[message->lane];
+    bool has_position = rows->tail + 1 - wp_lane_head(rows) < UINT32_MAX;
+    if (wp_mailbox_room(machine, mailbox, message->lane, size) && (must_fit || !has_position)) {
+        return WP_OK;
+    }
+    WP_TRY(wp_mailbox_queue(
+        machine, mailbox, message->lane, &row, machine->time_ms, wp_slice(packed, size), WP__SEALING__PLAIN));
+    return wp_mailbox_trim(machine, mailbox);
+}
+
+/* A device shows a page as for one person, so each further owner who was missed has a message. */
+static int further_missed_queue(
+    struct wp_machine *machine, const struct wp_notice *notice, struct wp_mailbox *mailbox)
+{
+    const struct wp_page_head *head = &notice->trace->page.head;
+    for (const char *comma = strchr(notice->missed, ','); comma; comma = strchr(comma + 1, ',')) {
+        struct own_message message = {.to = mailbox->user, .lane = head->lane};
+        missed_describe(head, comma + 1, &message);
+        wp_notice_id_make(machine, wp_text_slice(message.text), mailbox->lanes[head->lane].tail, message.id);
+        WP_TRY(message_queue(machine, mailbox, &message, notice->row.expires_ms, false));
+    }
+    return WP_OK;
+}
+
 int wp_notice_queue(struct wp_machine *machine, const struct wp_notice *notice, struct wp_mailbox *mailbox)
 {
     if (notice->has_text) {
@@ -329,6 +374,9 @@ int wp_notice_queue(struct wp_machine *machine, const struct wp_notice *notice, 
     struct wp_row row = notice->row;
     WP_TRY(wp_mailbox_queue(machine, mailbox, notice->trace->page.head.lane, &row, machine->time_ms,
         notice->envelope, notice->sealing));
+    if (notice->missed) {
+        WP_TRY(further_missed_queue(machine, notice, mailbox));
+    }
     return wp_mailbox_trim(machine, mailbox);
 }
 
@@ -448,23 +496,6 @@ int wp_notice_holding(struct wp_machine *machine, const Wp__RecordHolding *holdi
         role_tag(holding->role, message.id);
         WP_TRY(holding_row_remove(machine, mailbox, holding->role));
     }
-    size_t size = 0;
-    const uint8_t *packed = message_pack(machine, &message, 0, &size);
     uint64_t life_ms = replaces ? HOLDING_LIFE_MAX_MS : machine->limits.ttl_max_ms;
-    struct wp_row row = {.expires_ms = MIN(expires_ms, machine->time_ms + life_ms),
-        .sender = wp_intern_get(&machine->intern, wp_text_slice(SENDER)),
-        .size = (uint32_t)size,
-        .receipt_state = WP_ROW_NOTICE};
-    memcpy(row.id, message.id, WP_UUID_SIZE);
-    if (!packed || !row.sender) {
-        return WP_E_NOMEM;
-    }
-    const struct wp_lane *rows = &mailbox->lanes[message.lane];
-    bool has_position = rows->tail + 1 - wp_lane_head(rows) < UINT32_MAX;
-    if (wp_mailbox_room(machine, mailbox, message.lane, size) && !(replaces && has_position)) {
-        return WP_OK;
-    }
-    WP_TRY(wp_mailbox_queue(
-        machine, mailbox, message.lane, &row, machine->time_ms, wp_slice(packed, size), WP__SEALING__PLAIN));
-    return wp_mailbox_trim(machine, mailbox);
+    return message_queue(machine, mailbox, &message, MIN(expires_ms, machine->time_ms + life_ms), !replaces);
 }

@@ -16,6 +16,7 @@ struct wp_notice {
     struct wp_trace *trace;
     Wp__Sealing sealing; /* Of the row. */
     bool has_text;
+    const char *missed; /* As given to wp_notice_open. */
 };
 
 /* `to` is the address that it names, and `missed` is that of a wp_page_call. The held parts of `people` are

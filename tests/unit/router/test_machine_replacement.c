@@ -590,11 +590,121 @@ static void a_correction_waits_for_whoever_acknowledged(void **state)
     assert_non_null(wp_trace_step(wp_trace_newest(f.machine, correction.id), WP_STEP_DELAYED, "cem"));
     fetch("desk", URGENT);
     assert_int_equal(state_of(&correction), WP_PAGE_ROUTED);
+}
 
-    /* The desk has taken it over, so a further update does not go there again. */
-    struct page update = SENT("bob", URGENT);
-    fetch("bob", URGENT);
-    assert_int_equal(state_of(&update), WP_PAGE_ROUTED);
+/* The owners whom the desk is told to call when the page's deadline has passed. Bob has it by then. */
+static const char *missed_by(const struct page *page)
+{
+    static char names[64];
+    fetch("bob", page->lane);
+    pass(URGENT_MS);
+    names[0] = '\0';
+    const struct wp_lane *rows = &mailbox("desk")->lanes[page->lane];
+    for (uint32_t index = 0; index < rows->count; index++) {
+        struct wp_buffer value = WP_BUFFER_INIT;
+        struct wp_key stored;
+        const struct wp_row *row = wp_lane_row(rows, index);
+        wp_key_mailbox(&stored, FIXTURE_SHARD, WP_KEY_BODY, row->body);
+        if (!row->body) {
+            wp_key_position(&stored, FIXTURE_SHARD, WP_KEY_MESSAGE, mailbox("desk")->number,
+                (uint8_t)page->lane, row->sequence);
+        }
+        assert_int_equal(wp_state_get(f.store, wp_key_slice(&stored), &value), WP_OK);
+        for (size_t i = 0; i < PEOPLE; i++) {
+            char words[64];
+            size_t size = (size_t)sprintf(words, "a STAT that %s acknowledged", people[i]);
+            if (memmem(value.data, value.size, words, size)) {
+                sprintf(names + strlen(names), "@%s", people[i]);
+            }
+        }
+        wp_buffer_free(&value);
+    }
+    fetch("desk", page->lane);
+    return names;
+}
+
+static const char *correction_misses(void)
+{
+    struct page correction = SENT("bob", URGENT);
+    return missed_by(&correction);
+}
+
+static void cover_acknowledges(void)
+{
+    struct page stat = SENT("bob", STAT);
+    pass(DEADLINE_MS);
+    acknowledge("cem", &stat);
+}
+
+static void each_correction_is_followed_to_the_owner_for_a_day(void **state)
+{
+    (void)state;
+    cover_acknowledges();
+    pass(UINT64_C(3) * DAY_MS);
+    assert_string_equal(correction_misses(), "@cem");
+    assert_string_equal(correction_misses(), "@cem");
+    struct page taken = SENT("bob", URGENT);
+    fetch("cem", URGENT);
+    assert_string_equal(missed_by(&taken), "");
+    restart();
+    assert_string_equal(correction_misses(), "@cem");
+    pass(DAY_MS - 4 * URGENT_MS);
+    assert_string_equal(correction_misses(), "");
+}
+
+static void a_page_in_another_lane_keeps_the_owner(void **state)
+{
+    (void)state;
+    cover_acknowledges();
+    struct page stat = SENT("bob", STAT);
+    acknowledge("bob", &stat);
+    struct page routine = SENT("bob", ROUTINE);
+    fetch("bob", ROUTINE);
+    assert_int_equal(state_of(&routine), WP_PAGE_ROUTED);
+    restart();
+    assert_string_equal(correction_misses(), "@cem");
+}
+
+static void everybody_who_acknowledged_is_named(void **state)
+{
+    (void)state;
+    SENT("dev", STAT);
+    SENT("eva", STAT);
+    struct page stat = SENT("bob", STAT);
+    acknowledge("bob", &stat);
+    acknowledge("dev", &stat);
+    struct page correction = SENT("bob", URGENT);
+    acknowledge("eva", &stat); /* Her phone has not heard that it was replaced. */
+    assert_string_equal(missed_by(&correction), "@eva@dev");
+}
+
+static void a_notice_without_the_text_does_not_reach_an_owner(void **state)
+{
+    (void)state;
+    cover_acknowledges();
+    struct page correction = SENT("bob", URGENT, .no_parts = true);
+    fetch("cem", URGENT);
+    assert_string_equal(missed_by(&correction), "@cem");
+}
+
+/* The new phone has the lost one's name, but not its key. It stores what the urgent lane holds. */
+static void new_phone_fetches(const char *user)
+{
+    pass(1);
+    APPLY(grant_replace, user, 40, "phone");
+    assert_int_equal(APPLY(enrol, user, "phone", 40, 40, f.time_ms), WP_OK);
+    phone_ready(user, true);
+    fixture_acknowledge_one(
+        &f, mailbox(user)->number, newest_phone(user)->number, URGENT, mailbox(user)->lanes[URGENT].tail);
+}
+
+static void a_key_part_for_a_lost_phone_does_not_reach_an_owner(void **state)
+{
+    (void)state;
+    cover_acknowledges();
+    struct page correction = SENT("bob", URGENT);
+    new_phone_fetches("cem");
+    assert_string_equal(missed_by(&correction), "@cem");
 }
 
 static void a_correction_ends_when_whoever_acknowledged_has_it(void **state)
@@ -864,6 +974,11 @@ int main(void)
         TEST(another_condition_replaces_nothing),
         TEST(a_readers_copy_is_no_delivery_to_the_recipient),
         TEST(a_correction_waits_for_whoever_acknowledged),
+        TEST(each_correction_is_followed_to_the_owner_for_a_day),
+        TEST(a_page_in_another_lane_keeps_the_owner),
+        TEST(everybody_who_acknowledged_is_named),
+        TEST(a_notice_without_the_text_does_not_reach_an_owner),
+        TEST(a_key_part_for_a_lost_phone_does_not_reach_an_owner),
         TEST(a_correction_ends_when_whoever_acknowledged_has_it),
         TEST(an_update_of_a_correction_waits_in_its_place),
         TEST(a_fallback_that_had_the_earlier_text_is_told_that_it_reached_nobody),
