@@ -11,9 +11,11 @@
 #include "base/assert.h"
 #include "base/metric.h"
 #include "bridge/hl7/display.h"
+#include "bridge/hl7/revision.h"
 
 #define USUAL_TO "{ordering}, {attending}, {copies}, {bed}, {room}, {unit}"
 #define CORRECTIONS "C W D"
+#define PRELIMINARY "P R S"
 #define CONTROL_ROLES "Q E C V F O" /* HL7 table 0369: controls, calibrators and proficiency tests. */
 #define SUSCEPTIBILITIES "S I R MS VS NS SDD SYN-R SYN-S"
 #define COMPARISONS_MAX 500000u /* For one message. Beyond it, a result has only its isolate's number. */
@@ -36,6 +38,7 @@ struct results {
     struct wp_hl7_order *order;
     struct wp_slice status; /* OBR-25. */
     struct wp_slice time;   /* The one that all values have, as it is shown. Empty if they differ. */
+    bool amended;           /* The order or one of its results says that it has changed. */
     struct result *items;
     uint32_t count, capacity;
 };
@@ -43,8 +46,8 @@ struct results {
 /* HL7 tables 0085 and 0123. */
 static const struct {
     const char *codes, *words;
-} statuses[] = {{"P R S", "preliminary"}, {"C", "CORRECTED"}, {"W", "WITHDRAWN as wrong"}, {"D", "DELETED"},
-    {"X", "cancelled or not obtainable"}, {"I", "pending"}};
+} statuses[] = {{PRELIMINARY, "preliminary"}, {"C", "CORRECTED"}, {"W", "WITHDRAWN as wrong"},
+    {"D", "DELETED"}, {"X", "cancelled or not obtainable"}, {"I", "pending"}};
 
 static struct wp_slice field(const struct wp_hl7_order *order, struct wp_slice segment, unsigned number)
 {
@@ -115,7 +118,9 @@ static bool results_find(struct results *results)
                 results->time = time;
             }
             earlier = segment;
-            corrected = corrected || wp_hl7_is_any(code(order, segment, 11), CORRECTIONS);
+            struct wp_slice status = code(order, segment, 11);
+            corrected = corrected || wp_hl7_is_any(status, CORRECTIONS);
+            results->amended = results->amended || wp_hl7_is_any(status, CORRECTIONS " A B");
         }
         if (results->count > 0 && earlier.size > 0) {
             results->items[results->count - 1].end = i + 1;
@@ -277,7 +282,8 @@ static struct wp_slice parent_show(struct wp_hl7_message *message, struct wp_sli
     return wp_hl7_join(message, text, id.size > 0 ? ": " : "For result: ", name, "");
 }
 
-static struct wp_slice footer_show(const struct results *results)
+/* With `revisable`, the page may stay beside another report of its results, and says when it was issued. */
+static struct wp_slice footer_show(const struct results *results, bool revisable)
 {
     const struct wp_hl7_order *order = results->order;
     struct wp_hl7_message *message = order->message;
@@ -296,10 +302,11 @@ static struct wp_slice footer_show(const struct results *results)
     while (first < order->end && !is_value(order, message->segments[first])) {
         first++;
     }
-    if (time.size == 0 && first < order->end &&
-        time_of(order, message->segments[first], results->time).size == 0) {
+    bool undated = time.size == 0 && first < order->end &&
+                   time_of(order, message->segments[first], results->time).size == 0;
+    if (undated || revisable) {
         struct wp_slice issued = field(order, order->obr, 22);
-        if (issued.size == 0) { /* The time of the analysis. */
+        if (issued.size == 0 && undated) { /* The time of the analysis. */
             issued = field(order, message->segments[first], 19);
         }
         wp_hl7_put(message, &out, "\n",
@@ -346,7 +353,7 @@ static struct wp_slice body_show(const struct results *results, const char *to)
         flagged += results->items[i].rank != PLAIN;
         reserved += results->items[i].rank == ESSENTIAL && belongs(&results->items[i], to) ? FLAGGED_SIZE : 0;
     }
-    bool full = false;
+    bool full = false, has_essential = reserved > 0;
     for (enum rank rank = ESSENTIAL; rank <= PLAIN; rank++) {
         for (const struct result *at = results->items; at < results->items + results->count && !full; at++) {
             if (at->rank != rank || !belongs(at, to)) {
@@ -373,7 +380,7 @@ static struct wp_slice body_show(const struct results *results, const char *to)
     snprintf(rest, sizeof rest, "[%u more result%s not shown, %u flagged]", omitted, omitted == 1 ? "" : "s",
         flagged);
     wp_hl7_put(message, &out, "\n", wp_text_slice(omitted > 0 ? rest : ""));
-    wp_hl7_put(message, &out, "\n", footer_show(results));
+    wp_hl7_put(message, &out, "\n", footer_show(results, has_essential));
     wp_metric_add(WP_M_BRIDGE_SHORTENED, full);
     return wp_hl7_keep(message, &out);
 }
@@ -390,6 +397,25 @@ static struct wp_slice key_extend(const struct wp_hl7_order *order, struct wp_sl
     const struct wp_slice parts[] = {
         key, key_field(order, obx, 3), key_field(order, obx, 4), key_field(order, obx, 14)};
     return wp_hl7_digest(order->message, parts, sizeof parts / sizeof parts[0]);
+}
+
+/* Of the page for `to`. It is preliminary while one of its essential results is. */
+static enum wp_hl7_stage stage_of(const struct results *results, const char *to)
+{
+    const struct wp_hl7_order *order = results->order;
+    if (results->amended || wp_hl7_is_any(results->status, CORRECTIONS " M")) {
+        return WP_HL7_CORRECTED;
+    }
+    for (const struct result *at = results->items; at < results->items + results->count; at++) {
+        if (at->rank != ESSENTIAL || !belongs(at, to) || at->begin == at->end) {
+            continue;
+        }
+        struct wp_slice status = code(order, order->message->segments[at->begin], 11);
+        if (wp_hl7_is_any(status.size > 0 ? status : results->status, PRELIMINARY)) {
+            return WP_HL7_PRELIMINARY;
+        }
+    }
+    return WP_HL7_FINAL;
 }
 
 /* Pages all results that go where `first` does. */
@@ -425,6 +451,11 @@ static void group_page(struct results *results, struct result *first)
     if (unknown && !critical && !corrected) {
         draft.title = "Result with an unknown flag";
     }
+    /* As follow-ups of one condition, reports keep their readers, and a late STAT ends with the next one. */
+    draft.is_follow_up = true;
+    draft.condition = wp_text_slice(draft.alert_key.size > 0 ? "result" : "");
+    draft.alert_time_s = wp_hl7_revision(
+        stage_of(results, draft.route.to), code(order, order->obr, 7), code(order, order->obr, 22));
     draft.body = body_show(results, draft.route.to);
     wp_hl7_order_page(order, &draft);
 }

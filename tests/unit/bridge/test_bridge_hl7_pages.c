@@ -327,6 +327,70 @@ static json_int_t alert_time(const char *message)
     return json_integer_value(time);
 }
 
+/* The date of a critical potassium with these OBR-7, OBR-22, OBR-25 and OBX-11. */
+static json_int_t revision(const char *observed, const char *reported, const char *order, const char *own)
+{
+    char message[512];
+    snprintf(message, sizeof message,
+        R01("1") DOE "OBR|1||F1|CHEM|||%s|||||||||||||||%s|||%s\r" OBX("K", "7", "HH", "%s"), observed,
+        reported, order, own);
+    json_int_t date = alert_time(message);
+    assert_in_range(date, 1, 86400); /* The cluster compares dates only within a day. */
+    return date;
+}
+
+static void a_results_status_dates_it_whatever_its_times(void **state)
+{
+    (void)state;
+    static const char *const times[] = {"", "x", "20260301", "2026030109", "202603010900", "20260301090030",
+        "20260301083000-0500", "20260301083000+x", "19000101000000", "20270101000000", "20261399999999"};
+    const size_t count = sizeof times / sizeof times[0];
+    for (size_t i = 0; i < count * count * 2; i++) {
+        const char *observed = i % 2 ? "202603010800" : "";
+        const char *one = times[i / 2 % count], *other = times[i / 2 / count];
+        json_int_t final = revision(observed, one, "F", "F");
+        assert_true(revision(observed, other, "F", "P") < final);
+        assert_true(revision(observed, other, "P", "") < final);
+        assert_true(revision(observed, other, "C", "F") > final);
+        assert_true(revision(observed, other, "F", "W") > final);
+        assert_true(revision(observed, other, "P", "C") > final);
+        assert_true(revision(observed, other, "F", "A") > final);
+    }
+    assert_int_equal(revision("", "", "P", "F"), revision("", "", "F", "F"));
+    assert_true(json_is_true(json_object_get(json_array_get(rig.pages, 0), "is_follow_up")));
+    assert_string_equal(page(0, "condition"), "result");
+}
+
+static void reports_of_one_status_are_dated_only_as_far_as_is_certain(void **state)
+{
+    (void)state;
+    static const struct {
+        const char *observed, *first, *second;
+        bool certain;
+    } cases[] = {{"202603010800", "20260301083000", "20260301090000", true},
+        {"20260301", "202603010830", "202603150700", true},
+        {"202603010800", "202603030110", "202603030150", true},
+        {"202603010800", "202603010900", "202603010910+0100", true},
+        {"202603010800+0100", "202603010900+0100", "202603010810+0000", true},
+        {"202610250100+0200", "202610250250+0200", "202610250210+0100", true},
+        {"202610250100", "202610250250", "202610250210", false}, /* Berlin sets its clocks back. */
+        {"202610250100", "202610250250+0200", "202610250210+0100", false},
+        {"202611010000", "202611010150", "202611010110", false}, /* New York. */
+        {"202604040800", "202604042350", "202604042310", false}, /* Santiago. */
+        {"202603010800", "20260301090030", "202603010900", false},
+        {"202603010800", "202603010900", "20260301090030", false},
+        {"202603010800", "202603010930", "2026030109", false},
+        {"202603010800", "202603010930", "20260301", false}, {"202603010800", "202603010930", "", false},
+        {"202603010800", "202605010930", "202606010930", false}};
+    for (size_t i = 0; i < sizeof cases / sizeof cases[0] * 2; i++) {
+        const char *status = i % 2 ? "C" : "F", *observed = cases[i / 2].observed;
+        json_int_t first = revision(observed, cases[i / 2].first, status, status);
+        assert_true(revision(observed, cases[i / 2].second, status, status) >= first + cases[i / 2].certain);
+    }
+    revision("202603010800", "20260301090000", "C", "C");
+    assert_has(page(0, "text"), "Order: CHEM, 2026-03-01 08:00\nReported 2026-03-01 09:00");
+}
+
 static void every_phase_of_an_alarm_states_its_time(void **state)
 {
     (void)state;
@@ -386,6 +450,8 @@ int main(void)
         HL7_TEST(rules_choose_lane_and_recipients),
         HL7_TEST(an_alarm_pages_by_priority_and_place),
         HL7_TEST(phases_page_cancel_or_leave_the_page),
+        HL7_TEST(a_results_status_dates_it_whatever_its_times),
+        HL7_TEST(reports_of_one_status_are_dated_only_as_far_as_is_certain),
         HL7_TEST(an_alarm_is_known_again_by_its_key),
         HL7_TEST(another_event_or_patient_has_another_key),
         HL7_TEST(a_change_that_happens_again_is_no_repeat),
