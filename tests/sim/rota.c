@@ -38,6 +38,7 @@ struct sent {
         bool is_optional;
     } steps[WP_ROLE_STEPS_MAX + ONWARD_MAX];
     uint64_t accepted_us, accepted_ms, round_ms, created_ms;
+    uint32_t rounds;
     uint64_t since_ms, delays_ms; /* When a page that it replaces began (0: none), and the delays so far. */
     uint32_t reached, targets;    /* Users and TARGETS whose turn has come. */
     uint32_t given, declined;
@@ -343,12 +344,14 @@ static void step_check(const struct wp_machine *machine, struct sent *sent, cons
             address);
         return;
     }
+    sent->rounds++;
     sent->delays_ms += sent->steps[sent->fired].delay_ms;
     uint64_t now_ms = sim_elapsed_ms(machine, machine->time_ms);
     bool due = now_ms >= sent->round_ms + sent->steps[sent->fired].delay_ms ||
                (sent->since_ms && now_ms >= sent->since_ms + sent->delays_ms);
     if (!sent->stat) {
-        due = sent->is_urgent && now_ms >= sent->round_ms + URGENT_DEADLINE_MS;
+        due = (sent->is_urgent && now_ms >= sent->round_ms + URGENT_DEADLINE_MS) ||
+              (sent->since_ms && now_ms >= sent->since_ms + (uint64_t)sent->rounds * URGENT_DEADLINE_MS);
     }
     if (!sent->vacant && !due && !sim_clocks_round_lost(machine, sent->round_ms)) {
         sim_breach("I40", "step %u of message %td fires early", sent->fired + 1, number);
