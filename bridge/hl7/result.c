@@ -4,7 +4,7 @@
  * 3. The alert key covers all essential results, so a page replaces only one whose every such value it
  *    restates. A page without them has no key, and cannot displace a critical one.
  * 4. A page has one key, and the bridge does not know the earlier page's. So a correction of several results
- *    is copied under the keys of the likely ones, or else says that it may miss their readers. */
+ *    is copied under the keys of the likely ones, and says so if it may miss their readers. */
 #include "bridge/hl7/result.h"
 
 #include <stdio.h>
@@ -442,6 +442,22 @@ static void copy_page(
     wp_hl7_order_page(order, &draft);
 }
 
+/* Whether the order shows nothing but corrected results, although it may have others. Some senders report
+ * only what has changed, and the earlier page may have had another critical value. */
+static bool may_be_partial(const struct results *results)
+{
+    const struct wp_hl7_order *order = results->order;
+    for (const struct result *at = results->items; at < results->items + results->count; at++) {
+        if (!at->corrected || at->begin == at->end) {
+            return false;
+        }
+        if (wp_slice_equal(code(order, order->message->segments[at->begin], 3), code(order, order->obr, 4))) {
+            return false; /* The order is for this test alone. */
+        }
+    }
+    return true;
+}
+
 /* Pages a correction, with a copy for its critical results together and one for each corrected result. */
 static void correction_page(
     const struct results *results, struct wp_hl7_draft draft, struct wp_slice order_key)
@@ -466,7 +482,7 @@ static void correction_page(
     }
     bool singly = copies && corrected <= COPIED_RESULTS_MAX;
     struct wp_hl7_draft original = draft;
-    if (!singly && (essential != 1 || draft.alert_key.size == 0)) {
+    if ((!singly && (essential != 1 || draft.alert_key.size == 0)) || may_be_partial(results)) {
         original.body = wp_hl7_join(order->message, draft.body, "\n", wp_text_slice(UNCOPIED_NOTE), "");
     }
     wp_hl7_order_page(order, &original);

@@ -229,15 +229,20 @@ static void a_correction_of_several_tests_continues_the_page_of_each(void **stat
     /* A page with a value that the correction does not restate stays. */
     assert_int_equal(successor(one, ORDER FOUR), -1);
     assert_int_equal(page_count(), 5);
-    assert_null(strstr(page(0, "text"), "tell them"));
     assert_int_equal(successor(two, ORDER WITHDRAWN("K", "HH") WITHDRAWN("CL", "N")), -1);
     assert_int_equal(successor(one, two), -1);
     assert_int_equal(page_count(), 1);
     assert_int_equal(successor(one, ORDER WITHDRAWN("K", "HH")), 0);
     assert_int_equal(page_count(), 1);
 
-    /* Where copies would be too many or have no key, the recipient is asked to pass it on. */
-    static const char *const untraceable[] = {ORDER FOUR WITHDRAWN("K", ""),
+    transmit(ORDER WITHDRAWN("K", "HH") OBX("NA", "140", "N", "F"));
+    assert_null(strstr(page(0, "text"), "tell them"));
+    transmit(ORDER WITHDRAWN("CHEM", "HH"));
+    assert_null(strstr(page(0, "text"), "tell them"));
+
+    /* Where copies would be too many or have no key, or the other results are left out, the recipient is
+     * asked to pass it on. */
+    static const char *const untraceable[] = {ORDER FOUR WITHDRAWN("K", ""), ORDER WITHDRAWN("K", "HH"),
         R01("2") DOE "OBR|1||F1|CHEM|||202603010800||||||||||||||||||W\r",
         R01("2") DOE OBR("", "") WITHDRAWN("K", "HH")};
     for (size_t i = 0; i < sizeof untraceable / sizeof untraceable[0]; i++) {
