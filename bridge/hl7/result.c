@@ -3,13 +3,11 @@
  * 2. The others follow while the page is short, the flagged ones first. The page says how many it leaves out.
  * 3. The alert key covers all essential results, so a page replaces only one whose every such value it
  *    restates. A page without them has no key, and cannot displace a critical one.
- * 4. A page has one key, and the bridge does not know the earlier page's. So a correction of several results
- *    is copied under the keys of the likely ones, and says so if it may miss their readers. */
+ * 4. The bridge does not know the earlier page's key, so every correction warns that it may miss its readers. */
 #include "bridge/hl7/result.h"
 
 #include <stdio.h>
 #include <stdlib.h>
-#include <sys/param.h>
 
 #include "base/assert.h"
 #include "base/metric.h"
@@ -25,10 +23,7 @@
 #define SHORT_SIZE 600u         /* About one screen of a phone. */
 #define FLAGGED_SIZE 1500u
 #define ESSENTIAL_SIZE 24000u
-#define COPIED_RESULTS_MAX 4u  /* The recipient gets each copy too. */
-#define COPIED_SIZE_MAX 10000u /* A copy is one page. */
-#define COPY_NOTE "[a copy, so that everybody who had an earlier value gets the correction]"
-#define UNCOPIED_NOTE "[others who had the earlier result may not get this correction; tell them]"
+#define CORRECTION_NOTE "[if others had the earlier result, check that they have this correction]"
 
 enum rank { ESSENTIAL, FLAGGED, PLAIN };
 
@@ -425,77 +420,6 @@ static enum wp_hl7_stage stage_of(const struct results *results, const char *to)
     return WP_HL7_FINAL;
 }
 
-/* Pages `draft` again under `key`. The cluster makes the copy a STAT if it continues an open one. */
-static void copy_page(
-    struct wp_hl7_order *order, struct wp_hl7_draft draft, struct wp_slice key, uint32_t number)
-{
-    if (wp_slice_equal(key, draft.alert_key)) {
-        return;
-    }
-    char title[64];
-    snprintf(title, sizeof title, "%s (copy)", draft.title);
-    draft.title = title;
-    draft.body = wp_hl7_join(order->message, draft.body, "\n", wp_text_slice(COPY_NOTE), "");
-    draft.route.lane = MIN(draft.route.lane, WP__LANE__URGENT);
-    draft.segment += number * (order->message->count + 1);
-    draft.alert_key = key;
-    wp_hl7_order_page(order, &draft);
-}
-
-/* Whether the order shows nothing but corrected results, although it may have others. Some senders report
- * only what has changed, and the earlier page may have had another critical value. */
-static bool may_be_partial(const struct results *results)
-{
-    const struct wp_hl7_order *order = results->order;
-    for (const struct result *at = results->items; at < results->items + results->count; at++) {
-        if (!at->corrected || at->begin == at->end) {
-            return false;
-        }
-        if (wp_slice_equal(code(order, order->message->segments[at->begin], 3), code(order, order->obr, 4))) {
-            return false; /* The order is for this test alone. */
-        }
-    }
-    return true;
-}
-
-/* Pages a correction, with a copy for its critical results together and one for each corrected result. */
-static void correction_page(
-    const struct results *results, struct wp_hl7_draft draft, struct wp_slice order_key)
-{
-    struct wp_hl7_order *order = results->order;
-    bool copies = draft.alert_key.size > 0 && draft.body.size <= COPIED_SIZE_MAX;
-    struct wp_slice critical_key = order_key, keys[COPIED_RESULTS_MAX];
-    uint32_t corrected = 0, essential = 0;
-    for (const struct result *at = results->items; at < results->items + results->count; at++) {
-        if (at->rank != ESSENTIAL || !belongs(at, draft.route.to) || at->begin == at->end) {
-            continue;
-        }
-        struct wp_slice obx = order->message->segments[at->begin];
-        if (at->critical || !at->corrected) {
-            critical_key = key_extend(order, critical_key, obx);
-        }
-        if (at->corrected && corrected < COPIED_RESULTS_MAX) {
-            keys[corrected] = key_extend(order, order_key, obx);
-        }
-        corrected += at->corrected;
-        essential++;
-    }
-    bool singly = copies && corrected <= COPIED_RESULTS_MAX;
-    struct wp_hl7_draft original = draft;
-    if ((!singly && (essential != 1 || draft.alert_key.size == 0)) || may_be_partial(results)) {
-        original.body = wp_hl7_join(order->message, draft.body, "\n", wp_text_slice(UNCOPIED_NOTE), "");
-    }
-    wp_hl7_order_page(order, &original);
-    if (copies && !wp_slice_equal(critical_key, order_key)) {
-        copy_page(order, draft, critical_key, 1);
-    }
-    for (uint32_t i = 0; singly && i < corrected; i++) {
-        if (!wp_slice_equal(keys[i], critical_key)) {
-            copy_page(order, draft, keys[i], 2 + i);
-        }
-    }
-}
-
 /* Pages all results that go where `first` does. */
 static void group_page(struct results *results, struct result *first)
 {
@@ -508,7 +432,6 @@ static void group_page(struct results *results, struct result *first)
         const struct wp_slice parts[] = {key, field(order, order->spm, 2), field(order, order->spm, 17)};
         key = wp_hl7_digest(order->message, parts, sizeof parts / sizeof parts[0]);
     }
-    const struct wp_slice order_key = key;
     bool identified = code(order, order->obr, 3).size > 0, critical = false, corrected = false,
          unknown = false;
     for (struct result *at = first; at < results->items + results->count; at++) {
@@ -537,10 +460,9 @@ static void group_page(struct results *results, struct result *first)
         stage_of(results, draft.route.to), code(order, order->obr, 7), code(order, order->obr, 22));
     draft.body = body_show(results, draft.route.to);
     if (corrected) {
-        correction_page(results, draft, order_key);
-    } else {
-        wp_hl7_order_page(order, &draft);
+        draft.body = wp_hl7_join(order->message, draft.body, "\n", wp_text_slice(CORRECTION_NOTE), "");
     }
+    wp_hl7_order_page(order, &draft);
 }
 
 /* By the role in SPM-11, or else in OBR-15. One specimen that may be a patient's is enough to page. */

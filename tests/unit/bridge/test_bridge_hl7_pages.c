@@ -189,69 +189,6 @@ static void a_correction_replaces_only_what_it_restates(void **state)
     assert_false(agree(R01("2") POTASSIUM, ORDER OBX("K^Potassium", "7", "HH", "F|||202603010900"), key));
 }
 
-/* The page of `later` that has the key of `earlier`, or -1. */
-static int successor(const char *earlier, const char *later)
-{
-    char key[128];
-    transmit(earlier);
-    snprintf(key, sizeof key, "%s", page(0, "alert_key"));
-    assert_true(key[0]);
-    transmit(later);
-    int index = (int)page_count() - 1;
-    while (index >= 0 && strcmp(page((size_t)index, "alert_key"), key) != 0) {
-        index--;
-    }
-    return index;
-}
-
-static void a_correction_of_several_tests_continues_the_page_of_each(void **state)
-{
-    (void)state;
-#define WITHDRAWN(name, flag) OBX(name, "7", flag, "W")
-#define FOUR WITHDRAWN("A", "N") WITHDRAWN("B", "N") WITHDRAWN("C", "N") WITHDRAWN("D", "N")
-    const char *one = ORDER OBX("K", "7", "HH", "F") OBX("NA", "140", "N", "F");
-    const char *two = ORDER OBX("K", "7", "HH", "F") OBX("CL", "99", "N", "F") OBX("NA", "7", "LL", "F");
-    assert_int_equal(successor(one, ORDER WITHDRAWN("K", "HH") WITHDRAWN("NA", "N")), 1);
-    assert_int_equal(page_count(), 3);
-    assert_string_equal(page(0, "lane"), "stat");
-    assert_string_equal(page(1, "lane"), "urgent");
-    assert_has(page(1, "text"), "CORRECTED (copy)\n");
-    assert_has(page(1, "text"), "WITHDRAWN as wrong: K: 7 mmol/L [HH]\nWITHDRAWN as wrong: NA: 7");
-    assert_string_not_equal(page(0, "repeat_key"), page(1, "repeat_key"));
-    assert_string_not_equal(page(1, "repeat_key"), page(2, "repeat_key"));
-    assert_true(successor(one, ORDER OBX("NA", "138", "N", "C") OBX("K", "3.6", "N", "C")) > 0);
-    assert_true(successor(one, ORDER OBX("K", "7", "HH", "F") OBX("NA", "138", "N", "C")) > 0);
-    assert_true(successor(one, R01("2") DOE "OBR|1||F1|CHEM|||202603010800||||||||||||||||||C\r" OBX(
-                                   "K", "3.6", "N", "F") OBX("NA", "140", "N", "F")) > 0);
-    assert_true(successor(two, ORDER WITHDRAWN("K", "HH") FOUR WITHDRAWN("NA", "LL")) > 0);
-    assert_int_equal(page_count(), 2);
-
-    /* A page with a value that the correction does not restate stays. */
-    assert_int_equal(successor(one, ORDER FOUR), -1);
-    assert_int_equal(page_count(), 5);
-    assert_int_equal(successor(two, ORDER WITHDRAWN("K", "HH") WITHDRAWN("CL", "N")), -1);
-    assert_int_equal(successor(one, two), -1);
-    assert_int_equal(page_count(), 1);
-    assert_int_equal(successor(one, ORDER WITHDRAWN("K", "HH")), 0);
-    assert_int_equal(page_count(), 1);
-
-    transmit(ORDER WITHDRAWN("K", "HH") OBX("NA", "140", "N", "F"));
-    assert_null(strstr(page(0, "text"), "tell them"));
-    transmit(ORDER WITHDRAWN("CHEM", "HH"));
-    assert_null(strstr(page(0, "text"), "tell them"));
-
-    /* Where copies would be too many or have no key, or the other results are left out, the recipient is
-     * asked to pass it on. */
-    static const char *const untraceable[] = {ORDER FOUR WITHDRAWN("K", ""), ORDER WITHDRAWN("K", "HH"),
-        R01("2") DOE "OBR|1||F1|CHEM|||202603010800||||||||||||||||||W\r",
-        R01("2") DOE OBR("", "") WITHDRAWN("K", "HH")};
-    for (size_t i = 0; i < sizeof untraceable / sizeof untraceable[0]; i++) {
-        transmit(untraceable[i]);
-        assert_int_equal(page_count(), 1);
-        assert_has(page(0, "text"), "may not get this correction; tell them]");
-    }
-}
-
 static void rules_choose_lane_and_recipients(void **state)
 {
     (void)state;
@@ -510,7 +447,6 @@ int main(void)
         HL7_TEST(one_order_makes_few_pages),
         HL7_TEST(only_the_same_message_is_a_repeat),
         HL7_TEST(a_correction_replaces_only_what_it_restates),
-        HL7_TEST(a_correction_of_several_tests_continues_the_page_of_each),
         HL7_TEST(rules_choose_lane_and_recipients),
         HL7_TEST(an_alarm_pages_by_priority_and_place),
         HL7_TEST(phases_page_cancel_or_leave_the_page),
