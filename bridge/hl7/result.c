@@ -3,7 +3,8 @@
  * 2. The others follow while the page is short, the flagged ones first. The page says how many it leaves out.
  * 3. The alert key covers all essential results, so a page replaces only one whose every such value it
  *    restates. A page without them has no key, and cannot displace a critical one.
- * 4. The bridge does not know the earlier page's key, so every correction warns that it may miss its readers. */
+ * 4. The bridge does not know the earlier page's key, so every correction warns that it may miss its readers.
+ */
 #include "bridge/hl7/result.h"
 
 #include <stdio.h>

@@ -1,8 +1,9 @@
 /* A page that is dated before the open one replaces nothing (docs/integrator/mqtt.md). OBR-22 alone cannot be
  * that date, because senders omit it, round it, or leave it unchanged in a correction.
  *
- * 1. The stage counts first, so no clock can put a correction before its original.
- * 2. Within a stage, the minute of the report counts. A report without one is the stage's last.
+ * 1. The minute of the report counts first, because a new result can follow the withdrawal of a wrong one.
+ *    Within a minute, the stage counts.
+ * 2. Without a usable minute, a correction comes after every report, and any other before.
  * 3. All revisions lie within 86,400, because the cluster takes a step back of over a day for a clock reset.
  */
 #include "bridge/hl7/revision.h"
@@ -15,7 +16,8 @@
 
 #define HOUR_MINUTES INT64_C(60)
 #define DAY_MINUTES (24 * HOUR_MINUTES)
-#define STAGE_MINUTES (20 * DAY_MINUTES)
+#define LAST_MINUTE (20 * DAY_MINUTES - 1)
+#define STAGES (WP_HL7_CORRECTED + 1)
 
 struct local_time {
     int64_t minute; /* Since 1970, as the sender's clock shows it. */
@@ -56,7 +58,7 @@ static int64_t night_merge(int64_t minute)
 uint64_t wp_hl7_revision(enum wp_hl7_stage stage, struct wp_slice observed, struct wp_slice reported)
 {
     struct local_time day, report;
-    int64_t minute = STAGE_MINUTES;
+    int64_t minute = INT64_MIN;
     if (time_read(observed, strlen("YYYYMMDD"), &day) &&
         time_read(reported, strlen("YYYYMMDDhhmm"), &report)) {
         minute = night_merge(report.minute) - day.minute;
@@ -64,5 +66,8 @@ uint64_t wp_hl7_revision(enum wp_hl7_stage stage, struct wp_slice observed, stru
             minute = report.minute - report.offset_minutes + day.offset_minutes - day.minute;
         }
     }
-    return (uint64_t)(stage * STAGE_MINUTES + MAX(1, MIN(minute, STAGE_MINUTES)));
+    if (minute < -DAY_MINUTES && stage == WP_HL7_CORRECTED) {
+        minute = LAST_MINUTE;
+    }
+    return (uint64_t)(MAX(0, MIN(minute, LAST_MINUTE)) * STAGES + stage + 1);
 }

@@ -339,23 +339,30 @@ static json_int_t revision(const char *observed, const char *reported, const cha
     return date;
 }
 
-static void a_results_status_dates_it_whatever_its_times(void **state)
+static void a_results_status_dates_it_where_its_time_does_not(void **state)
 {
     (void)state;
     static const char *const times[] = {"", "x", "20260301", "2026030109", "202603010900", "20260301090030",
         "20260301083000-0500", "20260301083000+x", "19000101000000", "20270101000000", "20261399999999"};
     const size_t count = sizeof times / sizeof times[0];
-    for (size_t i = 0; i < count * count * 2; i++) {
-        const char *observed = i % 2 ? "202603010800" : "";
-        const char *one = times[i / 2 % count], *other = times[i / 2 / count];
-        json_int_t final = revision(observed, one, "F", "F");
-        assert_true(revision(observed, other, "F", "P") < final);
-        assert_true(revision(observed, other, "P", "") < final);
-        assert_true(revision(observed, other, "C", "F") > final);
-        assert_true(revision(observed, other, "F", "W") > final);
-        assert_true(revision(observed, other, "P", "C") > final);
-        assert_true(revision(observed, other, "F", "A") > final);
+    const size_t untimed = 4;
+    for (size_t i = 0; i < count * 2; i++) {
+        const char *observed = i % 2 ? "202603010800" : "", *time = times[i / 2];
+        json_int_t final = revision(observed, time, "F", "F");
+        assert_true(revision(observed, time, "F", "P") < final);
+        assert_true(revision(observed, time, "P", "") < final);
+        assert_true(revision(observed, time, "C", "F") > final);
+        assert_true(revision(observed, time, "F", "W") > final);
+        assert_true(revision(observed, time, "P", "C") > final);
+        assert_true(revision(observed, time, "F", "A") > final);
+        for (size_t k = 0; k < untimed; k++) {
+            assert_true(revision(observed, times[k], "C", "C") > final);
+            assert_true(revision(observed, times[k], "F", "F") < revision(observed, time, "C", "C"));
+        }
     }
+    /* The true value is entered after a wrong one was deleted. */
+    assert_true(revision("202603010800", "202603010930", "F", "F") >
+                revision("202603010800", "202603010900", "C", "D"));
     assert_int_equal(revision("", "", "P", "F"), revision("", "", "F", "F"));
     assert_true(json_is_true(json_object_get(json_array_get(rig.pages, 0), "is_follow_up")));
     assert_string_equal(page(0, "condition"), "result");
@@ -384,11 +391,15 @@ static void reports_of_one_status_are_dated_only_as_far_as_is_certain(void **sta
         {"202603010800", "202605010930", "202606010930", false}};
     for (size_t i = 0; i < sizeof cases / sizeof cases[0] * 2; i++) {
         const char *status = i % 2 ? "C" : "F", *observed = cases[i / 2].observed;
+        if (i % 2 == 0 && strlen(cases[i / 2].second) < strlen("YYYYMMDDhhmm")) {
+            continue; /* Only a correction may be the last without a time. */
+        }
         json_int_t first = revision(observed, cases[i / 2].first, status, status);
         assert_true(revision(observed, cases[i / 2].second, status, status) >= first + cases[i / 2].certain);
     }
     revision("202603010800", "20260301090000", "C", "C");
     assert_has(page(0, "text"), "Order: CHEM, 2026-03-01 08:00\nReported 2026-03-01 09:00");
+    assert_has(page(0, "text"), "check that they have this correction]");
 }
 
 static void every_phase_of_an_alarm_states_its_time(void **state)
@@ -450,7 +461,7 @@ int main(void)
         HL7_TEST(rules_choose_lane_and_recipients),
         HL7_TEST(an_alarm_pages_by_priority_and_place),
         HL7_TEST(phases_page_cancel_or_leave_the_page),
-        HL7_TEST(a_results_status_dates_it_whatever_its_times),
+        HL7_TEST(a_results_status_dates_it_where_its_time_does_not),
         HL7_TEST(reports_of_one_status_are_dated_only_as_far_as_is_certain),
         HL7_TEST(an_alarm_is_known_again_by_its_key),
         HL7_TEST(another_event_or_patient_has_another_key),
