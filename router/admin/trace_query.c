@@ -67,8 +67,7 @@ static const struct {
     [WP_STEP_MERGED] = {"merged", "counted in a flood's notice, not passed on, for", false},
     [WP_STEP_INHERITED] = {"inherited", "continues an unanswered page's escalation for", false},
     [WP_STEP_READER] = {"had-earlier-text", "the page that it replaces was given to", false},
-    [WP_STEP_OWNER] = {"also-acknowledged", "it, or a page that it replaces, was also acknowledged by",
-        false},
+    [WP_STEP_OWNER] = {"also-acknowledged", "it, or a page that it replaces, was also acknowledged by", true},
 };
 
 #define STATE_COUNT (sizeof states / sizeof states[0])

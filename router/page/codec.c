@@ -286,7 +286,7 @@ static bool device_valid(const Wp__Step *stored)
     }
     for (const char *name = stored->device;; name++) {
         size_t size = strcspn(name, ",");
-        if (!wp_address_valid_n(name, size)) {
+        if (!wp_address_valid_n(name, size) && (size > 0 || name != stored->device)) {
             return false;
         }
         name += size;

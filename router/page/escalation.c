@@ -2,7 +2,8 @@
  *
  * 1. The home chooses each round's address (successor.c).
  * 2. A deadline moves the page on even if a cover's shard has not replied. A page without one waits.
- * 3. A STAT is never merged into a flood's count, since somebody has to answer each. */
+ * 3. A STAT is never merged into a flood's count, since somebody has to answer each. Nor is a correction
+ *    that an owner lacks. */
 #include "router/page/escalation.h"
 
 #include <string.h>
@@ -31,11 +32,12 @@ static const char *missed_list(const struct wp_page_run *run)
     const struct wp_parties *parties = &run->page->parties;
     char list[UINT8_MAX + 1] = "";
     char *end = list;
-    if (!owner_missed(run->page)) {
-        return "";
+    bool has_arrived = run->page->first_person_reached != NULL;
+    if (!has_arrived) {
+        end = stpcpy(end, ",");
     }
     for (const struct wp_party *party = parties->items; party < parties->items + parties->count; party++) {
-        if (!party->is_awaited) {
+        if (!party->is_awaited || (!has_arrived && strcmp(party->name, run->page->head.address) == 0)) {
             continue;
         }
         if ((size_t)(end - list) + 1 + strlen(party->name) + sizeof rest > sizeof list) {
@@ -156,7 +158,8 @@ static int onward_begin(struct wp_page_run *run, struct wp_page_successor next)
 {
     const struct wp_page *page = run->page;
     bool can_flood = next.kind >= WP_COVER_FALLBACK && page->chain.stage < WP_COVER_FALLBACK &&
-                     !wp_page_is_unplaced(page) && !page->head.merged;
+                     !wp_page_is_unplaced(page) && !page->head.merged &&
+                     !wp_party_owner_awaited(&page->parties);
     if (can_flood && run->world->view->is_flooded(run->world->context, page->head.sender)) {
         return message_merge(run);
     }

@@ -226,11 +226,11 @@ int wp_page_owner_review(struct wp_page_run *run, const char *person)
 int wp_page_owner_add(struct wp_page_run *run, struct wp_step owner)
 {
     const struct wp_page *page = run->page;
-    uint64_t known_ms = wp_party_find(&page->parties, owner.name)->owner_ms;
-    if (!wp_page_can_be_party(page, owner.name) || (page->is_home && known_ms >= owner.time_ms)) {
+    if (!wp_page_can_be_party(page, owner.name) ||
+        (page->is_home && wp_party_find(&page->parties, owner.name)->owner_ms)) {
         return WP_OK;
     }
-    if ((page->state != WP_PAGE_ROUTING && page->state != WP_PAGE_ROUTED) || (page->is_home && known_ms)) {
+    if (page->state != WP_PAGE_ROUTING && page->state != WP_PAGE_ROUTED) {
         owner.owner.kind = WP_OWNER_EARLIER;
     }
     WP_TRY(wp_page_record(run, owner));

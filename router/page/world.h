@@ -48,8 +48,8 @@ struct wp_page_call {
      * will get one from somebody else, and must not get a second. For a STAT: the notice says that it has
      * reached nobody. */
     bool as_notice;
-    /* The owners whom it has not reached, although it has reached others, separated by commas; or NULL or "".
-     */
+    /* The owners whom it has not reached, separated by commas; or NULL or "". If it has reached nobody, the
+     * first name is empty, and stands for the addressee. */
     const char *missed;
 };
 

@@ -189,7 +189,7 @@ static uint8_t *notice_pack(struct wp_machine *machine, const struct wp_trace *t
     }
     struct own_message message = {.to = wp_address_parse(to).name, .lane = head->lane};
     notice_describe(page, reason, &message);
-    if (missed && missed[0]) {
+    if (missed && missed[0] && missed[0] != ',') {
         snprintf(first_missed, sizeof first_missed, "%.*s", (int)strcspn(missed, ","), missed);
         property_add(&message, "wp-notice-missed", first_missed);
         missed_describe(head, missed, &message);

@@ -24,9 +24,10 @@ struct page {
     uint64_t order; /* 0: the next. */
     uint64_t time_s, seen_s;
     uint32_t lanes_raised, severity, condition;
-    bool plain;     /* It is for an integration. */
-    int refusal;    /* That it is to get. */
-    bool no_parts;  /* Only its recipient can read it. */
+    bool plain;    /* It is for an integration. */
+    int refusal;   /* That it is to get. */
+    bool no_parts; /* Only its recipient can read it. */
+    bool has_no_key;
     bool announced; /* Already, or never. */
     uint8_t id[WP_UUID_SIZE];
 };
@@ -93,6 +94,9 @@ static struct page sent(struct page page)
     if (page.refusal == WP_E_NOT_TEXT) {
         header.refusal = page.refusal;
         page.no_parts = true;
+    }
+    if (page.has_no_key) {
+        header.alert.len = 0;
     }
     header.alert_severity = page.severity;
     header.lanes_raised = page.lanes_raised;
@@ -592,11 +596,10 @@ static void a_correction_waits_for_whoever_acknowledged(void **state)
     assert_int_equal(state_of(&correction), WP_PAGE_ROUTED);
 }
 
-/* The owners whom the desk is told to call when the page's deadline has passed. Bob has it by then. */
-static const char *missed_by(const struct page *page)
+/* The owners whom the desk is told to call when the page's deadline has passed. */
+static const char *desk_calls(const struct page *page)
 {
     static char names[64];
-    fetch("bob", page->lane);
     pass(URGENT_MS);
     names[0] = '\0';
     const struct wp_lane *rows = &mailbox("desk")->lanes[page->lane];
@@ -621,6 +624,13 @@ static const char *missed_by(const struct page *page)
     }
     fetch("desk", page->lane);
     return names;
+}
+
+/* The same, if Bob has it by then. */
+static const char *missed_by(const struct page *page)
+{
+    fetch("bob", page->lane);
+    return desk_calls(page);
 }
 
 static const char *correction_misses(void)
@@ -650,6 +660,25 @@ static void each_correction_is_followed_to_the_owner_for_a_day(void **state)
     assert_string_equal(correction_misses(), "@cem");
     pass(DAY_MS - 4 * URGENT_MS);
     assert_string_equal(correction_misses(), "");
+}
+
+static void an_owner_is_named_although_it_has_reached_nobody(void **state)
+{
+    (void)state;
+    cover_acknowledges();
+    struct page correction = SENT("bob", URGENT);
+    assert_string_equal(desk_calls(&correction), "@cem");
+}
+
+static void a_missed_correction_is_not_merged_into_a_flood(void **state)
+{
+    (void)state;
+    cover_acknowledges();
+    for (uint32_t i = 0; i < 20; i++) {
+        SENT("eva", URGENT, .has_no_key = true, .announced = true);
+    }
+    pass(1);
+    assert_string_equal(correction_misses(), "@cem");
 }
 
 static void a_page_in_another_lane_keeps_the_owner(void **state)
@@ -975,6 +1004,8 @@ int main(void)
         TEST(a_readers_copy_is_no_delivery_to_the_recipient),
         TEST(a_correction_waits_for_whoever_acknowledged),
         TEST(each_correction_is_followed_to_the_owner_for_a_day),
+        TEST(an_owner_is_named_although_it_has_reached_nobody),
+        TEST(a_missed_correction_is_not_merged_into_a_flood),
         TEST(a_page_in_another_lane_keeps_the_owner),
         TEST(everybody_who_acknowledged_is_named),
         TEST(a_notice_without_the_text_does_not_reach_an_owner),
