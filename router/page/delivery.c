@@ -125,6 +125,9 @@ static int notice_delivery_take(struct wp_page_run *run, const struct wp_page_ev
     }
     struct wp_step reached = delivery_step(WP_STEP_REACHED_PERSON, event);
     const struct wp_party_contact *turn = wp_party_contact_find(&page->parties, person, WP_CONTACT_ADDED);
+    if (!turn && !wp_page_has_text(run, person)) {
+        return WP_OK; /* A recipient needs the text, also if they have a reader's notice. */
+    }
     if (turn && turn->round > 0 && !page->was_passed_on) {
         reached.round = turn->round;
         return wp_page_share(run, reached);

@@ -199,8 +199,7 @@ static bool has_key_part(const struct wp_page_run *run, const struct wp_party_de
     return device->released_ms != 0;
 }
 
-/* Whether one of the person's devices has stored their copy, or a notice with a key part for that device. */
-static bool has_text(const struct wp_page_run *run, const char *person)
+bool wp_page_has_text(const struct wp_page_run *run, const char *person)
 {
     const struct wp_parties *parties = &run->page->parties;
     for (uint32_t i = 0; i < parties->device_count; i++) {
@@ -217,7 +216,7 @@ int wp_page_owner_review(struct wp_page_run *run, const char *person)
 {
     const struct wp_page *page = run->page;
     if (page->state != WP_PAGE_ROUTING || !wp_party_find(&page->parties, person)->is_awaited ||
-        !has_text(run, person)) {
+        !wp_page_has_text(run, person)) {
         return WP_OK;
     }
     return wp_page_share(run, (struct wp_step){WP_STEP_OWNER_REACHED, .name = person});
@@ -282,6 +281,9 @@ static int members_expect(struct wp_page_run *run, const char *name)
     const struct wp_page_head *head = &run->page->head;
     struct wp_page_team team;
     WP_TRY(world->view->team(world->context, name, &team));
+    if (!team.exists && head->rules->goes_onward) { /* It was just removed, and may have had people. */
+        return wp_page_share_once(run, (struct wp_step){.kind = WP_STEP_FOR_PEOPLE});
+    }
     if (!team.exists) {
         return WP_OK;
     }

@@ -20,6 +20,8 @@ int wp_page_share_capability(struct wp_page_run *run, const char *person, uint64
 /* Takes a step WP_STEP_OWNER that has a time. If the owner is awaited, the page and its other shards wait for
  * them, and one that has been routed opens again. */
 int wp_page_owner_add(struct wp_page_run *run, struct wp_step owner);
+/* Whether one of the person's devices has stored their copy, or a notice with a key part for that device. */
+bool wp_page_has_text(const struct wp_page_run *run, const char *person);
 /* Shares that the person has its text, if they are an awaited owner. */
 int wp_page_owner_review(struct wp_page_run *run, const char *person);
 /* Registers this shard with the home, as one that has recipients. `accepted_ms` is as above. */

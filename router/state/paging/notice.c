@@ -256,6 +256,12 @@ static uint8_t *release_append(const struct release *release, uint8_t *to)
     return to + wp_key_parts_select(&release->held, NULL, 0, to);
 }
 
+/* Nobody follows the last resort, so a system's page must not expire there sooner than a notice does. */
+static bool is_at_last_resort(const struct wp_machine *machine, const struct wp_page *page)
+{
+    return page->head.from_system && wp_page_call_find(page, machine->limits.default_cover);
+}
+
 int wp_notice_open(struct wp_machine *machine, struct wp_trace *trace, enum wp_notice_reason reason,
     const char *to, const char *missed, char *const *people, size_t count, struct wp_notice *ret_notice)
 {
@@ -282,6 +288,9 @@ int wp_notice_open(struct wp_machine *machine, struct wp_trace *trace, enum wp_n
     /* For a role's holder it is the message itself, and waits as long as that would. */
     if (release.count > 0 && reason == WP_NOTICE_ROLE) {
         row.expires_ms = trace->held->expires_ms;
+    }
+    if (is_at_last_resort(machine, &trace->page)) {
+        row.expires_ms = MAX(row.expires_ms, machine->time_ms + WP_NOTICE_LIFE_MS);
     }
     if (row.expires_ms <= machine->time_ms) { /* The page has outlived its time to live. */
         row.expires_ms = machine->time_ms + WP_NOTICE_LIFE_MS;

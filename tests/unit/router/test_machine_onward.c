@@ -489,6 +489,23 @@ static void a_page_that_expires_at_a_roles_step_goes_onward(void **state)
     assert_string_equal(got("sue"), "unreached with text");
 }
 
+static void a_roles_page_outlives_a_short_time_to_live_at_the_last_resort(void **state)
+{
+    (void)state;
+    Wp__CommandRole command = WP__COMMAND_ROLE__INIT;
+    command.role = wp_lend_text("cardio");
+    command.action = WP__COMMAND_ROLE__ACTION__ADD;
+    assert_int_equal(apply(WP_COMMAND_ROLE, &command.base), WP_OK);
+    page.ttl_ms = MINUTE_MS;
+    page.skips_fallback = true;
+    assert_int_equal(send_to("%cardio"), WP_OK);
+    assert_string_equal(after(0), "ROUTED desk");
+    pass(HOUR_MS);
+    fixture_expire_now(&f, 10);
+    deliver("desk");
+    assert_string_equal(after(0), "DELIVERED desk");
+}
+
 static void a_vacant_role_without_a_last_resort_still_refuses_the_page(void **state)
 {
     (void)state;
@@ -881,6 +898,7 @@ int main(void)
         TEST(a_leavers_page_takes_the_whole_path_with_one_final_receipt),
         TEST(an_expired_page_and_one_for_a_replaced_phone_go_onward_with_their_text),
         TEST(a_page_that_expires_at_a_roles_step_goes_onward),
+        TEST(a_roles_page_outlives_a_short_time_to_live_at_the_last_resort),
         TEST(a_vacant_role_without_a_last_resort_still_refuses_the_page),
         TEST(a_routine_page_outlasts_the_traces_age_limit_and_an_unfetched_notice),
         TEST(a_team_goes_onward_only_if_no_member_has_a_phone),

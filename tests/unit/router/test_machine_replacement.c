@@ -28,7 +28,8 @@ struct page {
     int refusal;   /* That it is to get. */
     bool no_parts; /* Only its recipient can read it. */
     bool has_no_key;
-    bool announced; /* Already, or never. */
+    const char *lacks_part; /* The part of this person is for another key. */
+    bool announced;         /* Already, or never. */
     uint8_t id[WP_UUID_SIZE];
 };
 
@@ -71,6 +72,9 @@ static struct page sent(struct page page)
         snprintf(devices[i], sizeof devices[i], "%s/phone", people[i]);
         parts[i].device = devices[i];
         parts[i].key_id = i + 1;
+        if (page.lacks_part && strcmp(page.lacks_part, people[i]) == 0) {
+            parts[i].key_id += PEOPLE;
+        }
     }
     if (!page.announced) {
         announce(&page);
@@ -681,6 +685,25 @@ static void a_missed_correction_is_not_merged_into_a_flood(void **state)
     assert_string_equal(correction_misses(), "@cem");
 }
 
+static void a_readers_notice_does_not_stand_for_a_holders_text(void **state)
+{
+    (void)state;
+    role_apply(WP__COMMAND_ROLE__ACTION__ADD, "");
+    SENT("bob", URGENT);
+    Wp__RoleEntry step = WP__ROLE_ENTRY__INIT, *steps = &step;
+    Wp__CommandRole command = WP__COMMAND_ROLE__INIT;
+    step.address = wp_lend_text("bob");
+    command.role = wp_lend_text("cardio");
+    command.action = WP__COMMAND_ROLE__ACTION__STEPS;
+    command.entries = &steps;
+    command.n_entries = 1;
+    assert_int_equal(apply(WP_COMMAND_ROLE, &command.base), WP_OK);
+    struct page correction = SENT("%cardio", URGENT, .lacks_part = "bob");
+    pass(0);
+    fetch("bob", URGENT);
+    assert_int_equal(state_of(&correction), WP_PAGE_ROUTING);
+}
+
 static void a_page_in_another_lane_keeps_the_owner(void **state)
 {
     (void)state;
@@ -1006,6 +1029,7 @@ int main(void)
         TEST(each_correction_is_followed_to_the_owner_for_a_day),
         TEST(an_owner_is_named_although_it_has_reached_nobody),
         TEST(a_missed_correction_is_not_merged_into_a_flood),
+        TEST(a_readers_notice_does_not_stand_for_a_holders_text),
         TEST(a_page_in_another_lane_keeps_the_owner),
         TEST(everybody_who_acknowledged_is_named),
         TEST(a_notice_without_the_text_does_not_reach_an_owner),
