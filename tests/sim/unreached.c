@@ -34,6 +34,7 @@ struct page {
     bool is_accepted, is_unreachable; /* What a submit was answered. */
     uint32_t members;                 /* Whose copies were accepted. */
     uint32_t finals, final_places;    /* The number of final receipts, and whom they name. */
+    uint32_t turns;                   /* To whom it was routed or passed on. */
     uint32_t owners;                  /* Who has acknowledged it. */
     bool is_replaced, is_delayed, is_lost;
 
@@ -155,6 +156,10 @@ static void receipt_note(struct page *page, const struct wp_ended *receipt)
             page->owners |= person;
         }
         break;
+    case WP__RECEIPT_STATE__ROUTED:
+    case WP__RECEIPT_STATE__COVERED:
+        page->turns |= person;
+        break;
     case WP__RECEIPT_STATE__REPLACED:
         page->is_replaced = true;
         break;
@@ -195,6 +200,9 @@ int __wrap_wp_machine_ended_close(struct wp_machine *machine)
 static bool is_for_people(const struct page *page)
 {
     bool is_plain = page->is_plain || page->members == 1U << SIM_WARD_DISPLAY;
+    if (page->to_team && !page->members && !sim_screens_sight(page->id)->is_sealed) {
+        is_plain = is_plain || page->final_places == 1U << SIM_WARD_DISPLAY; /* It has never had a person. */
+    }
     return !is_plain || page->final_places & NURSES;
 }
 
@@ -300,6 +308,9 @@ static bool is_missed(const struct page *page)
     const struct sim_sight *sight = sim_screens_sight(page->id);
     if (has_arrived(page) || sight->deputies & NURSES) {
         return false; /* The nurse was shown it, unless her phone was lost before she looked. */
+    }
+    if (sight->holders & page->turns & ~sight->addressees & NURSES && !owners_missed(page)) {
+        return false; /* When her turn came, she had its text as the correction of an earlier page. */
     }
     uint32_t viewers = sight->viewers & (sight->deputies | sight->addressees);
     if (viewers >> SIM_WARD_FALLBACK & 1) {
