@@ -3,6 +3,7 @@
 #include "tests/sim/rota.h"
 
 #include <stdio.h>
+#include <sys/param.h>
 
 #include "base/error.h"
 #include "router/state/paging/held.h"
@@ -332,6 +333,18 @@ static bool is_able(const struct sent *sent, int place)
            !sent->expires && sim_cluster.mailbox_messages_max >= SIM_MAILBOX_ROOMY;
 }
 
+/* When the round began that the next step ends. A replacement may take over one that had begun before it. */
+static uint64_t round_began_ms(const struct sent *sent)
+{
+    if (!sent->since_ms) {
+        return sent->round_ms;
+    }
+    if (!sent->stat) {
+        return MIN(sent->round_ms, sent->since_ms + (uint64_t)sent->rounds * URGENT_DEADLINE_MS);
+    }
+    return MIN(sent->round_ms, sent->since_ms + sent->delays_ms);
+}
+
 static void step_check(const struct wp_machine *machine, struct sent *sent, const char *address)
 {
     ptrdiff_t number = sent - rota.messages;
@@ -344,6 +357,7 @@ static void step_check(const struct wp_machine *machine, struct sent *sent, cons
             address);
         return;
     }
+    bool is_lost = sim_clocks_round_lost(machine, round_began_ms(sent));
     sent->rounds++;
     sent->delays_ms += sent->steps[sent->fired].delay_ms;
     uint64_t now_ms = sim_elapsed_ms(machine, machine->time_ms);
@@ -353,7 +367,7 @@ static void step_check(const struct wp_machine *machine, struct sent *sent, cons
         due = (sent->is_urgent && now_ms >= sent->round_ms + URGENT_DEADLINE_MS) ||
               (sent->since_ms && now_ms >= sent->since_ms + (uint64_t)sent->rounds * URGENT_DEADLINE_MS);
     }
-    if (!sent->vacant && !due && !sim_clocks_round_lost(machine, sent->round_ms)) {
+    if (!sent->vacant && !due && !is_lost) {
         sim_breach("I40", "step %u of message %td fires early", sent->fired + 1, number);
     } else if (sim_stat_answered(sent->id)) {
         sim_breach("I42", "step %u of message %td fires after its acknowledgement", sent->fired + 1, number);
