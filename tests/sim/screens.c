@@ -25,6 +25,7 @@ struct content {
     struct sim_sight *sight; /* Of the page that it is, or that it is a notice of. */
     bool is_notice, is_plain;
     bool is_for_reader, is_for_holder; /* Of a replaced page, and of a role or its step. */
+    bool replaces_copy;                /* It tells a recipient that their own copy cannot be shown. */
     bool is_late; /* It is for a reader, and comes after the minute for which a replacement keeps its text. */
     uint32_t key_count;
     uint64_t key_ids[KEYS_MAX]; /* Of the owner's phones that can decrypt the page's text. */
@@ -102,6 +103,7 @@ static void content_read(
     content->is_plain = !content->is_notice && header->sealing == WP__SEALING__PLAIN;
     content->is_for_reader = strcmp(notice, "replacement") == 0;
     content->is_for_holder = strcmp(notice, "message") == 0;
+    content->replaces_copy = strcmp(property_of(header, "wp-notice-reason"), "device") == 0;
     content->is_late =
         strcmp(property_of(header, "wp-notice-reason"), "replaced") == 0 &&
         now_ms >= strtoull(property_of(header, "wp-notice-time"), NULL, 10) + REPLACEMENT_HELD_MS;
@@ -143,13 +145,14 @@ int __wrap_wp_mailbox_append(struct wp_machine *machine, struct wp_mailbox *mail
     return WP_OK;
 }
 
-void sim_screens_seal(const uint8_t *id, const uint64_t held[SIM_WARD_USERS])
+void sim_screens_seal(const uint8_t *id, const uint64_t held[SIM_WARD_USERS], uint32_t fanned_out)
 {
     struct sim_sight *sight = sight_get(id);
     for (int place = 0; place < SIM_WARD_USERS; place++) {
         sight->held[place] = sight->is_sealed ? sight->held[place] & held[place] : held[place];
     }
     sight->is_sealed = true;
+    sight->fanned_out = fanned_out;
 }
 
 static bool has_stored_text(const struct owner *owner, const struct item *item)
@@ -183,7 +186,9 @@ void sim_screens_store(int place, uint32_t phone, uint64_t key_id, Wp__Lane lane
     } else if (!item.content->is_for_reader && (!item.content->is_for_holder || place >= SIM_WARD_NURSES)) {
         sight->deputies |= 1U << place;
     }
-    if (sight->held[place] >> key_id % 64 & 1 && !item.content->is_late && !has_stored_text(owner, &item)) {
+    bool may_lack_text =
+        item.content->is_late || (item.content->replaces_copy && sight->fanned_out >> place & 1);
+    if (sight->held[place] >> key_id % 64 & 1 && !may_lack_text && !has_stored_text(owner, &item)) {
         char id[WP_UUID_TEXT_SIZE];
         wp_uuid_format(sight->id, id);
         sim_breach(

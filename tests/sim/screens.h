@@ -19,6 +19,7 @@ struct sim_sight {
     char sender[WP_ADDRESS_SIZE]; /* of this sender. */
     bool is_sealed;
     uint64_t held[SIM_WARD_USERS]; /* A bit for the id of each key that its sender made a held part for. */
+    uint32_t fanned_out;           /* As members, they get a copy without the held parts. */
 };
 
 /* What a person knows of a page from one phone. */
@@ -29,9 +30,9 @@ struct sim_screen {
 };
 
 /* A sender packs the page, or a batch of its copies, with held parts for these keys. */
-void sim_screens_seal(const uint8_t *id, const uint64_t held[SIM_WARD_USERS]);
+void sim_screens_seal(const uint8_t *id, const uint64_t held[SIM_WARD_USERS], uint32_t fanned_out);
 /* The phone stores the message at this position of its mailbox. A notice must bring the text if every batch
- * had a held part for the phone (I45). */
+ * had a held part for the phone, unless it takes the place of a copy that was fanned out (I45). */
 void sim_screens_store(int place, uint32_t phone, uint64_t key_id, Wp__Lane lane, uint64_t sequence);
 /* The person looks at one message that is new on these phones. */
 struct sim_screen sim_screens_show(int place, uint64_t phones);

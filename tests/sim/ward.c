@@ -440,6 +440,24 @@ static bool is_text_kept(const Wp__Header *header)
     return header->sealing != WP__SEALING__PLAIN;
 }
 
+static uint32_t shard_of(int place)
+{
+    return wp_shard_of(sim_cluster.hash_key, SIM_SHARDS, ward.users[place].name);
+}
+
+/* The nurses who would get their copy from the team's shard through its outbox. */
+static uint32_t fanned_out_to(const Wp__Header *header)
+{
+    if (!header->to_team || ward.copies.batch) {
+        return 0;
+    }
+    uint32_t nurses = 0, home = wp_shard_of(sim_cluster.hash_key, SIM_SHARDS, header->recipient);
+    for (int place = 0; place < SIM_WARD_NURSES; place++) {
+        nurses |= (uint32_t)(shard_of(place) != home) << place;
+    }
+    return nurses;
+}
+
 /* Packs a message. If it is encrypted, it has a key part for each phone of `nurses`. Where there are roles,
  * it also has held parts for everybody, some of them for an earlier phone of the same name. */
 static ProtobufCBinaryData envelope_pack(Wp__Header *header, uint32_t nurses, uint8_t packed[2048])
@@ -462,9 +480,10 @@ static ProtobufCBinaryData envelope_pack(Wp__Header *header, uint32_t nurses, ui
     }
     uint64_t keys[SIM_WARD_USERS];
     sim_unreached_sealed(header, owners_of(envelope.key_parts, envelope.n_key_parts, keys));
-    if (sim_stat_level() >= 4 && is_text_kept(header)) {
-        owners_of(held.parts, held.n_parts, keys);
-        sim_screens_seal(header->message_id.data, keys);
+    if (is_text_kept(header)) {
+        /* A page that begins below level 4 is promised no text, also if a later batch follows the upgrade. */
+        owners_of(held.parts, sim_stat_level() >= 4 ? held.n_parts : 0, keys);
+        sim_screens_seal(header->message_id.data, keys, fanned_out_to(header));
     }
     return wp_lend_bytes(packed, wp__envelope__pack(&envelope, packed));
 }
@@ -677,11 +696,6 @@ static void operator_step(void)
     } else if (ward.takes_back && sim_chance(30)) {
         recent_take_back(WP__RECEIPT_STATE__RECALLED);
     }
-}
-
-static uint32_t shard_of(int place)
-{
-    return wp_shard_of(sim_cluster.hash_key, SIM_SHARDS, ward.users[place].name);
 }
 
 /* The display gets a plain batch of its own. Some nurses' phones are unknown, as to a gateway that has just
