@@ -16,8 +16,8 @@
 
 #define PAGES_MAX 1024U
 #define NURSES ((1U << SIM_WARD_NURSES) - 1)
-/* A shard has this long to act on a deadline. A gap between two entries may be an outage, and counts only up
- * to GAP_MS_MAX. */
+/* A leader has this long to act on a deadline, because a new one first waits for acknowledgements. A gap
+ * between two entries may be an outage, and counts only up to GAP_MS_MAX. */
 #define GRACE_MS 1000U
 #define GAP_MS_MAX 100U
 
@@ -38,8 +38,9 @@ struct page {
     uint32_t owners;                  /* Who has acknowledged it. */
     bool is_replaced, is_delayed, is_lost;
 
-    /* If it is urgent: its deadline in the home's elapsed time, and how long the home has run since. */
-    uint64_t due_ms, late_ms;
+    /* If it is urgent: its deadline in the home's elapsed time, and how long the leader of `term` has run
+     * since. */
+    uint64_t due_ms, late_ms, term;
 };
 
 static struct {
@@ -225,6 +226,10 @@ static void deadline_check(const struct wp_machine *machine, struct page *page, 
     }
     if (now_ms < page->due_ms || !is_untaken(page)) {
         return;
+    }
+    if (page->term != machine->entry_term) {
+        page->term = machine->entry_term;
+        page->late_ms = 0;
     }
     page->late_ms += gap_ms;
     if (page->late_ms >= GRACE_MS && is_for_people(page) && !page->is_delayed && !page->is_lost &&
