@@ -3,6 +3,7 @@
 
 #include "base/error.h"
 #include "router/state/paging/paging.h"
+#include "router/state/reroute.h"
 #include "router/state/users.h"
 
 /* A device answered with a negative PUBACK. The message is refused once no other device may still take it. */
@@ -47,6 +48,7 @@ static int acknowledge(struct wp_machine *machine, struct wp_mailbox *mailbox, s
     /* A device that can show only a notice does not make it delivered. */
     bool news = !row->acknowledged && (lane == WP__LANE__RECEIPT || machine->traces.in_lane[lane] == 0 ||
                                           !wp_stat_lacks_text(machine, mailbox, device, row));
+    bool took_notice = !row->acknowledged && !news;
     row->acknowledged = row->acknowledged || news;
     if ((news || WP_BUG == 43) && lane != WP__LANE__RECEIPT) { /* 43: each device makes a receipt */
         error = wp_machine_row_ended(machine, mailbox, row, WP__RECEIPT_STATE__DELIVERED);
@@ -56,6 +58,9 @@ static int acknowledge(struct wp_machine *machine, struct wp_mailbox *mailbox, s
     }
     if (error) {
         return error;
+    }
+    if (took_notice && machine->level >= 4) { /* The device that can show the text may be locked or gone. */
+        return wp_mailbox_reroute(machine, mailbox, wp_mailbox_unreachable(mailbox));
     }
     if (wp_mailbox_drop_if_free(machine, mailbox, lane, index) || !news) {
         return WP_OK;

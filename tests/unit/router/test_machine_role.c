@@ -536,6 +536,21 @@ static void a_device_without_a_part_does_not_make_it_delivered(void **state)
     }
 }
 
+static void a_message_does_not_wait_for_a_locked_device_behind_a_notice(void **state)
+{
+    (void)state;
+    APPLY(level, 4);
+    uint32_t older = newest_phone("bob")->number;
+    assert_int_equal(fixture_enrol_now(&f, "bob", "tablet", ++keys)->error, WP_OK);
+    page.lane = WP__LANE__ROUTINE;
+    send_to("%cardio", NAMES("bob"));
+    assert_int_equal(APPLY(lock, "bob", "tablet", true), WP_OK);
+    assert_string_equal(after(1), "ROUTED bob");
+    fixture_acknowledge_one(
+        &f, mailbox("bob")->number, older, page.lane, mailbox("bob")->lanes[page.lane].tail);
+    assert_non_null(strstr(after(1), "RESEND bob"));
+}
+
 static void a_cover_reads_a_persons_stat_unless_the_phone_is_new(void **state)
 {
     (void)state;
@@ -920,6 +935,7 @@ int main(void)
         TEST(below_stat_the_first_who_can_read_it_gets_it_or_it_comes_back),
         TEST(without_a_part_the_holder_gets_a_notice_and_the_sender_is_asked),
         TEST(a_device_without_a_part_does_not_make_it_delivered),
+        TEST(a_message_does_not_wait_for_a_locked_device_behind_a_notice),
         TEST(a_cover_reads_a_persons_stat_unless_the_phone_is_new),
         TEST(malformed_held_parts_refuse_nothing),
         TEST(held_parts_end_with_closing_expiry_or_the_shards_bound),
