@@ -364,7 +364,7 @@ static void step_check(const struct wp_machine *machine, struct sent *sent, cons
     bool due = now_ms >= sent->round_ms + sent->steps[sent->fired].delay_ms ||
                (sent->since_ms && now_ms >= sent->since_ms + sent->delays_ms);
     if (!sent->stat) {
-        due = (sent->is_urgent && now_ms >= sent->round_ms + URGENT_DEADLINE_MS) ||
+        due = ((sent->is_urgent || sent->since_ms) && now_ms >= sent->round_ms + URGENT_DEADLINE_MS) ||
               (sent->since_ms && now_ms >= sent->since_ms + (uint64_t)sent->rounds * URGENT_DEADLINE_MS);
     }
     if (!sent->vacant && !due && !is_lost) {
