@@ -8,6 +8,7 @@
 
 #include "base/assert.h"
 #include "base/error.h"
+#include "proto/alert_order.h"
 #include "proto/intake.h"
 #include "router/state/machine_inner.h"
 #include "router/state/teams.h"
@@ -95,6 +96,7 @@ static struct {
     struct sim_order *operator, * sender;
     uint32_t turns; /* Of the operator, whose first ones set up the teams. */
     uint64_t sent;
+    uint8_t key_pages[2][UINT8_MAX + 1]; /* By the first two bytes of the alert key. */
     char names[NAMES_MAX][16];
     struct wp_buffer commands; /* ProtobufCMessage *, kept for late attempts. */
 } ward;
@@ -808,7 +810,9 @@ static void lab_send(void)
         page->alert[0] = corrected ? corrected[0] : (uint8_t)sim_random(2);
         page->alert[1] = corrected ? corrected[1] : (uint8_t)(ward.sent / 32); /* A key has a few pages. */
         header->alert = wp_lend_bytes(page->alert, WP_ALERT_SIZE);
-        header->alert_order = (ward.sent + 1) << 16; /* All come through one connection. */
+        /* All come through one connection. They have no time, which a correction would have to move. */
+        header->alert_order = (uint64_t)++ward.key_pages[page->alert[0]][page->alert[1]] << 16;
+        WP_ASSERT(wp_alert_order_ms(header->alert_order) == 0);
     }
     header->lane = WP__LANE__STAT;
     if (corrected) {
