@@ -115,6 +115,7 @@ struct wp_page_event {
         } inherit;
         struct {
             bool lacks_text; /* Nobody can read the later page. */
+            bool stays;      /* It ends only with another attempt of the same page. */
         } superseded;
         struct {
             uint64_t before_ms;

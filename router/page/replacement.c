@@ -43,6 +43,9 @@ int wp_page_on_superseded(struct wp_page_run *run, const struct wp_page_event *e
         WP_TRY(wp_page_record(run, superseded));
         WP_TRY(wp_page_peers_notify(run, superseded));
     }
+    if (event->superseded.stays) {
+        return WP_OK;
+    }
     if (wp_page_is_open_stat(page)) {
         return hand_over(run);
     }

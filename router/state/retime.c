@@ -127,6 +127,21 @@ static uint64_t value_map(const struct retiming *retiming, enum meaning meaning,
     return value;
 }
 
+/* A stamp is from before the correction if it is off by over half the step, which is over 10 s. */
+uint64_t wp_retime_order(const struct wp_machine *machine, uint64_t order)
+{
+    const struct retiming retiming = {
+        .step_ms = machine->step_ms, .now_ms = (int64_t)machine->correction.time_ms};
+    int64_t stamp_ms = (int64_t)(order >> ORDER_TIME_SHIFT), step_ms = retiming.step_ms;
+    bool is_behind = step_ms > 0 && stamp_ms < retiming.now_ms - step_ms / 2;
+    bool is_ahead = step_ms < 0 && stamp_ms > (int64_t)machine->time_ms - step_ms / 2 &&
+                    stamp_ms + step_ms < retiming.now_ms + RECENT_MS;
+    if (!is_behind && !is_ahead) {
+        return order;
+    }
+    return value_map(&retiming, ORDER, order);
+}
+
 static bool ends_with(const char *text, const char *end)
 {
     size_t size = strlen(text), end_size = strlen(end);

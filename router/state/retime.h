@@ -15,4 +15,8 @@ static inline bool wp_correction_valid(const Wp__CommandTimeSet *correction)
 /* The last correction that the shard has applied; its number is 0 if there was none. */
 const Wp__CommandTimeSet *wp_machine_correction(const struct wp_machine *machine);
 
+/* A gateway's stamp (proto/alert_order.h) as the shard's records would have it now. One that was made before
+ * the last correction, and arrives after it, is moved by that step. */
+uint64_t wp_retime_order(const struct wp_machine *machine, uint64_t order);
+
 #endif

@@ -10,6 +10,8 @@
  * does a page below STAT that has a deadline, and that no device has taken.
  * 5. A page that nobody can read ends no open page that somebody can.
  * 6. A page about another condition replaces nothing. One whose condition began again has no earlier readers.
+ * 7. A team's copies of two attempts of a page can differ in their lane, because a gateway raises it. Each
+ * lane has a trace, and the highest stands for the page. They share an id, so they end together.
  */
 #include "router/state/paging/alert.h"
 
@@ -26,6 +28,7 @@
 #include "router/state/outbox.h"
 #include "router/state/paging/alert_key.h"
 #include "router/state/paging/apply.h"
+#include "router/state/retime.h"
 #include "router/state/users.h"
 
 #define SIGNAL(kind) WP__ALERT_SIGNAL__KIND__##kind
@@ -128,6 +131,68 @@ static bool lacks_text(const struct wp_trace *trace)
     return page->head.alert_order && !trace->held && (wp_page_has_no_copy(page) || page->target->has_holder);
 }
 
+/* At its home: the attempt of the trace's page in this lane, if that has been accepted; or NULL. */
+static struct wp_trace *attempt_find(
+    const struct wp_machine *machine, const struct wp_trace *trace, uint32_t lane)
+{
+    struct wp_page_head head = trace->page.head;
+    head.lane = lane;
+    struct wp_trace *attempt = wp_trace_find(machine, &head);
+    if (!attempt || !wp_page_has(&attempt->page, WP_STEP_ALERT)) {
+        return NULL;
+    }
+    if (attempt != trace && !head.alert_order && !attempt->page.head.alert_order) {
+        return NULL; /* Below feature level 4, each lane is a page of its own. */
+    }
+    return attempt;
+}
+
+/* The accepted attempt in the highest lane, or else the trace itself. */
+static struct wp_trace *attempt_highest(const struct wp_machine *machine, struct wp_trace *trace)
+{
+    for (uint32_t lane = WP_LANE_COUNT; lane-- > 0;) {
+        struct wp_trace *attempt = attempt_find(machine, trace, lane);
+        if (attempt) {
+            return attempt;
+        }
+    }
+    return trace;
+}
+
+/* Has an attempt pass on its readers, and stay as it is. */
+static int attempt_supersede(struct wp_machine *machine, struct wp_trace *attempt)
+{
+    return wp_paging_apply(
+        machine, attempt, &(struct wp_page_event){WP_ON_SUPERSEDED, .superseded.stays = true});
+}
+
+/* Supersedes and ends the page's other attempts, as far as that has happened to this one. */
+static int attempts_follow(struct wp_machine *machine, const struct wp_trace *trace)
+{
+    const struct wp_page *page = &trace->page;
+    for (uint32_t lane = 0; lane < WP_LANE_COUNT; lane++) {
+        struct wp_trace *other = attempt_find(machine, trace, lane);
+        if (!other || other == trace) {
+            continue;
+        }
+        if (wp_page_has(page, WP_STEP_SUPERSEDED)) {
+            WP_TRY(attempt_supersede(machine, other));
+        }
+        if (page->state == WP_PAGE_RECALLED) {
+            WP_TRY(wp_paging_apply(machine, other,
+                &(struct wp_page_event){WP_ON_RECALL, .recall.reason = page->outcome.recall.reason}));
+        }
+    }
+    return WP_OK;
+}
+
+/* Applies an event that can supersede or end the page. */
+static int end_apply(struct wp_machine *machine, struct wp_trace *trace, const struct wp_page_event *event)
+{
+    WP_TRY(wp_paging_apply(machine, trace, event));
+    return attempts_follow(machine, trace);
+}
+
 /* At the home of the newest page. */
 static int inherit_take(struct wp_machine *machine, const struct signal *signal)
 {
@@ -161,8 +226,11 @@ static int end_take(struct wp_machine *machine, const struct signal *signal)
         return WP_OK;
     }
     if (signal->kind == SIGNAL(CANCEL)) {
-        return wp_paging_apply(
+        return end_apply(
             machine, trace, &(struct wp_page_event){WP_ON_RECALL, .recall.reason = WP_RECALL_CANCELLED});
+    }
+    if (attempt_highest(machine, trace) != trace) {
+        return attempt_supersede(machine, trace); /* The higher one is reported, and gets its own answer. */
     }
     const struct wp_page *page = &trace->page;
     struct signal report = *signal;
@@ -177,7 +245,7 @@ static int end_take(struct wp_machine *machine, const struct signal *signal)
     } else if (signal->lacks_text && wp_page_open(page->state)) {
         return WP_OK;
     }
-    WP_TRY(wp_paging_apply(machine, trace, &event));
+    WP_TRY(end_apply(machine, trace, &event));
     if (!unanswered) {
         return WP_OK;
     }
@@ -206,7 +274,7 @@ static int taken_over_take(struct wp_machine *machine, const struct signal *sign
     if (!trace) {
         return WP_OK;
     }
-    return wp_paging_apply(
+    return end_apply(
         machine, trace, &(struct wp_page_event){WP_ON_TAKEN_OVER, .inherit.overdue = signal->overdue});
 }
 
@@ -369,7 +437,7 @@ static int hand_over_apply(struct wp_machine *machine, const struct wp_hand_over
     if (item->effect.kind == WP_DO_HAND_OVER) {
         if (!wp_page_unanswered_since(page, machine->time_ms, 0, &signal.since_ms)) {
             /* It was answered later in the entry, and so needs nobody to take over. */
-            return wp_paging_apply(machine, item->trace, &(struct wp_page_event){.kind = WP_ON_SUPERSEDED});
+            return end_apply(machine, item->trace, &(struct wp_page_event){.kind = WP_ON_SUPERSEDED});
         }
         signal.overdue = wp_page_overdue(page->state);
         signal.lacks_text = lacks_text(item->trace);
@@ -519,20 +587,6 @@ static int page_register(struct wp_machine *machine, const struct signal *signal
     return to_home(machine, &end, end_take);
 }
 
-/* An earlier attempt of the page that has been taken back, or NULL. A team's copies of two attempts can
- * differ in their lane, because a gateway raises it. */
-static const struct wp_page *ended_attempt_find(const struct wp_trace *trace)
-{
-    for (const struct wp_trace *other = trace->same_id; other && trace->page.head.alert_order;
-        other = other->same_id) {
-        if (other->page.state == WP_PAGE_RECALLED && strcmp(other->address, trace->address) == 0 &&
-            strcmp(other->page.head.sender, trace->page.head.sender) == 0) {
-            return &other->page;
-        }
-    }
-    return NULL;
-}
-
 /* At the page's home, from every shard that has accepted a copy. */
 static int page_take(struct wp_machine *machine, const struct signal *signal)
 {
@@ -540,19 +594,20 @@ static int page_take(struct wp_machine *machine, const struct signal *signal)
     if (!trace || wp_page_has(&trace->page, WP_STEP_ALERT)) {
         return WP_OK;
     }
+    const struct wp_trace *earlier = attempt_highest(machine, trace);
     WP_TRY(wp_trace_note(machine, trace, (struct wp_step){.kind = WP_STEP_ALERT}));
-    const struct wp_page *attempt = ended_attempt_find(trace);
-    if (!attempt) {
-        struct signal report = *signal;
-        report.lacks_text = lacks_text(trace);
+    struct signal report = *signal;
+    report.lacks_text = lacks_text(trace);
+    if (earlier == trace) {
         return to_sender(machine, &report, page_register);
     }
-    struct signal end = *signal;
-    end.kind = SIGNAL(CANCEL);
-    if (attempt->outcome.recall.reason == WP_RECALL_REPLACED) {
-        end.kind = SIGNAL(REPLACE);
+    if (earlier->page.state == WP_PAGE_RECALLED || earlier->page.head.lane > trace->page.head.lane) {
+        return attempts_follow(machine, earlier);
     }
-    return end_take(machine, &end);
+    if (earlier->page.head.alert_order) {
+        report.order = earlier->page.head.alert_order; /* A repeat is no later than its first attempt. */
+    }
+    return to_sender(machine, &report, page_register);
 }
 
 /* The trace of a submitted page, or NULL. */
@@ -586,7 +641,7 @@ int wp_alert_accepted(struct wp_machine *machine, const Wp__Header *header)
         .sender = trace->page.head.sender,
         .key = header->alert.data,
         .page = wp_alert_page_of(&trace->page.head),
-        .order = header->alert_order,
+        .order = wp_retime_order(machine, header->alert_order),
         .time_s = header->alert_time_s};
     if (machine->level >= 4) {
         signal.seen_s = header->alert_seen_s;
@@ -751,15 +806,17 @@ static int apply_alert(struct wp_machine *machine, const void *message, struct w
     if (!alert) {
         return WP_E_NOMEM;
     }
+    Wp__AlertAsk retimed = *ask;
+    retimed.order = wp_retime_order(machine, ask->order);
     if (ask->cancel.len == 0) {
-        return announcement_take(machine, alert, ask);
+        return announcement_take(machine, alert, &retimed);
     }
     uint32_t index = 0;
     while (index < alert->cancel_count && memcmp(alert->cancels[index], ask->cancel.data, FOUND_AT) != 0) {
         index++;
     }
     if (index == alert->cancel_count) { /* It is no repeat. */
-        WP_TRY(cancel_take(machine, alert, ask));
+        WP_TRY(cancel_take(machine, alert, &retimed));
         index = 0;
     }
     if (!cancel_found(alert, index)) {

@@ -17,6 +17,7 @@
 #include "router/state/paging/held.h"
 #include "router/state/paging/notice.h"
 #include "router/state/recall.h"
+#include "router/state/retime.h"
 #include "router/state/teams.h"
 #include "router/state/users.h"
 
@@ -157,7 +158,7 @@ static bool head_of(const struct wp_machine *machine, const Wp__Header *header, 
     memcpy(ret_head->id, header->message_id.data, WP_UUID_SIZE);
     if (machine->level >= 4 && header->alert.len == WP_ALERT_SIZE) {
         memcpy(ret_head->alert, header->alert.data, WP_ALERT_SIZE);
-        ret_head->alert_order = header->alert_order;
+        ret_head->alert_order = wp_retime_order(machine, header->alert_order);
     }
     return true;
 }

@@ -96,9 +96,14 @@ int wp_machine_previous(struct wp_machine *machine, const char *sender, const Wp
         return WP_E_INVALID;
     }
     answer->pages[answer->n_pages++] = ask->page;
-    const struct wp_trace *trace = wp_trace_find(machine, &head);
-    if (trace) {
-        page_describe(&trace->page, now_ms, ret_previous);
+    /* Attempts in lower lanes have readers of their own. The page itself comes last, and has the last word.
+     */
+    for (uint32_t lane = 0, own = head.lane; lane <= own; lane++) {
+        head.lane = lane;
+        const struct wp_trace *trace = wp_trace_find(machine, &head);
+        if (trace) {
+            page_describe(&trace->page, now_ms, ret_previous);
+        }
     }
     return WP_OK;
 }

@@ -30,6 +30,8 @@ struct page {
     bool has_no_key;
     const char *lacks_part; /* The part of this person is for another key. */
     bool announced;         /* Already, or never. */
+    const char *member;     /* It is this member's copy of a team's page. */
+    const struct page *repeats;
     uint8_t id[WP_UUID_SIZE];
 };
 
@@ -80,6 +82,9 @@ static struct page sent(struct page page)
         announce(&page);
     }
     fixture_id(&f, f.time_ms, page.id);
+    if (page.repeats) {
+        memcpy(page.id, page.repeats->id, WP_UUID_SIZE);
+    }
     Wp__Header header = WP__HEADER__INIT;
     header.version = 1;
     header.message_id = wp_lend_bytes(page.id, WP_UUID_SIZE);
@@ -88,6 +93,11 @@ static struct page sent(struct page page)
     header.recipient = wp_lend_text(wp_address_parse(page.to).name);
     header.to_team = wp_address_parse(page.to).kind == WP_ADDRESS_TEAM;
     header.to_role = wp_address_parse(page.to).kind == WP_ADDRESS_ROLE;
+    if (page.member) {
+        header.team = header.recipient;
+        header.recipient = wp_lend_text(page.member);
+        header.to_team = false;
+    }
     header.lane = page.lane;
     header.sealing = WP__SEALING__GATEWAY;
     header.alert = wp_lend_bytes(key, sizeof key);
@@ -160,7 +170,11 @@ static void acknowledge(const char *user, const struct page *page)
 
 static enum wp_page_state state_of(const struct page *page)
 {
-    return wp_trace_newest(f.machine, page->id)->page.state;
+    const struct wp_trace *trace = wp_trace_newest(f.machine, page->id);
+    while (trace->page.head.lane != page->lane) {
+        trace = trace->same_id;
+    }
+    return trace->page.state;
 }
 
 static uint32_t alarms(void)
@@ -814,17 +828,22 @@ static void the_text_is_kept_for_a_minute_after_an_answer(void **state)
     assert_int_equal(fixture_rows(&f, WP_KEY_HELD), 0);
 }
 
+static void time_step(int64_t step_ms)
+{
+    Wp__CommandTimeSet correction = WP__COMMAND_TIME_SET__INIT;
+    correction.number = f.machine->correction.number + 1;
+    correction.total_ms = f.machine->correction.total_ms + step_ms;
+    correction.time_ms = f.time_ms + (uint64_t)step_ms;
+    assert_int_equal(apply(WP_COMMAND_TIME_SET, &correction.base), WP_OK);
+    f.time_ms = correction.time_ms;
+}
+
 static void the_text_outlasts_a_step_forward(void **state)
 {
     (void)state;
     struct page page = SENT("bob", STAT);
     acknowledge("bob", &page);
-    Wp__CommandTimeSet correction = WP__COMMAND_TIME_SET__INIT;
-    correction.number = 1;
-    correction.total_ms = HOUR_MS;
-    correction.time_ms = f.time_ms + HOUR_MS;
-    assert_int_equal(apply(WP_COMMAND_TIME_SET, &correction.base), WP_OK);
-    f.time_ms = correction.time_ms;
+    time_step(HOUR_MS);
     pass(MINUTE_MS - 1);
     assert_int_equal(fixture_rows(&f, WP_KEY_HELD), 1);
     pass(1);
@@ -1001,6 +1020,99 @@ static void without_times_one_connection_keeps_its_order(void **state)
     assert_true(cancel(0) && state_of(&page) == WP_PAGE_RECALLED);
 }
 
+static void a_page_in_flight_during_a_step_forward_outlives_the_cancel_before_it(void **state)
+{
+    (void)state;
+    assert_false(cancel(0));
+    uint64_t stamp = order_next();
+    time_step(HOUR_MS);
+    struct page page = SENT("bob", STAT, .order = stamp);
+    assert_int_equal(state_of(&page), WP_PAGE_WAITING);
+}
+
+static void a_page_in_flight_during_a_step_back_does_not_replace_the_next(void **state)
+{
+    (void)state;
+    uint64_t stamp = order_next();
+    struct page next = SENT("bob", STAT);
+    time_step(-(int64_t)HOUR_MS);
+    struct page overtaken = SENT("bob", STAT, .order = stamp);
+    assert_true(state_of(&overtaken) == WP_PAGE_RECALLED && state_of(&next) == WP_PAGE_WAITING);
+}
+
+static void a_cancel_in_flight_during_a_step_keeps_its_place(void **state)
+{
+    (void)state;
+    for (int64_t sign = -1; sign <= 1; sign += 2) {
+        order = (uint64_t)(9 + sign); /* Devices reconnect after a step. */
+        uint64_t before = order_next();
+        struct page page = SENT("bob", STAT);
+        uint64_t after = order_next();
+        time_step(sign * (int64_t)HOUR_MS);
+        assert_false(cancel_with(before, 0, false));
+        assert_int_equal(state_of(&page), WP_PAGE_WAITING);
+        assert_true(cancel_with(after, 0, false));
+        pass(MINUTE_MS);
+    }
+}
+
+static void team_make(void)
+{
+    static const char *const members[] = {"bob", "eva"};
+    assert_int_equal(APPLY(team_add, "icu"), WP_OK);
+    assert_int_equal(APPLY(team_open, "icu", true), WP_OK);
+    assert_int_equal(APPLY(members_add, "icu", members, 2), WP_OK);
+}
+
+/* Bob and Eva each get a different attempt of their team's page. */
+static void attempts_send(struct page *first, struct page *repeat)
+{
+    team_make();
+    first->to = repeat->to = "#icu";
+    first->member = "bob";
+    repeat->member = "eva";
+    repeat->repeats = first;
+    *first = sent(*first);
+    *repeat = sent(*repeat);
+}
+
+static void a_raised_repeat_does_not_replace_its_first_attempt(void **state)
+{
+    (void)state;
+    struct page earlier = SENT("dev", STAT);
+    struct page first = {.lane = ROUTINE}, repeat = {.lane = STAT, .lanes_raised = 2};
+    attempts_send(&first, &repeat);
+    assert_true(state_of(&earlier) == WP_PAGE_RECALLED && state_of(&repeat) == WP_PAGE_WAITING);
+    assert_string_equal(holders(&repeat), "bob dev eva");
+    assert_string_equal(heard("bob"), "");
+    assert_true(cancel(0));
+    assert_true(state_of(&first) == WP_PAGE_RECALLED && state_of(&repeat) == WP_PAGE_RECALLED);
+}
+
+static void a_repeat_in_a_lower_lane_ends_only_with_the_stat(void **state)
+{
+    (void)state;
+    struct page first = {.lane = STAT, .lanes_raised = 2}, repeat = {.lane = ROUTINE};
+    attempts_send(&first, &repeat);
+    previous_ask(0);
+    assert_true(strstr(previous.readers, "bob") && strstr(previous.readers, "eva"));
+    struct page update = SENT("dev", URGENT);
+    assert_string_equal(holders(&update), "bob dev eva");
+    assert_string_equal(heard("eva"), "");
+    SENT("dev", STAT);
+    assert_true(state_of(&first) == WP_PAGE_RECALLED && state_of(&repeat) == WP_PAGE_RECALLED);
+}
+
+static void a_raised_repeat_of_a_replaced_page_ends_at_once(void **state)
+{
+    (void)state;
+    team_make();
+    struct page first = SENT("#icu", ROUTINE, .member = "bob"), update = SENT("dev", ROUTINE);
+    struct page repeat = SENT("#icu", STAT, .lanes_raised = 2, .member = "eva", .repeats = &first);
+    assert_int_equal(state_of(&repeat), WP_PAGE_RECALLED);
+    assert_string_equal(holders(&update), "bob dev eva");
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
@@ -1053,6 +1165,12 @@ int main(void)
         TEST(a_cancel_ends_a_page_that_was_stamped_ahead),
         TEST(a_stamp_from_before_a_step_back_ends_no_page_that_overtook_it),
         TEST(without_times_one_connection_keeps_its_order),
+        TEST(a_page_in_flight_during_a_step_forward_outlives_the_cancel_before_it),
+        TEST(a_page_in_flight_during_a_step_back_does_not_replace_the_next),
+        TEST(a_cancel_in_flight_during_a_step_keeps_its_place),
+        TEST(a_raised_repeat_does_not_replace_its_first_attempt),
+        TEST(a_repeat_in_a_lower_lane_ends_only_with_the_stat),
+        TEST(a_raised_repeat_of_a_replaced_page_ends_at_once),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
