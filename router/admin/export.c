@@ -52,6 +52,7 @@ static bool tag_exported(enum wp_key_tag tag)
     case WP_KEY_PUSH:
     case WP_KEY_COVER:
     case WP_KEY_ROLE:
+    case WP_KEY_REMOVED:
     case WP_KEY_HOLDING:
     case WP_KEY_EPOCH:
     case WP_KEY_JOURNAL:

@@ -251,6 +251,7 @@ struct wp_machine {
     struct wp_names covers;        /* struct wp_covers by address */
     struct wp_names roles;         /* struct wp_role (roles.h) */
     struct wp_names holdings;      /* Wp__RecordHolding by role, of this shard's users */
+    struct wp_names removed_roles; /* Wp__RecordRole by name */
     uint64_t roles_due_ms;         /* A lower bound of the next change of a holder; not replicated. */
     uint64_t duty_due_ms;          /* A lower bound of every end of off duty; not replicated. */
     uint64_t receipts;             /* rows kept */

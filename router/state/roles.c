@@ -1,14 +1,16 @@
-/* The tables of roles and of holdings, and their records. In memory, each is its unpacked record.
+/* The tables of roles, removed roles and holdings, and their records. In memory, each is its unpacked record.
  *
  * 1. A role's timeline is derived from its record, and neighbouring spans have different holders.
  * 2. Nobody who has left is a holder.
- * 3. A holding lies on the shard of the holder, which alone knows their devices. */
+ * 3. A holding lies on the shard of the holder, which alone knows their devices.
+ * 4. No name is both a role and a removed role. Only feature level 4 has the latter. */
 #include "router/state/roles.h"
 
 #include <stdlib.h>
 
 #include "base/assert.h"
 #include "base/error.h"
+#include "base/try.h"
 #include "router/state/machine_inner.h"
 #include "router/state/users.h"
 
@@ -24,6 +26,11 @@ static struct wp_slice holding_key(const void *holding)
     return wp_text_slice(((const Wp__RecordHolding *)holding)->role);
 }
 
+static struct wp_slice removed_key(const void *role)
+{
+    return wp_text_slice(((const Wp__RecordRole *)role)->role);
+}
+
 static void *named(const struct wp_names *table, const char *name)
 {
     return wp_names_find(table, wp_text_slice(name), wp_names_hash(wp_text_slice(name)));
@@ -37,6 +44,16 @@ const struct wp_rota *wp_machine_role(const struct wp_machine *machine, const ch
 const struct wp_rota **wp_machine_roles(const struct wp_machine *machine, uint32_t *ret_count)
 {
     return (void *)wp_names_sorted(&machine->roles, ret_count);
+}
+
+const Wp__RecordRole *wp_machine_removed_role(const struct wp_machine *machine, const char *name)
+{
+    return named(&machine->removed_roles, name);
+}
+
+const Wp__RecordRole **wp_machine_removed_roles(const struct wp_machine *machine, uint32_t *ret_count)
+{
+    return (void *)wp_names_sorted(&machine->removed_roles, ret_count);
 }
 
 const Wp__RecordHolding *wp_machine_holding(const struct wp_machine *machine, const char *role)
@@ -228,10 +245,20 @@ static void holding_forget(struct wp_machine *machine, const char *role)
     }
 }
 
+static void removed_forget(struct wp_machine *machine, const char *name)
+{
+    Wp__RecordRole *role = named(&machine->removed_roles, name);
+    if (role) {
+        wp_names_remove(&machine->removed_roles, role, wp_names_hash(removed_key(role)));
+        wp__record_role__free_unpacked(role, NULL);
+    }
+}
+
 void wp_machine_roles_init(struct wp_machine *machine)
 {
     wp_names_init(&machine->roles, rota_key);
     wp_names_init(&machine->holdings, holding_key);
+    wp_names_init(&machine->removed_roles, removed_key);
 }
 
 void wp_machine_roles_fini(struct wp_machine *machine)
@@ -242,6 +269,10 @@ void wp_machine_roles_fini(struct wp_machine *machine)
     for (uint32_t i = 0; i < machine->holdings.capacity; i++) {
         wp__record_holding__free_unpacked(machine->holdings.slots[i].object, NULL);
     }
+    for (uint32_t i = 0; i < machine->removed_roles.capacity; i++) {
+        wp__record_role__free_unpacked(machine->removed_roles.slots[i].object, NULL);
+    }
+    wp_names_fini(&machine->removed_roles);
     wp_names_fini(&machine->roles);
     wp_names_fini(&machine->holdings);
 }
@@ -255,6 +286,56 @@ static void *record_copy(const ProtobufCMessage *record)
                         : NULL;
     free(packed);
     return copy;
+}
+
+static int removed_take(struct wp_machine *machine, const Wp__RecordRole *role)
+{
+    Wp__RecordRole *copy = record_copy(&role->base);
+    if (!copy) {
+        return WP_E_NOMEM;
+    }
+    removed_forget(machine, copy->role);
+    int error = wp_names_insert(&machine->removed_roles, copy, wp_names_hash(removed_key(copy)));
+    if (error) {
+        wp__record_role__free_unpacked(copy, NULL);
+    }
+    return error;
+}
+
+int wp_removed_role_store(struct wp_machine *machine, const Wp__RecordRole *role)
+{
+    struct wp_key key;
+    wp_key_name(&key, machine->shard, WP_KEY_REMOVED, wp_text_slice(role->role));
+    WP_TRY(wp_machine_put_packed(machine, &key, &role->base));
+    return removed_take(machine, role);
+}
+
+static void removed_delete(struct wp_machine *machine, const char *name)
+{
+    struct wp_key key;
+    wp_key_name(&key, machine->shard, WP_KEY_REMOVED, wp_text_slice(name));
+    wp_state_delete(machine->batch, wp_key_slice(&key));
+    removed_forget(machine, name);
+}
+
+static int removed_trim(struct wp_machine *machine)
+{
+    if (machine->removed_roles.count < WP_ROLES_MAX) {
+        return WP_OK;
+    }
+    uint32_t count = 0, oldest = 0;
+    const Wp__RecordRole **roles = wp_machine_removed_roles(machine, &count);
+    if (!roles) {
+        return WP_E_NOMEM;
+    }
+    for (uint32_t i = 1; i < count; i++) {
+        if (roles[i]->created_ms < roles[oldest]->created_ms) {
+            oldest = i;
+        }
+    }
+    removed_delete(machine, roles[oldest]->role);
+    free((void *)roles);
+    return WP_OK;
 }
 
 static int role_take(struct wp_machine *machine, const Wp__RecordRole *role)
@@ -276,16 +357,33 @@ int wp_role_store(struct wp_machine *machine, const Wp__RecordRole *role)
 {
     struct wp_key key;
     wp_key_name(&key, machine->shard, WP_KEY_ROLE, wp_text_slice(role->role));
-    int error = wp_machine_put_packed(machine, &key, &role->base);
-    return error ? error : role_take(machine, role);
+    const Wp__RecordRole *removed = wp_machine_removed_role(machine, role->role);
+    WP_TRY(wp_machine_put_packed(machine, &key, &role->base));
+    WP_TRY(role_take(machine, role));
+    if (removed) {
+        removed_delete(machine, removed->role);
+    }
+    return WP_OK;
 }
 
-void wp_role_delete(struct wp_machine *machine, const char *name)
+int wp_role_delete(struct wp_machine *machine, const char *name)
 {
+    const Wp__RecordRole *role = wp_machine_role(machine, name)->role;
+    if (role->n_former > 0) {
+        Wp__RecordRole removed = WP__RECORD_ROLE__INIT;
+        removed.role = role->role;
+        removed.name = role->name;
+        removed.created_ms = machine->time_ms;
+        removed.former = role->former;
+        removed.n_former = role->n_former;
+        WP_TRY(removed_trim(machine));
+        WP_TRY(wp_removed_role_store(machine, &removed));
+    }
     struct wp_key key;
     wp_key_name(&key, machine->shard, WP_KEY_ROLE, wp_text_slice(name));
     wp_state_delete(machine->batch, wp_key_slice(&key));
     rota_forget(machine, name);
+    return WP_OK;
 }
 
 static bool entries_left_set(
@@ -355,9 +453,8 @@ static bool key_names(struct wp_slice key, const char *role)
            wp_slice_equal(name, wp_text_slice(role));
 }
 
-static int load_role(struct wp_machine *machine, struct wp_slice key, const void *value)
+static bool role_valid(struct wp_slice key, const Wp__RecordRole *role)
 {
-    const Wp__RecordRole *role = value;
     bool valid = key_names(key, role->role) && role->n_steps <= WP_ROLE_STEPS_MAX &&
                  (!role->holder || wp_address_valid(role->holder->address));
     for (size_t i = 0; valid && i < role->n_shifts + role->n_overrides; i++) {
@@ -366,7 +463,23 @@ static int load_role(struct wp_machine *machine, struct wp_slice key, const void
     for (size_t i = 0; valid && i < role->n_former; i++) {
         valid = wp_address_valid(role->former[i]->address);
     }
-    return valid ? role_take(machine, role) : WP_E_CORRUPT;
+    return valid;
+}
+
+static int load_role(struct wp_machine *machine, struct wp_slice key, const void *value)
+{
+    if (!role_valid(key, value)) {
+        return WP_E_CORRUPT;
+    }
+    return role_take(machine, value);
+}
+
+static int load_removed(struct wp_machine *machine, struct wp_slice key, const void *value)
+{
+    if (!role_valid(key, value)) {
+        return WP_E_CORRUPT;
+    }
+    return removed_take(machine, value);
 }
 
 static int load_holding(struct wp_machine *machine, struct wp_slice key, const void *value)
@@ -378,7 +491,7 @@ static int load_holding(struct wp_machine *machine, struct wp_slice key, const v
 /* A sum, because the order of the table is not replicated. */
 static void hash_roles(const struct wp_machine *machine, XXH3_state_t *state)
 {
-    uint64_t sum = machine->holdings.count;
+    uint64_t sum = machine->holdings.count + machine->removed_roles.count;
     for (uint32_t i = 0; i < machine->roles.capacity; i++) {
         const struct wp_rota *rota = machine->roles.slots[i].object;
         for (uint32_t k = 0; rota && k < rota->span_count; k++) {
@@ -393,5 +506,7 @@ static void hash_roles(const struct wp_machine *machine, XXH3_state_t *state)
 
 const struct wp_record_kind wp_role_records = {
     WP_KEY_ROLE, 3, &wp__record_role__descriptor, load_role, .hash = hash_roles};
+const struct wp_record_kind wp_removed_role_records = {
+    WP_KEY_REMOVED, 4, &wp__record_role__descriptor, load_removed, NULL, NULL};
 const struct wp_record_kind wp_holding_records = {
     WP_KEY_HOLDING, 3, &wp__record_holding__descriptor, load_holding, NULL, NULL};

@@ -68,6 +68,11 @@ static int fields_set(struct wp_machine *machine, const Wp__CommandRole *command
 
 static int role_add(struct wp_machine *machine, const Wp__CommandRole *command, Wp__RecordRole *role)
 {
+    const Wp__RecordRole *removed = wp_machine_removed_role(machine, command->role);
+    if (removed) {
+        role->former = removed->former;
+        role->n_former = removed->n_former;
+    }
     role->role = command->role;
     role->created_ms = machine->time_ms;
     role->warn_hours = WP_ROLE_WARN_HOURS_DEFAULT;
@@ -327,7 +332,7 @@ static int apply_role(struct wp_machine *machine, const void *message, struct wp
     error = error ? error : users_ask(machine, command);
     error = error ? error : wp_roles_hand_over(machine);
     if (!error && command->action == ACTION(REMOVE)) {
-        wp_role_delete(machine, command->role);
+        return wp_role_delete(machine, command->role);
     }
     return error;
 }

@@ -11,7 +11,8 @@
  * 5. Each notice replaces the one that still waits, and all use one lane, so none arrives after a newer one.
  *    A mailbox thus has at most one for each role, and takes it even when it is full.
  * 6. A notice waits until the latest end that any of the person's devices may have been told.
- * 7. If a correction of the time puts such an end back into the future, the former holder is told again. */
+ * 7. If a correction of the time puts such an end back into the future, the former holder is told again,
+ *    even if the role has been removed. */
 #include "router/state/paging/handover.h"
 
 #include <stdlib.h>
@@ -273,11 +274,36 @@ static int roles_update(struct wp_machine *machine, const struct wp_rota **rotas
     return WP_OK;
 }
 
+static int removed_role_update(struct wp_machine *machine, Wp__RecordRole role)
+{
+    struct former_holders former_holders = {0};
+    WP_TRY(former_update(machine, &role, wp_lend_text(""), &former_holders));
+    return wp_removed_role_store(machine, &role);
+}
+
+static int removed_roles_update(struct wp_machine *machine)
+{
+    uint32_t count = 0;
+    const Wp__RecordRole **roles = wp_machine_removed_roles(machine, &count);
+    if (count != machine->removed_roles.count) {
+        return WP_E_NOMEM;
+    }
+    int error = WP_OK;
+    for (uint32_t i = 0; i < count && !error; i++) {
+        if (has_misinformed(machine, roles[i])) {
+            error = removed_role_update(machine, *roles[i]);
+        }
+    }
+    free((void *)roles);
+    return error;
+}
+
 int wp_roles_hand_over(struct wp_machine *machine)
 {
     if (machine->roles_due_ms > machine->time_ms) {
         return WP_OK;
     }
+    WP_TRY(removed_roles_update(machine));
     uint32_t count = 0;
     const struct wp_rota **rotas = wp_machine_roles(machine, &count);
     if (count != machine->roles.count) {

@@ -103,7 +103,8 @@ static bool pages_due(struct wp_traces *traces, uint64_t now_ms)
 bool wp_machine_stat_due(struct wp_machine *machine, uint64_t now_ms)
 {
     struct wp_traces *traces = &machine->traces;
-    return pages_due(traces, now_ms) || (machine->roles.count > 0 && machine->roles_due_ms <= now_ms) ||
+    bool has_roles = machine->roles.count > 0 || machine->removed_roles.count > 0;
+    return pages_due(traces, now_ms) || (has_roles && machine->roles_due_ms <= now_ms) ||
            (traces->held_bytes > 0 && traces->held_due_ms <= now_ms) || wp_covers_due(machine, now_ms) ||
            wp_flood_due(machine, now_ms) ||
            (now_ms > IDLE_TRIM_MS && aged_by(machine, now_ms - IDLE_TRIM_MS));

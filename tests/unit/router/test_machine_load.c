@@ -83,6 +83,32 @@ static void fill_intake(struct fixture *f)
     f->index++;
 }
 
+static void role_append(struct fixture *f, char *role, Wp__CommandRole__Action action, char *user)
+{
+    Wp__RoleEntry holder = WP__ROLE_ENTRY__INIT, *entries = &holder;
+    Wp__CommandRole command = WP__COMMAND_ROLE__INIT;
+    holder.address = user;
+    holder.until_ms = f->time_ms + HOUR_MS;
+    command.role = role;
+    command.action = action;
+    command.entries = &entries;
+    command.n_entries = user != NULL;
+    assert_int_equal(wp_schema_append(&f->entry, WP_COMMAND_ROLE, &command.base), WP_OK);
+}
+
+static void fill_removed_role(struct fixture *f)
+{
+    char name[16] = "gone-a";
+    while (fixture_shard_of(f, name) != FIXTURE_SHARD) {
+        name[5]++;
+    }
+    fixture_begin(f);
+    role_append(f, name, WP__COMMAND_ROLE__ACTION__ADD, NULL);
+    role_append(f, name, WP__COMMAND_ROLE__ACTION__OVERRIDE_ADD, name);
+    role_append(f, name, WP__COMMAND_ROLE__ACTION__REMOVE, NULL);
+    fixture_apply(f);
+}
+
 /* A role, and an open page to it with an alert key and a held key part. One name of this shard serves for the
  * role, its holder and the alert's sender, whose records then all lie here. */
 static void fill_role(struct fixture *f)
@@ -92,18 +118,9 @@ static void fill_role(struct fixture *f)
         name[5]++;
     }
     struct sender sender = {.user = name, .device = "d1", .epoch = 1};
-    Wp__RoleEntry holder = WP__ROLE_ENTRY__INIT, *entries = &holder;
-    Wp__CommandRole command = WP__COMMAND_ROLE__INIT;
-    command.role = name;
-    command.action = WP__COMMAND_ROLE__ACTION__ADD;
     fixture_begin(f);
-    assert_int_equal(wp_schema_append(&f->entry, WP_COMMAND_ROLE, &command.base), WP_OK);
-    holder.address = name;
-    holder.until_ms = f->time_ms + HOUR_MS;
-    command.action = WP__COMMAND_ROLE__ACTION__OVERRIDE_ADD;
-    command.entries = &entries;
-    command.n_entries = 1;
-    assert_int_equal(wp_schema_append(&f->entry, WP_COMMAND_ROLE, &command.base), WP_OK);
+    role_append(f, name, WP__COMMAND_ROLE__ACTION__ADD, NULL);
+    role_append(f, name, WP__COMMAND_ROLE__ACTION__OVERRIDE_ADD, name);
     fixture_apply(f);
 
     uint8_t id[16], alert[WP_ALERT_SIZE] = {1}, packed[256];
@@ -153,6 +170,7 @@ static void fill(struct fixture *f)
     fill_outbox(f, &ann);
     fill_intake(f);
     fill_role(f);
+    fill_removed_role(f);
     fixture_acknowledge_one(f, bob, 1, WP__LANE__ROUTINE, 2);
     fixture_acknowledge_one(f, eve, 1, WP__LANE__URGENT, 1);
     struct sender zoe = {.user = "zoe", .device = "d1", .epoch = 1};
@@ -198,7 +216,7 @@ static void fill(struct fixture *f)
 /* Bodies and audit records are not read by a start. */
 static bool is_read(uint8_t tag)
 {
-    bool is_unused = tag == 11 || (tag > WP_KEY_FLOOD && tag < WP_KEY_CORRECTION);
+    bool is_unused = tag == 11 || (tag > WP_KEY_REMOVED && tag < WP_KEY_CORRECTION);
     return tag != WP_KEY_MESSAGE && tag != WP_KEY_BODY && tag != WP_KEY_AUDIT && !is_unused;
 }
 

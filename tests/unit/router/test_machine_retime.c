@@ -284,9 +284,9 @@ static uint64_t cems_notices(void)
     return mailbox("cem")->lanes[WP__LANE__URGENT].tail;
 }
 
-static void test_a_shift_that_ran_out_ahead_of_time_is_taken_back(void **state)
+/* Three hours pass, and Cem holds the role for the last of them. */
+static void cems_shift_run_out(void)
 {
-    (void)state;
     uint64_t begins_ms = f.time_ms + UINT64_C(2) * HOUR_MS;
     assert_int_equal(APPLY(user_add, "cem"), WP_OK);
     assert_int_equal(fixture_enrol_now(&f, "cem", "phone", 1)->error, WP_OK);
@@ -296,6 +296,12 @@ static void test_a_shift_that_ran_out_ahead_of_time_is_taken_back(void **state)
     assert_string_equal(holder_after(UINT64_C(2) * HOUR_MS), "cem");
     assert_string_equal(holder_after(HOUR_MS), "");
     assert_int_equal(cems_notices(), 1); /* It says "until", and that is in the future again below. */
+}
+
+static void test_a_shift_that_ran_out_ahead_of_time_is_taken_back(void **state)
+{
+    (void)state;
+    cems_shift_run_out();
     time_set(-AHEAD_MS);
     assert_string_equal(holder_after(0), "");
     assert_int_equal(cems_notices(), 2);
@@ -303,6 +309,60 @@ static void test_a_shift_that_ran_out_ahead_of_time_is_taken_back(void **state)
     assert_int_equal(cems_notices(), 2);
     assert_string_equal(holder_after(HOUR_MS), "cem");
     assert_int_equal(cems_notices(), 3);
+}
+
+static void test_a_shift_of_a_removed_role_is_taken_back(void **state)
+{
+    (void)state;
+    cems_shift_run_out();
+    role_change(WP__COMMAND_ROLE__ACTION__REMOVE, "", 0, 0);
+    assert_int_equal(cems_notices(), 1);
+    time_set(-AHEAD_MS);
+    assert_true(wp_machine_stat_due(f.machine, f.time_ms));
+    pass(0);
+    assert_int_equal(cems_notices(), 2);
+    assert_null(wp_machine_role(f.machine, "cardio"));
+    restart();
+    pass(HOUR_MS);
+    assert_int_equal(cems_notices(), 2);
+}
+
+static void test_a_shift_of_a_role_that_was_added_again_is_taken_back_once(void **state)
+{
+    (void)state;
+    cems_shift_run_out();
+    role_change(WP__COMMAND_ROLE__ACTION__REMOVE, "", 0, 0);
+    role_change(WP__COMMAND_ROLE__ACTION__ADD, "", 0, 0);
+    assert_int_equal(fixture_rows(&f, WP_KEY_REMOVED), 0);
+    time_set(-AHEAD_MS);
+    assert_string_equal(holder_after(0), "");
+    assert_int_equal(cems_notices(), 2);
+}
+
+static void test_only_the_latest_removed_roles_are_kept(void **state)
+{
+    (void)state;
+    Wp__RoleEntry former = WP__ROLE_ENTRY__INIT, *list = &former;
+    former.address = wp_lend_text("bob");
+    former.until_ms = f.time_ms + HOUR_MS;
+    char name[16];
+    Wp__CommandRole command = WP__COMMAND_ROLE__INIT;
+    command.role = name;
+    command.entries = &list;
+    command.n_entries = 1;
+    const Wp__CommandRole__Action actions[] = {WP__COMMAND_ROLE__ACTION__ADD,
+        WP__COMMAND_ROLE__ACTION__OVERRIDE_ADD, WP__COMMAND_ROLE__ACTION__REMOVE};
+    for (uint32_t i = 0; i <= WP_ROLES_MAX; i++, f.time_ms++) {
+        snprintf(name, sizeof name, "role-%u", WP_ROLES_MAX - i);
+        for (size_t k = 0; k < sizeof actions / sizeof actions[0]; k++) {
+            command.action = actions[k];
+            assert_int_equal(apply(WP_COMMAND_ROLE, &command.base), WP_OK);
+        }
+    }
+    restart();
+    assert_int_equal(fixture_rows(&f, WP_KEY_REMOVED), WP_ROLES_MAX);
+    snprintf(name, sizeof name, "role-%u", WP_ROLES_MAX);
+    assert_null(wp_machine_removed_role(f.machine, name));
 }
 
 static void test_a_correction_applies_once_and_only_alone(void **state)
@@ -414,6 +474,8 @@ int main(void)
         TEST(test_an_open_page_from_before_the_wrong_time_keeps_its_times),
         TEST(test_a_step_stays_before_a_later_enrolment), TEST(test_a_correction_applies_once_and_only_alone),
         TEST(test_a_shift_that_ran_out_ahead_of_time_is_taken_back),
+        TEST(test_a_shift_of_a_removed_role_is_taken_back), TEST(test_only_the_latest_removed_roles_are_kept),
+        TEST(test_a_shift_of_a_role_that_was_added_again_is_taken_back_once),
         TEST(test_items_pass_only_between_shards_with_the_same_time),
         TEST(test_signals_on_their_way_are_corrected),
         TEST(test_lost_time_ends_only_the_rounds_that_had_begun),
