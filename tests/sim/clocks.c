@@ -49,6 +49,7 @@ static struct {
     uint64_t elapsed_ms[SIM_SHARDS + 1];
     uint64_t step_lives; /* Of all routers together, when their clocks last agreed with the cluster. */
     uint64_t indexes[SIM_SHARDS + 1], correction;
+    Wp__CommandTimeSet newest; /* The last correction that any router has learnt of. */
     struct round rounds[ROUNDS_MAX];
     uint32_t round_count;
     struct sim_order *order;
@@ -186,16 +187,28 @@ static void calendar_follow(const struct wp_machine *machine)
     }
 }
 
-/* The elapsed time gains on the true time only by catching up with a time that the clocks have shown. */
+static bool clocks_have_shown(int64_t ahead_ms, int64_t slack_ms)
+{
+    for (uint32_t i = 0; i <= clocks.step_count; i++) {
+        if (ahead_ms <= clocks.errors_ms[i] + slack_ms && ahead_ms >= clocks.errors_ms[i] - STEPPED_MS) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* The elapsed time gains on the true time only by catching up with a time that the clocks have shown. A
+ * leader that has not learnt of a correction may continue the time of a router that has, and that started by
+ * the clocks. */
 static void lead_check(const struct wp_machine *machine)
 {
     int64_t slack_ms = WP_CLOCK_AHEAD_MS_MAX + (clocks.apart ? APART_MS : SIM_SKEW_MS_MAX);
     int64_t ahead_ms = (int64_t)(machine->time_ms - sim_wall_ms()) + clocks.calendar_ms;
     int64_t lead_ms = ahead_ms - machine->correction.total_ms;
-    for (uint32_t i = 0; i <= clocks.step_count; i++) {
-        if (ahead_ms <= clocks.errors_ms[i] + slack_ms && ahead_ms >= clocks.errors_ms[i] - STEPPED_MS) {
-            clocks.lead_ms = MAX(clocks.lead_ms, lead_ms);
-        }
+    bool awaits_correction = machine->correction.number < clocks.newest.number;
+    if (clocks_have_shown(ahead_ms, slack_ms) ||
+        (awaits_correction && clocks_have_shown(lead_ms + clocks.newest.total_ms, slack_ms))) {
+        clocks.lead_ms = MAX(clocks.lead_ms, lead_ms);
     }
     if (lead_ms > clocks.lead_ms + slack_ms) {
         sim_breach("I5", "the time of shard %u gains %lld ms, and no clock explains it", machine->shard,
@@ -272,6 +285,9 @@ static void look(void *context, uint64_t argument)
             clocks.restarted_us = sim_now_us();
         }
         struct wp_reactor *reactor = is_running(router) ? router->reactors[i % SIM_REACTORS] : NULL;
+        if (reactor && reactor->correction.number > clocks.newest.number) {
+            clocks.newest = reactor->correction;
+        }
         for (struct shard *shard = reactor ? wp_shard_next(reactor, NULL) : NULL; shard;
             shard = wp_shard_next(reactor, shard)) {
             leader_look(shard);

@@ -83,19 +83,28 @@ void sim_history_sent_again(uint32_t sender)
     }
 }
 
+/* Whether it was accepted so late that a gateway may have given up its first attempt. The cluster's time does not
+ * tell once clocks are wrong: it may have been corrected since, or have lost an outage. */
+static bool may_be_given_up(const struct sim_message *message, uint64_t accepted_ms)
+{
+    if (sim_clocks_disturbed()) {
+        return message->queued_us >= message->published_us + GIVEN_UP_MS_MIN * UINT64_C(1000);
+    }
+    return accepted_ms >= sim_wall_ms() - (sim_now_us() - message->published_us) / 1000 + GIVEN_UP_MS_MIN;
+}
+
 /* What a device sends again over another connection comes behind what it sent later, when the first one was
  * given up by the gateway (docs/integrator/mqtt.md), or refused (no space, mailbox full, no member yet), and the
  * device did not hear of it. Or when it was copied for the members of a team before this one joined. */
 static bool may_be_late(const struct sim_message *message, uint32_t device, uint64_t accepted_ms)
 {
-    uint64_t sent_ms = sim_wall_ms() - (sim_now_us() - message->published_us) / 1000;
     bool roomy = sim_cluster.mailbox_messages_max >= SIM_MAILBOX_ROOMY;
     bool newcomer = !sim_cluster.plain_to_teams && (message->newcomers >> device & 1);
     if (message->before_recovery && (message->again || message->state == SIM_UNKNOWN)) {
         return true; /* The recovery may have kept an attempt that the old epoch never committed. */
     }
     return message->again &&
-           (message->wavering || newcomer || !roomy || accepted_ms >= sent_ms + GIVEN_UP_MS_MIN ||
+           (message->wavering || newcomer || !roomy || may_be_given_up(message, accepted_ms) ||
                sim_disks_full_us() >= message->published_us);
 }
 
