@@ -238,13 +238,29 @@ static void clocks_follow(struct wp_reactor *reactor, uint64_t boot_ms)
     }
 }
 
+/* A router that started by the clocks, and has seen no shard's time since, has made the step already. If the
+ * clocks have moved again, that shows in its having reached the time to which the correction leads. */
+static bool has_made_step(const struct wp_reactor *reactor, const Wp__CommandTimeSet *correction, int64_t step_ms)
+{
+    int64_t time_ahead_ms = clock_of(reactor)->time_ahead_ms, ahead_ms;
+    bool are_known = clocks_read(reactor, &ahead_ms);
+    if (are_known && llabs(time_ahead_ms - ahead_ms) <= WP_TIME_TOLERANCE_MS) {
+        return true;
+    }
+    if (step_ms <= 0 || llabs(time_ahead_ms + step_ms - ahead_ms) <= WP_TIME_TOLERANCE_MS) {
+        return false;
+    }
+    int64_t time_ms = (int64_t)wp_clock_boot_ms() + time_ahead_ms;
+    return time_ms + WP_CLOCK_AHEAD_MS_MAX >= (int64_t)correction->time_ms;
+}
+
 static void correction_take(struct wp_reactor *reactor, const Wp__CommandTimeSet *correction)
 {
     struct leader_clock *clock = clock_of(reactor);
     if (correction->number <= reactor->correction.number) {
         return;
     }
-    int64_t step_ms = correction->total_ms - reactor->correction.total_ms, ahead_ms;
+    int64_t step_ms = correction->total_ms - reactor->correction.total_ms;
     reactor->correction = *correction;
     reactor->leader_ms += reactor->leader_ms ? (uint64_t)step_ms : 0;
     clock->doubt_ms += clock->doubt_ms ? (uint64_t)step_ms : 0;
@@ -252,8 +268,7 @@ static void correction_take(struct wp_reactor *reactor, const Wp__CommandTimeSet
         return;
     }
     wp_log(WP_LOG_WARN, "time_set", "reactor=%u step_ms=%lld", reactor->config.index, (long long)step_ms);
-    /* A router that started by the clocks, and has seen no shard's time since, has made that step already. */
-    if (clocks_read(reactor, &ahead_ms) && llabs(clock->time_ahead_ms - ahead_ms) <= WP_TIME_TOLERANCE_MS) {
+    if (has_made_step(reactor, correction, step_ms)) {
         reactor->leader_ms -= reactor->leader_ms ? (uint64_t)step_ms : 0;
         return;
     }

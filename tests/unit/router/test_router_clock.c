@@ -261,6 +261,32 @@ static void test_a_correction_that_another_router_missed_is_not_added_twice(void
 }
 
 /* Another router planned it by a time that was behind. Otherwise every deadline would wait for an hour. */
+/* The router starts by the clocks, and those move by `moved_ms` before it learns of a correction. */
+static int64_t late_correction_take(int64_t planned_ms, int64_t step_ms, int64_t moved_ms)
+{
+    static struct cluster cluster;
+    Wp__CommandTimeSet correction = WP__COMMAND_TIME_SET__INIT;
+    cluster_begin(&cluster, 3);
+    assert_int_equal(pass(&cluster, 1000, true), 0);
+    correction.number = 1;
+    correction.total_ms = step_ms;
+    correction.time_ms = START_MS + boot_ms + (uint64_t)planned_ms;
+    assert_int_equal(pass(&cluster, 60000, true), 0);
+    assert_int_equal(all_step(&cluster, moved_ms), 0);
+    wp_clock_observe(&cluster.reactor, 0, &correction);
+    int64_t ahead_ms = pass(&cluster, 25, false);
+    wp_roster_release(&cluster.roster);
+    return ahead_ms;
+}
+
+static void test_a_step_is_made_once_although_the_clocks_have_moved_again(void **state)
+{
+    (void)state;
+    assert_int_equal(late_correction_take(0, HOUR_MS, 300000), 0); /* It started at the corrected time. */
+    assert_in_range(late_correction_take(HOUR_MS, HOUR_MS, 300000), HOUR_MS - 1, HOUR_MS); /* It slews. */
+    assert_int_equal(late_correction_take(30000, 30000, 30000), 30000); /* The delay exceeds the step. */
+}
+
 static void test_a_needless_correction_that_the_shards_make_is_followed(void **state)
 {
     (void)state;
@@ -362,6 +388,7 @@ int main(void)
         cmocka_unit_test(test_the_restart_of_a_sole_router_leaves_no_doubt),
         cmocka_unit_test(test_a_router_that_starts_continues_the_time_of_the_others),
         cmocka_unit_test(test_a_correction_that_another_router_missed_is_not_added_twice),
+        cmocka_unit_test(test_a_step_is_made_once_although_the_clocks_have_moved_again),
         cmocka_unit_test(test_a_needless_correction_that_the_shards_make_is_followed),
         cmocka_unit_test(test_a_router_with_the_only_copies_continues_the_time_of_the_other),
         cmocka_unit_test(test_one_of_two_routers_waits_only_briefly_for_the_other),
