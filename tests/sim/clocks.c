@@ -210,6 +210,11 @@ static void lead_check(const struct wp_machine *machine)
         (awaits_correction && clocks_have_shown(lead_ms + clocks.newest.total_ms, slack_ms))) {
         clocks.lead_ms = MAX(clocks.lead_ms, lead_ms);
     }
+    /* A router may also start by the clocks, and learn of a step back before it has written any entry. */
+    if (machine->step_ms < 0 && lives_count() != clocks.step_lives &&
+        clocks_have_shown(ahead_ms - machine->step_ms, slack_ms)) {
+        clocks.lead_ms = MAX(clocks.lead_ms, lead_ms);
+    }
     if (lead_ms > clocks.lead_ms + slack_ms) {
         sim_breach("I5", "the time of shard %u gains %lld ms, and no clock explains it", machine->shard,
             (long long)(lead_ms - clocks.lead_ms));
