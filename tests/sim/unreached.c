@@ -36,6 +36,7 @@ struct page {
     uint32_t finals, final_places;    /* The number of final receipts, and whom they name. */
     uint32_t turns;                   /* To whom it was routed or passed on. */
     uint32_t owners;                  /* Who has acknowledged it. */
+    bool is_misdated;                 /* It is refused for its id, and is still its key's page. */
     bool is_replaced, is_delayed, is_lost;
 
     /* If it is urgent: its deadline in the home's elapsed time, and how long the leader of `term` has run
@@ -101,7 +102,8 @@ static void key_link(struct page *page)
 {
     for (uint32_t i = (uint32_t)(page - all.pages); i-- > 0 && !page->earlier;) {
         struct page *other = &all.pages[i];
-        if (other->has_key && is_taken_in(other) && memcmp(other->alert, page->alert, WP_ALERT_SIZE) == 0) {
+        if (other->has_key && (is_taken_in(other) || other->is_misdated) &&
+            memcmp(other->alert, page->alert, WP_ALERT_SIZE) == 0) {
             page->earlier = other;
             other->later = page;
         }
@@ -122,6 +124,7 @@ void sim_unreached_submitted(uint32_t members, int error)
         error == WP_E_MAILBOX_FULL) {
         all.last->is_unreachable = true;
     }
+    all.last->is_misdated = all.last->is_misdated || error == WP_E_ID_IN_FUTURE || error == WP_E_ID_TOO_OLD;
     if (all.last->has_key && is_taken_in(all.last)) {
         key_link(all.last);
     }
