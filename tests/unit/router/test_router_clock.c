@@ -260,7 +260,6 @@ static void test_a_correction_that_another_router_missed_is_not_added_twice(void
     wp_roster_release(&cluster.roster);
 }
 
-/* Another router planned it by a time that was behind. Otherwise every deadline would wait for an hour. */
 /* The router starts by the clocks, and those move by `moved_ms` before it learns of a correction. */
 static int64_t late_correction_take(int64_t planned_ms, int64_t step_ms, int64_t moved_ms)
 {
@@ -276,6 +275,7 @@ static int64_t late_correction_take(int64_t planned_ms, int64_t step_ms, int64_t
     wp_clock_observe(&cluster.reactor, 0, &correction);
     int64_t ahead_ms = pass(&cluster, 25, false);
     wp_roster_release(&cluster.roster);
+    wp_services_free(cluster.reactor.services);
     return ahead_ms;
 }
 
@@ -287,6 +287,7 @@ static void test_a_step_is_made_once_although_the_clocks_have_moved_again(void *
     assert_int_equal(late_correction_take(30000, 30000, 30000), 30000); /* The delay exceeds the step. */
 }
 
+/* Another router planned it by a time that was behind. Otherwise every deadline would wait for an hour. */
 static void test_a_needless_correction_that_the_shards_make_is_followed(void **state)
 {
     (void)state;
