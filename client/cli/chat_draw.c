@@ -92,9 +92,10 @@ static int stat_banner_draw(struct wp_chat *chat, struct wp_canvas *canvas, int 
         wp_label_chat(waiting, group);
         snprintf(addressed, sizeof addressed, " in %.600s", group);
     }
-    char taken[WP_NAME_SIZE_MAX + 32] = "";
+    char taken[WP_NAME_SIZE_MAX + 40] = "";
     if (wp_show_taker(waiting)[0]) {
-        snprintf(taken, sizeof taken, " (acknowledged by %.64s)", wp_show_taker(waiting));
+        bool verified = wp_json_true(json_object_get(waiting, "acknowledged"), "verified");
+        snprintf(taken, sizeof taken, " (%sacknowledged by %.64s)", verified ? "" : "server: ", wp_show_taker(waiting));
     }
     if (!text || asprintf(&line, "%s%s%s: %s%s", wp_json_text(waiting, "from"), addressed, taken,
                      wp_show_caution(waiting), text) < 0) {

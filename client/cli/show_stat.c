@@ -42,7 +42,10 @@ static void open_describe(const json_t *message, char text[WP_STAT_TEXT_SIZE])
         append(text, "Not delivered to %s yet: call instead.", name_of(message));
     }
     if (declined) {
-        append(text, "Declined by %s", wp_json_text(json_array_get(declined, 0), "person"));
+        const json_t *first = json_array_get(declined, 0);
+        append(text, "%s by %s",
+            wp_json_true(first, "verified") ? "Declined" : "The server reports: declined",
+            wp_json_text(first, "person"));
         append(text, json_array_size(declined) > 1 ? " and %zu more." : ".", json_array_size(declined) - 1);
     }
     if (!told) {
@@ -144,7 +147,8 @@ void wp_show_acknowledgement(const json_t *message, char ret_text[WP_STAT_TEXT_S
     } else if (closing) {
         append(ret_text, "%s", closing_text(wp_json_text(closing, "unsent")));
     } else if (is_by_person(answer)) {
-        append(ret_text, "✓ acknowledged by %s%s", wp_json_text(answer, "person"),
+        append(ret_text, "%s acknowledged by %s%s",
+            wp_json_true(answer, "verified") ? "✓" : "the server reports:", wp_json_text(answer, "person"),
             strcmp(wp_json_text(answer, "by"), "cover") == 0 ? " (cover)" : "");
         append(ret_text, "%s", wp_json_true(answer, "notice_only") ? ", who has not seen the text" : "");
     } else if (declined) {

@@ -15,6 +15,7 @@
 
 #include "base/error.h"
 #include "base/log.h"
+#include "base/try.h"
 #include "client/core/names.h"
 #include "client/core/sessions.h"
 
@@ -93,6 +94,19 @@ static Wp__HomeDevice *device_make(
     return device;
 }
 
+/* Keeps the chain, which a further reader of the device's messages needs. */
+static void chain_note(struct wp_core *core, const Wp__Chain *chain, Wp__HomeDevice *device)
+{
+    if (device->chain.len > 0) {
+        return;
+    }
+    size_t size = wp__chain__get_packed_size(chain);
+    uint8_t *packed = size <= WP_SENDER_CHAIN_MAX ? wp_arena_copy(core, NULL, 0, size) : NULL;
+    if (packed) {
+        device->chain = wp_lend_bytes(packed, wp__chain__pack(chain, packed));
+    }
+}
+
 static Wp__HomeDevice *device_find(const Wp__HomeContact *contact, uint64_t key_id)
 {
     for (size_t i = 0; contact && i < contact->n_devices; i++) {
@@ -123,7 +137,7 @@ static int device_bury(struct wp_core *core, const char *user, Wp__HomeDevice *d
     device->gone = true;
     device->prekey = NULL;
     device->gone_ms = core->now_ms;
-    device->certificate = wp_binary(wp_slice(NULL, 0));
+    device->certificate = device->chain = wp_binary(wp_slice(NULL, 0));
     return wp_sessions_drop(core, user, device->device, device->key_id);
 }
 
@@ -218,7 +232,9 @@ static int entry_take(struct wp_core *core, Wp__HomeContact *contact, const Wp__
         }
     }
     device->listed = true;
+    chain_note(core, keys->chain, device);
     prekey_note(core, certificate, keys, device);
+    device->signs = device->signs || (device->prekey && device->prekey->signs);
     *ret_key_id = key_id;
     bool exists = wp_session_exists(core, contact->name, device->device, key_id);
     device->mute = !exists && renew;
@@ -313,6 +329,10 @@ int wp_contact_met(struct wp_core *core, const Wp__Chain *chain, const char *use
         return error;
     }
     Wp__HomeDevice *known = device_find(old, *ret_key_id);
+    if (known && !known->gone && known->chain.len == 0) {
+        chain_note(core, chain, known);
+        return wp_contact_save(core, old);
+    }
     if (known) {
         return known->gone ? WP_E_UNTRUSTED : WP_OK;
     }
@@ -324,6 +344,7 @@ int wp_contact_met(struct wp_core *core, const Wp__Chain *chain, const char *use
     if (!contact || !entry) {
         return WP_E_NOMEM;
     }
+    chain_note(core, chain, entry);
     contact->person = true;
     /* The list that we have is older than this device: it is asked for before the next letter. */
     contact->listed_ms = old ? old->listed_ms : 0;
@@ -334,10 +355,45 @@ int wp_contact_met(struct wp_core *core, const Wp__Chain *chain, const char *use
     return error ? error : wp_contact_save(core, contact);
 }
 
-int wp_contact_decrypt(struct wp_core *core, const char *user, const char *device, const Wp__Chain *chain,
-    struct wp_slice bound, const Wp__SealedKey *sealed, uint8_t ret_key[WP_CONTENT_KEY_SIZE])
+static struct wp_sender sender_of(
+    const Wp__DeviceCertificate *certificate, uint64_t key_id, const Wp__HomeContact *contact)
 {
+    const Wp__HomeDevice *device = device_find(contact, key_id);
+    return (struct wp_sender){certificate->sign_key.data, key_id, device && device->signs};
+}
+
+int wp_contact_sender(struct wp_core *core, const Wp__Chain *chain, const char *user, const char *device,
+    struct wp_sender *ret_sender)
+{
+    Wp__DeviceCertificate *certificate;
     Wp__HomeContact *contact;
+    uint64_t key_id;
+    WP_TRY(wp_contact_met(core, chain, user, device, &certificate, &key_id));
+    WP_TRY(wp_contact_load(core, user, &contact));
+    *ret_sender = sender_of(certificate, key_id, contact);
+    return WP_OK;
+}
+
+void wp_contact_signs(struct wp_core *core, const char *user, uint64_t key_id)
+{
+    Wp__HomeContact *contact = NULL;
+    if (!core->policy.is_level_4) {
+        return; /* An upgrade can still be rolled back. */
+    }
+    wp_contact_load(core, user, &contact);
+    Wp__HomeDevice *device = device_find(contact, key_id);
+    if (device) {
+        device->signs = true;
+        contact->stale = contact->stale || device->chain.len == 0;
+        wp_contact_save(core, contact);
+    }
+}
+
+int wp_contact_decrypt(struct wp_core *core, const char *user, const char *device, const Wp__Chain *chain,
+    struct wp_slice bound, const Wp__SealedKey *sealed, uint8_t ret_key[WP_CONTENT_KEY_SIZE],
+    struct wp_sender *ret_sender)
+{
+    Wp__HomeContact *contact = NULL;
     Wp__DeviceCertificate *certificate;
     uint64_t key_id;
     int error = wp_contact_load(core, user, &contact);
@@ -345,6 +401,14 @@ int wp_contact_decrypt(struct wp_core *core, const char *user, const char *devic
         const Wp__HomeDevice *known = contact->devices[i];
         if (!known->gone && strcmp(known->device, device) == 0) {
             error = wp_session_open(core, user, device, known->key_id, NULL, bound, sealed, ret_key);
+            if (!error) {
+                certificate =
+                    wp_decoded(core, &wp__device_certificate__descriptor, wp_binary_slice(known->certificate));
+                if (!certificate || certificate->sign_key.len != WP_KEY_SIZE) {
+                    return WP_E_UNREADABLE;
+                }
+                *ret_sender = sender_of(certificate, known->key_id, contact);
+            }
             if (error != WP_E_UNREADABLE) {
                 return error;
             }
@@ -355,6 +419,7 @@ int wp_contact_decrypt(struct wp_core *core, const char *user, const char *devic
         wp_contact_met(core, chain, user, device, &certificate, &key_id) != WP_OK) {
         return WP_E_UNREADABLE;
     }
+    *ret_sender = sender_of(certificate, key_id, contact);
     return wp_session_open(core, user, device, key_id, certificate, bound, sealed, ret_key);
 }
 

@@ -15,10 +15,24 @@ int wp_contact_listed(struct wp_core *core, const char *user, const Wp__Devices 
 /* Checks the chain that a device presents with its first message. WP_OK or WP_E_UNTRUSTED. */
 int wp_contact_met(struct wp_core *core, const Wp__Chain *chain, const char *user, const char *device,
     Wp__DeviceCertificate **ret_certificate, uint64_t *ret_key_id);
+
+/* The device that a message is from. */
+struct wp_sender {
+    const uint8_t *sign_key;
+    uint64_t key_id;
+    bool signs; /* HomeDevice.signs */
+};
+
+/* As wp_contact_met, for a message that comes without a session. */
+int wp_contact_sender(struct wp_core *core, const Wp__Chain *chain, const char *user, const char *device,
+    struct wp_sender *ret_sender);
+/* Records that a device has signed a letter. */
+void wp_contact_signs(struct wp_core *core, const char *user, uint64_t key_id);
 /* Decrypts a key from a device, with a session of one of its known certificates, or with the session that the
  * message starts if `chain` is trusted. WP_E_UNREADABLE: neither works. */
 int wp_contact_decrypt(struct wp_core *core, const char *user, const char *device, const Wp__Chain *chain,
-    struct wp_slice bound, const Wp__SealedKey *sealed, uint8_t ret_key[WP_CONTENT_KEY_SIZE]);
+    struct wp_slice bound, const Wp__SealedKey *sealed, uint8_t ret_key[WP_CONTENT_KEY_SIZE],
+    struct wp_sender *ret_sender);
 /* Whether the device is a recipient: it is known, not removed, and not this device. */
 bool wp_device_counts(
     const struct wp_core *core, const Wp__HomeContact *contact, const Wp__HomeDevice *device);

@@ -74,3 +74,29 @@ char *wp_address_copy(struct wp_core *core, enum wp_address_kind kind, struct wp
         text, sizeof text, "%s%.*s", wp_address_prefix(kind), (int)name.size, (const char *)name.data);
     return wp_text_copy(core, text);
 }
+
+void *wp_decoded(struct wp_core *core, const ProtobufCMessageDescriptor *type, struct wp_slice packed)
+{
+    ProtobufCMessage *message;
+    return wp_schema_decode(type, packed, &core->arena, &message) == WP_OK ? message : NULL;
+}
+
+void *wp_arena_copy(struct wp_core *core, const void *data, size_t size, size_t more)
+{
+    void *copy = wp_arena_alloc(&core->arena, size + more);
+    if (!copy) {
+        wp_core_fail(core, WP_E_NOMEM);
+    } else if (size > 0) {
+        memcpy(copy, data, size);
+    }
+    return copy;
+}
+
+Wp__Chain *wp_own_chain(struct wp_core *core)
+{
+    struct wp_slice packed;
+    if (wp_store_value_read(core->store, "chain", &packed) != WP_OK) {
+        return NULL;
+    }
+    return wp_decoded(core, &wp__chain__descriptor, packed);
+}

@@ -14,7 +14,7 @@
 #include "client/core/store.h"
 #include "client/mqtt/connection.h"
 #include "proto/crypto/direct_frame.h"
-#include "proto/crypto/letter.h"
+#include "proto/crypto/letter_signature.h"
 #include "proto/crypto/link.h"
 #include "proto/home.pb-c.h"
 #include "proto/schema.h"
@@ -38,6 +38,7 @@ struct wp_device_policy {
     bool pin_required;
     bool offline_unlock;
     bool can_decline; /* Its feature level is at least 3. */
+    bool is_level_4;  /* So no device goes back to a release that does not sign. */
 };
 
 /* Who this device is. The members are borrowed while the core lives. */
@@ -71,8 +72,16 @@ struct wp_part {
     uint64_t sealed_with; /* core->session_count at that time. */
 };
 
+/* What the parts of one letter share, so that it is signed once. Zeroed before the first. */
+struct wp_signing {
+    struct wp_signature_cache cache;
+    bool has_held_key;
+    uint8_t held_key[WP_KEY_SIZE];
+};
+
 struct wp_parts {
     struct wp_part slots[WP_CONNECTION_PARTS_MAX];
+    struct wp_signing signing;
     int refusal;      /* The first one. It takes effect when no part is open. */
     char reason[256]; /* Of that refusal. */
 };
@@ -252,6 +261,12 @@ int wp_row_save(struct wp_core *core, enum wp_table table, struct wp_row *row, c
 /* Decodes the head of a row into the arena of the core. */
 int wp_row_head(struct wp_core *core, const struct wp_row *row, const ProtobufCMessageDescriptor *descriptor,
     ProtobufCMessage **ret_head);
+/* Decodes into the arena. NULL: it is malformed. */
+void *wp_decoded(struct wp_core *core, const ProtobufCMessageDescriptor *type, struct wp_slice packed);
+/* Copies `size` bytes into the arena, with room for `more`. NULL after a failure. */
+void *wp_arena_copy(struct wp_core *core, const void *data, size_t size, size_t more);
+/* This device's certificates; NULL if they cannot be read. */
+Wp__Chain *wp_own_chain(struct wp_core *core);
 char *wp_text_copy(struct wp_core *core, const char *text); /* into the arena; "" when it is full */
 /* The address of this kind and name, in the arena; NULL if the name is invalid. */
 char *wp_address_copy(struct wp_core *core, enum wp_address_kind kind, struct wp_slice name);

@@ -9,7 +9,6 @@
 
 #include "base/error.h"
 #include "base/log.h"
-#include "client/core/ack_letter.h"
 #include "client/core/groups.h"
 #include "client/core/messages.h"
 #include "client/core/names.h"
@@ -190,7 +189,6 @@ static void history_replay(struct wp_core *core, uint32_t ttl_default_s)
             message_replay(core, &row, message, ttl_default_s);
         } else if (age_s(core, message) < (uint64_t)DAY_S) {
             wp_stat_acknowledge_again(core, row.key, message);
-            wp_ack_letter_send(core, message);
         }
     }
 }

@@ -2,7 +2,6 @@
  * the question, never by a user, so that no message waits for one of them by mistake. */
 #include "client/core/held_parts.h"
 
-#include <sodium.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -13,7 +12,6 @@
 #include "client/core/messages.h"
 #include "client/core/prekeys.h"
 #include "client/core/questions.h"
-#include "proto/crypto/held.h"
 #include "proto/group_id.h"
 
 #define MARK '+'
@@ -145,7 +143,7 @@ bool wp_held_parts_reach(struct wp_core *core, const char *user)
     return parts_count(contact_get(core, user)) > 0;
 }
 
-static void part_add(struct wp_core *core, const struct wp_held_sealer *sealer, const char *user,
+static void part_add(struct wp_core *core, struct wp_held_sealer *sealer, const char *user,
     const Wp__HomeDevice *device, const uint8_t key[WP_CONTENT_KEY_SIZE], Wp__Sealed *sealed)
 {
     char peer[2 * WP_NAME_SIZE_MAX + 2];
@@ -194,8 +192,8 @@ static void planned_note(struct wp_core *core, int64_t key, const char *const *p
     }
 }
 
-int wp_held_parts_add(struct wp_core *core, const Wp__HomeOutgoing *outgoing,
-    const struct wp_letter_bound *bound, const uint8_t key[WP_CONTENT_KEY_SIZE], Wp__Sealed *sealed)
+int wp_held_parts_add(struct wp_core *core, const Wp__HomeOutgoing *outgoing, struct wp_held_sealer *sealer,
+    const uint8_t key[WP_CONTENT_KEY_SIZE], Wp__Sealed *sealed)
 {
     char address[WP_ADDRESS_SIZE];
     wp_address_format(outgoing->to_team ? WP_ADDRESS_TEAM : WP_ADDRESS_USER, outgoing->to, address);
@@ -206,12 +204,8 @@ int wp_held_parts_add(struct wp_core *core, const Wp__HomeOutgoing *outgoing,
     if (walk.count == 0) {
         return WP_OK;
     }
-    struct wp_held_sealer sealer;
     size_t reached = 0;
-    sealed->held = (Wp__KeyPart **)wp_arena_alloc(&core->arena, WP_KEY_PARTS_MAX * sizeof(Wp__KeyPart *));
-    wp_core_fail(core, sealed->held
-                           ? wp_held_begin(&core->keys->sign, bound, wp_binary_slice(sealed->body), &sealer)
-                           : WP_E_NOMEM);
+    sealed->held = (Wp__KeyPart **)wp_arena_copy(core, NULL, 0, WP_KEY_PARTS_MAX * sizeof(Wp__KeyPart *));
     for (uint32_t i = 0; i < walk.count && sealed->held && !core->failed; i++) {
         const Wp__HomeContact *contact = contact_get(core, walk.people[i]);
         size_t before = sealed->n_held;
@@ -220,14 +214,13 @@ int wp_held_parts_add(struct wp_core *core, const Wp__HomeOutgoing *outgoing,
         }
         for (size_t j = 0; j < contact->n_devices; j++) {
             if (gets_part(contact->devices[j])) {
-                part_add(core, &sealer, contact->name, contact->devices[j], key, sealed);
+                part_add(core, sealer, contact->name, contact->devices[j], key, sealed);
             }
         }
         if (sealed->n_held > before) {
             walk.people[reached++] = walk.people[i];
         }
     }
-    sodium_memzero(&sealer, sizeof sealer);
     planned_note(core, outgoing->message, walk.people, reached);
     return core->failed;
 }

@@ -5,6 +5,7 @@
 #define WP_CORE_HELD_PARTS_H
 
 #include "client/core/core.h"
+#include "proto/crypto/held.h"
 #include "proto/plan.h"
 
 #define WP_HELD_WAIT_MS 500U /* wp_plan_walk.wait_ms */
@@ -21,9 +22,9 @@ bool wp_held_parts_walk(struct wp_core *core, struct wp_plan_walk *walk);
 /* Whether a part can be made for some device of this user. */
 bool wp_held_parts_reach(struct wp_core *core, const char *user);
 
-/* Sets sealed->held for sealed->body, and notes their people in the message. An error fails the turn. */
-int wp_held_parts_add(struct wp_core *core, const Wp__HomeOutgoing *outgoing,
-    const struct wp_letter_bound *bound, const uint8_t key[WP_CONTENT_KEY_SIZE], Wp__Sealed *sealed);
+/* Sets sealed->held, and notes their people in the message. An error fails the turn. */
+int wp_held_parts_add(struct wp_core *core, const Wp__HomeOutgoing *outgoing, struct wp_held_sealer *sealer,
+    const uint8_t key[WP_CONTENT_KEY_SIZE], Wp__Sealed *sealed);
 
 /* Takes the answer to an RPC and closes it. Returns false if it belongs to another module. */
 bool wp_held_parts_answer(

@@ -9,19 +9,19 @@
  * only an authenticated message keeps a later one with the same id out. */
 #include "client/core/inbox.h"
 
-#include <sodium.h>
 #include <stdio.h>
 #include <string.h>
 
 #include "base/charset.h"
 #include "base/error.h"
 #include "base/log.h"
-#include "client/core/ack_letter.h"
+#include "base/try.h"
 #include "client/core/contacts.h"
 #include "client/core/effects.h"
 #include "client/core/group_sync.h"
 #include "client/core/messages.h"
 #include "client/core/order.h"
+#include "client/core/original.h"
 #include "client/core/outbox.h"
 #include "client/core/outcome.h"
 #include "client/core/photos.h"
@@ -32,6 +32,7 @@
 #include "client/core/role_messages.h"
 #include "client/core/stat.h"
 #include "client/core/stat_raise.h"
+#include "client/core/statement.h"
 #include "proto/address.h"
 
 #define MENDED_MS 60000u /* a device gets a new session at most so often */
@@ -42,9 +43,12 @@ struct incoming {
     char device[WP_NAME_SIZE_MAX + 1];
     char team[WP_NAME_SIZE_MAX + 1]; /* empty: to this person alone */
     struct wp_slice id;
+    Wp__Lane lane;
     Wp__Sealing sealing;
-    bool direct;          /* It came on the direct path. */
-    const char *released; /* Its address, if it came with a notice and a held key part; otherwise NULL. */
+    bool direct;                   /* It came on the direct path. */
+    bool released;                 /* It came with a notice and a held key part. */
+    char address[WP_ADDRESS_SIZE]; /* To which it was encrypted. */
+    struct wp_unsealed unsealed;
 };
 
 static bool name_take(struct wp_slice from, char to[WP_NAME_SIZE_MAX + 1])
@@ -57,64 +61,24 @@ static bool name_take(struct wp_slice from, char to[WP_NAME_SIZE_MAX + 1])
     return true;
 }
 
-/* Whether a key part is for an earlier device that had this one's name. */
-static bool part_inherited(struct wp_core *core, const Wp__KeyPart *part)
+/* The lane of a signed letter is the one that its sender chose, whatever the cluster says. */
+static void unsealed_note(struct incoming *in)
 {
-    struct wp_slice packed;
-    Wp__Chain *chain;
-    return part->key_id != 0 && wp_store_value_read(core->store, "chain", &packed) == WP_OK &&
-           wp_schema_decode(&wp__chain__descriptor, packed, &core->arena, (ProtobufCMessage **)&chain) ==
-               WP_OK &&
-           chain->device && wp_certificate_key_id(wp_binary_slice(chain->device->body)) != part->key_id;
+    in->sealing = wp_proof_sealing(in->unsealed.proof);
+    if (in->unsealed.proof == WP_PROOF_SIGNATURE) {
+        in->lane = in->unsealed.letter->lane;
+    }
 }
 
 /* WP_E_NOT_FOUND: there is no part for this device. */
-static int letter_open(struct wp_core *core, struct incoming *in, Wp__Letter **ret_letter)
+static int letter_open(struct wp_core *core, struct incoming *in)
 {
-    const struct wp_core_identity *own = &core->identity;
-    Wp__Sealed *sealed;
-    Wp__SealedKey *key_part;
-    char peer[2 * WP_NAME_SIZE_MAX + 2];
-    struct wp_letter_bound bound = {.sender = in->sender,
-        .sender_device = in->device,
-        .recipient = in->team[0] ? in->team : own->user,
-        .to_team = in->team[0] != '\0'};
-    memcpy(bound.id, in->id.data, WP_UUID_SIZE);
-    if (wp_schema_decode(&wp__sealed__descriptor, in->message->body, &core->arena,
-            (ProtobufCMessage **)&sealed) != WP_OK) {
-        return WP_E_UNREADABLE;
-    }
-    const Wp__KeyPart *part = NULL;
-    snprintf(peer, sizeof peer, "%s/%s", own->user, own->device);
-    for (size_t i = 0; i < sealed->n_parts && !part; i++) {
-        part = strcmp(sealed->parts[i]->device, peer) == 0 ? sealed->parts[i] : NULL;
-    }
-    if (!part) {
-        return WP_E_NOT_FOUND;
-    }
-    if (wp_schema_decode(&wp__sealed_key__descriptor, wp_binary_slice(part->part), &core->arena,
-            (ProtobufCMessage **)&key_part) != WP_OK) {
-        return WP_E_UNREADABLE;
-    }
-    uint8_t key[WP_CONTENT_KEY_SIZE];
-    struct wp_buffer data = WP_BUFFER_INIT;
-    int error = wp_core_fail(core, wp_letter_bind(&bound, peer, &data));
-    if (!error && key_part->anonymous.len > 0) {
-        in->sealing = WP__SEALING__GATEWAY; /* whatever the cluster says: nobody signed for it */
-        error = wp_key_open_anonymous(core->keys, wp_slice(data.data, data.size), key_part, key);
-    } else if (!error) {
-        in->sealing = WP__SEALING__DEVICE;
-        error = wp_contact_decrypt(
-            core, in->sender, in->device, sealed->sender, wp_slice(data.data, data.size), key_part, key);
-    }
-    wp_buffer_free(&data);
-    error =
-        error ? error : wp_letter_open(&bound, key, wp_binary_slice(sealed->body), &core->arena, ret_letter);
-    sodium_memzero(key, sizeof key);
-    if (!error || core->failed) {
-        return error;
-    }
-    return part_inherited(core, part) ? WP_E_NOT_FOUND : WP_E_UNREADABLE;
+    wp_address_format(in->team[0] ? WP_ADDRESS_TEAM : WP_ADDRESS_USER,
+        in->team[0] ? in->team : core->identity.user, in->address);
+    const struct wp_letter_bound bound = wp_letter_bound_to(in->sender, in->device, in->address, in->id.data);
+    WP_TRY(wp_unseal(core, &bound, in->message->body, &in->unsealed));
+    unsealed_note(in);
+    return WP_OK;
 }
 
 /* Asks the sender for message `id` again, in a new session with the device `renew` unless that is empty. */
@@ -160,7 +124,7 @@ static Wp__HomeMessage message_of(
     message.from_device = wp_text_copy(core, in->device);
     message.time_ms = in->message->accepted_ms ? in->message->accepted_ms : core->now_ms;
     message.received_ms = core->now_ms;
-    message.lane = in->message->lane;
+    message.lane = in->lane;
     message.sealing = in->sealing;
     message.direct = message.unrecorded = in->direct;
     return message;
@@ -208,7 +172,7 @@ static int message_store(struct wp_core *core, Wp__HomeMessage *message, Wp__Hom
             return WP_E_EXISTS;
         }
         message->replaced = message->mine || message->photo || strcmp(old->chat, message->chat) != 0 ||
-                            !wp_slice_equal(row.body, text);
+                            message->lane > old->lane || !wp_slice_equal(row.body, text);
         if (!message->replaced) {
             state = (Wp__HomeState)row.state;
             message->received_ms = old->received_ms;
@@ -327,8 +291,8 @@ static void text_take(struct wp_core *core, const struct incoming *in, const Wp_
     message.non_member =
         team && (letter->non_member || (!in->team[0] && wp_groups_lacks(core, message.chat, in->sender)));
     if (in->released) {                                        /* Its predecessor was for the addressee. */
-        bool unrouted = strcmp(in->released, in->sender) == 0; /* It was for a name that does not exist. */
-        message.addressed = wp_text_copy(core, unrouted ? "" : in->released);
+        bool unrouted = strcmp(in->address, in->sender) == 0; /* It was for a name that does not exist. */
+        message.addressed = wp_text_copy(core, unrouted ? "" : in->address);
         message.unreached = unrouted;
         wp_unreached_take(core, &in->message->cover, &message);
     } else {
@@ -350,6 +314,9 @@ static void text_take(struct wp_core *core, const struct incoming *in, const Wp_
     /* What is not text is stored as it is. */
     (void)wp_charset_decode(
         &text, in->sealing == WP__SEALING__PLAIN ? in->message->content_type : type, &core->arena);
+    if (in->unsealed.proof == WP_PROOF_SIGNATURE) {
+        wp_original_keep(core, &in->unsealed, in->address, in->id, text, &message);
+    }
     wp_stat_prepare(core, &message, in->message);
     if (message.stat && in->released) {
         message.stat->covering = !in->message->cover.followed;
@@ -421,10 +388,6 @@ static void copy_take(struct wp_core *core, const struct incoming *in, const Wp_
 static void read_take(struct wp_core *core, const struct incoming *in, const Wp__Letter *letter)
 {
     bool own = strcmp(in->sender, core->identity.user) == 0;
-    Wp__HomeNotice answer;
-    if (wp_ack_letter_read(core, in->sender, letter, &answer)) {
-        wp_stat_notice_take(core, wp_binary_slice(letter->read[0]), &answer);
-    }
     for (size_t i = 0; i < letter->n_read && i < WP_READ_MAX; i++) {
         struct wp_row row;
         Wp__HomeMessage *message;
@@ -438,6 +401,14 @@ static void read_take(struct wp_core *core, const struct incoming *in, const Wp_
             row.state = WP__HOME_STATE__HOME_SEEN;
             wp_message_change(core, &row, message, wp_slice(NULL, 0));
         }
+    }
+}
+
+static void answer_take(struct wp_core *core, const struct incoming *in, const Wp__Letter *letter)
+{
+    Wp__HomeNotice statement;
+    if (wp_proof_is_strong(in->unsealed.proof) && wp_statement_read(in->sender, letter, &statement)) {
+        wp_stat_notice_take(core, wp_binary_slice(letter->answer->page->id), &statement);
     }
 }
 
@@ -499,9 +470,13 @@ static void letter_take(struct wp_core *core, const struct incoming *in, const W
         [WP__LETTER__KIND__REFUSED_COPY] = copy_take,
         [WP__LETTER__KIND__RECALL] = recall_take,
         [WP__LETTER__KIND__RECALL_REPLY] = recall_reply_take,
+        [WP__LETTER__KIND__ANSWER] = answer_take,
     };
     bool signed_for = in->sealing == WP__SEALING__DEVICE;
     size_t kind = (size_t)letter->kind;
+    if (in->unsealed.proof == WP_PROOF_BROKEN) {
+        resend_ask(core, in->sender, wp_binary(in->id), "");
+    }
     if (wp_groups_letter(core, in->sender, in->team, signed_for, letter)) {
         return;
     }
@@ -522,31 +497,31 @@ static bool released_take(
     }
     const Wp__Header *header = released->original->header;
     struct incoming in = {
-        .message = notice, .id = wp_binary_slice(header->message_id), .released = released->address};
+        .message = notice, .id = wp_binary_slice(header->message_id), .lane = notice->lane, .released = true};
+    memcpy(in.address, released->address, sizeof in.address);
     snprintf(in.sender, sizeof in.sender, "%s", header->sender);
     snprintf(in.device, sizeof in.device, "%s", header->sender_device);
     enum wp_arrival earlier = wp_order_arrival(core, in.sender, in.id);
-    Wp__Letter *letter;
-    if (earlier != WP_ARRIVAL_AUTHENTICATED &&
-        wp_released_open(core, released, &in.sealing, &letter) != WP_OK) {
+    if (earlier != WP_ARRIVAL_AUTHENTICATED && wp_released_open(core, released, &in.unsealed) != WP_OK) {
         wp_log(WP_LOG_WARN, "message_unreadable", "from=%s/%s", in.sender, in.device);
         if (header->to_role && header->sealing == WP__SEALING__DEVICE) { /* Its sender reads "delivered". */
             resend_ask(core, in.sender, header->message_id, "");
         }
         return false;
     }
+    unsealed_note(&in);
     if (earlier == WP_ARRIVAL_AUTHENTICATED ||
         (earlier != WP_ARRIVAL_NONE && in.sealing != WP__SEALING__DEVICE)) {
         return notice->lane != WP__LANE__STAT && !notice->cover.unreached;
     }
     wp_order_arrived(core, in.sender, in.id, in.sealing);
-    letter_take(core, &in, letter);
+    letter_take(core, &in, in.unsealed.letter);
     return true;
 }
 
 void wp_inbox_take(struct wp_core *core, const struct wp_connection_message *message)
 {
-    struct incoming in = {.message = message, .id = wp_slice(message->id, WP_UUID_SIZE)};
+    struct incoming in = {.message = message, .id = wp_slice(message->id, WP_UUID_SIZE), .lane = message->lane};
     wp_effect_acknowledge(core, message->packet_id);
     if (!message->has_id || !name_take(message->sender, in.sender) ||
         !name_take(message->sender_device, in.device) ||
@@ -563,7 +538,8 @@ void wp_inbox_take(struct wp_core *core, const struct wp_connection_message *mes
         wp_order_arrived(core, in.sender, in.id, in.sealing);
         return;
     }
-    Wp__Letter plain = WP__LETTER__INIT, *letter = &plain;
+    Wp__Letter plain = WP__LETTER__INIT;
+    in.unsealed.letter = &plain;
     int error = WP_OK;
     struct wp_released released;
     if (wp_released_read(core, message, &released)) {
@@ -575,11 +551,11 @@ void wp_inbox_take(struct wp_core *core, const struct wp_connection_message *mes
     } else if (message->sealing == WP__SEALING__PLAIN) {
         plain.text = wp_binary(message->body);
     } else {
-        error = letter_open(core, &in, &letter);
+        error = letter_open(core, &in);
     }
     if (error == WP_OK && (earlier == WP_ARRIVAL_NONE || in.sealing == WP__SEALING__DEVICE)) {
         wp_order_arrived(core, in.sender, in.id, in.sealing);
-        letter_take(core, &in, letter);
+        letter_take(core, &in, in.unsealed.letter);
     } else if (error == WP_E_UNREADABLE) {
         unreadable_take(core, &in);
     } else if (error == WP_E_NOT_FOUND && message->sealing == WP__SEALING__GATEWAY) {
@@ -591,12 +567,15 @@ bool wp_inbox_take_direct(struct wp_core *core, const Wp__DirectFrame *frame)
 {
     const struct wp_connection_message message = {
         .lane = (Wp__Lane)frame->lane, .body = wp_binary_slice(frame->body)};
-    struct incoming in = {.message = &message, .id = wp_binary_slice(frame->id), .direct = true};
-    Wp__Letter *letter;
+    struct incoming in = {
+        .message = &message, .id = wp_binary_slice(frame->id), .lane = message.lane, .direct = true};
     memcpy(in.sender, core->channel.peer.user, sizeof in.sender);
     memcpy(in.device, core->channel.peer.device, sizeof in.device);
-    if (letter_open(core, &in, &letter) != WP_OK || in.sealing != WP__SEALING__DEVICE ||
-        letter->kind != WP__LETTER__KIND__TEXT || letter->to_team) {
+    if (letter_open(core, &in) != WP_OK || in.sealing != WP__SEALING__DEVICE) {
+        return false;
+    }
+    const Wp__Letter *letter = in.unsealed.letter;
+    if (letter->kind != WP__LETTER__KIND__TEXT || letter->to_team) {
         return false;
     }
     wp_order_arrived(core, in.sender, in.id, in.sealing);

@@ -202,6 +202,7 @@ int wp_message_erase(struct wp_core *core, struct wp_row *row, Wp__HomeMessage *
     }
     message->recall = recall;
     message->photo = NULL;
+    message->original = NULL;
     wp_core_fail(core, wp_store_delete_group(core->store, WP_TABLE_PHOTOS, row->key));
     wp_store_forget(core->store);
     return wp_row_save(core, WP_TABLE_MESSAGES, row, &message->base, wp_slice("", 0));
@@ -446,6 +447,9 @@ json_t *wp_message_json(struct wp_core *core, const struct wp_row *row, const Wp
     }
     if (row->state == WP__HOME_STATE__HOME_UNREADABLE) {
         json_object_set_new(out, "new", json_true());
+    }
+    if (message->original) {
+        json_object_set_new(out, "signed", json_true());
     }
     if (message->changed) {
         json_object_set_new(out, "changed", json_true());

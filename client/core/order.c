@@ -121,16 +121,12 @@ int wp_order_sent(struct wp_core *core, const Wp__HomeOutgoing *outgoing, const 
 
 uint64_t wp_order_enrolled_ms(struct wp_core *core)
 {
-    struct wp_slice packed;
-    Wp__Chain *chain;
-    Wp__DeviceCertificate *own;
-    bool known = wp_store_value_read(core->store, "chain", &packed) == WP_OK &&
-                 wp_schema_decode(
-                     &wp__chain__descriptor, packed, &core->arena, (ProtobufCMessage **)&chain) == WP_OK &&
-                 chain->device &&
-                 wp_schema_decode(&wp__device_certificate__descriptor, wp_binary_slice(chain->device->body),
-                     &core->arena, (ProtobufCMessage **)&own) == WP_OK;
-    return known ? own->created_ms : UINT64_MAX;
+    const Wp__Chain *chain = wp_own_chain(core);
+    const Wp__DeviceCertificate *own = NULL;
+    if (chain && chain->device) {
+        own = wp_decoded(core, &wp__device_certificate__descriptor, wp_binary_slice(chain->device->body));
+    }
+    return own ? own->created_ms : UINT64_MAX;
 }
 
 /* What came before this is not known: it was not for this device, or what it took then is forgotten. */

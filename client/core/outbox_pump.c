@@ -20,6 +20,7 @@
 #include "base/assert.h"
 #include "base/error.h"
 #include "base/log.h"
+#include "base/try.h"
 #include "client/core/channel.h"
 #include "client/core/contacts.h"
 #include "client/core/effects.h"
@@ -298,8 +299,9 @@ static int entry_seal(struct wp_core *core, struct wp_outgoing *entry, const Wp_
     if (!recipients->persons) {
         return WP_OK;
     }
-    int error = wp_photo_fill(core, outgoing, letter);
-    return error ? error : wp_letter_pack(core, outgoing, letter, recipients, &entry->sealed);
+    struct wp_signing signing = {0};
+    WP_TRY(wp_photo_fill(core, outgoing, letter));
+    return wp_letter_pack(core, outgoing, letter, recipients, &signing, &entry->sealed);
 }
 
 /* Fixes the id before the letter leaves on either path, and seals it unless it is to a team. */

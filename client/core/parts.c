@@ -118,7 +118,7 @@ struct wp_part *wp_part_open(struct wp_core *core, struct wp_outgoing *entry, Wp
         *part = (struct wp_part){.user = user, .sealed_ms = core->now_ms, .sealed_with = core->session_count};
         snprintf(part->until, sizeof part->until, "%s", recipients->range.until);
         if (wp_photo_fill(core, outgoing, letter) ||
-            wp_letter_pack(core, outgoing, letter, recipients, &part->sealed)) {
+            wp_letter_pack(core, outgoing, letter, recipients, &entry->parts->signing, &part->sealed)) {
             return NULL;
         }
     }

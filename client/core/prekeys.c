@@ -24,7 +24,7 @@ static int secret_save(struct wp_core *core, int kind, const uint8_t secret[WP_K
     return wp_core_fail(core, wp_store_save(core->store, WP_TABLE_PREKEYS, ret_row));
 }
 
-/* One that release 0.2.0 made does not say that this device opens held key parts. */
+/* One that an earlier release made does not say that this device opens held key parts, or that it signs. */
 static bool is_current(struct wp_core *core, const struct wp_row *row)
 {
     Wp__Signed *item;
@@ -33,7 +33,7 @@ static bool is_current(struct wp_core *core, const struct wp_row *row)
            !wp_schema_decode(&wp__signed__descriptor, row->body, &core->arena, (ProtobufCMessage **)&item) &&
            !wp_schema_decode(&wp__prekey__descriptor, wp_binary_slice(item->body), &core->arena,
                (ProtobufCMessage **)&prekey) &&
-           prekey->opens_held;
+           prekey->opens_held && (prekey->signs || !core->policy.is_level_4);
 }
 
 /* The signed prekey of today, with its packed form in `out`; old ones go when nobody can have used them
@@ -63,7 +63,8 @@ static int signed_get(struct wp_core *core, struct wp_buffer *out)
     }
     uint8_t secret[WP_KEY_SIZE];
     uint32_t id = (uint32_t)wp_store_key_next(core->store, WP_TABLE_PREKEYS);
-    error = wp_core_fail(core, wp_prekey_make(core->keys, id, core->now_ms, secret, out));
+    error = wp_prekey_make(core->keys, id, core->now_ms, core->policy.is_level_4, secret, out);
+    wp_core_fail(core, error);
     error = error ? error : secret_save(core, SIGNED, secret, wp_slice(out->data, out->size), &row);
     sodium_memzero(secret, sizeof secret);
     return error;
@@ -115,7 +116,7 @@ int wp_prekeys_tell(struct wp_core *core, uint32_t fresh)
 static const char length_value[] = "pin_length_min";
 static const char idle_value[] = "idle_lock_s";
 static const char flags_value[] = "device_policy";
-enum { PIN_REQUIRED = 1, OFFLINE_UNLOCK = 2, CAN_DECLINE = 4 };
+enum { PIN_REQUIRED = 1, OFFLINE_UNLOCK = 2, CAN_DECLINE = 4, LEVEL_4 = 8 };
 
 /* A missing value is 0. */
 static int number_load(struct wp_core *core, const char *name, uint32_t *ret_number)
@@ -142,6 +143,7 @@ int wp_device_policy_load(struct wp_core *core)
     core->policy.pin_required = flags & PIN_REQUIRED;
     core->policy.offline_unlock = flags & OFFLINE_UNLOCK;
     core->policy.can_decline = flags & CAN_DECLINE;
+    core->policy.is_level_4 = flags & LEVEL_4;
     return error;
 }
 
@@ -152,15 +154,19 @@ static int policy_note(struct wp_core *core, const Wp__PrekeysState *state)
         .idle_lock_s = state->idle_lock_s,
         .pin_required = state->pin_required,
         .offline_unlock = !state->online_unlock_only,
-        .can_decline = state->feature_level >= 3};
+        .can_decline = state->feature_level >= 3,
+        .is_level_4 = old.is_level_4 || state->feature_level >= 4};
     if (now.pin_length_min == old.pin_length_min && now.pin_required == old.pin_required &&
         now.offline_unlock == old.offline_unlock && now.can_decline == old.can_decline &&
-        now.idle_lock_s == old.idle_lock_s) {
+        now.idle_lock_s == old.idle_lock_s && now.is_level_4 == old.is_level_4) {
         return WP_OK;
     }
     core->policy = now;
+    if (now.is_level_4 && !old.is_level_4) {
+        core->prekeys_due_ms = 0; /* The next prekey says that this device signs. */
+    }
     uint32_t flags = (now.pin_required ? PIN_REQUIRED : 0u) | (now.offline_unlock ? OFFLINE_UNLOCK : 0u) |
-                     (now.can_decline ? CAN_DECLINE : 0u);
+                     (now.can_decline ? CAN_DECLINE : 0u) | (now.is_level_4 ? LEVEL_4 : 0u);
     int error = number_save(core, length_value, now.pin_length_min);
     error = error ? error : number_save(core, idle_value, now.idle_lock_s);
     return error ? error : number_save(core, flags_value, flags);

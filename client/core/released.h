@@ -3,7 +3,7 @@
 #ifndef WP_CORE_RELEASED_H
 #define WP_CORE_RELEASED_H
 
-#include "client/core/core.h"
+#include "client/core/unseal.h"
 
 struct wp_released {
     struct wp_slice notice;       /* The sentence to show if the message does not open. */
@@ -15,8 +15,8 @@ struct wp_released {
 /* Returns false for any other delivery. */
 bool wp_released_read(
     struct wp_core *core, const struct wp_connection_message *message, struct wp_released *ret_released);
-/* *ret_sealing is DEVICE only if the sender's signature holds. WP_OK or WP_E_UNREADABLE. */
-int wp_released_open(struct wp_core *core, const struct wp_released *released, Wp__Sealing *ret_sealing,
-    Wp__Letter **ret_letter);
+/* WP_OK or WP_E_UNREADABLE. */
+int wp_released_open(
+    struct wp_core *core, const struct wp_released *released, struct wp_unsealed *ret_unsealed);
 
 #endif

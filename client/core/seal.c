@@ -232,8 +232,26 @@ static int part_add(struct wp_core *core, const struct wp_letter_bound *bound, c
     return wp_core_fail(core, error);
 }
 
+/* A letter to this user's own devices is not signed, because nobody else gets its key. */
+static int body_seal(struct wp_core *core, const struct wp_letter_bound *bound, const Wp__Letter *letter,
+    struct wp_signature_cache *cache, uint8_t ret_key[WP_CONTENT_KEY_SIZE], struct wp_buffer *out)
+{
+    if (wp_letter_is_own(bound)) {
+        return wp_letter_seal(bound, letter, ret_key, out);
+    }
+    struct wp_buffer packed = WP_BUFFER_INIT;
+    wp_content_key_make_marked(ret_key);
+    int error = wp_letter_sign(&core->keys->sign, bound, letter, cache, &packed);
+    if (!error) {
+        error = wp_letter_seal_packed(bound, wp_slice(packed.data, packed.size), ret_key, out);
+        sodium_memzero(packed.data, packed.size);
+    }
+    wp_buffer_free(&packed);
+    return error;
+}
+
 int wp_letter_pack(struct wp_core *core, const Wp__HomeOutgoing *outgoing, const Wp__Letter *letter,
-    const struct wp_recipients *recipients, struct wp_buffer *out)
+    const struct wp_recipients *recipients, struct wp_signing *signing, struct wp_buffer *out)
 {
     Wp__Sealed sealed = WP__SEALED__INIT;
     Wp__KeyPart *parts[WP_KEY_PARTS_MAX];
@@ -252,7 +270,17 @@ int wp_letter_pack(struct wp_core *core, const Wp__HomeOutgoing *outgoing, const
     Wp__Letter sent = *letter;
     sent.kind =
         letter->recall ? WP__LETTER__KIND__TEXT : letter->kind; /* Release 0.2.0 then shows a marker. */
-    int error = wp_core_fail(core, wp_letter_seal(&bound, &sent, key, &body));
+    sent.lane = outgoing->lane;
+    struct wp_held_sealer sealer;
+    if (recipients->held) {
+        wp_held_begin(&core->keys->sign, &bound, &sealer);
+        memcpy(signing->held_key, sealer.ephemeral, WP_KEY_SIZE);
+        signing->has_held_key = true;
+    }
+    if (signing->has_held_key) {
+        sent.held_key = wp_lend_bytes(signing->held_key, WP_KEY_SIZE);
+    }
+    int error = wp_core_fail(core, body_seal(core, &bound, &sent, &signing->cache, key, &body));
     for (size_t i = 0; i < recipients->count && !error; i++) {
         const Wp__HomeContact *contact = recipients->contacts[i];
         for (size_t j = 0; j < contact->n_devices && !error && sealed.n_parts < WP_KEY_PARTS_MAX; j++) {
@@ -265,14 +293,15 @@ int wp_letter_pack(struct wp_core *core, const Wp__HomeOutgoing *outgoing, const
     }
     sealed.body = wp_binary(wp_slice(body.data, body.size));
     if (!error && recipients->held) {
-        error = wp_held_parts_add(core, outgoing, &bound, key, &sealed);
+        sealer.body = wp_binary_slice(sealed.body);
+        error = wp_held_parts_add(core, outgoing, &sealer, key, &sealed);
     }
+    sodium_memzero(&sealer, sizeof sealer);
     if (!error && (!all_know || sealed.n_held > 0)) {
-        struct wp_slice chain;
-        error = wp_store_value_read(core->store, "chain", &chain);
-        error = error ? error
-                      : wp_schema_decode(
-                            &wp__chain__descriptor, chain, &core->arena, (ProtobufCMessage **)&sealed.sender);
+        sealed.sender = wp_own_chain(core);
+        if (!sealed.sender) {
+            error = WP_E_CORRUPT;
+        }
     }
     error = error ? error : wp_pack(&sealed.base, out);
     sodium_memzero(key, sizeof key);

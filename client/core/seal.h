@@ -29,8 +29,8 @@ int wp_recipients_get(struct wp_core *core, struct wp_outgoing *entry, struct wp
 /* Marks the cached lists behind `recipients` as outdated, and asks the cluster for them again. */
 int wp_recipients_refresh(struct wp_core *core, struct wp_outgoing *entry, struct wp_range range,
     const struct wp_recipients *recipients);
-/* Encrypts `letter` and appends the packed Sealed message to `out`. An error fails the turn. */
+/* Signs and encrypts `letter`, and appends the packed Sealed message to `out`. An error fails the turn. */
 int wp_letter_pack(struct wp_core *core, const Wp__HomeOutgoing *outgoing, const Wp__Letter *letter,
-    const struct wp_recipients *recipients, struct wp_buffer *out);
+    const struct wp_recipients *recipients, struct wp_signing *signing, struct wp_buffer *out);
 
 #endif

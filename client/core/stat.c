@@ -8,17 +8,18 @@
 #include <string.h>
 
 #include "base/error.h"
-#include "client/core/ack_letter.h"
 #include "client/core/channel.h"
+#include "client/core/contacts.h"
 #include "client/core/effects.h"
 #include "client/core/messages.h"
 #include "client/core/questions.h"
 #include "client/core/stat_status.h"
+#include "client/core/statement.h"
 #include "proto/address.h"
 
 #define IDS_MAX 8U
 #define COVERS_MAX 16U
-#define DECLINES_MAX 32U
+#define NOTICES_MAX 64U /* In each list of a STAT. */
 #define RPCS_MAX 8U
 #define LISTED_MAX 10U
 
@@ -40,23 +41,11 @@ static bool is_word(struct wp_slice text, const char *word)
     return wp_slice_equal(text, wp_slice(word, strlen(word)));
 }
 
-/* Copies `size` bytes into the arena, with room for `more`. */
-static void *arena_copy(struct wp_core *core, const void *data, size_t size, size_t more)
-{
-    void *copy = wp_arena_alloc(&core->arena, size + more);
-    if (!copy) {
-        wp_core_fail(core, WP_E_NOMEM);
-    } else if (size > 0) {
-        memcpy(copy, data, size);
-    }
-    return copy;
-}
-
 static Wp__HomeStat *stat_ensure(struct wp_core *core, Wp__HomeMessage *message)
 {
     static const Wp__HomeStat empty = WP__HOME_STAT__INIT;
     if (!message->stat) {
-        message->stat = arena_copy(core, &empty, sizeof empty, 0);
+        message->stat = wp_arena_copy(core, &empty, sizeof empty, 0);
     }
     return message->stat;
 }
@@ -132,7 +121,7 @@ static bool cover_add(struct wp_core *core, Wp__HomeStat *stat, char *name)
         }
     }
     char **covers =
-        (char **)arena_copy(core, (void *)stat->covers, stat->n_covers * sizeof name, sizeof name);
+        (char **)wp_arena_copy(core, (void *)stat->covers, stat->n_covers * sizeof name, sizeof name);
     if (!covers || stat->n_covers >= COVERS_MAX) {
         return false;
     }
@@ -162,21 +151,19 @@ static bool notified_set(Wp__HomeMessage *message, const char *person)
     return changed;
 }
 
-static bool decline_add(struct wp_core *core, Wp__HomeStat *stat, Wp__HomeNotice *notice)
+/* Adds a notice to one of a STAT's lists, unless that has the same answer of that person. */
+static bool notice_add(struct wp_core *core, Wp__HomeNotice ***list, size_t *count, Wp__HomeNotice *notice)
 {
-    for (size_t i = 0; i < stat->n_declines; i++) {
-        if (strcmp(stat->declines[i]->name, notice->name) == 0) {
-            return false;
-        }
-    }
-    size_t size = sizeof(Wp__HomeNotice *);
-    Wp__HomeNotice **declines =
-        (Wp__HomeNotice **)arena_copy(core, (void *)stat->declines, stat->n_declines * size, size);
-    if (!declines || stat->n_declines >= DECLINES_MAX) {
+    if (*count >= NOTICES_MAX || wp_notices_have(*list, *count, notice)) {
         return false;
     }
-    declines[stat->n_declines++] = notice;
-    stat->declines = declines;
+    size_t size = sizeof(Wp__HomeNotice *);
+    Wp__HomeNotice **longer = (Wp__HomeNotice **)wp_arena_copy(core, (void *)*list, *count * size, size);
+    if (!longer) {
+        return false;
+    }
+    longer[(*count)++] = notice;
+    *list = longer;
     return true;
 }
 
@@ -209,9 +196,7 @@ static bool withdrawn_set(Wp__HomeStat *stat, Wp__HomeNotice *notice)
 static void withdrawal_apply(
     struct wp_core *core, struct wp_row *row, Wp__HomeMessage *message, Wp__HomeNotice *notice)
 {
-    const char *sender =
-        message->stat && message->stat->cover_sender[0] ? message->stat->cover_sender : message->from;
-    if (strcmp(sender, notice->name) != 0 || !stat_ensure(core, message) ||
+    if (strcmp(wp_stat_reference(message).sender, notice->name) != 0 || !stat_ensure(core, message) ||
         !withdrawn_set(message->stat, notice)) {
         return;
     }
@@ -229,7 +214,7 @@ void wp_stat_recalled(struct wp_core *core, int64_t key, Wp__HomeMessage *messag
     recalled.name = message->from;
     recalled.time_ms = time_ms;
     if (message->lane == WP__LANE__STAT && stat_ensure(core, message)) {
-        withdrawn_set(message->stat, arena_copy(core, &recalled, sizeof recalled, 0));
+        withdrawn_set(message->stat, wp_arena_copy(core, &recalled, sizeof recalled, 0));
         lists_update(core, key, message);
     }
 }
@@ -248,7 +233,10 @@ static bool notice_merge(struct wp_core *core, Wp__HomeMessage *message, Wp__Hom
     case WP__HOME_NOTICE__KIND__COVERED:
         return message->mine && cover_add(core, stat, notice->name);
     case WP__HOME_NOTICE__KIND__DECLINED:
-        return message->mine ? decline_add(core, stat, notice) : own_decline_confirm(core, message, notice);
+        if (!message->mine) {
+            return own_decline_confirm(core, message, notice);
+        }
+        return notice_add(core, &stat->declines, &stat->n_declines, notice);
     case WP__HOME_NOTICE__KIND__CLOSED:
         stat->closed = stat->closed ? stat->closed : notice;
         return stat->closed == notice;
@@ -276,6 +264,18 @@ static bool notice_merge(struct wp_core *core, Wp__HomeMessage *message, Wp__Hom
     return true;
 }
 
+static bool statement_merge(struct wp_core *core, Wp__HomeMessage *message, Wp__HomeNotice *statement)
+{
+    Wp__HomeStat *stat = message->stat;
+    /* Somebody else may have given the id to a page of their own. */
+    if (strcmp(statement->signed_for, wp_stat_reference(message).sender) != 0) {
+        return false;
+    }
+    bool changed = notice_add(core, &stat->statements, &stat->n_statements, statement);
+    return (wp_statement_counts(core, message, statement) && notice_merge(core, message, statement)) ||
+           changed;
+}
+
 static void notice_apply(struct wp_core *core, int64_t key, Wp__HomeNotice *notice)
 {
     struct wp_row row;
@@ -285,8 +285,13 @@ static void notice_apply(struct wp_core *core, int64_t key, Wp__HomeNotice *noti
     }
     if (withdraws(notice)) {
         withdrawal_apply(core, &row, message, notice);
-    } else if ((message->mine || message->stat) && stat_ensure(core, message) &&
-               notice_merge(core, message, notice)) {
+        return;
+    }
+    if (!(message->mine || message->stat) || !stat_ensure(core, message)) {
+        return;
+    }
+    if (notice->signed_for[0] ? statement_merge(core, message, notice)
+                              : notice_merge(core, message, notice)) {
         wp_stat_save(core, &row, message);
     }
 }
@@ -360,6 +365,7 @@ static Wp__HomeNotice provisional_answer(Wp__HomeNotice__Kind role, const char *
 void wp_stat_acknowledged(struct wp_core *core, struct wp_slice id, const char *person, uint64_t time_ms)
 {
     Wp__HomeNotice notice = provisional_answer(WP__HOME_NOTICE__KIND__BY_RECIPIENT, person, time_ms);
+    notice.signed_for = wp_lend_text(core->identity.user);
     wp_stat_notice_take(core, id, &notice);
 }
 
@@ -384,15 +390,40 @@ void wp_stat_prepare(
     }
 }
 
-/* Whether this is the STAT itself, or a notice about one whose text has been shown here. */
-static bool has_text(struct wp_core *core, const Wp__HomeStat *stat)
+/* The STAT itself or, for a notice, its text if that has been shown here. Otherwise NULL. */
+static const Wp__HomeMessage *text_find(struct wp_core *core, const Wp__HomeMessage *message)
 {
+    const Wp__HomeStat *stat = message->stat;
     struct wp_row row;
     Wp__HomeMessage *text;
     char person[WP_NAME_SIZE_MAX + 1];
-    return !stat->cover_sender[0] || (wp_message_find(core, stat->cover_sender,
-                                          wp_binary_slice(stat->cover_id), &row, &text, person) == WP_OK &&
-                                         row.state == WP__HOME_STATE__HOME_SEEN && !text->lost);
+    if (!stat->cover_sender[0]) {
+        return message;
+    }
+    if (wp_message_find(core, stat->cover_sender, wp_binary_slice(stat->cover_id), &row, &text, person)) {
+        return NULL;
+    }
+    return row.state == WP__HOME_STATE__HOME_SEEN && !text->lost ? text : NULL;
+}
+
+/* Signs this user's answer for the sender, and an acknowledgement also for the user's other devices. An
+ * answer to a text that is not verified says nothing about the real one, which may have the same id. */
+static void statements_send(struct wp_core *core, const Wp__HomeMessage *message)
+{
+    const Wp__HomeMessage *text = text_find(core, message);
+    Wp__Answer__Kind kind = WP__ANSWER__KIND__DECLINED;
+    if (message->stat->acknowledged_here) {
+        kind = text ? WP__ANSWER__KIND__TAKEN : WP__ANSWER__KIND__NOTICE_SEEN;
+    }
+    if (text && wp_message_unauthenticated(core, text)) {
+        return;
+    }
+    if (!text || text->sealing == WP__SEALING__DEVICE) {
+        wp_statement_send(core, message, kind, wp_stat_reference(message).sender);
+    }
+    if (kind != WP__ANSWER__KIND__DECLINED && wp_contact_others(core)) {
+        wp_statement_send(core, message, kind, core->identity.user);
+    }
 }
 
 /* Queues the RPCs for the message's ids from `first` on. They are sent even if the message is deleted. */
@@ -405,8 +436,8 @@ static void rpcs_queue(
         Wp__HomeReference reference = WP__HOME_REFERENCE__INIT;
         reference.message = key;
         reference.id = stat->ids[i];
-        reference.sender = stat->cover_sender[0] ? stat->cover_sender : message->from;
-        reference.opened = has_text(core, stat);
+        reference.sender = wp_stat_reference(message).sender;
+        reference.opened = text_find(core, message) != NULL;
         wp_row_save(core, WP_TABLE_STATS, &row, &reference.base, wp_slice(NULL, 0));
     }
     core->acknowledgements_asked = false;
@@ -430,6 +461,9 @@ void wp_stat_acknowledge_again(struct wp_core *core, int64_t key, const Wp__Home
     } else if (message->stat && message->stat->decline_accepted && wp_stat_can_acknowledge(message)) {
         rpcs_queue(core, UNSENT_DECLINES, key, message, 0);
     }
+    if (message->stat && (message->stat->acknowledged_here || wp_stat_is_declined(message->stat))) {
+        statements_send(core, message);
+    }
 }
 
 static void id_add(struct wp_core *core, Wp__HomeStat *stat, ProtobufCBinaryData id)
@@ -439,7 +473,7 @@ static void id_add(struct wp_core *core, Wp__HomeStat *stat, ProtobufCBinaryData
             return;
         }
     }
-    ProtobufCBinaryData *ids = arena_copy(core, stat->ids, stat->n_ids * sizeof id, sizeof id);
+    ProtobufCBinaryData *ids = wp_arena_copy(core, stat->ids, stat->n_ids * sizeof id, sizeof id);
     if (ids && stat->n_ids < IDS_MAX) {
         ids[stat->n_ids++] = id;
         stat->ids = ids;
@@ -467,6 +501,10 @@ void wp_stat_received(struct wp_core *core, int64_t key, struct wp_slice wire_id
     } else if (wp_stat_is_declined(stat)) {
         rpcs_queue(core, UNSENT_DECLINES, key, message, known);
     }
+    /* The copy that was answered may not have been verified. */
+    if (known > 0 && stat->n_ids > known && (stat->acknowledged_here || wp_stat_is_declined(stat))) {
+        statements_send(core, message);
+    }
     wp_row_save(core, WP_TABLE_MESSAGES, &row, &message->base, wp_slice(NULL, 0));
     lists_update(core, key, message);
     group_set(core, id_group(core, wp_binary_slice(message->id)), key, true);
@@ -480,12 +518,12 @@ static int own_acknowledge(struct wp_core *core, struct wp_row *row, Wp__HomeMes
 {
     Wp__HomeNotice answer =
         provisional_answer(wp_stat_own_role(message->stat), core->identity.user, core->now_ms);
-    answer.notice_only = !has_text(core, message->stat);
-    message->stat->answer = arena_copy(core, &answer, sizeof answer, 0);
+    answer.notice_only = !text_find(core, message);
+    message->stat->answer = wp_arena_copy(core, &answer, sizeof answer, 0);
     message->stat->acknowledged_here = true;
     rpcs_queue(core, UNSENT, row->key, message, 0);
     wp_channel_acknowledge(core, message);
-    wp_ack_letter_send(core, message);
+    statements_send(core, message);
     return wp_stat_save(core, row, message);
 }
 
@@ -501,6 +539,7 @@ static int own_decline(struct wp_core *core, struct wp_row *row, Wp__HomeMessage
     message->stat->decline_refusals = too_old ? IDS_MAX : 0;
     message->stat->decline_error = too_old ? WP_E_FEATURE_LEVEL : WP_OK;
     rpcs_queue(core, UNSENT_DECLINES, row->key, message, 0);
+    statements_send(core, message);
     return wp_stat_save(core, row, message);
 }
 
@@ -626,7 +665,7 @@ static void close_confirm(struct wp_core *core, int64_t key, Wp__HomeStat *stat)
     closed.by_sender = true;
     closed.time_ms = stat->close_ms;
     if (!stat->closed) {
-        stat->closed = arena_copy(core, &closed, sizeof closed, 0);
+        stat->closed = wp_arena_copy(core, &closed, sizeof closed, 0);
     }
 }
 

@@ -26,10 +26,9 @@ void wp_stat_notice(struct wp_core *core, const struct wp_connection_receipt *re
 void wp_stat_notice_take(struct wp_core *core, struct wp_slice id, Wp__HomeNotice *notice);
 /* Saves a message whose `stat` has changed, and updates the lists. */
 int wp_stat_save(struct wp_core *core, struct wp_row *row, const Wp__HomeMessage *message);
-/* Has the effect of a notice that `person` acknowledged `id`. The caller checks that it is a recipient. */
+/* The recipient `person` has acknowledged this user's STAT `id` on the direct path, which proves it. */
 void wp_stat_acknowledged(struct wp_core *core, struct wp_slice id, const char *person, uint64_t time_ms);
-/* Repeats the acknowledgement or decline of message `key`, if it was made here and the cluster had accepted
- * it. */
+/* Repeats the acknowledgement or decline of message `key`, if it was made here. */
 void wp_stat_acknowledge_again(struct wp_core *core, int64_t key, const Wp__HomeMessage *message);
 
 /* Ends the reminders and warnings for message `key`, which is being recalled. The caller saves `message`. */

@@ -1,5 +1,7 @@
 #include "client/core/stat_status.h"
 
+#include <string.h>
+
 #include "base/error.h"
 #include "client/core/names.h"
 #include "proto/address.h"
@@ -7,6 +9,25 @@
 const char *const wp_stat_roles[WP_STAT_NOTICE_KINDS] = {[WP__HOME_NOTICE__KIND__BY_DELIVERY] = "delivery",
     [WP__HOME_NOTICE__KIND__BY_COVER] = "cover",
     [WP__HOME_NOTICE__KIND__BY_RECIPIENT] = "recipient"};
+
+static bool is_acknowledgement(const Wp__HomeNotice *notice)
+{
+    return notice->kind == WP__HOME_NOTICE__KIND__BY_COVER ||
+           notice->kind == WP__HOME_NOTICE__KIND__BY_RECIPIENT;
+}
+
+bool wp_notices_have(Wp__HomeNotice *const *list, size_t count, const Wp__HomeNotice *notice)
+{
+    for (size_t i = 0; i < count; i++) {
+        bool alike =
+            list[i]->kind == notice->kind || (is_acknowledgement(list[i]) && is_acknowledgement(notice));
+        if (alike && list[i]->notice_only == notice->notice_only &&
+            strcmp(list[i]->name, notice->name) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
 
 bool wp_stat_has_answer(const Wp__HomeStat *stat, Wp__HomeNotice__Kind least)
 {
@@ -96,14 +117,24 @@ static json_t *own_decline_json(const Wp__HomeStat *stat)
     return json_pack("{s:I, s:s*}", "time", (json_int_t)stat->declined_ms, "unsent", unsent);
 }
 
+/* {"person", "name", "time"}, and "verified" if more than the cluster's word shows that the person said it.
+ */
+static json_t *notice_json(struct wp_core *core, const Wp__HomeStat *stat, const Wp__HomeNotice *notice)
+{
+    json_t *out = json_pack("{s:s, s:I}", "person", notice->name, "time", (json_int_t)notice->time_ms);
+    wp_name_add(core, out, "name", notice->name);
+    bool given_here = stat->acknowledged_here && strcmp(notice->name, core->identity.user) == 0;
+    if (given_here || wp_notices_have(stat->statements, stat->n_statements, notice)) {
+        json_object_set_new(out, "verified", json_true());
+    }
+    return out;
+}
+
 static json_t *declines_json(struct wp_core *core, const Wp__HomeStat *stat)
 {
     json_t *list = json_array();
     for (size_t i = 0; i < stat->n_declines; i++) {
-        const Wp__HomeNotice *notice = stat->declines[i];
-        json_t *entry = json_pack("{s:s, s:I}", "person", notice->name, "time", (json_int_t)notice->time_ms);
-        wp_name_add(core, entry, "name", notice->name);
-        json_array_append_new(list, entry);
+        json_array_append_new(list, notice_json(core, stat, stat->declines[i]));
     }
     return list;
 }
@@ -111,9 +142,8 @@ static json_t *declines_json(struct wp_core *core, const Wp__HomeStat *stat)
 static json_t *answer_json(struct wp_core *core, const Wp__HomeStat *stat)
 {
     const Wp__HomeNotice *answer = stat->answer;
-    json_t *out = json_pack("{s:s, s:s, s:I}", "person", answer->name, "by", wp_stat_roles[answer->kind],
-        "time", (json_int_t)answer->time_ms);
-    wp_name_add(core, out, "name", answer->name);
+    json_t *out = notice_json(core, stat, answer);
+    json_object_set_new(out, "by", json_string(wp_stat_roles[answer->kind]));
     if (answer->notice_only) {
         json_object_set_new(out, "notice_only", json_true());
     }

@@ -22,6 +22,7 @@ struct wardpost {
     int64_t written_ms;
     char acknowledged_by[WP_NAME_SIZE_MAX + 1];
     bool overdue;
+    bool verified;
     char declined_by[WP_NAME_SIZE_MAX + 1];
     bool closed;
     char role[WP_ADDRESS_SIZE];
@@ -98,6 +99,7 @@ static void message_fill(struct wardpost *line, const json_t *object, struct war
     const json_t *answer = json_object_get(object, "acknowledged");
     snprintf(line->acknowledged_by, sizeof line->acknowledged_by, "%s",
         strcmp(text_of(answer, "by"), "delivery") == 0 ? "" : text_of(answer, "person"));
+    line->verified = json_is_true(json_object_get(answer, "verified"));
     line->unread = json_is_true(json_object_get(answer, "notice_only"));
     const json_t *role =
         json_object_get(object, json_object_get(object, "as_role") ? "as_role" : "addressed");
@@ -139,6 +141,11 @@ EXPORT const char *wardpost_role(const struct wardpost *line)
 EXPORT bool wardpost_acknowledged_unread(const struct wardpost *line)
 {
     return line->unread;
+}
+
+EXPORT bool wardpost_acknowledgement_verified(const struct wardpost *line)
+{
+    return line->verified;
 }
 
 EXPORT int64_t wardpost_written_ms(const struct wardpost *line)

@@ -100,6 +100,9 @@ bool wardpost_closed_by_operator(const struct wardpost *line);
  * who acknowledged it saw only a notice, without the text. */
 const char *wardpost_role(const struct wardpost *line);
 bool wardpost_acknowledged_unread(const struct wardpost *line);
+/* For the same message: whether that person has signed the acknowledgement. Otherwise only the cluster reports
+ * it; the signature may follow in a moment, and never comes from a device of release 0.3.0 or earlier. */
+bool wardpost_acknowledgement_verified(const struct wardpost *line);
 
 /* From now on wardpost_next gives each message that comes, and each whose state changes. */
 int wardpost_watch(struct wardpost *line);

@@ -4,7 +4,9 @@
 
 #include <sodium.h>
 
+#include "base/assert.h"
 #include "base/error.h"
+#include "base/try.h"
 #include "proto/crypto/signed.h"
 
 #define DIGEST_SIZE 32U
@@ -40,29 +42,32 @@ static int nonce_make(
     return error;
 }
 
-int wp_held_begin(const struct wp_sign_key *sender, const struct wp_letter_bound *bound, struct wp_slice body,
-    struct wp_held_sealer *ret_sealer)
+void wp_held_begin(
+    const struct wp_sign_key *sender, const struct wp_letter_bound *bound, struct wp_held_sealer *ret_sealer)
 {
-    _Static_assert(sizeof ret_sealer->signature == WP_SIGNATURE_SIZE, "an Ed25519 signature");
-    uint8_t digest[DIGEST_SIZE];
-    ret_sealer->bound = bound;
+    *ret_sealer = (struct wp_held_sealer){.sender = sender, .bound = bound};
     crypto_box_keypair(ret_sealer->ephemeral, ret_sealer->secret);
-    int error = digest_make(bound, ret_sealer->ephemeral, body, digest);
-    if (!error) {
-        wp_signature_make(sender, WP_SIGNED_HELD, wp_slice(digest, sizeof digest), ret_sealer->signature);
-    }
-    return error;
 }
 
-int wp_held_seal(const struct wp_held_sealer *sealer, const char *device, const Wp__Prekey *prekey,
+static int signature_ensure(struct wp_held_sealer *sealer)
+{
+    _Static_assert(sizeof sealer->signature == WP_SIGNATURE_SIZE, "an Ed25519 signature");
+    uint8_t digest[DIGEST_SIZE];
+    if (!sealer->has_signature) {
+        WP_TRY(digest_make(sealer->bound, sealer->ephemeral, sealer->body, digest));
+        wp_signature_make(sealer->sender, WP_SIGNED_HELD, wp_slice(digest, sizeof digest), sealer->signature);
+        sealer->has_signature = true;
+    }
+    return WP_OK;
+}
+
+int wp_held_seal(struct wp_held_sealer *sealer, const char *device, const Wp__Prekey *prekey,
     const uint8_t key[WP_CONTENT_KEY_SIZE], struct wp_buffer *out)
 {
+    WP_ASSERT(sealer->body.size > 0);
     uint8_t nonce[crypto_box_NONCEBYTES];
     uint8_t box[BOX_SIZE];
-    int error = nonce_make(sealer->bound, device, nonce);
-    if (error) {
-        return error;
-    }
+    WP_TRY(nonce_make(sealer->bound, device, nonce));
     if (prekey->key.len != WP_KEY_SIZE ||
         crypto_box_easy(box, key, WP_CONTENT_KEY_SIZE, nonce, prekey->key.data, sealer->secret) != 0) {
         return WP_E_UNTRUSTED;
@@ -71,7 +76,10 @@ int wp_held_seal(const struct wp_held_sealer *sealer, const char *device, const 
     held.ephemeral = wp_lend_bytes(sealer->ephemeral, sizeof sealer->ephemeral);
     held.prekey = prekey->id;
     held.box = wp_lend_bytes(box, sizeof box);
-    held.signature = wp_lend_bytes(sealer->signature, sizeof sealer->signature);
+    if (!prekey->signs) {
+        WP_TRY(signature_ensure(sealer));
+        held.signature = wp_lend_bytes(sealer->signature, sizeof sealer->signature);
+    }
     Wp__SealedKey sealed = WP__SEALED_KEY__INIT;
     sealed.held = &held;
     return wp_message_append(&sealed.base, out);
@@ -85,14 +93,17 @@ int wp_held_open(const struct wp_held_opener *opener, const struct wp_letter_bou
     if (held->ephemeral.len != WP_KEY_SIZE || held->box.len != BOX_SIZE) {
         return WP_E_UNREADABLE;
     }
-    int error = digest_make(bound, held->ephemeral.data, body, digest);
-    error = error ? error : nonce_make(bound, opener->device, nonce);
-    if (error) {
-        return error;
+    if (held->signature.len > 0) {
+        WP_TRY(digest_make(bound, held->ephemeral.data, body, digest));
+        if (wp_signature_check(
+                opener->sender_key, WP_SIGNED_HELD, wp_slice(digest, sizeof digest), &held->signature)) {
+            return WP_E_UNREADABLE;
+        }
     }
-    bool opened = wp_signature_check(opener->sender_key, WP_SIGNED_HELD, wp_slice(digest, sizeof digest),
-                      &held->signature) == WP_OK &&
-                  crypto_box_open_easy(ret_key, held->box.data, BOX_SIZE, nonce, held->ephemeral.data,
-                      opener->prekey_secret) == 0;
-    return opened ? WP_OK : WP_E_UNREADABLE;
+    WP_TRY(nonce_make(bound, opener->device, nonce));
+    if (crypto_box_open_easy(
+            ret_key, held->box.data, BOX_SIZE, nonce, held->ephemeral.data, opener->prekey_secret) != 0) {
+        return WP_E_UNREADABLE;
+    }
+    return WP_OK;
 }

@@ -1,14 +1,14 @@
 /* Held key parts: a content key for a device that may get the message later, or never
- * (docs/developer/device.md, "Held key parts"). They use no session, so making or opening one changes no
- * state. Pure but for random numbers.
+ * (docs/developer/cryptography.md, "Held key parts"). They use no session, so making or opening one changes
+ * no state. Pure but for random numbers.
  *
- * The sender draws one X25519 key pair for the message, and signs the message's names, that public key and
- * the encrypted body. Each part is a crypto_box from that key to a device's signed prekey. Its nonce is the
- * hash of the part's associated data (wp_letter_bind), which binds it to message, sender, addressee and
- * device.
+ * The sender draws one X25519 key pair for the message, and names its public half in the signed letter. Each
+ * part is a crypto_box from that key to a device's signed prekey. Its nonce is the hash of the part's
+ * associated data (wp_letter_bind), which binds it to message, sender, addressee and device. A reader lacks
+ * the secret half, and so cannot make a part for a further device.
  *
- * A reader knows the content key, but can neither change the body nor pass the signature on to a third
- * device, which would take the secret half of the signed key. */
+ * Release 0.3.0 does not know signed letters. A part from or for such a device has a signature of its own,
+ * over the message's names, the public key and the encrypted body. */
 #ifndef WP_CRYPTO_HELD_H
 #define WP_CRYPTO_HELD_H
 
@@ -17,20 +17,22 @@
 /* The Content Type of a notice whose payload is a packed Envelope with `released` and a key part. */
 #define WP_RELEASED_CONTENT_TYPE "application/wardpost-released"
 
-/* What the parts of one message share. The caller wipes it. */
+/* What the parts of one encrypted body share. The caller wipes it. */
 struct wp_held_sealer {
+    const struct wp_sign_key *sender;    /* Borrowed. */
     const struct wp_letter_bound *bound; /* Borrowed. */
-    uint8_t ephemeral[WP_KEY_SIZE];
+    struct wp_slice body;                /* Borrowed. The caller sets it once the letter is encrypted. */
+    uint8_t ephemeral[WP_KEY_SIZE];      /* For Letter.held_key. */
     uint8_t secret[WP_KEY_SIZE];
+    bool has_signature;
     uint8_t signature[64];
 };
 
-/* `body` is the output of wp_letter_seal. WP_OK or WP_E_NOMEM. */
-int wp_held_begin(const struct wp_sign_key *sender, const struct wp_letter_bound *bound, struct wp_slice body,
-    struct wp_held_sealer *ret_sealer);
+void wp_held_begin(
+    const struct wp_sign_key *sender, const struct wp_letter_bound *bound, struct wp_held_sealer *ret_sealer);
 /* Appends the packed SealedKey for `device` ("user/device"), whose prekey the caller has verified. WP_OK,
  * WP_E_NOMEM, or WP_E_UNTRUSTED for a weak key. */
-int wp_held_seal(const struct wp_held_sealer *sealer, const char *device, const Wp__Prekey *prekey,
+int wp_held_seal(struct wp_held_sealer *sealer, const char *device, const Wp__Prekey *prekey,
     const uint8_t key[WP_CONTENT_KEY_SIZE], struct wp_buffer *out);
 
 /* Who opens a part. */
@@ -40,7 +42,8 @@ struct wp_held_opener {
     const uint8_t *sender_key;    /* From the sender's verified certificate. */
 };
 
-/* WP_OK, WP_E_NOMEM or WP_E_UNREADABLE. */
+/* Verifies the part's own signature, if it has one. Anybody can make a part without one, which therefore
+ * counts only if the letter is signed and names its key. WP_OK, WP_E_NOMEM or WP_E_UNREADABLE. */
 int wp_held_open(const struct wp_held_opener *opener, const struct wp_letter_bound *bound,
     struct wp_slice body, const Wp__HeldKey *held, uint8_t ret_key[WP_CONTENT_KEY_SIZE]);
 

@@ -50,27 +50,71 @@ int wp_letter_bind(const struct wp_letter_bound *bound, const char *device, stru
     return error;
 }
 
+struct wp_letter_bound wp_letter_bound_to(
+    const char *sender, const char *sender_device, const char *address, const uint8_t id[WP_UUID_SIZE])
+{
+    struct wp_letter_bound bound = {.sender = sender,
+        .sender_device = sender_device,
+        .recipient = wp_address_skip_sigil(address, WP_ADDRESS_TEAM),
+        .to_team = wp_address_parse(address).kind == WP_ADDRESS_TEAM};
+    memcpy(bound.id, id, WP_UUID_SIZE);
+    return bound;
+}
+
+bool wp_letter_is_own(const struct wp_letter_bound *bound)
+{
+    return !bound->to_team && strcmp(bound->sender, bound->recipient) == 0;
+}
+
+/* Returns where the packed letter belongs in the body that body_end appends to `out`, or NULL. */
+static uint8_t *body_begin(size_t packed_size, struct wp_buffer *out)
+{
+    if (packed_size > UINT32_MAX) {
+        return NULL;
+    }
+    uint8_t *body = wp_buffer_reserve(out, 1 + padded_size(4 + packed_size) + TAG_SIZE);
+    return body ? body + 5 : NULL;
+}
+
+static int body_end(const struct wp_letter_bound *bound, size_t packed_size,
+    const uint8_t key[WP_CONTENT_KEY_SIZE], struct wp_buffer *out)
+{
+    size_t size = padded_size(4 + packed_size);
+    uint8_t *body = out->data + out->size;
+    struct wp_buffer data = WP_BUFFER_INIT;
+    int error = wp_letter_bind(bound, NULL, &data);
+    if (!error) {
+        body[0] = VERSION;
+        wp_put_u32le(body + 1, (uint32_t)packed_size);
+        memset(body + 5 + packed_size, 0, size - 4 - packed_size);
+        crypto_aead_xchacha20poly1305_ietf_encrypt(
+            body + 1, NULL, body + 1, size, data.data, data.size, NULL, zero_nonce, key);
+        out->size += 1 + size + TAG_SIZE;
+    }
+    wp_buffer_free(&data);
+    return error;
+}
+
 int wp_letter_seal(const struct wp_letter_bound *bound, const Wp__Letter *letter,
     uint8_t ret_key[WP_CONTENT_KEY_SIZE], struct wp_buffer *out)
 {
-    size_t packed_size = wp__letter__get_packed_size(letter);
-    size_t size = padded_size(4 + packed_size);
-    struct wp_buffer data = WP_BUFFER_INIT;
-    uint8_t *body = packed_size <= UINT32_MAX ? wp_buffer_reserve(out, 1 + size + TAG_SIZE) : NULL;
-    if (!body || wp_letter_bind(bound, NULL, &data) != WP_OK) {
-        wp_buffer_free(&data);
+    uint8_t *place = body_begin(wp__letter__get_packed_size(letter), out);
+    if (!place) {
         return WP_E_NOMEM;
     }
-    body[0] = VERSION;
-    wp_put_u32le(body + 1, (uint32_t)packed_size);
-    wp__letter__pack(letter, body + 5);
-    memset(body + 5 + packed_size, 0, size - 4 - packed_size);
     randombytes_buf(ret_key, WP_CONTENT_KEY_SIZE);
-    crypto_aead_xchacha20poly1305_ietf_encrypt(
-        body + 1, NULL, body + 1, size, data.data, data.size, NULL, zero_nonce, ret_key);
-    out->size += 1 + size + TAG_SIZE;
-    wp_buffer_free(&data);
-    return WP_OK;
+    return body_end(bound, wp__letter__pack(letter, place), ret_key, out);
+}
+
+int wp_letter_seal_packed(const struct wp_letter_bound *bound, struct wp_slice packed,
+    const uint8_t key[WP_CONTENT_KEY_SIZE], struct wp_buffer *out)
+{
+    uint8_t *place = body_begin(packed.size, out);
+    if (!place) {
+        return WP_E_NOMEM;
+    }
+    memcpy(place, packed.data, packed.size);
+    return body_end(bound, packed.size, key, out);
 }
 
 static bool ids_whole(const Wp__Letter *letter)
@@ -85,7 +129,8 @@ static bool ids_whole(const Wp__Letter *letter)
 }
 
 /* `plain` is size, packed letter, zeros. */
-static int plain_read(struct wp_slice plain, struct wp_arena *arena, Wp__Letter **ret_letter)
+static int plain_read(
+    struct wp_slice plain, struct wp_arena *arena, Wp__Letter **ret_letter, struct wp_slice *ret_packed)
 {
     size_t size = wp_get_u32le(plain.data);
     if (size > plain.size - 4 || !sodium_is_zero(plain.data + 4 + size, plain.size - 4 - size)) {
@@ -96,12 +141,25 @@ static int plain_read(struct wp_slice plain, struct wp_arena *arena, Wp__Letter 
         !ids_whole((Wp__Letter *)message)) {
         return WP_E_UNREADABLE;
     }
+    if (ret_packed) {
+        uint8_t *copy = wp_arena_alloc(arena, size + 1);
+        if (!copy) {
+            return WP_E_UNREADABLE; /* As when its decoding passes the arena's limit. */
+        }
+        *ret_packed = wp_slice(memcpy(copy, plain.data + 4, size), size);
+    }
     *ret_letter = (Wp__Letter *)message;
     return WP_OK;
 }
 
 int wp_letter_open(const struct wp_letter_bound *bound, const uint8_t key[WP_CONTENT_KEY_SIZE],
     struct wp_slice body, struct wp_arena *arena, Wp__Letter **ret_letter)
+{
+    return wp_letter_open_packed(bound, key, body, arena, ret_letter, NULL);
+}
+
+int wp_letter_open_packed(const struct wp_letter_bound *bound, const uint8_t key[WP_CONTENT_KEY_SIZE],
+    struct wp_slice body, struct wp_arena *arena, Wp__Letter **ret_letter, struct wp_slice *ret_packed)
 {
     if (body.size < 1 + 4 + TAG_SIZE || body.data[0] != VERSION) {
         return WP_E_UNREADABLE;
@@ -113,7 +171,7 @@ int wp_letter_open(const struct wp_letter_bound *bound, const uint8_t key[WP_CON
     if (!error) {
         error = crypto_aead_xchacha20poly1305_ietf_decrypt(plain, NULL, NULL, body.data + 1, size + TAG_SIZE,
                     data.data, data.size, zero_nonce, key) == 0
-                    ? plain_read(wp_slice(plain, size), arena, ret_letter)
+                    ? plain_read(wp_slice(plain, size), arena, ret_letter, ret_packed)
                     : WP_E_UNREADABLE;
         sodium_memzero(plain, size);
     }

@@ -21,12 +21,23 @@ struct wp_letter_bound {
  * WP_E_NOMEM. */
 int wp_letter_bind(const struct wp_letter_bound *bound, const char *device, struct wp_buffer *out);
 
+/* The bound of a message to `address`. It borrows the three names. */
+struct wp_letter_bound wp_letter_bound_to(
+    const char *sender, const char *sender_device, const char *address, const uint8_t id[WP_UUID_SIZE]);
+/* Whether it goes from one of a user's devices to the others. */
+bool wp_letter_is_own(const struct wp_letter_bound *bound);
+
 /* Draws a content key, pads, seals and appends the body to `out`. WP_OK, WP_E_NOMEM. */
 int wp_letter_seal(const struct wp_letter_bound *bound, const Wp__Letter *letter,
     uint8_t ret_key[WP_CONTENT_KEY_SIZE], struct wp_buffer *out);
 /* WP_OK, WP_E_UNREADABLE, WP_E_NOMEM. The letter lives in `arena`. */
 int wp_letter_open(const struct wp_letter_bound *bound, const uint8_t key[WP_CONTENT_KEY_SIZE],
     struct wp_slice body, struct wp_arena *arena, Wp__Letter **ret_letter);
+/* The same two for a letter whose packed form matters, as a signed one's does. The key is new for each body. */
+int wp_letter_seal_packed(const struct wp_letter_bound *bound, struct wp_slice packed,
+    const uint8_t key[WP_CONTENT_KEY_SIZE], struct wp_buffer *out);
+int wp_letter_open_packed(const struct wp_letter_bound *bound, const uint8_t key[WP_CONTENT_KEY_SIZE],
+    struct wp_slice body, struct wp_arena *arena, Wp__Letter **ret_letter, struct wp_slice *ret_packed);
 
 /* For senders without keys: a key pair made for one device, and what both have in common. The secret half is
  * gone; who has `shared` can open what was sealed with it. */

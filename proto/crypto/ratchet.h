@@ -53,7 +53,7 @@ int wp_ratchet_write(const struct wp_ratchet *ratchet, struct wp_buffer *out);
 int wp_ratchet_read(struct wp_slice bytes, struct wp_ratchet **ret_ratchet);
 
 /* A prekey pair; the signed form is appended to `out` as a packed Signed. WP_OK or WP_E_NOMEM. */
-int wp_prekey_make(const struct wp_device_keys *own, uint32_t id, uint64_t now_ms,
+int wp_prekey_make(const struct wp_device_keys *own, uint32_t id, uint64_t now_ms, bool signs,
     uint8_t ret_secret[WP_KEY_SIZE], struct wp_buffer *out);
 /* Verifies a device's signed prekey and decodes it into `arena`. WP_OK or WP_E_UNTRUSTED. */
 int wp_prekey_check(const Wp__DeviceCertificate *peer, const Wp__Signed *prekey, struct wp_arena *arena,

@@ -16,7 +16,8 @@ enum wp_signed_kind {
     WP_SIGNED_TOKEN,
     WP_SIGNED_PREKEY,
     WP_SIGNED_GATEWAYS,
-    WP_SIGNED_HELD
+    WP_SIGNED_HELD,
+    WP_SIGNED_MESSAGE
 };
 
 /* `body` has at most WP_SIGNED_BODY_SIZE_MAX bytes. */

@@ -42,7 +42,8 @@ static void held_make(const uint8_t key[WP_CONTENT_KEY_SIZE])
     Wp__KeyPart part = WP__KEY_PART__INIT, *parts = &part;
     Wp__Sealed sealed = WP__SEALED__INIT;
     WP_ASSERT(wp_prekey_check(real.bob.certificate, real.prekeys.prekey, &real.arena, &prekey) == WP_OK);
-    WP_ASSERT(wp_held_begin(&real.alice.keys.sign, &paged, wp_slice("body", 4), &sealer) == WP_OK);
+    wp_held_begin(&real.alice.keys.sign, &paged, &sealer);
+    sealer.body = wp_slice("body", 4);
     WP_ASSERT(wp_held_seal(&sealer, "bob/phone", prekey, key, &packed) == WP_OK);
     part.part = wp_lend_bytes(packed.data, packed.size);
     sealed.body = wp_lend_bytes("body", 4);
@@ -195,7 +196,7 @@ static void sealed_message(struct wp_slice input)
     (void)wp_letter_open(&bound, key, wp_slice(sealed->body.data, sealed->body.len), &real.arena, &letter);
 }
 
-/* Returns whether a held key part opened. That takes the real body, and gives the real key. */
+/* Returns whether a held key part opened. That gives the real key, and with a signature takes the real body. */
 static bool held(struct wp_slice input)
 {
     const struct wp_held_opener bob = {"bob/phone", real.prekeys.secret, real.alice.keys.sign.public_key};
@@ -211,8 +212,8 @@ static bool held(struct wp_slice input)
     }
     struct wp_slice body = wp_slice(sealed->body.data, sealed->body.len);
     bool opened = wp_held_open(&bob, &paged, body, box->held, key) == WP_OK;
-    WP_ASSERT(!opened || (wp_slice_equal(body, wp_slice("body", 4)) && key[0] == 1 &&
-                             sodium_is_zero(key + 1, sizeof key - 1)));
+    WP_ASSERT(!opened || (key[0] == 1 && sodium_is_zero(key + 1, sizeof key - 1)));
+    WP_ASSERT(!opened || box->held->signature.len == 0 || wp_slice_equal(body, wp_slice("body", 4)));
     return opened;
 }
 

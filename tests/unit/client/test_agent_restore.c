@@ -1,4 +1,4 @@
-/* Open STAT messages, roles and duty across a restore or recovery (client/core/stat_raise.c, ack_letter.c and
+/* Open STAT messages, roles and duty across a restore or recovery (client/core/stat_raise.c, statement.c and
  * restore_check.c).
  *
  * Ann writes to Bob, or to the team of Bob and Cat. The cluster knows only the STAT messages that it has
@@ -422,12 +422,13 @@ static void letter_send(struct rig_device *from, uint8_t *id)
 {
     Wp__HomeOutgoing outgoing = WP__HOME_OUTGOING__INIT;
     Wp__Letter letter = WP__LETTER__INIT;
-    ProtobufCBinaryData read = wp_lend_bytes(id, WP_UUID_SIZE);
-    outgoing.to = wp_lend_text("ann");
-    letter.kind = WP__LETTER__KIND__READ;
-    letter.read = &read;
-    letter.n_read = 1;
-    letter.acknowledged = true;
+    Wp__Answer answer = WP__ANSWER__INIT;
+    Wp__Reference page = WP__REFERENCE__INIT;
+    outgoing.to = page.sender = wp_lend_text("ann");
+    page.id = wp_lend_bytes(id, WP_UUID_SIZE);
+    answer.page = &page;
+    letter.kind = WP__LETTER__KIND__ANSWER;
+    letter.answer = &answer;
     assert_int_equal(wp_outbox_add(from->core, &outgoing, &letter), WP_OK);
     settle();
 }

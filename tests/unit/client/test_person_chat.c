@@ -1153,7 +1153,8 @@ static void unanswered_stat_messages_have_banners_and_keys(void **state)
 {
     (void)state;
     has(message(1, "alice", "bed 2", 9, "{\"notified\": true}"));
-    has(message(2, "alice", "bed 3", 8, "{\"acknowledged\": {\"person\": \"cem\", \"by\": \"cover\"}}"));
+    has(message(2, "alice", "bed 3", 8,
+        "{\"acknowledged\": {\"person\": \"cem\", \"by\": \"cover\", \"verified\": true}}"));
     begin("@bob");
     chats_are_now(
         "{\"unacknowledged\": [{\"key\": 7, \"chat\": \"#icu\", \"from\": \"dora\", \"text\": \"bay 1\"}],"
@@ -1309,11 +1310,13 @@ static void the_sender_sees_a_decline_and_a_close(void **state)
 {
     (void)state;
     has(message(1, "alice", "bed 2", 9,
-        "{\"declined\": [{\"person\": \"bob\"}], \"overdue\": {\"told\": [{\"chat\": \"@cem\"}]}}"));
+        "{\"declined\": [{\"person\": \"bob\", \"verified\": true}], \"overdue\": {\"told\": [{\"chat\": \"@cem\"}]}}"));
+    has(message(4, "alice", "bed 4", 8, "{\"acknowledged\": {\"person\": \"cem\", \"by\": \"recipient\"}}"));
     has(message(2, "alice", "bed 3", 8, "{\"closed\": {\"time\": 1}}"));
     has(message(3, "alice", "bed 5", 7, "{\"warning\": \"unreachable\"}"));
     begin("@bob");
     assert_true(shows(24, 90, "Declined by bob. Not acknowledged: call for help now. Cover told: cem.\n"));
+    assert_true(shows(24, 90, "the server reports: acknowledged by cem\n"));
     assert_true(shows(24, 90, "closed by an administrator without an acknowledgement\n"));
     assert_true(shows(24, 90, "! no device of bob is connected or can be woken; if it is urgent, call\n"));
 }
@@ -1444,7 +1447,7 @@ static void the_banner_says_that_a_cover_has_taken_the_stat(void **state)
     begin("@bob");
     chats_are_now("{\"unacknowledged\": [{\"key\": 7, \"chat\": \"@dora\", \"from\": \"dora\", \"text\": \"bay 1\","
                   "\"acknowledged\": {\"person\": \"cem\", \"by\": \"cover\"}}]}");
-    assert_true(shows(24, 80, "dora (acknowledged by cem): bay 1\n"));
+    assert_true(shows(24, 80, "dora (server: acknowledged by cem): bay 1\n"));
 }
 
 static void the_list_marks_a_refused_stat_only_until_it_is_dealt_with(void **state)

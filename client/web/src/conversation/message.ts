@@ -3,7 +3,7 @@ import { parseAddress } from "../address";
 import { calleeOf, noNumberFor } from "../call/callee";
 import { hasDeclined, type Message, type Peer, type Person } from "../device/api";
 import { moment, type Phrase, visible } from "../text";
-import { noticeReader, type Status, statusOf, warningsOf } from "./status";
+import { noticeReader, REPORTED, type Status, statusOf, warningsOf } from "./status";
 
 export interface Circumstances {
   /** `isPressing` has held for some time. */
@@ -62,9 +62,10 @@ export function appearanceOf(message: Message, { stuck, inherited, follows }: Ci
 /** Who acknowledged a STAT. Neither delivery to a system nor an answer that the cluster refused is shown as that. */
 export function acknowledgementOf({ acknowledged }: Message): Phrase | "queued" | undefined {
   if (!acknowledged || acknowledged.by === "delivery" || acknowledged.unsent === "refused") return undefined;
-  const { name, person, by, time, unsent } = acknowledged;
+  const { name, person, by, time, unsent, verified } = acknowledged;
   if (unsent) return "queued";
-  return ["Acknowledged by ", visible(name || person), `${by === "cover" ? " (cover)" : ""}, ${moment(time)}`];
+  const lead = verified ? "Acknowledged by " : `${REPORTED} acknowledged by `;
+  return [lead, visible(name || person), `${by === "cover" ? " (cover)" : ""}, ${moment(time)}`];
 }
 
 /** That the sender has closed a STAT. */

@@ -49,7 +49,16 @@ export function memberNames(people: Person[]): (member: Person) => string {
 
 export const names = (people: Person[]): string => people.slice(0, 3).map(memberName).join(", ") + (people.length > 3 ? " and others" : "");
 
-export const declinedBy = ({ declined }: Message): string => (declined?.length ? `Declined by ${names(declined)}.` : "");
+/** What precedes an answer that its giver has not signed. */
+export const REPORTED = "The server reports:";
+
+export function declinedBy({ declined = [] }: Message): string {
+  const signed = declined.filter(({ verified }) => verified);
+  const reported = declined.filter(({ verified }) => !verified);
+  return [signed.length > 0 && `Declined by ${names(signed)}.`, reported.length > 0 && `${REPORTED} declined by ${names(reported)}.`]
+    .filter(Boolean)
+    .join(" ");
+}
 
 /** Why the user's own answer to a STAT did not count, or "". */
 export function failedAnswer({ acknowledged, declined_here, acknowledgeable }: Message): string {
@@ -152,6 +161,7 @@ export const takerOf = ({ acknowledged }: Message): Message["acknowledged"] =>
 export function briefStatusOf(message: Message): Status {
   if (message.recalled) return statusOf(message);
   const taker = takerOf(message);
+  if (taker && !taker.verified) return { ...PROGRESS.read, text: "Reported as acknowledged" };
   if (taker) return { ...PROGRESS.read, text: taker.by === "cover" ? "Cover acknowledged" : "Acknowledged" };
   return message.overdue ? failure("Not acknowledged") : statusOf(message);
 }

@@ -58,7 +58,8 @@ export interface Reachability {
   off_duty?: boolean;
 }
 
-export type Decline = Person & { time: number };
+/** Without `verified`, only the cluster says that the person gave this answer. */
+export type Statement = Person & { time: number; verified?: boolean };
 
 export type GroupMember = Profile & { user: string; owner: boolean };
 
@@ -117,17 +118,14 @@ export interface Message {
   non_member?: boolean;
   notified?: boolean;
   acknowledgeable?: boolean;
-  acknowledged?: {
-    person: string;
-    name?: string;
+  acknowledged?: Statement & {
     by: "recipient" | "cover" | "delivery";
-    time: number;
     unsent?: "queued" | "refused";
     notice_only?: boolean;
   };
   declinable?: boolean;
   declined_here?: { time: number; unsent?: "queued" | "unavailable" | "refused" };
-  declined?: Decline[];
+  declined?: Statement[];
   closed?: { time: number; by?: "sender" };
   closable?: boolean;
   closing?: { time: number; unsent: "queued" | "unavailable" | "refused" };

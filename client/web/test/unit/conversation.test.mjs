@@ -75,9 +75,12 @@ test("in a team, the sender is named above their first message in a row, and whe
 
 test("a STAT says who acknowledged it, but delivery to a system or a refused answer is no acknowledgement", () => {
   const line = (members) =>
-    app.acknowledgementOf(stat({ acknowledged: { person: "bob", name: "Bob", by: "recipient", time: at(9, 2), ...members } }));
+    app.acknowledgementOf(
+      stat({ acknowledged: { person: "bob", name: "Bob", by: "recipient", time: at(9, 2), verified: true, ...members } }),
+    );
   assert.equal(line({}).join(""), "Acknowledged by Bob, 09:02");
   assert.equal(line({ by: "cover", name: undefined }).join(""), "Acknowledged by bob (cover), 09:02");
+  assert.equal(line({ verified: undefined }).join(""), "The server reports: acknowledged by Bob, 09:02");
   assert.equal(line({ unsent: "queued" }), "queued");
   assert.equal(line({ unsent: "refused" }), undefined);
   assert.equal(line({ by: "delivery" }), undefined);

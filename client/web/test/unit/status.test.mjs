@@ -91,9 +91,11 @@ test("an overdue STAT says to call, and which cover was told", () => {
 });
 
 test("a declined STAT is a failure until somebody acknowledges it", () => {
-  const declined = { lane: "stat", state: "read", declined: [member("Alice")] };
+  const declined = { lane: "stat", state: "read", declined: [{ ...member("Alice"), verified: true }] };
   assert.equal(status(declined), "! Declined");
   assert.deepEqual(notes(declined), ["Declined by Alice."]);
+  const both = { ...declined, declined: [...declined.declined, member("Bob")] };
+  assert.deepEqual(notes(both), ["Declined by Alice. The server reports: declined by Bob."]);
   assert.equal(status({ ...declined, acknowledged: { person: "bob", by: "cover" } }), "Read");
 });
 
@@ -170,9 +172,14 @@ test("a STAT that a restore may have stopped says so in place of its covers", ()
 
 test("the list shows a STAT that a reader has acknowledged as that, whatever became of the recipient's copy", () => {
   const brief = (state, answer) =>
-    shown(briefStatusOf(outgoing({ lane: "stat", state, acknowledged: { person: "priya", name: "Priya", by: "cover", ...answer } })));
+    shown(
+      briefStatusOf(
+        outgoing({ lane: "stat", state, acknowledged: { person: "priya", name: "Priya", by: "cover", verified: true, ...answer } }),
+      ),
+    );
   for (const state of ["refused", "expired", "sent", "delivered"]) assert.equal(brief(state), "Cover acknowledged");
   assert.equal(brief("delivered", { by: "recipient" }), "Acknowledged");
+  assert.equal(brief("delivered", { verified: undefined }), "Reported as acknowledged");
   assert.equal(brief("refused", { notice_only: true }), "! Acknowledged without the text");
   assert.equal(brief("delivered", { by: "delivery" }), "Delivered");
 });

@@ -1,0 +1,110 @@
+/* Anybody who knows an id can write a statement. So it counts by itself only from somebody who was given the
+ * STAT, and otherwise merely confirms what the cluster reports. */
+#include "client/core/statement.h"
+
+#include <string.h>
+
+#include "base/assert.h"
+#include "client/core/messages.h"
+#include "client/core/outbox.h"
+#include "client/core/stat_status.h"
+#include "proto/address.h"
+
+#define NOTICE(name) WP__HOME_NOTICE__KIND__##name
+
+Wp__Reference wp_stat_reference(const Wp__HomeMessage *message)
+{
+    Wp__Reference page = WP__REFERENCE__INIT;
+    page.sender = message->from;
+    page.id = message->id;
+    if (message->stat && message->stat->cover_sender[0]) {
+        page.sender = message->stat->cover_sender;
+        page.id = message->stat->cover_id;
+    }
+    return page;
+}
+
+void wp_statement_send(
+    struct wp_core *core, const Wp__HomeMessage *message, Wp__Answer__Kind kind, const char *person)
+{
+    WP_ASSERT(message->stat);
+    Wp__HomeOutgoing outgoing = WP__HOME_OUTGOING__INIT;
+    Wp__Letter letter = WP__LETTER__INIT;
+    Wp__Answer answer = WP__ANSWER__INIT;
+    Wp__Reference page = wp_stat_reference(message);
+    answer.kind = kind;
+    answer.page = &page;
+    answer.as_cover = wp_stat_own_role(message->stat) == NOTICE(BY_COVER);
+    outgoing.to = wp_lend_text(person);
+    letter.kind = WP__LETTER__KIND__ANSWER;
+    letter.answer = &answer;
+    letter.read = &page.id; /* So it does not go to a later holder of the name. */
+    letter.n_read = 1;
+    letter.written_ms = core->now_ms;
+    if (kind == WP__ANSWER__KIND__DECLINED) {
+        letter.written_ms = message->stat->declined_ms;
+    } else if (message->stat->answer && kind != WP__ANSWER__KIND__DONE) {
+        letter.written_ms = message->stat->answer->time_ms;
+    }
+    wp_outbox_add(core, &outgoing, &letter); /* If the queue is full, the report stays unconfirmed. */
+}
+
+bool wp_statement_read(const char *person, const Wp__Letter *letter, Wp__HomeNotice *ret_notice)
+{
+    const Wp__Answer *answer = letter->answer;
+    if (!answer || !answer->page || answer->page->id.len != WP_UUID_SIZE ||
+        !wp_address_valid(answer->page->sender)) {
+        return false;
+    }
+    Wp__HomeNotice notice = WP__HOME_NOTICE__INIT;
+    switch (answer->kind) {
+    case WP__ANSWER__KIND__TAKEN:
+    case WP__ANSWER__KIND__NOTICE_SEEN:
+        notice.kind = answer->as_cover ? NOTICE(BY_COVER) : NOTICE(BY_RECIPIENT);
+        notice.notice_only = answer->kind == WP__ANSWER__KIND__NOTICE_SEEN;
+        break;
+    case WP__ANSWER__KIND__DECLINED:
+        notice.kind = NOTICE(DECLINED);
+        break;
+    default:
+        return false;
+    }
+    notice.name = wp_lend_text(person);
+    notice.time_ms = letter->written_ms;
+    notice.provisional = true;
+    notice.signed_for = answer->page->sender;
+    *ret_notice = notice;
+    return true;
+}
+
+static bool is_recipient(const Wp__HomeMessage *message, const char *person)
+{
+    struct wp_address to = wp_address_parse_chat(message->chat);
+    if (to.kind == WP_ADDRESS_USER) {
+        return strcmp(to.name, person) == 0;
+    }
+    for (size_t i = 0; i < message->n_people; i++) {
+        if (strcmp(message->people[i]->person, person) == 0) {
+            return !message->people[i]->outsider;
+        }
+    }
+    /* The notice that names a role's holder may be lost too. */
+    return to.kind == WP_ADDRESS_ROLE && wp_message_plans_for(message, person);
+}
+
+bool wp_statement_counts(
+    const struct wp_core *core, const Wp__HomeMessage *message, Wp__HomeNotice *statement)
+{
+    if (!message->mine) { /* This user has answered on another device. */
+        return strcmp(statement->name, core->identity.user) == 0 && statement->kind != NOTICE(DECLINED) &&
+               (!statement->notice_only || message->stat->cover_sender[0]);
+    }
+    bool recipient = is_recipient(message, statement->name);
+    if (message->lane != WP__LANE__STAT || !(recipient || wp_message_plans_for(message, statement->name))) {
+        return false;
+    }
+    if (!recipient && statement->kind == NOTICE(BY_RECIPIENT)) {
+        statement->kind = NOTICE(BY_COVER);
+    }
+    return true;
+}
