@@ -13,6 +13,7 @@
 #include "base/error.h"
 #include "client/core/contacts.h"
 #include "client/core/effects.h"
+#include "client/core/thread_status.h"
 #include "proto/address.h"
 
 #define RENEW_MS 2000u
@@ -209,7 +210,7 @@ void wp_channel_send(struct wp_core *core, const Wp__DirectFrame *frame)
 
 bool wp_channel_serves(const struct wp_core *core, const Wp__HomeMessage *message)
 {
-    struct wp_address to = wp_address_parse_chat(message->chat);
+    struct wp_address to = wp_message_address(message);
     return core->channel.open && to.kind == WP_ADDRESS_USER && strcmp(to.name, core->channel.peer.user) == 0;
 }
 

@@ -374,6 +374,19 @@ int wp_contact_sender(struct wp_core *core, const Wp__Chain *chain, const char *
     return WP_OK;
 }
 
+Wp__Chain *wp_contact_chain(struct wp_core *core, const char *user, const char *device)
+{
+    Wp__HomeContact *contact;
+    size_t count = wp_contact_load(core, user, &contact) == WP_OK ? contact->n_devices : 0;
+    for (size_t i = count; i-- > 0;) {
+        const Wp__HomeDevice *known = contact->devices[i];
+        if (known->chain.len > 0 && strcmp(known->device, device) == 0) {
+            return wp_decoded(core, &wp__chain__descriptor, wp_binary_slice(known->chain));
+        }
+    }
+    return NULL;
+}
+
 void wp_contact_signs(struct wp_core *core, const char *user, uint64_t key_id)
 {
     Wp__HomeContact *contact = NULL;

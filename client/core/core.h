@@ -22,6 +22,7 @@
 #define WP_OUTBOX_MAX 10000u
 #define WP_TEXT_SIZE_MAX 65536u
 #define WP_QUESTIONS_MAX 32u
+#define WP_SERVICE_NAME "wardpost" /* The sender of the cluster's notices. */
 
 struct wp_settings {
     uint32_t keep_days;

@@ -9,6 +9,7 @@
 
 #include "base/error.h"
 #include "base/log.h"
+#include "client/core/copies.h"
 #include "client/core/groups.h"
 #include "client/core/messages.h"
 #include "client/core/names.h"
@@ -20,6 +21,7 @@
 #include "client/core/stat.h"
 #include "client/core/stat_raise.h"
 #include "client/core/stat_status.h"
+#include "client/core/thread_status.h"
 #include "proto/address.h"
 
 #define DAY_S (24U * 3600)
@@ -76,9 +78,8 @@ static int replay_prepare(struct wp_core *core, const struct wp_row *row, const 
     ProtobufCBinaryData wire_id = message->wire_id.len > 0 ? message->wire_id : message->id;
     uint32_t ttl_s = message->ttl_s ? message->ttl_s : ttl_default_s;
     letter->id = message->letter_id.len > 0 ? message->letter_id : wire_id;
-    struct wp_address to = wp_address_parse_chat(message->chat);
-    letter->to_team = to.kind == WP_ADDRESS_TEAM;
-    letter->to = wp_lend_text(to.kind == WP_ADDRESS_ROLE ? message->chat : to.name);
+    struct wp_address to = wp_message_address(message);
+    wp_copy_address(message, wp_address_parse_chat(message->chat).name, letter);
     outgoing->alone = outgoing->replay = true;
     outgoing->ttl_s = age_s(core, message) < ttl_s ? ttl_s - (uint32_t)age_s(core, message) : 0;
     if (message->stat && (!wp_stat_is_unanswered(message) || message->stat->closed)) {
@@ -130,20 +131,24 @@ static void copies_replay(struct wp_core *core, const Wp__HomeMessage *message, 
     /* The cluster does not check a replay against a group. Somebody who was removed just before the message
      * was accepted may be among its people, and has no receipt. */
     const Wp__HomeGroup *group = wp_group_id_of_chat(message->chat) ? wp_groups_find(core, letter->to) : NULL;
-    size_t count = letter->to_team ? message->n_people : 1;
+    bool has_list = letter->to_team || wp_message_is_listed(message);
+    size_t count = has_list ? message->n_people : 1;
     for (size_t i = 0; i < count && !core->failed; i++) {
-        if (letter->to_team && message->people[i]->state != WP__HOME_STATE__HOME_SENT) {
+        if (has_list && message->people[i]->state != WP__HOME_STATE__HOME_SENT) {
             continue;
         }
         if (raised && !(letter->to_team && message->people[i]->outsider)) {
             continue;
         }
-        char *person = letter->to_team ? message->people[i]->person : letter->to;
+        char *person = has_list ? message->people[i]->person : letter->to;
         Wp__HomeOutgoing copy = outgoing;
         copy.lane = letter->to_team ? wp_message_lane_for(message->people[i], copy.lane) : copy.lane;
         copy.resends.len = copy.lane == WP__LANE__STAT ? copy.resends.len : 0;
         bool gone = group && group->epoch > 0 && !wp_groups_lists(group->members, group->n_members, person);
         int error = gone ? WP_E_UNKNOWN_RECIPIENT : replay_queue(core, copy, letter, person);
+        if (!error && wp_message_is_listed(message)) {
+            wp_copies_replay(core, outgoing.message, message, person);
+        }
         if (error) {
             wp_outcome_add(core, wp_binary_slice(message->id), person,
                 error == WP_E_EXPIRED ? WP__HOME_STATE__HOME_EXPIRED : WP__HOME_STATE__HOME_REFUSED,

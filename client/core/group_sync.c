@@ -159,7 +159,7 @@ static void line_add(struct wp_core *core, const Wp__HomeGroup *group, Wp__Group
     Wp__HomeMessage message = WP__HOME_MESSAGE__INIT;
     message.id = wp_lend_bytes(id, sizeof id);
     message.chat = chat;
-    message.from = wp_lend_text("wardpost");
+    message.from = wp_lend_text(WP_SERVICE_NAME);
     message.from_device = wp_lend_text("cluster");
     message.time_ms = change->time_ms && change->time_ms < core->now_ms ? change->time_ms : core->now_ms;
     message.change = change;

@@ -6,6 +6,7 @@
 #include "base/error.h"
 #include "client/core/contacts.h"
 #include "client/core/messages.h"
+#include "client/core/thread_status.h"
 #include "proto/address.h"
 
 /* Whether the conversation began with an earlier holder. */
@@ -43,7 +44,8 @@ static bool page_inherited(struct wp_core *core, const Wp__HomeContact *contact,
     }
     for (size_t i = 0; i < message->n_people; i++) {
         const Wp__HomePerson *person = message->people[i];
-        if (person->outsider && strcmp(person->person, contact->name) == 0) {
+        if ((person->outsider || wp_message_is_listed(message)) &&
+            strcmp(person->person, contact->name) == 0) {
             return person->paged_ms < contact->reused_ms;
         }
     }
@@ -55,7 +57,8 @@ int wp_holder_check(struct wp_core *core, Wp__HomeContact *contact, const Wp__Ho
 {
     uint64_t time_ms = letter_time_ms(letter);
     bool earlier = time_ms < contact->reused_ms;
-    if (!earlier && contact->reused_ms && outgoing->alone && outgoing->message && letter->to_team) {
+    if (!earlier && contact->reused_ms && outgoing->alone && outgoing->message &&
+        (letter->to_team || (letter->thread && letter->thread->n_people > 0))) {
         earlier = page_inherited(core, contact, outgoing->message);
     }
     if (!contact->reused_ms || letter->kind != WP__LETTER__KIND__TEXT || outgoing->alone) {

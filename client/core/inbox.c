@@ -17,22 +17,27 @@
 #include "base/log.h"
 #include "base/try.h"
 #include "client/core/contacts.h"
+#include "client/core/copies.h"
 #include "client/core/effects.h"
 #include "client/core/group_sync.h"
+#include "client/core/merge.h"
 #include "client/core/messages.h"
 #include "client/core/order.h"
 #include "client/core/original.h"
 #include "client/core/outbox.h"
 #include "client/core/outcome.h"
+#include "client/core/passed.h"
 #include "client/core/photos.h"
 #include "client/core/recall.h"
 #include "client/core/recall_outcome.h"
 #include "client/core/released.h"
+#include "client/core/reply.h"
 #include "client/core/restore_check.h"
 #include "client/core/role_messages.h"
 #include "client/core/stat.h"
 #include "client/core/stat_raise.h"
 #include "client/core/statement.h"
+#include "client/core/thread_status.h"
 #include "proto/address.h"
 
 #define MENDED_MS 60000u /* a device gets a new session at most so often */
@@ -148,42 +153,6 @@ static bool contact_changed(struct wp_core *core, const char *user)
     return true;
 }
 
-/* Adds the message, or puts it in the place of an unreadable or unauthenticated one with the same id.
- * WP_E_EXISTS: it is a duplicate. */
-static int message_store(struct wp_core *core, Wp__HomeMessage *message, Wp__HomeState state,
-    struct wp_slice text, int64_t *ret_key)
-{
-    struct wp_row row;
-    Wp__HomeMessage *old;
-    char person[WP_NAME_SIZE_MAX + 1];
-    text = text.data ? text : wp_slice("", 0);
-    int error = wp_message_add(core, message, state, text, ret_key);
-    if (error != WP_E_EXISTS) {
-        return error;
-    }
-    error = wp_message_find(core, message->from, wp_binary_slice(message->id), &row, &old, person);
-    if (error) {
-        return error;
-    }
-    *ret_key = row.key;
-    if (!old->lost && row.state != WP__HOME_STATE__HOME_UNREADABLE &&
-        row.state != WP__HOME_STATE__HOME_UNREADABLE_SEEN) {
-        if (old->mine || old->sealing == WP__SEALING__DEVICE || message->sealing != WP__SEALING__DEVICE) {
-            return WP_E_EXISTS;
-        }
-        message->replaced = message->mine || message->photo || strcmp(old->chat, message->chat) != 0 ||
-                            message->lane > old->lane || !wp_slice_equal(row.body, text);
-        if (!message->replaced) {
-            state = (Wp__HomeState)row.state;
-            message->received_ms = old->received_ms;
-            message->offered = old->offered;
-            message->stat = old->stat ? old->stat : message->stat;
-        }
-    }
-    row.state = state;
-    return wp_message_replace(core, &row, old->chat, message, text);
-}
-
 /* Keeps the name of a missing predecessor. If only an unauthenticated copy of it came, asks for the original.
  */
 static void gap_note(struct wp_core *core, const Wp__Letter *letter, Wp__HomeMessage *message)
@@ -280,6 +249,10 @@ static void text_take(struct wp_core *core, const struct incoming *in, const Wp_
             direct_recorded(core, in->sender, wp_binary_slice(letter->id), in->message->accepted_ms);
         }
     }
+    bool is_strong = wp_proof_is_strong(in->unsealed.proof);
+    if (is_strong && letter->passed && wp_passed_take(core, letter->passed, &message)) {
+        return;
+    }
     message.changed = in->sealing == WP__SEALING__DEVICE && contact_changed(core, in->sender);
     /* A gateway always has the cluster's time; a device of 0.1.0 may have used its own clock. */
     if (letter->time_corrected || in->sealing == WP__SEALING__GATEWAY) {
@@ -309,7 +282,8 @@ static void text_take(struct wp_core *core, const struct incoming *in, const Wp_
     if (wp_role_service_superseded(core, &message)) {
         return;
     }
-    struct wp_slice text = wp_photo_receive(core, letter, &message);
+    int64_t page = wp_thread_file(core, is_strong ? letter->thread : NULL, in->team[0] != '\0', &message);
+    struct wp_slice text = wp_letter_text(core, letter, &message);
     struct wp_slice type = wp_slice(letter->content_type, strlen(letter->content_type));
     /* What is not text is stored as it is. */
     (void)wp_charset_decode(
@@ -321,18 +295,28 @@ static void text_take(struct wp_core *core, const struct incoming *in, const Wp_
     if (message.stat && in->released) {
         message.stat->covering = !in->message->cover.followed;
     }
+    if (wp_notice_absorb(core, &message)) {
+        return;
+    }
     Wp__HomeState state = WP__HOME_STATE__HOME_NEW;
     if (wp_role_service_confirms(core, &message)) {
         state = WP__HOME_STATE__HOME_SEEN;
         message.lane = WP__LANE__ROUTINE;
     }
-    if (message_store(core, &message, state, text, &key) == WP_OK && message.photo) {
-        wp_photo_save(core, key, wp_binary_slice(letter->photo->jpeg));
+    bool is_new = wp_message_store(core, &message, state, text, letter->photo, &key) == WP_OK;
+    if (is_new) {
+        wp_thread_add(core, page, key);
+    }
+    if (is_new && wp_message_introduces(&message, core->identity.user)) {
+        wp_reply_assign(core, page);
     }
     wp_role_service_tell(core, &message);
     wp_restore_check_note(core, &message);
     if (message.stat) {
         wp_stat_received(core, key, in->direct ? wp_slice(NULL, 0) : in->id);
+        if (is_new && !wp_message_unauthenticated(core, &message)) {
+            wp_notices_replace(core, key);
+        }
     } else if (in->sealing != WP__SEALING__DEVICE) { /* An integration may have cancelled it already. */
         wp_stat_catch_up(core, key, in->id);
     }
@@ -357,6 +341,9 @@ static void copy_take(struct wp_core *core, const struct incoming *in, const Wp_
         message.lane = WP__LANE__STAT;
     }
     message.reply = letter->reply;
+    bool has_list = letter->thread && letter->thread->n_people > 0;
+    int64_t page = wp_thread_file(core, letter->thread, !has_list, &message);
+    message.people_known = message.people_known || has_list;
     message.planned = letter->planned;
     message.n_planned = letter->n_planned;
     message.time_ms = written_of(letter, message.time_ms);
@@ -367,9 +354,10 @@ static void copy_take(struct wp_core *core, const struct incoming *in, const Wp_
         message.error = letter->refusal;
         message.reason = wp_text_copy(core, wp_error_text(letter->refusal));
     }
-    if (message_store(core, &message, state, text, &key) == WP_OK) {
-        if (message.photo) {
-            wp_photo_save(core, key, wp_binary_slice(letter->photo->jpeg));
+    if (wp_message_store(core, &message, state, text, letter->photo, &key) == WP_OK) {
+        wp_thread_add(core, page, key);
+        if (message.lane == WP__LANE__STAT) {
+            wp_stat_sent(core, key);
         }
         wp_outcomes_apply(core, wp_binary_slice(letter->id), key);
         if (letter->raised && wp_core_predates_epoch(core, in->message->accepted_ms)) {
@@ -409,6 +397,9 @@ static void answer_take(struct wp_core *core, const struct incoming *in, const W
     Wp__HomeNotice statement;
     if (wp_proof_is_strong(in->unsealed.proof) && wp_statement_read(in->sender, letter, &statement)) {
         wp_stat_notice_take(core, wp_binary_slice(letter->answer->page->id), &statement);
+        if (letter->answer->kind == WP__ANSWER__KIND__TAKEN) {
+            wp_copies_for_taker(core, letter->answer->page, in->sender);
+        }
     }
 }
 

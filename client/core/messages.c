@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "base/error.h"
+#include "base/try.h"
 #include "client/core/contacts.h"
 #include "client/core/effects.h"
 #include "client/core/fold.h"
@@ -19,6 +20,7 @@
 #include "client/core/recall_status.h"
 #include "client/core/role_status.h"
 #include "client/core/stat_status.h"
+#include "client/core/thread_status.h"
 #include "proto/address.h"
 
 #define DAY_MS (24ull * 3600 * 1000)
@@ -78,7 +80,8 @@ static int chat_note(struct wp_core *core, const char *chat, const struct wp_row
         reply.role = added->addressed;
         reply.id = added->id;
         reply.as_cover = added->stat && added->stat->covering;
-        head->reply = wp_address_parse(added->addressed).kind == WP_ADDRESS_ROLE ? &reply : NULL;
+        bool for_role = wp_address_parse(added->addressed).kind == WP_ADDRESS_ROLE && !(added->stat && added->stat->forwarded);
+        head->reply = for_role ? &reply : NULL;
         head->reply_ms = head->reply ? core->now_ms : 0;
     }
     return wp_row_save(core, WP_TABLE_CHATS, &row, &head->base, wp_slice(NULL, 0));
@@ -130,10 +133,19 @@ int wp_message_get(struct wp_core *core, int64_t key, struct wp_row *ret_row, Wp
 
 int wp_message_alias_add(struct wp_core *core, int64_t key, struct wp_slice id, const char *person)
 {
+    return wp_message_alias_put(core, key, core->identity.user, id, person);
+}
+
+int wp_message_alias_put(struct wp_core *core, int64_t key, const char *from, struct wp_slice id, const char *person)
+{
     Wp__HomePerson whom = WP__HOME_PERSON__INIT;
     struct wp_row row = {.group = key, .time_ms = core->now_ms, .has_mark = true};
     whom.person = wp_text_copy(core, person);
-    wp_message_mark(core, core->identity.user, id, row.mark);
+    struct wp_row other;
+    wp_message_mark(core, from, id, row.mark);
+    if (wp_store_find(core->store, WP_TABLE_SENT, row.mark, &other) == WP_OK) {
+        return WP_OK;
+    }
     return wp_row_save(core, WP_TABLE_SENT, &row, &whom.base, id);
 }
 
@@ -160,6 +172,60 @@ int wp_message_find(struct wp_core *core, const char *from, struct wp_slice id, 
         error = wp_message_get(core, ret_row->group, ret_row, ret_message);
     }
     return error;
+}
+
+int wp_reference_find(
+    struct wp_core *core, const Wp__Reference *reference, struct wp_row *ret_row, Wp__HomeMessage **ret_message)
+{
+    char alias[WP_NAME_SIZE_MAX + 1];
+    return wp_message_find(core, reference->sender, wp_binary_slice(reference->id), ret_row, ret_message, alias);
+}
+
+/* Tries each name of a table whose heads begin with one. They are decoded outside the arena, as they are many. */
+static int named_find(struct wp_core *core, enum wp_table table, struct wp_slice id, struct wp_row *ret_row,
+    Wp__HomeMessage **ret_message)
+{
+    struct wp_scan scan = {.table = table};
+    struct wp_row row;
+    int error = WP_E_NOT_FOUND;
+    while (error == WP_E_NOT_FOUND) {
+        char alias[WP_NAME_SIZE_MAX + 1];
+        WP_TRY(wp_store_next(core->store, &scan, &row));
+        if (table == WP_TABLE_CONTACTS) {
+            Wp__HomeContact *contact = wp__home_contact__unpack(NULL, row.head.size, row.head.data);
+            error = contact ? wp_message_find(core, contact->name, id, ret_row, ret_message, alias) : WP_E_CORRUPT;
+            wp__home_contact__free_unpacked(contact, NULL);
+        } else {
+            Wp__HomeChat *chat = wp__home_chat__unpack(NULL, row.head.size, row.head.data);
+            error = chat ? wp_message_find(core, wp_address_of_chat(chat->chat), id, ret_row, ret_message, alias)
+                         : WP_E_CORRUPT;
+            wp__home_chat__free_unpacked(chat, NULL);
+        }
+    }
+    return error;
+}
+
+int wp_message_find_any(struct wp_core *core, struct wp_slice id, struct wp_row *ret_row, Wp__HomeMessage **ret_message)
+{
+    char alias[WP_NAME_SIZE_MAX + 1];
+    int error = wp_message_find(core, core->identity.user, id, ret_row, ret_message, alias);
+    if (error == WP_E_NOT_FOUND) {
+        error = named_find(core, WP_TABLE_CONTACTS, id, ret_row, ret_message);
+    }
+    if (error == WP_E_NOT_FOUND) {
+        error = named_find(core, WP_TABLE_CHATS, id, ret_row, ret_message);
+    }
+    return error;
+}
+
+bool wp_message_had(const Wp__HomeMessage *message, const char *person)
+{
+    struct wp_address to = wp_message_address(message);
+    bool had = to.kind == WP_ADDRESS_USER && strcmp(to.name, person) == 0;
+    for (size_t i = 0; i < message->n_people && !had; i++) {
+        had = strcmp(message->people[i]->person, person) == 0;
+    }
+    return had;
 }
 
 static int recall_due(struct wp_core *core, int64_t key)
@@ -205,6 +271,7 @@ int wp_message_erase(struct wp_core *core, struct wp_row *row, Wp__HomeMessage *
     message->original = NULL;
     wp_core_fail(core, wp_store_delete_group(core->store, WP_TABLE_PHOTOS, row->key));
     wp_store_forget(core->store);
+    recall_due(core, row->key); /* Its copies and quotations go too. */
     return wp_row_save(core, WP_TABLE_MESSAGES, row, &message->base, wp_slice("", 0));
 }
 
@@ -220,8 +287,15 @@ int wp_message_change(
         body = saved.body;
     }
     row->body = text.data ? text : body;
-    error = error || !wp_recall_is_here(message) ? error : recall_due(core, row->key);
-    return error ? error : message_tell(core, row, message);
+    WP_TRY(error);
+    if (message->thread && message->thread->quote && row->body.size > 0) { /* Reading that overwrites it too. */
+        row->body.data = wp_arena_copy(core, row->body.data, row->body.size, 0);
+        WP_TRY(core->failed);
+    }
+    if (wp_recall_is_here(message) || wp_message_owes_recalls(message)) {
+        WP_TRY(recall_due(core, row->key));
+    }
+    return message_tell(core, row, message);
 }
 
 /* Looks up the last message of a chat again. A chat without messages is deleted. */
@@ -257,7 +331,8 @@ bool wp_message_unauthenticated(struct wp_core *core, const Wp__HomeMessage *mes
 {
     Wp__HomeContact *sender;
     return !message->mine && !message->change && message->sealing != WP__SEALING__DEVICE &&
-           wp_contact_load(core, message->from, &sender) == WP_OK && sender->n_devices > 0;
+           (message->unverified ||
+               (wp_contact_load(core, message->from, &sender) == WP_OK && sender->n_devices > 0));
 }
 
 Wp__HomePerson *wp_message_person(
@@ -412,6 +487,33 @@ static void times_add(const Wp__HomeMessage *message, json_t *out)
     }
 }
 
+/* The quoted message as it is stored now. Without "key", it is not on this device. */
+static json_t *quote_json(struct wp_core *core, const Wp__Reference *quote)
+{
+    struct wp_row row;
+    Wp__HomeMessage *quoted;
+    json_t *out = json_pack("{s:s}", "from", quote->sender);
+    wp_name_add(core, out, "from_name", quote->sender);
+    if (wp_reference_find(core, quote, &row, &quoted) != WP_OK || strcmp(quoted->from, quote->sender) != 0) {
+        return out;
+    }
+    struct wp_slice excerpt = wp_excerpt(row.body);
+    json_object_set_new(out, "key", json_integer(row.key));
+    json_object_set_new(out, "text", wp_text_json(excerpt));
+    const struct {
+        const char *name;
+        bool is_set;
+    } flags[] = {{"mine", quoted->mine}, {"cut", excerpt.size < row.body.size}, {"photo", quoted->photo != NULL},
+        {"recalled", quoted->recall != NULL}, {"withdrawn", quoted->stat && quoted->stat->withdrawn},
+        {"unauthenticated", wp_message_unauthenticated(core, quoted)}};
+    for (size_t i = 0; i < sizeof flags / sizeof flags[0]; i++) {
+        if (flags[i].is_set) {
+            json_object_set_new(out, flags[i].name, json_true());
+        }
+    }
+    return out;
+}
+
 json_t *wp_message_json(struct wp_core *core, const struct wp_row *row, const Wp__HomeMessage *message)
 {
     static const char *const lanes[] = {"routine", "urgent", "stat"}, *const sealings[] = {
@@ -434,6 +536,10 @@ json_t *wp_message_json(struct wp_core *core, const struct wp_row *row, const Wp
     wp_role_json_add(core, message, out);
     wp_groups_message_json(core, message, out);
     wp_recall_json_add(core, message, out);
+    wp_thread_json_add(core, message, out);
+    if (message->thread && message->thread->quote && !message->recall) {
+        json_object_set_new(out, "quote", quote_json(core, message->thread->quote));
+    }
     if (message->photo) {
         json_object_set_new(out, "photo",
             json_pack("{s:s, s:I, s:I, s:I}", "type", WP_PHOTO_TYPE, "bytes",
@@ -473,7 +579,7 @@ json_t *wp_message_json(struct wp_core *core, const struct wp_row *row, const Wp
     if (!message->unrecorded && wp_order_misses(core, message)) { /* A direct copy may overtake. */
         json_object_set_new(out, "missing", json_true());
     }
-    if (message->mine && wp_address_parse_chat(message->chat).kind != WP_ADDRESS_USER) {
+    if (message->mine && wp_message_address(message).kind != WP_ADDRESS_USER) {
         bool many = message->n_people > WP_PEOPLE_SHOWN;
         json_object_set_new(out, "people", wp_people_json(core, message, many));
         json_object_set_new(out, "reach", many ? reach_json(message) : NULL);
@@ -516,7 +622,15 @@ static int keys_keep(struct wp_core *core)
     return wp_core_fail(core, wp_store_value_save(core->store, KEY_VALUE, wp_slice(value, sizeof value)));
 }
 
-int wp_chat_delete(struct wp_core *core, const char *chat, int64_t *ret_left)
+int wp_message_delete(struct wp_core *core, int64_t key, const char *chat)
+{
+    WP_TRY(wp_core_fail(core, wp_store_delete(core->store, WP_TABLE_MESSAGES, key)));
+    WP_TRY(keys_keep(core));
+    WP_TRY(chat_refresh(core, chat, NULL, 0));
+    return wp_effect_tell(core, 0, json_pack("{s:s, s:s, s:I}", "event", "remove", "chat", chat, "key", (json_int_t)key));
+}
+
+int wp_chat_delete(struct wp_core *core, const char *chat, int64_t kept, int64_t *ret_left)
 {
     int64_t group = wp_store_group(core->store, WP_TABLE_MESSAGES, chat);
     struct wp_scan scan = {.table = WP_TABLE_MESSAGES, .by_group = true, .group = group};
@@ -528,7 +642,7 @@ int wp_chat_delete(struct wp_core *core, const char *chat, int64_t *ret_left)
     int64_t place = row.key;
     while (!error && deleted < TIDY_COUNT) {
         error = wp_store_next(core->store, &scan, &row);
-        if (!error && row.state != WP__HOME_STATE__HOME_WAITING) {
+        if (!error && row.state != WP__HOME_STATE__HOME_WAITING && (kept == 0 || row.key < kept)) {
             int64_t key = row.key;
             error = wp_store_delete(core->store, WP_TABLE_MESSAGES, key);
             error = error ? error : sent_delete(core, key);
@@ -640,5 +754,6 @@ int wp_message_letter(struct wp_core *core, const struct wp_row *row, const Wp__
     ret_letter->time_corrected = message->time_corrected;
     ret_letter->non_member = message->non_member;
     ret_letter->reply = message->reply;
+    ret_letter->thread = message->thread;
     return message->photo ? wp_photo_attach(core, ret_outgoing, ret_letter) : WP_OK;
 }

@@ -14,8 +14,16 @@ int wp_message_add(struct wp_core *core, const Wp__HomeMessage *message, Wp__Hom
 /* Finds by the original id (`ret_person` is then "") or by the id of a resend to `ret_person`. */
 int wp_message_find(struct wp_core *core, const char *from, struct wp_slice id, struct wp_row *ret_row,
     Wp__HomeMessage **ret_message, char ret_person[WP_NAME_SIZE_MAX + 1]);
+int wp_reference_find(struct wp_core *core, const Wp__Reference *reference, struct wp_row *ret_row,
+    Wp__HomeMessage **ret_message);
+/* Finds by the id alone: this user's own, or that of a contact or of a conversation's peer. */
+int wp_message_find_any(
+    struct wp_core *core, struct wp_slice id, struct wp_row *ret_row, Wp__HomeMessage **ret_message);
 /* Records another id of message `key`: that of a resend to `person`, or with "" to all its recipients. */
 int wp_message_alias_add(struct wp_core *core, int64_t key, struct wp_slice id, const char *person);
+/* The same for an id that `from` has given it. */
+int wp_message_alias_put(
+    struct wp_core *core, int64_t key, const char *from, struct wp_slice id, const char *person);
 int wp_message_get(struct wp_core *core, int64_t key, struct wp_row *ret_row, Wp__HomeMessage **ret_message);
 /* Saves `row` and `message`. An empty `text` keeps the stored text. */
 int wp_message_change(
@@ -27,6 +35,10 @@ int wp_message_recall_note(struct wp_core *core, struct wp_row *row, const Wp__H
 /* Overwrites the message in `row`, which belongs to `old_chat`, and moves it to its own chat. */
 int wp_message_replace(struct wp_core *core, struct wp_row *row, const char *old_chat,
     const Wp__HomeMessage *message, struct wp_slice text);
+/* Deletes one message that has no photo, and sends the event `remove`. */
+int wp_message_delete(struct wp_core *core, int64_t key, const char *chat);
+/* Whether `person` was the recipient, or a member of the team when the message was sent. */
+bool wp_message_had(const Wp__HomeMessage *message, const char *person);
 /* Whether it is plain or anonymously encrypted although keys of its sender are known. */
 bool wp_message_unauthenticated(struct wp_core *core, const Wp__HomeMessage *message);
 /* Finds or adds a recipient; NULL if out of memory. `room` is the spare capacity, 0 after loading. */
@@ -57,9 +69,9 @@ void wp_message_mark(
     const struct wp_core *core, const char *from, struct wp_slice id, uint8_t ret_mark[WP_MARK_SIZE]);
 /* Restores the highest row key when the store is opened. */
 int wp_message_keys_load(struct wp_core *core);
-/* Deletes one batch of a chat's messages, keeping those still queued (*ret_left counts them). WP_OK;
- * WP_E_BUSY: call again; WP_E_NOT_FOUND: no such chat. */
-int wp_chat_delete(struct wp_core *core, const char *chat, int64_t *ret_left);
+/* Deletes one batch of a chat's messages, keeping those still queued (*ret_left counts them) and, unless it
+ * is 0, those from the key `kept` on. WP_OK; WP_E_BUSY: call again; WP_E_NOT_FOUND: no such chat. */
+int wp_chat_delete(struct wp_core *core, const char *chat, int64_t kept, int64_t *ret_left);
 /* Deletes one batch of messages beyond the retention settings. Returns 1 if more remain. */
 int wp_messages_tidy(struct wp_core *core);
 

@@ -9,6 +9,18 @@
 #include "base/try.h"
 #include "client/core/photos.h"
 
+/* A larger rest is not kept, because it would be decoded with every look at the message. */
+#define KEPT_SIZE_MAX 8192U
+
+struct wp_slice wp_letter_text(struct wp_core *core, const Wp__Letter *letter, Wp__HomeMessage *message)
+{
+    struct wp_slice text = wp_photo_receive(core, letter, message);
+    if (message->thread && !message->photo && letter->quotation_size < text.size) {
+        return wp_slice(text.data + letter->quotation_size, text.size - letter->quotation_size);
+    }
+    return text;
+}
+
 /* Returns false if the letter does not contain the piece. */
 static bool cut(ProtobufCBinaryData *letter, struct wp_slice piece, uint32_t *ret_at)
 {
@@ -42,6 +54,9 @@ void wp_original_keep(struct wp_core *core, const struct wp_unsealed *unsealed, 
     }
     /* The stored text differs if it was converted from another character set. */
     original->has_text = !cut(&original->letter, text, &original->text_at);
+    if (original->letter.len > KEPT_SIZE_MAX) {
+        original->letter.len = 0;
+    }
     message->original = original;
 }
 

@@ -8,7 +8,10 @@
 
 #include "client/core/unseal.h"
 
-/* Sets message->original. The signature covers `address` and `id`; `text` is what will be stored. */
+/* What a letter shows: it sets message->photo, and returns the caption or the text without its quotation. */
+struct wp_slice wp_letter_text(struct wp_core *core, const Wp__Letter *letter, Wp__HomeMessage *message);
+/* Sets message->original. The signature covers `address` and `id`; `text` is what will be stored. Its
+ * letter is empty if too much of it is neither text nor photo. */
 void wp_original_keep(struct wp_core *core, const struct wp_unsealed *unsealed, const char *address,
     struct wp_slice id, struct wp_slice text, Wp__HomeMessage *message);
 /* The packed letter of a message that has an original. WP_OK, WP_E_NOT_FOUND or an error that fails the turn.

@@ -23,6 +23,7 @@
 #include "base/try.h"
 #include "client/core/channel.h"
 #include "client/core/contacts.h"
+#include "client/core/copies.h"
 #include "client/core/effects.h"
 #include "client/core/groups.h"
 #include "client/core/held_parts.h"
@@ -175,7 +176,8 @@ static int message_note(struct wp_core *core, const Wp__HomeOutgoing *outgoing, 
 /* The person's other devices show what was sent here. Whether there are any is decided by own_ready. */
 static int copy_send(struct wp_core *core, const Wp__HomeOutgoing *outgoing, Wp__Letter *letter)
 {
-    if (letter->kind != WP__LETTER__KIND__TEXT || letter->welcome || outgoing->cancelled) {
+    if (letter->kind != WP__LETTER__KIND__TEXT || letter->welcome || outgoing->cancelled ||
+        outgoing->passes) {
         return WP_OK;
     }
     Wp__HomeOutgoing copy = WP__HOME_OUTGOING__INIT;
@@ -490,6 +492,10 @@ static bool entry_try(struct wp_core *core, struct wp_outgoing *entry, bool *ret
         *ret_removed = entry_refuse(core, entry, WP_E_EXPIRED, wp_slice(NULL, 0)) == WP_OK;
         return false;
     }
+    if (outgoing->passes && !wp_copy_stands(core, outgoing, letter)) {
+        *ret_removed = wp_outbox_remove(core, entry) == WP_OK;
+        return false;
+    }
     wp_stat_raise_check(core, outgoing);
     if (outgoing->renew[0] && !entry->asked) {
         entry->asked = wp_question_devices(core, entry->to, outgoing->renew) == WP_OK;
@@ -532,7 +538,7 @@ static bool entry_try(struct wp_core *core, struct wp_outgoing *entry, bool *ret
     }
     bool recalls_plain =
         entry->recalls && !entry->to_team && recipients.count > 0 && recipients.contacts[0]->plain;
-    if (!recipients.persons && (letter->kind != WP__LETTER__KIND__TEXT || letter->welcome) &&
+    if (!recipients.persons && (letter->kind != WP__LETTER__KIND__TEXT || letter->welcome || outgoing->passes) &&
         !recalls_plain) {
         *ret_removed = wp_outbox_remove(core, entry) == WP_OK; /* programs do not care */
         return false;

@@ -10,12 +10,14 @@
 #include "base/error.h"
 #include "base/log.h"
 #include "client/core/contacts.h"
+#include "client/core/copies.h"
 #include "client/core/effects.h"
 #include "client/core/messages.h"
 #include "client/core/outbox.h"
 #include "client/core/recall_status.h"
 #include "client/core/stat.h"
 #include "client/core/stat_status.h"
+#include "client/core/thread_status.h"
 #include "proto/address.h"
 #include "proto/group_id.h"
 
@@ -39,7 +41,7 @@ Wp__HomeState wp_outcome_of_all(const Wp__HomeMessage *message, Wp__HomeState no
 {
     Wp__HomeState least = WP__HOME_STATE__HOME_READ, ended = now;
     size_t counted = 0;
-    bool role = wp_address_parse_chat(message->chat).kind == WP_ADDRESS_ROLE;
+    bool role = wp_message_address(message).kind == WP_ADDRESS_ROLE;
     for (size_t i = 0; i < message->n_people; i++) {
         Wp__HomeState state = message->people[i]->state;
         if (rank_of(state) == 2) {
@@ -55,7 +57,7 @@ Wp__HomeState wp_outcome_of_all(const Wp__HomeMessage *message, Wp__HomeState no
 /* Whether what is said of `person` goes into the message's list of people. */
 static bool is_listed(const Wp__HomeMessage *message, const char *person)
 {
-    return wp_address_parse_chat(message->chat).kind != WP_ADDRESS_USER &&
+    return wp_message_address(message).kind != WP_ADDRESS_USER &&
            wp_address_parse(person).kind != WP_ADDRESS_ROLE;
 }
 
@@ -66,7 +68,7 @@ static bool warning_set(
     Wp__HomePerson *entry =
         is_listed(message, person) ? wp_message_person(core, message, person, room) : NULL;
     bool routed = entry && entry->state == WP__HOME_STATE__HOME_WAITING &&
-                  wp_address_parse_chat(message->chat).kind == WP_ADDRESS_ROLE;
+                  wp_message_address(message).kind == WP_ADDRESS_ROLE;
     if (routed) {
         entry->state = WP__HOME_STATE__HOME_SENT;
     }
@@ -181,16 +183,6 @@ void wp_outcomes_apply(struct wp_core *core, struct wp_slice id, int64_t key)
     wp_stat_catch_up(core, key, id);
 }
 
-bool wp_message_had(const Wp__HomeMessage *message, const char *person)
-{
-    struct wp_address to = wp_address_parse_chat(message->chat);
-    bool had = to.kind == WP_ADDRESS_USER && strcmp(to.name, person) == 0;
-    for (size_t i = 0; i < message->n_people && !had; i++) {
-        had = strcmp(message->people[i]->person, person) == 0;
-    }
-    return had;
-}
-
 static bool state_arrived(int state)
 {
     return state == WP__HOME_STATE__HOME_DELIVERED || state == WP__HOME_STATE__HOME_READ;
@@ -214,8 +206,9 @@ static bool recall_again(struct wp_core *core, Wp__HomeMessage *message, const c
 int wp_message_again(
     struct wp_core *core, struct wp_row *row, Wp__HomeMessage *message, const char *person, size_t *room)
 {
-    struct wp_address to = wp_address_parse_chat(message->chat);
-    if (!message->mine || (to.kind == WP_ADDRESS_USER && !wp_message_had(message, person)) ||
+    struct wp_address to = wp_message_address(message);
+    bool is_fixed = to.kind == WP_ADDRESS_USER || to.kind == WP_ADDRESS_NONE;
+    if (!message->mine || (is_fixed && !wp_message_had(message, person)) ||
         (to.kind == WP_ADDRESS_ROLE &&
             (!wp_address_valid(person) || strcmp(person, core->identity.user) == 0))) {
         wp_log(WP_LOG_WARN, "again_refused", "person=%s", person);
@@ -242,13 +235,19 @@ int wp_message_again(
         outgoing.resends = message->wire_id.len > 0 ? message->wire_id : message->id;
     }
     letter.id = message->id;
-    letter.to_team = to.kind == WP_ADDRESS_TEAM;
-    letter.to = wp_lend_text(to.kind == WP_ADDRESS_ROLE ? message->chat : to.name);
+    wp_copy_address(message, person, &letter);
+    bool is_first = to.kind == WP_ADDRESS_NONE && entry->state == WP__HOME_STATE__HOME_WAITING;
+    if (to.kind == WP_ADDRESS_NONE) {
+        if (wp_message_introduces(message, person)) { /* It makes a page theirs, even if they are off duty. */
+            outgoing.lane = WP__LANE__URGENT;
+        }
+        wp_copies_for_reply(core, row->key, message, person, outgoing.lane, !is_first);
+    }
     int error = wp_outbox_add(core, &outgoing, &letter);
     if (error == WP_E_FULL) {
         return error;
     }
-    entry->again = true;
+    entry->again = !is_first;
     warning_set(core, message, room, person, WP_OK);
     return error ? error : wp_message_change(core, row, message, wp_slice(NULL, 0));
 }
@@ -302,6 +301,21 @@ int wp_read_marks_send(struct wp_core *core, const char *from, ProtobufCBinaryDa
     return error ? error : marks_send(core, core->identity.user, from, ids, count);
 }
 
+static void wanted_take(struct wp_core *core, const struct wp_connection_receipt *receipt)
+{
+    struct wp_row row;
+    Wp__HomeMessage *page;
+    char alias[WP_NAME_SIZE_MAX + 1];
+    struct wp_slice id = wp_slice(receipt->id, WP_UUID_SIZE);
+    const char *person = wp_address_copy(core, WP_ADDRESS_USER, receipt->person);
+    wp_effect_acknowledge(core, receipt->packet_id);
+    if (receipt->has_id && person &&
+        (wp_message_find(core, core->identity.user, id, &row, &page, alias) == WP_OK ||
+            wp_stat_find(core, id, &row, &page) == WP_OK)) {
+        wp_copies_wanted(core, row.key, page, person);
+    }
+}
+
 void wp_receipt_take(struct wp_core *core, const struct wp_connection_receipt *receipt)
 {
     static const struct {
@@ -311,6 +325,10 @@ void wp_receipt_take(struct wp_core *core, const struct wp_connection_receipt *r
         {"refused", WP__HOME_STATE__HOME_REFUSED}, {"queued", WP__HOME_STATE__HOME_SENT}};
     bool resend = receipt->notice && wp_slice_equal(receipt->state, wp_slice("resend", strlen("resend")));
     bool routed = receipt->notice && wp_slice_equal(receipt->state, wp_text_slice("routed"));
+    if (receipt->notice && wp_slice_equal(receipt->state, wp_text_slice("wanted"))) {
+        wanted_take(core, receipt);
+        return;
+    }
     if (receipt->notice && !resend && !routed) {
         wp_stat_notice(core, receipt);
         return;
@@ -403,7 +421,7 @@ static void stat_follow(
  * a member. */
 static bool read_counts(const Wp__HomeMessage *message, const char *person)
 {
-    enum wp_address_kind kind = wp_address_parse_chat(message->chat).kind;
+    enum wp_address_kind kind = wp_message_address(message).kind;
     bool planned = wp_message_plans_for(message, person);
     return wp_message_had(message, person) || (kind == WP_ADDRESS_ROLE && planned) ||
            (kind == WP_ADDRESS_TEAM && !planned && !message->people_known);
@@ -414,7 +432,7 @@ static bool marker_read(
     const struct wp_row *row, const Wp__HomeMessage *message, const struct wp_outcome *outcome)
 {
     bool arrived =
-        wp_address_parse_chat(message->chat).kind == WP_ADDRESS_USER && state_arrived((int)row->state);
+        wp_message_address(message).kind == WP_ADDRESS_USER && state_arrived((int)row->state);
     for (size_t i = 0; i < message->n_people && !arrived; i++) {
         arrived = strcmp(message->people[i]->person, outcome->person) == 0 &&
                   state_arrived((int)message->people[i]->state);

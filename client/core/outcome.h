@@ -24,8 +24,6 @@ int wp_outcome_note(struct wp_core *core, struct wp_row *row, Wp__HomeMessage *m
     Wp__HomeState state, int error, uint64_t time_ms);
 /* Applies outcomes that arrived before the copy of a message sent from another of this user's devices. */
 void wp_outcomes_apply(struct wp_core *core, struct wp_slice id, int64_t key);
-/* Whether `person` was the recipient, or a member of the team when the message was sent. */
-bool wp_message_had(const Wp__HomeMessage *message, const char *person);
 /* Applies the COPY by which another of this user's devices reports a resend. */
 void wp_message_resent(struct wp_core *core, const Wp__Letter *copy);
 /* Resends to one person, once. WP_E_INVALID: it is incoming, or a direct message to someone else. */

@@ -86,6 +86,18 @@ static void page_consider(struct wp_core *core, const Wp__HomeMessage *message, 
     }
 }
 
+/* A cover who has taken this user's STAT is not in the team, but needs what follows. */
+static void takers_consider(struct wp_core *core, const Wp__HomeMessage *message, struct wp_pagers *pagers)
+{
+    for (size_t i = 0; message->stat && !message->stat->done && i < message->stat->n_takers; i++) {
+        const Wp__HomeNotice *taker = message->stat->takers[i];
+        if (taker->kind == WP__HOME_NOTICE__KIND__BY_COVER &&
+            age_ms(core, taker->time_ms) < WP_PAGE_RECENT_MS) {
+            pager_add(core, message->chat, taker->name, false, pagers);
+        }
+    }
+}
+
 static struct wp_scan scan_begin(struct wp_core *core, const char *chat)
 {
     return (struct wp_scan){.table = WP_TABLE_MESSAGES,
@@ -112,6 +124,7 @@ static void pagers_find(struct wp_core *core, const char *chat, struct wp_pagers
     const Wp__HomeMessage *message;
     for (unsigned i = 0; i < SCANNED_MAX && (message = scan_next(core, &scan)); i++) {
         if (message->mine) {
+            takers_consider(core, message, pagers);
             continue;
         }
         if (age_ms(core, message->received_ms) > PAGE_AGE_MAX_MS) {
@@ -121,6 +134,16 @@ static void pagers_find(struct wp_core *core, const char *chat, struct wp_pagers
     }
 }
 
+static bool has_taken(const Wp__HomeMessage *message, const char *user)
+{
+    for (size_t i = 0; message->stat && i < message->stat->n_takers; i++) {
+        if (strcmp(message->stat->takers[i]->name, user) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* Notes when each last paged. That may be long ago, because a draft keeps its recipients. */
 static void page_times_find(struct wp_core *core, const char *chat, struct wp_pagers *pagers)
 {
@@ -128,7 +151,8 @@ static void page_times_find(struct wp_core *core, const char *chat, struct wp_pa
     const Wp__HomeMessage *message;
     for (unsigned i = 0; i < SCANNED_MAX && pagers->count > 0 && (message = scan_next(core, &scan)); i++) {
         for (struct wp_pager *pager = pagers->list; pager < pagers->list + pagers->count; pager++) {
-            if (pager->paged_ms == 0 && strcmp(pager->user, page_sender(message)) == 0) {
+            if (pager->paged_ms == 0 &&
+                (strcmp(pager->user, page_sender(message)) == 0 || has_taken(message, pager->user))) {
                 pager->paged_ms = page_time_ms(message);
             }
         }

@@ -14,13 +14,17 @@
 #include "base/error.h"
 #include "base/try.h"
 #include "client/core/contacts.h"
+#include "client/core/copies.h"
+#include "client/core/effects.h"
 #include "client/core/messages.h"
 #include "client/core/order.h"
 #include "client/core/outbox.h"
+#include "client/core/passed.h"
 #include "client/core/recall_outcome.h"
 #include "client/core/recall_status.h"
 #include "client/core/stat.h"
 #include "client/core/stat_status.h"
+#include "client/core/thread_status.h"
 #include "proto/address.h"
 
 #define OUTCOME(name) WP__RECALL_OUTCOME__RECALL_##name
@@ -111,7 +115,7 @@ static bool is_cover(const Wp__HomeMessage *message, const char *person)
 static bool letter_queue(
     struct wp_core *core, int64_t key, const Wp__HomeMessage *message, Wp__HomePerson *person)
 {
-    struct wp_address to = wp_address_parse_chat(message->chat);
+    struct wp_address to = wp_message_address(message);
     Wp__HomeOutgoing outgoing = WP__HOME_OUTGOING__INIT;
     Wp__Letter letter = WP__LETTER__INIT;
     struct ids ids;
@@ -134,6 +138,11 @@ static bool letter_queue(
     letter.id = ids.list[0];
     letter.read = ids.list;
     letter.n_read = ids.count;
+    Wp__Answer taken = WP__ANSWER__INIT;
+    if (message->stat &&
+        message->stat->n_takers > 0) { /* Somebody may be on the way, so it wakes the phone. */
+        letter.answer = &taken;
+    }
     if (person &&
         is_cover(message, person->person)) { /* A cover already has a notice, and needs no marker. */
         letter.without = &person->person;
@@ -149,8 +158,11 @@ static bool letter_queue(
 static void traces_end(
     struct wp_core *core, enum wp_stat_end end, int64_t key, const Wp__HomeMessage *message)
 {
-    struct wp_address to = wp_address_parse_chat(message->chat);
+    struct wp_address to = wp_message_address(message);
     char address[WP_ADDRESS_SIZE];
+    if (to.kind == WP_ADDRESS_NONE) {
+        return; /* It is no page. */
+    }
     wp_address_format(to.kind, to.name, address);
     Wp__RecallAsk ask = WP__RECALL_ASK__INIT;
     ask.address = address;
@@ -202,14 +214,41 @@ static void people_complete(struct wp_core *core, int64_t key, Wp__HomeMessage *
     }
 }
 
+/* Tells the watching programs of the replies whose quotation is now gone. */
+static void quotations_update(struct wp_core *core, int64_t key, Wp__HomeMessage *recalled)
+{
+    struct wp_thread thread;
+    wp_thread_load(core, key, recalled, &thread);
+    for (size_t i = 0; i < thread.count; i++) {
+        struct wp_row row;
+        Wp__HomeMessage *reply;
+        if (thread.keys[i] > key && wp_message_get(core, thread.keys[i], &row, &reply) == WP_OK &&
+            !reply->recall && reply->thread && reply->thread->quote &&
+            strcmp(reply->thread->quote->sender, recalled->from) == 0) {
+            wp_message_change(core, &row, reply, wp_slice(NULL, 0));
+        }
+    }
+}
+
 static void advance(struct wp_core *core, int64_t key)
 {
     struct wp_row row;
     Wp__HomeMessage *message;
-    if (wp_message_get(core, key, &row, &message) != WP_OK || !wp_recall_is_here(message)) {
+    if (wp_message_get(core, key, &row, &message) != WP_OK) {
         return;
     }
-    bool team = wp_address_parse_chat(message->chat).kind == WP_ADDRESS_TEAM;
+    if (wp_message_owes_recalls(message)) {
+        wp_copies_recall(core, message);
+        wp_row_save(core, WP_TABLE_MESSAGES, &row, &message->base, wp_slice(NULL, 0));
+    }
+    if (message->recall) {
+        wp_copies_recall_forward(core, key, message);
+        quotations_update(core, key, message);
+    }
+    if (!wp_recall_is_here(message)) {
+        return;
+    }
+    bool team = wp_message_address(message).kind == WP_ADDRESS_TEAM;
     people_complete(core, key, message);
     if (!message->recall->posted && (!team || letter_queue(core, key, message, NULL))) {
         message->recall->posted = true;
@@ -309,7 +348,7 @@ void wp_recall_for_team(struct wp_core *core, int64_t key, const Wp__HomeContact
 /* Erases a message of this user's, and takes its copies out of the queue. */
 static void own_erase(struct wp_core *core, struct wp_row *row, Wp__HomeMessage *message, uint64_t time_ms)
 {
-    struct wp_address to = wp_address_parse_chat(message->chat);
+    struct wp_address to = wp_message_address(message);
     size_t room = 0;
     WP_ASSERT(message->mine);
     if (to.kind == WP_ADDRESS_USER) {
@@ -493,10 +532,14 @@ static Wp__RecallOutcome stored_take(
 {
     if (!message->recall && message->mine) {
         own_take(core, letter, row, message);
-    } else if (!message->recall) {
+    } else if (!message->recall || message->passed_by[0]) {
+        message->passed_by = wp_lend_text(""); /* No later copy replaces the marker. */
         wp_stat_recalled(core, row->key, message, core->now_ms);
         wp_message_erase(core, row, message, core->now_ms);
         wp_message_change(core, row, message, wp_slice(NULL, 0));
+    }
+    if (wp_message_has_copies(message)) { /* Others may have read it. */
+        return OUTCOME(READ);
     }
     return message->recall ? message->recall->outcome : OUTCOME(UNCONFIRMED);
 }
@@ -529,6 +572,7 @@ void wp_recall_take(struct wp_core *core, const Wp__Letter *letter, Wp__HomeMess
 {
     const ProtobufCBinaryData own_id = marker->id;
     Wp__RecallOutcome outcome = OUTCOME(UNCONFIRMED);
+    bool has_copies = false;
     bool known = false; /* If it came and is not stored, it was deleted and may have been read. */
     if (letter->id.len != WP_UUID_SIZE || letter->n_read == 0 || letter->n_read > WP_RECALLS_MAX) {
         return;
@@ -542,7 +586,13 @@ void wp_recall_take(struct wp_core *core, const Wp__Letter *letter, Wp__HomeMess
             return;
         }
         known = known || wp_order_arrival(core, marker->from, id) != WP_ARRIVAL_NONE;
-        if (wp_message_find(core, marker->from, id, &row, &message, alias) == WP_OK) {
+        int error = wp_message_find(core, marker->from, id, &row, &message, alias);
+        if (!error && strcmp(alias, WP_CARRIER_ALIAS) == 0) {
+            wp_passed_recall(core, letter, marker->from, &row, message);
+            return;
+        }
+        if (!error) {
+            has_copies = has_copies || wp_message_has_copies(message);
             Wp__RecallOutcome stored = stored_take(core, letter, &row, message);
             outcome = stored > outcome ? stored : outcome;
             known = true;
@@ -558,6 +608,6 @@ void wp_recall_take(struct wp_core *core, const Wp__Letter *letter, Wp__HomeMess
         marker_add(core, letter, marker, outcome);
     }
     if (!marker->mine && outcome != OUTCOME(UNCONFIRMED)) {
-        wp_recall_reply_send(core, marker->from, own_id, outcome);
+        wp_recall_reply_send(core, marker->from, own_id, outcome, has_copies);
     }
 }

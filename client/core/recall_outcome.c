@@ -14,12 +14,13 @@
 #include "client/core/messages.h"
 #include "client/core/outbox.h"
 #include "client/core/recall_status.h"
+#include "client/core/thread_status.h"
 #include "proto/address.h"
 
 #define OUTCOME(name) WP__RECALL_OUTCOME__RECALL_##name
 
 static void reply_queue(struct wp_core *core, const char *to, ProtobufCBinaryData id, const char *person,
-    Wp__RecallOutcome outcome)
+    Wp__RecallOutcome outcome, bool has_copies)
 {
     Wp__HomeOutgoing outgoing = WP__HOME_OUTGOING__INIT;
     Wp__Letter letter = WP__LETTER__INIT;
@@ -28,13 +29,14 @@ static void reply_queue(struct wp_core *core, const char *to, ProtobufCBinaryDat
     letter.id = id;
     letter.resent_to = wp_lend_text(person);
     letter.outcome = outcome;
+    letter.has_copies = has_copies;
     wp_outbox_add(core, &outgoing, &letter); /* If the queue is full, the recall stays unconfirmed. */
 }
 
-void wp_recall_reply_send(
-    struct wp_core *core, const char *sender, ProtobufCBinaryData id, Wp__RecallOutcome outcome)
+void wp_recall_reply_send(struct wp_core *core, const char *sender, ProtobufCBinaryData id,
+    Wp__RecallOutcome outcome, bool has_copies)
 {
-    reply_queue(core, sender, id, "", outcome);
+    reply_queue(core, sender, id, "", outcome, has_copies);
 }
 
 static void outcome_set(
@@ -44,7 +46,7 @@ static void outcome_set(
         person->recall = outcome;
         if (wp_contact_others(core)) {
             reply_queue(core, core->identity.user, message->wire_id.len > 0 ? message->wire_id : message->id,
-                person->person, outcome);
+                person->person, outcome, message->recall->has_copies);
         }
     }
 }
@@ -113,6 +115,7 @@ void wp_recall_reply_take(
     }
     size_t room = 0;
     Wp__HomePerson *person;
+    message->recall->has_copies = message->recall->has_copies || reply->has_copies;
     if (strcmp(sender, own) == 0) {
         person = wp_address_valid(reply->resent_to)
                      ? wp_message_person(core, message, reply->resent_to, &room)
@@ -193,7 +196,7 @@ static bool all_replied(struct wp_core *core, const Wp__HomeMessage *message, co
 static Wp__RecallOutcome outcome_of(struct wp_core *core, const struct wp_row *row,
     const Wp__HomeMessage *message, const Wp__HomePerson *person)
 {
-    struct wp_address to = wp_address_parse_chat(message->chat);
+    struct wp_address to = wp_message_address(message);
     bool addressee = to.kind == WP_ADDRESS_USER && strcmp(to.name, person->person) == 0;
     Wp__HomeState state = addressee ? (Wp__HomeState)row->state : person->state;
     int error = addressee ? message->error : person->error;

@@ -6,8 +6,8 @@
 #include "client/core/core.h"
 
 /* Queues this device's answer to the recall that came from `sender` under `id`. */
-void wp_recall_reply_send(
-    struct wp_core *core, const char *sender, ProtobufCBinaryData id, Wp__RecallOutcome outcome);
+void wp_recall_reply_send(struct wp_core *core, const char *sender, ProtobufCBinaryData id,
+    Wp__RecallOutcome outcome, bool has_copies);
 /* Takes such an answer, or an outcome that another of this user's devices has found. */
 void wp_recall_reply_take(
     struct wp_core *core, const char *sender, const char *device, const Wp__Letter *reply);

@@ -1,6 +1,7 @@
 #include "client/core/recall_status.h"
 
 #include "client/core/names.h"
+#include "client/core/thread_status.h"
 #include "proto/address.h"
 
 #define OUTCOME(name) WP__RECALL_OUTCOME__RECALL_##name
@@ -60,7 +61,7 @@ static json_int_t people_add(
 static void outcomes_add(struct wp_core *core, const Wp__HomeMessage *message, json_t *out)
 {
     bool partial = message->n_people == 0 ||
-                   (wp_address_parse_chat(message->chat).kind == WP_ADDRESS_TEAM && !message->people_known);
+                   (wp_message_address(message).kind == WP_ADDRESS_TEAM && !message->people_known);
     json_t *people = json_array();
     json_t *counts = json_object();
     const char *worst = NULL;
@@ -97,6 +98,9 @@ void wp_recall_json_add(struct wp_core *core, const Wp__HomeMessage *message, js
         json_object_set_new(recalled, "outcome", json_string("cancelled"));
     } else if (message->mine) {
         outcomes_add(core, message, recalled);
+        if (message->recall->has_copies || wp_message_has_copies(message)) {
+            json_object_set_new(recalled, "copies", json_true());
+        }
     }
     json_object_set_new(out, "recalled", recalled);
 }

@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "base/error.h"
+#include "base/try.h"
 #include "client/core/contacts.h"
 #include "client/core/direct.h"
 #include "client/core/directory.h"
@@ -26,9 +27,11 @@
 #include "client/core/push.h"
 #include "client/core/questions.h"
 #include "client/core/recall.h"
+#include "client/core/reply.h"
 #include "client/core/role_requests.h"
 #include "client/core/stat.h"
 #include "client/core/stat_status.h"
+#include "client/core/thread_status.h"
 #include "proto/address.h"
 
 #define COUNT_STANDARD 50
@@ -62,7 +65,12 @@ static int send_read(struct wp_core *core, struct wp_request *request, Wp__HomeO
     const char *to = json_string_value(json_object_get(request->in, "to"));
     const char *team = json_string_value(json_object_get(request->in, "team"));
     const char *lane = json_string_value(json_object_get(request->in, "lane"));
-    if (!to == !team || !wp_address_valid(team ? team : wp_address_skip_sigil(to, WP_ADDRESS_ROLE))) {
+    if (json_object_get(request->in, "people")) {
+        if (to || team) {
+            return WP_REFUSE(request, WP_E_INVALID, "%s", "\"people\" takes the place of \"to\" and \"team\"");
+        }
+        to = "";
+    } else if (!to == !team || !wp_address_valid(team ? team : wp_address_skip_sigil(to, WP_ADDRESS_ROLE))) {
         return WP_REFUSE(request, WP_E_INVALID, "a message needs %s",
             "either \"to\" (a user or %ROLE) or \"team\"; names use a-z, 0-9 and . _ -");
     }
@@ -149,9 +157,6 @@ static int do_send(struct wp_core *core, struct wp_request *request)
     struct wp_address to = wp_address_parse(outgoing.to);
     wp_address_format_chat(outgoing.to_team ? WP_ADDRESS_TEAM : to.kind, to.name, chat);
     message.people_known = to.kind == WP_ADDRESS_ROLE; /* The cluster names them one by one. */
-    if (!outgoing.to_team && !json_is_true(json_object_get(request->in, "personal"))) {
-        message.reply = letter.reply = wp_chat_reply(core, chat);
-    }
     message.id = outgoing.id = wp_binary(wp_slice(id, sizeof id));
     message.chat = chat;
     message.from = wp_text_copy(core, core->identity.user);
@@ -164,16 +169,29 @@ static int do_send(struct wp_core *core, struct wp_request *request)
     message.ttl_s = outgoing.ttl_s;
     message.sealing = WP__SEALING__DEVICE;
     letter.text = wp_binary(body);
-    error = wp_message_add(core, &message, WP__HOME_STATE__HOME_WAITING, body, &outgoing.message);
-    if (!error && message.photo) {
+    int64_t page;
+    WP_TRY(wp_reply_prepare(core, request, &message, &page));
+    letter.reply = message.reply;
+    letter.thread = message.thread;
+    WP_TRY(wp_message_add(core, &message, WP__HOME_STATE__HOME_WAITING, body, &outgoing.message));
+    wp_thread_add(core, page, outgoing.message);
+    if (message.lane == WP__LANE__STAT) {
+        wp_stat_sent(core, outgoing.message);
+    }
+    if (message.photo) {
         error = wp_photo_save(core, outgoing.message, jpeg);
         error = error ? error : wp_photo_attach(core, &outgoing, &letter);
     }
     outgoing.has_outsiders = pagers.count > 0;
-    error = error ? error : wp_outbox_add(core, &outgoing, &letter);
+    WP_TRY(error);
+    if (wp_message_is_listed(&message)) {
+        error = wp_reply_send(core, outgoing.message);
+    } else {
+        error = wp_outbox_add(core, &outgoing, &letter);
+    }
     error = error || !outgoing.has_outsiders ? error : wp_pagers_send(core, outgoing.message, &pagers);
     if (!error && json_is_true(json_object_get(request->in, "ends_draft"))) {
-        error = wp_draft_delete(core, chat);
+        error = wp_draft_delete(core, message.chat);
     }
     struct wp_row row;
     Wp__HomeMessage *stored = NULL;
@@ -181,6 +199,16 @@ static int do_send(struct wp_core *core, struct wp_request *request)
     if (!error && json_object_set_new(request->out, "message", wp_message_json(core, &row, stored))) {
         return WP_E_NOMEM;
     }
+    return error;
+}
+
+static int do_forward(struct wp_core *core, struct wp_request *request)
+{
+    json_t *in = request->in;
+    WP_TRY(wp_forward_read(core, request, &request->in));
+    int error = do_send(core, request);
+    json_decref(request->in);
+    request->in = in;
     return error;
 }
 
@@ -286,26 +314,12 @@ static int do_message(struct wp_core *core, struct wp_request *request)
     if (error) {
         return error;
     }
-    /* Ids are found together with their sender: this person, or somebody of whom there are messages. */
-    struct wp_scan scan = {.table = WP_TABLE_CONTACTS};
     struct wp_row row;
     Wp__HomeMessage *message;
-    char person[WP_NAME_SIZE_MAX + 1], from[WP_NAME_SIZE_MAX + 2];
-    snprintf(from, sizeof from, "%s", core->identity.user);
-    while ((error = wp_message_find(core, from, wp_slice(id, sizeof id), &row, &message, person)) ==
-           WP_E_NOT_FOUND) {
-        Wp__HomeContact *contact;
-        wp_arena_reset(&core->arena);
-        error = wp_store_next(core->store, &scan, &row);
-        error = error ? error
-                      : wp_row_head(core, &row, &wp__home_contact__descriptor, (ProtobufCMessage **)&contact);
-        if (error) {
-            return error == WP_E_NOT_FOUND
-                       ? WP_REFUSE(request, error, "there is no message \"%s\" on this device",
-                             json_string_value(json_object_get(request->in, "id")))
-                       : error;
-        }
-        snprintf(from, sizeof from, "%s", contact->name);
+    error = wp_message_find_any(core, wp_slice(id, sizeof id), &row, &message);
+    if (error == WP_E_NOT_FOUND) {
+        return WP_REFUSE(request, error, "there is no message \"%s\" on this device",
+            json_string_value(json_object_get(request->in, "id")));
     }
     json_t *out = error ? NULL : wp_message_json(core, &row, message);
     if (json_object_get(out, "people")) {
@@ -501,7 +515,7 @@ static int do_read(struct wp_core *core, struct wp_request *request)
             /* The app hides the text of a page that was replaced, so that is not reported as read. */
             const Wp__HomeNotice *end = message->stat ? message->stat->withdrawn : NULL;
             bool is_outdated = end && end->kind == WP__HOME_NOTICE__KIND__REPLACED;
-            if (message->sealing == WP__SEALING__GATEWAY && !is_outdated) {
+            if (message->sealing == WP__SEALING__GATEWAY && !is_outdated && !message->passed_by[0]) {
                 automated[automated_count++] = message->id;
             }
         }
@@ -532,7 +546,9 @@ static int do_delete(struct wp_core *core, struct wp_request *request)
     const char *chat;
     int64_t left = 0;
     int error = chat_get(request, &chat);
-    error = error ? error : wp_chat_delete(core, chat, &left);
+    WP_TRY(error);
+    int64_t kept = json_is_true(json_object_get(request->in, "keep_open")) ? wp_stat_oldest_open(core, chat) : 0;
+    error = wp_chat_delete(core, chat, kept, &left);
     error = error ? error : wp_draft_delete(core, chat);
     if (error == WP_E_NOT_FOUND) {
         return WP_REFUSE(request, error, "there is no conversation with \"%s\"", wp_address_of_chat(chat));
@@ -540,6 +556,9 @@ static int do_delete(struct wp_core *core, struct wp_request *request)
     if (!error) {
         wp_groups_tidy(core);
         json_object_set_new(request->out, "waiting", json_integer(left));
+        if (kept) {
+            json_object_set_new(request->out, "open", json_true());
+        }
         wp_effect_tell(core, 0, json_pack("{s:s, s:s}", "event", "delete", "chat", chat));
     }
     return error;
@@ -650,7 +669,8 @@ int wp_request_do(struct wp_core *core, struct wp_request *request)
         {"decline", wp_stat_decline_request}, {"duty", wp_duty_request}, {"profile", wp_profile_request},
         {"role", wp_role_request}, {"roles", wp_roles_request}, {"plan", wp_plan_request},
         {"steps", wp_steps_request}, {"group", wp_groups_request_one}, {"groups", wp_groups_request_all},
-        {"reach", wp_reach_request},
+        {"reach", wp_reach_request}, {"thread", wp_thread_request}, {"forward", do_forward},
+        {"done", wp_done_request},
         {"recall", wp_recall_request}, {"previewed", wp_recall_previewed_request},
         {"close", wp_recall_close_request}, {"directory", wp_directory_request}};
     const char *name = json_string_value(json_object_get(request->in, "do"));

@@ -147,7 +147,7 @@ static void notice_add(struct wp_core *core, Wp__HomeService *service, const cha
     service->restored = true;
     message.id = wp_lend_bytes(id, sizeof id);
     message.chat = wp_lend_text("@wardpost");
-    message.from = wp_lend_text("wardpost");
+    message.from = wp_lend_text(WP_SERVICE_NAME);
     message.from_device = wp_lend_text("cluster");
     message.time_ms = message.received_ms = core->now_ms;
     message.lane = WP__LANE__URGENT;

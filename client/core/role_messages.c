@@ -31,7 +31,6 @@ void wp_role_reply_take(struct wp_core *core, Wp__RoleReply *reply, Wp__HomeMess
         return;
     }
     message->reply = reply;
-    message->chat = reply->as_cover ? message->chat : page->chat;
 }
 
 static bool service_add(struct wp_core *core, Wp__HomeMessage *message)
@@ -116,7 +115,8 @@ bool wp_unreached_mark(struct wp_core *core, const struct wp_connection_message 
     char alone[WP_NAME_SIZE_MAX + 1];
     const char *sender = wp_address_copy(core, WP_ADDRESS_USER, cover->sender);
     if (!sender || wp_message_find(core, sender, wp_slice(cover->id, WP_UUID_SIZE), &row, &page, alone) ||
-        page->lost || (row.state != WP__HOME_STATE__HOME_NEW && row.state != WP__HOME_STATE__HOME_SEEN)) {
+        page->lost || page->passed_by[0] ||
+        (row.state != WP__HOME_STATE__HOME_NEW && row.state != WP__HOME_STATE__HOME_SEEN)) {
         return false;
     }
     if (!page->recall && !wp_stat_is_set_aside(page->stat)) {

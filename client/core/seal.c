@@ -7,9 +7,11 @@
 
 #include "base/error.h"
 #include "client/core/contacts.h"
+#include "client/core/copies.h"
 #include "client/core/held_parts.h"
 #include "client/core/messages.h"
 #include "client/core/questions.h"
+#include "client/core/quotation.h"
 #include "client/core/sessions.h"
 #include "proto/address.h"
 
@@ -232,6 +234,19 @@ static int part_add(struct wp_core *core, const struct wp_letter_bound *bound, c
     return wp_core_fail(core, error);
 }
 
+/* Whether a device of release 0.3.0 or earlier may read the letter. A role's readers are not known. */
+static bool has_older(const struct wp_core *core, const struct wp_recipients *recipients)
+{
+    bool found = recipients->count == 0 || recipients->held;
+    for (size_t i = 0; i < recipients->count && !found; i++) {
+        const Wp__HomeContact *contact = recipients->contacts[i];
+        for (size_t j = 0; j < contact->n_devices && !found; j++) {
+            found = device_reads(core, contact, contact->devices[j]) && !contact->devices[j]->signs;
+        }
+    }
+    return found;
+}
+
 /* A letter to this user's own devices is not signed, because nobody else gets its key. */
 static int body_seal(struct wp_core *core, const struct wp_letter_bound *bound, const Wp__Letter *letter,
     struct wp_signature_cache *cache, uint8_t ret_key[WP_CONTENT_KEY_SIZE], struct wp_buffer *out)
@@ -266,11 +281,17 @@ int wp_letter_pack(struct wp_core *core, const Wp__HomeOutgoing *outgoing, const
     sealed.parts = parts;
     sealed.after = wp_lend_text(recipients->range.after);
     sealed.until = wp_lend_text(recipients->range.until);
-    sealed.quiet = letter->kind != WP__LETTER__KIND__TEXT;
+    sealed.quiet = letter->kind != WP__LETTER__KIND__TEXT && !(letter->recall && letter->answer);
     Wp__Letter sent = *letter;
     sent.kind =
         letter->recall ? WP__LETTER__KIND__TEXT : letter->kind; /* Release 0.2.0 then shows a marker. */
     sent.lane = outgoing->lane;
+    if (outgoing->passes && wp_copy_fill(core, outgoing, has_older(core, recipients), &sent) != WP_OK) {
+        return core->failed;
+    }
+    if (letter->thread && has_older(core, recipients)) {
+        wp_quotation_fill(core, &sent);
+    }
     struct wp_held_sealer sealer;
     if (recipients->held) {
         wp_held_begin(&core->keys->sign, &bound, &sealer);

@@ -1,6 +1,6 @@
 /* What is known about a STAT is stored in its message (HomeStat). The table STATS holds references to
- * messages: seven lists, and one group for each id that a notice may name. A reference can outlive its
- * message. */
+ * messages: nine lists, one group for each id that a notice may name, and those of thread.c. A reference can
+ * outlive its message. */
 #include "client/core/stat.h"
 
 #include <stdio.h>
@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "base/error.h"
+#include "base/try.h"
 #include "client/core/channel.h"
 #include "client/core/contacts.h"
 #include "client/core/effects.h"
@@ -15,6 +16,8 @@
 #include "client/core/questions.h"
 #include "client/core/stat_status.h"
 #include "client/core/statement.h"
+#include "client/core/thread.h"
+#include "client/core/thread_status.h"
 #include "proto/address.h"
 
 #define IDS_MAX 8U
@@ -22,6 +25,7 @@
 #define NOTICES_MAX 64U /* In each list of a STAT. */
 #define RPCS_MAX 8U
 #define LISTED_MAX 10U
+#define OPEN_LISTED_MAX 100U
 
 /* Stored as groups. In UNACKNOWLEDGED, a row's state counts reminders and its time is the last alert's. In
  * those that are unsent, the state is 1 once the cluster has answered `feature-level`, and the time is when
@@ -34,6 +38,8 @@ enum list {
     UNSENT_RECALLS = 5,
     UNSENT_CLOSES = 6,
     DELAYED = 7,
+    TAKEN = 8,
+    AWAITING = 9,
 };
 
 static bool is_word(struct wp_slice text, const char *word)
@@ -103,7 +109,8 @@ static void lists_update(struct wp_core *core, int64_t key, const Wp__HomeMessag
         /* Only a recipient silences the STAT for the recipients. */
         bool as_cover = wp_stat_own_role(stat) == WP__HOME_NOTICE__KIND__BY_COVER;
         bool open = as_cover ? !stat->answer : wp_stat_can_acknowledge(message);
-        group_set(core, UNACKNOWLEDGED, key, open && !wp_stat_is_set_aside(stat));
+        group_set(core, UNACKNOWLEDGED, key, open && !stat->forwarded && !wp_stat_is_set_aside(stat));
+        group_set(core, TAKEN, key, stat->assigned);
     }
 }
 
@@ -201,7 +208,9 @@ static void withdrawal_apply(
         return;
     }
     /* A member of a covering team gets no recall from the sender. */
-    if (notice->kind == WP__HOME_NOTICE__KIND__RECALLED && message->stat->covering && !message->recall) {
+    bool is_second_hand = message->stat->covering || message->passed_by[0];
+    if (notice->kind == WP__HOME_NOTICE__KIND__RECALLED && is_second_hand && !message->recall) {
+        message->passed_by = wp_lend_text("");
         wp_message_erase(core, row, message, notice->time_ms);
     }
     wp_stat_save(core, row, message);
@@ -219,8 +228,30 @@ void wp_stat_recalled(struct wp_core *core, int64_t key, Wp__HomeMessage *messag
     }
 }
 
+static bool takes_text(const Wp__HomeNotice *notice)
+{
+    bool by_person = notice->kind == WP__HOME_NOTICE__KIND__BY_COVER ||
+                     notice->kind == WP__HOME_NOTICE__KIND__BY_RECIPIENT;
+    return by_person && !notice->notice_only;
+}
+
+/* Two people can take a page at the same moment. The cluster reports only one, so the other tells them. */
+static bool taker_add(struct wp_core *core, Wp__HomeMessage *message, Wp__HomeNotice *notice)
+{
+    Wp__HomeStat *stat = message->stat;
+    if (!takes_text(notice) || !notice_add(core, &stat->takers, &stat->n_takers, notice)) {
+        return false;
+    }
+    if (strcmp(notice->name, core->identity.user) == 0) {
+        stat->assigned = !message->mine && !stat->cover_sender[0] && !stat->done;
+    } else if (stat->acknowledged_here && stat->assigned && !wp_message_unauthenticated(core, message)) {
+        wp_statement_send(core, message, WP__ANSWER__KIND__TAKEN, notice->name);
+    }
+    return true;
+}
+
 /* Returns whether the message changed. */
-static bool notice_merge(struct wp_core *core, Wp__HomeMessage *message, Wp__HomeNotice *notice)
+static bool answer_merge(struct wp_core *core, Wp__HomeMessage *message, Wp__HomeNotice *notice)
 {
     Wp__HomeStat *stat = message->stat;
     switch (notice->kind) {
@@ -264,16 +295,50 @@ static bool notice_merge(struct wp_core *core, Wp__HomeMessage *message, Wp__Hom
     return true;
 }
 
-static bool statement_merge(struct wp_core *core, Wp__HomeMessage *message, Wp__HomeNotice *statement)
+static bool notice_merge(struct wp_core *core, Wp__HomeMessage *message, Wp__HomeNotice *notice)
+{
+    bool changed = taker_add(core, message, notice);
+    return answer_merge(core, message, notice) || changed;
+}
+
+static struct wp_people people_of(struct wp_core *core, int64_t key, Wp__HomeMessage *page)
+{
+    struct wp_thread thread;
+    struct wp_people people = {0};
+    wp_thread_load(core, key, page, &thread);
+    wp_thread_people(core, &thread, &people);
+    return people;
+}
+
+static bool done_merge(struct wp_core *core, int64_t key, Wp__HomeMessage *page, Wp__HomeNotice *statement)
+{
+    const struct wp_people people = people_of(core, key, page);
+    if (strcmp(statement->name, core->identity.user) != 0 &&
+        !wp_names_have(people.names, people.count, statement->name)) {
+        return false;
+    }
+    page->stat->done = statement;
+    page->stat->assigned = false;
+    return true;
+}
+
+static bool statement_merge(
+    struct wp_core *core, int64_t key, Wp__HomeMessage *message, Wp__HomeNotice *statement)
 {
     Wp__HomeStat *stat = message->stat;
     /* Somebody else may have given the id to a page of their own. */
     if (strcmp(statement->signed_for, wp_stat_reference(message).sender) != 0) {
         return false;
     }
+    if (statement->kind == WP__HOME_NOTICE__KIND__DONE) {
+        return done_merge(core, key, message, statement);
+    }
     bool changed = notice_add(core, &stat->statements, &stat->n_statements, statement);
-    return (wp_statement_counts(core, message, statement) && notice_merge(core, message, statement)) ||
-           changed;
+    if (wp_statement_counts(core, message, statement)) {
+        return notice_merge(core, message, statement) || changed;
+    }
+    /* Anybody can say that they have taken it too, which silences nothing. */
+    return (stat->n_takers > 0 && taker_add(core, message, statement)) || changed;
 }
 
 static void notice_apply(struct wp_core *core, int64_t key, Wp__HomeNotice *notice)
@@ -287,10 +352,11 @@ static void notice_apply(struct wp_core *core, int64_t key, Wp__HomeNotice *noti
         withdrawal_apply(core, &row, message, notice);
         return;
     }
-    if (!(message->mine || message->stat) || !stat_ensure(core, message)) {
+    if (!(message->mine || message->stat || notice->kind == WP__HOME_NOTICE__KIND__DONE) ||
+        !stat_ensure(core, message)) {
         return;
     }
-    if (notice->signed_for[0] ? statement_merge(core, message, notice)
+    if (notice->signed_for[0] ? statement_merge(core, key, message, notice)
                               : notice_merge(core, message, notice)) {
         wp_stat_save(core, &row, message);
     }
@@ -303,6 +369,9 @@ void wp_stat_notice_take(struct wp_core *core, struct wp_slice id, Wp__HomeNotic
     Wp__HomeMessage *message;
     char person[WP_NAME_SIZE_MAX + 1];
     const char *sender = withdraws(notice) ? notice->name : core->identity.user;
+    if (notice->signed_for[0]) {
+        sender = notice->signed_for;
+    }
     if (wp_message_find(core, sender, id, &row, &message, person) == WP_OK) {
         notice_apply(core, row.key, notice);
     }
@@ -514,6 +583,18 @@ void wp_stat_received(struct wp_core *core, int64_t key, struct wp_slice wire_id
     }
 }
 
+/* Sends a statement to the people of a page's thread, except one. */
+static void thread_tell(
+    struct wp_core *core, int64_t key, Wp__HomeMessage *page, Wp__Answer__Kind kind, const char *except)
+{
+    const struct wp_people people = people_of(core, key, page);
+    for (size_t i = 0; i < people.count; i++) {
+        if (strcmp(people.names[i], except) != 0) {
+            wp_statement_send(core, page, kind, people.names[i]);
+        }
+    }
+}
+
 static int own_acknowledge(struct wp_core *core, struct wp_row *row, Wp__HomeMessage *message)
 {
     Wp__HomeNotice answer =
@@ -521,10 +602,45 @@ static int own_acknowledge(struct wp_core *core, struct wp_row *row, Wp__HomeMes
     answer.notice_only = !text_find(core, message);
     message->stat->answer = wp_arena_copy(core, &answer, sizeof answer, 0);
     message->stat->acknowledged_here = true;
+    if (message->stat->answer) {
+        taker_add(core, message, message->stat->answer);
+    }
     rpcs_queue(core, UNSENT, row->key, message, 0);
     wp_channel_acknowledge(core, message);
     statements_send(core, message);
+    if (message->stat->assigned && message->sealing == WP__SEALING__DEVICE) {
+        thread_tell(core, row->key, message, WP__ANSWER__KIND__TAKEN, message->from);
+    }
     return wp_stat_save(core, row, message);
+}
+
+int wp_stat_done(struct wp_core *core, struct wp_row *row, Wp__HomeMessage *page)
+{
+    Wp__HomeNotice done = provisional_answer(WP__HOME_NOTICE__KIND__DONE, core->identity.user, core->now_ms);
+    done.signed_for = page->from;
+    page->stat->done = wp_arena_copy(core, &done, sizeof done, 0);
+    page->stat->assigned = false;
+    if (!page->recall && !wp_message_unauthenticated(core, page)) {
+        thread_tell(core, row->key, page, WP__ANSWER__KIND__DONE, "");
+    }
+    if (wp_contact_others(core)) {
+        wp_statement_send(core, page, WP__ANSWER__KIND__DONE, core->identity.user);
+    }
+    return wp_stat_save(core, row, page);
+}
+
+void wp_stat_assign(struct wp_core *core, struct wp_row *row, Wp__HomeMessage *page)
+{
+    if (stat_ensure(core, page)) {
+        page->stat->assigned = true;
+        page->stat->done = NULL;
+        wp_stat_save(core, row, page);
+    }
+}
+
+void wp_stat_sent(struct wp_core *core, int64_t key)
+{
+    group_set(core, AWAITING, key, true);
 }
 
 /* A decline that the cluster has refused can be tried again. */
@@ -543,6 +659,35 @@ static int own_decline(struct wp_core *core, struct wp_row *row, Wp__HomeMessage
     return wp_stat_save(core, row, message);
 }
 
+int wp_stat_find(
+    struct wp_core *core, struct wp_slice id, struct wp_row *ret_row, Wp__HomeMessage **ret_message)
+{
+    struct wp_scan scan = {.table = WP_TABLE_STATS, .by_group = true, .group = id_group(core, id)};
+    /* The cluster's notice about a STAT is found under its id too, but the text comes first. */
+    int64_t key = 0;
+    for (const Wp__HomeReference *reference; (reference = head_next(core, &scan, ret_row));) {
+        if (wp_message_get(core, reference->message, ret_row, ret_message) == WP_OK &&
+            (key == 0 || wp_slice_equal(wp_binary_slice((*ret_message)->id), id))) {
+            key = reference->message;
+        }
+    }
+    return wp_message_get(core, key, ret_row, ret_message);
+}
+
+bool wp_stat_notice_find(
+    struct wp_core *core, const Wp__HomeMessage *text, struct wp_row *ret_row, Wp__HomeMessage **ret_notice)
+{
+    struct wp_scan scan = {
+        .table = WP_TABLE_STATS, .by_group = true, .group = id_group(core, wp_binary_slice(text->id))};
+    for (const Wp__HomeReference *reference; (reference = head_next(core, &scan, ret_row));) {
+        if (wp_message_get(core, reference->message, ret_row, ret_notice) == WP_OK && (*ret_notice)->stat &&
+            strcmp((*ret_notice)->stat->cover_sender, text->from) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* The message that a request names by `key`, or an incoming STAT by `id`. */
 static int requested_get(
     struct wp_core *core, const struct wp_request *request, struct wp_row *row, Wp__HomeMessage **ret_message)
@@ -556,17 +701,7 @@ static int requested_get(
     if (wp_uuid_parse(wp_slice(json_string_value(text), json_string_length(text)), id) != WP_OK) {
         return WP_E_INVALID;
     }
-    struct wp_scan scan = {
-        .table = WP_TABLE_STATS, .by_group = true, .group = id_group(core, wp_slice(id, sizeof id))};
-    /* The cluster's notice about a STAT is found under its id too, but the text comes first. */
-    int64_t key = 0;
-    for (const Wp__HomeReference *reference; (reference = head_next(core, &scan, row));) {
-        if (wp_message_get(core, reference->message, row, ret_message) == WP_OK &&
-            (key == 0 || wp_slice_equal(wp_binary_slice((*ret_message)->id), wp_slice(id, sizeof id)))) {
-            key = reference->message;
-        }
-    }
-    return wp_message_get(core, key, row, ret_message);
+    return wp_stat_find(core, wp_slice(id, sizeof id), row, ret_message);
 }
 
 static int answer_request(struct wp_core *core, struct wp_request *request,
@@ -724,6 +859,17 @@ bool wp_stat_answer(struct wp_core *core, const char *name, int error)
     return !again;
 }
 
+static bool belongs(int64_t list, const struct wp_row *row, const Wp__HomeMessage *message)
+{
+    if (list == AWAITING) {
+        return wp_stat_awaits_answer(row, message);
+    }
+    if (list == TAKEN) {
+        return message->stat && message->stat->assigned;
+    }
+    return message->stat && (list != DELAYED || wp_stat_is_delayed(row, message));
+}
+
 /* The next message of a list as JSON, or NULL. Drops stale references. Resets the arena. */
 static json_t *listed_next(struct wp_core *core, struct wp_scan *scan, struct wp_row *entry)
 {
@@ -735,21 +881,21 @@ static json_t *listed_next(struct wp_core *core, struct wp_scan *scan, struct wp
         if (!reference) {
             return NULL;
         }
-        if (wp_message_get(core, reference->message, &row, &message) == WP_OK && message->stat &&
-            (scan->group != DELAYED || wp_stat_is_delayed(&row, message))) {
+        if (wp_message_get(core, reference->message, &row, &message) == WP_OK &&
+            belongs(scan->group, &row, message)) {
             return wp_message_json(core, &row, message);
         }
         wp_core_fail(core, wp_store_delete(core->store, WP_TABLE_STATS, entry->key));
     }
 }
 
-static void list_add(struct wp_core *core, enum list list, const char *member, json_t *out)
+static void list_add(struct wp_core *core, enum list list, const char *member, unsigned count, json_t *out)
 {
     struct wp_scan scan = {.table = WP_TABLE_STATS, .down = true, .by_group = true, .group = list};
     struct wp_row entry;
     json_t *messages = json_array();
     json_t *message;
-    for (unsigned i = 0; i < LISTED_MAX && (message = listed_next(core, &scan, &entry)); i++) {
+    for (unsigned i = 0; i < count && (message = listed_next(core, &scan, &entry)); i++) {
         json_array_append_new(messages, message);
     }
     if (json_array_size(messages) > 0) {
@@ -760,9 +906,29 @@ static void list_add(struct wp_core *core, enum list list, const char *member, j
 
 void wp_stat_lists_add(struct wp_core *core, json_t *out)
 {
-    list_add(core, UNACKNOWLEDGED, "unacknowledged", out);
-    list_add(core, OVERDUE, "overdue", out);
-    list_add(core, DELAYED, "delayed", out);
+    list_add(core, UNACKNOWLEDGED, "unacknowledged", LISTED_MAX, out);
+    list_add(core, OVERDUE, "overdue", LISTED_MAX, out);
+    list_add(core, DELAYED, "delayed", LISTED_MAX, out);
+    list_add(core, TAKEN, "taken", OPEN_LISTED_MAX, out);
+    list_add(core, AWAITING, "awaiting", OPEN_LISTED_MAX, out);
+}
+
+int64_t wp_stat_oldest_open(struct wp_core *core, const char *chat)
+{
+    static const enum list lists[] = {UNACKNOWLEDGED, OVERDUE, TAKEN, AWAITING};
+    int64_t oldest = 0;
+    for (size_t i = 0; i < sizeof lists / sizeof lists[0]; i++) {
+        struct wp_scan scan = {.table = WP_TABLE_STATS, .by_group = true, .group = lists[i]};
+        struct wp_row entry;
+        for (json_t *message; (message = listed_next(core, &scan, &entry)); json_decref(message)) {
+            int64_t key = json_integer_value(json_object_get(message, "key"));
+            if (strcmp(json_string_value(json_object_get(message, "chat")), chat) == 0 &&
+                (oldest == 0 || key < oldest)) {
+                oldest = key;
+            }
+        }
+    }
+    return oldest;
 }
 
 /* Only the newest STAT reminds, so that many of them ring no more often than one. */

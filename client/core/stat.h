@@ -31,6 +31,21 @@ void wp_stat_acknowledged(struct wp_core *core, struct wp_slice id, const char *
 /* Repeats the acknowledgement or decline of message `key`, if it was made here. */
 void wp_stat_acknowledge_again(struct wp_core *core, int64_t key, const Wp__HomeMessage *message);
 
+/* Finds an incoming STAT by an id under which the cluster knows it, or else a notice about it. */
+int wp_stat_find(
+    struct wp_core *core, struct wp_slice id, struct wp_row *ret_row, Wp__HomeMessage **ret_message);
+/* Finds a notice of the cluster about this STAT. */
+bool wp_stat_notice_find(
+    struct wp_core *core, const Wp__HomeMessage *text, struct wp_row *ret_row, Wp__HomeMessage **ret_notice);
+/* This user's STAT `key` has been stored, and awaits an answer. */
+void wp_stat_sent(struct wp_core *core, int64_t key);
+/* An incoming page is this user's to deal with, as if they had taken it. */
+void wp_stat_assign(struct wp_core *core, struct wp_row *row, Wp__HomeMessage *page);
+/* This user has dealt with such a page. The people of its thread are told. */
+int wp_stat_done(struct wp_core *core, struct wp_row *row, Wp__HomeMessage *page);
+/* The lowest key of a conversation's pages that are unanswered or not done; 0: none. Resets the arena. */
+int64_t wp_stat_oldest_open(struct wp_core *core, const char *chat);
+
 /* Ends the reminders and warnings for message `key`, which is being recalled. The caller saves `message`. */
 void wp_stat_recalled(struct wp_core *core, int64_t key, Wp__HomeMessage *message, uint64_t time_ms);
 /* Records that the user closes their own STAT. The caller queues the RPCs. */
@@ -45,8 +60,8 @@ void wp_stat_end_queue(struct wp_core *core, enum wp_stat_end end, int64_t key, 
 int wp_stat_acknowledge_request(struct wp_core *core, struct wp_request *request);
 int wp_stat_decline_request(struct wp_core *core, struct wp_request *request);
 int wp_stat_dismiss_request(struct wp_core *core, struct wp_request *request);
-/* Adds the lists `unacknowledged`, `overdue` and `delayed` to a reply, unless they are empty. Resets the
- * arena. */
+/* Adds the lists `unacknowledged`, `overdue`, `delayed`, `taken` and `awaiting` to a reply, unless they are
+ * empty. Resets the arena. */
 void wp_stat_lists_add(struct wp_core *core, json_t *out);
 /* Sends the event `remind` when it is due. */
 void wp_stat_tick(struct wp_core *core);

@@ -4,6 +4,7 @@
 
 #include "base/error.h"
 #include "client/core/names.h"
+#include "client/core/thread_status.h"
 #include "proto/address.h"
 
 const char *const wp_stat_roles[WP_STAT_NOTICE_KINDS] = {[WP__HOME_NOTICE__KIND__BY_DELIVERY] = "delivery",
@@ -47,8 +48,8 @@ Wp__HomeNotice__Kind wp_stat_own_role(const Wp__HomeStat *stat)
 
 bool wp_stat_can_acknowledge(const Wp__HomeMessage *message)
 {
-    return !message->mine && message->stat && !message->stat->closed &&
-           !wp_stat_has_answer(message->stat, wp_stat_own_role(message->stat));
+    return !message->mine && message->lane == WP__LANE__STAT && message->stat && !message->stat->forwarded &&
+           !message->stat->closed && !wp_stat_has_answer(message->stat, wp_stat_own_role(message->stat));
 }
 
 bool wp_stat_is_declined(const Wp__HomeStat *stat)
@@ -98,8 +99,10 @@ bool wp_stat_reached_somebody(const struct wp_row *row, const Wp__HomeMessage *m
 
 bool wp_stat_is_delayed(const struct wp_row *row, const Wp__HomeMessage *message)
 {
-    return message->stat && message->stat->delayed && !message->recall &&
-           !wp_stat_reached_somebody(row, message);
+    if (!message->stat || !message->stat->delayed || message->recall) {
+        return false;
+    }
+    return wp_message_is_listed(message) ? !has_arrived(row->state) : !wp_stat_reached_somebody(row, message);
 }
 
 /* Why the cluster has refused an RPC. An older gateway or router does not know it at all. */
@@ -124,17 +127,19 @@ static json_t *notice_json(struct wp_core *core, const Wp__HomeStat *stat, const
     json_t *out = json_pack("{s:s, s:I}", "person", notice->name, "time", (json_int_t)notice->time_ms);
     wp_name_add(core, out, "name", notice->name);
     bool given_here = stat->acknowledged_here && strcmp(notice->name, core->identity.user) == 0;
-    if (given_here || wp_notices_have(stat->statements, stat->n_statements, notice)) {
+    if (given_here || notice->signed_for[0] ||
+        wp_notices_have(stat->statements, stat->n_statements, notice)) {
         json_object_set_new(out, "verified", json_true());
     }
     return out;
 }
 
-static json_t *declines_json(struct wp_core *core, const Wp__HomeStat *stat)
+static json_t *notices_json(
+    struct wp_core *core, const Wp__HomeStat *stat, Wp__HomeNotice *const *notices, size_t count)
 {
     json_t *list = json_array();
-    for (size_t i = 0; i < stat->n_declines; i++) {
-        json_array_append_new(list, notice_json(core, stat, stat->declines[i]));
+    for (size_t i = 0; i < count; i++) {
+        json_array_append_new(list, notice_json(core, stat, notices[i]));
     }
     return list;
 }
@@ -198,7 +203,16 @@ void wp_stat_json_add(
         }
     }
     if (stat->n_declines > 0) {
-        json_object_set_new(out, "declined", declines_json(core, stat));
+        json_object_set_new(out, "declined", notices_json(core, stat, stat->declines, stat->n_declines));
+    }
+    if (stat->n_takers > 0) {
+        json_object_set_new(out, "takers", notices_json(core, stat, stat->takers, stat->n_takers));
+    }
+    if (stat->assigned) {
+        json_object_set_new(out, "taken", json_true());
+    }
+    if (stat->done) {
+        json_object_set_new(out, "done", notice_json(core, stat, stat->done));
     }
     if (stat->n_covers > 0) {
         json_object_set_new(out, "told", told_json(core, stat));

@@ -8,6 +8,7 @@
 #include "client/core/messages.h"
 #include "client/core/outbox.h"
 #include "client/core/stat_status.h"
+#include "client/core/thread_status.h"
 #include "proto/address.h"
 
 #define NOTICE(name) WP__HOME_NOTICE__KIND__##name
@@ -66,6 +67,9 @@ bool wp_statement_read(const char *person, const Wp__Letter *letter, Wp__HomeNot
     case WP__ANSWER__KIND__DECLINED:
         notice.kind = NOTICE(DECLINED);
         break;
+    case WP__ANSWER__KIND__DONE:
+        notice.kind = NOTICE(DONE);
+        break;
     default:
         return false;
     }
@@ -79,7 +83,7 @@ bool wp_statement_read(const char *person, const Wp__Letter *letter, Wp__HomeNot
 
 static bool is_recipient(const Wp__HomeMessage *message, const char *person)
 {
-    struct wp_address to = wp_address_parse_chat(message->chat);
+    struct wp_address to = wp_message_address(message);
     if (to.kind == WP_ADDRESS_USER) {
         return strcmp(to.name, person) == 0;
     }

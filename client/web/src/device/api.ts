@@ -83,6 +83,32 @@ export interface Recall {
   counts?: Record<Outcome, number>;
   people?: { person: string; name?: string; outcome: Outcome }[];
   partial?: boolean;
+  /** It was passed on or quoted, and not every copy may be gone. */
+  copies?: boolean;
+}
+
+/** Without `key`, the quoted message is not on this device. */
+export interface Quote {
+  from: string;
+  from_name?: string;
+  key?: number;
+  text?: string;
+  mine?: boolean;
+  cut?: boolean;
+  photo?: boolean;
+  recalled?: boolean;
+  withdrawn?: boolean;
+  unauthenticated?: boolean;
+}
+
+export interface Thread {
+  page: Message;
+  replies: number;
+  reply_to: number;
+  chat: string;
+  people: (Person & Profile)[];
+  /** A reply should go to `people`, and not to the conversation's address. */
+  to_people: boolean;
 }
 
 export interface Message {
@@ -126,6 +152,16 @@ export interface Message {
   declinable?: boolean;
   declined_here?: { time: number; unsent?: "queued" | "unavailable" | "refused" };
   declined?: Statement[];
+  takers?: Statement[];
+  /** The user took this page or was forwarded it, and it is not done. */
+  taken?: boolean;
+  done?: Statement;
+  page?: { from: string; id: string };
+  quote?: Quote;
+  to?: Person[];
+  forwarded_to?: Person[];
+  passed_by?: Person;
+  passed_to?: Person[];
   closed?: { time: number; by?: "sender" };
   closable?: boolean;
   closing?: { time: number; unsent: "queued" | "unavailable" | "refused" };
@@ -188,6 +224,8 @@ export interface Lists {
   unacknowledged?: Message[];
   overdue?: Message[];
   delayed?: Message[];
+  taken?: Message[];
+  awaiting?: Message[];
 }
 
 export interface PushStatus {
@@ -236,13 +274,28 @@ export interface Requests {
   messages: [{ chat: string; before?: number; count: number }, { messages: Message[] }];
   message: [{ id: string }, { message: Message }];
   send: [
-    { to?: string; team?: string; also?: string[]; text: string; lane: Lane; photo?: string; personal?: boolean; ends_draft?: true },
+    {
+      to?: string;
+      team?: string;
+      also?: string[];
+      text: string;
+      lane: Lane;
+      photo?: string;
+      personal?: boolean;
+      ends_draft?: true;
+      reply_to?: number;
+      quote?: boolean;
+      people?: string[];
+    },
     { message: Message },
   ];
+  thread: [{ key: number } | { chat: string }, { thread?: Thread }];
+  forward: [{ key: number; to: string; text?: string }, { message: Message }];
+  done: [{ key: number }, unknown];
   plain: [{ id: string }, unknown];
   photo: [{ key: number }, { data: string }];
   read: [{ chat: string; from: number; until: number }, unknown];
-  delete: [{ chat: string }, { waiting: number }];
+  delete: [{ chat: string; keep_open?: true }, { waiting: number; open?: boolean }];
   search: [{ text: string; count: number }, { messages: Message[] }];
   direct: [{ user?: string; device?: string; signal?: string; open?: boolean; frame?: string }, { devices?: number }];
   directory: [{ text: string; count: number }, Directory];

@@ -1,0 +1,158 @@
+/* Anybody who knows a message's id can pass on something under it. So what was passed on never keeps out what
+ * comes from the sender, not even after its passer has recalled it. */
+#include "client/core/merge.h"
+
+#include <string.h>
+
+#include "base/error.h"
+#include "base/try.h"
+#include "client/core/messages.h"
+#include "client/core/photos.h"
+#include "client/core/stat.h"
+#include "client/core/stat_status.h"
+#include "client/core/statement.h"
+
+static bool has_no_text(const struct wp_row *row, const Wp__HomeMessage *message)
+{
+    return message->lost || row->state == WP__HOME_STATE__HOME_UNREADABLE ||
+           row->state == WP__HOME_STATE__HOME_UNREADABLE_SEEN || (message->recall && message->passed_by[0]);
+}
+
+static bool is_better(const Wp__HomeMessage *message, const Wp__HomeMessage *old)
+{
+    bool is_verified = message->sealing == WP__SEALING__DEVICE;
+    if (old->mine || old->recall) {
+        return false;
+    }
+    if (is_verified != (old->sealing == WP__SEALING__DEVICE)) {
+        return is_verified;
+    }
+    return old->passed_by[0] && !message->passed_by[0];
+}
+
+static bool differs(const Wp__HomeMessage *message, struct wp_slice text, const struct wp_row *row,
+    const Wp__HomeMessage *old)
+{
+    if (!wp_slice_equal(row->body, text) || !message->photo != !old->photo) {
+        return true;
+    }
+    /* A copy stands in its sender's conversation, wherever the original does. */
+    bool is_copy = old->passed_by[0] || message->passed_by[0];
+    return !is_copy && (message->mine || message->lane > old->lane || strcmp(old->chat, message->chat) != 0);
+}
+
+/* The same text has come in a better form, so it keeps what the user has done with it. A STAT that the
+ * cluster brings rings, even if it was forwarded before. */
+static void history_keep(
+    const struct wp_row *row, Wp__HomeMessage *old, Wp__HomeMessage *message, Wp__HomeState *state)
+{
+    message->received_ms = old->received_ms;
+    message->offered = old->offered;
+    if (old->stat && old->stat->forwarded && message->stat && !message->stat->forwarded) {
+        message->stat->assigned = old->stat->assigned;
+        return;
+    }
+    *state = (Wp__HomeState)row->state;
+    if (old->stat) {
+        message->stat = old->stat;
+    }
+}
+
+static int message_replace(struct wp_core *core, Wp__HomeMessage *message, Wp__HomeState state,
+    struct wp_slice text, int64_t *ret_key)
+{
+    struct wp_row row;
+    Wp__HomeMessage *old;
+    char alias[WP_NAME_SIZE_MAX + 1];
+    WP_TRY(wp_message_find(core, message->from, wp_binary_slice(message->id), &row, &old, alias));
+    *ret_key = row.key;
+    if (!has_no_text(&row, old)) {
+        if (!is_better(message, old)) {
+            return WP_E_EXISTS;
+        }
+        message->replaced = differs(message, text, &row, old);
+        if (!message->replaced) {
+            history_keep(&row, old, message, &state);
+        }
+    }
+    message->copies = old->copies;
+    message->n_copies = old->n_copies;
+    message->exposed = old->exposed;
+    row.state = state;
+    WP_TRY(wp_core_fail(core, wp_store_delete_group(core->store, WP_TABLE_PHOTOS, row.key)));
+    return wp_message_replace(core, &row, old->chat, message, text);
+}
+
+int wp_message_store(struct wp_core *core, Wp__HomeMessage *message, Wp__HomeState state,
+    struct wp_slice text, const Wp__Photo *photo, int64_t *ret_key)
+{
+    if (!text.data) {
+        text = wp_slice("", 0);
+    }
+    int error = wp_message_add(core, message, state, text, ret_key);
+    if (error == WP_E_EXISTS) {
+        error = message_replace(core, message, state, text, ret_key);
+    }
+    if (error || !message->photo) {
+        return error;
+    }
+    return wp_photo_save(core, *ret_key, wp_binary_slice(photo->jpeg));
+}
+
+/* Makes a text that was passed on answer for the notice. */
+static void notice_inherit(
+    struct wp_core *core, struct wp_row *row, Wp__HomeMessage *text, const Wp__HomeMessage *notice)
+{
+    const Wp__HomeStat *said = notice->stat;
+    Wp__HomeStat *stat = text->stat;
+    stat->forwarded = false;
+    stat->covering = !said->followed;
+    stat->closed = said->closed;
+    stat->withdrawn = said->withdrawn;
+    if (said->decline_accepted) {
+        stat->declined_ms = said->declined_ms;
+        stat->decline_accepted = true;
+    }
+    text->lane = WP__LANE__STAT;
+    text->unreached = notice->unreached;
+    text->time_ms = notice->time_ms; /* An earlier decline is not about this round. */
+    if (strcmp(said->cover_to, core->identity.user) != 0 && strcmp(said->cover_to, text->from) != 0) {
+        text->addressed = said->cover_to;
+    }
+    row->state = WP__HOME_STATE__HOME_NEW;
+    wp_message_replace(core, row, text->chat, text, wp_slice(NULL, 0));
+    wp_stat_received(core, row->key, wp_binary_slice(said->cover_id));
+}
+
+static bool is_forwarded(const Wp__HomeMessage *text)
+{
+    return text->stat && text->stat->forwarded && !text->recall;
+}
+
+bool wp_notice_absorb(struct wp_core *core, const Wp__HomeMessage *notice)
+{
+    struct wp_row row;
+    Wp__HomeMessage *text;
+    const Wp__Reference page = wp_stat_reference(notice);
+    if (!notice->stat || !notice->stat->cover_sender[0] ||
+        wp_reference_find(core, &page, &row, &text) != WP_OK || !is_forwarded(text)) {
+        return false;
+    }
+    notice_inherit(core, &row, text, notice);
+    return true;
+}
+
+void wp_notices_replace(struct wp_core *core, int64_t key)
+{
+    struct wp_row row, notice_row;
+    Wp__HomeMessage *text, *notice;
+    while (wp_message_get(core, key, &row, &text) == WP_OK && text->stat && !text->stat->cover_sender[0] &&
+           !text->recall && wp_stat_notice_find(core, text, &notice_row, &notice)) {
+        if (wp_message_delete(core, notice_row.key, notice->chat) != WP_OK) {
+            return;
+        }
+        if (is_forwarded(text)) {
+            notice_inherit(core, &row, text, notice);
+        }
+    }
+}

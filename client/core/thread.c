@@ -1,0 +1,196 @@
+/* A thread's messages are found through references in the table STATS, whose group is the negated key of
+ * the page. */
+#include "client/core/thread.h"
+
+#include <string.h>
+
+#include "base/error.h"
+#include "client/core/messages.h"
+#include "client/core/thread_status.h"
+#include "proto/address.h"
+#include "proto/group_id.h"
+
+/* A device that lacks a page takes a later message for it, and names that in its replies. */
+#define DEPTH_MAX 4U
+
+/* The message that this one names as its page. A reply from release 0.3.0 names only a role's message. */
+static bool parent_find(
+    struct wp_core *core, const Wp__HomeMessage *message, int64_t *ret_key, Wp__HomeMessage **ret_parent)
+{
+    Wp__Reference reference = WP__REFERENCE__INIT;
+    struct wp_row row;
+    Wp__HomeMessage *parent;
+    if (message->thread && message->thread->page) {
+        reference = *message->thread->page;
+    } else if (message->reply && !message->mine) {
+        reference.sender = wp_lend_text(core->identity.user);
+        reference.id = message->reply->id;
+    } else {
+        return false;
+    }
+    if (wp_reference_find(core, &reference, &row, &parent) != WP_OK) {
+        return false;
+    }
+    *ret_key = row.key;
+    *ret_parent = parent;
+    return true;
+}
+
+void wp_thread_load(struct wp_core *core, int64_t key, Wp__HomeMessage *message, struct wp_thread *ret_thread)
+{
+    for (unsigned depth = 0; depth < DEPTH_MAX && parent_find(core, message, &key, &message); depth++) {
+    }
+    struct wp_scan scan = {.table = WP_TABLE_STATS, .down = true, .by_group = true, .group = -key};
+    struct wp_row row;
+    int64_t newest_first[WP_THREAD_MESSAGES_MAX];
+    size_t count = 0;
+    while (key != 0 && count < WP_THREAD_MESSAGES_MAX && wp_store_next(core->store, &scan, &row) == WP_OK) {
+        newest_first[count++] = row.state;
+    }
+    *ret_thread = (struct wp_thread){.key = key, .page = message, .count = count};
+    for (size_t i = 0; i < count; i++) {
+        ret_thread->keys[i] = newest_first[count - 1 - i];
+    }
+}
+
+void wp_thread_add(struct wp_core *core, int64_t page, int64_t key)
+{
+    if (page == 0 || page == key) {
+        return;
+    }
+    Wp__HomeReference reference = WP__HOME_REFERENCE__INIT;
+    struct wp_row row = {.group = -page, .state = key, .time_ms = core->now_ms};
+    reference.message = key;
+    wp_row_save(core, WP_TABLE_STATS, &row, &reference.base, wp_slice(NULL, 0));
+}
+
+void wp_people_add(const struct wp_core *core, struct wp_people *people, const char *name)
+{
+    if (people->count < WP_THREAD_PEOPLE_MAX && wp_address_valid(name) &&
+        strcmp(name, core->identity.user) != 0 && !wp_names_have(people->names, people->count, name)) {
+        people->names[people->count++] = wp_lend_text(name);
+    }
+}
+
+/* Whoever a recalled message has forwarded the page to is not among its people. */
+static void message_people(
+    const struct wp_core *core, const Wp__HomeMessage *message, struct wp_people *people)
+{
+    if (message->sealing == WP__SEALING__DEVICE || message->unverified) {
+        wp_people_add(core, people, message->from);
+    }
+    for (size_t i = 0; message->thread && !message->recall && i < message->thread->n_people; i++) {
+        wp_people_add(core, people, message->thread->people[i]);
+    }
+}
+
+static void addressees_add(const struct wp_core *core, const Wp__HomeMessage *page, struct wp_people *people)
+{
+    struct wp_address to = wp_message_address(page);
+    if (!page->mine) {
+        wp_people_add(core, people, page->unreached ? "" : page->addressed);
+    } else if (to.kind == WP_ADDRESS_USER) {
+        wp_people_add(core, people, to.name);
+    }
+    for (size_t i = 0; page->mine && to.kind == WP_ADDRESS_ROLE && i < page->n_people; i++) {
+        if (page->people[i]->state != WP__HOME_STATE__HOME_REFUSED) {
+            wp_people_add(core, people, page->people[i]->person);
+        }
+    }
+}
+
+void wp_thread_people(struct wp_core *core, const struct wp_thread *thread, struct wp_people *people)
+{
+    const Wp__HomeMessage *page = thread->page;
+    message_people(core, page, people);
+    for (size_t i = 0; page->stat && i < page->stat->n_takers; i++) {
+        wp_people_add(core, people, page->stat->takers[i]->name);
+    }
+    addressees_add(core, page, people);
+    for (size_t i = thread->count; i-- > 0;) {
+        struct wp_row row;
+        Wp__HomeMessage *message;
+        if (wp_message_get(core, thread->keys[i], &row, &message) == WP_OK) {
+            message_people(core, message, people);
+        }
+    }
+}
+
+bool wp_message_is_page(const Wp__HomeMessage *message)
+{
+    bool is_notice = message->stat && message->stat->cover_sender[0];
+    return !is_notice && !wp_group_id_of_chat(message->chat) &&
+           (message->lane == WP__LANE__STAT || message->addressed[0] || message->passed_by[0] ||
+               wp_address_parse_chat(message->chat).kind == WP_ADDRESS_ROLE);
+}
+
+/* Unknown fields are left out of this and the following copies, because they would be stored. */
+static Wp__Reference *reference_copy(struct wp_core *core, const Wp__Reference *said)
+{
+    if (!said || said->id.len != WP_UUID_SIZE || !wp_address_valid(said->sender)) {
+        return NULL;
+    }
+    Wp__Reference reference = WP__REFERENCE__INIT;
+    reference.sender = said->sender;
+    reference.id = said->id;
+    return wp_arena_copy(core, &reference, sizeof reference, 0);
+}
+
+static bool names_valid(char *const *names, size_t count)
+{
+    bool valid = count <= WP_THREAD_PEOPLE_MAX;
+    for (size_t i = 0; i < count && valid; i++) {
+        valid = wp_address_valid(names[i]);
+    }
+    return valid;
+}
+
+static Wp__Thread *thread_copy(struct wp_core *core, const Wp__Thread *said)
+{
+    Wp__Thread thread = WP__THREAD__INIT;
+    thread.page = reference_copy(core, said->page);
+    thread.quote = reference_copy(core, said->quote);
+    if (thread.page && names_valid(said->people, said->n_people) &&
+        names_valid(said->newcomers, said->n_newcomers)) {
+        thread.people = said->people;
+        thread.n_people = said->n_people;
+        thread.newcomers = said->newcomers;
+        thread.n_newcomers = said->n_newcomers;
+    }
+    return wp_arena_copy(core, &thread, sizeof thread, 0);
+}
+
+/* A page is open to those whom the cluster rings, which this device may not know. Into any other
+ * conversation, only its people can write. */
+static bool admits(struct wp_core *core, const struct wp_thread *thread, const Wp__HomeMessage *message)
+{
+    struct wp_people people = {0};
+    if (wp_group_id_of_chat(thread->page->chat) || wp_group_id_of_chat(message->chat)) {
+        return false;
+    }
+    if (message->mine || wp_message_is_page(thread->page)) {
+        return true;
+    }
+    wp_thread_people(core, thread, &people);
+    return wp_names_have(
+        people.names, people.count, message->passed_by[0] ? message->passed_by : message->from);
+}
+
+int64_t wp_thread_file(struct wp_core *core, const Wp__Thread *said, bool stays, Wp__HomeMessage *message)
+{
+    struct wp_thread thread;
+    if (said) {
+        message->thread = thread_copy(core, said);
+    }
+    wp_thread_load(core, 0, message, &thread);
+    if (thread.key == 0) {
+        return 0;
+    }
+    if (strcmp(message->chat, thread.page->chat) != 0) {
+        if (stays || !admits(core, &thread, message)) {
+            return 0;
+        }
+        message->chat = thread.page->chat;
+    }
+    return thread.key;
+}

@@ -1,0 +1,33 @@
+/* Reads one message's place in a thread, and who has passed it on (docs/developer/threads.md). Nothing here
+ * changes a message or uses the store. */
+#ifndef WP_CORE_THREAD_STATUS_H
+#define WP_CORE_THREAD_STATUS_H
+
+#include "client/core/core.h"
+
+/* Whether it went to a list of people, each in a copy of their own. */
+static inline bool wp_message_is_listed(const Wp__HomeMessage *message)
+{
+    return message->thread && message->thread->n_people > 0;
+}
+
+/* To whom this user's message went. The kind is WP_ADDRESS_NONE for a list, whatever its conversation. */
+struct wp_address wp_message_address(const Wp__HomeMessage *message);
+/* Names, in the letter for one person, the conversation to which this user's message belongs. */
+void wp_copy_address(const Wp__HomeMessage *message, const char *person, Wp__Letter *letter);
+/* How other devices know the message. It borrows from it. */
+Wp__Reference wp_message_reference(const Wp__HomeMessage *message);
+bool wp_names_have(char *const *names, size_t count, const char *name);
+/* Whether the message forwards its page to this person. */
+bool wp_message_introduces(const Wp__HomeMessage *message, const char *person);
+/* Whether this device has given its text to somebody, so that a recall may not reach every copy. */
+bool wp_message_has_copies(const Wp__HomeMessage *message);
+/* Whether some of those copies are still to be taken back. */
+bool wp_message_owes_recalls(const Wp__HomeMessage *message);
+
+/* Adds `page`, `to`, `forwarded_to`, `passed_by` and `passed_to`, as far as they apply. */
+void wp_thread_json_add(struct wp_core *core, const Wp__HomeMessage *message, json_t *out);
+/* The start of a text, cut at a character's boundary. */
+struct wp_slice wp_excerpt(struct wp_slice text);
+
+#endif
