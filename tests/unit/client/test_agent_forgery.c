@@ -14,15 +14,16 @@
 
 #include "base/error.h"
 #include "client/core/contacts.h"
-#include "tests/unit/client/agent_json.h"
-#include "tests/unit/client/agent_rig.h"
+#include "client/core/outbox.h"
+#include "client/core/sessions.h"
+#include "proto/crypto/held.h"
+#include "tests/unit/client/page_rig.h"
 
 #define TEAM "#" RIG_TEAM
 #define SIGNATURE_FIELD_SIZE 67U
 #define PLAIN_SIZE 1024U
 
-static struct rig *rig;
-static struct rig_device *ann, *bob, *mal;
+static struct rig_device *mal;
 
 /* What the router has kept from Bob, and what Mal has learned from her own copy. */
 static struct {
@@ -36,21 +37,16 @@ static struct {
 
 static int setup(void **state)
 {
-    (void)state;
     memset(&loot, 0, sizeof loot);
-    rig = rig_create();
-    ann = rig_add(rig, "ann", "phone");
-    bob = rig_add(rig, "bob", "phone");
+    page_setup_4(state);
     mal = rig_add(rig, "mal", "phone");
     return 0;
 }
 
 static int teardown(void **state)
 {
-    (void)state;
     wp__sealed__free_unpacked(loot.sealed, NULL);
-    rig_destroy(rig);
-    return 0;
+    return page_teardown(state);
 }
 
 /* Takes the device's newest message out of its mailbox. */
@@ -151,7 +147,8 @@ static void deliver(void)
     wp_buffer_free(&packed);
 }
 
-/* The texts that the device shows as a person's own words, in any conversation: "chat from lane text|...". */
+/* The texts of several words that the device shows as a person's own, in any conversation: "chat from lane
+ * text|...". */
 static const char *verified(struct rig_device *device)
 {
     static char texts[1000];
@@ -226,6 +223,277 @@ static void a_stripped_signature_is_noticed_in_the_first_message(void **state)
     assert_true(json_is_true(at(rig_last(bob), "unauthenticated")));
 }
 
+static void a_changed_lane_is_not_verified(void **state)
+{
+    (void)state;
+    static const uint8_t stat_field[] = {0x90, 0x08, WP__LANE__STAT};
+    intercept("stat", "come now");
+    uint8_t *field = memmem(loot.letter, loot.size, stat_field, sizeof stat_field);
+    assert_non_null(field);
+    field[2] = WP__LANE__ROUTINE;
+    loot.delivery.lane = WP__LANE__ROUTINE;
+    deliver();
+    assert_string_equal(verified(bob), "");
+}
+
+static void a_changed_address_is_not_verified(void **state)
+{
+    (void)state;
+    intercept("routine", "give 10 mg");
+    loot.bound.recipient = "icu";
+    loot.delivery.team = wp_text_slice("icu");
+    deliver();
+    loot.bound = wp_letter_bound_to("ann", "phone", "bob", loot.delivery.id);
+    loot.delivery.team = wp_text_slice("");
+    deliver();
+    assert_string_equal(verified(bob), "");
+}
+
+/* Mal's own text goes under Ann's key part, and Ann's under the name of Cat. */
+static void a_changed_sender_is_not_verified(void **state)
+{
+    (void)state;
+    intercept("routine", "give 10 mg");
+    struct wp_buffer packed = WP_BUFFER_INIT;
+    struct wp_signature_cache cache = {0};
+    Wp__Letter letter = WP__LETTER__INIT;
+    loot.bound.sender = "cat";
+    loot.delivery.sender = wp_text_slice("cat");
+    deliver();
+    loot.bound.sender = "ann";
+    loot.delivery.sender = wp_text_slice("ann");
+    letter.text = wp_binary(wp_text_slice("give 90 mg"));
+    assert_int_equal(wp_letter_sign(&mal->keys.sign, &loot.bound, &letter, &cache, &packed), WP_OK);
+    memcpy(loot.letter, packed.data, loot.size = packed.size);
+    wp_buffer_free(&packed);
+    deliver();
+    assert_string_equal(verified(bob), "");
+    assert_non_null(strstr(rig_chat(bob, TEAM), "give 90 mg"));
+}
+
+/* The signed letter of one message goes under the key and the id of another. */
+static void a_letter_replayed_under_another_id_is_not_verified(void **state)
+{
+    (void)state;
+    uint8_t earlier[PLAIN_SIZE];
+    intercept("routine", "give 10 mg");
+    size_t size = loot.size;
+    memcpy(earlier, loot.letter, size);
+    rig_up(ann);
+    intercept("routine", "stop it");
+    memcpy(loot.letter, earlier, loot.size = size);
+    deliver();
+    assert_string_equal(verified(bob), "");
+}
+
+/* Cat is not in the team. Mal makes a held part for her, and the router releases it with Ann's real letter.
+ */
+static void a_reader_cannot_replay_a_message_to_a_stranger_as_a_cover(void **state)
+{
+    (void)state;
+    struct wp_held_sealer sealer;
+    struct wp_buffer box = WP_BUFFER_INIT;
+    Wp__HomeContact *contact;
+    rig_write(mal, "cat", "routine", "hello");
+    intercept("stat", "give 10 mg");
+    assert_int_equal(wp_contact_load(mal->core, "cat", &contact), WP_OK);
+    wp_held_begin(&mal->keys.sign, &loot.bound, &sealer);
+    sealer.body = wp_binary_slice(cluster.sealed->body);
+    assert_int_equal(wp_held_seal(&sealer, "cat/phone", contact->devices[0]->prekey, loot.key, &box), WP_OK);
+    const ProtobufCBinaryData real = cluster.sealed->held[0]->part;
+    cluster.sealed->held[0]->part = wp_lend_bytes(box.data, box.size);
+    page_release(cat, 0, "overdue");
+    cluster.sealed->held[0]->part = real;
+    wp_buffer_free(&box);
+    assert_string_equal(verified(cat), "");
+
+    page_release(cat, 0, "overdue");
+    assert_string_equal(verified(cat), "@ann ann stat give 10 mg");
+}
+
+/* Mal sends Cat a copy of the intercepted letter, and says that Ann wrote it to `address`. */
+static void pass_on(const char *address)
+{
+    Wp__HomeOutgoing outgoing = WP__HOME_OUTGOING__INIT;
+    Wp__Letter letter = WP__LETTER__INIT;
+    Wp__Passed passed = WP__PASSED__INIT;
+    passed.sender = wp_lend_text("ann");
+    passed.sender_device = wp_lend_text("phone");
+    passed.address = wp_lend_text(address);
+    passed.id = wp_lend_bytes(loot.bound.id, WP_UUID_SIZE);
+    passed.letter = wp_lend_bytes(loot.letter, loot.size);
+    passed.chain = ann->chain;
+    letter.passed = &passed;
+    outgoing.to = wp_lend_text("cat");
+    assert_int_equal(wp_outbox_add(mal->core, &outgoing, &letter), WP_OK);
+    rig_run(rig);
+}
+
+static void a_copy_is_verified_only_with_its_real_text_and_address(void **state)
+{
+    (void)state;
+    intercept("routine", "give 10 mg");
+    pass_on("cat");
+    text_change("10", "90");
+    pass_on(TEAM);
+    assert_string_equal(verified(cat), "");
+    assert_true(json_is_true(at(rig_last(cat), "unauthenticated")));
+
+    text_change("90", "10");
+    pass_on(TEAM);
+    assert_string_equal(verified(cat), "@ann ann routine give 10 mg");
+    assert_string_equal(text_at(rig_last(cat), "addressed.chat"), TEAM);
+    assert_string_equal(text_at(rig_last(cat), "passed_by.person"), "mal");
+}
+
+/* What a device of release 0.3.0 sends to the team: a letter without a signature, under a random key. */
+static void send_unsigned(struct rig_device *from, const char *text)
+{
+    Wp__Letter letter = WP__LETTER__INIT;
+    Wp__KeyPart part = WP__KEY_PART__INIT, *parts = &part;
+    Wp__Sealed sealed = WP__SEALED__INIT;
+    Wp__HomeContact *contact;
+    struct wp_buffer body = WP_BUFFER_INIT, data = WP_BUFFER_INIT, box = WP_BUFFER_INIT,
+                     packed = WP_BUFFER_INIT;
+    struct wp_connection_event event = {.kind = WP_CONNECTION_MESSAGE,
+        .message = {.has_id = true,
+            .sender = wp_text_slice(from->identity.user),
+            .sender_device = wp_text_slice("phone"),
+            .team = wp_text_slice(RIG_TEAM),
+            .sealing = WP__SEALING__DEVICE}};
+    uint8_t key[WP_CONTENT_KEY_SIZE];
+    bool is_answered;
+    wp_id_make(from->core, event.message.id);
+    const struct wp_letter_bound bound =
+        wp_letter_bound_to(from->identity.user, "phone", TEAM, event.message.id);
+    letter.text = wp_binary(wp_text_slice(text));
+    assert_int_equal(wp_letter_seal(&bound, &letter, key, &body), WP_OK);
+    assert_int_equal(wp_letter_bind(&bound, "bob/phone", &data), WP_OK);
+    assert_int_equal(wp_contact_load(from->core, "bob", &contact), WP_OK);
+    assert_int_equal(wp_session_seal(from->core, "bob", contact->devices[0], wp_slice(data.data, data.size),
+                         key, &box, &is_answered),
+        WP_OK);
+    part.device = wp_lend_text("bob/phone");
+    part.part = wp_lend_bytes(box.data, box.size);
+    sealed.parts = &parts;
+    sealed.n_parts = 1;
+    sealed.body = wp_lend_bytes(body.data, body.size);
+    sealed.sender = from->chain;
+    assert_int_equal(wp_pack(&sealed.base, &packed), WP_OK);
+    event.message.body = wp_slice(packed.data, packed.size);
+    rig_deliver(bob, &event);
+    wp_buffer_free(&body);
+    wp_buffer_free(&data);
+    wp_buffer_free(&box);
+    wp_buffer_free(&packed);
+}
+
+static void an_unsigned_message_counts_until_its_device_is_known_to_sign(void **state)
+{
+    (void)state;
+    rig_down(bob);
+    rig_write(ann, "bob", "routine", "withheld");
+    rig_write(mal, "bob", "routine", "withheld");
+    for (size_t i = 0; i < bob->box_size; i++) {
+        bob->box[i].done = true;
+    }
+    rig_up(bob);
+    send_unsigned(ann, "before it");
+    assert_string_equal(verified(bob), TEAM " ann routine before it");
+
+    rig_write(bob, "ann", "routine", "prekey"); /* Bob sees Ann's prekey, and a signature of Mal's. */
+    rig_write(mal, "bob", "routine", "signed");
+    rig_kill(bob);
+    send_unsigned(ann, "after it");
+    send_unsigned(mal, "after it");
+    assert_string_equal(verified(bob), TEAM " ann routine before it");
+    assert_true(json_is_true(at(rig_last(bob), "unauthenticated")));
+}
+
+static void report(struct rig_device *device, const char *state, const char *person)
+{
+    char id[WP_UUID_TEXT_SIZE], topic[100];
+    wp_uuid_format(cluster.id, id);
+    (void)snprintf(topic, sizeof topic, "wp/v1/notices/%s/%s", state, person);
+    page_publish(
+        device, topic, (const char *[]){"wp-id", id, "wp-by", "recipient", NULL}, wp_text_slice(""), "");
+}
+
+static void an_answer_is_verified_only_with_that_persons_signature(void **state)
+{
+    (void)state;
+    rig_write(ann, TEAM, "stat", "come now");
+    report(ann, "declined", "mal");
+    report(ann, "acknowledged", "bob");
+    report(mal, "acknowledged", "bob");
+    assert_string_equal(text_at(rig_last(ann), "acknowledged.person"), "bob");
+    assert_null(at(rig_last(ann), "acknowledged.verified"));
+    assert_null(at(rig_last(ann), "takers.0.verified"));
+    assert_null(at(rig_last(ann), "declined.0.verified"));
+    assert_null(at(rig_last(mal), "acknowledged.verified"));
+
+    rig_act(bob, "decline"); /* That confirms no acknowledgement. */
+    assert_null(at(rig_last(ann), "acknowledged.verified"));
+    assert_string_equal(text_at(rig_last(ann), "declined.1.person"), "bob");
+    assert_true(json_is_true(at(rig_last(ann), "declined.1.verified")));
+    rig_act(bob, "acknowledge");
+    assert_true(json_is_true(at(rig_last(ann), "acknowledged.verified")));
+}
+
+static void another_persons_signature_confirms_no_report(void **state)
+{
+    (void)state;
+    rig_write(ann, TEAM, "stat", "come now");
+    rig_act(mal, "acknowledge");
+    assert_string_equal(text_at(rig_last(ann), "acknowledged.person"), "mal");
+    assert_true(json_is_true(at(rig_last(ann), "acknowledged.verified")));
+    report(ann, "acknowledged", "bob");
+    assert_string_equal(text_at(rig_last(ann), "acknowledged.person"), "bob");
+    assert_null(at(rig_last(ann), "acknowledged.verified"));
+}
+
+/* Bob acknowledges what he takes for Ann's STAT, and the router reports that truthfully. */
+static void the_acknowledgement_of_a_forged_text_is_not_signed(void **state)
+{
+    (void)state;
+    intercept("stat", "give 10 mg");
+    text_change("10", "90");
+    deliver();
+    rig_act(bob, "acknowledge");
+    rig_up(ann);
+    report(ann, "acknowledged", "bob");
+    assert_string_equal(text_at(rig_last(ann), "acknowledged.person"), "bob");
+    assert_null(at(rig_last(ann), "acknowledged.verified"));
+    assert_string_equal(rig_chat(bob, TEAM), "new give 10 mg");
+}
+
+/* Mal pages Bob under the id of Ann's STAT, and names Ann so that his answer goes to her too. */
+static void an_acknowledgement_counts_only_for_the_sender_whom_it_names(void **state)
+{
+    (void)state;
+    intercept("stat", "come now");
+    Wp__HomeOutgoing outgoing = WP__HOME_OUTGOING__INIT;
+    Wp__Letter letter = WP__LETTER__INIT;
+    Wp__Reference page = WP__REFERENCE__INIT;
+    Wp__Thread thread = WP__THREAD__INIT;
+    char *people[] = {wp_lend_text("ann")};
+    outgoing.to = page.sender = wp_lend_text("bob");
+    outgoing.id = page.id = wp_lend_bytes(loot.bound.id, WP_UUID_SIZE);
+    outgoing.lane = WP__LANE__STAT;
+    thread.page = &page;
+    thread.people = people;
+    thread.n_people = 1;
+    letter.thread = &thread;
+    letter.text = wp_binary(wp_text_slice("coffee"));
+    assert_int_equal(wp_outbox_add(mal->core, &outgoing, &letter), WP_OK);
+    rig_up(ann);
+    rig_run(rig);
+    unsigned published = bob->publishes;
+    rig_act(bob, "acknowledge");
+    assert_int_equal(bob->publishes, published + 2);
+    assert_null(at(rig_last(ann), "acknowledged"));
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
 
 int main(void)
@@ -236,6 +504,17 @@ int main(void)
         TEST(a_stat_that_is_delivered_as_routine_still_rings),
         TEST(a_routine_message_that_is_delivered_as_stat_stays_routine),
         TEST(a_stripped_signature_is_noticed_in_the_first_message),
+        TEST(a_changed_lane_is_not_verified),
+        TEST(a_changed_address_is_not_verified),
+        TEST(a_changed_sender_is_not_verified),
+        TEST(a_letter_replayed_under_another_id_is_not_verified),
+        TEST(a_reader_cannot_replay_a_message_to_a_stranger_as_a_cover),
+        TEST(a_copy_is_verified_only_with_its_real_text_and_address),
+        TEST(an_unsigned_message_counts_until_its_device_is_known_to_sign),
+        TEST(an_answer_is_verified_only_with_that_persons_signature),
+        TEST(another_persons_signature_confirms_no_report),
+        TEST(the_acknowledgement_of_a_forged_text_is_not_signed),
+        TEST(an_acknowledgement_counts_only_for_the_sender_whom_it_names),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

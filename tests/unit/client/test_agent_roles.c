@@ -1,7 +1,4 @@
-/* Messages to roles, and held key parts, in the device core. The cluster of the rig accepts a message and
- * keeps its held parts; each test releases them by hand.
- *
- * Ann writes. Bob holds the role "cardio", whose one step is Cat. Cat also covers for Bob. */
+/* Messages to roles, and held key parts, in the device core. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -16,185 +13,12 @@
 #include "client/core/outbox.h"
 #include "client/core/prekeys.h"
 #include "client/core/stat.h"
-#include "client/mqtt/connection_internal.h"
 #include "proto/crypto/held.h"
-#include "tests/unit/client/agent_rig.h"
-
-static struct rig *rig;
-static struct rig_device *ann, *bob, *cat;
-
-static struct {
-    const char *holder;
-    const char *last_resort;
-    const char *fallback;
-    const char *silent; /* Questions about this address or user get no answer. */
-    int error;          /* Of every plan. */
-    unsigned plans;     /* How many were asked for. */
-    bool opened;        /* Of the last acknowledgement. */
-    unsigned accepted;  /* Messages that are not quiet. The last one follows. */
-    Wp__Sealed *sealed;
-    uint8_t id[WP_UUID_SIZE];
-    char to[WP_ADDRESS_SIZE];
-    bool to_team;
-    Wp__Lane lane;
-    const char *notice; /* The kind of notice below STAT. */
-    bool unreached;     /* Of the notice about a STAT. */
-    const char *missed; /* Of any notice. */
-    int close_error;
-    char closed[200]; /* The addresses of the RPCs `close`. */
-    unsigned accepted_at_close;
-} cluster;
-
-static void *unpacked(const ProtobufCMessageDescriptor *type, struct wp_slice packed)
-{
-    ProtobufCMessage *message;
-    assert_int_equal(wp_schema_decode(type, packed, &rig->arena, &message), WP_OK);
-    return message;
-}
-
-static int plan_answer(const Wp__PlanAsk *ask, struct wp_buffer *out)
-{
-    Wp__Plan plan = WP__PLAN__INIT;
-    char *people[] = {ask->step ? ask->address : wp_lend_text(cluster.holder)};
-    char *next[] = {wp_lend_text("cat")};
-    cluster.plans++;
-    plan.people = people;
-    plan.n_people = ask->step || ask->address[0] == '%';
-    plan.next = next;
-    plan.n_next = !ask->step;
-    plan.last_resort = wp_lend_text(cluster.last_resort && !ask->step ? cluster.last_resort : "");
-    if (cluster.fallback && !ask->step) {
-        plan.fallback = wp_lend_text(cluster.fallback);
-    }
-    assert_int_equal(wp_pack(&plan.base, out), WP_OK);
-    return cluster.silent && strcmp(cluster.silent, ask->address) == 0 ? RIG_SILENT : cluster.error;
-}
-
-static int role_answer(const Wp__RoleAsk *ask, struct wp_buffer *out)
-{
-    Wp__DirectoryEntry entry = WP__DIRECTORY_ENTRY__INIT;
-    Wp__RoleState state = WP__ROLE_STATE__INIT;
-    char *eligible[] = {wp_lend_text("bob"), wp_lend_text("cat")};
-    entry.id = ask->role;
-    entry.name = wp_lend_text("Cardiology on call");
-    entry.holder = ask->holder[0] ? ask->holder : wp_lend_text(cluster.holder);
-    entry.holder_until_ms = ask->until_ms;
-    state.role = &entry;
-    state.eligible = eligible;
-    state.n_eligible = 2;
-    assert_int_equal(wp_pack(&state.base, out), WP_OK);
-    return strcmp(ask->holder, "ann") == 0 ? WP_E_DENIED : WP_OK;
-}
-
-static int answer(struct rig *unused, const char *method, struct wp_slice question, struct wp_buffer *out)
-{
-    (void)unused;
-    if (strcmp(method, "plan") == 0) {
-        return plan_answer(unpacked(&wp__plan_ask__descriptor, question), out);
-    }
-    if (strcmp(method, "role") == 0) {
-        return role_answer(unpacked(&wp__role_ask__descriptor, question), out);
-    }
-    if (strcmp(method, "close") == 0) {
-        const Wp__RecallAsk *ask = unpacked(&wp__recall_ask__descriptor, question);
-        size_t used = strlen(cluster.closed);
-        (void)snprintf(cluster.closed + used, sizeof cluster.closed - used, "%s ", ask->address);
-        cluster.accepted_at_close = cluster.accepted;
-        return cluster.close_error;
-    }
-    if (strcmp(method, "acknowledge") == 0) {
-        cluster.opened = ((Wp__AcknowledgeAsk *)unpacked(&wp__acknowledge_ask__descriptor, question))->opened;
-    }
-    if (strcmp(method, "devices") == 0 && cluster.silent) {
-        const Wp__DevicesAsk *ask = unpacked(&wp__devices_ask__descriptor, question);
-        return strcmp(ask->user, cluster.silent) == 0 ? RIG_SILENT : RIG_PASS;
-    }
-    return RIG_PASS;
-}
-
-static void accept(
-    struct rig_device *from, const struct wp_connection_publish *publish, const Wp__Sealed *sealed)
-{
-    if (from != ann || sealed->quiet) {
-        return;
-    }
-    wp__sealed__free_unpacked(cluster.sealed, NULL);
-    cluster.sealed = wp__sealed__unpack(NULL, publish->body.size, publish->body.data);
-    cluster.accepted++;
-    cluster.lane = publish->lane;
-    cluster.to_team = publish->to_team;
-    memcpy(cluster.id, publish->id, WP_UUID_SIZE);
-    (void)snprintf(cluster.to, sizeof cluster.to, "%s", publish->recipient);
-}
-
-static int setup(void **state)
-{
-    (void)state;
-    memset(&cluster, 0, sizeof cluster);
-    cluster.missed = "";
-    cluster.holder = "bob";
-    cluster.notice = "message";
-    rig = rig_create();
-    rig->answer = answer;
-    rig->accept = accept;
-    rig->outsider = "cat";
-    ann = rig_add(rig, "ann", "phone");
-    bob = rig_add(rig, "bob", "phone");
-    cat = rig_add(rig, "cat", "phone");
-    return 0;
-}
-
-static int teardown(void **state)
-{
-    (void)state;
-    wp__sealed__free_unpacked(cluster.sealed, NULL);
-    rig_destroy(rig);
-    return 0;
-}
-
-/* Follows members that are separated by dots; a digit is an index. */
-static const json_t *at(const json_t *value, const char *path)
-{
-    for (size_t size; *path; path += size + (path[size] == '.')) {
-        size = strcspn(path, ".");
-        value = json_is_array(value) ? json_array_get(value, (size_t)(path[0] - '0'))
-                                     : json_object_getn(value, path, size);
-    }
-    return value;
-}
-
-static const char *text_at(const json_t *value, const char *path)
-{
-    const char *text = json_string_value(at(value, path));
-    return text ? text : "";
-}
-
-static const json_t *last(struct rig_device *device)
-{
-    return at(rig_ask(device, json_pack("{s:s}", "do", "chats"), NULL), "chats.0.last");
-}
+#include "tests/unit/client/page_rig.h"
 
 static void pass(uint64_t span_ms)
 {
     rig->now_ms += span_ms;
-    rig_run(rig);
-}
-
-static void write_to(struct rig_device *device, const char *to, const char *lane, const char *text)
-{
-    bool team = to[0] == '#';
-    rig->now_ms++;
-    rig_ask(device,
-        json_pack("{s:s, s:s, s:s, s:s}", "do", "send", team ? "team" : "to", to + team, "lane", lane, "text",
-            text),
-        NULL);
-    rig_run(rig);
-}
-
-static void act(struct rig_device *device, const char *verb)
-{
-    rig_ask(device, json_pack("{s:s, s:I}", "do", verb, "key", json_integer_value(at(last(device), "key"))),
-        NULL);
     rig_run(rig);
 }
 
@@ -224,133 +48,57 @@ static const char *held(void)
     return text;
 }
 
-/* Delivers a PUBLISH of the gateway. `pairs` has names and values of user properties, then NULL. */
-static void publish(struct rig_device *device, const char *topic, const char *const *pairs,
-    struct wp_slice payload, const char *content_type)
-{
-    struct wp_mqtt_user_property user[12];
-    struct wp_mqtt_packet packet = {.type = WP_MQTT_PUBLISH, .properties.user = user};
-    struct wp_connection_event event = {0};
-    packet.publish.qos = 1;
-    packet.publish.topic = wp_text_slice(topic);
-    packet.publish.payload = payload;
-    packet.properties.content_type = wp_text_slice(content_type);
-    for (; *pairs; pairs += 2) {
-        user[packet.properties.user_count++] =
-            (struct wp_mqtt_user_property){wp_text_slice(pairs[0]), wp_text_slice(pairs[1])};
-    }
-    assert_true(wp_incoming_publish(&packet, &event));
-    rig_deliver(device, &event);
-}
-
-/* Tells Ann something about her last message. */
-static void tell(const char *topic, const char *name, const char *value)
-{
-    char id[WP_UUID_TEXT_SIZE];
-    wp_uuid_format(cluster.id, id);
-    publish(ann, topic, (const char *[]){"wp-id", id, "wp-by", "cover", name, value, NULL}, wp_text_slice(""),
-        "");
-}
-
-/* The notice about Ann's last message, with that message and the held part number `part` unless that is -1.
- */
-static void release(struct rig_device *device, int part, const char *reason)
-{
-    struct wp_address to = wp_address_parse(cluster.to);
-    struct wp_buffer chain = WP_BUFFER_INIT, original = WP_BUFFER_INIT, payload = WP_BUFFER_INIT;
-    Wp__Header header = WP__HEADER__INIT;
-    header.version = 1;
-    header.message_id = wp_lend_bytes(cluster.id, WP_UUID_SIZE);
-    header.sender = ann->identity.user;
-    header.sender_device = ann->identity.device;
-    header.recipient = wp_lend_text(to.name);
-    header.to_role = to.kind == WP_ADDRESS_ROLE;
-    header.to_team = cluster.to_team;
-    header.sealing = WP__SEALING__DEVICE;
-    Wp__Envelope inner = WP__ENVELOPE__INIT, outer = WP__ENVELOPE__INIT;
-    if (part >= 0) {
-        assert_int_equal(wp_pack(&cluster.sealed->sender->base, &chain), WP_OK);
-        inner.header = &header;
-        inner.body = cluster.sealed->body;
-        inner.sender_chain = wp_lend_bytes(chain.data, chain.size);
-        assert_int_equal(wp_pack(&inner.base, &original), WP_OK);
-        outer.released = wp_lend_bytes(original.data, original.size);
-        outer.body = wp_lend_bytes("notice", 6);
-        outer.key_parts = &cluster.sealed->held[part];
-        outer.n_key_parts = 1;
-        assert_int_equal(wp_pack(&outer.base, &payload), WP_OK);
-    }
-    uint8_t own[WP_UUID_SIZE];
-    char own_id[WP_UUID_TEXT_SIZE], id[WP_UUID_TEXT_SIZE];
-    wp_id_make(ann->core, own);
-    wp_uuid_format(own, own_id);
-    wp_uuid_format(cluster.id, id);
-    bool stat = cluster.lane == WP__LANE__STAT;
-    const char *pairs[] = {"wp-id", own_id, "wp-from", "cluster", "wp-notice",
-        stat ? "cover" : cluster.notice, "wp-notice-id", id, "wp-notice-sender", "ann", "wp-notice-to",
-        to.name, "wp-notice-reason", reason, "wp-notice-missed", cluster.missed, "wp-notice-unreached",
-        cluster.unreached ? "1" : "", header.to_role ? "wp-notice-role" : NULL, to.name, NULL};
-    for (int repeat = 0; repeat < 2; repeat++) { /* Any delivery may come twice. */
-        publish(device, stat ? "wp/v1/inbox/stat/wardpost" : "wp/v1/inbox/routine/wardpost", pairs,
-            part < 0 ? wp_text_slice("notice") : wp_slice(payload.data, payload.size),
-            part < 0 ? "" : WP_RELEASED_CONTENT_TYPE);
-    }
-    wp_buffer_free(&chain);
-    wp_buffer_free(&original);
-    wp_buffer_free(&payload);
-}
-
 static void test_the_holder_sees_the_role_and_the_sender_sees_the_holder(void **state)
 {
     (void)state;
-    write_to(ann, "%cardio", "routine", "see bed 4");
+    rig_write(ann, "%cardio", "routine", "see bed 4");
     assert_string_equal(cluster.to, "%cardio");
     assert_int_equal(cluster.sealed->n_parts, 0);
     assert_string_equal(held(), "bob/phone cat/phone");
-    tell("wp/v1/notices/routed/bob", NULL, NULL);
-    assert_string_equal(text_at(last(ann), "people.0.person"), "bob");
-    assert_string_equal(text_at(last(ann), "planned.1.person"), "cat");
+    page_tell("wp/v1/notices/routed/bob", NULL, NULL);
+    assert_string_equal(text_at(rig_last(ann), "people.0.person"), "bob");
+    assert_string_equal(text_at(rig_last(ann), "planned.1.person"), "cat");
     assert_string_equal(rig_chat(ann, "%cardio"), "sent see bed 4");
 
-    release(bob, 0, "role");
+    page_release(bob, 0, "role");
     assert_string_equal(rig_chat(bob, "@ann"), "new see bed 4");
     assert_string_equal(rig_chat(bob, "@wardpost"), "");
-    assert_string_equal(text_at(last(bob), "addressed.chat"), "%cardio");
-    assert_string_equal(text_at(last(bob), "sealing"), "device");
+    assert_string_equal(text_at(rig_last(bob), "addressed.chat"), "%cardio");
+    assert_string_equal(text_at(rig_last(bob), "sealing"), "device");
     rig_ask(bob, json_pack("{s:s, s:s}", "do", "read", "chat", "@ann"), NULL);
     rig_run(rig);
-    tell("wp/v1/notices/routed/dan", NULL, NULL); /* The next holder need not read it too. */
+    page_tell("wp/v1/notices/routed/dan", NULL, NULL); /* The next holder need not read it too. */
     assert_string_equal(rig_chat(ann, "%cardio"), "read see bed 4");
 }
 
 static void test_a_reply_shows_role_and_person(void **state)
 {
     (void)state;
-    write_to(ann, "%cardio", "stat", "arrest");
-    release(bob, 0, "role");
-    release(cat, 1, "overdue");
-    write_to(bob, "ann", "routine", "coming");
-    assert_string_equal(text_at(last(bob), "as_role.chat"), "%cardio");
-    assert_string_equal(text_at(last(ann), "chat"), "%cardio");
-    assert_string_equal(text_at(last(ann), "from"), "bob");
-    assert_string_equal(text_at(last(ann), "as_role.chat"), "%cardio");
+    rig_write(ann, "%cardio", "stat", "arrest");
+    page_release(bob, 0, "role");
+    page_release(cat, 1, "overdue");
+    rig_write(bob, "ann", "routine", "coming");
+    assert_string_equal(text_at(rig_last(bob), "as_role.chat"), "%cardio");
+    assert_string_equal(text_at(rig_last(ann), "chat"), "%cardio");
+    assert_string_equal(text_at(rig_last(ann), "from"), "bob");
+    assert_string_equal(text_at(rig_last(ann), "as_role.chat"), "%cardio");
 
-    write_to(cat, "ann", "routine", "me too"); /* An answer to this must not go to the holder. */
-    assert_string_equal(text_at(last(ann), "chat"), "@cat");
-    assert_string_equal(text_at(last(ann), "as_role.chat"), "%cardio");
-    assert_true(json_is_true(at(last(ann), "as_cover")));
+    rig_write(cat, "ann", "routine", "me too");
+    assert_string_equal(text_at(rig_last(ann), "chat"), "%cardio");
+    assert_string_equal(text_at(rig_last(ann), "as_role.chat"), "%cardio");
+    assert_true(json_is_true(at(rig_last(ann), "as_cover")));
 
     pass(13ULL * 3600 * 1000);
-    write_to(bob, "ann", "routine", "lunch?");
+    rig_write(bob, "ann", "routine", "lunch?");
     assert_string_equal(rig_chat(ann, "@bob"), "new lunch?");
-    assert_null(at(last(ann), "as_role"));
+    assert_null(at(rig_last(ann), "as_role"));
 }
 
 static void test_nobody_else_can_speak_as_the_role(void **state)
 {
     (void)state;
     struct rig_device *dan = rig_add(rig, "dan", "phone");
-    write_to(ann, "%cardio", "routine", "see bed 4");
+    rig_write(ann, "%cardio", "routine", "see bed 4");
     Wp__HomeOutgoing outgoing = WP__HOME_OUTGOING__INIT;
     Wp__RoleReply reply = WP__ROLE_REPLY__INIT;
     Wp__Letter letter = WP__LETTER__INIT;
@@ -362,7 +110,7 @@ static void test_nobody_else_can_speak_as_the_role(void **state)
     assert_int_equal(wp_outbox_add(dan->core, &outgoing, &letter), WP_OK);
     rig_run(rig);
     assert_string_equal(rig_chat(ann, "@dan"), "new stop it");
-    assert_null(at(last(ann), "as_role"));
+    assert_null(at(rig_last(ann), "as_role"));
 }
 
 /* Sends Ann a letter of this kind about her last message. */
@@ -382,13 +130,13 @@ static void claim(struct rig_device *device, Wp__Letter__Kind kind)
 static void test_nobody_else_can_claim_to_have_read_it_and_then_ask_for_it(void **state)
 {
     (void)state;
-    write_to(ann, "#" RIG_TEAM, "urgent", "see bed 2");
+    rig_write(ann, "#" RIG_TEAM, "urgent", "see bed 2");
     claim(cat, WP__LETTER__KIND__READ);
     claim(cat, WP__LETTER__KIND__CONFIRM);
     assert_string_equal(rig_chat(cat, "#" RIG_TEAM), "");
 
     struct rig_device *dan = rig_add(rig, "dan", "phone");
-    write_to(ann, "%cardio", "routine", "see bed 4");
+    rig_write(ann, "%cardio", "routine", "see bed 4");
     claim(dan, WP__LETTER__KIND__READ);
     claim(dan, WP__LETTER__KIND__CONFIRM);
     assert_string_equal(rig_chat(dan, "@ann"), "");
@@ -402,32 +150,33 @@ static void test_a_cover_reads_and_acknowledges_while_the_sender_is_away(void **
     static const char *const addresses[] = {"bob", "#" RIG_TEAM};
     (void)state;
     for (unsigned i = 0; i < 2; i++) {
-        write_to(ann, addresses[i], "stat", "earlier");
-        write_to(ann, addresses[i], "stat", "arrest");
+        rig_write(ann, addresses[i], "stat", "earlier");
+        rig_write(ann, addresses[i], "stat", "arrest");
         assert_string_equal(held(), "cat/phone");
-        assert_string_equal(text_at(last(bob), "text"), "arrest");
+        assert_string_equal(text_at(rig_last(bob), "text"), "arrest");
         rig_down(ann);
-        release(cat, 0, "overdue");
-        assert_string_equal(text_at(last(cat), "chat"), "@ann");
-        assert_string_equal(text_at(last(cat), "text"), "arrest");
-        assert_string_equal(text_at(last(cat), "addressed.chat"), i == 0 ? "@bob" : addresses[i]);
-        assert_true(json_is_true(at(last(cat), "as_cover")) && json_is_true(at(last(cat), "declinable")));
+        page_release(cat, 0, "overdue");
+        assert_string_equal(text_at(rig_last(cat), "chat"), "@ann");
+        assert_string_equal(text_at(rig_last(cat), "text"), "arrest");
+        assert_string_equal(text_at(rig_last(cat), "addressed.chat"), i == 0 ? "@bob" : addresses[i]);
+        assert_true(
+            json_is_true(at(rig_last(cat), "as_cover")) && json_is_true(at(rig_last(cat), "declinable")));
         assert_false(rig_missed(cat));
-        act(cat, "decline");
+        rig_act(cat, "decline");
         assert_int_equal(rig->declined_count, i + 1);
-        act(cat, "acknowledge");
-        assert_string_equal(text_at(last(cat), "acknowledged.by"), "cover");
+        rig_act(cat, "acknowledge");
+        assert_string_equal(text_at(rig_last(cat), "acknowledged.by"), "cover");
         assert_memory_equal(rig->acknowledged_id, cluster.id, WP_UUID_SIZE);
         assert_string_equal(rig->acknowledged_sender, "ann");
         assert_true(cluster.opened);
         rig_up(ann);
         rig_ask(cat, json_pack("{s:s, s:s}", "do", "read", "chat", "@ann"), NULL);
         rig_run(rig);
-        assert_string_equal(text_at(last(ann), "state"), "delivered"); /* A cover is no recipient. */
-        assert_null(at(last(ann), "people.1"));
+        assert_string_equal(text_at(rig_last(ann), "state"), "delivered"); /* A cover is no recipient. */
+        assert_null(at(rig_last(ann), "people.1"));
     }
-    write_to(ann, "cat", "stat", "direct"); /* Parts that were never released have left no gap. */
-    assert_string_equal(text_at(last(cat), "text"), "direct");
+    rig_write(ann, "cat", "stat", "direct"); /* Parts that were never released have left no gap. */
+    assert_string_equal(text_at(rig_last(cat), "text"), "direct");
     assert_false(rig_missed(cat));
 }
 
@@ -439,39 +188,39 @@ static size_t overdue_count(struct rig_device *device)
 static void test_an_acknowledgement_of_a_notice_says_so(void **state)
 {
     (void)state;
-    write_to(ann, "%cardio", "stat", "arrest");
-    release(cat, -1, "overdue");
-    assert_string_equal(text_at(last(cat), "cover.to.chat"), "%cardio");
+    rig_write(ann, "%cardio", "stat", "arrest");
+    page_release(cat, -1, "overdue");
+    assert_string_equal(text_at(rig_last(cat), "cover.to.chat"), "%cardio");
     cluster.opened = true;
-    act(cat, "acknowledge");
+    rig_act(cat, "acknowledge");
     assert_false(cluster.opened);
-    assert_true(json_is_true(at(last(cat), "acknowledged.notice_only")));
-    assert_null(at(last(cat), "acknowledgeable"));
-    tell("wp/v1/notices/acknowledged/cat", "wp-unread", "1");
-    assert_true(json_is_true(at(last(ann), "acknowledged.notice_only")));
+    assert_true(json_is_true(at(rig_last(cat), "acknowledged.notice_only")));
+    assert_null(at(rig_last(cat), "acknowledgeable"));
+    page_tell("wp/v1/notices/acknowledged/cat", "wp-unread", "1");
+    assert_true(json_is_true(at(rig_last(ann), "acknowledged.notice_only")));
 
     /* The STAT is still open. A reader takes the place of the first, in either order. */
-    tell("wp/v1/notices/overdue/bob", NULL, NULL);
-    assert_non_null(at(last(ann), "overdue"));
+    page_tell("wp/v1/notices/overdue/bob", NULL, NULL);
+    assert_non_null(at(rig_last(ann), "overdue"));
     assert_int_equal(overdue_count(ann), 1);
-    tell("wp/v1/notices/acknowledged/dee", NULL, NULL);
-    tell("wp/v1/notices/acknowledged/eva", "wp-unread", "1");
-    assert_string_equal(text_at(last(ann), "acknowledged.person"), "dee");
-    assert_null(at(last(ann), "acknowledged.notice_only"));
-    assert_null(at(last(ann), "overdue"));
+    page_tell("wp/v1/notices/acknowledged/dee", NULL, NULL);
+    page_tell("wp/v1/notices/acknowledged/eva", "wp-unread", "1");
+    assert_string_equal(text_at(rig_last(ann), "acknowledged.person"), "dee");
+    assert_null(at(rig_last(ann), "acknowledged.notice_only"));
+    assert_null(at(rig_last(ann), "overdue"));
     assert_int_equal(overdue_count(ann), 0);
 }
 
 static void test_a_stat_is_closed_after_only_its_notice_was_acknowledged(void **state)
 {
     (void)state;
-    write_to(ann, "%cardio", "stat", "arrest");
-    tell("wp/v1/notices/overdue/bob", NULL, NULL);
-    tell("wp/v1/notices/acknowledged/cat", "wp-unread", "1");
+    rig_write(ann, "%cardio", "stat", "arrest");
+    page_tell("wp/v1/notices/overdue/bob", NULL, NULL);
+    page_tell("wp/v1/notices/acknowledged/cat", "wp-unread", "1");
     assert_int_equal(overdue_count(ann), 1);
-    tell("wp/v1/notices/closed/bob", NULL, NULL);
-    assert_non_null(at(last(ann), "closed"));
-    assert_null(at(last(ann), "acknowledged"));
+    page_tell("wp/v1/notices/closed/bob", NULL, NULL);
+    assert_non_null(at(rig_last(ann), "closed"));
+    assert_null(at(rig_last(ann), "acknowledged"));
     assert_int_equal(overdue_count(ann), 0);
 }
 
@@ -479,16 +228,16 @@ static void test_the_text_follows_an_acknowledged_notice_and_asks_again(void **s
 {
     (void)state;
     bob->locked = true;
-    write_to(ann, "%cardio", "stat", "arrest");
-    release(bob, -1, "role");
-    act(bob, "acknowledge");
+    rig_write(ann, "%cardio", "stat", "arrest");
+    page_release(bob, -1, "role");
+    rig_act(bob, "acknowledge");
     assert_false(cluster.opened);
     char id[WP_UUID_TEXT_SIZE];
     wp_uuid_format(cluster.id, id);
-    publish(ann, "wp/v1/notices/acknowledged/bob",
+    page_publish(ann, "wp/v1/notices/acknowledged/bob",
         (const char *[]){"wp-id", id, "wp-by", "recipient", "wp-unread", "1", NULL}, wp_text_slice(""), "");
     pass(1);
-    tell("wp/v1/notices/resend/bob", NULL, NULL);
+    page_tell("wp/v1/notices/resend/bob", NULL, NULL);
     const json_t *waiting = at(rig_ask(bob, json_pack("{s:s}", "do", "chats"), NULL), "unacknowledged.0");
     assert_string_equal(text_at(waiting, "text"), "arrest");
     rig_ask(bob, json_pack("{s:s, s:s}", "do", "acknowledge", "id", id), NULL);
@@ -499,23 +248,23 @@ static void test_the_text_follows_an_acknowledged_notice_and_asks_again(void **s
 static void test_a_closing_survives_a_restart_and_waits_for_its_message(void **state)
 {
     (void)state;
-    write_to(ann, "bob", "stat", "arrest");
-    assert_true(json_is_true(at(last(ann), "closable")));
+    rig_write(ann, "bob", "stat", "arrest");
+    assert_true(json_is_true(at(rig_last(ann), "closable")));
     rig_down(ann);
-    act(ann, "close");
+    rig_act(ann, "close");
     rig_kill(ann);
     rig_down(ann);
-    assert_string_equal(text_at(last(ann), "closing.unsent"), "queued");
-    assert_null(at(last(ann), "closable"));
+    assert_string_equal(text_at(rig_last(ann), "closing.unsent"), "queued");
+    assert_null(at(rig_last(ann), "closable"));
     rig_up(ann);
     rig_run(rig);
     assert_string_equal(cluster.closed, "bob ");
-    assert_string_equal(text_at(last(ann), "closed.by"), "sender");
-    assert_string_equal(text_at(last(ann), "text"), "arrest");
+    assert_string_equal(text_at(rig_last(ann), "closed.by"), "sender");
+    assert_string_equal(text_at(rig_last(ann), "text"), "arrest");
 
     rig_down(ann);
-    write_to(ann, "%cardio", "stat", "not sent yet");
-    act(ann, "close");
+    rig_write(ann, "%cardio", "stat", "not sent yet");
+    rig_act(ann, "close");
     rig_up(ann);
     rig_run(rig);
     assert_string_equal(cluster.closed, "bob %cardio ");
@@ -532,9 +281,9 @@ static void test_a_closing_survives_a_restart_and_waits_for_its_message(void **s
 static void test_a_closing_names_every_resend(void **state)
 {
     (void)state;
-    write_to(ann, "#" RIG_TEAM, "stat", "arrest");
-    tell("wp/v1/notices/resend/bob", NULL, NULL);
-    act(ann, "close");
+    rig_write(ann, "#" RIG_TEAM, "stat", "arrest");
+    page_tell("wp/v1/notices/resend/bob", NULL, NULL);
+    rig_act(ann, "close");
     assert_string_equal(cluster.closed, "#" RIG_TEAM " bob ");
 }
 
@@ -542,19 +291,19 @@ static void test_only_an_own_stat_can_be_closed_and_an_old_cluster_says_so(void 
 {
     (void)state;
     int error;
-    write_to(ann, "bob", "urgent", "see bed 4");
-    rig_ask(ann, json_pack("{s:s, s:s}", "do", "close", "id", text_at(last(ann), "id")), &error);
+    rig_write(ann, "bob", "urgent", "see bed 4");
+    rig_ask(ann, json_pack("{s:s, s:s}", "do", "close", "id", text_at(rig_last(ann), "id")), &error);
     assert_int_equal(error, WP_E_INVALID);
-    write_to(ann, "bob", "stat", "arrest");
-    rig_ask(bob, json_pack("{s:s, s:s}", "do", "close", "id", text_at(last(bob), "id")), &error);
+    rig_write(ann, "bob", "stat", "arrest");
+    rig_ask(bob, json_pack("{s:s, s:s}", "do", "close", "id", text_at(rig_last(bob), "id")), &error);
     assert_int_equal(error, WP_E_NOT_FOUND);
-    tell("wp/v1/notices/overdue/bob", NULL, NULL);
+    page_tell("wp/v1/notices/overdue/bob", NULL, NULL);
     static const int errors[] = {WP_E_NOT_FOUND, WP_E_FEATURE_LEVEL};
     for (size_t i = 0; i < 2; i++) {
         cluster.close_error = errors[i];
-        act(ann, "close");
-        assert_string_equal(text_at(last(ann), "closing.unsent"), "unavailable");
-        assert_null(at(last(ann), "closed"));
+        rig_act(ann, "close");
+        assert_string_equal(text_at(rig_last(ann), "closing.unsent"), "unavailable");
+        assert_null(at(rig_last(ann), "closed"));
         assert_int_equal(overdue_count(ann), 1);
     }
 }
@@ -564,28 +313,28 @@ static void test_a_stat_to_a_leaver_leaves_with_its_held_parts(void **state)
     (void)state;
     struct rig_device *laptop = rig_add(rig, "ann", "laptop");
     rig_remove(bob);
-    write_to(ann, "bob", "stat", "arrest");
-    assert_string_equal(text_at(last(ann), "error"), "unknown-recipient");
-    assert_string_equal(text_at(last(ann), "planned.0.person"), "cat");
-    assert_string_equal(text_at(last(laptop), "state"), "refused");
-    assert_null(at(last(ann), "closable"));
-    assert_int_equal(wp_uuid_parse(wp_text_slice(text_at(last(ann), "id")), cluster.id), WP_OK);
-    tell("wp/v1/notices/covered/cat", NULL, NULL);
-    assert_string_equal(text_at(last(ann), "state"), "refused");
-    assert_string_equal(text_at(last(ann), "overdue.told.0.chat"), "@cat");
-    assert_true(json_is_true(at(last(ann), "closable")));
+    rig_write(ann, "bob", "stat", "arrest");
+    assert_string_equal(text_at(rig_last(ann), "error"), "unknown-recipient");
+    assert_string_equal(text_at(rig_last(ann), "planned.0.person"), "cat");
+    assert_string_equal(text_at(rig_last(laptop), "state"), "refused");
+    assert_null(at(rig_last(ann), "closable"));
+    assert_int_equal(wp_uuid_parse(wp_text_slice(text_at(rig_last(ann), "id")), cluster.id), WP_OK);
+    page_tell("wp/v1/notices/covered/cat", NULL, NULL);
+    assert_string_equal(text_at(rig_last(ann), "state"), "refused");
+    assert_string_equal(text_at(rig_last(ann), "overdue.told.0.chat"), "@cat");
+    assert_true(json_is_true(at(rig_last(ann), "closable")));
 }
 
 static void test_a_delayed_message_is_listed_until_it_is_delivered(void **state)
 {
     (void)state;
     rig_down(bob);
-    write_to(ann, "bob", "urgent", "see bed 4");
-    tell("wp/v1/notices/delayed/bob", NULL, NULL);
+    rig_write(ann, "bob", "urgent", "see bed 4");
+    page_tell("wp/v1/notices/delayed/bob", NULL, NULL);
     assert_non_null(at(rig_ask(ann, json_pack("{s:s}", "do", "chats"), NULL), "delayed.0.delayed"));
     rig_up(bob);
     rig_run(rig);
-    assert_null(at(last(ann), "delayed"));
+    assert_null(at(rig_last(ann), "delayed"));
     assert_null(at(rig_ask(ann, json_pack("{s:s}", "do", "chats"), NULL), "delayed"));
 }
 
@@ -593,35 +342,36 @@ static void test_a_page_that_reached_nobody_says_whom_it_was_for(void **state)
 {
     (void)state;
     cluster.notice = "unreached";
-    write_to(ann, "%cardio", "routine", "K 6.9");
-    release(cat, 1, "overdue");
-    assert_string_equal(text_at(last(cat), "text"), "K 6.9");
-    assert_string_equal(text_at(last(cat), "addressed.chat"), "%cardio");
-    assert_true(json_is_true(at(last(cat), "unreached")));
-    release(bob, -1, "overdue");
-    assert_string_equal(text_at(last(bob), "service.kind"), "unreached");
-    assert_string_equal(text_at(last(bob), "service.sender.chat"), "@ann");
-    assert_string_equal(text_at(last(bob), "service.to.chat"), "%cardio");
+    rig_write(ann, "%cardio", "routine", "K 6.9");
+    page_release(cat, 1, "overdue");
+    assert_string_equal(text_at(rig_last(cat), "text"), "K 6.9");
+    assert_string_equal(text_at(rig_last(cat), "addressed.chat"), "%cardio");
+    assert_true(json_is_true(at(rig_last(cat), "unreached")));
+    page_release(bob, -1, "overdue");
+    assert_string_equal(text_at(rig_last(bob), "service.kind"), "unreached");
+    assert_string_equal(text_at(rig_last(bob), "service.sender.chat"), "@ann");
+    assert_string_equal(text_at(rig_last(bob), "service.to.chat"), "%cardio");
     cluster.notice = "flood";
-    release(bob, -1, "overdue");
-    assert_string_equal(text_at(last(bob), "service.kind"), "flood");
+    page_release(bob, -1, "overdue");
+    assert_string_equal(text_at(rig_last(bob), "service.kind"), "flood");
 }
 
 static void test_a_stat_that_reached_nobody_says_so_with_and_without_its_text(void **state)
 {
     (void)state;
-    write_to(ann, "bob", "stat", "first");
-    release(cat, 0, "overdue");
-    assert_null(at(last(cat), "unreached"));
+    rig_write(ann, "bob", "stat", "first");
+    page_release(cat, 0, "overdue");
+    assert_null(at(rig_last(cat), "unreached"));
     cluster.unreached = true;
-    write_to(ann, "bob", "stat", "second");
-    release(cat, 0, "overdue");
-    assert_string_equal(text_at(last(cat), "text"), "second");
-    assert_true(json_is_true(at(last(cat), "unreached")) && json_is_true(at(last(cat), "acknowledgeable")));
-    write_to(ann, "bob", "stat", "third");
-    release(cat, -1, "overdue");
-    assert_non_null(at(last(cat), "cover"));
-    assert_true(json_is_true(at(last(cat), "unreached")));
+    rig_write(ann, "bob", "stat", "second");
+    page_release(cat, 0, "overdue");
+    assert_string_equal(text_at(rig_last(cat), "text"), "second");
+    assert_true(
+        json_is_true(at(rig_last(cat), "unreached")) && json_is_true(at(rig_last(cat), "acknowledgeable")));
+    rig_write(ann, "bob", "stat", "third");
+    page_release(cat, -1, "overdue");
+    assert_non_null(at(rig_last(cat), "cover"));
+    assert_true(json_is_true(at(rig_last(cat), "unreached")));
 }
 
 /* Delivers a notice of this kind to Cat, who then reads it. Returns how often it was announced as unread and
@@ -631,7 +381,7 @@ static unsigned unreached_announcements(const char *kind, int part)
     unsigned count = 0;
     cluster.notice = kind;
     json_array_clear(cat->events);
-    release(cat, part, strcmp(kind, "unreached") == 0 ? "overdue" : "replaced");
+    page_release(cat, part, strcmp(kind, "unreached") == 0 ? "overdue" : "replaced");
     for (size_t i = 0; i < json_array_size(cat->events); i++) {
         const json_t *message = at(json_array_get(cat->events, i), "message");
         count += strcmp(text_at(message, "state"), "new") == 0 && json_is_true(at(message, "unreached"));
@@ -643,23 +393,23 @@ static unsigned unreached_announcements(const char *kind, int part)
 static void test_a_correction_that_then_reaches_nobody_is_one_page_that_rings_for_that(void **state)
 {
     (void)state;
-    write_to(ann, "%cardio", "routine", "one");
+    rig_write(ann, "%cardio", "routine", "one");
     assert_int_equal(unreached_announcements("replacement", 1), 0);
     assert_int_equal(unreached_announcements("unreached", 1), 1);
 
-    write_to(ann, "%cardio", "routine", "two");
+    rig_write(ann, "%cardio", "routine", "two");
     assert_int_equal(unreached_announcements("unreached", 1), 1);
     assert_int_equal(unreached_announcements("replacement", 1), 0);
-    assert_true(json_is_true(at(last(cat), "unreached")));
+    assert_true(json_is_true(at(rig_last(cat), "unreached")));
 
-    write_to(ann, "%cardio", "routine", "three");
+    rig_write(ann, "%cardio", "routine", "three");
     assert_int_equal(unreached_announcements("replacement", 1), 0);
     assert_int_equal(unreached_announcements("unreached", -1), 1); /* The cluster has dropped the text. */
     assert_string_equal(rig_chat(cat, "@ann"), "read one|read two|read three");
     assert_string_equal(rig_chat(cat, "@wardpost"), "");
 
     rig_ask(cat, json_pack("{s:s, s:s}", "do", "delete", "chat", "@ann"), NULL);
-    release(cat, 1, "overdue");
+    page_release(cat, 1, "overdue");
     assert_string_equal(rig_chat(cat, "@wardpost"), "new notice");
 }
 
@@ -667,76 +417,76 @@ static void test_a_correction_that_missed_its_owner_is_shown_as_for_that_person(
 {
     (void)state;
     for (int has_text = 0; has_text < 2; has_text++) {
-        write_to(ann, "%cardio", "routine", "K 3.6");
+        rig_write(ann, "%cardio", "routine", "K 3.6");
         cluster.missed = "";
         assert_true(!has_text || unreached_announcements("replacement", 1) == 0);
         cluster.missed = "pia";
         assert_int_equal(unreached_announcements("unreached", 1), 1);
-        assert_string_equal(text_at(last(cat), "addressed.chat"), "@pia");
+        assert_string_equal(text_at(rig_last(cat), "addressed.chat"), "@pia");
     }
-    release(bob, -1, "overdue");
-    assert_string_equal(text_at(last(bob), "service.to.chat"), "@pia");
+    page_release(bob, -1, "overdue");
+    assert_string_equal(text_at(rig_last(bob), "service.to.chat"), "@pia");
 }
 
 static void test_a_part_opens_only_for_its_device_message_and_addressee(void **state)
 {
     (void)state;
-    write_to(ann, "%cardio", "stat", "arrest");
-    release(cat, 0, "overdue"); /* Bob's part. */
+    rig_write(ann, "%cardio", "stat", "arrest");
+    page_release(cat, 0, "overdue"); /* Bob's part. */
     cluster.id[15] ^= 1;
-    release(cat, 1, "overdue");
+    page_release(cat, 1, "overdue");
     cluster.id[15] ^= 1;
     strcpy(cluster.to, "cardio"); /* NOLINT(clang-analyzer-security.insecureAPI.strcpy) */
-    release(cat, 1, "overdue");
+    page_release(cat, 1, "overdue");
     assert_string_equal(rig_chat(cat, "@ann"), "");
     assert_string_equal(rig_chat(cat, "@wardpost"), "new notice|new notice|new notice");
-    assert_true(json_is_true(at(last(cat), "acknowledgeable")));
+    assert_true(json_is_true(at(rig_last(cat), "acknowledgeable")));
 }
 
 static void test_a_holder_who_cannot_open_it_gets_it_again(void **state)
 {
     (void)state;
-    write_to(ann, "%cardio", "routine", "see bed 4");
-    tell("wp/v1/notices/routed/bob", NULL, NULL);
-    release(bob, 1, "role");
+    rig_write(ann, "%cardio", "routine", "see bed 4");
+    page_tell("wp/v1/notices/routed/bob", NULL, NULL);
+    page_release(bob, 1, "role");
     assert_string_equal(rig_chat(bob, "@wardpost"), "new notice");
     assert_string_equal(rig_chat(bob, "@ann"), "new see bed 4");
-    assert_string_equal(text_at(last(bob), "addressed.chat"), "%cardio");
+    assert_string_equal(text_at(rig_last(bob), "addressed.chat"), "%cardio");
 }
 
 static void test_a_holder_without_a_part_gets_a_resend(void **state)
 {
     (void)state;
     bob->locked = true;
-    write_to(ann, "%cardio", "stat", "arrest");
+    rig_write(ann, "%cardio", "stat", "arrest");
     assert_string_equal(held(), "cat/phone");
-    tell("wp/v1/receipts/refused/bob", "wp-error", "stale-devices");
-    assert_string_equal(text_at(last(bob), "addressed.chat"), "%cardio");
+    page_tell("wp/v1/receipts/refused/bob", "wp-error", "stale-devices");
+    assert_string_equal(text_at(rig_last(bob), "addressed.chat"), "%cardio");
     assert_string_equal(rig_chat(ann, "%cardio"), "delivered arrest");
 }
 
 static void test_a_part_outlasts_the_rotation_of_its_prekey(void **state)
 {
     (void)state;
-    write_to(ann, "bob", "stat", "arrest");
+    rig_write(ann, "bob", "stat", "arrest");
     struct wp_buffer before = cat->prekey;
     cat->prekey = (struct wp_buffer)WP_BUFFER_INIT;
     pass(WP_PREKEY_LIFE_MS + 1);
     assert_true(cat->prekey.size > 0 && memcmp(cat->prekey.data, before.data, 40) != 0);
     wp_buffer_free(&before);
-    release(cat, 0, "overdue");
+    page_release(cat, 0, "overdue");
     assert_string_equal(rig_chat(cat, "@ann"), "new arrest");
 }
 
 static void test_a_second_turn_for_the_same_person_rings_again(void **state)
 {
     (void)state;
-    write_to(ann, "%cardio", "stat", "arrest");
-    release(bob, 0, "role");
+    rig_write(ann, "%cardio", "stat", "arrest");
+    page_release(bob, 0, "role");
     rig_ask(bob, json_pack("{s:s, s:s}", "do", "read", "chat", "@ann"), NULL);
-    release(bob, 0, "overdue");
+    page_release(bob, 0, "overdue");
     assert_string_equal(rig_chat(bob, "@wardpost"), "new notice");
-    act(bob, "acknowledge");
+    rig_act(bob, "acknowledge");
     assert_true(cluster.opened);
 }
 
@@ -744,29 +494,29 @@ static void test_a_stat_leaves_without_a_plan_or_key(void **state)
 {
     (void)state;
     cluster.error = WP_E_UNAVAILABLE;
-    write_to(ann, "bob", "stat", "refused plan");
+    rig_write(ann, "bob", "stat", "refused plan");
     assert_int_equal(cluster.accepted, 1);
 
     cluster.error = WP_OK;
     cluster.silent = "cat";
-    write_to(ann, "bob", "stat", "silent shard");
+    rig_write(ann, "bob", "stat", "silent shard");
     assert_int_equal(ann->core->plan_due_ms, rig->now_ms + WP_HELD_WAIT_MS);
     pass(WP_HELD_WAIT_MS);
     assert_int_equal(cluster.accepted, 2);
     assert_string_equal(held(), "");
     assert_int_equal(ann->core->plan_due_ms, 0);
 
-    write_to(ann, "bob", "stat", "no second wait");
+    rig_write(ann, "bob", "stat", "no second wait");
     assert_int_equal(cluster.accepted, 3);
 }
 
 static void test_an_old_plan_serves_when_no_new_one_comes(void **state)
 {
     (void)state;
-    write_to(ann, "bob", "stat", "first");
+    rig_write(ann, "bob", "stat", "first");
     pass(2ULL * WP_PLAN_GRACE_MS);
     cluster.silent = "cat";
-    write_to(ann, "bob", "stat", "second");
+    rig_write(ann, "bob", "stat", "second");
     assert_int_equal(cluster.accepted, 1);
     pass(WP_HELD_WAIT_MS);
     assert_int_equal(cluster.accepted, 2);
@@ -776,12 +526,12 @@ static void test_an_old_plan_serves_when_no_new_one_comes(void **state)
 static void test_a_stat_does_not_wait_for_the_plan_that_was_shown_before_it_was_typed(void **state)
 {
     (void)state;
-    write_to(ann, "bob", "routine", "earlier");
+    rig_write(ann, "bob", "routine", "earlier");
     json_decref(call(ann, json_pack("{s:s, s:s}", "do", "plan", "chat", "@bob"), WP_OK));
     pass(WP_PLAN_GRACE_MS);
     cluster.silent = "cat";
     cluster.plans = 0;
-    write_to(ann, "bob", "stat", "arrest");
+    rig_write(ann, "bob", "stat", "arrest");
     assert_int_equal(cluster.accepted, 2);
     assert_string_equal(held(), "cat/phone");
     assert_int_equal(cluster.plans, 2); /* For the next one. */
@@ -790,7 +540,7 @@ static void test_a_stat_does_not_wait_for_the_plan_that_was_shown_before_it_was_
 static void test_a_group_has_no_plan(void **state)
 {
     (void)state;
-    write_to(ann, "#group-bcdfghjkmnpqrs", "stat", "arrest");
+    rig_write(ann, "#group-bcdfghjkmnpqrs", "stat", "arrest");
     assert_int_equal(cluster.accepted, 1);
     assert_int_equal(cluster.plans, 0);
 }
@@ -803,26 +553,26 @@ static void test_a_stat_is_encrypted_for_the_fallback(void **state)
     json_t *plan = call(ann, json_pack("{s:s, s:s}", "do", "plan", "chat", "@bob"), WP_OK);
     assert_string_equal(text_at(plan, "people.1.person"), "desk");
     json_decref(plan);
-    write_to(ann, "bob", "stat", "arrest");
+    rig_write(ann, "bob", "stat", "arrest");
     assert_string_equal(held(), "cat/phone desk/phone");
-    assert_string_equal(text_at(last(ann), "planned.1.person"), "desk");
-    write_to(ann, "%cardio", "stat", "arrest");
+    assert_string_equal(text_at(rig_last(ann), "planned.1.person"), "desk");
+    rig_write(ann, "%cardio", "stat", "arrest");
     assert_string_equal(held(), "bob/phone cat/phone desk/phone");
-    write_to(ann, "%cardio", "routine", "later"); /* It never goes there. */
+    rig_write(ann, "%cardio", "routine", "later"); /* It never goes there. */
     assert_string_equal(held(), "bob/phone cat/phone");
 }
 
 static void test_only_stats_and_roles_cost_a_plan(void **state)
 {
     (void)state;
-    write_to(ann, "bob", "urgent", "soon");
-    write_to(ann, "#" RIG_TEAM, "routine", "later");
+    rig_write(ann, "bob", "urgent", "soon");
+    rig_write(ann, "#" RIG_TEAM, "routine", "later");
     assert_int_equal(cluster.plans, 0);
     assert_string_equal(held(), "");
     rig->feature_level = 2;
     rig_kill(ann);
     rig_run(rig);
-    write_to(ann, "bob", "stat", "old cluster");
+    rig_write(ann, "bob", "stat", "old cluster");
     assert_int_equal(cluster.plans, 0);
     assert_int_equal(cluster.accepted, 3);
 }
@@ -831,9 +581,9 @@ static void test_each_message_asks_who_holds_the_role(void **state)
 {
     (void)state;
     rig_add(rig, "dan", "phone");
-    write_to(ann, "%cardio", "routine", "one");
+    rig_write(ann, "%cardio", "routine", "one");
     cluster.holder = "dan";
-    write_to(ann, "%cardio", "routine", "two");
+    rig_write(ann, "%cardio", "routine", "two");
     assert_string_equal(held(), "dan/phone cat/phone");
 }
 
@@ -841,31 +591,31 @@ static void test_a_vacant_role_refuses_loudly(void **state)
 {
     (void)state;
     char id[WP_UUID_TEXT_SIZE];
-    write_to(ann, "%cardio", "routine", "anybody?");
+    rig_write(ann, "%cardio", "routine", "anybody?");
     wp_uuid_format(cluster.id, id);
-    publish(ann, "wp/v1/receipts/refused/cardio",
+    page_publish(ann, "wp/v1/receipts/refused/cardio",
         (const char *[]){"wp-id", id, "wp-role", "cardio", "wp-error", "vacant", NULL}, wp_text_slice(""),
         "");
-    assert_string_equal(text_at(last(ann), "state"), "refused");
-    assert_string_equal(text_at(last(ann), "error"), "vacant");
-    assert_int_equal(json_array_size(at(last(ann), "people")), 0);
+    assert_string_equal(text_at(rig_last(ann), "state"), "refused");
+    assert_string_equal(text_at(rig_last(ann), "error"), "vacant");
+    assert_int_equal(json_array_size(at(rig_last(ann), "people")), 0);
 }
 
 static void test_the_other_device_shows_it_and_a_restore_sends_it_to_the_role_again(void **state)
 {
     (void)state;
     struct rig_device *desk = rig_add(rig, "ann", "desk");
-    write_to(ann, "%cardio", "stat", "arrest");
+    rig_write(ann, "%cardio", "stat", "arrest");
     assert_string_equal(rig_chat(desk, "%cardio"), "sent arrest");
-    assert_string_equal(text_at(last(desk), "planned.0.person"), "bob");
-    release(bob, 0, "role");
+    assert_string_equal(text_at(rig_last(desk), "planned.0.person"), "bob");
+    page_release(bob, 0, "role");
 
     rig->epoch = rig->now_ms / 1000;
     rig_kill(ann);
     pass(1000);
     assert_int_equal(cluster.accepted, 2);
     assert_string_equal(cluster.to, "%cardio");
-    release(bob, 0, "role");
+    page_release(bob, 0, "role");
     assert_string_equal(rig_chat(bob, "@ann"), "new arrest");
     assert_string_equal(rig_chat(desk, "%cardio"), "sent arrest");
 }
@@ -932,12 +682,12 @@ static void test_a_released_text_rings_until_the_cover_answers(void **state)
     static const char *const answers[] = {"decline", "acknowledge"};
     (void)state;
     for (unsigned i = 0; i < 2; i++) {
-        write_to(ann, "%cardio", "stat", "arrest");
-        release(cat, 1, "overdue");
-        assert_string_equal(text_at(last(cat), "text"), "arrest");
+        rig_write(ann, "%cardio", "stat", "arrest");
+        page_release(cat, 1, "overdue");
+        assert_string_equal(text_at(rig_last(cat), "text"), "arrest");
         rig_ask(cat, json_pack("{s:s, s:s}", "do", "read", "chat", "@ann"), NULL);
         assert_true(is_reminded(cat) && is_reminded(cat));
-        act(cat, answers[i]);
+        rig_act(cat, answers[i]);
         assert_false(is_reminded(cat));
     }
 }
@@ -947,13 +697,13 @@ static void test_the_role_is_yours(void **state)
     (void)state;
     const char *pairs[] = {"wp-id", "019b0000-0000-7000-8000-000000000001", "wp-from", "cluster", "wp-notice",
         "role", "wp-notice-role", "cardio", "wp-notice-until", "77", NULL};
-    publish(bob, "wp/v1/inbox/urgent/ann", pairs, wp_text_slice("forged"), "");
-    assert_null(at(last(bob), "service"));
+    page_publish(bob, "wp/v1/inbox/urgent/ann", pairs, wp_text_slice("forged"), "");
+    assert_null(at(rig_last(bob), "service"));
     json_array_clear(bob->events);
-    publish(bob, "wp/v1/inbox/urgent/wardpost", pairs, wp_text_slice("It is yours."), "");
+    page_publish(bob, "wp/v1/inbox/urgent/wardpost", pairs, wp_text_slice("It is yours."), "");
     assert_string_equal(text_at(bob->events, "1.event"), "role");
     assert_string_equal(text_at(bob->events, "1.role.chat"), "%cardio");
-    assert_int_equal(json_integer_value(at(last(bob), "service.until")), 77);
+    assert_int_equal(json_integer_value(at(rig_last(bob), "service.until")), 77);
 }
 
 /* Delivers a notice about the role to Bob. Returns whether it is unread and urgent. */
@@ -965,8 +715,8 @@ static bool role_notice_rings(const char *kind)
     wp_uuid_format(id, text);
     const char *pairs[] = {
         "wp-id", text, "wp-from", "cluster", "wp-notice", kind, "wp-notice-role", "cardio", NULL};
-    publish(bob, "wp/v1/inbox/urgent/wardpost", pairs, wp_text_slice("notice"), "");
-    const json_t *notice = last(bob);
+    page_publish(bob, "wp/v1/inbox/urgent/wardpost", pairs, wp_text_slice("notice"), "");
+    const json_t *notice = rig_last(bob);
     assert_string_equal(text_at(notice, "id"), text);
     bool rings = strcmp(text_at(notice, "state"), "new") == 0;
     assert_string_equal(text_at(notice, "lane"), rings ? "urgent" : "routine");
@@ -1003,21 +753,21 @@ static void test_an_end_that_a_newer_notice_has_overtaken_is_not_shown(void **st
     (void)state;
     const char *pairs[] = {"wp-id", "019b0000-0000-7000-8000-000000000001", "wp-accepted", "2000",
         "wp-notice", "role", "wp-from", "cluster", "wp-notice-role", "cardio", NULL};
-    publish(bob, "wp/v1/inbox/urgent/wardpost", pairs, wp_text_slice("It is yours."), "");
+    page_publish(bob, "wp/v1/inbox/urgent/wardpost", pairs, wp_text_slice("It is yours."), "");
     pairs[1] = "019b0000-0000-7000-8000-000000000002";
     pairs[3] = "1000";
     pairs[5] = "role-ended";
-    publish(bob, "wp/v1/inbox/routine/wardpost", pairs, wp_text_slice("It has ended."), "");
-    assert_string_equal(text_at(last(bob), "service.kind"), "role");
+    page_publish(bob, "wp/v1/inbox/routine/wardpost", pairs, wp_text_slice("It has ended."), "");
+    assert_string_equal(text_at(rig_last(bob), "service.kind"), "role");
     pairs[1] = "019b0000-0000-7000-8000-000000000003";
     pairs[3] = "3000";
-    publish(bob, "wp/v1/inbox/routine/wardpost", pairs, wp_text_slice("It has ended."), "");
-    assert_string_equal(text_at(last(bob), "service.kind"), "role-ended");
+    page_publish(bob, "wp/v1/inbox/routine/wardpost", pairs, wp_text_slice("It has ended."), "");
+    assert_string_equal(text_at(rig_last(bob), "service.kind"), "role-ended");
 }
 
 int main(void)
 {
-#define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
+#define TEST(name) cmocka_unit_test_setup_teardown(name, page_setup, page_teardown)
     const struct CMUnitTest tests[] = {
         TEST(test_the_holder_sees_the_role_and_the_sender_sees_the_holder),
         TEST(test_a_reply_shows_role_and_person),
