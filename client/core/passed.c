@@ -120,7 +120,7 @@ void wp_passed_recall(struct wp_core *core, const Wp__Letter *letter, const char
             message->stat->assigned = false;
         }
         wp_message_erase(core, row, message, core->now_ms);
-        wp_stat_save(core, row, message);
+        wp_message_change(core, row, message, wp_slice(NULL, 0));
         return;
     }
     Wp__HomeNotice withdrawn = WP__HOME_NOTICE__INIT;

@@ -212,6 +212,12 @@ static void people_complete(struct wp_core *core, int64_t key, Wp__HomeMessage *
             person->recall_resent = person->again = true;
         }
     }
+    for (size_t i = 0; message->stat && i < message->stat->n_takers; i++) {
+        const char *taker = message->stat->takers[i]->name;
+        if (!wp_message_had(message, taker) && (person = wp_message_person(core, message, taker, &room))) {
+            person->recall_resent = person->again = true;
+        }
+    }
 }
 
 /* Tells the watching programs of the replies whose quotation is now gone. */

@@ -10,7 +10,6 @@
 #include "base/error.h"
 #include "base/try.h"
 #include "client/core/channel.h"
-#include "client/core/contacts.h"
 #include "client/core/effects.h"
 #include "client/core/messages.h"
 #include "client/core/questions.h"
@@ -105,6 +104,9 @@ static void lists_update(struct wp_core *core, int64_t key, const Wp__HomeMessag
         bool open = wp_stat_is_unanswered(message) && !stat->closed;
         group_set(core, OVERDUE, key, wp_stat_is_overdue(stat) && open && !stat->dismissed);
         group_set(core, DELAYED, key, stat->delayed && !stat->dismissed);
+        if (stat->delayed || wp_stat_is_overdue(stat)) {
+            group_set(core, AWAITING, key, true);
+        }
     } else {
         /* Only a recipient silences the STAT for the recipients. */
         bool as_cover = wp_stat_own_role(stat) == WP__HOME_NOTICE__KIND__BY_COVER;
@@ -490,7 +492,7 @@ static void statements_send(struct wp_core *core, const Wp__HomeMessage *message
     if (!text || text->sealing == WP__SEALING__DEVICE) {
         wp_statement_send(core, message, kind, wp_stat_reference(message).sender);
     }
-    if (kind != WP__ANSWER__KIND__DECLINED && wp_contact_others(core)) {
+    if (kind != WP__ANSWER__KIND__DECLINED) {
         wp_statement_send(core, message, kind, core->identity.user);
     }
 }
@@ -620,12 +622,10 @@ int wp_stat_done(struct wp_core *core, struct wp_row *row, Wp__HomeMessage *page
     done.signed_for = page->from;
     page->stat->done = wp_arena_copy(core, &done, sizeof done, 0);
     page->stat->assigned = false;
-    if (!page->recall && !wp_message_unauthenticated(core, page)) {
+    if (!page->recall && !wp_message_unauthenticated(core, page) && !wp_message_is_handed_on(page)) {
         thread_tell(core, row->key, page, WP__ANSWER__KIND__DONE, "");
     }
-    if (wp_contact_others(core)) {
-        wp_statement_send(core, page, WP__ANSWER__KIND__DONE, core->identity.user);
-    }
+    wp_statement_send(core, page, WP__ANSWER__KIND__DONE, core->identity.user);
     return wp_stat_save(core, row, page);
 }
 
@@ -862,7 +862,7 @@ bool wp_stat_answer(struct wp_core *core, const char *name, int error)
 static bool belongs(int64_t list, const struct wp_row *row, const Wp__HomeMessage *message)
 {
     if (list == AWAITING) {
-        return wp_stat_awaits_answer(row, message);
+        return wp_stat_awaits_answer(row, message) || wp_stat_is_delayed(row, message);
     }
     if (list == TAKEN) {
         return message->stat && message->stat->assigned;

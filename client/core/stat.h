@@ -41,7 +41,8 @@ bool wp_stat_notice_find(
 void wp_stat_sent(struct wp_core *core, int64_t key);
 /* An incoming page is this user's to deal with, as if they had taken it. */
 void wp_stat_assign(struct wp_core *core, struct wp_row *row, Wp__HomeMessage *page);
-/* This user has dealt with such a page. The people of its thread are told. */
+/* This user has dealt with such a page. The people of its thread are told, unless the user has handed it on.
+ */
 int wp_stat_done(struct wp_core *core, struct wp_row *row, Wp__HomeMessage *page);
 /* The lowest key of a conversation's pages that are unanswered or not done; 0: none. Resets the arena. */
 int64_t wp_stat_oldest_open(struct wp_core *core, const char *chat);

@@ -13,9 +13,10 @@
 /* A device that lacks a page takes a later message for it, and names that in its replies. */
 #define DEPTH_MAX 4U
 
-/* The message that this one names as its page. A reply from release 0.3.0 names only a role's message. */
+/* The message that this one names as its page. A reply from release 0.3.0 names only a role's message.
+ * *key is that of the message, or 0 if it is not stored yet, and becomes the page's. */
 static bool parent_find(
-    struct wp_core *core, const Wp__HomeMessage *message, int64_t *ret_key, Wp__HomeMessage **ret_parent)
+    struct wp_core *core, const Wp__HomeMessage *message, int64_t *key, Wp__HomeMessage **ret_parent)
 {
     Wp__Reference reference = WP__REFERENCE__INIT;
     struct wp_row row;
@@ -31,7 +32,10 @@ static bool parent_find(
     if (wp_reference_find(core, &reference, &row, &parent) != WP_OK) {
         return false;
     }
-    *ret_key = row.key;
+    if (*key != 0 && strcmp(parent->chat, message->chat) != 0) {
+        return false; /* It was not filed with that page. */
+    }
+    *key = row.key;
     *ret_parent = parent;
     return true;
 }

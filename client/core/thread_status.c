@@ -58,6 +58,16 @@ bool wp_message_has_copies(const Wp__HomeMessage *message)
     return message->n_copies > 0 || message->exposed;
 }
 
+bool wp_message_is_handed_on(const Wp__HomeMessage *message)
+{
+    for (size_t i = 0; i < message->n_copies; i++) {
+        if (message->copies[i]->reply != 0 && !message->copies[i]->recalled) {
+            return true;
+        }
+    }
+    return false;
+}
+
 bool wp_message_owes_recalls(const Wp__HomeMessage *message)
 {
     bool is_withdrawn = message->recall || (message->stat && message->stat->withdrawn);
@@ -117,6 +127,9 @@ void wp_thread_json_add(struct wp_core *core, const Wp__HomeMessage *message, js
     }
     if (message->n_copies > 0) {
         copies_add(core, message, out);
+    }
+    if (wp_message_is_handed_on(message)) {
+        json_object_set_new(out, "handed_on", json_true());
     }
 }
 

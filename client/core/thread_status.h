@@ -22,6 +22,8 @@ bool wp_names_have(char *const *names, size_t count, const char *name);
 bool wp_message_introduces(const Wp__HomeMessage *message, const char *person);
 /* Whether this device has given its text to somebody, so that a recall may not reach every copy. */
 bool wp_message_has_copies(const Wp__HomeMessage *message);
+/* Whether this user has forwarded it, so that somebody else is to deal with it. */
+bool wp_message_is_handed_on(const Wp__HomeMessage *message);
 /* Whether some of those copies are still to be taken back. */
 bool wp_message_owes_recalls(const Wp__HomeMessage *message);
 

@@ -162,6 +162,8 @@ export interface Message {
   forwarded_to?: Person[];
   passed_by?: Person;
   passed_to?: Person[];
+  /** The user has forwarded it. Their Done then only clears their own list. */
+  handed_on?: boolean;
   closed?: { time: number; by?: "sender" };
   closable?: boolean;
   closing?: { time: number; unsent: "queued" | "unavailable" | "refused" };

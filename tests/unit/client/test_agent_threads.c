@@ -1,0 +1,671 @@
+/* Threads, quotations and passing on, in the device core. Dan is a doctor whom no page reaches by itself. */
+#include <setjmp.h>
+#include <sodium.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <stdio.h>
+#include <string.h>
+
+#include <cmocka.h>
+
+#include "base/error.h"
+#include "client/core/outbox.h"
+#include "tests/unit/client/page_rig.h"
+
+#define HOUR_MS (3600ULL * 1000)
+
+static struct rig_device *dan;
+static char page_id[WP_UUID_TEXT_SIZE];
+
+static int setup(void **state)
+{
+    page_setup_4(state);
+    dan = rig_add(rig, "dan", "phone");
+    return 0;
+}
+
+/* Takes the request. */
+static const json_t *ask(struct rig_device *device, json_t *request)
+{
+    rig->now_ms++;
+    const json_t *reply = rig_ask(device, request, NULL);
+    rig_run(rig);
+    return reply;
+}
+
+static int refusal(struct rig_device *device, json_t *request)
+{
+    int error;
+    rig_ask(device, request, &error);
+    return error;
+}
+
+static const json_t *search(struct rig_device *device, const char *text)
+{
+    return at(
+        rig_ask(device, json_pack("{s:s, s:s, s:i}", "do", "search", "text", text, "count", 1000), NULL),
+        "messages");
+}
+
+/* The message whose text contains `text`, or NULL. */
+static const json_t *found(struct rig_device *device, const char *text)
+{
+    const json_t *messages = search(device, text);
+    assert_true(json_array_size(messages) <= 1);
+    return json_array_get(messages, 0);
+}
+
+static json_int_t key_of(struct rig_device *device, const char *text)
+{
+    const json_t *message = found(device, text);
+    assert_non_null(message);
+    return json_integer_value(at(message, "key"));
+}
+
+static void act(struct rig_device *device, const char *verb, const char *text)
+{
+    ask(device, json_pack("{s:s, s:I}", "do", verb, "key", key_of(device, text)));
+}
+
+static void forward(struct rig_device *device, const char *text, const char *to)
+{
+    ask(device, json_pack("{s:s, s:I, s:s}", "do", "forward", "key", key_of(device, text), "to", to));
+}
+
+/* The values at `path` of a list's members, with spaces between. */
+static const char *joined(const json_t *list, const char *path)
+{
+    static char text[2000];
+    text[0] = '\0';
+    for (size_t i = 0, used = 0; i < json_array_size(list); i++) {
+        used += (size_t)snprintf(
+            text + used, sizeof text - used, "%s%s", i ? " " : "", text_at(json_array_get(list, i), path));
+    }
+    return text;
+}
+
+static const char *texts(struct rig_device *device, const char *chat)
+{
+    return joined(
+        at(rig_ask(device, json_pack("{s:s, s:s}", "do", "messages", "chat", chat), NULL), "messages"),
+        "text");
+}
+
+static const char *listed(struct rig_device *device, const char *list)
+{
+    return joined(at(rig_ask(device, json_pack("{s:s}", "do", "chats"), NULL), list), "text");
+}
+
+/* Sends as a composer does, after the request `thread`. Returns whom it named. */
+static const char *compose(struct rig_device *device, json_t *about, const char *chat, const char *text)
+{
+    static char named[200];
+    const json_t *thread = at(rig_ask(device, about, NULL), "thread");
+    json_t *send =
+        json_pack("{s:s, s:s, s:b}", "do", "send", "text", text, "quote", at(about, "key") != NULL);
+    if (thread) {
+        json_object_set_new(send, "reply_to", json_deep_copy(at(thread, "reply_to")));
+        chat = text_at(thread, "chat");
+    }
+    if (json_is_true(at(thread, "to_people"))) {
+        json_t *people = json_array();
+        for (size_t i = 0; i < json_array_size(at(thread, "people")); i++) {
+            json_array_append_new(
+                people, json_string(text_at(json_array_get(at(thread, "people"), i), "person")));
+        }
+        (void)snprintf(named, sizeof named, "%s", joined(people, ""));
+        json_object_set_new(send, "people", people);
+    } else {
+        (void)snprintf(named, sizeof named, "%s", wp_address_of_chat(chat));
+        json_object_set_new(send, named[0] == '#' ? "team" : "to", json_string(named + (named[0] == '#')));
+    }
+    ask(device, send);
+    return named;
+}
+
+static const char *say(struct rig_device *device, const char *chat, const char *text)
+{
+    return compose(device, json_pack("{s:s, s:s}", "do", "thread", "chat", chat), chat, text);
+}
+
+static const char *reply(struct rig_device *device, const char *quoted, const char *text)
+{
+    return compose(device, json_pack("{s:s, s:I}", "do", "thread", "key", key_of(device, quoted)), "", text);
+}
+
+static void notify(struct rig_device *device, const char *state, const char *person, const char *by)
+{
+    char topic[100];
+    (void)snprintf(topic, sizeof topic, "wp/v1/notices/%s/%s", state, person);
+    page_publish(device, topic, (const char *[]){"wp-id", page_id, "wp-by", by, NULL}, wp_text_slice(""), "");
+}
+
+/* Ann pages the role, and Bob gets it as its holder. */
+static void page(const char *lane, const char *text)
+{
+    rig->accept = page_accept;
+    rig_write(ann, "%cardio", lane, text);
+    rig->accept = NULL; /* Later notices are about this message. */
+    wp_uuid_format(cluster.id, page_id);
+    notify(ann, "routed", "bob", "");
+    page_release(bob, 0, "role");
+}
+
+static void cover_takes(const char *text)
+{
+    page_release(cat, 1, "overdue");
+    act(cat, "acknowledge", text);
+    notify(ann, "acknowledged", "cat", "cover");
+    notify(bob, "acknowledged", "cat", "cover");
+}
+
+static void everybody_of_a_page_sees_the_same_exchange(void **state)
+{
+    (void)state;
+    page("stat", "pulse");
+    assert_string_equal(listed(ann, "awaiting"), "pulse");
+    cover_takes("pulse");
+    assert_string_equal(listed(ann, "awaiting"), "");
+    assert_string_equal(listed(cat, "taken"), "pulse");
+    assert_string_equal(say(cat, "@ann", "potassium?"), "ann");
+    assert_string_equal(text_at(found(ann, "potassium?"), "as_role.chat"), "%cardio");
+    assert_string_equal(say(ann, "%cardio", "6.9"), "cat bob");
+    assert_string_equal(text_at(found(ann, "6.9"), "state"), "delivered");
+
+    forward(cat, "pulse", "dan");
+    assert_string_equal(text_at(found(cat, "pulse"), "passed_to.0.person"), "dan");
+    assert_string_equal(text_at(found(ann, "Forwarded"), "forwarded_to.0.person"), "dan");
+    assert_string_equal(text_at(found(dan, "Forwarded"), "lane"), "urgent");
+    assert_string_equal(listed(dan, "taken"), "pulse");
+    assert_null(at(found(dan, "pulse"), "acknowledgeable"));
+    assert_string_equal(text_at(found(dan, "pulse"), "addressed.chat"), "%cardio");
+    assert_string_equal(joined(search(dan, "s"), "sealing"), "device device");
+    assert_string_equal(say(dan, "@ann", "coming"), "cat ann bob");
+
+    const char *all = "pulse potassium? 6.9 Forwarded to dan. coming";
+    assert_string_equal(texts(ann, "%cardio"), all);
+    assert_string_equal(texts(bob, "@ann"), all);
+    assert_string_equal(texts(cat, "@ann"), all);
+    assert_string_equal(texts(dan, "@ann"), all);
+    act(dan, "done", "coming");
+    assert_string_equal(listed(dan, "taken"), "");
+    assert_string_equal(listed(cat, "taken"), "");
+    assert_string_equal(text_at(found(ann, "pulse"), "done.person"), "dan");
+    for (unsigned i = 0; i < rig->count; i++) {
+        assert_false(rig_missed(&rig->devices[i]));
+    }
+}
+
+static void an_answer_follows_its_question_and_a_new_page_the_role(void **state)
+{
+    (void)state;
+    page("routine", "INR");
+    assert_string_equal(say(ann, "%cardio", "bed 3"), "%cardio");
+    say(bob, "@ann", "bleeding?");
+    cluster.holder = "dan";
+    assert_string_equal(say(ann, "%cardio", "yes"), "bob");
+    assert_non_null(found(bob, "yes"));
+    assert_null(found(dan, "yes"));
+
+    rig->now_ms += HOUR_MS;
+    assert_string_equal(say(ann, "%cardio", "another patient"), "%cardio");
+    assert_null(at(found(ann, "another patient"), "page"));
+    assert_string_equal(reply(ann, "bleeding?", "still"), "bob");
+}
+
+static void whoever_takes_a_stat_gets_what_was_written_before(void **state)
+{
+    (void)state;
+    rig_write(ann, "bob", "stat", "pulse");
+    wp_uuid_format(cluster.id, page_id);
+    rig_down(cat);
+    page_release(cat, 0, "overdue");
+    say(ann, "@bob", "now 28");
+    say(bob, "@ann", "in theatre");
+    rig_write(ann, "dan", "routine", "unrelated");
+    rig_up(cat);
+    rig_run(rig);
+    act(cat, "acknowledge", "pulse");
+    assert_string_equal(texts(cat, "@ann"), "pulse now 28 in theatre");
+    assert_string_equal(text_at(found(cat, "in theatre"), "from"), "bob");
+    assert_true(json_is_true(at(found(cat, "in theatre"), "signed")));
+    notify(bob, "acknowledged", "cat", "cover");
+    assert_true(json_is_true(at(found(bob, "pulse"), "acknowledged.verified")));
+}
+
+static void a_second_taker_is_added(void **state)
+{
+    (void)state;
+    rig_write(ann, "#" RIG_TEAM, "stat", "pulse");
+    wp_uuid_format(cluster.id, page_id);
+    act(bob, "acknowledge", "pulse");
+    act(dan, "acknowledge", "pulse");
+    struct rig_device *const everybody[] = {ann, bob, dan};
+    for (size_t i = 0; i < 3; i++) {
+        notify(everybody[i], "acknowledged", "bob", "recipient");
+    }
+    assert_string_equal(joined(at(found(ann, "pulse"), "takers"), "person"), "bob dan");
+    assert_string_equal(joined(at(found(bob, "pulse"), "takers"), "person"), "bob dan");
+    assert_string_equal(joined(at(found(dan, "pulse"), "takers"), "person"), "dan bob");
+}
+
+static void one_stat_rings(struct rig_device *device)
+{
+    assert_string_equal(listed(device, "unacknowledged"), "pulse");
+    assert_string_equal(rig_chat(device, "@wardpost"), "");
+    assert_string_equal(text_at(found(device, "pulse"), "passed_by.person"), "bob");
+    assert_null(at(found(device, "pulse"), "unauthenticated"));
+    act(device, "acknowledge", "pulse");
+    assert_true(cluster.opened);
+    assert_string_equal(listed(device, "unacknowledged"), "");
+}
+
+static void the_text_takes_the_place_of_its_notice(void **state)
+{
+    (void)state;
+    page("stat", "pulse");
+    page_release(dan, -1, "role");
+    rig_act(dan, "acknowledge");
+    assert_false(cluster.opened);
+    notify(bob, "wanted", "dan", "");
+    one_stat_rings(dan);
+    notify(ann, "acknowledged", "dan", "recipient");
+    assert_true(json_is_true(at(found(ann, "pulse"), "acknowledged.verified")));
+}
+
+static void a_notice_makes_a_text_ring_that_came_before_it(void **state)
+{
+    (void)state;
+    page("stat", "pulse");
+    notify(bob, "wanted", "dan", "");
+    notify(ann, "wanted", "dan", "");
+    assert_string_equal(listed(dan, "unacknowledged"), "");
+    page_release(dan, -1, "overdue");
+    assert_true(json_is_true(at(found(dan, "pulse"), "as_cover")));
+    one_stat_rings(dan);
+}
+
+static void a_new_phone_gets_the_text_from_the_users_other_device(void **state)
+{
+    (void)state;
+    page("stat", "pulse");
+    struct rig_device *tablet = rig_add(rig, "bob", "tablet");
+    page_release(tablet, -1, "device");
+    notify(bob, "wanted", "bob", "");
+    rig->now_ms += 1000;
+    rig_run(rig);
+    one_stat_rings(tablet);
+    assert_string_equal(listed(bob, "unacknowledged"), "");
+    assert_string_equal(listed(bob, "taken"), "pulse");
+}
+
+static void the_cluster_cannot_ask_for_an_answered_or_old_message(void **state)
+{
+    (void)state;
+    page("urgent", "text 1");
+    notify(bob, "wanted", "dan", "");
+    notify(ann, "wanted", "dan", "");
+    page("stat", "text 2");
+    act(bob, "acknowledge", "text 2");
+    notify(bob, "wanted", "dan", "");
+    notify(ann, "wanted", "dan", "");
+    page("stat", "text 3");
+    rig->now_ms += 13 * HOUR_MS;
+    rig_write(cat, "bob", "routine", "morning");
+    notify(bob, "wanted", "dan", "");
+    notify(ann, "wanted", "dan", "");
+    rig->now_ms -= 13 * HOUR_MS;
+    rig_run(rig);
+    notify(bob, "wanted", "dan", "");
+    assert_null(found(dan, "text"));
+}
+
+static void a_quotation_comes_from_the_store_and_goes_with_a_recall(void **state)
+{
+    (void)state;
+    rig_write(ann, "bob", "routine", "wrong patient");
+    assert_string_equal(reply(bob, "wrong patient", "which?"), "ann");
+    assert_string_equal(text_at(found(ann, "which?"), "text"), "which?");
+    assert_string_equal(text_at(found(ann, "which?"), "quote.text"), "wrong patient");
+    act(ann, "recall", "wrong patient");
+    assert_null(at(rig_ask(ann, json_pack("{s:s, s:s}", "do", "messages", "chat", "@bob"), NULL),
+        "messages.0.recalled.copies"));
+    assert_string_equal(text_at(found(bob, "which?"), "quote.text"), "");
+    const json_t *event = json_array_get(bob->events, json_array_size(bob->events) - 1);
+    assert_true(json_is_true(at(event, "message.quote.recalled")));
+}
+
+/* Below feature level 4 no device says that it signs, so each may be an older one. */
+static void an_excerpt_for_older_devices_is_cut_off_and_reported(void **state)
+{
+    (void)state;
+    rig_write(ann, "bob", "routine", "wrong\npatient");
+    reply(bob, "wrong", "which?");
+    assert_string_equal(text_at(found(ann, "which?"), "text"), "which?");
+    act(ann, "recall", "wrong");
+    const json_t *recalled = at(
+        rig_ask(ann, json_pack("{s:s, s:s}", "do", "messages", "chat", "@bob"), NULL), "messages.0.recalled");
+    assert_true(json_is_true(at(recalled, "copies")));
+    assert_string_equal(text_at(recalled, "outcome"), "read");
+}
+
+static void recalling_a_forward_takes_its_copies_back(void **state)
+{
+    (void)state;
+    page("stat", "pulse");
+    say(bob, "@ann", "coming");
+    forward(bob, "pulse", "dan");
+    act(bob, "recall", "Forwarded");
+    assert_string_equal(texts(dan, "@ann"), "  ");
+    assert_string_equal(listed(dan, "taken"), "");
+    assert_string_equal(say(ann, "%cardio", "thanks"), "bob");
+    assert_non_null(found(bob, "pulse"));
+}
+
+static void a_recalled_copy_does_not_keep_out_the_senders_own(void **state)
+{
+    (void)state;
+    page("stat", "pulse");
+    forward(bob, "pulse", "cat");
+    act(bob, "recall", "Forwarded");
+    assert_null(found(cat, "pulse"));
+    page_release(cat, 1, "overdue");
+    assert_string_equal(listed(cat, "unacknowledged"), "pulse");
+}
+
+static void a_forwarded_stat_rings_when_the_cluster_brings_it(void **state)
+{
+    (void)state;
+    page("stat", "pulse");
+    forward(bob, "pulse", "cat");
+    ask(cat, json_pack("{s:s, s:s}", "do", "read", "chat", "@ann"));
+    page_release(cat, 1, "overdue");
+    assert_string_equal(listed(cat, "unacknowledged"), "pulse");
+    assert_null(at(found(cat, "pulse"), "replaced"));
+    act(bob, "recall", "Forwarded");
+    assert_string_equal(listed(cat, "unacknowledged"), "pulse");
+}
+
+static void system_page(const char *text)
+{
+    uint8_t id[WP_UUID_SIZE];
+    wp_id_make(bob->core, id);
+    wp_uuid_format(id, page_id);
+    rig->integration = "lab";
+    page_publish(bob, "wp/v1/inbox/stat/lab", (const char *[]){"wp-id", page_id, "wp-from", "lis", NULL},
+        wp_text_slice(text), "");
+}
+
+static void a_systems_page_says_who_passed_it_on_and_that_it_was_replaced(void **state)
+{
+    (void)state;
+    system_page("K 7.2");
+    act(bob, "acknowledge", "K 7.2");
+    forward(bob, "K 7.2", "dan");
+    const json_t *copy = found(dan, "K 7.2");
+    assert_string_equal(text_at(copy, "chat"), "@lab");
+    assert_string_equal(text_at(copy, "sealing"), "gateway");
+    assert_string_equal(text_at(copy, "passed_by.person"), "bob");
+    assert_string_equal(say(dan, "@lab", "seen"), "bob");
+    act(bob, "done", "K 7.2"); /* He has handed it on, so that only clears his own list. */
+    assert_string_equal(listed(bob, "taken"), "");
+    assert_string_equal(listed(dan, "taken"), "K 7.2");
+    ask(dan, json_pack("{s:s, s:s}", "do", "read", "chat", "@lab"));
+
+    notify(bob, "replaced", "lab", "");
+    assert_string_equal(text_at(found(dan, "K 7.2"), "withdrawn.reason"), "replaced");
+    assert_string_equal(text_at(found(dan, "K 7.2"), "state"), "new");
+}
+
+static void a_photo_is_still_verified_after_two_forwards(void **state)
+{
+    (void)state;
+    static const uint8_t jpeg[] = {0xff, 0xd8, 0xff, 0xc0, 0, 11, 8, 0, 2, 0, 3, 1, 1, 0x11, 0, 0xff, 0xda, 0,
+        8, 1, 1, 0, 0, 63, 0, 7, 0xff, 0xd9};
+    char data[64];
+    sodium_bin2base64(data, sizeof data, jpeg, sizeof jpeg, sodium_base64_VARIANT_ORIGINAL);
+    ask(ann, json_pack("{s:s, s:s, s:s, s:s}", "do", "send", "to", "bob", "text", "rash", "photo", data));
+    forward(bob, "rash", "cat");
+    forward(cat, "rash", "dan");
+    assert_true(json_is_true(at(found(dan, "rash"), "signed")));
+    assert_string_equal(text_at(found(dan, "rash"), "text"), "rash");
+    assert_string_equal(
+        text_at(ask(dan, json_pack("{s:s, s:I}", "do", "photo", "key", key_of(dan, "rash"))), "data"), data);
+    assert_string_equal(texts(ann, "@bob"), "rash Forwarded to cat. Forwarded to dan.");
+}
+
+static void a_replaced_phone_gets_the_page_again_with_its_forward(void **state)
+{
+    (void)state;
+    page("stat", "pulse");
+    rig_down(dan);
+    forward(bob, "pulse", "dan");
+    struct wp_connection_message lost = dan->box[dan->box_size - 1].event->event.message;
+    rig_remove(dan);
+    dan = rig_add(rig, "dan", "tablet");
+    rig_receipt(rig, "bob", lost.id, "refused", "dan", "stale-devices");
+    rig_run(rig);
+    assert_string_equal(texts(dan, "@ann"), "pulse Forwarded to dan.");
+}
+
+static void a_forward_that_a_restore_has_lost_is_sent_again_in_order(void **state)
+{
+    (void)state;
+    page("routine", "pulse");
+    say(bob, "@ann", "coming");
+    rig_down(dan);
+    forward(bob, "pulse", "dan");
+    for (size_t i = 0; i < dan->box_size; i++) {
+        dan->box[i].done = true;
+    }
+    rig->epoch = rig->now_ms / 1000;
+    rig_down(bob);
+    rig_up(bob);
+    rig_up(dan);
+    rig_run(rig);
+    assert_string_equal(texts(dan, "@ann"), "pulse coming Forwarded to dan.");
+    assert_string_equal(listed(dan, "taken"), "pulse");
+}
+
+static void the_users_other_device_has_the_thread_too(void **state)
+{
+    (void)state;
+    struct rig_device *desk = rig_add(rig, "cat", "desk");
+    page("stat", "pulse");
+    page_release(desk, 2, "overdue");
+    cover_takes("pulse");
+    say(bob, "@ann", "thanks");
+    say(ann, "%cardio", "bed 7");
+    assert_string_equal(say(cat, "@ann", "coming"), "ann bob");
+    assert_string_equal(texts(desk, "@ann"), texts(cat, "@ann"));
+    assert_string_equal(joined(at(found(desk, "coming"), "people"), "state"), "delivered delivered");
+    assert_string_equal(listed(desk, "taken"), "pulse");
+    act(desk, "done", "pulse");
+    assert_string_equal(listed(cat, "taken"), "");
+}
+
+static void deleting_can_keep_what_is_open(void **state)
+{
+    (void)state;
+    rig_write(ann, "bob", "routine", "hello");
+    rig_write(ann, "bob", "stat", "pulse");
+    act(bob, "acknowledge", "pulse");
+    say(bob, "@ann", "coming");
+    json_t *delete = json_pack("{s:s, s:s, s:b}", "do", "delete", "chat", "@ann", "keep_open", true);
+    assert_true(json_is_true(at(ask(bob, json_deep_copy(delete)), "open")));
+    assert_string_equal(texts(bob, "@ann"), "pulse coming");
+    act(bob, "done", "pulse");
+    ask(bob, delete);
+    assert_string_equal(texts(bob, "@ann"), "");
+}
+
+static void a_stranger_cannot_write_into_a_private_conversation(void **state)
+{
+    (void)state;
+    rig_write(ann, "bob", "routine", "hello");
+    Wp__HomeOutgoing outgoing = WP__HOME_OUTGOING__INIT;
+    Wp__Letter letter = WP__LETTER__INIT;
+    Wp__Reference reference = WP__REFERENCE__INIT;
+    Wp__Thread thread = WP__THREAD__INIT;
+    reference.sender = wp_lend_text("ann");
+    reference.id = wp_lend_bytes(cluster.id, WP_UUID_SIZE);
+    thread.page = &reference;
+    letter.thread = &thread;
+    letter.text = wp_binary(wp_text_slice("me too"));
+    outgoing.to = wp_lend_text("bob");
+    assert_int_equal(wp_outbox_add(dan->core, &outgoing, &letter), WP_OK);
+    rig_run(rig);
+    assert_string_equal(texts(bob, "@dan"), "me too");
+    assert_string_equal(reply(bob, "hello", "yes"), "ann");
+    assert_string_equal(reply(bob, "me too", "who are you?"), "dan");
+    assert_null(found(ann, "who are you?"));
+    assert_null(found(dan, "hello"));
+}
+
+static void a_reply_that_cannot_be_right_is_refused(void **state)
+{
+    (void)state;
+    page("stat", "pulse");
+    json_int_t key = key_of(bob, "pulse");
+    const char *const requests[] = {"{\"people\": [\"ann\"]}", "{\"reply_to\": 0, \"people\": []}",
+        "{\"reply_to\": 0, \"people\": [\"bob\"]}",
+        "{\"reply_to\": 0, \"people\": [\"ann\"], \"lane\": \"stat\"}",
+        "{\"reply_to\": 0, \"people\": [\"ann\"], \"to\": \"ann\"}",
+        "{\"reply_to\": 0, \"people\": [\"dan\"]}", "{\"reply_to\": 0, \"to\": \"dan\"}",
+        "{\"reply_to\": \"x\", \"to\": \"ann\"}", "{\"reply_to\": null, \"people\": 7}"};
+    for (size_t i = 0; i < sizeof requests / sizeof requests[0]; i++) {
+        json_t *request = json_loads(requests[i], 0, NULL);
+        json_object_update_new(request, json_pack("{s:s, s:s}", "do", "send", "text", "x"));
+        if (json_is_integer(at(request, "reply_to"))) {
+            json_object_set_new(request, "reply_to", json_integer(key));
+        }
+        assert_int_equal(refusal(bob, request), WP_E_INVALID);
+    }
+    assert_int_equal(refusal(bob, json_pack("{s:s, s:I}", "do", "done", "key", key)), WP_E_INVALID);
+    assert_string_equal(texts(bob, "@ann"), "pulse");
+}
+
+/* --- Any sequence of replies, forwards, recalls and outages --- */
+
+#define STEPS 14U
+
+struct said {
+    char text[16];
+    struct rig_device *writer;
+    char named[200];
+    bool is_recalled;
+};
+
+static uint32_t draw(uint64_t *seed, uint32_t count)
+{
+    *seed = *seed * 6364136223846793005ULL + 1442695040888963407ULL;
+    return (uint32_t)(*seed >> 33) % count;
+}
+
+static void step(uint64_t *seed, struct said *said, size_t count)
+{
+    struct rig_device *device = &rig->devices[draw(seed, rig->count)];
+    struct rig_device *other = &rig->devices[draw(seed, rig->count)];
+    struct said *subject = &said[draw(seed, (uint32_t)count)];
+    uint32_t choice = draw(seed, 10);
+    while (!subject->writer) {
+        subject--;
+    }
+    if (choice == 0 && device->up) {
+        rig_down(device);
+    } else if (choice == 1 && subject != said && !subject->is_recalled) {
+        act(subject->writer, "recall", subject->text);
+        subject->is_recalled = true;
+    } else if (!found(device, subject->text)) {
+        device = subject->writer;
+    }
+    if (choice < 2 || !found(device, subject->text)) {
+        return;
+    }
+    if (choice < 5 && other != device) {
+        forward(device, subject->text, other->identity.user);
+        return;
+    }
+    (void)snprintf(said[count].text, sizeof said[count].text, "<%zu>", count);
+    (void)snprintf(
+        said[count].named, sizeof said[count].named, "%s", reply(device, subject->text, said[count].text));
+    said[count].writer = device;
+}
+
+/* Everybody who was named has it. Anybody else has it only as a copy, which says who passed it on. */
+static void said_check(const struct said *said)
+{
+    for (struct rig_device *device = rig->devices; device < rig->devices + rig->count; device++) {
+        const json_t *message = found(device, said->text);
+        if (said->is_recalled) {
+            assert_null(message);
+        } else if (device != said->writer) {
+            assert_int_equal(
+                message && !at(message, "passed_by"), strstr(said->named, device->identity.user) != NULL);
+            assert_true(!message || json_is_true(at(message, "signed")));
+        }
+    }
+}
+
+static void a_reply_reaches_exactly_those_named_and_a_recall_every_copy(void **state)
+{
+    for (uint64_t run = 1; run <= 8; run++) {
+        uint64_t seed = run;
+        struct said said[STEPS + 1] = {{"<0>", ann, "bob cat", false}};
+        page("stat", "<0>");
+        cover_takes("<0>");
+        for (size_t count = 1; count <= STEPS; count++) {
+            step(&seed, said, count);
+        }
+        if (run % 2 == 0) {
+            act(ann, "recall", "<0>");
+            said[0].is_recalled = true;
+        }
+        for (struct rig_device *device = rig->devices; device < rig->devices + rig->count; device++) {
+            if (!device->up) {
+                rig_up(device);
+            }
+        }
+        rig_run(rig);
+        for (size_t i = 0; i <= STEPS; i++) {
+            if (said[i].writer) {
+                said_check(&said[i]);
+            }
+        }
+        page_teardown(state);
+        setup(state);
+    }
+}
+
+#define TEST(name) cmocka_unit_test_setup_teardown(name, setup, page_teardown)
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        TEST(everybody_of_a_page_sees_the_same_exchange),
+        TEST(an_answer_follows_its_question_and_a_new_page_the_role),
+        TEST(whoever_takes_a_stat_gets_what_was_written_before),
+        TEST(a_second_taker_is_added),
+        TEST(the_text_takes_the_place_of_its_notice),
+        TEST(a_notice_makes_a_text_ring_that_came_before_it),
+        TEST(a_new_phone_gets_the_text_from_the_users_other_device),
+        TEST(the_cluster_cannot_ask_for_an_answered_or_old_message),
+        TEST(a_quotation_comes_from_the_store_and_goes_with_a_recall),
+        cmocka_unit_test_setup_teardown(
+            an_excerpt_for_older_devices_is_cut_off_and_reported, page_setup, page_teardown),
+        TEST(recalling_a_forward_takes_its_copies_back),
+        TEST(a_recalled_copy_does_not_keep_out_the_senders_own),
+        TEST(a_forwarded_stat_rings_when_the_cluster_brings_it),
+        TEST(a_systems_page_says_who_passed_it_on_and_that_it_was_replaced),
+        TEST(a_photo_is_still_verified_after_two_forwards),
+        TEST(a_replaced_phone_gets_the_page_again_with_its_forward),
+        TEST(a_forward_that_a_restore_has_lost_is_sent_again_in_order),
+        TEST(the_users_other_device_has_the_thread_too),
+        TEST(deleting_can_keep_what_is_open),
+        TEST(a_stranger_cannot_write_into_a_private_conversation),
+        TEST(a_reply_that_cannot_be_right_is_refused),
+        TEST(a_reply_reaches_exactly_those_named_and_a_recall_every_copy),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
