@@ -91,6 +91,7 @@
     X(SHARE_LOSS_NOT_STORED, 105, "the loss of a key share is not stored")                                   \
     X(DIRECTORY_KEY_NOT_STORED, 110, "a user's directory key is not stored")                                 \
     X(RETURN_UNDOES_LOCK, 111, "a leaver's return undoes the help desk's lock")                              \
+    X(HELPDESK_WIPES_ALONE, 255, "two logins of the help desk complete a wipe")                              \
     /* Encryption. */                                                                                        \
     X(MESSAGE_KEY_REUSED, 60, "one message key encrypts every message")                                      \
     X(LATE_MESSAGE_OPENS_TWICE, 61, "a message that came late decrypts again")                               \

@@ -525,6 +525,7 @@ static int admin_create(struct program *program)
         .gateways = program->gateways,
         .gateway_count = program->gateway_count,
     };
+    (void)wp_helpdesk_powers_parse(program->config->management.helpdesk_powers, &admin.helpdesk);
     memcpy(admin.hash_key, program->identity.hash_key, sizeof(admin.hash_key));
     memcpy(admin.secret_key, program->identity.secret_key, sizeof(admin.secret_key));
     memcpy(admin.backup_key, program->identity.backup_key, sizeof(admin.backup_key));

@@ -48,7 +48,7 @@ foreach(bug ROLE_STEP_EARLY ROLE_STEP_REPEATED PART_GOES_TO_NEW_DEVICE LATER_PAR
   wp_bug_test(test_sim_bug_${bug} ${bug} COMMAND wardpost-sim --faults 525311 --seed 1 --count 100)
 endforeach()
 # The rules of feature level 4, in a ward that has time to work.
-foreach(bug FALLBACK_SKIPPED STORED_COUNTS_AS_SHOWN)
+foreach(bug FALLBACK_SKIPPED STORED_COUNTS_AS_SHOWN HELPDESK_WIPES_ALONE)
   wp_bug_test(test_sim_bug_${bug} ${bug} COMMAND wardpost-sim --level 4 --faults 512 --seconds 20 --seed 1 --count 60)
 endforeach()
 wp_bug_test(test_sim_bug_OWNER_NOT_AWAITED OWNER_NOT_AWAITED COMMAND wardpost-sim --level 4 --faults 655872 --seconds 20 --seed 3 --count 60)

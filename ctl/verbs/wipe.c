@@ -31,15 +31,22 @@ static bool progress_text(const json_t *state, char *ret_text, size_t text_size)
     return count > 0 && erased == count;
 }
 
-static int wipe_wait(
-    const struct ctl_arguments *arguments, struct ctl_access *access, const char *path, const char *user)
+static int wipe_wait(const struct ctl_arguments *arguments, struct ctl_access *access, const char *path,
+    const char *user, bool needs_admin)
 {
     uint64_t end_us = wp_clock_mono_us() + (uint64_t)arguments->timeout_s * 1000000;
     char line[640];
     for (;;) {
         json_t *state = NULL;
         int status = ctl_call(access, "GET", path, NULL, &state);
-        if (!status && !json_is_true(json_object_get(state, "wiped"))) {
+        bool waits = !status && !json_is_true(json_object_get(state, "wiped"));
+        if (waits && needs_admin) {
+            status = ctl_fail(CTL_TEMPORARY,
+                "%s is not wiped yet: an administrator (not \"%s\") must request the same wipe within 10 "
+                "minutes; the help desk cannot complete one without \"wipe\" in the routers' setting "
+                "management.helpdesk_powers",
+                arguments->name, json_string_value(json_object_get(state, "asked_by")));
+        } else if (waits) {
             status = ctl_fail(CTL_TEMPORARY,
                 "%s is not wiped yet: a second administrator (not \"%s\") must run the same command within "
                 "10 minutes",
@@ -93,12 +100,15 @@ static int ctl_device_wipe(const struct ctl_arguments *arguments)
             ctl_call(access, "POST", "/v1/policies/wipe_admins", json_pack("{s:s}", "value", "one"), NULL);
     }
     snprintf(path, sizeof path, "/v1/users/%s/devices/%s/wipe", user, device);
-    status = status ? status : ctl_call(access, "POST", path, json_object(), NULL);
+    json_t *answer = NULL;
+    status = status ? status : ctl_call(access, "POST", path, json_object(), &answer);
+    bool needs_admin = json_is_true(json_object_get(answer, "needs_admin"));
+    json_decref(answer);
     if (!status && !arguments->json) {
         printf("%s: wipe requested\n", arguments->name);
         fflush(stdout);
     }
-    status = status ? status : wipe_wait(arguments, access, path, user);
+    status = status ? status : wipe_wait(arguments, access, path, user, needs_admin);
     ctl_access_close(&access);
     return status;
 }

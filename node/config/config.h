@@ -49,6 +49,7 @@ struct wp_router_config {
         char *helpdesk_group;
         char *console_group;
         char *viewer_group;
+        char *helpdesk_powers; /* node/config/helpdesk.h */
     } management;
     struct {
         char *heads_file;

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/error.h"
+#include "node/config/helpdesk.h"
 #include "node/config/load.h"
 #include "node/config/table.h"
 
@@ -162,6 +163,13 @@ static int router_check(struct wp_config_guard *guard, const void *loaded)
     error = error ? error
                   : wp_config_check_management(
                         guard, config->management.address, config->management.allow_remote);
+    struct wp_slice unknown =
+        wp_helpdesk_powers_parse(config->management.helpdesk_powers, &(struct wp_helpdesk_powers){0});
+    if (!error && unknown.size > 0) {
+        error = wp_config_guard_fail(guard, wp_config_guard_line(guard, "management", "helpdesk_powers"),
+            "\"helpdesk_powers\" must list wipe, secrets or alarms, not \"%.*s\"", (int)unknown.size,
+            (const char *)unknown.data);
+    }
     if (!error && config->limits.ttl_default_s > config->limits.ttl_max_s) {
         error = wp_config_guard_fail(guard, wp_config_guard_line(guard, "limits", "ttl_default_s"),
             "\"ttl_default_s\" is %llu, over \"ttl_max_s\" (%llu)",

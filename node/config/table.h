@@ -49,9 +49,11 @@
 /* Of management, on routers. */
 #define WP_CONFIG_ROUTER_OPERATORS(X, T)                                                                     \
     X(T, TEXT, admin_group, "", 0, 32, "local group with full access")                                       \
-    X(T, TEXT, helpdesk_group, "", 0, 32, "local group that can read, and manage users, devices and teams")  \
+    X(T, TEXT, helpdesk_group, "", 0, 32, "local group that can read, and manage people, devices and teams") \
     X(T, TEXT, console_group, "", 0, 32, "like helpdesk_group, for a console that names its signed-in user") \
-    X(T, TEXT, viewer_group, "", 0, 32, "local group with read-only access")
+    X(T, TEXT, viewer_group, "", 0, 32, "local group with read-only access")                                 \
+    X(T, TEXT, helpdesk_powers, "", 0, 64,                                                                   \
+        "what the helpdesk role may also do: wipe, secrets or alarms, separated by commas")
 
 /* Signed heads of the audit chains. */
 #define WP_CONFIG_ROUTER_AUDIT(X, T)                                                                         \

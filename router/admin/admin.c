@@ -12,6 +12,7 @@
 #include "base/log.h"
 #include "router/admin/admin_state.h"
 #include "router/admin/export.h"
+#include "router/admin/helpdesk.h"
 
 extern const struct admin_route admin_directory_routes[], admin_intake_routes[], admin_role_routes[];
 extern const struct admin_route admin_audit_routes[], admin_cluster_routes[], admin_journal_routes[],
@@ -134,6 +135,10 @@ static struct admin_answer route(struct wp_admin *admin, struct admin_request *r
                 request->name, admin->config.shard_count);
         }
         request->shard = (uint32_t)shard;
+    }
+    struct admin_answer refusal;
+    if (user && !admin_helpdesk_admit(admin, request, &refusal)) {
+        return refusal;
     }
     return request->route->handler(admin, request);
 }

@@ -7,6 +7,7 @@
 #define WP_ROUTER_ADMIN_H
 
 #include "base/buffer.h"
+#include "node/config/helpdesk.h"
 #include "node/http/management.h"
 #include "router/reactor/reactor.h"
 
@@ -28,6 +29,7 @@ struct wp_admin_config {
     uint32_t reactor_count;
     const char *const *gateways; /* names on the allow-list */
     uint32_t gateway_count;
+    struct wp_helpdesk_powers helpdesk;
 };
 
 /* `config` and what it points to stay with the caller and must outlive the admin. WP_E_NOMEM. */

@@ -98,6 +98,12 @@ void admin_journal_shard_wait(struct wp_admin *admin, uint32_t shard);
  * Errors of wp_reactor_look and of admin_task_perform. */
 int admin_leader_ask(
     struct wp_admin *admin, uint32_t shard, const char *path, struct admin_answer *ret_answer);
+/* What the leader of the request's shard answers to GET `path`, whose handler is `read`. */
+struct admin_answer admin_leader_read(struct wp_admin *admin, const struct admin_request *request,
+    const char *path, struct admin_answer (*read)(struct wp_admin *, const struct admin_request *));
+
+/* read.c: GET /v1/users/U/devices. */
+struct admin_answer admin_device_list(struct wp_admin *admin, const struct admin_request *request);
 
 /* cluster.c */
 /* Asks every reactor; the caller frees it. Errors of admin_task_perform. */

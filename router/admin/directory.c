@@ -8,6 +8,7 @@
 #include "base/clock.h"
 #include "base/error.h"
 #include "proto/frame.h"
+#include "router/admin/helpdesk.h"
 #include "router/admin/meta.h"
 
 #define ROWS_MAX 1000U
@@ -147,6 +148,12 @@ static struct admin_answer users_link(struct wp_admin *admin, const struct admin
                  : admin_ok(200, json_pack("{s:I}", "users", (json_int_t)json_array_size(rows)));
 }
 
+static struct admin_answer status_refusal(void)
+{
+    return admin_helpdesk_refusal(
+        "record that a sync has succeeded or stopped, which ends its alarm", "alarms");
+}
+
 static struct admin_answer status_record(
     struct wp_admin *admin, const struct admin_request *request, const char *key)
 {
@@ -163,23 +170,32 @@ static struct admin_answer status_record(
     if (error) {
         return admin_failure(error);
     }
-    struct wp_sync_status status = failed ? wp_sync_status_read(roster, key) : (struct wp_sync_status){0};
+    struct wp_sync_status status = wp_sync_status_read(roster, key);
     bool too_new = wp_roster_level(roster) < 3;
     wp_roster_release(&roster);
     if (too_new) {
         return admin_failure(WP_E_FEATURE_LEVEL);
     }
-    status.failed = failed;
-    if (ok) {
-        status.success_s = wp_clock_wall_ms() / 1000;
-        status.problems = (uint64_t)problems;
+    /* A refused report that would have raised the alarm, or started its timer, is recorded as a failure. */
+    bool denied = !failed && admin_helpdesk_lacks(request, admin->config.helpdesk.alarms);
+    if (failed || (denied && ok && (problems > 0 || !status.success_s))) {
+        status.failed = true;
+    } else if (denied) {
+        return status_refusal();
+    } else if (ok) {
+        status =
+            (struct wp_sync_status){.success_s = wp_clock_wall_ms() / 1000, .problems = (uint64_t)problems};
+    } else {
+        status = (struct wp_sync_status){0};
     }
     struct wp_roster_asked asked = {0};
     struct admin_answer refusal;
     (void)snprintf(asked.name, sizeof asked.name, "%s", key);
     wp_sync_status_format(&status, asked.value);
-    return admin_change_perform(admin, WP_META_POLICY, &asked, &refusal) ? refusal
-                                                                         : admin_ok(200, json_object());
+    if (admin_change_perform(admin, WP_META_POLICY, &asked, &refusal)) {
+        return refusal;
+    }
+    return denied ? status_refusal() : admin_ok(200, json_object());
 }
 
 static struct admin_answer status_report(struct wp_admin *admin, const struct admin_request *request)

@@ -70,3 +70,20 @@ int admin_leader_ask(
     admin_task_release(task);
     return error;
 }
+
+struct admin_answer admin_leader_read(struct wp_admin *admin, const struct admin_request *request,
+    const char *path, struct admin_answer (*read)(struct wp_admin *, const struct admin_request *))
+{
+    struct admin_request strict = *request;
+    strict.any = false;
+    struct admin_answer answer = read(admin, &strict);
+    if (answer.status != 421) {
+        return answer;
+    }
+    json_decref(answer.body);
+    if (admin_leader_ask(admin, request->shard, path, &answer)) {
+        return admin_refusal(WP_E_UNAVAILABLE,
+            "nothing was changed: the leader of shard %u did not answer; try again", request->shard);
+    }
+    return answer;
+}

@@ -318,6 +318,7 @@ struct devices_data {
     bool any;
     bool leading;
     bool person;
+    bool had_secret;
     bool active;
     bool left;      /* the staff directory */
     uint32_t links; /* that can still be used */
@@ -373,6 +374,7 @@ static void devices_run(struct admin_task *task, struct wp_reactor *reactor, uin
     }
     data->error = wp_machine_devices_each(machine, data->user, device_each, data);
     data->person = wp_machine_is_person(machine, data->user);
+    data->had_secret = wp_machine_level(machine) >= 2 && wp_machine_was_integration(machine, data->user);
     data->active = wp_machine_user_active(machine, data->user);
     struct wp_user_view user;
     if (!wp_machine_user_find(machine, data->user, &user)) {
@@ -433,7 +435,8 @@ static struct admin_answer devices_pack(struct wp_admin *admin, const struct dev
     json_t *profile = json_object();
     profile_put(profile, data->profile);
     return admin_ok(200,
-        json_pack("{s:o*, s:o*, s:i, s:o, s:s, s:s, s:s, s:o, s:s, s:i, s:s, s:o}", "silence_max_s",
+        json_pack("{s:o*, s:o*, s:o*, s:i, s:o, s:s, s:s, s:s, s:o, s:s, s:i, s:s, s:o}", "had_secret",
+            data->had_secret ? json_true() : NULL, "silence_max_s",
             data->silence_max_s ? json_integer(data->silence_max_s) : NULL, "left",
             data->left ? json_true() : NULL, "links", (int)data->links, "profile", profile, "user",
             data->user, "state", data->active ? "active" : "deactivated", "kind",
@@ -442,7 +445,7 @@ static struct admin_answer devices_pack(struct wp_admin *admin, const struct dev
             "shard", (int)data->shard, "role", data->leading ? "leader" : "follower", "devices", devices));
 }
 
-static struct admin_answer device_list(struct wp_admin *admin, const struct admin_request *request)
+struct admin_answer admin_device_list(struct wp_admin *admin, const struct admin_request *request)
 {
     struct devices_data *data = calloc(1, sizeof(*data));
     struct admin_task *task = data ? admin_task_create(admin, devices_run, devices_free, data) : NULL;
@@ -461,6 +464,6 @@ static struct admin_answer device_list(struct wp_admin *admin, const struct admi
 
 const struct admin_route admin_read_routes[] = {
     {"GET", "/v1/users", WP_OPERATOR_VIEWER, {NULL}, user_list, ADMIN_READ},
-    {"GET", "/v1/users/*/devices", WP_OPERATOR_VIEWER, {NULL}, device_list, ADMIN_READ},
+    {"GET", "/v1/users/*/devices", WP_OPERATOR_VIEWER, {NULL}, admin_device_list, ADMIN_READ},
     {0},
 };

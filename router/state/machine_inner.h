@@ -46,6 +46,7 @@ struct wp_share {
     uint64_t wiped_ms;
     uint64_t asked_ms; /* when the first administrator wanted it wiped */
     char asked_by[WP_NAME_SIZE_MAX + 1];
+    bool asked_by_helpdesk; /* From feature level 4: only an administrator can confirm that request. */
     uint8_t loss; /* enum wp_share_loss; none once it is wiped */
     uint64_t deposited_ms;
 };

@@ -331,6 +331,9 @@ static void hash_share(XXH3_state_t *state, const struct wp_share *share)
         wp_hash_u64(state, share->loss);
         wp_hash_u64(state, share->deposited_ms);
     }
+    if (share->asked_by_helpdesk) { /* Otherwise the hash is that of level 3. */
+        wp_hash_u64(state, share->asked_by_helpdesk);
+    }
 }
 
 static void hash_enrolled(XXH3_state_t *state, const struct wp_enrolled *enrolled)

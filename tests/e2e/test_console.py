@@ -175,10 +175,32 @@ def test_a_help_desk_acts_in_the_name_of_whoever_is_signed_in(prefix, make_playg
 
     device = Enrolled(Link(playground.ctl_json("enrol", "ann")["link"]), "phone", playground.endpoint())
     device.connect(device.enrolment()).close()
-    assert [wipe("maria"), wipe("MARIA"), wipe("omar")] == [False, False, True]
+    assert [wipe("maria"), wipe("omar")] == [False, False]
+    playground.configure("router-1", {"management.helpdesk_powers": "alarms, wipe"})
+    playground.restart("router-1")
+    assert [wipe("omar"), wipe("OMAR"), wipe("maria")] == [False, False, True]
     environment = {**os.environ, "WARDPOST_PERSON": "maria"}
     refusal = playground.ctl("device", "release", "--all", env=environment, check=65).stderr
     assert "helpdesk" in refusal
+
+
+@pytest.mark.slow
+def test_every_router_keeps_the_help_desk_from_an_integration(prefix, make_playground):
+    settings = {"management.console_group": grp.getgrgid(os.getgid()).gr_name}
+    routers = ["router-1", "router-2", "router-3"]
+    playground = make_playground("--routers", "3", settings=dict.fromkeys(routers, settings))
+    playground.admin("POST", "/v1/provision", {"users": [{"user": "lab", "devices": ["lis"]}]})
+    playground.admin("DELETE", "/v1/users/lab/devices/lis")
+    device = Enrolled(Link(playground.ctl_json("enrol", "ann")["link"]), "phone", playground.endpoint())
+    device.connect(device.enrolment()).close()
+    for router in routers:
+        with help_desk(prefix, playground.node(router)["socket"]) as request:
+            refusal = request("maria", "user deactivate", "lab")
+            assert refusal["status"] == 65 and "management.helpdesk_powers" in refusal["message"]
+            assert request("maria", "device lock", "ann/phone")["status"] == 0
+            waiting = request(router, "device wipe", "ann/phone")
+            assert waiting["status"] == 75 and "management.helpdesk_powers" in waiting["message"]
+        playground.restart(router)  # The next request meets a stored one.
 
 
 def test_only_the_consoles_group_may_name_a_person(shared, prefix):

@@ -76,13 +76,15 @@ tls:
 def test_settings_apply_by_role_and_then_by_name(tmp_path):
     init(tmp_path, {})
     first, second, gateway = (bundled(tmp_path, name) for name in ("router-1", "router-2", "gateway-1"))
-    done = init(tmp_path, {"router.yaml": "log_level: warn\nmanagement: {helpdesk_group: desk}\n",
+    done = init(tmp_path, {"router.yaml": "log_level: warn\nmanagement: {helpdesk_group: desk,"
+                                          " helpdesk_powers: [wipe, alarms]}\n",
                            "Router-2.YML": "log_level: debug\n", "gateway.yaml": "# Nothing yet.\n",
                            "router-9.yaml": "junk", "router.yaml.txt": "junk"})
     assert "router-9.yaml is ignored" in done.stderr and "router.yaml.txt is ignored" in done.stderr
     for name, was, level in (("router-1", first, "warn"), ("router-2", second, "debug")):
         assert bundled(tmp_path, name) == was | {
-            "log_level": level, "management": was["management"] | {"helpdesk_group": "desk"}}
+            "log_level": level, "management": was["management"] | {
+                "helpdesk_group": "desk", "helpdesk_powers": "wipe, alarms"}}
     assert bundled(tmp_path, "gateway-1") == gateway
 
 

@@ -32,6 +32,7 @@
 #define NAMES_MAX 32U
 #define ROWS_MAX 32U
 #define LOSES_SHARES 1U /* This nurse's phones lose their share where the others' are locked. */
+#define DESK_WIPES 2U   /* Where feature level 4 is reached, only the help desk asks to wipe her phones. */
 #define SWITCHES_OFF 3  /* Where there are roles, this nurse's phone is off while she is busy. */
 #define AWAY 4          /* Where mailboxes are small, this nurse's phone is off until the faults end. */
 #define SENDER_PAGES 8U /* Too few for a flood. */
@@ -51,7 +52,7 @@ struct phone {
 struct view {
     uint64_t index, mailbox;
     bool deactivated, full;
-    uint32_t phone_count;
+    uint32_t level, phone_count;
     struct phone phones[PHONES_MAX];
 };
 
@@ -59,7 +60,7 @@ struct user {
     char name[16];
     struct view view;
     struct sim_order *order;
-    uint32_t grants;
+    uint32_t grants, wipes;
     bool granted, has_left;
     uint64_t busy_us;        /* Until then, the person does not look at a phone. */
     uint64_t able_us;        /* Since when it has had a phone and room in its mailbox; 0: not now. */
@@ -359,6 +360,22 @@ static void share_change(struct user *user, struct phone *phone)
     }
 }
 
+/* Two logins of the help desk ask, which is not enough. */
+static void helpdesk_wipe(struct user *user, Wp__CommandDeviceWipe *wipe)
+{
+    wipe->alone = false;
+    wipe->from_helpdesk = true;
+    wipe->by = wp_lend_text(user->wipes++ % 2 ? "omar" : "maria");
+    if (user->view.level >= 4) {
+        user_order(user, WP_COMMAND_DEVICE_WIPE, &wipe->base);
+    }
+}
+
+static bool is_helpdesks(const struct user *user)
+{
+    return user == &ward.users[DESK_WIPES] && sim_cluster.last_level >= 4;
+}
+
 static void nurse_change(struct user *user)
 {
     struct phone *phone = &user->view.phones[sim_random(user->view.phone_count)];
@@ -375,7 +392,11 @@ static void nurse_change(struct user *user)
     } else if (locks) {
         user_order(user, WP_COMMAND_DEVICE_LOCK, &lock.base);
     } else if (sim_chance(200)) {
-        user_order(user, WP_COMMAND_DEVICE_WIPE, &wipe.base);
+        if (is_helpdesks(user)) {
+            helpdesk_wipe(user, &wipe);
+        } else {
+            user_order(user, WP_COMMAND_DEVICE_WIPE, &wipe.base);
+        }
     } else if (sim_chance(200)) {
         nurse_leave(user);
     } else if (user->grants < PHONE_NUMBER_MAX) {
@@ -1034,10 +1055,15 @@ void sim_ward_look(const struct wp_machine *machine)
         }
         view->index = machine->applied_index;
         view->mailbox = mailbox->number;
+        view->level = machine->level;
         view->deactivated = mailbox->deactivated_ms != 0;
         view->phone_count = mailbox->device_count < PHONES_MAX ? mailbox->device_count : PHONES_MAX;
         for (uint32_t i = 0; i < view->phone_count; i++) {
             phone_look(mailbox, mailbox->devices[i], &view->phones[i]);
+            if (is_helpdesks(user) && machine->epoch.number == 0 &&
+                wp_device_barred(mailbox->devices[i]) == WP_E_WIPED) {
+                sim_breach("I4", "the help desk alone has wiped %s/%s", user->name, view->phones[i].name);
+            }
         }
         uint64_t messages, bytes;
         wp_mailbox_backlog(mailbox, &messages, &bytes);

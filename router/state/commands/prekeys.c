@@ -36,6 +36,7 @@ static void share_put(struct wp_share *share, Wp__RecordEnrolled *record)
     record->wiped_ms = share->wiped_ms;
     record->wipe_by = share->asked_by;
     record->wipe_asked_ms = share->asked_ms;
+    record->wipe_from_helpdesk = share->asked_by_helpdesk;
     record->share_loss = WP_BUG == 105 ? 0 : share->loss; /* 105: a lost share is not persisted */
     record->deposited_ms = share->deposited_ms;
 }
@@ -59,6 +60,7 @@ static int share_load(struct wp_share *share, const Wp__RecordEnrolled *record)
     share->wrong = record->proofs_wrong;
     share->wiped_ms = record->wiped_ms;
     share->asked_ms = record->wipe_asked_ms;
+    share->asked_by_helpdesk = record->wipe_from_helpdesk;
     share->deposited_ms = record->deposited_ms;
     strcpy(share->asked_by, record->wipe_by);
     return WP_OK;

@@ -11,6 +11,7 @@
 #include <sodium.h>
 #include <stdio.h>
 
+#include "base/bug.h"
 #include "base/error.h"
 #include "router/state/grants.h"
 #include "router/state/reroute.h"
@@ -153,9 +154,13 @@ const struct wp_command_kind wp_command_share_ask = {
 /* --- wipe --------------------------------------------------------------------------------------------------
  */
 
-/* Whether another administrator asked for it just now. */
-static bool wipe_confirmed(const struct wp_machine *machine, const struct wp_share *share, const char *by)
+/* Whether somebody else asked for it just now, and one of the two is an administrator. */
+static bool wipe_confirmed(
+    const struct wp_machine *machine, const struct wp_share *share, const char *by, bool helpdesk)
 {
+    if (helpdesk && share->asked_by_helpdesk && !WP_BUG_IS(HELPDESK_WIPES_ALONE)) {
+        return false;
+    }
     return share->asked_by[0] && strcmp(share->asked_by, by) != 0 &&
            machine->time_ms < share->asked_ms + WIPE_CONFIRM_MS;
 }
@@ -177,7 +182,8 @@ static int apply_device_wipe(struct wp_machine *machine, const void *message, st
     }
     struct wp_share *share = &device->enrolled->share;
     int error = WP_OK;
-    if (command->alone || wipe_confirmed(machine, share, command->by)) {
+    bool helpdesk = command->from_helpdesk && machine->level >= 4;
+    if (command->alone || wipe_confirmed(machine, share, command->by, helpdesk)) {
         share->wiped_ms = machine->time_ms;
         sodium_memzero(share->proof, sizeof share->proof);
         sodium_memzero(share->proof_before, sizeof share->proof_before);
@@ -187,6 +193,7 @@ static int apply_device_wipe(struct wp_machine *machine, const void *message, st
     } else {
         strcpy(share->asked_by, command->by); /* checked before */
         share->asked_ms = machine->time_ms;
+        share->asked_by_helpdesk = helpdesk;
     }
     machine->shares_version++;
     return error ? error : wp_enrolled_put(machine, mailbox, device);

@@ -124,6 +124,8 @@ static void test_mistakes_of_a_router(void **state)
         {ROUTER "port: 1\n", "r.yaml:8: unknown key \"port\"; it belongs under \"fabric\""},
         {ROUTER "  log_level: info\n",
             "r.yaml:8: unknown key \"log_level\" in \"fabric\"; it belongs at the top of the file"},
+        {ROUTER "management:\n  helpdesk_powers: wipe, secret\n",
+            "r.yaml:9: \"helpdesk_powers\" must list wipe, secrets or alarms, not \"secret\""},
         {ROUTER "management:\n  colour: red\n",
             "r.yaml:9: unknown key \"colour\" in \"management\"; known keys: address, allow_remote, socket"},
         {ROUTER "zzzzzzzzzzzz: 1\n", "r.yaml:8: unknown key \"zzzzzzzzzzzz\"; known keys: node, log_level, "

@@ -1,4 +1,5 @@
 /* A person's device from its link to its lock, as a gateway and the administrator see it, with real keys. */
+#include "router/admin/admin_state.h"
 #include "tests/unit/router/router_fixture.h"
 
 #include <sodium.h>
@@ -31,10 +32,11 @@ struct person {
     uint64_t session;
 };
 
-static void rig_up(struct rig *rig)
+static void rig_up_at(struct rig *rig, uint32_t level)
 {
     *rig = (struct rig){.session = 100};
     router_init(&rig->router);
+    rig->router.feature_level = level;
     router_up(&rig->router);
     gateway_up(&rig->gateway, &rig->router);
     wp_sign_key_make(&rig->root);
@@ -42,6 +44,11 @@ static void rig_up(struct rig *rig)
     assert_int_equal(wp_issuer_sign(&rig->root, CLUSTER_ID, rig->issuer.public_key, wp_clock_wall_ms(),
                          &rig->issuer_signed),
         WP_OK);
+}
+
+static void rig_up(struct rig *rig)
+{
+    rig_up_at(rig, WP_FEATURE_LEVEL_MAX);
 }
 
 static void rig_down(struct rig *rig)
@@ -715,6 +722,57 @@ static void test_a_wiped_device_hears_it(void **state)
     rig_down(&rig);
 }
 
+/* Asks for the wipe of bob's phone, and returns whether it is wiped then. */
+static bool wipe_ask(struct rig *rig, const char *actor, enum wp_role role, int status)
+{
+    struct wp_buffer out = WP_BUFFER_INIT;
+    const struct wp_management_request wipe = {
+        .method = "POST", .path = "/v1/users/bob/devices/phone/wipe", .actor = actor, .role = role};
+    assert_int_equal(wp_admin_handle(rig->router.admin, &wipe, &out), status);
+    wp_buffer_free(&out);
+    json_t *answer = router_request(&rig->router, 200, "GET", wipe.path, NULL);
+    bool wiped = json_is_true(json_object_get(answer, "wiped"));
+    json_decref(answer);
+    return wiped;
+}
+
+static void phone_renew(struct rig *rig)
+{
+    struct person bob;
+    json_decref(router_request(&rig->router, 200, "DELETE", "/v1/users/bob/devices/phone", NULL));
+    person_make(rig, &bob, "bob", "phone");
+}
+
+/* Below level 4 the help desk is refused where it would be the first to ask. */
+static void test_a_wipe_needs_an_administrator(void **state)
+{
+    (void)state;
+    for (uint32_t level = 3; level <= 4; level++) {
+        int first = level < 4 ? 409 : 200;
+        struct rig rig;
+        struct person bob;
+        rig_up_at(&rig, level);
+        user_add(&rig, "bob");
+        person_make(&rig, &bob, "bob", "phone");
+        assert_false(wipe_ask(&rig, "omar(desk)", WP_OPERATOR_HELPDESK, first));
+        assert_false(wipe_ask(&rig, "ann(desk)", WP_OPERATOR_HELPDESK, first));
+        assert_false(wipe_ask(&rig, "ann", WP_OPERATOR_ADMIN, 200)); /* She is one person. */
+        assert_true(wipe_ask(&rig, "omar(desk)", WP_OPERATOR_HELPDESK, 200));
+
+        phone_renew(&rig);
+        assert_false(wipe_ask(&rig, "omar(desk)", WP_OPERATOR_HELPDESK, first));
+        assert_int_equal(wipe_ask(&rig, "ann", WP_OPERATOR_ADMIN, 200), level == 4);
+
+        phone_renew(&rig);
+        json_decref(
+            router_request(&rig.router, 200, "POST", "/v1/policies/wipe_admins", "{\"value\":\"one\"}"));
+        assert_false(wipe_ask(&rig, "omar(desk)", WP_OPERATOR_HELPDESK, first));
+        rig.router.admin->config.helpdesk.wipe = true;
+        assert_true(wipe_ask(&rig, "omar(desk)", WP_OPERATOR_HELPDESK, 200));
+        rig_down(&rig);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -728,6 +786,7 @@ int main(void)
         cmocka_unit_test(test_a_lock_ends_the_session),
         cmocka_unit_test(test_a_device_says_that_it_heard_of_its_lock),
         cmocka_unit_test(test_a_wiped_device_hears_it),
+        cmocka_unit_test(test_a_wipe_needs_an_administrator),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -171,8 +171,8 @@ export function Devices({ user, changed, printCard }: DevicesProps): VNode {
         {held && !locked && <Release name={name} done={list.reload} />}
         <Confirm label="Wipe" title={`Wipe ${name}?`} verb="Wipe permanently" act={() => wipe(name)}>
           <p>
-            The messages on this device become permanently unreadable. By default, a second administrator must request the same wipe within
-            10 minutes.
+            The messages on this device become permanently unreadable. By default, a second person must request the same wipe within 10
+            minutes, and one of you must be an administrator.
           </p>
         </Confirm>
       </div>
