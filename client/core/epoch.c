@@ -79,7 +79,7 @@ static int replay_prepare(struct wp_core *core, const struct wp_row *row, const 
     uint32_t ttl_s = message->ttl_s ? message->ttl_s : ttl_default_s;
     letter->id = message->letter_id.len > 0 ? message->letter_id : wire_id;
     struct wp_address to = wp_message_address(message);
-    wp_copy_address(message, wp_address_parse_chat(message->chat).name, letter);
+    wp_resend_address(message, wp_address_parse_chat(message->chat).name, letter);
     outgoing->alone = outgoing->replay = true;
     outgoing->ttl_s = age_s(core, message) < ttl_s ? ttl_s - (uint32_t)age_s(core, message) : 0;
     if (message->stat && (!wp_stat_is_unanswered(message) || message->stat->closed)) {

@@ -235,7 +235,7 @@ int wp_message_again(
         outgoing.resends = message->wire_id.len > 0 ? message->wire_id : message->id;
     }
     letter.id = message->id;
-    wp_copy_address(message, person, &letter);
+    wp_resend_address(message, person, &letter);
     bool is_first = to.kind == WP_ADDRESS_NONE && entry->state == WP__HOME_STATE__HOME_WAITING;
     if (to.kind == WP_ADDRESS_NONE) {
         if (wp_message_introduces(message, person)) { /* It makes a page theirs, even if they are off duty. */

@@ -15,7 +15,7 @@ struct wp_address wp_message_address(const Wp__HomeMessage *message)
     return wp_address_parse_chat(message->chat);
 }
 
-void wp_copy_address(const Wp__HomeMessage *message, const char *person, Wp__Letter *letter)
+void wp_resend_address(const Wp__HomeMessage *message, const char *person, Wp__Letter *letter)
 {
     struct wp_address chat = wp_address_parse_chat(message->chat);
     letter->to_team = wp_message_address(message).kind == WP_ADDRESS_TEAM;

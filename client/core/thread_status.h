@@ -14,7 +14,7 @@ static inline bool wp_message_is_listed(const Wp__HomeMessage *message)
 /* To whom this user's message went. The kind is WP_ADDRESS_NONE for a list, whatever its conversation. */
 struct wp_address wp_message_address(const Wp__HomeMessage *message);
 /* Names, in the letter for one person, the conversation to which this user's message belongs. */
-void wp_copy_address(const Wp__HomeMessage *message, const char *person, Wp__Letter *letter);
+void wp_resend_address(const Wp__HomeMessage *message, const char *person, Wp__Letter *letter);
 /* How other devices know the message. It borrows from it. */
 Wp__Reference wp_message_reference(const Wp__HomeMessage *message);
 bool wp_names_have(char *const *names, size_t count, const char *name);
