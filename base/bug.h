@@ -121,6 +121,7 @@
     X(ROLE_NOTICES_IN_TWO_LANES, 205, "the end of a shift is announced in another lane than its start")      \
     X(NEW_END_NOT_ANNOUNCED, 206, "a holder is not told that the shift has another end")                     \
     X(NOTICE_ENDS_STAT, 186, "the acknowledgement of a notice ends the STAT")                                \
+    X(REQUEST_STAYS_AT_HOME, 246, "readers on other shards are not asked to pass a text on")                 \
     X(STORED_COUNTS_AS_SHOWN, 200, "a text that is stored on a device counts as shown")                      \
     X(RAISED_STAT_UNTIMED, 215, "a resend waits for the deadline of a STAT that a recovery has lost")        \
     /* Time. */                                                                                              \

@@ -173,6 +173,7 @@ const char *wp_receipt_state_name(Wp__ReceiptState state)
         [WP__RECEIPT_STATE__CLOSED] = "closed",
         [WP__RECEIPT_STATE__CLOSED_TEAM] = "closed",
         [WP__RECEIPT_STATE__RESEND] = "resend",
+        [WP__RECEIPT_STATE__WANTED] = "wanted",
         [WP__RECEIPT_STATE__RECALLED] = "recalled",
         [WP__RECEIPT_STATE__CANCELLED] = "cancelled",
         [WP__RECEIPT_STATE__REPLACED] = "replaced",

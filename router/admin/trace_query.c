@@ -56,6 +56,7 @@ static const struct {
     [WP_STEP_ADDED] = {"joined-team", "passed to the new member", false},
     [WP_STEP_REMOVED] = {"left-team", "no longer expected from", false},
     [WP_STEP_RESEND_ASKED] = {"resend-requested", "sender asked to resend it to", false},
+    [WP_STEP_WANTED] = {"text-requested", "readers asked to pass the text on to", true},
     [WP_STEP_NOTICE_QUEUED] = {"notice-queued", "notice without the text queued for", false},
     [WP_STEP_NOTICE_DELIVERED] = {"notice-delivered", "notice stored on a device of", false},
     [WP_STEP_HOLDER] = {"passed-to-holder", "the role is held by", true},

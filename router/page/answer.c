@@ -12,6 +12,7 @@
 #include "base/try.h"
 #include "router/page/home.h"
 #include "router/page/outcome.h"
+#include "router/page/wanted.h"
 
 static struct wp_step answer_step(
     const struct wp_page_run *run, enum wp_page_step_kind kind, const struct wp_page_answer *answer)
@@ -54,7 +55,8 @@ static int notice_acknowledgement_take(struct wp_page_run *run, const struct wp_
         state = WP__RECEIPT_STATE__ACKNOWLEDGED_COVER;
     }
     WP_TRY(wp_page_receipt(run, page->head.sender, state, answer->person, WP_E_UNREADABLE));
-    return turn_end(run, WP_STEP_NOTICE_ACKNOWLEDGED, answer);
+    WP_TRY(turn_end(run, WP_STEP_NOTICE_ACKNOWLEDGED, answer));
+    return wp_page_text_request(run, answer->person, answer->device);
 }
 
 /* The person's other devices are notified too, so that they stop ringing. */

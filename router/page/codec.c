@@ -78,6 +78,7 @@ static const struct {
     [WP_STEP_DEADLINE] = {STORED(DEADLINE), START},
     [WP_STEP_SUPERSEDED] = {STORED(SUPERSEDED), NONE},
     [WP_STEP_READER] = {STORED(READER), NONE},
+    [WP_STEP_WANTED] = {STORED(WANTED), NONE},
     [WP_STEP_OWNER] = {STORED(OWNER), OWNER},
     [WP_STEP_OWNER_REACHED] = {STORED(OWNER_REACHED), NONE},
     [WP_STEP_OVERDUE] = {STORED(OVERDUE), NONE},
@@ -413,7 +414,7 @@ static bool event_decode(const Wp__TraceSignal *signal, struct wp_page_event *ev
     event->kind = WP_ON_STEP;
     bool needs_name = stored->kind == STORED(ACKNOWLEDGED) || stored->kind == STORED(REACHED) ||
                       stored->kind == STORED(REACHED_PERSON) || stored->kind == STORED(CHOICE) ||
-                      stored->kind == STORED(OWNER);
+                      stored->kind == STORED(OWNER) || stored->kind == STORED(WANTED);
     return (!needs_name || stored->name[0]) && wp_step_decode(stored, &event->step);
 }
 

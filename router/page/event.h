@@ -60,6 +60,7 @@ enum wp_page_event_kind {
     WP_ON_NOTICE_OFFERED,  /* turn */
     WP_ON_READER_TURN,     /* turn: the person has had an earlier text. */
     WP_ON_READER_OFFERED,  /* turn */
+    WP_ON_NOTICE_QUEUED,   /* party */
 
     WP_PAGE_EVENT_KINDS
 };

@@ -1,4 +1,4 @@
-/* The table of events, and the two that belong to no other file. */
+/* The table of events, and those that belong to no other file. */
 #include "router/page/page.h"
 
 #include "base/assert.h"
@@ -14,6 +14,7 @@
 #include "router/page/membership.h"
 #include "router/page/replacement.h"
 #include "router/page/review.h"
+#include "router/page/wanted.h"
 
 static int on_note(struct wp_page_run *run, const struct wp_page_event *event)
 {
@@ -26,6 +27,14 @@ static int on_text(struct wp_page_run *run, const struct wp_page_event *event)
         return WP_OK;
     }
     return wp_page_emit(run, (struct wp_page_effect){WP_DO_KEEP_TEXT, .text = event->text});
+}
+
+static int on_step(struct wp_page_run *run, const struct wp_page_event *event)
+{
+    if (event->step.kind == WP_STEP_WANTED) {
+        return wp_page_request_take(run, event->step);
+    }
+    return wp_page_on_step(run, event);
 }
 
 static wp_page_handler *const handlers[WP_PAGE_EVENT_KINDS] = {
@@ -44,7 +53,7 @@ static wp_page_handler *const handlers[WP_PAGE_EVENT_KINDS] = {
     [WP_ON_CLOSE] = wp_page_on_close,
     [WP_ON_RECALL] = wp_page_on_recall,
 
-    [WP_ON_STEP] = wp_page_on_step,
+    [WP_ON_STEP] = on_step,
     [WP_ON_INHERIT] = wp_page_on_inherit,
 
     [WP_ON_SUPERSEDED] = wp_page_on_superseded,
@@ -82,6 +91,7 @@ static wp_page_handler *const handlers[WP_PAGE_EVENT_KINDS] = {
     [WP_ON_REVIEW] = wp_page_on_review,
     [WP_ON_NOTICE_TURN] = wp_page_on_notice_turn,
     [WP_ON_NOTICE_OFFERED] = wp_page_on_notice_offered,
+    [WP_ON_NOTICE_QUEUED] = wp_page_on_notice_queued,
 };
 
 static bool calls_covers(const struct wp_page_event *event)

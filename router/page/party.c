@@ -143,6 +143,10 @@ static int party_take(struct wp_parties *parties, const struct wp_step *step)
     case WP_STEP_OWNER_REACHED:
         party->is_awaited = false;
         break;
+    case WP_STEP_WANTED:
+        party->wanted_ms = step->time_ms;
+        party->wanted_round = step->round;
+        break;
     default:
         break;
     }
@@ -162,6 +166,7 @@ int wp_parties_take(struct wp_parties *parties, const struct wp_step *step)
         return party_take(parties, step);
     case WP_STEP_OWNER:
     case WP_STEP_OWNER_REACHED:
+    case WP_STEP_WANTED:
     case WP_STEP_ACCEPTED:
     case WP_STEP_ADDED:
     case WP_STEP_READER:

@@ -44,7 +44,9 @@ struct wp_party {
     bool declined, acknowledged_notice;
     bool acknowledged; /* This page, with its text. */
     bool is_awaited;   /* They are an owner, and the page is open until they have it. */
-    uint64_t owner_ms; /* Since when they have been an owner; 0: they are none. */
+    uint8_t wanted_round;
+    uint64_t wanted_ms; /* When the text was last requested for them, in `wanted_round`; 0: never. */
+    uint64_t owner_ms;  /* Since when they have been an owner; 0: they are none. */
 };
 
 /* Whether they have ended their own turn, and every later one. */

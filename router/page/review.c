@@ -12,6 +12,7 @@
 #include "base/error.h"
 #include "base/try.h"
 #include "router/page/home.h"
+#include "router/page/wanted.h"
 
 /* The most that the user can do in this turn. */
 static enum wp_ability ability_of(const struct wp_page_user *user, const struct wp_party_contact *turn)
@@ -160,7 +161,7 @@ int wp_page_on_review_party(struct wp_page_run *run, const struct wp_page_event 
     const char *person = event->party.person;
     const struct wp_party_contact *turn = turn_unserved(run, person);
     if (!turn) {
-        return WP_OK;
+        return wp_page_text_request(run, person, NULL);
     }
     if (run->page->head.resendable && turn->round == 0 &&
         !run->world->view->has_key_part(run->world->context, person)) {

@@ -29,6 +29,7 @@ const struct wp_page_rules wp_page_rules_level_4 = {
     .goes_onward = true,
     .holds_text_until_end = true,
     .releases_to_new_members = true,
+    .asks_readers = true,
     .ages = true,
     .starts_by_own_time = true,
     .alarm_ms = UINT64_MAX,

@@ -33,6 +33,8 @@ struct wp_page_rules {
     bool holds_text_until_end;
     /* A team's new member gets the held text, because they may have a key part as a cover. */
     bool releases_to_new_members;
+    /* Those who have the text of a STAT are asked to pass it on to somebody who gets only a notice. */
+    bool asks_readers;
     /* After the policy's time, it no longer follows a team to new members or a role to new holders. */
     bool ages;
     /* It starts no later than the home hears of it, even if the accepting shard's time is ahead. */

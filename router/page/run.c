@@ -114,7 +114,8 @@ int wp_page_notice_offer(struct wp_page_run *run, enum wp_notice_reason reason, 
 
 int wp_page_notice_queue(struct wp_page_run *run, const char *person, bool as_message)
 {
-    return wp_page_emit(run, (struct wp_page_effect){WP_DO_NOTICE_QUEUE, .queue = {person, as_message}});
+    WP_TRY(wp_page_emit(run, (struct wp_page_effect){WP_DO_NOTICE_QUEUE, .queue = {person, as_message}}));
+    return wp_page_raise(run, (struct wp_page_event){WP_ON_NOTICE_QUEUED, .party.person = person});
 }
 
 struct wp_page_user wp_page_user_find(const struct wp_page_run *run, const char *name)

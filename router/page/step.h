@@ -33,6 +33,8 @@ enum wp_page_step_kind {
     WP_STEP_COVER_REFUSED,       /* With `refusal`: a person in `round`, or a whole team or role. */
     WP_STEP_CALLED,              /* This shard takes part in `round`, a `call` to the address `name`. */
     WP_STEP_READER,              /* They have had the text of an earlier page since `time_ms`. */
+    WP_STEP_WANTED, /* Their notice of `round` lacks the text; with `device`, they have acknowledged it there.
+                       The home records this too, if it asks the readers. */
 
     /* What the home learns. */
     WP_STEP_JOINED,         /* The shard `join` has recipients. */

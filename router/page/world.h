@@ -63,10 +63,11 @@ enum wp_page_user_kind {
 struct wp_page_user {
     enum wp_page_user_kind kind;
     bool deactivated;
-    bool can_acknowledge; /* On some usable device. */
-    bool has_prekey;      /* A sender can start a session with some usable device. */
-    uint64_t reused_ms;   /* When the name passed to this user; 0: nobody had it before. */
-    const char *device;   /* The newest usable one, since an older one may lie in a drawer; or NULL. */
+    bool can_acknowledge;   /* On some usable device. */
+    bool has_prekey;        /* A sender can start a session with some usable device. */
+    bool device_has_prekey; /* With `device` itself. */
+    uint64_t reused_ms;     /* When the name passed to this user; 0: nobody had it before. */
+    const char *device;     /* The newest usable one, since an older one may lie in a drawer; or NULL. */
     uint64_t device_created_ms;
 };
 

@@ -386,6 +386,10 @@ static void phone_remove(struct world *world, uint32_t person, int error)
         &(struct wp_page_event){WP_ON_DEVICES_CHANGED, .party.person = person_names[person]});
     if (world->queued[person] & HAS_MESSAGE) {
         entry_lose(person, error);
+        if (error == WP_E_STALE_DEVICES && scenario->head.resendable) {
+            scenario->oracle->receipt(
+                world, scenario->head.sender, WP__RECEIPT_STATE__RESEND, person_names[person], WP_OK);
+        }
     }
     world->queued[person] &= HAS_NOTICE | HAS_ONWARD;
     world->stored[person] = world->earlier.stored[person] = world->earlier.queued[person] = 0;

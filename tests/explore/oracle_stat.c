@@ -24,6 +24,48 @@ static unsigned can_answer(const struct world *world, uint32_t round)
     return round_people(world, round) & ~(unsigned)(world->left | world->history.passed);
 }
 
+/* Those whose phone has stored the text, as far as the home can know of their shard. */
+static unsigned text_holders(const struct world *world)
+{
+    unsigned holders = 0;
+    for (enum person person = 0; person < PEOPLE; person++) {
+        if (world->stored[person] & HAS_TEXT && (person_shard(person) == HOME || !world->inbox[HOME].count)) {
+            holders |= BIT(person);
+        }
+    }
+    return holders;
+}
+
+static void lack_observe(struct world *world)
+{
+    struct history *history = &world->history;
+    unsigned able = 0;
+    for (uint32_t round = 0; round <= history->rounds; round++) {
+        able |= can_answer(world, round);
+    }
+    for (enum person person = 0; person < PEOPLE; person++) {
+        unsigned has = world->queued[person] | world->stored[person];
+        if (has && !(has & HAS_TEXT) && able & ~history->lacking & BIT(person)) {
+            history->lacking |= BIT(person);
+            history->unasked[person] = (uint8_t)text_holders(world);
+        }
+        history->unasked[person] &= ~world->left;
+    }
+}
+
+static void request_check(struct world *world, const char *user, enum person lacking)
+{
+    struct history *history = &world->history;
+    require(history->rung & BIT(lacking) && !has_key_part(world, lacking),
+        "the text is requested for somebody who was not rung, or has a key part");
+    if (strcmp(user, scenario->head.sender) == 0) {
+        require(!scenario->head.from_system, "an integration is asked to pass its text on");
+        return;
+    }
+    require(history->rung & BIT(person_named(user)), "somebody is asked for a text that they never got");
+    history->unasked[lacking] &= ~BIT(person_named(user));
+}
+
 static void stat_observe(struct world *world)
 {
     struct history *history = &world->history;
@@ -35,6 +77,7 @@ static void stat_observe(struct world *world)
     if (history->rounds > 0 || !able) {
         history->steady &= able;
     }
+    lack_observe(world);
 }
 
 static void stat_round(struct world *world, const char *address)
@@ -67,6 +110,7 @@ static void stat_queued(struct world *world, enum person person, unsigned conten
     require(!(world->left & BIT(person)), "somebody who has left gets it");
     world->history.rung |= BIT(person);
     world->history.silenced &= ~BIT(person);
+    lack_observe(world);
 }
 
 /* Whether the receipt says that the STAT has ended. It must then be true. */
@@ -107,11 +151,17 @@ static void stat_receipt(
         require(
             history->passed & BIT(person_named(name)), "somebody is said to have passed it on, and has not");
     }
+    if (state == WP__RECEIPT_STATE__WANTED) {
+        request_check(world, user, person_named(name));
+    }
     if (strcmp(user, scenario->head.sender) != 0) {
         history->silenced |= (unsigned)ends << person_named(user);
         return;
     }
     history->sender_saw_end |= ends;
+    if (state == WP__RECEIPT_STATE__WANTED || state == WP__RECEIPT_STATE__RESEND) {
+        history->sender_asked |= BIT(person_named(name));
+    }
     if (state == WP__RECEIPT_STATE__OVERDUE_ROLE) {
         require(!history->sender_saw_overdue, "the sender reads twice that it is overdue");
         require(!history->sender_saw_end, "the sender reads that it is overdue after it has ended");
@@ -164,6 +214,12 @@ static void stat_at_rest(struct world *world, bool waits, bool resends)
     require(waits || (alarm && history->rounds + 1U == ROUNDS), "it stands still before the last resort");
     for (uint32_t round = 0; round <= history->rounds; round++) {
         reach_check(world, can_answer(world, round), resends);
+    }
+    require(scenario->head.from_system || !(history->lacking & ~history->sender_asked),
+        "somebody has only a notice, and the sender is not asked for the text");
+    for (enum person person = 0; person < PEOPLE; person++) {
+        require(
+            !history->unasked[person], "somebody has only a notice, and a reader is not asked for the text");
     }
 }
 

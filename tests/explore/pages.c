@@ -13,7 +13,7 @@
 
 /* A new member must be copied and hashed here. This misses one that fits into padding. */
 _Static_assert(
-    sizeof(void *) != 8 || (sizeof(struct wp_page) == 432 && sizeof(struct wp_party) == 40 &&
+    sizeof(void *) != 8 || (sizeof(struct wp_page) == 432 && sizeof(struct wp_party) == 48 &&
                                sizeof(struct wp_party_contact) == 24 && sizeof(struct wp_party_device) == 48),
     "The page has changed.");
 
@@ -83,7 +83,7 @@ static uint64_t parties_hash(const struct wp_parties *parties)
         const struct wp_party *party = &parties->items[i];
         hash += HASH(1, NAME(party->name), party->refused_ms, (uint64_t)party->refusal, party->removed,
             party->expired, party->declined, party->acknowledged_notice, party->acknowledged,
-            party->is_awaited, party->owner_ms);
+            party->is_awaited, party->owner_ms, party->wanted_ms, party->wanted_round);
     }
     for (uint32_t i = 0; i < parties->device_count; i++) {
         const struct wp_party_device *device = &parties->devices[i];

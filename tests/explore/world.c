@@ -112,7 +112,7 @@ static struct wp_page_user view_user(void *context, const char *name)
         return (struct wp_page_user){WP_PAGE_USER_PERSON, .deactivated = true};
     }
     return (struct wp_page_user){WP_PAGE_USER_PERSON, .can_acknowledge = true, .has_prekey = true,
-        .device = "phone", .device_created_ms = world->phone_ms[person]};
+        .device_has_prekey = true, .device = "phone", .device_created_ms = world->phone_ms[person]};
 }
 
 static int view_team(void *context, const char *name, struct wp_page_team *ret_team)

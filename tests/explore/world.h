@@ -35,10 +35,14 @@ struct history {
     uint64_t earlier_round_ms; /* The same for the page that it replaces, if that was open. */
     uint8_t earlier_rounds;
     bool was_replaced;
-    uint8_t owner;      /* They acknowledged the STAT that an urgent page corrects. */
-    uint8_t told;       /* Their phone has had the text of that correction. */
-    bool was_passed_on; /* A phone has had the notice that it has reached nobody. */
-    uint8_t unused[3];
+    uint8_t owner;        /* They acknowledged the STAT that an urgent page corrects. */
+    uint8_t told;         /* Their phone has had the text of that correction. */
+    bool was_passed_on;   /* A phone has had the notice that it has reached nobody. */
+    uint8_t lacking;      /* Their phone has had only a notice while they could answer. */
+    uint8_t sender_asked; /* The sender was asked to send them the text. */
+    uint8_t
+        unasked[PEOPLE]; /* For each who is lacking: those who had the text then, and are yet to be asked. */
+    uint8_t unused[4];
     uint8_t rounds;    /* The steps that the trace has shown. */
     uint8_t turn_came; /* Those who have held the role, or been at a step that was reached. */
     uint8_t readers;   /* They acknowledged it with the text before their eyes. */

@@ -74,6 +74,18 @@ static bool ends_stat(
            strcmp(trace->page.head.sender, mailbox->user) != 0;
 }
 
+/* Whether the notice asks a sender for the text. A reader's shard has the trace, and a reader is not woken.
+ */
+static bool asks_sender(
+    const struct wp_machine *machine, const struct wp_mailbox *mailbox, const struct wp_row *row)
+{
+    if (row->receipt_state != WP__RECEIPT_STATE__WANTED) {
+        return row->receipt_state == WP__RECEIPT_STATE__RESEND;
+    }
+    const struct wp_trace *trace = wp_trace_newest(machine, row->id);
+    return !trace || strcmp(trace->page.head.sender, mailbox->user) == 0;
+}
+
 struct party_search {
     uint64_t mailbox;
     bool found;
@@ -101,8 +113,8 @@ static struct wp_row *ringing_next(const struct wp_machine *machine, const struc
         bool rings = row->receipt_state == WP__RECEIPT_STATE__OVERDUE ||
                      row->receipt_state == WP__RECEIPT_STATE__OVERDUE_TEAM ||
                      row->receipt_state == WP__RECEIPT_STATE__OVERDUE_ROLE ||
-                     row->receipt_state == WP__RECEIPT_STATE__DELAYED ||
-                     row->receipt_state == WP__RECEIPT_STATE__RESEND || ends_stat(machine, mailbox, row);
+                     row->receipt_state == WP__RECEIPT_STATE__DELAYED || asks_sender(machine, mailbox, row) ||
+                     ends_stat(machine, mailbox, row);
         if (lane != WP__LANE__RECEIPT) {
             rings =
                 !row->quiet && !(row->sender && wp_slice_equal(wp_intern_name(&machine->intern, row->sender),
@@ -133,10 +145,10 @@ bool wp_machine_push_backlog(const struct wp_machine *machine, uint64_t mailbox,
     const struct wp_row *notice =
         ringing_next(machine, box, found, WP__LANE__RECEIPT, woken[WP__LANE__RECEIPT], now_ms);
     bool resend = false, delayed = false;
-    while (notice &&
-           (notice->receipt_state == WP__RECEIPT_STATE__RESEND ||
-               notice->receipt_state == WP__RECEIPT_STATE__DELAYED || ends_stat(machine, box, notice))) {
-        resend = resend || notice->receipt_state == WP__RECEIPT_STATE__RESEND;
+    while (
+        notice && (asks_sender(machine, box, notice) || notice->receipt_state == WP__RECEIPT_STATE__DELAYED ||
+                      ends_stat(machine, box, notice))) {
+        resend = resend || asks_sender(machine, box, notice);
         delayed = delayed || notice->receipt_state == WP__RECEIPT_STATE__DELAYED;
         notice = ringing_next(machine, box, found, WP__LANE__RECEIPT, notice->sequence, now_ms);
     }

@@ -552,6 +552,7 @@ static enum listing listing_of(uint32_t state)
     case WP__RECEIPT_STATE__QUEUED:
     case WP__RECEIPT_STATE__NOTIFIED:
     case WP__RECEIPT_STATE__RESEND:
+    case WP__RECEIPT_STATE__WANTED:
     case WP__RECEIPT_STATE__UNDELIVERED:
         return LIST_NEVER;
     case WP__RECEIPT_STATE__DELIVERED:

@@ -67,6 +67,7 @@ static struct wp_page_user user_find(void *context, const char *name)
     if (device) {
         user.device = device->name;
         user.device_created_ms = device->created_ms;
+        user.device_has_prekey = device->enrolled && device->enrolled->prekey;
     }
     return user;
 }

@@ -497,7 +497,7 @@ static void a_text_that_is_only_stored_does_not_count_as_seen(void **state)
     (void)state;
     notice_then_text(false);
     acknowledge_unopened("bob");
-    assert_string_equal(after(0), "ACKNOWLEDGED bob, OVERDUE bob, COVERED desk");
+    assert_string_equal(after(0), "ACKNOWLEDGED bob, OVERDUE bob, WANTED desk, COVERED desk");
     assert_int_equal(alarms(), 1);
     answer(WP_COMMAND_ACKNOWLEDGE, "bob"); /* Now he has read it. */
     assert_string_equal(heard(), "ACKNOWLEDGED bob");

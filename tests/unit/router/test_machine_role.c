@@ -517,6 +517,151 @@ static void without_a_part_the_holder_gets_a_notice_and_the_sender_is_asked(void
     assert_string_equal(after(HOUR_MS), "ACKNOWLEDGED bob");
 }
 
+/* How many of the user's notices ask for the text of `page`, for `person` or, with NULL, for anybody. */
+static uint32_t requests(const char *user, const char *person)
+{
+    struct wp_receipt_view view;
+    uint32_t count = 0;
+    for (uint64_t at = 1; wp_machine_receipt(f.machine, mailbox(user)->number, at, &view) == WP_OK; at++) {
+        count += view.state == WP__RECEIPT_STATE__WANTED && memcmp(view.id, page.id, WP_UUID_SIZE) == 0 &&
+                 (!person || strcmp(view.person, person) == 0);
+    }
+    return count;
+}
+
+static void former_holders_are_asked_for_the_text_and_the_new_holder_can_end_the_stat(void **state)
+{
+    (void)state;
+    APPLY(level, 4);
+    send_to("%cardio", NAMES("bob"));
+    deliver("bob");
+    assert_string_equal(after(1), "ROUTED bob, DELIVERED bob");
+    assert_int_equal(assign("cardio", "cem", HOURS(2)), WP_OK);
+    assert_string_equal(after(1), "ROUTED cem, REFUSED cem stale-devices, RESEND cem");
+    assert_int_equal(requests("bob", "cem"), 1);
+    assert_int_equal(assign("cardio", "dev", HOURS(2)), WP_OK);
+    assert_int_equal(requests("bob", "dev") + requests("cem", "dev"), 2); /* Cem may have it by now. */
+    deliver("dev");
+    assert_int_equal(answer(WP_COMMAND_ACKNOWLEDGE, "dev", false), WP_OK);
+    assert_int_equal(requests("bob", NULL), 2);
+    assert_int_equal(requests("ann", NULL) + requests("dev", NULL), 0);
+    after(0);
+    assert_int_equal(answer(WP_COMMAND_ACKNOWLEDGE, "dev", true), WP_OK);
+    assert_string_equal(after(HOUR_MS), "ACKNOWLEDGED dev");
+
+    Wp__RecallAsk ask = WP__RECALL_ASK__INIT;
+    Wp__CommandRecall recall = WP__COMMAND_RECALL__INIT;
+    uint64_t until = mailbox("dev")->lanes[WP__LANE__RECEIPT].tail;
+    ask.id = wp_lend_bytes(page.id, WP_UUID_SIZE);
+    ask.address = wp_lend_text("%cardio");
+    ask.lane = WP__LANE__STAT;
+    recall.user = wp_lend_text("ann");
+    recall.message = &ask;
+    assert_int_equal(apply(WP_COMMAND_RECALL, &recall.base), WP_OK);
+    assert_string_equal(receipts_take("dev", &until), "RECALLED ann");
+}
+
+static void the_text_is_requested_for_a_cover_without_a_part_while_the_stat_is_open(void **state)
+{
+    (void)state;
+    APPLY(level, 4);
+    cover_set("dev", "eva");
+    cover_set("eva", "fay");
+    send_to("dev", NAMES("fay"));
+    assert_string_equal(after(DEADLINE_MS), "OVERDUE dev, WANTED eva, COVERED eva");
+    assert_int_equal(requests("dev", "eva"), 1);
+    assert_string_equal(after(DEADLINE_MS), "COVERED fay");
+    deliver("fay");
+    pass(1);
+    assert_int_equal(fixture_enrol_now(&f, "fay", "tablet", ++keys)->error, WP_OK);
+    phone_ready("fay", true);
+    assert_string_equal(after(1), "WANTED fay");
+    assert_int_equal(requests("fay", "fay"), 1); /* Her phone has it. */
+    assert_int_equal(answer(WP_COMMAND_ACKNOWLEDGE, "dev", true), WP_OK);
+    phone_replace("eva");
+    assert_string_equal(after(1), "ACKNOWLEDGED dev");
+    assert_int_equal(requests("dev", NULL), 2);
+}
+
+/* Gives the user's phone a subscription, unless it has one, and returns what it is to be woken for. */
+static struct wp_push_backlog backlog_of(const char *user)
+{
+    struct wp_push_backlog backlog;
+    APPLY(push_set, mailbox(user)->number, newest_phone(user)->number, "https://push.example/phone");
+    restart();
+    assert_true(wp_machine_push_backlog(
+        f.machine, mailbox(user)->number, newest_phone(user)->number, f.time_ms, &backlog));
+    return backlog;
+}
+
+/* The push service has taken a wake-up for all that is queued in the lane. */
+static void wake(const char *user, Wp__Lane lane)
+{
+    uint64_t covers[WP_SEQUENCE_COUNT] = {0};
+    Wp__CommandPushResult command = WP__COMMAND_PUSH_RESULT__INIT;
+    covers[lane] = backlog_of(user).tail[lane];
+    command.mailbox = mailbox(user)->number;
+    command.device = newest_phone(user)->number;
+    command.subscription_id = wp_machine_push(f.machine, command.mailbox, command.device)->subscription_id;
+    command.outcome = WP__PUSH_STATE__PUSH_ON;
+    command.covers = covers;
+    command.n_covers = WP_SEQUENCE_COUNT;
+    assert_int_equal(APPLY(push_result, &command), WP_OK);
+}
+
+static void a_request_for_the_text_wakes_the_sender_and_no_reader(void **state)
+{
+    (void)state;
+    APPLY(level, 4);
+    cover_set("dev", "eva");
+    cover_set("eva", "fay");
+    send_to("dev", NAMES("eva"));
+    pass(DEADLINE_MS);
+    wake("ann", WP__LANE__RECEIPT);
+    assert_int_equal(backlog_of("ann").first[WP__LANE__RECEIPT], 0);
+    pass(DEADLINE_MS);
+    assert_true(backlog_of("ann").resend);
+    assert_int_equal(requests("dev", "fay"), 1);
+    assert_int_equal(backlog_of("dev").first[WP__LANE__RECEIPT], 0);
+}
+
+static void large_teams_bring_few_requests(void **state)
+{
+    (void)state;
+    enum { MEMBERS = 12 };
+    char names[MEMBERS][8];
+    APPLY(level, 4);
+    APPLY(team_add, "ward");
+    for (uint32_t i = 0; i < MEMBERS; i++) {
+        const char *name = names[i];
+        snprintf(names[i], sizeof names[i], "m%02u", i);
+        APPLY(user_add, name);
+        assert_int_equal(fixture_enrol_now(&f, name, "phone", ++keys)->error, WP_OK);
+        phone_ready(name, true);
+        assert_int_equal(APPLY(members_add, "ward", &name, 1), WP_OK);
+    }
+    cover_set("dev", "#ward");
+    pass(1);
+    send_to("dev", NULL);
+    pass(DEADLINE_MS);
+    assert_int_equal(requests("dev", NULL), 8);
+    assert_int_equal(requests("ann", NULL), 8);
+    assert_int_equal(requests("m00", NULL) + requests("dev", "m11"), 0);
+    assert_int_equal(answer(WP_COMMAND_ACKNOWLEDGE, "m11", false), WP_OK);
+    assert_int_equal(requests("dev", "m11"), 1);
+
+    send_to("dev", NAMES("m00", "m01", "m02", "m03", "m04", "m05"));
+    pass(DEADLINE_MS);
+    deliver("m00");
+    pass(DEADLINE_MS);
+    uint32_t asked = requests("dev", "desk");
+    for (uint32_t i = 0; i < MEMBERS; i++) {
+        asked += requests(names[i], "desk");
+    }
+    assert_int_equal(asked, 3);
+    assert_int_equal(requests("m00", "desk"), 1);
+}
+
 static void a_device_without_a_part_does_not_make_it_delivered(void **state)
 {
     (void)state;
@@ -934,6 +1079,10 @@ int main(void)
         TEST(a_stat_passes_over_a_holder_who_cannot_answer),
         TEST(below_stat_the_first_who_can_read_it_gets_it_or_it_comes_back),
         TEST(without_a_part_the_holder_gets_a_notice_and_the_sender_is_asked),
+        TEST(former_holders_are_asked_for_the_text_and_the_new_holder_can_end_the_stat),
+        TEST(the_text_is_requested_for_a_cover_without_a_part_while_the_stat_is_open),
+        TEST(a_request_for_the_text_wakes_the_sender_and_no_reader),
+        TEST(large_teams_bring_few_requests),
         TEST(a_device_without_a_part_does_not_make_it_delivered),
         TEST(a_message_does_not_wait_for_a_locked_device_behind_a_notice),
         TEST(a_cover_reads_a_persons_stat_unless_the_phone_is_new),

@@ -1,0 +1,15 @@
+/* Requests to pass on the text of an open STAT. */
+#ifndef WP_ROUTER_PAGE_WANTED_H
+#define WP_ROUTER_PAGE_WANTED_H
+
+#include "router/page/run.h"
+
+wp_page_handler wp_page_on_notice_queued;
+
+/* Requests the text for a party of this shard, if their newest device has only a notice. `answered_on` is the
+ * device on which they have just acknowledged that notice, or NULL. */
+int wp_page_text_request(struct wp_page_run *run, const char *person, const char *answered_on);
+/* Takes a WP_STEP_WANTED: at the home from the party's shard, and elsewhere from the home. */
+int wp_page_request_take(struct wp_page_run *run, struct wp_step request);
+
+#endif
