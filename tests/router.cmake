@@ -103,6 +103,7 @@ endforeach()
 
 wp_with_bugs(test_machine_role wp_machine)
 wp_bug_test(test_machine_role_bug_NEW_END_NOT_ANNOUNCED NEW_END_NOT_ANNOUNCED COMMAND test_machine_role_bugs)
+wp_bug_test(test_machine_role_bug_OFF_DUTY_SILENCES_ROLE OFF_DUTY_SILENCES_ROLE COMMAND test_machine_role_bugs)
 
 # Every order of a page's events in a small world (explore/README.md).
 wp_test_program(wardpost-explore SOURCES explore/*.c LINK wp_machine)

@@ -66,6 +66,7 @@ void wp_machine_put_index(struct wp_machine *machine, const struct wp_mailbox *m
     p = wp_wire_put_u64(p, 2, row->size);
     p = wp_wire_put_u64(p, 3, row->acknowledged);
     p = wp_wire_put_u64(p, 15, row->quiet);
+    p = wp_wire_put_u64(p, 130, row->for_role);
     if (row->sender) {
         p = wp_wire_put_slice(p, 4, wp_slice(row->id, WP_UUID_SIZE));
         p = wp_wire_put_slice(p, 5, wp_intern_name(&machine->intern, row->sender));

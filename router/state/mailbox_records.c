@@ -162,6 +162,7 @@ static int load_index(struct wp_machine *machine, struct wp_slice key, const voi
         .body = record->body,
         .acknowledged = record->acknowledged,
         .quiet = record->quiet,
+        .for_role = record->for_role,
         .receipt_state = (uint8_t)record->receipt_state,
         .receipt_error = (int16_t)record->receipt_error,
         .sealing = (uint8_t)record->sealing,
@@ -400,7 +401,8 @@ static void hash_lane(XXH3_state_t *state, const struct wp_intern *intern, const
         wp_hash_u64(state, row->size);
         wp_hash_u64(state, row->body);
         wp_hash_u64(state, row->acknowledged);
-        wp_hash_u64(state, row->receipt_state | (uint64_t)row->sealing << 8 | (uint64_t)row->quiet << 32);
+        wp_hash_u64(state, row->receipt_state | (uint64_t)row->sealing << 8 | (uint64_t)row->quiet << 32 |
+                               (uint64_t)row->for_role << 33);
         wp_hash_u64(state, (uint64_t)row->receipt_error);
         wp_hash_bytes(state, wp_slice(row->id, sizeof row->id));
         wp_hash_bytes(state, wp_intern_name(intern, row->sender));

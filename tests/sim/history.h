@@ -34,6 +34,7 @@ struct sim_message {
     uint16_t receipts[SIM_USERS_MAX]; /* packet identifier of each person's receipt; 0: none came */
     uint64_t accepted_ms;             /* as a device saw it; 0: none did */
     bool before_recovery;             /* It was first sent in an earlier epoch. */
+    bool is_routine;                  /* By its lane. */
     bool is_page;                     /* It is a STAT for somebody other than its sender. */
     uint32_t raises;                  /* Place + 1 of the STAT that it sends again after a recovery. */
     bool to_holder;                   /* the person of holder.h is a recipient */

@@ -11,6 +11,7 @@
 #include "proto/crypto/certificate.h"
 #include "proto/frame.h"
 #include "router/state/machine_inner.h"
+#include "router/state/paging/paging.h"
 #include "router/state/users.h"
 #include "tests/sim/cluster.h"
 #include "tests/sim/orders.h"
@@ -45,7 +46,7 @@ struct phone {
 struct view {
     uint64_t index;
     uint64_t epoch, journalled;
-    bool exists, deactivated, person, upgraded, prompt;
+    bool exists, deactivated, person, upgraded, prompt, off_duty;
     uint64_t phones, locked, with_prekey, with_push;
 };
 
@@ -217,6 +218,17 @@ static void link_use(const struct view *view)
     }
 }
 
+static void duty_change(const struct view *view)
+{
+    static Wp__Duty duties[2] = {WP__DUTY__INIT, WP__DUTY__INIT};
+    static Wp__CommandDuty commands[2] = {WP__COMMAND_DUTY__INIT, WP__COMMAND_DUTY__INIT};
+    bool off_duty = !view->off_duty;
+    duties[off_duty].off_duty = off_duty;
+    commands[off_duty].user = user_name;
+    commands[off_duty].duty = &duties[off_duty];
+    order(WP_COMMAND_DUTY, &commands[off_duty].base, NULL);
+}
+
 static void command_choose(const struct view *view)
 {
     if (!view->exists) {
@@ -233,6 +245,8 @@ static void command_choose(const struct view *view)
         grant(NULL);
     } else if (view->upgraded && (view->phones & ~view->with_push)) {
         phone_subscribe(&holder.phones[__builtin_ctzll(view->phones & ~view->with_push)]);
+    } else if (view->upgraded && view->off_duty != (holder.phone_count % 4 != 0)) {
+        duty_change(view);
     } else if (view->upgraded && view->locked && !holder.released) {
         holder.released = true;
         holder.release.all = true;
@@ -390,6 +404,7 @@ void sim_holder_look(const struct wp_machine *machine, uint64_t index)
         .deactivated = mailbox->deactivated_ms != 0,
         .person = mailbox->kind == WP_USER_PERSON,
         .upgraded = machine->level >= 2,
+        .off_duty = wp_machine_duty(machine, user_name).off_duty,
         .prompt = machine->level >= 3};
     uint64_t replaced = 0;
     for (uint32_t i = 0; i < mailbox->device_count; i++) {

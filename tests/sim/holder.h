@@ -1,5 +1,6 @@
 /* A person whose phones never connect, so that every message waits. An operator enrols, locks, replaces and
- * removes the phones, deactivates the user and reuses the name. Checks I11 and I12 (README.md). */
+ * removes the phones, deactivates the user and reuses the name. The person goes off duty and returns. Checks
+ * I11 and I12 (README.md). */
 #ifndef WP_SIM_HOLDER_H
 #define WP_SIM_HOLDER_H
 

@@ -328,6 +328,7 @@ static struct sim_message *publish(
     struct sim_message *message = sim_history_add();
     message->sender = device->index;
     message->stream = (device->index * RECIPIENTS_MAX + place) * LANES + lane;
+    message->is_routine = lane == WP__LANE__ROUTINE;
     message->is_page = lane == WP__LANE__STAT && (to_team || to != device->user);
     message->raises = stat ? stat->place + 1 : 0;
     message->ttl_s = !stat && sim_chance(100) ? 1 + (uint32_t)sim_random(4) : 0;

@@ -1,7 +1,10 @@
 #include "tests/sim/push.h"
 
 #include "router/state/machine_inner.h"
+#include "router/state/paging/notice.h"
+#include "router/state/paging/paging.h"
 #include "router/state/push.h"
+#include "tests/sim/history.h"
 #include "tests/sim/world.h"
 
 #define ENTRIES_KEPT 4096U
@@ -18,6 +21,21 @@ void sim_push_send(void *context, struct wp_gateway *gateway, const Wp__Push *pu
     if (sim_chance(950)) {
         wp_gateway_push_done(gateway, &reply);
     }
+}
+
+typedef int notified_fn(
+    struct wp_machine *, const struct wp_mailbox *, const struct wp_device *, const struct wp_row *);
+notified_fn __real_wp_machine_notified, __wrap_wp_machine_notified;
+int __wrap_wp_machine_notified(struct wp_machine *machine, const struct wp_mailbox *mailbox,
+    const struct wp_device *device, const struct wp_row *row)
+{
+    const struct sim_message *message = sim_history_find(row->id);
+    bool is_passed_on = row->receipt_state == WP_ROW_NOTICE;
+    if (message && message->is_routine && !is_passed_on && machine->level >= 4 &&
+        wp_machine_duty(machine, mailbox->user).off_duty) {
+        sim_breach("I25", "routine message %u counts as a wake-up of somebody off duty", message->place);
+    }
+    return __real_wp_machine_notified(machine, mailbox, device, row);
 }
 
 void sim_push_look(const struct wp_mailbox *mailbox, uint64_t index)

@@ -9,6 +9,7 @@
 #include "base/error.h"
 #include "proto/push.h"
 #include "router/state/machine_inner.h"
+#include "router/state/paging/notice.h"
 #include "router/state/paging/paging.h"
 #include "router/state/users.h"
 
@@ -98,6 +99,12 @@ static void party_match(void *context, uint64_t mailbox, uint64_t queued_ms)
     search->found = search->found || mailbox == search->mailbox;
 }
 
+/* Off duty, a routine message wakes the phone only if it is for a role, or the cluster has passed it on. */
+static bool wakes_off_duty(const struct wp_row *row)
+{
+    return (row->for_role && !WP_BUG_IS(OFF_DUTY_SILENCES_ROLE)) || row->receipt_state == WP_ROW_NOTICE;
+}
+
 /* The first row after position `after` that the device is owed and that its owner should hear of. */
 static struct wp_row *ringing_next(const struct wp_machine *machine, const struct wp_mailbox *mailbox,
     const struct wp_device *device, uint32_t lane, uint64_t after, uint64_t now_ms)
@@ -108,8 +115,13 @@ static struct wp_row *ringing_next(const struct wp_machine *machine, const struc
             machine, mailbox->number, device->number, (Wp__Lane)lane, after, now_ms, &first)) {
         return NULL;
     }
+    bool is_muted =
+        lane == WP__LANE__ROUTINE && machine->level >= 4 && wp_machine_duty(machine, mailbox->user).off_duty;
     for (uint32_t i = wp_lane_lower_bound(rows, first.sequence); i < rows->count; i++) {
         struct wp_row *row = wp_lane_row(rows, i);
+        if (is_muted && !wakes_off_duty(row) && !WP_BUG_IS(OFF_DUTY_WOKEN)) {
+            continue;
+        }
         bool rings = row->receipt_state == WP__RECEIPT_STATE__OVERDUE ||
                      row->receipt_state == WP__RECEIPT_STATE__OVERDUE_TEAM ||
                      row->receipt_state == WP__RECEIPT_STATE__OVERDUE_ROLE ||

@@ -280,7 +280,8 @@ int wp_notice_open(struct wp_machine *machine, struct wp_trace *trace, enum wp_n
     }
     struct wp_row row = {.expires_ms = machine->time_ms + WP_NOTICE_LIFE_MS,
         .sender = wp_intern_get(&machine->intern, wp_text_slice(head->sender)),
-        .receipt_state = WP_ROW_NOTICE};
+        .receipt_state = WP_ROW_NOTICE,
+        .for_role = machine->level >= 4 && reason == WP_NOTICE_ROLE};
     if (release.count > 0) {
         size = (size_t)(release_append(&release, packed + size) - packed);
         machine->traces.released_bytes += release.size;

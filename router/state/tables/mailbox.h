@@ -25,6 +25,7 @@ struct wp_row {
     int16_t receipt_error;
     bool acknowledged; /* by at least one device */
     bool quiet;        /* it wakes no phone, and no device shows it */
+    bool for_role;     /* It was written to a role that the user holds. */
 };
 
 struct wp_lane {

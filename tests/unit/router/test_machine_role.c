@@ -625,6 +625,74 @@ static void a_request_for_the_text_wakes_the_sender_and_no_reader(void **state)
     assert_int_equal(backlog_of("dev").first[WP__LANE__RECEIPT], 0);
 }
 
+static void duty_set(const char *user, bool off_duty)
+{
+    Wp__Duty duty = WP__DUTY__INIT;
+    Wp__CommandDuty command = WP__COMMAND_DUTY__INIT;
+    duty.off_duty = off_duty;
+    command.user = wp_lend_text(user);
+    command.duty = &duty;
+    assert_int_equal(apply(WP_COMMAND_DUTY, &command.base), WP_OK);
+}
+
+static void off_duty_routine_messages_wait_for_one_wake_up(void **state)
+{
+    (void)state;
+    duty_set("dev", true);
+    page.lane = WP__LANE__ROUTINE;
+    send_to("dev", NULL);
+    wake("dev", WP__LANE__ROUTINE);
+    assert_string_equal(after(0), "NOTIFIED dev");
+
+    APPLY(level, 4);
+    send_to("dev", NULL);
+    send_to("dev", NULL);
+    assert_int_equal(backlog_of("dev").first[WP__LANE__ROUTINE], 0);
+    for (page.lane = WP__LANE__URGENT; page.lane <= WP__LANE__STAT; page.lane++) {
+        send_to("dev", NULL);
+        assert_int_equal(backlog_of("dev").first[page.lane], 1);
+    }
+    duty_set("dev", false);
+    assert_int_equal(backlog_of("dev").first[WP__LANE__ROUTINE], 2);
+    wake("dev", WP__LANE__ROUTINE);
+    assert_string_equal(after(0), "NOTIFIED dev, NOTIFIED dev");
+    assert_int_equal(backlog_of("dev").first[WP__LANE__ROUTINE], 0);
+}
+
+static void off_duty_a_routine_message_to_a_role_wakes_its_holder_and_its_steps(void **state)
+{
+    (void)state;
+    APPLY(level, 4);
+    duty_set("bob", true);
+    duty_set("desk", true);
+    page.lane = WP__LANE__ROUTINE;
+    send_to("bob", NULL);
+    send_to("%cardio", EVERYBODY);
+    assert_int_equal(backlog_of("bob").first[WP__LANE__ROUTINE], 2);
+    wake("bob", WP__LANE__ROUTINE);
+    assert_string_equal(after(0), "ROUTED bob, NOTIFIED bob"); /* Only for the second. */
+    send_to("%cardio", NULL);
+    assert_string_equal(got("bob"), "notice");
+    assert_int_equal(backlog_of("bob").first[WP__LANE__ROUTINE], 3);
+
+    APPLY(lock, "bob", "phone", true);
+    send_to("%cardio", EVERYBODY);
+    pass(0);
+    assert_string_equal(got("desk"), "desk/phone");
+    assert_int_equal(backlog_of("desk").first[WP__LANE__ROUTINE], 1);
+}
+
+static void off_duty_a_routine_page_that_reached_nobody_wakes_the_last_resort(void **state)
+{
+    (void)state;
+    APPLY(level, 4);
+    duty_set("desk", true);
+    struct message lost = {.recipient = "nobody", .sealing = WP__SEALING__GATEWAY, .body_size = 9};
+    assert_int_equal(fixture_send(&f, &ann, &lost)->error, WP_E_UNKNOWN_RECIPIENT);
+    pass(0);
+    assert_int_equal(backlog_of("desk").first[WP__LANE__ROUTINE], 1);
+}
+
 static void large_teams_bring_few_requests(void **state)
 {
     (void)state;
@@ -1082,6 +1150,9 @@ int main(void)
         TEST(former_holders_are_asked_for_the_text_and_the_new_holder_can_end_the_stat),
         TEST(the_text_is_requested_for_a_cover_without_a_part_while_the_stat_is_open),
         TEST(a_request_for_the_text_wakes_the_sender_and_no_reader),
+        TEST(off_duty_routine_messages_wait_for_one_wake_up),
+        TEST(off_duty_a_routine_message_to_a_role_wakes_its_holder_and_its_steps),
+        TEST(off_duty_a_routine_page_that_reached_nobody_wakes_the_last_resort),
         TEST(large_teams_bring_few_requests),
         TEST(a_device_without_a_part_does_not_make_it_delivered),
         TEST(a_message_does_not_wait_for_a_locked_device_behind_a_notice),
