@@ -1,6 +1,9 @@
 wp_unit_tests(wp_person dep_openssl dep_sqlite)
 target_link_libraries(test_client_device PRIVATE wp_support_clock)
 wp_wrap(test_agent_run wp_clock_boot_ms)
+target_link_libraries(test_crypto_vectors PRIVATE wp_support_secure)
+target_compile_definitions(test_crypto_vectors PRIVATE VECTORS_PATH="${CMAKE_CURRENT_SOURCE_DIR}/vectors/vectors.json")
+wp_wrap(test_crypto_vectors crypto_box_keypair)
 wp_fuzz(jpeg LINK wp_core)
 wp_fuzz(connection LINK wp_client wp_mqtt)
 

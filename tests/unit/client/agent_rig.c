@@ -50,7 +50,7 @@ static void events_drop(struct rig_device *device)
     device->last = &device->first;
 }
 
-static void folder_remove(const char *path)
+void rig_folder_remove(const char *path)
 {
     DIR *folder = opendir(path);
     for (struct dirent *entry; folder && (entry = readdir(folder));) {
@@ -75,7 +75,7 @@ void rig_destroy(struct rig *rig)
         wp__chain__free_unpacked(device->chain, NULL);
         wp_buffer_free(&device->prekey);
         json_decref(device->events);
-        folder_remove(device->folder);
+        rig_folder_remove(device->folder);
     }
     wp_buffer_free(&rig->issuer_packed);
     wp_arena_fini(&rig->arena);

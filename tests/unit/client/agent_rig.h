@@ -137,6 +137,8 @@ bool rig_missed(const struct rig_device *device);
 /* Locks the store's key with a PIN (NULL: none) and the identity's share, and unlocks it. */
 void rig_seal(struct wp_identity *identity, const char *pin, const uint8_t key[WP_STORE_KEY_SIZE]);
 int rig_unseal(const struct wp_identity *identity, const char *pin, uint8_t ret_key[WP_STORE_KEY_SIZE]);
+/* Removes a home and its files. */
+void rig_folder_remove(const char *path);
 /* Whether any file of the home has these bytes. */
 bool rig_home_has(const struct rig_device *device, const char *bytes);
 
