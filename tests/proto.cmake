@@ -8,6 +8,8 @@ foreach(bug MESSAGE_KEY_REUSED LATE_MESSAGE_OPENS_TWICE KEY_NOT_BOUND_TO_MESSAGE
   wp_bug_test(test_secure_bug_${bug} ${bug} COMMAND test_secure_schedules_bugs --count 200)
 endforeach()
 
+wp_test(test_crypto_reference COMMAND ${Python3_EXECUTABLE} -B -m pytest -q -p no:cacheprovider ${CMAKE_CURRENT_SOURCE_DIR}/vectors)
+
 # Seeds come from fuzz/make_corpus*.py; the other files of a corpus were found by fuzzing.
 wp_fuzz(mqtt SOURCES unit/proto/test_mqtt_support.c LINK wp_mqtt)
 wp_fuzz(backup LINK wp_backup dep_sodium)
