@@ -1,6 +1,6 @@
 # Developer commands. Each target calls a script in tools/ or tests/, or CMake.
 .DEFAULT_GOAL := help
-.PHONY: help setup build install deb test-install test-packages test-samba demo demo-stop test test-superseded test-web bench-web bench-console bench-deadlines bench-backup bench-bridge bench-direct screenshots check soak chaos ward-day asan tsan goals fuzz coverage lint format fresh-machine clean
+.PHONY: help setup build install deb test-install test-packages test-samba demo demo-stop test test-superseded test-web bench-web bench-console bench-deadlines bench-backup bench-bridge bench-direct bench-signing screenshots check soak chaos ward-day asan tsan goals fuzz coverage lint format fresh-machine clean
 
 EFFORT ?= short
 AREA ?=
@@ -76,6 +76,11 @@ bench-bridge: build ## the bridge's rates for HTTPS and MLLP, against MQTT with 
 	@tools/setup test
 	@tools/build release lockstep
 	@WP_BUILD=build/release /usr/bin/python3 tests/perf/bridge.py
+
+bench-signing: ## the time to take in 10,000 signed messages against 0.3.0, and the signatures of a team message
+	@tools/setup test
+	@tools/build release intake test_agent_signatures
+	@WP_BUILD=build/release /usr/bin/python3 tests/perf/signing.py
 
 screenshots: build ## every screen of the web app into build/screenshots, and the README's into docs/images
 	@tools/setup test

@@ -1,27 +1,20 @@
-/* What many messages cost: processor time to take 10,000 of them, and what is kept. */
+/* A long queue is taken in whole, and the newest messages are kept. tests/perf/intake.c measures the time. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <stdio.h>
 #include <string.h>
-#include <time.h>
 
 #include <cmocka.h>
 
-#include "base/clock.h"
 #include "base/error.h"
 #include "tests/unit/client/agent_rig.h"
 
-#ifdef __SANITIZE_ADDRESS__
 #define COUNT 1000u
-#else
-#define COUNT 10000u
-#endif
 #define BATCH 64u /* deliveries that a gateway has open towards a device */
 
-/* docs/developer/performance.md has what is measured. */
-static void many_messages_are_taken_in_time(void **state)
+static void many_messages_are_taken_in(void **state)
 {
     (void)state;
     struct rig *rig = rig_create();
@@ -43,8 +36,6 @@ static void many_messages_are_taken_in_time(void **state)
     }
     assert_int_equal(bob->box_size - before, COUNT);
     rig_up(bob);
-    clock_t start = clock();
-    uint64_t start_us = wp_clock_mono_us();
     for (unsigned i = 0; bob->first; i++) {
         rig_take(bob);
         if (i % BATCH == BATCH - 1) {
@@ -52,12 +43,8 @@ static void many_messages_are_taken_in_time(void **state)
         }
     }
     assert_int_equal(wp_core_turn(bob->core), WP_OK);
-    double seconds = (double)(clock() - start) / CLOCKS_PER_SEC;
-    printf("%u messages taken in %.2f s, %.2f s of it processor time\n", COUNT,
-        (double)(wp_clock_mono_us() - start_us) / 1e6, seconds);
     assert_int_equal(
         wp_store_count(bob->core->store, WP_TABLE_MESSAGES, WP__HOME_STATE__HOME_NEW, NULL), COUNT + 1);
-    assert_true(seconds < 3);
     bob->core->settings.keep_messages = 100;
     for (unsigned i = 0; i < 30; i++) {
         bob->core->tidy_due_ms = 0;
@@ -73,6 +60,6 @@ static void many_messages_are_taken_in_time(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(many_messages_are_taken_in_time)};
+    const struct CMUnitTest tests[] = {cmocka_unit_test(many_messages_are_taken_in)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
