@@ -14,6 +14,7 @@
 #include "base/error.h"
 #include "client/cli/chat_new.h"
 #include "client/cli/chat_state.h"
+#include "client/cli/chat_target.h"
 #include "client/cli/show.h"
 #include "client/cli/show_stat.h"
 #include "proto/address.h"
@@ -49,8 +50,9 @@ int wp_chat_create(const char *open, struct wp_chat **ret_chat)
     chat->contacts = json_array();
     chat->messages = json_array();
     chat->drafts = json_object();
+    chat->targets = json_object();
     chat->requests = json_array();
-    if (!chat->chats || !chat->contacts || !chat->messages || !chat->drafts || !chat->requests) {
+    if (!chat->chats || !chat->contacts || !chat->messages || !chat->drafts || !chat->targets || !chat->requests) {
         wp_chat_destroy(&chat);
         return WP_E_NOMEM;
     }
@@ -70,7 +72,7 @@ void wp_chat_destroy(struct wp_chat **chat)
         return;
     }
     json_t *parts[] = {taken->state, taken->chats, taken->contacts, taken->messages, taken->drafts,
-        taken->requests, taken->found, taken->matches, taken->unacknowledged, taken->overdue, taken->profile};
+        taken->requests, taken->found, taken->matches, taken->unacknowledged, taken->overdue, taken->profile, taken->targets, taken->taken};
     for (size_t i = 0; i < sizeof parts / sizeof parts[0]; i++) {
         json_decref(parts[i]);
     }
@@ -128,6 +130,7 @@ static void view_begin(struct wp_chat *chat)
     chat->scroll = 0;
     unread_note(chat);
     page_ask(chat);
+    wp_target_ask(chat, chat->edit.size == 0 && !json_object_get(chat->drafts, chat->name));
 }
 
 static void value_keep(json_t **kept, const json_t *value)
@@ -147,6 +150,10 @@ void wp_chat_profile_ask(struct wp_chat *chat)
     } else if (peer.kind == WP_ADDRESS_ROLE) {
         value_keep(&chat->profile, NULL); /* The holder may change while this device is offline. */
     }
+    const char *role = wp_target_role(chat);
+    if (role[0] && wp_json_true(chat->state, "online")) {
+        wp_chat_ask(chat, json_pack("{s:s, s:s}", "do", "role", "role", role + 1));
+    }
 }
 
 const json_t *wp_chat_acknowledgeable(const struct wp_chat *chat)
@@ -162,6 +169,40 @@ const json_t *wp_chat_closable(const struct wp_chat *chat)
     for (size_t i = json_array_size(chat->messages); chat->mode == WP_CHAT_TALK && i-- > 0;) {
         if (wp_json_true(json_array_get(chat->messages, i), "closable")) {
             return json_array_get(chat->messages, i);
+        }
+    }
+    return NULL;
+}
+
+const json_t *wp_chat_taken(const struct wp_chat *chat)
+{
+    for (size_t i = 0; chat->mode == WP_CHAT_TALK && i < json_array_size(chat->taken); i++) {
+        if (strcmp(wp_json_text(json_array_get(chat->taken, i), "chat"), chat->name) == 0) {
+            return json_array_get(chat->taken, i);
+        }
+    }
+    return NULL;
+}
+
+const json_t *wp_chat_message(const struct wp_chat *chat, json_int_t key)
+{
+    for (size_t i = 0; i < json_array_size(chat->messages); i++) {
+        if (wp_json_number(json_array_get(chat->messages, i), "key") == key) {
+            return json_array_get(chat->messages, i);
+        }
+    }
+    return NULL;
+}
+
+const char *wp_chat_notice_writer(const struct wp_chat *chat)
+{
+    for (size_t i = json_array_size(chat->messages); i-- > 0;) {
+        const json_t *message = json_array_get(chat->messages, i);
+        const json_t *cover = json_object_get(message, "cover");
+        const json_t *sender = json_object_get(cover ? cover : json_object_get(message, "service"), "sender");
+        if (!wp_json_true(message, "mine")) {
+            bool direct = wp_address_parse_chat(chat->name).kind == WP_ADDRESS_USER;
+            return sender && direct ? wp_address_of_chat(wp_json_text(sender, "chat")) : NULL;
         }
     }
     return NULL;
@@ -246,20 +287,38 @@ static void messages_trim(struct wp_chat *chat)
     chat->older_done = false;
 }
 
+static void message_drop(struct wp_chat *chat, json_int_t key)
+{
+    for (size_t i = json_array_size(chat->messages); i-- > 0;) {
+        if (wp_json_number(json_array_get(chat->messages, i), "key") == key) {
+            json_array_remove(chat->messages, i);
+        }
+    }
+}
+
+/* The agent does not report the replies that quote a changed message, which may have been recalled. */
+static void quotes_update(struct wp_chat *chat, json_t *message)
+{
+    json_t *reply;
+    size_t i;
+    json_array_foreach(chat->messages, i, reply)
+    {
+        if (json_equal(json_object_get(json_object_get(reply, "quote"), "key"), json_object_get(message, "key"))) {
+            json_object_set_new(reply, "quote", json_copy(message));
+        }
+    }
+}
+
 /* One that changed or came. What stands before the messages that were asked for comes with those between. */
 static void message_take(struct wp_chat *chat, json_t *message)
 {
     json_int_t first = wp_json_number(json_array_get(chat->messages, 0), "key");
     if (strcmp(wp_json_text(message, "chat"), chat->name) != 0) {
         /* It may have replaced a forged or unreadable message that was shown in this conversation. */
-        for (size_t i = json_array_size(chat->messages); i > 0; i--) {
-            if (wp_json_number(json_array_get(chat->messages, i - 1), "key") ==
-                wp_json_number(message, "key")) {
-                json_array_remove(chat->messages, i - 1);
-            }
-        }
+        message_drop(chat, wp_json_number(message, "key"));
         return;
     }
+    wp_target_ask(chat, false);
     if (chat->older_done || (first > 0 && wp_json_number(message, "key") >= first)) {
         message_put(chat, message);
         messages_trim(chat);
@@ -346,8 +405,11 @@ static void list_take(json_t **list, const json_t *answer, const char *name)
 /* The chosen conversation stays chosen when another one moves to the top: Enter opens what was looked at. One
  * that nobody went to and that leaves the screen on its way down does not take the view along, away from what
  * is new. */
-static void chats_take(struct wp_chat *chat, const json_t *answer)
+static void chats_take(struct wp_chat *chat, const json_t *unsorted)
 {
+    json_t *answer = json_deep_copy(unsorted);
+    wp_show_open_first(answer);
+    value_keep(&chat->taken, json_object_get(answer, "taken"));
     json_t *before = json_incref(chat->chats);
     const char *chosen = wp_json_text(json_array_get(before, chat->chosen), "chat");
     const json_t *row;
@@ -366,6 +428,7 @@ static void chats_take(struct wp_chat *chat, const json_t *answer)
         chat->chosen = !chat->picked && place >= chat->rows ? 0 : place;
     }
     json_decref(before);
+    json_decref(answer);
 }
 
 void wp_chat_event(struct wp_chat *chat, const json_t *event)
@@ -379,7 +442,13 @@ void wp_chat_event(struct wp_chat *chat, const json_t *event)
         if (strcmp(wp_json_text(event, "chat"), chat->name) == 0) {
             json_array_clear(chat->messages);
             page_ask(chat);
+            wp_target_ask(chat, true);
         }
+        wp_chat_ask(chat, json_pack("{s:s}", "do", "chats"));
+        return;
+    }
+    if (strcmp(wp_json_text(event, "event"), "remove") == 0) {
+        message_drop(chat, wp_json_number(event, "key"));
         wp_chat_ask(chat, json_pack("{s:s}", "do", "chats"));
         return;
     }
@@ -408,6 +477,7 @@ void wp_chat_event(struct wp_chat *chat, const json_t *event)
         wp_show_acknowledgement(message, text);
         snprintf(chat->notice, sizeof chat->notice, "%.399s", text);
     }
+    quotes_update(chat, message);
     message_take(chat, message);
     unread_note(chat);
     wp_chat_ask(chat, json_pack("{s:s}", "do", "chats"));
@@ -466,21 +536,33 @@ static void send_undo(struct wp_chat *chat, const char *name, const json_t *requ
             wp_json_text(draft, "text"), "lane", (int)(lane > other ? lane : other)));
 }
 
+void wp_chat_of_send(const json_t *request, char ret_name[WP_ADDRESS_SIZE])
+{
+    const char *to = wp_json_text(request, "to"), *team = wp_json_text(request, "team");
+    struct wp_address peer = wp_address_parse_chat(wp_json_text(request, "chat"));
+    if (to[0] || team[0]) {
+        peer = to[0] ? wp_address_parse(to) : (struct wp_address){WP_ADDRESS_TEAM, team};
+    }
+    wp_address_format_chat(peer.kind, peer.name, ret_name);
+}
+
 /* Those that were sent after it and still wait here come back with it: none passes another. */
 static void send_failed(struct wp_chat *chat, const json_t *request, int error, const char *text)
 {
-    const char *to = wp_json_text(request, "to"), *team = wp_json_text(request, "team");
-    char name[WP_NAME_SIZE_MAX + 2];
-    struct wp_address peer = to[0] ? wp_address_parse(to) : (struct wp_address){WP_ADDRESS_TEAM, team};
-    wp_address_format_chat(peer.kind, peer.name, name);
+    char name[WP_ADDRESS_SIZE], other[WP_ADDRESS_SIZE];
+    wp_chat_of_send(request, name);
+    wp_target_restore(chat, name);
     bool open = chat->mode == WP_CHAT_TALK && strcmp(name, chat->name) == 0;
     if (open) {
         wp_chat_draft_keep(chat);
     }
     for (size_t i = json_array_size(chat->requests); i > 0; i--) {
         const json_t *later = json_array_get(chat->requests, i - 1);
-        if (strcmp(wp_json_text(later, "do"), "send") == 0 && strcmp(wp_json_text(later, "to"), to) == 0 &&
-            strcmp(wp_json_text(later, "team"), team) == 0) {
+        if (strcmp(wp_json_text(later, "do"), "send") != 0) {
+            continue;
+        }
+        wp_chat_of_send(later, other);
+        if (strcmp(other, name) == 0) {
             send_undo(chat, name, later);
             json_array_remove(chat->requests, i - 1);
         }
@@ -510,6 +592,9 @@ static void holder_take(struct wp_chat *chat, const json_t *person)
 /* What was known of the same holder stays until it is checked again. */
 static void role_take(struct wp_chat *chat, const json_t *role)
 {
+    if (strcmp(wp_json_text(role, "chat"), chat->name) != 0) {
+        return;
+    }
     json_t *known = json_incref(json_object_get(chat->profile, "holder"));
     json_decref(chat->profile);
     chat->profile = json_deep_copy(role);
@@ -530,6 +615,8 @@ void wp_chat_answer(
             "no response; the message may still be sent, so check before resending");
     } else if (error && strcmp(verb, "send") == 0) {
         send_failed(chat, request, error, text);
+    } else if (strcmp(verb, "thread") == 0 && (!error || json_object_get(request, "chat"))) {
+        wp_target_take(chat, request, answer); /* An older agent has no threads. */
     } else if (error && strcmp(verb, "reach") == 0) {
         return; /* An older agent does not know it. */
     } else if (error && strcmp(verb, "previewed") != 0) { /* An older agent does not know that one. */
@@ -549,8 +636,11 @@ void wp_chat_answer(
     } else if (strcmp(verb, "profile") == 0 &&
                strcmp(wp_json_text(request, "user"), wp_address_parse_chat(chat->name).name) == 0) {
         value_keep(&chat->profile, answer);
-    } else if (strcmp(verb, "role") == 0 && strcmp(wp_json_text(answer, "chat"), chat->name) == 0) {
+    } else if (strcmp(verb, "role") == 0) {
+        wp_target_holder_take(chat, answer);
         role_take(chat, answer);
+    } else if (strcmp(verb, "delete") == 0 && wp_json_true(answer, "open")) {
+        snprintf(chat->notice, sizeof chat->notice, "an open page and what follows it were not deleted");
     } else if (strcmp(verb, "reach") == 0) {
         holder_take(chat, json_array_get(json_object_get(answer, "people"), 0));
     } else if (strcmp(verb, "directory") == 0) {

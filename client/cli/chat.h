@@ -14,6 +14,7 @@
 
 #include "client/cli/canvas.h"
 #include "client/cli/edit.h"
+#include "proto/address.h"
 
 struct wp_chat;
 
@@ -44,6 +45,9 @@ void wp_chat_refresh(struct wp_chat *chat);
 /* The answer to `request`: WP_OK with `answer`, or an error with its sentence. */
 void wp_chat_answer(
     struct wp_chat *chat, const json_t *request, int error, const char *text, const json_t *answer);
+
+/* The conversation in which the request `send` was typed. */
+void wp_chat_of_send(const json_t *request, char ret_name[WP_ADDRESS_SIZE]);
 
 /* Draws on the canvas as it was reset: its size is that of the terminal. */
 void wp_chat_draw(struct wp_chat *chat, struct wp_canvas *canvas, uint64_t now_ms);

@@ -1,10 +1,8 @@
 /* Invariant: a key in a reply's `keys` is also in `shown`, with its whole text. */
 #include "client/cli/chat_answer.h"
 
-#include <ctype.h>
 #include <stdio.h>
 #include <string.h>
-#include <strings.h>
 
 #include "client/cli/show.h"
 
@@ -34,6 +32,7 @@ void wp_answers_banner(struct wp_answers *answers, const json_t *message)
     if (answers->banner_key != 0 && answers->banner_key != key) {
         answers->pause_end_ms = answers->now_ms + WP_ANSWERS_PAUSE_MS;
     }
+    answers->asking = answers->asking && answers->banner_key == key;
     answers->banner_key = key;
     (void)snprintf(answers->banner_chat, sizeof answers->banner_chat, "%s", wp_json_text(message, "chat"));
 }
@@ -114,18 +113,20 @@ static void pagers_keep_only(json_t *pagers, const char *user)
     }
 }
 
-void wp_answers_begin(struct wp_answers *answers, const char *chat, const json_t *messages, const json_t *row)
+void wp_answers_begin(
+    struct wp_answers *answers, const char *chat, const json_t *messages, const json_t *row, json_int_t page)
 {
     json_t *keys = json_array();
     const char *writer = NULL;
     for (size_t i = json_array_size(messages); i-- > 0;) {
         const json_t *message = json_array_get(messages, i);
         json_int_t key = wp_json_number(message, "key");
-        if (!wp_json_true(message, "acknowledgeable") || !wp_answers_seen(answers, key)) {
+        if (!wp_json_true(message, "acknowledgeable") || !wp_answers_seen(answers, key) ||
+            (page && key != page)) {
             continue;
         }
         writer = writer ? writer : writer_of(message);
-        /* Advice that follows "Busy" is no acknowledgement. */
+        /* Advice that follows a decline is no answer. */
         if (strcmp(writer, writer_of(message)) == 0 && !json_object_get(message, "declined_here")) {
             json_array_append_new(keys, json_integer(key));
         }
@@ -157,10 +158,18 @@ void wp_answers_team_only(struct wp_answers *answers, const char *chat)
     json_array_clear(pagers);
 }
 
-bool wp_answers_declines(const char *text)
+json_t *wp_send_request(const char *chat, const json_t *people, json_t *text, const char *lane)
 {
-    text += strspn(text, " \n");
-    return strncasecmp(text, "busy", 4) == 0 && !isalnum((unsigned char)text[4]);
+    struct wp_address to = wp_address_parse_chat(chat);
+    if (!people) {
+        return json_pack("{s:s, s:s, s:o, s:s}", "do", "send", to.kind == WP_ADDRESS_TEAM ? "team" : "to",
+            to.kind == WP_ADDRESS_ROLE ? chat : to.name, "text", text, "lane", lane);
+    }
+    json_t *names = json_array();
+    for (size_t i = 0; i < json_array_size(people); i++) {
+        json_array_append(names, json_object_get(json_array_get(people, i), "person"));
+    }
+    return json_pack("{s:s, s:o, s:o, s:s}", "do", "send", "people", names, "text", text, "lane", lane);
 }
 
 json_t *wp_answers_also(const json_t *pagers)
@@ -196,24 +205,17 @@ static bool pagers_add(
     return some;
 }
 
-void wp_answers_describe(const json_t *reply, const char *typed, char ret_text[WP_ANSWERS_TEXT_SIZE])
+void wp_answers_describe(const json_t *reply, const char *typed, char text[WP_ANSWERS_TEXT_SIZE])
 {
     const json_t *pagers = json_object_get(reply, "pagers");
-    size_t count = json_array_size(json_object_get(reply, "keys"));
-    ret_text[0] = '\0';
-    if (count > 0) {
-        text_add(ret_text, wp_answers_declines(typed) ? "Sending declines" : "Sending acknowledges",
-            count > 1 ? " the STAT messages from " : " the STAT from ");
-        text_add(ret_text, wp_json_text(reply, "writer"), ".\n");
-    }
     if (wp_json_true(reply, "left_open")) {
-        text_add(ret_text, "Team only: this does not answer the STAT from ", wp_json_text(reply, "writer"));
-        text_add(ret_text, ".\n", "");
+        text_add(text, "Team only: this does not answer the STAT from ", wp_json_text(reply, "writer"));
+        text_add(text, ".\n", "");
     }
-    if (pagers_add(ret_text, pagers, false, "Your reply also goes to ")) {
-        text_add(ret_text, " (not in this team).", typed[0] ? "  Ctrl-O team only\n" : "\n");
+    if (pagers_add(text, pagers, false, "Your reply also goes to ")) {
+        text_add(text, " (not in this team).", typed[0] ? "  Ctrl-O team only\n" : "\n");
     }
-    if (pagers_add(ret_text, pagers, true, "Your reply does not go to ")) {
-        text_add(ret_text, " (automated sender).", "");
+    if (pagers_add(text, pagers, true, "Your reply does not go to ")) {
+        text_add(text, " (automated sender).\n", "");
     }
 }

@@ -3,7 +3,8 @@
  * A STAT is answered only after its text has been on the screen. A key answers the one that the banner last
  * showed, unless it comes too soon to be meant for that one. A reply answers those that had been shown, and
  * goes to those who had paged, when its first character was typed. It answers only the latest sender's,
- * and then goes to no other pager, because "on my way" cannot mean two beds. */
+ * and then goes to no other pager, because "on my way" cannot mean two beds. Its words decide nothing: the
+ * user is asked whether it takes the STAT or passes it on. */
 #ifndef WP_CLI_CHAT_ANSWER_H
 #define WP_CLI_CHAT_ANSWER_H
 
@@ -25,6 +26,7 @@ struct wp_answers {
     json_int_t banner_key; /* 0: no banner was drawn. */
     char banner_chat[WP_ADDRESS_SIZE];
     json_int_t answered_key; /* By the last key. */
+    bool asking;             /* "Take it or pass it on?" is on the screen. A new banner ends that. */
     json_t *shown;           /* For each message's key, the bits of enum wp_shown. */
     json_t *replies;         /* For each chat, {"keys", "writer", "pagers", "left_open"}. */
 };
@@ -49,18 +51,21 @@ void wp_answers_changed(struct wp_answers *answers, const json_t *message);
 /* The key to acknowledge or to decline was pressed. */
 enum wp_answer_press wp_answers_press(struct wp_answers *answers);
 
-/* A reply is begun in `chat`, which has these messages and this row (or NULL) in the agent's list. */
+/* A reply is begun in `chat`, which has these messages and this row (or NULL) in the agent's list. Unless
+ * `page` is 0, it can answer only the message with that key. */
 void wp_answers_begin(
-    struct wp_answers *answers, const char *chat, const json_t *messages, const json_t *row);
+    struct wp_answers *answers, const char *chat, const json_t *messages, const json_t *row, json_int_t page);
 /* What the reply in `chat` answers, borrowed, or NULL. */
 const json_t *wp_answers_reply(const struct wp_answers *answers, const char *chat);
 /* Keeps the reply in `chat` within the team. It then answers no STAT of a non-member. */
 void wp_answers_team_only(struct wp_answers *answers, const char *chat);
-/* Whether a reply declines: its first word is "busy". Any other acknowledges. */
-bool wp_answers_declines(const char *text);
+/* The request `send` to `people` (each with `person`) or, if that is NULL, to the address of `chat`. It takes
+ * `text`, and is NULL without one. */
+json_t *wp_send_request(const char *chat, const json_t *people, json_t *text, const char *lane);
 /* The member `also` of the request `send`, a new reference; NULL if `pagers` is. */
 json_t *wp_answers_also(const json_t *pagers);
-/* What sending `typed` does besides, in words. `reply` may be a row of the list while nothing is typed. */
-void wp_answers_describe(const json_t *reply, const char *typed, char ret_text[WP_ANSWERS_TEXT_SIZE]);
+/* Adds to `text` who gets `typed` besides the team. `reply` may be a row of the list while nothing is typed.
+ */
+void wp_answers_describe(const json_t *reply, const char *typed, char text[WP_ANSWERS_TEXT_SIZE]);
 
 #endif

@@ -7,6 +7,7 @@
 #include "client/cli/chat_message.h"
 #include "client/cli/chat_new.h"
 #include "client/cli/chat_state.h"
+#include "client/cli/chat_target.h"
 #include "client/cli/people.h"
 #include "client/cli/show.h"
 #include "client/cli/show_role.h"
@@ -17,6 +18,7 @@
 #define BESIDE_COLUMNS 100u /* from here on the list stays beside the conversation */
 #define LIST_COLUMNS 28u
 #define NAME_COLUMNS_MAX 14u
+#define BESIDE_TEXT_COLUMNS 28U /* Recipients precede the prompt if they need at most half of the rest. */
 #define INPUT_ROWS_MAX 6
 #define BANNER_ROWS_MAX 4
 #define BANNER_COLUMNS_MIN 12u
@@ -247,10 +249,11 @@ static void list_row_draw(struct wp_chat *chat, struct wp_canvas *canvas, const 
     wp_canvas_say(canvas, row, area->left + 4 - (unsigned)strlen(count), right, look, count);
     wp_canvas_say(canvas, row, area->left + 5, right > name_end ? name_end : right, look, label);
     if (right - area->left <= LIST_COLUMNS) {
-        const char *end = stat ? " STAT " : urgent ? "urgent" : when;
+        bool open = wp_json_text(entry, "open")[0];
+        const char *end = stat ? " STAT " : urgent ? "urgent" : open ? "open" : when;
         unsigned columns = wp_text_columns(end, strlen(end));
         bool fits = wp_text_columns(label, strlen(label)) + 7 + columns <= right - area->left;
-        wp_canvas_say(canvas, row, fits || stat || urgent ? right - columns - 1 : right, right,
+        wp_canvas_say(canvas, row, fits || stat || urgent || open ? right - columns - 1 : right, right,
             stat     ? WP_LOOK_STAT
             : urgent ? WP_LOOK_URGENT
             : chosen ? look
@@ -260,7 +263,7 @@ static void list_row_draw(struct wp_chat *chat, struct wp_canvas *canvas, const 
     }
     unsigned column = name_end + 1;
     wp_canvas_say(canvas, row, column, right, chosen ? look : WP_LOOK_FAINT, when);
-    column += 11;
+    column = wp_canvas_say(canvas, row, column + 11, right, chosen ? look : WP_LOOK_WARNING, wp_json_text(entry, "open"));
     if (stat || stat_last) {
         column = wp_canvas_say(canvas, row, column, right, WP_LOOK_STAT, " STAT ") + 1;
         column = wp_canvas_say(canvas, row, column, right, look, stat_last ? "" : "unread; ");
@@ -273,9 +276,9 @@ static void list_row_draw(struct wp_chat *chat, struct wp_canvas *canvas, const 
     if (wp_show_list_failure(last)) {
         column = wp_canvas_say(canvas, row, column, right, chosen ? look : WP_LOOK_FAILED, "✗ ");
     }
-    if (wp_json_true(last, "mine")) {
-        column = wp_canvas_say(canvas, row, column, right, look, "you: ");
-    }
+    char writer[WP_THREAD_TEXT_SIZE];
+    wp_show_writer(last, writer);
+    column = wp_canvas_say(canvas, row, column, right, look, writer);
     column =
         wp_canvas_say(canvas, row, column, right, chosen ? look : WP_LOOK_WARNING, wp_show_caution(last));
     preview_note(chat, last);
@@ -459,7 +462,29 @@ static int input_rows(const struct wp_edit *edit, unsigned columns, int rows_max
     }
 }
 
-/* The line editor in the last rows before `bottom`; returns its first row. */
+/* "to bob", "to #icu" or "to ann, cem". A list that may be cut off begins with its length. */
+static void recipients_write(const struct wp_chat *chat, char ret_text[WP_THREAD_TEXT_SIZE])
+{
+    char label[WP_LABEL_SIZE];
+    json_t *people = wp_target_people(chat);
+    const json_t *row = wp_chat_open_row(chat);
+    wp_label_user(chat->name, json_object_get(row, "group") ? row : NULL, label);
+    snprintf(ret_text, WP_THREAD_TEXT_SIZE, "to %s", people ? "" : label);
+    if (json_array_size(people) > 3) {
+        wp_show_append(ret_text, WP_THREAD_TEXT_SIZE, "%zu people: ", json_array_size(people));
+    }
+    wp_show_people(ret_text, WP_THREAD_TEXT_SIZE, "", people);
+    json_decref(people);
+}
+
+/* Word-wraps `text` into the rows before `bottom`, and returns the first of them. */
+static int wrap_above(struct wp_canvas *canvas, int bottom, int rows_max, unsigned left, enum wp_look look, const char *text)
+{
+    int rows = wrap(NULL, 0, rows_max, left, canvas->columns, look, text);
+    return bottom - wrap(canvas, bottom - rows, rows, left, canvas->columns, look, text);
+}
+
+/* The line editor, with its recipients, in the last rows before `bottom`; returns its first row. */
 static int input_draw(const struct wp_chat *chat, struct wp_canvas *canvas, unsigned left, int bottom)
 {
     static const enum wp_look looks[] = {WP_LOOK_FAINT, WP_LOOK_URGENT, WP_LOOK_STAT};
@@ -469,11 +494,18 @@ static int input_draw(const struct wp_chat *chat, struct wp_canvas *canvas, unsi
     unsigned column = left + 1;
     int at, most = bottom / 3 < 1 ? 1 : bottom / 3 > INPUT_ROWS_MAX ? INPUT_ROWS_MAX : bottom / 3;
     const char *prompt = chat->mode == WP_CHAT_FIND ? "search" : name ? "to" : prompts[chat->lane];
-    column += (unsigned)strlen(prompt) + 2;
+    char to[WP_THREAD_TEXT_SIZE] = "";
+    if (!name) {
+        recipients_write(chat, to);
+    }
+    unsigned to_columns = wp_text_columns(to, strlen(to));
+    bool beside = to[0] && 2 * to_columns + BESIDE_TEXT_COLUMNS <= canvas->columns - left;
+    unsigned prompt_column = column + (beside ? to_columns + 1 : 0);
+    column = prompt_column + (unsigned)strlen(prompt) + 2;
     unsigned wide = canvas->columns > column + 2 ? canvas->columns - column - 1 : 2;
     int count = input_rows(&chat->edit, wide, most, rows, &at);
     int top = bottom - count;
-    wp_canvas_say(canvas, top, left + 1, canvas->columns, name ? WP_LOOK_STRONG : looks[chat->lane], prompt);
+    wp_canvas_say(canvas, top, prompt_column, canvas->columns, name ? WP_LOOK_STRONG : looks[chat->lane], prompt);
     wp_canvas_say(canvas, top, column - 2, canvas->columns, WP_LOOK_STRONG, ">");
     for (int i = 0; i < count; i++) {
         wp_canvas_put(canvas, top + i, column, canvas->columns, WP_LOOK_PLAIN,
@@ -485,19 +517,22 @@ static int input_draw(const struct wp_chat *chat, struct wp_canvas *canvas, unsi
         canvas->cursor_column =
             column + wp_text_columns(chat->edit.text + rows[at].first, chat->edit.cursor - rows[at].first);
     }
-    return top;
+    return wrap_above(canvas, top + beside, most, left + 1, WP_LOOK_STRONG, to);
 }
 
 /* What Enter does besides sending, in the rows before `bottom`. Returns the first of them. */
 static int reply_draw(const struct wp_chat *chat, struct wp_canvas *canvas, unsigned left, int bottom)
 {
-    char text[WP_ANSWERS_TEXT_SIZE];
+    char text[WP_ANSWERS_TEXT_SIZE] = "";
     const json_t *reply =
         chat->edit.size > 0 ? wp_answers_reply(&chat->answers, chat->name) : wp_chat_open_row(chat);
-    wp_answers_describe(reply, chat->edit.text, text);
-    int rows = wrap(NULL, 0, bottom >= 12 ? 4 : 1, left + 1, canvas->columns, WP_LOOK_WARNING, text);
-    wrap(canvas, bottom - rows, rows, left + 1, canvas->columns, WP_LOOK_WARNING, text);
-    return bottom - rows;
+    json_t *people = wp_target_people(chat);
+    if (!people) {
+        wp_answers_describe(reply, chat->edit.text, text);
+    }
+    json_decref(people);
+    wp_target_describe(chat, text, sizeof text);
+    return wrap_above(canvas, bottom, bottom >= 12 ? 5 : 1, left + 1, WP_LOOK_WARNING, text);
 }
 
 /* Where something new stands that was not on the screen yet, a STAT message before others. False: nowhere. */
@@ -532,7 +567,7 @@ static bool unseen_say(const struct wp_chat *chat, bool *ret_stat, char *ret_tex
 static void hint_draw(const struct wp_chat *chat, struct wp_canvas *canvas, unsigned left, int row)
 {
     static const char *const hints[] = {[WP_CHAT_LIST] = "Enter open  n new  / search  d delete  q quit",
-        [WP_CHAT_TALK] = "Enter send  Tab urgent  PgUp older  Esc chats  Ctrl-C quit",
+        [WP_CHAT_TALK] = "Enter send  Tab urgent  Ctrl-Q quote  Esc chats  Ctrl-C quit",
         [WP_CHAT_NAME] = "Enter open  ↑↓ choose  Esc back",
         [WP_CHAT_FIND] = "Enter search all chats  Esc back"};
     static const char *const lanes[] = {[WP_CHAT_ROUTINE] = "Tab urgent  Esc chats  Ctrl-C quit",
@@ -563,6 +598,8 @@ static void hint_draw(const struct wp_chat *chat, struct wp_canvas *canvas, unsi
     }
     if (!stat && !waiting && !chat->overdue && wp_chat_closable(chat)) {
         column = wp_canvas_say(canvas, row, column, canvas->columns, WP_LOOK_FAINT, "Ctrl-T close STAT  ");
+    } else if (!stat && !waiting && !wp_chat_closable(chat) && wp_chat_taken(chat)) {
+        column = wp_canvas_say(canvas, row, column, canvas->columns, WP_LOOK_FAINT, "Ctrl-T done  ");
     }
     if (text == hints[WP_CHAT_LIST] && column + strlen(text) > canvas->columns) {
         text = strstr(text, "n new");
@@ -578,6 +615,14 @@ void wp_chat_draw(struct wp_chat *chat, struct wp_canvas *canvas, uint64_t now_m
     unsigned left = beside ? LIST_COLUMNS + 1 : 0;
     char *clean = wp_text_clean(chat->notice, strlen(chat->notice), false);
     const char *notice = clean ? clean : "";
+    char question[WP_ANSWERS_TEXT_SIZE];
+    if (chat->answers.asking) {
+        const json_t *reply = wp_answers_reply(&chat->answers, chat->name);
+        snprintf(question, sizeof question,
+            "Not sent yet: this answers the STAT%s from %s.\nCtrl-G send and take it  Ctrl-R send and pass it on  Esc back",
+            json_array_size(json_object_get(reply, "keys")) > 1 ? " messages" : "", wp_json_text(reply, "writer"));
+        notice = bottom < 12 ? "Ctrl-G take it  Ctrl-R pass it on" : question;
+    }
     int notice_rows =
         wrap(NULL, 0, bottom < 8 ? 1 : bottom / 4, left + 1, canvas->columns, WP_LOOK_FAILED, notice);
     bottom -= notice_rows ? notice_rows : bottom > 6;

@@ -5,6 +5,7 @@
 
 #include "client/cli/chat_new.h"
 #include "client/cli/chat_state.h"
+#include "client/cli/chat_target.h"
 #include "client/cli/people.h"
 #include "client/cli/show.h"
 #include "client/cli/text.h"
@@ -13,52 +14,42 @@
 #define EXCERPT_COLUMNS 24U
 #define EXCERPT_BYTES 200U
 
-/* Who wrote the STAT, if the open conversation is the cluster's and ends with its notice; otherwise NULL. */
-static const char *notice_writer(const struct wp_chat *chat)
-{
-    for (size_t i = json_array_size(chat->messages); i-- > 0;) {
-        const json_t *message = json_array_get(chat->messages, i);
-        const json_t *cover = json_object_get(message, "cover");
-        const json_t *sender = json_object_get(cover ? cover : json_object_get(message, "service"), "sender");
-        if (!wp_json_true(message, "mine")) {
-            bool direct = wp_address_parse_chat(chat->name).kind == WP_ADDRESS_USER;
-            return sender && direct ? wp_address_of_chat(wp_json_text(sender, "chat")) : NULL;
-        }
-    }
-    return NULL;
-}
-
-static void message_send(struct wp_chat *chat)
+/* `verb` answers the STAT messages that the text replies to. If it is NULL and there are any, the user is asked. */
+static void message_send(struct wp_chat *chat, const char *verb)
 {
     size_t blank = strspn(chat->edit.text, " \n");
     if (blank == chat->edit.size) {
         return;
     }
-    const char *writer = notice_writer(chat);
+    const char *writer = wp_chat_notice_writer(chat);
     if (writer) {
         snprintf(chat->notice, sizeof chat->notice,
             "not sent: the Wardpost service takes no replies; write to %s or call them", writer);
         return;
     }
-    struct wp_address peer = wp_address_parse_chat(chat->name);
-    const json_t *reply = wp_answers_reply(&chat->answers, chat->name);
-    json_array_append_new(chat->requests, /* also when the same words wait there */
-        json_pack("{s:s, s:s, s:s, s:s, s:o*}", "do", "send", peer.kind == WP_ADDRESS_TEAM ? "team" : "to",
-            peer.kind == WP_ADDRESS_ROLE ? chat->name : peer.name, "text", chat->edit.text, "lane",
-            wp_chat_lanes[chat->lane], "also", wp_answers_also(json_object_get(reply, "pagers"))));
+    const json_t *keys = json_object_get(wp_answers_reply(&chat->answers, chat->name), "keys");
+    if (!verb && json_array_size(keys) > 0) {
+        chat->answers.asking = true;
+        return;
+    }
+    json_t *request = wp_target_send(chat);
+    if (!request) {
+        snprintf(chat->notice, sizeof chat->notice, "not sent yet: check who gets it, then press Enter");
+        return;
+    }
+    json_array_append_new(chat->requests, request); /* also when the same words wait there */
     const json_t *key;
     size_t i;
-    json_array_foreach(json_object_get(reply, "keys"), i, key)
+    json_array_foreach(keys, i, key)
     {
-        wp_chat_ask(chat,
-            json_pack("{s:s, s:I}", "do", wp_answers_declines(chat->edit.text) ? "decline" : "acknowledge",
-                "key", json_integer_value(key)));
+        wp_chat_ask(chat, json_pack("{s:s, s:I}", "do", verb, "key", json_integer_value(key)));
     }
     wp_edit_keep(&chat->edit);
     json_object_del(chat->drafts, chat->name);
     chat->lane = WP_CHAT_ROUTINE; /* the next message is not urgent by accident */
     chat->unread_key = 0;
     chat->scroll = 0;
+    wp_target_ask(chat, false);
 }
 
 static void scroll(struct wp_chat *chat, int pages)
@@ -91,9 +82,12 @@ static void kept_send(struct wp_chat *chat)
 
 static void talk_key(struct wp_chat *chat, uint32_t key)
 {
+    if (wp_target_key(chat, key)) {
+        return;
+    }
     switch (key) {
     case WP_KEY_ENTER:
-        message_send(chat);
+        message_send(chat, NULL);
         break;
     case WP_KEY_AGREE:
         kept_send(chat);
@@ -120,9 +114,7 @@ static void talk_key(struct wp_chat *chat, uint32_t key)
         break;
     default:
         if (chat->edit.size == 0) {
-            wp_chat_profile_ask(chat);
-            wp_answers_begin(&chat->answers, chat->name, notice_writer(chat) ? NULL : chat->messages,
-                wp_chat_open_row(chat));
+            wp_target_begin(chat);
         }
         if (!wp_edit_key(&chat->edit, key) && chat->edit.size >= WP_EDIT_SIZE_MAX - 4) {
             snprintf(chat->notice, sizeof chat->notice,
@@ -130,6 +122,7 @@ static void talk_key(struct wp_chat *chat, uint32_t key)
         }
         if (chat->edit.size == 0) {
             json_object_del(chat->drafts, chat->name);
+            wp_target_ask(chat, false);
         }
     }
 }
@@ -226,17 +219,18 @@ static void banner_answer(struct wp_chat *chat, const char *verb)
 /* Asks first and names the STAT, because the banner may have changed just before the key. */
 static void close_ask(struct wp_chat *chat)
 {
-    const json_t *message = wp_chat_closable(chat);
+    const json_t *closable = wp_chat_closable(chat), *message = closable ? closable : wp_chat_taken(chat);
     char *text = message ? wp_show_text(message, false) : NULL;
     if (!text) {
-        snprintf(chat->notice, sizeof chat->notice, "no open STAT of yours to close");
+        snprintf(chat->notice, sizeof chat->notice, "no open STAT of yours to close, and no page here to mark done");
         return;
     }
     char label[WP_LABEL_SIZE];
     wp_label_chat(message, label);
+    chat->closing_verb = closable ? "close" : "done";
     chat->closing_key = wp_json_number(message, "key");
-    snprintf(chat->notice, sizeof chat->notice, "Ctrl-Y stop escalating \"%.*s\" to %.100s  Esc cancel",
-        (int)wp_text_fit(text, strnlen(text, EXCERPT_BYTES), EXCERPT_COLUMNS), text, label);
+    snprintf(chat->notice, sizeof chat->notice, "Ctrl-Y %s \"%.*s\" %s %.100s  Esc cancel", closable ? "stop escalating" : "mark as done",
+        (int)wp_text_fit(text, strnlen(text, EXCERPT_BYTES), EXCERPT_COLUMNS), text, closable ? "to" : "from", label);
     free(text);
 }
 
@@ -250,18 +244,26 @@ void wp_chat_key(struct wp_chat *chat, uint32_t key)
         return;
     }
     chat->notice[0] = '\0';
+    bool was_asked = chat->answers.asking;
+    chat->answers.asking = false;
     if (key == WP_KEY_QUIT) {
         chat->over = true;
+    } else if (was_asked && (key == WP_KEY_ACKNOWLEDGE || key == WP_KEY_DECLINE)) {
+        chat->answers.pause_end_ms = chat->answers.now_ms + WP_ANSWERS_PAUSE_MS;
+        chat->answers.answered_key = chat->answers.banner_key;
+        message_send(chat, key == WP_KEY_DECLINE ? "decline" : "acknowledge");
+    } else if (was_asked && key == WP_KEY_ESCAPE) {
+        return;
     } else if (chat->doomed[0]) {
         if (key == WP_KEY_AGREE) {
-            wp_chat_ask(chat, json_pack("{s:s, s:s}", "do", "delete", "chat", chat->doomed));
+            wp_chat_ask(chat, json_pack("{s:s, s:s, s:b}", "do", "delete", "chat", chat->doomed, "keep_open", true));
             json_object_del(chat->drafts, chat->doomed);
             wp_chat_top(chat);
         }
         chat->doomed[0] = '\0';
     } else if (chat->closing_key) {
         if (key == WP_KEY_AGREE) {
-            wp_chat_ask(chat, json_pack("{s:s, s:I}", "do", "close", "key", chat->closing_key));
+            wp_chat_ask(chat, json_pack("{s:s, s:I}", "do", chat->closing_verb, "key", chat->closing_key));
         }
         chat->closing_key = 0;
     } else if (key == WP_KEY_CLOSE) {

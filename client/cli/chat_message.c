@@ -10,6 +10,7 @@
 #include "client/cli/show_recall.h"
 #include "client/cli/show_role.h"
 #include "client/cli/show_stat.h"
+#include "client/cli/show_thread.h"
 #include "client/cli/text.h"
 
 #define TIME_COLUMNS 6u /* "14:02 " */
@@ -129,6 +130,16 @@ static void above(struct pen *pen, const json_t *message, const json_t *previous
         snprintf(text, sizeof text, "! This message was %s.", claimed);
         warning(pen, text);
     }
+    char words[WP_THREAD_TEXT_SIZE];
+    wp_show_unsigned(message, words);
+    if (words[0]) {
+        warning(pen, words);
+    }
+    wp_show_quote(json_object_get(message, "quote"), words);
+    if (words[0]) { /* It begins left of the text, where no sender can write. */
+        say(pen, pen->style->area.left + TIME_COLUMNS, WP_LOOK_FAINT, words, strlen(words));
+        pen->row++;
+    }
 }
 
 /* Says, on a line of its own, which role or person the message was for. */
@@ -139,7 +150,7 @@ static void addressed(struct pen *pen, const json_t *message)
     const char *why = wp_show_why_here(message);
     if (words[0] || why[0]) {
         snprintf(
-            text, sizeof text, "%s%s%s", words + strspn(words, " "), words[0] && why[0] ? "; " : "", why);
+            text, sizeof text, "%s%s%s", words + strspn(words, ", "), words[0] && why[0] ? "; " : "", why);
         pen->row++;
         paragraph(pen, why[0] ? WP_LOOK_WARNING : WP_LOOK_FAINT, text, 0);
     }
@@ -210,6 +221,12 @@ static void status(struct pen *pen, const json_t *message, unsigned column)
     if (planned[0]) {
         pen->row++;
         paragraph(pen, WP_LOOK_FAINT, planned, 0);
+    }
+    char progress[WP_THREAD_TEXT_SIZE];
+    wp_show_progress(message, progress);
+    if (progress[0]) {
+        pen->row++;
+        paragraph(pen, wp_json_true(message, "taken") ? WP_LOOK_WARNING : WP_LOOK_FAINT, progress, 0);
     }
 }
 

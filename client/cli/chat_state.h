@@ -23,10 +23,12 @@ struct wp_chat {
     json_t *contacts;
     json_t *unacknowledged; /* Incoming STAT messages, newest first; or NULL. */
     json_t *overdue;        /* Outgoing ones likewise; without any, the urgent messages that are delayed. */
+    json_t *taken; /* Pages that this user has not marked done, newest first; or NULL. */
     struct wp_answers answers;
     json_t *profile;  /* Of the person whose conversation is open; or NULL. */
     json_t *messages; /* of the open conversation, oldest first */
     json_t *drafts;   /* as wp_chat_drafts says */
+    json_t *targets;  /* Who gets the text that is typed in each conversation (chat_target.c). */
     json_t *requests; /* for the agent, in order */
     json_t *found;    /* rows in the place of `chats`, one for each message that was found; NULL: none */
     json_t *matches;  /* of the directory for the typed name (people.h); NULL: not answered yet */
@@ -49,6 +51,7 @@ struct wp_chat {
     char notice[400];                  /* until the next key */
     char doomed[WP_NAME_SIZE_MAX + 2]; /* conversation that Ctrl-Y deletes; else empty */
     json_int_t closing_key;            /* The STAT that Ctrl-Y closes; 0: none. */
+    const char *closing_verb; /* "close", or "done" for a page that this user took. */
     bool over;
     char why[400];
 };
@@ -77,6 +80,15 @@ const json_t *wp_chat_acknowledgeable(const struct wp_chat *chat);
 /* The STAT that Ctrl-T offers to close: that of the banner, or else the newest in the open conversation; or
  * NULL. */
 const json_t *wp_chat_closable(const struct wp_chat *chat);
+
+/* The newest page in the open conversation that this user has not marked done, or NULL. */
+const json_t *wp_chat_taken(const struct wp_chat *chat);
+
+/* The loaded message with this key, or NULL. */
+const json_t *wp_chat_message(const struct wp_chat *chat, json_int_t key);
+
+/* Who wrote the STAT, if the open conversation is the cluster's and ends with its notice; otherwise NULL. */
+const char *wp_chat_notice_writer(const struct wp_chat *chat);
 
 /* The row of the open conversation in `chats`, or NULL. */
 const json_t *wp_chat_open_row(const struct wp_chat *chat);

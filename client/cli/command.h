@@ -41,6 +41,8 @@ struct wp_command {
     const char *team;   /* send: to it, instead of a user */
     bool plain;         /* send: also unencrypted, to machines that read nothing else */
     bool reply;         /* send: also to those outside the team who paged it */
+    const char *reply_to; /* send: the ID of the message to answer, instead of a user */
+    bool ids; /* Messages are printed with their IDs. */
     bool wait;          /* send: until it is known how it ended */
     const char *device; /* enrol: its name */
     bool pin;           /* enrol: ask for one */
@@ -52,6 +54,8 @@ struct wp_command {
 
 /* The verbs of an enrolled device, through its agent; each returns an exit code. */
 int wp_person_send(const struct wp_command *command);
+int wp_person_forward(const struct wp_command *command);
+int wp_person_done(const struct wp_command *command);
 int wp_person_chat(const struct wp_command *command);
 int wp_person_inbox(const struct wp_command *command);
 int wp_person_listen(const struct wp_command *command);

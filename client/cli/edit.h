@@ -33,7 +33,9 @@ enum wp_key {
     WP_KEY_AGREE,
     WP_KEY_ACKNOWLEDGE,
     WP_KEY_DECLINE,
-    WP_KEY_TEAM_ONLY,
+    WP_KEY_TEAM_ONLY, /* In a thread: only to the conversation's address. */
+    WP_KEY_QUOTE,
+    WP_KEY_ADD_HOLDER,
     WP_KEY_DISMISS,
     WP_KEY_CLOSE,
     WP_KEY_QUIT,

@@ -14,6 +14,7 @@
 #include "client/cli/show_recall.h"
 #include "client/cli/show_role.h"
 #include "client/cli/show_stat.h"
+#include "client/cli/show_thread.h"
 #include "client/cli/text.h"
 #include "proto/address.h"
 
@@ -229,8 +230,14 @@ void wp_message_print(const struct wp_command *command, const json_t *message)
     }
     wp_show_addressed(message, addressed);
     wp_show_planned(message, planned);
+    char quote[WP_THREAD_TEXT_SIZE], vouched[WP_THREAD_TEXT_SIZE], progress[WP_THREAD_TEXT_SIZE];
+    wp_show_quote(json_object_get(message, "quote"), quote);
+    wp_show_unsigned(message, vouched);
+    wp_show_progress(message, progress);
+    printf("%s%s%s%s", vouched, vouched[0] ? "\n" : "", quote, quote[0] ? "\n" : "");
+    bool names_peer = mine && !team && !json_object_get(message, "to");
     printf("%s  %s%s%s%s%s%s: %s", when, team ? place : "", team ? " " : "", mine ? "you" : sender, addressed,
-        mine && !team ? " to " : "", mine && !team ? wp_address_of_chat(chat) : "",
+        names_peer ? " to " : "", names_peer ? wp_address_of_chat(chat) : "",
         strcmp(lane, "stat") == 0     ? "STAT "
         : strcmp(lane, "urgent") == 0 ? "urgent "
                                       : "");
@@ -243,7 +250,7 @@ void wp_message_print(const struct wp_command *command, const json_t *message)
     wp_show_claimed(message, claimed, sizeof claimed);
     char answer[WP_STAT_TEXT_SIZE];
     wp_show_acknowledgement(message, answer);
-    const char *marks[] = {late, claimed, status, answer, sealing, failure, locked, planned,
+    const char *marks[] = {late, claimed, status, answer, sealing, failure, locked, planned, progress,
         wp_show_why_here(message),
         wp_json_true(message, "unauthenticated") ? "may be forged: call before you act on it" : "",
         wp_json_true(message, "replaced") ? "replaces a forged message: tell your administrator" : "",
@@ -252,6 +259,9 @@ void wp_message_print(const struct wp_command *command, const json_t *message)
         wp_json_true(message, "missing") ? "an earlier message is missing" : ""};
     for (size_t i = 0; i < sizeof marks / sizeof marks[0]; i++) {
         printf("%s%s%s", marks[i][0] ? "  [" : "", marks[i], marks[i][0] ? "]" : "");
+    }
+    if (command->ids) {
+        printf("  %s", wp_json_text(message, "id"));
     }
     putchar('\n');
 }

@@ -59,6 +59,14 @@ void wp_lines_print(char **text);
 /* One message as a row for people (also of several lines), or as JSON. */
 void wp_message_print(const struct wp_command *command, const json_t *message);
 
+/* Lists the pages that are not done, each with the command to mark it done or, if `successor` is not NULL, to
+ * forward it to them. Returns an exit code. */
+int wp_taken_print(const struct wp_command *command, struct wp_talk *talk, const char *successor);
+
+/* Makes the request `send` or `forward` (borrowed) and says what becomes of the message. `chat` is its
+ * address, or "" if it goes to a list of people. Returns an exit code. */
+int wp_send_run(const struct wp_command *command, struct wp_talk *talk, const char *chat, json_t *request);
+
 /* What became of a recalled message for each recipient, if it had several. */
 void wp_recall_people_print(const json_t *message);
 

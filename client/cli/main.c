@@ -94,7 +94,8 @@ static bool option_keep(struct arguments *arguments, int id, const char *value)
         {WP_OPTION_SEEN, &arguments->seen_file, NULL}, {WP_OPTION_CA, &arguments->ca, &arguments->tls},
         {WP_OPTION_TLS, NULL, &arguments->tls}, {WP_OPTION_TEAM, &command->team, NULL},
         {WP_OPTION_WAIT, NULL, &command->wait}, {WP_OPTION_PLAIN, NULL, &command->plain},
-        {WP_OPTION_REPLY, NULL, &command->reply},
+        {WP_OPTION_REPLY, NULL, &command->reply}, {WP_OPTION_REPLY_TO, &command->reply_to, NULL},
+        {WP_OPTION_IDS, NULL, &command->ids},
         {WP_OPTION_DEVICE, &command->device, NULL}, {WP_OPTION_PIN, NULL, &command->pin},
         {WP_OPTION_YES, NULL, &command->yes}, {WP_OPTION_NO, NULL, &command->no},
         {WP_OPTION_HELP, NULL, &arguments->help}};
@@ -251,7 +252,13 @@ static int verb_check(const struct wp_verb *verb, const struct arguments *argume
             return WP_EXIT_USAGE;
         }
     }
-    bool nobody = (verb->options & WP_FOR_TEAM) && !arguments->command.team && count == 0;
+    const struct wp_command *command = &arguments->command;
+    if ((command->reply_to && command->team) || (arguments->as && (command->reply_to || command->ids))) {
+        fprintf(stderr, "wardpost: %s cannot be combined with %s\n", command->ids ? "--ids" : "--reply-to",
+            arguments->as ? "--as" : "--team");
+        return WP_EXIT_USAGE;
+    }
+    bool nobody = (verb->options & WP_FOR_TEAM) && !command->team && !command->reply_to && count == 0;
     if (nobody || count < verb->least || (verb->most >= 0 && count > verb->most)) {
         fprintf(stderr, "Usage: wardpost %s %s\nExample: %s\n", verb->name, verb->arguments, verb->example);
         return WP_EXIT_USAGE;

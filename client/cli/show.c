@@ -1,5 +1,6 @@
 #include "client/cli/show.h"
 
+#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -23,6 +24,22 @@ json_int_t wp_json_number(const json_t *object, const char *name)
 bool wp_json_true(const json_t *object, const char *name)
 {
     return json_is_true(json_object_get(object, name));
+}
+
+void wp_show_append(char *text, size_t text_size, const char *format, ...)
+{
+    size_t used = strlen(text);
+    va_list list;
+    va_start(list, format);
+    (void)vsnprintf(text + used, text_size - used, format, list);
+    va_end(list);
+}
+
+void wp_show_people(char *text, size_t text_size, const char *lead, const json_t *people)
+{
+    for (size_t i = 0; i < json_array_size(people); i++) {
+        wp_show_append(text, text_size, "%s%s", i == 0 ? lead : ", ", wp_json_text(json_array_get(people, i), "person"));
+    }
 }
 
 /* People of a team by how far the message came to them. */
@@ -69,7 +86,7 @@ void wp_show_status(const json_t *message, char *ret_text, size_t text_size)
     }
     const json_t *people = json_object_get(message, "people"), *person;
     size_t place;
-    bool role = wp_address_parse_chat(wp_json_text(message, "chat")).kind == WP_ADDRESS_ROLE;
+    bool role = wp_address_parse_chat(wp_json_text(message, "chat")).kind == WP_ADDRESS_ROLE && !json_object_get(message, "to");
     for (size_t i = 1; role && i < sizeof rows / sizeof rows[0];
         i++) { /* The newest of those who got furthest. */
         json_array_foreach(people, place, person)

@@ -14,6 +14,11 @@ const char *wp_json_text(const json_t *object, const char *name);
 json_int_t wp_json_number(const json_t *object, const char *name);
 bool wp_json_true(const json_t *object, const char *name);
 
+/* Adds to the string in `text`, which has room for `text_size` bytes. What does not fit is cut off. */
+__attribute__((format(printf, 3, 4))) void wp_show_append(char *text, size_t text_size, const char *format, ...);
+/* Likewise adds `lead` and the `person` of each of `people`, unless there are none. */
+void wp_show_people(char *text, size_t text_size, const char *lead, const json_t *people);
+
 /* How far an own message came: "queued", "✓ sent", "✓✓ delivered", "✓✓ read", to a team "✓✓ read by 2 of 5";
  * empty for messages of others and for those that failed. */
 void wp_show_status(const json_t *message, char *ret_text, size_t text_size);

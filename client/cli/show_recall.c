@@ -42,7 +42,10 @@ static void outcomes_describe(const json_t *message, char text[WP_STAT_TEXT_SIZE
         }
     }
     if (several && wp_json_true(recalled, "partial")) {
-        (void)snprintf(text + used, WP_STAT_TEXT_SIZE - (size_t)used, ", any others not confirmed");
+        wp_show_append(text, WP_STAT_TEXT_SIZE, ", any others not confirmed");
+    }
+    if (wp_json_true(recalled, "copies")) {
+        wp_show_append(text, WP_STAT_TEXT_SIZE, "; it was passed on or quoted, so copies may remain");
     }
 }
 

@@ -15,13 +15,22 @@
 
 void wp_show_addressed(const json_t *message, char ret_text[WP_ROLE_TEXT_SIZE])
 {
-    const char *to = wp_json_text(json_object_get(message, "addressed"), "chat");
+    const json_t *people = json_object_get(message, "to");
+    const char *to = people ? "" : wp_json_text(json_object_get(message, "addressed"), "chat");
     const char *as = wp_json_text(json_object_get(message, "as_role"), "chat");
     const char *lead = wp_json_true(message, "as_cover") ? " as cover for " : " as ";
     ret_text[0] = '\0';
     if (to[0] || as[0]) {
         (void)snprintf(
             ret_text, WP_ROLE_TEXT_SIZE, "%s%s", to[0] ? " to " : lead, to[0] ? wp_address_of_chat(to) : as);
+    }
+    const char *colleague = wp_json_text(json_object_get(message, "passed_by"), "person");
+    if (wp_json_true(message, "mine") || colleague[0] ||
+        json_array_size(people) > 1) { /* Else it is this user. */
+        wp_show_people(ret_text, WP_ROLE_TEXT_SIZE, " to ", people);
+    }
+    if (colleague[0]) {
+        wp_show_append(ret_text, WP_ROLE_TEXT_SIZE, ", passed on by %s", colleague);
     }
 }
 

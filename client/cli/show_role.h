@@ -8,7 +8,8 @@
 
 #define WP_ROLE_TEXT_SIZE 640U
 
-/* What follows the sender's name: " to %cardio", " as %cardio" or " as cover for %cardio". */
+/* What follows the sender's name: " to %cardio", " as %cardio" or " as cover for %cardio"; then the
+ * people of a list, and ", passed on by cem". */
 void wp_show_addressed(const json_t *message, char ret_text[WP_ROLE_TEXT_SIZE]);
 /* Why this user has a message that was for somebody else; or an empty text. */
 const char *wp_show_why_here(const json_t *message);

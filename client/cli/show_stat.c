@@ -1,13 +1,14 @@
 /* The same words appear in the chat and in the output of verbs. docs/clinician/status.md explains each. */
 #include "client/cli/show_stat.h"
 
-#include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
 
 #include "client/cli/show.h"
 #include "client/cli/show_recall.h"
 #include "proto/address.h"
+
+#define APPEND(text, ...) wp_show_append(text, WP_STAT_TEXT_SIZE, __VA_ARGS__)
 
 static const char *name_of(const json_t *peer)
 {
@@ -19,17 +20,6 @@ static bool is_by_person(const json_t *answer)
     return answer && strcmp(wp_json_text(answer, "by"), "delivery") != 0;
 }
 
-/* Text that does not fit is cut off. */
-__attribute__((format(printf, 2, 3))) static void append(
-    char text[WP_STAT_TEXT_SIZE], const char *format, ...)
-{
-    size_t used = strlen(text);
-    va_list list;
-    va_start(list, format);
-    (void)vsnprintf(text + used, WP_STAT_TEXT_SIZE - used, format, list);
-    va_end(list);
-}
-
 /* An outgoing STAT that nobody has acknowledged, or an urgent message that no device has taken. */
 static void open_describe(const json_t *message, char text[WP_STAT_TEXT_SIZE])
 {
@@ -37,36 +27,36 @@ static void open_describe(const json_t *message, char text[WP_STAT_TEXT_SIZE])
     const json_t *declined = json_object_get(message, "declined");
     bool has_left = strcmp(wp_json_text(message, "error"), "unknown-recipient") == 0;
     if (json_object_get(message, "delayed") && has_left) {
-        append(text, "Not delivered to %s, who has left: call for help.", name_of(message));
+        APPEND(text, "Not delivered to %s, who has left: call for help.", name_of(message));
     } else if (json_object_get(message, "delayed")) {
-        append(text, "Not delivered to %s yet: call instead.", name_of(message));
+        APPEND(text, "Not delivered to %s yet: call instead.", name_of(message));
     }
     if (declined) {
         const json_t *first = json_array_get(declined, 0);
-        append(text, "%s by %s",
+        APPEND(text, "%s by %s",
             wp_json_true(first, "verified") ? "Declined" : "The server reports: declined",
             wp_json_text(first, "person"));
-        append(text, json_array_size(declined) > 1 ? " and %zu more." : ".", json_array_size(declined) - 1);
+        APPEND(text, json_array_size(declined) > 1 ? " and %zu more." : ".", json_array_size(declined) - 1);
     }
     if (!told) {
         return;
     }
     if (declined || json_object_get(message, "group")) {
-        append(text, "%sNot acknowledged: call for help now.", declined ? " " : "");
+        APPEND(text, "%sNot acknowledged: call for help now.", declined ? " " : "");
     } else if (wp_address_parse(name_of(message)).kind == WP_ADDRESS_ROLE) {
-        append(text, "Not acknowledged by %s: call for help now.", name_of(message));
+        APPEND(text, "Not acknowledged by %s: call for help now.", name_of(message));
     } else if (has_left) {
-        append(text, "Not acknowledged: call for help now.");
+        APPEND(text, "Not acknowledged: call for help now.");
     } else {
-        append(text, "Not acknowledged: call %s now.", name_of(message));
+        APPEND(text, "Not acknowledged: call %s now.", name_of(message));
     }
     if (wp_json_true(json_object_get(message, "overdue"), "restored")) {
-        append(text, " The service was restored, and may no longer escalate it.");
+        APPEND(text, " The service was restored, and may no longer escalate it.");
         return;
     }
-    append(text, " %s", json_array_size(told) > 0 ? "Cover told:" : "No cover was told.");
+    APPEND(text, " %s", json_array_size(told) > 0 ? "Cover told:" : "No cover was told.");
     for (size_t i = 0; i < json_array_size(told); i++) {
-        append(text, " %s%c", name_of(json_array_get(told, i)), i + 1 < json_array_size(told) ? ',' : '.');
+        APPEND(text, " %s%c", name_of(json_array_get(told, i)), i + 1 < json_array_size(told) ? ',' : '.');
     }
 }
 
@@ -86,9 +76,9 @@ void wp_show_overdue(json_t *told, const json_t *message, char ret_text[WP_STAT_
         return;
     }
     if (json_object_get(message, "delayed")) {
-        append(ret_text, "! your urgent message to %s is delayed (%s). ", name_of(message), id);
+        APPEND(ret_text, "! your urgent message to %s is delayed (%s). ", name_of(message), id);
     } else {
-        append(ret_text, "! your STAT to %s is overdue (%s). ", name_of(message), id);
+        APPEND(ret_text, "! your STAT to %s is overdue (%s). ", name_of(message), id);
     }
     open_describe(message, ret_text);
     if (strcmp(wp_json_text(told, id), ret_text) == 0) {
@@ -129,6 +119,20 @@ static const char *closed_text(const json_t *message)
     return wp_json_true(message, "mine") ? "closed by you" : "closed by its sender; it needs no answer";
 }
 
+/* Adds everybody who took the STAT besides `first`. */
+static void takers_describe(const json_t *message, const char *first, char text[WP_STAT_TEXT_SIZE])
+{
+    const json_t *taker;
+    size_t i;
+    json_array_foreach(json_object_get(message, "takers"), i, taker)
+    {
+        if (strcmp(wp_json_text(taker, "person"), first) != 0) {
+            APPEND(text, "; %s acknowledged by %s",
+                wp_json_true(taker, "verified") ? "✓" : "the server reports:", wp_json_text(taker, "person"));
+        }
+    }
+}
+
 void wp_show_acknowledgement(const json_t *message, char ret_text[WP_STAT_TEXT_SIZE])
 {
     const json_t *answer = json_object_get(message, "acknowledged");
@@ -139,22 +143,23 @@ void wp_show_acknowledgement(const json_t *message, char ret_text[WP_STAT_TEXT_S
         return;
     }
     if (unsent[0]) {
-        append(ret_text, "%s",
+        APPEND(ret_text, "%s",
             strcmp(unsent, "queued") == 0 ? "acknowledgement queued"
                                           : "! your acknowledgement could not be passed on; reply or call");
     } else if (json_object_get(message, "closed")) {
-        append(ret_text, "%s", closed_text(message));
+        APPEND(ret_text, "%s", closed_text(message));
     } else if (closing) {
-        append(ret_text, "%s", closing_text(wp_json_text(closing, "unsent")));
+        APPEND(ret_text, "%s", closing_text(wp_json_text(closing, "unsent")));
     } else if (is_by_person(answer)) {
-        append(ret_text, "%s acknowledged by %s%s",
+        APPEND(ret_text, "%s acknowledged by %s%s",
             wp_json_true(answer, "verified") ? "✓" : "the server reports:", wp_json_text(answer, "person"),
             strcmp(wp_json_text(answer, "by"), "cover") == 0 ? " (cover)" : "");
-        append(ret_text, "%s", wp_json_true(answer, "notice_only") ? ", who has not seen the text" : "");
+        APPEND(ret_text, "%s", wp_json_true(answer, "notice_only") ? ", who has not seen the text" : "");
+        takers_describe(message, wp_json_text(answer, "person"), ret_text);
     } else if (declined) {
-        append(ret_text, "%s", own_decline_text(wp_json_text(declined, "unsent")));
+        APPEND(ret_text, "%s", own_decline_text(wp_json_text(declined, "unsent")));
     } else if (answer && wp_json_true(message, "mine")) {
-        append(ret_text, "the recipient's device cannot acknowledge");
+        APPEND(ret_text, "the recipient's device cannot acknowledge");
     } else {
         open_describe(message, ret_text);
     }

@@ -168,19 +168,22 @@ static int sends_serve(struct wp_talk *talk, struct wp_chat *chat)
             fprintf(stderr, "wardpost: the STAT message was not %s: %s\n",
                 declines ? "declined" : "acknowledged", text);
         }
-        if (talk && strcmp(wp_json_text(request, "do"), "close") == 0 &&
+        bool closes = strcmp(wp_json_text(request, "do"), "close") == 0;
+        if (talk && (closes || strcmp(wp_json_text(request, "do"), "done") == 0) &&
             wp_talk_ask(talk, json_deep_copy(request), NULL, text, sizeof text) != WP_OK) {
-            fprintf(stderr, "wardpost: the STAT message was not closed: %s\n", text);
+            fprintf(stderr, "wardpost: the STAT message was not %s: %s\n", closes ? "closed" : "marked done", text);
         }
         if (strcmp(wp_json_text(request, "do"), "send") != 0) {
             continue;
         }
         int error = talk ? wp_talk_ask(talk, json_deep_copy(request), NULL, text, sizeof text) : WP_E_CLOSED;
         if (error == WP_E_TIMEOUT) {
+            char name[WP_ADDRESS_SIZE];
+            wp_chat_of_send(request, name);
             late = error;
             fprintf(stderr,
-                "wardpost: no response; the message to %s%s may still be sent, so check before resending\n",
-                wp_json_text(request, "to"), wp_json_text(request, "team"));
+                "wardpost: no response; the message to %s may still be sent, so check before resending\n",
+                wp_address_of_chat(name));
         } else if (error) {
             wp_chat_answer(chat, request, error, text, NULL);
         }

@@ -14,6 +14,7 @@
 #include "client/cli/people.h"
 #include "client/cli/show.h"
 #include "client/cli/show_stat.h"
+#include "client/cli/show_thread.h"
 #include "client/cli/text.h"
 #include "proto/address.h"
 
@@ -301,16 +302,6 @@ int wp_person_listen(const struct wp_command *command)
     return exit_code;
 }
 
-static bool is_listed(const json_t *chats_answer, const char *list, const char *chat)
-{
-    const json_t *overdue = json_object_get(chats_answer, list);
-    bool found = false;
-    for (size_t i = 0; i < json_array_size(overdue) && !found; i++) {
-        found = strcmp(wp_json_text(json_array_get(overdue, i), "chat"), chat) == 0;
-    }
-    return found;
-}
-
 int wp_person_chats(const struct wp_command *command)
 {
     struct wp_talk *talk;
@@ -322,6 +313,9 @@ int wp_person_chats(const struct wp_command *command)
     }
     uint64_t now_ms = wp_home_now_ms(talk);
     exit_code = wp_home_ask(talk, json_pack("{s:s}", "do", "chats"), &answer);
+    if (!command->json) {
+        wp_show_open_first(answer);
+    }
     json_array_foreach(json_object_get(answer, "chats"), i, chat)
     {
         const json_t *last = json_object_get(chat, "last");
@@ -338,14 +332,13 @@ int wp_person_chats(const struct wp_command *command)
         if (unread > 0) {
             snprintf(count, sizeof count, "%lld new", (long long)unread);
         }
-        char label[WP_LABEL_SIZE];
+        char label[WP_LABEL_SIZE], writer[WP_THREAD_TEXT_SIZE];
+        wp_show_writer(last, writer);
         wp_label_user(name, chat, label);
-        printf("%7s  %-16s %-10s  %s%s%s%s%s%s%s%.*s\n", count, label, when,
-            is_listed(answer, "overdue", name) ? "STAT overdue; " : "",
-            is_listed(answer, "delayed", name) ? "urgent not delivered; " : "",
+        printf("%7s  %-16s %-10s  %s%s%s%s%s%s%.*s\n", count, label, when, wp_json_text(chat, "open"),
             wp_json_true(chat, "stat") ? "STAT unread; " : "",
             wp_json_true(chat, "urgent") ? "urgent unread; " : "", wp_show_list_failure(last) ? "✗ " : "",
-            wp_json_true(last, "mine") ? "you: " : "", wp_show_caution(last),
+            writer, wp_show_caution(last),
             text ? (int)wp_text_fit(text, strlen(text), 60) : 0, text ? text : "");
         free(text);
     }
@@ -501,9 +494,11 @@ int wp_person_delete(const struct wp_command *command)
     if (exit_code) {
         return exit_code;
     }
-    exit_code = wp_home_ask(talk, json_pack("{s:s, s:s}", "do", "delete", "chat", chat), &answer);
+    exit_code = wp_home_ask(talk, json_pack("{s:s, s:s, s:b}", "do", "delete", "chat", chat, "keep_open", !command->yes), &answer);
     json_int_t waiting = wp_json_number(answer, "waiting");
-    if (!exit_code && waiting > 0) {
+    if (wp_json_true(answer, "open")) {
+        printf("deleted, except for an open page and what follows it; to delete those too, add --yes\n");
+    } else if (!exit_code && waiting > 0) {
         printf("deleted, except for %lld queued message%s; delete again once %s been sent\n",
             (long long)waiting, waiting == 1 ? "" : "s", waiting == 1 ? "it has" : "they have");
     } else if (!exit_code) {

@@ -133,6 +133,9 @@ int wp_person_role(const struct wp_command *command)
         wp_json_line(answer);
     } else if (!exit_code) {
         answer_print(answer);
+        if (command->argument_count == 3 && !wp_json_true(answer, "mine")) {
+            wp_taken_print(command, talk, wp_address_of_chat(command->arguments[2]));
+        }
     }
     json_decref(answer);
     wp_talk_close(&talk);

@@ -167,13 +167,35 @@ static void covers_print(struct wp_talk *talk, json_t *message)
     json_decref(message);
 }
 
+static void recipients_write(const json_t *message, char ret_text[WP_LABEL_SIZE])
+{
+    ret_text[0] = '\0';
+    wp_show_people(ret_text, WP_LABEL_SIZE, "", json_object_get(message, "to"));
+    if (!ret_text[0]) {
+        wp_label_chat(message, ret_text);
+    }
+}
+
+/* Whether it forwards a page to somebody who will not get it. */
+static bool forward_failed(const json_t *message)
+{
+    const json_t *newcomer = json_array_get(json_object_get(message, "forwarded_to"), 0), *person;
+    size_t i;
+    json_array_foreach(json_object_get(message, "people"), i, person)
+    {
+        if (json_equal(json_object_get(person, "person"), json_object_get(newcomer, "person"))) {
+            return failed(person);
+        }
+    }
+    return false;
+}
+
 static int outcome_print(
     const struct wp_command *command, struct wp_talk *talk, const char *chat, const json_t *message)
 {
     char text[512], offline[512] = "";
-    char group[WP_LABEL_SIZE];
-    wp_label_chat(message, group);
-    const char *name = json_object_get(message, "group") ? group : wp_address_of_chat(chat);
+    char name[WP_LABEL_SIZE];
+    recipients_write(message, name);
     const char *id = wp_json_text(message, "id");
     bool late = command->wait && !ended(message);
     const char *kept = wp_show_kept(message)
@@ -229,7 +251,7 @@ static int outcome_print(
     if (late) {
         fprintf(stderr, "wardpost: not yet delivered to everyone; to check, run: wardpost status %s\n", id);
     }
-    return failed(message) ? WP_EXIT_REFUSED : late ? WP_EXIT_UNAVAILABLE : WP_EXIT_OK;
+    return failed(message) || forward_failed(message) ? WP_EXIT_REFUSED : late ? WP_EXIT_UNAVAILABLE : WP_EXIT_OK;
 }
 
 /* Asks the person who sits in front of it whether a message that was kept back may leave unencrypted. */
@@ -267,16 +289,16 @@ static void duty_read(struct wp_talk *talk, const char *chat, char ret_text[WP_S
     json_decref(profile);
 }
 
-/* Says who of the people that got a message to a role is off duty. */
-static void holders_duty_print(struct wp_talk *talk, const char *role, const json_t *message)
+/* Says who of the people that got a message is off duty. `role` is "" for a list. */
+static void people_duty_print(struct wp_talk *talk, const char *role, const json_t *message)
 {
     json_t *people = json_deep_copy(json_object_get(message, "people"));
     wp_reach_add(talk, people);
     for (size_t i = 0; i < json_array_size(people); i++) {
         const json_t *person = json_array_get(people, i);
         if (wp_json_true(person, "off_duty") && !failed(person)) {
-            fprintf(stderr, "! %s gets this for %s, but is off duty; if it is urgent, call\n",
-                wp_json_text(person, "person"), role);
+            fprintf(stderr, "! %s gets this%s%s, but is off duty; if it is urgent, call\n",
+                wp_json_text(person, "person"), role[0] ? " for " : "", role);
         }
     }
     json_decref(people);
@@ -342,62 +364,101 @@ static void unacknowledged_print(struct wp_talk *talk, const char *chat)
     json_decref(answer);
 }
 
-int wp_person_send(const struct wp_command *command)
+/* A message to an address does not reach the others in its thread, so its sender is told how to. */
+static void thread_hint_write(struct wp_talk *talk, const char *chat, char ret_text[WP_STAT_TEXT_SIZE])
 {
-    char chat[WP_NAME_SIZE_MAX + 2];
-    json_t *text = NULL;
-    struct wp_talk *talk;
-    int first;
-    int exit_code = wp_chat_name(command, chat, &first);
-    exit_code = exit_code ? exit_code : wp_body_text_read(command, first, &text);
-    if (exit_code) {
-        return exit_code;
+    json_t *answer = NULL;
+    wp_talk_ask(talk, json_pack("{s:s, s:s}", "do", "thread", "chat", chat), &answer, ret_text, WP_STAT_TEXT_SIZE);
+    const json_t *thread = json_object_get(answer, "thread");
+    ret_text[0] = '\0';
+    if (wp_json_true(thread, "to_people")) {
+        wp_show_append(ret_text, WP_STAT_TEXT_SIZE, "! this joins a page's thread, but is sent only to %s", wp_address_of_chat(chat));
+        wp_show_people(ret_text, WP_STAT_TEXT_SIZE, "; to answer ", json_object_get(thread, "people"));
+        wp_show_append(ret_text, WP_STAT_TEXT_SIZE, ", run: wardpost send --reply-to %s TEXT\n",
+            wp_json_text(json_object_get(thread, "page"), "id"));
     }
-    struct wp_address to = wp_address_parse_chat(chat);
-    json_t *request =
-        json_pack("{s:s, s:s, s:o, s:s}", "do", "send", to.kind == WP_ADDRESS_TEAM ? "team" : "to",
-            to.kind == WP_ADDRESS_ROLE ? chat : to.name, "text", text, "lane", wp_lane_name(command->lane));
-    if (command->ttl_s) {
-        json_object_set_new(request, "ttl", json_integer(command->ttl_s));
-    }
-    if (command->plain) {
-        json_object_set_new(request, "plain", json_true());
-    }
-    exit_code = wp_home_open(command, true, &talk);
-    if (exit_code) {
-        json_decref(request);
-        return exit_code;
-    }
+    json_decref(answer);
+}
+
+int wp_send_run(const struct wp_command *command, struct wp_talk *talk, const char *chat, json_t *request)
+{
+    enum wp_address_kind kind = wp_address_parse_chat(chat).kind;
+    bool to_pagers = kind == WP_ADDRESS_TEAM && (command->reply || command->reply_to);
     json_t *answer = NULL;
     json_t *pagers = NULL;
-    exit_code = to.kind == WP_ADDRESS_TEAM ? pagers_read(talk, chat, &pagers) : 0;
-    if (command->reply && pagers) {
+    char hint[WP_STAT_TEXT_SIZE] = "";
+    int exit_code = kind == WP_ADDRESS_TEAM ? pagers_read(talk, chat, &pagers) : 0;
+    if (to_pagers && pagers) {
         json_object_set_new(request, "also", wp_answers_also(pagers));
     }
+    if (chat[0] && !command->reply_to && command->lane != WP__LANE__STAT) {
+        thread_hint_write(talk, chat, hint);
+    }
     exit_code = exit_code ? exit_code : wp_home_ask(talk, json_pack("{s:s}", "do", "watch"), NULL);
-    exit_code = exit_code ? (json_decref(request), exit_code) : wp_home_ask(talk, request, &answer);
+    exit_code = exit_code ? exit_code : wp_home_ask(talk, json_incref(request), &answer);
     if (!exit_code) {
-        char duty[WP_STAT_TEXT_SIZE];
+        char duty[WP_STAT_TEXT_SIZE], names[WP_LABEL_SIZE];
+        json_t *message = json_incref(json_object_get(answer, "message"));
+        if (!chat[0] || command->reply_to) {
+            recipients_write(message, names);
+            fprintf(stderr, "this goes to %s\n", names);
+        }
         duty_read(talk, chat, duty);
-        json_t *message = follow(command, talk, json_incref(json_object_get(answer, "message")));
-        message = kept_send(command, talk, message);
+        message = kept_send(command, talk, follow(command, talk, message));
         duty_read(talk, chat, duty); /* It was refreshed while the message was followed. */
         if (duty[0]) {
             fprintf(stderr, "! %s\n", duty);
         }
-        if (to.kind == WP_ADDRESS_ROLE) {
-            holders_duty_print(talk, chat, message);
+        if (kind == WP_ADDRESS_ROLE || !chat[0]) {
+            people_duty_print(talk, chat, message);
         }
-        pagers_print(pagers, command->reply && to.kind == WP_ADDRESS_TEAM);
-        unacknowledged_print(talk, chat);
+        pagers_print(pagers, to_pagers && (pagers || command->reply));
+        fputs(hint, stderr);
+        unacknowledged_print(talk, wp_json_text(message, "chat"));
         exit_code = outcome_print(command, talk, chat, message);
-        if (to.kind == WP_ADDRESS_USER && command->lane == WP__LANE__STAT) {
+        if (kind == WP_ADDRESS_USER && command->lane == WP__LANE__STAT) {
             covers_print(talk, message);
         }
         json_decref(message);
     }
     json_decref(pagers);
     json_decref(answer);
-    wp_talk_close(&talk);
     return fflush(stdout) == 0 ? exit_code : WP_EXIT_IO;
+}
+
+int wp_person_send(const struct wp_command *command)
+{
+    char chat[WP_NAME_SIZE_MAX + 2] = "";
+    json_t *text = NULL;
+    json_t *answer = NULL;
+    struct wp_talk *talk = NULL;
+    int first = 0;
+    int exit_code = command->reply_to ? WP_EXIT_OK : wp_chat_name(command, chat, &first);
+    exit_code = exit_code ? exit_code : wp_body_text_read(command, first, &text);
+    exit_code = exit_code ? exit_code : wp_home_open(command, true, &talk);
+    if (!exit_code && command->reply_to) {
+        exit_code = wp_home_ask(talk, json_pack("{s:s, s:s}", "do", "thread", "id", command->reply_to), &answer);
+    }
+    const json_t *thread = json_object_get(answer, "thread");
+    const json_t *people = NULL;
+    if (wp_json_true(thread, "to_people") && command->lane != WP__LANE__STAT) {
+        people = json_object_get(thread, "people");
+    } else if (thread) {
+        snprintf(chat, sizeof chat, "%s", wp_json_text(thread, "chat"));
+    }
+    json_t *request = wp_send_request(chat, people, text, wp_lane_name(command->lane));
+    json_object_set(request, "reply_to", json_object_get(thread, "reply_to"));
+    if (command->ttl_s) {
+        json_object_set_new(request, "ttl", json_integer(command->ttl_s));
+    }
+    if (command->plain) {
+        json_object_set_new(request, "plain", json_true());
+    }
+    if (!exit_code) {
+        exit_code = wp_send_run(command, talk, chat, request);
+    }
+    json_decref(request);
+    json_decref(answer);
+    wp_talk_close(&talk);
+    return exit_code;
 }

@@ -9,6 +9,7 @@
 #include "proto/address.h"
 
 #define CONFIRM_US 3000000U
+#define SIGNATURE_US 2000000U /* A signature follows the cluster's notice within this time. */
 
 /* An answer to a STAT, or its sender's closing. */
 struct stat_answer {
@@ -55,6 +56,28 @@ static json_int_t key_of(const json_t *line)
     return wp_json_number(json_object_get(line, "message"), "key");
 }
 
+static bool is_unsigned(const json_t *line, const struct stat_answer *kind)
+{
+    const json_t *message = json_object_get(line, "message");
+    return !unsent_of(line, kind)[0] && wp_show_taker(message)[0] &&
+           !wp_json_true(json_object_get(message, "acknowledged"), "verified");
+}
+
+/* Updates `line` from the agent's events while it `is_pending`, for `wait_us` at most. */
+static void line_await(struct wp_talk *talk, json_t *line, const struct stat_answer *kind,
+    bool (*is_pending)(const json_t *, const struct stat_answer *), uint64_t wait_us)
+{
+    json_t *event;
+    uint64_t end_us = wp_clock_mono_us() + wait_us;
+    for (uint64_t now_us; is_pending(line, kind) && (now_us = wp_clock_mono_us()) < end_us &&
+                          !wp_talk_next(talk, (unsigned)((end_us - now_us) / 1000) + 1, &event);) {
+        if (key_of(event) == key_of(line)) {
+            json_object_update(line, event);
+        }
+        json_decref(event);
+    }
+}
+
 static const char *end_of(const json_t *message)
 {
     if (json_object_get(message, "withdrawn")) {
@@ -70,20 +93,13 @@ static const char *end_of(const json_t *message)
 static int answer_give(const struct wp_command *command, struct wp_talk *talk, const struct stat_answer *kind)
 {
     json_t *line = NULL;
-    json_t *event;
     int exit_code = wp_home_ask(talk, json_pack("{s:s}", "do", "watch"), NULL);
     if (!exit_code) {
         exit_code = wp_home_ask(
             talk, json_pack("{s:s, s:s}", "do", kind->request, "id", command->arguments[0]), &line);
     }
-    uint64_t end_us = wp_clock_mono_us() + CONFIRM_US;
-    while (is_queued(line, kind) && wp_clock_mono_us() < end_us &&
-           !wp_talk_next(talk, CONFIRM_US / 1000, &event)) {
-        if (key_of(event) == key_of(line)) {
-            json_object_update(line, event);
-        }
-        json_decref(event);
-    }
+    line_await(talk, line, kind, is_queued, CONFIRM_US);
+    line_await(talk, line, kind, is_unsigned, SIGNATURE_US);
     if (!exit_code) {
         const json_t *message = json_object_get(line, "message");
         wp_message_print(command, message);

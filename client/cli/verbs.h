@@ -18,6 +18,7 @@ enum wp_option_set {
     WP_FOR_VERIFY = 1 << 6,
     WP_FOR_SECRET = 1 << 7, /* a device with a secret */
     WP_FOR_DELETE = 1 << 8,
+    WP_FOR_IDS = 1 << 9,
     WP_FOR_ROLE = 1 << 14,
 };
 
@@ -66,6 +67,8 @@ enum wp_option_id {
     WP_OPTION_NO,
     WP_OPTION_PLAIN,
     WP_OPTION_REPLY,
+    WP_OPTION_REPLY_TO,
+    WP_OPTION_IDS,
 };
 
 struct wp_option {

@@ -118,6 +118,9 @@ class FakeAgent:
     def do_profile(self, request):
         return {}
 
+    def do_thread(self, _):
+        return {}
+
     def do_duty(self, _):
         """The cluster is stalled "stalls" times, and then delivers the messages of "waiting"."""
         if self.story.get("stalls"):

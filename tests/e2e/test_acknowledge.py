@@ -116,7 +116,7 @@ def test_an_open_chat_does_not_answer_a_stat(playground: Playground, people: Peo
         recipient.keys("C-g")
         sender.keys("Enter")
         for window in (sender, recipient, cover):
-            window.shows("acknowledged by ben")
+            window.shows("✓ acknowledged by ben; ✓ acknowledged by cem")
 
 
 @pytest.mark.slow
@@ -212,6 +212,8 @@ def test_a_stat_follows_to_a_new_member_and_a_new_phone(playground: Playground, 
     with closing(chat_window(cem, "'#night'")) as window:
         window.shows("Your reply also goes to ann")
         window.keys("On my way", "Enter")
+        window.shows("Ctrl-G send and take it")
+        window.keys("C-g")
         await_answer(ann, "#night", "cem")
     wait_until(lambda: ann.texts("#night")[-1] == "On my way", 30, "the reply")
 

@@ -63,8 +63,8 @@ def test_nothing_is_left_on_a_terminal_with_one_screen(home, tmp_path):
 
 def test_list_scrolling_and_a_new_size(home, terminal):
     screen = terminal("")  # with a device and a terminal, `wardpost` alone is enough
-    assert screen.shows("number 199").splitlines()[1].startswith("     carl")
-    screen.keys("Enter")
+    assert screen.shows("number 199").splitlines()[2].startswith("     carl")  # An older, unread STAT is first.
+    screen.keys("Down", "Enter")
     screen.shows("number 199")
     for _ in range(12):
         screen.keys("PPage")
@@ -141,7 +141,7 @@ def test_a_device_that_was_stopped_stays_stopped(home, terminal):
 def test_a_conversation_is_deleted_after_a_question(home, terminal):
     screen = terminal("chat")
     screen.shows("number 199")
-    screen.keys("d")
+    screen.keys("Down", "d")
     screen.shows("Ctrl-Y delete chat with carl")
     screen.keys("Escape")
     screen.shows("Enter open  n new")

@@ -12,6 +12,7 @@
 #include "base/error.h"
 #include "client/cli/chat.h"
 #include "client/cli/show_stat.h"
+#include "client/cli/show_thread.h"
 #include "client/cli/text.h"
 
 #define MINUTE_MS 60000ull
@@ -23,6 +24,7 @@ static char asked[64][256]; /* requests since the last `serve`, as JSON */
 static unsigned asked_count;
 static json_t *store; /* messages of the agent, oldest first */
 static bool online;
+static const char *thread; /* The agent's answer to `thread`. */
 
 static json_t *story(const char *text)
 {
@@ -118,6 +120,12 @@ static json_t *answer_of(const json_t *request)
                            "{\"user\": \"carla\", \"name\": \"Carla Díaz\", \"title\": \"Nurse\", "
                            "\"reachable\": true}]}");
     }
+    if (strcmp(verb, "thread") == 0) {
+        return story(thread);
+    }
+    if (strcmp(verb, "role") == 0) {
+        return story("{\"role\": \"cardio\", \"chat\": \"%cardio\", \"holder\": {\"person\": \"dee\"}}");
+    }
     if (strcmp(verb, "contacts") == 0) {
         return story("{\"contacts\": [{\"user\": \"bob\", \"verified\": true}, {\"user\": \"carla\"}]}");
     }
@@ -178,6 +186,17 @@ static bool was_asked(const char *text)
         }
     }
     return false;
+}
+
+/* Serves the requests, and returns whether one of them is a `send` with this part. */
+static bool sends(const char *part)
+{
+    bool found = false;
+    serve();
+    for (unsigned i = 0; i < asked_count; i++) {
+        found = found || (strstr(asked[i], "\"do\":\"send\"") && strstr(asked[i], part));
+    }
+    return found;
 }
 
 static void screen_is(unsigned rows, unsigned columns, const char *wanted)
@@ -244,8 +263,8 @@ static void a_conversation_shows_days_lanes_ticks_and_marks(void **state)
         "           call\n"
         " 13:56 bob (this message could not be decrypted; ask the sender to send\n"
         "           it again)\n"
-        " routine>\n"
-        " Enter send  Tab urgent  PgUp older  Esc chats  Ctrl-C quit\n");
+        " to bob routine>\n"
+        " Enter send  Tab urgent  Ctrl-Q quote  Esc chats  Ctrl-C quit\n");
 }
 
 static void offline_says_since_when_and_how_many_wait(void **state)
@@ -279,8 +298,8 @@ static void what_is_new_stands_below_a_line_and_is_read(void **state)
         " ────────────────────────── new ───────────────────────────\n"
         " 13:10 bob first new\n"
         " 13:20 bob second new\n"
-        " routine>\n"
-        " Enter send  Tab urgent  PgUp older  Esc chats  Ctrl-C quit\n");
+        " to bob routine>\n"
+        " Tab urgent  Esc chats  Ctrl-C quit\n");
     serve(); /* now it was on the screen */
     assert_true(was_asked("{\"do\":\"read\",\"chat\":\"@bob\",\"from\":2,\"until\":3}"));
 }
@@ -301,13 +320,13 @@ static void many_new_messages_begin_with_the_first_of_them(void **state)
         " 14:00 bob number 12\n"
         " 14:00 bob number 13\n"
         " 14:00 bob number 14\n"
-        " routine>\n"
+        " to bob routine>\n"
         " 36 new below: PgDn\n");
     serve();
     assert_true(was_asked("{\"do\":\"read\",\"chat\":\"@bob\",\"from\":11,\"until\":14}"));
     type("yes"); /* an answer shows the end, and what was jumped over stays new */
     wp_chat_key(chat, WP_KEY_ENTER);
-    assert_true(shows(8, 60, "number 50\n routine>\n 31 new above: PgUp\n"));
+    assert_true(shows(8, 60, "number 50\n to bob routine>\n 31 new above: PgUp\n"));
     serve();
     assert_true(was_asked("{\"do\":\"read\",\"chat\":\"@bob\",\"from\":46,\"until\":50}"));
     assert_int_equal(unread(NULL), 31);
@@ -485,11 +504,11 @@ static void a_message_is_sent_with_its_urgency_once(void **state)
     wp_chat_key(chat, WP_KEY_TAB);
     wp_chat_key(chat, WP_KEY_TAB);
     type("come now");
-    assert_true(shows(24, 80, "  STAT > come now"));
+    assert_true(shows(24, 80, " to bob  STAT > come now"));
     wp_chat_key(chat, WP_KEY_ENTER);
     serve();
     assert_true(was_asked("{\"do\":\"send\",\"to\":\"bob\",\"text\":\"come now\",\"lane\":\"stat\"}"));
-    assert_true(shows(24, 80, "\n routine>\n"));
+    assert_true(shows(24, 80, "\n to bob routine>\n"));
     type("  ");
     wp_chat_key(chat, WP_KEY_ENTER); /* nothing but spaces */
     serve();
@@ -510,13 +529,13 @@ static void a_text_that_was_not_taken_comes_back(void **state)
     has(message(1, "bob", "hello", 60, "{}"));
     begin("@bob");
     not_taken("long typed", "stat");
-    assert_true(shows(24, 80, "  STAT > long typed\n not sent: too many wait\n"));
+    assert_true(shows(24, 80, " to bob  STAT > long typed\n not sent: too many wait\n"));
     wp_chat_key(chat, WP_KEY_ENTER);
     serve();
     assert_true(was_asked("{\"do\":\"send\",\"to\":\"bob\",\"text\":\"long typed\",\"lane\":\"stat\"}"));
     type("the next");
     not_taken("long typed", "urgent");
-    assert_true(shows(24, 80, " urgent> long typed\n         the next\n not sent: too many wait\n"));
+    assert_true(shows(24, 80, " to bob urgent> long typed\n                the next\n not sent: too many wait\n"));
 }
 
 /* Those behind it are not tried: they would pass it. */
@@ -534,8 +553,8 @@ static void texts_that_were_not_taken_come_back_in_order(void **state)
     json_t *request = wp_chat_request(chat);
     wp_chat_answer(chat, request, WP_E_FULL, "too many wait", NULL);
     json_decref(request);
-    assert_false(wp_chat_wants(chat));
-    assert_true(shows(24, 80, " routine> first\n          second\n          third\n          typed\n"));
+    assert_false(sends(""));
+    assert_true(shows(24, 80, " to bob routine> first\n                 second\n                 third\n                 typed\n"));
 }
 
 static int refused(void)
@@ -574,10 +593,10 @@ static void a_text_that_was_not_taken_waits_in_its_conversation(void **state)
     wp_chat_key(chat, WP_KEY_ENTER);
     type("for the team");
     not_taken("long typed", "stat");
-    assert_true(shows(24, 80, " routine> for the team\n not sent to bob: too many wait\n"));
+    assert_true(shows(24, 80, " to #icu routine> for the team\n not sent to bob: too many wait\n"));
     wp_chat_key(chat, WP_KEY_ESCAPE);
     wp_chat_key(chat, WP_KEY_ENTER);
-    assert_true(shows(24, 80, "  STAT > long typed\n"));
+    assert_true(shows(24, 80, " to bob  STAT > long typed\n"));
 }
 
 static void the_same_words_leave_twice(void **state)
@@ -590,7 +609,9 @@ static void the_same_words_leave_twice(void **state)
         wp_chat_key(chat, WP_KEY_ENTER);
     }
     serve();
-    assert_int_equal(asked_count, 2);
+    assert_int_equal(asked_count, 3);
+    assert_string_equal(asked[1], "{\"do\":\"thread\",\"chat\":\"@bob\"}");
+    assert_string_equal(asked[0], asked[2]);
 }
 
 static void a_draft_stays_with_its_conversation(void **state)
@@ -606,7 +627,7 @@ static void a_draft_stays_with_its_conversation(void **state)
     assert_false(shows(24, 80, "for bob only"));
     wp_chat_key(chat, WP_KEY_ESCAPE);
     wp_chat_key(chat, WP_KEY_ENTER);
-    assert_true(shows(24, 80, " routine> for bob only"));
+    assert_true(shows(24, 80, " to bob routine> for bob only"));
 }
 
 static void what_was_written_to_one_is_not_offered_to_another(void **state)
@@ -617,13 +638,12 @@ static void what_was_written_to_one_is_not_offered_to_another(void **state)
     type("for bob only");
     wp_chat_key(chat, WP_KEY_ENTER);
     wp_chat_key(chat, WP_KEY_UP);
-    assert_true(shows(24, 80, " routine> for bob only"));
+    assert_true(shows(24, 80, " to bob routine> for bob only"));
     wp_chat_key(chat, WP_KEY_ESCAPE);
     wp_chat_key(chat, WP_KEY_DOWN);
     wp_chat_key(chat, WP_KEY_ENTER);
     wp_chat_key(chat, WP_KEY_UP);
-    assert_true(shows(24, 80, " #icu"));
-    assert_true(shows(24, 80, " routine>\n"));
+    assert_true(shows(24, 80, " to #icu routine>\n"));
 }
 
 static void the_list_shows_unread_times_and_the_last_words(void **state)
@@ -634,7 +654,7 @@ static void the_list_shows_unread_times_and_the_last_words(void **state)
     screen_is(7, 70,
         " wardpost  alice                                       you are online\n"
         "     bob             13:00      you: on my way\n"
-        "   3 #icu            yesterday  late\n"
+        "   3 #icu            yesterday  dora: late\n"
         "\n"
         "\n"
         "\n"
@@ -680,7 +700,7 @@ static void words_typed_in_the_list_delete_nothing(void **state)
     assert_true(shows(24, 80, "Ctrl-Y delete chat with bob  Esc cancel\n"));
     wp_chat_key(chat, WP_KEY_AGREE);
     serve();
-    assert_true(was_asked("{\"do\":\"delete\",\"chat\":\"@bob\"}"));
+    assert_true(was_asked("{\"do\":\"delete\",\"chat\":\"@bob\",\"keep_open\":true}"));
 }
 
 static void a_new_conversation_begins_with_a_name(void **state)
@@ -1097,9 +1117,9 @@ static void any_size_of_terminal_can_be_drawn(void **state)
     screen_is(8, 30,
         " bob  ✓ verified      offline\n"
         " offline since 13:30, 2\n"
-        "          rather long text\n"
         "          with\n"
         "          lines\n"
+        " to bob\n"
         " routine> longer than a narro\n"
         "          w terminal is wide\n"
         " Tab urgent  Esc chats  Ctrl-C\n");
@@ -1137,6 +1157,7 @@ static int setup(void **state)
     (void)state;
     store = json_array();
     online = true;
+    thread = "{}";
     return 0;
 }
 
@@ -1206,6 +1227,13 @@ static bool answers(uint64_t mono_ms, uint32_t pressed, const char *verb, int ke
     return was_asked(request);
 }
 
+/* Sends the typed text, and returns whether that asked, and then took the STAT. */
+static bool takes(int key)
+{
+    assert_false(answers(0, WP_KEY_ENTER, "acknowledge", key));
+    return shows(24, 80, "Ctrl-G send and take it") && answers(0, WP_KEY_ACKNOWLEDGE, "acknowledge", key);
+}
+
 static void a_repeated_or_held_key_answers_one_stat(void **state)
 {
     (void)state;
@@ -1270,9 +1298,9 @@ static void a_reply_acknowledges_only_what_was_shown_before_it(void **state)
     assert_true(shows(24, 80, "bay 1"));
     type("On my");
     stat_arrives(8, "bay 2");
-    assert_true(shows(24, 80, "bay 2\n Sending acknowledges the STAT from bob.\n routine> On my\n"));
+    assert_true(shows(24, 80, "bay 2\n to bob routine> On my\n"));
     type(" way");
-    assert_true(answers(0, WP_KEY_ENTER, "acknowledge", 7));
+    assert_true(takes(7));
     assert_false(was_asked("{\"do\":\"acknowledge\",\"key\":8}"));
 }
 
@@ -1284,11 +1312,11 @@ static void a_reply_acknowledges_the_stat_messages_of_one_sender(void **state)
     stat_arrives(7, "bay 1");
     assert_true(shows(24, 80, "bay 3"));
     type("On my way");
-    assert_true(answers(0, WP_KEY_ENTER, "acknowledge", 7));
+    assert_true(takes(7));
     assert_false(was_asked("{\"do\":\"acknowledge\",\"key\":6}"));
 }
 
-static void busy_declines_and_a_later_reply_does_not_acknowledge(void **state)
+static void a_key_and_not_a_word_passes_a_stat_on(void **state)
 {
     (void)state;
     has(message(1, "bob", "hello", 9, "{}"));
@@ -1296,14 +1324,169 @@ static void busy_declines_and_a_later_reply_does_not_acknowledge(void **state)
     stat_arrives(7, "bay 1");
     assert_true(shows(24, 80, "bay 1"));
     type("Busy, in theatre");
-    assert_true(shows(24, 80, "Sending declines the STAT from bob."));
-    assert_true(answers(0, WP_KEY_ENTER, "decline", 7));
+    for (int i = 0; i < 2; i++) {
+        wp_chat_key(chat, WP_KEY_ENTER);
+        assert_false(sends("Busy"));
+        assert_false(was_asked("{\"do\":\"decline\",\"key\":7}"));
+    }
+    assert_true(shows(24, 80, " Not sent yet: this answers the STAT from bob.\n Ctrl-G send and take it  Ctrl-R send and pass it on  Esc back\n"));
+    wp_chat_key(chat, WP_KEY_ESCAPE);
+    assert_true(shows(24, 80, "> Busy, in theatre\n Enter send"));
+    wp_chat_key(chat, WP_KEY_ENTER);
+    assert_true(answers(0, WP_KEY_DECLINE, "decline", 7));
     assert_false(was_asked("{\"do\":\"acknowledge\",\"key\":7}"));
     arrives(message(7, "bob", "bay 1", 0,
         "{\"lane\": \"stat\", \"acknowledgeable\": true, \"declined_here\": {\"unsent\": \"unavailable\"}}"));
     assert_true(shows(24, 80, "not declined: declining is not available on this service"));
     type("ask cem");
-    assert_false(answers(0, WP_KEY_ENTER, "acknowledge", 7));
+    assert_false(takes(7));
+}
+
+static void a_new_banner_ends_the_question(void **state)
+{
+    (void)state;
+    has(message(1, "bob", "hello", 9, "{}"));
+    begin("@bob");
+    stat_arrives(7, "bay 1");
+    banner_is(7, "bay 1");
+    assert_true(shows(24, 80, "bay 1"));
+    type("coming");
+    wp_chat_key(chat, WP_KEY_ENTER);
+    banner_is(8, "bay 2");
+    assert_false(shows(24, 80, "send and take it"));
+    assert_false(answers(0, WP_KEY_ACKNOWLEDGE, "acknowledge", 7));
+}
+
+#define THREAD(people) \
+    "{\"thread\": {\"page\": {\"key\": 1, \"addressed\": {\"chat\": \"%cardio\"}}, \"reply_to\": 2, " \
+    "\"to_people\": true, \"people\": [{\"person\": \"cem\"}, " people "]}}"
+
+static void thread_begin(void)
+{
+    has(message(1, "bob", "bed 4", 9, "{}"));
+    has(message(2, "cem", "Any bleeding?", 8, "{}"));
+    thread = THREAD("{\"person\": \"bob\"}");
+    begin("@bob");
+}
+
+static void a_reply_goes_to_those_who_were_named_when_it_was_begun(void **state)
+{
+    (void)state;
+    thread_begin();
+    type("Yes");
+    thread = THREAD("{\"person\": \"eve\"}");
+    arrives(message(3, "eve", "another patient", 0, "{}"));
+    serve();
+    assert_true(shows(24, 80, " to cem, bob routine> Yes\n"));
+    assert_true(shows(8, 24, " to cem, bob\n routine> Yes\n"));
+    wp_chat_key(chat, WP_KEY_ENTER);
+    assert_true(shows(24, 80, " to cem, bob routine>\n"));
+    assert_true(sends("\"people\":[\"cem\",\"bob\"],\"text\":\"Yes\""));
+    assert_true(shows(24, 80, " to cem, eve routine>\n"));
+}
+
+static void a_thread_can_be_left_or_given_to_the_holder(void **state)
+{
+    (void)state;
+    thread_begin();
+    assert_true(shows(24, 80, " Ctrl-S also send to dee, who holds %cardio now\n Ctrl-O leave the thread and write to bob\n"));
+    wp_chat_key(chat, WP_KEY_ADD_HOLDER);
+    type("a");
+    assert_true(shows(24, 80, " to cem, bob, dee routine> a\n"));
+    wp_chat_key(chat, WP_KEY_ENTER);
+    assert_true(sends("\"people\":[\"cem\",\"bob\",\"dee\"]"));
+
+    type("b");
+    wp_chat_key(chat, WP_KEY_TAB);
+    wp_chat_key(chat, WP_KEY_TAB);
+    assert_true(shows(24, 80, "?\n to bob  STAT > b\n"));
+    wp_chat_key(chat, WP_KEY_ENTER);
+    assert_true(sends("\"to\":\"bob\",\"text\":\"b\",\"lane\":\"stat\""));
+
+    wp_chat_key(chat, WP_KEY_TEAM_ONLY);
+    type("c");
+    assert_true(shows(24, 80, " Ctrl-O return to the thread\n to bob routine> c\n"));
+    wp_chat_key(chat, WP_KEY_ENTER);
+    assert_true(sends("\"to\":\"bob\",\"text\":\"c\",\"lane\":\"routine\",\"personal\":true}"));
+}
+
+static void a_refused_reply_keeps_its_recipients_and_its_quotation(void **state)
+{
+    (void)state;
+    thread_begin();
+    wp_chat_key(chat, WP_KEY_QUOTE);
+    type("Yes");
+    wp_chat_key(chat, WP_KEY_ENTER);
+    assert_false(sends("Yes")); /* Its recipients were not known. */
+    assert_true(was_asked("{\"do\":\"thread\",\"key\":2}"));
+    wp_chat_key(chat, WP_KEY_ENTER);
+    json_t *request = wp_chat_request(chat);
+    thread = "{}";
+    wp_chat_answer(chat, request, WP_E_FULL, "too many wait", NULL);
+    json_decref(request);
+    serve();
+    assert_true(shows(24, 80, " ┌ cem: Any bleeding?\n Ctrl-Q quote an older one"));
+    wp_chat_key(chat, WP_KEY_ENTER);
+    assert_true(sends("[\"cem\",\"bob\"],\"text\":\"Yes\",\"lane\":\"routine\",\"chat\":\"@bob\",\"reply_to\":2,\"quote\":true"));
+}
+
+static void messages_show_their_place_in_a_thread(void **state)
+{
+    (void)state;
+    has(message(1, "lab", "K 6.8", 9,
+        "{\"passed_by\": {\"person\": \"cem\"}, \"addressed\": {\"chat\": \"%cardio\"}, \"taken\": true,"
+        "\"passed_to\": [{\"person\": \"dee\"}], \"acknowledged\": {\"person\": \"cem\", \"verified\": true},"
+        "\"takers\": [{\"person\": \"cem\"}, {\"person\": \"bob\"}]}"));
+    has(message(2, "bob", "one", 8, "{\"quote\": {\"from\": \"lab\", \"key\": 1, \"text\": \"K\\n\\u001b\", \"unauthenticated\": true}}"));
+    has(message(3, "bob", "two", 7, "{\"quote\": {\"from\": \"eve\"}, \"to\": [{\"person\": \"alice\"}, {\"person\": \"cem\"}]}"));
+    has(message(4, "alice", "", 6, "{\"recalled\": {\"outcome\": \"removed\", \"copies\": true}}"));
+    begin("@bob");
+    assert_true(shows(24, 80,
+        " ! Only cem, who passed it on, vouches that lab wrote this.\n"
+        " 13:51 lab K 6.8\n"
+        "           to %cardio, passed on by cem\n"
+        "           ✓ acknowledged by cem; the server reports: acknowledged by bob\n"
+        "           passed on to dee; not done\n"
+        "       ┌ lab: (sender not verified) K ␛\n"
+        " 13:52 bob one\n"
+        "       ┌ eve: (the quoted message is not on this device)\n"
+        " 13:53 bob two\n"
+        "           to alice, cem\n"
+        " 13:54 you (message recalled)\n"
+        "           removed unread; it was passed on or quoted, so copies may remain\n"));
+    arrives(message(1, "lab", "", 9, "{\"recalled\": {\"time\": 1}}"));
+    assert_true(shows(24, 80, "┌ lab: (message recalled)\n"));
+    json_t *event = story("{\"event\": \"remove\", \"chat\": \"@bob\", \"key\": 3}");
+    wp_chat_event(chat, event);
+    json_decref(event);
+    assert_false(shows(24, 80, "bob two"));
+}
+
+static void the_list_begins_with_what_is_open(void **state)
+{
+    (void)state;
+    has(message(1, "bob", "hello", 9, "{}"));
+    begin(NULL);
+    static const char *const names[] = {"@a", "@b", "@c", "@d", "@e"};
+    json_t *answer = story("{\"chats\": [], \"awaiting\": [{\"chat\": \"@b\"}], \"unacknowledged\": [{\"chat\": \"@e\"}],"
+                           "\"taken\": [{\"chat\": \"@c\"}, {\"chat\": \"@e\"}]}");
+    json_t *rows = json_object_get(answer, "chats");
+    for (size_t i = 0; i < 5; i++) {
+        json_array_append_new(rows, json_pack("{s:s, s:b}", "chat", names[i], "urgent", i == 3));
+    }
+    wp_show_open_first(answer);
+    for (size_t i = 0; i < 5; i++) {
+        assert_true(is(json_array_get(rows, i), "chat", names[4 - i]));
+    }
+    json_decref(answer);
+    chats_are_now("{\"chats\": [{\"chat\": \"@a\"}, {\"chat\": \"@bob\", \"last\": {\"from\": \"cem\", \"text\": \"ok\"}}],"
+                  "\"taken\": [{\"chat\": \"@bob\", \"key\": 1, \"text\": \"bed 4\"}]}");
+    wp_chat_key(chat, WP_KEY_HOME);
+    assert_true(shows(24, 80, "not done; cem: ok\n     a "));
+    wp_chat_key(chat, WP_KEY_ENTER);
+    wp_chat_key(chat, WP_KEY_CLOSE);
+    assert_true(shows(24, 80, "Ctrl-Y mark as done \"bed 4\" from bob"));
+    assert_true(answers(0, WP_KEY_AGREE, "done", 1));
 }
 
 static void the_sender_sees_a_decline_and_a_close(void **state)
@@ -1390,8 +1573,7 @@ static void a_reply_that_answers_a_stat_goes_to_no_other_pager(void **state)
     assert_true(shows(24, 80, "bed 9"));
     type("a");
     assert_true(shows(24, 80, "Your reply also goes to omar (not in this team)."));
-    wp_chat_key(chat, WP_KEY_ENTER);
-    serve();
+    assert_true(takes(2));
     assert_true(was_asked(
         "{\"do\":\"send\",\"team\":\"icu\",\"text\":\"a\",\"lane\":\"routine\",\"also\":[\"omar\"]}"));
 }
@@ -1408,14 +1590,14 @@ static void a_team_only_message_answers_no_stat_from_outside(void **state)
     type("who can take this?");
     wp_chat_key(chat, WP_KEY_TEAM_ONLY);
     assert_true(shows(24, 80, "Team only: this does not answer the STAT from noor.\n"));
-    assert_false(answers(0, WP_KEY_ENTER, "acknowledge", 1));
+    assert_false(takes(1));
 
     arrives(message(200, "bob", "bed 9", 0, stat)); /* A member gets the text. */
     chats_are_now(paged);
     assert_true(shows(24, 80, "bed 9"));
     type("coming");
     wp_chat_key(chat, WP_KEY_TEAM_ONLY);
-    assert_true(answers(0, WP_KEY_ENTER, "acknowledge", 200));
+    assert_true(takes(200));
 }
 
 static void a_verb_tells_each_change_of_an_overdue_stat_once(void **state)
@@ -1489,8 +1671,7 @@ static void a_reply_to_a_cover_notice_names_whom_to_write_to(void **state)
     begin("@wardpost");
     assert_true(shows(24, 80, "overdue"));
     type("On my way");
-    assert_false(shows(24, 80, "Sending acknowledges"));
-    assert_false(answers(0, WP_KEY_ENTER, "acknowledge", 1));
+    assert_false(takes(1));
     assert_true(shows(
         24, 80, "> On my way\n not sent: the Wardpost service takes no replies; write to noor or call them"));
 }
@@ -1516,7 +1697,13 @@ int main(void)
         TEST(a_stat_that_does_not_fit_the_banner_is_shown_first),
         TEST(a_reply_acknowledges_only_what_was_shown_before_it),
         TEST(a_reply_acknowledges_the_stat_messages_of_one_sender),
-        TEST(busy_declines_and_a_later_reply_does_not_acknowledge),
+        TEST(a_key_and_not_a_word_passes_a_stat_on),
+        TEST(a_new_banner_ends_the_question),
+        TEST(a_reply_goes_to_those_who_were_named_when_it_was_begun),
+        TEST(a_thread_can_be_left_or_given_to_the_holder),
+        TEST(a_refused_reply_keeps_its_recipients_and_its_quotation),
+        TEST(messages_show_their_place_in_a_thread),
+        TEST(the_list_begins_with_what_is_open),
         TEST(the_sender_sees_a_decline_and_a_close),
         TEST(closing_names_the_stat_and_needs_a_second_key),
         TEST(a_recalled_message_is_a_marker_with_its_outcomes),
