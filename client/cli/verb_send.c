@@ -372,7 +372,7 @@ static void thread_hint_write(struct wp_talk *talk, const char *chat, char ret_t
     const json_t *thread = json_object_get(answer, "thread");
     ret_text[0] = '\0';
     if (wp_json_true(thread, "to_people")) {
-        wp_show_append(ret_text, WP_STAT_TEXT_SIZE, "! this joins a page's thread, but is sent only to %s", wp_address_of_chat(chat));
+        wp_show_append(ret_text, WP_STAT_TEXT_SIZE, "! this is sent only to %s", wp_address_of_chat(chat));
         wp_show_people(ret_text, WP_STAT_TEXT_SIZE, "; to answer ", json_object_get(thread, "people"));
         wp_show_append(ret_text, WP_STAT_TEXT_SIZE, ", run: wardpost send --reply-to %s TEXT\n",
             wp_json_text(json_object_get(thread, "page"), "id"));

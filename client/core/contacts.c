@@ -359,7 +359,8 @@ static struct wp_sender sender_of(
     const Wp__DeviceCertificate *certificate, uint64_t key_id, const Wp__HomeContact *contact)
 {
     const Wp__HomeDevice *device = device_find(contact, key_id);
-    return (struct wp_sender){certificate->sign_key.data, key_id, device && device->signs};
+    return (struct wp_sender){
+        certificate->sign_key.data, key_id, device && device->signs, device && (!contact->changed || contact->told)};
 }
 
 int wp_contact_sender(struct wp_core *core, const Wp__Chain *chain, const char *user, const char *device,

@@ -20,7 +20,8 @@ int wp_contact_met(struct wp_core *core, const Wp__Chain *chain, const char *use
 struct wp_sender {
     const uint8_t *sign_key;
     uint64_t key_id;
-    bool signs; /* HomeDevice.signs */
+    bool signs;       /* HomeDevice.signs */
+    bool is_familiar; /* The user has been told of every change to its owner's keys. */
 };
 
 /* As wp_contact_met, for a message that comes without a session. */

@@ -2,7 +2,8 @@
  *   1. A message leaves by itself only from a STAT that is recent and that nobody has answered, as far as
  * this device knows. So the cluster cannot ask for old messages.
  *   2. Nothing that was written in a group is passed on.
- *   3. What was written to a team goes only to somebody to whom a person forwards the page. */
+ *   3. What was written to a team, or for a role but not as a reply in the thread, goes only to somebody to
+ *      whom a person forwards the page. */
 #include "client/core/copies.h"
 
 #include <stdio.h>
@@ -97,11 +98,11 @@ static void copy_queue(
 
 static bool is_needed(const struct order *order, const Wp__HomeMessage *message)
 {
-    if (!wp_message_is_listed(message) && wp_address_parse_chat(message->chat).kind == WP_ADDRESS_TEAM) {
+    const Wp__Thread *thread = message->thread;
+    if (!thread || wp_message_address(message).kind == WP_ADDRESS_TEAM) {
         return order->reply != 0;
     }
-    const Wp__Thread *thread = message->thread;
-    bool has = (thread && wp_names_have(thread->people, thread->n_people, order->person)) ||
+    bool has = wp_names_have(thread->people, thread->n_people, order->person) ||
                (message->mine && wp_message_had(message, order->person)) ||
                strcmp(message->passed_by, order->person) == 0 || copies_count(message, order->person) > 0;
     return order->lacks_all || !has;

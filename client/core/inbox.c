@@ -253,7 +253,8 @@ static void text_take(struct wp_core *core, const struct incoming *in, const Wp_
     if (is_strong && letter->passed && wp_passed_take(core, letter->passed, &message)) {
         return;
     }
-    message.changed = in->sealing == WP__SEALING__DEVICE && contact_changed(core, in->sender);
+    message.changed =
+        in->sealing == WP__SEALING__DEVICE && !in->unsealed.is_familiar && contact_changed(core, in->sender);
     /* A gateway always has the cluster's time; a device of 0.1.0 may have used its own clock. */
     if (letter->time_corrected || in->sealing == WP__SEALING__GATEWAY) {
         message.written_ms = written_of(letter, message.time_ms);
@@ -283,6 +284,9 @@ static void text_take(struct wp_core *core, const struct incoming *in, const Wp_
         return;
     }
     int64_t page = wp_thread_file(core, is_strong ? letter->thread : NULL, in->team[0] != '\0', &message);
+    if (wp_message_is_listed(&message)) { /* It names the role only for older devices. */
+        message.addressed = wp_lend_text("");
+    }
     struct wp_slice text = wp_letter_text(core, letter, &message);
     struct wp_slice type = wp_slice(letter->content_type, strlen(letter->content_type));
     /* What is not text is stored as it is. */

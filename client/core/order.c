@@ -139,11 +139,17 @@ static uint64_t known_ms(struct wp_core *core)
     return forgotten && oldest.time_ms > since_ms ? oldest.time_ms : since_ms;
 }
 
+static struct wp_row seen_make(struct wp_core *core, const char *sender, struct wp_slice id)
+{
+    struct wp_row row = {.state = WP_ARRIVAL_NONE, .time_ms = core->now_ms, .has_mark = true};
+    wp_store_mark(core->store, WP_TABLE_SEEN, wp_slice(sender, strlen(sender)), id, row.mark);
+    return row;
+}
+
 /* Without a row for the id, returns a new one in the state WP_ARRIVAL_NONE. */
 static struct wp_row seen_find(struct wp_core *core, const char *sender, struct wp_slice id)
 {
-    struct wp_row fresh = {.state = WP_ARRIVAL_NONE, .time_ms = core->now_ms, .has_mark = true}, row;
-    wp_store_mark(core->store, WP_TABLE_SEEN, wp_slice(sender, strlen(sender)), id, fresh.mark);
+    struct wp_row fresh = seen_make(core, sender, id), row;
     int error = wp_store_find(core->store, WP_TABLE_SEEN, fresh.mark, &row);
     wp_core_fail(core, error == WP_E_NOT_FOUND ? WP_OK : error);
     return error ? fresh : row;
@@ -156,11 +162,18 @@ enum wp_arrival wp_order_arrival(struct wp_core *core, const char *sender, struc
 
 int wp_order_arrived(struct wp_core *core, const char *sender, struct wp_slice id, Wp__Sealing sealing)
 {
-    struct wp_row row = seen_find(core, sender, id);
+    enum wp_arrival arrival = sealing == WP__SEALING__DEVICE ? WP_ARRIVAL_AUTHENTICATED : WP_ARRIVAL_UNAUTHENTICATED;
+    struct wp_row row = seen_make(core, sender, id);
+    row.state = arrival;
+    int error = wp_store_save(core->store, WP_TABLE_SEEN, &row); /* Nearly every id is new. */
+    if (error != WP_E_EXISTS) {
+        return wp_core_fail(core, error);
+    }
+    row = seen_find(core, sender, id);
     if (core->failed || row.state == WP_ARRIVAL_AUTHENTICATED) {
         return core->failed;
     }
-    row.state = sealing == WP__SEALING__DEVICE ? WP_ARRIVAL_AUTHENTICATED : WP_ARRIVAL_UNAUTHENTICATED;
+    row.state = arrival;
     return wp_core_fail(core, wp_store_save(core->store, WP_TABLE_SEEN, &row));
 }
 

@@ -91,7 +91,8 @@ bool wp_passed_take(struct wp_core *core, const Wp__Passed *passed, const Wp__Ho
     }
     struct wp_slice text = wp_letter_text(core, letter, &message);
     if (message.sealing == WP__SEALING__DEVICE) {
-        const struct wp_unsealed unsealed = {letter, wp_binary_slice(passed->letter), WP_PROOF_SIGNATURE};
+        const struct wp_unsealed unsealed = {
+            letter, wp_binary_slice(passed->letter), WP_PROOF_SIGNATURE, false};
         wp_original_keep(core, &unsealed, passed->address, wp_binary_slice(passed->id), text, &message);
     }
     int64_t key;

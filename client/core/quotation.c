@@ -29,11 +29,14 @@ static struct wp_slice joined(struct wp_core *core, const char *lead, struct wp_
     return wp_slice(whole, size + text.size);
 }
 
-void wp_quotation_fill(struct wp_core *core, Wp__Letter *letter)
+void wp_quotation_fill(struct wp_core *core, const char *recipient, Wp__Letter *letter)
 {
     const Wp__Thread *thread = letter->thread;
     if (!thread || letter->kind != WP__LETTER__KIND__TEXT || letter->photo) {
         return;
+    }
+    if (wp_names_have(thread->newcomers, thread->n_newcomers, recipient)) {
+        return; /* The whole thread precedes it. */
     }
     const Wp__Reference *about = thread->quote;
     if (!about && thread->n_people > 0) { /* It may arrive in another conversation than its page. */

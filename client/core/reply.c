@@ -266,14 +266,13 @@ int wp_reply_prepare(
     if (!is_personal && !to_team && !has_list) {
         message->reply = wp_chat_reply(core, message->chat);
     }
-    if (reply_to) {
-        WP_TRY(subject_get(core, request, reply_to, &subject));
-    } else if (has_list) {
+    if (!reply_to && has_list) {
         return WP_REFUSE(request, WP_E_INVALID, "\"people\" needs \"reply_to\"");
-    } else if (is_personal || to_team || message->lane == WP__LANE__STAT ||
-               !subject_find(core, message->chat, &subject)) {
+    }
+    if (!reply_to) {
         return core->failed;
     }
+    WP_TRY(subject_get(core, request, reply_to, &subject));
     if (!has_list && strcmp(subject.message->chat, message->chat) != 0) {
         return WP_REFUSE(request, WP_E_INVALID, "the message to reply to is in another conversation");
     }
@@ -281,7 +280,7 @@ int wp_reply_prepare(
     if (!thread) {
         return core->failed;
     }
-    if (reply_to && !json_is_false(json_object_get(request->in, "quote"))) {
+    if (!json_is_false(json_object_get(request->in, "quote"))) {
         thread->quote = reference_make(core, subject.message);
     }
     if (message->lane != WP__LANE__STAT && (has_list || !is_personal)) { /* A STAT is a page of its own. */

@@ -79,6 +79,8 @@ struct wp_store {
     bool forget;                  /* with the next commit */
     int64_t last[WP_TABLE_COUNT]; /* key given out last */
     sqlite3_stmt *statements[WP_TABLE_COUNT][STATEMENT_COUNT];
+    uint8_t nonces[10][NONCE_SIZE];
+    size_t nonces_left; /* None outlasts its transaction, so a snapshot of the machine repeats none. */
     struct wp_buffer plain[2], sealed[2]; /* head and body of the row at hand */
 };
 
@@ -309,7 +311,11 @@ static int value_seal(
         return WP_E_NOMEM;
     }
     place_write(place, table, key, column);
-    randombytes_buf(to, NONCE_SIZE);
+    if (store->nonces_left == 0) { /* One system call serves several values. */
+        randombytes_buf(store->nonces, sizeof store->nonces);
+        store->nonces_left = sizeof store->nonces / NONCE_SIZE;
+    }
+    memcpy(to, store->nonces[--store->nonces_left], NONCE_SIZE);
     crypto_aead_xchacha20poly1305_ietf_encrypt(
         to + NONCE_SIZE, NULL, plain.data, plain.size, place, sizeof place, NULL, to, store->keys->value);
     out->size = NONCE_SIZE + plain.size + TAG_SIZE;
@@ -373,6 +379,9 @@ static int statement_end(sqlite3_stmt *statement)
  * to autocommit mode (sqlite.org/c3ref/get_autocommit.html). A write would then commit on its own. */
 static int change_begin(struct wp_store *store)
 {
+    if (!store->changed) {
+        store->nonces_left = 0;
+    }
     if (store->changed) {
         return sqlite3_get_autocommit(store->database) ? WP_E_IO : WP_OK;
     }

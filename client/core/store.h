@@ -67,8 +67,8 @@ void wp_store_mark(const struct wp_store *store, enum wp_table table, struct wp_
 int64_t wp_store_group(const struct wp_store *store, enum wp_table table, const char *name);
 
 /* Inserts (row->key is set) or replaces group, state, time and head; the body only when body.data is not
- * NULL. The mark never changes. WP_OK, WP_E_EXISTS (mark), WP_E_IO, WP_E_NO_SPACE, WP_E_NOMEM: then the
- * transaction is to be given up (wp_store_rollback). */
+ * NULL. The mark never changes. WP_OK, WP_E_EXISTS (mark; nothing is changed), or WP_E_IO, WP_E_NO_SPACE,
+ * WP_E_NOMEM: then the transaction is to be given up (wp_store_rollback). */
 int wp_store_save(struct wp_store *store, enum wp_table table, struct wp_row *row);
 /* Key of the next new row, and to leave out all up to `key`. */
 int64_t wp_store_key_next(const struct wp_store *store, enum wp_table table);

@@ -79,6 +79,7 @@ static int body_open(struct wp_core *core, const struct opening *opening, struct
     struct wp_unsealed unsealed;
     WP_TRY(
         wp_letter_open_packed(bound, opening->key, body, &core->arena, &unsealed.letter, &unsealed.packed));
+    unsealed.is_familiar = opening->sender.is_familiar;
     unsealed.proof = proof_find(core, opening, &unsealed);
     if (opening->held && !held_is_senders(opening->held, &unsealed)) {
         return WP_E_UNREADABLE;

@@ -18,6 +18,7 @@ struct wp_unsealed {
     Wp__Letter *letter;
     struct wp_slice packed; /* The letter as it came. */
     enum wp_proof proof;
+    bool is_familiar; /* As in wp_sender. */
 };
 
 /* Whether what only this release writes into a letter can be believed. */

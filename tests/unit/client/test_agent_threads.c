@@ -234,6 +234,16 @@ static void whoever_takes_a_stat_gets_what_was_written_before(void **state)
     assert_true(json_is_true(at(found(bob, "pulse"), "acknowledged.verified")));
 }
 
+static void a_plain_message_is_not_shared_with_the_thread(void **state)
+{
+    (void)state;
+    page("stat", "pulse");
+    cover_takes("pulse");
+    rig_write(cat, "ann", "routine", "for you alone");
+    assert_string_equal(say(ann, "%cardio", "thanks"), "cat bob");
+    assert_string_equal(texts(bob, "@ann"), "pulse thanks");
+}
+
 static void a_second_taker_is_added(void **state)
 {
     (void)state;
@@ -646,6 +656,7 @@ int main(void)
         TEST(everybody_of_a_page_sees_the_same_exchange),
         TEST(an_answer_follows_its_question_and_a_new_page_the_role),
         TEST(whoever_takes_a_stat_gets_what_was_written_before),
+        TEST(a_plain_message_is_not_shared_with_the_thread),
         TEST(a_second_taker_is_added),
         TEST(the_text_takes_the_place_of_its_notice),
         TEST(a_notice_makes_a_text_ring_that_came_before_it),
