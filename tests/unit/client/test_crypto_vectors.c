@@ -330,6 +330,10 @@ static void held_add(json_t *list)
     sign(&message);
     seal_held(&message, &sealer, cat.prekey);
     add(list, "held", &message, "signed");
+    struct message forged = message;
+    forged.letter.text = wp_binary(wp_text_slice("Give 90 mg."));
+    body_make(&forged);
+    add(list, "held_with_changed_text", &forged, "unreadable");
     message.to = &dan;
     seal_held(&message, &sealer, dan.prekey);
     add(list, "held_for_0_3_0", &message, "signed");
