@@ -78,7 +78,7 @@ int wp_person_enrol(const struct wp_command *command)
         return WP_EXIT_USAGE;
     }
     if (isatty(STDERR_FILENO)) {
-        fprintf(stderr, "Connecting (this can take up to 30 seconds)...\n");
+        fprintf(stderr, "Connecting (this can take up to a minute)...\n");
     }
     int error = wp_agent_reenrol(&enrolment, text, sizeof text);
     if (!error) {

@@ -218,6 +218,8 @@ struct wp_core {
     struct wp_question questions[WP_QUESTIONS_MAX];
     uint64_t question_number;
     uint64_t answer_count;
+    uint32_t round_trip_ms; /* Of held_parts.c; 0: not measured yet. */
+    bool prekeys_accepted; /* The cluster has confirmed the last upload. */
     bool acknowledgements_asked;  /* No stored acknowledgement needs a new RPC now. */
     bool restore_checked;         /* Neither does restore_check.c. */
     struct wp_buffer recalls_due; /* Keys of recalled messages to look at when the turn ends. */

@@ -108,6 +108,7 @@ int wp_prekeys_tell(struct wp_core *core, uint32_t fresh)
     error = error ? error : wp_question_ask(core, "prekeys", "", "", &put.base);
     wp_buffer_free(&packed);
     core->prekeys_due_ms = core->now_ms + CHECK_MS;
+    core->prekeys_accepted = false;
     core->one_time_used = 0;
     return error;
 }
@@ -178,6 +179,7 @@ int wp_prekeys_answer(struct wp_core *core, const Wp__PrekeysState *state)
     if (noted) {
         return noted;
     }
+    core->prekeys_accepted = true;
     /* A home that was put back from a copy would give out ids again. No answer may use all of them up. */
     if (state->one_time_last < ID_SKIP_MAX) {
         wp_store_key_skip(core->store, WP_TABLE_PREKEYS, state->one_time_last);
@@ -196,6 +198,11 @@ int wp_prekeys_answer(struct wp_core *core, const Wp__PrekeysState *state)
         }
     }
     return wp_prekeys_tell(core, WP_ONE_TIME_COUNT - state->one_time_left);
+}
+
+bool wp_prekeys_published(const struct wp_core *core)
+{
+    return core->prekeys_accepted && core->prekeys_due_ms != 0;
 }
 
 int wp_prekey_secret(struct wp_core *core, uint32_t id, bool one_time, uint8_t ret_secret[WP_KEY_SIZE])

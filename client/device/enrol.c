@@ -6,17 +6,19 @@
  * Invariants:
  *   1. The keys are on disk before the link is shown, because only the same keys may show it again.
  *   2. Every step before the last write can be repeated, so an interrupted enrolment resumes from the start.
- *   3. A home is enrolled only if the cluster's chain for this device leads to the root key of the link. */
+ *   3. A home is enrolled only if the cluster's chain for this device leads to the root key of the link.
+ *   4. A home is enrolled only after the cluster has its prekeys, so that others can write to it. */
 #include <sodium.h>
 #include <stdio.h>
 #include <string.h>
 
+#include "client/core/prekeys.h"
 #include "client/core/questions.h"
 #include "client/device/service_internal.h"
 
 #define SHOW_MS 30000u
 #define AGAIN_MS 5000u
-#define PREKEYS_MS 5000u
+#define PREKEYS_MS 30000u
 #define NAMES_MAX 17u             /* A person has at most 16 devices. */
 #define CHAIN_NUMBER (1ull << 40) /* Of the question for the chain; the core counts from 1. */
 
@@ -372,15 +374,29 @@ static void show_turn(struct wp_service *service)
     }
 }
 
+static void publish_turn(struct wp_service *service)
+{
+    struct wp_enrolment *enrolment = service->enrolment;
+    const struct wp_core *core = service->core;
+    bool refused = core->prekeys_due_ms != 0 && !wp_question_open(core, "prekeys", "");
+    if (wp_prekeys_published(core)) {
+        pin_settle(service);
+    } else if (refused || !service->dialer || wp_service_boot_ms(service) >= enrolment->end_ms) {
+        enrol_end(service,
+            wp_request_refuse(&enrolment->running.request, WP_E_UNAVAILABLE,
+                "setup did not finish, so nobody can write to this device yet; check your network, then try "
+                "again with the same link%s",
+                enrolment->unlock.pin ? " and PIN" : ""));
+    }
+}
+
 uint64_t wp_enrol_turn(struct wp_service *service)
 {
     const struct wp_enrolment *enrolment = service->enrolment;
     if (enrolment && enrolment->step == SHOWING) {
         show_turn(service);
-    } else if (enrolment && enrolment->step == PUBLISHING &&
-               (!wp_question_open(service->core, "prekeys", "") || !service->dialer ||
-                   wp_service_boot_ms(service) >= enrolment->end_ms)) {
-        pin_settle(service); /* Prekeys that did not get through are published on the next connection. */
+    } else if (enrolment && enrolment->step == PUBLISHING) {
+        publish_turn(service);
     }
     enrolment = service->enrolment;
     bool waits = enrolment && (enrolment->step == SHOWING || enrolment->step == PUBLISHING);

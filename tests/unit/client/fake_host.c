@@ -133,7 +133,9 @@ static void question_answer(struct fake *fake, const struct wp_mqtt_packet *ques
         error = strcmp(ask->user, "ann") == 0 ? devices_answer(cluster, arena, &out) : WP_E_UNAVAILABLE;
     } else if (wp_slice_equal(topic, text_slice("wp/v1/rpc/prekeys"))) {
         reply.publish.topic = text_slice("wp/v1/reply/prekeys");
-        error = wp_pack(&cluster->policy.base, &out);
+        bool fails = cluster->upload_error && cluster->uploads >= cluster->uploads_max;
+        cluster->uploads += !fails;
+        error = fails ? cluster->upload_error : wp_pack(&cluster->policy.base, &out);
     } else if (wp_slice_equal(topic, text_slice("wp/v1/rpc/share"))) {
         reply.publish.topic = text_slice("wp/v1/reply/share");
         error =

@@ -29,6 +29,9 @@ struct fake_cluster {
     int refusal;   /* WP_E_LOCKED or WP_E_WIPED; set with fake_refuse. */
     int confirmed; /* The refusal that the device last confirmed. */
     Wp__PrekeysState policy;
+    unsigned uploads;     /* Of prekeys, that were accepted. */
+    unsigned uploads_max; /* Any further one fails with `upload_error`. */
+    int upload_error;
 };
 
 struct fake {

@@ -110,6 +110,27 @@ static void an_enrolment_killed_at_any_step_can_be_repeated(void **state)
     assert_true(after_use > 3);
 }
 
+static void an_enrolment_without_prekeys_fails_and_can_be_resumed(void **state)
+{
+    struct fake *fake = *state;
+    fake->cluster.policy.feature_level = 4;
+    fake->cluster.upload_error = WP_E_UNAVAILABLE;
+    assert_string_equal(enrol(fake, PIN), "unavailable");
+    assert_false(is(fake, "enrolled"));
+
+    /* The first prekey is accepted, but not the one that says that this device signs. */
+    fake->cluster.upload_error = WP_E_DENIED;
+    fake->cluster.uploads_max = 1;
+    assert_string_equal(enrol(fake, PIN), "unavailable");
+    assert_int_equal(fake->cluster.uploads, 1);
+    assert_false(is(fake, "enrolled"));
+
+    fake->cluster.upload_error = WP_OK;
+    fake_restart(fake, 0);
+    assert_string_equal(enrol(fake, PIN), "");
+    assert_true(is(fake, "enrolled") && fake->cluster.uploads > 1);
+}
+
 static void the_pin_opens_offline_until_the_lease_ends(void **state)
 {
     struct fake *fake = cold_start(state);
@@ -506,6 +527,7 @@ int main(void)
         TEST(a_link_is_used_only_by_a_valid_enrolment),
         TEST(an_unknown_or_held_device_keeps_its_store_and_keeps_trying),
         TEST(an_enrolment_killed_at_any_step_can_be_repeated),
+        TEST(an_enrolment_without_prekeys_fails_and_can_be_resumed),
         TEST(the_pin_opens_offline_until_the_lease_ends),
         TEST(the_lease_ends_while_the_app_is_closed),
         TEST(a_connection_renews_the_lease),
