@@ -26,6 +26,7 @@ struct node {
     uint64_t sent_ms;   /* When it was last sent. */
     uint64_t walk;      /* The last walk that came here. */
     uint32_t number;
+    bool negative; /* The last answer leaves somebody without the text. */
     enum wp_plan_query query;
     char subject[WP_ADDRESS_SIZE];
 };
@@ -45,6 +46,9 @@ static const struct age cover_keys_age = {WP_PLAN_KEYS_FRESH_MS, WP_PLAN_GRACE_M
 /* All messages share these few answers, so steady traffic keeps them fresh and never waits. */
 static const struct age onward_age = {250, 750};
 static const struct age onward_keys_age = {WP_PLAN_FRESH_MS / 2, WP_PLAN_FRESH_MS / 2};
+
+/* A phone may be enrolled or unlocked at any moment. */
+static const struct age negative_age = {WP_PLAN_FRESH_MS / 2, WP_PLAN_FRESH_MS / 2};
 
 struct wp_plans {
     struct wp_map map;
@@ -184,9 +188,19 @@ static bool is_addressee(const struct wp_plan_walk *walk, const char *address)
     return !is_refused(walk) && strcmp(address, walk->address) == 0;
 }
 
+uint32_t wp_plan_wait_ms(uint32_t wait_ms, uint32_t round_trip_ms)
+{
+    uint32_t needed_ms = round_trip_ms + round_trip_ms / 2;
+    if (needed_ms > WP_PLAN_STRETCH * wait_ms) {
+        return WP_PLAN_STRETCH * wait_ms;
+    }
+    return needed_ms > wait_ms ? needed_ms : wait_ms;
+}
+
 static uint32_t wait_of(const struct wp_plan_walk *walk)
 {
-    return hurries(walk) ? walk->wait_ms : walk->wait_ms * WP_PLAN_PATIENCE;
+    return hurries(walk) ? wp_plan_wait_ms(walk->wait_ms, walk->round_trip_ms)
+                         : walk->wait_ms * WP_PLAN_PATIENCE;
 }
 
 /* Asks unless the question is open. With `waits`, it has the walk wait if an answer can be expected. A
@@ -232,6 +246,8 @@ static struct node *visit(struct wp_plans *plans, struct wp_plan_walk *walk, enu
     node->walk = plans->walks;
     if (is_refused(walk)) {
         age = holders_age;
+    } else if (node->negative && age.fresh_ms + age.grace_ms > WP_PLAN_FRESH_MS) {
+        age = negative_age;
     }
     if (walk->ask && !is_fresh(node, walk, age.fresh_ms)) {
         node_refresh(node, walk, !hurries(walk) || !is_fresh(node, walk, age.fresh_ms + age.grace_ms));
@@ -340,6 +356,24 @@ bool wp_plans_walk(struct wp_plans *plans, struct wp_plan_walk *walk)
     return false;
 }
 
+/* Whether a packed Devices has no usable device, or one without a prekey. An integration needs neither. */
+static bool lacks_keys(struct wp_slice payload)
+{
+    Wp__Devices *devices = wp__devices__unpack(NULL, payload.size, payload.data);
+    if (!devices) {
+        return true;
+    }
+    size_t usable = 0;
+    size_t ready = 0;
+    for (size_t i = 0; i < devices->n_devices; i++) {
+        usable += !devices->devices[i]->locked;
+        ready += !devices->devices[i]->locked && devices->devices[i]->prekey;
+    }
+    bool lacks = (devices->person || devices->undecided) && (usable == 0 || ready < usable);
+    wp__devices__free_unpacked(devices, NULL);
+    return lacks;
+}
+
 const char *wp_plans_answered(
     struct wp_plans *plans, uint32_t number, int error, struct wp_slice payload, uint64_t now_ms)
 {
@@ -355,6 +389,8 @@ const char *wp_plans_answered(
     if (!error || error == WP_E_UNKNOWN_RECIPIENT) {
         plan_set(node, plan);
         node->valid_ms = node->asked_ms;
+        node->negative = error || (node->query == WP_PLAN_KEYS && lacks_keys(payload)) ||
+                         (node->query == WP_PLAN_STEP && plan->n_people == 0);
     } else {
         node->failed_ms = now_ms;
     }

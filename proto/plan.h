@@ -13,13 +13,14 @@
 
 /* How much older than a message an answer may be. A role's holders are asked for anew for each message. */
 #define WP_PLAN_FRESH_MS 5000U
-#define WP_PLAN_KEYS_FRESH_MS 60000U /* The keys of covers. */
+#define WP_PLAN_KEYS_FRESH_MS 60000U /* The keys of covers, unless some are missing. */
 /* For this much longer, a STAT asks about covers again but does not wait. It is the time to type one. */
 #define WP_PLAN_GRACE_MS 120000U
 /* A role's own shard gets this many times the wait, because it must accept the message anyway. So does any
  * question for a role's message below STAT. */
 #define WP_PLAN_PATIENCE 8U
-#define WP_PLAN_ROUNDS 3U /* All other questions together get this many times the wait. */
+#define WP_PLAN_STRETCH 3U /* A slow connection makes the wait of a STAT at most this many times as long. */
+#define WP_PLAN_ROUNDS 3U  /* All other questions together get this many times the wait. */
 
 enum wp_plan_query {
     WP_PLAN_ADDRESSEE, /* The RPC `plan`. */
@@ -50,8 +51,9 @@ struct wp_plan_walk {
     size_t reader_count;
     wp_plan_asker *ask; /* NULL: list what is known, and ignore the members below up to `count`. */
     void *context;
-    bool addressee_keys; /* Also ask for the keys of the addressee, who is a user. */
-    uint32_t wait_ms;    /* For each answer, in the lane STAT. */
+    bool addressee_keys;    /* Also ask for the keys of the addressee, who is a user. */
+    uint32_t wait_ms;       /* For each answer, in the lane STAT. */
+    uint32_t round_trip_ms; /* As measured; 0: it does not count. */
     uint64_t now_ms;
     uint64_t since_ms; /* When the message was first looked at. */
     uint64_t began_ms; /* Initially since_ms. The walk moves it, and the caller keeps it for the next. */
@@ -66,6 +68,9 @@ struct wp_plans;
 /* Whether the message can reach its addressee's holders or covers. With an alert key, it may replace a STAT
  * that has. */
 bool wp_plan_has_chain(const Wp__Header *header);
+
+/* How long a STAT waits for one answer: one and a half round trips, but at least `wait_ms`. */
+uint32_t wp_plan_wait_ms(uint32_t wait_ms, uint32_t round_trip_ms);
 
 /* The cache is emptied when a walk finds more than `capacity` answers in it. WP_OK or WP_E_NOMEM. */
 int wp_plans_create(uint32_t capacity, struct wp_plans **ret_plans);

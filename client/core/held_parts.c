@@ -15,7 +15,26 @@
 #include "proto/group_id.h"
 
 #define MARK '+'
-#define QUESTIONS_MAX 12U /* The other places are for a message's own recipients. */
+#define QUESTIONS_MAX 12U       /* The other places are for a message's own recipients. */
+#define ROUND_TRIP_MAX_MS 1000U /* Also assumed until the first answer. */
+
+static uint32_t round_trip_ms(const struct wp_core *core)
+{
+    return core->round_trip_ms ? core->round_trip_ms : ROUND_TRIP_MAX_MS;
+}
+
+/* The estimate rises at once and falls slowly. It uses only reads, since other RPCs wait for a commit. */
+static void round_trip_measure(struct wp_core *core, const struct wp_question *question)
+{
+    if (question->asked_ms == 0 || question->start ||
+        (strcmp(question->method, "devices") != 0 && strcmp(question->method, "plan") != 0)) {
+        return;
+    }
+    uint64_t took_ms = wp_time_distance_ms(question->asked_ms, core->now_ms);
+    uint32_t sample_ms = took_ms < ROUND_TRIP_MAX_MS ? (uint32_t)took_ms + 1 : ROUND_TRIP_MAX_MS;
+    uint32_t smoothed_ms = (3 * core->round_trip_ms + sample_ms) / 4;
+    core->round_trip_ms = sample_ms > smoothed_ms ? sample_ms : smoothed_ms;
+}
 
 bool wp_held_parts_allowed(const struct wp_core *core, const char *address)
 {
@@ -43,10 +62,11 @@ static int question_ask(void *context, const struct wp_plan_question *question)
     struct wp_core *core = context;
     unsigned open = 0;
     bool moving = false;
+    uint32_t wait_ms = wp_plan_wait_ms(WP_HELD_WAIT_MS, round_trip_ms(core));
     for (const struct wp_question *at = core->questions; at < core->questions + WP_QUESTIONS_MAX; at++) {
         if (at->number && at->name[0] == MARK) {
             open++;
-            moving = moving || at->asked_ms == 0 || core->now_ms - at->asked_ms < WP_HELD_WAIT_MS;
+            moving = moving || at->asked_ms == 0 || core->now_ms - at->asked_ms < wait_ms;
         }
     }
     char name[16];
@@ -69,6 +89,7 @@ bool wp_held_parts_walk(struct wp_core *core, struct wp_plan_walk *walk)
     walk->ask = question_ask;
     walk->context = core;
     walk->wait_ms = WP_HELD_WAIT_MS;
+    walk->round_trip_ms = round_trip_ms(core);
     walk->now_ms = core->now_ms;
     return wp_plans_walk(core->plans, walk);
 }
@@ -96,6 +117,9 @@ bool wp_held_parts_ready(struct wp_core *core, struct wp_outgoing *entry)
 bool wp_held_parts_answer(
     struct wp_core *core, struct wp_question *question, const struct wp_connection_event *event)
 {
+    if (!event->error) {
+        round_trip_measure(core, question);
+    }
     if (question->name[0] != MARK) {
         return false;
     }

@@ -26,7 +26,8 @@ bool wp_held_parts_reach(struct wp_core *core, const char *user);
 int wp_held_parts_add(struct wp_core *core, const Wp__HomeOutgoing *outgoing, struct wp_held_sealer *sealer,
     const uint8_t key[WP_CONTENT_KEY_SIZE], Wp__Sealed *sealed);
 
-/* Takes the answer to an RPC and closes it. Returns false if it belongs to another module. */
+/* Times the answer to any RPC. Takes it and closes the RPC, or returns false if that belongs to another
+ * module. */
 bool wp_held_parts_answer(
     struct wp_core *core, struct wp_question *question, const struct wp_connection_event *event);
 

@@ -787,6 +787,51 @@ static void test_a_stat_does_not_wait_for_the_plan_that_was_shown_before_it_was_
     assert_int_equal(cluster.plans, 2); /* For the next one. */
 }
 
+static void test_a_covers_missing_keys_are_asked_for_again_within_seconds(void **state)
+{
+    (void)state;
+    cat->locked = true;
+    write_to(ann, "bob", "stat", "first");
+    assert_string_equal(held(), "");
+    cat->locked = false;
+    pass(WP_PLAN_FRESH_MS);
+    write_to(ann, "bob", "stat", "second");
+    assert_string_equal(held(), "cat/phone");
+}
+
+/* Each answer reaches Ann a round trip after her question, and her timers run in between. */
+static void slowly_run(uint32_t round_trip_ms)
+{
+    for (unsigned round = 0; round < 8; round++) {
+        wp_core_turn(ann->core);
+        unsigned count = 0;
+        for (const struct rig_event *event = ann->first; event; event = event->next) {
+            count++;
+        }
+        rig->now_ms += round_trip_ms;
+        wp_core_tick(ann->core, rig->now_ms);
+        wp_core_turn(ann->core);
+        while (count-- > 0) {
+            rig_take(ann);
+        }
+    }
+}
+
+static void test_a_stat_waits_as_long_as_the_round_trip_needs_within_a_bound(void **state)
+{
+    (void)state;
+    rig_run(rig);
+    rig_down(ann);
+    rig_up(ann);
+    slowly_run(700);
+    rig_ask(ann, json_pack("{s:s, s:s, s:s, s:s}", "do", "send", "to", "bob", "lane", "stat", "text", "slow"),
+        NULL);
+    slowly_run(700);
+    assert_int_equal(cluster.accepted, 1);
+    assert_string_equal(held(), "cat/phone");
+    assert_int_equal(wp_plan_wait_ms(WP_HELD_WAIT_MS, 60000), 1500);
+}
+
 static void test_a_group_has_no_plan(void **state)
 {
     (void)state;
@@ -1045,6 +1090,8 @@ int main(void)
         TEST(test_an_old_plan_serves_when_no_new_one_comes),
         TEST(test_a_stat_does_not_wait_for_the_plan_that_was_shown_before_it_was_typed),
         TEST(test_a_group_has_no_plan),
+        TEST(test_a_covers_missing_keys_are_asked_for_again_within_seconds),
+        TEST(test_a_stat_waits_as_long_as_the_round_trip_needs_within_a_bound),
         TEST(test_a_stat_is_encrypted_for_the_fallback),
         TEST(test_only_stats_and_roles_cost_a_plan),
         TEST(test_each_message_asks_who_holds_the_role),
