@@ -137,8 +137,8 @@ static void leeway_set(struct wp_search_query *query)
         /* The last word may be the start of a longer one, and "ICU doctor" asks for a doctor. */
         bool last = i + 1 == query->word_count;
         bool optional = !last && (wp_term_is_honorific(word) || wp_term_is_filler(word));
-        query->leeway[i] =
-            (struct wp_search_leeway){related, wp_term_stem(word), letters_count(word), optional};
+        query->leeway[i] = (struct wp_search_leeway){
+            related, wp_term_stem(word), letters_count(word), optional, wp_term_is_grade(word)};
         required += !optional;
     }
     WP_ASSERT(required > 0 || query->word_count == 0);
@@ -161,6 +161,7 @@ void wp_search_query_parse(const char *text, struct wp_search_query *ret_query)
     char folded[WP_SEARCH_FOLDED_SIZE];
     size_t size = wp_search_fold(text, folded);
     uint16_t at = 0;
+    size_t joined = 0;
     bool inside = false;
     for (size_t i = 0; i < size; i++) {
         if (folded[i] == ' ') {
@@ -171,6 +172,7 @@ void wp_search_query_parse(const char *text, struct wp_search_query *ret_query)
                 ret_query->word_at[ret_query->word_count++] = at;
             }
             ret_query->words[at++] = folded[i];
+            ret_query->joined[joined++] = folded[i];
             inside = true;
         }
     }
@@ -182,23 +184,43 @@ struct match {
     unsigned flaws;
 };
 
-static struct match literal_match(
-    const char *word, const char *id, const char *const folded[WP_PROFILE_DESCRIBING])
+static enum wp_word_fit fit_improve(enum wp_word_fit fit, const char *text, const char *word, size_t size)
 {
-    size_t size = strlen(word);
+    enum wp_word_fit other = wp_words_find(text, word, size);
+    return other > fit ? other : fit;
+}
+
+static struct match literal_match(
+    const char *word, size_t size, const char *id, const char *const folded[WP_PROFILE_DESCRIBING])
+{
     enum rank rank = RANK_NAME;
     enum wp_word_fit fit = wp_words_find(folded[WP_PROFILE_NAME], word, size);
-    if (!fit) {
+    if (fit < WP_WORD_PREFIX) {
         rank = RANK_USERNAME;
-        fit = wp_words_find(id, word, size);
+        fit = fit_improve(fit, id, word, size);
     }
-    if (!fit) {
-        enum wp_word_fit title = wp_words_find(folded[WP_PROFILE_TITLE], word, size);
-        enum wp_word_fit department = wp_words_find(folded[WP_PROFILE_DEPARTMENT], word, size);
+    if (fit < WP_WORD_PREFIX) {
         rank = RANK_OTHER;
-        fit = title > department ? title : department;
+        fit = fit_improve(fit, folded[WP_PROFILE_TITLE], word, size);
+        fit = fit_improve(fit, folded[WP_PROFILE_DEPARTMENT], word, size);
     }
-    return (struct match){fit ? rank : RANK_NONE, fit == WP_WORD_PREFIX ? FLAW_PREFIX : 0};
+    if (fit < WP_WORD_PREFIX) {
+        rank = fit == WP_WORD_JOINED ? RANK_RELATED : RANK_NONE;
+    }
+    return (struct match){rank, fit == WP_WORD_PREFIX ? FLAW_PREFIX : 0};
+}
+
+/* Matches one word alone, or else joined to those before it: "ward 4" finds "ward4". */
+static struct match word_match(const struct wp_search_query *query, unsigned index, const char *id,
+    const char *const folded[WP_PROFILE_DESCRIBING])
+{
+    size_t end = query->word_at[index] - index + strlen(query->words + query->word_at[index]);
+    struct match match = {RANK_NONE, 0};
+    for (unsigned first = index + 1; match.rank == RANK_NONE && first-- > 0;) {
+        size_t start = query->word_at[first] - first;
+        match = literal_match(query->joined + start, end - start, id, folded);
+    }
+    return match;
 }
 
 static bool is_related(const char *text, const char *word, const struct wp_search_leeway *leeway)
@@ -234,28 +256,33 @@ static struct match loose_match(const char *word, const struct wp_search_leeway 
     return (struct match){twice ? RANK_SIMILAR : RANK_NONE, 2 * FLAW_EDIT};
 }
 
-static struct match entry_match(
-    const struct wp_search_query *query, const char *id, const char *const folded[WP_PROFILE_DESCRIBING])
+static struct match entry_match(const struct wp_search_query *query, const char *id,
+    const char *const folded[WP_PROFILE_DESCRIBING], bool any_grade)
 {
     if (query->empty || strcmp(query->exact, id) == 0) {
         return (struct match){RANK_EXACT, 0};
     }
     struct match all = {query->word_count > 0 ? RANK_NAME : RANK_NONE, 0};
     bool whole = true;
+    bool found = false;
     for (unsigned i = 0; i < query->word_count && all.rank != RANK_NONE; i++) {
         const char *word = query->words + query->word_at[i];
-        struct match one = literal_match(word, id, folded);
+        struct match one = word_match(query, i, id, folded);
         if (query->leeway[i].optional) {
             all.flaws += one.rank == RANK_NONE || one.flaws > 0 ? FLAW_MISSING : 0;
             continue;
         }
         one = one.rank == RANK_NONE ? loose_match(word, &query->leeway[i], id, folded) : one;
+        found = found || one.rank != RANK_NONE;
+        if (one.rank == RANK_NONE && any_grade && query->leeway[i].grade) {
+            one = (struct match){RANK_RELATED, FLAW_MISSING};
+        }
         whole = whole && one.flaws == 0;
         all.rank = one.rank > all.rank ? one.rank : all.rank;
         all.flaws += one.flaws;
     }
-    if (all.rank == RANK_NONE) {
-        return all;
+    if (all.rank == RANK_NONE || !found) {
+        return (struct match){RANK_NONE, 0};
     }
     const char *name = folded[WP_PROFILE_NAME];
     bool first = wp_words_begin(name, query->words, strlen(query->words)) != WP_WORD_ABSENT;
@@ -267,10 +294,9 @@ static struct match entry_match(
     return all;
 }
 
-bool wp_search_match(const struct wp_search_query *query, const char *id,
-    const char *const folded[WP_PROFILE_DESCRIBING], uint8_t ret_order[WP_SEARCH_ORDER_SIZE])
+static bool order_write(struct match match, const char *id, const char *const folded[WP_PROFILE_DESCRIBING],
+    uint8_t ret_order[WP_SEARCH_ORDER_SIZE])
 {
-    struct match match = entry_match(query, id, folded);
     if (match.rank == RANK_NONE) {
         return false;
     }
@@ -285,6 +311,19 @@ bool wp_search_match(const struct wp_search_query *query, const char *id,
         }
     }
     return true;
+}
+
+bool wp_search_match(const struct wp_search_query *query, const char *id,
+    const char *const folded[WP_PROFILE_DESCRIBING], uint8_t ret_order[WP_SEARCH_ORDER_SIZE])
+{
+    return order_write(entry_match(query, id, folded, false), id, folded, ret_order);
+}
+
+bool wp_search_match_role(const struct wp_search_query *query, const char *id,
+    const char *const folded[WP_PROFILE_DESCRIBING], uint8_t ret_order[WP_SEARCH_ORDER_SIZE])
+{
+    bool any_grade = !wp_terms_name_grade(folded[WP_PROFILE_NAME][0] ? folded[WP_PROFILE_NAME] : id);
+    return order_write(entry_match(query, id, folded, any_grade), id, folded, ret_order);
 }
 
 bool wp_search_is_approximate(const Wp__DirectoryEntry *entry)

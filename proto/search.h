@@ -3,7 +3,8 @@
  *
  * An entry matches if each word of the query begins a word of its name, title, department or username,
  * ignoring case and accents. In scripts that are written without spaces, every character begins a word.
- * Related words (search_terms.h) and misspelt ones match too, and rank last. */
+ * Words that either side writes as one, related words (search_terms.h) and misspelt ones match too, and rank
+ * last. */
 #ifndef WP_PROTO_SEARCH_H
 #define WP_PROTO_SEARCH_H
 
@@ -27,6 +28,7 @@ struct wp_search_leeway {
     size_t stem;      /* The length of its stem; 0: none. */
     unsigned letters; /* Its characters; 0 if it must be spelt right. */
     bool optional;
+    bool grade;
 };
 
 struct wp_search_query {
@@ -38,6 +40,7 @@ struct wp_search_query {
     unsigned word_count;
     uint16_t word_at[WP_SEARCH_WORDS_MAX];
     char words[WP_SEARCH_FOLDED_SIZE];
+    char joined[WP_SEARCH_FOLDED_SIZE]; /* The words without their terminators. */
     struct wp_search_leeway leeway[WP_SEARCH_WORDS_MAX];
     bool doctor; /* It asks for one, so doctors come first among equal matches. */
 };
@@ -47,6 +50,10 @@ void wp_search_query_parse(const char *text, struct wp_search_query *ret_query);
 /* Returns whether the user or team `id` with these folded fields matches. If so, `ret_order` is its sort key:
  * better matches first, then by name. */
 bool wp_search_match(const struct wp_search_query *query, const char *id,
+    const char *const folded[WP_PROFILE_DESCRIBING], uint8_t ret_order[WP_SEARCH_ORDER_SIZE]);
+
+/* The same for a role. Unless its name has a grade, any grade fits it, because its holders' grades vary. */
+bool wp_search_match_role(const struct wp_search_query *query, const char *id,
     const char *const folded[WP_PROFILE_DESCRIBING], uint8_t ret_order[WP_SEARCH_ORDER_SIZE]);
 
 /* Whether an entry of a result matched only by a similar spelling. */

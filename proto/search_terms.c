@@ -6,6 +6,7 @@
 #include "proto/search_words.h"
 
 #define STEM_SIZE_MIN 5U
+#define GRADE_SIZE_MIN 3U
 #define TERMS(...) ((const char *const[]){__VA_ARGS__, NULL})
 
 static const char *const honorifics[] = {
@@ -16,6 +17,10 @@ static const char *const doctor[] = {"doctor*", "dr", NULL};
 static const char *const doctors[] = {"doctor*", "dr", "md", "prof", "professor", "physician*", "consultant",
     "registrar", "resident", "attending", "fellow", "house officer", "hospitalist", "intensivist", "*surgeon",
     "*ologist", "*iatrist", "*iatrician", "*thetist", "obstetrician", NULL};
+
+static const char *const grades[] = {"doctor", "physician", "consultant", "attending", "registrar", "reg",
+    "spr", "fellow", "resident", "intern", "sho", "fy1", "fy2", "junior", "senior", "specialist", "nurse",
+    "practitioner", "technician", NULL};
 
 /* The terms of a row mean the same. */
 static const wp_terms synonyms[] = {
@@ -115,6 +120,21 @@ bool wp_term_is_honorific(const char *word)
 bool wp_term_is_filler(const char *word)
 {
     return terms_lead(fillers, word) > 0;
+}
+
+bool wp_term_is_grade(const char *word)
+{
+    size_t size = strlen(word);
+    bool found = false;
+    for (wp_terms grade = grades; *grade && size >= GRADE_SIZE_MIN && !found; grade++) {
+        found = strncmp(*grade, word, size) == 0;
+    }
+    return found;
+}
+
+bool wp_terms_name_grade(const char *text)
+{
+    return wp_terms_occur(grades, text);
 }
 
 bool wp_terms_name_doctor(const char *text)

@@ -20,6 +20,9 @@ size_t wp_term_stem(const char *word);
 bool wp_term_is_honorific(const char *word);
 /* "in", "of". */
 bool wp_term_is_filler(const char *word);
+/* "registrar", "nurse", or at least three letters of one: it names a rank, but no specialty. */
+bool wp_term_is_grade(const char *word);
+bool wp_terms_name_grade(const char *text);
 /* Whether a title, a name or a query speaks of a doctor. */
 bool wp_terms_name_doctor(const char *text);
 

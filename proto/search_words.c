@@ -26,13 +26,23 @@ static const char *apostrophes_skip(const char *text)
 
 enum wp_word_fit wp_words_begin(const char *text, const char *word, size_t size)
 {
+    size_t joint = 0; /* Where in `word` the last separator is missing. */
     for (size_t i = 0; i < size; i++, text++) {
         text = apostrophes_skip(text);
+        if (i > 0 && word[i] != ' ' && is_gap(*text)) {
+            text = apostrophes_skip(text + 1);
+            joint = i;
+        }
         if (*text != word[i] && !(word[i] == ' ' && is_gap(*text))) {
             return WP_WORD_ABSENT;
         }
     }
-    return ends_word(*text) ? WP_WORD_WHOLE : WP_WORD_PREFIX;
+    if (joint == 0) {
+        return ends_word(*text) ? WP_WORD_WHOLE : WP_WORD_PREFIX;
+    }
+    /* One letter of the next word is mostly chance: "anna" does not mean Ann Adams. */
+    bool chance = joint + 1 == size && word[joint] > '9' && !ends_word(*text);
+    return chance ? WP_WORD_ABSENT : WP_WORD_JOINED;
 }
 
 enum wp_word_fit wp_words_find(const char *text, const char *word, size_t size)

@@ -6,7 +6,8 @@
 #include <stdbool.h>
 #include <stddef.h>
 
-enum wp_word_fit { WP_WORD_ABSENT, WP_WORD_PREFIX, WP_WORD_WHOLE };
+/* Worst first. A joined word spans several of the text, as "oncall" does in "on call". */
+enum wp_word_fit { WP_WORD_ABSENT, WP_WORD_JOINED, WP_WORD_PREFIX, WP_WORD_WHOLE };
 
 /* How the first `size` bytes of `word` fit the start of `text`. A space in `word` fits any separator. */
 enum wp_word_fit wp_words_begin(const char *text, const char *word, size_t size);

@@ -124,6 +124,48 @@ static void a_neighbouring_word_with_another_meaning_is_not_found(void **state)
     assert_string_equal(found("..."), "");
 }
 
+static bool finds(const char *text, const char *id, const char *name, bool role)
+{
+    struct wp_search_query query;
+    char folded[WP_SEARCH_FOLDED_SIZE];
+    uint8_t order[WP_SEARCH_ORDER_SIZE];
+    wp_search_query_parse(text, &query);
+    wp_search_fold(name, folded);
+    return (role ? wp_search_match_role : wp_search_match)(
+        &query, id, (const char *const[]){folded, "", ""}, order);
+}
+
+static void words_are_found_joined_or_apart(void **state)
+{
+    (void)state;
+    const char *const spellings[][4] = {{"ward 4", "ward4", "ward-4", "ward_4"},
+        {"renal on call", "renal-oncall", "renaloncall", "renal.on-call"},
+        {"anne marie", "annemarie", "anne-marie", "anne.marie"}};
+    for (unsigned i = 0; i < 3 * 4 * 4; i++) {
+        const char *typed = spellings[i / 16][i / 4 % 4];
+        const char *listed = spellings[i / 16][i % 4];
+        assert_true(finds(typed, "x", listed, false));
+        assert_true(finds(typed, listed, "", false));
+    }
+    assert_string_equal(found("ward4"), "drew");
+    assert_string_equal(found("oncall cardiology"), "cardio");
+    assert_string_equal(found("o brien"), "ivo");
+    assert_false(finds("ward 4", "ward14", "", false));
+    assert_false(finds("ward 4", "smith4", "Ward 5", false));
+    assert_false(finds("lia", "x", "Li Adams", false));
+}
+
+static void a_role_is_found_with_its_holders_grade(void **state)
+{
+    (void)state;
+    assert_true(finds("cardiology registrar on call", "cardio", "Cardiology on call", true));
+    assert_true(finds("cardiology regis", "cardio", "Cardiology on call", true));
+    assert_false(finds("cardiology registrar on call", "cardio", "Cardiology consultant on call", true));
+    assert_false(finds("renal registrar on call", "cardio", "Cardiology on call", true));
+    assert_false(finds("registrar", "cardio", "Cardiology on call", true));
+    assert_false(finds("anna registrar", "anna", "Anna Berg", false));
+}
+
 #define WORD_SIZE 6U
 
 /* The textbook's table for the optimal string alignment distance. */
@@ -175,6 +217,8 @@ int main(void)
         cmocka_unit_test(an_honorific_is_optional_and_prefers_doctors),
         cmocka_unit_test(a_misspelt_name_is_found_after_the_right_one),
         cmocka_unit_test(a_job_is_found_by_its_usual_words),
+        cmocka_unit_test(words_are_found_joined_or_apart),
+        cmocka_unit_test(a_role_is_found_with_its_holders_grade),
         cmocka_unit_test(a_neighbouring_word_with_another_meaning_is_not_found),
         cmocka_unit_test(resemblance_agrees_with_the_edit_distance),
     };
