@@ -37,7 +37,7 @@ static const struct kind users = {"/v1/users", "users", "user",
 static const struct kind teams = {"/v1/teams", "teams", "team",
     {{"team", "TEAM"}, {"members", "MEMBERS"}, {"epoch", "EPOCH"}, {"shard", "SHARD"},
         {"created_ms", "CREATED"}, {"senders", "SENDERS"}, {"cover", "COVER"}, {"phone", "PHONE"},
-        {NULL, NULL}}};
+        {"name", "NAME"}, {NULL, NULL}}};
 
 struct listing {
     const struct kind *kind;

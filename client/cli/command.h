@@ -45,6 +45,7 @@ struct wp_command {
     const char *device; /* enrol: its name */
     bool pin;           /* enrol: ask for one */
     bool yes;           /* verify: the numbers are the same; delete: do not ask */
+    bool all;           /* role: every role */
     bool no;            /* verify: they are not, or not any more */
     int argument_count; /* what follows the verb */
     char **arguments;

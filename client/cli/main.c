@@ -97,7 +97,7 @@ static bool option_keep(struct arguments *arguments, int id, const char *value)
         {WP_OPTION_REPLY, NULL, &command->reply},
         {WP_OPTION_DEVICE, &command->device, NULL}, {WP_OPTION_PIN, NULL, &command->pin},
         {WP_OPTION_YES, NULL, &command->yes}, {WP_OPTION_NO, NULL, &command->no},
-        {WP_OPTION_HELP, NULL, &arguments->help}};
+        {WP_OPTION_ALL, NULL, &command->all}, {WP_OPTION_HELP, NULL, &arguments->help}};
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         if (rows[i].id != id) {
             continue;

@@ -91,12 +91,13 @@ json_t *wp_directory_rows(const json_t *answer)
     }
     json_array_foreach(json_object_get(answer, "teams"), i, entry)
     {
-        char chat[WP_ADDRESS_SIZE];
+        char label[WP_LABEL_SIZE], chat[WP_ADDRESS_SIZE];
         wp_address_format_chat(WP_ADDRESS_TEAM, wp_json_text(entry, "team"), chat);
+        wp_label_user(chat, entry, label);
         long long members = wp_json_number(entry, "members");
         json_array_append_new(
             rows, json_pack("{s:s, s:o}", "chat", chat, "label",
-                      json_sprintf("%s (%lld member%s)", chat, members, members == 1 ? "" : "s")));
+                      json_sprintf("%s (%lld member%s)", label, members, members == 1 ? "" : "s")));
     }
     json_array_foreach(json_object_get(answer, "roles"), i, entry)
     {

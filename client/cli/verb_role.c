@@ -1,4 +1,5 @@
 /* `wardpost role`: this user's roles, who holds one, and taking or handing it over. */
+#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -7,6 +8,7 @@
 #include "client/cli/reach.h"
 #include "client/cli/show.h"
 #include "client/cli/show_role.h"
+#include "client/cli/text.h"
 #include "proto/address.h"
 
 /* NULL if the arguments make no sense. */
@@ -18,7 +20,10 @@ static json_t *request_make(const struct wp_command *command)
         wp_address_lower(words[i]);
     }
     if (count == 0) {
-        return json_pack("{s:s}", "do", "roles");
+        return json_pack("{s:s, s:s*}", "do", "roles", "after", command->all ? "" : NULL);
+    }
+    if (command->all) {
+        return NULL;
     }
     if (count == 1) {
         return json_pack("{s:s, s:s}", "do", "role", "role", words[0]);
@@ -34,7 +39,10 @@ static json_t *request_make(const struct wp_command *command)
 static void role_print(const json_t *role)
 {
     json_t *label = wp_label_role(role, true);
-    puts(label ? json_string_value(label) : "");
+    const char *phone = wp_json_text(role, "phone");
+    char *clean = wp_text_clean(phone, strlen(phone), false);
+    printf("%s%s%s\n", label ? json_string_value(label) : "", phone[0] ? "  tel. " : "", clean ? clean : "");
+    free(clean);
     json_decref(label);
     const json_t *candidates = json_object_get(role, "candidates");
     for (size_t i = 0; i < json_array_size(candidates); i++) {
@@ -77,6 +85,25 @@ static int hand_over_confirm(const struct wp_command *command, struct wp_talk *t
     return WP_EXIT_REFUSED;
 }
 
+/* Appends the further pages of a list of roles. Returns an exit code. */
+static int pages_append(struct wp_talk *talk, json_t *answer)
+{
+    int exit_code = WP_EXIT_OK;
+    while (!exit_code && json_is_string(json_object_get(answer, "next"))) {
+        json_t *page = NULL;
+        exit_code = wp_home_ask(
+            talk, json_pack("{s:s, s:s}", "do", "roles", "after", wp_json_text(answer, "next")), &page);
+        json_object_del(answer, "next");
+        json_object_set(answer, "next", json_object_get(page, "next"));
+        json_array_extend(json_object_get(answer, "roles"), json_object_get(page, "roles"));
+        if (wp_json_true(page, "partial")) {
+            json_object_set_new(answer, "partial", json_true());
+        }
+        json_decref(page);
+    }
+    return exit_code;
+}
+
 static void reach_complete(struct wp_talk *talk, json_t *answer)
 {
     json_t *people = json_array();
@@ -87,7 +114,7 @@ static void reach_complete(struct wp_talk *talk, json_t *answer)
     wp_reach_add_holders(talk, json_object_get(answer, "roles"));
 }
 
-static void answer_print(const json_t *answer)
+static void answer_print(const json_t *answer, bool all)
 {
     const json_t *roles = json_object_get(answer, "roles");
     if (!roles) {
@@ -101,7 +128,9 @@ static void answer_print(const json_t *answer)
     if (wp_json_true(answer, "partial")) {
         (void)fputs("the directory is not fully available, so some roles may be missing\n", stderr);
     } else if (json_array_size(roles) == 0) {
-        (void)fputs("you hold no role, and cannot take any; to list all, run: wardpost find %\n", stderr);
+        (void)fputs(all ? "there are no roles\n"
+                        : "you hold no role, and cannot take any; to list all, run: wardpost role --all\n",
+            stderr);
     }
 }
 
@@ -109,7 +138,7 @@ int wp_person_role(const struct wp_command *command)
 {
     json_t *request = request_make(command);
     if (!request) {
-        (void)fputs("wardpost: expected \"ROLE\", \"ROLE take\" or \"ROLE give USER\"\n", stderr);
+        (void)fputs("wardpost: expected \"ROLE\", \"--all\", \"ROLE take\" or \"ROLE give USER\"\n", stderr);
         return WP_EXIT_USAGE;
     }
     struct wp_talk *talk;
@@ -126,13 +155,16 @@ int wp_person_role(const struct wp_command *command)
     if (!exit_code) {
         exit_code = wp_home_ask(talk, json_incref(request), &answer);
     }
+    if (!exit_code) {
+        exit_code = pages_append(talk, answer);
+    }
     json_decref(request);
     reach_complete(talk, answer);
     if (!exit_code && command->json) {
         json_object_del(answer, "n");
         wp_json_line(answer);
     } else if (!exit_code) {
-        answer_print(answer);
+        answer_print(answer, command->all);
     }
     json_decref(answer);
     wp_talk_close(&talk);

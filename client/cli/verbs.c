@@ -125,6 +125,7 @@ const struct wp_option wp_options[] = {
     {{"pin", no_argument, NULL, WP_OPTION_PIN}, NULL, "set a PIN to protect your messages", WP_FOR_ENROL},
     {{"yes", no_argument, NULL, WP_OPTION_YES}, NULL, "answer yes without being asked",
         WP_FOR_VERIFY | WP_FOR_DELETE | WP_FOR_ROLE},
+    {{"all", no_argument, NULL, WP_OPTION_ALL}, NULL, "list every role, and who is on call", WP_FOR_ROLE},
     {{"no", no_argument, NULL, WP_OPTION_NO}, NULL, "mark the contact as not verified", WP_FOR_VERIFY},
     {{"as", required_argument, NULL, WP_OPTION_AS}, "USER/DEVICE", "connect as this device, using its secret",
         WP_FOR_SECRET},

@@ -64,6 +64,7 @@ enum wp_option_id {
     WP_OPTION_PIN,
     WP_OPTION_YES,
     WP_OPTION_NO,
+    WP_OPTION_ALL,
     WP_OPTION_PLAIN,
     WP_OPTION_REPLY,
 };

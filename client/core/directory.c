@@ -73,16 +73,16 @@ int wp_directory_call(struct wp_core *core, struct wp_request *request, const ch
     return rpc->error;
 }
 
-/* The cache has a role's name and telephone number under its address, but not its holder. */
-static bool role_learn(struct wp_core *core, const Wp__DirectoryEntry *entry)
+/* The cache has the name and telephone number of a team or a role under its address, but not a holder. */
+static bool label_learn(struct wp_core *core, enum wp_address_kind kind, const Wp__DirectoryEntry *entry)
 {
     char address[WP_ADDRESS_SIZE];
-    Wp__DirectoryEntry role = WP__DIRECTORY_ENTRY__INIT;
-    wp_address_format(WP_ADDRESS_ROLE, entry->id, address);
-    role.id = address;
-    role.name = entry->name;
-    role.phone = entry->phone;
-    return wp_name_learn(core, &role);
+    Wp__DirectoryEntry label = WP__DIRECTORY_ENTRY__INIT;
+    wp_address_format(kind, entry->id, address);
+    label.id = address;
+    label.name = entry->name;
+    label.phone = entry->phone;
+    return wp_name_learn(core, &label);
 }
 
 static json_t *role_json(struct wp_core *core, const Wp__DirectoryEntry *entry)
@@ -100,7 +100,7 @@ static json_t *role_json(struct wp_core *core, const Wp__DirectoryEntry *entry)
 json_t *wp_directory_role_json(struct wp_core *core, const Wp__DirectoryEntry *entry)
 {
     json_t *role = wp_address_valid(entry->id) ? role_json(core, entry) : NULL;
-    if (role && role_learn(core, entry)) {
+    if (role && label_learn(core, WP_ADDRESS_ROLE, entry)) {
         wp_effect_tell(core, 0, json_pack("{s:s}", "event", "names"));
     }
     return role;
@@ -121,15 +121,10 @@ static bool answer_merge(struct wp_core *core, struct wp_slice payload, struct w
         changed = wp_name_learn(core, result->people.best[i]) || changed;
     }
     for (uint32_t i = 0; i < result->roles.count; i++) {
-        changed = role_learn(core, result->roles.best[i]) || changed;
+        changed = label_learn(core, WP_ADDRESS_ROLE, result->roles.best[i]) || changed;
     }
     for (uint32_t i = 0; i < result->teams.count; i++) {
-        char address[WP_ADDRESS_SIZE];
-        wp_address_format(WP_ADDRESS_TEAM, result->teams.best[i]->id, address);
-        Wp__DirectoryEntry team = WP__DIRECTORY_ENTRY__INIT;
-        team.id = address;
-        team.phone = result->teams.best[i]->phone;
-        changed = wp_name_learn(core, &team) || changed;
+        changed = label_learn(core, WP_ADDRESS_TEAM, result->teams.best[i]) || changed;
     }
     if (changed) {
         wp_effect_tell(core, 0, json_pack("{s:s}", "event", "names"));
@@ -257,7 +252,8 @@ static void known_offer(const struct wp_core *core, const struct wp_search_query
     if ((role      ? query->roles
             : team ? query->teams
                    : query->people && strcmp(entry.id, core->identity.user) != 0) &&
-        wp_search_match(query, entry.id, (const char *const[]){folded[0], folded[1], folded[2]}, order)) {
+        (role ? wp_search_match_role : wp_search_match)(
+            query, entry.id, (const char *const[]){folded[0], folded[1], folded[2]}, order)) {
         wp_search_offer(role ? &result->roles : team ? &result->teams : &result->people, &entry);
     }
 }
@@ -340,9 +336,9 @@ static int reply_fill(struct wp_core *core, json_t *out, struct wp_search_result
     }
     for (size_t i = 0; i < answer.n_teams; i++) {
         const Wp__DirectoryEntry *team = answer.teams[i];
-        json_array_append_new(
-            teams, json_pack("{s:s, s:I, s:s*}", "team", team->id, "members", (json_int_t)team->members,
-                       "phone", team->phone[0] ? team->phone : NULL));
+        json_array_append_new(teams,
+            json_pack("{s:s, s:s*, s:I, s:s*}", "team", team->id, "name", team->name[0] ? team->name : NULL,
+                "members", (json_int_t)team->members, "phone", team->phone[0] ? team->phone : NULL));
     }
     json_t *roles = json_array();
     for (uint32_t i = 0; i < result->roles.count; i++) {

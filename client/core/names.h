@@ -1,6 +1,6 @@
-/* The cache of users' profiles and teams' telephone numbers, by address. It is held in memory, so that
- * showing a name costs no read, and is written through to the store. Showing a name that is missing or old
- * makes it wanted; directory.h then asks the cluster. */
+/* The cache of users' profiles and of the labels of teams and roles, by address. It is held in memory, so
+ * that showing a name costs no read, and is written through to the store. Showing a name that is missing or
+ * old makes it wanted; directory.h then asks the cluster. */
 #ifndef WP_CORE_NAMES_H
 #define WP_CORE_NAMES_H
 

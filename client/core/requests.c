@@ -376,7 +376,7 @@ static json_t *chat_json(struct wp_core *core, const Wp__HomeChat *chat, int64_t
         json_object_set_new(out, "group", wp_groups_json(core, peer.name, false));
     } else if (peer.kind == WP_ADDRESS_TEAM) {
         json_object_set_new(out, "pagers", wp_pagers_json(core, copy));
-        wp_name_add_phone(core, out, copy);
+        wp_name_add_profile(core, out, copy);
     }
     struct wp_row row;
     Wp__HomeMessage *message;

@@ -106,6 +106,18 @@ int wp_roles_request(struct wp_core *core, struct wp_request *request)
     Wp__DirectoryAsk ask = WP__DIRECTORY_ASK__INIT;
     Wp__Directory *found = NULL;
     ask.count = WP_SEARCH_HITS_MAX;
+    char last[WP_ADDRESS_SIZE];
+    const json_t *after = json_object_get(request->in, "after");
+    if (after) {
+        const char *role = json_string_value(after);
+        if (!role || (role[0] && !wp_address_valid(role))) {
+            return WP_REFUSE(request, WP_E_INVALID, "\"after\" must be a role, or empty");
+        }
+        /* An older router cannot continue a list, but finds the first roles by their sigil. */
+        ask.groups = core->policy.is_level_4;
+        wp_address_format(WP_ADDRESS_ROLE, ask.groups ? role : "", last);
+        ask.text = last;
+    }
     int error =
         call(core, request, "directory", &ask.base, &wp__directory__descriptor, (ProtobufCMessage **)&found);
     if (error) {
@@ -115,10 +127,13 @@ int wp_roles_request(struct wp_core *core, struct wp_request *request)
     for (size_t i = 0; i < found->n_roles; i++) {
         json_array_append_new(roles, wp_directory_role_json(core, found->roles[i]));
     }
-    return json_object_update_new(
-               request->out, json_pack("{s:o, s:b}", "roles", roles, "partial", found->partial))
-               ? WP_E_NOMEM
-               : WP_OK;
+    const char *next = NULL;
+    if (ask.groups && found->more && found->n_roles > 0) {
+        next = found->roles[found->n_roles - 1]->id;
+    }
+    bool partial = found->partial || (after && found->more && !next);
+    json_t *reply = json_pack("{s:o, s:b, s:s*}", "roles", roles, "partial", partial, "next", next);
+    return json_object_update_new(request->out, reply) ? WP_E_NOMEM : WP_OK;
 }
 
 /* NULL if there is none. A cluster of release 0.3.0 says only whether the user has a device. */
@@ -136,6 +151,12 @@ static const char *warning_of(const Wp__DirectoryEntry *entry, bool partial)
     return entry->obstacle ? "unreachable" : NULL;
 }
 
+/* NULL if it is empty or not fit to be shown. */
+static const char *field_of(enum wp_profile_field field, const char *text)
+{
+    return text[0] && !wp_profile_field_problem(field, text) ? text : NULL;
+}
+
 static json_t *reach_json(const Wp__Directory *found, const char *user)
 {
     const Wp__DirectoryEntry *entry = NULL;
@@ -144,8 +165,10 @@ static json_t *reach_json(const Wp__Directory *found, const char *user)
             entry = found->people[i];
         }
     }
-    return json_pack("{s:s, s:s*, s:o*}", "person", user, "warning", warning_of(entry, found->partial),
-        "off_duty", entry && entry->off_duty ? json_true() : NULL);
+    return json_pack("{s:s, s:s*, s:o*, s:s*, s:s*}", "person", user, "warning",
+        warning_of(entry, found->partial), "off_duty", entry && entry->off_duty ? json_true() : NULL, "name",
+        entry ? field_of(WP_PROFILE_NAME, entry->name) : NULL, "phone",
+        entry ? field_of(WP_PROFILE_PHONE, entry->phone) : NULL);
 }
 
 int wp_reach_request(struct wp_core *core, struct wp_request *request)

@@ -22,9 +22,9 @@
 static const char *const verbs[] = {"audit search", "cluster status", "cluster traffic", "device list",
     "device lock", "device release", "device unlock", "device wipe", "enrol", "gateway list", "message close",
     "message list", "message trace", "role assign", "role list", "role show", "role unassign", "team add",
-    "team cover", "team list", "team member add", "team member list", "team member remove", "team phone",
-    "team remove", "team senders", "user add", "user cards", "user cover", "user deactivate", "user list",
-    "user set", "user void-links", NULL};
+    "team cover", "team list", "team member add", "team member list", "team member remove", "team name",
+    "team phone", "team remove", "team senders", "user add", "user cards", "user cover", "user deactivate",
+    "user list", "user set", "user void-links", NULL};
 static const char *const options[] = {"--action", "--actor", "--after", "--count", "--department", "--device",
     "--from", "--limit", "--name", "--object", "--outcome", "--phone", "--reason", "--search", "--sender",
     "--since", "--state", "--team", "--timeout", "--title", "--to", "--until", "--user", "--valid", NULL};

@@ -100,6 +100,7 @@ static const struct wording {
     {"POST /v1/teams", "cover", 2, "team cover"},
     {"POST /v1/messages", NULL, 0, "message search "},
     {"POST /v1/teams", "senders", 2, "team senders"},
+    {"POST /v1/teams", "name", 2, "team name"},
     {"POST /v1/teams", "phone", 2, "team phone"},
     {"POST /v1/teams", NULL, 0, "team add"},
     {"DELETE /v1/teams", NULL, 1, "team remove"},

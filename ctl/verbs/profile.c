@@ -1,4 +1,4 @@
-/* `user set` and `team phone`: change a user's profile, and a team's telephone number. */
+/* `user set`, `team name` and `team phone`: change a user's profile, and a team's name and number. */
 #include "ctl/verbs/profile.h"
 
 #include <stdio.h>
@@ -81,33 +81,44 @@ static int user_set(const struct ctl_arguments *arguments)
     return status;
 }
 
-int ctl_team_phone(const struct ctl_arguments *arguments)
+static int team_field_set(const struct ctl_arguments *arguments, enum wp_profile_field field)
 {
+    const char *member = wp_profile_fields[field];
     const char *team = wp_address_skip_sigil(arguments->name, WP_ADDRESS_TEAM);
     if (!wp_address_valid(team)) {
         return ctl_fail(
             CTL_USAGE, "\"%s\" is not a valid team name: use 1 to 64 characters from a-z 0-9 . _ -", team);
     }
-    char phone[WP_PROFILE_TEXT_MAX + 1];
+    char text[WP_PROFILE_TEXT_MAX + 1];
     const char *typed = strcmp(arguments->words[1], "none") == 0 ? "" : arguments->words[1];
-    bool whole = snprintf(phone, sizeof phone, "%s", typed) < (int)sizeof phone;
-    wp_profile_text_tidy(phone);
-    const char *problem = wp_profile_field_problem(WP_PROFILE_PHONE, whole ? phone : typed);
+    bool whole = snprintf(text, sizeof text, "%s", typed) < (int)sizeof text;
+    wp_profile_text_tidy(text);
+    const char *problem = wp_profile_field_problem(field, whole ? text : typed);
     if (problem) {
-        return ctl_fail(CTL_USAGE, "the number %s", problem);
+        return ctl_fail(CTL_USAGE, "the %s %s", field == WP_PROFILE_PHONE ? "number" : member, problem);
     }
     char path[128];
-    (void)snprintf(path, sizeof path, "/v1/teams/%s/phone", team);
-    json_t *body = json_pack("{s:s}", "phone", phone);
+    (void)snprintf(path, sizeof path, "/v1/teams/%s/%s", team, member);
+    json_t *body = json_pack("{s:s}", member, text);
     int status = fields_send(arguments, path, body);
     if (!status && arguments->json) {
         json_object_set_new(body, "team", json_string(team));
         ctl_print_json(body);
     } else if (!status) {
-        printf("phone of team %s: %s\n", team, phone[0] ? phone : "none");
+        printf("%s of team %s: %s\n", member, team, text[0] ? text : "none");
     }
     json_decref(body);
     return status;
+}
+
+int ctl_team_name(const struct ctl_arguments *arguments)
+{
+    return team_field_set(arguments, WP_PROFILE_NAME);
+}
+
+int ctl_team_phone(const struct ctl_arguments *arguments)
+{
+    return team_field_set(arguments, WP_PROFILE_PHONE);
 }
 
 const struct ctl_verb ctl_profile_verbs[] = {

@@ -11,7 +11,8 @@ json_t *ctl_profile_read(const struct ctl_arguments *arguments);
 /* Sends `profile` for the user of the command line, unless it is empty. Returns an exit status. */
 int ctl_profile_send(const struct ctl_arguments *arguments, json_t *profile);
 
-/* The verb `team phone`. */
+/* The verbs `team name` and `team phone`. */
+int ctl_team_name(const struct ctl_arguments *arguments);
 int ctl_team_phone(const struct ctl_arguments *arguments);
 
 #endif

@@ -79,6 +79,23 @@ static struct admin_answer team_phone(struct wp_admin *admin, const struct admin
     return change_answer(request->name, request->shard, 200, error);
 }
 
+static struct admin_answer team_name(struct wp_admin *admin, const struct admin_request *request)
+{
+    const char *name = json_string_value(json_object_get(request->body, "name"));
+    const char *problem = name ? wp_profile_text_problem(name) : "is not a string";
+    if (problem) {
+        return admin_refusal(WP_E_INVALID, "\"name\" %s", problem);
+    }
+    Wp__CommandTeamPhone command = WP__COMMAND_TEAM_PHONE__INIT;
+    command.team = wp_lend_text(request->name);
+    command.sets_name = true;
+    command.name = wp_lend_text(name);
+    /* Below feature level 4 a replica reads only the number, which it would clear unless it is invalid. */
+    command.phone = wp_lend_text("?");
+    int error = admin_propose(admin, request->shard, WP_COMMAND_TEAM_PHONE, &command.base);
+    return change_answer(request->name, request->shard, 200, error == WP_E_INVALID ? WP_E_FEATURE_LEVEL : error);
+}
+
 /* Returns the command's result, WP_E_NOMEM, or WP_E_INVALID if `users` holds an invalid name. */
 static int members_propose(
     struct wp_admin *admin, const struct admin_request *request, const json_t *users, bool add)
@@ -171,7 +188,7 @@ static void teams_free(struct admin_task *task)
 static void team_each(void *context, const struct wp_team_view *view)
 {
     struct teams_walk *walk = context;
-    if (!strcasestr(view->team, walk->page->search)) {
+    if (!strcasestr(view->team, walk->page->search) && !strcasestr(view->name, walk->page->search)) {
         return;
     }
     walk->matches++;
@@ -184,10 +201,10 @@ static void team_each(void *context, const struct wp_team_view *view)
     const char *cover = wp_cover_in_effect(wp_machine_covers(walk->machine, address))->address;
     const char *former = wp_cover_former(wp_machine_covers(walk->machine, address));
     json_array_append_new(walk->rows,
-        json_pack("{s:s, s:i, s:I, s:i, s:I, s:s, s:s?, s:s*}", "team", view->team, "members",
+        json_pack("{s:s, s:i, s:I, s:i, s:I, s:s, s:s?, s:s*, s:s?}", "team", view->team, "members",
             (int)view->members, "epoch", (json_int_t)view->epoch, "shard", (int)walk->shard, "created_ms",
             (json_int_t)view->created_ms, "senders", view->open ? "anyone" : "members", "cover",
-            cover[0] ? cover : NULL, "former_cover", former[0] ? former : NULL));
+            cover[0] ? cover : NULL, "former_cover", former[0] ? former : NULL, "name", view->name[0] ? view->name : NULL));
     json_object_set_new(json_array_get(walk->rows, json_array_size(walk->rows) - 1), "phone",
         view->phone[0] ? json_string(view->phone) : json_null());
     if (view->directory_key) {
@@ -347,5 +364,6 @@ const struct admin_route admin_team_routes[] = {
         ADMIN_AUDIT_REQUIRED},
     {"POST", "/v1/teams/*/senders", WP_OPERATOR_HELPDESK, {"senders"}, team_senders, ADMIN_AUDIT_REQUIRED},
     {"POST", "/v1/teams/*/phone", WP_OPERATOR_HELPDESK, {NULL}, team_phone, ADMIN_AUDIT_REQUIRED},
+    {"POST", "/v1/teams/*/name", WP_OPERATOR_HELPDESK, {NULL}, team_name, ADMIN_AUDIT_REQUIRED},
     {0},
 };

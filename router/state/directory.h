@@ -15,11 +15,12 @@ void wp_profile_unpack(const struct wp_bytes *profile, const char *ret_fields[WP
 uint32_t wp_machine_search(const struct wp_machine *machine, const char *asker, const char *text,
     uint32_t budget, uint64_t *cursor, struct wp_search_result *result);
 
-/* The same for the asker's groups whose ids come behind `after`. A search never finds a group. */
+/* The same for the asker's groups whose ids come behind `after`. A search never finds a group. If `after`
+ * begins with the sigil of a role, it lists all roles in that way instead. */
 uint32_t wp_machine_groups_list(const struct wp_machine *machine, const char *asker, const char *after,
     uint32_t budget, uint64_t *cursor, struct wp_search_result *result);
 
-/* Offers the user, or the telephone number of the team, if this shard has it. */
+/* Offers the user, or the name and number of the team, if this shard has it. */
 void wp_machine_look_up(
     const struct wp_machine *machine, const char *address, struct wp_search_result *result);
 

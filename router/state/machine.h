@@ -468,6 +468,7 @@ int wp_machine_devices_each(const struct wp_machine *machine, const char *user,
 
 struct wp_team_view {
     const char *team;
+    const char *name;  /* for display; "": none */
     const char *phone; /* "": none */
     uint64_t created_ms;
     uint64_t epoch;

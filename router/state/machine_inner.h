@@ -179,6 +179,7 @@ struct wp_team {
     bool had_person;
     struct wp_directory_key directory_key;
     char phone[WP_PROFILE_PHONE_MAX + 1];
+    char *display_name; /* NULL: none */
     uint8_t name_size;
     char name[]; /* NUL-terminated */
 };

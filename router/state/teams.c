@@ -133,6 +133,7 @@ void wp_team_destroy(struct wp_team *team)
         wp_bytes_release(&team->group->changes);
         free(team->group);
     }
+    free(team->display_name);
     free(team->members);
     free(team);
 }
@@ -145,6 +146,25 @@ bool wp_team_phone_set(struct wp_team *team, const char *phone)
     WP_ASSERT(strlen(phone) < sizeof team->phone);
     memcpy(team->phone, phone, strlen(phone) + 1);
     return true;
+}
+
+const char *wp_team_display_name(const struct wp_team *team)
+{
+    return team->display_name ? team->display_name : "";
+}
+
+int wp_team_display_name_set(struct wp_team *team, const char *name)
+{
+    if (wp_profile_text_problem(name)) {
+        return WP_E_INVALID;
+    }
+    char *copy = name[0] ? strdup(name) : NULL;
+    if (name[0] && !copy) {
+        return WP_E_NOMEM;
+    }
+    free(team->display_name);
+    team->display_name = copy;
+    return WP_OK;
 }
 
 int wp_team_member_insert(struct wp_machine *machine, struct wp_team *team, struct wp_slice user)
@@ -218,6 +238,7 @@ int wp_team_put(struct wp_machine *machine, const struct wp_team *team)
     record.created_ms = team->created_ms;
     record.open = team->open;
     record.had_person = team->had_person;
+    record.name = wp_lend_text(wp_team_display_name(team));
     record.phone = wp_lend_text(team->phone);
     record.directory_key =
         wp_lend_bytes(team->directory_key.bytes, team->directory_key.set ? WP_UUID_SIZE : 0);
@@ -265,6 +286,7 @@ static struct wp_team_view view_of(const struct wp_team *team)
 {
     return (struct wp_team_view){
         .team = team->name,
+        .name = wp_team_display_name(team),
         .phone = team->phone,
         .created_ms = team->created_ms,
         .epoch = team->epoch,
@@ -347,7 +369,8 @@ static int load_team(struct wp_machine *machine, struct wp_slice key, const void
     team->open = record->open;
     team->had_person = record->had_person;
     team->directory_key = wp_directory_key_of(record->directory_key);
-    return wp_team_phone_set(team, record->phone) ? WP_OK : WP_E_CORRUPT;
+    int error = wp_team_display_name_set(team, record->name);
+    return error == WP_E_INVALID || !wp_team_phone_set(team, record->phone) ? WP_E_CORRUPT : error;
 }
 
 static int load_group(struct wp_machine *machine, struct wp_slice key, const void *value)
@@ -407,6 +430,9 @@ static uint64_t team_hash(const struct wp_machine *machine, const struct wp_team
     }
     if (team->phone[0]) {
         hash = XXH3_64bits_withSeed(team->phone, strlen(team->phone), hash);
+    }
+    if (team->display_name) {
+        hash = XXH3_64bits_withSeed(team->display_name, strlen(team->display_name), hash + 1);
     }
     if (team->directory_key.set) {
         hash = XXH3_64bits_withSeed(team->directory_key.bytes, WP_UUID_SIZE, hash);

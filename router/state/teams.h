@@ -12,6 +12,8 @@ struct wp_team *wp_machine_team_or_group(const struct wp_machine *machine, struc
 struct wp_slice wp_team_member(const struct wp_machine *machine, const struct wp_team *team, uint32_t index);
 /* The members' names, for the caller to free as one array. NULL: out of memory. */
 char **wp_team_names(const struct wp_machine *machine, const struct wp_team *team);
+/* Empty if it has none. */
+const char *wp_team_display_name(const struct wp_team *team);
 bool wp_team_has(const struct wp_machine *machine, const struct wp_team *team, struct wp_slice user);
 /* NULL if the user is not a member. Valid until the members change. */
 struct wp_team_seat *wp_team_seat_find(
@@ -48,6 +50,8 @@ struct wp_team *wp_machine_group_add(
 void wp_team_destroy(struct wp_team *team);
 /* Returns false, and changes nothing, unless `phone` is a telephone number or empty. */
 bool wp_team_phone_set(struct wp_team *team, const char *phone);
+/* WP_OK; otherwise WP_E_INVALID or WP_E_NOMEM, and nothing changes. An empty name removes it. */
+int wp_team_display_name_set(struct wp_team *team, const char *name);
 /* The user must not be a member yet. WP_OK or WP_E_NOMEM. */
 int wp_team_member_insert(struct wp_machine *machine, struct wp_team *team, struct wp_slice user);
 /* The user must be a member. */

@@ -12,7 +12,7 @@ VERBS = ["playground up", "playground down", "playground status", "playground ki
          "device lock", "device unlock", "device release", "device wipe", "directory sync", "directory link", "directory unlink",
          "directory stop", "bridge secrets",
          "alias add", "alias remove", "alias list", "alias import",
-         "enrol", "team add", "team remove", "team senders", "team phone", "team member add",
+         "enrol", "team add", "team remove", "team senders", "team name", "team phone", "team member add",
          "team member list", "team member remove", "team list", "team cover",
          "role add", "role set", "role remove", "role list", "role show", "role assign", "role unassign", "role eligible", "role escalate",
          "role schedule", "role preview", "role sync", "role stop-sync",

@@ -1,4 +1,5 @@
-/* Each user is named once, and the team gets one number, so a late repetition of a command changes nothing.
+/* Each user is named once, and the team gets one number and one name, so a late repetition of a command
+ * changes nothing.
  */
 #include "tests/sim/profiles.h"
 
@@ -15,6 +16,7 @@
 #define USERS_MAX 32U
 #define STEP_US 200000U
 #define DESK "desk"
+#define DESK_NAME "Front desk"
 #define DESK_PHONE "+44 20 7946 0958"
 
 struct naming {
@@ -30,9 +32,10 @@ static struct {
     struct naming users[USERS_MAX];
     Wp__CommandTeamAdd desk;
     Wp__CommandTeamPhone phone;
+    Wp__CommandTeamPhone name;
     uint32_t count;
     uint32_t named;
-    struct sim_order *orders[USERS_MAX + 2]; /* The users', and then the team's. */
+    struct sim_order *orders[USERS_MAX + 3]; /* The users', and then the team's. */
 } all;
 
 static void naming_step(void *context, uint64_t argument)
@@ -40,7 +43,8 @@ static void naming_step(void *context, uint64_t argument)
     struct sim_order *order = all.orders[all.named];
     if (sim_order_pursue(order)) {
         int error = order->error;
-        if (error == WP_E_FEATURE_LEVEL || error == WP_E_NO_SPACE) {
+        bool early = error == WP_E_INVALID && order->message == &all.name.base; /* Below level 4. */
+        if (early || error == WP_E_FEATURE_LEVEL || error == WP_E_NO_SPACE) {
             order->answered = false;
         } else if (error && !(error == WP_E_EXISTS && order->command == WP_COMMAND_TEAM_ADD)) {
             sim_breach("I8", "%s cannot be named: %s", order->name, wp_error_slug(error));
@@ -88,6 +92,13 @@ void sim_profiles_begin(uint32_t users, bool team_phone)
         order_add(DESK, WP_COMMAND_TEAM_ADD, &all.desk.base);
         order_add(DESK, WP_COMMAND_TEAM_PHONE, &all.phone.base);
     }
+    if (team_phone && sim_cluster.last_level >= 4) {
+        all.name = all.phone;
+        all.name.phone = wp_lend_text("?");
+        all.name.sets_name = true;
+        all.name.name = wp_lend_text(DESK_NAME);
+        order_add(DESK, WP_COMMAND_TEAM_PHONE, &all.name.base);
+    }
     sim_after(STEP_US, NULL, naming_step, NULL, 0);
 }
 
@@ -99,11 +110,13 @@ bool sim_profiles_done(void)
 void sim_profiles_check(const char *node, uint32_t shard, const struct wp_machine *machine)
 {
     static struct wp_search_result result;
-    if (all.named == all.user_count + 2 && wp_shard_of(sim_cluster.hash_key, SIM_SHARDS, DESK) == shard) {
+    if (all.named >= all.user_count + 2 && wp_shard_of(sim_cluster.hash_key, SIM_SHARDS, DESK) == shard) {
         wp_search_result_init(&result, 1);
         wp_machine_look_up(machine, "#" DESK, &result);
         if (result.teams.count != 1 || strcmp(result.teams.best[0]->phone, DESK_PHONE) != 0) {
             sim_breach("I7", "%s has lost the telephone number of a team", node);
+        } else if (all.named == all.user_count + 3 && strcmp(result.teams.best[0]->name, DESK_NAME) != 0) {
+            sim_breach("I7", "%s has lost the name of a team", node);
         }
     }
     for (uint32_t i = 0; i < all.named && i < all.user_count; i++) {

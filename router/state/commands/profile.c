@@ -14,7 +14,7 @@
  * mailboxes. */
 #define CURSOR_USERS (UINT64_C(1) << 32)
 
-static const char *const no_fields[WP_PROFILE_DESCRIBING] = {"", "", ""};
+static const uint8_t by_id[WP_SEARCH_ORDER_SIZE]; /* Equal sort keys leave the order to the ids. */
 
 static const char *strings_split(const char *at, const char *ret_fields[WP_PROFILE_FIELDS])
 {
@@ -211,19 +211,29 @@ static void user_offer(const struct wp_machine *machine, const struct wp_mailbox
     wp_search_offer(&result->people, &entry);
 }
 
+static Wp__DirectoryEntry team_describe(const struct wp_team *team, const uint8_t order[WP_SEARCH_ORDER_SIZE])
+{
+    Wp__DirectoryEntry entry = WP__DIRECTORY_ENTRY__INIT;
+    entry.id = wp_lend_text(team->name);
+    entry.name = wp_lend_text(wp_team_display_name(team));
+    entry.phone = wp_lend_text(team->phone);
+    entry.order = wp_lend_bytes(order, WP_SEARCH_ORDER_SIZE);
+    return entry;
+}
+
 static void team_offer(const struct wp_machine *machine, const struct wp_team *team, struct wp_slice asker,
     const struct wp_search_query *query, struct wp_search_result *result)
 {
+    char name[WP_SEARCH_FOLDED_SIZE];
+    const char *const folded[WP_PROFILE_DESCRIBING] = {name, "", ""};
     uint8_t order[WP_SEARCH_ORDER_SIZE];
-    if (team->group || !wp_search_match(query, team->name, no_fields, order) ||
+    wp_search_fold(wp_team_display_name(team), name);
+    if (team->group || !wp_search_match(query, team->name, folded, order) ||
         !(query->empty ? wp_team_has(machine, team, asker) : wp_team_admits(machine, team, asker))) {
         return;
     }
-    Wp__DirectoryEntry entry = WP__DIRECTORY_ENTRY__INIT;
-    entry.id = wp_lend_text(team->name);
+    Wp__DirectoryEntry entry = team_describe(team, order);
     entry.members = team->member_count;
-    entry.phone = wp_lend_text(team->phone);
-    entry.order = wp_lend_bytes(order, sizeof order);
     wp_search_offer(&result->teams, &entry);
 }
 
@@ -235,7 +245,7 @@ static void role_offer(const struct wp_machine *machine, const struct wp_rota *r
     const char *const folded[WP_PROFILE_DESCRIBING] = {name, "", ""};
     uint8_t order[WP_SEARCH_ORDER_SIZE];
     wp_search_fold(rota->role->name, name);
-    if (!wp_search_match(query, rota->role->role, folded, order)) {
+    if (!wp_search_match_role(query, rota->role->role, folded, order)) {
         return;
     }
     Wp__DirectoryEntry entry = wp_rota_describe(machine, rota, asker);
@@ -283,10 +293,29 @@ uint32_t wp_machine_search(const struct wp_machine *machine, const char *asker, 
     return examined;
 }
 
+static uint32_t roles_list(const struct wp_machine *machine, const char *asker, const char *after,
+    uint32_t budget, uint64_t *cursor, struct wp_search_result *result)
+{
+    uint32_t examined = 0;
+    for (; *cursor < machine->roles.capacity && examined < budget; ++*cursor, examined++) {
+        const struct wp_rota *rota = machine->roles.slots[*cursor].object;
+        if (rota && strcmp(rota->role->role, after) > 0) {
+            Wp__DirectoryEntry entry = wp_rota_describe(machine, rota, asker);
+            entry.order = wp_lend_bytes(by_id, sizeof by_id);
+            wp_search_offer(&result->roles, &entry);
+        }
+    }
+    *cursor = *cursor < machine->roles.capacity ? *cursor : 0;
+    return examined;
+}
+
 uint32_t wp_machine_groups_list(const struct wp_machine *machine, const char *asker, const char *after,
     uint32_t budget, uint64_t *cursor, struct wp_search_result *result)
 {
-    static const uint8_t by_id[WP_SEARCH_ORDER_SIZE];
+    struct wp_address last = wp_address_parse(after);
+    if (last.kind == WP_ADDRESS_ROLE) {
+        return roles_list(machine, asker, last.name, budget, cursor, result);
+    }
     uint64_t end = machine->group_count > 0 ? machine->teams.capacity : 0;
     uint32_t examined = 0;
     for (; *cursor < end && examined < budget; ++*cursor, examined++) {
@@ -304,16 +333,12 @@ uint32_t wp_machine_groups_list(const struct wp_machine *machine, const char *as
     return examined;
 }
 
-/* Anybody may need to call a team, as when it is a cover, so this tells its number and nothing else. */
+/* Anybody may need to call a team, as when it is a cover, so this tells only its name and number. */
 static void team_look_up(const struct wp_machine *machine, const char *name, struct wp_search_result *result)
 {
-    static const uint8_t order[WP_SEARCH_ORDER_SIZE];
     const struct wp_team *team = wp_machine_team(machine, wp_text_slice(name));
-    if (team && team->phone[0]) {
-        Wp__DirectoryEntry entry = WP__DIRECTORY_ENTRY__INIT;
-        entry.id = wp_lend_text(team->name);
-        entry.phone = wp_lend_text(team->phone);
-        entry.order = wp_lend_bytes(order, sizeof order);
+    if (team && (team->phone[0] || team->display_name)) {
+        Wp__DirectoryEntry entry = team_describe(team, by_id);
         wp_search_offer(&result->teams, &entry);
     }
 }

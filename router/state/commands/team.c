@@ -105,8 +105,19 @@ static int apply_team_phone(struct wp_machine *machine, const void *message, str
 {
     const Wp__CommandTeamPhone *command = message;
     struct wp_team *team = wp_machine_team(machine, wp_text_slice(command->team));
-    if (!team || !wp_team_phone_set(team, command->phone)) {
-        result->error = team ? WP_E_INVALID : WP_E_NOT_FOUND;
+    int error = WP_OK;
+    if (!team) {
+        error = WP_E_NOT_FOUND;
+    } else if (command->sets_name && machine->level >= 4) {
+        error = wp_team_display_name_set(team, command->name);
+    } else if (!wp_team_phone_set(team, command->phone)) {
+        error = WP_E_INVALID;
+    }
+    if (error == WP_E_NOMEM) {
+        return error;
+    }
+    if (error) {
+        result->error = error;
         return WP_OK;
     }
     result_fill(result, team, 0);

@@ -544,6 +544,16 @@ void fixture_group(struct fixture *f, const char *user, const char *id, const ch
     append(f, WP_COMMAND_GROUP, &command.base);
 }
 
+void fixture_team_name(struct fixture *f, const char *team, const char *name)
+{
+    Wp__CommandTeamPhone command = WP__COMMAND_TEAM_PHONE__INIT;
+    command.team = wp_lend_text(team);
+    command.phone = wp_lend_text("?");
+    command.sets_name = true;
+    command.name = wp_lend_text(name);
+    append(f, WP_COMMAND_TEAM_PHONE, &command.base);
+}
+
 void fixture_team_phone(struct fixture *f, const char *team, const char *phone)
 {
     Wp__CommandTeamPhone command = WP__COMMAND_TEAM_PHONE__INIT;

@@ -130,6 +130,7 @@ void fixture_name(struct fixture *f, const char *user, const char *name);
 /* DIRECTORY with one change; the key consists of this byte, 0: none. A leaver expires after a day. */
 void fixture_directory(struct fixture *f, Wp__DirectoryAction action, const char *name, uint8_t key);
 void fixture_team_open(struct fixture *f, const char *team, bool open);
+void fixture_team_name(struct fixture *f, const char *team, const char *name);
 void fixture_team_phone(struct fixture *f, const char *team, const char *phone);
 /* GROUP: `user` starts a group with `member` or, if `id` is not NULL, removes that member from it. */
 void fixture_group(struct fixture *f, const char *user, const char *id, const char *member);

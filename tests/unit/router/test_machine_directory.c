@@ -154,6 +154,34 @@ static void test_a_teams_number_outlasts_its_links_but_not_the_team(void **state
     assert_string_equal(phone_of("#icu"), "");
 }
 
+static const char *name_found(const char *text)
+{
+    static struct wp_search_result result;
+    uint64_t cursor = 0;
+    wp_search_result_init(&result, 1);
+    wp_machine_search(f.machine, "ann", text, UINT32_MAX, &cursor, &result);
+    return result.teams.count ? result.teams.best[0]->name : "(none)";
+}
+
+static void test_a_teams_name_needs_level_4_and_leaves_its_number(void **state)
+{
+    (void)state;
+    DO(team_add, "w4");
+    DO(team_open, "w4", true);
+    DO(team_phone, "w4", "4711");
+    assert_int_equal(TRY(team_name, "w4", "Stroke unit"), WP_E_INVALID);
+    DO(level, 4);
+    uint64_t before = fixture_hash(&f);
+    DO(team_name, "w4", "Stroke unit");
+    assert_int_not_equal(fixture_hash(&f), before);
+    assert_int_equal(TRY(team_name, "w4", "two\nlines"), WP_E_INVALID);
+    fixture_restart(&f);
+    assert_string_equal(name_found("stroke"), "Stroke unit");
+    assert_string_equal(phone_of("#w4"), "4711");
+    DO(team_name, "w4", "");
+    assert_string_equal(name_found("stroke"), "(none)");
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
 
 int main(void)
@@ -166,6 +194,7 @@ int main(void)
         TEST(test_an_outdated_sync_does_not_hit_the_next_holder),
         TEST(test_a_sync_neither_revives_a_dismissed_user_nor_takes_an_integration),
         TEST(test_a_teams_number_outlasts_its_links_but_not_the_team),
+        TEST(test_a_teams_name_needs_level_4_and_leaves_its_number),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
