@@ -21,8 +21,18 @@ export function peerName(peer: Peer): string {
   if (peer.group ?? isGroup(peer.chat)) return visible(peer.group?.title ?? "Group");
   const { kind, name } = parseAddress(peer.chat);
   if (peer.chat === SERVICE_CHAT) return "Wardpost";
-  return kind === "team" ? peer.chat : visible(peer.name || (kind === "user" ? name : peer.chat));
+  return visible(peer.name || (kind === "user" ? name : peer.chat));
 }
+
+const squeezed = (text: string): string =>
+  text
+    .normalize("NFKD")
+    .toLowerCase()
+    .replace(/[\p{M}\p{P}\s]/gu, "");
+
+/** Whether each word of `query` is in `text`, whatever the case, the accents and the separators. */
+export const hasWords = (text: string, query: string): boolean =>
+  query.split(/\s+/).every((word) => squeezed(text).includes(squeezed(word)));
 
 /** Returns a test for whether somebody else among `peers` has a name that reads the same. */
 export function namesakesAmong(peers: Peer[]): (peer: Peer) => boolean {
@@ -51,13 +61,16 @@ export const sentence = (text: string): string => text.replace(/^./, (first) => 
 function serviceText(service: NonNullable<Message["service"]>, written: number, text: string): string {
   if ("restored" in service) return sentence(text.replace("Automatic notice: ", ""));
   if (!("role" in service)) {
-    if (service.kind !== "unreached") return text;
+    if (service.kind === "flood") {
+      const pages = `${/\d+ pages?/.exec(text)?.[0] ?? "Pages"} from ${peerName(service.sender)}`;
+      return `${pages}, up to ${moment(service.time ?? written)}, reached nobody and could not be passed on. Ask the sender what they said.`;
+    }
     const to = service.to ? peerName(service.to) : "an unknown recipient";
     const page = `A page from ${peerName(service.sender)} to ${to} (${moment(service.time ?? written)})`;
     return `${page} reached nobody, and this device cannot show its text. Contact the sender.`;
   }
   const { kind, role, until = 0, sender } = service;
-  if (kind === "role-ended") return `${peerName(role)} stopped being yours (${moment(written)}).`;
+  if (kind === "role-ended") return `You no longer hold the role ${peerName(role)} (${moment(written)}).`;
   if (kind === "role") return `You were given the role ${peerName(role)}${until ? `, until ${ending(until)}` : ""}.`;
   return `${sender ? peerName(sender) : "Somebody"} wrote to ${peerName(role)}, but this device cannot show the text. Contact the sender.`;
 }

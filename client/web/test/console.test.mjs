@@ -180,6 +180,9 @@ test("the console manages teams", async () => {
   await admin.sees('"nobody" is not a user');
   await page.getByRole("row", { name: "nobody" }).getByRole("button").click();
   await shows(1, ["ann", "bob"]);
+  await fill("Display name", "Arrest team");
+  await admin.tap("Save name");
+  await page.locator("td", { hasText: "Arrest team" }).waitFor();
   await page.getByLabel("Who may send").selectOption("anyone");
   await page.locator("td", { hasText: "Anyone" }).waitFor();
   await fill("Phone", "+44 20 7946 0958");

@@ -61,6 +61,7 @@ test("a group of three is started and written to in six taps", async () => {
 // Only CI runs the tests below.
 
 test("an owner adds and removes people", async () => {
+  await ward.ctl("user", "set", "dev", "--phone", "4712");
   await ann.tap("Details");
   await ann.tap("Add people");
   await ann.tap("Add");
@@ -69,9 +70,9 @@ test("an owner adds and removes people", async () => {
   await candidate("Dev Patel").tap();
   await ann.tap("Add (1)");
   await ann.sees("4 members");
+  assert.equal(await ann.page.getByRole("link", { name: "Call Dev Patel" }).getAttribute("href"), "tel:4712");
   await ann.audit();
-  await ann.tap("Change Cem Yilmaz");
-  await ann.tap("Remove from group");
+  await ann.tap("Remove Cem Yilmaz");
   await ann.tap("Remove");
   await ann.sees("3 members");
   await ann.tap("Close");
@@ -137,8 +138,7 @@ test("people of one name are told apart", async () => {
   await ann.tap("Close");
   await ann.audit();
   await ann.tap("Details");
-  await ann.tap("Change Bob Okafor (bob2)");
-  await ann.tap("Remove from group");
+  await ann.tap("Remove Bob Okafor (bob2)");
   await ann.sees("Remove Bob Okafor (bob2)?");
   await ann.tap("Remove");
   await lines(["You removed Bob Okafor (bob2)."]);

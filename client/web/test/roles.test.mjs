@@ -156,7 +156,7 @@ test("going off duty keeps the role and says so, and two taps hand it over", asy
     await finger.tap("Hand over to Omar Haddad");
   });
   await roleBar(/Cardiology on call is no longer yours\. Now: Omar Haddad until/);
-  await priya.sees(`${ROLE} stopped being yours`);
+  await priya.sees(`You no longer hold the role ${ROLE}`);
   await priya.audit();
   await role("assign", "sam", "--until", "1h"); // Priya's app finds that out during the next test.
 });

@@ -181,6 +181,11 @@ try {
   await ward.ctl("role", "escalate", "renal", "tom", "#icu");
   await maya.toList();
   await maya.tap("New message");
+  await maya.tap("Who is on call");
+  await maya.sees("Nobody holds it");
+  await shoot("on-call");
+  await maya.toList();
+  await maya.tap("New message");
   await maya.page.keyboard.type("on call");
   await maya.sees("Messages go to");
   await shoot("roles");

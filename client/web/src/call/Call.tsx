@@ -64,14 +64,18 @@ export function CallPerson({ person }: { person: Person }): VNode {
 
 /** For the header of a conversation. */
 export function CallIcon({ peer }: { peer: Peer }): VNode {
-  const [asked, setAsked] = useState(false);
   const { value } = useLoaded(
     () => ask("profile", { user: formatAddress(parseAddress(peer.chat)) }),
     [peer.chat],
     ({ event }) => event === "names",
   );
-  const number = value?.phone ?? peer.phone;
-  const label = `Call ${peerName(peer)}`;
+  return <DialIcon name={peerName(peer)} number={value?.phone ?? peer.phone} />;
+}
+
+/** For a list, whose numbers are known already. */
+export function DialIcon({ name, number }: { name: string; number?: string }): VNode {
+  const [asked, setAsked] = useState(false);
+  const label = `Call ${name}`;
   return (
     <>
       {number && !hasKeyboard() ? (

@@ -14,5 +14,5 @@ export function calleeOf(message: Message): { number: string; cover?: Peer } | u
 }
 
 export const NO_NUMBER = "No telephone number is listed. Ask your hospital's switchboard.";
-const NO_GROUP_NUMBER = "A group has no telephone number. To call a member, open your conversation with them.";
+const NO_GROUP_NUMBER = "A group has no telephone number. To call a member, open Details.";
 export const noNumberFor = ({ group }: Message): string => (group ? NO_GROUP_NUMBER : NO_NUMBER);

@@ -1,4 +1,4 @@
-// The teams page: members, who may send, the cover and the telephone number.
+// The teams page: the display name, members, who may send, the cover and the telephone number.
 import type { VNode } from "preact";
 import { useState } from "preact/hooks";
 
@@ -16,6 +16,7 @@ const SENDERS = { members: "Members", anyone: "Anyone" };
 
 interface Team {
   team: string;
+  name?: string | null;
   members: number;
   cover?: string | null;
   phone?: string | null;
@@ -74,6 +75,12 @@ function Details({ row, reload, onClose }: { row: Team; reload: () => void; onCl
       </div>
       <Problem text={action.problem} />
       <Warnings warnings={warnings} />
+      <Form
+        fields={{ name: "Display name, or empty for none" }}
+        initial={{ name: row.name }}
+        button="Save name"
+        submit={({ name }) => run("team name", [team, name || "none"]).finally(reload)}
+      />
       <Cover kind="team" name={team} cover={row.cover} changed={reload} />
       <Form
         fields={{ phone: "Phone, or empty for none" }}
@@ -130,6 +137,7 @@ export function Teams(): VNode {
               "Who may send": (row) => SENDERS[row.senders],
               Cover: (row) => row.cover,
               Phone: (row) => row.phone,
+              Name: (row) => row.name,
             }}
           />
         )}

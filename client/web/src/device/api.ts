@@ -52,8 +52,8 @@ export interface Person {
   name?: string;
 }
 
-export interface Reachability {
-  person: string;
+export interface Reachability extends Person {
+  phone?: string;
   warning?: "no-device" | "locked" | "unreachable" | "unknown";
   off_duty?: boolean;
 }
@@ -205,7 +205,7 @@ export interface Contact extends Profile {
 
 export interface Directory {
   people: (Profile & { user: string; reachable: boolean; similar?: boolean })[];
-  teams: { team: string; members: number; phone?: string }[];
+  teams: { team: string; name?: string; members: number; phone?: string }[];
   roles: Role[];
   more: boolean;
   partial: boolean;
@@ -252,7 +252,7 @@ export interface Requests {
   ];
   groups: [Nothing, { groups: Group[] }];
   role: [{ role: string; take?: true; holder?: string; until?: number }, Role];
-  roles: [Nothing, { roles: Role[]; partial: boolean }];
+  roles: [{ after?: string }, { roles: Role[]; partial: boolean; next?: string }];
   reach: [{ users: string[] }, { people: Reachability[] }];
   steps: [{ role: string }, { steps: Peer[] }];
   plan: [{ chat: string }, { people: (Person & { text: boolean })[] }];

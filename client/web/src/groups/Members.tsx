@@ -3,6 +3,7 @@ import type { VNode } from "preact";
 import { useState } from "preact/hooks";
 
 import { userChat } from "../address";
+import { DialIcon } from "../call/Call";
 import type { Group, GroupMember, Peer } from "../device/api";
 import { explain } from "../errors";
 import { ask, useLoaded } from "../session";
@@ -23,18 +24,17 @@ interface PersonProps {
   person: GroupMember;
   /** No other member has it. */
   name: string;
-  /** The user is an owner, and this is somebody else. */
+  self: boolean;
+  /** The user is an owner. */
   manages: boolean;
 }
 
-function Person({ id, person, name, manages }: PersonProps): VNode {
-  const [shown, setShown] = useState(false);
+function Person({ id, person, name, self, manages }: PersonProps): VNode {
   const peer = peerOf(person);
-  const change = (action: "remove" | "owner"): Promise<void> =>
-    changeGroup({ action, group: id, users: [person.user] }).then(() => setShown(false));
+  const change = (action: "remove" | "owner"): Promise<unknown> => changeGroup({ action, group: id, users: [person.user] });
   return (
     <li class="row">
-      <span class="lines">
+      <div class="lines">
         <span class="line">
           <bdi class="name">{peerName(peer)}</bdi>
           {person.owner && <span class="tag">Owner</span>}
@@ -42,24 +42,26 @@ function Person({ id, person, name, manages }: PersonProps): VNode {
         <span class="line detail">
           <Identity peer={peer} />
         </span>
-      </span>
-      {manages && (
-        <button type="button" class="button quiet" aria-label={`Change ${name}`} onClick={() => setShown(true)}>
-          Change
-        </button>
-      )}
-      {shown && (
-        <Dialog title={name} onClose={() => setShown(false)}>
-          {!person.owner && (
-            <Confirm label="Make an owner" title={`Make ${name} an owner?`} verb="Make owner" act={() => change("owner")}>
-              <p>An owner can remove members, including you.</p>
+        {manages && !self && (
+          <div class="manage">
+            <Confirm label="Remove" spoken={`Remove ${name}`} title={`Remove ${name}?`} verb="Remove" act={() => change("remove")}>
+              <p>They keep the messages that they have, and get no later ones.</p>
             </Confirm>
-          )}
-          <Confirm label="Remove from group" title={`Remove ${name}?`} verb="Remove" act={() => change("remove")}>
-            <p>They keep the messages that they have, and get no later ones.</p>
-          </Confirm>
-        </Dialog>
-      )}
+            {!person.owner && (
+              <Confirm
+                label="Make owner"
+                spoken={`Make owner: ${name}`}
+                title={`Make ${name} an owner?`}
+                verb="Make owner"
+                act={() => change("owner")}
+              >
+                <p>An owner can remove members, including you.</p>
+              </Confirm>
+            )}
+          </div>
+        )}
+      </div>
+      {!self && <DialIcon name={name} number={person.phone} />}
     </li>
   );
 }
@@ -82,7 +84,14 @@ export function Members({ id }: { id: string }): VNode {
       <h3>{count(people.length, "member")}</h3>
       <ul class="group-members" aria-label="Members">
         {people.map((person) => (
-          <Person key={person.user} id={id} person={person} name={nameOf(peerOf(person))} manages={owner && person.user !== value.user} />
+          <Person
+            key={person.user}
+            id={id}
+            person={person}
+            name={nameOf(peerOf(person))}
+            self={person.user === value.user}
+            manages={owner}
+          />
         ))}
       </ul>
       <button type="button" class="button" onClick={() => setAdding(true)}>

@@ -5,6 +5,7 @@ import { useState } from "preact/hooks";
 import { teamChat } from "../address";
 import type { Peer } from "../device/api";
 import { ask, useLoaded } from "../session";
+import { hasWords } from "../text";
 import { Dialog } from "../ui/Dialog";
 import { Icon } from "../ui/Icon";
 import type { Open } from "../view";
@@ -13,8 +14,6 @@ import { Picker } from "./Picker";
 
 const NAME_MAX = 60;
 
-const plain = (text: string): string => text.normalize("NFKD").replace(/\p{M}/gu, "").toLowerCase();
-
 /** The user's groups with every word of `text` in their title. Only devices know the titles. */
 export function useGroups(text: string): Peer[] {
   const { value } = useLoaded(
@@ -22,10 +21,7 @@ export function useGroups(text: string): Peer[] {
     [],
     ({ event }) => event === "group" || event === "names",
   );
-  const words = plain(text).split(/\s+/);
-  return (value?.groups ?? [])
-    .filter(({ title }) => words.every((word) => plain(title).includes(word)))
-    .map((group) => ({ chat: teamChat(group.id), group }));
+  return (value?.groups ?? []).filter(({ title }) => hasWords(title, text)).map((group) => ({ chat: teamChat(group.id), group }));
 }
 
 export function NewGroup({ user, open }: { user: string; open: Open }): VNode {
@@ -37,7 +33,7 @@ export function NewGroup({ user, open }: { user: string; open: Open }): VNode {
   }
   return (
     <>
-      <button type="button" class="row new-group" onClick={() => setShown(true)}>
+      <button type="button" class="row shortcut" onClick={() => setShown(true)}>
         <Icon name="team" />
         New group
       </button>

@@ -107,7 +107,7 @@ export function GoOffDuty({ user, held, until, onClose }: { user: string; held: 
   const people = value?.people.filter((person) => person.user !== user && person.reachable) ?? [];
   const peers: (Peer & { similar?: boolean })[] = [
     ...people.map((person) => ({ ...person, chat: userChat(person.user) })),
-    ...(value?.teams ?? []).map(({ team }) => ({ chat: teamChat(team) })),
+    ...(value?.teams ?? []).map(({ team, name }) => ({ chat: teamChat(team), name })),
   ];
   return (
     <Dialog title="Who covers for you?" onClose={onClose}>

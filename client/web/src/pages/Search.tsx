@@ -3,7 +3,7 @@ import type { ComponentChildren, VNode } from "preact";
 import { useState } from "preact/hooks";
 
 import { teamChat, userChat } from "../address";
-import type { Chat } from "../device/api";
+import type { Chat, Directory } from "../device/api";
 import { explain } from "../errors";
 import { groupSize } from "../groups/Members";
 import { NewGroup, useGroups } from "../groups/NewGroup";
@@ -13,12 +13,14 @@ import { ask, useLoaded } from "../session";
 import { count, namesakesAmong } from "../text";
 import { Problem } from "../ui/action";
 import { useFocus } from "../ui/focus";
-import { IconButton } from "../ui/Icon";
+import { Icon, IconButton } from "../ui/Icon";
 import { Identity } from "../ui/Identity";
 import type { Open } from "../view";
 import { Preview, Row } from "./ChatList";
+import { OnCall } from "./OnCall";
 
 const RESULTS = 30;
+const ROUTES = 4; // Each is a request to the cluster, and a device keeps few of them open.
 
 function Group({ title, children }: { title: string; children: ComponentChildren[] }): VNode | null {
   if (children.length === 0) return null;
@@ -32,11 +34,28 @@ function Group({ title, children }: { title: string; children: ComponentChildren
   );
 }
 
-export function Search({ user, chats, open, onBack }: { user: string; chats: Chat[]; open: Open; onBack: () => void }): VNode {
+interface Props {
+  user: string;
+  chats: Chat[];
+  open: Open;
+  onBack: () => void;
+}
+
+export function Search(props: Props): VNode {
+  const [onCall, setOnCall] = useState(false);
+  return onCall ? <OnCall open={props.open} onBack={props.onBack} /> : <Results {...props} showOnCall={() => setOnCall(true)} />;
+}
+
+function Results({ user, chats, open, onBack, showOnCall }: Props & { showOnCall: () => void }): VNode {
   const [typed, setTyped] = useState("");
   const text = typed.trim();
   const directory = useLoaded(
-    async () => ({ text, ...(await ask("directory", { text, count: RESULTS })) }),
+    async () => {
+      const search = (words: string): Promise<Directory> => ask("directory", { text: words, count: RESULTS });
+      const [answer, all] = await Promise.all([search(text), text ? undefined : search("%")]);
+      const others = all?.roles.filter(({ chat }) => !answer.roles.some((own) => own.chat === chat)) ?? [];
+      return { ...answer, text, roles: [...answer.roles, ...others].slice(0, RESULTS), partial: answer.partial || all?.partial };
+    },
     [text],
     (event) => event.event === "state",
   );
@@ -49,11 +68,33 @@ export function Search({ user, chats, open, onBack }: { user: string; chats: Cha
   const teams = directory.value?.teams ?? [];
   const roles = directory.value?.roles ?? [];
   const reachOf = useReach(roles.flatMap(({ holder }) => holder?.person ?? []));
+  const routed = roles.filter(({ holder }) => text && !holder).slice(0, ROUTES);
   const groups = useGroups(text);
   const messages = found.value ?? [];
   const settled = directory.value?.text === text;
   const hasNamesake = namesakesAmong(chats);
   const total = roles.length + people.length + teams.length + groups.length + messages.length;
+  const roleGroup = (
+    <Group title="Roles">
+      {roles.map((role) => {
+        const unknown = !role.holder && directory.value?.partial;
+        const vacant = !role.holder && !unknown;
+        return (
+          <Row key={role.chat} peer={role} onClick={() => open(role)}>
+            <span class={vacant ? "holder vacant" : "holder"}>
+              <Holder role={unknown ? "unknown" : role} />
+              {vacant && routed.includes(role) && (
+                <>
+                  . <Route role={role} />
+                </>
+              )}
+            </span>
+            {!role.mine && <ReachTags reach={reachOf(role.holder?.person)} />}
+          </Row>
+        );
+      })}
+    </Group>
+  );
 
   return (
     <>
@@ -75,26 +116,14 @@ export function Search({ user, chats, open, onBack }: { user: string; chats: Cha
       </header>
       <div class="scroll" aria-busy={!settled}>
         <Problem text={directory.error ? explain(directory.error) : ""} />
+        {!text && (
+          <button type="button" class="row shortcut" onClick={showOnCall}>
+            <Icon name="role" />
+            Who is on call
+          </button>
+        )}
         {!text && <NewGroup user={user} open={open} />}
-        <Group title="Roles">
-          {roles.map((role) => {
-            const unknown = !role.holder && directory.value?.partial;
-            const vacant = !role.holder && !unknown;
-            return (
-              <Row key={role.chat} peer={role} onClick={() => open(role)}>
-                <span class={vacant ? "holder vacant" : "holder"}>
-                  <Holder role={unknown ? "unknown" : role} />
-                  {vacant && (
-                    <>
-                      . <Route role={role} />
-                    </>
-                  )}
-                </span>
-                {!role.mine && <ReachTags reach={reachOf(role.holder?.person)} />}
-              </Row>
-            );
-          })}
-        </Group>
+        {text && roleGroup}
         <Group title="People">
           {people.map((person) => {
             const peer = { ...person, chat: userChat(person.user) };
@@ -116,12 +145,13 @@ export function Search({ user, chats, open, onBack }: { user: string; chats: Cha
           ))}
         </Group>
         <Group title="Teams">
-          {teams.map(({ team, members }) => (
-            <Row key={team} peer={{ chat: teamChat(team) }} onClick={() => open({ chat: teamChat(team) })}>
+          {teams.map(({ team, name, members }) => (
+            <Row key={team} peer={{ chat: teamChat(team), name }} onClick={() => open({ chat: teamChat(team), name })}>
               {members > 0 ? count(members, "member") : "Team"}
             </Row>
           ))}
         </Group>
+        {!text && roleGroup}
         <Group title="Messages">
           {messages.map((message) => {
             const peer = chats.find((chat) => chat.chat === message.chat) ?? { chat: message.chat };

@@ -6,6 +6,8 @@ import { Dialog } from "./Dialog";
 
 interface Props {
   label: string;
+  /** For a screen reader, where several buttons have one label. */
+  spoken?: string;
   title: string;
   verb: string;
   act: () => Promise<unknown>;
@@ -13,13 +15,13 @@ interface Props {
 }
 
 /** A button for something that cannot be undone. */
-export function Confirm({ label, title, verb, act, children }: Props): VNode {
+export function Confirm({ label, spoken, title, verb, act, children }: Props): VNode {
   const [open, setOpen] = useState(false);
   const action = useAction();
   const close = (): void => setOpen(false);
   return (
     <>
-      <button type="button" class="button quiet" onClick={() => setOpen(true)}>
+      <button type="button" class="button quiet" aria-label={spoken} onClick={() => setOpen(true)}>
         {label}
       </button>
       {open && (
