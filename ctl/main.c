@@ -326,7 +326,7 @@ static void names_lower(const struct ctl_verb *verb, char *const *words, int cou
     if (verb->names && strncmp(verb->names, "FILE", 4) == 0) {
         return;
     }
-    count -= verb->names && strstr(verb->names, " FILE");
+    count -= verb->names && (strstr(verb->names, " FILE") || strstr(verb->names, " TEXT"));
     for (unsigned i = 0; i < sizeof groups / sizeof groups[0]; i++) {
         for (int k = 0; k < count && strncmp(verb->words, groups[i], strlen(groups[i])) == 0; k++) {
             wp_address_lower(words[k]);

@@ -40,6 +40,9 @@ static void role_print(const json_t *role)
 {
     json_t *label = wp_label_role(role, true);
     const char *phone = wp_json_text(role, "phone");
+    if (!phone[0] && !wp_json_true(role, "mine")) {
+        phone = wp_json_text(json_object_get(role, "holder"), "phone");
+    }
     char *clean = wp_text_clean(phone, strlen(phone), false);
     printf("%s%s%s\n", label ? json_string_value(label) : "", phone[0] ? "  tel. " : "", clean ? clean : "");
     free(clean);

@@ -171,7 +171,7 @@ const struct ctl_verb ctl_team_verbs[] = {
         "wardpostctl team remove icu", FOR_CLUSTER | FOR_REMOVAL, ctl_team_remove},
     {"team senders", "TEAM WHO", "set who may send to a team: members (the default) or anyone",
         "wardpostctl team senders code anyone", FOR_CLUSTER, ctl_team_senders},
-    {"team name", "TEAM NAME", "set the name that the app shows for a team, or none",
+    {"team name", "TEAM TEXT", "set the name that the app shows for a team, or none",
         "wardpostctl team name icu 'Intensive care'", FOR_CLUSTER, ctl_team_name},
     {"team phone", "TEAM NUMBER", "set the telephone number at which every user can call a team, or none",
         "wardpostctl team phone icu '+44 20 7946 0958'", FOR_CLUSTER, ctl_team_phone},

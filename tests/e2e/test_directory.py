@@ -150,6 +150,27 @@ def test_a_teams_telephone_number_is_imported_changed_and_learnt_by_devices(play
     assert "phone" not in ann.ask("chats")["chats"][0]
 
 
+@pytest.mark.slow
+def test_a_teams_name_is_listed_found_and_learnt_by_devices(playground, people):
+    ann = people("ann")
+    playground.ctl("team", "add", "w4")
+    playground.ctl("team", "member", "add", "w4", "ann", "bo")
+    playground.ctl("team", "phone", "w4", "4711")
+    playground.admin("POST", "/v1/teams/w4/name", {"name": "two\nlines"}, check=400)
+    playground.admin("POST", "/v1/teams/nobody/name", {"name": "Nobody"}, check=404)
+    playground.ctl("team", "name", "#W4", " Stroke  Unit")
+    [row] = playground.ctl_json("team", "list", "--search", "stroke")["teams"]
+    assert (row["name"], row["phone"]) == ("Stroke Unit", "4711")
+
+    wait_until(ann.online)
+    ann.ask("send", team="w4", text="hello")
+    wait_until(lambda: ann.ask("chats")["chats"][0].get("name") == "Stroke Unit")
+    assert ann.find("strokeunit")["teams"][0]["name"] == "Stroke Unit"
+    playground.ctl("team", "name", "w4", "none")
+    assert "name" not in ann.find("w4")["teams"][0]
+    assert "name" not in ann.ask("chats")["chats"][0]
+
+
 def test_links_last_as_long_as_policy_allows_and_print_as_a_sheet(playground, tmp_path):
     assert "unit" in playground.ctl("enrol", "ann", "--valid", "8", check=64).stderr
     assert "at most 1d" in playground.ctl("enrol", "ann", "--valid", "7d", check=65).stderr

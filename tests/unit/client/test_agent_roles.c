@@ -832,6 +832,28 @@ static void test_a_stat_waits_as_long_as_the_round_trip_needs_within_a_bound(voi
     assert_int_equal(wp_plan_wait_ms(WP_HELD_WAIT_MS, 60000), 1500);
 }
 
+static void test_a_list_of_roles_that_an_older_cluster_cannot_continue_is_partial(void **state)
+{
+    (void)state;
+    Wp__DirectoryEntry role = WP__DIRECTORY_ENTRY__INIT;
+    Wp__DirectoryEntry *roles[] = {&role};
+    Wp__Directory page = WP__DIRECTORY__INIT;
+    role.id = wp_lend_text("cardio");
+    page.roles = roles;
+    page.n_roles = 1;
+    page.more = true;
+    rig->directory = &page;
+    for (int level_4 = 0; level_4 < 2; level_4++) {
+        rig_run(rig);
+        ann->core->policy.is_level_4 = level_4;
+        json_t *reply = call(ann, json_pack("{s:s, s:s}", "do", "roles", "after", ""), WP_OK);
+        assert_int_equal(json_is_true(at(reply, "partial")), !level_4);
+        assert_string_equal(text_at(reply, "next"), level_4 ? "cardio" : "");
+        json_decref(reply);
+    }
+    rig->directory = NULL;
+}
+
 static void test_a_group_has_no_plan(void **state)
 {
     (void)state;
@@ -1090,6 +1112,7 @@ int main(void)
         TEST(test_an_old_plan_serves_when_no_new_one_comes),
         TEST(test_a_stat_does_not_wait_for_the_plan_that_was_shown_before_it_was_typed),
         TEST(test_a_group_has_no_plan),
+        TEST(test_a_list_of_roles_that_an_older_cluster_cannot_continue_is_partial),
         TEST(test_a_covers_missing_keys_are_asked_for_again_within_seconds),
         TEST(test_a_stat_waits_as_long_as_the_round_trip_needs_within_a_bound),
         TEST(test_a_stat_is_encrypted_for_the_fallback),

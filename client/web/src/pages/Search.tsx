@@ -2,7 +2,7 @@
 import type { ComponentChildren, VNode } from "preact";
 import { useState } from "preact/hooks";
 
-import { teamChat, userChat } from "../address";
+import { SERVICE_CHAT, teamChat, userChat } from "../address";
 import type { Chat, Directory } from "../device/api";
 import { explain } from "../errors";
 import { groupSize } from "../groups/Members";
@@ -64,7 +64,7 @@ function Results({ user, chats, open, onBack, showOnCall }: Props & { showOnCall
     [text],
     (event) => event.event === "delete",
   );
-  const people = directory.value?.people.filter((person) => person.user !== user) ?? [];
+  const people = directory.value?.people.filter((person) => person.user !== user && userChat(person.user) !== SERVICE_CHAT) ?? [];
   const teams = directory.value?.teams ?? [];
   const roles = directory.value?.roles ?? [];
   const reachOf = useReach(roles.flatMap(({ holder }) => holder?.person ?? []));
