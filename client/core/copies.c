@@ -17,6 +17,7 @@
 #include "client/core/outbox.h"
 #include "client/core/photos.h"
 #include "client/core/quotation.h"
+#include "client/core/stat.h"
 #include "client/core/stat_status.h"
 #include "client/core/thread_status.h"
 #include "proto/address.h"
@@ -321,12 +322,15 @@ static void copy_recall(struct wp_core *core, Wp__HomeCopy *copy, const Wp__Home
     letter.read = &copy->id;
     letter.without = &copy->person; /* If the copy never came, no marker stands for it. */
     letter.n_read = letter.n_without = 1;
-    if (withdrawn && withdrawn->kind != WP__HOME_NOTICE__KIND__RECALLED) {
-        answer.kind = WP__ANSWER__KIND__CANCELLED;
+    if (withdrawn) {
         letter.answer = &answer;
+        if (withdrawn->kind == WP__HOME_NOTICE__KIND__CANCELLED) {
+            answer.kind = WP__ANSWER__KIND__CANCELLED;
+        } else if (withdrawn->kind == WP__HOME_NOTICE__KIND__REPLACED) {
+            answer.kind = WP__ANSWER__KIND__REPLACED;
+        }
     }
-    if (withdrawn && withdrawn->kind == WP__HOME_NOTICE__KIND__REPLACED) {
-        answer.kind = WP__ANSWER__KIND__REPLACED;
+    if (withdrawn && copy->reply != 0) { /* They were asked to deal with it, and may be on the way. */
         outgoing.lane = WP__LANE__URGENT;
     }
     /* This user's other devices hear of it as this one did. */
@@ -336,7 +340,7 @@ static void copy_recall(struct wp_core *core, Wp__HomeCopy *copy, const Wp__Home
 
 void wp_copies_recall(struct wp_core *core, Wp__HomeMessage *message)
 {
-    const Wp__HomeNotice *withdrawn = message->stat && !message->recall ? message->stat->withdrawn : NULL;
+    const Wp__HomeNotice *withdrawn = message->stat ? message->stat->withdrawn : NULL;
     for (size_t i = 0; i < message->n_copies; i++) {
         if (!message->copies[i]->recalled) {
             copy_recall(core, message->copies[i], withdrawn);
@@ -344,7 +348,7 @@ void wp_copies_recall(struct wp_core *core, Wp__HomeMessage *message)
     }
 }
 
-static void forward_recall(struct wp_core *core, int64_t reply, int64_t key)
+static void forward_recall(struct wp_core *core, int64_t reply_key, const Wp__HomeMessage *reply, int64_t key)
 {
     struct wp_row row;
     Wp__HomeMessage *message;
@@ -353,12 +357,17 @@ static void forward_recall(struct wp_core *core, int64_t reply, int64_t key)
         return;
     }
     for (size_t i = 0; i < message->n_copies; i++) {
-        if (message->copies[i]->reply == reply && !message->copies[i]->recalled) {
-            copy_recall(core, message->copies[i], NULL);
+        Wp__HomeCopy *copy = message->copies[i];
+        if (copy->reply == reply_key && !copy->recalled && wp_forward_is_void(reply, copy->person)) {
+            copy_recall(core, copy, NULL);
             changed = true;
         }
     }
-    if (changed) {
+    const Wp__HomeNotice *done = message->stat ? message->stat->done : NULL;
+    if (changed && done && strcmp(done->name, core->identity.user) == 0 &&
+        !wp_message_is_handed_on(message)) {
+        wp_stat_assign(core, &row, message); /* The user had put it away as somebody else's. */
+    } else if (changed) {
         wp_message_change(core, &row, message, wp_slice(NULL, 0));
     }
 }
@@ -366,14 +375,11 @@ static void forward_recall(struct wp_core *core, int64_t reply, int64_t key)
 void wp_copies_recall_forward(struct wp_core *core, int64_t key, Wp__HomeMessage *reply)
 {
     struct wp_thread thread;
-    if (!reply->thread || reply->thread->n_newcomers == 0) {
-        return;
-    }
     wp_thread_load(core, key, reply, &thread);
     if (thread.key != key) {
-        forward_recall(core, key, thread.key);
+        forward_recall(core, key, reply, thread.key);
     }
     for (size_t i = 0; i < thread.count && thread.keys[i] < key; i++) {
-        forward_recall(core, key, thread.keys[i]);
+        forward_recall(core, key, reply, thread.keys[i]);
     }
 }

@@ -292,7 +292,7 @@ int wp_message_change(
         row->body.data = wp_arena_copy(core, row->body.data, row->body.size, 0);
         WP_TRY(core->failed);
     }
-    if (wp_recall_is_here(message) || wp_message_owes_recalls(message)) {
+    if (wp_recall_is_here(message) || wp_message_owes_recalls(message) || wp_forward_is_void(message, NULL)) {
         WP_TRY(recall_due(core, row->key));
     }
     return message_tell(core, row, message);

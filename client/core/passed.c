@@ -116,8 +116,11 @@ void wp_passed_recall(struct wp_core *core, const Wp__Letter *letter, const char
     if (message->recall || has_rung || strcmp(message->passed_by, passer) != 0) {
         return;
     }
-    if (!letter->answer || !message->stat) {
-        if (message->stat) {
+    if (!letter->answer || letter->answer->kind == WP__ANSWER__KIND__TAKEN || !message->stat) {
+        if (letter->answer) { /* Its sender has recalled a STAT. That stays on the user's list until it is
+                                 seen. */
+            wp_stat_recalled(core, row->key, message, core->now_ms);
+        } else if (message->stat) {
             message->stat->assigned = false;
         }
         wp_message_erase(core, row, message, core->now_ms);

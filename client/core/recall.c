@@ -247,8 +247,10 @@ static void advance(struct wp_core *core, int64_t key)
         wp_copies_recall(core, message);
         wp_row_save(core, WP_TABLE_MESSAGES, &row, &message->base, wp_slice(NULL, 0));
     }
-    if (message->recall) {
+    if (wp_forward_is_void(message, NULL)) {
         wp_copies_recall_forward(core, key, message);
+    }
+    if (message->recall) {
         quotations_update(core, key, message);
     }
     if (!wp_recall_is_here(message)) {

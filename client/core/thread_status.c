@@ -68,6 +68,20 @@ bool wp_message_is_handed_on(const Wp__HomeMessage *message)
     return false;
 }
 
+bool wp_forward_is_void(const Wp__HomeMessage *reply, const char *person)
+{
+    for (size_t i = 0; reply->thread && reply->thread->n_newcomers > 0 && i < reply->n_people; i++) {
+        const Wp__HomePerson *entry = reply->people[i];
+        bool has_failed =
+            entry->state == WP__HOME_STATE__HOME_REFUSED || entry->state == WP__HOME_STATE__HOME_EXPIRED;
+        if ((reply->recall || has_failed) && wp_message_introduces(reply, entry->person) &&
+            (!person || strcmp(entry->person, person) == 0)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 bool wp_message_owes_recalls(const Wp__HomeMessage *message)
 {
     bool is_withdrawn = message->recall || (message->stat && message->stat->withdrawn);

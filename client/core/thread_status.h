@@ -24,6 +24,9 @@ bool wp_message_introduces(const Wp__HomeMessage *message, const char *person);
 bool wp_message_has_copies(const Wp__HomeMessage *message);
 /* Whether this user has forwarded it, so that somebody else is to deal with it. */
 bool wp_message_is_handed_on(const Wp__HomeMessage *message);
+/* Whether this user's reply was to forward its page to `person`, or with NULL to anybody, but was recalled or
+ * has not reached them and never will. */
+bool wp_forward_is_void(const Wp__HomeMessage *reply, const char *person);
 /* Whether some of those copies are still to be taken back. */
 bool wp_message_owes_recalls(const Wp__HomeMessage *message);
 

@@ -373,6 +373,33 @@ static void recalling_a_forward_takes_its_copies_back(void **state)
     assert_non_null(found(bob, "pulse"));
 }
 
+static void a_recalled_stat_stays_on_the_list_of_whoever_was_forwarded_it(void **state)
+{
+    (void)state;
+    page("stat", "pulse");
+    forward(bob, "pulse", "dan");
+    act(ann, "recall", "pulse");
+    assert_true(json_is_true(
+        at(ask(ann, json_pack("{s:s, s:s}", "do", "message", "id", page_id)), "message.recalled.copies")));
+    assert_null(found(dan, "pulse"));
+    assert_non_null(at(ask(dan, json_pack("{s:s}", "do", "chats")), "taken.0.recalled"));
+}
+
+static void a_page_comes_back_when_its_forward_fails(void **state)
+{
+    (void)state;
+    page("stat", "pulse");
+    act(bob, "acknowledge", "pulse");
+    rig_down(bob);
+    forward(bob, "pulse", "nobody");
+    act(bob, "done", "pulse");
+    assert_string_equal(listed(bob, "taken"), "");
+    rig_up(bob);
+    rig_run(rig);
+    assert_string_equal(listed(bob, "taken"), "pulse");
+    assert_null(at(found(bob, "pulse"), "handed_on"));
+}
+
 static void a_recalled_copy_does_not_keep_out_the_senders_own(void **state)
 {
     (void)state;
@@ -666,6 +693,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(
             an_excerpt_for_older_devices_is_cut_off_and_reported, page_setup, page_teardown),
         TEST(recalling_a_forward_takes_its_copies_back),
+        TEST(a_recalled_stat_stays_on_the_list_of_whoever_was_forwarded_it),
+        TEST(a_page_comes_back_when_its_forward_fails),
         TEST(a_recalled_copy_does_not_keep_out_the_senders_own),
         TEST(a_forwarded_stat_rings_when_the_cluster_brings_it),
         TEST(a_systems_page_says_who_passed_it_on_and_that_it_was_replaced),
