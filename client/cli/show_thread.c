@@ -37,6 +37,14 @@ void wp_show_progress(const json_t *message, char ret_text[WP_THREAD_TEXT_SIZE])
         ret_text, WP_THREAD_TEXT_SIZE, "forwards the page to ", json_object_get(message, "forwarded_to"));
     wp_show_people(ret_text, WP_THREAD_TEXT_SIZE, ret_text[0] ? "; passed on to " : "passed on to ",
         json_object_get(message, "passed_to"));
+    const json_t *forwards = json_object_get(message, "forwards");
+    for (size_t i = 0; i < json_array_size(forwards) && !finisher[0]; i++) {
+        const json_t *reader = json_array_get(forwards, i);
+        if (!wp_json_true(reader, "read")) {
+            wp_show_append(ret_text, WP_THREAD_TEXT_SIZE, "%s! %s has not confirmed reading it",
+                ret_text[0] ? "; " : "", wp_json_text(reader, "person"));
+        }
+    }
     if (wp_json_true(message, "taken")) {
         wp_show_append(ret_text, WP_THREAD_TEXT_SIZE, "%snot done", ret_text[0] ? "; " : "");
     } else if (finisher[0]) {

@@ -10,6 +10,7 @@
 #include "client/core/held_parts.h"
 #include "client/core/messages.h"
 #include "client/core/outbox_pump.h"
+#include "client/core/passed.h"
 #include "client/core/prekeys.h"
 #include "client/core/questions.h"
 #include "client/core/restore_check.h"
@@ -70,6 +71,7 @@ static void devices_take(
         /* The cluster accepts only what is encrypted for that device too, so the sender must be told why. */
         wp_outbox_unknown(core, user, false, WP_E_UNTRUSTED);
     }
+    wp_passed_check(core, user);
 }
 
 /* A refusal of this device says nothing about the subject, and an unlock, upgrade or restore may end it. */

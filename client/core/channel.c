@@ -224,9 +224,10 @@ void wp_channel_reply(struct wp_core *core, Wp__DirectFrame__Kind kind, const ui
 
 void wp_channel_acknowledge(struct wp_core *core, const Wp__HomeMessage *message)
 {
-    /* The cluster can forge other text under the id of a real STAT. */
-    if (wp_channel_serves(core, message) && message->sealing == WP__SEALING__DEVICE &&
-        core->channel.acknowledged.size < ACKNOWLEDGED_BYTES_MAX) {
+    /* The cluster can forge other text under the id of a real STAT, and a colleague can use that id in a
+     * thread. */
+    if (wp_channel_serves(core, message) && strcmp(message->from, core->channel.peer.user) == 0 &&
+        message->sealing == WP__SEALING__DEVICE && core->channel.acknowledged.size < ACKNOWLEDGED_BYTES_MAX) {
         (void)wp_buffer_append(&core->channel.acknowledged, message->id.data, WP_UUID_SIZE);
     }
 }

@@ -375,6 +375,13 @@ int wp_contact_sender(struct wp_core *core, const Wp__Chain *chain, const char *
     return WP_OK;
 }
 
+const Wp__HomeDevice *wp_contact_device(struct wp_core *core, const char *user, uint64_t key_id)
+{
+    Wp__HomeContact *contact = NULL;
+    wp_contact_load(core, user, &contact);
+    return device_find(contact, key_id);
+}
+
 Wp__Chain *wp_contact_chain(struct wp_core *core, const char *user, const char *device)
 {
     Wp__HomeContact *contact;

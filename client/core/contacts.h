@@ -27,6 +27,8 @@ struct wp_sender {
 /* As wp_contact_met, for a message that comes without a session. */
 int wp_contact_sender(struct wp_core *core, const Wp__Chain *chain, const char *user, const char *device,
     struct wp_sender *ret_sender);
+/* A device that is or was the user's, or NULL. */
+const Wp__HomeDevice *wp_contact_device(struct wp_core *core, const char *user, uint64_t key_id);
 /* The certificates of a device that has not been removed, or NULL. */
 Wp__Chain *wp_contact_chain(struct wp_core *core, const char *user, const char *device);
 /* Records that a device has signed a letter. */

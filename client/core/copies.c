@@ -2,8 +2,8 @@
  *   1. A message leaves by itself only from a STAT that is recent and that nobody has answered, as far as
  * this device knows. So the cluster cannot ask for old messages.
  *   2. Nothing that was written in a group is passed on.
- *   3. What was written to a team, or for a role but not as a reply in the thread, goes only to somebody to
- *      whom a person forwards the page. */
+ *   3. What was written to a team leaves it only if the page's sender wrote it or was given it.
+ *   4. A reply for a role that names no thread goes only to somebody to whom a person forwards the page. */
 #include "client/core/copies.h"
 
 #include <stdio.h>
@@ -17,7 +17,6 @@
 #include "client/core/outbox.h"
 #include "client/core/photos.h"
 #include "client/core/quotation.h"
-#include "client/core/stat.h"
 #include "client/core/stat_status.h"
 #include "client/core/thread_status.h"
 #include "proto/address.h"
@@ -97,11 +96,20 @@ static void copy_queue(
     }
 }
 
-static bool is_needed(const struct order *order, const Wp__HomeMessage *message)
+/* Others in a team may have written only for its members. */
+static bool may_leave_team(const Wp__HomeMessage *page, const Wp__HomeMessage *message)
+{
+    return strcmp(message->from, page->from) == 0 || (message->mine && wp_message_had(message, page->from));
+}
+
+static bool is_needed(const struct order *order, const Wp__HomeMessage *page, const Wp__HomeMessage *message)
 {
     const Wp__Thread *thread = message->thread;
-    if (!thread || wp_message_address(message).kind == WP_ADDRESS_TEAM) {
+    if (!thread) {
         return order->reply != 0;
+    }
+    if (wp_message_address(message).kind == WP_ADDRESS_TEAM && !may_leave_team(page, message)) {
+        return false;
     }
     bool has = wp_names_have(thread->people, thread->n_people, order->person) ||
                (message->mine && wp_message_had(message, order->person)) ||
@@ -117,11 +125,13 @@ static void thread_queue(struct wp_core *core, const struct order *order, const 
         int64_t key = place == 0 ? thread->key : thread->keys[place - 1];
         struct wp_row row;
         Wp__HomeMessage *message;
+        const struct wp_arena outer = wp_scope_begin(core);
         if ((order->before == 0 || key < order->before) &&
             wp_message_get(core, key, &row, &message) == WP_OK &&
-            (place == 0 ? order->lacks_all : is_needed(order, message))) {
+            (place == 0 ? order->lacks_all : is_needed(order, thread->page, message))) {
             copy_queue(core, order, &row, message);
         }
+        wp_scope_end(core, outer);
     }
 }
 
@@ -149,8 +159,11 @@ void wp_copies_for_reply(struct wp_core *core, int64_t key, const Wp__HomeMessag
 void wp_copies_replay(struct wp_core *core, int64_t key, const Wp__HomeMessage *reply, const char *person)
 {
     reply_precede(core, reply,
-        (struct order){
-            .person = person, .lane = reply->lane, .before = key, .lacks_all = true, .is_replay = true});
+        (struct order){.person = person,
+            .lane = wp_reply_lane(reply, person),
+            .before = key,
+            .lacks_all = true,
+            .is_replay = true});
 }
 
 /* The cluster tells a device the time, and so could turn it back. It cannot undo later messages. */
@@ -353,33 +366,26 @@ static void forward_recall(struct wp_core *core, int64_t reply_key, const Wp__Ho
     struct wp_row row;
     Wp__HomeMessage *message;
     bool changed = false;
-    if (wp_message_get(core, key, &row, &message) != WP_OK) {
-        return;
-    }
-    for (size_t i = 0; i < message->n_copies; i++) {
+    const struct wp_arena outer = wp_scope_begin(core);
+    size_t count = wp_message_get(core, key, &row, &message) == WP_OK ? message->n_copies : 0;
+    for (size_t i = 0; i < count; i++) {
         Wp__HomeCopy *copy = message->copies[i];
         if (copy->reply == reply_key && !copy->recalled && wp_forward_is_void(reply, copy->person)) {
             copy_recall(core, copy, NULL);
             changed = true;
         }
     }
-    const Wp__HomeNotice *done = message->stat ? message->stat->done : NULL;
-    if (changed && done && strcmp(done->name, core->identity.user) == 0 &&
-        !wp_message_is_handed_on(message)) {
-        wp_stat_assign(core, &row, message); /* The user had put it away as somebody else's. */
-    } else if (changed) {
+    if (changed) {
         wp_message_change(core, &row, message, wp_slice(NULL, 0));
     }
+    wp_scope_end(core, outer);
 }
 
-void wp_copies_recall_forward(struct wp_core *core, int64_t key, Wp__HomeMessage *reply)
+void wp_copies_recall_forward(
+    struct wp_core *core, const struct wp_thread *thread, int64_t key, const Wp__HomeMessage *reply)
 {
-    struct wp_thread thread;
-    wp_thread_load(core, key, reply, &thread);
-    if (thread.key != key) {
-        forward_recall(core, key, reply, thread.key);
-    }
-    for (size_t i = 0; i < thread.count && thread.keys[i] < key; i++) {
-        forward_recall(core, key, reply, thread.keys[i]);
+    forward_recall(core, key, reply, thread->key);
+    for (size_t i = 0; i < thread->count && thread->keys[i] < key; i++) {
+        forward_recall(core, key, reply, thread->keys[i]);
     }
 }

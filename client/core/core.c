@@ -6,6 +6,8 @@
 
 #include "base/error.h"
 
+#define DECODING_SLACK (256u << 10) /* For the structs of 256 key parts, or of as many names. */
+
 int wp_core_fail(struct wp_core *core, int error)
 {
     if (error && !core->failed) {
@@ -78,7 +80,30 @@ char *wp_address_copy(struct wp_core *core, enum wp_address_kind kind, struct wp
 void *wp_decoded(struct wp_core *core, const ProtobufCMessageDescriptor *type, struct wp_slice packed)
 {
     ProtobufCMessage *message;
-    return wp_schema_decode(type, packed, &core->arena, &message) == WP_OK ? message : NULL;
+    size_t limit = wp_decoding_limit(core, packed.size);
+    int error = wp_schema_decode(type, packed, &core->arena, &message);
+    core->arena.limit = limit;
+    return error ? NULL : message;
+}
+
+size_t wp_decoding_limit(struct wp_core *core, size_t size)
+{
+    size_t limit = core->arena.limit, needed = core->arena.used + size + DECODING_SLACK;
+    core->arena.limit = needed < limit ? needed : limit;
+    return limit;
+}
+
+struct wp_arena wp_scope_begin(struct wp_core *core)
+{
+    struct wp_arena outer = core->arena;
+    wp_arena_init(&core->arena, outer.limit);
+    return outer;
+}
+
+void wp_scope_end(struct wp_core *core, struct wp_arena outer)
+{
+    wp_arena_fini(&core->arena);
+    core->arena = outer;
 }
 
 void *wp_arena_copy(struct wp_core *core, const void *data, size_t size, size_t more)

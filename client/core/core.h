@@ -264,7 +264,14 @@ int wp_row_save(struct wp_core *core, enum wp_table table, struct wp_row *row, c
 /* Decodes the head of a row into the arena of the core. */
 int wp_row_head(struct wp_core *core, const struct wp_row *row, const ProtobufCMessageDescriptor *descriptor,
     ProtobufCMessage **ret_head);
-/* Decodes into the arena. NULL: it is malformed. */
+/* Gives the core an empty arena until wp_scope_end, which frees it. A loop over messages that others have
+ * written needs this, or they could fill the arena and fail every turn. What was allocated before stays valid. */
+struct wp_arena wp_scope_begin(struct wp_core *core);
+void wp_scope_end(struct wp_core *core, struct wp_arena outer);
+/* Lowers the arena's limit to what a sound message of this size needs when it is decoded. Returns the limit
+ * that the caller must put back. */
+size_t wp_decoding_limit(struct wp_core *core, size_t size);
+/* Decodes into the arena, within that limit. NULL: it is malformed. */
 void *wp_decoded(struct wp_core *core, const ProtobufCMessageDescriptor *type, struct wp_slice packed);
 /* Copies `size` bytes into the arena, with room for `more`. NULL after a failure. */
 void *wp_arena_copy(struct wp_core *core, const void *data, size_t size, size_t more);

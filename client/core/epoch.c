@@ -143,6 +143,7 @@ static void copies_replay(struct wp_core *core, const Wp__HomeMessage *message, 
         char *person = has_list ? message->people[i]->person : letter->to;
         Wp__HomeOutgoing copy = outgoing;
         copy.lane = letter->to_team ? wp_message_lane_for(message->people[i], copy.lane) : copy.lane;
+        copy.lane = wp_message_is_listed(message) ? wp_reply_lane(message, person) : copy.lane;
         copy.resends.len = copy.lane == WP__LANE__STAT ? copy.resends.len : 0;
         bool gone = group && group->epoch > 0 && !wp_groups_lists(group->members, group->n_members, person);
         int error = gone ? WP_E_UNKNOWN_RECIPIENT : replay_queue(core, copy, letter, person);

@@ -19,6 +19,7 @@
 #include "client/core/contacts.h"
 #include "client/core/copies.h"
 #include "client/core/effects.h"
+#include "client/core/forwards.h"
 #include "client/core/group_sync.h"
 #include "client/core/merge.h"
 #include "client/core/messages.h"
@@ -31,7 +32,6 @@
 #include "client/core/recall.h"
 #include "client/core/recall_outcome.h"
 #include "client/core/released.h"
-#include "client/core/reply.h"
 #include "client/core/restore_check.h"
 #include "client/core/role_messages.h"
 #include "client/core/stat.h"
@@ -310,9 +310,10 @@ static void text_take(struct wp_core *core, const struct incoming *in, const Wp_
     bool is_new = wp_message_store(core, &message, state, text, letter->photo, &key) == WP_OK;
     if (is_new) {
         wp_thread_add(core, page, key);
+        wp_forward_take(core, page, &message);
     }
-    if (is_new && wp_message_introduces(&message, core->identity.user)) {
-        wp_reply_assign(core, page);
+    if (is_new && page == 0 && wp_message_is_listed(&message)) { /* A resend brings the page with it. */
+        resend_ask(core, in->sender, message.id, "");
     }
     wp_role_service_tell(core, &message);
     wp_restore_check_note(core, &message);
@@ -360,6 +361,7 @@ static void copy_take(struct wp_core *core, const struct incoming *in, const Wp_
     }
     if (wp_message_store(core, &message, state, text, letter->photo, &key) == WP_OK) {
         wp_thread_add(core, page, key);
+        wp_forward_take(core, page, &message);
         if (message.lane == WP__LANE__STAT) {
             wp_stat_sent(core, key);
         }
@@ -386,7 +388,8 @@ static void read_take(struct wp_core *core, const struct incoming *in, const Wp_
         char person[WP_NAME_SIZE_MAX + 1];
         struct wp_slice id = wp_binary_slice(letter->read[i]);
         if (id.size == WP_UUID_SIZE && !own) {
-            wp_outcome_add(core, id, in->sender, WP__HOME_STATE__HOME_READ, WP_OK, letter->written_ms);
+            wp_outcome_add(core, id, in->sender, WP__HOME_STATE__HOME_READ, WP_OK, written_of(letter, core->now_ms));
+            wp_forward_confirm(core, id, in->sender);
         } else if (id.size == WP_UUID_SIZE &&
                    wp_message_find(core, letter->to, id, &row, &message, person) == WP_OK &&
                    row.state == WP__HOME_STATE__HOME_NEW) {
@@ -399,7 +402,7 @@ static void read_take(struct wp_core *core, const struct incoming *in, const Wp_
 static void answer_take(struct wp_core *core, const struct incoming *in, const Wp__Letter *letter)
 {
     Wp__HomeNotice statement;
-    if (wp_proof_is_strong(in->unsealed.proof) && wp_statement_read(in->sender, letter, &statement)) {
+    if (wp_proof_is_strong(in->unsealed.proof) && wp_statement_read(in->sender, letter, written_of(letter, core->now_ms), &statement)) {
         wp_stat_notice_take(core, wp_binary_slice(letter->answer->page->id), &statement);
         if (letter->answer->kind == WP__ANSWER__KIND__TAKEN) {
             wp_copies_for_taker(core, letter->answer->page, in->sender);

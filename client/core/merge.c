@@ -48,12 +48,19 @@ static void history_keep(
 {
     message->received_ms = old->received_ms;
     message->offered = old->offered;
-    if (old->stat && old->stat->forwarded && message->stat && !message->stat->forwarded) {
-        message->stat->assigned = old->stat->assigned;
+    if (!old->stat || !old->stat->forwarded) {
+        *state = (Wp__HomeState)row->state;
+        message->stat = old->stat ? old->stat : message->stat;
         return;
     }
-    *state = (Wp__HomeState)row->state;
-    if (old->stat) {
+    /* What the passer has said about it does not count for the better form. */
+    if (!old->stat->withdrawn && !(message->stat && !message->stat->forwarded)) {
+        *state = (Wp__HomeState)row->state;
+    }
+    if (message->stat) {
+        message->stat->assigned = old->stat->assigned;
+    } else {
+        old->stat->withdrawn = old->stat->closed = NULL;
         message->stat = old->stat;
     }
 }
@@ -116,7 +123,8 @@ static void notice_inherit(
     text->lane = WP__LANE__STAT;
     text->unreached = notice->unreached;
     text->time_ms = notice->time_ms; /* An earlier decline is not about this round. */
-    if (strcmp(said->cover_to, core->identity.user) != 0 && strcmp(said->cover_to, text->from) != 0) {
+    if (text->sealing != WP__SEALING__DEVICE && strcmp(said->cover_to, core->identity.user) != 0 &&
+        strcmp(said->cover_to, text->from) != 0) {
         text->addressed = said->cover_to;
     }
     row->state = WP__HOME_STATE__HOME_NEW;

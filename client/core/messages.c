@@ -288,14 +288,15 @@ int wp_message_change(
     }
     row->body = text.data ? text : body;
     WP_TRY(error);
-    if (message->thread && message->thread->quote && row->body.size > 0) { /* Reading that overwrites it too. */
-        row->body.data = wp_arena_copy(core, row->body.data, row->body.size, 0);
-        WP_TRY(core->failed);
-    }
     if (wp_recall_is_here(message) || wp_message_owes_recalls(message) || wp_forward_is_void(message, NULL)) {
         WP_TRY(recall_due(core, row->key));
     }
-    return message_tell(core, row, message);
+    WP_TRY(message_tell(core, row, message));
+    if (message->thread && message->thread->quote && !text.data) { /* So has reading the quoted message. */
+        WP_TRY(wp_core_fail(core, wp_store_get(core->store, WP_TABLE_MESSAGES, row->key, &saved)));
+        row->body = saved.body;
+    }
+    return WP_OK;
 }
 
 /* Looks up the last message of a chat again. A chat without messages is deleted. */
@@ -538,7 +539,9 @@ json_t *wp_message_json(struct wp_core *core, const struct wp_row *row, const Wp
     wp_recall_json_add(core, message, out);
     wp_thread_json_add(core, message, out);
     if (message->thread && message->thread->quote && !message->recall) {
+        const struct wp_arena outer = wp_scope_begin(core);
         json_object_set_new(out, "quote", quote_json(core, message->thread->quote));
+        wp_scope_end(core, outer);
     }
     if (message->photo) {
         json_object_set_new(out, "photo",

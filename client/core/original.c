@@ -40,6 +40,10 @@ void wp_original_keep(struct wp_core *core, const struct wp_unsealed *unsealed, 
     static const Wp__HomeOriginal empty = WP__HOME_ORIGINAL__INIT;
     WP_ASSERT(unsealed->proof == WP_PROOF_SIGNATURE);
     Wp__HomeOriginal *original = wp_arena_copy(core, &empty, sizeof empty, 0);
+    message->original = original;
+    if (unsealed->packed.size > KEPT_SIZE_MAX + text.size + (message->photo ? message->photo->size : 0)) {
+        return;
+    }
     uint8_t *letter = wp_arena_copy(core, unsealed->packed.data, unsealed->packed.size, 0);
     if (!original || !letter) {
         return;
@@ -57,7 +61,6 @@ void wp_original_keep(struct wp_core *core, const struct wp_unsealed *unsealed, 
     if (original->letter.len > KEPT_SIZE_MAX) {
         original->letter.len = 0;
     }
-    message->original = original;
 }
 
 static int put_back(struct wp_core *core, struct wp_slice *letter, struct wp_slice piece, size_t at)

@@ -238,9 +238,7 @@ int wp_message_again(
     wp_resend_address(message, person, &letter);
     bool is_first = to.kind == WP_ADDRESS_NONE && entry->state == WP__HOME_STATE__HOME_WAITING;
     if (to.kind == WP_ADDRESS_NONE) {
-        if (wp_message_introduces(message, person)) { /* It makes a page theirs, even if they are off duty. */
-            outgoing.lane = WP__LANE__URGENT;
-        }
+        outgoing.lane = wp_reply_lane(message, person);
         wp_copies_for_reply(core, row->key, message, person, outgoing.lane, !is_first);
     }
     int error = wp_outbox_add(core, &outgoing, &letter);

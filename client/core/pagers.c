@@ -10,6 +10,7 @@
 #include "client/core/messages.h"
 #include "client/core/outcome.h"
 #include "client/core/stat_status.h"
+#include "client/core/thread_status.h"
 #include "proto/address.h"
 #include "proto/group_id.h"
 
@@ -98,6 +99,15 @@ static void takers_consider(struct wp_core *core, const Wp__HomeMessage *message
     }
 }
 
+/* So does somebody to whom a page of the team was forwarded. */
+static void forwards_consider(struct wp_core *core, const Wp__HomeMessage *message, struct wp_pagers *pagers)
+{
+    bool is_recent = !message->recall && age_ms(core, message->time_ms) < WP_PAGE_RECENT_MS;
+    for (size_t i = 0; is_recent && message->thread && i < message->thread->n_newcomers; i++) {
+        pager_add(core, message->chat, message->thread->newcomers[i], false, pagers);
+    }
+}
+
 static struct wp_scan scan_begin(struct wp_core *core, const char *chat)
 {
     return (struct wp_scan){.table = WP_TABLE_MESSAGES,
@@ -123,6 +133,7 @@ static void pagers_find(struct wp_core *core, const char *chat, struct wp_pagers
     struct wp_scan scan = scan_begin(core, chat);
     const Wp__HomeMessage *message;
     for (unsigned i = 0; i < SCANNED_MAX && (message = scan_next(core, &scan)); i++) {
+        forwards_consider(core, message, pagers);
         if (message->mine) {
             takers_consider(core, message, pagers);
             continue;
@@ -152,7 +163,8 @@ static void page_times_find(struct wp_core *core, const char *chat, struct wp_pa
     for (unsigned i = 0; i < SCANNED_MAX && pagers->count > 0 && (message = scan_next(core, &scan)); i++) {
         for (struct wp_pager *pager = pagers->list; pager < pagers->list + pagers->count; pager++) {
             if (pager->paged_ms == 0 &&
-                (strcmp(pager->user, page_sender(message)) == 0 || has_taken(message, pager->user))) {
+                (strcmp(pager->user, page_sender(message)) == 0 || has_taken(message, pager->user) ||
+                    wp_message_introduces(message, pager->user))) {
                 pager->paged_ms = page_time_ms(message);
             }
         }

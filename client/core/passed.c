@@ -6,10 +6,12 @@
 
 #include "base/error.h"
 #include "client/core/contacts.h"
+#include "client/core/forwards.h"
 #include "client/core/merge.h"
 #include "client/core/messages.h"
 #include "client/core/original.h"
 #include "client/core/photos.h"
+#include "client/core/questions.h"
 #include "client/core/stat.h"
 #include "client/core/thread.h"
 #include "client/core/thread_status.h"
@@ -24,14 +26,71 @@ static bool is_well_formed(const Wp__Passed *passed, const Wp__Letter *letter)
            wp_address_valid(passed->sender_device) && wp_address_well_formed(passed->address);
 }
 
-static bool is_signed(struct wp_core *core, const Wp__Passed *passed)
+/* Returns the id of the key that has signed it, or 0. The device does not become a contact by this: it may
+ * have been removed long ago. */
+static uint64_t signer_find(struct wp_core *core, const Wp__Passed *passed)
 {
-    struct wp_sender sender;
+    const struct wp_enrol_link *link = core->identity.link;
     const struct wp_letter_bound bound =
         wp_letter_bound_to(passed->sender, passed->sender_device, passed->address, passed->id.data);
-    return passed->chain &&
-           wp_contact_sender(core, passed->chain, passed->sender, passed->sender_device, &sender) == WP_OK &&
-           wp_letter_verify(sender.sign_key, &bound, wp_binary_slice(passed->letter)) == WP_OK;
+    Wp__DeviceCertificate *certificate;
+    if (!passed->chain ||
+        wp_chain_check(passed->chain, link->root_key, link->cluster_id, passed->sender, passed->sender_device,
+            &core->arena, &certificate) != WP_OK ||
+        wp_letter_verify(certificate->sign_key.data, &bound, wp_binary_slice(passed->letter)) != WP_OK) {
+        return 0;
+    }
+    uint64_t key_id = wp_certificate_key_id(wp_binary_slice(passed->chain->device->body));
+    const Wp__HomeDevice *device = wp_contact_device(core, passed->sender, key_id);
+    return device && device->gone ? 0 : key_id;
+}
+
+/* The rows of the table STATS that name the copies which await a user's device list. */
+static int64_t check_group(const struct wp_core *core, const char *user)
+{
+    return wp_store_group(core->store, WP_TABLE_STATS, user);
+}
+
+/* A certificate never expires, so only the cluster's list shows that the device is still its owner's. */
+static void check_queue(struct wp_core *core, int64_t key, const char *user, uint64_t key_id)
+{
+    Wp__HomeReference reference = WP__HOME_REFERENCE__INIT;
+    struct wp_row row = {.group = check_group(core, user), .state = (int64_t)key_id, .time_ms = core->now_ms};
+    reference.message = key;
+    wp_row_save(core, WP_TABLE_STATS, &row, &reference.base, wp_slice(NULL, 0));
+    Wp__HomeContact *contact;
+    if (wp_question_devices(core, user, NULL) != WP_OK && wp_contact_load(core, user, &contact) == WP_OK) {
+        contact->stale = true; /* The read receipt then fetches the list. */
+        wp_contact_save(core, contact);
+    }
+}
+
+static void signer_check(struct wp_core *core, const char *user, const struct wp_row *entry)
+{
+    struct wp_row row;
+    Wp__HomeMessage *message;
+    const Wp__HomeReference *reference = wp_decoded(core, &wp__home_reference__descriptor, entry->head);
+    const Wp__HomeDevice *device = wp_contact_device(core, user, (uint64_t)entry->state);
+    bool is_listed = device && device->listed && !device->gone;
+    if (!is_listed && reference && wp_message_get(core, reference->message, &row, &message) == WP_OK &&
+        message->passed_by[0] && !message->recall) {
+        message->sealing = WP__SEALING__GATEWAY;
+        message->unverified = true;
+        message->original = NULL;
+        wp_message_change(core, &row, message, wp_slice(NULL, 0));
+    }
+}
+
+void wp_passed_check(struct wp_core *core, const char *user)
+{
+    struct wp_scan scan = {.table = WP_TABLE_STATS, .by_group = true, .group = check_group(core, user)};
+    struct wp_row entry;
+    while (!core->failed && wp_store_next(core->store, &scan, &entry) == WP_OK) {
+        const struct wp_arena outer = wp_scope_begin(core);
+        signer_check(core, user, &entry);
+        wp_scope_end(core, outer);
+        wp_core_fail(core, wp_store_delete(core->store, WP_TABLE_STATS, entry.key));
+    }
 }
 
 /* A copy that was sent again to one person names the address of the first. */
@@ -47,8 +106,8 @@ static char *address_of(struct wp_core *core, const Wp__Passed *passed, const Wp
     return address ? address : passed->address;
 }
 
-static Wp__HomeMessage message_make(
-    struct wp_core *core, const Wp__Passed *passed, const Wp__Letter *letter, const Wp__HomeMessage *carrier)
+static Wp__HomeMessage message_make(struct wp_core *core, const Wp__Passed *passed, const Wp__Letter *letter,
+    const Wp__HomeMessage *carrier, bool is_signed)
 {
     Wp__HomeMessage message = WP__HOME_MESSAGE__INIT;
     char chat[WP_ADDRESS_SIZE];
@@ -65,7 +124,7 @@ static Wp__HomeMessage message_make(
         message.written_ms = letter->written_ms;
     }
     message.addressed = address_of(core, passed, letter);
-    message.sealing = is_signed(core, passed) ? WP__SEALING__DEVICE : WP__SEALING__GATEWAY;
+    message.sealing = is_signed ? WP__SEALING__DEVICE : WP__SEALING__GATEWAY;
     message.unverified = message.sealing != WP__SEALING__DEVICE && !passed->automated;
     return message;
 }
@@ -79,7 +138,8 @@ bool wp_passed_take(struct wp_core *core, const Wp__Passed *passed, const Wp__Ho
     if (strcmp(passed->sender, core->identity.user) == 0) {
         return true;
     }
-    Wp__HomeMessage message = message_make(core, passed, letter, carrier);
+    uint64_t signer = signer_find(core, passed);
+    Wp__HomeMessage message = message_make(core, passed, letter, carrier, signer != 0);
     Wp__HomeStat stat = WP__HOME_STAT__INIT;
     int64_t page = wp_thread_file(core, letter->thread, false, &message);
     if (wp_message_is_listed(&message) || strcmp(message.addressed, core->identity.user) == 0) {
@@ -99,7 +159,11 @@ bool wp_passed_take(struct wp_core *core, const Wp__Passed *passed, const Wp__Ho
     if (wp_message_store(core, &message, WP__HOME_STATE__HOME_NEW, text, letter->photo, &key) != WP_OK) {
         return true;
     }
+    if (signer != 0) {
+        check_queue(core, key, passed->sender, signer);
+    }
     wp_thread_add(core, page, key);
+    wp_forward_take(core, page, &message);
     if (strcmp(carrier->from, core->identity.user) != 0) {
         wp_message_alias_put(core, key, carrier->from, wp_binary_slice(carrier->id), WP_CARRIER_ALIAS);
     }
@@ -116,7 +180,9 @@ void wp_passed_recall(struct wp_core *core, const Wp__Letter *letter, const char
     if (message->recall || has_rung || strcmp(message->passed_by, passer) != 0) {
         return;
     }
-    if (!letter->answer || letter->answer->kind == WP__ANSWER__KIND__TAKEN || !message->stat) {
+    bool is_automated = message->sealing != WP__SEALING__DEVICE && !message->unverified;
+    if (!letter->answer || letter->answer->kind == WP__ANSWER__KIND__TAKEN || !is_automated ||
+        !message->stat) {
         if (letter->answer) { /* Its sender has recalled a STAT. That stays on the user's list until it is
                                  seen. */
             wp_stat_recalled(core, row->key, message, core->now_ms);

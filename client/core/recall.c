@@ -16,6 +16,7 @@
 #include "client/core/contacts.h"
 #include "client/core/copies.h"
 #include "client/core/effects.h"
+#include "client/core/forwards.h"
 #include "client/core/messages.h"
 #include "client/core/order.h"
 #include "client/core/outbox.h"
@@ -228,11 +229,13 @@ static void quotations_update(struct wp_core *core, int64_t key, Wp__HomeMessage
     for (size_t i = 0; i < thread.count; i++) {
         struct wp_row row;
         Wp__HomeMessage *reply;
+        const struct wp_arena outer = wp_scope_begin(core);
         if (thread.keys[i] > key && wp_message_get(core, thread.keys[i], &row, &reply) == WP_OK &&
             !reply->recall && reply->thread && reply->thread->quote &&
             strcmp(reply->thread->quote->sender, recalled->from) == 0) {
             wp_message_change(core, &row, reply, wp_slice(NULL, 0));
         }
+        wp_scope_end(core, outer);
     }
 }
 
@@ -248,7 +251,7 @@ static void advance(struct wp_core *core, int64_t key)
         wp_row_save(core, WP_TABLE_MESSAGES, &row, &message->base, wp_slice(NULL, 0));
     }
     if (wp_forward_is_void(message, NULL)) {
-        wp_copies_recall_forward(core, key, message);
+        wp_forward_undo(core, key, message);
     }
     if (message->recall) {
         quotations_update(core, key, message);

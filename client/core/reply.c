@@ -108,23 +108,49 @@ static struct wp_people people_of(struct wp_core *core, const struct subject *su
     return people;
 }
 
-/* Whether a reply goes to the conversation's own address, and not to the thread's people. */
-static bool follows_address(const struct subject *subject, const struct wp_people *people)
+/* What has happened in a thread. */
+struct history {
+    bool is_answered; /* Somebody else has written in it. */
+    bool has_lists;
+};
+
+static struct history history_of(struct wp_core *core, const struct wp_thread *thread)
 {
-    const Wp__HomeMessage *message = subject->message;
-    struct wp_address to = wp_address_parse_chat(message->chat);
+    struct history history = {0};
+    for (size_t i = 0; i < thread->count; i++) {
+        struct wp_row row;
+        Wp__HomeMessage *reply;
+        const struct wp_arena outer = wp_scope_begin(core);
+        if (wp_message_get(core, thread->keys[i], &row, &reply) == WP_OK) {
+            history.is_answered = history.is_answered || !reply->mine;
+            history.has_lists = history.has_lists || (wp_message_is_listed(reply) && !reply->recall);
+        }
+        wp_scope_end(core, outer);
+    }
+    return history;
+}
+
+/* Whether a reply goes to the conversation's own address, and not to the thread's people. */
+static bool follows_address(
+    struct wp_core *core, const struct subject *subject, const struct wp_people *people)
+{
+    const Wp__HomeMessage *page = subject->thread.page;
+    struct wp_address to = wp_address_parse_chat(subject->message->chat);
     if (people->count == 0) {
         return true;
     }
-    switch (to.kind) {
-    case WP_ADDRESS_USER:
+    if (to.kind == WP_ADDRESS_USER) {
         return people->count == 1 && strcmp(people->names[0], to.name) == 0;
-    case WP_ADDRESS_ROLE: /* Nobody has written back, so it is still for whoever is on call. */
-        return message->mine && !wp_message_is_listed(message) && people->count == 1 &&
-               wp_message_had(subject->thread.page, people->names[0]);
-    default:
-        return !wp_message_is_listed(message);
     }
+    const struct history history = history_of(core, &subject->thread);
+    bool is_taken = page->stat && page->stat->n_takers > 0;
+    if (to.kind == WP_ADDRESS_ROLE) { /* Until somebody answers, it is for whoever is on call. */
+        return page->mine && !is_taken && !history.is_answered && !history.has_lists && people->count == 1;
+    }
+    /* A team's page stays the team's until somebody has taken it and it has gone beyond the team. */
+    bool awaits_team = page->lane == WP__LANE__STAT && !is_taken;
+    bool answers_team = subject->key != subject->thread.key && !wp_message_is_listed(subject->message);
+    return !wp_message_is_listed(subject->message) && (answers_team || awaits_team || !history.has_lists);
 }
 
 static json_t *people_json(struct wp_core *core, const struct wp_people *people)
@@ -154,7 +180,7 @@ int wp_thread_request(struct wp_core *core, struct wp_request *request)
     json_t *thread = json_pack("{s:o, s:I, s:s, s:I, s:o, s:b}", "page", wp_message_json(core, &row, page),
         "reply_to", (json_int_t)subject.key, "chat", subject.message->chat, "replies",
         (json_int_t)subject.thread.count, "people", people_json(core, &people), "to_people",
-        !follows_address(&subject, &people));
+        !follows_address(core, &subject, &people));
     return json_object_set_new(request->out, "thread", thread) ? WP_E_NOMEM : WP_OK;
 }
 
@@ -314,7 +340,7 @@ int wp_reply_send(struct wp_core *core, int64_t key)
     return WP_OK;
 }
 
-int wp_forward_read(struct wp_core *core, struct wp_request *request, json_t **ret_send)
+int wp_forward_request_read(struct wp_core *core, struct wp_request *request, json_t **ret_send)
 {
     struct subject subject;
     const char *to = json_string_value(json_object_get(request->in, "to"));
@@ -336,16 +362,6 @@ int wp_forward_read(struct wp_core *core, struct wp_request *request, json_t **r
     *ret_send = json_pack("{s:I, s:b, s:o, s:o, s:s}", "reply_to", (json_int_t)subject.key, "quote", false,
         "people", names, "text", text, "forward_to", to);
     return *ret_send ? WP_OK : WP_E_NOMEM;
-}
-
-void wp_reply_assign(struct wp_core *core, int64_t page)
-{
-    struct wp_row row;
-    Wp__HomeMessage *message;
-    if (page != 0 && wp_message_get(core, page, &row, &message) == WP_OK && !message->mine &&
-        !message->recall) {
-        wp_stat_assign(core, &row, message);
-    }
 }
 
 int wp_done_request(struct wp_core *core, struct wp_request *request)

@@ -14,13 +14,11 @@ int wp_reply_prepare(
     struct wp_core *core, struct wp_request *request, Wp__HomeMessage *message, int64_t *ret_page);
 /* Queues the stored reply `key` for each person of its list. */
 int wp_reply_send(struct wp_core *core, int64_t key);
-/* A stored reply has forwarded `page` to this user, who is now to deal with it. */
-void wp_reply_assign(struct wp_core *core, int64_t page);
 
 /* The request `thread`. */
 int wp_thread_request(struct wp_core *core, struct wp_request *request);
 /* Turns the request `forward` into the members of a `send`, which the caller owns. */
-int wp_forward_read(struct wp_core *core, struct wp_request *request, json_t **ret_send);
+int wp_forward_request_read(struct wp_core *core, struct wp_request *request, json_t **ret_send);
 /* The request `done`. */
 int wp_done_request(struct wp_core *core, struct wp_request *request);
 

@@ -15,6 +15,7 @@
 #include "client/core/duty.h"
 #include "client/core/effects.h"
 #include "client/core/fold.h"
+#include "client/core/forwards.h"
 #include "client/core/group_requests.h"
 #include "client/core/groups.h"
 #include "client/core/messages.h"
@@ -175,6 +176,7 @@ static int do_send(struct wp_core *core, struct wp_request *request)
     letter.thread = message.thread;
     WP_TRY(wp_message_add(core, &message, WP__HOME_STATE__HOME_WAITING, body, &outgoing.message));
     wp_thread_add(core, page, outgoing.message);
+    wp_forward_take(core, page, &message);
     if (message.lane == WP__LANE__STAT) {
         wp_stat_sent(core, outgoing.message);
     }
@@ -205,7 +207,7 @@ static int do_send(struct wp_core *core, struct wp_request *request)
 static int do_forward(struct wp_core *core, struct wp_request *request)
 {
     json_t *in = request->in;
-    WP_TRY(wp_forward_read(core, request, &request->in));
+    WP_TRY(wp_forward_request_read(core, request, &request->in));
     int error = do_send(core, request);
     json_decref(request->in);
     request->in = in;
@@ -521,6 +523,7 @@ static int do_read(struct wp_core *core, struct wp_request *request)
         }
         row.state = WP__HOME_STATE__HOME_SEEN;
         error = wp_message_change(core, &row, message, wp_slice(NULL, 0));
+        wp_forward_read(core, message);
         if (error || ++marked == WP_READ_MAX) {
             break;
         }

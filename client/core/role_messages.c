@@ -99,7 +99,8 @@ void wp_unreached_take(struct wp_core *core, const struct wp_connection_cover *c
 {
     char *missed = wp_address_copy(core, WP_ADDRESS_USER, cover->missed);
     page->unreached = page->unreached || cover->unreached;
-    if (missed) {
+    if (missed &&
+        page->sealing != WP__SEALING__DEVICE) { /* A person's message says to whom it was written. */
         page->addressed = missed;
     }
 }

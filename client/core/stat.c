@@ -46,7 +46,7 @@ static bool is_word(struct wp_slice text, const char *word)
     return wp_slice_equal(text, wp_slice(word, strlen(word)));
 }
 
-static Wp__HomeStat *stat_ensure(struct wp_core *core, Wp__HomeMessage *message)
+Wp__HomeStat *wp_stat_ensure(struct wp_core *core, Wp__HomeMessage *message)
 {
     static const Wp__HomeStat empty = WP__HOME_STAT__INIT;
     if (!message->stat) {
@@ -104,7 +104,7 @@ static void lists_update(struct wp_core *core, int64_t key, const Wp__HomeMessag
         bool open = wp_stat_is_unanswered(message) && !stat->closed;
         group_set(core, OVERDUE, key, wp_stat_is_overdue(stat) && open && !stat->dismissed);
         group_set(core, DELAYED, key, stat->delayed && !stat->dismissed);
-        if (stat->delayed || wp_stat_is_overdue(stat)) {
+        if (stat->delayed || wp_stat_is_overdue(stat) || stat->n_forwards > 0) {
             group_set(core, AWAITING, key, true);
         }
     } else {
@@ -160,8 +160,7 @@ static bool notified_set(Wp__HomeMessage *message, const char *person)
     return changed;
 }
 
-/* Adds a notice to one of a STAT's lists, unless that has the same answer of that person. */
-static bool notice_add(struct wp_core *core, Wp__HomeNotice ***list, size_t *count, Wp__HomeNotice *notice)
+bool wp_stat_list_add(struct wp_core *core, Wp__HomeNotice ***list, size_t *count, Wp__HomeNotice *notice)
 {
     if (*count >= NOTICES_MAX || wp_notices_have(*list, *count, notice)) {
         return false;
@@ -205,7 +204,7 @@ static bool withdrawn_set(Wp__HomeStat *stat, Wp__HomeNotice *notice)
 static void withdrawal_apply(
     struct wp_core *core, struct wp_row *row, Wp__HomeMessage *message, Wp__HomeNotice *notice)
 {
-    if (strcmp(wp_stat_reference(message).sender, notice->name) != 0 || !stat_ensure(core, message) ||
+    if (strcmp(wp_stat_reference(message).sender, notice->name) != 0 || !wp_stat_ensure(core, message) ||
         !withdrawn_set(message->stat, notice)) {
         return;
     }
@@ -224,7 +223,7 @@ void wp_stat_recalled(struct wp_core *core, int64_t key, Wp__HomeMessage *messag
     recalled.kind = WP__HOME_NOTICE__KIND__RECALLED;
     recalled.name = message->from;
     recalled.time_ms = time_ms;
-    if (message->lane == WP__LANE__STAT && stat_ensure(core, message)) {
+    if (message->lane == WP__LANE__STAT && wp_stat_ensure(core, message)) {
         withdrawn_set(message->stat, wp_arena_copy(core, &recalled, sizeof recalled, 0));
         lists_update(core, key, message);
     }
@@ -241,7 +240,7 @@ static bool takes_text(const Wp__HomeNotice *notice)
 static bool taker_add(struct wp_core *core, Wp__HomeMessage *message, Wp__HomeNotice *notice)
 {
     Wp__HomeStat *stat = message->stat;
-    if (!takes_text(notice) || !notice_add(core, &stat->takers, &stat->n_takers, notice)) {
+    if (!takes_text(notice) || !wp_stat_list_add(core, &stat->takers, &stat->n_takers, notice)) {
         return false;
     }
     if (strcmp(notice->name, core->identity.user) == 0) {
@@ -269,7 +268,7 @@ static bool answer_merge(struct wp_core *core, Wp__HomeMessage *message, Wp__Hom
         if (!message->mine) {
             return own_decline_confirm(core, message, notice);
         }
-        return notice_add(core, &stat->declines, &stat->n_declines, notice);
+        return wp_stat_list_add(core, &stat->declines, &stat->n_declines, notice);
     case WP__HOME_NOTICE__KIND__CLOSED:
         stat->closed = stat->closed ? stat->closed : notice;
         return stat->closed == notice;
@@ -320,7 +319,10 @@ static bool done_merge(struct wp_core *core, int64_t key, Wp__HomeMessage *page,
         return false;
     }
     page->stat->done = statement;
-    page->stat->assigned = false;
+    /* Whoever else has the page is done only when they say so, or if they have handed it on. */
+    if (page->stat->handed_on || strcmp(statement->name, core->identity.user) == 0) {
+        page->stat->assigned = false;
+    }
     return true;
 }
 
@@ -335,7 +337,7 @@ static bool statement_merge(
     if (statement->kind == WP__HOME_NOTICE__KIND__DONE) {
         return done_merge(core, key, message, statement);
     }
-    bool changed = notice_add(core, &stat->statements, &stat->n_statements, statement);
+    bool changed = wp_stat_list_add(core, &stat->statements, &stat->n_statements, statement);
     if (wp_statement_counts(core, message, statement)) {
         return notice_merge(core, message, statement) || changed;
     }
@@ -343,7 +345,7 @@ static bool statement_merge(
     return (stat->n_takers > 0 && taker_add(core, message, statement)) || changed;
 }
 
-static void notice_apply(struct wp_core *core, int64_t key, Wp__HomeNotice *notice)
+static void notice_save(struct wp_core *core, int64_t key, Wp__HomeNotice *notice)
 {
     struct wp_row row;
     Wp__HomeMessage *message;
@@ -355,13 +357,20 @@ static void notice_apply(struct wp_core *core, int64_t key, Wp__HomeNotice *noti
         return;
     }
     if (!(message->mine || message->stat || notice->kind == WP__HOME_NOTICE__KIND__DONE) ||
-        !stat_ensure(core, message)) {
+        !wp_stat_ensure(core, message)) {
         return;
     }
     if (notice->signed_for[0] ? statement_merge(core, key, message, notice)
                               : notice_merge(core, message, notice)) {
         wp_stat_save(core, &row, message);
     }
+}
+
+static void notice_apply(struct wp_core *core, int64_t key, Wp__HomeNotice *notice)
+{
+    const struct wp_arena outer = wp_scope_begin(core);
+    notice_save(core, key, notice);
+    wp_scope_end(core, outer);
 }
 
 void wp_stat_notice_take(struct wp_core *core, struct wp_slice id, Wp__HomeNotice *notice)
@@ -381,8 +390,11 @@ void wp_stat_notice_take(struct wp_core *core, struct wp_slice id, Wp__HomeNotic
         notice_apply(core, reference->message, notice);
     }
     /* The message, or a cover's notice about it, may still be on its way. */
-    row = (struct wp_row){.group = scan.group, .time_ms = core->now_ms};
-    wp_row_save(core, WP_TABLE_EARLY, &row, &notice->base, wp_slice(NULL, 0));
+    row =
+        (struct wp_row){.group = scan.group, .state = notice->signed_for[0] != '\0', .time_ms = core->now_ms};
+    if (row.state == 0 || wp_store_count(core->store, WP_TABLE_EARLY, row.state, &scan.group) < NOTICES_MAX) {
+        wp_row_save(core, WP_TABLE_EARLY, &row, &notice->base, wp_slice(NULL, 0));
+    }
 }
 
 void wp_stat_catch_up(struct wp_core *core, int64_t key, struct wp_slice id)
@@ -445,7 +457,7 @@ void wp_stat_prepare(
 {
     const struct wp_connection_cover *cover = &delivery->cover;
     if (message->lane != WP__LANE__STAT || strcmp(message->from, core->identity.user) == 0 ||
-        !stat_ensure(core, message) || !cover->present || message->sealing != WP__SEALING__PLAIN) {
+        !wp_stat_ensure(core, message) || !cover->present || message->sealing != WP__SEALING__PLAIN) {
         return;
     }
     char *sender = wp_address_copy(core, WP_ADDRESS_USER, cover->sender);
@@ -622,20 +634,11 @@ int wp_stat_done(struct wp_core *core, struct wp_row *row, Wp__HomeMessage *page
     done.signed_for = page->from;
     page->stat->done = wp_arena_copy(core, &done, sizeof done, 0);
     page->stat->assigned = false;
-    if (!page->recall && !wp_message_unauthenticated(core, page) && !wp_message_is_handed_on(page)) {
+    if (!page->recall && !wp_message_unauthenticated(core, page) && !page->stat->handed_on) {
         thread_tell(core, row->key, page, WP__ANSWER__KIND__DONE, "");
     }
     wp_statement_send(core, page, WP__ANSWER__KIND__DONE, core->identity.user);
     return wp_stat_save(core, row, page);
-}
-
-void wp_stat_assign(struct wp_core *core, struct wp_row *row, Wp__HomeMessage *page)
-{
-    if (stat_ensure(core, page)) {
-        page->stat->assigned = true;
-        page->stat->done = NULL;
-        wp_stat_save(core, row, page);
-    }
 }
 
 void wp_stat_sent(struct wp_core *core, int64_t key)
@@ -746,7 +749,7 @@ int wp_stat_dismiss_request(struct wp_core *core, struct wp_request *request)
 
 int wp_stat_closing_note(struct wp_core *core, struct wp_row *row, Wp__HomeMessage *message)
 {
-    if (!stat_ensure(core, message)) {
+    if (!wp_stat_ensure(core, message)) {
         return core->failed;
     }
     message->stat->close_ms = core->now_ms;
@@ -859,10 +862,12 @@ bool wp_stat_answer(struct wp_core *core, const char *name, int error)
     return !again;
 }
 
-static bool belongs(int64_t list, const struct wp_row *row, const Wp__HomeMessage *message)
+static bool belongs(
+    const struct wp_core *core, int64_t list, const struct wp_row *row, const Wp__HomeMessage *message)
 {
     if (list == AWAITING) {
-        return wp_stat_awaits_answer(row, message) || wp_stat_is_delayed(row, message);
+        return wp_stat_awaits_answer(row, message) || wp_stat_is_delayed(row, message) ||
+               wp_stat_awaits_reader(message, core->now_ms);
     }
     if (list == TAKEN) {
         return message->stat && message->stat->assigned;
@@ -882,7 +887,7 @@ static json_t *listed_next(struct wp_core *core, struct wp_scan *scan, struct wp
             return NULL;
         }
         if (wp_message_get(core, reference->message, &row, &message) == WP_OK &&
-            belongs(scan->group, &row, message)) {
+            belongs(core, scan->group, &row, message)) {
             return wp_message_json(core, &row, message);
         }
         wp_core_fail(core, wp_store_delete(core->store, WP_TABLE_STATS, entry->key));

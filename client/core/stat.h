@@ -24,6 +24,10 @@ void wp_stat_received(struct wp_core *core, int64_t key, struct wp_slice wire_id
 void wp_stat_catch_up(struct wp_core *core, int64_t key, struct wp_slice id);
 void wp_stat_notice(struct wp_core *core, const struct wp_connection_receipt *receipt);
 void wp_stat_notice_take(struct wp_core *core, struct wp_slice id, Wp__HomeNotice *notice);
+/* The message's `stat`, which is added if need be. NULL after a failure. */
+Wp__HomeStat *wp_stat_ensure(struct wp_core *core, Wp__HomeMessage *message);
+/* Adds a notice to one of its lists, unless that is full or has the same answer of that person. */
+bool wp_stat_list_add(struct wp_core *core, Wp__HomeNotice ***list, size_t *count, Wp__HomeNotice *notice);
 /* Saves a message whose `stat` has changed, and updates the lists. */
 int wp_stat_save(struct wp_core *core, struct wp_row *row, const Wp__HomeMessage *message);
 /* The recipient `person` has acknowledged this user's STAT `id` on the direct path, which proves it. */
@@ -39,9 +43,8 @@ bool wp_stat_notice_find(
     struct wp_core *core, const Wp__HomeMessage *text, struct wp_row *ret_row, Wp__HomeMessage **ret_notice);
 /* This user's STAT `key` has been stored, and awaits an answer. */
 void wp_stat_sent(struct wp_core *core, int64_t key);
-/* An incoming page is this user's to deal with, as if they had taken it. */
-void wp_stat_assign(struct wp_core *core, struct wp_row *row, Wp__HomeMessage *page);
-/* This user has dealt with such a page. The people of its thread are told, unless the user has handed it on.
+/* This user has dealt with a page that they took or were forwarded. The people of its thread are told, unless
+ * the user has handed it on.
  */
 int wp_stat_done(struct wp_core *core, struct wp_row *row, Wp__HomeMessage *page);
 /* The lowest key of a conversation's pages that are unanswered or not done; 0: none. Resets the arena. */

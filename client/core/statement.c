@@ -50,7 +50,8 @@ void wp_statement_send(
     wp_outbox_add(core, &outgoing, &letter); /* If the queue is full, the report stays unconfirmed. */
 }
 
-bool wp_statement_read(const char *person, const Wp__Letter *letter, Wp__HomeNotice *ret_notice)
+bool wp_statement_read(
+    const char *person, const Wp__Letter *letter, uint64_t time_ms, Wp__HomeNotice *ret_notice)
 {
     const Wp__Answer *answer = letter->answer;
     if (!answer || !answer->page || answer->page->id.len != WP_UUID_SIZE ||
@@ -74,7 +75,7 @@ bool wp_statement_read(const char *person, const Wp__Letter *letter, Wp__HomeNot
         return false;
     }
     notice.name = wp_lend_text(person);
-    notice.time_ms = letter->written_ms;
+    notice.time_ms = time_ms;
     notice.provisional = true;
     notice.signed_for = answer->page->sender;
     *ret_notice = notice;

@@ -14,7 +14,8 @@ Wp__Reference wp_stat_reference(const Wp__HomeMessage *message);
 void wp_statement_send(
     struct wp_core *core, const Wp__HomeMessage *message, Wp__Answer__Kind kind, const char *person);
 /* Turns the signed letter of `person` into a notice, which borrows from both. False: it is no statement. */
-bool wp_statement_read(const char *person, const Wp__Letter *letter, Wp__HomeNotice *ret_notice);
+bool wp_statement_read(
+    const char *person, const Wp__Letter *letter, uint64_t time_ms, Wp__HomeNotice *ret_notice);
 /* Whether a statement about this message counts without the cluster's report. If so, its role is corrected
  * to what this device knows. */
 bool wp_statement_counts(

@@ -114,9 +114,17 @@ void wp_thread_people(struct wp_core *core, const struct wp_thread *thread, stru
     for (size_t i = thread->count; i-- > 0;) {
         struct wp_row row;
         Wp__HomeMessage *message;
+        size_t known = people->count;
+        struct wp_arena outer = wp_scope_begin(core);
         if (wp_message_get(core, thread->keys[i], &row, &message) == WP_OK) {
             message_people(core, message, people);
         }
+        struct wp_arena scope = core->arena; /* New names must outlive it. */
+        core->arena = outer;
+        for (; known < people->count; known++) {
+            people->names[known] = wp_text_copy(core, people->names[known]);
+        }
+        wp_arena_fini(&scope);
     }
 }
 

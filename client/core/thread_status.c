@@ -55,26 +55,27 @@ bool wp_message_introduces(const Wp__HomeMessage *message, const char *person)
 
 bool wp_message_has_copies(const Wp__HomeMessage *message)
 {
-    return message->n_copies > 0 || message->exposed;
+    return message->n_copies > 0 || message->exposed || (message->stat && message->stat->n_forwards > 0);
 }
 
-bool wp_message_is_handed_on(const Wp__HomeMessage *message)
+Wp__Lane wp_reply_lane(const Wp__HomeMessage *reply, const char *person)
 {
-    for (size_t i = 0; i < message->n_copies; i++) {
-        if (message->copies[i]->reply != 0 && !message->copies[i]->recalled) {
-            return true;
-        }
-    }
-    return false;
+    return wp_message_introduces(reply, person) ? WP__LANE__URGENT : reply->lane;
 }
 
 bool wp_forward_is_void(const Wp__HomeMessage *reply, const char *person)
 {
-    for (size_t i = 0; reply->thread && reply->thread->n_newcomers > 0 && i < reply->n_people; i++) {
+    if (!reply->thread || reply->thread->n_newcomers == 0) {
+        return false;
+    }
+    if (reply->recall) {
+        return !person || wp_message_introduces(reply, person);
+    }
+    for (size_t i = 0; i < reply->n_people; i++) {
         const Wp__HomePerson *entry = reply->people[i];
         bool has_failed =
             entry->state == WP__HOME_STATE__HOME_REFUSED || entry->state == WP__HOME_STATE__HOME_EXPIRED;
-        if ((reply->recall || has_failed) && wp_message_introduces(reply, entry->person) &&
+        if (has_failed && wp_message_introduces(reply, entry->person) &&
             (!person || strcmp(entry->person, person) == 0)) {
             return true;
         }
@@ -141,9 +142,6 @@ void wp_thread_json_add(struct wp_core *core, const Wp__HomeMessage *message, js
     }
     if (message->n_copies > 0) {
         copies_add(core, message, out);
-    }
-    if (wp_message_is_handed_on(message)) {
-        json_object_set_new(out, "handed_on", json_true());
     }
 }
 

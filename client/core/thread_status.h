@@ -20,12 +20,12 @@ Wp__Reference wp_message_reference(const Wp__HomeMessage *message);
 bool wp_names_have(char *const *names, size_t count, const char *name);
 /* Whether the message forwards its page to this person. */
 bool wp_message_introduces(const Wp__HomeMessage *message, const char *person);
-/* Whether this device has given its text to somebody, so that a recall may not reach every copy. */
+/* Whether its text is known to have been given to somebody, so that a recall may not reach every copy. */
 bool wp_message_has_copies(const Wp__HomeMessage *message);
-/* Whether this user has forwarded it, so that somebody else is to deal with it. */
-bool wp_message_is_handed_on(const Wp__HomeMessage *message);
-/* Whether this user's reply was to forward its page to `person`, or with NULL to anybody, but was recalled or
- * has not reached them and never will. */
+/* The lane of one person's copy. A forward makes a page theirs, so it rings even if they are off duty. */
+Wp__Lane wp_reply_lane(const Wp__HomeMessage *reply, const char *person);
+/* Whether the reply was to forward its page to `person`, or with NULL to anybody, but was recalled, or is
+ * this user's and will never reach them. */
 bool wp_forward_is_void(const Wp__HomeMessage *reply, const char *person);
 /* Whether some of those copies are still to be taken back. */
 bool wp_message_owes_recalls(const Wp__HomeMessage *message);

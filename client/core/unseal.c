@@ -77,8 +77,11 @@ static int body_open(struct wp_core *core, const struct opening *opening, struct
 {
     const struct wp_letter_bound *bound = opening->bound;
     struct wp_unsealed unsealed;
-    WP_TRY(
-        wp_letter_open_packed(bound, opening->key, body, &core->arena, &unsealed.letter, &unsealed.packed));
+    size_t limit = wp_decoding_limit(core, 2 * body.size); /* It is kept both packed and decoded. */
+    int error =
+        wp_letter_open_packed(bound, opening->key, body, &core->arena, &unsealed.letter, &unsealed.packed);
+    core->arena.limit = limit;
+    WP_TRY(error);
     unsealed.is_familiar = opening->sender.is_familiar;
     unsealed.proof = proof_find(core, opening, &unsealed);
     if (opening->held && !held_is_senders(opening->held, &unsealed)) {

@@ -8,6 +8,7 @@
 #include <stddef.h>
 #include <stdint.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include <cmocka.h>
@@ -125,26 +126,31 @@ static void signature_strip(void)
     loot.size -= SIGNATURE_FIELD_SIZE;
 }
 
-/* Encrypts the letter under Ann's content key, and delivers it with the key part that Ann made for Bob. */
-static void deliver(void)
+/* Encrypts a plaintext under Ann's content key, and delivers it with the key part that Ann made for Bob. */
+static void body_deliver(const uint8_t *plain, size_t size, uint8_t *body)
 {
     static const uint8_t nonce[crypto_aead_xchacha20poly1305_ietf_NPUBBYTES];
-    uint8_t plain[PLAIN_SIZE] = {0};
-    uint8_t body[1 + PLAIN_SIZE + crypto_aead_xchacha20poly1305_ietf_ABYTES] = {1};
     struct wp_buffer data = WP_BUFFER_INIT, packed = WP_BUFFER_INIT;
-    wp_put_u32le(plain, (uint32_t)loot.size);
-    memcpy(plain + 4, loot.letter, loot.size);
     assert_int_equal(wp_letter_bind(&loot.bound, NULL, &data), WP_OK);
     crypto_aead_xchacha20poly1305_ietf_encrypt(
-        body + 1, NULL, plain, sizeof plain, data.data, data.size, NULL, nonce, loot.key);
+        body + 1, NULL, plain, size, data.data, data.size, NULL, nonce, loot.key);
     Wp__Sealed sealed = *loot.sealed;
-    sealed.body = wp_lend_bytes(body, sizeof body);
+    sealed.body = wp_lend_bytes(body, 1 + size + crypto_aead_xchacha20poly1305_ietf_ABYTES);
     assert_int_equal(wp_pack(&sealed.base, &packed), WP_OK);
     struct wp_connection_event event = {.kind = WP_CONNECTION_MESSAGE, .message = loot.delivery};
     event.message.body = wp_slice(packed.data, packed.size);
     rig_deliver(bob, &event);
     wp_buffer_free(&data);
     wp_buffer_free(&packed);
+}
+
+static void deliver(void)
+{
+    uint8_t plain[PLAIN_SIZE] = {0};
+    uint8_t body[1 + PLAIN_SIZE + crypto_aead_xchacha20poly1305_ietf_ABYTES] = {1};
+    wp_put_u32le(plain, (uint32_t)loot.size);
+    memcpy(plain + 4, loot.letter, loot.size);
+    body_deliver(plain, sizeof plain, body);
 }
 
 /* The texts of several words that the device shows as a person's own, in any conversation: "chat from lane
@@ -311,22 +317,35 @@ static void a_reader_cannot_replay_a_message_to_a_stranger_as_a_cover(void **sta
     assert_string_equal(verified(cat), "@ann ann stat give 10 mg");
 }
 
-/* Mal sends Cat a copy of the intercepted letter, and says that Ann wrote it to `address`. */
-static void pass_on(const char *address)
+/* Mal's modified client sends any letter, under `id` unless that is NULL. */
+static void mal_sends(const char *to, Wp__Lane lane, const uint8_t *id, const Wp__Letter *letter)
 {
     Wp__HomeOutgoing outgoing = WP__HOME_OUTGOING__INIT;
+    outgoing.to = wp_lend_text(to);
+    outgoing.lane = lane;
+    outgoing.id = wp_lend_bytes(id, id ? WP_UUID_SIZE : 0);
+    assert_int_equal(wp_outbox_add(mal->core, &outgoing, letter), WP_OK);
+    rig_run(rig);
+}
+
+/* Mal sends a copy of the intercepted letter, and says that `signer` wrote it to `address`. */
+static void pass_to(const char *to, struct rig_device *signer, const char *address, const uint8_t *id)
+{
     Wp__Letter letter = WP__LETTER__INIT;
     Wp__Passed passed = WP__PASSED__INIT;
     passed.sender = wp_lend_text("ann");
-    passed.sender_device = wp_lend_text("phone");
+    passed.sender_device = signer->identity.device;
     passed.address = wp_lend_text(address);
     passed.id = wp_lend_bytes(loot.bound.id, WP_UUID_SIZE);
     passed.letter = wp_lend_bytes(loot.letter, loot.size);
-    passed.chain = ann->chain;
+    passed.chain = signer->chain;
     letter.passed = &passed;
-    outgoing.to = wp_lend_text("cat");
-    assert_int_equal(wp_outbox_add(mal->core, &outgoing, &letter), WP_OK);
-    rig_run(rig);
+    mal_sends(to, WP__LANE__ROUTINE, id, &letter);
+}
+
+static void pass_on(const char *address)
+{
+    pass_to("cat", ann, address, NULL);
 }
 
 static void a_copy_is_verified_only_with_its_real_text_and_address(void **state)
@@ -494,6 +513,120 @@ static void an_acknowledgement_counts_only_for_the_sender_whom_it_names(void **s
     assert_null(at(rig_last(ann), "acknowledged"));
 }
 
+/* Mal has the keys of a tablet that Ann has lost. Cat has never heard of it. */
+static void a_removed_device_signs_nothing_and_stays_removed(void **state)
+{
+    (void)state;
+    struct rig_device *tablet = rig_add(rig, "ann", "tablet");
+    struct wp_buffer packed = WP_BUFFER_INIT;
+    struct wp_signature_cache cache = {0};
+    Wp__Letter letter = WP__LETTER__INIT;
+    rig_remove(tablet);
+    rig_write(cat, "ann", "routine", "hello");
+    loot.bound = wp_letter_bound_to("ann", "tablet", "cat", cluster.id);
+    letter.text = wp_binary(wp_text_slice("give 90 mg"));
+    assert_int_equal(wp_letter_sign(&tablet->keys.sign, &loot.bound, &letter, &cache, &packed), WP_OK);
+    memcpy(loot.letter, packed.data, loot.size = packed.size);
+    wp_buffer_free(&packed);
+    pass_to("cat", tablet, "cat", NULL);
+    assert_string_equal(verified(cat), "");
+    assert_true(json_is_true(at(rig_last(cat), "unauthenticated")));
+    assert_null(at(rig_ask(cat, json_pack("{s:s}", "do", "chats"), NULL), "chats.0.changed"));
+}
+
+/* Mal's copy overtakes Ann's own, and Mal then says that it was cancelled. */
+static void a_reader_cannot_withdraw_the_senders_own_copy(void **state)
+{
+    (void)state;
+    uint8_t carrier[WP_UUID_SIZE];
+    Wp__Letter recall = WP__LETTER__INIT;
+    Wp__Answer answer = WP__ANSWER__INIT;
+    intercept("routine", "give 10 mg");
+    wp_id_make(mal->core, carrier);
+    pass_to("bob", ann, TEAM, carrier);
+    answer.kind = WP__ANSWER__KIND__CANCELLED;
+    recall.kind = WP__LETTER__KIND__RECALL;
+    recall.recall = true;
+    recall.answer = &answer;
+    recall.id = wp_lend_bytes(carrier, sizeof carrier);
+    recall.read = &recall.id;
+    recall.n_read = 1;
+    mal_sends("bob", WP__LANE__ROUTINE, NULL, &recall);
+    deliver();
+    assert_string_equal(rig_chat(bob, TEAM), "new give 10 mg");
+    assert_null(at(rig_last(bob), "withdrawn"));
+}
+
+static void the_router_cannot_change_to_whom_a_released_message_was_written(void **state)
+{
+    (void)state;
+    rig_write(ann, "bob", "stat", "give 10 mg");
+    cluster.missed = "mal";
+    page_release(cat, 0, "overdue");
+    assert_string_equal(text_at(rig_last(cat), "addressed.chat"), "@bob");
+}
+
+/* Mal's STAT has the id of one of Ann's, and stands in Bob's conversation with Ann. */
+static void the_direct_path_acknowledges_only_its_peers_stat(void **state)
+{
+    (void)state;
+    Wp__Letter letter = WP__LETTER__INIT;
+    Wp__Reference page = WP__REFERENCE__INIT;
+    Wp__Thread thread = WP__THREAD__INIT;
+    rig_write(ann, "bob", "stat", "come now");
+    page.sender = wp_lend_text("ann");
+    page.id = wp_lend_bytes(cluster.id, WP_UUID_SIZE);
+    thread.page = &page;
+    letter.thread = &thread;
+    letter.text = wp_binary(wp_text_slice("coffee"));
+    mal_sends("bob", WP__LANE__STAT, cluster.id, &letter);
+    rig_ask(bob,
+        json_pack("{s:s, s:s, s:s, s:b}", "do", "direct", "user", "ann", "device", "phone", "open", true),
+        NULL);
+    rig_run(rig);
+    assert_string_equal(text_at(rig_last(bob), "chat"), "@ann");
+    json_array_clear(bob->events);
+    rig_act(bob, "acknowledge");
+    for (size_t i = 0; i < json_array_size(bob->events); i++) {
+        assert_null(at(json_array_get(bob->events, i), "frame"));
+    }
+}
+
+static void statements_are_bounded_in_time_and_number(void **state)
+{
+    (void)state;
+    Wp__Letter letter = WP__LETTER__INIT;
+    Wp__Answer answer = WP__ANSWER__INIT;
+    Wp__Reference page = WP__REFERENCE__INIT;
+    rig_write(ann, TEAM, "stat", "come now");
+    page.sender = wp_lend_text("ann");
+    page.id = wp_lend_bytes(cluster.id, WP_UUID_SIZE);
+    answer.page = &page;
+    letter.kind = WP__LETTER__KIND__ANSWER;
+    letter.answer = &answer;
+    letter.written_ms = UINT64_MAX;
+    for (unsigned i = 0; i < 100; i++) {
+        mal_sends("ann", WP__LANE__ROUTINE, NULL, &letter);
+    }
+    assert_int_equal(json_integer_value(at(rig_last(ann), "acknowledged.time")), rig->now_ms);
+    assert_in_range(wp_store_count(ann->core->store, WP_TABLE_EARLY, 1, NULL), 1, 64);
+}
+
+/* Decoded, such a letter would leave too little of the arena for the rest of the turn. */
+static void a_letter_that_grows_when_it_is_decoded_is_unreadable(void **state)
+{
+    (void)state;
+    static uint8_t plain[4 + 400000],
+        body[1 + sizeof plain + crypto_aead_xchacha20poly1305_ietf_ABYTES] = {1};
+    intercept("routine", "give 10 mg");
+    wp_put_u32le(plain, sizeof plain - 4);
+    for (size_t i = 4; i < sizeof plain; i += 2) {
+        plain[i] = 0x52; /* An empty name in Letter.without. */
+    }
+    body_deliver(plain, sizeof plain, body);
+    assert_string_equal(rig_chat(bob, TEAM), "unreadable ");
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
 
 int main(void)
@@ -515,6 +648,12 @@ int main(void)
         TEST(another_persons_signature_confirms_no_report),
         TEST(the_acknowledgement_of_a_forged_text_is_not_signed),
         TEST(an_acknowledgement_counts_only_for_the_sender_whom_it_names),
+        TEST(a_removed_device_signs_nothing_and_stays_removed),
+        TEST(a_reader_cannot_withdraw_the_senders_own_copy),
+        TEST(the_router_cannot_change_to_whom_a_released_message_was_written),
+        TEST(the_direct_path_acknowledges_only_its_peers_stat),
+        TEST(statements_are_bounded_in_time_and_number),
+        TEST(a_letter_that_grows_when_it_is_decoded_is_unreadable),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -583,6 +583,89 @@ static void a_reply_that_cannot_be_right_is_refused(void **state)
     assert_string_equal(texts(bob, "@ann"), "pulse");
 }
 
+static void a_reply_to_a_taken_page_goes_to_its_taker(void **state)
+{
+    (void)state;
+    page("stat", "pulse");
+    assert_string_equal(reply(ann, "pulse", "bed 9"), "%cardio");
+    act(bob, "acknowledge", "pulse");
+    assert_string_equal(reply(ann, "pulse", "6.9"), "bob");
+}
+
+/* Ann is not in the team here. */
+static void a_teams_page_takes_only_its_senders_words_along(void **state)
+{
+    (void)state;
+    rig->outsider = "ann";
+    struct rig_device *eve = rig_add(rig, "eve", "phone");
+    rig_write(ann, "#" RIG_TEAM, "stat", "pulse");
+    rig_down(eve);
+    reply(ann, "pulse", "bed 9");
+    assert_string_equal(reply(bob, "pulse", "between us"), "#" RIG_TEAM);
+    for (size_t i = 0; i < eve->box_size; i++) { /* Eve stands for somebody outside the team. */
+        eve->box[i].done = true;
+    }
+    rig_remove(eve);
+    eve = rig_add(rig, "eve", "tablet");
+    act(bob, "acknowledge", "pulse");
+    forward(bob, "pulse", "eve");
+    assert_string_equal(texts(eve, "@ann"), "pulse bed 9 Forwarded to eve.");
+    assert_string_equal(reply(ann, "pulse", "hurry"), "bob eve");
+    assert_null(found(ann, "between us"));
+}
+
+static void the_sender_waits_until_a_forward_has_been_read(void **state)
+{
+    (void)state;
+    page("stat", "pulse");
+    act(bob, "acknowledge", "pulse");
+    forward(bob, "pulse", "dan");
+    assert_string_equal(listed(ann, "awaiting"), "pulse");
+    assert_true(json_is_false(at(found(ann, "pulse"), "forwards.0.read")));
+    ask(dan, json_pack("{s:s, s:s}", "do", "read", "chat", "@ann"));
+    assert_string_equal(listed(ann, "awaiting"), "");
+
+    rig_down(bob); /* He cannot take his copies back. */
+    act(ann, "recall", "pulse");
+    assert_true(json_is_true(
+        at(ask(ann, json_pack("{s:s, s:s}", "do", "message", "id", page_id)), "message.recalled.copies")));
+}
+
+static void done_clears_only_the_lists_of_those_who_handed_the_page_on(void **state)
+{
+    (void)state;
+    struct rig_device *desk = rig_add(rig, "bob", "desk");
+    page("stat", "pulse");
+    page_release(desk, 1, "role");
+    act(bob, "acknowledge", "pulse");
+    forward(ann, "pulse", "dan");
+    act(dan, "done", "pulse");
+    assert_string_equal(listed(bob, "taken"), "pulse");
+
+    forward(bob, "pulse", "dan");
+    assert_null(at(found(ann, "pulse"), "done"));
+    act(desk, "done", "pulse");
+    assert_null(at(found(ann, "pulse"), "done"));
+    assert_string_equal(listed(dan, "taken"), "pulse");
+
+    forward(dan, "pulse", "bob");
+    act(bob, "done", "pulse");
+    assert_string_equal(text_at(found(ann, "pulse"), "done.person"), "bob");
+    assert_string_equal(listed(dan, "taken"), "");
+}
+
+static void a_new_phone_gets_the_page_with_the_next_reply(void **state)
+{
+    (void)state;
+    page("stat", "pulse");
+    forward(bob, "pulse", "dan");
+    rig_remove(dan);
+    dan = rig_add(rig, "dan", "tablet");
+    reply(ann, "pulse", "hurry");
+    assert_non_null(found(dan, "hurry"));
+    assert_string_equal(listed(dan, "taken"), "pulse");
+}
+
 /* --- Any sequence of replies, forwards, recalls and outages --- */
 
 #define STEPS 14U
@@ -706,6 +789,11 @@ int main(void)
         TEST(a_stranger_cannot_write_into_a_private_conversation),
         TEST(a_reply_that_cannot_be_right_is_refused),
         TEST(a_reply_reaches_exactly_those_named_and_a_recall_every_copy),
+        TEST(a_reply_to_a_taken_page_goes_to_its_taker),
+        TEST(a_teams_page_takes_only_its_senders_words_along),
+        TEST(the_sender_waits_until_a_forward_has_been_read),
+        TEST(done_clears_only_the_lists_of_those_who_handed_the_page_on),
+        TEST(a_new_phone_gets_the_page_with_the_next_reply),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -164,6 +164,8 @@ export interface Message {
   passed_to?: Person[];
   /** The user has forwarded it. Their Done then only clears their own list. */
   handed_on?: boolean;
+  /** To whom anybody has forwarded the user's own page. */
+  forwards?: (Person & { read: boolean })[];
   closed?: { time: number; by?: "sender" };
   closable?: boolean;
   closing?: { time: number; unsent: "queued" | "unavailable" | "refused" };
