@@ -246,7 +246,8 @@ class Browser:
             if sent := self.attempt("send", name, f"Bed 4, {message.token}", lane):
                 message.answered = time.time()
                 message.also = [user for user, name in list(self.names.items())
-                                if f"{name} paged this team and also gets" in sent["pagers"]]
+                                if f"{name} paged this team and also gets" in sent["pagers"]
+                                or name in sent["named"]]
                 self.read(None, has_replied=True)
         return True
 
@@ -298,7 +299,9 @@ class Browser:
         if text is None:
             return
         users = {name: user for user, name in list(self.names.items())}
-        answer = re.search(r"Acknowledged by (\w+ \w+)", text)
+        # Of several takers, the one who saw only a notice is named again.
+        answer = (re.search(r"(\w+ \w+) saw only a notice", text)
+                  or re.search(r"(?:Acknowledged|reports: acknowledged) by (\w+ \w+)", text))
         missed = re.search(r"It did not reach (\d+)?", text)
         message.accepted = not re.search("Queued|Not delivered|Never sent", text)
         message.refused = bool(re.search("Not delivered|Expired", text))

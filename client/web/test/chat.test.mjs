@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
 
-import { DESKTOP, Phone } from "./phone.mjs";
+import { DESKTOP, Phone, TAKE } from "./phone.mjs";
 import { eventually, Ward } from "./ward.mjs";
 
 const MARKUP = '<img src=x onerror="document.title=1"><script>document.title=1</script>';
@@ -148,14 +148,14 @@ test("a team reply reaches no later pager, none with Team only, and only the one
     await page(pager, text, "stat");
     await ann.message(text).getByRole("button", { name: "Acknowledge", disabled: false }).waitFor();
   }
-  await ann.sees("A reply acknowledges the STAT from hal");
+  await ann.sees("This answers the STAT from hal");
   await ann.quickReply("On my way");
-  await ann.sees("A reply acknowledges the STAT from gus");
+  await ann.sees("This answers the STAT from gus");
   await ann.tap("Team only");
   await ann.sees("This message does not answer the STAT from gus");
   await ann.send("Who can take this?");
-  await ann.sees("A reply acknowledges the STAT from gus");
-  await ann.send("Ben is coming");
+  await ann.sees("This answers the STAT from gus");
+  await ann.send("Ben is coming", undefined, TAKE);
   await eventually(async () => assert.deepEqual(await replies(hal), ["On my way"]));
   await eventually(async () => assert.deepEqual(await replies(gus), ["Bed 2 is free", "Ben is coming"]));
   await ann.button("Acknowledge").waitFor({ state: "detached" });
@@ -236,6 +236,13 @@ test("search finds an old message, earlier ones load, and delete removes them", 
   await ann.tap("Delete conversation");
   await ann.audit();
   await ann.tap("Delete");
+  await ann.sees("A page here is still open");
+  await ann.tap("Close");
+  await ann.shows(["asystole"]);
+  await ann.message("asystole").getByRole("button", { name: "Acknowledge" }).tap();
+  await ann.tap("Done");
+  await ann.sees("Marked done by");
+  for (const button of ["Details", "Delete conversation", "Delete"]) await ann.tap(button);
   await ann.button("New message").waitFor();
   await ann.toList(); // The browser's step back comes later, and would close the search.
   await ann.tap("Search");

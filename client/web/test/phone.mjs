@@ -9,6 +9,8 @@ import { chromium, devices } from "playwright-core";
 import { eventually, WAIT_MS } from "./ward.mjs";
 
 export const PIN = "246810";
+export const TAKE = "Send and take it";
+export const PASS = "Send and pass it on";
 export const PHONE = { ...devices["Pixel 7"], viewport: { width: 360, height: 740 }, deviceScaleFactor: 1 };
 export const DESKTOP = { viewport: { width: 1200, height: 760 } };
 
@@ -157,16 +159,16 @@ export class Phone {
     return this.page.getByRole("button", { name: /^Also: / }).click();
   }
 
-  async quickReply(text) {
+  async quickReply(text, button = "Send") {
     await this.tap(text);
-    await this.tap("Send");
+    await this.tap(button);
   }
 
-  async send(text, lane) {
+  async send(text, lane, button = "Send") {
     if (lane === "Urgent") await this.tap("Urgent or photo");
     if (lane) await this.tap(lane);
     await this.field.fill(text);
-    await this.tap("Send");
+    await this.tap(button);
     await this.message(text).last().waitFor();
   }
 

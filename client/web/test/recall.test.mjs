@@ -9,7 +9,7 @@ import { eventually, Ward } from "./ward.mjs";
 const ward = new Ward();
 let ann, ben, cy;
 
-const recallButton = () => ann.button("Recall this message").last();
+const recallButton = () => ann.button("More actions").last();
 const marker = () => ann.page.locator(".message.recalled").last();
 
 before(async () => {

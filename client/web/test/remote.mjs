@@ -38,20 +38,25 @@ const steps = {
     await phone.button("New message").waitFor();
   },
 
-  /** Returns what the composer said about people outside the team. */
+  /** Returns what the composer said about its recipients. Under an open STAT, the message takes it. */
   async send(name, text, lane) {
     await phone.find(name);
     if (lane) await phone.tap(lane);
     await phone.field.fill(text);
+    const send = phone.page.getByRole("button", { name: /^Send( and take it)?$/ });
+    await send.click({ trial: true });
+    const leave = phone.page.getByRole("button", { name: /^New (page|topic)$/, pressed: false });
+    if (await leave.isVisible()) await leave.click();
+    const named = await phone.page.locator(".audience bdi").allInnerTexts();
     const pagers = await phone.page.locator(".pagers").allInnerTexts();
-    await phone.tap("Send");
+    await send.click();
     await phone.message(text).locator(".status", { hasNotText: "Queued" }).waitFor();
-    return { pagers: pagers.join() };
+    return { pagers: pagers.join(), named: named.flatMap((names) => names.split(", ")) };
   },
 
   async recall(name, text) {
     await phone.open(name);
-    await phone.message(text).getByRole("button", { name: "Recall this message" }).click();
+    await phone.message(text).getByRole("button", { name: "More actions" }).click();
     await phone.tap("Recall");
     return true;
   },

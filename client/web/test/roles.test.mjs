@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
 
-import { Phone } from "./phone.mjs";
+import { Phone, TAKE } from "./phone.mjs";
 import { countTaps, TASKS } from "./taps.mjs";
 import { eventually, filesWith, Ward } from "./ward.mjs";
 
@@ -96,7 +96,7 @@ test("a STAT to a role can be called about and recalled, also from its covers", 
   for (const person of [omar, sam]) await received(person, "Wrong patient");
   const call = ann.page.locator(".overdue").getByRole("link", { name: "Call now" });
   assert.equal(await call.getAttribute("href"), "tel:4711");
-  await ann.button("Recall this message").last().press("Enter"); // Each cover's receipt moves it.
+  await ann.button("More actions").last().press("Enter"); // Each cover's receipt moves it.
   await ann.tap("Recall");
   await call.waitFor({ state: "detached" });
   await priya.button("Acknowledge").waitFor({ state: "detached" });
@@ -122,9 +122,9 @@ test("a role is taken in two taps, with its open STAT, and a reply shows role an
   await priya.sees("Bed 9: new murmur");
   await priya.open("Ann Lee");
   assert.equal(await priya.message("Bed 9").locator(".addressed").innerText(), `For ${ROLE}`);
-  await priya.sees("A reply acknowledges");
+  await priya.sees("This answers");
   await priya.audit();
-  await priya.quickReply("On my way");
+  await priya.quickReply("On my way", TAKE);
   await ann
     .message("Bed 9")
     .getByText(/Acknowledged by Priya Raman, /)
@@ -132,8 +132,8 @@ test("a role is taken in two taps, with its open STAT, and a reply shows role an
   await ann.message("On my way").getByText(`As ${ROLE}`).waitFor();
   assert.equal(await ann.message("On my way").locator(".sender").innerText(), "Priya Raman");
   await header("Priya Raman until");
-  await priya.sees(`Replying for ${ROLE}`);
-  await priya.tap("Personal");
+  await priya.sees(`To Ann Lee, for ${ROLE}`);
+  await priya.tap("New topic");
   await priya.send("Coffee later?");
   await ann.toList();
   await ann.row("Priya Raman").getByText("Coffee later?").waitFor();

@@ -7,7 +7,7 @@ import assert from "node:assert/strict";
 
 import { Authenticator } from "./authenticator.mjs";
 import { Camera } from "./camera.mjs";
-import { Phone, PHONE, PIN } from "./phone.mjs";
+import { Phone, PHONE, PIN, PASS, TAKE } from "./phone.mjs";
 import { saveStory } from "./story.mjs";
 import { eventually, Ward } from "./ward.mjs";
 
@@ -93,8 +93,8 @@ try {
   await shoot("attachment");
   await maya.send("Bed 4: K 6.1, peaked T waves. Please review.");
   await omar.open("Maya");
-  await omar.sees("A reply acknowledges");
-  await omar.send("Two minutes away. Please repeat the gas.");
+  await omar.sees("This answers");
+  await omar.send("Two minutes away. Please repeat the gas.", undefined, TAKE);
   await maya.status("Bed 4", "Read");
   await maya.sees("Two minutes");
   await shoot("conversation");
@@ -139,9 +139,9 @@ try {
   await shoot("acknowledged");
   await priya.wardpost("send", "maya", "Bed 2: please come now", "--lane", "stat");
   await maya.open("Priya");
-  await maya.sees("A reply acknowledges");
+  await maya.sees("This answers");
   await shoot("answer");
-  await maya.quickReply("Busy");
+  await maya.quickReply("Busy", PASS);
   await maya.sees("You declined");
   await shoot("declined");
   await maya.toList();
@@ -204,9 +204,9 @@ try {
   await shoot("escalated");
   await maya.page.locator(".row.stat", { hasText: "chest pain" }).click();
   await maya.field.clear();
-  await maya.sees("A reply acknowledges");
+  await maya.sees("This answers");
   await shoot("covering");
-  await maya.quickReply("On my way");
+  await maya.quickReply("On my way", TAKE);
   await maya.toList();
   await cardio("assign", "maya", "--until", "20h");
   await maya.sees("is yours");

@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
 
-import { Phone } from "./phone.mjs";
+import { PASS, Phone, TAKE } from "./phone.mjs";
 import { eventually, Ward } from "./ward.mjs";
 
 const ward = new Ward();
@@ -71,7 +71,7 @@ test("an overdue STAT warns its sender everywhere, and its cover is reminded unt
   await eventually(async () => assert.equal((await cy.history("ann")).length, 1));
   await cy.wardpost("duty", "off", "ben");
   await cy.wardpost("decline", (await cy.history("ann"))[0].id);
-  await ann.sees("Not acknowledged. Call now. Cover told: Ben Okafor.");
+  await ann.sees("Not acknowledged. Cover told: Ben Okafor.");
   await ann.audit();
   await ann.toList();
   await ann.sees("STAT not acknowledged. Call Cy Lindqvist now.");
@@ -112,25 +112,25 @@ test("the first acknowledgement in a team clears the others' banners", async () 
   await eventually(async () => assert.equal((await cy.history("#icu"))[0].acknowledged?.person, "ben"));
 });
 
-test("a reply acknowledges a STAT, but not one that came while it was written, and Busy declines", async () => {
+test("a reply takes a STAT or passes it on, but not one that came while it was written", async () => {
   await calm();
   await stat("bed 1");
   await ben.open("Cy Lindqvist");
-  await ben.sees("A reply acknowledges the STAT from Cy Lindqvist");
+  await ben.sees("This answers the STAT from Cy Lindqvist");
   await ben.audit();
-  await ben.quickReply("On my way");
+  await ben.quickReply("On my way", TAKE);
   await acknowledged("bed 1");
 
   await stat("bed 2");
-  await ben.sees("A reply acknowledges");
+  await ben.sees("This answers");
   await ben.field.fill("about the second");
   await stat("bed 3");
   await ben.message("bed 3").getByRole("button", { name: "Acknowledge", disabled: false }).waitFor();
-  await ben.tap("Send");
+  await ben.tap(TAKE);
   await acknowledged("bed 2");
   await inBanner("bed 3", "Acknowledge").waitFor();
 
-  await ben.send("Busy, ask Dr Öberg");
+  await ben.send("Sorry, I cannot come", undefined, PASS);
   await declined("bed 3");
   assert.equal((await sent("bed 3")).acknowledged, undefined);
   await ben.sees(/You declined/);
@@ -173,7 +173,7 @@ test("a long STAT can be acknowledged only after all of it was on screen", async
   assert.equal(await ben.button("Acknowledge").count(), 0);
   await inBanner("long page", "Read it all").tap();
   await ben.message("long page").getByText("Read it all").waitFor();
-  assert.equal(await ben.page.getByText("A reply acknowledges").count(), 0);
+  assert.equal(await ben.page.getByText("This answers").count(), 0);
   await ben.page.getByRole("region", { name: "Messages" }).evaluate((list) => list.scrollTo(0, list.scrollHeight));
   await ben.message("long page").getByRole("button", { name: "Acknowledge" }).tap();
   await acknowledged("long page");

@@ -62,7 +62,7 @@ test("an installed app of a release outlives the upgrade, updates itself and ope
   await ann.attach(join(ROOT, "tests/fuzz/corpus/jpeg/baseline"));
   await ann.page.getByRole("img", { name: "Photo to send" }).waitFor();
   await exchange("left heel");
-  // It comes from a third person, because a reply would acknowledge it.
+  // It comes from a third person, because a reply would have to answer it.
   await di.wardpost("send", "ann", "bed 4", "--lane", "stat", "--wait");
   await ann.installed();
 

@@ -7,7 +7,7 @@ import { Problem, useAction } from "../ui/action";
 import { Icon } from "../ui/Icon";
 import { Named } from "../ui/Named";
 import { useSteady } from "../ui/steady";
-import { acknowledgementOf, closureOf, declineOf, offersDecline } from "./message";
+import { acknowledgementOf, answersOf, closureOf, declineOf, offersDecline } from "./message";
 
 interface Props {
   message: Message;
@@ -63,22 +63,38 @@ export function Close({ message }: Pick<Props, "message">): VNode {
   );
 }
 
+/** It appears where Acknowledge stood, so it too ignores a second tap. */
+function Done({ message }: Pick<Props, "message">): VNode {
+  const action = useAction();
+  const { ref, steady, guard } = useSteady<HTMLDivElement>(message.id);
+  const finish = (): void => action.run(() => ask("done", { key: message.key }));
+  return (
+    <div ref={ref} class="answers">
+      <button type="button" class="button done" aria-disabled={!steady} onClick={guard(finish)}>
+        Done
+      </button>
+      <Problem text={action.problem} />
+    </div>
+  );
+}
+
 export function Acknowledgement({ message, read }: Pick<Props, "message" | "read">): VNode {
-  const answer = acknowledgementOf(message);
   const decline = declineOf(message);
   const closure = closureOf(message);
   return (
     <>
-      {answer && (
+      {answersOf(message).map((phrase, place) => (
+        <p key={place} class="acknowledged" role="status">
+          <Icon name="sent" />
+          <span>
+            <Named phrase={phrase} />
+          </span>
+        </p>
+      ))}
+      {acknowledgementOf(message) === "queued" && (
         <p class="acknowledged" role="status">
-          <Icon name={answer === "queued" ? "waiting" : "sent"} />
-          {answer === "queued" ? (
-            "Acknowledgement queued"
-          ) : (
-            <span>
-              <Named phrase={answer} />
-            </span>
-          )}
+          <Icon name="waiting" />
+          Acknowledgement queued
         </p>
       )}
       {decline && (
@@ -94,6 +110,7 @@ export function Acknowledgement({ message, read }: Pick<Props, "message" | "read
         </p>
       )}
       {message.acknowledgeable && <Answers message={message} read={read} />}
+      {message.taken && <Done message={message} />}
       {message.closable && (
         <div class="answers">
           <Close message={message} />

@@ -6,14 +6,16 @@ import type { Message } from "../device/api";
 import { ask } from "../session";
 import { clock, LANES, senderName } from "../text";
 import { Confirm } from "../ui/Confirm";
-import { Icon } from "../ui/Icon";
+import { Icon, IconButton } from "../ui/Icon";
+import { Named } from "../ui/Named";
 import { Acknowledgement } from "./Acknowledgement";
-import { appearanceOf, isPressing, noticeSender } from "./message";
+import { type Act, actionsOf, appearanceOf, isPressing, noticeSender, passingOf, readersOf } from "./message";
 import { Photo } from "./Photo";
+import { Quotation } from "./Quotation";
 import { usePreviewed } from "./reading";
-import { RecallDialog } from "./Recall";
 import { SenderIdentity } from "./Sender";
 import { capacityOf, labelsOf, whyHere } from "./status";
+import { useSwipe } from "./swipe";
 import { Text } from "./Text";
 
 const STUCK_MS = 10_000;
@@ -40,18 +42,24 @@ interface Props {
   follows: boolean;
   /** Somebody else in the conversation has the sender's name. */
   namesake: boolean;
-  onDetails: (message: Message) => void;
+  /** The user can write in the conversation. */
+  writable: boolean;
+  act: Act;
 }
 
-export function Bubble({ message, found, shown, inherited, follows, namesake, onDetails }: Props): VNode {
+export function Bubble({ message, found, shown, inherited, follows, namesake, writable, act }: Props): VNode {
   const item = useRef<HTMLLIElement>(null);
   const stuck = useStuck(message);
   usePreviewed(item, message);
-  const [recalling, setRecalling] = useState(false);
+  const offers = actionsOf(message, writable);
+  useSwipe(item, () => act("reply", message), offers.reply);
   const appearance = appearanceOf(message, { stuck, inherited, follows });
   const { status, showsSender, reader } = appearance;
   const classes = ["message", message.mine ? "mine" : "theirs", message.lane, found && "found", follows && "follows"];
   if (message.recalled) classes.push("recalled");
+  if (appearance.ended) classes.push("ended");
+  const passing = passingOf(message);
+  const capacity = passing && message.addressed ? "" : capacityOf(message);
   const caller = noticeSender(message);
   const progress = status && (
     <>
@@ -62,40 +70,48 @@ export function Bubble({ message, found, shown, inherited, follows, namesake, on
   return (
     <li ref={item} class={classes.filter(Boolean).join(" ")} data-key={message.key}>
       <div class="bubble">
+        {passing && (
+          <p class="passed">
+            <Icon name="forward" />
+            <span>
+              <Named phrase={passing} />
+            </span>
+          </p>
+        )}
         <bdi class={showsSender ? "sender" : "reader-only"}>{message.mine ? "You" : senderName(message)}</bdi>
         {showsSender && namesake && <SenderIdentity user={message.from} />}
         {message.lane !== "routine" && <span class={`tag ${message.lane}`}>{LANES[message.lane]}</span>}
-        {capacityOf(message) && (
+        {capacity && (
           <p class="addressed">
             <b>
-              <bdi>{capacityOf(message)}</bdi>
+              <bdi>{capacity}</bdi>
             </b>
             {whyHere(message) && `. ${whyHere(message)}`}
           </p>
         )}
-        {!capacityOf(message) && whyHere(message) && <p class="addressed">{whyHere(message)}</p>}
+        {!capacity && whyHere(message) && <p class="addressed">{whyHere(message)}</p>}
+        {message.quote && !message.recalled && <Quotation quote={message.quote} onShow={() => act("quoted", message)} />}
         {message.photo && <Photo message={message} size={message.photo} />}
         {(message.text || message.recalled) && <Text message={message} found={found} />}
         <Acknowledgement message={message} read={shown ? undefined : () => item.current?.scrollIntoView()} />
+        {readersOf(message).map((phrase) => (
+          <p key={phrase[0]} class="readers">
+            <Named phrase={phrase} />
+          </p>
+        ))}
         <p class="meta">
-          {appearance.offersRecall && (
-            <button
-              type="button"
-              class="recall"
-              aria-label="Recall this message"
-              title="Recall this message"
-              aria-haspopup="dialog"
-              onClick={() => setRecalling(true)}
-            >
-              <Icon name="recall" />
-            </button>
-          )}
+          <span class="tools">
+            {offers.reply && !message.mine && (
+              <IconButton name="reply" label="Reply to this message" onClick={() => act("reply", message)} />
+            )}
+            {(offers.reply || offers.recall) && <IconButton name="more" label="More actions" onClick={() => act("menu", message)} />}
+          </span>
           {labelsOf(message).map((label) => (
             <span key={label}>{label} ·</span>
           ))}
           <time>{clock(message.written)}</time>
           {status && appearance.listsRecipients ? (
-            <button type="button" class={`status ${status.tone}`} aria-haspopup="dialog" onClick={() => onDetails(message)}>
+            <button type="button" class={`status ${status.tone}`} aria-haspopup="dialog" onClick={() => act("receipts", message)}>
               {progress}
             </button>
           ) : (
@@ -112,7 +128,6 @@ export function Bubble({ message, found, shown, inherited, follows, namesake, on
       {!reader && <CallNow message={message} />}
       {caller && <CallPeer peer={caller} />}
       {reader && <CallPerson person={reader} />}
-      {recalling && <RecallDialog message={message} onClose={() => setRecalling(false)} />}
       {appearance.offersPlain && (
         <Confirm label="Send without encryption" title="Send without encryption?" verb="Send" act={() => ask("plain", { id: message.id })}>
           <p>

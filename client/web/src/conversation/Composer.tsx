@@ -2,9 +2,10 @@ import type { VNode } from "preact";
 import { useLayoutEffect, useState } from "preact/hooks";
 
 import { isRole } from "../address";
-import type { Lane, Message, Pager, Peer } from "../device/api";
+import type { Lane, Message, Pager } from "../device/api";
 import { explain } from "../errors";
 import { pictureOf } from "../platform/picture";
+import type { Holding } from "../roles/Holder";
 import { ask } from "../session";
 import { LANES, type Phrase } from "../text";
 import { Problem } from "../ui/action";
@@ -12,8 +13,12 @@ import { hasKeyboard, useFocus } from "../ui/focus";
 import { Icon, IconButton } from "../ui/Icon";
 import { Named } from "../ui/Named";
 import { useSteady } from "../ui/steady";
+import { offDutyHint } from "./audience";
 import {
   afterFailure,
+  afterOpening,
+  afterQuoting,
+  answeredKey,
   afterQuickReply,
   afterWriting,
   canSend,
@@ -25,11 +30,15 @@ import {
   placeholderOf,
   planOf,
   quickRepliesOf,
+  settledSubject,
 } from "./compose";
 import { draftOf, releaseDraft, useDraft } from "./drafts";
+import { quoteOf } from "./message";
 import { Canvas } from "./Photo";
+import { Quotation } from "./Quotation";
 import { MayReach } from "./Reach";
 import { type Answer, QUICK_REPLIES } from "./reply";
+import { useQuestion, useThread } from "./thread";
 
 // "off" keeps the text out of the browser's saved session. In Chrome for Android it also turns off the keyboard's word
 // suggestions, unless only the form has it, which is enough there.
@@ -62,11 +71,19 @@ function Picker({ camera, onFile }: { camera?: boolean; onFile: (file: File) => 
   );
 }
 
-function Hint({ phrase }: { phrase: Phrase }): VNode {
+function Hint({ phrase, look = "" }: { phrase: Phrase; look?: string }): VNode {
   return (
-    <p class="hint">
+    <p class={`hint ${look}`}>
       <Named phrase={phrase} />
     </p>
+  );
+}
+
+function Toggle({ label, pressed, onToggle }: { label: string; pressed: boolean; onToggle: () => void }): VNode {
+  return (
+    <button type="button" class="toggle" aria-pressed={pressed} onMouseDown={keepFocus} onClick={onToggle}>
+      {label}
+    </button>
   );
 }
 
@@ -79,28 +96,14 @@ function Pagers({ hints, teamOnly, onToggle }: { hints: Hints; teamOnly: boolean
           <Hint key={chat} phrase={phrase} />
         ))}
       </div>
-      {hints.offersTeamOnly && (
-        <button type="button" class="toggle" aria-pressed={teamOnly} onMouseDown={keepFocus} onClick={onToggle}>
-          Team only
-        </button>
-      )}
-    </div>
-  );
-}
-
-function AsRole({ hint, personal, onToggle }: { hint: Phrase; personal: boolean; onToggle: () => void }): VNode {
-  return (
-    <div class="pagers">
-      <Hint phrase={hint} />
-      <button type="button" class="toggle" aria-pressed={personal} onMouseDown={keepFocus} onClick={onToggle}>
-        Personal
-      </button>
+      {hints.offersTeamOnly && <Toggle label="Team only" pressed={teamOnly} onToggle={onToggle} />}
     </div>
   );
 }
 
 interface Props {
   chat: string;
+  name: string;
   /** The key of the last message. With 0, nothing has been exchanged yet, so the user has come to write. */
   newest: number;
   /** The last message is somebody else's. */
@@ -110,27 +113,47 @@ interface Props {
   /** The open STAT messages that have been on screen. */
   shown: Message[];
   pagers?: Pager[];
-  /** The role for which a message here replies. */
-  asRole?: Peer;
   /** In a role's conversation. */
-  holder?: string;
+  role?: Holding;
+  /** The user has come to write a new page. */
+  fresh: boolean;
+  /** Those that are loaded. */
+  messages?: Message[];
+  /** A new object each time that the user chooses Reply. */
+  replying?: { message: Message };
   onSent: () => void;
 }
 
-export function Composer({ chat, newest, answerable, started, shown, pagers = [], asRole, holder, onSent }: Props): VNode {
+export function Composer(props: Props): VNode {
+  const { chat, name, newest, answerable, started, shown, pagers = [], fresh, messages, replying, onSent } = props;
   const [draft, change] = useDraft(chat);
   const [answered, setAnswered] = useState(false);
   const [options, setOptions] = useState(false);
-  const [personal, setPersonal] = useState(false);
   const field = useFocus<HTMLTextAreaElement>(newest === 0 || started || hasKeyboard());
-  const context: Context = { chat, newest, awaitsReply: answerable && !answered, shown, pagers, asRole, personal };
+  const question = useQuestion(messages);
+  const screen: Context = { chat, name, newest, awaitsReply: answerable && !answered, shown, pagers, question };
+  const { offDuty, ...found } = useThread(chat, answeredKey(draft, screen), newest, props.role);
+  const context: Context = { ...screen, ...found, lookup: messages && found.lookup };
   const hints = hintsOf(draft, context);
   const quick = quickRepliesOf(draft, context);
   const replies = useSteady<HTMLDivElement>(quick?.affected);
+  const choice = useSteady<HTMLDivElement>(hints.choice?.subject);
   const write = (members: Partial<Draft>): void => change(afterWriting(draftOf(chat), context, members));
 
   useLayoutEffect(() => setAnswered(false), [newest]);
-  useLayoutEffect(() => setPersonal(false), [asRole?.chat, shown.at(-1)?.key]);
+  useLayoutEffect(() => change(afterOpening(draftOf(chat), fresh)), [fresh]);
+  useLayoutEffect(() => {
+    if (shown.length > 0 && draft.fresh) change(afterOpening(draftOf(chat), false));
+  }, [shown.at(-1)?.key]);
+  useLayoutEffect(() => {
+    if (!replying) return;
+    change(afterQuoting(context, replying.message));
+    field.current?.focus();
+  }, [replying]);
+  useLayoutEffect(() => {
+    const subject = settledSubject(draftOf(chat), context);
+    if (subject) change({ subject });
+  });
   useLayoutEffect(() => {
     function fit(): void {
       field.current?.style.setProperty("height", "auto");
@@ -142,9 +165,9 @@ export function Composer({ chat, newest, answerable, started, shown, pagers = []
   }, [draft.text]);
 
   /** The field empties at once, so that a second tap sends nothing, and fills again if the message was not stored. */
-  function send(): void {
+  function send(chosen?: Answer["request"]): void {
     const written = draftOf(chat);
-    const plan = planOf(written, context);
+    const plan = planOf(written, context, chosen);
     if (!plan) return;
     if ("problem" in plan) return change(plan);
     change(EMPTY);
@@ -191,15 +214,39 @@ export function Composer({ chat, newest, answerable, started, shown, pagers = []
   }
 
   const { picture, teamOnly } = draft;
+  const { line, leave, holder } = hints.audience;
+  const quiet = offDutyHint(hints.audience, draft.lane, offDuty, context.role);
+  const quoted = messages?.find(({ key }) => key === draft.quote);
+  const sendable = canSend(draft, context);
   const urgent = draft.lane === "urgent"; // The chosen priority always stands beside the text.
   return (
     <div class={`composer ${draft.lane}`}>
-      <div class="notes" tabIndex={draft.problem || hints.aboutStat || hints.pagers.length > 0 ? 0 : undefined}>
+      <div class="notes" tabIndex={draft.problem || line || hints.stat || hints.pagers.length > 0 ? 0 : undefined}>
         <Problem text={draft.problem} />
+        {line && (
+          <div class="pagers">
+            <Hint phrase={line} look="audience" />
+            {leave && <Toggle label={leave} pressed={!!draft.fresh} onToggle={() => change({ fresh: !draft.fresh })} />}
+          </div>
+        )}
+        {holder && (
+          <div class="pagers">
+            <Hint phrase={holder.phrase} look={holder.added ? "" : "caution"} />
+            <Toggle label="Add them" pressed={holder.added} onToggle={() => change({ added: holder.added ? undefined : holder.person })} />
+          </div>
+        )}
+        {quiet && <Hint phrase={quiet} look="caution" />}
         {hints.stat && <Hint phrase={hints.stat} />}
         {hints.pagers.length > 0 && <Pagers hints={hints} teamOnly={teamOnly} onToggle={() => change({ teamOnly: !teamOnly })} />}
-        {hints.role && <AsRole hint={hints.role} personal={personal} onToggle={() => setPersonal(!personal)} />}
-        {(draft.lane === "stat" || isRole(chat)) && <MayReach chat={chat} shown={draft.lane === "stat"} holder={holder} />}
+        {(draft.lane === "stat" || isRole(chat)) && (
+          <MayReach chat={chat} shown={draft.lane === "stat"} holder={context.role?.holder?.person} />
+        )}
+        {draft.quote !== undefined && (
+          <div class="pagers">
+            {quoted ? <Quotation quote={quoteOf(quoted)} /> : <p class="quotation">An earlier message</p>}
+            <IconButton name="close" label="Remove quotation" onClick={() => change(afterQuoting(context))} />
+          </div>
+        )}
         {picture && (
           <div class="attachment">
             <Canvas key={picture} load={() => Promise.resolve(picture)} side={320} label="Photo to send" />
@@ -257,13 +304,30 @@ export function Composer({ chat, newest, answerable, started, shown, pagers = []
           type="button"
           class="icon-button send"
           aria-label="Send"
-          aria-disabled={!canSend(draft)}
+          aria-disabled={!sendable}
+          hidden={hints.choice !== undefined}
           onMouseDown={keepFocus}
-          onClick={send}
+          onClick={() => send()}
         >
           <Icon name="send" />
         </button>
       </form>
+      {hints.choice && (
+        <div ref={choice.ref} class={`send-choice${sendable ? "" : " idle"}`}>
+          {(["acknowledge", "decline"] as const).map((request) => (
+            <button
+              key={request}
+              type="button"
+              class={request === "acknowledge" ? "button primary" : "button"}
+              aria-disabled={!sendable || !choice.steady}
+              onMouseDown={keepFocus}
+              onClick={choice.guard(() => send(request))}
+            >
+              {hints.choice?.labels[request]}
+            </button>
+          ))}
+        </div>
+      )}
     </div>
   );
 }

@@ -1,13 +1,14 @@
 import type { VNode } from "preact";
-import { useRef, useState } from "preact/hooks";
+import { useCallback, useRef, useState } from "preact/hooks";
 
-import { parseAddress, SERVICE_CHAT } from "../address";
+import { isRole, parseAddress, SERVICE_CHAT } from "../address";
 import { CallIcon } from "../call/Call";
 import type { Chat, Message, Peer } from "../device/api";
 import { useDirect, useDirectChat } from "../direct/direct";
 import { groupSize } from "../groups/Members";
 import { PeerOffDuty } from "../pages/Duty";
 import { Holder, RoleWarning, useHolding } from "../roles/Holder";
+import { ask } from "../session";
 import { peerName } from "../text";
 import { Avatar } from "../ui/Avatar";
 import { Banners } from "../ui/Banners";
@@ -18,8 +19,10 @@ import type { Open } from "../view";
 import { Composer } from "./Composer";
 import { About, Receipts } from "./Details";
 import { endingOf } from "./entries";
+import { Forward } from "./Forward";
 import { useHistory } from "./history";
-import { noticeSender } from "./message";
+import { Menu } from "./Menu";
+import { type Act, noticeSender } from "./message";
 import { useShown } from "./reading";
 import { Timeline } from "./Timeline";
 
@@ -28,22 +31,34 @@ interface Props {
   /** Absent until the first message. */
   chat?: Chat;
   at?: number;
+  /** The user has come from New message. */
+  fresh?: boolean;
   open: Open;
   onBack: () => void;
 }
 
-export function Conversation({ peer, chat, at, open, onBack }: Props): VNode {
+export function Conversation({ peer, chat, at, fresh = false, open, onBack }: Props): VNode {
   const history = useHistory(peer.chat, chat?.unread ?? 0, chat?.last.key ?? 0, at);
   const list = useRef<HTMLDivElement>(null);
   const shown = useShown(list, history.messages);
   const [about, setAbout] = useState(false);
-  const [receipts, setReceipts] = useState<Message>();
+  const [dialog, setDialog] = useState<{ action: string; key: number }>();
+  const [replying, setReplying] = useState<{ message: Message }>();
+  const chosen = history.messages?.find(({ key }) => key === dialog?.key);
+  const close = (): void => setDialog(undefined);
+  const act = useCallback<Act>((action, message) => {
+    const key = message.quote?.key;
+    setDialog({ action, key: message.key });
+    if (action === "reply") setReplying({ message });
+    if (action === "quoted" && key) ask("thread", { key }).then(({ thread }) => thread && open({ chat: thread.chat }, key), close);
+  }, []);
   const started = chat?.last.change === "create" && chat.unread === 0; // Its starter has come to write.
   const title = useFocus<HTMLHeadingElement>(chat !== undefined && !started && !hasKeyboard());
   const last = history.messages?.at(-1);
   const { newest, behind, answerable } = endingOf(chat, history.messages ?? [], at);
   const outside = peer.group?.member === false;
   const service = peer.chat === SERVICE_CHAT;
+  const writable = !service && !outside;
   const caller = last && noticeSender(last);
   const role = useHolding(peer.chat, chat?.last.key);
   const showNewest = (): void => open(peer);
@@ -78,7 +93,8 @@ export function Conversation({ peer, chat, at, open, onBack }: Props): VNode {
         history={history}
         at={at}
         showNewest={behind ? showNewest : undefined}
-        onDetails={setReceipts}
+        writable={writable}
+        act={act}
       />
       <Banners>
         {chat?.changed && (
@@ -97,21 +113,26 @@ export function Conversation({ peer, chat, at, open, onBack }: Props): VNode {
         </button>
       )}
       {outside && <p class="banner calm">You are not in this group, so you cannot write to it.</p>}
-      {!service && !outside && (
+      {writable && (
         <Composer
           chat={peer.chat}
+          name={peerName(peer)}
           newest={newest}
           answerable={answerable}
           started={started}
           shown={shown}
           pagers={chat?.pagers}
-          asRole={chat?.as_role}
-          holder={typeof role === "object" ? role.holder?.person : undefined}
+          role={role}
+          fresh={fresh && isRole(peer.chat)}
+          messages={history.messages}
+          replying={replying}
           onSent={() => at && showNewest()}
         />
       )}
       {about && <About peer={peer} role={role} stored={chat !== undefined} onClose={() => setAbout(false)} onDeleted={onBack} />}
-      {receipts && <Receipts id={receipts.id} peer={peer} onClose={() => setReceipts(undefined)} />}
+      {chosen && dialog?.action === "receipts" && <Receipts id={chosen.id} peer={peer} onClose={close} />}
+      {chosen && dialog?.action === "menu" && <Menu message={chosen} writable={writable} act={act} onClose={close} />}
+      {chosen && dialog?.action === "forward" && <Forward message={chosen} onClose={close} />}
     </section>
   );
 }

@@ -1,5 +1,6 @@
 // The dialogs of a conversation.
 import type { VNode } from "preact";
+import { useState } from "preact/hooks";
 
 import { parseAddress, userChat } from "../address";
 import type { Contact, Peer } from "../device/api";
@@ -88,11 +89,13 @@ export function About({ peer, role, stored, onClose, onDeleted }: Props): VNode 
   const { value } = useLoaded(() => ask("contacts", {}), []);
   const address = parseAddress(peer.chat);
   const contact = value?.contacts.find(({ user, safety }) => userChat(user) === peer.chat && safety);
+  const [kept, setKept] = useState(false);
   async function remove(): Promise<void> {
-    await ask("delete", { chat: peer.chat });
+    const { open } = await ask("delete", { chat: peer.chat, keep_open: true });
     changeDraft(peer.chat, EMPTY);
     saveDrafts();
-    onDeleted();
+    if (open) setKept(true);
+    else onDeleted();
   }
   function close(): void {
     // The change has been seen, so its warning ends.
@@ -110,9 +113,14 @@ export function About({ peer, role, stored, onClose, onDeleted }: Props): VNode 
       {peer.group && <Members id={peer.group.id} />}
       {contact && <Safety contact={contact} />}
       {value && !stored && address.kind === "user" && <p>The safety number appears after the first message.</p>}
+      {kept && (
+        <p class="banner calm" role="status">
+          A page here is still open, so it and the later messages were kept. Answer it, close it or mark it done first.
+        </p>
+      )}
       {stored && (
         <Confirm label="Delete conversation" title="Delete this conversation?" verb="Delete" act={remove}>
-          <p>Its messages, photos and draft are deleted from this device only. Queued messages are still sent.</p>
+          <p>Its messages, photos and draft are deleted from this device only. Open pages stay, and queued messages are still sent.</p>
           {peer.group?.member && <p>You stay in the group.</p>}
         </Confirm>
       )}

@@ -1,47 +1,42 @@
 // Taking a message back, and what became of it for each recipient.
 import type { VNode } from "preact";
 
-import type { Message, Recall } from "../device/api";
+import type { Message, Recall as Recalled } from "../device/api";
 import { ask, useLoaded } from "../session";
-import { preview } from "../text";
 import { Problem, useAction } from "../ui/action";
-import { Dialog } from "../ui/Dialog";
 import { Icon } from "../ui/Icon";
 import { recallMustWait } from "./message";
 import { memberNames, OUTCOMES } from "./status";
 
-export function RecallDialog({ message, onClose }: { message: Message; onClose: () => void }): VNode {
+/** A part of the message's menu. */
+export function Recall({ message, onDone }: { message: Message; onDone: () => void }): VNode {
   const action = useAction();
   const online = useLoaded(
     () => ask("state", {}),
     [],
     ({ event }) => event === "state",
   ).value?.online;
-  const recall = (): void => action.run(() => ask("recall", { key: message.key }).then(onClose));
+  const recall = (): void => action.run(() => ask("recall", { key: message.key }).then(onDone));
   return (
-    <Dialog title="Recall this message?" onClose={onClose}>
-      <blockquote class="recalling" dir="auto">
-        {preview(message)}
-      </blockquote>
-      <p>
-        It is removed from their devices and yours, and a marker stays. You will see whether anybody had read it.
+    <>
+      <p class="hint">
+        Recalling removes it from their devices and yours, and a marker stays. You will see whether anybody had read it.
         {message.lane === "stat" && " The STAT stops ringing, and nobody else is called."}
       </p>
       {recallMustWait(message, online) && (
         <p class="problem">You are offline. They keep it until Wardpost is open and connected again. If it matters, call.</p>
       )}
       <Problem text={action.problem} />
-      <button type="button" class="button danger" onClick={recall}>
+      {/* The second tap of a double tap was meant for the button that opened the menu. */}
+      <button type="button" class="button danger" onClick={({ detail }) => detail < 2 && recall()}>
+        <Icon name="recall" />
         Recall
       </button>
-      <button type="button" class="button" onClick={onClose}>
-        Keep it
-      </button>
-    </Dialog>
+    </>
   );
 }
 
-export function Outcomes({ recall: { people = [], counts, partial } }: { recall: Recall }): VNode {
+export function Outcomes({ recall: { people = [], counts, partial } }: { recall: Recalled }): VNode {
   const unlisted = Object.values(counts ?? {}).reduce((sum, number) => sum + number, 0) - people.length;
   const nameOf = memberNames(people);
   return (

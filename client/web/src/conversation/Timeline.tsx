@@ -1,5 +1,5 @@
 import { type ComponentProps, Fragment, type RefObject, type VNode } from "preact";
-import { useEffect, useLayoutEffect, useMemo, useRef, useState } from "preact/hooks";
+import { useCallback, useEffect, useLayoutEffect, useMemo, useRef, useState } from "preact/hooks";
 
 import { isUnread, type Message } from "../device/api";
 import { clock, moment, visible } from "../text";
@@ -9,6 +9,7 @@ import { scrollList } from "../ui/steady";
 import { Bubble } from "./Bubble";
 import { entriesOf, jumpLabel, openingOf, pressingOf } from "./entries";
 import type { History } from "./history";
+import type { Act } from "./message";
 import { useReading } from "./reading";
 import { useNamesakes } from "./Sender";
 
@@ -27,7 +28,10 @@ interface Props {
   at?: number;
   /** Present if the history ends before the newest message. */
   showNewest?: () => void;
-  onDetails: (message: Message) => void;
+  /** The user can write in the conversation. */
+  writable: boolean;
+  /** It must not change. It is asked to show a quoted message only if that is not loaded. */
+  act: Act;
 }
 
 /** Draws a message again only when it or the way its time reads has changed. */
@@ -35,12 +39,13 @@ function CachedBubble(props: ComponentProps<typeof Bubble>): VNode {
   return useMemo(() => <Bubble {...props} />, [...Object.values<unknown>({ ...props }), moment(props.message.written)]);
 }
 
-export function Timeline({ chat, list, shown, history, reused = 0, at, showNewest, onDetails }: Props): VNode {
+export function Timeline({ chat, list, shown, history, reused = 0, at, showNewest, writable, act }: Props): VNode {
   const { messages, more, problem } = history;
   const latest = useRef(messages);
   latest.current = messages;
   const place = useRef({ begun: false, atEnd: true, first: 0, last: 0, height: 0, room: 0, firstUnread: 0 }).current;
   const [atEnd, setAtEnd] = useState(true);
+  const [found, setFound] = useState(at);
   useReading(list, chat, latest);
   const hasNamesake = useNamesakes(chat, messages);
 
@@ -76,6 +81,13 @@ export function Timeline({ chat, list, shown, history, reused = 0, at, showNewes
     measure();
     Object.assign(place, { begun: true, first, last: last?.key ?? 0 });
   }, [messages]);
+
+  const onAction = useCallback<Act>((action, message) => {
+    const quoted = message.quote?.key;
+    if (action !== "quoted" || !latest.current?.some(({ key }) => key === quoted)) return act(action, message);
+    setFound(quoted);
+    show(quoted);
+  }, []);
 
   function isAhead(key: number): boolean {
     const target = list.current?.querySelector<HTMLElement>(`[data-key="${key}"]`);
@@ -124,10 +136,11 @@ export function Timeline({ chat, list, shown, history, reused = 0, at, showNewes
                   message={message}
                   inherited={message.written < reused}
                   shown={shown.includes(message)}
-                  found={message.key === at}
+                  found={message.key === found}
                   follows={follows}
                   namesake={hasNamesake(message)}
-                  onDetails={onDetails}
+                  writable={writable}
+                  act={onAction}
                 />
               )}
             </Fragment>

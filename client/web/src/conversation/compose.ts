@@ -3,17 +3,17 @@
 // A draft keeps the subject that it had when writing began. The hint above the field and the plan for sending read that same
 // subject, so a reply answers no STAT other than those of the writer whom the hint names.
 import { formatAddress, parseAddress } from "../address";
-import type { Lane, Message, Pager, Peer, Requests } from "../device/api";
+import { type Message, type Pager, type Requests, versionOf } from "../device/api";
 import { explain, slugOf } from "../errors";
 import { LANES, peerName, type Phrase, senderName } from "../text";
-import { type Answer, answeredBy, answersTo, isBusy, pagersOf, QUICK_REPLIES, staysOpen, type Subject, withWriter } from "./reply";
+import { type Audience, audienceOf, type Choices, type Surroundings } from "./audience";
+import { type Answer, answeredBy, answersTo, pagersOf, QUICK_REPLIES, staysOpen, type Subject, withWriter } from "./reply";
 
 const TEXT_BYTES_MAX = 65_536;
 const UNCERTAIN = "Wardpost had to restart. Send this again only if it is not shown above.";
 
-export interface Draft {
+export interface Draft extends Choices {
   text: string;
-  lane: Lane;
   /** A JPEG in base64. */
   picture?: string;
   /** The picture that is being prepared. Until it is ready, its caption must not leave. */
@@ -24,11 +24,26 @@ export interface Draft {
   problem: string;
 }
 
-export const EMPTY: Draft = { text: "", lane: "routine", picture: undefined, subject: undefined, teamOnly: false, problem: "" };
+const UNCHOSEN = { quote: undefined, fresh: undefined, added: undefined };
+
+export const EMPTY: Draft = {
+  text: "",
+  lane: "routine",
+  picture: undefined,
+  subject: undefined,
+  teamOnly: false,
+  problem: "",
+  ...UNCHOSEN,
+};
+
+/** For which `answeredKey` and last message the device has named the thread. */
+export interface Lookup {
+  key?: number;
+  newest: number;
+}
 
 /** The conversation in which the user writes. */
-export interface Context {
-  chat: string;
+export interface Context extends Surroundings {
   /** The key of the last message. */
   newest: number;
   /** The last message is somebody else's, and the user has not answered it yet. */
@@ -36,17 +51,21 @@ export interface Context {
   /** The open STAT messages that have been on screen, oldest first. */
   shown: Message[];
   pagers: Pager[];
-  /** The role for which a message here replies. */
-  asRole?: Peer;
-  /** The user has chosen not to reply for that role. */
-  personal: boolean;
+  /** The key of the last message, if the user has just read it. */
+  question?: number;
+  /** Absent until the device has first named the thread. */
+  lookup?: Lookup;
 }
 
 const isEmpty = ({ text, picture, scaling }: Draft): boolean => !text.trim() && !picture && !scaling;
 
 const isQuickReply = ({ text, picture, scaling }: Draft): boolean => QUICK_REPLIES.includes(text) && !picture && !scaling;
 
-export const canSend = (draft: Draft): boolean => !isEmpty(draft) && !draft.scaling;
+/** Nothing leaves before its recipients can have been named. */
+export const canSend = (draft: Draft, { lookup }: Context): boolean =>
+  !isEmpty(draft) && !draft.scaling && lookup !== undefined && (draft.quote === undefined || draft.quote === lookup.key);
+
+const hasBegun = (draft: Draft): boolean => !isEmpty(draft) || draft.quote !== undefined;
 
 /** A quick reply may have been chosen by a slip, and costs one tap to choose again. */
 export const isWorthKeeping = ({ text, picture }: Draft): boolean =>
@@ -56,14 +75,46 @@ export const isWorthKeeping = ({ text, picture }: Draft): boolean =>
 const currentSubject = ({ shown, newest, pagers }: Context): Subject => withWriter(shown, { until: newest, pagers });
 
 function subjectOf(draft: Draft, context: Context): Subject {
-  if (draft.subject && !isEmpty(draft)) return draft.subject;
+  if (draft.subject && hasBegun(draft)) return draft.subject;
   return currentSubject(context);
 }
 
 /** The change to a draft when the user types or attaches something. The first such change fixes the subject. */
 export function afterWriting(draft: Draft, context: Context, members: Partial<Draft>): Partial<Draft> {
-  if (!isEmpty(draft)) return members;
+  if (hasBegun(draft)) return members;
   return { ...members, subject: currentSubject(context) };
+}
+
+/** The change to a draft when the user chooses a message to reply to, or removes the quotation. */
+export function afterQuoting(context: Context, message?: Message): Partial<Draft> {
+  if (!message) return { quote: undefined, subject: currentSubject(context) };
+  return { quote: message.key, fresh: undefined, subject: { until: context.newest, pagers: context.pagers, writer: message.from } };
+}
+
+/** The change to a draft when its conversation opens, or shows another STAT. Choices without a text do not outlast that. */
+export const afterOpening = (draft: Draft, fresh: boolean): Partial<Draft> => (isEmpty(draft) ? { ...UNCHOSEN, fresh } : {});
+
+/** The message whose thread a draft continues: 0 for none, or undefined if the device is to say which. */
+export function answeredKey(draft: Draft, context: Context): number | undefined {
+  const subject = subjectOf(draft, context);
+  return draft.quote ?? answeredBy(context.shown, subject).at(-1)?.key ?? subject.answers ?? context.question;
+}
+
+/** The subject of a draft that has begun, once its thread is known. Later messages then cannot change who gets it. */
+export function settledSubject(draft: Draft, context: Context): Subject | undefined {
+  const { lookup, newest, thread } = context;
+  const subject = subjectOf(draft, context);
+  if (!hasBegun(draft) || subject.answers !== undefined) return undefined;
+  if (lookup?.newest !== newest || lookup.key !== answeredKey(draft, context)) return undefined;
+  return { ...subject, answers: thread?.reply_to ?? 0 };
+}
+
+/** The open STAT messages that sending the draft takes or passes on. A quotation limits that to its own page. */
+function statsOf(draft: Draft, context: Context): Message[] {
+  const { shown, thread } = context;
+  const subject = subjectOf(draft, context);
+  if (draft.fresh || staysOpen(shown, subject, draft.teamOnly)) return [];
+  return answeredBy(shown, subject).filter(({ key }) => draft.quote === undefined || key === draft.quote || key === thread?.page.key);
 }
 
 export interface QuickReplies {
@@ -73,10 +124,13 @@ export interface QuickReplies {
   affected?: string;
 }
 
+const quickSubject = (draft: Draft, context: Context): Subject => (draft.quote ? subjectOf(draft, context) : currentSubject(context));
+
 /** Undefined if none are offered. */
 export function quickRepliesOf(draft: Draft, context: Context): QuickReplies | undefined {
   if (!context.awaitsReply || !(isEmpty(draft) || isQuickReply(draft))) return undefined;
-  const current = currentSubject(context);
+  if (draft.fresh && context.thread) return undefined;
+  const current = quickSubject(draft, context);
   const stats = answeredBy(context.shown, current).map(({ key }) => key);
   const pagers = pagersOf(context.shown, current).map(({ chat }) => chat);
   const isCurrent = draft.subject?.until === current.until && draft.subject.writer === current.writer;
@@ -86,28 +140,19 @@ export function quickRepliesOf(draft: Draft, context: Context): QuickReplies | u
 /** The change to a draft when a quick reply is tapped. It is about what is on screen now, and a second tap takes it back. */
 export function afterQuickReply(draft: Draft, context: Context, text: string): Partial<Draft> {
   const again = text === quickRepliesOf(draft, context)?.chosen;
-  return { text: again ? "" : text, subject: currentSubject(context) };
+  return { text: again ? "" : text, subject: quickSubject(draft, context) };
 }
 
 /** What stands above the text field. */
 export interface Hints {
-  /** The draft is about an open STAT. */
-  aboutStat: boolean;
-  /** What sending does to that STAT. */
+  audience: Audience;
+  /** Whether the draft answers an open STAT. */
   stat?: Phrase;
+  /** If it does, these buttons take the place of Send. `subject` names what they act on. */
+  choice?: { subject: string; labels: Record<Answer["request"], string> };
   /** Whether each person or system that paged the team gets the reply. */
   pagers: { chat: string; phrase: Phrase }[];
   offersTeamOnly: boolean;
-  /** Whether the reply is sent for a role. */
-  role?: Phrase;
-}
-
-function statHint(stat: Message, text: string, open: boolean): Phrase | undefined {
-  const sender = senderName(stat);
-  if (open) return ["This message does not answer the STAT from ", sender, "."];
-  if (!isBusy(text)) return ["A reply acknowledges the STAT from ", sender, stat.declinable ? ". “Busy” declines it." : "."];
-  if (stat.declinable) return ["A reply that begins with “Busy” declines the STAT from ", sender, "."];
-  return undefined;
 }
 
 function pagerHint(pager: Pager, teamOnly: boolean): Phrase {
@@ -115,22 +160,26 @@ function pagerHint(pager: Pager, teamOnly: boolean): Phrase {
   return ["", peerName(pager), ` paged this team and ${teamOnly ? "does not get" : "also gets"} your reply.`];
 }
 
-/** Beside the hint about a STAT, only the unusual choice is shown. */
-function roleHint({ asRole, personal }: Context, aboutStat: boolean): Phrase | undefined {
-  if (!asRole || (aboutStat && !personal)) return undefined;
-  return [personal ? "Not replying for " : "Replying for ", peerName(asRole), "."];
+function choiceOf(stats: Message[]): Hints["choice"] {
+  if (stats.length === 0) return undefined;
+  const decline = stats.some(({ declinable }) => declinable) ? "Send and pass it on" : "Send without taking it";
+  return { subject: [...stats.map(versionOf), decline].join(), labels: { acknowledge: "Send and take it", decline } };
 }
 
 export function hintsOf(draft: Draft, context: Context): Hints {
   const subject = subjectOf(draft, context);
   const stat = answeredBy(context.shown, subject).at(-1);
-  const pagers = pagersOf(context.shown, subject);
+  const stats = statsOf(draft, context);
+  const audience = audienceOf(draft, context);
+  const pagers = audience.people ? [] : pagersOf(context.shown, subject);
+  const answers = stats.length > 1 ? `This answers ${stats.length} STAT messages from ` : "This answers the STAT from ";
   return {
-    aboutStat: stat !== undefined,
-    stat: stat && statHint(stat, draft.text, staysOpen(context.shown, subject, draft.teamOnly)),
+    // Beside the choice, there is room only for who gets it.
+    audience: stats.length > 0 && !audience.holder?.added ? { ...audience, leave: undefined, holder: undefined } : audience,
+    stat: stat && [stats.length > 0 ? answers : "This message does not answer the STAT from ", senderName(stat), "."],
+    choice: choiceOf(stats),
     pagers: pagers.map((pager) => ({ chat: pager.chat, phrase: pagerHint(pager, draft.teamOnly) })),
     offersTeamOnly: pagers.some(({ automated }) => !automated),
-    role: roleHint(context, stat !== undefined),
   };
 }
 
@@ -148,17 +197,22 @@ function addressOf({ chat, shown }: Context, subject: Subject, teamOnly: boolean
   return { team: address.name, also: people.map((pager) => parseAddress(pager.chat).name) };
 }
 
-/** Undefined if there is nothing to send yet. */
-export function planOf(draft: Draft, context: Context): Plan | { problem: string } | undefined {
-  const { text, lane, picture, teamOnly } = draft;
-  const { shown, personal } = context;
-  if (!canSend(draft)) return undefined;
+/** Undefined if there is nothing to send yet. `answer` is the button that the user chose under an open STAT. */
+export function planOf(draft: Draft, context: Context, answer?: Answer["request"]): Plan | { problem: string } | undefined {
+  const { text, lane, picture, teamOnly, quote } = draft;
+  if (!canSend(draft, context)) return undefined;
   if (new TextEncoder().encode(text).length > TEXT_BYTES_MAX) return { problem: "This message is too long. Send it in parts." };
   const subject = subjectOf(draft, context);
-  const stats = staysOpen(shown, subject, teamOnly) ? [] : answeredBy(shown, subject);
+  const stats = statsOf(draft, context);
+  const labels = choiceOf(stats)?.labels;
+  if (labels && !answer) return { problem: `Choose “${labels.acknowledge}” or “${labels.decline}”.` };
+  const { thread, people } = audienceOf(draft, context);
+  const to = people ? { people: people.map(({ person }) => person) } : addressOf(context, subject, teamOnly);
+  const replyTo = quote ?? thread?.reply_to;
+  const reply = replyTo !== undefined && { reply_to: replyTo, quote: quote !== undefined };
   return {
-    request: { ...addressOf(context, subject, teamOnly), text: text.trim(), lane, photo: picture, personal, ends_draft: true },
-    answers: answersTo(stats, text),
+    request: { ...to, ...reply, text: text.trim(), lane, photo: picture, personal: !thread, ends_draft: true },
+    answers: answer ? answersTo(stats, answer) : [],
     subject,
   };
 }
@@ -169,6 +223,9 @@ export function afterFailure(unsent: Draft, since: Draft, error: unknown): Parti
     text: [unsent.text, since.text].filter(Boolean).join("\n"),
     lane: unsent.lane,
     subject: unsent.subject,
+    quote: unsent.quote,
+    fresh: unsent.fresh,
+    added: unsent.added,
     teamOnly: unsent.teamOnly || since.teamOnly,
     picture: since.picture ?? unsent.picture,
     problem: slugOf(error) === "closed" ? UNCERTAIN : `Not sent. ${explain(error)}`,

@@ -33,11 +33,11 @@ export function saveDrafts(): void {
     const keep = isWorthKeeping(draft);
     if (keep ? refused.has(chat) : !before) continue;
     refused.delete(chat);
-    const { text, lane, subject, teamOnly, picture = "" } = draft;
+    const { text, lane, subject, teamOnly, quote, fresh, added, picture = "" } = draft;
     const photo = picture === before?.picture ? undefined : picture;
     if (keep) stored.set(chat, draft);
     else stored.delete(chat);
-    ask("draft", { chat, draft: keep ? { text, lane, subject, teamOnly } : null, photo }).catch(() => {
+    ask("draft", { chat, draft: keep ? { text, lane, subject, teamOnly, quote, fresh, added } : null, photo }).catch(() => {
       stored.set(chat, EMPTY); // What the store has is unknown, so the next save replaces all of it.
       refused.add(chat);
     });

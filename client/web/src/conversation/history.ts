@@ -1,7 +1,7 @@
 // The part of a conversation that is loaded.
 import { useEffect, useRef, useState } from "preact/hooks";
 
-import type { Message } from "../device/api";
+import type { Message, Quote } from "../device/api";
 import { explain } from "../errors";
 import { ask, useEvents } from "../session";
 
@@ -21,6 +21,11 @@ export interface History {
 function merge(known: Message[], fresh: Message[]): Message[] {
   const byKey = new Map([...known, ...fresh].map((message) => [message.key, message]));
   return [...byKey.values()].sort((one, other) => one.key - other.key);
+}
+
+/** The device reports a change to a message, but not to its quotations. */
+function isOutdated(quote: Quote, { key, from, recalled, withdrawn, replaced }: Message): boolean {
+  return quote.key === undefined ? quote.from === from : quote.key === key && !!(recalled ?? withdrawn ?? replaced);
 }
 
 /**
@@ -60,6 +65,7 @@ export function useHistory(chat: string, unread: number, newest: number, at?: nu
       if (work.loads > 0 && message.chat === chat) work.changed.push(message);
       // A conversation that stays open drops its oldest messages.
       if (message.chat === chat && work.loads === 0 && (messages?.length ?? 0) > LOADED_MAX) reload();
+      else if (messages?.some(({ quote }) => quote && isOutdated(quote, message))) reload();
       setMessages((known) => {
         // An authentic message can replace a forged one in another conversation.
         if (message.chat !== chat)
@@ -67,7 +73,7 @@ export function useHistory(chat: string, unread: number, newest: number, at?: nu
         const inside = message.key >= (known?.[0]?.key ?? 0) && (!end || message.key < end);
         return known && inside ? merge(known, [message]) : known;
       });
-    } else if (event.event !== "state" && (event.event !== "delete" || event.chat === chat)) {
+    } else if (event.event !== "state" && (!["delete", "remove"].includes(event.event) || event.chat === chat)) {
       reload();
     }
   });

@@ -7,9 +7,9 @@ import { devicesAre } from "./status";
 const ORDER: Progress[] = ["refused", "expired", "waiting", "sent", "delivered", "read"];
 
 /** For the user's own message to `peer`. Those who have not seen it come first. */
-export function recipientsOf({ chat, people = [], state, warning, notified }: Message, peer: Peer): Member[] {
+export function recipientsOf({ chat, people = [], state, warning, notified, to }: Message, peer: Peer): Member[] {
   const { kind, name } = parseAddress(chat);
-  if (kind === "user") return [{ person: name, name: peer.name, state: state as Progress, time: 0, warning, notified }];
+  if (kind === "user" && !to) return [{ person: name, name: peer.name, state: state as Progress, time: 0, warning, notified }];
   return [...people].sort((one, other) => ORDER.indexOf(one.state) - ORDER.indexOf(other.state));
 }
 

@@ -4,8 +4,6 @@ import type { Message, Pager } from "../device/api";
 
 export const QUICK_REPLIES = ["On my way", "Will call", "Received", "Busy"];
 
-export const isBusy = (text: string): boolean => /^\s*busy(?![\p{L}\p{N}])/iu.test(text);
-
 /** What a reply is about. It is fixed when writing begins, so that a later page neither gets it nor is answered by it. */
 export interface Subject {
   /** The key of the last message. */
@@ -13,6 +11,8 @@ export interface Subject {
   pagers: Pager[];
   /** Whose STAT it answers, if one had been on screen. */
   writer?: string;
+  /** The key of the message whose thread it continues, or 0 for none. It is added once the device has said which. */
+  answers?: number;
 }
 
 /** Who wrote the STAT, also if the message is the cluster's notice about it. */
@@ -48,8 +48,6 @@ export interface Answer {
   key: number;
 }
 
-/** "Busy" never acknowledges, also where declining is not available. */
-export function answersTo(stats: Message[], reply: string): Answer[] {
-  if (!isBusy(reply)) return stats.map(({ key }) => ({ request: "acknowledge", key }));
-  return stats.filter(({ declinable }) => declinable).map(({ key }) => ({ request: "decline", key }));
-}
+/** The user chooses the request; the words of a reply never do. A STAT that cannot be declined stays open. */
+export const answersTo = (stats: Message[], request: Answer["request"]): Answer[] =>
+  stats.filter(({ declinable }) => request === "acknowledge" || declinable).map(({ key }) => ({ request, key }));

@@ -47,6 +47,8 @@ export function memberNames(people: Person[]): (member: Person) => string {
   return (member) => nameOf(peerOf(member));
 }
 
+export const allNames = (people: Person[]): string => people.map(memberNames(people)).join(", ");
+
 export const names = (people: Person[]): string => people.slice(0, 3).map(memberName).join(", ") + (people.length > 3 ? " and others" : "");
 
 /** What precedes an answer that its giver has not signed. */
@@ -100,8 +102,9 @@ function recallStatus({ outcome = "unconfirmed", counts, partial }: Recall): Sta
   return some ? { ...status, text: `${status.text}: ${counts[outcome]} of ${all}` } : status;
 }
 
-function recallNotes({ outcome, counts }: Recall): (string | false)[] {
+function recallNotes({ outcome, counts, copies }: Recall): (string | false)[] {
   return [
+    copies === true && "It was passed on or quoted, so copies may remain.",
     outcome === "read" && "It was read before you recalled it. If it matters, call.",
     (outcome === "unconfirmed" || Boolean(counts?.unconfirmed)) && "Until the recall is confirmed, the message may still be read.",
   ];
@@ -188,7 +191,7 @@ function outgoingNotes(message: Message): (string | false)[] {
   return [
     reader !== undefined && `${memberName(reader)} saw only a notice, not your text. Call them.`,
     declinedBy(message),
-    message.overdue !== undefined && `Not acknowledged. ${message.closing ? "" : "Call now. "}${coversTold(message)}`,
+    message.overdue !== undefined && `Not acknowledged. ${coversTold(message)}`,
     closingNote(message),
     message.delayed !== undefined && "It has reached no device in time. Call instead.",
     refusalOf(message),
@@ -200,8 +203,15 @@ function outgoingNotes(message: Message): (string | false)[] {
   ];
 }
 
+/** A copy of a person's message that lacks their signature is `unauthenticated` instead. */
+const isAutomated = ({ sealing, mine, passed_by, unauthenticated }: Message): boolean =>
+  sealing === "gateway" && !mine && !(passed_by && unauthenticated);
+
 function incomingNotes(message: Message): (string | false | undefined)[] {
+  const { passed_by: passer } = message;
+  const isHistory = passer !== undefined && message.page !== undefined; // It comes with its page, and so is always old.
   return [
+    passer && isAutomated(message) && `Only ${memberName(passer)} vouches for this automated message. Check it before you act on it.`,
     message.state === "unreadable" && "This message could not be decrypted. If it is not resent, ask the sender.",
     failedAnswer(message),
     message.notice !== undefined && "Lost message",
@@ -209,8 +219,9 @@ function incomingNotes(message: Message): (string | false | undefined)[] {
     message.replaced && "Replaces a forged message. Tell your administrator.",
     message.late &&
       !message.recalled &&
+      !isHistory &&
       `Late: written ${moment(message.written)}, received ${moment(message.received ?? 0)}. Check that it still applies.`,
-    message.claimed !== undefined && `May be old: written ${moment(message.claimed)} by the sender's clock.`,
+    message.claimed !== undefined && !isHistory && `May be old: written ${moment(message.claimed)} by the sender's clock.`,
     message.missing && "An earlier message is missing. Ask the sender.",
     message.changed && "Safety number changed. This person may have a new device.",
   ];
@@ -222,8 +233,10 @@ const WITHDRAWALS = {
   replaced: "Replaced by a later message from its sender",
 };
 
-function closure({ closed, recalled, withdrawn }: Message): string | undefined {
+function closure({ closed, recalled, withdrawn, passed_by }: Message): string | undefined {
   if (recalled) return undefined;
+  if (passed_by && withdrawn?.reason === "replaced")
+    return `Replaced by its sender, ${moment(withdrawn.time)}. The correction is not here: ask ${memberName(passed_by)} for it.`;
   if (withdrawn) return `${WITHDRAWALS[withdrawn.reason]}, ${moment(withdrawn.time)}.`;
   if (closed?.by === "sender") return undefined; // That is no warning: see `closureOf`.
   return closed && `Closed by an administrator without an acknowledgement, ${moment(closed.time)}.`;
@@ -247,7 +260,7 @@ export function whyHere({ addressed, as_cover, unreached }: Message): string {
 /** What the reader may want to know. */
 export const labelsOf = (message: Message): string[] =>
   [
-    message.sealing === "gateway" && !message.mine && "Automated message",
+    isAutomated(message) && "Automated message",
     message.sealing === "plain" && !message.notice && !message.cover && !message.service && "Not encrypted",
     (message.cover ?? message.service) && "Notice from the Wardpost service",
     !message.mine && message.acknowledged?.notice_only && "Acknowledged without the text",

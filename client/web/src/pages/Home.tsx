@@ -70,7 +70,8 @@ export function Home({ state, update, onLock }: { state: State; update?: () => v
   useCalendar();
   const push = usePush(state.online);
   const [settings, setSettings] = useState(false);
-  const open: Open = ({ chat, name, title, department, group }, at) => go({ peer: { chat, name, title, department, group }, at });
+  const open: Open = ({ chat, name, title, department, group }, at) =>
+    go({ peer: { chat, name, title, department, group }, at, fresh: view.searching && at === undefined });
   const show = (peer: Chat, { key }: Message): void => open(peer, key === peer.last.key ? undefined : key);
   function toList(): void {
     setSettings(false);
@@ -133,7 +134,15 @@ export function Home({ state, update, onLock }: { state: State; update?: () => v
           )}
         </section>
         {view.peer && chats && drafts ? (
-          <Conversation key={`${view.peer.chat} ${view.at}`} peer={chat ?? view.peer} chat={chat} at={view.at} open={open} onBack={back} />
+          <Conversation
+            key={`${view.peer.chat} ${view.at}`}
+            peer={chat ?? view.peer}
+            chat={chat}
+            at={view.at}
+            fresh={view.fresh && !view.searching}
+            open={open}
+            onBack={back}
+          />
         ) : (
           <p class="conversation empty">Choose a conversation, or start a new one.</p>
         )}

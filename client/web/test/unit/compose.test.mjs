@@ -2,11 +2,12 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 
-import { at, stat } from "./examples.mjs";
+import { at, incoming, outgoing, stat } from "./examples.mjs";
 import { load } from "./load.mjs";
 
+const app = await load("conversation/compose", "conversation/audience", "device/device");
 const { afterFailure, afterQuickReply, afterWriting, DeviceError, EMPTY, hintsOf, isWorthKeeping, placeholderOf, planOf, quickRepliesOf } =
-  await load("conversation/compose", "device/device");
+  app;
 
 const ALICE = { chat: "@alice", name: "Alice Ng" };
 const BOB = { chat: "@bob", name: "Bob Roy" };
@@ -15,36 +16,42 @@ const fromBob = (members) => stat({ from: "bob", from_name: "Bob Roy", ...member
 
 /** A conversation in which these STAT messages have been on screen. */
 function showing(shown, members) {
-  return { chat: "@alice", newest: shown.at(-1)?.key ?? 1, awaitsReply: true, shown, pagers: [], personal: false, ...members };
+  return { chat: "@alice", newest: shown.at(-1)?.key ?? 1, awaitsReply: true, shown, pagers: [], name: "Alice Ng", lookup: {}, ...members };
 }
 const inTeam = (shown, pagers = []) => showing(shown, { chat: "#icu", pagers });
 const type = (text, context, draft = EMPTY) => ({ ...draft, ...afterWriting(draft, context, { text }) });
 const tap = (text, context, draft = EMPTY) => ({ ...draft, ...afterQuickReply(draft, context, text) });
-const answers = (draft, context) => planOf(draft, context).answers.map(({ request, key }) => `${request} ${key}`);
+const answers = (draft, context, choice = "acknowledge") =>
+  planOf(draft, context, choice).answers.map(({ request, key }) => `${request} ${key}`);
 
 function hints(draft, context) {
-  const { stat, pagers, role } = hintsOf(draft, context);
-  return [stat, ...pagers.map(({ phrase }) => phrase), role].filter(Boolean).map((phrase) => phrase.join(""));
+  const { audience, stat, pagers } = hintsOf(draft, context);
+  return [audience.line, audience.holder?.phrase, stat, ...pagers.map(({ phrase }) => phrase)]
+    .filter(Boolean)
+    .map((phrase) => phrase.join("").replace(/[\u2068\u2069]/g, ""));
 }
 
-test("a reply acknowledges the STAT on screen, and says so before it is written", () => {
+test("under an open STAT, the user's choice decides and the words never do", () => {
   const context = showing([stat()]);
-  assert.deepEqual(hints(EMPTY, context), ["A reply acknowledges the STAT from Alice Ng. “Busy” declines it."]);
-  assert.deepEqual(answers(type("Coming", context), context), ["acknowledge 1"]);
+  assert.deepEqual(hints(EMPTY, context), ["This answers the STAT from Alice Ng."]);
+  for (const draft of ["Coming", "Busy", "Sorry, I cannot come"].map((text) => type(text, context))) {
+    assert.deepEqual(planOf(draft, context), { problem: "Choose “Send and take it” or “Send and pass it on”." });
+    assert.deepEqual([answers(draft, context), answers(draft, context, "decline")], [["acknowledge 1"], ["decline 1"]]);
+  }
 });
 
-test("a reply that begins with the word Busy declines", () => {
-  const context = showing([stat()]);
-  assert.deepEqual(hints(type("Busy", context), context), ["A reply that begins with “Busy” declines the STAT from Alice Ng."]);
-  for (const text of ["Busy", " busy, in theatre", "BUSY!"]) assert.deepEqual(answers(type(text, context), context), ["decline 1"], text);
-  for (const text of ["Not busy", "Busybody"]) assert.deepEqual(answers(type(text, context), context), ["acknowledge 1"], text);
-});
-
-test("Busy does not acknowledge a STAT that cannot be declined", () => {
+test("a STAT that cannot be declined is not said to be passed on", () => {
   const context = showing([stat({ declinable: undefined })]);
-  assert.deepEqual(hints(EMPTY, context), ["A reply acknowledges the STAT from Alice Ng."]);
-  assert.deepEqual(hints(type("Busy", context), context), []);
-  assert.deepEqual(answers(type("Busy", context), context), []);
+  assert.equal(hintsOf(EMPTY, context).choice.labels.decline, "Send without taking it");
+  assert.deepEqual(answers(type("Busy", context), context, "decline"), []);
+});
+
+test("a quotation answers only its own STAT", () => {
+  const context = showing([stat({ key: 1 }), stat({ key: 2 })], { newest: 3 });
+  const quoting = (key) => type("Yes", context, { ...EMPTY, ...app.afterQuoting(context, incoming({ key })) });
+  assert.deepEqual(answers(quoting(1), { ...context, lookup: { key: 1 } }), ["acknowledge 1"]);
+  assert.deepEqual(answers(quoting(3), { ...context, lookup: { key: 3 } }), []);
+  assert.deepEqual(hints(quoting(3), context), ["This message does not answer the STAT from Alice Ng."]);
 });
 
 test("a reply does not acknowledge a STAT that has not been on screen", () => {
@@ -67,7 +74,7 @@ test("a reply does not acknowledge a STAT that arrived while it was being writte
 test("a reply that is deleted and begun again is about the STAT messages on screen now", () => {
   const later = showing([stat({ key: 1 }), stat({ key: 2 })]);
   const deleted = type("", later, type("Lun", showing([], { newest: 0 })));
-  assert.match(hints(deleted, later)[0], /^A reply acknowledges/);
+  assert.match(hints(deleted, later)[0], /^This answers 2 STAT messages/);
   assert.deepEqual(answers(type("Coming", later, deleted), later), ["acknowledge 1", "acknowledge 2"]);
 });
 
@@ -81,11 +88,11 @@ test("in a team, a reply answers and reaches only the last person who paged", ()
   const context = inTeam([fromBob({ key: 1 }), stat({ key: 2 }), fromBob({ key: 3 })], [ALICE, BOB]);
   const draft = type("On my way", context);
   assert.deepEqual(hints(draft, context), [
-    "A reply acknowledges the STAT from Bob Roy. “Busy” declines it.",
+    "This answers 2 STAT messages from Bob Roy.",
     "Bob Roy paged this team and also gets your reply.",
   ]);
   assert.deepEqual(answers(draft, context), ["acknowledge 1", "acknowledge 3"]);
-  assert.deepEqual(planOf(draft, context).request.also, ["bob"]);
+  assert.deepEqual(planOf(draft, context, "acknowledge").request.also, ["bob"]);
 });
 
 test("a reply does not pass to another person's STAT when a colleague answers the one that it was about", () => {
@@ -125,13 +132,69 @@ test("without a STAT, every person who paged the team gets the reply, and no sys
   assert.equal(hintsOf(EMPTY, inTeam([], [LAB])).offersTeamOnly, false);
 });
 
-test("a reply for a role says so, and beside a STAT only if it is personal", () => {
-  const asRole = { chat: "%cardio", name: "Cardiology on call" };
-  const personal = showing([stat()], { asRole, personal: true });
-  assert.deepEqual(hints(EMPTY, showing([], { asRole })), ["Replying for Cardiology on call."]);
-  assert.equal(hintsOf(EMPTY, showing([stat()], { asRole })).role, undefined);
-  assert.equal(hints(EMPTY, personal)[1], "Not replying for Cardiology on call.");
-  assert.equal(planOf(type("Hello", personal), personal).request.personal, true);
+const [MIRA, OTTO, SAM] = ["Mira", "Otto", "Sam"].map((name) => ({ person: name.toLowerCase(), name }));
+
+/** The user has paged a role, and the thread's last message has the key 5. */
+function inThread(holder, members) {
+  const thread = { page: outgoing({ chat: "%cardio" }), reply_to: 5, people: [OTTO, MIRA], to_people: true, ...members };
+  const role = { chat: "%cardio", name: "Cardiology", holder };
+  return showing([], { chat: role.chat, name: role.name, newest: 5, lookup: { newest: 5 }, thread, role });
+}
+function route(draft, context) {
+  const { to, people, reply_to, quote, personal } = planOf({ ...draft, text: "Yes" }, context).request;
+  return [people ?? to, reply_to, quote, personal];
+}
+
+test("a follow-up goes to exactly the people who are named, and one tap adds the new holder", () => {
+  const context = inThread(SAM);
+  assert.deepEqual(hints(EMPTY, inThread(MIRA)), ["To Otto, Mira, about “Bed 4 has chest pain”"]);
+  assert.equal(hints(EMPTY, context)[1], "Sam holds Cardiology now, and does not get this.");
+  assert.deepEqual(route(EMPTY, context), [["otto", "mira"], 5, false, false]);
+  const draft = { ...EMPTY, added: hintsOf(EMPTY, context).audience.holder.person };
+  assert.match(hints(draft, context)[0], /^To Otto, Mira, Sam,/);
+  assert.deepEqual(route(draft, context)[0], ["otto", "mira", "sam"]);
+  assert.deepEqual(route(draft, inThread(SAM, { page: outgoing({ key: 2 }) }))[0], ["otto", "mira"], "not for another page");
+});
+
+test("until somebody writes back, a follow-up is for whoever holds the role", () => {
+  const context = inThread(SAM, { people: [MIRA], to_people: false });
+  assert.deepEqual(hints(EMPTY, context), [
+    "To Cardiology (Sam), about “Bed 4 has chest pain”",
+    "Sam holds Cardiology now, and has not seen this page.",
+  ]);
+  assert.deepEqual(route(EMPTY, context), ["%cardio", 5, false, false]);
+});
+
+test("a new page and a STAT go to the address, and say so", () => {
+  const context = inThread(SAM);
+  const drafts = [
+    { ...EMPTY, ...app.afterOpening(EMPTY, true) },
+    { ...EMPTY, lane: "stat" },
+  ];
+  assert.deepEqual(
+    drafts.flatMap((draft) => hints(draft, context)),
+    ["New page, to Cardiology (Sam)", "New STAT to Cardiology (Sam)"],
+  );
+  for (const draft of drafts) assert.deepEqual(route(draft, context), ["%cardio", undefined, undefined, true]);
+  assert.deepEqual(app.afterOpening(type("Yes", context), true), {}, "a draft stays a follow-up");
+});
+
+test("a draft keeps its thread when a later message comes, and waits until its people are named", () => {
+  const context = inThread(MIRA);
+  const draft = type("Yes", context);
+  const later = { ...context, newest: 6, question: 6 };
+  assert.equal(app.answeredKey({ ...draft, subject: app.settledSubject(draft, context) }, later), 5);
+  assert.equal(app.answeredKey(EMPTY, later), 6);
+  assert.equal(app.settledSubject(draft, later), undefined);
+  assert.equal(planOf(draft, { ...context, lookup: undefined }), undefined);
+  assert.equal(planOf({ ...draft, quote: 3 }, context), undefined);
+  assert.deepEqual(route({ ...draft, quote: 3 }, { ...context, lookup: { key: 3 } }), [["otto", "mira"], 3, true, false]);
+});
+
+test("a routine follow-up warns of people who are off duty, except the holder", () => {
+  const context = inThread(MIRA);
+  const warning = (lane) => app.offDutyHint(hintsOf(EMPTY, context).audience, lane, ["otto", "mira"], context.role)?.join("");
+  assert.deepEqual(["routine", "urgent"].map(warning), ["Otto is off duty, so this does not ring unless it is urgent.", undefined]);
 });
 
 test("quick replies are offered for somebody else's message until the user writes something", () => {
@@ -168,7 +231,7 @@ test("a quick reply must also be chosen again when a colleague answers its STAT 
 
 test("a message goes to the open conversation, trimmed, with its priority and photo", () => {
   const draft = { ...EMPTY, text: " Bed 4\n", lane: "stat", picture: "jpeg" };
-  const rest = { text: "Bed 4", lane: "stat", photo: "jpeg", personal: false, ends_draft: true };
+  const rest = { text: "Bed 4", lane: "stat", photo: "jpeg", personal: true, ends_draft: true };
   assert.deepEqual(planOf(draft, showing([])).request, { to: "alice", ...rest });
   assert.deepEqual(planOf(draft, showing([], { chat: "%cardio" })).request, { to: "%cardio", ...rest });
   assert.deepEqual(planOf(draft, inTeam([])).request, { team: "icu", also: [], ...rest });
@@ -178,13 +241,13 @@ test("blank text is not sent, nor a caption whose photo is not ready", () => {
   const context = showing([stat()]);
   assert.equal(planOf(type(" \n", context), context), undefined);
   assert.equal(planOf({ ...type("The wound", context), scaling: {} }, context), undefined);
-  assert.equal(planOf({ ...EMPTY, picture: "jpeg" }, context).request.photo, "jpeg");
+  assert.equal(planOf({ ...EMPTY, picture: "jpeg" }, context, "acknowledge").request.photo, "jpeg");
 });
 
 test("a text may have 65,536 bytes", () => {
   const context = showing([stat()]);
   const longest = "é".repeat(32_768);
-  assert.equal(planOf(type(longest, context), context).request.text, longest);
+  assert.equal(planOf(type(longest, context), context, "acknowledge").request.text, longest);
   assert.deepEqual(planOf(type(`${longest}.`, context), context), { problem: "This message is too long. Send it in parts." });
 });
 

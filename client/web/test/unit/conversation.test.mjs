@@ -12,10 +12,10 @@ const appearance = (message, members) => app.appearanceOf(message, { stuck: fals
 const overdue = (members) => outgoing({ lane: "stat", overdue: { told: [], dismissed: false, ...members } });
 
 test("recall is offered for the user's own messages, once", () => {
-  assert.equal(appearance(outgoing({ state: "waiting" })).offersRecall, true);
-  assert.equal(appearance(outgoing({ state: "read" })).offersRecall, true);
-  assert.equal(appearance(outgoing({ recalled: { time: at(10) } })).offersRecall, false);
-  assert.equal(appearance(incoming()).offersRecall, false);
+  assert.equal(app.actionsOf(outgoing({ state: "waiting" }), true).recall, true);
+  assert.equal(app.actionsOf(outgoing({ state: "read" }), true).recall, true);
+  assert.equal(app.actionsOf(outgoing({ recalled: { time: at(10) } }), true).recall, false);
+  assert.equal(app.actionsOf(incoming(), true).recall, false);
 });
 
 test("offline, only a queued message is recalled at once", () => {
@@ -44,7 +44,7 @@ test("an overdue STAT offers the recipient's number, or else that of the latest 
   const told = [{ chat: "@bob", phone: "2001" }, { chat: "@eve", phone: "2002" }, { chat: "@kim" }];
   assert.deepEqual(app.calleeOf(overdue({ told, phone: "4711" })), { number: "4711" });
   assert.deepEqual(app.calleeOf(overdue({ told })), { number: "2002", cover: told[1] });
-  assert.deepEqual(appearance(overdue({ phone: "4711" })).warnings, ["Not acknowledged. Call now. No cover was told."]);
+  assert.deepEqual(appearance(overdue({ phone: "4711" })).warnings, ["Not acknowledged. No cover was told."]);
   assert.equal(appearance(overdue()).warningTone, "failed");
 });
 
@@ -219,4 +219,55 @@ test("a conversation opens at a correction, not at the page that it replaces", (
   assert.equal(opens(incoming({ key: 1 }), incoming({ key: 2, unreached: true })), 2);
   assert.equal(opens(), undefined);
   assert.equal(app.jumpLabel([stat({ withdrawn })]), "1 unread message");
+});
+
+test("a message can be answered and forwarded, except a notice, a withdrawn page and what is written in a group", () => {
+  const offers = (members, writable = true) =>
+    Object.entries(app.actionsOf(incoming(members), writable)).flatMap(([name, is]) => (is ? name : []));
+  assert.deepEqual(offers({}), ["reply", "forward"]);
+  assert.deepEqual(offers({ chat: "#group-22222222222222" }), ["reply"]);
+  assert.deepEqual(offers({ withdrawn: { reason: "replaced" } }), ["reply"]);
+  assert.deepEqual([offers({ from: "wardpost" }), offers({ recalled: {} }), offers({}, false)], [[], [], []]);
+});
+
+test("a quotation says what is wrong with its message, repeats no outdated text and cuts no word", () => {
+  const shown = (members) => Object.values(app.quotationOf({ from: "bob", key: 1, text: "Give 10 mg", ...members })).filter(Boolean);
+  assert.deepEqual(shown({}), ["bob", "Give 10 mg"]);
+  assert.deepEqual(shown({ key: undefined }), ["bob", "This message is not on this device"]);
+  assert.deepEqual(shown({ recalled: true, mine: true }), ["You", "This message was recalled"]);
+  assert.deepEqual(shown({ withdrawn: true }), ["bob", "This message was replaced or cancelled"]);
+  assert.deepEqual(shown({ unauthenticated: true }), ["bob", "Sender not verified", "Give 10 mg"]);
+  assert.equal(shown({ text: `${"a".repeat(77)} 1000 mg` })[1], `${"a".repeat(77)} …`);
+});
+
+test("in a person's conversation, anybody else's message names its writer", () => {
+  assert.equal(appearance(incoming({ from: "bob" })).showsSender, true);
+  assert.equal(appearance(incoming({ to: [{ person: "me" }, { person: "bob" }] })).showsSender, true);
+});
+
+test("a second taker is added below the first, and only a STAT that nobody awaits has ended", () => {
+  const [bob, eve] = [
+    { person: "bob", time: at(9, 2), verified: true },
+    { person: "eve", time: at(9, 3) },
+  ];
+  const taken = stat({ acknowledged: { ...eve, by: "recipient" }, takers: [bob, eve], done: { ...bob, time: at(9, 9) } });
+  assert.deepEqual(
+    app.answersOf(taken).map((phrase) => phrase.join("")),
+    ["Acknowledged by bob, 09:02", "The server reports: acknowledged by eve, 09:03", "Marked done by bob, 09:09"],
+  );
+  const ended = [taken, { ...taken, acknowledgeable: false }, outgoing({ lane: "stat" }), { ...overdue(), acknowledged: bob }];
+  assert.deepEqual(
+    ended.map((message) => appearance(message).ended),
+    [false, true, false, false],
+  );
+});
+
+test("a copy says who vouches for it and that its correction is missing, and its history is not late", () => {
+  const notes = (members) => appearance(incoming({ passed_by: { person: "bob" }, ...members })).warnings.join();
+  assert.match(notes({ sealing: "gateway" }), /^Only bob vouches for this automated message/);
+  assert.equal(notes({ sealing: "gateway", unauthenticated: true }), "Sender not verified. Call before you act on it.");
+  assert.match(notes({ withdrawn: { reason: "replaced", time: at(10) } }), /The correction is not here: ask bob/);
+  assert.match(notes({ late: true }), /^Late/);
+  assert.equal(notes({ late: true, page: {} }), "");
+  assert.match(appearance(outgoing({ recalled: { outcome: "removed", copies: true } })).warnings.join(), /copies may remain/);
 });

@@ -84,8 +84,8 @@ test("a message that will not arrive says why", () => {
 
 test("an overdue STAT says to call, and which cover was told", () => {
   const overdue = (...told) => ({ lane: "stat", state: "delivered", overdue: { told, dismissed: false } });
-  assert.deepEqual(notes(overdue()), ["Not acknowledged. Call now. No cover was told."]);
-  assert.deepEqual(notes(overdue({ chat: "@bob", name: "Bob" }, { chat: "#icu" })), ["Not acknowledged. Call now. Cover told: Bob, #icu."]);
+  assert.deepEqual(notes(overdue()), ["Not acknowledged. No cover was told."]);
+  assert.deepEqual(notes(overdue({ chat: "@bob", name: "Bob" }, { chat: "#icu" })), ["Not acknowledged. Cover told: Bob, #icu."]);
   assert.equal(status(overdue()), "Delivered");
   assert.equal(shown(briefStatusOf(outgoing(overdue()))), "! Not acknowledged");
 });
@@ -166,7 +166,7 @@ test("a message says where it comes from, and in which capacity", () => {
 
 test("a STAT that a restore may have stopped says so in place of its covers", () => {
   assert.deepEqual(notes({ lane: "stat", state: "delivered", overdue: { told: [], dismissed: false, restored: true } }), [
-    "Not acknowledged. Call now. The service was restored, and may no longer escalate it.",
+    "Not acknowledged. The service was restored, and may no longer escalate it.",
   ]);
 });
 
