@@ -149,7 +149,7 @@ test("a team reply reaches no later pager, none with Team only, and only the one
     await ann.message(text).getByRole("button", { name: "Acknowledge", disabled: false }).waitFor();
   }
   await ann.sees("This answers the STAT from hal");
-  await ann.quickReply("On my way");
+  await ann.quickReply("On my way", TAKE);
   await ann.sees("This answers the STAT from gus");
   await ann.tap("Team only");
   await ann.sees("This message does not answer the STAT from gus");
