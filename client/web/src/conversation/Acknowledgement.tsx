@@ -71,7 +71,7 @@ function Done({ message }: Pick<Props, "message">): VNode {
   return (
     <div ref={ref} class="answers">
       <button type="button" class="button done" aria-disabled={!steady} onClick={guard(finish)}>
-        Done
+        {message.handed_on ? "Done for me" : "Done"}
       </button>
       <Problem text={action.problem} />
     </div>
