@@ -7,8 +7,6 @@ export interface View {
   peer?: Peer;
   /** The key of a message to show instead of the newest. */
   at?: number;
-  /** The user has come from New message. */
-  fresh?: boolean;
 }
 
 export type Open = (peer: Peer, at?: number) => void;

@@ -14,12 +14,12 @@ const [PAGE, QUESTION, ANSWER, NOTE] = ["Bed 7 has a pulse of 32", "What is her 
 const ward = new Ward();
 let nurse, holder, cover, successor, wire;
 
-/** Relays a port of the gateway, and holds everything back for `delayMs` each way. It counts the WebSockets. */
+/** Relays a port of the gateway, and holds everything back for `delayMs` each way. */
 async function relay(port) {
-  const state = { delayMs: 0, webSockets: 0 };
+  const state = { delayMs: 0, connections: 0 };
   const server = createServer((near) => {
     const far = connect(port, "127.0.0.1");
-    near.once("data", (bytes) => (state.webSockets += /^upgrade: websocket/im.test(bytes)));
+    state.connections++;
     for (const [from, to] of [
       [near, far],
       [far, near],
@@ -31,16 +31,6 @@ async function relay(port) {
   });
   await once(server.listen(0, "127.0.0.1").unref(), "listening");
   return Object.assign(state, { port: server.address().port });
-}
-
-async function enrol(user) {
-  const link = new URL(await ward.link(user));
-  link.port = wire.port;
-  const phone = new Phone(ward);
-  await phone.launch(link.href);
-  await phone.choosePin("");
-  await phone.button("New message").waitFor();
-  return phone;
 }
 
 const bubble = (phone, text) => phone.page.locator(".message", { has: phone.page.locator(".text", { hasText: text }) });
@@ -70,7 +60,8 @@ async function fits(phone, button, picture) {
       const [messages, names, send] = await Promise.all(parts.map((part) => part.boundingBox()));
       const notes = await phone.page.locator(".composer .notes").boundingBox();
       assert.ok(messages.height >= 64 && send.height >= 44 && send.y + send.height <= view.y + view.height);
-      assert.ok(names.y >= notes.y - 1 && names.y + names.height <= notes.y + notes.height + 1);
+      // The box of a word is a little higher than its line.
+      assert.ok(names.y >= notes.y - 3 && names.y + names.height <= notes.y + notes.height + 3, JSON.stringify({ names, notes }));
     });
   }
   await phone.layout(PHONE);
@@ -88,9 +79,10 @@ before(async () => {
   await ward.ctl("role", "add", "cardio", "--name", ROLE);
   await ward.ctl("role", "assign", "cardio", "mira", "--until", "8h");
   await ward.ctl("role", "escalate", "cardio", "otto:3s");
-  wire = await relay(Number(new URL(ward.url).port));
-  [nurse, holder, cover, successor] = await all(["noor", "mira", "otto", "sam"], enrol);
-  assert.ok(wire.webSockets >= 4, "every phone is connected through the relay");
+  wire = await relay(Number(ward.info.gateways[0].ws.split(":")[1]));
+  await ward.reconfigure((text) => text.replace(/^( +gateways:).*/m, `$1 ws://127.0.0.1:${wire.port}/mqtt`));
+  [nurse, holder, cover, successor] = await all(["noor", "mira", "otto", "sam"], (user) => Phone.enrolled(ward, user, { pin: "" }));
+  assert.ok(wire.connections >= 4, "every phone is connected through the relay");
   wire.delayMs = ROUND_TRIP_MS / 2;
 });
 after(() => ward.stop());
@@ -101,7 +93,11 @@ test("a page keeps one thread through a cover, a change of shift and a forward",
   // The holder is silent.
   await nurse.find(ROLE);
   await nurse.sees(`To ${ROLE} (Mira Holt)`);
-  await nurse.send(PAGE, "STAT");
+  await nurse.tap("STAT");
+  await nurse.tap("May reach Mira Holt, Otto Brandt");
+  await nurse.page.getByRole("dialog").getByRole("list").filter({ hasNotText: "At most a notice" }).waitFor();
+  await nurse.tap("Close");
+  await nurse.send(PAGE);
   await all([holder, cover], (phone) => phone.sees(PAGE));
   await all([holder, cover], (phone) => phone.open("Noor Vance"));
   await all([holder, cover], (phone) => phone.shows([PAGE]));

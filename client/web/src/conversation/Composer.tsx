@@ -115,8 +115,6 @@ interface Props {
   pagers?: Pager[];
   /** In a role's conversation. */
   role?: Holding;
-  /** The user has come to write a new page. */
-  fresh: boolean;
   /** Those that are loaded. */
   messages?: Message[];
   /** A new object each time that the user chooses Reply. */
@@ -125,7 +123,7 @@ interface Props {
 }
 
 export function Composer(props: Props): VNode {
-  const { chat, name, newest, answerable, started, shown, pagers = [], fresh, messages, replying, onSent } = props;
+  const { chat, name, newest, answerable, started, shown, pagers = [], messages, replying, onSent } = props;
   const [draft, change] = useDraft(chat);
   const [answered, setAnswered] = useState(false);
   const [options, setOptions] = useState(false);
@@ -141,7 +139,6 @@ export function Composer(props: Props): VNode {
   const write = (members: Partial<Draft>): void => change(afterWriting(draftOf(chat), context, members));
 
   useLayoutEffect(() => setAnswered(false), [newest]);
-  useLayoutEffect(() => change(afterOpening(draftOf(chat), fresh)), [fresh]);
   useLayoutEffect(() => {
     if (shown.length > 0 && draft.fresh) change(afterOpening(draftOf(chat), false));
   }, [shown.at(-1)?.key]);

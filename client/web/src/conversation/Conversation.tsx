@@ -1,14 +1,14 @@
 import type { VNode } from "preact";
 import { useCallback, useRef, useState } from "preact/hooks";
 
-import { isRole, parseAddress, SERVICE_CHAT } from "../address";
+import { parseAddress, SERVICE_CHAT } from "../address";
 import { CallIcon } from "../call/Call";
 import type { Chat, Message, Peer } from "../device/api";
 import { useDirect, useDirectChat } from "../direct/direct";
 import { groupSize } from "../groups/Members";
 import { PeerOffDuty } from "../pages/Duty";
 import { Holder, RoleWarning, useHolding } from "../roles/Holder";
-import { ask } from "../session";
+import { ask, refresh } from "../session";
 import { peerName } from "../text";
 import { Avatar } from "../ui/Avatar";
 import { Banners } from "../ui/Banners";
@@ -31,13 +31,11 @@ interface Props {
   /** Absent until the first message. */
   chat?: Chat;
   at?: number;
-  /** The user has come from New message. */
-  fresh?: boolean;
   open: Open;
   onBack: () => void;
 }
 
-export function Conversation({ peer, chat, at, fresh = false, open, onBack }: Props): VNode {
+export function Conversation({ peer, chat, at, open, onBack }: Props): VNode {
   const history = useHistory(peer.chat, chat?.unread ?? 0, chat?.last.key ?? 0, at);
   const list = useRef<HTMLDivElement>(null);
   const shown = useShown(list, history.messages);
@@ -45,12 +43,13 @@ export function Conversation({ peer, chat, at, fresh = false, open, onBack }: Pr
   const [dialog, setDialog] = useState<{ action: string; key: number }>();
   const [replying, setReplying] = useState<{ message: Message }>();
   const chosen = history.messages?.find(({ key }) => key === dialog?.key);
-  const close = (): void => setDialog(undefined);
+  // The menu reports that it has closed after the dialog that it leads to has opened.
+  const close = (): void => setDialog((now) => (now === dialog ? undefined : now));
   const act = useCallback<Act>((action, message) => {
     const key = message.quote?.key;
     setDialog({ action, key: message.key });
     if (action === "reply") setReplying({ message });
-    if (action === "quoted" && key) ask("thread", { key }).then(({ thread }) => thread && open({ chat: thread.chat }, key), close);
+    if (action === "quoted" && key) ask("thread", { key }).then(({ thread }) => thread && open({ chat: thread.chat }, key), refresh);
   }, []);
   const started = chat?.last.change === "create" && chat.unread === 0; // Its starter has come to write.
   const title = useFocus<HTMLHeadingElement>(chat !== undefined && !started && !hasKeyboard());
@@ -123,7 +122,6 @@ export function Conversation({ peer, chat, at, fresh = false, open, onBack }: Pr
           shown={shown}
           pagers={chat?.pagers}
           role={role}
-          fresh={fresh && isRole(peer.chat)}
           messages={history.messages}
           replying={replying}
           onSent={() => at && showNewest()}

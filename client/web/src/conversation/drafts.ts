@@ -1,8 +1,9 @@
 // What has been typed but not sent. It follows the typing into the device's encrypted store, and is kept nowhere else.
 import { useEffect, useState } from "preact/hooks";
 
+import { isRole } from "../address";
 import { ask } from "../session";
-import { type Draft, EMPTY, isWorthKeeping } from "./compose";
+import { afterOpening, type Draft, EMPTY, isWorthKeeping } from "./compose";
 
 const SAVE_MS = 500;
 
@@ -60,6 +61,12 @@ export function changeDraft(chat: string, members: Partial<Draft>): void {
   drafts.set(chat, { ...draftOf(chat), ...members });
   unsaved.add(chat);
   timer ??= setTimeout(saveDrafts, SAVE_MS);
+}
+
+/** Call it when the user opens a conversation. A role that they have `searched` for starts a new page. */
+export function openDraft(chat: string, searched: boolean): void {
+  const fresh = searched && isRole(chat);
+  if (fresh || drafts.has(chat)) changeDraft(chat, afterOpening(draftOf(chat), fresh));
 }
 
 /** Leaves the stored draft to `send`, which deletes it in the message's commit. After a crash, exactly one of them is there. */

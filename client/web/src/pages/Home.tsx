@@ -4,7 +4,7 @@ import { useEffect, useState } from "preact/hooks";
 
 import { CallNow } from "../call/Call";
 import { Conversation } from "../conversation/Conversation";
-import { hasUnsavedDrafts, useDrafts } from "../conversation/drafts";
+import { hasUnsavedDrafts, openDraft, useDrafts } from "../conversation/drafts";
 import type { Chat, Message, State } from "../device/api";
 import { useCalendar } from "../platform/calendar";
 import { usePush } from "../platform/push";
@@ -70,8 +70,10 @@ export function Home({ state, update, onLock }: { state: State; update?: () => v
   useCalendar();
   const push = usePush(state.online);
   const [settings, setSettings] = useState(false);
-  const open: Open = ({ chat, name, title, department, group }, at) =>
-    go({ peer: { chat, name, title, department, group }, at, fresh: view.searching && at === undefined });
+  const open: Open = ({ chat, name, title, department, group }, at) => {
+    openDraft(chat, view.searching === true && at === undefined);
+    go({ peer: { chat, name, title, department, group }, at });
+  };
   const show = (peer: Chat, { key }: Message): void => open(peer, key === peer.last.key ? undefined : key);
   function toList(): void {
     setSettings(false);
@@ -134,15 +136,7 @@ export function Home({ state, update, onLock }: { state: State; update?: () => v
           )}
         </section>
         {view.peer && chats && drafts ? (
-          <Conversation
-            key={`${view.peer.chat} ${view.at}`}
-            peer={chat ?? view.peer}
-            chat={chat}
-            at={view.at}
-            fresh={view.fresh && !view.searching}
-            open={open}
-            onBack={back}
-          />
+          <Conversation key={`${view.peer.chat} ${view.at}`} peer={chat ?? view.peer} chat={chat} at={view.at} open={open} onBack={back} />
         ) : (
           <p class="conversation empty">Choose a conversation, or start a new one.</p>
         )}
