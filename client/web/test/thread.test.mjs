@@ -162,7 +162,7 @@ test("a page keeps one thread through a cover, a change of shift and a forward",
   // The successor reads it all.
   await successor.open("Noor Vance");
   await all([nurse, holder, cover, successor], (phone) => phone.shows([PAGE, QUESTION, ANSWER, NOTE]));
-  await says(successor, PAGE, `Passed on by Otto Brandt. Written to ${ROLE}.`);
+  await says(successor, PAGE, /Passed on by Otto Brandt\. Written .* to Cardiology on call\./);
   assert.deepEqual(await successor.page.locator(".message .note").allInnerTexts(), [], "nothing is unverified or late");
   await says(cover, PAGE, "This device passed it on to Sam Berg");
   await all([nurse, holder], (phone) => says(phone, NOTE, "The page went with it to Sam Berg"));

@@ -58,9 +58,10 @@ export function actionsOf(message: Message, writable: boolean): Record<"reply" |
   return { reply, forward: reply && !isGroup(chat) && !withdrawn && state !== "unreadable", recall: mine && !recalled };
 }
 
-/** Who passed a message on, and to whom it was written. */
-export function passingOf({ passed_by, addressed }: Message): Phrase | undefined {
-  return passed_by && ["Passed on by ", memberName(passed_by), addressed ? `. Written to ${peerName(addressed)}.` : "."];
+/** Who passed a message on, and when and to whom it was written. */
+export function passingOf({ passed_by, addressed, written }: Message): Phrase | undefined {
+  const to = addressed ? ` to ${peerName(addressed)}` : "";
+  return passed_by && ["Passed on by ", memberName(passed_by), `. Written ${moment(written)}${to}.`];
 }
 
 /** Who got a message apart from the conversation's address. */

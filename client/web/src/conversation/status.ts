@@ -209,7 +209,6 @@ const isAutomated = ({ sealing, mine, passed_by, unauthenticated }: Message): bo
 
 function incomingNotes(message: Message): (string | false | undefined)[] {
   const { passed_by: passer } = message;
-  const isHistory = passer !== undefined && message.page !== undefined; // It comes with its page, and so is always old.
   return [
     passer && isAutomated(message) && `Only ${memberName(passer)} vouches for this automated message. Check it before you act on it.`,
     message.state === "unreadable" && "This message could not be decrypted. If it is not resent, ask the sender.",
@@ -219,9 +218,9 @@ function incomingNotes(message: Message): (string | false | undefined)[] {
     message.replaced && "Replaces a forged message. Tell your administrator.",
     message.late &&
       !message.recalled &&
-      !isHistory &&
+      !passer && // A copy is always old, and says when it was written (`passingOf`).
       `Late: written ${moment(message.written)}, received ${moment(message.received ?? 0)}. Check that it still applies.`,
-    message.claimed !== undefined && !isHistory && `May be old: written ${moment(message.claimed)} by the sender's clock.`,
+    message.claimed !== undefined && `May be old: written ${moment(message.claimed)} by the sender's clock.`,
     message.missing && "An earlier message is missing. Ask the sender.",
     message.changed && "Safety number changed. This person may have a new device.",
   ];

@@ -262,12 +262,12 @@ test("a second taker is added below the first, and only a STAT that nobody await
   );
 });
 
-test("a copy says who vouches for it and that its correction is missing, and its history is not late", () => {
+test("a copy says who vouches for it and that its correction is missing, and when it was written", () => {
   const notes = (members) => appearance(incoming({ passed_by: { person: "bob" }, ...members })).warnings.join();
   assert.match(notes({ sealing: "gateway" }), /^Only bob vouches for this automated message/);
   assert.equal(notes({ sealing: "gateway", unauthenticated: true }), "Sender not verified. Call before you act on it.");
   assert.match(notes({ withdrawn: { reason: "replaced", time: at(10) } }), /The correction is not here: ask bob/);
-  assert.match(notes({ late: true }), /^Late/);
-  assert.equal(notes({ late: true, page: {} }), "");
+  assert.equal(notes({ late: true }), "");
+  assert.equal(app.passingOf(incoming({ passed_by: { person: "bob" }, written: at(9, 0, 1) })).join(""), "Passed on by bob. Written Yesterday, 09:00.");
   assert.match(appearance(outgoing({ recalled: { outcome: "removed", copies: true } })).warnings.join(), /copies may remain/);
 });
