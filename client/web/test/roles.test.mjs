@@ -185,8 +185,13 @@ test("a vacant role says where a message goes, and the sender learns that only a
   await ann.send("Bed 2: K 7.2");
   const { id } = await received(sam, "Bed 2: K 7.2");
   const dev = await ward.terminal("dev"); // Too late for a key part.
-  await sam.wardpost("decline", id);
+  await ann.close(); // Nobody who has the text may be online to pass it on.
+  await sam.wardpost("stop");
+  await renal("assign", "dev", "--until", "1h");
   await eventually(() => dev.wardpost("ack", id));
+  await dev.wardpost("stop");
+  await ann.launch();
+  await ann.open("Renal on call");
   await ann.sees("Dev Patel saw only a notice, not your text.");
   const call = ann.message("Bed 2: K 7.2").getByRole("link", { name: "Call Dev Patel" });
   assert.equal(await call.getAttribute("href"), "tel:4712");

@@ -67,7 +67,7 @@ test("an overdue STAT warns its sender everywhere, and its cover is reminded unt
   await ward.ctl("policy", "set", "stat_deadline_s", "600");
   await ann.find("Cy Lindqvist");
   await ann.send("Bed 4: K 6.1", "STAT");
-  // Ben becomes the cover only after it was encrypted, so he gets the notice.
+  // Ben becomes the cover only after it was encrypted, so the text has to be passed on to him.
   await eventually(async () => assert.equal((await cy.history("ann")).length, 1));
   await cy.wardpost("duty", "off", "ben");
   await cy.wardpost("decline", (await cy.history("ann"))[0].id);
@@ -82,10 +82,10 @@ test("an overdue STAT warns its sender everywhere, and its cover is reminded unt
   await ann.button("Dismiss").waitFor({ state: "detached" });
   await ann.row("Cy Lindqvist").getByText("Not acknowledged:").waitFor();
 
-  await ben.sees("Cy Lindqvist has not acknowledged a STAT from Ann Öberg");
+  await ben.sees("For Cy Lindqvist. It was not acknowledged, and you are the cover.");
   await ben.audit();
-  await ben.open("wardpost");
-  await ben.sees("Notice from the Wardpost service");
+  await ben.open("Ann Öberg");
+  await ben.shows(["Bed 4: K 6.1"]);
   await ben.audit();
   await ben.page.waitForFunction(() => window.rings >= 2, undefined, { timeout: 90_000, polling: 500 });
   await ben.tap("Acknowledge");
@@ -228,7 +228,7 @@ test("the recipient's banner says that the cover has taken the STAT, and a corre
   await lab("ann", "K 7.2", "stat", "k");
   await eventually(async () => cy.wardpost("ack", (await cy.history("lab"))[0].id));
   const waiting = ann.page.locator(".banner.stat.unanswered");
-  await waiting.getByText(/Acknowledged by Cy Lindqvist \(cover\)/).waitFor();
+  await waiting.getByText(/cknowledged by Cy Lindqvist \(cover\)/).waitFor();
   await ann.audit();
 
   await lab("ann", `K 3.6 ${"corrected ".repeat(25)}`, "stat", "k");

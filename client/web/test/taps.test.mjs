@@ -179,12 +179,13 @@ test("without the recipient's number it calls a cover, and a cover can call the 
   await cy.wardpost("decline", (await cy.history("ann")).at(-1).id);
   assert.equal(await dialled(() => link("Call #icu", "aside").tap()), ICU);
 
-  // With the text, a cover is in the sender's conversation. Ann becomes one too late for that, and gets the notice.
-  await ward.ctl("user", "cover", "cy", "none");
-  await ben.wardpost("send", "cy", "Bed 7 now", "--lane", "stat");
-  const id = await eventually(async () => (await cy.history("ben")).at(-1).id);
-  await cy.wardpost("duty", "off", "ann");
-  await cy.wardpost("decline", id);
+  // Ann gets only the notice, because everybody who has the text is offline when the page reaches her.
+  await ward.ctl("role", "add", "cardio");
+  await ward.ctl("role", "assign", "cardio", "cy", "--until", "1h");
+  await ben.wardpost("send", "%cardio", "Bed 7 now", "--lane", "stat");
+  await eventually(async () => assert.deepEqual(await cy.texts("ben"), ["Bed 7 now"]));
+  for (const terminal of [ben, cy]) await terminal.wardpost("stop");
+  await ward.ctl("role", "assign", "cardio", "ann", "--until", "1h");
   await ann.open("wardpost");
   assert.equal(await dialled(() => link("Call Ben Okafor").tap()), BEN);
   await ann.audit();

@@ -93,11 +93,7 @@ test("a page keeps one thread through a cover, a change of shift and a forward",
   // The holder is silent.
   await nurse.find(ROLE);
   await nurse.sees(`To ${ROLE} (Mira Holt)`);
-  await nurse.tap("STAT");
-  await nurse.tap("May reach Mira Holt, Otto Brandt");
-  await nurse.page.getByRole("dialog").getByRole("list").filter({ hasNotText: "At most a notice" }).waitFor();
-  await nurse.tap("Close");
-  await nurse.send(PAGE);
+  await nurse.send(PAGE, "STAT");
   await all([holder, cover], (phone) => phone.sees(PAGE));
   await all([holder, cover], (phone) => phone.open("Noor Vance"));
   await all([holder, cover], (phone) => phone.shows([PAGE]));
