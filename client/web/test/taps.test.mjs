@@ -3,6 +3,7 @@ import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
 
 import { offeredBiometric } from "./authenticator.mjs";
+import { TAKE } from "./phone.mjs";
 import { countTaps, tapsInManual, TASKS } from "./taps.mjs";
 import { eventually, Ward } from "./ward.mjs";
 
@@ -174,7 +175,7 @@ test("the recipient of an overdue STAT is one tap away, in the banner, the messa
 
 test("without the recipient's number it calls a cover, and a cover can call the sender", async () => {
   await ward.ctl("user", "cover", "cy", "#icu");
-  await ann.send("Bed 6 now", "STAT");
+  await ann.send("Bed 6 now", "STAT", TAKE);
   await ann.status("Bed 6 now", /Delivered/);
   await cy.wardpost("decline", (await cy.history("ann")).at(-1).id);
   assert.equal(await dialled(() => link("Call #icu", "aside").tap()), ICU);
