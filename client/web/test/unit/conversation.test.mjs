@@ -268,6 +268,9 @@ test("a copy says who vouches for it and that its correction is missing, and whe
   assert.equal(notes({ sealing: "gateway", unauthenticated: true }), "Sender not verified. Call before you act on it.");
   assert.match(notes({ withdrawn: { reason: "replaced", time: at(10) } }), /The correction is not here: ask bob/);
   assert.equal(notes({ late: true }), "");
-  assert.equal(app.passingOf(incoming({ passed_by: { person: "bob" }, written: at(9, 0, 1) })).join(""), "Passed on by bob. Written Yesterday, 09:00.");
+  assert.equal(
+    app.passingOf(incoming({ passed_by: { person: "bob" }, written: at(9, 0, 1) })).join(""),
+    "Passed on by bob. Written Yesterday, 09:00.",
+  );
   assert.match(appearance(outgoing({ recalled: { outcome: "removed", copies: true } })).warnings.join(), /copies may remain/);
 });
