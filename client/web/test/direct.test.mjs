@@ -149,6 +149,7 @@ test("the conversation outlives the cluster, and is then recorded once", needs, 
   await bob.message("bed 4 now").scrollIntoViewIfNeeded();
   await bob.message("bed 4 now").getByRole("button", { name: "Acknowledge" }).click();
   await ann.sees("Acknowledged by bob");
+  await bob.tap("Done"); // An open page would outlast the deletion of its conversation.
   await ann.audit();
   await ann.page.screenshot({ path: join(ROOT, "build/screenshots/direct.png") });
 
