@@ -71,6 +71,26 @@ test("a message that was seen in the list is not called unread", async () => {
   await eventually(async () => assert.match(await cy.wardpost("status", id), /already read/));
 });
 
+test("a STAT that was taken stays on top, and its recall has a banner until Done", async () => {
+  const { id } = JSON.parse(await cy.wardpost("send", "ann", "Bay 5 now", "--lane", "stat", "-o", "json"));
+  await ann.tap("Acknowledge");
+  await ann.message("Bay 5 now").getByText("Acknowledged by").waitFor();
+  await ben.wardpost("send", "--team", "icu", "Cake in the office");
+  await ann.sees("unread in other conversations");
+  await ann.audit();
+  await ann.toList();
+  const first = ann.page.locator(".rows > li").first();
+  await first.filter({ hasText: "Bay 5 now" }).getByText("Not done yet").waitFor();
+  await cy.wardpost("recall", id);
+  const banner = ann.page.getByRole("alert").filter({ hasText: "Cy Lindqvist recalled a STAT that you took." });
+  await banner.waitFor();
+  await ann.audit();
+  await banner.getByRole("button", { name: "Done" }).tap();
+  await banner.waitFor({ state: "detached" });
+  await first.getByText("Cake in the office").waitFor();
+  await ann.open("#icu");
+});
+
 test("a recalled STAT leaves a marker, and no banner or notification", async () => {
   await ann.toList();
   await ann.installed();

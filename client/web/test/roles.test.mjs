@@ -94,7 +94,7 @@ test("a STAT to a role can be called about and recalled, also from its covers", 
   await stat("Wrong patient", "Omar Haddad, Sam Berg, Priya Raman");
   await priya.sees("Wrong patient");
   for (const person of [omar, sam]) await received(person, "Wrong patient");
-  const call = ann.page.locator(".overdue").getByRole("link", { name: "Call now" });
+  const call = ann.page.getByRole("link", { name: "Call now" }); // There is only one.
   assert.equal(await call.getAttribute("href"), "tel:4711");
   await ann.button("Recall this message").last().press("Enter"); // Each cover's receipt moves it.
   await ann.tap("Recall");
@@ -157,6 +157,8 @@ test("going off duty keeps the role and says so, and two taps hand it over", asy
   });
   await roleBar(/Cardiology on call is no longer yours\. Now: Omar Haddad until/);
   await priya.sees(`${ROLE} stopped being yours`);
+  await roleBar("You passed on 2 pages.");
+  await eventually(async () => assert.ok((await received(omar, "Bed 9: new murmur")).taken));
   await priya.audit();
   await role("assign", "sam", "--until", "1h"); // Priya's app finds that out during the next test.
 });
@@ -194,6 +196,23 @@ test("a vacant role says where a message goes, and the sender learns that only a
 });
 
 test("a former holder's bar follows later changes of the holder", () => roleBar("is no longer yours. Now: Sam Berg until"));
+
+test("a shift that ended while the app was closed offers to pass on its open pages", async () => {
+  await role("assign", "priya", "--until", "1h");
+  await roleBar("is yours until");
+  await sam.wardpost("send", "%cardio", "Bed 5: VT", "--lane", "stat");
+  await priya.tap("Acknowledge");
+  await priya.message("Bed 5: VT").getByText("Acknowledged by").waitFor();
+  await priya.close();
+  await role("assign", "omar", "--until", "1h");
+  await priya.launch();
+  await priya.tap("Pass on 1 open page");
+  await priya.page.getByRole("checkbox", { name: "Bed 5: VT", checked: true }).waitFor();
+  await priya.audit();
+  await priya.tap("Pass on 1 page to Omar Haddad");
+  await roleBar("You passed on 1 page.");
+  await eventually(async () => assert.ok((await omar.history("sam")).find(({ text }) => text === "Bed 5: VT")?.taken));
+});
 
 test("a hand-over to somebody who cannot be woken is questioned, and the role's senders are warned", async () => {
   await role("assign", "priya", "--until", "1h");

@@ -30,9 +30,11 @@ interface Props {
   at?: number;
   open: Open;
   onBack: () => void;
+  /** What Back leads to: the count of messages that are unread elsewhere. */
+  badge?: VNode;
 }
 
-export function Conversation({ peer, chat, at, open, onBack }: Props): VNode {
+export function Conversation({ peer, chat, at, open, onBack, badge }: Props): VNode {
   const history = useHistory(peer.chat, chat?.unread ?? 0, chat?.last.key ?? 0, at);
   const list = useRef<HTMLDivElement>(null);
   const shown = useShown(list, history.messages);
@@ -60,6 +62,7 @@ export function Conversation({ peer, chat, at, open, onBack }: Props): VNode {
     <section class="conversation" aria-label="Conversation" data-direct={direct}>
       <header class="bar">
         <IconButton name="back" label="Back" onClick={onBack} />
+        {badge}
         <Avatar peer={peer} />
         <div class="lines">
           <h1 ref={title} tabIndex={-1}>

@@ -1,11 +1,11 @@
 import type { VNode } from "preact";
 import { useEffect, useRef, useState } from "preact/hooks";
 
-import type { Lane, Message, State } from "../device/api";
+import { isUnread, type Lane, type Message, type State } from "../device/api";
 import { clearNotifications, type Kind, notify, withdraw } from "../platform/notify";
 import { ring } from "../platform/ring";
 import { ask, useEvents, useLoaded } from "../session";
-import { announcementsOf, isTakenBack, occasionOf, settledLanes, spokenText } from "./announcements";
+import { announcementsOf, isRecalledAfterTaking, isTakenBack, occasionOf, settledLanes, spokenText } from "./announcements";
 
 const REMEMBERED_MAX = 1000;
 
@@ -25,8 +25,8 @@ function useWithdrawal(kind: Kind, holds: boolean | undefined): void {
   }, [holds]);
 }
 
-/** Closes the notification of a message that its sender took back, unless it also stands for others. */
-async function withdrawFor({ key }: Message): Promise<void> {
+/** Closes the notification of a message that was taken back or has given way to its text, unless it also stands for others. */
+async function withdrawFor(key: number): Promise<void> {
   withdraw("stat", key);
   for (const lane of settledLanes(await ask("chats", {}))) withdraw(lane);
 }
@@ -51,7 +51,8 @@ export function Announcer({ state, discreet }: { state: State; discreet: boolean
   const { value: open } = useLoaded(
     () => ask("chats", {}),
     [state.locked],
-    ({ event, message }) => event === "delete" || ["stat", "urgent"].includes((message as Message | undefined)?.lane ?? ""),
+    ({ event, message }) =>
+      event === "delete" || event === "remove" || ["stat", "urgent"].includes((message as Message | undefined)?.lane ?? ""),
   );
 
   /** Returns whether it was news. */
@@ -64,20 +65,27 @@ export function Announcer({ state, discreet }: { state: State; discreet: boolean
     return true;
   }
 
+  async function hear(message: Message): Promise<void> {
+    const answer = message.page && isUnread(message) ? await ask("thread", { key: message.key }).catch(() => undefined) : undefined;
+    for (const { tone, kind, spoken } of announcementsOf(message, state, answer?.thread?.page)) {
+      if (once(tone, kind, message) && spoken) setLatest(message);
+    }
+  }
+
   useEvents((event) => {
+    if (event.event === "remove") withdrawFor(event.key as number).catch(() => undefined);
     if (event.event === "remind") announce("stat", "stat", (event.stat as Message).key);
     if (event.event !== "message") return;
     const message = event.message as Message;
-    if (isTakenBack(message)) withdrawFor(message).catch(() => undefined);
-    for (const { tone, kind, spoken } of announcementsOf(message)) {
-      if (once(tone, kind, message) && spoken) setLatest(message);
-    }
+    if (isTakenBack(message)) withdrawFor(message.key).catch(() => undefined);
+    void hear(message);
   });
   useUnsentWarning(state.waiting_stat > 0);
   useWithdrawal("unsent", state.locked ? undefined : state.waiting_stat > 0);
   useWithdrawal("stat", open && open.unacknowledged !== undefined);
   useWithdrawal("overdue", open && open.overdue !== undefined);
   useWithdrawal("delayed", open && open.delayed !== undefined);
+  useWithdrawal("recalled", open && (open.taken ?? []).some(isRecalledAfterTaking));
   useWithdrawal("reopen", state.locked);
   // A tab that takes over in the background receives nothing until the PIN is entered.
   useEffect(() => {

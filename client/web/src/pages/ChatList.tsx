@@ -1,18 +1,23 @@
 import type { ComponentChildren, VNode } from "preact";
-import { useRef } from "preact/hooks";
+import { useId, useRef } from "preact/hooks";
 
 import { formatAddress, isRole, parseAddress } from "../address";
 import { draftOf } from "../conversation/drafts";
 import { usePreviewed } from "../conversation/reading";
 import { briefStatusOf, capacityOf, takerOf } from "../conversation/status";
-import type { Chat, Message, Peer } from "../device/api";
+import type { Chat, Lists, Message, Peer } from "../device/api";
+import { useRecheck } from "../platform/recheck";
 import { ask, useLoaded } from "../session";
-import { brief, LANES, namesakesAmong, peerName, preview, senderName } from "../text";
+import { brief, LANES, namesakesAmong, now, peerName, preview } from "../text";
 import { Avatar } from "../ui/Avatar";
 import { Icon } from "../ui/Icon";
 import { Identity } from "../ui/Identity";
 import type { Open } from "../view";
-import { draftsOnly, draftTag, rowsOf } from "./rows";
+import { draftsOnly, draftTag, type OpenItem, rowsOf, unreadElsewhere, writerOf } from "./rows";
+import { Done, Takers } from "./Taken";
+
+const ITEMS_SHOWN = 3;
+const RECHECK_MS = 60_000;
 
 interface RowProps {
   peer: Peer;
@@ -23,9 +28,12 @@ interface RowProps {
   namesake?: boolean;
   onClick: () => void;
   children?: ComponentChildren;
+  /** Further lines of the row, and further controls after it. */
+  notes?: ComponentChildren;
+  below?: ComponentChildren;
 }
 
-export function Row({ peer, style = "", time, current, namesake, onClick, children }: RowProps): VNode {
+export function Row({ peer, style = "", time, current, namesake, onClick, children, notes, below }: RowProps): VNode {
   return (
     <li>
       <button type="button" class={`row ${style}`} aria-current={current ? "true" : undefined} onClick={onClick}>
@@ -41,8 +49,10 @@ export function Row({ peer, style = "", time, current, namesake, onClick, childr
             </span>
           )}
           <span class="line detail">{children}</span>
+          {notes}
         </span>
       </button>
+      {below}
     </li>
   );
 }
@@ -53,6 +63,7 @@ export function Preview({ message }: { message: Message }): VNode {
   const spelled = status?.tone === "failed" || takerOf(message)?.by === "cover";
   const text = useRef<HTMLSpanElement>(null);
   usePreviewed(text, message);
+  const writer = writerOf(message);
   return (
     <>
       {status && (
@@ -69,9 +80,10 @@ export function Preview({ message }: { message: Message }): VNode {
       )}
       <span ref={text} class="preview">
         {message.unauthenticated && "Sender not verified: "}
-        {parseAddress(message.chat).kind !== "user" && !message.mine && !message.change && (
+        {message.passed_by && "Passed on: "}
+        {writer && (
           <>
-            <bdi>{senderName(message)}</bdi>:{" "}
+            <bdi>{writer}</bdi>:{" "}
           </>
         )}
         <bdi>{preview(message)}</bdi>
@@ -101,22 +113,63 @@ function DraftTag({ chat }: { chat: string }): VNode {
   return <span class="tag">{draftTag(draftOf(chat).lane)}</span>;
 }
 
+/** The row already shows the last message, and the text of one that was replaced is outdated. */
+function Item({ item, chat, user, show }: { item: OpenItem; chat: Chat; user: string; show: Props["show"] }): VNode {
+  const { message, why, look, offersDone } = item;
+  const id = useId();
+  const isLast = message.key === chat.last.key;
+  return (
+    <div class="open-item">
+      <button type="button" id={id} class="lines" onClick={() => show(chat, message)}>
+        <span class="line">
+          <bdi class={`tag ${look}`}>{why}</bdi>
+          <span class="reader-only">{peerName(chat)}</span>
+        </span>
+        {!isLast && message.withdrawn?.reason !== "replaced" && (
+          <span class="line detail">
+            <Preview message={message} />
+          </span>
+        )}
+        {!isLast && <Takers message={message} user={user} />}
+      </button>
+      {offersDone && <Done message={message} about={id} />}
+    </div>
+  );
+}
+
+/** Stands on the Back button of a conversation. */
+export function UnreadElsewhere({ chats, current }: { chats: Chat[]; current: string }): VNode | null {
+  const { count, lane } = unreadElsewhere(chats, current);
+  if (count === 0) return null;
+  return (
+    <span class={`count elsewhere ${lane}`}>
+      {count > 99 ? "99+" : count}
+      {lane !== "routine" && <span aria-hidden="true">!</span>}
+      <span class="reader-only"> unread in other conversations{lane !== "routine" && `, including ${LANES[lane]}`}</span>
+    </span>
+  );
+}
+
 interface Props {
-  chats: Chat[];
+  lists: Lists;
+  user: string;
   /** The chats that have a draft. */
   drafts: string[];
   current?: string;
   open: Open;
+  show: (chat: Chat, message: Message) => void;
 }
 
-export function ChatList({ chats, drafts, current, open }: Props): VNode {
+export function ChatList({ lists, user, drafts, current, open, show }: Props): VNode {
+  const { chats } = lists;
+  useRecheck(RECHECK_MS); // An unanswered message leaves the top as it ages.
   const unbegun = draftsOnly(drafts, chats);
   if (chats.length + unbegun.length === 0)
     return <p class="scroll empty">No messages yet. Find a colleague or a team by name to write the first.</p>;
   const hasNamesake = namesakesAmong(chats);
   return (
     <ul class="scroll rows">
-      {rowsOf(chats).map(({ chat, style, priority }) => (
+      {rowsOf(lists, now()).map(({ chat, style, priority, items }) => (
         <Row
           key={chat.chat}
           peer={chat}
@@ -125,6 +178,15 @@ export function ChatList({ chats, drafts, current, open }: Props): VNode {
           current={chat.chat === current}
           namesake={hasNamesake(chat)}
           onClick={() => open(chat)}
+          notes={<Takers message={chat.last} user={user} />}
+          below={
+            <>
+              {items.slice(0, ITEMS_SHOWN).map((item) => (
+                <Item key={item.message.key} item={item} chat={chat} user={user} show={show} />
+              ))}
+              {items.length > ITEMS_SHOWN && <p class="open-item detail">And {items.length - ITEMS_SHOWN} more in this conversation</p>}
+            </>
+          }
         >
           <Preview message={chat.last} />
           {drafts.includes(chat.chat) && <DraftTag chat={chat.chat} />}

@@ -114,7 +114,10 @@ export function GoOffDuty({ user, held, until, onClose }: { user: string; held: 
       {held.map((role) => (
         <HeldRole key={role.chat} role={role} warning="Going off duty does not end that, and your cover does not get its messages." />
       ))}
-      <p class="hint">Colleagues see this before they write to you. Messages still reach you.</p>
+      <p class="hint">
+        Colleagues see this before they write to you. <b>Urgent and STAT messages still ring.</b> Routine ones arrive silently, unless they
+        are for a role that you hold or a page that is yours.
+      </p>
       <Until label="Off duty until (optional)" field={end} initial={until} />
       <input
         type="search"

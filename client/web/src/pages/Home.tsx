@@ -16,14 +16,14 @@ import { Banners } from "../ui/Banners";
 import { Icon, IconButton } from "../ui/Icon";
 import type { Open, View } from "../view";
 import { isWorking, type StatAlert, statAlertsOf } from "./alerts";
-import { ChatList } from "./ChatList";
+import { ChatList, UnreadElsewhere } from "./ChatList";
 import { OwnOffDuty } from "./Duty";
 import { SoundWarning, WakeWarning } from "./Notifications";
 import { useNotified } from "./notified";
 import { Outage } from "./Outage";
 import { Search } from "./Search";
 import { Settings } from "./Settings";
-import { Overdue, Unacknowledged, Unsent } from "./StatBanners";
+import { Overdue, Recalled, Unacknowledged, Unsent } from "./StatBanners";
 
 // It outlives the lock screen, so that unlocking returns to the same place.
 let lastView: View = {};
@@ -79,9 +79,9 @@ export function Home({ state, update, onLock }: { state: State; update?: () => v
   useNotified(lists, state.clock_offset, { toList, show });
   const search = (): void => go({ ...view, searching: true });
   const chat = chats?.find((other) => other.chat === view.peer?.chat);
-  const { unacknowledged, overdue, delayed, call, unread } = statAlertsOf(lists, view);
+  const { unacknowledged, recalled, overdue, delayed, call, unread } = statAlertsOf(lists, view);
   const banner = (Banner: typeof Overdue, alert?: StatAlert): VNode | undefined =>
-    alert && <Banner key={alert.message.key} {...alert} show={() => show(alert.peer, alert.message)} />;
+    alert && <Banner key={alert.message.key} {...alert} user={state.user} show={() => show(alert.peer, alert.message)} />;
   const listed = !view.searching && (!view.peer || twoPanes);
 
   return (
@@ -89,6 +89,7 @@ export function Home({ state, update, onLock }: { state: State; update?: () => v
       <aside aria-label="Alerts">
         <Banners place={view} beside={call && <CallNow message={call} />}>
           {banner(Unacknowledged, unacknowledged)}
+          {banner(Recalled, recalled)}
           {banner(Overdue, overdue)}
           {state.waiting_stat > 0 && <Unsent />}
           {banner(Overdue, delayed)}
@@ -124,7 +125,9 @@ export function Home({ state, update, onLock }: { state: State; update?: () => v
                 <IconButton name="settings" label="Settings" onClick={() => setSettings(true)} />
               </header>
               <RoleBar own={roles} offDuty={state.off_duty} />
-              {chats && <ChatList chats={chats} drafts={drafts ?? []} current={view.peer?.chat} open={open} />}
+              {lists && (
+                <ChatList lists={lists} user={state.user} drafts={drafts ?? []} current={view.peer?.chat} open={open} show={show} />
+              )}
               <button type="button" class="button primary compose" onClick={search}>
                 <Icon name="write" />
                 New message
@@ -133,7 +136,15 @@ export function Home({ state, update, onLock }: { state: State; update?: () => v
           )}
         </section>
         {view.peer && chats && drafts ? (
-          <Conversation key={`${view.peer.chat} ${view.at}`} peer={chat ?? view.peer} chat={chat} at={view.at} open={open} onBack={back} />
+          <Conversation
+            key={`${view.peer.chat} ${view.at}`}
+            peer={chat ?? view.peer}
+            chat={chat}
+            at={view.at}
+            open={open}
+            onBack={back}
+            badge={twoPanes ? undefined : <UnreadElsewhere chats={chats} current={view.peer.chat} />}
+          />
         ) : (
           <p class="conversation empty">Choose a conversation, or start a new one.</p>
         )}

@@ -5,26 +5,28 @@ import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
 import { CallNow } from "../call/Call";
 import { calleeOf, noNumberFor } from "../call/callee";
 import { Answers, Close } from "../conversation/Acknowledgement";
-import { acknowledgementOf } from "../conversation/message";
 import { endsInView, usePreviewed } from "../conversation/reading";
-import { capacityOf, closingNote, failedAnswer, takerOf, whyHere } from "../conversation/status";
+import { capacityOf, closingNote, failedAnswer, memberName, whyHere } from "../conversation/status";
 import { isUnread } from "../device/api";
 import { ask } from "../session";
-import { isPreviewWhole, peerName, preview } from "../text";
+import { isPreviewWhole, moment, peerName, preview, senderName } from "../text";
 import { Problem, useAction } from "../ui/action";
 import { Icon } from "../ui/Icon";
 import { Named } from "../ui/Named";
 import { useSteady } from "../ui/steady";
 import { callAdviceOf, cautionsOf, overdueWordsOf, type StatAlert } from "./alerts";
+import { writerOf } from "./rows";
+import { Done, Takers } from "./Taken";
 
 const UNSENT_MS = 3000;
 
 interface Props extends StatAlert {
+  user: string;
   show: () => void;
 }
 
 /** It offers Acknowledge only if it shows the whole message. Acknowledging opens the conversation, for a reply. */
-export function Unacknowledged({ message, peer, more, show }: Props): VNode {
+export function Unacknowledged({ message, peer, more, user, show }: Props): VNode {
   const excerpt = useRef<HTMLParagraphElement>(null);
   usePreviewed(excerpt, message);
   const [clipped, setClipped] = useState(false);
@@ -42,7 +44,7 @@ export function Unacknowledged({ message, peer, more, show }: Props): VNode {
     return endsInView(text?.getBoundingClientRect(), text?.closest(".banner-list")?.getBoundingClientRect()).every(Boolean);
   }
   const read = clipped || !isPreviewWhole(message) ? show : undefined;
-  const taken = takerOf(message) && acknowledgementOf(message);
+  const writer = writerOf(message);
   return (
     <div class="banner stat unanswered" data-brief={`STAT from ${peerName(peer)}`}>
       <Icon name="bell" />
@@ -50,15 +52,13 @@ export function Unacknowledged({ message, peer, more, show }: Props): VNode {
         <button type="button" onClick={show}>
           {isUnread(message) && "Unread "}STAT: <bdi>{peerName(peer)}</bdi>
         </button>
-        {Array.isArray(taken) && (
-          <p role="status">
-            <b>
-              <Named phrase={taken} />
-            </b>
-          </p>
-        )}
+        <p role="status">
+          <Takers message={message} user={user} />
+        </p>
         <p ref={excerpt} class="excerpt" dir="auto">
           {cautionsOf(message)}
+          {message.passed_by && <Named phrase={["(Passed on by ", memberName(message.passed_by), ") "]} />}
+          {writer && <Named phrase={["", writer, ": "]} />}
           {preview(message)}
         </p>
         {(message.addressed ?? message.unreached) && (
@@ -75,8 +75,25 @@ export function Unacknowledged({ message, peer, more, show }: Props): VNode {
   );
 }
 
+/** The user may be on the way, so it stays until they mark the page done. */
+export function Recalled({ message, more, show }: Props): VNode {
+  return (
+    <div class="banner overdue unanswered" role="alert" data-brief={`STAT recalled by ${senderName(message)}`}>
+      <Icon name="warning" />
+      <div class="words">
+        <button type="button" onClick={show}>
+          <bdi>{senderName(message)}</bdi> recalled a STAT that you took.
+        </button>
+        <p class="extra">It was written {moment(message.written)}. If you have acted on it, call them.</p>
+        {more && <small class="extra">More were recalled.</small>}
+      </div>
+      <Done message={message} />
+    </div>
+  );
+}
+
 /** Also for an urgent message that is delayed. */
-export function Overdue({ message, peer, more, show }: Props): VNode {
+export function Overdue({ message, peer, more, shown, show }: Props): VNode {
   const words = overdueWordsOf(message, peer);
   const action = useAction();
   const { ref, steady, guard } = useSteady<HTMLDivElement>(message.id);
@@ -94,7 +111,7 @@ export function Overdue({ message, peer, more, show }: Props): VNode {
         {more && <small class="extra">{words.more}</small>}
       </div>
       <div ref={ref} class="answers">
-        <CallNow message={message} />
+        {!shown && <CallNow message={message} />}
         {message.closable && <Close message={message} />}
         <button type="button" class="button extra" aria-disabled={!steady} onClick={guard(dismiss)}>
           Dismiss

@@ -5,17 +5,22 @@ import type { Chat, Lists, Message, State } from "../device/api";
 import type { Push } from "../platform/push";
 import { count, peerName, type Phrase, preview } from "../text";
 import type { View } from "../view";
+import { isRecalledAfterTaking } from "./announcements";
 
 export interface StatAlert {
   message: Message;
   peer: Chat;
   /** Another one takes its place when it is dealt with. */
   more: boolean;
+  /** It is the last message of the open conversation, which has its call button. */
+  shown: boolean;
 }
 
 export interface StatAlerts {
   /** The first STAT that the user must answer. */
   unacknowledged?: StatAlert;
+  /** The first that was recalled after the user took it. */
+  recalled?: StatAlert;
   /** The first of the user's own that nobody has answered in time. */
   overdue?: StatAlert;
   /** The first of the user's own urgent messages that no device has taken in time. */
@@ -26,17 +31,18 @@ export interface StatAlerts {
   unread?: Chat;
 }
 
-function firstOf([message, next]: Message[], chats: Chat[]): StatAlert | undefined {
+function firstOf([message, next]: Message[], chats: Chat[], followed?: Chat): StatAlert | undefined {
   const peer = chats.find(({ chat }) => chat === message?.chat);
   if (!message || !peer) return undefined;
-  return { message, peer, more: next !== undefined };
+  return { message, peer, more: next !== undefined, shown: message.key === followed?.last.key };
 }
 
 /** Whether the user has left the conversation list. */
 export const isWorking = ({ peer, searching }: View): boolean => peer !== undefined || searching === true;
 
 export function statAlertsOf(lists: Lists | undefined, view: View): StatAlerts {
-  const { chats = [], unacknowledged = [], overdue = [], delayed = [] } = lists ?? {};
+  const { chats = [], unacknowledged = [], overdue = [], delayed = [], taken = [] } = lists ?? {};
+  const recalled = taken.filter(isRecalledAfterTaking);
   const atEnd = view.at === undefined && !view.searching;
   const followed = atEnd ? chats.find(({ chat }) => chat === view.peer?.chat) : undefined;
   // The last message of the open conversation has its own button.
@@ -44,17 +50,19 @@ export function statAlertsOf(lists: Lists | undefined, view: View): StatAlerts {
   const unread = chats.find((chat) => chat.stat && chat.chat !== waiting[0]?.chat && chat !== followed);
   return {
     unacknowledged: firstOf(waiting, chats),
-    overdue: firstOf(overdue, chats),
-    delayed: firstOf(delayed, chats),
-    call: waiting.length > 0 ? overdue[0] : undefined,
+    recalled: firstOf(recalled, chats),
+    overdue: firstOf(overdue, chats, followed),
+    delayed: firstOf(delayed, chats, followed),
+    call: waiting.length + recalled.length > 0 && overdue[0]?.key !== followed?.last.key ? overdue[0] : undefined,
     unread: isWorking(view) ? unread : undefined,
   };
 }
 
-/** Whom the banner of an overdue STAT or a delayed urgent message says to call. */
+/** Whom the banner of an overdue STAT or a delayed urgent message says to call. Where a button says that, it only names the recipient. */
 export function callAdviceOf(message: Message, peer: Chat): Phrase {
+  if (calleeOf(message)) return ["It is for ", peerName(peer), "."];
   if (!isForLeaver(message)) return [peer.group ? "Call somebody in " : "Call ", peerName(peer), " now."];
-  const cover = calleeOf(message)?.cover ?? message.overdue?.told.at(-1);
+  const cover = message.overdue?.told.at(-1);
   return cover ? ["Call ", peerName(cover), " now."] : ["Call for help now.", "", ""];
 }
 
@@ -89,10 +97,11 @@ export interface LockedAlert {
 
 /** What is waiting, without names or text. */
 export function lockedAlertsOf(lists: Lists | undefined, unread: number): LockedAlert[] {
-  const { chats = [], unacknowledged } = lists ?? {};
+  const { chats = [], unacknowledged, taken } = lists ?? {};
   const stat = chats.some((chat) => chat.stat);
   const alerts: LockedAlert[] = [];
   if (unacknowledged && !stat) alerts.push({ text: "A STAT needs your acknowledgement", look: "stat" });
+  if (taken?.some(isRecalledAfterTaking)) alerts.push({ text: "A STAT that you took was recalled", look: "stat" });
   if (unread === 0) return alerts;
   const text = count(unread, "unread message");
   if (stat) alerts.push({ text: `${text}, including STAT`, look: "stat" });

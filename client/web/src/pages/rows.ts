@@ -1,20 +1,97 @@
 // The rows of the conversation list: their order and their marks.
-import type { Chat, Lane } from "../device/api";
+import { isRole, userChat } from "../address";
+import { memberName, names, REPORTED, takerOf } from "../conversation/status";
+import type { Chat, Lane, Lists, Message } from "../device/api";
+import { moment, type Phrase, senderName } from "../text";
+
+const UNANSWERED_MS = 3_600_000; // As long as the device takes a later message for a part of the same page.
+
+/** A message that keeps its conversation at the top of the list. */
+export interface OpenItem {
+  message: Message;
+  why: string;
+  look: "stat" | "urgent" | "";
+  offersDone?: boolean;
+}
 
 export interface ChatRow {
   chat: Chat;
   style: "" | "unread" | "unread stat";
   /** The highest priority among the unread messages, unless it is routine. */
   priority?: Exclude<Lane, "routine">;
+  items: OpenItem[];
 }
 
-function rowOf(chat: Chat): ChatRow {
-  if (chat.stat) return { chat, style: "unread stat", priority: "stat" };
-  return { chat, style: chat.unread ? "unread" : "", priority: chat.urgent ? "urgent" : undefined };
+const WITHDRAWN = { recalled: "Recalled", cancelled: "Cancelled", replaced: "Replaced" };
+
+const incomingItem = (message: Message): OpenItem =>
+  takerOf(message) ? { message, why: "Taken by a cover", look: "" } : { message, why: "Needs your answer", look: "stat" };
+
+/** Done ends a page for everybody, so it is not one tap away for somebody who has given the page to a colleague. */
+function takenItem(message: Message): OpenItem {
+  const ending = message.recalled ? "recalled" : message.withdrawn?.reason;
+  if (ending) return { message, why: WITHDRAWN[ending], look: "urgent", offersDone: true };
+  if (message.passed_to) return { message, why: `Passed on to ${names(message.passed_to)}`, look: "" };
+  return { message, why: "Not done yet", look: "", offersDone: true };
 }
 
-/** Conversations with an unread STAT come first. Otherwise the device's order stays, which is newest first. */
-export const rowsOf = (chats: Chat[]): ChatRow[] => [...chats].sort((one, other) => Number(other.stat) - Number(one.stat)).map(rowOf);
+function ownItem(message: Message): OpenItem {
+  if (message.overdue) return { message, why: "Your STAT is overdue", look: "urgent" };
+  if (message.delayed) return { message, why: "Delayed", look: "urgent" };
+  return { message, why: message.lane === "stat" ? "Your STAT is open" : "No answer yet", look: "" };
+}
+
+/** Once somebody has written back, a message in a role's conversation lists its recipients. */
+function isUnanswered({ mine, chat, lane, to, recalled, written, delayed }: Message, now: number): boolean {
+  if (!mine || recalled || lane === "stat") return false;
+  return delayed !== undefined || (isRole(chat) && !to && now - written < UNANSWERED_MS);
+}
+
+function rowOf(chat: Chat, lists: Lists, now: number): ChatRow & { rank: number } {
+  const here = (messages: Message[] = []): Message[] => messages.filter((message) => message.chat === chat.chat);
+  const incoming = here(lists.unacknowledged).map(incomingItem);
+  const taken = here(lists.taken).map(takenItem);
+  const own = [lists.overdue, lists.awaiting, lists.delayed, isUnanswered(chat.last, now) ? [chat.last] : []].flatMap(here).map(ownItem);
+  const items = [...incoming, ...taken, ...own].filter(
+    ({ message }, index, all) => all.findIndex((other) => other.message.key === message.key) === index,
+  );
+  const rank = [chat.stat || incoming.length > 0, chat.urgent, taken.length > 0, own.length > 0, true].indexOf(true);
+  if (chat.stat) return { chat, style: "unread stat", priority: "stat", items, rank };
+  return { chat, style: chat.unread ? "unread" : "", priority: chat.urgent ? "urgent" : undefined, items, rank };
+}
+
+/**
+ * First come open or unread STATs, then unread urgent messages, pages that are not done, and the user's own that wait for
+ * an answer. Within each of these, and after them, the device's order stays, which is newest first.
+ */
+export const rowsOf = (lists: Lists, now: number): ChatRow[] =>
+  lists.chats.map((chat) => rowOf(chat, lists, now)).sort((one, other) => one.rank - other.rank);
+
+/** Who wrote an incoming message, unless the name of its conversation says that. */
+export const writerOf = (message: Message): string | undefined =>
+  message.mine || message.change || message.chat === userChat(message.from) ? undefined : senderName(message);
+
+/** One sentence for each person other than `user` who has taken a page that is not done. */
+export function takersOf(message: Message, user: string): Phrase[] {
+  const first = takerOf(message);
+  const takers = message.takers ?? (first ? [first] : []);
+  if (message.done ?? message.recalled) return [];
+  return takers
+    .filter(({ person }) => person !== user)
+    .map((taker) => [
+      taker.verified ? "Acknowledged by " : `${REPORTED} acknowledged by `,
+      memberName(taker),
+      `${taker.person === first?.person && first.by === "cover" ? " (cover)" : ""}, ${moment(taker.time)}`,
+    ]);
+}
+
+/** What is unread outside the open conversation. */
+export function unreadElsewhere(chats: Chat[], current: string): { count: number; lane: Lane } {
+  const others = chats.filter(({ chat }) => chat !== current);
+  const count = others.reduce((sum, { unread }) => sum + unread, 0);
+  if (others.some(({ stat }) => stat)) return { count, lane: "stat" };
+  return { count, lane: others.some(({ urgent }) => urgent) ? "urgent" : "routine" };
+}
 
 /** The chats that have a draft but no message yet. */
 export const draftsOnly = (drafts: string[], chats: Chat[]): string[] =>

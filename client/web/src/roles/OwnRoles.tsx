@@ -14,6 +14,7 @@ import { Until, untilOf } from "../ui/Until";
 import type { OwnRoles } from "./held";
 import { Holder, useHolding } from "./Holder";
 import { dismissEnded } from "./own";
+import { forgetAttempts, OpenPages, passOn, usePageChoice } from "./PassOn";
 import { checkObstacle, ReachTags, useReach } from "./reach";
 
 const HOUR_MS = 3_600_000;
@@ -69,10 +70,12 @@ function useReady(): boolean {
 
 function ChangeDialog({
   title,
+  onHandedOver,
   onClose,
   children,
 }: {
   title: string;
+  onHandedOver?: (holder: Person) => Promise<void>;
   onClose: () => void;
   children: (change: Change) => ComponentChildren;
 }): VNode {
@@ -83,8 +86,10 @@ function ChangeDialog({
   const ready = useReady();
   async function change(role: Role, holder?: Person): Promise<void> {
     setQuestion(undefined);
+    forgetAttempts(role);
     const until = untilOf(field.current) ?? usualEnd(role);
     await ask("role", { role: role.chat, until, ...(holder ? { holder: holder.person } : { take: true }) }).finally(refresh);
+    if (holder) await onHandedOver?.(holder);
     onClose();
   }
   const apply: Change["apply"] = (role, holder) =>
@@ -98,7 +103,11 @@ function ChangeDialog({
     <Dialog title={title} onClose={onClose}>
       <Problem text={action.problem} />
       {children({ ready, endOf: (role) => chosen || usualEnd(role), apply })}
-      <Until label="Another end (optional)" field={field} onInput={() => setChosen(new Date(field.current?.value ?? "").getTime())} />
+      <Until
+        label="Until a different time (optional)"
+        field={field}
+        onInput={() => setChosen(new Date(field.current?.value ?? "").getTime())}
+      />
       {question && (
         <Unreachable
           question={question}
@@ -181,8 +190,9 @@ function HandOver({ role, onClose }: { role: Role; onClose: () => void }): VNode
     .sort((one, other) => isNext(other) - isNext(one))
     .slice(0, CANDIDATES_SHOWN);
   const reachOf = useReach(found.map(({ person }) => person));
+  const [pages, boxes] = usePageChoice({ chat: role.chat });
   return (
-    <ChangeDialog title={`Hand over ${peerName(role)}`} onClose={onClose}>
+    <ChangeDialog title={`Hand over ${peerName(role)}`} onHandedOver={(holder) => passOn(role, pages, holder)} onClose={onClose}>
       {({ ready, endOf, apply }) => (
         <>
           <p class="hint">
@@ -190,6 +200,7 @@ function HandOver({ role, onClose }: { role: Role; onClose: () => void }): VNode
             {endOf(role) < (role.until ?? 0) && " Then it is yours again."}
           </p>
           <Problem text={error ? explain(error) : ""} />
+          {boxes}
           {value && all.length === 0 && <p>Nobody else may hold it. Ask your administrator.</p>}
           {all.length > CANDIDATES_SHOWN && (
             <input
@@ -269,7 +280,8 @@ function EndedRole({ role }: { role: Role }): VNode {
           </>
         )}
       </div>
-      <IconButton name="close" label={`Dismiss the end of ${peerName(role)}`} onClick={() => dismissEnded(role)} />
+      <IconButton name="close" label={`Dismiss the end of ${peerName(role)}`} onClick={() => (forgetAttempts(role), dismissEnded(role))} />
+      <OpenPages role={present ?? role} />
     </div>
   );
 }

@@ -5,7 +5,7 @@ export interface OwnRoles {
   held: Role[];
   /** Those that the user may take. */
   others: Role[];
-  /** Those that stopped being the user's while the app ran, until that is dismissed. */
+  /** Those that the user lost while the app ran, or with pages that are not done, until that is dismissed. */
   ended: Role[];
 }
 

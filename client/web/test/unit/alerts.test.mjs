@@ -43,6 +43,13 @@ test("an overdue STAT always has a banner, and its call button stays in view beh
   assert.deepEqual(banners({ ...lists, unacknowledged: [fromAlice] }, {}), ["STAT from @alice", "overdue to @eve", "call @eve"]);
 });
 
+test("an overdue STAT has no second call button while its own ends the open conversation", () => {
+  const lists = { chats: [chat(toEve), chat(fromAlice)], overdue: [toEve], unacknowledged: [fromAlice] };
+  const { overdue, call } = app.statAlertsOf(lists, { peer: { chat: "@eve" } });
+  assert.deepEqual([overdue.shown, call], [true, undefined]);
+  assert.equal(app.statAlertsOf(lists, { peer: { chat: "@eve" }, at: 1 }).overdue.shown, false);
+});
+
 test("an unread STAT has a banner only where nothing else shows it", () => {
   const lists = { chats: [chat(fromAlice, { stat: true, unread: 1 })] };
   assert.deepEqual(banners(lists, { peer: { chat: "@bob" } }), ["unread in @alice"]);
@@ -85,11 +92,13 @@ test("a device that will not ring while closed says so, with a button if the use
   assert.deepEqual(seen("unconfigured", "granted"), [true, false]);
 });
 
-const rings = (message) => app.announcementsOf(message).map(({ tone, kind }) => `${tone} tone, ${kind}`);
+const ME = { user: "me" };
+const rings = (message, page, listener = ME) =>
+  app.announcementsOf(message, listener, page).map(({ tone, kind }) => `${tone} tone, ${kind}`);
 
 test("an unread message rings with the tone of its priority", () => {
   for (const lane of ["routine", "urgent", "stat"])
-    assert.deepEqual(app.announcementsOf(incoming({ lane, state: "new" })), [{ tone: lane, kind: lane, spoken: true }]);
+    assert.deepEqual(app.announcementsOf(incoming({ lane, state: "new" }), ME), [{ tone: lane, kind: lane, spoken: true }]);
   assert.deepEqual(rings(stat({ state: "unreadable", new: true })), ["stat tone, stat"]);
   assert.deepEqual(rings(incoming({ state: "read" })), []);
 });
@@ -104,6 +113,53 @@ test("the user's own STAT rings when it is overdue or will not arrive", () => {
   assert.deepEqual(rings({ ...toEve, overdue: { told: [], dismissed: true } }), []);
   for (const state of ["refused", "expired"]) assert.deepEqual(rings(outgoing({ lane: "stat", state })), ["stat tone, failed"]);
   assert.deepEqual(rings(outgoing({ lane: "urgent", state: "refused" })), []);
+});
+
+const unread = (members) => incoming({ state: "new", ...members });
+
+test("off duty, a routine message rings only for a role, a page that is the user's, or a new role", () => {
+  const ringsOffDuty = (members, page) => rings(unread(members), page, { ...ME, off_duty: true }).length > 0;
+  const role = { chat: "%cardio" };
+  for (const members of [{}, { chat: "#icu" }, { change: "add" }, { service: { kind: "role-ended", role } }])
+    assert.equal(ringsOffDuty(members), false, JSON.stringify(members));
+  for (const members of [
+    { lane: "urgent" },
+    { lane: "stat" },
+    { addressed: role },
+    { unreached: true },
+    { service: { kind: "role", role } },
+  ])
+    assert.equal(ringsOffDuty(members), true, JSON.stringify(members));
+  assert.equal(ringsOffDuty({}, stat({ taken: true })), true);
+  assert.equal(ringsOffDuty({}, stat({ done: {} })), false);
+});
+
+test("a forwarded STAT and its history ring once, and not as a STAT that needs an answer", () => {
+  const passed = { passed_by: { person: "bob" } };
+  const page = unread({ lane: "stat", taken: true, ...passed });
+  assert.deepEqual(rings(page), []);
+  assert.deepEqual(rings(unread({ lane: "urgent", ...passed }), page), []);
+  assert.deepEqual(rings(unread({ forwarded_to: [{ person: "me" }] }), page), ["urgent tone, urgent"]);
+  assert.deepEqual(rings(unread({ forwarded_to: [{ person: "eve" }] }), page), ["routine tone, routine"]);
+  assert.deepEqual(rings({ ...page, withdrawn: { reason: "replaced" } }), ["urgent tone, urgent"]);
+  assert.deepEqual(rings({ ...page, acknowledgeable: true }), ["stat tone, stat"]);
+});
+
+test("the replies that follow the user's acknowledgement ring once for their page", () => {
+  const reply = (key, id = "page") => unread({ key, page: { id }, passed_by: { person: "alice" } });
+  assert.deepEqual(rings(reply(2), stat({ taken: true, takers: [{ person: "me" }] })), ["routine tone, routine"]);
+  assert.equal(app.occasionOf("routine", reply(2)), app.occasionOf("routine", reply(3)));
+  assert.notEqual(app.occasionOf("routine", reply(2)), app.occasionOf("routine", reply(3, "another")));
+});
+
+test("a STAT that is recalled after the user took it rings, and has a banner and a line on the lock screen until it is done", () => {
+  const page = incoming({ lane: "stat", acknowledged: {}, taken: true, recalled: {} });
+  const lists = { chats: [chat(page)], taken: [page] };
+  assert.deepEqual(rings(page), ["urgent tone, recalled"]);
+  assert.equal(app.statAlertsOf(lists, { peer: ALICE }).recalled.message, page);
+  assert.deepEqual(app.lockedAlertsOf(lists, 0), [{ text: "A STAT that you took was recalled", look: "stat" }]);
+  assert.deepEqual(rings({ ...page, taken: undefined }), []);
+  assert.equal(app.statAlertsOf({ ...lists, taken: [{ ...page, recalled: undefined }] }, {}).recalled, undefined);
 });
 
 test("a screen reader names the sender, but not on the lock screen", () => {
@@ -160,16 +216,17 @@ test("a delayed urgent message rings and has a banner until it is dismissed", ()
   assert.deepEqual(app.announcementsOf({ ...message, delayed: { dismissed: true } }), []);
 });
 
-test("the banner never says to call somebody who has left", () => {
+test("the banner never says to call somebody who has left, and does not repeat its call button", () => {
   const advice = (members, peer = { chat: "@eve" }) => app.callAdviceOf({ ...toEve, ...members }, peer).join("");
   const left = (...told) => ({ error: "unknown-recipient", overdue: { told, phone: "4203" } });
   assert.equal(advice({ error: "no-device" }), "Call eve now.");
+  assert.equal(advice({ overdue: { told: [], phone: "4203" } }), "It is for eve.");
   assert.equal(advice(left()), "Call for help now.");
   assert.equal(advice(left({ chat: "#desk" })), "Call #desk now.");
-  assert.equal(advice(left({ chat: "@kim", phone: "1" }, { chat: "#desk" })), "Call kim now.");
+  assert.equal(advice(left({ chat: "@kim", phone: "1" }, { chat: "#desk" })), "It is for eve.");
   assert.equal(advice({ error: "unknown-recipient", overdue: undefined, delayed: { phone: "4203" } }), "Call for help now.");
   const group = { title: "Night" };
-  assert.equal(advice({ ...left(), group }, { chat: "#group-b", group }), "Call somebody in Night now.");
+  assert.equal(advice({ error: "unknown-recipient", group }, { chat: "#group-b", group }), "Call somebody in Night now.");
 });
 
 test("a page rings again when it turns out to have reached nobody, but not for other changes", () => {

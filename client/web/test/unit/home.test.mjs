@@ -2,10 +2,10 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 
-import { at, chat, incoming } from "./examples.mjs";
+import { at, chat, incoming, member, outgoing, stat } from "./examples.mjs";
 import { load } from "./load.mjs";
 
-const app = await load("pages/screen", "pages/rows", "roles/held");
+const app = await load("pages/screen", "pages/rows", "roles/held", "roles/handover");
 
 const screen = (state, situation) =>
   app.screenOf(
@@ -34,7 +34,7 @@ test("a device that the cluster refuses says so instead of asking for the PIN, a
 
 const withPerson = (name, members) => chat(incoming({ chat: name }), members);
 
-test("conversations with an unread STAT come first, and the others keep their order", () => {
+test("conversations with an unread STAT or urgent message come first, and the others keep their order", () => {
   const chats = [
     withPerson("@ann"),
     withPerson("@bob", { unread: 3, stat: true, urgent: true }),
@@ -43,15 +43,93 @@ test("conversations with an unread STAT come first, and the others keep their or
     withPerson("@eve", { unread: 1, stat: true }),
   ];
   assert.deepEqual(
-    app.rowsOf(chats).map(({ chat, style, priority }) => [chat.chat, style, priority]),
+    app.rowsOf({ chats }, at(12)).map(({ chat, style, priority }) => [chat.chat, style, priority]),
     [
       ["@bob", "unread stat", "stat"],
       ["@eve", "unread stat", "stat"],
+      ["@di", "unread", "urgent"],
       ["@ann", "", undefined],
       ["@cy", "unread", undefined],
-      ["@di", "unread", "urgent"],
     ],
   );
+});
+
+const marks = (lists, now = at(9, 30)) =>
+  app
+    .rowsOf(lists, now)
+    .map(({ chat, items }) => [chat.chat, ...items.map(({ why, offersDone }) => why + (offersDone ? " [Done]" : ""))].join(" "));
+
+test("what is open stays above newer conversations and says why, also after its banner was dismissed", () => {
+  const [page, taken] = [stat({ key: 1, chat: "@page" }), incoming({ key: 2, chat: "@taken", taken: true })];
+  const open = outgoing({ key: 3, chat: "@open", lane: "stat" });
+  const dismissed = { ...open, key: 4, chat: "@late", overdue: { dismissed: true } };
+  const overdue = { ...dismissed, key: 5, overdue: { dismissed: false } };
+  const delayed = outgoing({ key: 6, chat: "@slow", lane: "urgent", delayed: { dismissed: true } });
+  const chats = [
+    withPerson("@new"),
+    chat(delayed),
+    chat(overdue),
+    chat(open),
+    chat(taken),
+    withPerson("@urgent", { urgent: true }),
+    chat(page),
+  ];
+  assert.deepEqual(marks({ chats, unacknowledged: [page], taken: [taken], overdue: [overdue], awaiting: [overdue, dismissed, open] }), [
+    "@page Needs your answer",
+    "@urgent",
+    "@taken Not done yet [Done]",
+    "@slow Delayed",
+    "@late Your STAT is overdue Your STAT is overdue",
+    "@open Your STAT is open",
+    "@new",
+  ]);
+});
+
+test("a page that was taken says if it was withdrawn, and one that was passed on has no Done in the list", () => {
+  const mark = (members) => marks({ chats: [withPerson("@alice")], taken: [incoming(members)] })[0];
+  assert.equal(mark({ recalled: {}, passed_to: [member("Bob")] }), "@alice Recalled [Done]");
+  assert.equal(mark({ withdrawn: { reason: "cancelled" } }), "@alice Cancelled [Done]");
+  assert.equal(mark({ passed_to: [member("Bob")] }), "@alice Passed on to Bob");
+});
+
+test("a message to a role stays on top for an hour, or until somebody writes back", () => {
+  const mark = (last, now) => marks({ chats: [chat({ ...last, chat: "%cardio" })] }, now)[0];
+  assert.equal(mark(outgoing(), at(9, 59)), "%cardio No answer yet");
+  assert.equal(mark(outgoing(), at(10)), "%cardio");
+  for (const last of [incoming(), outgoing({ to: [member("Bob")] }), outgoing({ recalled: {} }), outgoing({ lane: "stat" })])
+    assert.equal(mark(last), "%cardio");
+});
+
+test("a preview names its writer unless the conversation does", () => {
+  const messages = [
+    incoming(),
+    incoming({ chat: "@bob" }),
+    incoming({ chat: "#icu" }),
+    outgoing(),
+    incoming({ chat: "#icu", change: "add" }),
+  ];
+  assert.deepEqual(messages.map(app.writerOf), [undefined, "Alice Ng", "Alice Ng", undefined, undefined]);
+});
+
+test("every other taker of a page is named, and one who has not signed is only reported", () => {
+  const [bob, eve] = [member("Bob", "", { verified: true }), member("Eve")];
+  const page = stat({ acknowledged: { ...bob, by: "cover" } });
+  const said = (members) => app.takersOf({ ...page, ...members }, "me").map(([before, name, after]) => before + name + after.split(",")[0]);
+  assert.deepEqual(said({ takers: [bob, member("Me"), eve] }), ["Acknowledged by Bob (cover)", "The server reports: acknowledged by Eve"]);
+  assert.deepEqual(said(), ["Acknowledged by Bob (cover)"]);
+  assert.deepEqual(said({ acknowledged: { ...bob, by: "cover", notice_only: true } }), []);
+  assert.deepEqual(said({ done: bob }), []);
+});
+
+test("a conversation counts what is unread in the others, with its highest priority", () => {
+  const chats = [
+    withPerson("@ann", { unread: 1, stat: true }),
+    withPerson("@bob", { unread: 2, urgent: true }),
+    withPerson("@cy", { unread: 4 }),
+  ];
+  assert.deepEqual(app.unreadElsewhere(chats, "@ann"), { count: 6, lane: "urgent" });
+  assert.deepEqual(app.unreadElsewhere(chats, "@cy"), { count: 3, lane: "stat" });
+  assert.deepEqual(app.unreadElsewhere(chats.slice(1), "@bob"), { count: 4, lane: "routine" });
 });
 
 test("a draft has a row even without a conversation, and the draft of a STAT says that it is unsent", () => {
@@ -82,4 +160,28 @@ test("an app that starts offline takes its roles from the notices, in the order 
   const notice = (kind, role, hours) => incoming({ written: at(hours), service: { kind, role: { chat: role }, until: at(20) } });
   const announced = app.announcedIn([notice("role-ended", "%renal", 9), notice("role", "%renal", 8), notice("role", "%cardio", 10)]);
   assert.deepEqual(app.afterAnswer(app.NONE, SILENCE, announced, at(12)).held, [{ chat: "%cardio", until: at(20), mine: true }]);
+});
+
+const forCardio = (members) => incoming({ addressed: { chat: "%cardio" }, ...members });
+
+test("a hand-over proposes the role's pages that can be forwarded and that the holder lacks", () => {
+  const others = [{ passed_to: [member("Bob")] }, { recalled: {} }, { withdrawn: {} }, { group: {} }, { addressed: { chat: "%renal" } }];
+  const taken = [{}, { passed_to: [member("Eve")] }, ...others].map((members, key) => forCardio({ key, ...members }));
+  const keys = (pages) => pages.map(({ key }) => key);
+  assert.deepEqual(keys(app.leftOver(taken, { chat: "%cardio", holder: member("Bob") })), [0, 1]);
+  assert.deepEqual(keys(app.passable(taken)), [0, 1, 2, 6]);
+});
+
+test("a role that ended while the app was closed is shown if it left a page open", () => {
+  const notices = [incoming({ written: at(10), service: { kind: "role-ended", role: { chat: "%cardio" } } })];
+  assert.deepEqual(app.endedWithPages(notices, [forCardio()]), [{ chat: "%cardio", mine: false }]);
+  for (const taken of [undefined, [incoming()], [forCardio({ time: at(11) })], [forCardio({ passed_to: [member("Bob")] })]])
+    assert.deepEqual(app.endedWithPages(notices, taken), []);
+});
+
+test("a forward has failed if the new holder's own copy has", () => {
+  const forward = outgoing({ state: "delivered", people: [member("Ann", "delivered"), member("Bob", "refused", { error: "no-device" })] });
+  assert.equal(app.forwardFailure(forward, "bob"), "This person has not set up Wardpost.");
+  assert.equal(app.forwardFailure(forward, "ann"), "");
+  assert.equal(app.forwardFailure(outgoing({ state: "expired" }), "bob"), "It was not delivered.");
 });

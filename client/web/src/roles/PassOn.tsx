@@ -1,0 +1,116 @@
+// Passing the pages that are not done on to a role's next holder.
+import type { VNode } from "preact";
+import { useState } from "preact/hooks";
+
+import type { Message, Person, Role } from "../device/api";
+import { explain } from "../errors";
+import { ask, refresh, useLoaded, usePerson } from "../session";
+import { count, peerName, preview, senderName } from "../text";
+import { useAction } from "../ui/action";
+import { Dialog } from "../ui/Dialog";
+import { forwardFailure, isFor, leftOver, passable } from "./handover";
+
+interface Attempt {
+  page: Message;
+  holder: Person;
+  /** Of the message that forwards it, unless the device refused to make one. */
+  id?: string;
+  problem: string;
+}
+
+// For each role, the latest that were passed on. They outlive the dialog, which closes when the role changes hands.
+const attempts = new Map<string, Attempt[]>();
+
+export const forgetAttempts = (role: Role): void => void attempts.delete(role.chat);
+
+export async function passOn(role: Role, pages: Message[], holder: Person): Promise<void> {
+  const attempt = (page: Message): Promise<Attempt> =>
+    ask("forward", { key: page.key, to: holder.person }).then(
+      ({ message }) => ({ page, holder, id: message.id, problem: "" }),
+      (error: unknown) => ({ page, holder, problem: explain(error) }),
+    );
+  attempts.set(role.chat, await Promise.all(pages.map(attempt)));
+  refresh();
+}
+
+/** The cluster can refuse a forward after the device has queued it. */
+async function followUp(attempt: Attempt): Promise<Attempt> {
+  const sent = attempt.id && (await ask("message", { id: attempt.id }).catch(() => undefined));
+  return sent ? { ...attempt, problem: forwardFailure(sent.message, attempt.holder.person) } : attempt;
+}
+
+function Excerpt({ page }: { page: Message }): VNode {
+  return (
+    <span class="excerpt">
+      <bdi>{senderName(page)}</bdi>: <bdi>{preview(page)}</bdi>
+    </span>
+  );
+}
+
+/** Returns the chosen pages and their checkboxes. At first, those for the role are chosen that `role.holder` lacks. */
+export function usePageChoice(role: Pick<Role, "chat" | "holder">): [Message[], VNode | false] {
+  const taken = useLoaded(() => ask("chats", {}), []).value?.taken;
+  const [changed, setChanged] = useState<Record<number, boolean>>({});
+  const usual = leftOver(taken, role);
+  const pages = passable(taken).sort((one, other) => Number(isFor(other, role)) - Number(isFor(one, role)));
+  const chosen = pages.filter((page) => changed[page.key] ?? usual.includes(page));
+  const boxes = pages.length > 0 && (
+    <fieldset class="pages">
+      <legend>Pass on pages that are not done</legend>
+      {pages.map((page) => (
+        <label key={page.key}>
+          <input
+            type="checkbox"
+            checked={chosen.includes(page)}
+            onChange={(event) => setChanged({ ...changed, [page.key]: event.currentTarget.checked })}
+          />
+          <Excerpt page={page} />
+        </label>
+      ))}
+    </fieldset>
+  );
+  return [chosen, boxes];
+}
+
+function Offer({ role, holder, onClose }: { role: Role; holder: Person; onClose: () => void }): VNode {
+  const [chosen, boxes] = usePageChoice(role);
+  const action = useAction();
+  const send = (): void => void (chosen.length > 0 && action.run(() => passOn(role, chosen, holder).then(onClose)));
+  return (
+    <Dialog title={peerName(role)} onClose={onClose}>
+      <button type="button" class="button primary" aria-disabled={chosen.length === 0} onClick={send}>
+        <span>
+          Pass on {count(chosen.length, "page")} to <bdi>{peerName(usePerson(holder))}</bdi>
+        </span>
+      </button>
+      {boxes}
+    </Dialog>
+  );
+}
+
+/** For a role that is no longer the user's: what was passed on, what failed, and an offer for the rest. */
+export function OpenPages({ role }: { role: Role }): VNode {
+  const [offering, setOffering] = useState(false);
+  const { value: [lists, tried] = [undefined, []] } = useLoaded(
+    () => Promise.all([ask("chats", {}), Promise.all((attempts.get(role.chat) ?? []).map(followUp))]),
+    [],
+  );
+  const left = leftOver(lists?.taken, role).length;
+  const failed = tried.filter(({ problem }) => problem);
+  return (
+    <>
+      {tried.length > failed.length && <p role="status">You passed on {count(tried.length - failed.length, "page")}.</p>}
+      {failed.map(({ page, problem }) => (
+        <p key={page.key} class="problem" role="alert">
+          <b>Not passed on. Call the new holder.</b> <Excerpt page={page} /> {problem}
+        </p>
+      ))}
+      {left > 0 && role.holder && (
+        <button type="button" class="button" aria-haspopup="dialog" onClick={() => setOffering(true)}>
+          Pass on {count(left, "open page")}
+        </button>
+      )}
+      {offering && role.holder && <Offer role={role} holder={role.holder} onClose={() => setOffering(false)} />}
+    </>
+  );
+}
