@@ -27,12 +27,11 @@ const WITHDRAWN = { recalled: "Recalled", cancelled: "Cancelled", replaced: "Rep
 const incomingItem = (message: Message): OpenItem =>
   takerOf(message) ? { message, why: "Taken by a cover", look: "" } : { message, why: "Needs your answer", look: "stat" };
 
-/** Done ends a page for everybody, so it is not one tap away for somebody who has given the page to a colleague. */
 function takenItem(message: Message): OpenItem {
   const ending = message.recalled ? "recalled" : message.withdrawn?.reason;
   if (ending) return { message, why: WITHDRAWN[ending], look: "urgent", offersDone: true };
-  if (message.passed_to) return { message, why: `Passed on to ${names(message.passed_to)}`, look: "" };
-  return { message, why: "Not done yet", look: "", offersDone: true };
+  const why = message.handed_on ? `Passed on to ${names(message.passed_to ?? [])}` : "Not done yet";
+  return { message, why, look: "", offersDone: true };
 }
 
 function ownItem(message: Message): OpenItem {
@@ -42,10 +41,8 @@ function ownItem(message: Message): OpenItem {
 }
 
 /** Once somebody has written back, a message in a role's conversation lists its recipients. */
-function isUnanswered({ mine, chat, lane, to, recalled, written, delayed }: Message, now: number): boolean {
-  if (!mine || recalled || lane === "stat") return false;
-  return delayed !== undefined || (isRole(chat) && !to && now - written < UNANSWERED_MS);
-}
+const isUnanswered = ({ mine, chat, lane, to, recalled, written }: Message, now: number): boolean =>
+  mine && !recalled && lane !== "stat" && isRole(chat) && !to && now - written < UNANSWERED_MS;
 
 function rowOf(chat: Chat, lists: Lists, now: number): ChatRow & { rank: number } {
   const here = (messages: Message[] = []): Message[] => messages.filter((message) => message.chat === chat.chat);

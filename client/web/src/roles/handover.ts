@@ -10,14 +10,16 @@ export const isFor = ({ addressed }: Message, role: Pick<Role, "chat">): boolean
 
 /** The pages of a role that its present holder has not been given. */
 export const leftOver = (taken: Message[] | undefined, role: Pick<Role, "chat" | "holder">): Message[] =>
-  passable(taken).filter((page) => isFor(page, role) && !page.passed_to?.some(({ person }) => person === role.holder?.person));
+  passable(taken).filter(
+    (page) => isFor(page, role) && !(page.handed_on && page.passed_to?.some(({ person }) => person === role.holder?.person)),
+  );
 
 /** The roles that ended with pages still open, according to the cluster's notices. The app may have been closed then. */
 export function endedWithPages(notices: Message[], taken: Message[] | undefined): Role[] {
   const roles = new Map<string, Role>();
   for (const { service, written } of notices) {
     if (service?.kind !== "role-ended") continue;
-    const isOpen = passable(taken).some((page) => isFor(page, service.role) && !page.passed_to && page.time <= written);
+    const isOpen = passable(taken).some((page) => isFor(page, service.role) && !page.handed_on && page.time <= written);
     if (isOpen) roles.set(service.role.chat, { ...service.role, mine: false });
   }
   return [...roles.values()];

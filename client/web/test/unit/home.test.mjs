@@ -74,22 +74,26 @@ test("what is open stays above newer conversations and says why, also after its 
     withPerson("@urgent", { urgent: true }),
     chat(page),
   ];
-  assert.deepEqual(marks({ chats, unacknowledged: [page], taken: [taken], overdue: [overdue], awaiting: [overdue, dismissed, open] }), [
-    "@page Needs your answer",
-    "@urgent",
-    "@taken Not done yet [Done]",
-    "@slow Delayed",
-    "@late Your STAT is overdue Your STAT is overdue",
-    "@open Your STAT is open",
-    "@new",
-  ]);
+  assert.deepEqual(
+    marks({ chats, unacknowledged: [page], taken: [taken], overdue: [overdue], awaiting: [delayed, overdue, dismissed, open] }),
+    [
+      "@page Needs your answer",
+      "@urgent",
+      "@taken Not done yet [Done]",
+      "@slow Delayed",
+      "@late Your STAT is overdue Your STAT is overdue",
+      "@open Your STAT is open",
+      "@new",
+    ],
+  );
 });
 
-test("a page that was taken says if it was withdrawn, and one that was passed on has no Done in the list", () => {
+test("a page that was taken says if it was withdrawn or forwarded", () => {
   const mark = (members) => marks({ chats: [withPerson("@alice")], taken: [incoming(members)] })[0];
   assert.equal(mark({ recalled: {}, passed_to: [member("Bob")] }), "@alice Recalled [Done]");
   assert.equal(mark({ withdrawn: { reason: "cancelled" } }), "@alice Cancelled [Done]");
-  assert.equal(mark({ passed_to: [member("Bob")] }), "@alice Passed on to Bob");
+  assert.equal(mark({ passed_to: [member("Bob")] }), "@alice Not done yet [Done]");
+  assert.equal(mark({ passed_to: [member("Bob")], handed_on: true }), "@alice Passed on to Bob [Done]");
 });
 
 test("a message to a role stays on top for an hour, or until somebody writes back", () => {
@@ -165,8 +169,16 @@ test("an app that starts offline takes its roles from the notices, in the order 
 const forCardio = (members) => incoming({ addressed: { chat: "%cardio" }, ...members });
 
 test("a hand-over proposes the role's pages that can be forwarded and that the holder lacks", () => {
-  const others = [{ passed_to: [member("Bob")] }, { recalled: {} }, { withdrawn: {} }, { group: {} }, { addressed: { chat: "%renal" } }];
-  const taken = [{}, { passed_to: [member("Eve")] }, ...others].map((members, key) => forCardio({ key, ...members }));
+  const others = [
+    { passed_to: [member("Bob")], handed_on: true },
+    { recalled: {} },
+    { withdrawn: {} },
+    { group: {} },
+    { addressed: { chat: "%renal" } },
+  ];
+  const taken = [{ passed_to: [member("Bob")] }, { passed_to: [member("Eve")], handed_on: true }, ...others].map((members, key) =>
+    forCardio({ key, ...members }),
+  );
   const keys = (pages) => pages.map(({ key }) => key);
   assert.deepEqual(keys(app.leftOver(taken, { chat: "%cardio", holder: member("Bob") })), [0, 1]);
   assert.deepEqual(keys(app.passable(taken)), [0, 1, 2, 6]);
@@ -175,7 +187,7 @@ test("a hand-over proposes the role's pages that can be forwarded and that the h
 test("a role that ended while the app was closed is shown if it left a page open", () => {
   const notices = [incoming({ written: at(10), service: { kind: "role-ended", role: { chat: "%cardio" } } })];
   assert.deepEqual(app.endedWithPages(notices, [forCardio()]), [{ chat: "%cardio", mine: false }]);
-  for (const taken of [undefined, [incoming()], [forCardio({ time: at(11) })], [forCardio({ passed_to: [member("Bob")] })]])
+  for (const taken of [undefined, [incoming()], [forCardio({ time: at(11) })], [forCardio({ handed_on: true })]])
     assert.deepEqual(app.endedWithPages(notices, taken), []);
 });
 
