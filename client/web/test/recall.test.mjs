@@ -89,6 +89,7 @@ test("a STAT that was taken stays on top, and its recall has a banner until Done
   await banner.waitFor({ state: "detached" });
   await first.getByText("Cake in the office").waitFor();
   await ann.open("#icu");
+  await eventually(async () => assert.equal(await ann.page.title(), "Wardpost")); // Nothing is left unread.
 });
 
 test("a recalled STAT leaves a marker, and no banner or notification", async () => {

@@ -113,11 +113,22 @@ function DraftTag({ chat }: { chat: string }): VNode {
   return <span class="tag">{draftTag(draftOf(chat).lane)}</span>;
 }
 
-/** The row already shows the last message, and the text of one that was replaced is outdated. */
-function Item({ item, chat, user, show }: { item: OpenItem; chat: Chat; user: string; show: Props["show"] }): VNode {
+/** With `quoted`, it shows which message it stands for, unless that text is outdated. */
+function Item({
+  item,
+  chat,
+  quoted,
+  user,
+  show,
+}: {
+  item: OpenItem;
+  chat: Chat;
+  quoted: boolean;
+  user: string;
+  show: Props["show"];
+}): VNode {
   const { message, why, look, offersDone } = item;
   const id = useId();
-  const isLast = message.key === chat.last.key;
   return (
     <div class="open-item">
       <button type="button" id={id} class="lines" onClick={() => show(chat, message)}>
@@ -125,12 +136,12 @@ function Item({ item, chat, user, show }: { item: OpenItem; chat: Chat; user: st
           <bdi class={`tag ${look}`}>{why}</bdi>
           <span class="reader-only">{peerName(chat)}</span>
         </span>
-        {!isLast && message.withdrawn?.reason !== "replaced" && (
+        {quoted && message.withdrawn?.reason !== "replaced" && (
           <span class="line detail">
             <Preview message={message} />
           </span>
         )}
-        {!isLast && <Takers message={message} user={user} />}
+        {message.key !== chat.last.key && <Takers message={message} user={user} />}
       </button>
       {offersDone && <Done message={message} about={id} />}
     </div>
@@ -182,7 +193,14 @@ export function ChatList({ lists, user, drafts, current, open, show }: Props): V
           below={
             <>
               {items.slice(0, ITEMS_SHOWN).map((item) => (
-                <Item key={item.message.key} item={item} chat={chat} user={user} show={show} />
+                <Item
+                  key={item.message.key}
+                  item={item}
+                  chat={chat}
+                  quoted={items.length > 1 || item.message.key !== chat.last.key}
+                  user={user}
+                  show={show}
+                />
               ))}
               {items.length > ITEMS_SHOWN && <p class="open-item detail">And {items.length - ITEMS_SHOWN} more in this conversation</p>}
             </>
