@@ -103,6 +103,7 @@ endforeach()
 
 wp_with_bugs(test_machine_role wp_machine)
 wp_bug_test(test_machine_role_bug_NEW_END_NOT_ANNOUNCED NEW_END_NOT_ANNOUNCED COMMAND test_machine_role_bugs)
+wp_bug_test(test_machine_role_bug_OFF_DUTY_SILENCES_ROLE OFF_DUTY_SILENCES_ROLE COMMAND test_machine_role_bugs)
 
 # Every order of a page's events in a small world (explore/README.md).
 wp_test_program(wardpost-explore SOURCES explore/*.c LINK wp_machine)
@@ -115,7 +116,7 @@ else()
 endif()
 wp_with_bugs(wardpost-explore wp_machine)
 foreach(bug ALARM_REPEATED DEADLINE_EARLY LAST_RESORT_SKIPPED RECALL_STAYS_AT_HOME ROLE_STEP_EARLY ROLE_STEP_REPEATED
-    STEPS_OUTLAST_ANSWER HAND_OVER_STOPS_DEADLINE VACANT_DURING_HAND_OVER OVERDUE_NOT_HANDED_OVER NOTICE_ENDS_STAT
+    STEPS_OUTLAST_ANSWER HAND_OVER_STOPS_DEADLINE VACANT_DURING_HAND_OVER OVERDUE_NOT_HANDED_OVER NOTICE_ENDS_STAT REQUEST_STAYS_AT_HOME
     STORED_COUNTS_AS_SHOWN REPLACEMENT_SKIPS_READERS OWNER_NOT_AWAITED FALLBACK_SKIPPED)
   wp_bug_test(test_page_explore_bug_${bug} ${bug} COMMAND wardpost-explore_bugs 2)
 endforeach()
