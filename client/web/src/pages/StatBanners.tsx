@@ -84,7 +84,7 @@ export function Recalled({ message, more, show }: Props): VNode {
         <button type="button" onClick={show}>
           <bdi>{senderName(message)}</bdi> recalled a STAT that you took.
         </button>
-        <p class="extra">It was written {moment(message.written)}. If you have acted on it, call them.</p>
+        <p class="extra">Written {moment(message.written)}. If you have acted on it, call them.</p>
         {more && <small class="extra">More were recalled.</small>}
       </div>
       <Done message={message} />
