@@ -79,7 +79,7 @@ test("an integration's STAT stays on top of newer messages, with unread counts",
   await cy.wardpost("send", "ben", "one");
   await cy.wardpost("send", "ben", "two");
   await eventually(async () => {
-    assert.deepEqual(await ben.page.locator(".row .name").allTextContents(), ["lab", "李 静", "Ann Öberg"]);
+    assert.deepEqual(await ben.page.locator(".row .name").allTextContents(), ["lab", "Ann Öberg", "李 静"]); // Ann's STAT is not done.
     assert.deepEqual(await ben.page.locator(".row .count").allTextContents(), ["1 unread", "2 unread"]);
     assert.equal(await ben.page.title(), "(3) Wardpost");
   });

@@ -177,7 +177,7 @@ test("without the recipient's number it calls a cover, and a cover can call the 
   await ann.send("Bed 6 now", "STAT");
   await ann.status("Bed 6 now", /Delivered/);
   await cy.wardpost("decline", (await cy.history("ann")).at(-1).id);
-  assert.equal(await dialled(() => link("Call #icu", "aside").tap()), ICU);
+  assert.equal(await dialled(() => link("Call #icu", ".message").tap()), ICU);
 
   // With the text, a cover is in the sender's conversation. Ann becomes one too late for that, and gets the notice.
   await ward.ctl("user", "cover", "cy", "none");
