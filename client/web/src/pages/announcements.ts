@@ -22,14 +22,13 @@ function isWork({ addressed, unreached, service }: Message, page?: Message): boo
 
 /** The priority with which an unread message rings, if it does. Only a STAT that can be answered gets a notification that stays. */
 function alertLane(message: Message, { user, off_duty }: Listener, page?: Message): Lane | undefined {
-  const { lane, passed_by, acknowledgeable, withdrawn, forwarded_to } = message;
+  const { lane, passed_by, acknowledgeable, withdrawn } = message;
   if (passed_by && !acknowledgeable) {
     if (withdrawn?.reason === "replaced") return "urgent";
     // A forward or a STAT rings for the thread that it brings. Only replies that follow an acknowledgement come alone.
     if (!page?.taken || !page.takers?.some(({ person }) => person === user)) return undefined;
   }
   if (lane !== "routine") return lane;
-  if (page && page.lane !== "routine" && forwarded_to?.some(({ person }) => person === user)) return "urgent";
   return !off_duty || isWork(message, page) ? lane : undefined;
 }
 

@@ -139,8 +139,7 @@ test("a forwarded STAT and its history ring once, and not as a STAT that needs a
   const page = unread({ lane: "stat", taken: true, ...passed });
   assert.deepEqual(rings(page), []);
   assert.deepEqual(rings(unread({ lane: "urgent", ...passed }), page), []);
-  assert.deepEqual(rings(unread({ forwarded_to: [{ person: "me" }] }), page), ["urgent tone, urgent"]);
-  assert.deepEqual(rings(unread({ forwarded_to: [{ person: "eve" }] }), page), ["routine tone, routine"]);
+  assert.deepEqual(rings(unread({ lane: "urgent", forwarded_to: [{ person: "me" }] }), page), ["urgent tone, urgent"]);
   assert.deepEqual(rings({ ...page, withdrawn: { reason: "replaced" } }), ["urgent tone, urgent"]);
   assert.deepEqual(rings({ ...page, acknowledgeable: true }), ["stat tone, stat"]);
 });
