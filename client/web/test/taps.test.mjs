@@ -178,7 +178,7 @@ test("without the recipient's number it calls a cover, and a cover can call the 
   await ann.send("Bed 6 now", "STAT", TAKE);
   await ann.status("Bed 6 now", /Delivered/);
   await cy.wardpost("decline", (await cy.history("ann")).at(-1).id);
-  assert.equal(await dialled(() => link("Call #icu", "aside").tap()), ICU);
+  assert.equal(await dialled(() => link("Call #icu", ".message").tap()), ICU);
 
   // Ann gets only the notice, because everybody who has the text is offline when the page reaches her.
   await ward.ctl("role", "add", "cardio");
