@@ -541,11 +541,11 @@ static void test_a_covers_missing_keys_are_asked_for_again_within_seconds(void *
 {
     (void)state;
     cat->locked = true;
-    write_to(ann, "bob", "stat", "first");
+    rig_write(ann, "bob", "stat", "first");
     assert_string_equal(held(), "");
     cat->locked = false;
     pass(WP_PLAN_FRESH_MS);
-    write_to(ann, "bob", "stat", "second");
+    rig_write(ann, "bob", "stat", "second");
     assert_string_equal(held(), "cat/phone");
 }
 
