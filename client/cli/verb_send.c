@@ -334,9 +334,9 @@ static void pagers_print(const json_t *pagers, bool reply)
         if (reply && automated) {
             fprintf(stderr, "! this reply does not go to %s (automated sender)\n", user);
         } else if (reply) {
-            fprintf(stderr, "this reply also goes to %s, who paged the team\n", user);
+            fprintf(stderr, "this reply also goes to %s, who is outside the team\n", user);
         } else if (!automated) {
-            fprintf(stderr, "! %s paged this team and did not get this; add --reply\n", user);
+            fprintf(stderr, "! %s is outside this team and did not get this; add --reply\n", user);
         }
     }
     if (reply && json_array_size(pagers) == 0) {

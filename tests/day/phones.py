@@ -246,7 +246,7 @@ class Browser:
             if sent := self.attempt("send", name, f"Bed 4, {message.token}", lane):
                 message.answered = time.time()
                 message.also = [user for user, name in list(self.names.items())
-                                if f"{name} paged this team and also gets" in sent["pagers"]
+                                if f"{name} is outside this team and also gets" in sent["pagers"]
                                 or name in sent["named"]]
                 self.read(None, has_replied=True)
         return True

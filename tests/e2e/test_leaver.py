@@ -60,7 +60,7 @@ def test_a_non_member_pages_an_open_team(shared, enrol, unique):  # noqa: F811
     [page] = history(doctor, f"#{team}")
     assert (page["text"], page["sealing"], page["non_member"]) == ("bed 4", "device", True)
     handover = doctor.wardpost("send", f"#{team}", "handover", check=None)
-    assert f"{ann} paged this team and did not get this" in handover.stderr
+    assert f"{ann} is outside this team and did not get this" in handover.stderr
     assert f"also goes to {ann}" in doctor.wardpost("send", f"#{team}", "coming", "--reply", "--wait").stderr
     wait_until(lambda: [each["text"] for each in history(nurse, f"#{team}")][-2:] == ["bed 4", "coming"], 30,
                "the reply")

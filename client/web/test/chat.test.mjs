@@ -114,7 +114,7 @@ test("a reply to a team page reaches the outsider who paged, whose urgent messag
   await ann.row("#icu").getByText("thank you").waitFor();
   await ann.row("#icu").getByText("Urgent").waitFor();
   await ann.open("#icu");
-  await ann.sees("fay paged this team and also gets your reply");
+  await ann.sees("fay is outside this team and also gets your reply");
   await ann.audit();
   await ann.quickReply("On my way");
   await eventually(async () => assert.equal((await fay.texts("#icu")).at(-1), "On my way"));
@@ -129,15 +129,15 @@ test("a team reply reaches no later pager, none with Team only, and only the one
   await page(gus, "Is bed 2 free?", "routine");
   await ann.toList();
   await ann.open("#icu");
-  await ann.sees("gus paged this team and also gets your reply");
+  await ann.sees("gus is outside this team and also gets your reply");
   await ann.field.fill("Bed 2 is free");
   await page(hal, "Is bed 9 free?", "routine");
   await ann.message("Is bed 9 free?").waitFor();
   await ann.tap("Send");
-  await ann.sees("hal paged this team and also gets your reply");
+  await ann.sees("hal is outside this team and also gets your reply");
 
   await ann.tap("Team only");
-  await ann.sees("hal paged this team and does not get your reply");
+  await ann.sees("hal is outside this team and does not get your reply");
   await ann.audit();
   await ann.send("Between us");
 

@@ -157,7 +157,7 @@ export interface Hints {
 
 function pagerHint(pager: Pager, teamOnly: boolean): Phrase {
   if (pager.automated) return ["", peerName(pager), " is a system and does not get replies."];
-  return ["", peerName(pager), ` paged this team and ${teamOnly ? "does not get" : "also gets"} your reply.`];
+  return ["", peerName(pager), ` is outside this team and ${teamOnly ? "does not get" : "also gets"} your reply.`];
 }
 
 function choiceOf(stats: Message[]): Hints["choice"] {

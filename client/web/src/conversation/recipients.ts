@@ -17,7 +17,7 @@ export function notesOn({ error, warning, outsider }: Member): string[] {
   const notes = [];
   if (error) notes.push(reason(error, error.replaceAll("-", " ")));
   if (warning) notes.push(`All devices are ${devicesAre(warning)}.`);
-  if (outsider) notes.push("Not in this team. They paged it.");
+  if (outsider) notes.push("Not in this team. They paged it, or were given its page.");
   return notes;
 }
 

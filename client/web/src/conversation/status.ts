@@ -177,6 +177,9 @@ export function refusalOf(message: Message): string {
   return reason(message.group && message.error === "unknown-recipient" ? "" : (message.error ?? ""), message.reason || "It was refused");
 }
 
+/** Those to whom the user's page was forwarded, and who have not confirmed reading it. */
+export const awaitedReaders = ({ forwards = [], done }: Message): Person[] => (done ? [] : forwards.filter(({ read }) => !read));
+
 function outgoingNotes(message: Message): (string | false)[] {
   if (message.recalled) return recallNotes(message.recalled);
   const { all, failed } = reachOf(message);
@@ -187,9 +190,11 @@ function outgoingNotes(message: Message): (string | false)[] {
     return (own || members.length > 0) && `${whose} are ${devicesAre(warning)}. If it is urgent, call.`;
   };
   const reader = noticeReader(message);
+  const awaited = awaitedReaders(message);
   const missed = message.people?.filter(({ state }) => state === "refused" || state === "expired") ?? [];
   return [
     reader !== undefined && `${memberName(reader)} saw only a notice, not your text. Call them.`,
+    awaited.length > 0 && `Not yet read by ${names(awaited)}, to whom it was passed on. If it matters, call.`,
     declinedBy(message),
     message.overdue !== undefined && `Not acknowledged. ${coversTold(message)}`,
     closingNote(message),

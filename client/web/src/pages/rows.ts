@@ -1,6 +1,6 @@
 // The rows of the conversation list: their order and their marks.
 import { isRole, userChat } from "../address";
-import { memberName, names, REPORTED, takerOf } from "../conversation/status";
+import { awaitedReaders, memberName, names, REPORTED, takerOf } from "../conversation/status";
 import type { Chat, Lane, Lists, Message } from "../device/api";
 import { moment, type Phrase, senderName } from "../text";
 
@@ -30,13 +30,16 @@ const incomingItem = (message: Message): OpenItem =>
 function takenItem(message: Message): OpenItem {
   const ending = message.recalled ? "recalled" : message.withdrawn?.reason;
   if (ending) return { message, why: WITHDRAWN[ending], look: "urgent", offersDone: true };
-  const why = message.handed_on ? `Passed on to ${names(message.passed_to ?? [])}` : "Not done yet";
-  return { message, why, look: "", offersDone: true };
+  if (!message.handed_on) return { message, why: "Not done yet", look: "", offersDone: true };
+  // Only the device that forwarded it knows to whom.
+  return { message, why: message.passed_to ? `Passed on to ${names(message.passed_to)}` : "Passed on", look: "", offersDone: true };
 }
 
 function ownItem(message: Message): OpenItem {
   if (message.overdue) return { message, why: "Your STAT is overdue", look: "urgent" };
   if (message.delayed) return { message, why: "Delayed", look: "urgent" };
+  const awaited = awaitedReaders(message);
+  if (awaited.length > 0 && !message.closable) return { message, why: `Not yet read by ${names(awaited)}`, look: "" };
   return { message, why: message.lane === "stat" ? "Your STAT is open" : "No answer yet", look: "" };
 }
 

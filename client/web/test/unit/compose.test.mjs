@@ -89,7 +89,7 @@ test("in a team, a reply answers and reaches only the last person who paged", ()
   const draft = type("On my way", context);
   assert.deepEqual(hints(draft, context), [
     "This answers 2 STAT messages from Bob Roy.",
-    "Bob Roy paged this team and also gets your reply.",
+    "Bob Roy is outside this team and also gets your reply.",
   ]);
   assert.deepEqual(answers(draft, context), ["acknowledge 1", "acknowledge 3"]);
   assert.deepEqual(planOf(draft, context, "acknowledge").request.also, ["bob"]);
@@ -113,7 +113,7 @@ test("Team only keeps a reply from the pager, and leaves their STAT open", () =>
   const draft = { ...type("Who is nearest?", context), teamOnly: true };
   assert.deepEqual(hints(draft, context), [
     "This message does not answer the STAT from Alice Ng.",
-    "Alice Ng paged this team and does not get your reply.",
+    "Alice Ng is outside this team and does not get your reply.",
   ]);
   assert.deepEqual(answers(draft, context), []);
   assert.deepEqual(planOf(draft, context).request.also, []);

@@ -116,7 +116,7 @@ test("recipients who have not seen a message are listed first, with the reason",
     "Di: Their mailbox is full.",
     "Bob: All devices are offline and cannot be woken.",
     "Cy",
-    "Ann: Not in this team. They paged it.",
+    "Ann: Not in this team. They paged it, or were given its page.",
   ]);
   assert.deepEqual(rows(outgoing({ warning: "locked" }), { chat: "@alice", name: "Alice Ng" }), ["Alice Ng: All devices are locked."]);
 });
@@ -192,7 +192,11 @@ test("a notice says whose page reached nobody, and for whom it was", () => {
   const service = { kind: "unreached", sender: { chat: "@lab" }, to: { chat: "#icu" }, time: at(9, 30) };
   assert.match(app.textOf(incoming({ service })), /^A page from lab to #icu \(09:30\) reached nobody/);
   assert.match(app.textOf(incoming({ service: { ...service, to: undefined } })), /to an unknown recipient/);
-  assert.equal(app.textOf(incoming({ text: "12 pages", service: { kind: "flood", sender: service.sender } })), "12 pages");
+  const flood = { kind: "flood", sender: { chat: "@lab", name: "Laboratory" } };
+  assert.match(
+    app.textOf(incoming({ text: "12 pages from lab", service: flood })),
+    /^12 pages from Laboratory, up to 09:00, reached nobody/,
+  );
 });
 
 test("a notice says that a STAT has not reached its recipient", () => {
@@ -260,6 +264,15 @@ test("a second taker is added below the first, and only a STAT that nobody await
     ended.map((message) => appearance(message).ended),
     [false, true, false, false],
   );
+});
+
+test("the sender of a forwarded page sees who has not read it, until it is done", () => {
+  const forwards = [
+    { person: "bob", read: true },
+    { person: "cy", read: false },
+  ];
+  assert.match(appearance(outgoing({ forwards })).warnings.join(), /^Not yet read by cy, to whom it was passed on/);
+  assert.deepEqual(appearance(outgoing({ forwards, done: { person: "bob", time: at(10) } })).warnings, []);
 });
 
 test("a copy says who vouches for it and that its correction is missing, and when it was written", () => {

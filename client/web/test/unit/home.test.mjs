@@ -94,6 +94,14 @@ test("a page that was taken says if it was withdrawn or forwarded", () => {
   assert.equal(mark({ withdrawn: { reason: "cancelled" } }), "@alice Cancelled [Done]");
   assert.equal(mark({ passed_to: [member("Bob")] }), "@alice Not done yet [Done]");
   assert.equal(mark({ passed_to: [member("Bob")], handed_on: true }), "@alice Passed on to Bob [Done]");
+  assert.equal(mark({ handed_on: true }), "@alice Passed on [Done]");
+});
+
+test("the user's own page stays on top until its new reader has read it", () => {
+  const forwarded = { chat: "@bob", lane: "stat", forwards: [{ ...member("Cy"), read: false }] };
+  const mark = (members) => marks({ chats: [withPerson("@bob")], awaiting: [outgoing({ ...forwarded, ...members })] })[0];
+  assert.equal(mark({}), "@bob Not yet read by Cy");
+  assert.equal(mark({ closable: true }), "@bob Your STAT is open");
 });
 
 test("a message to a role stays on top for an hour, or until somebody writes back", () => {
