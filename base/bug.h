@@ -110,6 +110,7 @@
     X(LAST_ARRIVAL_WINS, 150, "of two pages with one key, the last to arrive wins")                          \
     X(REPLACEMENT_SKIPS_READERS, 195, "a replacement does not go to those who had the earlier text")         \
     X(OWNER_NOT_AWAITED, 196, "a correction ends before it has reached whoever acknowledged")                \
+    X(FORWARD_NOT_JOINED, 197, "the shard of somebody who was forwarded a page does not join it")            \
     X(ROLE_STEP_EARLY, 155, "a role's step fires early")                                                     \
     X(ROLE_STEP_REPEATED, 156, "a role's first step fires twice")                                            \
     X(PART_GOES_TO_NEW_DEVICE, 157, "a held part goes to another device of the same name")                   \

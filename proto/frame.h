@@ -141,7 +141,8 @@ enum wp_frame_type {
     X(SENDER_CLOSE, 60, command_sender_close)                                                                \
     X(UNREACHABLE, 61, command_unreachable)                                                                  \
     X(TIME_SET, 62, command_time_set)                                                                        \
-    X(TIME_LOST, 63, command_time_lost)
+    X(TIME_LOST, 63, command_time_lost) \
+    X(FORWARD, 64, command_forward)
 
 enum wp_command_type {
 #define X(name, number, message) WP_COMMAND_##name = number,

@@ -100,7 +100,7 @@ wp_bug_test(test_sim_bug_COPIES_REPEAT_AFTER_ATTACH COPIES_REPEAT_AFTER_ATTACH C
 math(EXPR recall_seeds "${sim_seeds} / 3")
 wp_test(test_sim_recall COMMAND wardpost-sim --faults 132095 --seed 1 --count ${recall_seeds} TIMEOUT 600)
 foreach(bug EARLIER_LEADERS_FORGOTTEN RACING_DELIVERY_OVERLOOKED RECALL_STAYS_AT_HOME ALERT_PAGE_NOT_STORED
-    REPLACEMENT_RESTARTS_WAIT REPLACEMENT_SKIPS_READERS LAST_ARRIVAL_WINS)
+    REPLACEMENT_RESTARTS_WAIT REPLACEMENT_SKIPS_READERS LAST_ARRIVAL_WINS FORWARD_NOT_JOINED)
   wp_bug_test(test_sim_bug_${bug} ${bug} COMMAND wardpost-sim --faults 132095 --seed 1 --count 200 TIMEOUT 600)
 endforeach()
 # The same while the routers' clocks are stepped, start wrong and are corrected.

@@ -17,6 +17,7 @@
 #include "client/core/outbox.h"
 #include "client/core/photos.h"
 #include "client/core/quotation.h"
+#include "client/core/stat.h"
 #include "client/core/stat_status.h"
 #include "client/core/thread_status.h"
 #include "proto/address.h"
@@ -70,6 +71,18 @@ static void copy_record(struct wp_core *core, Wp__HomeMessage *message, const Wp
     }
 }
 
+/* The cluster then sends the page's cancel or correction to the person, also while this device is off. */
+static void forward_report(struct wp_core *core, const Wp__HomeMessage *page, const Wp__HomeCopy *copy)
+{
+    const Wp__Reference reference = wp_message_reference(page);
+    Wp__ForwardAsk ask = WP__FORWARD_ASK__INIT;
+    ask.id = reference.id;
+    ask.sender = reference.sender;
+    ask.person = copy->person;
+    ask.undone = copy->recalled;
+    wp_stat_forward_queue(core, &ask);
+}
+
 static void copy_queue(
     struct wp_core *core, const struct order *order, struct wp_row *row, Wp__HomeMessage *message)
 {
@@ -90,10 +103,16 @@ static void copy_queue(
     outgoing.passes = row->key;
     letter.written_ms = message->written_ms ? message->written_ms : message->time_ms;
     letter.time_corrected = true;
-    if (wp_outbox_add(core, &outgoing, &letter) == WP_OK) {
-        copy_record(core, message, &copy);
-        wp_message_change(core, row, message, wp_slice(NULL, 0));
+    if (wp_outbox_add(core, &outgoing, &letter) != WP_OK) {
+        return;
     }
+    copy.reported = order->reply != 0 && core->policy.is_level_4 && !message->mine &&
+                    message->sealing != WP__SEALING__DEVICE && !message->unverified;
+    if (copy.reported) {
+        forward_report(core, message, &copy);
+    }
+    copy_record(core, message, &copy);
+    wp_message_change(core, row, message, wp_slice(NULL, 0));
 }
 
 /* Others in a team may have written only for its members. */
@@ -322,7 +341,8 @@ int wp_copy_fill(struct wp_core *core, const Wp__HomeOutgoing *outgoing, bool fo
 }
 
 /* The recall names the letter that carried the copy, so every release from 0.3.0 on follows it. */
-static void copy_recall(struct wp_core *core, Wp__HomeCopy *copy, const Wp__HomeNotice *withdrawn)
+static void copy_recall(
+    struct wp_core *core, const Wp__HomeMessage *message, Wp__HomeCopy *copy, const Wp__HomeNotice *withdrawn)
 {
     Wp__HomeOutgoing outgoing = WP__HOME_OUTGOING__INIT;
     Wp__Letter letter = WP__LETTER__INIT;
@@ -349,6 +369,10 @@ static void copy_recall(struct wp_core *core, Wp__HomeCopy *copy, const Wp__Home
     /* This user's other devices hear of it as this one did. */
     bool is_own = strcmp(copy->person, core->identity.user) == 0;
     copy->recalled = is_own || wp_outbox_add(core, &outgoing, &letter) == WP_OK;
+    /* If only the forward is withdrawn, and not the page, the person is to get no correction. */
+    if (copy->reported && !withdrawn && copies_count(message, copy->person) == 0) {
+        forward_report(core, message, copy);
+    }
 }
 
 void wp_copies_recall(struct wp_core *core, Wp__HomeMessage *message)
@@ -356,7 +380,7 @@ void wp_copies_recall(struct wp_core *core, Wp__HomeMessage *message)
     const Wp__HomeNotice *withdrawn = message->stat ? message->stat->withdrawn : NULL;
     for (size_t i = 0; i < message->n_copies; i++) {
         if (!message->copies[i]->recalled) {
-            copy_recall(core, message->copies[i], withdrawn);
+            copy_recall(core, message, message->copies[i], withdrawn);
         }
     }
 }
@@ -371,7 +395,7 @@ static void forward_recall(struct wp_core *core, int64_t reply_key, const Wp__Ho
     for (size_t i = 0; i < count; i++) {
         Wp__HomeCopy *copy = message->copies[i];
         if (copy->reply == reply_key && !copy->recalled && wp_forward_is_void(reply, copy->person)) {
-            copy_recall(core, copy, NULL);
+            copy_recall(core, message, copy, NULL);
             changed = true;
         }
     }

@@ -193,13 +193,16 @@ void wp_passed_recall(struct wp_core *core, const Wp__Letter *letter, const char
         wp_message_change(core, row, message, wp_slice(NULL, 0));
         return;
     }
+    if (message->stat->withdrawn) {
+        return; /* The cluster was first. */
+    }
     Wp__HomeNotice withdrawn = WP__HOME_NOTICE__INIT;
     withdrawn.kind = WP__HOME_NOTICE__KIND__CANCELLED;
     withdrawn.name = message->from;
     withdrawn.time_ms = core->now_ms;
     if (letter->answer->kind == WP__ANSWER__KIND__REPLACED) {
         withdrawn.kind = WP__HOME_NOTICE__KIND__REPLACED;
-        row->state = WP__HOME_STATE__HOME_NEW; /* The user may be acting on it, and gets no correction. */
+        row->state = WP__HOME_STATE__HOME_NEW; /* The user may be acting on it, and may get no correction. */
     }
     message->stat->withdrawn = &withdrawn;
     wp_stat_save(core, row, message);

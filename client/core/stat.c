@@ -39,6 +39,7 @@ enum list {
     DELAYED = 7,
     TAKEN = 8,
     AWAITING = 9,
+    UNSENT_FORWARDS = 10,
 };
 
 static bool is_word(struct wp_slice text, const char *word)
@@ -537,6 +538,15 @@ void wp_stat_end_queue(struct wp_core *core, enum wp_stat_end end, int64_t key, 
     core->acknowledgements_asked = false;
 }
 
+void wp_stat_forward_queue(struct wp_core *core, Wp__ForwardAsk *ask)
+{
+    struct wp_row row = {.group = UNSENT_FORWARDS, .time_ms = core->now_ms};
+    Wp__HomeReference reference = WP__HOME_REFERENCE__INIT;
+    reference.forward = ask;
+    wp_row_save(core, WP_TABLE_STATS, &row, &reference.base, wp_slice(NULL, 0));
+    core->acknowledgements_asked = false;
+}
+
 void wp_stat_acknowledge_again(struct wp_core *core, int64_t key, const Wp__HomeMessage *message)
 {
     if (message->stat && message->stat->acknowledged_here && message->stat->accepted) {
@@ -771,6 +781,9 @@ static int rpcs_open(struct wp_core *core, enum list list, const char *method)
         ask.sender = reference->sender;
         ask.opened = reference->opened;
         (void)snprintf(name, sizeof name, "%lld", (long long)row.key);
+        if (reference->forward) { /* One at a time, because the next may undo it. */
+            return wp_question_ask(core, method, name, NULL, &reference->forward->base);
+        }
         error = wp_question_ask(
             core, method, name, NULL, reference->recall ? &reference->recall->base : &ask.base);
     }
@@ -783,7 +796,8 @@ void wp_stat_turn(struct wp_core *core)
         core->acknowledgements_asked = rpcs_open(core, UNSENT, "acknowledge") == WP_OK &&
                                        rpcs_open(core, UNSENT_DECLINES, "decline") == WP_OK &&
                                        rpcs_open(core, UNSENT_RECALLS, "recall") == WP_OK &&
-                                       rpcs_open(core, UNSENT_CLOSES, "close") == WP_OK;
+                                       rpcs_open(core, UNSENT_CLOSES, "close") == WP_OK &&
+                                       rpcs_open(core, UNSENT_FORWARDS, "forward") == WP_OK;
     }
 }
 
@@ -812,7 +826,7 @@ static void verdict_note(struct wp_core *core, int64_t key, enum list list, int 
 {
     struct wp_row row;
     Wp__HomeMessage *message;
-    if (list == UNSENT_RECALLS || (error && refused_before) ||
+    if (list == UNSENT_RECALLS || list == UNSENT_FORWARDS || (error && refused_before) ||
         wp_message_get(core, key, &row, &message) != WP_OK || !message->stat) {
         return;
     }

@@ -59,6 +59,8 @@ enum wp_stat_end { WP_STAT_RECALL, WP_STAT_CLOSE };
 
 /* Queues the RPC `recall` or `close` for message `key`. */
 void wp_stat_end_queue(struct wp_core *core, enum wp_stat_end end, int64_t key, Wp__RecallAsk *ask);
+/* Queues the RPC `forward`. */
+void wp_stat_forward_queue(struct wp_core *core, Wp__ForwardAsk *ask);
 
 /* The requests `acknowledge`, `decline` and `dismiss`. */
 int wp_stat_acknowledge_request(struct wp_core *core, struct wp_request *request);
@@ -69,7 +71,7 @@ int wp_stat_dismiss_request(struct wp_core *core, struct wp_request *request);
 void wp_stat_lists_add(struct wp_core *core, json_t *out);
 /* Sends the event `remind` when it is due. */
 void wp_stat_tick(struct wp_core *core);
-/* Opens RPCs for stored acknowledgements, declines, recalls and closings. */
+/* Opens RPCs for stored acknowledgements, declines, recalls, closings and forwards. */
 void wp_stat_turn(struct wp_core *core);
 /* Takes the answer to the RPC `name`. Returns false if it must be repeated. */
 bool wp_stat_answer(struct wp_core *core, const char *name, int error);

@@ -71,6 +71,7 @@ static const struct method {
     {WP_PUSH_METHOD, &wp__push_ask__descriptor, NULL},
     {"acknowledge", &wp__acknowledge_ask__descriptor, NULL},
     {"decline", &wp__acknowledge_ask__descriptor, NULL},
+    {"forward", &wp__forward_ask__descriptor, NULL},
     {"recall", &wp__recall_ask__descriptor, recall_subject},
     {"close", &wp__recall_ask__descriptor, recall_subject},
     {"duty", &wp__duty_ask__descriptor, NULL},

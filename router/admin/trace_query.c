@@ -68,6 +68,7 @@ static const struct {
     [WP_STEP_MERGED] = {"merged", "counted in a flood's notice, not passed on, for", false},
     [WP_STEP_INHERITED] = {"inherited", "continues an unanswered page's escalation for", false},
     [WP_STEP_READER] = {"had-earlier-text", "the page that it replaces was given to", false},
+    [WP_STEP_FORWARDED] = {"forwarded", "forwarded by a reader to", false},
     [WP_STEP_OWNER] = {"also-acknowledged", "it, or a page that it replaces, was also acknowledged by", true},
 };
 
@@ -291,6 +292,9 @@ static const char *step_text(const struct wp_step *step)
     }
     if (step->kind == WP_STEP_COVER && step->cover.kind == WP_COVER_FALLBACK) {
         return "passed to the fallback";
+    }
+    if (step->kind == WP_STEP_FORWARDED && step->forward.undone) {
+        return "forward taken back from";
     }
     if (step->kind == WP_STEP_REFUSED && step->refusal.error == WP_E_RECALLED) {
         return "removed from the mailbox of";

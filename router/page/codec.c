@@ -16,6 +16,7 @@ enum value {
     NONE,
     ONE,
     REFUSAL,
+    FORWARD,
     JOIN,
     EXPECTED,
     REPORT,
@@ -78,6 +79,7 @@ static const struct {
     [WP_STEP_DEADLINE] = {STORED(DEADLINE), START},
     [WP_STEP_SUPERSEDED] = {STORED(SUPERSEDED), NONE},
     [WP_STEP_READER] = {STORED(READER), NONE},
+    [WP_STEP_FORWARDED] = {STORED(FORWARDED), FORWARD},
     [WP_STEP_WANTED] = {STORED(WANTED), NONE},
     [WP_STEP_OWNER] = {STORED(OWNER), OWNER},
     [WP_STEP_OWNER_REACHED] = {STORED(OWNER_REACHED), NONE},
@@ -168,6 +170,8 @@ static int32_t value_encode(const struct wp_step *step)
         return 1;
     case REFUSAL:
         return step->refusal.error;
+    case FORWARD:
+        return step->forward.undone;
     case JOIN:
         return (int32_t)step->join.shard;
     case EXPECTED:
@@ -203,6 +207,9 @@ static bool value_decode(const Wp__Step *stored, struct wp_step *step)
     case REFUSAL:
         step->refusal.error = value;
         return true;
+    case FORWARD:
+        step->forward.undone = value != 0;
+        return value == 0 || value == 1;
     case JOIN:
         step->join.shard = (uint32_t)value;
         return true;
@@ -414,7 +421,8 @@ static bool event_decode(const Wp__TraceSignal *signal, struct wp_page_event *ev
     event->kind = WP_ON_STEP;
     bool needs_name = stored->kind == STORED(ACKNOWLEDGED) || stored->kind == STORED(REACHED) ||
                       stored->kind == STORED(REACHED_PERSON) || stored->kind == STORED(CHOICE) ||
-                      stored->kind == STORED(OWNER) || stored->kind == STORED(WANTED);
+                      stored->kind == STORED(OWNER) || stored->kind == STORED(WANTED) ||
+                      stored->kind == STORED(FORWARDED);
     return (!needs_name || stored->name[0]) && wp_step_decode(stored, &event->step);
 }
 

@@ -14,6 +14,7 @@ enum wp_page_event_kind {
     WP_ON_DELIVERED,       /* delivered */
     WP_ON_LOST,            /* lost: a copy expired, or was refused after it had been accepted. */
     WP_ON_ANSWER,          /* answer: a person acknowledges or declines. */
+    WP_ON_FORWARD,         /* forward */
     WP_ON_CLOSE,           /* close */
     WP_ON_RECALL,          /* recall: at the home. */
     WP_ON_INHERIT,         /* inherit: at the home; it replaces a page that was unanswered. */
@@ -35,7 +36,7 @@ enum wp_page_event_kind {
     WP_ON_REVIEW,
 
     /* Signals, from the page of the same message on this or another shard. */
-    WP_ON_STEP,          /* step: a report to the home, or an outcome from it. */
+    WP_ON_STEP,          /* step: a report to the home, an outcome from it, or a forward. */
     WP_ON_TEXT,          /* It only brings `text` to the home. */
     WP_ON_CALL_COVER,    /* cover: at the shard of the cover's address. */
     WP_ON_CALL_PEOPLE,   /* people: they are covers. */
@@ -103,6 +104,10 @@ struct wp_page_event {
             int error; /* WP_OK: it expired. */
         } lost;
         struct wp_page_answer answer;
+        struct {
+            const char *by, *to;
+            bool undone;
+        } forward;
         struct {
             const char *sender, *device; /* NULL: an operator closes it. */
         } close;

@@ -2,7 +2,7 @@
  *
  * 1. Only the home decides on an outcome. The other shards repeat it for their own parties.
  * 2. The sender hears of every outcome, and covers of every end. Recipients hear of every end but a delivery
- *    that counts.
+ *    that counts. Somebody who was forwarded the page hears only that its sender has taken it back.
  * 3. A shard or recipient that comes after the outcome is notified then. */
 #include "router/page/outcome.h"
 
@@ -59,6 +59,9 @@ static bool hears_end(const struct wp_page *page, const struct wp_party_contact 
     if (contact->kind == WP_CONTACT_RECIPIENT) {
         return recipients_hear(page);
     }
+    if (contact->kind == WP_CONTACT_FORWARD) {
+        return page->state == WP_PAGE_RECALLED && contact->standing == WP_STANDING_IN;
+    }
     bool is_new_member = contact->kind == WP_CONTACT_ADDED && contact->round == 0;
     if (contact->kind != WP_CONTACT_COVER_NOTICE && !is_new_member) {
         return false;
@@ -84,7 +87,8 @@ static int parties_withdraw(struct wp_page_run *run, enum wp_recall_reason reaso
     const struct wp_parties *parties = &run->page->parties;
     for (uint32_t i = 0; i < parties->contact_count; i++) {
         const struct wp_party_contact *contact = &parties->contacts[i];
-        if (contact->kind == WP_CONTACT_ADDED || contact->kind == WP_CONTACT_RESEND) {
+        if (contact->kind == WP_CONTACT_ADDED || contact->kind == WP_CONTACT_RESEND ||
+            contact->kind == WP_CONTACT_FORWARD) {
             continue; /* These queue nothing. */
         }
         const struct wp_page_effect withdraw = {WP_DO_WITHDRAW,

@@ -9,6 +9,7 @@
 #include "router/page/call.h"
 #include "router/page/delivery.h"
 #include "router/page/escalation.h"
+#include "router/page/forward.h"
 #include "router/page/holder.h"
 #include "router/page/home.h"
 #include "router/page/membership.h"
@@ -34,6 +35,9 @@ static int on_step(struct wp_page_run *run, const struct wp_page_event *event)
     if (event->step.kind == WP_STEP_WANTED) {
         return wp_page_request_take(run, event->step);
     }
+    if (event->step.kind == WP_STEP_FORWARDED) {
+        return wp_page_forward_take(run, event);
+    }
     return wp_page_on_step(run, event);
 }
 
@@ -50,6 +54,7 @@ static wp_page_handler *const handlers[WP_PAGE_EVENT_KINDS] = {
 
     [WP_ON_ANSWER] = wp_page_on_answer,
     [WP_ON_RESEND_ANSWERED] = wp_page_on_resend_answered,
+    [WP_ON_FORWARD] = wp_page_on_forward,
     [WP_ON_CLOSE] = wp_page_on_close,
     [WP_ON_RECALL] = wp_page_on_recall,
 
@@ -107,7 +112,7 @@ static bool names_people(const struct wp_page_event *event)
 bool wp_page_begins_with(const struct wp_page_event *signal)
 {
     if (signal->kind == WP_ON_STEP) {
-        return wp_page_is_first_report(&signal->step);
+        return wp_page_is_first_report(&signal->step) || signal->step.kind == WP_STEP_FORWARDED;
     }
     return calls_covers(signal) || signal->kind == WP_ON_ADD_PEOPLE || signal->kind == WP_ON_ADD_READERS;
 }

@@ -86,6 +86,20 @@ static void owner_take(
     party->acknowledged = party->acknowledged || kind == WP_OWNER_LATE;
 }
 
+static int forward_take(struct wp_parties *parties, struct wp_party *party, const struct wp_step *step)
+{
+    if (!step->forward.undone) {
+        return contact_add(parties, party, WP_CONTACT_FORWARD, step);
+    }
+    for (struct wp_party_contact *contact = contact_at(parties, party->last_contact); contact;
+        contact = contact_at(parties, contact->previous)) {
+        if (contact->kind == WP_CONTACT_FORWARD) {
+            contact->standing = WP_STANDING_OUT;
+        }
+    }
+    return WP_OK;
+}
+
 static int party_take(struct wp_parties *parties, const struct wp_step *step)
 {
     struct wp_party *party = party_get(parties, step->name);
@@ -99,6 +113,8 @@ static int party_take(struct wp_parties *parties, const struct wp_step *step)
         return contact_add(parties, party, WP_CONTACT_ADDED, step);
     case WP_STEP_READER:
         return contact_add(parties, party, WP_CONTACT_READER, step);
+    case WP_STEP_FORWARDED:
+        return forward_take(parties, party, step);
     case WP_STEP_RESEND_ASKED:
         return contact_add(parties, party, WP_CONTACT_RESEND, step);
     case WP_STEP_COVER_NOTIFIED:
@@ -170,6 +186,7 @@ int wp_parties_take(struct wp_parties *parties, const struct wp_step *step)
     case WP_STEP_ACCEPTED:
     case WP_STEP_ADDED:
     case WP_STEP_READER:
+    case WP_STEP_FORWARDED:
     case WP_STEP_RESEND_ASKED:
     case WP_STEP_COVER_NOTIFIED:
     case WP_STEP_NOTICE_QUEUED:
@@ -312,6 +329,9 @@ bool wp_party_contact_awaits_answer(const struct wp_parties *parties, const stru
 {
     if (contact->kind == WP_CONTACT_ADDED || contact->kind == WP_CONTACT_READER) {
         return false; /* A notice follows, which is a contact of its own. */
+    }
+    if (contact->kind == WP_CONTACT_FORWARD) {
+        return false;
     }
     const struct wp_party *party = wp_party_of(parties, contact);
     bool lost = party->expired || (party->refusal && party->refusal != WP_E_STALE_DEVICES);

@@ -16,6 +16,7 @@ enum wp_party_contact_kind {
     WP_CONTACT_NOTICE,       /* They were queued a notice in place of their copy. */
     WP_CONTACT_RESEND,       /* The sender was asked to resend it to them. */
     WP_CONTACT_READER,       /* They have had the text of an earlier page. A cover's notice follows. */
+    WP_CONTACT_FORWARD,      /* A reader has given it to them. Its standing is OUT once that is undone. */
 };
 
 /* Of a turn. */
@@ -31,7 +32,7 @@ struct wp_party_contact {
     uint32_t party;    /* Its index. */
     uint32_t previous; /* The number, from 1, of the same party's contact before it; 0: none. */
     uint8_t kind;      /* An enum wp_party_contact_kind. */
-    uint8_t standing;  /* An enum wp_standing, if it is a turn. */
+    uint8_t standing;  /* An enum wp_standing, if it is a turn or a forward. */
     uint8_t round;
 };
 

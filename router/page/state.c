@@ -322,8 +322,13 @@ uint64_t wp_page_reader_since(
     if (wp_party_contact_is_turn(contact)) {
         return now_ms;
     }
-    if (contact->kind != WP_CONTACT_READER || contact->time_ms + READER_MS <= now_ms ||
-        wp_party_had_turn(&page->parties, wp_party_of(&page->parties, contact)->name)) {
+    if (wp_party_had_turn(&page->parties, wp_party_of(&page->parties, contact)->name)) {
+        return 0;
+    }
+    if (contact->kind == WP_CONTACT_FORWARD && contact->standing == WP_STANDING_IN) {
+        return now_ms;
+    }
+    if (contact->kind != WP_CONTACT_READER || contact->time_ms + READER_MS <= now_ms) {
         return 0;
     }
     return contact->time_ms;

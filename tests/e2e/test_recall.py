@@ -152,3 +152,22 @@ def test_an_alert_key_replaces_and_cancels_a_page(
         assert "cancelled by its sender" in Person(ben.home).wardpost("history", "monitor").stdout
     finally:
         ben.stop()
+
+
+@pytest.mark.slow
+def test_a_correction_follows_a_forward_while_its_forwarder_is_offline(
+    playground: Playground, people: People
+) -> None:
+    ben, cem = people("ben"), people("cem")
+    first, second = new_id(), new_id()
+    with Device(playground.endpoint(), *playground.add_person("lab")) as lab:
+        assert lab.publish("ben", b"K 2.1", extra=keyed("bed 3", first, "stat")).code == 0
+        wait_until(lambda: message(ben, "@lab", first), 30, "the result")
+        ben.ask("acknowledge", id=first)
+        ben.ask("forward", id=first, to="cem")
+        wait_until(lambda: message(cem, "@lab", first), 30, "the forward")
+        await_step(playground, first, "forwarded")
+        ben.stop()
+        assert lab.publish("ben", b"K 7.1", extra=keyed("bed 3", second, "urgent")).code == 0
+    assert wait_until(lambda: message(cem, "@lab", second), 30, "the correction")["text"] == "K 7.1"
+    wait_until(lambda: "withdrawn" in message(cem, "@lab", first), 30, "the end of the result")

@@ -21,10 +21,11 @@
 #define SWITCH_US 3500000U /* Beyond the time in which a key's order depends on arrival. */
 #define TEAM "readers"
 
-/* Devices. The first reader has two, and the absent one connects only after the faults. */
-enum { CLERK, MONITOR_A, MONITOR_B, READER, READER_TABLET, SECOND, THIRD, ABSENT, DEVICES };
+/* Devices. The first reader has two, and the absent one connects only after the faults. The relief is never
+ * paged, and is only forwarded pages. */
+enum { CLERK, MONITOR_A, MONITOR_B, READER, READER_TABLET, SECOND, THIRD, ABSENT, RELIEF, DEVICES };
 static const char *const users[DEVICES] = {
-    "clerk", "monitor", "monitor", "reader", "reader", "second", "third", "absent"};
+    "clerk", "monitor", "monitor", "reader", "reader", "second", "third", "absent", "relief"};
 
 struct device {
     char name[32], secret[16];
@@ -70,6 +71,9 @@ struct item {
     uint64_t started_ms, since_ms; /* These and the next are from its home. */
     uint64_t correction;           /* Of that shard, when they were read. */
     bool has_deadline, escalated;
+    Wp__ForwardAsk forward_ask;
+    Wp__CommandForward forward;
+    struct sim_order *forwarded; /* To the relief; NULL: it was not. */
 };
 
 static struct {
@@ -130,6 +134,29 @@ static void go_offline(struct device *device, uint64_t for_us)
     }
 }
 
+static struct sim_order *order_make(const char *name, uint8_t command, const ProtobufCMessage *message)
+{
+    struct sim_order *order = sim_order_create();
+    order->name = name;
+    order->command = command;
+    order->message = message;
+    return order;
+}
+
+/* These devices have no keys and so may not use the RPC `forward`. An order brings its command instead. */
+static void forward_order(struct item *item, const struct device *reader)
+{
+    wp__forward_ask__init(&item->forward_ask);
+    wp__command_forward__init(&item->forward);
+    item->forward_ask.id = wp_lend_bytes(item->id, WP_UUID_SIZE);
+    item->forward_ask.sender = wp_lend_text(users[MONITOR_A]);
+    item->forward_ask.person = wp_lend_text(users[RELIEF]);
+    item->forward.user = reader->user.user;
+    item->forward.message = &item->forward_ask;
+    item->forwarded = order_make(reader->user.user, WP_COMMAND_FORWARD, &item->forward.base);
+    sim_trace("%s forwards item %td", reader->name, item - world.items);
+}
+
 /* Returns false if the device goes away without acknowledging it. */
 static bool message_take(struct device *device, const struct wp_connection_event *event)
 {
@@ -147,6 +174,10 @@ static bool message_take(struct device *device, const struct wp_connection_event
         item->rang |= (uint32_t)(message->lane == WP__LANE__STAT) << (device - world.devices);
         item->shown |= 1U << (device - world.devices);
         truth_check(item);
+    }
+    if (item && item->episode && item->episode->continues && device >= &world.devices[READER] &&
+        !item->forwarded && !world.calm && sim_chance(300)) {
+        forward_order(item, device);
     }
     if (item && item->recalled_us && item->recalled_us < device->opened_us && strcmp(item->to, TEAM) != 0) {
         sim_breach("I30", "message %td is delivered after its recall", item - world.items);
@@ -467,6 +498,9 @@ const char *sim_recall_unfinished(void)
         if (item->ask_us || (item->ask_answered && !item->ended_ms)) {
             return sim_text("the recall of STAT %td is not confirmed", item - world.items);
         }
+        if (item->forwarded && !item->forwarded->answered) {
+            return sim_text("the forward of page %td is not confirmed", item - world.items);
+        }
         uint32_t untold = item->ended_ms ? item->shown & ~item->told & ~(1U << ABSENT) : 0;
         if (untold) {
             return sim_text("%s has item %td, and is not told that it was taken back",
@@ -515,6 +549,15 @@ static void step(void *context, uint64_t argument)
         ready = orders_done(world.devices[i].orders) && ready;
         subscribed = subscribed && (world.devices[i].subscribed || i == ABSENT);
     }
+    for (struct item *item = world.items; item < world.items + world.item_count; item++) {
+        if (item->forwarded && !item->forwarded->answered && sim_order_pursue(item->forwarded) &&
+            item->forwarded->error) {
+            sim_breach("I31", "a reader cannot forward page %td", item - world.items);
+        }
+        if (item->forwarded && item->forwarded->answered) {
+            item->shown |= 1U << RELIEF;
+        }
+    }
     if (ready && subscribed) {
         clerk_step(&world.devices[CLERK]);
         monitor_step();
@@ -522,15 +565,6 @@ static void step(void *context, uint64_t argument)
     for (uint32_t i = 0; ready && i < DEVICES; i++) {
         device_step(&world.devices[i]);
     }
-}
-
-static struct sim_order *order_make(const char *name, uint8_t command, const ProtobufCMessage *message)
-{
-    struct sim_order *order = sim_order_create();
-    order->name = name;
-    order->command = command;
-    order->message = message;
-    return order;
 }
 
 static void device_create(uint32_t index)

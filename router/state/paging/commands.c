@@ -1,5 +1,5 @@
-/* The commands with which people act on a page: ACKNOWLEDGE, DECLINE, CLOSE, SENDER_CLOSE, RECALL and
- * UNDELIVERED.
+/* The commands with which people act on a page: ACKNOWLEDGE, DECLINE, FORWARD, CLOSE, SENDER_CLOSE, RECALL
+ * and UNDELIVERED.
  *
  * 1. One id can reach a person under several addresses, and is displayed once. An answer or a closing
  *    therefore goes to every page with that id.
@@ -92,6 +92,28 @@ static int apply_decline(struct wp_machine *machine, const void *message, struct
 
 const struct wp_command_kind wp_command_decline = {
     &wp__command_decline__descriptor, apply_decline, 3, WP_CMD_WHEN_FULL | WP_CMD_AFTER_CURSORS};
+
+/* Refuses with WP_E_NOT_FOUND if the user was not given the page, or it has no alert key. */
+static int apply_forward(struct wp_machine *machine, const void *message, struct wp_result *result)
+{
+    const Wp__CommandForward *command = message;
+    const Wp__ForwardAsk *ask = command->message;
+    if (!ask || ask->id.len != WP_UUID_SIZE || !wp_address_valid(command->user)) {
+        result->error = WP_E_INVALID;
+        return WP_OK;
+    }
+    result->error = WP_E_NOT_FOUND;
+    const struct wp_page_event event = {WP_ON_FORWARD, .forward = {command->user, ask->person, ask->undone}};
+    for (struct wp_trace *trace = wp_trace_newest(machine, ask->id.data); trace; trace = trace->same_id) {
+        if (strcmp(trace->page.head.sender, ask->sender) == 0) {
+            WP_TRY(page_ask(machine, trace, &event, result));
+        }
+    }
+    return WP_OK;
+}
+
+const struct wp_command_kind wp_command_forward = {
+    &wp__command_forward__descriptor, apply_forward, 4, WP_CMD_WHEN_FULL};
 
 /* Refuses with WP_E_EXISTS if the message is known, but is no open STAT. */
 static int apply_close(struct wp_machine *machine, const void *message, struct wp_result *result)

@@ -74,6 +74,13 @@ static int answer(struct rig *unused, const char *method, struct wp_slice questi
         cluster.accepted_at_close = cluster.accepted;
         return cluster.close_error;
     }
+    if (strcmp(method, "forward") == 0) {
+        const Wp__ForwardAsk *ask = unpacked(&wp__forward_ask__descriptor, question);
+        size_t used = strlen(cluster.forwarded);
+        (void)snprintf(cluster.forwarded + used, sizeof cluster.forwarded - used, "%s%s ",
+            ask->undone ? "-" : "", ask->person);
+        return WP_OK;
+    }
     if (strcmp(method, "acknowledge") == 0) {
         cluster.opened = ((Wp__AcknowledgeAsk *)unpacked(&wp__acknowledge_ask__descriptor, question))->opened;
     }

@@ -28,6 +28,7 @@ struct page_cluster {
     int close_error;
     char closed[200]; /* The addresses of the RPCs `close`. */
     unsigned accepted_at_close;
+    char forwarded[200]; /* The people of the RPCs `forward`, with "-" before those that undo one. */
 };
 
 extern struct page_cluster cluster;

@@ -455,6 +455,27 @@ static void a_systems_page_says_who_passed_it_on_and_that_it_was_replaced(void *
     assert_string_equal(text_at(found(dan, "K 7.2"), "state"), "new");
 }
 
+static void the_cluster_learns_who_has_a_systems_page_and_tells_them_of_its_end(void **state)
+{
+    (void)state;
+    ask(ann, json_pack("{s:s, s:s, s:s}", "do", "send", "to", "bob", "text", "rash"));
+    forward(bob, "rash", "cat");
+    assert_string_equal(cluster.forwarded, "");
+    system_page("K 7.2");
+    forward(bob, "K 7.2", "dan");
+    forward(dan, "K 7.2", "ann");
+    assert_string_equal(cluster.forwarded, "dan ann ");
+    act(dan, "recall", "Forwarded to ann");
+    assert_string_equal(cluster.forwarded, "dan ann -ann ");
+
+    notify(dan, "replaced", "lab", "");
+    assert_string_equal(text_at(found(dan, "K 7.2"), "withdrawn.reason"), "replaced");
+    ask(dan, json_pack("{s:s, s:s}", "do", "read", "chat", "@lab"));
+    notify(bob, "replaced", "lab", "");
+    assert_string_equal(text_at(found(dan, "K 7.2"), "state"), "read");
+    assert_string_equal(cluster.forwarded, "dan ann -ann ");
+}
+
 static void a_photo_is_still_verified_after_two_forwards(void **state)
 {
     (void)state;
@@ -781,6 +802,7 @@ int main(void)
         TEST(a_recalled_copy_does_not_keep_out_the_senders_own),
         TEST(a_forwarded_stat_rings_when_the_cluster_brings_it),
         TEST(a_systems_page_says_who_passed_it_on_and_that_it_was_replaced),
+        TEST(the_cluster_learns_who_has_a_systems_page_and_tells_them_of_its_end),
         TEST(a_photo_is_still_verified_after_two_forwards),
         TEST(a_replaced_phone_gets_the_page_again_with_its_forward),
         TEST(a_forward_that_a_restore_has_lost_is_sent_again_in_order),

@@ -310,6 +310,67 @@ static void a_stat_takes_over_with_the_alarm_on_and_in_its_place(void **state)
     assert_string_equal(holders(&second), "bob cem desk");
 }
 
+static int forward(const char *user, const struct page *page, const char *person, bool undone)
+{
+    Wp__ForwardAsk ask = WP__FORWARD_ASK__INIT;
+    Wp__CommandForward command = WP__COMMAND_FORWARD__INIT;
+    ask.id = wp_lend_bytes(page->id, WP_UUID_SIZE);
+    ask.sender = wp_lend_text("lab");
+    ask.person = wp_lend_text(person);
+    ask.undone = undone;
+    command.user = wp_lend_text(user);
+    command.message = &ask;
+    return apply(WP_COMMAND_FORWARD, &command.base);
+}
+
+static void a_correction_follows_a_forward(void **state)
+{
+    (void)state;
+    struct page first = SENT("bob", STAT);
+    assert_int_equal(forward("dev", &first, "eva", false), WP_E_NOT_FOUND);
+    assert_int_equal(forward("bob", &first, "dev", false), WP_OK);
+    assert_int_equal(forward("bob", &first, "dev", false), WP_OK);
+    assert_int_equal(forward("dev", &first, "eva", false), WP_OK);
+    assert_int_equal(answer(WP_COMMAND_ACKNOWLEDGE, "dev", &first), WP_E_NOT_FOUND);
+    acknowledge("bob", &first);
+    assert_string_equal(holders(&first), "bob");
+    assert_string_equal(heard("dev"), "");
+    previous_ask(0);
+    assert_string_equal(previous.readers, "eva dev bob");
+    struct page second = SENT("bob", URGENT);
+    assert_string_equal(heard("dev"), "REPLACED lab");
+    assert_string_equal(holders(&second), "bob dev eva");
+    assert_true(cancel(0));
+    assert_string_equal(heard("dev"), "CANCELLED lab");
+}
+
+static void a_forward_that_crosses_the_correction_brings_it(void **state)
+{
+    (void)state;
+    struct page first = SENT("bob", ROUTINE), second = SENT("bob", ROUTINE);
+    assert_int_equal(forward("bob", &first, "dev", false), WP_OK);
+    assert_string_equal(heard("dev"), "REPLACED lab");
+    assert_string_equal(holders(&second), "bob dev");
+}
+
+static void no_correction_follows_a_forward_that_was_taken_back(void **state)
+{
+    (void)state;
+    struct page first = SENT("bob", STAT);
+    assert_int_equal(forward("bob", &first, "dev", false), WP_OK);
+    assert_int_equal(forward("dev", &first, "eva", false), WP_OK);
+    assert_int_equal(forward("bob", &first, "dev", true), WP_OK);
+    assert_int_equal(forward("dev", &first, "desk", false), WP_E_NOT_FOUND);
+    assert_int_equal(forward("dev", &first, "eva", true), WP_OK);
+    assert_int_equal(forward("bob", &first, "nobody", false), WP_OK);
+    struct page second = SENT("bob", STAT);
+    assert_string_equal(holders(&second), "bob");
+    assert_string_equal(heard("dev"), "");
+
+    struct page other = SENT("bob", STAT, .has_no_key = true);
+    assert_int_equal(forward("bob", &other, "dev", false), WP_E_NOT_FOUND);
+}
+
 static void the_alarm_stays_on_without_a_deadline(void **state)
 {
     (void)state;
@@ -1118,6 +1179,9 @@ int main(void)
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
     const struct CMUnitTest tests[] = {
         TEST(a_stat_takes_over_with_the_alarm_on_and_in_its_place),
+        TEST(a_correction_follows_a_forward),
+        TEST(a_forward_that_crosses_the_correction_brings_it),
+        TEST(no_correction_follows_a_forward_that_was_taken_back),
         TEST(the_alarm_stays_on_without_a_deadline),
         TEST(a_lower_lane_leaves_the_stat_open_and_reaches_its_later_covers),
         TEST(a_cancel_ends_the_stat_that_a_lower_lane_left_open),

@@ -240,7 +240,7 @@ const WITHDRAWALS = {
 function closure({ closed, recalled, withdrawn, passed_by }: Message): string | undefined {
   if (recalled) return undefined;
   if (passed_by && withdrawn?.reason === "replaced")
-    return `Replaced by its sender, ${moment(withdrawn.time)}. The correction is not here: ask ${memberName(passed_by)} for it.`;
+    return `Replaced by its sender, ${moment(withdrawn.time)}. If the correction is not below, ask ${memberName(passed_by)} for it.`;
   if (withdrawn) return `${WITHDRAWALS[withdrawn.reason]}, ${moment(withdrawn.time)}.`;
   if (closed?.by === "sender") return undefined; // That is no warning: see `closureOf`.
   return closed && `Closed by an administrator without an acknowledgement, ${moment(closed.time)}.`;

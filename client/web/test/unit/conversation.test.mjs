@@ -275,11 +275,11 @@ test("the sender of a forwarded page sees who has not read it, until it is done"
   assert.deepEqual(appearance(outgoing({ forwards, done: { person: "bob", time: at(10) } })).warnings, []);
 });
 
-test("a copy says who vouches for it and that its correction is missing, and when it was written", () => {
+test("a copy says who vouches for it and where to get its correction, and when it was written", () => {
   const notes = (members) => appearance(incoming({ passed_by: { person: "bob" }, ...members })).warnings.join();
   assert.match(notes({ sealing: "gateway" }), /^Only bob vouches for this automated message/);
   assert.equal(notes({ sealing: "gateway", unauthenticated: true }), "Sender not verified. Call before you act on it.");
-  assert.match(notes({ withdrawn: { reason: "replaced", time: at(10) } }), /The correction is not here: ask bob/);
+  assert.match(notes({ withdrawn: { reason: "replaced", time: at(10) } }), /If the correction is not below, ask bob/);
   assert.equal(notes({ late: true }), "");
   assert.equal(
     app.passingOf(incoming({ passed_by: { person: "bob" }, written: at(9, 0, 1) })).join(""),
