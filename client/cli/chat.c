@@ -26,20 +26,6 @@
 
 const char *const wp_chat_lanes[WP_CHAT_LANES] = {"routine", "urgent", "stat"};
 
-void wp_chat_ask(struct wp_chat *chat, json_t *request)
-{
-    const json_t *other;
-    size_t i;
-    json_array_foreach(chat->requests, i, other)
-    {
-        if (json_equal(other, request)) {
-            json_decref(request);
-            return;
-        }
-    }
-    json_array_append_new(chat->requests, request);
-}
-
 int wp_chat_create(const char *open, struct wp_chat **ret_chat)
 {
     struct wp_chat *chat = calloc(1, sizeof *chat);
@@ -139,23 +125,6 @@ static void value_keep(json_t **kept, const json_t *value)
     *kept = json_deep_copy(value);
 }
 
-void wp_chat_profile_ask(struct wp_chat *chat)
-{
-    struct wp_address peer = wp_address_parse_chat(chat->name);
-    /* An agent of release 0.1.0, whose state lacks this member, does not know the request. */
-    if (peer.kind == WP_ADDRESS_USER && wp_json_true(chat->state, "enrolled")) {
-        wp_chat_ask(chat, json_pack("{s:s, s:s}", "do", "profile", "user", peer.name));
-    } else if (peer.kind == WP_ADDRESS_ROLE && wp_json_true(chat->state, "online")) {
-        wp_chat_ask(chat, json_pack("{s:s, s:s}", "do", "role", "role", peer.name));
-    } else if (peer.kind == WP_ADDRESS_ROLE) {
-        value_keep(&chat->profile, NULL); /* The holder may change while this device is offline. */
-    }
-    const char *role = wp_target_role(chat);
-    if (role[0] && wp_json_true(chat->state, "online")) {
-        wp_chat_ask(chat, json_pack("{s:s, s:s}", "do", "role", "role", role + 1));
-    }
-}
-
 const json_t *wp_chat_acknowledgeable(const struct wp_chat *chat)
 {
     return json_array_get(chat->unacknowledged, 0);
@@ -179,43 +148,6 @@ const json_t *wp_chat_taken(const struct wp_chat *chat)
     for (size_t i = 0; chat->mode == WP_CHAT_TALK && i < json_array_size(chat->taken); i++) {
         if (strcmp(wp_json_text(json_array_get(chat->taken, i), "chat"), chat->name) == 0) {
             return json_array_get(chat->taken, i);
-        }
-    }
-    return NULL;
-}
-
-const json_t *wp_chat_message(const struct wp_chat *chat, json_int_t key)
-{
-    for (size_t i = 0; i < json_array_size(chat->messages); i++) {
-        if (wp_json_number(json_array_get(chat->messages, i), "key") == key) {
-            return json_array_get(chat->messages, i);
-        }
-    }
-    return NULL;
-}
-
-const char *wp_chat_notice_writer(const struct wp_chat *chat)
-{
-    for (size_t i = json_array_size(chat->messages); i-- > 0;) {
-        const json_t *message = json_array_get(chat->messages, i);
-        const json_t *cover = json_object_get(message, "cover");
-        const json_t *sender = json_object_get(cover ? cover : json_object_get(message, "service"), "sender");
-        if (!wp_json_true(message, "mine")) {
-            bool direct = wp_address_parse_chat(chat->name).kind == WP_ADDRESS_USER;
-            return sender && direct ? wp_address_of_chat(wp_json_text(sender, "chat")) : NULL;
-        }
-    }
-    return NULL;
-}
-
-const json_t *wp_chat_open_row(const struct wp_chat *chat)
-{
-    const json_t *row;
-    size_t i;
-    json_array_foreach(chat->chats, i, row)
-    {
-        if (strcmp(wp_json_text(row, "chat"), chat->name) == 0) {
-            return row;
         }
     }
     return NULL;

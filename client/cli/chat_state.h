@@ -71,9 +71,6 @@ void wp_chat_draft_keep(struct wp_chat *chat);
 /* How many new messages stand before the oldest one that is here; `ret_stat`: one of them is STAT. */
 json_int_t wp_chat_older_new(const struct wp_chat *chat, bool *ret_stat);
 
-/* Checks whether the person whose conversation is open is off duty. */
-void wp_chat_profile_ask(struct wp_chat *chat);
-
 /* The STAT message for the banner, or NULL. */
 const json_t *wp_chat_acknowledgeable(const struct wp_chat *chat);
 

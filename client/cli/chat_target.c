@@ -54,6 +54,24 @@ const char *wp_target_role(const struct wp_chat *chat)
     return wp_address_parse_chat(address).kind == WP_ADDRESS_ROLE ? address : "";
 }
 
+void wp_chat_profile_ask(struct wp_chat *chat)
+{
+    struct wp_address peer = wp_address_parse_chat(chat->name);
+    /* An agent of release 0.1.0, whose state lacks this member, does not know the request. */
+    if (peer.kind == WP_ADDRESS_USER && wp_json_true(chat->state, "enrolled")) {
+        wp_chat_ask(chat, json_pack("{s:s, s:s}", "do", "profile", "user", peer.name));
+    } else if (peer.kind == WP_ADDRESS_ROLE && wp_json_true(chat->state, "online")) {
+        wp_chat_ask(chat, json_pack("{s:s, s:s}", "do", "role", "role", peer.name));
+    } else if (peer.kind == WP_ADDRESS_ROLE) {
+        json_decref(chat->profile); /* The holder may change while this device is offline. */
+        chat->profile = NULL;
+    }
+    const char *role = wp_target_role(chat);
+    if (role[0] && wp_json_true(chat->state, "online")) {
+        wp_chat_ask(chat, json_pack("{s:s, s:s}", "do", "role", "role", role + 1));
+    }
+}
+
 void wp_target_begin(struct wp_chat *chat)
 {
     const json_t *page = json_object_get(thread_of(chat), "page");

@@ -59,6 +59,7 @@ def test_a_page_is_passed_on_answered_forwarded_and_done(playground: Playground,
     arrived(ben, "@ann", "A lot")
 
     assert "sent only to ann; to answer ann, ben" in cover("send", "ann", "on my way").stderr
+    arrived(ann, "%cardio", "on my way")
     cover("send", "ben", "newer")
     assert "not done" in cover("chats").stdout.splitlines()[0]
     cover("role", "cardio", "take")

@@ -9,7 +9,6 @@
 #include "base/error.h"
 #include "proto/push.h"
 #include "router/state/machine_inner.h"
-#include "router/state/paging/notice.h"
 #include "router/state/paging/paging.h"
 #include "router/state/users.h"
 

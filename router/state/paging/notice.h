@@ -6,9 +6,6 @@
 
 #include "router/state/machine_inner.h"
 
-/* The receipt_state of a mailbox row that is such a notice. The row has the id and sender of the STAT. */
-#define WP_ROW_NOTICE WP__RECEIPT_STATE__OVERDUE
-
 /* One notice, whose body any number of mailboxes share. */
 struct wp_notice {
     struct wp_row row;

@@ -17,6 +17,9 @@
 #include "router/state/machine.h"
 #include "router/state/paging/incident.h"
 
+/* The receipt_state of a mailbox row that is a notice about a page. The row has the page's id and sender. */
+#define WP_ROW_NOTICE WP__RECEIPT_STATE__OVERDUE
+
 /* The words of the policy trace_lanes. */
 enum wp_trace_lanes { WP_TRACE_URGENT, WP_TRACE_STAT, WP_TRACE_ROUTINE, WP_TRACE_OFF };
 

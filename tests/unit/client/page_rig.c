@@ -12,6 +12,7 @@
 #include "client/core/outbox.h"
 #include "client/mqtt/connection_internal.h"
 #include "proto/crypto/held.h"
+#include "proto/crypto/letter.h"
 
 struct page_cluster cluster;
 struct rig *rig;
@@ -170,6 +171,25 @@ void page_tell(const char *topic, const char *name, const char *value)
         wp_text_slice(""), "");
 }
 
+/* Encrypts a text in the place of Ann's last message, as a gateway does for an integration. */
+static void gateway_seal(const struct rig_device *device, struct wp_buffer *body, struct wp_buffer *box)
+{
+    const struct wp_letter_bound bound = wp_letter_bound_to("ann", "phone", cluster.to, cluster.id);
+    const ProtobufCBinaryData *packed = &device->chain->device->body;
+    Wp__DeviceCertificate *certificate = wp__device_certificate__unpack(NULL, packed->len, packed->data);
+    Wp__Letter letter = WP__LETTER__INIT;
+    struct wp_buffer data = WP_BUFFER_INIT;
+    uint8_t key[WP_CONTENT_KEY_SIZE];
+    char peer[2 * WP_ADDRESS_SIZE];
+    (void)snprintf(peer, sizeof peer, "%s/%s", device->identity.user, device->identity.device);
+    letter.text = wp_binary(wp_text_slice("automated"));
+    assert_int_equal(wp_letter_seal(&bound, &letter, key, body), WP_OK);
+    assert_int_equal(wp_letter_bind(&bound, peer, &data), WP_OK);
+    assert_int_equal(wp_key_seal_anonymous(certificate, wp_slice(data.data, data.size), key, box), WP_OK);
+    wp__device_certificate__free_unpacked(certificate, NULL);
+    wp_buffer_free(&data);
+}
+
 void page_release(struct rig_device *device, int part, const char *reason)
 {
     struct wp_address to = wp_address_parse(cluster.to);
@@ -189,12 +209,23 @@ void page_release(struct rig_device *device, int part, const char *reason)
         inner.header = &header;
         inner.body = cluster.sealed->body;
         inner.sender_chain = wp_lend_bytes(chain.data, chain.size);
+        struct wp_buffer body = WP_BUFFER_INIT, box = WP_BUFFER_INIT;
+        Wp__KeyPart key_part = *cluster.sealed->held[part], *key_parts = &key_part;
+        if (cluster.automated) {
+            gateway_seal(device, &body, &box);
+            header.sealing = WP__SEALING__GATEWAY;
+            inner.body = wp_lend_bytes(body.data, body.size);
+            inner.sender_chain.len = 0;
+            key_part.part = wp_lend_bytes(box.data, box.size);
+        }
         assert_int_equal(wp_pack(&inner.base, &original), WP_OK);
         outer.released = wp_lend_bytes(original.data, original.size);
         outer.body = wp_lend_bytes("notice", 6);
-        outer.key_parts = &cluster.sealed->held[part];
+        outer.key_parts = &key_parts;
         outer.n_key_parts = 1;
         assert_int_equal(wp_pack(&outer.base, &payload), WP_OK);
+        wp_buffer_free(&body);
+        wp_buffer_free(&box);
     }
     uint8_t own[WP_UUID_SIZE];
     char own_id[WP_UUID_TEXT_SIZE], id[WP_UUID_TEXT_SIZE];

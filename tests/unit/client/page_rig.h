@@ -23,6 +23,7 @@ struct page_cluster {
     bool to_team;
     Wp__Lane lane;
     const char *notice; /* The kind of notice below STAT. */
+    bool automated;     /* A gateway has encrypted what is released. */
     bool unreached;     /* Of the notice about a STAT. */
     const char *missed; /* Of any notice. */
     int close_error;

@@ -416,6 +416,7 @@ static void test_a_correction_that_then_reaches_nobody_is_one_page_that_rings_fo
 static void test_a_correction_that_missed_its_owner_is_shown_as_for_that_person(void **state)
 {
     (void)state;
+    cluster.automated = true;
     for (int has_text = 0; has_text < 2; has_text++) {
         rig_write(ann, "%cardio", "routine", "K 3.6");
         cluster.missed = "";
