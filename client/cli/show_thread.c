@@ -85,7 +85,7 @@ static const struct {
     const char *words;
 } open_kinds[] = {{"overdue", "STAT overdue; "}, {"stat", ""}, {"unacknowledged", "STAT unanswered; "},
     {"delayed", "urgent not delivered; "}, {"urgent", ""}, {"taken", "not done; "},
-    {"awaiting", "awaiting an answer; "}};
+    {"awaiting", "awaiting an answer; "}, {"unanswered", "awaiting an answer; "}};
 
 #define OPEN_KIND_COUNT (sizeof open_kinds / sizeof open_kinds[0])
 

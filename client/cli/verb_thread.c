@@ -63,9 +63,17 @@ int wp_taken_print(const struct wp_command *command, struct wp_talk *talk, const
 {
     json_t *answer = NULL;
     int exit_code = wp_home_ask(talk, json_pack("{s:s}", "do", "chats"), &answer);
-    const json_t *pages = json_object_get(answer, "taken");
-    if (successor && pages) {
-        puts("pages that you have not marked done:");
+    json_t *pages = json_array();
+    const json_t *role_pages = json_object_get(answer, "role_pages");
+    json_array_extend(pages, json_object_get(answer, "taken"));
+    for (size_t i = 0; successor && i < json_array_size(role_pages); i++) {
+        json_t *page = json_array_get(role_pages, i);
+        if (strcmp(wp_json_text(page, "state"), "new") == 0 && !wp_json_true(page, "taken")) {
+            json_array_append(pages, page);
+        }
+    }
+    if (successor && json_array_size(pages) > 0) {
+        puts("pages that you have not read or not marked done:");
     }
     for (size_t i = json_array_size(pages); i-- > 0;) {
         const json_t *page = json_array_get(pages, i);
@@ -77,9 +85,10 @@ int wp_taken_print(const struct wp_command *command, struct wp_talk *talk, const
             printf("    to mark it done, run: wardpost done %s\n", wp_json_text(page, "id"));
         }
     }
-    if (!exit_code && !pages && !successor && !command->json) {
+    if (!exit_code && json_array_size(pages) == 0 && !successor && !command->json) {
         (void)fputs("no pages are waiting to be marked done\n", stderr);
     }
+    json_decref(pages);
     json_decref(answer);
     return exit_code;
 }

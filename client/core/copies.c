@@ -1,6 +1,6 @@
 /* Invariants:
  *   1. A message leaves by itself only from a STAT that is recent and that nobody has answered, as far as
- * this device knows. So the cluster cannot ask for old messages.
+ * this device knows, or to the first who answers. So the cluster cannot ask for old messages.
  *   2. Nothing that was written in a group is passed on.
  *   3. What was written to a team leaves it only if the page's sender wrote it or was given it.
  *   4. A reply for a role that names no thread goes only to somebody to whom a person forwards the page. */
@@ -25,7 +25,6 @@
 
 #define COPIES_MAX 48U /* That are recorded in one message. */
 #define REPEATS_MAX 3U /* Of a STAT for one person, who may get another phone meanwhile. */
-#define OPEN_AGE_MAX_MS (12ULL * 3600 * 1000)
 
 /* To whom copies go, and why. */
 struct order {
@@ -191,10 +190,10 @@ static bool is_recent(struct wp_core *core, const Wp__HomeMessage *page)
     struct wp_scan scan = {.table = WP_TABLE_SEEN, .down = true};
     struct wp_row newest;
     uint64_t since_ms = page->mine ? page->time_ms : page->received_ms;
-    if (wp_store_next(core->store, &scan, &newest) == WP_OK && newest.time_ms > since_ms + OPEN_AGE_MAX_MS) {
+    if (wp_store_next(core->store, &scan, &newest) == WP_OK && newest.time_ms > since_ms + WP_SHIFT_MS) {
         return false;
     }
-    return wp_time_distance_ms(core->now_ms, since_ms) <= OPEN_AGE_MAX_MS;
+    return wp_time_distance_ms(core->now_ms, since_ms) <= WP_SHIFT_MS;
 }
 
 static bool is_open(struct wp_core *core, const Wp__HomeMessage *page)
@@ -226,24 +225,48 @@ void wp_copies_wanted(struct wp_core *core, int64_t key, Wp__HomeMessage *page, 
     }
 }
 
-void wp_copies_for_taker(struct wp_core *core, const Wp__Reference *page, const char *person)
+static void replies_queue(struct wp_core *core, int64_t key, Wp__HomeMessage *page, const char *person)
 {
-    struct wp_row row;
-    Wp__HomeMessage *message;
-    if (wp_reference_find(core, page, &row, &message) != WP_OK || !message->mine ||
-        !wp_message_is_page(message)) {
-        return;
-    }
-    const Wp__HomeStat *stat = message->stat;
-    if (!stat || stat->n_takers == 0 || strcmp(stat->takers[0]->name, person) != 0 || stat->closed ||
-        stat->done || !is_recent(core, message)) {
-        return;
-    }
     struct wp_thread thread;
     const struct order order = {.person = person, .lane = WP__LANE__ROUTINE};
-    wp_thread_load(core, row.key, message, &thread);
-    if (thread.key == row.key) {
+    wp_thread_load(core, key, page, &thread);
+    if (thread.key == key) {
         thread_queue(core, &order, &thread);
+    }
+}
+
+void wp_copies_for_covers(struct wp_core *core, int64_t key)
+{
+    struct wp_row row;
+    Wp__HomeMessage *page;
+    if (wp_message_get(core, key, &row, &page) != WP_OK || !page->mine || !page->stat ||
+        !is_open(core, page)) {
+        return;
+    }
+    for (size_t i = 0; i < page->stat->n_covers; i++) {
+        if (wp_message_plans_for(page, page->stat->covers[i])) {
+            replies_queue(core, key, page, page->stat->covers[i]);
+        }
+    }
+}
+
+void wp_copies_for_taker(struct wp_core *core, int64_t key, const char *person)
+{
+    struct wp_row row;
+    Wp__HomeMessage *page;
+    if (wp_message_get(core, key, &row, &page) != WP_OK || !wp_message_is_page(page)) {
+        return;
+    }
+    const Wp__HomeStat *stat = page->stat;
+    if (!stat || stat->n_takers == 0 || strcmp(stat->takers[0]->name, person) != 0 || stat->closed ||
+        stat->done || strcmp(person, core->identity.user) == 0 || !is_recent(core, page)) {
+        return;
+    }
+    /* Every member of a team would send the same. */
+    bool is_addressee =
+        !stat->covering && !stat->forwarded && wp_message_address(page).kind == WP_ADDRESS_USER;
+    if (page->mine || is_addressee) {
+        replies_queue(core, key, page, person);
     }
 }
 

@@ -16,9 +16,11 @@ void wp_copies_replay(struct wp_core *core, int64_t key, const Wp__HomeMessage *
 /* The cluster says that `person` has only a notice of this STAT. It is passed on with its thread, but only
  * while this device itself considers it open. */
 void wp_copies_wanted(struct wp_core *core, int64_t key, Wp__HomeMessage *page, const char *person);
-/* `person` has signed that they take the STAT `page`. If it is this user's and they are the first, they get
- * what was written about it before. */
-void wp_copies_for_taker(struct wp_core *core, const Wp__Reference *page, const char *person);
+/* Gives the covers who were rung for this user's open STAT `key` the replies that they lack. */
+void wp_copies_for_covers(struct wp_core *core, int64_t key);
+/* `person` has taken the STAT `key`. If they are the first, its sender or its addressee gives them the
+ * replies that they lack. */
+void wp_copies_for_taker(struct wp_core *core, int64_t key, const char *person);
 
 /* Whether the message that a queued letter passes on is still there, and still meant for its recipient. */
 bool wp_copy_stands(struct wp_core *core, const Wp__HomeOutgoing *outgoing, const Wp__Letter *letter);

@@ -311,6 +311,10 @@ static void text_take(struct wp_core *core, const struct incoming *in, const Wp_
     if (is_new) {
         wp_thread_add(core, page, key);
         wp_forward_take(core, page, &message);
+        wp_stat_stored(core, key, page, &message);
+    }
+    if (is_new && page != 0) {
+        wp_copies_for_covers(core, page);
     }
     if (is_new && page == 0 && wp_message_is_listed(&message)) { /* A resend brings the page with it. */
         resend_ask(core, in->sender, message.id, "");
@@ -362,9 +366,7 @@ static void copy_take(struct wp_core *core, const struct incoming *in, const Wp_
     if (wp_message_store(core, &message, state, text, letter->photo, &key) == WP_OK) {
         wp_thread_add(core, page, key);
         wp_forward_take(core, page, &message);
-        if (message.lane == WP__LANE__STAT) {
-            wp_stat_sent(core, key);
-        }
+        wp_stat_stored(core, key, page, &message);
         wp_outcomes_apply(core, wp_binary_slice(letter->id), key);
         if (letter->raised && wp_core_predates_epoch(core, in->message->accepted_ms)) {
             wp_stat_lapse(core, key, true);
@@ -404,8 +406,11 @@ static void answer_take(struct wp_core *core, const struct incoming *in, const W
     Wp__HomeNotice statement;
     if (wp_proof_is_strong(in->unsealed.proof) && wp_statement_read(in->sender, letter, written_of(letter, core->now_ms), &statement)) {
         wp_stat_notice_take(core, wp_binary_slice(letter->answer->page->id), &statement);
-        if (letter->answer->kind == WP__ANSWER__KIND__TAKEN) {
-            wp_copies_for_taker(core, letter->answer->page, in->sender);
+        struct wp_row row;
+        Wp__HomeMessage *page;
+        if (letter->answer->kind == WP__ANSWER__KIND__TAKEN &&
+            wp_reference_find(core, letter->answer->page, &row, &page) == WP_OK) {
+            wp_copies_for_taker(core, row.key, in->sender);
         }
     }
 }

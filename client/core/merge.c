@@ -85,6 +85,7 @@ static int message_replace(struct wp_core *core, Wp__HomeMessage *message, Wp__H
     message->copies = old->copies;
     message->n_copies = old->n_copies;
     message->exposed = old->exposed;
+    message->apart = old->apart;
     row.state = state;
     WP_TRY(wp_core_fail(core, wp_store_delete_group(core->store, WP_TABLE_PHOTOS, row.key)));
     return wp_message_replace(core, &row, old->chat, message, text);

@@ -292,7 +292,7 @@ int wp_message_change(
         WP_TRY(recall_due(core, row->key));
     }
     WP_TRY(message_tell(core, row, message));
-    if (message->thread && message->thread->quote && !text.data) { /* So has reading the quoted message. */
+    if (wp_message_quote(message) && !text.data) { /* So has reading the quoted message. */
         WP_TRY(wp_core_fail(core, wp_store_get(core->store, WP_TABLE_MESSAGES, row->key, &saved)));
         row->body = saved.body;
     }
@@ -538,9 +538,9 @@ json_t *wp_message_json(struct wp_core *core, const struct wp_row *row, const Wp
     wp_groups_message_json(core, message, out);
     wp_recall_json_add(core, message, out);
     wp_thread_json_add(core, message, out);
-    if (message->thread && message->thread->quote && !message->recall) {
+    if (wp_message_quote(message) && !message->recall) {
         const struct wp_arena outer = wp_scope_begin(core);
-        json_object_set_new(out, "quote", quote_json(core, message->thread->quote));
+        json_object_set_new(out, "quote", quote_json(core, wp_message_quote(message)));
         wp_scope_end(core, outer);
     }
     if (message->photo) {

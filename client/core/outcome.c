@@ -299,18 +299,43 @@ int wp_read_marks_send(struct wp_core *core, const char *from, ProtobufCBinaryDa
     return error ? error : marks_send(core, core->identity.user, from, ids, count);
 }
 
+static bool page_find(struct wp_core *core, const struct wp_connection_receipt *notice, struct wp_row *ret_row,
+    Wp__HomeMessage **ret_page)
+{
+    char alias[WP_NAME_SIZE_MAX + 1];
+    struct wp_slice id = wp_slice(notice->id, WP_UUID_SIZE);
+    return notice->has_id && (wp_message_find(core, core->identity.user, id, ret_row, ret_page, alias) == WP_OK ||
+                                 wp_stat_find(core, id, ret_row, ret_page) == WP_OK);
+}
+
 static void wanted_take(struct wp_core *core, const struct wp_connection_receipt *receipt)
 {
     struct wp_row row;
     Wp__HomeMessage *page;
-    char alias[WP_NAME_SIZE_MAX + 1];
-    struct wp_slice id = wp_slice(receipt->id, WP_UUID_SIZE);
     const char *person = wp_address_copy(core, WP_ADDRESS_USER, receipt->person);
     wp_effect_acknowledge(core, receipt->packet_id);
-    if (receipt->has_id && person &&
-        (wp_message_find(core, core->identity.user, id, &row, &page, alias) == WP_OK ||
-            wp_stat_find(core, id, &row, &page) == WP_OK)) {
+    if (person && page_find(core, receipt, &row, &page)) {
         wp_copies_wanted(core, row.key, page, person);
+    }
+}
+
+/* A cover who is rung, or takes the page, needs what was written about it before. */
+static void notice_take(struct wp_core *core, const struct wp_connection_receipt *receipt)
+{
+    struct wp_row row;
+    Wp__HomeMessage *page;
+    bool names_cover = wp_slice_equal(receipt->state, wp_text_slice("covered")) ||
+                       wp_slice_equal(receipt->by, wp_text_slice("cover"));
+    bool was_untaken =
+        names_cover && page_find(core, receipt, &row, &page) && (!page->stat || page->stat->n_takers == 0);
+    wp_stat_notice(core, receipt);
+    if (!was_untaken) {
+        return;
+    }
+    const char *person = wp_address_copy(core, WP_ADDRESS_USER, receipt->person);
+    wp_copies_for_covers(core, row.key);
+    if (person) {
+        wp_copies_for_taker(core, row.key, person);
     }
 }
 
@@ -328,7 +353,7 @@ void wp_receipt_take(struct wp_core *core, const struct wp_connection_receipt *r
         return;
     }
     if (receipt->notice && !resend && !routed) {
-        wp_stat_notice(core, receipt);
+        notice_take(core, receipt);
         return;
     }
     const unsigned count = sizeof words / sizeof words[0];

@@ -231,8 +231,8 @@ static void quotations_update(struct wp_core *core, int64_t key, Wp__HomeMessage
         Wp__HomeMessage *reply;
         const struct wp_arena outer = wp_scope_begin(core);
         if (thread.keys[i] > key && wp_message_get(core, thread.keys[i], &row, &reply) == WP_OK &&
-            !reply->recall && reply->thread && reply->thread->quote &&
-            strcmp(reply->thread->quote->sender, recalled->from) == 0) {
+            !reply->recall && wp_message_quote(reply) &&
+            strcmp(wp_message_quote(reply)->sender, recalled->from) == 0) {
             wp_message_change(core, &row, reply, wp_slice(NULL, 0));
         }
         wp_scope_end(core, outer);

@@ -172,14 +172,13 @@ static int do_send(struct wp_core *core, struct wp_request *request)
     letter.text = wp_binary(body);
     int64_t page;
     WP_TRY(wp_reply_prepare(core, request, &message, &page));
+    wp_thread_place(core, page, &message);
     letter.reply = message.reply;
     letter.thread = message.thread;
     WP_TRY(wp_message_add(core, &message, WP__HOME_STATE__HOME_WAITING, body, &outgoing.message));
     wp_thread_add(core, page, outgoing.message);
     wp_forward_take(core, page, &message);
-    if (message.lane == WP__LANE__STAT) {
-        wp_stat_sent(core, outgoing.message);
-    }
+    wp_stat_stored(core, outgoing.message, page, &message);
     if (message.photo) {
         error = wp_photo_save(core, outgoing.message, jpeg);
         error = error ? error : wp_photo_attach(core, &outgoing, &letter);

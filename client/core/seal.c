@@ -13,6 +13,7 @@
 #include "client/core/questions.h"
 #include "client/core/quotation.h"
 #include "client/core/sessions.h"
+#include "client/core/thread_status.h"
 #include "proto/address.h"
 
 #define TEAM_LIFE_MS (5u * 60 * 1000)
@@ -265,6 +266,20 @@ static int body_seal(struct wp_core *core, const struct wp_letter_bound *bound, 
     return error;
 }
 
+/* The role to which the page of a routine reply was written, or "". */
+static const char *role_of(struct wp_core *core, const Wp__HomeOutgoing *outgoing, const Wp__Letter *letter)
+{
+    struct wp_row row;
+    Wp__HomeMessage *page;
+    if (!core->policy.is_level_4 || outgoing->lane != WP__LANE__ROUTINE || letter->kind != WP__LETTER__KIND__TEXT ||
+        !letter->thread || !letter->thread->page ||
+        wp_reference_find(core, letter->thread->page, &row, &page) != WP_OK) {
+        return "";
+    }
+    struct wp_address to = page->mine ? wp_message_address(page) : wp_address_parse(page->addressed);
+    return to.kind == WP_ADDRESS_ROLE ? to.name : "";
+}
+
 int wp_letter_pack(struct wp_core *core, const Wp__HomeOutgoing *outgoing, const Wp__Letter *letter,
     const struct wp_recipients *recipients, struct wp_signing *signing, struct wp_buffer *out)
 {
@@ -282,6 +297,7 @@ int wp_letter_pack(struct wp_core *core, const Wp__HomeOutgoing *outgoing, const
     sealed.after = wp_lend_text(recipients->range.after);
     sealed.until = wp_lend_text(recipients->range.until);
     sealed.quiet = letter->kind != WP__LETTER__KIND__TEXT && !(letter->recall && letter->answer);
+    sealed.about_role = wp_lend_text(role_of(core, outgoing, letter));
     Wp__Letter sent = *letter;
     sent.kind =
         letter->recall ? WP__LETTER__KIND__TEXT : letter->kind; /* Release 0.2.0 then shows a marker. */

@@ -12,6 +12,7 @@
 #include "client/core/channel.h"
 #include "client/core/effects.h"
 #include "client/core/messages.h"
+#include "client/core/pagers.h"
 #include "client/core/questions.h"
 #include "client/core/stat_status.h"
 #include "client/core/statement.h"
@@ -40,6 +41,8 @@ enum list {
     TAKEN = 8,
     AWAITING = 9,
     UNSENT_FORWARDS = 10,
+    UNANSWERED = 11, /* This user's pages to a role, below STAT. */
+    ROLE_PAGES = 12, /* Those that this user has got. */
 };
 
 static bool is_word(struct wp_slice text, const char *word)
@@ -651,9 +654,18 @@ int wp_stat_done(struct wp_core *core, struct wp_row *row, Wp__HomeMessage *page
     return wp_stat_save(core, row, page);
 }
 
-void wp_stat_sent(struct wp_core *core, int64_t key)
+void wp_stat_stored(struct wp_core *core, int64_t key, int64_t page, const Wp__HomeMessage *message)
 {
-    group_set(core, AWAITING, key, true);
+    if (message->lane == WP__LANE__STAT && message->mine) {
+        group_set(core, AWAITING, key, true);
+    } else if (page != 0 && !message->mine) {
+        group_set(core, UNANSWERED, page, false);
+    } else if (page == 0 && message->mine && wp_message_address(message).kind == WP_ADDRESS_ROLE) {
+        group_set(core, UNANSWERED, key, true);
+    } else if (page == 0 && message->lane != WP__LANE__STAT &&
+               wp_address_parse(message->addressed).kind == WP_ADDRESS_ROLE) {
+        group_set(core, ROLE_PAGES, key, true);
+    }
 }
 
 /* A decline that the cluster has refused can be tried again. */
@@ -883,6 +895,12 @@ static bool belongs(
         return wp_stat_awaits_answer(row, message) || wp_stat_is_delayed(row, message) ||
                wp_stat_awaits_reader(message, core->now_ms);
     }
+    if (list == UNANSWERED) {
+        return !message->recall && wp_time_distance_ms(core->now_ms, message->time_ms) < WP_PAGE_RECENT_MS;
+    }
+    if (list == ROLE_PAGES) {
+        return !message->recall && wp_time_distance_ms(core->now_ms, message->received_ms) < WP_SHIFT_MS;
+    }
     if (list == TAKEN) {
         return message->stat && message->stat->assigned;
     }
@@ -930,11 +948,13 @@ void wp_stat_lists_add(struct wp_core *core, json_t *out)
     list_add(core, DELAYED, "delayed", LISTED_MAX, out);
     list_add(core, TAKEN, "taken", OPEN_LISTED_MAX, out);
     list_add(core, AWAITING, "awaiting", OPEN_LISTED_MAX, out);
+    list_add(core, UNANSWERED, "unanswered", OPEN_LISTED_MAX, out);
+    list_add(core, ROLE_PAGES, "role_pages", OPEN_LISTED_MAX, out);
 }
 
 int64_t wp_stat_oldest_open(struct wp_core *core, const char *chat)
 {
-    static const enum list lists[] = {UNACKNOWLEDGED, OVERDUE, TAKEN, AWAITING};
+    static const enum list lists[] = {UNACKNOWLEDGED, OVERDUE, TAKEN, AWAITING, UNANSWERED};
     int64_t oldest = 0;
     for (size_t i = 0; i < sizeof lists / sizeof lists[0]; i++) {
         struct wp_scan scan = {.table = WP_TABLE_STATS, .by_group = true, .group = lists[i]};

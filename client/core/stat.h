@@ -41,8 +41,8 @@ int wp_stat_find(
 /* Finds a notice of the cluster about this STAT. */
 bool wp_stat_notice_find(
     struct wp_core *core, const Wp__HomeMessage *text, struct wp_row *ret_row, Wp__HomeMessage **ret_notice);
-/* This user's STAT `key` has been stored, and awaits an answer. */
-void wp_stat_sent(struct wp_core *core, int64_t key);
+/* Updates the lists of open pages for the new message `key`. `page` is that of its thread, or 0. */
+void wp_stat_stored(struct wp_core *core, int64_t key, int64_t page, const Wp__HomeMessage *message);
 /* This user has dealt with a page that they took or were forwarded. The people of its thread are told, unless
  * the user has handed it on.
  */

@@ -7,8 +7,6 @@
 #include "client/core/thread_status.h"
 #include "proto/address.h"
 
-#define SHIFT_MS (12ULL * 3600 * 1000)
-
 const char *const wp_stat_roles[WP_STAT_NOTICE_KINDS] = {[WP__HOME_NOTICE__KIND__BY_DELIVERY] = "delivery",
     [WP__HOME_NOTICE__KIND__BY_COVER] = "cover",
     [WP__HOME_NOTICE__KIND__BY_RECIPIENT] = "recipient"};
@@ -90,7 +88,7 @@ bool wp_stat_awaits_reader(const Wp__HomeMessage *message, uint64_t now_ms)
     const Wp__HomeStat *stat = message->stat;
     for (size_t i = 0; stat && !stat->done && !message->recall && i < stat->n_forwards; i++) {
         if (stat->forwards[i]->kind == WP__HOME_NOTICE__KIND__NOTIFIED &&
-            wp_time_distance_ms(now_ms, stat->forwards[i]->time_ms) < SHIFT_MS) {
+            wp_time_distance_ms(now_ms, stat->forwards[i]->time_ms) < WP_SHIFT_MS) {
             return true;
         }
     }

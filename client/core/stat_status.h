@@ -5,6 +5,7 @@
 
 #include "client/core/core.h"
 
+#define WP_SHIFT_MS (12ULL * 3600 * 1000) /* How long a page can be taken for unfinished work. */
 #define WP_STAT_NOTICE_KINDS (WP__HOME_NOTICE__KIND__BY_RECIPIENT + 1)
 
 /* For each kind of acknowledgement, its name in receipts and in JSON. NULL for the other kinds of notice. */

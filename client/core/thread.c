@@ -40,10 +40,16 @@ static bool parent_find(
     return true;
 }
 
+/* Replaces a message and its key by those of its page. */
+static void page_find(struct wp_core *core, int64_t *key, Wp__HomeMessage **message)
+{
+    for (unsigned depth = 0; depth < DEPTH_MAX && parent_find(core, *message, key, message); depth++) {
+    }
+}
+
 void wp_thread_load(struct wp_core *core, int64_t key, Wp__HomeMessage *message, struct wp_thread *ret_thread)
 {
-    for (unsigned depth = 0; depth < DEPTH_MAX && parent_find(core, message, &key, &message); depth++) {
-    }
+    page_find(core, &key, &message);
     struct wp_scan scan = {.table = WP_TABLE_STATS, .down = true, .by_group = true, .group = -key};
     struct wp_row row;
     int64_t newest_first[WP_THREAD_MESSAGES_MAX];
@@ -99,6 +105,14 @@ static void addressees_add(const struct wp_core *core, const Wp__HomeMessage *pa
     for (size_t i = 0; page->mine && to.kind == WP_ADDRESS_ROLE && i < page->n_people; i++) {
         if (page->people[i]->state != WP__HOME_STATE__HOME_REFUSED) {
             wp_people_add(core, people, page->people[i]->person);
+        }
+    }
+    /* Until somebody takes it, any cover who was rung may be about to. */
+    const Wp__HomeStat *stat = page->stat;
+    bool is_untaken = page->mine && stat && stat->n_takers == 0 && !stat->closed;
+    for (size_t i = 0; is_untaken && to.kind != WP_ADDRESS_TEAM && i < stat->n_covers; i++) {
+        if (wp_message_plans_for(page, stat->covers[i])) {
+            wp_people_add(core, people, stat->covers[i]);
         }
     }
 }
@@ -188,12 +202,28 @@ static bool admits(struct wp_core *core, const struct wp_thread *thread, const W
         people.names, people.count, message->passed_by[0] ? message->passed_by : message->from);
 }
 
-int64_t wp_thread_file(struct wp_core *core, const Wp__Thread *said, bool stays, Wp__HomeMessage *message)
+void wp_thread_place(struct wp_core *core, int64_t page, Wp__HomeMessage *reply)
+{
+    if (!reply->thread || !reply->thread->page) {
+        return;
+    }
+    struct wp_scan scan = {.table = WP_TABLE_MESSAGES,
+        .down = true,
+        .by_group = true,
+        .group = wp_store_group(core->store, WP_TABLE_MESSAGES, reply->chat)};
+    struct wp_row row;
+    Wp__HomeMessage *above;
+    reply->apart = true;
+    if (page != 0 && wp_store_next(core->store, &scan, &row) == WP_OK &&
+        wp_row_head(core, &row, &wp__home_message__descriptor, (ProtobufCMessage **)&above) == WP_OK) {
+        page_find(core, &row.key, &above);
+        reply->apart = row.key != page;
+    }
+}
+
+static int64_t page_join(struct wp_core *core, bool stays, Wp__HomeMessage *message)
 {
     struct wp_thread thread;
-    if (said) {
-        message->thread = thread_copy(core, said);
-    }
     wp_thread_load(core, 0, message, &thread);
     if (thread.key == 0) {
         return 0;
@@ -205,4 +235,14 @@ int64_t wp_thread_file(struct wp_core *core, const Wp__Thread *said, bool stays,
         message->chat = thread.page->chat;
     }
     return thread.key;
+}
+
+int64_t wp_thread_file(struct wp_core *core, const Wp__Thread *said, bool stays, Wp__HomeMessage *message)
+{
+    if (said) {
+        message->thread = thread_copy(core, said);
+    }
+    int64_t page = page_join(core, stays, message);
+    wp_thread_place(core, page, message);
+    return page;
 }

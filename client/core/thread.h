@@ -36,6 +36,9 @@ bool wp_message_is_page(const Wp__HomeMessage *message);
 /* Sets message->thread from an authenticated letter, and moves the message to its page's conversation unless
  * `stays`. Returns the key of the page, or 0. */
 int64_t wp_thread_file(struct wp_core *core, const Wp__Thread *said, bool stays, Wp__HomeMessage *message);
+/* Sets reply->apart, just before it is stored. `page` is 0 if the device lacks it. wp_thread_file does this.
+ */
+void wp_thread_place(struct wp_core *core, int64_t page, Wp__HomeMessage *reply);
 /* Records that the stored message `key` belongs to `page`, unless that is 0. */
 void wp_thread_add(struct wp_core *core, int64_t page, int64_t key);
 

@@ -48,6 +48,17 @@ bool wp_names_have(char *const *names, size_t count, const char *name)
     return false;
 }
 
+const Wp__Reference *wp_message_quote(const Wp__HomeMessage *message)
+{
+    if (!message->thread) {
+        return NULL;
+    }
+    if (message->apart && !message->thread->quote) {
+        return message->thread->page;
+    }
+    return message->thread->quote;
+}
+
 bool wp_message_introduces(const Wp__HomeMessage *message, const char *person)
 {
     return message->thread && wp_names_have(message->thread->newcomers, message->thread->n_newcomers, person);

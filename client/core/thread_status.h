@@ -18,6 +18,8 @@ void wp_resend_address(const Wp__HomeMessage *message, const char *person, Wp__L
 /* How other devices know the message. It borrows from it. */
 Wp__Reference wp_message_reference(const Wp__HomeMessage *message);
 bool wp_names_have(char *const *names, size_t count, const char *name);
+/* What is shown as its quotation, or NULL. A reply that stands below another matter quotes its page. */
+const Wp__Reference *wp_message_quote(const Wp__HomeMessage *message);
 /* Whether the message forwards its page to this person. */
 bool wp_message_introduces(const Wp__HomeMessage *message, const char *person);
 /* Whether its text is known to have been given to somebody, so that a recall may not reach every copy. */

@@ -577,6 +577,10 @@ static int message_append(struct wp_machine *machine, const struct submit *submi
     };
     memcpy(row.id, submit->id, WP_UUID_SIZE);
     const Wp__Header *header = submit->envelope.header;
+    if (machine->level >= 4 && header->about_role[0]) {
+        const Wp__RecordHolding *holding = wp_machine_holding(machine, header->about_role);
+        row.for_role = holding && strcmp(holding->holder->address, mailbox->user) == 0;
+    }
     int error = !row.sender ? WP_E_NOMEM
                 : wp_header_recalls(machine->level, header)
                     ? wp_recall_queue(machine, mailbox, header, &row, machine->time_ms, submit->packed)

@@ -234,6 +234,80 @@ static void whoever_takes_a_stat_gets_what_was_written_before(void **state)
     assert_true(json_is_true(at(found(bob, "pulse"), "acknowledged.verified")));
 }
 
+static void a_cover_gets_the_replies_before_deciding(void **state)
+{
+    (void)state;
+    page("stat", "bed 7");
+    assert_string_equal(say(ann, "%cardio", "no, 17"), "%cardio");
+    notify(ann, "covered", "dan", ""); /* She has not encrypted it for him. */
+    page_release(cat, 1, "overdue");
+    notify(ann, "covered", "cat", "");
+    assert_string_equal(texts(cat, "@ann"), "bed 7 no, 17");
+    reply(bob, "bed 7", "give oxygen");
+    assert_string_equal(reply(ann, "bed 7", "hurry"), "bob cat");
+    assert_string_equal(texts(cat, "@ann"), "bed 7 no, 17 give oxygen hurry");
+    assert_string_equal(texts(dan, "@ann"), "");
+}
+
+static void the_holder_gives_a_taker_the_replies_while_the_sender_is_offline(void **state)
+{
+    (void)state;
+    page("stat", "bed 7");
+    say(bob, "@ann", "which?");
+    say(ann, "%cardio", "no, 17");
+    rig_down(ann);
+    page_release(cat, 1, "overdue");
+    act(cat, "acknowledge", "bed 7");
+    notify(bob, "acknowledged", "cat", "cover");
+    assert_string_equal(texts(cat, "@ann"), "bed 7 which? no, 17");
+    notify(bob, "acknowledged", "dan", "cover");
+    assert_null(found(dan, "no, 17"));
+}
+
+static void a_reply_below_another_page_quotes_its_own(void **state)
+{
+    (void)state;
+    page("stat", "bed 21");
+    cover_takes("bed 21");
+    page("stat", "bed 22");
+    say(cat, "@ann", "lorazepam");
+    say(cat, "@ann", "4 mg");
+    assert_string_equal(text_at(found(ann, "lorazepam"), "quote.text"), "bed 21");
+    assert_null(at(found(ann, "4 mg"), "quote"));
+    assert_null(at(found(cat, "lorazepam"), "quote"));
+    act(ann, "recall", "bed 21");
+    assert_true(json_is_true(at(found(ann, "lorazepam"), "quote.recalled")));
+}
+
+static void each_page_to_a_role_waits_for_its_own_answer(void **state)
+{
+    (void)state;
+    page("routine", "bed 50");
+    page("urgent", "bed 51");
+    reply(ann, "bed 51", "level 3.1");
+    assert_string_equal(listed(ann, "unanswered"), "bed 51 bed 50");
+    reply(bob, "bed 50", "fine");
+    assert_string_equal(listed(ann, "unanswered"), "bed 51");
+    rig->now_ms += HOUR_MS;
+    rig_run(rig);
+    assert_string_equal(listed(ann, "unanswered"), "");
+    assert_string_equal(listed(bob, "role_pages"), "bed 51 bed 50");
+    rig->now_ms += 12 * HOUR_MS;
+    rig_run(rig);
+    assert_string_equal(listed(bob, "role_pages"), "");
+}
+
+static void a_routine_reply_tells_the_cluster_the_role_of_its_page(void **state)
+{
+    (void)state;
+    page("routine", "gentamicin?");
+    assert_string_equal(cluster.sealed->about_role, "");
+    say(bob, "@ann", "level?");
+    rig->accept = page_accept;
+    assert_string_equal(say(ann, "%cardio", "4.2"), "bob");
+    assert_string_equal(cluster.sealed->about_role, "cardio");
+}
+
 static void a_plain_message_is_not_shared_with_the_thread(void **state)
 {
     (void)state;
@@ -787,6 +861,11 @@ int main(void)
         TEST(everybody_of_a_page_sees_the_same_exchange),
         TEST(an_answer_follows_its_question_and_a_new_page_the_role),
         TEST(whoever_takes_a_stat_gets_what_was_written_before),
+        TEST(a_cover_gets_the_replies_before_deciding),
+        TEST(the_holder_gives_a_taker_the_replies_while_the_sender_is_offline),
+        TEST(a_reply_below_another_page_quotes_its_own),
+        TEST(each_page_to_a_role_waits_for_its_own_answer),
+        TEST(a_routine_reply_tells_the_cluster_the_role_of_its_page),
         TEST(a_plain_message_is_not_shared_with_the_thread),
         TEST(a_second_taker_is_added),
         TEST(the_text_takes_the_place_of_its_notice),

@@ -119,6 +119,8 @@ static void part_fill(Wp__KeyPart *part, char device[32], const char *user)
     part->key_id = newest_phone(user)->enrolled->key_id;
 }
 
+static const char *about_role = "";
+
 /* Ann sends `page`, with held parts for the present phones of `planned`. `extra` follows the envelope. */
 static int send_raw(const char *address, const char *const *planned, struct wp_slice extra)
 {
@@ -141,6 +143,7 @@ static int send_raw(const char *address, const char *const *planned, struct wp_s
     header.sealing = WP__SEALING__DEVICE;
     header.alert = wp_lend_bytes(body, alert_order ? WP_ALERT_SIZE : 0);
     header.alert_order = alert_order;
+    header.about_role = wp_lend_text(about_role);
     envelope.header = &header;
     envelope.body = wp_lend_bytes(body, page.body_size);
     envelope.key_parts = list;
@@ -682,6 +685,23 @@ static void off_duty_a_routine_message_to_a_role_wakes_its_holder_and_its_steps(
     assert_int_equal(backlog_of("desk").first[WP__LANE__ROUTINE], 1);
 }
 
+static void off_duty_a_reply_about_a_role_wakes_only_its_holder(void **state)
+{
+    (void)state;
+    APPLY(level, 4);
+    duty_set("bob", true);
+    duty_set("dev", true);
+    page.lane = WP__LANE__ROUTINE;
+    about_role = "renal";
+    send_to("bob", NULL);
+    about_role = "cardio";
+    send_to("bob", NULL);
+    send_to("dev", NULL);
+    about_role = "";
+    assert_int_equal(backlog_of("bob").first[WP__LANE__ROUTINE], 2);
+    assert_int_equal(backlog_of("dev").first[WP__LANE__ROUTINE], 0);
+}
+
 static void off_duty_a_routine_page_that_reached_nobody_wakes_the_last_resort(void **state)
 {
     (void)state;
@@ -1152,6 +1172,7 @@ int main(void)
         TEST(a_request_for_the_text_wakes_the_sender_and_no_reader),
         TEST(off_duty_routine_messages_wait_for_one_wake_up),
         TEST(off_duty_a_routine_message_to_a_role_wakes_its_holder_and_its_steps),
+        TEST(off_duty_a_reply_about_a_role_wakes_only_its_holder),
         TEST(off_duty_a_routine_page_that_reached_nobody_wakes_the_last_resort),
         TEST(large_teams_bring_few_requests),
         TEST(a_device_without_a_part_does_not_make_it_delivered),

@@ -13,7 +13,7 @@ import { hasKeyboard, useFocus } from "../ui/focus";
 import { Icon, IconButton } from "../ui/Icon";
 import { Named } from "../ui/Named";
 import { useSteady } from "../ui/steady";
-import { offDutyHint } from "./audience";
+import { coverHint, offDutyHint } from "./audience";
 import {
   afterFailure,
   afterOpening,
@@ -212,7 +212,8 @@ export function Composer(props: Props): VNode {
 
   const { picture, teamOnly } = draft;
   const { line, leave, holder } = hints.audience;
-  const quiet = offDutyHint(hints.audience, draft.lane, offDuty, context.role);
+  const uncovered = draft.text ? coverHint(hints.audience, draft.lane) : undefined;
+  const caution = offDutyHint(hints.audience, draft.lane, offDuty, context.role) ?? uncovered;
   const quoted = messages?.find(({ key }) => key === draft.quote);
   const sendable = canSend(draft, context);
   const urgent = draft.lane === "urgent"; // The chosen priority always stands beside the text.
@@ -232,7 +233,7 @@ export function Composer(props: Props): VNode {
             <Toggle label="Add them" pressed={holder.added} onToggle={() => change({ added: holder.added ? undefined : holder.person })} />
           </div>
         )}
-        {quiet && <Hint phrase={quiet} look="caution" />}
+        {caution && <Hint phrase={caution} look="caution" />}
         {hints.stat && <Hint phrase={hints.stat} />}
         {hints.pagers.length > 0 && <Pagers hints={hints} teamOnly={teamOnly} onToggle={() => change({ teamOnly: !teamOnly })} />}
         {(draft.lane === "stat" || isRole(chat)) && (

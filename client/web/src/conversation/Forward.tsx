@@ -97,6 +97,11 @@ function Confirmation({ thread, target, onDone }: { thread: Thread; target: Targ
           </>
         )}
       </p>
+      {thread.page.acknowledgeable && (
+        <p class="banner warning">
+          <span>This does not answer the STAT, and {name} cannot acknowledge it. Acknowledge or decline it yourself.</span>
+        </p>
+      )}
       {target.obstacle && (
         <p class="banner warning" role="alert">
           <span>

@@ -46,6 +46,7 @@ export const roleChatOf = (chat: string, thread?: Thread): string => [chat, thre
 
 /** The page's first words. No word is cut, because that could turn "100 mg" into "10…". */
 function topicOf(page: Message): string {
+  if (page.withdrawn) return "an outdated page";
   const text = preview(page).replace(/\s+/g, " ");
   const start = text.length > 28 ? `${text.slice(0, 29).replace(/\s*\S*$/, "")} …` : text;
   return `“\u2068${start}\u2069”`;
@@ -87,6 +88,17 @@ export function audienceOf(choices: Choices, surroundings: Surroundings): Audien
   const capacity = roleChat && page.addressed && !page.passed_by ? `, for ${peerName(page.addressed)}` : "";
   const line: Phrase = ["To ", people ? allNames(people) : address, `${capacity}, about ${topicOf(page)}`];
   return { thread, people, line, leave: `New ${noun}`, holder };
+}
+
+/** Only the STAT itself waits in the cluster for its covers. A follow-up reaches them from this device. */
+export function coverHint({ thread }: Audience, lane: Lane): Phrase | undefined {
+  if (
+    lane === "stat" ||
+    !thread?.page.closable ||
+    !thread.page.planned?.some(({ person }) => !thread.people.some((other) => other.person === person))
+  )
+    return undefined;
+  return ["A cover gets this only while Wardpost is open. Send a correction as a STAT.", "", ""];
 }
 
 /** A role's holder is rung even off duty. */

@@ -230,6 +230,8 @@ export interface Lists {
   delayed?: Message[];
   taken?: Message[];
   awaiting?: Message[];
+  unanswered?: Message[];
+  role_pages?: Message[];
 }
 
 export interface PushStatus {

@@ -4,6 +4,7 @@ import { useEffect, useRef, useState } from "preact/hooks";
 import { isUnread, type Lane, type Message, type State } from "../device/api";
 import { clearNotifications, type Kind, notify, withdraw } from "../platform/notify";
 import { ring } from "../platform/ring";
+import { heldRoles } from "../roles/own";
 import { ask, useEvents, useLoaded } from "../session";
 import { announcementsOf, isRecalledAfterTaking, isTakenBack, occasionOf, settledLanes, spokenText } from "./announcements";
 
@@ -67,7 +68,7 @@ export function Announcer({ state, discreet }: { state: State; discreet: boolean
 
   async function hear(message: Message): Promise<void> {
     const answer = message.page && isUnread(message) ? await ask("thread", { key: message.key }).catch(() => undefined) : undefined;
-    for (const { tone, kind, spoken } of announcementsOf(message, state, answer?.thread?.page)) {
+    for (const { tone, kind, spoken } of announcementsOf(message, { ...state, roles: heldRoles() }, answer?.thread?.page)) {
       if (once(tone, kind, message) && spoken) setLatest(message);
     }
   }

@@ -8,7 +8,7 @@ import { briefStatusOf, capacityOf, takerOf } from "../conversation/status";
 import type { Chat, Lists, Message, Peer } from "../device/api";
 import { useRecheck } from "../platform/recheck";
 import { ask, useLoaded } from "../session";
-import { brief, LANES, namesakesAmong, now, peerName, preview } from "../text";
+import { brief, LANES, namesakesAmong, peerName, preview } from "../text";
 import { Avatar } from "../ui/Avatar";
 import { Icon } from "../ui/Icon";
 import { Identity } from "../ui/Identity";
@@ -180,7 +180,7 @@ export function ChatList({ lists, user, drafts, current, open, show }: Props): V
   const hasNamesake = namesakesAmong(chats);
   return (
     <ul class="scroll rows">
-      {rowsOf(lists, now()).map(({ chat, style, priority, items }) => (
+      {rowsOf(lists).map(({ chat, style, priority, items }) => (
         <Row
           key={chat.chat}
           peer={chat}

@@ -1,5 +1,5 @@
 // What rings, what a screen reader says, and which notifications end.
-import { isUnread, type Lane, type Lists, type Message, type State } from "../device/api";
+import { isUnread, type Lane, type Lists, type Message, type Role, type State } from "../device/api";
 import type { Kind } from "../platform/notify";
 import { LANES, senderName } from "../text";
 
@@ -15,24 +15,25 @@ export const isRecalledAfterTaking = ({ taken, lane, recalled, withdrawn }: Mess
   taken === true && lane === "stat" && (recalled !== undefined || withdrawn?.reason === "recalled");
 
 /** Whether a routine message rings for somebody who is off duty. */
-function isWork({ addressed, unreached, service }: Message, page?: Message): boolean {
+function isWork({ addressed, unreached, service }: Message, { roles = [] }: Listener, page?: Message): boolean {
   if (service) return service.kind !== "role-ended";
-  return addressed !== undefined || unreached === true || page?.taken === true;
+  const aboutOwnRole = roles.some(({ chat }) => chat === page?.addressed?.chat);
+  return addressed !== undefined || unreached === true || page?.taken === true || aboutOwnRole;
 }
 
 /** The priority with which an unread message rings, if it does. Only a STAT that can be answered gets a notification that stays. */
-function alertLane(message: Message, { user, off_duty }: Listener, page?: Message): Lane | undefined {
+function alertLane(message: Message, listener: Listener, page?: Message): Lane | undefined {
   const { lane, passed_by, acknowledgeable, withdrawn } = message;
   if (passed_by && !acknowledgeable) {
     if (withdrawn?.reason === "replaced") return "urgent";
     // A forward or a STAT rings for the thread that it brings. Only replies that follow an acknowledgement come alone.
-    if (!page?.taken || !page.takers?.some(({ person }) => person === user)) return undefined;
+    if (!page?.taken || !page.takers?.some(({ person }) => person === listener.user)) return undefined;
   }
   if (lane !== "routine") return lane;
-  return !off_duty || isWork(message, page) ? lane : undefined;
+  return !listener.off_duty || isWork(message, listener, page) ? lane : undefined;
 }
 
-type Listener = Pick<State, "user" | "off_duty">;
+type Listener = Pick<State, "user" | "off_duty"> & { roles?: Role[] };
 
 /** For a message that has arrived or changed. `page` is that of its thread, if it is a reply. */
 export function announcementsOf(message: Message, listener: Listener, page?: Message): Announcement[] {

@@ -1,10 +1,8 @@
 // The rows of the conversation list: their order and their marks.
-import { isRole, userChat } from "../address";
+import { userChat } from "../address";
 import { awaitedReaders, memberName, names, REPORTED, takerOf } from "../conversation/status";
-import type { Chat, Lane, Lists, Message } from "../device/api";
+import { type Chat, isUnread, type Lane, type Lists, type Message } from "../device/api";
 import { moment, type Phrase, senderName } from "../text";
-
-const UNANSWERED_MS = 3_600_000; // As long as the device takes a later message for a part of the same page.
 
 /** A message that keeps its conversation at the top of the list. */
 export interface OpenItem {
@@ -30,7 +28,7 @@ const incomingItem = (message: Message): OpenItem =>
 function takenItem(message: Message): OpenItem {
   const ending = message.recalled ? "recalled" : message.withdrawn?.reason;
   if (ending) return { message, why: WITHDRAWN[ending], look: "urgent", offersDone: true };
-  if (!message.handed_on) return { message, why: "Not done yet", look: "", offersDone: true };
+  if (!message.handed_on) return { message, why: "Not done yet", look: "", offersDone: !isUnread(message) };
   // Only the device that forwarded it knows to whom.
   return { message, why: message.passed_to ? `Passed on to ${names(message.passed_to)}` : "Passed on", look: "", offersDone: true };
 }
@@ -43,15 +41,11 @@ function ownItem(message: Message): OpenItem {
   return { message, why: message.lane === "stat" ? "Your STAT is open" : "No answer yet", look: "" };
 }
 
-/** Once somebody has written back, a message in a role's conversation lists its recipients. */
-const isUnanswered = ({ mine, chat, lane, to, recalled, written }: Message, now: number): boolean =>
-  mine && !recalled && lane !== "stat" && isRole(chat) && !to && now - written < UNANSWERED_MS;
-
-function rowOf(chat: Chat, lists: Lists, now: number): ChatRow & { rank: number } {
+function rowOf(chat: Chat, lists: Lists): ChatRow & { rank: number } {
   const here = (messages: Message[] = []): Message[] => messages.filter((message) => message.chat === chat.chat);
   const incoming = here(lists.unacknowledged).map(incomingItem);
   const taken = here(lists.taken).map(takenItem);
-  const own = [lists.overdue, lists.awaiting, lists.delayed, isUnanswered(chat.last, now) ? [chat.last] : []].flatMap(here).map(ownItem);
+  const own = [lists.overdue, lists.awaiting, lists.delayed, lists.unanswered].flatMap(here).map(ownItem);
   const items = [...incoming, ...taken, ...own].filter(
     ({ message }, index, all) => all.findIndex((other) => other.message.key === message.key) === index,
   );
@@ -64,8 +58,8 @@ function rowOf(chat: Chat, lists: Lists, now: number): ChatRow & { rank: number 
  * First come open or unread STATs, then unread urgent messages, pages that are not done, and the user's own that wait for
  * an answer. Within each of these, and after them, the device's order stays, which is newest first.
  */
-export const rowsOf = (lists: Lists, now: number): ChatRow[] =>
-  lists.chats.map((chat) => rowOf(chat, lists, now)).sort((one, other) => one.rank - other.rank);
+export const rowsOf = (lists: Lists): ChatRow[] =>
+  lists.chats.map((chat) => rowOf(chat, lists)).sort((one, other) => one.rank - other.rank);
 
 /** Who wrote an incoming message, unless the name of its conversation says that. */
 export const writerOf = (message: Message): string | undefined =>

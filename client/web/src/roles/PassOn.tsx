@@ -8,7 +8,7 @@ import { ask, refresh, useLoaded, usePerson } from "../session";
 import { count, peerName, preview, senderName } from "../text";
 import { useAction } from "../ui/action";
 import { Dialog } from "../ui/Dialog";
-import { forwardFailure, isFor, leftOver, passable } from "./handover";
+import { forwardFailure, isFor, leftOver, pagesOf, passable } from "./handover";
 
 interface Attempt {
   page: Message;
@@ -49,14 +49,14 @@ function Excerpt({ page }: { page: Message }): VNode {
 
 /** Returns the chosen pages and their checkboxes. At first, those for the role are chosen that `role.holder` lacks. */
 export function usePageChoice(role: Pick<Role, "chat" | "holder">): [Message[], VNode | false] {
-  const taken = useLoaded(() => ask("chats", {}), []).value?.taken;
+  const offered = pagesOf(useLoaded(() => ask("chats", {}), []).value);
   const [changed, setChanged] = useState<Record<number, boolean>>({});
-  const usual = leftOver(taken, role);
-  const pages = passable(taken).sort((one, other) => Number(isFor(other, role)) - Number(isFor(one, role)));
+  const usual = leftOver(offered, role);
+  const pages = passable(offered).sort((one, other) => Number(isFor(other, role)) - Number(isFor(one, role)));
   const chosen = pages.filter((page) => changed[page.key] ?? usual.includes(page));
   const boxes = pages.length > 0 && (
     <fieldset class="pages">
-      <legend>Pass on pages that are not done</legend>
+      <legend>Pages to pass on</legend>
       {pages.map((page) => (
         <label key={page.key}>
           <input
@@ -95,7 +95,7 @@ export function OpenPages({ role }: { role: Role }): VNode {
     () => Promise.all([ask("chats", {}), Promise.all((attempts.get(role.chat) ?? []).map(followUp))]),
     [],
   );
-  const left = leftOver(lists?.taken, role).length;
+  const left = leftOver(pagesOf(lists), role).length;
   const failed = tried.filter(({ problem }) => problem);
   return (
     <>

@@ -1,6 +1,15 @@
 // Which pages go with a role when it changes hands, and whether they arrived.
-import type { Message, Role } from "../device/api";
+import { isUnread, type Lists, type Message, type Role } from "../device/api";
 import { reason } from "../errors";
+
+/** What the user has taken, and the last shift's other pages to their roles. */
+export const pagesOf = ({ taken = [], role_pages = [] }: Partial<Lists> = {}): Message[] => [
+  ...taken,
+  ...role_pages.filter((page) => !page.taken && !page.done),
+];
+
+/** Nothing shows whether a page below STAT that the user has read is settled, so only they can choose it. */
+const isOpen = (page: Message): boolean => page.taken === true || isUnread(page);
 
 /** The device forwards neither what was taken back nor what was written in a group. */
 export const passable = (taken: Message[] = []): Message[] =>
@@ -11,7 +20,8 @@ export const isFor = ({ addressed }: Message, role: Pick<Role, "chat">): boolean
 /** The pages of a role that its present holder has not been given. */
 export const leftOver = (taken: Message[] | undefined, role: Pick<Role, "chat" | "holder">): Message[] =>
   passable(taken).filter(
-    (page) => isFor(page, role) && !(page.handed_on && page.passed_to?.some(({ person }) => person === role.holder?.person)),
+    (page) =>
+      isFor(page, role) && isOpen(page) && !(page.handed_on && page.passed_to?.some(({ person }) => person === role.holder?.person)),
   );
 
 /** The roles that ended with pages still open, according to the cluster's notices. The app may have been closed then. */
@@ -19,8 +29,8 @@ export function endedWithPages(notices: Message[], taken: Message[] | undefined)
   const roles = new Map<string, Role>();
   for (const { service, written } of notices) {
     if (service?.kind !== "role-ended") continue;
-    const isOpen = passable(taken).some((page) => isFor(page, service.role) && !page.handed_on && page.time <= written);
-    if (isOpen) roles.set(service.role.chat, { ...service.role, mine: false });
+    const hasOpen = passable(taken).some((page) => isFor(page, service.role) && isOpen(page) && !page.handed_on && page.time <= written);
+    if (hasOpen) roles.set(service.role.chat, { ...service.role, mine: false });
   }
   return [...roles.values()];
 }

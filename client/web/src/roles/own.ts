@@ -5,7 +5,7 @@ import { useRecheck } from "../platform/recheck";
 import { ask, refresh, useLoaded } from "../session";
 import { now } from "../text";
 import { afterAnswer, announcedIn, NONE, type OwnRoles, without } from "./held";
-import { endedWithPages } from "./handover";
+import { endedWithPages, pagesOf } from "./handover";
 
 // The request goes to every shard, so those without a role ask seldom. A new holder is told by an event.
 const RECHECK_MS = 60_000;
@@ -19,14 +19,17 @@ let last = { user: "", own: NONE, partial: false, noticed: 0 };
 async function load(user: string): Promise<void> {
   const answer = await ask("roles", {}).catch(() => ({ roles: [], partial: true }));
   const first = last.user !== user;
-  const { taken } = await ask("chats", {});
+  const pages = pagesOf(await ask("chats", {}));
   const notices = (await ask("messages", { chat: SERVICE_CHAT, count: NOTICES_READ })).messages;
   // Each notice counts once, so that a dismissal lasts.
   const fresh = notices.filter(({ key }) => first || key > last.noticed);
   const own = afterAnswer(first ? NONE : last.own, answer, first ? announcedIn(notices) : [], now());
-  own.ended.push(...without(endedWithPages(fresh, taken), [...own.held, ...own.ended]));
+  own.ended.push(...without(endedWithPages(fresh, pages), [...own.held, ...own.ended]));
   last = { user, own, partial: answer.partial, noticed: notices.at(-1)?.key ?? 0 };
 }
+
+/** As `useOwnRoles` has last learned them. */
+export const heldRoles = (): Role[] => last.own.held;
 
 export function dismissEnded(role: Role): void {
   last.own = { ...last.own, ended: without(last.own.ended, [role]) };

@@ -132,6 +132,9 @@ test("off duty, a routine message rings only for a role, a page that is the user
     assert.equal(ringsOffDuty(members), true, JSON.stringify(members));
   assert.equal(ringsOffDuty({}, stat({ taken: true })), true);
   assert.equal(ringsOffDuty({}, stat({ done: {} })), false);
+  const page = incoming({ addressed: role });
+  assert.equal(ringsOffDuty({}, page), false);
+  assert.equal(rings(unread(), page, { ...ME, off_duty: true, roles: [role] }).length, 1);
 });
 
 test("a forwarded STAT and its history ring once, and not as a STAT that needs an answer", () => {

@@ -197,6 +197,14 @@ test("a routine follow-up warns of people who are off duty, except the holder", 
   assert.deepEqual(["routine", "urgent"].map(warning), ["Otto is off duty, so this does not ring unless it is urgent.", undefined]);
 });
 
+test("a follow-up to an open STAT warns while a cover is yet to be rung", () => {
+  const warns = (members, lane = "routine") => {
+    const page = { closable: true, planned: [MIRA, { person: "desk" }], ...members };
+    return app.coverHint({ thread: { page, people: [MIRA] } }, lane) !== undefined;
+  };
+  assert.deepEqual([warns(), warns({}, "stat"), warns({ closable: undefined }), warns({ planned: [MIRA] })], [true, false, false, false]);
+});
+
 test("quick replies are offered for somebody else's message until the user writes something", () => {
   const context = showing([]);
   assert.deepEqual(quickRepliesOf(EMPTY, context), { chosen: "", affected: undefined });

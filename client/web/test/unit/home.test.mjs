@@ -43,7 +43,7 @@ test("conversations with an unread STAT or urgent message come first, and the ot
     withPerson("@eve", { unread: 1, stat: true }),
   ];
   assert.deepEqual(
-    app.rowsOf({ chats }, at(12)).map(({ chat, style, priority }) => [chat.chat, style, priority]),
+    app.rowsOf({ chats }).map(({ chat, style, priority }) => [chat.chat, style, priority]),
     [
       ["@bob", "unread stat", "stat"],
       ["@eve", "unread stat", "stat"],
@@ -54,9 +54,9 @@ test("conversations with an unread STAT or urgent message come first, and the ot
   );
 });
 
-const marks = (lists, now = at(9, 30)) =>
+const marks = (lists) =>
   app
-    .rowsOf(lists, now)
+    .rowsOf(lists)
     .map(({ chat, items }) => [chat.chat, ...items.map(({ why, offersDone }) => why + (offersDone ? " [Done]" : ""))].join(" "));
 
 test("what is open stays above newer conversations and says why, also after its banner was dismissed", () => {
@@ -94,6 +94,7 @@ test("a page that was taken says if it was withdrawn or forwarded", () => {
   assert.equal(mark({ withdrawn: { reason: "cancelled" } }), "@alice Cancelled [Done]");
   assert.equal(mark({ passed_to: [member("Bob")] }), "@alice Not done yet [Done]");
   assert.equal(mark({ passed_to: [member("Bob")], handed_on: true }), "@alice Passed on to Bob [Done]");
+  assert.equal(mark({ state: "new" }), "@alice Not done yet");
   assert.equal(mark({ handed_on: true }), "@alice Passed on [Done]");
 });
 
@@ -104,12 +105,9 @@ test("the user's own page stays on top until its new reader has read it", () => 
   assert.equal(mark({ closable: true }), "@bob Your STAT is open");
 });
 
-test("a message to a role stays on top for an hour, or until somebody writes back", () => {
-  const mark = (last, now) => marks({ chats: [chat({ ...last, chat: "%cardio" })] }, now)[0];
-  assert.equal(mark(outgoing(), at(9, 59)), "%cardio No answer yet");
-  assert.equal(mark(outgoing(), at(10)), "%cardio");
-  for (const last of [incoming(), outgoing({ to: [member("Bob")] }), outgoing({ recalled: {} }), outgoing({ lane: "stat" })])
-    assert.equal(mark(last), "%cardio");
+test("a page to a role stays on top without an answer, also below an answer to another", () => {
+  const chats = [withPerson("@bob"), chat(incoming({ key: 2, chat: "%cardio" }))];
+  assert.deepEqual(marks({ chats, unanswered: [outgoing({ chat: "%cardio" })] }), ["%cardio No answer yet", "@bob"]);
 });
 
 test("a preview names its writer unless the conversation does", () => {
@@ -174,7 +172,21 @@ test("an app that starts offline takes its roles from the notices, in the order 
   assert.deepEqual(app.afterAnswer(app.NONE, SILENCE, announced, at(12)).held, [{ chat: "%cardio", until: at(20), mine: true }]);
 });
 
-const forCardio = (members) => incoming({ addressed: { chat: "%cardio" }, ...members });
+const forCardio = (members) => incoming({ addressed: { chat: "%cardio" }, taken: true, ...members });
+
+test("a hand-over offers the role's pages below STAT, and proposes those that are unread", () => {
+  const role_pages = [{ state: "new" }, { state: "read" }, { done: {} }].map((members, key) =>
+    forCardio({ key, taken: undefined, ...members }),
+  );
+  const pages = app.pagesOf({ taken: [forCardio({ key: 7 })], role_pages: [...role_pages, forCardio({ key: 7 })] });
+  assert.deepEqual(
+    [pages, app.leftOver(pages, { chat: "%cardio" })].map((list) => list.map(({ key }) => key)),
+    [
+      [7, 0, 1],
+      [7, 0],
+    ],
+  );
+});
 
 test("a hand-over proposes the role's pages that can be forwarded and that the holder lacks", () => {
   const others = [
