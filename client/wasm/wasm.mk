@@ -56,7 +56,7 @@ $(out)/objects/%.o: %.c client/wasm/wasm.mk | $(headers)
 
 $(call objects_of,$(own)): | $(schema_code)
 
-$(schema_code) &: $(schemas)
+$(schema_code) $(schema_code:.c=.h) &: $(schemas)
 	mkdir -p $(gen)/proto
 	protoc-c --proto_path=proto --c_out=$(gen)/proto $^
 
