@@ -312,7 +312,9 @@ static json_t *step_pack(const struct wp_page *page, const struct wp_step *step)
     }
     json_t *row = json_pack("{s:I, s:s, s:s, s:s}", "time_ms", (json_int_t)step->time_ms, "step",
         steps_shown[step->kind].name, "text", step_text(step), "name", name);
-    if (step->device[0]) {
+    if (step->kind == WP_STEP_FORWARDED) {
+        json_object_set_new(row, "forwarder", json_string(step->device));
+    } else if (step->device[0]) {
         json_object_set_new(row, "device", json_string(step->device));
     }
     if (step->kind == WP_STEP_ACKNOWLEDGED) {

@@ -1,7 +1,7 @@
 /* A forward goes from device to device, but the page's cancel or correction must not depend on the phone of
  * somebody who has gone home. So that phone names the new reader to the page.
  *
- * 1. Only somebody who was given the page can name a reader, or take a name back.
+ * 1. Only somebody who was given the page can name a reader, and only they can take that back.
  * 2. The new reader hears that it is cancelled or replaced, and gets its replacement (replacement.c).
  * 3. They have no turn and cannot answer it, so the escalation does not change. */
 #include "router/page/forward.h"
@@ -36,12 +36,13 @@ int wp_page_on_forward(struct wp_page_run *run, const struct wp_page_event *even
     if (!page->head.alert_order || !copy || !wp_page_can_be_party(page, event->forward.to)) {
         return WP_OK;
     }
-    if (copy->kind == WP_CONTACT_FORWARD && copy->standing == WP_STANDING_OUT && !event->forward.undone) {
+    if (copy->kind == WP_CONTACT_FORWARD && !event->forward.undone &&
+        !wp_party_forward_find(&page->parties, event->forward.by, NULL)) {
         return WP_OK;
     }
     WP_TRY(wp_page_emit(run, (struct wp_page_effect){.kind = WP_DO_CONFIRM}));
-    const struct wp_step step = {
-        WP_STEP_FORWARDED, .name = event->forward.to, .forward.undone = event->forward.undone};
+    const struct wp_step step = {WP_STEP_FORWARDED, .name = event->forward.to, .device = event->forward.by,
+        .forward.undone = event->forward.undone};
     return wp_page_send(run, step.name, (struct wp_page_event){WP_ON_STEP, .step = step}, false);
 }
 
@@ -58,9 +59,7 @@ int wp_page_forward_take(struct wp_page_run *run, const struct wp_page_event *ev
 {
     const struct wp_page *page = run->page;
     const struct wp_step *step = &event->step;
-    const struct wp_party_contact *known =
-        wp_party_contact_find(&page->parties, step->name, WP_CONTACT_FORWARD);
-    bool stands = known && known->standing == WP_STANDING_IN;
+    bool stands = wp_party_forward_find(&page->parties, step->name, step->device) != NULL;
     if (stands && step->forward.undone) {
         return wp_page_record(run, *step);
     }

@@ -89,11 +89,13 @@ static void owner_take(
 static int forward_take(struct wp_parties *parties, struct wp_party *party, const struct wp_step *step)
 {
     if (!step->forward.undone) {
-        return contact_add(parties, party, WP_CONTACT_FORWARD, step);
+        WP_TRY(contact_add(parties, party, WP_CONTACT_FORWARD, step));
+        contact_at(parties, party->last_contact)->by = step->device;
+        return WP_OK;
     }
     for (struct wp_party_contact *contact = contact_at(parties, party->last_contact); contact;
         contact = contact_at(parties, contact->previous)) {
-        if (contact->kind == WP_CONTACT_FORWARD) {
+        if (contact->kind == WP_CONTACT_FORWARD && contact->by == step->device) {
             contact->standing = WP_STANDING_OUT;
         }
     }
@@ -315,6 +317,20 @@ const struct wp_party_contact *wp_party_turn_find(const struct wp_parties *parti
         contact_at(parties, wp_party_find(parties, person)->last_contact);
     while (contact && !(wp_party_contact_is_turn(contact) && contact->standing != WP_STANDING_OUT)) {
         contact = contact_at(parties, contact->previous);
+    }
+    return contact;
+}
+
+const struct wp_party_contact *wp_party_forward_find(
+    const struct wp_parties *parties, const char *person, const char *by)
+{
+    const struct wp_party_contact *contact =
+        contact_at(parties, wp_party_find(parties, person)->last_contact);
+    for (; contact; contact = contact_at(parties, contact->previous)) {
+        if (contact->kind == WP_CONTACT_FORWARD && contact->standing == WP_STANDING_IN &&
+            (!by || strcmp(contact->by, by) == 0)) {
+            break;
+        }
     }
     return contact;
 }

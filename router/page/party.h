@@ -29,6 +29,7 @@ enum wp_standing {
 /* One occasion on which the page turned to a party. */
 struct wp_party_contact {
     uint64_t time_ms;
+    const char *by;    /* Of a forward: who made it. Interned. */
     uint32_t party;    /* Its index. */
     uint32_t previous; /* The number, from 1, of the same party's contact before it; 0: none. */
     uint8_t kind;      /* An enum wp_party_contact_kind. */
@@ -105,6 +106,9 @@ bool wp_party_has_release(const struct wp_parties *parties, const char *person);
 /* The person's last contact of this kind, or NULL. */
 const struct wp_party_contact *wp_party_contact_find(
     const struct wp_parties *parties, const char *person, enum wp_party_contact_kind kind);
+/* A forward to the person that stands, by `by` or with NULL by anybody; or NULL. */
+const struct wp_party_contact *wp_party_forward_find(
+    const struct wp_parties *parties, const char *person, const char *by);
 /* Whether the person has ever had a turn. */
 bool wp_party_had_turn(const struct wp_parties *parties, const char *person);
 /* The person's last turn that is not over, or NULL. */

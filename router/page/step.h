@@ -33,7 +33,7 @@ enum wp_page_step_kind {
     WP_STEP_COVER_REFUSED,       /* With `refusal`: a person in `round`, or a whole team or role. */
     WP_STEP_CALLED,              /* This shard takes part in `round`, a `call` to the address `name`. */
     WP_STEP_READER,              /* They have had the text of an earlier page since `time_ms`. */
-    WP_STEP_FORWARDED,           /* A reader has given it to them, or taken that `forward` back. */
+    WP_STEP_FORWARDED,           /* The reader in `device` has made or undone a `forward` to them. */
     WP_STEP_WANTED, /* Their notice of `round` lacks the text; with `device`, they have acknowledged it there.
                        The home records this too, if it asks the readers. */
 

@@ -344,6 +344,18 @@ static void a_correction_follows_a_forward(void **state)
     assert_string_equal(heard("dev"), "CANCELLED lab");
 }
 
+static void a_forward_outlasts_the_recall_of_another(void **state)
+{
+    (void)state;
+    struct page first = overdue_sent();
+    assert_int_equal(forward("bob", &first, "dev", false), WP_OK);
+    assert_int_equal(forward("cem", &first, "dev", false), WP_OK);
+    assert_int_equal(forward("cem", &first, "dev", true), WP_OK);
+    assert_int_equal(forward("dev", &first, "eva", false), WP_OK);
+    struct page second = SENT("bob", STAT);
+    assert_string_equal(holders(&second), "bob cem dev eva");
+}
+
 static void a_forward_that_crosses_the_correction_brings_it(void **state)
 {
     (void)state;
@@ -1180,6 +1192,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(a_stat_takes_over_with_the_alarm_on_and_in_its_place),
         TEST(a_correction_follows_a_forward),
+        TEST(a_forward_outlasts_the_recall_of_another),
         TEST(a_forward_that_crosses_the_correction_brings_it),
         TEST(no_correction_follows_a_forward_that_was_taken_back),
         TEST(the_alarm_stays_on_without_a_deadline),
