@@ -323,6 +323,27 @@ static int pagers_read(struct wp_talk *talk, const char *chat, json_t **ret_page
     return exit_code;
 }
 
+/* An answer to one message is not for those who await an answer to another. */
+static void pagers_narrow(struct wp_talk *talk, const char *id, json_t *pagers)
+{
+    json_t *answer = NULL;
+    char problem[WP_STAT_TEXT_SIZE];
+    wp_talk_ask(talk, json_pack("{s:s, s:s}", "do", "thread", "id", id), &answer, problem, sizeof problem);
+    const json_t *thread = json_object_get(answer, "thread");
+    const json_t *people = json_object_get(thread, "people");
+    for (size_t i = json_array_size(pagers); i-- > 0;) {
+        const char *user = wp_address_of_chat(wp_json_text(json_array_get(pagers, i), "chat"));
+        bool belongs = strcmp(wp_json_text(json_object_get(thread, "page"), "from"), user) == 0;
+        for (size_t k = 0; k < json_array_size(people) && !belongs; k++) {
+            belongs = strcmp(wp_json_text(json_array_get(people, k), "person"), user) == 0;
+        }
+        if (!belongs) {
+            json_array_remove(pagers, i);
+        }
+    }
+    json_decref(answer);
+}
+
 static void pagers_print(const json_t *pagers, bool reply)
 {
     const json_t *pager;
@@ -388,6 +409,9 @@ int wp_send_run(const struct wp_command *command, struct wp_talk *talk, const ch
     json_t *pagers = NULL;
     char hint[WP_STAT_TEXT_SIZE] = "";
     int exit_code = kind == WP_ADDRESS_TEAM ? pagers_read(talk, chat, &pagers) : 0;
+    if (command->reply_to && pagers) {
+        pagers_narrow(talk, command->reply_to, pagers);
+    }
     if (to_pagers && pagers) {
         json_object_set_new(request, "also", wp_answers_also(pagers));
     }
@@ -412,7 +436,7 @@ int wp_send_run(const struct wp_command *command, struct wp_talk *talk, const ch
         if (kind == WP_ADDRESS_ROLE || !chat[0]) {
             people_duty_print(talk, chat, message);
         }
-        pagers_print(pagers, to_pagers && (pagers || command->reply));
+        pagers_print(pagers, to_pagers && (json_array_size(pagers) > 0 || command->reply));
         fputs(hint, stderr);
         unacknowledged_print(talk, wp_json_text(message, "chat"));
         exit_code = outcome_print(command, talk, chat, message);

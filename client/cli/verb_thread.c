@@ -68,17 +68,20 @@ int wp_taken_print(const struct wp_command *command, struct wp_talk *talk, const
     json_array_extend(pages, json_object_get(answer, "taken"));
     for (size_t i = 0; successor && i < json_array_size(role_pages); i++) {
         json_t *page = json_array_get(role_pages, i);
-        if (strcmp(wp_json_text(page, "state"), "new") == 0 && !wp_json_true(page, "taken")) {
+        if (wp_json_true(page, "open") && !wp_json_true(page, "taken")) {
             json_array_append(pages, page);
         }
     }
     if (successor && json_array_size(pages) > 0) {
-        puts("pages that you have not read or not marked done:");
+        puts("pages that are still open:");
     }
     for (size_t i = json_array_size(pages); i-- > 0;) {
         const json_t *page = json_array_get(pages, i);
         wp_home_previewed(command, talk, page);
         wp_message_print(command, page);
+        if (successor && (json_object_get(page, "withdrawn") || json_object_get(page, "recalled"))) {
+            continue;
+        }
         if (successor) {
             printf("    to pass it on, run: wardpost forward %s %s\n", wp_json_text(page, "id"), successor);
         } else if (!command->json) {

@@ -115,18 +115,24 @@ static void copy_queue(
 }
 
 /* Others in a team may have written only for its members. */
-static bool may_leave_team(const Wp__HomeMessage *page, const Wp__HomeMessage *message)
+static bool may_leave_team(struct wp_core *core, const Wp__HomeMessage *page, const Wp__HomeMessage *message)
 {
+    Wp__HomeContact *team;
+    if (page->mine && wp_contact_load(core, message->chat, &team) == WP_OK &&
+        !wp_contact_has_member(team, core->identity.user)) {
+        return true; /* This user has only what was written for outsiders. */
+    }
     return strcmp(message->from, page->from) == 0 || (message->mine && wp_message_had(message, page->from));
 }
 
-static bool is_needed(const struct order *order, const Wp__HomeMessage *page, const Wp__HomeMessage *message)
+static bool is_needed(struct wp_core *core, const struct order *order, const Wp__HomeMessage *page,
+    const Wp__HomeMessage *message)
 {
     const Wp__Thread *thread = message->thread;
     if (!thread) {
         return order->reply != 0;
     }
-    if (wp_message_address(message).kind == WP_ADDRESS_TEAM && !may_leave_team(page, message)) {
+    if (wp_message_address(message).kind == WP_ADDRESS_TEAM && !may_leave_team(core, page, message)) {
         return false;
     }
     bool has = wp_names_have(thread->people, thread->n_people, order->person) ||
@@ -146,7 +152,7 @@ static void thread_queue(struct wp_core *core, const struct order *order, const 
         const struct wp_arena outer = wp_scope_begin(core);
         if ((order->before == 0 || key < order->before) &&
             wp_message_get(core, key, &row, &message) == WP_OK &&
-            (place == 0 ? order->lacks_all : is_needed(order, thread->page, message))) {
+            (place == 0 ? order->lacks_all : is_needed(core, order, thread->page, message))) {
             copy_queue(core, order, &row, message);
         }
         wp_scope_end(core, outer);
@@ -248,6 +254,40 @@ void wp_copies_for_covers(struct wp_core *core, int64_t key)
             replies_queue(core, key, page, page->stat->covers[i]);
         }
     }
+    for (size_t i = 0; i < page->stat->n_viewers; i++) {
+        replies_queue(core, key, page, page->stat->viewers[i]);
+    }
+}
+
+/* Replies go to the page's address, and so reach these without help. */
+static bool is_addressee(const Wp__HomeMessage *page, const char *person)
+{
+    if (wp_message_address(page).kind == WP_ADDRESS_ROLE) {
+        return page->n_people == 0 || strcmp(page->people[0]->person, person) == 0;
+    }
+    return wp_message_had(page, person);
+}
+
+void wp_copies_for_viewer(struct wp_core *core, struct wp_slice id, const char *person)
+{
+    struct wp_row row;
+    Wp__HomeMessage *page;
+    char alias[WP_NAME_SIZE_MAX + 1];
+    const struct wp_arena outer = wp_scope_begin(core);
+    if (wp_message_find(core, core->identity.user, id, &row, &page, alias) == WP_OK && is_open(core, page) &&
+        wp_message_plans_for(page, person) && !is_addressee(page, person) && wp_stat_ensure(core, page) &&
+        !wp_names_have(page->stat->viewers, page->stat->n_viewers, person)) {
+        Wp__HomeStat *stat = page->stat;
+        char **viewers = (char **)wp_arena_copy(
+            core, (void *)stat->viewers, stat->n_viewers * sizeof(char *), sizeof(char *));
+        if (viewers) {
+            viewers[stat->n_viewers++] = wp_lend_text(person);
+            stat->viewers = viewers;
+            wp_row_save(core, WP_TABLE_MESSAGES, &row, &page->base, wp_slice(NULL, 0));
+            replies_queue(core, row.key, page, person);
+        }
+    }
+    wp_scope_end(core, outer);
 }
 
 void wp_copies_for_taker(struct wp_core *core, int64_t key, const char *person)
@@ -263,9 +303,9 @@ void wp_copies_for_taker(struct wp_core *core, int64_t key, const char *person)
         return;
     }
     /* Every member of a team would send the same. */
-    bool is_addressee =
+    bool was_paged_alone =
         !stat->covering && !stat->forwarded && wp_message_address(page).kind == WP_ADDRESS_USER;
-    if (page->mine || is_addressee) {
+    if (page->mine || was_paged_alone) {
         replies_queue(core, key, page, person);
     }
 }

@@ -18,6 +18,8 @@ void wp_copies_replay(struct wp_core *core, int64_t key, const Wp__HomeMessage *
 void wp_copies_wanted(struct wp_core *core, int64_t key, Wp__HomeMessage *page, const char *person);
 /* Gives the covers who were rung for this user's open STAT `key` the replies that they lack. */
 void wp_copies_for_covers(struct wp_core *core, int64_t key);
+/* `person` has read this user's message `id`. That names the members of a covering team, and new holders. */
+void wp_copies_for_viewer(struct wp_core *core, struct wp_slice id, const char *person);
 /* `person` has taken the STAT `key`. If they are the first, its sender or its addressee gives them the
  * replies that they lack. */
 void wp_copies_for_taker(struct wp_core *core, int64_t key, const char *person);

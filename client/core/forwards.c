@@ -94,6 +94,13 @@ void wp_forward_undo(struct wp_core *core, int64_t key, Wp__HomeMessage *reply)
         return;
     }
     Wp__HomeStat *stat = page->stat;
+    bool was_replaced = stat->withdrawn && stat->withdrawn->kind == WP__HOME_NOTICE__KIND__REPLACED;
+    struct wp_row own;
+    if (was_replaced && reply->mine && !reply->exposed &&
+        wp_store_get(core->store, WP_TABLE_MESSAGES, key, &own) == WP_OK) {
+        reply->exposed = true; /* The cluster has sent them the correction, which no recall takes back. */
+        wp_row_save(core, WP_TABLE_MESSAGES, &own, &reply->base, wp_slice(NULL, 0));
+    }
     size_t kept = 0;
     for (size_t i = 0; i < stat->n_forwards; i++) {
         if (!wp_forward_is_void(reply, stat->forwards[i]->name) ||

@@ -316,7 +316,8 @@ static void text_take(struct wp_core *core, const struct incoming *in, const Wp_
     if (is_new && page != 0) {
         wp_copies_for_covers(core, page);
     }
-    if (is_new && page == 0 && wp_message_is_listed(&message)) { /* A resend brings the page with it. */
+    bool follows_role = message.thread && message.thread->page && wp_address_parse(message.addressed).kind == WP_ADDRESS_ROLE;
+    if (is_new && page == 0 && (wp_message_is_listed(&message) || follows_role)) { /* A resend brings the page. */
         resend_ask(core, in->sender, message.id, "");
     }
     wp_role_service_tell(core, &message);
@@ -392,6 +393,7 @@ static void read_take(struct wp_core *core, const struct incoming *in, const Wp_
         if (id.size == WP_UUID_SIZE && !own) {
             wp_outcome_add(core, id, in->sender, WP__HOME_STATE__HOME_READ, WP_OK, written_of(letter, core->now_ms));
             wp_forward_confirm(core, id, in->sender);
+            wp_copies_for_viewer(core, id, in->sender);
         } else if (id.size == WP_UUID_SIZE &&
                    wp_message_find(core, letter->to, id, &row, &message, person) == WP_OK &&
                    row.state == WP__HOME_STATE__HOME_NEW) {
@@ -427,7 +429,10 @@ static void confirm_take(struct wp_core *core, const struct incoming *in, const 
             wp_message_find(core, own, wp_binary_slice(letter->read[i]), &row, &message, person) != WP_OK) {
             continue;
         }
-        if (wp_message_had(message, in->sender) && strcmp(message->from_device, core->identity.device) == 0) {
+        /* A role's new holder can be faster than the notice that names them. */
+        bool may_hold = message->thread && wp_message_address(message).kind == WP_ADDRESS_ROLE &&
+                        wp_message_plans_for(message, in->sender);
+        if ((may_hold || wp_message_had(message, in->sender)) && strcmp(message->from_device, core->identity.device) == 0) {
             size_t room = 0;
             wp_message_again(core, &row, message, in->sender, &room);
         }

@@ -11,6 +11,9 @@
 #include "client/core/stat.h"
 #include "client/core/stat_status.h"
 #include "client/core/statement.h"
+#include "client/core/thread_status.h"
+
+#define PASSERS_MAX 8U
 
 static bool has_no_text(const struct wp_row *row, const Wp__HomeMessage *message)
 {
@@ -65,6 +68,24 @@ static void history_keep(
     }
 }
 
+/* The copy then outlasts the recall of the first forward (passed.c). */
+static void passer_add(struct wp_core *core, struct wp_row *row, Wp__HomeMessage *old,
+    const Wp__HomeMessage *copy, struct wp_slice text)
+{
+    size_t count = old->n_also_passed_by;
+    if (!old->passed_by[0] || !copy->passed_by[0] || count == PASSERS_MAX || differs(copy, text, row, old) ||
+        wp_names_have(old->also_passed_by, count, copy->passed_by)) {
+        return;
+    }
+    char **names =
+        (char **)wp_arena_copy(core, (void *)old->also_passed_by, count * sizeof(char *), sizeof(char *));
+    if (names) {
+        names[old->n_also_passed_by++] = copy->passed_by;
+        old->also_passed_by = names;
+        wp_row_save(core, WP_TABLE_MESSAGES, row, &old->base, wp_slice(NULL, 0));
+    }
+}
+
 static int message_replace(struct wp_core *core, Wp__HomeMessage *message, Wp__HomeState state,
     struct wp_slice text, int64_t *ret_key)
 {
@@ -75,6 +96,7 @@ static int message_replace(struct wp_core *core, Wp__HomeMessage *message, Wp__H
     *ret_key = row.key;
     if (!has_no_text(&row, old)) {
         if (!is_better(message, old)) {
+            passer_add(core, &row, old, message, text);
             return WP_E_EXISTS;
         }
         message->replaced = differs(message, text, &row, old);

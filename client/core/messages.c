@@ -24,6 +24,7 @@
 #include "proto/address.h"
 
 #define DAY_MS (24ull * 3600 * 1000)
+#define RECENT_SCANNED_MAX 5000U
 #define LATE_ROUTINE_MS (5ull * 60 * 1000)
 #define LATE_URGENT_MS (60ull * 1000)  /* Also for STAT. */
 #define REPLY_MS (12ull * 3600 * 1000) /* After a shift, a message to the same person is no reply. */
@@ -76,7 +77,11 @@ static int chat_note(struct wp_core *core, const char *chat, const struct wp_row
         head->urgent_below = message->key + 1;
     }
     Wp__RoleReply reply = WP__ROLE_REPLY__INIT;
-    if (added && !added->mine) {
+    bool continues_page = added && !added->mine && head->reply && added->thread && added->thread->page &&
+                          wp_slice_equal(wp_binary_slice(head->reply->id), wp_binary_slice(added->thread->page->id));
+    if (continues_page) {
+        head->reply_ms = core->now_ms;
+    } else if (added && !added->mine) {
         reply.role = added->addressed;
         reply.id = added->id;
         reply.as_cover = added->stat && added->stat->covering;
@@ -205,6 +210,22 @@ static int named_find(struct wp_core *core, enum wp_table table, struct wp_slice
     return error;
 }
 
+/* An integration that writes only to teams is neither a contact nor a conversation. */
+static int recent_find(struct wp_core *core, struct wp_slice id, struct wp_row *ret_row, Wp__HomeMessage **ret_message)
+{
+    struct wp_scan scan = {.table = WP_TABLE_MESSAGES, .down = true};
+    for (unsigned i = 0; i < RECENT_SCANNED_MAX; i++) {
+        WP_TRY(wp_store_next(core->store, &scan, ret_row));
+        Wp__HomeMessage *message = wp__home_message__unpack(NULL, ret_row->head.size, ret_row->head.data);
+        bool matches = message && wp_slice_equal(wp_binary_slice(message->id), id);
+        wp__home_message__free_unpacked(message, NULL);
+        if (matches) {
+            return wp_message_get(core, ret_row->key, ret_row, ret_message);
+        }
+    }
+    return WP_E_NOT_FOUND;
+}
+
 int wp_message_find_any(struct wp_core *core, struct wp_slice id, struct wp_row *ret_row, Wp__HomeMessage **ret_message)
 {
     char alias[WP_NAME_SIZE_MAX + 1];
@@ -214,6 +235,9 @@ int wp_message_find_any(struct wp_core *core, struct wp_slice id, struct wp_row 
     }
     if (error == WP_E_NOT_FOUND) {
         error = named_find(core, WP_TABLE_CHATS, id, ret_row, ret_message);
+    }
+    if (error == WP_E_NOT_FOUND) {
+        error = recent_find(core, id, ret_row, ret_message);
     }
     return error;
 }

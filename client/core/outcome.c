@@ -239,6 +239,8 @@ int wp_message_again(
     bool is_first = to.kind == WP_ADDRESS_NONE && entry->state == WP__HOME_STATE__HOME_WAITING;
     if (to.kind == WP_ADDRESS_NONE) {
         outgoing.lane = wp_reply_lane(message, person);
+    }
+    if (to.kind == WP_ADDRESS_NONE || to.kind == WP_ADDRESS_ROLE) {
         wp_copies_for_reply(core, row->key, message, person, outgoing.lane, !is_first);
     }
     int error = wp_outbox_add(core, &outgoing, &letter);

@@ -156,7 +156,11 @@ bool wp_passed_take(struct wp_core *core, const Wp__Passed *passed, const Wp__Ho
         wp_original_keep(core, &unsealed, passed->address, wp_binary_slice(passed->id), text, &message);
     }
     int64_t key;
-    if (wp_message_store(core, &message, WP__HOME_STATE__HOME_NEW, text, letter->photo, &key) != WP_OK) {
+    int error = wp_message_store(core, &message, WP__HOME_STATE__HOME_NEW, text, letter->photo, &key);
+    if ((!error || error == WP_E_EXISTS) && strcmp(carrier->from, core->identity.user) != 0) {
+        wp_message_alias_put(core, key, carrier->from, wp_binary_slice(carrier->id), WP_CARRIER_ALIAS);
+    }
+    if (error) {
         return true;
     }
     if (signer != 0) {
@@ -164,12 +168,26 @@ bool wp_passed_take(struct wp_core *core, const Wp__Passed *passed, const Wp__Ho
     }
     wp_thread_add(core, page, key);
     wp_forward_take(core, page, &message);
-    if (strcmp(carrier->from, core->identity.user) != 0) {
-        wp_message_alias_put(core, key, carrier->from, wp_binary_slice(carrier->id), WP_CARRIER_ALIAS);
-    }
     wp_notices_replace(core, key);
     wp_stat_catch_up(core, key, wp_binary_slice(message.id));
     return true;
+}
+
+/* Somebody other than `passer` whose forward of the message's thread to this user stands, or NULL. */
+static char *forwarder_find(struct wp_core *core, int64_t key, Wp__HomeMessage *message, const char *passer)
+{
+    struct wp_thread thread;
+    wp_thread_load(core, key, message, &thread);
+    for (size_t i = thread.count; i-- > 0 && thread.keys[i] > key;) {
+        struct wp_row row;
+        Wp__HomeMessage *reply;
+        if (wp_message_get(core, thread.keys[i], &row, &reply) == WP_OK && !reply->recall &&
+            !reply->passed_by[0] && wp_message_introduces(reply, core->identity.user) &&
+            strcmp(reply->from, passer) != 0) {
+            return reply->from;
+        }
+    }
+    return NULL;
 }
 
 void wp_passed_recall(struct wp_core *core, const Wp__Letter *letter, const char *passer, struct wp_row *row,
@@ -178,6 +196,13 @@ void wp_passed_recall(struct wp_core *core, const Wp__Letter *letter, const char
     /* The cluster itself tells a person whom it has rung. */
     bool has_rung = message->stat && message->stat->n_ids > 0;
     if (message->recall || has_rung || strcmp(message->passed_by, passer) != 0) {
+        return;
+    }
+    /* It stays if somebody else has forwarded the same text. They then vouch for it. */
+    char *other = letter->answer ? NULL : forwarder_find(core, row->key, message, passer);
+    if (other && wp_names_have(message->also_passed_by, message->n_also_passed_by, other)) {
+        message->passed_by = other;
+        wp_message_change(core, row, message, wp_slice(NULL, 0));
         return;
     }
     bool is_automated = message->sealing != WP__SEALING__DEVICE && !message->unverified;

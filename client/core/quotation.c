@@ -29,13 +29,20 @@ static struct wp_slice joined(struct wp_core *core, const char *lead, struct wp_
     return wp_slice(whole, size + text.size);
 }
 
-void wp_quotation_fill(struct wp_core *core, const char *recipient, Wp__Letter *letter)
+/* What was written to a team may have been meant only for its members. */
+static bool may_quote(const Wp__HomeMessage *quoted, const Wp__HomeOutgoing *outgoing)
+{
+    return outgoing->to_team || wp_message_address(quoted).kind != WP_ADDRESS_TEAM ||
+           strcmp(quoted->from, outgoing->to) == 0 || (quoted->mine && wp_message_had(quoted, outgoing->to));
+}
+
+void wp_quotation_fill(struct wp_core *core, const Wp__HomeOutgoing *outgoing, Wp__Letter *letter)
 {
     const Wp__Thread *thread = letter->thread;
     if (!thread || letter->kind != WP__LETTER__KIND__TEXT || letter->photo) {
         return;
     }
-    if (wp_names_have(thread->newcomers, thread->n_newcomers, recipient)) {
+    if (wp_names_have(thread->newcomers, thread->n_newcomers, outgoing->to)) {
         return; /* The whole thread precedes it. */
     }
     const Wp__Reference *about = thread->quote;
@@ -45,6 +52,9 @@ void wp_quotation_fill(struct wp_core *core, const char *recipient, Wp__Letter *
     struct wp_row row;
     Wp__HomeMessage *quoted;
     if (!about || wp_reference_find(core, about, &row, &quoted) != WP_OK || quoted->recall) {
+        return;
+    }
+    if (about != thread->page && !may_quote(quoted, outgoing)) {
         return;
     }
     char lead[LEAD_SIZE];

@@ -8,7 +8,7 @@
 #include "client/core/core.h"
 
 /* Puts an excerpt of what the letter answers before its text, and records in that message that it did. */
-void wp_quotation_fill(struct wp_core *core, const char *recipient, Wp__Letter *letter);
+void wp_quotation_fill(struct wp_core *core, const Wp__HomeOutgoing *outgoing, Wp__Letter *letter);
 /* The whole text of a message, after who wrote it and to whom. It does not use the store. */
 struct wp_slice wp_forward_text(
     struct wp_core *core, const Wp__HomeMessage *message, const char *address, struct wp_slice text);

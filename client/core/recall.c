@@ -213,9 +213,14 @@ static void people_complete(struct wp_core *core, int64_t key, Wp__HomeMessage *
             person->recall_resent = person->again = true;
         }
     }
-    for (size_t i = 0; message->stat && i < message->stat->n_takers; i++) {
-        const char *taker = message->stat->takers[i]->name;
-        if (!wp_message_had(message, taker) && (person = wp_message_person(core, message, taker, &room))) {
+    /* Other devices give a page's takers its replies, and may be off by now. */
+    struct wp_thread thread;
+    wp_thread_load(core, key, message, &thread);
+    const Wp__HomeStat *stat = thread.page->stat;
+    for (size_t i = 0; stat && i < stat->n_takers; i++) {
+        const char *taker = stat->takers[i]->name;
+        if (strcmp(taker, core->identity.user) != 0 && !wp_message_had(message, taker) &&
+            (person = wp_message_person(core, message, taker, &room))) {
             person->recall_resent = person->again = true;
         }
     }

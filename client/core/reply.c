@@ -144,8 +144,11 @@ static bool follows_address(
     }
     const struct history history = history_of(core, &subject->thread);
     bool is_taken = page->stat && page->stat->n_takers > 0;
-    if (to.kind == WP_ADDRESS_ROLE) { /* Until somebody answers, it is for whoever is on call. */
-        return page->mine && !is_taken && !history.is_answered && !history.has_lists && people->count == 1;
+    if (to.kind == WP_ADDRESS_ROLE) { /* Until somebody can be acting on it, it is for whoever is on call. */
+        bool is_read = page->lane != WP__LANE__STAT && page->n_people > 0 &&
+                       page->people[0]->state == WP__HOME_STATE__HOME_READ;
+        return page->mine && !is_taken && !is_read && !history.is_answered && !history.has_lists &&
+               people->count == 1;
     }
     /* A team's page stays the team's until somebody has taken it and it has gone beyond the team. */
     bool awaits_team = page->lane == WP__LANE__STAT && !is_taken;

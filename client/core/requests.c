@@ -9,6 +9,7 @@
 #include "base/error.h"
 #include "base/try.h"
 #include "client/core/contacts.h"
+#include "client/core/copies.h"
 #include "client/core/direct.h"
 #include "client/core/directory.h"
 #include "client/core/drafts.h"
@@ -16,6 +17,7 @@
 #include "client/core/effects.h"
 #include "client/core/fold.h"
 #include "client/core/forwards.h"
+#include "client/core/handover.h"
 #include "client/core/group_requests.h"
 #include "client/core/groups.h"
 #include "client/core/messages.h"
@@ -191,6 +193,9 @@ static int do_send(struct wp_core *core, struct wp_request *request)
         error = wp_outbox_add(core, &outgoing, &letter);
     }
     error = error || !outgoing.has_outsiders ? error : wp_pagers_send(core, outgoing.message, &pagers);
+    if (!error && page != 0) {
+        wp_copies_for_covers(core, page);
+    }
     if (!error && json_is_true(json_object_get(request->in, "ends_draft"))) {
         error = wp_draft_delete(core, message.chat);
     }
@@ -446,6 +451,7 @@ static int do_chats(struct wp_core *core, struct wp_request *request)
     free(chats);
     json_object_set_new(request->out, "chats", list);
     wp_stat_lists_add(core, request->out);
+    wp_handover_mark(core, request->out);
     return error == WP_E_NOT_FOUND ? WP_OK : error;
 }
 

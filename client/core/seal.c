@@ -306,7 +306,7 @@ int wp_letter_pack(struct wp_core *core, const Wp__HomeOutgoing *outgoing, const
         return core->failed;
     }
     if (letter->thread && has_older(core, recipients)) {
-        wp_quotation_fill(core, outgoing->to, &sent);
+        wp_quotation_fill(core, outgoing, &sent);
     }
     struct wp_held_sealer sealer;
     if (recipients->held) {

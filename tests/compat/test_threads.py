@@ -98,3 +98,13 @@ def test_replies_and_forwards_make_sense_on_a_released_device(
     ann.wardpost("recall", page)
     wait_until(lambda: "recalled" in old.ask("message", id=copy["id"])["message"], 60, "the copy's recall")
     shows(ann, page, "copies may remain")
+
+    cluster.ctl("team", "add", "icu")
+    cluster.ctl("team", "member", "add", "icu", "ann", "ben")
+    cluster.ctl("team", "senders", "icu", "anyone")
+    page = old.ask("send", team="icu", text="bed 7")["message"]["id"]
+    arrived(ann, "#icu", "bed 7")
+    remark = ann.ask("send", team="icu", text="between us", reply_to=page)["message"]["id"]
+    arrived(ben, "#icu", "between us")
+    ben.wardpost("send", "--reply-to", remark, "on my way")
+    assert arrived(old, "#icu", "on my way")["text"] == "on my way"

@@ -166,7 +166,9 @@ class Screen(Browser):
         other = threading.Thread(target=self.intrude)
         other.start()
         other.join()
-        return {"error": "still queued"} if step == "send" and self.send_fails else {"value": {"pagers": "", "named": ""}}
+        if step == "send" and self.send_fails:
+            return {"error": "still queued"}
+        return {"value": {"pagers": "", "named": ""}}
 
 
 @pytest.mark.parametrize("send_fails", [False, True])

@@ -8,6 +8,7 @@ import pytest
 from conftest import BIN, Playground, wait_until
 from enrolled import Agent, await_plan
 from persons import Person, Terminal
+from rawmqtt import Device
 
 People = Callable[..., Agent]
 
@@ -88,3 +89,22 @@ def test_a_page_is_passed_on_answered_forwarded_and_done(playground: Playground,
     assert "[marked done by dee]" in successor("done", page).stdout
     assert "no pages" in successor("done").stderr
     prints(ann, "marked done by dee", "status", page)
+
+
+@pytest.mark.slow
+def test_an_answer_to_one_page_of_a_team_stays_with_that_page(playground: Playground, people: People) -> None:
+    ann, ben, cem, dee = map(people, ("ann", "ben", "cem", "dee"))
+    playground.ctl("team", "add", "icu")
+    playground.ctl("team", "member", "add", "icu", "cem")
+    playground.ctl("team", "senders", "icu", "anyone")
+    member = Person(cem.home).wardpost
+    with Device(playground.endpoint(), *playground.add_person("lab")) as lab:
+        assert lab.publish("", b"K 2.1", topic="wp/v1/team/icu").code == 0
+    member("forward", arrived(cem, "#icu", "K 2.1")["id"], "dee")
+    arrived(dee, "@lab", "K 2.1")
+    ann.ask("send", team="icu", text="bed 7")
+    ben.ask("send", team="icu", text="bed 2")
+    arrived(cem, "#icu", "bed 7")
+    said = member("send", "--reply-to", arrived(cem, "#icu", "bed 2")["id"], "stop the heparin").stderr
+    assert [name for name in ("ann", "ben", "dee") if f"also goes to {name}" in said] == ["ben"]
+    arrived(ben, "#icu", "stop the heparin")

@@ -308,6 +308,69 @@ static void a_routine_reply_tells_the_cluster_the_role_of_its_page(void **state)
     assert_string_equal(cluster.sealed->about_role, "cardio");
 }
 
+static void a_member_of_a_covering_team_gets_the_replies_on_reading(void **state)
+{
+    (void)state;
+    page("stat", "bed 7");
+    reply(ann, "bed 7", "no, 17");
+    page_release(cat, 1, "overdue");
+    assert_null(found(cat, "no, 17"));
+    ask(cat, json_pack("{s:s, s:s}", "do", "read", "chat", "@ann"));
+    reply(ann, "bed 7", "hurry");
+    assert_string_equal(texts(cat, "@ann"), "bed 7 no, 17 hurry");
+}
+
+static void a_follow_up_goes_to_whoever_has_read_the_page(void **state)
+{
+    (void)state;
+    page("urgent", "K 2.9");
+    ask(bob, json_pack("{s:s, s:s}", "do", "read", "chat", "@ann"));
+    assert_null(at(ask(bob, json_pack("{s:s}", "do", "chats")), "role_pages.0.open"));
+    cluster.holder = "dan";
+    assert_string_equal(reply(ann, "K 2.9", "no, 5.9"), "bob");
+    assert_true(json_is_true(at(ask(bob, json_pack("{s:s}", "do", "chats")), "role_pages.0.open")));
+}
+
+static void a_new_holder_gets_the_page_with_its_follow_up(void **state)
+{
+    (void)state;
+    page("urgent", "K 2.9");
+    cluster.holder = "dan";
+    rig->now_ms += 60000;
+    rig->accept = page_accept;
+    assert_string_equal(reply(ann, "K 2.9", "no, 5.9"), "%cardio");
+    rig->accept = NULL;
+    page_release(dan, 0, "role");
+    assert_string_equal(text_at(found(dan, "no, 5.9"), "quote.text"), "K 2.9");
+}
+
+static void a_page_stays_while_one_of_two_forwards_stands(void **state)
+{
+    (void)state;
+    page("stat", "pulse");
+    cover_takes("pulse");
+    ask(bob, json_pack("{s:s, s:I, s:s, s:s}", "do", "forward", "key", key_of(bob, "pulse"), "to", "dan",
+                 "text", "fyi"));
+    forward(cat, "pulse", "dan");
+    act(bob, "recall", "fyi");
+    assert_string_equal(listed(dan, "taken"), "pulse");
+    assert_string_equal(text_at(found(dan, "pulse"), "passed_by.person"), "cat");
+    act(cat, "recall", "Forwarded");
+    assert_null(found(dan, "pulse"));
+}
+
+static void an_authors_recall_reaches_the_taker_without_its_passer(void **state)
+{
+    (void)state;
+    page("stat", "pulse");
+    say(bob, "@ann", "atropine");
+    cover_takes("pulse");
+    assert_string_equal(text_at(found(cat, "atropine"), "passed_by.person"), "ann");
+    rig_down(ann);
+    act(bob, "recall", "atropine");
+    assert_null(found(cat, "atropine"));
+}
+
 static void a_plain_message_is_not_shared_with_the_thread(void **state)
 {
     (void)state;
@@ -548,6 +611,23 @@ static void the_cluster_learns_who_has_a_systems_page_and_tells_them_of_its_end(
     notify(bob, "replaced", "lab", "");
     assert_string_equal(text_at(found(dan, "K 7.2"), "state"), "read");
     assert_string_equal(cluster.forwarded, "dan ann -ann ");
+}
+
+static void a_hand_over_proposes_the_correction_of_a_taken_page(void **state)
+{
+    (void)state;
+    page("stat", "K 2.1");
+    act(bob, "acknowledge", "K 2.1");
+    char first[WP_UUID_TEXT_SIZE];
+    memcpy(first, page_id, sizeof first);
+    page("urgent", "K 7.1");
+    ask(bob, json_pack("{s:s, s:s}", "do", "read", "chat", "@ann"));
+    assert_null(at(ask(bob, json_pack("{s:s}", "do", "chats")), "role_pages.0.open"));
+    char time[24];
+    (void)snprintf(time, sizeof time, "%lld", json_integer_value(at(found(bob, "K 7.1"), "time")));
+    page_publish(bob, "wp/v1/notices/replaced/ann", (const char *[]){"wp-id", first, "wp-time", time, NULL},
+        wp_text_slice(""), "");
+    assert_true(json_is_true(at(ask(bob, json_pack("{s:s}", "do", "chats")), "role_pages.0.open")));
 }
 
 static void a_photo_is_still_verified_after_two_forwards(void **state)
@@ -866,6 +946,11 @@ int main(void)
         TEST(a_reply_below_another_page_quotes_its_own),
         TEST(each_page_to_a_role_waits_for_its_own_answer),
         TEST(a_routine_reply_tells_the_cluster_the_role_of_its_page),
+        TEST(a_member_of_a_covering_team_gets_the_replies_on_reading),
+        TEST(a_follow_up_goes_to_whoever_has_read_the_page),
+        TEST(a_new_holder_gets_the_page_with_its_follow_up),
+        TEST(a_page_stays_while_one_of_two_forwards_stands),
+        TEST(an_authors_recall_reaches_the_taker_without_its_passer),
         TEST(a_plain_message_is_not_shared_with_the_thread),
         TEST(a_second_taker_is_added),
         TEST(the_text_takes_the_place_of_its_notice),
@@ -882,6 +967,7 @@ int main(void)
         TEST(a_forwarded_stat_rings_when_the_cluster_brings_it),
         TEST(a_systems_page_says_who_passed_it_on_and_that_it_was_replaced),
         TEST(the_cluster_learns_who_has_a_systems_page_and_tells_them_of_its_end),
+        TEST(a_hand_over_proposes_the_correction_of_a_taken_page),
         TEST(a_photo_is_still_verified_after_two_forwards),
         TEST(a_replaced_phone_gets_the_page_again_with_its_forward),
         TEST(a_forward_that_a_restore_has_lost_is_sent_again_in_order),

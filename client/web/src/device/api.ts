@@ -155,6 +155,8 @@ export interface Message {
   takers?: Statement[];
   /** The user took this page or was forwarded it, and it is not done. */
   taken?: boolean;
+  /** In `role_pages`: it certainly needs attention. */
+  open?: boolean;
   done?: Statement;
   page?: { from: string; id: string };
   quote?: Quote;

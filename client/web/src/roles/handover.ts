@@ -1,5 +1,5 @@
 // Which pages go with a role when it changes hands, and whether they arrived.
-import { isUnread, type Lists, type Message, type Role } from "../device/api";
+import type { Lists, Message, Role } from "../device/api";
 import { reason } from "../errors";
 
 /** What the user has taken, and the last shift's other pages to their roles. */
@@ -8,8 +8,8 @@ export const pagesOf = ({ taken = [], role_pages = [] }: Partial<Lists> = {}): M
   ...role_pages.filter((page) => !page.taken && !page.done),
 ];
 
-/** Nothing shows whether a page below STAT that the user has read is settled, so only they can choose it. */
-const isOpen = (page: Message): boolean => page.taken === true || isUnread(page);
+/** Nothing shows whether any other page is settled, so only they can choose it. */
+const isOpen = (page: Message): boolean => page.taken === true || page.open === true;
 
 /** The device forwards neither what was taken back nor what was written in a group. */
 export const passable = (taken: Message[] = []): Message[] =>

@@ -174,10 +174,8 @@ test("an app that starts offline takes its roles from the notices, in the order 
 
 const forCardio = (members) => incoming({ addressed: { chat: "%cardio" }, taken: true, ...members });
 
-test("a hand-over offers the role's pages below STAT, and proposes those that are unread", () => {
-  const role_pages = [{ state: "new" }, { state: "read" }, { done: {} }].map((members, key) =>
-    forCardio({ key, taken: undefined, ...members }),
-  );
+test("a hand-over offers the role's pages below STAT, and proposes those that are open", () => {
+  const role_pages = [{ open: true }, {}, { done: {} }].map((members, key) => forCardio({ key, taken: undefined, ...members }));
   const pages = app.pagesOf({ taken: [forCardio({ key: 7 })], role_pages: [...role_pages, forCardio({ key: 7 })] });
   assert.deepEqual(
     [pages, app.leftOver(pages, { chat: "%cardio" })].map((list) => list.map(({ key }) => key)),
