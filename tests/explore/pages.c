@@ -14,7 +14,7 @@
 /* A new member must be copied and hashed here. This misses one that fits into padding. */
 _Static_assert(
     sizeof(void *) != 8 || (sizeof(struct wp_page) == 432 && sizeof(struct wp_party) == 48 &&
-                               sizeof(struct wp_party_contact) == 24 && sizeof(struct wp_party_device) == 48),
+                               sizeof(struct wp_party_contact) == 32 && sizeof(struct wp_party_device) == 48),
     "The page has changed.");
 
 static void *bytes_copy(const void *bytes, size_t size)
@@ -77,7 +77,7 @@ static uint64_t parties_hash(const struct wp_parties *parties)
     for (uint32_t i = 0; i < parties->contact_count; i++) {
         const struct wp_party_contact *contact = &parties->contacts[i];
         hash = HASH(hash, NAME(wp_party_of(parties, contact)->name), contact->kind, contact->standing,
-            contact->round);
+            contact->round, NAME(contact->by));
     }
     for (uint32_t i = 0; i < parties->count; i++) {
         const struct wp_party *party = &parties->items[i];
