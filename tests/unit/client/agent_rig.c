@@ -531,10 +531,12 @@ static int port_ask(void *context, const char *method, uint64_t number, struct w
         team.members = members;
         event.error = rig->team_error;
         wp_pack(&team.base, &packed);
-    } else {
+    } else if (strcmp(method, "prekeys") == 0) {
         Wp__PrekeysPut *put;
         Wp__PrekeysState state = WP__PREKEYS_STATE__INIT;
-        wp_schema_decode(&wp__prekeys_put__descriptor, question, &rig->arena, (ProtobufCMessage **)&put);
+        assert_int_equal(
+            wp_schema_decode(&wp__prekeys_put__descriptor, question, &rig->arena, (ProtobufCMessage **)&put),
+            WP_OK);
         prekeys_take(device, put, &state);
         state.feature_level = rig->feature_level;
         wp_pack(&state.base, &packed);
