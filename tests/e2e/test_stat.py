@@ -186,6 +186,7 @@ def test_a_shift_change_passes_the_stat_on_and_an_empty_team_raises_an_alarm(pla
     assert hear(lab) == ["notices/overdue/oncall"]
     wait_until(lambda: "team-unstaffed" in alarms(playground))
     wait_until(lambda: playground.metric("router-1", "wardpost_router_teams_unstaffed") == 1)
+    ann.stop()  # Her device would pass the text on, in place of the notice.
     playground.ctl("team", "member", "add", "oncall", "ben")
     ben.ask("acknowledge", key=received(ben, "@wardpost")["key"])
     assert hear(lab) == ["notices/acknowledged/ben recipient"]
