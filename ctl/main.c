@@ -1,6 +1,5 @@
 /* Why this file exists: the command line of wardpostctl follows from the two tables of verbs.h; help, parsing
  * and checks read them and nothing else knows a verb's name. */
-#include <ctype.h>
 #include <getopt.h>
 #include <signal.h>
 #include <sodium.h>
@@ -9,76 +8,11 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "ctl/help.h"
 #include "ctl/playground/ports.h"
 #include "ctl/setup/paths.h"
 #include "ctl/verbs.h"
 #include "proto/address.h"
-
-/* -- help
- * -------------------------------------------------------------------------------------------------------- */
-
-static void options_help(uint64_t set)
-{
-    for (size_t i = 0; ctl_options[i].option.name; i++) {
-        const struct ctl_option *row = &ctl_options[i];
-        char left[64];
-        if (row->verbs & (set | FOR_ALL)) {
-            snprintf(left, sizeof left, "--%s%s%s", row->option.name, row->argument ? " " : "",
-                row->argument ? row->argument : "");
-            printf("  %-22s %s\n", left, row->help);
-        }
-    }
-}
-
-static void exits_help(void)
-{
-    printf("\nExit status\n");
-#define X(name, number, meaning) printf("  %-2d  %s\n", number, meaning);
-    CTL_EXIT_TABLE(X)
-#undef X
-}
-
-static void verb_help(const struct ctl_verb *verb)
-{
-    printf("Usage: wardpostctl %s%s%s [OPTION]...\n\n%c%s.\n\nExample\n  %s\n\nOptions\n", verb->words,
-        verb->names ? " " : "", verb->names ? verb->names : "", toupper(verb->help[0]), verb->help + 1,
-        verb->example);
-    options_help(verb->options);
-    exits_help();
-}
-
-/* Index of the first verb whose first word is that of `words`. */
-static size_t group_first(const char *words)
-{
-    size_t size = strcspn(words, " "), i = 0;
-    while (strcspn(ctl_verb_at(i)->words, " ") != size || strncmp(ctl_verb_at(i)->words, words, size) != 0) {
-        i++;
-    }
-    return i;
-}
-
-/* All verbs, or those that begin with the word `group`. Verbs with the same first word are listed together.
- */
-static void verbs_help(const char *group)
-{
-    const struct ctl_verb *verb;
-    printf("Usage: wardpostctl COMMAND [OPTION]...\n\nCommands\n");
-    for (size_t first = 0; ctl_verb_at(first); first++) {
-        for (size_t i = first; (verb = ctl_verb_at(i)); i++) {
-            char left[64];
-            if (group_first(verb->words) == first &&
-                (!group || strncmp(verb->words, group, strlen(group)) == 0)) {
-                snprintf(left, sizeof left, "%s%s%s", verb->words, verb->names ? " " : "",
-                    verb->names ? verb->names : "");
-                printf("  %-32s %s\n", left, verb->help);
-            }
-        }
-    }
-    printf("\nCluster commands use --socket PATH, or else the playground, or else this machine's router.\n"
-           "Run wardpostctl COMMAND --help for its options and an example.\n\nOptions for all commands\n");
-    options_help(0);
-    exits_help();
-}
 
 /* -- parsing
  * ----------------------------------------------------------------------------------------------------- */
@@ -375,9 +309,11 @@ int main(int argc, char **argv)
     const struct ctl_verb *verb = verb_find(words, count, &used);
     if (asked.help && (verb || count == 0 || group_exists(words[0]))) {
         if (verb) {
-            verb_help(verb);
+            ctl_help_verb(verb);
+        } else if (count) {
+            ctl_help_noun(words[0]);
         } else {
-            verbs_help(count ? words[0] : NULL);
+            ctl_help_overview();
         }
         return CTL_OK;
     }

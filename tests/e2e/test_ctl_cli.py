@@ -41,8 +41,11 @@ def test_help_of_each_verb_has_usage_example_options_and_statuses(verb):
 def test_help_lists_every_verb_and_no_other():
     text = ctl("--help", check=0).stdout
     assert "--socket PATH" in text
-    listed = [line.split("  ")[1] for line in text.split("Commands\n")[1].split("\n\n")[0].splitlines()]
-    assert [" ".join(word for word in line.split() if word.islower()) for line in listed] == VERBS
+    tasks = [block.splitlines() for block in text.split("\n\nCluster commands")[0].split("\n\n")[1:]]
+    listed = [" ".join(word for word in line.split("  ")[1].split() if word.islower()) for task in tasks for line in task[1:]]
+    assert sorted(listed) == sorted(VERBS)
+    assert tasks[0][0] == "Everyday commands" and listed[0] == "cluster status"
+    assert max(len(task) for task in tasks) < 20, "a task fits on one screen"
 
 
 def test_help_of_a_group_lists_its_verbs_only():

@@ -33,7 +33,7 @@ def test_the_operators_program_knows_the_command(words):
         place = next(i for i, word in enumerate(words) if word.startswith("--"))
         options.append(words[place])
         del words[place:place + (1 if place + 1 == len(words) or words[place] in ("--json", "--wait") else 2)]
-    verbs = [" ".join(line.split()) for line in run("wardpostctl", "--help", check=0).stdout.split("Commands\n")[1].split("\n\n")[0].splitlines()]
+    verbs = [" ".join(line.split()) for line in run("wardpostctl", "--help", check=0).stdout.splitlines()]
     verb = next((" ".join(words[:n]) for n in (3, 2, 1) if any(line.startswith(" ".join(words[:n]) + " ") for line in verbs)), None)
     assert verb, f"no such verb: {' '.join(words)}"
     text = run("wardpostctl", *verb.split(), "--help", check=0).stdout
