@@ -5,6 +5,7 @@
 #include <unistd.h>
 
 #include "base/error.h"
+#include "base/log.h"
 #include "client/agent/agent.h"
 #include "client/agent/reenrol.h"
 #include "client/cli/home.h"
@@ -80,6 +81,7 @@ int wp_person_enrol(const struct wp_command *command)
     if (isatty(STDERR_FILENO)) {
         fprintf(stderr, "Connecting (this can take up to a minute)...\n");
     }
+    wp_log_init("wardpost", WP_LOG_WARN); /* The device runs in this process, which has no log file. */
     int error = wp_agent_reenrol(&enrolment, text, sizeof text);
     if (!error) {
         agent_begin(command, pin);

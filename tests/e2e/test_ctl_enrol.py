@@ -69,7 +69,7 @@ def test_a_link_with_another_root_is_refused_recorded_and_not_used_up(shared, un
 
 def test_over_tls_too(shared, unique, phone):
     name = unique("anna")
-    phone(name, "enrol", link_of(shared, name, "--tls"), "--device", "phone")
+    assert phone(name, "enrol", link_of(shared, name, "--tls"), "--device", "phone").stderr == ""
 
 
 def test_an_integration_is_no_person(shared, unique):
