@@ -13,6 +13,7 @@
 #include "ctl/access.h"
 #include "ctl/command.h"
 #include "ctl/filter.h"
+#include "ctl/goal.h"
 #include "ctl/list.h"
 #include "proto/address.h"
 
@@ -309,6 +310,85 @@ static void listing_print(const struct ctl_arguments *arguments, const struct li
     }
 }
 
+/* Writes the greatest valid name that sorts before `name`, or "" if there is none. */
+static void predecessor_make(const char *name, char ret_name[WP_NAME_SIZE_MAX + 1])
+{
+    size_t last = strlen(name) - 1;
+    snprintf(ret_name, WP_NAME_SIZE_MAX + 1, "%s", name);
+    do {
+        ret_name[last]--;
+    } while (ret_name[last] && !wp_address_valid(ret_name));
+    if (ret_name[last]) {
+        memset(ret_name + last + 1, 'z', WP_NAME_SIZE_MAX - last - 1);
+        ret_name[WP_NAME_SIZE_MAX] = '\0';
+    }
+}
+
+static json_t *row_find(const struct listing *listing, const char *name)
+{
+    for (size_t i = 0; i < json_array_size(listing->rows); i++) {
+        if (ctl_text_is(json_array_get(listing->rows, i), listing->kind->name, name)) {
+            return json_array_get(listing->rows, i);
+        }
+    }
+    return NULL;
+}
+
+/* Appends the row of `name`, as a page of one row. Any replica may answer, because telephone numbers are needed
+ * most while shards have no leader. */
+static int named_row_add(
+    struct ctl_access *access, const struct kind *kind, unsigned shards, const char *name, json_t *rows)
+{
+    if (!wp_address_valid(name)) {
+        return ctl_fail(CTL_USAGE, "\"%s\" is not a valid name of a %s", name, kind->name);
+    }
+    char after[WP_NAME_SIZE_MAX + 1];
+    predecessor_make(name, after);
+    struct listing listing = {.kind = kind, .after = after, .limit = 1, .shards = shards, .rows = json_array()};
+    (void)round_do(access, &listing, "&replica=any");
+    if (!row_find(&listing, name)) {
+        others_ask(access, &listing);
+    }
+    int status = CTL_OK;
+    if (row_find(&listing, name)) {
+        json_array_append(rows, row_find(&listing, name));
+    } else if (complete(&listing)) {
+        status = ctl_fail(CTL_NOT_FOUND, "%s \"%s\" not found", kind->name, name);
+    } else {
+        status = missing_fail(&listing);
+    }
+    json_decref(listing.rows);
+    return status;
+}
+
+/* The rows of the names on the command line. One that fails does not hide the others. */
+static int named_rows_get(struct ctl_access *access, const struct ctl_arguments *arguments,
+    const struct listing *listing, json_t **ret_rows)
+{
+    *ret_rows = NULL;
+    if (listing->filter[0] || listing->limit || listing->after) {
+        return ctl_fail(CTL_USAGE, "give either names or filters, not both");
+    }
+    unsigned shards;
+    int error = shards_count(access, &shards);
+    if (error) {
+        return ctl_fail(ctl_exit_of(error), "%s", access->text);
+    }
+    *ret_rows = json_array();
+    int worst = CTL_OK;
+    for (unsigned i = 0; i < arguments->word_count; i++) {
+        const char *name = arguments->all_words[i];
+        if (listing->kind == &teams) {
+            name = wp_address_skip_sigil(name, WP_ADDRESS_TEAM);
+        }
+        int status = named_row_add(access, listing->kind, shards, name, *ret_rows);
+        if (status > worst) {
+            worst = status;
+        }
+    }
+    return worst;
+}
+
 static int list(const struct ctl_arguments *arguments, const struct kind *kind)
 {
     struct ctl_access *access;
@@ -319,7 +399,11 @@ static int list(const struct ctl_arguments *arguments, const struct kind *kind)
     if (status) {
         return status;
     }
-    status = listing_get(access, &listing, &rows);
+    if (arguments->word_count) {
+        status = named_rows_get(access, arguments, &listing, &rows);
+    } else {
+        status = listing_get(access, &listing, &rows);
+    }
     if (rows) {
         listing_print(arguments, &listing, rows);
     }
@@ -366,8 +450,8 @@ static int ctl_team_list(const struct ctl_arguments *arguments)
 }
 
 const struct ctl_verb ctl_list_verbs[] = {
-    {"user list", NULL, "list users, with their devices that are held or have lost their key share",
+    {"user list", "[USER]...", "list users, with their devices that are held or have lost their key share",
         "wardpostctl user list --state held", FOR_CLUSTER | FOR_PAGE | FOR_USERS, ctl_user_list},
-    {"team list", NULL, "list teams", "wardpostctl team list -o json", FOR_CLUSTER | FOR_PAGE, ctl_team_list},
+    {"team list", "[TEAM]...", "list teams", "wardpostctl team list -o json", FOR_CLUSTER | FOR_PAGE, ctl_team_list},
     {0},
 };

@@ -97,3 +97,15 @@ def test_a_router_lists_the_shards_of_which_it_has_no_replica(make_playground):
     wait_until(lambda: len(cluster.ctl_json("user", "list", *socket)["users"]) == 40, 30, "the users")
     porters = pages(cluster, "user list", "users", "--limit", "6", "--search", "zoë porter", *socket)
     assert [row["user"] for row in porters] == [name for name in names if int(name[1:]) % 2]
+
+
+def test_users_and_teams_are_found_by_name_among_their_neighbours(playground):
+    names = ["l", "lh" + "z" * 62, "li", "li-", "li.", "li0", "li_", "lia", "0"]
+    for name in names:
+        playground.ctl("user", "add", name)
+    playground.ctl("team", "add", "li")
+    assert [row["user"] for row in playground.ctl_json("user", "list", *names)["users"]] == names
+    assert [row["team"] for row in playground.ctl_json("team", "list", "#LI")["teams"]] == ["li"]
+    partial = playground.ctl("user", "list", "lh", "lia", check=66)
+    assert '"lh" not found' in partial.stderr and "lia" in partial.stdout
+    playground.ctl("user", "list", "li", "--search", "li", check=64)

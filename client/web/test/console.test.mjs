@@ -49,6 +49,8 @@ function shows(column, cells, within = page) {
   return eventually(async () => assert.deepEqual(await found.allTextContents(), cells));
 }
 
+const BOB = "Dr Bob Okafor (bob) 4100";
+
 before(async () => {
   await ward.start("--routers", "3", "--gateways", "2", "--shards", "8");
   await ward.staff(
@@ -281,15 +283,21 @@ test("the console lists an unanswered STAT and traces it", async () => {
   const bob = await ward.terminal("bob");
   await bob.wardpost("stop");
   ward.closers.pop();
+  await ward.ctl("user", "set", "bob", "--phone", "4100");
   await lab("bob", "potassium 7.1", "stat");
   await visit("Messages");
-  await shows(3, ["bob"]);
+  await shows(3, [BOB]);
+  assert.equal(await page.getByRole("link", { name: "4100" }).getAttribute("href"), "tel:4100");
   await inspect("messages");
   await page.getByRole("table").getByRole("button").click();
   const id = await page.getByRole("table").getByRole("button").innerText();
   const words = (await ward.ctl("message", "trace", id)).steps.map(({ text }) => text);
   assert.match(words[0], /queued/);
   await shows(2, words);
+  await shows(
+    3,
+    words.map(() => BOB),
+  );
   await inspect("trace");
   await admin.tap("Close STAT");
   await admin.sees("Give a reason");
@@ -301,7 +309,7 @@ test("the console lists an unanswered STAT and traces it", async () => {
   await close();
   await admin.sees("No messages found");
   await page.getByLabel("Show").selectOption("All traced messages");
-  await shows(3, ["bob"]);
+  await shows(3, [BOB]);
   await fill("To (", "#icu");
   await admin.tap("Search");
   await admin.sees("No messages found");
@@ -316,7 +324,7 @@ test("the console closes the listed STATs at once, unless the list has changed",
   const unanswered = () => ward.ctl("message", "list", "--state", "unacknowledged");
   for (const text of ["lactate 6", "lactate 7"]) await lab("bob", text, "stat");
   await page.reload();
-  await shows(3, ["bob", "bob"]);
+  await shows(3, [BOB, BOB]);
   await admin.tap("Close all listed");
   await admin.button("Close 2 STATs").waitFor();
   await fill("Reason", "the ward has telephoned");
@@ -328,6 +336,17 @@ test("the console closes the listed STATs at once, unless the list has changed",
   await admin.tap("Close 3 STATs");
   await admin.sees("No messages found");
   assert.deepEqual(await unanswered(), []);
+});
+
+test("a STAT to a role shows whom to call", async () => {
+  await ward.ctl("role", "add", "stroke", "--name", MARKUP, "--phone", "4200");
+  await ward.ctl("role", "assign", "stroke", "bob", "--until", "1h");
+  await lab("%stroke", "thrombolysis", "stat");
+  await page.reload();
+  await shows(3, [`${MARKUP} (%stroke) 4200On call now: ${BOB}`]);
+  await inspect("messages-role");
+  await ward.ctl("message", "close", "--state", "unacknowledged", "--count", "1", "--reason", "telephoned");
+  await ward.ctl("role", "remove", "stroke");
 });
 
 test("the console sets, tests and removes ring numbers", async () => {

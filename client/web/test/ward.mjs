@@ -217,7 +217,7 @@ export class Ward {
           ...login,
           ...(alert ? ["-D", "publish", "user-property", "wp-alert", alert] : []),
           "-t",
-          `wp/v1/to/${to}`,
+          to.startsWith("%") ? `wp/v1/role/${to.slice(1)}` : `wp/v1/to/${to}`,
           "-l",
           "-D",
           "publish",

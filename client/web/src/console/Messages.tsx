@@ -7,6 +7,7 @@ import type { Lane } from "../device/api";
 import { LANES, visible } from "../text";
 import { Dialog } from "../ui/Dialog";
 import { type Options, run, useVerb } from "./api";
+import { Contact } from "./Contact";
 import { Button, Filter, Form, Loaded, Opener, Table, Tag, when } from "./parts";
 
 interface Message {
@@ -59,7 +60,12 @@ function CloseStat({ id, closed }: { id: string; closed: () => void }): VNode {
   );
 }
 
-const COLUMNS = { Sent: (row: Message) => when(row.time_ms), From: (row: Message) => row.sender, To: (row: Message) => row.to };
+const COLUMNS = {
+  Sent: (row: Message) => when(row.time_ms),
+  From: (row: Message) => <Contact address={row.sender} />,
+  To: (row: Message) => <Contact address={row.to} />,
+};
+const Priority = (row: Message): string => LANES[row.lane];
 const rowId = (row: Message): string => `${row.sender} ${row.id} ${row.to}`;
 
 /** Shows what the filters select. If their number has changed when it is confirmed, none is closed. */
@@ -113,11 +119,7 @@ function Trace({ id, changed, onClose }: { id: string; changed: () => void; onCl
       <Loaded query={trace}>
         {({ messages, steps }) => (
           <>
-            {messages.map((message) => (
-              <p>
-                {LANES[message.lane]} from {message.sender} to {message.to}: <State {...message} />
-              </p>
-            ))}
+            <Table label="Message" rows={messages} id={rowId} empty="Only steps are recorded." columns={{ ...COLUMNS, Priority, State }} />
             <Table
               label="Steps"
               rows={steps}
@@ -126,7 +128,7 @@ function Trace({ id, changed, onClose }: { id: string; changed: () => void; onCl
               columns={{
                 Time: (row) => when(row.time_ms),
                 Step: (row) => row.text ?? row.step,
-                Who: (row) => row.name,
+                Who: (row) => <Contact address={row.name} />,
                 Device: (row) => row.device,
                 Detail: (row) => row.error ?? row.cause ?? (row.by && row.by !== "delivery" && `as ${row.by}`),
               }}
@@ -182,7 +184,7 @@ export function Messages({ alarm }: { alarm?: string }): VNode {
             empty="No messages found."
             columns={{
               ...COLUMNS,
-              Priority: (row) => LANES[row.lane],
+              Priority,
               State,
               Trace: (row) => <Opener label={row.id} onClick={() => setOpen(row.id)} />,
             }}
