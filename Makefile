@@ -11,7 +11,8 @@ RUNS ?= 3
 ROUTERS ?= 1
 PREFIX ?= /usr/local
 DESTDIR ?=
-PROGRAMS = wardpost-router wardpost-gateway wardpost-bridge wardpostctl wardpost wardpost-bench wardpost-check wardpost_shared manuals
+DEMO_PROGRAMS = wardpost-router wardpost-gateway wardpost-bridge wardpostctl wardpost
+PROGRAMS = $(DEMO_PROGRAMS) wardpost-bench wardpost-check wardpost_shared manuals
 
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  make %-15s %s\n", $$1, $$2 }' Makefile
@@ -35,7 +36,11 @@ deb: build ## build Debian packages for this machine's release into build/deb, a
 	@tools/build-deb
 	@lintian --allow-root --fail-on error build/deb/*wardpost*.deb
 
-demo: build ## start a playground, send to someone who is offline, kill the router, see the message arrive (ROUTERS=3: kill a leader)
+demo: ## start a playground, send to someone who is offline, kill the router, see the message arrive (ROUTERS=3: kill a leader)
+	@tools/demo estimate
+	@tools/setup build
+	@tools/build release $(DEMO_PROGRAMS)
+	@tools/build-web
 	@ROUTERS=$(ROUTERS) tools/demo
 
 demo-stop: ## stop the demo cluster
