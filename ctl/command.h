@@ -140,6 +140,7 @@ enum option_set {
     FOR_IMPORT = 1 << 27,
     FOR_CSV = 1ull << 61, /* reads a CSV file */
     FOR_SYNC = 1ull << 62,
+    FOR_FORGET = 1ull << 49,
     FOR_LINKS = 1 << 28, /* makes enrolment links */
     FOR_SUCCESSOR = 1 << 30, /* may replace a device */
     FOR_REUSE = 1 << 29, /* may give a deactivated name to a new user */

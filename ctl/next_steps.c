@@ -256,6 +256,36 @@ static void gateway_restart_advise(struct advice *advice)
     }
 }
 
+static void bridge_advise(struct advice *advice)
+{
+    step_add(advice, "bridge", 0,
+        json_string("If a missing bridge is running, search its log for gateway_down. If it is retired, use "
+                    "wardpostctl bridge forget. Otherwise start it:"));
+    if (advice->playground) {
+        command_add(advice, "playground up", "");
+    } else {
+        json_object_set_new(advice->last, "command", json_string("systemctl start wardpost-bridge"));
+    }
+}
+
+/* An empty router that waits to join cannot tell a cluster that has not admitted it from one that is gone. */
+static void joining_advise(struct advice *advice)
+{
+    step_add(advice, "ask", 0,
+        json_string("This router has no data and has not joined a cluster. If another router still has the "
+                    "cluster's data, follow its advice, and add this one there if it is new. Ask each:"));
+    command_add(advice, "cluster status", "");
+    if (advice->playground) {
+        restore_advise(advice, "If every router has lost its data, restore a backup:");
+        return;
+    }
+    step_add(advice, "init", 0,
+        json_string("If every router has lost its data, restore a backup. First make new bundles on the "
+                    "administrator's machine, and install them on the routers and gateways:"));
+    command_add(advice, "cluster init inventory.yaml --for-restore", "");
+    restore_advise(advice, "Then, on one router:");
+}
+
 static void serving_advise(struct advice *advice)
 {
     const json_t *view = advice->view;
@@ -267,6 +297,8 @@ static void serving_advise(struct advice *advice)
         if (json_integer_value(json_object_get(view, "epoch")) > 0) {
             gateway_restart_advise(advice);
         }
+    } else if (has_alarm(view, "bridge-down")) {
+        bridge_advise(advice);
     }
     if (missing > 0) {
         add_advise(advice,
@@ -303,11 +335,14 @@ json_t *ctl_next_steps(const json_t *view, const char *playground)
 {
     struct advice advice = {.view = view, .playground = playground, .steps = json_array()};
     enum outlook outlook = outlook_worst(view);
+    bool is_member = condition_named(view, json_object_get(view, "asked")) != 0;
     if (!view) {
         start_advise(&advice, playground ? "" : "Ask another router too: the cluster may still be serving. ");
         restore_advise(
             &advice, "Only if every router has lost its data, start them empty and restore a backup:");
-    } else if (!condition_named(view, json_object_get(view, "asked"))) {
+    } else if (!is_member && json_integer_value(json_object_get(view, "roster_version")) == 0) {
+        joining_advise(&advice);
+    } else if (!is_member) {
         add_advise(
             &advice, json_string("This router is not a member of the cluster. Add it on one that is:"));
     } else if (count_in(view, FORMING) > 0) {

@@ -12,14 +12,14 @@ extern const struct ctl_verb ctl_playground_verbs[], ctl_router_add_verbs[], ctl
 extern const struct ctl_verb ctl_profile_verbs[], ctl_import_verbs[], ctl_sync_verbs[], ctl_trust_verbs[];
 extern const struct ctl_verb ctl_backup_create_verbs[], ctl_backup_verify_verbs[];
 extern const struct ctl_verb ctl_traffic_verbs[], ctl_console_verbs[];
-extern const struct ctl_verb ctl_audit_search_verbs[], ctl_bridge_verbs[];
+extern const struct ctl_verb ctl_audit_search_verbs[], ctl_bridge_verbs[], ctl_bridge_list_verbs[];
 extern const struct ctl_verb ctl_alias_verbs[], ctl_watch_verbs[];
 extern const struct ctl_verb ctl_links_verbs[], ctl_revoke_verbs[], ctl_ring_verbs[];
 extern const struct ctl_verb ctl_cover_verbs[], ctl_role_verbs[], ctl_schedule_verbs[], ctl_message_verbs[];
 
 static const struct ctl_verb *const verb_tables[] = {ctl_playground_verbs, ctl_router_add_verbs,
-    ctl_directory_verbs, ctl_profile_verbs, ctl_import_verbs, ctl_sync_verbs, ctl_integration_verbs, ctl_bridge_verbs, ctl_lock_verbs,
-    ctl_watch_verbs, ctl_alias_verbs,
+    ctl_directory_verbs, ctl_profile_verbs, ctl_import_verbs, ctl_sync_verbs, ctl_integration_verbs, ctl_bridge_verbs,
+    ctl_bridge_list_verbs, ctl_lock_verbs, ctl_watch_verbs, ctl_alias_verbs,
     ctl_release_verbs, ctl_wipe_verbs, ctl_enrol_verbs, ctl_links_verbs, ctl_team_verbs, ctl_list_verbs,
     ctl_cover_verbs, ctl_role_verbs, ctl_schedule_verbs, ctl_ring_verbs,
     ctl_message_verbs, ctl_status_verbs, ctl_cluster_verbs, ctl_recover_verbs,
@@ -252,6 +252,8 @@ const struct ctl_option ctl_options[] = {
         FOR_WIPE | FOR_EPOCH},
     {{"yes", no_argument, NULL, OPTION_MEMBER(yes)}, NULL,
         "on a terminal, do not ask before naming somebody who cannot be reached", FOR_ASSIGN},
+    {{"yes", no_argument, NULL, OPTION_MEMBER(yes)}, NULL, "forget the bridge even if it is connected",
+        FOR_FORGET},
     {{"lost", required_argument, NULL, OPTION_MEMBER(lost)}, "NAMES",
         "comma-separated routers whose data is gone; those that do not answer are removed", FOR_EPOCH},
     {{"for-restore", no_argument, NULL, OPTION_MEMBER(for_restore)}, NULL,

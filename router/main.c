@@ -439,6 +439,7 @@ static void on_metrics(void *context)
         sum.attached += gauges.attached;
         sum.starved += gauges.starved;
         sum.rings_unserved += gauges.rings_unserved;
+        sum.lanes_refused = MAX(sum.lanes_refused, gauges.lanes_refused);
         sum.delivery_lag = gauges.delivery_lag > sum.delivery_lag ? gauges.delivery_lag : sum.delivery_lag;
         sum.outbox_bytes += gauges.outbox_bytes;
         sum.receipts += gauges.receipts;
@@ -471,6 +472,7 @@ static void on_metrics(void *context)
     wp_metric_set(WP_M_ATTACHED, sum.attached);
     wp_metric_set(WP_M_STARVED, sum.starved);
     wp_metric_set(WP_M_RINGS_UNSERVED, sum.rings_unserved);
+    wp_metric_set(WP_M_LANES_REFUSED, sum.lanes_refused);
     wp_metric_set(WP_M_DELIVERY_LAG, sum.delivery_lag);
     wp_metric_set(WP_M_OUTBOX_BYTES, sum.outbox_bytes);
     wp_metric_set(WP_M_RECEIPTS, sum.receipts);

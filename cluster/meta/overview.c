@@ -261,8 +261,9 @@ static void groups_judge(const struct wp_overview *overview, struct wp_judgement
     uint32_t count = shards_text(overview, leaderless, 0, shards);
     if (count) {
         struct wp_alarm *alarm = alarm_add(judgement, WP_ALARM_NO_LEADER, shards);
-        snprintf(alarm->text, sizeof(alarm->text), "shard%s %s ha%s no leader and cannot accept messages",
-            are(count), shards, count == 1 ? "s" : "ve");
+        snprintf(alarm->text, sizeof(alarm->text),
+            "shard%s %s ha%s no leader and cannot accept messages, not even STAT", are(count), shards,
+            count == 1 ? "s" : "ve");
     }
     const struct wp_overview_group *meta = &overview->groups[WP_META_GROUP];
     if (meta->known && !meta->leader) {
@@ -329,6 +330,54 @@ static void gateways_judge(const struct wp_overview *overview, struct wp_judgeme
     }
 }
 
+static void bridges_judge(const struct wp_overview *overview, struct wp_judgement *judgement)
+{
+    const struct wp_bridges *bridges = &overview->bridges;
+    const char *effect = "no hospital system can page through a bridge";
+    for (uint32_t i = 0; i < bridges->count; i++) {
+        if (bridges->rows[i].state != WP_BRIDGE_MISSING) {
+            effect = "systems that use only this bridge cannot page";
+        }
+    }
+    for (uint32_t i = 0; i < bridges->count; i++) {
+        if (bridges->rows[i].state == WP_BRIDGE_MISSING) {
+            struct wp_alarm *alarm = alarm_add(judgement, WP_ALARM_BRIDGE_DOWN, bridges->rows[i].name);
+            snprintf(alarm->text, sizeof(alarm->text), "%s is not connected, so %s", bridges->rows[i].name,
+                effect);
+        }
+    }
+}
+
+/* `key` is lanes * WP_REFUSED_CAUSES + cause. */
+static bool refuses(const struct wp_overview_group *group, uint32_t key)
+{
+    return group->leader && group->refused.by[key % WP_REFUSED_CAUSES] == key / WP_REFUSED_CAUSES;
+}
+
+static void refusals_judge(const struct wp_overview *overview, struct wp_judgement *judgement)
+{
+    static const char *const words[] = {NULL, "routine", "routine and urgent", "routine, urgent and STAT"};
+    static const char *const causes[WP_REFUSED_CAUSES] = {
+        [WP_REFUSED_SPACE] = "disk or memory is full",
+        [WP_REFUSED_WINDOW] = "the deduplication window is full",
+        [WP_REFUSED_OUTBOX] = "too much is queued for other shards",
+        [WP_REFUSED_STALL] = "the leader's disk is not responding",
+        [WP_REFUSED_TIME] = "the leader is waiting for the cluster's time",
+    };
+    for (uint32_t lanes = 3; lanes > 0; lanes--) {
+        for (uint32_t cause = 0; cause < WP_REFUSED_CAUSES; cause++) {
+            char shards[192];
+            uint32_t count = shards_text(overview, refuses, lanes * WP_REFUSED_CAUSES + cause, shards);
+            if (count) {
+                struct wp_alarm *alarm = alarm_add(judgement, WP_ALARM_PAGES_REFUSED, shards);
+                snprintf(alarm->text, sizeof(alarm->text), "%s pages%s are refused on shard%s %s: %s",
+                    words[lanes], cause == WP_REFUSED_OUTBOX ? " to teams and roles" : "", are(count), shards,
+                    causes[cause]);
+            }
+        }
+    }
+}
+
 static void held_judge(const struct wp_overview *overview, struct wp_judgement *judgement)
 {
     uint32_t count = 0;
@@ -383,8 +432,8 @@ static void rings_judge(const struct wp_overview *overview, struct wp_judgement 
     if (count > 0) {
         struct wp_alarm *alarm = alarm_add(judgement, WP_ALARM_RING, "rings");
         snprintf(alarm->text, sizeof(alarm->text),
-            "no bridge can ring %u telephone or pager number%s about an unanswered STAT; wardpostctl ring "
-            "list says why",
+            "no bridge can ring %u telephone or pager number%s about an unanswered STAT; see wardpostctl "
+            "ring list",
             count, count == 1 ? "" : "s");
     }
 }
@@ -548,10 +597,12 @@ void wp_overview_judge(const struct wp_overview *overview, struct wp_judgement *
 {
     char shards[192];
     memset(ret_judgement, 0, sizeof(*ret_judgement));
+    refusals_judge(overview, ret_judgement);
     nodes_judge(overview, ret_judgement);
     groups_judge(overview, ret_judgement);
     bool enough = copies_judge(overview, ret_judgement);
     gateways_judge(overview, ret_judgement);
+    bridges_judge(overview, ret_judgement);
     held_judge(overview, ret_judgement);
     starved_judge(overview, ret_judgement);
     time_judge(overview, ret_judgement);

@@ -5,6 +5,7 @@
 #ifndef WP_ROUTER_OVERVIEW_H
 #define WP_ROUTER_OVERVIEW_H
 
+#include "cluster/meta/bridges.h"
 #include "cluster/meta/roster.h"
 #include "cluster/meta/sync_status.h"
 #include "proto/role.h"
@@ -82,6 +83,21 @@ struct wp_overview_roles {
     char first[WP_NAME_SIZE_MAX + 1];
 };
 
+/* Why a shard with a leader refuses messages. Routers exchange these numbers. */
+enum wp_refused_cause {
+    WP_REFUSED_SPACE,
+    WP_REFUSED_WINDOW,
+    WP_REFUSED_OUTBOX,
+    WP_REFUSED_STALL,
+    WP_REFUSED_TIME,
+    WP_REFUSED_CAUSES
+};
+
+/* For each cause, 0: nothing is refused; 1: routine is; 2: urgent too; 3: STAT too. */
+struct wp_refused_lanes {
+    uint32_t by[WP_REFUSED_CAUSES];
+};
+
 struct wp_overview_group {
     bool known;      /* somebody told of it */
     uint64_t leader; /* raft id; 0 = none that is known here */
@@ -95,6 +111,7 @@ struct wp_overview_group {
     struct wp_overview_silent silent;
     struct wp_overview_unstaffed unstaffed;
     struct wp_overview_roles roles[WP_ROLE_ALARMS];
+    struct wp_refused_lanes refused;
     uint32_t overdue; /* STAT messages */
     uint32_t held;    /* devices */
     uint32_t shares_lost;
@@ -115,6 +132,7 @@ struct wp_overview {
     uint32_t shard_count;
     uint32_t node_count;
     struct wp_overview_node nodes[WP_ROSTER_NODES_MAX];
+    struct wp_bridges bridges;
     uint32_t gateway_count; /* of the roster */
     struct wp_roster_gateway gateways[WP_ROSTER_GATEWAYS_MAX];
     struct wp_overview_gateway gateway_links[WP_ROSTER_GATEWAYS_MAX]; /* in the same order */
@@ -149,6 +167,8 @@ bool wp_overview_lag(const struct wp_overview_group *group, uint64_t *ret_lag);
     X(WP_ALARM_FORMING, "forming")                                                                           \
     X(WP_ALARM_UNDER_REPLICATED, "under-replicated")                                                         \
     X(WP_ALARM_GATEWAY_DOWN, "gateway-down")                                                                 \
+    X(WP_ALARM_BRIDGE_DOWN, "bridge-down")                                                                   \
+    X(WP_ALARM_PAGES_REFUSED, "pages-refused")                                                               \
     X(WP_ALARM_HELD, "devices-held")                                                                         \
     X(WP_ALARM_SHARES_LOST, "shares-lost")                                                                   \
     X(WP_ALARM_STARVED, "devices-behind")                                                                    \
@@ -188,7 +208,7 @@ struct wp_judgement {
     char summary[512]; /* one sentence */
     uint32_t alarm_count;
     struct wp_alarm alarms[5 * WP_ROSTER_NODES_MAX + WP_ROSTER_GATEWAYS_MAX + 29 + WP_ROLE_ALARMS +
-                           WP_ALARMS_DROPPED_MAX];
+                           WP_ALARMS_DROPPED_MAX + WP_BRIDGES_MAX + 3 * WP_REFUSED_CAUSES];
 };
 
 void wp_overview_judge(const struct wp_overview *overview, struct wp_judgement *ret_judgement);

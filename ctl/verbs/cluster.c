@@ -230,7 +230,7 @@ void ctl_shards_print(const json_t *shards, bool shorten)
     json_decref(rows);
 }
 
-/* The routers, then the gateways, then the feature level. */
+/* The routers, gateways and bridges, then the feature level. */
 static void nodes_print(const json_t *view)
 {
     static const struct ctl_column columns[] = {{"node", "NODE"}, {"number", "ID"}, {"state", "STATE"},
@@ -256,6 +256,15 @@ static void nodes_print(const json_t *view)
             text_set(row, "state", "gateway");
             text_set(row, "reachable", json_is_true(json_object_get(node, "up")) ? "yes" : "NO");
         }
+    }
+    json_array_foreach(json_object_get(view, "bridges"), i, node)
+    {
+        json_t *row = json_pack("{s:O, s:s, s:s}", "node", json_object_get(node, "name"), "state", "bridge",
+            "reachable", json_is_true(json_object_get(node, "up")) ? "yes" : "NO");
+        if (json_is_null(json_object_get(node, "up"))) {
+            text_set(row, "reachable", "unknown");
+        }
+        json_array_append_new(rows, row);
     }
     ctl_print_table(rows, columns);
     json_decref(rows);

@@ -39,6 +39,26 @@ tests:
       - expr: count(ALERTS{alertname="WardpostGatewayDisconnected", alertstate="firing"})
         eval_time: 12m
         exp_samples: [{labels: '{}', value: 1}]
+  - name: WardpostBridgeMissing
+    interval: 1m
+    input_series:
+      - {series: 'wardpost_router_bridges_disconnected{instance="a"}', values: 0x10 1x80}
+      - {series: 'wardpost_router_bridges_disconnected{instance="b"}', values: 0x10 1x80}
+    alert_rule_test: [{eval_time: 10m, alertname: WardpostBridgeMissing, exp_alerts: []}]
+    promql_expr_test:
+      - expr: count(ALERTS{alertname="WardpostBridgeMissing", alertstate="firing"})
+        eval_time: 11m
+        exp_samples: [{labels: '{}', value: 1}]
+  - name: WardpostPagesRefused
+    interval: 1m
+    input_series:
+      - {series: 'wardpost_router_lanes_refused{instance="a"}', values: 0x10 1x80}
+      - {series: 'wardpost_router_lanes_refused{instance="b"}', values: 0x10 1x80}
+    alert_rule_test: [{eval_time: 11m, alertname: WardpostPagesRefused, exp_alerts: []}]
+    promql_expr_test:
+      - expr: count(ALERTS{alertname="WardpostPagesRefused", alertstate="firing"})
+        eval_time: 12m
+        exp_samples: [{labels: '{}', value: 1}]
   - name: WardpostGatewayIsolated
     interval: 1m
     input_series:

@@ -38,6 +38,24 @@ groups:
             Start it, or read its /readyz for the reason. If it is out of service permanently, run wardpostctl gateway revoke.
           manual: operator/runbooks/lost-gateway.md
           alarm: gateway-down
+      - alert: WardpostBridgeMissing
+        expr: max by (job) (wardpost_router_bridges_disconnected) > 0
+        labels: {severity: page}
+        annotations:
+          summary: A bridge is not connected to the cluster, so hospital systems cannot page through it.
+          description: Start it, or search its log for gateway_down. If it is retired, run wardpostctl bridge forget.
+          manual: operator/monitoring.md#bridges
+          alarm: bridge-down
+      - alert: WardpostPagesRefused
+        expr: max by (job) (wardpost_router_lanes_refused) > 0
+        for: 30s
+        labels: {severity: page}
+        annotations:
+          summary: Shards are refusing new pages.
+          description: >-
+            Remove the cause that wardpostctl cluster status names. For a full deduplication window, raise the policy seen_ids_max.
+          manual: operator/monitoring.md#refused-pages
+          alarm: pages-refused
       - alert: WardpostGatewayIsolated
         expr: wardpost_gateway_router_links_up == 0
         for: 30s
@@ -265,7 +283,7 @@ groups:
         labels: {severity: page}
         annotations:
           summary: The cluster's time is over 10 s from the routers' clocks, so shifts may change at the wrong time.
-          description: Check the clocks. If they are right, run `wardpostctl cluster set-time`.
+          description: Check the clocks. If they are right, run wardpostctl cluster set-time.
           alarm: time-off
       - alert: WardpostDataDamaged
         expr: >-

@@ -11,9 +11,7 @@
 
 #include "base/bytes.h"
 #include "node/config/ring.h"
-
-/* A bridge has two devices of each sender: one with the bridge's name, and one with this suffix. */
-#define WP_BRIDGE_STAT_SUFFIX ".stat"
+#include "proto/bridge.h"
 
 enum wp_bridge_protocol { WP_BRIDGE_JSON, WP_BRIDGE_WCTP, WP_BRIDGE_HL7, WP_BRIDGE_SMTP };
 

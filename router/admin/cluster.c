@@ -157,6 +157,17 @@ static json_t *gateways_pack(const struct wp_overview *overview)
     return gateways;
 }
 
+static json_t *bridges_pack(const struct wp_bridges *bridges)
+{
+    json_t *rows = json_array();
+    for (uint32_t i = 0; i < bridges->count; i++) {
+        enum wp_bridge_state state = bridges->rows[i].state;
+        json_t *up = state == WP_BRIDGE_UNKNOWN ? json_null() : json_boolean(state == WP_BRIDGE_CONNECTED);
+        json_array_append_new(rows, json_pack("{s:s, s:o}", "name", bridges->rows[i].name, "up", up));
+    }
+    return rows;
+}
+
 static json_t *leader_pack(const struct wp_overview *overview, const struct wp_overview_group *group)
 {
     return group->leader ? json_string(wp_overview_name(overview, group->leader)) : json_null();
@@ -229,6 +240,9 @@ static json_t *warnings_pack(struct wp_admin *admin, const struct wp_overview *o
 {
     json_t *warnings = json_array();
     struct wp_machine_limits limits = {0};
+    if (overview->roster_version == 0) {
+        return warnings; /* A router without data knows no policies. */
+    }
     if (overview->feature_level < 2) {
         warning_add(warnings, "no-deadline", "no deadline for STAT until wardpostctl cluster upgrade");
     } else if (admin_call(admin, WP_META_GROUP, limits_read, &limits, sizeof(limits)) == WP_OK) {
@@ -267,6 +281,22 @@ static void contacts_warn(const struct wp_overview *overview, json_t *warnings)
     }
 }
 
+static void copies_warn(const struct wp_overview *overview, json_t *warnings)
+{
+    uint32_t routers = 0;
+    for (uint32_t i = 0; i < overview->node_count; i++) {
+        routers += overview->nodes[i].state == WP_NODE_ACTIVE;
+    }
+    if (routers >= 3 && overview->replication == 1) {
+        char text[192];
+        snprintf(text, sizeof text,
+            "%u routers keep only one copy of each shard, so the loss of one disk can stop paging and lose "
+            "messages; run wardpostctl cluster replicate 3",
+            routers);
+        warning_add(warnings, "single-copy", text);
+    }
+}
+
 static struct admin_answer cluster_get(struct wp_admin *admin, const struct admin_request *request)
 {
     (void)request;
@@ -292,12 +322,14 @@ static struct admin_answer cluster_get(struct wp_admin *admin, const struct admi
     json_object_set_new(answer.body, "no_users", json_boolean(no_users));
     json_object_set_new(answer.body, "warnings", warnings_pack(admin, overview));
     contacts_warn(overview, json_object_get(answer.body, "warnings"));
+    copies_warn(overview, json_object_get(answer.body, "warnings"));
     char stall[WP_STALL_TEXT_SIZE];
     if (wp_stall_find(overview, stall)) {
         warning_add(json_object_get(answer.body, "warnings"), "stalled", stall);
     }
     json_object_set_new(answer.body, "stalled", stall[0] ? json_string(stall) : json_null());
     json_object_set_new(answer.body, "gateways", gateways_pack(overview));
+    json_object_set_new(answer.body, "bridges", bridges_pack(&overview->bridges));
     json_object_set_new(answer.body, "epoch", json_integer((json_int_t)overview->epoch));
     free(judgement);
     free(overview);

@@ -5,12 +5,14 @@
 #include "base/clock.h"
 #include "base/log.h"
 #include "cluster/meta/overview.h"
+#include "router/reactor/devices/bridges.h"
 #include "router/reactor/devices/ring.h"
 #include "router/reactor/devices/vault_sync.h"
 #include "router/reactor/policy.h"
 #include "router/reactor/reactor_state.h"
 #include "router/reactor/replicas/group_status.h"
 #include "router/reactor/replicas/report.h"
+#include "router/reactor/replicas/space.h"
 #include "router/state/paging/paging.h"
 #include "router/state/roles.h"
 #include "router/state/tables/expiry.h"
@@ -107,6 +109,11 @@ void wp_reactor_gauges_refresh(struct wp_reactor *reactor)
             for (uint32_t i = 0; i < WP_ROLE_ALARMS; i++) {
                 sum.roles[i] += roles.count[i];
             }
+            wp_shard_bridges_collect(shard, &sum.bridges);
+            struct wp_refused_lanes refused = wp_shard_refused_lanes(shard);
+            for (uint32_t i = 0; i < WP_REFUSED_CAUSES; i++) {
+                sum.lanes_refused = MAX(sum.lanes_refused, refused.by[i]);
+            }
             sum.leads++;
             sum.behind += group.wanted_count - wp_overview_in_step(&group);
         }
@@ -128,11 +135,4 @@ void wp_reactor_gauges_refresh(struct wp_reactor *reactor)
         const struct wp_sync_status feeds = wp_sync_status_read(reactor->roster, WP_SCHEDULES_STATUS_KEY);
         wp_metric_set(WP_M_SCHEDULES_STALE, wp_sync_status_stale(&feeds, wp_clock_wall_ms() / 1000));
     }
-}
-
-void wp_reactor_gauges(const struct wp_reactor *reactor, struct wp_reactor_gauges *ret_gauges)
-{
-    pthread_mutex_lock(&reactor->core->guard);
-    *ret_gauges = reactor->core->gauges;
-    pthread_mutex_unlock(&reactor->core->guard);
 }

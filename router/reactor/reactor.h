@@ -12,6 +12,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "cluster/meta/bridges.h"
 #include "cluster/meta/roster.h"
 #include "node/fabric/fabric.h"
 #include "node/fabric/zap.h"
@@ -94,6 +95,8 @@ struct wp_reactor_gauges {
     uint64_t attached;
     uint64_t starved;      /* of those */
     uint64_t rings_unserved;
+    uint64_t lanes_refused;    /* The most of any shard that it leads. */
+    struct wp_bridges bridges; /* Of those shards. */
     uint64_t delivery_lag; /* 0 to 100 */
     uint64_t seen_window_min_s;
     bool seen_short;                       /* as last logged */

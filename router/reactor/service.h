@@ -26,6 +26,7 @@ struct wp_reactor;
     X(vault) \
     X(push) \
     X(rings) \
+    X(bridges) \
     X(undelivered) \
     X(unreachable) \
     X(incidents) \

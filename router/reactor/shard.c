@@ -257,3 +257,10 @@ void wp_shard_refuse_all(struct shard *shard, int error)
     shard->log->open.size = 0;
     shard->log->open_hurries = false;
 }
+
+void wp_reactor_gauges(const struct wp_reactor *reactor, struct wp_reactor_gauges *ret_gauges)
+{
+    pthread_mutex_lock(&reactor->core->guard);
+    *ret_gauges = reactor->core->gauges;
+    pthread_mutex_unlock(&reactor->core->guard);
+}

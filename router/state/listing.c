@@ -4,6 +4,7 @@
 
 #include "base/assert.h"
 #include "base/error.h"
+#include "proto/bridge.h"
 #include "router/state/directory.h"
 #include "router/state/paging/paging.h"
 #include "router/state/users.h"
@@ -129,4 +130,25 @@ int wp_machine_users_page(const struct wp_machine *machine, const struct wp_user
     }
     free(best);
     return WP_OK;
+}
+
+void wp_machine_bridge_devices_each(const struct wp_machine *machine,
+    void (*each)(void *context, const char *bridge, uint64_t mailbox, uint32_t device), void *context)
+{
+    for (uint32_t i = 0; i < machine->bridge_users.capacity; i++) {
+        const struct wp_mailbox *mailbox = machine->bridge_users.slots[i].object;
+        if (!mailbox || mailbox->kind != WP_USER_INTEGRATION || mailbox->deactivated_ms) {
+            continue;
+        }
+        for (uint32_t k = 0; k < mailbox->device_count; k++) {
+            const struct wp_device *stat = mailbox->devices[k];
+            char bridge[WP_NAME_SIZE_MAX + 1] = "";
+            memcpy(bridge, stat->name, wp_bridge_name_size(stat->name));
+            const struct wp_device *other = wp_mailbox_device_named(mailbox, bridge);
+            if (other) {
+                each(context, bridge, mailbox->number, stat->number);
+                each(context, bridge, mailbox->number, other->number);
+            }
+        }
+    }
 }

@@ -33,6 +33,7 @@ static int machine_init(struct wp_machine *machine, struct wp_store *store, uint
     machine->audit.first = 1;
     wp__command_time_set__init(&machine->correction);
     wp_names_init(&machine->users, wp_mailbox_key);
+    wp_names_init(&machine->bridge_users, wp_mailbox_key);
     wp_streams_init(&machine->streams);
     wp_rates_init(&machine->rates);
     wp_aliases_init(machine);
@@ -99,6 +100,7 @@ static void machine_fini(struct wp_machine *taken)
     wp_arena_fini(&taken->deferred_arena);
     wp_names_fini(&taken->teams);
     wp_names_fini(&taken->users);
+    wp_names_fini(&taken->bridge_users);
     wp_outbox_fini(&taken->outbox);
     wp_bodies_fini(&taken->bodies);
     wp_shared_indexes_fini(&taken->shared_indexes);

@@ -384,6 +384,9 @@ uint64_t wp_machine_expiry_due_ms(const struct wp_machine *machine);
 
 /* How far back the duplicate window reaches at `now_ms`: 24 h unless it had to shrink. For the metric. */
 uint64_t wp_machine_seen_window_ms(const struct wp_machine *machine, uint64_t now_ms);
+/* How many lanes, from routine upwards, that window and the outbox have no room for. */
+void wp_machine_lanes_refused(
+    const struct wp_machine *machine, uint64_t now_ms, uint32_t *ret_by_window, uint32_t *ret_by_outbox);
 
 /* Whether the machine was never told its limits, or others than `limits` by a roster older than `version`:
  * propose LIMITS. */

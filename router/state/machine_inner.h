@@ -235,6 +235,7 @@ struct wp_machine {
     int64_t step_ms;               /* By which that one moved the time. */
 
     struct wp_names users;
+    struct wp_names bridge_users; /* An index of those that may have a bridge's devices; not replicated. */
     struct wp_mailbox **mailboxes; /* number - 1 */
     uint32_t mailbox_count;
     uint32_t mailbox_capacity;

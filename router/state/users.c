@@ -5,6 +5,7 @@
 
 #include "base/assert.h"
 #include "base/error.h"
+#include "proto/bridge.h"
 #include "router/state/grants.h"
 
 struct wp_slice wp_mailbox_key(const void *mailbox)
@@ -160,6 +161,11 @@ void wp_mailbox_destroy(struct wp_mailbox *mailbox)
 struct wp_device *wp_machine_device_add(
     struct wp_machine *machine, struct wp_mailbox *mailbox, const char *name, uint32_t number)
 {
+    struct wp_slice user = wp_mailbox_key(mailbox);
+    if (wp_bridge_name_size(name) > 0 && !wp_names_find(&machine->bridge_users, user, wp_names_hash(user)) &&
+        wp_names_insert(&machine->bridge_users, mailbox, wp_names_hash(user))) {
+        return NULL;
+    }
     struct wp_device **devices =
         realloc(mailbox->devices, (mailbox->device_count + 1) * sizeof(struct wp_device *));
     if (!devices) {

@@ -183,3 +183,52 @@ def test_two_of_five_take_the_majority_of_one_shard(make_playground: Callable[..
         wait_until(accepted, 60, "the meta group to accept both")
         for asked in "router-1", "router-2", "router-4":
             expect(cluster, asked, "up emptied emptied up up", "recover")
+
+
+def test_a_grown_pilot_keeps_one_copy_and_loses_all_disks(make_playground: Callable[..., Playground]) -> None:
+    cluster = make_playground()
+    for warned in False, True:
+        cluster.ctl("playground", "router-add", "--wait", timeout_s=120)
+        assert ("only one copy" in status(cluster, None).stdout) == warned
+    cluster.ctl("cluster", "replicate", "3", "--wait", timeout_s=120)
+    assert "only one copy" not in status(cluster, None).stdout
+    cluster.up().down()
+    with emptied(cluster, "router-2"), emptied(cluster, "router-3"):
+        assert expect(cluster, "router-2", "down", "ask init restore")["warnings"] == []
+
+
+def test_a_missing_bridge_is_an_alarm_until_forgotten(make_playground: Callable[..., Playground]) -> None:
+    cluster = make_playground("--routers", "3", "--bridge")
+
+    def all_see(bridges: dict[str, bool], missing: list[str]) -> bool:
+        views = [cluster.admin("GET", "/v1/cluster", node=router) for router in ROUTERS]
+        rows = [{"name": name, "up": up} for name, up in bridges.items()]
+        return all(view["bridges"] == rows and alarms(view, "bridge-down") == missing for view in views)
+
+    # bridge-2 never runs, and bridge-1 does not use its devices of this sender.
+    cluster.ctl("bridge", "secrets", "lab", "bridge-1", "bridge-2", cwd=cluster.dir)
+    for router in ROUTERS:
+        cluster.restart(router, signal="TERM")
+    wait_until(lambda: all_see({"bridge-1": True, "bridge-2": False}, ["bridge-2"]), 90, "the alarm")
+    assert cluster.metric("router-2", "wardpost_router_bridges_disconnected") == 1
+    expect(cluster, "router-2", "up up up", "bridge")
+    first, second = cluster.ctl_json("bridge", "list")["bridges"]
+    assert first["up"] and {"name": "lab", "up": False} in first["senders"]
+    assert second == {"name": "bridge-2", "up": False, "senders": [{"name": "lab", "up": False}]}
+
+    cluster.kill("router-1")
+
+    def elected() -> bool:
+        view = cluster.admin("GET", "/v1/cluster", node="router-2")
+        assert alarms(view, "bridge-down") == ["bridge-2"]
+        return all(shard["leader"] in ROUTERS[1:] for shard in view["shards"])
+
+    wait_until(elected, 60, "new leaders")
+    wait_until(lambda: cluster.ctl_json("bridge", "list")["bridges"][0]["up"], 60, "the bridge's logins")
+    assert "stop it first" in cluster.ctl("bridge", "forget", "bridge-1", check=65).stderr
+    for removed in ["lab/bridge-2", "lab/bridge-2.stat"], []:
+        assert cluster.ctl_json("bridge", "forget", "bridge-2")["removed"] == removed
+    cluster.start("router-1")
+    wait_until(lambda: all_see({"bridge-1": True}, []), 60, "the end of the alarm")
+    cluster.ctl("bridge", "forget", "bridge-1", "--yes")
+    assert cluster.ctl_json("bridge", "list") == {"bridges": []}

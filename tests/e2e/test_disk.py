@@ -102,11 +102,11 @@ def test_a_full_disk_is_told_beside_full_memory(disk):
     alice, bob = playground.add_person("alice"), playground.add_person("bob")
     with Device(playground.endpoint(), *alice) as sender:
         wait_until(lambda: sender.publish("bob", "fills memory").code == 0x97, what="the bound of memory")
-    wait_until(lambda: alarms() == {"memory-full"}, what="the alarm of memory alone")
+    wait_until(lambda: alarms() == {"memory-full", "pages-refused"}, what="the alarm of memory alone")
     disk.fill(RESERVE // 2)
-    wait_until(lambda: alarms() == {"memory-full", "disk-full"}, what="both alarms")
+    wait_until(lambda: alarms() == {"memory-full", "disk-full", "pages-refused"}, what="both alarms")
     drain(playground, bob)
-    wait_until(lambda: alarms() == {"disk-full"}, what="the alarm of the disk alone")
+    wait_until(lambda: alarms() == {"disk-full", "pages-refused"}, what="the alarm of the disk alone")
 
 
 def test_reserve_does_not_flap(disk):

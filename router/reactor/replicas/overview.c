@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "proto/frame.h"
+#include "router/reactor/devices/bridges.h"
 #include "router/reactor/devices/ring.h"
 #include "router/reactor/devices/vault_sync.h"
 #include "router/reactor/reactor_state.h"
@@ -13,6 +14,7 @@
 #include "router/reactor/replicas/form.h"
 #include "router/reactor/replicas/group_status.h"
 #include "router/reactor/replicas/report.h"
+#include "router/reactor/replicas/space.h"
 #include "router/reactor/replicas/watch.h"
 #include "router/state/paging/paging.h"
 #include "router/state/roles.h"
@@ -93,6 +95,7 @@ static void nodes_fill(struct wp_reactor *reactor, struct wp_overview *overview)
     overview->now_s = wp_reactor_time(reactor) / 1000;
     overview->replication = roster->replication;
     overview->node_count = roster->node_count;
+    overview->bridges = *wp_reactor_bridges(reactor);
     overview->gateway_count = roster->gateway_count;
     memcpy(overview->gateways, roster->gateways, sizeof(overview->gateways));
     for (uint32_t i = 0; i < roster->gateway_count; i++) {
@@ -133,6 +136,7 @@ void wp_reactor_overview(struct wp_reactor *reactor, struct wp_overview *overvie
             wp_machine_totals(shard->machine, &totals);
             group->no_users = totals.users == 0;
             group->held = (uint32_t)totals.held;
+            group->refused = wp_shard_refused_lanes(shard);
             group->silent = wp_report_silent(shard);
             group->time_ahead_s = wp_clock_time_ahead_s(reactor);
             group->starved = wp_dispatch_starved(shard->dispatch);
@@ -149,6 +153,10 @@ void wp_reactor_overview(struct wp_reactor *reactor, struct wp_overview *overvie
         } else if (report) {
             group->no_users = report->no_users;
             group->held = report->held;
+            group->refused = report->refused;
+            if (report->is_legacy && shard && shard->machine && !wp_shard_space(shard)) {
+                group->refused.by[WP_REFUSED_SPACE] = wp_shard_refused_lanes(shard).by[WP_REFUSED_SPACE];
+            }
             group->silent = report->silent;
             group->time_ahead_s = report->time_ahead_s;
             group->starved = report->starved;

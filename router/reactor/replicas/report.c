@@ -9,11 +9,13 @@
 #include "base/clock.h"
 #include "base/error.h"
 #include "proto/frame.h"
+#include "router/reactor/devices/bridges.h"
 #include "router/reactor/devices/ring.h"
 #include "router/reactor/devices/vault_sync.h"
 #include "router/reactor/reactor_state.h"
 #include "router/reactor/replicas/clock.h"
 #include "router/reactor/replicas/lead.h"
+#include "router/reactor/replicas/space.h"
 #include "router/state/intake/intake.h"
 #include "router/state/paging/paging.h"
 #include "router/state/refusals.h"
@@ -34,6 +36,7 @@ struct state_parts {
     uint64_t (*members)[3 * WP_REPLICA_MEMBERS_MAX]; /* room for voters, learners, lags */
     Wp__DroppedPublishes *(*dropped)[WP_OVERVIEW_DROPPED_MAX];
     struct wp_overview_silent *silent;
+    struct wp_refused_lanes *refused;
     size_t count;
 };
 
@@ -128,8 +131,9 @@ static int parts_fill(struct wp_reactor *reactor, struct state_parts *parts)
     parts->dropped = calloc(room, sizeof(*parts->dropped));
     parts->roles = calloc(room, sizeof(*parts->roles));
     parts->silent = calloc(room, sizeof(*parts->silent));
+    parts->refused = calloc(room, sizeof(*parts->refused));
     if (!parts->groups || !parts->roles || !parts->rows || !parts->members || !parts->dropped ||
-        !parts->silent) {
+        !parts->silent || !parts->refused) {
         return WP_E_NOMEM;
     }
     for (struct shard *shard = wp_group_next(reactor, NULL); shard; shard = wp_group_next(reactor, shard)) {
@@ -153,6 +157,9 @@ static int parts_fill(struct wp_reactor *reactor, struct state_parts *parts)
             struct wp_unstaffed unstaffed = wp_machine_unstaffed(shard->machine);
             parts->groups[at].unstaffed = unstaffed.count;
             parts->groups[at].unstaffed_team = wp_lend_text(unstaffed.first);
+            parts->refused[at] = wp_shard_refused_lanes(shard);
+            parts->groups[at].refused = parts->refused[at].by;
+            parts->groups[at].n_refused = WP_REFUSED_CAUSES;
             roles_fill(shard, &parts->roles[at], &parts->groups[at]);
         }
         parts->rows[at] = &parts->groups[at];
@@ -168,6 +175,7 @@ static void parts_free(struct state_parts *parts)
     free(parts->dropped);
     free(parts->roles);
     free(parts->silent);
+    free(parts->refused);
 }
 
 /* Nodes whose meta group we could lead. */
@@ -212,6 +220,15 @@ static void state_send(
         wp_roster_contacts_outdated(reactor->roster, reactor->config.contacts, reactor->config.self);
     state.reaches = reaches;
     state.n_reaches = reaches_fill(reactor, reaches);
+    _Static_assert(WP_BRIDGES_MAX <= 64, "each bridge needs a bit of bridges_connected");
+    struct wp_bridges *bridges = &reactor->core->gauges.bridges;
+    char *names[WP_BRIDGES_MAX];
+    for (uint32_t i = 0; i < bridges->count; i++) {
+        names[i] = bridges->rows[i].name;
+        state.bridges_connected |= (uint64_t)(bridges->rows[i].state == WP_BRIDGE_CONNECTED) << i;
+    }
+    state.bridges = names;
+    state.n_bridges = bridges->count;
     if (heard) {
         state.time_echo_ms = heard->wall_ms;
         state.time_held_ms = (uint32_t)(wp_clock_boot_ms() - heard->at_ms);
@@ -315,6 +332,10 @@ static void group_take(struct wp_reactor *reactor, struct node_report *report, c
         .forgot = state->leading ? state->forgot : 0,
     };
     dropped_copy(state->dropped, state->n_dropped, group->dropped);
+    group->is_legacy = state->n_refused == 0;
+    for (size_t i = 0; i < state->n_refused && i < WP_REFUSED_CAUSES; i++) {
+        group->refused.by[i] = state->refused[i];
+    }
     group->overdue = state->overdue;
     group->no_users = state->no_users;
     group->held = state->held;
@@ -362,6 +383,7 @@ void wp_report_take(struct wp_reactor *reactor, struct peer *peer, const Protobu
 {
     const Wp__NodeState *state = (const Wp__NodeState *)message;
     report_take(reactor, peer->node, state);
+    wp_reactor_bridges_take(reactor, state);
     /* It heard nothing of us yet: with an answer it knows at once how our clocks differ. */
     for (uint32_t i = 0; i < reactor->core->router_count && state->time_echo_ms == 0; i++) {
         if (reactor->core->routers[i]->up && reactor->core->routers[i]->node == peer->node) {

@@ -3,10 +3,13 @@
  * Invariant: while a shard stays full, each reserve admits at most RESERVE_BYTES. */
 #include "router/reactor/replicas/space.h"
 
+#include "base/error.h"
 #include "router/reactor/replicas/report_table.h"
 
 #define RESERVE_BYTES (8u << 20)
 #define AROUND_BYTES 1024u /* The trace, receipt and ID of a message. */
+#define PAGE_BYTES 4096U   /* A text that is encrypted for several devices. */
+#define SETTLE_MS 5000U    /* A new leader may take so long to learn the time. */
 
 bool wp_shard_space(const struct shard *shard)
 {
@@ -39,6 +42,11 @@ bool wp_shard_full(const struct shard *shard)
 }
 
 /* As in a mailbox, one message may take a quarter of what remains, so photos leave room for text. */
+static bool reserve_has_room(const struct shard *shard, enum wp_reserve reserve, uint64_t bytes)
+{
+    return wp_machine_level(shard->machine) >= 3 && shard->reserve_used[reserve] + 4 * bytes <= RESERVE_BYTES;
+}
+
 bool wp_shard_space_take(struct shard *shard, enum wp_reserve reserve, bool stat, uint64_t bytes)
 {
     uint32_t *used = &shard->reserve_used[reserve];
@@ -47,9 +55,30 @@ bool wp_shard_space_take(struct shard *shard, enum wp_reserve reserve, bool stat
         return true;
     }
     bytes += AROUND_BYTES;
-    if (!stat || wp_machine_level(shard->machine) < 3 || *used + 4 * bytes > RESERVE_BYTES) {
+    if (!stat || !reserve_has_room(shard, reserve, bytes)) {
         return false;
     }
     *used += (uint32_t)bytes;
     return true;
+}
+
+struct wp_refused_lanes wp_shard_refused_lanes(const struct shard *shard)
+{
+    const struct wp_reactor *reactor = shard->reactor;
+    struct wp_refused_lanes lanes = {0};
+    if (wp_shard_full(shard)) {
+        bool takes_stat = reserve_has_room(shard, WP_RESERVE_SUBMITS, PAGE_BYTES) &&
+                          reserve_has_room(shard, WP_RESERVE_TRANSFERS, PAGE_BYTES);
+        lanes.by[WP_REFUSED_SPACE] = WP_LANE_COUNT - takes_stat;
+    }
+    if (reactor->stalled_ms > 0) {
+        lanes.by[WP_REFUSED_STALL] = WP_LANE_COUNT;
+    }
+    if (wp_shard_serves(shard) == WP_OK) {
+        wp_machine_lanes_refused(
+            shard->machine, reactor->leader_ms, &lanes.by[WP_REFUSED_WINDOW], &lanes.by[WP_REFUSED_OUTBOX]);
+    } else if (!reactor->stopping && reactor->mono_ms >= shard->leading_ms + SETTLE_MS) {
+        lanes.by[WP_REFUSED_TIME] = WP_LANE_COUNT;
+    }
+    return lanes;
 }

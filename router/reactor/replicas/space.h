@@ -2,6 +2,7 @@
 #ifndef WP_ROUTER_REACTOR_SPACE_H
 #define WP_ROUTER_REACTOR_SPACE_H
 
+#include "cluster/meta/overview.h"
 #include "router/reactor/shard.h"
 
 /* Whether a majority of the shard's voters has disk space, and all of them have memory: each holds the rows
@@ -15,5 +16,8 @@ enum wp_reserve { WP_RESERVE_SUBMITS, WP_RESERVE_TRANSFERS };
 /* Whether the shard has space for so many bytes. From feature level 3 a full one has a reserve for STAT,
  * which this uses up. */
 bool wp_shard_space_take(struct shard *shard, enum wp_reserve reserve, bool stat, uint64_t bytes);
+
+/* What a shard that is led here refuses, whoever the sender and the recipient are. */
+struct wp_refused_lanes wp_shard_refused_lanes(const struct shard *shard);
 
 #endif

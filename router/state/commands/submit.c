@@ -355,15 +355,18 @@ static int check_id_time(struct wp_machine *machine, struct submit *submit)
 }
 
 /* By how many quarters it may exceed a bound of the whole shard, so that no lower lane can shut it out. */
-static uint32_t reserve_quarters(const struct wp_machine *machine, const struct submit *submit)
+static uint32_t reserve_quarters(const struct wp_machine *machine, Wp__Lane lane)
 {
-    Wp__Lane lane = machine->level >= 3 ? submit->envelope.header->lane : WP__LANE__ROUTINE;
+    if (machine->level < 3) {
+        return 0;
+    }
     return lane == WP__LANE__STAT ? 2 : lane == WP__LANE__URGENT;
 }
 
 static int check_seen_room(struct wp_machine *machine, struct submit *submit)
 {
-    bool room = wp_seen_has_room(machine->seen, machine->time_ms, reserve_quarters(machine, submit));
+    bool room = wp_seen_has_room(
+        machine->seen, machine->time_ms, reserve_quarters(machine, submit->envelope.header->lane));
     return room ? WP_OK : WP_E_SEEN_FULL;
 }
 
@@ -444,6 +447,18 @@ static bool outbox_has_room(const struct wp_machine *machine, uint32_t quarters)
     return machine->outbox.bytes < (quarters ? WP_OUTBOX_KEPT_FACTOR * bound + bound * quarters / 4 : bound);
 }
 
+void wp_machine_lanes_refused(
+    const struct wp_machine *machine, uint64_t now_ms, uint32_t *ret_by_window, uint32_t *ret_by_outbox)
+{
+    static const Wp__Lane lanes[WP_LANE_COUNT] = {WP__LANE__ROUTINE, WP__LANE__URGENT, WP__LANE__STAT};
+    *ret_by_window = *ret_by_outbox = 0;
+    for (uint32_t i = 0; i < WP_LANE_COUNT; i++) {
+        uint32_t quarters = reserve_quarters(machine, lanes[i]);
+        *ret_by_window += !wp_seen_has_room(machine->seen, now_ms, quarters);
+        *ret_by_outbox += !outbox_has_room(machine, quarters);
+    }
+}
+
 static int check_team(const struct wp_machine *machine, const struct submit *submit)
 {
     uint64_t members = submit->end - submit->first;
@@ -458,7 +473,7 @@ static int check_team(const struct wp_machine *machine, const struct submit *sub
         submit->packed.size + names_bytes > WP_ENTRY_SIZE_MAX - ITEM_AROUND_BYTES) {
         return WP_E_BODY_TOO_LARGE;
     }
-    uint32_t quarters = reserve_quarters(machine, submit);
+    uint32_t quarters = reserve_quarters(machine, submit->envelope.header->lane);
     return outbox_has_room(machine, quarters) &&
                    entry_has_room(machine, members, submit->packed.size, quarters)
                ? WP_OK
@@ -471,7 +486,8 @@ static int check_room(struct wp_machine *machine, struct submit *submit)
         return WP_OK;
     }
     if (submit->envelope.header->to_role) {
-        return outbox_has_room(machine, reserve_quarters(machine, submit)) ? WP_OK : WP_E_FULL;
+        return outbox_has_room(machine, reserve_quarters(machine, submit->envelope.header->lane)) ? WP_OK
+                                                                                                  : WP_E_FULL;
     }
     if (submit->team) {
         return check_team(machine, submit);

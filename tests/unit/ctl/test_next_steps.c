@@ -51,11 +51,15 @@ static void test_the_last_copy_is_started_first(void **state)
         START "wardpostctl cluster recover --backup FILE --lost a,b,c;");
 }
 
-static void test_a_stranger_is_to_be_admitted(void **state)
+static void test_admission_is_advised_only_if_a_cluster_is_known(void **state)
 {
     (void)state;
     json_t *view = view_of("down", "down", "down");
     json_object_set_new(view, "asked", json_string("f"));
+    assert_commands(json_incref(view), NULL,
+        "wardpostctl cluster status;wardpostctl cluster init inventory.yaml --for-restore;"
+        "wardpostctl backup restore FILE;");
+    json_object_set_new(view, "roster_version", json_integer(7));
     assert_commands(view, NULL, "wardpostctl cluster admit BUNDLE --wait;");
 }
 
@@ -92,7 +96,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_the_majority_of_each_shard_decides),
         cmocka_unit_test(test_the_last_copy_is_started_first),
-        cmocka_unit_test(test_a_stranger_is_to_be_admitted),
+        cmocka_unit_test(test_admission_is_advised_only_if_a_cluster_is_known),
         cmocka_unit_test(test_the_directory_is_quoted),
         cmocka_unit_test(test_a_gateway_may_need_a_restart_after_a_restore),
         cmocka_unit_test(test_a_roster_without_a_leader_may_be_outdated),

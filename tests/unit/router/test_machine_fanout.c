@@ -496,6 +496,10 @@ static void test_team_message_is_refused_where_it_would_be_too_much(void **state
     fixture_apply(&f);
     assert_int_equal(send_team(&f, "all", 1)->error, WP_E_FULL);
     for (higher.lane = WP__LANE__URGENT; higher.lane <= WP__LANE__STAT; higher.lane++) {
+        uint32_t by_window;
+        uint32_t by_outbox;
+        wp_machine_lanes_refused(f.machine, f.time_ms, &by_window, &by_outbox);
+        assert_int_equal(by_outbox, higher.lane == WP__LANE__URGENT ? 1 : 2);
         uint32_t count = 0;
         do {
             memset(higher.id, 0, sizeof higher.id);

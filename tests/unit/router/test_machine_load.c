@@ -441,6 +441,12 @@ static void test_smaller_bounds_do_not_keep_a_shard_from_starting(void **state)
     struct sender ann = {.user = "ann", .device = "d1", .epoch = 2};
     struct message message = {.recipient = "eve", .ttl_ms = 1000};
     assert_int_equal(fixture_send(&f, &ann, &message)->error, WP_E_SEEN_FULL);
+    uint32_t by_window;
+    uint32_t by_outbox;
+    wp_machine_lanes_refused(f.machine, f.time_ms, &by_window, &by_outbox);
+    assert_true(by_window > 0 && by_outbox == 0);
+    wp_machine_lanes_refused(f.machine, f.time_ms + 11 * MINUTE_MS, &by_window, &by_outbox);
+    assert_int_equal(by_window, 0);
     f.time_ms += 11 * MINUTE_MS;
     struct message next = {.recipient = "eve", .ttl_ms = 1000};
     assert_int_equal(fixture_send(&f, &ann, &next)->error, WP_E_MAILBOX_FULL);

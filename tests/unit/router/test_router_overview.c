@@ -76,9 +76,23 @@ static void test_shards_without_a_leader_are_named_in_ranges(void **state)
     (void)state;
     struct wp_overview *overview = healthy(8);
     overview->groups[2].leader = overview->groups[3].leader = overview->groups[8].leader = 0;
-    assert_summary(overview, false, "shards 2-3, 8 have no leader and cannot accept messages");
+    assert_summary(overview, false, "shards 2-3, 8 have no leader and cannot accept messages, not even STAT");
     overview->groups[2].leader = overview->groups[3].leader = WP_RAFT_ID(1, 1);
-    assert_summary(overview, false, "shard 8 has no leader and cannot accept messages");
+    assert_summary(overview, false, "shard 8 has no leader and cannot accept messages, not even STAT");
+    free(overview);
+}
+
+static void test_refused_lanes_are_named_with_the_worst_first(void **state)
+{
+    (void)state;
+    struct wp_overview *overview = healthy(4);
+    overview->groups[1].refused.by[WP_REFUSED_OUTBOX] = 1;
+    overview->groups[2].refused.by[WP_REFUSED_SPACE] = overview->groups[3].refused.by[WP_REFUSED_SPACE] = 2;
+    overview->groups[4].refused.by[WP_REFUSED_WINDOW] = 3;
+    assert_summary(overview, true,
+        "routine, urgent and STAT pages are refused on shard 4: the deduplication window is full; "
+        "routine and urgent pages are refused on shards 2-3: disk or memory is full; "
+        "routine pages to teams and roles are refused on shard 1: too much is queued for other shards");
     free(overview);
 }
 
@@ -352,6 +366,7 @@ int main(void)
         cmocka_unit_test(test_all_is_well),
         cmocka_unit_test(test_a_node_that_is_down),
         cmocka_unit_test(test_shards_without_a_leader_are_named_in_ranges),
+        cmocka_unit_test(test_refused_lanes_are_named_with_the_worst_first),
         cmocka_unit_test(test_many_shards_do_not_overrun_the_sentence),
         cmocka_unit_test(test_devices_that_stay_behind_raise_an_alarm),
         cmocka_unit_test(test_a_replica_is_in_step_up_to_a_bound),

@@ -811,6 +811,13 @@ static int submit_error(struct gateway *gateway, struct submit *submit)
     return error;
 }
 
+static void assert_status_says(struct router *router, const char *words)
+{
+    json_t *view = router_request(router, 200, "GET", "/v1/cluster", NULL);
+    assert_memory_equal(json_string_value(json_object_get(view, "summary")), words, strlen(words));
+    json_decref(view);
+}
+
 static void test_a_full_shard_has_a_bounded_reserve_for_stat(void **state)
 {
     (void)state;
@@ -855,6 +862,14 @@ static void test_a_full_shard_has_a_bounded_reserve_for_stat(void **state)
     assert_int_equal(submit_error(&gateway, &submit), WP_OK);
     submit.lane = WP__LANE__URGENT;
     assert_int_equal(submit_error(&gateway, &submit), WP_E_DISK_RESERVE);
+    assert_status_says(&router, "routine and urgent pages are refused");
+    submit.lane = WP__LANE__STAT;
+    for (submit.body_size = sizeof photo; submit.body_size > 1000;) {
+        if (submit_error(&gateway, &submit) != WP_OK) {
+            submit.body_size /= 2;
+        }
+    }
+    assert_status_says(&router, "routine, urgent and STAT pages are refused");
     gateway_down(&gateway);
     router_down(&router);
     router_fini(&router);

@@ -1,0 +1,182 @@
+/* `bridge list` and `bridge forget`. They read the senders' devices, so they are never behind a change, and
+ * work in a half-upgraded cluster. */
+#include <stdio.h>
+
+#include "ctl/goal.h"
+#include "ctl/list.h"
+#include "proto/bridge.h"
+
+static const char *text_of(const json_t *row, const char *key)
+{
+    const char *text = json_string_value(json_object_get(row, key));
+    return text ? text : "";
+}
+
+/* Adds a row for each bridge with a STAT device in the account, keeping `logins` in order of bridge. */
+static void logins_add(json_t *logins, const char *sender, const json_t *devices)
+{
+    for (size_t i = 0; i < json_array_size(devices); i++) {
+        const json_t *stat = json_array_get(devices, i);
+        size_t size = wp_bridge_name_size(text_of(stat, "device"));
+        json_t *name = size ? json_stringn(text_of(stat, "device"), size) : NULL;
+        if (!name) {
+            continue;
+        }
+        const json_t *other = ctl_row_of(devices, "device", name);
+        bool up = json_is_true(json_object_get(stat, "attached")) ||
+                  json_is_true(json_object_get(other, "attached"));
+        size_t at = json_array_size(logins);
+        while (
+            at > 0 && strcmp(text_of(json_array_get(logins, at - 1), "name"), json_string_value(name)) > 0) {
+            at--;
+        }
+        json_array_insert_new(logins, at,
+            json_pack(
+                "{s:o, s:s, s:b, s:b}", "name", name, "sender", sender, "up", up, "paired", other != NULL));
+    }
+}
+
+/* Fails unless every shard answers. */
+static int logins_read(struct ctl_access *access, json_t *logins)
+{
+    json_t *users = NULL;
+    int status = ctl_list_by_name(access, CTL_LIST_USERS, &users);
+    for (void *at = json_object_iter(users); at && !status; at = json_object_iter_next(users, at)) {
+        if (!json_is_true(json_object_get(json_object_iter_value(at), "integration"))) {
+            continue;
+        }
+        char path[128];
+        json_t *answer = NULL;
+        (void)snprintf(path, sizeof path, "/v1/users/%s/devices", json_object_iter_key(at));
+        status = ctl_call(access, "GET", path, NULL, &answer);
+        logins_add(logins, json_object_iter_key(at), json_object_get(answer, "devices"));
+        json_decref(answer);
+    }
+    json_decref(users);
+    return status;
+}
+
+static int list_print(const struct ctl_arguments *arguments, struct ctl_access *access, const json_t *logins)
+{
+    static const struct ctl_column columns[] = {
+        {"name", "BRIDGE"}, {"sender", "SENDER"}, {"up", "CONNECTED"}, {NULL, NULL}};
+    (void)access;
+    json_t *rows = json_array();
+    json_t *bridges = json_array();
+    for (size_t i = 0; i < json_array_size(logins); i++) {
+        json_t *login = json_array_get(logins, i);
+        json_t *name = json_object_get(login, "name");
+        bool up = json_is_true(json_object_get(login, "up"));
+        if (!json_is_true(json_object_get(login, "paired"))) {
+            continue;
+        }
+        json_array_append(rows, login);
+        if (!ctl_row_of(bridges, "name", name)) {
+            json_array_append_new(
+                bridges, json_pack("{s:O, s:b, s:[]}", "name", name, "up", false, "senders"));
+        }
+        json_t *bridge = json_array_get(bridges, json_array_size(bridges) - 1);
+        json_array_append_new(json_object_get(bridge, "senders"),
+            json_pack("{s:s, s:b}", "name", text_of(login, "sender"), "up", up));
+        if (up) {
+            json_object_set_new(bridge, "up", json_true());
+        }
+    }
+    if (arguments->json) {
+        ctl_print_json_new(json_pack("{s:O}", "bridges", bridges));
+    } else if (json_array_size(rows) > 0) {
+        ctl_print_table(rows, columns);
+    } else {
+        puts("no bridges; wardpostctl bridge secrets adds one");
+    }
+    json_decref(rows);
+    json_decref(bridges);
+    return CTL_OK;
+}
+
+static int device_remove(struct ctl_access *access, const json_t *login, const char *suffix, json_t *removed)
+{
+    char path[256];
+    const char *sender = text_of(login, "sender");
+    (void)snprintf(path, sizeof path, "/v1/users/%s/devices/%s%s", sender, text_of(login, "name"), suffix);
+    json_array_append_new(removed, json_sprintf("%s/%s%s", sender, text_of(login, "name"), suffix));
+    return ctl_call(access, "DELETE", path, NULL, NULL);
+}
+
+/* The STAT device goes last, so that a second run finds what an interrupted one left. */
+static int devices_remove(
+    const struct ctl_arguments *arguments, struct ctl_access *access, const json_t *logins)
+{
+    const char *name = arguments->name;
+    for (size_t i = 0; i < json_array_size(logins) && !arguments->yes; i++) {
+        const json_t *login = json_array_get(logins, i);
+        if (ctl_text_is(login, "name", name) && json_is_true(json_object_get(login, "up"))) {
+            return ctl_fail(CTL_REFUSED,
+                "%s is connected and carries the pages of %s; stop it first, or cut it off with --yes", name,
+                text_of(login, "sender"));
+        }
+    }
+    json_t *removed = json_array();
+    int status = CTL_OK;
+    for (size_t i = 0; i < json_array_size(logins) && !status; i++) {
+        const json_t *login = json_array_get(logins, i);
+        if (!ctl_text_is(login, "name", name)) {
+            continue;
+        }
+        if (json_is_true(json_object_get(login, "paired"))) {
+            status = device_remove(access, login, "", removed);
+        }
+        if (!status) {
+            status = device_remove(access, login, WP_BRIDGE_STAT_SUFFIX, removed);
+        }
+    }
+    if (!status && arguments->json) {
+        ctl_print_json_new(json_pack("{s:s, s:O}", "name", name, "removed", removed));
+    } else if (!status && json_array_size(removed) > 0) {
+        printf("%s is forgotten, and its credentials no longer work; delete your copies of them\n", name);
+    } else if (!status) {
+        printf("no bridge is named %s; nothing was changed\n", name);
+    }
+    json_decref(removed);
+    return status;
+}
+
+static int with_logins(const struct ctl_arguments *arguments,
+    int (*use)(const struct ctl_arguments *arguments, struct ctl_access *access, const json_t *logins))
+{
+    struct ctl_access *access;
+    int status = ctl_access_open(arguments, &access);
+    if (status) {
+        return status;
+    }
+    json_t *logins = json_array();
+    status = logins_read(access, logins);
+    if (!status) {
+        status = use(arguments, access, logins);
+    }
+    json_decref(logins);
+    ctl_access_close(&access);
+    return status;
+}
+
+static int bridge_list(const struct ctl_arguments *arguments)
+{
+    return with_logins(arguments, list_print);
+}
+
+static int bridge_forget(const struct ctl_arguments *arguments)
+{
+    if (!wp_address_valid(arguments->name)) {
+        return ctl_fail(
+            CTL_USAGE, "\"%s\" is not a valid bridge name; see wardpostctl bridge list", arguments->name);
+    }
+    return with_logins(arguments, devices_remove);
+}
+
+const struct ctl_verb ctl_bridge_list_verbs[] = {
+    {"bridge list", NULL, "list the bridges, and for which senders they are connected",
+        "wardpostctl bridge list", FOR_CLUSTER, bridge_list},
+    {"bridge forget", "NAME", "revoke a retired bridge's credentials, which ends its alarm",
+        "wardpostctl bridge forget bridge-2", FOR_CLUSTER | FOR_FORGET, bridge_forget},
+    {0},
+};

@@ -1,0 +1,90 @@
+/* When a bridge counts as missing, with fake time. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdio.h>
+
+#include <cmocka.h>
+
+#include "cluster/meta/bridges.h"
+
+enum report { NOTHING, OFFLINE, ONLINE };
+
+static struct wp_bridges bridges;
+static uint64_t now_ms;
+
+/* Returns for how many of these seconds the bridge was missing. It also has devices that it never uses. */
+static uint32_t pass(uint32_t seconds, enum report report, enum wp_bridge_coverage coverage)
+{
+    uint32_t missing = 0;
+    for (uint32_t i = 0; i < seconds; i++) {
+        now_ms += 1000;
+        if (report != NOTHING) {
+            wp_bridges_note(&bridges, "bridge-1", report == ONLINE, now_ms);
+            wp_bridges_note(&bridges, "bridge-1", false, now_ms);
+        }
+        missing += wp_bridges_tick(&bridges, coverage, now_ms);
+    }
+    return missing;
+}
+
+static int router_start(void **state)
+{
+    (void)state;
+    bridges.count = 0;
+    return 0;
+}
+
+static void test_a_restart_is_no_alarm_but_a_longer_absence_is(void **state)
+{
+    (void)state;
+    assert_int_equal(pass(60, ONLINE, WP_COVERAGE_ALL), 0);
+    assert_int_equal(pass(29, OFFLINE, WP_COVERAGE_ALL), 0);
+    assert_int_equal(pass(1, ONLINE, WP_COVERAGE_ALL), 0);
+    assert_int_equal(pass(30, OFFLINE, WP_COVERAGE_ALL), 1);
+    assert_int_equal(pass(1, ONLINE, WP_COVERAGE_ALL), 0);
+}
+
+static void test_the_alarm_outlasts_an_election_and_ends_with_the_devices(void **state)
+{
+    (void)state;
+    assert_int_equal(pass(31, OFFLINE, WP_COVERAGE_ALL), 1);
+    assert_int_equal(pass(4, NOTHING, WP_COVERAGE_ALL), 4);
+    assert_int_equal(pass(60, NOTHING, WP_COVERAGE_LED), 60);
+    assert_int_equal(pass(5, OFFLINE, WP_COVERAGE_ALL), 5);
+    pass(6, NOTHING, WP_COVERAGE_ALL);
+    assert_int_equal(bridges.count, 0);
+}
+
+static void test_a_bridge_is_not_blamed_for_shards_that_do_not_report(void **state)
+{
+    (void)state;
+    pass(1, ONLINE, WP_COVERAGE_ALL);
+    assert_int_equal(pass(60, OFFLINE, WP_COVERAGE_LED), 0);
+    assert_int_equal(pass(31, OFFLINE, WP_COVERAGE_ALL), 1);
+    assert_int_equal(pass(60, OFFLINE, WP_COVERAGE_PARTIAL), 0);
+    assert_int_equal(bridges.rows[0].state, WP_BRIDGE_UNKNOWN);
+}
+
+static void test_the_list_is_sorted_and_bounded(void **state)
+{
+    (void)state;
+    for (unsigned i = 99; i >= 10; i--) {
+        char name[16];
+        (void)snprintf(name, sizeof name, "b%u", i);
+        wp_bridges_note(&bridges, name, true, now_ms);
+    }
+    assert_int_equal(bridges.count, WP_BRIDGES_MAX);
+    assert_string_equal(bridges.rows[WP_BRIDGES_MAX - 1].name, "b99");
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test_setup(test_a_restart_is_no_alarm_but_a_longer_absence_is, router_start),
+        cmocka_unit_test_setup(test_the_alarm_outlasts_an_election_and_ends_with_the_devices, router_start),
+        cmocka_unit_test_setup(test_a_bridge_is_not_blamed_for_shards_that_do_not_report, router_start),
+        cmocka_unit_test_setup(test_the_list_is_sorted_and_bounded, router_start),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
