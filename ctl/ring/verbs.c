@@ -76,11 +76,16 @@ static int row_refresh(struct ctl_access *access, json_t **row)
     return WP_OK;
 }
 
-/* Gives each target of the row the "meaning" of its last outcome and, after a failure, the "next_step". */
+/* Gives each target of the row the "meaning" of its last outcome and, after a failure, the "next_step".
+ * An obstacle gets its "obstacle_meaning". */
 static void outcomes_explain(json_t *row)
 {
     for (Wp__RingChannel channel = 0; channel < WP_RING_CHANNELS; channel++) {
         json_t *target = channel_of(row, channel);
+        if (text_of(target, "obstacle")[0]) {
+            json_object_set_new(target, "obstacle_meaning",
+                json_string(ctl_ring_advice_find(text_of(target, "obstacle"), NULL)->meaning));
+        }
         if (text_of(target, "outcome")[0]) {
             const struct ctl_ring_advice *advice =
                 ctl_ring_advice_find(text_of(target, "outcome"), text_of(target, "cause"));

@@ -373,6 +373,11 @@ test("the console sets, tests and removes ring numbers", async () => {
   await admin.tap("Ring now");
   await admin.sees("No bridge asks for rings (no-bridge)");
   await inspect("rings");
+  await visit("Cluster");
+  await shows(2, ["pager:4711"], page.getByRole("group", { name: "Numbers that cannot be rung" }));
+  await inspect("unserved");
+  await page.getByRole("link", { name: "Open Messages" }).first().click();
+  await page.getByRole("heading", { name: "Messages", level: 1 }).waitFor();
   await ward.ctl("ring", "set", "bob", "--text", "none");
   await visit("Cluster");
 });
@@ -535,11 +540,14 @@ test("the console searches and pages people and the audit log", async () => {
 });
 
 test("the console says what to do when a router is down, and keeps working", async () => {
+  for (const device of ["lab/bridge-1", "lab/bridge-1.stat"]) await ward.ctl("device", "add", device);
   await ward.ctl("playground", "kill", "--node", "router-1");
   await ward.ctl("playground", "kill", "--node", "gateway-2");
   await visit("Cluster");
   await page.locator(".machine", { hasText: "router-1" }).getByText("Down").waitFor();
   await admin.sees("gateway-2 is not connected");
+  await page.getByRole("list", { name: "Bridges" }).getByText("Disconnected").waitFor();
+  await admin.sees("Call the Wardpost administrator now. Paging continues");
   await admin.sees("Check the machine and its journal");
   await admin.sees("systemctl start wardpost-router");
   await admin.sees(/^\d+ queued/);

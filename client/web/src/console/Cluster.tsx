@@ -7,8 +7,10 @@ import { Problem } from "../ui/action";
 import { Icon } from "../ui/Icon";
 import advice from "./advice.json";
 import { type Query, useVerb } from "./api";
+import { Guidance, stepOf } from "./Guidance";
 import { type Health, Loaded, Tag } from "./parts";
 import { Plot } from "./Plot";
+import { UnservedNumbers } from "./Rings";
 import { POLL_MS, type Traffic } from "./traffic";
 
 const ADVICE: Record<string, string> = advice;
@@ -37,7 +39,8 @@ export interface View {
   safe: boolean;
   summary: string;
   alarms: { alarm: string; subject: string; text: string }[];
-  warnings?: { text: string }[];
+  warnings?: { warning: string; text: string }[];
+  bridges?: { name: string; up: boolean | null }[];
   next: { text: string; command: string }[];
   epoch?: number;
   nodes: Router[];
@@ -97,12 +100,14 @@ interface Gateway {
   revoked: boolean;
 }
 
-function GatewayCard({ node, up }: Gateway): VNode {
-  const health = up ? "good" : "stat";
+/** A gateway or a bridge. */
+function ConnectionCard({ node, up }: { node: string; up: boolean | null }): VNode {
+  const known: [Health, string] = up ? ["good", "Connected"] : ["stat", "Disconnected"];
+  const [health, text]: [Health, string] = up === null ? ["urgent", "Unknown"] : known;
   return (
     <li class={`machine ${health}`}>
       <div class="heading">
-        <b>{node}</b> <Tag health={health} text={up ? "Connected" : "Disconnected"} />
+        <b>{node}</b> <Tag health={health} text={text} />
       </div>
     </li>
   );
@@ -130,9 +135,16 @@ export function useOverview(): Query<Overview> {
 function Picture({ view }: { view: Overview }): VNode {
   return (
     <div class="card picture">
+      {!!view.bridges?.length && (
+        <ul class="bridges" aria-label="Bridges">
+          {view.bridges.map(({ name, up }) => (
+            <ConnectionCard node={name} up={up} />
+          ))}
+        </ul>
+      )}
       <ul class="gateways" aria-label="Gateways">
         {view.gateways.map((gateway) => (
-          <GatewayCard {...gateway} />
+          <ConnectionCard {...gateway} />
         ))}
       </ul>
       <ul class="routers" aria-label="Routers">
@@ -154,14 +166,49 @@ function Picture({ view }: { view: Overview }): VNode {
 
 function NextSteps({ steps }: { steps: View["next"] }): VNode {
   return (
-    <section class="card next" aria-label="What to do next">
-      <h2>What to do next</h2>
+    <section class="card next" aria-label="Next steps for the administrator">
+      <h2>Next steps for the administrator</h2>
       {steps.map(({ text, command }) => (
         <p>
           {visible(text)} <code>{visible(command)}</code>
         </p>
       ))}
     </section>
+  );
+}
+
+/** Separates what is wrong from the clause that names a command. */
+const clauses = (text: string): string[] => text.split(/; (?=[^;]*(?:see|use|run) wardpostctl )/);
+
+function Alarm({ kind, view }: { kind: string; view: View }): VNode {
+  const texts = view.alarms.filter(({ alarm }) => alarm === kind).map(({ text }) => clauses(text)[0] ?? text);
+  return (
+    <>
+      <div class="banner problem">
+        <Icon name="warning" />
+        <div>
+          {texts.map((text) => (
+            <h2>{visible(text)}</h2>
+          ))}
+          <Guidance step={stepOf(kind)} />
+          {ADVICE[kind] && <small>For the administrator: {ADVICE[kind]}</small>}
+        </div>
+      </div>
+      {kind === "ring-unavailable" && <UnservedNumbers key={texts[0]} />}
+    </>
+  );
+}
+
+function Warning({ warning, text }: { warning: string; text: string }): VNode {
+  const [problem, command] = clauses(text);
+  return (
+    <div class="banner warning">
+      <div>
+        <b>{explain(problem)}</b>
+        <Guidance step={stepOf(warning)} />
+        {command && <small>For the administrator: {explain(command)}</small>}
+      </div>
+    </div>
   );
 }
 
@@ -174,16 +221,10 @@ export function Cluster({ view, traffic }: { view: Query<Overview>; traffic: Tra
           <>
             {view.alarms.length === 0 && <p class="banner calm">No alarms: {view.summary}.</p>}
             {[...new Set(view.alarms.map(({ alarm }) => alarm))].map((kind) => (
-              <div class="banner problem">
-                <Icon name="warning" />
-                <div>
-                  {view.alarms.map(({ alarm, text }) => alarm === kind && <h2>{visible(text)}</h2>)}
-                  <p>{ADVICE[kind]}</p>
-                </div>
-              </div>
+              <Alarm key={kind} kind={kind} view={view} />
             ))}
-            {view.warnings?.map(({ text }) => (
-              <p class="banner warning">{explain(text)}</p>
+            {view.warnings?.map((warning) => (
+              <Warning {...warning} />
             ))}
             {view.alarms.length > 0 && view.next.length > 0 && <NextSteps steps={view.next} />}
             <Picture view={view} />

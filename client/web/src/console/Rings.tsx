@@ -22,6 +22,7 @@ type Channel = keyof typeof CHANNELS;
 interface Target {
   target: string;
   pending: boolean;
+  obstacle_meaning?: string;
   outcome_ms?: number;
   cause?: string;
   meaning?: string;
@@ -122,5 +123,28 @@ export function RingNumbers({ address }: { address: string }): VNode {
         </Dialog>
       )}
     </>
+  );
+}
+
+/** The numbers behind the alarm ring-unavailable. The viewer role may not read them. */
+export function UnservedNumbers(): VNode {
+  const { data, problem } = useVerb<{ rings: (Row & { address: string })[] }>("ring list");
+  if (!data) return <p role="status">{problem || "Loading…"}</p>;
+  const rows = data.rings.flatMap(({ address, call, text }) =>
+    [call, text].flatMap((target) => (target?.obstacle_meaning ? [{ address, ...target }] : [])),
+  );
+  return (
+    <Table
+      label="Numbers that cannot be rung"
+      rows={rows}
+      id={({ address, target }) => `${address} ${target}`}
+      empty="Every number can be rung again."
+      columns={{
+        Recipient: ({ address }) => address,
+        Number: ({ target }) => target,
+        Reason: ({ obstacle_meaning = "" }) => sentence(obstacle_meaning),
+        Change: ({ address }) => <RingNumbers address={address} />,
+      }}
+    />
   );
 }

@@ -4,6 +4,7 @@ import { useEffect, useState } from "preact/hooks";
 
 import { explain } from "../errors";
 import { type Flags, type Result, run } from "./api";
+import { Guidance, stepOfText } from "./Guidance";
 
 const SHOWN = 10;
 
@@ -18,7 +19,10 @@ export function Warnings({ warnings }: { warnings: string[] }): VNode | null {
     <div role="status" class="banner warning">
       <div>
         {warnings.slice(0, SHOWN).map((warning) => (
-          <div key={warning}>{explain(warning)}</div>
+          <div key={warning}>
+            <div>{explain(warning)}</div>
+            <Guidance step={stepOfText(warning)} />
+          </div>
         ))}
         {warnings.length > SHOWN && <div>And {warnings.length - SHOWN} more.</div>}
       </div>
