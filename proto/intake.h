@@ -1,4 +1,4 @@
-/* What gateways and shards agree on about the pages of integrations (docs/developer/intake.md). */
+/* What gateways and shards agree on about the pages of integrations (router/state/intake/README.md). */
 #ifndef WP_PROTO_INTAKE_H
 #define WP_PROTO_INTAKE_H
 

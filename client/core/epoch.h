@@ -1,4 +1,4 @@
-/* What a device does after a restore or a recovery (docs/developer/device.md, "After a restore"). */
+/* What a device does after a restore or a recovery (README.md, "After a restore"). */
 #ifndef WP_CORE_EPOCH_H
 #define WP_CORE_EPOCH_H
 

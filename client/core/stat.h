@@ -1,5 +1,5 @@
 /* Acknowledgements and declines of STAT messages, reminders, and the cluster's notices
- * (docs/developer/device.md).
+ * (README.md).
  *
  * Either is stored before it is sent, and its RPC is repeated until the cluster gives a final
  * answer. Reading a message does not acknowledge it. Notices may be repeated and may come in any order, also

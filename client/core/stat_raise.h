@@ -1,4 +1,4 @@
-/* What becomes of this user's open STAT messages in a new epoch (docs/developer/device.md, "After a
+/* What becomes of this user's open STAT messages in a new epoch (README.md, "After a
  * restore"). Each is *raised*, which is to send it to its own address again so that it escalates, or it
  * *lapses*, and is then shown as overdue. None stays open in silence. */
 #ifndef WP_CORE_STAT_RAISE_H

@@ -1,4 +1,4 @@
-/* Gives the cluster its key share again after it has lost it (docs/developer/device.md, "Lost shares").
+/* Gives the cluster its key share again after it has lost it (router/reactor/devices/README.md).
  *
  * On each connection for messages, the device asks whether the share is needed. The share itself leaves only
  * if it is. Times are on the boot clock. */

@@ -1,5 +1,6 @@
 /* What can be saved of a PUBLISH that a session refuses, so that a person hears of it
- * (docs/developer/intake.md, "Refused messages"). Nothing is saved unless wp_session.passes_on is set. Pure.
+ * (router/state/intake/README.md, "Refused messages"). Nothing is saved unless wp_session.passes_on is set.
+ * Pure.
  */
 #ifndef WP_GATEWAY_MQTT_REFUSED_H
 #define WP_GATEWAY_MQTT_REFUSED_H

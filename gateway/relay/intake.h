@@ -1,5 +1,5 @@
 /* The pages of one connection on their way from PUBLISH to submit, its questions about pages, and the word
- * that it was heard (docs/developer/intake.md).
+ * that it was heard (router/state/intake/README.md).
  *
  * It adds questions to the gateway's `asks`, which the caller pumps afterwards, and answers through the
  * session. The thread of the loop. */

@@ -1,6 +1,6 @@
 /* Lets a person hear of an integration's messages that are refused before a shard's log
- * (docs/developer/intake.md, "Refused messages"). It does nothing unless wp_session.passes_on is set. The
- * thread of the loop. */
+ * (router/state/intake/README.md, "Refused messages"). It does nothing unless wp_session.passes_on is set.
+ * The thread of the loop. */
 #ifndef WP_GATEWAY_RELAY_ONWARD_H
 #define WP_GATEWAY_RELAY_ONWARD_H
 

@@ -1,5 +1,5 @@
 /* An integration's publishes with an alert key, which wait until the gateway knows the page that they replace
- * (docs/developer/recall.md). For the gateway's own thread. */
+ * (router/state/paging/README.md). For the gateway's own thread. */
 #ifndef WP_GATEWAY_RELAY_PREVIOUS_H
 #define WP_GATEWAY_RELAY_PREVIOUS_H
 

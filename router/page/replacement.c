@@ -1,5 +1,5 @@
-/* How a replacement continues a page (docs/developer/recall.md). The two pages know nothing of each other:
- * what one hands on goes through the sender's shard, which knows the newest page of their key.
+/* How a replacement continues a page (router/state/paging/README.md). The two pages know nothing of each
+ * other: what one hands on goes through the sender's shard, which knows the newest page of their key.
  *
  * 1. An open STAT ends as replaced only after a later STAT has taken it over. If it is overdue, so is that
  * one by then, unless it has ended. Any other page ends at once, unless it is open and the later has no text.

@@ -1,4 +1,4 @@
-/* The RPC "directory" at one shard (docs/developer/device.md). */
+/* The RPC "directory" at one shard (README.md). */
 #ifndef WP_ROUTER_REACTOR_DIRECTORY_H
 #define WP_ROUTER_REACTOR_DIRECTORY_H
 

@@ -1,4 +1,4 @@
-/* The questions that a gateway asks about the pages of integrations (docs/developer/intake.md). All but
+/* The questions that a gateway asks about the pages of integrations (router/state/intake/README.md). All but
  * "target", "previous" and "refused" go to the asker's own shard. */
 #include <string.h>
 

@@ -1,4 +1,4 @@
-/* SHARES_LOST: which devices cannot get their key share (docs/developer/device.md, "Lost shares").
+/* SHARES_LOST: which devices cannot get their key share (router/reactor/devices/README.md).
  *
  * 1. To senders, such a device is a locked one: messages wait for it, and they are warned.
  * 2. A wiped device has no share to lose.

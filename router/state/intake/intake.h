@@ -1,4 +1,4 @@
-/* What a shard keeps for the pages of integrations (docs/developer/intake.md): the aliases that hash onto it,
+/* What a shard keeps for the pages of integrations (README.md): the aliases that hash onto it,
  * the ledger of what its own users have sent, and when those were last heard. This is the only header of the
  * folder that other code includes.
  *

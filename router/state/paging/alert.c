@@ -1,4 +1,4 @@
-/* The command ALERT, and the signals between an integration's shard and its pages (docs/developer/recall.md).
+/* The command ALERT, and the signals between an integration's shard and its pages (README.md).
  *
  * 1. The integration's shard keeps the newest page of each key, wherever that went. A page's home reports it
  *    once, and only after it was accepted, so a refused page or a repeat replaces nothing.
