@@ -90,7 +90,7 @@ bench-signing: ## the time to take in 10,000 signed messages against 0.3.0, and 
 	@tools/build release intake test_agent_signatures
 	@WP_BUILD=build/release /usr/bin/python3 tests/perf/signing.py
 
-screenshots: build ## every screen of the web app into build/screenshots, and the README's into docs/images
+screenshots: build ## every screen of the web app into build/screenshots, and the manual's into docs/images
 	@tools/setup test
 	@node client/web/test/screenshots.mjs
 	@WP_SCREENSHOTS="$(CURDIR)/build/screenshots" tools/test-web console

@@ -1,6 +1,6 @@
 // Saves each screen into build/screenshots: at phone and desktop size in light and dark, and in the cramped layouts.
 // NAME.png has the cramped ones side by side. To add a screen, call `shoot`.
-// The README's pictures (story.mjs) go into docs/images, and have the name `readme`.
+// The pictures of the README and the clinician's guide (story.mjs) go into docs/images, and have the name `readme`.
 //
 // Usage: node test/screenshots.mjs [NAME...]     With names, it saves only those, only cramped, and stops after the last.
 import assert from "node:assert/strict";

@@ -1,7 +1,8 @@
-// The README's pictures: a STAT that its recipient leaves unanswered, and that the cover then acknowledges.
+// The pictures of the README and the clinician's guide: a STAT that its recipient leaves unanswered, and that the cover
+// then acknowledges. The cover goes on to hold the role, and the nurse loses her connection.
 import { join } from "node:path";
 
-import { Phone, PHONE } from "./phone.mjs";
+import { Phone, PHONE, TAKE } from "./phone.mjs";
 import { ROOT, Ward } from "./ward.mjs";
 
 // Twice the width at which the README shows them, and just tall enough for the roomy layout (style/cramped.css).
@@ -10,9 +11,35 @@ const ROLE = "Cardiology on call";
 const PAGE = "Bed 4: chest pain, ST elevation. Please come now.";
 
 async function save(phone, name) {
-  await phone.page.locator('.answers [aria-disabled="true"]').first().waitFor({ state: "detached" });
   await phone.page.evaluate(() => document.activeElement.blur());
+  // New buttons are grey at first. Covered ones stay grey, so there is no state to wait for.
+  await phone.page.waitForTimeout(2000);
   await phone.page.screenshot({ path: join(ROOT, `docs/images/${name}.png`) });
+}
+
+/** Priya gets the role and a STAT, answers it, and begins to hand the role over. */
+async function saveShift(ward, maya, priya) {
+  await ward.ctl("role", "eligible", "cardio", "omar", "priya");
+  await ward.ctl("role", "assign", "cardio", "priya", "--until", "4h");
+  await priya.toList();
+  await priya.sees("is yours");
+  await save(priya, "app-list");
+  await priya.tap("Done");
+
+  await maya.find("Priya Raman");
+  await maya.send("Bed 2: BP 70/40. Please review.", "STAT");
+  await priya.sees("BP 70/40");
+  await priya.open("Maya");
+  await priya.sees("This answers");
+  await priya.field.fill("On my way");
+  await save(priya, "stat-reply");
+  await priya.send("On my way", undefined, TAKE);
+  await maya.message("On my way").waitFor();
+
+  await priya.toList();
+  await priya.tap(`Hand over ${ROLE}`);
+  await priya.button("Hand over to Omar Haddad").waitFor();
+  await save(priya, "role-hand-over");
 }
 
 export async function saveStory() {
@@ -39,6 +66,8 @@ export async function saveStory() {
     await maya.find(ROLE);
     await maya.tap("STAT");
     await maya.button("May reach Omar Haddad, Priya Raman").waitFor();
+    await maya.field.fill(PAGE);
+    await save(maya, "stat-write");
     await maya.send(PAGE);
     await maya.sees("Cover told: Priya Raman");
     await maya.status(PAGE, "Delivered to Omar Haddad");
@@ -51,6 +80,12 @@ export async function saveStory() {
     await maya.status(PAGE, "Read by Priya Raman");
     await maya.page.locator(".overdue").waitFor({ state: "detached" });
     await save(maya, "stat-answered");
+
+    await saveShift(ward, maya, priya);
+    await ward.gateways("kill");
+    await maya.send("Bed 2 is getting worse.", "STAT");
+    await maya.sees("Not connected");
+    await save(maya, "stat-not-sent");
   } finally {
     await ward.stop();
   }
