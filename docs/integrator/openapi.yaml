@@ -132,7 +132,7 @@ components:
         lane: {$ref: "#/components/schemas/Lane"}
         ttl_s: {type: integer, minimum: 1, description: Time to live in seconds.}
         alert_key: {type: string, description: The page replaces the previous one with this key.}
-        context: {type: string, maxLength: 512, description: Stored unencrypted and returned with states.}
+        context: {type: string, maxLength: 512, description: One line. Stored unencrypted and returned with states.}
     Cancellation:
       type: object
       required: [cancel, alert_key]
