@@ -79,7 +79,7 @@ static void unconfirmed_explain(struct wp_talk *talk, const json_t *message)
     wp_show_offline(state, wp_clock_wall_ms(), offline, sizeof offline);
     (void)fflush(stdout);
     if (offline[0]) {
-        (void)fprintf(stderr, "%s\nThe recall leaves when this device reconnects.\n", offline);
+        (void)fprintf(stderr, "%s\nThe recall is sent when this device reconnects.\n", offline);
     }
     (void)fprintf(stderr,
         "Until it is confirmed, the message may still be read. To check, run: wardpost status %s\n",

@@ -213,7 +213,7 @@ static int outcome_print(
     if (command->json) {
         wp_json_line(message);
     } else if (barred) {
-        fprintf(stderr, "If it is urgent, call. The message leaves only if this device is unlocked.\n");
+        fprintf(stderr, "If it is urgent, call. The message is sent only if this device is unlocked.\n");
     } else if (text[0]) {
         fprintf(stderr, "wardpost: %s%s\n", text, kept);
     } else if (state_is(message, "waiting")) {
