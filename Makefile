@@ -1,6 +1,6 @@
 # Developer commands. Each target calls a script in tools/ or tests/, or CMake.
 .DEFAULT_GOAL := help
-.PHONY: help setup build install deb test-install test-packages test-samba demo demo-stop test test-superseded test-web bench-web bench-console bench-deadlines bench-backup bench-bridge bench-direct bench-signing screenshots check soak chaos ward-day asan tsan goals fuzz coverage lint format fresh-machine clean
+.PHONY: help setup build install deb test-install test-packages test-samba demo demo-stop test test-superseded test-web bench-web bench-console bench-report bench-deadlines bench-backup bench-bridge bench-direct bench-signing screenshots check soak chaos ward-day asan tsan goals fuzz coverage lint format fresh-machine clean
 
 EFFORT ?= short
 AREA ?=
@@ -67,6 +67,10 @@ bench-web: build ## the web app's download size, and its opening time with 100 a
 bench-console: build ## whether the console's lists open within 2 s with 50,000 users
 	@tools/setup test
 	@node client/web/test/benchmark-console.mjs
+
+bench-report: build ## whether the report of response times opens within 2 s for 100,000 STATs
+	@tools/setup test
+	@WP_BUILD=build/release /usr/bin/python3 tests/perf/report.py
 
 bench-direct: build ## the time to the other screen on the direct and the routed path
 	@tools/setup test

@@ -12,6 +12,19 @@ static const uint64_t edges_us[] = {100, 200, 500, 1000, 2000, 5000, 10000, 2000
     1000000, 2000000, 5000000, 10000000};
 #define EDGE_COUNT (sizeof edges_us / sizeof edges_us[0])
 
+static const uint64_t response_edges_s[] = {10, 30, 60, 120, 300, 600, 900, 1800, 3600};
+#define RESPONSE_EDGE_COUNT (sizeof response_edges_s / sizeof response_edges_s[0])
+_Static_assert(RESPONSE_EDGE_COUNT <= EDGE_COUNT, "Every bucket has a counter.");
+
+/* UINT64_MAX for the last bucket. */
+static uint64_t edge_us(enum wp_metric_histogram histogram, unsigned index)
+{
+    if (histogram == WP_H_STAT_RESPONSE) {
+        return index < RESPONSE_EDGE_COUNT ? response_edges_s[index] * 1000000 : UINT64_MAX;
+    }
+    return index < EDGE_COUNT ? edges_us[index] : UINT64_MAX;
+}
+
 struct latency {
     uint64_t counts[EDGE_COUNT + 1];
     uint64_t sum_us;
@@ -35,7 +48,7 @@ static const struct metric_row histogram_rows[] = {
 void wp_metric_observe_us(enum wp_metric_histogram histogram, uint64_t value_us)
 {
     unsigned i = 0;
-    while (i < EDGE_COUNT && value_us > edges_us[i]) {
+    while (value_us > edge_us(histogram, i)) {
         i++;
     }
     __atomic_add_fetch(&latencies[histogram].counts[i], 1, __ATOMIC_RELAXED);
@@ -44,7 +57,7 @@ void wp_metric_observe_us(enum wp_metric_histogram histogram, uint64_t value_us)
 
 uint64_t wp_metric_bucket(enum wp_metric_histogram histogram, unsigned index, uint64_t *ret_bound_us)
 {
-    *ret_bound_us = index < EDGE_COUNT ? edges_us[index] : UINT64_MAX;
+    *ret_bound_us = edge_us(histogram, index);
     return __atomic_load_n(&latencies[histogram].counts[index], __ATOMIC_RELAXED);
 }
 
@@ -60,15 +73,17 @@ static int head_render(const struct metric_row *row, struct wp_buffer *out)
     return wp_buffer_append(out, text, (size_t)size);
 }
 
-static int latency_render(const struct metric_row *row, const struct latency *latency, struct wp_buffer *out)
+static int latency_render(enum wp_metric_histogram histogram, struct wp_buffer *out)
 {
+    const struct metric_row *row = &histogram_rows[histogram];
+    const struct latency *latency = &latencies[histogram];
     char text[256];
-    uint64_t count = 0;
+    uint64_t count = 0, bound_us = 0;
     int error = head_render(row, out);
-    for (unsigned i = 0; i <= EDGE_COUNT && !error; i++) {
-        count += __atomic_load_n(&latency->counts[i], __ATOMIC_RELAXED);
-        int size = i < EDGE_COUNT
-            ? snprintf(text, sizeof text, "%s_bucket{le=\"%g\"} %llu\n", row->name, (double)edges_us[i] / 1e6,
+    for (unsigned i = 0; bound_us != UINT64_MAX && !error; i++) {
+        count += wp_metric_bucket(histogram, i, &bound_us);
+        int size = bound_us != UINT64_MAX
+            ? snprintf(text, sizeof text, "%s_bucket{le=\"%g\"} %llu\n", row->name, (double)bound_us / 1e6,
                   (unsigned long long)count)
             : snprintf(text, sizeof text, "%s_bucket{le=\"+Inf\"} %llu\n", row->name, (unsigned long long)count);
         error = wp_buffer_append(out, text, (size_t)size);
@@ -96,7 +111,7 @@ int wp_metric_render(const char *program, struct wp_buffer *out)
     }
     for (unsigned i = 0; i < WP_METRIC_HISTOGRAM_COUNT && !error; i++) {
         if (row_applies(&histogram_rows[i], program)) {
-            error = latency_render(&histogram_rows[i], &latencies[i], out);
+            error = latency_render((enum wp_metric_histogram)i, out);
         }
     }
     return error;

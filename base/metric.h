@@ -17,7 +17,8 @@ enum wp_metric {
     WP_METRIC_COUNT
 };
 
-/* Latency metrics: histograms with fixed bucket edges from 100 us to 10 s, exported in seconds. */
+/* Latency metrics: histograms with fixed bucket edges from 100 us to 10 s (for people's responses, 10 s to 1 h),
+ * exported in seconds. */
 enum wp_metric_histogram {
 #define X(id, program, name, help) WP_H_##id,
     WP_METRIC_HISTOGRAM_TABLE(X)

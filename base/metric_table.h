@@ -317,6 +317,8 @@
     X(LOG_SYNC, "router", "wardpost_router_log_sync_seconds", "duration of one synced log write")            \
     X(COMMIT, "router", "wardpost_router_commit_seconds", "time from submit to apply")                       \
     X(TURN, "router", "wardpost_router_turn_seconds", "duration of one reactor loop iteration")              \
+    X(STAT_RESPONSE, "router", "wardpost_router_stat_response_seconds",                                      \
+        "time from a STAT's acceptance to its first acknowledgement; unanswered ones are absent")            \
     X(BRIDGE_ANSWER, "bridge", "wardpost_bridge_answer_seconds", "time from a page to its outcome")          \
     X(ACK, "gateway", "wardpost_gateway_ack_seconds", "time from PUBLISH to PUBACK")
 

@@ -91,6 +91,7 @@ struct ctl_arguments {
     const char *listen, *url;                      /* of a shared console */
     const char *call, *text;                       /* ring targets */
     bool no_wait;
+    bool csv;
     bool displace;
     bool prune;
     bool dry_run;
@@ -159,6 +160,7 @@ enum option_set {
     FOR_INVITE = 1ull << 37,
     FOR_RING_SET = 1ull << 38,
     FOR_RING_TEST = 1ull << 39,
+    FOR_REPORT = 1ull << 59,
     FOR_SECRET_KEY = 1ull << 40, /* reads a backup */
     FOR_BACKUP = 1ull << 41,
     FOR_EPOCH = 1ull << 50, /* restores or recovers */

@@ -13,7 +13,7 @@ extern const struct ctl_verb ctl_profile_verbs[], ctl_import_verbs[], ctl_sync_v
 extern const struct ctl_verb ctl_backup_create_verbs[], ctl_backup_verify_verbs[];
 extern const struct ctl_verb ctl_traffic_verbs[], ctl_console_verbs[];
 extern const struct ctl_verb ctl_audit_search_verbs[], ctl_bridge_verbs[], ctl_bridge_list_verbs[];
-extern const struct ctl_verb ctl_alias_verbs[], ctl_watch_verbs[];
+extern const struct ctl_verb ctl_alias_verbs[], ctl_watch_verbs[], ctl_report_verbs[];
 extern const struct ctl_verb ctl_links_verbs[], ctl_revoke_verbs[], ctl_ring_verbs[];
 extern const struct ctl_verb ctl_cover_verbs[], ctl_role_verbs[], ctl_schedule_verbs[], ctl_message_verbs[];
 
@@ -22,7 +22,7 @@ static const struct ctl_verb *const verb_tables[] = {ctl_playground_verbs, ctl_r
     ctl_bridge_list_verbs, ctl_lock_verbs, ctl_watch_verbs, ctl_alias_verbs,
     ctl_release_verbs, ctl_wipe_verbs, ctl_enrol_verbs, ctl_links_verbs, ctl_team_verbs, ctl_list_verbs,
     ctl_cover_verbs, ctl_role_verbs, ctl_schedule_verbs, ctl_ring_verbs,
-    ctl_message_verbs, ctl_status_verbs, ctl_cluster_verbs, ctl_recover_verbs,
+    ctl_message_verbs, ctl_report_verbs, ctl_status_verbs, ctl_cluster_verbs, ctl_recover_verbs,
     ctl_init_verbs, ctl_install_verbs, ctl_backup_create_verbs, ctl_backup_verify_verbs, ctl_restore_verbs,
     ctl_nodes_verbs, ctl_policy_verbs, ctl_shards_verbs, ctl_ca_verbs, ctl_trust_verbs, ctl_revoke_verbs,
     ctl_audit_show_verbs, ctl_audit_search_verbs, ctl_audit_verbs, ctl_keygen_verbs, ctl_traffic_verbs,
@@ -174,6 +174,15 @@ const struct ctl_option ctl_options[] = {
         FOR_ASSIGN},
     {{"until", required_argument, NULL, OPTION_MEMBER(until)}, "TIME",
         "take only shifts before this time, or within a duration such as 30d", FOR_ROTA},
+    {{"since", required_argument, NULL, OPTION_MEMBER(since)}, "TIME",
+        "a duration before now, such as 24h, or a day or time on the local clock, such as 2026-03-01 (default: "
+        "all that the kept traces cover)",
+        FOR_REPORT},
+    {{"until", required_argument, NULL, OPTION_MEMBER(until)}, "TIME",
+        "the end of the period, as for --since; a day is included (default: now)", FOR_REPORT},
+    {{"by", required_argument, NULL, OPTION_MEMBER(by)}, "GROUP",
+        "role, team, recipient (both; the default) or sender", FOR_REPORT},
+    {{"csv", no_argument, NULL, OPTION_MEMBER(csv)}, NULL, "print CSV for a spreadsheet", FOR_REPORT},
     {{"limit", required_argument, NULL, OPTION_MEMBER(limit)}, "N",
         "number of rows (1 to 1000; default 100, but all users and teams)",
         FOR_MESSAGES | FOR_PAGE | FOR_AUDIT},

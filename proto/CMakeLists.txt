@@ -1,4 +1,4 @@
-set(schemas envelope intake audit device direct push fabric command record meta home trace ring)
+set(schemas envelope intake audit device direct push fabric command record meta home trace ring report)
 set(generated "")
 foreach(schema IN LISTS schemas)
   list(APPEND generated ${CMAKE_BINARY_DIR}/proto/${schema}.pb-c.c)

@@ -24,11 +24,11 @@ static const char *const verbs[] = {"audit search", "cluster status", "cluster t
     "message list", "message trace", "role assign", "role list", "role show", "role unassign", "team add",
     "team cover", "team list", "team member add", "team member list", "team member remove", "team name",
     "team phone", "team remove", "team senders", "user add", "user cards", "user cover", "user deactivate",
-    "user list", "user set", "user void-links", "ring list", "ring set", "ring test", NULL};
+    "user list", "user set", "user void-links", "ring list", "ring set", "ring test", "report", NULL};
 static const char *const options[] = {"--action", "--actor", "--after", "--count", "--department", "--device",
     "--from", "--limit", "--name", "--object", "--outcome", "--phone", "--reason", "--search", "--sender",
     "--since", "--state", "--team", "--timeout", "--title", "--to", "--until", "--user", "--valid", "--call",
-    "--text", NULL};
+    "--text", "--by", NULL};
 static const char *const switches[] = {"--all", "--dry-run", "--no-wait", "--replace", NULL};
 
 struct command_line {

@@ -18,12 +18,12 @@ static int queued_add(struct wp_reactor *reactor, uint32_t shard, void *sum)
     return WP_OK;
 }
 
-static json_t *commits_pack(void)
+static json_t *buckets_pack(enum wp_metric_histogram histogram)
 {
     json_t *buckets = json_array();
     uint64_t bound_us = 0;
     for (unsigned i = 0; bound_us != UINT64_MAX; i++) {
-        uint64_t count = wp_metric_bucket(WP_H_COMMIT, i, &bound_us);
+        uint64_t count = wp_metric_bucket(histogram, i, &bound_us);
         json_t *bound = bound_us == UINT64_MAX ? json_null() : json_integer((json_int_t)bound_us);
         json_array_append_new(
             buckets, json_pack("{s:o, s:I}", "up_to_us", bound, "count", (json_int_t)count));
@@ -43,12 +43,13 @@ static struct admin_answer traffic_get(struct wp_admin *admin, const struct admi
     if (error) {
         return error == WP_E_NOT_LEADER ? admin_not_leader(admin, request->shard) : admin_failure(error);
     }
-    return admin_ok(200,
-        json_pack("{s:s, s:I, s:f, s:I, s:I, s:I, s:o}", "node", admin->config.node, "boot",
-            (json_int_t)wp_store_boot(admin->config.store), "uptime_s",
-            (double)(wp_clock_boot_ms() - admin->started_ms) / 1000, "accepted",
-            (json_int_t)wp_metric_get(WP_M_ACCEPTED), "delivered", (json_int_t)wp_metric_get(WP_M_DELIVERED),
-            "queued", (json_int_t)queued, "commits", commits_pack()));
+    return admin_ok(
+        200, json_pack("{s:s, s:I, s:f, s:I, s:I, s:I, s:o, s:o}", "node", admin->config.node, "boot",
+                 (json_int_t)wp_store_boot(admin->config.store), "uptime_s",
+                 (double)(wp_clock_boot_ms() - admin->started_ms) / 1000, "accepted",
+                 (json_int_t)wp_metric_get(WP_M_ACCEPTED), "delivered",
+                 (json_int_t)wp_metric_get(WP_M_DELIVERED), "queued", (json_int_t)queued, "commits",
+                 buckets_pack(WP_H_COMMIT), "responses", buckets_pack(WP_H_STAT_RESPONSE)));
 }
 
 const struct admin_route admin_traffic_routes[] = {

@@ -99,6 +99,15 @@ static inline bool wp_page_is_stat(const struct wp_page *page)
     return page->head.lane == WP__LANE__STAT;
 }
 
+/* A team's home can hear of a message later than a member's shard accepted it. */
+static inline uint64_t wp_page_accepted_ms(const struct wp_page *page)
+{
+    if (page->timer.started_ms && page->timer.started_ms < page->head.time_ms) {
+        return page->timer.started_ms;
+    }
+    return page->head.time_ms;
+}
+
 /* Whether it goes to the sender's further choices and the fallback, if it reaches nobody. */
 static inline bool wp_page_goes_onward(const struct wp_page *page)
 {

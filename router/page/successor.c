@@ -111,19 +111,23 @@ static const char *mark_find(const char *name)
     return NULL;
 }
 
+bool wp_page_within_load_test(const struct wp_page_head *head)
+{
+    const char *mark = mark_find(head->address), *senders_mark = mark_find(head->sender);
+    return mark && senders_mark && memcmp(mark, senders_mark, WP_LOAD_TEST_DIGITS) == 0;
+}
+
 bool wp_page_is_load_test(const struct wp_page_run *run)
 {
     const struct wp_page_head *head = &run->page->head;
-    const char *mark = mark_find(head->address);
-    if (!mark || !head->rules->ends_with_last_resort) {
+    if (!mark_find(head->address) || !head->rules->ends_with_last_resort) {
         return false;
     }
     const char *cover = named_choose(run).nominee.address;
     if (cover) {
         return strcmp(cover, WP_COVER_LOAD_TEST) == 0;
     }
-    const char *senders_mark = mark_find(head->sender);
-    return head->rules->goes_onward && senders_mark && memcmp(mark, senders_mark, WP_LOAD_TEST_DIGITS) == 0;
+    return head->rules->goes_onward && wp_page_within_load_test(head);
 }
 
 struct wp_page_successor wp_page_successor_choose(const struct wp_page_run *run, enum wp_page_trigger trigger)

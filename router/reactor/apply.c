@@ -10,7 +10,17 @@
 #include "router/reactor/replicas/clock.h"
 #include "router/state/epoch.h"
 #include "router/state/journal.h"
+#include "router/state/paging/paging.h"
 #include "router/state/retime.h"
+
+static void responses_observe(const struct shard *shard)
+{
+    const struct wp_buffer *responses = &wp_machine_traces(shard->machine)->responses;
+    const uint64_t *waits_ms = (const void *)responses->data;
+    for (size_t i = 0; i < responses->size / sizeof *waits_ms; i++) {
+        wp_metric_observe_us(WP_H_STAT_RESPONSE, waits_ms[i] * 1000);
+    }
+}
 
 static void idle_log(struct shard *shard, const struct wp_applied *applied)
 {
@@ -52,6 +62,7 @@ static void results_take(struct shard *shard, const struct wp_applied *applied, 
     }
     if (waiters->count > 0) {
         idle_log(shard, applied);
+        responses_observe(shard);
     }
 }
 

@@ -289,6 +289,7 @@ static void lent_take_back(struct wp_machine *machine)
     machine->appended.size = 0;
     machine->appended_bytes = 0;
     machine->idle.size = 0;
+    machine->traces.responses.size = 0;
     machine->events.size = 0;
     machine->taken.size = 0;
     machine->recalled.size = 0;

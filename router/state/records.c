@@ -22,6 +22,7 @@ static int load_machine(struct wp_machine *machine, struct wp_slice key, const v
         return WP_E_CORRUPT; /* A row names a body that was never allocated. */
     }
     machine->body_last = record->last_body;
+    machine->traces.dropped_ms = record->stat_dropped_ms;
     int error = wp_seen_load_end(machine->seen, record->seen_floor_ms, record->seen_bucket);
     return error ? error : (machine->mailbox_count == record->last_mailbox ? WP_OK : WP_E_CORRUPT);
 }
@@ -30,6 +31,9 @@ static void hash_machine(const struct wp_machine *machine, XXH3_state_t *state)
 {
     wp_hash_u64(state, machine->time_ms);
     wp_hash_u64(state, machine->body_last);
+    if (machine->traces.dropped_ms) { /* Released levels keep their hashes. */
+        wp_hash_u64(state, machine->traces.dropped_ms);
+    }
 }
 
 const struct wp_record_kind wp_machine_records = {

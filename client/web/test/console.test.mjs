@@ -1,7 +1,7 @@
 // `wardpostctl console`, through the admin socket of one router. WP_SCREENSHOTS names a folder for every screen.
 import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
-import { writeFileSync } from "node:fs";
+import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { after, before, test } from "node:test";
@@ -500,6 +500,32 @@ test("the console prints cards, voids them, and deactivates a leaver", async () 
   assert.deepEqual((await ward.ctl("team", "member", "list", "icu")).members, ["bob"]);
 });
 
+test("the console reports response times, exports them, and says when traces are missing", async () => {
+  const nurse = await ward.terminal("bob");
+  await lab("bob", "potassium 6.9", "stat");
+  await eventually(async () => nurse.wardpost("ack", (await nurse.history("lab")).find(({ text }) => text === "potassium 6.9").id));
+  await visit("Cluster");
+  await page.locator(".histogram b", { hasText: /[1-9]/ }).first().scrollIntoViewIfNeeded();
+  await inspect("histogram");
+  await visit("Report");
+  const { table, histogram, total } = await ward.ctl("report");
+  await shows(
+    2,
+    table.map(({ stats }) => String(stats)),
+  );
+  const bars = [...histogram.map(({ count }) => count), total.never_answered];
+  assert.deepEqual(await page.locator(".histogram b").allTextContents(), bars.map(String));
+  await inspect("report");
+  await page.getByLabel("Group by").selectOption("Sending system");
+  await fill("First day", "2020-01-01");
+  await admin.sees("The report is incomplete");
+  const [download] = await Promise.all([page.waitForEvent("download"), admin.tap("Export CSV")]);
+  assert.match(readFileSync(await download.path(), "utf8"), /\r\nsystem lab,INCOMPLETE,[1-9].*,2020-01-01T00:00:00/);
+  await page.setViewportSize({ width: 400, height: 860 });
+  await inspect("report-narrow");
+  await page.setViewportSize(SCREEN.viewport);
+});
+
 test("the console filters the audit log", async () => {
   await visit("Audit");
   await fill("Action", "team remove");
@@ -556,7 +582,7 @@ test("the console says what to do when a router is down, and keeps working", asy
   await page.setViewportSize({ width: 400, height: 860 });
   await inspect("down-narrow");
   await page.setViewportSize(SCREEN.viewport);
-  for (const name of ["People", "Teams", "Messages", "Audit"]) {
+  for (const name of ["People", "Teams", "Messages", "Report", "Audit"]) {
     await visit(name);
     if (name === "Messages") await page.getByLabel("Show").selectOption("All traced messages");
     await page.getByRole("table").waitFor();

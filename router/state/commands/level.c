@@ -22,6 +22,9 @@ static int apply_level(struct wp_machine *machine, const void *message, struct w
     if (command->level <= machine->level) {
         return WP_OK;
     }
+    if (command->level >= 4) {
+        machine->traces.dropped_ms = wp_traces_dropped_ms(machine);
+    }
     bool surveys = machine->level < 3 && command->level >= 3;
     int error = level_take(machine, command);
     error = error || !surveys ? error : wp_staff_survey(machine);

@@ -50,7 +50,10 @@ struct wp_traces {
     struct wp_buffer untraced_losses;  /* struct wp_untraced_loss, likewise. */
     struct wp_buffer deferred_records; /* Those that the entry has written (deferred.c). */
     struct wp_page_effects effects;    /* Of the events under way, the innermost last. */
+    struct wp_buffer
+        responses; /* The uint64_t waits, in ms, of the STATs that the last entry acknowledged. */
     uint64_t records;
+    uint64_t dropped_ms; /* See wp_traces_dropped_ms; 0 below feature level 4. */
     LIST_HEAD(, wp_held_text) held;
     LIST_HEAD(, wp_held_text) held_ended; /* Those of them whose pages have ended during this entry. */
     uint64_t held_bytes;
@@ -117,6 +120,11 @@ struct wp_trace_usage {
     uint64_t records, open, limit;
 };
 struct wp_trace_usage wp_machine_trace_usage(const struct wp_machine *machine);
+/* The age at which a trace is removed. */
+uint64_t wp_traces_keep_ms(const struct wp_machine *machine);
+/* No STAT that was accepted after this time has lost its trace. Below feature level 4 that is not recorded,
+ * so a shard that is nearly full vouches for nothing, and any other only for wp_traces_keep_ms. */
+uint64_t wp_traces_dropped_ms(const struct wp_machine *machine);
 
 /* Teams that had a person among their members, and have none now. */
 struct wp_unstaffed {

@@ -59,7 +59,7 @@ static enum loss loss_of(const struct wp_machine *machine, const struct wp_page 
     return LOSS_HISTORY;
 }
 
-static uint64_t keep_ms(const struct wp_machine *machine)
+uint64_t wp_traces_keep_ms(const struct wp_machine *machine)
 {
     if (machine->limits.trace_lanes == WP_TRACE_OFF) {
         return DAY_MS;
@@ -81,7 +81,7 @@ static struct wp_trace *aged_by(struct wp_machine *machine, uint64_t time_ms)
     for (; trace && wp_page_is_pinned(&trace->page); trace = TAILQ_NEXT(trace, all)) {
         traces->pinned = trace;
     }
-    if (!trace || trace->page.head.time_ms + keep_ms(machine) > time_ms ||
+    if (!trace || trace->page.head.time_ms + wp_traces_keep_ms(machine) > time_ms ||
         loss_of(machine, &trace->page) == LOSS_DEADLINE) {
         return NULL;
     }
@@ -116,6 +116,10 @@ static int trace_evict(struct wp_machine *machine, struct wp_trace *trace, bool 
 {
     WP_TRY(wp_paging_apply(machine, trace, &(struct wp_page_event){.kind = WP_ON_EVICT}));
     machine->drops[WP_DROP_STAT_FORGOTTEN] += is_loss;
+    if (machine->level >= 4 && wp_page_is_stat(&trace->page) &&
+        loss_of(machine, &trace->page) != LOSS_REFUSAL) {
+        machine->traces.dropped_ms = MAX(machine->traces.dropped_ms, wp_page_accepted_ms(&trace->page));
+    }
     wp_trace_remove(machine, trace);
     return WP_OK;
 }
@@ -149,6 +153,14 @@ struct wp_trace_usage wp_machine_trace_usage(const struct wp_machine *machine)
         usage.open += trace->step_count + 1;
     }
     return usage;
+}
+
+uint64_t wp_traces_dropped_ms(const struct wp_machine *machine)
+{
+    if (machine->level < 4 && machine->traces.records > records_max(machine) * UINT64_C(9) / 10) {
+        return machine->time_ms;
+    }
+    return machine->traces.dropped_ms;
 }
 
 static int room_make(struct wp_machine *machine)

@@ -10,6 +10,7 @@
 #include "base/error.h"
 #include "base/try.h"
 #include "router/page/codec.h"
+#include "router/page/successor.h"
 #include "router/state/machine_inner.h"
 #include "router/state/outbox.h"
 #include "router/state/paging/held.h"
@@ -46,6 +47,7 @@ void wp_traces_fini(struct wp_traces *traces)
     wp_buffer_free(&traces->deferred_starts);
     wp_buffer_free(&traces->untraced_losses);
     wp_buffer_free(&traces->deferred_records);
+    wp_buffer_free(&traces->responses);
     free(traces->effects.items);
 }
 
@@ -264,6 +266,22 @@ static void indexes_update(struct wp_traces *traces, struct wp_trace *trace, str
     }
 }
 
+/* The page has just had its first acknowledgement by a reader. A replacement adds the wait that it inherited.
+ */
+static int response_note(struct wp_traces *traces, const struct wp_page *page)
+{
+    if (!page->is_home || page->head.is_resend || page->head.merged ||
+        wp_page_within_load_test(&page->head)) {
+        return WP_OK;
+    }
+    uint64_t since_ms = wp_page_accepted_ms(page);
+    if (page->timer.since_ms) {
+        since_ms = MIN(since_ms, page->timer.since_ms);
+    }
+    uint64_t wait_ms = page->outcome.time_ms - MIN(since_ms, page->outcome.time_ms);
+    return wp_buffer_append(&traces->responses, &wait_ms, sizeof wait_ms);
+}
+
 int wp_trace_handle(struct wp_machine *machine, struct wp_trace *trace, const struct wp_page_world *world,
     const struct wp_page_event *event)
 {
@@ -271,10 +289,14 @@ int wp_trace_handle(struct wp_machine *machine, struct wp_trace *trace, const st
     struct indexed before = indexed_of(trace);
     const char *last_resort = machine->limits.default_cover;
     trace->noted |= (uint8_t)wp_incident_kinds(&trace->page, last_resort); /* It may have been loaded so. */
+    bool was_acknowledged = trace->page.rank > WP_BY_DELIVERY;
     WP_TRY(wp_page_handle(&trace->page, world, event, &machine->traces.effects));
     indexes_update(&machine->traces, trace, before);
     unsigned incidents = wp_incident_kinds(&trace->page, last_resort) & ~(unsigned)trace->noted;
     wp_incidents_add(machine->traces.incidents, &trace->page, incidents);
+    if (!was_acknowledged && trace->page.rank > WP_BY_DELIVERY) {
+        return response_note(&machine->traces, &trace->page);
+    }
     return WP_OK;
 }
 

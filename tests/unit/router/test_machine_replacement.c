@@ -1,6 +1,9 @@
 /* Replacements, cancels and continuing alarms at feature level 4, on one shard in fake time. The simulator
  * covers several shards. */
 #include "proto/alert_order.h"
+#include "router/report/figures.h"
+#include "router/report/scan.h"
+#include "router/state/machine_inner.h"
 #include "router/state/tables/keys.h"
 #include "tests/unit/router/machine_steps.h"
 
@@ -1186,6 +1189,94 @@ static void a_raised_repeat_of_a_replaced_page_ends_at_once(void **state)
     assert_string_equal(holders(&update), "bob dev eva");
 }
 
+static Wp__StatBatch *batch_at(struct wp_scan_cursor cursor)
+{
+    struct wp_buffer packed = WP_BUFFER_INIT;
+    assert_int_equal(wp_report_scan(f.machine, &cursor, f.time_ms, &packed), WP_OK);
+    Wp__StatBatch *batch = wp__stat_batch__unpack(NULL, packed.size, packed.data);
+    wp_buffer_free(&packed);
+    return batch;
+}
+
+/* A figure of the report's total; -1 for null. */
+static json_int_t reported(const char *figure)
+{
+    Wp__StatBatch *batch = batch_at((struct wp_scan_cursor){0});
+    Wp__StatSummary *stats[WP_SCAN_TRACES_MAX];
+    memcpy((void *)stats, (void *)batch->stats, batch->n_stats * sizeof(void *));
+    json_t *report =
+        wp_report_figures(stats, batch->n_stats, &(struct wp_report_query){.until_ms = UINT64_MAX});
+    json_int_t value = -1;
+    json_unpack(report, "{s:{s:I}}", "total", figure, &value);
+    json_decref(report);
+    wp__stat_batch__free_unpacked(batch, NULL);
+    return value;
+}
+
+static void a_correction_does_not_shorten_the_response_time(void **state)
+{
+    (void)state;
+    SENT("bob", STAT);
+    pass(DEADLINE_MS);
+    struct page correction = SENT("dev", STAT);
+    assert_int_equal(reported("never_answered"), 1);
+    assert_int_equal(reported("median_ms"), -1);
+    pass(7000);
+    acknowledge("bob", &correction);
+    const struct wp_buffer *observed = &wp_machine_traces(f.machine)->responses;
+    assert_int_equal(observed->size, sizeof(uint64_t));
+    assert_memory_equal(observed->data, &(uint64_t){DEADLINE_MS + 7000}, sizeof(uint64_t));
+    f.time_ms += 1000;
+    acknowledge("dev", &correction);
+    assert_int_equal(observed->size, 0);
+    assert_int_equal(reported("stats"), 1);
+    assert_int_equal(reported("escalated"), 1);
+    assert_int_equal(reported("median_ms"), DEADLINE_MS + 7000);
+}
+
+static void a_cancel_does_not_hide_an_overdue_stat_from_the_report(void **state)
+{
+    (void)state;
+    SENT("bob", STAT);
+    pass(DEADLINE_MS);
+    assert_true(cancel(0));
+    struct page next = SENT("bob", STAT);
+    pass(3000);
+    acknowledge("bob", &next);
+    assert_int_equal(reported("never_answered"), 1);
+    assert_int_equal(reported("median_ms"), 3000);
+    assert_int_equal(reported("p90_ms"), -1);
+}
+
+static void a_scan_goes_on_after_dropped_traces_and_reports_their_loss(void **state)
+{
+    (void)state;
+    for (uint32_t i = 0; i < WP_SCAN_TRACES_MAX + 500; i++) {
+        SENT("bob", STAT);
+    }
+    uint64_t dropped_ms = f.time_ms++;
+    SENT("bob", STAT);
+    Wp__StatBatch *first = batch_at((struct wp_scan_cursor){0});
+    assert_int_equal(first->limit, WP__STAT_BATCH__LIMIT__AGE);
+    struct wp_scan_cursor cursor = {.number = first->next_number};
+    memcpy(cursor.id, first->next_id.data, WP_UUID_SIZE);
+    Wp__StatBatch *rest = batch_at(cursor);
+    assert_int_equal(first->n_stats + rest->n_stats, WP_SCAN_TRACES_MAX + 501);
+    wp__stat_batch__free_unpacked(first, NULL);
+    wp__stat_batch__free_unpacked(rest, NULL);
+
+    uint64_t others = 990000 - wp_machine_trace_usage(f.machine).open; /* Only the open pages will fit. */
+    f.machine->traces.records += others;
+    APPLY(user_add, "any");
+    f.machine->traces.records -= others;
+    restart();
+    rest = batch_at(cursor);
+    assert_int_equal(rest->n_stats, 1);
+    assert_int_equal(rest->limit, WP__STAT_BATCH__LIMIT__DROPPED);
+    assert_int_equal(rest->covered_from_ms, dropped_ms + 1);
+    wp__stat_batch__free_unpacked(rest, NULL);
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
@@ -1248,6 +1339,9 @@ int main(void)
         TEST(a_raised_repeat_does_not_replace_its_first_attempt),
         TEST(a_repeat_in_a_lower_lane_ends_only_with_the_stat),
         TEST(a_raised_repeat_of_a_replaced_page_ends_at_once),
+        TEST(a_correction_does_not_shorten_the_response_time),
+        TEST(a_cancel_does_not_hide_an_overdue_stat_from_the_report),
+        TEST(a_scan_goes_on_after_dropped_traces_and_reports_their_loss),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

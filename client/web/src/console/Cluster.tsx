@@ -8,6 +8,7 @@ import { Icon } from "../ui/Icon";
 import advice from "./advice.json";
 import { type Query, useVerb } from "./api";
 import { Guidance, stepOf } from "./Guidance";
+import { Histogram } from "./Histogram";
 import { type Health, Loaded, Tag } from "./parts";
 import { Plot } from "./Plot";
 import { UnservedNumbers } from "./Rings";
@@ -237,6 +238,9 @@ export function Cluster({ view, traffic }: { view: Query<Overview>; traffic: Tra
         <Plot title="Commit latency (ms)" lines={["median", "p99"]} samples={traffic.samples} />
         <Plot title="Backlog (messages)" lines={["queued"]} samples={traffic.samples} />
       </div>
+      {traffic.responses.length > 0 && (
+        <Histogram title="Acknowledged STATs by response time, since the leading routers started" buckets={traffic.responses} />
+      )}
     </>
   );
 }

@@ -12,6 +12,7 @@ import { Cluster, useOverview, type View } from "./Cluster";
 import { Messages } from "./Messages";
 import { Tag } from "./parts";
 import { People } from "./People";
+import { Report } from "./Report";
 import { Roles } from "./Roles";
 import { Teams } from "./Teams";
 import { useTraffic } from "./traffic";
@@ -32,6 +33,7 @@ function Console({ person }: { person?: string }): VNode {
     Teams: <Teams />,
     Roles: <Roles />,
     Messages: <Messages alarm={view.data?.alarms.find(({ alarm }) => alarm === "stat-overdue")?.text} />,
+    Report: <Report />,
     Audit: <Audit />,
   };
   const link = (name: string): string => `#${name.toLowerCase()}`;

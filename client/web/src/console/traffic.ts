@@ -6,7 +6,7 @@ import { useVerb } from "./api";
 export const POLL_MS = 2000;
 const HISTORY_MS = 10 * 60_000;
 
-interface Bucket {
+export interface Bucket {
   up_to_us: number | null;
   count: number;
 }
@@ -19,6 +19,8 @@ interface Counters {
   delivered: number;
   queued: number;
   commits: Bucket[];
+  /** Absent from a router of release 0.3.0. */
+  responses?: Bucket[];
 }
 
 export type Measure = "accepted" | "delivered" | "median" | "p99" | "queued";
@@ -27,6 +29,8 @@ export type Sample = { time: number } & Partial<Record<Measure, number>>;
 
 export interface Traffic {
   samples: Sample[];
+  /** Empty while it is unknown. */
+  responses: Bucket[];
   problem: string;
 }
 
@@ -63,6 +67,14 @@ function measure(before: Counters[], routers: Counters[]): Omit<Sample, "time"> 
   return { queued, accepted: rate("accepted"), delivered: rate("delivered"), median, p99 };
 }
 
+function responsesOf(routers: Counters[]): Bucket[] {
+  if (routers.some(({ responses }) => !responses)) return [];
+  return (routers[0]?.responses ?? []).map(({ up_to_us }, i) => ({
+    up_to_us,
+    count: sum(routers.map(({ responses }) => responses?.[i]?.count ?? 0)),
+  }));
+}
+
 export function useTraffic(): Traffic {
   const { data, problem } = useVerb<{ routers: Counters[] }>("cluster traffic", [], { everyMs: POLL_MS });
   const before = useRef<Counters[]>([]);
@@ -72,5 +84,5 @@ export function useTraffic(): Traffic {
     before.current = data?.routers ?? [];
     setSamples([...samples.filter(({ time }) => time > sample.time - HISTORY_MS), sample]);
   }, [data]);
-  return { samples, problem };
+  return { samples, responses: responsesOf(data?.routers ?? []), problem };
 }

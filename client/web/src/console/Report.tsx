@@ -1,0 +1,97 @@
+// The page of response times. `wardpostctl report` supplies the table's cells and the CSV, so nothing is computed here.
+import type { VNode } from "preact";
+import { useState } from "preact/hooks";
+
+import { type Options, useVerb } from "./api";
+import { Histogram } from "./Histogram";
+import { Button, Filter, Loaded, Table, when } from "./parts";
+import type { Bucket } from "./traffic";
+
+const GROUPS = { recipient: "Role and team", role: "Role", team: "Team", sender: "Sending system" };
+const HEADINGS = {
+  group: "Group",
+  stats: "STATs",
+  median: "Median",
+  p90: "90th percentile",
+  acknowledged: "Acknowledged",
+  never_answered: "Never answered",
+  withdrawn: "Withdrawn",
+  waiting: "Waiting",
+  escalated: "Escalated",
+  rung: "Rung",
+  closed: "Closed",
+};
+
+type Cells = Record<string, string | number>;
+const COLUMNS = Object.fromEntries(Object.entries(HEADINGS).map(([key, heading]) => [heading, (row: Cells) => row[key]?.toLocaleString()]));
+
+interface Figures {
+  since_ms: number;
+  until_ms: number;
+  covered_from_ms: number;
+  total: { stats: number; never_answered: number };
+  histogram: Bucket[];
+  table: Cells[];
+  notes: string[];
+  csv: string;
+}
+
+/** The option for the start of a day in the browser's zone. A year that is still being typed gives none. */
+function midnight(option: string, day: string, daysLater: number): Options {
+  const date = new Date(`${day}T12:00`);
+  date.setHours(24 * daysLater);
+  return date.getTime() > 0 && date.getFullYear() < 9999 ? { [option]: date.toISOString() } : {};
+}
+
+function save(name: string, csv: string): void {
+  const href = URL.createObjectURL(new Blob([csv], { type: "text/csv" }));
+  Object.assign(document.createElement("a"), { href, download: name }).click();
+  setTimeout(() => URL.revokeObjectURL(href), 60_000);
+}
+
+export function Report(): VNode {
+  const [by, setBy] = useState("recipient");
+  const [first, setFirst] = useState("");
+  const [last, setLast] = useState("");
+  const report = useVerb<Figures>("report", [], { options: { by, ...midnight("since", first, 0), ...midnight("until", last, 1) } });
+  const file = `${["response-times", by, first, last].filter(Boolean).join("-")}.csv`;
+  return (
+    <>
+      <div class="heading">
+        <h1>Report of response times</h1>
+        <Button label="Refresh" onClick={report.reload} />
+        <Button label="Export CSV" disabled={!report.data} onClick={() => report.data && save(file, report.data.csv)} />
+      </div>
+      <div class="tools">
+        <Filter label="Group by" choices={GROUPS} value={by} set={setBy} />
+        <Filter label="First day" type="date" value={first} set={setFirst} />
+        <Filter label="Last day" type="date" value={last} set={setLast} />
+      </div>
+      <Loaded query={report}>
+        {({ since_ms, until_ms, covered_from_ms, total, histogram, table, notes }) => (
+          <>
+            <p class="hint">
+              The kept traces cover the time since {when(covered_from_ms)}. {notes.join(" ")}
+            </p>
+            <Histogram
+              title={`STATs by time to acknowledgement, ${when(since_ms)} to ${when(until_ms)}`}
+              buckets={histogram}
+              never={total.never_answered}
+            />
+            <Table
+              label="Response times"
+              rows={total.stats ? table : []}
+              id={(row) => String(row.group)}
+              empty="No STATs were found in this period."
+              columns={COLUMNS}
+            />
+            <p class="hint">
+              A STAT that became overdue and that no reader acknowledged is never answered, even if it was closed. It ranks as the slowest,
+              so a percentile can be “never”. One that was closed or taken back before it became overdue is withdrawn.
+            </p>
+          </>
+        )}
+      </Loaded>
+    </>
+  );
+}

@@ -1,0 +1,102 @@
+"""Measures how long the report of 100,000 STATs takes on three routers, and whether it delays other STATs.
+
+Each router is asked, so the traces also cross the network. Exits with 1 above 2 s.
+"""
+import os
+import statistics
+import subprocess
+import sys
+import tempfile
+import time
+import uuid
+from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
+
+sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "e2e"))
+from conftest import BUILD, ROOT, Playground  # noqa: E402
+from crowd import crowd  # noqa: E402
+from rawdevice import pack  # noqa: E402
+from rawmqtt import PUBACK, PUBLISH, Device  # noqa: E402
+
+PAGES, PEOPLE, SYSTEMS, WINDOW, RUNS, GOAL_MS = 100_000, 500, 20, 8, 3, 2000
+
+
+def fill(site: Playground) -> None:
+    """Sends the STATs, and has each acknowledged."""
+    logins = [site.add_person(f"system-{number}") for number in range(SYSTEMS)]
+
+    def serve(number: int) -> None:
+        user, sender = f"u{number}", f"system-{number % SYSTEMS}"
+        with devices[user].connect() as phone, Device(site.endpoint(), *logins[number % SYSTEMS]) as system:
+            phone.subscribed = True
+            phone.subscribe("wp/v1/notices/#")
+            for _ in range(PAGES // PEOPLE // WINDOW):
+                for _ in range(WINDOW):
+                    system.submit(f"{user}/stat", "page")
+                for _ in range(WINDOW):
+                    page = uuid.UUID(system.wait(PUBACK, 60).user("wp-id"))
+                    question = pack((1, page.bytes), (2, sender), (10, 1))
+                    phone.submit(None, question, topic="wp/v1/rpc/acknowledge", extra=[(0x09, b"1")])
+                replies = 0
+                while replies < WINDOW:
+                    packet = phone.receive(60)
+                    replies += packet.kind == PUBLISH and not packet.qos
+
+    devices = crowd(site, (f"u{number}" for number in range(PEOPLE)))
+    with ThreadPoolExecutor(SYSTEMS) as pool:
+        list(pool.map(lambda first: [serve(each) for each in range(first, PEOPLE, SYSTEMS)], range(SYSTEMS)))
+
+
+def report_ms(site: Playground, socket: str) -> float:
+    start = time.perf_counter()
+    report = site.ctl_json("report", "--by", "sender", "--since", "1d", "--socket", socket)
+    if report["total"]["acknowledged"] != PAGES:
+        raise SystemExit(f"the report lacks pages: {report['total']}")
+    return (time.perf_counter() - start) * 1000
+
+
+def stats_ms(lab: Device) -> list[float]:
+    times = []
+    for number in range(PEOPLE):
+        start = time.perf_counter()
+        assert lab.publish(f"u{number}/stat", "page").code == 0
+        times.append((time.perf_counter() - start) * 1000)
+    return times
+
+
+def show(what: str, times: list[float]) -> float:
+    print(f"{what:<32}median {statistics.median(times):7.1f} ms, slowest {max(times):7.1f} ms", flush=True)
+    return max(times)
+
+
+def measure(site: Playground) -> float:
+    site.up("--routers", "3", "--reactors", "1", "--shards", "4")
+    site.ctl("policy", "set", "stat_per_minute_max", "0")
+    fill(site)
+    slowest = []
+    for router in "router-1", "router-2", "router-3":
+        socket = site.node(router)["socket"]
+        slowest.append(show(f"report at {router}", [report_ms(site, socket) for _ in range(RUNS)]))
+    browser = ["node", ROOT / "client/web/test/benchmark-report.mjs", socket, f"{PAGES:,}", str(RUNS)]
+    slowest.append(show("console", [float(word) for word in subprocess.check_output(browser).split()]))
+    with Device(site.endpoint(), *site.add_person("lab")) as lab, ThreadPoolExecutor(1) as pool:
+        show("a STAT's acceptance, alone", stats_ms(lab))
+        beside = pool.submit(stats_ms, lab)
+        while not beside.done():
+            report_ms(site, socket)
+        show("the same beside reports", beside.result())
+    print(f"The goal is {GOAL_MS} ms for {PAGES:,} STATs. Load average: {os.getloadavg()[0]:.1f}")
+    return max(slowest)
+
+
+def main() -> int:
+    with tempfile.TemporaryDirectory(dir=BUILD) as folder:
+        site = Playground(Path(folder) / "p")
+        try:
+            return int(measure(site) > GOAL_MS)
+        finally:
+            site.down()
+
+
+if __name__ == "__main__":
+    sys.exit(main())
