@@ -197,7 +197,10 @@ static struct admin_answer report_make(
     if (!query.until_ms || query.until_ms > all->now_ms) {
         query.until_ms = MAX(all->now_ms + 1, query.since_ms);
     }
-    if (!query.since_ms) {
+    /* A period as long as trace_keep_days has lost its first moments while the request was under way. */
+    bool has_just_aged = all->limit == WP__STAT_BATCH__LIMIT__AGE && query.since_ms < all->covered_from_ms &&
+                         all->covered_from_ms - query.since_ms <= PATIENCE_MS;
+    if (!query.since_ms || has_just_aged) {
         query.since_ms = MIN(all->covered_from_ms, query.until_ms);
     }
     json_t *report = json_pack("{s:I, s:I, s:I, s:s, s:o}", "since_ms", (json_int_t)query.since_ms,

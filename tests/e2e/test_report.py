@@ -16,7 +16,7 @@ from crowd import crowd
 from paging import Pager
 from rawdevice import ask, pack
 
-PEOPLE = ("ann", "bob", "cem", "dee", "eve", "fay")
+PEOPLE = ("ann", "bob", "cem", "dee", "eve", "fay", "gil")
 SYSTEMS = ("lab", "007", "1e5", "mar-1", "-1")
 MARK = "load-0123456789ab-"
 COUNTS = ("acknowledged", "never_answered", "withdrawn", "waiting", "escalated", "rung", "closed")
@@ -29,11 +29,10 @@ class Ward:
     def __init__(self, site: Playground, stack: contextlib.ExitStack):
         self.site = site
         self.pages: list[list[str]] = []
-        devices = crowd(site, [*PEOPLE, MARK + "2"])
-        self.phones = {user: stack.enter_context(device.connect()) for user, device in devices.items()}
-        for phone in self.phones.values():
-            phone.subscribed = True
-            phone.subscribe("wp/v1/notices/#")
+        self.phones = crowd(site, [*PEOPLE, MARK + "2"])
+        for device in self.phones.values():
+            with device.connect() as phone:
+                phone.subscribe("wp/v1/notices/#")
         self.systems = {}
         for user in (*SYSTEMS, MARK + "1"):
             site.admin("POST", "/v1/users", {"user": user})
@@ -59,7 +58,8 @@ class Ward:
     def answer(self, user: str, page: str, step: str = "acknowledged", sender: str = "lab") -> None:
         question = pack((1, uuid.UUID(page).bytes), (2, sender), (10, int(step == "acknowledged")))
         method = "decline" if step == "declined" else "acknowledge"
-        wait_until(lambda: ask(self.phones[user], method, question) and self.has(page, step), 60, step)
+        with self.phones[user].connect() as phone:
+            wait_until(lambda: ask(phone, method, question) and self.has(page, step), 60, step)
 
     def facts(self, ids: list[str]) -> Row:
         traces = [self.trace(page) for page in ids]
@@ -73,14 +73,15 @@ class Ward:
         return {**first, "start": start, "wait": min(answers, default=math.inf) - start,
                 "acknowledged": bool(answers), "never_answered": not answers and "overdue" in words,
                 "withdrawn": quiet and not is_open, "waiting": quiet and is_open,
-                "escalated": "overdue" in words, "rung": "text-accepted" in words, "closed": "closed" in words}
+                "escalated": "overdue" in words, "rung": "text-accepted" in words,
+                "closed": "closed" in words}
 
 
 def row_of(kind: str, name: str, pages: list[Row]) -> Row:
     waits = [page["wait"] for page in pages if page["acknowledged"] or page["never_answered"]]
 
     def percentile(percent: int) -> Any:
-        enough = [wait for wait in waits if 100 * sum(other <= wait for other in waits) >= percent * len(waits)]
+        enough = [top for top in waits if 100 * sum(wait <= top for wait in waits) >= percent * len(waits)]
         return min(filter(math.isfinite, enough), default=None)
 
     return {"kind": kind, "name": name, "stats": len(pages), "median_ms": percentile(50),
@@ -100,14 +101,15 @@ def group_of(page: Row, by: str) -> tuple[str, str]:
 def ward(make_playground: Any) -> Iterator[Ward]:
     with Receiver() as terminal, contextlib.ExitStack() as stack:
         site = make_playground("--routers", "3", "--shards", "8", "--bridge", start=False)
-        Bridge(site).configure(ring={"routes": [{"name": "sms", "method": "GET", "url": terminal.url + "/?to={to}&t={text}"}]})
+        route = {"name": "sms", "url": terminal.url, "content_type": "text/xml", "body": "<a>{to} {text}</a>"}
+        Bridge(site).configure(ring={"routes": [route]})
         site.up()
         made = Ward(site, stack)
         for words in ("policy set stat_deadline_s 3600", "policy set stat_per_minute_max 0",
                       "policy set ring_after_s 0", "team add icu", "team member add icu ann bob cem dee",
                       "team senders icu anyone", "role add cardio", "role assign cardio bob --until 12h",
-                      "user cover ann #icu", "user cover cem fay", "user cover dee fay",
-                      "ring set fay --text sms:1"):
+                      "user cover ann #icu", "user cover cem fay", "user cover dee gil",
+                      "ring set fay --text sms:1", "ring set gil --text sms:2"):
             site.ctl(*words.split())
         yield made
 
@@ -119,11 +121,11 @@ def day_play(ward: Ward) -> None:
     covered = ward.page("ann")
     ward.answer("ann", covered, "declined")
     ward.answer("dee", covered)
-    for user in "cem", "dee":
+    for user, cover in ("cem", "fay"), ("dee", "gil"):
         rung = ward.page(user)
         ward.answer(user, rung, "declined")
         ward.await_step(rung, "text-accepted")
-        ward.answer("fay", rung, "notice-acknowledged")
+        ward.answer(cover, rung, "notice-acknowledged")
     for page in rung, ward.page("eve"):
         ward.site.ctl("message", "close", page, "--reason", "telephoned")
     ward.page("eve")
@@ -172,7 +174,7 @@ def test_the_figures_equal_those_of_the_traces(ward: Ward) -> None:
 
     site.kill("router-1")
     wait_until(lambda: site.ctl("report", check=None).returncode == 0, 60, "new leaders")
-    assert site.ctl_json("report")["total"] == total
+    assert site.ctl_json("report", "--since", "7d")["total"] == total
 
 
 @pytest.mark.parametrize("zone, day, since, until", [
@@ -182,7 +184,8 @@ def test_the_figures_equal_those_of_the_traces(ward: Ward) -> None:
 def test_a_local_day_before_the_traces_is_incomplete(
     shared: Playground, zone: str, day: str, since: str, until: str
 ) -> None:
-    done = shared.ctl("report", "--since", day, "--until", day, "--csv", check=65, env={**os.environ, "TZ": zone})
+    env = {**os.environ, "TZ": zone}
+    done = shared.ctl("report", "--since", day, "--until", day, "--csv", check=65, env=env)
     (line,) = csv.DictReader(done.stdout.splitlines())
     assert line["data"] == "INCOMPLETE" and "incomplete" in done.stderr
     assert datetime.fromisoformat(line["since"]) == datetime.fromisoformat(since)
@@ -190,7 +193,8 @@ def test_a_local_day_before_the_traces_is_incomplete(
 
 
 def test_bad_requests_are_refused(shared: Playground) -> None:
-    for words in "--by ward", "--since 2024-02-30", "--since 1h --until 2h", "--since 2199-01-01", "--csv --json":
+    for words in ("--by ward", "--since 2024-02-30", "--since 1h --until 2h", "--since 2199-01-01",
+                  "--csv --json"):
         shared.ctl("report", *words.split(), check=64)
     for body in {"by": "ward"}, {"since_ms": -1}, {"until_ms": "1"}, {"user": "ann"}:
         shared.admin("POST", "/v1/report", body, check=400)
@@ -198,13 +202,16 @@ def test_bad_requests_are_refused(shared: Playground) -> None:
 
 
 @pytest.mark.slow
-def test_a_silent_shard_and_hidden_traces_are_reported(playground: Playground) -> None:
+def test_a_silent_shard_and_hidden_traces_are_reported(make_playground: Any) -> None:
+    playground = make_playground("--routers", "3")
     playground.ctl("playground", "router-add", "--wait")
     playground.ctl("policy", "set", "trace_lanes", "off")
     wait_until(lambda: "trace_lanes is off" in playground.ctl("report", check=None).stderr, 30, "the refusal")
     playground.ctl("policy", "set", "trace_lanes", "stat")
     wait_until(lambda: playground.ctl("report", check=None).returncode == 0, 30, "a report")
-    playground.ctl("shard", "move", "2", "router-1", "router-2", "--wait")
-    playground.ctl("playground", "kill", "--node", "router-2")  # Shard 1 still takes the audit record.
-    done = playground.ctl("report", check=75)
-    assert "(INCOMPLETE)" in done.stdout and "did not answer" in done.stderr
+    first, *others = (set(shard["wanted"]) for shard in playground.admin("GET", "/v1/cluster")["shards"][1:])
+    other = next(nodes for nodes in others if nodes != first)
+    for node in max(other - first), max(other & first):  # Shard 1 still takes the audit record.
+        playground.ctl("playground", "kill", "--node", node)
+    done = wait_until(lambda: (run := playground.ctl("report", check=None)).stdout and run, 60, "figures")
+    assert done.returncode == 75 and "(INCOMPLETE)" in done.stdout and "did not answer" in done.stderr

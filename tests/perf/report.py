@@ -19,6 +19,7 @@ from rawdevice import pack  # noqa: E402
 from rawmqtt import PUBACK, PUBLISH, Device  # noqa: E402
 
 PAGES, PEOPLE, SYSTEMS, WINDOW, RUNS, GOAL_MS = 100_000, 500, 20, 8, 3, 2000
+ROUTERS = ("router-1", "router-2", "router-3")
 
 
 def fill(site: Playground) -> None:
@@ -64,6 +65,11 @@ def stats_ms(lab: Device) -> list[float]:
     return times
 
 
+def cpu_ms(site: Playground) -> float:
+    rows = [Path(f"/proc/{site.pid(node)}/stat").read_text().rpartition(")")[2].split() for node in ROUTERS]
+    return sum(int(row[11]) + int(row[12]) for row in rows) * 1000 / os.sysconf("SC_CLK_TCK")
+
+
 def show(what: str, times: list[float]) -> float:
     print(f"{what:<32}median {statistics.median(times):7.1f} ms, slowest {max(times):7.1f} ms", flush=True)
     return max(times)
@@ -74,9 +80,11 @@ def measure(site: Playground) -> float:
     site.ctl("policy", "set", "stat_per_minute_max", "0")
     fill(site)
     slowest = []
-    for router in "router-1", "router-2", "router-3":
+    for router in ROUTERS:
+        before = cpu_ms(site)
         socket = site.node(router)["socket"]
         slowest.append(show(f"report at {router}", [report_ms(site, socket) for _ in range(RUNS)]))
+        print(f"  CPU time of all routers: {(cpu_ms(site) - before) / RUNS:.0f} ms each")
     browser = ["node", ROOT / "client/web/test/benchmark-report.mjs", socket, f"{PAGES:,}", str(RUNS)]
     slowest.append(show("console", [float(word) for word in subprocess.check_output(browser).split()]))
     with Device(site.endpoint(), *site.add_person("lab")) as lab, ThreadPoolExecutor(1) as pool:
