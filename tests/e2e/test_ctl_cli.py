@@ -10,7 +10,7 @@ VERBS = ["playground up", "playground down", "playground status", "playground ki
          "playground router-add", "user add", "user limit", "user deactivate", "user set", "user import", "user watch", "user cards", "user invite", "user void-links",
          "user list", "user cover", "device add", "device list", "device remove", "device revoke", "device certificate",
          "device lock", "device unlock", "device release", "device wipe", "directory sync", "directory link", "directory unlink",
-         "directory stop", "bridge secrets",
+         "directory stop", "bridge secrets", "bridge list", "bridge forget",
          "alias add", "alias remove", "alias list", "alias import",
          "enrol", "team add", "team remove", "team senders", "team name", "team phone", "team member add",
          "team member list", "team member remove", "team list", "team cover",
