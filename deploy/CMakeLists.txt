@@ -23,6 +23,7 @@ install(CODE "
   endforeach()")
 install(FILES systemd/wardpost-backup.timer systemd/wardpost-directory.timer systemd/wardpost-schedules.timer
   DESTINATION lib/systemd/system)
+install(DIRECTORY ansible DESTINATION share/wardpost PATTERN __pycache__ EXCLUDE)
 install(PROGRAMS wardpost-journal DESTINATION bin)
 install(FILES examples/nginx-console.conf DESTINATION ${WP_DOC_FOLDER}/examples)
 install(FILES systemd/wardpost.sysusers.conf DESTINATION lib/sysusers.d RENAME wardpost.conf)

@@ -3,7 +3,7 @@
  *     wardpost-ca/                    the enrolment CA
  *     wardpost-cluster/cluster.json   what can never change: ID, public name, shard count, initial routers
  *     wardpost-cluster/keys/          every key
- *     wardpost-cluster/NAME.bundle    generated again by each run, like haproxy.cfg and prometheus.yml
+ *     wardpost-cluster/NAME.bundle    rewritten by each run, like hosts.json, haproxy.cfg and prometheus.yml
  *
  * 1. Nothing is written until the inventory and the site's settings have passed every check.
  * 2. No key is overwritten. Once cluster.json exists, the CA, the cluster key and the keys of the initial
@@ -28,6 +28,7 @@
 #include "ctl/pki/way.h"
 #include "ctl/pki/web_link.h"
 #include "ctl/setup/bundle.h"
+#include "ctl/setup/hosts.h"
 #include "ctl/setup/paths.h"
 #include "ctl/setup/settings.h"
 #include "ctl/setup/templates.h"
@@ -119,9 +120,8 @@ static bool routers_unpack(json_t *routers, struct ctl_bootstrap *bootstrap)
 static int change_refuse(const struct init *init, const char *what, const char *name)
 {
     return ctl_fail(CTL_REFUSED,
-        "%s: %s \"%s\" cannot change once the cluster is created; if no bundle is installed yet, delete %s "
-        "and %s to start again",
-        init->file, what, name, init->out.text, init->ca.text);
+        "%s: %s \"%s\" cannot change once the cluster is created; use another directory for a new cluster",
+        init->file, what, name);
 }
 
 /* Whether an earlier run left a CA or a bundle. Both contain the cluster's ID. */
@@ -373,6 +373,9 @@ static int everything_write(struct init *init, json_t *rows)
     if (!status && inventory->monitoring) {
         status = output_write(init, "prometheus.yml", ctl_template_prometheus(inventory));
     }
+    if (!status) { /* It comes last, because the playbook takes its time for that of a complete run. */
+        status = output_write(init, "hosts.json", ctl_hosts_format(inventory, &init->bootstrap, init->file));
+    }
     return status;
 }
 
@@ -384,15 +387,20 @@ static void summary_print(const struct init *init, const json_t *rows)
                        : "Updated the bundles of cluster %s. Existing keys are unchanged.\n\n",
         init->bootstrap.cluster_id);
     ctl_print_table(rows, columns);
-    printf("\nBundles contain secret keys. Copy each to its own machine, and run there:\n\n    wardpostctl "
-           "cluster install BUNDLE\n\n");
-    if (init->first) {
-        printf("Back up %s and %s, and move %s/root.key offline.\n", init->out.text, init->ca.text,
-            init->ca.text);
-    } else if (init->for_restore) {
-        printf("Then run wardpostctl backup restore FILE on one router.\n");
+    if (init->for_restore) {
+        printf("\nRun wardpostctl cluster install BUNDLE on each machine, and then wardpostctl backup "
+               "restore FILE on one router.\n");
     } else {
-        printf("To add a new machine to the running cluster, then run wardpostctl cluster admit BUNDLE.\n");
+        printf("\nTo make the machines match the inventory, run:\n\n");
+        ctl_hosts_command_print(ctl_path("%s/hosts.json", init->out.text).text);
+        printf("\n");
+    }
+    if (init->first) {
+        printf("Back up %s and %s, which contain secret keys, and move %s/root.key offline.\n",
+            init->out.text, init->ca.text, init->ca.text);
+    }
+    if (init->first && !init->inventory->last_resort[0]) {
+        printf("Who gets the pages that nobody answers? Name them as last_resort in the inventory.\n");
     }
     if (!init->inventory->tls.certificate[0]) {
         printf(
@@ -406,15 +414,10 @@ static void summary_print(const struct init *init, const json_t *rows)
         printf("The inventory names no alertmanager, so alerts about overdue STATs reach nobody.\n");
     }
     if (ctl_bootstrap_outgrown(&init->bootstrap, init->inventory)) {
-        printf("This cluster began with one router, whose new bundle joins the others instead of forming a "
-               "cluster. "
-               "See \"Grow a pilot\" in docs/operator/maintenance.md. If no bundle is installed yet, delete "
-               "%s and "
-               "%s to start again.\n",
-            init->out.text, init->ca.text);
+        printf("This cluster began with one router. If it still keeps one copy of each message, see \"Grow a "
+               "pilot\" in docs/operator/maintenance.md before you install that router's bundle.\n");
     } else if (init->bootstrap.router_count == 1) {
-        printf("A cluster with one router keeps one copy of each message, until you add two routers and run "
-               "wardpostctl cluster replicate 3.\n");
+        printf("A cluster with one router keeps one copy of each message, until you add two routers.\n");
     }
 }
 

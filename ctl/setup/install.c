@@ -7,8 +7,10 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <pwd.h>
+#include <sched.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/mount.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -16,6 +18,7 @@
 #include "ctl/file.h"
 #include "ctl/goal.h"
 #include "ctl/program.h"
+#include "ctl/setup/changes.h"
 #include "ctl/setup/edits.h"
 #include "ctl/setup/paths.h"
 #include "ctl/setup/preflight.h"
@@ -35,18 +38,6 @@ struct install {
     char service[32]; /* Also the name of the program and of its user. */
     char config[32];
 };
-
-/* Ignores differences in encoding and line ends. */
-static bool file_equals(const char *path, const char *content)
-{
-    struct wp_input file = {0}, wanted = {0};
-    bool equal = wp_input_read(path, WP_INPUT_SIZE_MAX, &file) == WP_OK &&
-                 wp_input_decode(content, strlen(content), &wanted) == WP_OK &&
-                 strcmp(file.text, wanted.text) == 0;
-    wp_input_free(&file);
-    wp_input_free(&wanted);
-    return equal;
-}
 
 /* Replaces every whole path `from` in a JSON string with a configuration. */
 static void path_replace(json_t *string, const char *from, const char *to)
@@ -91,8 +82,8 @@ static void edits_check(struct install *install, const char *path, json_t *conte
 {
     struct wp_input current = {0};
     struct ctl_path pristine = pristine_path(install);
-    bool unedited =
-        wp_input_read(path, WP_INPUT_SIZE_MAX, &current) == WP_OK && file_equals(pristine.text, current.text);
+    bool unedited = wp_input_read(path, WP_INPUT_SIZE_MAX, &current) == WP_OK &&
+                    ctl_file_equals(pristine.text, current.text);
     wp_input_free(&current);
     if (unedited) {
         return;
@@ -101,7 +92,7 @@ static void edits_check(struct install *install, const char *path, json_t *conte
     const char *bundled = json_string_value(content);
     char *merged = ctl_edits_merge(
         install->bundle.role, path, pristine.text, bundled, install->report, text, sizeof text);
-    install->edits = file_equals(pristine.text, bundled) ? EDITS_KEPT : EDITS_MERGED;
+    install->edits = ctl_file_equals(pristine.text, bundled) ? EDITS_KEPT : EDITS_MERGED;
     if (!merged) { /* The server could not start with this file either. */
         ctl_report_add(install->report, "files",
             install->edits == EDITS_KEPT ? CTL_CHECK_WARNING : CTL_CHECK_FAILED,
@@ -120,7 +111,7 @@ static void conflicts_check(struct install *install)
     {
         struct ctl_path path = ctl_path(CTL_ETC_DIR "/%s", name);
         enum ctl_file_kind kind = ctl_bundle_file_kind(&install->bundle, name);
-        if (access(path.text, F_OK) != 0 || file_equals(path.text, json_string_value(content))) {
+        if (access(path.text, F_OK) != 0 || ctl_file_equals(path.text, json_string_value(content))) {
             continue;
         }
         if (kind == CTL_FILE_PERMANENT_KEY) {
@@ -175,7 +166,7 @@ static int files_write(const struct install *install, json_t *files, const char 
     {
         struct ctl_path path = ctl_path("%s/%s", dir, name);
         enum ctl_file_kind kind = ctl_bundle_file_kind(&install->bundle, name);
-        int status = file_equals(path.text, json_string_value(content)) ? CTL_OK : backup_make(path.text);
+        int status = ctl_file_equals(path.text, json_string_value(content)) ? CTL_OK : backup_make(path.text);
         status = status ? status : file_put(install, path.text, content, kind);
         if (status) {
             return status;
@@ -190,6 +181,9 @@ static int configuration_check(struct install *install, const char *program)
     if (!mkdtemp(dir)) {
         return ctl_fail(CTL_IO, "cannot create a directory in /run: %s", strerror(errno));
     }
+    /* A private mount disappears with the keys even if this process is killed. A container may forbid it. */
+    bool mounted = unshare(CLONE_NEWNS) == 0 && mount(NULL, "/", NULL, MS_REC | MS_SLAVE, NULL) == 0 &&
+                   mount("tmpfs", dir, "tmpfs", 0, "mode=0700") == 0;
     struct ctl_path config = ctl_path("%s/%s", dir, install->config);
     json_t *files = json_deep_copy(install->bundle.files);
     const char *name;
@@ -209,6 +203,9 @@ static int configuration_check(struct install *install, const char *program)
             "rejected by %s; see its message above", install->service);
     }
     json_decref(files);
+    if (mounted) {
+        umount2(dir, MNT_DETACH);
+    }
     ctl_folder_remove(dir);
     return status;
 }
@@ -255,7 +252,6 @@ static int commit(struct install *install, const struct ctl_arguments *arguments
 {
     json_t *files = install->bundle.files;
     if (install->edits == EDITS_KEPT) {
-        json_object_del(files, install->config);
         return files_write(install, files, CTL_ETC_DIR);
     }
     int status = install->edits == EDITS_MERGED ? edited_keep(install, arguments) : CTL_OK;
@@ -311,16 +307,26 @@ static int cluster_install(const struct ctl_arguments *arguments)
     if (!status && ctl_report_failed(install.report)) {
         status = ctl_fail(CTL_REFUSED, "nothing was installed; fix the failed checks and try again");
     }
+    if (install.edits == EDITS_KEPT) {
+        json_object_del(install.bundle.files, install.config);
+    }
+    json_t *changed = json_array();
+    const char *requirement = ctl_changes_find(&install.bundle, changed);
     bool installed = false, started = false;
+    if (!status && !arguments->dry_run) { /* The marker comes first, in case this is interrupted. */
+        status = ctl_changes_mark(&install.bundle, requirement);
+    }
     if (!status && !arguments->dry_run) {
         status = commit(&install, arguments);
         installed = !status;
         status = status ? status : service_start(&install, arguments, &started);
     }
     if (arguments->json) {
-        ctl_print_json_new(json_pack("{s:s, s:O, s:b, s:b}", "name", install.bundle.name, "checks",
-            install.report, "installed", installed, "started", started));
+        ctl_print_json_new(json_pack("{s:s, s:O, s:b, s:b, s:O, s:s?}", "name", install.bundle.name, "checks",
+            install.report, "installed", installed, "started", started, "changed", changed, "requires",
+            requirement));
     }
+    json_decref(changed);
     json_decref(install.report);
     json_decref(install.pristine);
     json_decref(install.bundle.root);

@@ -6,7 +6,9 @@ machines:
   - {name: router-3, role: router, address: r3.ward.example}
   - {name: gateway-1, role: gateway, address: 10.20.0.11}
   - {name: gateway-2, role: gateway, address: 10.20.0.12}
+last_resort: switchboard
 tls: {certificate: ward.pem, key: ward.key}
 load_balancers: 10.20.0.20
+manage_haproxy: true
 monitoring: true
 alertmanager: 10.20.0.40:9093

@@ -8,8 +8,10 @@
 #include <string.h>
 
 #include "base/error.h"
+#include "base/try.h"
 #include "node/config/config.h"
 #include "node/config/load.h"
+#include "proto/address.h"
 #include "proto/origin.h"
 #include "proto/push_endpoint.h"
 
@@ -22,6 +24,11 @@
     X(T, TEXT, admin_group, "wardpost-admins", 1, 32, "local group with full access on the routers")         \
     X(T, TEXT, load_balancers, "", 0, 1000,                                                                  \
         "addresses, separated by commas, that send the PROXY protocol to the gateways")                      \
+    X(T, BOOL, manage_haproxy, "false", 0, 1, "let the playbook replace haproxy.cfg on the load balancers")  \
+    X(T, TEXT, last_resort, "", 0, 65,                                                                       \
+        "user, '#team' or '%role' that the playbook makes the last resort, if there is none")                \
+    X(T, TEXT, journal_collector, "localhost", 1, 110,                                                       \
+        "machine on which the playbook collects the lock journal, or none")                                  \
     X(T, TEXT, push_contact, "", 0, 200, "the gateways' push.contact; empty = no push notifications")        \
     X(T, TEXT, push_proxy, "", 0, 1000, "the gateways' push.proxy")                                          \
     X(T, TEXT, alertmanager, "", 0, 1000,                                                                    \
@@ -206,6 +213,23 @@ static int url_check(struct wp_config_guard *guard, const char *key, const char 
         "\"%s\" must start with %s or https://, with any quote written as %%27", key, scheme);
 }
 
+static int playbook_keys_check(struct wp_config_guard *guard, const struct wp_inventory *inventory)
+{
+    case_lower(inventory->last_resort, "");
+    case_lower(inventory->journal_collector, "");
+    if (inventory->last_resort[0] &&
+        (!wp_address_well_formed(inventory->last_resort) || strcmp(inventory->last_resort, "none") == 0)) {
+        return wp_config_guard_fail(guard, wp_config_guard_line(guard, "", "last_resort"),
+            "\"last_resort\" must be a username, '#team' or '%%role', not \"%s\"", inventory->last_resort);
+    }
+    if (inventory->manage_haproxy && !inventory->load_balancers[0]) {
+        return wp_config_guard_fail(guard, wp_config_guard_line(guard, "", "manage_haproxy"),
+            "\"manage_haproxy\" needs \"load_balancers\"");
+    }
+    return host_check(guard, wp_config_guard_line(guard, "", "journal_collector"), "journal_collector",
+        inventory->journal_collector);
+}
+
 static int inventory_check(struct wp_config_guard *guard, const void *loaded)
 {
     const struct wp_inventory *inventory = loaded;
@@ -222,6 +246,7 @@ static int inventory_check(struct wp_config_guard *guard, const void *loaded)
         return wp_config_guard_fail(guard, wp_config_guard_line(guard, "", "admin_group"),
             "\"admin_group\" must not contain a quote");
     }
+    WP_TRY(playbook_keys_check(guard, inventory));
     case_lower(inventory->public_name, ""); /* As in a browser's origin. */
     case_lower(inventory->alertmanager, "");
     case_lower(inventory->push_contact, ":");

@@ -23,7 +23,8 @@ struct wp_inventory {
     char *load_balancers;
     char *push_contact, *push_proxy;
     char *alertmanager;
-    bool monitoring;
+    char *last_resort, *journal_collector;
+    bool monitoring, manage_haproxy;
     bool public_ipv6; /* Set by wp_inventory_resolve. */
     struct {
         char *certificate, *key;

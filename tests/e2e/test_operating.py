@@ -6,7 +6,7 @@ import pytest
 
 from conftest import ROOT, run
 
-PAGE = "".join((ROOT / f"docs/operator/{name}.md").read_text() for name in ("install", "people", "maintenance", "upgrade"))
+PAGE = "".join((ROOT / f"docs/operator/{name}.md").read_text() for name in ("install", "by-hand", "people", "maintenance", "upgrade"))
 KEYS = (ROOT / "docs/reference/configuration.md").read_text()
 
 

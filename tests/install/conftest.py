@@ -1,26 +1,14 @@
-"""One installed hospital for all stages. WP_IMAGE names the machines' root directory."""
-import contextlib
-import os
-import tempfile
-from pathlib import Path
-
+"""One installed hospital for all stages of test_stages.py."""
 import pytest
 
-from netns import Lab
-
-from .hospital import Hospital
+from .hospital import new_hospital
 
 
 @pytest.fixture(scope="session")
 def installed():
-    with (tempfile.TemporaryDirectory(prefix="wardpost-install-", dir="/var/tmp") as folder,
-          contextlib.closing(Lab(user_namespace=False)) as lab,
-          contextlib.closing(Hospital(lab, os.environ["WP_IMAGE"], Path(folder))) as hospital):
-        try:
-            hospital.install()
-        except Exception:
-            print(hospital.journals())
-            raise
+    with new_hospital() as hospital:
+        hospital.prepare()
+        hospital.install()
         yield hospital
 
 

@@ -1,18 +1,34 @@
 """A hospital that installs and runs Wardpost with the commands of the operator's manual."""
+import contextlib
 import json
+import os
 import re
 import shutil
+import tempfile
+from pathlib import Path
 
 from conftest import ROOT, wait_until
+from netns import Lab
 from pki import Pki
 from runbooks import commands_of, part_of
 
 from .machines import Machine
 
-STEPS = part_of("install", "\n## Steps\n", "\n## Next")
-INVENTORY = STEPS.split("```yaml\n")[1].split("```")[0]
-BLOCKS = [block.strip().split("\n    ") for block in re.findall(r"(?:^    \S.*\n)+", STEPS, re.MULTILINE)]
-(*PREPARE, COPY), ON_ROUTER, ON_GATEWAY, (BALANCE,), (AWAIT,), (COLLECT,), (FORWARD, ENROL) = BLOCKS
+
+def blocks_of(page, start, end=None):
+    blocks = re.findall(r"(?:^    \S.*\n)+", part_of(page, start, end), re.MULTILINE)
+    return [block.strip().split("\n    ") for block in blocks]
+
+
+def yaml_of(page):
+    return part_of(page).split("```yaml\n")[1].split("```")[0]
+
+
+INVENTORY = yaml_of("install")
+(TOOLS, INIT, PLAY), (FORWARD, ENROL) = blocks_of("install", "## Steps", "\n## ")
+(*PREPARE, COPY), ON_ROUTER, ON_GATEWAY, (BALANCE,), (AWAIT,), (COLLECT,) = blocks_of(
+    "by-hand", "## Install\n", "\n## ")
+((TEST_PAGE,),) = blocks_of("bridge", "## Send a test page")
 
 # A second's wait instead of three minutes, where this machine's clock is not synchronized.
 CLOCK_WAIT = "[Service]\nExecStart=\nExecStart=/usr/bin/wardpostctl clock wait --timeout 1\n"
@@ -32,12 +48,18 @@ def address_of(name):
     return f"r{number}.ward.example" if name.startswith("router") else f"10.20.0.{10 + number}"
 
 
+def await_output(machine, command, wanted, timeout_s=90):
+    wait_until(lambda: wanted in machine.run(f"sleep 0.5; {command}", check=None).stdout, timeout_s,
+               f"{wanted!r} from {command} on {machine.name}")
+
+
 class Hospital:
     """`names` are the machines of the inventory. People's terminals are on the administrator's machine."""
 
     def __init__(self, lab, image, folder):
         self.lab, self.image, self.folder, self.machines = lab, image, folder, {}
         self.names = re.findall(r"name: (\S+), role", INVENTORY)
+        self.rows = []  # Further lines of the inventory, for roles without a machine of their own.
         self.pki = Pki(folder)
 
     @property
@@ -83,7 +105,7 @@ class Hospital:
         """The manual's inventory, with the present machines."""
         self.names = sorted({*self.names, *new} - {*without}, key=number_of)
         rows = "".join(f"  - {{name: {name}, role: {name.split('-')[0]}, address: {address_of(name)}}}\n"
-                       for name in self.names)
+                       for name in self.names) + "".join(f"  - {row}\n" for row in self.rows)
         (self.admin.home / "inventory.yaml").write_text(re.sub(r"(  - .*\n)+", rows, INVENTORY))
 
     def deliver(self, name):
@@ -102,30 +124,52 @@ class Hospital:
     def forward(self, name):
         self.admin.run(FORWARD.replace("r1.ward.example", address_of(name)))
 
-    def install(self):
-        """Runs every command of the installation guide, in its order. Keeps the links of alice and bob."""
+    def prepare(self, packages=ROOT / "build/deb"):
+        """What the manual begins with: bare machines, and packages, certificates and an inventory."""
         for name in OTHERS:
             self.buy(name)
+        self.buy_missing()
         self.pki.issue("root")
         self.pki.issue("ward", "root", "subjectAltName=DNS:ward.example", days=90)
+        self.pki.issue("tls", "root", "subjectAltName=IP:10.20.0.30")
         self.pki.chain("ward", "root").rename(self.admin.home / "ward.pem")
-        for path in [self.folder / "ward.key", *(ROOT / "build/deb").glob("*.deb")]:
+        for path in [*(self.folder / name for name in ("ward.key", "root.pem", "tls.pem", "tls.key")),
+                     *packages.glob("*.deb")]:
             shutil.copy(path, self.admin.home)
-        (self.admin.home / "inventory.yaml").write_text(INVENTORY)
-        for command in PREPARE:
-            self.admin.run(command)
+        self.write_inventory()
+
+    def buy_missing(self):
         for name in self.names:
-            machine = self.deliver(name)
-            for command in (ON_ROUTER if name.startswith("router") else ON_GATEWAY)[1:]:
-                print(machine.run(command.replace("NAME", name)).stdout)
-        self.machines["balancer"].run("systemctl enable haproxy")  # The image has it disabled.
-        self.admin.run(BALANCE)
-        self.machines["router-2"].run(AWAIT)
-        self.collect(*self.routers)
+            if name not in self.machines:
+                self.buy(name)
+
+    def describe_bridge(self, more=""):
+        """Step 1 of its page. It runs on the machine `services`."""
+        self.rows.append(re.search(r"`(\{name: bridge-1.*?\})`", part_of("bridge"))[1])
+        self.write_inventory()
+        self.admin.put("settings/bridge.yaml", yaml_of("bridge") + more)
+        self.admin.run("install -D -m 600 -t secrets/bridge-1 tls.pem tls.key")
+
+    def play(self, options="", check=0):
+        """Returns the playbook's output."""
+        return self.admin.run(f"{PLAY} {options} 2>&1 | tee playbook.log", check).stdout
+
+    def apply(self, options="", check=0):
+        self.buy_missing()
+        assert PLAY in self.admin.run(INIT).stdout
+        return self.play(options, check)
+
+    def link(self, user):
+        return re.search(r"https://ward\.example/#\S+", self.admin.run(ENROL.replace("USER", user)).stdout)[0]
+
+    def install(self):
+        """Runs every command of the installation guide, in its order. Keeps the links of alice and bob."""
+        self.admin.run(TOOLS)
+        self.apply()
         self.admin.run(FORWARD)
-        told = [self.admin.run(ENROL.replace("USER", user)).stdout for user in ("alice", "bob")]
-        self.links = [re.search(r"https://ward\.example/#\S+", text)[0] for text in told]
+        self.links = [self.link(user) for user in ("alice", "bob")]
         self.admin.run("apt install ./wardpost-client_*.deb")
+        self.enrol("switchboard")
         self.enrol("ann")
         self.enrol("ben", "--pin")
 
@@ -143,6 +187,8 @@ class Hospital:
         for place, command in commands_of(part_of(page, start, end), self.names, names):
             if place.startswith("the administrator"):
                 machine = self.admin
+                if PLAY in command:
+                    self.buy_missing()
             else:
                 machine = self.deliver(place) if "cluster install" in command else self.machines[place]
             done = machine.run(f"{command} <<<recover")
@@ -180,3 +226,16 @@ class Hospital:
     def close(self):
         for machine in self.machines.values():
             machine.cut_power()
+
+
+@contextlib.contextmanager
+def new_hospital():
+    """It has no machine yet. WP_IMAGE names their root directory."""
+    with (tempfile.TemporaryDirectory(prefix="wardpost-install-", dir="/var/tmp") as folder,
+          contextlib.closing(Lab(user_namespace=False)) as lab,
+          contextlib.closing(Hospital(lab, os.environ["WP_IMAGE"], Path(folder))) as hospital):
+        try:
+            yield hospital
+        except Exception:
+            print(hospital.journals())
+            raise

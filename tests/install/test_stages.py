@@ -8,7 +8,7 @@ import shutil
 from conftest import ROOT, run, wait_until
 from runbooks import part_of
 
-from .hospital import BLOCKS, ON_GATEWAY, ON_ROUTER, PREPARE, address_of, number_of
+from .hospital import ON_ROUTER, PREPARE, TEST_PAGE, address_of, await_output, number_of
 
 SLAPD = """include /etc/ldap/schema/core.schema
 include /etc/ldap/schema/cosine.schema
@@ -33,17 +33,27 @@ uid: dana
 cn: Dana Okafor
 sn: Okafor
 """
+RING = """ring: {pbx: '127.0.0.1:5060', allow: 4XXX, caller_id: 4999,
+  realm: pbx, credentials_file: sip.login}
+"""
+PBX = r"""import socket
+pbx = socket.socket(type=socket.SOCK_DGRAM)
+pbx.bind(("127.0.0.1", 5060))
+while True:
+    request, caller = pbx.recvfrom(9000)
+    first, *lines = request.decode().split("\r\n")
+    print(first)
+    status = {"INVITE": "486 Busy Here", "OPTIONS": "200 OK"}.get(first.split()[0])
+    lines = [line for line in lines if line.startswith(("Via:", "From:", "To:", "Call-ID:", "CSeq:"))]
+    if status:
+        pbx.sendto("\r\n".join([f"SIP/2.0 {status}", *lines, "Content-Length: 0", "", ""]).encode(), caller)
+"""
 DIRECTORY = """url: ldaps://ldap.ward.example:636
 ca_file: /etc/wardpost/directory-ca.pem
 bind_dn: cn=reader,dc=example,dc=org
 password_file: /etc/wardpost/directory.password
 base: dc=example,dc=org
 """
-
-
-def await_output(machine, command, wanted, timeout_s=90):
-    wait_until(lambda: wanted in machine.run(f"sleep 0.5; {command}", check=None).stdout, timeout_s,
-               f"{wanted!r} from {command} on {machine.name}")
 
 
 def await_pool(hospital, *names):
@@ -81,13 +91,15 @@ def bring_journal(hospital, router):
     hospital.admin.run(f"wardpost-journal export > audit.log; scp audit.log root@{address_of(router)}:")
 
 
-def retire(hospital, *routers):
-    for name in routers:
-        hospital.admin.run(f"wardpost-journal remove {address_of(name)}")
+def await_collection(hospital):
+    await_output(hospital.admin, "wardpost-journal status && echo complete", "complete")
+    collected = hospital.admin.run("wardpost-journal status | cut -d: -f1").stdout.split()
+    assert set(collected) == set(map(address_of, hospital.routers))
 
 
 def test_installation(hospital):
-    assert len({command for block in BLOCKS for command in block}) <= 11
+    policies = {row["policy"]: row["value"] for row in hospital.ask("policy list")["policies"]}
+    assert policies["default_cover"] == "switchboard"
     await_pool(hospital, *hospital.gateways)
     hospital.serves("after the installation")
     for name in hospital.names:
@@ -139,32 +151,40 @@ def test_alert(hospital):
 
 
 def test_bridge(hospital):
-    page = part_of("bridge", "\n## Install\n", "\n## Senders")
-    prepare, install = (block.strip().split("\n    ")
-                        for block in re.findall(r"(?:^    \S.*\n)+", page, re.MULTILINE))
     admin, machine = hospital.admin, hospital.machines["services"]
-    hospital.pki.issue("tls", "root", "subjectAltName=IP:10.20.0.30")
-    for name in ("tls.pem", "tls.key", "root.pem"):
-        shutil.copy(hospital.folder / name, admin.home)
-    inventory, settings = admin.home / "inventory.yaml", admin.home / "settings/bridge.yaml"
-    row = re.search(r"`(\{name: bridge-1.*?\})`", page)[1]
-    inventory.write_text(inventory.read_text().replace("machines:\n", f"machines:\n  - {row}\n"))
-    settings.parent.mkdir(exist_ok=True)
-    settings.write_text(page.split("```yaml\n")[1].split("```")[0])
-    for place, commands in ((admin, prepare), (machine, install)):
-        for command in commands:
-            place.run(command)
-    admin.run("wardpost --home ann status; curl -fsS --retry 10 --cacert root.pem -H 'Idempotency-Key: 1' "
-              '-H "Authorization: Bearer $(cat lab.token)" https://10.20.0.30:8444/v1/messages '
-              """-d '{"to": "ann", "text": "Potassium 6.8"}'""")
-    await_output(admin, "wardpost --home ann chats", "Potassium 6.8")
-    machine.run("systemctl reload wardpost-bridge")
-    await_output(machine, "journalctl -u wardpost-bridge", "event=certificate_reloaded")
-    assert machine.unit("wardpost-bridge", "NRestarts") == "0"
-    machine.run("systemctl disable --now wardpost-bridge")
-    settings.unlink()
+    hospital.describe_bridge(RING)
+    admin.put("secrets/bridge/sip.login", "wardpost\n{{ not a template }}\n")
+    hospital.apply()
+    machine.run("grep -Fx '{{ not a template }}' /etc/wardpost/bridge/sip.login")
+    assert '"state":"accepted"' in admin.run(TEST_PAGE.replace('"stat"', '"urgent"')).stdout
+    await_output(admin, "wardpost --home switchboard chats", "Test page")
+
+    machine.put("pbx.py", PBX)
+    machine.run("systemd-run --unit pbx python3 -u /root/pbx.py")
+    hospital.ask("ring set ann --call 4001")
+    hospital.ask("ring test ann --no-wait")
+    await_output(machine, "journalctl -u pbx", "ACK sip:4001@")
+
+    # A rejected file is not left for the next start to find.
+    pid = machine.unit("wardpost-bridge", "MainPID")
+    admin.put("secrets/bridge/lab.token", "short")
+    assert "rejected by wardpost-bridge" in hospital.play(check=2)
+    machine.run("wardpost-bridge --check-config --config /etc/wardpost/bridge.yaml")
+    admin.run("openssl rand -hex 32 >secrets/bridge/lab.token")
+    machine.run("rm /etc/wardpost/bridge/lab@bridge-1.secret")
+    hospital.play()
+    await_output(admin, TEST_PAGE.replace('"stat"', '"urgent"'), '"state":"accepted"')
+    assert machine.unit("wardpost-bridge", "MainPID") == pid
+
+    hospital.rows.clear()
     hospital.write_inventory()
-    admin.run(prepare[0])
+    admin.run("rm settings/bridge.yaml")
+    hospital.ask("ring set ann --call none")
+    hospital.ask("policy set ringer none")
+    hospital.apply("-e remove=bridge-1")
+    assert machine.unit("wardpost-bridge", "ActiveState") == "inactive"
+    assert machine.run("ls /etc/wardpost/bridge").stdout == ""
+    assert hospital.ask("device list lab")["devices"] == []
 
 
 def test_watchdog(hospital):
@@ -233,26 +253,31 @@ def test_journal_collection(hospital):
     await_output(admin, "wardpost-journal export | grep -w lock", "carol")
 
 
-def test_renewal_with_settings_and_edits(hospital):
+def test_settings_and_edits(hospital):
     admin, name = hospital.admin, hospital.gateways[0]
     hospital.machines[name].run("echo 'log_level: warn' >>/etc/wardpost/gateway.yaml")
-    admin.run("mkdir -p settings; echo 'limits: {receive_maximum: 33}' >settings/gateway.yaml")
-    hospital.pki.issue("renewed", "root", "subjectAltName=DNS:ward.example", days=180)
-    hospital.pki.chain("renewed", "root").rename(admin.home / "ward.pem")
-    shutil.copy(hospital.folder / "renewed.key", admin.home / "ward.key")
-    admin.run(PREPARE[-1])
-    gateway = hospital.deliver(name)
-    assert "kept: log_level;" in gateway.run(ON_GATEWAY[-1].replace("NAME", name)).stdout
-    gateway.run("systemctl reload wardpost-gateway")
-    await_output(admin, f"openssl s_client -connect {address_of(name)}:443", "renewed")
-    gateway.run("systemctl restart wardpost-gateway; grep 'receive_maximum: 33' /etc/wardpost/gateway.yaml; "
+    admin.put("settings/gateway.yaml", "limits: {receive_maximum: 33}")
+    assert "Run wardpostctl cluster init again" in hospital.play(check=2)
+
+    # The only gateway that works is not restarted, and the next run remembers that it must be.
+    gateway, other = hospital.machines[name], hospital.machines[hospital.gateways[1]]
+    pid = gateway.unit("wardpost-gateway", "MainPID")
+    other.cut_power()
+    told = hospital.apply(check=2)
+    assert "kept: log_level;" in told and f"{other.name} was not reached" in told
+    assert gateway.unit("wardpost-gateway", "MainPID") == pid
+    other.power_on()
+    other.await_boot()
+    hospital.play()
+    assert gateway.unit("wardpost-gateway", "MainPID") != pid
+    gateway.run("grep 'receive_maximum: 33' /etc/wardpost/gateway.yaml; "
                 "grep 'log_level: .warn' /etc/wardpost/gateway.yaml")
-    hospital.serves("after the renewal")
+    hospital.serves("after new settings")
 
 
 def test_replace_all_routers(hospital):
     """No other machine gets a new bundle, so the gateways' configuration names only routers that are gone."""
-    page = part_of("maintenance", "## Add and remove machines", "**Revoke a gateway.**")
+    page = part_of("by-hand", "## Add and remove machines", "**Revoke a gateway.**")
     admit, *removal = re.findall(r"^    (.+)", page, re.MULTILINE)
     for old in hospital.routers:
         (new,), stays = hospital.new_names("router", 1), hospital.routers[1]
@@ -265,7 +290,7 @@ def test_replace_all_routers(hospital):
             hospital.machines[stays].run(command.replace("router-2", old) + " --timeout 600")
         hospital.machines[old].run("systemctl disable --now wardpost-router")
         hospital.collect(new)
-        retire(hospital, old)
+        hospital.admin.run(f"wardpost-journal remove {address_of(old)}")
         hospital.lose(old)
         hospital.write_inventory(without=[old])
     for name in hospital.gateways:
@@ -292,8 +317,7 @@ def test_lost_router(hospital):
     hospital.lose(lost)
     hospital.write_inventory(without=[lost], new=[new])
     hospital.follow("runbooks/lost-router", "## If it is gone", names={3: number_of(lost), 4: number_of(new)})
-    retire(hospital, lost)
-    hospital.collect(new)
+    await_collection(hospital)
     hospital.serves("after a lost router")
 
 
@@ -306,8 +330,7 @@ def test_lost_majority(hospital):
     hospital.write_inventory(without=lost, new=new)
     told = hospital.follow("runbooks/lost-majority", names=dict(enumerate(map(number_of, old + new), 1)))
     assert f"Recovered on {survivor}" in told and "journal is complete" in told
-    retire(hospital, *lost)
-    hospital.collect(*new)
+    await_collection(hospital)
     hospital.serves("after a lost majority")
     assert hospital.ask("device list erin")["devices"][0]["locked"]
 
@@ -336,3 +359,5 @@ def test_lost_cluster(hospital):
     hospital.await_gateways()
     hospital.admin.run("wardpost --home ann stop; wardpost --home ann send ben 'after a lost cluster'")
     await_output(hospital.admin, "wardpost --home ben chats", "after a lost cluster", 180)
+    hospital.apply()
+    await_collection(hospital)

@@ -1,0 +1,344 @@
+"""Carries out one step of the playbook on a machine, which need not have Wardpost yet.
+
+The request is JSON on standard input. Standard error is shown to the operator. Standard output is not: it
+has {"changed", "value"}, where the value may be a secret for the next step.
+
+1. Every action can be repeated, and finds what is left to do in the state of the machine.
+2. A secret is written only to its final directory, and is never an argument of a program.
+3. Ansible passes this text as an argument and expands variables in it, so it must contain no dollar sign.
+"""
+import base64
+import fcntl
+import http.client
+import json
+import os
+import re
+import shutil
+import socket
+import subprocess
+import sys
+import time
+from collections.abc import Callable
+from pathlib import Path
+from typing import Any
+
+ETC = Path("/etc/wardpost")
+CREDENTIALS = ETC / "bridge"
+JOURNAL = Path("/var/lib/wardpost-journal")
+HAPROXY_LOADED = Path("/etc/haproxy/haproxy.cfg.loaded")
+ROLES = ("router", "gateway", "bridge")
+NOT_FOUND = 66
+
+
+class Failure(Exception):
+    """Its text is for the operator."""
+
+
+def say(text: str) -> None:
+    print(text.strip(), file=sys.stderr)
+
+
+def attempt(*words: str, stdin: str = "") -> subprocess.CompletedProcess[str]:
+    return subprocess.run(words, input=stdin, capture_output=True, text=True, errors="replace", cwd="/")
+
+
+def run(*words: str, stdin: str = "") -> str:
+    done = attempt(*words, stdin=stdin)
+    if done.returncode != 0:
+        raise Failure(f"{' '.join(words)} failed: {done.stderr}")
+    return done.stdout
+
+
+def ask(verb: str, *names: str) -> Any:
+    """The answer of a verb, or an empty one if it fails."""
+    return json.loads(attempt("wardpostctl", *verb.split(), "--json", "--", *names).stdout or "{}")
+
+
+def wait(condition: Callable[[], bool], timeout_s: float) -> bool:
+    deadline = time.monotonic() + timeout_s
+    while not condition():
+        if time.monotonic() > deadline:
+            return False
+        time.sleep(0.5)
+    return True
+
+
+def read(path: Path) -> str:
+    return path.read_text(errors="replace") if os.access(path, os.R_OK) else ""
+
+
+def setting(role: str, key: str) -> str | None:
+    """A top-level key of an installed configuration."""
+    found = re.search(rf"^{key}: *['\"]?([^'\"\s]+)", read(ETC / f"{role}.yaml"), re.MULTILINE)
+    return found[1] if found else None
+
+
+def is_running(unit: str) -> bool:
+    return attempt("systemctl", "is-active", unit).returncode == 0
+
+
+def is_ready(role: str) -> bool:
+    connection = http.client.HTTPConnection("localhost")
+    with socket.socket(socket.AF_UNIX) as connection.sock:
+        try:
+            connection.sock.settimeout(5)
+            connection.sock.connect(f"/run/wardpost-{role}/admin.sock")
+            connection.request("GET", "/readyz")
+            return connection.getresponse().status == 200
+        except (OSError, http.client.HTTPException):
+            return False
+
+
+def has_quorum() -> bool:
+    return any(shard["leader"] for shard in ask("cluster status").get("shards", [])[:1])
+
+
+def await_safe() -> None:
+    run("wardpostctl", "cluster", "await-safe", "--timeout", "600")
+
+
+def marker(role: str, need: str) -> Path:
+    """ctl/setup/changes.h describes these."""
+    return Path(f"/run/wardpost-{role}/{need}-required")
+
+
+def needs_restart(role: str) -> bool:
+    pid = run("systemctl", "show", "--value", "--property", "MainPID", f"wardpost-{role}").strip()
+    return marker(role, "restart").exists() or os.readlink(f"/proc/{pid}/exe").endswith(" (deleted)")
+
+
+def credential_write(name: str, content: bytes) -> None:
+    """The file has no name until it is complete."""
+    folder = os.open(CREDENTIALS, os.O_RDONLY)
+    with open(os.open(CREDENTIALS, os.O_TMPFILE | os.O_WRONLY, 0o600), "wb", buffering=0) as file:
+        unnamed = f"/proc/self/fd/{file.fileno()}"
+        file.write(content)
+        shutil.chown(unnamed, "wardpost-bridge", "wardpost-bridge")
+        os.fsync(file.fileno())
+        (CREDENTIALS / name).unlink(missing_ok=True)
+        os.link(unnamed, name, dst_dir_fd=folder)
+    os.close(folder)
+
+
+def survey() -> dict[str, Any]:
+    """Everything that plan.py knows of a machine. It contains no secret."""
+    rows = [line.split() for line in attempt("dpkg-query", "--list", "*wardpost*").stdout.splitlines()]
+    units = Path("/etc/systemd/system").glob("*.wants/wardpost-journal@*.service")
+    facts: dict[str, Any] = {
+        "debian": read(Path("/etc/debian_version")).partition(".")[0],
+        "packages": {row[1]: row[2] if row[0][1:] == "i" else "" for row in rows
+                     if re.fullmatch("[ih][iUFHWt]R?", row[0])},
+        "nodes": {role: setting(role, "node") for role in ROLES},
+        "running": [role for role in ROLES if is_running(f"wardpost-{role}")],
+        "credentials": os.listdir(CREDENTIALS) if os.access(CREDENTIALS, os.R_OK) else [],
+        "credentials_folder": setting("bridge", "credentials"),
+        "haproxy": read(HAPROXY_LOADED),
+        "host_key": read(Path("/etc/ssh/ssh_host_ed25519_key.pub")).split()[:2],
+        "journal_key": read(JOURNAL / "key.pub").split()[:2],
+        "journal_allowed": read(JOURNAL / ".ssh/authorized_keys"),
+        "journal_known": [line.split() for line in read(JOURNAL / "known_hosts").splitlines()],
+        "journal_running": [unit.stem.partition("@")[2] for unit in units
+                            if attempt("systemctl", "is-active", unit.name).stdout.startswith("activ")]}
+    if "router" in facts["running"] and wait(has_quorum, 10):
+        facts["cluster"] = ask("cluster status")
+        facts["policies"] = {row["policy"]: row["value"] for row in ask("policy list")["policies"]}
+        facts["bridges"] = [row["name"] for row in ask("bridge list").get("bridges", [])]
+    return facts
+
+
+class Step:
+    """The methods do_ACTION take the arguments of a step, and return the value for the next."""
+
+    def __init__(self, request: dict[str, Any]) -> None:
+        self.check = request["check"]
+        self.files = dict(zip(request["step"]["files"], map(base64.b64decode, request["contents"])))
+        self.previous = request["previous"].get("value")
+        self.changed = False
+
+    def change(self, what: str) -> bool:
+        """Reports a change, and returns whether to make it."""
+        self.changed = True
+        say(f"would {what}" if self.check else what)
+        return not self.check
+
+    def do_packages(self, names: list[str]) -> None:
+        os.environ.update(DEBIAN_FRONTEND="noninteractive", NEEDRESTART_SUSPEND="1")
+        paths = [f"/var/cache/wardpost/{name}" for name in names]
+        install = ("apt-get", "install", "--yes", "--no-remove", "-o", "DPkg::Lock::Timeout=300", *paths)
+        if attempt(*install).returncode != 0:
+            attempt("dpkg", "--configure", "--pending")
+            attempt("apt-get", "update")
+            run(*install)
+        for path in paths:
+            os.unlink(path)
+
+    def do_command(self, words: list[str]) -> str:
+        return run(*words, stdin=self.previous or "")
+
+    def do_await_safe(self) -> None:
+        if not self.check:
+            await_safe()
+
+    def do_await_quorum(self) -> None:
+        if not self.check and not wait(has_quorum, 120):
+            raise Failure("The routers have no majority. Run wardpostctl cluster status on one of them.")
+
+    def do_cluster(self, words: list[str], stdin_hex: str = "") -> None:
+        """A change is refused for a moment after another, for example while a new router looks down."""
+        stdin = bytes.fromhex(stdin_hex).decode()
+        if not wait(lambda: attempt("wardpostctl", *words, stdin=stdin).returncode == 0, 20):
+            run("wardpostctl", *words, stdin=stdin)
+
+    def do_last_resort(self, address: str) -> None:
+        policy = ("wardpostctl", "policy", "set", "default_cover", "--", address)
+        if attempt(*policy).returncode == NOT_FOUND:
+            kind = {"#": "team", "%": "role"}.get(address[0], "user")
+            run("wardpostctl", kind, "add", "--", address.lstrip("#%"))
+        run(*policy)
+
+    def do_remove_devices(self, devices: list[str]) -> None:
+        for device in devices:
+            user, name = device.split("/")
+            done = attempt("wardpostctl", "device", "list", "--json", "--", user)
+            if done.returncode not in (0, NOT_FOUND):
+                raise Failure(done.stderr)
+            rows = json.loads(done.stdout or "{}").get("devices", [])
+            if any(row["device"] == name for row in rows) and self.change(f"remove the device {device}"):
+                run("wardpostctl", "device", "remove", "--", device)
+
+    def do_add_devices(self, devices: list[str]) -> dict[str, str]:
+        """The bridge lacks their secrets, so any of these devices that exists is of no use."""
+        self.do_remove_devices(devices)
+        secrets = {}
+        for device in devices:
+            if not ask("device list", device.partition("/")[0]):
+                run("wardpostctl", "user", "add", "--", device.partition("/")[0])
+            added = json.loads(run("wardpostctl", "device", "add", "--json", "--", device))
+            secrets[device.replace("/", "@") + ".secret"] = added["secret"] + "\n"
+        return secrets
+
+    def do_haproxy(self, text: str) -> None:
+        new = HAPROXY_LOADED.with_suffix(".new")
+        new.write_text(text)
+        run("haproxy", "-c", "-f", str(new))
+        shutil.copyfile(new, HAPROXY_LOADED.with_suffix(""))
+        run("systemctl", "enable", "haproxy")
+        run("systemctl", "reload-or-restart", "haproxy")
+        new.rename(HAPROXY_LOADED)
+
+    def do_retire(self, role: str, name: str) -> None:
+        """The address may belong to another node by now. The configuration is deleted last."""
+        if setting(role, "node") != name or not self.change(f"stop {name} and delete its keys"):
+            return
+        run("systemctl", "disable", "--now", f"wardpost-{role}")
+        paths = {"router": [*ETC.glob("router.key*"), ETC / "cluster.key",
+                            *Path("/var/lib/wardpost-router").glob("data.vault*")],
+                 "gateway": [*ETC.glob("gateway.key*"), *ETC.glob("gateway-tls.*"), ETC / "push.key"],
+                 "bridge": [*CREDENTIALS.glob("*")]}[role]
+        for path in paths + sorted(ETC.glob(f"{role}.yaml*"), reverse=True):
+            path.unlink(missing_ok=True)
+
+    def install_bundle(self, bundle: bytes) -> None:
+        mode = "--dry-run" if self.check else "--no-start"
+        done = attempt("wardpostctl", "cluster", "install", "/dev/stdin", "--json", mode,
+                       stdin=bundle.decode())
+        result = json.loads(done.stdout or "{}")
+        for row in result.get("checks", []):
+            if row["result"] != "ok":
+                say(f"{row['result']}: {row['check']}: {row['detail']}")
+        if done.returncode != 0:
+            raise Failure(done.stderr)
+        if result["changed"]:
+            self.change(f"install {', '.join(result['changed'])}")
+        if self.check and result["requires"]:
+            self.change(result["requires"])
+
+    def install_files(self, role: str) -> None:
+        """A bridge checks its credentials in place, so the old ones are put back if it rejects them."""
+        bundle = self.files.pop("")
+        for name, secret in (self.previous or {}).items():
+            credential_write(name, secret.encode())
+        old = {name: (CREDENTIALS / name).read_bytes() for name in self.files
+               if (CREDENTIALS / name).exists()}
+        names = [name for name, content in self.files.items() if content != old.get(name)]
+        if names and not self.change(f"install {', '.join(names)}"):
+            return
+        if names and is_running("wardpost-bridge"):
+            marker(role, "reload").mkdir(exist_ok=True)
+        for name in names:
+            credential_write(name, self.files[name])
+        try:
+            self.install_bundle(bundle)
+        except Failure:
+            for name in names:
+                if name in old:
+                    credential_write(name, old[name])
+                else:
+                    (CREDENTIALS / name).unlink()
+            raise
+
+    def reload(self, role: str) -> None:
+        """A server reports a rejected file only in its log."""
+        since = f"--since=@{time.time():.6f}"
+        run("systemctl", "reload", f"wardpost-{role}")
+        log = ("journalctl", "--quiet", "--output=cat", f"--unit=wardpost-{role}", since)
+        wait(lambda: "event=certificate_" in run(*log), 5)
+        kept = re.findall(r"event=(?:certificate|tokens)_kept.*", run(*log))
+        if kept:
+            raise Failure("\n".join(kept))
+        marker(role, "reload").rmdir()
+
+    def restart(self, role: str) -> None:
+        run("systemctl", "daemon-reload")
+        run("systemctl", "restart", f"wardpost-{role}")
+        self.await_ready(role)
+
+    def await_ready(self, role: str) -> None:
+        if role != "router" and not self.check and not wait(lambda: is_ready(role), 120):
+            raise Failure(f"The {role} is not ready. See journalctl -u wardpost-{role} on its machine.")
+
+    def do_install(self, role: str) -> None:
+        """Brings a server into service, but never interrupts one that serves."""
+        unit = f"wardpost-{role}"
+        self.install_files(role)
+        if attempt("systemctl", "is-enabled", unit).returncode != 0 and self.change("enable"):
+            run("systemctl", "enable", unit)
+        if not is_running(unit):
+            if self.change("start"):
+                run("systemctl", "start", unit)
+        elif role != "router" and needs_restart(role) and not wait(lambda: is_ready(role), 20):
+            if self.change("restart, because it is not ready"):
+                self.restart(role)
+        elif marker(role, "reload").exists() and self.change("reload"):
+            self.reload(role)
+        self.await_ready(role)
+
+    def do_restart(self, role: str) -> None:
+        if not needs_restart(role) or not self.change("restart"):
+            return
+        if role == "router":
+            await_safe()
+        self.restart(role)
+        if role == "router":
+            await_safe()
+
+
+def main() -> None:
+    request = json.load(sys.stdin)
+    planned = request["step"]
+    if planned["action"] == "survey":
+        print(json.dumps(survey()))
+        return
+    # A step of an interrupted run may still be at work.
+    fcntl.flock(os.open("/run/wardpost-playbook.lock", os.O_CREAT | os.O_RDWR, 0o600), fcntl.LOCK_EX)
+    step, value = Step(request), None
+    if not planned["change"] or step.change(planned["change"]):
+        value = getattr(step, f"do_{planned['action']}")(**planned["arguments"])
+    print(json.dumps({"changed": step.changed, "value": value}))
+
+
+if __name__ == "__main__":
+    try:
+        main()
+    except (Failure, OSError) as error:
+        sys.exit(str(error).strip())

@@ -1,0 +1,446 @@
+"""Compares the inventory with a survey of the machines, and lists the steps that machine.py carries out.
+
+The request is JSON on standard input. The output is a plan or {"refusal"}, and never contains a secret.
+
+1. Nothing is remembered between runs, so a run resumes from wherever the last one stopped.
+2. A step that cannot be undone is planned only if the operator has named it in a variable.
+3. No server is restarted while another of its role is out of reach.
+"""
+import json
+import os
+import re
+import secrets
+import shlex
+import subprocess
+import sys
+import time
+from dataclasses import dataclass
+from pathlib import Path
+from typing import Any
+
+import yaml
+
+WAIT = ("--wait", "--timeout", "1800")
+CREDENTIALS = "/etc/wardpost/bridge"
+
+
+class Refusal(Exception):
+    """Its text says what to do instead."""
+
+
+@dataclass
+class Node:
+    name: str
+    role: str
+    address: str
+    path: Path
+    bundle: dict[str, Any]
+    facts: dict[str, Any]  # Empty if it was not reached.
+
+    @property
+    def is_running(self) -> bool:
+        return self.role in self.facts.get("running", [])
+
+    @property
+    def installed_name(self) -> str | None:
+        return self.facts["nodes"][self.role] if self.facts else None
+
+    @property
+    def config(self) -> Any:
+        return yaml.load(self.bundle["files"][f"{self.role}.yaml"], yaml.BaseLoader)
+
+    @property
+    def ringer(self) -> str | None:
+        ring = self.config.get("ring", {})
+        return ring.get("account", "ringer") if ring.get("pbx") or ring.get("routes") else None
+
+    @property
+    def devices(self) -> list[str]:
+        """A bridge's logins."""
+        devices = [f"{sender['name']}/{self.name}{suffix}"
+                   for sender in self.config.get("senders", []) for suffix in ("", ".stat")]
+        return devices + ([f"{self.ringer}/{self.name}"] if self.ringer else [])
+
+
+def needs_token(sender: dict[str, str]) -> bool:
+    """The rule of bridge/core/senders.c. A needless token would lock out a sender that has none."""
+    protocols = sender["protocols"].lower()
+    if sender.get("addresses"):
+        return "json" in protocols
+    return "json" in protocols or "wctp" in protocols or not sender.get("certificate_name")
+
+
+def is_newer(version: str, other: str) -> bool:
+    return subprocess.run(["dpkg", "--compare-versions", version, "gt", other]).returncode == 0
+
+
+def version_of(package: Path) -> str:
+    return package.name.split("_")[1]
+
+
+class Planner:
+    def __init__(self, request: dict[str, Any]) -> None:
+        self.request = request
+        self.hosts_file = Path(request["hosts_file"])
+        self.folder = self.hosts_file.parent.parent
+        hosts = json.loads(self.hosts_file.read_text())
+        self.site = hosts["all"]["vars"]["wardpost_site"]
+        self.steps: list[dict[str, Any]] = []
+        self.uploads: list[dict[str, str]] = []
+        self.notes: list[str] = []
+        self.outdated: set[str] = set()  # The addresses that get packages.
+        self.facts: dict[str, Any] = {}
+        for row in request["survey"]:
+            self.facts[row["item"]] = json.loads(row["stdout"]) if row.get("rc") == 0 else {}
+            if not self.facts[row["item"]]:
+                reason = row.get("stderr") or row.get("module_stderr") or row["msg"]
+                self.notes.append(f"{row['item']} was not reached: {reason.strip()}")
+        self.nodes = [self.node(name) for name in hosts["wardpost_machines"]["hosts"]]
+        self.names = {node.name for node in self.nodes}
+        self.former = {path.stem: self.node(path.stem) for path in self.hosts_file.parent.glob("*.bundle")
+                       if path.stem not in self.names}
+        self.remove = set(re.findall(r"[^\s,'\[\]]+", str(request["remove"]).lower()))
+        self.routers = self.of_role("router")
+        self.lead = max(self.routers, key=lambda it: it.facts.get("cluster", {}).get("roster_version", -1))
+        self.cluster = self.lead.facts.get("cluster", {})
+        self.members = {row["node"]: row for row in self.cluster.get("nodes", [])
+                        if row["state"] != "removed"}
+        self.gateways = {row["node"]: row for row in self.cluster.get("gateways", []) if not row["revoked"]}
+
+    def node(self, name: str) -> Node:
+        path = self.hosts_file.parent / f"{name}.bundle"
+        bundle = json.loads(path.read_text())
+        return Node(name, bundle["role"], bundle["address"], path, bundle, self.facts.get(name, {}))
+
+    def of_role(self, role: str) -> list[Node]:
+        return [node for node in self.nodes if node.role == role]
+
+    def reached(self, role: str) -> list[Node]:
+        return [node for node in self.of_role(role) if node.facts]
+
+    def all_reached(self, role: str) -> bool:
+        return all(node.facts for node in self.of_role(role))
+
+    def number(self, variable: str, *allowed: int) -> int:
+        text = str(self.request[variable] or "")
+        if text and text not in map(str, allowed):
+            raise Refusal(f"{variable} must be {' or '.join(map(str, allowed))}, not {text}.")
+        return int(text or 0)
+
+    def add(self, host: str, what: str, action: str, *, changes: bool = True, chained: bool = False,
+            optional: bool = False, files: dict[str, Path] | None = None, **arguments: Any) -> None:
+        """Unless a step surely `changes` something, it also runs in check mode and reports for itself. A
+        `chained` one gets the value of the step before. The host of an `optional` one may be unreachable."""
+        files = files or {}
+        self.steps.append({
+            "host": host, "title": f"{host}: {what}", "action": action, "arguments": arguments,
+            "change": what if changes else "", "chained": chained, "optional": optional, "files": list(files),
+            "readers": [shlex.join(["base64", "-w0", str(path)]) for path in files.values()]})
+
+    def add_verb(self, verb: str, name: str = "", *options: str) -> None:
+        words = [*verb.split(), *options, *(["--", name] if name else [])]
+        self.add(self.lead.name, f"run {verb} {name}".strip(), "cluster", words=words)
+
+    def add_admission(self, node: Node, *options: str) -> None:
+        """A router gets only the bundle's public part. Its key has braces, which Ansible must not see."""
+        public = {**node.bundle, "files": dict.fromkeys(node.bundle["files"], "")}
+        self.add(self.lead.name, f"admit {node.name}", "cluster", stdin_hex=json.dumps(public).encode().hex(),
+                 words=["cluster", "admit", "/dev/stdin", *options])
+
+    def add_install(self, node: Node, files: dict[str, Path] | None = None, chained: bool = False) -> None:
+        self.add(node.name, "install the bundle", "install", role=node.role, chained=chained,
+                 changes=self.request["check"] and (chained or node.address in self.outdated),
+                 files={"": node.path, **(files or {})})
+
+    def add_start(self, node: Node) -> None:
+        self.add(node.name, "start", "command", words=["systemctl", "start", "wardpost-router"])
+
+    def add_retirement(self, name: str) -> None:
+        if name in self.former:
+            self.add(self.former[name].address, f"retire {name}, if its machine answers", "retire",
+                     changes=False, optional=True, role=self.former[name].role, name=name)
+        self.notes.append(f"Switch {name} off and erase its disks, unless the machine has another role.")
+
+    def check_inputs(self) -> None:
+        sources = [self.folder / os.fsdecode(bytes.fromhex(name)) for name in self.site["sources"]]
+        for path in filter(Path.exists, sources + list(self.folder.glob("settings/[!.]*"))):
+            if self.hosts_file.stat().st_ctime < path.stat().st_ctime <= time.time():
+                raise Refusal(f"{path} has changed. Run wardpostctl cluster init again.")
+        for node in self.nodes:
+            if node.name in self.remove:
+                raise Refusal(f"To remove {node.name}, delete it from the inventory and run cluster init.")
+            if node.installed_name not in (None, node.name):
+                raise Refusal(f"{node.address} is {node.installed_name}, but the inventory says {node.name}.")
+            if node.facts.get("cluster", {}).get("cluster_id") not in (None, self.site["id"]):
+                raise Refusal(f"{node.address} belongs to another cluster than {self.hosts_file}.")
+
+    def check_members(self) -> None:
+        present = {*self.members, *self.gateways, *self.lead.facts["bridges"]}
+        gone = {row["node"] for row in self.cluster["nodes"] + self.cluster["gateways"]} - present
+        if names := gone & self.names:
+            raise Refusal(f"The inventory lists {', '.join(sorted(names))}, which the cluster has removed. "
+                          "Use the current inventory, and give a new machine a new name.")
+        if names := self.remove - present - gone - set(self.former):
+            raise Refusal(f"remove names {', '.join(sorted(names))}, which the cluster does not know.")
+        if present - self.names - self.remove:
+            listed = ",".join(sorted(present - self.names))
+            raise Refusal(f"The cluster has {listed}, but the inventory does not. If the inventory is "
+                          f"current, pass -e remove={listed}. A removal cannot be undone.")
+
+    def package(self, name: str, debian: str) -> Path:
+        """The newest build of this release."""
+        folder = self.folder / str(self.request["packages"] or "")
+        pattern = f"{name}_{self.site['version']}+*+deb{debian}_*.deb"
+        if not (paths := sorted(folder.glob(pattern))):
+            raise Refusal(f"{folder} has no {pattern}. Put the packages there, or pass -e packages=DIR. "
+                          "After upgrading wardpost-tools here, run cluster init again.")
+        return paths[-1]
+
+    def plan_packages(self) -> None:
+        """All packages of a machine are installed together, because they depend on each other's version."""
+        machines = {self.site["collector"]: self.site["collector"]}
+        machines.pop("localhost", None)
+        machines.update({node.address: node.name for node in self.nodes})
+        for address, host in machines.items():
+            if not (facts := self.facts.get(host)):
+                continue
+            names = {"wardpost-tools", *facts["packages"],
+                     *(f"wardpost-{node.role}" for node in self.nodes if node.address == address)}
+            paths = []
+            for name in sorted(names):
+                path, installed = self.package(name, facts["debian"]), facts["packages"].get(name, "")
+                if installed == version_of(path):
+                    continue
+                if is_newer(installed, version_of(path)):
+                    raise Refusal(f"{host} has {name} {installed}, which is newer than {path}.")
+                paths.append(path)
+                if name == "wardpost-router":
+                    paths += sorted(path.parent.glob("libraft*.deb"))[-1:]
+            if paths:
+                self.outdated.add(address)
+                self.uploads += [{"host": host, "path": str(path)} for path in paths]
+                self.add(host, "install the packages", "packages", names=[path.name for path in paths])
+
+    def plan_first_start(self) -> None:
+        """Gateways are installed after the routers. Where one is, empty routers would hide a lost cluster."""
+        if any(node.installed_name for node in self.of_role("gateway")):
+            stopped = [node for node in self.routers if node.installed_name and not node.is_running]
+            if not stopped:
+                raise Refusal("No router of the inventory is part of a working cluster. Keep one present "
+                              "router listed, or follow the runbook for a lost majority or cluster.")
+            for node in stopped:
+                self.add_start(node)
+            self.add(stopped[0].name, "wait for a majority", "await_quorum", changes=False)
+        else:
+            initial = self.site["initial_routers"]
+            if not all(node.facts for node in self.nodes):
+                raise Refusal("No router is in service, and a first installation needs every machine.")
+            if self.site["outgrown"] or not self.names.issuperset(initial):
+                raise Refusal(f"Install the cluster with its initial routers first: {', '.join(initial)}.")
+            for node in self.routers:
+                if node.name in initial:
+                    self.add_install(node)
+            self.add(initial[0], "wait until all replicas are in sync", "await_safe", changes=False)
+        self.notes.append("The remaining steps can be planned only once the routers are running.")
+
+    def plan_routers(self) -> None:
+        joining = [node for node in self.routers if node.name not in self.members]
+        leaving = sorted(self.remove & set(self.members))
+        dead = [name for name in leaving if not self.members[name]["reachable"]]
+        copies = max(self.number("copies", 3, 5), self.cluster["replication"])
+        replicates = copies > self.cluster["replication"]
+        if copies == 1 and self.site["outgrown"]:
+            raise Refusal("The cluster keeps one copy of each message. Pass -e copies=3 to keep three. The "
+                          "number can never be lowered.")
+        if copies > len(self.routers):
+            raise Refusal(f"{copies} copies need {copies} routers in the inventory.")
+        if (joining or leaving or replicates) and not self.all_reached("router"):
+            raise Refusal("Routers can be changed only while all those in the inventory can be reached.")
+        for node in self.reached("router"):
+            if self.site["outgrown"] and node.name in self.site["initial_routers"] and node.installed_name:
+                if not node.is_running:  # A pilot's new bundle must wait until the copies are complete.
+                    self.add_start(node)
+            elif not node.is_running:
+                self.add_install(node)
+        for node in joining:
+            self.add_admission(node, *(() if dead else WAIT))
+        self.plan_collection()
+        for name in dead:
+            self.add_verb("node replace", name, *WAIT)
+        if replicates:
+            self.add_verb("cluster replicate", str(copies), *WAIT)
+        for name in leaving:
+            if name not in dead:
+                self.add_verb("node drain", name, *WAIT)
+                self.add_verb("node remove", name, *WAIT)
+        for name in sorted(self.remove & {row["node"] for row in self.cluster["nodes"]}):
+            self.add_retirement(name)
+        self.plan_collection_end()
+        for name, row in self.members.items():
+            if row["state"] != "active" and name in self.names:
+                self.notes.append(f"{name} is {row['state']}. To use it, run wardpostctl node revive {name}.")
+
+    def plan_collection(self) -> None:
+        host = self.site["collector"]
+        if not (collector := self.facts.get(host)):
+            return
+        key = " ".join(collector["journal_key"])
+        for node in self.reached("router"):
+            if (key and key in node.facts["journal_allowed"] and node.address in collector["journal_running"]
+                    and [node.address, *node.facts["host_key"]] in collector["journal_known"]):
+                continue
+            self.add(host, "provide the collector's key", "command", words=["wardpost-journal", "key"])
+            self.add(node.name, "admit the collector", "command", chained=True,
+                     words=["wardpost-journal", "allow"])
+            self.add(host, f"collect the journal of {node.name}", "command", chained=True,
+                     words=["wardpost-journal", "add", node.address])
+
+    def plan_collection_end(self) -> None:
+        """The collector may also serve other clusters, so only our former routers are dropped."""
+        host = self.site["collector"]
+        known = {row[0] for row in self.facts.get(host, {}).get("journal_known", [])}
+        former = {node.address for node in self.former.values() if node.role == "router"}
+        for address in sorted((known & former) - {node.address for node in self.routers}):
+            self.add(host, f"stop collecting from {address}", "command",
+                     words=["wardpost-journal", "remove", address])
+
+    def plan_gateways(self) -> None:
+        """New gateways serve before old ones leave."""
+        for node in self.reached("gateway"):
+            row = self.gateways.get(node.name)
+            if not row or not (row["up"] or row["from"] == "cluster"):
+                self.add_admission(node)
+            if not node.is_running:
+                self.add_install(node)
+        for host in self.site["haproxy"]:
+            text = (self.hosts_file.parent / "haproxy.cfg").read_text()
+            if self.facts[host] and self.facts[host]["haproxy"] != text:
+                self.add(host, "configure HAProxy", "haproxy", text=text)
+        for name in sorted(self.remove & {row["node"] for row in self.cluster["gateways"]}):
+            if name in self.gateways:
+                if self.gateways[name]["up"] and not self.all_reached("gateway"):
+                    raise Refusal(f"{name} can be removed only while all other gateways can be reached.")
+                self.add_verb("gateway revoke", name)
+            self.add_retirement(name)
+
+    def plan_updates(self, role: str) -> None:
+        """Every server of a role has accepted its bundle and is in service before the first one restarts."""
+        nodes = self.reached(role)
+        if role == "router" and self.all_reached(role):
+            self.add(self.lead.name, "wait until all replicas are in sync", "await_safe", changes=False)
+        for node in nodes:
+            if role == "bridge":
+                self.plan_bridge(node)
+            elif role == "gateway" or self.all_reached(role):
+                self.add_install(node)
+        if not self.all_reached(role):
+            self.notes.append(f"No {role} in service is restarted until all can be reached.")
+            return
+        for node in nodes:
+            if node.is_running or (node.installed_name and not self.request["check"]):
+                self.add(node.name, "restart if necessary", "restart", role=role,
+                         changes=self.request["check"] and node.address in self.outdated)
+
+    def provide_token(self, name: str) -> Path:
+        path = self.folder / "secrets/bridge" / name
+        for node in self.of_role("bridge"):
+            if name in node.facts.get("credentials", []):
+                raise Refusal(f"All bridges need the same token. Copy {CREDENTIALS}/{name} from "
+                              f"{node.name} to {path}.")
+            if not node.facts:
+                raise Refusal(f"{path} is missing, and is not created while {node.name} may have it.")
+        if not self.request["check"]:
+            path.parent.mkdir(parents=True, exist_ok=True)
+            path.write_text(secrets.token_hex(32) + "\n")
+            self.notes.append(f"Give the new token in {path} to its sender.")
+        return path
+
+    def plan_bridge(self, node: Node) -> None:
+        if {node.config.get("credentials"), node.facts["credentials_folder"]} - {None, CREDENTIALS}:
+            self.notes.append(f"{node.name} has its own directory of credentials, which is left alone.")
+            self.add_install(node)
+            return
+        files = {path.name: path for part in ("bridge", node.name)
+                 for path in sorted(self.folder.glob(f"secrets/{part}/[!.]*")) if path.is_file()}
+        present = {*files, *node.facts["credentials"]}
+        for sender in node.config.get("senders", []):
+            name = f"{sender['name']}.token"
+            if needs_token(sender) and name not in present and (path := self.provide_token(name)).exists():
+                files[name] = path
+        devices = [device for device in node.devices
+                   if not present & {device.replace("/", "@") + suffix for suffix in (".secret", ".pem")}]
+        if devices:
+            self.add(self.lead.name, f"add the devices {', '.join(devices)}", "add_devices", devices=devices)
+        self.add_install(node, files, chained=bool(devices))
+
+    def plan_bridge_removal(self) -> None:
+        for name in sorted(self.remove):
+            node = self.former.get(name)
+            if name in self.lead.facts["bridges"] or (node and node.role == "bridge"):
+                if not self.all_reached("bridge"):
+                    raise Refusal(f"{name} can be removed only while all other bridges can be reached.")
+                self.add_retirement(name)
+                if node:
+                    self.add(self.lead.name, f"remove the devices of {name}", "remove_devices",
+                             changes=False, devices=node.devices)
+            if name in self.lead.facts["bridges"]:
+                self.add_verb("bridge forget", name)
+
+    def plan_feature_level(self) -> bool:
+        """Returns whether the cluster ends at the highest level."""
+        level, highest = self.cluster["feature_level"], self.site["feature_level"]
+        if self.number("feature_level", highest) > level:
+            if not all(node.facts for node in self.nodes):
+                raise Refusal("The feature level can be raised only while every machine can be reached.")
+            self.add_verb("cluster upgrade")
+            self.notes.append("Take a new backup, because a restore returns to the backup's feature level.")
+        elif level < highest:
+            self.notes.append(f"The cluster is at feature level {level}. To finish the upgrade, pass "
+                              f"-e feature_level={highest}. That cannot be undone.")
+            return False
+        return True
+
+    def plan_last_resort(self) -> None:
+        """One that is set is never replaced: a mistyped name would send its pages to nobody."""
+        wanted, present = self.site["last_resort"], self.lead.facts["policies"].get("default_cover")
+        if present == "none" and wanted:
+            self.add(self.lead.name, f"make {wanted} the last resort", "last_resort", address=wanted)
+            self.notes.append(f"Make sure that the last resort {wanted} has a device or a telephone.")
+        elif present == "none":
+            self.notes.append("Set last_resort in the inventory: who gets the pages that nobody answers?")
+        elif present and wanted and present not in (wanted, f"#{wanted}"):
+            self.notes.append(f"The last resort remains {present}. To change it, run wardpostctl policy set "
+                              f"default_cover {shlex.quote(wanted)}.")
+
+    def plan(self) -> dict[str, Any]:
+        self.check_inputs()
+        self.plan_packages()
+        if self.cluster:
+            self.check_members()
+            self.plan_routers()
+            self.plan_gateways()
+            for role in ("router", "gateway", "bridge"):
+                self.plan_updates(role)
+            self.plan_bridge_removal()
+            ringer = next((node.ringer for node in self.reached("bridge") if node.ringer), None)
+            policies = self.lead.facts["policies"]
+            if self.plan_feature_level() and ringer and policies.get("ringer", "none") == "none":
+                self.add_verb("policy set ringer", ringer)
+            self.plan_last_resort()
+        else:
+            self.plan_first_start()
+        return {"steps": self.steps, "uploads": self.uploads, "notes": self.notes, "again": not self.cluster,
+                "incomplete": not all(self.facts.values())}
+
+
+def main() -> None:
+    os.umask(0o077)
+    try:
+        plan = Planner(json.load(sys.stdin)).plan()
+    except (Refusal, OSError) as error:
+        plan = {"refusal": str(error)}
+    print(json.dumps(plan))
+
+
+if __name__ == "__main__":
+    main()
