@@ -88,13 +88,14 @@ class Planner:
         self.steps: list[dict[str, Any]] = []
         self.uploads: list[dict[str, str]] = []
         self.notes: list[str] = []
+        self.unreached: list[str] = []
         self.outdated: set[str] = set()  # The addresses that get packages.
         self.facts: dict[str, Any] = {}
         for row in request["survey"]:
             self.facts[row["item"]] = json.loads(row["stdout"]) if row.get("rc") == 0 else {}
             if not self.facts[row["item"]]:
                 reason = row.get("stderr") or row.get("module_stderr") or row["msg"]
-                self.notes.append(f"{row['item']} was not reached: {reason.strip()}")
+                self.unreached.append(f"{row['item']} was not reached: {reason.strip()}")
         self.nodes = [self.node(name) for name in hosts["wardpost_machines"]["hosts"]]
         self.names = {node.name for node in self.nodes}
         self.former = {path.stem: self.node(path.stem) for path in self.hosts_file.parent.glob("*.bundle")
@@ -130,7 +131,7 @@ class Planner:
     def add(self, host: str, what: str, action: str, *, changes: bool = True, chained: bool = False,
             optional: bool = False, files: dict[str, Path] | None = None, **arguments: Any) -> None:
         """Unless a step surely `changes` something, it also runs in check mode and reports for itself. A
-        `chained` one gets the value of the step before. The host of an `optional` one may be unreachable."""
+        `chained` one gets the value of the step before. An `optional` one may fail."""
         files = files or {}
         self.steps.append({
             "host": host, "title": f"{host}: {what}", "action": action, "arguments": arguments,
@@ -307,8 +308,7 @@ class Planner:
     def plan_gateways(self) -> None:
         """New gateways serve before old ones leave."""
         for node in self.reached("gateway"):
-            row = self.gateways.get(node.name)
-            if not row or not (row["up"] or row["from"] == "cluster"):
+            if node.name not in self.gateways:
                 self.add_admission(node)
             if not node.is_running:
                 self.add_install(node)
@@ -429,16 +429,19 @@ class Planner:
             self.plan_last_resort()
         else:
             self.plan_first_start()
-        return {"steps": self.steps, "uploads": self.uploads, "notes": self.notes, "again": not self.cluster,
-                "incomplete": not all(self.facts.values())}
+        return {"steps": self.steps, "uploads": self.uploads, "notes": self.unreached + self.notes,
+                "again": not self.cluster, "incomplete": bool(self.unreached)}
 
 
 def main() -> None:
     os.umask(0o077)
+    unreached = []
     try:
-        plan = Planner(json.load(sys.stdin)).plan()
+        planner = Planner(json.load(sys.stdin))
+        unreached = planner.unreached
+        plan = planner.plan()
     except (Refusal, OSError) as error:
-        plan = {"refusal": str(error)}
+        plan = {"refusal": " ".join([str(error), *unreached])}
     print(json.dumps(plan))
 
 

@@ -23,4 +23,4 @@
   ansible.builtin.debug:
     msg: "{{ wardpost_done.stderr_lines | default([]) or wardpost_done.msg | default('') or 'No change.' }}"
   changed_when: wardpost_done.rc | default(1) == 0 and (wardpost_done.stdout | from_json).changed
-  failed_when: wardpost_done.rc | default(1) != 0 and not (wardpost_step.optional and wardpost_done is unreachable)
+  failed_when: wardpost_done.rc | default(1) != 0 and not wardpost_step.optional

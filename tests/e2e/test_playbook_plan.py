@@ -1,0 +1,138 @@
+"""The playbook's decisions, for real output of `cluster init` and a described cluster. tests/install carries
+them out."""
+import json
+import shlex
+import sys
+from subprocess import check_output
+
+import pytest
+
+from conftest import ROOT, run
+
+FIRST = "router-1 router-2 router-3 gateway-1 gateway-2"
+
+
+class Site:
+    """A running cluster of the machines in `names`."""
+
+    def __init__(self, folder, names=FIRST, copies=3):
+        self.folder, self.installed = folder, names.split()
+        self.hosts = folder / "wardpost-cluster/hosts.json"
+        self.init(names)
+        site = json.loads(self.hosts.read_text())["all"]["vars"]["wardpost_site"]
+        self.version, self.credentials, self.last_resort = f"{site['version']}+1+deb12", [], "desk"
+        for name in ("tools", "router", "gateway", "bridge"):
+            (folder / f"wardpost-{name}_{self.version}_amd64.deb").touch()
+        self.cluster = {
+            "cluster_id": site["id"], "roster_version": 1, "replication": copies, "feature_level": 3,
+            "nodes": [{"node": name, "state": "active"} for name in self.names if "router" in name],
+            "gateways": [{"node": name, "revoked": False} for name in self.names if "gateway" in name]}
+
+    def init(self, names):
+        self.names = names.split()
+        rows = [{"name": name, "role": name[:-2], "address": f"10.20.{ord(name[0])}.{name[-1]}"}
+                for name in self.names]
+        inventory = self.folder / "inventory.yaml"
+        inventory.write_text(f"public_name: localhost\nlast_resort: '#Desk'\nmachines: {json.dumps(rows)}\n")
+        return run("wardpostctl", "cluster", "init", inventory, check=0).stdout
+
+    def survey(self, name):
+        role, old = name[:-2], name in self.installed
+        facts = {"debian": "12", "packages": {f"wardpost-{part}": self.version for part in ("tools", role)},
+                 "nodes": {role: name if old else None}, "running": [role] if old else [],
+                 "credentials": self.credentials if old else [], "credentials_folder": None}
+        if old and role == "router":
+            facts.update(cluster=self.cluster, policies={"default_cover": self.last_resort},
+                         bridges=[name for name in self.installed if "bridge" in name])
+        return {"item": name, "rc": 0, "stdout": json.dumps(facts)}
+
+    def plan(self, down="", **variables):
+        """The refusal, or the steps' titles on one line each."""
+        for row in self.cluster["nodes"] + self.cluster["gateways"]:
+            row["reachable"] = row["up"] = row["node"] not in down
+        survey = [{"item": name, "msg": "down"} if name in down else self.survey(name) for name in self.names]
+        request = {"hosts_file": str(self.hosts), "survey": survey, "check": False, "packages": "",
+                   "remove": "", "copies": "", "feature_level": "", **variables}
+        plan = json.loads(check_output([sys.executable, ROOT / "deploy/ansible/plan.py"],
+                                       input=json.dumps(request).encode()))
+        return plan.get("refusal") or "\n".join(step["title"] for step in plan["steps"])
+
+
+def test_init_prints_the_command_and_no_harmful_advice(tmp_path):
+    (folder := tmp_path / "St Mary's $HOME").mkdir()
+    site = Site(folder, "router-1 gateway-1")
+    told = site.init(FIRST + " bridge-1")
+    (command,) = (line for line in told.splitlines() if "ansible-playbook" in line)
+    assert shlex.split(command)[2] == str(site.hosts)
+    assert "delete" not in told and "admit" not in told
+
+
+@pytest.mark.parametrize("variables, told", [
+    ({"remove": "router-1"}, "delete it from the inventory"),
+    ({"remove": "ruoter-1"}, "does not know"),
+    ({"copies": "2"}, "must be 3 or 5"),
+    ({"copies": "5"}, "need 5 routers"),
+    ({"feature_level": "yes"}, "must be 4"),
+    ({"feature_level": 4, "down": "gateway-2"}, "gateway-2 was not reached"),
+    ({"packages": "elsewhere"}, "Put the packages there"),
+])
+def test_wrong_variables(tmp_path, variables, told):
+    assert told in Site(tmp_path).plan(**variables)
+
+
+def test_a_stale_or_foreign_directory_is_refused(tmp_path):
+    site = Site(tmp_path)
+    site.cluster["nodes"].append({"node": "router-4", "state": "active"})
+    assert "-e remove=router-4" in site.plan()
+    site.cluster["nodes"][0]["state"] = "removed"
+    assert "Use the current inventory" in site.plan(remove="router-4")
+    site.version += ".1"
+    assert "is newer than" in site.plan()
+    site.cluster["cluster_id"] = "0" * 16
+    assert "another cluster" in site.plan()
+
+
+def test_a_dead_router_stops_restarts_but_not_its_replacement(tmp_path):
+    site = Site(tmp_path)
+    assert "router-1: restart" in site.plan() and "router-1: restart" not in site.plan(down="router-3")
+    site.init(FIRST.replace("router-3", "router-4"))
+    steps = site.plan(down="router-3 gateway-2", remove="router-3")
+    assert steps.index("admit router-4") < steps.index("node replace router-3") < steps.index("restart")
+    assert "gateway-1: restart" not in steps
+    assert "can be changed only" in site.plan(down="router-2", remove="router-3")
+
+
+def test_a_pilot_gets_its_bundle_after_the_copies(tmp_path):
+    site = Site(tmp_path, "router-1 gateway-1", copies=1)
+    site.init(FIRST)
+    steps = site.plan(copies=3)
+    assert steps.index("replicate 3") < steps.index("in sync") < steps.index("router-1: install")
+
+
+def test_a_lost_cluster_is_not_replaced_by_an_empty_one(tmp_path):
+    site = Site(tmp_path)
+    site.installed = ["gateway-1"]
+    assert "runbook" in site.plan()
+
+
+def test_a_last_resort_is_set_but_not_replaced(tmp_path):
+    site = Site(tmp_path)
+    assert "last resort" not in site.plan()
+    site.last_resort = "none"
+    assert "make #desk the last resort" in site.plan()
+
+
+def test_tokens_are_created_only_where_they_lock_nobody_out(tmp_path):
+    (tmp_path / "settings").mkdir()
+    (tmp_path / "settings/bridge.yaml").write_text(
+        "senders: [{name: lab, protocols: json}, {name: beds, protocols: wctp, addresses: 10.20.0.9}]")
+    site = Site(tmp_path, FIRST + " bridge-1")
+    site.init(FIRST + " bridge-1 bridge-2")
+    site.credentials = ["lab.token"]
+    assert "need the same token" in site.plan()
+    site.credentials = []
+    site.plan(check=True)
+    assert not (tmp_path / "secrets").exists()
+    site.plan()
+    (token,) = tmp_path.glob("secrets/bridge/*")
+    assert token.name == "lab.token" and token.stat().st_mode & 0o777 == 0o600
