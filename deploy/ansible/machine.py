@@ -128,6 +128,7 @@ def survey() -> dict[str, Any]:
         "debian": read(Path("/etc/debian_version")).partition(".")[0],
         "packages": {row[1]: row[2] if row[0][1:] == "i" else "" for row in rows
                      if re.fullmatch("[ih][iUFHWt]R?", row[0])},
+        "raft": re.findall(r"\t(\S+)", attempt("dpkg-query", "--show", "libraft[0-9]*").stdout),
         "nodes": {role: setting(role, "node") for role in ROLES},
         "running": [role for role in ROLES if is_running(f"wardpost-{role}")],
         "credentials": os.listdir(CREDENTIALS) if os.access(CREDENTIALS, os.R_OK) else [],

@@ -102,7 +102,8 @@ class Planner:
                        if path.stem not in self.names}
         self.remove = set(re.findall(r"[^\s,'\[\]]+", str(request["remove"]).lower()))
         self.routers = self.of_role("router")
-        self.lead = max(self.routers, key=lambda it: it.facts.get("cluster", {}).get("roster_version", -1))
+        self.lead = max(self.routers,
+                        key=lambda node: int(node.facts.get("cluster", {}).get("roster_version", -1)))
         self.cluster = self.lead.facts.get("cluster", {})
         self.members = {row["node"]: row for row in self.cluster.get("nodes", [])
                         if row["state"] != "removed"}
@@ -216,7 +217,8 @@ class Planner:
                     raise Refusal(f"{host} has {name} {installed}, which is newer than {path}.")
                 paths.append(path)
                 if name == "wardpost-router":
-                    paths += sorted(path.parent.glob("libraft*.deb"))[-1:]
+                    paths += [raft for raft in sorted(path.parent.glob("libraft*_*.deb"))[-1:]
+                              if not any(is_newer(version, version_of(raft)) for version in facts["raft"])]
             if paths:
                 self.outdated.add(address)
                 self.uploads += [{"host": host, "path": str(path)} for path in paths]

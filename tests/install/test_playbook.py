@@ -219,5 +219,6 @@ def test_upgrade(tmp_path):
             assert versions() == (3, {version})
             assert " changed=1 " in admin.run(finish).stdout
         assert versions() == (4, {version})
-        assert version in bridge.run(f"/proc/{bridge.unit('wardpost-bridge', 'MainPID')}/exe --version").stdout
+        pid = bridge.unit("wardpost-bridge", "MainPID")
+        assert version in bridge.run(f"/proc/{pid}/exe --version").stdout
         assert bridge.run("cksum /etc/wardpost/bridge/*").stdout == credentials
