@@ -13,7 +13,7 @@ KEYS = (ROOT / "docs/reference/configuration.md").read_text()
 def commands():
     """Every command of the page: indented lines and spans of code."""
     text = re.sub(r"\\\n\s*", "", PAGE)
-    return re.findall(r"^    (\S.*)$", text, re.MULTILINE) + re.findall(r"`([a-z-]+ [^`\n]+)`", text)
+    return re.findall(r"^    ([^\s#].*)$", text, re.MULTILINE) + re.findall(r"`([a-z-]+ [^`\n]+)`", text)
 
 
 def of_program(name):
