@@ -382,11 +382,11 @@ class Planner:
                 if not self.all_reached("bridge"):
                     raise Refusal(f"{name} can be removed only while all other bridges can be reached.")
                 self.add_retirement(name)
-                if node:
+                if node:  # `bridge forget` does not find the ringer's device.
                     self.add(self.lead.name, f"remove the devices of {name}", "remove_devices",
                              changes=False, devices=node.devices)
             if name in self.lead.facts["bridges"]:
-                self.add_verb("bridge forget", name)
+                self.add_verb("bridge forget", name, "--yes")
 
     def plan_feature_level(self) -> bool:
         """Returns whether the cluster ends at the highest level."""

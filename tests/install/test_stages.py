@@ -181,10 +181,11 @@ def test_bridge(hospital):
     admin.run("rm settings/bridge.yaml")
     hospital.ask("ring set ann --call none")
     hospital.ask("policy set ringer none")
-    hospital.apply("-e remove=bridge-1")
+    assert "-e remove=bridge-1" in hospital.apply(check=2)
+    assert "run bridge forget bridge-1" in hospital.play("-e remove=bridge-1")
     assert machine.unit("wardpost-bridge", "ActiveState") == "inactive"
     assert machine.run("ls /etc/wardpost/bridge").stdout == ""
-    assert hospital.ask("device list lab")["devices"] == []
+    assert hospital.ask("bridge list")["bridges"] == hospital.ask("device list ringer")["devices"] == []
 
 
 def test_watchdog(hospital):
