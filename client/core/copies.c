@@ -129,7 +129,7 @@ static bool is_needed(struct wp_core *core, const struct order *order, const Wp_
     const Wp__HomeMessage *message)
 {
     const Wp__Thread *thread = message->thread;
-    if (!thread) {
+    if (!thread || !thread->page) {
         return order->reply != 0;
     }
     if (wp_message_address(message).kind == WP_ADDRESS_TEAM && !may_leave_team(core, page, message)) {

@@ -9,6 +9,7 @@
 #include "client/core/messages.h"
 #include "client/core/outcome.h"
 #include "client/core/stat.h"
+#include "client/core/statement.h"
 #include "client/core/thread_status.h"
 
 static Wp__HomeNotice *entry_find(const Wp__HomeStat *stat, const char *person)
@@ -58,6 +59,7 @@ void wp_forward_take(struct wp_core *core, int64_t page, const Wp__HomeMessage *
     for (size_t i = 0; message->mine && i < thread->n_newcomers; i++) {
         if (strcmp(thread->newcomers[i], core->identity.user) != 0) {
             entry_add(core, stat, thread->newcomers[i]);
+            wp_closure_send(core, message, thread->newcomers[i]);
         }
     }
     wp_stat_save(core, &row, message);

@@ -177,13 +177,15 @@ int wp_thread_request(struct wp_core *core, struct wp_request *request)
         return core->failed;
     }
     const struct wp_people people = people_of(core, &subject);
+    /* This reads the store, which would overwrite the page's text. */
+    bool to_people = !follows_address(core, &subject, &people);
     struct wp_row row;
     Wp__HomeMessage *page;
     WP_TRY(wp_message_get(core, subject.thread.key, &row, &page));
-    json_t *thread = json_pack("{s:o, s:I, s:s, s:I, s:o, s:b}", "page", wp_message_json(core, &row, page),
-        "reply_to", (json_int_t)subject.key, "chat", subject.message->chat, "replies",
-        (json_int_t)subject.thread.count, "people", people_json(core, &people), "to_people",
-        !follows_address(core, &subject, &people));
+    json_t *shown = wp_message_json(core, &row, page);
+    json_t *thread = json_pack("{s:o, s:I, s:s, s:I, s:o, s:b}", "page", shown, "reply_to",
+        (json_int_t)subject.key, "chat", subject.message->chat, "replies", (json_int_t)subject.thread.count,
+        "people", people_json(core, &people), "to_people", to_people);
     return json_object_set_new(request->out, "thread", thread) ? WP_E_NOMEM : WP_OK;
 }
 

@@ -343,6 +343,9 @@ static bool statement_merge(
     if (statement->kind == WP__HOME_NOTICE__KIND__DONE) {
         return done_merge(core, key, message, statement);
     }
+    if (statement->kind == WP__HOME_NOTICE__KIND__CLOSED) {
+        return answer_merge(core, message, statement);
+    }
     bool changed = wp_stat_list_add(core, &stat->statements, &stat->n_statements, statement);
     if (wp_statement_counts(core, message, statement)) {
         return notice_merge(core, message, statement) || changed;
@@ -834,8 +837,9 @@ void wp_stat_turn(struct wp_core *core)
 
 /* A STAT is closed once the cluster has taken that for each of its ids. The cluster sends no notice for one
  * that it has forgotten. */
-static void close_confirm(struct wp_core *core, int64_t key, Wp__HomeStat *stat)
+static void close_confirm(struct wp_core *core, int64_t key, Wp__HomeMessage *message)
 {
+    Wp__HomeStat *stat = message->stat;
     struct wp_scan scan = {.table = WP_TABLE_STATS, .by_group = true, .group = UNSENT_CLOSES};
     struct wp_row row;
     for (const Wp__HomeReference *reference; (reference = head_next(core, &scan, &row));) {
@@ -849,6 +853,9 @@ static void close_confirm(struct wp_core *core, int64_t key, Wp__HomeStat *stat)
     closed.time_ms = stat->close_ms;
     if (!stat->closed) {
         stat->closed = wp_arena_copy(core, &closed, sizeof closed, 0);
+    }
+    for (size_t i = 0; i < stat->n_forwards; i++) {
+        wp_closure_send(core, message, stat->forwards[i]->name);
     }
 }
 
@@ -868,7 +875,7 @@ static void verdict_note(struct wp_core *core, int64_t key, enum list list, int 
     } else if (list == UNSENT_CLOSES) {
         stat->close_error = error;
         if (!error) {
-            close_confirm(core, key, stat);
+            close_confirm(core, key, message);
         }
     } else {
         stat->decline_accepted = stat->decline_accepted || !error;

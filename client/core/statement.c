@@ -44,10 +44,21 @@ void wp_statement_send(
     letter.written_ms = core->now_ms;
     if (kind == WP__ANSWER__KIND__DECLINED) {
         letter.written_ms = message->stat->declined_ms;
+    } else if (kind == WP__ANSWER__KIND__CLOSED) {
+        page = wp_message_reference(message); /* As its copies name it. */
+        letter.written_ms = message->stat->closed->time_ms;
     } else if (message->stat->answer && kind != WP__ANSWER__KIND__DONE) {
         letter.written_ms = message->stat->answer->time_ms;
     }
     wp_outbox_add(core, &outgoing, &letter); /* If the queue is full, the report stays unconfirmed. */
+}
+
+void wp_closure_send(struct wp_core *core, const Wp__HomeMessage *page, const char *person)
+{
+    WP_ASSERT(page->mine && page->stat);
+    if (page->stat->closed && page->stat->closed->by_sender) {
+        wp_statement_send(core, page, WP__ANSWER__KIND__CLOSED, person);
+    }
 }
 
 bool wp_statement_read(
@@ -70,6 +81,13 @@ bool wp_statement_read(
         break;
     case WP__ANSWER__KIND__DONE:
         notice.kind = NOTICE(DONE);
+        break;
+    case WP__ANSWER__KIND__CLOSED:
+        if (strcmp(person, answer->page->sender) != 0) {
+            return false;
+        }
+        notice.kind = NOTICE(CLOSED);
+        notice.by_sender = true;
         break;
     default:
         return false;

@@ -10,9 +10,11 @@
 
 /* The STAT that a message is, or that it is the cluster's notice about. It borrows from the message. */
 Wp__Reference wp_stat_reference(const Wp__HomeMessage *message);
-/* Queues a statement about an incoming STAT for one person, who may be this user. */
+/* Queues a statement about a STAT for one person, who may be this user. Only CLOSED is about their own. */
 void wp_statement_send(
     struct wp_core *core, const Wp__HomeMessage *message, Wp__Answer__Kind kind, const char *person);
+/* If this user has closed their page, tells a person who was forwarded it. The cluster does not know them. */
+void wp_closure_send(struct wp_core *core, const Wp__HomeMessage *page, const char *person);
 /* Turns the signed letter of `person` into a notice, which borrows from both. False: it is no statement. */
 bool wp_statement_read(
     const char *person, const Wp__Letter *letter, uint64_t time_ms, Wp__HomeNotice *ret_notice);

@@ -21,6 +21,9 @@ static bool parent_find(
     Wp__Reference reference = WP__REFERENCE__INIT;
     struct wp_row row;
     Wp__HomeMessage *parent;
+    if (*key != 0 && message->lane == WP__LANE__STAT) {
+        return false; /* It may be filed as an answer to a role's message, but is a page of its own. */
+    }
     if (message->thread && message->thread->page) {
         reference = *message->thread->page;
     } else if (message->reply && !message->mine) {

@@ -381,6 +381,52 @@ static void a_plain_message_is_not_shared_with_the_thread(void **state)
     assert_string_equal(texts(bob, "@ann"), "pulse thanks");
 }
 
+static void a_thread_has_the_text_of_its_page(void **state)
+{
+    (void)state;
+    page("stat", "bed 21");
+    say(bob, "@ann", "coming");
+    const json_t *answer = ask(ann, json_pack("{s:s, s:s}", "do", "thread", "chat", "%cardio"));
+    assert_string_equal(text_at(answer, "thread.page.text"), "bed 21");
+}
+
+static void a_stat_from_the_holder_is_a_page_of_its_own(void **state)
+{
+    (void)state;
+    page("stat", "pulse");
+    page_release(cat, 1, "overdue");
+    notify(ann, "covered", "cat", "");
+    rig_write(bob, "ann", "stat", "another patient");
+    reply(bob, "another patient", "bed 9");
+    assert_string_equal(reply(ann, "another patient", "coming"), "bob");
+    assert_string_equal(texts(cat, "@ann"), "pulse");
+    act(ann, "acknowledge", "another patient");
+    act(ann, "done", "another patient");
+    assert_string_equal(listed(ann, "taken"), "");
+}
+
+static void a_stat_that_quotes_a_page_does_not_go_to_its_covers(void **state)
+{
+    (void)state;
+    page("stat", "pulse");
+    ask(bob, json_pack("{s:s, s:s, s:s, s:s, s:I}", "do", "send", "to", "ann", "lane", "stat", "text",
+                 "only for you", "reply_to", key_of(bob, "pulse")));
+    cover_takes("pulse");
+    assert_null(found(cat, "only for you"));
+}
+
+static void whoever_is_forwarded_a_stat_sees_that_its_sender_closed_it(void **state)
+{
+    (void)state;
+    page("stat", "pulse");
+    forward(bob, "pulse", "dan");
+    act(ann, "close", "pulse");
+    assert_string_equal(text_at(found(dan, "pulse"), "closed.by"), "sender");
+    assert_string_equal(listed(dan, "taken"), "pulse");
+    forward(bob, "pulse", "cat");
+    assert_string_equal(text_at(found(cat, "pulse"), "closed.by"), "sender");
+}
+
 static void a_second_taker_is_added(void **state)
 {
     (void)state;
@@ -952,6 +998,10 @@ int main(void)
         TEST(a_page_stays_while_one_of_two_forwards_stands),
         TEST(an_authors_recall_reaches_the_taker_without_its_passer),
         TEST(a_plain_message_is_not_shared_with_the_thread),
+        TEST(a_thread_has_the_text_of_its_page),
+        TEST(a_stat_from_the_holder_is_a_page_of_its_own),
+        TEST(a_stat_that_quotes_a_page_does_not_go_to_its_covers),
+        TEST(whoever_is_forwarded_a_stat_sees_that_its_sender_closed_it),
         TEST(a_second_taker_is_added),
         TEST(the_text_takes_the_place_of_its_notice),
         TEST(a_notice_makes_a_text_ring_that_came_before_it),
