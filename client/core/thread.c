@@ -86,10 +86,9 @@ void wp_people_add(const struct wp_core *core, struct wp_people *people, const c
 }
 
 /* Whoever a recalled message has forwarded the page to is not among its people. */
-static void message_people(
-    const struct wp_core *core, const Wp__HomeMessage *message, struct wp_people *people)
+static void message_people(struct wp_core *core, const Wp__HomeMessage *message, struct wp_people *people)
 {
-    if (message->sealing == WP__SEALING__DEVICE || message->unverified) {
+    if (message->sealing == WP__SEALING__DEVICE || wp_message_unauthenticated(core, message)) {
         wp_people_add(core, people, message->from);
     }
     for (size_t i = 0; message->thread && !message->recall && i < message->thread->n_people; i++) {

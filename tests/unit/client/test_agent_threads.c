@@ -427,6 +427,22 @@ static void whoever_is_forwarded_a_stat_sees_that_its_sender_closed_it(void **st
     assert_string_equal(text_at(found(cat, "pulse"), "closed.by"), "sender");
 }
 
+/* A true page is not verified if its sender's device was upgraded while it waited for a cover. */
+static void the_thread_of_an_unverified_page_includes_its_sender(void **state)
+{
+    (void)state;
+    uint8_t id[WP_UUID_SIZE];
+    rig_write(ann, "bob", "routine", "hello");
+    wp_id_make(bob->core, id);
+    wp_uuid_format(id, page_id);
+    page_publish(bob, "wp/v1/inbox/stat/ann", (const char *[]){"wp-id", page_id, "wp-from", "phone", NULL},
+        wp_text_slice("pulse"), "");
+    assert_true(json_is_true(at(found(bob, "pulse"), "unauthenticated")));
+    forward(bob, "pulse", "dan");
+    assert_string_equal(reply(bob, "pulse", "coming"), "ann dan");
+    assert_non_null(found(ann, "Forwarded"));
+}
+
 static void a_second_taker_is_added(void **state)
 {
     (void)state;
@@ -1002,6 +1018,7 @@ int main(void)
         TEST(a_stat_from_the_holder_is_a_page_of_its_own),
         TEST(a_stat_that_quotes_a_page_does_not_go_to_its_covers),
         TEST(whoever_is_forwarded_a_stat_sees_that_its_sender_closed_it),
+        TEST(the_thread_of_an_unverified_page_includes_its_sender),
         TEST(a_second_taker_is_added),
         TEST(the_text_takes_the_place_of_its_notice),
         TEST(a_notice_makes_a_text_ring_that_came_before_it),
