@@ -1,146 +1,23 @@
 """Judges a hospital day by what its people were shown and did. It does no I/O. Times are in seconds."""
 import collections
 import math
-from collections.abc import Iterator
-from dataclasses import dataclass, field
+from collections.abc import Iterator, Sequence
 
-LAST_RESORT = "#switchboard"  # It is also the fallback for pages.
-UNNAMED = "?"
-SLACK_S = 1.0  # How long a change may take to reach another shard after it was confirmed.
-WAIT_S = 60.0  # How long a page may wait for a phone during outages.
+from records import LAST_RESORT, LATE_S, SLACK_S, UNNAMED, Call, Case, Copy, Message, Notice, Roster, absent
+from rings import call_faults, calls_owed, ring_faults
+from threads import follow_up_faults, forward_faults, list_faults, reader_faults
+
+DEADLINE_S = 10
+TIME_OFF_S = 10.0  # How far the cluster's time may be from the true one.
 URGENT_DEADLINE_S = 10
 PLAN_WAIT_S = 0.25  # How long a gateway waits for an answer about a page's chain.
 PLAN_AGE_S = 180.0  # How old the answers may be that a sender encrypts by.
 
 
-@dataclass
-class Message:
-    token: str  # A word in its text that no other message has.
-    sender: str
-    to: str  # A user, #team, #group-... or %role.
-    lane: str
-    written: float
-    answered: float = math.inf  # When the sender had the cluster's answer, at the latest.
-    accepted: bool = False
-    taken_back: bool = False  # The sender recalled or closed it.
-    also: list[str] = field(default_factory=list)  # People outside the team whom the composer named.
-    id: str = ""
-    from_system: bool = False  # Its sender learns only whether it was accepted.
-    matter: str = ""  # A system's correction or resend has that of the page which it follows.
-    released: bool = False  # It was written before the upgrade, so a correction may end it.
-    restores: int = 0  # How many had happened before it was written.
-    at_risk: bool = False  # A restore may have made the cluster forget it.
-
-    # What a person who sent it was last shown.
-    refused: bool = False
-    planned: list[str] = field(default_factory=list)  # Who could read it, as the composer said.
-    delayed: bool = False  # No device had taken it in time.
-    missed: list[str] = field(default_factory=list)  # Whom it did not reach, or UNNAMED for each of them.
-    acknowledged_by: str = ""
-    notice_only: bool = False
-    overdue: bool = False  # Or closed.
-    withdrawn: bool = False  # It is recalled, or closed by its sender.
-    unread_by: list[str] = field(default_factory=list)  # From whom a recall has kept it.
-
-    # What the help desk saw and did.
-    escalated: bool = False
-    notified: list[str] = field(default_factory=list)  # Whose devices stored a notice, as its trace says.
-    alarmed: bool = False  # It was once listed as overdue while the alarm was on,
-    alarm: bool = False  # and it still is.
-    closing: bool = False  # It asked to close it,
-    closed: bool = False  # and that was confirmed.
-    ended: float = math.inf
-    ended_by: list[str] = field(default_factory=list)  # Whose acknowledgements counted.
-
-
-@dataclass
-class Copy:
-    """A message with its text on a device."""
-    token: str
-    user: str
-    device: str
-    shown: bool = False  # The person was shown the text,
-    acknowledged: bool = False  # and then acknowledged it.
-    read: bool = False  # The device marked it as read.
-    kept: bool = True
-
-
-@dataclass
-class Notice:
-    """A person was shown that a page was sent, but not its text. The app's notices are not parsed."""
-    user: str
-    sender: str = ""
-    time: float = 0
-
-
-@dataclass
-class Case:
-    """A message, with all that people had of it."""
-    message: Message
-    copies: list[Copy]
-    notified: set[str]  # Who was shown a notice that may be about it,
-    surely_notified: set[str]  # and who has one that can be about no other.
-    earlier: list["Case"] = field(default_factory=list)  # Of the same matter.
-    later: list["Case"] = field(default_factory=list)
-
-    def takers(self) -> set[str]:
-        return {copy.user for copy in self.copies if copy.acknowledged}
-
-
-@dataclass
-class Span:
-    """A member joins between `asked` and `begun`, and leaves between `ending` and `ended`."""
-    member: str
-    asked: float
-    begun: float
-    ending: float = math.inf
-    ended: float = math.inf
-
-
-class Roster:
-    """Who was what, and when. A key is an address, "cover ADDRESS", "away", "switched off",
-    "new phone", "locked" or "outage"."""
-
-    def __init__(self) -> None:
-        self.spans: dict[str, list[Span]] = collections.defaultdict(list)
-
-    def add(self, key: str, member: str, asked: float = 0, begun: float = 0, until: float = math.inf) -> None:
-        self.spans[key].append(Span(member, asked, begun, until, until))
-
-    def remove(self, key: str, member: str, asked: float, done: float) -> None:
-        for span in self.spans[key]:
-            if span.member == member and span.asked <= done:
-                span.ending, span.ended = min(span.ending, asked), min(span.ended, done)
-
-    def possibly(self, key: str, start: float, end: float) -> set[str]:
-        return {span.member for span in self.spans[key]
-                if span.asked - SLACK_S <= end and start <= span.ended + SLACK_S}
-
-    def certainly(self, key: str, start: float, end: float) -> set[str]:
-        return {span.member for span in self.spans[key]
-                if span.begun + SLACK_S <= start and end <= span.ending}
-
-    def people(self, address: str, start: float, end: float) -> set[str]:
-        return self.possibly(address, start, end) if address[0] in "#%" else {address}
-
-    def covers(self, address: str, start: float, end: float) -> set[str]:
-        """The addresses that an escalation can reach. A role's steps are not followed further."""
-        found = self.possibly(f"cover {address}", start, end)
-        while address[0] != "%":
-            more = {each for cover in found for each in self.possibly(f"cover {cover}", start, end)} - found
-            if not more:
-                break
-            found |= more
-        return found | {LAST_RESORT}
-
-
-def absent(message: Message, roster: Roster, since: float = math.inf) -> set[str]:
-    """Who may have had no phone while the message waited."""
-    return roster.possibly("away", min(since, message.written), message.answered + WAIT_S)
-
-
 def addressed(message: Message, roster: Roster) -> set[str]:
     """The people who must get it. A role's holder is not certain, because a shift may begin late."""
+    if message.listed:
+        return set(message.listed)
     if message.to[0] in "#%":
         members = roster.certainly(message.to, message.written, message.answered)
         return members.union(message.also) - {message.sender} if message.to[0] == "#" else set()
@@ -149,10 +26,10 @@ def addressed(message: Message, roster: Roster) -> set[str]:
 
 def repeat_faults(case: Case, _: Roster) -> Iterator[str]:
     message = case.message
-    for device, count in collections.Counter(copy.device for copy in case.copies).items():
+    for device, count in collections.Counter(copy.device for copy in case.copies if not copy.as_text).items():
         if count > 1:
             yield f"repeated: {count} times on {device}"
-    holders = {copy.user for copy in case.copies}
+    holders = {copy.user for copy in case.copies if not copy.passed}
     has_one_holder = message.to[0] == "%" and message.lane != "stat" and not message.escalated
     if has_one_holder and len(holders) > 1 and not case.earlier:
         yield f"repeated: to the holders {sorted(holders)}"
@@ -160,10 +37,10 @@ def repeat_faults(case: Case, _: Roster) -> Iterator[str]:
 
 def arrival_faults(case: Case, roster: Roster) -> Iterator[str]:
     """A person's message arrived, or its sender was told."""
-    message, holders = case.message, {copy.user for copy in case.copies}
+    message, holders = case.message, case.holders()
     if message.from_system or not message.accepted or message.refused:
         return
-    if message.taken_back and message.withdrawn:
+    if message.is_recalled() and message.withdrawn:
         return
     if message.to[0] == "%" and not (holders or message.missed or message.overdue or message.notice_only):
         yield "lost: it reached nobody"
@@ -172,16 +49,19 @@ def arrival_faults(case: Case, roster: Roster) -> Iterator[str]:
         yield f"lost: it did not reach {sorted(missing)}"
 
 
+def inherits_readers(correction: Message, earlier: Message) -> bool:
+    return earlier.restores == correction.restores and not correction.at_risk and not earlier.released
+
+
 def page_faults(case: Case, roster: Roster) -> Iterator[str]:
     """A system's page reached its recipients, or else was shown to another person. A correction also reached
     everybody who was shown the earlier text."""
-    message, holders = case.message, {copy.user for copy in case.copies}
+    message, holders = case.message, case.holders()
     if not message.from_system or any(later.message.accepted for later in case.later):
         return
     due = addressed(message, roster) - absent(message, roster)
     for earlier in case.earlier:
-        is_remembered = earlier.message.restores == message.restores and not message.at_risk
-        if is_remembered and not earlier.message.released:
+        if inherits_readers(message, earlier.message):
             readers = {copy.user for copy in earlier.copies if copy.shown}
             due |= readers - absent(message, roster, since=earlier.message.written) - case.notified
     # Nothing tells the cluster that a lost phone, which still takes pages, shows them to nobody.
@@ -192,8 +72,9 @@ def page_faults(case: Case, roster: Roster) -> Iterator[str]:
         yield f"lost: it did not reach {sorted(due - holders)}"
 
 
-def key_holders(message: Message, roster: Roster) -> set[str]:
+def key_holders(case: Case, roster: Roster) -> set[str]:
     """For whose phones it was certainly encrypted in advance. A gateway does not wait long for keys."""
+    message = case.message
     start, end = message.written, message.answered
     since = max(start - PLAN_AGE_S, SLACK_S)
     people = set(message.planned)
@@ -201,13 +82,17 @@ def key_holders(message: Message, roster: Roster) -> set[str]:
         people = roster.certainly(LAST_RESORT, start, end)
         for cover in roster.certainly(f"cover {message.to}", since, end) if message.lane == "stat" else ():
             people |= roster.certainly(cover, since, end) if cover[0] in "#%" else {cover}
+        for earlier in case.earlier[-1:]:
+            if inherits_readers(message, earlier.message):
+                people |= {step.name for step in earlier.message.steps
+                           if step.kind in ("acknowledged", "forwarded") and step.time + SLACK_S < start}
     return people.difference(*(roster.possibly(key, since, message.ended) for key in ("new phone", "away")))
 
 
 def text_faults(case: Case, roster: Roster) -> Iterator[str]:
     """A notice stands in for the text only on a phone that had no key part."""
-    holders = {copy.user for copy in case.copies}
-    lacking = (case.surely_notified & key_holders(case.message, roster)) - holders
+    holders = case.holders()
+    lacking = (case.surely_notified & key_holders(case, roster)) - holders
     if lacking and not case.message.taken_back:
         yield f"textless: {sorted(lacking)} got only a notice"
 
@@ -238,7 +123,8 @@ def answer_faults(case: Case, roster: Roster) -> Iterator[str]:
     """A STAT, or a page that follows it, is attended to. Its sender and the alarm say truly whether it is."""
     message, takers = case.message, case.takers()
     person, is_stat = message.acknowledged_by, message.lane == "stat" and message.accepted
-    if person and person not in (case.notified if message.notice_only else takers):
+    readers = takers | {copy.user for copy in case.copies if copy.by_notice}
+    if person and person not in (case.notified if message.notice_only else readers):
         yield f"unanswered: the sender reads that {person} acknowledged, who did not"
     elif others := set(message.ended_by) - takers:
         yield f"unanswered: it was ended by {sorted(others)}, who did not acknowledge its text"
@@ -254,46 +140,78 @@ def answer_faults(case: Case, roster: Roster) -> Iterator[str]:
         yield "alarm: it is still on, although the STAT has ended"
 
 
-def entitled(case: Case, roster: Roster) -> set[str]:
-    """Who may read it."""
+def decline_faults(case: Case, roster: Roster) -> Iterator[str]:
+    """The sender sees who declined, and a person's STAT then goes to their cover at once."""
     message = case.message
-    to, start, end = message.to, message.written, message.answered
-    if to.startswith("#group-"):
-        return roster.people(to, start, end) | set(message.also)
-    if message.escalated or any(each.message.lane == "stat" for each in [case, *case.earlier]):
-        end = max(end, message.ended)  # It follows new members and holders while it is open.
-    addresses = {to, *roster.covers(to, start, end)} if message.escalated else {to}
-    if message.from_system and to in absent(message, roster):
-        addresses.add(LAST_RESORT)
-    people = set(message.also).union(*(roster.people(each, start, end) for each in addresses))
-    return people.union(*(entitled(earlier, roster) for earlier in case.earlier[-1:]))
+    away = roster.possibly("away", message.written, math.inf)
+    decliners = {copy.user: copy.declined for copy in case.copies if copy.declined < math.inf}
+    for user in set(message.declined_by or ()) - set(decliners) - case.notified:
+        yield f"declined: its sender reads that {user} did, who did not"
+    for user, time in decliners.items():
+        limit = roster.after_calm(time, LATE_S)
+        if message.at_risk or user in away or min(message.ended, message.traced) <= limit:
+            continue
+        if message.declined_by is not None and message.sender not in away and user not in message.declined_by:
+            yield f"declined: its sender was not told that {user} did"
+        if user == message.to and message.first("overdue") > limit:
+            yield f"late: it went on {message.first('overdue') - time:.1f} s after {user} declined"
 
 
-def reader_faults(case: Case, roster: Roster) -> Iterator[str]:
-    """Nobody read what was not meant for them."""
-    message, allowed = case.message, entitled(case, roster)
+def close_faults(case: Case, roster: Roster) -> Iterator[str]:
+    """After its sender closes a STAT, no further cover is told, and everybody who has it sees that."""
+    message, closed = case.message, case.message.first("closed")
+    if not message.handled or not message.withdrawn or message.at_risk:
+        return
+    if closed == math.inf and message.steps:
+        yield "closed: only on its sender's screen"
+    if any(step.kind == "passed-to-cover" and step.time > closed for step in message.steps):
+        yield "closed: it still went to a cover"
+    lost = roster.possibly("locked", 0, math.inf)
+    # The sender's device tells whoever was forwarded it, and does so once.
+    away = roster.possibly("away", message.written, math.inf)
+    told = set() if message.sender in away else {reply.message.forwarded_to for reply in case.thread} - away
+    for copy in case.copies if not case.takers() else ():
+        is_due = not copy.passed or (copy.user in told and not copy.as_text)
+        if is_due and not copy.closed and copy.device not in lost:
+            yield f"closed: {copy.device} does not say so"
+
+
+def storage_faults(case: Case, roster: Roster) -> Iterator[str]:
+    """Only a recall or a correction takes a text off a screen. A closing or an upgrade does not."""
+    lost = roster.possibly("locked", 0, math.inf)
     for copy in case.copies:
-        if copy.user not in allowed:
-            yield f"misdirected: to {copy.device}"
-        elif copy.device in roster.certainly("locked", message.written, math.inf):
-            yield f"misdirected: to {copy.device} after its lock"
-        elif copy.user in message.unread_by and (copy.read or copy.kept):
-            yield f"misdirected: {copy.device} has read or kept it, unlike what its recall says"
+        if not (copy.kept or case.message.is_recalled() or case.later or copy.device in lost):
+            yield f"erased: from {copy.device}"
+
+
+def clock_faults(case: Case, roster: Roster) -> Iterator[str]:
+    """Whatever the clocks say, a trace has true times, and an open STAT escalates at its deadline."""
+    message = case.message
+    if any(not message.written - TIME_OFF_S <= step.time <= message.traced + TIME_OFF_S
+           for step in message.steps):
+        yield "misdated: its trace has a time that cannot be true"
+    elif message.lane == "stat":
+        due, overdue = message.first("accepted") + DEADLINE_S, message.first("overdue")
+        over = min(overdue, message.traced, *map(message.first, ("acknowledged", "closed", "recalled")))
+        if over > roster.after_calm(due, LATE_S):
+            yield f"late: it had not escalated {over - due:.1f} s after its deadline"
 
 
 def is_about(notice: Notice, message: Message) -> bool:
+    if notice.replaces:
+        return message.matter not in ("", message.token) and notice.user in message.notified
     if not notice.sender:
         return not message.from_system
     start, end = message.written - SLACK_S, message.answered + SLACK_S
     return notice.sender == message.sender and (message.at_risk or start <= notice.time <= end)
 
 
-def check(messages: list[Message], copies: list[Copy], notices: list[Notice], roster: Roster) -> list[str]:
-    """Returns a line for each violation. The messages are in the order of writing."""
+def cases_of(messages: list[Message], copies: list[Copy], notices: list[Notice]) -> list[Case]:
+    """The messages are in the order of writing."""
     by_token, by_matter = collections.defaultdict(list), collections.defaultdict(list)
     for copy in copies:
         by_token[copy.token].append(copy)
-    cases = [Case(message, [copy for copy in by_token.pop(message.token, []) if copy.user != message.sender],
+    cases = [Case(message, [copy for copy in by_token[message.token] if copy.user != message.sender],
                   set(), set(message.notified)) for message in messages]
     for notice in notices:
         subjects = [case for case in cases if is_about(notice, case.message)]
@@ -307,8 +225,63 @@ def check(messages: list[Message], copies: list[Copy], notices: list[Notice], ro
             each.later.append(case)
         case.earlier = list(earlier)
         earlier.append(case)
-    rules = (repeat_faults, arrival_faults, page_faults, text_faults, delay_faults, answer_faults,
-             reader_faults)
-    found = [f"{fault} ({case.message.token}, {case.message.lane} from {case.message.sender} to "
-             f"{case.message.to})" for case in cases for rule in rules for fault in rule(case, roster)]
-    return found + [f"misdirected: nobody sent {token}" for token in by_token]
+    named = {case.message.token: case for case in cases}
+    for case in cases:
+        page = case
+        while page.message.below in named:
+            page = named[page.message.below]
+        case.thread = page.thread
+        case.thread.insert(0 if page is case else len(case.thread), case)
+    for page in cases:
+        for case in cases if page.message.to[0] == "%" else ():
+            is_back = case.message.to == page.message.sender and case.message.sender in page.holders()
+            if is_back and case.message.answered > page.message.written:
+                case.role_pages.append(page)
+    return cases
+
+
+RULES = (repeat_faults, arrival_faults, page_faults, text_faults, delay_faults, answer_faults, reader_faults,
+         list_faults, follow_up_faults, forward_faults, decline_faults, close_faults, storage_faults,
+         clock_faults)
+
+
+def check(messages: list[Message], copies: list[Copy], notices: list[Notice], roster: Roster,
+          calls: Sequence[Call] = ()) -> list[str]:
+    """Returns a line for each violation."""
+    cases, found = cases_of(messages, copies, notices), []
+    for case in cases:
+        message = case.message
+        faults = [fault for rule in RULES for fault in rule(case, roster)]
+        found += [f"{fault} ({message.token}, {message.lane} from {message.sender} to {message.to})"
+                  for fault in (*faults, *ring_faults(message, calls, roster))]
+    found += [f"{fault} ({call})" for call in calls for fault in call_faults(call, cases, roster)]
+    unsent = {copy.token for copy in copies} - {message.token for message in messages}
+    return found + [f"misdirected: nobody sent {token}" for token in sorted(unsent)]
+
+
+def evidence(cases: list[Case], roster: Roster, calls: Sequence[Call]) -> dict[str, int]:
+    """How often each activity took effect. Where this is 0, its rules have had nothing to judge."""
+    counts: dict[str, int] = collections.defaultdict(int)
+    for case in cases:
+        message, page, holders = case.message, case.thread[0], case.holders()
+        is_correction = message.lane == "urgent" and case.may_be_stat() and not message.released
+        overdue = message.first("overdue")
+        for name, has_happened in {
+            "correction at an earlier reader": is_correction and holders & case.earlier[0].holders(),
+            "correction after a forward": is_correction and holders & {
+                reply.message.forwarded_to for reply in case.earlier[0].thread},
+            "reply to a list": message.listed and not message.forwarded_to and holders,
+            "reply passed on": message.is_reply and any(copy.passed for copy in case.copies),
+            "reply that took a STAT": message.answer == "acknowledge" and holders
+            and message.sender in page.message.ended_by,
+            "reply that passed a STAT on": message.answer == "decline" and holders
+            and page.message.first("declined", message.sender) < math.inf,
+            "forward that was read": any((message.forwards or {}).values()),
+            "STAT closed by its sender": message.handled and any(copy.closed for copy in case.copies),
+            "call that was due": any(calls_owed(message, calls, roster)),
+            "call shown to a sender": message.rings,
+            "escalation under a wrong clock": roster.certainly("wrong clock", overdue, overdue),
+            "message kept through the upgrade": message.released and any(copy.kept for copy in case.copies),
+        }.items():
+            counts[name] += bool(has_happened)
+    return dict(counts)

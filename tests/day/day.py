@@ -20,10 +20,11 @@ sys.path[1:1] = [str(TESTS / "e2e"), str(TESTS / "chaos"), str(TESTS)]
 
 from catchup import check_digests  # noqa: E402
 from chaos import WHOLE_S, Chaos  # noqa: E402
-from checker import URGENT_DEADLINE_S, check  # noqa: E402
+from checker import DEADLINE_S, URGENT_DEADLINE_S, cases_of, check, evidence  # noqa: E402
 from conftest import folder_for_playgrounds, wait_until  # noqa: E402
 from faults import FAULTS as ALL_FAULTS  # noqa: E402
-from hospital import DEADLINE_S, IN_BROWSERS, Hospital  # noqa: E402
+from hospital import IN_BROWSERS, Hospital  # noqa: E402
+from records import SLACK_S, Step  # noqa: E402
 from servers import Servers  # noqa: E402
 from service import Probe  # noqa: E402
 from slapd import Slapd  # noqa: E402
@@ -33,7 +34,7 @@ FAULTS = {"kill-leader", "kill-gateway", "kill-majority", "pause-leader", "trans
 SETTLE_S = 60
 # A day without one of these events or senders has not tested what it claims to.
 REQUIRED = ("phone replaced", "left", "team changed", "group changed", "shift", "recall", "app updated",
-            "certificates renewed", "kill-leader", "corrected result", "clocks stepped", "restored",
+            "certificates renewed", "kill-leader", "clocks stepped", "restored",
             "phone switched off", "lab", "nurse-call", *IN_BROWSERS)
 
 
@@ -44,7 +45,8 @@ class Day:
         self.hospital = Hospital(servers, directory, folder, seed, self.evening.wait)
         self.chaos = Chaos(servers, seed, FAULTS)
         self.threads, self.errors = {self.evening: [], self.night: []}, []
-        self.messages, self.copies, self.notices = [], [], []
+        self.messages, self.copies, self.notices, self.calls = [], [], [], []
+        self.stalls = []  # When this process overslept, and by how long.
         self.machines = threading.Lock()  # One thing at a time happens to the servers.
         self.noticed = set()  # The STAT messages of which somebody acknowledged only a notice.
 
@@ -90,6 +92,13 @@ class Day:
             if phone.user not in IN_BROWSERS:
                 phone.look()
 
+    def measure_stall(self, _):
+        """No rule reads this. It shows whether the machine's load can explain what was late."""
+        began = time.time()
+        time.sleep(0.1)
+        if (stall_s := time.time() - began - 0.1) > 0.25:
+            self.stalls.append((began, stall_s))
+
     def fault(self, _):
         with self.hospital.outage():
             self.chaos.round()
@@ -104,7 +113,8 @@ class Day:
             wait_until(self.chaos.whole, WHOLE_S, "a whole cluster")
 
     def kill_bridge(self, choices):
-        self.servers.restart(bridge := choices.choice(BRIDGES))
+        with self.hospital.outage("bridge down"):
+            self.servers.restart(bridge := choices.choice(BRIDGES))
         self.hospital.note("kill-bridge", bridge)
 
     def renew(self, _):
@@ -117,7 +127,12 @@ class Day:
             self.servers.set_clocks("+3h")
             wait_until(lambda: "time-off" in self.servers.alarms(), 60, "the alarm for the wrong time")
             self.hospital.note("clocks stepped")
-            time.sleep(DEADLINE_S)
+            with self.hospital.outage("wrong clock"):
+                time.sleep(2 * SLACK_S)
+                self.hospital.list_overdue()
+                known = set(self.hospital.alarmed)
+                time.sleep(DEADLINE_S)
+                wait_until(lambda: self.hospital.alarmed - known, 120, "an escalation under the wrong clocks")
             self.servers.set_clocks("+0")
             wait_until(lambda: "time-off" not in self.servers.alarms(), 60, "the end of that alarm")
 
@@ -152,6 +167,7 @@ class Day:
         servers.add_bridges()
         hospital.note("day begun", f"on {servers.version.name}")
         end = time.monotonic() + seconds
+        self.repeat("stalls", 0, self.measure_stall, self.night)
         self.repeat("terminals", 2, self.look_at_terminals, self.night)
         self.repeat("help desk", 6, hospital.watch_alarms, self.night)
         self.repeat("staff", 1.2, hospital.write)
@@ -159,8 +175,8 @@ class Day:
             self.repeat(f"{user} looks", 15, lambda _, phone=hospital.phones[user]: phone.look(), self.night)
             self.repeat(f"{user} writes", 25, partial(hospital.write, phone=hospital.phones[user]))
         self.repeat("rota", 3, hospital.plan_shifts)
-        self.repeat("lab", 4, partial(hospital.report_result, lab=Laboratory(servers)))
-        nurse_call = NurseCall(servers)
+        lab, nurse_call = Laboratory(servers), NurseCall(servers)
+        self.repeat("lab", 4, partial(hospital.report_result, lab=lab))
         self.repeat("nurse call", 4, partial(hospital.call_nurse, system=nurse_call))
         self.evening.wait(seconds / 20)
 
@@ -169,6 +185,10 @@ class Day:
         servers.insist("policy", "set", "urgent_deadline_s", URGENT_DEADLINE_S)
         hospital.is_upgraded = True
         hospital.note("cluster upgraded")
+        with hospital.outage("bridge down"):
+            hospital.add_telephones()
+        self.in_turn("threads", 2, hospital.reply, hospital.reply, hospital.reply, hospital.forward,
+                     hospital.forward, partial(hospital.forward_result, lab=lab), hospital.close)
         # Two terminals stay on the release until noon.
         terminals = [phone for phone in hospital.all_phones if phone.user not in IN_BROWSERS]
         late = random.Random(self.seed).sample(terminals, 2)
@@ -210,7 +230,12 @@ class Day:
                 if "resends" not in row and (row["to"], row["lane"]) == (message.to, message.lane)})
         message.alarmed, message.alarm = message.id in hospital.alarmed, message.id in hospital.overdue
         message.closing, message.closed = message.id in hospital.closed, bool(hospital.closed.get(message.id))
+        asked = time.time()
         steps = search(id=message.id)["steps"] if message.id else []
+        is_restored = message.restores < hospital.counts["restored"]
+        if steps and not (is_restored and message.steps):  # The trace from before a restore stays.
+            message.steps = [Step(step["step"], step["name"], step["time_ms"] / 1000) for step in steps]
+            message.traced = asked
         kinds = {step["step"] for step in steps}
         message.accepted |= "accepted" in kinds
         message.escalated |= "passed-to-cover" in kinds
@@ -237,6 +262,10 @@ class Day:
         self.messages = [message for _, message in self.hospital.sent]
         self.copies = [copy for phone in self.hospital.all_phones for copy in phone.copies()]
         self.notices = [notice for phone in self.hospital.all_phones for notice in phone.notices]
+        self.calls = self.servers.calls() if self.hospital.is_upgraded else []
+
+    def evidence(self):
+        return evidence(cases_of(self.messages, self.copies, self.notices), self.hospital.roster, self.calls)
 
     def violations(self):
         for phone in self.hospital.phones.values():
@@ -244,7 +273,7 @@ class Day:
         self.look_at_terminals(None)
         self.survey()
         self.collect()
-        return check(self.messages, self.copies, self.notices, self.hospital.roster)
+        return check(self.messages, self.copies, self.notices, self.hospital.roster, self.calls)
 
     def judge(self):
         """What is still on its way has SETTLE_S to arrive. Returns all that is wrong."""
@@ -257,13 +286,15 @@ class Day:
             found += [f"{phone.device}: {fault}" for fault in phone.insist("faults")]
             print(*(f"a step failed: {mishap}\n" for mishap in phone.mishaps), sep="", end="")
         seen = {*+self.hospital.counts, *(message.sender for message in self.messages if message.accepted)}
-        return found + [f"the day had no {event}" for event in REQUIRED if event not in seen]
+        lacking = [event for event in REQUIRED if event not in seen]
+        lacking += [event for event, count in self.evidence().items() if not count]
+        return found + [f"the day had no {event}" for event in lacking]
 
     def save(self):
         if not self.messages:  # The day ended before it was judged.
             self.collect()
         record = {"messages": self.messages, "copies": self.copies, "notices": self.notices,
-                  "roster": self.hospital.roster.spans,
+                  "calls": self.calls, "stalls": self.stalls, "roster": self.hospital.roster.spans,
                   "screens": {phone.device: phone.rows for phone in self.hospital.all_phones}}
         (self.folder / "day.json").write_text(json.dumps(record, default=dataclasses.asdict, indent=1))
 
@@ -277,7 +308,9 @@ class Day:
         return {"written": len(self.messages), "accepted": len(accepted), "copies": len(self.copies),
                 "failures told": sum(message.refused or bool(message.missed) for message in self.messages),
                 "by writer": collections.Counter(message.token.split("-")[1] for message in accepted),
-                "STAT": stats, "events": self.hospital.counts + self.chaos.counts}
+                "STAT": stats, "events": self.hospital.counts + self.chaos.counts,
+                "calls": len(self.calls), "evidence": self.evidence(),
+                "longest stall in s": round(max((stall_s for _, stall_s in self.stalls), default=0), 1)}
 
 
 def main():

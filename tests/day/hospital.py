@@ -6,9 +6,11 @@ import math
 import threading
 import time
 
-from checker import LAST_RESORT, SLACK_S, URGENT_DEADLINE_S, Message, Roster
+from checker import DEADLINE_S, URGENT_DEADLINE_S
 from compat.versions import CURRENT, LATEST
 from phones import Browser, Terminal
+from records import LAST_RESORT, SLACK_S, Message, Roster
+from rings import RING_AFTER_S
 from slapd import TEAMS
 
 TEAM_MEMBERS = {"#icu": ["ann", "bob", "cem", "dev"], "#ward": ["eva", "fay", "gus", "cem"],
@@ -18,9 +20,15 @@ IN_BROWSERS = ("ann", "eva")
 PERMANENT = (*IN_BROWSERS, "sam", "tia")
 COVERS = {"bob": "cem", "cem": "%cardio", "ann": "#ward", "fay": "eva", "#ward": "#icu"}
 ROLE_STEPS = {"%cardio": ["dev", "#icu"], "%surgery": ["%cardio"]}
-DEADLINE_S = 10
+# The last digit decides what the simulated telephone does. The other teams and the roles have no number.
+RING_NUMBERS = {"ann": "4011", "bob": "4022", "cem": "4034", "dev": "4043", "eva": "4052", "fay": "4061",
+                "gus": "4072", "sam": "4084", "tia": "4091", LAST_RESORT: "4001"}
 SHIFT_S = 30
 LANES = ["routine", "routine", "urgent", "stat", "stat"]
+
+
+def has_threads(phone):
+    return isinstance(phone, Terminal) and phone.version == CURRENT
 
 
 class Hospital:
@@ -44,20 +52,38 @@ class Hospital:
         print(f"{time.strftime('%T')} {event} {details}", flush=True)
 
     @contextlib.contextmanager
-    def outage(self):
-        self.roster.add("outage", "cluster", time.time())
+    def outage(self, kind="outage"):
+        self.roster.add(kind, "cluster", time.time(), time.time())
         yield
-        self.roster.remove("outage", "cluster", time.time(), time.time())
+        self.roster.remove(kind, "cluster", time.time(), time.time())
+
+    def give_number(self, user):
+        """The number that a call about this user's STAT announces."""
+        number = str(5000 + next(self.numbers["telephone"]))
+        self.roster.add(f"number {user}", number)
+        return number
+
+    def add_telephones(self):
+        self.servers.add_telephones()
+        self.servers.insist("policy", "set", "ring_after_s", RING_AFTER_S)
+        for system in "lab", "nurse-call":
+            self.servers.insist("user", "set", system, "--phone", self.give_number(system))
+        for address, number in RING_NUMBERS.items():
+            self.servers.insist("ring", "set", address, "--call", number)
+            self.roster.add(f"ring {address}", number, time.time(), time.time())
 
     def list_in_directory(self, user):
         self.names[user] = f"{user.title()} Staff"
-        self.entries[user] = self.directory.person(user, self.names[user])
+        self.entries[user] = self.directory.person(user, self.names[user],
+                                                   telephoneNumber=self.give_number(user))
 
     def enrol(self, user, version, *options):
         links = self.servers.insist("enrol", user, *options)
         folder = self.folder / f"{user}-{next(self.numbers['phone ' + user])}"
-        phone = (Browser(folder, version, user, links["web_link"], self.seed, self.names)
-                 if user in IN_BROWSERS else Terminal(folder, version, user, links["link"], self.seed))
+        if user in IN_BROWSERS:
+            phone = Browser(folder, version, user, links["web_link"], self.seed, self.names, self.compose)
+        else:
+            phone = Terminal(folder, version, user, links["link"], self.seed, self.compose)
         if version == CURRENT:
             self.roster.add("new phone", user, time.time(), until=time.time())
         self.all_phones.append(phone)
@@ -137,12 +163,48 @@ class Hospital:
             return
         if random.random() < 0.15:
             self.pause(random.choice([0, 0.3, 3]))
-            message.taken_back = True
+            message.taken_back, message.handled = True, False
             self.counts["recall"] += bool(phone.recall(message))
-        elif lane == "stat" and isinstance(phone, Terminal) and random.random() < 0.15:
-            self.pause(random.choice([0.3, 3]))
-            message.taken_back = True
-            self.counts["closed by its sender"] += phone.take_back(message, "close")
+        elif lane == "stat" and has_threads(phone) and random.random() < 0.4:
+            self.pause(0.3)
+            phone.reply(message.token)
+
+    def some_page(self, random, wanted):
+        """A terminal and a recent page on it for which wanted(message, row) holds, or None twice."""
+        pages = [message for _, message in list(self.sent)
+                 if (message.lane == "stat" or message.to[0] == "%") and not message.below][-20:]
+        found = [(phone, message) for _, phone in sorted(self.phones.items())
+                 if phone.in_hand and has_threads(phone) for message in pages
+                 if (row := phone.row_of(message.token)).get("text") and wanted(message, row)]
+        return random.choice(found or [(None, None)])
+
+    def reply(self, random):
+        phone, page = self.some_page(random, lambda message, row: True)
+        if phone:
+            phone.reply(page.token)
+
+    def forward(self, random, wanted=lambda message: not message.from_system):
+        """Returns the page, if there was one."""
+        phone, page = self.some_page(
+            random, lambda message, row: wanted(message) and "withdrawn" not in row and "group" not in row)
+        if phone:
+            reader = self.someone(random, lambda other: other.user not in (phone.user, page.sender))
+            phone.reply(page.token, forward_to=reader.user)
+        return page
+
+    def forward_result(self, random, lab):
+        """Somebody forwards a critical result, and then the laboratory corrects it."""
+        with lab.busy:
+            if page := self.forward(random, lambda message: message in self.correctable(lab)):
+                self.pause(random.choice([0, 2]))
+                self.page(lab, page.to, "urgent", page.matter)
+
+    def close(self, random):
+        """A sender has settled a STAT by telephone."""
+        phone, page = self.some_page(random, lambda each, row: "closable" in row and not each.taken_back)
+        if phone:
+            page.taken_back = page.handled = True
+            phone.take_back(page, "close")
 
     def page(self, system, to, lane, matter=""):
         with system.busy:
@@ -150,16 +212,18 @@ class Hospital:
             message.from_system, message.matter = True, matter or message.token
             system.write(message, self.aliases[to])
 
+    def correctable(self, lab):
+        results = [message for sender, message in list(self.sent) if sender is lab]
+        newest = {message.matter: message for message in results[-8:]}.values()
+        return [message for message in newest if message.lane == "stat"]
+
     def report_result(self, random, lab):
         """A new result, or the correction of a recent critical one, which may be overdue or acknowledged."""
         with lab.busy:
-            results = [message for sender, message in list(self.sent) if sender is lab]
-            newest = {message.matter: message for message in results[-8:]}.values()
-            critical = [message for message in newest if message.lane == "stat"]
+            critical = self.correctable(lab)
             if critical and random.random() < 0.3:
                 earlier = random.choice(critical)
                 self.page(lab, earlier.to, "urgent", earlier.matter)
-                self.counts["corrected result"] += not earlier.released
             else:
                 self.page(lab, random.choice(sorted(self.aliases)), random.choice(["routine", "stat"]))
 
@@ -229,6 +293,7 @@ class Hospital:
             for team in teams:
                 self.set_members(team, [successor if user == leaver else user for user in self.teams[team]])
             self.roster.add("away", leaver, asked)
+            self.roster.add("left", leaver, asked)
             for role, user, until in self.overridden:  # The leaver's overrides no longer count.
                 self.roster.add(role, user, asked, until=until)
             self.sync()
@@ -313,6 +378,7 @@ class Hospital:
         phone, cover = self.some_terminal(random), random.choice(PERMANENT)
         until = time.time() + SHIFT_S
         self.roster.add(f"cover {phone.user}", cover, time.time(), until=until)
+        self.roster.add("off duty", phone.user, time.time(), until=until)
         if "error" not in phone.request("duty", off_duty=True, cover=cover, until=int(1000 * until)):
             self.note("off duty", f"{phone.user}, covered by {cover}")
 

@@ -1,4 +1,5 @@
 """The staff's devices, a terminal's agent or the app in Chromium, and how their owners use them."""
+import collections
 import contextlib
 import json
 import math
@@ -10,19 +11,28 @@ import subprocess
 import threading
 import time
 
-from checker import SLACK_S, UNNAMED, Copy, Notice
 from compat.versions import CURRENT, Home
 from conftest import ROOT, wait_until
+from records import SLACK_S, UNNAMED, Copy, Notice
 
 TOKEN = re.compile(r"ref-\w+-\d+")
+AS_TEXT = re.compile("Forwarded (STAT|(urgent )?message) from")
+REPLACED = "replaced a message that you were given"
 FAILED = ("refused", "expired")
 CLOSED = ("locked", "wiped", "removed", "held")
 PIN = "246810"
 
 
 def token_in(text):
-    found = TOKEN.search(text)
-    return found and found[0]
+    """A quotation, with another message's token, comes before the text."""
+    found = TOKEN.findall(text)
+    return found[-1] if found else None
+
+
+def is_worded(seed, token, user):
+    """Whether the person answers this STAT with a reply. Systems get none."""
+    is_persons = token and token.split("-")[1] not in ("lab", "call")
+    return is_persons and random.Random(f"{seed} {token} {user} words").random() < 0.5
 
 
 def reaction(seed, subject, user):
@@ -36,12 +46,14 @@ class Terminal(Home):
     """`rows` has the last state of each message, and `texts` the token that each one ever had. `shown` and
     `acknowledged` have the key and the token, or None, of what its owner has looked at and answered."""
 
-    def __init__(self, home, version, user, link, seed):
+    def __init__(self, home, version, user, link, seed, compose):
         super().__init__(home, version)
+        self.compose, self.declined, self.rings = compose, {}, collections.defaultdict(set)
+        self.updated = 0 if version == CURRENT else math.inf
         self.user, self.device, self.seed = user, home.name, seed
         self.rows, self.texts, self.answered = {}, {}, {}
         self.shown, self.acknowledged, self.read, self.notices = set(), set(), set(), []
-        self.delayed = set()
+        self.delayed, self.as_text = set(), set()
         self.in_hand = True
         self.busy, self.noting = threading.RLock(), threading.Lock()
         self.wardpost("enrol", link, "--device", self.device)
@@ -87,9 +99,13 @@ class Terminal(Home):
                     self.note(event["message"])
 
     def browse(self):
+        with self.noting:
+            missing = set(self.texts)
         for chat in self.request("chats").get("chats", []):
             for row in self.chat(chat["chat"]):
                 self.note(row)
+                missing.discard(row["key"])
+        self.missing = missing
 
     def note(self, row):
         key = row["key"]
@@ -97,8 +113,12 @@ class Terminal(Home):
             self.rows[key] = row
             if token := token_in(row.get("text", "")):
                 self.texts[key] = token
+                if AS_TEXT.search(row["text"]):
+                    self.as_text.add(key)
                 if row["state"] == "read":
                     self.read.add(key)
+            self.rings[key].update((ring["chat"].lstrip("@"), ring["call"])
+                                   for ring in row.get("rings", []) if "call" in ring)
             if "delayed" in row:
                 self.delayed.add(key)
             if row["state"] != "waiting":
@@ -109,6 +129,7 @@ class Terminal(Home):
             self.stop()
             self.watcher.join()
             self.start(CURRENT)
+            self.updated = time.time()
 
     def close(self):
         with self.busy:
@@ -133,11 +154,52 @@ class Terminal(Home):
         reply = self.request("send", text=f"Bed 4, {message.token}", lane=message.lane, **to)
         return "message" in reply
 
+    def row_of(self, token):
+        """Of a message that the device knows as such, or else {}."""
+        with self.noting:
+            return next((self.rows[key] for key, each in self.texts.items()
+                         if each == token and key not in self.as_text), {})
+
+    def reply(self, token, answer="", forward_to=""):
+        """Writes below a message to those whom the composer offers, or forwards its page."""
+        with self.busy:
+            key = self.row_of(token).get("key")
+            thread = key and self.request("thread", key=key).get("thread")
+            if not thread or not (page := token_in(thread["page"].get("text", ""))):
+                return
+            people, to = [each["person"] for each in thread["people"]], thread["chat"].lstrip("@")
+            assert self.texts.get(thread["page"]["key"], page) == page, f"another message's text: {thread}"
+            if not (people or forward_to or to[0] in "#%"):
+                return  # Only a system would get it.
+            message = self.compose(self, "reply", to, "routine")
+            message.below, message.is_reply, message.answer = page, True, answer
+            text = f"Bed 4, {message.token}"
+            if forward_to:
+                message.forwarded_to, message.brings = forward_to, self.replies_to(thread["page"])
+                sent = self.request("forward", key=key, to=forward_to, text=text)
+            elif thread["to_people"]:
+                sent = self.request("send", reply_to=key, people=people, text=text)
+            elif to[0] == "#":
+                if "non_member" in thread["page"] and thread["page"]["from"] in people:
+                    message.also = [thread["page"]["from"]]
+                sent = self.request("send", reply_to=key, team=to[1:], also=message.also, text=text)
+            else:
+                sent = self.request("send", reply_to=key, to=to, text=text)
+            if "error" in sent:
+                print(f"{self.device} could not reply to {token}: {sent}", flush=True)
+            message.listed = [each["person"] for each in sent.get("message", {}).get("to", [])]
+            message.to = ",".join(message.listed) or to
+
+    def replies_to(self, page):
+        with self.noting:
+            return [token for key, token in self.texts.items()
+                    if (row := self.rows[key]).get("page", {}).get("id") == page["id"] and key > page["key"]
+                    and row["chat"] == page["chat"] and ("to" in row or row["chat"][0] != "#")]
+
     def take_back(self, message, do):
         """Recalls or closes it."""
-        with self.noting:
-            keys = [key for key, token in self.texts.items() if token == message.token]
-        return bool(keys) and "error" not in self.request(do, key=keys[0])
+        row = self.row_of(message.token)
+        return bool(row) and "error" not in self.request(do, key=row["key"])
 
     def recall(self, message):
         return self.take_back(message, "recall")
@@ -153,13 +215,21 @@ class Terminal(Home):
             if "cover" in row and not token:
                 sender = row["cover"]["sender"]["chat"].lstrip("@")
                 self.notices.append(Notice(self.user, sender, row["cover"]["time"] / 1000))
+            elif REPLACED in row.get("text", ""):
+                self.notices.append(Notice(self.user, replaces=True))
             self.request("read", chat=row["chat"], **{"from": key, "until": key})
             answer = row.get("acknowledgeable") and reaction(self.seed, token or key, self.user)
             if answer == "acknowledge" or (answer and row.get("declinable")):
+                if self.version == CURRENT and is_worded(self.seed, token, self.user):
+                    self.reply(token, answer)
                 error = self.request(answer, key=key).get("error")
+                if error == "not-found" and "cover" in row:
+                    continue  # The text has taken the notice's place.
                 assert error in (None, *CLOSED) or not self.rows[key].get("acknowledgeable"), (error, row)
                 if answer == "acknowledge" and not error:
                     self.acknowledged.add(self.text_behind(row, rows) or (key, token))
+                elif token and not error:
+                    self.declined[key] = time.time()
 
     def text_behind(self, notice, rows):
         """Somebody who has been shown a STAT may get a notice of it as a cover, and acknowledge that."""
@@ -176,16 +246,16 @@ class Terminal(Home):
         with self.noting:
             return [Copy(token, self.user, self.device, (key, token) in self.shown,
                          (key, token) in self.acknowledged, key in self.read,
-                         token in self.rows[key].get("text", ""))
-                    for key, token in self.texts.items() if not self.rows[key].get("mine")]
+                         kept=token in row.get("text", "") and key not in self.missing,
+                         declined=self.declined.get(key, math.inf), closed="closed" in row,
+                         as_text=key in self.as_text, passed="passed_by" in row or key in self.as_text)
+                    for key, token in self.texts.items() if not (row := self.rows[key]).get("mine")]
 
     def report(self, message):
         """Fills in what the device shows about one of its own messages."""
-        with self.noting:
-            key = next((key for key, token in self.texts.items() if token == message.token), None)
-        if key is None:
+        if not (row := self.row_of(message.token)):
             return
-        row = self.rows[key]
+        key = row["key"]
         answer, recall = row.get("acknowledged", {}), row.get("recalled", {})
 
         def failed(entry):
@@ -201,14 +271,21 @@ class Terminal(Home):
         message.withdrawn = bool(recall) or row.get("closed", {}).get("by") == "sender"
         message.unread_by = [entry["person"] for entry in recall.get("people", [])
                              if entry["outcome"] in ("removed", "undelivered")]
+        message.declined_by = [entry["person"] for entry in row.get("declined", [])]
+        if message.written > self.updated:
+            message.forwards = {entry["person"]: bool(entry.get("read")) for entry in row.get("forwards", [])}
+            with self.noting:
+                message.rings = sorted(self.rings[key])
 
 
 class Browser:
     """It is driven by client/web/test/remote.mjs, and knows only what is on the screen."""
     in_hand = True
 
-    def __init__(self, folder, version, user, link, seed, names):
+    def __init__(self, folder, version, user, link, seed, names, compose):
         folder.mkdir()
+        self.compose, self.declined, self.as_text, self.by_notice = compose, {}, set(), set()
+        self.address = ""  # Of the open conversation.
         self.version, self.user, self.device, self.seed, self.names = version, user, folder.name, seed, names
         self.rows, self.texts, self.acknowledged, self.notices = {}, {}, set(), []
         self.busy, self.mishaps = threading.RLock(), []
@@ -241,19 +318,48 @@ class Browser:
 
     def write(self, message):
         lane = "STAT" if message.lane == "stat" else None
-        name = self.names.get(message.to, message.to)
+        name = self.last_written = self.names.get(message.to, message.to)
         with self.busy:  # Or another thread opens another conversation before this one is read.
             if sent := self.attempt("send", name, f"Bed 4, {message.token}", lane):
-                message.answered = time.time()
-                message.also = [user for user, name in list(self.names.items())
-                                if f"{name} is outside this team and also gets" in sent["pagers"]
-                                or name in sent["named"]]
-                self.read(None, has_replied=True)
+                self.address = message.to
+                self.note_audience(message, sent)
+                rows = self.read(None, has_replied=True)
+                if self.version == CURRENT and not lane and not sent["fresh"]:
+                    message.below = self.continued_by(message, rows)
         return True
 
+    def note_audience(self, message, composer):
+        people = {name: user for user, name in list(self.names.items()) if user[0] != "%"}
+        hint = "is outside" if self.version == CURRENT else "paged"
+        message.answered = time.time()
+        message.also = [user for name, user in people.items()
+                        if f"{name} {hint} this team and also gets" in composer["pagers"]]
+        named = [people[name] for name in composer["named"] if name in people]
+        if named and named != [message.to]:
+            message.listed, message.to = named, ",".join(named)
+
+    def continued_by(self, message, rows):
+        """In the app, a message continues the thread that it quotes, or else that of the message above it."""
+        above = ""
+        for row in rows:
+            tokens = TOKEN.findall(row["text"])
+            if tokens[-1:] == [message.token]:
+                return tokens[0] if len(tokens) > 1 else above
+            above = self.texts.get(row["key"], above)
+        return ""
+
+    def reply(self, key, token, answer):
+        """Takes a STAT or passes it on, with a reply. Returns whether the composer still offered that."""
+        message = self.compose(self, f"{self.user}_reply", self.address, "routine")
+        message.below, message.is_reply, message.answer = token, True, answer
+        if not (sent := self.attempt("reply", key, f"Bed 4, {message.token}", answer)):
+            return False
+        self.note_audience(message, sent)
+        return sent["answered"]
+
     def recall(self, message):
-        """A recall erases the token, so the row must be known before."""
-        name = self.names.get(message.to, message.to)
+        """Of what was written last. A recall erases the token, so the row must be known before."""
+        name = self.last_written
         with self.busy:
             if message.token not in self.texts.values():
                 self.read(name)
@@ -261,10 +367,15 @@ class Browser:
 
     def read(self, chat, insist=False, has_replied=False):
         """The conversation with this name, or the open one."""
-        for row in (self.insist if insist else self.attempt)("read", chat) or []:
+        if chat:  # The name of a group does not give its address.
+            addresses = {name: address for address, name in list(self.names.items())}
+            self.address = addresses.get(chat, chat if chat[0] == "#" else "")
+        rows = (self.insist if insist else self.attempt)("read", chat) or []
+        for row in rows:
             if has_replied and not row["mine"] and token_in(row["text"]):
                 self.answerable.add(row["key"])
             self.note(row)
+        return rows
 
     def look(self, every_chat=False):
         with self.busy:
@@ -279,19 +390,37 @@ class Browser:
         is_new, self.rows[key] = key not in self.rows, row
         if token:
             self.texts[key] = token
+            if AS_TEXT.search(row["text"]):
+                self.as_text.add(key)
         elif is_new and "Notice from the Wardpost service" in row["text"]:
-            self.notices.append(Notice(self.user))
-        if key in self.answerable and f"Acknowledged by {self.names[self.user]}" in row["text"]:
+            self.notices.append(Notice(self.user, replaces=REPLACED in row["text"]))
+        if ((key in self.answerable and f"Acknowledged by {self.names[self.user]}" in row["text"])
+                or (key in self.by_notice and f"acknowledged by {self.names[self.user]}" in row["text"])):
             self.acknowledged.add((key, self.texts[key]))
         if is_new and row["open"] and (answer := reaction(self.seed, token or key, self.user)):
-            if self.attempt("answer", key, answer.capitalize()) and answer == "acknowledge":
+            has_replied = (self.version == CURRENT and self.address and is_worded(self.seed, token, self.user)
+                           and self.reply(key, token, answer))
+            if not has_replied and not self.attempt("answer", key, answer.capitalize()):
+                return
+            if answer == "decline" and token:
+                self.declined[key] = time.time()
+            elif answer == "acknowledge":
                 self.acknowledged.add((key, token))
+                self.by_notice |= set() if token else self.texts_behind(row["text"])
                 self.answerable |= {each for each in self.texts if not token and self.rows[each]["open"]}
+
+    def texts_behind(self, notice):
+        """The STAT messages of the sender whom a notice names."""
+        senders = [name for name in list(self.names.values()) if f"from {name}" in notice]
+        return {key for key in self.texts for name in senders if f"{name}\nSTAT" in self.rows[key]["text"]}
 
     def copies(self):
         return [Copy(token, self.user, self.device, True, (key, token) in self.acknowledged,
-                     kept=token in self.rows[key]["text"])
-                for key, token in self.texts.items() if not self.rows[key]["mine"]]
+                     kept=token in row["text"], declined=self.declined.get(key, math.inf),
+                     closed="Closed by" in row["text"], as_text=key in self.as_text,
+                     by_notice=key in self.by_notice,
+                     passed="Passed on by" in row["text"] or key in self.as_text)
+                for key, token in self.texts.items() if not (row := self.rows[key])["mine"]]
 
     def report(self, message):
         text = next((self.rows[key]["text"] for key, token in list(self.texts.items())

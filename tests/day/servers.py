@@ -1,6 +1,7 @@
 """The hospital's cluster: a playground that begins as the latest release, and that tests/chaos can put its
 faults into."""
 import contextlib
+import datetime
 import json
 import os
 import pathlib
@@ -14,6 +15,7 @@ from conftest import ROOT, wait_until
 from disasters import empty
 from netcluster import NetCluster
 from pki import Pki, reload
+from records import Call
 from systems import BRIDGES
 
 
@@ -83,6 +85,13 @@ class Servers(Cluster):
         lines = "".join(map(self.log, BRIDGES))
         return dict(re.findall(r'event=page_accepted .*id="(.+?)" .*page=(\S+)', lines))
 
+    def calls(self):
+        """What the simulated telephones have heard."""
+        lines = "".join(map(self.log, BRIDGES))
+        found = re.findall(r'(?m)^(\S+) .*event=ring_simulated address=(\S+) by=call says="(.*)"', lines)
+        return [Call(address, datetime.datetime.fromisoformat(time).timestamp(), says)
+                for time, address, says in found]
+
     def open(self):
         os.environ["WARDPOST_WEB"] = str(ROOT / f"build/released-{LATEST.name}-web")
         self.up("--routers", "3", "--gateways", "2")
@@ -136,6 +145,15 @@ class Servers(Cluster):
         for name in BRIDGES:
             Bridge(self, name).configure([{"name": "hospital", "protocols": "json"},
                                           *({**sender, "addresses": "127.0.0.1"} for sender in senders)])
+            self.restart(name, signal="TERM")
+
+    def add_telephones(self):
+        """There is a line for every number, so no call waits for one."""
+        self.insist("bridge", "secrets", "ringer", *BRIDGES, cwd=self.dir / "credentials")
+        self.insist("policy", "set", "ringer", "ringer")
+        for name in BRIDGES:
+            Bridge(self, name).configure(ring={"pbx": "simulated", "allow": "4XXX", "caller_id": "4999",
+                                               "lines": 16})
             self.restart(name, signal="TERM")
 
     def renew_certificates(self, folder):

@@ -9,8 +9,9 @@ from conftest import ROOT
 
 sys.path += [str(ROOT / "tests/day"), str(ROOT / "tests")]
 
-from checker import UNNAMED, Copy, Message, Notice, Roster, check  # noqa: E402
+from checker import cases_of, check, evidence  # noqa: E402
 from phones import Browser  # noqa: E402
+from records import UNNAMED, Call, Copy, Message, Notice, Roster, Step  # noqa: E402
 
 GROUP = "#group-1"
 ANSWERED = {"lane": "stat", "acknowledged_by": "bob", "ended_by": ["bob"], "taker": "bob"}
@@ -24,7 +25,8 @@ PROMPT = {**PAGE, **ESCALATED, "answered": 100.1}
 def roster_make():
     roster = Roster()
     for key, members in {"#icu": "ann bob cem", GROUP: "ann bob", "#switchboard": "sam", "cover bob": "cem",
-                         "%cardio": "bob", "locked": "bob-lost", "away": "gus"}.items():
+                         "%cardio": "bob", "locked": "bob-lost", "away": "gus", "number ann": "5001",
+                         "ring bob": "4002", "ring #switchboard": "4001"}.items():
         for member in members.split():
             roster.add(key, member)
     roster.add("%cardio", "dev", until=50)
@@ -45,14 +47,17 @@ def sent(token, to, devices, copy=(), taker="", **facts):
                      for user, device in owners]
 
 
-def verdicts_of(*cases, notified=()):
+def verdicts_of(*cases, notified=(), calls=(), spans=()):
+    roster = roster_make()
+    for key, member, start, end in spans:
+        roster.add(key, member, start, start, end)
     messages, copies = zip(*cases)
     notices = [Notice(user, "ann", 100) for user in notified]
-    return [line.partition(":")[0] for line in check(messages, sum(copies, []), notices, roster_make())]
+    return [line.partition(":")[0] for line in check(messages, sum(copies, []), notices, roster, calls)]
 
 
-def verdicts(to, devices, notified=(), **facts):
-    return verdicts_of(sent("ref", to, devices, **facts), notified=notified)
+def verdicts(to, devices, notified=(), calls=(), spans=(), **facts):
+    return verdicts_of(sent("ref", to, devices, **facts), notified=notified, calls=calls, spans=spans)
 
 
 @pytest.mark.parametrize("to, devices, facts", [
@@ -141,13 +146,151 @@ def test_a_correction_continues_an_overdue_stat(earlier, devices, correction, ex
     assert verdicts_of(first, sent("ref-2", "bob", devices, lane="urgent", **facts, **correction)) == expected
 
 
+def trace(*lines, until=200):
+    """Each line is a step's kind, name and time."""
+    steps = [Step(kind, name, float(time)) for kind, name, time in map(str.split, lines)]
+    return {"steps": steps, "traced": until}
+
+
+def reply(to, devices, token="reply", **facts):
+    usual = {"below": "page", "is_reply": True, "written": 110, "answered": 111}
+    return sent(token, to, devices, **{**usual, **facts})
+
+
+def forward(devices="ann-1 dev-1", **facts):
+    """Bob forwards Ann's page to Dev."""
+    usual = {"sender": "bob", "listed": ["dev", "ann"], "forwarded_to": "dev",
+             "written": 120, "answered": 121}
+    return reply("dev,ann", devices, "forward", **{**usual, **facts})
+
+
+def page(devices, to="bob", **facts):
+    return sent("page", to, devices, **facts)
+
+
+COVERED = page("bob-1 cem-1", lane="stat", escalated=True, acknowledged_by="cem", ended_by=["cem"],
+               taker="cem", **trace("acknowledged cem 130"))
+FORWARDED = page("bob-1 dev-1", forwards={"dev": True})
+OUTSIDERS = page("ann-1 bob-1 cem-1 sam-1", "#icu", sender="fay", **ESCALATED)
+RESULT = [page("bob-1 dev-1", **PAGE, **ANSWERED, matter="K", **trace("forwarded dev 120")),
+          forward("dev-1", listed=["dev"])]
+CORRECTION = {**PAGE, "lane": "urgent", "matter": "K", "written": 125, "answered": 125.1}
+
+
+@pytest.mark.parametrize("expected, cases", [
+    ([], [COVERED, reply("bob", "bob-1 cem-1")]),
+    (["lost"], [COVERED, reply("bob", "bob-1")]),
+    (["misdirected"], [COVERED, reply("bob", "bob-1 cem-1 dev-1")]),
+    (["misdirected"], [COVERED, reply("bob", "bob-1 cem-1", below="", is_reply=False)]),
+    (["misdirected"], [page("bob-1", **ANSWERED), reply("bob", "bob-1 cem-1")]),
+    ([], [COVERED, reply("ann,bob", "ann-1 bob-1", sender="cem", listed=["ann", "bob"])]),
+    (["lost"], [COVERED, reply("ann,bob", "bob-1", sender="cem", listed=["ann", "bob"])]),
+    (["lost"], [COVERED, reply("bob", "bob-1", sender="cem", listed=["bob"])]),
+    (["misdirected"], [COVERED, reply("ann,dev", "ann-1 dev-1", sender="cem", listed=["ann", "dev"])]),
+    ([], [OUTSIDERS, reply("#icu", "bob-1 cem-1 fay-1 sam-1", also=["fay"])]),
+    (["misdirected"], [OUTSIDERS, reply("#icu", "bob-1 cem-1 sam-1")]),
+    ([], [FORWARDED, forward()]),
+    ([], [FORWARDED, reply("bob", "bob-1 dev-1"), forward(brings=["reply"])]),
+    (["forward"], [FORWARDED, reply("bob", "bob-1"), forward(brings=["reply"])]),
+    (["forward"], [page("bob-1"), forward()]),
+    (["forward"], [page("bob-1 dev-1", forwards={}), forward()]),
+    (["forward"], [page("bob-1", forwards={"dev": False})]),
+    (["forward"], [page("bob-1", forwards={"dev": True}), forward("ann-1", missed=["dev"])]),
+    (["lost"], [page("bob-1"), forward("ann-1")]),
+    (["misdirected"], [page("bob-1 dev-1 cem-1"), forward()]),
+    (["misdirected"], [page("bob-1 dev-1", GROUP), forward()]),
+    (["misdirected"], [FORWARDED, forward(), reply("bob", "bob-1 dev-1", written=130, answered=131)]),
+    ([], [*RESULT, sent("correction", "bob", "bob-1 dev-1", **CORRECTION)]),
+    (["lost"], [*RESULT, sent("correction", "bob", "bob-1", **CORRECTION)])])
+def test_a_thread_reaches_its_people_and_nobody_else(expected, cases):
+    assert verdicts_of(*cases) == expected
+
+
+@pytest.mark.parametrize("answered, expected", [(127, []), (125.1, ["textless"])])
+def test_only_a_slow_correction_may_reach_a_reader_as_a_notice(answered, expected):
+    facts = {**CORRECTION, "answered": answered, "notified": ["dev"]}
+    messages, copies = zip(*RESULT, sent("correction", "bob", "bob-1", **facts))
+    found = check(messages, sum(copies, []), [Notice("dev", replaces=True)], roster_make())
+    assert [line.partition(":")[0] for line in found] == expected
+
+
+DECLINED = {**ESCALATED, "copy": {"declined": 102}, "declined_by": ["bob"], **trace("overdue bob 102")}
+CLOSED = {"lane": "stat", "taken_back": True, "handled": True, "withdrawn": True, "copy": {"closed": True},
+          **trace("closed ann 105")}
+WAITING = "A STAT page is waiting. Call 5001."
+CALL = Call("bob", 103, WAITING)
+OVERDUE = "accepted bob 100", "overdue bob 110"
+RUNG = {**ESCALATED, **trace(*OVERDUE, "ring-busy bob 104"), "calls": [CALL], "rings": [("bob", "ring-busy")]}
+OUTAGE = {"spans": [("outage", "cluster", 102, 118)]}
+AT_DESK = trace(*OVERDUE, "passed-to-cover #switchboard 120")
+
+
+@pytest.mark.parametrize("expected, facts, doctored", [
+    (["declined"], DECLINED, {"declined_by": []}),
+    (["declined"], DECLINED, {"declined_by": ["bob", "cem"]}),
+    (["late"], DECLINED, trace("overdue bob 110")),
+    (["closed"], CLOSED, {"copy": {}}),
+    (["closed"], CLOSED, trace("delivered bob 101")),
+    (["closed"], CLOSED, trace("closed ann 105", "passed-to-cover cem 110")),
+    (["erased"], CLOSED, {"copy": {"closed": True, "kept": False}}),
+    (["alarm"], CLOSED, {"alarm": True}),
+    (["lost"], CLOSED, {"devices": ""}),
+    (["erased"], {"released": True}, {"copy": {"kept": False}}),
+    (["misdated"], RUNG, trace("accepted bob 100", "overdue bob 10910")),
+    (["late"], RUNG, trace("accepted bob 100")),
+    (["late"], {**RUNG, **OUTAGE, **trace("accepted bob 100", "overdue bob 120")}, {"spans": []}),
+    (["late"], {**RUNG, **OUTAGE}, trace("accepted bob 100", "overdue bob 130")),
+    (["ring"], RUNG, {"calls": [], "rings": None}),
+    (["ring", "ring"], RUNG, {"calls": []}),
+    (["late"], {**RUNG, **OUTAGE, "calls": [Call("bob", 120, WAITING)]}, {"spans": []}),
+    (["ring"], {**ESCALATED, **trace(*OVERDUE), "spans": [("off duty", "bob", 90, 200)]}, {"spans": []}),
+    (["ring"], {**RUNG, **AT_DESK, "calls": [CALL, Call("#switchboard", 121, WAITING)]}, {"calls": [CALL]}),
+    (["ring"], RUNG, {"calls": [CALL, Call("sam", 125, WAITING)]}),
+    (["ring"], RUNG, {"calls": [Call("bob", 103, WAITING + " Bed 4.")]}),
+    (["ring"], RUNG, {"calls": [Call("bob", 103, WAITING.replace("5001", "5002"))]}),
+    (["ring"], {**ANSWERED, "calls": [Call("bob", 150, WAITING)]}, {"ended": 120}),
+    (["ring"], {**ESCALATED, "calls": [Call("bob", 150, WAITING)]}, trace("declined bob 120")),
+    (["ring"], RUNG, {"rings": []}),
+    (["ring"], RUNG, {"rings": [("bob", "ring-busy"), ("bob", "ring-confirmed")]})])
+def test_a_record_passes_until_it_is_doctored(expected, facts, doctored):
+    facts = {"to": "bob", "devices": "bob-1", **facts}
+    assert verdicts(**facts) == []
+    assert verdicts(**{**facts, **doctored}) == expected
+
+
+@pytest.mark.parametrize("closed, expected", [(True, []), (False, ["closed"])])
+def test_a_closing_follows_a_forward(closed, expected):
+    message, copies = page("bob-1", **CLOSED)
+    copies.append(Copy("page", "dev", "dev-1", passed=True, closed=closed))
+    assert verdicts_of((message, copies), forward()) == expected
+
+
+@pytest.mark.parametrize("time, expected", [(126, []), (140, ["late"])])
+def test_a_call_waits_only_for_the_pause_after_the_one_before(time, expected):
+    earlier = sent("ref-1", "bob", "bob-1", **ANSWERED, written=90, ended=97)
+    later = sent("ref-2", "bob", "bob-1", **ESCALATED, **trace(*OVERDUE))
+    calls = [Call("bob", 95, WAITING), Call("bob", time, WAITING)]
+    assert verdicts_of(earlier, later, calls=calls) == expected
+
+
+@pytest.mark.parametrize("cases, expected", [
+    ([page("bob-1")], []),
+    ([page("", **CLOSED), forward(""), reply("ann", "", answer="decline")], []),
+    ([page("bob-1", **CLOSED)], ["STAT closed by its sender"]),
+    ([FORWARDED, forward()], ["forward that was read"])])
+def test_only_what_took_effect_is_evidence(cases, expected):
+    messages, copies = zip(*cases)
+    counts = evidence(cases_of(messages, sum(copies, []), []), roster_make(), [])
+    assert [name for name, count in counts.items() if count] == expected
+
+
 class Screen(Browser):
     """Ann's app, with one STAT to Bob. Another thread opens another conversation after a send if it can."""
 
     def __init__(self, send_fails, after_recall):
         self.user, self.device, self.names = "ann", "ann-1", {"bob": "Bob Staff"}
-        self.rows, self.texts, self.notices, self.answerable = {}, {}, [], set()
-        self.busy, self.mishaps = threading.RLock(), []
+        self.rows, self.texts, self.notices, self.answerable, self.by_notice = {}, {}, [], set(), set()
+        self.busy, self.mishaps, self.version = threading.RLock(), [], None
         self.send_fails, self.after_recall, self.chat, self.text = send_fails, after_recall, None, ""
 
     def intrude(self):

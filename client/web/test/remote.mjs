@@ -18,6 +18,16 @@ const rowsOf = (items) =>
     text: item.innerText,
   }));
 
+/** What the composer says about its recipients. */
+async function audience() {
+  const named = await phone.page.locator(".audience bdi").allInnerTexts();
+  const pagers = await phone.page.locator(".pagers").allInnerTexts();
+  return { pagers: pagers.join(), named: named.flatMap((names) => names.split(", ")) };
+}
+
+/** The user's message with this text. Replies that quote it come later. */
+const own = (text) => phone.page.locator(".message.mine", { hasText: text }).first();
+
 const steps = {
   async enrol(link, pin) {
     ward.url = new URL(link).origin;
@@ -46,17 +56,31 @@ const steps = {
     const send = phone.page.getByRole("button", { name: /^Send( and take it)?$/ });
     await send.click({ trial: true });
     const leave = phone.page.getByRole("button", { name: /^New (page|topic)$/, pressed: false });
-    if (await leave.isVisible()) await leave.click();
-    const named = await phone.page.locator(".audience bdi").allInnerTexts();
-    const pagers = await phone.page.locator(".pagers").allInnerTexts();
+    const fresh = await leave.isVisible();
+    if (fresh) await leave.click();
+    const said = await audience();
     await send.click();
-    await phone.message(text).locator(".status", { hasNotText: "Queued" }).waitFor();
-    return { pagers: pagers.join(), named: named.flatMap((names) => names.split(", ")) };
+    await own(text).locator(".status", { hasNotText: "Queued" }).waitFor();
+    return { ...said, fresh };
+  },
+
+  /** Replies to a STAT. If somebody else answers it first, only Send is left. */
+  async reply(key, text, answer) {
+    await phone.page.locator(`.message[data-key="${key}"]`).getByRole("button", { name: "Reply to this message" }).click();
+    await phone.field.fill(text);
+    const name = answer === "decline" ? /^Send( and pass it on| without taking it)?$/ : /^Send( and take it)?$/;
+    const send = phone.page.getByRole("button", { name });
+    await send.click({ trial: true });
+    const said = await audience();
+    const answered = (await send.innerText()).includes("Send and");
+    await send.click();
+    await own(text).locator(".status", { hasNotText: "Queued" }).waitFor();
+    return { ...said, answered };
   },
 
   async recall(name, text) {
     await phone.open(name);
-    await phone.message(text).getByRole("button", { name: "More actions" }).click();
+    await own(text).getByRole("button", { name: "More actions" }).click();
     await phone.tap("Recall");
     return true;
   },
@@ -73,6 +97,8 @@ const steps = {
     if (name) await phone.open(name);
     const earlier = phone.page.locator(".timeline button", { hasText: "Show earlier messages" });
     while (await earlier.isVisible()) await earlier.evaluateAll((buttons) => buttons[0]?.click());
+    const outdated = phone.page.locator(".message button", { hasText: "Show the outdated text" });
+    await outdated.evaluateAll((buttons) => buttons.forEach((button) => button.click()));
     return phone.page.locator(".message").evaluateAll(rowsOf);
   },
 

@@ -1,0 +1,196 @@
+"""What the people of a hospital day were shown and did. Times are in seconds."""
+import collections
+import math
+from dataclasses import dataclass, field
+
+LAST_RESORT = "#switchboard"  # It is also the fallback for pages.
+UNNAMED = "?"
+SLACK_S = 1.0  # How long a change may take to reach another shard after it was confirmed.
+WAIT_S = 60.0  # How long a page may wait for a phone during outages.
+LATE_S = 5.0  # How long after it is due the cluster may act, outside an outage.
+
+
+@dataclass
+class Step:
+    """A line of a trace, at the cluster's time."""
+    kind: str
+    name: str
+    time: float
+
+
+@dataclass
+class Call:
+    """A telephone rang."""
+    address: str
+    time: float
+    says: str
+
+
+@dataclass
+class Message:
+    token: str  # A word in its text that no other message has.
+    sender: str
+    to: str  # A user, #team, #group-... or %role.
+    lane: str
+    written: float
+    answered: float = math.inf  # When the sender had the cluster's answer, at the latest.
+    accepted: bool = False
+    taken_back: bool = False  # The sender recalled or closed it.
+    handled: bool = False  # It was the latter.
+    also: list[str] = field(default_factory=list)  # People outside the team whom the composer named.
+    id: str = ""
+    from_system: bool = False  # Its sender learns only whether it was accepted.
+    matter: str = ""  # A system's correction or resend has that of the page which it follows.
+    released: bool = False  # It was written before the upgrade, so a correction may end it.
+    restores: int = 0  # How many had happened before it was written.
+    at_risk: bool = False  # A restore may have made the cluster forget it.
+
+    # Its place in a thread.
+    below: str = ""  # The token of the message whose thread it may continue.
+    is_reply: bool = False  # Its writer chose that message, so it certainly does.
+    listed: list[str] = field(default_factory=list)  # Whom the composer named in place of an address.
+    forwarded_to: str = ""
+    brings: list[str] = field(default_factory=list)  # The replies that the forwarder had, except a team's.
+    answer: str = ""  # It went with an "acknowledge" or "decline" of its page.
+
+    # What a person who sent it was last shown.
+    refused: bool = False
+    planned: list[str] = field(default_factory=list)  # Who could read it, as the composer said.
+    delayed: bool = False  # No device had taken it in time.
+    missed: list[str] = field(default_factory=list)  # Whom it did not reach, or UNNAMED for each of them.
+    acknowledged_by: str = ""
+    notice_only: bool = False
+    overdue: bool = False  # Or closed.
+    withdrawn: bool = False  # It is recalled, or closed by its sender.
+    unread_by: list[str] = field(default_factory=list)  # From whom a recall has kept it.
+    # These are None if the device is not asked for them, or is too old to show them.
+    declined_by: list[str] | None = None
+    forwards: dict[str, bool] | None = None  # To whom it was forwarded, and whether they have read it.
+    rings: list[tuple[str, str]] | None = None  # Each address and outcome of a call that was ever shown.
+
+    # What the help desk saw and did.
+    escalated: bool = False
+    notified: list[str] = field(default_factory=list)  # Whose devices stored a notice, as its trace says.
+    alarmed: bool = False  # It was once listed as overdue while the alarm was on,
+    alarm: bool = False  # and it still is.
+    closing: bool = False  # It asked to close it,
+    closed: bool = False  # and that was confirmed.
+    ended: float = math.inf
+    ended_by: list[str] = field(default_factory=list)  # Whose acknowledgements counted.
+    steps: list[Step] = field(default_factory=list)
+    traced: float = 0  # When the steps were read.
+
+    def first(self, kind: str, name: str = "") -> float:
+        return min((step.time for step in self.steps if step.kind == kind and name in ("", step.name)),
+                   default=math.inf)
+
+    def is_recalled(self) -> bool:
+        return self.taken_back and not self.handled
+
+
+@dataclass
+class Copy:
+    """A message with its text on a device."""
+    token: str
+    user: str
+    device: str
+    shown: bool = False  # The person was shown the text,
+    acknowledged: bool = False  # and then acknowledged it.
+    read: bool = False  # The device marked it as read.
+    kept: bool = True
+    declined: float = math.inf  # When the person did that.
+    closed: bool = False  # It says that it was closed.
+    as_text: bool = False  # Release 0.3.0 shows what is passed on as a message from whoever did that.
+    by_notice: bool = False  # The person was shown it, and acknowledged a notice that may be about it.
+    passed: bool = False  # It says who passed it on.
+
+
+@dataclass
+class Notice:
+    """A person was shown that a page was sent, but not its text. The app's notices are not parsed."""
+    user: str
+    sender: str = ""
+    time: float = 0
+    replaces: bool = False  # It says only that a result has been corrected.
+
+
+@dataclass
+class Case:
+    """A message, with all that people had of it."""
+    message: Message
+    copies: list[Copy]
+    notified: set[str]  # Who was shown a notice that may be about it,
+    surely_notified: set[str]  # and who has one that can be about no other.
+    earlier: list["Case"] = field(default_factory=list)  # Of the same matter.
+    later: list["Case"] = field(default_factory=list)
+    thread: list["Case"] = field(default_factory=list)  # The page and its replies, including this one.
+    role_pages: list["Case"] = field(default_factory=list)  # Those that it may answer without naming them.
+
+    def may_be_stat(self) -> bool:
+        """The correction of an open STAT is raised to one."""
+        return any(each.message.lane == "stat" for each in [self, *self.earlier])
+
+    def holders(self) -> set[str]:
+        return {copy.user for copy in self.copies}
+
+    def takers(self) -> set[str]:
+        return {copy.user for copy in self.copies if copy.acknowledged}
+
+
+@dataclass
+class Span:
+    """A member joins between `asked` and `begun`, and leaves between `ending` and `ended`."""
+    member: str
+    asked: float
+    begun: float
+    ending: float = math.inf
+    ended: float = math.inf
+
+
+class Roster:
+    """Who was what, and when. A key is an address, "cover ADDRESS", "ring ADDRESS", "number USER", "away",
+    "left", "off duty", "switched off", "new phone", "locked", "outage", "bridge down" or "wrong clock"."""
+
+    def __init__(self) -> None:
+        self.spans: dict[str, list[Span]] = collections.defaultdict(list)
+
+    def add(self, key: str, member: str, asked: float = 0, begun: float = 0, until: float = math.inf) -> None:
+        self.spans[key].append(Span(member, asked, begun, until, until))
+
+    def remove(self, key: str, member: str, asked: float, done: float) -> None:
+        for span in self.spans[key]:
+            if span.member == member and span.asked <= done:
+                span.ending, span.ended = min(span.ending, asked), min(span.ended, done)
+
+    def possibly(self, key: str, start: float, end: float) -> set[str]:
+        return {span.member for span in self.spans[key]
+                if span.asked - SLACK_S <= end and start <= span.ended + SLACK_S}
+
+    def certainly(self, key: str, start: float, end: float) -> set[str]:
+        return {span.member for span in self.spans[key]
+                if span.begun + SLACK_S <= start and end <= span.ending}
+
+    def after_calm(self, start: float, length_s: float) -> float:
+        """The end of the first period of this length, from `start` on, in which all servers ran."""
+        for span in sorted(self.spans["outage"] + self.spans["bridge down"], key=lambda span: span.asked):
+            if span.asked <= start + length_s:
+                start = max(start, span.ended + SLACK_S)
+        return start + length_s
+
+    def people(self, address: str, start: float, end: float) -> set[str]:
+        return self.possibly(address, start, end) if address[0] in "#%" else {address}
+
+    def covers(self, address: str, start: float, end: float) -> set[str]:
+        """The addresses that an escalation can reach. A role's steps are not followed further."""
+        found = self.possibly(f"cover {address}", start, end)
+        while address[0] != "%":
+            more = {each for cover in found for each in self.possibly(f"cover {cover}", start, end)} - found
+            if not more:
+                break
+            found |= more
+        return found | {LAST_RESORT}
+
+
+def absent(message: Message, roster: Roster, since: float = math.inf) -> set[str]:
+    """Who may have had no phone while the message waited."""
+    return roster.possibly("away", min(since, message.written), message.answered + WAIT_S)

@@ -1,0 +1,97 @@
+"""Who may read a message, and whom replies and forwards must reach (docs/developer/threads.md)."""
+import math
+from collections.abc import Iterator
+
+from records import LAST_RESORT, Case, Roster, absent
+
+
+def audience(case: Case, roster: Roster) -> set[str]:
+    """To whom its sender or the cluster may give it."""
+    message = case.message
+    to, start, end = message.to, message.written, message.answered
+    if message.listed:
+        return set(message.listed)
+    if to.startswith("#group-"):
+        return roster.people(to, start, end) | set(message.also)
+    if message.escalated or case.may_be_stat():
+        end = max(end, message.ended)  # It follows new members and holders while it is open.
+    addresses = {to, *roster.covers(to, start, end)} if message.escalated else {to}
+    if message.from_system and to in absent(message, roster):
+        addresses.add(LAST_RESORT)
+    people = set(message.also).union(*(roster.people(each, start, end) for each in addresses))
+    return people.union(*(entitled(earlier, roster) for earlier in case.earlier[-1:]))
+
+
+def entitled(case: Case, roster: Roster) -> set[str]:
+    """Who may read it: its audience, and those to whom a device may pass it on."""
+    message, page, people = case.message, case.thread[0], audience(case, roster)
+    is_team_only = message.to[0] == "#" and page.message.sender not in {message.sender, *people}
+    if message.to.startswith("#group-") or is_team_only:
+        return people
+    for reply in case.thread:
+        if reply.message.answered > message.written and reply.message.to[0] != "#":
+            people |= audience(reply, roster)
+    if page.may_be_stat():
+        people |= audience(page, roster)
+    forwards = [reply.message for role_page in page.role_pages for reply in role_page.thread]
+    return people | {forward.forwarded_to for forward in forwards if forward.answered > message.written}
+
+
+def reader_faults(case: Case, roster: Roster) -> Iterator[str]:
+    """Nobody read what was not meant for them."""
+    message, allowed = case.message, entitled(case, roster)
+    for copy in case.copies:
+        if copy.user not in allowed:
+            yield f"misdirected: to {copy.device}"
+        elif copy.device in roster.certainly("locked", message.written, math.inf):
+            yield f"misdirected: to {copy.device} after its lock"
+        elif copy.user in message.unread_by and (copy.read or copy.kept):
+            yield f"misdirected: {copy.device} has read or kept it, unlike what its recall says"
+
+
+def list_faults(case: Case, roster: Roster) -> Iterator[str]:
+    """The composer lists only the thread's people, and never leaves out whoever asked."""
+    message, page = case.message, case.thread[0].message
+    if not message.listed:
+        return
+    people = {message.forwarded_to}
+    for other in case.thread:
+        if other is not case and other.message.written < message.answered:
+            people |= {other.message.sender, *audience(other, roster)}
+    if strangers := set(message.listed) - people:
+        yield f"misdirected: its composer lists {sorted(strangers)}, who are not in the thread"
+    if not page.from_system and page.sender not in (message.sender, *message.listed):
+        yield "lost: its composer leaves out the page's sender"
+
+
+def follow_up_faults(case: Case, roster: Roster) -> Iterator[str]:
+    """Whoever first takes a STAT also gets what its sender has written below it."""
+    message, page = case.message, case.thread[0].message
+    if not message.is_reply or message.sender != page.sender or not message.accepted or message.taken_back:
+        return
+    away = roster.possibly("away", page.written, math.inf)
+    if page.to.startswith("#group-") or page.taken_back or page.closing or page.sender in away:
+        return
+    for taker in set(page.ended_by[:1]) - away - case.holders() - {page.sender}:
+        if message.answered < page.first("acknowledged") < math.inf:
+            yield f"lost: it did not reach {taker}, who took its page"
+
+
+def forward_faults(case: Case, roster: Roster) -> Iterator[str]:
+    """A forward brings the page and its thread. What the page's sender reads of it is true."""
+    message, page, reader = case.message, case.thread[0], case.message.forwarded_to
+    for person, has_read in (message.forwards or {}).items():
+        if person not in {reply.message.forwarded_to for reply in case.thread}:
+            yield f"forward: its sender reads of one to {person}, which nobody made"
+        elif has_read and person not in case.holders():
+            yield f"forward: its sender reads that {person} has read it, who never had it"
+    if reader not in case.holders() or page.message.is_recalled() or page.later:
+        return
+    away = roster.possibly("away", page.message.written, math.inf)
+    for part in case.thread:
+        is_due = part is page or (part.message.token in message.brings and not part.message.is_recalled())
+        if is_due and reader not in {part.message.sender, *part.holders()}:
+            yield f"forward: {reader} got it without {part.message.token}"
+    sender, told = page.message.sender, page.message.forwards
+    if told is not None and not away & {sender, message.sender} and reader not in {sender, *told}:
+        yield "forward: the page's sender was not told"
