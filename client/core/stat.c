@@ -499,7 +499,17 @@ void wp_stat_prepare(
     }
 }
 
-/* The STAT itself or, for a notice, its text if that has been shown here. Otherwise NULL. */
+static bool has_taker(const Wp__HomeStat *stat, const char *person)
+{
+    for (size_t i = 0; i < stat->n_takers; i++) {
+        if (strcmp(stat->takers[i]->name, person) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* The STAT itself or, for a notice, its text if that was shown here before the answer. Otherwise NULL. */
 static const Wp__HomeMessage *text_find(struct wp_core *core, const Wp__HomeMessage *message)
 {
     const Wp__HomeStat *stat = message->stat;
@@ -508,6 +518,9 @@ static const Wp__HomeMessage *text_find(struct wp_core *core, const Wp__HomeMess
     char person[WP_NAME_SIZE_MAX + 1];
     if (!stat->cover_sender[0]) {
         return message;
+    }
+    if (stat->acknowledged_here && !has_taker(stat, core->identity.user)) {
+        return NULL;
     }
     if (wp_message_find(core, stat->cover_sender, wp_binary_slice(stat->cover_id), &row, &text, person)) {
         return NULL;

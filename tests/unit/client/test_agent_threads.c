@@ -443,6 +443,23 @@ static void the_thread_of_an_unverified_page_includes_its_sender(void **state)
     assert_non_null(found(ann, "Forwarded"));
 }
 
+static void a_restore_does_not_turn_an_acknowledged_notice_into_a_taken_page(void **state)
+{
+    (void)state;
+    page("stat", "pulse");
+    page_release(cat, 1, "overdue");
+    page_release(cat, -1, "overdue");
+    rig_act(cat, "acknowledge");
+    assert_false(cluster.opened);
+    ask(cat, json_pack("{s:s, s:s}", "do", "read", "chat", "@ann"));
+    rig->epoch = rig->now_ms / 1000;
+    rig_down(cat);
+    rig_up(cat);
+    rig_run(rig);
+    assert_false(cluster.opened);
+    assert_null(at(found(ann, "pulse"), "takers"));
+}
+
 static void a_second_taker_is_added(void **state)
 {
     (void)state;
@@ -1019,6 +1036,7 @@ int main(void)
         TEST(a_stat_that_quotes_a_page_does_not_go_to_its_covers),
         TEST(whoever_is_forwarded_a_stat_sees_that_its_sender_closed_it),
         TEST(the_thread_of_an_unverified_page_includes_its_sender),
+        TEST(a_restore_does_not_turn_an_acknowledged_notice_into_a_taken_page),
         TEST(a_second_taker_is_added),
         TEST(the_text_takes_the_place_of_its_notice),
         TEST(a_notice_makes_a_text_ring_that_came_before_it),
