@@ -394,7 +394,8 @@ class Browser:
                 self.as_text.add(key)
         elif is_new and "Notice from the Wardpost service" in row["text"]:
             self.notices.append(Notice(self.user, replaces=REPLACED in row["text"]))
-        if ((key in self.answerable and f"Acknowledged by {self.names[self.user]}" in row["text"])
+        own_answer = f"Acknowledged by {self.names[self.user]}|Your acknowledgement could not be passed on"
+        if ((key in self.answerable and re.search(own_answer, row["text"]))
                 or (key in self.by_notice and f"acknowledged by {self.names[self.user]}" in row["text"])):
             self.acknowledged.add((key, self.texts[key]))
         if is_new and row["open"] and (answer := reaction(self.seed, token or key, self.user)):

@@ -288,7 +288,7 @@ class Screen(Browser):
     """Ann's app, with one STAT to Bob. Another thread opens another conversation after a send if it can."""
 
     def __init__(self, send_fails, after_recall):
-        self.user, self.device, self.names = "ann", "ann-1", {"bob": "Bob Staff"}
+        self.user, self.device, self.names = "ann", "ann-1", {"ann": "Ann Staff", "bob": "Bob Staff"}
         self.rows, self.texts, self.notices, self.answerable, self.by_notice = {}, {}, [], set(), set()
         self.busy, self.mishaps, self.version = threading.RLock(), [], None
         self.send_fails, self.after_recall, self.chat, self.text = send_fails, after_recall, None, ""
