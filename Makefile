@@ -98,6 +98,7 @@ screenshots: build ## every screen of the web app into build/screenshots, and th
 	@tools/setup test
 	@node client/web/test/screenshots.mjs
 	@WP_SCREENSHOTS="$(CURDIR)/build/screenshots" tools/test-web console
+	@cp build/screenshots/console-cluster.png build/screenshots/console-trace.png docs/images
 
 check: ## unit tests, layers and the simulator in the release build (AREA=router: build and run one folder of tests/unit, or sim)
 	@tools/setup test
