@@ -8,6 +8,7 @@
 
 #include "base/error.h"
 #include "cluster/meta/meta_inner.h"
+#include "cluster/meta/time_correction.h"
 
 #define GENERATION_MAX 0xFFFFu
 #define REACTORS_MAX 64u
@@ -565,6 +566,9 @@ static int apply_policy(
     }
     for (uint32_t i = 0; i < roster->policy_count; i++) {
         policy = strcmp(roster->policies[i].key, command->key) == 0 ? &roster->policies[i] : policy;
+    }
+    if (policy && roster->feature_level >= 4 && wp_time_correction_is_stale(policy, command->value)) {
+        return WP_E_EXISTS;
     }
     if (!command->value[0]) {
         if (policy) {

@@ -4,6 +4,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 
 Wp__CommandTimeSet wp_time_correction_read(const struct wp_roster *roster)
 {
@@ -22,4 +23,10 @@ void wp_time_correction_format(const Wp__CommandTimeSet *correction, char ret_te
 {
     (void)snprintf(ret_text, WP_POLICY_VALUE_SIZE, "%" PRIu64 " %" PRId64 " %" PRIu64, correction->number,
         correction->total_ms, correction->time_ms);
+}
+
+bool wp_time_correction_is_stale(const struct wp_roster_policy *policy, const char *text)
+{
+    return strcmp(policy->key, WP_TIME_CORRECTION_KEY) == 0 && strcmp(policy->value, text) != 0 &&
+           strtoull(text, NULL, 10) <= strtoull(policy->value, NULL, 10);
 }

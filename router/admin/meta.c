@@ -78,6 +78,7 @@ static const char *sentence_of(const struct change *change)
         {WP_META_REPLICATION, WP_E_DENIED,
             "too few routers are active for so many copies; add routers first"},
         {WP_META_GATEWAY_LIST, WP_E_EXISTS, "a newer gateway list was published meanwhile; try again"},
+        {WP_META_POLICY, WP_E_EXISTS, "the time was set meanwhile; see wardpostctl cluster status"},
         {WP_META_GATEWAY_REVOKE, WP_E_NOT_FOUND, "gateway not found; see wardpostctl gateway list"},
     };
     for (size_t i = 0; i < sizeof(rows) / sizeof(*rows) && !change->change.unknown; i++) {

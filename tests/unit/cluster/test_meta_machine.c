@@ -11,6 +11,7 @@
 
 #include "base/error.h"
 #include "base/prng.h"
+#include "cluster/meta/time_correction.h"
 #include "router/reactor/policy.h"
 #include "tests/support/sim_store/sim.h"
 #include "tests/unit/cluster/meta_fixture.h"
@@ -302,6 +303,20 @@ static void test_gateways_level_and_policy(void **state)
     assert_int_equal(meta_roster(f)->policy_count, 1);
 }
 
+/* A router that has missed a correction plans another with the same number. */
+static void test_a_correction_of_the_time_is_replaced_only_by_a_later_one(void **state)
+{
+    struct meta_fixture *f = *state;
+    meta_bootstrap(f, 3, 3);
+    assert_int_equal(level(f, 4), WP_OK);
+    assert_int_equal(policy(f, WP_TIME_CORRECTION_KEY, "1 60000 1700000000000"), WP_OK);
+    assert_int_equal(policy(f, WP_TIME_CORRECTION_KEY, "1 60000 1700000000000"), WP_OK);
+    assert_int_equal(policy(f, WP_TIME_CORRECTION_KEY, "1 90000 1700000005000"), WP_E_EXISTS);
+    assert_int_equal(policy(f, WP_TIME_CORRECTION_KEY, "2 20000 1700000009000"), WP_OK);
+    assert_int_equal(policy(f, WP_TIME_CORRECTION_KEY, "1 60000 1700000000000"), WP_E_EXISTS);
+    assert_int_equal(wp_time_correction_read(meta_roster(f)).total_ms, 20000);
+}
+
 /* The limits of a new cluster come with its first entry. */
 static int gateway_list(struct meta_fixture *f, uint64_t serial, const char *bytes)
 {
@@ -541,6 +556,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_wanted_replicas_change_one_by_one, setup, teardown),
         cmocka_unit_test_setup_teardown(test_a_dead_node_is_replaced, setup, teardown),
         cmocka_unit_test_setup_teardown(test_gateways_level_and_policy, setup, teardown),
+        cmocka_unit_test_setup_teardown(
+            test_a_correction_of_the_time_is_replaced_only_by_a_later_one, setup, teardown),
         cmocka_unit_test_setup_teardown(test_contradicting_rows_never_harm_a_start, setup, teardown),
         cmocka_unit_test_setup_teardown(test_texts_that_do_not_fit_are_refused, setup, teardown),
         cmocka_unit_test_setup_teardown(test_crash_and_replay_lead_to_the_same_roster, setup, teardown),
