@@ -112,7 +112,10 @@ bool wp_clock_known(struct wp_reactor *reactor)
     if (clock_of(reactor)->known || roster->node_count == 0) {
         return true;
     }
-    uint32_t nodes = 0, heard = 1, known = 1; /* the last two with our own */
+    if (reactor->config.self == 0) {
+        return false; /* It has not been admitted, so it hears nobody although the others run. */
+    }
+    uint32_t nodes = !wp_roster_node(roster, reactor->config.self), heard = 1, known = 1; /* with our own */
     for (uint32_t i = 0; i < roster->node_count; i++) {
         const struct wp_roster_node *node = &roster->nodes[i];
         const struct node_report *report = wp_report_of(reactor, node->number);

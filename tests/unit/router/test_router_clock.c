@@ -318,6 +318,27 @@ static void test_a_router_with_the_only_copies_continues_the_time_of_the_other(v
     wp_roster_release(&cluster.roster);
 }
 
+/* Its time would otherwise become the cluster's as soon as it leads a shard, and expire messages. */
+static void test_a_new_router_keeps_no_time_until_it_has_joined(void **state)
+{
+    (void)state;
+    static struct cluster cluster;
+    cluster_begin(&cluster, 1);
+    cluster.reactor.config.self = 0;
+    wall_ahead_ms = DAY_MS;
+    pass(&cluster, 25, false);
+    pass(&cluster, 60000, false);
+    wall_ahead_ms = 0;
+    cluster.reactor.config.self = 2; /* A leader's message tells it before the roster does. */
+    pass(&cluster, 25, false);
+    assert_false(wp_clock_known(&cluster.reactor));
+    cluster.reports[0] =
+        (struct node_report){.node = 1, .at_ms = boot_ms, .has_offset = true, .elapsed_ms = START_MS + boot_ms};
+    cluster.reactor.report_count = 1;
+    assert_int_equal(pass(&cluster, 25, false), 0);
+    wp_roster_release(&cluster.roster);
+}
+
 /* Of two routers either serves its shards alone, for as long as the other one is down. */
 static void test_one_of_two_routers_waits_only_briefly_for_the_other(void **state)
 {
@@ -392,6 +413,7 @@ int main(void)
         cmocka_unit_test(test_a_step_is_made_once_although_the_clocks_have_moved_again),
         cmocka_unit_test(test_a_needless_correction_that_the_shards_make_is_followed),
         cmocka_unit_test(test_a_router_with_the_only_copies_continues_the_time_of_the_other),
+        cmocka_unit_test(test_a_new_router_keeps_no_time_until_it_has_joined),
         cmocka_unit_test(test_one_of_two_routers_waits_only_briefly_for_the_other),
         cmocka_unit_test(test_time_goes_on_beside_one_wrong_clock),
         cmocka_unit_test(test_a_router_that_is_left_alone_trusts_its_clock_again)};
