@@ -16,6 +16,7 @@
 #include "base/error.h"
 #include "base/try.h"
 #include "router/state/machine_inner.h"
+#include "router/state/paging/held.h"
 #include "router/state/users.h"
 
 /* After a step back, the last minute keeps its pace. What lies between it and the new time is compressed into
@@ -347,9 +348,12 @@ static int traces_retime(const struct retiming *retiming)
         return WP_E_NOMEM;
     }
     int error = WP_OK;
-    for (const struct wp_trace *trace = TAILQ_FIRST(&retiming->machine->traces.all); trace && !error;
+    for (struct wp_trace *trace = TAILQ_FIRST(&retiming->machine->traces.all); trace && !error;
         trace = TAILQ_NEXT(trace, all)) {
         error = trace_retime(*retiming, trace, iter);
+        if (interval_map(retiming, wp_page_text_needed_ms(&trace->page)) <= (uint64_t)retiming->now_ms) {
+            wp_held_drop(retiming->machine, trace); /* Its time has run out since the last entry. */
+        }
     }
     wp_state_iter_destroy(&iter);
     return error;

@@ -926,6 +926,16 @@ static void the_text_outlasts_a_step_forward(void **state)
     assert_int_equal(fixture_rows(&f, WP_KEY_HELD), 0);
 }
 
+static void a_correction_that_ends_the_minute_deletes_the_text(void **state)
+{
+    (void)state;
+    struct page page = SENT("bob", STAT);
+    acknowledge("bob", &page);
+    f.time_ms += MINUTE_MS;
+    time_step(HOUR_MS);
+    assert_int_equal(fixture_rows(&f, WP_KEY_HELD), 0);
+}
+
 static void a_page_stands_while_it_is_answered_or_under_way(void **state)
 {
     (void)state;
@@ -1320,6 +1330,7 @@ int main(void)
         TEST(a_raised_lane_is_not_refused_for_the_stat_limit),
         TEST(the_text_is_kept_for_a_minute_after_an_answer),
         TEST(the_text_outlasts_a_step_forward),
+        TEST(a_correction_that_ends_the_minute_deletes_the_text),
         TEST(a_page_stands_while_it_is_answered_or_under_way),
         TEST(an_end_in_the_second_of_a_start_is_doubted_if_another_alarm_lacks_one),
         TEST(an_end_with_its_last_observation_is_doubted_only_for_a_day_after_another),
