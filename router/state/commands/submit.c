@@ -354,6 +354,16 @@ static int check_id_time(struct wp_machine *machine, struct submit *submit)
     return made_ms <= machine->time_ms + WP_SEEN_AHEAD_MAX_MS ? WP_OK : WP_E_ID_IN_FUTURE;
 }
 
+/* Only its page takes a message to a role's holder, and a page that was refused never does. Such pages exist
+ * from feature level 4. */
+static int check_role_retry(struct wp_machine *machine, struct submit *submit)
+{
+    if (!submit->envelope.header->to_role) {
+        return WP_OK;
+    }
+    return wp_stat_earlier_refusal(machine, submit->envelope.header);
+}
+
 /* By how many quarters it may exceed a bound of the whole shard, so that no lower lane can shut it out. */
 static uint32_t reserve_quarters(const struct wp_machine *machine, Wp__Lane lane)
 {
@@ -504,6 +514,7 @@ static const submit_check checks[] = {
     check_recipient,
     check_ttl,
     check_id_time,
+    check_role_retry,
     check_seen_room,
     check_sealed,
     check_rate,

@@ -267,6 +267,21 @@ int wp_stat_pass_on(struct wp_machine *machine, const Wp__Header *header, int re
     return wp_stat_hold(machine, header, envelope, parts);
 }
 
+int wp_stat_earlier_refusal(const struct wp_machine *machine, const Wp__Header *header)
+{
+    char address[WP_ADDRESS_SIZE];
+    struct wp_page_head head;
+    if (!head_of(machine, header, WP_OK, address, &head)) {
+        return WP_OK;
+    }
+    const struct wp_trace *trace = wp_trace_find(machine, &head);
+    if (!trace || !trace->page.head.is_unrouted || trace->step_count == 0 ||
+        trace->steps[0].kind != WP_STEP_REJECTED) {
+        return WP_OK;
+    }
+    return trace->steps[0].refusal.error;
+}
+
 bool wp_stat_started(const struct wp_machine *machine, const Wp__Header *header)
 {
     char address[WP_ADDRESS_SIZE];

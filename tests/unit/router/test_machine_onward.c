@@ -536,6 +536,27 @@ static void a_routine_page_is_traced_at_once_if_its_lane_is_shown(void **state)
     assert_non_null(wp_trace_newest(f.machine, page.id));
 }
 
+static void a_retry_is_not_accepted_for_a_role_that_it_would_never_reach(void **state)
+{
+    (void)state;
+    Wp__CommandRole command = WP__COMMAND_ROLE__INIT;
+    command.role = wp_lend_text("cardio");
+    command.action = WP__COMMAND_ROLE__ACTION__ADD;
+    assert_int_equal(send_to("%cardio"), WP_E_UNKNOWN_RECIPIENT);
+    assert_int_equal(apply(WP_COMMAND_ROLE, &command.base), WP_OK);
+    assert_int_equal(submit("%cardio", ""), WP_E_UNKNOWN_RECIPIENT);
+    assert_string_equal(after(0), "COVERED sue");
+    assert_int_equal(queued("sue", page.lane), 1);
+
+    page.lane = WP__LANE__STAT;
+    page.refusal = WP_E_INVALID;
+    assert_int_equal(send_to("%cardio"), WP_E_INVALID);
+    fixture_restart(&f);
+    page.refusal = WP_OK;
+    assert_int_equal(submit("%cardio", ""), WP_E_INVALID);
+    assert_int_equal(send_to("%cardio"), WP_OK);
+}
+
 static void a_page_that_expires_at_a_roles_step_goes_onward(void **state)
 {
     (void)state;
@@ -1028,6 +1049,7 @@ int main(void)
         TEST(a_deferred_page_can_start_in_the_entry_that_accepts_it),
         TEST(deferred_pages_reach_the_fallback_before_a_later_page),
         TEST(a_routine_page_is_traced_at_once_if_its_lane_is_shown),
+        TEST(a_retry_is_not_accepted_for_a_role_that_it_would_never_reach),
         TEST(a_page_that_expires_at_a_roles_step_goes_onward),
         TEST(a_roles_page_outlives_a_short_time_to_live_at_the_last_resort),
         TEST(a_vacant_role_without_a_last_resort_still_refuses_the_page),
