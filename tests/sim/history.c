@@ -162,7 +162,6 @@ void sim_history_show(uint32_t device, const uint8_t id[WP_UUID_SIZE], uint64_t 
     }
     *last = message->number + 1 > *last ? message->number + 1 : *last;
     message->surfaced |= bit;
-    message->accepted_ms = accepted_ms;
     shown_count++;
 }
 

@@ -32,7 +32,7 @@ struct sim_message {
     uint64_t acknowledged;            /* devices of people who said so with any of theirs */
     uint32_t place;                   /* in the order of sending */
     uint16_t receipts[SIM_USERS_MAX]; /* packet identifier of each person's receipt; 0: none came */
-    uint64_t accepted_ms;             /* as a device saw it; 0: none did */
+    uint64_t accepted_ms;             /* The elapsed time of the first shard that accepted it, or 0. */
     bool before_recovery;             /* It was first sent in an earlier epoch. */
     bool is_routine;                  /* By its lane. */
     bool is_page;                     /* It is a STAT for somebody other than its sender. */

@@ -13,6 +13,7 @@
 #include "router/state/machine_inner.h"
 #include "router/state/paging/paging.h"
 #include "router/state/users.h"
+#include "tests/sim/clocks.h"
 #include "tests/sim/cluster.h"
 #include "tests/sim/orders.h"
 #include "tests/sim/ports.h"
@@ -60,6 +61,7 @@ static struct {
     struct phone *granted; /* Enrols next. */
     bool grant_sure;       /* Its grant was accepted, and no attempt can still arrive. */
     uint64_t next_us;
+    uint64_t reused_index, reused_ms;   /* The last reuse of the name, in elapsed time (clocks.h). */
     uint64_t indexes[SIM_SHARDS + 1];   /* Newest entry of each shard. */
     uint64_t outbox_us[SIM_SHARDS + 1]; /* When that entry left items in the outbox; 0 if it left none. */
     uint32_t phone_count;
@@ -350,8 +352,11 @@ static void row_look(
     const struct sim_message *message = sim_history_find(row->id);
     WP_ASSERT(message);
     bool fanned_out = message->team && sim_cluster.plain_to_teams;
-    uint64_t dated_ms = fanned_out ? message->accepted_ms : wp_uuid7_time_ms(message->id);
-    if (view->deactivated || (dated_ms && dated_ms < mailbox->reused_ms)) {
+    bool is_older = wp_uuid7_time_ms(message->id) < mailbox->reused_ms;
+    if (fanned_out) {
+        is_older = view->index >= holder.reused_index && message->accepted_ms < holder.reused_ms;
+    }
+    if (view->deactivated || is_older) {
         sim_breach("I12", "message %u for a user who left waits in the mailbox", message->place);
     }
     uint64_t owed = 0, usable = view->phones & ~view->locked;
@@ -406,6 +411,10 @@ void sim_holder_look(const struct wp_machine *machine, uint64_t index)
         .upgraded = machine->level >= 2,
         .off_duty = wp_machine_duty(machine, user_name).off_duty,
         .prompt = machine->level >= 3};
+    if (index > holder.view.index && holder.view.deactivated && !view.deactivated) {
+        holder.reused_index = index;
+        holder.reused_ms = sim_elapsed_ms(machine, machine->time_ms);
+    }
     uint64_t replaced = 0;
     for (uint32_t i = 0; i < mailbox->device_count; i++) {
         const struct wp_device *device = mailbox->devices[i];

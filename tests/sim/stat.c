@@ -98,11 +98,17 @@ static void alarms_look(const struct wp_machine *machine)
     shards[machine->shard].listed = 0;
     for (const struct wp_trace *trace = TAILQ_FIRST(&wp_machine_traces(machine)->active); trace;
         trace = TAILQ_NEXT(trace, active)) {
-        if (!trace->page.is_home || !wp_page_overdue(trace->page.state)) {
+        if (!trace->page.is_home) {
+            continue;
+        }
+        struct page *page = page_find(trace->page.head.id);
+        if (page) { /* A team's home may be behind the time of the shard that accepted a copy. */
+            page->accepted_ms = MIN(page->accepted_ms, sim_elapsed_ms(machine, machine->time_ms));
+        }
+        if (!wp_page_overdue(trace->page.state)) {
             continue;
         }
         shards[machine->shard].listed++;
-        struct page *page = page_find(trace->page.head.id);
         if (page) {
             page->listed_shard = machine->shard;
             page->listed_index = machine->applied_index;
@@ -327,6 +333,10 @@ static void acceptance_watch(
         /* A recovery applies a survivor's whole log, including entries that no router had applied. */
         sim_quiet_accepted(machine, header);
     }
+    struct sim_message *message = sim_history_find(header->message_id.data);
+    if (message && !message->accepted_ms && sim_effective()) {
+        message->accepted_ms = sim_elapsed_ms(machine, accepted_ms);
+    }
     page_watch(machine, header, accepted_ms, person);
 }
 
@@ -391,10 +401,7 @@ static bool may_inherit(const struct wp_machine *machine, const struct page *pag
 
 static void overdue_check(const struct wp_machine *machine, struct page *page, uint64_t at)
 {
-    /* A team's home may be behind the time of the shard that accepted a copy. */
-    bool is_due = has_waited(machine, page, DEADLINE_MS) ||
-                  (page->to.kind == WP_ADDRESS_TEAM &&
-                      sim_now_us() >= page->accepted_us + UINT64_C(1000) * DEADLINE_MS);
+    bool is_due = has_waited(machine, page, DEADLINE_MS);
     if (!is_due && !may_be_vacant(machine, page) && !may_inherit(machine, page) &&
         !sim_clocks_round_lost(machine, page->accepted_ms)) {
         sim_breach("I14", "the deadline of STAT %td fires early", page - pages);
