@@ -346,6 +346,22 @@ static struct wp_trace *row_trace(
     return wp_trace_of(machine, row->id, sender, mailbox->user, WP_CONTACT_NOTICE);
 }
 
+/* A role's STAT that has passed on from a removed device is a notice, which can be acknowledged. Returns NULL
+ * for any other row. */
+static struct wp_trace *rerouted_notice_trace(
+    const struct wp_machine *machine, const struct wp_mailbox *mailbox, const struct wp_row *row)
+{
+    if (machine->level < 4 || row->receipt_state != WP__RECEIPT_STATE__REFUSED) {
+        return NULL;
+    }
+    struct wp_slice sender = wp_intern_name(&machine->intern, row->sender);
+    struct wp_trace *trace = wp_trace_of(machine, row->id, sender, mailbox->user, WP_CONTACT_RECIPIENT);
+    if (!trace || !trace->page.target->has_holder || !wp_page_is_stat(&trace->page)) {
+        return NULL;
+    }
+    return trace;
+}
+
 bool wp_stat_lacks_text(const struct wp_machine *machine, const struct wp_mailbox *mailbox,
     const struct wp_device *device, const struct wp_row *row)
 {
@@ -372,6 +388,9 @@ int wp_stat_delivered(struct wp_machine *machine, const struct wp_mailbox *mailb
         return WP_OK;
     }
     struct wp_trace *trace = row_trace(machine, mailbox, row);
+    if (!trace) {
+        trace = rerouted_notice_trace(machine, mailbox, row);
+    }
     if (!trace) {
         return WP_OK;
     }

@@ -120,6 +120,7 @@ static void part_fill(Wp__KeyPart *part, char device[32], const char *user)
 }
 
 static const char *about_role = "";
+static Wp__Sealing sealing = WP__SEALING__DEVICE;
 
 /* Ann sends `page`, with held parts for the present phones of `planned`. `extra` follows the envelope. */
 static int send_raw(const char *address, const char *const *planned, struct wp_slice extra)
@@ -140,7 +141,7 @@ static int send_raw(const char *address, const char *const *planned, struct wp_s
     header.to_role = to.kind == WP_ADDRESS_ROLE;
     header.lane = page.lane;
     header.ttl_ms = page.ttl_ms;
-    header.sealing = WP__SEALING__DEVICE;
+    header.sealing = sealing;
     header.alert = wp_lend_bytes(body, alert_order ? WP_ALERT_SIZE : 0);
     header.alert_order = alert_order;
     header.about_role = wp_lend_text(about_role);
@@ -784,6 +785,25 @@ static void a_message_does_not_wait_for_a_locked_device_behind_a_notice(void **s
     assert_non_null(strstr(after(1), "RESEND bob"));
 }
 
+/* The page begins at level 3, so deliveries decide who has its text, as for any phone of release 0.2.0. */
+static void a_former_holders_new_phone_has_only_a_notice(void **state)
+{
+    (void)state;
+    sealing = WP__SEALING__GATEWAY;
+    send_to("%cardio", EVERYBODY);
+    sealing = WP__SEALING__DEVICE;
+    APPLY(level, 4);
+    assign("cardio", "dev", HOURS(1));
+    after(1);
+    phone_replace("bob");
+    assert_string_equal(after(1), "REFUSED bob stale-devices");
+    deliver("bob");
+    restart();
+    assert_int_equal(answer(WP_COMMAND_ACKNOWLEDGE, "bob", false), WP_OK);
+    assert_string_equal(after(0), "ACKNOWLEDGED bob unreadable");
+    assert_string_equal(after(DEADLINE_MS), "OVERDUE_ROLE cardio, COVERED desk");
+}
+
 static void a_cover_reads_a_persons_stat_unless_the_phone_is_new(void **state)
 {
     (void)state;
@@ -1177,6 +1197,7 @@ int main(void)
         TEST(large_teams_bring_few_requests),
         TEST(a_device_without_a_part_does_not_make_it_delivered),
         TEST(a_message_does_not_wait_for_a_locked_device_behind_a_notice),
+        TEST(a_former_holders_new_phone_has_only_a_notice),
         TEST(a_cover_reads_a_persons_stat_unless_the_phone_is_new),
         TEST(malformed_held_parts_refuse_nothing),
         TEST(held_parts_end_with_closing_expiry_or_the_shards_bound),
