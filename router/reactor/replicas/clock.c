@@ -28,6 +28,7 @@
 /* A router believes its own clock alone once that was not set, and no other was heard, for so long: it may be
  * set back at once, and those who know that it is wrong may be cut off for a moment. */
 #define CLOCK_SETTLED_MS 60000u
+#define CORRECTION_LATE_MS 120000 /* A router that runs has learnt of a correction by then. */
 #define SLEW_EVERY_MS 1000u /* Leader time that is ahead of the clocks loses a millisecond so often. */
 
 struct leader_clock {
@@ -242,7 +243,8 @@ static void clocks_follow(struct wp_reactor *reactor, uint64_t boot_ms)
 }
 
 /* A router that started by the clocks, and has seen no shard's time since, has made the step already. If the
- * clocks have moved again, that shows in its having reached the time to which the correction leads. */
+ * clocks have moved again, that shows in its having reached the time to which the correction leads, or
+ * being far beyond the one from which it was planned. A step that is wrongly left out comes from the shards. */
 static bool has_made_step(const struct wp_reactor *reactor, const Wp__CommandTimeSet *correction, int64_t step_ms)
 {
     int64_t time_ahead_ms = clock_of(reactor)->time_ahead_ms, ahead_ms;
@@ -254,7 +256,8 @@ static bool has_made_step(const struct wp_reactor *reactor, const Wp__CommandTim
         return false;
     }
     int64_t time_ms = (int64_t)wp_clock_boot_ms() + time_ahead_ms;
-    return time_ms + WP_CLOCK_AHEAD_MS_MAX >= (int64_t)correction->time_ms;
+    int64_t planned_ms = (int64_t)correction->time_ms - step_ms;
+    return time_ms + WP_CLOCK_AHEAD_MS_MAX >= planned_ms + MIN(step_ms, CORRECTION_LATE_MS);
 }
 
 static void correction_take(struct wp_reactor *reactor, const Wp__CommandTimeSet *correction)

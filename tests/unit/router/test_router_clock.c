@@ -285,6 +285,8 @@ static void test_a_step_is_made_once_although_the_clocks_have_moved_again(void *
     assert_int_equal(late_correction_take(0, HOUR_MS, 300000), 0); /* It started at the corrected time. */
     assert_in_range(late_correction_take(HOUR_MS, HOUR_MS, 300000), HOUR_MS - 1, HOUR_MS); /* It slews. */
     assert_int_equal(late_correction_take(30000, 30000, 30000), 30000); /* The delay exceeds the step. */
+    /* It started by clocks that had gone back by a part of the step. */
+    assert_int_equal(late_correction_take(HOUR_MS, 3 * HOUR_MS, 300000), 0);
 }
 
 /* Another router planned it by a time that was behind. Otherwise every deadline would wait for an hour. */
