@@ -67,7 +67,8 @@ struct item {
     uint64_t ended_ms, overdue_ms;     /* Of the notices to its sender. */
     uint32_t heard_end, heard_overdue; /* A bit for each of the sender's devices. */
     bool overdue_follows;              /* One of them first heard "overdue" after the end. */
-    bool ask_answered, unknown_alert;
+    bool ask_answered, unknown_alert, acknowledged;
+    uint32_t answered_after;       /* So many items had been published when it got its PUBACK. */
     uint64_t started_ms, since_ms; /* These and the next are from its home. */
     uint64_t correction;           /* Of that shard, when they were read. */
     bool has_deadline, escalated;
@@ -208,6 +209,8 @@ static void notice_take(const struct device *device, const struct wp_connection_
         item->heard_overdue |= bit;
     } else if (wp_slice_equal(notice->state, wp_text_slice("undelivered"))) {
         item->undelivered |= devices_of(notice->person);
+    } else if (wp_slice_equal(notice->state, wp_text_slice("acknowledged"))) {
+        item->acknowledged = true;
     }
     truth_check(item);
 }
@@ -217,6 +220,7 @@ static void puback_take(const struct wp_connection_event *event)
     struct item *item = event->user;
     sim_trace("item %td is answered: %s", item - world.items, wp_error_slug(event->error));
     item->state = event->code == 0 ? ACCEPTED : FAILED;
+    item->answered_after = world.item_count;
     item->unknown_alert = wp_connection_property(event, "wp-warning").size > 0 && !item->to;
     if (item->episode && event->code != 0) {
         item->episode->unsure = true;
@@ -402,13 +406,17 @@ static void monitor_step(void)
 }
 
 /* Whether a page may stay open although it is not its key's last: it is a STAT, or may have been raised to
- * one, and only lower lanes follow. */
+ * one, and only lower lanes follow. A STAT that overtook it, and has come and gone, does not count. */
 static bool may_outlast(const struct item *page)
 {
     bool has_stat = false;
     for (const struct item *item = world.items; item < world.items + world.item_count; item++) {
         if (item->episode != page->episode || item->unknown_alert) {
             continue; /* The sender was told that such a cancel ended nothing. */
+        }
+        bool is_gone = item < world.items + page->answered_after && item->acknowledged && item->ended_ms;
+        if (item > page && is_gone) {
+            continue;
         }
         if (item > page && (!item->to || item->lane == WP__LANE__STAT)) {
             return false;

@@ -16,6 +16,7 @@
 #include "tests/sim/cluster.h"
 #include "tests/sim/orders.h"
 #include "tests/sim/ports.h"
+#include "tests/sim/screens.h"
 #include "tests/sim/stat.h"
 #include "tests/sim/ward.h"
 
@@ -323,6 +324,9 @@ int __wrap_wp_stat_hold(
         sent->awaits_delivery = machine->level >= 4 && !sent->stat && header->sealing == WP__SEALING__GATEWAY;
         steps_expect(machine, sent, header);
     }
+    if (rota.present && parts.size > 0) {
+        sim_screens_hold(header->message_id.data, machine->shard);
+    }
     return __real_wp_stat_hold(machine, header, envelope, parts);
 }
 
@@ -439,6 +443,15 @@ static bool is_earlier_reader(const struct wp_page_head *head, int place)
     return *first_order_of(head, place) && *first_order_of(head, place) < head->alert_order;
 }
 
+static void team_round_note(const struct wp_machine *machine, const struct wp_page *page)
+{
+    uint32_t shards = 1U << machine->shard;
+    for (uint32_t i = 0; i < page->peer_count; i++) {
+        shards |= (uint32_t)!page->peers[i].for_covers << page->peers[i].shard;
+    }
+    sim_screens_round(page->head.id, shards);
+}
+
 typedef int trace_store_fn(struct wp_machine *, struct wp_trace *, const struct wp_step *);
 trace_store_fn __real_wp_trace_store, __wrap_wp_trace_store;
 int __wrap_wp_trace_store(struct wp_machine *machine, struct wp_trace *trace, const struct wp_step *step)
@@ -446,6 +459,9 @@ int __wrap_wp_trace_store(struct wp_machine *machine, struct wp_trace *trace, co
     struct sent *sent = sent_find(trace->page.head.id);
     if (step->kind == WP_STEP_ACCEPTED || step->kind == WP_STEP_ADDED) {
         turn_note(&trace->page.head, step->name);
+    }
+    if (rota.present && step->kind == WP_STEP_COVER && trace->page.target->has_members) {
+        team_round_note(machine, &trace->page);
     }
     if (sent && (step->kind == WP_STEP_DECLINED || step->kind == WP_STEP_NOTICE_ACKNOWLEDGED)) {
         sent->declined |= user_bit(step->name);

@@ -27,6 +27,7 @@ struct content {
     bool is_for_reader, is_for_holder; /* Of a replaced page, and of a role or its step. */
     bool replaces_copy;                /* It tells a recipient that their own copy cannot be shown. */
     bool is_late; /* It is for a reader, and comes after the minute for which a replacement keeps its text. */
+    bool is_early; /* It is of a round that could not wait for the text, which this shard still lacks. */
     uint32_t key_count;
     uint64_t key_ids[KEYS_MAX]; /* Of the owner's phones that can decrypt the page's text. */
 };
@@ -140,6 +141,8 @@ int __wrap_wp_mailbox_append(struct wp_machine *machine, struct wp_mailbox *mail
         Wp__Envelope *unpacked = wp__envelope__unpack(NULL, envelope.size, envelope.data);
         WP_ASSERT(unpacked && unpacked->header);
         content_read(content, unpacked, mailbox->user, machine->time_ms);
+        const struct wp_trace *trace = wp_trace_newest(machine, content->sight->id);
+        content->is_early = content->sight->outran_text && trace && !trace->held;
         wp__envelope__free_unpacked(unpacked, NULL);
     }
     return WP_OK;
@@ -153,6 +156,17 @@ void sim_screens_seal(const uint8_t *id, const uint64_t held[SIM_WARD_USERS], ui
     }
     sight->is_sealed = true;
     sight->fanned_out = fanned_out;
+}
+
+void sim_screens_hold(const uint8_t *id, uint32_t shard)
+{
+    sight_get(id)->text_shards |= 1U << shard;
+}
+
+void sim_screens_round(const uint8_t *id, uint32_t shards)
+{
+    struct sim_sight *sight = sight_get(id);
+    sight->outran_text = sight->outran_text || !(sight->text_shards & shards);
 }
 
 static bool has_stored_text(const struct owner *owner, const struct item *item)
@@ -186,8 +200,8 @@ void sim_screens_store(int place, uint32_t phone, uint64_t key_id, Wp__Lane lane
     } else if (!item.content->is_for_reader && (!item.content->is_for_holder || place >= SIM_WARD_NURSES)) {
         sight->deputies |= 1U << place;
     }
-    bool may_lack_text =
-        item.content->is_late || (item.content->replaces_copy && sight->fanned_out >> place & 1);
+    bool may_lack_text = item.content->is_late || item.content->is_early ||
+                         (item.content->replaces_copy && sight->fanned_out >> place & 1);
     if (sight->held[place] >> key_id % 64 & 1 && !may_lack_text && !has_stored_text(owner, &item)) {
         char id[WP_UUID_TEXT_SIZE];
         wp_uuid_format(sight->id, id);

@@ -20,6 +20,8 @@ struct sim_sight {
     bool is_sealed;
     uint64_t held[SIM_WARD_USERS]; /* A bit for the id of each key that its sender made a held part for. */
     uint32_t fanned_out;           /* As members, they get a copy without the held parts. */
+    uint32_t text_shards;          /* A bit for each shard that has accepted it with held parts. */
+    bool outran_text;              /* A round began before its home had heard from any of those. */
 };
 
 /* What a person knows of a page from one phone. */
@@ -31,6 +33,10 @@ struct sim_screen {
 
 /* A sender packs the page, or a batch of its copies, with held parts for these keys. */
 void sim_screens_seal(const uint8_t *id, const uint64_t held[SIM_WARD_USERS], uint32_t fanned_out);
+/* This shard accepts the page with held parts. */
+void sim_screens_hold(const uint8_t *id, uint32_t shard);
+/* The page's home begins a round, and has heard from these shards. */
+void sim_screens_round(const uint8_t *id, uint32_t shards);
 /* The phone stores the message at this position of its mailbox. A notice must bring the text if every batch
  * had a held part for the phone, unless it takes the place of a copy that was fanned out (I45). */
 void sim_screens_store(int place, uint32_t phone, uint64_t key_id, Wp__Lane lane, uint64_t sequence);
