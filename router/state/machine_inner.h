@@ -233,6 +233,8 @@ struct wp_machine {
     uint64_t time_ms;
     Wp__CommandTimeSet correction; /* The last one (retime.h). */
     int64_t step_ms;               /* By which that one moved the time. */
+    uint64_t peak_ms;              /* The latest time from which any correction began, */
+    int64_t peak_total_ms;         /* and the total of the corrections before that one. */
 
     struct wp_names users;
     struct wp_names bridge_users; /* An index of those that may have a bridge's devices; not replicated. */
@@ -314,9 +316,13 @@ struct wp_machine {
 static inline uint64_t wp_machine_id_time_ms(const struct wp_machine *machine, const uint8_t id[WP_UUID_SIZE])
 {
     uint64_t made_ms = wp_uuid7_time_ms(id), moved_ms = made_ms + (uint64_t)machine->step_ms;
-    bool is_earlier = machine->step_ms < 0 && made_ms > machine->time_ms + WP_SEEN_AHEAD_MAX_MS &&
-                      moved_ms <= machine->correction.time_ms + WP_SEEN_AHEAD_MAX_MS;
-    return is_earlier ? moved_ms : made_ms;
+    if (made_ms <= machine->time_ms + WP_SEEN_AHEAD_MAX_MS || made_ms > machine->peak_ms + WP_SEEN_AHEAD_MAX_MS) {
+        return made_ms;
+    }
+    if (machine->step_ms < 0 && moved_ms <= machine->correction.time_ms + WP_SEEN_AHEAD_MAX_MS) {
+        return moved_ms;
+    }
+    return made_ms + (uint64_t)(machine->correction.total_ms - machine->peak_total_ms);
 }
 
 /* --- machine_flush.c: records into the batch ---------------------------------------------------------------

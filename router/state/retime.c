@@ -396,6 +396,11 @@ static int load_correction(struct wp_machine *machine, struct wp_slice key, cons
         return WP_E_CORRUPT;
     }
     machine->step_ms = record->total_ms - machine->correction.total_ms;
+    uint64_t from_ms = record->time_ms - (uint64_t)machine->step_ms;
+    if (from_ms > machine->peak_ms) {
+        machine->peak_ms = from_ms;
+        machine->peak_total_ms = machine->correction.total_ms;
+    }
     machine->correction.number = record->number;
     machine->correction.total_ms = record->total_ms;
     machine->correction.time_ms = record->time_ms;

@@ -145,6 +145,13 @@ static void test_an_id_from_before_the_correction_is_still_taken(void **state)
     assert_int_equal(fixture_send(&f, &lab, &on_its_way)->error, WP_OK);
     assert_true(fixture_send(&f, &lab, &on_its_way)->submit.duplicate);
     assert_int_equal(fixture_send(&f, &lab, &further)->error, WP_E_ID_IN_FUTURE);
+
+    struct message delayed = {.recipient = "bob"};
+    fixture_id(&f, f.time_ms + AHEAD_MS, delayed.id);
+    time_set(-(int64_t)MINUTE_MS);
+    time_set(HOUR_MS);
+    assert_int_equal(fixture_send(&f, &lab, &delayed)->error, WP_OK);
+    assert_int_equal(fixture_send(&f, &lab, &further)->error, WP_E_ID_IN_FUTURE);
 }
 
 static void test_the_holders_of_a_name_are_still_told_apart(void **state)
