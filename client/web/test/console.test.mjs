@@ -339,13 +339,15 @@ test("the console closes the listed STATs at once, unless the list has changed",
 });
 
 test("a STAT to a role shows whom to call", async () => {
-  await ward.ctl("role", "add", "stroke", "--name", MARKUP, "--phone", "4200");
+  await ward.ctl("role", "add", "stroke", "--name", MARKUP);
+  await ward.ctl("ring", "set", "%stroke", "--call", "4200");
   await ward.ctl("role", "assign", "stroke", "bob", "--until", "1h");
   await lab("%stroke", "thrombolysis", "stat");
   await page.reload();
   await shows(3, [`${MARKUP} (%stroke) 4200On call now: ${BOB}`]);
   await inspect("messages-role");
   await ward.ctl("message", "close", "--state", "unacknowledged", "--count", "1", "--reason", "telephoned");
+  await ward.ctl("ring", "set", "%stroke", "--call", "none");
   await ward.ctl("role", "remove", "stroke");
 });
 

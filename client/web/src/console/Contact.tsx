@@ -2,7 +2,7 @@
 import type { VNode } from "preact";
 import { useEffect, useState } from "preact/hooks";
 
-import { type Address, type Kind, parseAddress } from "../address";
+import { type Address, formatAddress, type Kind, parseAddress } from "../address";
 import { dialAddress } from "../call/numbers";
 import { visible } from "../text";
 import { attempt } from "./api";
@@ -11,6 +11,8 @@ const EXIT_NOT_FOUND = 66;
 const NAMES_MAX = 500;
 /** The list may stay open across a change of shift. */
 const REFRESH_MS = 30_000;
+/** Ring numbers need a shard's leader, so the other numbers do not wait long for them. */
+const RING_WAIT_MS = 3000;
 
 interface Entry extends Partial<Record<Kind, string>> {
   name?: string | null;
@@ -25,14 +27,29 @@ interface Listing {
   complete: boolean;
 }
 
+const sleep = (ms: number): Promise<void> => new Promise((resolve) => setTimeout(resolve, ms));
+
 const batches = new Map<Kind, { names: Set<string>; listing: Promise<Listing> }>();
 
+/** Gives an entry without a published number the one that a STAT rings, if the user may read those. */
+async function addRingNumbers(kind: Kind, entries: Entry[]): Promise<void> {
+  const lacking = new Map(entries.filter(({ phone }) => !phone).map((entry) => [formatAddress({ kind, name: entry[kind] ?? "" }), entry]));
+  if (lacking.size === 0) return;
+  const { output } = await attempt<{ rings: { address: string; call: { target: string } | null }[] }>("ring list", [...lacking.keys()]);
+  for (const { address, call } of output[0]?.rings ?? []) {
+    const entry = lacking.get(address);
+    if (entry) entry.phone = call?.target;
+  }
+}
+
 async function list(kind: Kind, names: Set<string>): Promise<Listing> {
-  await new Promise((resolve) => setTimeout(resolve, 20));
+  await sleep(20);
   batches.delete(kind);
   try {
     const { output, status } = await attempt<Record<string, Entry[]>>(`${kind} list`, kind === "role" ? [] : [...names]);
-    return { entries: output[0]?.[`${kind}s`] ?? [], complete: status === 0 || status === EXIT_NOT_FOUND };
+    const entries = (output[0]?.[`${kind}s`] ?? []).filter((entry) => names.has(entry[kind] ?? ""));
+    await Promise.race([addRingNumbers(kind, entries), sleep(RING_WAIT_MS)]);
+    return { entries, complete: status === 0 || status === EXIT_NOT_FOUND };
   } catch {
     return { entries: [], complete: false };
   }
