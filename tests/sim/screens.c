@@ -12,6 +12,7 @@
 #include "base/try.h"
 #include "router/state/machine_inner.h"
 #include "router/state/users.h"
+#include "tests/sim/clocks.h"
 #include "tests/sim/world.h"
 
 #define POSITIONS_MAX 4096U
@@ -140,7 +141,10 @@ int __wrap_wp_mailbox_append(struct wp_machine *machine, struct wp_mailbox *mail
     if (!content->sight) {
         Wp__Envelope *unpacked = wp__envelope__unpack(NULL, envelope.size, envelope.data);
         WP_ASSERT(unpacked && unpacked->header);
-        content_read(content, unpacked, mailbox->user, machine->time_ms);
+        /* The page's home may have caught up with the clocks before this shard. */
+        uint64_t own_ms = sim_elapsed_ms(machine, machine->time_ms);
+        uint64_t behind_ms = MAX(sim_elapsed_max_ms(), own_ms) - own_ms;
+        content_read(content, unpacked, mailbox->user, machine->time_ms + behind_ms);
         const struct wp_trace *trace = wp_trace_newest(machine, content->sight->id);
         content->is_early = content->sight->outran_text && trace && !trace->held;
         wp__envelope__free_unpacked(unpacked, NULL);

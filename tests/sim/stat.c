@@ -392,7 +392,9 @@ static bool may_inherit(const struct wp_machine *machine, const struct page *pag
     }
     for (const struct page *earlier = pages; earlier < pages + page_count; earlier++) {
         if (has_same_key(page, earlier) && earlier->alert_order < page->alert_order &&
-            earlier->is_superseded && (earlier->overdue_at || has_waited(machine, earlier, DEADLINE_MS))) {
+            earlier->is_superseded &&
+            (earlier->overdue_at || has_waited(machine, earlier, DEADLINE_MS) ||
+                sim_clocks_round_lost(machine, earlier->accepted_ms))) {
             return true;
         }
     }

@@ -125,7 +125,7 @@ void sim_unreached_submitted(uint32_t members, int error)
         all.last->is_unreachable = true;
     }
     all.last->is_misdated = all.last->is_misdated || error == WP_E_ID_IN_FUTURE || error == WP_E_ID_TOO_OLD;
-    if (all.last->has_key && is_taken_in(all.last)) {
+    if (all.last->has_key && (is_taken_in(all.last) || all.last->is_misdated)) {
         key_link(all.last);
     }
 }
