@@ -16,7 +16,7 @@
 #include "base/error.h"
 #include "base/try.h"
 #include "router/state/machine_inner.h"
-#include "router/state/paging/held.h"
+#include "router/state/paging/paging.h"
 #include "router/state/users.h"
 
 /* After a step back, the last minute keeps its pace. What lies between it and the new time is compressed into

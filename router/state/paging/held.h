@@ -23,8 +23,6 @@ int wp_held_make(struct wp_machine *machine, const Wp__Header *header, struct wp
 int wp_held_keep(struct wp_machine *machine, struct wp_trace *trace, const Wp__RecordHeld *record);
 /* Has the text deleted at the end of the entry, if the page has one and is no longer open. */
 void wp_held_review(struct wp_traces *traces, struct wp_trace *trace);
-/* Deletes it, if the trace has one. */
-void wp_held_drop(struct wp_machine *machine, struct wp_trace *trace);
 /* At the end of an entry, deletes what has ended or expired, and the oldest beyond the shard's bound. */
 void wp_held_trim(struct wp_machine *machine);
 

@@ -225,6 +225,8 @@ int wp_page_deferred_delivered(
 int wp_stat_earlier_refusal(const struct wp_machine *machine, const Wp__Header *header);
 /* Whether the message has begun to escalate. */
 bool wp_stat_started(const struct wp_machine *machine, const Wp__Header *header);
+/* Deletes the held text of the trace, if it has one. */
+void wp_held_drop(struct wp_machine *machine, struct wp_trace *trace);
 /* After wp_stat_accepted, if the message has an alert key: it replaces the page before it. */
 int wp_alert_accepted(struct wp_machine *machine, const Wp__Header *header);
 /* Follows wp_stat_accepted. Keeps the packed HeldParts, if any, with the envelope that they were cut from,
