@@ -91,8 +91,14 @@ void wp_call_senders_add(struct wp_call_senders *senders, const char *number)
     }
     char spoken[WP_RING_NUMBER_SIZE] = "";
     size_t size = 0;
-    for (const char *at = number; *at; at++) {
-        if (number[0] == '+' && strncmp(at, "(0)", 3) == 0) { /* It is not dialled after a country code. */
+    const char *start = number + (number[0] == '(');
+    bool has_country = start[0] == '+' || strncmp(start, "00", 2) == 0 || strncmp(start, "011", 3) == 0;
+    const char *end = number + strspn(number, DIGITS);
+    if (end == number || strcmp(end, ".0") != 0) { /* A spreadsheet writes 4001 as 4001.0. */
+        end += strlen(end);
+    }
+    for (const char *at = number; at < end; at++) {
+        if (has_country && strncmp(at, "(0)", 3) == 0) { /* It is not dialled after a country code. */
             at++;
         } else if (*at == 'X') {
             spoken[size++] = 'x';

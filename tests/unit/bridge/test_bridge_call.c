@@ -63,7 +63,7 @@ static void directory_numbers_become_speakable(void **state)
     static const char *const numbers[][2] = {{"+44 (0)20 7946 0100", "+44 20 7946 0100"}, {"4100", "4100"},
         {"+44 20 7946 0958", "+44 20 7946 0958"}, {"(555) 010-4477 X12", "555 010 4477 x12"},
         {"030/1234 ext. 5", "030 1234 x 5"}, {"*81#", "*81#"}, {"4100.", "4100"}, {"", "?"}, {"text", "?"},
-        {"Bed 4", "?"}};
+        {"Bed 4", "?"}, {"0044 (0)20 7946", "0044 20 7946"}, {"(+44) (0)20", "+44 20"}, {"4001.0", "4001"}};
     (void)state;
     for (size_t i = 0; i < RING_RIG_COUNT(numbers); i++) {
         struct wp_call_senders senders = {0};

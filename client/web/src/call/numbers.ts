@@ -58,10 +58,11 @@ export function splitAtNumbers(text: string): string[] {
 
 /**
  * The tel: address (RFC 3966) of a number from the directory or from a text. An extension follows a comma, at which a phone
- * pauses. The (0) of +44 (0)20 is not dialled.
+ * pauses. The (0) of +44 (0)20 is not dialled, nor the .0 that a spreadsheet appends.
  */
 export function dialAddress(number: string): string {
-  const parts = number.replace(/^(\(?\+[\d ]+\)? ?)\(0\)/, "$1").split(/ext|x/i);
+  const whole = number.replace(/^(\d+)\.0$/, "$1");
+  const parts = whole.replace(/^(\(?(?:\+|00|011)[\d\s./)-]+)\( ?0 ?\)/, "$1").split(/ext|x/i);
   const dialled = parts.map((part) => part.replace(/[^\d+*#]/g, "")).filter(Boolean);
   return `tel:${dialled.join(",").replaceAll("#", "%23")}`;
 }

@@ -70,6 +70,10 @@ test("a long text of digits is split whole", () => {
 test("a number is dialled without its punctuation, and its extension after a pause", () => {
   const examples = {
     "+44 (0)20 7946 0958": "tel:+442079460958",
+    "+44-(0)20-7946-0958": "tel:+442079460958",
+    "0044 (0)20 7946 0958": "tel:00442079460958",
+    "(0)20 7946 0958": "tel:02079460958",
+    "4001.0": "tel:4001",
     "(555) 010-4477 ext. 12": "tel:5550104477,12",
     "030/1234 X5": "tel:0301234,5",
     x4711: "tel:4711",
