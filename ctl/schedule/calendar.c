@@ -157,7 +157,10 @@ static void event_line_take(struct calendar *calendar, const char *line)
     if (is_named(line, "EXRULE") || (is_named(line, "RECURRENCE-ID") && strcasestr(line, ";RANGE="))) {
         line_keep(calendar, "X-LIC-ERROR:EXRULE and RANGE are not supported\\; export single events");
     } else if (is_named(line, "CATEGORIES")) {
-        calendar->event.is_leave |= ctl_words_absent(line) || ctl_words_any(line, "leaves");
+        char key[CTL_KEY_SIZE];
+        ctl_words_key(line, calendar->expansion.schedule->ignored, key);
+        calendar->event.is_leave |=
+            ctl_words_absent(line) || ctl_words_any(line, "leaves") || ctl_words_away(key);
     } else if (strcasecmp(line, "X-MICROSOFT-CDO-BUSYSTATUS:OOF") == 0) {
         calendar->event.is_out_of_office = true;
     } else if (is_listed(line, event_properties) ||

@@ -258,7 +258,7 @@ struct ctl_entry ctl_layout_entry(
             part_read(schedule, cell, &entry);
         }
         if (!entry.objection && use == CTL_COLUMN_KIND &&
-            ctl_words_absent(ctl_words_key(cell, schedule->ignored, key))) {
+            ctl_words_away(ctl_words_key(cell, schedule->ignored, key))) {
             entry.objection = json_sprintf(
                 "\"%s\" may be leave or a shift; write \"leave\", or list a shift's words in --ignore",
                 ctl_csv_shown(cell));

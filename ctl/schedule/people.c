@@ -2,6 +2,7 @@
  * part before the @, and only within the hospital's domains. Without --domains, that takes evidence. */
 #include "ctl/schedule/people.h"
 
+#include <ctype.h>
 #include <stdio.h>
 #include <string.h>
 #include <strings.h>
@@ -168,11 +169,41 @@ static void parts_mark(char *text)
     }
 }
 
+/* Whether a lone digit may mean the second or a later on call, as in "Call 2". One in a date, a time, "Week
+ * 2" or the role's name does not. */
+static bool has_tier(const struct people *people, const char *text)
+{
+    struct ctl_range hours;
+    bool has_hours = ctl_range_find(text, &hours);
+    for (size_t at = 0, word = 0; text[at]; at++) {
+        bool begins = at == 0 || !isalnum((unsigned char)text[at - 1]);
+        if (begins && isalpha((unsigned char)text[at])) {
+            word = at;
+        }
+        if (!begins || text[at] < '2' || text[at] > '9' || isalnum((unsigned char)text[at + 1]) ||
+            text[at + 1] == '@') {
+            continue;
+        }
+        bool is_time = (has_hours && at >= hours.at && at < hours.at + hours.size) ||
+                       (at >= 2 && strchr(":./-", text[at - 1]) && isdigit((unsigned char)text[at - 2])) ||
+                       (strspn(text + at + 1, ":./-") == 1 && isdigit((unsigned char)text[at + 2]));
+        char before[TEXT_SIZE];
+        const char digit[] = {text[at], '\0'};
+        (void)snprintf(before, sizeof before, "%.*s", (int)(at - word), text + word);
+        if (!is_time && !ctl_words_any(digit, people->labels) &&
+            !ctl_words_any(before, "week weekend shift ward unit floor station " CTL_PART_WORDS)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* Reads "Night: Omar Haddad <oh@example.org>". Every part must be a label, an address or a person's name, so
  * that "Leave: Omar Haddad" puts nobody on call. Returns whether all parts are labels. */
 static bool parts_read(const struct people *people, const char *text, json_t *found)
 {
     char marked[TEXT_SIZE];
+    bool is_tiered = has_tier(people, text); /* A part alone may be half of a time. */
     bool only_labels = true;
     (void)snprintf(marked, sizeof marked, "%s", text);
     parts_mark(marked);
@@ -184,7 +215,7 @@ static bool parts_read(const struct people *people, const char *text, json_t *fo
             part[hours.at] = '\0';
             wp_profile_text_tidy(part);
         }
-        if (is_label(people, part)) {
+        if (is_label(people, part) && !(is_tiered && has_tier(people, part))) {
             continue;
         }
         json_t *own = json_object();

@@ -76,3 +76,15 @@ bool ctl_words_leave(const char *text)
     return ctl_words_absent(text) &&
            ctl_words_all(text, ABSENT " annual maternity paternity parental time on duty " CTL_PART_WORDS);
 }
+
+bool ctl_words_away(const char *text)
+{
+    bool is_away =
+        ctl_words_any(text, "holiday holidays vacations leaves travel travelling traveling trip ooo oof toil "
+                            "maternity paternity parental bereavement sabbatical course cme ferien "
+                            "dienstreise fortbildung abwesenheit elternzeit") ||
+        (ctl_words_any(text, "out") && ctl_words_any(text, "office"));
+    return ctl_words_absent(text) ||
+           (is_away &&
+               !ctl_words_any(text, "call oncall duty shift dienst cover covering bank public weekend"));
+}

@@ -27,5 +27,7 @@ bool ctl_words_all(const char *text, const char *list);
 bool ctl_words_vacant(const char *text);
 bool ctl_words_absent(const char *text);
 bool ctl_words_leave(const char *text); /* Absent, and nothing else: not "Conference call". */
+/* Whether a category or a kind of entry is absent, or is like "Holiday" but not "Holiday call". */
+bool ctl_words_away(const char *text);
 
 #endif
