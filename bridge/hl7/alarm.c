@@ -17,6 +17,9 @@
     "196670 196672 196674 MDC_EVT_LO MDC_EVT_LO_LT_LIM MDC_EVT_LO_VAL_LT_LIM"
 #define WAVEFORM "69121 69122 MDC_OBS_WAVE_CTS MDC_OBS_WAVE_NONCTS WAVEFORM"
 #define KEEP_ALIVE "196614 258047 MDC_EVT_ACTIVE MDC_EVT_WATCHDOG"
+#define OBJECT_PARTITION 1u /* Of ISO/IEEE 11073-10101. It has a device's attributes. */
+#define EVENT_PARTITION 3u
+#define BODY_SIZE_MAX 10000u /* One page, because an end cancels only one. */
 
 enum facet { PHASE, STATE, PRIORITY, SOURCE, HIDDEN, NO_FACET };
 
@@ -55,7 +58,7 @@ struct alarm {
     struct wp_hl7_subject subject;
     const struct phase *phase; /* NULL if it has none. */
     struct wp_slice state;
-    struct wp_slice event;  /* The first OBX that is no facet. */
+    struct wp_slice event;  /* The OBX that says what is wrong. */
     struct wp_slice source; /* The code of the measurement, or of the device's part. */
     struct wp_slice time, shown_time;
 };
@@ -101,9 +104,73 @@ static void phase_set(const struct wp_hl7_order *order, struct alarm *alarm, str
     }
 }
 
+/* Whether an MDC code has a number in this partition, or a name with this second part. */
+static bool is_in_partition(
+    const struct wp_hl7_order *order, struct wp_slice coded, unsigned partition, const char *part)
+{
+    struct wp_slice id = code(order, coded, 1);
+    unsigned number = 0;
+    size_t digits = 0;
+    for (; digits < MIN(id.size, 6) && isdigit(id.data[digits]); digits++) {
+        number = number * 10 + (unsigned)(id.data[digits] - '0');
+    }
+    return (digits == id.size && number >> 16 == partition) || wp_hl7_is_any(wp_hl7_part(id, '_', 2), part) ||
+           wp_hl7_is_any(wp_hl7_part(code(order, coded, 2), '_', 2), part);
+}
+
+/* In ascending order of the evidence that a segment is the alarm's event. */
+enum candidate { NO_CANDIDATE, ATTRIBUTE, OBSERVATION, HAS_PRIORITY, FIRST_FACET, EVENT_CODE };
+
+static enum candidate candidate_of(const struct wp_hl7_order *order, struct wp_slice obx)
+{
+    if (!wp_hl7_is_named(obx, "OBX") || facet_of(order, obx) != NO_FACET ||
+        wp_hl7_is_device_header(order->message, obx) || wp_hl7_is_waveform(order->message, obx)) {
+        return NO_CANDIDATE;
+    }
+    if (is_in_partition(order, field(order, obx, 3), EVENT_PARTITION, "EVT")) {
+        return EVENT_CODE;
+    }
+    if (is_in_partition(order, field(order, obx, 3), OBJECT_PARTITION, "ATTR")) {
+        return ATTRIBUTE;
+    }
+    if (wp_hl7_is_any(wp_hl7_part(field(order, obx, 4), '.', 5), "1")) {
+        return FIRST_FACET;
+    }
+    struct wp_hl7_subject own = {0};
+    wp_hl7_flags_add(&own, &order->message->delimiters, field(order, obx, 8));
+    if (wp_hl7_has_flag(&own, "PH PM PL PN") && !is_coded(order, field(order, obx, 2), "NM SN")) {
+        return HAS_PRIORITY;
+    }
+    return OBSERVATION;
+}
+
+/* A device may put its serial number or a reading before the event. */
+static void event_find(const struct wp_hl7_order *order, struct alarm *alarm)
+{
+    enum candidate best = NO_CANDIDATE;
+    for (uint32_t i = order->begin; i < order->end; i++) {
+        enum candidate candidate = candidate_of(order, order->message->segments[i]);
+        if (candidate > best) {
+            best = candidate;
+            alarm->event = order->message->segments[i];
+        }
+    }
+    struct wp_slice coded = field(order, alarm->event, 3), value = field(order, alarm->event, 5);
+    if (is_coded(order, coded, ANY_ALARM)) {
+        coded = value;
+    } else if (wp_hl7_is_any(code(order, value, 3), "MDC") &&
+               !is_in_partition(order, value, EVENT_PARTITION, "EVT")) {
+        alarm->source = code(order, value, 1);
+    }
+    alarm->subject.codes[0] = code(order, coded, 1);
+    alarm->subject.codes[1] = code(order, coded, 2);
+}
+
 static void alarm_read(const struct wp_hl7_order *order, struct alarm *alarm)
 {
     const struct wp_hl7_message *message = order->message;
+    struct wp_slice preceding = wp_text_slice(""); /* The source, if none follows the event. */
+    event_find(order, alarm);
     alarm->time = code(order, field(order, order->obr, 7), 1);
     for (uint32_t i = order->begin; i < order->end; i++) {
         struct wp_slice obx = message->segments[i];
@@ -123,17 +190,17 @@ static void alarm_read(const struct wp_hl7_order *order, struct alarm *alarm)
             alarm->state = code(order, value, 1);
         } else if (facet == PRIORITY) {
             wp_hl7_flags_add(&alarm->subject, &message->delimiters, value);
-        } else if (facet == NO_FACET && alarm->event.size == 0) {
-            alarm->event = obx;
-            struct wp_slice coded =
-                is_coded(order, field(order, obx, 3), ANY_ALARM) ? value : field(order, obx, 3);
-            alarm->subject.codes[0] = code(order, coded, 1);
-            alarm->subject.codes[1] = code(order, coded, 2);
-        } else if (facet == NO_FACET && alarm->source.size == 0) {
+        } else if (candidate_of(order, obx) > ATTRIBUTE && obx.data < alarm->event.data) {
+            preceding = code(order, field(order, obx, 3), 1);
+        } else if (candidate_of(order, obx) > ATTRIBUTE && obx.data > alarm->event.data &&
+                   alarm->source.size == 0) {
             alarm->source = code(order, field(order, obx, 3), 1);
         } else if (facet == SOURCE && alarm->source.size == 0) {
             alarm->source = code(order, value, 1);
         }
+    }
+    if (alarm->source.size == 0) {
+        alarm->source = preceding;
     }
 }
 
@@ -187,13 +254,14 @@ static struct wp_slice condition_make(const struct wp_hl7_order *order, const st
 
 /* Empty if the alarm has no identifier. Monitors count from 1 and reuse their numbers, so the place and the
  * condition are part of it. */
-static struct wp_slice key_make(const struct wp_hl7_order *order, struct wp_slice condition)
+static struct wp_slice key_make(
+    const struct wp_hl7_order *order, struct wp_slice place, struct wp_slice condition)
 {
     const struct wp_hl7_delimiters *delimiters = &order->message->delimiters;
     struct wp_slice id = code(order, field(order, order->obr, 29), 2);
     uint8_t delimiter = id.size > 0 ? delimiters->subcomponent : delimiters->component;
     id = id.size > 0 ? id : field(order, order->obr, 3);
-    struct wp_slice parts[6] = {order->origin, order->place, condition};
+    struct wp_slice parts[6] = {order->origin, place, condition};
     for (unsigned i = 3; i < 6; i++) {
         parts[i] = wp_hl7_trim(wp_hl7_take(&id, delimiter));
     }
@@ -204,7 +272,7 @@ static struct wp_slice key_make(const struct wp_hl7_order *order, struct wp_slic
 static struct wp_slice former_key_make(const struct wp_hl7_order *order)
 {
     bool has_bed = order->parties.values[WP_BRIDGE_HL7_BED][0].size > 0;
-    return key_make(order, has_bed ? wp_text_slice("") : order->patient_key);
+    return key_make(order, order->place_key, has_bed ? wp_text_slice("") : order->patient_key);
 }
 
 /* The event's value is the alarm's text. Its name is added if that may say more. */
@@ -212,12 +280,8 @@ static struct wp_slice event_show(const struct wp_hl7_order *order, struct wp_sl
 {
     struct wp_hl7_message *message = order->message;
     struct wp_slice text = wp_hl7_show_reading(message, obx, name);
-    bool adds = name.size > 0 && !isdigit(name.data[0]) &&
-                !is_coded(order, field(order, obx, 3), ANY_ALARM " " ANY_LIMIT);
-    for (size_t at = 0; adds && at + name.size <= MIN(text.size, WP_HL7_LABEL_SIZE_MAX); at++) {
-        adds = !wp_hl7_same(name, wp_slice(text.data + at, name.size));
-    }
-    if (adds) {
+    bool adds = name.size > 0 && !isdigit(name.data[0]) && !is_coded(order, field(order, obx, 3), ANY_ALARM);
+    if (adds && !wp_hl7_mentions(text, name)) {
         return wp_hl7_join(message, name, ": ", text, "");
     }
     return text;
@@ -369,7 +433,7 @@ const char *wp_hl7_alarm_page(struct wp_hl7_order *order)
     snprintf(title, sizeof title, "ALARM%s%s", priority, alarm.phase ? alarm.phase->words : "");
     struct wp_hl7_draft draft = {
         .title = title, .segment = order->begin, .condition = condition_make(order, &alarm)};
-    draft.alert_key = key_make(order, draft.condition);
+    draft.alert_key = key_make(order, order->place, draft.condition);
     if (action == LEAVE || (action == END && draft.alert_key.size == 0)) {
         return action == LEAVE ? "the alarm is only silenced or latched, so its page stays open"
                                : "the alarm has ended, but has no identifier in OBR-29 or OBR-3";
@@ -399,7 +463,7 @@ const char *wp_hl7_alarm_page(struct wp_hl7_order *order)
     draft.severity = severity_of(subject);
     draft.keeps_open_page = draft.is_follow_up && draft.severity == 0;
     alarm.shown_time = wp_hl7_show_time(order->message, alarm.time);
-    draft.body = body_show(order, &alarm);
+    draft.body = wp_hl7_shorten(order->message, body_show(order, &alarm), BODY_SIZE_MAX);
     wp_hl7_order_page(order, &draft);
     return NULL;
 }

@@ -104,11 +104,10 @@ struct wp_slice wp_hl7_show_dated(
     return wp_hl7_join(message, text, " at ", time, "");
 }
 
-struct wp_slice wp_hl7_show_notes(
-    struct wp_hl7_message *message, const char *label, uint32_t begin, uint32_t end)
+struct wp_slice wp_hl7_notes_text(struct wp_hl7_message *message, uint32_t begin, uint32_t end)
 {
     struct wp_buffer out = WP_BUFFER_INIT;
-    for (uint32_t i = begin; i < end && out.size <= NOTES_SIZE_MAX; i++) {
+    for (uint32_t i = begin; i < end; i++) {
         if (wp_hl7_is_named(message->segments[i], "NTE")) {
             struct wp_slice note = wp_hl7_field(&message->delimiters, message->segments[i], 3);
             struct wp_slice type = wp_hl7_field(&message->delimiters, message->segments[i], 4);
@@ -118,7 +117,13 @@ struct wp_slice wp_hl7_show_notes(
             wp_hl7_put(message, &out, "\n", wp_hl7_text(message, note));
         }
     }
-    struct wp_slice notes = wp_hl7_shorten(message, wp_hl7_keep(message, &out), NOTES_SIZE_MAX);
+    return wp_hl7_keep(message, &out);
+}
+
+struct wp_slice wp_hl7_show_notes(
+    struct wp_hl7_message *message, const char *label, uint32_t begin, uint32_t end)
+{
+    struct wp_slice notes = wp_hl7_shorten(message, wp_hl7_notes_text(message, begin, end), NOTES_SIZE_MAX);
     return wp_hl7_join(message, wp_text_slice(""), label, notes, "");
 }
 
@@ -217,7 +222,7 @@ struct wp_slice wp_hl7_patient_key(struct wp_hl7_message *message, struct wp_sli
     return wp_hl7_show_patient(message, pid);
 }
 
-struct wp_slice wp_hl7_show_place(struct wp_hl7_message *message, struct wp_slice field)
+struct wp_slice wp_hl7_place_key(struct wp_hl7_message *message, struct wp_slice field)
 {
     static const char *const words[] = {"", "room ", "bed "};
     struct wp_buffer out = WP_BUFFER_INIT;
@@ -234,6 +239,65 @@ struct wp_slice wp_hl7_show_place(struct wp_hl7_message *message, struct wp_slic
             message, &out, "", description.size > 0 ? description : first_subcomponent(message, field, 4));
     }
     return wp_hl7_keep(message, &out);
+}
+
+struct wp_slice wp_hl7_show_place(struct wp_hl7_message *message, struct wp_slice field)
+{
+    static const char *const words[] = {"building ", "floor ", ""};
+    struct wp_slice key = wp_hl7_place_key(message, field);
+    struct wp_buffer out = WP_BUFFER_INIT;
+    wp_hl7_put(message, &out, "", key);
+    for (unsigned i = 0; i < 3; i++) {
+        struct wp_slice name = first_subcomponent(message, field, 7 + i);
+        if (words[i][0] && !wp_hl7_mentions(name, wp_hl7_trim(wp_text_slice(words[i])))) {
+            name = wp_hl7_join(message, wp_text_slice(""), words[i], name, "");
+        }
+        if (!wp_hl7_same(name, key)) {
+            wp_hl7_put(message, &out, ", ", name);
+        }
+    }
+    return wp_hl7_keep(message, &out);
+}
+
+struct wp_slice wp_hl7_show_names(
+    struct wp_hl7_message *message, struct wp_slice segment, unsigned first, unsigned last)
+{
+    struct wp_buffer out = WP_BUFFER_INIT;
+    for (unsigned number = first; number <= last; number++) {
+        struct wp_slice rest = wp_hl7_field(&message->delimiters, segment, number);
+        while (rest.size > 0 && out.size <= NOTES_SIZE_MAX) {
+            wp_hl7_put(message, &out, ", ",
+                wp_hl7_show_name(message, wp_hl7_take(&rest, message->delimiters.repetition)));
+        }
+    }
+    return wp_hl7_shorten(message, wp_hl7_keep(message, &out), NOTES_SIZE_MAX);
+}
+
+struct wp_slice wp_hl7_show_service(struct wp_hl7_message *message, struct wp_slice obr)
+{
+    static const unsigned shown[] = {1, 3, 4, 5}; /* Of OBR-15: source, free text, site and its modifier. */
+    const struct wp_hl7_delimiters *delimiters = &message->delimiters;
+    struct wp_slice source = wp_hl7_field(delimiters, obr, 15);
+    struct wp_buffer out = WP_BUFFER_INIT;
+    for (size_t i = 0; i < sizeof shown / sizeof shown[0]; i++) {
+        struct wp_slice name = wp_hl7_label(
+            message, wp_hl7_part(component(message, source, shown[i]), delimiters->subcomponent, 2));
+        wp_hl7_put(message, &out, ", ", name.size > 0 ? name : first_subcomponent(message, source, shown[i]));
+    }
+    wp_hl7_put(message, &out, ", ", wp_hl7_show_names(message, obr, 45, 47));
+    return wp_hl7_join(message, wp_hl7_show_name(message, wp_hl7_field(delimiters, obr, 4)), " (",
+        wp_hl7_keep(message, &out), ")");
+}
+
+bool wp_hl7_mentions(struct wp_slice text, struct wp_slice phrase)
+{
+    for (size_t at = 0, end = phrase.size; end <= text.size && end <= WP_HL7_LABEL_SIZE_MAX; at++, end++) {
+        if (wp_hl7_same(phrase, wp_slice(text.data + at, phrase.size)) &&
+            (at == 0 || !isalpha(text.data[at - 1])) && (end == text.size || !isalpha(text.data[end]))) {
+            return true;
+        }
+    }
+    return false;
 }
 
 struct wp_slice wp_hl7_show_provider(struct wp_hl7_message *message, struct wp_slice field)

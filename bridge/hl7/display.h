@@ -13,15 +13,25 @@ struct wp_slice wp_hl7_show_time(struct wp_hl7_message *message, struct wp_slice
 /* " at TIME" after `text`, unless the time is empty or is `usual`. Both times are as shown. */
 struct wp_slice wp_hl7_show_dated(
     struct wp_hl7_message *message, struct wp_slice text, struct wp_slice time, struct wp_slice usual);
-/* The NTE segments from `begin` up to `end`, after `label`. */
+/* The NTE segments from `begin` up to `end`: whole, and shortened after `label`. */
+struct wp_slice wp_hl7_notes_text(struct wp_hl7_message *message, uint32_t begin, uint32_t end);
 struct wp_slice wp_hl7_show_notes(
     struct wp_hl7_message *message, const char *label, uint32_t begin, uint32_t end);
 /* Name, record number and date of birth. `pid` may be empty. */
 struct wp_slice wp_hl7_show_patient(struct wp_hl7_message *message, struct wp_slice pid);
 /* The same with the first name and identifier, if that is not empty. Alert keys of 0.3.0 have this form. */
 struct wp_slice wp_hl7_patient_key(struct wp_hl7_message *message, struct wp_slice pid);
-/* Unit, room and bed of PV1-3. */
+/* Unit, room and bed of PV1-3, as the alert keys of 0.3.0 have them. */
+struct wp_slice wp_hl7_place_key(struct wp_hl7_message *message, struct wp_slice field);
+/* The same with building, floor and description. */
 struct wp_slice wp_hl7_show_place(struct wp_hl7_message *message, struct wp_slice field);
+/* The names in the fields from `first` to `last`, with their repetitions. */
+struct wp_slice wp_hl7_show_names(
+    struct wp_hl7_message *message, struct wp_slice segment, unsigned first, unsigned last);
+/* What was ordered, with its site and side: "XR (Knee, Left)". */
+struct wp_slice wp_hl7_show_service(struct wp_hl7_message *message, struct wp_slice obr);
+/* Whether the first WP_HL7_LABEL_SIZE_MAX bytes have the phrase as whole words: "flow" lacks "low". */
+bool wp_hl7_mentions(struct wp_slice text, struct wp_slice phrase);
 /* A provider's name (XCN), or the identifier if it has none. */
 struct wp_slice wp_hl7_show_provider(struct wp_hl7_message *message, struct wp_slice field);
 /* OBX-5 to 8, never shortened: "6.8 mmol/L [HH] (range 3.5-5.1)". `missing` stands for an empty value. */

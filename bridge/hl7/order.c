@@ -81,6 +81,7 @@ static void visit_set(struct wp_hl7_order *order, struct wp_slice pv1)
     }
     party_clear(order, WP_BRIDGE_HL7_ATTENDING);
     party_add(order, WP_BRIDGE_HL7_ATTENDING, wp_hl7_field(&message->delimiters, pv1, 7), 1);
+    order->place_key = wp_hl7_place_key(message, location);
     order->place = wp_hl7_show_place(message, location);
 }
 
@@ -111,12 +112,43 @@ static bool is_stat(
     const struct wp_hl7_order *order, struct wp_slice segment, unsigned field, unsigned component)
 {
     const struct wp_hl7_delimiters *delimiters = &order->message->delimiters;
-    return wp_hl7_is_any(wp_hl7_code(delimiters, wp_hl7_field(delimiters, segment, field), component), "S");
+    for (struct wp_slice rest = wp_hl7_field(delimiters, segment, field); rest.size > 0;) {
+        struct wp_slice priority =
+            wp_hl7_code(delimiters, wp_hl7_take(&rest, delimiters->repetition), component);
+        if (wp_hl7_is_any(
+                wp_hl7_part(wp_hl7_part(priority, delimiters->subcomponent, 1), ' ', 1), "S STAT")) {
+            return true;
+        }
+    }
+    return false;
 }
 
-static void order_read(struct wp_hl7_order *order, struct wp_slice orc)
+static bool orders_stat(const struct wp_hl7_order *order, struct wp_slice segment)
 {
+    if (wp_hl7_is_named(segment, "OBR")) {
+        return is_stat(order, segment, 27, 6) || is_stat(order, segment, 5, 1);
+    }
+    if (wp_hl7_is_named(segment, "TQ1")) {
+        return is_stat(order, segment, 9, 1) || is_stat(order, segment, 9, 2);
+    }
+    return wp_hl7_is_named(segment, "ORC") && is_stat(order, segment, 7, 6);
+}
+
+static bool has_code(
+    const struct wp_hl7_order *order, struct wp_slice segment, unsigned field, const char *codes)
+{
+    const struct wp_hl7_delimiters *delimiters = &order->message->delimiters;
+    return wp_hl7_is_any(wp_hl7_code(delimiters, wp_hl7_field(delimiters, segment, field), 1), codes);
+}
+
+static bool request_next(struct wp_hl7_order *order)
+{
+    WP_ASSERT(order->request_index > 0 && order->request_index <= WP_HL7_COMBINED_MAX);
     const struct wp_hl7_message *message = order->message;
+    const struct wp_hl7_request *request = &order->requests[--order->request_index];
+    const struct wp_slice orc = request->orc;
+    order->obr = request->obr;
+    order->cancelled = has_code(order, orc, 1, "CA CR OC") || has_code(order, orc, 5, "CA");
     party_clear(order, WP_BRIDGE_HL7_ORDERING);
     party_clear(order, WP_BRIDGE_HL7_COPIES);
     party_clear(order, WP_BRIDGE_HL7_PARTICIPANT);
@@ -124,16 +156,13 @@ static void order_read(struct wp_hl7_order *order, struct wp_slice orc)
     provider_add(order, wp_hl7_field(&message->delimiters, order->obr, 16));
     provider_add(order, wp_hl7_field(&message->delimiters, orc, 12));
     party_add(order, WP_BRIDGE_HL7_COPIES, wp_hl7_field(&message->delimiters, order->obr, 28), 1);
-    order->urgent =
-        is_stat(order, order->obr, 27, 6) || is_stat(order, order->obr, 5, 1) || is_stat(order, orc, 7, 6);
-    for (uint32_t i = order->obr_index; i < order->end && !wp_hl7_is_named(message->segments[i], "OBX");
-        i++) {
+    for (uint32_t i = MAX(request->begin, order->obr_index);
+        i < request->end && !wp_hl7_is_named(message->segments[i], "OBX"); i++) {
         if (wp_hl7_is_named(message->segments[i], "PRT")) {
             participant_add(order, message->segments[i]);
-        } else if (wp_hl7_is_named(message->segments[i], "TQ1")) {
-            order->urgent = order->urgent || is_stat(order, message->segments[i], 9, 1);
         }
     }
+    return order->begin < order->end && !order->pages->overflowed && !message->exhausted;
 }
 
 /* Reads the segments before the next order, and returns where that begins. */
@@ -182,6 +211,9 @@ bool wp_hl7_order_next(struct wp_hl7_order *order)
     struct wp_hl7_message *message = order->message;
     const struct wp_slice *segments = message->segments;
     bool specimen_first = wp_hl7_is_any(order->type, "OUL^R22");
+    if (order->request_index > 0) {
+        return request_next(order);
+    }
     if (order->end == 0) {
         message_begin(order);
     }
@@ -190,6 +222,9 @@ bool wp_hl7_order_next(struct wp_hl7_order *order)
     }
     uint32_t at = context_read(order, specimen_first);
     struct wp_slice orc = order->obr = wp_text_slice("");
+    uint32_t request_begin = at;
+    order->request_count = 0;
+    order->urgent = false;
     bool observed = false;
     for (order->begin = order->obr_index = at; at < message->count && !wp_hl7_is_named(segments[at], "PID");
         at++) {
@@ -202,12 +237,20 @@ bool wp_hl7_order_next(struct wp_hl7_order *order)
             order->obr_index = at;
             observed = false;
         }
+        if ((is_orc || is_obr) && !specimen_first && !observed && order->obr.size > 0 &&
+            has_code(order, orc, 1, "CN") && order->request_count + 1 < WP_HL7_COMBINED_MAX) {
+            order->requests[order->request_count++] =
+                (struct wp_hl7_request){orc, order->obr, request_begin, at};
+            orc = order->obr = wp_text_slice("");
+            request_begin = at;
+        }
         if ((is_visit && observed && (order->place.size > 0 || wp_hl7_is_named(following, "PID"))) ||
             (is_specimen && specimen_first && (observed || order->spm.size > 0)) ||
             (is_obr && (observed || order->obr.size > 0)) ||
             (is_orc && (observed || orc.size > 0 || (order->obr.size > 0 && before_obr)))) {
             break;
         }
+        order->urgent = order->urgent || orders_stat(order, segment);
         order->obr = is_obr ? segment : order->obr;
         orc = is_orc ? segment : orc;
         observed = observed || wp_hl7_is_named(segment, "OBX");
@@ -219,8 +262,10 @@ bool wp_hl7_order_next(struct wp_hl7_order *order)
         }
     }
     order->end = at;
-    order_read(order, orc);
-    return order->begin < order->end && !order->pages->overflowed && !message->exhausted;
+    order->requests[order->request_count++] = (struct wp_hl7_request){orc, order->obr, request_begin, at};
+    order->request_index = order->request_count;
+    order->first_report_page = order->pages->count;
+    return request_next(order);
 }
 
 /* `part` counts the draft's pages. */
@@ -230,8 +275,10 @@ static void page_add(
     struct wp_hl7_pages *pages = order->pages;
     bool by_alert = draft->repeat_content.size > 0;
     WP_ASSERT(!by_alert || draft->alert_key.size > 0 || order->message->exhausted);
+    unsigned segment =
+        draft->segment + (order->request_count - 1 - order->request_index) * WP_HL7_SEGMENTS_MAX;
     char position[32];
-    snprintf(position, sizeof position, "%u.%u", by_alert ? 0 : (unsigned)draft->segment, part);
+    snprintf(position, sizeof position, "%u.%u", by_alert ? 0 : segment, part);
     page.repeat_key = by_alert ? draft->alert_key : order->identity;
     /* A cancel ends the repeats of a page whose repeat key is its alert key. */
     if (!by_alert || !draft->continues || page.alert_key.size == 0) {
@@ -260,10 +307,47 @@ static bool is_key_taken(const struct wp_hl7_order *order, struct wp_slice key)
     return false;
 }
 
+/* Whether another order of a combined report has made the same page. */
+static bool is_duplicate(const struct wp_hl7_order *order, const struct wp_bridge_page *page)
+{
+    bool same = false;
+    for (uint32_t i = order->first_report_page; i < order->pages->count && order->request_count > 1 && !same;
+        i++) {
+        const struct wp_bridge_page *other = &order->pages->items[i];
+        same = other->lane >= page->lane && other->to_count == page->to_count &&
+               wp_slice_equal(other->text, page->text);
+        for (unsigned k = 0; k < page->to_count && same; k++) {
+            same = wp_slice_equal(other->to[k], page->to[k]);
+        }
+    }
+    return same;
+}
+
+static struct wp_slice part_key(struct wp_hl7_message *message, struct wp_slice key, unsigned part)
+{
+    const uint8_t digit = (uint8_t)('0' + part);
+    if (part == 1 || key.size == 0) {
+        return key;
+    }
+    return wp_hl7_join(message, key, " part ", wp_slice(&digit, 1), "");
+}
+
 void wp_hl7_order_page(struct wp_hl7_order *order, const struct wp_hl7_draft *draft)
 {
     struct wp_hl7_message *message = order->message;
-    struct wp_bridge_page page = {.action = WP_BRIDGE_SEND, .lane = draft->route.lane};
+    struct wp_bridge_page page = {.action = WP_BRIDGE_SEND,
+        .lane = draft->route.lane,
+        .is_follow_up = draft->is_follow_up,
+        .condition = draft->condition,
+        .severity = draft->severity};
+    const uint32_t earlier = order->pages->count;
+    struct wp_slice key = draft->alert_key;
+    if (draft->continues) {
+        page.continues = key;
+    }
+    if (draft->keeps_open_page || is_key_taken(order, key)) {
+        key = wp_text_slice("");
+    }
     wp_hl7_recipients_set(message, draft->route.to, &order->parties, &page);
     struct wp_slice body = wp_hl7_join(message, draft->body, "\n", order->patient_notes, "");
     if (wp_hl7_is_named(message->segments[message->count - 1], "DSC") && order->end == message->count) {
@@ -294,19 +378,18 @@ void wp_hl7_order_page(struct wp_hl7_order *order, const struct wp_hl7_draft *dr
         WP_ASSERT(text.size <= WP_BRIDGE_TEXT_SIZE_MAX);
         wp_bridge_text_finish(&text);
         page.text = wp_hl7_keep(message, &text);
-        bool keyed = part == 1 && !draft->keeps_open_page && !is_key_taken(order, draft->alert_key);
-        page.alert_key = keyed ? draft->alert_key : wp_text_slice("");
-        page.condition = page.continues = wp_text_slice("");
-        if (part == 1) {
-            page.is_follow_up = draft->is_follow_up;
-            page.condition = draft->condition;
-            page.severity = draft->severity;
+        page.alert_key = part_key(message, key, part);
+        if (order->pages->count > earlier || !is_duplicate(order, &page)) {
+            page_add(order, draft, part, page);
         }
-        if (part == 1 && draft->continues) {
-            page.continues = draft->alert_key;
-        }
-        page_add(order, draft, part, page);
         rest = wp_slice(rest.data + size, rest.size - size);
+    }
+    if (draft->cancels_parts && key.size > 0 && order->pages->count > earlier) {
+        for (unsigned part = count + 1; part <= PARTS_MAX; part++) {
+            struct wp_hl7_draft surplus = *draft;
+            surplus.alert_key = part_key(message, key, part);
+            wp_hl7_order_cancel(order, &surplus, part);
+        }
     }
 }
 

@@ -11,6 +11,14 @@ struct wp_hl7_pages {
     bool overflowed; /* There were more than WP_BRIDGE_BATCH_MAX. */
 };
 
+#define WP_HL7_COMBINED_MAX 32u
+
+/* One of the orders that share a report: all but the last have CN in ORC-1 (HL7 table 0119). */
+struct wp_hl7_request {
+    struct wp_slice orc, obr;
+    uint32_t begin, end;
+};
+
 /* A cursor. The caller sets the first group of members, and zeroes the rest. */
 struct wp_hl7_order {
     struct wp_hl7_message *message;
@@ -26,12 +34,18 @@ struct wp_hl7_order {
     struct wp_slice spm;      /* Its first specimen. It may be empty. */
     struct wp_slice provider; /* The field that names who ordered it. */
     bool urgent;              /* It was ordered as STAT. */
+    bool cancelled;           /* By its ORC. */
     struct wp_hl7_parties parties;
     struct wp_slice patient, place; /* As a page shows them. */
-    struct wp_slice patient_key;
+    struct wp_slice patient_key, place_key;
     struct wp_slice patient_notes, specimen_notes;
     bool has_patient;
     struct wp_slice unknown_flag; /* One of those in the message so far. */
+
+    /* The cursor stops at each of these, from the last to the first, with the same segments. */
+    struct wp_hl7_request requests[WP_HL7_COMBINED_MAX];
+    unsigned request_count, request_index;
+    uint32_t first_report_page;
 
     uint32_t first_page;                /* Of this message. */
     struct wp_slice origin;             /* Identifies the sending application. */
@@ -54,6 +68,7 @@ struct wp_hl7_draft {
     bool is_follow_up; /* This and the next two are as in wp_bridge_page. */
     struct wp_slice condition;
     uint8_t severity;
+    bool cancels_parts;   /* The page that it replaces may have had more parts. */
     bool keeps_open_page; /* The alert key serves only to recognise repeats. */
     /* Unless empty, a repeat is what has this content and the alert key, whatever its MSH-10. */
     struct wp_slice repeat_content;

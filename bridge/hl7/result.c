@@ -1,8 +1,8 @@
 /* 1. A result is essential if it is critical, corrected, has an unknown flag, or is made STAT by a rule.
  * These come first, and whole up to ESSENTIAL_SIZE.
- * 2. The others follow while the page is short, the flagged ones first. The page says how many it leaves out.
+ * 2. The others follow by their rank while the page is short. The page says how many it leaves out.
  * 3. The alert key covers all essential results, so a page replaces only one whose every such value it
- *    restates. A page without them has no key, and cannot displace a critical one.
+ *    restates. A page without them has no key, and cannot displace a critical one. Nor has an addendum.
  * 4. The bridge does not know the earlier page's key, so every correction warns that it may miss its readers.
  */
 #include "bridge/hl7/result.h"
@@ -13,20 +13,32 @@
 #include "base/assert.h"
 #include "base/metric.h"
 #include "bridge/hl7/display.h"
+#include "bridge/hl7/narrative.h"
 #include "bridge/hl7/revision.h"
 
 #define USUAL_TO "{ordering}, {attending}, {copies}, {bed}, {room}, {unit}"
-#define CORRECTIONS "C W D"
+#define CORRECTIONS "C M A W D"
 #define PRELIMINARY "P R S"
-#define CONTROL_ROLES "Q E C V F O" /* HL7 table 0369: controls, calibrators and proficiency tests. */
+#define NO_RESULTS "O I S N X Y Z W D" /* Of an order. */
+#define CONTROL_ROLES "Q E C V F O"    /* HL7 table 0369: controls, calibrators and proficiency tests. */
 #define SUSCEPTIBILITIES "S I R MS VS NS SDD SYN-R SYN-S"
 #define COMPARISONS_MAX 500000u /* For one message. Beyond it, a result has only its isolate's number. */
 #define SHORT_SIZE 600u         /* About one screen of a phone. */
 #define FLAGGED_SIZE 1500u
+#define SECTION_SIZE 4000u
+#define REPORT_SIZE 10000u
+#define PART_VALUES 20u /* More essential values than these, with their notes, may need a second page. */
 #define ESSENTIAL_SIZE 24000u
 #define CORRECTION_NOTE "[if others had the earlier result, check that they have this correction]"
 
-enum rank { ESSENTIAL, FLAGGED, PLAIN };
+enum rank { ESSENTIAL, IMPRESSION, FLAGGED, NARRATIVE, PLAIN };
+
+/* A result is shown if the page then has at most this size. */
+static const size_t rank_sizes[] = {[ESSENTIAL] = SIZE_MAX,
+    [IMPRESSION] = REPORT_SIZE,
+    [FLAGGED] = FLAGGED_SIZE,
+    [NARRATIVE] = REPORT_SIZE,
+    [PLAIN] = SHORT_SIZE};
 
 /* An OBX with its notes, and with the following OBX if they are further lines of one text. */
 struct result {
@@ -34,23 +46,28 @@ struct result {
     struct wp_slice time; /* OBX-14 of its device's header, for lack of its own. */
     struct wp_hl7_route route;
     enum rank rank;
-    bool critical, corrected, placed;
+    bool critical, corrected, flagged, placed;
+    bool is_text, is_number, is_addendum;
 };
 
 struct results {
     struct wp_hl7_order *order;
     struct wp_slice status; /* OBR-25. */
     struct wp_slice time;   /* The one that all values have, as it is shown. Empty if they differ. */
+    struct wp_slice report; /* The notes of an order that has its report in them. */
     bool amended;           /* The order or one of its results says that it has changed. */
     struct result *items;
     uint32_t count, capacity;
 };
 
-/* HL7 tables 0085 and 0123. */
+/* HL7 tables 0085 and 0123, with the words that some senders write instead. */
 static const struct {
     const char *codes, *words;
-} statuses[] = {{PRELIMINARY, "preliminary"}, {"C", "CORRECTED"}, {"W", "WITHDRAWN as wrong"},
-    {"D", "DELETED"}, {"X", "cancelled or not obtainable"}, {"I", "pending"}};
+} statuses[] = {{PRELIMINARY " preliminary prelim", "preliminary"}, {"F final", ""},
+    {"C corrected correction edited modified revised", "CORRECTED"}, {"M", "CORRECTED, not final"},
+    {"A amended", "AMENDED"}, {"B appended addendum addended", "addendum"},
+    {"W wrong withdrawn", "WITHDRAWN as wrong"}, {"D deleted", "DELETED"},
+    {"X cancelled canceled", "cancelled or not obtainable"}, {"I pending", "pending"}};
 
 static struct wp_slice field(const struct wp_hl7_order *order, struct wp_slice segment, unsigned number)
 {
@@ -60,6 +77,22 @@ static struct wp_slice field(const struct wp_hl7_order *order, struct wp_slice s
 static struct wp_slice code(const struct wp_hl7_order *order, struct wp_slice segment, unsigned number)
 {
     return wp_hl7_code(&order->message->delimiters, field(order, segment, number), 1);
+}
+
+/* OBX-11 or OBR-25 as a letter. An order's A means that some results are available, which changes none. */
+static struct wp_slice status_of(const struct wp_hl7_order *order, struct wp_slice segment)
+{
+    bool of_order = wp_hl7_is_named(segment, "OBR");
+    struct wp_slice status = wp_hl7_part(code(order, segment, of_order ? 25 : 11), ' ', 1);
+    if (of_order && wp_hl7_is_any(status, "A")) {
+        return wp_text_slice("");
+    }
+    for (size_t i = 0; i < sizeof statuses / sizeof statuses[0] && status.size > 1; i++) {
+        if (wp_hl7_is_any(status, statuses[i].codes)) {
+            return wp_slice(statuses[i].codes, 1);
+        }
+    }
+    return status;
 }
 
 static struct wp_slice status_show(struct wp_slice status)
@@ -121,9 +154,9 @@ static bool results_find(struct results *results)
                 results->time = time;
             }
             earlier = segment;
-            struct wp_slice status = code(order, segment, 11);
+            struct wp_slice status = status_of(order, segment);
             corrected = corrected || wp_hl7_is_any(status, CORRECTIONS);
-            results->amended = results->amended || wp_hl7_is_any(status, CORRECTIONS " A B");
+            results->amended = results->amended || wp_hl7_is_any(status, CORRECTIONS " B");
         }
         if (results->count > 0 && earlier.size > 0) {
             results->items[results->count - 1].end = i + 1;
@@ -144,18 +177,28 @@ static bool is_value(const struct wp_hl7_order *order, struct wp_slice segment)
 static void result_route(struct wp_hl7_order *order, struct wp_hl7_subject subject, struct result *result)
 {
     const struct wp_hl7_delimiters *delimiters = &order->message->delimiters;
+    bool is_impression = result->begin == result->end, amended = false;
     for (uint32_t i = result->begin; i < result->end; i++) {
         struct wp_slice segment = order->message->segments[i];
         if (is_value(order, segment)) {
+            enum wp_hl7_narrative kind = wp_hl7_narrative_of(delimiters, segment);
+            is_impression = is_impression || kind == WP_HL7_IMPRESSION;
+            amended = amended || wp_hl7_is_any(status_of(order, segment), "A");
+            result->is_text = kind != WP_HL7_NO_TEXT;
+            result->is_number = wp_hl7_is_any(code(order, segment, 2), "NM SN");
+            result->is_addendum = result->is_addendum || kind == WP_HL7_ADDENDUM ||
+                                  (!result->is_number && wp_hl7_is_any(status_of(order, segment), "B"));
             subject.codes[1] = code(order, segment, 3);
             subject.codes[2] = wp_hl7_code(delimiters, field(order, segment, 3), 4);
-            subject.corrected = subject.corrected || wp_hl7_is_any(code(order, segment, 11), CORRECTIONS);
+            subject.corrected = subject.corrected || wp_hl7_is_any(status_of(order, segment), CORRECTIONS);
             wp_hl7_flags_add(&subject, delimiters, field(order, segment, 8));
         }
     }
     subject.stage = wp_text_slice(subject.corrected ? "corrected" : "");
     result->critical = subject.critical.size > 0;
     result->corrected = subject.corrected;
+    /* An amended text without the critical flag may have only what was added. */
+    result->is_addendum = result->is_addendum || (amended && result->is_text && !result->critical);
     Wp__Lane lane = result->critical                     ? WP__LANE__STAT
                     : result->corrected || order->urgent ? WP__LANE__URGENT
                                                          : WP__LANE__ROUTINE;
@@ -170,6 +213,35 @@ static void result_route(struct wp_hl7_order *order, struct wp_hl7_subject subje
         result->rank = ESSENTIAL;
     } else if (subject.flag_count > wp_hl7_has_flag(&subject, "N")) {
         result->rank = FLAGGED;
+    }
+    result->flagged = result->rank != PLAIN;
+    if (is_impression && result->rank != ESSENTIAL) {
+        result->rank = IMPRESSION;
+    }
+}
+
+/* A flag on a category or on one section stands for the whole report, so the other texts go with it. */
+static void narrative_attach(struct results *results)
+{
+    const struct result *finding = NULL;
+    for (uint32_t i = 0; i < results->count && !finding; i++) {
+        const struct result *at = &results->items[i];
+        if (at->rank == ESSENTIAL && at->route.pages && !at->is_number) {
+            finding = at;
+        }
+    }
+    for (uint32_t i = 0; i < results->count && finding; i++) {
+        struct result *at = &results->items[i];
+        if (!at->is_text || at->rank == ESSENTIAL) {
+            continue;
+        }
+        if (!at->route.pages || strcmp(at->route.to, USUAL_TO) == 0) {
+            at->route.pages = true;
+            at->route.to = finding->route.to;
+        }
+        if (at->rank != IMPRESSION) {
+            at->rank = NARRATIVE;
+        }
     }
 }
 
@@ -189,6 +261,9 @@ static struct wp_slice isolate_show(const struct wp_hl7_order *order, struct wp_
 {
     struct wp_hl7_message *message = order->message;
     const struct wp_slice none = wp_text_slice(""), id = isolate_of(order, obx), test = field(order, obx, 3);
+    if (wp_hl7_narrative_of(&message->delimiters, obx) >= WP_HL7_FINDINGS) {
+        return none;
+    }
     struct wp_slice organism = none;
     bool is_text = wp_hl7_is_any(code(order, obx, 2), "TX FT"), several = !wp_hl7_is_any(id, "0 1");
     bool is_long = (order->end - order->begin) * message->count > COMPARISONS_MAX,
@@ -204,7 +279,9 @@ static struct wp_slice isolate_show(const struct wp_hl7_order *order, struct wp_
         grouped = grouped || (same_id && !same_test) || (same_test && !same_id && !is_text);
         if (same_id && !same_test && organism.size == 0 && other.data < obx.data &&
             other.size < FLAGGED_SIZE && !wp_hl7_is_any(code(order, other, 2), "NM SN") &&
-            !wp_hl7_is_any(code(order, other, 8), SUSCEPTIBILITIES)) {
+            !wp_hl7_is_any(code(order, other, 8), SUSCEPTIBILITIES) &&
+            wp_hl7_narrative_of(&message->delimiters, other) < WP_HL7_FINDINGS &&
+            (!is_text || wp_hl7_names_subject(&message->delimiters, other))) {
             organism = wp_hl7_join(message, wp_hl7_show_name(message, field(order, other, 3)), ": ",
                 wp_hl7_show_reading(message, other, none), "");
         }
@@ -219,11 +296,12 @@ static struct wp_slice result_show(const struct results *results, const struct r
     struct wp_hl7_message *message = order->message;
     struct wp_slice name = {0}, status = {0}, dated = results->time;
     struct wp_buffer readings = WP_BUFFER_INIT, out = WP_BUFFER_INIT;
+    wp_hl7_put(message, &readings, "", results->report);
     for (uint32_t i = result->begin; i < result->end; i++) {
         struct wp_slice segment = message->segments[i];
         if (is_value(order, segment)) {
             name = i == result->begin ? wp_hl7_show_name(message, field(order, segment, 3)) : name;
-            struct wp_slice own = code(order, segment, 11);
+            struct wp_slice own = status_of(order, segment);
             status = status.size == 0 || wp_hl7_is_any(own, CORRECTIONS) ? own : status;
             struct wp_slice reading = wp_hl7_show_reading(message, segment, wp_text_slice(""));
             if (reading.size > 0) {
@@ -238,6 +316,9 @@ static struct wp_slice result_show(const struct results *results, const struct r
     }
     /* The order's own status is for results without one. A correction of the order is in the title. */
     if (status.size == 0 && (result->begin == result->end || !wp_hl7_is_any(results->status, "C"))) {
+        status = results->status;
+    }
+    if (wp_hl7_is_any(results->status, "X W D") && !wp_hl7_is_any(status, "W D")) {
         status = results->status;
     }
     bool doubtful = wp_hl7_is_any(status, CORRECTIONS);
@@ -259,6 +340,7 @@ static struct wp_slice specimen_show(
     const uint8_t subcomponent = message->delimiters.subcomponent;
     struct wp_slice time = wp_hl7_show_time(message, wp_hl7_part(code(order, spm, 17), subcomponent, 1));
     wp_hl7_put(message, &out, "", wp_hl7_show_name(message, field(order, spm, 4)));
+    wp_hl7_put(message, &out, ", ", wp_hl7_show_names(message, spm, 8, 9));
     if (!order->has_patient) {
         wp_hl7_put(message, &out, ", ", wp_hl7_label(message, field(order, spm, 2)));
     }
@@ -294,9 +376,14 @@ static struct wp_slice footer_show(const struct results *results, bool revisable
     const struct wp_slice none = wp_text_slice("");
     struct wp_slice time = wp_hl7_show_time(message, field(order, order->obr, 7));
     struct wp_slice provider = wp_hl7_show_provider(message, order->provider);
-    struct wp_slice name = wp_hl7_show_name(message, field(order, order->obr, 4));
-    wp_hl7_put(message, &out, "", wp_hl7_join(message, none, "Order: ", name, ""));
-    wp_hl7_put(message, &out, ", ", wp_hl7_join(message, none, name.size > 0 ? "" : "Order: ", time, ""));
+    for (unsigned i = 0; i < order->request_count; i++) {
+        struct wp_slice obr = order->requests[i].obr, line = wp_hl7_show_service(message, obr);
+        line = wp_hl7_join(
+            message, line, line.size > 0 ? ", " : "", wp_hl7_show_time(message, field(order, obr, 7)), "");
+        bool marked = order->request_count > 1 && wp_hl7_is_any(status_of(order, obr), "X");
+        wp_hl7_put(
+            message, &out, "\n", wp_hl7_join(message, none, "Order: ", line, marked ? ", cancelled" : ""));
+    }
     wp_hl7_put(message, &out, "\n", parent_show(message, field(order, order->obr, 26)));
     if (!wp_slice_equal(results->time, time)) {
         wp_hl7_put(message, &out, "\n", wp_hl7_join(message, none, "Observed ", results->time, ""));
@@ -323,7 +410,9 @@ static struct wp_slice footer_show(const struct results *results, bool revisable
     }
     wp_hl7_put(message, &out, "\n", order->specimen_notes);
     wp_hl7_put(message, &out, "\n", wp_hl7_join(message, none, "Ordered by ", provider, ""));
-    wp_hl7_put(message, &out, "\n", wp_hl7_show_notes(message, "Note: ", order->obr_index, first));
+    if (results->report.size == 0) {
+        wp_hl7_put(message, &out, "\n", wp_hl7_show_notes(message, "Note: ", order->obr_index, first));
+    }
     return wp_hl7_keep(message, &out);
 }
 
@@ -353,11 +442,12 @@ static struct wp_slice body_show(const struct results *results, const char *to)
     unsigned omitted = results->count, flagged = 0;
     size_t reserved = 0; /* For the essential results that are still to come. */
     for (uint32_t i = 0; i < results->count; i++) {
-        flagged += results->items[i].rank != PLAIN;
+        flagged += results->items[i].flagged;
         reserved += results->items[i].rank == ESSENTIAL && belongs(&results->items[i], to) ? FLAGGED_SIZE : 0;
     }
-    bool full = false, has_essential = reserved > 0;
+    bool shortened = false, has_impression = false, has_essential = reserved > 0;
     for (enum rank rank = ESSENTIAL; rank <= PLAIN; rank++) {
+        bool full = shortened && rank == PLAIN;
         for (const struct result *at = results->items; at < results->items + results->count && !full; at++) {
             if (at->rank != rank || !belongs(at, to)) {
                 continue;
@@ -368,13 +458,18 @@ static struct wp_slice body_show(const struct results *results, const char *to)
                 text = middle_cut(
                     message, text, FLAGGED_SIZE + (used < ESSENTIAL_SIZE ? ESSENTIAL_SIZE - used : 0));
                 reserved -= FLAGGED_SIZE;
+            } else if (rank == IMPRESSION || rank == NARRATIVE) {
+                text = middle_cut(message, text, SECTION_SIZE);
             }
-            size_t limit = rank == FLAGGED ? FLAGGED_SIZE : SHORT_SIZE;
-            full = rank != ESSENTIAL && out.size + text.size > limit;
+            size_t limit = rank_sizes[rank];
+            /* A report's first impression is shown however long its critical text is. */
+            full = out.size + text.size > limit && (rank != IMPRESSION || has_impression);
+            has_impression = has_impression || rank == IMPRESSION;
+            shortened = shortened || full;
             if (!full || out.size == 0) {
                 wp_hl7_put(message, &out, "\n", full ? wp_hl7_shorten(message, text, limit) : text);
                 omitted--;
-                flagged -= rank != PLAIN;
+                flagged -= at->flagged;
             }
         }
     }
@@ -384,7 +479,7 @@ static struct wp_slice body_show(const struct results *results, const char *to)
         flagged);
     wp_hl7_put(message, &out, "\n", wp_text_slice(omitted > 0 ? rest : ""));
     wp_hl7_put(message, &out, "\n", footer_show(results, has_essential));
-    wp_metric_add(WP_M_BRIDGE_SHORTENED, full);
+    wp_metric_add(WP_M_BRIDGE_SHORTENED, shortened);
     return wp_hl7_keep(message, &out);
 }
 
@@ -406,14 +501,14 @@ static struct wp_slice key_extend(const struct wp_hl7_order *order, struct wp_sl
 static enum wp_hl7_stage stage_of(const struct results *results, const char *to)
 {
     const struct wp_hl7_order *order = results->order;
-    if (results->amended || wp_hl7_is_any(results->status, CORRECTIONS " M")) {
+    if (results->amended || wp_hl7_is_any(results->status, CORRECTIONS " B X")) {
         return WP_HL7_CORRECTED;
     }
     for (const struct result *at = results->items; at < results->items + results->count; at++) {
         if (at->rank != ESSENTIAL || !belongs(at, to) || at->begin == at->end) {
             continue;
         }
-        struct wp_slice status = code(order, order->message->segments[at->begin], 11);
+        struct wp_slice status = status_of(order, order->message->segments[at->begin]);
         if (wp_hl7_is_any(status.size > 0 ? status : results->status, PRELIMINARY)) {
             return WP_HL7_PRELIMINARY;
         }
@@ -435,16 +530,21 @@ static void group_page(struct results *results, struct result *first)
     }
     bool identified = code(order, order->obr, 3).size > 0, critical = false, corrected = false,
          unknown = false;
+    bool appends = wp_hl7_is_any(results->status, "B"), has_text = false;
+    unsigned essentials = 0;
     for (struct result *at = first; at < results->items + results->count; at++) {
         if (!belongs(at, draft.route.to)) {
             continue;
         }
         at->placed = true;
+        appends = appends || at->is_addendum;
         critical = critical || at->critical;
         corrected = corrected || at->corrected;
         unknown = unknown || at->route.unknown_flag.size > 0;
         draft.route.lane = at->route.lane > draft.route.lane ? at->route.lane : draft.route.lane;
         if (at->rank == ESSENTIAL && identified && at->begin < at->end) {
+            has_text = has_text || at->is_text;
+            essentials++;
             draft.alert_key = key = key_extend(order, key, order->message->segments[at->begin]);
         }
     }
@@ -454,6 +554,14 @@ static void group_page(struct results *results, struct result *first)
     if (unknown && !critical && !corrected) {
         draft.title = "Result with an unknown flag";
     }
+    if (wp_hl7_is_any(results->status, "X")) {
+        draft.title = critical ? "CRITICAL RESULT, CANCELLED" : "CANCELLED RESULT";
+    }
+    if (appends) {
+        draft.alert_key = wp_text_slice("");
+    }
+    draft.cancels_parts =
+        (has_text || essentials > PART_VALUES) && (corrected || wp_hl7_is_any(results->status, "F X"));
     /* As follow-ups of one condition, reports keep their readers, and a late STAT ends with the next one. */
     draft.is_follow_up = true;
     draft.condition = wp_text_slice(draft.alert_key.size > 0 ? "result" : "");
@@ -485,19 +593,26 @@ const char *wp_hl7_results_page(struct wp_hl7_order *order)
     if (is_control(order)) {
         return "the specimen is a quality control or a calibrator";
     }
-    struct results results = {.order = order, .status = code(order, order->obr, 25)};
+    struct results results = {.order = order, .status = status_of(order, order->obr)};
     bool itemised = results_find(&results);
+    if (results.count > 0 && order->cancelled && !wp_hl7_is_any(results.status, CORRECTIONS)) {
+        results.status = wp_text_slice("X");
+    }
+    if (results.count == 0 && !order->cancelled && !wp_hl7_is_any(results.status, NO_RESULTS)) {
+        results.report = wp_hl7_notes_text(order->message, order->obr_index, order->end);
+    }
     const struct wp_hl7_subject common = {.sender = order->sender,
         .type = order->type,
         .parties = &order->parties,
         .codes = {code(order, order->obr, 4)},
         .corrected = !itemised && wp_hl7_is_any(results.status, CORRECTIONS)};
-    if (results.count == 0 && wp_hl7_is_any(results.status, CORRECTIONS " X")) {
+    if (results.count == 0 && (results.report.size > 0 || wp_hl7_is_any(results.status, CORRECTIONS " X"))) {
         result_add(&results, order->end, wp_text_slice(""));
     }
     for (uint32_t i = 0; i < results.count; i++) {
         result_route(order, common, &results.items[i]);
     }
+    narrative_attach(&results);
     const char *cause =
         results.count > 0 ? "a rule says that these results page nobody" : "the order has no result";
     for (uint32_t i = 0; i < results.count && !order->pages->overflowed; i++) {

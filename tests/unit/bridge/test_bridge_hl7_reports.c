@@ -1,0 +1,209 @@
+/* Narrative reports and device alarms, in the layouts that radiology systems and pumps send. */
+#include "tests/unit/bridge/hl7_rig.h"
+
+/* `rest` begins with OBR-25. */
+#define EXAM(name, provider, rest) "OBR|1||" name "|" name "||||||||||||" provider "|||||||||" rest "\r"
+#define REPORT(rest) R01("1") DOE EXAM("CT", "12", rest)
+#define TEXT(code, text, flag, status) "OBX|1|TX|" code "||" text "|||" flag "|||" status "\r"
+#define BLEED TEXT("&GDT", "Bleed", "AA", "F")
+#define ALARM(place) MSH("ORU^R40", "1", "P|2.6") "PV1|||" place "\rOBR|1||0^PUMP|196616\r"
+#define SERIAL "OBX|1|ST|67972^MDC_ATTR_SYS_ID^MDC||P17\r"
+#define END "OBX|9|ST|68481||end\r"
+#define KEY_SIZE 64
+
+static void expect(const char *message, const char *lane, const char *text)
+{
+    transmit(message);
+    assert_has(page(0, "text"), text);
+    assert_string_equal(page(0, "lane"), lane);
+}
+
+static bool share_key(const char *one, const char *other, size_t index)
+{
+    char key[KEY_SIZE];
+    transmit(one);
+    (void)snprintf(key, sizeof key, "%s", page(index, "alert_key"));
+    transmit(other);
+    assert_true(page_count() > index);
+    return key[0] && strcmp(key, page(index, "alert_key")) == 0;
+}
+
+static void an_alarms_event_need_not_come_first(void **state)
+{
+    (void)state;
+#define PUMP(before, event) ALARM("ICU") before "OBX|2|ST|" event "\r"
+#define RATE "OBX|1|NM|157784||5\r"
+#define NAME "OBX|1|ST|DEVICE||P17\r"
+    assert_false(share_key(PUMP(SERIAL, "196616||196940"), PUMP(SERIAL, "196616||196802") END, 0));
+    assert_true(share_key(PUMP(SERIAL, "196616||196940"), PUMP("", "196616||196940") END, 0));
+    expect(PUMP(SERIAL, "196940"), "urgent", "\nSystem ID: P17");
+    assert_false(share_key(PUMP(RATE, "196940"), PUMP(RATE, "196802") END, 0));
+    assert_false(share_key(PUMP(SERIAL, "OCCL"), PUMP(SERIAL, "BATT") END, 0));
+    assert_false(share_key(PUMP(NAME, "OCCL|1.1.0.0.1"), PUMP(NAME, "BATT|1.1.0.0.1") END, 0));
+    assert_false(share_key(PUMP(NAME, "OCCL|||||PH"), PUMP(NAME, "BATT|||||PL") END, 0));
+    assert_false(share_key(PUMP("", "196670") SERIAL RATE, PUMP("", "196670") SERIAL "OBX|3|NM|P\r" END, 0));
+}
+
+static void a_limit_alarm_has_its_direction_and_source(void **state)
+{
+    (void)state;
+#define LOW(source) ALARM("ICU") "OBX|1|CWE|196670^MDC_EVT_LO^MDC||" source "^MDC\r"
+    expect(LOW("1^MDC_BLOOD_FLOW"), "urgent", "\nLow: Blood flow");
+    expect(ALARM("ICU") "OBX|1|ST|196648||Pulse\r", "urgent", "\nHigh: Pulse");
+    assert_false(share_key(LOW("1^MDC_BLOOD_FLOW"), LOW("2^MDC_TEMP") END, 0));
+}
+
+static void an_addendum_replaces_nothing(void **state)
+{
+    (void)state;
+#define APPENDED REPORT("C") TEXT("&GDT", "Old fracture", "", "B")
+    assert_false(share_key(REPORT("F") BLEED, APPENDED, 0));
+    expect(APPENDED, "urgent", "Old fracture, addendum");
+    assert_false(share_key(REPORT("F") BLEED, REPORT("C") TEXT("&GDT", "** Addendum: rib", "", "C"), 0));
+    assert_false(share_key(REPORT("F") BLEED, REPORT("F") TEXT("&GDT", "Rib", "", "A"), 0));
+    assert_false(
+        share_key(REPORT("C") TEXT("&ADT", "Rib", "", ""), REPORT("C") TEXT("&ADT", "Hip", "", ""), 0));
+    assert_true(share_key(REPORT("F") BLEED, REPORT("C") TEXT("&GDT", "No bleed", "", "C"), 0));
+}
+
+static void a_correction_ends_every_part(void **state)
+{
+    (void)state;
+    char key[KEY_SIZE];
+    transmit_many(REPORT("P") "OBX|1|TX|R||", "word ", 3000, "left|||AA\r");
+    (void)snprintf(key, sizeof key, "%s", page(1, "alert_key"));
+    assert_true(key[0] && strcmp(key, page(0, "alert_key")) != 0);
+    transmit_many(REPORT("C") "OBX|1|TX|R||", "word ", 3000, "right|||AA\r");
+    assert_has(page(1, "text"), "right");
+    assert_string_equal(page(1, "alert_key"), key);
+    assert_string_equal(page(1, "condition"), "result");
+    transmit(REPORT("F") TEXT("R", "right", "AA", "F"));
+    assert_string_equal(page(1, "action"), "cancel");
+    assert_string_equal(page(1, "alert_key"), key);
+
+    /* An alarm has no second part that could outlast its end. */
+    transmit_many(ALARM("ICU") "OBX|1|ST|196940\r", RATE, 3000, "");
+    assert_int_equal(page_count(), 1);
+    assert_has(page(0, "text"), "[cut]");
+}
+
+static void stat_has_several_spellings(void **state)
+{
+    (void)state;
+#define TORSION TEXT("R", "Torsion", "", "F")
+    expect(REPORT("F||^^^^^STAT") TORSION, "urgent", "Torsion");
+    expect(REPORT("F||^^^^^R~^^^^^S&Now") TORSION, "urgent", "Torsion");
+    expect(REPORT("F") "TQ1|||||||||1^Stat^L\r" TORSION, "urgent", "Torsion");
+    expect(REPORT("F||^^^^^Standard^S") TORSION, "routine", "Torsion");
+}
+
+static void a_combined_report_reaches_each_provider_once(void **state)
+{
+    (void)state;
+#define COMBINED(provider)                                                                                   \
+    R01("1")                                                                                                 \
+    DOE "ORC|CN\r" EXAM("Head", provider, "F||^^^^^S") "ORC|RE\r" EXAM("Spine", "12", "F")                   \
+        TEXT("R", "Bleed", "", "F")
+    expect(COMBINED("12"), "urgent", "Bleed\nOrder: Head\nOrder: Spine\n");
+    assert_int_equal(page_count(), 1);
+    transmit(COMBINED("13") EXAM("Knee", "14", "F") TORSION);
+    assert_int_equal(page_count(), 3);
+    assert_string_equal(page(0, "to"), "12");
+    assert_string_equal(page(1, "to"), "13");
+    assert_string_not_equal(page(0, "repeat_key"), page(1, "repeat_key"));
+    assert_has(page(2, "text"), "Torsion\nOrder: Knee\n");
+    assert_string_equal(page(2, "lane"), "routine");
+    rig_start("", "{code: Head, lane: stat}, {lane: none}");
+    expect(COMBINED("12"), "stat", "Bleed");
+}
+
+static void a_cancelled_order_says_so(void **state)
+{
+    (void)state;
+    expect(REPORT("X") BLEED, "stat", "CRITICAL RESULT, CANCELLED\n");
+    expect(REPORT("Canceled") TORSION, "routine", "Torsion, cancelled");
+    expect(R01("1") "ORC|OC\r" EXAM("CT", "12", "") TORSION, "routine", "CANCELLED RESULT\n");
+    expect(REPORT("D") TORSION, "urgent", "DELETED: R: Torsion");
+    assert_true(share_key(REPORT("F") BLEED, REPORT("X") BLEED, 0));
+}
+
+static void an_amended_report_is_a_correction(void **state)
+{
+    (void)state;
+    expect(REPORT("F") TEXT("R", "Melanoma", "", "A"), "urgent", "AMENDED: R: Melanoma");
+    expect(REPORT("M") TEXT("R", "Melanoma", "", "P"), "urgent", "CORRECTED RESULT\n");
+    expect(REPORT("Edited Result") TORSION, "urgent", "CORRECTED RESULT\n");
+    expect(REPORT("") TEXT("R", "Melanoma", "", "Corrected"), "urgent", "CORRECTED: R");
+    expect(REPORT("") TEXT("R", "Melanoma", "", "Preliminary"), "routine", "Melanoma, preliminary");
+    expect(REPORT("A") TORSION, "routine", "Result\n");
+}
+
+static void a_critical_category_brings_its_report(void **state)
+{
+    (void)state;
+#define CATEGORY REPORT("F") "OBX|1|CE|CAT||^Emergent|||AA\r"
+    transmit_many(REPORT("F"), "OBX|2|ST|&GDT||Normal heart\r", 90, TEXT("&IMP", "Bleed", "", "F"));
+    assert_has(page(0, "text"), "Bleed");
+    rig_start("", "{lane: none}");
+    transmit_many(CATEGORY, TEXT("R", "Normal heart", "", "F"), 2000, TEXT("DX", "Bleed", "", "F"));
+    assert_int_equal(page_count(), 1);
+    assert_has(page(0, "text"), "DX: Bleed");
+}
+
+static void the_side_is_shown(void **state)
+{
+    (void)state;
+    expect(R01("1") "OBR|1|||XR|||||||||||^^^K&Knee^L&Left\r" BLEED, "stat", "Order: XR (Knee, Left)");
+    expect(REPORT("F|||||||||||||||||||||^Upright~LT^Left") BLEED, "stat", "Order: CT (Upright, Left)");
+    expect(REPORT("F") BLEED "SPM|1|||^Fluid||||^Knee|^Left\r", "stat", "Specimen: Fluid, Knee, Left");
+}
+
+static void the_whole_place_is_shown(void **state)
+{
+    (void)state;
+#define BLUE(place) ALARM("ICU^1^A" place) "OBX|1|ST|196616||Code blue\r"
+    expect(BLUE("^N^^^B^3^Bathroom"), "urgent", "\nICU, room 1, bed A, building B, floor 3, Bathroom\n");
+    assert_false(share_key(BLUE("^^^^B"), BLUE("^^^^C") END, 0));
+    assert_true(share_key(BLUE("") END, BLUE("^^^^B") END, 1)); /* The key of 0.3.0. */
+}
+
+static void a_report_in_notes_pages(void **state)
+{
+    (void)state;
+    transmit_many(REPORT("F"), "NTE|1||Normal heart\r", 900, "NTE|2||Bleed\r");
+    assert_has(page(0, "text"), "\nBleed\nOrder: CT");
+    assert_null(strstr(page(0, "text"), "Note:"));
+    transmit(REPORT("I") "NTE|1||Received\r" EXAM("MR", "12", "F") "NTE|1\r");
+    assert_int_equal(page_count(), 0);
+}
+
+static void a_line_of_a_report_is_no_organism(void **state)
+{
+    (void)state;
+#define LINES(type, first, second)                                                                           \
+    REPORT("F")                                                                                              \
+    "OBX|1|" type "|" first "|1|Right\rOBX|2|" type "|" first "|2|Left\rOBX|3|" type "|" second "|1|Mass\r"
+    expect(LINES("ST", "&GDT", "&IMP"), "routine", "Mass\n");
+    expect(LINES("TX", "^Lungs", "^Opinion"), "routine", "Mass (#1)\n");
+    expect(LINES("TX", "^Site", "^Diagnosis"), "routine", "Mass (#1, Site: Right)\n");
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        HL7_TEST(an_alarms_event_need_not_come_first),
+        HL7_TEST(a_limit_alarm_has_its_direction_and_source),
+        HL7_TEST(an_addendum_replaces_nothing),
+        HL7_TEST(a_correction_ends_every_part),
+        HL7_TEST(stat_has_several_spellings),
+        HL7_TEST(a_combined_report_reaches_each_provider_once),
+        HL7_TEST(a_cancelled_order_says_so),
+        HL7_TEST(an_amended_report_is_a_correction),
+        HL7_TEST(a_critical_category_brings_its_report),
+        HL7_TEST(the_side_is_shown),
+        HL7_TEST(the_whole_place_is_shown),
+        HL7_TEST(a_report_in_notes_pages),
+        HL7_TEST(a_line_of_a_report_is_no_organism),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
