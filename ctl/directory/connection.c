@@ -41,8 +41,10 @@ static const char *advice_for(int code)
                "names the host in url, and that ca_file has its CA";
     case LDAP_INVALID_CREDENTIALS:
         return "; check bind_dn and password_file";
-    case LDAP_SIZELIMIT_EXCEEDED:
     case LDAP_ADMINLIMIT_EXCEEDED:
+        return "; lower page_size, index memberOf, or lift the account's limits (OpenLDAP: "
+               "size.prtotal=unlimited size.unchecked=unlimited)";
+    case LDAP_SIZELIMIT_EXCEEDED:
         return "; lower page_size, or lift the account's limit on paged searches (OpenLDAP: "
                "size.prtotal=unlimited)";
     case LDAP_NO_SUCH_OBJECT:
@@ -274,7 +276,7 @@ int ctl_ldap_find(struct ctl_ldap *ldap, const char *base, json_t *filter, const
     int code = request(ldap, base, LDAP_SCOPE_SUBTREE, json_string_value(filter),
         (const char *const[]){attribute, NULL}, NULL, limit, &result);
     json_decref(filter);
-    if (is_down(code) || (code == LDAP_SIZELIMIT_EXCEEDED && limit == LDAP_NO_LIMIT)) {
+    if (is_down(code) || (code && limit == LDAP_NO_LIMIT)) {
         ldap_msgfree(result);
         return fail(ldap, code, "search", base);
     }

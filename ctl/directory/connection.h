@@ -31,7 +31,7 @@ int ctl_ldap_read(struct ctl_ldap *ldap, const char *dn, const char *const *attr
 json_t *ctl_ldap_term(const char *attribute, const char *value);
 
 /* Looks for up to `limit` entries (0: all) in the subtree of `base`, and returns them with one attribute as a
- * new array. Unlike a search, it omits what the server refuses or refers to. It takes `filter`. */
+ * new array. It omits what the server refers to and, with a limit, what it refuses. It takes `filter`. */
 int ctl_ldap_find(struct ctl_ldap *ldap, const char *base, json_t *filter, const char *attribute, int limit,
     json_t **ret_entries);
 

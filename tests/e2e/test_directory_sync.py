@@ -446,6 +446,10 @@ def test_a_filters_group_includes_its_nested_groups(site, slapd):
         slapd.backdate(entry)
     assert site.sync() == {"unlocked": ["bo"]}
 
+    slapd.replace(BASE, description="hidden")  # The search for nested groups starts there.
+    site.refused(f"cannot search {BASE}")
+    slapd.replace(BASE, description=[])
+
     slapd.replace(students, description="hidden")
     assert site.sync() == {}
     slapd.rename(students, "cn=learners")
