@@ -2,6 +2,7 @@
  * 2. First attempts go before retries. A post that is given up stays with the cluster, which offers it again.
  * 3. `added` belongs to the loop, and `active` to the thread. They exchange posts under the lock.
  * 4. A poster has either a sender and its callbacks, or single requests. Those have no subject and no retry.
+ * 5. A response with a final status is judged by what has arrived, however its transfer ends.
  */
 #include "bridge/net/poster.h"
 
@@ -132,6 +133,20 @@ static size_t on_data(const char *data, size_t size, size_t count, void *context
                : 0;
 }
 
+/* Ends the transfer after the headers if the body has no length, as the receiver may never close. */
+static size_t on_header(const char *line, size_t size, size_t count, void *handle)
+{
+    long status = 0;
+    struct curl_header *header;
+    curl_easy_getinfo(handle, CURLINFO_RESPONSE_CODE, &status);
+    bool body_follows = count > 0 && (line[0] == '\r' || line[0] == '\n') && status >= 200 && status != 204;
+    if (body_follows && curl_easy_header(handle, "Content-Length", 0, CURLH_HEADER, -1, &header) &&
+        curl_easy_header(handle, "Transfer-Encoding", 0, CURLH_HEADER, -1, &header)) {
+        return 0;
+    }
+    return size * count;
+}
+
 /* Only a status that blames this request is final. Others may be the receiver's outage or set-up. */
 static enum wp_bridge_verdict response_judge(
     const struct wp_poster *poster, long status, struct wp_slice body)
@@ -231,6 +246,12 @@ static bool authority_set(struct post *post, const char *path)
 static bool transfer_start(struct wp_poster *poster, struct post *post, const char *ca)
 {
     CURL *handle = post->handle;
+    bool needs_body =
+        post->request ? post->request->expect[0] != '\0' : poster->adapter->callback_judge != NULL;
+    if (!needs_body) {
+        curl_easy_setopt(handle, CURLOPT_HEADERFUNCTION, on_header);
+        curl_easy_setopt(handle, CURLOPT_HEADERDATA, handle);
+    }
     if (!authority_set(post, ca) || curl_easy_setopt(handle, CURLOPT_HTTPHEADER, post->headers) ||
         curl_easy_setopt(handle, CURLOPT_WRITEDATA, &post->response) ||
         curl_easy_setopt(handle, CURLOPT_PRIVATE, post) || curl_multi_add_handle(poster->multi, handle)) {
@@ -329,6 +350,9 @@ static void response_take(struct wp_poster *poster, CURL *handle, CURLcode code)
     curl_easy_getinfo(handle, CURLINFO_PRIVATE, &private);
     curl_easy_getinfo(handle, CURLINFO_RESPONSE_CODE, &status);
     struct post *post = (void *)private;
+    if (status >= 200) {
+        code = CURLE_OK;
+    }
     if (post->request) {
         request_judge(poster, post, code, status);
         return;

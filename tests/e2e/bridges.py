@@ -120,11 +120,13 @@ def running_ward(folder, home, configure):
 
 class Receiver(http.server.ThreadingHTTPServer):
     """A sender's server on loopback. `requests` has the (path, headers, body) of each POST. `responses` may
-    hold (status, headers, body) for the next ones; the default is 200."""
+    hold (status, headers, body) for the next ones; the default is 200. Without `has_length`, a response
+    has no Content-Length and its connection stays open."""
 
     def __init__(self):
         self.requests, self.responses = [], queue.SimpleQueue()
         self.before_response = lambda body: None
+        self.has_length = True
         receiver = self
 
         class Handler(http.server.BaseHTTPRequestHandler):
@@ -135,7 +137,10 @@ class Receiver(http.server.ThreadingHTTPServer):
                 receiver.requests.append((self.path, self.headers, body))
                 receiver.before_response(body)
                 self.send_response(status)
-                for name, value in {**headers, "Content-Length": len(text)}.items():
+                self.close_connection = receiver.has_length
+                if receiver.has_length:
+                    headers = {"Content-Length": len(text), **headers}
+                for name, value in headers.items():
                     self.send_header(name, value)
                 self.end_headers()
                 self.wfile.write(text)

@@ -221,6 +221,15 @@ def test_a_callback_is_repeated_and_goes_only_to_the_configured_address(ward):
         assert json.loads(body)["id"] == page["id"] and b"INR" not in body
 
 
+def test_a_response_that_never_ends_confirms_a_callback(ward, monkeypatch):
+    monkeypatch.setattr(ward.receiver, "has_length", False)
+    page = Bridge(ward.playground, sender="lab").post(to="alice", text="pH 7.1", lane="stat")
+    arrival(ward, "pH 7.1", "lab")
+    run("wardpost", "--home", ward.alice.home, "ack", page["id"], check=0)
+    wait_until(lambda: any(page["id"].encode() in body and b'"acknowledged"' in body
+                           for _, _, body in list(ward.receiver.requests)), 60, "the last callback")
+
+
 def test_a_hanging_callback_delays_only_its_own_page(ward):
     def posted(context):
         changes = [json.loads(body) for _, _, body in list(ward.receiver.requests)]

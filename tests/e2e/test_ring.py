@@ -111,7 +111,7 @@ def test_a_dead_telephone_system_is_loud_and_delays_neither_pages_nor_texts(site
     with socket.socket(type=socket.SOCK_DGRAM) as pbx, Receiver() as terminal, contextlib.ExitStack() as end:
         pbx.bind(("127.0.0.1", 0))
         terminal.responses.put((503, {}, b""))
-        terminal.responses.put((200, {}, b"<wctp-Success/>"))
+        terminal.responses.put((200, {"Content-Length": 99}, b"<wctp-Success/>"))  # It ends early.
         route = {**yaml.safe_load(MANUAL)["ring"]["routes"][1], "url": terminal.url}
         bridge = configure(site, pbx=f"127.0.0.1:{pbx.getsockname()[1]}", routes=[route])
         site.up()
