@@ -7,6 +7,7 @@
 
 #include "base/error.h"
 #include "base/metric.h"
+#include "base/try.h"
 #include "gateway/mqtt/sealed.h"
 #include "gateway/mqtt/session_internal.h"
 #include "gateway/mqtt/topic.h"
@@ -37,6 +38,48 @@ int wp_session_deliver_admit(
 static struct wp_mqtt_user_property own_property(const char *name, const char *value)
 {
     return (struct wp_mqtt_user_property){wp_slice(name, strlen(name)), wp_slice(value, strlen(value))};
+}
+
+/* The size of the control character or noncharacter at `p`, or 0. The text ends with NUL. */
+static size_t disallowed_size(const uint8_t *p)
+{
+    if (p[0] < 0x80) {
+        return p[0] < 0x20 || p[0] == 0x7f;
+    }
+    if (p[0] == 0xc2 && p[1] >= 0x80 && p[1] <= 0x9f) {
+        return 2;
+    }
+    if (p[0] == 0xef && ((p[1] == 0xb7 && p[2] >= 0x90 && p[2] <= 0xaf) || (p[1] == 0xbf && p[2] >= 0xbe))) {
+        return 3; /* U+FDD0 to U+FDEF, U+FFFE and U+FFFF. */
+    }
+    bool ends_plane = p[0] >= 0xf0 && (p[1] & 0x0f) == 0x0f && p[2] == 0xbf && p[3] >= 0xbe;
+    return ends_plane ? 4 : 0;
+}
+
+/* A client may disconnect on a disallowed code point (MQTT 5 sections 1.5.4 and 5.4.9), and would then get
+ * the same message again. Each one in a sender's string therefore becomes a space. */
+static int string_sanitize(struct wp_arena *arena, const char *text, struct wp_slice *ret_string)
+{
+    const uint8_t *from = (const uint8_t *)text;
+    size_t size = 0;
+    while (from[size] && disallowed_size(from + size) == 0) {
+        size++;
+    }
+    if (!from[size]) {
+        *ret_string = wp_slice(text, size);
+        return WP_OK;
+    }
+    uint8_t *copy = wp_arena_alloc(arena, strlen(text));
+    if (!copy) {
+        return WP_E_NOMEM;
+    }
+    for (size = 0; *from; size++) {
+        size_t skipped = disallowed_size(from);
+        copy[size] = skipped ? ' ' : *from;
+        from += skipped ? skipped : 1;
+    }
+    *ret_string = wp_slice(copy, size);
+    return WP_OK;
 }
 
 static int publish_send(
@@ -95,7 +138,9 @@ static int delivery_properties(struct wp_arena *arena, const Wp__Deliver *delive
             own_property("wp-sealing", header->sealing == WP__SEALING__DEVICE ? "device" : "gateway");
     }
     for (size_t i = 0; i < header->n_properties; i++) {
-        properties->user[count++] = own_property(header->properties[i]->name, header->properties[i]->value);
+        struct wp_mqtt_user_property *property = &properties->user[count++];
+        WP_TRY(string_sanitize(arena, header->properties[i]->name, &property->name));
+        WP_TRY(string_sanitize(arena, header->properties[i]->value, &property->value));
     }
     properties->user_count = (uint32_t)count;
     properties->message_expiry = expiry_s(left_ms);
@@ -106,7 +151,7 @@ static int delivery_properties(struct wp_arena *arena, const Wp__Deliver *delive
     }
     const char *content_type = sealed ? WP_SEALED_CONTENT_TYPE : header->content_type;
     if (content_type[0]) {
-        properties->content_type = wp_slice(content_type, strlen(content_type));
+        WP_TRY(string_sanitize(arena, content_type, &properties->content_type));
         properties->present |= 1u << WP_MQTT_P_CONTENT_TYPE;
     }
     return WP_OK;

@@ -8,6 +8,7 @@ import time
 import pytest
 
 from conftest import ROOT, need_program, wait_until
+from rawmqtt import PUBACK, Device, publish
 
 VERSIONS = pytest.mark.parametrize("version", ["mqttv311", "mqttv5"])
 TRANSPORTS = pytest.mark.parametrize("transport", ["mqtt", "mqtts"])
@@ -39,6 +40,17 @@ def test_mosquitto_sends_and_receives(shared, pair, version, transport):
     done = mosquitto("mosquitto_sub", shared, transport, version, bob, "-i", "sub", "-c", "-t", "wp/v1/inbox/#", "-C", "3", "-W", "20",
                      "-F", "%t %p")
     assert done.stdout.split("\n")[:3] == [f"wp/v1/inbox/routine/{user_of(alice)} m{i}" for i in range(3)], done.stderr
+
+
+def test_disallowed_code_points_reach_mosquitto_as_spaces(shared, pair):
+    alice, bob = pair
+    bad, good = "\t\n\x1f\x7f\x80\x9f\ufdd0\ufdef\ufffe\uffff\U0001fffe\U0010ffff", "~\xa0\ufdcf\ufdf0\ufffd\U0001fffd\U00020fff"
+    with Device(shared.endpoint(), *alice) as sender:
+        sender.send(publish(f"wp/v1/to/{user_of(bob)}", "x", extra=[(0x26, ("a\tb", bad + good)), (0x03, "text/plain;\tq=1")]))
+        assert sender.wait(PUBACK).code == 0
+    done = mosquitto("mosquitto_sub", shared, "mqtt", "mqttv5", bob, "-i", "sub", "-c", "-t", "wp/v1/inbox/#", "-C", "1", "-W", "20",
+                     "-F", "%P|%C")
+    assert done.stdout.endswith(f"a b:{' ' * len(bad)}{good}|text/plain; q=1\n"), done
 
 
 def test_mosquitto_is_told_of_refusals(shared, pair):
