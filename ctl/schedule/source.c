@@ -2,6 +2,7 @@
 
 #include <curl/curl.h>
 #include <errno.h>
+#include <openssl/ssl.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -73,6 +74,36 @@ static bool url_set(CURLU *url, const char *text, bool *ret_local)
     return valid;
 }
 
+static void on_tls_event(const SSL *tls, int event, int alert)
+{
+    bool *may_be_cut = SSL_CTX_get_app_data(SSL_get_SSL_CTX(tls));
+    if (event == SSL_CB_READ_ALERT && (alert & 0xff) == SSL_AD_CLOSE_NOTIFY) {
+        *may_be_cut = false;
+    }
+}
+
+/* A body without a length is complete only after close_notify (RFC 9112 section 9.8). With OpenSSL 3.0,
+ * libcurl reports success without it. */
+static CURLcode on_tls_start(CURL *curl, void *tls_context, void *may_be_cut)
+{
+    (void)curl;
+    *(bool *)may_be_cut = true;
+    SSL_CTX_set_info_callback(tls_context, on_tls_event);
+    return SSL_CTX_set_app_data(tls_context, may_be_cut) ? CURLE_OK : CURLE_OUT_OF_MEMORY;
+}
+
+static bool body_has_length(CURL *curl)
+{
+    long version = 0;
+    curl_off_t length = -1;
+    struct curl_header *coding;
+    curl_easy_getinfo(curl, CURLINFO_HTTP_VERSION, &version);
+    curl_easy_getinfo(curl, CURLINFO_CONTENT_LENGTH_DOWNLOAD_T, &length);
+    return version >= CURL_HTTP_VERSION_2_0 || length >= 0 ||
+           (!curl_easy_header(curl, "Transfer-Encoding", 0, CURLH_HEADER, -1, &coding) &&
+               strcasestr(coding->value, "chunked"));
+}
+
 /* libcurl's detailed messages may quote the URL, so only its general ones are shown. */
 static int transfer_run(const struct ctl_source *source, CURL *curl, struct wp_buffer *bytes)
 {
@@ -115,11 +146,12 @@ static int transfer_run(const struct ctl_source *source, CURL *curl, struct wp_b
     return CTL_OK;
 }
 
-static int url_read(const struct ctl_source *source, struct wp_buffer *bytes)
+static int url_read(const struct ctl_source *source, struct wp_buffer *bytes, bool *ret_may_be_cut)
 {
     CURL *curl = curl_easy_init();
     CURLU *url = curl_url();
     bool local = false;
+    bool may_be_cut = false;
     int status;
     if (!curl || !url) {
         status = ctl_fail(CTL_TEMPORARY, "out of memory");
@@ -131,7 +163,10 @@ static int url_read(const struct ctl_source *source, struct wp_buffer *bytes)
         if (local) {
             curl_easy_setopt(curl, CURLOPT_PROXY, "");
         }
+        curl_easy_setopt(curl, CURLOPT_SSL_CTX_FUNCTION, on_tls_start);
+        curl_easy_setopt(curl, CURLOPT_SSL_CTX_DATA, &may_be_cut);
         status = transfer_run(source, curl, bytes);
+        *ret_may_be_cut = may_be_cut && !body_has_length(curl);
     }
     curl_easy_cleanup(curl);
     curl_url_cleanup(url);
@@ -158,7 +193,9 @@ int ctl_source_read(const struct ctl_source *source, struct ctl_schedule *schedu
 {
     struct wp_buffer bytes = {0};
     struct wp_input text = {0};
-    int status = ctl_source_is_url(source->location) ? url_read(source, &bytes) : file_read(source, &bytes);
+    bool may_be_cut = false;
+    int status = ctl_source_is_url(source->location) ? url_read(source, &bytes, &may_be_cut)
+                                                     : file_read(source, &bytes);
     bool is_calendar = !status && ctl_calendar_unfold((char *)bytes.data, &bytes.size);
     status = status ? status : bytes_decode(source, &bytes, &text);
     wp_buffer_free(&bytes);
@@ -168,6 +205,12 @@ int ctl_source_read(const struct ctl_source *source, struct ctl_schedule *schedu
     size_t size = text.size;
     if (is_calendar || ctl_calendar_unfold(text.text, &size)) { /* UTF-16 is recognised only now. */
         ctl_calendar_parse(schedule, text.text, size);
+    } else if (may_be_cut) { /* Unlike a calendar, a table does not mark its end. */
+        wp_input_free(&text);
+        return ctl_fail(CTL_UNAVAILABLE,
+            "cannot fetch %s: the response may be truncated; the server must send Content-Length or close "
+            "TLS properly",
+            source->name);
     } else if (size > 0) {
         ctl_rota_table_parse(schedule, text.text, size);
     }

@@ -1,4 +1,5 @@
 """`role schedule` and `role sync` against a cluster (docs/operator/on-call.md)."""
+import contextlib
 import json
 import ssl
 import threading
@@ -301,9 +302,16 @@ class Feed(BaseHTTPRequestHandler):
         self.server.agent = self.headers["User-Agent"]
         self.send_response(status)
         self.send_header("Location", f"http://127.0.0.1:{self.server.server_port}/{SECRET}")
-        self.send_header("Content-Length", str(len(text)))
+        if self.server.ending == "length":
+            self.send_header("Content-Length", str(len(text)))
+        elif self.server.ending == "chunk":
+            self.send_header("Transfer-Encoding", "chunked")
+            text = f"{len(text):x}\r\n{text}\r\n0\r\n\r\n"
         self.end_headers()
         self.wfile.write(text.encode())
+        if self.server.ending == "close_notify":
+            with contextlib.suppress(OSError):
+                self.connection.unwrap()
 
     def log_message(self, *_):
         pass
@@ -318,10 +326,22 @@ def server(tmp_path):
     context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
     context.load_cert_chain(certificate, key)
     with HTTPServer(("127.0.0.1", 0), Feed) as made:
+        made.ending = "length"
         made.socket = context.wrap_socket(made.socket, server_side=True)
         threading.Thread(target=made.serve_forever, args=(0.05,), daemon=True).start()
         yield made
         made.shutdown()
+
+
+@pytest.mark.parametrize("ending", ["chunk", "close_notify", "cut"])
+def test_a_table_is_taken_only_if_its_end_is_certain(shared, role, pair, server, tmp_path, request, ending):
+    request.addfinalizer(lambda: shared.ctl("role", "stop-sync"))
+    settings = tmp_path / f"{role.name}.yaml"
+    settings.touch(0o600)
+    settings.write_text(f"url: https://127.0.0.1:{server.server_port}/{SECRET}\nca_file: {tmp_path}/ca.pem\n")
+    server.answer, server.ending = (200, table((0, 1, pair[0]))), ending
+    shared.ctl("role", "sync", "--config", tmp_path, check=UNAVAILABLE if ending == "cut" else 0)
+    assert role.timeline() == ([] if ending == "cut" else [(0, 1, pair[0])])
 
 
 def test_the_timer_follows_a_feed_and_keeps_its_address_secret(shared, role, pair, server, tmp_path, request):
