@@ -49,8 +49,8 @@ static bool can_pass(const struct wp_row *row, const Wp__HomeMessage *message)
 {
     bool is_readable = row->state != WP__HOME_STATE__HOME_UNREADABLE &&
                        row->state != WP__HOME_STATE__HOME_UNREADABLE_SEEN && !message->lost;
-    return is_readable && !message->recall && !(message->stat && message->stat->withdrawn) &&
-           !wp_group_id_of_chat(message->chat);
+    return is_readable && !row->is_damaged && !message->recall &&
+           !(message->stat && message->stat->withdrawn) && !wp_group_id_of_chat(message->chat);
 }
 
 static void copy_record(struct wp_core *core, Wp__HomeMessage *message, const Wp__HomeCopy *copy)

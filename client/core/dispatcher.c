@@ -29,6 +29,7 @@
 #include "client/core/recall.h"
 #include "client/core/recall_outcome.h"
 #include "client/core/restore_check.h"
+#include "client/core/salvage.h"
 #include "client/core/stat.h"
 #include "proto/plan.h"
 
@@ -150,6 +151,9 @@ int wp_core_open(const struct wp_core_config *config, struct wp_core **ret_core)
     wp_arena_init(&core->arena, ARENA_SIZE);
     core->keys = sodium_malloc(sizeof *core->keys);
     int error = core->keys ? wp_store_open(config->folder, config->store_key, &core->store) : WP_E_NOMEM;
+    if (!error) {
+        wp_store_salvage_set(core->store, wp_row_salvage);
+    }
     error = error ? error : wp_plans_create(PLANS_MAX, &core->plans);
     error = error ? error : keys_read(core);
     error = error ? error : wp_message_keys_load(core);

@@ -67,7 +67,7 @@ static uint64_t age_s(const struct wp_core *core, const Wp__HomeMessage *message
     return core->now_ms > message->time_ms ? (core->now_ms - message->time_ms) / 1000 : 0;
 }
 
-/* Fills in all but the recipient. A time to live of 0 means that the message has expired. */
+/* Fills in all but the recipient. A time to live of 0 means that the message has expired or is damaged. */
 static int replay_prepare(struct wp_core *core, const struct wp_row *row, const Wp__HomeMessage *message,
     uint32_t ttl_default_s, Wp__HomeOutgoing *outgoing, Wp__Letter *letter)
 {
@@ -82,6 +82,9 @@ static int replay_prepare(struct wp_core *core, const struct wp_row *row, const 
     wp_resend_address(message, wp_address_parse_chat(message->chat).name, letter);
     outgoing->alone = outgoing->replay = true;
     outgoing->ttl_s = age_s(core, message) < ttl_s ? ttl_s - (uint32_t)age_s(core, message) : 0;
+    if (row->is_damaged) {
+        outgoing->ttl_s = 0;
+    }
     if (message->stat && (!wp_stat_is_unanswered(message) || message->stat->closed)) {
         outgoing->lane = WP__LANE__ROUTINE; /* It is settled, so it must not ring. */
     } else if (outgoing->lane == WP__LANE__STAT && age_s(core, message) > WP_STAT_RAISE_AGE_MAX_S) {

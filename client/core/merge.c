@@ -17,6 +17,9 @@
 
 static bool has_no_text(const struct wp_row *row, const Wp__HomeMessage *message)
 {
+    if (row->is_damaged) {
+        return !message->mine;
+    }
     return message->lost || row->state == WP__HOME_STATE__HOME_UNREADABLE ||
            row->state == WP__HOME_STATE__HOME_UNREADABLE_SEEN || (message->recall && message->passed_by[0]);
 }

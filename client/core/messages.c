@@ -62,7 +62,6 @@ static int chat_note(struct wp_core *core, const char *chat, const struct wp_row
     if (error) {
         row = (struct wp_row){.has_mark = true};
         memcpy(row.mark, mark, sizeof mark);
-        head->chat = wp_text_copy(core, chat);
         head->urgent_below = 1;
     } else if (wp_row_head(core, &row, &wp__home_chat__descriptor, (ProtobufCMessage **)&head) != WP_OK) {
         return core->failed;
@@ -70,6 +69,7 @@ static int chat_note(struct wp_core *core, const char *chat, const struct wp_row
     if (added && added->change && row.key && added->time_ms < row.time_ms) {
         return WP_OK; /* The device has learned of the change after a later message. */
     }
+    head->chat = wp_text_copy(core, chat);
     row.group = message->key;
     row.time_ms = message->time_ms;
     Wp__Lane lane = added && !added->mine ? added->lane : WP__LANE__ROUTINE;
@@ -592,6 +592,9 @@ json_t *wp_message_json(struct wp_core *core, const struct wp_row *row, const Wp
     if (row->state == WP__HOME_STATE__HOME_UNREADABLE) {
         json_object_set_new(out, "new", json_true());
     }
+    if (row->is_damaged) {
+        json_object_set_new(out, "damaged", json_true());
+    }
     if (message->original) {
         json_object_set_new(out, "signed", json_true());
     }
@@ -628,7 +631,7 @@ json_t *wp_message_json(struct wp_core *core, const struct wp_row *row, const Wp
 /* The other ids that a message went under. */
 static int sent_delete(struct wp_core *core, int64_t message)
 {
-    struct wp_scan scan = {.table = WP_TABLE_SENT, .by_group = true, .group = message};
+    struct wp_scan scan = {.table = WP_TABLE_SENT, .by_group = true, .group = message, .no_values = true};
     struct wp_row row;
     int error;
     while ((error = wp_store_next(core->store, &scan, &row)) == WP_OK) {
@@ -671,7 +674,7 @@ int wp_message_delete(struct wp_core *core, int64_t key, const char *chat)
 int wp_chat_delete(struct wp_core *core, const char *chat, int64_t kept, int64_t *ret_left)
 {
     int64_t group = wp_store_group(core->store, WP_TABLE_MESSAGES, chat);
-    struct wp_scan scan = {.table = WP_TABLE_MESSAGES, .by_group = true, .group = group};
+    struct wp_scan scan = {.table = WP_TABLE_MESSAGES, .by_group = true, .group = group, .no_values = true};
     struct wp_row row = {0};
     uint8_t mark[WP_MARK_SIZE];
     unsigned deleted = 0;
@@ -707,7 +710,7 @@ int wp_chat_delete(struct wp_core *core, const char *chat, int64_t kept, int64_t
 /* Deletes the oldest rows of a table that are older than `before_ms`. */
 static int old_delete(struct wp_core *core, enum wp_table table, uint64_t before_ms)
 {
-    struct wp_scan scan = {.table = table};
+    struct wp_scan scan = {.table = table, .no_values = true};
     struct wp_row row;
     int64_t until = 0;
     int error = WP_OK;
@@ -736,7 +739,7 @@ int wp_messages_tidy(struct wp_core *core)
     uint64_t before_ms = core->time_known && core->now_ms > kept_ms ? core->now_ms - kept_ms : 0;
     int64_t highest = wp_store_key_next(core->store, WP_TABLE_MESSAGES) - 1;
     bool large = store_large(core);
-    struct wp_scan scan = {.table = WP_TABLE_MESSAGES};
+    struct wp_scan scan = {.table = WP_TABLE_MESSAGES, .no_values = true};
     struct wp_row row;
     unsigned deleted = 0;
     int error = WP_OK;

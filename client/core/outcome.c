@@ -208,7 +208,7 @@ int wp_message_again(
 {
     struct wp_address to = wp_message_address(message);
     bool is_fixed = to.kind == WP_ADDRESS_USER || to.kind == WP_ADDRESS_NONE;
-    if (!message->mine || (is_fixed && !wp_message_had(message, person)) ||
+    if (!message->mine || row->is_damaged || (is_fixed && !wp_message_had(message, person)) ||
         (to.kind == WP_ADDRESS_ROLE &&
             (!wp_address_valid(person) || strcmp(person, core->identity.user) == 0))) {
         wp_log(WP_LOG_WARN, "again_refused", "person=%s", person);

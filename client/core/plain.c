@@ -47,6 +47,9 @@ static int whole_send(struct wp_core *core, struct wp_row *row, Wp__HomeMessage 
 {
     Wp__HomeOutgoing outgoing;
     Wp__Letter letter;
+    if (row->is_damaged) {
+        return WP_E_CORRUPT;
+    }
     if (wp_message_letter(core, row, message, &outgoing, &letter)) {
         return core->failed;
     }

@@ -517,7 +517,7 @@ static int do_read(struct wp_core *core, struct wp_request *request)
         }
         from = message->from;
         /* The real message with its id may be unread. A mark must not overtake the routed copy. */
-        if (!message->lost && !message->change && !message->unrecorded &&
+        if (!message->lost && !message->change && !message->unrecorded && !row.is_damaged &&
             !wp_message_unauthenticated(core, message)) {
             ids[count++] = message->id;
             /* The app hides the text of a page that was replaced, so that is not reported as read. */
@@ -529,7 +529,9 @@ static int do_read(struct wp_core *core, struct wp_request *request)
         }
         row.state = WP__HOME_STATE__HOME_SEEN;
         error = wp_message_change(core, &row, message, wp_slice(NULL, 0));
-        wp_forward_read(core, message);
+        if (!row.is_damaged) {
+            wp_forward_read(core, message);
+        }
         if (error || ++marked == WP_READ_MAX) {
             break;
         }

@@ -14,6 +14,7 @@
 
 #include "base/assert.h"
 #include "base/error.h"
+#include "base/log.h"
 
 #define NONCE_SIZE crypto_aead_xchacha20poly1305_ietf_NPUBBYTES
 #define TAG_SIZE crypto_aead_xchacha20poly1305_ietf_ABYTES
@@ -75,6 +76,8 @@ struct keys {
 struct wp_store {
     sqlite3 *database;
     struct keys *keys; /* sodium_malloc */
+    wp_salvage_fn *salvage;
+    bool damage_logged;
     bool changed;
     bool forget;                  /* with the next commit */
     int64_t last[WP_TABLE_COUNT]; /* key given out last */
@@ -393,7 +396,8 @@ static int change_begin(struct wp_store *store)
 int wp_store_save(struct wp_store *store, enum wp_table table, struct wp_row *row)
 {
     bool insert = row->key == 0;
-    bool with_body = insert || row->body.data;
+    row->is_damaged = row->is_damaged && !row->body.data;
+    bool with_body = insert || row->body.data || row->is_damaged;
     int64_t key = insert ? store->last[table] + 1 : row->key;
     sqlite3_stmt *statement = NULL;
     int error = change_begin(store);
@@ -416,7 +420,9 @@ int wp_store_save(struct wp_store *store, enum wp_table table, struct wp_row *ro
     if (insert && row->has_mark) {
         sqlite3_bind_blob(statement, 5, row->mark, WP_MARK_SIZE, SQLITE_STATIC);
     }
-    if (with_body && row->body.size > 0) {
+    if (row->is_damaged) {
+        sqlite3_bind_zeroblob(statement, 7, 1); /* Too short to open. */
+    } else if (with_body && row->body.size > 0) {
         sqlite3_bind_blob(statement, 7, store->sealed[1].data, (int)store->sealed[1].size, SQLITE_STATIC);
     }
     error = statement_end(statement);
@@ -470,9 +476,27 @@ static struct wp_slice column_slice(sqlite3_stmt *statement, int column)
     return wp_slice(data, (size_t)sqlite3_column_bytes(statement, column));
 }
 
+void wp_store_salvage_set(struct wp_store *store, wp_salvage_fn *salvage)
+{
+    store->salvage = salvage;
+}
+
+static int row_salvage(struct wp_store *store, enum wp_table table, struct wp_row *row)
+{
+    if (!store->damage_logged) {
+        wp_log(WP_LOG_WARN, "store_damaged", "table=%s key=%lld", table_names[table], (long long)row->key);
+        store->damage_logged = true;
+    }
+    wp_salvage_fn *salvage = store->salvage;
+    store->salvage = NULL;
+    int error = salvage(store, table, row, &store->plain[0]);
+    store->salvage = salvage;
+    return error;
+}
+
 /* Steps a query of one row and ends it. */
 static int row_read(
-    struct wp_store *store, enum wp_table table, sqlite3_stmt *statement, struct wp_row *ret_row)
+    struct wp_store *store, enum wp_table table, sqlite3_stmt *statement, bool with_values, struct wp_row *ret_row)
 {
     int status = sqlite3_step(statement);
     int error = status == SQLITE_DONE ? WP_E_NOT_FOUND : error_of(status);
@@ -486,12 +510,17 @@ static int row_read(
         if (row.has_mark) {
             memcpy(row.mark, mark.data, WP_MARK_SIZE);
         }
-        error = value_open(store, table, row.key, 0, column_slice(statement, 5), &row.head);
-        error = error ? error : value_open(store, table, row.key, 1, column_slice(statement, 6), &row.body);
+        if (with_values) {
+            error = value_open(store, table, row.key, 0, column_slice(statement, 5), &row.head);
+            error = error ? error : value_open(store, table, row.key, 1, column_slice(statement, 6), &row.body);
+        }
         *ret_row = row;
     }
     sqlite3_reset(statement);
     sqlite3_clear_bindings(statement);
+    if (status == SQLITE_ROW && error == WP_E_CORRUPT && store->salvage) {
+        return row_salvage(store, table, ret_row);
+    }
     return error;
 }
 
@@ -503,7 +532,7 @@ int wp_store_get(struct wp_store *store, enum wp_table table, int64_t key, struc
         return error;
     }
     sqlite3_bind_int64(statement, 1, key);
-    return row_read(store, table, statement, ret_row);
+    return row_read(store, table, statement, true, ret_row);
 }
 
 int wp_store_find(
@@ -515,7 +544,7 @@ int wp_store_find(
         return error;
     }
     sqlite3_bind_blob(statement, 1, mark, WP_MARK_SIZE, SQLITE_STATIC);
-    return row_read(store, table, statement, ret_row);
+    return row_read(store, table, statement, true, ret_row);
 }
 
 static int value_find(struct wp_store *store, const char *name, struct wp_row *ret_row)
@@ -566,7 +595,7 @@ int wp_store_next(struct wp_store *store, struct wp_scan *scan, struct wp_row *r
     if (scan->by_state) {
         sqlite3_bind_int64(statement, 3, scan->state);
     }
-    error = row_read(store, scan->table, statement, ret_row);
+    error = row_read(store, scan->table, statement, !scan->no_values, ret_row);
     scan->from = error ? scan->from : ret_row->key;
     return error;
 }

@@ -48,6 +48,7 @@ struct wp_row {
     int64_t state;
     uint64_t time_ms;
     bool has_mark; /* unique in its table */
+    bool is_damaged; /* It has placeholders for values, and stays damaged until it is saved with a body. */
     uint8_t mark[WP_MARK_SIZE];
     struct wp_slice head, body; /* read: borrowed until the next call on the store */
 };
@@ -83,6 +84,11 @@ int wp_store_get(struct wp_store *store, enum wp_table table, int64_t key, struc
 int wp_store_find(
     struct wp_store *store, enum wp_table table, const uint8_t mark[WP_MARK_SIZE], struct wp_row *ret_row);
 
+/* Gives placeholders to a row whose values fail authentication, or returns WP_E_CORRUPT. If the head is lost
+ * (its data is NULL), it may read other rows, which are not salvaged, and then pack a new head in `spare`. */
+typedef int wp_salvage_fn(struct wp_store *store, enum wp_table table, struct wp_row *row, struct wp_buffer *spare);
+void wp_store_salvage_set(struct wp_store *store, wp_salvage_fn *salvage);
+
 /* Single values by name, in the table VALUES. Errors as above. */
 int wp_store_value_save(struct wp_store *store, const char *name, struct wp_slice value);
 int wp_store_value_read(struct wp_store *store, const char *name, struct wp_slice *ret_value);
@@ -94,6 +100,7 @@ struct wp_scan {
     bool down; /* newest first */
     bool by_group;
     bool by_state; /* with by_group only */
+    bool no_values; /* Head and body are not opened, so damage to them does not matter. */
     int64_t group, state;
     int64_t from; /* the next row is behind this key; 0: from the end where it begins */
 };

@@ -1,0 +1,91 @@
+#include "client/core/salvage.h"
+
+#include "base/error.h"
+#include "base/try.h"
+#include "client/core/core.h"
+#include "proto/schema.h"
+
+static int head_set(struct wp_row *row, const ProtobufCMessage *head, struct wp_buffer *spare)
+{
+    spare->size = 0;
+    WP_TRY(wp_pack(head, spare));
+    row->head = wp_slice(spare->data, spare->size);
+    return WP_OK;
+}
+
+/* Returns the conversation whose messages have this group, or NULL. The caller frees it. */
+static Wp__HomeChat *chat_find(struct wp_store *store, int64_t group)
+{
+    struct wp_scan scan = {.table = WP_TABLE_CHATS, .no_values = true};
+    struct wp_row row;
+    while (wp_store_next(store, &scan, &row) == WP_OK) {
+        if (wp_store_get(store, WP_TABLE_CHATS, row.key, &row) != WP_OK) {
+            continue;
+        }
+        Wp__HomeChat *chat = wp__home_chat__unpack(NULL, row.head.size, row.head.data);
+        if (chat && wp_store_group(store, WP_TABLE_MESSAGES, chat->chat) == group) {
+            return chat;
+        }
+        wp__home_chat__free_unpacked(chat, NULL);
+    }
+    return NULL;
+}
+
+/* An intact text is not shown without its head, which says who wrote it and whether it was withdrawn. */
+static int message_salvage(struct wp_store *store, struct wp_row *row, struct wp_buffer *spare)
+{
+    row->is_damaged = true;
+    row->body = wp_text_slice(WP_DAMAGED_TEXT);
+    if (row->head.data) {
+        return WP_OK;
+    }
+    Wp__HomeChat *chat = chat_find(store, row->group);
+    if (!chat) {
+        return WP_E_CORRUPT;
+    }
+    Wp__HomeMessage message = WP__HOME_MESSAGE__INIT;
+    message.id = wp_binary(wp_slice(row->mark, sizeof row->mark));
+    message.chat = chat->chat;
+    message.from = wp_lend_text("wardpost");
+    message.mine = row->state < WP__HOME_STATE__HOME_NEW;
+    message.time_ms = row->time_ms;
+    message.sealing = WP__SEALING__DEVICE;
+    int error = head_set(row, &message.base, spare);
+    wp__home_chat__free_unpacked(chat, NULL);
+    return error;
+}
+
+/* A conversation whose messages are gone has no name until it gets another. */
+static int chat_salvage(struct wp_store *store, struct wp_row *row, struct wp_buffer *spare)
+{
+    struct wp_row last = {0};
+    int error = wp_store_get(store, WP_TABLE_MESSAGES, row->group, &last);
+    if (error != WP_E_NOT_FOUND && !last.head.data) {
+        return WP_E_CORRUPT;
+    }
+    Wp__HomeMessage *message = wp__home_message__unpack(NULL, last.head.size, last.head.data);
+    if (!message) {
+        return WP_E_CORRUPT;
+    }
+    Wp__HomeChat chat = WP__HOME_CHAT__INIT;
+    chat.chat = message->chat;
+    chat.stat = row->group;
+    error = head_set(row, &chat.base, spare);
+    wp__home_message__free_unpacked(message, NULL);
+    return error;
+}
+
+int wp_row_salvage(struct wp_store *store, enum wp_table table, struct wp_row *row, struct wp_buffer *spare)
+{
+    switch (table) {
+    case WP_TABLE_MESSAGES:
+        return message_salvage(store, row, spare);
+    case WP_TABLE_CHATS:
+        return chat_salvage(store, row, spare);
+    case WP_TABLE_SEEN:  /* Its values are empty. */
+    case WP_TABLE_STATS: /* An empty reference counts as one to a deleted message. */
+        return WP_OK;
+    default:
+        return WP_E_CORRUPT;
+    }
+}

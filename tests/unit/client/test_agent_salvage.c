@@ -1,0 +1,80 @@
+/* A damaged row of the store is shown as damaged, and hides no other message. */
+#include <setjmp.h>
+#include <sqlite3.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <stdio.h>
+
+#include <cmocka.h>
+
+#include "base/error.h"
+#include "client/core/messages.h"
+#include "client/core/salvage.h"
+#include "tests/unit/client/agent_rig.h"
+
+static json_t *ask(struct rig_device *device, const char *request)
+{
+    int error;
+    json_t *answer = rig_ask(device, json_loads(request, 0, NULL), &error);
+    assert_int_equal(error, WP_OK);
+    return answer;
+}
+
+static void damage(struct rig_device *device, const char *table, const char *column)
+{
+    char text[128];
+    sqlite3 *database;
+    wp_core_close(&device->core);
+    (void)snprintf(text, sizeof text, "%s/store.db", device->folder);
+    assert_int_equal(sqlite3_open(text, &database), SQLITE_OK);
+    (void)snprintf(text, sizeof text, "UPDATE %s SET %s = zeroblob(60)", table, column);
+    assert_int_equal(sqlite3_exec(database, text, NULL, NULL, NULL), SQLITE_OK);
+    sqlite3_close(database);
+    rig_kill(device);
+}
+
+static void test_later_messages_are_shown_and_a_damaged_one_is_not_reported_as_read(void **state)
+{
+    (void)state;
+    static const struct {
+        const char *table, *column, *received, *sent;
+    } cases[] = {
+        {"messages", "body", "read " WP_DAMAGED_TEXT "|read two", "delivered " WP_DAMAGED_TEXT "|read two"},
+        {"messages", "head", "read " WP_DAMAGED_TEXT "|read two", "delivered " WP_DAMAGED_TEXT "|read two"},
+        {"chats", "head", "read one|read two", "read one|read two"},
+        {"seen", "head", "read one|read two", "read one|read two"},
+        {"stats", "head", "read one|read two", "read one|read two"},
+    };
+    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+        struct rig *rig = rig_create();
+        struct rig_device *ann = rig_add(rig, "ann", "phone");
+        struct rig_device *bob = rig_add(rig, "bob", "phone");
+        ask(ann, "{\"do\": \"send\", \"to\": \"bob\", \"text\": \"one\", \"lane\": \"stat\"}");
+        rig_run(rig);
+        damage(ann, cases[i].table, cases[i].column);
+        damage(bob, cases[i].table, cases[i].column);
+        assert_int_equal(json_array_size(json_object_get(ask(ann, "{\"do\": \"chats\"}"), "chats")), 1);
+        assert_int_equal(json_array_size(json_object_get(ask(bob, "{\"do\": \"chats\"}"), "chats")), 1);
+        rig_send(ann, "bob", "two");
+        rig_run(rig);
+        ask(bob, "{\"do\": \"read\", \"chat\": \"@ann\"}");
+        rig_run(rig);
+        rig_kill(bob);
+        assert_string_equal(rig_chat(bob, "@ann"), cases[i].received);
+        assert_string_equal(rig_chat(ann, "@bob"), cases[i].sent);
+
+        bob->core->settings.keep_messages = 1;
+        wp_messages_tidy(bob->core);
+        assert_int_equal(bob->core->failed, WP_OK);
+        assert_string_equal(rig_chat(bob, "@ann"), "read two");
+        rig_destroy(rig);
+    }
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_later_messages_are_shown_and_a_damaged_one_is_not_reported_as_read)};
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
