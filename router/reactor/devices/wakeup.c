@@ -56,12 +56,13 @@ static uint32_t backoff_ms(uint32_t failures)
     return 500U << MIN(failures, 10U);
 }
 
-/* Retry-After is a request (RFC 8030 section 8.4). A STAT honours it only until its next repeat. */
+/* Retry-After is a request (RFC 8030 section 8.4). Only a routine wake-up honours a long one. */
 static uint64_t retry_at_ms(const struct wp_wakeup *wakeup, Wp__PushKind kind)
 {
-    uint32_t own_ms_max = kind == WP__PUSH_KIND__PUSH_ROUTINE ? BACKOFF_ROUTINE_MS_MAX : BACKOFF_MS_MAX;
+    bool routine = kind == WP__PUSH_KIND__PUSH_ROUTINE;
+    uint32_t own_ms_max = routine ? BACKOFF_ROUTINE_MS_MAX : BACKOFF_MS_MAX;
     uint32_t own_ms = MIN(wakeup->backoff_ms, own_ms_max);
-    uint32_t asked_ms = is_pressing(kind) ? MIN(wakeup->asked_ms, WP_WAKEUP_REPEAT_MS) : wakeup->asked_ms;
+    uint32_t asked_ms = routine ? wakeup->asked_ms : MIN(wakeup->asked_ms, WP_WAKEUP_REPEAT_MS);
     return wakeup->answered_ms + MAX(own_ms, asked_ms);
 }
 

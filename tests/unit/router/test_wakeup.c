@@ -139,6 +139,19 @@ static void test_a_long_retry_after_is_recorded_and_holds_a_stat_only_until_its_
     assert_int_equal(next_ms(&phone), WP_WAKEUP_REPEAT_MS);
 }
 
+static void test_a_new_urgent_message_or_stat_inherits_no_long_retry_after(void **state)
+{
+    (void)state;
+    for (Wp__Lane lane = WP__LANE__URGENT; lane <= WP__LANE__STAT; lane++) {
+        struct phone phone = {.now_ms = 1};
+        queue(&phone, lane);
+        assert_int_equal(next_ms(&phone), 0);
+        answer(&phone, WP__PUSH_STATE__PUSH_UNREACHABLE, 3600);
+        queue(&phone, lane);
+        assert_int_equal(next_ms(&phone), lane == WP__LANE__STAT ? 500 : WP_WAKEUP_REPEAT_MS);
+    }
+}
+
 static void test_a_refusal_of_a_stat_or_an_overdue_notice_counts_only_the_third_time(void **state)
 {
     (void)state;
@@ -162,6 +175,7 @@ int main(void)
         cmocka_unit_test(test_failures_back_off_and_a_stat_overtakes),
         cmocka_unit_test(test_nothing_that_happened_to_another_message_delays_a_stat),
         cmocka_unit_test(test_a_long_retry_after_is_recorded_and_holds_a_stat_only_until_its_repeat),
+        cmocka_unit_test(test_a_new_urgent_message_or_stat_inherits_no_long_retry_after),
         cmocka_unit_test(test_a_refusal_of_a_stat_or_an_overdue_notice_counts_only_the_third_time)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
