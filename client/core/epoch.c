@@ -121,7 +121,6 @@ static bool stat_raise(
     if (letter->to_team) {
         outgoing.to_team = true;
         outgoing.alone = false;
-        outgoing.resends.len = 0;
     }
     return replay_queue(core, outgoing, letter, letter->to) == WP_OK;
 }

@@ -618,6 +618,13 @@ static int envelope_open(const struct page *page, struct wp_address to, bool is_
     header->keyed = true;
     header->lost_ms = page->lost_ms;
     header->passed_on = page->passed_on;
+    if (page->route.lists_onward && page->route.meant_for[0]) {
+        char *meant_for = wp_arena_alloc(arena, WP_ADDRESS_SIZE);
+        if (!meant_for) {
+            return WP_E_NOMEM;
+        }
+        header->meant_for = memcpy(meant_for, page->route.meant_for, WP_ADDRESS_SIZE);
+    }
     *ret_envelope = envelope;
     return WP_OK;
 }

@@ -116,13 +116,17 @@ void wp_page_route_answer(struct wp_page_route *route, const Wp__Target *target,
         return;
     }
     int obstacle = !found ? WP_E_UNKNOWN_RECIPIENT : !allowed ? WP_E_DENIED : target->obstacle;
+    bool is_absent = obstacle == WP_E_LOCKED || obstacle == WP_E_NO_DEVICE || obstacle == WP_E_VACANT;
     if (route->chosen) {
         /* Somebody without a usable device may have one when their turn comes. */
-        if (!obstacle || obstacle == WP_E_LOCKED || obstacle == WP_E_NO_DEVICE || obstacle == WP_E_VACANT) {
+        if (!obstacle || is_absent) {
             onward_add(route, target);
         }
         name_next(route);
         return;
+    }
+    if (is_absent && !route->asks_fallback && !route->meant_for[0]) {
+        (void)snprintf(route->meant_for, sizeof route->meant_for, "%s", target->address);
     }
     /* Below STAT, only a page that waits for a locked device is better than a refusal. */
     bool last_resort = found && allowed && target->last_resort && (route->stat || obstacle == WP_E_LOCKED);

@@ -32,7 +32,8 @@ struct wp_page_route {
         uint64_t named_ms; /* 0: it was not named by an alias. */
     } onward[WP_PAGE_NAMES_MAX];
     uint32_t onward_count;
-    bool own_fallback; /* The sender has named one, or none, in place of the operator's. */
+    bool own_fallback;               /* The sender has named one, or none, in place of the operator's. */
+    char meant_for[WP_ADDRESS_SIZE]; /* The first candidate where nobody could be paged; empty: none. */
 
     /* The rest is private. */
     uint32_t next;

@@ -138,7 +138,9 @@ static int batch_add(struct collection *all, const struct wp_buffer *packed, str
         all->limit = batch->limit;
     }
     for (size_t i = 0; i < batch->n_stats; i++) {
-        if (!wp_address_valid(batch->stats[i]->sender) || !wp_address_well_formed(batch->stats[i]->address)) {
+        const Wp__StatSummary *stat = batch->stats[i];
+        if (!wp_address_valid(stat->sender) || !wp_address_well_formed(stat->address) ||
+            (stat->meant_for[0] && !wp_address_well_formed(stat->meant_for))) {
             return WP_E_MALFORMED;
         }
         WP_TRY(wp_buffer_append(&all->stats, (void *)&batch->stats[i], sizeof(void *)));

@@ -252,6 +252,12 @@ static json_t *message_pack(const struct wp_trace *trace, const char *user)
         uint64_t deadline_ms = page->timer.started_ms + wait_ms;
         json_object_set_new(row, "deadline_ms", json_integer((json_int_t)deadline_ms));
     }
+    if (head->meant_for) {
+        json_object_set_new(row, "meant_for", json_string(head->meant_for));
+    }
+    if (head->first_sent_ms) {
+        json_object_set_new(row, "first_sent_ms", json_integer((json_int_t)head->first_sent_ms));
+    }
     if (head->is_resend) {
         wp_uuid_format(head->resends, id);
         json_object_set_new(row, "resends", json_string(id));

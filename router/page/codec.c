@@ -122,6 +122,10 @@ Wp__TraceHead wp_page_head_encode(const struct wp_page_head *head)
     stored.skips_fallback = head->skips_fallback;
     stored.unrouted = head->is_unrouted;
     stored.merged = head->merged;
+    stored.first_sent_ms = head->first_sent_ms;
+    if (head->meant_for) {
+        stored.meant_for = wp_lend_text(head->meant_for);
+    }
     if (head->alert_order) {
         stored.alert = wp_lend_bytes(head->alert, WP_ALERT_SIZE);
         stored.alert_order = head->alert_order;
@@ -154,6 +158,10 @@ bool wp_page_head_decode(const Wp__TraceHead *stored, struct wp_page_head *ret_h
         ret_head->skips_fallback = stored->skips_fallback;
         ret_head->is_unrouted = stored->unrouted;
         ret_head->merged = stored->merged;
+        ret_head->first_sent_ms = stored->first_sent_ms;
+        if (wp_address_well_formed(stored->meant_for)) {
+            ret_head->meant_for = stored->meant_for;
+        }
     }
     memcpy(ret_head->id, stored->id.data, WP_UUID_SIZE);
     if (stored->alert.len == WP_ALERT_SIZE) {

@@ -36,6 +36,9 @@ struct wp_page_head {
     bool skips_fallback; /* The operator's. */
     bool is_unrouted;    /* It never goes to its address, nor to the covers of that. */
     uint32_t merged;     /* It is no message, but stands for so many that reached nobody. */
+    /* These are only reported. */
+    const char *meant_for;  /* The address that the gateway skipped, or NULL. It must outlive the page. */
+    uint64_t first_sent_ms; /* 0, unless it was first sent before the last restore or recovery. */
 };
 
 /* Another shard that the home keeps informed. */
@@ -106,6 +109,15 @@ static inline uint64_t wp_page_accepted_ms(const struct wp_page *page)
         return page->timer.started_ms;
     }
     return page->head.time_ms;
+}
+
+/* How long it had waited when a restored or recovered cluster accepted it. */
+static inline uint64_t wp_page_prior_wait_ms(const struct wp_page *page)
+{
+    if (!page->head.first_sent_ms || page->head.first_sent_ms > wp_page_accepted_ms(page)) {
+        return 0;
+    }
+    return wp_page_accepted_ms(page) - page->head.first_sent_ms;
 }
 
 /* Whether it goes to the sender's further choices and the fallback, if it reaches nobody. */

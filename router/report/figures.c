@@ -126,9 +126,9 @@ static struct sample sample_of(const Wp__StatSummary *stat, enum wp_report_by by
 {
     uint64_t wait_ms = NEVER;
     if (stat->acknowledged_ms) {
-        wait_ms = stat->acknowledged_ms - MIN(stat->accepted_ms, stat->acknowledged_ms);
+        wait_ms = stat->acknowledged_ms - MIN(stat->accepted_ms, stat->acknowledged_ms) + stat->prior_wait_ms;
     }
-    struct wp_address to = wp_address_parse(stat->address);
+    struct wp_address to = wp_address_parse(stat->meant_for[0] ? stat->meant_for : stat->address);
     if (by == WP_REPORT_SENDER && stat->from_system) {
         return (struct sample){"system", stat->sender, wait_ms, stat};
     }
@@ -171,7 +171,7 @@ static json_t *row_pack(const char *kind, const char *name, struct sample *sampl
         } else {
             waiting++;
         }
-        escalated += stat->overdue;
+        escalated += stat->overdue || stat->meant_for[0];
         rung += stat->rung;
         closed += stat->end == END(CLOSED);
     }

@@ -71,7 +71,14 @@ static Wp__StatSummary summary_of(const struct wp_trace *trace)
         stat.from_system = head->rules->follows_people && !head->resendable;
     }
     stat.accepted_ms = wp_page_accepted_ms(&trace->page);
+    stat.prior_wait_ms = wp_page_prior_wait_ms(&trace->page);
     stat.overdue = wp_page_has(&trace->page, WP_STEP_OVERDUE);
+    if (trace->page.timer.deadline_ms && stat.prior_wait_ms >= trace->page.timer.deadline_ms) {
+        stat.overdue = true;
+    }
+    if (head->meant_for) {
+        stat.meant_for = wp_lend_text(head->meant_for);
+    }
     if (head->alert_order) {
         stat.alert = wp_lend_bytes(head->alert, WP_ALERT_SIZE);
         stat.alert_order = head->alert_order;

@@ -33,6 +33,7 @@ enum meaning {
     HANDOVER, /* An instant that must stay after those before it, even if they are compressed together. */
     HISTORY,  /* An instant that is only shown. In the future, it was certainly wrong by the whole step. */
     EVENT,    /* An instant that is shown and compared. It stays if it may be from before the wrong period. */
+    BOUND,    /* An upper bound of past instants, any of which may have been right. */
     PRESENT,
     ORDER,
 };
@@ -44,6 +45,7 @@ static const struct {
     enum meaning meaning;
 } meanings[] = {
     {&wp__record_machine__descriptor, "time_ms", PRESENT},
+    {&wp__record_machine__descriptor, "stat_dropped_ms", BOUND},
     {&wp__record_grant__descriptor, "expires_ms", CALENDAR},
     {&wp__command_issuers_revoke__descriptor, "before_ms", CALENDAR},
     {&wp__role_entry__descriptor, "from_ms", CALENDAR},
@@ -117,6 +119,8 @@ static uint64_t value_map(const struct retiming *retiming, enum meaning meaning,
             return instant_ms;
         }
         break;
+    case BOUND:
+        return MIN(value, (uint64_t)retiming->now_ms);
     case PRESENT:
         return MAX(MAX(instant_ms, interval_map(retiming, value)), (uint64_t)retiming->now_ms);
     case ORDER:

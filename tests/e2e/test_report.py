@@ -177,6 +177,20 @@ def test_the_figures_equal_those_of_the_traces(ward: Ward) -> None:
     assert site.ctl_json("report", "--since", "7d")["total"] == total
 
 
+def test_a_stat_counts_for_the_address_where_nobody_could_be_paged(playground: Playground) -> None:
+    with contextlib.ExitStack() as stack:
+        ward = Ward(playground, stack)
+        for words in ("role add cardio", "team add icu", "team senders icu anyone", "alias add 4711 #icu",
+                      "user add new", "team add desk", "team senders desk anyone",
+                      "team member add desk ann bob", "alias add * #desk"):
+            playground.ctl(*words.split())
+        for to in "%cardio", "4711", "new", "#desk":
+            ward.answer("ann", ward.page(to))
+    playground.restart("router-1", signal="TERM")
+    rows = [(row["name"], row["stats"], row["escalated"]) for row in playground.ctl_json("report")["rows"]]
+    assert rows == [("cardio", 1, 1), ("desk", 1, 0), ("icu", 1, 1), ("", 1, 1)]
+
+
 @pytest.mark.parametrize("zone, day, since, until", [
     ("Europe/Berlin", "2024-10-27", "2024-10-27T00:00+02:00", "2024-10-28T00:00+01:00"),
     ("America/Santiago", "2024-09-08", "2024-09-08T01:00-03:00", "2024-09-09T00:00-03:00"),

@@ -2,6 +2,7 @@
 import os
 import socket
 import subprocess
+import time
 
 import pytest
 
@@ -52,6 +53,27 @@ def test_a_stat_escalates_on_and_people_hear_what_changed(playground, people, tm
     # The desk is also the cover, and may have a later notice about the STAT.
     wait_until(lambda: "you now hold" in [text for text in desk.texts("@wardpost") if " hold " in text][-1],
                30, "the role is the desk's again")
+
+
+def test_a_restore_does_not_shorten_response_times(playground, people, tmp_path):
+    noor, ada = map(people, ("noor", "ada"))
+    for command in "team add icu", "team member add icu noor ada":
+        playground.ctl(*command.split())
+    playground.ctl("backup", "create", tmp_path / "backup")
+    for to in "ada", "#icu":
+        noor.send(to, "bleeding in bay 2", lane="stat")
+    wait_until(lambda: noor.states("@ada") == noor.states("#icu") == ["delivered"], 30, "the deliveries")
+    sent_ms = time.time() * 1000
+
+    empty(playground, "router-1")
+    playground.ctl("backup", "restore", tmp_path / "backup", "--yes")
+    playground.ctl("device", "release", "--all")
+    wait_until(lambda: playground.ctl_json("report")["total"]["stats"] == 2, 60, "the raised STATs")
+    waited_ms = time.time() * 1000 - sent_ms
+    for chat in "@noor", "#icu":
+        ada.ask("acknowledge", key=ada.chat(chat)[0]["key"])
+    wait_until(lambda: playground.ctl_json("report")["total"]["acknowledged"] == 2, 60, "the answers")
+    assert [row["median_ms"] >= waited_ms for row in playground.ctl_json("report")["rows"]] == [True, True]
 
 
 def result_send(bridge, number):

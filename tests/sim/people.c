@@ -362,7 +362,7 @@ static struct sim_message *publish(
         .lane = (Wp__Lane)lane,
         .ttl_s = message->ttl_s,
         .id = message->id,
-        .resends = stat && !to_team ? stat->id : NULL,
+        .resends = stat ? stat->id : NULL,
         .body = sealed.size ? wp_slice(sealed.data, sealed.size) : wp_slice(body, size),
         .content_type = sealed.size ? WP_SEALED_CONTENT_TYPE : NULL,
         .user = message};

@@ -132,6 +132,21 @@ static bool is_unrouted(const struct wp_machine *machine, const Wp__Header *head
     return header->to_team || header->to_role || !mailbox || !mailbox->deactivated_ms;
 }
 
+/* A restore or recovery may have lost the trace of a message that is now sent again. Its id still dates it.
+ */
+static uint64_t first_sent_ms(const struct wp_machine *machine, const Wp__Header *header)
+{
+    const uint8_t *id = header->message_id.data;
+    if (header->resends.len == WP_UUID_SIZE) {
+        id = header->resends.data;
+    }
+    uint64_t made_ms = wp_uuid7_time_ms(id);
+    if (made_ms >= machine->epoch.began_ms || made_ms + wp_traces_keep_ms(machine) < machine->time_ms) {
+        return 0;
+    }
+    return made_ms;
+}
+
 /* The head borrows from `header` and `address`. `refusal` is the submit's, or WP_OK. Returns false if the
  * header is malformed. */
 static bool head_of(const struct wp_machine *machine, const Wp__Header *header, int refusal,
@@ -155,6 +170,10 @@ static bool head_of(const struct wp_machine *machine, const Wp__Header *header, 
         ret_head->from_system = is_from_system(header);
         ret_head->skips_fallback = header->skips_fallback;
         ret_head->is_unrouted = passes_on && is_unrouted(machine, header, refusal);
+        ret_head->first_sent_ms = first_sent_ms(machine, header);
+        if (wp_address_well_formed(header->meant_for) && strcmp(header->meant_for, address) != 0) {
+            ret_head->meant_for = header->meant_for;
+        }
     }
     memcpy(ret_head->id, header->message_id.data, WP_UUID_SIZE);
     if (machine->level >= 4 && header->alert.len == WP_ALERT_SIZE) {

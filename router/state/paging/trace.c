@@ -140,6 +140,12 @@ static int trace_insert(
     if (!head.sender) {
         return WP_E_NOMEM;
     }
+    if (head.meant_for) {
+        head.meant_for = wp_page_intern(&machine->intern, head.meant_for);
+        if (!head.meant_for) {
+            return WP_E_NOMEM;
+        }
+    }
     size_t address_size = strlen(head.address) + 1;
     struct wp_trace *trace = calloc(1, sizeof *trace + address_size);
     if (!trace) {
@@ -274,7 +280,7 @@ static int response_note(struct wp_traces *traces, const struct wp_page *page)
         wp_page_within_load_test(&page->head)) {
         return WP_OK;
     }
-    uint64_t since_ms = wp_page_accepted_ms(page);
+    uint64_t since_ms = wp_page_accepted_ms(page) - wp_page_prior_wait_ms(page);
     if (page->timer.since_ms) {
         since_ms = MIN(since_ms, page->timer.since_ms);
     }

@@ -1287,6 +1287,21 @@ static void a_scan_goes_on_after_dropped_traces_and_reports_their_loss(void **st
     wp__stat_batch__free_unpacked(rest, NULL);
 }
 
+static void a_step_back_does_not_cover_the_stats_that_a_wrong_time_aged_out(void **state)
+{
+    (void)state;
+    uint64_t accepted_ms = f.time_ms;
+    struct page page = SENT("bob", STAT);
+    acknowledge("bob", &page);
+    pass(240 * HOUR_MS + MINUTE_MS);
+    pass(0);
+    time_step(-240 * (int64_t)HOUR_MS);
+    Wp__StatBatch *batch = batch_at((struct wp_scan_cursor){0});
+    assert_int_equal(batch->n_stats, 0);
+    assert_int_equal(batch->covered_from_ms, accepted_ms + 1);
+    wp__stat_batch__free_unpacked(batch, NULL);
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
@@ -1352,6 +1367,7 @@ int main(void)
         TEST(a_raised_repeat_of_a_replaced_page_ends_at_once),
         TEST(a_correction_does_not_shorten_the_response_time),
         TEST(a_cancel_does_not_hide_an_overdue_stat_from_the_report),
+        TEST(a_step_back_does_not_cover_the_stats_that_a_wrong_time_aged_out),
         TEST(a_scan_goes_on_after_dropped_traces_and_reports_their_loss),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
