@@ -115,7 +115,7 @@
     X(LANES_REFUSED, gauge, "router", "wardpost_router_lanes_refused",                                       \
         "what a shard led here refuses: 1 is routine, 2 also urgent, and 3 also STAT")                       \
     X(BRIDGES_MISSING, gauge, "router", "wardpost_router_bridges_disconnected",                              \
-        "bridges that have not been connected to the cluster for 30 s")                                      \
+        "bridges that have not been connected to the cluster for 30 s, for some or all lanes")               \
     X(GATEWAYS_DOWN, gauge, "router", "wardpost_router_gateways_disconnected",                               \
         "admitted gateways that have not been connected to this router for 10 s")                            \
     X(CONTACTS_OUTDATED, gauge, "router", "wardpost_router_contacts_outdated",                               \

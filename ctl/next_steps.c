@@ -148,8 +148,10 @@ static void start_advise(struct advice *advice, const char *why)
         return;
     }
     const char *whom = advice->view ? list_of(advice, DOWN, ", ") : "the routers";
+    const char *hung = advice->view ? "A router that hangs must be killed first. " : "";
     const char *how = advice->playground ? "" : ", or repair the network. On a stopped router";
-    step_add(advice, "start", DOWN, json_sprintf("%sStart %s%s:", why, whom, advice->view ? how : ""));
+    step_add(
+        advice, "start", DOWN, json_sprintf("%s%sStart %s%s:", why, hung, whom, advice->view ? how : ""));
     if (advice->playground) {
         command_add(advice, "playground up", "");
     } else {
@@ -231,9 +233,9 @@ static void gateway_advise(struct advice *advice)
 {
     step_add(advice, "gateway", 0,
         json_string(advice->playground
-                        ? "No device can connect without a gateway. Start one:"
+                        ? "No device can connect without a gateway. Kill one that hangs. Start one:"
                         : "No device can connect without a gateway. If one is running, its /readyz and its "
-                          "log say why it is not connected. On a stopped gateway:"));
+                          "log say why it is not connected. Kill one that hangs. On a stopped gateway:"));
     if (advice->playground) {
         command_add(advice, "playground up", "");
     } else {
@@ -259,8 +261,10 @@ static void gateway_restart_advise(struct advice *advice)
 static void bridge_advise(struct advice *advice)
 {
     step_add(advice, "bridge", 0,
-        json_string("If a missing bridge is running, search its log for gateway_down. If it is retired, use "
-                    "wardpostctl bridge forget. Otherwise start it:"));
+        json_string(
+            "wardpostctl bridge list shows which logins are missing, and gateway_down in the bridge's log "
+            "says why. For a retired bridge, use wardpostctl bridge forget. For a retired sender, use "
+            "wardpostctl device remove on both devices. Kill a bridge that hangs. Start a stopped one:"));
     if (advice->playground) {
         command_add(advice, "playground up", "");
     } else {
@@ -357,6 +361,23 @@ json_t *ctl_next_steps(const json_t *view, const char *playground)
                                   ? "Service resumes when a majority of the routers is back. "
                                   : "Every router that still has data is needed. ");
         recover_advise(&advice, outlook == NEEDS_BACKUP);
+    }
+    return advice.steps;
+}
+
+json_t *ctl_next_steps_unresponsive(const char *playground)
+{
+    struct advice advice = {.playground = playground, .steps = json_array()};
+    step_add(&advice, "restart", 0,
+        json_string(
+            "A router is running, but does not answer. Ask again, and ask any other router: the cluster may "
+            "still be serving. If it still hangs, check its disk and restart it:"));
+    if (playground) {
+        command_add(&advice, "playground kill --node ROUTER", "");
+        step_add(&advice, "start", 0, json_string("Then:"));
+        command_add(&advice, "playground up", "");
+    } else {
+        json_object_set_new(advice.last, "command", json_string("systemctl restart wardpost-router"));
     }
     return advice.steps;
 }

@@ -13,6 +13,8 @@
  * `view` is an answer to GET /v1/cluster, or NULL if no router answers. `playground` is the directory that
  * the commands are for, or NULL for an installed cluster. */
 json_t *ctl_next_steps(const json_t *view, const char *playground);
+/* The same, if a router accepts the connection and gives no view. */
+json_t *ctl_next_steps_unresponsive(const char *playground);
 /* Wraps the sentences at 80 columns, and prints each command on one line so that it can be copied. */
 void ctl_next_steps_print(FILE *out, const json_t *steps);
 

@@ -344,6 +344,11 @@ static void bridges_judge(const struct wp_overview *overview, struct wp_judgemen
             struct wp_alarm *alarm = alarm_add(judgement, WP_ALARM_BRIDGE_DOWN, bridges->rows[i].name);
             snprintf(alarm->text, sizeof(alarm->text), "%s is not connected, so %s", bridges->rows[i].name,
                 effect);
+        } else if (wp_bridge_is_impaired(&bridges->rows[i])) {
+            struct wp_alarm *alarm = alarm_add(judgement, WP_ALARM_BRIDGE_DOWN, bridges->rows[i].name);
+            snprintf(alarm->text, sizeof(alarm->text),
+                "%s lacks a login for the sender %s, so it refuses some or all of that sender's pages",
+                bridges->rows[i].name, bridges->rows[i].unserved);
         }
     }
 }

@@ -9,6 +9,7 @@
 #include "base/error.h"
 #include "base/try.h"
 #include "ctl/file.h"
+#include "ctl/goal.h"
 #include "ctl/pki/certificate.h"
 #include "ctl/playground/ports.h"
 #include "ctl/playground/settings.h"
@@ -81,7 +82,7 @@ static int ringer_admit(
 {
     json_t *written = json_array(), *body = json_pack("{s:s}", "value", config->ring.account);
     int error = ctl_bridge_devices_provide(
-        op, config->credentials, config->ring.account, config->node, written, ret_text, text_size);
+        op, config->credentials, config->ring.account, config->node, true, written, ret_text, text_size);
     if (!error && json_array_size(written) > 0) {
         /* A cluster below feature level 4 refuses it. `ring set` warns while it is not set. */
         (void)wp_operator_call(op, "POST", "/v1/policies/ringer", body, NULL, ret_text, text_size);
@@ -91,12 +92,25 @@ static int ringer_admit(
     return error;
 }
 
+bool ctl_playground_bridge_is_unknown(struct wp_operator *op, const struct wp_playground_node *node)
+{
+    char text[256];
+    json_t *answer = NULL, *name = json_string(node->id);
+    int error = wp_operator_call(
+        op, "GET", "/v1/users/" CTL_BRIDGE_SENDER "/devices", NULL, &answer, text, sizeof text);
+    bool has_device = ctl_row_of(json_object_get(answer, "devices"), "device", name) != NULL;
+    json_decref(answer);
+    json_decref(name);
+    return error == WP_E_NOT_FOUND || (!error && !has_device);
+}
+
 int ctl_playground_bridge_admit(const struct wp_playground *playground, struct wp_operator *op,
     const struct wp_playground_node *node, char *ret_text, size_t text_size)
 {
     char folder[PATH_SIZE];
     snprintf(folder, sizeof folder, "%s/" CTL_BRIDGE_CREDENTIALS, playground->dir);
-    WP_TRY(ctl_bridge_devices_provide(op, folder, CTL_BRIDGE_SENDER, node->id, NULL, ret_text, text_size));
+    WP_TRY(ctl_bridge_devices_provide(
+        op, folder, CTL_BRIDGE_SENDER, node->id, false, NULL, ret_text, text_size));
     char path[PATH_SIZE];
     struct wp_bridge_config *config = NULL;
     WP_TRY(wp_playground_path(playground, node, ctl_settings_name(node), path, sizeof path));

@@ -14,4 +14,7 @@ int ctl_playground_bridges_add(
 int ctl_playground_bridge_admit(const struct wp_playground *playground, struct wp_operator *op,
     const struct wp_playground_node *node, char *ret_text, size_t text_size);
 
+/* Whether the cluster answers that it lacks the bridge's device, as after the loss of all data. */
+bool ctl_playground_bridge_is_unknown(struct wp_operator *op, const struct wp_playground_node *node);
+
 #endif

@@ -21,6 +21,7 @@
 #include "base/error.h"
 #include "ctl/playground/bridges.h"
 #include "ctl/playground/lifecycle.h"
+#include "ctl/playground/settings.h"
 
 #define LOCK_TIMEOUT_MS 90000u
 #define KILL_TIMEOUT_MS 10000u
@@ -123,7 +124,13 @@ static int nodes_start(struct ctl_work *work, const struct ctl_arguments *argume
         }
     }
     for (unsigned i = 0; i < playground->node_count && !error; i++) {
-        if (wanted[i]) {
+        if (wanted[i] && bridges && ctl_playground_bridge_is_unknown(work->op, &playground->nodes[i])) {
+            fprintf(stderr,
+                "Warning: %s cannot log in, because the cluster lacks its device. Restore a backup, or "
+                "delete its "
+                "secrets in %s/" CTL_BRIDGE_CREDENTIALS " and restart it.\n",
+                playground->nodes[i].id, playground->dir);
+        } else if (wanted[i]) {
             error = ctl_node_ready_wait(playground, work->op, &playground->nodes[i], arguments->timeout_s,
                 work->text, sizeof work->text);
         }

@@ -10,6 +10,7 @@
 #include "base/error.h"
 #include "ctl/access.h"
 #include "ctl/file.h"
+#include "ctl/goal.h"
 #include "node/config/bridge.h"
 
 void ctl_bridge_token_make(char ret_token[CTL_BRIDGE_TOKEN_SIZE])
@@ -68,11 +69,11 @@ static int device_provide(struct wp_operator *op, const char *dir, const char *s
 }
 
 int ctl_bridge_devices_provide(struct wp_operator *op, const char *dir, const char *sender,
-    const char *bridge, json_t *written, char *ret_text, size_t text_size)
+    const char *bridge, bool is_ringer, json_t *written, char *ret_text, size_t text_size)
 {
     char stat[WP_NAME_SIZE_MAX + sizeof WP_BRIDGE_STAT_SUFFIX];
     snprintf(stat, sizeof stat, "%s" WP_BRIDGE_STAT_SUFFIX, bridge);
-    if (has_credentials(dir, sender, bridge) && has_credentials(dir, sender, stat)) {
+    if (has_credentials(dir, sender, bridge) && (is_ringer || has_credentials(dir, sender, stat))) {
         return WP_OK;
     }
     json_t *body = json_pack("{s:s}", "user", sender);
@@ -81,19 +82,38 @@ int ctl_bridge_devices_provide(struct wp_operator *op, const char *dir, const ch
     error = error && error != WP_E_EXISTS
                 ? error
                 : device_provide(op, dir, sender, bridge, written, ret_text, text_size);
-    return error ? error : device_provide(op, dir, sender, stat, written, ret_text, text_size);
+    if (error || is_ringer) {
+        return error;
+    }
+    return device_provide(op, dir, sender, stat, written, ret_text, text_size);
 }
 
-static int files_provide(const struct ctl_arguments *arguments, struct ctl_access *cluster, json_t *written)
+int ctl_bridge_ringer_get(struct ctl_access *cluster, char *ret_name, size_t name_size)
+{
+    json_t *answer = NULL, *key = json_string("ringer");
+    int status = ctl_call(cluster, "GET", "/v1/policies", NULL, &answer);
+    const json_t *row = ctl_row_of(json_object_get(answer, "policies"), "policy", key);
+    const char *name = json_string_value(json_object_get(row, "value"));
+    if (!name || strcmp(name, "none") == 0) {
+        name = "";
+    }
+    snprintf(ret_name, name_size, "%s", name);
+    json_decref(key);
+    json_decref(answer);
+    return status;
+}
+
+static int files_provide(
+    const struct ctl_arguments *arguments, struct ctl_access *cluster, bool is_ringer, json_t *written)
 {
     char path[PATH_MAX], token[CTL_BRIDGE_TOKEN_SIZE];
     int error = WP_OK;
     for (unsigned i = 1; i < arguments->word_count && !error; i++) {
         error = ctl_bridge_devices_provide(cluster->op, ".", arguments->name, arguments->all_words[i],
-            written, cluster->text, sizeof cluster->text);
+            is_ringer, written, cluster->text, sizeof cluster->text);
     }
     snprintf(path, sizeof path, "./%s.token", arguments->name);
-    if (!error && access(path, F_OK) != 0) {
+    if (!error && !is_ringer && access(path, F_OK) != 0) {
         ctl_bridge_token_make(token);
         error = secret_write(path, token, written, cluster->text, sizeof cluster->text);
     }
@@ -119,12 +139,19 @@ static int bridge_secrets(const struct ctl_arguments *arguments)
         return status;
     }
     json_t *written = json_array();
-    status = files_provide(arguments, cluster, written);
+    char ringer[WP_NAME_SIZE_MAX + 1];
+    status = ctl_bridge_ringer_get(cluster, ringer, sizeof ringer);
+    bool is_ringer = strcmp(ringer, arguments->name) == 0;
+    if (!status) {
+        status = files_provide(arguments, cluster, is_ringer, written);
+    }
     for (size_t i = 0; !arguments->json && i < json_array_size(written); i++) {
         printf("wrote %s\n", json_string_value(json_array_get(written, i)));
     }
     if (!status && arguments->json) {
         ctl_print_json_new(json_pack("{s:s, s:O}", "sender", arguments->name, "files", written));
+    } else if (!status && is_ringer) {
+        puts("Copy each bridge's secret to its /etc/wardpost/bridge.");
     } else if (!status) {
         printf("Copy %s.token and each bridge's secrets to its /etc/wardpost/bridge, and give the token to "
                "the sender.\n",

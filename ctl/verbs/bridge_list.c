@@ -4,6 +4,7 @@
 
 #include "ctl/goal.h"
 #include "ctl/list.h"
+#include "ctl/verbs/bridge.h"
 #include "proto/bridge.h"
 
 static const char *text_of(const json_t *row, const char *key)
@@ -12,27 +13,51 @@ static const char *text_of(const json_t *row, const char *key)
     return text ? text : "";
 }
 
-/* Adds a row for each bridge with a STAT device in the account, keeping `logins` in order of bridge. */
-static void logins_add(json_t *logins, const char *sender, const json_t *devices)
+static const json_t *device_find(const json_t *devices, const json_t *bridge, const char *suffix)
+{
+    json_t *name = json_sprintf("%s%s", json_string_value(bridge), suffix);
+    const json_t *device = ctl_row_of(devices, "device", name);
+    json_decref(name);
+    return device;
+}
+
+static const char *login_state(const json_t *device)
+{
+    if (!device) {
+        return "removed";
+    }
+    if (json_is_true(json_object_get(device, "locked"))) {
+        return "locked";
+    }
+    return json_is_true(json_object_get(device, "attached")) ? "connected" : "offline";
+}
+
+/* Adds a row for each bridge with a device in the account, keeping `logins` in order of bridge. */
+static void logins_add(json_t *logins, const char *sender, bool is_ringer, const json_t *devices)
 {
     for (size_t i = 0; i < json_array_size(devices); i++) {
-        const json_t *stat = json_array_get(devices, i);
-        size_t size = wp_bridge_name_size(text_of(stat, "device"));
-        json_t *name = size ? json_stringn(text_of(stat, "device"), size) : NULL;
-        if (!name) {
+        const json_t *device = json_array_get(devices, i);
+        json_t *name =
+            json_stringn(text_of(device, "device"), wp_bridge_stem_size(text_of(device, "device")));
+        const json_t *stat = device_find(devices, name, WP_BRIDGE_STAT_SUFFIX);
+        const json_t *other = device_find(devices, name, "");
+        bool listed = is_ringer || (stat && other) || json_is_true(json_object_get(device, "of_bridge"));
+        if (device != stat && (stat || !listed)) {
+            json_decref(name);
             continue;
         }
-        const json_t *other = ctl_row_of(devices, "device", name);
-        bool up = json_is_true(json_object_get(stat, "attached")) ||
-                  json_is_true(json_object_get(other, "attached"));
+        bool stat_up = json_is_true(json_object_get(stat, "attached"));
+        bool other_up = json_is_true(json_object_get(other, "attached"));
         size_t at = json_array_size(logins);
         while (
             at > 0 && strcmp(text_of(json_array_get(logins, at - 1), "name"), json_string_value(name)) > 0) {
             at--;
         }
         json_array_insert_new(logins, at,
-            json_pack(
-                "{s:o, s:s, s:b, s:b}", "name", name, "sender", sender, "up", up, "paired", other != NULL));
+            json_pack("{s:o, s:s, s:b, s:b, s:b, s:b, s:s*, s:s}", "name", name, "sender", sender, "up",
+                stat_up || other_up, "serves", other_up && (stat_up || is_ringer), "listed", listed,
+                "has_stat", stat != NULL, "stat", is_ringer ? NULL : login_state(stat), "other",
+                login_state(other)));
     }
 }
 
@@ -40,7 +65,11 @@ static void logins_add(json_t *logins, const char *sender, const json_t *devices
 static int logins_read(struct ctl_access *access, json_t *logins)
 {
     json_t *users = NULL;
-    int status = ctl_list_by_name(access, CTL_LIST_USERS, &users);
+    char ringer[WP_NAME_SIZE_MAX + 1];
+    int status = ctl_bridge_ringer_get(access, ringer, sizeof ringer);
+    if (!status) {
+        status = ctl_list_by_name(access, CTL_LIST_USERS, &users);
+    }
     for (void *at = json_object_iter(users); at && !status; at = json_object_iter_next(users, at)) {
         if (!json_is_true(json_object_get(json_object_iter_value(at), "integration"))) {
             continue;
@@ -49,7 +78,9 @@ static int logins_read(struct ctl_access *access, json_t *logins)
         json_t *answer = NULL;
         (void)snprintf(path, sizeof path, "/v1/users/%s/devices", json_object_iter_key(at));
         status = ctl_call(access, "GET", path, NULL, &answer);
-        logins_add(logins, json_object_iter_key(at), json_object_get(answer, "devices"));
+        logins_add(logins, json_object_iter_key(at),
+            strcmp(json_object_iter_key(at), ringer[0] ? ringer : WP_BRIDGE_RINGER) == 0,
+            json_object_get(answer, "devices"));
         json_decref(answer);
     }
     json_decref(users);
@@ -58,8 +89,8 @@ static int logins_read(struct ctl_access *access, json_t *logins)
 
 static int list_print(const struct ctl_arguments *arguments, struct ctl_access *access, const json_t *logins)
 {
-    static const struct ctl_column columns[] = {
-        {"name", "BRIDGE"}, {"sender", "SENDER"}, {"up", "CONNECTED"}, {NULL, NULL}};
+    static const struct ctl_column columns[] = {{"name", "BRIDGE"}, {"sender", "SENDER"},
+        {"stat", "STAT LOGIN"}, {"other", "OTHER LOGIN"}, {NULL, NULL}};
     (void)access;
     json_t *rows = json_array();
     json_t *bridges = json_array();
@@ -67,7 +98,7 @@ static int list_print(const struct ctl_arguments *arguments, struct ctl_access *
         json_t *login = json_array_get(logins, i);
         json_t *name = json_object_get(login, "name");
         bool up = json_is_true(json_object_get(login, "up"));
-        if (!json_is_true(json_object_get(login, "paired"))) {
+        if (!json_is_true(json_object_get(login, "listed"))) {
             continue;
         }
         json_array_append(rows, login);
@@ -76,8 +107,9 @@ static int list_print(const struct ctl_arguments *arguments, struct ctl_access *
                 bridges, json_pack("{s:O, s:b, s:[]}", "name", name, "up", false, "senders"));
         }
         json_t *bridge = json_array_get(bridges, json_array_size(bridges) - 1);
-        json_array_append_new(json_object_get(bridge, "senders"),
-            json_pack("{s:s, s:b}", "name", text_of(login, "sender"), "up", up));
+        json_array_append_new(
+            json_object_get(bridge, "senders"), json_pack("{s:s, s:b}", "name", text_of(login, "sender"),
+                                                    "up", json_is_true(json_object_get(login, "serves"))));
         if (up) {
             json_object_set_new(bridge, "up", json_true());
         }
@@ -123,10 +155,10 @@ static int devices_remove(
         if (!ctl_text_is(login, "name", name)) {
             continue;
         }
-        if (json_is_true(json_object_get(login, "paired"))) {
+        if (!ctl_text_is(login, "other", "removed")) {
             status = device_remove(access, login, "", removed);
         }
-        if (!status) {
+        if (!status && json_is_true(json_object_get(login, "has_stat"))) {
             status = device_remove(access, login, WP_BRIDGE_STAT_SUFFIX, removed);
         }
     }

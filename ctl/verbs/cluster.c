@@ -285,7 +285,8 @@ static int ctl_cluster_status(const struct ctl_arguments *arguments)
     int status = ctl_view_once(arguments, &view);
     bool denied = arguments->socket && access(arguments->socket, W_OK) != 0 && errno == EACCES;
     if ((status == CTL_UNAVAILABLE || status == CTL_TEMPORARY) && !denied) {
-        json_t *steps = ctl_next_steps(NULL, playground);
+        json_t *steps = status == CTL_TEMPORARY ? ctl_next_steps_unresponsive(playground)
+                                                : ctl_next_steps(NULL, playground);
         ctl_next_steps_print(stderr, steps);
         json_decref(steps);
     }

@@ -382,7 +382,7 @@ class Planner:
                 if not self.all_reached("bridge"):
                     raise Refusal(f"{name} can be removed only while all other bridges can be reached.")
                 self.add_retirement(name)
-                if node:  # `bridge forget` does not find the ringer's device.
+                if node:  # `bridge forget` knows a ringer of another name only from the policy.
                     self.add(self.lead.name, f"remove the devices of {name}", "remove_devices",
                              changes=False, devices=node.devices)
             if name in self.lead.facts["bridges"]:

@@ -42,8 +42,8 @@ groups:
         expr: max by (job) (wardpost_router_bridges_disconnected) > 0
         labels: {severity: page}
         annotations:
-          summary: A bridge is not connected to the cluster, so hospital systems cannot page through it.
-          description: Start it, or search its log for gateway_down. If it is retired, run wardpostctl bridge forget.
+          summary: A bridge lacks some or all of its logins, so hospital systems cannot page through it.
+          description: Start it, or search its log for gateway_down. If it is retired, run wardpostctl bridge forget. Remove a retired sender's devices.
           manual: operator/monitoring.md#bridges
           alarm: bridge-down
       - alert: WardpostPagesRefused

@@ -84,7 +84,7 @@
     X(T, TEXT, to, "", 0, 1000, "recipients to try in order, such as {ordering} or #icu, separated by commas")
 
 #define RING_KEYS(X, T)                                                                                      \
-    X(T, TEXT, account, "ringer", 1, 64, "the integration that the policy ringer names")                     \
+    X(T, TEXT, account, WP_BRIDGE_RINGER, 1, 64, "the integration that the policy ringer names")             \
     X(T, TEXT, pbx, "", 0, 64, "IP:PORT of the telephone system, or simulated; empty = no calls")            \
     X(T, TEXT, transport, "udp", 1, 16, "udp or tcp")                                                        \
     X(T, TEXT, allow, "", 0, 4000, "numbers that may be dialled, with X for any digit, separated by commas") \

@@ -305,6 +305,7 @@ struct device_row {
     bool wiped;
     bool held;
     bool share_lost;
+    bool of_bridge;
     bool in_effect; /* of the lock */
     uint64_t confirmed_ms;
     uint32_t one_time_left;
@@ -354,6 +355,7 @@ static void device_each(void *context, const struct wp_device_detail *detail)
     row->active_ms = detail->active_ms;
     row->set_aside = detail->set_aside;
     row->enrolled = detail->enrolled;
+    row->of_bridge = detail->of_bridge;
     row->locked_ms = detail->locked_ms;
     row->share_lost = detail->share_lost;
     row->confirmed_ms = detail->confirmed_ms;
@@ -428,6 +430,9 @@ static struct admin_answer devices_pack(struct wp_admin *admin, const struct dev
         json_object_set_new(json_array_get(devices, i), "wiped", json_boolean(row->wiped));
         json_object_set_new(json_array_get(devices, i), "held", json_boolean(row->held));
         json_object_set_new(json_array_get(devices, i), "share_lost", json_boolean(row->share_lost));
+        if (row->of_bridge) {
+            json_object_set_new(json_array_get(devices, i), "of_bridge", json_true());
+        }
         json_object_update_new(json_array_get(devices, i),
             json_pack("{s:s, s:o?}", "push", wp_push_state_name(row->push), "push_http_status",
                 row->push_status ? json_integer(row->push_status) : NULL));

@@ -274,6 +274,7 @@ static int put_device(struct wp_machine *machine, const struct wp_mailbox *mailb
     record.warned = device->warned;
     record.locked_ms = WP_BUG == 53 ? 0 : device->locked_ms; /* 53: a lock is not persisted */
     record.held = device->held;
+    record.of_bridge = device->of_bridge;
     record.leaver_lock = device->leaver_lock;
     record.confirmed_ms = device->confirmed_ms;
     record.token_ms = device->token_ms;

@@ -1,5 +1,6 @@
 #include "router/state/listing.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 
 #include "base/assert.h"
@@ -133,7 +134,7 @@ int wp_machine_users_page(const struct wp_machine *machine, const struct wp_user
 }
 
 void wp_machine_bridge_devices_each(const struct wp_machine *machine,
-    void (*each)(void *context, const char *bridge, uint64_t mailbox, uint32_t device), void *context)
+    void (*each)(void *context, const struct wp_bridge_device *device), void *context)
 {
     for (uint32_t i = 0; i < machine->bridge_users.capacity; i++) {
         const struct wp_mailbox *mailbox = machine->bridge_users.slots[i].object;
@@ -141,14 +142,15 @@ void wp_machine_bridge_devices_each(const struct wp_machine *machine,
             continue;
         }
         for (uint32_t k = 0; k < mailbox->device_count; k++) {
-            const struct wp_device *stat = mailbox->devices[k];
-            char bridge[WP_NAME_SIZE_MAX + 1] = "";
-            memcpy(bridge, stat->name, wp_bridge_name_size(stat->name));
-            const struct wp_device *other = wp_mailbox_device_named(mailbox, bridge);
-            if (other) {
-                each(context, bridge, mailbox->number, stat->number);
-                each(context, bridge, mailbox->number, other->number);
+            const struct wp_device *device = mailbox->devices[k];
+            if (!wp_device_is_bridge(mailbox, device)) {
+                continue;
             }
+            char bridge[WP_NAME_SIZE_MAX + 1];
+            (void)snprintf(
+                bridge, sizeof bridge, "%.*s", (int)wp_bridge_stem_size(device->name), device->name);
+            each(context, &(struct wp_bridge_device){bridge, mailbox->user, mailbox->number, device->number,
+                              wp_device_bridge_peer(mailbox, device) != NULL});
         }
     }
 }

@@ -28,8 +28,15 @@ int wp_machine_users_page(const struct wp_machine *machine, const struct wp_user
 /* WP_OK or WP_E_NOT_FOUND. The view is borrowed until the next apply. */
 int wp_machine_user_find(const struct wp_machine *machine, const char *user, struct wp_user_view *ret_view);
 
+struct wp_bridge_device {
+    const char *bridge, *user;
+    uint64_t mailbox;
+    uint32_t number;
+    bool is_paired; /* The bridge's other device in this account exists. */
+};
+
 /* Calls `each` for every device of a bridge (proto/bridge.h), in no order. */
 void wp_machine_bridge_devices_each(const struct wp_machine *machine,
-    void (*each)(void *context, const char *bridge, uint64_t mailbox, uint32_t device), void *context);
+    void (*each)(void *context, const struct wp_bridge_device *device), void *context);
 
 #endif

@@ -458,6 +458,7 @@ struct wp_device_detail {
     bool receipts_subscribed;
     bool inactive;      /* as of the last command that looked at the mailbox */
     bool enrolled;      /* it has keys */
+    bool of_bridge;     /* see wp_device_is_bridge */
     uint64_t locked_ms; /* 0 = not locked */
     bool share_lost;
     uint64_t confirmed_ms; /* when it confirmed its lock or wipe; 0 = not yet */

@@ -1,6 +1,7 @@
 /* The table of users and their devices. A mailbox is never removed, so its number is its index plus one. */
 #include "router/state/users.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 
 #include "base/assert.h"
@@ -158,12 +159,38 @@ void wp_mailbox_destroy(struct wp_mailbox *mailbox)
     free(mailbox);
 }
 
+struct wp_device *wp_device_bridge_peer(const struct wp_mailbox *mailbox, const struct wp_device *device)
+{
+    if (mailbox->kind != WP_USER_INTEGRATION) {
+        return NULL;
+    }
+    char name[WP_NAME_SIZE_MAX + sizeof WP_BRIDGE_STAT_SUFFIX];
+    (void)snprintf(name, sizeof name, "%s" WP_BRIDGE_STAT_SUFFIX, device->name);
+    size_t size = wp_bridge_name_size(device->name);
+    if (size > 0) {
+        name[size] = '\0';
+    }
+    return wp_mailbox_device_named(mailbox, name);
+}
+
+bool wp_device_is_bridge(const struct wp_mailbox *mailbox, const struct wp_device *device)
+{
+    return device->of_bridge || wp_device_bridge_peer(mailbox, device);
+}
+
+int wp_machine_bridge_user_index(struct wp_machine *machine, struct wp_mailbox *mailbox)
+{
+    struct wp_slice user = wp_mailbox_key(mailbox);
+    if (wp_names_find(&machine->bridge_users, user, wp_names_hash(user))) {
+        return WP_OK;
+    }
+    return wp_names_insert(&machine->bridge_users, mailbox, wp_names_hash(user));
+}
+
 struct wp_device *wp_machine_device_add(
     struct wp_machine *machine, struct wp_mailbox *mailbox, const char *name, uint32_t number)
 {
-    struct wp_slice user = wp_mailbox_key(mailbox);
-    if (wp_bridge_name_size(name) > 0 && !wp_names_find(&machine->bridge_users, user, wp_names_hash(user)) &&
-        wp_names_insert(&machine->bridge_users, mailbox, wp_names_hash(user))) {
+    if (wp_bridge_name_size(name) > 0 && wp_machine_bridge_user_index(machine, mailbox)) {
         return NULL;
     }
     struct wp_device **devices =

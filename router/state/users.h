@@ -42,4 +42,11 @@ void wp_device_loss_set(struct wp_machine *machine, struct wp_device *device, en
 /* Tells the caller of apply what the current command did to a device. WP_OK or WP_E_NOMEM. */
 int wp_machine_emit(struct wp_machine *machine, enum wp_event_type type, uint64_t mailbox, uint32_t device);
 
+/* The other of a bridge's two devices in a sender's account (proto/bridge.h), or NULL. */
+struct wp_device *wp_device_bridge_peer(const struct wp_mailbox *mailbox, const struct wp_device *device);
+/* Whether it has such a peer or, from feature level 4, had one. */
+bool wp_device_is_bridge(const struct wp_mailbox *mailbox, const struct wp_device *device);
+/* Notes that the account may have a bridge's devices. WP_OK or WP_E_NOMEM. */
+int wp_machine_bridge_user_index(struct wp_machine *machine, struct wp_mailbox *mailbox);
+
 #endif

@@ -197,6 +197,22 @@ def test_a_grown_pilot_keeps_one_copy_and_loses_all_disks(make_playground: Calla
         assert expect(cluster, "router-2", "down", "ask init restore")["warnings"] == []
 
 
+def test_the_advice_works_for_a_hung_router_and_lost_disks(
+    make_playground: Callable[..., Playground]
+) -> None:
+    cluster = make_playground("--bridge")
+    cluster.kill("router-1", signal="STOP")
+    advice = status(cluster, None).stderr
+    cluster.kill("router-1")
+    assert "playground kill" in advice and "restore" not in advice
+
+    cluster.down()
+    shutil.rmtree(cluster.dir / "router-1" / "data")
+    assert "playground up" in status(cluster, None).stderr
+    assert "bridge-1 cannot log in" in cluster.ctl("playground", "up").stderr
+    expect(cluster, None, "up", "restore")
+
+
 def test_a_missing_bridge_is_an_alarm_until_forgotten(make_playground: Callable[..., Playground]) -> None:
     cluster = make_playground("--routers", "3", "--bridge")
 
@@ -205,16 +221,29 @@ def test_a_missing_bridge_is_an_alarm_until_forgotten(make_playground: Callable[
         rows = [{"name": name, "up": up} for name, up in bridges.items()]
         return all(view["bridges"] == rows and alarms(view, "bridge-down") == missing for view in views)
 
-    # bridge-2 never runs, and bridge-1 does not use its devices of this sender.
-    cluster.ctl("bridge", "secrets", "lab", "bridge-1", "bridge-2", cwd=cluster.dir)
+    # bridge-2 never runs. bridge-1 runs, but has lost a STAT device, and ignores a retired sender.
+    cluster.ctl("bridge", "secrets", "lab", "bridge-2", cwd=cluster.dir)
+    cluster.ctl("bridge", "secrets", "retired", "bridge-1", cwd=cluster.dir)
+    cluster.ctl("device", "remove", "hospital/bridge-1.stat")
+    files = cluster.ctl_json("bridge", "secrets", "ringer", "bridge-2", cwd=cluster.dir)["files"]
+    assert files == ["ringer@bridge-2.secret"]
     for router in ROUTERS:
         cluster.restart(router, signal="TERM")
-    wait_until(lambda: all_see({"bridge-1": True, "bridge-2": False}, ["bridge-2"]), 90, "the alarm")
-    assert cluster.metric("router-2", "wardpost_router_bridges_disconnected") == 1
+    connected = {"bridge-1": True, "bridge-2": False}
+    wait_until(lambda: all_see(connected, ["bridge-1", "bridge-2"]), 90, "the alarms")
+    wait_until(lambda: cluster.metric("router-2", "wardpost_router_bridges_disconnected") == 2, 30, "a tick")
     expect(cluster, "router-2", "up up up", "bridge")
+    wait_until(lambda: "the sender hospital" in status(cluster, "router-2").stdout, 30, "the sender's name")
     first, second = cluster.ctl_json("bridge", "list")["bridges"]
-    assert first["up"] and {"name": "lab", "up": False} in first["senders"]
-    assert second == {"name": "bridge-2", "up": False, "senders": [{"name": "lab", "up": False}]}
+    assert first["up"] and {"name": "hospital", "up": False} in first["senders"]
+    senders = [{"name": name, "up": False} for name in ("lab", "ringer")]
+    assert second == {"name": "bridge-2", "up": False, "senders": senders}
+    (cluster.dir / "credentials" / "hospital@bridge-1.stat.secret").unlink()
+    cluster.ctl("bridge", "secrets", "hospital", "bridge-1", cwd=cluster.dir / "credentials")
+    wait_until(lambda: "the sender retired" in status(cluster, "router-2").stdout, 60, "the other sender")
+    for device in "retired/bridge-1", "retired/bridge-1.stat":
+        cluster.ctl("device", "remove", device)
+    wait_until(lambda: all_see(connected, ["bridge-2"]), 60, "the end of one alarm")
 
     cluster.kill("router-1")
 
@@ -226,7 +255,7 @@ def test_a_missing_bridge_is_an_alarm_until_forgotten(make_playground: Callable[
     wait_until(elected, 60, "new leaders")
     wait_until(lambda: cluster.ctl_json("bridge", "list")["bridges"][0]["up"], 60, "the bridge's logins")
     assert "stop it first" in cluster.ctl("bridge", "forget", "bridge-1", check=65).stderr
-    for removed in ["lab/bridge-2", "lab/bridge-2.stat"], []:
+    for removed in ["lab/bridge-2", "lab/bridge-2.stat", "ringer/bridge-2"], []:
         assert cluster.ctl_json("bridge", "forget", "bridge-2")["removed"] == removed
     cluster.start("router-1")
     wait_until(lambda: all_see({"bridge-1": True}, []), 60, "the end of the alarm")

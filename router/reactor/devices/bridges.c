@@ -2,6 +2,8 @@
 #include "router/reactor/devices/bridges.h"
 
 #include "base/metric.h"
+#include "proto/bridge.h"
+#include "router/reactor/policy.h"
 #include "router/reactor/replicas/group_status.h"
 #include "router/reactor/replicas/report_table.h"
 #include "router/state/listing.h"
@@ -16,28 +18,43 @@ struct bridge_watch {
 struct collection {
     const struct shard *shard;
     struct wp_bridges *bridges;
+    char ringer[WP_POLICY_VALUE_SIZE];
 };
 
-static void device_collect(void *context, const char *bridge, uint64_t mailbox, uint32_t device)
+/* The ringer is no sender, and never uses the STAT device that `bridge secrets` may have given it. */
+static void device_collect(void *context, const struct wp_bridge_device *device)
 {
     const struct collection *collection = context;
     const struct shard *shard = collection->shard;
-    wp_bridges_note(collection->bridges, bridge,
-        wp_dispatch_device_attached(shard->dispatch, mailbox, device), shard->reactor->mono_ms);
+    bool connected = wp_dispatch_device_attached(shard->dispatch, device->mailbox, device->number);
+    const char *unserved = "";
+    if ((!connected || !device->is_paired) && strcmp(device->user, collection->ringer) != 0) {
+        unserved = device->user;
+    }
+    wp_bridges_note(collection->bridges, device->bridge, connected, unserved, shard->reactor->mono_ms);
 }
 
 void wp_shard_bridges_collect(const struct shard *shard, struct wp_bridges *bridges)
 {
-    wp_machine_bridge_devices_each(shard->machine, device_collect, &(struct collection){shard, bridges});
+    struct collection collection = {.shard = shard, .bridges = bridges};
+    wp_policy_text(shard->reactor->roster, WP_POLICY_RINGER, collection.ringer);
+    if (strcmp(collection.ringer, WP_POLICY_NOBODY) == 0) {
+        memcpy(collection.ringer, WP_BRIDGE_RINGER, sizeof WP_BRIDGE_RINGER);
+    }
+    wp_machine_bridge_devices_each(shard->machine, device_collect, &collection);
 }
 
 void wp_reactor_bridges_take(struct wp_reactor *reactor, const Wp__NodeState *state)
 {
     struct bridge_watch *watch = reactor->services[WP_SERVICE_bridges];
     for (size_t i = 0; reactor->config.index == 0 && i < state->n_bridges && i < WP_BRIDGES_MAX; i++) {
+        const char *unserved = "";
+        if (i < state->n_bridges_unserved && wp_address_valid(state->bridges_unserved[i])) {
+            unserved = state->bridges_unserved[i];
+        }
         if (wp_address_valid(state->bridges[i])) {
-            wp_bridges_note(
-                &watch->bridges, state->bridges[i], state->bridges_connected >> i & 1, reactor->mono_ms);
+            wp_bridges_note(&watch->bridges, state->bridges[i], state->bridges_connected >> i & 1, unserved,
+                reactor->mono_ms);
         }
     }
 }
@@ -79,7 +96,8 @@ static void bridges_tick(struct wp_reactor *reactor)
         led_here += gauges.leads;
         for (uint32_t k = 0; k < gauges.bridges.count; k++) {
             const struct wp_bridge_row *row = &gauges.bridges.rows[k];
-            wp_bridges_note(&watch->bridges, row->name, row->state == WP_BRIDGE_CONNECTED, reactor->mono_ms);
+            wp_bridges_note(&watch->bridges, row->name, row->state == WP_BRIDGE_CONNECTED, row->unserved,
+                reactor->mono_ms);
         }
     }
     wp_metric_set(WP_M_BRIDGES_MISSING,

@@ -222,13 +222,15 @@ static void state_send(
     state.n_reaches = reaches_fill(reactor, reaches);
     _Static_assert(WP_BRIDGES_MAX <= 64, "each bridge needs a bit of bridges_connected");
     struct wp_bridges *bridges = &reactor->core->gauges.bridges;
-    char *names[WP_BRIDGES_MAX];
+    char *names[WP_BRIDGES_MAX], *unserved[WP_BRIDGES_MAX];
     for (uint32_t i = 0; i < bridges->count; i++) {
         names[i] = bridges->rows[i].name;
+        unserved[i] = bridges->rows[i].unserved;
         state.bridges_connected |= (uint64_t)(bridges->rows[i].state == WP_BRIDGE_CONNECTED) << i;
     }
     state.bridges = names;
-    state.n_bridges = bridges->count;
+    state.bridges_unserved = unserved;
+    state.n_bridges = state.n_bridges_unserved = bridges->count;
     if (heard) {
         state.time_echo_ms = heard->wall_ms;
         state.time_held_ms = (uint32_t)(wp_clock_boot_ms() - heard->at_ms);

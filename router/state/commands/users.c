@@ -208,6 +208,11 @@ int wp_mailbox_device_remove(struct wp_machine *machine, struct wp_mailbox *mail
     }
     mailbox->dirty_user = true;
     wp_machine_mailbox_dirty(machine, mailbox);
+    struct wp_device *peer = wp_device_bridge_peer(mailbox, device);
+    if (peer && machine->level >= 4) {
+        peer->of_bridge = true;
+        wp_machine_device_dirty(machine, mailbox, peer, WP_DEVICE_DIRTY_RECORD);
+    }
     device_delete_rows(machine, mailbox, device);
     wp_machine_device_drop(machine, mailbox, device);
     return wp_machine_emit(machine, WP_EVENT_DEVICE_REMOVED, mailbox->number, number);

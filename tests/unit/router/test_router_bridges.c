@@ -8,7 +8,7 @@
 
 #include "cluster/meta/bridges.h"
 
-enum report { NOTHING, OFFLINE, ONLINE };
+enum report { NOTHING, OFFLINE, ONLINE, PARTLY };
 
 static struct wp_bridges bridges;
 static uint64_t now_ms;
@@ -20,8 +20,8 @@ static uint32_t pass(uint32_t seconds, enum report report, enum wp_bridge_covera
     for (uint32_t i = 0; i < seconds; i++) {
         now_ms += 1000;
         if (report != NOTHING) {
-            wp_bridges_note(&bridges, "bridge-1", report == ONLINE, now_ms);
-            wp_bridges_note(&bridges, "bridge-1", false, now_ms);
+            wp_bridges_note(&bridges, "bridge-1", report >= ONLINE, "", now_ms);
+            wp_bridges_note(&bridges, "bridge-1", false, report == PARTLY ? "lab" : "", now_ms);
         }
         missing += wp_bridges_tick(&bridges, coverage, now_ms);
     }
@@ -43,6 +43,17 @@ static void test_a_restart_is_no_alarm_but_a_longer_absence_is(void **state)
     assert_int_equal(pass(1, ONLINE, WP_COVERAGE_ALL), 0);
     assert_int_equal(pass(30, OFFLINE, WP_COVERAGE_ALL), 1);
     assert_int_equal(pass(1, ONLINE, WP_COVERAGE_ALL), 0);
+}
+
+static void test_a_connected_bridge_that_lacks_a_login_is_an_alarm(void **state)
+{
+    (void)state;
+    assert_int_equal(pass(29, PARTLY, WP_COVERAGE_ALL), 0);
+    assert_int_equal(pass(10, ONLINE, WP_COVERAGE_ALL), 0);
+    assert_int_equal(pass(60, PARTLY, WP_COVERAGE_LED), 0);
+    assert_int_equal(pass(31, PARTLY, WP_COVERAGE_ALL), 1);
+    assert_int_equal(pass(60, ONLINE, WP_COVERAGE_LED), 60);
+    assert_int_equal(pass(60, ONLINE, WP_COVERAGE_ALL), 5);
 }
 
 static void test_the_alarm_outlasts_an_election_and_ends_with_the_devices(void **state)
@@ -72,7 +83,7 @@ static void test_the_list_is_sorted_and_bounded(void **state)
     for (unsigned i = 99; i >= 10; i--) {
         char name[16];
         (void)snprintf(name, sizeof name, "b%u", i);
-        wp_bridges_note(&bridges, name, true, now_ms);
+        wp_bridges_note(&bridges, name, true, "", now_ms);
     }
     assert_int_equal(bridges.count, WP_BRIDGES_MAX);
     assert_string_equal(bridges.rows[WP_BRIDGES_MAX - 1].name, "b99");
@@ -84,6 +95,7 @@ int main(void)
         cmocka_unit_test_setup(test_a_restart_is_no_alarm_but_a_longer_absence_is, router_start),
         cmocka_unit_test_setup(test_the_alarm_outlasts_an_election_and_ends_with_the_devices, router_start),
         cmocka_unit_test_setup(test_a_bridge_is_not_blamed_for_shards_that_do_not_report, router_start),
+        cmocka_unit_test_setup(test_a_connected_bridge_that_lacks_a_login_is_an_alarm, router_start),
         cmocka_unit_test_setup(test_the_list_is_sorted_and_bounded, router_start),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
