@@ -307,7 +307,7 @@ static void serving_advise(struct advice *advice)
     if (missing > 0) {
         add_advise(advice,
             json_sprintf("Add %lld router%s to get back to %lld copies%s:", missing, missing == 1 ? "" : "s",
-                replication, advice->playground ? "" : ", with wardpostctl node add or from a bundle"));
+                replication, advice->playground ? "" : ", with the inventory and the playbook, or by hand"));
     } else if (count_in(view, EMPTIED | REBUILDING) > 0) {
         wait_advise(advice, EMPTIED | REBUILDING,
             json_sprintf("The other routers rebuild %s. Restart none of them until this succeeds:",
@@ -358,7 +358,9 @@ json_t *ctl_next_steps(const json_t *view, const char *playground)
         serving_advise(&advice);
     } else {
         start_advise(&advice, outlook == NEEDS_START
-                                  ? "Service resumes when a majority of the routers is back. "
+                                  ? "Ask the others too: if they are serving, this router is cut off or was "
+                                    "removed, and must not be recovered. Service resumes when a majority of "
+                                    "the routers is back. "
                                   : "Every router that still has data is needed. ");
         recover_advise(&advice, outlook == NEEDS_BACKUP);
     }
