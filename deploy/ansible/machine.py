@@ -54,6 +54,19 @@ def ask(verb: str, *names: str) -> Any:
     return json.loads(attempt("wardpostctl", *verb.split(), "--json", "--", *names).stdout or "{}")
 
 
+def account(user: str) -> Any:
+    """A user's devices and links, or an empty answer if the cluster says that there is no such user."""
+    done = attempt("wardpostctl", "device", "list", "--json", "--", user)
+    if done.returncode not in (0, NOT_FOUND):
+        raise Failure(done.stderr)
+    return json.loads(done.stdout or "{}")
+
+
+def device_exists(device: str) -> bool:
+    user, name = device.split("/")
+    return any(row["device"] == name for row in account(user).get("devices", []))
+
+
 def wait(condition: Callable[[], bool], timeout_s: float) -> bool:
     deadline = time.monotonic() + timeout_s
     while not condition():
@@ -133,7 +146,7 @@ def survey() -> dict[str, Any]:
         "running": [role for role in ROLES if is_running(f"wardpost-{role}")],
         "credentials": os.listdir(CREDENTIALS) if os.access(CREDENTIALS, os.R_OK) else [],
         "credentials_folder": setting("bridge", "credentials"),
-        "haproxy": read(HAPROXY_LOADED),
+        "haproxy": read(HAPROXY_LOADED) if is_running("haproxy") else "",
         "host_key": read(Path("/etc/ssh/ssh_host_ed25519_key.pub")).split()[:2],
         "journal_key": read(JOURNAL / "key.pub").split()[:2],
         "journal_allowed": read(JOURNAL / ".ssh/authorized_keys"),
@@ -198,21 +211,22 @@ class Step:
         run(*policy)
 
     def do_remove_devices(self, devices: list[str]) -> None:
-        for device in devices:
-            user, name = device.split("/")
-            done = attempt("wardpostctl", "device", "list", "--json", "--", user)
-            if done.returncode not in (0, NOT_FOUND):
-                raise Failure(done.stderr)
-            rows = json.loads(done.stdout or "{}").get("devices", [])
-            if any(row["device"] == name for row in rows) and self.change(f"remove the device {device}"):
+        for device in filter(device_exists, devices):
+            if self.change(f"remove the device {device}"):
                 run("wardpostctl", "device", "remove", "--", device)
 
-    def do_add_devices(self, devices: list[str]) -> dict[str, str]:
-        """The bridge lacks their secrets, so any of these devices that exists is of no use."""
-        self.do_remove_devices(devices)
+    def do_add_devices(self, devices: list[str], without_secret: list[str]) -> dict[str, str]:
+        """A login needs both its device, which a restore can lose, and its secret on the bridge."""
+        wanted = [device for device in devices if device in without_secret or not device_exists(device)]
+        for user in {device.partition("/")[0] for device in wanted}:
+            if account(user).get("links"):
+                raise Failure(f"{user} is a person with an enrolment link. Give the sender another name.")
+        if not wanted or not self.change(f"add the devices {', '.join(wanted)}"):
+            return {}
+        self.do_remove_devices(wanted)
         secrets = {}
-        for device in devices:
-            if not ask("device list", device.partition("/")[0]):
+        for device in wanted:
+            if not account(device.partition("/")[0]):
                 run("wardpostctl", "user", "add", "--", device.partition("/")[0])
             added = json.loads(run("wardpostctl", "device", "add", "--json", "--", device))
             secrets[device.replace("/", "@") + ".secret"] = added["secret"] + "\n"

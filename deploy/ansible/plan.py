@@ -149,9 +149,11 @@ class Planner:
         self.add(self.lead.name, f"admit {node.name}", "cluster", stdin_hex=json.dumps(public).encode().hex(),
                  words=["cluster", "admit", "/dev/stdin", *options])
 
-    def add_install(self, node: Node, files: dict[str, Path] | None = None, chained: bool = False) -> None:
+    def add_install(self, node: Node, files: dict[str, Path] | None = None, chained: bool = False,
+                    incomplete: bool = False) -> None:
+        """Check mode cannot try the bundle on a machine that lacks packages, or is `incomplete` otherwise."""
         self.add(node.name, "install the bundle", "install", role=node.role, chained=chained,
-                 changes=self.request["check"] and (chained or node.address in self.outdated),
+                 changes=self.request["check"] and (incomplete or node.address in self.outdated),
                  files={"": node.path, **(files or {})})
 
     def add_start(self, node: Node) -> None:
@@ -172,7 +174,10 @@ class Planner:
             if node.name in self.remove:
                 raise Refusal(f"To remove {node.name}, delete it from the inventory and run cluster init.")
             if node.installed_name not in (None, node.name):
-                raise Refusal(f"{node.address} is {node.installed_name}, but the inventory says {node.name}.")
+                raise Refusal(f"{node.address} is {node.installed_name}, but the inventory says {node.name}. "
+                              f"If the cluster has removed {node.installed_name} and you are reusing its "
+                              f"machine, stop wardpost-{node.role} there, delete /etc/wardpost/{node.role}.* "
+                              f"and empty /var/lib/wardpost-{node.role}.")
             if node.facts.get("cluster", {}).get("cluster_id") not in (None, self.site["id"]):
                 raise Refusal(f"{node.address} belongs to another cluster than {self.hosts_file}.")
 
@@ -188,6 +193,16 @@ class Planner:
             listed = ",".join(sorted(present - self.names))
             raise Refusal(f"The cluster has {listed}, but the inventory does not. If the inventory is "
                           f"current, pass -e remove={listed}. A removal cannot be undone.")
+
+    def check_not_emptied(self) -> None:
+        """A new cluster gets its last resort before its gateways, which tells it from an emptied one."""
+        is_empty = self.cluster.get("no_users") and self.lead.facts["policies"].get("default_cover") == "none"
+        adds_users = self.site["last_resort"] or self.of_role("bridge")
+        has_served = any(node.installed_name for node in self.of_role("gateway"))
+        if is_empty and adds_users and has_served:
+            raise Refusal("The cluster has no users, and adding any would prevent a restore. If it has lost "
+                          "its data, follow the runbook for a lost cluster. If it is new, first add a user "
+                          "with wardpostctl user add.")
 
     def package(self, name: str, debian: str) -> Path:
         """The newest build of this release."""
@@ -369,11 +384,14 @@ class Planner:
             name = f"{sender['name']}.token"
             if needs_token(sender) and name not in present and (path := self.provide_token(name)).exists():
                 files[name] = path
-        devices = [device for device in node.devices
-                   if not present & {device.replace("/", "@") + suffix for suffix in (".secret", ".pem")}]
-        if devices:
-            self.add(self.lead.name, f"add the devices {', '.join(devices)}", "add_devices", devices=devices)
-        self.add_install(node, files, chained=bool(devices))
+        stems = {device: device.replace("/", "@") for device in node.devices}
+        # The operator manages a device whose certificate or secret they supply.
+        devices = [device for device, stem in stems.items()
+                   if f"{stem}.pem" not in present and f"{stem}.secret" not in files]
+        without_secret = [device for device in devices if f"{stems[device]}.secret" not in present]
+        self.add(self.lead.name, f"provide the logins of {node.name}", "add_devices", changes=False,
+                 devices=devices, without_secret=without_secret)
+        self.add_install(node, files, chained=True, incomplete=bool(without_secret))
 
     def plan_bridge_removal(self) -> None:
         for name in sorted(self.remove):
@@ -419,7 +437,9 @@ class Planner:
         self.plan_packages()
         if self.cluster:
             self.check_members()
+            self.check_not_emptied()
             self.plan_routers()
+            self.plan_last_resort()
             self.plan_gateways()
             for role in ("router", "gateway", "bridge"):
                 self.plan_updates(role)
@@ -428,7 +448,6 @@ class Planner:
             policies = self.lead.facts["policies"]
             if self.plan_feature_level() and ringer and policies.get("ringer", "none") == "none":
                 self.add_verb("policy set ringer", ringer)
-            self.plan_last_resort()
         else:
             self.plan_first_start()
         return {"steps": self.steps, "uploads": self.uploads, "notes": self.unreached + self.notes,

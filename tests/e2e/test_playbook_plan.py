@@ -115,6 +115,15 @@ def test_a_lost_cluster_is_not_replaced_by_an_empty_one(tmp_path):
     assert "runbook" in site.plan()
 
 
+def test_an_emptied_cluster_gets_no_users_before_its_restore(tmp_path):
+    site = Site(tmp_path)
+    site.cluster["no_users"], site.last_resort = True, "none"
+    assert "prevent a restore" in site.plan()
+    site.installed = FIRST.split()[:3]
+    steps = site.plan()
+    assert steps.index("last resort") < steps.index("gateway-1: install")
+
+
 def test_a_last_resort_is_set_but_not_replaced(tmp_path):
     site = Site(tmp_path)
     assert "last resort" not in site.plan()

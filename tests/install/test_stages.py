@@ -172,9 +172,17 @@ def test_bridge(hospital):
     machine.run("wardpost-bridge --check-config --config /etc/wardpost/bridge.yaml")
     admin.run("openssl rand -hex 32 >secrets/bridge/lab.token")
     machine.run("rm /etc/wardpost/bridge/lab@bridge-1.secret")
+    hospital.ask("device remove lab/bridge-1.stat")  # As after the restore of an older backup.
+    hospital.machines["balancer"].run("systemctl stop haproxy")
     hospital.play()
+    await_pool(hospital, *hospital.gateways)
+    await_output(admin, "wardpostctl --socket admin.sock bridge list | tr -s ' '", "lab connected connected")
     await_output(admin, TEST_PAGE.replace('"stat"', '"urgent"'), '"state":"accepted"')
     assert machine.unit("wardpost-bridge", "MainPID") == pid
+
+    hospital.link("newcomer")
+    admin.run("sed -i 's/name: lab/name: newcomer/' settings/bridge.yaml")
+    assert "Give the sender another name" in hospital.apply("--check", check=2)
 
     hospital.rows.clear()
     hospital.write_inventory()
