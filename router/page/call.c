@@ -114,6 +114,17 @@ int wp_page_on_call_people(struct wp_page_run *run, const struct wp_page_event *
     return wp_page_emit(run, (struct wp_page_effect){.kind = WP_DO_NOTICE_CLOSE});
 }
 
+/* A covering role's former holder stays a party, so a second turn in one round means that it is theirs again.
+ */
+static bool has_role_back(const struct wp_page_run *run, const struct wp_page_event *event)
+{
+    const struct wp_page *page = run->page;
+    const struct wp_party_contact *turn = wp_party_turn_find(&page->parties, event->turn.person);
+    return page->head.rules->rings_on_return && wp_page_is_stat(page) && turn &&
+           turn->round == event->turn.call.round && wp_page_target_of(event->turn.call.address)->has_holder &&
+           !run->world->view->is_queued(run->world->context, event->turn.person);
+}
+
 int wp_page_on_cover_turn(struct wp_page_run *run, const struct wp_page_event *event)
 {
     const struct wp_page *page = run->page;
@@ -124,6 +135,7 @@ int wp_page_on_cover_turn(struct wp_page_run *run, const struct wp_page_event *e
     }
     /* Below STAT, a reader's notice asks nothing of them, and its delivery has not counted. */
     bool has_notice =
+        !has_role_back(run, event) &&
         wp_party_contact_find(&page->parties, person, WP_CONTACT_COVER_NOTICE) &&
         (wp_page_is_stat(page) || wp_party_contact_find(&page->parties, person, WP_CONTACT_ADDED));
     const struct wp_page_user user = wp_page_user_find(run, person);

@@ -65,7 +65,27 @@ int wp_page_on_review(struct wp_page_run *run, const struct wp_page_event *event
     return wp_page_ability_report(run);
 }
 
-/* The person's turn, if they could answer the STAT but their newest device has nothing of it; or NULL. */
+/* When the person's newest device last got the STAT or a notice; 0: never. They must have a device. */
+static uint64_t delivered_ms(const struct wp_page_run *run, const char *person)
+{
+    const struct wp_page_user user = wp_page_user_find(run, person);
+    const struct wp_party_device *device = wp_party_device_find(&run->page->parties, person, user.device);
+    uint64_t time_ms = MAX(device->text_ms, MAX(device->notice_ms, device->cover_notice_ms));
+    return time_ms > user.device_created_ms ? time_ms : 0;
+}
+
+/* Whether the turn began with a return to the role or team, and no notice has followed. */
+static bool has_returned(const struct wp_page *page, const struct wp_party_contact *turn)
+{
+    const struct wp_party *party = wp_party_of(&page->parties, turn);
+    const struct wp_party_contact *notice =
+        wp_party_contact_find(&page->parties, party->name, WP_CONTACT_NOTICE);
+    return page->head.rules->rings_on_return && party->removed && turn->kind == WP_CONTACT_ADDED &&
+           turn->round == 0 && (!notice || notice < turn);
+}
+
+/* The person's turn, if they could answer the STAT but their newest device has nothing of it, or nothing
+ * since their return; or NULL. */
 static const struct wp_party_contact *turn_unserved(const struct wp_page_run *run, const char *person)
 {
     const struct wp_page *page = run->page;
@@ -77,10 +97,8 @@ static const struct wp_party_contact *turn_unserved(const struct wp_page_run *ru
     if (ability_of(&user, turn) != WP_CAN_ANSWER) {
         return NULL;
     }
-    const struct wp_party_device *device = wp_party_device_find(&page->parties, person, user.device);
-    bool was_delivered = device->text_ms > user.device_created_ms ||
-                         device->notice_ms > user.device_created_ms ||
-                         device->cover_notice_ms > user.device_created_ms;
+    uint64_t since_ms = has_returned(page, turn) ? turn->time_ms : 0;
+    bool was_delivered = delivered_ms(run, person) > since_ms;
     if (was_delivered || run->world->view->is_queued(run->world->context, person)) {
         return NULL;
     }
@@ -163,7 +181,7 @@ int wp_page_on_review_party(struct wp_page_run *run, const struct wp_page_event 
     if (!turn) {
         return wp_page_text_request(run, person, NULL);
     }
-    if (run->page->head.resendable && turn->round == 0 &&
+    if (run->page->head.resendable && turn->round == 0 && delivered_ms(run, person) == 0 &&
         !run->world->view->has_key_part(run->world->context, person)) {
         return resend_ask(run, person);
     }

@@ -32,6 +32,7 @@ const struct wp_page_rules wp_page_rules_level_4 = {
     .asks_readers = true,
     .ages = true,
     .starts_by_own_time = true,
+    .rings_on_return = true,
     .alarm_ms = UINT64_MAX,
 };
 

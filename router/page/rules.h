@@ -39,6 +39,8 @@ struct wp_page_rules {
     bool ages;
     /* It starts no later than the home hears of it, even if the accepting shard's time is ahead. */
     bool starts_by_own_time;
+    /* A STAT rings again for somebody who gets its role back or rejoins its team. */
+    bool rings_on_return;
     /* How long after its start it counts for the alarm. */
     uint64_t alarm_ms;
 };

@@ -860,6 +860,43 @@ static void held_parts_end_with_closing_expiry_or_the_shards_bound(void **state)
     heard_until = mailbox("ann")->lanes[WP__LANE__RECEIPT].tail;
 }
 
+static void bob_is_rung_when_the_role_comes_back(void)
+{
+    after(1000);
+    deliver("bob");
+    after(1000);
+    assign("cardio", "cem", HOURS(1));
+    after(1000);
+    assert_string_equal(got("bob"), "nothing");
+    assign("cardio", "bob", HOURS(1));
+    after(0);
+    assert_string_equal(got("bob"), "bob/phone");
+    deliver("bob");
+    assign("cardio", "bob", HOURS(2));
+    after(1000);
+    assert_string_equal(got("bob"), "nothing");
+}
+
+static void a_role_that_comes_back_rings_its_holder_again(void **state)
+{
+    (void)state;
+    APPLY(level, 4);
+    send_to("%cardio", EVERYBODY);
+    bob_is_rung_when_the_role_comes_back();
+}
+
+static void a_covering_role_that_comes_back_rings_its_holder_again(void **state)
+{
+    (void)state;
+    APPLY(level, 4);
+    role_apply(command_of("vacant", ACTION(ADD)), NULL, 0);
+    role_apply(command_of("vacant", ACTION(STEPS)), ENTRIES(TO("%cardio", 60)));
+    send_to("%vacant", EVERYBODY);
+    after(0);
+    assert_string_equal(got("bob"), "bob/phone");
+    bob_is_rung_when_the_role_comes_back();
+}
+
 static void an_open_stat_passes_to_the_next_holder_who_is_told(void **state)
 {
     (void)state;
@@ -1201,6 +1238,8 @@ int main(void)
         TEST(a_cover_reads_a_persons_stat_unless_the_phone_is_new),
         TEST(malformed_held_parts_refuse_nothing),
         TEST(held_parts_end_with_closing_expiry_or_the_shards_bound),
+        TEST(a_role_that_comes_back_rings_its_holder_again),
+        TEST(a_covering_role_that_comes_back_rings_its_holder_again),
         TEST(an_open_stat_passes_to_the_next_holder_who_is_told),
         TEST(a_newer_notice_about_a_role_replaces_the_one_that_waits),
         TEST(a_holder_hears_of_each_new_end_but_not_of_the_expected_one),
