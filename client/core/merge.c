@@ -97,7 +97,16 @@ static int message_replace(struct wp_core *core, Wp__HomeMessage *message, Wp__H
     char alias[WP_NAME_SIZE_MAX + 1];
     WP_TRY(wp_message_find(core, message->from, wp_binary_slice(message->id), &row, &old, alias));
     *ret_key = row.key;
-    if (!has_no_text(&row, old)) {
+    if (old->mine && old->lost) { /* A placeholder has taken the receipts so far. */
+        if (!message->mine || old->recall) {
+            return WP_E_EXISTS;
+        }
+        state = (Wp__HomeState)row.state;
+        message->lane = old->lane;
+        message->stat = old->stat;
+        message->people = old->people;
+        message->n_people = old->n_people;
+    } else if (!has_no_text(&row, old)) {
         if (!is_better(message, old)) {
             passer_add(core, &row, old, message, text);
             return WP_E_EXISTS;

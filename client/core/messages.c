@@ -608,7 +608,7 @@ json_t *wp_message_json(struct wp_core *core, const struct wp_row *row, const Wp
         json_object_set_new(out, "non_member", json_true());
     }
     warning_add(out, message->locked, message->unreachable, row->state);
-    if (message->lost) {
+    if (message->lost && !message->mine) {
         json_object_set_new(out, "notice", json_string("lost"));
     }
     if (message->replaced) {

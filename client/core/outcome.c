@@ -14,6 +14,7 @@
 #include "client/core/effects.h"
 #include "client/core/messages.h"
 #include "client/core/outbox.h"
+#include "client/core/placeholder.h"
 #include "client/core/recall_status.h"
 #include "client/core/stat.h"
 #include "client/core/stat_status.h"
@@ -330,6 +331,7 @@ static void notice_take(struct wp_core *core, const struct wp_connection_receipt
                        wp_slice_equal(receipt->by, wp_text_slice("cover"));
     bool was_untaken =
         names_cover && page_find(core, receipt, &row, &page) && (!page->stat || page->stat->n_takers == 0);
+    wp_placeholder_add(core, receipt);
     wp_stat_notice(core, receipt);
     if (!was_untaken) {
         return;

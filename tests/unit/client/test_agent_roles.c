@@ -325,6 +325,58 @@ static void test_a_stat_to_a_leaver_leaves_with_its_held_parts(void **state)
     assert_true(json_is_true(at(rig_last(ann), "closable")));
 }
 
+static void sender_replace(void)
+{
+    rig->now_ms += 1000;
+    rig_remove(ann);
+    ann = rig_add(rig, "ann", "new");
+}
+
+static void test_a_senders_new_device_warns_of_a_delay_until_the_delivery(void **state)
+{
+    (void)state;
+    rig_down(bob);
+    rig_write(ann, "bob", "urgent", "see bed 4");
+    sender_replace();
+    page_tell("wp/v1/notices/delayed/bob", NULL, NULL);
+    assert_string_equal(
+        text_at(rig_ask(ann, json_pack("{s:s}", "do", "chats"), NULL), "delayed.0.chat"), "@bob");
+    rig_receipt(rig, "ann", cluster.id, "delivered", "bob", "");
+    rig_run(rig);
+    assert_null(at(rig_last(ann), "delayed"));
+}
+
+static void test_a_senders_new_device_can_close_an_overdue_stat_but_not_resend_it(void **state)
+{
+    (void)state;
+    rig_write(ann, "%cardio", "stat", "arrest");
+    sender_replace();
+    page_tell("wp/v1/notices/overdue/cardio", "wp-role", "cardio");
+    page_tell("wp/v1/notices/overdue/cardio", "wp-role", "cardio");
+    assert_int_equal(overdue_count(ann), 1);
+    page_tell("wp/v1/notices/resend/cat", NULL, NULL);
+    page_tell("wp/v1/notices/wanted/cat", NULL, NULL);
+    assert_null(rig_last(cat));
+    rig_act(ann, "close");
+    assert_string_equal(cluster.closed, "%cardio ");
+    assert_int_equal(overdue_count(ann), 0);
+}
+
+static void test_a_deleted_message_is_reported_as_delayed_without_its_text(void **state)
+{
+    (void)state;
+    rig_write(ann, "%cardio", "urgent", "see bed 4");
+    rig_ask(ann, json_pack("{s:s, s:s}", "do", "delete", "chat", "%cardio"), NULL);
+    rig_run(rig);
+    rig_kill(ann);
+    rig_run(rig);
+    assert_null(rig_last(ann));
+    page_tell("wp/v1/notices/delayed/cardio", NULL, NULL);
+    const json_t *warning = at(rig_ask(ann, json_pack("{s:s}", "do", "chats"), NULL), "delayed.0");
+    assert_string_equal(text_at(warning, "chat"), "%cardio");
+    assert_null(strstr(text_at(warning, "text"), "bed"));
+}
+
 static void test_a_delayed_message_is_listed_until_it_is_delivered(void **state)
 {
     (void)state;
@@ -849,6 +901,9 @@ int main(void)
         TEST(test_a_closing_names_every_resend),
         TEST(test_only_an_own_stat_can_be_closed_and_an_old_cluster_says_so),
         TEST(test_a_stat_to_a_leaver_leaves_with_its_held_parts),
+        TEST(test_a_senders_new_device_warns_of_a_delay_until_the_delivery),
+        TEST(test_a_senders_new_device_can_close_an_overdue_stat_but_not_resend_it),
+        TEST(test_a_deleted_message_is_reported_as_delayed_without_its_text),
         TEST(test_a_delayed_message_is_listed_until_it_is_delivered),
         TEST(test_a_page_that_reached_nobody_says_whom_it_was_for),
         TEST(test_a_stat_that_reached_nobody_says_so_with_and_without_its_text),
