@@ -21,6 +21,7 @@
 #include "client/core/stat.h"
 #include "client/core/stat_raise.h"
 #include "client/core/stat_status.h"
+#include "client/core/statement.h"
 #include "client/core/thread_status.h"
 #include "proto/address.h"
 
@@ -67,6 +68,13 @@ static uint64_t age_s(const struct wp_core *core, const Wp__HomeMessage *message
     return core->now_ms > message->time_ms ? (core->now_ms - message->time_ms) / 1000 : 0;
 }
 
+/* A closing that is still queued counts, because it does not name the id of a replay. */
+static bool is_closed(const Wp__HomeMessage *message)
+{
+    const Wp__HomeStat *stat = message->stat;
+    return stat && (stat->closed || (stat->close_ms && !stat->close_error));
+}
+
 /* Fills in all but the recipient. A time to live of 0 means that the message has expired or is damaged. */
 static int replay_prepare(struct wp_core *core, const struct wp_row *row, const Wp__HomeMessage *message,
     uint32_t ttl_default_s, Wp__HomeOutgoing *outgoing, Wp__Letter *letter)
@@ -85,7 +93,7 @@ static int replay_prepare(struct wp_core *core, const struct wp_row *row, const 
     if (row->is_damaged) {
         outgoing->ttl_s = 0;
     }
-    if (message->stat && (!wp_stat_is_unanswered(message) || message->stat->closed)) {
+    if (message->stat && (!wp_stat_is_unanswered(message) || is_closed(message))) {
         outgoing->lane = WP__LANE__ROUTINE; /* It is settled, so it must not ring. */
     } else if (outgoing->lane == WP__LANE__STAT && age_s(core, message) > WP_STAT_RAISE_AGE_MAX_S) {
         outgoing->lane = WP__LANE__URGENT;
@@ -149,6 +157,9 @@ static void copies_replay(struct wp_core *core, const Wp__HomeMessage *message, 
         copy.resends.len = copy.lane == WP__LANE__STAT ? copy.resends.len : 0;
         bool gone = group && group->epoch > 0 && !wp_groups_lists(group->members, group->n_members, person);
         int error = gone ? WP_E_UNKNOWN_RECIPIENT : replay_queue(core, copy, letter, person);
+        if (!error && is_closed(message)) {
+            wp_closure_replay(core, message, person);
+        }
         if (!error && wp_message_is_listed(message)) {
             wp_copies_replay(core, outgoing.message, message, person);
         }
@@ -163,6 +174,9 @@ static void copies_replay(struct wp_core *core, const Wp__HomeMessage *message, 
 static void message_replay(
     struct wp_core *core, const struct wp_row *row, const Wp__HomeMessage *message, uint32_t ttl_default_s)
 {
+    if (is_closed(message) && wp_message_address(message).kind == WP_ADDRESS_ROLE) {
+        return; /* Whoever holds the role now has nothing to do. */
+    }
     Wp__HomeOutgoing outgoing;
     Wp__Letter letter;
     bool open = wp_stat_is_open(row, message);

@@ -299,6 +299,9 @@ static void text_take(struct wp_core *core, const struct incoming *in, const Wp_
     if (message.stat && in->released) {
         message.stat->covering = !in->message->cover.followed;
     }
+    if (again) {
+        wp_stat_closure_prepare(core, &message);
+    }
     if (wp_notice_absorb(core, &message)) {
         return;
     }

@@ -360,6 +360,13 @@ static void rings_save(struct wp_core *core, struct wp_row *row, const Wp__HomeM
     wp_message_change_quietly(core, row, message);
 }
 
+/* Whether the message's sender says that it is closed. After a restore, such a STAT comes as a routine
+ * message. */
+static bool is_closure_of(const Wp__HomeNotice *notice, const Wp__HomeMessage *message)
+{
+    return notice->kind == WP__HOME_NOTICE__KIND__CLOSED && strcmp(notice->signed_for, message->from) == 0;
+}
+
 static void notice_save(struct wp_core *core, int64_t key, Wp__HomeNotice *notice)
 {
     struct wp_row row;
@@ -378,7 +385,8 @@ static void notice_save(struct wp_core *core, int64_t key, Wp__HomeNotice *notic
         }
         return;
     }
-    if (!(message->mine || message->stat || notice->kind == WP__HOME_NOTICE__KIND__DONE) ||
+    if (!(message->mine || message->stat || notice->kind == WP__HOME_NOTICE__KIND__DONE ||
+            is_closure_of(notice, message)) ||
         !wp_stat_ensure(core, message)) {
         return;
     }
@@ -425,6 +433,18 @@ void wp_stat_catch_up(struct wp_core *core, int64_t key, struct wp_slice id)
     struct wp_row row;
     for (Wp__HomeNotice *notice; (notice = head_next(core, &scan, &row));) {
         notice_apply(core, key, notice);
+    }
+}
+
+void wp_stat_closure_prepare(struct wp_core *core, Wp__HomeMessage *message)
+{
+    struct wp_scan scan = {
+        .table = WP_TABLE_EARLY, .by_group = true, .group = id_group(core, wp_binary_slice(message->id))};
+    struct wp_row row;
+    for (Wp__HomeNotice *notice; (notice = head_next(core, &scan, &row));) {
+        if (is_closure_of(notice, message) && wp_stat_ensure(core, message)) {
+            message->stat->closed = notice;
+        }
     }
 }
 

@@ -17,6 +17,8 @@
 /* Makes an incoming STAT acknowledgeable, before it is stored. Other messages are left unchanged. */
 void wp_stat_prepare(
     struct wp_core *core, Wp__HomeMessage *message, const struct wp_connection_message *delivery);
+/* Marks a resent message as closed before it is stored, if its sender has said so. */
+void wp_stat_closure_prepare(struct wp_core *core, Wp__HomeMessage *message);
 /* A copy of the stored message `key` has arrived under `wire_id`. That is empty if the copy did not pass
  * through the cluster; an acknowledgement is then not sent there until one has. */
 void wp_stat_received(struct wp_core *core, int64_t key, struct wp_slice wire_id);

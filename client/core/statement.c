@@ -25,8 +25,8 @@ Wp__Reference wp_stat_reference(const Wp__HomeMessage *message)
     return page;
 }
 
-void wp_statement_send(
-    struct wp_core *core, const Wp__HomeMessage *message, Wp__Answer__Kind kind, const char *person)
+static void statement_queue(struct wp_core *core, const Wp__HomeMessage *message, Wp__Answer__Kind kind,
+    const char *person, bool is_replay)
 {
     WP_ASSERT(message->stat);
     Wp__HomeOutgoing outgoing = WP__HOME_OUTGOING__INIT;
@@ -37,6 +37,7 @@ void wp_statement_send(
     answer.page = &page;
     answer.as_cover = wp_stat_own_role(message->stat) == NOTICE(BY_COVER);
     outgoing.to = wp_lend_text(person);
+    outgoing.replay = is_replay;
     letter.kind = WP__LETTER__KIND__ANSWER;
     letter.answer = &answer;
     letter.read = &page.id; /* So it does not go to a later holder of the name. */
@@ -46,11 +47,24 @@ void wp_statement_send(
         letter.written_ms = message->stat->declined_ms;
     } else if (kind == WP__ANSWER__KIND__CLOSED) {
         page = wp_message_reference(message); /* As its copies name it. */
-        letter.written_ms = message->stat->closed->time_ms;
+        const Wp__HomeNotice *closed = message->stat->closed;
+        letter.written_ms = closed ? closed->time_ms : message->stat->close_ms;
+        answer.as_cover = closed && !closed->by_sender; /* An operator has acted in the sender's place. */
     } else if (message->stat->answer && kind != WP__ANSWER__KIND__DONE) {
         letter.written_ms = message->stat->answer->time_ms;
     }
     wp_outbox_add(core, &outgoing, &letter); /* If the queue is full, the report stays unconfirmed. */
+}
+
+void wp_statement_send(
+    struct wp_core *core, const Wp__HomeMessage *message, Wp__Answer__Kind kind, const char *person)
+{
+    statement_queue(core, message, kind, person, false);
+}
+
+void wp_closure_replay(struct wp_core *core, const Wp__HomeMessage *page, const char *person)
+{
+    statement_queue(core, page, WP__ANSWER__KIND__CLOSED, person, true);
 }
 
 void wp_closure_send(struct wp_core *core, const Wp__HomeMessage *page, const char *person)
@@ -87,7 +101,7 @@ bool wp_statement_read(
             return false;
         }
         notice.kind = NOTICE(CLOSED);
-        notice.by_sender = true;
+        notice.by_sender = !answer->as_cover;
         break;
     default:
         return false;

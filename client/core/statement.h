@@ -15,6 +15,8 @@ void wp_statement_send(
     struct wp_core *core, const Wp__HomeMessage *message, Wp__Answer__Kind kind, const char *person);
 /* If this user has closed their page, tells a person who was forwarded it. The cluster does not know them. */
 void wp_closure_send(struct wp_core *core, const Wp__HomeMessage *page, const char *person);
+/* Says that this user's page is closed, ahead of the replay that has just been queued for the person. */
+void wp_closure_replay(struct wp_core *core, const Wp__HomeMessage *page, const char *person);
 /* Turns the signed letter of `person` into a notice, which borrows from both. False: it is no statement. */
 bool wp_statement_read(
     const char *person, const Wp__Letter *letter, uint64_t time_ms, Wp__HomeNotice *ret_notice);

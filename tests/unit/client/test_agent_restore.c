@@ -24,6 +24,7 @@ static struct rig *rig;
 static struct rig_device *ann, *bob, *cat;
 
 static struct {
+    unsigned publishes;
     unsigned stats; /* Accepted in this epoch. The last one follows. */
     uint8_t id[WP_UUID_SIZE];
     char to[WP_ADDRESS_SIZE];
@@ -42,6 +43,7 @@ static void accept(
     struct rig_device *from, const struct wp_connection_publish *publish, const Wp__Sealed *sealed)
 {
     (void)from;
+    cluster.publishes++;
     if (publish->lane == WP__LANE__STAT) {
         cluster.stats++;
         cluster.to_team = publish->to_team;
@@ -92,6 +94,9 @@ static int answer(struct rig *unused, const char *method, struct wp_slice questi
     }
     if (strcmp(method, "directory") == 0) {
         return directory_answer(question, out);
+    }
+    if (strcmp(method, "close") == 0) {
+        return WP_OK;
     }
     if (strcmp(method, "acknowledge") != 0) {
         return RIG_PASS;
@@ -306,6 +311,67 @@ static void a_stat_that_has_ended_is_left_alone(void **state)
     restore_and_connect(MINUTE_MS);
     assert_int_equal(cluster.stats, 0);
     assert_null(listed(ann, "overdue"));
+}
+
+static void a_closed_stat_is_not_sent_to_a_role_again(void **state)
+{
+    (void)state;
+    stat_send("%cardio", 3600);
+    act(ann, "close");
+    restore_and_connect(MINUTE_MS);
+    assert_int_equal(cluster.publishes, 0);
+    assert_non_null(json_object_get(last(ann), "closed"));
+}
+
+/* Not even its first event may show it as a new instruction. */
+static void bob_gets_it_closed(bool by_sender)
+{
+    json_array_clear(bob->events);
+    restore_and_connect(MINUTE_MS);
+    assert_int_equal(cluster.stats, 0);
+    unsigned shown = 0;
+    for (size_t i = 0; i < json_array_size(bob->events); i++) {
+        const json_t *message = json_object_get(json_array_get(bob->events, i), "message");
+        if (message) {
+            const json_t *closed = json_object_get(message, "closed");
+            assert_non_null(closed);
+            assert_int_equal(json_object_get(closed, "by") != NULL, by_sender);
+            shown++;
+        }
+    }
+    assert_true(shown > 0);
+    assert_null(listed(bob, "unacknowledged"));
+}
+
+static void a_closed_stat_reaches_a_person_or_member_marked_as_closed(void **state)
+{
+    (void)state;
+    static const char *const addresses[] = {"bob", "#" RIG_TEAM};
+    for (size_t i = 0; i < sizeof addresses / sizeof addresses[0]; i++) {
+        rig_down(bob);
+        stat_send(addresses[i], 3600);
+        act(ann, "close");
+        bob_gets_it_closed(true);
+    }
+}
+
+static void a_stat_that_was_closed_during_the_outage_arrives_closed(void **state)
+{
+    (void)state;
+    rig_down(bob);
+    stat_send("bob", 3600);
+    rig_down(ann);
+    act(ann, "close");
+    bob_gets_it_closed(true);
+}
+
+static void a_stat_that_an_operator_closed_arrives_closed(void **state)
+{
+    (void)state;
+    rig_down(bob);
+    stat_send("bob", 3600);
+    notify(ann, "closed", "bob");
+    bob_gets_it_closed(false);
 }
 
 static void an_acknowledgement_that_the_restore_lost_reaches_a_sender_who_was_offline(void **state)
@@ -552,6 +618,10 @@ int main(void)
         TEST(a_team_stat_is_raised_as_one_page),
         TEST(a_stat_to_a_role_goes_to_the_role_again),
         TEST(a_stat_that_has_ended_is_left_alone),
+        TEST(a_closed_stat_is_not_sent_to_a_role_again),
+        TEST(a_closed_stat_reaches_a_person_or_member_marked_as_closed),
+        TEST(a_stat_that_was_closed_during_the_outage_arrives_closed),
+        TEST(a_stat_that_an_operator_closed_arrives_closed),
         TEST(an_acknowledgement_that_the_restore_lost_reaches_a_sender_who_was_offline),
         TEST(a_recipient_is_warned_until_the_sender_has_raised_it),
         TEST(an_acknowledgement_during_the_outage_ends_the_raised_stat),
