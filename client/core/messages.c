@@ -273,7 +273,12 @@ int wp_message_recall_note(struct wp_core *core, struct wp_row *row, const Wp__H
 static Wp__RecallOutcome recall_outcome(const struct wp_row *row, const Wp__HomeMessage *message)
 {
     bool answered = message->stat && (message->stat->acknowledged_here || message->stat->declined_ms);
-    bool shown = row->state == WP__HOME_STATE__HOME_SEEN || message->offered;
+    bool shown = row->state == WP__HOME_STATE__HOME_SEEN || message->offered || message->exposed;
+    /* A copy that the device made by itself shows nothing to its user. But a sender that does not sign is too old
+     * to learn of copies in another way. */
+    for (size_t i = 0; i < message->n_copies; i++) {
+        shown = shown || message->copies[i]->reply != 0 || !message->original;
+    }
     return shown || answered ? WP__RECALL_OUTCOME__RECALL_READ : WP__RECALL_OUTCOME__RECALL_REMOVED;
 }
 

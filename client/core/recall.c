@@ -554,9 +554,6 @@ static Wp__RecallOutcome stored_take(
         wp_message_erase(core, row, message, core->now_ms);
         wp_message_change(core, row, message, wp_slice(NULL, 0));
     }
-    if (wp_message_has_copies(message)) { /* Others may have read it. */
-        return OUTCOME(READ);
-    }
     return message->recall ? message->recall->outcome : OUTCOME(UNCONFIRMED);
 }
 

@@ -34,6 +34,23 @@ static void person_add(struct wp_core *core, json_t *people, const char *person,
     }
 }
 
+static bool has_copies(const Wp__HomeMessage *message)
+{
+    return message->recall->has_copies || wp_message_has_copies(message);
+}
+
+/* Whether a cover may have got the text, and does not reply to the recall. */
+static bool is_unaccounted(const Wp__HomeMessage *message, const char *cover)
+{
+    for (size_t i = 0; i < message->n_people; i++) {
+        if (strcmp(message->people[i]->person, cover) == 0) {
+            return false;
+        }
+    }
+    return has_copies(message) ||
+           (wp_address_parse(cover).kind == WP_ADDRESS_TEAM && wp_recall_concerns(message, cover));
+}
+
 /* Lists the recipients with outcomes[index], and returns their number. */
 static json_int_t people_add(
     struct wp_core *core, const Wp__HomeMessage *message, size_t index, json_t *people)
@@ -45,12 +62,11 @@ static json_int_t people_add(
             count++;
         }
     }
-    /* Which members of a covering team got the text is unknown. */
     size_t covers =
         message->stat && outcomes[index].outcome == OUTCOME(UNCONFIRMED) ? message->stat->n_covers : 0;
     for (size_t i = 0; i < covers; i++) {
         const char *cover = message->stat->covers[i];
-        if (wp_address_parse(cover).kind == WP_ADDRESS_TEAM && wp_recall_concerns(message, cover)) {
+        if (is_unaccounted(message, cover)) {
             person_add(core, people, cover, outcomes[index].word);
             count++;
         }
@@ -98,7 +114,7 @@ void wp_recall_json_add(struct wp_core *core, const Wp__HomeMessage *message, js
         json_object_set_new(recalled, "outcome", json_string("cancelled"));
     } else if (message->mine) {
         outcomes_add(core, message, recalled);
-        if (message->recall->has_copies || wp_message_has_copies(message)) {
+        if (has_copies(message)) {
             json_object_set_new(recalled, "copies", json_true());
         }
     }

@@ -576,6 +576,19 @@ static void an_excerpt_for_older_devices_is_cut_off_and_reported(void **state)
     assert_string_equal(text_at(recalled, "outcome"), "read");
 }
 
+static void a_stat_that_a_device_passed_on_by_itself_is_not_called_read(void **state)
+{
+    (void)state;
+    page("stat", "pulse");
+    notify(ann, "covered", "dan", "");
+    notify(bob, "wanted", "dan", "");
+    act(ann, "recall", "pulse");
+    const json_t *recalled = at(rig_last(ann), "recalled");
+    assert_string_equal(joined(at(recalled, "people"), "outcome"), "unconfirmed removed");
+    assert_string_equal(joined(at(recalled, "people"), "person"), "dan bob");
+    assert_true(json_is_true(at(recalled, "copies")));
+}
+
 static void recalling_a_forward_takes_its_copies_back(void **state)
 {
     (void)state;
@@ -1045,6 +1058,7 @@ int main(void)
         TEST(a_quotation_comes_from_the_store_and_goes_with_a_recall),
         cmocka_unit_test_setup_teardown(
             an_excerpt_for_older_devices_is_cut_off_and_reported, page_setup, page_teardown),
+        TEST(a_stat_that_a_device_passed_on_by_itself_is_not_called_read),
         TEST(recalling_a_forward_takes_its_copies_back),
         TEST(a_recalled_stat_stays_on_the_list_of_whoever_was_forwarded_it),
         TEST(a_page_comes_back_when_its_forward_fails),
