@@ -53,7 +53,7 @@ static void history_keep(
     const struct wp_row *row, Wp__HomeMessage *old, Wp__HomeMessage *message, Wp__HomeState *state)
 {
     message->received_ms = old->received_ms;
-    message->offered = old->offered;
+    message->offered = old->offered || row->state == WP__HOME_STATE__HOME_SEEN;
     if (!old->stat || !old->stat->forwarded) {
         *state = (Wp__HomeState)row->state;
         message->stat = old->stat ? old->stat : message->stat;
@@ -122,7 +122,11 @@ static int message_replace(struct wp_core *core, Wp__HomeMessage *message, Wp__H
     message->apart = old->apart;
     row.state = state;
     WP_TRY(wp_core_fail(core, wp_store_delete_group(core->store, WP_TABLE_PHOTOS, row.key)));
-    return wp_message_replace(core, &row, old->chat, message, text);
+    WP_TRY(wp_message_replace(core, &row, old->chat, message, text));
+    if (old->stat && old->stat->forwarded) {
+        wp_stat_ring_again(core, row.key);
+    }
+    return core->failed;
 }
 
 int wp_message_store(struct wp_core *core, Wp__HomeMessage *message, Wp__HomeState state,
@@ -141,7 +145,7 @@ int wp_message_store(struct wp_core *core, Wp__HomeMessage *message, Wp__HomeSta
     return wp_photo_save(core, *ret_key, wp_binary_slice(photo->jpeg));
 }
 
-/* Makes a text that was passed on answer for the notice. */
+/* Makes a text answer for the notice. */
 static void notice_inherit(
     struct wp_core *core, struct wp_row *row, Wp__HomeMessage *text, const Wp__HomeMessage *notice)
 {
@@ -158,10 +162,12 @@ static void notice_inherit(
     text->lane = WP__LANE__STAT;
     text->unreached = notice->unreached;
     text->time_ms = notice->time_ms; /* An earlier decline is not about this round. */
-    if (text->sealing != WP__SEALING__DEVICE && strcmp(said->cover_to, core->identity.user) != 0 &&
-        strcmp(said->cover_to, text->from) != 0) {
+    if (text->passed_by[0] && text->sealing != WP__SEALING__DEVICE &&
+        strcmp(said->cover_to, core->identity.user) != 0 && strcmp(said->cover_to, text->from) != 0) {
         text->addressed = said->cover_to;
     }
+    text->offered =
+        text->offered || row->state == WP__HOME_STATE__HOME_SEEN; /* For a recall, it stays read. */
     row->state = WP__HOME_STATE__HOME_NEW;
     wp_message_replace(core, row, text->chat, text, wp_slice(NULL, 0));
     wp_stat_received(core, row->key, wp_binary_slice(said->cover_id));
@@ -178,10 +184,16 @@ bool wp_notice_absorb(struct wp_core *core, const Wp__HomeMessage *notice)
     Wp__HomeMessage *text;
     const Wp__Reference page = wp_stat_reference(notice);
     if (!notice->stat || !notice->stat->cover_sender[0] ||
-        wp_reference_find(core, &page, &row, &text) != WP_OK || !is_forwarded(text)) {
+        wp_reference_find(core, &page, &row, &text) != WP_OK) {
+        return false;
+    }
+    bool has_returned = notice->stat->followed && wp_stat_can_acknowledge(text) &&
+                        !wp_stat_is_set_aside(text->stat) && !wp_message_unauthenticated(core, text);
+    if (!is_forwarded(text) && !has_returned) {
         return false;
     }
     notice_inherit(core, &row, text, notice);
+    wp_stat_ring_again(core, row.key);
     return true;
 }
 

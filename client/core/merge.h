@@ -13,8 +13,8 @@ int wp_message_store(struct wp_core *core, Wp__HomeMessage *message, Wp__HomeSta
 /* The text of a STAT has been stored under `key`. It takes over from the cluster's notices about it, which
  * are deleted. */
 void wp_notices_replace(struct wp_core *core, int64_t key);
-/* Returns true if a notice is not to be stored, because the text has been passed on to this device before.
- * That text then rings in its place. */
+/* Returns true if a notice is not to be stored, because the text has been passed on to this device before,
+ * or its role or team is this user's again. That text then rings in its place. */
 bool wp_notice_absorb(struct wp_core *core, const Wp__HomeMessage *notice);
 
 #endif

@@ -1045,6 +1045,28 @@ static void calls_expire(struct wp_core *core)
     }
 }
 
+static void reminder_emit(struct wp_core *core, json_t *message)
+{
+    json_object_del(message, "text");
+    json_object_del(message, "group");
+    wp_effect_tell(core, 0, json_pack("{s:s, s:O}", "event", "remind", "stat", message));
+}
+
+void wp_stat_ring_again(struct wp_core *core, int64_t key)
+{
+    struct wp_row row;
+    Wp__HomeMessage *message;
+    if (wp_message_get(core, key, &row, &message) != WP_OK || !wp_stat_can_acknowledge(message) ||
+        wp_stat_is_set_aside(message->stat)) {
+        return;
+    }
+    json_t *shown = wp_message_json(core, &row, message);
+    reminder_emit(core, shown);
+    json_decref(shown);
+    group_set(core, UNACKNOWLEDGED, key, false);
+    lists_update(core, key, message);
+}
+
 /* Only the newest STAT reminds, so that many of them ring no more often than one. */
 static void reminder_send(struct wp_core *core)
 {
@@ -1058,9 +1080,7 @@ static void reminder_send(struct wp_core *core)
         entry.state++;
         entry.time_ms = core->now_ms;
         wp_row_save(core, WP_TABLE_STATS, &entry, &reference.base, wp_slice(NULL, 0));
-        json_object_del(message, "text");
-        json_object_del(message, "group");
-        wp_effect_tell(core, 0, json_pack("{s:s, s:O}", "event", "remind", "stat", message));
+        reminder_emit(core, message);
     }
     json_decref(message);
 }

@@ -73,6 +73,9 @@ int wp_stat_dismiss_request(struct wp_core *core, struct wp_request *request);
 void wp_stat_lists_add(struct wp_core *core, json_t *out);
 /* Sends the event `remind` when it is due, and ends the calls that have lasted too long. Resets the arena. */
 void wp_stat_tick(struct wp_core *core);
+/* It is this user's turn for a STAT that was here before. Unless it needs no answer, it reminds at once, and
+ * its reminders start again. */
+void wp_stat_ring_again(struct wp_core *core, int64_t key);
 /* Opens RPCs for stored acknowledgements, declines, recalls, closings and forwards. */
 void wp_stat_turn(struct wp_core *core);
 /* Takes the answer to the RPC `name`. Returns false if it must be repeated. */

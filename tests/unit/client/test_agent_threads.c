@@ -152,6 +152,15 @@ static void page(const char *lane, const char *text)
     page_release(bob, 0, "role");
 }
 
+static unsigned reminders(const struct rig_device *device)
+{
+    unsigned count = 0;
+    for (size_t i = 0; i < json_array_size(device->events); i++) {
+        count += strcmp(text_at(json_array_get(device->events, i), "event"), "remind") == 0;
+    }
+    return count;
+}
+
 static void cover_takes(const char *text)
 {
     page_release(cat, 1, "overdue");
@@ -640,6 +649,31 @@ static void a_recalled_copy_does_not_keep_out_the_senders_own(void **state)
     assert_string_equal(listed(cat, "unacknowledged"), "pulse");
 }
 
+static void a_stat_rings_again_when_its_role_comes_back(void **state)
+{
+    (void)state;
+    page("stat", "pulse");
+    ask(bob, json_pack("{s:s, s:s}", "do", "read", "chat", "@ann"));
+    assert_int_equal(reminders(bob), 0);
+    page_release(bob, 0, "role");
+    assert_int_equal(reminders(bob), 1);
+    assert_string_equal(listed(bob, "unacknowledged"), "pulse");
+    assert_string_equal(text_at(found(bob, "pulse"), "state"), "new");
+}
+
+static void a_cover_who_was_forwarded_the_stat_is_rung_at_their_turn(void **state)
+{
+    (void)state;
+    page("stat", "pulse");
+    forward(bob, "pulse", "cat");
+    forward(bob, "pulse", "dan");
+    assert_int_equal(reminders(cat) + reminders(dan), 0);
+    page_release(cat, 1, "overdue");
+    page_release(dan, -1, "overdue");
+    assert_int_equal(reminders(cat), 1);
+    assert_int_equal(reminders(dan), 1);
+}
+
 static void a_forwarded_stat_rings_when_the_cluster_brings_it(void **state)
 {
     (void)state;
@@ -1063,6 +1097,8 @@ int main(void)
         TEST(a_recalled_stat_stays_on_the_list_of_whoever_was_forwarded_it),
         TEST(a_page_comes_back_when_its_forward_fails),
         TEST(a_recalled_copy_does_not_keep_out_the_senders_own),
+        TEST(a_stat_rings_again_when_its_role_comes_back),
+        TEST(a_cover_who_was_forwarded_the_stat_is_rung_at_their_turn),
         TEST(a_forwarded_stat_rings_when_the_cluster_brings_it),
         TEST(a_systems_page_says_who_passed_it_on_and_that_it_was_replaced),
         TEST(the_cluster_learns_who_has_a_systems_page_and_tells_them_of_its_end),
