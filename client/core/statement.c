@@ -49,7 +49,7 @@ static void statement_queue(struct wp_core *core, const Wp__HomeMessage *message
         page = wp_message_reference(message); /* As its copies name it. */
         const Wp__HomeNotice *closed = message->stat->closed;
         letter.written_ms = closed ? closed->time_ms : message->stat->close_ms;
-        answer.as_cover = closed && !closed->by_sender; /* An operator has acted in the sender's place. */
+        answer.by_operator = closed && !closed->by_sender;
     } else if (message->stat->answer && kind != WP__ANSWER__KIND__DONE) {
         letter.written_ms = message->stat->answer->time_ms;
     }
@@ -101,7 +101,7 @@ bool wp_statement_read(
             return false;
         }
         notice.kind = NOTICE(CLOSED);
-        notice.by_sender = !answer->as_cover;
+        notice.by_sender = !answer->by_operator;
         break;
     default:
         return false;
