@@ -545,7 +545,7 @@ static const Wp__HomeMessage *text_find(struct wp_core *core, const Wp__HomeMess
     if (wp_message_find(core, stat->cover_sender, wp_binary_slice(stat->cover_id), &row, &text, person)) {
         return NULL;
     }
-    return row.state == WP__HOME_STATE__HOME_SEEN && !text->lost ? text : NULL;
+    return row.state == WP__HOME_STATE__HOME_SEEN && !text->lost && !row.is_damaged ? text : NULL;
 }
 
 /* Signs this user's answer for the sender, and an acknowledgement also for the user's other devices. An
@@ -794,6 +794,10 @@ static int answer_request(struct wp_core *core, struct wp_request *request,
         return WP_REFUSE(request, error ? error : WP_E_NOT_FOUND, "%s",
             error == WP_E_INVALID ? "invalid message ID: expected a UUID"
                                   : "this device has not received such a STAT message");
+    }
+    if (row.is_damaged && answer == own_acknowledge) {
+        return WP_REFUSE(
+            request, WP_E_INVALID, "this STAT cannot be shown, so decline it and call its sender");
     }
     error = wp_stat_can_acknowledge(message) ? answer(core, &row, message) : WP_OK;
     if (!error) {

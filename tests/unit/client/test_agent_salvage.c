@@ -72,9 +72,25 @@ static void test_later_messages_are_shown_and_a_damaged_one_is_not_reported_as_r
     }
 }
 
+static void test_a_damaged_stat_can_only_be_declined(void **state)
+{
+    (void)state;
+    struct rig *rig = rig_create();
+    struct rig_device *ann = rig_add(rig, "ann", "phone");
+    struct rig_device *bob = rig_add(rig, "bob", "phone");
+    ask(ann, "{\"do\": \"send\", \"to\": \"bob\", \"text\": \"one\", \"lane\": \"stat\"}");
+    rig_run(rig);
+    damage(bob, "messages", "body");
+    int error;
+    rig_ask(bob, json_pack("{s:s, s:i}", "do", "acknowledge", "key", 1), &error);
+    assert_int_equal(error, WP_E_INVALID);
+    ask(bob, "{\"do\": \"decline\", \"key\": 1}");
+    rig_destroy(rig);
+}
+
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
+    const struct CMUnitTest tests[] = {cmocka_unit_test(test_a_damaged_stat_can_only_be_declined),
         cmocka_unit_test(test_later_messages_are_shown_and_a_damaged_one_is_not_reported_as_read)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
