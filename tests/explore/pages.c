@@ -13,7 +13,7 @@
 
 /* A new member must be copied and hashed here. This misses one that fits into padding. */
 _Static_assert(
-    sizeof(void *) != 8 || (sizeof(struct wp_page) == 432 && sizeof(struct wp_party) == 48 &&
+    sizeof(void *) != 8 || (sizeof(struct wp_page) == 448 && sizeof(struct wp_party) == 48 &&
                                sizeof(struct wp_party_contact) == 32 && sizeof(struct wp_party_device) == 48),
     "The page has changed.");
 
