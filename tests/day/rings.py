@@ -25,6 +25,8 @@ def may_ring(message: Message, call: Call, roster: Roster) -> bool:
     if not message.written <= call.time <= roster.after_calm(over, LATE_S):
         return False
     addresses = {message.to}
+    if message.from_system and message.to in roster.possibly("left", message.written, call.time):
+        addresses.add(LAST_RESORT)  # As the fallback, it gets the page at once.
     if message.escalated:
         addresses |= roster.covers(message.to, message.written, call.time)
     holders = [roster.people(each, message.written, call.time) for each in addresses if each[0] == "%"]
