@@ -561,7 +561,9 @@ static int do_delete(struct wp_core *core, struct wp_request *request)
     WP_TRY(error);
     int64_t kept = json_is_true(json_object_get(request->in, "keep_open")) ? wp_stat_oldest_open(core, chat) : 0;
     error = wp_chat_delete(core, chat, kept, &left);
-    error = error ? error : wp_placeholder_deletion_note(core, chat);
+    if (!error) {
+        error = wp_placeholder_deletion_note(core, chat);
+    }
     error = error ? error : wp_draft_delete(core, chat);
     if (error == WP_E_NOT_FOUND) {
         return WP_REFUSE(request, error, "there is no conversation with \"%s\"", wp_address_of_chat(chat));

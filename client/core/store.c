@@ -512,7 +512,9 @@ static int row_read(
         }
         if (with_values) {
             error = value_open(store, table, row.key, 0, column_slice(statement, 5), &row.head);
-            error = error ? error : value_open(store, table, row.key, 1, column_slice(statement, 6), &row.body);
+        }
+        if (with_values && !error) {
+            error = value_open(store, table, row.key, 1, column_slice(statement, 6), &row.body);
         }
         *ret_row = row;
     }
