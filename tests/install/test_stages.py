@@ -179,6 +179,7 @@ def test_bridge(hospital):
     await_output(admin, "wardpostctl --socket admin.sock bridge list | tr -s ' '", "lab connected connected")
     await_output(admin, TEST_PAGE.replace('"stat"', '"urgent"'), '"state":"accepted"')
     assert machine.unit("wardpost-bridge", "MainPID") == pid
+    assert machine.unit("wardpost-bridge", "NRestarts") == "0"
 
     hospital.link("newcomer")
     admin.run("sed -i 's/name: lab/name: newcomer/' settings/bridge.yaml")
