@@ -142,6 +142,7 @@ static int machine_reload(struct wp_machine *machine)
     memset(machine, 0, sizeof *machine);
     int error = machine_init(machine, before.store, before.shard, &before.limits);
     memcpy(machine->drops, before.drops, sizeof machine->drops);
+    memcpy(machine->traces.incidents, before.traces.incidents, sizeof machine->traces.incidents);
     machine->shares_version += before.shares_version;
     return error;
 }

@@ -447,6 +447,20 @@ static void test_lost_time_ends_only_the_rounds_that_had_begun(void **state)
     assert_int_equal(overdue_after(0), 1);
 }
 
+/* A leader logs only the incidents beyond the count that it has seen. */
+static void test_incidents_are_counted_on_after_a_correction(void **state)
+{
+    (void)state;
+    stat_send();
+    time_lose(f.time_ms);
+    const Wp__CommandTimeSet command = correction_by(AHEAD_MS);
+    assert_int_equal(apply(WP_COMMAND_TIME_SET, &command.base), WP_OK);
+    f.time_ms = command.time_ms;
+    stat_send();
+    time_lose(f.time_ms);
+    assert_int_equal(wp_machine_traces(f.machine)->incidents[WP_INCIDENT_OVERDUE].count, 2);
+}
+
 static int accept_ahead(struct wp_machine *machine, void *header)
 {
     return wp_stat_accepted(machine, header, machine->time_ms + AHEAD_MS, wp_text_slice("bob"));
@@ -486,6 +500,7 @@ int main(void)
         TEST(test_items_pass_only_between_shards_with_the_same_time),
         TEST(test_signals_on_their_way_are_corrected),
         TEST(test_lost_time_ends_only_the_rounds_that_had_begun),
+        TEST(test_incidents_are_counted_on_after_a_correction),
         TEST(test_a_page_from_a_shard_that_is_ahead_starts_now)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
