@@ -43,7 +43,7 @@ int wp_fallback_changed(struct wp_machine *machine, const char *target, uint64_t
     signal.fallback = &fallback;
     for (uint32_t shard = 1; shard <= machine->limits.shard_count; shard++) {
         if (shard != machine->shard) {
-            WP_TRY(wp_machine_outbox_signal(machine, shard, WP_ITEM_SIGNAL_4, &signal.base));
+            WP_TRY(wp_machine_outbox_signal_force(machine, shard, WP_ITEM_SIGNAL_4, &signal.base));
         }
     }
     return wp_fallback_store(machine, &fallback);

@@ -1011,6 +1011,25 @@ static void an_upgrade_finds_the_fallback(void **state)
     assert_string_equal(after(0), "COVERED desk");
 }
 
+static int fallback_change(struct wp_machine *machine, void *target)
+{
+    return wp_fallback_changed(machine, target, machine->time_ms);
+}
+
+/* The signal for the first shard fills the outbox. */
+static void a_new_fallback_goes_to_every_shard_through_a_full_outbox(void **state)
+{
+    (void)state;
+    f.limits.outbox_bytes_max = 1;
+    fixture_ring(&f, 4);
+    assert_int_equal(wp_machine_edit(f.machine, f.time_ms, fallback_change, wp_lend_text("desk")), WP_OK);
+    for (uint32_t shard = 1; shard <= 4; shard++) {
+        if (shard != f.machine->shard) {
+            assert_int_equal(wp_outbox_peer(&f.machine->outbox, shard)->last, 1);
+        }
+    }
+}
+
 static int fallback_agree(struct wp_machine *machine, void *owner)
 {
     return wp_machine_fallback_agree(machine, owner);
@@ -1074,6 +1093,7 @@ int main(void)
         TEST(stats_beyond_the_senders_limit_are_counted),
         TEST(an_old_overdue_stat_rings_for_no_new_member),
         TEST(a_load_test_wakes_no_real_person),
+        TEST(a_new_fallback_goes_to_every_shard_through_a_full_outbox),
         TEST(a_restore_gives_a_shard_the_fallback_of_the_aliass_shard),
         cmocka_unit_test_setup_teardown(an_upgrade_finds_the_fallback, set_up_at_level_3, tear_down),
     };
