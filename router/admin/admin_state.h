@@ -17,6 +17,11 @@ struct wp_admin {
     struct wp_admin_heads *heads; /* NULL: nothing is being written */
 };
 
+static inline uint32_t admin_home_of(const struct wp_admin *admin, const char *address)
+{
+    return wp_shard_of(admin->config.hash_key, admin->config.shard_count, wp_address_parse(address).name);
+}
+
 static inline uint32_t admin_reactor_of(const struct wp_admin *admin, uint32_t shard)
 {
     return shard == WP_META_GROUP ? 0 : (shard - 1) % admin->config.reactor_count;

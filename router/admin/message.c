@@ -233,8 +233,7 @@ static bool item_read(const struct wp_admin *admin, const json_t *row, struct cl
     if (!id || !to || !wp_address_well_formed(to) || wp_uuid_parse(wp_text_slice(id), ret_item->id)) {
         return false;
     }
-    ret_item->shard =
-        wp_shard_of(admin->config.hash_key, admin->config.shard_count, wp_address_parse(to).name);
+    ret_item->shard = admin_home_of(admin, to);
     return true;
 }
 

@@ -105,8 +105,7 @@ static bool lookup_make(struct wp_admin *admin, const struct wp_overview *overvi
 {
     *ret_lookup = (struct lookup){0};
     snprintf(ret_lookup->address, sizeof ret_lookup->address, "%s", address);
-    uint32_t shard =
-        wp_shard_of(admin->config.hash_key, admin->config.shard_count, wp_address_parse(address).name);
+    uint32_t shard = admin_home_of(admin, address);
     int error = admin_call(admin, shard, lookup_here, ret_lookup, sizeof *ret_lookup);
     if (error != WP_E_NOT_LEADER) {
         return error == WP_OK || error == WP_E_NOT_FOUND;
@@ -141,8 +140,7 @@ enum admin_reach admin_ring_reach_find(struct wp_admin *admin, const char *addre
 {
     struct lookup lookup = {0};
     snprintf(lookup.address, sizeof lookup.address, "%s", address);
-    uint32_t shard =
-        wp_shard_of(admin->config.hash_key, admin->config.shard_count, wp_address_parse(address).name);
+    uint32_t shard = admin_home_of(admin, address);
     int error = admin_call(admin, shard, lookup_here, &lookup, sizeof lookup);
     if (error == WP_E_NOT_LEADER) {
         char path[ADMIN_PATH_SIZE];

@@ -14,11 +14,6 @@
 #define CHANGES_MAX (WP_RING_CHANNELS * ROWS_MAX)
 #define PAGE_ROWS 1000U /* With the longest texts, the answer still fits into a frame between routers. */
 
-static uint32_t shard_of(const struct wp_admin *admin, const char *address)
-{
-    return wp_shard_of(admin->config.hash_key, admin->config.shard_count, wp_address_parse(address).name);
-}
-
 struct changes {
     Wp__RingTarget rows[CHANGES_MAX], *of_shard[CHANGES_MAX];
     uint32_t shards[CHANGES_MAX]; /* 0 once the change has been proposed. */
@@ -56,7 +51,7 @@ static bool row_read(
         change->address = wp_lend_text(address);
         change->channel = channel;
         change->target = wp_lend_text(target);
-        changes->shards[changes->count++] = shard_of(admin, address);
+        changes->shards[changes->count++] = admin_home_of(admin, address);
     }
     return true;
 }
@@ -131,7 +126,7 @@ static struct admin_answer ring_test(struct wp_admin *admin, const struct admin_
     }
     Wp__CommandRingTest command = WP__COMMAND_RING_TEST__INIT;
     command.address = wp_lend_text(address);
-    uint32_t shard = shard_of(admin, address);
+    uint32_t shard = admin_home_of(admin, address);
     int error = admin_propose(admin, shard, WP_COMMAND_RING_TEST, &command.base);
     if (error == WP_E_NOT_FOUND) {
         return admin_refusal(error, "%s has no number to ring; see wardpostctl ring set", address);
@@ -255,7 +250,7 @@ static struct admin_answer rings_list(struct wp_admin *admin, const struct admin
         return admin_refusal(WP_E_INVALID, "\"after\" and \"search\" must be addresses");
     }
     if (asked.only[0]) {
-        asked.shard = shard_of(admin, asked.only);
+        asked.shard = admin_home_of(admin, asked.only);
     }
     struct reading *reading = malloc(sizeof *reading);
     if (!reading) {

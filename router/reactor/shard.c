@@ -16,7 +16,6 @@
 #include "router/reactor/reactor_state.h"
 #include "router/reactor/replicas/clock.h"
 #include "router/state/command.h"
-#include "router/state/retime.h"
 
 #define LEASE_ECHO_MS 500u /* the shortest election timeout of the groups */
 #define OPEN_KEEP_BYTES (2u * ENTRY_TARGET_BYTES)

@@ -18,7 +18,6 @@
 #include "base/log.h"
 #include "base/metric.h"
 #include "cluster/meta/time_correction.h"
-#include "router/reactor/reactor_state.h"
 #include "router/reactor/replicas/report_table.h"
 #include "router/state/epoch.h"
 #include "router/state/retime.h"

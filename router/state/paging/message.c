@@ -16,7 +16,6 @@
 #include "router/state/paging/deferred.h"
 #include "router/state/paging/fallback.h"
 #include "router/state/paging/held.h"
-#include "router/state/paging/notice.h"
 #include "router/state/recall.h"
 #include "router/state/retime.h"
 #include "router/state/teams.h"

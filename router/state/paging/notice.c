@@ -15,7 +15,6 @@
 #include "base/try.h"
 #include "proto/wire.h"
 #include "router/state/paging/held.h"
-#include "router/state/paging/trace.h"
 #include "router/state/reroute.h"
 #include "router/state/users.h"
 

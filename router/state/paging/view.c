@@ -8,7 +8,6 @@
 #include "router/state/outbox.h"
 #include "router/state/paging/flood.h"
 #include "router/state/paging/held.h"
-#include "router/state/paging/notice.h"
 #include "router/state/roles.h"
 #include "router/state/teams.h"
 #include "router/state/users.h"
