@@ -36,6 +36,9 @@ int wp_contact_load(struct wp_core *core, const char *name, Wp__HomeContact **re
     if (error) {
         return error == WP_E_NOT_FOUND ? error : wp_core_fail(core, error);
     }
+    if (row.is_damaged) {
+        return WP_E_NOT_FOUND;
+    }
     return wp_row_head(core, &row, &wp__home_contact__descriptor, (ProtobufCMessage **)ret_contact);
 }
 
@@ -51,7 +54,11 @@ int wp_contact_save(struct wp_core *core, const Wp__HomeContact *contact)
     } else if (error) {
         return wp_core_fail(core, error);
     }
-    return wp_row_save(core, WP_TABLE_CONTACTS, &row, &contact->base, wp_slice(NULL, 0));
+    Wp__HomeContact saved = *contact;
+    if (row.is_damaged) { /* The keys that the user knew are lost, so these may differ. */
+        saved.changed = contact->person;
+    }
+    return wp_row_save(core, WP_TABLE_CONTACTS, &row, &saved.base, wp_slice("", 0));
 }
 
 static Wp__HomeContact *contact_make(

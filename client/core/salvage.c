@@ -2,8 +2,10 @@
 
 #include "base/error.h"
 #include "base/try.h"
-#include "client/core/core.h"
+#include "client/core/stat.h"
 #include "proto/schema.h"
+
+#define KEYS_TRIED 20000 /* Each costs one hash, at every read of the row. */
 
 static int head_set(struct wp_row *row, const ProtobufCMessage *head, struct wp_buffer *spare)
 {
@@ -46,7 +48,7 @@ static int message_salvage(struct wp_store *store, struct wp_row *row, struct wp
     Wp__HomeMessage message = WP__HOME_MESSAGE__INIT;
     message.id = wp_binary(wp_slice(row->mark, sizeof row->mark));
     message.chat = chat->chat;
-    message.from = wp_lend_text("wardpost");
+    message.from = wp_lend_text(WP_SERVICE_NAME);
     message.mine = row->state < WP__HOME_STATE__HOME_NEW;
     message.time_ms = row->time_ms;
     message.sealing = WP__SEALING__DEVICE;
@@ -75,6 +77,23 @@ static int chat_salvage(struct wp_store *store, struct wp_row *row, struct wp_bu
     return error;
 }
 
+/* The mark of a list's entry is a hash of its message's key, so the newest keys are tried. Any other
+ * reference stays empty, and counts as one to a deleted message. */
+static int reference_salvage(struct wp_store *store, struct wp_row *row, struct wp_buffer *spare)
+{
+    Wp__HomeReference reference = WP__HOME_REFERENCE__INIT;
+    int64_t next = wp_store_key_next(store, WP_TABLE_MESSAGES);
+    for (int64_t key = next - 1; row->has_mark && key > 0 && next - key <= KEYS_TRIED; key--) {
+        uint8_t mark[WP_MARK_SIZE];
+        wp_stat_entry_mark(store, row->group, key, mark);
+        if (memcmp(mark, row->mark, sizeof mark) == 0) {
+            reference.message = key;
+            return head_set(row, &reference.base, spare);
+        }
+    }
+    return WP_OK;
+}
+
 int wp_row_salvage(struct wp_store *store, enum wp_table table, struct wp_row *row, struct wp_buffer *spare)
 {
     switch (table) {
@@ -82,8 +101,12 @@ int wp_row_salvage(struct wp_store *store, enum wp_table table, struct wp_row *r
         return message_salvage(store, row, spare);
     case WP_TABLE_CHATS:
         return chat_salvage(store, row, spare);
-    case WP_TABLE_SEEN:  /* Its values are empty. */
-    case WP_TABLE_STATS: /* An empty reference counts as one to a deleted message. */
+    case WP_TABLE_STATS:
+        return reference_salvage(store, row, spare);
+    case WP_TABLE_CONTACTS:
+        row->is_damaged = true;
+        return WP_OK;
+    case WP_TABLE_SEEN: /* Its values are empty. */
         return WP_OK;
     default:
         return WP_E_CORRUPT;

@@ -6,8 +6,8 @@
 
 #define WP_DAMAGED_TEXT "(This message is damaged on this device and cannot be shown.)"
 
-/* A message gets WP_DAMAGED_TEXT, and a conversation is rebuilt from its last message. Nothing can stand in
- * for keys, contacts or queued letters. */
+/* A message gets WP_DAMAGED_TEXT, and a conversation is rebuilt from its last message. A contact counts as
+ * unknown until it is fetched again. Nothing can stand in for keys or queued letters. */
 wp_salvage_fn wp_row_salvage;
 
 #endif

@@ -83,15 +83,21 @@ static void *head_next(struct wp_core *core, struct wp_scan *scan, struct wp_row
     return error ? NULL : head;
 }
 
+void wp_stat_entry_mark(
+    const struct wp_store *store, int64_t group, int64_t key, uint8_t ret_mark[WP_MARK_SIZE])
+{
+    uint8_t name[16];
+    wp_put_u64le(name, (uint64_t)group);
+    wp_put_u64le(name + 8, (uint64_t)key);
+    wp_store_mark(store, WP_TABLE_STATS, wp_slice(NULL, 0), wp_slice(name, sizeof name), ret_mark);
+}
+
 /* Adds message `key` to a group or removes it. Idempotent. */
 static void group_set(struct wp_core *core, int64_t group, int64_t key, bool member)
 {
-    uint8_t name[16];
     struct wp_row row = {.group = group, .time_ms = core->now_ms, .has_mark = true};
     struct wp_row old;
-    wp_put_u64le(name, (uint64_t)group);
-    wp_put_u64le(name + 8, (uint64_t)key);
-    wp_store_mark(core->store, WP_TABLE_STATS, wp_slice(NULL, 0), wp_slice(name, sizeof name), row.mark);
+    wp_stat_entry_mark(core->store, group, key, row.mark);
     int error = wp_store_find(core->store, WP_TABLE_STATS, row.mark, &old);
     if (error == WP_E_NOT_FOUND) {
         Wp__HomeReference reference = WP__HOME_REFERENCE__INIT;
@@ -1052,6 +1058,7 @@ static void calls_expire(struct wp_core *core)
 static void reminder_emit(struct wp_core *core, json_t *message)
 {
     json_object_del(message, "text");
+    json_object_del(message, "quote");
     json_object_del(message, "group");
     wp_effect_tell(core, 0, json_pack("{s:s, s:O}", "event", "remind", "stat", message));
 }

@@ -30,6 +30,9 @@ void wp_stat_notice_take(struct wp_core *core, struct wp_slice id, Wp__HomeNotic
 Wp__HomeStat *wp_stat_ensure(struct wp_core *core, Wp__HomeMessage *message);
 /* Adds a notice to one of its lists, unless that is full or has the same answer of that person. */
 bool wp_stat_list_add(struct wp_core *core, Wp__HomeNotice ***list, size_t *count, Wp__HomeNotice *notice);
+/* The mark of the row that puts message `key` into a group of the table STATS. */
+void wp_stat_entry_mark(
+    const struct wp_store *store, int64_t group, int64_t key, uint8_t ret_mark[WP_MARK_SIZE]);
 /* Saves a message whose `stat` has changed, and updates the lists. */
 int wp_stat_save(struct wp_core *core, struct wp_row *row, const Wp__HomeMessage *message);
 /* The recipient `person` has acknowledged this user's STAT `id` on the direct path, which proves it. */

@@ -88,9 +88,61 @@ static void test_a_damaged_stat_can_only_be_declined(void **state)
     rig_destroy(rig);
 }
 
+static json_t *first_of(struct rig_device *device, const char *list)
+{
+    return json_array_get(json_object_get(ask(device, "{\"do\": \"chats\"}"), list), 0);
+}
+
+static void test_a_damaged_contact_is_fetched_again_and_counts_as_changed(void **state)
+{
+    (void)state;
+    struct rig *rig = rig_create();
+    struct rig_device *ann = rig_add(rig, "ann", "phone");
+    struct rig_device *bob = rig_add(rig, "bob", "phone");
+    rig_send(ann, "bob", "one");
+    rig_run(rig);
+    rig_send(bob, "ann", "two");
+    rig_run(rig);
+    damage(bob, "contacts", "head");
+    assert_non_null(first_of(bob, "chats"));
+    ask(bob, "{\"do\": \"contacts\"}");
+    rig_send(ann, "bob", "three");
+    rig_run(rig);
+    rig_send(bob, "ann", "four");
+    rig_run(rig);
+    rig_kill(bob);
+    assert_string_equal(rig_chat(bob, "@ann"), "new one|delivered two|new three|delivered four");
+    assert_true(json_is_true(json_object_get(first_of(bob, "chats"), "changed")));
+    rig_destroy(rig);
+}
+
+static void test_a_stat_stays_listed_and_reminds_if_its_reference_is_damaged(void **state)
+{
+    (void)state;
+    struct rig *rig = rig_create();
+    struct rig_device *ann = rig_add(rig, "ann", "phone");
+    struct rig_device *bob = rig_add(rig, "bob", "phone");
+    rig_send(ann, "bob", "one");
+    rig_run(rig);
+    ask(ann, "{\"do\": \"send\", \"to\": \"bob\", \"text\": \"two\", \"lane\": \"stat\", \"reply_to\": 1}");
+    rig_send(ann, "bob", "three");
+    rig_run(rig);
+    damage(bob, "stats", "head");
+    assert_non_null(json_object_get(first_of(bob, "unacknowledged"), "quote"));
+    json_array_clear(bob->events);
+    wp_core_tick(bob->core, rig->now_ms + 60000);
+    assert_int_equal(wp_core_turn(bob->core), WP_OK);
+    const json_t *reminder = json_object_get(json_array_get(bob->events, 0), "stat");
+    assert_non_null(reminder);
+    assert_null(json_object_get(reminder, "quote")); /* A reminder carries no message text. */
+    rig_destroy(rig);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(test_a_damaged_stat_can_only_be_declined),
+        cmocka_unit_test(test_a_damaged_contact_is_fetched_again_and_counts_as_changed),
+        cmocka_unit_test(test_a_stat_stays_listed_and_reminds_if_its_reference_is_damaged),
         cmocka_unit_test(test_later_messages_are_shown_and_a_damaged_one_is_not_reported_as_read)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
