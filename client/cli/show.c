@@ -87,13 +87,20 @@ void wp_show_status(const json_t *message, char *ret_text, size_t text_size)
     const json_t *people = json_object_get(message, "people"), *person;
     size_t place;
     bool role = wp_address_parse_chat(wp_json_text(message, "chat")).kind == WP_ADDRESS_ROLE && !json_object_get(message, "to");
-    for (size_t i = 1; role && i < sizeof rows / sizeof rows[0];
-        i++) { /* The newest of those who got furthest. */
+    /* It names all who got furthest, because any of them may hold the role by now. */
+    for (size_t i = sizeof rows / sizeof rows[0] - 1, count = 0; role && i > 0 && count == 0; i--) {
         json_array_foreach(people, place, person)
         {
-            if (strcmp(wp_json_text(person, "state"), rows[i][0]) == 0) {
+            if (strcmp(wp_json_text(person, "state"), rows[i][0]) != 0) {
+                continue;
+            }
+            if (++count == 1) {
                 snprintf(ret_text, text_size, "%s %s %s", rows[i][1],
                     strcmp(rows[i][0], "read") ? "to" : "by", wp_json_text(person, "person"));
+            } else if (count <= 3) {
+                wp_show_append(ret_text, text_size, ", %s", wp_json_text(person, "person"));
+            } else if (count == 4) {
+                wp_show_append(ret_text, text_size, " and others");
             }
         }
     }

@@ -8,6 +8,7 @@
 #include <cmocka.h>
 
 #include "base/error.h"
+#include "client/cli/show.h"
 #include "client/cli/text.h"
 
 static void clean_is(const char *text, size_t size, bool lines, const char *wanted)
@@ -113,6 +114,19 @@ static void widths_are_counted_in_columns(void **state)
     assert_int_equal(wp_text_fit("e\xcc\x81x", 4, 1), 3); /* the accent goes with its letter */
 }
 
+/* The role may have returned to its first holder. */
+static void a_role_status_names_everybody_who_got_furthest(void **state)
+{
+    (void)state;
+    char text[128];
+    json_t *message = json_pack("{s:b, s:s, s:[{s:s, s:s}, {s:s, s:s}, {s:s, s:s}]}", "mine", true, "chat",
+        "%cardio", "people", "person", "bob", "state", "delivered", "person", "cem", "state", "delivered",
+        "person", "dev", "state", "sent");
+    wp_show_status(message, text, sizeof text);
+    assert_string_equal(text, "✓✓ delivered to bob, cem");
+    json_decref(message);
+}
+
 static int setup(void **state)
 {
     (void)state;
@@ -129,6 +143,7 @@ int main(void)
         cmocka_unit_test(line_ends_stay_or_are_spaces),
         cmocka_unit_test(wraps_at_spaces_and_cuts_long_words),
         cmocka_unit_test(widths_are_counted_in_columns),
+        cmocka_unit_test(a_role_status_names_everybody_who_got_furthest),
     };
     return cmocka_run_group_tests(tests, setup, NULL);
 }
