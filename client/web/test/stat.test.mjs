@@ -124,6 +124,8 @@ test("a reply takes a STAT or passes it on, but not one that came while it was w
 
   await stat("bed 2");
   await ben.sees("This answers");
+  const left = async (text) => (await ben.message(text).first().locator(".bubble").boundingBox()).x;
+  assert.equal(await left("bed 1"), await left("bed 2"), "an answered STAT stays on its sender's side");
   await ben.field.fill("about the second");
   await stat("bed 3");
   await ben.message("bed 3").getByRole("button", { name: "Acknowledge", disabled: false }).waitFor();

@@ -58,7 +58,7 @@ export function Bubble({ message, found, shown, inherited, follows, namesake, wr
   const { status, showsSender, reader } = appearance;
   const classes = ["message", message.mine ? "mine" : "theirs", message.lane, found && "found", follows && "follows"];
   if (message.recalled) classes.push("recalled");
-  if (appearance.ended) classes.push("ended");
+  if (appearance.ended) classes.push("settled");
   const passing = passingOf(message);
   const capacity = passing && message.addressed ? "" : capacityOf(message);
   const caller = noticeSender(message);
