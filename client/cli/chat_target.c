@@ -44,7 +44,8 @@ void wp_target_ask(struct wp_chat *chat, bool anew)
     }
 }
 
-const char *wp_target_role(const struct wp_chat *chat)
+/* The role that the thread's page was written to, as a chat's name, or "". */
+static const char *role_of(const struct wp_chat *chat)
 {
     const json_t *page = json_object_get(thread_of(chat), "page");
     const char *address = wp_json_text(json_object_get(page, "addressed"), "chat");
@@ -66,7 +67,7 @@ void wp_chat_profile_ask(struct wp_chat *chat)
         json_decref(chat->profile); /* The holder may change while this device is offline. */
         chat->profile = NULL;
     }
-    const char *role = wp_target_role(chat);
+    const char *role = role_of(chat);
     if (role[0] && wp_json_true(chat->state, "online")) {
         wp_chat_ask(chat, json_pack("{s:s, s:s}", "do", "role", "role", role + 1));
     }
@@ -111,7 +112,7 @@ void wp_target_take(struct wp_chat *chat, const json_t *request, const json_t *a
 void wp_target_holder_take(struct wp_chat *chat, const json_t *role)
 {
     const char *holder = wp_json_text(json_object_get(role, "holder"), "person");
-    if (strcmp(wp_json_text(role, "chat"), wp_target_role(chat)) == 0) {
+    if (strcmp(wp_json_text(role, "chat"), role_of(chat)) == 0) {
         json_object_set_new(target_of(chat), "holder", json_string(wp_json_true(role, "mine") ? "" : holder));
     }
 }
@@ -141,7 +142,7 @@ static const char *holder_offered(const struct wp_chat *chat)
 {
     const json_t *target = target_of(chat);
     const char *holder = wp_json_text(target, "holder");
-    bool reaches_role = !can_list(chat) && strcmp(wp_target_role(chat), chat->name) == 0;
+    bool reaches_role = !can_list(chat) && strcmp(role_of(chat), chat->name) == 0;
     if (reaches_role || chat->lane == WP_CHAT_STAT || wp_json_true(target, "address") ||
         json_object_get(target, "added") || has_person(json_object_get(thread_of(chat), "people"), holder)) {
         return "";
@@ -195,7 +196,7 @@ void wp_target_describe(const struct wp_chat *chat, char *text, size_t text_size
     }
     if (holder_offered(chat)[0]) {
         wp_show_append(text, text_size, "Ctrl-S also send to %s, who holds %s now\n", holder_offered(chat),
-            wp_target_role(chat));
+            role_of(chat));
     }
     if (!can_list(chat)) {
         return;

@@ -13,8 +13,6 @@ void wp_target_ask(struct wp_chat *chat, bool anew);
 /* The agent's answer to `thread`, and to `role`. */
 void wp_target_take(struct wp_chat *chat, const json_t *request, const json_t *answer);
 void wp_target_holder_take(struct wp_chat *chat, const json_t *role);
-/* The role that the thread's page was written to, as a chat's name, or "". */
-const char *wp_target_role(const struct wp_chat *chat);
 /* Checks whether the person whose conversation is open is off duty, and who holds its role or its page's. */
 void wp_chat_profile_ask(struct wp_chat *chat);
 /* Settles which STAT messages the typed text answers, and which pagers get it. */

@@ -145,16 +145,6 @@ static void pagers_find(struct wp_core *core, const char *chat, struct wp_pagers
     }
 }
 
-static bool has_taken(const Wp__HomeMessage *message, const char *user)
-{
-    for (size_t i = 0; message->stat && i < message->stat->n_takers; i++) {
-        if (strcmp(message->stat->takers[i]->name, user) == 0) {
-            return true;
-        }
-    }
-    return false;
-}
-
 /* Notes when each last paged. That may be long ago, because a draft keeps its recipients. */
 static void page_times_find(struct wp_core *core, const char *chat, struct wp_pagers *pagers)
 {
@@ -162,9 +152,9 @@ static void page_times_find(struct wp_core *core, const char *chat, struct wp_pa
     const Wp__HomeMessage *message;
     for (unsigned i = 0; i < SCANNED_MAX && pagers->count > 0 && (message = scan_next(core, &scan)); i++) {
         for (struct wp_pager *pager = pagers->list; pager < pagers->list + pagers->count; pager++) {
-            if (pager->paged_ms == 0 &&
-                (strcmp(pager->user, page_sender(message)) == 0 || has_taken(message, pager->user) ||
-                    wp_message_introduces(message, pager->user))) {
+            if (pager->paged_ms == 0 && (strcmp(pager->user, page_sender(message)) == 0 ||
+                                            wp_stat_has_taker(message->stat, pager->user) ||
+                                            wp_message_introduces(message, pager->user))) {
                 pager->paged_ms = page_time_ms(message);
             }
         }

@@ -15,11 +15,11 @@
 #include "client/core/quotation.h"
 #include "client/core/role_status.h"
 #include "client/core/stat.h"
+#include "client/core/stat_status.h"
 #include "client/core/thread_status.h"
 #include "proto/address.h"
 #include "proto/group_id.h"
 
-#define QUESTION_LIFE_MS (12ULL * 3600 * 1000)
 #define SKIPPED_MAX 10U /* Markers at the end of a conversation. */
 
 /* A message that is being answered. */
@@ -85,8 +85,7 @@ static bool subject_find(struct wp_core *core, const char *chat, struct subject 
     }
     bool is_question = !last->mine && wp_address_parse_chat(chat).kind == WP_ADDRESS_USER;
     uint64_t age_ms = wp_time_distance_ms(core->now_ms, last->mine ? last->time_ms : last->received_ms);
-    if (last->recall || !is_answerable(last) ||
-        age_ms >= (is_question ? QUESTION_LIFE_MS : WP_PAGE_RECENT_MS)) {
+    if (last->recall || !is_answerable(last) || age_ms >= (is_question ? WP_SHIFT_MS : WP_PAGE_RECENT_MS)) {
         return false;
     }
     ret_subject->key = row.key;

@@ -525,16 +525,6 @@ void wp_stat_prepare(
     }
 }
 
-static bool has_taker(const Wp__HomeStat *stat, const char *person)
-{
-    for (size_t i = 0; i < stat->n_takers; i++) {
-        if (strcmp(stat->takers[i]->name, person) == 0) {
-            return true;
-        }
-    }
-    return false;
-}
-
 /* The STAT itself or, for a notice, its text if that was shown here before the answer. Otherwise NULL. */
 static const Wp__HomeMessage *text_find(struct wp_core *core, const Wp__HomeMessage *message)
 {
@@ -545,7 +535,7 @@ static const Wp__HomeMessage *text_find(struct wp_core *core, const Wp__HomeMess
     if (!stat->cover_sender[0]) {
         return message;
     }
-    if (stat->acknowledged_here && !has_taker(stat, core->identity.user)) {
+    if (stat->acknowledged_here && !wp_stat_has_taker(stat, core->identity.user)) {
         return NULL;
     }
     if (wp_message_find(core, stat->cover_sender, wp_binary_slice(stat->cover_id), &row, &text, person)) {

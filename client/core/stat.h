@@ -71,8 +71,7 @@ void wp_stat_forward_queue(struct wp_core *core, Wp__ForwardAsk *ask);
 int wp_stat_acknowledge_request(struct wp_core *core, struct wp_request *request);
 int wp_stat_decline_request(struct wp_core *core, struct wp_request *request);
 int wp_stat_dismiss_request(struct wp_core *core, struct wp_request *request);
-/* Adds the lists `unacknowledged`, `overdue`, `delayed`, `taken` and `awaiting` to a reply, unless they are
- * empty. Resets the arena. */
+/* Adds the lists of open pages to the reply to `chats`, unless they are empty. Resets the arena. */
 void wp_stat_lists_add(struct wp_core *core, json_t *out);
 /* Sends the event `remind` when it is due, and ends the calls that have lasted too long. Resets the arena. */
 void wp_stat_tick(struct wp_core *core);

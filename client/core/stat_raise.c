@@ -21,14 +21,10 @@ void wp_stat_lapse(struct wp_core *core, int64_t key, bool lapsed)
 {
     struct wp_row row;
     Wp__HomeMessage *message;
-    Wp__HomeStat fresh = WP__HOME_STAT__INIT;
     if (wp_message_get(core, key, &row, &message) != WP_OK || !wp_stat_is_open(&row, message)) {
         return;
     }
-    if (!message->stat) {
-        message->stat = &fresh;
-    }
-    if ((bool)message->stat->lapsed == lapsed) {
+    if (!wp_stat_ensure(core, message) || (bool)message->stat->lapsed == lapsed) {
         return;
     }
     message->stat->lapsed = lapsed;

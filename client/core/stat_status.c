@@ -30,6 +30,16 @@ bool wp_notices_have(Wp__HomeNotice *const *list, size_t count, const Wp__HomeNo
     return false;
 }
 
+bool wp_stat_has_taker(const Wp__HomeStat *stat, const char *person)
+{
+    for (size_t i = 0; stat && i < stat->n_takers; i++) {
+        if (strcmp(stat->takers[i]->name, person) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
 bool wp_stat_has_answer(const Wp__HomeStat *stat, Wp__HomeNotice__Kind least)
 {
     return stat->answer && stat->answer->kind >= least;

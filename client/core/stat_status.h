@@ -13,6 +13,8 @@ extern const char *const wp_stat_roles[WP_STAT_NOTICE_KINDS];
 
 /* Whether the list has the same answer of the same person, in any role. */
 bool wp_notices_have(Wp__HomeNotice *const *list, size_t count, const Wp__HomeNotice *notice);
+/* Whether the person has acknowledged its text. `stat` may be NULL. */
+bool wp_stat_has_taker(const Wp__HomeStat *stat, const char *person);
 /* Whether it was acknowledged in the role `least` or a higher one. */
 bool wp_stat_has_answer(const Wp__HomeStat *stat, Wp__HomeNotice__Kind least);
 /* Whether it has no answer, or is this user's own and only a notice about it was acknowledged. */

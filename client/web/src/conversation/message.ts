@@ -119,7 +119,7 @@ export function appearanceOf(message: Message, { stuck, inherited, follows }: Ci
   };
 }
 
-function takerPhrase(taker: Statement & { by?: string }): Phrase {
+export function takerPhrase(taker: Statement & { by?: string }): Phrase {
   const lead = taker.verified ? "Acknowledged by " : `${REPORTED} acknowledged by `;
   return [lead, memberName(taker), `${taker.by === "cover" ? " (cover)" : ""}, ${moment(taker.time)}`];
 }

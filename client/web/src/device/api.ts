@@ -219,8 +219,6 @@ export interface Chat extends Peer {
   urgent: boolean;
   /** Those outside the team who paged it and await a reply. */
   pagers?: Pager[];
-  /** The next message here is a reply for this role. */
-  as_role?: Peer;
   changed?: boolean;
   reused?: number;
   last: Message;

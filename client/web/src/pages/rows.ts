@@ -1,8 +1,9 @@
 // The rows of the conversation list: their order and their marks.
 import { userChat } from "../address";
-import { awaitedReaders, memberName, names, REPORTED, takerOf } from "../conversation/status";
+import { takerPhrase } from "../conversation/message";
+import { awaitedReaders, names, takerOf } from "../conversation/status";
 import { type Chat, isUnread, type Lane, type Lists, type Message } from "../device/api";
-import { moment, type Phrase, senderName } from "../text";
+import { type Phrase, senderName } from "../text";
 
 /** A message that keeps its conversation at the top of the list. */
 export interface OpenItem {
@@ -72,11 +73,7 @@ export function takersOf(message: Message, user: string): Phrase[] {
   if (message.done ?? message.recalled) return [];
   return takers
     .filter(({ person }) => person !== user)
-    .map((taker) => [
-      taker.verified ? "Acknowledged by " : `${REPORTED} acknowledged by `,
-      memberName(taker),
-      `${taker.person === first?.person && first.by === "cover" ? " (cover)" : ""}, ${moment(taker.time)}`,
-    ]);
+    .map((taker) => takerPhrase({ ...taker, by: taker.person === first?.person ? first.by : undefined }));
 }
 
 /** What is unread outside the open conversation. */
