@@ -239,6 +239,9 @@ static int assignment_confirm(const struct ctl_arguments *arguments)
 static int override_add(
     const struct ctl_arguments *arguments, json_t *override, bool at_once, const char *done)
 {
+    if (arguments->dry_run) { /* No other request of a dry run names the role. */
+        WP_TRY(role_call(arguments, "GET", "", NULL, NULL));
+    }
     json_t *warnings = json_array();
     int status = holder_check(arguments, arguments->words[1], at_once, warnings);
     if (!status && arguments->dry_run) {

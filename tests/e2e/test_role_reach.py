@@ -61,6 +61,8 @@ def test_a_removal_names_what_loses_its_target(playground: Playground) -> None:
         "user cover ann %lead", "alias add 4711 %lead", "alias add * #icu", "policy set default_cover %lead",
     ):
         playground.ctl(*words.split())
+    playground.ctl("role", "assign", "cardio", "ann", "--until", "1h", "--dry-run")
+    playground.ctl("role", "assign", "cardoi", "ann", "--until", "1h", "--dry-run", check=66)
     lead = [
         "the policy default_cover is still %lead, so a STAT has no last resort",
         "user ann needs a new cover in place of %lead",
