@@ -39,6 +39,20 @@ bool ctl_text_is(const json_t *object, const char *key, const char *text)
     return value && strcmp(value, text) == 0;
 }
 
+const char *ctl_text_of(const json_t *object, const char *key)
+{
+    const char *text = json_string_value(json_object_get(object, key));
+    return text ? text : "";
+}
+
+const char *ctl_policy_of(const json_t *answer, const char *name)
+{
+    json_t *key = json_string(name);
+    const json_t *row = ctl_row_of(json_object_get(answer, "policies"), "policy", key);
+    json_decref(key);
+    return ctl_text_of(row, "value");
+}
+
 static json_int_t copies_of(const json_t *view)
 {
     return json_integer_value(json_object_get(view, "replication"));

@@ -29,6 +29,9 @@ int ctl_change(const struct ctl_arguments *arguments, const char *path, json_t *
  * their name. NULL without one. */
 const json_t *ctl_row_of(const json_t *rows, const char *key, const json_t *value);
 bool ctl_text_is(const json_t *object, const char *key, const char *text);
+/* A member's text, and a policy's value in an answer to GET /v1/policies. Each is "" if there is none. */
+const char *ctl_text_of(const json_t *object, const char *key);
+const char *ctl_policy_of(const json_t *answer, const char *name);
 /* Shards of a view whose replicas are not those that are wanted. */
 unsigned ctl_moving_count(const json_t *view);
 

@@ -16,12 +16,6 @@
 #define POLL_MS 250L
 #define TEST_WAIT_S 150U /* A test waits up to a minute for a line, and its call takes up to another. */
 
-static const char *text_of(const json_t *object, const char *member)
-{
-    const char *text = json_string_value(json_object_get(object, member));
-    return text ? text : "";
-}
-
 static json_t *channel_of(const json_t *row, Wp__RingChannel channel)
 {
     return json_object_get(row, wp_ring_channel_word(channel));
@@ -70,7 +64,7 @@ static int row_find(struct ctl_access *access, char *typed, json_t **ret_row)
 static int row_refresh(struct ctl_access *access, json_t **row)
 {
     json_t *fresh = NULL;
-    WP_TRY(ctl_ring_get(access, text_of(*row, "address"), &fresh));
+    WP_TRY(ctl_ring_get(access, ctl_text_of(*row, "address"), &fresh));
     json_decref(*row);
     *row = fresh;
     return WP_OK;
@@ -82,13 +76,13 @@ static void outcomes_explain(json_t *row)
 {
     for (Wp__RingChannel channel = 0; channel < WP_RING_CHANNELS; channel++) {
         json_t *target = channel_of(row, channel);
-        if (text_of(target, "obstacle")[0]) {
+        if (ctl_text_of(target, "obstacle")[0]) {
             json_object_set_new(target, "obstacle_meaning",
-                json_string(ctl_ring_advice_find(text_of(target, "obstacle"), NULL)->meaning));
+                json_string(ctl_ring_advice_find(ctl_text_of(target, "obstacle"), NULL)->meaning));
         }
-        if (text_of(target, "outcome")[0]) {
+        if (ctl_text_of(target, "outcome")[0]) {
             const struct ctl_ring_advice *advice =
-                ctl_ring_advice_find(text_of(target, "outcome"), text_of(target, "cause"));
+                ctl_ring_advice_find(ctl_text_of(target, "outcome"), ctl_text_of(target, "cause"));
             json_object_set_new(target, "meaning", json_string(advice->meaning));
             if (advice->status) {
                 json_object_set_new(target, "next_step", json_string(advice->next_step));
@@ -103,7 +97,7 @@ static void obstacles_warn(const json_t *rows, json_t *warnings)
     json_t *seen = json_object();
     for (size_t i = 0; i < json_array_size(rows); i++) {
         for (Wp__RingChannel channel = 0; channel < WP_RING_CHANNELS; channel++) {
-            const char *obstacle = text_of(channel_of(json_array_get(rows, i), channel), "obstacle");
+            const char *obstacle = ctl_text_of(channel_of(json_array_get(rows, i), channel), "obstacle");
             if (obstacle[0] && !json_object_get(seen, obstacle)) {
                 const struct ctl_ring_advice *advice = ctl_ring_advice_find(obstacle, NULL);
                 json_object_set_new(seen, obstacle, json_true());
@@ -113,14 +107,6 @@ static void obstacles_warn(const json_t *rows, json_t *warnings)
         }
     }
     json_decref(seen);
-}
-
-static const char *policy_of(const json_t *answer, const char *name)
-{
-    json_t *key = json_string(name);
-    const json_t *row = ctl_row_of(json_object_get(answer, "policies"), "policy", key);
-    json_decref(key);
-    return text_of(row, "value");
 }
 
 /* `all` has every row by its address, or is NULL if not all were read. */
@@ -133,12 +119,12 @@ static void policies_warn(struct ctl_access *access, const json_t *all, json_t *
     if (ctl_call(access, "GET", "/v1/policies", NULL, &answer)) {
         return;
     }
-    if (strcmp(policy_of(answer, "ringer"), "none") == 0) {
+    if (strcmp(ctl_policy_of(answer, "ringer"), "none") == 0) {
         json_array_append_new(warnings,
             json_string("nothing rings, because the policy ringer is not set; name the bridges' integration "
                         "with wardpostctl policy set ringer USER"));
     }
-    const char *last = policy_of(answer, "default_cover");
+    const char *last = ctl_policy_of(answer, "default_cover");
     if (json_object_size(all) > 0 && strcmp(last, "none") != 0 && !json_object_get(all, last)) {
         json_array_append_new(warnings,
             json_sprintf("the last resort %s has no number of its own, %s; use wardpostctl ring set '%s' "
@@ -203,7 +189,7 @@ static int targets_set(const struct ctl_arguments *arguments, struct ctl_access 
     }
     const char *call = ctl_ring_target_of(*row, WP_RING_CALL), *text = ctl_ring_target_of(*row, WP_RING_TEXT);
     if (!arguments->json) {
-        printf("%s: call %s, text %s\n", text_of(*row, "address"), call[0] ? call : "none",
+        printf("%s: call %s, text %s\n", ctl_text_of(*row, "address"), call[0] ? call : "none",
             text[0] ? text : "none");
     }
     if (call[0] || text[0]) {
@@ -251,18 +237,19 @@ static enum ctl_exit test_judge(json_t *target, const json_t *before)
         json_object_set_new(target, "next_step", json_string("see wardpostctl ring list, and test again"));
         return CTL_TEMPORARY;
     }
-    return ctl_ring_advice_find(text_of(target, "outcome"), text_of(target, "cause"))->status;
+    return ctl_ring_advice_find(ctl_text_of(target, "outcome"), ctl_text_of(target, "cause"))->status;
 }
 
 static void result_print(Wp__RingChannel channel, const json_t *target)
 {
-    printf("%s %s: %s", wp_ring_channel_word(channel), text_of(target, "target"), text_of(target, "meaning"));
-    if (text_of(target, "cause")[0]) {
-        printf(" (%s)", text_of(target, "cause"));
+    printf("%s %s: %s", wp_ring_channel_word(channel), ctl_text_of(target, "target"),
+        ctl_text_of(target, "meaning"));
+    if (ctl_text_of(target, "cause")[0]) {
+        printf(" (%s)", ctl_text_of(target, "cause"));
     }
     putchar('\n');
     if (json_object_get(target, "next_step")) {
-        printf("  Next: %s\n", text_of(target, "next_step"));
+        printf("  Next: %s\n", ctl_text_of(target, "next_step"));
     }
 }
 
@@ -290,7 +277,7 @@ static int test_report(const struct ctl_arguments *arguments, json_t *row, const
 static int targets_test(const struct ctl_arguments *arguments, struct ctl_access *access, json_t **row)
 {
     WP_TRY(row_find(access, arguments->all_words[0], row));
-    const char *address = text_of(*row, "address");
+    const char *address = ctl_text_of(*row, "address");
     WP_TRY(ctl_call(access, "POST", "/v1/rings/test", json_pack("{s:s}", "address", address), NULL));
     if (!arguments->json) {
         printf("Testing %s.", address);
@@ -333,7 +320,7 @@ static void rows_print(const json_t *rows)
             json_t *line = json_copy(channel_of(row, channel));
             json_object_set(line, "address", json_object_get(row, "address"));
             json_object_set_new(line, "channel", json_string(wp_ring_channel_word(channel)));
-            if (!text_of(line, "cause")[0]) {
+            if (!ctl_text_of(line, "cause")[0]) {
                 json_object_del(line, "cause");
             }
             json_array_append_new(lines, line);
@@ -357,7 +344,7 @@ static int targets_list(const struct ctl_arguments *arguments, struct ctl_access
     for (unsigned i = 0; i < arguments->word_count; i++) {
         json_t *row = NULL;
         WP_TRY(row_find(access, arguments->all_words[i], &row));
-        json_object_set_new(*found, text_of(row, "address"), row);
+        json_object_set_new(*found, ctl_text_of(row, "address"), row);
     }
     json_t *unsorted = json_array();
     for (void *at = json_object_iter(*found); at; at = json_object_iter_next(*found, at)) {

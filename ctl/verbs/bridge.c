@@ -90,15 +90,13 @@ int ctl_bridge_devices_provide(struct wp_operator *op, const char *dir, const ch
 
 int ctl_bridge_ringer_get(struct ctl_access *cluster, char *ret_name, size_t name_size)
 {
-    json_t *answer = NULL, *key = json_string("ringer");
+    json_t *answer = NULL;
     int status = ctl_call(cluster, "GET", "/v1/policies", NULL, &answer);
-    const json_t *row = ctl_row_of(json_object_get(answer, "policies"), "policy", key);
-    const char *name = json_string_value(json_object_get(row, "value"));
-    if (!name || strcmp(name, "none") == 0) {
+    const char *name = ctl_policy_of(answer, "ringer");
+    if (strcmp(name, "none") == 0) {
         name = "";
     }
     snprintf(ret_name, name_size, "%s", name);
-    json_decref(key);
     json_decref(answer);
     return status;
 }

@@ -7,12 +7,6 @@
 #include "ctl/verbs/bridge.h"
 #include "proto/bridge.h"
 
-static const char *text_of(const json_t *row, const char *key)
-{
-    const char *text = json_string_value(json_object_get(row, key));
-    return text ? text : "";
-}
-
 static const json_t *device_find(const json_t *devices, const json_t *bridge, const char *suffix)
 {
     json_t *name = json_sprintf("%s%s", json_string_value(bridge), suffix);
@@ -38,7 +32,7 @@ static void logins_add(json_t *logins, const char *sender, bool is_ringer, const
     for (size_t i = 0; i < json_array_size(devices); i++) {
         const json_t *device = json_array_get(devices, i);
         json_t *name =
-            json_stringn(text_of(device, "device"), wp_bridge_stem_size(text_of(device, "device")));
+            json_stringn(ctl_text_of(device, "device"), wp_bridge_stem_size(ctl_text_of(device, "device")));
         const json_t *stat = device_find(devices, name, WP_BRIDGE_STAT_SUFFIX);
         const json_t *other = device_find(devices, name, "");
         bool listed = is_ringer || (stat && other) || json_is_true(json_object_get(device, "of_bridge"));
@@ -49,8 +43,8 @@ static void logins_add(json_t *logins, const char *sender, bool is_ringer, const
         bool stat_up = json_is_true(json_object_get(stat, "attached"));
         bool other_up = json_is_true(json_object_get(other, "attached"));
         size_t at = json_array_size(logins);
-        while (
-            at > 0 && strcmp(text_of(json_array_get(logins, at - 1), "name"), json_string_value(name)) > 0) {
+        while (at > 0 &&
+               strcmp(ctl_text_of(json_array_get(logins, at - 1), "name"), json_string_value(name)) > 0) {
             at--;
         }
         json_array_insert_new(logins, at,
@@ -108,7 +102,7 @@ static int list_print(const struct ctl_arguments *arguments, struct ctl_access *
         }
         json_t *bridge = json_array_get(bridges, json_array_size(bridges) - 1);
         json_array_append_new(
-            json_object_get(bridge, "senders"), json_pack("{s:s, s:b}", "name", text_of(login, "sender"),
+            json_object_get(bridge, "senders"), json_pack("{s:s, s:b}", "name", ctl_text_of(login, "sender"),
                                                     "up", json_is_true(json_object_get(login, "serves"))));
         if (up) {
             json_object_set_new(bridge, "up", json_true());
@@ -129,9 +123,10 @@ static int list_print(const struct ctl_arguments *arguments, struct ctl_access *
 static int device_remove(struct ctl_access *access, const json_t *login, const char *suffix, json_t *removed)
 {
     char path[256];
-    const char *sender = text_of(login, "sender");
-    (void)snprintf(path, sizeof path, "/v1/users/%s/devices/%s%s", sender, text_of(login, "name"), suffix);
-    json_array_append_new(removed, json_sprintf("%s/%s%s", sender, text_of(login, "name"), suffix));
+    const char *sender = ctl_text_of(login, "sender");
+    (void)snprintf(
+        path, sizeof path, "/v1/users/%s/devices/%s%s", sender, ctl_text_of(login, "name"), suffix);
+    json_array_append_new(removed, json_sprintf("%s/%s%s", sender, ctl_text_of(login, "name"), suffix));
     return ctl_call(access, "DELETE", path, NULL, NULL);
 }
 
@@ -145,7 +140,7 @@ static int devices_remove(
         if (ctl_text_is(login, "name", name) && json_is_true(json_object_get(login, "up"))) {
             return ctl_fail(CTL_REFUSED,
                 "%s is connected and carries the pages of %s; stop it first, or cut it off with --yes", name,
-                text_of(login, "sender"));
+                ctl_text_of(login, "sender"));
         }
     }
     json_t *removed = json_array();

@@ -156,11 +156,6 @@ struct selection {
     json_t *keys; /* An object with a member for each row, since searches overlap. */
 };
 
-static const char *row_text(const json_t *row, const char *member)
-{
-    return json_string_value(json_object_get(row, member));
-}
-
 /* Adds the open messages of a search, whose complete answer the caller then owns. Takes `query`. */
 static int selection_search(struct selection *selection, json_t *query, json_t **ret_answer)
 {
@@ -176,7 +171,7 @@ static int selection_search(struct selection *selection, json_t *query, json_t *
     for (size_t i = json_array_size(rows); i-- > 0;) {
         json_t *row = json_array_get(rows, i);
         char key[WP_UUID_TEXT_SIZE + WP_ADDRESS_SIZE];
-        snprintf(key, sizeof key, "%s%s", row_text(row, "id"), row_text(row, "to"));
+        snprintf(key, sizeof key, "%s%s", ctl_text_of(row, "id"), ctl_text_of(row, "to"));
         if (json_object_get(row, "open") && ctl_text_is(row, "lane", "stat") &&
             !json_object_get(selection->keys, key)) {
             json_object_set(selection->keys, key, json_true());
@@ -241,7 +236,7 @@ static int batch_close(struct selection *selection, size_t first, const char *re
     for (size_t i = first; i < first + ROWS_MAX && i < json_array_size(selection->rows); i++) {
         const json_t *row = json_array_get(selection->rows, i);
         json_array_append_new(
-            batch, json_pack("{s:s, s:s}", "id", row_text(row, "id"), "to", row_text(row, "to")));
+            batch, json_pack("{s:s, s:s}", "id", ctl_text_of(row, "id"), "to", ctl_text_of(row, "to")));
     }
     json_t *answer = NULL;
     int status = ctl_call(selection->access, "POST", "/v1/messages/close",

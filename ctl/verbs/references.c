@@ -22,12 +22,6 @@ struct search {
     bool incomplete;
 };
 
-static const char *text_of(const json_t *row, const char *member)
-{
-    const char *text = json_string_value(json_object_get(row, member));
-    return text ? text : "";
-}
-
 /* A new reference, or NULL. */
 static json_t *fetch(struct ctl_access *access, const char *path)
 {
@@ -97,8 +91,8 @@ static void covers_check(struct search *search, const char *kind, json_t *rows)
 {
     for (void *at = json_object_iter(rows); at; at = json_object_iter_next(rows, at)) {
         const json_t *row = json_object_iter_value(at);
-        reference_check(search, kind, json_object_iter_key(at), "cover", text_of(row, "cover"));
-        reference_check(search, kind, json_object_iter_key(at), "cover", text_of(row, "former_cover"));
+        reference_check(search, kind, json_object_iter_key(at), "cover", ctl_text_of(row, "cover"));
+        reference_check(search, kind, json_object_iter_key(at), "cover", ctl_text_of(row, "former_cover"));
     }
 }
 
@@ -111,11 +105,11 @@ static void roles_check(struct search *search, bool with_steps)
         const json_t *role = json_array_get(roles, i);
         const json_t *steps = json_object_get(role, "steps");
         if (!with_steps) {
-            reference_check(search, "role", text_of(role, "role"), "holder", text_of(role, "holder"));
+            reference_check(search, "role", ctl_text_of(role, "role"), "holder", ctl_text_of(role, "holder"));
         }
         for (size_t k = 0; with_steps && k < json_array_size(steps); k++) {
-            reference_check(
-                search, "role", text_of(role, "role"), "step", text_of(json_array_get(steps, k), "to"));
+            reference_check(search, "role", ctl_text_of(role, "role"), "step",
+                ctl_text_of(json_array_get(steps, k), "to"));
         }
     }
     json_decref(answer);
@@ -128,8 +122,8 @@ static void aliases_check(struct search *search)
     for (void *at = json_object_iter(aliases); at; at = json_object_iter_next(aliases, at)) {
         const json_t *row = json_object_iter_value(at);
         bool is_fallback = strcmp(json_object_iter_key(at), WP_ALIAS_FALLBACK) == 0;
-        reference_check(search, is_fallback ? "the fallback alias" : "alias", text_of(row, "alias"), "target",
-            text_of(row, "target"));
+        reference_check(search, is_fallback ? "the fallback alias" : "alias", ctl_text_of(row, "alias"),
+            "target", ctl_text_of(row, "target"));
     }
     json_decref(aliases);
 }
@@ -137,21 +131,15 @@ static void aliases_check(struct search *search)
 static void last_resort_check(struct search *search)
 {
     json_t *answer = fetch(search->access, "/v1/policies");
-    const json_t *policies = json_object_get(answer, "policies");
+    const char *last = ctl_policy_of(answer, "default_cover");
     search->incomplete |= !answer;
-    for (size_t i = 0; i < json_array_size(policies); i++) {
-        const json_t *policy = json_array_get(policies, i);
-        if (!ctl_text_is(policy, "policy", "default_cover")) {
-            continue;
-        }
-        if (is_only_rung(search, text_of(policy, "value"))) {
-            json_array_append_new(search->warnings,
-                json_sprintf("the last resort %s%s " CTL_RING_ONLY, text_of(policy, "value"), search->note));
-        } else if (is_lost(search, text_of(policy, "value"))) {
-            json_array_append_new(search->warnings,
-                json_sprintf("the policy default_cover is still %s%s, so a STAT has no last resort",
-                    text_of(policy, "value"), search->note));
-        }
+    if (is_only_rung(search, last)) {
+        json_array_append_new(
+            search->warnings, json_sprintf("the last resort %s%s " CTL_RING_ONLY, last, search->note));
+    } else if (is_lost(search, last)) {
+        json_array_append_new(search->warnings,
+            json_sprintf(
+                "the policy default_cover is still %s%s, so a STAT has no last resort", last, search->note));
     }
     json_decref(answer);
 }
@@ -257,7 +245,7 @@ static bool is_vacant(enum wp_address_kind kind, const json_t *answer)
     if (kind == WP_ADDRESS_TEAM) {
         return json_array_size(json_object_get(answer, "members")) == 0;
     }
-    return !text_of(answer, "holder")[0];
+    return !ctl_text_of(answer, "holder")[0];
 }
 
 void ctl_references_check_vacant(struct ctl_access *access, const char *address, json_t *warnings)

@@ -11,6 +11,7 @@
 #include "base/try.h"
 #include "ctl/access.h"
 #include "ctl/filter.h"
+#include "ctl/goal.h"
 
 /* The columns from FIRST_SHARE on are shares of a row's STATs. */
 static const struct ctl_column columns[] = {{"group", "GROUP"}, {"stats", "STATS"}, {"median", "MEDIAN"},
@@ -22,12 +23,6 @@ static const struct ctl_column columns[] = {{"group", "GROUP"}, {"stats", "STATS
 static long long number_of(const json_t *object, const char *key)
 {
     return json_integer_value(json_object_get(object, key));
-}
-
-static const char *text_of(const json_t *object, const char *key)
-{
-    const char *text = json_string_value(json_object_get(object, key));
-    return text ? text : "";
 }
 
 /* A date alone stands for the start of that day on the local clock, `days_later` days on. */
@@ -103,10 +98,10 @@ static json_t *wait_cell(const json_t *row, const char *key)
  * number or a date, and it needs neither quotes nor an encoding beyond ASCII. */
 static json_t *cells_pack(const json_t *row)
 {
-    const char *name = text_of(row, "name");
-    json_t *cells =
-        json_pack("{s:s++, s:I, s:o, s:o}", "group", text_of(row, "kind"), name[0] ? " " : "", name, "stats",
-            number_of(row, "stats"), "median", wait_cell(row, "median_ms"), "p90", wait_cell(row, "p90_ms"));
+    const char *name = ctl_text_of(row, "name");
+    json_t *cells = json_pack("{s:s++, s:I, s:o, s:o}", "group", ctl_text_of(row, "kind"), name[0] ? " " : "",
+        name, "stats", number_of(row, "stats"), "median", wait_cell(row, "median_ms"), "p90",
+        wait_cell(row, "p90_ms"));
     for (const struct ctl_column *column = FIRST_SHARE; column->key; column++) {
         json_object_set_new(cells, column->key, json_sprintf("%.1f%%", share_of(row, column->key)));
     }
@@ -152,7 +147,7 @@ static bool formats_add(json_t *report)
     for (size_t i = 0; i <= json_array_size(rows); i++) {
         const json_t *row = i == 0 ? json_object_get(report, "total") : json_array_get(rows, i - 1);
         json_t *cells = cells_pack(row);
-        fprintf(out, "%s,%s,%lld", text_of(cells, "group"), data, number_of(row, "stats"));
+        fprintf(out, "%s,%s,%lld", ctl_text_of(cells, "group"), data, number_of(row, "stats"));
         csv_wait_write(out, row, "median_ms");
         csv_wait_write(out, row, "p90_ms");
         for (const struct ctl_column *column = FIRST_SHARE; column->key; column++) {
@@ -172,7 +167,7 @@ static bool formats_add(json_t *report)
 
 static json_t *notes_pack(const json_t *report)
 {
-    const char *limit = text_of(report, "covered_limit");
+    const char *limit = ctl_text_of(report, "covered_limit");
     const char *why = "Older traces are deleted under the policy trace_keep_days.";
     if (strcmp(limit, "dropped") == 0) {
         why = "Older traces were dropped early: a shard was full, or trace_keep_days was lower.";
@@ -218,7 +213,7 @@ static int report_print(const struct ctl_arguments *arguments, json_t *report)
     if (arguments->json) {
         ctl_print_json(report);
     } else if (arguments->csv) {
-        fputs(text_of(report, "csv"), stdout);
+        fputs(ctl_text_of(report, "csv"), stdout);
     } else {
         table_print(report);
     }
