@@ -123,9 +123,24 @@ static unsigned text_append(char *text, bool is_html, GString *out)
     return 0;
 }
 
+/* mailx labels a body as binary if it has a CR, an escape or a byte outside ASCII. NULL if it is binary. */
+static char *mislabelled_decode(GMimePart *part)
+{
+    g_autofree char *text = wp_mail_part_decode(part);
+    size_t odd = 0;
+    for (const char *at = text; at && *at; at = g_utf8_next_char(at)) {
+        odd += (g_ascii_iscntrl(*at) && !strchr("\a\b\t\n\v\f\r\x1b", *at)) || g_utf8_get_char(at) == 0xfffd;
+    }
+    return text && odd * 32 < strlen(text) ? g_steal_pointer(&text) : NULL;
+}
+
 /* NOLINTNEXTLINE(misc-no-recursion) */
 unsigned wp_mail_body(GMimeObject *part, GString *out)
 {
+    if (out->len == 0 && GMIME_IS_PART(part) && has_type(part, "application", "octet-stream") &&
+        !g_mime_part_is_attachment(GMIME_PART(part)) && !g_mime_part_get_filename(GMIME_PART(part))) {
+        return text_append(mislabelled_decode(GMIME_PART(part)), false, out);
+    }
     if (!GMIME_IS_MULTIPART(part)) {
         bool is_html = has_type(part, "text", "html");
         if (!GMIME_IS_PART(part) || (!is_html && !has_type(part, "text", "plain")) ||

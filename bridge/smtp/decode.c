@@ -7,6 +7,7 @@
 #include "base/charset.h"
 
 #define CHARSET_SIZE 64
+#define META_SEARCH_SIZE 4096
 #define UNREADABLE "[unreadable text is not shown]"
 #define BASE64_DIGITS "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/"
 
@@ -98,6 +99,25 @@ static void base64_decode(GString *text)
     g_string_truncate(text, size);
 }
 
+/* The character set of a <meta> tag, for the caller to free; or NULL. Templates keep stale tags, so UTF-8
+ * overrides it, unless that is ISO 2022. A tag that can be read here is not in UTF-16. */
+static char *meta_charset_find(const GString *html)
+{
+    if (g_utf8_validate(html->str, -1, NULL) && !strstr(html->str, "\x1b$")) {
+        return NULL;
+    }
+    g_autofree char *head = g_ascii_strdown(html->str, (gssize)MIN(html->len, META_SEARCH_SIZE));
+    for (char *rest = head, *tag; (tag = strsep(&rest, ">"));) {
+        const char *at = strstr(tag, "<meta");
+        if (at && (at = strstr(at, "charset"))) {
+            at += strlen("charset");
+            at += strspn(at, " \t\r\n=\"'");
+            return g_str_has_prefix(at, "utf") ? NULL : g_strndup(at, strcspn(at, " \t\r\n\"';/"));
+        }
+    }
+    return NULL;
+}
+
 char *wp_mail_part_decode(GMimePart *part)
 {
     GMimeDataWrapper *content = g_mime_part_get_content(part);
@@ -117,8 +137,12 @@ char *wp_mail_part_decode(GMimePart *part)
     }
     char *text = NULL;
     if (bytes->len > 0 || encoding != GMIME_CONTENT_ENCODING_UUENCODE) { /* That skips what it cannot read. */
-        text = wp_mail_text_decode(wp_slice(bytes->str, bytes->len),
-            g_mime_object_get_content_type_parameter(GMIME_OBJECT(part), "charset"));
+        GMimeContentType *type = g_mime_object_get_content_type(GMIME_OBJECT(part));
+        g_autofree char *charset = g_strdup(g_mime_content_type_get_parameter(type, "charset"));
+        if (!charset && g_mime_content_type_is_type(type, "text", "html")) {
+            charset = meta_charset_find(bytes);
+        }
+        text = wp_mail_text_decode(wp_slice(bytes->str, bytes->len), charset);
     }
     g_string_free(bytes, TRUE);
     g_object_unref(stream);

@@ -26,7 +26,7 @@ static const struct tag_row {
     const char *names, *start, *end;
 } tags[] = {
     {block_tags, "\n", "\n"},
-    {" td th img textarea ", " ", " "},
+    {" td th img textarea button ", " ", " "},
     {" meter progress ", "[a gauge is not shown] ", ""},
     {" sup ", "^", ""},
     {struck_tags, STRUCK_MARK, "]"},
@@ -78,6 +78,7 @@ struct table {
 struct element {
     char name[NAME_SIZE_MAX + 1];
     unsigned style; /* What it is marked as, unless an outer element already is; or 0. */
+    unsigned layout;
     size_t text_at;
     struct list outer_list;
 };
@@ -251,13 +252,25 @@ static void element_open(struct html_reader *reader, const char *name, const cha
                       GPOINTER_TO_UINT(g_hash_table_lookup(reader->rules, name)) |
                       rules_match(reader, name, '.', attribute_find(at, end, "class")) |
                       rules_match(reader, name, '#', attribute_find(at, end, "id"));
-    styles |= face && g_ascii_strcasecmp(face, "symbol") == 0 ? WP_STYLE_SYMBOL : 0;
+    if (face) {
+        g_autofree char *font = g_strconcat("font-family:", face, NULL);
+        styles |= wp_style_read(font);
+    }
+    guint depth = reader->open->len;
+    if (depth > 0 &&
+        (g_array_index(reader->open, struct element, depth - 1).layout & WP_STYLE_CHILDREN_APART)) {
+        styles |= WP_STYLE_APART;
+    }
+    if (styles & WP_STYLE_APART) {
+        mark_put(reader->out, " ");
+    }
     if (strcmp(name, "sup") != 0 && (styles & WP_STYLE_RAISED)) {
         g_string_append(reader->out, "^");
     }
     GString *out = reader->out;
     /* mark_put may remove the last blank. */
     struct element element = {.text_at = out->len - (out->len > 0 && out->str[out->len - 1] == ' ')};
+    element.layout = styles & WP_STYLE_LAYOUT;
     g_strlcpy(element.name, name, sizeof element.name);
     struct table *table = &reader->tables[MIN(reader->table_depth, TABLE_DEPTH_MAX - 1)];
     if (strcmp(name, "table") == 0 && ++reader->table_depth < TABLE_DEPTH_MAX) {
@@ -273,13 +286,39 @@ static void element_open(struct html_reader *reader, const char *name, const cha
         reader->list = (struct list){name[0] == 'o', reversed != NULL, attribute_number(at, end, "start", 1)};
     }
     if (name_find(struck_tags, name, strlen(name)) < 0) {
-        element.style = styles & ~(unsigned)WP_STYLE_RAISED & ~reader->marked;
+        element.style = styles & ~(unsigned)(WP_STYLE_RAISED | WP_STYLE_LAYOUT) & ~reader->marked;
     }
     reader->marked |= element.style;
     g_array_append_val(reader->open, element);
 }
 
-/* In the font Symbol, "m" reads as "µ". Its bullets, which are not ASCII, need no mark. */
+/* Replaces the text from `start` on by the signs that the font Symbol shows. Word also writes them as U+F0xx.
+ */
+static void symbols_translate(GString *out, size_t start)
+{
+    static const uint_least16_t written[] = u"£³\u00ad¯®¬«¹»´¸", shown[] = u"≤≥↑↓→←↔≠≈×÷";
+    g_autofree char *text = g_utf8_make_valid(out->str + start, -1);
+    g_string_truncate(out, start);
+    for (const char *at = text; *at; at = g_utf8_next_char(at)) {
+        gunichar character = g_utf8_get_char(at);
+        character -= character >= 0xf020 && character <= 0xf0ff ? 0xf000 : 0;
+        for (size_t i = 0; written[i]; i++) {
+            character = character == written[i] ? shown[i] : character;
+        }
+        g_string_append_unichar(out, character);
+    }
+}
+
+static bool has_only(const char *text, const char *characters)
+{
+    while (*text && (g_unichar_isspace(g_utf8_get_char(text)) ||
+                        g_utf8_strchr(characters, -1, g_utf8_get_char(text)))) {
+        text = g_utf8_next_char(text);
+    }
+    return !*text;
+}
+
+/* In the font Symbol, "m" reads as "µ". Bullets, and what looks the same in other fonts, need no mark. */
 static const char *style_mark(unsigned style, const char *text)
 {
     if (style & WP_STYLE_STRUCK) {
@@ -288,7 +327,13 @@ static const char *style_mark(unsigned style, const char *text)
     if (style & WP_STYLE_HIDDEN) {
         return "[hidden: ";
     }
-    return g_ascii_isalpha(*text) ? "[in Greek letters: " : NULL;
+    if (style & WP_STYLE_DINGBATS) {
+        return has_only(text, "§\uf0a7") ? NULL : "[symbols, not shown correctly: ";
+    }
+    if (has_only(text, "·°±0123456789.,:;<=>+-/%()")) {
+        return NULL;
+    }
+    return g_ascii_isalpha(*text) ? "[in Greek letters: " : "[in the font Symbol: ";
 }
 
 /* Closes the open elements from `index` on, and marks the text of each that has a style. */
@@ -297,6 +342,9 @@ static void elements_close(struct html_reader *reader, guint index)
     GString *out = reader->out;
     for (guint i = reader->open->len; i > index; i--) {
         const struct element *element = &g_array_index(reader->open, struct element, i - 1);
+        if (element->style & WP_STYLE_SYMBOL) {
+            symbols_translate(out, MIN(element->text_at, out->len));
+        }
         size_t start = element->text_at, end = element->style ? out->len : start;
         while (end > start && g_ascii_isspace(out->str[end - 1])) {
             end--;
@@ -314,6 +362,9 @@ static void elements_close(struct html_reader *reader, guint index)
             reader->list = element->outer_list;
         } else if (name_find(" td th ", name, strlen(name)) >= 0 && reader->table_depth < TABLE_DEPTH_MAX) {
             cell_close(&reader->tables[reader->table_depth], out, out->str + MIN(element->text_at, out->len));
+        }
+        if (element->layout & WP_STYLE_APART) {
+            mark_put(out, " ");
         }
         reader->table_depth -= strcmp(name, "table") == 0;
         reader->marked &= ~element->style;

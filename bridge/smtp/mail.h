@@ -9,7 +9,7 @@
 
 struct wp_mail {
     struct wp_buffer text;    /* Fit for a page. */
-    struct wp_buffer content; /* What a repeat has in common with it: the text without the date. */
+    struct wp_buffer content; /* What a repeat has in common with it: the uncut text and the date. */
     struct wp_buffer id;      /* The Message-ID, if there is one. */
     unsigned dropped;         /* Attachments. */
     bool is_auto_reply;       /* Such as an out-of-office reply, even if it has no text. */

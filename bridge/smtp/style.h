@@ -5,7 +5,16 @@
 #include <glib.h>
 #include <stdbool.h>
 
-enum wp_style { WP_STYLE_STRUCK = 1, WP_STYLE_HIDDEN = 2, WP_STYLE_RAISED = 4, WP_STYLE_SYMBOL = 8 };
+enum wp_style {
+    WP_STYLE_STRUCK = 1,
+    WP_STYLE_HIDDEN = 2,
+    WP_STYLE_RAISED = 4,
+    WP_STYLE_SYMBOL = 8,
+    WP_STYLE_DINGBATS = 16,
+    WP_STYLE_APART = 32, /* There is space between the element and its neighbours. */
+    WP_STYLE_CHILDREN_APART = 64,
+    WP_STYLE_LAYOUT = WP_STYLE_APART | WP_STYLE_CHILDREN_APART,
+};
 
 /* The styles that some declarations set, as a mask. */
 unsigned wp_style_read(const char *declarations);

@@ -220,6 +220,16 @@ static struct wp_wctp_refusal reference_keep(
                                          text_add(key, reference->message_id)))) {
         return NO_MEMORY;
     }
+    /* A counter can restart, so a repeat also has the same time and transaction. Without those, the text
+     * alone counts, as at a bridge of 0.3.0. */
+    struct wp_buffer *content = &submission->content;
+    if ((reference->submitted[0] || reference->transaction_id[0]) &&
+        !(text_add(content, reference->submitted) && text_add(content, "\x1f") &&
+            text_add(content, reference->transaction_id) && text_add(content, "\x1f") &&
+            wp_buffer_append(content, submission->text.data, submission->text.size) == WP_OK)) {
+        return NO_MEMORY;
+    }
+    submission->page.repeat_content = wp_slice(content->data, content->size);
     submission->page.context = wp_slice(submission->context.data, submission->context.size);
     submission->page.repeat_key = wp_slice(key->data, key->size);
     submission->page.log_id = wp_text_slice(reference->message_id);
@@ -271,5 +281,6 @@ void wp_wctp_submission_free(struct wp_wctp_submission *submission)
 {
     wp_buffer_free(&submission->text);
     wp_buffer_free(&submission->key);
+    wp_buffer_free(&submission->content);
     wp_buffer_free(&submission->context);
 }

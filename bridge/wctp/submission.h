@@ -15,7 +15,7 @@ struct wp_wctp_submission {
     struct wp_bridge_page page; /* It borrows from the buffers and the document. */
     bool wants_status;          /* The sender expects to be told something later. */
     bool unanswerable;          /* It offers choices, and the recipient cannot accept it. */
-    struct wp_buffer text, key, context;
+    struct wp_buffer text, key, content, context;
 };
 
 /* The wctp-Originator or wctp-ClientOriginator, or NULL. */

@@ -54,8 +54,8 @@ def wctp(bridge, body, doctype=""):
     return ElementTree.fromstring(done.stdout)
 
 
-def submit(bridge, text, control, doctype=""):
-    body = f"""<wctp-SubmitRequest><wctp-SubmitHeader>
+def submit(bridge, text, control, doctype="", header=""):
+    body = f"""<wctp-SubmitRequest><wctp-SubmitHeader {header}>
         <wctp-Originator senderID="nurse-call" securityCode="{bridge.token}"/><wctp-MessageControl {control}/>
         <wctp-Recipient recipientID="4711"/></wctp-SubmitHeader><wctp-Payload><wctp-MCR>
         <wctp-MessageText>{text}</wctp-MessageText>{CHOICES}</wctp-MCR></wctp-Payload></wctp-SubmitRequest>"""
@@ -124,6 +124,15 @@ def test_statuses_go_to_the_configured_address_and_none_that_a_message_names(war
         assert select.select([named], [], [], 0)[0] == []
 
 
+def test_a_reused_message_id_pages_again(ward):
+    def call(hour, transaction, text="Bed 3 calls"):
+        return submit(ward.one, text, f'messageID="3" transactionID="{transaction}" allowResponse="false"',
+                      header=f'submitTimestamp="2026-01-31T{hour}:00:00"').find(".//wctp-Success").text
+
+    assert call(10, 1) == call(10, 1)
+    assert len({call(10, 1), call(12, 1), call(10, 2), call(10, 1, "Bed 4 calls")}) == 4
+
+
 def swaks(bridge, to, *words, check=0):
     port = bridge.endpoint("smtp")[1]
     return run(need_program("swaks"), "--config", "--server", "127.0.0.1", "--port", port,
@@ -134,6 +143,7 @@ def swaks(bridge, to, *words, check=0):
 def test_a_mail_from_a_listed_address_pages_each_recipient_once(ward):
     for bridge, body in ((ward.one, "Hb 6.1"), (ward.two, "Hb 6.1"), (ward.two, "Hb 9.9")):
         swaks(bridge, "4711+urgent@pager.example,alice@pager.example", "--pipeline",
+              "--h-Date", "Sat, 31 Jan 2026 08:00:00 +0100",
               "--h-Message-Id", "<1@lab>", "--h-Subject", "Result", "--body", body, "--attach", "a chart")
     wait_until(lambda: len(arrival(ward, "Result\nHb 9.9")) == 2, 60, "the last mail")
     rows = arrival(ward, "Result\nHb 6.1\n[1 attachment is not shown]\nSent: ")

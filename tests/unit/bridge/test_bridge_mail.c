@@ -109,6 +109,9 @@ static void inline_text_is_shown_and_the_rest_is_counted(void **state)
             "Fridge 2\n[1 attachment is not shown]"},
         {MULTIPART("alternative", "a") MULTIPART("mixed", "b") "\r\nK\r\n--b\r\n\r\n6\r\n--b--\r\n--a--\r\n",
             "K\n6"},
+        {"Content-Type: application/octet-stream\r\n\r\n9.5 °C", "9.5 °C"},
+        {"Content-Type: application/octet-stream\r\n\r\nxy\1z\2w", "[1 attachment is not shown]"},
+        {"Content-Type: application/octet-stream; name=log\r\n\r\n9", "[1 attachment is not shown]"},
         {"Content-Transfer-Encoding: uuencode\r\n\r\nK 6\r\n", "[1 attachment is not shown]"},
         {MULTIPART("alternative", "a") "\r\n \r\n--a\r\n" HTML "<b>rich</b>\r\n--a--\r\n", "rich"},
         {MULTIPART("mixed", "a") "Content-Disposition: attachment\r\n\r\nlog\r\n--a\r\n" MULTIPART(
@@ -135,6 +138,10 @@ static void html_keeps_its_values_apart(void **state)
         {HTML "&lt;&nbsp;&micro;&yuml;&euro;&le;&#181;&#xB5;&#150; &unknown; &#0; &#xd800; A&E",
             "< µÿ€≤µµ– &unknown; &#0; &#xd800; A&E"},
         {HTML "K <3 or >6, a <b and so on", "K <3 or >6, a <b and so on"},
+        {HTML "1<span style='display: block'>2</span>8.5", "1 2 8.5"},
+        {HTML "<p style=display:flex><b>2</b><b><i>8</i>.5</b>", "2 8.5"},
+        {HTML "<b style='margin:0 .5em'>2</b><b style='margin:0px;font-size:9pt'>8</b>.5", "2 8.5"},
+        {HTML "<style>p > .v {padding-left:4px}</style><p>2<b class=v>8.5</b>", "2 8.5"},
         {HTML "<pre>a  b\nc</pre>d  e", "a  b\nc\nd e"}};
     (void)state;
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
@@ -200,6 +207,10 @@ static void styles_and_images_leave_a_mark(void **state)
         {HTML "<a b=c=' >'>K", "K"},
         {HTML "<b style='font-family: Symbol'>&middot;</b> 5 <font face=Symbol>m</font>g",
             "· 5 [in Greek letters: m]g"},
+        {HTML "K <font face='Symbol,serif'>&shy;£&#xf0b3;</font>7", "K [in the font Symbol: ↑≤≥]7"},
+        {HTML "<font face=Symbol>5 m</font>g", "[in the font Symbol: 5 m]g"},
+        {HTML "<font face=Wingdings>§</font> CPR <b style='font-family:\"Wingdings 2\"'>P</b>",
+            "§ CPR [symbols, not shown correctly: P]"},
         {HTML "10<span style='vertical-align:super'>9</span>", "10^9"},
         {HTML "<img alt='K &gt; 6' src=a><img src=b><img src=b><img src=c alt=''><img src='cid:d'>",
             "[image: K > 6] [images are not shown]"},
@@ -218,6 +229,10 @@ static void labels_mean_what_windows_means_by_them(void **state)
         {CHARSET("ks_c_5601-1987") "4 \x8c\x63", "4 똠"}, {CHARSET("euc-kr") "4 \x8c\x63", "4 똠"},
         {CHARSET("Shift_JIS") "bed \x87\x40", "bed ①"}, {CHARSET("shift_jis") "1\x81\x60", "1〜"},
         {CHARSET("iso-2022-jp") "bed \x1b(I1\x1b(B", "bed ｱ"}, {CHARSET("iso-8859-8-i") "\xe3\xed", "דם"},
+        {HTML "<META charset='KOI8-R'>\xeb\xd2", "Кр"}, {HTML "<meta charset=koi8-r>µg", "µg"},
+        {HTML "<meta a><meta content='text/html; charset=koi8-r'>\xeb\xd2", "Кр"},
+        {HTML "<meta charset=utf-16>\xb5g", "µg"},
+        {"Content-Type: text/html; charset=iso-8859-1\r\n\r\n<meta charset=koi8-r>\xb5g", "µg"},
         {CHARSET("hz-gb-2312") "K 6", "K 6"},
         {CHARSET("utf-7") "+ALU-g µg", "[some characters are not shown correctly] +ALU-g µg"},
         {CHARSET("hz-gb-2312") "~{Q*~}", "[some characters are not shown correctly] ~{Q*~}"},
@@ -280,13 +295,16 @@ static void text_for_outlook_is_shown_once(void **state)
     pages_check(cases, sizeof cases / sizeof cases[0]);
 }
 
-static void a_repeat_may_differ_in_its_trace_and_date_but_not_in_its_text(void **state)
+static void a_repeat_may_differ_in_its_trace_but_not_in_its_date_or_text(void **state)
 {
     (void)state;
     text_of("Date: 1\r\n\r\nK 6.8");
     wp_buffer_append(&built, mail.content.data, mail.content.size);
-    text_of("Received: by a\r\nDate: 2\r\n\r\nK 6.8");
+    text_of("Received: by a\r\nDate: 1\r\n\r\nK 6.8");
     assert_true(
+        wp_slice_equal(wp_slice(built.data, built.size), wp_slice(mail.content.data, mail.content.size)));
+    text_of("Date: 2\r\n\r\nK 6.8");
+    assert_false(
         wp_slice_equal(wp_slice(built.data, built.size), wp_slice(mail.content.data, mail.content.size)));
     text_of("Date: 1\r\n\r\nK 6.9");
     assert_false(
@@ -338,7 +356,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(text_for_outlook_is_shown_once, set_up, tear_down),
         cmocka_unit_test_setup_teardown(html_keeps_its_values_apart, set_up, tear_down),
         cmocka_unit_test_setup_teardown(
-            a_repeat_may_differ_in_its_trace_and_date_but_not_in_its_text, set_up, tear_down),
+            a_repeat_may_differ_in_its_trace_but_not_in_its_date_or_text, set_up, tear_down),
         cmocka_unit_test_setup_teardown(a_long_text_is_cut_but_keeps_its_date, set_up, tear_down),
         cmocka_unit_test_setup_teardown(what_would_overwork_the_parser_is_refused, set_up, tear_down),
     };
