@@ -161,6 +161,13 @@ static void event_line_take(struct calendar *calendar, const char *line)
         ctl_words_key(line, calendar->expansion.schedule->ignored, key);
         calendar->event.is_leave |=
             ctl_words_absent(line) || ctl_words_any(line, "leaves") || ctl_words_away(key);
+        static const char *const tiers[] = {"backup", "back-up", "secondary", "second", "2nd", "third", "3rd",
+            "hintergrund", "hintergrunddienst"};
+        for (size_t i = 0; i < sizeof tiers / sizeof tiers[0]; i++) {
+            if (ctl_words_all(tiers[i], key)) {
+                calendar->event.tier = tiers[i];
+            }
+        }
     } else if (strcasecmp(line, "X-MICROSOFT-CDO-BUSYSTATUS:OOF") == 0) {
         calendar->event.is_out_of_office = true;
     } else if (is_listed(line, event_properties) ||

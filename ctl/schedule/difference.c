@@ -167,3 +167,39 @@ void ctl_schedule_keep_others(const json_t *old, json_t *request, const char *ow
         }
     }
 }
+
+/* Of a user's shifts that end together, the last one counts. */
+static const json_t *uncut_find(const json_t *uncut, const json_t *shift)
+{
+    for (size_t i = json_array_size(uncut); i > 0; i--) {
+        const json_t *row = json_array_get(uncut, i - 1);
+        if (time_of(row, "until_ms") == time_of(shift, "until_ms") &&
+            strcmp(user_of(row), user_of(shift)) == 0) {
+            return row;
+        }
+    }
+    return NULL;
+}
+
+void ctl_schedule_order_begun(json_t *request, const json_t *uncut)
+{
+    json_t *shifts = json_object_get(request, "shifts");
+    json_int_t from_ms = time_of(request, "from_ms");
+    for (size_t i = 1;
+        i < json_array_size(shifts) && time_of(json_array_get(shifts, i), "from_ms") == from_ms; i++) {
+        const json_t *own = uncut_find(uncut, json_array_get(shifts, i));
+        for (size_t at = i, j = i; own && j-- > 0;) {
+            const json_t *other = uncut_find(uncut, json_array_get(shifts, j));
+            if (!other) {
+                continue;
+            }
+            if (!precedes(own, other)) {
+                break;
+            }
+            json_t *moved = json_incref(json_array_get(shifts, at));
+            json_array_set(shifts, at, json_array_get(shifts, j));
+            json_array_set_new(shifts, j, moved);
+            at = j;
+        }
+    }
+}

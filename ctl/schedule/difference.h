@@ -18,4 +18,7 @@ json_t *ctl_schedule_difference(
 /* Adds to a request with the shifts of `owner` those of everybody else in its window. */
 void ctl_schedule_keep_others(const json_t *old, json_t *request, const char *owner);
 
+/* Orders the shifts of a request that have begun by their true starts, as far as `uncut` has those shifts. */
+void ctl_schedule_order_begun(json_t *request, const json_t *uncut);
+
 #endif

@@ -402,9 +402,11 @@ static const char *declined_find(const struct series *series, icalcomponent *com
 static void person_read(struct series *series, const struct ctl_event *event)
 {
     icalcomponent *component = event->component;
+    const char *tier = event->tier;
     if (event->series && !icalcomponent_get_summary(component) &&
         !property_of(component, ICAL_ATTENDEE_PROPERTY)) {
         component = event->series->component;
+        tier = tier ? tier : event->series->tier;
     }
     const char *summary = icalcomponent_get_summary(component);
     (void)snprintf(series->person, sizeof series->person, "%s", summary ? summary : "");
@@ -414,6 +416,11 @@ static void person_read(struct series *series, const struct ctl_event *event)
         (event->is_out_of_office && ctl_people_is_name(series->expansion->schedule, series->person))) {
         size_t size = strlen(series->person);
         (void)snprintf(series->person + size, sizeof series->person - size, " (leave)");
+    }
+    /* As in a summary, such a word gives no shift unless the role's name has it. */
+    if (tier) {
+        size_t size = strlen(series->person);
+        (void)snprintf(series->person + size, sizeof series->person - size, " (%s)", tier);
     }
     attendee_read(series, component);
     series->cancelled =
@@ -491,9 +498,14 @@ static void series_expand(struct series *series, const struct ctl_event *event)
         valid = occurrence_exclude(series, property_of(at->component, ICAL_RECURRENCEID_PROPERTY));
     }
     series->remarks->line = event->line;
+    struct ctl_schedule *schedule = series->expansion->schedule;
+    uint32_t first = schedule->count;
     (void)(valid && occurrence_take(series->start.local_s, series) && recurs &&
            properties_apply(series, ICAL_RDATE_PROPERTY, date_add) &&
            properties_apply(series, ICAL_RRULE_PROPERTY, rule_add));
+    for (uint32_t i = first; i < schedule->count; i++) {
+        schedule->shifts[i].recurs = recurs;
+    }
 }
 
 void ctl_event_expand(struct ctl_expansion *expansion, const struct ctl_event *event)

@@ -9,6 +9,7 @@
 struct ctl_event {
     icalcomponent *component;
     unsigned line;
+    const char *tier;                /* A word like "backup" in its category, or NULL. Static. */
     bool is_leave, is_out_of_office; /* By its category, and by Outlook's mark. */
     const struct ctl_event *series;  /* With a RECURRENCE-ID: the event of which it replaces an occurrence. */
     /* A series leads to the first such event, and each of those to the next. */

@@ -60,6 +60,7 @@ void ctl_schedule_add(
     } else {
         struct ctl_shift *shift = &schedule->shifts[schedule->count++];
         *shift = (struct ctl_shift){.from_s = from_s, .until_s = until_s, .line = schedule->remarks.line};
+        shift->start_s = from_s;
         shift->is_all_day = until_s - from_s >= CTL_DAY_S - 3600;
         shift->is_night = shift->is_all_day && ctl_words_any(person, CTL_NIGHT_WORDS " late evening");
         (void)snprintf(shift->person, sizeof shift->person, "%s", person);
@@ -68,13 +69,15 @@ void ctl_schedule_add(
     }
 }
 
-/* Of shifts that start together, the shorter one holds, and then the one further down. */
+/* Of shifts that start together, the shorter one holds, then one that is not of a series, and then the one
+ * further down. */
 static int shift_compare(const void *a, const void *b)
 {
     const struct ctl_shift *x = a;
     const struct ctl_shift *y = b;
     int64_t difference = x->from_s != y->from_s     ? x->from_s - y->from_s
                          : x->until_s != y->until_s ? y->until_s - x->until_s
+                         : x->recurs != y->recurs   ? y->recurs - x->recurs
                                                     : (int64_t)x->line - y->line;
     return (difference > 0) - (difference < 0);
 }

@@ -9,7 +9,9 @@
 
 struct ctl_shift {
     int64_t from_s, until_s;
+    int64_t start_s; /* `from_s` before it is cut to the time of interest. */
     unsigned line;
+    bool recurs;
     bool is_all_day, is_night;              /* The latter: all day, with a word like "night". */
     char person[WP_PROFILE_TEXT_MAX + 1];   /* As written, until people.h makes it a username. */
     char attendee[WP_PROFILE_TEXT_MAX + 1]; /* Of a calendar's event that has exactly one. */

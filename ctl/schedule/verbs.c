@@ -30,6 +30,8 @@ struct import {
     bool is_feed;
     struct ctl_access *access;
     json_t *users;
+    json_t
+        *begun; /* By role: the current shifts of the personal feeds read so far, with their true starts. */
 };
 
 /* A duration after `start_s`, or a time, which without an offset is in the schedule's zone, or else this
@@ -166,6 +168,47 @@ static void report_print(const struct ctl_zone *zone, const json_t *report)
         json_array_size(json_object_get(report, "overlaps")));
 }
 
+/* Adds a personal feed's current shifts to those of its role, and returns them all, borrowed. */
+static const json_t *begun_add(json_t *begun, const struct ctl_schedule *schedule)
+{
+    if (!json_object_get(begun, schedule->role)) {
+        json_object_set_new(begun, schedule->role, json_array());
+    }
+    json_t *rows = json_object_get(begun, schedule->role);
+    for (uint32_t i = 0; i < schedule->count && schedule->shifts[i].start_s <= schedule->from_s; i++) {
+        const struct ctl_shift *shift = &schedule->shifts[i];
+        json_array_append_new(
+            rows, json_pack("{s:s, s:I, s:I}", "user", shift->person, "from_ms",
+                      (json_int_t)shift->start_s * 1000, "until_ms", (json_int_t)shift->until_s * 1000));
+    }
+    return rows;
+}
+
+/* A shift before a feed's first entry was deleted from it, or is of an earlier rota, and nothing records
+ * which. It is taken for deleted only if the stored schedule has not begun, and starts shortly before the
+ * feed. */
+static void earlier_shifts_check(struct ctl_schedule *schedule)
+{
+    for (size_t i = 0; i < json_array_size(schedule->stored); i++) {
+        const json_t *shift = json_array_get(schedule->stored, i);
+        int64_t start_s = number_of(shift, "from_ms") / 1000;
+        if (start_s <= schedule->from_s || start_s >= schedule->first_s) {
+            continue;
+        }
+        if (i == 0 && (schedule->first_s - start_s) * 1000 < LOSS_ALLOWED_MS) {
+            schedule->first_s = start_s;
+            return;
+        }
+        char start[CTL_ZONE_TEXT_SIZE];
+        schedule->remarks.line = 0;
+        ctl_csv_warning(&schedule->remarks,
+            "keeping the shifts before its first entry, such as that of %s from %s; to remove them, import "
+            "it once with role schedule --from now",
+            user_of(shift, "user"), ctl_zone_format(&schedule->zone, start_s, start));
+        return;
+    }
+}
+
 /* The window is what the rota covers. A feed also answers for everything after that: otherwise a last shift
  * that is deleted from it would stay. A personal calendar answers for all of its owner's coming shifts. */
 static json_t *request_make(
@@ -186,6 +229,9 @@ static json_t *request_make(
         "{s:I, s:I, s:o}", "from_ms", from_ms, "until_ms", until_ms, "shifts", shifts_pack(schedule));
     if (request && schedule->owner) {
         ctl_schedule_keep_others(old, request, schedule->owner);
+        if (import->is_feed) {
+            ctl_schedule_order_begun(request, begun_add(import->begun, schedule));
+        }
     }
     return request;
 }
@@ -233,13 +279,13 @@ static bool loses_most(const struct ctl_schedule *schedule, const json_t *report
 }
 
 /* A personal feed's new shift may lie hidden under one that another feed is about to give up. */
-static bool has_changed(const struct ctl_schedule *schedule, const json_t *request)
+static bool has_changed(const struct ctl_schedule *schedule, const json_t *request, const json_t *report)
 {
     json_t *own =
         ctl_schedule_difference(schedule->stored, request, schedule->from_s * 1000, schedule->owner);
     bool changed = !own || json_array_size(json_object_get(own, "changes")) > 0;
     json_decref(own);
-    return changed;
+    return changed || json_array_size(json_object_get(report, "changes")) > 0;
 }
 
 /* Imports one rota. Prints the report, or with --json appends it to `reports`. */
@@ -269,6 +315,9 @@ static int import_run(const struct import *import, const char *name, json_t *rep
     json_t *request = NULL;
     json_t *report = NULL;
     if (!status && !schedule.remarks.problems) {
+        if (import->is_feed && !schedule.owner) {
+            earlier_shifts_check(&schedule);
+        }
         request = request_make(import, &schedule, json_object_get(role, "shifts"));
         report = request ? report_make(import, &schedule, role, request) : NULL;
         status = report ? CTL_OK : ctl_fail(CTL_TEMPORARY, "out of memory");
@@ -282,7 +331,7 @@ static int import_run(const struct import *import, const char *name, json_t *rep
     int verdict = ctl_schedule_free(&schedule, import->source.name);
     status = status ? status : verdict;
     /* A feed that has not changed leaves no record in the audit log. */
-    if (!status && !arguments->dry_run && (!import->is_feed || has_changed(&schedule, request))) {
+    if (!status && !arguments->dry_run && (!import->is_feed || has_changed(&schedule, request, report))) {
         (void)snprintf(path, sizeof path, "/v1/roles/%.64s/shifts", name);
         status = ctl_call(import->access, "POST", path, json_incref(request), NULL);
     }
@@ -319,6 +368,7 @@ static void import_close(struct import *import)
         printf("This was a dry run; nothing was changed.\n");
     }
     json_decref(import->users);
+    json_decref(import->begun);
     if (import->access) {
         ctl_access_close(&import->access);
     }
@@ -413,7 +463,7 @@ static int outcome_report(const struct ctl_arguments *arguments, const char *res
 static int role_sync(const struct ctl_arguments *arguments)
 {
     const char *folder = arguments->config ? arguments->config : FEEDS_PATH;
-    struct import import = {.arguments = *arguments, .is_feed = true};
+    struct import import = {.arguments = *arguments, .is_feed = true, .begun = json_object()};
     json_t *reports = json_array();
     json_t *failed = json_array();
     glob_t files = {0};

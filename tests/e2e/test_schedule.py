@@ -287,6 +287,31 @@ def test_personal_feeds_share_a_role(role, pair, feeds):
     assert "remove one of them" in feeds(role.name, calendar((0, 1, omar)), check=REFUSED).stderr
 
 
+def test_the_later_start_holds_whichever_personal_feed_is_read_first(role, pair, feeds):
+    for cover, week in pair, pair[::-1]:
+        feeds(f"{role.name}@{cover}", calendar((-11, 1, "On call")))
+        feeds(f"{role.name}@{week}", calendar((-13, 2, "On call")))
+        assert role.timeline() == [(-1, 1, cover), (1, 2, week)]
+        assert feeds(f"{role.name}@{week}", calendar((-13, 2, "On call"))).stdout.count("changes: 0") == 2
+
+
+def test_a_single_event_covers_a_series_in_any_order(role, pair):
+    entries = [(1, 2, pair[1]), (0, 1, pair[0], "RRULE:FREQ=DAILY;COUNT=2")]
+    for rota in entries, entries[::-1]:
+        role.load(calendar(*rota))
+        assert role.timeline() == [(0, 1, pair[0]), (1, 2, pair[1])]
+
+
+def test_a_feed_removes_its_deleted_first_shift_but_no_running_rota(role, pair, feeds):
+    omar, priya = pair
+    feeds(role.name, calendar((0, 1, omar), (1, 2, priya)))
+    feeds(role.name, calendar((1, 2, priya)))
+    assert role.timeline() == [(1, 2, priya)]
+    role.load(table((-11, 0, priya), (0, 1, omar)))
+    assert f"such as that of {omar}" in feeds(role.name, calendar((1, 2, priya))).stderr
+    assert role.timeline() == [(-1, 0, priya), (0, 1, omar), (1, 2, priya)]
+
+
 def test_a_swap_between_personal_feeds_takes_one_run(role, pair, feeds):
     omar, priya = pair
     shift = calendar((0, 1, "On call"))

@@ -67,6 +67,11 @@ static void test_the_second_on_call_is_not_the_first(void **state)
     assert_true(gives_shift(EVENT("Week 2: Priya Nair"), ""));
     assert_true(gives_shift(EVENT("Call 4/1: Priya Nair (9:00 - 5:00)"), ""));
     assert_true(gives_shift(EVENT("Call 2: Priya Nair"), "2"));
+    assert_true(gives_shift(CATEGORY("Backup"), "backup"));
+    assert_true(gives_shift(CATEGORY("Follow-up"), ""));
+    assert_false(gives_shift(CATEGORY("Backup"), ""));
+    assert_false(gives_shift(CATEGORY("Back up"), ""));
+    assert_false(gives_shift(CATEGORY("ICU,2nd on call"), ""));
     assert_false(gives_shift(EVENT("Call 2: Priya Nair"), ""));
     assert_false(gives_shift(EVENT("Priya Nair (on-call #3)"), ""));
     assert_false(gives_shift(EVENT("2. Dienst: Priya Nair"), ""));
