@@ -30,8 +30,7 @@ struct import {
     bool is_feed;
     struct ctl_access *access;
     json_t *users;
-    json_t
-        *begun; /* By role: the current shifts of the personal feeds read so far, with their true starts. */
+    json_t *begun; /* By role: the running shifts of the personal feeds so far, with their true starts. */
 };
 
 /* A duration after `start_s`, or a time, which without an offset is in the schedule's zone, or else this
@@ -185,8 +184,7 @@ static const json_t *begun_add(json_t *begun, const struct ctl_schedule *schedul
 }
 
 /* A shift before a feed's first entry was deleted from it, or is of an earlier rota, and nothing records
- * which. It is taken for deleted only if the stored schedule has not begun, and starts shortly before the
- * feed. */
+ * which. Removing it could leave the role vacant. */
 static void earlier_shifts_check(struct ctl_schedule *schedule)
 {
     for (size_t i = 0; i < json_array_size(schedule->stored); i++) {
@@ -194,10 +192,6 @@ static void earlier_shifts_check(struct ctl_schedule *schedule)
         int64_t start_s = number_of(shift, "from_ms") / 1000;
         if (start_s <= schedule->from_s || start_s >= schedule->first_s) {
             continue;
-        }
-        if (i == 0 && (schedule->first_s - start_s) * 1000 < LOSS_ALLOWED_MS) {
-            schedule->first_s = start_s;
-            return;
         }
         char start[CTL_ZONE_TEXT_SIZE];
         schedule->remarks.line = 0;

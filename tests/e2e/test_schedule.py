@@ -302,14 +302,11 @@ def test_a_single_event_covers_a_series_in_any_order(role, pair):
         assert role.timeline() == [(0, 1, pair[0]), (1, 2, pair[1])]
 
 
-def test_a_feed_removes_its_deleted_first_shift_but_no_running_rota(role, pair, feeds):
+def test_a_feed_keeps_the_shifts_before_its_first_entry_and_warns(role, pair, feeds):
     omar, priya = pair
-    feeds(role.name, calendar((0, 1, omar), (1, 2, priya)))
-    feeds(role.name, calendar((1, 2, priya)))
-    assert role.timeline() == [(1, 2, priya)]
-    role.load(table((-11, 0, priya), (0, 1, omar)))
+    role.load(table((0, 1, omar)))
     assert f"such as that of {omar}" in feeds(role.name, calendar((1, 2, priya))).stderr
-    assert role.timeline() == [(-1, 0, priya), (0, 1, omar), (1, 2, priya)]
+    assert role.timeline() == [(0, 1, omar), (1, 2, priya)]
 
 
 def test_a_swap_between_personal_feeds_takes_one_run(role, pair, feeds):
