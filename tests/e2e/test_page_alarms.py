@@ -1,6 +1,7 @@
 """What an operator without Prometheus learns of pages that go wrong, and how a flood of them is closed."""
 import json
 import re
+import time
 
 import pytest
 
@@ -51,6 +52,7 @@ def test_lost_pages_are_logged_once_and_a_flood_is_bounded_and_closed(make_playg
     assert (line["level"], line["default_cover"]) == ("error", "%switchboard")
     wait_until(lambda: total(cluster, "last_resort_lost") == 1)
 
+    began = time.monotonic()
     with Device(cluster.endpoint(), *lab) as device:
         first, second = send(device, "team/ward/stat"), send(device, "role/cardio/stat")
         send(device, "role/cardio/urgent")
@@ -69,7 +71,8 @@ def test_lost_pages_are_logged_once_and_a_flood_is_bounded_and_closed(make_playg
                 device.submit(None, "CANARY occlusion", topic="wp/v1/team/ward/stat")
             assert [device.wait(PUBACK).code for _ in range(20)] == [0] * 20
     wait_until(lambda: total(cluster, "stat_deadlines_missed_total") == FLOOD + 2, 60, "the flood is overdue")
-    assert len(logged(cluster, "stat_overdue")) <= 22
+    # The limit is for each minute, and a slow machine may need more than one.
+    assert len(logged(cluster, "stat_overdue")) <= 22 * (1 + (time.monotonic() - began) // 60)
     wait_until(lambda: FLOOD < total(cluster, "trace_records_open") <= total(cluster, "trace_records"))
     wait_until(lambda: total(cluster, "last_resort_lost") == 0)
     # Only a change of the meta group's leader makes a second router log it.

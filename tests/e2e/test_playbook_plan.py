@@ -94,7 +94,9 @@ def test_a_stale_or_foreign_directory_is_refused(tmp_path):
 
 def test_a_dead_router_stops_restarts_but_not_its_replacement(tmp_path):
     site = Site(tmp_path)
-    assert "router-1: restart" in site.plan() and "router-1: restart" not in site.plan(down="router-3")
+    assert "router-1: restart" in site.plan()
+    steps = site.plan(down="router-3")
+    assert "gateway-1: restart" in steps and "router-1: restart" not in steps
     site.init(FIRST.replace("router-3", "router-4"))
     steps = site.plan(down="router-3 gateway-2", remove="router-3")
     assert steps.index("admit router-4") < steps.index("node replace router-3") < steps.index("restart")
@@ -126,7 +128,8 @@ def test_an_emptied_cluster_gets_no_users_before_its_restore(tmp_path):
 
 def test_a_last_resort_is_set_but_not_replaced(tmp_path):
     site = Site(tmp_path)
-    assert "last resort" not in site.plan()
+    steps = site.plan()
+    assert "router-1: install" in steps and "last resort" not in steps
     site.last_resort = "none"
     assert "make #desk the last resort" in site.plan()
 

@@ -69,7 +69,7 @@ def test_a_redirect_is_not_followed(peers, protocol, transport):
     peers.sipp("silent", port=29080)
     sipp = peers.sipp("redirect", protocol)
     assert events(peers, transport=transport) == ["failed status 302"]
-    sipp.wait(PATIENCE_S)
+    sipp.wait(PATIENCE_S)  # Over TCP it reports a failure, because the caller closes during its pause.
     assert "INVITE sip:4711@" in peers.log(f"sipp-{PBX_PORT}-messages")
     assert "INVITE sip:4712@" not in peers.log(f"sipp-{PBX_PORT}-messages")
     assert "INVITE" not in peers.log("sipp-29080-messages")
