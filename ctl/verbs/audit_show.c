@@ -94,6 +94,9 @@ static const struct wording {
     {"POST /v1/users", "rules", 2, "user limit"},
     {"POST /v1/users", "watch", 2, "user watch"},
     {"POST /v1/aliases", NULL, 0, "alias change"},
+    {"POST /v1/rings", NULL, 0, "ring change"},
+    {"POST /v1/rings", "test", 1, "ring test"},
+    {"POST /v1/report", NULL, 0, "report"},
     {"POST /v1/users", "deactivate", 2, "user deactivate"},
     {"POST /v1/users", "reuse", 2, "user reuse"},
     {"POST /v1/users", "cover", 2, "user cover"},
@@ -136,6 +139,7 @@ static const struct wording {
     {"POST /v1/directory", "status", 1, "directory status"},
     {"POST /v1/schedules", "status", 1, "role sync status"},
     {"POST /v1/messages", "close", 2, "message close"},
+    {"POST /v1/messages", "close", 1, "message close"},
     {"POST /v1/issuers", "revoke", 1, "ca revoke"},
     {"enrol", NULL, 2, "enrol"},
 };

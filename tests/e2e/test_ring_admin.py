@@ -90,6 +90,7 @@ def test_targets_are_set_listed_and_removed(site, unique):
     assert targets(site, ann) == ("+447700900123", "pager:4711")
     assert [row["address"] for row in site.ctl_json("ring", "list")["rings"]] == [f"#{desk}", f"%{role}", ann]
     assert "900123" not in site.ctl("audit", "search", "--object", ann).stdout
+    assert ("ring change", ann) in {(row["what"], row["of"]) for row in site.ctl_json("audit", "show")}
 
     site.ctl("ring", "set", ann, "--call", "none")
     assert targets(site, ann) == (None, "pager:4711")
