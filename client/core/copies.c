@@ -100,7 +100,7 @@ static void copy_queue(
     outgoing.alone = true;
     outgoing.replay = order->is_replay;
     outgoing.passes = row->key;
-    letter.written_ms = message->written_ms ? message->written_ms : message->time_ms;
+    letter.written_ms = wp_message_written_ms(message);
     letter.time_corrected = true;
     if (wp_outbox_add(core, &outgoing, &letter) != WP_OK) {
         return;
@@ -418,6 +418,10 @@ static void copy_recall(
     letter.read = &copy->id;
     letter.without = &copy->person; /* If the copy never came, no marker stands for it. */
     letter.n_read = letter.n_without = 1;
+    Wp__Thread thread = WP__THREAD__INIT;
+    if (!withdrawn && !message->recall) { /* Only a forward has ended, and another may stand. */
+        letter.thread = &thread;
+    }
     if (withdrawn) {
         letter.answer = &answer;
         if (withdrawn->kind == WP__HOME_NOTICE__KIND__CANCELLED) {
@@ -444,6 +448,18 @@ void wp_copies_recall(struct wp_core *core, Wp__HomeMessage *message)
     for (size_t i = 0; i < message->n_copies; i++) {
         if (!message->copies[i]->recalled) {
             copy_recall(core, message, message->copies[i], withdrawn);
+        }
+    }
+}
+
+void wp_copies_recall_repeat(struct wp_core *core, const Wp__HomeMessage *message)
+{
+    const Wp__HomeNotice *withdrawn = message->stat ? message->stat->withdrawn : NULL;
+    for (size_t i = 0; i < message->n_copies; i++) {
+        Wp__HomeCopy copy = *message->copies[i];
+        if (copy.recalled) {
+            copy.reported = false; /* The cluster's record of the reader went with the page. */
+            copy_recall(core, message, &copy, withdrawn);
         }
     }
 }

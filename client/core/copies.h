@@ -32,6 +32,8 @@ int wp_copy_fill(struct wp_core *core, const Wp__HomeOutgoing *outgoing, bool fo
 
 /* Takes back the copies of a message that has been withdrawn. The caller saves `message`. */
 void wp_copies_recall(struct wp_core *core, Wp__HomeMessage *message);
+/* Repeats the recalls of its copies, because the cluster may have lost them. */
+void wp_copies_recall_repeat(struct wp_core *core, const Wp__HomeMessage *message);
 /* Takes back those that were sent with the reply `key`, as far as its forward is void. */
 void wp_copies_recall_forward(
     struct wp_core *core, const struct wp_thread *thread, int64_t key, const Wp__HomeMessage *reply);

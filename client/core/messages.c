@@ -270,7 +270,7 @@ int wp_message_recall_note(struct wp_core *core, struct wp_row *row, const Wp__H
     return error ? error : recall_due(core, row->key);
 }
 
-static Wp__RecallOutcome recall_outcome(const struct wp_row *row, const Wp__HomeMessage *message)
+Wp__RecallOutcome wp_message_recall_outcome(const struct wp_row *row, const Wp__HomeMessage *message)
 {
     bool answered = message->stat && (message->stat->acknowledged_here || message->stat->declined_ms);
     bool shown = row->state == WP__HOME_STATE__HOME_SEEN || message->offered || message->exposed;
@@ -291,7 +291,7 @@ int wp_message_erase(struct wp_core *core, struct wp_row *row, Wp__HomeMessage *
     wp__home_recall__init(recall);
     recall->time_ms = time_ms;
     if (!message->mine) {
-        recall->outcome = recall_outcome(row, message);
+        recall->outcome = wp_message_recall_outcome(row, message);
         row->state = WP__HOME_STATE__HOME_SEEN;
         message->sealing = WP__SEALING__DEVICE; /* No later copy replaces the marker. */
         message->lost = message->unrecorded = false;

@@ -30,6 +30,8 @@ int wp_message_change(
     struct wp_core *core, struct wp_row *row, const Wp__HomeMessage *message, struct wp_slice text);
 /* The same for a change that must make no sound. Its event says `quiet`. */
 int wp_message_change_quietly(struct wp_core *core, struct wp_row *row, const Wp__HomeMessage *message);
+/* What a recall of an incoming message would report now. */
+Wp__RecallOutcome wp_message_recall_outcome(const struct wp_row *row, const Wp__HomeMessage *message);
 /* Deletes the text and the photo of a recalled message, and sets `message->recall`. It sends no event. */
 int wp_message_erase(struct wp_core *core, struct wp_row *row, Wp__HomeMessage *message, uint64_t time_ms);
 /* Saves a message that this device recalls, and leaves the event to wp_recall_turn. */

@@ -173,8 +173,34 @@ bool wp_passed_take(struct wp_core *core, const Wp__Passed *passed, const Wp__Ho
     return true;
 }
 
-/* Somebody other than `passer` whose forward of the message's thread to this user stands, or NULL. */
-static char *forwarder_find(struct wp_core *core, int64_t key, Wp__HomeMessage *message, const char *passer)
+static bool has_passed(const Wp__HomeMessage *message, const char *person)
+{
+    return strcmp(message->passed_by, person) == 0 ||
+           wp_names_have(message->also_passed_by, message->n_also_passed_by, person);
+}
+
+static void passer_remove(Wp__HomeMessage *message, const char *passer)
+{
+    for (size_t i = message->n_also_passed_by; i-- > 0;) {
+        if (strcmp(message->also_passed_by[i], passer) == 0) {
+            message->also_passed_by[i] = message->also_passed_by[--message->n_also_passed_by];
+        }
+    }
+}
+
+/* Keeps the present passer among the others, in the place of `next`. */
+static void passers_swap(Wp__HomeMessage *message, const char *next)
+{
+    for (size_t i = 0; i < message->n_also_passed_by; i++) {
+        if (strcmp(message->also_passed_by[i], next) == 0) {
+            message->also_passed_by[i] = message->passed_by;
+        }
+    }
+}
+
+/* Somebody other than `except` who has passed the message on, and whose forward to this user stands, or NULL.
+ */
+static char *forwarder_find(struct wp_core *core, int64_t key, Wp__HomeMessage *message, const char *except)
 {
     struct wp_thread thread;
     wp_thread_load(core, key, message, &thread);
@@ -183,7 +209,7 @@ static char *forwarder_find(struct wp_core *core, int64_t key, Wp__HomeMessage *
         Wp__HomeMessage *reply;
         if (wp_message_get(core, thread.keys[i], &row, &reply) == WP_OK && !reply->recall &&
             !reply->passed_by[0] && wp_message_introduces(reply, core->identity.user) &&
-            strcmp(reply->from, passer) != 0) {
+            has_passed(message, reply->from) && strcmp(reply->from, except) != 0) {
             return reply->from;
         }
     }
@@ -195,12 +221,25 @@ void wp_passed_recall(struct wp_core *core, const Wp__Letter *letter, const char
 {
     /* The cluster itself tells a person whom it has rung. */
     bool has_rung = message->stat && message->stat->n_ids > 0;
-    if (message->recall || has_rung || strcmp(message->passed_by, passer) != 0) {
+    if (message->recall || has_rung) {
         return;
     }
-    /* It stays if somebody else has forwarded the same text. They then vouch for it. */
-    char *other = letter->answer ? NULL : forwarder_find(core, row->key, message, passer);
-    if (other && wp_names_have(message->also_passed_by, message->n_also_passed_by, other)) {
+    /* A recall with `thread` ends only one forward, and may come after the passer's next. */
+    const char *except = "";
+    if (!letter->thread) {
+        except = passer;
+        passer_remove(message, passer);
+    }
+    if (strcmp(message->passed_by, passer) != 0) {
+        wp_row_save(core, WP_TABLE_MESSAGES, row, &message->base, wp_slice(NULL, 0));
+        return;
+    }
+    /* It stays if another forward has brought the same text. Its writer then vouches for it. */
+    char *other = letter->answer ? NULL : forwarder_find(core, row->key, message, except);
+    if (other) {
+        if (letter->thread) {
+            passers_swap(message, other);
+        }
         message->passed_by = other;
         wp_message_change(core, row, message, wp_slice(NULL, 0));
         return;
@@ -232,4 +271,48 @@ void wp_passed_recall(struct wp_core *core, const Wp__Letter *letter, const char
     message->stat->withdrawn = &withdrawn;
     wp_stat_save(core, row, message);
     message->stat->withdrawn = NULL;
+}
+
+static void forwarded_recall(struct wp_core *core, const Wp__Letter *letter, const char *passer, int64_t key,
+    struct wp_forward_recall *result)
+{
+    struct wp_row row;
+    Wp__HomeMessage *message;
+    const struct wp_arena outer = wp_scope_begin(core);
+    if (wp_message_get(core, key, &row, &message) == WP_OK && has_passed(message, passer)) {
+        wp_passed_recall(core, letter, passer, &row, message);
+        Wp__RecallOutcome outcome =
+            message->recall ? message->recall->outcome : wp_message_recall_outcome(&row, message);
+        if (outcome > result->outcome) {
+            result->outcome = outcome;
+        }
+        result->has_copies = result->has_copies || !message->recall || wp_message_has_copies(message);
+    }
+    wp_scope_end(core, outer);
+}
+
+struct wp_forward_recall wp_passed_recall_forward(
+    struct wp_core *core, const Wp__Letter *letter, const char *passer)
+{
+    struct wp_forward_recall result = {0};
+    struct wp_thread thread;
+    struct wp_row row;
+    Wp__HomeMessage *page, *note;
+    char alias[WP_NAME_SIZE_MAX + 1];
+    const Wp__Reference *named = letter->thread ? letter->thread->page : NULL;
+    if (!named || named->id.len != WP_UUID_SIZE || !wp_address_valid(named->sender) ||
+        wp_reference_find(core, named, &row, &page) != WP_OK) {
+        return result;
+    }
+    wp_thread_load(core, row.key, page, &thread);
+    int64_t end = INT64_MAX;
+    if (wp_message_find(core, passer, wp_binary_slice(letter->id), &row, &note, alias) == WP_OK &&
+        row.key > thread.key) {
+        end = row.key;
+    }
+    forwarded_recall(core, letter, passer, thread.key, &result);
+    for (size_t i = 0; i < thread.count && thread.keys[i] < end; i++) {
+        forwarded_recall(core, letter, passer, thread.keys[i], &result);
+    }
+    return result;
 }

@@ -16,4 +16,13 @@ void wp_passed_check(struct wp_core *core, const char *user);
 void wp_passed_recall(struct wp_core *core, const Wp__Letter *letter, const char *passer, struct wp_row *row,
     Wp__HomeMessage *message);
 
+struct wp_forward_recall {
+    Wp__RecallOutcome outcome; /* The worst among the copies; UNCONFIRMED if there are none. */
+    bool has_copies;           /* One of them stays, or was passed on further. */
+};
+
+/* If the letter recalls a forward to this user, takes back what `passer` has passed on with it. */
+struct wp_forward_recall wp_passed_recall_forward(
+    struct wp_core *core, const Wp__Letter *letter, const char *passer);
+
 #endif

@@ -4,7 +4,9 @@
  * 3. Any of the sender's devices can begin a recall. The one that wrote the message repeats it, because only
  * that one knows of every copy.
  * 4. The cluster can close only a STAT that it has. So a closing waits for its message, and is repeated after
- * each further copy. */
+ * each further copy.
+ * 5. The recall of a forward names its page. The new reader's device then withdraws what came with it, and
+ * replies for all of that, whichever device has sent it. */
 #include "client/core/recall.h"
 
 #include <stdio.h>
@@ -139,6 +141,11 @@ static bool letter_queue(
     letter.id = ids.list[0];
     letter.read = ids.list;
     letter.n_read = ids.count;
+    Wp__Thread thread = WP__THREAD__INIT;
+    if (person && wp_message_introduces(message, person->person)) {
+        thread.page = message->thread->page;
+        letter.thread = &thread;
+    }
     Wp__Answer taken = WP__ANSWER__INIT;
     if (message->stat &&
         message->stat->n_takers > 0) { /* Somebody may be on the way, so it wakes the phone. */
@@ -305,6 +312,7 @@ void wp_recall_close_repeat(struct wp_core *core, int64_t key, const Wp__HomeMes
 void wp_recall_repeat(struct wp_core *core, struct wp_row *row, Wp__HomeMessage *message)
 {
     wp_recall_close_repeat(core, row->key, message);
+    wp_copies_recall_repeat(core, message);
     if (wp_recall_is_here(message)) {
         message->recall->posted = false;
         for (size_t i = 0; i < message->n_people; i++) {
@@ -620,7 +628,11 @@ void wp_recall_take(struct wp_core *core, const Wp__Letter *letter, Wp__HomeMess
     if (!known && wp_order_expects(core, letter)) {
         marker_add(core, letter, marker, outcome);
     }
+    const struct wp_forward_recall passed = wp_passed_recall_forward(core, letter, marker->from);
+    if (passed.outcome > outcome && outcome != OUTCOME(UNCONFIRMED)) {
+        outcome = passed.outcome;
+    }
     if (!marker->mine && outcome != OUTCOME(UNCONFIRMED)) {
-        wp_recall_reply_send(core, marker->from, own_id, outcome, has_copies);
+        wp_recall_reply_send(core, marker->from, own_id, outcome, has_copies || passed.has_copies);
     }
 }

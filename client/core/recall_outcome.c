@@ -70,8 +70,8 @@ static bool has_replied(const Wp__HomePerson *person, uint64_t key_id)
     return found;
 }
 
-static void reply_note(
-    struct wp_core *core, Wp__HomePerson *person, const char *name, Wp__RecallOutcome outcome)
+static void reply_note(struct wp_core *core, Wp__HomeMessage *message, Wp__HomePerson *person,
+    const char *name, Wp__RecallOutcome outcome)
 {
     Wp__HomeContact *contact;
     const Wp__HomeDevice *device = NULL;
@@ -87,6 +87,9 @@ static void reply_note(
     person->recall_so_far = outcome > person->recall_so_far ? outcome : person->recall_so_far;
     if (!device || has_replied(person, device->key_id)) {
         return;
+    }
+    if (!device->signs && wp_message_introduces(message, person->person)) {
+        message->recall->has_copies = true; /* Release 0.3.0 replies for a forward's note alone. */
     }
     uint64_t *replies = wp_arena_alloc(&core->arena, (person->n_recall_replies + 1) * sizeof *replies);
     if (!replies) {
@@ -125,7 +128,7 @@ void wp_recall_reply_take(
             wp_message_change(core, &row, message, wp_slice(NULL, 0));
         }
     } else if (strcmp(alias, WP_RECALL_ALIAS) == 0 && (person = person_find(message, sender))) {
-        reply_note(core, person, device, reply->outcome);
+        reply_note(core, message, person, device, reply->outcome);
         wp_message_recall_note(core, &row, message);
     }
 }

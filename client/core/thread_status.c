@@ -64,6 +64,11 @@ bool wp_message_introduces(const Wp__HomeMessage *message, const char *person)
     return message->thread && wp_names_have(message->thread->newcomers, message->thread->n_newcomers, person);
 }
 
+uint64_t wp_message_written_ms(const Wp__HomeMessage *message)
+{
+    return message->written_ms ? message->written_ms : message->time_ms;
+}
+
 bool wp_message_has_copies(const Wp__HomeMessage *message)
 {
     return message->n_copies > 0 || message->exposed || (message->stat && message->stat->n_forwards > 0);

@@ -22,6 +22,8 @@ bool wp_names_have(char *const *names, size_t count, const char *name);
 const Wp__Reference *wp_message_quote(const Wp__HomeMessage *message);
 /* Whether the message forwards its page to this person. */
 bool wp_message_introduces(const Wp__HomeMessage *message, const char *person);
+/* When it was written. The `time_ms` of a copy that was passed on or resent is that of the copy. */
+uint64_t wp_message_written_ms(const Wp__HomeMessage *message);
 /* Whether its text is known to have been given to somebody, so that a recall may not reach every copy. */
 bool wp_message_has_copies(const Wp__HomeMessage *message);
 /* The lane of one person's copy. A forward makes a page theirs, so it rings even if they are off duty. */

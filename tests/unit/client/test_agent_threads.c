@@ -68,6 +68,19 @@ static void act(struct rig_device *device, const char *verb, const char *text)
     ask(device, json_pack("{s:s, s:I}", "do", verb, "key", key_of(device, text)));
 }
 
+/* Returns the key of the recalled message. */
+static json_int_t recall(struct rig_device *device, const char *text)
+{
+    json_int_t key = key_of(device, text);
+    act(device, "recall", text);
+    return key;
+}
+
+static const json_t *recalled(struct rig_device *device, json_int_t key)
+{
+    return at(ask(device, json_pack("{s:s, s:I}", "do", "recall", "key", key)), "message.recalled");
+}
+
 static void forward(struct rig_device *device, const char *text, const char *to)
 {
     ask(device, json_pack("{s:s, s:I, s:s}", "do", "forward", "key", key_of(device, text), "to", to));
@@ -361,7 +374,7 @@ static void a_page_stays_while_one_of_two_forwards_stands(void **state)
     ask(bob, json_pack("{s:s, s:I, s:s, s:s}", "do", "forward", "key", key_of(bob, "pulse"), "to", "dan",
                  "text", "fyi"));
     forward(cat, "pulse", "dan");
-    act(bob, "recall", "fyi");
+    assert_ptr_equal(at(recalled(bob, recall(bob, "fyi")), "copies"), json_true());
     assert_string_equal(listed(dan, "taken"), "pulse");
     assert_string_equal(text_at(found(dan, "pulse"), "passed_by.person"), "cat");
     act(cat, "recall", "Forwarded");
@@ -598,6 +611,127 @@ static void a_stat_that_a_device_passed_on_by_itself_is_not_called_read(void **s
     assert_true(json_is_true(at(recalled, "copies")));
 }
 
+/* The cluster is restored, and loses what was waiting for Dan. */
+static void restore(void)
+{
+    for (size_t i = 0; i < dan->box_size; i++) {
+        dan->box[i].done = true;
+    }
+    rig->epoch = rig->now_ms / 1000;
+    rig_down(bob);
+    rig_up(bob);
+    rig_up(dan);
+    rig_run(rig);
+}
+
+static void another_device_recalls_a_forward_with_its_page(void **state)
+{
+    (void)state;
+    struct rig_device *desk = rig_add(rig, "bob", "desk");
+    ask(ann, json_pack("{s:s, s:s, s:s}", "do", "send", "to", "bob", "text", "pulse"));
+    reply(bob, "pulse", "coming");
+    forward(bob, "pulse", "dan");
+    rig_down(bob);
+    assert_string_equal(text_at(recalled(desk, recall(desk, "Forwarded")), "outcome"), "removed");
+    assert_string_equal(texts(dan, "@ann"), "  ");
+
+    forward(desk, "pulse", "dan");
+    rig_up(bob); /* It repeats the recall of the first forward. */
+    rig_run(rig);
+    assert_string_equal(listed(dan, "taken"), "pulse");
+}
+
+static void a_page_goes_although_the_note_of_its_forward_never_came(void **state)
+{
+    (void)state;
+    struct rig_device *desk = rig_add(rig, "bob", "desk");
+    ask(ann, json_pack("{s:s, s:s, s:s}", "do", "send", "to", "bob", "text", "pulse"));
+    rig_down(dan);
+    forward(bob, "pulse", "dan");
+    dan->box[dan->box_size - 1].done = true;
+    rig_down(bob);
+    json_int_t key = recall(desk, "Forwarded");
+    rig_up(dan);
+    rig_run(rig);
+    assert_null(found(dan, "pulse"));
+    assert_int_equal(json_integer_value(at(recalled(desk, key), "counts.undelivered")), 0);
+}
+
+static void a_forward_counts_as_read_if_anything_that_it_brought_was_shown(void **state)
+{
+    (void)state;
+    page("urgent", "pulse");
+    say(bob, "@ann", "coming");
+    forward(bob, "pulse", "dan");
+    act(dan, "previewed", "pulse");
+    assert_string_equal(text_at(recalled(bob, recall(bob, "Forwarded")), "outcome"), "read");
+    forward(bob, "pulse", "cat");
+    act(cat, "previewed", "coming");
+    assert_string_equal(text_at(recalled(bob, recall(bob, "Forwarded")), "outcome"), "read");
+}
+
+static void a_page_that_two_have_forwarded_goes_with_the_second_recall(void **state)
+{
+    (void)state;
+    page("urgent", "pulse");
+    forward(bob, "pulse", "cat");
+    forward(bob, "pulse", "dan");
+    forward(cat, "pulse", "dan");
+    forward(bob, "pulse", "dan");
+    act(ann, "recall", "pulse");
+    assert_null(found(dan, "pulse"));
+}
+
+static void a_restore_does_not_lose_the_withdrawal_of_a_copy(void **state)
+{
+    (void)state;
+    page("urgent", "pulse");
+    forward(bob, "pulse", "dan");
+    rig_down(dan);
+    act(ann, "recall", "pulse");
+    restore();
+    assert_null(found(dan, "pulse"));
+}
+
+static void a_restore_does_not_lose_the_recall_of_a_forward(void **state)
+{
+    (void)state;
+    page("urgent", "pulse");
+    forward(bob, "pulse", "dan");
+    rig_down(dan);
+    act(bob, "recall", "Forwarded");
+    restore();
+    assert_null(found(dan, "pulse"));
+
+    forward(bob, "pulse", "dan");
+    rig_down(dan);
+    rig->now_ms += 1000;
+    restore();
+    assert_string_equal(listed(dan, "taken"), "pulse");
+}
+
+static void a_forwarded_thread_does_not_reach_the_next_holder_of_a_name(void **state)
+{
+    (void)state;
+    page("urgent", "pulse");
+    rig_remove(ann);
+    rig->reused = "ann";
+    rig->reused_ms = rig->now_ms += 60000;
+    ann = rig_add(rig, "ann", "tablet");
+    rig->now_ms += 60000;
+    forward(bob, "pulse", "dan");
+    reply(dan, "pulse", "positive");
+    ask(dan, json_pack("{s:s, s:s, s:s}", "do", "send", "to", "ann", "text", "in private"));
+    for (unsigned i = 0; i < 4; i++) {
+        rig->now_ms += 1000;
+        rig_run(rig);
+    }
+    assert_non_null(found(bob, "positive"));
+    assert_null(found(ann, "positive"));
+    assert_null(found(ann, "Forwarded"));
+    assert_null(found(ann, "in private"));
+}
+
 static void recalling_a_forward_takes_its_copies_back(void **state)
 {
     (void)state;
@@ -794,14 +928,7 @@ static void a_forward_that_a_restore_has_lost_is_sent_again_in_order(void **stat
     say(bob, "@ann", "coming");
     rig_down(dan);
     forward(bob, "pulse", "dan");
-    for (size_t i = 0; i < dan->box_size; i++) {
-        dan->box[i].done = true;
-    }
-    rig->epoch = rig->now_ms / 1000;
-    rig_down(bob);
-    rig_up(bob);
-    rig_up(dan);
-    rig_run(rig);
+    restore();
     assert_string_equal(texts(dan, "@ann"), "pulse coming Forwarded to dan.");
     assert_string_equal(listed(dan, "taken"), "pulse");
 }
@@ -1093,6 +1220,13 @@ int main(void)
         cmocka_unit_test_setup_teardown(
             an_excerpt_for_older_devices_is_cut_off_and_reported, page_setup, page_teardown),
         TEST(a_stat_that_a_device_passed_on_by_itself_is_not_called_read),
+        TEST(another_device_recalls_a_forward_with_its_page),
+        TEST(a_page_goes_although_the_note_of_its_forward_never_came),
+        TEST(a_forward_counts_as_read_if_anything_that_it_brought_was_shown),
+        TEST(a_page_that_two_have_forwarded_goes_with_the_second_recall),
+        TEST(a_restore_does_not_lose_the_withdrawal_of_a_copy),
+        TEST(a_restore_does_not_lose_the_recall_of_a_forward),
+        TEST(a_forwarded_thread_does_not_reach_the_next_holder_of_a_name),
         TEST(recalling_a_forward_takes_its_copies_back),
         TEST(a_recalled_stat_stays_on_the_list_of_whoever_was_forwarded_it),
         TEST(a_page_comes_back_when_its_forward_fails),
