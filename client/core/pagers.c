@@ -65,7 +65,7 @@ static const char *page_sender(const Wp__HomeMessage *message)
 
 static uint64_t page_time_ms(const Wp__HomeMessage *message)
 {
-    return is_notice(message) ? message->stat->cover_time_ms : message->time_ms;
+    return is_notice(message) ? message->stat->cover_time_ms : wp_message_written_ms(message);
 }
 
 static void page_consider(struct wp_core *core, const Wp__HomeMessage *message, struct wp_pagers *pagers)

@@ -1042,6 +1042,29 @@ static void a_teams_page_takes_only_its_senders_words_along(void **state)
     assert_null(found(ann, "between us"));
 }
 
+static void a_passed_reply_does_not_make_the_next_holder_a_teams_pager(void **state)
+{
+    (void)state;
+    rig->outsider = "ann";
+    rig_write(ann, "#" RIG_TEAM, "stat", "pulse");
+    ask(ann, json_pack("{s:s, s:I, s:[s], s:s}", "do", "send", "reply_to", key_of(ann, "pulse"), "people",
+                 "bob", "text", "bed 9"));
+    rig_remove(ann);
+    rig->reused = "ann";
+    rig->reused_ms = rig->now_ms += 60000;
+    ann = rig_add(rig, "ann", "tablet");
+    rig->now_ms += 60000;
+    forward(bob, "pulse", "dan");
+    ask(dan, json_pack("{s:s, s:s, s:[s], s:s}", "do", "send", "team", RIG_TEAM, "also", "ann", "text",
+                 "positive"));
+    for (unsigned i = 0; i < 4; i++) {
+        rig->now_ms += 1000;
+        rig_run(rig);
+    }
+    assert_non_null(found(bob, "positive"));
+    assert_null(found(ann, "positive"));
+}
+
 static void the_sender_waits_until_a_forward_has_been_read(void **state)
 {
     (void)state;
@@ -1247,6 +1270,7 @@ int main(void)
         TEST(a_reply_reaches_exactly_those_named_and_a_recall_every_copy),
         TEST(a_reply_to_a_taken_page_goes_to_its_taker),
         TEST(a_teams_page_takes_only_its_senders_words_along),
+        TEST(a_passed_reply_does_not_make_the_next_holder_a_teams_pager),
         TEST(the_sender_waits_until_a_forward_has_been_read),
         TEST(done_clears_only_the_lists_of_those_who_handed_the_page_on),
         TEST(a_new_phone_gets_the_page_with_the_next_reply),
