@@ -200,6 +200,13 @@ static int former_update(
     return WP_OK;
 }
 
+/* The holder is announced again when this changes. A restore may have lost the notice, and after a correction
+ * of the time it no longer expires with the shift. */
+static uint64_t announcement_id(const struct wp_machine *machine)
+{
+    return machine->correction.number << 32 | machine->epoch.number;
+}
+
 /* Frees `rota` if anything has changed. */
 static int role_update(struct wp_machine *machine, const struct wp_rota *rota, const struct wp_span *span)
 {
@@ -212,7 +219,7 @@ static int role_update(struct wp_machine *machine, const struct wp_rota *rota, c
         present.address = span->holder->address;
         present.named_ms = span->holder->named_ms;
         present.until_ms = wp_span_end_ms(rota, span);
-        present.id = machine->epoch.number; /* A restore may have lost the announcement, so it is repeated. */
+        present.id = announcement_id(machine);
     }
     bool changes = strcmp(former.address, present.address) != 0;
     bool is_announced = !changes && former.until_ms == present.until_ms && former.id == present.id;
@@ -247,7 +254,7 @@ static uint64_t extension_due_ms(
 {
     const Wp__RoleEntry *told = rota->role->holder;
     bool is_extended = told && span->holder && strcmp(told->address, span->holder->address) == 0 &&
-                       told->id == machine->epoch.number && wp_span_end_ms(rota, span) > told->until_ms;
+                       told->id == announcement_id(machine) && wp_span_end_ms(rota, span) > told->until_ms;
     if (machine->level < 4 || !is_extended || told->until_ms <= machine->time_ms + EXTENSION_AHEAD_MS) {
         return 0;
     }

@@ -318,6 +318,22 @@ static void test_a_shift_that_ran_out_ahead_of_time_is_taken_back(void **state)
     assert_int_equal(cems_notices(), 3);
 }
 
+/* The phone is offline, and a message's life does not grow with the step as the rest of the shift does. */
+static void test_a_holders_notice_waits_for_the_whole_shift_after_a_step_back(void **state)
+{
+    (void)state;
+    cems_shift_run_out();
+    role_change(WP__COMMAND_ROLE__ACTION__OVERRIDE_ADD, "cem", 0, f.time_ms + HOUR_MS);
+    time_set(-AHEAD_MS);
+    assert_string_equal(holder_after(0), "cem");
+    uint64_t notices = cems_notices();
+    restart();
+    assert_string_equal(holder_after(AHEAD_MS + HOUR_MS - 1), "cem");
+    assert_int_equal(fixture_expire_now(&f, 10)->expire.expired, 0);
+    assert_int_equal(mailbox("cem")->lanes[WP__LANE__URGENT].count, 1);
+    assert_int_equal(cems_notices(), notices);
+}
+
 static void test_a_shift_of_a_removed_role_is_taken_back(void **state)
 {
     (void)state;
@@ -495,6 +511,7 @@ int main(void)
         TEST(test_an_open_page_from_before_the_wrong_time_keeps_its_times),
         TEST(test_a_step_stays_before_a_later_enrolment), TEST(test_a_correction_applies_once_and_only_alone),
         TEST(test_a_shift_that_ran_out_ahead_of_time_is_taken_back),
+        TEST(test_a_holders_notice_waits_for_the_whole_shift_after_a_step_back),
         TEST(test_a_shift_of_a_removed_role_is_taken_back), TEST(test_only_the_latest_removed_roles_are_kept),
         TEST(test_a_shift_of_a_role_that_was_added_again_is_taken_back_once),
         TEST(test_items_pass_only_between_shards_with_the_same_time),
