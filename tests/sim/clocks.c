@@ -282,6 +282,16 @@ static bool has_time(const struct sim_router *router)
     return state.elapsed_ms != 0;
 }
 
+static uint64_t restarts_unfinished(void)
+{
+    uint64_t count = 0;
+    for (uint32_t i = 0; i < sim_cluster.router_count; i++) {
+        const struct sim_router *router = &sim_cluster.routers[i];
+        count += router->process.alive && router->process.life > 1 && !has_time(router);
+    }
+    return count;
+}
+
 static void look(void *context, uint64_t argument)
 {
     for (uint32_t i = 0; i < sim_cluster.router_count * SIM_REACTORS; i++) {
@@ -335,7 +345,7 @@ static void disturb(void *context, uint64_t argument)
         return;
     }
     if (!clocks.disturbed) {
-        clocks.step_lives = lives_count();
+        clocks.step_lives = lives_count() - restarts_unfinished();
     }
     clocks.disturbed = true;
     int64_t sign = sim_chance(500) ? 1 : -1;
