@@ -2,6 +2,7 @@
 import { useEffect, useState } from "preact/hooks";
 
 const CHECK_MS = 3_600_000;
+const RETRY_MS = 60_000;
 
 let touched = false;
 for (const type of ["pointerdown", "keydown", "input"]) addEventListener(type, () => (touched = true), { capture: true, once: true });
@@ -23,15 +24,19 @@ export function useUpdate(harmless: boolean): (() => void) | undefined {
     const watch = (registration: ServiceWorkerRegistration): void => {
       const look = (): void => setWaiting((navigator.serviceWorker.controller && registration.waiting) ?? undefined);
       const follow = (): void => registration.installing?.addEventListener("statechange", look);
-      const check = (): void => void registration.update().catch(() => undefined); // It fails while offline.
-      registration.addEventListener("updatefound", follow);
-      document.addEventListener("visibilitychange", () => document.hidden || check());
-      setInterval(check, CHECK_MS);
+      registration.onupdatefound = follow;
       follow();
       look();
-      check();
+      registration.update().catch(() => undefined); // It fails while offline.
     };
-    navigator.serviceWorker.register("sw.js").then(watch, (error: unknown) => console.warn("No offline copy:", error));
+    // The browser discards a registration whose first installation fails, so each check registers again.
+    const check = (): void =>
+      void navigator.serviceWorker.register("sw.js").then(watch, (error: unknown) => console.warn("No offline copy:", error));
+    document.addEventListener("visibilitychange", () => document.hidden || check());
+    addEventListener("online", check);
+    setInterval(check, CHECK_MS);
+    setInterval(() => void navigator.serviceWorker.getRegistration().then((found) => found ?? check(), check), RETRY_MS);
+    check();
   }, []);
   useEffect(() => {
     if (waiting && harmless && !touched) activate(waiting);

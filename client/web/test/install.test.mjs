@@ -1,0 +1,45 @@
+// The service worker, without which nothing wakes the phone, is installed despite a bad network.
+import assert from "node:assert/strict";
+import { once } from "node:events";
+import { readFile } from "node:fs/promises";
+import { createServer } from "node:http";
+import { extname, join } from "node:path";
+import { test } from "node:test";
+
+import { chromium } from "playwright-core";
+
+import { eventually, ROOT } from "./ward.mjs";
+
+const TYPES = { ".js": "text/javascript", ".html": "text/html", ".css": "text/css", ".wasm": "application/wasm" };
+
+// Only CI runs the tests below.
+
+test("a failed first installation is repeated without a reload", async (t) => {
+  let broken = true;
+  let failures = 0;
+  const server = createServer(async ({ url }, response) => {
+    const path = url === "/" ? "/index.html" : url;
+    const fails = broken && path === "/icon-512.png";
+    if (fails) failures++;
+    const body = await readFile(join(ROOT, "build/web", path)).catch(() => undefined);
+    response.writeHead(body && !fails ? 200 : 404, { "content-type": TYPES[extname(path)] ?? "text/plain" }).end(body);
+  }).listen(0, "127.0.0.1");
+  t.after(() => server.close());
+  await once(server, "listening");
+  const browser = await chromium.launch({
+    executablePath: "/usr/bin/chromium",
+    args: ["--no-proxy-server", "--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1"],
+  });
+  t.after(() => browser.close());
+  const page = await browser.newPage();
+  await page.clock.install();
+  await page.goto(`http://127.0.0.1:${server.address().port}/`);
+  await eventually(async () =>
+    assert.ok(failures > 0 && (await page.evaluate(async () => !(await navigator.serviceWorker.getRegistration())))),
+  );
+  broken = false;
+  await eventually(async () => {
+    await page.clock.fastForward(60_000);
+    assert.ok(await page.evaluate(async () => !!(await navigator.serviceWorker.getRegistration())?.active));
+  });
+});
