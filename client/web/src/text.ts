@@ -63,7 +63,7 @@ function serviceText(service: NonNullable<Message["service"]>, written: number, 
   if (!("role" in service)) {
     if (service.kind === "flood") {
       const pages = `${/\d+ pages?/.exec(text)?.[0] ?? "Pages"} from ${peerName(service.sender)}`;
-      return `${pages}, up to ${moment(service.time ?? written)}, reached nobody and could not be passed on. Ask the sender what they said.`;
+      return `${pages}, up to ${moment(service.time ?? written)}, could not be delivered or passed on. A retry may have arrived since. Ask the sender what is still missing.`;
     }
     const to = service.to ? peerName(service.to) : "an unknown recipient";
     const page = `A page from ${peerName(service.sender)} to ${to} (${moment(service.time ?? written)})`;

@@ -146,8 +146,8 @@ static void notice_describe(
         property_add(message, "wp-notice", "flood");
         snprintf(message->text, sizeof message->text,
             "Automatic notice: %" PRIu32
-            " %s from %s, up to %s, reached nobody and could not be passed on. Ask "
-            "those who run %s what it sent.",
+            " %s from %s, up to %s, could not be delivered or passed on. A retry may have "
+            "arrived since. Ask those who run %s what is still missing.",
             head->merged, noun, head->sender, clock, head->sender);
     } else if (reason == WP_NOTICE_OVERDUE) {
         property_add(message, "wp-notice", "unreached");

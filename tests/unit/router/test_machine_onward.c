@@ -960,6 +960,7 @@ static void stats_beyond_the_senders_limit_are_counted(void **state)
     pass(5000);
     assert_int_equal(queued("sue", WP__LANE__STAT), 20);
     assert_non_null(strstr(flood_text(), "3 pages from lab"));
+    assert_non_null(strstr(flood_text(), "A retry may have arrived"));
 }
 
 static void an_old_overdue_stat_rings_for_no_new_member(void **state)

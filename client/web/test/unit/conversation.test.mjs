@@ -195,7 +195,7 @@ test("a notice says whose page reached nobody, and for whom it was", () => {
   const flood = { kind: "flood", sender: { chat: "@lab", name: "Laboratory" } };
   assert.match(
     app.textOf(incoming({ text: "12 pages from lab", service: flood })),
-    /^12 pages from Laboratory, up to 09:00, reached nobody/,
+    /^12 pages from Laboratory, up to 09:00, could not be delivered.*A retry may have arrived/,
   );
 });
 
