@@ -37,6 +37,7 @@ static int certificate_load(
     const struct wp_tls_files files = {.certificate = config->tls.certificate,
         .key = config->tls.key,
         .client_ca = config->tls.client_ca,
+        .for_senders = true,
         .allow_tls_1_2 = strcmp(config->tls.version_min, "1.2") == 0};
     if (!files.certificate[0]) {
         return WP_OK;

@@ -19,8 +19,9 @@
 
 #define READ_STEP 16384u /* one TLS record */
 #define TICKET_KEYS_SIZE 80u
-#define CLIENT_CHAIN_SIZE_MAX 8192 /* each of its certificates is decoded on the loop that serves everybody  \
-                                    */
+#define CLIENT_CHAIN_SIZE_MAX                                                                                \
+    8192 /* each of its certificates is decoded on the loop that serves everybody                            \
+          */
 
 struct wp_tls_context {
     SSL_CTX *ssl;
@@ -203,6 +204,10 @@ int wp_tls_context_create(const struct wp_tls_files *files, const struct wp_tls_
     if (error) {
         wp_tls_context_destroy(&context);
         return error;
+    }
+    if (files->for_senders) {
+        SSL_CTX_set_num_tickets(context->ssl, 0);
+        X509_STORE_set_flags(SSL_CTX_get_cert_store(context->ssl), X509_V_FLAG_PARTIAL_CHAIN);
     }
     *ret_context = context;
     return WP_OK;
@@ -431,8 +436,11 @@ static enum wp_certificate_state certificate_judge(SSL *ssl, X509 *certificate)
         {X509_V_ERR_CERT_NOT_YET_VALID, WP_CERTIFICATE_EARLY}};
     X509_STORE_CTX *store = X509_STORE_CTX_new();
     int error = X509_V_ERR_OUT_OF_MEM;
+    /* A ticket does not carry the chain, and a resumed session must be judged like its first. */
+    STACK_OF(X509) *untrusted = SSL_get_num_tickets(ssl) == 0 ? SSL_get_peer_cert_chain(ssl) : NULL;
     if (store &&
-        X509_STORE_CTX_init(store, SSL_CTX_get_cert_store(SSL_get_SSL_CTX(ssl)), certificate, NULL) == 1 &&
+        X509_STORE_CTX_init(store, SSL_CTX_get_cert_store(SSL_get_SSL_CTX(ssl)), certificate, untrusted) ==
+            1 &&
         X509_STORE_CTX_set_default(store, "ssl_client") == 1) {
         bool good = X509_verify_cert(store) == 1;
         error = X509_STORE_CTX_get_error(store);

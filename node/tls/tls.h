@@ -20,6 +20,10 @@ struct wp_tls_files {
     const char *certificate, *key; /* PEM */
     const char *client_ca; /* whose certificates devices may show; NULL or empty: none are asked for */
     bool allow_tls_1_2;    /* with ECDHE and AEAD suites only, and without resumption */
+    /* For the bridge's senders. A client may send intermediate CAs, and `client_ca` need not be a root. There
+     * are no session tickets: a resumed session has no chain, and a client that closes with a ticket unread
+     * resets the connection, which discards what it has yet to transmit. */
+    bool for_senders;
 };
 
 /* Loads a PEM chain and its key. `previous` (NULL allowed) gives its ticket keys, so that clients still
