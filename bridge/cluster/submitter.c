@@ -408,6 +408,13 @@ static void host_note(void *context, struct wp_bridge_sender *sender, const stru
     }
 }
 
+static void host_page_lost(void *context, struct wp_bridge_sender *sender)
+{
+    struct wp_submitter *submitter = context;
+    submitter->accounts[sender->index].refused++;
+    flush_soon(submitter);
+}
+
 int wp_submitter_check(const struct wp_bridge_config *config, char *ret_text, size_t text_size)
 {
     int error = WP_OK;
@@ -451,8 +458,11 @@ struct wp_submitter *wp_submitter_create(uv_loop_t *loop, struct wp_bridge_sende
     if (!submitter) {
         return NULL;
     }
-    submitter->host = (struct wp_bridge_host){
-        .senders = senders, .context = submitter, .submit = host_submit, .note = host_note};
+    submitter->host = (struct wp_bridge_host){.senders = senders,
+        .context = submitter,
+        .submit = host_submit,
+        .note = host_note,
+        .page_lost = host_page_lost};
     submitter->config = config;
     TAILQ_INIT(&submitter->ages);
     uv_idle_init(loop, &submitter->idle);

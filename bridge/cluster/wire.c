@@ -177,7 +177,10 @@ struct wp_bridge_outcome wp_bridge_wire_outcome(
             WP_E_DENIED, "the sender may not send this page; see team senders and user limit");
     }
     if (event->error) {
-        return wp_bridge_failure(is_of_old_gateway(event) ? WP_E_FEATURE_LEVEL : event->error, NULL);
+        outcome = wp_bridge_failure(is_of_old_gateway(event) ? WP_E_FEATURE_LEVEL : event->error, NULL);
+        outcome.passed_on =
+            event->kind == WP_CONNECTION_PUBLISHED && wp_connection_property(event, "wp-passed-on").size > 0;
+        return outcome;
     }
     if (event->kind == WP_CONNECTION_PUBLISHED) {
         property_copy(event, "wp-id", outcome.id, sizeof outcome.id);

@@ -39,6 +39,8 @@ struct wp_adapter {
      * most, or 0 to wait for more. Leave a message unconsumed until it is complete, so that the limits on
      * size and time apply to it, and keep in the state how far it has been searched. */
     size_t (*input)(struct wp_exchange *exchange, struct wp_slice bytes);
+    /* The connection has ended before `input` consumed these bytes. It can only take note of that. */
+    void (*truncated)(struct wp_exchange *exchange, struct wp_slice bytes);
     bool lockstep;   /* `input` is not called while an answer is outstanding. */
     bool starts_tls; /* It may call wp_exchange_start_tls. */
     bool stays_open; /* An idle connection is probed by TCP keep-alive instead of being closed. */
@@ -113,6 +115,9 @@ enum wp_bridge_note {
     WP_BRIDGE_DENIED,       /* It is refused because no sender was identified. */
 };
 void wp_exchange_note(struct wp_exchange *exchange, enum wp_bridge_note note, const char *cause);
+/* What may have been a page is dropped, and the cluster does not know of it. The fallback gets a count of
+ * these. Without a sender this does nothing, so that a stranger cannot page anybody. */
+void wp_exchange_page_lost(struct wp_exchange *exchange);
 
 /* Sends bytes in one piece, after all earlier answers. */
 void wp_exchange_say(struct wp_exchange *exchange, struct wp_slice bytes);

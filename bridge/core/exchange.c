@@ -190,6 +190,14 @@ static bool is_incremental(const struct wp_exchange *exchange)
     return exchange->adapter->input || exchange->reader;
 }
 
+void wp_exchange_abort(struct wp_exchange *exchange)
+{
+    if (!exchange->closing && exchange->input.size > 0 && exchange->adapter->truncated) {
+        exchange->adapter->truncated(exchange, wp_slice(exchange->input.data, exchange->input.size));
+    }
+    exchange->closing = true;
+}
+
 /* Offers the input to a dialogue until it wants more, or has to wait. */
 static void dialogue_run(struct wp_exchange *exchange)
 {
@@ -212,7 +220,7 @@ static void dialogue_run(struct wp_exchange *exchange)
         charge_release(exchange);
     }
     if (starved && !exchange->closing && room_reserve(exchange, input->size) && exchange->input_ended) {
-        exchange->closing = true;
+        wp_exchange_abort(exchange);
     }
 }
 
@@ -383,6 +391,13 @@ void wp_exchange_note(struct wp_exchange *exchange, enum wp_bridge_note note, co
         [WP_BRIDGE_DENIED] = WP_M_BRIDGE_DENIED};
     wp_metric_add(counters[note], 1);
     exchange->host->note(exchange->host->context, exchange->sender, &exchange->peer, note, cause);
+}
+
+void wp_exchange_page_lost(struct wp_exchange *exchange)
+{
+    if (exchange->sender && exchange->host->page_lost) {
+        exchange->host->page_lost(exchange->host->context, exchange->sender);
+    }
 }
 
 struct wp_slice wp_bridge_bearer(const struct wp_bridge_request *request)

@@ -41,6 +41,7 @@ struct wp_bridge_host {
     /* `sender` may be NULL. */
     void (*note)(void *context, struct wp_bridge_sender *sender, const struct wp_bridge_peer *peer,
         enum wp_bridge_note note, const char *cause);
+    void (*page_lost)(void *context, struct wp_bridge_sender *sender); /* It may be NULL. */
     /* Without these, jobs run at once. `sender` is an index. */
     struct wp_bridge_workers *workers;
     void (*offload)(struct wp_bridge_workers *workers, unsigned sender, struct wp_bridge_job *job);
@@ -66,6 +67,8 @@ void wp_exchange_secured(struct wp_exchange *exchange, const char *certificate_n
 void wp_exchange_input(struct wp_exchange *exchange, struct wp_slice bytes);
 /* The peer sends no more, but still gets the answers to its complete messages. */
 void wp_exchange_input_end(struct wp_exchange *exchange);
+/* Gives up the input that has not been consumed, and lets the adapter report it. */
+void wp_exchange_abort(struct wp_exchange *exchange);
 
 /* The head of an HTTP request has arrived. `body_size` is 0 if it is not known. What `request` points to must
  * last until the exchange has ended. */

@@ -66,6 +66,7 @@ struct wp_bridge_outcome {
     char to[WP_ADDRESS_SIZE];   /* The address that was chosen. */
     char warning[16];           /* The PUBACK's wp-warning, or empty. */
     bool repeat, fallback;
+    bool passed_on; /* The mailbox is full, and the cluster escalates the page. */
     bool cancelled; /* It answers a cancellation, so it has no ID or address. */
     json_t *reply;  /* To a question. The outcome owns it. */
 };

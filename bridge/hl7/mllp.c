@@ -18,6 +18,7 @@
 #define HEADER_START_SIZE 16u /* Enough for a byte order mark, a name and the delimiters. */
 #define SLOW_FRAME_SIZE 16384u
 #define MESSAGES_MAX 1000u
+#define DROPPED_UNITS_MAX 10000u
 #define ARENA_SIZE_MIN (8u << 20)
 #define ARENA_SIZE_PER_BYTE 24u
 
@@ -133,8 +134,9 @@ static void messages_acknowledge(const struct wp_bridge_sender_config *sender, s
 }
 
 /* A sender's queue stands still while it repeats a message, and one mailbox may stay full for days. So a page
- * below STAT is refused for that, and critical results for other people get through. The answer is AE,
- * because some engines repeat a message after AR without limit. */
+ * is refused for that, and critical results for other people get through. Only a STAT that is not passed on
+ * (below feature level 4) is repeated. The answer is AE, because some engines repeat without limit after AR.
+ */
 static bool must_repeat(const struct wp_bridge_sender_config *sender, struct wp_slice memo,
     const struct wp_bridge_outcome *outcomes)
 {
@@ -142,7 +144,8 @@ static bool must_repeat(const struct wp_bridge_sender_config *sender, struct wp_
         struct wp_slice header;
         struct entry entry = entry_take(&memo, &header);
         for (size_t i = 0; i < entry.page_count; i++, at++) {
-            if (outcomes[at].verdict == WP_BRIDGE_DEFERRED && awaits_yes(sender, header) &&
+            if (outcomes[at].verdict == WP_BRIDGE_DEFERRED && !outcomes[at].passed_on &&
+                awaits_yes(sender, header) &&
                 (entry.lanes[i] == WP__LANE__STAT || outcomes[at].error != WP_E_MAILBOX_FULL)) {
                 return true;
             }
@@ -157,6 +160,12 @@ static void on_answer(struct wp_exchange *exchange, struct wp_slice memo,
     if (count > 0 && must_repeat(wp_exchange_sender(exchange), memo, outcomes)) {
         wp_exchange_close(exchange);
         return;
+    }
+    for (size_t i = 0; i < count; i++) { /* The cluster hears of a rate limit or a full mailbox anyway. */
+        if (outcomes[i].verdict == WP_BRIDGE_DEFERRED && outcomes[i].error != WP_E_RATE &&
+            outcomes[i].error != WP_E_MAILBOX_FULL) {
+            wp_exchange_page_lost(exchange);
+        }
     }
     /* Refusals come first, because some senders look only at the first MSA. */
     struct answer answer = {.good = true};
@@ -192,9 +201,21 @@ static bool is_message(struct wp_slice unit)
     return !is_batch_header(unit) && !wp_hl7_is_named(unit, "BTS") && !wp_hl7_is_named(unit, "FTS");
 }
 
+/* Reports the possible pages in bytes that will not be read. The limit bounds the time that this takes. */
+static void frame_drop(struct wp_exchange *exchange, struct wp_slice frame)
+{
+    struct wp_slice unit;
+    for (unsigned i = 0; i < DROPPED_UNITS_MAX && (unit = wp_hl7_unit_next(&frame)).size > 0; i++) {
+        if (is_message(unit) && wp_hl7_may_page(wp_exchange_sender(exchange), unit)) {
+            wp_exchange_page_lost(exchange);
+        }
+    }
+}
+
 /* Answers in the name of the first message, and takes none. */
 static void frame_refuse(struct wp_exchange *exchange, struct wp_slice frame, struct wp_hl7_verdict verdict)
 {
+    frame_drop(exchange, frame);
     struct wp_slice unit;
     do {
         unit = wp_hl7_unit_next(&frame);
@@ -231,6 +252,7 @@ static struct wp_hl7_verdict frame_check(struct wp_exchange *exchange, struct wp
 struct frame_work {
     struct wp_hl7_frame frame;
     struct wp_buffer memo;
+    unsigned lost; /* Refused messages that may have been pages. */
 };
 
 static void frame_parse(void *context, struct wp_slice bytes)
@@ -246,6 +268,9 @@ static void frame_parse(void *context, struct wp_slice bytes)
             size_t earlier = frame->pages.count;
             struct entry entry = {.verdict = wp_hl7_triage(frame, unit)};
             entry.page_count = frame->pages.count - earlier;
+            if (entry.verdict.condition && wp_hl7_may_page(frame->sender, unit)) {
+                work->lost++;
+            }
             wp_metric_add(WP_M_BRIDGE_HL7, 1);
             good = entry_add(&work->memo, entry, unit);
             for (size_t i = earlier; i < frame->pages.count && good; i++) {
@@ -266,6 +291,9 @@ static void frame_finish(struct wp_exchange *exchange, void *context)
         struct wp_hl7_note note;
         memcpy(&note, frame->notes.data + at, sizeof note);
         wp_exchange_note(exchange, note.kind, note.cause);
+    }
+    for (unsigned i = 0; i < work->lost; i++) {
+        wp_exchange_page_lost(exchange);
     }
     if (frame->exhausted) {
         wp_exchange_close(exchange);
@@ -325,6 +353,7 @@ static size_t on_input(struct wp_exchange *exchange, struct wp_slice bytes)
         struct wp_slice rest = bytes, skipped = wp_hl7_take(&rest, START);
         if (memmem(skipped.data, skipped.size, "MSH", 3)) {
             wp_exchange_note(exchange, WP_BRIDGE_MALFORMED, "a message came without MLLP's start byte 0x0B");
+            frame_drop(exchange, skipped);
         }
         return skipped.size;
     }
@@ -332,6 +361,7 @@ static size_t on_input(struct wp_exchange *exchange, struct wp_slice bytes)
         const struct wp_hl7_verdict refusal = {
             WP_HL7_BAD_DATA, "UTF-16 and UTF-32 are not supported; use UTF-8"};
         wp_exchange_note(exchange, WP_BRIDGE_MALFORMED, refusal.reason);
+        wp_exchange_page_lost(exchange);
         frame_refuse(exchange, wp_text_slice(""), refusal);
         wp_exchange_close(exchange);
         return bytes.size;
@@ -347,6 +377,7 @@ static size_t on_input(struct wp_exchange *exchange, struct wp_slice bytes)
             if (wp_hl7_skip_blanks(wp_slice(bytes.data, at)).size > 0) {
                 wp_exchange_note(
                     exchange, WP_BRIDGE_MALFORMED, "a frame began before the previous one had ended");
+                frame_drop(exchange, wp_slice(bytes.data, at));
             }
             return at;
         }
@@ -368,6 +399,16 @@ static void on_overflow(struct wp_exchange *exchange, int error, struct wp_slice
     if (error == WP_E_TOO_LARGE) {
         frame_refuse(
             exchange, start, (struct wp_hl7_verdict){WP_HL7_FAILED, "the message exceeds the size limit"});
+    } else if (!awaits_yes(wp_exchange_sender(exchange), wp_hl7_first_line(wp_hl7_skip_blanks(start)))) {
+        frame_drop(exchange, start);
+    }
+}
+
+static void on_truncated(struct wp_exchange *exchange, struct wp_slice bytes)
+{
+    if (wp_hl7_skip_blanks(bytes).size > 0) {
+        wp_exchange_note(exchange, WP_BRIDGE_MALFORMED, "the connection ended before a frame was read");
+        frame_drop(exchange, bytes);
     }
 }
 
@@ -406,6 +447,7 @@ const struct wp_adapter wp_hl7_adapter = {.name = "HL7",
     .overflow = on_overflow,
     .open = on_open,
     .input = on_input,
+    .truncated = on_truncated,
     .stays_open = true,
     .recognise = recognise,
     .wrap = wrap};

@@ -2,6 +2,7 @@
  */
 #include "bridge/hl7/triage.h"
 
+#include <ctype.h>
 #include <stdio.h>
 
 #include "base/metric.h"
@@ -25,6 +26,22 @@ bool wp_hl7_is_ack(struct wp_slice header)
     struct wp_hl7_delimiters delimiters;
     return wp_hl7_is_named(header, "MSH") && wp_hl7_delimiters_read(header, &delimiters) &&
            wp_hl7_is_any(wp_hl7_code(&delimiters, wp_hl7_field(&delimiters, header, 9), 1), "ACK");
+}
+
+bool wp_hl7_may_page(const struct wp_bridge_sender_config *sender, struct wp_slice bytes)
+{
+    struct wp_slice header = wp_hl7_first_line(bytes);
+    struct wp_hl7_delimiters delimiters;
+    if (!wp_hl7_is_named(header, "MSH") || !wp_hl7_delimiters_read(header, &delimiters)) {
+        return memmem(bytes.data, bytes.size, "MSH", 3) || memmem(bytes.data, bytes.size, "OBX", 3);
+    }
+    struct wp_slice kind = wp_hl7_code(&delimiters, wp_hl7_field(&delimiters, header, 9), 1);
+    struct wp_slice processing = wp_hl7_code(&delimiters, wp_hl7_field(&delimiters, header, 11), 1);
+    if (wp_hl7_is_any(processing, "T D") && !sender->hl7_test_data) {
+        return false;
+    }
+    bool is_type = kind.size == 3 && isalpha(kind.data[0]);
+    return !is_type || wp_hl7_is_any(kind, "ORU OUL");
 }
 
 static void note_add(struct wp_hl7_frame *frame, enum wp_bridge_note kind, const char *cause)

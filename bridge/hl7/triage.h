@@ -30,4 +30,7 @@ struct wp_hl7_frame {
  * page. Any thread may call it. */
 struct wp_hl7_verdict wp_hl7_triage(struct wp_hl7_frame *frame, struct wp_slice bytes);
 
+/* Whether a message, however damaged, may be a real result or alarm. `bytes` is not empty. */
+bool wp_hl7_may_page(const struct wp_bridge_sender_config *sender, struct wp_slice bytes);
+
 #endif

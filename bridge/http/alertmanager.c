@@ -79,6 +79,7 @@ static void alert_refuse(struct wp_exchange *exchange, int error, const char *re
 {
     if (error != WP_E_NOMEM) {
         wp_exchange_note(exchange, WP_BRIDGE_MALFORMED, reason);
+        wp_exchange_page_lost(exchange);
     }
     failure_note(wp_exchange_state(exchange), wp_bridge_failure(error, error == WP_E_NOMEM ? NULL : reason));
 }
@@ -202,16 +203,23 @@ void wp_alertmanager_post(struct wp_exchange *exchange, const struct wp_bridge_r
         error = wp_json_parse(request, request->body, JSON_ALLOW_NUL, &body, message);
         group->batch = json_incref(json_object_get(body, "alerts"));
         group->truncated = json_integer_value(json_object_get(body, "truncatedAlerts"));
+        if (json_object_size(body) > 0 && !json_is_array(group->batch)) { /* It has another format. */
+            wp_exchange_page_lost(exchange);
+        }
         json_decref(body);
     }
     size_t count = json_array_size(group->batch);
     if (error == WP_E_NOMEM) {
         wp_json_error(exchange, 503, error, wp_error_text(error), NULL);
     } else if (error) {
+        if (group->has_list || request->body.size > 0) {
+            wp_exchange_page_lost(exchange);
+        }
         wp_json_invalid(exchange, message);
     } else if (count == 0 && group->accepted == 0 && group->refused == 0) {
         wp_json_invalid(exchange, "\"alerts\" must list at least one alert");
     } else if (count > WP_BRIDGE_BATCH_MAX) {
+        wp_exchange_page_lost(exchange);
         wp_json_invalid(exchange, "a group of more than 1000 alerts must be in UTF-8");
     } else {
         if (group->truncated > 0) {

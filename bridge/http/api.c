@@ -42,12 +42,18 @@ static void on_head(struct wp_exchange *exchange, const struct wp_bridge_request
                                  "without TLS";
     struct api_state *state = wp_exchange_state(exchange);
     state->route = route_find(request->path);
+    bool is_misdirected =
+        strcmp(request->method, "POST") == 0 && (!state->route || strcmp(state->route->method, "POST") != 0);
+    struct wp_slice token = wp_bridge_bearer(request);
+    if (is_misdirected && token.size > 0 && wp_exchange_login(exchange, wp_slice(NULL, 0), token)) {
+        wp_exchange_page_lost(exchange);
+    }
     if (!state->route) {
         wp_json_error(exchange, 404, WP_E_NOT_FOUND, "no such path", NULL);
     } else if (strcmp(request->method, state->route->method) != 0) {
         wp_json_error(
             exchange, 405, WP_E_INVALID, "this path does not take that method", state->route->method);
-    } else if (!wp_exchange_login(exchange, wp_slice(NULL, 0), wp_bridge_bearer(request))) {
+    } else if (!wp_exchange_login(exchange, wp_slice(NULL, 0), token)) {
         wp_exchange_note(exchange, WP_BRIDGE_DENIED, denied);
         wp_json_error(exchange, 401, WP_E_AUTH, denied, NULL);
     } else if (state->route->stream) {
@@ -71,8 +77,12 @@ static void on_answer(struct wp_exchange *exchange, struct wp_slice memo,
 
 static void on_overflow(struct wp_exchange *exchange, int error, struct wp_slice start)
 {
+    const struct api_state *state = wp_exchange_state(exchange);
     (void)start;
     if (error == WP_E_TOO_LARGE) {
+        if (strcmp(state->route->method, "POST") == 0) {
+            wp_exchange_page_lost(exchange);
+        }
         wp_json_error(exchange, 413, error, "the request exceeds the sender's message_bytes_max", NULL);
     } else {
         wp_json_error(exchange, 503, error, "too many large requests of the sender are in progress", NULL);

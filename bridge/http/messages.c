@@ -88,6 +88,15 @@ static const char *page_read(json_t *body, struct wp_bridge_page *page)
     return page->action == WP_BRIDGE_SEND && page->to[0].size == 0 ? "\"to\" is missing" : NULL;
 }
 
+/* A cancellation or an empty probe is not a page. `body` is NULL if it is unreadable. */
+static bool may_page(const struct wp_bridge_request *request, const json_t *body)
+{
+    if (!body) {
+        return request->body.size > 0 || request->argument(request->context, "text");
+    }
+    return json_object_size(body) > 0 && !json_is_true(json_object_get(body, "cancel"));
+}
+
 void wp_messages_post(struct wp_exchange *exchange, const struct wp_bridge_request *request)
 {
     wp_metric_add(WP_M_BRIDGE_HTTP, 1);
@@ -101,6 +110,9 @@ void wp_messages_post(struct wp_exchange *exchange, const struct wp_bridge_reque
     if (!is_merged && error != WP_E_INVALID) {
         wp_json_error(exchange, 503, WP_E_NOMEM, wp_error_text(WP_E_NOMEM), NULL);
     } else if (problem) {
+        if (may_page(request, body)) {
+            wp_exchange_page_lost(exchange);
+        }
         wp_json_invalid(exchange, problem);
     } else {
         /* The end of an alert is as pressing as its start. */

@@ -83,6 +83,9 @@ static void connection_close(struct peer_connection *connection)
         LIST_REMOVE(connection, next);
         wp_bridge_gate_leave(connection->tcp->config.gate, &connection->pass);
     }
+    if (connection->exchange) {
+        wp_exchange_abort(connection->exchange);
+    }
     wp_exchange_destroy(&connection->exchange);
     uv_close((uv_handle_t *)&connection->socket, on_closed);
 }

@@ -213,6 +213,7 @@ static void mail_run(struct wp_exchange *exchange, const char *argument)
         mistake(exchange, "501 5.5.4 the form is MAIL FROM:<address>");
     } else if (size && strtoull(size + strlen(" SIZE="), NULL, 10) > sender->message_bytes_max) {
         refuse(exchange, WP_BRIDGE_MALFORMED, TOO_LARGE);
+        wp_exchange_page_lost(exchange);
     } else {
         state->in_transaction = true;
         reply(exchange, OK);
@@ -247,6 +248,7 @@ static void rcpt_run(struct wp_exchange *exchange, const char *argument)
         mistake(exchange, "503 5.5.1 RCPT comes after MAIL");
     } else if (refusal) {
         refuse(exchange, WP_BRIDGE_MALFORMED, refusal);
+        wp_exchange_page_lost(exchange);
     } else if (is_listed(state, &recipient)) {
         reply(exchange, "250 2.1.5 OK");
     } else if (state->recipient_count >= config->smtp.recipients_max) {
@@ -266,9 +268,11 @@ static void rcpt_answer(struct wp_exchange *exchange, const struct wp_bridge_out
     if (outcome->verdict == WP_BRIDGE_ACCEPTED) {
         state->recipient_count++;
         reply(exchange, "250 2.1.5 OK%s", outcome->fallback ? ", for the fallback recipient" : "");
+    } else if (outcome->verdict == WP_BRIDGE_DEFERRED) {
+        reply(exchange, "451 4.3.0 %s", outcome->reason);
     } else {
-        reply(exchange, "%s %s", outcome->verdict == WP_BRIDGE_DEFERRED ? "451 4.3.0" : "550 5.1.1",
-            outcome->reason);
+        reply(exchange, "550 5.1.1 %s", outcome->reason);
+        wp_exchange_page_lost(exchange);
     }
 }
 
@@ -408,6 +412,7 @@ static void mail_submit(struct wp_exchange *exchange, void *context)
         reply(exchange, "250 2.0.0 nobody is paged: " AUTO_REPLY);
     } else if (work->error == WP_E_MALFORMED) {
         wp_exchange_note(exchange, WP_BRIDGE_MALFORMED, mail->problem);
+        wp_exchange_page_lost(exchange);
         reply(exchange, "554 5.6.0 %s", mail->problem);
     } else if (work->error || !pages) {
         reply(exchange, "451 4.3.0 out of memory");
@@ -494,6 +499,9 @@ static void on_answer(struct wp_exchange *exchange, struct wp_slice memo,
 static void on_overflow(struct wp_exchange *exchange, int error, struct wp_slice start)
 {
     (void)start;
+    if (error == WP_E_TOO_LARGE) {
+        wp_exchange_page_lost(exchange);
+    }
     reply(exchange,
         error == WP_E_TOO_LARGE ? TOO_LARGE : "451 4.3.1 too many large mails of the sender are in progress");
 }

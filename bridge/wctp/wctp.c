@@ -61,6 +61,27 @@ static void refuse(struct wp_exchange *exchange, unsigned code, const char *text
     fail(exchange, code, text);
 }
 
+static const char *secret_of(const struct wp_xml_element *holder)
+{
+    const char *secret = wp_xml_attribute(holder, "securityCode");
+    return secret[0] ? secret : wp_xml_attribute(holder, "miscInfo");
+}
+
+static bool identify(struct wp_exchange *exchange, const struct wp_xml_element *holder, const char *key)
+{
+    return wp_exchange_sender(exchange) ||
+           wp_exchange_login(
+               exchange, wp_text_slice(wp_xml_attribute(holder, key)), wp_text_slice(secret_of(holder)));
+}
+
+/* If `originator` is NULL, only a bearer token or the address can identify the sender. */
+static void page_drop(struct wp_exchange *exchange, const struct wp_xml_element *originator)
+{
+    if (identify(exchange, originator, "senderID")) {
+        wp_exchange_page_lost(exchange);
+    }
+}
+
 /* Answers the request unless it has a sender. `code` is 0 to choose between 401 and 402. */
 static bool login(
     struct wp_exchange *exchange, const struct wp_xml_element *holder, const char *key, unsigned code)
@@ -68,14 +89,11 @@ static bool login(
     static const char denied[] =
         "the sender or its security code is unknown, or is not valid from this address "
         "or without TLS";
-    const char *secret = wp_xml_attribute(holder, "securityCode");
-    secret = secret[0] ? secret : wp_xml_attribute(holder, "miscInfo");
-    if (wp_exchange_sender(exchange) ||
-        wp_exchange_login(exchange, wp_text_slice(wp_xml_attribute(holder, key)), wp_text_slice(secret))) {
+    if (identify(exchange, holder, key)) {
         return true;
     }
     wp_exchange_note(exchange, WP_BRIDGE_DENIED, denied);
-    fail(exchange, code ? code : secret[0] ? 402 : 401, denied);
+    fail(exchange, code ? code : secret_of(holder)[0] ? 402 : 401, denied);
     return false;
 }
 
@@ -97,6 +115,7 @@ static void submit_request(struct wp_exchange *exchange, const struct wp_xml_ele
     struct wp_wctp_refusal refusal =
         wp_wctp_submission_read(operation, state->version, wp_clock_wall_ms(), &submission);
     if (refusal.code) {
+        wp_exchange_page_lost(exchange);
         refuse(exchange, refusal.code, refusal.text);
     } else {
         state->unreported = submission.wants_status && !sender->callback_url[0] && !sender->wctp_polling;
@@ -241,12 +260,21 @@ static unsigned version_parse(const char *text)
     return strspn(digit, "0123456789") == 1 && digit[0] <= '3' ? (unsigned)(digit[0] - '0') : 0;
 }
 
+static void operation_refuse(
+    struct wp_exchange *exchange, const struct wp_xml_element *root, unsigned code, const char *text)
+{
+    if (wp_xml_find(root, "wctp-Payload")) {
+        page_drop(exchange, wp_wctp_originator(root));
+    }
+    refuse(exchange, code, text);
+}
+
 static void operation_run(struct wp_exchange *exchange, const struct wp_xml_element *root)
 {
     struct wctp_state *state = wp_exchange_state(exchange);
     if (strcasecmp(root->name, "wctp-Operation") != 0 || root->descendants == 0 ||
         root->descendants != root[1].descendants + 1) {
-        refuse(exchange, 302, "the root must be a wctp-Operation with exactly one operation");
+        operation_refuse(exchange, root, 302, "the root must be a wctp-Operation with exactly one operation");
         return;
     }
     const struct wctp_operation *found = NULL;
@@ -256,11 +284,12 @@ static void operation_run(struct wp_exchange *exchange, const struct wp_xml_elem
     state->operation = found;
     state->version = version_parse(wp_xml_attribute(root, "wctpVersion"));
     if (!found) {
-        refuse(exchange, 300,
+        operation_refuse(exchange, root, 300,
             "the operation is not SubmitRequest, SubmitClientMessage, ClientQuery, PollForMessages or "
             "VersionQuery");
     } else if (!state->version && found->request != version_request) {
-        refuse(exchange, 303, "wctpVersion must be wctp-dtd-v1r1, wctp-dtd-v1r2 or wctp-dtd-v1r3");
+        operation_refuse(
+            exchange, root, 303, "wctpVersion must be wctp-dtd-v1r1, wctp-dtd-v1r2 or wctp-dtd-v1r3");
     } else {
         found->request(exchange, &root[1]);
     }
@@ -286,6 +315,9 @@ static void on_request(struct wp_exchange *exchange, const struct wp_bridge_requ
     if (error == WP_E_NOMEM) {
         fail(exchange, 604, wp_error_text(error));
     } else if (error) {
+        if (request->body.size > 0) {
+            page_drop(exchange, NULL);
+        }
         refuse(exchange, 301, document.problem);
     } else {
         operation_run(exchange, document.root);
@@ -336,6 +368,7 @@ static void on_overflow(struct wp_exchange *exchange, int error, struct wp_slice
 {
     (void)start;
     if (error == WP_E_TOO_LARGE) {
+        page_drop(exchange, NULL);
         fail(exchange, 411, "the request exceeds the size limit");
     } else {
         fail(exchange, 605, "too many large requests of the sender are in progress");

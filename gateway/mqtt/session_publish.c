@@ -74,6 +74,10 @@ static void puback_send_full(
             packet.properties.present |= 1u << WP_MQTT_P_REASON_STRING;
             properties[count++] =
                 (struct wp_mqtt_user_property){wp_slice("wp-error", 8), wp_slice(slug, strlen(slug))};
+            if (publish->error == WP_E_MAILBOX_FULL && session->passes_on) {
+                properties[count++] =
+                    (struct wp_mqtt_user_property){wp_text_slice("wp-passed-on"), wp_text_slice("1")};
+            }
         } else if (publish->warning) {
             static const char *const words[][2] = {
                 [WP_WARN_LOCKED] = {"locked", "queued, but all devices of a recipient are locked"},

@@ -9,7 +9,7 @@ from hl7.client import MLLPClient
 from bridges import PATIENT, Bridge, running_ward
 from conftest import SLOW, run, wait_until
 from enrolled import enrol, found_in
-from pki import Pki
+from pki import CA, Pki
 
 pytestmark = pytest.mark.xdist_group("bridge-hl7")
 
@@ -19,8 +19,10 @@ def ward(playground_folder, tmp_path_factory):
     """Alice is provider 12 and has unit 4W. The second bridge takes only TLS with the certificate `lab`."""
     pki = Pki(tmp_path_factory.mktemp("pki"))
     pki.issue("root")
+    for name, issuer in (("trusted", "root"), ("sibling", "root"), ("issuing", "trusted")):
+        pki.issue(name, issuer, CA)
     for name in ("lab", "other"):
-        pki.issue(name, "root", "extendedKeyUsage=clientAuth")
+        pki.issue(name, "trusted", "extendedKeyUsage=clientAuth")
 
     def configure(ward):
         address = "%s:%d" % listener.getsockname()
@@ -28,7 +30,7 @@ def ward(playground_folder, tmp_path_factory):
                            hl7_rules=[{"flags": "H HH", "lane": "stat"}])
         ward.two.configure([{"name": "hospital", "certificate_name": "lab"}],
                            listen={"mllp": "", "mllps": "%s:%d" % ward.two.endpoint("mllp")},
-                           tls={"client_ca": str(pki.folder / "root.pem")})
+                           tls={"client_ca": str(pki.folder / "trusted.pem")})
 
     home = tmp_path_factory.mktemp("alice") / "home"
     with socket.create_server(("127.0.0.1", 0)) as listener, \
@@ -55,12 +57,12 @@ def alarm(number, phase):
             f"OBX|2|ST|68481||{phase}\r")
 
 
-def connect(ward, certificate=None):
+def connect(ward, certificate=None, *issuers):
     client = MLLPClient(*(ward.two if certificate else ward.one).endpoint("mllp"))
     client.socket.settimeout(90 * SLOW)
     if certificate:
         context = ssl.create_default_context(cafile=ward.playground.info["ca"])
-        context.load_cert_chain(*(ward.pki.folder / f"{certificate}.{kind}" for kind in ("pem", "key")))
+        context.load_cert_chain(ward.pki.chain(certificate, *issuers), ward.pki.folder / f"{certificate}.key")
         client.socket = context.wrap_socket(client.socket, server_hostname="localhost")
     return client
 
@@ -100,6 +102,22 @@ def test_another_certificate_is_turned_away(ward):
     with connect(ward, "other") as client:
         assert client.socket.recv(1) == b""
     wait_until(lambda: ward.two.metric("denied_total") == 1, 60, "the count")
+
+
+def test_a_certificate_needs_a_chain_of_cas_to_the_trusted_one(ward):
+    for issuer in ("issuing", "sibling", "other"):
+        ward.pki.issue("renewed", issuer, "extendedKeyUsage=clientAuth", renews="lab")
+        with connect(ward, "renewed", issuer, "trusted", "root") as client:
+            if issuer == "issuing":
+                assert verdict(client.send_message(header("ADT^A01", 1))) == ("AA", "1")
+            else:
+                assert client.socket.recv(1) == b""
+
+
+def test_no_session_ticket_lies_unread_when_a_sender_closes(ward):
+    with connect(ward, "lab") as client:
+        assert verdict(client.send_message(header("ADT^A01", 1))) == ("AA", "1")
+        assert client.socket.version() == "TLSv1.3" and not client.socket.session.has_ticket
 
 
 def test_a_correction_replaces_a_page_and_an_alarms_end_cancels_it(ward):
@@ -237,6 +255,34 @@ def test_the_application_acknowledgement_comes_on_its_own_connection(ward):
     with ward.listener.accept()[0] as line:
         line.settimeout(60 * SLOW)
         assert verdict(line.makefile("rb").read()) == ("AA", "9")
+
+
+def test_the_fallback_hears_of_an_unreadable_alert_and_of_a_full_mailbox(make_playground, tmp_path):
+    playground = make_playground("--bridge")
+    bridge = Bridge(playground)
+    bridge.configure(limits=PATIENT)
+    playground.restart(bridge.name, signal="TERM")
+    enrol(playground, tmp_path / "away", "away").stop()
+    desk = enrol(playground, tmp_path / "desk", "desk")
+    try:
+        playground.ctl("alias", "add", "*", "desk")
+        answer = bridge.request("POST", "/v1/alertmanager?to=away", {"alerts": [
+            {"status": "firing", "labels": {"alertname": name}} for name in ("Pump", "x" * 1100000)]})
+        assert answer == (200, {"accepted": 1, "refused": 1})
+        wait_until(lambda: "1 page from hospital" in " ".join(desk.texts("@wardpost")), 60, "the count")
+
+        playground.ctl("policy", "set", "mailbox_messages_max", "20")
+        with MLLPClient(*bridge.endpoint("mllp")) as client:
+            client.socket.settimeout(90 * SLOW)
+            for number in range(50):
+                answer = client.send_message(result(number, f"Pat{number}x", provider="away")
+                                             .replace("|F1|", f"|F{number}|"))
+                if verdict(answer)[0] == "AE":
+                    break
+        assert b"mailbox is full" in answer
+        wait_until(lambda: f"Pat{number}x" in " ".join(desk.texts("@hospital")), 60, "the STAT")
+    finally:
+        desk.stop()
 
 
 def test_without_a_cluster_the_connection_closes_unanswered(make_playground):

@@ -75,6 +75,12 @@ static void on_note(void *context, struct wp_bridge_sender *sender, const struct
     snprintf(rig->cause, sizeof rig->cause, "%s", cause);
 }
 
+static void on_page_lost(void *context, struct wp_bridge_sender *sender)
+{
+    WP_ASSERT(sender);
+    ((struct bridge_rig *)context)->lost++;
+}
+
 void bridge_rig_init(struct bridge_rig *rig, const char *senders)
 {
     char yaml[4096], text[512];
@@ -83,7 +89,8 @@ void bridge_rig_init(struct bridge_rig *rig, const char *senders)
         "tls: {certificate: tls.pem, key: tls.key, client_ca: ca.pem}\nsenders: %s\n",
         senders ? senders : "[{name: lab, protocols: [json, wctp, hl7, smtp], addresses: 127.0.0.1}]");
     *rig = (struct bridge_rig){
-        .host = {.context = rig, .submit = on_submit, .note = on_note}, .pages = json_array()};
+        .host = {.context = rig, .submit = on_submit, .note = on_note, .page_lost = on_page_lost},
+        .pages = json_array()};
     if (sodium_init() < 0 || wp_bridge_config_parse(yaml, &rig->config, text, sizeof text) != WP_OK) {
         fprintf(stderr, "%s\n", text);
         abort();

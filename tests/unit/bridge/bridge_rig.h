@@ -16,6 +16,7 @@ struct bridge_rig {
      * alert_time_s, context}. Text that is not UTF-8 is left out. */
     json_t *pages;
     unsigned notes[WP_BRIDGE_DENIED + 1];
+    unsigned lost;   /* Pages of which the fallback would get a count. */
     char cause[256]; /* Of the last note. */
     int error;       /* What pages get at once; WP_OK accepts them. */
     bool holds;      /* Instead, batches wait for bridge_rig_answer. */

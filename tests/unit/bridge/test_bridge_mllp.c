@@ -63,7 +63,7 @@ static void an_outage_closes_without_an_answer(void **state)
     assert_true(has_ended());
 }
 
-static void a_full_mailbox_holds_up_the_sender_only_for_a_stat(void **state)
+static void a_full_mailbox_holds_up_only_a_stat_that_is_not_passed_on(void **state)
 {
     (void)state;
     rig.error = WP_E_MAILBOX_FULL;
@@ -73,6 +73,12 @@ static void a_full_mailbox_holds_up_the_sender_only_for_a_stat(void **state)
     rig.held[0]->outcomes[0] = (struct wp_bridge_outcome){.verdict = WP_BRIDGE_ACCEPTED};
     bridge_rig_answer(&rig, 0, WP_E_MAILBOX_FULL);
     assert_has(bridge_rig_output(&rig), "MSA|AE|3|");
+    transmit(R01("4") POTASSIUM);
+    rig.held[1]->outcomes[0] = wp_bridge_failure(WP_E_MAILBOX_FULL, NULL);
+    rig.held[1]->outcomes[0].passed_on = true;
+    bridge_rig_answer(&rig, 1, WP_E_MAILBOX_FULL);
+    assert_has(bridge_rig_output(&rig), "MSA|AE|4|");
+    assert_int_equal(rig.lost, 0);
     rig.holds = false;
     assert_string_equal(transmit(R01("2") POTASSIUM), "");
     assert_true(has_ended());
@@ -86,6 +92,7 @@ static void a_page_that_will_not_be_repeated_counts_as_refused(void **state)
     assert_string_equal(transmit(MSH("ORU^R01", "1", "P|2.5|||NE|NE") POTASSIUM), "");
     assert_has(transmit(MSH("ORU^R01", "2", "P|2.5|||ER|NE") POTASSIUM), "MSA|CE|2|");
     assert_int_equal(wp_metric_get(WP_M_BRIDGE_REFUSED), before + 2);
+    assert_int_equal(rig.lost, 2);
     assert_false(has_ended());
 }
 
@@ -320,7 +327,7 @@ int main(void)
         HL7_TEST(an_unfinished_frame_is_counted_and_never_paged),
         HL7_TEST(answers_follow_the_commits_in_order),
         HL7_TEST(an_outage_closes_without_an_answer),
-        HL7_TEST(a_full_mailbox_holds_up_the_sender_only_for_a_stat),
+        HL7_TEST(a_full_mailbox_holds_up_only_a_stat_that_is_not_passed_on),
         HL7_TEST(a_page_that_will_not_be_repeated_counts_as_refused),
         HL7_TEST(a_frame_may_end_with_a_vertical_tab),
         HL7_TEST(the_mode_chooses_the_answer),
