@@ -19,9 +19,8 @@
 
 #define READ_STEP 16384u /* one TLS record */
 #define TICKET_KEYS_SIZE 80u
-#define CLIENT_CHAIN_SIZE_MAX                                                                                \
-    8192 /* each of its certificates is decoded on the loop that serves everybody                            \
-          */
+#define CLIENT_CHAIN_SIZE_MAX 8192 /* each of its certificates is decoded on the loop that serves everybody  \
+                                    */
 
 struct wp_tls_context {
     SSL_CTX *ssl;
