@@ -55,6 +55,28 @@ static Wp__RoleEntry *entry_name(const struct wp_machine *machine, struct entrie
     return entry_keep(entries, &entry);
 }
 
+/* Drops the entries that ended first, at least `history_ms` ago, until `count_max` remain. From feature level
+ * 4, age alone drops nothing, because the cluster's time may be ahead. */
+static void entries_trim(
+    const struct wp_machine *machine, struct entries *entries, size_t count_max, uint64_t history_ms)
+{
+    Wp__RoleEntry **list = entries->list;
+    while (machine->level >= 4 && entries->count > count_max) {
+        size_t first = 0;
+        for (size_t i = 1; i < entries->count; i++) {
+            if (list[i]->until_ms < list[first]->until_ms) {
+                first = i;
+            }
+        }
+        if (list[first]->until_ms + history_ms > machine->time_ms) {
+            return;
+        }
+        entries->count--;
+        memmove((void *)&list[first], (void *)&list[first + 1],
+            (entries->count - first) * sizeof(Wp__RoleEntry *));
+    }
+}
+
 static int fields_set(struct wp_machine *machine, const Wp__CommandRole *command, Wp__RecordRole *role)
 {
     (void)machine;
@@ -164,7 +186,7 @@ static int shifts_replace(struct wp_machine *machine, const Wp__CommandRole *com
     }
     for (size_t i = 0; i < role->n_shifts; i++) {
         const Wp__RoleEntry *old = role->shifts[i];
-        if (old->until_ms + HISTORY_MS <= machine->time_ms) {
+        if (machine->level < 4 && old->until_ms + HISTORY_MS <= machine->time_ms) {
             continue;
         }
         if (old->from_ms < command->from_ms) {
@@ -187,6 +209,7 @@ static int shifts_replace(struct wp_machine *machine, const Wp__CommandRole *com
         shift->until_ms = given->until_ms;
     }
     qsort((void *)shifts.list, shifts.count, sizeof(Wp__RoleEntry *), shift_compare);
+    entries_trim(machine, &shifts, WP_ROLE_SHIFTS_MAX, HISTORY_MS);
     role->shifts = shifts.list;
     role->n_shifts = shifts.count;
     return shifts.count <= WP_ROLE_SHIFTS_MAX ? WP_OK : WP_E_FULL;
@@ -201,7 +224,7 @@ static int override_append(
     }
     uint64_t history_ms = role->n_overrides < WP_ROLE_OVERRIDES_MAX ? HISTORY_MS : 0;
     for (size_t i = 0; i < role->n_overrides; i++) {
-        if (role->overrides[i]->until_ms + history_ms > machine->time_ms) {
+        if (machine->level >= 4 || role->overrides[i]->until_ms + history_ms > machine->time_ms) {
             entry_keep(&overrides, role->overrides[i]);
         }
     }
@@ -209,6 +232,7 @@ static int override_append(
     added->from_ms = from_ms ? from_ms : machine->time_ms;
     added->until_ms = until_ms;
     added->id = ++role->last_id;
+    entries_trim(machine, &overrides, WP_ROLE_OVERRIDES_MAX, 0);
     role->overrides = overrides.list;
     role->n_overrides = overrides.count;
     if (!wp_shift_valid(added) || until_ms <= machine->time_ms) {

@@ -77,6 +77,15 @@ static void update_fill(const struct wp_machine *machine, Wp__StaffSignal *updat
     }
 }
 
+/* Nothing repeats a question or an update, so a full outbox must not drop it. */
+static int signal_send(struct wp_machine *machine, uint32_t shard, const Wp__StaffSignal *signal)
+{
+    if (machine->level >= 4) {
+        return wp_machine_outbox_signal_force(machine, shard, WP_ITEM_STAFF, &signal->base);
+    }
+    return wp_machine_outbox_signal(machine, shard, WP_ITEM_STAFF, &signal->base);
+}
+
 static int update_deliver(struct wp_machine *machine, uint32_t shard, const Wp__StaffSignal *update)
 {
     if (update->n_persons + update->n_leavers + update->n_gone == 0) {
@@ -85,7 +94,7 @@ static int update_deliver(struct wp_machine *machine, uint32_t shard, const Wp__
     if (shard == machine->shard) {
         return update_take(machine, update);
     }
-    return wp_machine_outbox_signal(machine, shard, WP_ITEM_STAFF, &update->base);
+    return signal_send(machine, shard, update);
 }
 
 /* Lets `shard` know what has become of these users. */
@@ -118,7 +127,7 @@ static int shard_ask(struct wp_machine *machine, const void *team, uint32_t shar
     question.team = wp_lend_text(team);
     question.asked = users;
     question.n_asked = count;
-    return wp_machine_outbox_signal(machine, shard, WP_ITEM_STAFF, &question.base);
+    return signal_send(machine, shard, &question);
 }
 
 int wp_staff_ask(struct wp_machine *machine, const char *team, char *const *users, size_t count)

@@ -1097,6 +1097,64 @@ static void an_import_replaces_only_its_window_and_leaves_overrides(void **state
         wp_rota_gap_ms(wp_machine_role(f.machine, "cardio"), f.time_ms), year[WP_ROLE_SHIFTS_MAX].from_ms);
 }
 
+static void a_clock_that_is_ahead_deletes_no_shift_or_override(void **state)
+{
+    (void)state;
+    APPLY(level, 4);
+    role_apply(command_of("cardio", ACTION(OVERRIDE_ADD)), ENTRIES(SHIFT("eva", 10, 12)));
+    f.time_ms = HOURS(1000);
+    assert_int_equal(assign("cardio", "dev", HOURS(1001)), WP_OK);
+    assert_int_equal(shifts_set(HOURS(1001), HOURS(1002), ENTRIES(SHIFT("fay", 1001, 1002))), WP_OK);
+    assert_string_equal(timeline(), "0 bob, 8 cem, 10 eva, 12 cem, 48 -, 1000 dev, 1001 fay, 1002 -");
+}
+
+static void a_full_role_drops_only_what_ended_first(void **state)
+{
+    (void)state;
+    APPLY(level, 4);
+    for (uint64_t i = 0; i < WP_ROLE_OVERRIDES_MAX; i++) {
+        assert_int_equal(assign("cardio", "dev", HOURS(WP_ROLE_OVERRIDES_MAX - i)), WP_OK);
+    }
+    static struct entry later[WP_ROLE_SHIFTS_MAX - 1];
+    for (uint64_t i = 0; i < WP_ROLE_SHIFTS_MAX - 1; i++) {
+        later[i] = (struct entry)SHIFT("fay", 2000 + i, 2001 + i);
+    }
+    assert_int_equal(assign("cardio", "eva", HOURS(1001)), WP_E_FULL);
+    assert_int_equal(shifts_set(HOURS(2000), HOURS(9999), later, WP_ROLE_SHIFTS_MAX - 1), WP_E_FULL);
+    f.time_ms = HOURS(1000);
+    assert_int_equal(assign("cardio", "eva", HOURS(1001)), WP_OK);
+    assert_int_equal(shifts_set(HOURS(2000), HOURS(9999), later, WP_ROLE_SHIFTS_MAX - 1), WP_OK);
+    const Wp__RecordRole *role = wp_machine_role(f.machine, "cardio")->role;
+    assert_int_equal(role->n_overrides, WP_ROLE_OVERRIDES_MAX);
+    assert_int_equal(role->overrides[WP_ROLE_OVERRIDES_MAX - 2]->until_ms, HOURS(2));
+    assert_string_equal(role->shifts[0]->address, "cem");
+}
+
+static int staff_signals_send(struct wp_machine *machine, void *asked)
+{
+    char *user = asked;
+    assert_int_equal(wp_staff_changed(machine, mailbox("bob")), WP_OK);
+    return wp_staff_ask(machine, "", &user, 1);
+}
+
+/* The signal for the first shard fills the outbox. */
+static void staff_updates_and_questions_go_through_a_full_outbox(void **state)
+{
+    (void)state;
+    APPLY(level, 4);
+    f.limits.outbox_bytes_max = 1;
+    fixture_ring(&f, 4);
+    uint32_t asked = fixture_shard_of(&f, "far");
+    assert_int_not_equal(asked, FIXTURE_SHARD);
+    assert_int_equal(wp_machine_edit(f.machine, f.time_ms, staff_signals_send, wp_lend_text("far")), WP_OK);
+    f.index++;
+    for (uint32_t shard = 1; shard <= 4; shard++) {
+        if (shard != FIXTURE_SHARD) {
+            assert_int_equal(wp_outbox_peer(&f.machine->outbox, shard)->last, 1 + (shard == asked));
+        }
+    }
+}
+
 static void bad_steps_are_refused(void **state)
 {
     (void)state;
@@ -1250,6 +1308,9 @@ int main(void)
         TEST(removing_a_role_moves_its_stat_on),
         TEST(only_eligible_people_take_a_role_and_only_its_holder_hands_it_over),
         TEST(an_import_replaces_only_its_window_and_leaves_overrides),
+        TEST(a_clock_that_is_ahead_deletes_no_shift_or_override),
+        TEST(a_full_role_drops_only_what_ended_first),
+        TEST(staff_updates_and_questions_go_through_a_full_outbox),
         TEST(bad_steps_are_refused),
         TEST(a_leavers_shifts_are_gaps_also_when_the_name_is_reused),
         TEST(alarms_come_before_a_gap_and_for_a_holder_without_a_device),
