@@ -70,6 +70,14 @@ uint64_t wp_traces_keep_ms(const struct wp_machine *machine)
     return machine->limits.trace_keep_days * DAY_MS;
 }
 
+/* Whether it is an open STAT whose home is yet to say that it is overdue or has ended. Only the home has its
+ * deadline, and after a leap in time the trace is old before that signal arrives. */
+static bool awaits_home(const struct wp_machine *machine, const struct wp_page *page)
+{
+    return machine->level >= 4 && machine->limits.stat_deadline_s > 0 && !page->is_home &&
+           page->head.rules->kept_until_answered && wp_page_is_stat(page) && wp_page_is_active(page);
+}
+
 /* The oldest trace that can age out, if it has done so by `time_ms`; or NULL. */
 static struct wp_trace *aged_by(struct wp_machine *machine, uint64_t time_ms)
 {
@@ -81,11 +89,20 @@ static struct wp_trace *aged_by(struct wp_machine *machine, uint64_t time_ms)
     for (; trace && wp_page_is_pinned(&trace->page); trace = TAILQ_NEXT(trace, all)) {
         traces->pinned = trace;
     }
-    if (!trace || trace->page.head.time_ms + wp_traces_keep_ms(machine) > time_ms ||
-        loss_of(machine, &trace->page) == LOSS_DEADLINE) {
-        return NULL;
+    for (; trace; trace = TAILQ_NEXT(trace, all)) {
+        const struct wp_page *page = &trace->page;
+        if (wp_page_is_pinned(page)) {
+            continue;
+        }
+        if (page->head.time_ms + wp_traces_keep_ms(machine) > time_ms ||
+            loss_of(machine, page) == LOSS_DEADLINE) {
+            return NULL;
+        }
+        if (!awaits_home(machine, page)) {
+            return trace;
+        }
     }
-    return trace;
+    return NULL;
 }
 
 static bool pages_due(struct wp_traces *traces, uint64_t now_ms)
